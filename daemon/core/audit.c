@@ -106,8 +106,8 @@ forward_record(struct core *core, const struct audit_act *act)
 		    (int)act->peer.via));
 	if (body != NULL && passed_request_make(REQUEST_POST,
 	    "/api/v1/cluster/audit", body, &bytes, &length) == 0)
-		cluster_pass(&core->cluster, API_SCOPE_LEADER, bytes, length,
-		    forward_done, core);
+		cluster_forward_request(&core->cluster, API_SCOPE_LEADER, bytes,
+		    length, forward_done, core);
 	else
 		handle_reply(core, REPLY_BUSY);
 	json_decref(body);
@@ -122,7 +122,7 @@ audit_look(struct core *core)
 	while (core->audited != NULL && !core->auditing &&
 	    (core->audited_ms == 0 || now_ms - core->audited_ms >= AGAIN_MS)) {
 		core->auditing = true;
-		if (cluster_answers(&core->cluster, API_SCOPE_LEADER))
+		if (cluster_forward_is_local(&core->cluster, API_SCOPE_LEADER))
 			propose_record(core, core->audited);
 		else
 			forward_record(core, core->audited);

@@ -35,7 +35,7 @@ publish_event(struct core *core, enum event_id id, const char *object,
 		log_info("%s %s: %s", event_kind(id)->kind, object, text);
 	publisher_event(&core->publisher, id, object, text,
 	    clock_ns(CLOCK_REALTIME), &event);
-	cluster_tell_event(&core->cluster, &event, members);
+	cluster_report_event(&core->cluster, &event, members);
 }
 
 static void
@@ -159,7 +159,7 @@ apply_live(struct core *core)
 	uv_timer_again(&core->sampler);
 	backends_pace(&core->backends, config);
 	if (core->faults != NULL)
-		faults_pace(core->faults,
+		faults_set_interval(core->faults,
 		    (int64_t)config->collect.interval_ms);
 	endpoint_renew(core);
 }
@@ -448,9 +448,9 @@ prepare_shared(struct core *core)
 	leader_tasks_init(&core->tasks, &core->shared, core->name,
 	    core_look_soon, core);
 	healing_start(core);
-	unusual_start(&core->unusual, &core->loop, core->name,
+	anomalies_start(&core->unusual, &core->loop, core->name,
 	    core->options.state_directory,
-	    &(struct finding_sink){ faults_found, core->faults });
+	    &(struct finding_sink){ faults_add_finding, core->faults });
 	log_reader_start(&core->logs, &core->loop,
 	    core->options.runtime_directory);
 	error = shared_start(&core->shared, &options);
@@ -601,7 +601,7 @@ shut_down_core(struct core *core)
 	feed_stop(&core->feed);
 	reload_stop(&core->reload);
 	healing_stop(core);
-	unusual_stop(&core->unusual);
+	anomalies_stop(&core->unusual);
 	core->cluster.unusual = NULL;
 	/* Stop before the API, so that pending proposals get a response. */
 	shared_stop(&core->shared);

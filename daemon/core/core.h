@@ -84,7 +84,7 @@ struct core {
 	struct report			 report;	/* report of those
 							   rows */
 	struct publisher		 publisher;
-	struct left_out			 left_out;	/* rows omitted from
+	struct dropped_rows		 left_out;	/* rows omitted from
 							   core.seg */
 	struct feed			 feed;	/* feed to the recorder */
 	struct shared			 shared;
@@ -94,9 +94,9 @@ struct core {
 	struct leader_tasks			 tasks;
 	struct faults			*faults;	/* NULL if out of
 							   memory */
-	struct watch			*watch;		/* NULL if out of
+	struct reconciler		*watch;		/* NULL if out of
 							   memory */
-	struct unusual			 unusual;
+	struct anomalies		 unusual;
 	const char			*findings; /* to be sent, or NULL */
 	struct copy_wanted		 copies[COPIES_MAX];
 	int64_t				 copies_ms;	/* time of the last

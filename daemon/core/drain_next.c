@@ -60,7 +60,7 @@ try_zone(struct core *core, const struct cluster_state *model,
 	serving.shared = model;
 	entry.target_count = (uint8_t)drains_next(model, first, entry.targets,
 	    ENTRY_TARGETS_MAX);
-	count = placer_drained(core->placer, &core->healer, &serving,
+	count = placer_preview_drain(core->placer, &core->healer, &serving,
 	    entry.targets, entry.target_count, &models);
 	for (i = 0; i < count; i++) {
 		last |= serving_is_last(&models[i]);

@@ -50,7 +50,7 @@ handle_effector_message(void *context, const char *node,
 {
 	struct core *core = context;
 
-	healer_heard(&core->healer, node, message);
+	healer_receive(&core->healer, node, message);
 }
 
 static void
@@ -130,27 +130,27 @@ has_diverged(void *context, const char *node)
 	    strcmp(node, core->name) == 0 : differs;
 }
 
-static const struct watch_finding *
+static const struct reconcile_finding *
 get_placement_findings(void *context, size_t *count)
 {
 	const struct core *core = context;
 
-	return placer_findings(core->placer, count);
+	return placer_get_findings(core->placer, count);
 }
 
-static const struct watch_finding *
+static const struct reconcile_finding *
 get_availability_findings(void *context, size_t *count)
 {
 	const struct core *core = context;
 
-	return availability_findings(&core->availability, count);
+	return availability_get_findings(&core->availability, count);
 }
 
 /* If allocation fails, fault detection is disabled and the rest continues. */
 static void
 start_faults(struct core *core)
 {
-	const struct watch_calls calls = { .room_milli = room_milli,
+	const struct reconcile_calls calls = { .room_milli = room_milli,
 		.soon = core_look_soon, .diverged = has_diverged,
 		.unavailable = get_availability_findings,
 		.placed = get_placement_findings, .disproves = is_disproved,
@@ -161,12 +161,13 @@ start_faults(struct core *core)
 	    .devices = publisher_table(publisher, DROVER_TABLE_DEVICE),
 	    .routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
 	    .queues = publisher_table(publisher, DROVER_TABLE_QUEUE) });
-	core->watch = watch_new(core->name, &calls);
+	core->watch = reconcile_new(core->name, &calls);
 	core->faults = faults_new(core->name);
 	if (core->faults == NULL)
 		return;
-	faults_pace(core->faults, (int64_t)core->config->collect.interval_ms);
-	faults_keep_in(core->faults, core->options.state_directory);
+	faults_set_interval(core->faults,
+	    (int64_t)core->config->collect.interval_ms);
+	faults_load_state(core->faults, core->options.state_directory);
 }
 
 static void
@@ -174,7 +175,7 @@ get_quorum(void *context, const char *node, struct healer_quorum *voters)
 {
 	const struct core *core = context;
 
-	cluster_quorum(&core->cluster, node, voters);
+	roles_get_quorum(&core->cluster, node, voters);
 }
 
 static int
@@ -200,7 +201,7 @@ judge_trial(void *context, const struct row_plan *plan, char why[257])
 {
 	const struct core *core = context;
 
-	return tuner_verdict(core->tuner, plan, why);
+	return tuner_judge_trial(core->tuner, plan, why);
 }
 
 static void
@@ -208,7 +209,7 @@ pass_step(void *context, const char *node, const void *bytes, size_t length)
 {
 	struct core *core = context;
 
-	cluster_pass_step(&core->cluster, node, bytes, length);
+	cluster_forward_step(&core->cluster, node, bytes, length);
 }
 
 static void
@@ -276,7 +277,7 @@ void
 healing_free(struct core *core)
 {
 	faults_free(core->faults);
-	watch_free(core->watch);
+	reconcile_free(core->watch);
 	placer_free(core->placer);
 	tuner_free(core->tuner);
 }
@@ -285,10 +286,10 @@ healing_free(struct core *core)
 static void
 collect_findings(struct core *core)
 {
-	core->findings = faults_report(core->faults);
+	core->findings = faults_build_report(core->faults);
 	if (core->findings != NULL && core->watch != NULL)
-		(void)watch_take(core->watch, core->name, core->findings,
-		    strlen(core->findings), now_ms(core));
+		(void)reconcile_store_report(core->watch, core->name,
+		    core->findings, strlen(core->findings), now_ms(core));
 }
 
 /* Use the last published rows, which are the ones that other nodes see too. */
@@ -307,7 +308,7 @@ want_copies(struct core *core)
 	if (now_ms(core) - core->copies_ms < copies_look_ms(core->config))
 		return;
 	core->copies_ms = now_ms(core);
-	faults_want_copies(core->faults, core->copies,
+	faults_set_replicas(core->faults, core->copies,
 	    copies_wanted(&tables, core->copies));
 }
 
@@ -363,21 +364,22 @@ void
 healing_sample(struct core *core)
 {
 	struct backends *backends = &core->backends;
-	struct faults_seen seen = { core->gpus.gpus, core->gpus.count,
+	struct faults_input seen = { core->gpus.gpus, core->gpus.count,
 		backends->statuses, backends->shown, poll_scrubber(core) };
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
 
 	if (core->faults == NULL)
 		return;
-	faults_want(core->faults, core->config);
+	faults_set_config(core->faults, core->config);
 	if (model != NULL)
-		faults_level(core->faults, model_meta(model)->feature_level);
+		faults_set_level(core->faults,
+		    model_meta(model)->feature_level);
 	want_copies(core);
-	faults_hear(core->faults, publisher_table(&core->publisher,
+	faults_read_round_trips(core->faults, publisher_table(&core->publisher,
 	    DROVER_TABLE_MEMBER));
 	faults_sample(core->faults, &core->sample, &seen);
-	faults_explain(core->faults, &core->own[DROVER_TABLE_BACKEND]);
+	faults_explain_crashes(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	check_failing(core);
 	collect_findings(core);
 	request_canaries(core);
@@ -389,14 +391,14 @@ healing_look(struct core *core)
 	double room = core->sample.node[NODE_METRIC_state_free];
 	struct notify_nobody nobody = { .since_ms = 0 };
 
-	placer_look(core->placer, &core->healer, now_ms(core));
+	placer_update(core->placer, &core->healer, now_ms(core));
 	availability_update(&core->availability, &core->healer, now_ms(core));
-	tuner_look(core->tuner, core->faults);
+	tuner_update(core->tuner, core->faults);
 	if (core->watch != NULL)
-		watch_propose(core->watch, &core->shared, now_ms(core));
+		reconcile_propose(core->watch, &core->shared, now_ms(core));
 	core->healer.state_room_mib = isnan(room) ? -1 :
 	    (int64_t)(room / 1048576);
-	healer_look(&core->healer, now_ms(core));
+	healer_run(&core->healer, now_ms(core));
 	if (core->notify == NULL)
 		return;
 	cluster_leaderless(&core->cluster, &nobody.since_ms, nobody.text);

@@ -42,9 +42,9 @@ worst_severity(struct core *core)
 static void
 describe_cleanup(const struct core *core, struct drover_node_row *row)
 {
-	const struct waste_disk disk = { row->store_free_share,
+	const struct reclaimable_disk disk = { row->store_free_share,
 		condition_is_seen(&core->conditions.store_full) };
-	const struct waste_report report = waste_look(
+	const struct reclaimable_report report = reclaimable_poll(
 	    core->config->collect.model_store, core->options.state_directory,
 	    &disk, core->sample.boottime_ns / 1000000);
 
@@ -257,7 +257,7 @@ set_backend_rows(struct core *core)
 		steady = status->state == DROVER_BACKEND_STATE_UP &&
 		    was_up(backends, status->name);
 		row_of_backend(&row, status, core->name);
-		row.repair = repair_of(core->config, status->name);
+		row.repair = repair_get_method(core->config, status->name);
 		describe_group(core, &row);
 		error = table_image_name(backends, row.name, &row, NULL);
 		if (error == 0)
@@ -318,7 +318,7 @@ own_name(struct core *core)
 	if (error == 0)
 		error = router_rows_name(core->own, &core->router,
 		    core->cluster.known.count + 1, core->publisher.tables);
-	tuner_routing(core->tuner, &core->own[DROVER_TABLE_ROUTE]);
+	tuner_apply_routing(core->tuner, &core->own[DROVER_TABLE_ROUTE]);
 	fill_route_health(core);
 	shares_fill_usage(&core->shares, &core->own[DROVER_TABLE_USAGE]);
 	if (error == 0)

@@ -104,7 +104,7 @@ add_facts(struct core *core, struct entry *entry,
 		    shared_leads(&core->shared));
 	if (entry->kind != ENTRY_NODE_DRAIN)
 		return 0;
-	count = placer_drained(core->placer, &core->healer, &serving,
+	count = placer_preview_drain(core->placer, &core->healer, &serving,
 	    entry->targets, entry->target_count, models);
 	if (count > 0)
 		serving_facts(*models, (size_t)count, entry);
@@ -145,10 +145,10 @@ send_refusal(api_done *done, void *context, enum reply reply)
  */
 static bool
 build_requested_plan(struct core *core, struct entry *entry,
-    struct healer_asked *plan, struct rules_result *result)
+    struct healer_request *plan, struct rules_result *result)
 {
-	enum reply reply = healer_is_asked(entry) ?
-	    healer_ask(&core->healer, entry, plan) : REPLY_OK;
+	enum reply reply = healer_is_request(entry) ?
+	    healer_plan_request(&core->healer, entry, plan) : REPLY_OK;
 
 	if (reply == REPLY_OK)
 		return true;
@@ -165,7 +165,7 @@ propose_entry(void *context, struct entry *entry, api_done *done,
 	struct asked *asked;
 	struct serving_model *models = NULL;
 	struct api_outcome outcome = { .leader = "" };
-	struct healer_asked plan;
+	struct healer_request plan;
 
 	if (!build_requested_plan(core, entry, &plan, &outcome.result)) {
 		done(done_context, &outcome);
@@ -193,7 +193,7 @@ resolve_target(void *context, enum api_named named, const char *given,
 
 	if (named == API_NAMED_MODEL)
 		return names_settle_model(&serving, given, name, detail);
-	return names_settle(healer_service(&core->healer,
+	return names_settle(healer_get_service(&core->healer,
 	    shared_model(&core->shared, NULL, NULL)), given, named, name,
 	    detail);
 }
@@ -239,11 +239,11 @@ list_effects(const struct changes *changes)
 /* Add the impact of the plan that an entry requests or approves. */
 static void
 add_impact(struct core *core, const struct entry *entry,
-    const struct healer_asked *asked, json_t *body)
+    const struct healer_request *asked, json_t *body)
 {
 	json_t *impact = NULL;
 
-	if (healer_is_asked(entry))
+	if (healer_is_request(entry))
 		impact = impact_preview(&core->healer,
 		    shared_model(&core->shared, NULL, NULL), &asked->plan);
 	else if (entry->kind == ENTRY_PLAN_APPROVE)
@@ -260,7 +260,7 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 	struct serving serving = serving_of(core);
 	struct serving_model *models;
 	struct changes changes = { .count = 0 };
-	struct healer_asked plan;
+	struct healer_request plan;
 	json_t *body = NULL;
 	int count;
 
@@ -280,9 +280,9 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		json_object_set_new(body, "preview", serving_preview(
 		    &serving, entry->targets, entry->target_count, models,
 		    (size_t)count));
-	if (body != NULL && healer_is_asked(entry))
+	if (body != NULL && healer_is_request(entry))
 		json_object_set_new(body, "plan",
-		    healer_asked_steps(&core->healer));
+		    healer_list_steps(&core->healer));
 	if (body != NULL)
 		add_impact(core, entry, &plan, body);
 	free(models);

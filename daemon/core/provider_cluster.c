@@ -214,7 +214,7 @@ address(void *context, const char *name, char text[API_OPEN_BYTES])
 {
 	const struct core *core = context;
 	const struct cluster *cluster = &core->cluster;
-	const struct known_node *node = known_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->known, name);
 
 	if (cluster_is_joined(cluster) && strcmp(name, core->name) == 0)
 		snprintf(text, API_OPEN_BYTES, "%s", cluster->about.address);
@@ -248,7 +248,7 @@ handles_scope(void *context, enum api_scope scope)
 {
 	const struct core *core = context;
 
-	return cluster_answers(&core->cluster, scope);
+	return cluster_forward_is_local(&core->cluster, scope);
 }
 
 static void
@@ -257,7 +257,7 @@ forward_request(void *context, enum api_scope scope, const void *bytes,
 {
 	struct core *core = context;
 
-	cluster_pass(&core->cluster, scope, bytes, length, done,
+	cluster_forward_request(&core->cluster, scope, bytes, length, done,
 	    done_context);
 }
 
@@ -267,7 +267,7 @@ forward_to_node(void *context, const char *node, const void *bytes,
 {
 	struct core *core = context;
 
-	cluster_pass_to(&core->cluster, node, bytes, length, done,
+	cluster_forward_to_node(&core->cluster, node, bytes, length, done,
 	    done_context);
 }
 

@@ -98,14 +98,14 @@ load_last_plan(struct core *core, const char *name)
 	if (plan == NULL)
 		return NULL;
 	snprintf(number, sizeof(number), "%lld", (long long)plan->id);
-	return inputs_load(core->options.state_directory, number);
+	return planner_inputs_load(core->options.state_directory, number);
 }
 
 enum reply
 provide_why(void *context, const char *name, json_t **body)
 {
 	struct core *core = context;
-	json_t *kept = inputs_load(core->options.state_directory, name);
+	json_t *kept = planner_inputs_load(core->options.state_directory, name);
 	enum reply reply;
 
 	if (kept == NULL)
@@ -207,7 +207,7 @@ provide_policies(void *context, json_t **body)
 	const char *pattern;
 	size_t i;
 
-	for (i = 0; policies_at(core->config, i, &policy, &pattern); i++)
+	for (i = 0; policies_get(core->config, i, &policy, &pattern); i++)
 		json_array_append_new(list, policy_object(core, &policy,
 		    pattern));
 	*body = json_pack("{s:o, s:o}", "policies", list, "suggestions",

@@ -66,8 +66,8 @@ build_case(void *context, const struct cluster_state *model,
 {
 	struct collecting *collecting = context;
 
-	healer_case(&collecting->core->healer, model, fault, asked);
-	healer_offers(&collecting->core->healer, asked);
+	healer_build_case(&collecting->core->healer, model, fault, asked);
+	healer_add_offers(&collecting->core->healer, asked);
 }
 
 static void
@@ -76,7 +76,7 @@ add_facts(void *context, const struct cluster_state *model,
 {
 	struct collecting *collecting = context;
 
-	healer_facts(&collecting->core->healer, model, plan, entry);
+	healer_add_facts(&collecting->core->healer, model, plan, entry);
 }
 
 static enum plan_verdict

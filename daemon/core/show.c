@@ -102,12 +102,12 @@ set_healing_rows(struct core *core)
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
 	struct row_fault quorum;
-	int error = fault_rows_name(&core->publisher, &core->healer, model,
+	int error = fault_rows_publish(&core->publisher, &core->healer, model,
 	    quorum_fault_get(&core->cluster, &quorum) ? &quorum : NULL);
 
 	if (model == NULL)
 		return error;
-	return error != 0 ? error : plan_rows_name(&core->publisher,
+	return error != 0 ? error : plan_rows_publish(&core->publisher,
 	    &core->shared, &core->healer, model);
 }
 
@@ -175,7 +175,7 @@ send_updates(struct core *core)
 	if (!show->untold)
 		return;
 	show->untold = false;
-	left_out_look(&core->left_out, &core->publisher, core->own,
+	dropped_rows_check(&core->left_out, &core->publisher, core->own,
 	    &core->sink);
 	feed_published(&core->feed);
 	cluster_view_tell(&core->cluster);

@@ -52,7 +52,7 @@ sample_processes(struct core *core, uint32_t router_restarts)
 	relay_events(core);
 	gpu_reader_sample(&core->gpus);
 	if (router_reader_sample(&core->router, router_restarts) > 0)
-		leftovers_cut(&core->router, &core->sink);
+		interrupted_report_exit(&core->router, &core->sink);
 	relay_events(core);
 }
 
@@ -83,8 +83,8 @@ take_sample(struct core *core)
 	}
 	machine_conditions_update(&core->conditions, sample, &core->sink);
 	if (core->faults != NULL)
-		unusual_sample(&core->unusual, sample, core->backends.statuses,
-		    core->backends.shown);
+		anomalies_sample(&core->unusual, sample,
+		    core->backends.statuses, core->backends.shown);
 	healing_sample(core);
 	step_route_release(&core->route);
 }
@@ -144,8 +144,8 @@ check_leftovers(struct core *core)
 	for (slot = 0; slot < image->slots; slot++) {
 		row = (const void *)image->rows[slot].row;
 		if (row != NULL && row->here)
-			leftovers_look(&core->leftovers, row, &core->router,
-			    &core->sink);
+			interrupted_report_drain(&core->leftovers, row,
+			    &core->router, &core->sink);
 	}
 }
 
@@ -179,6 +179,6 @@ core_tick(struct core *core)
 	show_all(core, error);
 	check_leftovers(core);
 	core->cluster.knows = core->cluster.knows || core->backends.known;
-	cluster_tell(&core->cluster, core->findings);
+	cluster_report_changes(&core->cluster, core->findings);
 	core->cluster.shown = true;
 }

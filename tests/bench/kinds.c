@@ -74,7 +74,7 @@ struct kinds_run {
 	struct suspicions	 suspicions;
 	int			 node; /* the node's index in suspicions */
 	bool			 alone;
-	struct watch		*watch;
+	struct reconciler	*watch;
 	struct cluster_state	*model;
 	struct changes		 changes;
 	int64_t			 now_ms;
@@ -139,7 +139,7 @@ begin(struct kinds_run *run, bool alone, int64_t now_ms)
 
 	*run = (struct kinds_run){ .alone = alone, .now_ms = now_ms,
 		.suspicions = { .name = "leader", .tells_cut_off = true },
-		.watch = watch_new("leader", NULL),
+		.watch = reconcile_new("leader", NULL),
 		.model = model_of_level(MODEL_FEATURE_LEVEL) };
 	if (run->watch == NULL || run->model == NULL)
 		errx(1, "no memory");
@@ -161,7 +161,7 @@ end(struct kinds_run *run)
 {
 	faults_free(run->faults);
 	suspicions_free(&run->suspicions);
-	watch_free(run->watch);
+	reconcile_free(run->watch);
 	changes_free(&run->changes);
 	model_free(run->model);
 }
@@ -212,7 +212,7 @@ start_node(struct kinds_run *run)
 	run->faults = faults_new(NODE);
 	if (run->faults == NULL)
 		errx(1, "no memory");
-	faults_pace(run->faults, INTERVAL_MS);
+	faults_set_interval(run->faults, INTERVAL_MS);
 	run->backend = (struct backend_status){ .name = "backend",
 		.state = DROVER_BACKEND_STATE_UP, .steps = NAN };
 	run->prompt_s = NAN;
@@ -241,7 +241,7 @@ sample_node(struct kinds_run *run, const struct llmsim_row *row)
 		device_of(row, LLMSIM_FILESYSTEM), device_of(row, LLMSIM_NIC)
 	};
 	struct backend_status *backend = &run->backend;
-	struct faults_seen seen = { .gpus = &gpu, .gpu_count = 1,
+	struct faults_input seen = { .gpus = &gpu, .gpu_count = 1,
 		.backends = backend, .backend_count = 1 };
 	struct sample sample = { .wall_ns = row->at_ms * 1000000,
 		.boottime_ns = row->at_ms * 1000000, .devices = devices,
@@ -281,12 +281,12 @@ report(struct kinds_run *run, const struct llmsim_row *row)
 		.in_errors = value[DEVICE_METRIC_in_errors],
 		.in_drops = value[DEVICE_METRIC_in_drops] };
 	struct suspicion_counters counters = { .interfaces = 0 };
-	const char *found = faults_report(run->faults);
+	const char *found = faults_build_report(run->faults);
 
 	suspicion_count_device(&counters, &nic);
 	suspicion_counted(&run->suspicions, run->node, &counters);
-	if (found != NULL && watch_take(run->watch, NODE, found, strlen(found),
-	    run->now_ms) != 0)
+	if (found != NULL && reconcile_store_report(run->watch, NODE, found,
+	    strlen(found), run->now_ms) != 0)
 		errx(1, "a report is not taken");
 }
 
@@ -305,10 +305,11 @@ step(struct kinds_run *run, const struct llmsim_row *row)
 	}
 	if (heard)
 		report(run, row);
-	for (i = 0; i < WATCH_BURST_MAX && watch_next(run->watch, run->model,
+	for (i = 0; i < RECONCILE_BURST_MAX &&
+	    reconcile_build_entry(run->watch, run->model,
 	    run->now_ms, run->now_ms, &entry); i++) {
 		apply(run, &entry);
-		watch_told(run->watch, &run->changes.result);
+		reconcile_record_result(run->watch, &run->changes.result);
 		commit(run);
 	}
 }

@@ -135,11 +135,11 @@ on_came(void *context, const char *name, uint16_t type, const void *bytes,
 static void
 link_node(struct node *node, const char *directory, const char *member)
 {
-	struct about about = { .version = DROVER_VERSION,
+	struct hello about = { .version = DROVER_VERSION,
 		.level = MODEL_FEATURE_LEVEL, .server = 1,
 		.schema = report.now.schema_hash };
 	char path[256], detail[LINKS_DETAIL_BYTES];
-	char *hello = about_write(&about);
+	char *hello = hello_encode(&about);
 	const char *address = token.addresses[0];
 	struct links_options options = { .loop = &loop, .directory = path,
 		.hello = hello, .events = { .context = node,

@@ -32,16 +32,16 @@ check_again(const struct findings *findings, bool whole)
 static void
 check_watch(const void *bytes, size_t length)
 {
-	struct watch *watch = watch_new("n1", NULL);
+	struct reconciler *watch = reconcile_new("n1", NULL);
 	struct cluster_state *model = model_new();
 	struct entry entry;
 
 	if (watch == NULL || model == NULL)
 		abort();
-	(void)watch_take(watch, "n1", bytes, length, NOW_MS);
-	(void)watch_next(watch, model, NOW_MS, NOW_MS, &entry);
+	(void)reconcile_store_report(watch, "n1", bytes, length, NOW_MS);
+	(void)reconcile_build_entry(watch, model, NOW_MS, NOW_MS, &entry);
 	model_free(model);
-	watch_free(watch);
+	reconcile_free(watch);
 }
 
 int

@@ -59,7 +59,7 @@ cluster_authority_tell_all(const struct cluster *cluster)
 }
 
 bool
-cluster_authority_hear(struct known_node *node, const char *word)
+cluster_authority_hear(struct peers_node *node, const char *word)
 {
 	if (strncmp(word, AUTHORITY, strlen(AUTHORITY)) != 0)
 		return false;
@@ -68,7 +68,7 @@ cluster_authority_hear(struct known_node *node, const char *word)
 }
 
 static bool
-has_authority(const struct cluster *cluster, const struct known_node *node,
+has_authority(const struct cluster *cluster, const struct peers_node *node,
     bool later)
 {
 	return node->linked && (later ?
@@ -81,11 +81,11 @@ has_authority(const struct cluster *cluster, const struct known_node *node,
  * as ours.  Prefer the leader, which is sure to have the shared state.  After
  * each refusal, try the next node.
  */
-static const struct known_node *
+static const struct peers_node *
 choose_signer(const struct cluster *cluster, bool later)
 {
-	const struct known *known = &cluster->known;
-	const struct known_node *leader = known_find(known, cluster->leader);
+	const struct peers *known = &cluster->known;
+	const struct peers_node *leader = peers_find(known, cluster->leader);
 	size_t i, count = 0, which;
 
 	if (cluster->refusals == 0 && leader != NULL &&
@@ -102,7 +102,7 @@ choose_signer(const struct cluster *cluster, bool later)
 	return known->nodes[i];
 }
 
-const struct known_node *
+const struct peers_node *
 cluster_authority_later(const struct cluster *cluster)
 {
 	/*
@@ -113,7 +113,7 @@ cluster_authority_later(const struct cluster *cluster)
 	    NULL;
 }
 
-const struct known_node *
+const struct peers_node *
 cluster_authority_holder(const struct cluster *cluster)
 {
 	return choose_signer(cluster, false);

@@ -14,7 +14,8 @@
 #define SHARE_SPREAD_MS	3600000
 
 void
-cluster_usual_ask(const struct cluster *cluster, const struct known_node *node)
+baseline_sync_request(const struct cluster *cluster,
+    const struct peers_node *node)
 {
 	if (cluster->unusual != NULL && node->about.has_log &&
 	    !baselines_know(&cluster->unusual->baselines))
@@ -23,11 +24,11 @@ cluster_usual_ask(const struct cluster *cluster, const struct known_node *node)
 }
 
 void
-cluster_usual_look(struct cluster *cluster)
+baseline_sync_send(struct cluster *cluster)
 {
-	struct unusual *unusual = cluster->unusual;
+	struct anomalies *unusual = cluster->unusual;
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t length = 0, i;
 	void *bytes = NULL;
 
@@ -43,24 +44,24 @@ cluster_usual_look(struct cluster *cluster)
 		if (bytes != NULL)
 			(void)links_offer(cluster->links, node->name,
 			    MESSAGE_USUAL_KEEP, bytes, length);
-		unusual->share_ms = now_ms + UNUSUAL_SHARE_MS -
+		unusual->share_ms = now_ms + ANOMALIES_SHARE_MS -
 		    (int64_t)(uv_hrtime() % SHARE_SPREAD_MS);
 	}
 	free(bytes);
 }
 
 void
-cluster_hear_usual(struct cluster *cluster, const struct known_node *node,
+baseline_sync_receive(struct cluster *cluster, const struct peers_node *node,
     enum cluster_message type, const void *bytes, size_t length)
 {
-	struct unusual *unusual = cluster->unusual;
+	struct anomalies *unusual = cluster->unusual;
 	void *kept = NULL;
 	int error;
 
 	if (unusual == NULL)
 		return;
 	if (type == MESSAGE_USUAL) {
-		unusual_take(unusual, bytes, length, node->name);
+		anomalies_adopt_baselines(unusual, bytes, length, node->name);
 	} else if (type == MESSAGE_USUAL_WANT) {
 		if (usual_file_read(unusual->state_directory, node->name,
 		    USUAL_FILE_KEPT, &kept, &length) == 0)

@@ -170,7 +170,7 @@ handle_certificate(void *context, enum reply reply, const void *bytes,
 
 /* Send the request to whom, or to any member if whom is NULL. */
 static void
-send_request(struct cluster *cluster, const struct known_node *whom,
+send_request(struct cluster *cluster, const struct peers_node *whom,
     enum request_method method, const char *target, const json_t *body,
     api_passed *came)
 {
@@ -181,18 +181,18 @@ send_request(struct cluster *cluster, const struct known_node *whom,
 		return;
 	cluster->certifying = true;
 	if (whom != NULL)
-		cluster_pass_to(cluster, whom->name, bytes, length,
+		cluster_forward_to_node(cluster, whom->name, bytes, length,
 		    came, cluster);
 	else
-		cluster_pass(cluster, API_SCOPE_MEMBER, bytes, length,
-		    came, cluster);
+		cluster_forward_request(cluster, API_SCOPE_MEMBER, bytes,
+		    length, came, cluster);
 	free(bytes);
 }
 
 static void
 request_certificate(struct cluster *cluster)
 {
-	const struct known_node *whom = cluster_authority_later(cluster);
+	const struct peers_node *whom = cluster_authority_later(cluster);
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES], request[PEM_BYTES];
 	json_t *body;
 

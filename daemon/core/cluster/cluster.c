@@ -103,10 +103,10 @@ handle_link_up(void *context, const char *name, uint64_t server,
     const char *hello)
 {
 	struct cluster *cluster = context;
-	struct known_node *node = known_add(&cluster->known, name);
+	struct peers_node *node = peers_add(&cluster->known, name);
 
 	(void)server;
-	if (node == NULL || about_read(&node->about, hello) != 0) {
+	if (node == NULL || hello_parse(&node->about, hello) != 0) {
 		links_drop(cluster->links, name, "invalid node description");
 		return;
 	}
@@ -118,17 +118,17 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	node->failed[0] = '\0';
 	log_info("linked with %s, droverd %s", name, node->about.version);
 	cluster_members_meet(cluster, node);
-	cluster_tell_all(cluster, node);
+	cluster_report_all_rows(cluster, node);
 	cluster_view_meet(cluster, name);
 	cluster_roster_tell(cluster, name);
 	cluster_authority_tell(cluster, name);
-	cluster_address_tell(cluster, name);
-	cluster_usual_ask(cluster, node);
+	external_address_send(cluster, name);
+	baseline_sync_request(cluster, node);
 }
 
 /* A reason sent by the peer is prefixed with the peer's name. */
 static bool
-is_goodbye(const struct known_node *node, const char *why)
+is_goodbye(const struct peers_node *node, const char *why)
 {
 	size_t length = strlen(node->name);
 
@@ -137,13 +137,13 @@ is_goodbye(const struct known_node *node, const char *why)
 }
 
 static void
-unlink_node(struct cluster *cluster, struct known_node *node, const char *why)
+unlink_node(struct cluster *cluster, struct peers_node *node, const char *why)
 {
 	node->linked = node->told = false;
 	json_decref(node->roster);
 	node->roster = NULL;
-	telling_clear(&node->telling);
-	telling_clear(&node->viewing);
+	report_stream_clear(&node->telling);
+	report_stream_clear(&node->viewing);
 	if (node->suspicion >= 0)
 		suspicion_ended(&cluster->suspicions, node->suspicion,
 		    is_goodbye(node, why), (int64_t)uv_now(cluster->loop));
@@ -153,7 +153,7 @@ static void
 handle_link_down(void *context, const char *name, const char *why)
 {
 	struct cluster *cluster = context;
-	struct known_node *node = known_find(&cluster->known, name);
+	struct peers_node *node = peers_find(&cluster->known, name);
 
 	log_info("link to %s closed: %s", name, why);
 	/* The entry of a removed node has already been deleted. */
@@ -161,14 +161,14 @@ handle_link_down(void *context, const char *name, const char *why)
 		unlink_node(cluster, node, why);
 	if (cluster->shared->consensus != NULL)
 		consensus_lost(cluster->shared->consensus, name);
-	cluster_give_up_requests(cluster, name);
+	cluster_forward_fail_requests(cluster, name);
 }
 
 static void
 handle_heartbeat(void *context, const char *name)
 {
 	struct cluster *cluster = context;
-	struct known_node *node = known_find(&cluster->known, name);
+	struct peers_node *node = peers_find(&cluster->known, name);
 
 	if (node != NULL && node->suspicion >= 0)
 		suspicion_heard(&cluster->suspicions, node->suspicion,
@@ -189,7 +189,7 @@ static void
 handle_link_failed(void *context, const char *name, const char *why)
 {
 	struct cluster *cluster = context;
-	struct known_node *node = known_add(&cluster->known, name);
+	struct peers_node *node = peers_add(&cluster->known, name);
 
 	if (node == NULL || strncmp(node->failed, why,
 	    sizeof(node->failed) - 1) == 0)
@@ -200,7 +200,7 @@ handle_link_failed(void *context, const char *name, const char *why)
 
 /* Handle a text message.  These are short and are not NUL-terminated. */
 static void
-handle_text(struct cluster *cluster, struct known_node *node,
+handle_text(struct cluster *cluster, struct peers_node *node,
     enum cluster_message type, const void *bytes, size_t length)
 {
 	char *text = strndup(bytes, length);
@@ -209,22 +209,22 @@ handle_text(struct cluster *cluster, struct known_node *node,
 		return;
 	switch (type) {
 	case MESSAGE_ASK:
-		cluster_hear_ask(cluster, node, text);
+		liveness_handle_query(cluster, node, text);
 		break;
 	case MESSAGE_HEARD:
-		cluster_hear_heard(cluster, node, text);
+		liveness_handle_response(cluster, node, text);
 		break;
 	case MESSAGE_ROSTER:
 		cluster_hear_roster(cluster, node, text);
 		break;
 	case MESSAGE_ADDRESS:
-		cluster_hear_address(node, text);
+		external_address_receive(node, text);
 		break;
 	case MESSAGE_SEAT:
 		if (!cluster_authority_hear(node, text) &&
-		    !cluster_mended_hear(cluster, node, text) &&
+		    !repair_audit_receive(cluster, node, text) &&
 		    !cluster_epoch_hear(cluster, node, text))
-			cluster_hear_seat(cluster, node, text);
+			roles_handle_command(cluster, node, text);
 		break;
 	case MESSAGE_VIEW_WANT:
 		cluster_hear_view_want(cluster, node, text);
@@ -237,7 +237,7 @@ handle_text(struct cluster *cluster, struct known_node *node,
 
 /* Rows are read in place, so copy the record to aligned memory. */
 static void
-handle_record(struct cluster *cluster, struct known_node *node,
+handle_record(struct cluster *cluster, struct peers_node *node,
     enum cluster_message type, const void *bytes, size_t length)
 {
 	void *aligned = length > REPORT_BYTES_MAX ? NULL : malloc(length + 1);
@@ -246,7 +246,7 @@ handle_record(struct cluster *cluster, struct known_node *node,
 		return;
 	memcpy(aligned, bytes, length);
 	if (type == MESSAGE_ROWS)
-		cluster_hear_rows(cluster, node, aligned, length);
+		cluster_report_receive_rows(cluster, node, aligned, length);
 	else
 		cluster_hear_view(cluster, node, aligned, length);
 	free(aligned);
@@ -257,7 +257,7 @@ handle_frame(void *context, const char *name, uint16_t type, const void *bytes,
     size_t length)
 {
 	struct cluster *cluster = context;
-	struct known_node *node = known_find(&cluster->known, name);
+	struct peers_node *node = peers_find(&cluster->known, name);
 
 	if (node == NULL || !cluster_may_say(cluster, node, type))
 		return;
@@ -267,31 +267,31 @@ handle_frame(void *context, const char *name, uint16_t type, const void *bytes,
 		handle_record(cluster, node, type, bytes, length);
 		break;
 	case MESSAGE_ROWS_ANEW:
-		cluster_tell_all(cluster, node);
+		cluster_report_all_rows(cluster, node);
 		break;
 	case MESSAGE_EVENT:
-		cluster_hear_event(cluster, node, bytes, length);
+		cluster_report_receive_event(cluster, node, bytes, length);
 		break;
 	case MESSAGE_FINDINGS:
-		cluster_hear_findings(cluster, node, bytes, length);
+		cluster_report_receive_findings(cluster, node, bytes, length);
 		break;
 	case MESSAGE_EFFECT:
-		(void)step_route_take(cluster->route, name,
+		(void)step_route_receive(cluster->route, name,
 		    strcmp(name, cluster->leader) == 0 &&
 		    cluster_obeys(cluster), bytes, length);
 		break;
 	case MESSAGE_REQUEST:
-		cluster_hear_request(cluster, node, bytes, length);
+		cluster_forward_receive_request(cluster, node, bytes, length);
 		break;
 	case MESSAGE_ANSWER:
 	case MESSAGE_ANSWER_PART:
-		cluster_hear_answer(cluster, node, type == MESSAGE_ANSWER,
-		    bytes, length);
+		cluster_forward_receive_response(cluster, node,
+		    type == MESSAGE_ANSWER, bytes, length);
 		break;
 	case MESSAGE_USUAL_KEEP:
 	case MESSAGE_USUAL_WANT:
 	case MESSAGE_USUAL:
-		cluster_hear_usual(cluster, node, type, bytes, length);
+		baseline_sync_receive(cluster, node, type, bytes, length);
 		break;
 	default:
 		handle_text(cluster, node, type, bytes, length);
@@ -306,15 +306,15 @@ run_periodic_checks(uv_timer_t *timer)
 	int64_t late_ms = (int64_t)(now_ms - cluster->due_ms);
 
 	cluster->due_ms = now_ms + LOOK_MS;
-	cluster_look(cluster, late_ms);
-	cluster_give_up_requests(cluster, NULL);
-	cluster_outer_look(cluster);
+	liveness_check_nodes(cluster, late_ms);
+	cluster_forward_fail_requests(cluster, NULL);
+	external_address_check(cluster);
 	cluster_roster_look(cluster);
 	cluster_leader_look(cluster);
-	cluster_usual_look(cluster);
+	baseline_sync_send(cluster);
 	cluster_epoch_look(cluster);
-	cluster_seats_look(cluster);
-	cluster_mended_look(cluster);
+	roles_assign(cluster);
+	repair_audit_send(cluster);
 	cluster_view_look(cluster);
 	cluster_authority_look(cluster);
 	cluster_certificate_look(cluster);
@@ -323,7 +323,7 @@ run_periodic_checks(uv_timer_t *timer)
 static void
 describe_self(struct cluster *cluster)
 {
-	struct about *about = &cluster->about;
+	struct hello *about = &cluster->about;
 
 	snprintf(about->version, sizeof(about->version), "%s",
 	    DROVER_VERSION);
@@ -356,7 +356,7 @@ start_links(struct cluster *cluster, const char *directory,
 	int error;
 
 	cluster_members_prove(cluster);
-	hello = about_write(&cluster->about);
+	hello = hello_encode(&cluster->about);
 	snprintf(detail, LINKS_DETAIL_BYTES, "out of memory");
 	options.hello = hello;
 	error = hello == NULL ? -ENOMEM :
@@ -508,14 +508,14 @@ cluster_has_log(const struct cluster *cluster)
 void
 cluster_say_goodbye(struct cluster *cluster)
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t i;
 
 	for (i = 0; cluster->links != NULL && i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
 		if (!node->linked)
 			continue;
-		cluster_tell_farewell(cluster, node);
+		cluster_report_shutdown(cluster, node);
 		links_drop(cluster->links, node->name, cluster->anew ?
 		    "its core is restarting" : CLUSTER_GOODBYE);
 	}
@@ -526,7 +526,7 @@ cluster_stop(struct cluster *cluster)
 {
 	if (cluster->links == NULL)
 		return;
-	cluster_give_up_requests(cluster, "");
+	cluster_forward_fail_requests(cluster, "");
 	discovery_stop(cluster->discovery);
 	if (cluster->transport != NULL)
 		transport_free(cluster->transport);
@@ -538,7 +538,7 @@ cluster_stop(struct cluster *cluster)
 void
 cluster_free(struct cluster *cluster)
 {
-	known_free(&cluster->known);
+	peers_free(&cluster->known);
 	suspicions_free(&cluster->suspicions);
 	cluster_roster_free(cluster);
 	reported_free(&cluster->whole);

@@ -53,7 +53,7 @@ struct publisher;
 struct replicas;
 struct sample;
 struct step_route;
-struct unusual;
+struct anomalies;
 struct raft_uv_transport;
 
 #define CLUSTER_ADDRESS_BYTES	129
@@ -111,9 +111,9 @@ struct cluster {
 	struct step_route		*route;
 	struct faults			*faults;	/* NULL if out of
 							   memory */
-	struct watch			*watch;		/* NULL if out of
+	struct reconciler		*watch;		/* NULL if out of
 							   memory */
-	struct unusual			*unusual;	/* may be NULL */
+	struct anomalies		*unusual;	/* may be NULL */
 	struct event_sink		*sink;
 	struct event_sink		*applied_sink;	/* for applied
 							   entries */
@@ -128,8 +128,8 @@ struct cluster {
 	struct raft_uv_transport	*transport;
 	struct identity			 identity;
 	int64_t				 expires_s;	/* certificate expiry */
-	struct about			 about;	/* describes this node */
-	struct known			 known;
+	struct hello			 about;	/* describes this node */
+	struct peers			 known;
 	struct suspicions		 suspicions;
 	uv_timer_t			 timer;
 	uint64_t			 due_ms;	/* when the timer is
@@ -249,52 +249,55 @@ void	cluster_begin_anew(struct cluster *cluster, const char *why);
 
 /*
  * report.c: send this node's report.  Call once per tick, after report_take().
- * findings is the result of faults_report(), or NULL.
+ * findings is the result of faults_build_report(), or NULL.
  */
-void	cluster_tell(struct cluster *cluster, const char *findings);
-void	cluster_hear_findings(struct cluster *cluster,
-	    struct known_node *node, const void *bytes, size_t length);
+void	cluster_report_changes(struct cluster *cluster, const char *findings);
+void	cluster_report_receive_findings(struct cluster *cluster,
+	    struct peers_node *node, const void *bytes, size_t length);
 /* Send an event to the view's subscribers, and optionally to the members. */
-void	cluster_tell_event(struct cluster *cluster,
+void	cluster_report_event(struct cluster *cluster,
 	    const struct drover_event *event, bool members);
-void	cluster_tell_all(struct cluster *cluster, struct known_node *node);
-void	cluster_tell_schema(struct cluster *cluster,
-	    const struct known_node *node, enum cluster_message type);
+void	cluster_report_all_rows(struct cluster *cluster,
+	    struct peers_node *node);
+void	cluster_report_schema(struct cluster *cluster,
+	    const struct peers_node *node, enum cluster_message type);
 /* Withdraw the schema before the link is closed; see report_farewell(). */
-void	cluster_tell_farewell(struct cluster *cluster,
-	    const struct known_node *node);
-void	cluster_hear_rows(struct cluster *cluster, struct known_node *node,
-	    const void *bytes, size_t length);
-void	cluster_hear_event(struct cluster *cluster, struct known_node *node,
-	    const void *bytes, size_t length);
+void	cluster_report_shutdown(struct cluster *cluster,
+	    const struct peers_node *node);
+void	cluster_report_receive_rows(struct cluster *cluster,
+	    struct peers_node *node, const void *bytes, size_t length);
+void	cluster_report_receive_event(struct cluster *cluster,
+	    struct peers_node *node, const void *bytes, size_t length);
 
 /* forward.c: implementations of the callbacks in struct api_provider. */
-bool	cluster_answers(const struct cluster *cluster, enum api_scope scope);
-void	cluster_pass(struct cluster *cluster, enum api_scope scope,
+bool	cluster_forward_is_local(const struct cluster *cluster,
+	    enum api_scope scope);
+void	cluster_forward_request(struct cluster *cluster, enum api_scope scope,
 	    const void *bytes, size_t length, api_passed *done, void *context);
-void	cluster_pass_to(struct cluster *cluster, const char *node,
+void	cluster_forward_to_node(struct cluster *cluster, const char *node,
 	    const void *bytes, size_t length, api_passed *done, void *context);
-void	cluster_hear_request(struct cluster *cluster,
-	    struct known_node *node, const void *bytes, size_t length);
-void	cluster_hear_answer(struct cluster *cluster,
-	    struct known_node *node, bool whole, const void *bytes,
+void	cluster_forward_receive_request(struct cluster *cluster,
+	    struct peers_node *node, const void *bytes, size_t length);
+void	cluster_forward_receive_response(struct cluster *cluster,
+	    struct peers_node *node, bool whole, const void *bytes,
 	    size_t length);
 /* Send the bytes, preceded by the number in little-endian byte order. */
-int	cluster_send_numbered(struct cluster *cluster, const char *node,
+int	cluster_forward_send_frame(struct cluster *cluster, const char *node,
 	    enum cluster_message type, uint64_t number, const void *bytes,
 	    size_t length);
 /*
  * Fail the requests that have timed out, and those sent to node, whose link
  * has closed.  An empty name matches all nodes, and NULL matches none.
  */
-void	cluster_give_up_requests(struct cluster *cluster, const char *node);
+void	cluster_forward_fail_requests(struct cluster *cluster,
+	    const char *node);
 
 /* fragment.c: send a response of any length.  The bytes are copied. */
-void	cluster_send_parts(struct cluster *cluster, const char *node,
+void	fragment_send_response(struct cluster *cluster, const char *node,
 	    uint64_t number, const void *bytes, size_t length);
 
 /* Send a step message to a node, or to the leader if node is NULL. */
-void	cluster_pass_step(struct cluster *cluster, const char *node,
+void	cluster_forward_step(struct cluster *cluster, const char *node,
 	    const void *bytes, size_t length);
 
 /* liveness.c */
@@ -304,12 +307,12 @@ void	cluster_pass_step(struct cluster *cluster, const char *node,
  * their defaults, or 0 if none do.  The checks that drover.conf(5) describes
  * under detection are heartbeats, which are sent more often.
  */
-int64_t	cluster_silence_ms(const struct config *config);
-void	cluster_look(struct cluster *cluster, int64_t late_ms);
-void	cluster_hear_ask(struct cluster *cluster, struct known_node *node,
+int64_t	liveness_get_timeout_ms(const struct config *config);
+void	liveness_check_nodes(struct cluster *cluster, int64_t late_ms);
+void	liveness_handle_query(struct cluster *cluster, struct peers_node *node,
 	    const char *name);
-void	cluster_hear_heard(struct cluster *cluster, struct known_node *node,
-	    const char *text);
+void	liveness_handle_response(struct cluster *cluster,
+	    struct peers_node *node, const char *text);
 
 /* rosters.c */
 void	cluster_discover(struct cluster *cluster);
@@ -318,7 +321,7 @@ void	cluster_roster_free(struct cluster *cluster);
 void	cluster_roster_tell(struct cluster *cluster, const char *node);
 void	cluster_roster_look(struct cluster *cluster);
 void	cluster_hear_roster(struct cluster *cluster,
-	    struct known_node *node, const char *text);
+	    struct peers_node *node, const char *text);
 /*
  * Return true if the roster can be trusted.  That is the case if it comes from
  * the log, if most previously known members confirm it, if it has been
@@ -337,28 +340,28 @@ bool	cluster_roster_knows(const struct cluster *cluster,
 	    const struct identity *identity);
 
 /* external_address.c */
-void	cluster_outer_look(struct cluster *cluster);
+void	external_address_check(struct cluster *cluster);
 /* Send the current address, in case the link predates an address change. */
-void	cluster_address_tell(const struct cluster *cluster,
+void	external_address_send(const struct cluster *cluster,
 	    const char *node);
-void	cluster_hear_address(struct known_node *node, const char *text);
+void	external_address_receive(struct peers_node *node, const char *text);
 
 /* members.c */
 /* Add the proof of membership to the hello, if this node has the CA key. */
 void	cluster_members_prove(struct cluster *cluster);
 /* Verify the proof of membership of a node that has just linked. */
 void	cluster_members_meet(struct cluster *cluster,
-	    struct known_node *node);
+	    struct peers_node *node);
 /* Verify all proofs again after the certificate authority has changed. */
 void	cluster_members_doubt(struct cluster *cluster);
 /* Return true if the node is a Raft member, as far as this node knows. */
 bool	cluster_is_member(const struct cluster *cluster,
-	    const struct known_node *node);
+	    const struct peers_node *node);
 /*
  * Return true if the node may send this frame type.  Other frames are dropped.
  */
 bool	cluster_may_say(const struct cluster *cluster,
-	    const struct known_node *node, enum cluster_message type);
+	    const struct peers_node *node, enum cluster_message type);
 /*
  * The struct api_provider callback.  Returns true if the node is a Raft member
  * or will become one automatically.
@@ -385,20 +388,20 @@ bool	cluster_is_removed(struct cluster *cluster,
 	    char line[CLUSTER_REMOVAL_BYTES]);
 
 /* roles.c: describe the quorum for the guards of plans.  Leader only. */
-void	cluster_quorum(const struct cluster *cluster, const char *node,
+void	roles_get_quorum(const struct cluster *cluster, const char *node,
 	    struct healer_quorum *quorum);
-void	cluster_seats_look(struct cluster *cluster);
+void	roles_assign(struct cluster *cluster);
 /* Note another member's event, to avoid repeating advice that it has given. */
-void	cluster_seats_hear(struct cluster *cluster,
+void	roles_note_event(struct cluster *cluster,
 	    const struct drover_event *event);
 /* Order a node to abandon its log and its state. */
-void	cluster_dismiss(struct cluster *cluster, const char *node);
-void	cluster_hear_seat(struct cluster *cluster,
-	    const struct known_node *node, const char *word);
+void	roles_dismiss_node(struct cluster *cluster, const char *node);
+void	roles_handle_command(struct cluster *cluster,
+	    const struct peers_node *node, const char *word);
 /*
  * Abandon the log and restart.  Returns false if the marker cannot be written.
  */
-bool	cluster_leave_seat(struct cluster *cluster);
+bool	roles_abandon_log(struct cluster *cluster);
 
 /* steps.c: run a plan step on behalf of the healer.  Leader only. */
 int	cluster_carry_out(struct cluster *cluster, const struct row_step *step,
@@ -406,11 +409,11 @@ int	cluster_carry_out(struct cluster *cluster, const struct row_step *step,
 
 /* baseline_sync.c */
 /* Request this node's stored baselines from a node that has just linked. */
-void	cluster_usual_ask(const struct cluster *cluster,
-	    const struct known_node *node);
-void	cluster_usual_look(struct cluster *cluster);
-void	cluster_hear_usual(struct cluster *cluster,
-	    const struct known_node *node, enum cluster_message type,
+void	baseline_sync_request(const struct cluster *cluster,
+	    const struct peers_node *node);
+void	baseline_sync_send(struct cluster *cluster);
+void	baseline_sync_receive(struct cluster *cluster,
+	    const struct peers_node *node, enum cluster_message type,
 	    const void *bytes, size_t length);
 
 /* tasks.c: run the leader's tasks.  Call once per tick. */
@@ -438,15 +441,15 @@ void	cluster_authority_tell(const struct cluster *cluster,
 	    const char *node);
 void	cluster_authority_tell_all(const struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns true if it announced an authority. */
-bool	cluster_authority_hear(struct known_node *node, const char *word);
+bool	cluster_authority_hear(struct peers_node *node, const char *word);
 /*
  * Return a node that can sign with this node's authority, or NULL if none is
  * known.  The choice changes after each refusal.
  */
-const struct known_node *cluster_authority_holder(
+const struct peers_node *cluster_authority_holder(
 	    const struct cluster *cluster);
 /* Return a node with a newer authority than this node's, or NULL. */
-const struct known_node *cluster_authority_later(
+const struct peers_node *cluster_authority_later(
 	    const struct cluster *cluster);
 /*
  * Replace the certificate authority.  This is the struct api_provider
@@ -467,7 +470,7 @@ void	cluster_epoch_load(struct cluster *cluster);
  * epoch cannot be saved.
  */
 bool	cluster_epoch_follow(struct cluster *cluster,
-	    const struct known_node *node);
+	    const struct peers_node *node);
 /* Tell the nodes of an earlier epoch whether to keep or abandon their log. */
 void	cluster_epoch_look(struct cluster *cluster);
 /*
@@ -475,7 +478,7 @@ void	cluster_epoch_look(struct cluster *cluster);
  * ignored.
  */
 bool	cluster_epoch_hear(struct cluster *cluster,
-	    struct known_node *node, const char *word);
+	    struct peers_node *node, const char *word);
 /* Append this node's epoch to the refusal that is sent to a removed node. */
 void	cluster_epoch_say(const struct cluster *cluster, char *text,
 	    size_t size);
@@ -489,7 +492,7 @@ bool	cluster_epoch_is_later(const struct cluster *cluster,
  * Return true if the node is in the epoch for which this node gave up its log.
  */
 bool	cluster_epoch_is_awaited(const struct cluster *cluster,
-	    const struct known_node *node);
+	    const struct peers_node *node);
 /*
  * Return true once every known member has either linked or failed to respond.
  */
@@ -504,17 +507,17 @@ bool	cluster_epoch_shares(struct cluster *cluster, const char *name);
  * repair_audit.c: send the repair text to the leader.  Call at each periodic
  * check.
  */
-void	cluster_mended_look(struct cluster *cluster);
+void	repair_audit_send(struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns true if it described a repair. */
-bool	cluster_mended_hear(struct cluster *cluster,
-	    const struct known_node *node, const char *word);
+bool	repair_audit_receive(struct cluster *cluster,
+	    const struct peers_node *node, const char *word);
 
 /* view.c */
 void	cluster_view_look(struct cluster *cluster);
 void	cluster_view_meet(struct cluster *cluster, const char *name);
 void	cluster_hear_view_want(struct cluster *cluster,
-	    struct known_node *node, const char *word);
-void	cluster_hear_view(struct cluster *cluster, struct known_node *node,
+	    struct peers_node *node, const char *word);
+void	cluster_hear_view(struct cluster *cluster, struct peers_node *node,
 	    const void *bytes, size_t length);
 /* Return the age of the view from a member, or -1 if no member supplies one. */
 int64_t	cluster_view_age_ms(const struct cluster *cluster);

@@ -38,11 +38,11 @@
 #define IN_EPOCH	" in epoch "
 /* A MESSAGE_SEAT keyword.  Older versions ignore it. */
 #define EPOCH		"epoch "
-#define EPOCH_BYTES	(ABOUT_RECOVERIES_BYTES + 24)
+#define EPOCH_BYTES	(HELLO_RECOVERIES_BYTES + 24)
 
 /* Parse "EPOCH NUMBER ...". droverctl writes the same format. */
 static void
-read_epoch(const char *text, struct about *about)
+read_epoch(const char *text, struct hello *about)
 {
 	char *recoveries;
 
@@ -53,7 +53,7 @@ read_epoch(const char *text, struct about *about)
 }
 
 static void
-write_epoch(const struct about *about, char text[EPOCH_BYTES])
+write_epoch(const struct hello *about, char text[EPOCH_BYTES])
 {
 	snprintf(text, EPOCH_BYTES, "%016" PRIx64 "%s%s", about->epoch,
 	    about->recoveries[0] != '\0' ? " " : "", about->recoveries);
@@ -71,7 +71,7 @@ cluster_epoch_load(struct cluster *cluster)
 
 /* Save the epoch for the next start. */
 static bool
-save_epoch(const struct cluster *cluster, const struct about *about)
+save_epoch(const struct cluster *cluster, const struct hello *about)
 {
 	char text[EPOCH_BYTES + 1];
 
@@ -95,7 +95,7 @@ parse_number(const char **list)
  * node that has been removed here.  Such a recovery applies only to that node.
  */
 static bool
-is_foreign(const struct cluster *cluster, const struct about *other)
+is_foreign(const struct cluster *cluster, const struct hello *other)
 {
 	const struct shared *shared = cluster->shared;
 	const struct cluster_state *model = shared_model(shared, NULL, NULL);
@@ -125,21 +125,21 @@ is_foreign(const struct cluster *cluster, const struct about *other)
  */
 static void
 yield_to_epoch(struct cluster *cluster, const char *name,
-    const struct about *later)
+    const struct hello *later)
 {
 	if (cluster->anew || cluster->shared->phase == SHARED_OPENING)
 		return;
 	log_warnx("%s has the recovered cluster log; abandoning the local log",
 	    name);
 	if (mark_set(cluster->shared, MARK_YIELDED) == 0 &&
-	    cluster_leave_seat(cluster))
+	    roles_abandon_log(cluster))
 		(void)save_epoch(cluster, later);
 }
 
 /* Return true if the node is in the local Raft configuration. */
 static bool
 is_in_configuration(const struct cluster *cluster,
-    const struct known_node *node)
+    const struct peers_node *node)
 {
 	struct consensus *consensus = cluster->shared->consensus;
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
@@ -157,9 +157,9 @@ is_in_configuration(const struct cluster *cluster,
  * positive value if it is from a later one, and otherwise 0.
  */
 static int
-compare_epochs(const struct cluster *cluster, const struct known_node *node)
+compare_epochs(const struct cluster *cluster, const struct peers_node *node)
 {
-	const struct about *own = &cluster->about, *other = &node->about;
+	const struct hello *own = &cluster->about, *other = &node->about;
 
 	if (!own->has_log || !other->has_log || !other->tells_epoch ||
 	    other->epoch == own->epoch || !cluster_is_member(cluster, node))
@@ -171,7 +171,7 @@ compare_epochs(const struct cluster *cluster, const struct known_node *node)
 bool
 cluster_epoch_is_later(const struct cluster *cluster, const char *name)
 {
-	const struct known_node *node = known_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->known, name);
 
 	return node != NULL && node->linked && node->about.has_log &&
 	    node->about.epoch > cluster->about.epoch;
@@ -179,21 +179,21 @@ cluster_epoch_is_later(const struct cluster *cluster, const char *name)
 
 bool
 cluster_epoch_is_awaited(const struct cluster *cluster,
-    const struct known_node *node)
+    const struct peers_node *node)
 {
 	return cluster->about.epoch != 0 &&
 	    cluster->about.epoch == node->about.epoch;
 }
 
 bool
-cluster_epoch_follow(struct cluster *cluster, const struct known_node *node)
+cluster_epoch_follow(struct cluster *cluster, const struct peers_node *node)
 {
 	return save_epoch(cluster, &node->about);
 }
 
 /* A follower may not have learned yet that the node was added, so it waits. */
 static bool
-may_dismiss(const struct cluster *cluster, struct known_node *node)
+may_dismiss(const struct cluster *cluster, struct peers_node *node)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
@@ -204,7 +204,7 @@ may_dismiss(const struct cluster *cluster, struct known_node *node)
 }
 
 static void
-send_verdict(struct cluster *cluster, struct known_node *node)
+send_verdict(struct cluster *cluster, struct peers_node *node)
 {
 	char text[32] = "none";
 
@@ -219,7 +219,7 @@ send_verdict(struct cluster *cluster, struct known_node *node)
 
 /* Warn once about a node that may have followed a removed node's recovery. */
 static void
-warn_foreign_epoch(struct known_node *node)
+warn_foreign_epoch(struct peers_node *node)
 {
 	if (!node->defied)
 		log_warnx("%s has the log of a removed node and asked this "
@@ -229,7 +229,7 @@ warn_foreign_epoch(struct known_node *node)
 }
 
 bool
-cluster_epoch_hear(struct cluster *cluster, struct known_node *node,
+cluster_epoch_hear(struct cluster *cluster, struct peers_node *node,
     const char *word)
 {
 	int order = compare_epochs(cluster, node);
@@ -261,10 +261,10 @@ cluster_epoch_say(const struct cluster *cluster, char *text, size_t size)
 
 /* Check whether the node refused the link because a later epoch removed us. */
 static void
-check_refusal(struct cluster *cluster, const struct known_node *node)
+check_refusal(struct cluster *cluster, const struct peers_node *node)
 {
 	const char *said = strstr(node->failed, CLUSTER_REMOVED IN_EPOCH);
-	struct about later = { .epoch = 0 };
+	struct hello later = { .epoch = 0 };
 
 	if (said == NULL || node->linked || !cluster->about.has_log ||
 	    !cluster_is_member(cluster, node))
@@ -277,9 +277,9 @@ check_refusal(struct cluster *cluster, const struct known_node *node)
 
 /* Older versions saved only the epoch, so copy the recoveries from a peer. */
 static void
-learn_recoveries(struct cluster *cluster, const struct known_node *node)
+learn_recoveries(struct cluster *cluster, const struct peers_node *node)
 {
-	struct about *own = &cluster->about;
+	struct hello *own = &cluster->about;
 
 	if (own->recoveries[0] != '\0' || node->about.recoveries[0] == '\0' ||
 	    own->epoch == 0 || node->about.epoch != own->epoch ||
@@ -294,7 +294,7 @@ learn_recoveries(struct cluster *cluster, const struct known_node *node)
 void
 cluster_epoch_look(struct cluster *cluster)
 {
-	struct known_node *node;
+	struct peers_node *node;
 	size_t i;
 
 	if (cluster->begun_ms == 0)
@@ -312,7 +312,7 @@ cluster_epoch_look(struct cluster *cluster)
 static bool
 has_met_all(const struct cluster *cluster)
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	const json_t *member;
 	const char *name;
 	bool met = true;
@@ -323,7 +323,7 @@ has_met_all(const struct cluster *cluster)
 		name = json_string_value(json_object_get(member, "name"));
 		if (name == NULL || strcmp(name, cluster->name) == 0)
 			continue;
-		node = known_find(&cluster->known, name);
+		node = peers_find(&cluster->known, name);
 		met = met && node != NULL &&
 		    (node->linked || node->failed[0] != '\0');
 	}
@@ -358,7 +358,7 @@ is_in_doubt(const struct cluster *cluster)
 bool
 cluster_epoch_shares(struct cluster *cluster, const char *name)
 {
-	const struct known_node *node = known_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->known, name);
 	int order = node == NULL ? 0 : compare_epochs(cluster, node);
 
 	if (node == NULL)

@@ -36,7 +36,7 @@ find_external_address(const struct cluster *cluster,
 }
 
 void
-cluster_address_tell(const struct cluster *cluster, const char *node)
+external_address_send(const struct cluster *cluster, const char *node)
 {
 	const char *address = cluster->about.address;
 
@@ -47,7 +47,7 @@ cluster_address_tell(const struct cluster *cluster, const char *node)
 static void
 announce_address(struct cluster *cluster)
 {
-	char *hello = about_write(&cluster->about);
+	char *hello = hello_encode(&cluster->about);
 	size_t i;
 
 	if (hello != NULL)
@@ -55,7 +55,7 @@ announce_address(struct cluster *cluster)
 	free(hello);
 	for (i = 0; i < cluster->known.count; i++)
 		if (cluster->known.nodes[i]->linked)
-			cluster_address_tell(cluster,
+			external_address_send(cluster,
 			    cluster->known.nodes[i]->name);
 }
 
@@ -88,7 +88,7 @@ has_moved(struct cluster *cluster, const char *address)
 }
 
 void
-cluster_outer_look(struct cluster *cluster)
+external_address_check(struct cluster *cluster)
 {
 	uint64_t now_ms = uv_now(cluster->loop);
 	char address[CLUSTER_ADDRESS_BYTES];
@@ -110,7 +110,7 @@ cluster_outer_look(struct cluster *cluster)
 }
 
 void
-cluster_hear_address(struct known_node *node, const char *text)
+external_address_receive(struct peers_node *node, const char *text)
 {
 	if (address_is_sound(text))
 		snprintf(node->about.address, sizeof(node->about.address),

@@ -39,7 +39,7 @@ struct passed_act {
 };
 
 bool
-cluster_answers(const struct cluster *cluster, enum api_scope scope)
+cluster_forward_is_local(const struct cluster *cluster, enum api_scope scope)
 {
 
 	/*
@@ -59,10 +59,10 @@ cluster_answers(const struct cluster *cluster, enum api_scope scope)
  * forwards leader requests from non-member nodes, but only to the leader and
  * never to another member.
  */
-static const struct known_node *
+static const struct peers_node *
 choose_target(const struct cluster *cluster, enum api_scope scope)
 {
-	const struct known_node *node = known_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->known,
 	    cluster->leader);
 	size_t i;
 
@@ -79,7 +79,7 @@ choose_target(const struct cluster *cluster, enum api_scope scope)
 }
 
 int
-cluster_send_numbered(struct cluster *cluster, const char *node,
+cluster_forward_send_frame(struct cluster *cluster, const char *node,
     enum cluster_message type, uint64_t number, const void *bytes,
     size_t length)
 {
@@ -115,7 +115,7 @@ parse_number(const void **bytes, size_t *length, uint64_t *number)
 }
 
 static void
-send_request(struct cluster *cluster, const struct known_node *node, bool leads,
+send_request(struct cluster *cluster, const struct peers_node *node, bool leads,
     const void *bytes, size_t length, api_passed *done, void *done_context)
 {
 	struct cluster_request *request = node == NULL ? NULL :
@@ -132,7 +132,7 @@ send_request(struct cluster *cluster, const struct known_node *node, bool leads,
 	request->leads = leads && strcmp(node->name, cluster->leader) == 0;
 	request->done = done;
 	request->context = done_context;
-	if (cluster_send_numbered(cluster, node->name, MESSAGE_REQUEST,
+	if (cluster_forward_send_frame(cluster, node->name, MESSAGE_REQUEST,
 	    request->number, bytes, length) != 0) {
 		free(request);
 		done(done_context, REPLY_NO_LEADER, NULL, 0);
@@ -157,8 +157,8 @@ has_new_leader(const struct cluster *cluster)
 }
 
 void
-cluster_pass(struct cluster *cluster, enum api_scope scope, const void *bytes,
-    size_t length, api_passed *done, void *done_context)
+cluster_forward_request(struct cluster *cluster, enum api_scope scope,
+    const void *bytes, size_t length, api_passed *done, void *done_context)
 {
 	bool leads = scope == API_SCOPE_LEADER;
 
@@ -170,10 +170,10 @@ cluster_pass(struct cluster *cluster, enum api_scope scope, const void *bytes,
 }
 
 void
-cluster_pass_to(struct cluster *cluster, const char *name, const void *bytes,
-    size_t length, api_passed *done, void *done_context)
+cluster_forward_to_node(struct cluster *cluster, const char *name,
+    const void *bytes, size_t length, api_passed *done, void *done_context)
 {
-	const struct known_node *node = known_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->known,
 	    name);
 
 	send_request(cluster, node != NULL && node->linked ? node : NULL, false,
@@ -210,8 +210,8 @@ add_part(struct cluster_request *request, const void *bytes, size_t length)
 }
 
 void
-cluster_hear_answer(struct cluster *cluster, struct known_node *node,
-    bool whole, const void *bytes, size_t length)
+cluster_forward_receive_response(struct cluster *cluster,
+    struct peers_node *node, bool whole, const void *bytes, size_t length)
 {
 	struct cluster_request **at = &cluster->requests, *request;
 	uint64_t number;
@@ -265,7 +265,7 @@ find_failed_request(struct cluster *cluster, const char *node, uint64_t now_ms)
 }
 
 void
-cluster_give_up_requests(struct cluster *cluster, const char *node)
+cluster_forward_fail_requests(struct cluster *cluster, const char *node)
 {
 	uint64_t now_ms = uv_now(cluster->loop);
 	struct cluster_request **at;
@@ -281,10 +281,10 @@ send_response(void *context, const void *bytes, size_t length)
 	struct cluster *cluster = performing->cluster;
 
 	if (cluster->links != NULL && length > PASSED_ANSWER_BYTES_MAX + 1024)
-		cluster_send_parts(cluster, performing->node,
+		fragment_send_response(cluster, performing->node,
 		    performing->number, bytes, length);
 	else if (cluster->links != NULL)
-		(void)cluster_send_numbered(cluster, performing->node,
+		(void)cluster_forward_send_frame(cluster, performing->node,
 		    MESSAGE_ANSWER, performing->number, bytes, length);
 	/* The requesting node replies only after it has applied the entry. */
 	if (shared_applied(cluster->shared) > performing->applied)
@@ -293,8 +293,8 @@ send_response(void *context, const void *bytes, size_t length)
 }
 
 void
-cluster_hear_request(struct cluster *cluster, struct known_node *node,
-    const void *bytes, size_t length)
+cluster_forward_receive_request(struct cluster *cluster,
+    struct peers_node *node, const void *bytes, size_t length)
 {
 	struct passed_act *performing = calloc(1, sizeof(*performing));
 
@@ -312,8 +312,8 @@ cluster_hear_request(struct cluster *cluster, struct known_node *node,
 }
 
 void
-cluster_pass_step(struct cluster *cluster, const char *node, const void *bytes,
-    size_t length)
+cluster_forward_step(struct cluster *cluster, const char *node,
+    const void *bytes, size_t length)
 {
 	const char *whom = node == NULL ? cluster->leader : node;
 

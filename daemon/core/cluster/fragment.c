@@ -42,7 +42,7 @@ send_part(struct parts *parts)
 {
 	size_t left = parts->length - parts->sent;
 	size_t length = left < PART_BYTES ? left : PART_BYTES;
-	int error = cluster_send_numbered(parts->cluster, parts->node,
+	int error = cluster_forward_send_frame(parts->cluster, parts->node,
 	    length < left ? MESSAGE_ANSWER_PART : MESSAGE_ANSWER,
 	    parts->number, parts->bytes + parts->sent, length);
 
@@ -68,7 +68,7 @@ send_parts(uv_timer_t *timer)
 }
 
 void
-cluster_send_parts(struct cluster *cluster, const char *node,
+fragment_send_response(struct cluster *cluster, const char *node,
     uint64_t number, const void *bytes, size_t length)
 {
 	struct parts *parts = cluster->parts_bytes + length > BYTES_MAX ?

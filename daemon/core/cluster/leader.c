@@ -20,7 +20,7 @@ count_voters(const struct cluster *cluster, int *heard, int *voters)
 {
 	struct consensus *consensus = cluster->shared->consensus;
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t i, count = consensus == NULL ? 0 : consensus_servers(consensus,
 	    servers, CONSENSUS_SERVERS_MAX);
 
@@ -28,7 +28,7 @@ count_voters(const struct cluster *cluster, int *heard, int *voters)
 	for (i = 0; i < count; i++) {
 		if (servers[i].seat != CONSENSUS_SEAT_VOTER)
 			continue;
-		node = known_find(&cluster->known, servers[i].address);
+		node = peers_find(&cluster->known, servers[i].address);
 		(*voters)++;
 		*heard += node != NULL ? node->linked :
 		    strcmp(servers[i].address, cluster->name) == 0;
@@ -42,7 +42,7 @@ cluster_count_voters(const struct cluster *cluster, int *reachable,
 	const struct table_image *nodes = publisher_table(cluster->publisher,
 	    DROVER_TABLE_NODE);
 	const struct drover_node_row *row;
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t slot;
 
 	count_voters(cluster, reachable, voters);
@@ -53,7 +53,7 @@ cluster_count_voters(const struct cluster *cluster, int *reachable,
 		row = (const void *)nodes->rows[slot].row;
 		if (row == NULL || row->role != DROVER_MEMBER_KIND_VOTER)
 			continue;
-		node = known_find(&cluster->known, row->name);
+		node = peers_find(&cluster->known, row->name);
 		(*voters)++;
 		*reachable += node != NULL && node->linked;
 	}
@@ -71,7 +71,7 @@ set_leaderless(struct cluster *cluster)
 static const char *
 find_link_error(const struct cluster *cluster)
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t i;
 
 	for (i = 0; i < cluster->known.count; i++) {
@@ -103,7 +103,7 @@ void
 cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,
     char text[257])
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t i;
 
 	*since_ms = 0;
@@ -178,7 +178,7 @@ check_member_contact(struct cluster *cluster, int64_t now_ms)
 bool
 cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t i, linked = 0, refused = 0;
 
 	for (i = 0; i < cluster->known.count; i++) {

@@ -34,7 +34,7 @@ start_watching(struct cluster *cluster, const struct row_node *row)
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	int64_t age_ms = shared_time_ms(cluster->shared) -
 	    row->state_ms;
-	struct known_node *node = known_add(&cluster->known, row->name);
+	struct peers_node *node = peers_add(&cluster->known, row->name);
 
 	if (node == NULL || (node->suspicion >= 0 &&
 	    node->number == row->number))
@@ -61,7 +61,7 @@ start_watching(struct cluster *cluster, const struct row_node *row)
  */
 static bool
 linked_before_removal(const struct cluster *cluster,
-    const struct known_node *node)
+    const struct peers_node *node)
 {
 	struct link_status status;
 
@@ -75,7 +75,7 @@ linked_before_removal(const struct cluster *cluster,
 static void
 forget_removed(struct cluster *cluster, const struct cluster_state *model)
 {
-	struct known_node *node;
+	struct peers_node *node;
 	size_t i;
 
 	for (i = cluster->known.count; i-- > 0;) {
@@ -91,8 +91,8 @@ forget_removed(struct cluster *cluster, const struct cluster_state *model)
 		    "it was removed from the cluster");
 		links_unwant(cluster->links, node->name);
 		if (cluster->watch != NULL)
-			watch_forget(cluster->watch, node->name);
-		known_forget(&cluster->known, node->name);
+			reconcile_forget_node(cluster->watch, node->name);
+		peers_remove(&cluster->known, node->name);
 	}
 }
 
@@ -100,7 +100,7 @@ static void
 watch_all(struct cluster *cluster, const struct cluster_state *model)
 {
 	const struct row_node *row;
-	struct known_node *node;
+	struct peers_node *node;
 	size_t i;
 
 	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
@@ -118,7 +118,7 @@ watch_all(struct cluster *cluster, const struct cluster_state *model)
 	forget_removed(cluster, model);
 }
 
-static struct known_node *
+static struct peers_node *
 find_by_suspicion(const struct cluster *cluster, int suspicion)
 {
 	size_t i;
@@ -133,8 +133,8 @@ static void
 apply_decision(struct cluster *cluster,
     const struct suspicion_decision *decision)
 {
-	struct known_node *node = find_by_suspicion(cluster, decision->node);
-	const struct known_node *witness = find_by_suspicion(cluster,
+	struct peers_node *node = find_by_suspicion(cluster, decision->node);
+	const struct peers_node *witness = find_by_suspicion(cluster,
 	    decision->witness);
 
 	if (node == NULL)
@@ -155,7 +155,7 @@ apply_decision(struct cluster *cluster,
 static void
 check_machines(struct cluster *cluster, int64_t now_ms)
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	struct link_status status;
 	size_t i;
 
@@ -171,7 +171,7 @@ check_machines(struct cluster *cluster, int64_t now_ms)
 }
 
 static void
-count_links(struct cluster *cluster, const struct known_node *node)
+count_links(struct cluster *cluster, const struct peers_node *node)
 {
 	const struct flight_table *devices =
 	    &node->rows.rows.tables[DROVER_TABLE_DEVICE];
@@ -190,7 +190,7 @@ count_links(struct cluster *cluster, const struct known_node *node)
 }
 
 int64_t
-cluster_silence_ms(const struct config *config)
+liveness_get_timeout_ms(const struct config *config)
 {
 	int64_t silence_ms = 0, checks_ms;
 
@@ -205,7 +205,7 @@ cluster_silence_ms(const struct config *config)
 }
 
 void
-cluster_look(struct cluster *cluster, int64_t late_ms)
+liveness_check_nodes(struct cluster *cluster, int64_t late_ms)
 {
 	const struct cluster_state *model = shared_model(cluster->shared,
 	    NULL, NULL);
@@ -222,17 +222,17 @@ cluster_look(struct cluster *cluster, int64_t late_ms)
 	cluster->suspicions.tells_cut_off =
 	    model_meta(model)->feature_level >= MODEL_FEATURE_LEARNING;
 	cluster->suspicions.silence_ms =
-	    cluster_silence_ms(cluster->config);
+	    liveness_get_timeout_ms(cluster->config);
 	suspicion_late(&cluster->suspicions, late_ms, now_ms);
 	while (suspicion_look(&cluster->suspicions, now_ms, &decision))
 		apply_decision(cluster, &decision);
 }
 
 void
-cluster_hear_ask(struct cluster *cluster, struct known_node *node,
+liveness_handle_query(struct cluster *cluster, struct peers_node *node,
     const char *name)
 {
-	const struct known_node *asked = known_find(&cluster->known, name);
+	const struct peers_node *asked = peers_find(&cluster->known, name);
 	char answer[128];
 	int64_t ago_ms = -1;
 
@@ -245,14 +245,14 @@ cluster_hear_ask(struct cluster *cluster, struct known_node *node,
 }
 
 void
-cluster_hear_heard(struct cluster *cluster, struct known_node *node,
+liveness_handle_response(struct cluster *cluster, struct peers_node *node,
     const char *text)
 {
-	const struct known_node *asked;
+	const struct peers_node *asked;
 	char *name;
 	int64_t ago_ms = strtoll(text, &name, 10);
 
-	asked = *name == ' ' ? known_find(&cluster->known, name + 1) : NULL;
+	asked = *name == ' ' ? peers_find(&cluster->known, name + 1) : NULL;
 	if (asked != NULL && asked->suspicion >= 0 && node->suspicion >= 0)
 		suspicion_answered(&cluster->suspicions, asked->suspicion,
 		    node->suspicion, ago_ms);

@@ -23,7 +23,7 @@
 
 static void
 write_claim(const struct cluster *cluster, const char *node,
-    const struct about *about, char claim[CLAIM_BYTES])
+    const struct hello *about, char claim[CLAIM_BYTES])
 {
 	snprintf(claim, CLAIM_BYTES, "member %s/%s %" PRIu64 " %016" PRIx64,
 	    cluster->identity.cluster, node, about->server, about->epoch);
@@ -32,7 +32,7 @@ write_claim(const struct cluster *cluster, const char *node,
 void
 cluster_members_prove(struct cluster *cluster)
 {
-	struct about *about = &cluster->about;
+	struct hello *about = &cluster->about;
 	char path[PATH_MAX], claim[CLAIM_BYTES], detail[TLS_DETAIL_BYTES];
 	char *hello;
 	int error;
@@ -43,14 +43,14 @@ cluster_members_prove(struct cluster *cluster)
 	if (error != 0 && error != -ENOENT)
 		log_warnx("%s", detail);
 	hello = error != 0 || cluster->links == NULL ? NULL :
-	    about_write(about);
+	    hello_encode(about);
 	if (hello != NULL)
 		(void)links_greet(cluster->links, hello);
 	free(hello);
 }
 
 void
-cluster_members_meet(struct cluster *cluster, struct known_node *node)
+cluster_members_meet(struct cluster *cluster, struct peers_node *node)
 {
 	char path[PATH_MAX], claim[CLAIM_BYTES];
 
@@ -105,7 +105,7 @@ has_whole_log(const struct cluster *cluster)
  * that are explicitly set to plain.
  */
 static bool
-proves_membership(const struct cluster *cluster, const struct known_node *node,
+proves_membership(const struct cluster *cluster, const struct peers_node *node,
     const struct row_node *row)
 {
 	if (!node->proven || (node->about.epoch == cluster->about.epoch &&
@@ -116,7 +116,7 @@ proves_membership(const struct cluster *cluster, const struct known_node *node,
 
 bool
 cluster_is_member(const struct cluster *cluster,
-    const struct known_node *node)
+    const struct peers_node *node)
 {
 	const struct cluster_state *model = shared_model(cluster->shared, NULL,
 	    NULL);
@@ -140,7 +140,7 @@ cluster_is_member(const struct cluster *cluster,
 }
 
 bool
-cluster_may_say(const struct cluster *cluster, const struct known_node *node,
+cluster_may_say(const struct cluster *cluster, const struct peers_node *node,
     enum cluster_message type)
 {
 	switch (type) {
@@ -158,7 +158,7 @@ cluster_trusts(struct cluster *cluster, const char *name)
 {
 	const struct cluster_state *model = shared_model(cluster->shared, NULL,
 	    NULL);
-	const struct known_node *known = known_find(&cluster->known,
+	const struct peers_node *known = peers_find(&cluster->known,
 	    name);
 	const struct row_node *node;
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];

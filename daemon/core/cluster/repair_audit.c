@@ -18,7 +18,7 @@
 #define AGAIN_MS	10000
 
 void
-cluster_mended_look(struct cluster *cluster)
+repair_audit_send(struct cluster *cluster)
 {
 	const struct shared *shared = cluster->shared;
 	uint64_t now_ms = uv_now(cluster->loop);
@@ -43,7 +43,7 @@ proposal_done(void *context, const struct rules_result *result)
 }
 
 bool
-cluster_mended_hear(struct cluster *cluster, const struct known_node *node,
+repair_audit_receive(struct cluster *cluster, const struct peers_node *node,
     const char *word)
 {
 	struct entry entry = { .kind = ENTRY_STATE_MENDED };

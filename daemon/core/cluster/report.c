@@ -19,7 +19,7 @@
 #define NEWS_MS		5000
 
 static void
-send_findings(struct cluster *cluster, const struct known_node *node,
+send_findings(struct cluster *cluster, const struct peers_node *node,
     const char *findings)
 {
 	if (findings != NULL)
@@ -29,7 +29,7 @@ send_findings(struct cluster *cluster, const struct known_node *node,
 
 /* Send the schema before the first rows if the peer's schema differs. */
 void
-cluster_tell_schema(struct cluster *cluster, const struct known_node *node,
+cluster_report_schema(struct cluster *cluster, const struct peers_node *node,
     enum cluster_message type)
 {
 	struct flight_record *record;
@@ -44,7 +44,7 @@ cluster_tell_schema(struct cluster *cluster, const struct known_node *node,
 }
 
 void
-cluster_tell_farewell(struct cluster *cluster, const struct known_node *node)
+cluster_report_shutdown(struct cluster *cluster, const struct peers_node *node)
 {
 	struct flight_record *record;
 
@@ -60,10 +60,10 @@ cluster_tell_farewell(struct cluster *cluster, const struct known_node *node)
 	free(record);
 }
 
-static struct telling_link
-link_to(const struct cluster *cluster, const struct known_node *node)
+static struct report_stream_link
+link_to(const struct cluster *cluster, const struct peers_node *node)
 {
-	return (struct telling_link){ cluster->links, node->name,
+	return (struct report_stream_link){ cluster->links, node->name,
 		MESSAGE_ROWS };
 }
 
@@ -79,51 +79,52 @@ is_report_ready(const struct cluster *cluster)
 }
 
 void
-cluster_tell_all(struct cluster *cluster, struct known_node *node)
+cluster_report_all_rows(struct cluster *cluster, struct peers_node *node)
 {
 	struct faults *faults = cluster->faults;
-	struct telling_link link = link_to(cluster, node);
-	struct telling_all all = { .count = 0 };
+	struct report_stream_link link = link_to(cluster, node);
+	struct report_stream_full all = { .count = 0 };
 
 	if (!node->about.has_log || !is_report_ready(cluster))
 		return;
-	cluster_tell_schema(cluster, node, MESSAGE_ROWS);
-	node->told = telling_begin(&node->telling, &link,
+	cluster_report_schema(cluster, node, MESSAGE_ROWS);
+	node->told = report_stream_start(&node->telling, &link,
 	    cluster->report, &all) == 0;
-	telling_all_drop(&all);
+	report_stream_release_full(&all);
 	if (faults != NULL)
-		send_findings(cluster, node, faults_report_whole(faults));
+		send_findings(cluster, node, faults_build_full_report(faults));
 }
 
 void
-cluster_tell(struct cluster *cluster, const char *findings)
+cluster_report_changes(struct cluster *cluster, const char *findings)
 {
-	struct telling_record *step;
-	struct telling_link link;
-	struct known_node *node;
+	struct report_stream_record *step;
+	struct report_stream_link link;
+	struct peers_node *node;
 	size_t i;
 
 	if (cluster->links == NULL)
 		return;
-	step = telling_record(report_step(cluster->report));
+	step = report_stream_wrap(report_step(cluster->report));
 	for (i = 0; i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
 		if (!node->linked || !node->about.has_log)
 			continue;
 		if (!node->told) {
-			cluster_tell_all(cluster, node);
+			cluster_report_all_rows(cluster, node);
 			continue;
 		}
 		link = link_to(cluster, node);
-		node->told = telling_step(&node->telling, &link, step) == 0;
+		node->told = report_stream_send(&node->telling, &link,
+		    step) == 0;
 		send_findings(cluster, node, findings);
 	}
-	telling_drop(step);
+	report_stream_release(step);
 }
 
 /* Rate-limit the requests, because records already in transit also fail. */
 static void
-request_resend(struct cluster *cluster, struct known_node *node)
+request_resend(struct cluster *cluster, struct peers_node *node)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
@@ -135,18 +136,18 @@ request_resend(struct cluster *cluster, struct known_node *node)
 }
 
 void
-cluster_hear_findings(struct cluster *cluster, struct known_node *node,
-    const void *bytes, size_t length)
+cluster_report_receive_findings(struct cluster *cluster,
+    struct peers_node *node, const void *bytes, size_t length)
 {
 
 	if (cluster->watch != NULL &&
-	    watch_take(cluster->watch, node->name, bytes, length,
+	    reconcile_store_report(cluster->watch, node->name, bytes, length,
 		cluster->sample->boottime_ns / 1000000) == -ESTALE)
 		request_resend(cluster, node);
 }
 
 void
-cluster_hear_rows(struct cluster *cluster, struct known_node *node,
+cluster_report_receive_rows(struct cluster *cluster, struct peers_node *node,
     const void *bytes, size_t length)
 {
 	if (reported_take(&node->rows, bytes, length) != 0)
@@ -168,10 +169,10 @@ encode_event(const struct drover_event *event)
 }
 
 void
-cluster_tell_event(struct cluster *cluster, const struct drover_event *event,
+cluster_report_event(struct cluster *cluster, const struct drover_event *event,
     bool members)
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	char *text = NULL;
 	size_t i;
 
@@ -200,7 +201,7 @@ parse_string(const json_t *object, const char *name, char *text, size_t room)
 }
 
 void
-cluster_hear_event(struct cluster *cluster, struct known_node *node,
+cluster_report_receive_event(struct cluster *cluster, struct peers_node *node,
     const void *bytes, size_t length)
 {
 	json_t *object = json_loadb(bytes, length, JSON_REJECT_DUPLICATES,
@@ -229,9 +230,9 @@ cluster_hear_event(struct cluster *cluster, struct known_node *node,
 			    node->name);
 		publisher_foreign(cluster->publisher, &event);
 		if (cluster_is_member(cluster, node))
-			cluster_seats_hear(cluster, &event);
+			roles_note_event(cluster, &event);
 		if (cluster->about.has_log)
-			cluster_tell_event(cluster, &event, false);
+			cluster_report_event(cluster, &event, false);
 	}
 	json_decref(object);
 }

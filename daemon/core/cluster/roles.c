@@ -65,7 +65,7 @@ send_seat(struct cluster *cluster, const char *node, const char *word)
 }
 
 void
-cluster_dismiss(struct cluster *cluster, const char *node)
+roles_dismiss_node(struct cluster *cluster, const char *node)
 {
 	send_seat(cluster, node, "none");
 }
@@ -87,7 +87,7 @@ static void
 add_member(struct cluster *cluster, const struct seats *seats, const char *name)
 {
 	struct consensus *consensus = cluster->shared->consensus;
-	const struct known_node *node = known_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->known, name);
 	const struct consensus_server *server = find_server(seats, name);
 
 	if (node == NULL || !node->linked)
@@ -167,7 +167,7 @@ get_member_kind(const struct consensus_server *server)
 static bool
 is_too_old(const struct cluster *cluster, const char *name)
 {
-	const struct known_node *node = known_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->known, name);
 
 	return node != NULL && node->linked && node->about.level <
 	    model_meta(cluster->shared->model)->feature_level;
@@ -177,7 +177,7 @@ is_too_old(const struct cluster *cluster, const char *name)
 static bool
 only_dials(const struct cluster *cluster, const struct row_node *row)
 {
-	const struct known_node *node = known_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->known,
 	    row->name);
 
 	if (strcmp(row->name, cluster->name) == 0)
@@ -261,7 +261,7 @@ fill_role_node(struct cluster *cluster, const struct seats *seats,
 
 /* A server that lost acknowledged entries must rejoin under a new id. */
 static void
-dismiss_if_entries_lost(struct cluster *cluster, const struct known_node *node,
+dismiss_if_entries_lost(struct cluster *cluster, const struct peers_node *node,
     const struct consensus_server *server)
 {
 	if (!server->lost_entries || node == NULL || !node->linked ||
@@ -269,7 +269,7 @@ dismiss_if_entries_lost(struct cluster *cluster, const struct known_node *node,
 		return;
 	log_warnx("%s has lost entries that it had acknowledged; ordering it "
 	    "to abandon its log", server->address);
-	cluster_dismiss(cluster, server->address);
+	roles_dismiss_node(cluster, server->address);
 }
 
 /*
@@ -281,12 +281,12 @@ remove_stale(struct cluster *cluster, const struct seats *seats,
     const struct cluster_state *model)
 {
 	const struct consensus_server *server;
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t i;
 
 	for (i = 0; i < seats->server_count; i++) {
 		server = &seats->servers[i];
-		node = known_find(&cluster->known, server->address);
+		node = peers_find(&cluster->known, server->address);
 		dismiss_if_entries_lost(cluster, node, server);
 		if (strcmp(server->address, cluster->name) == 0 ||
 		    (model_node(model, server->address) != NULL &&
@@ -312,7 +312,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 	const struct config *config = cluster->config;
 	bool full = seats->server_count >=
 	    config->cluster.voters + config->cluster.standbys;
-	const struct known_node *node;
+	const struct peers_node *node;
 	const struct row_node *row;
 	size_t i;
 
@@ -333,7 +333,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 static void
 advise_zone(const struct cluster *cluster, const char *name, const char *why)
 {
-	struct known_node *node = known_find(&cluster->known, name);
+	struct peers_node *node = peers_find(&cluster->known, name);
 	char object[80];
 
 	if (node == NULL || node->zone_told)
@@ -362,17 +362,17 @@ advise_names(struct cluster *cluster, const struct cluster_state *model)
 }
 
 void
-cluster_seats_hear(struct cluster *cluster, const struct drover_event *event)
+roles_note_event(struct cluster *cluster, const struct drover_event *event)
 {
 	static const char prefix[] = "node/";
-	struct known_node *node;
+	struct peers_node *node;
 
 	if (strcmp(event->kind, event_kind(EVENT_SEAT_FREE)->kind) == 0)
 		cluster->lacks_names = true;
 	if (strcmp(event->kind, event_kind(EVENT_SEAT_ZONE)->kind) != 0 ||
 	    strncmp(event->object, prefix, sizeof(prefix) - 1) != 0)
 		return;
-	node = known_find(&cluster->known, event->object + sizeof(prefix) - 1);
+	node = peers_find(&cluster->known, event->object + sizeof(prefix) - 1);
 	if (node != NULL)
 		node->zone_told = true;
 }
@@ -411,7 +411,7 @@ review_roles(struct cluster *cluster, struct seats *seats,
 }
 
 void
-cluster_seats_look(struct cluster *cluster)
+roles_assign(struct cluster *cluster)
 {
 	const struct shared *shared = cluster->shared;
 	const struct cluster_state *model = shared_model(shared, NULL, NULL);
@@ -436,7 +436,7 @@ cluster_seats_look(struct cluster *cluster)
 
 /* A voter is reachable if it has recently responded to the leader. */
 void
-cluster_quorum(const struct cluster *cluster, const char *node,
+roles_get_quorum(const struct cluster *cluster, const char *node,
     struct healer_quorum *quorum)
 {
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
@@ -464,7 +464,7 @@ cluster_quorum(const struct cluster *cluster, const char *node,
 }
 
 bool
-cluster_leave_seat(struct cluster *cluster)
+roles_abandon_log(struct cluster *cluster)
 {
 	struct shared *shared = cluster->shared;
 
@@ -495,7 +495,7 @@ is_led_by_another(const struct cluster *cluster, const char *name)
  * first.  Otherwise a removed node with its own log could take over this node.
  */
 void
-cluster_hear_seat(struct cluster *cluster, const struct known_node *node,
+roles_handle_command(struct cluster *cluster, const struct peers_node *node,
     const char *word)
 {
 	bool has_log = cluster->about.has_log;
@@ -509,6 +509,6 @@ cluster_hear_seat(struct cluster *cluster, const struct known_node *node,
 			    "this node is becoming a Raft member");
 	} else if (strcmp(word, "none") == 0 && has_log &&
 	    !is_led_by_another(cluster, node->name)) {
-		(void)cluster_leave_seat(cluster);
+		(void)roles_abandon_log(cluster);
 	}
 }

@@ -109,7 +109,7 @@ dial_members(struct cluster *cluster, const json_t *roster)
 static void
 drop_former_members(struct cluster *cluster)
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t i;
 
 	for (i = 0; i < cluster->known.count; i++) {
@@ -192,7 +192,7 @@ cluster_roster_free(struct cluster *cluster)
  * Return true if the node is a saved member, and not another of the same name.
  */
 static bool
-is_saved_member(const struct cluster *cluster, const struct known_node *node)
+is_saved_member(const struct cluster *cluster, const struct peers_node *node)
 {
 	struct identity identity = { .number = 0 };
 	struct link_status status;
@@ -211,7 +211,7 @@ is_saved_member(const struct cluster *cluster, const struct known_node *node)
 static size_t
 count_supporters(const struct cluster *cluster, const json_t *roster)
 {
-	const struct known_node *node;
+	const struct peers_node *node;
 	size_t i, count = 0;
 
 	for (i = 0; i < cluster->known.count; i++) {
@@ -235,7 +235,7 @@ is_majority(const struct cluster *cluster, size_t tellers)
  * wins even with a lower index, which can result from restoring a backup.
  */
 static bool
-is_better_roster(const struct cluster *cluster, const struct known_node *node)
+is_better_roster(const struct cluster *cluster, const struct peers_node *node)
 {
 	size_t now = count_supporters(cluster, cluster->roster);
 	size_t then = count_supporters(cluster, node->roster);
@@ -248,7 +248,7 @@ is_better_roster(const struct cluster *cluster, const struct known_node *node)
 }
 
 void
-cluster_hear_roster(struct cluster *cluster, struct known_node *node,
+cluster_hear_roster(struct cluster *cluster, struct peers_node *node,
     const char *text)
 {
 	json_t *roster = roster_read(text);
@@ -281,7 +281,7 @@ is_unopposed(const struct cluster *cluster, uint64_t span_ms)
 static void
 review_roster(struct cluster *cluster)
 {
-	const struct known_node *node, *news = NULL;
+	const struct peers_node *node, *news = NULL;
 	bool told = false, opposed = false;
 	size_t i;
 

@@ -64,7 +64,7 @@ static int
 repair_replica(struct cluster *cluster, const struct row_step *step,
     char text[257])
 {
-	const struct known_node *node = known_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->known,
 	    step->target);
 	const struct drover_member_row *row = find_member_row(cluster,
 	    step->target);
@@ -77,7 +77,7 @@ repair_replica(struct cluster *cluster, const struct row_step *step,
 	if (node == NULL || !node->linked)
 		return GOES_ON;
 	if (node->about.has_log && (row == NULL || row->diverged)) {
-		cluster_dismiss(cluster, step->target);
+		roles_dismiss_node(cluster, step->target);
 		return GOES_ON;
 	}
 	snprintf(text, 257, node->about.has_log ?

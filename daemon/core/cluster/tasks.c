@@ -24,7 +24,7 @@ get_member_kind(const struct consensus_server *servers, size_t count,
 }
 
 static struct leader_tasks_node
-node_from_about(const char *name, const struct about *about)
+node_from_about(const char *name, const struct hello *about)
 {
 	return (struct leader_tasks_node){ .name = name,
 		.address = about->address,
@@ -36,7 +36,7 @@ node_from_about(const char *name, const struct about *about)
 
 /* Return the node's own node row, or NULL if it has not reported one yet. */
 static const struct drover_node_row *
-reported_row(const struct known_node *node)
+reported_row(const struct peers_node *node)
 {
 	const struct flight_table *table =
 	    &node->rows.rows.tables[DROVER_TABLE_NODE];
@@ -50,7 +50,7 @@ reported_row(const struct known_node *node)
  * yet.
  */
 static enum node_found
-get_observed_state(const struct known_node *node, const struct row_node *row)
+get_observed_state(const struct peers_node *node, const struct row_node *row)
 {
 	if (row != NULL && row->number != node->number)
 		return NODE_UNKNOWN;
@@ -68,7 +68,7 @@ get_observed_state(const struct known_node *node, const struct row_node *row)
 
 /* Return the key to pin for a node that has none yet, and otherwise "". */
 static const char *
-get_key_to_pin(const struct cluster *cluster, struct known_node *node,
+get_key_to_pin(const struct cluster *cluster, struct peers_node *node,
     const struct row_node *row)
 {
 	const struct cluster_state *model = cluster->shared->model;
@@ -100,7 +100,7 @@ group_requests(const struct cluster *cluster, const char *name)
 }
 
 static struct leader_tasks_node
-describe_node(const struct cluster *cluster, struct known_node *node)
+describe_node(const struct cluster *cluster, struct peers_node *node)
 {
 	const struct cluster_state *model = shared_model(cluster->shared, NULL,
 	    NULL);

@@ -49,11 +49,11 @@ clear_metrics(struct drover_node_row *row)
  * Return this member's own verdict on a node.  Returns NULL if there is a
  * leader, because its verdict in the shared state then applies.
  */
-static const struct known_node *
+static const struct peers_node *
 local_verdict(const struct cluster *cluster, const char *name)
 {
-	const struct known_node *node = cluster->leader[0] != '\0' ? NULL :
-	    known_find(&cluster->known, name);
+	const struct peers_node *node = cluster->leader[0] != '\0' ? NULL :
+	    peers_find(&cluster->known, name);
 
 	return node == NULL || node->suspicion < 0 ? NULL : node;
 }
@@ -63,7 +63,7 @@ get_node_state(const struct cluster *cluster, const char *name)
 {
 	const struct cluster_state *model = shared_model(cluster->shared,
 	    NULL, NULL);
-	const struct known_node *here = local_verdict(cluster, name);
+	const struct peers_node *here = local_verdict(cluster, name);
 	const struct row_node *row = model == NULL ? NULL :
 	    model_node(model, name);
 
@@ -80,7 +80,7 @@ static void
 adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 {
 	enum drover_node_state state = get_node_state(cluster, row->name);
-	const struct known_node *here = local_verdict(cluster, row->name);
+	const struct peers_node *here = local_verdict(cluster, row->name);
 
 	row->state = (uint8_t)state;
 	if (state != DROVER_NODE_STATE_UP)
@@ -100,7 +100,7 @@ adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 static bool
 adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 {
-	const struct known_node *node = known_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->known,
 	    row->name);
 	const struct cluster_state *model = shared_model(cluster->shared,
 	    NULL, NULL);
@@ -234,7 +234,7 @@ add_silent_node(struct cluster *cluster, const struct row_node *node)
 static bool
 has_reported(const struct cluster *cluster, const char *name)
 {
-	const struct known_node *node = known_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->known, name);
 
 	return strcmp(name, cluster->name) == 0 ||
 	    (node != NULL && node->rows.rows.tables[DROVER_TABLE_NODE].used >
@@ -247,7 +247,7 @@ merge_reported(struct cluster *cluster)
 	const struct cluster_state *model = shared_model(cluster->shared,
 	    NULL, NULL);
 	const struct row_node *row;
-	const struct known_node *node;
+	const struct peers_node *node;
 	struct reported_rows reported;
 	size_t i;
 	int error = 0;
@@ -439,16 +439,16 @@ cluster_merge(struct cluster *cluster)
 static void
 send_queued_parts(struct cluster *cluster)
 {
-	struct telling_link link;
-	struct known_node *node;
+	struct report_stream_link link;
+	struct peers_node *node;
 	size_t i;
 
 	for (i = 0; i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
-		link = (struct telling_link){ cluster->links, node->name,
+		link = (struct report_stream_link){ cluster->links, node->name,
 			MESSAGE_VIEW };
 		if (node->linked && node->viewed)
-			node->viewed = telling_step(&node->viewing, &link,
+			node->viewed = report_stream_send(&node->viewing, &link,
 			    NULL) == 0;
 	}
 }
@@ -456,10 +456,10 @@ send_queued_parts(struct cluster *cluster)
 void
 cluster_view_tell(struct cluster *cluster)
 {
-	struct telling_record *step = NULL;
-	struct telling_all all = { .count = 0 };
-	struct telling_link link;
-	struct known_node *node;
+	struct report_stream_record *step = NULL;
+	struct report_stream_full all = { .count = 0 };
+	struct report_stream_link link;
+	struct peers_node *node;
 	bool taken = false;
 	size_t i;
 
@@ -473,33 +473,33 @@ cluster_view_tell(struct cluster *cluster)
 		if (!taken && report_take(&cluster->view,
 		    cluster->publisher->tables,
 		    cluster->sample->wall_ns) == 0)
-			step = telling_record(report_step(&cluster->view));
+			step = report_stream_wrap(report_step(&cluster->view));
 		taken = true;
-		link = (struct telling_link){ cluster->links, node->name,
+		link = (struct report_stream_link){ cluster->links, node->name,
 			MESSAGE_VIEW };
 		if (!node->viewed)
-			cluster_tell_schema(cluster, node, MESSAGE_VIEW);
+			cluster_report_schema(cluster, node, MESSAGE_VIEW);
 		node->viewed = (node->viewed ?
-		    telling_step(&node->viewing, &link, step) :
-		    telling_begin(&node->viewing, &link, &cluster->view,
+		    report_stream_send(&node->viewing, &link, step) :
+		    report_stream_start(&node->viewing, &link, &cluster->view,
 		    &all)) == 0;
 	}
-	telling_drop(step);
-	telling_all_drop(&all);
+	report_stream_release(step);
+	report_stream_release_full(&all);
 }
 
 void
-cluster_hear_view_want(struct cluster *cluster, struct known_node *node,
+cluster_hear_view_want(struct cluster *cluster, struct peers_node *node,
     const char *word)
 {
 	/* A node that receives its own view from a member does not relay it. */
 	node->views = strcmp(word, "1") == 0 && !uses_remote_view(cluster);
 	node->viewed = false;
-	telling_clear(&node->viewing);
+	report_stream_clear(&node->viewing);
 }
 
 void
-cluster_hear_view(struct cluster *cluster, struct known_node *node,
+cluster_hear_view(struct cluster *cluster, struct peers_node *node,
     const void *bytes, size_t length)
 {
 	if (strcmp(node->name, cluster->viewing) != 0)
@@ -535,10 +535,10 @@ cluster_view_meet(struct cluster *cluster, const char *name)
 }
 
 /* Choose the leader, or the next member after the one that sent nothing. */
-static const struct known_node *
+static const struct peers_node *
 choose_view_source(const struct cluster *cluster, const char *former)
 {
-	const struct known_node *node = known_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->known,
 	    cluster->leader), *first = NULL;
 	size_t i;
 
@@ -560,7 +560,7 @@ choose_view_source(const struct cluster *cluster, const char *former)
 void
 cluster_view_look(struct cluster *cluster)
 {
-	const struct known_node *node = known_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->known,
 	    cluster->viewing);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	bool told = uses_remote_view(cluster);

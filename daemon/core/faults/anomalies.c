@@ -24,7 +24,7 @@
 #define NAMED_SHARE	0.1
 
 static void
-save_baselines(const struct unusual *unusual)
+save_baselines(const struct anomalies *unusual)
 {
 	size_t length;
 	void *bytes = baselines_save(&unusual->baselines, &length);
@@ -39,7 +39,7 @@ save_baselines(const struct unusual *unusual)
 
 /* Returns false if the data is no better than this node's baselines. */
 static bool
-load_baselines(struct unusual *unusual, const void *bytes, size_t length,
+load_baselines(struct anomalies *unusual, const void *bytes, size_t length,
     const char *from)
 {
 	int taken = baselines_take(&unusual->baselines, bytes, length);
@@ -54,15 +54,15 @@ load_baselines(struct unusual *unusual, const void *bytes, size_t length,
 }
 
 void
-unusual_take(struct unusual *unusual, const void *bytes, size_t length,
-    const char *from)
+anomalies_adopt_baselines(struct anomalies *unusual, const void *bytes,
+    size_t length, const char *from)
 {
 	if (load_baselines(unusual, bytes, length, from))
 		save_baselines(unusual);
 }
 
 static bool
-load_file(struct unusual *unusual, const char *ending, const char *from)
+load_file(struct anomalies *unusual, const char *ending, const char *from)
 {
 	size_t length = 0;
 	void *bytes;
@@ -75,7 +75,7 @@ load_file(struct unusual *unusual, const char *ending, const char *from)
 }
 
 static void
-load_learned(struct unusual *unusual)
+load_learned(struct anomalies *unusual)
 {
 	if (load_file(unusual, USUAL_FILE_LEARNED, "the recorded history"))
 		save_baselines(unusual);
@@ -86,7 +86,7 @@ load_learned(struct unusual *unusual)
 static void
 on_learned(void *context, int status, const char *said)
 {
-	struct unusual *unusual = context;
+	struct anomalies *unusual = context;
 
 	unusual->learner = NULL;
 	if (status != 0 || said[0] != '\0')
@@ -96,7 +96,7 @@ on_learned(void *context, int status, const char *said)
 }
 
 static void
-start_learner(struct unusual *unusual, uv_loop_t *loop)
+start_learner(struct anomalies *unusual, uv_loop_t *loop)
 {
 	char program[PROGRAM_PATH_BYTES], series[PROGRAM_PATH_BYTES];
 	char *const words[] = { program, (char *)unusual->state_directory,
@@ -115,7 +115,7 @@ start_learner(struct unusual *unusual, uv_loop_t *loop)
 }
 
 void
-unusual_start(struct unusual *unusual, uv_loop_t *loop, const char *node,
+anomalies_start(struct anomalies *unusual, uv_loop_t *loop, const char *node,
     const char *state_directory, const struct finding_sink *sink)
 {
 	unusual->node = node;
@@ -130,7 +130,7 @@ unusual_start(struct unusual *unusual, uv_loop_t *loop, const char *node,
 }
 
 void
-unusual_stop(struct unusual *unusual)
+anomalies_stop(struct anomalies *unusual)
 {
 	/*
 	 * Saving incomplete baselines would keep the next core from learning.
@@ -144,7 +144,7 @@ unusual_stop(struct unusual *unusual)
 }
 
 static void
-report_alarm(struct unusual *unusual, struct unusual_alarm *alarm,
+report_alarm(struct anomalies *unusual, struct anomalies_alarm *alarm,
     enum finding_edge edge)
 {
 	char object[TARGET_BYTES];
@@ -194,10 +194,10 @@ describe_causes(char *text, size_t size, const char *backend,
 
 /* Update the alarm.  Its finding describes the worst minute so far. */
 static void
-apply_verdict(struct unusual *unusual, const char *backend,
+apply_verdict(struct anomalies *unusual, const char *backend,
     const struct usual_verdict *verdict, int64_t now_ms)
 {
-	struct unusual_alarm *alarm = unusual->alarms;
+	struct anomalies_alarm *alarm = unusual->alarms;
 	struct finding *finding;
 
 	while (alarm < unusual->alarms + unusual->alarm_count &&
@@ -208,7 +208,7 @@ apply_verdict(struct unusual *unusual, const char *backend,
 		    unusual->alarm_count == BASELINES_MAX)
 			return;
 		unusual->alarm_count++;
-		*alarm = (struct unusual_alarm){ .finding = { .number =
+		*alarm = (struct anomalies_alarm){ .finding = { .number =
 			backend[0] == '\0' ? FAULT_UNUSUAL :
 			FAULT_BACKEND_UNUSUAL, .device = "", .metric = "score",
 			.unit = "", .since_ms = now_ms,
@@ -230,7 +230,7 @@ apply_verdict(struct unusual *unusual, const char *backend,
 }
 
 void
-unusual_sample(struct unusual *unusual, const struct sample *sample,
+anomalies_sample(struct anomalies *unusual, const struct sample *sample,
     const struct backend_status *backends, size_t count)
 {
 	int64_t now_ms = sample->boottime_ns / 1000000;
@@ -254,5 +254,5 @@ unusual_sample(struct unusual *unusual, const struct sample *sample,
 		return;
 	if (unusual->save_ms != 0)
 		save_baselines(unusual);
-	unusual->save_ms = now_ms + UNUSUAL_SAVE_MS;
+	unusual->save_ms = now_ms + ANOMALIES_SAVE_MS;
 }

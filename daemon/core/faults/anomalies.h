@@ -20,21 +20,21 @@
 #include "detect/baselines.h"
 #include "detect/finding.h"
 
-#define UNUSUAL_SAVE_MS		3600000
-#define UNUSUAL_SHARE_MS	(6 * 3600000)
+#define ANOMALIES_SAVE_MS	3600000
+#define ANOMALIES_SHARE_MS	(6 * 3600000)
 
-struct unusual_alarm {
+struct anomalies_alarm {
 	char		backend[BASELINE_NAME_BYTES];
 	struct finding	finding;
 	int64_t		judged_ms;	/* time of the last verdict */
 };
 
 /* Must be zeroed before first use.  Times are from CLOCK_BOOTTIME. */
-struct unusual {
+struct anomalies {
 	const char		*node, *state_directory;
 	struct finding_sink	 sink;
 	struct baselines	 baselines;
-	struct unusual_alarm	 alarms[BASELINES_MAX];	/* the active alarms */
+	struct anomalies_alarm	 alarms[BASELINES_MAX];	/* the active alarms */
 	size_t			 alarm_count;
 	struct spawn		*learner;	/* NULL if not running */
 	int64_t			 save_ms;	/* next save; 0 if not
@@ -43,18 +43,18 @@ struct unusual {
 };
 
 /* Load or learn the baselines.  The strings must remain valid. */
-void	unusual_start(struct unusual *unusual, uv_loop_t *loop,
+void	anomalies_start(struct anomalies *unusual, uv_loop_t *loop,
 	    const char *node, const char *state_directory,
 	    const struct finding_sink *sink);
 /* Save and free the baselines. */
-void	unusual_stop(struct unusual *unusual);
-void	unusual_sample(struct unusual *unusual, const struct sample *sample,
+void	anomalies_stop(struct anomalies *unusual);
+void	anomalies_sample(struct anomalies *unusual, const struct sample *sample,
 	    const struct backend_status *backends, size_t count);
 /*
  * Adopt saved baselines if they are better than ours. from is used in log
  * lines.
  */
-void	unusual_take(struct unusual *unusual, const void *bytes, size_t length,
-	    const char *from);
+void	anomalies_adopt_baselines(struct anomalies *unusual, const void *bytes,
+	    size_t length, const char *from);
 
 #endif

@@ -21,7 +21,7 @@ mark_cut(char *text, size_t size)
 }
 
 void
-escalation_text(char text[ESCALATION_TEXT_BYTES], const char *what,
+escalation_join(char text[ESCALATION_TEXT_BYTES], const char *what,
     const char *why)
 {
 	int length = snprintf(text, ESCALATION_TEXT_BYTES, "%s%s%s", what,
@@ -39,7 +39,7 @@ escalation_copy(char *to, size_t size, const char *text)
 }
 
 const char *
-escalation_why(const char *text)
+escalation_get_reason(const char *text)
 {
 	const char *between = strstr(text, BETWEEN);
 
@@ -47,7 +47,7 @@ escalation_why(const char *text)
 }
 
 void
-escalation_what(char what[ESCALATION_TEXT_BYTES], const char *text)
+escalation_get_symptom(char what[ESCALATION_TEXT_BYTES], const char *text)
 {
 	const char *between = strstr(text, BETWEEN);
 

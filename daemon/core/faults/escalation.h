@@ -14,13 +14,14 @@
 /*
  * Join the two parts.  Text that does not fit is truncated at a word boundary.
  */
-void	escalation_text(char text[ESCALATION_TEXT_BYTES], const char *what,
+void	escalation_join(char text[ESCALATION_TEXT_BYTES], const char *what,
 	    const char *why);
 /* Copy a text, truncating it in the same way. size must exceed one word. */
 void	escalation_copy(char *to, size_t size, const char *text);
 /* Return the second part of the text, or "" if it has none. */
-const char *escalation_why(const char *text);
+const char *escalation_get_reason(const char *text);
 /* Copy the first part of the text. */
-void	escalation_what(char what[ESCALATION_TEXT_BYTES], const char *text);
+void	escalation_get_symptom(char what[ESCALATION_TEXT_BYTES],
+	    const char *text);
 
 #endif

@@ -32,7 +32,7 @@ forget_all(struct faults *faults)
 }
 
 void
-faults_pace(struct faults *faults, int64_t interval_ms)
+faults_set_interval(struct faults *faults, int64_t interval_ms)
 {
 	int64_t gap_ms = GAP_INTERVALS * interval_ms;
 
@@ -45,7 +45,7 @@ faults_pace(struct faults *faults, int64_t interval_ms)
 }
 
 void
-faults_level(struct faults *faults, int64_t level)
+faults_set_level(struct faults *faults, int64_t level)
 {
 	if (level == faults->findings.level)
 		return;
@@ -75,14 +75,14 @@ write_report(const struct faults *faults, char **text, bool whole)
 }
 
 const char *
-faults_report_whole(struct faults *faults)
+faults_build_full_report(struct faults *faults)
 {
 	return faults->findings.run == 0 ? NULL :
 	    write_report(faults, &faults->whole, true);
 }
 
 const char *
-faults_report(struct faults *faults)
+faults_build_report(struct faults *faults)
 {
 	const struct findings *findings = &faults->findings;
 	int64_t now_ms = faults->looked_ms;

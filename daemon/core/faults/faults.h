@@ -46,39 +46,40 @@ void	faults_free(struct faults *faults);
  * The state is saved there periodically and by faults_free().  An unusable
  * file is logged and replaced.
  */
-void	faults_keep_in(struct faults *faults, const char *directory);
+void	faults_load_state(struct faults *faults, const char *directory);
 /* Read the round-trip times to other nodes from the member table. */
-void	faults_hear(struct faults *faults, const struct table_image *members);
+void	faults_read_round_trips(struct faults *faults,
+	    const struct table_image *members);
 
 /*
  * Set the sample interval.  Samples much further apart form a gap, across
  * which no condition persists.  If this changes the gap length, the detectors
  * restart.
  */
-void	faults_pace(struct faults *faults, int64_t interval_ms);
+void	faults_set_interval(struct faults *faults, int64_t interval_ms);
 
 /*
  * Set the configuration, which selects the predictors and lists the models
  * that each backend should have loaded (backends[].models). config must remain
  * valid until the next call.
  */
-void	faults_want(struct faults *faults, const struct config *config);
+void	faults_set_config(struct faults *faults, const struct config *config);
 
 /*
  * Set the cluster's feature level.  Newer classes are detected but not
  * reported.
  */
-void	faults_level(struct faults *faults, int64_t level);
+void	faults_set_level(struct faults *faults, int64_t level);
 
 /*
  * Set the replicas that this node's backends should receive. copies must
  * remain valid until the next call.
  */
-void	faults_want_copies(struct faults *faults,
+void	faults_set_replicas(struct faults *faults,
 	    const struct copy_wanted *copies, size_t count);
 
 /* The observations that accompany the host sample. */
-struct faults_seen {
+struct faults_input {
 	const struct sample_device	*gpus;
 	size_t				 gpu_count;
 	const struct backend_status	*backends;
@@ -89,15 +90,15 @@ struct faults_seen {
 
 /* Run the detectors on a sample.  Times are from CLOCK_BOOTTIME. */
 void	faults_sample(struct faults *faults, const struct sample *sample,
-	    const struct faults_seen *seen);
+	    const struct faults_input *seen);
 /* After a sample, copy the message of each crashed backend into its finding. */
-void	faults_explain(struct faults *faults,
+void	faults_explain_crashes(struct faults *faults,
 	    const struct table_image *backends);
 /* After a sample, make the model.failing findings match the router's rows. */
 void	faults_check_failing(struct faults *faults,
 	    const struct progress_row *rows, size_t count);
 /* Accept a finding from another detector; usable as a struct finding_sink. */
-void	faults_found(void *faults, const struct finding *finding);
+void	faults_add_finding(void *faults, const struct finding *finding);
 /* Return true if a canary would help to judge the backend. */
 bool	faults_want_canary(const struct faults *faults,
 	    const char *backend);
@@ -123,16 +124,16 @@ bool	faults_prove_hang(const struct faults *faults, const char *backend,
 	    const char *model, char *reason, size_t size);
 
 /*
- * Call after each sample.  Returns the report for watch_take() on every
- * member, including this node, or NULL if none is due.  The text is valid
+ * Call after each sample.  Returns the report for reconcile_store_report() on
+ * every member, including this node, or NULL if none is due.  The text is valid
  * until the next call.
  */
-const char *faults_report(struct faults *faults);
+const char *faults_build_report(struct faults *faults);
 /*
- * Return a full report, for a member that is new or whose watch_take()
- * returned -ESTALE.  Returns NULL before the first sample.  The text returned
- * by faults_report() remains valid.
+ * Return a full report, for a member that is new or whose
+ * reconcile_store_report() returned -ESTALE.  Returns NULL before the first
+ * sample.  The text returned by faults_build_report() remains valid.
  */
-const char *faults_report_whole(struct faults *faults);
+const char *faults_build_full_report(struct faults *faults);
 
 #endif

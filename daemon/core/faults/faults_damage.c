@@ -8,24 +8,24 @@ static void
 report_damage(struct faults *faults, const struct backend_status *status,
     const struct scrub_damage *damage)
 {
-	struct looked *looked;
+	struct faults_object *looked;
 	size_t i;
 
 	for (i = 0; backend_traits(status->kind)->manages_models &&
 	    i < status->model_count; i++) {
 		if (!model_name_same(status->models[i].name, damage->model))
 			continue;
-		looked = faults_model(faults, status->name,
+		looked = faults_track_model(faults, status->name,
 		    status->models[i].name);
 		if (looked != NULL)
 			looked->damaged = true;
-		faults_condition(faults, looked, FAULT_MODEL_DAMAGED,
+		faults_set_condition(faults, looked, FAULT_MODEL_DAMAGED,
 		    VERDICT_BAD, damage->text);
 	}
 }
 
 void
-faults_look_at_files(struct faults *faults, const struct faults_seen *seen)
+faults_check_files(struct faults *faults, const struct faults_input *seen)
 {
 	size_t i, j;
 
@@ -38,6 +38,6 @@ faults_look_at_files(struct faults *faults, const struct faults_seen *seen)
 	/* This has no effect on objects that are not models. */
 	for (i = 0; i < faults->looked_count; i++)
 		if (faults->looked[i].seen && !faults->looked[i].damaged)
-			faults_condition(faults, &faults->looked[i],
+			faults_set_condition(faults, &faults->looked[i],
 			    FAULT_MODEL_DAMAGED, VERDICT_GOOD, "");
 }

@@ -109,7 +109,7 @@ record_reached(struct faults *faults, const struct finding *finding,
 }
 
 void
-faults_found(void *context, const struct finding *finding)
+faults_add_finding(void *context, const struct finding *finding)
 {
 	struct faults *faults = context;
 	struct findings *findings = &faults->findings;
@@ -118,7 +118,7 @@ faults_found(void *context, const struct finding *finding)
 
 	if (faults->tap.found != NULL)
 		faults->tap.found(faults->tap.user, finding);
-	finding_place_of(&place, finding->object, finding->device);
+	findings_set_place(&place, finding->object, finding->device);
 	findings->revision++;
 	if (finding->edge == FINDING_REACHED) {
 		record_reached(faults, finding, &place);
@@ -140,10 +140,10 @@ faults_found(void *context, const struct finding *finding)
 		*standing = findings->standing[--findings->standing_count];
 }
 
-static struct looked *
+static struct faults_object *
 add_looked(struct faults *faults, const struct detect_subject *subject)
 {
-	struct looked *more = realloc(faults->looked,
+	struct faults_object *more = realloc(faults->looked,
 	    (faults->looked_count + 1) * sizeof(*more));
 	struct detect_subject paced = *subject;
 
@@ -168,7 +168,7 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	return more;
 }
 
-static struct looked *
+static struct faults_object *
 find_looked(const struct faults *faults, const char *object,
     const char *device)
 {
@@ -182,10 +182,10 @@ find_looked(const struct faults *faults, const char *object,
 }
 
 /* Find or add an object and mark it as seen.  Returns NULL if out of memory. */
-static struct looked *
+static struct faults_object *
 get_object(struct faults *faults, const struct detect_subject *subject)
 {
-	struct looked *looked = find_looked(faults, subject->object,
+	struct faults_object *looked = find_looked(faults, subject->object,
 	    subject->device);
 
 	if (looked == NULL)
@@ -195,14 +195,14 @@ get_object(struct faults *faults, const struct detect_subject *subject)
 	return looked;
 }
 
-static struct looked *
+static struct faults_object *
 step_object(struct faults *faults, const struct detect_subject *subject,
     const double *value, double unclaimed_bytes)
 {
-	const struct finding_sink sink = { faults_found, faults };
+	const struct finding_sink sink = { faults_add_finding, faults };
 	const struct detect_row row = { .at_ms = faults->looked_ms,
 		.value = value, .unclaimed_bytes = unclaimed_bytes };
-	struct looked *looked = get_object(faults, subject);
+	struct faults_object *looked = get_object(faults, subject);
 
 	if (looked == NULL || looked->detect == NULL)
 		return NULL;
@@ -223,7 +223,7 @@ step_device(struct faults *faults, const struct sample_device *device,
 
 static void
 step_devices(struct faults *faults, const struct sample *sample,
-    const struct faults_seen *seen)
+    const struct faults_input *seen)
 {
 	size_t i;
 
@@ -231,7 +231,7 @@ step_devices(struct faults *faults, const struct sample *sample,
 		step_device(faults, &sample->devices[i], NAN);
 	for (i = 0; i < seen->gpu_count; i++)
 		step_device(faults, &seen->gpus[i],
-		    faults_unclaimed(seen, i));
+		    faults_count_unclaimed(seen, i));
 }
 
 static bool
@@ -274,7 +274,7 @@ static const enum judge_canary canaries[] = {
 
 /* Return the load of the busiest GPU, or NaN if unknown. */
 static double
-max_gpu_load(const struct faults_seen *seen)
+max_gpu_load(const struct faults_input *seen)
 {
 	double busy = NAN;
 	size_t i;
@@ -289,7 +289,7 @@ max_gpu_load(const struct faults_seen *seen)
  * applies.
  */
 static double
-get_work_percent(const struct faults_seen *seen,
+get_work_percent(const struct faults_input *seen,
     const struct backend_status *status)
 {
 	return status->value[BACKEND_METRIC_memory_gpu] > 0 ?
@@ -298,7 +298,7 @@ get_work_percent(const struct faults_seen *seen,
 }
 
 static void
-read_clocks(const struct faults_seen *seen, struct judge_row *row)
+read_clocks(const struct faults_input *seen, struct judge_row *row)
 {
 	const double *gpu;
 	double reasons;
@@ -316,11 +316,11 @@ read_clocks(const struct faults_seen *seen, struct judge_row *row)
 }
 
 static void
-step_backend(struct faults *faults, const struct faults_seen *seen,
+step_backend(struct faults *faults, const struct faults_input *seen,
     size_t which)
 {
 	const struct backend_status *status = &seen->backends[which];
-	const struct finding_sink sink = { faults_found, faults };
+	const struct finding_sink sink = { faults_add_finding, faults };
 	char object[TARGET_BYTES];
 	struct detect_subject subject = { .object = object, .device = "",
 		.scope = DROVER_METRIC_SCOPE_BACKEND };
@@ -333,7 +333,7 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 		.wants_key = status->wants_key };
 	struct hang_row hang;
 	double peers_ms[PEERS_MAX];
-	struct looked *looked;
+	struct faults_object *looked;
 
 	row.work_percent = get_work_percent(seen, status);
 	row.peer_count = collect_peer_tpot(seen->backends, seen->backend_count,
@@ -387,8 +387,9 @@ find_wanted_copy(const struct faults *faults, const char *backend,
 	return NULL;
 }
 
-struct looked *
-faults_model(struct faults *faults, const char *backend, const char *model)
+struct faults_object *
+faults_track_model(struct faults *faults, const char *backend,
+    const char *model)
 {
 	char object[TARGET_BYTES];
 	const struct detect_subject subject = { .object = object,
@@ -398,12 +399,12 @@ faults_model(struct faults *faults, const char *backend, const char *model)
 	return get_object(faults, &subject);
 }
 
-struct looked *
+struct faults_object *
 faults_keep_model(struct faults *faults, const char *backend,
     const char *model)
 {
 	char object[TARGET_BYTES];
-	struct looked *looked;
+	struct faults_object *looked;
 
 	target_of_backend(object, faults->node, backend);
 	looked = find_looked(faults, object, model);
@@ -414,10 +415,10 @@ faults_keep_model(struct faults *faults, const char *backend,
 }
 
 void
-faults_condition(struct faults *faults, struct looked *looked,
+faults_set_condition(struct faults *faults, struct faults_object *looked,
     enum fault_class class, enum verdict verdict, const char *text)
 {
-	const struct finding_sink sink = { faults_found, faults };
+	const struct finding_sink sink = { faults_add_finding, faults };
 
 	if (looked != NULL && looked->detect != NULL)
 		(void)detect_condition(looked->detect, class, verdict,
@@ -429,7 +430,7 @@ step_copy(struct faults *faults, const char *backend, const char *model)
 {
 	const struct copy_wanted *copy = find_wanted_copy(faults, backend,
 	    model);
-	struct looked *looked;
+	struct faults_object *looked;
 	char text[80] = "";
 
 	if (copy != NULL && copy->busy)
@@ -440,10 +441,10 @@ step_copy(struct faults *faults, const char *backend, const char *model)
 		snprintf(text, sizeof(text),
 		    "the model has %u of %u wanted replicas",
 		    copy->have, copy->wanted);
-	looked = faults_model(faults, backend, model);
+	looked = faults_track_model(faults, backend, model);
 	if (looked != NULL)
 		looked->wanted = true;
-	faults_condition(faults, looked, FAULT_MODEL_COPIES,
+	faults_set_condition(faults, looked, FAULT_MODEL_COPIES,
 	    copy != NULL ? VERDICT_BAD : VERDICT_GOOD, text);
 }
 
@@ -451,8 +452,8 @@ static void
 step_model(struct faults *faults, const struct backend_status *status,
     const char *model)
 {
-	faults_condition(faults, faults_model(faults, status->name, model),
-	    FAULT_MODEL_MISSING, is_missing(status, model),
+	faults_set_condition(faults, faults_track_model(faults, status->name,
+	    model), FAULT_MODEL_MISSING, is_missing(status, model),
 	    "the model should be loaded but is not");
 	/* The model may also have a replica target. */
 	step_copy(faults, status->name, model);
@@ -478,7 +479,7 @@ step_models(struct faults *faults, const struct backend_status *status,
 }
 
 static void
-step_wanted(struct faults *faults, const struct faults_seen *seen)
+step_wanted(struct faults *faults, const struct faults_input *seen)
 {
 	const struct config *wanted = faults->wanted;
 	size_t i, j;
@@ -495,7 +496,7 @@ step_wanted(struct faults *faults, const struct faults_seen *seen)
 static void
 clear_unwanted(struct faults *faults)
 {
-	struct looked *looked;
+	struct faults_object *looked;
 	size_t i;
 
 	for (i = 0; i < faults->looked_count; i++) {
@@ -503,9 +504,9 @@ clear_unwanted(struct faults *faults)
 		if (looked->wanted || !looked->seen ||
 		    !(looked->gpu_share > 0))
 			continue;
-		faults_condition(faults, looked, FAULT_MODEL_MISSING,
+		faults_set_condition(faults, looked, FAULT_MODEL_MISSING,
 		    VERDICT_GOOD, "");
-		faults_condition(faults, looked, FAULT_MODEL_COPIES,
+		faults_set_condition(faults, looked, FAULT_MODEL_COPIES,
 		    VERDICT_GOOD, "");
 	}
 }
@@ -514,8 +515,8 @@ clear_unwanted(struct faults *faults)
 static void
 forget_gone(struct faults *faults, int64_t now_ms)
 {
-	const struct finding_sink sink = { faults_found, faults };
-	struct looked *looked;
+	const struct finding_sink sink = { faults_add_finding, faults };
+	struct faults_object *looked;
 	size_t i;
 
 	for (i = faults->looked_count; i-- > 0;) {
@@ -535,7 +536,7 @@ static void
 list_predictable(struct faults *faults)
 {
 	struct findings *findings = &faults->findings;
-	const struct looked *looked;
+	const struct faults_object *looked;
 	struct finding_place *more;
 	size_t i;
 
@@ -552,7 +553,7 @@ list_predictable(struct faults *faults)
 		if (more == NULL)
 			return;
 		findings->ahead = more;
-		finding_place_of(&more[findings->ahead_count++],
+		findings_set_place(&more[findings->ahead_count++],
 		    looked->object, looked->device);
 	}
 }
@@ -571,7 +572,7 @@ start_run(struct faults *faults)
 
 void
 faults_sample(struct faults *faults, const struct sample *sample,
-    const struct faults_seen *seen)
+    const struct faults_input *seen)
 {
 	const struct detect_subject node = { .object = faults->node,
 		.device = "", .scope = DROVER_METRIC_SCOPE_NODE };
@@ -588,14 +589,14 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	step_devices(faults, sample, seen);
 	for (i = 0; i < seen->backend_count; i++) {
 		step_backend(faults, seen, i);
-		faults_look_at_gpus(faults, &seen->backends[i]);
+		faults_check_gpus(faults, &seen->backends[i]);
 	}
 	step_wanted(faults, seen);
 	for (i = 0; i < faults->copy_count; i++)
 		step_copy(faults, faults->copies[i].backend,
 		    faults->copies[i].model);
 	clear_unwanted(faults);
-	faults_look_at_files(faults, seen);
+	faults_check_files(faults, seen);
 	forget_gone(faults, faults->looked_ms);
 	if (faults->others)
 		list_predictable(faults);
@@ -604,7 +605,7 @@ faults_sample(struct faults *faults, const struct sample *sample,
 }
 
 void
-faults_want(struct faults *faults, const struct config *config)
+faults_set_config(struct faults *faults, const struct config *config)
 {
 	faults->wanted = config;
 	if (config != NULL)
@@ -612,7 +613,7 @@ faults_want(struct faults *faults, const struct config *config)
 }
 
 void
-faults_want_copies(struct faults *faults, const struct copy_wanted *copies,
+faults_set_replicas(struct faults *faults, const struct copy_wanted *copies,
     size_t count)
 {
 	faults->copies = copies;

@@ -19,7 +19,7 @@ is_failing(const struct faults *faults, const struct finding_standing *standing,
 
 	for (i = 0; i < count; i++) {
 		target_of_backend(object, faults->node, rows[i].backend);
-		finding_place_of(&place, object, rows[i].model);
+		findings_set_place(&place, object, rows[i].model);
 		if (strcmp(place.object, standing->place.object) == 0 &&
 		    strcmp(place.device, standing->place.device) == 0)
 			return true;
@@ -53,7 +53,7 @@ raise_finding(struct faults *faults, const struct progress_row *row)
 	struct finding_place place;
 
 	target_of_backend(object, faults->node, row->backend);
-	finding_place_of(&place, object, row->model);
+	findings_set_place(&place, object, row->model);
 	snprintf(text, sizeof(text), "every request fails: %s", row->error);
 	COPY(finding.text, text);
 	line_make(finding.text);
@@ -65,7 +65,7 @@ raise_finding(struct faults *faults, const struct progress_row *row)
 		return;
 	if (standing != NULL)
 		finding.since_ms = standing->since_ms;
-	faults_found(faults, &finding);
+	faults_add_finding(faults, &finding);
 }
 
 void

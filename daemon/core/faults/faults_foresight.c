@@ -41,7 +41,8 @@ faults_configure(struct faults *faults, const struct config *config)
 
 /* Use the lowest round-trip time, which is unaffected by one stalled peer. */
 void
-faults_hear(struct faults *faults, const struct table_image *members)
+faults_read_round_trips(struct faults *faults,
+    const struct table_image *members)
 {
 	const struct drover_member_row *member;
 	double least_ms = NAN;
@@ -72,7 +73,7 @@ load_state(struct faults *faults)
 }
 
 void
-faults_keep_in(struct faults *faults, const char *directory)
+faults_load_state(struct faults *faults, const char *directory)
 {
 	int error;
 

@@ -23,11 +23,12 @@ check_model(struct faults *faults, const struct backend_status *status,
     const struct backend_model *model)
 {
 	double share = get_gpu_share(model);
-	struct looked *looked;
+	struct faults_object *looked;
 	char text[96];
 	bool fell;
 
-	looked = share > 0 ? faults_model(faults, status->name, model->name) :
+	looked = share > 0 ? faults_track_model(faults, status->name,
+	    model->name) :
 	    faults_keep_model(faults, status->name, model->name);
 	if (looked == NULL)
 		return;
@@ -37,12 +38,12 @@ check_model(struct faults *faults, const struct backend_status *status,
 	snprintf(text, sizeof(text),
 	    "%.0f %% of the model is in GPU memory, down from %.0f %%",
 	    100 * share, 100 * looked->gpu_share);
-	faults_condition(faults, looked, FAULT_MODEL_OFFGPU,
+	faults_set_condition(faults, looked, FAULT_MODEL_OFFGPU,
 	    fell ? VERDICT_BAD : VERDICT_GOOD, text);
 }
 
 void
-faults_look_at_gpus(struct faults *faults,
+faults_check_gpus(struct faults *faults,
     const struct backend_status *status)
 {
 	size_t i;
@@ -65,7 +66,7 @@ faults_look_at_gpus(struct faults *faults,
  * any backend does not report.
  */
 double
-faults_unclaimed(const struct faults_seen *seen, size_t gpu)
+faults_count_unclaimed(const struct faults_input *seen, size_t gpu)
 {
 	double all = 0, claimed = 0, used;
 	size_t i;

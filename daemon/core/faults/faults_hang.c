@@ -4,7 +4,7 @@
 
 #include "core/faults/faults_parts.h"
 
-static const struct looked *
+static const struct faults_object *
 find_backend(const struct faults *faults, const char *backend)
 {
 	char object[TARGET_BYTES];
@@ -22,7 +22,7 @@ find_backend(const struct faults *faults, const char *backend)
 static const struct judge *
 find_judge(const struct faults *faults, const char *backend)
 {
-	const struct looked *looked = find_backend(faults, backend);
+	const struct faults_object *looked = find_backend(faults, backend);
 
 	return looked != NULL ? detect_backend_judge(looked->detect) : NULL;
 }
@@ -30,7 +30,7 @@ find_judge(const struct faults *faults, const char *backend)
 bool
 faults_want_canary(const struct faults *faults, const char *backend)
 {
-	const struct looked *looked = find_backend(faults, backend);
+	const struct faults_object *looked = find_backend(faults, backend);
 
 	return looked != NULL && looked->wants_canary;
 }
@@ -60,7 +60,7 @@ bool
 faults_prove_hang(const struct faults *faults, const char *backend,
     const char *model, char *reason, size_t size)
 {
-	const struct looked *looked = find_backend(faults, backend);
+	const struct faults_object *looked = find_backend(faults, backend);
 	const struct judge *judge = find_judge(faults, backend);
 
 	if (looked != NULL && looked->down)

@@ -11,7 +11,7 @@
 #include "detect/foresight.h"
 
 /* A monitored object: the node, a device, a backend or a model. */
-struct looked {
+struct faults_object {
 	struct detect	*detect;	/* NULL if no detector applies */
 	char		 object[FINDING_NAME_MAX];
 	char		 device[FINDING_NAME_MAX];
@@ -29,7 +29,7 @@ struct looked {
 struct faults {
 	const char	*node;
 	int64_t		 gap_ms;
-	struct looked	*looked;
+	struct faults_object	*looked;
 	size_t		 looked_count;
 	bool		 others;	/* objects were added or removed */
 	int64_t		 looked_ms;	/* last sample; -1 if none */
@@ -63,25 +63,26 @@ void	faults_configure(struct faults *faults, const struct config *config);
  */
 void	faults_save(struct faults *faults, bool now);
 /* Find or add a model of a local backend.  Returns NULL if out of memory. */
-struct looked *faults_model(struct faults *faults, const char *backend,
-	    const char *model);
+struct faults_object *faults_track_model(struct faults *faults,
+	    const char *backend, const char *model);
 /*
  * Keep tracking a model that has been in GPU memory.  Returns NULL for others.
  */
-struct looked *faults_keep_model(struct faults *faults, const char *backend,
-	    const char *model);
+struct faults_object *faults_keep_model(struct faults *faults,
+	    const char *backend, const char *model);
 /* Report the verdict on one condition of an object. looked may be NULL. */
-void	faults_condition(struct faults *faults, struct looked *looked,
+void	faults_set_condition(struct faults *faults,
+	    struct faults_object *looked,
 	    enum fault_class class, enum verdict verdict, const char *text);
 /* Check whether the models of a backend are still in GPU memory. */
-void	faults_look_at_gpus(struct faults *faults,
+void	faults_check_gpus(struct faults *faults,
 	    const struct backend_status *status);
 /* Check for damaged model files.  Call after all other checks of a sample. */
-void	faults_look_at_files(struct faults *faults,
-	    const struct faults_seen *seen);
+void	faults_check_files(struct faults *faults,
+	    const struct faults_input *seen);
 /*
  * Return the GPU memory, in bytes, that no backend claims, or NaN if unknown.
  */
-double	faults_unclaimed(const struct faults_seen *seen, size_t gpu);
+double	faults_count_unclaimed(const struct faults_input *seen, size_t gpu);
 
 #endif

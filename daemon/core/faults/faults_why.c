@@ -7,7 +7,8 @@
 #include "core/publish/row_text.h"
 
 void
-faults_explain(struct faults *faults, const struct table_image *backends)
+faults_explain_crashes(struct faults *faults,
+    const struct table_image *backends)
 {
 	const struct drover_backend_row *row;
 	struct finding_standing *standing;

@@ -48,7 +48,7 @@ findings_find(const struct findings *findings, int64_t class,
 }
 
 bool
-findings_looks_ahead(const struct findings *findings, const char *object,
+findings_has_predictor(const struct findings *findings, const char *object,
     const char *device)
 {
 	size_t i;
@@ -67,7 +67,7 @@ put_line(char *to, size_t room, const char *from)
 }
 
 void
-finding_place_of(struct finding_place *place, const char *object,
+findings_set_place(struct finding_place *place, const char *object,
     const char *device)
 {
 	put_line(place->object, sizeof(place->object), object);

@@ -84,11 +84,11 @@ void	findings_free(struct findings *findings);
 struct finding_standing *findings_find(const struct findings *findings,
 	    int64_t class, const char *object, const char *device);
 /* Return true if predictions are made for this place. */
-bool	findings_looks_ahead(const struct findings *findings,
+bool	findings_has_predictor(const struct findings *findings,
 	    const char *object, const char *device);
 
 /* Fill in a place.  The names are truncated and sanitized to valid lines. */
-void	finding_place_of(struct finding_place *place, const char *object,
+void	findings_set_place(struct finding_place *place, const char *object,
 	    const char *device);
 
 /*

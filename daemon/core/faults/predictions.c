@@ -18,7 +18,7 @@ begin_entry(struct entry *entry, enum entry_kind kind,
 }
 
 bool
-predictions_make(const struct cluster_state *model, const char *node,
+predictions_build_update(const struct cluster_state *model, const char *node,
     const struct finding_standing *standing, struct entry *entry)
 {
 	const struct row_prediction *one;
@@ -44,7 +44,7 @@ predictions_make(const struct cluster_state *model, const char *node,
 }
 
 bool
-predictions_count(const struct cluster_state *model,
+predictions_should_count(const struct cluster_state *model,
     const struct finding_reached *reached, bool fresh, int64_t found_ms)
 {
 	const struct row_prediction *one;
@@ -57,7 +57,7 @@ predictions_count(const struct cluster_state *model,
 }
 
 void
-predictions_tell(const struct finding_reached *reached, int64_t now_ms,
+predictions_build_reached(const struct finding_reached *reached, int64_t now_ms,
     struct entry *entry)
 {
 	begin_entry(entry, ENTRY_PREDICTION_REACHED, &reached->place,
@@ -67,7 +67,7 @@ predictions_tell(const struct finding_reached *reached, int64_t now_ms,
 }
 
 bool
-predictions_tell_down(const struct cluster_state *model,
+predictions_build_outage(const struct cluster_state *model,
     const struct row_node *node, int64_t cluster_ms, struct entry *entry)
 {
 	int64_t age_ms = cluster_ms - node->state_ms;
@@ -85,8 +85,8 @@ predictions_tell_down(const struct cluster_state *model,
 }
 
 const char *
-predictions_bar(const struct config *config, const struct cluster_state *model,
-    int64_t class)
+predictions_check_accuracy(const struct config *config,
+    const struct cluster_state *model, int64_t class)
 {
 	const struct row_accuracy *row = model_accuracy(model, class);
 	int32_t least_ppm = finding_ppm(

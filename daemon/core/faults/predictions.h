@@ -23,17 +23,18 @@
  * Build the entry that creates or updates the prediction for an active
  * finding.  Returns false if none is due.
  */
-bool	predictions_make(const struct cluster_state *model, const char *node,
+bool	predictions_build_update(const struct cluster_state *model,
+	    const char *node,
 	    const struct finding_standing *standing, struct entry *entry);
 /*
  * Return true if a reached limit should be counted. fresh means that the
  * detectors started recently, so an unpredicted limit may have been reached
  * before they did. found_ms is the cluster time of the detection.
  */
-bool	predictions_count(const struct cluster_state *model,
+bool	predictions_should_count(const struct cluster_state *model,
 	    const struct finding_reached *reached, bool fresh,
 	    int64_t found_ms);
-void	predictions_tell(const struct finding_reached *reached,
+void	predictions_build_reached(const struct finding_reached *reached,
 	    int64_t now_ms, struct entry *entry);
 /*
  * Build the entry that settles the prediction for a node that is down, or that
@@ -41,14 +42,14 @@ void	predictions_tell(const struct finding_reached *reached,
  * Returns false if the node is not down, went down long ago, or was drained
  * and had no prediction.
  */
-bool	predictions_tell_down(const struct cluster_state *model,
+bool	predictions_build_outage(const struct cluster_state *model,
 	    const struct row_node *node, int64_t cluster_ms,
 	    struct entry *entry);
 /*
  * Return the reason why no plan is made for a class whose predictions were
  * wrong too often.  Returns NULL for any other class.
  */
-const char *predictions_bar(const struct config *config,
+const char *predictions_check_accuracy(const struct config *config,
 	    const struct cluster_state *model, int64_t class);
 /* Return true if the prediction's horizon and grace period have passed. */
 bool	predictions_is_due(const struct row_prediction *one,

@@ -7,10 +7,10 @@
 #include "core/faults/reconcile_parts.h"
 #include "rules/priority.h"
 
-struct watch *
-watch_new(const char *node, const struct watch_calls *calls)
+struct reconciler *
+reconcile_new(const char *node, const struct reconcile_calls *calls)
 {
-	struct watch *watch = calloc(1, sizeof(*watch));
+	struct reconciler *watch = calloc(1, sizeof(*watch));
 
 	if (watch == NULL)
 		return NULL;
@@ -22,7 +22,7 @@ watch_new(const char *node, const struct watch_calls *calls)
 }
 
 void
-watch_free(struct watch *watch)
+reconcile_free(struct reconciler *watch)
 {
 	if (watch == NULL)
 		return;
@@ -32,8 +32,8 @@ watch_free(struct watch *watch)
 	free(watch);
 }
 
-const struct watch_finding *
-watch_finding_find(const struct watch_finding *findings, size_t count,
+const struct reconcile_finding *
+reconcile_find_finding(const struct reconcile_finding *findings, size_t count,
     int64_t class, const char *object, const char *device)
 {
 	const struct finding_standing *standing;
@@ -51,7 +51,7 @@ watch_finding_find(const struct watch_finding *findings, size_t count,
 
 /* Return the index of the node, or the index at which to insert it. */
 static size_t
-find_index(const struct watch *watch, const char *node)
+find_index(const struct reconciler *watch, const char *node)
 {
 	size_t first = 0, last = watch->count, middle;
 
@@ -65,8 +65,8 @@ find_index(const struct watch *watch, const char *node)
 	return first;
 }
 
-struct watched_node *
-watch_find(const struct watch *watch, const char *node)
+struct reconcile_node *
+reconcile_find_node(const struct reconciler *watch, const char *node)
 {
 	size_t at = find_index(watch, node);
 
@@ -74,12 +74,12 @@ watch_find(const struct watch *watch, const char *node)
 	    0 ? &watch->nodes[at] : NULL;
 }
 
-static struct watched_node *
-add_node(struct watch *watch, const char *node)
+static struct reconcile_node *
+add_node(struct reconciler *watch, const char *node)
 {
 	size_t room = watch->room == 0 ? 8 : 2 * watch->room;
 	size_t at = find_index(watch, node);
-	struct watched_node *one;
+	struct reconcile_node *one;
 
 	if (watch->count == watch->room) {
 		one = realloc(watch->nodes, room * sizeof(*one));
@@ -98,7 +98,7 @@ add_node(struct watch *watch, const char *node)
 
 /* Handle a report which says that nothing has changed. */
 static int
-accept_keepalive(struct watched_node *one, const struct findings *findings,
+accept_keepalive(struct reconcile_node *one, const struct findings *findings,
     int64_t now_ms)
 {
 	if (one == NULL || one->findings.run != findings->run ||
@@ -109,7 +109,7 @@ accept_keepalive(struct watched_node *one, const struct findings *findings,
 }
 
 static void
-accept_full_report(struct watched_node *one, const struct findings *findings,
+accept_full_report(struct reconcile_node *one, const struct findings *findings,
     int64_t now_ms)
 {
 	/* The detectors have restarted and know nothing of earlier findings. */
@@ -123,10 +123,10 @@ accept_full_report(struct watched_node *one, const struct findings *findings,
 }
 
 int
-watch_take(struct watch *watch, const char *node, const void *bytes,
-    size_t length, int64_t now_ms)
+reconcile_store_report(struct reconciler *watch, const char *node,
+    const void *bytes, size_t length, int64_t now_ms)
 {
-	struct watched_node *one = watch_find(watch, node);
+	struct reconcile_node *one = reconcile_find_node(watch, node);
 	struct findings findings;
 	bool whole;
 	int error;
@@ -150,9 +150,9 @@ watch_take(struct watch *watch, const char *node, const void *bytes,
 }
 
 void
-watch_forget(struct watch *watch, const char *node)
+reconcile_forget_node(struct reconciler *watch, const char *node)
 {
-	struct watched_node *one = watch_find(watch, node);
+	struct reconcile_node *one = reconcile_find_node(watch, node);
 
 	if (one == NULL)
 		return;
@@ -163,14 +163,14 @@ watch_forget(struct watch *watch, const char *node)
 }
 
 bool
-watch_reports(const struct watched_node *one, int64_t now_ms)
+reconcile_is_reporting(const struct reconcile_node *one, int64_t now_ms)
 {
 	return one != NULL &&
 	    now_ms - one->taken_ms <= one->findings.gap_ms;
 }
 
 bool
-watch_node_is_down(const struct cluster_state *model, const char *node)
+reconcile_node_is_down(const struct cluster_state *model, const char *node)
 {
 	const struct row_node *row = model_node(model, node);
 
@@ -178,16 +178,17 @@ watch_node_is_down(const struct cluster_state *model, const char *node)
 }
 
 bool
-watch_is_about_replicas(int64_t class)
+reconcile_is_replica_class(int64_t class)
 {
 	return class == FAULT_MODEL_UNAVAILABLE ||
 	    fault_kind_is_placement(class);
 }
 
-const struct watch_finding *
-watch_replica_findings(const struct watch *watch, int64_t class, size_t *count)
+const struct reconcile_finding *
+reconcile_get_findings(const struct reconciler *watch, int64_t class,
+    size_t *count)
 {
-	const struct watch_finding *(*get)(void *, size_t *) =
+	const struct reconcile_finding *(*get)(void *, size_t *) =
 	    class == FAULT_MODEL_UNAVAILABLE ? watch->calls.unavailable :
 	    watch->calls.placed;
 
@@ -196,7 +197,7 @@ watch_replica_findings(const struct watch *watch, int64_t class, size_t *count)
 }
 
 int64_t
-watch_severity(const struct watch *watch,
+reconcile_get_severity(const struct reconciler *watch,
     const struct finding_standing *standing)
 {
 	const struct fault_kind *kind = fault_kind_find(standing->class);

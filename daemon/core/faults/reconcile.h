@@ -25,30 +25,30 @@
 #include "lib/time_scale.h"
 
 /* Interval at which the evidence for an active fault is refreshed. */
-#define WATCH_REFRESH_MS	60000
+#define RECONCILE_REFRESH_MS	60000
 /* Time allowed for restarted detectors to find earlier faults again. */
-#define WATCH_GRACE_MS		policy_time(120000)
+#define RECONCILE_GRACE_MS	policy_time(120000)
 /*
  * After a rejected entry, nothing new is proposed for that node for this long.
  */
-#define WATCH_PAUSE_MS		60000
+#define RECONCILE_PAUSE_MS	60000
 /* Maximum number of entries between two samples. */
-#define WATCH_BURST_MAX		64
+#define RECONCILE_BURST_MAX	64
 
-struct watch;
+struct reconciler;
 
 /* A finding that the leader itself makes about a node or an object on it. */
-struct watch_finding {
+struct reconcile_finding {
 	char			node[TARGET_BYTES];
 	struct finding_standing	standing;
 };
 
 /* Return the matching finding, or NULL. */
-const struct watch_finding *watch_finding_find(
-	    const struct watch_finding *findings, size_t count, int64_t class,
-	    const char *object, const char *device);
+const struct reconcile_finding *reconcile_find_finding(
+	    const struct reconcile_finding *findings, size_t count,
+	    int64_t class, const char *object, const char *device);
 
-struct watch_calls {
+struct reconcile_calls {
 	/*
 	 * Return the capacity that remains without a fault's target, as
 	 * severity_of() expects it.  May be NULL.
@@ -56,7 +56,8 @@ struct watch_calls {
 	int64_t	(*room_milli)(void *context, int64_t class,
 		    const char *target);
 	/*
-	 * Schedule watch_propose() for the next loop iteration.  May be NULL.
+	 * Schedule reconcile_propose() for the next loop iteration.  May be
+	 * NULL.
 	 */
 	void	(*soon)(void *context);
 	/*
@@ -66,14 +67,14 @@ struct watch_calls {
 	bool	(*diverged)(void *context, const char *node);
 	void	*context;
 	/* Return the placement findings, or NULL if unknown.  May be NULL. */
-	const struct watch_finding *(*placed)(void *context, size_t *count);
+	const struct reconcile_finding *(*placed)(void *context, size_t *count);
 	/*
 	 * Return whether the current state of a backend proves that the fault
 	 * is over.  May be NULL.
 	 */
 	bool	(*disproves)(void *context, const struct row_fault *fault);
 	/* Like placed(), for models that have no usable replica. */
-	const struct watch_finding *(*unavailable)(void *context,
+	const struct reconcile_finding *(*unavailable)(void *context,
 		    size_t *count);
 };
 
@@ -81,52 +82,55 @@ struct watch_calls {
  * Create a watch. node is this node's name and must remain valid. calls may be
  * NULL.  Returns NULL if out of memory.
  */
-struct watch *watch_new(const char *node, const struct watch_calls *calls);
-void	watch_free(struct watch *watch);
+struct reconciler *reconcile_new(const char *node,
+	    const struct reconcile_calls *calls);
+void	reconcile_free(struct reconciler *watch);
 
 /*
- * Store a node's report from faults_report(); every member does this.  Here
- * and below, now_ms is from CLOCK_BOOTTIME.  Returns 0, -ENOMEM, or -EPROTO if
- * the report is invalid or describes another node.  Returns -ESTALE if it
- * confirms a full report that never arrived; then request a full report, or
- * wait a minute for the next one.
+ * Store a node's report from faults_build_report(); every member does this.
+ * Here and below, now_ms is from CLOCK_BOOTTIME.  Returns 0, -ENOMEM, or
+ * -EPROTO if the report is invalid or describes another node.  Returns -ESTALE
+ * if it confirms a full report that never arrived; then request a full report,
+ * or wait a minute for the next one.
  */
-int	watch_take(struct watch *watch, const char *node, const void *bytes,
-	    size_t length, int64_t now_ms);
+int	reconcile_store_report(struct reconciler *watch, const char *node,
+	    const void *bytes, size_t length, int64_t now_ms);
 /* Drop the findings of a node that was removed from the cluster. */
-void	watch_forget(struct watch *watch, const char *node);
+void	reconcile_forget_node(struct reconciler *watch, const char *node);
 
 /* On the leader, propose the next entry that is due, if any. */
-void	watch_propose(struct watch *watch, struct shared *shared,
+void	reconcile_propose(struct reconciler *watch, struct shared *shared,
 	    int64_t now_ms);
 
 /*
  * Return true if the plan's fault is still detected, or if its node cannot
  * say.
  */
-bool	watch_stands(const struct watch *watch,
+bool	reconcile_fault_persists(const struct reconciler *watch,
 	    const struct cluster_state *model,
 	    const struct row_plan *plan, int64_t now_ms);
 /* Return true if the fault is currently detected. */
-bool	watch_finds(const struct watch *watch,
+bool	reconcile_is_detected(const struct reconciler *watch,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
 /* Return true if the fault is certainly no longer detected. */
-bool	watch_is_gone(const struct watch *watch,
+bool	reconcile_is_cleared(const struct reconciler *watch,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
 /* Return when the node was last checked for this class, or -1 if never. */
-int64_t	watch_looked_ms(const struct watch *watch, int64_t class,
+int64_t	reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
 	    const char *node, int64_t now_ms);
 
 /*
  * Build the next entry that is due, with its caller, without proposing it.
- * Its strings are valid until the next watch_take() or watch_forget().
- * Returns false if nothing is due.
+ * Its strings are valid until the next reconcile_store_report() or
+ * reconcile_forget_node().  Returns false if nothing is due.
  */
-bool	watch_next(struct watch *watch, const struct cluster_state *model,
+bool	reconcile_build_entry(struct reconciler *watch,
+	    const struct cluster_state *model,
 	    int64_t cluster_ms, int64_t now_ms, struct entry *entry);
 /* Record the result of proposing that entry. */
-void	watch_told(struct watch *watch, const struct rules_result *result);
+void	reconcile_record_result(struct reconciler *watch,
+	    const struct rules_result *result);
 
 #endif

@@ -22,7 +22,7 @@
 
 /* The context of one comparison. */
 struct watch_look {
-	struct watch		*watch;
+	struct reconciler	*watch;
 	const struct cluster_state	*model;
 	int64_t			 cluster_ms;
 	int64_t			 now_ms;
@@ -30,10 +30,10 @@ struct watch_look {
 };
 
 static bool
-would_be_found(const struct watched_node *one, const struct row_fault *fault,
+would_be_found(const struct reconcile_node *one, const struct row_fault *fault,
     int64_t now_ms)
 {
-	return now_ms - one->findings.begun_ms >= WATCH_GRACE_MS ||
+	return now_ms - one->findings.begun_ms >= RECONCILE_GRACE_MS ||
 	    (one->met_ms >= 0 && fault->last_ms > one->met_ms);
 }
 
@@ -43,7 +43,7 @@ would_be_found(const struct watched_node *one, const struct row_fault *fault,
  * enough to confirm and to clear a fault of this class.
  */
 static bool
-is_disproved(const struct watch *watch, const struct watched_node *one,
+is_disproved(const struct reconciler *watch, const struct reconcile_node *one,
     const struct row_fault *fault)
 {
 	const struct fault_kind *kind = fault_kind_find(
@@ -70,7 +70,7 @@ is_barred(const struct cluster_state *model,
 }
 
 static bool
-is_found(const struct watched_node *one, const struct cluster_state *model,
+is_found(const struct reconcile_node *one, const struct cluster_state *model,
     const struct row_fault *fault, int64_t now_ms)
 {
 	const struct finding_standing *standing = findings_find(&one->findings,
@@ -84,22 +84,22 @@ static bool
 is_found_here(int64_t class)
 {
 	return absence_is_class(class) || class == FAULT_STATE_DIVERGED ||
-	    watch_is_about_replicas(class);
+	    reconcile_is_replica_class(class);
 }
 
 /* Return true if the leader detects this fault.  Removed nodes have none. */
 static bool
-stands_here(const struct watch *watch, const struct cluster_state *model,
+stands_here(const struct reconciler *watch, const struct cluster_state *model,
     int64_t class, const char *target, const char *device)
 {
 	const struct row_node *row = model_node(model, target);
-	const struct watch_finding *findings;
+	const struct reconcile_finding *findings;
 	size_t count;
 
-	if (watch_is_about_replicas(class)) {
-		findings = watch_replica_findings(watch, class, &count);
-		return findings == NULL || watch_finding_find(findings, count,
-		    class, target, device) != NULL;
+	if (reconcile_is_replica_class(class)) {
+		findings = reconcile_get_findings(watch, class, &count);
+		return findings == NULL || reconcile_find_finding(findings,
+		    count, class, target, device) != NULL;
 	}
 	if (absence_is_class(class))
 		return absence_stands(row, class);
@@ -108,30 +108,34 @@ stands_here(const struct watch *watch, const struct cluster_state *model,
 }
 
 bool
-watch_finds(const struct watch *watch, const struct cluster_state *model,
+reconcile_is_detected(const struct reconciler *watch,
+    const struct cluster_state *model,
     const struct row_fault *fault, int64_t now_ms)
 {
-	const struct watched_node *one = watch_find(watch, fault->node);
+	const struct reconcile_node *one = reconcile_find_node(watch,
+	    fault->node);
 
 	if (is_found_here(fault->class))
 		return stands_here(watch, model, fault->class, fault->target,
 		    fault->device);
-	return watch_reports(one, now_ms) &&
-	    !watch_node_is_down(model, fault->node) &&
+	return reconcile_is_reporting(one, now_ms) &&
+	    !reconcile_node_is_down(model, fault->node) &&
 	    is_found(one, model, fault, now_ms);
 }
 
 bool
-watch_is_gone(const struct watch *watch, const struct cluster_state *model,
+reconcile_is_cleared(const struct reconciler *watch,
+    const struct cluster_state *model,
     const struct row_fault *fault, int64_t now_ms)
 {
-	const struct watched_node *one = watch_find(watch, fault->node);
+	const struct reconcile_node *one = reconcile_find_node(watch,
+	    fault->node);
 
 	if (is_found_here(fault->class))
 		return !stands_here(watch, model, fault->class, fault->target,
 		    fault->device);
-	if (!watch_reports(one, now_ms) ||
-	    watch_node_is_down(model, fault->node) ||
+	if (!reconcile_is_reporting(one, now_ms) ||
+	    reconcile_node_is_down(model, fault->node) ||
 	    is_found(one, model, fault, now_ms))
 		return false;
 	/* A finding below its false-alarm threshold needs no grace period. */
@@ -141,25 +145,27 @@ watch_is_gone(const struct watch *watch, const struct cluster_state *model,
 }
 
 bool
-watch_stands(const struct watch *watch, const struct cluster_state *model,
+reconcile_fault_persists(const struct reconciler *watch,
+    const struct cluster_state *model,
     const struct row_plan *plan, int64_t now_ms)
 {
-	const struct watched_node *one = watch_find(watch, plan->node);
+	const struct reconcile_node *one = reconcile_find_node(watch,
+	    plan->node);
 
 	if (is_found_here(plan->class))
 		return stands_here(watch, model, plan->class, plan->target,
 		    plan->device);
-	return !watch_reports(one, now_ms) ||
-	    watch_node_is_down(model, plan->node) ||
+	return !reconcile_is_reporting(one, now_ms) ||
+	    reconcile_node_is_down(model, plan->node) ||
 	    findings_find(&one->findings, plan->class, plan->target,
 	    plan->device) != NULL;
 }
 
 int64_t
-watch_looked_ms(const struct watch *watch, int64_t class, const char *node,
-    int64_t now_ms)
+reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
+    const char *node, int64_t now_ms)
 {
-	const struct watched_node *one = watch_find(watch, node);
+	const struct reconcile_node *one = reconcile_find_node(watch, node);
 
 	if (is_found_here(class))
 		return now_ms;
@@ -173,7 +179,7 @@ watch_looked_ms(const struct watch *watch, int64_t class, const char *node,
 static void
 begin_entry(struct watch_look *look, const char *node, const char *finder)
 {
-	struct watch *watch = look->watch;
+	struct reconciler *watch = look->watch;
 
 	snprintf(watch->asked, sizeof(watch->asked), "%s", node);
 	snprintf(watch->caller, sizeof(watch->caller), "drover/%.57s",
@@ -209,12 +215,12 @@ build_text(const struct watch_look *look,
 	if (fault == NULL)
 		return standing->text;
 	why = fault->state == FAULT_STATE_ESCALATED ?
-	    escalation_why(fault->text) : "";
+	    escalation_get_reason(fault->text) : "";
 	if (why[0] == '\0')
 		why = plan_refusal(look->model, fault);
 	if (why[0] == '\0')
 		return standing->text;
-	escalation_text(look->watch->text, standing->text, why);
+	escalation_join(look->watch->text, standing->text, why);
 	return look->watch->text;
 }
 
@@ -225,8 +231,8 @@ lacks_refusal(const struct watch_look *look,
 {
 	return (fault->state == FAULT_STATE_OPEN ||
 	    fault->state == FAULT_STATE_ESCALATED) &&
-	    escalation_why(fault->text)[0] == '\0' &&
-	    escalation_why(build_text(look, standing))[0] != '\0';
+	    escalation_get_reason(fault->text)[0] == '\0' &&
+	    escalation_get_reason(build_text(look, standing))[0] != '\0';
 }
 
 /* Return true if the shared state does not yet reflect the finding. */
@@ -254,7 +260,7 @@ needs_update(const struct watch_look *look,
 		if (model_is_silenced(look->model, fault, look->cluster_ms) !=
 		    (fault->state == FAULT_STATE_SILENCED))
 			return true;
-	return look->cluster_ms - fault->last_ms >= WATCH_REFRESH_MS ||
+	return look->cluster_ms - fault->last_ms >= RECONCILE_REFRESH_MS ||
 	    lacks_refusal(look, standing, fault);
 }
 
@@ -272,7 +278,7 @@ make_seen(struct watch_look *look, const char *node, const char *finder,
 		    standing->place.device);
 	(void)entry_add_text(entry, ARGUMENT_NODE, node);
 	(void)entry_add_number(entry, ARGUMENT_SEVERITY,
-	    watch_severity(look->watch, standing));
+	    reconcile_get_severity(look->watch, standing));
 	(void)entry_add_number(entry, ARGUMENT_CONFIDENCE_PPM,
 	    standing->confidence_ppm);
 	if (look->now_ms > standing->since_ms)
@@ -290,7 +296,7 @@ make_seen(struct watch_look *look, const char *node, const char *finder,
 }
 
 static bool
-next_for_node(struct watch_look *look, const struct watched_node *one)
+next_for_node(struct watch_look *look, const struct reconcile_node *one)
 {
 	const struct findings *findings = &one->findings;
 	size_t i;
@@ -303,7 +309,7 @@ next_for_node(struct watch_look *look, const struct watched_node *one)
 		}
 	for (i = 0; i < findings->standing_count; i++)
 		if (all_voters_know(look, findings->standing[i].class) &&
-		    predictions_make(look->model, one->node,
+		    predictions_build_update(look->model, one->node,
 		    &findings->standing[i], look->entry)) {
 			begin_entry(look, one->node, one->node);
 			look->watch->is_news = true;
@@ -323,7 +329,7 @@ describe_node_finding(struct watch_look *look, enum fault_class class,
 		.since_ms = look->now_ms, .confidence_ppm = FOUND_HERE_PPM,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
-	finding_place_of(&found->place, row->name, "");
+	findings_set_place(&found->place, row->name, "");
 	if (absence_is_class(class)) {
 		found->since_ms -= ago_ms;
 		copy_line(found->text, sizeof(found->text),
@@ -348,7 +354,7 @@ get_node_class(const struct watch_look *look, const struct row_node *row)
 static bool
 next_found_here(struct watch_look *look)
 {
-	const struct watched_node *one;
+	const struct reconcile_node *one;
 	const struct row_node *row;
 	enum fault_class class;
 	size_t i;
@@ -358,7 +364,7 @@ next_found_here(struct watch_look *look)
 		class = get_node_class(look, row);
 		if (class == FAULT_NONE)
 			continue;
-		one = watch_find(look->watch, row->name);
+		one = reconcile_find_node(look->watch, row->name);
 		describe_node_finding(look, class, row);
 		if ((one != NULL && look->now_ms < one->paused_ms) ||
 		    !needs_update(look, &look->watch->found))
@@ -374,7 +380,7 @@ static bool
 next_of_replicas(struct watch_look *look, enum fault_class class)
 {
 	size_t count, i;
-	const struct watch_finding *findings = watch_replica_findings(
+	const struct reconcile_finding *findings = reconcile_get_findings(
 	    look->watch, class, &count);
 
 	for (i = 0; findings != NULL && i < count; i++)
@@ -394,8 +400,8 @@ next_of_replicas(struct watch_look *look, enum fault_class class)
 static bool
 next_news(struct watch_look *look)
 {
-	struct watch *watch = look->watch;
-	const struct watched_node *one;
+	struct reconciler *watch = look->watch;
+	const struct reconcile_node *one;
 	size_t i, at;
 
 	for (i = 0; i < watch->count; i++) {
@@ -403,8 +409,8 @@ next_news(struct watch_look *look)
 		one = &watch->nodes[at];
 		if (one->findings.standing_count == 0 ||
 		    look->now_ms < one->paused_ms ||
-		    !watch_reports(one, look->now_ms) ||
-		    watch_node_is_down(look->model, one->node) ||
+		    !reconcile_is_reporting(one, look->now_ms) ||
+		    reconcile_node_is_down(look->model, one->node) ||
 		    !next_for_node(look, one))
 			continue;
 		watch->turn = at + 1;
@@ -433,17 +439,17 @@ has_stayed_up(const struct watch_look *look, const struct row_fault *fault)
 static enum entry_kind
 get_ending_kind(const struct watch_look *look, const struct row_fault *fault)
 {
-	const struct watched_node *one;
+	const struct reconcile_node *one;
 
 	if (fault->state == FAULT_STATE_CLEARED ||
 	    fault->state == FAULT_STATE_RESOLVED) {
-		one = watch_find(look->watch, fault->node);
+		one = reconcile_find_node(look->watch, fault->node);
 		return look->cluster_ms - fault->end_ms >= FAULT_QUIET_MS &&
 		    (one == NULL || !is_found(one, look->model, fault,
 		    look->now_ms)) ? ENTRY_FAULT_CLOSE : 0;
 	}
 	return fault_next((enum fault_state)fault->state,
-	    FAULT_EVENT_CLEAR) != FAULT_STATE_NONE && watch_is_gone(
+	    FAULT_EVENT_CLEAR) != FAULT_STATE_NONE && reconcile_is_cleared(
 	    look->watch, look->model, fault, look->now_ms) &&
 	    has_stayed_up(look, fault) ? ENTRY_FAULT_CLEAR : 0;
 }
@@ -480,12 +486,12 @@ next_ending(struct watch_look *look)
  * count.
  */
 static bool
-is_settled(struct watch_look *look, const struct watched_node *one,
+is_settled(struct watch_look *look, const struct reconcile_node *one,
     const struct finding_reached *reached)
 {
-	struct watch *watch = look->watch;
+	struct reconciler *watch = look->watch;
 	bool fresh = reached->found_ms - one->findings.begun_ms <
-	    WATCH_GRACE_MS;
+	    RECONCILE_GRACE_MS;
 
 	if (reached->number <= one->told ||
 	    !all_voters_know(look, reached->class))
@@ -494,16 +500,16 @@ is_settled(struct watch_look *look, const struct watched_node *one,
 	snprintf(watch->request, sizeof(watch->request), "reached.%" PRId64,
 	    reached->number);
 	return model_request(look->model, watch->caller, watch->request) !=
-	    NULL || !predictions_count(look->model, reached, fresh,
+	    NULL || !predictions_should_count(look->model, reached, fresh,
 	    look->cluster_ms - (look->now_ms - reached->found_ms));
 }
 
 static bool
 next_reached(struct watch_look *look)
 {
-	struct watch *watch = look->watch;
+	struct reconciler *watch = look->watch;
 	const struct finding_reached *reached;
-	const struct watched_node *one;
+	const struct reconcile_node *one;
 	size_t i, j;
 
 	for (i = 0; i < watch->count; i++) {
@@ -512,7 +518,8 @@ next_reached(struct watch_look *look)
 			reached = &one->findings.reached[j];
 			if (is_settled(look, one, reached))
 				continue;
-			predictions_tell(reached, look->now_ms, look->entry);
+			predictions_build_reached(reached, look->now_ms,
+			    look->entry);
 			begin_entry(look, one->node, one->node);
 			look->entry->request = watch->request;
 			watch->number = reached->number;
@@ -524,17 +531,17 @@ next_reached(struct watch_look *look)
 
 /* Return true if its detectors were past their grace period when last heard. */
 static bool
-could_predict(const struct watched_node *one)
+could_predict(const struct reconcile_node *one)
 {
-	return one->taken_ms - one->findings.begun_ms >= WATCH_GRACE_MS &&
-	    findings_looks_ahead(&one->findings, one->node, "");
+	return one->taken_ms - one->findings.begun_ms >= RECONCILE_GRACE_MS &&
+	    findings_has_predictor(&one->findings, one->node, "");
 }
 
 static bool
 next_node_down(struct watch_look *look)
 {
-	struct watch *watch = look->watch;
-	const struct watched_node *one;
+	struct reconciler *watch = look->watch;
+	const struct reconcile_node *one;
 	const struct row_node *row;
 	size_t i;
 
@@ -542,8 +549,8 @@ next_node_down(struct watch_look *look)
 		one = &watch->nodes[i];
 		row = model_node(look->model, one->node);
 		if (row == NULL || row->state_ms == one->down_ms ||
-		    !predictions_tell_down(look->model, row, look->cluster_ms,
-		    look->entry) ||
+		    !predictions_build_outage(look->model, row,
+		    look->cluster_ms, look->entry) ||
 		    !all_voters_know(look, FAULT_PREDICTED_NODE_DOWN) ||
 		    !could_predict(one))
 			continue;
@@ -568,18 +575,19 @@ static bool
 is_known(const struct watch_look *look, const struct row_prediction *one,
     bool *looked)
 {
-	const struct watched_node *node = watch_find(look->watch, one->node);
+	const struct reconcile_node *node = reconcile_find_node(look->watch,
+	    one->node);
 	int64_t since_ms = look->watch->begun_ms;
 
 	*looked = false;
-	if (watch_reports(node, look->now_ms)) {
+	if (reconcile_is_reporting(node, look->now_ms)) {
 		since_ms = node->findings.begun_ms;
-		*looked = findings_looks_ahead(&node->findings, one->target,
+		*looked = findings_has_predictor(&node->findings, one->target,
 		    one->device);
 	} else if (node != NULL && node->taken_ms > since_ms) {
 		since_ms = node->taken_ms;
 	}
-	return look->now_ms - since_ms >= WATCH_GRACE_MS;
+	return look->now_ms - since_ms >= RECONCILE_GRACE_MS;
 }
 
 /*
@@ -611,7 +619,7 @@ next_due(struct watch_look *look)
 static void
 start_comparison(struct watch_look *look)
 {
-	struct watch *watch = look->watch;
+	struct reconciler *watch = look->watch;
 	size_t i;
 
 	watch->number = watch->down_ms = 0;
@@ -626,7 +634,8 @@ start_comparison(struct watch_look *look)
 
 /* Entries that end something come first, to free space for new ones. */
 bool
-watch_next(struct watch *watch, const struct cluster_state *model,
+reconcile_build_entry(struct reconciler *watch,
+    const struct cluster_state *model,
     int64_t cluster_ms, int64_t now_ms, struct entry *entry)
 {
 	struct watch_look look = { watch, model, cluster_ms, now_ms, entry };
@@ -640,15 +649,16 @@ watch_next(struct watch *watch, const struct cluster_state *model,
 }
 
 void
-watch_told(struct watch *watch, const struct rules_result *result)
+reconcile_record_result(struct reconciler *watch,
+    const struct rules_result *result)
 {
-	struct watched_node *one = watch_find(watch, watch->asked);
+	struct reconcile_node *one = reconcile_find_node(watch, watch->asked);
 
 	/* The outcome is unknown, so the entry will be proposed again. */
 	if (result->reply >= 5000)
 		return;
 	if (watch->is_placed && !reply_is_done(result->reply))
-		watch->paused_ms = watch->now_ms + WATCH_PAUSE_MS;
+		watch->paused_ms = watch->now_ms + RECONCILE_PAUSE_MS;
 	if (one == NULL || watch->is_placed)
 		return;
 	if (watch->number > 0)
@@ -656,25 +666,27 @@ watch_told(struct watch *watch, const struct rules_result *result)
 	if (watch->down_ms > 0)
 		one->down_ms = watch->down_ms;
 	if (watch->is_news && !reply_is_done(result->reply))
-		one->paused_ms = watch->now_ms + WATCH_PAUSE_MS;
+		one->paused_ms = watch->now_ms + RECONCILE_PAUSE_MS;
 }
 
 static void
 proposal_done(void *context, const struct rules_result *result)
 {
-	struct watch *watch = context;
+	struct reconciler *watch = context;
 
 	watch->busy = false;
-	watch_told(watch, result);
+	reconcile_record_result(watch, result);
 	if (!reply_is_done(result->reply))
 		log_debug("%s: finding rejected: %d %s", watch->asked,
 		    result->reply, reply_find(result->reply)->text);
-	else if (watch->calls.soon != NULL && watch->burst < WATCH_BURST_MAX)
+	else if (watch->calls.soon != NULL &&
+	    watch->burst < RECONCILE_BURST_MAX)
 		watch->calls.soon(watch->calls.context);
 }
 
 void
-watch_propose(struct watch *watch, struct shared *shared, int64_t now_ms)
+reconcile_propose(struct reconciler *watch, struct shared *shared,
+    int64_t now_ms)
 {
 	const struct cluster_state *model = shared_model(shared, NULL, NULL);
 	char request[ENTRY_NAME_MAX + 1];
@@ -685,7 +697,7 @@ watch_propose(struct watch *watch, struct shared *shared, int64_t now_ms)
 	watch->now_ms = now_ms;
 	if (model == NULL || watch->busy || !shared_leads(shared) ||
 	    model_meta(model)->feature_level < FINDINGS_LEVEL ||
-	    !watch_next(watch, model, shared_time_ms(shared), now_ms,
+	    !reconcile_build_entry(watch, model, shared_time_ms(shared), now_ms,
 	    &entry))
 		return;
 	snprintf(request, sizeof(request), "fault.%" PRId64 ".%d.%" PRIu64,

@@ -9,7 +9,7 @@
 #include "core/faults/findings.h"
 #include "core/faults/reconcile.h"
 
-struct watched_node {
+struct reconcile_node {
 	char		node[65];
 	struct findings	findings;
 	int64_t		taken_ms;	/* time of the last report */
@@ -24,10 +24,10 @@ struct watched_node {
 	int64_t		paused_ms;	/* propose nothing new before this */
 };
 
-struct watch {
+struct reconciler {
 	const char		*node;
-	struct watch_calls	 calls;
-	struct watched_node	*nodes;		/* sorted by name */
+	struct reconcile_calls	 calls;
+	struct reconcile_node	*nodes;		/* sorted by name */
 	size_t			 count;
 	size_t			 room;
 	size_t			 turn;		/* node to check first */
@@ -52,19 +52,22 @@ struct watch {
 };
 
 /* Return the node's entry, or NULL if it has not reported yet. */
-struct watched_node *watch_find(const struct watch *watch, const char *node);
+struct reconcile_node *reconcile_find_node(const struct reconciler *watch,
+	    const char *node);
 /*
  * Return true if the node is reporting, so that the lack of a finding counts.
  */
-bool	watch_reports(const struct watched_node *one, int64_t now_ms);
+bool	reconcile_is_reporting(const struct reconcile_node *one,
+	    int64_t now_ms);
 /* Check whether the leader finds this class by examining all replicas. */
-bool	watch_is_about_replicas(int64_t class);
+bool	reconcile_is_replica_class(int64_t class);
 /* Return the leader's findings for such a class, or NULL if unknown. */
-const struct watch_finding *watch_replica_findings(const struct watch *watch,
-	    int64_t class, size_t *count);
+const struct reconcile_finding *reconcile_get_findings(
+	    const struct reconciler *watch, int64_t class, size_t *count);
 /* Return the severity of a finding, given the capacity that remains. */
-int64_t	watch_severity(const struct watch *watch,
+int64_t	reconcile_get_severity(const struct reconciler *watch,
 	    const struct finding_standing *standing);
-bool	watch_node_is_down(const struct cluster_state *model, const char *node);
+bool	reconcile_node_is_down(const struct cluster_state *model,
+	    const char *node);
 
 #endif

@@ -205,7 +205,7 @@ check_replica(const struct replica_search *search,
 		worsen(outage, backend, REASON_HUNG);
 	if (!one->some_failing)
 		return true;
-	finding_place_of(&place, target, replica->name);
+	findings_set_place(&place, target, replica->name);
 	worsen(outage, backend, reason_of_fault(model_fault_of(search->state,
 	    FAULT_MODEL_FAILING, target, place.device)));
 	return true;
@@ -295,7 +295,7 @@ static void
 add_finding(struct availability *availability, const char *node,
     const char *target, const char *text, int64_t now_ms)
 {
-	struct watch_finding *finding;
+	struct reconcile_finding *finding;
 
 	if (availability->count == AVAILABILITY_FINDINGS_MAX)
 		return;
@@ -305,7 +305,7 @@ add_finding(struct availability *availability, const char *node,
 		.confidence_ppm = CONFIDENCE_PPM,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
-	finding_place_of(&finding->standing.place, target, "");
+	findings_set_place(&finding->standing.place, target, "");
 	COPY(finding->node, node);
 	COPY(finding->standing.text, text);
 	line_make(finding->standing.text);
@@ -372,11 +372,11 @@ keep_unverifiable(struct availability *availability,
 		node = service_node(search->service, fault->node);
 		if (node == NULL || node->backends != NULL ||
 		    node->row->state != DROVER_NODE_STATE_DOWN ||
-		    watch_finding_find(availability->findings,
+		    reconcile_find_finding(availability->findings,
 		    availability->count, fault->class, fault->target,
 		    "") != NULL)
 			continue;
-		escalation_what(text, fault->text);
+		escalation_get_symptom(text, fault->text);
 		add_finding(availability, fault->node, fault->target, text,
 		    now_ms);
 	}
@@ -431,12 +431,13 @@ availability_update(struct availability *availability,
 		return;
 	availability->updated_ms = now_ms;
 	availability->applied_index = model_meta(state)->applied_index;
-	availability_find(availability, healer_service(healer, state),
+	availability_find(availability, healer_get_service(healer, state),
 	    healer->rows.models, state, now_ms);
 }
 
-const struct watch_finding *
-availability_findings(const struct availability *availability, size_t *count)
+const struct reconcile_finding *
+availability_get_findings(const struct availability *availability,
+    size_t *count)
 {
 	*count = availability->valid ? availability->count : 0;
 	return availability->valid ? availability->findings : NULL;

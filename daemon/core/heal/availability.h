@@ -19,7 +19,7 @@
 
 /* Zero it before its first use. */
 struct availability {
-	struct watch_finding	findings[AVAILABILITY_FINDINGS_MAX];
+	struct reconcile_finding	findings[AVAILABILITY_FINDINGS_MAX];
 	size_t			count;
 	bool			valid;		/* the findings are current */
 	int64_t			started_ms;	/* of the first update */
@@ -35,7 +35,7 @@ void	availability_find(struct availability *availability,
 void	availability_update(struct availability *availability,
 	    const struct healer *healer, int64_t now_ms);
 /* Return the findings, or NULL if they are not known. */
-const struct watch_finding *availability_findings(
+const struct reconcile_finding *availability_get_findings(
 	    const struct availability *availability, size_t *count);
 
 #endif

@@ -61,7 +61,7 @@ struct verify_clients
 client_view_count(const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
 {
-	const struct service *service = healer_service(healer, model);
+	const struct service *service = healer_get_service(healer, model);
 	struct verify_clients sum = { .requests = 0 };
 	const struct drover_queue_row *queue;
 	size_t slot;

@@ -45,7 +45,7 @@ fill_weight(struct drover_fault_row *row, const struct healer *healer,
 	healer_weigh(healer, model, fault->class, fault->target, &weight);
 	if (weight.room_milli >= 0)
 		row->impact = (double)weight.impact_ppm / 10000;
-	healer_case(healer, model, fault, &asked);
+	healer_build_case(healer, model, fault, &asked);
 	row->priority = (double)planner_priority(&asked) / 1000;
 }
 
@@ -98,7 +98,7 @@ replace_local(struct table_image *image, const struct row_fault *local)
 }
 
 int
-fault_rows_name(struct publisher *publisher, const struct healer *healer,
+fault_rows_publish(struct publisher *publisher, const struct healer *healer,
     const struct cluster_state *model, const struct row_fault *local)
 {
 	struct table_image *image = publisher_table(publisher,

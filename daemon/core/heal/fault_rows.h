@@ -13,7 +13,7 @@
  * there.  healer, model and local may each be NULL.  Returns 0 or -ENOMEM;
  * rows that do not fit into the table are omitted.
  */
-int	fault_rows_name(struct publisher *publisher,
+int	fault_rows_publish(struct publisher *publisher,
 	    const struct healer *healer, const struct cluster_state *model,
 	    const struct row_fault *local);
 

@@ -46,7 +46,7 @@ healer_start(struct healer *healer, uv_loop_t *loop)
 void
 healer_stop(struct healer *healer)
 {
-	healer_input_drop(healer);
+	healer_drop_input(healer);
 	healer_forget_rows(healer);
 	free(healer->service);
 	healer->service = NULL;
@@ -95,11 +95,11 @@ proposal_done(void *context, const struct rules_result *result)
 		    result->reply, reply_find(result->reply)->text,
 		    result->subject);
 	if (reply_is_done(result->reply))
-		healer_input_keep(healer, healer->proposes ?
+		healer_save_input(healer, healer->proposes ?
 		    result->index : 0);
-	healer_input_drop(healer);
+	healer_drop_input(healer);
 	if (healer->asks)
-		healer_answer(healer, result);
+		healer_send_result(healer, result);
 	/* The entry was applied while the healer was busy, so run again. */
 	if (reply_is_done(result->reply))
 		healer->calls.look_soon(healer->calls.context);
@@ -128,7 +128,7 @@ propose_plan_entry(struct healer *healer, enum entry_kind kind,
 	struct entry entry = { .kind = (uint16_t)kind };
 
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
-	healer_facts(healer, model, plan, &entry);
+	healer_add_facts(healer, model, plan, &entry);
 	if (kind == ENTRY_PLAN_START)
 		obstacle_add(model, plan, &entry,
 		    shared_time_ms(healer->shared), healer->text);
@@ -136,7 +136,7 @@ propose_plan_entry(struct healer *healer, enum entry_kind kind,
 }
 
 bool
-healer_is_time(struct healer_try tries[HEALER_STARTS_MAX], int64_t plan,
+healer_claim_attempt(struct healer_try tries[HEALER_STARTS_MAX], int64_t plan,
     int64_t now_ms, int64_t every_ms)
 {
 	struct healer_try *oldest = &tries[0];
@@ -183,12 +183,13 @@ want_canary(struct healer *healer, const struct row_plan *plan)
 	struct effector_message message = { .type = EFFECTOR_CANARY,
 		.plan = plan->id };
 
-	if (strchr(plan->target, '/') == NULL || !healer_is_time(healer->sent,
+	if (strchr(plan->target, '/') == NULL ||
+	    !healer_claim_attempt(healer->sent,
 	    -plan->id, healer->now_ms, HEALER_SEND_MS))
 		return;
 	memcpy(message.node, plan->node, sizeof(message.node));
 	memcpy(message.target, plan->target, sizeof(message.target));
-	healer_say(healer, &message);
+	healer_send(healer, &message);
 }
 
 static enum plan_verdict
@@ -198,13 +199,13 @@ verify_repair(struct healer *healer, const struct cluster_state *model,
 	struct verify_facts facts;
 	struct verify *verify;
 
-	healer_verify_facts(healer, model, plan, &facts);
+	healer_get_verify_facts(healer, model, plan, &facts);
 	verify = get_verify_slot(healer, plan->id, facts.gap_ms);
 	if (verify == NULL)
 		return PLAN_VERDICT_NONE;
 	if (!facts.told)
 		want_canary(healer, plan);
-	return verify_look(verify, model, plan, &facts, healer->text);
+	return verify_judge_plan(verify, model, plan, &facts, healer->text);
 }
 
 static bool
@@ -260,7 +261,7 @@ is_overtaken(const struct healer *healer, const struct cluster_state *model,
 	    policies_find(healer->config, fault_kind_find(
 	    FAULT_BACKEND_CRASH)->name).stage == POLICY_OBSERVE)
 		return false;
-	backend = service_backend(healer_service(healer, model), target);
+	backend = service_backend(healer_get_service(healer, model), target);
 	return backend != NULL &&
 	    backend->row->state == DROVER_BACKEND_STATE_DOWN;
 }
@@ -357,7 +358,7 @@ withdraw_if_unwanted(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	struct entry entry = { .kind = ENTRY_PLAN_SUPERSEDE };
-	const char *why = policies_bar(healer->config,
+	const char *why = policies_check_strategy(healer->config,
 	    (unsigned int)plan->class, (enum strategy_number)plan->strategy);
 
 	if (why == NULL && plan->state == PLAN_STATE_PROPOSED)
@@ -393,15 +394,15 @@ advance_plan(struct healer *healer, const struct cluster_state *model,
 	}
 	if (plan->state == PLAN_STATE_APPROVED) {
 		if (is_unmeasured(healer, plan->class, plan->target) ||
-		    !healer_is_time(healer->tries, -plan->id, healer->now_ms,
-		    HEALER_START_MS))
+		    !healer_claim_attempt(healer->tries, -plan->id,
+		    healer->now_ms, HEALER_START_MS))
 			return false;
 		propose_plan_entry(healer, ENTRY_PLAN_START, plan);
 		return true;
 	}
 	if (!plan_is_acting(plan->state))
 		return false;
-	if (healer_see_to_steps(healer, model, plan))
+	if (healer_advance_steps(healer, model, plan))
 		return true;
 	return plan->state == PLAN_STATE_VERIFYING &&
 	    check_verdict(healer, model, plan);
@@ -478,7 +479,7 @@ would_duplicate(struct healer *healer, struct planner_case *asked)
 	if (asked->policy.stage == POLICY_OBSERVE ||
 	    !has_live_plan(asked->model, fault->target))
 		return false;
-	healer_offers(healer, asked);
+	healer_add_offers(healer, asked);
 	if (planner_make(asked, &healer->planned) != 0)
 		return false;
 	plan.mode = made->mode;
@@ -506,7 +507,7 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 		    is_unmeasured(healer, fault->class, fault->target) ||
 		    is_put_off(healer, fault))
 			continue;
-		healer_case(healer, model, fault, &asked);
+		healer_build_case(healer, model, fault, &asked);
 		if (asked.policy.stage == POLICY_OBSERVE &&
 		    is_observed(healer, fault))
 			continue;
@@ -525,7 +526,7 @@ escalate_fault(struct healer *healer, const struct row_fault *fault)
 {
 	struct entry entry = { .kind = ENTRY_FAULT_ESCALATE };
 
-	escalation_text(healer->text, fault->text, healer->planned.reason);
+	escalation_join(healer->text, fault->text, healer->planned.reason);
 	(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, healer->text);
 	healer_propose(healer, &entry);
@@ -539,7 +540,7 @@ log_observed(struct healer *healer, const struct row_fault *fault)
 	    (struct healer_try){ fault->id, fault->open_ms };
 	log_info("fault %" PRId64 " is only observed; drover would: %s",
 	    fault->id, healer->planned.reason);
-	healer_input_keep(healer, 0);
+	healer_save_input(healer, 0);
 }
 
 static void
@@ -553,18 +554,18 @@ plan_next_fault(struct healer *healer, const struct cluster_state *model)
 	fault = next_fault(healer, model);
 	if (fault == NULL)
 		return;
-	healer_case(healer, model, fault, &asked);
-	healer_offers(healer, &asked);
+	healer_build_case(healer, model, fault, &asked);
+	healer_add_offers(healer, &asked);
 	error = planner_make(&asked, &healer->planned);
 	if (error != 0 && error != -ENOENT)
 		return;
 	if (error == -ENOENT && (healer->planned.waits ||
 	    shared_time_ms(healer->shared) - fault->open_ms < ESCALATE_MS)) {
-		(void)healer_is_time(healer->put_off, fault->id,
+		(void)healer_claim_attempt(healer->put_off, fault->id,
 		    healer->now_ms, 0);
 		return;
 	}
-	healer_input_take(healer, &asked);
+	healer_capture_input(healer, &asked);
 	healer->proposes = error == 0;
 	log_debug("fault %" PRId64 ": %s", fault->id, healer->planned.reason);
 	if (error == -ENOENT)
@@ -586,19 +587,20 @@ can_be_healed(struct healer *healer, const struct cluster_state *model,
 {
 	struct planner_case asked;
 
-	if (escalation_why(fault->text)[0] == '\0' ||
+	if (escalation_get_reason(fault->text)[0] == '\0' ||
 	    policies_ignore(healer->config, fault) ||
 	    is_overtaken(healer, model, fault->class, fault->target) ||
 	    !planner_wants_again(model, fault,
 	    shared_time_ms(healer->shared)) ||
 	    awaited_cause(healer, model, fault) != NULL ||
 	    (healer->watch != NULL &&
-	    !watch_finds(healer->watch, model, fault, healer->now_ms)) ||
-	    !healer_is_time(healer->put_off, -fault->id, healer->now_ms,
+	    !reconcile_is_detected(healer->watch, model, fault,
+	    healer->now_ms)) ||
+	    !healer_claim_attempt(healer->put_off, -fault->id, healer->now_ms,
 	    AGAIN_MS))
 		return false;
-	healer_case(healer, model, fault, &asked);
-	healer_offers(healer, &asked);
+	healer_build_case(healer, model, fault, &asked);
+	healer_add_offers(healer, &asked);
 	asked.again = true;
 	return asked.policy.stage != POLICY_OBSERVE &&
 	    planner_make(&asked, &healer->planned) == 0;
@@ -618,7 +620,7 @@ reopen_escalated(struct healer *healer, const struct cluster_state *model)
 		fault = model_at(model, ROW_TABLE_FAULT, i);
 		if (!can_be_healed(healer, model, fault))
 			continue;
-		escalation_what(healer->text, fault->text);
+		escalation_get_symptom(healer->text, fault->text);
 		(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, healer->text);
 		healer_propose(healer, &entry);
@@ -627,7 +629,7 @@ reopen_escalated(struct healer *healer, const struct cluster_state *model)
 }
 
 void
-healer_look(struct healer *healer, int64_t now_ms)
+healer_run(struct healer *healer, int64_t now_ms)
 {
 	const struct cluster_state *model = shared_model(healer->shared, NULL,
 	    NULL);
@@ -639,8 +641,9 @@ healer_look(struct healer *healer, int64_t now_ms)
 	if (model == NULL || healer->busy || !shared_leads(healer->shared) ||
 	    model_meta(model)->feature_level < PLANS_LEVEL)
 		return;
-	pager_look(&healer->pager, healer->config->healing.notify, model);
-	if (!healer_pass_on(healer, model) && !advance_plans(healer, model))
+	pager_notify(&healer->pager, healer->config->healing.notify, model);
+	if (!healer_propose_message(healer, model) &&
+	    !advance_plans(healer, model))
 		plan_next_fault(healer, model);
 	if (!healer->busy)
 		reopen_escalated(healer, model);

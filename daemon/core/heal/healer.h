@@ -55,7 +55,7 @@ struct healer_quorum {
 };
 
 struct healer_calls {
-	/* Schedule healer_look() for the next loop iteration. */
+	/* Schedule healer_run() for the next loop iteration. */
 	void	(*look_soon)(void *context);
 	/* Send to the effector of any node.  Lost messages are resent. */
 	void	(*send)(void *context, const char *node,
@@ -86,7 +86,7 @@ struct healer_calls {
 
 struct healer {
 	struct shared		*shared;
-	const struct watch	*watch;		/* may be NULL */
+	const struct reconciler	*watch;		/* may be NULL */
 	struct serving		 rows;		/* the published rows */
 	const struct table_image *queues;	/* of all routers, or NULL */
 	const struct config	*config;
@@ -130,22 +130,22 @@ struct healer {
 void	healer_start(struct healer *healer, uv_loop_t *loop);
 void	healer_stop(struct healer *healer);
 /* Do whatever is due. now_ms is the time of the last sample. */
-void	healer_look(struct healer *healer, int64_t now_ms);
+void	healer_run(struct healer *healer, int64_t now_ms);
 /* On the leader, handle a message from the effector of a node. */
-void	healer_heard(struct healer *healer, const char *node,
+void	healer_receive(struct healer *healer, const char *node,
 	    const struct effector_message *message);
 /* Drop all pointers into the published rows.  Call before they are updated. */
 void	healer_forget_rows(struct healer *healer);
 
 /* Return the service index for this shared state; empty if out of memory. */
-const struct service *healer_service(const struct healer *healer,
+const struct service *healer_get_service(const struct healer *healer,
 	    const struct cluster_state *model);
 /* healer_facts.c: build the planner's input for a fault. */
-void	healer_case(const struct healer *healer,
+void	healer_build_case(const struct healer *healer,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, struct planner_case *asked);
 /* healer_offers.c: add the backends that could serve its models instead. */
-void	healer_offers(const struct healer *healer,
+void	healer_add_offers(const struct healer *healer,
 	    struct planner_case *asked);
 /* Return true if disk.clean on the node, which may be NULL, could help. */
 bool	healer_can_clean(const struct service_node *node,
@@ -167,10 +167,10 @@ bool	healer_disproves(const struct healer *healer,
 	    const struct row_fault *fault);
 /* Return whether a fault of this class leaves a backend unable to serve. */
 bool	healer_stops_service(int64_t class);
-void	healer_facts(const struct healer *healer,
+void	healer_add_facts(const struct healer *healer,
 	    const struct cluster_state *model,
 	    const struct row_plan *plan, struct entry *entry);
-void	healer_verify_facts(const struct healer *healer,
+void	healer_get_verify_facts(const struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan,
 	    struct verify_facts *facts);
 
@@ -179,9 +179,9 @@ void	healer_verify_facts(const struct healer *healer,
  * the outcome is known.  The file is inputs/PLAN.json, or inputs/fFAULT.json
  * if plan is 0 because no plan resulted.
  */
-void	healer_input_take(struct healer *healer,
+void	healer_capture_input(struct healer *healer,
 	    const struct planner_case *asked);
-void	healer_input_keep(struct healer *healer, int64_t plan);
-void	healer_input_drop(struct healer *healer);
+void	healer_save_input(struct healer *healer, int64_t plan);
+void	healer_drop_input(struct healer *healer);
 
 #endif

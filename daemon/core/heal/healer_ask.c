@@ -35,7 +35,7 @@ strategy_of(const struct entry *entry)
 }
 
 bool
-healer_is_asked(const struct entry *entry)
+healer_is_request(const struct entry *entry)
 {
 	return strategy_of(entry) != STRATEGY_NONE;
 }
@@ -104,7 +104,7 @@ set_model_name(struct entry *entry, const char *model)
 static enum reply
 check_request(const struct healer *healer, const struct service *service,
     const struct drover_backend_row *backend, struct entry *entry,
-    struct healer_asked *asked)
+    struct healer_request *asked)
 {
 	const char *model = entry_text(entry, ARGUMENT_DEVICE);
 	const struct drover_model_row *copy;
@@ -144,7 +144,7 @@ check_request(const struct healer *healer, const struct service *service,
 /* Build the steps as if the target had a fault. */
 static enum reply
 make_steps(struct healer *healer, const struct cluster_state *model,
-    struct healer_asked *asked)
+    struct healer_request *asked)
 {
 	enum strategy_number strategy =
 	    (enum strategy_number)asked->plan.strategy;
@@ -156,7 +156,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	memcpy(place.target, asked->plan.target, sizeof(place.target));
 	memcpy(place.node, asked->plan.node, sizeof(place.node));
 	memcpy(place.device, asked->plan.device, sizeof(place.device));
-	healer_case(healer, model, &place, &planned);
+	healer_build_case(healer, model, &place, &planned);
 	if (place.device[0] != '\0') {
 		planned.models[0] = place.device;
 		planned.model_count = 1;
@@ -181,7 +181,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 
 static void
 complete_entry(const struct healer *healer, const struct cluster_state *model,
-    const struct healer_asked *asked, struct entry *entry)
+    const struct healer_request *asked, struct entry *entry)
 {
 	const struct strategy *strategy = strategy_find(
 	    (unsigned int)asked->plan.strategy);
@@ -193,16 +193,16 @@ complete_entry(const struct healer *healer, const struct cluster_state *model,
 	(void)entry_add_number(entry, ARGUMENT_COST_SLOT_S,
 	    strategy->cost_slot_s);
 	(void)entry_add_text(entry, ARGUMENT_WHY, healer->planned.why);
-	healer_facts(healer, model, &asked->plan, entry);
+	healer_add_facts(healer, model, &asked->plan, entry);
 }
 
 enum reply
-healer_ask(struct healer *healer, struct entry *entry,
-    struct healer_asked *asked)
+healer_plan_request(struct healer *healer, struct entry *entry,
+    struct healer_request *asked)
 {
 	const struct cluster_state *model = shared_model(healer->shared, NULL,
 	    NULL);
-	const struct service *service = healer_service(healer, model);
+	const struct service *service = healer_get_service(healer, model);
 	const struct service_backend *backend = service_backend(service,
 	    entry->targets[0]);
 	struct row_plan *plan = &asked->plan;
@@ -231,7 +231,7 @@ healer_ask(struct healer *healer, struct entry *entry,
 }
 
 json_t *
-healer_asked_steps(const struct healer *healer)
+healer_list_steps(const struct healer *healer)
 {
 	const struct planner_plan *made = &healer->planned;
 	const struct operation *operation;

@@ -12,22 +12,23 @@
 #include "core/heal/healer.h"
 
 /* Storage for the entry's texts, in addition to those in the healer. */
-struct healer_asked {
+struct healer_request {
 	struct row_plan	plan;		/* where the plan acts */
 	char		subject[129];	/* subject of a refusal */
 };
 
 /* Return true if the entry requests a plan. */
-bool	healer_is_asked(const struct entry *entry);
+bool	healer_is_request(const struct entry *entry);
 /*
  * Complete the entry, which stays valid until the healer next runs.  Returns
  * REPLY_OK, or the reason why there is nothing to do.
  */
-enum reply healer_ask(struct healer *healer, struct entry *entry,
-	    struct healer_asked *asked);
+enum reply healer_plan_request(struct healer *healer, struct entry *entry,
+	    struct healer_request *asked);
 /*
- * After healer_ask(), return the steps and model slots; NULL if out of memory.
+ * After healer_plan_request(), return the steps and model slots; NULL if out of
+ * memory.
  */
-json_t	*healer_asked_steps(const struct healer *healer);
+json_t	*healer_list_steps(const struct healer *healer);
 
 #endif

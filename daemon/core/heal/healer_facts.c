@@ -18,7 +18,8 @@
 
 /* model may be a simulated state rather than the current one. */
 const struct service *
-healer_service(const struct healer *healer, const struct cluster_state *model)
+healer_get_service(const struct healer *healer,
+    const struct cluster_state *model)
 {
 	static const struct service nothing;
 	struct serving rows = healer->rows;
@@ -108,7 +109,7 @@ void
 healer_weigh(const struct healer *healer, const struct cluster_state *model,
     int64_t class, const char *target, struct healer_weight *weight)
 {
-	const struct service *service = healer_service(healer, model);
+	const struct service *service = healer_get_service(healer, model);
 	const struct service_node *node = absence_is_class(class) ?
 	    service_node(service, target) : NULL;
 	const struct service_backend *backend = node != NULL ?
@@ -152,7 +153,7 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 	if ((fault->class != FAULT_BACKEND_CRASH &&
 	    fault->class != FAULT_BACKEND_STUCK) || fault->device[0] != '\0')
 		return false;
-	backend = service_backend(healer_service(healer,
+	backend = service_backend(healer_get_service(healer,
 	    shared_model(healer->shared, NULL, NULL)), fault->target);
 	if (backend == NULL)
 		return false;
@@ -290,8 +291,8 @@ static void
 add_bars(const struct healer *healer, struct planner_case *asked)
 {
 	unsigned int class = (unsigned int)asked->fault->class;
-	const char *doubt = predictions_bar(healer->config, asked->model,
-	    class);
+	const char *doubt = predictions_check_accuracy(healer->config,
+	    asked->model, class);
 	const struct row_node *node = model_node(asked->model,
 	    asked->fault->node);
 	const struct strategy *strategy;
@@ -300,7 +301,8 @@ add_bars(const struct healer *healer, struct planner_case *asked)
 	for (i = 0; i < PLANNER_ARMS_MAX && (strategy = strategy_for(class,
 	    i)) != NULL; i++) {
 		asked->bars[i] = doubt != NULL ? doubt :
-		    policies_bar(healer->config, class, strategy->number);
+		    policies_check_strategy(healer->config, class,
+		    strategy->number);
 		if (asked->bars[i] == NULL && node != NULL &&
 		    strategy->number == STRATEGY_DRAIN &&
 		    node->drain != DRAIN_NONE)
@@ -321,10 +323,11 @@ get_max_attempts(const struct config *config)
 }
 
 void
-healer_case(const struct healer *healer, const struct cluster_state *model,
+healer_build_case(const struct healer *healer,
+    const struct cluster_state *model,
     const struct row_fault *fault, struct planner_case *asked)
 {
-	const struct service *service = healer_service(healer, model);
+	const struct service *service = healer_get_service(healer, model);
 	const struct service_backend *backend = service_backend(service,
 	    fault->target);
 	const struct service_node *node = service_node(service, fault->node);
@@ -415,7 +418,7 @@ is_gone(const struct healer *healer, const struct cluster_state *model,
 
 	return healer->watch != NULL && plan->state == PLAN_STATE_RUNNING &&
 	    plan->class != FAULT_TUNE_TRIAL && fault != NULL &&
-	    watch_is_gone(healer->watch, model, fault, healer->now_ms);
+	    reconcile_is_cleared(healer->watch, model, fault, healer->now_ms);
 }
 
 /* Return true if the plan unloads one model and leaves the others loaded. */
@@ -437,12 +440,12 @@ needs_none(const struct cluster_state *model, const struct row_plan *plan)
 }
 
 void
-healer_facts(const struct healer *healer, const struct cluster_state *model,
+healer_add_facts(const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, struct entry *entry)
 {
-	const struct service *service = healer_service(healer, model);
+	const struct service *service = healer_get_service(healer, model);
 	int64_t looked_ms = healer->watch == NULL ? -1 :
-	    watch_looked_ms(healer->watch, plan->class, plan->node,
+	    reconcile_last_check_ms(healer->watch, plan->class, plan->node,
 	    healer->now_ms);
 
 	add_quorum_facts(healer, plan, entry);
@@ -506,12 +509,12 @@ generates(const struct service_backend *backend, int64_t acted_ago_ms)
 }
 
 void
-healer_verify_facts(const struct healer *healer,
+healer_get_verify_facts(const struct healer *healer,
     const struct cluster_state *model,
     const struct row_plan *plan, struct verify_facts *facts)
 {
 	const struct service_backend *backend = service_backend(
-	    healer_service(healer, model), plan->target);
+	    healer_get_service(healer, model), plan->target);
 	int64_t now_ms = shared_time_ms(healer->shared);
 
 	*facts = (struct verify_facts){ .now_ms = healer->now_ms,
@@ -519,7 +522,8 @@ healer_verify_facts(const struct healer *healer,
 		.gap_ms = 5 * (int64_t)healer->config->collect.interval_ms +
 		    5000, .watch_ms = policies_monitoring_ms(healer->config),
 		.canaries = true };
-	facts->stands = healer->watch == NULL || watch_stands(healer->watch,
+	facts->stands = healer->watch == NULL ||
+	    reconcile_fault_persists(healer->watch,
 	    model, plan, healer->now_ms);
 	facts->answers = strchr(plan->target, '/') == NULL ||
 	    (backend != NULL &&

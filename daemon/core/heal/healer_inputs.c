@@ -12,7 +12,7 @@
 
 /* Hold the input in memory until the outcome is known. */
 void
-healer_input_take(struct healer *healer, const struct planner_case *asked)
+healer_capture_input(struct healer *healer, const struct planner_case *asked)
 {
 	const struct planner_plan *made = &healer->planned;
 
@@ -25,9 +25,9 @@ healer_input_take(struct healer *healer, const struct planner_case *asked)
 }
 
 void
-healer_input_keep(struct healer *healer, int64_t plan)
+healer_save_input(struct healer *healer, int64_t plan)
 {
-	char name[INPUTS_NAME_MAX + 1];
+	char name[PLANNER_INPUTS_NAME_MAX + 1];
 	int error;
 
 	if (healer->input == NULL)
@@ -37,15 +37,16 @@ healer_input_keep(struct healer *healer, int64_t plan)
 	else
 		snprintf(name, sizeof(name), "f%" PRId64,
 		    healer->input_fault);
-	error = inputs_save(healer->state_directory, name, healer->input);
+	error = planner_inputs_save(healer->state_directory, name,
+	    healer->input);
 	if (error != 0)
 		log_warnx("cannot write %s/inputs/%s.json: %s",
 		    healer->state_directory, name, strerror(-error));
-	healer_input_drop(healer);
+	healer_drop_input(healer);
 }
 
 void
-healer_input_drop(struct healer *healer)
+healer_drop_input(struct healer *healer)
 {
 	json_decref(healer->input);
 	healer->input = NULL;

@@ -62,9 +62,10 @@ find_offer(const struct service *service, const struct table_image *models,
 }
 
 void
-healer_offers(const struct healer *healer, struct planner_case *asked)
+healer_add_offers(const struct healer *healer, struct planner_case *asked)
 {
-	const struct service *service = healer_service(healer, asked->model);
+	const struct service *service = healer_get_service(healer,
+	    asked->model);
 	struct planner_offer offer;
 	size_t i;
 

@@ -23,23 +23,23 @@ void	healer_learn(struct healer *healer, const struct cluster_state *model);
  */
 void	healer_propose(struct healer *healer, struct entry *entry);
 /* Return true if the next attempt is due, and if so record it. */
-bool	healer_is_time(struct healer_try tries[HEALER_STARTS_MAX],
+bool	healer_claim_attempt(struct healer_try tries[HEALER_STARTS_MAX],
 	    int64_t plan, int64_t now_ms, int64_t every_ms);
 
 /* Send a message to the effector of the node named in it. */
-void	healer_say(const struct healer *healer,
+void	healer_send(const struct healer *healer,
 	    const struct effector_message *message);
 /* Send the effector the result of the entry proposed for its message. */
-void	healer_answer(struct healer *healer,
+void	healer_send_result(struct healer *healer,
 	    const struct rules_result *result);
 /*
- * healer_pass_on() proposes the next effector message, and
- * healer_see_to_steps() advances the steps of a plan.  Both return true if an
+ * healer_propose_message() proposes the next effector message, and
+ * healer_advance_steps() advances the steps of a plan.  Both return true if an
  * entry was proposed.
  */
-bool	healer_pass_on(struct healer *healer,
+bool	healer_propose_message(struct healer *healer,
 	    const struct cluster_state *model);
-bool	healer_see_to_steps(struct healer *healer,
+bool	healer_advance_steps(struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan);
 
 #endif

@@ -60,7 +60,7 @@ should_drop_unknown(struct healer *healer,
 }
 
 void
-healer_heard(struct healer *healer, const char *node,
+healer_receive(struct healer *healer, const char *node,
     const struct effector_message *message)
 {
 	struct effector_message *said;
@@ -74,11 +74,11 @@ healer_heard(struct healer *healer, const char *node,
 	said = &healer->heard[healer->heard_count++];
 	*said = *message;
 	snprintf(said->node, sizeof(said->node), "%s", node);
-	/* The leader's own node declines a step from within healer_look(). */
+	/* The leader's own node declines a step from within healer_run(). */
 	if (message->code == PRECONDITION_FAILED)
 		healer->calls.look_soon(healer->calls.context);
 	else
-		healer_look(healer, healer->now_ms);
+		healer_run(healer, healer->now_ms);
 }
 
 /* Remove a message, preserving the order in which the others are answered. */
@@ -101,7 +101,7 @@ dequeue_message(struct healer *healer, const struct effector_message *message)
 }
 
 void
-healer_say(const struct healer *healer, const struct effector_message *message)
+healer_send(const struct healer *healer, const struct effector_message *message)
 {
 	healer->calls.send(healer->calls.context, message->node, message);
 }
@@ -161,7 +161,7 @@ handle_declined(struct healer *healer, const struct cluster_state *model)
 }
 
 void
-healer_answer(struct healer *healer, const struct rules_result *result)
+healer_send_result(struct healer *healer, const struct rules_result *result)
 {
 	struct effector_message message = healer->asking;
 	enum effector_message_type type = message.type;
@@ -176,7 +176,7 @@ healer_answer(struct healer *healer, const struct rules_result *result)
 		    EFFECTOR_BEGUN : EFFECTOR_REFUSED;
 	else
 		message.type = EFFECTOR_ACK;
-	healer_say(healer, &message);
+	healer_send(healer, &message);
 }
 
 /* Return why a step must not be dispatched any more, or NULL. */
@@ -209,7 +209,7 @@ propose_step_entry(struct healer *healer, enum entry_kind kind,
 
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_number(&entry, ARGUMENT_STEP, step->n);
-	healer_facts(healer, model, plan, &entry);
+	healer_add_facts(healer, model, plan, &entry);
 	why = kind != ENTRY_STEP_DISPATCH ? NULL :
 	    why_obsolete(healer, model, plan, step, &entry);
 	if (why != NULL)
@@ -219,7 +219,7 @@ propose_step_entry(struct healer *healer, enum entry_kind kind,
 }
 
 bool
-healer_pass_on(struct healer *healer, const struct cluster_state *model)
+healer_propose_message(struct healer *healer, const struct cluster_state *model)
 {
 	const struct effector_message *message;
 	const struct row_plan *plan;
@@ -242,7 +242,7 @@ healer_pass_on(struct healer *healer, const struct cluster_state *model)
 	(void)entry_add_number(&entry, ARGUMENT_ATTEMPT, message->attempt);
 	(void)entry_add_number(&entry, ARGUMENT_TOKEN, message->token);
 	if (message->type == EFFECTOR_BEGIN && plan != NULL)
-		healer_facts(healer, model, plan, &entry);
+		healer_add_facts(healer, model, plan, &entry);
 	if (message->type != EFFECTOR_BEGIN) {
 		(void)entry_add_number(&entry, ARGUMENT_CODE, message->code);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, message->text);
@@ -264,7 +264,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	const struct operation *operation = operation_find(step->operation);
 
 	if (operation == NULL || operation->by != BY_EFFECTOR ||
-	    !healer_is_time(healer->sent, 64 * plan->id + step->n,
+	    !healer_claim_attempt(healer->sent, 64 * plan->id + step->n,
 	    healer->now_ms, type == EFFECTOR_PROBE ? 5 * HEALER_SEND_MS :
 	    HEALER_SEND_MS))
 		return;
@@ -274,7 +274,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	memcpy(message.argument, step->argument, sizeof(message.argument));
 	if (type == EFFECTOR_DISPATCH)
 		add_precondition(healer, plan, step, &message);
-	healer_say(healer, &message);
+	healer_send(healer, &message);
 }
 
 /* Propose the result of the latest attempt.  The caller keeps text. */
@@ -340,7 +340,7 @@ propose_begin(struct healer *healer, const struct cluster_state *model,
 	(void)entry_add_number(&entry, ARGUMENT_STEP, step->n);
 	(void)entry_add_number(&entry, ARGUMENT_ATTEMPT, step->attempt);
 	(void)entry_add_number(&entry, ARGUMENT_TOKEN, step->token);
-	healer_facts(healer, model, plan, &entry);
+	healer_add_facts(healer, model, plan, &entry);
 	healer_propose(healer, &entry);
 }
 
@@ -353,7 +353,7 @@ run_core_step(struct healer *healer, const struct cluster_state *model,
 	int code;
 
 	if (operation == NULL || operation->by != BY_CORE ||
-	    !step_is_open(step->state) || !healer_is_time(healer->sent,
+	    !step_is_open(step->state) || !healer_claim_attempt(healer->sent,
 	    64 * plan->id + step->n, healer->now_ms, HEALER_SEND_MS))
 		return false;
 	if (step->state == STEP_STATE_DISPATCHED) {
@@ -417,7 +417,7 @@ is_backing_off(struct healer *healer, const struct row_plan *plan,
 		if (healer->failed[i].plan == try)
 			return healer->now_ms - healer->failed[i].at_ms <
 			    wait_ms;
-	return healer_is_time(healer->failed, try, healer->now_ms, 0);
+	return healer_claim_attempt(healer->failed, try, healer->now_ms, 0);
 }
 
 /* Advance one step.  Returns true if an entry was proposed. */
@@ -429,7 +429,7 @@ advance_step(struct healer *healer, const struct cluster_state *model,
 
 	if (step->state == STEP_STATE_READY) {
 		/* A guard may block the dispatch, so limit the retry rate. */
-		if (is_backing_off(healer, plan, step) || !healer_is_time(
+		if (is_backing_off(healer, plan, step) || !healer_claim_attempt(
 		    healer->tries, 64 * plan->id + step->n, healer->now_ms,
 		    HEALER_START_MS))
 			return false;
@@ -451,7 +451,7 @@ advance_step(struct healer *healer, const struct cluster_state *model,
 }
 
 bool
-healer_see_to_steps(struct healer *healer, const struct cluster_state *model,
+healer_advance_steps(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	const struct row_step *step;

@@ -8,11 +8,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VARIABLES_MAX	24
-#define VARIABLE_BYTES	640
+#define HOOK_ENV_MAX	24
+#define HOOK_ENV_BYTES	640
 
 /* The subject of the notification. */
-struct variables_subject {
+struct hook_env_subject {
 	const char	*what;		/* "fault" or "plan" */
 	int64_t		 id;
 	const char	*state;
@@ -23,17 +23,17 @@ struct variables_subject {
 };
 
 /* This structure points into itself and must not be copied. */
-struct variables {
-	char	*list[VARIABLES_MAX + 1];	/* NULL-terminated */
+struct hook_env {
+	char	*list[HOOK_ENV_MAX + 1];	/* NULL-terminated */
 	size_t	 count;
-	char	 texts[VARIABLES_MAX][VARIABLE_BYTES];
+	char	 texts[HOOK_ENV_MAX][HOOK_ENV_BYTES];
 };
 
 /* Set the variables for a subject, along with PATH and LANG. */
-void	variables_make(struct variables *variables,
-	    const struct variables_subject *subject);
+void	hook_env_init(struct hook_env *variables,
+	    const struct hook_env_subject *subject);
 /* Add a variable.  A value that is too long is truncated. */
-void	variables_add(struct variables *variables, const char *name,
+void	hook_env_add(struct hook_env *variables, const char *name,
 	    const char *value);
 
 #endif

@@ -62,7 +62,8 @@ find_scope(const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	const struct strategy_effect *effect = strategy_effect(plan->strategy);
-	struct impact_scope scope = { .service = healer_service(healer, model),
+	struct impact_scope scope = { .service = healer_get_service(healer,
+	    model),
 		.replicas = healer->rows.models };
 
 	if (effect == NULL || effect->takes == STRATEGY_TAKES_NOTHING ||
@@ -379,8 +380,8 @@ impact_preview(const struct healer *healer, const struct cluster_state *model,
 		    "unavailable", one->unavailable));
 	}
 	impact_format(&impact, text, sizeof(text));
-	plan_outlook_cleanup(healer, model, plan, text, sizeof(text));
+	plan_preview_describe_cleanup(healer, model, plan, text, sizeof(text));
 	impact_free(&impact);
 	return add_requests(json_pack("{s:s, s:o}", "text", text, "models",
-	    models), healer_service(healer, model), plan);
+	    models), healer_get_service(healer, model), plan);
 }

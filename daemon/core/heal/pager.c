@@ -39,20 +39,20 @@ is_new(struct pager *pager, int64_t id, int64_t open_ms)
 		    pager->told[i].open_ms == open_ms)
 			return false;
 	pager->told[pager->at++ % PAGER_TOLD_MAX] =
-	    (struct pager_told){ id, open_ms };
+	    (struct pager_record){ id, open_ms };
 	return true;
 }
 
 static void
 run_command(struct pager *pager, const char *command,
-    const struct variables_subject *page)
+    const struct hook_env_subject *page)
 {
 	char *words[COMMAND_WORDS_MAX + 1];
-	struct variables variables;
+	struct hook_env variables;
 	int error = command_split(command, words);
 
 	if (error > 0) {
-		variables_make(&variables, page);
+		hook_env_init(&variables, page);
 		(void)spawn_run(pager->loop, words, variables.list, NULL,
 		    command_done, NULL, &error);
 		free(words[0]);
@@ -68,7 +68,7 @@ static void
 check_plan(struct pager *pager, const char *command,
     const struct row_plan *plan)
 {
-	struct variables_subject page = { "plan", plan->id,
+	struct hook_env_subject page = { "plan", plan->id,
 	    plan_state_word(plan->state), plan->node, plan->target,
 	    class_name(plan->class), plan->reason };
 
@@ -84,7 +84,7 @@ static void
 check_fault(struct pager *pager, const char *command,
     const struct cluster_state *model, const struct row_fault *fault)
 {
-	const struct variables_subject page = { "fault", fault->id,
+	const struct hook_env_subject page = { "fault", fault->id,
 	    fault_state_word(fault->state), fault->node, fault->target,
 	    class_name(fault->class), fault->text };
 
@@ -96,7 +96,7 @@ check_fault(struct pager *pager, const char *command,
 }
 
 void
-pager_look(struct pager *pager, const char *command,
+pager_notify(struct pager *pager, const char *command,
     const struct cluster_state *model)
 {
 	size_t i;

@@ -25,7 +25,7 @@
 
 struct pager {
 	uv_loop_t	*loop;
-	struct pager_told {
+	struct pager_record {
 		int64_t	 id;		/* 0 if unused */
 		int64_t	 open_ms;	/* when the fault opened */
 	}		 told[PAGER_TOLD_MAX];	/* ring buffer */
@@ -36,7 +36,7 @@ struct pager {
 /*
  * Run the command for each new plan or fault.  Does nothing if command is "".
  */
-void	pager_look(struct pager *pager, const char *command,
+void	pager_notify(struct pager *pager, const char *command,
 	    const struct cluster_state *model);
 
 #endif

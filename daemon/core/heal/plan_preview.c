@@ -65,7 +65,7 @@ describe_guards(struct drover_plan_row *row, const struct healer *healer,
 	char text[OBSTACLE_BYTES];
 	size_t length = 0, i;
 
-	healer_facts(healer, model, plan, &entry);
+	healer_add_facts(healer, model, plan, &entry);
 	asked.count = model_steps(model, plan->id, steps, PLAN_STEPS_MAX);
 	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
 		answer = guard_ask_one(&asked, guard->number);
@@ -82,7 +82,7 @@ describe_guards(struct drover_plan_row *row, const struct healer *healer,
 }
 
 void
-plan_outlook_cleanup(const struct healer *healer,
+plan_preview_describe_cleanup(const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan, char *text,
     size_t size)
 {
@@ -90,7 +90,7 @@ plan_outlook_cleanup(const struct healer *healer,
 
 	if (plan->strategy != STRATEGY_DISK_CLEAN)
 		return;
-	node = service_node(healer_service(healer, model), plan->node);
+	node = service_node(healer_get_service(healer, model), plan->node);
 	if (node != NULL && node->row->cleanup[0] != '\0')
 		snprintf(text, size, "%s", node->row->cleanup);
 	else if (node != NULL && node->row->garbage > 0)
@@ -111,7 +111,7 @@ describe_impact(struct drover_plan_row *row, const struct healer *healer,
 
 	if (impact_measure(&impact, healer, model, plan) == 0)
 		impact_format(&impact, row->impact, sizeof(row->impact));
-	plan_outlook_cleanup(healer, model, plan, row->impact,
+	plan_preview_describe_cleanup(healer, model, plan, row->impact,
 	    sizeof(row->impact));
 	if (row->slots_before < 0 && impact.count > 0) {
 		row->slots_before = impact.models[0].ready;
@@ -122,7 +122,7 @@ describe_impact(struct drover_plan_row *row, const struct healer *healer,
 }
 
 void
-plan_outlook(struct drover_plan_row *row, const struct healer *healer,
+plan_preview_fill_row(struct drover_plan_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
 {
 	json_t *why;

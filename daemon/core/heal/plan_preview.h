@@ -13,14 +13,14 @@ struct drover_plan_row;
  * Fill in the outlook fields of the row.  If healer is NULL, no guards are
  * checked.
  */
-void	plan_outlook(struct drover_plan_row *row,
+void	plan_preview_fill_row(struct drover_plan_row *row,
 	    const struct healer *healer, const struct cluster_state *model,
 	    const struct row_plan *plan);
 /*
  * Describe the files that a disk.clean plan would remove, as its node last
  * reported them.  For any other plan, text is left unchanged.
  */
-void	plan_outlook_cleanup(const struct healer *healer,
+void	plan_preview_describe_cleanup(const struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan,
 	    char *text, size_t size);
 

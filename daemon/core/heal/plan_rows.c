@@ -131,7 +131,7 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	copy_line(row->end_reason, sizeof(row->end_reason),
 	    plan->end_reason);
 	fill_times(row, shared, plan);
-	plan_outlook(row, healer, model, plan);
+	plan_preview_fill_row(row, healer, model, plan);
 }
 
 static int
@@ -250,7 +250,7 @@ end_table(struct table_image *image, int error)
 }
 
 int
-plan_rows_name(struct publisher *publisher, const struct shared *shared,
+plan_rows_publish(struct publisher *publisher, const struct shared *shared,
     const struct healer *healer, const struct cluster_state *model)
 {
 	struct table_image *plans = publisher_table(publisher,

@@ -12,7 +12,7 @@
  * Publish the newest plans. healer may be NULL.  Returns 0 or a negative
  * errno.
  */
-int	plan_rows_name(struct publisher *publisher,
+int	plan_rows_publish(struct publisher *publisher,
 	    const struct shared *shared, const struct healer *healer,
 	    const struct cluster_state *model);
 

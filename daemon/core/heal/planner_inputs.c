@@ -19,17 +19,17 @@
 #define BYTES_MAX	(256 * 1024)
 
 bool
-inputs_is_name(const char *name)
+planner_inputs_is_name(const char *name)
 {
 	const char *digits = name[0] == 'f' ? name + 1 : name;
 	size_t length = strspn(digits, "0123456789");
 
 	return length > 0 && digits[length] == '\0' &&
-	    strlen(name) <= INPUTS_NAME_MAX;
+	    strlen(name) <= PLANNER_INPUTS_NAME_MAX;
 }
 
 struct aged {
-	char		name[INPUTS_NAME_MAX + 6];
+	char		name[PLANNER_INPUTS_NAME_MAX + 6];
 	struct timespec	at;
 };
 
@@ -87,14 +87,14 @@ remove_old(const char *directory)
 	all = list_files(dirfd(stream), &count);
 	if (count > 0)
 		qsort(all, count, sizeof(*all), compare_ages);
-	for (i = 0; count - i > INPUTS_MAX; i++)
+	for (i = 0; count - i > PLANNER_INPUTS_MAX; i++)
 		(void)unlinkat(dirfd(stream), all[i].name, 0);
 	free(all);
 	closedir(stream);
 }
 
 int
-inputs_save(const char *state_directory, const char *name,
+planner_inputs_save(const char *state_directory, const char *name,
     const json_t *input)
 {
 	char directory[PATH_MAX], path[PATH_MAX + 64], *text;
@@ -117,13 +117,13 @@ inputs_save(const char *state_directory, const char *name,
 }
 
 json_t *
-inputs_load(const char *state_directory, const char *name)
+planner_inputs_load(const char *state_directory, const char *name)
 {
 	char path[PATH_MAX];
 	struct stat status;
 	json_error_t error;
 
-	if (!inputs_is_name(name))
+	if (!planner_inputs_is_name(name))
 		return NULL;
 	snprintf(path, sizeof(path), "%s/inputs/%s.json", state_directory,
 	    name);

@@ -62,7 +62,7 @@ bar_predicted(const struct config *config, unsigned int class)
 }
 
 const char *
-policies_bar(const struct config *config, unsigned int class,
+policies_check_strategy(const struct config *config, unsigned int class,
     enum strategy_number strategy)
 {
 	size_t i;
@@ -168,7 +168,7 @@ policy_of(const struct config_policy_entry *entry)
 }
 
 bool
-policies_at(const struct config *config, size_t i, struct policy *policy,
+policies_get(const struct config *config, size_t i, struct policy *policy,
     const char **pattern)
 {
 	if (i > config->policy_count)
@@ -192,7 +192,7 @@ policies_find(const struct config *config, const char *class)
 	const char *pattern;
 	size_t i;
 
-	for (i = 0; policies_at(config, i, &policy, &pattern); i++)
+	for (i = 0; policies_get(config, i, &policy, &pattern); i++)
 		if (fault_class_matches(pattern, class))
 			break;
 	return policy;

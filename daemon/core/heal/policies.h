@@ -15,7 +15,7 @@
  * Get policy i in evaluation order, with its class pattern.  The built-in
  * policy is last.  Returns false if there is no such policy.
  */
-bool	policies_at(const struct config *config, size_t i,
+bool	policies_get(const struct config *config, size_t i,
 	    struct policy *policy, const char **pattern);
 
 /*
@@ -28,8 +28,8 @@ struct policy policies_find(const struct config *config, const char *class);
  * Return a text that names the fault_tolerance setting that forbids using this
  * strategy automatically for this class, or NULL if there is none.
  */
-const char *policies_bar(const struct config *config, unsigned int class,
-	    enum strategy_number strategy);
+const char *policies_check_strategy(const struct config *config,
+	    unsigned int class, enum strategy_number strategy);
 /* Return true if the fault is neither healed nor escalated. */
 bool	policies_ignore(const struct config *config,
 	    const struct row_fault *fault);

@@ -29,7 +29,7 @@ repair_has_hook(const struct config *config, const char *operation)
 }
 
 enum drover_repair
-repair_of(const struct config *config, const char *backend)
+repair_get_method(const struct config *config, const char *backend)
 {
 	const struct config_backend_entry *entry = config->backends;
 	size_t i;

@@ -13,7 +13,7 @@
  * hook that exists is assumed to work, and one that cannot be accessed is
  * ignored.
  */
-enum drover_repair repair_of(const struct config *config,
+enum drover_repair repair_get_method(const struct config *config,
 	    const char *backend);
 bool	repair_has_hook(const struct config *config, const char *operation);
 

@@ -150,7 +150,7 @@ step_route_send(struct step_route *route, const char *node,
 }
 
 int
-step_route_take(struct step_route *route, const char *from, bool leads,
+step_route_receive(struct step_route *route, const char *from, bool leads,
     const void *bytes, size_t length)
 {
 	struct effector_message message;

@@ -29,8 +29,8 @@ struct step_route_calls {
 	void	(*observe)(void *context, const char *target, const char *model,
 		    struct precondition_evidence *evidence);
 	/*
-	 * Send to step_route_take() on another node, or on the leader if node
-	 * is NULL.  May be NULL if there are no other nodes.
+	 * Send to step_route_receive() on another node, or on the leader if
+	 * node is NULL.  May be NULL if there are no other nodes.
 	 */
 	void	(*pass)(void *context, const char *node, const void *bytes,
 		    size_t length);
@@ -63,7 +63,7 @@ void	step_route_send(struct step_route *route, const char *node,
  * message is invalid, or -EPERM if it is a command and the sender is not the
  * leader.
  */
-int	step_route_take(struct step_route *route, const char *from,
+int	step_route_receive(struct step_route *route, const char *from,
 	    bool leads, const void *bytes, size_t length);
 
 #endif

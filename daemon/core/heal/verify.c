@@ -150,7 +150,7 @@ has_ended(struct verify *verify, const struct row_plan *plan,
 }
 
 enum plan_verdict
-verify_look(struct verify *verify, const struct cluster_state *model,
+verify_judge_plan(struct verify *verify, const struct cluster_state *model,
     const struct row_plan *plan, const struct verify_facts *facts,
     char why[257])
 {

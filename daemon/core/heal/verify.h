@@ -80,7 +80,7 @@ struct verify_facts {
  * Return the verdict with a one-line reason in why, or PLAN_VERDICT_NONE if it
  * is too early to tell.
  */
-enum plan_verdict verify_look(struct verify *verify,
+enum plan_verdict verify_judge_plan(struct verify *verify,
 	    const struct cluster_state *model, const struct row_plan *plan,
 	    const struct verify_facts *facts, char why[257]);
 

@@ -13,22 +13,22 @@
 #define SENDMAIL	"/usr/sbin/sendmail"
 
 static void
-make_variables(const struct fault_notice *notice, struct variables *variables)
+make_variables(const struct fault_notice *notice, struct hook_env *variables)
 {
 	static const char *const passed[] = { "http_proxy", "https_proxy",
 		"HTTPS_PROXY", "no_proxy", "NO_PROXY", "HOME", "TZ" };
-	const struct variables_subject subject = { "fault", notice->fault,
+	const struct hook_env_subject subject = { "fault", notice->fault,
 		notice_word(notice->kind), notice->node, notice->target,
 		notice->class, notice->text };
 	char title[NOTICE_TITLE_BYTES];
 	size_t i;
 
 	notice_title(notice, title);
-	variables_make(variables, &subject);
-	variables_add(variables, "DROVER_TITLE", title);
+	hook_env_init(variables, &subject);
+	hook_env_add(variables, "DROVER_TITLE", title);
 	for (i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
 		if (getenv(passed[i]) != NULL)
-			variables_add(variables, passed[i], getenv(passed[i]));
+			hook_env_add(variables, passed[i], getenv(passed[i]));
 }
 
 static char *
@@ -56,7 +56,7 @@ start_program(uv_loop_t *loop, const struct config_notify_entry *entry,
 	static char sendmail[] = SENDMAIL, to[] = "-t", plain[] = "-i";
 	char *words[COMMAND_WORDS_MAX + 1] = { sendmail, to, plain, NULL };
 	char path[PROGRAM_PATH_BYTES];
-	struct variables variables;
+	struct hook_env variables;
 	struct spawn *spawn;
 
 	if (entry->webhook[0] != '\0') {

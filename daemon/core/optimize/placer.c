@@ -26,7 +26,7 @@ struct placer {
 	struct placer_model	*models;	/* in the order of the
 						   placements */
 	size_t			 model_count;
-	struct watch_finding	 findings[PLACER_MOVES_MAX];
+	struct reconcile_finding	 findings[PLACER_MOVES_MAX];
 	size_t			 count;
 	int64_t			 begun_ms;	/* -1 before the first sample */
 	int64_t			 looked_ms;
@@ -138,7 +138,7 @@ make_survey(const struct placer *placer, const struct healer *healer,
 	struct survey_move moves[PLACER_MOVES_MAX];
 
 	return survey_make(survey, &(struct survey_source){
-	    .service = healer_service(healer, shared), .shared = shared,
+	    .service = healer_get_service(healer, shared), .shared = shared,
 	    .cluster_ms = shared_time_ms(healer->shared),
 	    .models = healer->rows.models, .devices = placer->tables.devices,
 	    .routes = placer->tables.routes, .queues = placer->tables.queues,
@@ -149,12 +149,12 @@ make_survey(const struct placer *placer, const struct healer *healer,
 static void
 fill_finding(const struct placer *placer, const struct service *service,
     const char *model, const struct placement_move *move,
-    struct watch_finding *finding)
+    struct reconcile_finding *finding)
 {
 	const struct service_backend *backend = move->kind == PLACEMENT_UNMET ?
 	    NULL : &service->backends[move->site];
 	struct finding_standing *standing = &finding->standing;
-	const struct watch_finding *before;
+	const struct reconcile_finding *before;
 
 	*standing = (struct finding_standing){ .class = classes[move->kind],
 		.since_ms = placer->looked_ms, .confidence_ppm = 1000000,
@@ -162,10 +162,10 @@ fill_finding(const struct placer *placer, const struct service *service,
 		.threshold_milli = FINDING_NO_VALUE };
 	COPY(finding->node, backend == NULL ? WHOLE_CLUSTER :
 	    backend->row->node);
-	finding_place_of(&standing->place, backend == NULL ? WHOLE_CLUSTER :
+	findings_set_place(&standing->place, backend == NULL ? WHOLE_CLUSTER :
 	    backend->target, model);
 	COPY(standing->text, move->text);
-	before = watch_finding_find(placer->findings, placer->count,
+	before = reconcile_find_finding(placer->findings, placer->count,
 	    standing->class, standing->place.object, standing->place.device);
 	if (before != NULL)
 		standing->since_ms = before->standing.since_ms;
@@ -179,7 +179,7 @@ static void
 find_moves(struct placer *placer, const struct healer *healer,
     const struct cluster_state *shared)
 {
-	struct watch_finding findings[PLACER_MOVES_MAX];
+	struct reconcile_finding findings[PLACER_MOVES_MAX];
 	struct placement_move moves[PLACER_MOVES_MAX];
 	struct survey survey;
 	int count = -1, i;
@@ -193,7 +193,7 @@ find_moves(struct placer *placer, const struct healer *healer,
 		count = placement_look(&survey.asked, moves, PLACER_MOVES_MAX);
 	}
 	for (i = 0; i < count; i++)
-		fill_finding(placer, healer_service(healer, shared),
+		fill_finding(placer, healer_get_service(healer, shared),
 		    survey.models[moves[i].model].name, &moves[i],
 		    &findings[i]);
 	if (count >= 0) {
@@ -206,7 +206,8 @@ find_moves(struct placer *placer, const struct healer *healer,
 }
 
 void
-placer_look(struct placer *placer, const struct healer *healer, int64_t now_ms)
+placer_update(struct placer *placer, const struct healer *healer,
+    int64_t now_ms)
 {
 	const struct cluster_state *shared = shared_model(healer->shared, NULL,
 	    NULL);
@@ -226,8 +227,8 @@ placer_look(struct placer *placer, const struct healer *healer, int64_t now_ms)
 		find_moves(placer, healer, shared);
 }
 
-const struct watch_finding *
-placer_findings(const struct placer *placer, size_t *count)
+const struct reconcile_finding *
+placer_get_findings(const struct placer *placer, size_t *count)
 {
 	*count = placer == NULL ? 0 : placer->count;
 	return placer != NULL && placer->knows ? placer->findings : NULL;
@@ -261,7 +262,7 @@ has_place(const struct survey *survey, const char *model)
 }
 
 int
-placer_drained(const struct placer *placer, const struct healer *healer,
+placer_preview_drain(const struct placer *placer, const struct healer *healer,
     const struct serving *serving, const char *const *nodes, size_t node_count,
     struct serving_model **models)
 {
@@ -274,7 +275,7 @@ placer_drained(const struct placer *placer, const struct healer *healer,
 			continue;
 		if (survey.nodes == NULL && (error = make_survey(placer, healer,
 		    serving->shared, &survey)) == 0)
-			exclude_nodes(&survey, healer_service(healer,
+			exclude_nodes(&survey, healer_get_service(healer,
 			    serving->shared), nodes, node_count);
 		(*models)[i].moves = error == 0 &&
 		    has_place(&survey, (*models)[i].name);
@@ -346,8 +347,8 @@ placer_list(const struct placer *placer, const struct healer *healer)
 		    "most", (json_int_t)row->most, "labels", row->labels,
 		    "idle_ms", (json_int_t)row->idle_ms, "who", row->who,
 		    "reason", row->reason, "wall_ms", (json_int_t)row->wall_ms,
-		    "ready", list_ready(healer_service(healer, shared), &survey,
-		    &survey.models[i]),
+		    "ready", list_ready(healer_get_service(healer, shared),
+		    &survey, &survey.models[i]),
 		    "moves", list_moves(placer, shared, row->model)));
 	}
 	survey_free(&survey);

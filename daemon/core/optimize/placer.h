@@ -36,18 +36,19 @@ struct placer *placer_new(const struct placer_tables *tables);
 void	placer_free(struct placer *placer);
 
 /* Update the moves, once per sample. now_ms is the time of the last sample. */
-void	placer_look(struct placer *placer, const struct healer *healer,
+void	placer_update(struct placer *placer, const struct healer *healer,
 	    int64_t now_ms);
 /*
  * Return the findings, valid until the next update, or NULL if not known yet.
  */
-const struct watch_finding *placer_findings(const struct placer *placer,
+const struct reconcile_finding *placer_get_findings(const struct placer *placer,
 	    size_t *count);
 /*
  * Like serving_models(), but a model moves only if another backend can take
  * it.
  */
-int	placer_drained(const struct placer *placer, const struct healer *healer,
+int	placer_preview_drain(const struct placer *placer,
+	    const struct healer *healer,
 	    const struct serving *serving, const char *const *nodes,
 	    size_t node_count, struct serving_model **models);
 /*

@@ -67,7 +67,7 @@ tuner_free(struct tuner *tuner)
 }
 
 struct tuner_track *
-tuner_track(const struct tuner *tuner, const char *target)
+tuner_find_track(const struct tuner *tuner, const char *target)
 {
 	struct tuner_track *track = tuner == NULL ? NULL : tuner->tracks;
 
@@ -79,7 +79,7 @@ tuner_track(const struct tuner *tuner, const char *target)
 static void
 want_track(struct tuner *tuner, const char *target)
 {
-	struct tuner_track *track = tuner_track(tuner, target);
+	struct tuner_track *track = tuner_find_track(tuner, target);
 
 	if (track == NULL && (track = calloc(1, sizeof(*track))) != NULL) {
 		snprintf(track->target, sizeof(track->target), "%s", target);
@@ -217,8 +217,8 @@ measure_baseline(const struct tuner *tuner, struct tuner_track *track,
 	struct tuner_pool pool;
 
 	if (track->before.count == 0 && track->begin_ms < 0)
-		tuner_model(tuner, track->target, track->model);
-	pool = tuner_pool(tuner, track);
+		tuner_choose_model(tuner, track->target, track->model);
+	pool = tuner_measure_pool(tuner, track);
 	if (measure_window(tuner, track, &pool, now_ms, &window) != NULL) {
 		track->before.count = 0;
 		track->begin_ms = -1;
@@ -263,7 +263,7 @@ static void
 measure_trial(const struct tuner *tuner, struct tuner_track *track,
     const struct row_plan *plan, int64_t now_ms)
 {
-	struct tuner_pool pool = tuner_pool(tuner, track);
+	struct tuner_pool pool = tuner_measure_pool(tuner, track);
 	struct trial_window window;
 	const char *why;
 
@@ -341,7 +341,7 @@ report_ended_trials(struct tuner *tuner)
 }
 
 void
-tuner_look(struct tuner *tuner, struct faults *faults)
+tuner_update(struct tuner *tuner, struct faults *faults)
 {
 	struct cluster_state *shown = NULL;
 	struct tuner_track *track;
@@ -355,7 +355,7 @@ tuner_look(struct tuner *tuner, struct faults *faults)
 	if (tuner->shared != NULL)
 		report_ended_trials(tuner);
 	if (tuner->shared == NULL && tuner->tracks != NULL) {
-		tuner->shared = shown = tuner_shown(tuner);
+		tuner->shared = shown = tuner_build_state(tuner);
 		tuner->cluster_ms = faults->wall_ms;
 	}
 	if (tuner->shared == NULL)
@@ -363,24 +363,24 @@ tuner_look(struct tuner *tuner, struct faults *faults)
 	for (track = tuner->tracks; track != NULL; track = track->next)
 		update_track(tuner, track, faults->looked_ms);
 	tuner->looked_ms = faults->looked_ms;
-	tuner_offer(tuner, &faults->findings);
+	tuner_offer_trials(tuner, &faults->findings);
 	model_free(shown);
 }
 
 bool
 tuner_is_ready(const struct tuner *tuner, const char *target)
 {
-	const struct tuner_track *track = tuner_track(tuner, target);
+	const struct tuner_track *track = tuner_find_track(tuner, target);
 
 	return track != NULL && track->plan == 0 &&
 	    track->before.count >= TRIAL_BEFORE_MIN;
 }
 
 enum plan_verdict
-tuner_verdict(const struct tuner *tuner, const struct row_plan *plan,
+tuner_judge_trial(const struct tuner *tuner, const struct row_plan *plan,
     char why[257])
 {
-	const struct tuner_track *track = tuner_track(tuner, plan->target);
+	const struct tuner_track *track = tuner_find_track(tuner, plan->target);
 
 	if (track == NULL || track->before.count < TRIAL_BEFORE_MIN) {
 		snprintf(why, 257, "%.24s is undone: the current leader has no "

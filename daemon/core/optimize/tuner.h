@@ -35,16 +35,17 @@ struct tuner *tuner_new(const struct healer *healer,
 void	tuner_free(struct tuner *tuner);
 
 /* Call once after each sample of faults.  The tuner adds its findings there. */
-void	tuner_look(struct tuner *tuner, struct faults *faults);
+void	tuner_update(struct tuner *tuner, struct faults *faults);
 /* Write the router's knob values into this node's newly built route rows. */
-void	tuner_routing(const struct tuner *tuner, struct table_image *routes);
+void	tuner_apply_routing(const struct tuner *tuner,
+	    struct table_image *routes);
 /* Return true if the backend has a baseline, so that a trial can start. */
 bool	tuner_is_ready(const struct tuner *tuner, const char *target);
 /*
  * Return the verdict on a trial that has acted, or PLAN_VERDICT_NONE if
  * pending.
  */
-enum plan_verdict tuner_verdict(const struct tuner *tuner,
+enum plan_verdict tuner_judge_trial(const struct tuner *tuner,
 	    const struct row_plan *plan, char why[257]);
 /* Run the step backend.settle; see carry_out in struct healer_calls. */
 int	tuner_settle(const struct tuner *tuner, const struct row_step *step,

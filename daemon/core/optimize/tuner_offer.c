@@ -31,7 +31,7 @@ static bool
 is_of_pool(const struct tuner *tuner, const struct tuner_track *track,
     const char *target)
 {
-	return tuner_copy(tuner, target, track->model) != NULL;
+	return tuner_find_replica(tuner, target, track->model) != NULL;
 }
 
 /* A pool runs one trial at a time, the oldest first. */
@@ -136,7 +136,7 @@ read_routing(const struct tuner *tuner,
 	struct tuned tuned;
 
 	target_of_backend(target, tuner->healer->node, entry->name);
-	track = tuner_track(tuner, target);
+	track = tuner_find_track(tuner, target);
 	read_tuned(tuner, entry, &tuned);
 	/*
 	 * Until its step has written the file, the file describes an earlier
@@ -169,7 +169,7 @@ apply_routing(const struct tuner *tuner,
 }
 
 void
-tuner_routing(const struct tuner *tuner, struct table_image *routes)
+tuner_apply_routing(const struct tuner *tuner, struct table_image *routes)
 {
 	const struct config_backend_entry *entry;
 	size_t i;
@@ -231,7 +231,7 @@ static bool
 find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
     const char *target, struct finding_standing *standing)
 {
-	const struct tuner_track *track = tuner_track(tuner, target);
+	const struct tuner_track *track = tuner_find_track(tuner, target);
 	const struct service_backend *backend;
 	const struct drover_model_row *copy;
 	struct tuning_past past[PAST_MAX];
@@ -244,9 +244,9 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 	if (track == NULL || track->plan != 0 ||
 	    track->before.count < WINDOWS_MIN)
 		return false;
-	backend = service_backend(healer_service(tuner->healer, tuner->shared),
-	    target);
-	copy = tuner_copy(tuner, target, track->model);
+	backend = service_backend(healer_get_service(tuner->healer,
+	    tuner->shared), target);
+	copy = tuner_find_replica(tuner, target, track->model);
 	if (copy == NULL || !has_turn(tuner, track) ||
 	    !can_be_spared(tuner, target) ||
 	    (count = read_past(tuner, track, past)) < 0)
@@ -263,7 +263,7 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
 	knob_write(&next, device);
-	finding_place_of(&standing->place, target, device);
+	findings_set_place(&standing->place, target, device);
 	snprintf(standing->text, sizeof(standing->text),
 	    "uses %s=%s; %s%s may serve %.64s better", knobs[next.knob].name,
 	    asked.values.of[next.knob], next.value, reason == TUNING_OF_PEER ?
@@ -302,7 +302,7 @@ set_trial_finding(struct findings *findings, const char *target,
 }
 
 void
-tuner_offer(const struct tuner *tuner, struct findings *findings)
+tuner_offer_trials(const struct tuner *tuner, struct findings *findings)
 {
 	const struct config *config = tuner->healer->config;
 	const struct config_backend_entry *entry = config->backends;

@@ -59,7 +59,7 @@ struct tuner {
 						   unknown */
 	/* Cluster time of the last event, or 0. */
 	int64_t				 told_ms;
-	/* The state and its time; valid only during tuner_look(). */
+	/* The state and its time; valid only during tuner_update(). */
 	const struct cluster_state	*shared;
 	int64_t				 cluster_ms;
 	struct tuner_track		*tracks;
@@ -67,18 +67,19 @@ struct tuner {
 };
 
 /* tuner.c: return the target's track, or NULL if it is not being measured. */
-struct tuner_track *tuner_track(const struct tuner *tuner, const char *target);
+struct tuner_track *tuner_find_track(const struct tuner *tuner,
+	    const char *target);
 int64_t	tuner_window_ms(const struct config *config);
 
 /*
  * tuner_pool.c: get the target's most requested model, or "" if there is none.
  */
-void	tuner_model(const struct tuner *tuner, const char *target,
+void	tuner_choose_model(const struct tuner *tuner, const char *target,
 	    char model[TUNER_MODEL_BYTES]);
 /* Return the target's replica of the model, or NULL if it is not loaded. */
-const struct drover_model_row *tuner_copy(const struct tuner *tuner,
+const struct drover_model_row *tuner_find_replica(const struct tuner *tuner,
 	    const char *target, const char *model);
-struct tuner_pool tuner_pool(const struct tuner *tuner,
+struct tuner_pool tuner_measure_pool(const struct tuner *tuner,
 	    const struct tuner_track *track);
 
 /*
@@ -86,9 +87,10 @@ struct tuner_pool tuner_pool(const struct tuner *tuner,
  * log, using wall time.  Free it with model_free().  Returns NULL if out of
  * memory.
  */
-struct cluster_state *tuner_shown(const struct tuner *tuner);
+struct cluster_state *tuner_build_state(const struct tuner *tuner);
 
 /* tuner_offer.c: update the tune.trial findings of this node. */
-void	tuner_offer(const struct tuner *tuner, struct findings *findings);
+void	tuner_offer_trials(const struct tuner *tuner,
+	    struct findings *findings);
 
 #endif

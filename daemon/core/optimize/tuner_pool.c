@@ -26,9 +26,10 @@ route_at(const struct tuner *tuner, size_t slot, char target[TARGET_BYTES])
 }
 
 const struct drover_model_row *
-tuner_copy(const struct tuner *tuner, const char *target, const char *model)
+tuner_find_replica(const struct tuner *tuner, const char *target,
+    const char *model)
 {
-	const struct service *service = healer_service(tuner->healer,
+	const struct service *service = healer_get_service(tuner->healer,
 	    tuner->shared);
 	const struct service_backend *backend = service_backend(service,
 	    target);
@@ -44,7 +45,7 @@ tuner_copy(const struct tuner *tuner, const char *target, const char *model)
 }
 
 void
-tuner_model(const struct tuner *tuner, const char *target,
+tuner_choose_model(const struct tuner *tuner, const char *target,
     char model[TUNER_MODEL_BYTES])
 {
 	const struct drover_route_row *route;
@@ -57,7 +58,7 @@ tuner_model(const struct tuner *tuner, const char *target,
 		route = route_at(tuner, slot, of);
 		if (route == NULL || strcmp(of, target) != 0 ||
 		    !(route->requests > most) ||
-		    tuner_copy(tuner, target, route->model) == NULL)
+		    tuner_find_replica(tuner, target, route->model) == NULL)
 			continue;
 		most = route->requests;
 		snprintf(model, TUNER_MODEL_BYTES, "%s", route->model);
@@ -196,10 +197,10 @@ add_route(const struct tuner *tuner, const struct tuner_track *track,
     struct tuner_pool *pool)
 {
 	const struct service_backend *backend = service_backend(
-	    healer_service(tuner->healer, tuner->shared), target);
+	    healer_get_service(tuner->healer, tuner->shared), target);
 
 	if (!is_in_service(backend) ||
-	    tuner_copy(tuner, target, track->model) == NULL)
+	    tuner_find_replica(tuner, target, track->model) == NULL)
 		return;
 	if (strcmp(target, track->target) == 0) {
 		add_counts(&pool->own, route);
@@ -213,15 +214,15 @@ add_route(const struct tuner *tuner, const struct tuner_track *track,
 }
 
 struct tuner_pool
-tuner_pool(const struct tuner *tuner, const struct tuner_track *track)
+tuner_measure_pool(const struct tuner *tuner, const struct tuner_track *track)
 {
 	const struct service_backend *own = service_backend(
-	    healer_service(tuner->healer, tuner->shared), track->target);
+	    healer_get_service(tuner->healer, tuner->shared), track->target);
 	struct tuner_pool pool = {
 		.queued = is_queued(tuner->tables.queues, track->model),
 		.broken = is_in_service(own) && is_broken(tuner->shared, own),
-		.frozen = policies_bar(tuner->healer->config, FAULT_TUNE_TRIAL,
-		    STRATEGY_TUNE) };
+		.frozen = policies_check_strategy(tuner->healer->config,
+		    FAULT_TUNE_TRIAL, STRATEGY_TUNE) };
 	const struct drover_route_row *route;
 	char target[TARGET_BYTES];
 	size_t slot;
@@ -264,7 +265,7 @@ tuner_settle(const struct tuner *tuner, const struct row_step *step,
 	const struct cluster_state *shared = shared_model(healer->shared, NULL,
 	    NULL);
 	const struct service_backend *backend = service_backend(
-	    healer_service(healer, shared), step->target);
+	    healer_get_service(healer, shared), step->target);
 	const struct row_node *node = model_node(shared, step->node);
 	int64_t waited_ms = shared_time_ms(healer->shared) - step->begin_ms;
 	bool gone = node == NULL || node->state == NODE_DOWN ||

@@ -97,7 +97,7 @@ put_all(struct cluster_state *state, const struct table_image *image,
 }
 
 struct cluster_state *
-tuner_shown(const struct tuner *tuner)
+tuner_build_state(const struct tuner *tuner)
 {
 	struct cluster_state *state = model_new();
 

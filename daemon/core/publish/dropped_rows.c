@@ -22,7 +22,8 @@ report_table(const struct event_sink *sink, uint32_t table, uint32_t count)
 }
 
 void
-left_out_look(struct left_out *left_out, const struct publisher *publisher,
+dropped_rows_check(struct dropped_rows *left_out,
+    const struct publisher *publisher,
     const struct table_image *own, const struct event_sink *sink)
 {
 	uint32_t table, count, bit;

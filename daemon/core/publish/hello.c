@@ -11,7 +11,7 @@
 #include "rules/line.h"
 
 char *
-about_write(const struct about *about)
+hello_encode(const struct hello *about)
 {
 	char schema[24], epoch[24];
 	json_t *object;
@@ -49,7 +49,7 @@ parse_string(const json_t *object, const char *name, char *text, size_t room)
 }
 
 static int
-parse_about(struct about *about, const json_t *object)
+parse_about(struct hello *about, const json_t *object)
 {
 	json_int_t level = 0, server = 0;
 	char schema[24] = "", epoch[24] = "";
@@ -81,7 +81,7 @@ parse_about(struct about *about, const json_t *object)
 }
 
 int
-about_read(struct about *about, const char *text)
+hello_parse(struct hello *about, const char *text)
 {
 	json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
 	int error;

@@ -12,9 +12,9 @@
 
 #include "tls/authority.h"
 
-#define ABOUT_RECOVERIES_BYTES	96
+#define HELLO_RECOVERIES_BYTES	96
 
-struct about {
+struct hello {
 	char		version[33];	/* droverd version */
 	int64_t		level;		/* highest supported feature level */
 	uint64_t	server;		/* Raft server id */
@@ -25,7 +25,7 @@ struct about {
 	uint64_t	epoch;		/* log epoch; see cluster/epoch.c */
 	bool		tells_epoch;	/* on input: epoch was present */
 	/* Numbers of the nodes that recovered the log, in order. */
-	char		recoveries[ABOUT_RECOVERIES_BYTES];
+	char		recoveries[HELLO_RECOVERIES_BYTES];
 	/*
 	 * Proof that the node holds the key of the certificate authority, as
 	 * Raft members do; see cluster/members.c.  Empty if the node lacks the
@@ -38,8 +38,8 @@ struct about {
  * Encode as JSON.  The caller frees the result.  Returns NULL if out of
  * memory.
  */
-char	*about_write(const struct about *about);
+char	*hello_encode(const struct hello *about);
 /* Parse the JSON text.  Returns 0, or -EPROTO if the text is invalid. */
-int	about_read(struct about *about, const char *text);
+int	hello_parse(struct hello *about, const char *text);
 
 #endif

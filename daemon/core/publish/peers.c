@@ -8,7 +8,7 @@
 
 /* Return the index of the name, or the index at which to insert it. */
 static size_t
-find_index(const struct known *known, const char *name)
+find_index(const struct peers *known, const char *name)
 {
 	size_t low = 0, high = known->count, middle;
 
@@ -22,8 +22,8 @@ find_index(const struct known *known, const char *name)
 	return low;
 }
 
-struct known_node *
-known_find(const struct known *known, const char *name)
+struct peers_node *
+peers_find(const struct peers *known, const char *name)
 {
 	size_t i = find_index(known, name);
 
@@ -32,14 +32,14 @@ known_find(const struct known *known, const char *name)
 }
 
 static int
-reserve_entry(struct known *known)
+reserve_entry(struct peers *known)
 {
 	size_t room = known->room == 0 ? 8 : 2 * known->room;
-	struct known_node **more;
+	struct peers_node **more;
 
 	if (known->count < known->room)
 		return 0;
-	more = reallocarray(known->nodes, room, sizeof(struct known_node *));
+	more = reallocarray(known->nodes, room, sizeof(struct peers_node *));
 	if (more == NULL)
 		return -1;
 	known->nodes = more;
@@ -47,10 +47,10 @@ reserve_entry(struct known *known)
 	return 0;
 }
 
-struct known_node *
-known_add(struct known *known, const char *name)
+struct peers_node *
+peers_add(struct peers *known, const char *name)
 {
-	struct known_node *node = known_find(known, name);
+	struct peers_node *node = peers_find(known, name);
 	size_t i;
 
 	if (node != NULL)
@@ -63,26 +63,26 @@ known_add(struct known *known, const char *name)
 	reported_init(&node->rows, known->like);
 	i = find_index(known, name);
 	memmove(&known->nodes[i + 1], &known->nodes[i],
-	    (known->count - i) * sizeof(struct known_node *));
+	    (known->count - i) * sizeof(struct peers_node *));
 	known->nodes[i] = node;
 	known->count++;
 	return node;
 }
 
 static void
-free_node(struct known_node *node)
+free_node(struct peers_node *node)
 {
-	telling_clear(&node->telling);
-	telling_clear(&node->viewing);
+	report_stream_clear(&node->telling);
+	report_stream_clear(&node->viewing);
 	reported_free(&node->rows);
 	json_decref(node->roster);
 	free(node);
 }
 
 void
-known_forget(struct known *known, const char *name)
+peers_remove(struct peers *known, const char *name)
 {
-	struct known_node *node = known_find(known, name);
+	struct peers_node *node = peers_find(known, name);
 	size_t i = find_index(known, name);
 
 	if (node == NULL)
@@ -90,11 +90,11 @@ known_forget(struct known *known, const char *name)
 	free_node(node);
 	known->count--;
 	memmove(&known->nodes[i], &known->nodes[i + 1],
-	    (known->count - i) * sizeof(struct known_node *));
+	    (known->count - i) * sizeof(struct peers_node *));
 }
 
 void
-known_free(struct known *known)
+peers_free(struct peers *known)
 {
 	while (known->count > 0)
 		free_node(known->nodes[--known->count]);

@@ -13,17 +13,17 @@
 #include "core/publish/report.h"
 #include "core/publish/report_stream.h"
 
-struct known_node {
+struct peers_node {
 	char		 name[65];
-	struct about	 about;
+	struct hello	 about;
 	struct reported	 rows;
 	int		 suspicion;	/* failure detector index, or -1 */
 	enum drover_node_state found;	/* state as seen by this node */
 	char		 reason[200];	/* reason for that state */
 	int64_t		 number;	/* node number at that time; the node
 					   may rejoin */
-	struct telling	 telling;	/* queue for this node's rows */
-	struct telling	 viewing;	/* queue for the cluster's rows */
+	struct report_stream telling;	/* queue for this node's rows */
+	struct report_stream viewing;	/* queue for the cluster's rows */
 	bool		 linked;
 	bool		 proven;	/* proved to be a Raft member; see
 					   cluster/members.c */
@@ -45,17 +45,17 @@ struct known_node {
 	char		 failed[256];	/* last reported link error */
 };
 
-struct known {
-	struct known_node	**nodes;
+struct peers {
+	struct peers_node	**nodes;
 	size_t			  count;
 	size_t			  room;
 	const struct flight_image *like;	/* schema for their rows */
 };
 
-void	known_free(struct known *known);
-struct known_node *known_find(const struct known *known, const char *name);
+void	peers_free(struct peers *known);
+struct peers_node *peers_find(const struct peers *known, const char *name);
 /* Find or create the entry for a node.  Returns NULL if out of memory. */
-struct known_node *known_add(struct known *known, const char *name);
-void	known_forget(struct known *known, const char *name);
+struct peers_node *peers_add(struct peers *known, const char *name);
+void	peers_remove(struct peers *known, const char *name);
 
 #endif

@@ -289,7 +289,7 @@ reported_init(struct reported *reported, const struct flight_image *like)
 void
 reported_begin(struct reported *reported)
 {
-	foreign_free(reported->foreign);
+	schema_compat_free(reported->foreign);
 	reported->foreign = NULL;
 	reported->step = 0;
 	reported->partial = false;
@@ -307,7 +307,7 @@ static int
 apply_schema(struct reported *reported, const struct flight_record *record)
 {
 	reported_begin(reported);
-	reported->foreign = foreign_new(flight_payload(record),
+	reported->foreign = schema_compat_new(flight_payload(record),
 	    record->payload_bytes, &reported->rows);
 	return reported->foreign == NULL ? -EBADMSG : 0;
 }
@@ -327,8 +327,8 @@ reported_take(struct reported *reported, const void *bytes, size_t length)
 	if (record->kind == FLIGHT_STEP && (reported->step == 0 ||
 	    record->step != reported->step + 1))
 		return -EBADMSG;
-	error = reported->foreign != NULL ? foreign_apply(reported->foreign,
-	    record, &reported->rows) :
+	error = reported->foreign != NULL ?
+	    schema_compat_apply(reported->foreign, record, &reported->rows) :
 	    flight_record_apply(&reported->rows, record);
 	reported->step = error == 0 ? record->step : 0;
 	reported->partial = record->left > 0;

@@ -70,7 +70,7 @@ struct flight_record *report_farewell(void);
 /* The receiver's state for one node. */
 struct reported {
 	struct flight_image	rows;
-	struct foreign		*foreign;	/* NULL if the schemas match */
+	struct schema_compat	*foreign;	/* NULL if the schemas match */
 	uint64_t		step;		/* 0 before the first record */
 	bool			 partial;	/* more parts will follow */
 };

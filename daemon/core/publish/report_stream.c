@@ -7,21 +7,21 @@
 /* Low enough that one more part stays well below the link's buffer limit. */
 #define WAITING_BYTES	(LINKS_WAITING_BYTES_MAX / 4)
 
-struct telling_record *
-telling_record(struct flight_record *record)
+struct report_stream_record *
+report_stream_wrap(struct flight_record *record)
 {
-	struct telling_record *made = record == NULL ? NULL :
+	struct report_stream_record *made = record == NULL ? NULL :
 	    malloc(sizeof(*made));
 
 	if (made == NULL)
 		free(record);
 	else
-		*made = (struct telling_record){ record, 1 };
+		*made = (struct report_stream_record){ record, 1 };
 	return made;
 }
 
 void
-telling_drop(struct telling_record *record)
+report_stream_release(struct report_stream_record *record)
 {
 	if (record == NULL || --record->holders > 0)
 		return;
@@ -30,26 +30,26 @@ telling_drop(struct telling_record *record)
 }
 
 void
-telling_all_drop(struct telling_all *all)
+report_stream_release_full(struct report_stream_full *all)
 {
 	while (all->count > 0)
-		telling_drop(all->parts[--all->count]);
+		report_stream_release(all->parts[--all->count]);
 }
 
 static int
-build_all_parts(struct telling_all *all, struct report *report)
+build_all_parts(struct report_stream_full *all, struct report *report)
 {
 	uint32_t parts = report_parts(report);
 
 	if (all->count > 0)
 		return 0;
-	if (parts > TELLING_RECORDS)
+	if (parts > REPORT_STREAM_RECORDS)
 		return -ENOBUFS;
 	while (all->count < parts) {
-		all->parts[all->count] = telling_record(report_part(report,
+		all->parts[all->count] = report_stream_wrap(report_part(report,
 		    all->count));
 		if (all->parts[all->count] == NULL) {
-			telling_all_drop(all);
+			report_stream_release_full(all);
 			return -ENOMEM;
 		}
 		all->count++;
@@ -58,70 +58,73 @@ build_all_parts(struct telling_all *all, struct report *report)
 }
 
 void
-telling_clear(struct telling *telling)
+report_stream_clear(struct report_stream *telling)
 {
 	while (telling->first < telling->next)
-		telling_drop(telling->records[telling->first++ %
-		    TELLING_RECORDS]);
+		report_stream_release(telling->records[telling->first++ %
+		    REPORT_STREAM_RECORDS]);
 }
 
 static int
-queue_record(struct telling *telling, struct telling_record *record)
+queue_record(struct report_stream *telling, struct report_stream_record *record)
 {
-	if (telling->next - telling->first == TELLING_RECORDS)
+	if (telling->next - telling->first == REPORT_STREAM_RECORDS)
 		return -ENOBUFS;
 	record->holders++;
-	telling->records[telling->next++ % TELLING_RECORDS] = record;
+	telling->records[telling->next++ % REPORT_STREAM_RECORDS] = record;
 	return 0;
 }
 
 static int
-send_queued(struct telling *telling, const struct telling_link *link)
+send_queued(struct report_stream *telling,
+    const struct report_stream_link *link)
 {
-	struct telling_record *next;
+	struct report_stream_record *next;
 	int error = 0;
 
 	while (error == 0 && telling->first < telling->next &&
 	    links_waiting(link->links, link->node) < WAITING_BYTES) {
-		next = telling->records[telling->first++ % TELLING_RECORDS];
+		next =
+		    telling->records[telling->first++ % REPORT_STREAM_RECORDS];
 		error = links_send(link->links, link->node, link->type,
 		    next->record, next->record->bytes);
-		telling_drop(next);
+		report_stream_release(next);
 	}
 	if (error != 0)
-		telling_clear(telling);
+		report_stream_clear(telling);
 	return error;
 }
 
 static int
-offer_record(const struct telling_link *link,
-    const struct telling_record *record)
+offer_record(const struct report_stream_link *link,
+    const struct report_stream_record *record)
 {
 	return links_offer(link->links, link->node, link->type,
 	    record->record, record->record->bytes);
 }
 
 int
-telling_begin(struct telling *telling, const struct telling_link *link,
-    struct report *report, struct telling_all *all)
+report_stream_start(struct report_stream *telling,
+    const struct report_stream_link *link,
+    struct report *report, struct report_stream_full *all)
 {
 	uint32_t part;
 	int error;
 
-	telling_clear(telling);
+	report_stream_clear(telling);
 	error = build_all_parts(all, report);
 	if (error == 0)
 		error = offer_record(link, all->parts[0]);
 	for (part = 1; error == 0 && part < all->count; part++)
 		error = queue_record(telling, all->parts[part]);
 	if (error != 0)
-		telling_clear(telling);
+		report_stream_clear(telling);
 	return error != 0 ? error : send_queued(telling, link);
 }
 
 int
-telling_step(struct telling *telling, const struct telling_link *link,
-    struct telling_record *step)
+report_stream_send(struct report_stream *telling,
+    const struct report_stream_link *link, struct report_stream_record *step)
 {
 	int error = 0;
 
@@ -135,6 +138,6 @@ telling_step(struct telling *telling, const struct telling_link *link,
 	if (step != NULL)
 		error = queue_record(telling, step);
 	if (error != 0)
-		telling_clear(telling);
+		report_stream_clear(telling);
 	return error != 0 ? error : send_queued(telling, link);
 }

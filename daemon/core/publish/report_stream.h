@@ -14,10 +14,10 @@
 #include "cluster/links.h"
 #include "core/publish/report.h"
 
-#define TELLING_RECORDS	256
+#define REPORT_STREAM_RECORDS	256
 
 /* A reference-counted record, shared by all nodes that it is sent to. */
-struct telling_record {
+struct report_stream_record {
 	struct flight_record	*record;
 	unsigned int		 holders;
 };
@@ -26,40 +26,42 @@ struct telling_record {
  * Take ownership of record and wrap it with one reference.  Returns NULL if
  * record is NULL or if out of memory.
  */
-struct telling_record *telling_record(struct flight_record *record);
-void	telling_drop(struct telling_record *record);
+struct report_stream_record *report_stream_wrap(struct flight_record *record);
+void	report_stream_release(struct report_stream_record *record);
 
 /* The records for all rows as of the last step; zeroed until they are built. */
-struct telling_all {
-	struct telling_record	*parts[TELLING_RECORDS];
+struct report_stream_full {
+	struct report_stream_record	*parts[REPORT_STREAM_RECORDS];
 	uint32_t		 count;
 };
 
-void	telling_all_drop(struct telling_all *all);
+void	report_stream_release_full(struct report_stream_full *all);
 
 /* The records queued for one node; a zeroed structure is an empty queue. */
-struct telling {
+struct report_stream {
 	/* Ring buffer. */
-	struct telling_record	*records[TELLING_RECORDS];
+	struct report_stream_record	*records[REPORT_STREAM_RECORDS];
 	size_t			 first;		/* counts from 0; never wraps */
 	size_t			 next;
 };
 
-struct telling_link {
+struct report_stream_link {
 	struct links	*links;
 	const char	*node;
 	uint16_t	 type;		/* frame type */
 };
 
-void	telling_clear(struct telling *telling);
+void	report_stream_clear(struct report_stream *telling);
 /* Clear the queue and start sending all rows. all is built on first use. */
-int	telling_begin(struct telling *telling, const struct telling_link *link,
-	    struct report *report, struct telling_all *all);
+int	report_stream_start(struct report_stream *telling,
+	    const struct report_stream_link *link,
+	    struct report *report, struct report_stream_full *all);
 /*
  * Send or queue the next step.  If step is NULL, only continue sending the
  * queued records.  After an error, the node must be sent all rows again.
  */
-int	telling_step(struct telling *telling, const struct telling_link *link,
-	    struct telling_record *step);
+int	report_stream_send(struct report_stream *telling,
+	    const struct report_stream_link *link,
+	    struct report_stream_record *step);
 
 #endif

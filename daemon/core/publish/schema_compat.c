@@ -11,7 +11,7 @@ struct source {
 	uint32_t	width;		/* 0 if the column is missing */
 };
 
-struct foreign {
+struct schema_compat {
 	struct flight_image	image;
 	int			tables[FLIGHT_TABLES_MAX];	/* or -ENOENT */
 	struct source		*sources[FLIGHT_TABLES_MAX];
@@ -31,7 +31,7 @@ find_column(const struct flight_table *table,
 }
 
 static int
-match_table(struct foreign *foreign, const struct flight_image *like,
+match_table(struct schema_compat *foreign, const struct flight_image *like,
     uint32_t number)
 {
 	const struct flight_table *own = &like->tables[number];
@@ -57,10 +57,11 @@ match_table(struct foreign *foreign, const struct flight_image *like,
 	return 0;
 }
 
-struct foreign *
-foreign_new(const void *schema, size_t bytes, const struct flight_image *like)
+struct schema_compat *
+schema_compat_new(const void *schema, size_t bytes,
+    const struct flight_image *like)
 {
-	struct foreign *foreign = calloc(1, sizeof(*foreign));
+	struct schema_compat *foreign = calloc(1, sizeof(*foreign));
 	uint32_t i;
 	int error;
 
@@ -71,12 +72,12 @@ foreign_new(const void *schema, size_t bytes, const struct flight_image *like)
 		error = match_table(foreign, like, i);
 	if (error == 0)
 		return foreign;
-	foreign_free(foreign);
+	schema_compat_free(foreign);
 	return NULL;
 }
 
 void
-foreign_free(struct foreign *foreign)
+schema_compat_free(struct schema_compat *foreign)
 {
 	size_t i;
 
@@ -120,7 +121,7 @@ translate_row(const struct flight_table *own, const struct source *sources,
 }
 
 static int
-translate_table(const struct foreign *foreign, uint32_t number,
+translate_table(const struct schema_compat *foreign, uint32_t number,
     struct flight_table *own)
 {
 	const struct flight_table *other;
@@ -151,8 +152,8 @@ translate_table(const struct foreign *foreign, uint32_t number,
 }
 
 int
-foreign_apply(struct foreign *foreign, const struct flight_record *record,
-    struct flight_image *rows)
+schema_compat_apply(struct schema_compat *foreign,
+    const struct flight_record *record, struct flight_image *rows)
 {
 	int error = flight_record_apply(&foreign->image, record);
 	uint32_t i;

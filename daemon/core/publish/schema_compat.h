@@ -12,22 +12,22 @@
 #include "store/flight_image.h"
 #include "store/flight_record.h"
 
-struct foreign;
+struct schema_compat;
 
 /*
  * Create a translator for the remote node's schema. like is an image with the
  * local schema, and must outlive the translator.  Returns NULL if out of
  * memory or if the schema is invalid.
  */
-struct foreign *foreign_new(const void *schema, size_t bytes,
+struct schema_compat *schema_compat_new(const void *schema, size_t bytes,
 	    const struct flight_image *like);
-void	foreign_free(struct foreign *foreign);
+void	schema_compat_free(struct schema_compat *foreign);
 /*
  * Apply a record from the remote node, and store the node's current rows in
  * rows, which has the local schema.  Returns 0, -ENOMEM or an error from
  * flight_record_apply().
  */
-int	foreign_apply(struct foreign *foreign,
+int	schema_compat_apply(struct schema_compat *foreign,
 	    const struct flight_record *record, struct flight_image *rows);
 
 #endif

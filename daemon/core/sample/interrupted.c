@@ -19,7 +19,7 @@ report_request(const struct drover_request_row *request, enum event_id id,
 {
 	char object[48];
 
-	if (number >= LEFTOVERS_MAX)
+	if (number >= INTERRUPTED_MAX)
 		return;
 	snprintf(object, sizeof(object), "request/%.39s", request->id);
 	event_emit(sink, id, object, "%.40s for %.30s", request->model,
@@ -29,13 +29,13 @@ report_request(const struct drover_request_row *request, enum event_id id,
 static void
 report_remainder(enum event_id id, size_t count, const struct event_sink *sink)
 {
-	if (count >= LEFTOVERS_MAX)
+	if (count >= INTERRUPTED_MAX)
 		event_emit(sink, id, "process/router", "%zu more request(s)",
-		    count - LEFTOVERS_MAX + 1);
+		    count - INTERRUPTED_MAX + 1);
 }
 
 void
-leftovers_look(int64_t *index, const struct drover_node_row *node,
+interrupted_report_drain(int64_t *index, const struct drover_node_row *node,
     const struct router_reader *router, const struct event_sink *sink)
 {
 	const struct drover_request_row *request;
@@ -54,7 +54,7 @@ leftovers_look(int64_t *index, const struct drover_node_row *node,
 }
 
 void
-leftovers_cut(const struct router_reader *router,
+interrupted_report_exit(const struct router_reader *router,
     const struct event_sink *sink)
 {
 	const struct drover_request_row *request;

@@ -16,17 +16,18 @@ struct drover_node_row;
  * Maximum number of events.  The last one gives the number of further
  * requests.
  */
-#define LEFTOVERS_MAX	16
+#define INTERRUPTED_MAX	16
 
 /*
  * Call after each sample with this node's published row. *index identifies the
  * last drain that was reported, and is initially 0.
  */
-void	leftovers_look(int64_t *index, const struct drover_node_row *node,
+void	interrupted_report_drain(int64_t *index,
+	    const struct drover_node_row *node,
 	    const struct router_reader *router,
 	    const struct event_sink *sink);
 /* Call after router_reader_sample() has reported requests that were cut off. */
-void	leftovers_cut(const struct router_reader *router,
+void	interrupted_report_exit(const struct router_reader *router,
 	    const struct event_sink *sink);
 
 #endif

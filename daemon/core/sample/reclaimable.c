@@ -13,8 +13,8 @@
 static struct {
 	char			store[1024];
 	char			state[1024];
-	struct waste_report	next;
-	struct waste_report	last;
+	struct reclaimable_report	next;
+	struct reclaimable_report	last;
 	atomic_bool		busy;
 	int64_t			began_ms;
 	int64_t			full_ms;	/* when the disk became full */
@@ -53,25 +53,26 @@ start_scan(const char *store, const char *state, int64_t now_ms)
 }
 
 static int64_t
-scan_interval_ms(const struct waste_disk *disk, int64_t now_ms)
+scan_interval_ms(const struct reclaimable_disk *disk, int64_t now_ms)
 {
 	if (disk->full && !waste.full)
 		waste.full_ms = now_ms;
 	waste.full = disk->full;
-	if (disk->full && now_ms - waste.full_ms < WASTE_FULL_FOR_MS)
-		return WASTE_FULL_MS;
-	return disk->free_percent < WASTE_SOON_FREE ? WASTE_SOON_MS :
-	    WASTE_LOOK_MS;
+	if (disk->full && now_ms - waste.full_ms < RECLAIMABLE_FULL_FOR_MS)
+		return RECLAIMABLE_FULL_MS;
+	return disk->free_percent < RECLAIMABLE_SOON_FREE ?
+	    RECLAIMABLE_SOON_MS :
+	    RECLAIMABLE_SCAN_MS;
 }
 
-struct waste_report
-waste_look(const char *store, const char *state, const struct waste_disk *disk,
-    int64_t now_ms)
+struct reclaimable_report
+reclaimable_poll(const char *store, const char *state,
+    const struct reclaimable_disk *disk, int64_t now_ms)
 {
 	int64_t every_ms = scan_interval_ms(disk, now_ms);
 
 	if (store[0] == '\0')
-		return (struct waste_report){ .known = false };
+		return (struct reclaimable_report){ .known = false };
 	if (atomic_load(&waste.busy))
 		return waste.last;
 	waste.last = waste.next;

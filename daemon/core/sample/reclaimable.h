@@ -11,24 +11,24 @@
 #include "effector/garbage.h"
 
 /* A scan reads every manifest, and garbage is a day old, so scans are rare. */
-#define WASTE_LOOK_MS	600000
+#define RECLAIMABLE_SCAN_MS	600000
 /* The interval while free space is low enough that a plan may follow. */
-#define WASTE_SOON_MS	60000
-#define WASTE_SOON_FREE	25	/* percent */
+#define RECLAIMABLE_SOON_MS	60000
+#define RECLAIMABLE_SOON_FREE	25	/* percent */
 /*
  * The interval just after the disk became full.  What filled it may be garbage
  * that the last scan did not see, and the fault would be escalated needlessly.
  */
-#define WASTE_FULL_MS	2000
-#define WASTE_FULL_FOR_MS 60000
+#define RECLAIMABLE_FULL_MS	2000
+#define RECLAIMABLE_FULL_FOR_MS 60000
 
 /* The file system of the model store. */
-struct waste_disk {
+struct reclaimable_disk {
 	double	free_percent;
 	bool	full;
 };
 
-struct waste_report {
+struct reclaimable_report {
 	struct garbage	garbage;
 	bool		known;	/* the store has been read */
 	bool		shared;	/* the state directory is on its file system */
@@ -38,7 +38,7 @@ struct waste_report {
  * Return the result of the last completed scan, and start the next scan if it
  * is due.  state is the state directory, or NULL.  Call from one thread only.
  */
-struct waste_report waste_look(const char *store, const char *state,
-	    const struct waste_disk *disk, int64_t now_ms);
+struct reclaimable_report reclaimable_poll(const char *store, const char *state,
+	    const struct reclaimable_disk *disk, int64_t now_ms);
 
 #endif

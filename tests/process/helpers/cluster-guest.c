@@ -36,12 +36,12 @@ static const char *renewed; /* the directory, or NULL if not renewing */
 static char *
 make_hello(void)
 {
-	struct about about = { .version = "9.9.9", .level = 1, .server = 99,
+	struct hello about = { .version = "9.9.9", .level = 1, .server = 99,
 		.has_log = true, .epoch = UINT64_MAX / 2,
 		.address = "127.0.0.1:9" };
-	struct about former = { .version = "0.1.0", .level = 6 };
+	struct hello former = { .version = "0.1.0", .level = 6 };
 
-	return about_write(renewed == NULL ? &about : &former);
+	return hello_encode(renewed == NULL ? &about : &former);
 }
 
 static void

@@ -11,7 +11,7 @@
 #define STEP_MS		20000
 #define HOUR		(3600000 / STEP_MS)
 
-static struct unusual unusual;
+static struct anomalies unusual;
 static struct sample sample;
 static struct backend_status backend = { .name = "ollama" };
 static char directory[SCRATCH_BYTES];
@@ -39,7 +39,7 @@ start(void)
 {
 	memset(&unusual, 0, sizeof(unusual));
 	memset(&told, 0, sizeof(told));
-	unusual_start(&unusual, NULL, "n1", directory,
+	anomalies_start(&unusual, NULL, "n1", directory,
 	    &(struct finding_sink){ found, NULL });
 }
 
@@ -73,7 +73,7 @@ run(int steps, double node, double server)
 		backend.value[BACKEND_METRIC_ttft] = about(200 * server);
 		backend.value[BACKEND_METRIC_tpot] = about(20 * server);
 		backend.value[BACKEND_METRIC_in_flight] = about(server);
-		unusual_sample(&unusual, &sample, &backend, server > 0);
+		anomalies_sample(&unusual, &sample, &backend, server > 0);
 	}
 }
 
@@ -90,7 +90,7 @@ begin(void)
 static void
 end(void)
 {
-	unusual_stop(&unusual);
+	anomalies_stop(&unusual);
 	scratch_remove(directory);
 }
 
@@ -98,7 +98,7 @@ static void
 an_alarm_names_its_metrics_also_after_a_restart(void)
 {
 	begin();
-	unusual_stop(&unusual);
+	anomalies_stop(&unusual);
 	start();
 	run(HOUR, 1, 1);
 	CU_ASSERT_EQUAL(told.raised, 0);

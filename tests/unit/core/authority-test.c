@@ -7,9 +7,9 @@
 #include "core/cluster/cluster.h"
 #include "tests/unit/suite.h"
 
-static struct known_node n1 = { .name = "n1" }, n2 = { .name = "n2" },
+static struct peers_node n1 = { .name = "n1" }, n2 = { .name = "n2" },
     n3 = { .name = "n3" }, n4 = { .name = "n4" };
-static struct known_node *nodes[] = { &n1, &n2, &n3, &n4 };
+static struct peers_node *nodes[] = { &n1, &n2, &n3, &n4 };
 static struct cluster cluster;
 
 /* Set up four nodes.  n3 is the leader, and all except n2 can sign. */
@@ -29,7 +29,7 @@ begin(void)
 static const char *
 asked(void)
 {
-	const struct known_node *node = cluster_authority_holder(&cluster);
+	const struct peers_node *node = cluster_authority_holder(&cluster);
 
 	return node == NULL ? "" : node->name;
 }

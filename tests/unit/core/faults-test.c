@@ -19,7 +19,7 @@
 #define SECOND_MS	1000
 
 static struct faults *faults;
-static struct watch *watch;
+static struct reconciler *watch;
 static struct cluster_state *model;
 static struct changes changes;
 static struct sample sample;
@@ -34,7 +34,7 @@ begin(void)
 	size_t i;
 
 	faults = faults_new("n1");
-	watch = watch_new("n1", NULL);
+	watch = reconcile_new("n1", NULL);
 	model = model_new();
 	CU_ASSERT_TRUE_FATAL(faults != NULL && watch != NULL &&
 	    model != NULL);
@@ -63,7 +63,7 @@ static void
 end(void)
 {
 	faults_free(faults);
-	watch_free(watch);
+	reconcile_free(watch);
 	model_free(model);
 }
 
@@ -87,13 +87,13 @@ apply(struct entry *entry)
 	    model_meta(model)->applied_index + 1, 1, &made.entry, &changes),
 	    0);
 	CU_ASSERT_EQUAL(changes.result.reply, REPLY_OK);
-	watch_told(watch, &changes.result);
+	reconcile_record_result(watch, &changes.result);
 	CU_ASSERT_EQUAL_FATAL(rules_commit(model, &changes), 0);
 }
 
 /* Take the next sample one second later, and apply the entry due, if any. */
 static void
-look(const struct faults_seen *seen)
+look(const struct faults_input *seen)
 {
 	struct entry entry;
 	const char *report;
@@ -102,13 +102,13 @@ look(const struct faults_seen *seen)
 	cluster_ms += SECOND_MS;
 	sample.boottime_ns = now_ms * 1000000;
 	faults_sample(faults, &sample, seen);
-	report = faults_report(faults);
+	report = faults_build_report(faults);
 	/* A full report for a new member must not disturb the regular one. */
-	(void)faults_report_whole(faults);
+	(void)faults_build_full_report(faults);
 	if (report != NULL)
-		CU_ASSERT_EQUAL(watch_take(watch, "n1", report,
+		CU_ASSERT_EQUAL(reconcile_store_report(watch, "n1", report,
 		    strlen(report), now_ms), 0);
-	if (watch_next(watch, model, cluster_ms, now_ms, &entry))
+	if (reconcile_build_entry(watch, model, cluster_ms, now_ms, &entry))
 		apply(&entry);
 }
 
@@ -116,7 +116,7 @@ look(const struct faults_seen *seen)
 static void
 run(int seconds)
 {
-	struct faults_seen seen = { NULL, 0, &backend, 1, NULL };
+	struct faults_input seen = { NULL, 0, &backend, 1, NULL };
 
 	for (; seconds > 0; seconds--)
 		look(&seen);
@@ -173,7 +173,7 @@ evidence_refreshed_at_limited_rate(void)
 	entries = 0;
 	run(600);
 	CU_ASSERT_TRUE(entries >= 9 && entries <= 10);
-	CU_ASSERT_TRUE(cluster_ms - only()->last_ms <= WATCH_REFRESH_MS);
+	CU_ASSERT_TRUE(cluster_ms - only()->last_ms <= RECONCILE_REFRESH_MS);
 	end();
 }
 
@@ -213,13 +213,13 @@ restart_keeps_faults_not_yet_rechecked(void)
 	 * The evidence is as fresh as possible, because cluster time does not
 	 * advance while the process is down.
 	 */
-	run(WATCH_REFRESH_MS / SECOND_MS);
+	run(RECONCILE_REFRESH_MS / SECOND_MS);
 	cluster_ms = only()->last_ms;
 	faults_free(faults);
 	faults = faults_new("n1");
 	backend.state = DROVER_BACKEND_STATE_UP;
 	entries = 0;
-	run(WATCH_GRACE_MS / SECOND_MS - 1);
+	run(RECONCILE_GRACE_MS / SECOND_MS - 1);
 	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_OPEN);
 	run(3);
 	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_CLEARED);
@@ -260,7 +260,7 @@ infrequent_samples_still_reveal_faults(void)
 	int i;
 
 	begin();
-	faults_pace(faults, 60000);
+	faults_set_interval(faults, 60000);
 	backend.state = DROVER_BACKEND_STATE_DOWN;
 	for (i = 0; i < 5; i++) {
 		now_ms += 59000;
@@ -318,7 +318,7 @@ run_beside_peers(int seconds, const char *first_model, double longer)
 {
 	struct backend_model loaded[4] = { 0 };
 	struct backend_status four[4];
-	struct faults_seen seen = { NULL, 0, four, 4, NULL };
+	struct faults_input seen = { NULL, 0, four, 4, NULL };
 	int i;
 
 	for (i = 0; i < 4; i++) {
@@ -470,13 +470,15 @@ class_unknown_to_voter_not_reported(void)
 	begin();
 	backend.models = &served;
 	backend.model_count = 1;
-	faults_level(faults, fault_kind_find(FAULT_MODEL_OFFGPU)->since - 1);
+	faults_set_level(faults, fault_kind_find(FAULT_MODEL_OFFGPU)->since -
+	    1);
 	run(60);
 	served.memory_gpu_bytes = 0;
 	run(60);
-	CU_ASSERT_PTR_NULL(strstr(faults_report_whole(faults), served.name));
-	faults_level(faults, fault_kind_find(FAULT_MODEL_OFFGPU)->since);
-	CU_ASSERT_PTR_NOT_NULL(strstr(faults_report_whole(faults),
+	CU_ASSERT_PTR_NULL(strstr(faults_build_full_report(faults),
+	    served.name));
+	faults_set_level(faults, fault_kind_find(FAULT_MODEL_OFFGPU)->since);
+	CU_ASSERT_PTR_NOT_NULL(strstr(faults_build_full_report(faults),
 	    served.name));
 	end();
 }
@@ -527,11 +529,11 @@ missing_replica_fault_clears_when_not_required(void)
 	set_level(model, MODEL_FEATURE_LEVEL);
 	backend.models = &served;
 	backend.model_count = 1;
-	faults_want_copies(faults, &copy, 1);
+	faults_set_replicas(faults, &copy, 1);
 	run(90);
 	CU_ASSERT_EQUAL(only()->class, FAULT_MODEL_COPIES);
 	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_OPEN);
-	faults_want_copies(faults, NULL, 0);
+	faults_set_replicas(faults, NULL, 0);
 	run(130);
 	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_CLEARED);
 	end();
@@ -543,7 +545,7 @@ unattributed_gpu_memory_growth_leak(void)
 {
 	struct sample_device gpu = { .name = "gpu/0",
 		.kind = DROVER_DEVICE_KIND_GPU };
-	struct faults_seen seen = { &gpu, 1, &backend, 1, NULL };
+	struct faults_input seen = { &gpu, 1, &backend, 1, NULL };
 	int i;
 
 	begin();

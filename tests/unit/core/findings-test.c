@@ -27,7 +27,7 @@ add_standing(const char *object, const char *device, const char *text)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(findings.standing);
 	standing = &findings.standing[findings.standing_count++];
 	memset(standing, 0, sizeof(*standing));
-	finding_place_of(&standing->place, object, device);
+	findings_set_place(&standing->place, object, device);
 	standing->class = FAULT_DISK_FULL;
 	standing->since_ms = HERE_MS - 700;
 	standing->confidence_ppm = 990000;
@@ -49,8 +49,8 @@ begin(void)
 	findings.reached[0] = (struct finding_reached){
 		.class = FAULT_PREDICTED_DISK_FULL, .number = 12,
 		.at_ms = HERE_MS - 2000, .found_ms = HERE_MS - 1000 };
-	finding_place_of(&findings.reached[0].place, "n1", "disk");
-	finding_place_of(&findings.ahead[0], "n1", "disk");
+	findings_set_place(&findings.reached[0].place, "n1", "disk");
+	findings_set_place(&findings.ahead[0], "n1", "disk");
 }
 
 static void
@@ -94,8 +94,8 @@ times_converted_to_reader_clock(void)
 	CU_ASSERT_EQUAL(others.reached[0].number, 12);
 	CU_ASSERT_EQUAL(others.reached[0].at_ms, THERE_MS - 2000);
 	CU_ASSERT_EQUAL(others.reached[0].found_ms, THERE_MS - 1000);
-	CU_ASSERT_TRUE(findings_looks_ahead(&others, "n1", "disk"));
-	CU_ASSERT_FALSE(findings_looks_ahead(&others, "n1", ""));
+	CU_ASSERT_TRUE(findings_has_predictor(&others, "n1", "disk"));
+	CU_ASSERT_FALSE(findings_has_predictor(&others, "n1", ""));
 	end();
 }
 

@@ -37,7 +37,7 @@ set(const char *settings)
 	    "fault_tolerance: {predictive_detection: {%s}}\n", settings);
 	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
 	    strlen(text), &errors), 0);
-	faults_want(faults, config);
+	faults_set_config(faults, config);
 	config_free(before);
 }
 
@@ -69,13 +69,14 @@ hear(double round_trip_ms)
 	struct table_image_row rows[] = { { .row = (void *)&own }, { 0 },
 		{ .row = (void *)&far }, { .row = (void *)&near } };
 
-	faults_hear(faults, &(struct table_image){ .rows = rows, .slots = 4 });
+	faults_read_round_trips(faults, &(struct table_image){ .rows = rows,
+	    .slots = 4 });
 }
 
 static void
 run(int seconds, bool wrong)
 {
-	const struct faults_seen seen = { .gpus = &gpu, .gpu_count = 1 };
+	const struct faults_input seen = { .gpus = &gpu, .gpu_count = 1 };
 
 	for (; seconds > 0; seconds -= STEP_S) {
 		now_s += STEP_S;
@@ -250,7 +251,7 @@ is_barred(int hits, int misses, enum fault_class class)
 		.hits_milli = INT64_C(1000) * hits,
 		.misses_milli = INT64_C(1000) * misses };
 	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_ACCURACY, row), 0);
-	barred = predictions_bar(config, model, class) != NULL;
+	barred = predictions_check_accuracy(config, model, class) != NULL;
 	model_free(model);
 	return barred;
 }
@@ -274,10 +275,11 @@ new_classes_wait_for_feature_level(void)
 	const int since = fault_kind_find(FAULT_PREDICTED_GPU_THERMAL)->since;
 
 	go_wrong("");
-	faults_level(faults, since - 1);
-	CU_ASSERT_PTR_NULL(strstr(faults_report_whole(faults), "\"class\":3"));
-	faults_level(faults, since);
-	CU_ASSERT_PTR_NOT_NULL(strstr(faults_report_whole(faults),
+	faults_set_level(faults, since - 1);
+	CU_ASSERT_PTR_NULL(strstr(faults_build_full_report(faults),
+	    "\"class\":3"));
+	faults_set_level(faults, since);
+	CU_ASSERT_PTR_NOT_NULL(strstr(faults_build_full_report(faults),
 	    "\"class\":32"));
 }
 
@@ -295,7 +297,7 @@ static void
 start_in(const char *directory)
 {
 	begin("");
-	faults_keep_in(faults, directory);
+	faults_load_state(faults, directory);
 }
 
 static void

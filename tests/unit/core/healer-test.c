@@ -34,7 +34,7 @@ static struct random dice;
 static struct config *config;
 static char directory[SCRATCH_BYTES];
 static struct healer healers[DOOR_MEMBERS];
-static struct watch *watches[DOOR_MEMBERS];
+static struct reconciler *watches[DOOR_MEMBERS];
 static struct job jobs[JOBS_MAX];
 static size_t job_count;
 static struct table_image nodes, backends, models;
@@ -137,7 +137,7 @@ say_again(void)
 		said.type = jobs[i].state == ACCEPTED ? EFFECTOR_BEGIN :
 		    EFFECTOR_RESULT;
 		if (jobs[i].state != STARTED && !is_lost(&said))
-			healer_heard(&healers[door.leader], acting, &said);
+			healer_receive(&healers[door.leader], acting, &said);
 	}
 }
 
@@ -196,7 +196,7 @@ report(void)
 	bytes = findings_write(&findings, door.now_ms, true);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(bytes);
 	for (i = 0; i < DOOR_MEMBERS; i++)
-		CU_ASSERT_EQUAL(watch_take(watches[i], "n3", bytes,
+		CU_ASSERT_EQUAL(reconcile_store_report(watches[i], "n3", bytes,
 		    strlen(bytes), door.now_ms), 0);
 	free(bytes);
 }
@@ -215,8 +215,8 @@ go_on(void)
 		show_rows();
 	report();
 	for (i = 0; i < DOOR_MEMBERS; i++) {
-		watch_propose(watches[i], &door.members[i], door.now_ms);
-		healer_look(&healers[i], door.now_ms);
+		reconcile_propose(watches[i], &door.members[i], door.now_ms);
+		healer_run(&healers[i], door.now_ms);
 	}
 	door_commit();
 	say_again();
@@ -272,10 +272,10 @@ carry_out(void *context, const struct row_step *step, char text[257])
 static void
 make_healer(size_t i)
 {
-	const struct watch_calls calls = { .room_milli = room_milli,
+	const struct reconcile_calls calls = { .room_milli = room_milli,
 		.diverged = has_diverged, .context = &healers[i] };
 
-	watches[i] = watch_new(names[i], &calls);
+	watches[i] = reconcile_new(names[i], &calls);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(watches[i]);
 	memset(&healers[i], 0, sizeof(healers[i]));
 	healers[i].shared = &door.members[i];
@@ -332,7 +332,7 @@ begin(uint64_t seed)
 		.since_ms = door.now_ms, .confidence_ppm = 990000,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
-	finding_place_of(&standing->place, "n3/llama", "");
+	findings_set_place(&standing->place, "n3/llama", "");
 	findings = (struct findings){ .run = 1, .revision = 1,
 		.begun_ms = door.now_ms, .gap_ms = 30000, .standing = standing,
 		.standing_count = 1 };
@@ -347,7 +347,7 @@ end(void)
 
 	for (i = 0; i < DOOR_MEMBERS; i++) {
 		healer_stop(&healers[i]);
-		watch_free(watches[i]);
+		reconcile_free(watches[i]);
 	}
 	findings_free(&findings);
 	table_image_free(&nodes);
@@ -439,7 +439,7 @@ node_cannot_report_for_another_effector(void)
 	CU_ASSERT_EQUAL_FATAL(job_count, 1);
 	said = jobs[0].message;
 	said.type = EFFECTOR_RESULT;
-	healer_heard(&healers[0], "n2", &said);
+	healer_receive(&healers[0], "n2", &said);
 	CU_ASSERT_EQUAL(healers[0].heard_count, 0);
 	end();
 }
@@ -518,7 +518,7 @@ escalation_gives_fault_and_reason(void)
 
 	begin(1);
 	findings.standing->class = FAULT_DISK_FULL;
-	finding_place_of(&findings.standing->place, "n3", "state");
+	findings_set_place(&findings.standing->place, "n3", "state");
 	snprintf(findings.standing->text, sizeof(findings.standing->text),
 	    "3 %% free");
 	while (door.now_ms < END_MS + 1000000 && (fault_of_disk() == NULL ||
@@ -661,7 +661,7 @@ begin_with_a_hang(void)
 {
 	begin(1);
 	hangs = true;
-	findings.begun_ms -= WATCH_GRACE_MS;
+	findings.begun_ms -= RECONCILE_GRACE_MS;
 	findings.standing = reallocarray(findings.standing, 2,
 	    sizeof(*findings.standing));
 	CU_ASSERT_PTR_NOT_NULL_FATAL(findings.standing);
@@ -752,14 +752,14 @@ long_text_truncated_at_word_boundary(void)
 {
 	char text[ESCALATION_TEXT_BYTES], row[24];
 
-	escalation_text(text, "it hangs", "no way");
+	escalation_join(text, "it hangs", "no way");
 	CU_ASSERT_STRING_EQUAL(text, "it hangs; not mended: no way");
-	CU_ASSERT_STRING_EQUAL(escalation_why(text), "no way");
+	CU_ASSERT_STRING_EQUAL(escalation_get_reason(text), "no way");
 	escalation_copy(row, sizeof(row), text);
 	CU_ASSERT_STRING_EQUAL(row, "it hangs; not ...");
 	escalation_copy(row, sizeof(row), "it hangs");
 	CU_ASSERT_STRING_EQUAL(row, "it hangs");
-	CU_ASSERT_STRING_EQUAL(escalation_why(row), "");
+	CU_ASSERT_STRING_EQUAL(escalation_get_reason(row), "");
 }
 
 static const struct suite_test tests[] = {

@@ -19,7 +19,7 @@
 static struct healer healer;
 static struct config *config;
 static struct table_image nodes, backends, models;
-static struct healer_asked asked;
+static struct healer_request asked;
 static struct entry entry;
 
 static void
@@ -105,7 +105,7 @@ ask(enum entry_kind kind, const char *model)
 	begin_entry(&entry, kind, "q");
 	entry_add_target(&entry, "n1/a");
 	entry_add_text(&entry, ARGUMENT_DEVICE, model);
-	return healer_ask(&healer, &entry, &asked);
+	return healer_plan_request(&healer, &entry, &asked);
 }
 
 static void

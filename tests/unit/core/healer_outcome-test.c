@@ -188,7 +188,7 @@ a_response_without_tokens_is_progress(void)
 		table_image_begin(&backends);
 		(void)table_image_name(&backends, "n2/a", &row, NULL);
 		table_image_end(&backends, NULL, NULL);
-		healer_verify_facts(&healer, door.model, &(struct row_plan){
+		healer_get_verify_facts(&healer, door.model, &(struct row_plan){
 		    .target = "n2/a", .node = "n2",
 		    .strategy = STRATEGY_WATCH }, &facts);
 		CU_ASSERT_EQUAL(facts.told, percent == 0);
@@ -285,7 +285,7 @@ a_drain_step_yields_to_a_concurrent_drain(void)
 	(void)entry_add_text(&entry, ARGUMENT_REASON, "a test");
 	(void)entry_add_fact(&entry, FACT_COPIES_ELSEWHERE, "big", 1);
 	shared_propose(&door.members[0], &entry, expect_ok, NULL);
-	healer_look(&healer, door.now_ms);
+	healer_run(&healer, door.now_ms);
 	door_commit();
 	CU_ASSERT_EQUAL(model_node(door.model, "n2")->drain, DRAIN_NONE);
 	run(3000);

@@ -41,7 +41,7 @@ a_drain_plan_waits_for_a_second_replica(void)
 	begin(MODEL_FEATURE_LEVEL);
 	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
 	CU_ASSERT_FALSE(drain_hot_node());
-	plan_outlook(&row, &healer, door.model, plan_at(0));
+	plan_preview_fill_row(&row, &healer, door.model, plan_at(0));
 	CU_ASSERT_STRING_EQUAL(row.impact, "unavailable: big");
 	CU_ASSERT_EQUAL(row.slots_before, 4);
 	CU_ASSERT_EQUAL(row.slots_while, 0);

@@ -77,7 +77,7 @@ static void
 heard(void *context, const char *node, const struct effector_message *message)
 {
 	(void)context;
-	healer_heard(&healer, node, message);
+	healer_receive(&healer, node, message);
 }
 
 bool
@@ -178,7 +178,7 @@ advance(int64_t span_ms)
 		if (!has_reply)
 			continue;
 		has_reply = false;
-		healer_heard(&healer, "n2", &reply);
+		healer_receive(&healer, "n2", &reply);
 		door_commit();
 	}
 }

@@ -14,9 +14,9 @@ static const char released[] = "{\"version\":\"0.1.0\",\"level\":3,"
 static void
 an_old_hello_is_read(void)
 {
-	struct about about;
+	struct hello about;
 
-	CU_ASSERT_EQUAL(about_read(&about, released), 0);
+	CU_ASSERT_EQUAL(hello_parse(&about, released), 0);
 	CU_ASSERT_STRING_EQUAL(about.version, "0.1.0");
 	CU_ASSERT_EQUAL(about.level, 3);
 	CU_ASSERT_EQUAL(about.server, 7);
@@ -34,9 +34,9 @@ hello_has_all_fields_that_old_nodes_require(void)
 		"\"level\":4", "\"server\":9", "\"has_log\":false",
 		"\"address\":\"\"", "\"zone\":\"\"",
 		"\"schema\":\"0000000000000001\"" };
-	const struct about about = { .version = "0.2.0", .level = 4,
+	const struct hello about = { .version = "0.2.0", .level = 4,
 		.server = 9, .schema = 1 };
-	char *text = about_write(&about);
+	char *text = hello_encode(&about);
 	size_t i;
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(text);
@@ -48,15 +48,15 @@ hello_has_all_fields_that_old_nodes_require(void)
 static void
 a_hello_of_later_versions_is_read(void)
 {
-	struct about about;
+	struct hello about;
 
-	CU_ASSERT_EQUAL(about_read(&about, "{\"version\":\"9.0\","
+	CU_ASSERT_EQUAL(hello_parse(&about, "{\"version\":\"9.0\","
 	    "\"mood\":{\"good\":true},\"server\":3}"), 0);
 	CU_ASSERT_STRING_EQUAL(about.version, "9.0");
 	CU_ASSERT_EQUAL(about.server, 3);
 	CU_ASSERT_STRING_EQUAL(about.zone, "");
 	CU_ASSERT_FALSE(about.has_log);
-	CU_ASSERT_EQUAL(about_read(&about, "{}"), 0);
+	CU_ASSERT_EQUAL(hello_parse(&about, "{}"), 0);
 }
 
 static void
@@ -65,11 +65,11 @@ malformed_hello_rejected(void)
 	static const char *const wrong[] = { "", "7", "[]", "{",
 		"{\"server\":\"x\"}", "{\"server\":-1}",
 		"{\"zone\":\"a\\nb\"}", "{\"version\":3}" };
-	struct about about;
+	struct hello about;
 	size_t i;
 
 	for (i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
-		CU_ASSERT_EQUAL(about_read(&about, wrong[i]), -EPROTO);
+		CU_ASSERT_EQUAL(hello_parse(&about, wrong[i]), -EPROTO);
 }
 
 static const struct suite_test tests[] = {

@@ -76,13 +76,13 @@ end(void)
 
 /* Connect n6, a former Raft member that proves that it has the CA key. */
 static void
-meet_former(struct known_node *known)
+meet_former(struct peers_node *known)
 {
 	struct cluster former = { .name = "n6", .shared = node.shared };
 
 	strcpy(former.identity.cluster, "farm");
 	cluster_members_prove(&former);
-	*known = (struct known_node){ .name = "n6", .about = former.about };
+	*known = (struct peers_node){ .name = "n6", .about = former.about };
 	cluster_members_meet(&cluster, known);
 	CU_ASSERT_TRUE(known->proven);
 }
@@ -91,7 +91,7 @@ static void
 holding_ca_key_does_not_confer_membership(void)
 {
 	struct consensus *consensus;
-	struct known_node known;
+	struct peers_node known;
 
 	begin();
 	put_node("n6", SEAT_AUTO);
@@ -182,12 +182,12 @@ added(void *context, int status)
 
 /* Mark a node as up for long enough to become a Raft member. */
 static void
-bring_up(struct known_node *known, const char *name, uint64_t server)
+bring_up(struct peers_node *known, const char *name, uint64_t server)
 {
 	struct row_node *row = malloc(sizeof(*row));
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(row);
-	*known = (struct known_node){ .linked = true,
+	*known = (struct peers_node){ .linked = true,
 		.about = { .has_log = true, .server = server,
 		.level = MODEL_FEATURE_LEVEL, .address = "192.0.2.9:7433" } };
 	snprintf(known->name, sizeof(known->name), "%s", name);
@@ -202,17 +202,17 @@ static void
 look_at_seats(void)
 {
 	cluster.seated_ms = INT64_MIN / 2;
-	cluster_seats_look(&cluster);
+	roles_assign(&cluster);
 }
 
 /* The first explicit role is assigned between adding n2 and promoting it. */
 static void
 node_being_added_still_promoted(void)
 {
-	struct known_node other, *known[] = { &other };
+	struct peers_node other, *known[] = { &other };
 
 	begin();
-	cluster.known = (struct known){ .nodes = known, .count = 1 };
+	cluster.known = (struct peers){ .nodes = known, .count = 1 };
 	put_node("n2", SEAT_AUTO);
 	cluster.seating = true;
 	CU_ASSERT_EQUAL_FATAL(consensus_add(node.shared->consensus, 77, "n2",
@@ -246,11 +246,11 @@ silence_of(uint64_t server)
 static void
 raft_silence_excludes_local_pauses(void)
 {
-	struct known_node other, *known[] = { &other };
+	struct peers_node other, *known[] = { &other };
 	int64_t before;
 
 	begin();
-	cluster.known = (struct known){ .nodes = known, .count = 1 };
+	cluster.known = (struct peers){ .nodes = known, .count = 1 };
 	put_node("n2", SEAT_AUTO);
 	cluster.seating = true;
 	CU_ASSERT_EQUAL_FATAL(consensus_add(node.shared->consensus, 77, "n2",
@@ -283,11 +283,11 @@ count_events(enum event_id id)
 static void
 vacant_raft_role_reported_once(void)
 {
-	struct known_node other, *known[] = { &other };
+	struct peers_node other, *known[] = { &other };
 	struct drover_event event = { .kind = "seat.free" };
 
 	begin();
-	cluster.known = (struct known){ .nodes = known, .count = 1 };
+	cluster.known = (struct peers){ .nodes = known, .count = 1 };
 	put_node("n2", SEAT_AUTO);
 	say_seat("n1", SEAT_MEMBER);
 	bring_up(&other, "n2", 0);
@@ -299,7 +299,7 @@ vacant_raft_role_reported_once(void)
 	 * The event is not repeated if another leader has already emitted it.
 	 */
 	cluster.lacks_names = false;
-	cluster_seats_hear(&cluster, &event);
+	roles_note_event(&cluster, &event);
 	look_at_seats();
 	CU_ASSERT_EQUAL(count_events(EVENT_SEAT_FREE), 1);
 	end();

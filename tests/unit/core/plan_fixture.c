@@ -15,7 +15,7 @@ struct config *config;
 int64_t drain_end;
 static char directory[SCRATCH_BYTES];
 struct healer healer;
-static struct watch *watch;
+static struct reconciler *watch;
 struct table_image nodes, backends, models;
 struct finding_standing standing[NODES][FINDINGS_MAX];
 struct findings findings[NODES];
@@ -92,10 +92,10 @@ begin(int64_t level)
 		rows_name_backend(&backends, names[i], "a",
 		    DROVER_BACKEND_STATE_UP, 4, 0, 0);
 		findings[i] = (struct findings){ .run = 1, .revision = 1,
-			.begun_ms = door.now_ms - WATCH_GRACE_MS,
+			.begun_ms = door.now_ms - RECONCILE_GRACE_MS,
 			.gap_ms = 30000, .standing = standing[i] };
 	}
-	watch = watch_new("n1", &(struct watch_calls){
+	watch = reconcile_new("n1", &(struct reconcile_calls){
 	    .disproves = disproves_fault });
 	CU_ASSERT_PTR_NOT_NULL_FATAL(watch);
 	healer = (struct healer){ .shared = &door.members[0], .watch = watch,
@@ -110,7 +110,7 @@ void
 end(void)
 {
 	healer_stop(&healer);
-	watch_free(watch);
+	reconcile_free(watch);
 	table_image_free(&nodes);
 	table_image_free(&backends);
 	table_image_free(&models);
@@ -135,7 +135,7 @@ find(enum fault_class class, const char *target, const char *device)
 		.since_ms = door.now_ms - 60000, .confidence_ppm = 990000,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE, .text = "found" };
-	finding_place_of(&one->place, target, device);
+	findings_set_place(&one->place, target, device);
 	node->revision++;
 }
 
@@ -164,13 +164,13 @@ run(int64_t span_ms)
 			finish_drain(names[i]);
 			bytes = findings_write(&findings[i], door.now_ms, true);
 			CU_ASSERT_PTR_NOT_NULL_FATAL(bytes);
-			CU_ASSERT_EQUAL(watch_take(watch, names[i], bytes,
-			    strlen(bytes), door.now_ms), 0);
+			CU_ASSERT_EQUAL(reconcile_store_report(watch, names[i],
+			    bytes, strlen(bytes), door.now_ms), 0);
 			free(bytes);
 		}
-		watch_propose(watch, &door.members[0], door.now_ms);
+		reconcile_propose(watch, &door.members[0], door.now_ms);
 		door_commit();
-		healer_look(&healer, door.now_ms);
+		healer_run(&healer, door.now_ms);
 		door_commit();
 	}
 }

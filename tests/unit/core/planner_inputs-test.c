@@ -34,17 +34,17 @@ saved_inputs_found_by_name(void)
 	json_t *value = json_pack("{s:i}", "number", 7), *read;
 
 	scratch_make(place, "core-inputs");
-	CU_ASSERT_PTR_NULL(inputs_load(place, "41"));
-	CU_ASSERT_EQUAL(inputs_save(place, "41", value), 0);
-	CU_ASSERT_EQUAL(inputs_save(place, "f4", value), 0);
-	read = inputs_load(place, "41");
+	CU_ASSERT_PTR_NULL(planner_inputs_load(place, "41"));
+	CU_ASSERT_EQUAL(planner_inputs_save(place, "41", value), 0);
+	CU_ASSERT_EQUAL(planner_inputs_save(place, "f4", value), 0);
+	read = planner_inputs_load(place, "41");
 	CU_ASSERT_TRUE(json_equal(read, value));
 	json_decref(read);
-	read = inputs_load(place, "f4");
+	read = planner_inputs_load(place, "f4");
 	CU_ASSERT_TRUE(json_equal(read, value));
 	json_decref(read);
 	CU_ASSERT_EQUAL(count(), 2);
-	CU_ASSERT_EQUAL(inputs_save("/nowhere/at/all", "41", value),
+	CU_ASSERT_EQUAL(planner_inputs_save("/nowhere/at/all", "41", value),
 	    -ENOENT);
 	json_decref(value);
 	scratch_remove(place);
@@ -53,14 +53,14 @@ saved_inputs_found_by_name(void)
 static void
 name_cannot_escape_directory(void)
 {
-	CU_ASSERT_TRUE(inputs_is_name("1"));
-	CU_ASSERT_TRUE(inputs_is_name("f123"));
-	CU_ASSERT_FALSE(inputs_is_name(""));
-	CU_ASSERT_FALSE(inputs_is_name("f"));
-	CU_ASSERT_FALSE(inputs_is_name("../state"));
-	CU_ASSERT_FALSE(inputs_is_name("1/2"));
-	CU_ASSERT_FALSE(inputs_is_name("ff1"));
-	CU_ASSERT_FALSE(inputs_is_name("1234567890123456789012345"));
+	CU_ASSERT_TRUE(planner_inputs_is_name("1"));
+	CU_ASSERT_TRUE(planner_inputs_is_name("f123"));
+	CU_ASSERT_FALSE(planner_inputs_is_name(""));
+	CU_ASSERT_FALSE(planner_inputs_is_name("f"));
+	CU_ASSERT_FALSE(planner_inputs_is_name("../state"));
+	CU_ASSERT_FALSE(planner_inputs_is_name("1/2"));
+	CU_ASSERT_FALSE(planner_inputs_is_name("ff1"));
+	CU_ASSERT_FALSE(planner_inputs_is_name("1234567890123456789012345"));
 }
 
 static void
@@ -71,15 +71,16 @@ oldest_files_pruned(void)
 	int i;
 
 	scratch_make(place, "core-inputs");
-	for (i = 0; i < INPUTS_MAX + 200; i++) {
+	for (i = 0; i < PLANNER_INPUTS_MAX + 200; i++) {
 		snprintf(name, sizeof(name), "%d", i);
-		CU_ASSERT_EQUAL_FATAL(inputs_save(place, name, value), 0);
+		CU_ASSERT_EQUAL_FATAL(planner_inputs_save(place, name, value),
+		    0);
 	}
-	CU_ASSERT_TRUE(count() <= INPUTS_MAX + 64);
-	CU_ASSERT_TRUE(count() >= INPUTS_MAX);
-	CU_ASSERT_PTR_NULL(inputs_load(place, "0"));
+	CU_ASSERT_TRUE(count() <= PLANNER_INPUTS_MAX + 64);
+	CU_ASSERT_TRUE(count() >= PLANNER_INPUTS_MAX);
+	CU_ASSERT_PTR_NULL(planner_inputs_load(place, "0"));
 	json_decref(value);
-	value = inputs_load(place, name);
+	value = planner_inputs_load(place, name);
 	CU_ASSERT_PTR_NOT_NULL(value);
 	json_decref(value);
 	scratch_remove(place);

@@ -49,8 +49,8 @@ each_switch_disables_only_own_strategies(void)
 		for (n = 1; strategy_find(n) != NULL; n++) {
 			for (j = 0, barred = false; j < 3; j++)
 				barred = barred || switches[i].barred[j] == n;
-			why = policies_bar(config, FAULT_BACKEND_STUCK,
-			    (enum strategy_number)n);
+			why = policies_check_strategy(config,
+			    FAULT_BACKEND_STUCK, (enum strategy_number)n);
 			CU_ASSERT_EQUAL(why != NULL, barred);
 			if (why != NULL)
 				CU_ASSERT_STRING_EQUAL(why, want);
@@ -73,17 +73,17 @@ healing_of_predicted_faults_can_be_disabled(void)
 	size_t i;
 
 	CU_ASSERT_FALSE(policies_ignore(config, &foreseen));
-	CU_ASSERT_PTR_NULL(policies_bar(config, FAULT_PREDICTED_DISK_FULL,
-	    STRATEGY_DISK_CLEAN));
+	CU_ASSERT_PTR_NULL(policies_check_strategy(config,
+	    FAULT_PREDICTED_DISK_FULL, STRATEGY_DISK_CLEAN));
 	config_free(config);
 	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		config = load(texts[i]);
 		CU_ASSERT_TRUE(policies_ignore(config, &foreseen));
-		CU_ASSERT_PTR_NOT_NULL(policies_bar(config,
+		CU_ASSERT_PTR_NOT_NULL(policies_check_strategy(config,
 		    FAULT_PREDICTED_DISK_FULL, STRATEGY_DISK_CLEAN));
 		CU_ASSERT_FALSE(policies_ignore(config, &there));
-		CU_ASSERT_PTR_NULL(policies_bar(config, FAULT_DISK_FULL,
-		    STRATEGY_DISK_CLEAN));
+		CU_ASSERT_PTR_NULL(policies_check_strategy(config,
+		    FAULT_DISK_FULL, STRATEGY_DISK_CLEAN));
 		config_free(config);
 	}
 }
@@ -160,11 +160,11 @@ anomalies_alone_not_healed(void)
 	CU_ASSERT_TRUE(policies_ignore(config, &fault));
 	fault.class = FAULT_TUNE_TRIAL;
 	CU_ASSERT_FALSE(policies_ignore(config, &fault));
-	CU_ASSERT_PTR_NULL(policies_bar(config, FAULT_TUNE_TRIAL,
+	CU_ASSERT_PTR_NULL(policies_check_strategy(config, FAULT_TUNE_TRIAL,
 	    STRATEGY_TUNE));
 	config_free(config);
 	config = load("fault_tolerance: {config_adaptation: {enabled: no}}");
-	CU_ASSERT_PTR_NOT_NULL(policies_bar(config, FAULT_TUNE_TRIAL,
+	CU_ASSERT_PTR_NOT_NULL(policies_check_strategy(config, FAULT_TUNE_TRIAL,
 	    STRATEGY_TUNE));
 	config_free(config);
 }

@@ -17,9 +17,9 @@
 	"blobs/sha256-bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"			\
 	"bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
 
-static const struct waste_disk roomy = { 60, false };
-static const struct waste_disk half_full = { 20, false };
-static const struct waste_disk full = { 3, true };
+static const struct reclaimable_disk roomy = { 60, false };
+static const struct reclaimable_disk half_full = { 20, false };
+static const struct reclaimable_disk full = { 3, true };
 static char store[SCRATCH_BYTES];
 
 static void
@@ -50,13 +50,13 @@ add_old(void)
 
 /* The scan runs in another thread, so poll until it has the expected result. */
 static bool
-finds(const struct waste_disk *disk, int64_t now_ms, bool something)
+finds(const struct reclaimable_disk *disk, int64_t now_ms, bool something)
 {
-	struct waste_report report;
+	struct reclaimable_report report;
 	int i;
 
 	for (i = 0; i < LOOKS; i++) {
-		report = waste_look(store, store, disk, now_ms);
+		report = reclaimable_poll(store, store, disk, now_ms);
 		if (report.known && (report.garbage.bytes > 0) == something)
 			return true;
 		(void)poll(NULL, 0, LOOK_MS);
@@ -75,10 +75,10 @@ full_disk_triggers_another_scan(void)
 	CU_ASSERT_TRUE_FATAL(finds(&roomy, now_ms, false));
 	add_old();
 	/* The previous result is reused unless the disk is full. */
-	now_ms += WASTE_FULL_MS;
+	now_ms += RECLAIMABLE_FULL_MS;
 	CU_ASSERT_TRUE(finds(&half_full, now_ms, false));
 	CU_ASSERT_TRUE(finds(&full, now_ms, true));
-	CU_ASSERT_TRUE(waste_look(store, store, &full, now_ms).shared);
+	CU_ASSERT_TRUE(reclaimable_poll(store, store, &full, now_ms).shared);
 	scratch_remove(store);
 }
 

@@ -24,7 +24,7 @@
  */
 static struct findings nodes[NODES_MAX];
 static size_t node_count;
-static struct watch *members[MEMBERS];
+static struct reconciler *members[MEMBERS];
 static struct cluster_state *model;
 static struct changes changes;
 static int64_t now_ms, cluster_ms;
@@ -52,7 +52,7 @@ has_diverged(void *context, const char *node)
 static void
 begin(size_t count)
 {
-	const struct watch_calls calls = { .diverged = has_diverged };
+	const struct reconcile_calls calls = { .diverged = has_diverged };
 	size_t i;
 
 	other = SIZE_MAX;
@@ -61,7 +61,7 @@ begin(size_t count)
 	model = model_of_level(MODEL_FEATURE_LEVEL);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(model);
 	for (i = 0; i < MEMBERS; i++) {
-		members[i] = watch_new("n0", &calls);
+		members[i] = reconcile_new("n0", &calls);
 		CU_ASSERT_PTR_NOT_NULL_FATAL(members[i]);
 	}
 	now_ms = 1000000;
@@ -69,7 +69,7 @@ begin(size_t count)
 	entries = 0;
 	for (i = 0; i < count; i++)
 		nodes[i] = (struct findings){ .run = 1, .revision = 1,
-			.begun_ms = now_ms - WATCH_GRACE_MS,
+			.begun_ms = now_ms - RECONCILE_GRACE_MS,
 			.gap_ms = 30000 };
 }
 
@@ -81,7 +81,7 @@ end(void)
 	for (i = 0; i < node_count; i++)
 		findings_free(&nodes[i]);
 	for (i = 0; i < MEMBERS; i++)
-		watch_free(members[i]);
+		reconcile_free(members[i]);
 	model_free(model);
 }
 
@@ -92,7 +92,7 @@ report(size_t node, size_t member, bool whole)
 	int error;
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(bytes);
-	error = watch_take(members[member], name_of(node), bytes,
+	error = reconcile_store_report(members[member], name_of(node), bytes,
 	    strlen(bytes), now_ms);
 	free(bytes);
 	return error;
@@ -119,7 +119,7 @@ find(size_t node, enum fault_class class, const char *device)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(findings->standing);
 	standing = &findings->standing[findings->standing_count++];
 	memset(standing, 0, sizeof(*standing));
-	finding_place_of(&standing->place, name_of(node), device);
+	findings_set_place(&standing->place, name_of(node), device);
 	standing->class = class;
 	standing->since_ms = now_ms - 20000;
 	standing->confidence_ppm = 990000;
@@ -138,7 +138,7 @@ reach(size_t node, int64_t number)
 	findings->reached[findings->reached_count] =
 	    (struct finding_reached){ .class = FAULT_PREDICTED_DISK_FULL,
 		.number = number, .at_ms = now_ms, .found_ms = now_ms };
-	finding_place_of(&findings->reached[findings->reached_count++].place,
+	findings_set_place(&findings->reached[findings->reached_count++].place,
 	    name_of(node), "disk");
 	findings->revision++;
 }
@@ -162,7 +162,7 @@ apply(size_t member, struct entry *entry, enum reply expected)
 	    model_meta(model)->applied_index + 1, 1, &made.entry, &changes),
 	    0);
 	CU_ASSERT_EQUAL(changes.result.reply, (int)expected);
-	watch_told(members[member], &changes.result);
+	reconcile_record_result(members[member], &changes.result);
 	CU_ASSERT_EQUAL_FATAL(rules_commit(model, &changes), 0);
 }
 
@@ -173,7 +173,7 @@ lead(size_t member)
 	unsigned int before = entries;
 	struct entry entry;
 
-	while (watch_next(members[member], model, cluster_ms, now_ms,
+	while (reconcile_build_entry(members[member], model, cluster_ms, now_ms,
 	    &entry) && entries - before < 1000)
 		apply(member, &entry, REPLY_OK);
 	return entries - before;
@@ -281,11 +281,11 @@ faults_kept_without_report(void)
 	report_all(true);
 	CU_ASSERT_EQUAL(lead(0), 1);
 	/* n1 stops reporting. */
-	pass(WATCH_REFRESH_MS + SECOND_MS);
+	pass(RECONCILE_REFRESH_MS + SECOND_MS);
 	CU_ASSERT_EQUAL(report(0, 0, true), 0);
 	CU_ASSERT_EQUAL(lead(0), 0);
 	CU_ASSERT_EQUAL(fault_of(1)->state, FAULT_STATE_OPEN);
-	CU_ASSERT_FALSE(watch_is_gone(members[0], model, fault_of(1),
+	CU_ASSERT_FALSE(reconcile_is_cleared(members[0], model, fault_of(1),
 	    now_ms));
 	/* n1 reports again, with the same finding. */
 	CU_ASSERT_EQUAL(report(1, 0, false), 0);
@@ -353,7 +353,7 @@ node_failure_resolves_prediction_once(void)
 		put_node(i, NODE_UP);
 		nodes[i].ahead = calloc(1, sizeof(*nodes[i].ahead));
 		CU_ASSERT_PTR_NOT_NULL_FATAL(nodes[i].ahead);
-		finding_place_of(nodes[i].ahead, name_of(i), "");
+		findings_set_place(nodes[i].ahead, name_of(i), "");
 		nodes[i].ahead_count = 1;
 	}
 	find(1, FAULT_PREDICTED_NODE_DOWN, "");
@@ -384,7 +384,7 @@ other_faults_of_a_node_that_is_down_stay(void)
 	put_node(1, NODE_DOWN);
 	CU_ASSERT_EQUAL(lead(0), 1);
 	nodes[1].standing_count = 0;
-	pass(WATCH_REFRESH_MS / 2);
+	pass(RECONCILE_REFRESH_MS / 2);
 	report_all(true);
 	CU_ASSERT_EQUAL(lead(0), 0);
 	CU_ASSERT_EQUAL(fault_of(1)->state, FAULT_STATE_OPEN);
@@ -407,7 +407,7 @@ restarted_detectors_get_grace_period(void)
 	pass(SECOND_MS);
 	report_all(true);
 	CU_ASSERT_EQUAL(lead(0), 0);
-	pass(WATCH_GRACE_MS);
+	pass(RECONCILE_GRACE_MS);
 	report_all(false);
 	CU_ASSERT_EQUAL(lead(0), 1);
 	CU_ASSERT_EQUAL(fault_of(0)->state, FAULT_STATE_CLEARED);
@@ -429,7 +429,7 @@ nodes_served_in_turn(void)
 	find(1, FAULT_DISK_FULL, "disk");
 	report_all(true);
 	for (i = 0; i < 2; i++) {
-		CU_ASSERT_TRUE_FATAL(watch_next(members[0], model,
+		CU_ASSERT_TRUE_FATAL(reconcile_build_entry(members[0], model,
 		    cluster_ms, now_ms, &entry));
 		apply(0, &entry, REPLY_OK);
 	}
@@ -446,8 +446,8 @@ heartbeat_needs_current_full_report(void)
 	CU_ASSERT_EQUAL(report(0, 0, false), 0);
 	nodes[0].revision++;
 	CU_ASSERT_EQUAL(report(0, 0, false), -ESTALE);
-	watch_forget(members[0], "n0");
-	watch_forget(members[0], "n7");
+	reconcile_forget_node(members[0], "n0");
+	reconcile_forget_node(members[0], "n7");
 	CU_ASSERT_EQUAL(report(0, 0, false), -ESTALE);
 	end();
 }
@@ -461,15 +461,15 @@ rejected_entry_retried_after_delay(void)
 	find(0, FAULT_DISK_FULL, "disk");
 	find(1, FAULT_DISK_FULL, "disk");
 	report_all(true);
-	CU_ASSERT_TRUE_FATAL(watch_next(members[0], model, cluster_ms,
-	    now_ms, &entry));
+	CU_ASSERT_TRUE_FATAL(reconcile_build_entry(members[0], model,
+	    cluster_ms, now_ms, &entry));
 	entry.caller.role = ROLE_OPERATOR;
 	entry.caller.via = VIA_LOCAL;
 	apply(0, &entry, REPLY_ROLE);
 	CU_ASSERT_EQUAL(lead(0), 1);
 	CU_ASSERT_PTR_NULL(fault_of(0));
 	CU_ASSERT_PTR_NOT_NULL(fault_of(1));
-	pass(WATCH_PAUSE_MS);
+	pass(RECONCILE_PAUSE_MS);
 	report_all(false);
 	(void)lead(0);
 	CU_ASSERT_PTR_NOT_NULL(fault_of(0));

@@ -17,8 +17,8 @@
 static struct table_image tables[DROVER_TABLES];
 static struct report report;
 static struct reported reported;
-static struct telling telling;
-static const struct telling_link the_link = { NULL, "n2", 1 };
+static struct report_stream telling;
+static const struct report_stream_link the_link = { NULL, "n2", 1 };
 static size_t waiting;		/* bytes queued on the link */
 static unsigned int frames;
 
@@ -134,8 +134,8 @@ end(void)
 static void
 large_report_arrives_as_link_drains(void)
 {
-	struct telling_all all = { .count = 0 };
-	struct telling_record *step;
+	struct report_stream_full all = { .count = 0 };
+	struct report_stream_record *step;
 	const struct drover_node_row *node;
 	unsigned int parts;
 
@@ -143,25 +143,26 @@ large_report_arrives_as_link_drains(void)
 	parts = report_parts(&report);
 	CU_ASSERT_TRUE(parts > 2);
 	waiting = LINKS_OFFER_BYTES + 1;
-	CU_ASSERT_EQUAL(telling_begin(&telling, &the_link, &report, &all),
+	CU_ASSERT_EQUAL(report_stream_start(&telling, &the_link, &report, &all),
 	    -ENOBUFS);
 	CU_ASSERT_EQUAL(frames, 0);
 	waiting = 0;
-	CU_ASSERT_EQUAL(telling_begin(&telling, &the_link, &report, &all),
+	CU_ASSERT_EQUAL(report_stream_start(&telling, &the_link, &report, &all),
 	    0);
-	telling_all_drop(&all);
+	report_stream_release_full(&all);
 	CU_ASSERT_EQUAL(frames, 1);
 	CU_ASSERT_TRUE(reported.partial);
 	/* Changes made during the transfer are sent after it. */
 	name_rows(2);
-	step = telling_record(report_step(&report));
+	step = report_stream_wrap(report_step(&report));
 	CU_ASSERT_PTR_NOT_NULL_FATAL(step);
-	CU_ASSERT_EQUAL(telling_step(&telling, &the_link, step), 0);
-	telling_drop(step);
+	CU_ASSERT_EQUAL(report_stream_send(&telling, &the_link, step), 0);
+	report_stream_release(step);
 	CU_ASSERT_EQUAL(frames, 1);
 	while (telling.first < telling.next && frames <= parts) {
 		waiting = 0;
-		CU_ASSERT_EQUAL(telling_step(&telling, &the_link, NULL), 0);
+		CU_ASSERT_EQUAL(report_stream_send(&telling, &the_link, NULL),
+		    0);
 	}
 	CU_ASSERT_EQUAL(frames, parts + 1);
 	CU_ASSERT_FALSE(reported.partial);

@@ -352,11 +352,11 @@ requests_left_by_late_drain_reported_once(void)
 	put_left(1, "n2");
 	CU_ASSERT_EQUAL(segment_publish(writer), 0);
 	(void)router_reader_sample(&reader, 0);
-	leftovers_look(&index, &node, &reader, &sink);
+	interrupted_report_drain(&index, &node, &reader, &sink);
 	CU_ASSERT_EQUAL(last.events, 0);
 	node.drain = DROVER_NODE_DRAIN_LATE;
-	leftovers_look(&index, &node, &reader, &sink);
-	leftovers_look(&index, &node, &reader, &sink);
+	interrupted_report_drain(&index, &node, &reader, &sink);
+	interrupted_report_drain(&index, &node, &reader, &sink);
 	CU_ASSERT_EQUAL(last.events, 1);
 	CU_ASSERT_STRING_EQUAL(last.object, "request/r0");
 	CU_ASSERT_STRING_EQUAL(last.text, "m0 for alice");

@@ -487,7 +487,7 @@ plan_times_stable_across_pause(void)
 
 	begin();
 	put_plan(wall_ms);
-	CU_ASSERT_EQUAL_FATAL(plan_rows_name(&publisher, node.shared, NULL,
+	CU_ASSERT_EQUAL_FATAL(plan_rows_publish(&publisher, node.shared, NULL,
 	    node.shared->model), 0);
 	plan = row(DROVER_TABLE_PLAN, 0);
 	CU_ASSERT_EQUAL(plan->decided, (wall_ms + 1000) * 1000000);

@@ -14,7 +14,7 @@ silence_with(const char *text)
 
 	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
 	    strlen(text), &errors), 0);
-	silence_ms = cluster_silence_ms(config);
+	silence_ms = liveness_get_timeout_ms(config);
 	config_free(config);
 	return silence_ms;
 }

@@ -105,7 +105,7 @@ set_trial(int64_t id, const char *tried, enum plan_state state)
 	snprintf(plan->device, sizeof(plan->device), "%s", tried);
 	CU_ASSERT_EQUAL_FATAL(model_put(door.model, ROW_TABLE_PLAN, plan), 0);
 	faults.looked_ms += 1000;
-	tuner_look(tuner, &faults);
+	tuner_update(tuner, &faults);
 }
 
 /* Build the route table with one route per letter, which names its backend. */
@@ -123,7 +123,7 @@ make_routes(const char *backends)
 		    &route, NULL), 0);
 	}
 	table_image_end(&routes, NULL, NULL);
-	tuner_routing(tuner, &routes);
+	tuner_apply_routing(tuner, &routes);
 }
 
 static bool

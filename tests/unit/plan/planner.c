@@ -614,32 +614,32 @@ recovery_must_last_to_count(void)
 	for (ms = 0; ms < 5000; ms += 500) {
 		facts.now_ms = 500000 + ms;
 		facts.cluster_ms = 12000 + ms;
-		CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts,
-		    why), PLAN_VERDICT_NONE);
+		CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted,
+		    &facts, why), PLAN_VERDICT_NONE);
 	}
 	/* If the fault reappears, the observation period restarts. */
 	facts.stands = true;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NONE);
 	facts.stands = false;
 	for (ms = 5500; ms < 10500; ms += 500) {
 		facts.now_ms = 500000 + ms;
-		CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts,
-		    why), PLAN_VERDICT_NONE);
+		CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted,
+		    &facts, why), PLAN_VERDICT_NONE);
 	}
 	facts.now_ms = 510500;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_HELPED);
 	/* An isolating strategy succeeds even though the fault persists. */
 	acted.strategy = STRATEGY_QUARANTINE;
 	facts.stands = true;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_HELPED);
 	acted.strategy = STRATEGY_BACKEND_RESTART;
 	facts.stands = false;
 	/* A long gap in the observations restarts the period too. */
 	facts.now_ms += 60000;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NONE);
 }
 
@@ -653,8 +653,8 @@ exited_server_not_awaited(void)
 
 	for (ms = 0; ms <= 6000; ms += 1000) {
 		facts.now_ms = facts.cluster_ms = 12000 + ms;
-		CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts,
-		    why), ms < 6000 ? PLAN_VERDICT_NONE :
+		CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted,
+		    &facts, why), ms < 6000 ? PLAN_VERDICT_NONE :
 		    PLAN_VERDICT_NO_EFFECT);
 		facts.answers = !(facts.gone = true);
 	}
@@ -672,15 +672,15 @@ loading_server_awaited(void)
 	(void)begin(FAULT_BACKEND_CRASH);
 	for (; facts.cluster_ms < 12000 + VERIFY_LOAD_MS;
 	    facts.cluster_ms += 4000, facts.now_ms += 4000)
-		CU_ASSERT_EQUAL_FATAL(verify_look(&verify, model, &acted,
+		CU_ASSERT_EQUAL_FATAL(verify_judge_plan(&verify, model, &acted,
 		    &facts, why), PLAN_VERDICT_NONE);
 	facts.loads = false;
 	facts.stands = true;
 	facts.cluster_ms += VERIFY_LIMIT_MS;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NONE);
 	facts.cluster_ms += VERIFY_LIMIT_MS;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
 }
 
@@ -696,30 +696,30 @@ no_effect_versus_harm(void)
 	char why[257];
 
 	(void)begin(FAULT_BACKEND_CRASH);
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NONE);
 	facts.cluster_ms += VERIFY_LIMIT_MS + 20001;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
 	CU_ASSERT_STRING_EQUAL(why, "the fault persists");
 	facts.stands = false;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
 	CU_ASSERT_STRING_EQUAL(why, "the backend does not respond");
 	facts.answers = true;
 	facts.canaries = false;
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
 	CU_ASSERT_STRING_EQUAL(why,
 	    "the backend responds but produces no output");
 	put(ROW_TABLE_FAULT, &other);
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_WORSE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "node.mem"));
 	/* A fault that existed before the plan does not count as harm. */
 	other.first_ms = 9000;
 	put(ROW_TABLE_FAULT, &other);
-	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
+	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
 }
 

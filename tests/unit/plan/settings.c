@@ -139,7 +139,7 @@ plan_verified_for_configured_time(void)
 	(void)begin(FAULT_BACKEND_CRASH);
 	do
 		facts.cluster_ms = facts.now_ms += 1000;
-	while (verify_look(&verify, model, &plan, &facts, why) !=
+	while (verify_judge_plan(&verify, model, &plan, &facts, why) !=
 	    PLAN_VERDICT_HELPED && facts.now_ms < 60000);
 	CU_ASSERT_EQUAL(facts.cluster_ms, 21000);
 }
