@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/knob.h"
 #include "detect/fault.h"
 #include "plan/draw.h"
 #include "plan/planner_parts.h"
+#include "plan/strategies/ops.h"
 
 struct json {
 	char	*at;
@@ -73,6 +73,8 @@ void
 planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 {
 	const struct planner_arm *arm = &plan->arms[plan->chosen];
+	const struct strategy_ops *ops = strategy_get_ops(
+	    arm->strategy->number);
 	const struct row_fault *fault = asked->fault;
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
@@ -90,14 +92,8 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	    planner_interrupts(asked, arm->strategy->number) ?
 	    "; the backend still serves requests, so the plan needs approval "
 	    "and waits for them to finish" : "");
-	if (arm->strategy->number == STRATEGY_TUNE)
-		snprintf(plan->reason, sizeof(plan->reason), "%s of %s %s: %s; "
-		    "%s, and the value is kept only if performance improves",
-		    kind == NULL ?
-		    "?" : kind->name, fault->target, fault->device, fault->text,
-		    knob_sets_router(fault->device) ?
-		    "the backend stays in service" :
-		    "the backend is restarted when it is idle");
+	if (ops->describe != NULL)
+		ops->describe(asked, plan->reason, sizeof(plan->reason));
 	add(&json, "{\"arms\":[");
 	for (i = 0; i < plan->arm_count; i++)
 		explain_arm(&json, &plan->arms[i], i == 0);

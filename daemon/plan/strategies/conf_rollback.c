@@ -1,0 +1,41 @@
+/* The strategy conf.rollback: revert the most recent change of a setting. */
+#include "plan/strategies/common.h"
+
+#define SETTING_MS	INT64_C(86400000)
+
+/*
+ * Return the cluster-wide setting changed most recently within a day, or NULL.
+ */
+static const struct row_setting *
+find_newest_setting(const struct planner_case *asked)
+{
+	const struct row_setting *newest = NULL, *setting;
+	size_t i;
+
+	for (i = 0; i < model_count(asked->model, ROW_TABLE_SETTING); i++) {
+		setting = model_at(asked->model, ROW_TABLE_SETTING, i);
+		if (asked->now_ms - setting->at_ms < SETTING_MS &&
+		    (newest == NULL || setting->revision > newest->revision))
+			newest = setting;
+	}
+	return newest;
+}
+
+static const char *
+check_rollback(const struct planner_case *asked)
+{
+	return find_newest_setting(asked) == NULL ?
+	    "no setting has changed in the last 24 hours" : NULL;
+}
+
+static void
+build_rollback(const struct planner_case *asked, struct planner_plan *plan)
+{
+	(void)strategy_add_action(plan, OPERATION_CONF_ROLLBACK, asked->fault,
+	    find_newest_setting(asked)->name);
+}
+
+const struct strategy_ops strategy_ops_CONF_ROLLBACK = {
+	.check = check_rollback,
+	.build_steps = build_rollback,
+};

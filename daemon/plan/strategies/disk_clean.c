@@ -1,0 +1,23 @@
+/* The strategy disk.clean: remove unused model files. */
+#include "plan/strategies/common.h"
+
+static const char *
+check_clean(const struct planner_case *asked)
+{
+	if (asked->store[0] == '\0')
+		return "the model directory is unknown";
+	return asked->store_clean ?
+	    "that file system has no unused model files" : NULL;
+}
+
+static void
+build_clean(const struct planner_case *asked, struct planner_plan *plan)
+{
+	(void)strategy_add_action(plan, OPERATION_DISK_CLEAN, asked->fault,
+	    asked->store);
+}
+
+const struct strategy_ops strategy_ops_DISK_CLEAN = {
+	.check = check_clean,
+	.build_steps = build_clean,
+};

@@ -1,0 +1,58 @@
+/* The strategy model.unload: free the memory of a model. */
+#include <stdio.h>
+
+#include "detect/fault.h"
+#include "plan/strategies/common.h"
+#include "rules/plan_work.h"
+
+static const char *
+check_unload(const struct planner_case *asked)
+{
+	return strategy_check_unload(asked,
+	    asked->fault->class == FAULT_BACKEND_STUCK);
+}
+
+/*
+ * The backend is not quarantined, so that its other models stay in service.
+ * The routers isolate a hung model until its engine is gone.
+ */
+static void
+add_reload(const struct planner_case *asked, struct planner_plan *plan)
+{
+	const struct row_fault *fault = asked->fault;
+	size_t i;
+
+	strategy_add_unloads(asked, plan);
+	for (i = 0; i < asked->model_count; i++)
+		(void)strategy_add_action(plan, OPERATION_MODEL_LOAD, fault,
+		    asked->models[i]);
+}
+
+/* Undo with a plain load, because the replica may not have been pinned. */
+static void
+add_retirement(const struct planner_case *asked, struct planner_plan *plan)
+{
+	struct row_step *unload = &plan->steps[plan->step_count];
+
+	strategy_add_undoable(asked, plan, OPERATION_MODEL_UNLOAD,
+	    OPERATION_MODEL_LOAD, asked->fault->device);
+	snprintf(unload->argument, sizeof(unload->argument),
+	    "%s" PLAN_UNHURRIED, asked->fault->device);
+}
+
+static void
+build_unload(const struct planner_case *asked, struct planner_plan *plan)
+{
+	if (asked->fault->class == FAULT_BACKEND_STUCK)
+		add_reload(asked, plan);
+	else if (asked->fault->class == FAULT_PLACEMENT_IDLE)
+		add_retirement(asked, plan);
+	else
+		strategy_add_undoable(asked, plan, OPERATION_MODEL_UNLOAD,
+		    OPERATION_MODEL_LOAD, asked->models[0]);
+}
+
+const struct strategy_ops strategy_ops_MODEL_UNLOAD = {
+	.check = check_unload,
+	.build_steps = build_unload,
+};

@@ -1,0 +1,23 @@
+/* The strategy quarantine: send a backend no new requests. */
+#include "plan/strategies/common.h"
+
+/* Only an operator can end a quarantine, so another backend must serve. */
+static const char *
+check_quarantine(const struct planner_case *asked)
+{
+	if (strategy_is_engine_hung(asked))
+		return "the routers already isolate the hung model";
+	return strategy_check_redundancy(asked);
+}
+
+static void
+build_quarantine(const struct planner_case *asked, struct planner_plan *plan)
+{
+	strategy_add_undoable(asked, plan, OPERATION_QUARANTINE,
+	    OPERATION_RELEASE, "");
+}
+
+const struct strategy_ops strategy_ops_QUARANTINE = {
+	.check = check_quarantine,
+	.build_steps = build_quarantine,
+};

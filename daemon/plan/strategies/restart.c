@@ -1,0 +1,144 @@
+/* The strategies backend.restart and model.unload+restart. */
+#include <stdio.h>
+#include <string.h>
+
+#include "detect/fault.h"
+#include "plan/precondition.h"
+#include "plan/strategies/common.h"
+#include "rules/plan_work.h"
+
+/* Check whether a repair of this fault has failed or was not wanted. */
+static bool
+has_failed_repair(const struct planner_case *asked)
+{
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
+		if (plan->fault == asked->fault->id && plan->end_ms != 0 &&
+		    strategy_effect(plan->strategy)->takes !=
+		    STRATEGY_TAKES_NOTHING &&
+		    plan->state != PLAN_STATE_SUCCEEDED &&
+		    plan->state != PLAN_STATE_SUPERSEDED &&
+		    !plan_is_withdrawn(plan))
+			return true;
+	}
+	return false;
+}
+
+/* Ending the hung engine spares the other models, so it is tried first. */
+static bool
+prefers_unload(const struct planner_case *asked)
+{
+	const struct strategy *strategy;
+	size_t i;
+
+	if (!strategy_is_engine_hung(asked) || has_failed_repair(asked))
+		return false;
+	for (i = 0; i < PLANNER_ARMS_MAX &&
+	    (strategy = strategy_for(FAULT_BACKEND_STUCK, i)) != NULL; i++)
+		if (strategy->number == STRATEGY_MODEL_UNLOAD)
+			return asked->bars[i] == NULL &&
+			    policy_allows(&asked->policy, strategy->name);
+	return false;
+}
+
+static const char *
+check_restart(const struct planner_case *asked)
+{
+	if (prefers_unload(asked))
+		return "unloading the hung model is tried first";
+	return asked->backend.state == DROVER_BACKEND_STATE_LOADING ?
+	    "the backend is loading its model" : NULL;
+}
+
+static const char *
+check_unload_restart(const struct planner_case *asked)
+{
+	const char *why = strategy_check_unload(asked, false);
+
+	return why == NULL ? check_restart(asked) : why;
+}
+
+/*
+ * List the models that the effector should reload after the restart, in order
+ * of priority.  Omit them for an older effector, which would pass them to a
+ * hook that expects no argument.
+ */
+static void
+name_models(const struct planner_case *asked, struct row_step *step)
+{
+	size_t length = 0, i;
+
+	if (strategy_has_fixed_models(asked) ||
+	    asked->backend.repair == DROVER_REPAIR_UNKNOWN)
+		return;
+	for (i = 0; i < asked->model_count; i++)
+		if (length + strlen(asked->models[i]) + 1 <
+		    sizeof(step->argument))
+			length += (size_t)snprintf(step->argument + length,
+			    sizeof(step->argument) - length, "%s%s",
+			    length == 0 ? "" : " ", asked->models[i]);
+}
+
+/*
+ * A backend that still makes progress finishes its requests before a restart.
+ * An operator who requests a restart has seen how many it would cut.
+ */
+static bool
+must_settle(const struct planner_case *asked)
+{
+	return asked->fault->class != 0 &&
+	    !precondition_needs_proof(asked->fault->class) &&
+	    strchr(asked->fault->target, '/') != NULL &&
+	    model_meta(asked->model)->feature_level >= MODEL_FEATURE_LEARNING;
+}
+
+/*
+ * Quarantine the backend during the restart.  Release it as soon as the
+ * effector has seen it generate, because the verdict needs real traffic.
+ */
+static void
+add_restart(const struct planner_case *asked, struct planner_plan *plan,
+    bool unload)
+{
+	const struct row_fault *fault = asked->fault;
+	size_t held = strategy_add_step(plan, STEP_PHASE_ISOLATE,
+	    OPERATION_QUARANTINE, fault->node, fault->target), n;
+
+	if (must_settle(asked))
+		(void)strategy_add_step(plan, STEP_PHASE_ISOLATE,
+		    OPERATION_BACKEND_SETTLE, fault->node, fault->target);
+	if (unload)
+		strategy_add_unloads(asked, plan);
+	n = strategy_add_step(plan, STEP_PHASE_ACT, OPERATION_BACKEND_RESTART,
+	    fault->node, fault->target);
+	name_models(asked, &plan->steps[n]);
+	(void)strategy_add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE,
+	    fault->node, fault->target);
+	strategy_add_undo(plan, OPERATION_RELEASE, held);
+}
+
+static void
+build_restart(const struct planner_case *asked, struct planner_plan *plan)
+{
+	add_restart(asked, plan, false);
+}
+
+static void
+build_unload_restart(const struct planner_case *asked,
+    struct planner_plan *plan)
+{
+	add_restart(asked, plan, true);
+}
+
+const struct strategy_ops strategy_ops_BACKEND_RESTART = {
+	.check = check_restart,
+	.build_steps = build_restart,
+};
+
+const struct strategy_ops strategy_ops_UNLOAD_RESTART = {
+	.check = check_unload_restart,
+	.build_steps = build_unload_restart,
+};

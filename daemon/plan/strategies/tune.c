@@ -1,0 +1,96 @@
+/* The strategy tune: try another value of a knob; see drover-tuning(7). */
+#include <stdio.h>
+
+#include "config/knob.h"
+#include "detect/fault.h"
+#include "plan/strategies/common.h"
+
+static bool
+is_router_knob(const struct planner_case *asked)
+{
+	return knob_sets_router(asked->fault->device);
+}
+
+/*
+ * Attach tune.undo to the step before tune.try, so that it also runs if the
+ * outcome of tune.try is unknown.
+ */
+static void
+add_tune_undo(struct planner_plan *plan, const struct row_fault *fault,
+    size_t before_try)
+{
+	strategy_add_undo(plan, OPERATION_TUNE_UNDO, before_try);
+	snprintf(plan->steps[plan->step_count - 1].argument,
+	    sizeof(plan->steps[0].argument), "%s", fault->device);
+}
+
+/* A router knob needs no restart, so the backend stays in service. */
+static void
+add_router_trial(const struct planner_case *asked, struct planner_plan *plan)
+{
+	const struct row_fault *fault = asked->fault;
+	size_t watched = strategy_add_step(plan, STEP_PHASE_ISOLATE,
+	    OPERATION_WATCH, fault->node, fault->target), kept;
+
+	(void)strategy_add_action(plan, OPERATION_TUNE_TRY, fault,
+	    fault->device);
+	kept = strategy_add_action(plan, OPERATION_TUNE_KEEP, fault,
+	    fault->device);
+	plan->steps[kept].phase = STEP_PHASE_RESTORE;
+	add_tune_undo(plan, fault, watched);
+}
+
+/* Wait until the backend is idle before each restart, including the undo. */
+static void
+add_backend_trial(const struct planner_case *asked, struct planner_plan *plan)
+{
+	const struct row_fault *fault = asked->fault;
+	size_t held = strategy_add_step(plan, STEP_PHASE_ISOLATE,
+	    OPERATION_QUARANTINE, fault->node, fault->target), settled,
+	    released, kept;
+
+	settled = strategy_add_step(plan, STEP_PHASE_ISOLATE,
+	    OPERATION_BACKEND_SETTLE, fault->node, fault->target);
+	(void)strategy_add_action(plan, OPERATION_TUNE_TRY, fault,
+	    fault->device);
+	released = strategy_add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE,
+	    fault->node, fault->target);
+	kept = strategy_add_action(plan, OPERATION_TUNE_KEEP, fault,
+	    fault->device);
+	plan->steps[kept].phase = STEP_PHASE_RESTORE;
+	strategy_add_undo(plan, OPERATION_QUARANTINE, released);
+	strategy_add_undo(plan, OPERATION_BACKEND_SETTLE, released);
+	add_tune_undo(plan, fault, settled);
+	strategy_add_undo(plan, OPERATION_RELEASE, held);
+}
+
+static void
+build_trial(const struct planner_case *asked, struct planner_plan *plan)
+{
+	if (is_router_knob(asked))
+		add_router_trial(asked, plan);
+	else
+		add_backend_trial(asked, plan);
+}
+
+static void
+describe_trial(const struct planner_case *asked, char *text, size_t size)
+{
+	const struct row_fault *fault = asked->fault;
+	const struct fault_kind *kind = fault_kind_find(
+	    (unsigned int)fault->class);
+
+	snprintf(text, size, "%s of %s %s: %s; "
+	    "%s, and the value is kept only if performance improves",
+	    kind == NULL ? "?" : kind->name, fault->target, fault->device,
+	    fault->text, is_router_knob(asked) ?
+	    "the backend stays in service" :
+	    "the backend is restarted when it is idle");
+}
+
+const struct strategy_ops strategy_ops_TUNE = {
+	.check = strategy_check_redundancy,
+	.build_steps = build_trial,
+	.describe = describe_trial,
+	.avoids_restart = is_router_knob,
+};
