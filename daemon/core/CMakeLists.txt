@@ -23,7 +23,8 @@ add_library(drover-core-parts STATIC
 	faults/faults_damage.c faults/faults_detect.c faults/faults_failing.c
 	faults/faults_foresight.c faults/faults_gpu.c faults/faults_hang.c
 	faults/faults_why.c faults/findings.c faults/predictions.c
-	faults/reconcile.c faults/reconcile_next.c faults/spawn.c
+	faults/reconcile.c faults/reconcile_next.c faults/reconcile_propose.c
+	faults/spawn.c
 
 	heal/availability.c heal/client_view.c heal/effector_link.c
 	heal/evidence.c heal/fault_rows.c heal/healer.c heal/healer_ask.c

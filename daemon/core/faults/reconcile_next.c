@@ -2,21 +2,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "core/faults/predictions.h"
 #include "core/publish/row_text.h"
 #include "core/faults/reconcile_parts.h"
 #include "lib/time_scale.h"
-#include "process/log.h"
 #include "rules/absence.h"
 #include "rules/bar.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
 
-/* The lowest feature level at which voters can process findings. */
-#define FINDINGS_LEVEL	6
 /* These findings are confirmed by more than one node. */
 #define FOUND_HERE_PPM	990000
 
@@ -646,67 +642,4 @@ reconcile_build_entry(struct reconciler *watch,
 	    next_of_replicas(&look, FAULT_MODEL_UNAVAILABLE) ||
 	    next_of_replicas(&look, FAULT_PLACEMENT_SHORT) ||
 	    next_node_down(&look);
-}
-
-void
-reconcile_record_result(struct reconciler *watch,
-    const struct rules_result *result)
-{
-	struct reconcile_node *one = reconcile_find_node(watch, watch->asked);
-
-	/* The outcome is unknown, so the entry will be proposed again. */
-	if (result->reply >= 5000)
-		return;
-	if (watch->is_placed && !reply_is_done(result->reply))
-		watch->paused_ms = watch->now_ms + RECONCILE_PAUSE_MS;
-	if (one == NULL || watch->is_placed)
-		return;
-	if (watch->number > 0)
-		one->told = watch->number;
-	if (watch->down_ms > 0)
-		one->down_ms = watch->down_ms;
-	if (watch->is_news && !reply_is_done(result->reply))
-		one->paused_ms = watch->now_ms + RECONCILE_PAUSE_MS;
-}
-
-static void
-proposal_done(void *context, const struct rules_result *result)
-{
-	struct reconciler *watch = context;
-
-	watch->busy = false;
-	reconcile_record_result(watch, result);
-	if (!reply_is_done(result->reply))
-		log_debug("%s: finding rejected: %d %s", watch->asked,
-		    result->reply, reply_find(result->reply)->text);
-	else if (watch->calls.soon != NULL &&
-	    watch->burst < RECONCILE_BURST_MAX)
-		watch->calls.soon(watch->calls.context);
-}
-
-void
-reconcile_propose(struct reconciler *watch, struct shared *shared,
-    int64_t now_ms)
-{
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
-	char request[ENTRY_NAME_MAX + 1];
-	struct entry entry;
-
-	if (now_ms != watch->now_ms)
-		watch->burst = 0;
-	watch->now_ms = now_ms;
-	if (model == NULL || watch->busy || !shared_leads(shared) ||
-	    model_meta(model)->feature_level < FINDINGS_LEVEL ||
-	    !reconcile_build_entry(watch, model, shared_time_ms(shared), now_ms,
-	    &entry))
-		return;
-	snprintf(request, sizeof(request), "fault.%" PRId64 ".%d.%" PRIu64,
-	    shared_applied(shared), (int)getpid(), ++watch->proposals);
-	if (entry.request == NULL)
-		entry.request = request;
-	entry.measured_index = shared_applied(shared);
-	entry.measured_ms = shared_time_ms(shared);
-	watch->burst++;
-	watch->busy = true;
-	shared_propose(shared, &entry, proposal_done, watch);
 }
