@@ -79,8 +79,8 @@ struct reconcile_calls {
 };
 
 /*
- * Create a watch. node is this node's name and must remain valid. calls may be
- * NULL.  Returns NULL if out of memory.
+ * Create a reconciler.  node is this node's name and must remain valid. calls
+ * may be NULL.  Returns NULL if out of memory.
  */
 struct reconciler *reconcile_new(const char *node,
 	    const struct reconcile_calls *calls);

@@ -1,6 +1,7 @@
 /*
- * Declarations shared within the watch. reconcile.c stores the nodes' reports,
- * and reconcile_next.c compares them with the shared state.
+ * Declarations shared within the reconciler.  reconcile.c stores the nodes'
+ * reports, reconcile_next.c compares them with the shared state, and
+ * reconcile_propose.c proposes the resulting entries.
  */
 #ifndef DROVER_CORE_RECONCILE_PARTS_H
 #define DROVER_CORE_RECONCILE_PARTS_H

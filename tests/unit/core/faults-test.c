@@ -1,7 +1,7 @@
 /*
  * Test the path from the samples of one node to its faults.  The real
- * detectors produce findings, which are reported to a watch and turned into
- * entries that the real rules apply.
+ * detectors produce findings, which are reported to a reconciler and turned
+ * into entries that the real rules apply.
  */
 #include <math.h>
 #include <stdio.h>
