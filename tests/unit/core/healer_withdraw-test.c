@@ -129,6 +129,20 @@ carry_out(void *context, const struct row_step *step, char text[257])
 	return tuner_settle(tuner, step, text);
 }
 
+static bool
+is_trial_ready(void *context, const char *target)
+{
+	(void)context;
+	return tuner_is_ready(tuner, target);
+}
+
+static enum plan_verdict
+judge_trial(void *context, const struct row_plan *plan, char why[257])
+{
+	(void)context;
+	return tuner_judge_trial(tuner, plan, why);
+}
+
 static void
 publish_in_flight(double count)
 {
@@ -149,6 +163,8 @@ set_up(int64_t level)
 	    .routes = &routes }, NULL);
 	healer.calls.send = send_to_node;
 	healer.calls.carry_out = carry_out;
+	healer.calls.trial_is_ready = is_trial_ready;
+	healer.calls.judge_trial = judge_trial;
 	route = (struct step_route){ .node = "n2", .calls = { .leads = leads,
 		.heard = heard, .observe = observe } };
 	detectors = faults_new("n2");
