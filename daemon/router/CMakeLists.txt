@@ -1,10 +1,10 @@
-# drover-router: carries requests for models to backends.  What reads bytes
-# of others is pure, and apart for the tests.
+# drover-router forwards inference requests to backends.  The parsers of
+# untrusted input do no I/O and form a separate library for the tests.
 add_library(drover-router-reading STATIC activity.c alike.c reader.c
 	tokens.c traceparent.c)
 target_link_libraries(drover-router-reading PUBLIC drover-head llhttp)
 
-# What the surface knows of requests, models and lists.
+# Request parsing, API translation and the model catalog.
 add_library(drover-router-surface STATIC api_error.c catalog.c catalog_build.c
 	chat_answer.c chat_request.c context.c edits.c fields.c form.c
 	json_scan.c load_error.c merge.c outcome.c progress.c resume.c resume_request.c
@@ -37,20 +37,20 @@ target_link_libraries(drover-router-room PUBLIC drover-router-reading
 target_include_directories(drover-router-room SYSTEM PRIVATE
 	${WSLAY_INCLUDE_DIR})
 
-# Models that go from node to node.
+# Model transfers between nodes.
 target_sources(drover-router-surface PRIVATE bandwidth.c extents.c gguf.c
 	givers.c places.c store_path.c)
 target_sources(drover-router-room PRIVATE answer_store.c digests.c downloads.c
 	fetch.c registry.c remains.c sources.c spool.c)
 
-# A model that lies on several nodes.
+# Models that are split across several nodes.
 target_sources(drover-router-room PRIVATE rpc.c)
 
-# Answers that were given before.
+# The response cache.
 target_sources(drover-router-surface PRIVATE cache.c cache_rules.c editions.c)
 target_sources(drover-router-room PRIVATE cached.c)
 
-# Embeddings of several backends.
+# Embedding requests that are split across backends.
 target_sources(drover-router-surface PRIVATE split.c)
 target_sources(drover-router-room PRIVATE batch.c)
 

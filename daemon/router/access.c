@@ -75,7 +75,10 @@ turn_over(struct access_log *log)
 	open_file(log);
 }
 
-/* A name with what is around it, and its length. */
+/*
+ * Expands to a member name with its JSON punctuation, and the length of that
+ * text.
+ */
 #define MEMBER(name)	",\"" name "\":", sizeof(",\"" name "\":") - 1
 
 static void
@@ -137,7 +140,7 @@ server_word(enum drover_backend_kind kind)
 #undef WORD
 	};
 
-	/* Of another version there may be more. */
+	/* A node running a newer version may report other kinds. */
 	return kind == DROVER_BACKEND_KIND_UNKNOWN ||
 	    kind >= sizeof(words) / sizeof(words[0]) ? "" : words[kind];
 }

@@ -1,8 +1,8 @@
 /*
- * The access log: STATE/access.log, a line of JSON for each request that
- * ended, see drover-router(7).  It is written by the main thread, some at a
- * time; when it has grown large it becomes access.log.1, in the place of the
- * former one.
+ * The access log, STATE/access.log, has one line of JSON for each finished
+ * request; see drover-router(7).  The main thread writes it in batches.  When
+ * it grows too large it is renamed to access.log.1, replacing the previous
+ * file.
  */
 #ifndef DROVER_ROUTER_ACCESS_H
 #define DROVER_ROUTER_ACCESS_H
@@ -15,16 +15,16 @@
 #include "router/journal.h"
 
 struct access_log {
-	int	fd;		/* -1: it could not be opened */
-	int	error;		/* told already */
+	int	fd;		/* -1 if it could not be opened */
+	int	error;		/* last error logged */
 	off_t	bytes;
-	time_t	second;		/* of the last entry, */
-	char	when[24];	/* and as it is written */
+	time_t	second;		/* time of the last entry */
+	char	when[24];	/* the same time, formatted */
 	char	path[PATH_MAX];
 };
 
 void	access_open(struct access_log *log, const char *directory);
-/* Goes on in the file that is there now, if another turned the log over. */
+/* Reopen the log if another process has rotated it. */
 void	access_look(struct access_log *log);
 void	access_close(struct access_log *log);
 void	access_write(struct access_log *log,

@@ -32,7 +32,7 @@ admit(struct exchange *exchange)
 	return false;
 }
 
-/* Of GET /api/v1/version. */
+/* Handle the core's response to GET /api/v1/version. */
 static void
 on_account(struct exchange *exchange, int status, const char *body,
     size_t length)
@@ -50,14 +50,14 @@ on_account(struct exchange *exchange, int status, const char *body,
 		client_read_body(request_of(exchange)->client);
 }
 
-/* It counts on the node that gave it. */
+/* A session is valid only on the node that issued it. */
 static bool
 is_session(const char *value)
 {
 	return strstr(value, API_SESSION_PREFIX) != NULL;
 }
 
-/* Tokens of accounts and sessions; keys begin like them. */
+/* Check for an account or session token.  API keys share their prefix. */
 static bool
 has_account(const char *token)
 {
@@ -66,7 +66,7 @@ has_account(const char *token)
 	    sizeof(CALLER_KEY_PREFIX) - 1) != 0;
 }
 
-/* The token of an account goes through no network in the clear. */
+/* An account token must not cross the network unencrypted. */
 static bool
 is_private(struct exchange *exchange)
 {
@@ -81,7 +81,7 @@ is_private(struct exchange *exchange)
 	return false;
 }
 
-/* In the head, in the query of a WebSocket, or in the body of a login. */
+/* A token can be in a header, in a WebSocket's query or in a login body. */
 static bool
 brings_token(const struct exchange *exchange)
 {
@@ -145,7 +145,9 @@ admission_elsewhere(const struct exchange *exchange, struct lines *lines,
 	if (exchange->endpoint->access < ACCESS_MODELS ||
 	    !dispatch_is_plain(&router->dispatch, router->node))
 		return;
-	/* Who has taken over another such node is not shown the key. */
+	/*
+	 * Never reveal the key to another non-member, which may be compromised.
+	 */
 	if (dispatch_is_plain(&router->dispatch, upstream->node) &&
 	    !dispatch_member(&router->dispatch, upstream))
 		return;

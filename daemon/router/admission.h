@@ -1,4 +1,4 @@
-/* Whether what a client asks of an endpoint is for it. */
+/* Access control: decides whether a client may use an endpoint. */
 #ifndef DROVER_ROUTER_ADMISSION_H
 #define DROVER_ROUTER_ADMISSION_H
 
@@ -9,16 +9,18 @@ struct upstream;
 struct lines;
 
 /*
- * Asked as soon as its head is there, so that no body is read in vain.  False:
- * it was refused, or client_read_body() follows when the core has said whose
- * token it is.
+ * Check access as soon as the request head has arrived, so that the body of a
+ * rejected request is never read.  Returns false if the request was rejected,
+ * or if the core is verifying an account token; in that case
+ * client_read_body() is called once the token is accepted.
  */
 bool	admission(struct exchange *exchange);
 
 /*
- * Models of the node that upstream names are managed from here.  Where this
- * node has no part in the log its word does not count there: the key goes with
- * the request, and to a node that has a part, which checks it and passes it on.
+ * Add credentials to a request that manages models on another node.  Other
+ * nodes do not trust a node that is not a Raft member.  Such a node therefore
+ * forwards the client's key and redirects upstream to a member, which checks
+ * the key and passes the request on.
  */
 void	admission_elsewhere(const struct exchange *exchange,
 	    struct lines *lines, struct upstream *upstream);

@@ -5,7 +5,7 @@
 
 #include "router/member.h"
 
-/* Bytes of a token, as far as it is looked for in a whole text. */
+/* The longest token, in bytes, that is recognized in non-streaming text. */
 #define PERIOD_MAX	8
 
 /* The members that hold a token.  A name also matches as a suffix, so
@@ -25,7 +25,7 @@ static const struct alike_name {
 };
 #define NAMES	(sizeof(names) / sizeof(names[0]))
 
-/* Where the value ends; NULL: it goes on. */
+/* Hash a string value.  Returns its end, or NULL if it is incomplete. */
 static const char *
 hash_value(const char *at, const char *end, uint32_t *hash)
 {
@@ -50,7 +50,10 @@ is_token(const char *name_end, const char *end, uint32_t *hash)
 	return after != NULL && after > value;
 }
 
-/* As in the line before; most servers write each line alike. */
+/*
+ * Try the offset of the previous line, since most servers format all lines
+ * alike.
+ */
 static bool
 find_again(const struct alike *alike, const char *line, const char *end,
     uint32_t *hash)
@@ -126,7 +129,7 @@ alike_in_lines(struct alike *alike, const char *bytes, size_t length)
 	}
 }
 
-/* How often its last period bytes are there, one after the other. */
+/* Count how often the last period bytes repeat at the end of the text. */
 static uint32_t
 times(const char *text, size_t length, size_t period)
 {
@@ -138,8 +141,10 @@ times(const char *text, size_t length, size_t period)
 	return (uint32_t)(same / period + 1);
 }
 
-/* The text that a whole answer has, or its last part.  Where the beginning
-   is not in the tail it goes to the first quote. */
+/*
+ * Find the generated text in the tail of a non-streaming response.  If its
+ * start is not in the tail, take everything up to the first quote.
+ */
 static const char *
 text_in(const char *tail, size_t length, size_t *text_length)
 {
@@ -166,10 +171,10 @@ alike_in_tail(const char *tail, size_t length)
 	uint32_t most = 0, count;
 	size_t period;
 
-	/* Ollama has the numbers of the tokens behind the text. */
+	/* Ollama appends the token IDs after the text. */
 	if (length > 2 && memcmp(text + length - 2, "],", 2) == 0)
 		length -= 2;
-	/* Those of an embedding are no tokens. */
+	/* The numbers of an embedding are not tokens. */
 	if (length < (size_t)2 * PERIOD_MAX ||
 	    (text == tail && memchr(text, '.', length) != NULL))
 		return 0;

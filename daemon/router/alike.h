@@ -10,20 +10,25 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Of one answer; zero it before. */
+/* The state of one response; zero it before use. */
 struct alike {
 	uint32_t	hash;		/* of the last token */
-	uint32_t	count;		/* of those like it; 0: none came */
-	uint32_t	tokens;		/* lines that have one, or a call */
-	uint32_t	ends;		/* of several answers at once */
-	uint16_t	at;		/* where it was in its line */
-	uint16_t	name;		/* and in which member */
+	uint32_t	count; /* length of the current run; 0 if none */
+	uint32_t	tokens;		/* lines with a token or a tool call */
+	uint32_t	ends;		/* finished choices */
+	uint16_t	at; /* offset of the last token in its line */
+	uint16_t	name;		/* index of the member that held it */
 };
 
-/* The next bytes of a stream: lines, or events.  A token that comes in two
-   pieces is left out. */
+/*
+ * Scan the next bytes of a stream of lines or events.  A token that is split
+ * between two calls is skipped.
+ */
 void	alike_in_lines(struct alike *alike, const char *bytes, size_t length);
-/* The same for an answer that came whole, by its end; 0: not known. */
+/*
+ * Return how often the last token repeats at the end of a non-streaming
+ * response, or 0 if that cannot be determined.
+ */
 uint32_t alike_in_tail(const char *tail, size_t length);
 
 #endif

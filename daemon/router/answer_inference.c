@@ -1,6 +1,6 @@
 /*
- * Requests to generate: what the schedule has to know of them, then they go
- * to the backend that it chooses, as they are.
+ * Inference requests.  Extracts what the scheduler needs to know, then
+ * forwards the request to the backend that the scheduler selects.
  */
 #include <assert.h>
 #include <errno.h>
@@ -25,7 +25,7 @@
 
 #define DEADLINE_MS_MAX	(INT64_C(24) * 3600 * 1000)
 
-/* That of the key, or what is asked for, but never above it. */
+/* Use the key's priority class, or a lower one if the client asks for it. */
 static int
 take_class(struct exchange *exchange)
 {
@@ -60,8 +60,10 @@ take_deadline(struct exchange *exchange)
 	return 0;
 }
 
-/* What the request belongs to: a session, else a chat, and those that begin
-   like it. */
+/*
+ * Set the affinity key from the session, or else from the chat and the prompt
+ * prefix.
+ */
 static void
 take_affinity(struct exchange *exchange,
     const struct request_fields *fields, struct ticket *ticket)
@@ -84,13 +86,13 @@ take_affinity(struct exchange *exchange,
 		ticket->chat = fields->chat;
 		ticket->goes_on = fields->goes_on;
 	}
-	/* One may ask several models. */
+	/* One chat may use several models. */
 	if (ticket->chat != 0)
 		ticket->chat = hash_mix(ticket->chat ^
 		    name_hash_model(fields->model)) | 1;
 }
 
-/* A router that has just begun knows no models for a second or two. */
+/* A router that has just started knows no models for a second or two. */
 static bool
 is_early(struct exchange *exchange, const char *model)
 {
@@ -125,11 +127,11 @@ available_kinds(const struct exchange *exchange, const char *model)
 	    dispatch_kinds(dispatch, model);
 }
 
-/* Whose answer is as it should be, as far as that is known before. */
+/* Return the kinds of backends that support the request's API natively. */
 static unsigned int
 kinds_of(const struct exchange *exchange)
 {
-	/* All parts of a batch are for one kind. */
+	/* All parts of a batch go to the same kind of backend. */
 	if (exchange->ticket.spreads)
 		return exchange->ticket.kinds;
 	if (exchange->dialect == DIALECT_OLLAMA)
@@ -138,7 +140,7 @@ kinds_of(const struct exchange *exchange)
 	    SCHEDULE_ANY;
 }
 
-/* Those that have it speak another API. */
+/* Handle a request for a model whose backends speak a different API. */
 static void
 answer_translated(struct exchange *exchange,
     const struct request_fields *fields)
@@ -156,7 +158,7 @@ answer_translated(struct exchange *exchange,
 	    body == NULL ? 0 : strlen(body));
 }
 
-/* What it means to say nothing of it differs. */
+/* The APIs have different defaults for streaming. */
 static bool
 is_to_stream(struct exchange *exchange,
     const struct request_fields *fields)
@@ -167,7 +169,7 @@ is_to_stream(struct exchange *exchange,
 	    exchange->dialect == DIALECT_OLLAMA;
 }
 
-/* While a model writes down the call of a tool, Ollama sends nothing. */
+/* Ollama sends nothing while a model is generating a tool call. */
 static bool
 comes_whole(struct exchange *exchange,
     const struct request_fields *fields)
@@ -251,14 +253,18 @@ answer_inference(struct exchange *exchange)
 		answer_unable(exchange);
 		return;
 	}
-	/* Not of a translation, which is for one answer.  Of a stream it shows
-	   early that the first part is late. */
+	/*
+	 * Translated requests are not hedged, because a translator handles only
+	 * one response.  Only in a stream is a late first token noticed early.
+	 */
 	request_of(exchange)->hedges = !ticket->whole &&
 	    exchange->worker->config->router.hedging;
 	exchange_forward(exchange, NULL, 0);
 }
 
-/* Newer servers have these themselves; for others they are translated. */
+/*
+ * Newer servers implement these endpoints; for older ones they are translated.
+ */
 void
 answer_agent(struct exchange *exchange)
 {
@@ -267,9 +273,10 @@ answer_agent(struct exchange *exchange)
 }
 
 /*
- * The management API has some too, which a backend knows by Ollama's names.
- * The others are names that a llama-server alone has: under the first one any
- * server answers that can, and a node of an earlier version.
+ * Map an alternative path to its canonical path.  Backends know the management
+ * API's inference paths by Ollama's names.  The other aliases exist only in
+ * llama-server, whereas the canonical path also works with other servers and
+ * with nodes that run an older version.
  */
 void
 answer_alias(struct exchange *exchange)

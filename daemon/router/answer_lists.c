@@ -1,7 +1,7 @@
 /*
- * What is told of the whole cluster: its models, those that are loaded, and
- * that somebody answers.  Whom to ask says the catalog, so that each detail
- * is what a backend says itself; who does not answer soon is left out.
+ * Cluster-wide lists of available and loaded models, and the liveness
+ * endpoints.  The catalog determines which backends to query, so every detail
+ * comes from a backend.  A backend that does not respond in time is omitted.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -22,21 +22,25 @@
 #include "router/worker.h"
 #include "shm/clock.h"
 
-/* Backends answer such questions from memory. */
+/* Backends serve these lists from memory. */
 #define PATIENCE_MS	2000
 
 #define JSON_TYPE	EXCHANGE_JSON
 
-/* Up to here the loop puts them together itself: in a few milliseconds. */
+/*
+ * Responses up to this size take only milliseconds to merge on the event loop.
+ */
 #define SHORT_BYTES	((size_t)64 << 10)
 
 struct gather {
-	uv_work_t	 work;		/* first */
-	struct exchange	*exchange;	/* of the loop; NULL: it left */
+	uv_work_t	 work;		/* must be first */
+	struct exchange	*exchange;	/* NULL if the client left */
 	struct spread	*spread;
 	struct handlers	*handlers;
 	enum merge_list	 list;
-	/* Long answers, copied for another thread, and what they come to. */
+	/*
+	 * Large responses, copied for the thread pool, and the merged result.
+	 */
 	struct spread_answer *answers;
 	size_t		 count;
 	char		*text;
@@ -73,7 +77,7 @@ answer_version(struct exchange *exchange)
 	answer_text(exchange, JSON_TYPE, strdup(text));
 }
 
-/* GET /v1/models/NAME: one entry, named as it was asked for. */
+/* GET /v1/models/NAME: return one entry, under the requested name. */
 static void
 answer_one(struct exchange *exchange, const char *text, const char *name)
 {
@@ -104,13 +108,15 @@ is_for_caller(void *context, const char *model)
 	    &exchange->caller, model);
 }
 
-/* A key is shown the models that it is for.  text is taken. */
+/*
+ * Keep only the models that the caller's key allows.  Takes ownership of text.
+ */
 static char *
 select_models(struct exchange *exchange, enum merge_list list, char *text)
 {
 	char *selected;
 
-	/* What matches no name matches every name, and most keys have it. */
+	/* Only an unrestricted key, the common case, matches the empty name. */
 	if (text == NULL || is_for_caller(exchange, ""))
 		return text;
 	selected = merge_select(list, text, is_for_caller, exchange);
@@ -118,7 +124,7 @@ select_models(struct exchange *exchange, enum merge_list list, char *text)
 	return selected;
 }
 
-/* text is taken. */
+/* Takes ownership of text. */
 static void
 answer_list(struct exchange *exchange, enum merge_list list, char *text)
 {
@@ -150,7 +156,7 @@ first_seen(void *context, const char *model, int64_t seconds)
 	return handlers_first_seen(context, model, seconds);
 }
 
-/* The text of all answers; NULL: there was none. */
+/* Return the merged list as text, or NULL if no backend responded. */
 static char *
 merge_answers(struct handlers *handlers, enum merge_list list,
     const struct spread_answer *answers, size_t count)
@@ -179,7 +185,7 @@ merge_answers(struct handlers *handlers, enum merge_list list,
 	return text;
 }
 
-/* text is taken. */
+/* Takes ownership of text. */
 static void
 finish(struct exchange *exchange, enum merge_list list, char *text)
 {
@@ -188,7 +194,10 @@ finish(struct exchange *exchange, enum merge_list list, char *text)
 		exchange_refuse(exchange, 503, "no backend answers");
 		return;
 	}
-	/* Who has just had a model loaded looks for it there. */
+	/*
+	 * Do not cache /api/ps: clients expect to see a model that they just
+	 * loaded.
+	 */
 	if (list != MERGE_PS)
 		handlers_keep_list(worker_handlers(exchange->worker), list,
 		    text, clock_ms(CLOCK_MONOTONIC));
@@ -229,7 +238,7 @@ on_left(struct exchange *exchange)
 	gather->exchange = NULL;
 }
 
-/* An answer that there is no memory for is as good as none. */
+/* A response that cannot be copied is treated as failed. */
 static bool
 keep_answers(struct gather *gather, const struct spread_answer *answers,
     size_t count)
@@ -255,7 +264,10 @@ keep_answers(struct gather *gather, const struct spread_answer *answers,
 	return true;
 }
 
-/* Those of thousands of models take longer than others should wait. */
+/*
+ * Lists of thousands of models are merged in the thread pool, to keep the loop
+ * responsive.
+ */
 static void
 on_answers(void *context, const struct spread_answer *answers, size_t count)
 {
@@ -278,8 +290,11 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
 	    on_work, on_worked);
 }
 
-/* How many.  What came to an Ollama of this node beside drover only that one
-   may know yet; and what is loaded now only they all. */
+/*
+ * Select the backends to query and return their number.  Local Ollama backends
+ * are always included, because they may have models that the core has not seen
+ * yet.  The list of loaded models needs every backend.
+ */
 static size_t
 choose(const struct gather *gather, const struct catalog *catalog,
     bool *chosen)
@@ -301,7 +316,7 @@ choose(const struct gather *gather, const struct catalog *catalog,
 	return count;
 }
 
-/* -ENOENT: there is nobody to ask. */
+/* Returns -ENOENT if there is no backend to query. */
 static int
 ask_backends(struct gather *gather, const struct catalog *catalog)
 {

@@ -1,7 +1,7 @@
 /*
- * What is done with models where they are: copied, removed, unloaded,
- * and given elsewhere.  A model is one over the whole cluster, so what
- * changes it is done on every backend that has it.
+ * Model management: copy, delete, unload and push.  A model name refers to the
+ * same model throughout the cluster, so a change is applied on every backend
+ * that has the model.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,13 +22,13 @@
 #include "router/spread.h"
 #include "router/worker.h"
 
-/* A copy is a file of names; to remove many GiB takes a while. */
+/* A copy only writes a manifest, but deleting many GiB takes a while. */
 #define PATIENCE_MS	60000
 
-/* One thing done on several backends. */
+/* One operation that runs on several backends. */
 struct model_change {
 	struct exchange		*exchange;
-	struct spread		*spread;	/* NULL: all have answered */
+	struct spread		*spread; /* NULL once all have responded */
 	struct await		*await;
 	enum {
 		CHANGE_COPY,
@@ -46,7 +46,7 @@ answer_no_model(struct exchange *exchange, const struct catalog *catalog,
 	char quote = strcmp(exchange->path, "/api/copy") == 0 ? '"' : '\'';
 	char why[SCHEDULE_MODEL_BYTES + 32];
 
-	/* Who is told that it is gone pulls it again. */
+	/* A 404 would make the client pull the model again. */
 	if (catalog_is_silent(catalog, model, kinds, named)) {
 		exchange_add(exchange, "Retry-After", "10");
 		exchange_refuse(exchange, 503,
@@ -58,7 +58,7 @@ answer_no_model(struct exchange *exchange, const struct catalog *catalog,
 	exchange_refuse(exchange, 404, why);
 }
 
-/* Clients of Ollama look for these words, and offer to pull it. */
+/* Ollama clients match this text and offer to pull the model. */
 void
 answer_unserved(struct exchange *exchange)
 {
@@ -153,7 +153,7 @@ answer_takes_model(struct exchange *exchange)
 	return false;
 }
 
-/* Who has the model of the request, or the one of them that is named. */
+/* Mark the backends that have the model, or only the named one. */
 static size_t
 find_owners(const struct exchange *exchange, const struct catalog *catalog,
     const struct catalog_backend *named, unsigned int kinds, bool *chosen)
@@ -175,13 +175,16 @@ answer_takes_any(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
 	struct worker *worker = exchange->worker;
 	struct handlers *handlers = worker_handlers(worker);
 
-	/* One that is to come is not known yet. */
+	/*
+	 * A configured backend that is still starting is not in the catalog
+	 * yet.
+	 */
 	if (worker->config->backend_count <= 1 &&
 	    handlers_take_any_name(handlers))
 		(void)handlers_only_model(handlers, SCHEDULE_ANY, model);
 }
 
-/* What changes models is for an Ollama alone. */
+/* Requests that modify models are for Ollama only, and need the real name. */
 static bool
 take_any(struct exchange *exchange, unsigned int kinds)
 {
@@ -194,15 +197,17 @@ take_any(struct exchange *exchange, unsigned int kinds)
 	return answer_allowed(exchange, model);
 }
 
-/* Its handler looks again, and finds it or says that it is not there. */
+/* Run the handler again; it either finds the model or reports it missing. */
 static void
 look_again(struct exchange *exchange)
 {
 	exchange->endpoint->handler(exchange);
 }
 
-/* Nobody has it yet; false: nobody else is to be asked.  Of an alias its
-   handler can be called only once. */
+/*
+ * Look for a model that is not in the catalog.  Returns false if no lookup was
+ * started.  The handler of an alias cannot be run twice.
+ */
 static bool
 search(struct exchange *exchange)
 {
@@ -254,7 +259,10 @@ answer_first(const struct catalog *catalog, const bool *chosen,
 	return NULL;
 }
 
-/* All of them; false: not one, and that was answered. */
+/*
+ * Check that the caller may manage all selected backends.  Rejects the request
+ * if not.
+ */
 static bool
 may_change(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen)
@@ -268,7 +276,7 @@ may_change(struct exchange *exchange, const struct catalog *catalog,
 	return true;
 }
 
-/* From this node, if it is here: then nobody else is concerned. */
+/* Prefer a local replica, so that no other node is involved. */
 static void
 push(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
@@ -295,7 +303,7 @@ answer_push(struct exchange *exchange)
 		answer_owners(exchange, SCHEDULE_OLLAMA, push);
 }
 
-/* Parts of a model that is made: they must all be where it will be. */
+/* All blobs of a new model must go to the backend that will create it. */
 void
 answer_blob(struct exchange *exchange)
 {
@@ -326,7 +334,7 @@ on_gone(struct exchange *exchange)
 	free(change);
 }
 
-/* It is done, and seen to be. */
+/* The change is complete and visible in the catalog. */
 static void
 on_seen(void *context)
 {
@@ -338,7 +346,7 @@ on_seen(void *context)
 	exchange_answer(exchange, 200, "", NULL, 0);
 }
 
-/* One that lacks what shall be removed has nothing against it. */
+/* Deleting a model that a backend does not have counts as success. */
 static bool
 is_good(const struct model_change *change, const struct spread_answer *answer)
 {
@@ -346,7 +354,7 @@ is_good(const struct model_change *change, const struct spread_answer *answer)
 	    (change->kind == CHANGE_DELETE && answer->status == 404));
 }
 
-/* What the first said that did not do it; others may have done it. */
+/* Report the first failure.  Other backends may have succeeded. */
 static void
 refuse_change(struct exchange *exchange, const struct spread_answer *answer,
     size_t count)
@@ -397,7 +405,7 @@ on_changed(void *context, const struct spread_answer *answers, size_t count)
 		    strdup(answers[0].body), answers[0].body_bytes);
 }
 
-/* The same question for each of them. */
+/* Send the same request to each selected backend. */
 static bool
 ask_all(struct model_change *change, const struct ask_question *question,
     const struct catalog *catalog, const bool *chosen, size_t count)
@@ -465,8 +473,10 @@ answer_delete(struct exchange *exchange)
 		answer_owners(exchange, SCHEDULE_OLLAMA, delete);
 }
 
-/* Who has it not in memory says the same.  A llama-server has one until it
-   ends: to say that it is gone would be wrong. */
+/*
+ * Ollama also reports success for a model that is not loaded.  A llama-server
+ * keeps its model until it exits, so success would be wrong there.
+ */
 static void
 unload(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
@@ -497,7 +507,10 @@ answer_unload(struct exchange *exchange)
 	answer_owners(exchange, SCHEDULE_ANY, unload);
 }
 
-/* Both names of a copy, which the caller must be allowed to use. */
+/*
+ * Parse the source and destination of a copy.  The caller must be allowed to
+ * use both.
+ */
 static bool
 take_names(struct exchange *exchange, char destination[SCHEDULE_MODEL_BYTES])
 {

@@ -1,4 +1,4 @@
-/* What the handlers use of each other. */
+/* Helpers that the request handlers share. */
 #ifndef DROVER_ROUTER_ANSWER_PARTS_H
 #define DROVER_ROUTER_ANSWER_PARTS_H
 
@@ -8,60 +8,73 @@
 #include "router/exchange.h"
 
 /*
- * Takes the model of the request.  False: the key of the caller is not for
- * it, and that was answered.
+ * Set the request's model.  If the caller's key does not allow it, reject the
+ * request and return false.
  */
 bool	answer_allowed(struct exchange *exchange, const char *model);
-/* The same for what names its model as fields_model() has it. */
+/*
+ * Like answer_allowed(), for the model that fields_model() finds in the body.
+ */
 bool	answer_takes_model(struct exchange *exchange);
-/* 404, as Ollama says it; 503 where one of these kinds that has the model is
-   silent, and is the named one, if any is. */
+/*
+ * Respond with Ollama's 404.  Respond with 503 instead if an unresponsive
+ * backend of one of these kinds has the model; if named is not NULL, only that
+ * backend counts.
+ */
 void	answer_no_model(struct exchange *exchange,
 	    const struct catalog *catalog,
 	    const struct catalog_backend *named, unsigned int kinds,
 	    const char *model);
 
 /*
- * For a request that names no model: the only one there is, where its server
- * takes any name.  False: there are others, or none.
+ * Supply the model for a request that names none.  Returns true if there is
+ * exactly one model and its server accepts any name.
  */
 bool	answer_takes_only(struct exchange *exchange,
 	    char model[SCHEDULE_MODEL_BYTES]);
-/* The same for any name, where one server with one model is all there is; else
-   model stays as it is. */
+/*
+ * If the cluster consists of one server with one model, replace model with
+ * that model's name.  Otherwise leave it unchanged.
+ */
 void	answer_takes_any(struct exchange *exchange,
 	    char model[SCHEDULE_MODEL_BYTES]);
-/* Goes on with each backend of these kinds marked that has the model of the
-   request, if there is one; else that is answered. */
+/*
+ * Call go_on with the backends of these kinds that have the request's model.
+ * If there are none, respond with an error.
+ */
 void	answer_owners(struct exchange *exchange, unsigned int kinds,
 	    void (*go_on)(struct exchange *exchange,
 	    const struct catalog *catalog, const bool *chosen, size_t count));
-/* 501: those that have the model are no servers for this. */
+/* Respond with 501: no server that has the model supports this endpoint. */
 void	answer_unable(struct exchange *exchange);
 
-/* Nobody who could answer has the model of the request. */
+/* Respond with 404: no suitable backend has the request's model. */
 void	answer_unserved(struct exchange *exchange);
-/* The model is unloaded on each backend that has it in memory. */
+/* Unload the model on every backend that has it in memory. */
 void	answer_unload(struct exchange *exchange);
 
 /*
- * The backends and their models, for a request that changes them: who shows no
- * key gets none of other nodes to put a model on.
+ * Copy the catalog for a request that modifies models.  A caller without a key
+ * cannot place models on other nodes.
  */
 void	answer_catalog(const struct exchange *exchange,
 	    struct catalog *catalog);
-/* May the caller manage what that node has?  False: that was answered. */
+/*
+ * Check that the caller may manage models on a node.  Rejects the request if
+ * not.
+ */
 bool	answer_manages(struct exchange *exchange, const char *node);
-/* 503: none takes a model of this caller. */
+/* Respond with 503: no Ollama backend can accept a model from this caller. */
 void	answer_no_ollama(struct exchange *exchange);
 /*
- * The backend that the header Drover-Backend names.  False: there is none
- * such, and that was answered; *backend is NULL where no header is.
+ * Find the backend named by the Drover-Backend header; *backend is NULL
+ * without that header.  If no such backend exists, reject the request and
+ * return false.
  */
 bool	answer_named(struct exchange *exchange,
 	    const struct catalog *catalog,
 	    const struct catalog_backend **backend);
-/* The first of those marked that is of one of these kinds; or NULL. */
+/* Return the first selected backend of one of these kinds, or NULL. */
 const struct catalog_backend *answer_first(const struct catalog *catalog,
 	    const bool *chosen, unsigned int kinds);
 

@@ -1,11 +1,12 @@
 /*
- * Models that come to a backend: pulled from a registry, or made of others.
+ * Pulling models from a registry, and creating models from others.
  *
- * A pull is a row of the table transfer, on the node that it goes to: the
- * router of that node carries it out, wherever it was asked for.  Who watches
- * its progress and leaves ends it, as with Ollama itself; who only waits for
- * the end, or asked for it by POST /api/v1/models/NAME/download, may leave.
- * The latter outlives the router, too: downloads.h.
+ * A pull is a row of the transfer table on the destination node, whose router
+ * runs it no matter which router received the request.  As with Ollama, a
+ * client that streams the progress cancels the pull by disconnecting.  A
+ * client that only waits for the result, or that used POST
+ * /api/v1/models/NAME/download, may disconnect.  The latter kind of pull also
+ * survives a router restart; see downloads.h.
  */
 #include <errno.h>
 #include <math.h>
@@ -28,26 +29,30 @@
 #include "rules/reply.h"
 #include "shm/clock.h"
 
-/* Hundreds of GiB may come over a slow line. */
+/* Hundreds of GiB may have to cross a slow link. */
 #define PATIENCE_MS	(UINT64_C(30) * 86400 * 1000)
 
 struct pull {
-	uv_async_t			 cancel;	/* first */
+	uv_async_t			 cancel;	/* must be first */
 	struct worker			*worker;
-	struct exchange			*exchange;	/* NULL: nobody waits */
-	struct ask			*ask;		/* NULL: it has ended */
-	struct model_fetch		*fetch;		/* in its place; NULL */
+	/* NULL if no client is waiting. */
+	struct exchange			*exchange;
+	struct ask			*ask;		/* NULL once finished */
+	/* Used instead of ask, or NULL. */
+	struct model_fetch		*fetch;
 	struct await			*await;
-	struct download			*download;	/* NULL: it is none */
+	/* NULL unless in the background. */
+	struct download			*download;
 	struct progress			 progress;
 	struct drover_transfer_row	 row;
 	struct ask_target		 target;
-	int				 status;	/* of the backend */
-	bool				 transfer;	/* row is shown here */
-	bool				 stays;		/* without a client */
-	bool				 streams;	/* progress is told */
+	int				 status;	/* from the backend */
+	/* This router publishes row. */
+	bool				 transfer;
+	bool				 stays; /* continues without a client */
+	bool				 streams; /* progress is streamed */
 	bool				 begun;
-	bool				 over;		/* the row is */
+	bool				 over;		/* the row is final */
 };
 
 static void
@@ -56,7 +61,7 @@ on_closed(uv_handle_t *handle)
 	free(handle);
 }
 
-/* The exchange was answered, or is gone. */
+/* Free the pull.  The client has received its response or has left. */
 static void
 end(struct pull *pull)
 {
@@ -73,7 +78,7 @@ static void
 end_row(struct pull *pull, enum drover_transfer_state state,
     const char *message)
 {
-	/* When droverd ends, so may its Ollama, and sooner than the router. */
+	/* When droverd stops, its Ollama may exit before the router does. */
 	download_end(pull->download, state != DROVER_TRANSFER_STATE_FAILED ||
 	    !atomic_load(&pull->worker->router->leaving));
 	pull->download = NULL;
@@ -85,7 +90,7 @@ end_row(struct pull *pull, enum drover_transfer_state state,
 	    &pull->row, state, clock_ns(CLOCK_REALTIME));
 }
 
-/* Slow clients are no matter: it is little, and comes slowly. */
+/* Progress lines are small and infrequent, so backpressure is ignored. */
 static void
 tell(struct pull *pull, const char *line, size_t length)
 {
@@ -112,7 +117,7 @@ tell_error(struct pull *pull, const char *why)
 	free(line);
 }
 
-/* told: the client has the line that says why. */
+/* told is true if the client has already received the error line. */
 static void
 fail(struct pull *pull, int status, const char *why, bool told)
 {
@@ -133,7 +138,7 @@ fail(struct pull *pull, int status, const char *why, bool told)
 	end(pull);
 }
 
-/* The model can be used. */
+/* The model is now available. */
 static void
 on_seen(void *context)
 {
@@ -160,7 +165,7 @@ take_line(struct pull *pull)
 	const struct progress *progress = &pull->progress;
 	double size, done;
 
-	/* That of success is told once the model can be used. */
+	/* The success line is held back until the model is available. */
 	if (pull->status == 200 && !progress->success)
 		tell(pull, progress->line, progress->line_bytes);
 	if (!pull->transfer)
@@ -203,7 +208,9 @@ on_done(void *context, const struct ask_answer *answer)
 	pull->fetch = NULL;
 	if (progress_finish(&pull->progress))
 		take_line(pull);
-	/* What comes with another status take_line() tells nobody. */
+	/*
+	 * Lines of a response other than 200 have not been sent to the client.
+	 */
 	if (progress->failed)
 		fail(pull, pull->status == 200 ? 500 : pull->status,
 		    progress->error, pull->begun && pull->status == 200);
@@ -245,7 +252,7 @@ wake(void *context)
 	(void)uv_async_send(context);
 }
 
-/* The request with its progress told, whoever waits; NULL: no memory. */
+/* Return the request body with streaming enabled, or NULL on failure. */
 static char *
 streamed_body(const struct exchange *exchange, bool *streams)
 {
@@ -285,8 +292,8 @@ make(struct worker *worker, const struct ask_target *target, const char *id,
 }
 
 /*
- * False: it has ended.  The router of another node carries out what goes there,
- * and has the row.
+ * Start the pull, or free it and return false.  A pull to another node is run
+ * and published by that node's router.
  */
 static bool
 start(struct pull *pull, const struct ask_question *question, const char *model)
@@ -312,7 +319,10 @@ start(struct pull *pull, const struct ask_question *question, const char *model)
 	return false;
 }
 
-/* NULL: it was refused.  The exchange is not the pull's yet. */
+/*
+ * Returns NULL if the request was rejected.  The exchange is not yet attached
+ * to the pull.
+ */
 static struct pull *
 begin(struct exchange *exchange, const struct ask_target *target,
     const char *path, bool downloads)
@@ -370,7 +380,10 @@ begin_watched(struct exchange *exchange, const struct ask_target *target)
 	exchange->gone = on_gone;
 }
 
-/* Where it goes; false: nowhere, and that was answered. */
+/*
+ * Select the destination.  If there is none, reject the request and return
+ * false.
+ */
 static bool
 find_target(struct exchange *exchange, const char *from,
     struct ask_target *target)
@@ -407,8 +420,9 @@ answer_pull(struct exchange *exchange)
 }
 
 /*
- * False: another may be meant than is read here, and that was answered.  A
- * modelfile, of versions before 0.5.5, is a program that may name any model.
+ * Parse "from".  Rejects the request and returns false if the backend could
+ * read a different base model than the router does.  A modelfile, which Ollama
+ * accepted before 0.5.5, can name any model.
  */
 static bool
 take_from(struct exchange *exchange, char from[SCHEDULE_MODEL_BYTES])
@@ -431,7 +445,7 @@ take_from(struct exchange *exchange, char from[SCHEDULE_MODEL_BYTES])
 	return false;
 }
 
-/* Made of another model where that is, and of blobs where those are. */
+/* A model is created on the backend that has its base model or its blobs. */
 void
 answer_create(struct exchange *exchange)
 {
@@ -445,7 +459,7 @@ answer_create(struct exchange *exchange)
 		begin_watched(exchange, &target);
 }
 
-/* detail, which may be NULL, is taken. */
+/* Takes ownership of detail, which may be NULL. */
 static void
 reply(struct exchange *exchange, enum reply number, json_t *detail)
 {
@@ -466,7 +480,7 @@ reply(struct exchange *exchange, enum reply number, json_t *detail)
 		    strlen(text));
 }
 
-/* POST /api/v1/models/NAME/download: a pull that nobody waits for. */
+/* POST /api/v1/models/NAME/download: start a pull in the background. */
 void
 answer_download(struct exchange *exchange)
 {
@@ -492,7 +506,7 @@ answer_download(struct exchange *exchange)
 	    pull->row.backend));
 }
 
-/* Which model this router brings with it; false: it has no such transfer. */
+/* Find a transfer that this router runs.  Returns false if there is none. */
 static bool
 find_row(const struct exchange *exchange, const char *id,
     struct drover_transfer_row *row)
@@ -508,7 +522,7 @@ find_row(const struct exchange *exchange, const char *id,
 	return false;
 }
 
-/* Where a transfer runs that this router has not, and of which model. */
+/* Find the backend and model of a transfer that another router runs. */
 static bool
 find_transfer(const struct exchange *exchange, const char *id,
     struct ask_target *target, char name[SCHEDULE_MODEL_BYTES])
@@ -545,7 +559,7 @@ cancel(struct exchange *exchange, const char *id)
 		reply(exchange, error == 0 ? REPLY_OK : REPLY_UNCHANGED, NULL);
 }
 
-/* POST /api/v1/transfers/ID/cancel, on any node. */
+/* POST /api/v1/transfers/ID/cancel, which any node accepts. */
 void
 answer_cancel(struct exchange *exchange)
 {

@@ -1,7 +1,7 @@
 /*
- * What llama-server and its like answer beside the APIs of Ollama and OpenAI:
- * any server that has the model is asked, without a place in its queue, for
- * nothing is generated.
+ * Endpoints of llama-server and similar servers that belong to neither the
+ * Ollama nor the OpenAI API.  They generate nothing, so they bypass the queue
+ * and go to any server that has the model.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -24,7 +24,7 @@ answer_takes_only(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
 	if (exchange->dialect == DIALECT_SERVER)
 		return handlers_only_model(handlers, SCHEDULE_LLAMA_SERVER,
 		    model);
-	/* An Ollama wants a name, whatever it has. */
+	/* Ollama always requires a model name. */
 	return !handlers_only_model(handlers, SCHEDULE_OLLAMA, other) &&
 	    handlers_only_model(handlers, SCHEDULE_ANY, model);
 }
@@ -40,8 +40,7 @@ answer_unable(struct exchange *exchange)
 	exchange_refuse(exchange, 501, why);
 }
 
-/* Of the others vLLM and SGLang count tokens, and nothing else that is asked
-   here. */
+/* Of these endpoints, vLLM and SGLang support only tokenization. */
 static bool
 knows(const struct catalog_backend *backend, const char *path)
 {
@@ -51,7 +50,7 @@ knows(const struct catalog_backend *backend, const char *path)
 	    strcmp(path, "/detokenize") == 0));
 }
 
-/* False: not one of them is such a server. */
+/* Returns false if none of the selected backends supports the endpoint. */
 static bool
 pass(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen)
@@ -80,7 +79,7 @@ ask(struct exchange *exchange, const struct catalog *catalog,
 		answer_unable(exchange);
 }
 
-/* An Ollama counts tokens when it reads them: see translate_messages.h. */
+/* Ollama counts tokens only by evaluating them; see translate_messages.h. */
 static void
 count_tokens(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
@@ -92,7 +91,10 @@ count_tokens(struct exchange *exchange, const struct catalog *catalog,
 	answer_inference(exchange);
 }
 
-/* In its body, or where it has none in the query.  An HTTP status, or 0. */
+/*
+ * Read the model from the body, or from the query of a GET.  Returns 0 or an
+ * HTTP status.
+ */
 static int
 read_model(const struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES],
     const char **why)
@@ -143,7 +145,7 @@ answer_count(struct exchange *exchange)
 	answer_with(exchange, count_tokens);
 }
 
-/* As llama-server says it: for what shares load, or starts what needs it. */
+/* Respond in llama-server's format, for load balancers and startup scripts. */
 void
 answer_health(struct exchange *exchange)
 {

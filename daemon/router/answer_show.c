@@ -1,7 +1,8 @@
 /*
- * About a model: an Ollama that has it says it itself.  A llama-server is
- * asked what it tells of the model, and whether it makes vectors, unless that
- * would wake it.
+ * POST /api/show.  The request is forwarded to an Ollama that has the model.
+ * Otherwise the response is built from a llama-server's model list and
+ * properties, and from a probe for embedding support unless the probe would
+ * wake the server.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -16,14 +17,14 @@
 #include "router/translate_show.h"
 #include "router/worker.h"
 
-/* Servers answer such questions from memory. */
+/* Servers respond to these requests from memory. */
 #define PATIENCE_MS	2000
 
 struct shown_model {
 	struct exchange		*exchange;
 	struct spread		*spread;
 	struct ask_target	 target;
-	char			*models, *props;	/* as they came */
+	char			*models, *props;	/* raw responses */
 };
 
 static void
@@ -65,7 +66,7 @@ finish(struct shown_model *show, bool embeds)
 		    strlen(text));
 }
 
-/* It lacks the text, or was not started for that. */
+/* A server that supports embeddings rejects the empty request with 400. */
 static void
 on_embeds(void *context, const struct spread_answer *answers, size_t count)
 {

@@ -1,9 +1,9 @@
 /*
- * The models of this node for the routers of others: the manifest of one as
- * its Ollama has it, and its blobs by their digests, read from the files of
- * the store.  Where that is, the Ollama says.  Of a model that is on its way
- * here they are read from its spool, as they come.  The file of a llama-server
- * is a blob as well, with a manifest that is made for it.
+ * Serves this node's models to the routers of other nodes: the manifest of a
+ * model, and its blobs by digest.  They are read from Ollama's model store,
+ * whose location Ollama reports.  A model that is still being received is read
+ * from its spool as the data arrives.  A llama-server's model file is served
+ * as a blob with a generated manifest.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,25 +30,26 @@
 #include "shm/clock.h"
 
 #define PATIENCE_MS	30000
-/* Until a spool is looked at again, which another thread may write. */
+/* Polling interval for a spool, which another thread may be writing. */
 #define SPOOL_MS	20
 #define READ_BYTES	((size_t)256 << 10)
 
 struct store_reading {
-	uv_fs_t		 fs;		/* first */
-	uv_timer_t	 pause;		/* of what has a bound */
-	struct exchange	*exchange;	/* NULL: it left */
+	uv_fs_t		 fs;		/* must be first */
+	uv_timer_t	 pause;		/* for rate limiting */
+	struct exchange	*exchange;	/* NULL if the client left */
 	struct worker	*worker;
-	struct ask	*ask;		/* where the store is; NULL */
+	struct ask	*ask;		/* query for the path, or NULL */
 	char		 model[SCHEDULE_MODEL_BYTES];
-	char		 digest[STORE_DIGEST_BYTES]; /* "": the manifest */
+	/* Empty for the manifest. */
+	char		 digest[STORE_DIGEST_BYTES];
 	char		 path[PATH_MAX];
-	struct spool	*spool;		/* whose file it is; NULL */
-	uv_file		 file;		/* -1: not open */
-	int64_t		 at, end;	/* of the file; end -1: all of it */
+	struct spool	*spool;		/* owner of file, or NULL */
+	uv_file		 file;		/* -1 if not open */
+	int64_t		 at, end;	/* byte range; end is -1 for all */
 	uint64_t	 free_ms;	/* when more may be sent */
-	bool		 busy;		/* a thread reads */
-	bool		 gguf;		/* path is of a llama-server */
+	bool		 busy;		/* a read is in progress */
+	bool		 gguf;		/* path is a llama-server's file */
 	char		 bytes[READ_BYTES];
 };
 
@@ -121,7 +122,10 @@ on_pause(uv_timer_t *timer)
 	read_on(timer->data);
 }
 
-/* Whatever the client takes: in how many ms more may follow. */
+/*
+ * Return the delay in ms that the bandwidth limit requires after sending
+ * bytes.
+ */
 static uint64_t
 pause_ms(const struct store_reading *reading, size_t bytes)
 {
@@ -141,7 +145,7 @@ pause_ms(const struct store_reading *reading, size_t bytes)
 	    &limits, bytes, sent, clock_ns(CLOCK_MONOTONIC) / 1000) / 1000;
 }
 
-/* Once it has taken what there is, and that is no more than there may be. */
+/* Read more data as soon as the bandwidth limit permits. */
 static void
 go_on(struct store_reading *reading)
 {
@@ -169,7 +173,7 @@ on_read(uv_fs_t *fs)
 		return;
 	}
 	if (count <= 0) {
-		/* It became shorter: who asked has counted. */
+		/* The file has shrunk.  The peer notices the missing bytes. */
 		exchange->gone = NULL;
 		exchange_end(exchange);
 		drop(reading);
@@ -191,7 +195,7 @@ read_on(struct store_reading *reading)
 	    spool_ready(reading->spool, reading->at);
 	uv_buf_t buffer;
 
-	/* Who asked has counted. */
+	/* If the spool failed, the peer notices the missing bytes. */
 	if (left == 0 || ready < 0) {
 		reading->exchange->gone = NULL;
 		exchange_end(reading->exchange);
@@ -220,7 +224,7 @@ on_drained(struct exchange *exchange)
 		go_on(reading);
 }
 
-/* What is asked for lies in the file from that place on. */
+/* The requested object starts at offset place in the file. */
 static void
 begin_file(struct store_reading *reading, int64_t place, int64_t size)
 {
@@ -253,7 +257,10 @@ answer_manifest(struct store_reading *reading, const char *digest, int64_t size)
 	drop(reading);
 }
 
-/* While it is read through, who asks is told to come again, as for a place. */
+/*
+ * While the digest is being computed, tell the peer to retry, as if all slots
+ * were busy.
+ */
 static void
 begin_gguf(struct store_reading *reading, int64_t size)
 {
@@ -321,7 +328,7 @@ own_backend(const struct store_reading *reading)
 	return target;
 }
 
-/* body NULL: GET. */
+/* Sends a GET if body is NULL. */
 static void
 ask_backend(struct store_reading *reading, const char *path, const char *body,
     void (*done)(void *, const struct ask_answer *))
@@ -360,7 +367,7 @@ on_told(void *context, const struct ask_answer *answer)
 		refuse(reading, 403, gguf_why(place));
 }
 
-/* What the store of an Ollama is called, its description of a model has. */
+/* Ollama's description of a model contains the path of its store. */
 static void
 on_shown(void *context, const struct ask_answer *answer)
 {
@@ -432,7 +439,10 @@ ask_where(struct store_reading *reading)
 	free(text);
 }
 
-/* Who has the manifest has a place, and keeps it while it asks for blobs. */
+/*
+ * A peer gets an upload slot with the manifest, and keeps it while it requests
+ * blobs.
+ */
 static bool
 has_place(const struct store_reading *reading)
 {
@@ -452,7 +462,7 @@ find_spool(const struct exchange *exchange, const char *model)
 	    exchange_header(exchange, "drover-backend"), model);
 }
 
-/* False: the blob is in no spool that this node may read. */
+/* Returns false if the blob is not in a spool that the peer may read. */
 static bool
 begin_spool(struct store_reading *reading)
 {
@@ -473,7 +483,10 @@ begin_spool(struct store_reading *reading)
 	return true;
 }
 
-/* A manifest, or with a digest in the path a blob: all, or ?from=0&to=9. */
+/*
+ * Serve a manifest, or a blob if the path has a digest.  ?from=0&to=9 selects
+ * a range.
+ */
 void
 answer_store(struct exchange *exchange)
 {
@@ -524,7 +537,10 @@ answer_follower(struct exchange *exchange, struct spool *spool,
 		    memcpy(copy, manifest, length), length);
 }
 
-/* The manifest of a model that is on its way here, and a place with it. */
+/*
+ * Serve the manifest of a model that is still being received, and grant an
+ * upload slot.
+ */
 void
 answer_coming(struct exchange *exchange)
 {

@@ -9,7 +9,7 @@ struct status_type {
 	const char	*type;
 };
 
-/* usual: where the list, which ends with 0, has none. */
+/* Look up a status in a list that ends with status 0.  The default is usual. */
 static const char *
 type_of(const struct status_type *types, int status, const char *usual)
 {

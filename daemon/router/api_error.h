@@ -1,6 +1,6 @@
 /*
- * Errors in the forms of three APIs, by their HTTP status.  why is one line,
- * and may have been cut within a character.  Does no I/O.
+ * Build the error objects of three APIs from an HTTP status.  why is a single
+ * line and may be truncated in the middle of a character.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_API_ERROR_H
 #define DROVER_ROUTER_API_ERROR_H
@@ -11,7 +11,7 @@
 json_t	*openai_error(int status, const char *why);
 /* {"type": "error", "error": {"type", "message"}} */
 json_t	*anthropic_error(int status, const char *why);
-/* {"error": {"code", "message", "type"}}, as llama-server has it. */
+/* llama-server's format: {"error": {"code", "message", "type"}} */
 json_t	*server_error(int status, const char *why);
 
 #endif

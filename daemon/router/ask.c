@@ -1,4 +1,4 @@
-/* A request on the side: ask_start() of exchange.h. */
+/* Subrequests to backends; see ask_start() in exchange.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,19 +11,19 @@
 #include "router/upstream.h"
 #include "router/worker.h"
 
-/* Of an answer that is gathered. */
+/* The limit for a buffered response. */
 #define BODY_BYTES_MAX	((size_t)64 << 20)
 
 struct ask {
-	uv_timer_t		 timer;		/* patience */
+	uv_timer_t		 timer;		/* timeout */
 	struct worker		*worker;
-	struct upstream_request		*outgoing;	/* NULL: none runs */
+	struct upstream_request		*outgoing; /* NULL if not running */
 	struct ask_events	 events;
-	char			*request;	/* its body */
+	char			*request;	/* request body */
 	char			*body;
 	size_t			 body_bytes, room;
 	int			 status;
-	int			 error;		/* known before it was asked */
+	int			 error;		/* detected before sending */
 	char			 type[READER_TYPE_BYTES];
 };
 
@@ -59,7 +59,7 @@ end(struct ask *ask, int error)
 	};
 	const struct ask_events events = ask->events;
 
-	/* Its memory goes when the loop runs: after done() has looked. */
+	/* The memory is freed later by the loop, after done() has returned. */
 	ask_stop(ask);
 	events.done(events.context, &answer);
 }
@@ -102,7 +102,7 @@ on_part(void *context, const char *bytes, size_t length)
 	struct ask *ask = context;
 	int error;
 
-	/* One that was stopped is told no more of what is there. */
+	/* Discard data that arrives after the subrequest was stopped. */
 	if (ask->outgoing == NULL)
 		return;
 	if (ask->events.part != NULL) {

@@ -14,13 +14,13 @@
 #define LOOK_MS		100
 
 struct await {
-	uv_timer_t		 timer;		/* first */
+	uv_timer_t		 timer;		/* must be first */
 	struct worker		*worker;
 	void			(*done)(void *context);
 	void			*context;
 	char			 model[SCHEDULE_MODEL_BYTES];
 	bool			 there;
-	uint64_t		 looks;		/* that are left */
+	uint64_t		 looks;		/* polls remaining */
 	size_t			 count;
 	struct ask_target	 targets[];
 };
@@ -57,7 +57,7 @@ is_so(const struct await *await, const struct catalog *catalog,
 	return true;
 }
 
-/* That is neither the model that has come, nor one that has yet to go. */
+/* A deleted model that is still in memory counts as absent. */
 static void
 forget_lingering(const struct await *await, const struct catalog *catalog,
     bool *owners)

@@ -1,7 +1,7 @@
 /*
- * A model has come to backends, or gone from them, and the core of this node
- * will see it a moment later.  Who is told that it is done after that can
- * use it at once: the schedule knows it by then.
+ * Wait until the local core has seen a model appear on, or disappear from, a
+ * set of backends.  A client that gets its response after this wait can use
+ * the model at once, because the scheduler knows it.
  */
 #ifndef DROVER_ROUTER_AWAIT_H
 #define DROVER_ROUTER_AWAIT_H
@@ -12,20 +12,21 @@
 
 #include "router/exchange.h"
 
-/* A core that does not see it by then sees nothing. */
+/* A core that has not seen the change by then is not going to. */
 #define AWAIT_PATIENCE_MS	20000
 
 struct await;
 
 /*
- * done is called once, from the loop: all of these backends have the model,
- * or have it no more, or that has taken too long.  NULL: no memory.
+ * Call done once, from the loop, when all targets have the model (or no longer
+ * have it, if there is false) or when the timeout expires.  Returns NULL if
+ * out of memory.
  */
 struct await *await_model(struct worker *worker, const char *model,
 	    bool there, uint64_t patience_ms,
 	    const struct ask_target *targets, size_t count,
 	    void (*done)(void *context), void *context);
-/* done is not called any more. */
+/* Cancel the wait; done is not called. */
 void	await_stop(struct await *await);
 
 #endif

@@ -14,9 +14,9 @@
 struct backend_key {
 	char		 backend[SCHEDULE_NAME_BYTES];
 	char		*path;
-	struct timespec	 changed;	/* when it was read */
+	struct timespec	 changed;	/* mtime when last read */
 	ino_t		 inode;
-	int		 error;		/* told already */
+	int		 error;		/* last error logged */
 	char		 key[KEY_FILE_BYTES];
 };
 
@@ -53,7 +53,7 @@ read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 	key->error = error;
 }
 
-/* The file is read without the mutex: that may take its time. */
+/* Read the file without holding the mutex, since that can block. */
 static void
 take(struct backend_keys *keys, struct backend_key *key)
 {
@@ -88,7 +88,7 @@ free_keys(struct backend_key *keys, size_t count)
 	free(keys);
 }
 
-/* Where there is a file; -ENOMEM. */
+/* Add a key unless path is empty.  Returns 0 or -ENOMEM. */
 static int
 add(struct backend_key *keys, size_t *count, const char *backend,
     const char *path)
@@ -107,7 +107,7 @@ add(struct backend_key *keys, size_t *count, const char *backend,
 	return 0;
 }
 
-/* Of backends, and of other clusters; -ENOMEM. */
+/* Load the keys of backends and remote clusters.  Returns 0 or -ENOMEM. */
 static int
 make(const struct config *config, struct backend_key **made, size_t *count)
 {
@@ -159,7 +159,7 @@ backend_keys_get(struct backend_keys *keys, const char *backend,
 	size_t i;
 
 	key[0] = '\0';
-	/* Most want none. */
+	/* Most backends need no key. */
 	if (atomic_load(&keys->count) == 0)
 		return;
 	uv_mutex_lock(&keys->mutex);

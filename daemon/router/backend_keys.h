@@ -1,7 +1,6 @@
 /*
- * What backends of this node want to be shown with each request: the keys in
- * the files that the configuration names, by backend.  The main thread reads
- * them, each worker asks for them.
+ * The API keys that local backends require, read from the files named in the
+ * configuration.  The main thread loads them, and any worker may look them up.
  */
 #ifndef DROVER_ROUTER_BACKEND_KEYS_H
 #define DROVER_ROUTER_BACKEND_KEYS_H
@@ -23,12 +22,12 @@ struct backend_keys {
 };
 
 void	backend_keys_init(struct backend_keys *keys);
-/* Of another configuration.  -ENOMEM: with those before. */
+/* Apply a new configuration.  On -ENOMEM the previous keys remain. */
 int	backend_keys_change(struct backend_keys *keys,
 	    const struct config *config);
-/* Reads the files again that have changed. */
+/* Reload the key files that have changed. */
 void	backend_keys_look(struct backend_keys *keys);
-/* That of a backend of this node; "": it wants none, or none is known. */
+/* Copy a local backend's key, or "" if it needs none or none is known. */
 void	backend_keys_get(struct backend_keys *keys, const char *backend,
 	    char key[KEY_FILE_BYTES]);
 

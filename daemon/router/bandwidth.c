@@ -3,9 +3,12 @@
 #include <string.h>
 
 #define SECOND_US	INT64_C(1000000)
-/* Answers come in bursts. */
+/* Responses come in bursts. */
 #define MEASURE_US	(SECOND_US / 2)
-/* So that a model comes in the end: this part of the bound is never taken. */
+/*
+ * Models always get at least 1/LEAST_PART of the limit, so that transfers
+ * finish.
+ */
 #define LEAST_PART	20
 
 int
@@ -15,7 +18,7 @@ bandwidth_init(struct bandwidth *bandwidth)
 	return uv_mutex_init(&bandwidth->mutex);
 }
 
-/* What is sent beside models, as it was for the last half second or longer. */
+/* Measure the rate of other traffic over the last half second or more. */
 static void
 measure(struct bandwidth *bandwidth, uint64_t sent, int64_t now_us)
 {

@@ -1,6 +1,6 @@
 /*
- * How much of the network models may take that this node gives to others.
- * Every call may come from any worker.
+ * Rate limiting for the models that this node sends to other nodes.
+ * Thread-safe.
  */
 #ifndef DROVER_ROUTER_BANDWIDTH_H
 #define DROVER_ROUTER_BANDWIDTH_H
@@ -12,24 +12,25 @@
 
 struct bandwidth {
 	uv_mutex_t	mutex;
-	int64_t		free_us;	/* when what was taken is sent */
-	uint64_t	given;		/* bytes of models, since the start */
-	uint64_t	all_before, given_before; /* when it was measured */
+	/* When the granted bytes will have been sent. */
+	int64_t		free_us;
+	uint64_t	given;		/* model bytes since startup */
+	uint64_t	all_before, given_before; /* counters at measured_us */
 	int64_t		measured_us;
-	uint64_t	others;		/* bytes a second, then */
+	uint64_t	others;		/* other traffic in bytes/s */
 };
 
-/* Bytes a second; 0: no bound. */
+/* Limits in bytes per second; 0 means unlimited. */
 struct bandwidth_limits {
 	uint64_t	models;
-	uint64_t	all;		/* answers of the router, and models */
+	uint64_t	all;		/* responses plus models */
 };
 
 int	bandwidth_init(struct bandwidth *bandwidth);
 /*
- * So many bytes of a model are sent now; sent: by the router since its start,
- * whatever they are.  In how many microseconds more may follow: what answers to
- * clients take is not there for models.
+ * Account for bytes of a model that are sent now.  sent is the router's total
+ * output since startup.  Returns the delay in microseconds before more may be
+ * sent.  Responses to clients take precedence over models.
  */
 int64_t	bandwidth_take(struct bandwidth *bandwidth,
 	    const struct bandwidth_limits *limits, size_t bytes, uint64_t sent,

@@ -12,37 +12,45 @@
 #include "router/split.h"
 #include "router/worker.h"
 
-/* Of a model without a route, as routes[].batch has it. */
+/* The default of routes[].batch, for a model without a route. */
 #define INPUTS_DEFAULT	32
-/* The answer to more is passed on as it comes, and not gathered. */
+/* Larger requests are not split, so that their responses need no buffering. */
 #define INPUTS_MAX	4096
 #define RUNNING_MAX	16
-/* Enough to even out backends; each part may wait, and be refused. */
+/*
+ * Enough parts to balance the backends.  More would add queueing and chances
+ * of rejection.
+ */
 #define PARTS_EACH	4
 #define PARTS_MAX	(RUNNING_MAX * PARTS_EACH)
 #define PLACES_BYTES	96
 
 struct batch_part {
 	struct batch		*batch;
-	struct request		*request;	/* NULL: it does not run */
+	struct request		*request;	/* NULL if not running */
 	struct split_share	 share;
-	struct json_text	 answer;	/* as it comes */
-	struct json_text	 vectors;	/* of that */
+	struct json_text	 answer;	/* raw response */
+	struct json_text	 vectors;	/* extracted from answer */
 	int			 status;
 	char			 type[READER_TYPE_BYTES];
 };
 
 struct batch {
-	uv_timer_t		 timer;		/* first: a part has ended */
-	struct request		*request;	/* NULL: it has ended */
+	/* Must be first; fires when a part ends. */
+	uv_timer_t		 timer;
+	struct request		*request;	/* NULL once it has ended */
 	struct json_part	 inputs;
 	struct split_sums	 sums;
 	unsigned int		 kinds;
 	size_t			 begun, running, running_max, count;
-	size_t			 held_bytes;	/* of ROUTER_HELD_BYTES */
+	/* Counted against ROUTER_HELD_BYTES. */
+	size_t			 held_bytes;
 	uint64_t		 begun_ns;
-	bool			 sound;		/* all parts are */
-	/* The first that failed; why: NULL where its answer says that. */
+	bool			 sound;		/* all parts are cacheable */
+	/*
+	 * The first part that failed.  why is NULL if its response holds the
+	 * error.
+	 */
 	struct batch_part	*failed;
 	const char		*why;
 	char			 places[PLACES_BYTES];	/* "n1/a n2/b " */
@@ -134,7 +142,7 @@ part_of(const struct json_text *text)
 		text->length };
 }
 
-/* The first answer stays: it is the form of the whole. */
+/* The first part's response is kept as the template for the merged one. */
 static void
 take_answer(struct batch_part *part)
 {
@@ -164,7 +172,7 @@ add_place(struct batch *batch, const struct ticket *ticket)
 		memcpy(batch->places + length - 1, place, strlen(place) + 1);
 }
 
-/* The whole is told as the first part was, or as the one that failed. */
+/* Log the parent with the details of the first part, or of the failed one. */
 static void
 tell_whole(struct batch_part *part)
 {
@@ -209,7 +217,7 @@ batch_part_end(struct batch_part *part)
 	batch->running--;
 }
 
-/* Its head is that of the whole, which outlives it. */
+/* A part shares the head of its parent, which outlives it. */
 static void
 copy_head(struct request *request, const struct request *whole, size_t number)
 {
@@ -224,7 +232,7 @@ copy_head(struct request *request, const struct request *whole, size_t number)
 	exchange->headers = from->headers;
 	exchange->header_count = from->header_count;
 	exchange->caller = from->caller;
-	/* A deadline counts from then. */
+	/* The deadline is relative to the parent's arrival. */
 	exchange->came_ns = from->came_ns;
 	exchange->came_ms = from->came_ms;
 	snprintf(exchange->id, sizeof(exchange->id), "%.60s.%u", from->id,
@@ -266,7 +274,7 @@ begin_part(struct batch *batch)
 	answer_inference(&request->exchange);
 }
 
-/* text is taken.  The request goes, and the batch with it. */
+/* Takes ownership of text.  Ends the request and frees the batch. */
 static void
 answer(struct batch *batch, int status, const char *type,
     struct json_text *text)
@@ -357,7 +365,7 @@ answer_whole(struct batch *batch)
 	answer(batch, 200, batch->parts[0].type, &text);
 }
 
-/* Never from within a part, which may be in the middle of anything. */
+/* Runs from a timer, because a part can end deep inside other calls. */
 static void
 on_timer(uv_timer_t *timer)
 {
@@ -373,9 +381,10 @@ on_timer(uv_timer_t *timer)
 }
 
 /*
- * Of one kind, which is put into *kinds: another one computes in its own way,
- * and vectors of one answer are compared with each other.  An Ollama makes them
- * of any model that can; another server may have been started without.
+ * Count the backends of a single kind, which is stored in *kinds.  Different
+ * servers compute slightly different vectors, and the vectors of one response
+ * must be comparable.  Ollama is preferred because it supports embeddings for
+ * any capable model, while another server may have been started without them.
  */
 static size_t
 count_backends(struct exchange *exchange, unsigned int *kinds)
@@ -424,7 +433,7 @@ batch_begin(struct request *request)
 	struct json_part inputs;
 	unsigned int kinds;
 
-	/* An input has two bytes at least, and a comma. */
+	/* Each input takes at least two bytes and a comma. */
 	if (each == 0 || exchange->body_bytes < 3 * each ||
 	    (strcmp(exchange->path, "/api/embed") != 0 &&
 	    strcmp(exchange->path, "/v1/embeddings") != 0))

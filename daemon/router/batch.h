@@ -1,9 +1,9 @@
 /*
- * A request for many embeddings that several backends answer (routes[].batch).
- * Each part is a request of its own, with its ticket, translation and retries,
- * but has no client: what that would be sent is gathered here.  As many run at
- * a time as there are backends, so that a fast one gets more of them.  The
- * caller is counted, and the journal told, for the whole alone.
+ * Splits a large embedding request across several backends (routes[].batch).
+ * Each part is a request with its own ticket, translation and retries, but its
+ * response is buffered here instead of being sent to a client.  As many parts
+ * run at once as there are backends, so a fast backend handles more of them.
+ * Only the parent request is charged to the caller and logged.
  */
 #ifndef DROVER_ROUTER_BATCH_H
 #define DROVER_ROUTER_BATCH_H
@@ -17,21 +17,24 @@ struct httpd_answer;
 struct request;
 
 /*
- * Of a request for embeddings whose ticket is filled in.  True: it is split,
- * and answered later from the loop; false: it is none to be split.
+ * Try to split an embedding request whose ticket is filled in.  Returns true
+ * if it was split; the response is then sent later from the loop.
  */
 bool	batch_begin(struct request *request);
-/* The next part that runs, from *index on, which begins with 0; NULL. */
+/*
+ * Iterate over the running parts, starting with *index at 0.  Returns NULL at
+ * the end.
+ */
 struct request *batch_next(const struct batch *batch, size_t *index);
-/* The request ends, and its parts with it. */
+/* Free the batch and abort its parts when the parent request ends. */
 void	batch_free(struct batch *batch);
 
-/* In the place of the client of a part.  Nothing of it ends from within. */
+/* Receive the response of a part.  These functions never end a request. */
 int	batch_part_begin(struct batch_part *part,
 	    const struct httpd_answer *answer);
 int	batch_part_add(struct batch_part *part, const char *bytes,
 	    size_t length);
-/* Its request is about to go. */
+/* Called just before the request of a part is freed. */
 void	batch_part_end(struct batch_part *part);
 
 #endif

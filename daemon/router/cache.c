@@ -7,9 +7,9 @@
 #include <uv.h>
 
 #define BUCKETS_FIRST	64
-/* What malloc() needs beside two blocks, and the share of the buckets. */
+/* Includes malloc() overhead for two blocks and a share of the hash table. */
 #define ENTRY_BYTES	(sizeof(struct cache_entry) + 48)
-/* So that no request waits long for the mutex. */
+/* Bounds the time for which a sweep holds the mutex. */
 #define SWEPT_MAX	4096
 
 const char *const cache_words[CACHE_RESULTS] = {
@@ -23,7 +23,7 @@ struct cache {
 	uv_mutex_t		  mutex;
 	struct cache_entry	**buckets;
 	size_t			  bucket_count;	/* a power of two */
-	struct cache_entry	 *newest, *oldest;	/* by their use */
+	struct cache_entry	 *newest, *oldest;	/* LRU list */
 	struct cache_counts	  counts;
 	int64_t			  time_ms;
 };
@@ -56,7 +56,7 @@ cache_free(struct cache *cache)
 	free(cache);
 }
 
-/* Where the entry of that key is, or would be. */
+/* Return the link that points, or would point, to the entry with this key. */
 static struct cache_entry **
 link_of(const struct cache *cache, const unsigned char *key)
 {
@@ -114,7 +114,9 @@ evict(struct cache *cache, struct cache_entry *entry)
 	release(cache, entry);
 }
 
-/* Counts so many more bytes; false: who reads and writes has too many. */
+/*
+ * Reserve memory by evicting entries.  Fails if entries in use hold too much.
+ */
 static bool
 reserve(struct cache *cache, size_t bytes)
 {
@@ -227,7 +229,7 @@ cache_add(struct cache *cache, struct cache_entry *entry, const char *bytes,
 	return true;
 }
 
-/* Without memory for it the chains get longer. */
+/* If allocation fails, the chains just get longer. */
 static void
 double_buckets(struct cache *cache)
 {
@@ -268,7 +270,7 @@ cache_keep(struct cache *cache, struct cache_entry *entry, int64_t now_ms)
 	*link_of(cache, entry->key) = entry;
 	list_first(cache, entry);
 	cache->counts.answers++;
-	/* There may be less memory than when it began. */
+	/* The limit may have been lowered since the entry was started. */
 	(void)reserve(cache, 0);
 	uv_mutex_unlock(&cache->mutex);
 }

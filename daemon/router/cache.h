@@ -1,8 +1,7 @@
 /*
- * Answers that were given before, by a key of what was asked.  All of them
- * together, with those that are still written or read, take no more memory than
- * there is to be; the one that was used longest ago makes room.  Does no I/O.
- * Every call may come from any thread.
+ * An LRU cache of responses, indexed by a digest of the request.  The memory
+ * limit covers all entries, including those that are still being written or
+ * read.  Does no I/O.  Thread-safe.
  */
 #ifndef DROVER_ROUTER_CACHE_H
 #define DROVER_ROUTER_CACHE_H
@@ -13,27 +12,31 @@
 
 #define CACHE_KEY_BYTES		32
 #define CACHE_TYPE_BYTES	96
-/* One answer may take this part of the memory. */
+/* One response may use at most 1/CACHE_LARGEST_PART of the memory. */
 #define CACHE_LARGEST_PART	8
 
-/* What the cache did for a request. */
+/* How the cache handled a request. */
 enum cache_result {
 	CACHE_OFF,
 	CACHE_HIT,
 	CACHE_MISS,
-	CACHE_BYPASS,		/* it is not one to be kept */
+	CACHE_BYPASS,		/* not cacheable */
 	CACHE_RESULTS
 };
 extern const char *const cache_words[CACHE_RESULTS];
 
-/* Of who writes it until cache_keep(); nothing of it changes after that. */
+/*
+ * An entry belongs to its writer until cache_keep(), and is immutable
+ * afterwards.
+ */
 struct cache_entry {
-	unsigned char		 key[CACHE_KEY_BYTES];	/* evenly spread */
+	/* Uniformly distributed. */
+	unsigned char		 key[CACHE_KEY_BYTES];
 	char			 type[CACHE_TYPE_BYTES];
 	char			*body;
 	size_t			 length;
 	int64_t			 kept_ms;
-	/* The cache's. */
+	/* Private to the cache. */
 	size_t			 room;
 	unsigned int		 users;
 	struct cache_entry	*next, *newer, *older;
@@ -42,31 +45,43 @@ struct cache_entry {
 struct cache_counts {
 	uint64_t	results[CACHE_RESULTS];
 	size_t		answers, bytes;
-	size_t		size;		/* 0: it is off */
+	size_t		size;		/* 0 if disabled */
 };
 
 struct cache;
 
-/* It is off.  -ENOMEM. */
+/* Create a disabled cache.  Returns 0 or -ENOMEM. */
 int	cache_make(struct cache **cache);
-/* Nobody has an entry any more. */
+/* All entries must have been released. */
 void	cache_free(struct cache *cache);
-/* size: bytes, 0: nothing is kept; time_ms: for so long. */
+/*
+ * Set the size in bytes, where 0 disables the cache, and the lifetime of
+ * entries.
+ */
 void	cache_change(struct cache *cache, size_t size, int64_t time_ms);
-/* Frees some that are too old. */
+/* Free a bounded number of expired entries. */
 void	cache_sweep(struct cache *cache, int64_t now_ms);
 
-/* One that was kept less than age_ms ago, until cache_release(); NULL. */
+/*
+ * Return an entry younger than age_ms, or NULL.  Release it with
+ * cache_release().
+ */
 struct cache_entry *cache_find(struct cache *cache,
 	    const unsigned char key[CACHE_KEY_BYTES], int64_t age_ms,
 	    int64_t now_ms);
-/* An empty one to write to, until cache_release(); NULL: no room. */
+/*
+ * Return a new, empty entry, or NULL if the cache is full.  Release it with
+ * cache_release().
+ */
 struct cache_entry *cache_begin(struct cache *cache,
 	    const unsigned char key[CACHE_KEY_BYTES]);
-/* False: it is too long, or there is no room; it must not be kept then. */
+/*
+ * Append to an entry.  Returns false if it does not fit; the entry must then
+ * be discarded.
+ */
 bool	cache_add(struct cache *cache, struct cache_entry *entry,
 	    const char *bytes, size_t length);
-/* It is whole, and takes the place of one with the same key. */
+/* Insert a complete entry, replacing any with the same key. */
 void	cache_keep(struct cache *cache, struct cache_entry *entry,
 	    int64_t now_ms);
 void	cache_release(struct cache *cache, struct cache_entry *entry);

@@ -4,7 +4,10 @@
 #include <string.h>
 #include <strings.h>
 
-/* From here on llama.cpp draws one, or cuts it to 32 bits. */
+/*
+ * From this value up, llama.cpp picks a random seed or truncates it to 32
+ * bits.
+ */
 #define SEED_ANY	4294967295.0
 #define AGE_S_MAX	INT32_MAX
 
@@ -14,7 +17,7 @@ is_word(const char *text, size_t length, const char *word)
 	return length == strlen(word) && strncasecmp(text, word, length) == 0;
 }
 
-/* What is no number counts as 0. */
+/* A value that is not a number counts as 0. */
 static int64_t
 read_age_ms(const char *text)
 {
@@ -97,7 +100,7 @@ is_whole_list(struct json_part body)
 	return result == 0 && json_scan_alone(&scan);
 }
 
-/* Ollama stops a model that repeats itself, and says that it is not done. */
+/* Ollama stops a model that repeats itself, and reports "done": false. */
 bool
 cache_answer_is_whole(struct json_part body)
 {

@@ -1,4 +1,4 @@
-/* Which requests and answers the cache is for.  Does no I/O. */
+/* Decides which requests and responses are cacheable.  Does no I/O. */
 #ifndef DROVER_ROUTER_CACHE_RULES_H
 #define DROVER_ROUTER_CACHE_RULES_H
 
@@ -7,23 +7,22 @@
 
 #include "router/json_scan.h"
 
-/* What a request wants of caches (RFC 9111, 5.2.1). */
+/* The cache directives of a request (RFC 9111, 5.2.1). */
 struct cache_control {
 	bool	no_store;
-	int64_t	age_ms;		/* an answer must be younger; 0: none will do */
+	int64_t	age_ms;		/* maximum age; 0 forbids a cached response */
 };
 #define CACHE_CONTROL_NONE	{ false, INT64_MAX }
 
-/* Adds the value of one header Cache-Control. */
+/* Add the value of one Cache-Control header. */
 void	cache_control_add(struct cache_control *control, const char *value);
 
 /*
- * Does this request to generate ask for the same answer each time: with a seed,
- * or temperature 0, where the API of that path reads it?
+ * Check whether a generation request is deterministic: it sets a seed or a
+ * temperature of 0, in the place where the API of path reads them.
  */
 bool	cache_request_is_fixed(const char *path, struct json_part body);
-/* Of an answer that is no stream: all of it is there, and it tells of no
-   failure. */
+/* Check that a non-streaming response is complete and reports no error. */
 bool	cache_answer_is_whole(struct json_part body);
 
 #endif

@@ -14,7 +14,7 @@
 #include "router/worker.h"
 #include "rules/digest.h"
 
-/* What a slow client has not taken is copied for it: no more than this. */
+/* Limits how much data is copied into the output queue of a slow client. */
 #define PIECE_BYTES	((size_t)64 << 10)
 
 static bool
@@ -40,7 +40,9 @@ cached_configure(struct router *router)
 		editions_take(&router->editions, NULL, 0);
 }
 
-/* A server that was down, or loads, may have another file afterwards. */
+/*
+ * A server that is down or loading may come back with a different model file.
+ */
 static bool
 is_served(const struct core_image *image, const struct drover_model_row *row)
 {
@@ -60,7 +62,7 @@ cached_take_models(struct router *router, const struct core_image *image)
 
 	if (!is_on(atomic_load(&router->config)))
 		return;
-	/* Without memory no model is known, and nothing is found. */
+	/* If allocation fails, no model is known and every lookup misses. */
 	copies = calloc(image->models.count + 1, sizeof(*copies));
 	for (i = 0; copies != NULL &&
 	    (row = table_rows_at(&image->models, i)) != NULL; i++)
@@ -93,7 +95,7 @@ is_repeatable(const struct request *request,
 {
 	const struct exchange *exchange = &request->exchange;
 
-	/* Without a prompt Ollama is asked to load the model. */
+	/* A request without a prompt tells Ollama to load the model. */
 	if (form_is(exchange_header(exchange, "content-type")) ||
 	    (fields->empty && exchange->dialect == DIALECT_OLLAMA))
 		return false;
@@ -102,8 +104,9 @@ is_repeatable(const struct request *request,
 }
 
 /*
- * Of all that the answer depends on, and of who may have it.  A name alone does
- * not say who that is: a key may be given anew, and an address be that of many.
+ * The key covers everything that the response depends on, and who may see it.
+ * The caller's name is not enough, because an API key can be reissued and an
+ * address can be shared.
  */
 static bool
 make_key(const struct request *request, const struct config_route_entry *entry,
@@ -147,7 +150,7 @@ set_result(struct request *request, enum cache_result result)
 	exchange_add(&request->exchange, "Drover-Cache", cache_words[result]);
 }
 
-/* The length of the piece that is sent next. */
+/* Advance to the next piece of the response, and return its length. */
 static size_t
 next_piece(struct request *request, const char **piece)
 {
@@ -161,7 +164,10 @@ next_piece(struct request *request, const char **piece)
 	return length;
 }
 
-/* result: of what was sent last.  Of a client that is gone the loop hears. */
+/*
+ * result is that of the last write.  The event loop detects a closed
+ * connection.
+ */
 static void
 send_rest(struct request *request, int result)
 {
@@ -262,7 +268,7 @@ cached_add(struct request *request, const char *bytes, size_t length)
 		let_go(request);
 }
 
-/* The end of a stream was looked at when it passed. */
+/* The end of a stream was already checked as it was relayed. */
 static bool
 is_whole(const struct cache_entry *entry)
 {

@@ -1,7 +1,7 @@
 /*
- * The way of a request through the cache (cache.h), where its route has one:
- * it is answered from there, or what its client is sent is written down, and
- * kept if that turns out whole.
+ * Connects requests to the cache (cache.h) on routes that enable it.  A
+ * request is either served from the cache, or its response is recorded and
+ * stored if it turns out to be complete.
  */
 #ifndef DROVER_ROUTER_CACHED_H
 #define DROVER_ROUTER_CACHED_H
@@ -15,19 +15,23 @@ struct request;
 struct request_fields;
 struct router;
 
-/* Of the main thread: router->config is new; the core shows something new. */
+/*
+ * Called on the main thread after a change of router->config or of the core's
+ * tables.
+ */
 void	cached_configure(struct router *router);
 void	cached_take_models(struct router *router,
 	    const struct core_image *image);
 
 /*
- * Once the caller is known to be allowed the model.  True: it is answered, and
- * may be gone.  A second call for one request does nothing.
+ * Serve a request from the cache, once the caller is known to be allowed the
+ * model.  Returns true on a hit; the request may then have been freed.  A
+ * second call for the same request does nothing.
  */
 bool	cached_answer(struct request *request,
 	    const struct request_fields *fields);
 
-/* While request->cached is set: what the client is sent, and the end. */
+/* Record the response while request->cached is set. */
 void	cached_begin(struct request *request,
 	    const struct httpd_answer *answer);
 void	cached_add(struct request *request, const char *bytes, size_t length);

@@ -1,6 +1,7 @@
 /*
- * Who a request is from.  One short mutex is around the grants; tokens are
- * checked outside of it, with the keys as they were when it was left.
+ * Identifies the caller of a request.  A briefly held mutex protects the
+ * grants.  Tokens are verified outside it, against a reference-counted
+ * snapshot of the settings.
  */
 #include "router/caller.h"
 
@@ -22,17 +23,20 @@
 #include "rules/digest.h"
 #include "schedule/name.h"
 
-/* How far the clocks of an issuer and of this machine may differ. */
+/* Tolerated clock skew between a token's issuer and this machine. */
 #define LEEWAY_S	30
 #define SECOND_NS	INT64_C(1000000000)
 #define KEY_NEEDED	"a key is needed"
 #define KEY_PAGE	", see drover-keys(7)"
 
-/* What requests are compared with; it never changes, but is exchanged. */
+/*
+ * The authentication settings.  They are immutable and are replaced as a
+ * whole.
+ */
 struct terms {
 	atomic_uint		 holders;
 	unsigned int		 keys;		/* CONFIG_KEYS_... */
-	struct jwt_keys		*tokens;	/* NULL: none are accepted */
+	struct jwt_keys		*tokens;	/* NULL if none are accepted */
 	char			 issuer[256];
 	char			 audience[256];
 };
@@ -40,11 +44,11 @@ struct terms {
 struct callers {
 	uv_mutex_t		 mutex;
 	struct grants		 grants;
-	bool			 informed;	/* of the keys there are */
+	bool			 informed;	/* the key table has arrived */
 	struct terms		*terms;
 	struct origin_addresses	 here;
-	int			 watch;		/* of those */
-	/* Of the main thread: rows taken last, and the file of the tokens. */
+	int			 watch;		/* reports address changes */
+	/* Main thread only: the current key rows and the key set file. */
 	struct drover_key_row	*rows;
 	size_t			 row_count;
 	char			 path[1024];
@@ -53,7 +57,7 @@ struct callers {
 
 struct credential {
 	const char	*text;
-	size_t		 length;	/* 0: there is none */
+	size_t		 length;	/* 0 if absent */
 };
 
 static void
@@ -65,7 +69,7 @@ let_go(struct terms *terms)
 	free(terms);
 }
 
-/* here: the address is one of this machine. */
+/* Also sets *here if the address belongs to this machine. */
 static struct terms *
 hold(struct callers *callers, const struct sockaddr *address, bool *here)
 {
@@ -89,7 +93,7 @@ new_terms(void)
 	return terms;
 }
 
-/* 0, or why there are no tokens; of "" there are none. */
+/* Load the key set, if a path is configured.  Returns 0 or a negative errno. */
 static int
 load_tokens(struct callers *callers, struct terms *terms, char why[256])
 {
@@ -119,7 +123,7 @@ put_in_force(struct callers *callers, struct terms *terms)
 	let_go(former);
 }
 
-/* Without the keys of a file that is not sound its tokens are refused. */
+/* If the key set file is invalid, all tokens are rejected. */
 int
 callers_change(struct callers *callers, const struct config *config,
     char why[256])
@@ -156,7 +160,7 @@ has_changed(const struct callers *callers)
 	    now.st_ino != callers->file.st_ino;
 }
 
-/* Addresses come and go with networks. */
+/* Local addresses change as interfaces come and go. */
 static void
 look_around(struct callers *callers)
 {
@@ -175,7 +179,7 @@ callers_look(struct callers *callers, char why[256])
 	struct terms *terms;
 	int error;
 
-	/* Without any the last look has failed. */
+	/* An empty list means that the last query failed. */
 	if (origin_has_news(callers->watch) || callers->here.count == 0)
 		look_around(callers);
 	if (!has_changed(callers))
@@ -230,7 +234,7 @@ callers_free(struct callers *callers)
 	free(callers);
 }
 
-/* Most often nothing has changed, and no request has to wait for that. */
+/* The table rarely changes, so compare it first without taking the mutex. */
 int
 callers_take(struct callers *callers, const struct drover_key_row *rows,
     size_t count, int64_t now_ms)
@@ -261,7 +265,7 @@ callers_take(struct callers *callers, const struct drover_key_row *rows,
 	return 0;
 }
 
-/* Of "Authorization: Bearer", or of X-Api-Key. */
+/* Read the credential from "Authorization: Bearer" or X-Api-Key. */
 static struct credential
 credential_of(const struct exchange *exchange)
 {
@@ -277,9 +281,9 @@ credential_of(const struct exchange *exchange)
 }
 
 /*
- * A proxy on this machine passes on what others ask: then it says so, and if
- * it does not, router.keys must be "always".  NULL: it is from here, else why
- * it may not be.
+ * A local reverse proxy forwards requests from other machines.  It normally
+ * adds a header that says so; if it does not, router.keys must be "always".
+ * Returns NULL if the request is local, or else the reason for doubt.
  */
 static const char *
 why_not_direct(const struct exchange *exchange)
@@ -311,7 +315,7 @@ refuse(char why[128], int status, const char *text)
 	return status;
 }
 
-/* Under the mutex. */
+/* The mutex must be held. */
 static int
 admit(struct callers *callers, struct exchange *exchange,
     struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
@@ -359,8 +363,9 @@ admit_key(struct callers *callers, struct exchange *exchange,
 }
 
 /*
- * A subject has the limits of the key with its name, if there is one.  A key
- * that has a secret is another's: whoever hands out subjects cannot take it.
+ * A subject gets the limits of the key with the same name, if one exists.  A
+ * key that has a secret is excluded, so that a token issuer cannot impersonate
+ * its owner.
  */
 static int
 admit_subject(struct callers *callers, struct exchange *exchange,
@@ -418,8 +423,8 @@ is_token(const struct credential *credential)
 }
 
 /*
- * Who is on this machine may do with the models of this node what Ollama lets
- * him do, and not with those of others.
+ * A local caller may manage this node's models, as Ollama would allow, but not
+ * those of other nodes.
  */
 static struct grant_refusal
 admit_unknown(const struct terms *terms, struct exchange *exchange,
@@ -439,8 +444,9 @@ admit_unknown(const struct terms *terms, struct exchange *exchange,
 }
 
 /*
- * Clients that were made for a service want some key: where none is needed
- * any word will do, but one of drover's is held to what it may.
+ * Clients written for hosted APIs insist on sending a key.  Where no key is
+ * required, any value is accepted, but a drover key is still checked and
+ * limited.
  */
 int
 callers_admit(struct callers *callers, struct exchange *exchange,

@@ -1,7 +1,6 @@
 /*
- * Who sends a request, what that caller may have, and whether it is too much
- * now: keys, JSON Web Tokens, limits; drover-keys(7).  Shared by all workers:
- * every call may come from any of them.
+ * Authentication, authorization and rate limiting of callers, by API key or
+ * JSON Web Token; see drover-keys(7).  Shared by all workers and thread-safe.
  */
 #ifndef DROVER_ROUTER_CALLER_H
 #define DROVER_ROUTER_CALLER_H
@@ -24,53 +23,66 @@ struct callers;
 struct exchange;
 
 struct caller {
-	char			 name[CALLER_NAME_BYTES]; /* key, "10.0.0.7" */
+	/* Key name or address. */
+	char			 name[CALLER_NAME_BYTES];
 	enum schedule_class	 class;
-	bool			 peer;		/* the router of a node */
-	bool			 manages;	/* models; drover-keys(7) */
-	bool			 local;		/* those of this node alone */
-	bool			 counted;	/* by that router: a key of its
-						   client is looked at only */
-	const struct sockaddr	*address;	/* that of the client */
-	void			*key;		/* of callers; NULL: no key */
+	bool			 peer;		/* another node's router */
+	bool			 manages;	/* may manage models */
+	bool			 local;		/* but only on this node */
+	/* The peer has charged the request; the key is only verified. */
+	bool			 counted;
+	const struct sockaddr	*address;	/* of the client */
+	void			*key; /* private; NULL without a key */
 };
 
-/* -ENOMEM, or 0; then why is "", or a line about tokens that are refused. */
+/*
+ * Returns 0 or -ENOMEM.  On success, why is empty or explains why tokens will
+ * be rejected.
+ */
 int	callers_make(struct callers **callers, const struct config *config,
 	    char why[256]);
 void	callers_free(struct callers *callers);
-/* These three are the main thread's. */
-/* Another configuration.  On an error why is one line: it holds, but tokens
-   are refused. */
+/* The next three functions are for the main thread only. */
+/*
+ * Apply a new configuration.  On error, why holds a one-line message; the
+ * configuration still applies, but tokens are rejected.
+ */
 int	callers_change(struct callers *callers, const struct config *config,
 	    char why[256]);
-/* Whether router.jwks is another file now.  The same, but an error leaves
-   what was before. */
+/*
+ * Reload router.jwks if it has changed.  On error, why holds a message and the
+ * previous keys remain.
+ */
 int	callers_look(struct callers *callers, char why[256]);
-/* The table key, as core.seg has it now.  -ENOMEM: it stays as it was.  Until
-   the first has come keys and tokens are refused with status 503. */
+/*
+ * Load the key table from core.seg.  On -ENOMEM the previous table remains.
+ * Until the first table arrives, keys and tokens are rejected with status 503.
+ */
 int	callers_take(struct callers *callers,
 	    const struct drover_key_row *keys, size_t count, int64_t now_ms);
 
 /*
- * Whether this request may go on: 0, or an HTTP status (401, 429, 503), why,
- * and where time helps in how many seconds it may.  The address of
- * exchange->caller is there already; of a peer everything is.  Who is let in
- * is counted until callers_release(), which is told the tokens of prompt and
- * answer.
+ * Authenticate a request and apply its limits.  Returns 0, or an HTTP status
+ * (401, 429 or 503) with a message in why and, if waiting helps, a delay in
+ * *retry_after_s.  exchange->caller must have its address set, and for a peer
+ * all of its fields.  An admitted request counts against the limits until
+ * callers_release(), which receives the total of prompt and response tokens.
  */
 int	callers_admit(struct callers *callers, struct exchange *exchange,
 	    int64_t now_ms, char why[128], unsigned int *retry_after_s);
-/* Whether that address is one of this machine. */
+/* Check whether an address belongs to this machine. */
 bool	callers_are_here(struct callers *callers,
 	    const struct sockaddr *address);
-/* Whether the key of the caller is for this model. */
+/* Check whether the caller's key allows a model. */
 bool	callers_allow(struct callers *callers, const struct caller *caller,
 	    const char *model);
 void	callers_release(struct callers *callers, struct caller *caller,
 	    unsigned int tokens, int64_t now_ms);
 
-/* One by one, for the table usage, but for the node; false past the last. */
+/*
+ * Fill in one row of the usage table, except for the node.  Returns false past
+ * the last row.
+ */
 bool	callers_usage(struct callers *callers, size_t index,
 	    struct drover_usage_row *row);
 

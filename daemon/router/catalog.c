@@ -44,7 +44,7 @@ catalog_copy(struct catalog *catalog, const struct catalog *from)
 	return -ENOMEM;
 }
 
-/* Room for one more element; false: no memory. */
+/* Make room for one more element.  Returns false if out of memory. */
 static bool
 make_room(void **elements, size_t count, size_t *room, size_t size)
 {
@@ -88,7 +88,7 @@ catalog_add_model(struct catalog *catalog, const struct catalog_model *model)
 	return 0;
 }
 
-/* The same for names that mean the same, from 0 on. */
+/* Number the models from 0, giving equivalent names the same number. */
 static int
 number_names(struct catalog *catalog, uint32_t *count)
 {
@@ -113,8 +113,10 @@ number_names(struct catalog *catalog, uint32_t *count)
 	return error;
 }
 
-/* Sorts the places of models by a number of theirs below keys; those with the
-   same stay in order.  next: room for one more than that. */
+/*
+ * Stable counting sort of model indexes by name or backend number, which must
+ * be less than keys.  next needs keys + 1 elements.
+ */
 static void
 sort_places(const struct catalog *catalog, bool by_name, uint32_t keys,
     const uint32_t *from, uint32_t *to, uint32_t *next)
@@ -132,7 +134,7 @@ sort_places(const struct catalog *catalog, bool by_name, uint32_t keys,
 		    models[from[i]].backend]++] = from[i];
 }
 
-/* By backend, then by name: without comparing each with many others. */
+/* Radix sort by name, then by backend, in linear time. */
 static int
 arrange(struct catalog *catalog, uint32_t names)
 {
@@ -185,15 +187,17 @@ wanted(const struct catalog *catalog, const struct catalog_model *model,
 
 struct cover {
 	const struct catalog	*catalog;
-	unsigned int		 kinds;		/* looked at now */
-	bool			*covered;	/* by number */
-	uint32_t		*added;		/* by a backend, if chosen */
-	/* Backends by what they added once: index + 1, and the next ones; none
-	   adds more than most. */
+	unsigned int		 kinds;		/* of the current pass */
+	bool			*covered;	/* by model number */
+	uint32_t		*added;		/* new models per backend */
+	/*
+	 * A bucket queue of backends, keyed by their last known value of added.
+	 * Links hold an index plus 1.  most is the highest bucket in use.
+	 */
 	uint32_t		*heads, *next;
 	uint32_t		 most;
-	/* The models of each backend, one backend after the other. */
-	size_t			*first;		/* and one more */
+	/* The model indexes, grouped by backend. */
+	size_t			*first; /* start of each group, and the end */
 	uint32_t		*models;
 };
 
@@ -266,7 +270,7 @@ count_added(struct cover *cover)
 	}
 }
 
-/* Nobody adds it any more; those of one name stand together. */
+/* Mark a model as covered.  Models with the same name are adjacent. */
 static void
 cover_model(struct cover *cover, size_t i)
 {
@@ -282,8 +286,10 @@ cover_model(struct cover *cover, size_t i)
 		    &models[i], cover->kinds);
 }
 
-/* The backend that adds most; one that adds less by now is put where it
-   belongs.  Their number: none adds any. */
+/*
+ * Return the backend that adds the most models, moving stale entries to their
+ * correct bucket.  Returns the backend count if none adds any.
+ */
 static size_t
 take_best(struct cover *cover)
 {
@@ -303,7 +309,7 @@ take_best(struct cover *cover)
 	return cover->catalog->backend_count;
 }
 
-/* False: nothing more can be covered. */
+/* Returns false if nothing more can be covered. */
 static bool
 cover_more(struct cover *cover, bool *chosen)
 {
@@ -450,7 +456,7 @@ takes_models(const struct catalog_backend *backend)
 	    !backend->leaves;
 }
 
-/* A transfer may be shown for a moment after the model has come. */
+/* A transfer can remain listed briefly after the model has arrived. */
 static const struct catalog_backend *
 find_coming(const struct catalog *catalog, const char *model, const bool *has)
 {
@@ -467,7 +473,7 @@ find_coming(const struct catalog *catalog, const char *model, const bool *has)
 	return NULL;
 }
 
-/* Of those that lack it, or else of all. */
+/* Prefer backends that lack the model. */
 static const struct catalog_backend *
 find_room(const struct catalog *catalog, const bool *has)
 {

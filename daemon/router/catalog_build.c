@@ -1,4 +1,4 @@
-/* The catalog out of the rows of core.seg. */
+/* Builds the catalog from the tables in core.seg. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -49,7 +49,7 @@ compare_targets(const struct ask_target *target, const char *node,
 	return order != 0 ? order : strcmp(target->backend, backend);
 }
 
-/* The first backend that is not before this one; they are in order. */
+/* Return the index of the first backend that does not sort before this one. */
 static size_t
 find_first(const struct catalog *catalog, const char *node,
     const char *backend)
@@ -67,7 +67,7 @@ find_first(const struct catalog *catalog, const char *node,
 	return low;
 }
 
-/* The next one of a node; NULL: there is no more. */
+/* Return the node's next backend, or NULL after the last. */
 static struct catalog_backend *
 next_of_node(const struct catalog *catalog, const char *node, size_t *i)
 {
@@ -105,7 +105,10 @@ take_device(struct catalog *catalog, const struct drover_device_row *row)
 		backend->free_bytes = row->free;
 }
 
-/* Most often that of the model before; their number: it is not known. */
+/*
+ * Try the previous model's backend first.  Returns the backend count if not
+ * found.
+ */
 static size_t
 find_backend(const struct catalog *catalog, const char *node,
     const char *backend)
@@ -122,7 +125,7 @@ find_backend(const struct catalog *catalog, const char *node,
 	    catalog->backend_count;
 }
 
-/* Of a backend that is not known nothing is kept. */
+/* Models of unknown backends are ignored. */
 static int
 add_model(struct catalog *catalog, struct catalog_model *model,
     const char *name, const char *node, const char *backend)

@@ -34,7 +34,7 @@ chat_answer_fail(struct chat_answer *answer, int status, const char *why)
 	snprintf(answer->error, sizeof(answer->error), "%s", why);
 }
 
-/* error: as servers have it, an object with "message" or a text. */
+/* Servers send an error as a string or as an object with "message". */
 static void
 take_error(struct chat_answer *answer, const json_t *error)
 {
@@ -46,7 +46,10 @@ take_error(struct chat_answer *answer, const json_t *error)
 	    message != NULL && message[0] != '\0' ? message : FAILED);
 }
 
-/* Some number each call anew from 0, others say its name in each piece. */
+/*
+ * Some servers give every call index 0; others repeat the name in each
+ * fragment.
+ */
 static bool
 is_new_call(const struct chat_answer *answer, json_int_t index,
     const char *id, const char *name)
@@ -58,7 +61,7 @@ is_new_call(const struct chat_answer *answer, json_int_t index,
 	    sizeof(answer->call_id) - 1) != 0);
 }
 
-/* Of no length says nothing; NUL is a character, too. */
+/* Empty text is skipped.  NUL counts as a character. */
 static void
 tell(struct chat_answer *answer, const json_t *text,
     void (*event)(void *context, const json_t *text))
@@ -70,7 +73,9 @@ tell(struct chat_answer *answer, const json_t *text,
 		event(answer->context, text);
 }
 
-/* What is thought may stand in it, too; last: it is over. */
+/*
+ * The text may contain inline reasoning.  last is true at the end of the text.
+ */
 static void
 tell_text(struct chat_answer *answer, const json_t *text, bool last)
 {
@@ -126,7 +131,7 @@ take_usage(struct chat_answer *answer, const json_t *usage)
 	    "completion_tokens"));
 }
 
-/* Servers differ in what they call it. */
+/* Servers use different names for the reasoning. */
 static const json_t *
 thinking_of(const json_t *delta)
 {
@@ -164,7 +169,10 @@ take_event(struct chat_answer *answer, const json_t *event)
 	take_usage(answer, json_object_get(event, "usage"));
 }
 
-/* Each event is one line of data; a llama-server of 2024 says "error:". */
+/*
+ * Each event is one data line.  llama-server versions from 2024 send "error:"
+ * lines.
+ */
 static void
 take_line(struct chat_answer *answer, const char *line, size_t length)
 {
@@ -187,7 +195,7 @@ chat_answer_part(struct chat_answer *answer, const char *bytes,
     size_t length)
 {
 	struct json_text *held = &answer->held;
-	/* In what was held there is no end of a line. */
+	/* The buffered bytes contain no newline. */
 	size_t at = held->length, used = 0;
 	const char *end;
 

@@ -1,8 +1,8 @@
 /*
- * Reads what a server answers to POST /v1/chat/completions, as a stream,
- * however its bytes come, and tells what is in it.  Does no I/O.
+ * Incremental parser for a streamed response to POST /v1/chat/completions.  It
+ * reports the contents through callbacks.  Does no I/O.
  *
- * Sources: openai/openai.go of Ollama 0.9.6, tools/server/README.md of
+ * Sources: openai/openai.go in Ollama 0.9.6, and tools/server/README.md in
  * llama.cpp.
  */
 #ifndef DROVER_ROUTER_CHAT_ANSWER_H
@@ -16,15 +16,17 @@
 #include "api/text.h"
 #include "router/thought.h"
 
-/* Of the texts of one answer, and a line that goes on. */
+/* The limit for the text of one response plus an incomplete line. */
 #define CHAT_ANSWER_BYTES_MAX	((size_t)64 << 20)
 
-/* Texts are strings of JSON, never empty: they may have a character 0. */
+/* Text is passed as a non-empty JSON string, which may contain NUL. */
 struct chat_events {
 	void	(*text)(void *context, const json_t *text);
 	void	(*thinking)(void *context, const json_t *text);
-	/* A tool is called; its arguments follow, until something else does.
-	   id may be "". */
+	/*
+	 * Start of a tool call.  Its arguments follow until any other event.
+	 * id may be empty.
+	 */
 	void	(*call)(void *context, const char *id, const char *name);
 	void	(*arguments)(void *context, const json_t *text);
 };
@@ -32,27 +34,27 @@ struct chat_events {
 struct chat_answer {
 	const struct chat_events *events;
 	void		*context;
-	struct json_text held;		/* a line that goes on; an error */
+	struct json_text held;		/* incomplete line or error body */
 	struct thought	 thought;
-	size_t		 bytes;		/* of texts, so far */
-	int		 status;	/* of the error, where there is one */
-	bool		 ended;		/* as it should */
-	bool		 calls;		/* a tool */
-	json_int_t	 call;		/* which, by its index and its id */
+	size_t		 bytes;		/* text so far */
+	int		 status;	/* of the error, if any */
+	bool		 ended;		/* ended normally */
+	bool		 calls;		/* a tool was called */
+	json_int_t	 call;		/* index of the current call */
 	char		 call_id[64];
-	char		 reason[24];	/* why it ended: "stop", "length" */
+	char		 reason[24];	/* finish reason, such as "stop" */
 	json_int_t	 prompt_tokens, cached_tokens, tokens;
-	char		 error[512];	/* "": there is none */
+	char		 error[512];	/* empty if none */
 };
 
-/* Another answer begins.  events and context stay. */
+/* Reset the parser for a new response, keeping events and context. */
 void	chat_answer_begin(struct chat_answer *answer, int status);
-/* False: it is too long, or there is no memory. */
+/* Returns false if the response is too long or memory runs out. */
 bool	chat_answer_part(struct chat_answer *answer, const char *bytes,
 	    size_t length);
-/* It is whole.  One that breaks off has an error then. */
+/* Signal the end of input.  A truncated response sets the error. */
 void	chat_answer_end(struct chat_answer *answer);
-/* It is of no use, whatever it says. */
+/* Mark the response as failed, regardless of its content. */
 void	chat_answer_fail(struct chat_answer *answer, int status,
 	    const char *why);
 void	chat_answer_free(struct chat_answer *answer);

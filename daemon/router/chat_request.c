@@ -20,7 +20,7 @@ chat_begin(struct chat_request *request, const char *model)
 	    request->messages);
 }
 
-/* What was found first is said. */
+/* Only the first error is reported. */
 void
 chat_wrong(struct chat_request *request, const char *why)
 {
@@ -113,7 +113,7 @@ chat_free_content(struct chat_content *content)
 	memset(content, 0, sizeof(*content));
 }
 
-/* A string, or a list where there are pictures. */
+/* Returns a string, or a list if there are images. */
 static json_t *
 take_content(struct chat_content *content)
 {
@@ -221,7 +221,7 @@ chat_choose_tool(struct chat_request *request, const char *name)
 	chat_wrong(request, "tool_choice: tools has no such function");
 }
 
-/* A server that knows no choice shall not call a tool either. */
+/* For "none", remove the tools, since some servers ignore tool_choice. */
 void
 chat_choose(struct chat_request *request, const char *word)
 {

@@ -1,7 +1,7 @@
 /*
- * Requests of other APIs as POST /v1/chat/completions takes them: what both
- * translate_responses_request.c and translate_messages_request.c need.  Does
- * no I/O.
+ * Builds a request for POST /v1/chat/completions from a request in another
+ * API.  Shared by translate_responses_request.c and
+ * translate_messages_request.c.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_CHAT_REQUEST_H
 #define DROVER_ROUTER_CHAT_REQUEST_H
@@ -14,78 +14,83 @@
 #include "api/text.h"
 
 /*
- * Of one message.  Texts become one string where there is no picture: an
- * Ollama of 2025 takes each element of a list for a message of its own.
- * Zeroed where one begins.
+ * The content of one message; zero it before use.  Without images, all text is
+ * joined into one string, because Ollama versions from 2025 treat each list
+ * element as a separate message.
  */
 struct chat_content {
-	struct json_text	 text;	/* since the last picture */
-	json_t			*parts;	/* NULL: there was none */
-	bool			 some;	/* there is a text, if only "" */
-	bool			 ended;	/* it: another begins a line */
+	struct json_text	 text;	/* since the last image */
+	json_t			*parts;	/* NULL if there was no image */
+	bool			 some;	/* has text, even if empty */
+	bool			 ended;	/* the next text starts a new line */
 };
 
-/* What the model has said, until somebody else does, and the tools that it
-   called: one message. */
+/* Consecutive assistant output and tool calls, which form one message. */
 struct chat_turn {
 	struct chat_content	 content;
-	json_t			*calls;		/* NULL: none */
+	json_t			*calls;		/* NULL if none */
 };
 
 struct chat_request {
-	json_t		*to;		/* the request for the server */
-	json_t		*messages;	/* of it */
-	const char	*why;		/* what is wrong, a constant; NULL */
-	/* An Ollama of 2025 forgets what a model called if that message has a
-	   text, too, or another of the model stands before it. */
+	json_t		*to;		/* the translated request */
+	json_t		*messages;	/* its messages */
+	const char	*why;		/* static error message, or NULL */
+	/*
+	 * Ollama versions from 2025 drop the tool calls of a message that also
+	 * has text or that follows another assistant message.
+	 */
 	bool		 ollama;
 };
 
-/* A member of the same meaning. */
+/* Maps a member to its equivalent in the other API. */
 struct chat_member {
 	const char	*from, *to;
 };
 
-/* to: streams, and tells its usage. */
+/* Start a streaming request that asks for usage figures. */
 void	chat_begin(struct chat_request *request, const char *model);
-/* The body to send, or NULL: why says what is wrong. */
+/* Return the body to send, or NULL with the error in request->why. */
 char	*chat_end(struct chat_request *request);
 void	chat_wrong(struct chat_request *request, const char *why);
-/* Those that are not null. */
+/* Copy the members that are present and not null. */
 void	chat_copy(json_t *to, const json_t *from,
 	    const struct chat_member *members, size_t count);
 
-/* text: a string, or there is something wrong.  False: it is none. */
+/* Append text.  Returns false if it is not a string. */
 bool	chat_add_text(struct chat_content *content, const json_t *text);
-/* url is taken; NULL: nothing is added, and false. */
+/* Append an image, taking ownership of url.  Returns false if url is NULL. */
 bool	chat_add_picture(struct chat_content *content, json_t *url);
 void	chat_free_content(struct chat_content *content);
 
-/* The content is taken. */
+/* Add a message, consuming content. */
 void	chat_add_message(struct chat_request *request, const char *role,
 	    struct chat_content *content);
-/* What a tool said to the call of that id, a string. */
+/* Add the result of the tool call with the given id, which is a string. */
 void	chat_add_result(struct chat_request *request, json_t *id,
 	    struct chat_content *content);
-/* Another text of it follows. */
+/* Start another text block in the same turn. */
 void	chat_go_on(struct chat_turn *turn);
-/* The turn is taken, and may be empty. */
+/* Add a turn, which may be empty, and consume it. */
 void	chat_add_turn(struct chat_request *request, struct chat_turn *turn);
-/* Each may be NULL; arguments: text, is taken. */
+/*
+ * Any argument may be NULL.  Takes ownership of arguments, which is a string.
+ */
 void	chat_add_call(json_t *calls, json_t *id, json_t *name,
 	    json_t *arguments);
 
-/* from has "name" and "description", and the schema under that name. */
+/*
+ * Add a tool.  from has "name", "description" and the member named by schema.
+ */
 void	chat_add_tool(struct chat_request *request, const json_t *from,
 	    const char *schema);
-/* name: of the one tool that must be called; its absence is an error. */
+/* Force a call to the named tool.  It is an error if there is no such tool. */
 void	chat_choose_tool(struct chat_request *request, const char *name);
-/* word: auto, none or required. */
+/* Set tool_choice to "auto", "none" or "required". */
 void	chat_choose(struct chat_request *request, const char *word);
-/* Whether a model that can think does: a template may know it. */
+/* Enable or disable reasoning, if the model's template supports that. */
 void	chat_think(struct chat_request *request, bool thinks);
 
-/* A member as text; "" where it is none. */
+/* Return a string member, or "" if it is absent or not a string. */
 const char *chat_word(const json_t *object, const char *name);
 
 #endif

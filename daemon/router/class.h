@@ -1,4 +1,4 @@
-/* The classes of requests as words: "batch", "normal", "urgent". */
+/* The names of the priority classes: "batch", "normal" and "urgent". */
 #ifndef DROVER_ROUTER_CLASS_H
 #define DROVER_ROUTER_CLASS_H
 
@@ -14,7 +14,7 @@ static const char *const class_words[SCHEDULE_CLASSES] = {
 #undef WORD
 };
 
-/* SCHEDULE_CLASSES: it is none of them. */
+/* Returns SCHEDULE_CLASSES for an unknown name. */
 static inline enum schedule_class
 class_find(const char *word)
 {

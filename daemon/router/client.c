@@ -22,7 +22,7 @@
 #define LINE_BYTES_MAX	((size_t)8 << 10)
 #define HEAD_BYTES_MAX	((size_t)32 << 10)
 #define BODY_FIRST	((size_t)16 << 10)
-/* An idle connection is closed so soon where another router is. */
+/* The idle timeout once another router has taken over. */
 #define LEAVE_MS	2000
 /* Interval between checks for dead peers, each of which is a system call. */
 #define PEER_CHECK_MS	2000
@@ -70,7 +70,10 @@ on_refuse(struct httpd_connection *http,
 	exchange_refuse(&request->exchange, refusal->status, refusal->why);
 }
 
-/* No backend reads one either, and would call it no JSON. */
+/*
+ * Backends do not accept compressed bodies either, and would report invalid
+ * JSON.
+ */
 static bool
 is_encoded(const struct request *request)
 {
@@ -83,9 +86,10 @@ is_encoded(const struct request *request)
 }
 
 /*
- * The router of another node passes on what its clients may ask of a backend;
- * the other paths of a backend are for its own machine.  One without a part in
- * the log manages no models: its clients do, with a key that is shown here.
+ * A peer may only forward requests that clients may send to a backend; the
+ * backend's other paths are reserved for its own machine.  A peer that is not
+ * a Raft member may not manage models itself, so its client's key is checked
+ * here.
  */
 static bool
 pass_peer(struct client *client, const char *others)
@@ -107,9 +111,9 @@ pass_peer(struct client *client, const char *others)
 }
 
 /*
- * What the head alone decides, so that nobody is waited for who is refused
- * anyway.  False: it was refused, or the core is asked, and client_read_body()
- * may follow.
+ * Make the checks that need only the head, to avoid waiting for the body of a
+ * request that will be rejected.  Returns false if the request was rejected,
+ * or if the core is being consulted and client_read_body() may follow.
  */
 static bool
 pass_head(struct client *client)
@@ -166,7 +170,7 @@ on_request(struct httpd_connection *http)
 		handle(client);
 }
 
-/* Of who may be anybody no more is taken than the core would read. */
+/* Unauthenticated clients may send no more than the core would accept. */
 static size_t
 body_bytes_max(const struct client *client)
 {
@@ -212,7 +216,10 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 	}
 }
 
-/* Room for so many more bytes and a NUL; all bodies together are bounded. */
+/*
+ * Make room for count more bytes and a NUL.  The total size of all bodies is
+ * limited.
+ */
 static int
 grow_body(struct request *request, size_t count)
 {
@@ -274,7 +281,7 @@ on_ready(struct httpd_connection *http)
 		client_cut(client);
 }
 
-/* The routers of other nodes have nothing to gain by it. */
+/* Peers would gain nothing from HTTP/2. */
 static bool
 on_preface(struct httpd_connection *http, const char *bytes, size_t length)
 {
@@ -285,7 +292,10 @@ on_preface(struct httpd_connection *http, const char *bytes, size_t length)
 	    http2_begin(&worker->http2, http, bytes, length);
 }
 
-/* It may need a connection to a backend, as any other. */
+/*
+ * A stream counts against the connection limit, since it may need a backend
+ * connection.
+ */
 static struct httpd_connection *
 open_stream(struct httpd_connection *session)
 {
@@ -378,7 +388,7 @@ start(struct client *client)
 	struct tls *tls = context == NULL ? NULL : tls_new(context);
 
 	SSL_CTX_free(context);
-	/* Never plain where a certificate was asked for. */
+	/* Never fall back to plain HTTP when TLS is configured. */
 	if (tls == NULL && (context != NULL || client->peer ||
 	    client->worker->config->router.certificate[0] != '\0'))
 		return -ENOTCONN;
@@ -398,7 +408,9 @@ client_accept(struct listener *listener)
 		return;
 	client->worker = worker;
 	client->peer = listener->peers;
-	/* Without a descriptor left all backends would seem to fail. */
+	/*
+	 * Running out of descriptors would make every backend appear to fail.
+	 */
 	if (httpd_accept(&worker->http, &client->http,
 	    (uv_stream_t *)&listener->handle) != 0 ||
 	    worker->http.counters.connections > worker->router->clients_max ||
@@ -414,12 +426,12 @@ client_cut_all(struct worker *worker)
 	struct httpd_connection *http;
 	struct request *request;
 
-	/* Those that are closed leave the list when the loop runs. */
+	/* Closed connections stay in the list until the loop runs. */
 	for (http = worker->http.connections; http != NULL; http = http->next) {
 		request = ((struct client *)http)->request;
 		if (request == NULL || httpd_is_closing(http))
 			continue;
-		/* One that waits is the schedule's. */
+		/* A queued ticket is protected by the scheduler's mutex. */
 		uv_mutex_lock(mutex);
 		snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
 		    "the router ended");
@@ -430,9 +442,10 @@ client_cut_all(struct worker *worker)
 }
 
 /*
- * Its next request may be on its way already, and would be lost: it is
- * answered, and told that it was the last.  Who has been idle for a while
- * has none.
+ * Closing a recently used connection could lose a request that is already in
+ * transit.  Such a request is served, with a response that closes the
+ * connection.  Only connections that have been idle for a while are closed
+ * here.
  */
 static bool
 may_leave(const struct httpd_connection *http, uint64_t now_ms)
@@ -473,7 +486,7 @@ client_sweep(struct worker *worker, bool leaving)
 	struct request *request;
 
 	for (http = worker->http.connections; http != NULL; http = next) {
-		/* Those that are closed go when the loop runs. */
+		/* Closed connections are freed when the loop runs. */
 		next = http->next;
 		request = ((struct client *)http)->request;
 		if (httpd_is_closing(http) || httpd_expire(http, now_ms))

@@ -1,6 +1,6 @@
 /*
- * The connection of a client, or of the router of another node: what it asks
- * for is looked at here, and given to the handler of its endpoint.
+ * Connections from clients and from the routers of other nodes.  Reads each
+ * request and passes it to the handler of its endpoint.
  */
 #ifndef DROVER_ROUTER_CLIENT_H
 #define DROVER_ROUTER_CLIENT_H
@@ -18,33 +18,35 @@ struct request;
 struct worker;
 
 struct client {
-	struct httpd_connection	 http;		/* first */
-	struct request		*request;	/* from the head to its end */
+	struct httpd_connection	 http;		/* must be first */
+	struct request		*request;	/* current request, or NULL */
 	struct worker		*worker;
 	union {
 		struct sockaddr		any;
 		struct sockaddr_in	ip4;
 		struct sockaddr_in6	ip6;
 	}			 address;
-	bool			 peer;		/* the router of a node */
-	bool			 http2;		/* a stream of that */
-	struct identity		*node;		/* of a peer; else NULL */
+	bool			 peer;		/* another node's router */
+	bool			 http2;		/* an HTTP/2 stream */
+	struct identity		*node;		/* NULL unless a peer */
 };
 
-/* Before anybody is accepted: how the worker serves clients. */
+/* Set up the worker's HTTP server.  Call this before accepting connections. */
 void	clients_init(struct worker *worker);
-/* Whoever waits at the listener. */
+/* Accept a pending connection. */
 void	client_accept(struct listener *listener);
-/* The head of its request was found good: the body is read now. */
+/* Start reading the body of a request whose head was accepted. */
 void	client_read_body(struct client *client);
-/* Closed as if cut: what was begun does not look whole.  Either side waits
-   for the other no longer. */
+/*
+ * Abort the connection, so that a partial response does not look complete and
+ * neither side keeps waiting.
+ */
 void	client_cut(struct client *client);
-/* Of a peer: the node may have been removed since its router connected. */
+/* Check that a peer's node still belongs to the cluster. */
 bool	client_is_member(const struct client *client);
-/* The worker ends: what runs is cut off, and told as that. */
+/* Abort all requests when the worker stops, and log them as failed. */
 void	client_cut_all(struct worker *worker);
-/* Time limits; leaving: those that are idle are closed. */
+/* Enforce timeouts.  If leaving is set, also close idle connections. */
 void	client_sweep(struct worker *worker, bool leaving);
 
 #endif

@@ -16,14 +16,14 @@
 #include "shm/clock.h"
 #include "tls/context.h"
 
-#define ASK_MS		5000	/* between two questions */
-#define ASK_AGAIN_MS	1000	/* to one that did not answer well */
+#define ASK_MS		5000	/* polling interval */
+#define ASK_AGAIN_MS	1000	/* interval after a failure */
 #define PATIENCE_MS	5000
 
-/* A cluster, and what only requests to it need. */
+/* A remote cluster and its private state. */
 struct member {
 	struct other_cluster cluster;
-	SSL_CTX		*context;	/* NULL: plain HTTP */
+	SSL_CTX		*context;	/* NULL for plain HTTP */
 	char		(*models)[SCHEDULE_MODEL_BYTES];
 	int64_t		 due_ms;
 	bool		 asked;
@@ -36,7 +36,10 @@ struct clusters {
 	bool		 changed;
 };
 
-/* Who was asked: meanwhile the configuration may be another. */
+/*
+ * Identifies the polled cluster by value, since the configuration may change
+ * meanwhile.
+ */
 struct inquiry {
 	struct clusters	*clusters;
 	char		 name[SCHEDULE_NAME_BYTES];
@@ -53,7 +56,7 @@ clusters_make(struct clusters **clusters)
 	return 0;
 }
 
-/* Under the mutex; NULL: there is none.  url may be NULL. */
+/* Returns NULL if not found.  url may be NULL.  The mutex must be held. */
 static struct member *
 find(const struct clusters *clusters, const char *name, const char *url)
 {
@@ -67,7 +70,7 @@ find(const struct clusters *clusters, const char *name, const char *url)
 	return NULL;
 }
 
-/* The port that is usual for TLS is another than http_url_parse() takes. */
+/* http_url_parse() does not know the default port for HTTPS. */
 static int
 parse(struct other_cluster *cluster)
 {
@@ -95,7 +98,7 @@ begin(struct member *member, const struct config_peer_entry *entry)
 	if (parse(cluster) != 0)
 		log_warnx("the cluster %s: %s is not the address of a router",
 		    entry->name, entry->url);
-	/* A router answers the management API too. */
+	/* A router also serves the management API. */
 	snprintf(cluster->api, sizeof(cluster->api), "%.127s",
 	    entry->api[0] != '\0' || !cluster->secure ? entry->api :
 	    cluster->address.authority);
@@ -107,7 +110,7 @@ begin(struct member *member, const struct config_peer_entry *entry)
 		log_warnx("the cluster %s: %s", entry->name, detail);
 }
 
-/* It is the same cluster: what it had it still has. */
+/* Carry over the state of a cluster that is still configured. */
 static void
 go_on(struct member *member, struct member *former)
 {
@@ -214,7 +217,7 @@ clusters_view_free(struct clusters_view *view)
 	memset(view, 0, sizeof(*view));
 }
 
-/* Under the mutex. */
+/* The mutex must be held. */
 static void
 tell(struct clusters *clusters, struct member *member,
     enum drover_backend_state state, const char *message)
@@ -247,7 +250,7 @@ has_models(const struct member *member, const struct model_list *list)
 	return true;
 }
 
-/* Without memory it has those of before. */
+/* If allocation fails, the previous list remains. */
 static void
 take_models(struct clusters *clusters, struct member *member,
     const struct model_list *list)
@@ -309,7 +312,7 @@ on_answer(void *context, const struct ask_answer *answer)
 	member = find(clusters, inquiry->name, inquiry->url);
 	if (member != NULL) {
 		member->asked = false;
-		/* The table does not have it yet. */
+		/* The routing table does not have the cluster yet. */
 		if (answer->error != -ENOENT)
 			take_answer(clusters, member, answer);
 	}
@@ -317,7 +320,7 @@ on_answer(void *context, const struct ask_answer *answer)
 	free(inquiry);
 }
 
-/* Under the mutex: the next that is to be asked; NULL. */
+/* Return the next cluster that is due, or NULL.  The mutex must be held. */
 static struct inquiry *
 next(struct clusters *clusters, int64_t now_ms)
 {

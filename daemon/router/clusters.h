@@ -1,11 +1,12 @@
 /*
- * Other clusters, the peers of drover.conf(5).  To the schedule each is one
- * more backend of this node, which gets what no other takes: its server is a
- * router there.  Its name has a mark before it, which no backend can have.
+ * Remote clusters, configured as peers in drover.conf(5).  The scheduler
+ * treats each as an extra local backend of last resort, whose server is a
+ * router in that cluster.  Its name starts with a character that no backend
+ * name can have.
  *
- * The first worker asks each now and then which models it has.  The head of a
- * request tells that router that it came from another cluster, so that it goes
- * to no third one, nor back.
+ * The first worker polls each cluster for its models.  A request header tells
+ * the remote router that the request came from another cluster, so that it is
+ * not forwarded again.
  */
 #ifndef DROVER_ROUTER_CLUSTERS_H
 #define DROVER_ROUTER_CLUSTERS_H
@@ -21,7 +22,7 @@
 
 #define CLUSTERS_MAX	16
 #define CLUSTERS_MARK	'@'
-/* How many clusters a request has come through, in lower case too. */
+/* The header that counts the clusters a request has passed through. */
 #define CLUSTERS_HOPS		"Drover-Hops"
 #define CLUSTERS_HOPS_LOWER	"drover-hops"
 
@@ -33,7 +34,7 @@ struct worker;
 struct other_cluster {
 	char			name[SCHEDULE_NAME_BYTES];	/* "@eu" */
 	char			url[128];
-	char			api[128];	/* HOST:PORT; "": none */
+	char			api[128];	/* HOST:PORT, or empty */
 	char			ca[256];
 	struct http_url		address;
 	bool			secure;
@@ -44,29 +45,38 @@ struct other_cluster {
 	size_t			model_count;
 };
 
-/* What is known of them now: their models stand one after the other. */
+/*
+ * A snapshot of the remote clusters.  models holds their models in the same
+ * order.
+ */
 struct clusters_view {
 	struct other_cluster	clusters[CLUSTERS_MAX];
 	size_t		count, model_count;
 	char		(*models)[SCHEDULE_MODEL_BYTES];
 };
 
-/* -ENOMEM. */
+/* Returns 0 or -ENOMEM. */
 int	clusters_make(struct clusters **clusters);
-/* Those of another configuration; what is known of one stays.  -ENOMEM: so does
-   all. */
+/*
+ * Apply a new configuration, keeping the state of unchanged clusters.  On
+ * -ENOMEM nothing changes.
+ */
 int	clusters_change(struct clusters *clusters,
 	    const struct config *config);
-/* Whether another view would differ from the last. */
+/* Check whether anything has changed since the last call. */
 bool	clusters_changed(struct clusters *clusters);
-/* To be freed with clusters_view_free().  -ENOMEM: it is empty. */
+/*
+ * Take a snapshot; free it with clusters_view_free().  On -ENOMEM it is empty.
+ */
 int	clusters_view(struct clusters *clusters, struct clusters_view *view);
 void	clusters_view_free(struct clusters_view *view);
 
-/* Asks those whose time has come; for one worker alone. */
+/* Poll the clusters that are due.  Only one worker may call this. */
 void	clusters_ask(struct worker *worker);
-/* From any thread: to its router, which must prove to be that; NULL: it cannot
-   be made. */
+/*
+ * Create a TLS session that verifies the cluster's router.  Returns NULL on
+ * failure.  Thread-safe.
+ */
 struct tls *clusters_session(struct clusters *clusters, const char *name);
 
 #endif

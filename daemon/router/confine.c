@@ -10,7 +10,7 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 
-/* Sanitizers run a program to name what they found. */
+/* Sanitizers run an external program to symbolize their reports. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #undef ARCHITECTURE
 #elif defined(__x86_64__)
@@ -25,7 +25,7 @@
 	    offsetof(struct seccomp_data, member))
 #define REFUSE								\
 	BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM)
-/* Else the next one is looked at. */
+/* Deny one system call, or fall through to the next check. */
 #define WITHOUT(name)							\
 	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##name, 0, 1), REFUSE
 
@@ -33,12 +33,12 @@ int
 confine(void)
 {
 	static struct sock_filter filter[] = {
-		/* Numbers mean other calls to other kinds of programs. */
+		/* System call numbers differ between ABIs. */
 		LOAD(arch),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCHITECTURE, 1, 0),
 		REFUSE,
 		LOAD(nr),
-		/* Those of x32, which are the same calls once more. */
+		/* The x32 ABI offers the same calls under other numbers. */
 		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 0x40000000, 0, 1),
 		REFUSE,
 		WITHOUT(execve), WITHOUT(execveat),
@@ -54,7 +54,10 @@ confine(void)
 	const struct sock_fprog program = {
 		sizeof(filter) / sizeof(filter[0]), filter };
 
-	/* Without the flag some kernels make all of the process slower. */
+	/*
+	 * Without SPEC_ALLOW, some kernels enable mitigations that slow down
+	 * the process.
+	 */
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
 	    syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER,
 	    SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program) != 0)

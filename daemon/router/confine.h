@@ -1,14 +1,15 @@
 /*
- * System calls that the router never makes, and that are of use to who has
- * taken it over: to run programs, to look into other processes, and the rarely
- * used parts of the kernel in which faults are found.
+ * A seccomp filter for system calls that the router never makes but an
+ * attacker could use: running programs, inspecting other processes, and rarely
+ * used kernel interfaces with a history of vulnerabilities.
  */
 #ifndef DROVER_ROUTER_CONFINE_H
 #define DROVER_ROUTER_CONFINE_H
 
 /*
- * From now on they fail with EPERM, in this thread and in those that it makes.
- * A negative errno: the kernel, or this kind of machine, has no such filter.
+ * Make these calls fail with EPERM in this thread and in threads that it
+ * creates.  Returns a negative errno if the kernel or architecture does not
+ * support the filter.
  */
 int	confine(void);
 

@@ -3,7 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* 0: it says none; -1: what the server is to explain. */
+/*
+ * Returns 0 if num_ctx is absent, or -1 if it is invalid, which is left for
+ * the server to report.
+ */
 static long
 asked(struct json_part options)
 {
@@ -43,7 +46,7 @@ change(struct json_part options, unsigned int tokens,
 	return true;
 }
 
-/* 0: as it is. */
+/* Return the size to set, or 0 to leave the request unchanged. */
 static unsigned int
 right(const struct context *context, long tokens)
 {

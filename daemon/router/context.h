@@ -1,7 +1,7 @@
 /*
- * With what context an Ollama is asked for an answer.  It loads a model again
- * for each request that wants another one than it has, so who wants less than
- * is there gets what is there.  Does no I/O.
+ * Chooses the context size (num_ctx) for a request to Ollama.  Ollama reloads
+ * a model whenever a request asks for a different size, so a request for less
+ * than the loaded size is raised to that size.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_CONTEXT_H
 #define DROVER_ROUTER_CONTEXT_H
@@ -12,18 +12,18 @@
 
 #define CONTEXT_TEXT_BYTES	48
 
-/* Tokens; 0: not known, or none. */
+/* Context sizes in tokens; 0 means unknown or not set. */
 struct context {
-	unsigned int	loaded;		/* the model is, with that */
-	unsigned int	fixed;		/* for all requests, by routes */
-	unsigned int	plain;		/* it would be, for who says none */
-	bool		says_none;	/* told: the request does not */
+	unsigned int	loaded;		/* of the loaded model */
+	unsigned int	fixed;		/* set by the route */
+	unsigned int	plain;		/* the server's default */
+	bool		says_none;	/* output: the request sets no size */
 };
 
 /*
- * Makes a request of Ollama's own API ask for the right one, with the least
- * change; text holds it as long as the patch is used.  False: it is right as
- * it is.
+ * Build the smallest patch that gives a native Ollama request the right
+ * context size.  text must stay valid while the patch is in use.  Returns
+ * false if no change is needed.
  */
 bool	context_set(struct context *context, struct json_part body,
 	    char text[CONTEXT_TEXT_BYTES], struct json_patch *patch);

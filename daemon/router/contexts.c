@@ -13,7 +13,10 @@
 #include "tls/context.h"
 
 #define MISSING	0
-/* Unlike any files: what is there, or is not, is news. */
+/*
+ * Differs from the fingerprint of any files, present or missing, and so forces
+ * a reload.
+ */
 #define UNSEEN	UINT64_MAX
 
 static uint64_t
@@ -23,9 +26,9 @@ mix(uint64_t mark, uint64_t more)
 }
 
 /*
- * Another number when either file is another, or was written.  Its time alone
- * does not tell: a renewed pair may have one time, or an old one, and is put in
- * its place file by file.
+ * Return a fingerprint that changes when either file is replaced or written.
+ * The modification time is not enough: a renewed pair may have equal or old
+ * times, and its files are replaced one by one.
  */
 static uint64_t
 changed(const char *one, const char *other)
@@ -45,7 +48,7 @@ changed(const char *one, const char *other)
 	return mark;
 }
 
-/* The same of all certificates for clients. */
+/* Return a combined fingerprint of all client-facing certificates. */
 static uint64_t
 changed_for_clients(const struct config *config)
 {
@@ -58,7 +61,7 @@ changed_for_clients(const struct config *config)
 	return mark;
 }
 
-/* False: it is as it was. */
+/* Store the fingerprint, and return true if it has changed. */
 static bool
 is_news(uint64_t *made, uint64_t now)
 {
@@ -133,7 +136,10 @@ make_for_clients(const struct config *config, char detail[TLS_DETAIL_BYTES])
 	return context;
 }
 
-/* One that cannot be read is told, and the former stay. */
+/*
+ * If a certificate cannot be loaded, log the error and keep the previous
+ * context.
+ */
 static void
 look_at_clients(struct router *router)
 {

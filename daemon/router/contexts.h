@@ -1,7 +1,7 @@
 /*
- * The certificates of the router: that of router.certificate for clients,
- * and that of the cluster for the routers of other nodes.  They are made
- * again when a file has changed; connections that stand go on.
+ * The router's TLS contexts: one with router.certificate for clients, and one
+ * with the cluster certificate for peers.  They are rebuilt when a file
+ * changes, without affecting established connections.
  */
 #ifndef DROVER_ROUTER_CONTEXTS_H
 #define DROVER_ROUTER_CONTEXTS_H
@@ -17,19 +17,19 @@ struct router;
 
 struct router_contexts {
 	uv_mutex_t	 mutex;
-	SSL_CTX *_Atomic clients;	/* NULL: plain HTTP */
-	SSL_CTX *_Atomic peers;		/* NULL: in no cluster */
-	/* Of their files, when they were made. */
+	SSL_CTX *_Atomic clients;	/* NULL for plain HTTP */
+	SSL_CTX *_Atomic peers;		/* NULL if not in a cluster */
+	/* Fingerprints of the files from which the contexts were built. */
 	uint64_t	 clients_made, peers_made;
-	struct tls_known known;		/* who the peers are */
+	struct tls_known known;		/* recognizes peers */
 };
 
 void	contexts_init(struct router *router);
-/* Looks for files that have changed. */
+/* Rebuild the contexts whose files have changed. */
 void	contexts_look(struct router *router);
-/* Another configuration counts, which may list other files. */
+/* Apply a new configuration, which may name different files. */
 void	contexts_change(struct router *router);
-/* With a reference of its own; NULL: there is none. */
+/* Return a new reference to a context, or NULL if there is none. */
 SSL_CTX	*contexts_take(struct router_contexts *contexts,
 	    SSL_CTX *_Atomic const *context);
 

@@ -1,7 +1,7 @@
 /*
- * The management API, passed on to the core of this node: over a socket where
- * the caller is nobody until the request brings a token.  One connection for
- * each request: none is ever sent twice.
+ * Proxies the management API to the local core, over a socket on which the
+ * caller is anonymous unless the request carries a token.  Each request uses a
+ * new connection, so that none is ever sent twice.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,19 +21,19 @@
 #include "router/worker.h"
 #include "rules/reply.h"
 
-/* Whoever waits for events waits for API_WAIT_SECONDS_MAX. */
+/* A long poll for events can last API_WAIT_SECONDS_MAX. */
 #define PATIENCE_MS	((uint64_t)(API_WAIT_SECONDS_MAX + 30) * 1000)
 #define ANSWER_BYTES_MAX ((size_t)512 << 20)
 
 struct passing {
-	uv_timer_t	 timer;		/* first */
+	uv_timer_t	 timer;		/* must be first */
 	struct exchange	*exchange;
-	struct upstream_request	*outgoing;	/* NULL: none runs */
+	struct upstream_request	*outgoing;	/* NULL if not running */
 	char		*body;
 	size_t		 bytes, room;
 	int		 status;
 	char		 type[READER_TYPE_BYTES];
-	core_answer	*answer;	/* NULL: it is the client's */
+	core_answer	*answer;	/* NULL to relay to the client */
 };
 
 static void
@@ -77,7 +77,7 @@ on_patience(uv_timer_t *timer)
 	fail((struct passing *)timer, 504, "the core does not answer");
 }
 
-/* "name: value" CR LF, as they came. */
+/* Pass on a header line if it is one of the allowed headers. */
 static void
 add_line(struct exchange *exchange, const char *line, size_t length)
 {
@@ -109,7 +109,7 @@ on_head(void *context, const struct reader_head *head)
 		next = memmem(line, (size_t)(end - line), "\r\n", 2);
 		if (next == NULL)
 			break;
-		/* What was asked for the client alone is no answer to it. */
+		/* The headers of an internal query are not for the client. */
 		if (passing->answer != NULL && head->status == 200)
 			break;
 		add_line(passing->exchange, line, (size_t)(next - line));
@@ -123,7 +123,7 @@ on_part(void *context, const char *bytes, size_t length)
 	size_t room = passing->room == 0 ? 16384 : passing->room;
 	char *grown;
 
-	/* One that was stopped is told no more of what is there. */
+	/* Discard data that arrives after the request was stopped. */
 	if (passing->outgoing == NULL)
 		return;
 	while (room < passing->bytes + length)
@@ -148,7 +148,7 @@ on_done(void *context)
 	char *body = passing->body;
 
 	passing->outgoing = NULL;
-	/* Its memory goes when the loop runs. */
+	/* The memory is freed later by the loop. */
 	stop(passing);
 	if (passing->answer != NULL) {
 		passing->answer(exchange, passing->status, body,
@@ -194,7 +194,7 @@ upstream_to_core(const struct router *router, struct upstream *upstream)
 	upstream->here = true;
 }
 
-/* Nothing that a client says of itself goes on, but for its token. */
+/* Forward no header that identifies the client, except for its token. */
 static void
 add_headers(struct exchange *exchange, struct lines *lines)
 {
@@ -229,7 +229,10 @@ begin_head(struct exchange *exchange, struct lines *lines,
 	lines_header(lines, "Drover-From", from);
 }
 
-/* What is in lines, with the body where it is the client's request. */
+/*
+ * Send the head in lines.  The body is included when proxying the client's own
+ * request.
+ */
 static void
 start(struct exchange *exchange, const struct lines *lines,
     core_answer *answer)
@@ -268,7 +271,7 @@ answer_core(struct exchange *exchange)
 	struct lines lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
-	/* The engine leaves the body out where HEAD was asked. */
+	/* The HTTP server omits the body for a HEAD request. */
 	begin_head(exchange, &lines, strcmp(exchange->method, "HEAD") == 0 ?
 	    "GET" : exchange->method, request_of(exchange)->target);
 	add_headers(exchange, &lines);

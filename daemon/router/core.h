@@ -1,4 +1,4 @@
-/* What a handler asks the core of this node for its client. */
+/* Requests that a handler sends to the local core on behalf of its client. */
 #ifndef DROVER_ROUTER_CORE_H
 #define DROVER_ROUTER_CORE_H
 
@@ -9,24 +9,27 @@
 
 struct exchange;
 
-/* body is no string, and valid until it returns. */
+/* body is not NUL-terminated, and is valid only during the call. */
 typedef void	core_answer(struct exchange *exchange, int status,
 		    const char *body, size_t length);
 
 /*
- * GET path, as who has that token, a word of plain characters.  answer is
- * called once, unless the client leaves; where the core cannot be asked the
- * exchange is refused instead.
+ * Send GET path with the given token, which must not need escaping.  answer is
+ * called once unless the client leaves.  If the core is unreachable, the
+ * request is rejected instead.
  */
 void	core_ask(struct exchange *exchange, const char *path,
 	    const char *token, core_answer *answer);
 
-/* What to ask with: of Authorization, or else what other begins with. */
+/*
+ * Extract the token from the Authorization header, or else from the start of
+ * other.
+ */
 void	core_token(const struct exchange *exchange, const char *other,
 	    char token[API_TOKEN_BYTES_MAX]);
 /*
- * What the answer to GET /api/v1/version says of who asked: the role, and
- * the name of the account.  Less than ROLE_VIEWER: the token is not valid.
+ * Parse a response to GET /api/v1/version.  Stores the account name and
+ * returns the role, which is less than ROLE_VIEWER if the token is invalid.
  */
 int	core_caller(int status, const char *body, size_t length,
 	    char name[CALLER_NAME_BYTES]);

@@ -56,7 +56,7 @@ core_image_clear(struct core_image *image)
 	map_free(&image->by_route);
 }
 
-/* Of a row that is named by up to three columns; the others are "". */
+/* Hash a key of up to three columns; pass "" for unused ones. */
 static uint64_t
 key_of(const char *node, const char *backend, const char *model)
 {
@@ -65,8 +65,10 @@ key_of(const char *node, const char *backend, const char *model)
 	    name_hash(model, strlen(model)));
 }
 
-/* In a cluster of thousands of nodes to look through all rows for each of
-   them would take longer than they are true. */
+/*
+ * With thousands of nodes, linear searches would take longer than the update
+ * interval.
+ */
 static int
 make_index(struct core_image *image)
 {

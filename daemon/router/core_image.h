@@ -1,6 +1,6 @@
 /*
- * What core.seg shows at one moment: the rows that a router needs, and those
- * of them that are looked for by their names.  Of the main thread.
+ * A consistent copy of the core.seg tables that the router needs, with indexes
+ * by name.  Main thread only.
  */
 #ifndef DROVER_ROUTER_CORE_IMAGE_H
 #define DROVER_ROUTER_CORE_IMAGE_H
@@ -13,7 +13,7 @@
 #include "schedule/map.h"
 #include "shm/table_rows.h"
 
-/* Zero it before its first use. */
+/* Zero it before use. */
 struct core_image {
 	struct table_rows	nodes, backends, models, routes, keys,
 				devices, transfers, faults, members;
@@ -21,19 +21,19 @@ struct core_image {
 	uint64_t		version;
 };
 
-/* For each segment that is read. */
+/* Call this for each newly attached segment. */
 int	core_image_bind(struct core_image *image,
 	    const struct drover_segment *segment);
 /*
- * 1; 0: that version is there still, and nothing was read; -EAGAIN: it was
- * written over all the time; -ENOMEM.
+ * Returns 1 after reading a new version, 0 if version is still current,
+ * -EAGAIN if concurrent writes prevented a consistent read, or -ENOMEM.
  */
 int	core_image_read(struct core_image *image,
 	    const struct drover_segment *segment, uint64_t version);
-/* Drops the rows. */
+/* Free the rows and indexes. */
 void	core_image_clear(struct core_image *image);
 
-/* NULL: there is none. */
+/* Each lookup returns NULL if there is no such row. */
 const struct drover_node_row *core_image_node(const struct core_image *image,
 	    const char *name);
 const struct drover_backend_row *core_image_backend(

@@ -5,7 +5,7 @@
 #include "router/endpoint.h"
 #include "router/origin.h"
 
-/* Those of Ollama. */
+/* The same as Ollama's. */
 #define METHODS	"GET,POST,PUT,PATCH,DELETE,HEAD,OPTIONS"
 #define HEADERS	"Authorization,Content-Type,User-Agent,Accept,"		\
 	"X-Requested-With"
@@ -13,8 +13,8 @@
 	"Drover-Backend, Drover-Reply, Drover-Cache, Drover-Parts"
 
 /*
- * The browser sends credentials of its own only to whom router.origins names:
- * what a person may do here, any page that a pattern lets in could do then.
+ * Allow credentials only for origins that router.origins lists exactly.
+ * Otherwise any page that matches a pattern could act with the user's rights.
  */
 static void
 add_leave(struct exchange *exchange, const char *origins, const char *origin,
@@ -28,8 +28,10 @@ add_leave(struct exchange *exchange, const char *origins, const char *origin,
 	exchange_add(exchange, "Access-Control-Expose-Headers", EXPOSED);
 }
 
-/* What it wants to send is sent back, where that is a list of names: each SDK
-   has headers of its own, such as X-Stainless-Lang. */
+/*
+ * Echo the requested headers if they form a valid list, because each SDK has
+ * its own, such as X-Stainless-Lang.
+ */
 static void
 answer_preflight(struct exchange *exchange)
 {
@@ -46,8 +48,10 @@ answer_preflight(struct exchange *exchange)
 	exchange_answer(exchange, 204, "", NULL, 0);
 }
 
-/* The management API is drover's alone: Ollama lets nobody in there.  asked:
-   the method that a preflight is about, or that of the request. */
+/*
+ * Ollama's default origins do not extend to drover's management API.  asked is
+ * the request's method, or the one that a preflight asks about.
+ */
 static bool
 is_for_local(const struct exchange *exchange, const char *asked)
 {
@@ -68,8 +72,10 @@ cors_pass(struct exchange *exchange, const char *origins)
 	bool options = strcmp(exchange->method, "OPTIONS") == 0;
 	enum origin_page page;
 
-	/* A cache, which has answers to GET alone, must not give that for one
-	   origin to another. */
+	/*
+	 * Caches store only GET responses, and must not share them between
+	 * origins.
+	 */
 	if (strcmp(origins, "*") != 0 && (origin[0] != '\0' ||
 	    exchange->method[0] == 'G'))
 		exchange_add(exchange, "Vary", "Origin");

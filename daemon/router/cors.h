@@ -1,5 +1,5 @@
 /*
- * Pages of other origins in a browser (CORS, https://fetch.spec.whatwg.org).
+ * Cross-origin resource sharing (CORS, https://fetch.spec.whatwg.org).
  */
 #ifndef DROVER_ROUTER_CORS_H
 #define DROVER_ROUTER_CORS_H
@@ -9,10 +9,9 @@
 struct exchange;
 
 /*
- * Before anything else is done for a request; origins: router.origins.
- * False: it is answered, be it that a browser asked what it may, or that the
- * page may not: a simple request needs no leave of the browser's, and would
- * act here all the same.
+ * Apply router.origins before any other processing.  Returns false if a
+ * response was sent, either to a preflight or to reject the origin.  Rejecting
+ * is necessary because browsers send simple requests without a preflight.
  */
 bool	cors_pass(struct exchange *exchange, const char *origins);
 

@@ -11,11 +11,14 @@
 
 #define MAGIC		"GGUF"
 #define READ_BYTES	((size_t)1 << 20)
-/* In one turn: the threads are for all, and a router that ends waits for it. */
+/*
+ * Reads per job.  The thread pool is shared, and shutdown waits for a running
+ * job.
+ */
 #define TURN_READS	32
 
 struct digest_job {
-	uv_work_t		 work;		/* first */
+	uv_work_t		 work;		/* must be first */
 	struct digests		*digests;
 	struct file_digest	 result;
 	EVP_MD_CTX		*sum;
@@ -37,7 +40,7 @@ is_over(const struct digest_job *job)
 	return job->result.error != 0 || job->at >= job->result.status.st_size;
 }
 
-/* A backend may name any file: what is no model is given to nobody. */
+/* A backend can name any file, so serve only files that are models. */
 static int
 read_more(struct digest_job *job)
 {

@@ -1,8 +1,7 @@
 /*
- * The digests of the GGUF files of llama-servers, which have none in their
- * names.  A file is read through when it is first asked for, one at a time and
- * beside the loop, and again when it has changed.  Every call may come from any
- * worker.
+ * Computes the digests of llama-server GGUF files, whose names do not contain
+ * one.  A file is hashed on first use and again after it changes, in the
+ * thread pool and one file at a time.  Thread-safe.
  */
 #ifndef DROVER_ROUTER_DIGESTS_H
 #define DROVER_ROUTER_DIGESTS_H
@@ -16,7 +15,7 @@
 
 #include "router/store_path.h"
 
-/* The one that was read first makes room. */
+/* When the table is full, the oldest entry is replaced. */
 #define DIGESTS_MAX	64
 
 struct file_digest {
@@ -28,15 +27,15 @@ struct file_digest {
 struct digests {
 	uv_mutex_t		mutex;
 	struct file_digest	known[DIGESTS_MAX];
-	size_t			count;		/* that were ever read */
+	size_t			count;		/* total files hashed */
 	bool			reads;
 };
 
 int	digests_init(struct digests *digests);
 /*
- * Of that open file, which stays the caller's.  -EAGAIN: ask again, it or
- * another is being read; -EBADMSG: it is no GGUF file; or why it was not read,
- * which is told once.
+ * Get the digest of an open file, which the caller still owns.  Returns 0,
+ * -EAGAIN while this or another file is being hashed, -EBADMSG if it is not a
+ * GGUF file, or a read error.  An error is reported only once.
  */
 int	digests_find(struct digests *digests, uv_loop_t *loop, int file,
 	    char digest[STORE_DIGEST_BYTES]);

@@ -88,7 +88,10 @@ dispatch_make(struct dispatch *dispatch, const char *node,
 	return dispatch_configure(dispatch, node, config);
 }
 
-/* Under the mutex: who may go now is given to its worker. */
+/*
+ * Hand the requests that can proceed to their workers.  The mutex must be
+ * held.
+ */
 static void
 hand_out(struct dispatch *dispatch, int64_t now_ms)
 {
@@ -104,7 +107,7 @@ hand_out(struct dispatch *dispatch, int64_t now_ms)
 	}
 }
 
-/* Under the mutex: one that leaves is not woken any more. */
+/* Cancel a pending wake-up.  The mutex must be held. */
 static void
 take_back(struct forward *forward)
 {
@@ -124,7 +127,10 @@ on_due(uv_timer_t *timer)
 	dispatch_due(timer->data);
 }
 
-/* The schedule is looked at again when it says so, by who called it last. */
+/*
+ * The worker that last called the scheduler sets the timer for its next
+ * deadline.
+ */
 static void
 arm(struct worker *worker, int64_t wake_ms, int64_t now_ms)
 {
@@ -134,7 +140,7 @@ arm(struct worker *worker, int64_t wake_ms, int64_t now_ms)
 	if (wake_ms == INT64_MAX || (uv_is_active((uv_handle_t *)&worker->due)
 	    && uv_timer_get_due_in(&worker->due) <= delay_ms))
 		return;
-	/* The clock of the loop may be behind. */
+	/* The loop's cached time may be stale. */
 	uv_update_time(&worker->loop);
 	uv_timer_start(&worker->due, on_due, delay_ms, 0);
 }
@@ -184,7 +190,7 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 	int64_t now_ms;
 	int error;
 
-	/* Each request looks for one. */
+	/* Sort for the binary search that every request makes. */
 	qsort(upstreams, table->upstream_count, sizeof(upstreams[0]),
 	    compare_upstreams);
 	uv_mutex_lock(&dispatch->mutex);
@@ -305,7 +311,9 @@ dispatch_member(struct dispatch *dispatch, struct upstream *upstream)
 
 	uv_mutex_lock(&dispatch->mutex);
 	count = dispatch->node_count;
-	/* Another one each time: not each may be reached from here. */
+	/*
+	 * Start at a varying node, because some may be unreachable from here.
+	 */
 	first = (size_t)dispatch_now_ms();
 	for (i = 0; i < count && member.address_count == 0; i++) {
 		node = &dispatch->nodes[(first + i) % count];
@@ -323,7 +331,7 @@ dispatch_member(struct dispatch *dispatch, struct upstream *upstream)
 	return member.address_count > 0;
 }
 
-/* Under the mutex. */
+/* The mutex must be held. */
 static const struct upstream *
 find(const struct dispatch *dispatch, const char *node, const char *backend)
 {
@@ -422,7 +430,10 @@ dispatch_ask(struct forward *forward)
 	return state;
 }
 
-/* What the schedule learns of an answer; it is not told with each token. */
+/*
+ * Copy the response's progress to the ticket.  This is not done for every
+ * token.
+ */
 static void
 tell_answer(struct forward *forward)
 {
@@ -533,7 +544,9 @@ dispatch_hedge(struct forward *first, struct forward *second)
 	return runs;
 }
 
-/* Why a backend was given up, for the log; who asked knows the others. */
+/*
+ * Log why a backend was abandoned.  The client sees the other outcomes itself.
+ */
 static void
 log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 {

@@ -1,7 +1,7 @@
 /*
- * The schedule as the workers share it: one short mutex around it, and
- * around where backends are.  Who waited and may go is handed to its worker,
- * which is woken for it.
+ * Shares the scheduler and the backend addresses between workers, under one
+ * briefly held mutex.  When a queued request can proceed, it is handed to its
+ * worker, which is woken up.
  */
 #ifndef DROVER_ROUTER_DISPATCH_H
 #define DROVER_ROUTER_DISPATCH_H
@@ -25,31 +25,32 @@ struct config;
 struct forward;
 struct worker;
 
-/* Where a request for a backend goes next: to it, or to the router of its
-   node. */
+/* The next hop for a backend: the backend itself, or the router on its node. */
 struct upstream {
 	char			node[SCHEDULE_NAME_BYTES];
 	char			backend[SCHEDULE_NAME_BYTES];
 	char			authority[HOP_AUTHORITY_BYTES];
 	struct sockaddr_storage	addresses[HOP_ADDRESSES_MAX];
 	unsigned int		address_count;
-	int64_t			resolved_ms;	/* where they are of a name */
+	int64_t			resolved_ms;	/* when the name was resolved */
 	bool			here;
-	bool			abroad;		/* in another cluster */
-	bool			secure;		/* that over TLS */
+	bool			abroad;		/* in a remote cluster */
+	bool			secure;		/* remote cluster uses TLS */
 	unsigned int		kind;		/* SCHEDULE_OLLAMA ... */
-	enum drover_backend_kind server;	/* what it is */
-	int64_t			moved_ms;	/* tokens were seen last */
+	enum drover_backend_kind server;	/* the exact kind */
+	int64_t			moved_ms; /* when it last produced tokens */
 };
 
-/* A node of the cluster, and what its certificate has; 0 and "": not known. */
+/*
+ * A cluster node and the identity in its certificate.  0 and "" mean unknown.
+ */
 struct router_node {
 	char	name[SCHEDULE_NAME_BYTES];
 	int64_t	number;
 	char	key[IDENTITY_FINGERPRINT_BYTES];
-	char	router[HOP_AUTHORITY_BYTES];	/* where it answers others */
+	char	router[HOP_AUTHORITY_BYTES];	/* address for peers */
 	bool	up;
-	bool	plain;		/* without a part in the log */
+	bool	plain;		/* not a Raft member */
 	bool	down;		/* a suspect node is neither up nor down */
 };
 
@@ -63,7 +64,10 @@ struct dispatch {
 	_Atomic int64_t	 load_error_ms;	/* of the latest load error; 0 */
 };
 
-/* Of schedule_table(); upstreams and nodes are taken. */
+/*
+ * The input for schedule_table().  dispatch_table() takes ownership of
+ * upstreams and nodes.
+ */
 struct dispatch_table {
 	struct upstream			*upstreams;
 	size_t				 upstream_count;
@@ -75,41 +79,57 @@ struct dispatch_table {
 	size_t				 model_count;
 };
 
-/* node: the name of this one.  -ENOMEM. */
+/* node is the local node's name.  Returns 0 or -ENOMEM. */
 int	dispatch_make(struct dispatch *dispatch, const char *node,
 	    const struct config *config);
-/* Other options; what runs and waits goes on.  -ENOMEM: with those before. */
+/*
+ * Apply new options without affecting current requests.  On -ENOMEM the old
+ * options remain.
+ */
 int	dispatch_configure(struct dispatch *dispatch, const char *node,
 	    const struct config *config);
-/* -ENOMEM: what was before stays. */
+/* Install a new table.  On -ENOMEM the old table remains. */
 int	dispatch_table(struct dispatch *dispatch,
 	    const struct dispatch_table *table);
 
-/* False: no such backend is known. */
+/* Look up the next hop for a backend.  Returns false if it is unknown. */
 bool	dispatch_upstream(struct dispatch *dispatch, const char *node,
 	    const char *backend, struct upstream *upstream);
 
-/* Is it a node of the cluster today, and its own key? */
+/*
+ * Check that an identity belongs to a current node, and that its key matches
+ * if one is known.
+ */
 bool	dispatch_knows(struct dispatch *dispatch,
 	    const struct identity *identity);
-/* And by that very key?  As struct tls_known has it. */
+/*
+ * Like dispatch_knows(), but the key must be known.  A callback for struct
+ * tls_known.
+ */
 bool	dispatch_is_known(void *dispatch, const struct identity *identity);
 /*
- * Has that node no part in the log?  Then what it says of who asks it is not
- * taken for true, see drover-keys(7).  False too while nodes are not known by
- * their keys, as before the upgrade of them all.
+ * Check whether a node is not a Raft member, in which case its claims about
+ * callers are not trusted; see drover-keys(7).  Also returns false while node
+ * keys are unknown, as is the case until all nodes have been upgraded.
  */
 bool	dispatch_is_plain(struct dispatch *dispatch, const char *node);
 /* Check whether the cluster has marked a node down. */
 bool	dispatch_is_down(struct dispatch *dispatch, const char *node);
-/* The router of a node that has a part in it.  False: none is known, and
-   upstream stays as it was. */
+/*
+ * Point upstream at the router of a Raft member.  Returns false, leaving
+ * upstream unchanged, if none is known.
+ */
 bool	dispatch_member(struct dispatch *dispatch, struct upstream *upstream);
-/* Who waited too long is told, also while nobody calls, and who waits gets its
-   place in the queue. */
+/*
+ * Expire queued requests even when there is no traffic, and update their queue
+ * positions.
+ */
 void	dispatch_tick(struct dispatch *dispatch);
 
-/* How many go before one that waits; -1: not known, or it does not. */
+/*
+ * Return the number of requests ahead in the queue, or -1 if unknown or not
+ * queued.
+ */
 int64_t	dispatch_ahead(struct forward *forward);
 
 /* As schedule_admit(). */
@@ -124,16 +144,21 @@ unsigned int dispatch_usable_kinds(struct dispatch *dispatch,
 size_t	dispatch_takers(struct dispatch *dispatch, const char *model,
 	    unsigned int kinds);
 
-/* The calls of schedule.h, for the ticket of a forward and its worker. */
+/*
+ * Locked wrappers for the functions of schedule.h that act on a forward's
+ * ticket.
+ */
 enum ticket_state dispatch_ask(struct forward *forward);
 void	dispatch_began(struct forward *forward);
-/* As ticket_is_lost() and ticket_hangs(), and how it is to be ended then;
-   began: ticket_goes_on() instead, and false. */
+/*
+ * Apply ticket_is_lost() and ticket_hangs(), and store the outcome to report.
+ * If began is set, call ticket_goes_on() instead and return false.
+ */
 bool	dispatch_is_lost(struct forward *forward, bool began,
 	    enum ticket_outcome *outcome);
 /* As ticket_is_stalled(). */
 bool	dispatch_is_stalled(struct forward *forward);
-/* As schedule_hangs(), of the backend that it was sent to. */
+/* As schedule_hangs(), for the backend that the request was sent to. */
 bool	dispatch_hangs(struct forward *forward);
 /* As ticket_progress_ms(). */
 int64_t	dispatch_progress_ms(struct forward *forward);
@@ -143,11 +168,11 @@ int64_t	dispatch_load_ms(struct forward *forward);
 bool	dispatch_hedge(struct forward *first, struct forward *second);
 enum ticket_state dispatch_end(struct forward *forward,
 	    enum ticket_outcome outcome, bool again);
-/* One of this worker that waited and does not any more, or NULL. */
+/* Return the worker's next request that has left the queue, or NULL. */
 struct forward *dispatch_woken(struct worker *worker);
-/* The timer of the worker has fired. */
+/* Handle the expiry of the worker's scheduler timer. */
 void	dispatch_due(struct worker *worker);
-/* Milliseconds of the clock that the schedule has. */
+/* Return the time on the scheduler's clock, in ms. */
 int64_t	dispatch_now_ms(void);
 
 /* Answer a request that was refused as TICKET_FAILING with the server's own

@@ -19,14 +19,17 @@
 #include "router/handlers.h"
 #include "router/worker.h"
 
-/* Between two looks, while there are some, and while there are none. */
+/* Scan intervals with and without recorded pulls. */
 #define BUSY_MS		1000
 #define IDLE_MS		30000
-/* A node that has just begun does not know yet what others have. */
+/*
+ * A node that has just started does not yet know which models other nodes
+ * have.
+ */
 #define SETTLE_MS	60000
-/* One whose Ollama does not come back. */
+/* Give up on a pull whose Ollama has been away for this long. */
 #define OLD_S		((time_t)7 * 86400)
-/* A younger one may be about to be locked and written. */
+/* A younger file may be about to be locked and written. */
 #define NEW_S		60
 
 struct download {
@@ -45,7 +48,7 @@ downloads_directory(const struct worker *worker, bool makes,
 	return path;
 }
 
-/* NULL: there is none such, or a router has it. */
+/* Returns NULL if the file does not exist or another router has locked it. */
 static struct download *
 lock(const struct worker *worker, const char *name, bool makes)
 {
@@ -59,7 +62,7 @@ lock(const struct worker *worker, const char *name, bool makes)
 	    directory, name);
 	download->file = open(download->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW |
 	    (makes ? O_CREAT | O_EXCL : 0), 0600);
-	/* Who looks at a new one lets go of it at once. */
+	/* A scanner that locks a new file releases it at once. */
 	if (download->file != -1 &&
 	    flock(download->file, LOCK_EX | (makes ? 0 : LOCK_NB)) == 0)
 		return download;
@@ -79,7 +82,7 @@ download_end(struct download *download, bool over)
 	free(download);
 }
 
-/* False: its Ollama does not answer. */
+/* Returns false if the destination Ollama is not responding. */
 static bool
 look(struct worker *worker, const struct download_order *order,
     struct holders *holders)
@@ -128,8 +131,9 @@ download_begin(struct worker *worker, const struct download_order *order)
 }
 
 /*
- * near: it was to come from other nodes.  Then the internet is not asked for
- * want of news of those, nor for something newer where it has come.
+ * "near" means that the model was to come from other nodes.  In that case do
+ * not fall back to the internet just because those nodes are not known yet, or
+ * to update a model that has already arrived.
  */
 static void
 take_up(struct worker *worker, struct download *download, time_t age_s)
@@ -163,7 +167,7 @@ look_at(struct worker *worker, const char *name)
 
 	if (download == NULL)
 		return;
-	/* It may have ended between open() and flock(). */
+	/* The pull may have finished between open() and flock(). */
 	if (fstat(download->file, &status) == 0 && status.st_nlink > 0)
 		take_up(worker, download, time(NULL) - status.st_mtime);
 	else

@@ -1,7 +1,8 @@
 /*
- * Pulls that nobody waits for, and so nobody would ask for again when their
- * router ends.  Each is a file in the state directory, locked by the router
- * that carries it out; another one takes up those that are not.
+ * Background pulls.  No client would retry them after a router restart, so
+ * each is recorded in a file in the state directory.  The router that runs a
+ * pull locks its file, and any router resumes the pulls whose files are
+ * unlocked.
  */
 #ifndef DROVER_ROUTER_DOWNLOADS_H
 #define DROVER_ROUTER_DOWNLOADS_H
@@ -13,26 +14,38 @@
 
 struct download;
 
-/* What is asked of an Ollama of this node. */
+/* A pull request for a local Ollama. */
 struct download_order {
-	const char	*id;		/* of the transfer */
+	const char	*id;		/* transfer ID */
 	const char	*backend;
 	const char	*model;
-	const char	*body;		/* of POST /api/pull */
+	const char	*body;		/* for POST /api/pull */
 };
 
-/* Where they are, and spools too; it returns path. */
+/*
+ * Build the path of the directory for these files and for spools.  Returns
+ * path.
+ */
 const char *downloads_directory(const struct worker *worker, bool makes,
 	    char path[PATH_MAX]);
-/* NULL: it is not written down, and ends with this router. */
+/*
+ * Record a pull.  Returns NULL on failure; the pull then ends with this
+ * router.
+ */
 struct download *download_begin(struct worker *worker,
 	    const struct download_order *order);
-/* over: else a router takes it up again.  NULL: nothing. */
+/*
+ * Release a record, which may be NULL.  Unless over is set, a router resumes
+ * the pull later.
+ */
 void	download_end(struct download *download, bool over);
-/* One worker looks now and then for those that no router has. */
+/* Periodically resume unowned pulls.  Only the first worker does so. */
 void	downloads_sweep(struct worker *worker);
 
-/* answer_pull.c carries it out, and ends it.  Nothing of order is kept. */
+/*
+ * Run a recorded pull and release its record.  Defined in answer_pull.c.
+ * order is copied.
+ */
 void	pull_resume(struct worker *worker, struct download *download,
 	    const struct download_order *order);
 

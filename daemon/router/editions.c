@@ -19,8 +19,10 @@ add_text(uint64_t hash, const char *text)
 	return hash_mix(hash ^ name_hash(text, strlen(text)));
 }
 
-/* Without a digest nothing says that two servers have the same: one that comes
-   or goes makes it another. */
+/*
+ * Without a digest, replicas cannot be assumed equal, so adding or removing a
+ * server starts a new generation.
+ */
 struct edition
 edition_of(const struct drover_model_row *row)
 {
@@ -50,7 +52,10 @@ compare_copies(const void *one, const void *other)
 	    (a->content > b->content) - (a->content < b->content);
 }
 
-/* One for each name; further copies of the same change nothing. */
+/*
+ * Reduce the list to one entry per name.  Identical replicas do not affect the
+ * hash.
+ */
 static size_t
 fold(struct edition *copies, size_t count)
 {

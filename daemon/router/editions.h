@@ -1,7 +1,7 @@
 /*
- * What a name of a model stands for, as a number: another one whenever the
- * models of that name are other ones, and never one that it had before.  Does
- * no I/O.  Every call but editions_take() may come from any thread.
+ * Assigns each model name a generation number, which changes whenever the
+ * models behind the name change and is never reused.  Does no I/O.  All
+ * functions except editions_take() are thread-safe.
  */
 #ifndef DROVER_ROUTER_EDITIONS_H
 #define DROVER_ROUTER_EDITIONS_H
@@ -15,26 +15,32 @@
 
 struct edition {
 	uint64_t	name;		/* name_hash_model() */
-	uint64_t	content;	/* hash of what is known of it */
+	uint64_t	content;	/* hash of its metadata */
 	uint64_t	number;
 };
 
 struct editions {
 	uv_mutex_t	 mutex;
-	struct edition	*all;		/* by their names */
+	struct edition	*all;		/* sorted by name */
 	size_t		 count;
-	uint64_t	 last;		/* number that was given */
+	uint64_t	 last;		/* last number assigned */
 };
 
 int	editions_init(struct editions *editions);
-/* Of one copy of a model, for editions_take(). */
+/* Describe one replica, for editions_take(). */
 struct edition edition_of(const struct drover_model_row *row);
-/* The copies that there are now, in any order; taken, and may be NULL. */
+/*
+ * Replace the set of replicas.  Takes ownership of copies, which may be
+ * unsorted or NULL.
+ */
 void	editions_take(struct editions *editions, struct edition *copies,
 	    size_t count);
-/* It may be another one now, which the core has still to see. */
+/*
+ * Start a new generation for a model that may have changed before the core
+ * noticed.
+ */
 void	editions_renew(struct editions *editions, const char *model);
-/* 0: there is no such model. */
+/* Returns 0 if the model is unknown. */
 uint64_t editions_number(struct editions *editions, const char *model);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* In its place; NULL: there is no room. */
+/* Insert an edit in sorted position.  Returns NULL if the list is full. */
 static struct edit *
 insert(struct edits *edits, struct json_part old)
 {

@@ -1,6 +1,6 @@
 /*
- * Several changes of one JSON text at a time: other words in the place of
- * some, or more of them.  Does no I/O.
+ * Applies several replacements or insertions to a JSON text in one pass.  Does
+ * no I/O.
  */
 #ifndef DROVER_ROUTER_EDITS_H
 #define DROVER_ROUTER_EDITS_H
@@ -14,24 +14,27 @@
 #define EDITS_MAX	12
 
 struct edit {
-	struct json_part	old;	/* an empty one: before it */
-	struct json_part	text;	/* at NULL: the number */
+	struct json_part	old;	/* if empty, insert here */
+	struct json_part	text;	/* if NULL, use number */
 	char			number[24];
 };
 
-/* Zero it first.  They are apart from each other, and come in any order; those
-   at one place stay in theirs.  More than EDITS_MAX are left out. */
+/*
+ * Zero it before use.  Edits must not overlap, and may be added in any order.
+ * Edits at the same position keep their order.  Edits beyond EDITS_MAX are
+ * ignored.
+ */
 struct edits {
 	struct edit	all[EDITS_MAX];
 	size_t		count;
 };
 
-/* text must stay until edits_write(). */
+/* text must remain valid until edits_write(). */
 void	edits_add(struct edits *edits, struct json_part old,
 	    struct json_part text);
 void	edits_number(struct edits *edits, struct json_part old,
 	    int64_t number);
-/* json as it is after them. */
+/* Append json to to, with the edits applied. */
 void	edits_write(const struct edits *edits, struct json_part json,
 	    struct json_text *to);
 

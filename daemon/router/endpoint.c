@@ -39,8 +39,10 @@ look_for(const char *method, const char *path,
 	for (i = 0; i < sizeof(endpoints) / sizeof(endpoints[0]); i++) {
 		if (!fits(endpoints[i].path, path))
 			continue;
-		/* Of a file nobody knows whether it is there, but a path of
-		   the API is none. */
+		/*
+		 * The static file pattern matches everything, but must not hide
+		 * an API path.
+		 */
 		is_file = strcmp(endpoints[i].path, "/*") == 0;
 		if (strcmp(endpoints[i].method, method) == 0)
 			return is_file && length > 0 ? NULL : &endpoints[i];
@@ -52,7 +54,7 @@ look_for(const char *method, const char *path,
 	return NULL;
 }
 
-/* Most requests ask for what the one before them did. */
+/* Most requests are for the same endpoint as the previous one. */
 const struct endpoint *
 endpoint_find(const char *method, const char *path,
     char others[ENDPOINT_METHODS_BYTES])

@@ -1,7 +1,7 @@
 /*
- * What is answered, and by whom: endpoints.def as code.  A path is one of
- * words with "/" between them; ":name" stands for one that is any, "*" at
- * the end for all that follow.  The first row that fits counts.
+ * The endpoint table, generated from endpoints.def.  In a path pattern,
+ * ":name" matches any one segment and a final "*" matches the rest of the
+ * path.  The first matching row is used.
  */
 #ifndef DROVER_ROUTER_ENDPOINT_H
 #define DROVER_ROUTER_ENDPOINT_H
@@ -15,18 +15,18 @@ struct endpoint {
 	const char	*path;
 	enum dialect	 dialect;
 	enum {
-		ACCESS_OPEN,	/* nobody is asked who he is */
-		ACCESS_TOKEN,	/* the core asks */
+		ACCESS_OPEN,	/* no authentication */
+		ACCESS_TOKEN,	/* the core authenticates */
 		ACCESS_KEY,
-		ACCESS_MODELS,	/* who has a key must have it for that */
-		ACCESS_NODE,	/* that, and not given on by this router */
-		ACCESS_MEMBER	/* to routers of other nodes alone */
+		ACCESS_MODELS,	/* a key must allow model management */
+		ACCESS_NODE,	/* likewise, and peers run the handler */
+		ACCESS_MEMBER	/* peers only */
 	}		 access;
 	void		(*handler)(struct exchange *exchange);
 	const char	*help;
 };
 
-/* The handlers, each in the file of what it answers. */
+/* Declare the handlers. */
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 	void	handler(struct exchange *exchange);
 #include "router/endpoints.def"
@@ -35,14 +35,17 @@ struct endpoint {
 /* "GET, HEAD, POST, PUT, DELETE" */
 #define ENDPOINT_METHODS_BYTES	32
 
-/* NULL: there is none; others: the methods that there is one for, or "". */
+/*
+ * Find an endpoint.  If there is none, return NULL and list the methods that
+ * the path does support, if any, in others.
+ */
 const struct endpoint *endpoint_find(const char *method, const char *path,
 	    char others[ENDPOINT_METHODS_BYTES]);
-/* How errors are told where there is none. */
+/* Return the error format for a path that has no endpoint. */
 enum dialect endpoint_dialect(const char *path);
 /*
- * What stands for the i-th ":name" or "*" of the endpoint in the path, up to
- * the next "/" or the end; "" where there is none.
+ * Return the part of the path that matches the i-th ":name" or "*", and store
+ * its length.  Returns "" if there is none.
  */
 const char *endpoint_part(const struct exchange *exchange, unsigned int i,
 	    size_t *length);

@@ -7,7 +7,7 @@
 #include "schedule/name.h"
 #include "schedule/random.h"
 
-/* To a backend itself; the router of another node has that of its own. */
+/* Only local backends get a key here; a peer adds the key for its own. */
 static void
 find_key(struct worker *worker, const struct upstream *upstream,
     char key[KEY_FILE_BYTES])
@@ -56,7 +56,10 @@ errand_make(struct worker *worker, const struct upstream_options *options)
 	errand->here = upstream->here;
 	errand->cluster = 0;
 	if (upstream->secure) {
-		/* What was proved to one name is not proved to another. */
+		/*
+		 * A connection verified for one name must not be reused for
+		 * another.
+		 */
 		errand->cluster = hash_mix(name_hash(upstream->backend,
 		    strlen(upstream->backend)) ^ name_hash(
 		    upstream->authority, strlen(upstream->authority))) | 1;

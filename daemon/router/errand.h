@@ -1,6 +1,6 @@
 /*
- * What a request needs until its answer begins: to which addresses it goes, and
- * the head that it is sent with.
+ * The state that an upstream request needs until its response starts: the
+ * addresses to try and the request head.
  */
 #ifndef DROVER_ROUTER_ERRAND_H
 #define DROVER_ROUTER_ERRAND_H
@@ -22,21 +22,21 @@ union address {
 	struct sockaddr_un	path;
 };
 
-/* What is of no more use once an answer begins: there are thousands. */
+/* Freed when the response starts, since thousands of streams may be open. */
 struct errand {
-	size_t		bytes;		/* of all of it */
+	size_t		bytes;		/* allocated size */
 	char		node[SCHEDULE_NAME_BYTES];
 	union address	addresses[HOP_ADDRESSES_MAX];
 	unsigned int	address_count;
-	unsigned int	address;	/* tried now */
+	unsigned int	address;	/* the current one */
 	bool		here;
-	/* Over TLS to another cluster, which node names then; 0: it is not. */
+	/* Nonzero for TLS to a remote cluster, whose name is then in node. */
 	uint64_t	cluster;
 	size_t		head_bytes;
 	char		head[];
 };
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct errand *errand_make(struct worker *worker,
 	    const struct upstream_options *options);
 void	errand_free(struct worker *worker, struct errand *errand);

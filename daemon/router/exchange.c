@@ -1,4 +1,4 @@
-/* The calls of exchange.h that answer a client. */
+/* The functions of exchange.h that send responses. */
 #include "router/exchange.h"
 
 #include <assert.h>
@@ -70,7 +70,7 @@ exchange_answer(struct exchange *exchange, int status, const char *type,
 	request_end(request);
 }
 
-/* A path that OpenAI has and drover has not is no model that is missing. */
+/* An unsupported OpenAI path must not be reported as a missing model. */
 static json_t *
 refusal_of_openai(const struct exchange *exchange, int status, const char *why)
 {
@@ -83,7 +83,7 @@ refusal_of_openai(const struct exchange *exchange, int status, const char *why)
 	return error;
 }
 
-/* The numbered reply that says most of what the status does. */
+/* Use the numbered reply that best matches the HTTP status. */
 static json_t *
 drover_error(int status, const char *why)
 {
@@ -120,8 +120,10 @@ exchange_refuse(struct exchange *exchange, int status, const char *why)
 		error = json_pack("{s:o}", "error", text_json(why));
 	body = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
 	json_decref(error);
-	/* It would fail again, but the SDKs of OpenAI and Anthropic ask once
-	   more after any status from 500 on. */
+	/*
+	 * The OpenAI and Anthropic SDKs retry any 5xx status, but a 501 would
+	 * fail again.
+	 */
 	if (status == 501)
 		exchange_add(exchange, "X-Should-Retry", "false");
 	exchange_answer(exchange, status, exchange->dialect ==
@@ -129,7 +131,7 @@ exchange_refuse(struct exchange *exchange, int status, const char *why)
 	    body == NULL ? 0 : strlen(body));
 }
 
-/* Ollama has words for it that are no JSON. */
+/* Ollama sends these errors as plain text. */
 void
 exchange_refuse_path(struct exchange *exchange, const char *methods)
 {

@@ -1,13 +1,13 @@
 /*
- * One request of a client and its answer, on the loop of one worker.  The
- * engine (client.c, forward.c, ask.c) owns it; a handler of endpoints.def is
- * called once the request is whole, and ends it with one of the calls below,
- * at once or later from the loop.  The exchange is gone then, and with it
- * all that it names.
+ * A client's request and its response, owned by the engine (client.c,
+ * forward.c, ask.c) and confined to one worker's loop.  The endpoint's handler
+ * is called once the request is complete.  It finishes the exchange with one
+ * of the functions below, immediately or later from the loop, which frees the
+ * exchange and everything that it points to.
  *
- * When the client goes away, or the worker ends, what the engine does for
- * it is stopped, and gone() is called where a handler set it; it must let go
- * of the exchange and call nothing.
+ * If the client disconnects or the worker stops, the engine cancels its own
+ * work and calls gone(), if the handler has set it.  That callback must drop
+ * its references to the exchange and must not call these functions.
  */
 #ifndef DROVER_ROUTER_EXCHANGE_H
 #define DROVER_ROUTER_EXCHANGE_H
@@ -21,20 +21,19 @@
 #include "schedule/schedule.h"
 
 #define EXCHANGE_ID_BYTES	64
-/* As Ollama and llama-server say it. */
+/* The content type that Ollama and llama-server send. */
 #define EXCHANGE_JSON		"application/json; charset=utf-8"
 
 struct endpoint;
 struct handlers;
 struct worker;
 
-/* How errors are told: each API has its own form. */
+/* The API family, which determines the format of errors. */
 enum dialect {
 	DIALECT_OLLAMA,		/* {"error": "..."} */
 	DIALECT_OPENAI,		/* {"error": {"message", "type", "code"}} */
 	DIALECT_ANTHROPIC,	/* {"type": "error", "error": {...}} */
-	DIALECT_SERVER,		/* that of llama-server and its like, with what
-				   they answer beside OpenAI's API */
+	DIALECT_SERVER,		/* llama-server's own endpoints */
 	DIALECT_DROVER		/* {"reply": {...}}, drover-api(7) */
 };
 
@@ -44,58 +43,67 @@ struct exchange {
 	enum dialect		 dialect;
 	const char		*method;	/* "POST" */
 	const char		*path;		/* decoded; "/api/chat" */
-	const char		*query;		/* as it came; "" */
+	const char		*query;		/* raw; empty if none */
 	const struct header	*headers;
 	size_t			 header_count;
-	const char		*body;		/* whole; NUL after it */
+	const char		*body; /* complete and NUL-terminated */
 	size_t			 body_bytes;
 	char			 id[EXCHANGE_ID_BYTES]; /* X-Request-Id */
 	struct caller		 caller;
-	/* Of inference: model, class, affinity ... before exchange_forward() */
+	/*
+	 * For inference, the handler fills this in before exchange_forward().
+	 */
 	struct ticket		 ticket;
 	char			 model[SCHEDULE_MODEL_BYTES];
 	int64_t			 came_ns;	/* UNIX time */
-	int64_t			 came_ms;	/* of the loop */
-	int			 status;	/* answered so far; 0 */
-	bool			 several;	/* prompts */
-	uint32_t		 prompt_tokens;	/* as the answer says */
+	int64_t			 came_ms;	/* loop time */
+	int			 status; /* 0 until the response starts */
+	bool			 several;	/* has several prompts */
+	/* As reported in the response. */
+	uint32_t		 prompt_tokens;
 	uint32_t		 tokens;
 	void			(*gone)(struct exchange *exchange);
-	void			*context;	/* the handler's */
+	void			*context;	/* for the handler's use */
 };
 
-/* "" where there is none; name in lower case. */
+/*
+ * Return a request header, or "" if it is absent.  name must be in lower case.
+ */
 const char *exchange_header(const struct exchange *exchange,
 	    const char *name);
 
-/* The whole answer; body is taken, and freed with free(). */
+/*
+ * Send a complete response.  Takes ownership of body, which is freed with
+ * free().
+ */
 void	exchange_answer(struct exchange *exchange, int status,
 	    const char *type, char *body, size_t length);
-/* An error in the form of its API; why is one line. */
+/* Send an error in the format of the request's API.  why is a single line. */
 void	exchange_refuse(struct exchange *exchange, int status,
 	    const char *why);
 
-/* Nobody answers this path, 404, or there it is one of those methods, 405. */
+/* Send 404, or 405 if methods lists the methods that the path supports. */
 void	exchange_refuse_path(struct exchange *exchange, const char *methods);
 
 /*
- * One more line in the head of the answer, until it is begun: Retry-After,
- * what CORS asks for.  Also where a backend answers.
+ * Add a response header, such as Retry-After, before the response starts.  It
+ * is also added to a backend's response.
  */
 void	exchange_add(struct exchange *exchange, const char *name,
 	    const char *value);
 
 /*
- * Gives it to the backend that the schedule chooses for the ticket, or to
- * another if that fails before its first byte, and the answer to the client
- * as it comes.  body: another one than came (taken), or NULL.
+ * Forward the request to the backend that the scheduler selects, retry
+ * elsewhere on a failure before the first byte, and relay the response.  If
+ * body is not NULL, it replaces the client's body and the engine takes
+ * ownership of it.
  */
 void	exchange_forward(struct exchange *exchange, char *body,
 	    size_t length);
 
 /*
- * Gives it to this backend, whatever the schedule thinks of it: what is asked
- * is no inference.  body: as above.
+ * Forward a request that is not inference to a given backend, bypassing the
+ * scheduler.  body is handled as above.
  */
 struct ask_target {
 	char		node[SCHEDULE_NAME_BYTES];
@@ -105,9 +113,9 @@ void	exchange_pass(struct exchange *exchange,
 	    const struct ask_target *target, char *body, size_t length);
 
 /*
- * An answer that comes in parts, as they are made: head, then parts, then
- * the end.  0: go on; -EAGAIN: it is taken, but the client is slow: wait for
- * drained(); other errors: the client is gone.
+ * Send a streamed response: the head, any number of parts, then the end.
+ * Returns 0, or -EAGAIN if the data was queued but the caller should wait for
+ * drained().  Any other error means that the client is gone.
  */
 int	exchange_begin(struct exchange *exchange, int status,
 	    const char *type, void (*drained)(struct exchange *exchange));
@@ -116,28 +124,27 @@ int	exchange_part(struct exchange *exchange, const char *bytes,
 void	exchange_end(struct exchange *exchange);
 
 /*
- * The client has asked for another protocol, such as "websocket": answers
- * 101 with the lines of exchange_add(), and came() gets what it sends from
- * then on.  exchange_part() and exchange_end() are as above, with the bytes
- * as they are.
+ * Switch to another protocol, such as "websocket".  Sends 101 with the headers
+ * from exchange_add(), and passes all further input to came().
+ * exchange_part() and exchange_end() then write raw bytes.
  */
 int	exchange_upgrade(struct exchange *exchange, const char *protocol,
 	    void (*came)(struct exchange *exchange, const char *bytes,
 	    size_t length), void (*drained)(struct exchange *exchange));
 
 /*
- * Asks one backend something on the side, through the router of its node
- * where it is of another.  done is called once, with error 0 or a negative
- * errno; the answer is valid until it returns.  part, where it is not NULL,
- * gets the body as it comes, after head, where that is not NULL, was told
- * the status and the type; then done has no body.  ask_stop(): none of them
- * is called any more; fine within them.
+ * Send a subrequest to a backend, through its node's router if it is remote.
+ * done is called once, with error set to 0 or a negative errno; the response
+ * is valid only during that call.  The optional head callback receives the
+ * status and content type.  If part is set, it receives the body incrementally
+ * and done gets none.  ask_stop() cancels all callbacks, and may be called
+ * from within them.
  */
 struct ask_answer {
 	int		 error;
 	int		 status;
 	const char	*type;
-	const char	*body;		/* NUL after it */
+	const char	*body;		/* NUL-terminated */
 	size_t		 body_bytes;
 };
 struct ask_events {
@@ -148,12 +155,12 @@ struct ask_events {
 };
 struct ask_question {
 	struct ask_target	 target;
-	unsigned int		 kind;		/* for who asks it */
+	unsigned int		 kind;		/* for the sender's use */
 	const char		*method;
 	const char		*path;
 	const char		*body;
 	size_t			 length;
-	/* Whose client manages models with it; NULL: nobody does. */
+	/* The client request on whose behalf models are managed, or NULL. */
 	const struct exchange	*exchange;
 };
 struct ask;
@@ -162,9 +169,9 @@ struct ask *ask_start(struct worker *worker,
 	    const struct ask_events *events);
 void	ask_stop(struct ask *ask);
 
-/* The loop that a handler is called on, for its timers. */
+/* Return the worker's event loop, for a handler's timers. */
 struct uv_loop_s *worker_loop(struct worker *worker);
-/* What the handlers of inference and models share; handlers.h. */
+/* Return the state that the handlers share; see handlers.h. */
 struct handlers *worker_handlers(struct worker *worker);
 
 #endif

@@ -1,4 +1,7 @@
-/* Which bytes of a file are written, in whatever order.  Does no I/O. */
+/*
+ * Tracks which byte ranges of a file have been written, in any order.  Does no
+ * I/O.
+ */
 #ifndef DROVER_ROUTER_EXTENTS_H
 #define DROVER_ROUTER_EXTENTS_H
 
@@ -6,22 +9,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* An Ollama gets 16 ranges at a time; more are gaps of writes under way. */
+/* Ollama downloads 16 ranges at a time.  Writes in progress add more gaps. */
 #define EXTENTS_MAX	512
 
 struct extent {
 	int64_t	from, to;
 };
 
-/* Zero it first.  In their order, with gaps between. */
+/* Zero it before use.  The extents are sorted and never adjacent. */
 struct extents {
 	struct extent	all[EXTENTS_MAX];
 	size_t		count;
 };
 
-/* False: there are too many gaps, and it is as before. */
+/* Returns false, and changes nothing, if there would be too many extents. */
 bool	extents_add(struct extents *extents, int64_t from, int64_t to);
-/* How many bytes are there from that one on, without a gap. */
+/* Return the number of contiguous bytes available from offset at. */
 int64_t	extents_from(const struct extents *extents, int64_t at);
 
 #endif

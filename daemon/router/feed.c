@@ -72,7 +72,7 @@ feed_hold(struct router_feed *feed)
 	return bulletin;
 }
 
-/* When it was sampled changes with every sample. */
+/* Exclude the sampling time, which changes with every sample. */
 static bool
 is_state(const struct drover_column *column)
 {
@@ -90,10 +90,10 @@ is_measured(const struct drover_column *column)
 struct looking {
 	struct feed_table	*table;
 	struct json_text		*all, *changed;
-	uint32_t		 before;	/* slots */
-	uint32_t		 next;		/* slot */
+	uint32_t		 before;	/* previous slot count */
+	uint32_t		 next;		/* next slot */
 	unsigned int		 rows, changes;
-	bool			 gone;		/* a row that was there */
+	bool			 gone;		/* a row was removed */
 };
 
 static void
@@ -161,7 +161,7 @@ take_row(void *context, uint32_t slot, uint32_t generation,
 	if (kept == NULL || (kept->hash == now.hash &&
 	    kept->generation == generation))
 		return;
-	/* Another object is in its place. */
+	/* The slot now holds a different object. */
 	looking->gone |= kept->generation != 0 &&
 	    kept->generation != generation;
 	*kept = now;
@@ -203,7 +203,7 @@ look_at(struct router_feed *feed, int topic, struct bulletin *bulletin)
 	text_add_word(looking.changed, "]}}");
 	if (looking.changes > 0 && !looking.gone)
 		return;
-	/* Who is gone is missing where all are told. */
+	/* A removal is reported by sending the complete list. */
 	text_free(looking.changed);
 	memset(looking.changed, 0, sizeof(*looking.changed));
 	if (looking.gone)

@@ -1,7 +1,8 @@
 /*
- * What WebSockets are told (topics.def).  While anybody listens the main
- * thread looks at core.seg once a second, and makes a bulletin of what has
- * changed; the workers hold the newest, and pass its texts on as they are.
+ * The updates for WebSocket subscribers (topics.def).  While there are
+ * subscribers, the main thread reads core.seg once a second and builds a
+ * bulletin of the changes.  Workers take a reference to the latest bulletin
+ * and send its messages unchanged.
  */
 #ifndef DROVER_ROUTER_FEED_H
 #define DROVER_ROUTER_FEED_H
@@ -22,42 +23,44 @@ enum topic {
 	TOPICS
 };
 
-/* -1: there is none of that name. */
+/* Returns -1 for an unknown name. */
 int	topic_find(const char *name);
 const char *topic_name(enum topic topic);
 
 struct bulletin {
 	atomic_uint	holders;
-	uint64_t	number;		/* one more than that before */
-	/* Messages, whole: every row, and those that are new or changed;
-	   without any the second is empty. */
+	uint64_t	number;		/* sequence number */
+	/*
+	 * Complete messages with all rows, and with only the new or changed
+	 * rows.  The latter is empty if nothing changed.
+	 */
 	struct json_text	all[TOPICS];
 	struct json_text	changed[TOPICS];
 };
 
-/* As it was told last; generation 0: there was none. */
+/* A row as last published.  generation is 0 if the slot was empty. */
 struct feed_row {
 	uint64_t	hash;
 	uint32_t	generation;
 };
 
 struct router_feed {
-	uv_mutex_t	 mutex;		/* around newest */
-	struct bulletin	*newest;	/* NULL: none yet */
+	uv_mutex_t	 mutex;		/* protects newest */
+	struct bulletin	*newest;	/* NULL before the first */
 	atomic_uint	 listeners;
-	/* Of the main thread. */
+	/* Main thread only. */
 	struct api_view	 view;
 	uint64_t	 number;
 	struct feed_table {
-		struct feed_row	*rows;		/* by their slots */
+		struct feed_row	*rows;		/* indexed by slot */
 		uint32_t	 slots;
 	}		 tables[TOPICS];
 };
 
 void	feed_init(struct router_feed *feed, const char *directory);
-/* Whether there is a new bulletin. */
+/* Check for changes.  Returns true if a new bulletin was published. */
 bool	feed_look(struct router_feed *feed);
-/* The newest, to be given back; NULL: there is none. */
+/* Return the latest bulletin, or NULL.  Release it with feed_drop(). */
 struct bulletin *feed_hold(struct router_feed *feed);
 void	feed_drop(struct bulletin *bulletin);
 

@@ -15,27 +15,27 @@
 #include "router/worker.h"
 
 #define NOT_NEAR	"not from the cluster: "
-/* Of a copy and a removal; those are files of names. */
+/* Timeout for a copy or a delete, which only touch manifests. */
 #define STEP_MS		60000
 
 struct model_fetch {
 	struct worker		*worker;
-	struct source_search	*search;	/* NULL: it is over */
-	struct ask		*ask;		/* that of this step */
-	struct registry		*registry;	/* NULL: none is needed */
+	struct source_search	*search;	/* NULL once finished */
+	struct ask		*ask;		/* the current step */
+	struct registry		*registry;	/* NULL if not needed */
 	struct ask_events	 events;
 	uint64_t		 patience_ms;
-	struct ask_question	 question;	/* its strings are ours */
+	struct ask_question	 question;	/* owns its strings */
 	char			 model[SCHEDULE_MODEL_BYTES];
 	struct givers		 givers;
 	char			*manifest;
 	size_t			 manifest_bytes;
-	size_t			 tries;		/* to get it of them */
+	size_t			 tries; /* attempts to pull from peers */
 	struct progress		 progress;
-	char			 why[128];	/* the last one failed */
-	bool			 repair;	/* of files that it lacks */
-	bool			 creates;	/* of a bare file */
-	char			 refusal[160];	/* of that file; or "" */
+	char			 why[128];	/* error of the last attempt */
+	bool			 repair;	/* restoring missing files */
+	bool			 creates;	/* source is a bare GGUF file */
+	char			 refusal[160];	/* why Ollama rejected it */
 };
 
 typedef void	step_done(void *context, const struct ask_answer *answer);
@@ -81,7 +81,7 @@ on_done(void *context, const struct ask_answer *answer)
 	events.done(events.context, answer);
 }
 
-/* From where the Ollama gets it by itself. */
+/* Let Ollama pull from the model's own registry. */
 static bool
 begin_far(struct model_fetch *fetch)
 {
@@ -93,7 +93,7 @@ begin_far(struct model_fetch *fetch)
 	return fetch->ask != NULL;
 }
 
-/* kind: "status" or "error". */
+/* kind is "status" or "error". */
 static void
 tell_as(struct model_fetch *fetch, const char *kind, const char *before,
     const char *what)
@@ -122,7 +122,7 @@ tell(struct model_fetch *fetch, const char *before, const char *what)
 
 static void	go_on(struct model_fetch *fetch);
 
-/* body is taken; NULL: there was no memory for it. */
+/* Takes ownership of body, which is NULL if its allocation failed. */
 static bool
 ask_target(struct model_fetch *fetch, const char *method, const char *path,
     json_t *body, uint64_t patience_ms, const struct ask_events *events)
@@ -141,8 +141,8 @@ ask_target(struct model_fetch *fetch, const char *method, const char *path,
 }
 
 /*
- * Another source alone may do where several did not; but not for an Ollama
- * that does not reach this machine by its loopback, as in a container.
+ * A single source may succeed where several together failed.  Do not retry if
+ * Ollama cannot reach our loopback address, for example from a container.
  */
 static void
 fail_near(struct model_fetch *fetch, const char *why)
@@ -172,7 +172,7 @@ finish_near(struct model_fetch *fetch)
 	on_done(fetch, &whole);
 }
 
-/* One that stays is removed later. */
+/* If the delete failed, the temporary name is cleaned up later. */
 static void
 on_removed(void *context, const struct ask_answer *answer)
 {
@@ -191,7 +191,7 @@ on_named(void *context, const struct ask_answer *answer)
 		.context = fetch };
 
 	fetch->ask = NULL;
-	/* It has come whole, so no other try would do better. */
+	/* The file arrived intact, so another attempt would not help. */
 	if (fetch->creates && answer->error == 0 && answer->status != 200)
 		llama_parse_error(answer->body, answer->body_bytes,
 		    fetch->refusal, sizeof(fetch->refusal));
@@ -204,7 +204,7 @@ on_named(void *context, const struct ask_answer *answer)
 		finish_near(fetch);
 }
 
-/* Of a bare file the Ollama makes a model, and finds its template. */
+/* For a bare file, Ollama creates the model and detects its template. */
 static void
 name_model(struct model_fetch *fetch)
 {
@@ -228,7 +228,7 @@ name_model(struct model_fetch *fetch)
 		fail_near(fetch, "no memory");
 }
 
-/* That it is done, or failed, is not the end. */
+/* Hold back success and error lines, because more steps follow. */
 static void
 take_line(struct model_fetch *fetch)
 {
@@ -265,7 +265,7 @@ on_near(void *context, const struct ask_answer *answer)
 		    "the Ollama broke off");
 }
 
-/* From all of them together, or afterwards from each alone. */
+/* Pull from all sources together at first, then from each one alone. */
 static bool
 begin_near(struct model_fetch *fetch)
 {
@@ -311,7 +311,10 @@ go_on(struct model_fetch *fetch)
 {
 	static const struct ask_answer no_memory = { .error = -ENOMEM };
 
-	/* Nobody had checked what that one passed on. */
+	/*
+	 * Data relayed from a spool was unverified, so look for complete
+	 * replicas.
+	 */
 	if (fetch->givers.coming && fetch->tries > 0 &&
 	    begin_search(fetch, true))
 		return;

@@ -1,8 +1,8 @@
 /*
- * A pull of a model to an Ollama of this node.  The nodes that have the model
- * are asked first: the Ollama pulls it from a registry on loopback that has it
- * of them (registry.h), by a temporary name.  Where none has it, or it does not
- * come whole, the Ollama pulls it as it was asked to, from the internet.
+ * Pulls a model to a local Ollama.  Other nodes that have the model are tried
+ * first: Ollama pulls it under a temporary name from a loopback registry that
+ * fetches it from them (registry.h).  If no node has it, or the transfer
+ * fails, Ollama runs the original pull from the internet.
  */
 #ifndef DROVER_ROUTER_FETCH_H
 #define DROVER_ROUTER_FETCH_H
@@ -15,8 +15,8 @@
 struct model_fetch;
 
 /*
- * As ask_start(), for POST /api/pull of that model; what the Ollama says on the
- * way is told as if there were one pull.
+ * Like ask_start(), for POST /api/pull of a model.  The progress of all steps
+ * is reported as a single pull.
  */
 struct model_fetch *fetch_start(struct worker *worker,
 	    const struct ask_question *question, const char *model,

@@ -8,7 +8,7 @@
 #include "schedule/name.h"
 #include "schedule/random.h"
 
-/* Instructions before the first words of the user, in messages. */
+/* The number of messages that are searched for the first user message. */
 #define FIRST_MESSAGES_MAX	8
 
 enum member {
@@ -38,7 +38,7 @@ static const char *const member_names[MEMBERS] = {
 	[TOOLS] = "tools",
 };
 
-/* The texts that a prompt begins with, as one number. */
+/* A hash of the leading text of a prompt. */
 struct prefix {
 	uint64_t	hash;
 	size_t		left;
@@ -68,8 +68,10 @@ is_from_user(struct json_part message)
 	    strcmp(text, "user") == 0;
 }
 
-/* A chat is known by its instructions and the first words of the user, which
-   may come after more than a prefix has. */
+/*
+ * A chat is identified by its system prompt and first user message, even if
+ * that message lies beyond the prefix limit.
+ */
 static void
 take_chat(struct request_fields *fields, uint64_t instructions,
     struct json_part message, struct json_scan *scan)
@@ -112,14 +114,14 @@ names_nothing(struct json_part part)
 	    part.at[0] == '"');
 }
 
-/* Nothing, "", or []. */
+/* Check for an absent value, "" or []. */
 static bool
 is_empty(struct json_part part)
 {
 	return names_nothing(part) || json_part_empty(part, '[');
 }
 
-/* Not the numbers of the tokens of one. */
+/* A list of token IDs is a single prompt. */
 static bool
 are_several(struct json_part prompts)
 {
@@ -133,7 +135,7 @@ are_several(struct json_part prompts)
 	    json_scan_next(&scan, &none, &second) > 0;
 }
 
-/* 0, "0", "0s" or "0m". */
+/* Check for 0, "0", "0s" or "0m". */
 static bool
 is_zero(struct json_part part)
 {
@@ -156,7 +158,7 @@ session_hash(const struct json_part *values)
 	return is_empty(part) ? 0 : name_hash(part.at, part.length) | 1;
 }
 
-/* What is wrong with members that were not found, or 0. */
+/* Convert the result of json_members() to 0 or an HTTP status and message. */
 static int
 refuse_members(int error, size_t length, const char **why)
 {
@@ -214,7 +216,10 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 	    values[STREAM].at[0] == 't';
 	fields->has_tools = !is_empty(values[TOOLS]);
 	fields->several = are_several(values[PROMPT]);
-	/* A list is no prompt, and a text no messages: these are mistakes. */
+	/*
+	 * A list as the prompt or a string as the messages is invalid, not
+	 * empty.
+	 */
 	fields->empty = is_empty(values[PROMPT]) &&
 	    !json_part_empty(values[PROMPT], '[') &&
 	    (json_part_none(values[MESSAGES]) ||

@@ -1,6 +1,6 @@
 /*
- * What the router reads of a request for inference: which model, and what
- * the schedule wants to know of the prompt.  The rest is for the backend.
+ * Extracts the model name and the prompt properties that the scheduler needs
+ * from an inference request.  Everything else is left to the backend.
  */
 #ifndef DROVER_ROUTER_FIELDS_H
 #define DROVER_ROUTER_FIELDS_H
@@ -11,42 +11,46 @@
 
 #include "schedule/schedule.h"
 
-/* So much of a prompt says which others it belongs to. */
+/* The length of the prompt prefix that determines affinity. */
 #define FIELDS_PREFIX_BYTES	1024
 
 struct request_fields {
-	char		model[SCHEDULE_MODEL_BYTES];	/* "": none */
-	uint32_t	prompt_tokens;	/* a quarter of the bytes of text */
+	char		model[SCHEDULE_MODEL_BYTES];	/* empty if none */
+	uint32_t	prompt_tokens;	/* estimated as text bytes / 4 */
 	/*
-	 * Of how the prompt begins: instructions, and the first words of the
-	 * user, which stay while a chat goes on.  0: there is no prompt.
+	 * A hash of the system prompt and the start of the first user message,
+	 * which stay the same during a chat.  0 if there is no prompt.
 	 */
 	uint64_t	prefix;
-	/* The same for all turns of a chat, and hardly for another; 0: it is
-	   none.  goes_on: this is not its first turn. */
+	/*
+	 * A hash that identifies the chat across its turns, or 0 if the request
+	 * is not a chat.  goes_on is set after the first turn.
+	 */
 	uint64_t	chat;
 	bool		goes_on;
-	uint64_t	session;	/* user, prompt_cache_key; 0: none */
+	uint64_t	session; /* user or prompt_cache_key; 0 if none */
 	bool		empty;		/* there is no prompt */
-	/* Whether the answer shall come in parts; the APIs differ in what it
-	   means to say nothing. */
+	/*
+	 * The value of "stream", and whether it is present.  The APIs have
+	 * different defaults.
+	 */
 	bool		streams, says_streams;
-	bool		has_tools;	/* that the model may call */
-	bool		several;	/* prompts, each with an answer */
-	/* And keep_alive is 0: the model shall be unloaded where it is. */
+	bool		has_tools;	/* the model may call tools */
+	bool		several;	/* has several prompts */
+	/* The prompt is empty and keep_alive is 0, which unloads the model. */
 	bool		unloads;
 };
 
 /*
- * 0, or an HTTP status and why, which is a constant.  A model whose name is
- * too long for any is 404.
+ * Parse a JSON body.  Returns 0, or an HTTP status with a static message in
+ * *why.  A model name that is too long yields 404.
  */
 int	fields_read(struct request_fields *fields, const char *body,
 	    size_t length, const char **why);
 
 /*
- * The model of a request that is about one, in "model" or as older clients
- * have it in "name"; as above.
+ * Parse only the model name, from "model" or the older "name".  Returns as
+ * fields_read() does.
  */
 int	fields_model(char model[SCHEDULE_MODEL_BYTES], const char *body,
 	    size_t length, const char **why);

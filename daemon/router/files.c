@@ -1,7 +1,7 @@
 /*
- * The files below router.files, for browsers.  Each part of a path is opened
- * below the one before, and never through a symbolic link: there is no way
- * out.  What begins with a dot is not there.
+ * Serves the static files in router.files.  Each path component is opened
+ * relative to the previous one without following symbolic links, so a request
+ * cannot escape the directory.  Names that start with a dot are hidden.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,7 +20,7 @@
 #define FILE_BYTES_MAX	((off_t)64 << 20)
 
 struct wanted {
-	struct thread_job	job;		/* first */
+	struct thread_job	job;		/* must be first */
 	char		known[THREAD_JOB_TAG_BYTES];	/* If-None-Match */
 	char		directory[PATH_MAX];
 	char		path[PATH_MAX];
@@ -56,7 +56,7 @@ type_of(const char *path)
 	return "application/octet-stream";
 }
 
-/* -1: there is no such file. */
+/* Returns -1 if there is no such file. */
 static int
 open_below(const char *directory, char *path)
 {
@@ -73,7 +73,7 @@ open_below(const char *directory, char *path)
 	return at;
 }
 
-/* 0 or an HTTP status. */
+/* Returns an HTTP status. */
 static int
 read_file(struct thread_job *job, int file, size_t length)
 {
@@ -150,7 +150,7 @@ answer_file(struct exchange *exchange)
 	thread_job_start(exchange, (struct thread_job *)wanted);
 }
 
-/* A browser gets the page, a program what Ollama says there. */
+/* Browsers get the index page, and other clients get Ollama's greeting. */
 void
 answer_front(struct exchange *exchange)
 {

@@ -18,10 +18,10 @@ struct span {
 
 enum { MODEL, STREAM, FIELDS };
 
-/* What is read of one part. */
+/* One parsed part. */
 struct part {
 	struct span	 name, value;
-	bool		 plain;		/* its value is what stands there */
+	bool		 plain;		/* the value is not encoded */
 };
 
 static bool
@@ -31,7 +31,10 @@ span_is(struct span span, const char *word)
 	    strncasecmp(span.at, word, span.length) == 0;
 }
 
-/* Cuts off what is before the mark, and the mark; false: it is not there. */
+/*
+ * Split rest at mark, storing the text before it.  Returns false if mark is
+ * not found.
+ */
 static bool
 cut(struct span *rest, const char *mark, size_t mark_bytes, struct span *before)
 {
@@ -55,7 +58,7 @@ skip_spaces(struct span *rest)
 	}
 }
 
-/* "; NAME=VALUE", where the value may stand in quotes. */
+/* Parse "; NAME=VALUE", where the value may be quoted. */
 static int
 take_parameter(struct span *rest, struct span *name, struct span *value)
 {
@@ -67,8 +70,10 @@ take_parameter(struct span *rest, struct span *name, struct span *value)
 	rest->at++;
 	rest->length--;
 	skip_spaces(rest);
-	/* With a "*" it is encoded, or goes on in another one; .NET has each
-	   name of a file so, too. */
+	/*
+	 * A "*" marks an encoded or continued parameter.  Only filename* is
+	 * allowed, because .NET always sends it.
+	 */
 	if (!cut(rest, "=", 1, name) || name->length == 0 ||
 	    (memchr(name->at, '*', name->length) != NULL &&
 	    !span_is(*name, "filename*")) ||
@@ -91,7 +96,7 @@ take_parameter(struct span *rest, struct span *name, struct span *value)
 	return length > 0 ? 0 : -EINVAL;
 }
 
-/* The name of a field: of "form-data; name=...; filename=...". */
+/* Parse the field name from "form-data; name=...; filename=...". */
 static int
 take_name(struct part *part, struct span rest)
 {
@@ -114,7 +119,7 @@ take_name(struct part *part, struct span rest)
 	return part->name.at == NULL ? -EINVAL : 0;
 }
 
-/* The lines before the value, each with its end. */
+/* Parse the header lines of a part, each with its line ending. */
 static int
 take_head(struct part *part, struct span head)
 {
@@ -122,7 +127,9 @@ take_head(struct part *part, struct span head)
 
 	part->plain = true;
 	while (cut(&head, LINE_END, 2, &line)) {
-		/* Some end a line there, or go on with the one before. */
+		/*
+		 * Some parsers treat these as a line ending or a continuation.
+		 */
 		if (memchr(line.at, '\n', line.length) != NULL ||
 		    !cut(&line, ":", 1, &name) ||
 		    memchr(name.at, ' ', name.length) != NULL ||
@@ -139,7 +146,7 @@ take_head(struct part *part, struct span head)
 	return head.length == 0 && part->name.at != NULL ? 0 : -EINVAL;
 }
 
-/* mark: the end of a line, "--" and the boundary. */
+/* mark is CRLF, "--" and the boundary. */
 static int
 take_part(struct span *rest, const char *mark, struct part *part)
 {
@@ -177,7 +184,7 @@ take_field(struct span *fields, const struct part *part)
 static int
 read_parts(struct span rest, const char *mark, struct span *fields)
 {
-	/* The first one begins without the end of a line. */
+	/* The first boundary is not preceded by CRLF. */
 	size_t length = strlen(mark) - 2;
 	struct part part;
 	int error = 0;

@@ -1,6 +1,6 @@
 /*
- * What the router reads of a request for inference that brings a file, as
- * multipart/form-data.  Does no I/O.
+ * Extracts the same fields as fields.h from a multipart/form-data request,
+ * which carries a file.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_FORM_H
 #define DROVER_ROUTER_FORM_H
@@ -10,12 +10,12 @@
 
 #include "router/fields.h"
 
-/* By its Content-Type. */
+/* Check whether a Content-Type is multipart/form-data. */
 bool	form_is(const char *type);
 
 /*
- * As fields_read().  What servers could read in two ways is refused, for a key
- * may be for some models alone.
+ * Like fields_read().  Input that servers could interpret differently is
+ * rejected, because a key may be restricted to certain models.
  */
 int	form_read(struct request_fields *fields, const char *type,
 	    const char *body, size_t length, const char **why);

@@ -84,7 +84,7 @@ former_end(struct former *former)
 	(void)unlink(former->path);
 }
 
-/* Those of one moment, behind what is there. */
+/* Append a consistent snapshot of the segment's routes. */
 static void
 read_routes(struct table_rows *routes, const struct drover_segment *segment)
 {
@@ -115,7 +115,7 @@ look_at(struct formers *formers, const char *path, bool leaves)
 	if (life == DROVER_WRITER_ALIVE || life == DROVER_WRITER_HUNG)
 		read_routes(&formers->routes, segment);
 	else if (leaves && life == DROVER_WRITER_DEAD)
-		/* It was killed, and cannot remove it. */
+		/* The router was killed and could not remove the file. */
 		(void)unlink(path);
 	drover_segment_detach(segment);
 }

@@ -1,8 +1,7 @@
 /*
- * A router that another has replaced finishes its requests (SIGUSR2), and its
- * backends have less room meanwhile.  It shows what it has in a segment of its
- * own, router.PID.seg beside router.seg, and the one in its place counts that.
- * Of the main thread.
+ * A router that has been replaced (SIGUSR2) finishes its requests, which still
+ * occupy backend slots.  It publishes them in router.PID.seg, next to
+ * router.seg, so that its successor can count them.  Main thread only.
  */
 #ifndef DROVER_ROUTER_FORMER_H
 #define DROVER_ROUTER_FORMER_H
@@ -17,32 +16,36 @@
 struct router;
 struct segment_writer;
 
-/* What this one shows once it is replaced. */
+/* The segment that this router publishes after it has been replaced. */
 struct former {
 	struct router		*router;
-	struct segment_writer	*writer;	/* NULL: there is none */
+	struct segment_writer	*writer;	/* NULL if there is none */
 	uint32_t		 shown;
 	char			 path[PATH_MAX];
 };
 
-/* Without a segment its successor knows nothing of it. */
+/*
+ * If the segment cannot be created, the successor does not count our requests.
+ */
 void	former_begin(struct former *former, struct router *router);
 void	former_tell(struct former *former);
 void	former_end(struct former *former);
 
-/* What those before this one have. */
+/* The requests that earlier routers still have in flight. */
 struct formers {
 	struct table_rows	routes;
 };
 
 /*
- * Whether they have other requests than at the last look.  begins: router.seg
- * is not ours yet, but that of one who is about to leave.
+ * Reread their segments, and return true if anything changed.  If begins is
+ * set, router.seg still belongs to the outgoing router and is read too.
  */
 bool	formers_look(struct formers *formers, const char *runtime_directory,
 	    bool begins);
-/* One that is replaced itself serves what it has without regard to others;
-   as formers_look(). */
+/*
+ * Stop counting earlier routers, once this one has been replaced too.  Returns
+ * true if anything changed.
+ */
 bool	formers_forget(struct formers *formers);
 unsigned int formers_in_flight(const struct formers *formers,
 	    const char *backend, const char *model);

@@ -1,4 +1,4 @@
-/* Which backend gets a request, and which one after it. */
+/* Backend selection and retries. */
 #include "router/forward.h"
 
 #include <stddef.h>
@@ -19,14 +19,14 @@
 #include "router/upstream.h"
 #include "router/worker.h"
 
-#define LOST_MS	2000	/* before, nobody asks whether it is */
+#define LOST_MS	2000	/* minimum silence before checking for a hang */
 
 _Static_assert(sizeof(struct forward) <= WORKER_BLOCK_BYTES,
     "a forward must fit in a worker's block");
 
-/* A backend that is asked as well, with a ticket of its own. */
+/* A hedged forward, with its own ticket. */
 struct second {
-	struct forward	forward;	/* first: freed as one */
+	struct forward	forward;	/* must be first */
 	struct ticket	ticket;
 };
 
@@ -79,8 +79,7 @@ refuse(struct forward *forward)
 	const struct ticket *ticket = &exchange->ticket;
 	char seconds[24], why[SCHEDULE_WHY_BYTES];
 
-	/* The router of another node may know before this one that a model came
-	   to a backend here. */
+	/* A peer may learn of a new local model before this router does. */
 	if (ticket->state == TICKET_REFUSED &&
 	    ticket->refusal == TICKET_NO_MODEL) {
 		if (exchange->caller.peer ||
@@ -118,14 +117,15 @@ forward_refuse_key(struct forward *forward)
 
 	snprintf(why, sizeof(why), "%.38s on %.38s refuses the key that "
 	    "drover has for it", ticket->backend, ticket->node);
-	/* The router of another node takes 503 for a want of slots, and would
-	   ask again and again. */
+	/* A peer would interpret 503 as a lack of slots and keep retrying. */
 	exchange_refuse(exchange, exchange->caller.peer && !forward->direct ?
 	    502 : 503, why);
 }
 
-/* The servers that have the model do not know what is asked: see
-   answer_agent(). */
+/*
+ * No server with the model supports the endpoint, so translate; see
+ * answer_agent().
+ */
 static void
 translate(struct forward *forward)
 {
@@ -138,7 +138,7 @@ translate(struct forward *forward)
 	answer_inference(&request->exchange);
 }
 
-/* Nor is there anything to translate it to. */
+/* No server with the model supports the endpoint, and it has no translation. */
 static void
 refuse_path(struct forward *forward)
 {
@@ -149,7 +149,7 @@ refuse_path(struct forward *forward)
 	answer_unable(&request->exchange);
 }
 
-/* What has become of its ticket. */
+/* Act on the new state of the ticket. */
 static void
 go(struct forward *forward, enum ticket_state state)
 {
@@ -157,7 +157,7 @@ go(struct forward *forward, enum ticket_state state)
 		forward->open = false;
 		if (forward_send(forward))
 			return;
-		/* It was sent nothing: that costs no retry. */
+		/* Nothing was sent, so this does not count as a retry. */
 		state = dispatch_end(forward, forward->unable ?
 		    TICKET_MOVED : TICKET_UNREACHED, true);
 	}
@@ -285,7 +285,9 @@ forward_peer(struct request *request)
 	exchange_pass(exchange, &target, NULL, 0);
 }
 
-/* The request is that of the one that stays. */
+/*
+ * End the hedge by freeing one forward and attaching the other to the request.
+ */
 static void
 part(struct forward *stays, struct forward *goes)
 {
@@ -339,8 +341,10 @@ forward_break_off(struct forward *forward, const char *why)
 	forward_break(forward);
 }
 
-/* Never a second answer: where one has begun another backend goes on with it,
-   or the client sees the break. */
+/*
+ * Never start a second response.  Once one has started, it is either resumed
+ * on another backend or visibly aborted.
+ */
 void
 forward_failed(struct forward *forward, bool unreached, const char *why)
 {
@@ -364,7 +368,7 @@ forward_failed(struct forward *forward, bool unreached, const char *why)
 	forward_break_off(forward, why);
 }
 
-/* Where the first one is unusually slow to begin (router.hedging). */
+/* Hedge a request whose backend is unusually slow to start (router.hedging). */
 static void
 ask_second(struct forward *forward)
 {
@@ -384,7 +388,7 @@ ask_second(struct forward *forward)
 		free(second);
 		return;
 	}
-	/* Once is enough. */
+	/* Hedge only once. */
 	request->hedges = false;
 	if (!forward_send(&second->forward)) {
 		(void)dispatch_end(&second->forward, TICKET_UNREACHED, false);
@@ -406,7 +410,10 @@ forward_drained(struct forward *forward)
 		upstream_pause(forward->outgoing, false);
 }
 
-/* Slow is not stuck: a long prompt may take longer than any answer. */
+/*
+ * Check whether the backend is making progress, since a long prompt can take
+ * very long.
+ */
 static bool
 moves(struct forward *forward, uint64_t silence_ms)
 {
@@ -432,8 +439,9 @@ time_stalled_ms(const struct forward *forward, uint64_t silent_ms)
 }
 
 /*
- * The schedule hears of answers that go on, for a backend is silent when none
- * does.  A request of which nothing has come may be better off elsewhere.
+ * Report progress to the scheduler, which considers a backend hung when no
+ * response advances.  A request without any output yet may be better off on
+ * another backend.
  */
 static bool
 is_lost(struct forward *forward, uint64_t silent_ms,
@@ -450,7 +458,10 @@ is_lost(struct forward *forward, uint64_t silent_ms,
 	return dispatch_is_lost(forward, began, outcome);
 }
 
-/* An interim answer (RFC 9110, 15.2) for who wants to know its place. */
+/*
+ * Send the queue position in an interim response (RFC 9110, 15.2), if
+ * requested.
+ */
 static void
 tell_place(struct forward *forward)
 {
@@ -474,7 +485,7 @@ tell_place(struct forward *forward)
 	(void)stream_say(&http->stream, text, (size_t)length);
 }
 
-/* What has no ticket has no other backend either. */
+/* A request that bypasses the scheduler has no other backend to try. */
 static bool
 is_hung(struct forward *forward, uint64_t silent_ms)
 {
@@ -482,7 +493,7 @@ is_hung(struct forward *forward, uint64_t silent_ms)
 	    silent_ms >= LOST_MS && dispatch_hangs(forward);
 }
 
-/* Another cluster may be cut off in the middle of an answer. */
+/* A remote cluster can become unreachable in the middle of a response. */
 static bool
 is_cut_off(struct forward *forward, uint64_t silent_ms)
 {

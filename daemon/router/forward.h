@@ -1,16 +1,15 @@
 /*
- * A request on its way to a backend and the answer on its way back: the
- * ticket of the exchange is asked for a backend, and for another one where
- * that fails before anything has reached the client.  What came from the
- * router of another node is pinned by its headers.
+ * Forwards a request to a backend and relays the response.  The scheduler
+ * selects a backend for the request's ticket, and another if the first fails
+ * before anything has reached the client.  A request from a peer is pinned to
+ * the backend named in its headers.
  *
- * Where the first backend is unusually slow to begin a second one is asked as
- * well (router.hedging): two forwards of one request, each with its ticket.
- * The first byte decides; who is late is stopped, and the client sees one
- * answer.
+ * If the first backend is unusually slow to start, the request is also sent to
+ * a second one (router.hedging).  It then has two forwards, each with its own
+ * ticket.  The first to deliver a byte wins, and the other is cancelled.
  *
- * Where a backend breaks off within an answer that another one can go on with
- * (router.resume) the ticket goes there, and the client sees one stream.
+ * If a backend fails in the middle of a response that another can continue
+ * (router.resume), the ticket moves there and the client sees one stream.
  */
 #ifndef DROVER_ROUTER_FORWARD_H
 #define DROVER_ROUTER_FORWARD_H
@@ -23,10 +22,12 @@
 #include "router/alike.h"
 #include "schedule/schedule.h"
 
-/* The end of an answer, where it says how many tokens there were: so much
-   that a forward has WORKER_BLOCK_BYTES at most. */
+/*
+ * The end of a response is kept for its token counts.  The size is chosen so
+ * that a forward fits in WORKER_BLOCK_BYTES.
+ */
 #define FORWARD_TAIL_BYTES	816
-/* The router of another node is told so soon that there is no slot. */
+/* How long a peer's request waits for a slot before it is rejected. */
 #define FORWARD_PEER_WAIT_MS	250
 
 struct upstream_events;
@@ -44,119 +45,151 @@ enum forward_stall {
 };
 
 struct forward {
-	/* First what each token needs, and each sweep: see struct request. */
+	/*
+	 * The fields used for every token and sweep come first; see struct
+	 * request.
+	 */
 	struct request	*request;
-	struct usage_filter *usage;	/* NULL: the client gets all of it */
-	struct resume	*resume;	/* NULL: no other goes on with it */
+	struct usage_filter *usage;	/* NULL if nothing is filtered */
+	struct resume	*resume;	/* NULL if not resumable */
 	uint64_t	 progress_ms;	/* of a stream, in loop time */
 	struct activity	 activity;	/* of a stream */
-	struct alike	 alike;		/* of one that streams */
-	uint16_t	 tail_at;	/* where its next byte goes */
+	struct alike	 alike;		/* of a stream */
+	uint16_t	 tail_at;	/* next write position */
 	uint16_t	 tail_bytes;
-	bool		 direct;	/* without a ticket */
-	bool		 abroad;	/* goes to another cluster */
-	bool		 fails;		/* it is an error of the backend */
+	bool		 direct;	/* bypasses the scheduler */
+	bool		 abroad;	/* goes to a remote cluster */
+	bool		 fails;		/* the response is a backend error */
 	bool		 streams;	/* lines or events */
-	bool		 began;		/* the schedule knows it */
+	bool		 began;		/* reported to the scheduler */
 	bool		 paused;
-	bool		 held;		/* it was, since the last sweep */
-	struct upstream_request	*outgoing;	/* NULL: it waits */
+	bool		 held;		/* paused since the last sweep */
+	struct upstream_request	*outgoing;	/* NULL while queued */
 	struct worker	*worker;
-	struct ticket	*ticket;	/* that of the exchange, or its own */
-	struct forward	*rival;		/* the other one; NULL */
-	struct forward	*woken_next;	/* under the mutex of the dispatch */
+	struct ticket	*ticket; /* the request's, or its own if hedged */
+	struct forward	*rival;		/* the other hedged forward, or NULL */
+	struct forward	*woken_next;	/* protected by the dispatch mutex */
 	bool		 woken;
-	bool		 over;		/* the schedule has its ticket back */
-	bool		 second;	/* of two that were asked */
+	bool		 over;		/* the ticket has been returned */
+	bool		 second;	/* is the hedge */
 	bool		 busy;
-	bool		 marked;	/* and the last line can be told */
+	bool		 marked; /* the stream has a recognizable last line */
 	bool		 json;
-	bool		 unable;	/* to go on with an answer */
-	bool		 asks;		/* resume_question(), */
-	bool		 open;		/* and that was the answer */
-	bool		 keyless;	/* it refuses the key of drover */
+	bool		 unable;	/* the backend cannot resume */
+	bool		 asks;		/* resume_question() is in flight */
+	bool		 open;		/* and showed that it can resume */
+	bool		 keyless;	/* the backend rejects drover's key */
 	uint8_t		 stall;		/* enum forward_stall */
 	int		 status;
-	uint32_t	 earlier;	/* tokens of other backends */
-	unsigned int	 kind;		/* of the backend: SCHEDULE_OLLAMA */
+	uint32_t	 earlier;	/* tokens from earlier backends */
+	unsigned int	 kind;		/* SCHEDULE_OLLAMA ... */
 	char		*question;
-	char		*body;		/* in the place of the client's */
+	char		*body;		/* replaces the client's body */
 	size_t		 body_bytes;
-	/* The head of the answer, until its first part is there. */
+	/* The response head, held until the first part of the body arrives. */
 	char		*lines;
 	size_t		 lines_bytes;
 	int64_t		 length;
-	char		*context;	/* as context_set() has it */
-	char		*error;		/* what it says */
+	char		*context;	/* patch text from context_set() */
+	char		*error;		/* error body */
 	size_t		 error_bytes;
-	/* Goes round, until the answer has ended.  Last: not cleared. */
+	/*
+	 * A ring buffer until the response ends.  Must be last, since it is not
+	 * cleared.
+	 */
 	char		 tail[FORWARD_TAIL_BYTES];
 };
 
-/* A request of the router of another node, for a backend of this one. */
+/* Forward a peer's request to a local backend. */
 void	forward_peer(struct request *request);
-/* One that waited has a backend, or none. */
+/*
+ * Continue a queued request, which has either got a backend or been rejected.
+ */
 void	forward_woken(struct forward *forward);
-/* The client takes more. */
+/* Resume relaying after the client's output queue has drained. */
 void	forward_drained(struct forward *forward);
-/* Time limits, and whether another backend would do better. */
+/* Check timeouts, and whether another backend should be tried. */
 void	forward_look(struct forward *forward);
-/* Ends what is under way; NULL: nothing. */
+/* Cancel and free a forward, which may be NULL. */
 void	forward_free(struct forward *forward);
 
-/* Between the steps.  forward_request.c: to the backend that the ticket names;
-   false: it is not reached. */
+/*
+ * The rest is internal to the forward*.c files.
+ *
+ * forward_request.c: send the request to the ticket's backend.  Returns false
+ * if it is unreachable.
+ */
 bool	forward_send(struct forward *forward);
-/* Is that backend shown a key of drover's own?  That of the client never is. */
+/*
+ * Check whether drover sends its own key to the backend.  The client's key is
+ * never sent.
+ */
 bool	forward_shows_key(const struct forward *forward);
-/* forward_answer.c: what comes back; the context is the forward. */
+/* forward_answer.c: the response callbacks, whose context is the forward. */
 extern const struct upstream_events forward_events;
-/* Another backend will answer. */
+/* Reset the response state before trying another backend. */
 void	forward_forget(struct forward *forward);
-/* No other backend can help: what the last one said is the answer. */
+/*
+ * Send the last backend's error to the client, when no other backend is left.
+ */
 void	forward_answer_error(struct forward *forward);
-/* The same where it refuses the key of drover, which no client can mend. */
+/* Report that the backend rejects drover's key, which the client cannot fix. */
 void	forward_refuse_key(struct forward *forward);
-/* The client sees that the answer has no end. */
+/* End the response so that the client can tell that it is incomplete. */
 void	forward_break(struct forward *forward);
-/* forward.c: it answers, and a second backend that was asked is let go. */
+/* forward.c: the response has started, so cancel the other hedged forward. */
 void	forward_begins(struct forward *forward);
-/* It will not answer, and the request to it is gone: another one may. */
+/* Try another backend.  The upstream request must already be gone. */
 void	forward_give_up(struct forward *forward, enum ticket_outcome outcome);
-/* As the event failed(). */
+/* Handle a failure of the upstream request. */
 void	forward_failed(struct forward *forward, bool unreached,
 	    const char *why);
-/* Nobody goes on with it. */
+/* Abort a response that cannot be resumed. */
 void	forward_break_off(struct forward *forward, const char *why);
 /* forward_stall.c: give up on a response whose backend is hung. */
 void	forward_stalled(struct forward *forward);
 /* End a stalled stream with an error in the format of its API.  Returns false
    if the response has not stalled or cannot carry an error. */
 bool	forward_report_stall(struct forward *forward);
-/* Tokens of this backend alone. */
+/* Return the number of tokens that the current backend has generated. */
 uint32_t forward_made(const struct forward *forward);
 
-/* forward_resume.c.  Its answer begins: it may be one to go on with. */
+/*
+ * forward_resume.c: at the start of a response, prepare to resume it if
+ * possible.
+ */
 void	forward_keep(struct forward *forward);
-/* What of it is for the client; NULL: it has failed, and may be gone. */
+/*
+ * Record stream data and return the part for the client.  Returns NULL on
+ * failure, when the forward may have been freed.
+ */
 const char *forward_take(struct forward *forward, const char *bytes,
 	    size_t *length);
-/* The same at its end. */
+/* Return the data that remains at the end of the stream. */
 const char *forward_rest(struct forward *forward, size_t *length);
-/* The backend has broken off within it.  False: it is none that another one
-   could go on with. */
+/*
+ * Resume an interrupted response on another backend.  Returns false if that is
+ * not possible.
+ */
 bool	forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	    const char *why);
-/* It has ended.  False: as it should, or as above. */
+/*
+ * At the end of a stream, resume it if it is incomplete.  Returns false if it
+ * is complete or cannot be resumed.
+ */
 bool	forward_goes_on(struct forward *forward);
-/* Another backend has been chosen, and may have to be asked first whether it
-   can; false: it cannot. */
+/*
+ * If necessary, replace the request with a probe for whether the new backend
+ * can resume.  Returns false if it is known that it cannot.
+ */
 struct upstream;
 struct upstream_options;
 bool	forward_asks(struct forward *forward, const struct upstream *upstream,
 	    struct upstream_options *options);
-/* More of what it says to that comes; false: it is something else, and the
-   forward has ended. */
+/*
+ * Check more of the probe's response.  Returns false, after ending the
+ * forward, if it is not a response to the probe.
+ */
 bool	forward_hears(struct forward *forward);
 void	forward_heard(struct forward *forward);
 

@@ -1,4 +1,4 @@
-/* How the answer of a backend comes to the client. */
+/* Relays a backend's response to the client. */
 #include "router/forward.h"
 
 #include <errno.h>
@@ -61,9 +61,8 @@ fetch(const void *memory, size_t bytes)
 }
 
 /*
- * Dozens of others had their turn since it was sent, and no cache has it any
- * more: what is used next comes from memory all at once, while the head is
- * parsed.
+ * Dozens of other requests have run since this one was sent, so its data has
+ * left the CPU cache.  Prefetch it while the response head is being parsed.
  */
 static void
 on_near(void *context)
@@ -78,7 +77,7 @@ on_near(void *context)
 	fetch(request->client, sizeof(*request->client));
 }
 
-/* Told once; kept until there is something to send with it. */
+/* Hold the head until there is body data to send with it. */
 static void
 on_head(void *context, const struct reader_head *head)
 {
@@ -107,7 +106,10 @@ on_head(void *context, const struct reader_head *head)
 	    json - head->type > 2 && memcmp(json - 2, "nd", 2) == 0;
 	forward->streams = forward->marked ||
 	    (head->type[0] == '\0' && head->length < 0);
-	/* The client has a head already, and half of its answer. */
+	/*
+	 * When resuming, the client already has a head and part of the
+	 * response.
+	 */
 	if (forward->request->begun)
 		forward->fails = forward->fails || head->status != 200 ||
 		    (!forward->marked && !forward->asks);
@@ -137,7 +139,7 @@ keep_tail(struct forward *forward, const char *bytes, size_t length)
 		forward->tail_bytes = FORWARD_TAIL_BYTES;
 }
 
-/* The answer has ended, and the tail is read: from its first byte on. */
+/* Rotate the ring buffer so that the tail can be read from its first byte. */
 static void
 straighten_tail(struct forward *forward)
 {
@@ -152,7 +154,7 @@ straighten_tail(struct forward *forward)
 	forward->tail_at = 0;
 }
 
-/* An answer that comes whole tells no time to the first token. */
+/* A non-streaming response gives no time to first token. */
 static void
 tell_began(struct forward *forward)
 {
@@ -164,7 +166,9 @@ tell_began(struct forward *forward)
 	forward->began = true;
 }
 
-/* Beside the way of the request, and before its body goes. */
+/*
+ * Fingerprint the request after it has been sent and before its body is freed.
+ */
 static void
 tell_shape(struct forward *forward)
 {
@@ -200,7 +204,7 @@ begin_answer(struct forward *forward, const char *part, size_t length)
 	free(forward->lines);
 	free(forward->body);
 	forward->lines = forward->body = NULL;
-	/* No other backend is tried any more, but to go on with it. */
+	/* From here on, the body is needed only for resuming. */
 	tell_shape(forward);
 	if (forward->resume == NULL)
 		request_free_body(forward->request);
@@ -242,7 +246,7 @@ pass_on(struct forward *forward, const char *bytes, size_t length)
 	}
 }
 
-/* Most of its parts are some for the client, too; not all. */
+/* Translate or filter a part.  Some parts produce no output. */
 static void
 change_part(struct forward *forward, const char *bytes, size_t length)
 {
@@ -258,7 +262,10 @@ change_part(struct forward *forward, const char *bytes, size_t length)
 		pass_on(forward, bytes, length);
 }
 
-/* Before anything goes to the client.  False: it will not answer. */
+/*
+ * Check the first bytes before anything is sent to the client.  Returns false
+ * if the backend was abandoned.
+ */
 static bool
 starts_well(struct forward *forward, const char *bytes, size_t length)
 {
@@ -276,8 +283,11 @@ starts_well(struct forward *forward, const char *bytes, size_t length)
 	return false;
 }
 
-/* Until the end of the answer says it, which a client that leaves does not
-   wait for.  A llama-server says it before vectors, Ollama not always. */
+/*
+ * Estimate the prompt tokens now, in case the client leaves before the final
+ * count.  llama-server reports them before the vectors of an embedding; Ollama
+ * does not always.
+ */
 static void
 count_prompt(struct forward *forward, const char *bytes, size_t length)
 {
@@ -341,7 +351,7 @@ on_part(void *context, const char *bytes, size_t length)
 		pass_on(forward, bytes, length);
 }
 
-/* There is nothing left to pause. */
+/* The upstream request is finished, so backpressure is ignored. */
 static void
 pass_last(struct forward *forward, const char *rest, size_t length)
 {
@@ -351,7 +361,7 @@ pass_last(struct forward *forward, const char *rest, size_t length)
 		(void)begin_answer(forward, rest, length);
 }
 
-/* What the client gets last of one that is changed. */
+/* Send the final output of the translator or usage filter. */
 static void
 end_change(struct forward *forward)
 {
@@ -365,7 +375,7 @@ end_change(struct forward *forward)
 	pass_last(forward, rest, length);
 }
 
-/* The same of one that another backend could have gone on with. */
+/* Send the data that was held back for resuming. */
 static void
 end_kept(struct forward *forward)
 {
@@ -376,7 +386,7 @@ end_kept(struct forward *forward)
 		pass_last(forward, rest, length);
 }
 
-/* Of several prompts or answers a llama-server says it of one alone. */
+/* With several prompts or choices, llama-server reports usage for only one. */
 static void
 take_usage(struct forward *forward)
 {
@@ -397,7 +407,7 @@ take_usage(struct forward *forward)
 		    forward->tail_bytes);
 }
 
-/* What the server says is more than that it failed. */
+/* Log the server's own error message, which is more informative. */
 static void
 say_error(struct forward *forward)
 {
@@ -443,7 +453,7 @@ forward_break(struct forward *forward)
 	struct request *request = forward->request;
 	const struct resume *resume = forward->resume;
 
-	/* What a backend has said of it, as it would have passed. */
+	/* Relay the backend's own error, which was held back. */
 	if (resume != NULL && resume->error.length > 0) {
 		(void)exchange_part(&request->exchange, resume->error.bytes,
 		    resume->error.length);
@@ -465,14 +475,16 @@ forward_break(struct forward *forward)
 	exchange_end(&request->exchange);
 }
 
-/* Of an answer that the client has not got. */
+/* Classify a response that was not relayed to the client. */
 static enum ticket_outcome
 outcome_held(const struct forward *forward)
 {
 	const char *error = forward->error != NULL ? forward->error : "";
 
-	/* It has done nothing, so that the next try is free; and it is not ill,
-	   which would have it restarted. */
+	/*
+	 * The backend did no work, so the retry is free.  It must not count as
+	 * a failure, which would get the backend restarted.
+	 */
 	if (forward->keyless)
 		return TICKET_MOVED;
 	if (forward->busy)
@@ -484,7 +496,7 @@ outcome_held(const struct forward *forward)
 	    TICKET_NEUTRAL ? TICKET_NEUTRAL : TICKET_ERROR;
 }
 
-/* Of one that it has, whole. */
+/* Report the outcome of a response that was relayed to its end. */
 static void
 end_passed(struct forward *forward)
 {

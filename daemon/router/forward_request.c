@@ -1,6 +1,5 @@
 /*
- * What a backend is sent: the head, and the body with what drover changes in
- * it.
+ * Builds the request for a backend: the head, and any patches to the body.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +25,10 @@ begins(const char *name, const char *with)
 	return name[0] == with[0] && strncmp(name, with, strlen(with)) == 0;
 }
 
-/* Of the connection, of this router alone, or better not for a backend. */
+/*
+ * Drop hop-by-hop headers, drover's own headers and those that a backend
+ * should not see.
+ */
 static bool
 is_for_backend(const char *name)
 {
@@ -45,7 +47,7 @@ is_for_backend(const char *name)
 	    !begins(name, "access-control-");
 }
 
-/* Named in Connection (RFC 9110, 7.6.1): for this router alone. */
+/* Headers listed in Connection are hop-by-hop (RFC 9110, 7.6.1). */
 static bool
 is_for_next(const struct exchange *exchange, const char *name)
 {
@@ -59,7 +61,7 @@ is_for_next(const struct exchange *exchange, const char *name)
 	return true;
 }
 
-/* What the router of that node is to know; see forward_peer(). */
+/* Add the headers for the peer router; see forward_peer(). */
 static void
 add_pins(const struct request *request, struct lines *lines,
     struct upstream *upstream)
@@ -116,7 +118,10 @@ add_head(const struct forward *forward, struct lines *lines,
 	}
 }
 
-/* What a prompt takes of the limit of a key, only the backend knows. */
+/*
+ * Ask for usage figures, because only the backend knows how many tokens to
+ * charge for the prompt.
+ */
 static void
 ask_usage(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
@@ -132,7 +137,7 @@ ask_usage(struct forward *forward, const struct upstream *upstream,
 		options->patch.text = NULL;
 }
 
-/* Another one than it has makes an Ollama load the model again. */
+/* A different context size would make Ollama reload the model. */
 static void
 set_context(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
@@ -146,7 +151,7 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	};
 	char text[CONTEXT_TEXT_BYTES];
 
-	/* OpenAI's API has no word for it. */
+	/* The OpenAI API cannot set a context size. */
 	forward->ticket->plain = exchange->dialect == DIALECT_OPENAI;
 	if (forward->direct || !upstream->here ||
 	    upstream->kind != SCHEDULE_OLLAMA ||
@@ -159,7 +164,7 @@ set_context(struct forward *forward, const struct upstream *upstream,
 		forward->ticket->plain = context.says_none;
 		return;
 	}
-	/* It is sent later. */
+	/* The patch must outlive this function. */
 	forward->context = strdup(text);
 	options->patch.text = forward->context;
 }
@@ -181,7 +186,7 @@ forward_shows_key(const struct forward *forward)
 	struct upstream upstream;
 	char key[KEY_FILE_BYTES];
 
-	/* The router of another node has that of its own. */
+	/* A peer adds the key for its own backends. */
 	if (!dispatch_upstream(&router->dispatch, ticket->node,
 	    ticket->backend, &upstream) || !upstream.here)
 		return false;

@@ -1,4 +1,4 @@
-/* How another backend goes on with an answer: resume.h. */
+/* Resumes an interrupted response on another backend; see resume.h. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -11,8 +11,10 @@
 #include "router/usage.h"
 #include "router/worker.h"
 
-/* As far as is known before: the answer may show more, and the request is
-   looked at when a backend has broken off. */
+/*
+ * Only the cheap conditions are checked here.  The response may still rule out
+ * resuming, and the request is parsed only after a failure.
+ */
 void
 forward_keep(struct forward *forward)
 {
@@ -23,7 +25,7 @@ forward_keep(struct forward *forward)
 		return;
 	resume_free(forward->resume);
 	forward->resume = NULL;
-	/* What the client is told the length of can have no other end. */
+	/* A response with a fixed length cannot get a different ending. */
 	if (!forward->worker->config->router.resume || forward->direct ||
 	    exchange->caller.peer || !forward->marked ||
 	    forward->length >= 0 || forward->status != 200 ||
@@ -43,7 +45,10 @@ forward_take(struct forward *forward, const char *bytes, size_t *length)
 	struct resume *resume = forward->resume;
 	const char *why = "its answer is too long";
 
-	/* Since the part before, which may be on its way still. */
+	/*
+	 * Free the state one part late, since the previous output may still be
+	 * in use.
+	 */
 	if (resume->over && !resume->again) {
 		resume_free(resume);
 		forward->resume = NULL;
@@ -76,7 +81,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	size_t length;
 	char *text;
 
-	/* Those of its kind alone are asked. */
+	/* Only backends of the same kind are candidates. */
 	if (resume == NULL || !request->begun ||
 	    (forward->kind == SCHEDULE_OLLAMA &&
 	    !resume_suits(resume, DROVER_BACKEND_KIND_OLLAMA)))
@@ -94,14 +99,16 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	forward->body_bytes = length;
 	forward->outgoing = NULL;
 	forward->ticket->resumes = true;
-	/* Another kind would say it in other words. */
+	/* Another kind of server would use a different stream format. */
 	forward->ticket->kinds = forward->kind;
 	forward_give_up(forward, outcome);
 	return true;
 }
 
-/* An Ollama whose runner dies ends its answer with an error, or without an
-   end. */
+/*
+ * When its runner dies, Ollama ends the stream with an error or without a
+ * final line.
+ */
 bool
 forward_goes_on(struct forward *forward)
 {
@@ -128,9 +135,11 @@ forward_rest(struct forward *forward, size_t *length)
 	return rest;
 }
 
-/* Whether the template of its model lets it go on with what another has said,
-   an Ollama alone knows.  Servers that are neither that nor a llama-server
-   would begin another message. */
+/*
+ * Only Ollama itself knows whether the model's template can continue a partial
+ * message, so it is probed.  Servers other than Ollama and llama-server would
+ * start a new message.
+ */
 bool
 forward_asks(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
@@ -154,7 +163,7 @@ forward_asks(struct forward *forward, const struct upstream *upstream,
 	return forward->question != NULL;
 }
 
-/* Nothing can be said to it any more. */
+/* Give up on resuming, and abort the response. */
 static void
 leave(struct forward *forward)
 {
@@ -162,7 +171,7 @@ leave(struct forward *forward)
 	forward_break_off(forward, forward->resume->why);
 }
 
-/* One that does not know the question answers the request, in lines. */
+/* A server that does not understand the probe streams a normal response. */
 bool
 forward_hears(struct forward *forward)
 {

@@ -9,7 +9,7 @@
 
 #include "schedule/model_name.h"
 
-/* As llama-gguf-split names them. */
+/* The naming scheme of llama-gguf-split. */
 #define PART_NAME	"*-[0-9][0-9][0-9][0-9][0-9]-of-[0-9]*.gguf"
 
 static const char *
@@ -18,7 +18,7 @@ text_of(const json_t *value)
 	return json_is_string(value) ? json_string_value(value) : "";
 }
 
-/* Of the command that the server of this model is started with. */
+/* Find the path in the command line of the model's server. */
 static const char *
 path_in_list(const json_t *list, const char *model)
 {

@@ -1,6 +1,6 @@
 /*
- * The file that a llama-server has a model from, by what it answers, and the
- * manifest by which an Ollama pulls that file.  Does no I/O.
+ * Locates the model file of a llama-server from its responses, and builds a
+ * manifest with which Ollama can pull that file.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_GGUF_H
 #define DROVER_ROUTER_GGUF_H
@@ -16,22 +16,22 @@
 
 enum gguf_place {
 	GGUF_FOUND,
-	GGUF_SEVERAL,		/* models: /v1/models tells of each */
+	GGUF_SEVERAL,		/* several models; see /v1/models */
 	GGUF_UNKNOWN,
-	GGUF_RELATIVE,		/* to a directory that it does not tell */
-	GGUF_SPLIT		/* an Ollama pulls no model of several files */
+	GGUF_RELATIVE,		/* relative to an unknown directory */
+	GGUF_SPLIT		/* several files, which Ollama cannot pull */
 };
 
-/* answer: of /props, or of /v1/models where that says GGUF_SEVERAL. */
+/* Parse a response to /props, or to /v1/models after GGUF_SEVERAL. */
 enum gguf_place gguf_path(char path[PATH_MAX], const char *answer,
 	    size_t length, const char *model);
-/* Why it cannot be given, for people. */
+/* Return a message that explains why the file cannot be served. */
 const char *gguf_why(enum gguf_place place);
 
-/* Of that file alone, without a configuration; returns its length. */
+/* Build a manifest with one layer and no configuration.  Returns its length. */
 size_t	gguf_manifest(char manifest[GGUF_MANIFEST_BYTES], const char *digest,
 	    int64_t size);
-/* Is it such a manifest?  Then digest is that of the file. */
+/* Check for a manifest from gguf_manifest(), and extract the file's digest. */
 bool	gguf_of_manifest(char digest[STORE_DIGEST_BYTES], const char *manifest,
 	    size_t length);
 

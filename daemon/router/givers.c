@@ -13,8 +13,10 @@ is_same(const struct ask_target *one, const struct ask_target *other)
 	    strcmp(one->backend, other->backend) == 0;
 }
 
-/* Each of those seen is as likely to be there, and at each place (Fisher and
-   Yates, inside out). */
+/*
+ * Keep a uniform random sample in random order (inside-out Fisher-Yates
+ * shuffle).
+ */
 static void
 draw(struct giver givers[GIVERS_MAX], size_t *seen, const struct giver *giver,
     uint64_t *seed)
@@ -35,11 +37,11 @@ is_other(const struct catalog_backend *backend, const struct ask_target *target)
 	    strcmp(backend->target.node, target->node) != 0;
 }
 
-/* The better one first. */
+/* In order of preference. */
 enum holding {
 	HOLDING_MODEL,		/* with its template and parameters */
 	HOLDING_FILE,
-	HOLDING_MEMORY,		/* it may be too new to be listed */
+	HOLDING_MEMORY,		/* possibly too new to be listed */
 	HOLDING_NONE
 };
 
@@ -129,10 +131,11 @@ givers_look(struct givers *givers, const struct catalog *catalog)
 }
 
 /*
- * Those with a place are asked twice: one that was getting the model ends its
- * answers when it has it, and gives the rest from the files of its Ollama.  A
- * machine without power refuses nothing, and the Ollama would give up on a
- * range before the kernel does on it, each time.
+ * Sources with a slot get two attempts: one that was still receiving the model
+ * ends its responses when it finishes, and then serves the rest from Ollama's
+ * store.  Skip sources that are down, because a machine without power does not
+ * refuse connections, and Ollama would give up on each range before the kernel
+ * times out.
  */
 const struct giver *
 givers_choose(struct givers *givers, const struct holders *holders,

@@ -1,7 +1,7 @@
 /*
- * Who is asked for a range of a blob: the nodes that have given this one a
- * place (sources.h), each in its turn, and where those fail any other that has
- * all of the model.  Does no I/O.
+ * Selects the peer to ask for a range of a blob.  The nodes that have granted
+ * an upload slot (sources.h) are used in turn.  If they fail, any other node
+ * with a complete replica is used.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_GIVERS_H
 #define DROVER_ROUTER_GIVERS_H
@@ -13,11 +13,13 @@
 #include "router/catalog.h"
 
 #define GIVERS_MAX		16
-/* Templates and licences.  An Ollama often has them of another model, and then
-   they never pass its router. */
+/*
+ * Smaller blobs are templates and licences.  Ollama often has them from
+ * another model, so they never reach its router's spool.
+ */
 #define GIVERS_SMALL_BYTES	((uint64_t)1 << 20)
 
-/* A backend that has the model, by the name that it has there. */
+/* A backend that has the model, and the model's name on that backend. */
 struct giver {
 	struct ask_target	target;
 	char			model[SCHEDULE_MODEL_BYTES];
@@ -28,32 +30,35 @@ struct givers {
 	bool		down[GIVERS_MAX];
 	size_t		count;
 	size_t		turn;
-	bool		coming;		/* they still get it: spool.h */
-	bool		alone;		/* no others are asked */
+	bool		coming; /* they are still receiving it; see spool.h */
+	bool		alone;		/* do not fall back to others */
 };
 
-/* What the catalog has of a model, as the Ollama that is to get it sees it. */
+/* The replicas of a model, from the point of view of the destination Ollama. */
 struct holders {
-	struct giver	whole[GIVERS_MAX];	/* any of them, in any order */
+	struct giver	whole[GIVERS_MAX];	/* a random sample */
 	struct giver	coming[GIVERS_MAX];	/* likewise */
 	size_t		whole_count, coming_count;
-	size_t		receivers;	/* others that get it, or wait to */
-	bool		flows;		/* to one of them */
-	bool		lacked;		/* by an Ollama of another node */
+	size_t		receivers;	/* others that are pulling it */
+	bool		flows;		/* one of them is receiving data */
+	bool		lacked;		/* another node's Ollama lacks it */
 	bool		here;		/* the target has it */
-	bool		silent;		/* is another that has it, just now */
+	bool		silent;		/* an unresponsive backend has it */
 };
 
-/* Llama-servers count where no Ollama has it.  seed: any number; the same one
-   gives the same order. */
+/*
+ * Find the replicas.  llama-server replicas count only if no Ollama has the
+ * model.  The same seed gives the same order.
+ */
 void	holders_find(struct holders *holders, const struct catalog *catalog,
 	    const struct ask_target *target, const char *model, uint64_t seed);
 
-/* Marks those that do not answer just now. */
+/* Mark the sources that are currently unresponsive. */
 void	givers_look(struct givers *givers, const struct catalog *catalog);
 /*
- * The one to ask for a range of a blob of that size, when so many have failed
- * to since its last byte came; NULL: all have.
+ * Select the source for a range of a blob of the given size.  failed counts
+ * the failures since data last arrived.  Returns NULL when all sources have
+ * failed.
  */
 const struct giver *givers_choose(struct givers *givers,
 	    const struct holders *holders, uint64_t size, size_t failed);

@@ -10,7 +10,7 @@
 
 #define MINUTE_MS	60000.0
 
-/* What of a limit this node may give away. */
+/* Return this node's share of a limit. */
 static double
 part_of(const struct drover_key_row *row, double limit)
 {
@@ -26,7 +26,7 @@ fill(struct bucket *bucket, double limit, int64_t now_ms)
 	bucket->at_ms = now_ms;
 }
 
-/* Until there is that much in it. */
+/* Return the time in seconds until the bucket reaches the wanted level. */
 static unsigned int
 wait_s(const struct bucket *bucket, double limit, double wanted)
 {
@@ -89,8 +89,8 @@ new_grant(const struct drover_key_row *row, int64_t now_ms)
 }
 
 /*
- * A limit that was changed holds from now on: what was there of the former
- * is worth as much of the new one, and a new one begins full.
+ * Apply changed limits.  A bucket keeps its relative level, and a new limit
+ * starts with a full bucket.
  */
 static void
 change(struct grant *grant, const struct drover_key_row *row, int64_t now_ms)
@@ -134,7 +134,7 @@ drop(struct grants *grants, struct taking *made, size_t count)
 	free(made->used);
 }
 
-/* Those that are there already, and new ones. */
+/* Build the new list, reusing existing grants. */
 static int
 make(const struct grants *grants, struct taking *made,
     const struct drover_key_row *rows, size_t count, int64_t now_ms)
@@ -178,7 +178,7 @@ put_in_place(struct grants *grants, struct taking *made, size_t count)
 {
 	size_t i, used = 0;
 
-	/* Before any of them is freed. */
+	/* This must happen before any grant is freed. */
 	for (i = 0; i < grants->used_count; i++)
 		if (bsearch(&grants->used[i], made->list, count,
 		    sizeof(struct grant *), compare_names) != NULL)
@@ -235,8 +235,8 @@ grants_free(struct grants *grants)
 }
 
 /*
- * Whoever looks for a secret knows its digest, and cannot choose it: how far
- * the search went tells nothing about the secrets that are there.
+ * A client cannot choose the digest of its secret, so the timing of the search
+ * reveals nothing about the stored secrets.
  */
 struct grant *
 grants_of_secret(const struct grants *grants,
@@ -265,14 +265,14 @@ grants_of_name(const struct grants *grants, const char *name)
 	return found == NULL ? NULL : *found;
 }
 
-/* Fills both buckets; false: one of them, or the grant itself, says no. */
+/* Refill both buckets, then check them and the concurrency limit. */
 static bool
 has_room(struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
 {
 	const struct drover_key_row *row = &grant->row;
 	double requests = part_of(row, row->requests_limit);
 	double tokens = part_of(row, row->tokens_limit);
-	/* What a minute allows may be less than one. */
+	/* The allowance per minute may be less than one request. */
 	double one = fmin(1, requests);
 
 	fill(&grant->requests, requests, now_ms);

@@ -19,15 +19,18 @@
 #include "shm/clock.h"
 
 #define LISTS		(MERGE_MODELS + 1)
-/* More than a node has: one that finds no place is seen a while later. */
+/*
+ * More backends than a node has.  A change that does not fit is noticed by the
+ * next poll.
+ */
 #define CHANGED_MAX	16
 #define SEEN_MAX	10000
 
 struct handlers {
-	uv_mutex_t		 mutex;		/* of all but transfers */
+	uv_mutex_t		 mutex;		/* protects all but transfers */
 	atomic_bool		 any_name;
 	struct transfers	*transfers;
-	struct places		 places;	/* these have their own */
+	struct places		 places;	/* these have their own locks */
 	struct bandwidth	 bandwidth;
 	struct digests		 digests;
 	char			*lists[LISTS];
@@ -35,7 +38,7 @@ struct handlers {
 	char			 changed[CHANGED_MAX][SCHEDULE_NAME_BYTES];
 	size_t			 changed_count;
 	struct catalog		 catalog;
-	json_t			*seen;		/* since when, by model */
+	json_t			*seen;		/* first seen time by model */
 };
 
 int
@@ -129,7 +132,7 @@ handlers_take_catalog(struct handlers *handlers, struct catalog *catalog)
 	catalog_free(&former);
 }
 
-/* Two workers may have asked for it at once. */
+/* Two workers may have looked up the model at the same time. */
 static bool
 has_model(const struct catalog *catalog, const struct catalog_model *model)
 {
@@ -144,7 +147,7 @@ has_model(const struct catalog *catalog, const struct catalog_model *model)
 	return false;
 }
 
-/* Without memory for it the core is waited for. */
+/* If allocation fails, the model appears once the core has seen it. */
 void
 handlers_add_model(struct handlers *handlers, const struct ask_target *target,
     const char *model)

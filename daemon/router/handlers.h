@@ -1,8 +1,7 @@
 /*
- * What the handlers of inference and models share, over all workers: the
- * backends and models of the cluster as the schedule has them, the lists that
- * were merged a moment ago, and the transfers.  Every call but handlers_make()
- * may come from any worker.
+ * State that the handlers of all workers share: the catalog, the recently
+ * merged model lists and the transfers.  All functions except handlers_make()
+ * are thread-safe.
  */
 #ifndef DROVER_ROUTER_HANDLERS_H
 #define DROVER_ROUTER_HANDLERS_H
@@ -16,7 +15,7 @@
 #include "router/merge.h"
 #include "schedule/schedule.h"
 
-/* A merged list is answered again for so long. */
+/* How long a merged list is cached. */
 #define HANDLERS_LIST_MS	1000
 
 struct ask_target;
@@ -30,22 +29,22 @@ struct transfers;
 
 int	handlers_make(struct handlers **handlers);
 
-/* From index on, for the table transfer; false when there is none. */
+/* Get a row for the transfer table.  Returns false past the last row. */
 bool	handlers_transfer(struct handlers *handlers, size_t index,
 	    struct drover_transfer_row *row);
 
-/* A copy of what is known now, into a zeroed catalog.  -ENOMEM. */
+/* Copy the current catalog into a zeroed one.  Returns 0 or -ENOMEM. */
 int	handlers_catalog(struct handlers *handlers, struct catalog *catalog);
-/* What is known from now on; taken. */
+/* Install a new catalog, taking ownership of its contents. */
 void	handlers_take_catalog(struct handlers *handlers,
 	    struct catalog *catalog);
-/* A backend has that model, which the core has still to see. */
+/* Record that a backend has a model that the core has not seen yet. */
 void	handlers_add_model(struct handlers *handlers,
 	    const struct ask_target *target, const char *model);
-/* UNKNOWN also where there is no such backend. */
+/* Return a backend's kind, or UNKNOWN if there is no such backend. */
 enum drover_backend_kind handlers_server(struct handlers *handlers,
 	    const struct ask_target *target);
-/* Does any backend answer? */
+/* Check whether any backend is responding. */
 bool	handlers_serve(struct handlers *handlers);
 /*
  * Copy the exact name under which a server other than Ollama lists the model.
@@ -53,12 +52,16 @@ bool	handlers_serve(struct handlers *handlers);
  */
 bool	handlers_served_name(struct handlers *handlers, const char *model,
 	    char name[SCHEDULE_MODEL_BYTES]);
-/* As catalog_only(); false: model stays as it is. */
+/*
+ * Like catalog_only().  Returns false and leaves model unchanged if there is
+ * no single model.
+ */
 bool	handlers_only_model(struct handlers *handlers, unsigned int kinds,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
- * Is a llama-server with one model all there is?  It answers whatever name a
- * request has, or none: so do we.  Cheap, for each request asks.
+ * Check whether the cluster is a single llama-server with one model.  Such a
+ * server accepts any model name or none, and so does the router.  Takes no
+ * lock, since every request calls it.
  */
 bool	handlers_take_any_name(const struct handlers *handlers);
 struct transfers *handlers_transfers(struct handlers *handlers);
@@ -66,23 +69,28 @@ struct places *handlers_places(struct handlers *handlers);
 struct digests *handlers_digests(struct handlers *handlers);
 struct bandwidth *handlers_bandwidth(struct handlers *handlers);
 
-/* A copy of the list, to be freed with free(); NULL: it must be asked for. */
+/*
+ * Return a copy of a cached list, which the caller frees, or NULL if it is not
+ * cached.
+ */
 char	*handlers_list(struct handlers *handlers, enum merge_list list,
 	    int64_t now_ms);
 void	handlers_keep_list(struct handlers *handlers, enum merge_list list,
 	    const char *text, int64_t now_ms);
-/* When that model was first there, which is asked about now: since it was
-   asked about first, or longer. */
+/*
+ * Return the earliest time recorded for a model, recording seconds if that is
+ * earlier.
+ */
 int64_t	handlers_first_seen(struct handlers *handlers, const char *model,
 	    int64_t seconds);
 void	handlers_forget_lists(struct handlers *handlers);
 
-/* Models came to a backend of this node, or went: the core is to look. */
+/* Ask the core to poll a local backend whose models have changed. */
 void	handlers_changed(struct handlers *handlers, const char *backend);
-/* The router of another node has had this from a backend of this node. */
+/* Call handlers_changed() if a peer's request to path has modified models. */
 void	handlers_passed(struct handlers *handlers, const char *path,
 	    const char *backend);
-/* One that changed since it was told last, for the main thread. */
+/* Pop a backend whose models have changed.  Main thread only. */
 bool	handlers_take_changed(struct handlers *handlers,
 	    char backend[SCHEDULE_NAME_BYTES]);
 

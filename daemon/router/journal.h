@@ -1,7 +1,7 @@
 /*
- * What a worker tells the main thread of its requests: those that ended, at
- * once, and those that it has, when it is asked.  The main thread makes the
- * access log and the table request of them, off the way of requests.
+ * Passes request records from a worker to the main thread: finished requests
+ * as they end, and running requests on demand.  The main thread builds the
+ * access log and the request table from them, outside the request path.
  */
 #ifndef DROVER_ROUTER_JOURNAL_H
 #define DROVER_ROUTER_JOURNAL_H
@@ -17,12 +17,14 @@
 #include "router/cache.h"
 #include "router/traceparent.h"
 
-/* Ended ones that wait to be taken; more are counted, and lost. */
+/* The limit for queued entries.  Further entries are counted and dropped. */
 #define JOURNAL_ENDED_MAX	16384
-/* From so many on they should be taken at once: it is a kilobyte each, and
-   should be in the cache still. */
+/*
+ * Wake the main thread at this many entries of 1 KiB each, while they are
+ * still in the CPU cache.
+ */
 #define JOURNAL_ENDED_MANY	128
-/* Of those that run, as many are shown. */
+/* The maximum number of running requests that are published. */
 #define JOURNAL_RUNNING_MAX	1000
 
 struct journal_entry {
@@ -31,12 +33,12 @@ struct journal_entry {
 	char				address[64];	/* of the client */
 	char				trace[64];	/* traceparent */
 	char				parent[TRACEPARENT_SPAN_BYTES];
-	enum drover_backend_kind	server;	/* UNKNOWN: none */
-	bool				streams;	/* its answer */
+	enum drover_backend_kind	server;	/* UNKNOWN if none */
+	bool				streams; /* the response was streamed */
 	bool				http2;
 	enum cache_result		cache;
-	unsigned int			resumed;	/* times another backend
-							   went on with it */
+	/* Times the response was resumed. */
+	unsigned int			resumed;
 	uint64_t			received, sent;	/* bytes */
 };
 
@@ -58,13 +60,20 @@ struct access_journal {
 };
 
 void	journal_init(struct access_journal *journal);
-/* The place for one more, which nobody else looks at until journal_end();
-   NULL: it is lost. */
+/*
+ * Lock the journal and return a new entry, or NULL if it is dropped.  Always
+ * call journal_end().
+ */
 struct journal_entry *journal_begin(struct access_journal *journal);
-/* True: now there are JOURNAL_ENDED_MANY. */
+/*
+ * Unlock the journal.  Returns true if it has just reached JOURNAL_ENDED_MANY
+ * entries.
+ */
 bool	journal_end(struct access_journal *journal);
-/* Those that ended since the last time; the memory of what was in ended is
-   used for the next ones, if it is not much more than they need. */
+/*
+ * Move the queued entries into ended.  Its previous buffer is reused for new
+ * entries, unless it is oversized.
+ */
 void	journal_take(struct access_journal *journal,
 	    struct journal_ended *ended);
 

@@ -6,12 +6,12 @@
 #include "router/json_scan.h"
 #include "shm/utf8.h"
 
-/* Longer strings without a blank are looked at: images come as base64. */
+/* Strings of at least this length are sampled for base64 image data. */
 #define IMAGE_BYTES_MIN		4096
 #define IMAGE_LOOK_BYTES	256
-/* What a model makes of an image, some 1000 tokens, as text. */
+/* An image costs about 1000 tokens, the same as this much text. */
 #define IMAGE_TEXT_BYTES	4096
-/* An escaped character of a name takes six. */
+/* An escaped character in a name takes six bytes. */
 #define NAME_BYTES_MAX		32
 
 static void
@@ -22,7 +22,7 @@ skip_space(struct json_scan *scan)
 		scan->at++;
 }
 
-/* data:image/png;base64,iVBO... or the end of it alone. */
+/* Detect base64 data, with or without a "data:image/png;base64," prefix. */
 static bool
 is_image(const char *text, size_t length)
 {
@@ -41,9 +41,9 @@ is_image(const char *text, size_t length)
 }
 
 /*
- * From a quote to behind the one that ends the string.  Backslashes are
- * counted back from each quote found, never past the one before: each byte
- * is looked at twice at most.
+ * Advance from an opening quote to just past the closing one.  Backslashes are
+ * counted backwards from each quote, but never past the previous quote, so
+ * each byte is read at most twice.
  */
 static int
 skip_string(struct json_scan *scan)
@@ -66,7 +66,7 @@ skip_string(struct json_scan *scan)
 	return 0;
 }
 
-/* A number, true, false or null. */
+/* Skip a number, true, false or null. */
 static int
 skip_word(struct json_scan *scan)
 {
@@ -80,7 +80,7 @@ skip_word(struct json_scan *scan)
 	return scan->at > first ? 0 : -EBADMSG;
 }
 
-/* An array or an object: brackets are counted, so none is too deep. */
+/* Skip an array or object by counting brackets, so there is no depth limit. */
 static int
 skip_nested(struct json_scan *scan)
 {
@@ -127,7 +127,7 @@ take_value(struct json_scan *scan, struct json_part *value)
 	return error;
 }
 
-/* A key and its colon. */
+/* Scan a key and its colon. */
 static int
 take_key(struct json_scan *scan, struct json_part *key)
 {
@@ -192,7 +192,7 @@ json_scan_alone(const struct json_scan *scan)
 	return rest.at == rest.end;
 }
 
-/* Four digits; -1 when they are none. */
+/* Parse four hexadecimal digits, or return -1. */
 static int32_t
 hex_unit(const char *at, const char *end)
 {
@@ -210,7 +210,7 @@ hex_unit(const char *at, const char *end)
 	return unit;
 }
 
-/* What \u stands for, of two units beyond U+FFFF; *at moves behind it. */
+/* Decode a \u escape, including a surrogate pair, and advance *at past it. */
 static int32_t
 take_unicode(const char **at, const char *end)
 {
@@ -230,7 +230,10 @@ take_unicode(const char **at, const char *end)
 	return 0x10000 + ((unit - 0xd800) << 10) + (low - 0xdc00);
 }
 
-/* Behind a backslash; how many bytes it stands for, 0 when for none. */
+/*
+ * Decode the escape after a backslash.  Returns the decoded length, or 0 if it
+ * is invalid.
+ */
 static size_t
 take_escape(const char **at, const char *end, char to[4])
 {
@@ -313,7 +316,7 @@ json_part_inside(struct json_part object)
 	return (struct json_part){ brace + 1, 0 };
 }
 
-/* The place of a name in names, or count. */
+/* Return the index of a key in names, or count if it is absent. */
 static size_t
 find_name(struct json_part key, const char *const *names, size_t count)
 {
@@ -328,8 +331,10 @@ find_name(struct json_part key, const char *const *names, size_t count)
 			return count;
 		name = text;
 	}
-	/* All begin with a small letter; a large one has another bit.  The name
-	   may have a NUL in it. */
+	/*
+	 * All names start with a lowercase letter, so the first byte can be
+	 * folded with one bit.  The key may contain NUL.
+	 */
 	for (i = 0; i < count; i++)
 		if ((name[0] | ' ') == names[i][0] &&
 		    strlen(names[i]) == (size_t)length &&

@@ -13,8 +13,8 @@ struct load {
 	struct worker	*worker;
 	struct upstream_request	*outgoing;
 	struct load	*next;
-	bool		 whole;		/* no head tells that it is loaded */
-	int64_t		 until_ms;	/* of the loop: it must be, by then */
+	bool		 whole; /* no head signals the end of the load */
+	int64_t		 until_ms;	/* deadline in loop time */
 	char		 node[SCHEDULE_NAME_BYTES];
 	char		 backend[SCHEDULE_NAME_BYTES];
 	char		 model[SCHEDULE_MODEL_BYTES];
@@ -33,7 +33,7 @@ end(struct load *load)
 	free(load);
 }
 
-/* It answers: the model is there. */
+/* A response means that the model is loaded. */
 static void
 on_head(void *context, const struct reader_head *head)
 {
@@ -41,7 +41,7 @@ on_head(void *context, const struct reader_head *head)
 	end(context);
 }
 
-/* Nothing comes after a head, which has ended it. */
+/* Never called, because on_head() stops the request. */
 static void
 on_part(void *context, const char *bytes, size_t length)
 {
@@ -94,7 +94,7 @@ load_take_over(struct forward *forward)
 	struct load *load;
 	int64_t load_ms;
 
-	/* Once there is a head the model is loaded. */
+	/* Once a response head has arrived, the model is loaded. */
 	if (forward == NULL || forward->outgoing == NULL || forward->direct ||
 	    forward->rival != NULL || forward->status != 0 ||
 	    atomic_load(&forward->worker->stopping))

@@ -1,9 +1,9 @@
 /*
- * An Ollama whose client leaves gives up loading the model, and whoever asks
- * next waits for it from the beginning.  So that one is there in the end,
- * the router stays in the place of a client that left, of one for each model of
- * a backend.  Of an answer that comes whole it cannot see when the model is
- * loaded, and stays as long as that may take.
+ * Keeps a model load going after its client has left.  Ollama aborts a load
+ * when the client disconnects, so the next request would start again from the
+ * beginning.  The router therefore keeps one abandoned request open for each
+ * model and backend.  A non-streaming response does not show when the load has
+ * finished, so that request is kept for as long as the load may take.
  */
 #ifndef DROVER_ROUTER_LOAD_H
 #define DROVER_ROUTER_LOAD_H
@@ -13,9 +13,12 @@
 struct forward;
 struct worker;
 
-/* Its client has left: takes over what loads a model, if it does. */
+/*
+ * Take over the upstream request of a departed client, if it is loading a
+ * model.
+ */
 void	load_take_over(struct forward *forward);
-/* Lets go of those that take too long; all: of every one. */
+/* Abandon the loads that have timed out, or all loads. */
 void	load_sweep(struct worker *worker, bool all);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * drover-router: answers requests for models and gives them to backends.
- * Started by droverd, see process/child.h.  This is its main thread.
+ * The main thread of drover-router, which forwards inference requests to
+ * backends.  droverd starts it; see process/child.h.
  */
 #include <errno.h>
 #include <signal.h>
@@ -32,27 +32,27 @@
 #include "router/worker.h"
 #include "tls/memory.h"
 
-/* Between two looks at what the core shows, unless it rests. */
+/* The polling interval for core.seg, unless the router is idle. */
 #define LOOK_MS		150
 #define SHOW_MS		1000
-/* Descriptors for everything else. */
+/* Descriptors reserved for other uses. */
 #define FILES_SPARE	256
 
 struct main_thread {
 	struct router		 router;
 	struct table		 table;
 	struct show		 show;
-	struct former		 former;	/* once it is one */
+	struct former		 former;	/* used once replaced */
 	struct access_log	 access;
-	struct journal_ended	 ended;		/* taken last */
+	struct journal_ended	 ended;		/* last batch */
 	struct child_loop	 child;
 	uv_loop_t		 loop;
 	uv_timer_t		 look, shown, left;
 	uv_signal_t		 leave;
-	const char		*limit;		/* of left, as it is set */
-	int			 show_error;	/* told already */
+	const char		*limit; /* name of the setting behind left */
+	int			 show_error;	/* last error logged */
 	bool			 attended;
-	bool			 ends;		/* droverd does */
+	bool			 ends;		/* droverd is stopping */
 };
 
 static void
@@ -79,7 +79,7 @@ on_many_ended(uv_async_t *async)
 	take_journal(async->data);
 }
 
-/* Requests are answered without it all the same. */
+/* A failure here does not prevent the router from serving requests. */
 static void
 open_show(struct main_thread *thread)
 {
@@ -90,7 +90,7 @@ open_show(struct main_thread *thread)
 	thread->show_error = error;
 }
 
-/* Another router is there, and every client of this one has left. */
+/* Check whether all workers have finished their last client. */
 static bool
 is_over(const struct router *router)
 {
@@ -108,7 +108,10 @@ look(struct main_thread *thread)
 	bool leaving = atomic_load(&thread->router.leaving);
 	char backend[SCHEDULE_NAME_BYTES];
 
-	/* The router whose place we take lets go of it a moment later. */
+	/*
+	 * The router that we replace releases the segment a moment after we
+	 * start.
+	 */
 	if (thread->show.writer == NULL && !leaving)
 		open_show(thread);
 	if (leaving)
@@ -158,7 +161,7 @@ on_show(uv_timer_t *timer)
 	backend_keys_look(&thread->router.backend_keys);
 	if (callers_look(thread->router.callers, why) != 0)
 		log_warnx("%s", why);
-	/* Before show_now() wakes the workers. */
+	/* This must precede show_now(), which wakes the workers. */
 	(void)feed_look(&thread->router.feed);
 	show_now(&thread->show);
 }
@@ -173,7 +176,10 @@ on_left(uv_timer_t *timer)
 	uv_stop(timer->loop);
 }
 
-/* Accepts nobody, and ends with the last request, or at that limit. */
+/*
+ * Stop accepting connections, and exit after the last request or at the time
+ * limit.
+ */
 static void
 finish_requests(struct main_thread *thread, const char *limit,
     uint64_t limit_ms)
@@ -185,7 +191,7 @@ finish_requests(struct main_thread *thread, const char *limit,
 	uv_timer_start(&thread->left, on_left, limit_ms, 0);
 	if (atomic_exchange(&router->leaving, true))
 		return;
-	/* router.seg is the successor's. */
+	/* router.seg now belongs to the successor. */
 	former_begin(&thread->former, router);
 	show_close(&thread->show);
 	for (i = 0; i < router->worker_count; i++)
@@ -204,7 +210,7 @@ on_leave(uv_signal_t *signal, int number)
 		    config->router.leave_time_ms);
 }
 
-/* Of droverd, which waits as long. */
+/* droverd is stopping, and waits for router.stop_time. */
 static void
 on_terminate(void *context)
 {
@@ -219,7 +225,7 @@ on_terminate(void *context)
 	thread->ends = true;
 }
 
-/* Each worker takes the newest when its loop goes on. */
+/* Each worker switches to the newest configuration when it wakes up. */
 static bool
 is_held(const struct router *router, const struct config *config)
 {
@@ -256,8 +262,10 @@ on_hangup(void *context)
 	contexts_change(router);
 	for (i = 0; i < router->worker_count; i++)
 		worker_wake(&router->workers[i]);
-	/* A worker may still look at the former: it goes with the next, which
-	   may follow at once. */
+	/*
+	 * A worker may still be using the previous configuration, so it is
+	 * freed at the next reload, which may follow at once.
+	 */
 	while (router->former != NULL && is_held(router, router->former))
 		uv_sleep(1);
 	config_free(router->former);
@@ -278,7 +286,7 @@ start_timers(struct main_thread *thread)
 	uv_signal_start(&thread->leave, on_leave, CHILD_LEAVE_SIGNAL);
 }
 
-/* A client needs two descriptors, its own and that to a backend. */
+/* A client needs two descriptors: its own and one to a backend. */
 static size_t
 clients_max(size_t workers)
 {
@@ -291,7 +299,7 @@ clients_max(size_t workers)
 	return files / 2 / workers;
 }
 
-/* The sockets of both kinds are spread over the workers. */
+/* Distribute the client and peer sockets over the workers. */
 static int
 start_workers(struct router *router)
 {
@@ -378,7 +386,7 @@ main(int argc, char **argv)
 		    "[-f configuration] [-l sockets] [-p sockets]");
 	if (child_attach(&thread.attended) != 0)
 		fatal(1, "cannot attach to the parent: %s", strerror(errno));
-	/* It works without too. */
+	/* The router also works without the filter. */
 	(void)confine();
 	if (child_configuration(&config, router->options.configuration) != 0)
 		return CHILD_EXIT_CONFIGURATION;
@@ -388,7 +396,7 @@ main(int argc, char **argv)
 	error = prepare(&thread);
 	if (error != 0)
 		fatal(1, "cannot begin: %s", strerror(-error));
-	/* Before anybody is accepted. */
+	/* Load the routing table before accepting connections. */
 	table_look(&thread.table, true);
 	error = start_workers(router);
 	if (error != 0)

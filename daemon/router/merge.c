@@ -14,21 +14,21 @@
 #include "schedule/schedule.h"
 #include "text/utc.h"
 
-/* Clients show its first digits, and take it for granted that there are. */
+/* Clients assume that there is a digest, and display its first digits. */
 #define DIGEST_UNKNOWN							\
 	"00000000000000000000000000000000"				\
 	"00000000000000000000000000000000"
 
-/* The last year that fits into nanoseconds. */
+/* The last year that fits in a 64-bit count of nanoseconds. */
 #define STAYS		"2262-01-01T00:00:00Z"
 #define TIME_MAX_S	1e11
 #define NS_PER_S	1e9
 
 static const struct {
 	const char	*path;
-	const char	*entries;	/* member that has them */
-	const char	*name;		/* of a model */
-	const char	*order;		/* the latest come first */
+	const char	*entries;	/* member with the array */
+	const char	*name;		/* member with the name */
+	const char	*order;		/* sort key, newest first */
 } lists[] = {
 	[MERGE_TAGS] = { "/api/tags", "models", "name", "modified_at" },
 	[MERGE_PS] = { "/api/ps", "models", "name", "expires_at" },
@@ -50,7 +50,7 @@ entry_name(enum merge_list list, const json_t *entry)
 	return name == NULL ? "" : name;
 }
 
-/* Ollama writes names with their tag. */
+/* Ollama always includes the tag in a name. */
 static void
 format_name(char *to, size_t size, const char *name)
 {
@@ -77,8 +77,10 @@ ollama_entry(const struct backend_model *model, const json_t *source)
 	    model->quantization);
 }
 
-/* It stays, which clients say of what expires in centuries.  How much of it a
-   GPU has no llama-server tells. */
+/*
+ * Clients display an expiry centuries away as "forever".  llama-server does
+ * not report its GPU memory use.
+ */
 static json_t *
 loaded_entry(const struct backend_model *model, const json_t *source)
 {
@@ -93,7 +95,7 @@ loaded_entry(const struct backend_model *model, const json_t *source)
 	return entry;
 }
 
-/* A model without an alias has the name that core.seg shows. */
+/* A model without an alias gets the name that core.seg has for it. */
 static json_t *
 openai_entry(const struct backend_model *model, const json_t *source)
 {
@@ -110,7 +112,9 @@ compare_names(const void *name, const void *model)
 	return strcmp(name, ((const struct backend_model *)model)->name);
 }
 
-/* The entry of each model, which has the end of its id for a name. */
+/*
+ * Find each model's entry.  A model's name is a path suffix of the entry's id.
+ */
 static void
 find_sources(const json_t *data, const struct model_list *models,
     const json_t **sources)
@@ -211,7 +215,7 @@ entry_order(enum merge_list list, const json_t *entry)
 {
 	const json_t *value = json_object_get(entry, lists[list].order);
 
-	/* 0 is also what stands for never. */
+	/* A time of 0 also means "never expires". */
 	if (json_is_string(value)) {
 		double time = (double)ollama_parse_time(
 		    json_string_value(value));
@@ -243,7 +247,7 @@ sorted(enum merge_list list, const json_t *entries)
 	return result;
 }
 
-/* The same of all names of a model. */
+/* Return a key that is equal for all spellings of a model name. */
 static const char *
 name_key(char key[SCHEDULE_MODEL_BYTES], const char *name)
 {
@@ -281,7 +285,7 @@ merge_date(enum merge_list list, json_t *entries,
 	}
 }
 
-/* Whether it is the first of this name, and one to be shown. */
+/* Check that a name is neither a duplicate nor temporary. */
 static bool
 is_new(json_t *seen, const char *name)
 {

@@ -1,7 +1,7 @@
 /*
- * The lists of models of several backends as one.  Each model is there once,
- * as the first backend that has it tells it itself; what llama-server alone
- * has is put as Ollama puts its models.  Does no I/O.
+ * Merges the model lists of several backends.  Each model appears once, as
+ * described by the first backend that has it.  Models that only a llama-server
+ * has are converted to Ollama's format.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_MERGE_H
 #define DROVER_ROUTER_MERGE_H
@@ -18,34 +18,40 @@ enum merge_list {
 	MERGE_MODELS		/* GET /v1/models */
 };
 
-/* What a backend of this kind is asked for. */
+/* Return the path to request from a backend of this kind. */
 const char *merge_path(enum merge_list list, unsigned int kind);
 /*
- * The entries of its answer, an array that is the caller's; NULL: it is no
- * such answer, or there is no memory.
+ * Parse a response into an array of entries, which the caller owns.  Returns
+ * NULL if the response is invalid or memory runs out.
  */
 json_t	*merge_read(enum merge_list list, unsigned int kind,
 	    const char *body, size_t length);
 /*
- * A llama-server gives the time of the answer as that of its models: first()
- * says when a model was first there, by the name without case and ":latest".
+ * Give the entries stable timestamps, since llama-server reports the current
+ * time.  first() returns when a model was first seen, given its name in lower
+ * case and without ":latest".
  */
 void	merge_date(enum merge_list list, json_t *entries,
 	    int64_t (*first)(void *context, const char *model,
 	    int64_t seconds), void *context);
 /*
- * All of them, each once and in the order that Ollama has them; given (some
- * may be NULL) stay the caller's.  NULL: no memory.
+ * Merge arrays of entries, remove duplicates and sort as Ollama does.  The
+ * caller still owns given, whose elements may be NULL.  Returns NULL if out of
+ * memory.
  */
 json_t	*merge_entries(enum merge_list list, json_t *const *given,
 	    size_t count);
-/* The whole answer, to be freed with free(); NULL: no memory. */
+/*
+ * Format the response, which the caller frees.  Returns NULL if out of memory.
+ */
 char	*merge_text(enum merge_list list, json_t *entries, size_t *length);
-/* The same of another answer, with the models that are wanted alone. */
+/*
+ * Like merge_text(), but keep only the wanted models of an existing response.
+ */
 char	*merge_select(enum merge_list list, const char *text,
 	    bool (*is_wanted)(void *context, const char *model),
 	    void *context);
-/* The entry of a model, or NULL. */
+/* Return the entry for a model, or NULL. */
 json_t	*merge_find(enum merge_list list, const json_t *entries,
 	    const char *model);
 

@@ -1,8 +1,8 @@
 /*
- * GET /metrics: rows of core.seg (scope.h) as droverstat -o has them, and the
- * histograms of router.seg.  While no core runs that one has all that this
- * router knows.  Read beside the loop: a large cluster takes a while.  No
- * segment has the numbers of the cache.
+ * GET /metrics: this node's rows of core.seg (scope.h), formatted as by
+ * droverstat -o, plus the histograms in router.seg and the cache statistics.
+ * If no core is running, all of router.seg is used instead.  The work is done
+ * in the thread pool, since it takes a while for a large cluster.
  */
 #include <errno.h>
 #include <limits.h>
@@ -21,7 +21,7 @@
 #include "shm/progress_table.h"
 #include "text/openmetrics.h"
 
-/* A snapshot may be written over while it is read. */
+/* A snapshot can be overwritten while it is being read. */
 #define TRIES		8
 #define COLUMNS_MAX	256
 
@@ -35,16 +35,16 @@ static const char *const types[] = {
 #define HISTOGRAMS	"latency"
 
 struct scrape {
-	struct thread_job	job;		/* first */
+	struct thread_job	job;		/* must be first */
 	enum openmetrics_format	format;
-	const char	*only;		/* a table; NULL: all */
-	char		core[PATH_MAX];	/* the segments */
+	const char	*only;		/* one table, or NULL for all */
+	char		core[PATH_MAX];	/* segment paths */
 	char		router[PATH_MAX];
 	char		node[ROUTER_NODE_BYTES];
 	struct cache_counts cache;
 };
 
-/* Its rows are shown with those of the table that goes on there. */
+/* A continuation table is printed with the table that it continues. */
 static bool
 is_more(const struct drover_segment *segment, uint32_t index)
 {
@@ -85,7 +85,7 @@ print_table(FILE *stream, const struct drover_snapshot *snapshot,
 	return error;
 }
 
-/* -EAGAIN: it was written over meanwhile. */
+/* Returns -EAGAIN if the snapshot was overwritten. */
 static int
 print(FILE *stream, struct drover_segment *segment,
     const struct scrape *scrape)
@@ -112,7 +112,7 @@ print(FILE *stream, struct drover_segment *segment,
 	    drover_snapshot_valid(&snapshot) ? 0 : -EAGAIN;
 }
 
-/* Into a text of its own, which is whole where this returns 0. */
+/* Print to a new buffer, which is complete only if this returns 0. */
 static int
 print_once(struct drover_segment *segment, const struct scrape *scrape,
     char **text, size_t *length)
@@ -161,7 +161,7 @@ scrape_both(struct scrape *scrape, FILE *stream)
 		return scrape_segment(scrape, scrape->router, false, stream);
 	scrape->only = HISTOGRAMS;
 	error = scrape_segment(scrape, scrape->router, false, stream);
-	/* There are none yet. */
+	/* There are no histograms yet. */
 	return error == -ENOENT ? 0 : error;
 }
 
@@ -209,8 +209,8 @@ run(struct thread_job *job)
 }
 
 /*
- * OpenMetrics, unless the client names only the older text: one that takes
- * anything has always got the former.
+ * Use OpenMetrics unless the client accepts only the older text format.
+ * Clients that accept anything have always received OpenMetrics.
  */
 static enum openmetrics_format
 wanted_format(const struct exchange *exchange)

@@ -15,8 +15,10 @@
 
 #define PATIENCE_MS	2000
 #define ASKED_MAX	64
-/* A client may ask on and on for a model that nobody has: other nodes hear of
-   each only so often, and of no more than that at a time. */
+/*
+ * A client may keep requesting a model that does not exist.  Limit how often
+ * other nodes are queried for each model, and for how many models at once.
+ */
 #define ELSEWHERE_MS	1000
 #define ELSEWHERE_MAX	16
 
@@ -24,7 +26,7 @@ struct newcomer {
 	struct exchange	*exchange;
 	void		(*found)(struct exchange *exchange);
 	void		(*missing)(struct exchange *exchange);
-	struct spread	*spread;	/* NULL: all have answered */
+	struct spread	*spread;	/* NULL once all have responded */
 	char		*body;
 };
 
@@ -80,7 +82,7 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
 	end(newcomer, found ? newcomer->found : newcomer->missing);
 }
 
-/* The one that was asked about first makes room. */
+/* Apply the rate limit.  The oldest entry is reused once it has expired. */
 static bool
 may_ask_elsewhere(const struct exchange *exchange)
 {

@@ -1,7 +1,7 @@
 /*
- * A model that no backend is known to have may have come just now, by
- * "ollama create" or "ollama pull": the core reads the list of an Ollama at
- * rest only now and then, and tells other nodes after that.
+ * Looks for a model that no backend is known to have.  It may just have been
+ * added by "ollama create" or "ollama pull": the core polls an idle Ollama
+ * only occasionally, and other nodes learn of the model later still.
  */
 #ifndef DROVER_ROUTER_NEWCOMER_H
 #define DROVER_ROUTER_NEWCOMER_H
@@ -11,12 +11,11 @@
 struct exchange;
 
 /*
- * Asks the Ollamas for the model of the request, and tells the schedule and the
- * catalog who has it, before the core does.  Then found() is called, and
- * missing() where none has it.  False: there is nobody to ask, and neither is
- * called.
+ * Query the Ollama backends for the request's model, and add any replicas to
+ * the scheduler and the catalog.  Then call found(), or missing() if there are
+ * none.  Returns false, and calls neither, if there is no backend to query.
  *
- * For the router of another node only those of this one are asked.
+ * For a peer's request, only local backends are queried.
  */
 bool	newcomer_find(struct exchange *exchange,
 	    void (*found)(struct exchange *exchange),

@@ -14,7 +14,7 @@
 
 #include "http/lines.h"
 
-/* False: it is neither IPv4 nor IPv6. */
+/* Returns false if the address is neither IPv4 nor IPv6. */
 static bool
 address_of(const struct sockaddr *address, struct in6_addr *found)
 {
@@ -55,7 +55,7 @@ origin_has_news(int watch)
 
 	while (recv(watch, &byte, sizeof(byte), 0) >= 0)
 		news = true;
-	/* There is no watch, or more has happened than it could hold. */
+	/* An error means that there is no socket, or that it has overflowed. */
 	return news || errno != EAGAIN;
 }
 
@@ -93,7 +93,7 @@ origin_is_here(const struct origin_addresses *addresses,
 	return false;
 }
 
-/* As inet_ntop(), without its printf: each request is told with one. */
+/* Every request logs an address, so avoid the printf in inet_ntop(). */
 static void
 put_four(const unsigned char *address, char *text, size_t size)
 {
@@ -122,7 +122,7 @@ origin_text(const struct sockaddr *address, char *text, size_t size)
 		(void)inet_ntop(AF_INET6, &found, text, (socklen_t)size);
 }
 
-/* The name in front of a port; "" where it is too long. */
+/* Copy the host without its port.  The result is empty if it is too long. */
 static void
 cut_port(const char *host, char name[256])
 {
@@ -143,7 +143,7 @@ ends_with(const char *text, const char *end)
 	    strcasecmp(text + length - end_length, end) == 0;
 }
 
-/* "myhost", and that in one of the domains of local networks. */
+/* Match this machine's host name, alone or in a local network domain. */
 static bool
 is_host_name(const char *name)
 {
@@ -160,7 +160,7 @@ is_host_name(const char *name)
 	    ends_with(name + length, ".internal"))));
 }
 
-/* A line is an address and its names; "#" begins a comment. */
+/* A line has an address and its names, and "#" starts a comment. */
 static bool
 line_has(char *line, const char *name)
 {
@@ -205,7 +205,7 @@ origin_host_is_own(const char *host, const char *hosts)
 	    file_has(hosts, name);
 }
 
-/* "http://HOST" and the request was for HOST. */
+/* Check whether the origin's host is the one that the request is for. */
 static bool
 is_same(const char *origin, const char *host)
 {
@@ -215,7 +215,7 @@ is_same(const char *origin, const char *host)
 	    strcasecmp(name + 3, host) == 0;
 }
 
-/* "*" stands for anything, once, as in OLLAMA_ORIGINS. */
+/* A single "*" matches anything, as in OLLAMA_ORIGINS. */
 static bool
 matches(const char *pattern, size_t length, const char *origin)
 {
@@ -231,7 +231,7 @@ matches(const char *pattern, size_t length, const char *origin)
 	    end) == 0;
 }
 
-/* What one with a "*" lets in is known less well than a name. */
+/* An origin that matches only a wildcard is trusted less than a listed one. */
 static enum origin_page
 look_in(const char *list, const char *origin)
 {

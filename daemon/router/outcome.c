@@ -6,10 +6,10 @@
 #include "router/json_scan.h"
 #include "router/member.h"
 
-/* So many tokens at the end are looked at; Ollama stops after 30 alike. */
+/* The number of equal tokens to look for.  Ollama stops a model after 30. */
 #define ALIKE_MIN	3
 
-/* An object of JSON that has an error, and nothing else. */
+/* Check that the body is a single JSON object, and find its error. */
 static bool
 find_error(const char *body, size_t length, struct json_part *error)
 {
@@ -35,7 +35,7 @@ outcome_is_held(int status)
 	return status >= 500 || status == 400 || status == 404;
 }
 
-/* Ollama blames the request for a model whose file is gone. */
+/* Ollama blames the request when a model's file is missing. */
 static enum ticket_outcome
 outcome_of_refusal(int status, const char *body, size_t length)
 {
@@ -54,17 +54,20 @@ outcome_of_error(int status, const char *body, size_t length)
 
 	if (status < 500)
 		return outcome_of_refusal(status, body, length);
-	/* Of a long one, which quotes the request, only the begin is here. */
+	/*
+	 * A long error, such as one that quotes the request, has been
+	 * truncated.
+	 */
 	if (!find_error(body, length, &error) && (length < OUTCOME_BYTES_MAX ||
 	    member_match(body, body + length, "{\"error\":") == NULL))
 		return TICKET_FAILED;
-	/* It loads its model, or has as many requests as it takes. */
+	/* The server is loading its model or is at capacity. */
 	if (status == 503)
 		return TICKET_BUSY;
 	return status == 501 ? TICKET_UNABLE : TICKET_ERROR;
 }
 
-/* Of a line, or of a whole answer, in the forms of all servers. */
+/* Recognize the error formats of all servers, in a line or a complete body. */
 static bool
 is_error_line(const char *line, size_t length)
 {
@@ -89,7 +92,7 @@ outcome_of_start(bool json, const char *bytes, size_t length)
 	    TICKET_FAILED : TICKET_DONE;
 }
 
-/* The last line that is not empty, and ends before length. */
+/* Return the last non-empty line of the first length bytes. */
 static struct json_part
 last_line(const char *tail, size_t length)
 {
@@ -104,7 +107,7 @@ last_line(const char *tail, size_t length)
 	return (struct json_part){ begin, (size_t)(end - begin) };
 }
 
-/* It says that a status of 4xx would have been right. */
+/* Check whether the error corresponds to a 4xx status. */
 static bool
 blames_request(struct json_part line)
 {
@@ -166,8 +169,10 @@ repeats_itself(const char *tail, size_t length)
 	return true;
 }
 
-/* In a last line without "[DONE]" behind it.  It may be longer than the tail,
-   so what stands at its end is looked for. */
+/*
+ * Recognize the final line of a stream that does not end in "[DONE]".  The
+ * line may be longer than the tail, so match members near its end.
+ */
 static bool
 is_last(struct json_part line)
 {
@@ -185,7 +190,10 @@ is_last(struct json_part line)
 	return false;
 }
 
-/* But for the end of a stream of events; *ends: that is there. */
+/*
+ * Return the last line before "[DONE]", and set *ends if that marker is
+ * present.
+ */
 static struct json_part
 last_event(const char *tail, size_t length, bool *ends)
 {

@@ -1,8 +1,9 @@
 /*
- * What an answer says of the backend that gave it.  A server that tells what
- * is wrong, in the form of its API, works: whose fault it is the schedule
- * finds out, blame.h.  What stops without its end, or with an error after
- * the first tokens, is a failure, whatever the status was.  Does no I/O.
+ * Classifies a response by what it shows about the backend.  A server that
+ * reports an error in its API's format is working, and the scheduler decides
+ * who is at fault (blame.h).  A response that is truncated, or that has an
+ * error after the first tokens, is a failure whatever its status.  Does no
+ * I/O.
  */
 #ifndef DROVER_ROUTER_OUTCOME_H
 #define DROVER_ROUTER_OUTCOME_H
@@ -12,32 +13,34 @@
 
 #include "schedule/schedule.h"
 
-/* Of an error; what is longer is cut, for the client too. */
+/* Longer error bodies are truncated, also for the client. */
 #define OUTCOME_BYTES_MAX	((size_t)64 << 10)
 
-/* Whether one with that status tells something of the backend that only its
-   body shows, so that the client has to wait for all of it. */
+/*
+ * Check whether a response with this status must be buffered, because only its
+ * body shows whether the backend is at fault.
+ */
 bool	outcome_is_held(int status);
-/* Of such a one; body: all of it. */
+/* Classify such a response from its complete body. */
 enum ticket_outcome outcome_of_error(int status, const char *body,
 	    size_t length);
 /*
- * Of one with status 200, by its first bytes: TICKET_DONE where nothing is
- * wrong so far, TICKET_ERROR: it begins with an error, TICKET_FAILED: it is
- * not the JSON that it was said to be.
+ * Classify the first bytes of a 200 response.  Returns TICKET_DONE if nothing
+ * is wrong so far, TICKET_ERROR if it starts with an error, or TICKET_FAILED
+ * if it should be JSON but is not.
  */
 enum ticket_outcome outcome_of_start(bool json, const char *bytes,
 	    size_t length);
 /*
- * Of a stream that has ended, by its last bytes.  TICKET_NEUTRAL: the error
- * is the request's, or the model said one thing over and over and Ollama
- * stopped it, which it does without the usual end.
+ * Classify a finished stream from its last bytes.  TICKET_NEUTRAL means that
+ * the request was at fault, or that the model repeated itself and Ollama
+ * stopped it, which it does without a final line.
  */
 enum ticket_outcome outcome_of_stream(const char *tail, size_t length);
-/* What the error says, as one line; "" where there is none. */
+/* Extract the error message as one line, or "" if there is none. */
 void	outcome_message(const char *body, size_t length, char *message,
 	    size_t size);
-/* The same of a stream, by its last bytes. */
+/* Like outcome_message(), for the last bytes of a stream. */
 void	outcome_last_message(const char *tail, size_t length, char *message,
 	    size_t size);
 

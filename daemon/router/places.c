@@ -12,7 +12,7 @@ places_init(struct places *places)
 	return uv_mutex_init(&places->mutex);
 }
 
-/* Its own, or one that is free; NULL: others have them. */
+/* Return the receiver's slot or a free one, or NULL if others hold them all. */
 static struct model_place *
 find(struct places *places, const char *receiver, uint64_t model, bool full,
     int64_t now_ms)

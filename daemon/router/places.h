@@ -1,7 +1,7 @@
 /*
- * Whom this node gives its models: each to few others, so that what twenty
- * want leaves it twice and not twenty times.  Who got one gives it to the next.
- * Every call may come from any worker.
+ * Upload slots limit how many nodes receive a model from this one.  If twenty
+ * nodes want a model, this node sends it twice and the receivers pass it on.
+ * Thread-safe.
  */
 #ifndef DROVER_ROUTER_PLACES_H
 #define DROVER_ROUTER_PLACES_H
@@ -13,12 +13,12 @@
 
 #include "schedule/schedule.h"
 
-/* Receivers of one model. */
+/* The maximum number of receivers for one model. */
 #define PLACES_OF_MODEL	2
 #define PLACES_MAX	64
-/* Who asked last so long ago has its place no more. */
+/* A slot expires after this long without a request. */
 #define PLACES_KEPT_MS	(INT64_C(10) * 60 * 1000)
-/* The HTTP status that says that there is no place. */
+/* The HTTP status for "no free slot". */
 #define PLACES_FULL	429
 
 struct model_place {
@@ -33,7 +33,10 @@ struct places {
 };
 
 int	places_init(struct places *places);
-/* May this node have that model?  full: also where there is no place. */
+/*
+ * Acquire or renew a slot for a receiver.  If full is set, grant it even above
+ * the limit.
+ */
 bool	places_take(struct places *places, const char *receiver,
 	    const char *model, bool full, int64_t now_ms);
 

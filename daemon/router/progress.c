@@ -22,7 +22,7 @@ find_layer(struct progress *progress, uint64_t digest)
 	return &progress->layers[i];
 }
 
-/* "completed" is left out while it is 0. */
+/* Ollama omits "completed" while it is 0. */
 static void
 take_layer(struct progress *progress, const json_t *line)
 {
@@ -41,7 +41,7 @@ take_layer(struct progress *progress, const json_t *line)
 	layer->done = isnan(done) ? 0 : fmin(done, size);
 }
 
-/* What is no line of progress counts for nothing, and is told all the same. */
+/* A line that is not progress is ignored here, but is still returned. */
 static bool
 take_line(struct progress *progress)
 {
@@ -72,7 +72,7 @@ add(struct progress *progress, const char *bytes, size_t length)
 		progress->complete = false;
 		progress->line_bytes = 0;
 	}
-	/* Room for the newline that the last line may lack. */
+	/* Leave room for the newline that the last line may lack. */
 	if (length >= sizeof(progress->line) - progress->line_bytes)
 		progress->too_long = true;
 	if (progress->too_long)

@@ -1,6 +1,6 @@
 /*
- * What an Ollama tells while it pulls or makes a model, a line of JSON at a
- * time, added up.  Does no I/O.
+ * Parses and sums the JSON progress lines that Ollama sends while it pulls or
+ * creates a model.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_PROGRESS_H
 #define DROVER_ROUTER_PROGRESS_H
@@ -10,36 +10,41 @@
 #include <stdint.h>
 
 #define PROGRESS_LAYERS_MAX	64
-/* An error may have a whole page of a registry in it. */
+/* An error can contain a whole page from a registry. */
 #define PROGRESS_LINE_BYTES_MAX	((size_t)64 << 10)
 #define PROGRESS_MESSAGE_BYTES	96
 
-/* Zeroed where it begins. */
+/* Zero it before use. */
 struct progress {
 	struct progress_layer {
-		uint64_t	digest;		/* hash of it */
+		uint64_t	digest;		/* hash of the digest */
 		double		size, done;	/* bytes */
 	}		 layers[PROGRESS_LAYERS_MAX];
 	size_t		 layer_count;
-	char		 line[PROGRESS_LINE_BYTES_MAX];	/* its end included */
+	/* Includes the newline. */
+	char		 line[PROGRESS_LINE_BYTES_MAX];
 	size_t		 line_bytes;
-	bool		 complete;	/* it is told: another one begins */
+	bool		 complete;	/* line has been returned */
 	bool		 too_long;
 	char		 message[PROGRESS_MESSAGE_BYTES];
-	bool		 success;	/* it has said so */
-	bool		 failed;	/* message says why, error in full */
+	bool		 success;	/* Ollama reported success */
+	bool		 failed; /* see message, or error for the full text */
 	char		 error[PROGRESS_LINE_BYTES_MAX];
 };
 
 /*
- * Takes what came, cut anywhere, up to the end of a line: then it is true,
- * and line has it until the next call, which is due at once.
+ * Consume input up to the end of a line.  Returns true if a line is complete;
+ * it stays in progress->line until the next call.  Call this until it returns
+ * false.
  */
 bool	progress_line(struct progress *progress, const char **bytes,
 	    size_t *length);
-/* The answer has ended, perhaps without a newline: as above. */
+/*
+ * At the end of input, complete a last line that has no newline.  Returns as
+ * above.
+ */
 bool	progress_finish(struct progress *progress);
-/* Of all layers that it has told of; false: it has not told of any. */
+/* Sum the sizes of all layers so far.  Returns false if there are none. */
 bool	progress_bytes(const struct progress *progress, double *size,
 	    double *done);
 

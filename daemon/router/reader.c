@@ -45,7 +45,7 @@ on_field(llhttp_t *parser, const char *at, size_t length)
 	return take(parser->data, at, length);
 }
 
-/* The blank is there already where a value comes in pieces. */
+/* Add the separator once here, since the value may arrive in pieces. */
 static int
 on_field_complete(llhttp_t *parser)
 {
@@ -56,7 +56,7 @@ on_field_complete(llhttp_t *parser)
 	return error;
 }
 
-/* In any case of letters; with is in small ones. */
+/* Case-insensitive prefix test.  with must be in lower case. */
 static bool
 begins(const char *name, size_t length, const char *with, size_t with_length)
 {
@@ -72,8 +72,10 @@ is_name(const char *name, size_t length, const char *other,
 	    begins(name, length, other, other_length);
 }
 
-/* Of the connection, or of what this router says itself; the number of a
-   reply is the core's. */
+/*
+ * Drop hop-by-hop headers and those that this router sets itself.
+ * Drover-Reply comes from the core and is kept.
+ */
 static bool
 is_for_client(const char *name, size_t length)
 {
@@ -117,7 +119,7 @@ is_connection(const char *name, size_t length)
 	return is_name(name, length, "connection", 10);
 }
 
-/* Most often it names no header. */
+/* Connection rarely lists any header. */
 static bool
 names_headers(const char *value, size_t length)
 {
@@ -125,7 +127,10 @@ names_headers(const char *value, size_t length)
 	    !(length == 10 && strncasecmp(value, "keep-alive", 10) == 0);
 }
 
-/* The length of a line with its CR LF; *name: of its name. */
+/*
+ * Return the length of a line including CRLF, and store the length of its
+ * name.
+ */
 static size_t
 measure(const char *line, const char *end, size_t *name)
 {
@@ -136,7 +141,7 @@ measure(const char *line, const char *end, size_t *name)
 	    "\r\n", 2) + 2 - line);
 }
 
-/* Whether one of the lines, which are those of Connection, names it. */
+/* Check whether any Connection header lists this name. */
 static bool
 is_named(const struct reader *reader, const char *name, size_t name_length)
 {
@@ -153,8 +158,8 @@ is_named(const struct reader *reader, const char *name, size_t name_length)
 }
 
 /*
- * Leaves out what Connection names (RFC 9110, 7.6.1), and Connection.  It may
- * stand behind what it names: first they are marked.
+ * Remove Connection and the headers that it lists (RFC 9110, 7.6.1).  It can
+ * follow those headers, so they are marked in a first pass.
  */
 static void
 drop_named(struct reader *reader)
@@ -223,7 +228,7 @@ on_headers_complete(llhttp_t *parser)
 	if (is_interim(parser)) {
 		reader->bytes = reader->line = 0;
 		reader->names = false;
-		/* Nobody asked for another protocol. */
+		/* The router never requests an upgrade. */
 		return parser->status_code == 101 ? HPE_USER : 0;
 	}
 	if (reader->names)
@@ -234,9 +239,12 @@ on_headers_complete(llhttp_t *parser)
 		head.length = 0;
 	if (reader->context != NULL)
 		reader->events->head(reader->context, &head);
-	/* A stream may last for hours; a trailer begins again. */
+	/*
+	 * A stream can last for hours, so free the buffer.  A trailer
+	 * reallocates it.
+	 */
 	reader_free(reader);
-	/* 1: whatever the head says, no body follows. */
+	/* Returning 1 tells llhttp that no body follows. */
 	return reader->bare;
 }
 
@@ -312,7 +320,10 @@ reader_feed(struct reader *reader, const char *bytes, size_t length)
 		return 0;
 	if (!reader->complete)
 		return -EBADMSG;
-	/* What follows an answer is of none that was asked for. */
+	/*
+	 * Data after the response is unsolicited, so the connection is not
+	 * reused.
+	 */
 	if (llhttp_get_error_pos(&reader->parser) != bytes + length)
 		reader->keep = false;
 	return 1;

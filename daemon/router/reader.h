@@ -1,8 +1,7 @@
 /*
- * The answer of a backend as it comes, in pieces of any size (RFC 9112;
- * llhttp parses): its head once, then its body in parts.  Interim (1xx)
- * answers are passed over, and lines of the head that are of the connection
- * alone are dropped.
+ * Incremental parser for a backend's HTTP response (RFC 9112), based on
+ * llhttp.  It reports the head once and then the body in parts.  Interim (1xx)
+ * responses are skipped, and hop-by-hop headers are removed.
  */
 #ifndef DROVER_ROUTER_READER_H
 #define DROVER_ROUTER_READER_H
@@ -16,14 +15,14 @@
 #define READER_HEAD_BYTES_MAX	((size_t)32 << 10)
 #define READER_TYPE_BYTES	96
 
-/* Valid while it is told. */
+/* Valid only during the callback. */
 struct reader_head {
 	int		 status;
-	const char	*type;		/* Content-Type; "" */
-	const char	*lines;		/* "name: value" CR LF, for a client */
+	const char	*type;		/* Content-Type, or empty */
+	const char	*lines;		/* header lines for the client */
 	size_t		 lines_bytes;
-	int64_t		 length;	/* of the body; -1: it shows */
-	bool		 busy;		/* a router that has no slot */
+	int64_t		 length;	/* of the body; -1 if unknown */
+	bool		 busy;		/* a peer has no free slot */
 };
 
 struct reader_events {
@@ -34,26 +33,31 @@ struct reader_events {
 struct reader {
 	llhttp_t			 parser;
 	const struct reader_events	*events;
-	void				*context;	/* NULL: told nothing */
+	/* NULL to suppress callbacks. */
+	void				*context;
 	bool				 busy;
-	bool				 names;	/* headers, in Connection */
-	bool				 begun;		/* a byte came */
+	bool				 names;	/* Connection lists headers */
+	bool				 begun;		/* a byte has arrived */
 	bool				 complete;
-	bool				 keep;	/* may carry another */
-	bool				 bare;	/* to HEAD: without a body */
+	bool				 keep;	/* the connection is reusable */
+	bool				 bare;	/* response to HEAD */
 	char				*lines;
 	size_t				 bytes, room;
-	size_t				 line, value;	/* where they begin */
+	/* Start offsets in lines. */
+	size_t				 line, value;
 	char				 type[READER_TYPE_BYTES];
 };
 
 void	reader_init(struct reader *reader, const struct reader_events *events);
-/* For the next answer. */
+/* Prepare for the next response. */
 void	reader_reset(struct reader *reader, void *context);
 void	reader_free(struct reader *reader);
-/* 1: it is complete; 0: more must come; -EBADMSG, -EMSGSIZE, -ENOMEM. */
+/*
+ * Returns 1 if the response is complete, 0 if more is needed, or a negative
+ * errno.
+ */
 int	reader_feed(struct reader *reader, const char *bytes, size_t length);
-/* The connection has ended: 1 where that is the end of it, or -EPIPE. */
+/* Handle EOF.  Returns 1 if it completes the response, or else -EPIPE. */
 int	reader_finish(struct reader *reader);
 
 #endif

@@ -22,42 +22,42 @@
 #define HEAD_BYTES_MAX	((size_t)8 << 10)
 #define ANSWER_HEAD_BYTES 1024
 #define MANIFEST_TYPE	"application/vnd.docker.distribution.manifest.v2+json"
-/* An Ollama keeps its connections for longer, and asks again. */
+/* Ollama keeps idle connections for longer, and retries if one is closed. */
 #define IDLE_MS		90000
 #define HEAD_MS		10000
-/* While it checks one blob it takes nothing of another. */
+/* Ollama reads nothing while it verifies another blob. */
 #define TAKE_MS		600000
 
 struct registry {
-	uv_tcp_t		 listener;	/* first */
+	uv_tcp_t		 listener;	/* must be first */
 	struct httpd		 http;
 	struct worker		*worker;
 	char			 name[TEMPORARY_NAME_BYTES];
 	char			 path[TEMPORARY_NAME_BYTES];	/* "/v2/..." */
 	char			*manifest;
 	size_t			 manifest_bytes;
-	json_t			*sizes;		/* of blobs, by their digests */
+	json_t			*sizes;		/* blob sizes by digest */
 	struct ask_target	 target;
 	char			 model[SCHEDULE_MODEL_BYTES];
 	struct givers		 givers;
-	struct spool		*spool;		/* NULL: nothing is kept */
-	unsigned int		 handles;	/* that are not closed yet */
+	struct spool		*spool;		/* NULL if not spooling */
+	unsigned int		 handles;	/* still open */
 	bool			 stopped;
 };
 
-/* A connection of the Ollama. */
+/* A connection from Ollama. */
 struct puller {
-	struct httpd_connection	 http;		/* first */
+	struct httpd_connection	 http;		/* must be first */
 	struct registry		*registry;
-	struct upstream_request	*outgoing;	/* NULL: nothing comes */
+	struct upstream_request	*outgoing;	/* NULL if not fetching */
 	char			 digest[STORE_DIGEST_BYTES];
-	uint64_t		 at, end;	/* of the blob, to be sent */
-	uint64_t		 size;		/* of all of it */
-	uint64_t		 seed;		/* of the order of givers */
+	uint64_t		 at, end;	/* range left to send */
+	uint64_t		 size;		/* of the whole blob */
+	uint64_t		 seed;		/* for the order of sources */
 	struct spool_chunk	*chunk;
-	int64_t			 spool_at;	/* the blob begins there */
-	size_t			 failed;	/* sources, one after another */
-	bool			 comes;		/* what the source says is it */
+	int64_t			 spool_at; /* the blob's offset in the spool */
+	size_t			 failed;	/* consecutive failures */
+	bool			 comes;		/* the source returned 200 */
 };
 
 static void
@@ -116,7 +116,7 @@ on_head(void *context, const struct reader_head *head)
 	puller->comes = head->status == 200;
 }
 
-/* More comes while the Ollama and the disk keep up. */
+/* Read from the source only while Ollama and the disk keep up. */
 static void
 set_pause(struct puller *puller)
 {
@@ -221,8 +221,10 @@ find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
 	catalog_free(&catalog);
 }
 
-/* The Ollama would take an error for a part of the model: where nobody gives
-   it, it is cut off, and asks again a while later. */
+/*
+ * Ollama would take an error response for model data.  If no source is left,
+ * abort the connection instead, and Ollama retries later.
+ */
 static void
 ask_source(struct puller *puller)
 {
@@ -262,7 +264,7 @@ ask_source(struct puller *puller)
 		try_next(puller);
 }
 
-/* "bytes=0-99", within the blob. */
+/* Parse a range such as "bytes=0-99", which must lie within the blob. */
 static bool
 take_range(struct puller *puller, const struct http_request *request,
     uint64_t size)
@@ -296,8 +298,8 @@ begin_range(struct puller *puller, const char *digest, int64_t size)
 }
 
 /*
- * An Ollama first asks where the blob is, for which it needs a Location, and
- * then for its ranges there.
+ * Ollama first requests the blob to get a Location header, and then requests
+ * ranges from that location.
  */
 static void
 answer_blob(struct puller *puller, const struct http_request *request,
@@ -363,7 +365,7 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 	    .status = refusal->status });
 }
 
-/* None has a body. */
+/* No supported request has a body. */
 static void
 on_request_head(struct httpd_connection *http, const char *bytes,
     size_t length)
@@ -438,7 +440,7 @@ on_connection(uv_stream_t *listener, int status)
 		cut(&puller->http);
 }
 
-/* The sizes of the blobs, which are all that is needed of it. */
+/* Only the blob sizes are needed from the manifest. */
 static int
 read_manifest(struct registry *registry)
 {
@@ -535,7 +537,7 @@ init_server(struct registry *registry)
 	registry->handles = 2;
 }
 
-/* Only where another Ollama could want it. */
+/* Spool only if another Ollama might want the model. */
 static void
 begin_spool(struct registry *registry)
 {

@@ -1,9 +1,10 @@
 /*
- * A registry on loopback from which the Ollama of this node pulls one model of
- * other nodes.  It has no data: each range of a blob comes from the router of
- * a node that has the model, over the TLS of the cluster, and from another one
- * where that fails.  Nobody else can ask it: the name of the model has a
- * random word in it.  What passes is there for further nodes, too: spool.h.
+ * A loopback registry from which the local Ollama pulls one model that other
+ * nodes have.  It stores nothing: each range of a blob is fetched over the
+ * cluster's TLS from a peer that has the model, or from another peer if that
+ * fails.  Nobody else can use it, because the model's name contains a random
+ * token.  The data that passes through is also offered to further nodes; see
+ * spool.h.
  */
 #ifndef DROVER_ROUTER_REGISTRY_H
 #define DROVER_ROUTER_REGISTRY_H
@@ -16,21 +17,24 @@ struct lines;
 struct registry;
 
 struct registry_options {
-	const struct ask_target	*target;	/* that pulls */
+	const struct ask_target	*target;	/* the Ollama that pulls */
 	const char		*model;
 	const char		*manifest;
 	size_t			 manifest_bytes;
-	const struct givers	*givers;	/* one at least */
+	const struct givers	*givers;	/* at least one */
 };
 
-/* The options are copied.  -EBADMSG: it is no manifest. */
+/*
+ * Start a registry, copying the options.  Returns -EBADMSG for an invalid
+ * manifest.
+ */
 int	registry_start(struct registry **registry, struct worker *worker,
 	    const struct registry_options *options);
 void	registry_stop(struct registry *registry);
-/* What an Ollama is to pull. */
+/* Return the model name that Ollama must pull. */
 const char *registry_name(const struct registry *registry);
 
-/* The query for the router of a giver, behind a path of /api/v1/store. */
+/* Append the query string for a peer's /api/v1/store endpoints. */
 void	registry_add_model(struct lines *lines, const struct giver *giver);
 
 #endif

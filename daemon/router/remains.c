@@ -15,7 +15,7 @@
 #define FIRST_MS	10000
 #define PERIOD_MS	60000
 #define PATIENCE_MS	30000
-/* A pull that is whole gets its usual name within milliseconds. */
+/* A completed pull gets its final name within milliseconds. */
 #define OLD_NS		(INT64_C(10) * 1000000000)
 
 struct remains {

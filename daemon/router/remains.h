@@ -1,14 +1,17 @@
 /*
- * Temporary names of models (collect/temporary_name.h) that a router or an
- * Ollama has left behind because it was killed: removed from the Ollamas of
- * this node, which then remove what nothing else needs.
+ * Deletes temporary model names (collect/temporary_name.h) that were left on
+ * the local Ollama backends when a router or Ollama was killed.  Ollama then
+ * deletes the blobs that are no longer referenced.
  */
 #ifndef DROVER_ROUTER_REMAINS_H
 #define DROVER_ROUTER_REMAINS_H
 
 struct worker;
 
-/* One worker looks now and then, and soon after it began. */
+/*
+ * Check shortly after startup and then periodically.  Only the first worker
+ * does so.
+ */
 void	remains_sweep(struct worker *worker);
 
 #endif

@@ -20,7 +20,10 @@
 
 #define MILLISECOND_NS	INT64_C(1000000)
 
-/* An own one: node, start of the process, and a number. */
+/*
+ * Generate an ID from the node name, the worker number and a time-based
+ * counter.
+ */
 static void
 make_id(struct request *request)
 {
@@ -36,7 +39,7 @@ make_id(struct request *request)
 	lines.text[lines.length] = '\0';
 }
 
-/* That of the client is kept where it is a plain word. */
+/* Keep the client's ID if it contains only safe characters. */
 static void
 take_id(struct request *request)
 {
@@ -56,8 +59,8 @@ take_id(struct request *request)
 }
 
 /*
- * Where requests are sent as spans this one is between those of the client
- * and of the backend; else it must not stand in their way.
+ * If spans are exported, insert the router's span between the client's and the
+ * backend's.  Otherwise pass the trace context through unchanged.
  */
 static void
 take_trace(struct request *request)
@@ -85,8 +88,8 @@ take_trace(struct request *request)
 }
 
 /*
- * For more than a kilobyte malloc() first tidies up all that is free: a request
- * is kept for the next one, which most often needs as much.
+ * Reuse requests, because malloc() consolidates its free lists for any size
+ * above 1 KiB.  The next request usually needs the same size.
  */
 static struct request *
 take_memory(struct worker *worker, size_t needed)
@@ -129,7 +132,7 @@ struct request *
 request_new(struct client *client, const char *head, size_t length,
     size_t headers)
 {
-	/* The decoded path stands behind the head. */
+	/* The decoded path is stored after the head. */
 	struct request *request = take_memory(client->worker, headers *
 	    sizeof(request->headers[0]) + 2 * length + 1);
 
@@ -207,12 +210,11 @@ add_head(struct request *request, struct lines *lines,
 		lines_add(lines, "\r\n", 2);
 	}
 	lines_header(lines, "X-Request-Id", request->exchange.id);
-	/* The SDK of Anthropic looks for that one. */
+	/* The Anthropic SDK reads this header. */
 	if (request->exchange.dialect == DIALECT_ANTHROPIC)
 		lines_header(lines, "Request-Id", request->exchange.id);
 	lines_add(lines, request->added, request->added_bytes);
-	/* nginx would hold back the tokens of a stream until some KiB are
-	   there. */
+	/* Otherwise nginx would buffer several KiB of a stream. */
 	if (answer->length < 0)
 		lines_header(lines, "X-Accel-Buffering", "no");
 }
@@ -287,7 +289,7 @@ tell(const struct request *request)
 		(void)uv_async_send(&worker->router->many_ended);
 }
 
-/* How it ended, where nobody has said so. */
+/* Derive the final state, unless it was set explicitly. */
 static int
 end_state(const struct request *request)
 {
@@ -335,7 +337,7 @@ request_end(struct request *request)
 
 	if (request->left)
 		load_take_over(request->forward);
-	/* First: the ticket of one that waits is the schedule's. */
+	/* Do this first, because a queued ticket belongs to the scheduler. */
 	forward_free(request->forward);
 	request->forward = NULL;
 	if (request->state != DROVER_REQUEST_STATE_FAILED)
@@ -413,7 +415,7 @@ request_row(const struct request *request, struct drover_request_row *row)
 		row->ttft = NAN;
 	row->duration = since(request,
 	    uv_now(&((struct worker *)worker)->loop));
-	/* A vector is there as soon as its text is read. */
+	/* An embedding is ready as soon as its input has been evaluated. */
 	row->early = !ticket->whole || request->embeds;
 	row->prompt_tokens = exchange->prompt_tokens > 0 ?
 	    exchange->prompt_tokens : ticket->prompt_tokens;

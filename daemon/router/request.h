@@ -1,7 +1,6 @@
 /*
- * One request of a client and its answer, as the engine has it: what
- * handlers see of it is the exchange.  It belongs to its client, and ends
- * with request_end().
+ * The engine's state for a request and its response.  Handlers see only the
+ * exchange.  A request belongs to its client and is freed by request_end().
  */
 #ifndef DROVER_ROUTER_REQUEST_H
 #define DROVER_ROUTER_REQUEST_H
@@ -17,10 +16,12 @@
 #include "router/exchange.h"
 #include "router/traceparent.h"
 
-/* Of exchange_add(). */
+/* The limit for headers from exchange_add(). */
 #define REQUEST_ADDED_BYTES_MAX	8192
-/* Those that each worker keeps for the next ones, and what they may have too
-   much of room. */
+/*
+ * The number of requests that a worker keeps for reuse, and the granularity of
+ * their sizes.
+ */
 #define REQUEST_SPARES_MAX		64
 #define REQUEST_ROOM_STEP		((size_t)256)
 
@@ -32,52 +33,56 @@ struct forward;
 struct upstream_options;
 
 struct request {
-	struct exchange	 exchange;	/* first */
-	/* What each token needs, and each sweep, stands together: of thousands
-	   of streams the cache forgets it in between. */
+	struct exchange	 exchange;	/* must be first */
+	/*
+	 * The fields used for every token and sweep are kept together, because
+	 * with thousands of streams they leave the CPU cache between uses.
+	 */
 	struct client	*client;
-	struct translator *translation; /* NULL: the answer is as it comes */
-	struct cache_entry *cached;	/* read or written: cached.h; NULL */
-	struct batch_part *part;	/* gets the answer: batch.h; NULL */
-	bool		 begun;		/* the answer */
-	bool		 hedges;	/* another backend may be asked, too */
-	struct forward	*forward;	/* NULL: given to no backend */
-	/* The handler, to be called again a moment later; NULL: no. */
+	struct translator *translation; /* NULL if not translated */
+	struct cache_entry *cached;	/* being read or written, or NULL */
+	struct batch_part *part;	/* receives the response, or NULL */
+	bool		 begun;		/* the response has started */
+	bool		 hedges;	/* may be hedged */
+	struct forward	*forward;	/* NULL if not forwarded */
+	/* A handler to call again at the next sweep, or NULL. */
 	void		(*later)(struct exchange *exchange);
-	struct batch	*batch;		/* its parts; NULL: it is not split */
-	const char	*target;	/* as it came */
+	struct batch	*batch;		/* NULL unless split */
+	const char	*target;	/* raw request target */
 	size_t		 body_room;
-	bool		 names;		/* headers, in Connection */
-	bool		 admitted;	/* counted by the callers */
-	bool		 uploads;	/* upload.h */
-	bool		 embeds;	/* a text to make a vector of */
-	bool		 left;		/* the client went away */
+	bool		 names;		/* Connection lists headers */
+	bool		 admitted;	/* counted by callers_admit() */
+	bool		 uploads;	/* see upload.h */
+	bool		 embeds;	/* an embedding request */
+	bool		 left;		/* the client disconnected */
 	bool		 early;		/* the router knows no models yet */
-	bool		 searched;	/* newcomer.h */
-	bool		 agent;		/* answer_agent() */
-	bool		 translates;	/* no server of the model answers it as
-					   it came */
-	bool		 sound;		/* one backend of this cluster has given
-					   all of the answer, and no error */
+	bool		 searched;	/* see newcomer.h */
+	bool		 agent;		/* see answer_agent() */
+	/* No server with the model supports the API. */
+	bool		 translates;
+	/*
+	 * One backend in this cluster gave a complete response without error.
+	 */
+	bool		 sound;
 	enum cache_result cache;
-	size_t		 cached_sent;	/* bytes of a hit */
-	int64_t		 search_ms;	/* until it was known who has it */
-	bool		 ranked;	/* it was told its place */
+	size_t		 cached_sent;	/* bytes of a hit sent so far */
+	int64_t		 search_ms;	/* time spent locating the model */
+	bool		 ranked;	/* the queue position was sent */
 	struct request	*next_spare;
-	char		*added;		/* lines of exchange_add() */
+	char		*added;		/* headers from exchange_add() */
 	size_t		 added_bytes;
-	uint64_t	 first_ms;	/* of the answer; 0: none yet */
+	uint64_t	 first_ms;	/* start of the response, or 0 */
 	int		 state;		/* DROVER_REQUEST_STATE_* */
-	int64_t		 ahead;		/* as it was told last */
+	int64_t		 ahead;		/* last queue position sent */
 	void		(*drained)(struct exchange *exchange);
 	void		(*came)(struct exchange *exchange, const char *bytes,
 			    size_t length);
-	char		 trace[64];	/* traceparent, as it goes on */
-	char		 parent[TRACEPARENT_SPAN_BYTES];	/* the span of
-					   the client; "": none, or kept */
-	enum drover_backend_kind server; /* what the backend is */
-	char		*text;		/* the head, cut into strings */
-	size_t		 room;		/* for headers and the text behind */
+	char		 trace[64];	/* outgoing traceparent */
+	/* The client's span, if replaced. */
+	char		 parent[TRACEPARENT_SPAN_BYTES];
+	enum drover_backend_kind server; /* kind of the backend */
+	char		*text;		/* the head, split into strings */
+	size_t		 room;		/* size of headers plus text */
 	struct header	 headers[];
 };
 
@@ -87,36 +92,44 @@ request_of(struct exchange *exchange)
 	return (struct request *)exchange;
 }
 
-/* NULL: no memory.  head: for http_request_read(), in text; it has no more
-   headers than that. */
+/*
+ * Create a request, copying head to request->text for http_request_read().
+ * headers is an upper bound on the number of headers.  Returns NULL if out of
+ * memory.
+ */
 struct request *request_new(struct client *client, const char *head,
 	    size_t length, size_t headers);
-/* Takes what http_request_read() found in text, of that length; -EINVAL: the
-   path is none. */
+/*
+ * Fill in a request from its parsed head of the given length.  Returns -EINVAL
+ * for an invalid path.
+ */
 int	request_take(struct request *request, const struct http_request *head,
 	    size_t length);
-/* The first entry of "routes" that its model matches; NULL. */
+/* Return the first entry in "routes" that matches the model, or NULL. */
 const struct config_route_entry *request_route(const struct request *request);
-/* What the client has sent is of no more use. */
+/* Free the request body once it is no longer needed. */
 void	request_free_body(struct request *request);
 /*
- * The answer is sent, or never will be: the caller is released, the journal
- * told, and the request gone.
+ * Finish a request whose response has been sent or never will be: release the
+ * caller, log the request and free it.
  */
 void	request_end(struct request *request);
-/* The same of one that nobody waits for any more. */
+/* Like request_end(), for a request whose client has left. */
 void	request_leave(struct request *request);
 
-/* As httpd_answer(); lines: of a backend, else NULL. */
+/* Like httpd_answer().  answer->lines holds a backend's headers, or is NULL. */
 struct httpd_answer;
 int	request_answer(struct request *request,
 	    const struct httpd_answer *answer);
 
-/* Its type, which may stand in its lines; "" where it has none. */
+/*
+ * Copy a response's content type, which may be in its header lines, or "" if
+ * it has none.
+ */
 void	request_answer_type(const struct httpd_answer *answer, char *type,
 	    size_t size);
 
-/* The row of the table request, of one that runs or has ended. */
+/* Fill in a row of the request table, for a running or finished request. */
 struct drover_request_row;
 void	request_row(const struct request *request,
 	    struct drover_request_row *row);

@@ -6,12 +6,12 @@
 #include "collect/http_url.h"
 #include "shm/clock.h"
 
-/* What a name stands for is asked again after so long. */
+/* How long a resolved address is cached. */
 #define RESOLVED_MS	10000
 #define NAMES_SLOW_MS	1000
 #define NAMES_REST_MS	60000
 
-/* The first of that family, if there is one. */
+/* Add the first address of a family, if there is one. */
 static void
 take_address(struct upstream *upstream, const struct addrinfo *found,
     int family)
@@ -23,7 +23,7 @@ take_address(struct upstream *upstream, const struct addrinfo *found,
 		    found->ai_addr, found->ai_addrlen);
 }
 
-/* False: upstream stays as it was. */
+/* Returns false and leaves upstream unchanged on failure. */
 static bool
 resolve(struct upstream *upstream, const struct http_url *url, int flags)
 {
@@ -35,7 +35,7 @@ resolve(struct upstream *upstream, const struct http_url *url, int flags)
 		return false;
 	memset(upstream->addresses, 0, sizeof(upstream->addresses));
 	upstream->address_count = 0;
-	/* IPv4 first, where most backends listen. */
+	/* Most backends listen on IPv4, so try it first. */
 	take_address(upstream, found, AF_INET);
 	take_address(upstream, found, AF_INET6);
 	freeaddrinfo(found);
@@ -59,7 +59,7 @@ resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
 		upstream->address_count = former.address_count;
 		upstream->resolved_ms = former.resolved_ms;
 	}
-	/* Who comes back may have another address. */
+	/* A backend may come back with a different address. */
 	if (!reached)
 		upstream->resolved_ms = -RESOLVED_MS;
 	if (!reached || now_ms < *names_ms ||

@@ -1,10 +1,10 @@
 /*
- * The addresses of a backend on this node.
+ * Resolves the addresses of a local backend.
  *
- * A name server that does not answer holds this thread up.  At each look, and
- * for each backend, that would last until the parent takes it for hung: so
- * what was found last is good for a while, no name is asked for that the core
- * does not reach, and none soon after a slow one.
+ * An unresponsive name server blocks the main thread.  If that happened for
+ * every backend at every poll, the parent would consider the router hung.
+ * Results are therefore cached, names of backends that the core cannot reach
+ * are not resolved, and lookups pause after a slow one.
  */
 #ifndef DROVER_ROUTER_RESOLVE_H
 #define DROVER_ROUTER_RESOLVE_H
@@ -16,7 +16,10 @@
 
 struct http_url;
 
-/* reached: by the core; *names_ms: no name is asked for before. */
+/*
+ * reached is true if the core reaches the backend.  No lookup is made before
+ * *names_ms.
+ */
 void	resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
 	    const struct http_url *url, bool reached, int64_t *names_ms);
 

@@ -48,8 +48,10 @@ resume_free(struct resume *resume)
 	free(resume);
 }
 
-/* An Ollama puts the prompt of /v1/completions into the template of the model:
-   what was said would be part of a question. */
+/*
+ * Ollama wraps a /v1/completions prompt in the model's template, so the
+ * generated text would become part of the user's message.
+ */
 bool
 resume_suits(const struct resume *resume, enum drover_backend_kind server)
 {
@@ -88,7 +90,7 @@ value_at(struct json_part line, size_t at)
 	    (size_t)(quote - begin) } : (struct json_part){ 0 };
 }
 
-/* Most servers write each line alike, so it is where it was. */
+/* Most servers format all lines alike, so try the previous offset. */
 static bool
 is_there(const struct resume *resume, struct json_part line)
 {
@@ -123,7 +125,7 @@ keep_token(struct resume *resume, struct json_part token)
 	resume->tokens++;
 }
 
-/* The id of all events of an answer is the same. */
+/* All events of a response have the same id. */
 static void
 keep_id(struct resume *resume, struct json_part line)
 {
@@ -140,14 +142,16 @@ keep_id(struct resume *resume, struct json_part line)
 	}
 }
 
-/* How a number of the last backend becomes one of the whole answer: that
-   counted the text before its own as prompt. */
+/*
+ * How to convert a count from the last backend into one for the whole
+ * response.  That backend counted the earlier text as part of the prompt.
+ */
 enum figure_kind {
 	FIGURE_PROMPT,
 	FIGURE_ANSWER,
 	FIGURE_ALL,
 	FIGURE_TIME,		/* in ns */
-	FIGURE_OBJECT		/* of more of them */
+	FIGURE_OBJECT		/* contains further counts */
 };
 
 static const char *const figure_names[] = { "prompt_eval_count",
@@ -170,7 +174,7 @@ whole(const struct resume *resume, enum figure_kind kind, int64_t number)
 		number += resume->earlier;
 		/* FALLTHROUGH */
 	case FIGURE_ALL:
-		/* One token that nobody got. */
+		/* The one extra token was not sent to the client. */
 		number -= resume->mute;
 		break;
 	default:
@@ -199,7 +203,9 @@ add_figures(const struct resume *resume, struct json_part object,
 	}
 }
 
-/* As a line of the one answer. */
+/*
+ * Append a line, with its id and counts adjusted if the response was resumed.
+ */
 static void
 put_line(const struct resume *resume, struct json_part line,
     struct json_text *to)
@@ -230,7 +236,7 @@ say_line(struct resume *resume, struct json_part line)
 	resume->open = line.at[0] != '{';
 }
 
-/* What was held is for the client, and all that comes. */
+/* Give up on resuming: flush the held lines and pass everything through. */
 static void
 let_go(struct resume *resume)
 {
@@ -246,10 +252,16 @@ take_token(struct resume *resume, struct json_part line,
 {
 	static const char thought[] = "<think";
 
-	/* After the end of one answer comes more: there are several. */
+	/*
+	 * More output after a finish reason means that there are several
+	 * choices.
+	 */
 	if (resume->ends)
 		let_go(resume);
-	/* So some templates begin a message, and it would be in its middle. */
+	/*
+	 * Some templates start a message with this tag, which would now appear
+	 * in mid-message.
+	 */
 	if (resume->again && resume->tokens == resume->earlier &&
 	    token.length >= sizeof(thought) - 1 &&
 	    memcmp(token.at, thought, sizeof(thought) - 1) == 0) {
@@ -268,7 +280,7 @@ take_token(struct resume *resume, struct json_part line,
 		let_go(resume);
 }
 
-/* An error that is the fault of the backend. */
+/* Check for an error that is the backend's fault. */
 static bool
 is_failure(struct json_part line)
 {
@@ -286,7 +298,7 @@ is_more_than_text(struct json_part line)
 	    has(line, "\"reasoning\"", ":\"");
 }
 
-/* Without a token: it is the first of an answer, of its end, or an error. */
+/* A line without a token is an opening line, a closing line or an error. */
 static void
 take_other(struct resume *resume, struct json_part line)
 {
@@ -311,7 +323,7 @@ take_other(struct resume *resume, struct json_part line)
 	}
 }
 
-/* That of an event is behind it, wherever that went. */
+/* The empty line that ends an event goes wherever the event went. */
 static void
 take_blank(struct resume *resume, struct json_part line)
 {
@@ -345,8 +357,10 @@ take_line(struct resume *resume, struct json_part line)
 	}
 }
 
-/* So many bytes are lines of text that pass as they are, which nearly all do:
-   they are not copied. */
+/*
+ * The fast path: return the number of leading bytes that are token lines,
+ * which pass through without being copied.
+ */
 static size_t
 pass_tokens(struct resume *resume, const char *bytes, size_t length)
 {
@@ -412,7 +426,7 @@ resume_part(struct resume *resume, const char *bytes, size_t *length)
 		return bytes;
 	plain = pass_tokens(resume, bytes, *length);
 	if (plain == *length) {
-		/* From here on nearly all parts are such. */
+		/* From here on, nearly all parts take the fast path. */
 		if (resume->said.room > 0)
 			text_free(&resume->said);
 		return bytes;

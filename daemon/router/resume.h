@@ -1,16 +1,16 @@
 /*
- * Answers that outlive their backend.  Of an answer that streams the text is
- * kept, as it stands in the JSON, and the client gets whole lines alone; where
- * the backend breaks off another one is asked to go on from there, and what it
- * says is made part of the one answer: its first empty event is left out, the
- * id stays, and the numbers at the end are those of the whole.
+ * Resumes a streamed response after its backend fails.  The generated text is
+ * recorded in its JSON encoding, and the client receives only complete lines.
+ * After a failure, another backend is asked to continue from that text, and
+ * its output is spliced into the same response: its first empty event is
+ * dropped, the id is kept, and the final counts cover the whole response.
  *
- *	resume_part() ... ──► it breaks off ──► resume_request() ──►
- *	resume_part() ... ──► resume_rest()
+ * The sequence of calls is resume_part() until the failure, resume_request(),
+ * resume_part() again, and finally resume_rest().
  *
- * Only plain text can be gone on with: a grammar, a call of a tool or a
- * thought would begin anew.  What that is, the request says (resume_request.c)
- * when it comes to it, and the answer.  Does no I/O.
+ * Only plain text can be resumed, because a grammar, a tool call or reasoning
+ * would start again.  Both the response and, after a failure, the request
+ * (resume_request.c) are checked for these.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_RESUME_H
 #define DROVER_ROUTER_RESUME_H
@@ -24,7 +24,7 @@
 #include "api/text.h"
 #include "router/json_scan.h"
 
-/* A longer request is not kept, nor the text of a longer answer. */
+/* Larger requests and longer texts are not kept for resuming. */
 #define RESUME_BODY_BYTES_MAX	((size_t)1 << 20)
 #define RESUME_TEXT_BYTES_MAX	((size_t)256 << 10)
 #define RESUME_LINE_BYTES_MAX	((size_t)64 << 10)
@@ -32,74 +32,82 @@
 #define RESUME_WHY_BYTES	96
 #define RESUME_QUESTION		"/api/chat"
 
-/* What it has to know of an API; by the path. */
+/* The properties of an API, selected by path. */
 struct resume_api {
 	const char	*path;
-	const char	*member;	/* of a token */
+	const char	*member;	/* that holds a token */
 	size_t		 member_length;
-	bool		 chat;		/* has messages, no prompt */
-	bool		 servers;	/* of a llama-server alone */
+	bool		 chat;		/* has messages, not a prompt */
+	bool		 servers;	/* only llama-server can resume */
 };
 
 struct resume {
-	/* First what each token needs. */
+	/* The fields used for every token come first. */
 	const struct resume_api	*api;
-	struct json_text	 text;		/* that the client has */
-	uint32_t		 tokens;	/* of text */
-	uint32_t		 at;		/* where a line had its token */
-	bool			 over;		/* nobody can go on with it */
-	bool			 failed;	/* nothing more of this one */
-	bool			 ends;		/* last has its end so far */
-	bool			 again;		/* another backend goes on */
-	bool			 mute;		/* there is nothing to add */
-	bool			 dropped;	/* the empty line behind, too */
-	bool			 open;		/* that is still to come, */
-	bool			 torn;		/* from the next backend */
-	struct json_text	 held;		/* some of a line */
-	struct json_text	 last;		/* lines of the end so far */
-	struct json_text	 error;		/* what a backend said last */
-	struct json_text	 said;		/* for the client, now */
-	uint32_t		 earlier;	/* tokens of other backends */
-	int64_t			 earlier_ms;	/* that those took */
-	char			 id[RESUME_ID_BYTES];	/* with its quotes */
-	char			 why[RESUME_WHY_BYTES];	/* the caller's: it
-							   broke off */
+	struct json_text	 text;		/* sent to the client so far */
+	uint32_t		 tokens;	/* in text */
+	uint32_t		 at; /* offset of the last token in its line */
+	bool			 over; /* resuming is no longer possible */
+	bool			 failed; /* discard this backend's output */
+	bool			 ends;		/* last holds closing lines */
+	bool			 again; /* another backend has taken over */
+	bool			 mute; /* the token limit was already reached */
+	bool			 dropped; /* drop the next empty line too */
+	bool			 open; /* an event lacks its empty line */
+	/* Add it before the next backend's output. */
+	bool			 torn;
+	struct json_text	 held;		/* incomplete line */
+	struct json_text	 last;		/* closing lines so far */
+	struct json_text	 error; /* the last error from a backend */
+	struct json_text	 said;		/* current output */
+	uint32_t		 earlier; /* tokens from earlier backends */
+	int64_t			 earlier_ms;	/* time that they took */
+	char			 id[RESUME_ID_BYTES];	/* including quotes */
+	/* Failure reason, set by the caller. */
+	char			 why[RESUME_WHY_BYTES];
 };
 
-/* NULL: nobody goes on with such an answer, or no memory. */
+/* Returns NULL if the path does not support resuming, or if out of memory. */
 struct resume *resume_make(const char *path);
 void	resume_free(struct resume *resume);
 
-/* Whether a server of that kind goes on with the text that there is, and begins
-   no answer of its own; of a chat an Ollama has to be asked. */
+/*
+ * Check whether a kind of server would continue the recorded text instead of
+ * starting a new response.  For a chat, Ollama must also be probed.
+ */
 bool	resume_suits(const struct resume *resume,
 	    enum drover_backend_kind server);
 
-/* What of the next bytes is for the client now: valid until the next call.
-   NULL: no memory. */
+/*
+ * Process stream data and return the output for the client, which is valid
+ * until the next call.  Returns NULL if out of memory.
+ */
 const char *resume_part(struct resume *resume, const char *bytes,
 	    size_t *length);
-/* The model has said its last: of an answer that ends then nothing is missing
-   but "[DONE]", which some servers leave out. */
+/*
+ * Check whether the model has finished.  Only "[DONE]" can then be missing,
+ * which some servers omit.
+ */
 bool	resume_is_whole(const struct resume *resume);
-/* The same at the end: an error is told as it came. */
+/* Return the remaining output at the end of the stream, including any error. */
 const char *resume_rest(struct resume *resume, size_t *length);
 
 /*
- * The request for who goes on, made of the first one; *length bytes, free()
- * it.  NULL: it is not plain text, or something is wrong with it.  ms: that the
- * backends before it took, for the text there is.
+ * Build the continuation request from the original body.  ms is the time that
+ * earlier backends spent on the text.  Returns *length bytes, which the caller
+ * frees, or NULL if the request is invalid or not for plain text.
  */
 char	*resume_request(struct resume *resume, struct json_part body,
 	    int64_t ms, size_t *length);
 /*
- * An Ollama closes the last message, and begins another one, where the template
- * of the model does: it is asked before, and shows the prompt that it would
- * make of the request, which is as above.  At RESUME_QUESTION; free() it.
+ * Build a probe for RESUME_QUESTION from a continuation request; the caller
+ * frees it.  Depending on the model's template, Ollama closes the last message
+ * and starts a new one.  The probe makes it return the prompt that it would
+ * use.
  */
 char	*resume_question(const struct resume *resume,
 	    struct json_part request, size_t *length);
-/* Whether its answer, of which this is the end, says that it goes on. */
+/* Check from the tail of the probe's response that the message stays open. */
 bool	resume_is_open(const struct resume *resume, const char *tail,
 	    size_t length);
 

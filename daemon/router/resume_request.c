@@ -1,19 +1,21 @@
-/* What is asked of the backend that goes on with an answer. */
+/* Builds the request that asks another backend to continue a response. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "router/edits.h"
 #include "router/resume.h"
 
-/* What makes more of an answer than text, or another text where it is asked
-   for anew: a stop word may stand across the break. */
+/*
+ * Options that produce more than plain text, or that would change the text on
+ * a continuation.  For example, a stop word could span the break.
+ */
 static const char *const unfit[] = { "tools", "functions", "format",
 	"response_format", "grammar", "json_schema", "think",
 	"chat_template_kwargs", "stop", "logprobs", "top_logprobs", "n_probs",
 	"suffix", "images", "echo", "n", "best_of", "continue_final_message" };
 #define UNFIT	(sizeof(unfit) / sizeof(unfit[0]))
 
-/* How many tokens there may be, in each API. */
+/* The names of the token limit in the various APIs. */
 static const char *const limits[] = { "max_tokens", "max_completion_tokens",
 	"n_predict", "num_predict" };
 #define LIMITS	(sizeof(limits) / sizeof(limits[0]))
@@ -25,7 +27,7 @@ is_word(struct json_part part, const char *word)
 	    memcmp(part.at, word, part.length) == 0;
 }
 
-/* It says what would be so without it. */
+/* Check whether an option has its default value. */
 static bool
 says_nothing(const char *name, struct json_part part)
 {
@@ -62,7 +64,7 @@ is_fit(struct json_part body)
 	return true;
 }
 
-/* Some part of one of them is no text. */
+/* Check whether any message has content other than text. */
 static bool
 shows_more(struct json_part messages)
 {
@@ -77,7 +79,7 @@ shows_more(struct json_part messages)
 	return false;
 }
 
-/* Two messages of the model at the end are refused. */
+/* Servers reject two assistant messages at the end. */
 static bool
 ends_with_model(struct json_part messages)
 {
@@ -136,7 +138,7 @@ add_prompt(const struct resume *resume, struct json_part body,
 	return true;
 }
 
-/* One token is the least that can be asked for. */
+/* Reduce the token limits by the tokens already sent.  The minimum is one. */
 static void
 lower_limits(struct resume *resume, struct json_part object,
     struct edits *edits)
@@ -209,7 +211,10 @@ resume_question(const struct resume *resume, struct json_part request,
 
 	text_add(&question, "{", 1);
 	text_add(&question, show, sizeof(show) - 1);
-	/* Ollama's own has what the context of its model depends on. */
+	/*
+	 * Keep all of a native request, since its options determine the context
+	 * size.
+	 */
 	if (strcmp(resume->api->path, "/api/chat") == 0) {
 		text_add(&question, json_part_inside(request).at,
 		    request.length - (size_t)(json_part_inside(request).at -

@@ -1,22 +1,11 @@
 /*
- * The router process: what its threads share.  The main thread reads
- * core.seg, writes router.seg and the access log, and hears the parent;
- * each worker is a loop that accepts, answers and forwards by itself.  They
- * meet in the dispatch (dispatch.h) and in what is atomic here.
+ * State shared by the router's threads.  The main thread reads core.seg,
+ * writes router.seg and the access log, and handles signals from the parent.
+ * Each worker is an event loop that accepts, serves and forwards requests
+ * independently.  The threads communicate through dispatch.h and the atomic
+ * fields here.
  *
- * The path of a request that a model answers, all of it on one worker:
- *
- *	client.c		reads it, and refuses what may not be asked
- *	answer_inference.c	finds out what the schedule has to know of it
- *	cached.c		answers what was asked before (routes[].cache)
- *	batch.c			makes several of one for many embeddings
- *	forward.c		asks the schedule for a backend (dispatch.h),
- *	   ▲			and for another one where that fails
- *	   │ forward_request.c	puts together what the backend is sent
- *	   │ upstream.c		sends it, and reads the answer (reader.h)
- *	   └ forward_answer.c	passes that on as it comes, or finds it failed
- *	request.c		ends it, and tells the main thread of it
- *				(journal.h)
+ * docs/architecture.md describes the path of a request.
  */
 #ifndef DROVER_ROUTER_ROUTER_H
 #define DROVER_ROUTER_ROUTER_H
@@ -38,7 +27,7 @@
 #include "router/spool.h"
 
 #define ROUTER_NODE_BYTES	SCHEDULE_NAME_BYTES
-/* Bodies of requests that are held at one time, all together. */
+/* The limit for all buffered request bodies together. */
 #define ROUTER_HELD_BYTES	((size_t)1 << 30)
 
 struct cache;
@@ -49,27 +38,27 @@ struct worker;
 struct router {
 	struct child_options	 options;
 	char			 node[ROUTER_NODE_BYTES];
-	/* Each worker takes it over by itself: see worker.h. */
+	/* Each worker switches to it by itself; see worker.h. */
 	_Atomic(const struct config *) config;
-	struct config		*former;	/* the one before */
+	struct config		*former;	/* the previous one */
 	struct dispatch		 dispatch;
 	struct router_contexts	 contexts;
 	struct backend_keys	 backend_keys;
-	struct clusters		*clusters;	/* others: clusters.h */
+	struct clusters		*clusters;	/* remote clusters */
 	struct callers		*callers;
 	struct router_feed		 feed;
 	struct handlers		*handlers;
 	struct cache		*cache;
-	struct editions		 editions;	/* of models, for that */
+	struct editions		 editions; /* model generations for the cache */
 	struct spools		 spools;
 	uv_async_t		 many_ended;	/* wakes the main thread */
 	struct router_rest	 rest;
 	struct worker		*workers;
 	size_t			 worker_count;
-	size_t			 clients_max;	/* of each worker */
-	atomic_size_t		 held_bytes;	/* of ROUTER_HELD_BYTES */
-	atomic_bool		 leaving;	/* another took our place */
-	atomic_bool		 informed;	/* of the models there are */
+	size_t			 clients_max;	/* per worker */
+	atomic_size_t		 held_bytes;	/* up to ROUTER_HELD_BYTES */
+	atomic_bool		 leaving;	/* replaced or stopping */
+	atomic_bool		 informed;	/* the models are known */
 };
 
 #endif

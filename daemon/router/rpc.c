@@ -1,6 +1,6 @@
 /*
- * GET /api/v1/rpc: the connection of the head of a group becomes one to the
- * RPC server of this node (drover-spread(7)).  Its other end is
+ * GET /api/v1/rpc: turns a connection from the head of a group into a tunnel
+ * to the local RPC server; see drover-spread(7).  The other end is
  * effector/spread_tunnel.c.
  */
 #include <errno.h>
@@ -14,14 +14,17 @@
 #include "router/worker.h"
 
 #define LOOK_MS		1000
-/* A router that leaves lets the answer end that is being made. */
+/*
+ * A router that is shutting down waits for this much silence, so that the
+ * current response can finish.
+ */
 #define QUIET_MS	2000
 
 struct rpc {
-	struct stream	 server;	/* first */
+	struct stream	 server;	/* must be first */
 	uv_connect_t	 connect;
 	uv_timer_t	 look;
-	struct exchange	*exchange;	/* NULL: it is over */
+	struct exchange	*exchange;	/* NULL once finished */
 	uint64_t	 moved_ms;
 };
 
@@ -62,7 +65,7 @@ on_gone(struct exchange *exchange)
 	stream_close(&rpc->server);
 }
 
-/* The exchange is the caller's to end. */
+/* Detach the exchange, which the caller must end. */
 static struct exchange *
 let_go(struct rpc *rpc)
 {

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Of a table, and of those that it goes on in. */
+/* Iterates over a table and its continuation tables. */
 struct row_cursor {
 	const struct drover_snapshot	*snapshot;
-	int				 table;	/* negative: there is none */
+	int				 table;	/* negative at the end */
 	uint32_t			 slot;
 };
 
@@ -22,7 +22,7 @@ count_slots(struct row_cursor rows)
 	return slots;
 }
 
-/* NULL: there is no more. */
+/* Returns NULL after the last row. */
 static const void *
 next_row(struct row_cursor *rows)
 {
@@ -50,7 +50,7 @@ rows_of(const struct drover_snapshot *snapshot, const char *table)
 		drover_table_find(snapshot->segment, table), 0 };
 }
 
-/* Is the column of this row that word? */
+/* Check whether a column of a row equals word. */
 static bool
 is_word(const struct drover_segment *segment, int table, const char *name,
     const void *row, const char *word)
@@ -104,7 +104,7 @@ scope_find(struct scope *scope, const char *node,
 	return 0;
 }
 
-/* The column that says of which node a row is; false: there is none. */
+/* Find the column that names a row's node.  Returns false if there is none. */
 static bool
 find_node(const struct drover_segment *segment,
     const struct drover_table *table, struct drover_column *column)
@@ -115,7 +115,7 @@ find_node(const struct drover_segment *segment,
 	    drover_column_find(segment, table->index, "name", column) == 0);
 }
 
-/* The others have what a node last said of itself. */
+/* Other tables hold only what the node last reported about itself. */
 static bool
 is_of_cluster(const char *table)
 {

@@ -1,7 +1,7 @@
 /*
- * The rows that GET /metrics of a node has: its own, and those that are of no
- * node.  A node that is down tells nothing, so the leader does: what the
- * cluster knows of it, its faults and their plans, but none of its old numbers.
+ * Selects the rows for a node's GET /metrics: its own, and those that belong
+ * to no node.  A node that is down cannot report, so the leader adds that
+ * node's state, faults and plans, but none of its stale measurements.
  */
 #ifndef DROVER_ROUTER_SCOPE_H
 #define DROVER_ROUTER_SCOPE_H
@@ -12,12 +12,15 @@
 #include "text/openmetrics.h"
 
 struct scope {
-	const char	*node;		/* this one */
+	const char	*node;		/* the local node */
 	char		(*down)[ROUTER_NODE_BYTES];
-	size_t		 down_count;	/* 0 where another leads */
+	size_t		 down_count;	/* 0 unless this node is the leader */
 };
 
-/* Both return 0 or -ENOMEM.  Where they did, the caller frees down, or rows. */
+/*
+ * Both return 0 or -ENOMEM.  On success, the caller frees scope->down or
+ * table->rows.
+ */
 int	scope_find(struct scope *scope, const char *node,
 	    const struct drover_snapshot *snapshot);
 int	scope_rows(const struct scope *scope,

@@ -7,8 +7,8 @@
 
 enum part {
 	PART_AS_IT_IS,
-	PART_NONE,		/* it says nothing of the kind */
-	PART_CONTENT,		/* text or pictures: only that it is there */
+	PART_NONE,		/* ignored */
+	PART_CONTENT,		/* only its presence and type count */
 	PART_MESSAGES,
 	PART_OPTIONS
 };
@@ -61,7 +61,7 @@ part_of(struct json_part key)
 	return PART_AS_IT_IS;
 }
 
-/* A text, a number, a list: whatever is in it.  Of a list, of what. */
+/* Return the type of a value and, for a list, that of its first element. */
 static uint64_t
 kind_of(struct json_part value)
 {
@@ -77,14 +77,14 @@ kind_of(struct json_part value)
 	return kind;
 }
 
-/* One bit for what a message is made of: how many there are does not count. */
+/* Map a feature of a message to one bit, so that repetitions do not count. */
 static uint64_t
 bit_of(struct json_part key, uint64_t what)
 {
 	return UINT64_C(1) << (hash_mix(hash_bytes(what, key)) % 64);
 }
 
-/* The types of [{"type": "text", ...}, {"type": "image_url", ...}]. */
+/* Collect the types in [{"type": "text", ...}, {"type": "image_url", ...}]. */
 static uint64_t
 bits_of_content(struct json_part content)
 {
@@ -147,7 +147,7 @@ hash_member(struct json_part key, struct json_part value, bool option)
 	return hash_bytes(hash, value);
 }
 
-/* In any order: clients do not always keep to one. */
+/* The hash ignores the order of members, which clients do not keep stable. */
 static uint64_t
 hash_members(struct json_part object, bool options)
 {

@@ -1,8 +1,8 @@
 /*
- * What kind of request it is: a hash of everything in it but its contents,
- * so of options, formats, templates and tools, and of whether there are
- * pictures, but not of what is said.  Requests that a server takes or
- * refuses for their form have the same.  Does no I/O.
+ * Computes a fingerprint of a request's structure: its options, formats,
+ * templates and tools, and whether it has images, but not its text.  Requests
+ * that a server accepts or rejects for their structure have the same
+ * fingerprint.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_SHAPE_H
 #define DROVER_ROUTER_SHAPE_H
@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Never 0. */
+/* Never returns 0. */
 uint64_t shape_of(const char *path, const char *body, size_t length);
 
 #endif

@@ -21,7 +21,7 @@
 #define REQUESTS_MAX	2000
 #define TABLE_PROGRESS	DROVER_TABLES
 
-/* As many rows as there is room for; more are not shown. */
+/* Table capacities.  Rows beyond them are not published. */
 static const uint32_t rows_max[DROVER_TABLES] = {
 	[DROVER_TABLE_ROUTE] = 1000,
 	[DROVER_TABLE_QUEUE] = 500,
@@ -61,7 +61,10 @@ static const struct segment_column progress_columns[] = {
 #undef COLUMN
 };
 
-/* The room that tables have in core.seg, for all nodes, costs memory here. */
+/*
+ * The capacities in core.seg are sized for a whole cluster and would waste
+ * memory here.
+ */
 int
 show_create(struct segment_writer **writer, const char *path, mode_t mode,
     const uint32_t rows[DROVER_TABLES])
@@ -103,7 +106,10 @@ show_open(struct show *show, struct router *router)
 	show->started_ns = clock_ns(CLOCK_REALTIME);
 	own = grant_segment(router->options.runtime_directory, path,
 	    sizeof(path));
-	/* The core is another user then, and the directory is closed. */
+	/*
+	 * The core then runs as another user, and the directory restricts
+	 * access.
+	 */
 	return show_create(&show->writer, path, own ? 0644 : 0, rows_max);
 }
 
@@ -145,7 +151,7 @@ put(struct show *show, enum drover_core_table table, uint32_t *count,
 		(void)segment_put(show->writer, table, (*count)++, row);
 }
 
-/* Those of the last time that are not there any more. */
+/* Remove the rows that are left over from the previous update. */
 static void
 settle(struct show *show, uint32_t table, uint32_t count)
 {
@@ -157,8 +163,8 @@ settle(struct show *show, uint32_t table, uint32_t count)
 }
 
 /*
- * The wall time of that moment; 0: it never was.  It stays the same until the
- * clock is set, for a row that has changed is told to all nodes.
+ * Convert a monotonic time to wall time; 0 means never.  The offset changes
+ * only when the clock is set, because a changed row is sent to all nodes.
  */
 static int64_t
 wall_ns(struct show *show, int64_t then_ms, int64_t now_ms)
@@ -282,8 +288,10 @@ put_latencies(struct show *show)
 	settle(show, DROVER_TABLE_LATENCY, count);
 }
 
-/* How each stands now: once, for it may change while rows are put.  Row by
-   row, so that no request waits for the mutex for long. */
+/*
+ * Record each route's standing once, since it can change while rows are
+ * written.  Lock per row, so that requests never wait long for the mutex.
+ */
 static size_t
 take_standings(struct show *show, int64_t now_ms)
 {
@@ -311,7 +319,7 @@ take_standings(struct show *show, int64_t now_ms)
 	}
 }
 
-/* Those that stand so. */
+/* Publish the routes that have the wanted standing. */
 static void
 put_routes(struct show *show, uint32_t *count, uint32_t *progress_count,
     size_t places, enum schedule_standing wanted, int64_t now_ms)
@@ -329,7 +337,7 @@ put_routes(struct show *show, uint32_t *count, uint32_t *progress_count,
 		found = schedule_route(dispatch->schedule, i, &route,
 		    dispatch_now_ms());
 		uv_mutex_unlock(&dispatch->mutex);
-		/* Another cluster may have many models. */
+		/* A remote cluster may have many unused models. */
 		if (found && (!route.abroad || wanted != SCHEDULE_UNUSED))
 			put_route(show, count, &route, now_ms);
 		if (found)
@@ -381,7 +389,7 @@ put_requests(struct show *show)
 		uv_mutex_unlock(&journal->mutex);
 		if (atomic_load(&router->workers[worker].rests))
 			continue;
-		/* For the next time. */
+		/* Request the rows for the next update. */
 		atomic_store(&router->workers[worker].rows_wanted, true);
 		worker_wake(&router->workers[worker]);
 	}
@@ -492,7 +500,7 @@ put_process(struct show *show)
 	row.state = DROVER_PROCESS_STATE_UP;
 	row.pid = getpid();
 	row.started = show->started_ns;
-	/* The core knows these, from the parent and from /proc. */
+	/* The core gets these from the parent and from /proc. */
 	row.restarts = row.cpu = row.memory = NAN;
 	put(show, DROVER_TABLE_PROCESS, &count, &row);
 	settle(show, DROVER_TABLE_PROCESS, count);

@@ -1,6 +1,6 @@
 /*
- * router.seg: what the router of this node knows, for the core, the console
- * and droverstat(1).  Of its main thread.
+ * Publishes the router's state in router.seg, for the core, the console and
+ * droverstat(1).  Main thread only.
  */
 #ifndef DROVER_ROUTER_SHOW_H
 #define DROVER_ROUTER_SHOW_H
@@ -14,7 +14,7 @@
 #include "router/router.h"
 #include "shm/writer.h"
 
-/* Of the requests that ended, the last so many are shown. */
+/* The number of recently finished requests that are published. */
 #define SHOW_ENDED	256
 
 struct show {
@@ -22,24 +22,29 @@ struct show {
 	struct segment_writer		*writer;
 	int64_t				 started_ns;
 	int64_t				 offset_ns;	/* wall time at 0 ms */
-	/* Rows of each table; the last is the table "progress". */
+	/* Rows published per table.  The last entry is the "progress" table. */
 	uint32_t			 shown[DROVER_TABLES + 1];
 	struct drover_request_row	 ended[SHOW_ENDED];
 	size_t				 ended_next;
-	unsigned char			*standings;	/* of routes, now */
+	unsigned char			*standings;	/* of each route */
 	size_t				 standings_room;
-	int				 error;		/* told already */
+	int				 error;		/* last error logged */
 };
 
-/* A segment with room for so many rows of each table; as segment_create(). */
+/*
+ * Create a segment with the given row capacities.  Returns as segment_create()
+ * does.
+ */
 int	show_create(struct segment_writer **writer, const char *path,
 	    mode_t mode, const uint32_t rows[DROVER_TABLES]);
-/* Of one that is all 0, or that could not be opened. */
+/* show must be zeroed, or left from a failed call. */
 int	show_open(struct show *show, struct router *router);
 void	show_close(struct show *show);
-/* The models of a backend have changed: an event, which the core acts on. */
+/*
+ * Emit an event that makes the core poll a backend whose models have changed.
+ */
 void	show_changed(struct show *show, const char *backend);
-/* For the next time. */
+/* Record finished requests for the next show_now(). */
 void	show_ended(struct show *show, const struct journal_ended *ended);
 void	show_now(struct show *show);
 

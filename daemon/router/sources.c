@@ -15,15 +15,18 @@
 #define TARGET_BYTES	1024
 #define PATIENCE_MS	60000
 #define AGAIN_MS	1000
-/* Without anybody who gets it just now no place will come free. */
+/* If no node is receiving the model, no slot is going to become free. */
 #define LOOKS_MAX	5
-/* Nor if all others wait too: those that had the places are gone. */
+/*
+ * Nor will one if all receivers are waiting, because the slot holders are
+ * gone.
+ */
 #define LOOKS_WAITING	30
-/* For a node that had it a moment ago: it may be starting again. */
+/* Attempts for an unreachable source, which may be restarting. */
 #define MISSES_MAX	30
 
 struct source_search {
-	uv_timer_t		 again;		/* first */
+	uv_timer_t		 again;		/* must be first */
 	struct worker		*worker;
 	struct ask		*ask;
 	struct ask_target	 target;
@@ -31,18 +34,18 @@ struct source_search {
 	sources_found		*found;
 	void			*context;
 	struct holders		 holders;
-	struct givers		 givers;	/* that have a place */
-	const struct giver	*giver;		/* asked last */
-	size_t			 asked;		/* whole ones, then others */
-	size_t			 wanted;	/* places */
-	unsigned int		 looks;		/* for nothing */
+	struct givers		 givers;	/* that granted a slot */
+	const struct giver	*giver;		/* queried last */
+	size_t			 asked; /* complete replicas come first */
+	size_t			 wanted;	/* slots */
+	unsigned int		 looks;		/* rounds without progress */
 	unsigned int		 misses;
-	uint64_t		 chance;	/* any number */
+	uint64_t		 chance;	/* random number */
 	char			*manifest;
 	size_t			 manifest_bytes;
 	char			 why[128];
-	bool			 full;		/* one has no place */
-	bool			 missed;	/* one is not reached */
+	bool			 full;		/* a source had no slot */
+	bool			 missed;	/* a source was unreachable */
 	struct sources_wish	 wish;
 };
 
@@ -70,12 +73,12 @@ end(struct source_search *search)
 	const struct sources sources = { &search->givers, search->manifest,
 		search->manifest_bytes, search->why };
 
-	/* Its memory goes when the loop runs. */
+	/* The memory is freed later by the loop. */
 	sources_stop(search);
 	search->found(search->context, &sources);
 }
 
-/* Where others get it as well, each takes its share of the places. */
+/* Start a round.  Concurrent receivers each take their share of the slots. */
 static bool
 look(struct source_search *search)
 {
@@ -96,7 +99,7 @@ look(struct source_search *search)
 	return !holders->here && (holders->whole_count > 0 || holders->silent);
 }
 
-/* Not all that wait at one time: the first gives it to the others. */
+/* Stagger the waiting nodes, so that the first can serve the others. */
 static bool
 has_waited_enough(const struct source_search *search)
 {
@@ -106,7 +109,10 @@ has_waited_enough(const struct source_search *search)
 	    LOOKS_WAITING + search->chance % (3 * waiting));
 }
 
-/* One that has a part of it only where no other has a place; NULL: nobody. */
+/*
+ * Use a partial replica only if no complete one has a slot.  Returns NULL at
+ * the end.
+ */
 static const struct giver *
 next_giver(struct source_search *search)
 {
@@ -187,7 +193,7 @@ ask_next(struct source_search *search)
 			end(search);
 		return;
 	}
-	/* A node of an earlier version does not know the first. */
+	/* Older nodes do not have /api/v1/store/coming. */
 	lines_text(&lines, search->asked > search->holders.whole_count ?
 	    "/api/v1/store/coming" : "/api/v1/store/manifest");
 	registry_add_model(&lines, search->giver);
@@ -222,7 +228,7 @@ sources_search(struct worker *worker, const struct ask_target *target,
 		return NULL;
 	}
 	uv_timer_init(&worker->loop, &search->again);
-	/* Nothing is called from within. */
+	/* Start from a timer, so that found is never called from here. */
 	uv_timer_start(&search->again, on_again, 0, 0);
 	return search;
 }

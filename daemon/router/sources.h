@@ -1,7 +1,7 @@
 /*
- * Who gives a model to an Ollama of this node.  Each node gives one to few
- * others at a time (places.h), and those give it to more, while they still get
- * it (spool.h): who finds no place looks again until one is free.
+ * Finds the peers that will send a model to a local Ollama.  Each node serves
+ * only a few receivers at a time (places.h), and those serve others while they
+ * are still receiving (spool.h).  The search repeats until a slot is free.
  */
 #ifndef DROVER_ROUTER_SOURCES_H
 #define DROVER_ROUTER_SOURCES_H
@@ -15,22 +15,22 @@ struct source_search;
 
 /* Valid until found() returns. */
 struct sources {
-	const struct givers	*givers;	/* count 0: nobody does */
+	const struct givers	*givers; /* empty if there is no source */
 	const char		*manifest;
 	size_t			 manifest_bytes;
-	const char		*why;		/* count 0: or "" */
+	const char		*why;		/* reason for that, or empty */
 };
 typedef void	sources_found(void *context, const struct sources *sources);
 
 struct sources_wish {
-	bool	whole;		/* only who has all of it will do */
-	bool	repair;		/* the target has it, but for some files */
+	bool	whole;		/* accept only complete replicas */
+	bool	repair;		/* the target lacks some of its files */
 };
 
 /*
- * found is called once, from the loop.  NULL: no other node has the model, or
- * the target has it and needs no repair: who pulls it once more wants what is
- * newer.
+ * Start a search; found is called once, from the loop.  Returns NULL if no
+ * other node has the model, or if the target has it and needs no repair, since
+ * a repeated pull asks for a newer version.
  */
 struct source_search *sources_search(struct worker *worker,
 	    const struct ask_target *target, const char *model,

@@ -13,7 +13,7 @@ enum member {
 	TOOK,
 	DATA,
 	USAGE,
-	PROMPT_TOKENS,	/* these two stand in that */
+	PROMPT_TOKENS,	/* these two are inside USAGE */
 	TOTAL_TOKENS,
 	MEMBERS
 };
@@ -46,7 +46,7 @@ split_count(struct json_part body, struct json_part *inputs)
 	if (json_members(body, names, inputs, 1, NULL) != 0 ||
 	    inputs->at == NULL || json_scan_begin(&scan, *inputs, '[') != 0)
 		return 0;
-	/* Numbers are the tokens of one input. */
+	/* A list of numbers is the tokens of a single input. */
 	while ((result = json_scan_next(&scan, &none, &input)) == 1 &&
 	    (input.at[0] == '"' || input.at[0] == '['))
 		count++;
@@ -77,7 +77,7 @@ split_shares(struct json_part inputs, size_t count, struct split_share *shares,
 	}
 }
 
-/* What stands within the brackets. */
+/* Return the text between the brackets. */
 static struct json_part
 elements_of(struct json_part list)
 {
@@ -94,7 +94,7 @@ split_request(struct json_text *to, struct json_part body,
 	edits_write(&edits, body, to);
 }
 
-/* -1: it is no such number. */
+/* Returns -1 unless the value is a non-negative integer. */
 static int64_t
 count_in(struct json_part part)
 {
@@ -143,7 +143,7 @@ take_vectors(struct json_text *to, struct json_part list, size_t wanted)
 	return 0;
 }
 
-/* By their indexes: nothing says that they come in order. */
+/* Order the rows by index, since the API does not guarantee their order. */
 static int
 find_rows(struct row *rows, struct json_part list, size_t wanted)
 {

@@ -1,7 +1,7 @@
 /*
- * A request for many embeddings as several, and their answers as one: for
- * /api/embed and /v1/embeddings.  Vectors are copied as they are written,
- * numbers or base64.  Does no I/O.
+ * Splits a request for many embeddings and merges the responses, for
+ * /api/embed and /v1/embeddings.  Vectors are copied verbatim, as numbers or
+ * base64.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_SPLIT_H
 #define DROVER_ROUTER_SPLIT_H
@@ -13,38 +13,41 @@
 #include "api/text.h"
 #include "router/json_scan.h"
 
-/* Inputs that follow each other, within the body of the request. */
+/* A run of consecutive inputs in the request body. */
 struct split_share {
-	struct json_part	text;		/* with commas between */
+	struct json_part	text;		/* comma-separated */
 	size_t			first, count;
 };
 
-/* What the answers of the shares say together; zero it first. */
+/* Totals over the responses of all shares; zero it before use. */
 struct split_sums {
 	int64_t	prompt_tokens, total_tokens;
-	int64_t	load_ns;	/* the longest */
-	int64_t	took_ns;	/* the caller's */
+	int64_t	load_ns;	/* the maximum */
+	int64_t	took_ns;	/* set by the caller */
 };
 
-/* How many texts or lists of tokens it has in *inputs; 0: it is no such list,
-   or something else is among them. */
+/*
+ * Find the input list and count its strings or token lists.  Returns 0 if it
+ * is not such a list.
+ */
 size_t	split_count(struct json_part body, struct json_part *inputs);
-/* Shares that are as even as can be; there are no more than inputs. */
+/* Divide the inputs evenly.  share_count must not exceed count. */
 void	split_shares(struct json_part inputs, size_t count,
 	    struct split_share *shares, size_t share_count);
-/* The request with that share of its inputs alone. */
+/* Write a copy of the request that has only one share of the inputs. */
 void	split_request(struct json_text *to, struct json_part body,
 	    struct json_part inputs, const struct split_share *share);
 
 /*
- * Takes the answer for a share: its vectors as they stand in the whole, with
- * commas between.  -EBADMSG: it has not one for each input; -ENOMEM.
+ * Append a share's vectors, comma-separated and numbered as in the merged
+ * response.  Returns 0, -ENOMEM, or -EBADMSG if there is not one vector per
+ * input.
  */
 int	split_take(struct json_text *vectors, struct split_sums *sums,
 	    struct json_part answer, const struct split_share *share);
 /*
- * The whole answer, in the form of one that split_take() took, but for the
- * vectors: returns the place in it where they belong.
+ * Write the merged response without its vectors, using one share's response as
+ * the template.  Returns the offset at which the vectors belong.
  */
 size_t	split_frame(struct json_text *to, struct json_part answer,
 	    const struct split_sums *sums);

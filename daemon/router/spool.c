@@ -14,7 +14,7 @@
 
 #define CHUNK_BYTES	((size_t)256 << 10)
 #define WRITES_MAX	64
-/* This part of the disk stays free, or of a large one so much. */
+/* Keep 1/FREE_PART of the disk free, but at most FREE_BYTES. */
 #define FREE_PART	10
 #define FREE_BYTES	((uint64_t)10 << 30)
 
@@ -24,24 +24,24 @@ struct spool_blob {
 };
 
 struct spool {
-	uv_fs_t			 closing;	/* first */
+	uv_fs_t			 closing;	/* must be first */
 	struct spools		*spools;
 	uv_file			 file;
 	char			 backend[SCHEDULE_NAME_BYTES];
 	char			 model[SCHEDULE_MODEL_BYTES];
 	char			*manifest;
 	size_t			 manifest_bytes;
-	/* Of who writes. */
+	/* Used only by the writer. */
 	uv_loop_t		*loop;
 	void			(*drained)(void *context);
 	void			*context;
 	uint64_t		 begun_ms;
-	unsigned int		 writes;	/* under way */
+	unsigned int		 writes;	/* in progress */
 	bool			 behind, failed;
-	/* Under the mutex. */
+	/* Protected by the mutex. */
 	struct spool		*next;
 	unsigned int		 users;
-	unsigned int		 writers;	/* who began it, and chunks */
+	unsigned int		 writers; /* the creator plus pending chunks */
 	char			 followers[PLACES_OF_MODEL]
 				    [SCHEDULE_NAME_BYTES];
 	struct extents		 written;
@@ -51,7 +51,7 @@ struct spool {
 };
 
 struct spool_chunk {
-	uv_fs_t		 fs;		/* first */
+	uv_fs_t		 fs;		/* must be first */
 	struct spool	*spool;
 	int64_t		 at;
 	size_t		 length;
@@ -65,7 +65,10 @@ spools_init(struct spools *spools)
 	return uv_mutex_init(&spools->mutex);
 }
 
-/* One behind the other; returns how long they are together, or -1. */
+/*
+ * Lay out the blobs consecutively.  Returns their total size, or -1 on
+ * overflow.
+ */
 static int64_t
 place_blobs(struct spool *spool, json_t *sizes)
 {
@@ -85,7 +88,7 @@ place_blobs(struct spool *spool, json_t *sizes)
 	return at;
 }
 
-/* That all of them have when they are whole. */
+/* Return the final size of all current spools. */
 static uint64_t
 promised_bytes(struct spools *spools)
 {
@@ -101,7 +104,7 @@ promised_bytes(struct spools *spools)
 	return bytes;
 }
 
-/* The Ollama may write to the same disk, and other models are on their way. */
+/* Allow for Ollama writing to the same disk, and for other transfers. */
 static bool
 has_room(struct spools *spools, const char *directory, int64_t bytes)
 {
@@ -174,13 +177,13 @@ spool_release(struct spool *spool, uv_loop_t *loop)
 	uv_mutex_lock(&spool->spools->mutex);
 	last = --spool->users == 0;
 	uv_mutex_unlock(&spool->spools->mutex);
-	/* To free many GiB takes seconds. */
+	/* Close asynchronously, because freeing many GiB takes seconds. */
 	if (last)
 		(void)uv_fs_close(loop, &spool->closing, spool->file,
 		    on_closed);
 }
 
-/* All writers together are one user. */
+/* All writers together hold one reference. */
 static void
 stop_writing(struct spool *spool)
 {
@@ -246,7 +249,7 @@ spool_flush(struct spool_chunk **flushed)
 	    chunk->at, on_written);
 }
 
-/* NULL: there is no memory, or no use. */
+/* Returns NULL if out of memory or if the spool is no longer useful. */
 static struct spool_chunk *
 make_chunk(struct spool *spool, int64_t at)
 {
@@ -315,7 +318,10 @@ spool_find(struct spools *spools, const char *backend, const char *model)
 	return spool;
 }
 
-/* Under the mutex: its place, or the first that is free; NULL. */
+/*
+ * Return the node's entry, the first free one, or NULL.  The mutex must be
+ * held.
+ */
 static char *
 find_follower(struct spool *spool, const char *node)
 {

@@ -1,12 +1,13 @@
 /*
- * What has come so far of a model that an Ollama of this node pulls, for nodes
- * that want it too and need not wait for the whole.  It is a file of our own,
- * without a name: that of the Ollama does not say what is written, and one
- * without models not even where it is.  Nothing in it is checked; the Ollama
- * that gets it last does that, as of any source.
+ * A spool holds the received part of a model that a local Ollama is pulling,
+ * so that other nodes need not wait for the complete model.  It is an unnamed
+ * file of our own, because Ollama's file does not show which ranges are
+ * written, and an Ollama without models does not even reveal its location.
+ * The data is not verified here; each receiving Ollama verifies it, as for any
+ * source.
  *
- * A node reads it only if it began to follow this very spool, and has none of
- * its own before: so nobody waits for bytes of one that waits for him.
+ * A node may read a spool only if it registered as a follower before starting
+ * its own spool, so nodes never wait for each other in a cycle.
  */
 #ifndef DROVER_ROUTER_SPOOL_H
 #define DROVER_ROUTER_SPOOL_H
@@ -18,15 +19,15 @@
 #include <jansson.h>
 #include <uv.h>
 
-/* One that nobody follows by then is given up. */
+/* A spool that has no follower after this long is abandoned. */
 #define SPOOL_ALONE_MS	30000
 
 struct spool;
 struct spool_chunk;
 
-/* Those of a router. */
+/* All spools of a router. */
 struct spools {
-	uv_mutex_t	 mutex;		/* of each of them, too */
+	uv_mutex_t	 mutex;		/* also protects each spool */
 	struct spool	*first;
 };
 
@@ -35,8 +36,8 @@ struct spool_options {
 	const char	*backend, *model;
 	const char	*manifest;
 	size_t		 manifest_bytes;
-	json_t		*sizes;		/* of blobs, by their digests */
-	/* It is behind no more; not called after spool_end(). */
+	json_t		*sizes;		/* blob sizes by digest */
+	/* Called when the disk has caught up, but never after spool_end(). */
 	void		(*drained)(void *context);
 	void		*context;
 };
@@ -44,38 +45,48 @@ struct spool_options {
 int	spools_init(struct spools *spools);
 
 /*
- * For who writes, on that loop.  NULL: the disk would be nearly full with it
- * and the model, or cannot have it.  Nothing of the options is kept.
+ * Create a spool, to be written on loop.  The options are copied.  Returns
+ * NULL on failure, or if the spool and the model would nearly fill the disk.
  */
 struct spool *spool_begin(struct spools *spools, uv_loop_t *loop,
 	    const struct spool_options *options);
 /*
- * Bytes at that place, which follow those in *chunk; that is NULL at first.
- * False: it is of no more use, and to be ended.
+ * Write bytes at an offset.  They must follow the data in *chunk, which is
+ * initially NULL.  Returns false if the spool is no longer useful and should
+ * be ended.
  */
 bool	spool_write(struct spool *spool, struct spool_chunk **chunk,
 	    int64_t at, const char *bytes, size_t length);
-/* None follow them; also after spool_end(). */
+/* Write out a partial chunk.  This is allowed after spool_end(). */
 void	spool_flush(struct spool_chunk **chunk);
-/* The disk is slower than what comes: no more until drained() is called. */
+/*
+ * Check whether the disk is falling behind.  If so, pause until drained() is
+ * called.
+ */
 bool	spool_is_behind(const struct spool *spool);
-/* No more will come; who reads gets what is there. */
+/* Stop writing.  Readers still get the data that is there. */
 void	spool_end(struct spool *spool);
 
-/* For who reads, on any thread, until spool_release(); NULL: there is none. */
+/*
+ * Find a spool for reading, from any thread, or return NULL.  Release it with
+ * spool_release().
+ */
 struct spool *spool_find(struct spools *spools, const char *backend,
 	    const char *model);
 void	spool_release(struct spool *spool, uv_loop_t *loop);
-/* That node may read it from now on; false: too many do. */
+/* Register a node as a follower.  Returns false if there are too many. */
 bool	spool_follow(struct spool *spool, const char *node);
 bool	spool_is_followed(struct spool *spool, const char *node);
-/* So many bytes can be read there now; -1: none, and none will come. */
+/*
+ * Return the number of bytes readable at an offset, or -1 if there will never
+ * be any.
+ */
 int64_t	spool_ready(struct spool *spool, int64_t at);
 
-/* For both; these never change. */
+/* These values never change, so readers and the writer may use them. */
 const char *spool_manifest(const struct spool *spool, size_t *length);
 uv_file	spool_file(const struct spool *spool);
-/* Where a blob begins in the file; -1: it has no such. */
+/* Return a blob's offset in the file, or -1 if it is not part of the model. */
 int64_t	spool_blob(const struct spool *spool, const char *digest,
 	    int64_t *size);
 

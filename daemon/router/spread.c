@@ -6,7 +6,7 @@
 
 struct spread_part {
 	struct spread	*spread;
-	struct ask	*ask;		/* NULL: it has ended */
+	struct ask	*ask;		/* NULL once finished */
 	size_t		 place;
 };
 

@@ -1,6 +1,6 @@
 /*
- * Several backends asked at the same time, each its own question: lists of
- * models, and what is done wherever a model is.
+ * Sends subrequests to several backends in parallel, for model lists and for
+ * operations on all replicas of a model.
  */
 #ifndef DROVER_ROUTER_SPREAD_H
 #define DROVER_ROUTER_SPREAD_H
@@ -10,29 +10,29 @@
 
 #include "router/exchange.h"
 
-/* One of them and what came of it; body is NULL where nothing came. */
+/* The result of one subrequest.  body is NULL if there was no response. */
 struct spread_answer {
 	struct ask_target	 target;
 	unsigned int		 kind;
 	int			 error;
 	int			 status;
-	char			*body;		/* NUL after it */
+	char			*body;		/* NUL-terminated */
 	size_t			 body_bytes;
 };
 
 struct spread;
 
 /*
- * done is called once, from the loop, when all have answered or patience_ms
- * have passed; the answers, in the order of the questions, are valid until
- * it returns.  NULL: no memory, or nothing to ask.
+ * done is called once, from the loop, when all backends have responded or
+ * patience_ms has passed.  The responses are in request order and are valid
+ * only during the call.  Returns NULL if out of memory or if count is 0.
  */
 struct spread *spread_start(struct worker *worker,
 	    const struct ask_question *questions, size_t count,
 	    uint64_t patience_ms, void (*done)(void *context,
 	    const struct spread_answer *answers, size_t count),
 	    void *context);
-/* done is not called any more. */
+/* Cancel all subrequests; done is not called. */
 void	spread_stop(struct spread *spread);
 
 #endif

@@ -35,8 +35,10 @@ sse_id(char id[SSE_ID_BYTES], const char *prefix)
 {
 	uint32_t numbers[3] = { 0, 0, 0 };
 
-	/* Without random numbers, early in the life of a machine, two answers
-	   have one id, which nobody compares. */
+	/*
+	 * Early in boot this can fail and yield duplicate IDs, which is
+	 * harmless.
+	 */
 	(void)!getrandom(numbers, sizeof(numbers), GRND_NONBLOCK);
 	snprintf(id, SSE_ID_BYTES, "%.14s%08x%08x%08x", prefix, numbers[0],
 	    numbers[1], numbers[2]);

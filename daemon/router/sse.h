@@ -1,5 +1,5 @@
 /*
- * Writes answers that stream as events, and the ids that they have.
+ * Writes server-sent events and generates response IDs.  See
  * https://html.spec.whatwg.org/multipage/server-sent-events.html
  */
 #ifndef DROVER_ROUTER_SSE_H
@@ -9,14 +9,17 @@
 
 #include "api/text.h"
 
-/* prefix, and 24 digits. */
+/* A prefix and 24 digits. */
 #define SSE_ID_BYTES	40
 
-/* data is taken, and says its type itself, which the event is called by. */
+/*
+ * Append an event, named after the "type" member of data.  Takes ownership of
+ * data.
+ */
 void	sse_add(struct json_text *to, json_t *data);
-/* The same without an event: an answer that comes whole.  Taken, too. */
+/* Append plain JSON, for a non-streaming response.  Takes ownership of data. */
 void	sse_add_whole(struct json_text *to, json_t *data);
-/* Another one each time, such as "msg_5f0c..." */
+/* Generate a random ID such as "msg_5f0c...". */
 void	sse_id(char id[SSE_ID_BYTES], const char *prefix);
 
 #endif

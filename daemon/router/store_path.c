@@ -17,7 +17,7 @@ store_is_digest(const char *digest)
 	    digest[length + DIGITS] == '\0';
 }
 
-/* No part of it leads out of the directory. */
+/* Check that no component of the name can escape the directory. */
 static bool
 is_sound(const char *name)
 {

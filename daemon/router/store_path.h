@@ -1,6 +1,7 @@
 /*
- * Where an Ollama has the files of a model: DIRECTORY/manifests/HOST/
- * NAMESPACE/MODEL/TAG, and DIRECTORY/blobs/sha256-DIGEST.  Does no I/O.
+ * Builds paths in Ollama's model store, which has manifests in
+ * manifests/HOST/NAMESPACE/MODEL/TAG and blobs in blobs/sha256-DIGEST.  Does
+ * no I/O.
  */
 #ifndef DROVER_ROUTER_STORE_PATH_H
 #define DROVER_ROUTER_STORE_PATH_H
@@ -8,14 +9,14 @@
 #include <limits.h>
 #include <stdbool.h>
 
-/* "sha256:", 64 digits, and a NUL. */
+/* "sha256:", 64 digits and a NUL. */
 #define STORE_DIGEST_BYTES	72
 
 bool	store_is_digest(const char *digest);
 /*
- * modelfile: what the Ollama says of the model, with "FROM" and the path of a
- * blob.  digest: of a blob, or "" for the manifest.  -ENOENT: it names no blob;
- * -EINVAL: a name or digest that cannot be.
+ * Build the path of a blob, or of the manifest if digest is empty.  The
+ * store's location is taken from the FROM line of modelfile.  Returns -ENOENT
+ * if that names no blob, or -EINVAL for an invalid name or digest.
  */
 int	store_path(char path[PATH_MAX], const char *modelfile,
 	    const char *model, const char *digest);

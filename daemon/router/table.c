@@ -42,7 +42,7 @@ attach(struct table *table)
 	return 0;
 }
 
-/* A core that began again has made another file. */
+/* A restarted core creates a new file. */
 static bool
 attached(struct table *table)
 {
@@ -64,7 +64,7 @@ attached(struct table *table)
 	return true;
 }
 
-/* -EAGAIN: a core that has begun a moment ago does not know all yet. */
+/* Returns -EAGAIN if a recently started core still reports less than before. */
 static int
 weigh(struct table *table, const struct table_made *made,
     size_t node_count)
@@ -85,7 +85,9 @@ weigh(struct table *table, const struct table_made *made,
 	return 0;
 }
 
-/* The dispatch keeps upstreams and nodes, and copies the others. */
+/*
+ * The dispatcher takes ownership of upstreams and nodes, and copies the rest.
+ */
 static int
 give_dispatch(struct table *table, const struct core_image *image)
 {
@@ -137,10 +139,10 @@ give_handlers(struct table *table, const struct core_image *image)
 }
 
 /*
- * Does the core show the keys that there are?  A node outside of the log that
- * has not heard of a member since it began shows none.  Of its own member the
- * core says what is wrong while it has not read the log; of others it goes on
- * showing what they had.
+ * Check whether the core's key table can be trusted.  A non-member has no keys
+ * until it has heard from a member.  A member reports a problem for itself
+ * until it has read the log, but keeps showing the last known state of other
+ * members.
  */
 static bool
 shows_keys(const struct core_image *image, const char *node)
@@ -161,7 +163,10 @@ give(struct table *table, const struct core_image *image)
 	struct router *router = table->router;
 	int error = give_dispatch(table, image);
 
-	/* Also while less is not believed: a model may be another one. */
+	/*
+	 * Do this even if the table was rejected, since a model may have
+	 * changed.
+	 */
 	cached_take_models(router, image);
 	if (error == 0 && shows_keys(image, router->node))
 		error = callers_take(router->callers,
@@ -171,8 +176,8 @@ give(struct table *table, const struct core_image *image)
 }
 
 /*
- * A router that begins beside a core that begins knows of no model; that
- * there is none is believed when the core had the time to look.
+ * If the router and the core start together, no models are known at first.  An
+ * empty table is believed only after the core has had time to poll.
  */
 static void
 inform(const struct table *table)
@@ -182,7 +187,7 @@ inform(const struct table *table)
 		atomic_store(&table->router->informed, true);
 }
 
-/* They end while nothing changes for the core. */
+/* Requests of earlier routers finish without any change in core.seg. */
 static bool
 formers_changed(struct table *table, bool begins)
 {

@@ -1,8 +1,8 @@
 /*
- * The backends and models of the cluster as core.seg has them, given to the
- * dispatch and to the callers whenever they have changed.  When the core is
- * gone the last of it stays in force, and one that begins again is not
- * believed until it has found as much again, or had the time to.
+ * Reads the cluster's backends and models from core.seg, and passes each
+ * change to the dispatcher and to the callers.  If the core exits, the last
+ * table stays in effect.  A restarted core is not trusted until it reports as
+ * many models and nodes as before, or has had time to find them.
  */
 #ifndef DROVER_ROUTER_TABLE_H
 #define DROVER_ROUTER_TABLE_H
@@ -18,24 +18,26 @@
 
 struct table {
 	struct router		*router;
-	struct drover_segment	*segment;	/* NULL: none yet */
-	struct core_image	 image;		/* while it is looked at */
-	uint64_t		 version;	/* taken last */
-	/* Models that can be asked, nodes that are known, and until when no
-	   fewer are believed. */
+	struct drover_segment	*segment;	/* NULL until attached */
+	struct core_image	 image;		/* valid during an update */
+	uint64_t		 version;	/* last version applied */
+	/*
+	 * The numbers of usable models and known nodes, and the time until
+	 * which lower numbers are ignored.
+	 */
 	size_t			 usable, nodes;
 	int64_t			 settled_ms;
-	int64_t			 began_ms;	/* with the router */
-	int64_t			 names_ms;	/* none is asked for before */
+	int64_t			 began_ms;	/* when the router started */
+	int64_t			 names_ms;	/* no DNS lookups before this */
 	struct formers		 formers;
-	bool			 taken;		/* once at least */
-	bool			 dead;		/* said so */
+	bool			 taken;		/* a table has been applied */
+	bool			 dead;		/* the core's exit was logged */
 	char			 path[PATH_MAX];
 };
 
-/* Of one that is all 0: most of its pages are never touched. */
+/* table must be zeroed already, since most of its pages are never touched. */
 void	table_init(struct table *table, struct router *router);
-/* Looks whether there is something new.  begins: as formers_look(). */
+/* Apply any changes.  begins is passed to formers_look(). */
 void	table_look(struct table *table, bool begins);
 
 #endif

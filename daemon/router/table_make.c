@@ -1,4 +1,4 @@
-/* The tables of the dispatch out of the rows of core.seg. */
+/* Builds the dispatcher's tables from the rows of core.seg. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -16,14 +16,16 @@
 #include "shm/clock.h"
 #include "tls/listener_address.h"
 
-/* Of a backend that tells nothing of them. */
+/* The default for a backend that does not report its slots. */
 #define SLOTS_USUAL	4
-#define CANARY_MS	120000	/* so long it counts that one failed */
-/* Per cent: of a fault whose server was seen to do nothing. */
+#define CANARY_MS	120000	/* how long a failed canary counts */
+/*
+ * The confidence, in percent, of a fault whose server was observed to be idle.
+ */
 #define SURE		95
 #define MILLISECOND_NS	INT64_C(1000000)
 
-/* The core has had an answer of it. */
+/* Check whether the backend responds to the core. */
 static bool
 is_reached(const struct drover_backend_row *backend)
 {
@@ -31,7 +33,7 @@ is_reached(const struct drover_backend_row *backend)
 	    backend->state == DROVER_BACKEND_STATE_LOADING;
 }
 
-/* A backend listens on its node alone: others go through its router. */
+/* A backend listens only locally, so other nodes go through its router. */
 static void
 make_upstream(struct table *table, struct upstream *upstream,
     const struct drover_backend_row *backend,
@@ -60,7 +62,10 @@ make_upstream(struct table *table, struct upstream *upstream,
 	}
 }
 
-/* That it works on something, long before it answers. */
+/*
+ * Return when the backend last processed tokens, which can be long before it
+ * responds.
+ */
 static int64_t
 moved_ms(const struct router *router, const struct drover_backend_row *row)
 {
@@ -81,7 +86,7 @@ monotonic_ms(int64_t unix_ns)
 	    (clock_ns(CLOCK_REALTIME) - unix_ns) / MILLISECOND_NS;
 }
 
-/* Who waits for its turn serves until then. */
+/* A node that is waiting for its turn to drain keeps serving. */
 static bool
 is_drained(const struct drover_node_row *node)
 {
@@ -89,8 +94,10 @@ is_drained(const struct drover_node_row *node)
 	    node->drain != DROVER_NODE_DRAIN_WAITING;
 }
 
-/* One that is silent takes requests, and answers them when it goes on: that
-   is better than no backend. */
+/*
+ * A silent backend accepts requests and serves them when it recovers, which is
+ * better than having no backend.
+ */
 static bool
 is_in_service(const struct drover_backend_row *backend,
     const struct drover_node_row *node, const struct upstream *upstream)
@@ -104,7 +111,7 @@ is_in_service(const struct drover_backend_row *backend,
 	    node->state != DROVER_NODE_STATE_QUARANTINE));
 }
 
-/* No more than a plan lets it have; 0: not known. */
+/* Return the slots, reduced to what a plan allows, or 0 if unknown. */
 static unsigned int
 slots_of(const struct drover_backend_row *row)
 {
@@ -116,7 +123,10 @@ slots_of(const struct drover_backend_row *row)
 	return slots < 1 ? 1 : (unsigned int)slots;
 }
 
-/* One that failed long ago was the last, for now requests tell more. */
+/*
+ * An old failure is ignored, because real requests have since replaced the
+ * canary.
+ */
 static bool
 failed_canary(const struct drover_backend_row *backend)
 {
@@ -149,7 +159,7 @@ make_backend(struct schedule_backend *made,
 	made->leaves = is_drained(node);
 }
 
-/* A group is drained, and lost, with each of its members. */
+/* A group is drained or out of service if any of its members is. */
 static void
 mind_members(struct schedule_backend *made, const char *members,
     const struct core_image *image)
@@ -166,7 +176,7 @@ mind_members(struct schedule_backend *made, const char *members,
 	}
 }
 
-/* It hangs or talks nonsense, and that has not been mended. */
+/* Check for an unresolved fault that reports a hang or bad output. */
 static bool
 is_illness(const struct drover_fault_row *fault)
 {
@@ -188,7 +198,7 @@ table_hang(const struct drover_fault_row *fault,
 	    backend->silent_time > 0 ? SCHEDULE_HANGS : SCHEDULE_HANGS_PARTLY;
 }
 
-/* Its target is "NODE/BACKEND".  NULL: there is no such backend. */
+/* Find the backend in a fault's "NODE/BACKEND" target, or return NULL. */
 static const struct drover_backend_row *
 backend_of(const struct core_image *image, const struct drover_fault_row *fault)
 {
@@ -244,7 +254,7 @@ mark_ill(struct schedule_backend *backends, const struct core_image *image)
 	}
 }
 
-/* What the router of its own node says of a model. */
+/* Apply what the router on the model's own node reports about it. */
 static void
 add_route(struct schedule_model *made, const struct drover_route_row *route)
 {
@@ -276,7 +286,7 @@ make_model(const struct table *table, struct schedule_model *made,
 	made->context = row->context > 0 ? (unsigned int)row->context : 0;
 	if (route != NULL)
 		add_route(made, route);
-	/* Of its own this router knows more. */
+	/* This router counts its own requests for local backends. */
 	if (strcmp(row->node, table->router->node) == 0)
 		made->in_flight = formers_in_flight(&table->formers,
 		    row->backend, row->name);
@@ -301,7 +311,7 @@ make_models(const struct table *table, struct schedule_model *made,
 	return count;
 }
 
-/* Tuning may have found that a backend does more with fewer than its slots. */
+/* Tuning may have found that a backend is faster below its slot count. */
 static void
 mind_limits(struct table_made *made, const struct core_image *image)
 {
@@ -320,7 +330,7 @@ mind_limits(struct table_made *made, const struct core_image *image)
 	}
 }
 
-/* A plan unloads the copy: the next request would load it again. */
+/* A plan is unloading the replica, and the next request would reload it. */
 static bool
 is_leaving(const struct drover_fault_row *fault)
 {
@@ -329,7 +339,7 @@ is_leaving(const struct drover_fault_row *fault)
 	    strcmp(fault->class, "placement.idle") == 0;
 }
 
-/* Such a copy is asked only where no other is loaded. */
+/* Such a replica is used only if no other is loaded. */
 static void
 mark_leaving(struct table_made *made, const struct core_image *image)
 {
@@ -393,7 +403,7 @@ make_cluster(struct table *table, struct table_made *made,
 	backend->canary_ms = INT64_MIN;
 }
 
-/* As backends of this node, behind the others. */
+/* Append the remote clusters as local backends. */
 static void
 make_clusters(struct table *table, struct table_made *made,
     const struct clusters_view *view)

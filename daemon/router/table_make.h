@@ -1,14 +1,16 @@
 /*
- * Between the parts of the table: what the dispatch is given, made of what
- * the core shows (core_image.h).
+ * Builds the dispatcher's input from the core's tables (core_image.h).
+ * Internal to the routing table.
  */
 #ifndef DROVER_ROUTER_TABLE_MAKE_H
 #define DROVER_ROUTER_TABLE_MAKE_H
 
 #include "router/table.h"
 
-/* Upstreams go with backends, one for each row and then for each other cluster;
-   and nodes likewise. */
+/*
+ * upstreams and backends are parallel arrays, with one entry per backend row
+ * followed by one per remote cluster.  nodes has one entry per node row.
+ */
 struct table_made {
 	struct upstream		*upstreams;
 	struct router_node	*nodes;
@@ -18,14 +20,15 @@ struct table_made {
 	size_t			 model_count;
 };
 
-/* -ENOMEM.  To be freed in any case. */
+/* Returns 0 or -ENOMEM.  The result must be freed in either case. */
 int	table_make(struct table *table, const struct core_image *image,
 	    struct table_made *made);
 void	table_made_free(struct table_made *made);
 /*
- * What of a backend hangs that has the fault backend.stuck.  An Ollama answers
- * probes while one of its engines hangs; and a llama-server answers none while
- * it reads a long prompt, which is told from a hang only by its processes.
+ * Determine how much of a backend with a backend.stuck fault is hung.  Ollama
+ * responds to probes while one of its runners hangs.  llama-server responds to
+ * none while it evaluates a long prompt, and only its processes distinguish
+ * that from a hang.
  */
 enum schedule_hang table_hang(const struct drover_fault_row *fault,
 	    const struct drover_backend_row *backend);

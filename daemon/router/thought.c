@@ -34,7 +34,7 @@ count_blanks(const struct json_text *held)
 	return i;
 }
 
-/* Of its end, what may be the begin of the tag. */
+/* Return the length of the suffix that may be the start of the closing tag. */
 static size_t
 count_doubtful(const struct json_text *held)
 {
@@ -48,7 +48,7 @@ count_doubtful(const struct json_text *held)
 	return length;
 }
 
-/* False: that takes more bytes. */
+/* Returns false if more input is needed. */
 static bool
 find_open(struct thought *thought, bool last)
 {

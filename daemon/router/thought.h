@@ -1,7 +1,7 @@
 /*
- * What a model thinks stands before its answer, between <think> and </think>,
- * where its server leaves it there, as an Ollama of 2025 does: tells one from
- * the other, however the text comes.  Does no I/O.
+ * Separates reasoning from the response text incrementally.  Some servers,
+ * such as Ollama versions from 2025, leave the reasoning at the start of the
+ * text, between <think> and </think>.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_THOUGHT_H
 #define DROVER_ROUTER_THOUGHT_H
@@ -12,30 +12,32 @@
 #include "api/text.h"
 
 enum thought_phase {
-	THOUGHT_NONE,		/* yet: what came may be the first tag */
-	THOUGHT_BEGINS,		/* there is white space in front */
+	THOUGHT_NONE,		/* the input may still be the opening tag */
+	THOUGHT_BEGINS,		/* skipping space before the reasoning */
 	THOUGHT_GOES_ON,
-	THOUGHT_ENDS,		/* the same before the answer */
-	THOUGHT_OVER		/* the rest is answer */
+	THOUGHT_ENDS,		/* skipping space before the response */
+	THOUGHT_OVER		/* the rest is response text */
 };
 
-/* Of one answer; zero it first, and free what it holds. */
+/* The state of one response.  Zero it before use, and free held afterwards. */
 struct thought {
 	enum thought_phase	phase;
 	struct json_text	held;
-	size_t			used;	/* of that: told, or left out */
+	size_t			used;	/* bytes of held already consumed */
 };
 
 struct thought_piece {
-	const char	*bytes;		/* until the next call */
-	size_t		 length;	/* more than 0 */
+	const char	*bytes;		/* valid until the next call */
+	size_t		 length;	/* never 0 */
 	bool		 thinks;
 };
 
 void	thought_add(struct thought *thought, const char *bytes,
 	    size_t length);
-/* The next piece of what was added; false: there is none until more is.
-   last: nothing else comes. */
+/*
+ * Get the next piece.  Returns false if more input is needed.  Set last at the
+ * end of input.
+ */
 bool	thought_next(struct thought *thought, bool last,
 	    struct thought_piece *piece);
 

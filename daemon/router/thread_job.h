@@ -1,6 +1,6 @@
 /*
- * Answers that take a while to make, and are made beside the loop: files and
- * tables are read by a thread of libuv.
+ * Builds a response in libuv's thread pool, for slow work such as reading
+ * files and tables.
  */
 #ifndef DROVER_ROUTER_THREAD_JOB_H
 #define DROVER_ROUTER_THREAD_JOB_H
@@ -14,22 +14,25 @@
 struct exchange;
 
 struct thread_job {
-	uv_work_t	 work;		/* first */
-	struct exchange	*exchange;	/* of the loop alone; NULL: it left */
-	/* On the other thread, where it may look at nothing but what was
-	   allocated with this; it fills in what follows. */
+	uv_work_t	 work;		/* must be first */
+	struct exchange	*exchange;	/* loop only; NULL if the client left */
+	/*
+	 * Runs in the thread pool, and may access only the job's own
+	 * allocation.  It fills in the fields below.
+	 */
 	void		(*run)(struct thread_job *job);
-	int		 status;	/* 200, 304, or that of a refusal */
-	const char	*type;		/* constants, both */
+	int		 status;	/* 200, 304 or an error status */
+	const char	*type;		/* both are static strings */
 	const char	*why;
-	char		 tag[THREAD_JOB_TAG_BYTES];	/* ETag; "": none */
-	char		*body;		/* malloc()ed */
+	char		 tag[THREAD_JOB_TAG_BYTES];	/* ETag, or empty */
+	char		*body;		/* allocated with malloc() */
 	size_t		 length;
 };
 
 /*
- * job is malloc()ed with run, perhaps as the first member of more, and
- * zeroed beside; it is taken.  NULL: there was no memory for it.
+ * Start a job and take ownership of it.  It must come from malloc(), possibly
+ * as the first member of a larger struct, and be zeroed except for run.  A
+ * NULL job is reported as out of memory.
  */
 void	thread_job_start(struct exchange *exchange, struct thread_job *job);
 

@@ -4,7 +4,7 @@
 
 #include "schedule/prompt_speed.h"
 
-/* Of nanoseconds, some thousand years. */
+/* Leaves room for decades in nanoseconds without overflowing. */
 #define NUMBER_MAX	(UINT64_MAX / 16)
 
 enum number {
@@ -14,8 +14,8 @@ enum number {
 	ANSWER_OLLAMA,
 	ANSWER_OPENAI,
 	ANSWER_AGENT,
-	PROMPT_AGENT_CACHED,	/* not among those of PROMPT_AGENT */
-	/* Of a llama-server, which has no usage in a chat that streams. */
+	PROMPT_AGENT_CACHED,	/* not included in PROMPT_AGENT */
+	/* llama-server's timings, since its streamed chats have no usage. */
 	PROMPT_CACHED,
 	PROMPT_READ,
 	ANSWER_LLAMA,
@@ -44,8 +44,10 @@ static const struct token_name {
 #undef NAME
 };
 
-/* Whose colon that is; NUMBERS: that of nothing here.  In a text of the model
-   the quotes would have a backslash in front. */
+/*
+ * Identify the member name before a colon, or return NUMBERS.  Generated text
+ * cannot match, because its quotes are escaped.
+ */
 static enum number
 number_at(const char *text, const char *colon)
 {
@@ -63,7 +65,7 @@ number_at(const char *text, const char *colon)
 	return i;
 }
 
-/* The last number of each name, in one look at the text. */
+/* Find the last value of each name in a single pass. */
 static void
 read_numbers(const char *text, size_t length, uint64_t numbers[NUMBERS])
 {
@@ -76,7 +78,7 @@ read_numbers(const char *text, size_t length, uint64_t numbers[NUMBERS])
 		at = colon + 1;
 		while (at < end && *at == ' ')
 			at++;
-		/* Most are of something else. */
+		/* Most values are not numbers. */
 		if (at == end || *at < '0' || *at > '9')
 			continue;
 		which = number_at(text, colon);
@@ -95,7 +97,7 @@ count_of(uint64_t number)
 	return number < UINT32_MAX ? (uint32_t)number : UINT32_MAX;
 }
 
-/* The first of them that is not 0. */
+/* Return the first nonzero number in a range. */
 static uint32_t
 first_of(const uint64_t numbers[NUMBERS], enum number first,
     enum number last)
@@ -111,7 +113,9 @@ prompt_speed(const uint64_t numbers[NUMBERS])
 	if (numbers[PROMPT_OLLAMA] > 0 && numbers[PROMPT_NS] > 0)
 		return (float)numbers[PROMPT_OLLAMA] * 1e9f /
 		    (float)numbers[PROMPT_NS];
-	/* Of llama-server, where most of the prompt may be cached. */
+	/*
+	 * llama-server's speed is meaningless if most of the prompt was cached.
+	 */
 	if (numbers[PROMPT_READ] < PROMPT_SPEED_TOKENS_MIN)
 		return 0;
 	return (float)numbers[PROMPT_PER_SECOND];

@@ -1,5 +1,5 @@
 /*
- * How many tokens an answer took, as it says itself.  Does no I/O.
+ * Extracts the token counts that a response reports.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_TOKENS_H
 #define DROVER_ROUTER_TOKENS_H
@@ -7,14 +7,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* 0 where nothing is said of it. */
+/* A field is 0 if it was not reported. */
 struct tokens {
 	uint32_t	prompt;
 	uint32_t	generated;
-	float		prompt_speed;	/* read in a second */
+	float		prompt_speed;	/* tokens per second */
 };
 
-/* What the end of an answer of either API says. */
+/* Parse the tail of a response in any supported API. */
 struct tokens tokens_said(const char *tail, size_t length);
 
 #endif

@@ -9,7 +9,7 @@
 #define SPAN_AT		36
 #define FLAGS_AT	53
 
-/* So many digits, and not all of them 0 where that means none. */
+/* Check for hexadecimal digits, which may all be 0 only if none is set. */
 static bool
 is_number(const char *text, size_t digits, bool none)
 {
@@ -31,7 +31,7 @@ traceparent_take(const char *header, char trace[TRACEPARENT_BYTES])
 	    header[FLAGS_AT - 1] != '-' ||
 	    !is_number(header + FLAGS_AT, 2, true))
 		return false;
-	/* Only a later version may have more. */
+	/* Only a later version may have further fields. */
 	if (length >= TRACEPARENT_BYTES && (memcmp(header, "00", 2) == 0 ||
 	    header[TRACEPARENT_BYTES - 1] != '-'))
 		return false;
@@ -49,6 +49,6 @@ traceparent_enter(char trace[TRACEPARENT_BYTES], uint64_t span,
 
 	memcpy(parent, trace + SPAN_AT, TRACEPARENT_SPAN_BYTES - 1);
 	parent[TRACEPARENT_SPAN_BYTES - 1] = '\0';
-	/* 0 stands for none. */
+	/* A span ID of 0 is invalid. */
 	lines_hexadecimal(&lines, span != 0 ? span : 1, 16);
 }

@@ -1,8 +1,8 @@
 /*
- * The header traceparent: https://www.w3.org/TR/trace-context/, version 00.
+ * The traceparent header, version 00: https://www.w3.org/TR/trace-context/
  *
  *	00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01
- *	   trace			    span of who sends it flags
+ *	   trace ID                         sender's span    flags
  *
  * Does no I/O.
  */
@@ -12,13 +12,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TRACEPARENT_BYTES	56	/* with its NUL */
+#define TRACEPARENT_BYTES	56	/* including NUL */
 #define TRACEPARENT_SPAN_BYTES	17
 
-/* False: it is none.  One of a later version becomes one of this. */
+/*
+ * Parse a header, converting a later version to 00.  Returns false if it is
+ * invalid.
+ */
 bool	traceparent_take(const char *header, char trace[TRACEPARENT_BYTES]);
-/* Another span, of any number, in the place of the one that it has, which is
-   its parent. */
+/* Replace the span ID in trace, and store the old one in parent. */
 void	traceparent_enter(char trace[TRACEPARENT_BYTES], uint64_t span,
 	    char parent[TRACEPARENT_SPAN_BYTES]);
 

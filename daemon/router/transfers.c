@@ -16,7 +16,7 @@ struct transfer {
 
 struct transfers {
 	uv_mutex_t	 mutex;
-	struct transfer	 transfers[TRANSFERS_MAX];	/* as they began */
+	struct transfer	 transfers[TRANSFERS_MAX];	/* in start order */
 	size_t		 count;
 };
 
@@ -80,7 +80,7 @@ drop_old(struct transfers *transfers, int64_t now_ns)
 	}
 }
 
-/* Where there is no room the one that ended first has to go. */
+/* If the table is full, evict the transfer that finished first. */
 static bool
 make_room(struct transfers *transfers, int64_t now_ns)
 {
@@ -103,7 +103,7 @@ make_room(struct transfers *transfers, int64_t now_ns)
 	return oldest != NULL;
 }
 
-/* The id is that of a request, which a client may choose. */
+/* The id is a request ID, which a client can choose. */
 static void
 make_unique(struct transfers *transfers, struct drover_transfer_row *row)
 {

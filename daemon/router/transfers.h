@@ -1,7 +1,7 @@
 /*
- * Models on their way to backends: the table transfer.  Who carries one out
- * shows how far it is; anybody may look, and cancel it.  Every call may come
- * from any thread.
+ * The transfer table: models that are being pulled to backends.  The owner of
+ * a transfer updates its progress, and anyone may read or cancel it.
+ * Thread-safe.
  */
 #ifndef DROVER_ROUTER_TRANSFERS_H
 #define DROVER_ROUTER_TRANSFERS_H
@@ -13,35 +13,41 @@
 #include <drover/rows.h>
 
 #define TRANSFERS_MAX		256
-/* One that has ended is shown for so long. */
+/* How long a finished transfer stays listed. */
 #define TRANSFERS_KEPT_NS	(INT64_C(600) * 1000000000)
 
 struct transfers;
 
 int	transfers_make(struct transfers **transfers);
-/* None runs any more. */
+/* No transfer may be running. */
 void	transfers_free(struct transfers *transfers);
 
 /*
- * One begins: its id gets an end where another has it, and its state and
- * time are filled in.  cancel is called at most once, from any thread and
- * under a mutex: it must only wake somebody.  -ENOSPC: too many run.
+ * Register a transfer.  Makes the row's id unique, and fills in its state and
+ * start time.  cancel is called at most once, from any thread and with a mutex
+ * held, so it must only wake the owner.  Returns -ENOSPC if too many are
+ * running.
  */
 int	transfers_begin(struct transfers *transfers,
 	    struct drover_transfer_row *row, void (*cancel)(void *context),
 	    void *context, int64_t now_ns);
-/* How far it is. */
+/* Update a transfer's progress. */
 void	transfers_show(struct transfers *transfers,
 	    const struct drover_transfer_row *row);
-/* It is over: state and message of row say how.  cancel is not called any
-   more. */
+/*
+ * Finish a transfer with the given state and the row's message.  cancel is no
+ * longer called.
+ */
 void	transfers_end(struct transfers *transfers,
 	    struct drover_transfer_row *row, enum drover_transfer_state state,
 	    int64_t now_ns);
 
-/* -ENOENT: there is none; -EALREADY: it has ended. */
+/*
+ * Returns -ENOENT for an unknown id, or -EALREADY if the transfer has
+ * finished.
+ */
 int	transfers_cancel(struct transfers *transfers, const char *id);
-/* From index on; false when there is none. */
+/* Get the row at an index.  Returns false past the last row. */
 bool	transfers_row(struct transfers *transfers, size_t index,
 	    struct drover_transfer_row *row, int64_t now_ns);
 

@@ -23,25 +23,25 @@
 
 struct translation {
 	enum translated	 kind;
-	bool		 streams;	/* the client wants it in parts */
-	bool		 empty;		/* it asked nothing */
-	bool		 odds;		/* how likely each word was, */
-	size_t		 others;	/* and so many in its place */
-	size_t		 dimensions;	/* of a vector; 0: all */
+	bool		 streams;	/* the client wants a stream */
+	bool		 empty;		/* the request has no prompt */
+	bool		 odds;		/* logprobs were requested */
+	size_t		 others;	/* top_logprobs */
+	size_t		 dimensions;	/* per vector; 0 for all */
 	int64_t		 made_ns;
 	char		 model[SCHEDULE_MODEL_BYTES];
-	/* Of this answer: */
-	bool		 whole;		/* it is one object */
-	int		 status;	/* of its error; 0: there is none */
-	bool		 spoke;		/* the client has got some of it */
-	bool		 ends;		/* the server said that it does */
-	struct json_text held; /* a line that goes on, or all of it */
-	struct json_text	 said;		/* for the client */
-	/* What was said so far, for who wants it at once. */
+	/* The state of the current response. */
+	bool		 whole;		/* it is a single object */
+	int		 status;	/* error status, or 0 */
+	bool		 spoke;		/* output has been produced */
+	bool		 ends;		/* the server signalled the end */
+	struct json_text held; /* incomplete line, or the whole body */
+	struct json_text	 said;		/* current output */
+	/* Accumulated text for a non-streaming client. */
 	struct json_text	 text, thinking;
-	json_t		*calls;		/* of tools */
-	json_t		*likely;	/* odds that nobody has been told */
-	char		 reason[16];	/* why it ended */
+	json_t		*calls;		/* tool calls */
+	json_t		*likely;	/* logprobs not yet sent */
+	char		 reason[16];	/* finish reason */
 	struct answer_figures figures;
 };
 
@@ -79,7 +79,7 @@ count_of(const json_t *from, const char *name)
 	return number > 0 && number < INT32_MAX ? (size_t)number : 0;
 }
 
-/* What the client wants to know of the answer. */
+/* Record the request options that affect the response. */
 static struct translation *
 new_translation(enum translated kind, const json_t *from, const char *model)
 {
@@ -122,7 +122,7 @@ translation_make(struct translation **made, const char *path,
 	if (to != NULL && translation != NULL && translation->empty) {
 		json_decref(to);
 		to = translate_empty(paths[row].kind, model);
-		/* There is no template to go wrong. */
+		/* Use raw mode, in which no template can fail. */
 		if (paths[row].kind <= TRANSLATED_TEXT)
 			row = find_path("/api/generate", true);
 	}
@@ -159,7 +159,7 @@ translation_free(struct translation *translation)
 	free(translation);
 }
 
-/* An error is one object, also of a stream that has said nothing else. */
+/* An error before any output is a single object, even for a stream. */
 static bool
 is_object(const struct translation *translation)
 {
@@ -195,7 +195,7 @@ translation_begin(struct translation *translation, int status)
 	translation->likely = json_array();
 }
 
-/* An object of its own for the client, which is taken. */
+/* Append an object to the output, taking ownership of it. */
 static void
 say(struct translation *translation, json_t *object)
 {
@@ -212,7 +212,7 @@ say(struct translation *translation, json_t *object)
 	free(text);
 }
 
-/* It is the last that the client gets. */
+/* An error is the last output. */
 static void
 say_error(struct translation *translation, int status, const char *message)
 {
@@ -221,7 +221,7 @@ say_error(struct translation *translation, int status, const char *message)
 	    message : "the server does not say what is wrong"));
 }
 
-/* With the time in fractions of a second, as Ollama writes it. */
+/* Ollama's timestamps have fractional seconds. */
 static json_t *
 object_of(const struct translation *translation)
 {
@@ -234,7 +234,10 @@ object_of(const struct translation *translation)
 	    when, (int)(now_ns % NS_PER_S)));
 }
 
-/* Each may be NULL, and is taken; reason: of the end, or NULL. */
+/*
+ * Takes ownership of the JSON arguments, which may be NULL.  reason is set
+ * only at the end.
+ */
 static void
 add_said(const struct translation *translation, json_t *object,
     json_t *text, json_t *thinking, json_t *calls, const char *reason)
@@ -262,7 +265,7 @@ add_said(const struct translation *translation, json_t *object,
 	}
 }
 
-/* Some more of the answer; either may be NULL.  NUL is a character, too. */
+/* Handle more text or reasoning.  Either may be NULL or contain NUL. */
 static void
 take_words(struct translation *translation, json_t *text, json_t *thinking)
 {
@@ -313,7 +316,7 @@ take_choice(struct translation *translation, const json_t *choice)
 	    reason);
 }
 
-/* An object, or its message alone. */
+/* The error is an object or a plain string. */
 static void
 take_error(struct translation *translation, const json_t *error)
 {
@@ -325,8 +328,8 @@ take_error(struct translation *translation, const json_t *error)
 }
 
 /*
- * https://html.spec.whatwg.org/multipage/server-sent-events.html; each event
- * is one line of data here.  Of old errors had a field of their own.
+ * Parse a server-sent event, which here is always one data line.  Older
+ * servers sent errors in an "error:" field.
  */
 static void
 take_line(struct translation *translation, const char *line, size_t length)

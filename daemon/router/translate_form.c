@@ -4,7 +4,10 @@
 #include <string.h>
 #include <strings.h>
 
-/* What JSON has, in the order of the texts of FIELD(); null fits anywhere. */
+/*
+ * JSON types, in the order of the messages in FIELD().  null is always
+ * accepted.
+ */
 enum kind {
 	KIND_OBJECT,
 	KIND_ARRAY,
@@ -21,11 +24,13 @@ enum kind {
 #define FLAG	(1U << KIND_BOOL)
 
 struct form_field {
-	const char		*name;	/* NULL: of an element */
+	const char		*name;	/* NULL for an array element */
 	unsigned int		 takes;
 	const char		*wrong[KINDS];
-	/* The members of an object, up to one without a type, or what all
-	   elements of an array are. */
+	/*
+	 * For an object, its members, up to an entry without a type.  For an
+	 * array, the type of its elements.
+	 */
 	const struct form_field	*inside;
 	const char		*(*check)(const json_t *value);
 };
@@ -48,7 +53,7 @@ struct form_field {
 #define MAP	"map[string]interface {}"
 #define IMAGES	"[]api.ImageData"
 
-/* In base64, without the line breaks that it may have. */
+/* Validate base64, ignoring line breaks. */
 static const char *
 check_image(const json_t *image)
 {
@@ -70,7 +75,7 @@ check_image(const json_t *image)
 	return count % 4 != 0 || ends > 2 ? wrong : NULL;
 }
 
-/* "1h30m", "-1s": numbers, each with its unit; "0" needs none. */
+/* Match a Go duration such as "1h30m" or "-1s".  Only "0" needs no unit. */
 static bool
 is_duration(const char *text)
 {
@@ -161,7 +166,7 @@ static const struct form_field
     message_image = ELEMENT("ChatRequest.messages.images", TEXT,
 	"api.ImageData", NULL, check_image);
 
-/* What both that generate have. */
+/* The members that generate and chat requests share. */
 #define GENERATION(owner)						\
 	FIELD(owner, "model", TEXT, "string"),				\
 	FIELD(owner, "stream", FLAG, "bool"),				\
@@ -296,7 +301,7 @@ kind_of(const json_t *value)
 	}
 }
 
-/* Under the names of the table, which are in another case here. */
+/* Rename members that differ from the table's names only in case. */
 static void
 rename_members(const struct form_field *fields, json_t *object)
 {
@@ -340,7 +345,7 @@ check_members(const struct form_field *fields, json_t *object)
 	return NULL;
 }
 
-/* As deep as the tables are. */
+/* The depth of the tables bounds the recursion. */
 static const char *
 check(const struct form_field *field, json_t *value)
 {

@@ -1,8 +1,8 @@
 /*
- * Whether the members of a request have the types that Ollama takes, told in
- * its words.  What it does not know it passes over, and so does this.
+ * Validates the member types of an Ollama request, with Ollama's own error
+ * messages.  Like Ollama, it ignores unknown members.
  *
- * Source: the answers of Ollama 0.24 to each of these mistakes.
+ * Source: the responses of Ollama 0.24 to each of these mistakes.
  */
 #ifndef DROVER_ROUTER_TRANSLATE_FORM_H
 #define DROVER_ROUTER_TRANSLATE_FORM_H
@@ -18,8 +18,8 @@ enum form_of {
 };
 
 /*
- * NULL: it has them, and each member has its usual name now, which Ollama
- * reads whatever its case.  Else what is wrong, a constant.
+ * Returns NULL if the request is valid, or else a static message.  Also
+ * normalizes the case of member names, which Ollama ignores.
  */
 const char *translate_form(enum form_of form, json_t *request);
 

@@ -8,7 +8,7 @@
 #include "router/sse.h"
 #include "router/translator.h"
 
-/* No model has less, unless it was made so. */
+/* No model has a smaller context unless it was configured that way. */
 #define CONTEXT_MIN	2048
 
 enum block {
@@ -18,7 +18,7 @@ enum block {
 	BLOCK_CALL
 };
 
-/* What a block is called by, its text, and a piece of that. */
+/* The names of a block's type and text member, and of those in its deltas. */
 static const struct {
 	const char	*type, *text, *delta, *piece;
 } blocks[] = {
@@ -31,18 +31,17 @@ static const struct {
 
 struct message_answer {
 	struct chat_answer	 answer;
-	json_t			*about;		/* a message, without what
-						   comes of it */
-	json_t			*content;	/* of one that comes whole */
-	struct json_text	 said;		/* for the client */
-	enum block		 block;		/* that goes on */
-	json_t			*call;		/* the block, of a tool */
-	struct json_text	 text;		/* of the block, so far */
-	json_int_t		 count;		/* of blocks that have ended */
-	json_int_t		 estimate;	/* of tokens to read */
+	json_t			*about; /* the message's fixed members */
+	json_t			*content; /* of a non-streaming response */
+	struct json_text	 said;		/* current output */
+	enum block		 block;		/* the open block */
+	json_t			*call; /* that block, for a tool call */
+	struct json_text	 text;		/* of the open block */
+	json_int_t		 count;		/* finished blocks */
+	json_int_t		 estimate;	/* of the prompt tokens */
 	bool			 streams;
-	bool			 counts;	/* tokens, and nothing else */
-	bool			 begun;		/* the client has an event */
+	bool			 counts;	/* only counts tokens */
+	bool			 begun;		/* an event has been sent */
 };
 
 static void
@@ -54,14 +53,14 @@ begin_events(struct message_answer *messages)
 		return;
 	messages->begun = true;
 	message = json_copy(messages->about);
-	/* How many they are the server says at the end. */
+	/* The server reports the real count only at the end. */
 	json_object_set_new(message, "usage", json_pack("{s:I, s:i}",
 	    "input_tokens", messages->estimate, "output_tokens", 0));
 	sse_add(&messages->said, json_pack("{s:s, s:o}", "type",
 	    "message_start", "message", message));
 }
 
-/* The arguments of a call are an object here. */
+/* In this API, tool arguments are an object. */
 static json_t *
 value_of(const struct message_answer *messages)
 {
@@ -79,7 +78,7 @@ value_of(const struct message_answer *messages)
 	return json_object();
 }
 
-/* With its text so far. */
+/* Return the open block with its text so far. */
 static json_t *
 block_of(const struct message_answer *messages)
 {
@@ -303,7 +302,7 @@ end_badly(struct message_answer *messages)
 		sse_add_whole(&messages->said, error);
 }
 
-/* What was read before is not counted there. */
+/* In this API, input_tokens excludes cached tokens. */
 static json_t *
 usage_of(const struct chat_answer *answer)
 {
@@ -317,7 +316,7 @@ usage_of(const struct chat_answer *answer)
 	return usage;
 }
 
-/* The server does not tell whether it was one of the stop_sequences. */
+/* The server does not report whether a stop sequence matched. */
 static const char *
 stop_reason(const struct chat_answer *answer)
 {
@@ -353,7 +352,7 @@ end_whole(struct message_answer *messages)
 	sse_add_whole(&messages->said, message);
 }
 
-/* An Ollama reads as much as its context holds, and drops the rest. */
+/* Ollama truncates a prompt to its context size. */
 static json_int_t
 tokens_of(const struct message_answer *messages)
 {
@@ -394,7 +393,7 @@ messages_type(const void *state)
 	    "text/event-stream" : "application/json";
 }
 
-/* One that has come too late for the status is an event. */
+/* An error after the first event is sent as an event. */
 static int
 messages_status(const void *state, int status)
 {

@@ -1,13 +1,13 @@
 /*
- * POST /v1/messages, the API of Anthropic, before a server that has OpenAI's
- * POST /v1/chat/completions alone.  Its events and members are those that an
- * Ollama which has the API answers with.  Does no I/O.
+ * Provides Anthropic's POST /v1/messages on top of a server that has only
+ * OpenAI's POST /v1/chat/completions.  The events and members match those of
+ * an Ollama that implements the API.  Does no I/O.
  *
- * POST /v1/messages/count_tokens is the same request for a single token: the
- * server tells how many it has read, and finds them read when the real request
- * comes.  Those of one that is longer than its context are estimated.
+ * POST /v1/messages/count_tokens is sent as a request for one token.  The
+ * server reports the size of the prompt, and has it cached when the real
+ * request arrives.  The count is estimated if the prompt exceeds the context.
  *
- * Sources: docs.anthropic.com/en/api/messages, docs/api of Ollama 0.24.
+ * Sources: docs.anthropic.com/en/api/messages, and docs/api in Ollama 0.24.
  */
 #ifndef DROVER_ROUTER_TRANSLATE_MESSAGES_H
 #define DROVER_ROUTER_TRANSLATE_MESSAGES_H
@@ -20,8 +20,11 @@ struct translator_api;
 
 extern const struct translator_api messages_api;
 
-/* The request for the server, to free(); NULL: *why says what is wrong.
-   ollama: as struct chat_request has it; counts: it is about tokens. */
+/*
+ * Return the translated body, which the caller frees, or NULL with a message
+ * in *why.  For ollama, see struct chat_request.  counts is set for
+ * count_tokens.
+ */
 char	*messages_request(const json_t *from, const char *model, bool ollama,
 	    bool counts, const char **why);
 

@@ -1,6 +1,6 @@
 /*
- * A request of POST /v1/messages as POST /v1/chat/completions.  One message of
- * the user may be several there: what tools said comes first.
+ * Translates a POST /v1/messages request to POST /v1/chat/completions.  One
+ * user message can become several, with the tool results first.
  */
 #include "router/translate_messages.h"
 
@@ -28,7 +28,7 @@ take_picture(struct chat_request *request, const json_t *source,
 		    "data, or url");
 }
 
-/* A document that is text is part of what is said. */
+/* A plain text document becomes part of the message text. */
 static void
 take_document(struct chat_request *request, const json_t *source,
     struct chat_content *content)
@@ -39,7 +39,7 @@ take_document(struct chat_request *request, const json_t *source,
 		    "the servers of this model take text alone");
 }
 
-/* False: it is of another kind. */
+/* Returns false for any other type of block. */
 static bool
 take_said(struct chat_request *request, const json_t *block,
     struct chat_content *content)
@@ -116,7 +116,7 @@ take_block(struct chat_request *request, const json_t *block,
 		take_call(request, block, turn);
 	else if (strcmp(type, "tool_result") == 0)
 		take_result(request, block);
-	/* A model goes on without what it thought. */
+	/* Earlier reasoning is dropped, since the model does not need it. */
 	else if (strcmp(type, "thinking") != 0 &&
 	    strcmp(type, "redacted_thinking") != 0)
 		chat_wrong(request, "messages.content.type: the servers of "
@@ -140,7 +140,7 @@ take_blocks(struct chat_request *request, const json_t *from,
 		take_block(request, block, turn);
 }
 
-/* turn: of the assistant, who may say several in a row. */
+/* turn collects consecutive assistant messages. */
 static void
 take_message(struct chat_request *request, const json_t *message,
     struct chat_turn *turn)
@@ -230,7 +230,7 @@ take_tools(struct chat_request *request, const json_t *from)
 		type = chat_word(tool, "type");
 		if (type[0] == '\0' || strcmp(type, "custom") == 0)
 			chat_add_tool(request, tool, "input_schema");
-		/* Clients offer it to every model. */
+		/* Clients offer web search to every model, so ignore it. */
 		else if (strncmp(type, "web_search", 10) != 0)
 			chat_wrong(request, "tools.type: the servers of this "
 			    "model know tools with an input_schema alone");

@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/* A llama-server has 32 bits. */
+/* llama-server uses 32-bit integers. */
 #define MOST	INT32_MAX
 
 enum type {
@@ -15,8 +15,8 @@ enum type {
 };
 
 /*
- * to: what a llama-server calls it; NULL: it is started with that.  wrong:
- * what Ollama says of another type; NULL: of one that it has no more.
+ * to is llama-server's name for the option, or NULL if it is fixed at startup.
+ * wrong is Ollama's type error, or NULL if Ollama has dropped the option.
  */
 #define OPTION(from, to, type, name)					\
 	{ from, to, type, "option \"" from "\" must be of type " name }
@@ -76,7 +76,7 @@ has_type(const json_t *value, enum type type)
 	}
 }
 
-/* Without its fraction, as Ollama takes it. */
+/* Truncate the fraction, as Ollama does. */
 static json_int_t
 whole_number(const json_t *value)
 {
@@ -93,7 +93,7 @@ add_option(json_t *to, const char *name, enum type type, json_t *value)
 
 	if (type != INTEGER)
 		json_object_set(to, name, value);
-	/* Neither 0 nor -1 tokens are a limit. */
+	/* Both 0 and -1 mean no token limit. */
 	else if (number > 0 || strcmp(name, "max_tokens") != 0)
 		json_object_set_new(to, name, json_integer(number));
 }
@@ -118,8 +118,10 @@ translate_options(json_t *to, const json_t *from)
 	return NULL;
 }
 
-/* "json", or the schema that the answer shall have.  Without a schema a
-   llama-server takes json_object for any text. */
+/*
+ * format is "json" or a schema.  llama-server treats json_object without a
+ * schema as free text.
+ */
 const char *
 translate_format(json_t *to, json_t *format)
 {

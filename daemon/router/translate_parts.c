@@ -28,7 +28,7 @@ translate_call_part(json_t *calls, const json_t *part)
 		    more));
 }
 
-/* Their arguments are an object there. */
+/* In Ollama's API, the arguments are an object. */
 json_t *
 translate_calls(const json_t *calls)
 {
@@ -109,7 +109,7 @@ add_time(json_t *object, const char *name, double ms)
 	    1e6)));
 }
 
-/* Clients divide by the times: one that is not known is not there. */
+/* Clients divide by the durations, so unknown ones are omitted. */
 void
 translate_add_figures(json_t *object, const struct answer_figures *figures)
 {

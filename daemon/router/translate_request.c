@@ -6,7 +6,7 @@
 
 #include "router/translate_options.h"
 
-/* Base64 alone at Ollama; OpenAI's are URLs. */
+/* Ollama's images are plain base64, and OpenAI's are URLs. */
 static json_t *
 image_part(const json_t *image)
 {
@@ -22,7 +22,7 @@ image_part(const json_t *image)
 	    "url", json_sprintf("data:image/%s;base64,%s", type, data));
 }
 
-/* The text of that name, or a list of it and its images. */
+/* Return the named text, or a list of that text and the images. */
 static json_t *
 content_of(const json_t *from, const char *name)
 {
@@ -41,8 +41,8 @@ content_of(const json_t *from, const char *name)
 }
 
 /*
- * Their arguments are an object at Ollama, and text at OpenAI, which knows
- * calls by their ids.  open: gets those that wait for an answer.
+ * Tool arguments are an object for Ollama but a string for OpenAI, which also
+ * identifies calls by id.  open receives the calls that await a result.
  */
 static json_t *
 calls_of(const json_t *calls, json_t *open)
@@ -71,8 +71,10 @@ calls_of(const json_t *calls, json_t *open)
 	return list;
 }
 
-/* The call that a tool answers: by its id, else the first open one of its
-   name, else the first. */
+/*
+ * Match a tool result to a call by id, or else take the first open call with
+ * the same name, or else the first open call.
+ */
 static json_t *
 answered_call(const json_t *from, json_t *open)
 {
@@ -95,7 +97,7 @@ answered_call(const json_t *from, json_t *open)
 	return id != NULL ? id : json_string("call_0");
 }
 
-/* Ollama reads it whatever its case. */
+/* Ollama ignores the case of a role. */
 static json_t *
 role_of(const json_t *from)
 {
@@ -145,7 +147,7 @@ messages_of(const json_t *from)
 	return messages;
 }
 
-/* Instructions, where there are any, and the prompt. */
+/* Build the system message, if any, and the user message. */
 static json_t *
 prompt_messages(const json_t *from)
 {
@@ -160,7 +162,7 @@ prompt_messages(const json_t *from)
 	return messages;
 }
 
-/* Templates know one of the two words, and pass over the other. */
+/* A template uses one of the two options and ignores the other. */
 static void
 add_thinking(json_t *to, const json_t *think)
 {
@@ -174,8 +176,10 @@ add_thinking(json_t *to, const json_t *think)
 		    "reasoning_effort", json_string_value(think)));
 }
 
-/* How likely the words were, and others in their place: a number alone where
-   there is no chat, and 0 is none. */
+/*
+ * Request log probabilities.  Outside a chat the option is a number, and 0
+ * disables it.
+ */
 static void
 add_odds(json_t *to, enum translated kind, const json_t *from)
 {
@@ -191,7 +195,7 @@ add_odds(json_t *to, enum translated kind, const json_t *from)
 		json_object_set_new(to, "top_logprobs", json_integer(others));
 }
 
-/* Ollama does not ask of which type they are: there is but one. */
+/* Ollama does not require a tool type, since there is only one. */
 static json_t *
 tools_of(const json_t *tools)
 {
@@ -217,13 +221,13 @@ add_generation(json_t *to, enum translated kind, const json_t *from)
 
 	if (wrong == NULL)
 		wrong = translate_format(to, json_object_get(from, "format"));
-	/* A llama-server has no odds for a stream with tools. */
+	/* llama-server does not support logprobs in a stream with tools. */
 	if (json_array_size(tools) > 0)
 		json_object_set_new(to, "tools", tools_of(tools));
 	else
 		add_odds(to, kind, from);
 	add_thinking(to, json_object_get(from, "think"));
-	/* An answer in parts is translated as it comes, whoever waits. */
+	/* Always stream, so that the response is translated incrementally. */
 	json_object_set_new(to, "stream", json_true());
 	json_object_set_new(to, "stream_options", json_pack("{s:b}",
 	    "include_usage", 1));
@@ -263,7 +267,7 @@ add_vectors(json_t *to, enum translated kind, const json_t *from)
 	    "options"));
 
 	json_decref(none);
-	/* Of old they have the length that the model gives them. */
+	/* The older endpoint returns vectors that are not normalized. */
 	if (kind == TRANSLATED_VECTOR)
 		json_object_set_new(to, "embd_normalize", json_integer(-1));
 	json_object_set(to, "input", json_object_get(from,
@@ -301,7 +305,7 @@ translate_request(enum translated kind, const json_t *from, const char *model,
 		*why = kind <= TRANSLATED_TEXT ?
 		    add_generation(to, kind, from) :
 		    add_vectors(to, kind, from);
-	/* What is long comes last, for who reads the begin alone. */
+	/* Put the long members last, for readers that see only the start. */
 	if (kind == TRANSLATED_CHAT)
 		json_object_set_new(to, "messages", messages_of(from));
 	else if (kind == TRANSLATED_ANSWER)

@@ -1,4 +1,4 @@
-/* Requests of Ollama's API as those of OpenAI's: see translate.h. */
+/* Translates Ollama requests to OpenAI requests; see translate.h. */
 #ifndef DROVER_ROUTER_TRANSLATE_REQUEST_H
 #define DROVER_ROUTER_TRANSLATE_REQUEST_H
 
@@ -6,25 +6,25 @@
 
 #include <jansson.h>
 
-/* What a request is for. */
+/* The kind of request. */
 enum translated {
 	TRANSLATED_CHAT,	/* messages */
-	TRANSLATED_ANSWER,	/* a prompt, answered as in a chat */
-	TRANSLATED_TEXT,	/* a prompt as it is: "raw" */
-	TRANSLATED_VECTORS,	/* of several texts */
+	TRANSLATED_ANSWER,	/* a prompt, sent as a chat */
+	TRANSLATED_TEXT,	/* a raw prompt */
+	TRANSLATED_VECTORS,	/* several inputs */
 	TRANSLATED_VECTOR
 };
 
 /*
- * Of a request with sound members (translate_form.h).  NULL: *why says what
- * is wrong, or there is no memory.
+ * Translate a request that translate_form() has validated.  Returns NULL with
+ * a message in *why, or if out of memory.
  */
 json_t	*translate_request(enum translated kind, const json_t *from,
 	    const char *model, const char **why);
 
-/* It has nothing to be answered: Ollama loads the model, and says so. */
+/* Check for a request without input, for which Ollama only loads the model. */
 bool	translate_is_empty(enum translated kind, const json_t *from);
-/* The least that can be asked, which makes a server load its model. */
+/* Build the smallest request that makes a server load its model. */
 json_t	*translate_empty(enum translated kind, const char *model);
 
 #endif

@@ -10,7 +10,7 @@
 #include "router/sse.h"
 #include "router/translator.h"
 
-/* What an answer is a list of; the last one may go on. */
+/* A response is a list of items, of which the last may still be open. */
 enum item {
 	ITEM_NONE,
 	ITEM_THINKING,
@@ -20,20 +20,19 @@ enum item {
 
 struct responses {
 	struct chat_answer	 answer;
-	json_t			*about;		/* the response, without what
-						   comes of it */
-	json_t			*output;	/* items that are whole */
-	struct json_text	 said;		/* for the client */
+	json_t			*about; /* the response's fixed members */
+	json_t			*output;	/* finished items */
+	struct json_text	 said;		/* current output */
 	enum item		 item;
-	char			 id[SSE_ID_BYTES];	/* of the item */
-	json_t			*call;		/* the item, of a tool */
-	struct json_text	 text;		/* of the item, so far */
+	char			 id[SSE_ID_BYTES];	/* of the open item */
+	json_t			*call;		/* that item, for a tool call */
+	struct json_text	 text;		/* of the open item */
 	bool			 streams;
-	bool			 begun;		/* the client has an event */
+	bool			 begun;		/* an event has been sent */
 	json_int_t		 events;
 };
 
-/* Taken; they are numbered. */
+/* Number and emit an event, taking ownership of it. */
 static void
 say(struct responses *responses, const char *type, json_t *event)
 {
@@ -43,7 +42,7 @@ say(struct responses *responses, const char *type, json_t *event)
 	sse_add(&responses->said, event);
 }
 
-/* About one item; data is taken. */
+/* Emit an event about the open item, taking ownership of it. */
 static void
 say_item(struct responses *responses, const char *type, json_t *event)
 {
@@ -66,7 +65,7 @@ usage_of(const struct chat_answer *answer)
 	    "output_tokens_details", "reasoning_tokens", 0);
 }
 
-/* As it stands. */
+/* Return the response in its current state. */
 static json_t *
 response_of(const struct responses *responses, const char *status)
 {
@@ -109,7 +108,7 @@ text_of(const struct responses *responses)
 	    text->length);
 }
 
-/* A part of a message; text is taken. */
+/* Build a message part, taking ownership of text. */
 static json_t *
 part_of(json_t *text)
 {
@@ -278,7 +277,7 @@ static const struct chat_events chat_events = {
 	.arguments = on_arguments,
 };
 
-/* What a response repeats of its request, where that says it. */
+/* Copy the request members that a response echoes. */
 static void
 repeat(json_t *about, const json_t *from)
 {
@@ -411,7 +410,9 @@ responses_part(void *state, const char *bytes, size_t length,
 	return said(responses, said_bytes);
 }
 
-/* Once events have come the error is one, too, and the response is over. */
+/*
+ * After the first event, an error is sent as an event that ends the response.
+ */
 static void
 end_badly(struct responses *responses)
 {
@@ -467,7 +468,7 @@ responses_type(const void *state)
 	    "text/event-stream" : "application/json";
 }
 
-/* One that has come too late for the status is an event. */
+/* An error after the first event is sent as an event. */
 static int
 responses_status(const void *state, int status)
 {

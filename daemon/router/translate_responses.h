@@ -1,9 +1,9 @@
 /*
- * POST /v1/responses, OpenAI's newer API, before a server that has the older
- * one alone, POST /v1/chat/completions.  Its events and members are those that
- * an Ollama which has the API answers with.  Does no I/O.
+ * Provides OpenAI's POST /v1/responses on top of a server that has only POST
+ * /v1/chat/completions.  The events and members match those of an Ollama that
+ * implements the API.  Does no I/O.
  *
- * Sources: platform.openai.com/docs/api-reference/responses, docs/api of
+ * Sources: platform.openai.com/docs/api-reference/responses, and docs/api in
  * Ollama 0.24.
  */
 #ifndef DROVER_ROUTER_TRANSLATE_RESPONSES_H
@@ -17,8 +17,10 @@ struct translator_api;
 
 extern const struct translator_api responses_api;
 
-/* The request for the server, to free(); NULL: *why says what is wrong.
-   ollama: as struct chat_request has it. */
+/*
+ * Return the translated body, which the caller frees, or NULL with a message
+ * in *why.  For ollama, see struct chat_request.
+ */
 char	*responses_request(const json_t *from, const char *model, bool ollama,
 	    const char **why);
 

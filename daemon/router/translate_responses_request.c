@@ -1,7 +1,7 @@
 /*
- * A request of POST /v1/responses as POST /v1/chat/completions.  What the model
- * has said, and each tool that it called, are items of their own here, and one
- * message there.
+ * Translates a POST /v1/responses request to POST /v1/chat/completions.  The
+ * assistant's text and its tool calls are separate items in the former, and
+ * one message in the latter.
  */
 #include "router/translate_responses.h"
 
@@ -63,7 +63,7 @@ take_message(struct chat_request *request, const json_t *item,
 		return;
 	}
 	chat_add_turn(request, turn);
-	/* Few templates know the word. */
+	/* Few templates know this role. */
 	if (strcmp(role, "developer") == 0)
 		role = "system";
 	if (strcmp(role, "user") != 0 && strcmp(role, "system") != 0)
@@ -121,7 +121,10 @@ take_item(struct chat_request *request, const json_t *item,
 		take_call(request, item, turn);
 	else if (strcmp(type, "function_call_output") == 0)
 		take_result(request, item, turn);
-	/* A model goes on without what it thought, or looked for. */
+	/*
+	 * Earlier reasoning and searches are dropped, since the model does not
+	 * need them.
+	 */
 	else if (strcmp(type, "reasoning") != 0 &&
 	    strcmp(type, "web_search_call") != 0)
 		chat_wrong(request, "input.type: the servers of this model "
@@ -165,7 +168,7 @@ take_tools(struct chat_request *request, const json_t *from)
 		type = chat_word(tool, "type");
 		if (strcmp(type, "function") == 0)
 			chat_add_tool(request, tool, "parameters");
-		/* Clients offer it to every model. */
+		/* Clients offer web search to every model, so ignore it. */
 		else if (strncmp(type, "web_search", 10) != 0)
 			chat_wrong(request, "tools.type: the servers of this "
 			    "model know functions alone");
@@ -211,8 +214,10 @@ take_format(struct chat_request *request, const json_t *from)
 	    "{s:s, s:o}", "type", type, "json_schema", schema));
 }
 
-/* Servers know three words for it; that a model shall not think is told to
-   its template. */
+/*
+ * Servers know three effort levels.  Reasoning is disabled through the
+ * template.
+ */
 static void
 take_effort(struct chat_request *request, const json_t *from)
 {
@@ -234,7 +239,7 @@ take_effort(struct chat_request *request, const json_t *from)
 			    json_string(words[i].to));
 }
 
-/* What asks for something that is kept elsewhere, or is done later. */
+/* Reject features that need stored state or background processing. */
 static void
 refuse_kept(struct chat_request *request, const json_t *from)
 {

@@ -10,8 +10,8 @@
 #include "schedule/schedule.h"
 
 /*
- * Names in model_info begin with the architecture, which a llama-server does
- * not tell; clients look for "general.architecture" and what begins with it.
+ * Keys in model_info start with the architecture, which llama-server does not
+ * report.  Clients read "general.architecture" and use it as the prefix.
  */
 #define ARCHITECTURE	"unknown"
 
@@ -23,7 +23,10 @@ number_of(const json_t *object, const char *name)
 	return amount > 0 && amount < 1e18 ? (json_int_t)amount : 0;
 }
 
-/* Of one request: what it was trained with does not help who gets less. */
+/*
+ * Return the context available to one request, which may be less than the
+ * trained size.
+ */
 static json_int_t
 context_of(const json_t *entry, const json_t *props)
 {
@@ -72,8 +75,10 @@ says(const char *template, const char *word)
 	return template != NULL && strstr(template, word) != NULL;
 }
 
-/* An older server has the template alone, which names them where it takes
-   any. */
+/*
+ * Older servers report only the template, which mentions tools if it supports
+ * them.
+ */
 static bool
 takes_tools(const json_t *props, const char *template)
 {
@@ -96,14 +101,14 @@ abilities_of(const json_t *props, const char *template, bool embeds)
 	if (json_is_true(json_object_get(json_object_get(props, "modalities"),
 	    "vision")))
 		json_array_append_new(abilities, json_string("vision"));
-	/* The words that "think" is translated to. */
+	/* These are the options that "think" is translated to. */
 	if (says(template, "enable_thinking") ||
 	    says(template, "reasoning_effort"))
 		json_array_append_new(abilities, json_string("thinking"));
 	return abilities;
 }
 
-/* As Ollama has them in a Modelfile. */
+/* Format the parameters as in a Modelfile. */
 static json_t *
 parameters_of(json_int_t context)
 {

@@ -1,5 +1,5 @@
 /*
- * What a llama-server tells of a model, as Ollama answers POST /api/show.
+ * Builds Ollama's response to POST /api/show from what a llama-server reports.
  * Does no I/O.
  */
 #ifndef DROVER_ROUTER_TRANSLATE_SHOW_H
@@ -8,14 +8,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Its answers to GET /v1/models and /props; "" where there is none. */
+/* The server's responses to GET /v1/models and /props, or "" if missing. */
 struct show_told {
 	const char	*models, *props;
 	size_t		 models_bytes, props_bytes;
-	bool		 embeds;	/* it makes vectors */
+	bool		 embeds;	/* it supports embeddings */
 };
 
-/* To be freed with free(); NULL: no memory. */
+/* Returns a string that the caller frees, or NULL if out of memory. */
 char	*translate_show(const char *model, const struct show_told *told);
 
 #endif

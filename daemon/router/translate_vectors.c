@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-/* The number there, and *at behind it; false: it is none. */
+/* Parse the next element as a number.  Returns false if there is none. */
 static bool
 next_number(struct json_scan *scan, double *number)
 {
@@ -21,7 +21,7 @@ next_number(struct json_scan *scan, double *number)
 	return end != text;
 }
 
-/* The first of its numbers, and as long as all of them were: 1. */
+/* Truncate a vector and normalize it to length 1 again. */
 static void
 add_begin(struct json_text *to, struct json_part vector, size_t dimensions)
 {
@@ -59,8 +59,10 @@ is_longer(struct json_part vector, size_t dimensions)
 	return true;
 }
 
-/* That of one element of "data", as it is written: to read a million numbers
-   and write them again would hold up everybody else. */
+/*
+ * Copy the vector of one "data" element verbatim.  Parsing and printing a
+ * million numbers would block the loop.
+ */
 static void
 add_vector(struct json_text *to, struct json_part row, size_t dimensions)
 {

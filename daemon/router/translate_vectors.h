@@ -1,4 +1,4 @@
-/* The vectors of a llama-server as Ollama tells them: see translate.h. */
+/* Translates llama-server's embeddings to Ollama's format; see translate.h. */
 #ifndef DROVER_ROUTER_TRANSLATE_VECTORS_H
 #define DROVER_ROUTER_TRANSLATE_VECTORS_H
 
@@ -12,12 +12,12 @@
 struct vectors_wanted {
 	const char	*model;
 	bool		 one;		/* POST /api/embeddings */
-	bool		 none;		/* there was no text */
-	size_t		 dimensions;	/* of each; 0: all */
+	bool		 none;		/* the input was empty */
+	size_t		 dimensions;	/* per vector; 0 for all */
 	int64_t		 took_ns;
 };
 
-/* False: the answer of the server has none, and nothing is added. */
+/* Returns false, and appends nothing, if the response has no vectors. */
 bool	translate_vectors(struct json_text *to, struct json_part answer,
 	    const struct vectors_wanted *wanted);
 

@@ -13,26 +13,27 @@
 #include "router/request.h"
 #include "router/worker.h"
 
-/* Up to here the loop does it itself: in a few milliseconds. */
+/* Bodies up to this size take only milliseconds to translate on the loop. */
 #define SHORT_BYTES	((size_t)64 << 10)
 
 struct translated {
-	uv_work_t		 work;		/* first */
-	struct exchange		*exchange;	/* of the loop; NULL: it left */
+	uv_work_t		 work;		/* must be first */
+	/* Loop only; NULL if the client left. */
+	struct exchange		*exchange;
 	struct router		*router;
-	char			*body;		/* as it came */
+	char			*body;		/* the original body */
 	size_t			 body_bytes;
-	size_t			 room;		/* of it, as it is counted */
+	size_t			 room;		/* its accounted size */
 	char			 path[32];
 	char			 model[SCHEDULE_MODEL_BYTES];
-	struct translator_request request;	/* of those */
-	/* What comes of it. */
+	struct translator_request request;	/* points to the above */
+	/* The result. */
 	struct translator	*translation;
 	char			*text;
-	const char		*target, *why;	/* constants, both */
+	const char		*target, *why;	/* both are static strings */
 };
 
-/* Who has the API of Ollama has that of OpenAI, too. */
+/* A server with the Ollama API also has the OpenAI API. */
 static unsigned int
 kinds_of(const struct exchange *exchange)
 {
@@ -70,7 +71,7 @@ use_served_name(const struct exchange *exchange, char *text)
 	return text;
 }
 
-/* text is taken; NULL: why says what is wrong. */
+/* Takes ownership of text.  If it is NULL, why holds the error. */
 static void
 forward(struct exchange *exchange, char *text, const char *why)
 {
@@ -92,7 +93,7 @@ on_work(uv_work_t *work)
 	    &translated->request, &translated->target, &translated->why);
 }
 
-/* The client left meanwhile. */
+/* The client left during the translation. */
 static void
 drop(struct translated *translated)
 {
@@ -139,7 +140,7 @@ on_gone(struct exchange *exchange)
 	translated->exchange = NULL;
 }
 
-/* The body goes with it: the client may leave meanwhile. */
+/* The job takes the body, because the client may leave while it runs. */
 static void
 take_body(struct translated *translated, struct request *request)
 {
@@ -189,7 +190,7 @@ forward_later(struct exchange *exchange)
 	take_body(translated, request_of(exchange));
 	exchange->context = translated;
 	exchange->gone = on_gone;
-	/* It fails where there is no function to call, and never else. */
+	/* This fails only if the work callback is NULL. */
 	(void)uv_queue_work(worker_loop(exchange->worker), &translated->work,
 	    on_work, on_worked);
 }

@@ -1,15 +1,14 @@
 /*
- * A request that goes to a server in another API than it came in
- * (translator.h).  A long one is translated by a thread of libuv: read and
- * written as JSON, tens of megabytes take seconds, in which nobody else would
- * be answered.
+ * Forwards a request that must be translated to another API (translator.h).
+ * Large requests are translated in the thread pool, because tens of megabytes
+ * of JSON would block the loop for seconds.
  */
 #ifndef DROVER_ROUTER_TRANSLATED_H
 #define DROVER_ROUTER_TRANSLATED_H
 
 struct exchange;
 
-/* Its ticket is made; the exchange is forwarded, or refused. */
+/* Translate and forward, or reject, a request whose ticket is filled in. */
 void	translated_forward(struct exchange *exchange);
 
 #endif

@@ -10,7 +10,7 @@
 struct translator {
 	const struct translator_api	*api;
 	void				*state;
-	int				 status;	/* of the backend */
+	int				 status;	/* from the backend */
 };
 
 static char *
@@ -73,7 +73,7 @@ static const struct translator_api ollama_api = {
 };
 
 static const struct {
-	const char			*path;	/* or how it begins */
+	const char			*path;	/* prefix */
 	const struct translator_api	*api;
 } apis[] = {
 	{ "/v1/responses", &responses_api },

@@ -1,11 +1,10 @@
 /*
- * Requests in an API that the server of their model does not have, as that
- * takes them, and its answers as that API has them.  Which, their path says:
+ * Translates a request to an API that the model's server supports, and the
+ * response back.  The path selects the translation:
  *
- *	/api/...			for a llama-server: translate.h
- *	/v1/responses			for servers with OpenAI's older API
- *	/v1/messages			the same, for clients of Anthropic
- *	/v1/messages/count_tokens	the same
+ *	/api/...	Ollama, for llama-server (translate.h)
+ *	/v1/responses	OpenAI Responses, for older servers
+ *	/v1/messages	Anthropic Messages and count_tokens, likewise
  *
  * Does no I/O.
  */
@@ -19,15 +18,18 @@
 struct translator;
 
 struct translator_request {
-	const char	*path;		/* that of the client */
+	const char	*path;		/* as the client sent it */
 	const char	*body;
 	size_t		 length;
 	const char	*model;
-	uint32_t	 tokens;	/* of the prompt, estimated */
-	bool		 ollama;	/* one may answer it */
+	uint32_t	 tokens;	/* estimated prompt size */
+	bool		 ollama;	/* an Ollama may serve it */
 };
 
-/* What each API has; translator_make() and the others call it. */
+/*
+ * The operations of one API, called by translator_make() and the functions
+ * below.
+ */
 struct translator_api {
 	char		*(*make)(void **state,
 			    const struct translator_request *request,
@@ -39,35 +41,40 @@ struct translator_api {
 	const char	*(*type)(const void *state);
 	int		(*status)(const void *state, int status);
 	void		(*free)(void *state);
-	bool		 has_errors;	/* also within a stream */
+	bool		 has_errors;	/* can report errors in a stream */
 };
 
 /*
- * Returns the body to send and *target, where to; free() it.  NULL: *why says
- * what is wrong with it, a constant; status 400.
+ * Translate a request.  Returns the new body, which the caller frees, and
+ * stores its path in *target.  On an invalid request, returns NULL with a
+ * static message for status 400 in *why.
  */
 char	*translator_make(struct translator **translator,
 	    const struct translator_request *request, const char **target,
 	    const char **why);
 void	translator_free(struct translator *translator);
 
-/* Another backend answers, or this one has begun to with that status. */
+/* Start or restart translating a response that has the given status. */
 void	translator_begin(struct translator *translator, int status);
 /*
- * Takes a part of the answer, and returns what there is for the client, which
- * is valid until the next call; *said may be 0.  NULL: the answer is too long,
- * or there is no memory.
+ * Translate part of the response.  Returns *said bytes for the client,
+ * possibly 0, which are valid until the next call.  Returns NULL if the
+ * response is too long or memory runs out.
  */
 const char *translator_part(struct translator *translator,
 	    const char *bytes, size_t length, size_t *said);
-/* The answer is whole, or has broken off: the rest of it. */
+/*
+ * Return the remaining output once the response has ended or was interrupted.
+ */
 const char *translator_end(struct translator *translator, size_t *said);
 
-/* Whether the rest of one that breaks off says so. */
+/* Check whether translator_end() reports an interruption to the client. */
 bool	translator_has_errors(const struct translator *translator);
 
-/* What the client gets, once there is something for it: an error may have come
-   with status 200. */
+/*
+ * Return the content type and status for the client, once there is output.
+ * The server may have sent an error with status 200.
+ */
 const char *translator_type(const struct translator *translator);
 int	translator_status(const struct translator *translator);
 

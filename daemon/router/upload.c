@@ -43,8 +43,10 @@ upload_more(void *context)
 		httpd_read_body(http, UINT64_MAX);
 }
 
-/* What cannot be sent is no end yet: the backend may have answered, and its
-   connection tells what became of it. */
+/*
+ * A failed send does not end the request.  The backend may have responded
+ * already, and its connection reports the result.
+ */
 static bool
 pass(struct request *request, const uv_buf_t *parts, unsigned int count)
 {

@@ -15,19 +15,19 @@
 #include "router/worker.h"
 #include "schedule/random.h"
 
-/* A connection, with a request or kept for the next one. */
+/* A connection, either in use or idle. */
 struct connection {
-	struct stream		 stream;	/* first */
+	struct stream		 stream;	/* must be first */
 	struct worker		*worker;
-	struct upstream_request *outgoing; /* NULL: kept, or closed */
-	struct connection		*next;		/* of those kept */
+	struct upstream_request *outgoing; /* NULL if idle or closed */
+	struct connection		*next;		/* in the idle list */
 	struct reader		 reader;
 	union address		 address;
 	uint64_t		 kept_ms;
 	bool			 connected;
-	bool			 used;		/* carried a request before */
+	bool			 used;		/* has carried a request */
 	bool			 secure;
-	uint64_t		 cluster;	/* as of struct errand */
+	uint64_t		 cluster;	/* see struct errand */
 };
 
 struct upstream_request {
@@ -35,15 +35,16 @@ struct upstream_request {
 	const struct upstream_events	*events;
 	void				*context;
 	struct connection			*connection;
-	struct errand			*errand;	/* NULL: done */
-	uint64_t			 heard_ms;	/* or begun */
+	/* NULL once the response starts. */
+	struct errand			*errand;
+	uint64_t			 heard_ms;	/* last activity */
 	const char			*body;
 	size_t				 body_bytes;
 	struct json_patch		 patch;
 	void				(*more)(void *context);
-	bool				 resent;	/* may come twice */
-	bool				 starting;	/* nobody is told yet */
-	bool				 broken;	/* meanwhile */
+	bool				 resent; /* may have been sent twice */
+	bool				 starting;	/* suppress callbacks */
+	bool				 broken; /* failed while starting */
 };
 
 static const struct stream_events connection_events;
@@ -118,17 +119,17 @@ fail(struct upstream_request *outgoing, bool unreached, const char *why)
 		connection_close(let_go(outgoing));
 		return;
 	}
-	/* The connection may be what why is of. */
+	/* why may point into the connection. */
 	snprintf(text, sizeof(text), "%s", why);
 	upstream_stop(outgoing);
 	events->failed(context, unreached, text);
 }
 
-/* Where connections to an address are kept, among others. */
+/* Return the hash bucket for idle connections to an address. */
 static struct connection **
 shelf_of(struct worker *worker, const void *address)
 {
-	uint64_t begin;		/* family, port, and of IPv4 the host */
+	uint64_t begin;		/* family, port and IPv4 address */
 
 	memcpy(&begin, address, sizeof(begin));
 	return &worker->kept[hash_mix(begin) % WORKER_SHELVES];
@@ -152,10 +153,13 @@ connection_keep(struct connection *connection)
 	connection->next = *shelf;
 	*shelf = connection;
 	worker->kept_count++;
-	/* Of a question that no client waited for: it is to be swept too. */
+	/*
+	 * A subrequest can finish on an idle worker, which must now sweep
+	 * again.
+	 */
 	if (atomic_load(&worker->rests))
 		worker_wake(worker);
-	/* So that its end is seen. */
+	/* Keep reading, to notice when the server closes it. */
 	(void)stream_watch(&connection->stream, STREAM_READ_BYTES);
 }
 
@@ -179,7 +183,7 @@ complete(struct upstream_request *outgoing)
 	const struct upstream_events *events = outgoing->events;
 	void *context = outgoing->context;
 
-	/* It waits for the rest of what it did not want. */
+	/* The server may still be waiting for the rest of the body. */
 	if (outgoing->more != NULL)
 		outgoing->connection->reader.keep = false;
 	connection_keep(let_go(outgoing));
@@ -193,7 +197,7 @@ buffer_of(const char *from, const char *to)
 	return uv_buf_init((char *)from, (unsigned int)(to - from));
 }
 
-/* Head and body; how many buffers they are. */
+/* Fill in the buffers for the head and the body, and return their number. */
 static unsigned int
 make_parts(const struct upstream_request *outgoing, uv_buf_t parts[4])
 {
@@ -238,7 +242,7 @@ is_who_was_asked(const struct upstream_request *outgoing,
 {
 	struct tls_peer peer;
 
-	/* Its certificate has the name, or the handshake had failed. */
+	/* The handshake has already verified the host name. */
 	if (outgoing->errand->cluster != 0)
 		return true;
 	return tls_peer(tls, &peer) == 0 &&
@@ -247,7 +251,7 @@ is_who_was_asked(const struct upstream_request *outgoing,
 	    &peer.identity);
 }
 
-/* The router of another node must be of that node. */
+/* A peer must prove that it is the expected node. */
 static void
 on_ready(struct stream *stream)
 {
@@ -270,8 +274,8 @@ static struct connection *connection_new(
 		    struct upstream_request *outgoing);
 
 /*
- * Most often a kept connection ends because the server closed it just when
- * the request was sent.  Later than that it may be the request that broke it.
+ * A reused connection usually fails because the server closed it just as the
+ * request was sent.  If it fails later, the request itself may be the cause.
  */
 static bool
 crossed(const struct upstream_request *outgoing,
@@ -281,7 +285,7 @@ crossed(const struct upstream_request *outgoing,
 	    outgoing->heard_ms + UPSTREAM_CROSSED_MS;
 }
 
-/* Before an answer has begun: another address, or another connection. */
+/* Before the response has started, try another address or a new connection. */
 static bool
 try_again(struct upstream_request *outgoing,
     const struct connection *connection)
@@ -358,7 +362,7 @@ on_came(struct stream *stream, const char *bytes, size_t count)
 	int result;
 
 	if (outgoing == NULL) {
-		/* Nothing was asked. */
+		/* Data on an idle connection is unsolicited. */
 		on_failed(stream, "");
 		return;
 	}
@@ -367,7 +371,7 @@ on_came(struct stream *stream, const char *bytes, size_t count)
 	outgoing->heard_ms = uv_now(&connection->worker->loop);
 	forget_errand(outgoing);
 	result = reader_feed(&connection->reader, bytes, count);
-	/* What was told may have stopped it. */
+	/* A callback may have stopped the request. */
 	if (connection->outgoing != outgoing)
 		return;
 	if (result == 1)
@@ -405,7 +409,7 @@ static const struct stream_events connection_events = {
 	.closed = on_closed,
 };
 
-/* NULL: it cannot be made, or there is no certificate to make it with. */
+/* Returns NULL on failure, or if there is no certificate. */
 static struct tls *
 make_session(const struct connection *connection)
 {
@@ -505,7 +509,10 @@ connection_connect(struct connection *connection)
 
 	if (connect == NULL)
 		return UV_ENOMEM;
-	/* The clock of the loop may be behind, by as much as it is given. */
+	/*
+	 * The loop's cached time may be stale by as much as the connect
+	 * timeout.
+	 */
 	uv_update_time(&connection->worker->loop);
 	connection->outgoing->heard_ms = uv_now(&connection->worker->loop);
 	connect->data = connection;
@@ -522,7 +529,7 @@ connection_connect(struct connection *connection)
 	return error;
 }
 
-/* Over a new connection, or one that was kept. */
+/* Start the request on a new or reused connection. */
 static void
 connection_begin(struct upstream_request *outgoing,
     struct connection *connection)
@@ -544,7 +551,7 @@ struct upstream_request *
 upstream_start(struct worker *worker, const struct upstream_options *options,
     const struct upstream_events *events, void *context)
 {
-	/* calloc() takes none that is at hand. */
+	/* Unlike malloc(), calloc() bypasses the thread's cache. */
 	struct upstream_request *outgoing = malloc(sizeof(*outgoing));
 	struct connection *connection;
 
@@ -566,8 +573,10 @@ upstream_start(struct worker *worker, const struct upstream_options *options,
 		free(outgoing);
 		return NULL;
 	}
-	/* One that was kept may turn out to be closed, and then the request is
-	   sent again. */
+	/*
+	 * A streamed body cannot be resent, so it must not risk a stale
+	 * connection.
+	 */
 	connection = options->more != NULL ? NULL : find_kept(outgoing);
 	if (connection == NULL)
 		connection = connection_new(outgoing);
@@ -616,7 +625,10 @@ upstream_pause(struct upstream_request *outgoing, bool paused)
 uint64_t
 upstream_silent_ms(const struct upstream_request *outgoing, bool *connected)
 {
-	/* Once it answers, its connection need not be looked at. */
+	/*
+	 * Once the response has started, avoid touching the connection's
+	 * memory.
+	 */
 	*connected = outgoing->errand == NULL ||
 	    (outgoing->connection != NULL && outgoing->connection->connected);
 	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms;

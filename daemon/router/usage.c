@@ -55,8 +55,10 @@ is_key(struct json_part key, const char *name)
 	    memcmp(key.at, name, key.length) == 0;
 }
 
-/* The member, with the comma that it has; *alone: the event is there for
-   nothing else. */
+/*
+ * Find the usage member, including its comma.  Sets *alone if the event
+ * carries nothing else.
+ */
 static struct json_part
 find_usage(struct json_part event, bool *alone)
 {
@@ -87,8 +89,7 @@ is_blank(const char *line, size_t length)
 	return line[0] == '\n' || (length == 2 && line[0] == '\r');
 }
 
-/* https://html.spec.whatwg.org/multipage/server-sent-events.html; each event
-   is one line of data, and an empty one. */
+/* Filter a server-sent event, which here is one data line and an empty line. */
 static void
 take_line(struct usage_filter *filter, const char *line, size_t length)
 {
@@ -114,7 +115,7 @@ take_line(struct usage_filter *filter, const char *line, size_t length)
 	text_add(&filter->said, rest, (size_t)(line + length - rest));
 }
 
-/* Some of a line, which may be all of it; whole: it ends there. */
+/* Handle all or part of a line.  whole is true if the line ends here. */
 static void
 take_part(struct usage_filter *filter, const char *part, size_t length,
     bool whole)
@@ -150,8 +151,10 @@ said(struct usage_filter *filter, size_t *length)
 	return filter->said.bytes != NULL ? filter->said.bytes : "";
 }
 
-/* Each token passes here: within its text the quotes of the name would have
-   a backslash in front. */
+/*
+ * The fast path for every token.  Generated text cannot match, because its
+ * quotes are escaped.
+ */
 static bool
 is_plain(const struct usage_filter *filter, const char *bytes, size_t length)
 {

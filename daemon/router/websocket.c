@@ -17,19 +17,22 @@
 #include "rules/reply.h"
 #include "text/utc.h"
 
-#define MESSAGE_BYTES_MAX	4096	/* of a client */
-/* Of bulletins, one a second: so often a silent peer is tried. */
+#define MESSAGE_BYTES_MAX	4096	/* from a client */
+/* Send a ping after this many bulletins, which come once a second. */
 #define PING_EVERY		30
-/* A revoked token is worth nothing longer than a session is. */
+/*
+ * Limit a socket's lifetime to that of a session, so that revoking a token
+ * takes effect.
+ */
 #define BULLETINS_MAX		API_SESSION_S
 
 struct websocket {
-	struct websocket	*next, *previous;	/* of the worker */
+	struct websocket	*next, *previous;	/* the worker's list */
 	struct exchange		*exchange;
 	wslay_event_context_ptr	 frames;
-	const char		*input;		/* while it is read */
+	const char		*input;		/* valid while parsing */
 	size_t			 input_bytes;
-	uint64_t		 told[TOPICS];	/* bulletin; 0: tell all */
+	uint64_t		 told[TOPICS];	/* last bulletin sent, or 0 */
 	bool			 wanted[TOPICS];
 	unsigned int		 bulletins;
 	bool			 slow;		/* wait for drained() */
@@ -57,7 +60,7 @@ on_gone(struct exchange *exchange)
 	forget(exchange->context);
 }
 
-/* Sends what is queued; false: it was the last, and the socket is gone. */
+/* Send queued frames.  Returns false if the socket has closed and was freed. */
 static bool
 flush(struct websocket *socket)
 {
@@ -82,7 +85,7 @@ queue(struct websocket *socket, const char *text, size_t length)
 	(void)wslay_event_queue_msg(socket->frames, &message);
 }
 
-/* data is taken. */
+/* Takes ownership of data. */
 static void
 say(struct websocket *socket, const char *type, json_t *data)
 {
@@ -111,7 +114,7 @@ topic_list(const struct websocket *socket)
 	return list;
 }
 
-/* {"topic": "nodes"}, in data or beside it. */
+/* "topic" may be inside "data" or next to it. */
 static void
 subscribe(struct websocket *socket, const json_t *message, bool wanted)
 {
@@ -207,7 +210,9 @@ static const struct wslay_event_callbacks callbacks = {
 	.on_msg_recv_callback = on_message,
 };
 
-/* Who is slow is told what there is then, not all that was meanwhile. */
+/*
+ * A slow client gets the current state instead of every update that it missed.
+ */
 static void
 tell(struct websocket *socket, const struct bulletin *news)
 {
@@ -309,7 +314,7 @@ new_socket(struct exchange *exchange)
 	return socket;
 }
 
-/* RFC 6455, 4.2.2: that it was a WebSocket that was asked for. */
+/* Compute the handshake response (RFC 6455, 4.2.2). */
 static void
 add_accept(struct exchange *exchange)
 {
@@ -326,7 +331,10 @@ add_accept(struct exchange *exchange)
 	exchange_add(exchange, "Sec-WebSocket-Accept", (char *)text);
 }
 
-/* Of GET /api/v1/version: whoever may see the state may listen. */
+/*
+ * Handle the core's response to GET /api/v1/version.  Any viewer may
+ * subscribe.
+ */
 static void
 on_caller(struct exchange *exchange, int status, const char *body,
     size_t length)
@@ -354,7 +362,7 @@ on_caller(struct exchange *exchange, int status, const char *body,
 	(void)flush(socket);
 }
 
-/* Browsers cannot send a header: there it stands in the query. */
+/* Browsers cannot set headers on a WebSocket, so the token is in the query. */
 static const char *
 token_in_query(const struct exchange *exchange)
 {

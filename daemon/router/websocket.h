@@ -1,14 +1,15 @@
 /*
- * WebSockets at /ws (RFC 6455; libwslay reads and writes the frames).  Each
- * message is {"type", "data", "timestamp"}; topics.def has what there is to
- * subscribe to.
+ * The WebSocket endpoint /ws (RFC 6455), with framing by libwslay.  Each
+ * message has "type", "data" and "timestamp".  topics.def lists the topics.
  */
 #ifndef DROVER_ROUTER_WEBSOCKET_H
 #define DROVER_ROUTER_WEBSOCKET_H
 
 struct worker;
 
-/* There may be news, or the worker leaves. */
+/*
+ * Send any new bulletin, or close the sockets if the worker is shutting down.
+ */
 void	websockets_tell(struct worker *worker);
 
 #endif

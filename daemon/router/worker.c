@@ -22,11 +22,14 @@
 
 #define BACKLOG		4096
 #define MILLISECOND_NS	1000000L
-/* After so many sweeps that found nothing it rests. */
+/* A worker becomes idle after this many sweeps without work. */
 #define IDLE_SWEEPS	8
-/* The first one has chores then too, of which none is in a hurry. */
+/* The first worker still runs non-urgent housekeeping while idle. */
 #define CHORES_MS	5000
-/* For the main thread to look; then the table of a second ago has to do. */
+/*
+ * How long to wait for a fresh routing table before using the one from a
+ * second ago.
+ */
 #define LOOKED_MS	150
 
 static void	show_running(struct worker *worker);
@@ -43,8 +46,10 @@ worker_handlers(struct worker *worker)
 	return worker->router->handlers;
 }
 
-/* splitmix64 of Steele, Lea and Flood, "Fast splittable pseudorandom number
- * generators" (2014). */
+/*
+ * splitmix64, from Steele, Lea and Flood, "Fast splittable pseudorandom number
+ * generators" (2014).
+ */
 uint64_t
 worker_random(struct worker *worker)
 {
@@ -91,7 +96,7 @@ take_date(struct worker *worker)
 	    "%a, %d %b %Y %H:%M:%S GMT", &tm);
 }
 
-/* 0: never. */
+/* An interval of 0 stops the timer. */
 static void
 sweep_every(struct worker *worker, uint64_t ms)
 {
@@ -117,7 +122,7 @@ get_up(struct worker *worker, uint64_t patience_ms)
 	sweep_every(worker, WORKER_SWEEP_MS);
 }
 
-/* Has it anything that a sweep is to look at in time? */
+/* Check whether the worker has anything that needs regular sweeps. */
 static bool
 is_needed(const struct worker *worker)
 {
@@ -152,7 +157,7 @@ on_connection(uv_stream_t *handle, int status)
 	client_accept(listener);
 }
 
-/* Another router has taken our place: it accepts whoever comes now. */
+/* Stop accepting connections, because another router has taken over. */
 static void
 leave(struct worker *worker)
 {
@@ -167,8 +172,8 @@ leave(struct worker *worker)
 }
 
 /*
- * What came while the loop was busy elsewhere is read by now: a connection that
- * was made, or a request that came in time, is not taken for one that was not.
+ * Sweep only after pending I/O has been handled, so that a connection or
+ * request that arrived in time while the loop was busy does not time out.
  */
 static void
 on_read(uv_check_t *check)
@@ -205,13 +210,16 @@ on_sweep(uv_poll_t *poll, int status, int events)
 }
 
 /*
- * With a timer of the loop the kernel would set one, and take it back, each
- * time that the loop waits: for each token.
+ * With a libuv timer, the kernel would arm and cancel a timer each time the
+ * loop waits, which is once per token.
  */
 static int
 start_sweeps(struct worker *worker)
 {
-	/* Setting it anew takes back what the loop has seen, and would read. */
+	/*
+	 * Nonblocking, because rearming the timer discards an expiry that the
+	 * loop has already seen.
+	 */
 	int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 
 	if (timer == -1)
@@ -222,7 +230,7 @@ start_sweeps(struct worker *worker)
 	return uv_poll_start(&worker->sweep, UV_READABLE, on_sweep);
 }
 
-/* While it waits its ticket is the schedule's, which any thread may call. */
+/* A queued ticket belongs to the scheduler, which any thread may call. */
 static void
 show_request(struct worker *worker, const struct request *request,
     struct drover_request_row *row)
@@ -237,7 +245,10 @@ show_request(struct worker *worker, const struct request *request,
 		uv_mutex_unlock(mutex);
 }
 
-/* They are what backends have, and the core watches. */
+/*
+ * Publish the parts, since they are what the backends run and the core
+ * monitors.
+ */
 static void
 show_parts(struct worker *worker, const struct batch *batch)
 {
@@ -250,7 +261,7 @@ show_parts(struct worker *worker, const struct batch *batch)
 		show_request(worker, part, &running->rows[running->count++]);
 }
 
-/* The rows of what runs now. */
+/* Publish the rows of the running requests. */
 static void
 show_running(struct worker *worker)
 {
@@ -284,7 +295,7 @@ on_wake(uv_async_t *async)
 	struct forward *forward;
 
 	atomic_store(&worker->config, atomic_load(&router->config));
-	/* Their connections may be there for days. */
+	/* HTTP/2 connections can last for days. */
 	if (worker->config != former)
 		http2_renew(&worker->http2);
 	worker->http.limits.idle_ms = worker->config->router.idle_time_ms;

@@ -1,7 +1,7 @@
 /*
- * One thread of the router: a loop with its listeners, its clients, and the
- * connections to backends that it keeps.  Nothing here is touched by
- * another thread but what is atomic, and what says so.
+ * A worker thread: an event loop with its own listeners, clients and idle
+ * backend connections.  Other threads may access only the atomic fields and
+ * those marked as shared.
  */
 #ifndef DROVER_ROUTER_WORKER_H
 #define DROVER_ROUTER_WORKER_H
@@ -18,15 +18,18 @@
 #include "router/journal.h"
 #include "router/router.h"
 
-/* All sockets of both ports (parent/ports.h), where it is the only one. */
+/*
+ * Enough for a single worker to hold all sockets of both ports
+ * (parent/ports.h).
+ */
 #define WORKER_LISTENERS_MAX	128
 #define WORKER_DATE_BYTES	32
 #define WORKER_HEAD_BYTES	((size_t)48 << 10)
 #define WORKER_SHELVES		128
-/* Of worker_take(): a forward, or what is sent to a backend. */
+/* The block size of worker_take(), enough for a forward or a request head. */
 #define WORKER_BLOCK_BYTES	((size_t)1 << 10)
 #define WORKER_BLOCKS_MAX	128
-/* Time limits of connections are looked at so often. */
+/* The interval at which timeouts are checked. */
 #define WORKER_SWEEP_MS		250
 
 struct forward;
@@ -42,9 +45,9 @@ struct listener {
 	bool		 open;
 };
 
-/* Since the start; read by the main thread. */
+/* Totals since startup, which the main thread reads. */
 struct worker_counters {
-	atomic_ullong	in_flight;		/* now */
+	atomic_ullong	in_flight;		/* current value */
 	atomic_ullong	requests;
 };
 
@@ -54,63 +57,68 @@ struct worker {
 	uv_thread_t		 thread;
 	uv_loop_t		 loop;
 	uv_async_t		 wake;
-	uv_poll_t		 sweep;		/* a timer of the kernel */
-	uv_check_t		 read;		/* then it is made */
-	uv_timer_t		 due;		/* of the dispatch */
+	uv_poll_t		 sweep;		/* a timerfd */
+	uv_check_t		 read;		/* runs the sweep after I/O */
+	uv_timer_t		 due;		/* the scheduler's timer */
 	struct stream_scratch	 scratch;
-	/* Valid until the loop goes on; then there may be another. */
+	/* May be replaced whenever control returns to the loop. */
 	_Atomic(const struct config *) config;
 	struct listener		 listeners[WORKER_LISTENERS_MAX];
 	size_t			 listener_count;
-	struct httpd		 http;		/* client.h */
+	struct httpd		 http;		/* see client.h */
 	struct http2		 http2;
-	/* Idle connections, by their address. */
+	/* Idle connections, hashed by address. */
 	struct connection		*kept[WORKER_SHELVES];
 	size_t			 kept_count;
-	struct request		*spare_requests;	/* memory alone */
+	struct request		*spare_requests;	/* free list */
 	size_t			 spare_request_count;
-	void			*blocks[WORKER_BLOCKS_MAX];	/* spare */
+	void			*blocks[WORKER_BLOCKS_MAX];	/* free list */
 	size_t			 block_count;
 	struct websocket	*websockets;
-	struct load		*loads;		/* load.h */
-	uint64_t		 remains_ms;	/* remains.h: looked last */
-	uint64_t		 downloads_ms;	/* downloads.h: looks next */
-	uint64_t		 begun_ms;	/* and did first */
-	bool			 downloads;	/* and found some */
-	uint64_t		 news;		/* bulletin told last */
-	struct forward		*woken;		/* under the dispatch's mutex */
+	struct load		*loads;		/* see load.h */
+	uint64_t		 remains_ms;	/* last check in remains.h */
+	uint64_t		 downloads_ms;	/* next scan in downloads.h */
+	uint64_t		 begun_ms;	/* first scan */
+	bool			 downloads;	/* the last scan found some */
+	uint64_t		 news;		/* last bulletin sent */
+	struct forward		*woken; /* shared; under the dispatch mutex */
 	struct access_journal		 journal;
 	struct worker_counters	 counters;
-	char			 date[WORKER_DATE_BYTES]; /* of answers */
-	/* Where the head of a message is put together. */
+	/* For the Date header. */
+	char			 date[WORKER_DATE_BYTES];
+	/* Scratch space for building a message head. */
 	char			 head[WORKER_HEAD_BYTES];
-	uint64_t		 ids;		/* of requests */
+	uint64_t		 ids;		/* next request ID */
 	uint64_t		 random;
-	unsigned int		 idle_sweeps;	/* in a row */
-	atomic_bool		 rests;		/* rest.h; it has no rows */
-	atomic_bool		 rows_wanted;	/* of what runs */
+	unsigned int		 idle_sweeps;	/* consecutive */
+	atomic_bool		 rests; /* idle, with no rows; see rest.h */
+	atomic_bool		 rows_wanted; /* publish the running requests */
 	atomic_bool		 stopping;
-	bool			 left;		/* accepts nobody any more */
-	atomic_bool		 done;		/* and has nobody left */
+	bool			 left;		/* no longer accepting */
+	atomic_bool		 done;		/* and has no clients left */
 };
 
-/* In the place that the router has for it; sockets are taken. */
+/* Start the thread of a worker in router->workers. */
 int	worker_start(struct worker *worker);
-/* Before that: one more socket to accept at. */
+/*
+ * Add a listening socket, taking ownership of it.  Call this before
+ * worker_start().
+ */
 int	worker_listen(struct worker *worker, int socket, bool peers);
-/* From any thread: look what is new: config, leaving, stopping, rows. */
+/* Make the worker check its configuration and flags.  Thread-safe. */
 void	worker_wake(struct worker *worker);
-/* Ends its loop at once, and waits for it. */
+/* Stop the worker's loop at once, and join its thread. */
 void	worker_stop(struct worker *worker);
 
 /*
- * For its own thread.  Memory as of malloc(), which has only seven of a size at
- * hand, and looks for any other; to be given back with the same size.
+ * Allocate from the worker's free list, on its own thread only.  glibc caches
+ * only seven blocks of each size.  Release the memory with worker_give() and
+ * the same size.
  */
 void	*worker_take(struct worker *worker, size_t bytes);
 void	worker_give(struct worker *worker, void *memory, size_t bytes);
 uint64_t worker_random(struct worker *worker);
-/* The time, as an answer has it. */
+/* Return the current time in the format of the Date header. */
 const char *worker_date(struct worker *worker);
 
 #endif
