@@ -26,7 +26,7 @@ open_file(struct access_log *log)
 }
 
 static void
-complain(struct access_log *log, int error)
+report_error(struct access_log *log, int error)
 {
 	if (error != log->error && error != 0)
 		log_warnx("%s: %s; requests are not logged", log->path,
@@ -41,7 +41,7 @@ access_open(struct access_log *log, const char *directory)
 	snprintf(log->path, sizeof(log->path), "%.4000s/access.log",
 	    directory);
 	open_file(log);
-	complain(log, log->fd == -1 ? errno : 0);
+	report_error(log, log->fd == -1 ? errno : 0);
 }
 
 void
@@ -65,7 +65,7 @@ access_look(struct access_log *log)
 }
 
 static void
-turn_over(struct access_log *log)
+rotate_log(struct access_log *log)
 {
 	char former[PATH_MAX + 4];
 
@@ -201,10 +201,10 @@ access_write(struct access_log *log, const struct journal_ended *ended)
 		add_entry(log, &text, &ended->entries[i]);
 	written = log->fd == -1 ? -1 : write(log->fd, text.bytes,
 	    text.length);
-	complain(log, written < 0 ? errno : 0);
+	report_error(log, written < 0 ? errno : 0);
 	if (written > 0)
 		log->bytes += written;
 	if (log->bytes >= CHILD_ACCESS_BYTES_MAX)
-		turn_over(log);
+		rotate_log(log);
 	text_free(&text);
 }

@@ -55,8 +55,8 @@ is_token(const char *name_end, const char *end, uint32_t *hash)
  * alike.
  */
 static bool
-find_again(const struct alike *alike, const char *line, const char *end,
-    uint32_t *hash)
+find_at_last_offset(const struct alike *alike, const char *line,
+    const char *end, uint32_t *hash)
 {
 	const struct alike_name *name = &names[alike->name];
 
@@ -66,12 +66,13 @@ find_again(const struct alike *alike, const char *line, const char *end,
 }
 
 static bool
-find(struct alike *alike, const char *line, const char *end, uint32_t *hash)
+find_token(struct alike *alike, const char *line, const char *end,
+    uint32_t *hash)
 {
 	const char *at;
 	size_t i;
 
-	if (find_again(alike, line, end, hash))
+	if (find_at_last_offset(alike, line, end, hash))
 		return true;
 	for (i = 0; i < NAMES; i++) {
 		at = member_find(line, end, names[i].text, ":\"");
@@ -98,7 +99,7 @@ has_tool_call(const char *line, const char *end)
 
 /* Fragments of a tool call count as tokens, but may legitimately repeat. */
 static void
-take_other(struct alike *alike, const char *line, const char *end)
+count_other_line(struct alike *alike, const char *line, const char *end)
 {
 	if (has_tool_call(line, end))
 		alike->tokens++;
@@ -118,8 +119,8 @@ alike_in_lines(struct alike *alike, const char *bytes, size_t length)
 			line_end = end;
 		if (line_end - bytes < 2)
 			continue;
-		if (!find(alike, bytes, line_end, &hash)) {
-			take_other(alike, bytes, line_end);
+		if (!find_token(alike, bytes, line_end, &hash)) {
+			count_other_line(alike, bytes, line_end);
 			continue;
 		}
 		alike->tokens++;
@@ -131,7 +132,7 @@ alike_in_lines(struct alike *alike, const char *bytes, size_t length)
 
 /* Count how often the last period bytes repeat at the end of the text. */
 static uint32_t
-times(const char *text, size_t length, size_t period)
+count_repeats(const char *text, size_t length, size_t period)
 {
 	size_t same = 0;
 
@@ -146,7 +147,7 @@ times(const char *text, size_t length, size_t period)
  * start is not in the tail, take everything up to the first quote.
  */
 static const char *
-text_in(const char *tail, size_t length, size_t *text_length)
+find_text(const char *tail, size_t length, size_t *text_length)
 {
 	const char *end = tail + length, *text = tail, *at, *after;
 	uint32_t hash;
@@ -167,7 +168,7 @@ text_in(const char *tail, size_t length, size_t *text_length)
 uint32_t
 alike_in_tail(const char *tail, size_t length)
 {
-	const char *text = text_in(tail, length, &length);
+	const char *text = find_text(tail, length, &length);
 	uint32_t most = 0, count;
 	size_t period;
 
@@ -179,7 +180,7 @@ alike_in_tail(const char *tail, size_t length)
 	    (text == tail && memchr(text, '.', length) != NULL))
 		return 0;
 	for (period = 1; period <= PERIOD_MAX; period++) {
-		count = times(text, length, period);
+		count = count_repeats(text, length, period);
 		if (count > most)
 			most = count;
 	}

@@ -27,7 +27,7 @@
 
 /* Use the key's priority class, or a lower one if the client asks for it. */
 static int
-take_class(struct exchange *exchange)
+parse_priority(struct exchange *exchange)
 {
 	const char *word = exchange_header(exchange, "drover-priority");
 	enum schedule_class class = class_find(word);
@@ -43,7 +43,7 @@ take_class(struct exchange *exchange)
 }
 
 static int
-take_deadline(struct exchange *exchange)
+parse_deadline(struct exchange *exchange)
 {
 	const char *text = exchange_header(exchange, "drover-deadline-ms");
 	char *end;
@@ -65,7 +65,7 @@ take_deadline(struct exchange *exchange)
  * prefix.
  */
 static void
-take_affinity(struct exchange *exchange,
+set_affinity(struct exchange *exchange,
     const struct request_fields *fields, struct ticket *ticket)
 {
 	const char *header = exchange_header(exchange, "x-session-id");
@@ -129,7 +129,7 @@ available_kinds(const struct exchange *exchange, const char *model)
 
 /* Return the kinds of backends that support the request's API natively. */
 static unsigned int
-kinds_of(const struct exchange *exchange)
+native_kinds(const struct exchange *exchange)
 {
 	/* All parts of a batch go to the same kind of backend. */
 	if (exchange->ticket.spreads)
@@ -160,7 +160,7 @@ answer_translated(struct exchange *exchange,
 
 /* The APIs have different defaults for streaming. */
 static bool
-is_to_stream(struct exchange *exchange,
+wants_stream(struct exchange *exchange,
     const struct request_fields *fields)
 {
 	if (request_of(exchange)->embeds)
@@ -171,10 +171,10 @@ is_to_stream(struct exchange *exchange,
 
 /* Ollama sends nothing while a model is generating a tool call. */
 static bool
-comes_whole(struct exchange *exchange,
+is_buffered(struct exchange *exchange,
     const struct request_fields *fields)
 {
-	return !is_to_stream(exchange, fields) || fields->has_tools;
+	return !wants_stream(exchange, fields) || fields->has_tools;
 }
 
 static int
@@ -199,11 +199,11 @@ answer_inference(struct exchange *exchange)
 	int status;
 
 	status = read_fields(&fields, exchange, &why);
-	if (status == 0 && take_class(exchange) != 0) {
+	if (status == 0 && parse_priority(exchange) != 0) {
 		status = 400;
 		why = "Drover-Priority is batch, normal or urgent";
 	}
-	if (status == 0 && take_deadline(exchange) != 0) {
+	if (status == 0 && parse_deadline(exchange) != 0) {
 		status = 400;
 		why = "Drover-Deadline-Ms is a number of milliseconds";
 	}
@@ -232,12 +232,12 @@ answer_inference(struct exchange *exchange)
 	if (cached_answer(request_of(exchange), &fields))
 		return;
 	ticket->model = exchange->model;
-	ticket->kinds = kinds_of(exchange);
-	take_affinity(exchange, &fields, ticket);
+	ticket->kinds = native_kinds(exchange);
+	set_affinity(exchange, &fields, ticket);
 	ticket->prompt_tokens = fields.empty ? 0 : fields.prompt_tokens;
 	exchange->several = fields.several;
-	ticket->whole = comes_whole(exchange, &fields);
-	ticket->streams = is_to_stream(exchange, &fields);
+	ticket->whole = is_buffered(exchange, &fields);
+	ticket->streams = wants_stream(exchange, &fields);
 	if (request_of(exchange)->embeds && !ticket->spreads &&
 	    batch_begin(request_of(exchange)))
 		return;

@@ -187,7 +187,7 @@ merge_answers(struct handlers *handlers, enum merge_list list,
 
 /* Takes ownership of text. */
 static void
-finish(struct exchange *exchange, enum merge_list list, char *text)
+finish_list(struct exchange *exchange, enum merge_list list, char *text)
 {
 	exchange->gone = NULL;
 	if (text == NULL) {
@@ -221,7 +221,7 @@ on_worked(uv_work_t *work, int status)
 
 	(void)status;
 	if (gather->exchange != NULL)
-		finish(gather->exchange, gather->list, gather->text);
+		finish_list(gather->exchange, gather->list, gather->text);
 	else
 		free(gather->text);
 	for (i = 0; i < gather->count; i++)
@@ -240,7 +240,7 @@ on_left(struct exchange *exchange)
 
 /* A response that cannot be copied is treated as failed. */
 static bool
-keep_answers(struct gather *gather, const struct spread_answer *answers,
+copy_responses(struct gather *gather, const struct spread_answer *answers,
     size_t count)
 {
 	struct spread_answer *kept = calloc(count, sizeof(*kept));
@@ -279,10 +279,10 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
 
 	for (i = 0; i < count; i++)
 		bytes += answers[i].body_bytes;
-	if (bytes <= SHORT_BYTES || !keep_answers(gather, answers, count)) {
+	if (bytes <= SHORT_BYTES || !copy_responses(gather, answers, count)) {
 		free(gather);
-		finish(exchange, list, merge_answers(handlers, list, answers,
-		    count));
+		finish_list(exchange, list,
+		    merge_answers(handlers, list, answers, count));
 		return;
 	}
 	exchange->gone = on_left;
@@ -296,7 +296,7 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
  * yet.  The list of loaded models needs every backend.
  */
 static size_t
-choose(const struct gather *gather, const struct catalog *catalog,
+select_backends(const struct gather *gather, const struct catalog *catalog,
     bool *chosen)
 {
 	const char *node = gather->exchange->worker->router->node;
@@ -318,7 +318,7 @@ choose(const struct gather *gather, const struct catalog *catalog,
 
 /* Returns -ENOENT if there is no backend to query. */
 static int
-ask_backends(struct gather *gather, const struct catalog *catalog)
+query_backends(struct gather *gather, const struct catalog *catalog)
 {
 	struct ask_question *questions = calloc(catalog->backend_count + 1,
 	    sizeof(*questions));
@@ -328,7 +328,8 @@ ask_backends(struct gather *gather, const struct catalog *catalog)
 	int error = -ENOMEM;
 
 	if (questions != NULL && chosen != NULL) {
-		error = choose(gather, catalog, chosen) == 0 ? -ENOENT : 0;
+		error = select_backends(gather, catalog, chosen) == 0 ?
+		    -ENOENT : 0;
 		for (i = 0; i < catalog->backend_count; i++) {
 			if (!chosen[i])
 				continue;
@@ -370,7 +371,7 @@ gather_list(struct exchange *exchange, enum merge_list list)
 		*gather = (struct gather){ .exchange = exchange,
 			.handlers = handlers, .list = list };
 		(void)handlers_catalog(handlers, &catalog);
-		error = ask_backends(gather, &catalog);
+		error = query_backends(gather, &catalog);
 		catalog_free(&catalog);
 	}
 	if (error == 0) {

@@ -186,7 +186,7 @@ answer_takes_any(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
 
 /* Requests that modify models are for Ollama only, and need the real name. */
 static bool
-take_any(struct exchange *exchange, unsigned int kinds)
+resolve_any_name(struct exchange *exchange, unsigned int kinds)
 {
 	char model[SCHEDULE_MODEL_BYTES];
 
@@ -199,7 +199,7 @@ take_any(struct exchange *exchange, unsigned int kinds)
 
 /* Run the handler again; it either finds the model or reports it missing. */
 static void
-look_again(struct exchange *exchange)
+rerun_handler(struct exchange *exchange)
 {
 	exchange->endpoint->handler(exchange);
 }
@@ -209,14 +209,14 @@ look_again(struct exchange *exchange)
  * started.  The handler of an alias cannot be run twice.
  */
 static bool
-search(struct exchange *exchange)
+start_lookup(struct exchange *exchange)
 {
 	struct request *request = request_of(exchange);
 
 	if (request->searched || exchange->endpoint->handler == answer_alias)
 		return false;
 	request->searched = true;
-	return newcomer_find(exchange, look_again, look_again);
+	return newcomer_find(exchange, rerun_handler, rerun_handler);
 }
 
 void
@@ -229,7 +229,7 @@ answer_owners(struct exchange *exchange, unsigned int kinds,
 	bool *chosen;
 	size_t count;
 
-	if (!take_any(exchange, kinds))
+	if (!resolve_any_name(exchange, kinds))
 		return;
 	(void)handlers_catalog(worker_handlers(exchange->worker), &catalog);
 	chosen = calloc(catalog.backend_count + 1, sizeof(*chosen));
@@ -239,7 +239,7 @@ answer_owners(struct exchange *exchange, unsigned int kinds,
 		count = find_owners(exchange, &catalog, named, kinds, chosen);
 		if (count > 0)
 			go_on(exchange, &catalog, chosen, count);
-		else if (!search(exchange))
+		else if (!start_lookup(exchange))
 			answer_no_model(exchange, &catalog, named, kinds,
 			    exchange->model);
 	}
@@ -278,7 +278,7 @@ may_change(struct exchange *exchange, const struct catalog *catalog,
 
 /* Prefer a local replica, so that no other node is involved. */
 static void
-push(struct exchange *exchange, const struct catalog *catalog,
+push_model(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	const struct catalog_backend *from = answer_first(catalog, chosen,
@@ -300,7 +300,7 @@ void
 answer_push(struct exchange *exchange)
 {
 	if (answer_takes_model(exchange))
-		answer_owners(exchange, SCHEDULE_OLLAMA, push);
+		answer_owners(exchange, SCHEDULE_OLLAMA, push_model);
 }
 
 /* All blobs of a new model must go to the backend that will create it. */
@@ -348,7 +348,8 @@ on_seen(void *context)
 
 /* Deleting a model that a backend does not have counts as success. */
 static bool
-is_good(const struct model_change *change, const struct spread_answer *answer)
+has_succeeded(const struct model_change *change,
+    const struct spread_answer *answer)
 {
 	return answer->error == 0 && (answer->status == 200 ||
 	    (change->kind == CHANGE_DELETE && answer->status == 404));
@@ -385,7 +386,7 @@ on_changed(void *context, const struct spread_answer *answers, size_t count)
 	size_t i;
 
 	change->spread = NULL;
-	for (i = 0; i < count && is_good(change, &answers[i]); i++)
+	for (i = 0; i < count && has_succeeded(change, &answers[i]); i++)
 		if (targets != NULL)
 			targets[i] = answers[i].target;
 	if (i == count && change->kind != CHANGE_UNLOAD && targets != NULL)
@@ -407,7 +408,7 @@ on_changed(void *context, const struct spread_answer *answers, size_t count)
 
 /* Send the same request to each selected backend. */
 static bool
-ask_all(struct model_change *change, const struct ask_question *question,
+send_to_all(struct model_change *change, const struct ask_question *question,
     const struct catalog *catalog, const bool *chosen, size_t count)
 {
 	struct ask_question *questions = calloc(count, sizeof(*questions));
@@ -443,7 +444,7 @@ begin_change(struct exchange *exchange, struct model_change like,
 		*change = like;
 		change->exchange = exchange;
 	}
-	if (change == NULL || !ask_all(change, &question, catalog, chosen,
+	if (change == NULL || !send_to_all(change, &question, catalog, chosen,
 	    count)) {
 		free(change);
 		exchange_refuse(exchange, 503, "no memory");
@@ -454,7 +455,7 @@ begin_change(struct exchange *exchange, struct model_change like,
 }
 
 static void
-delete(struct exchange *exchange, const struct catalog *catalog,
+delete_model(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	struct model_change like = { .kind = CHANGE_DELETE };
@@ -470,7 +471,7 @@ void
 answer_delete(struct exchange *exchange)
 {
 	if (answer_takes_model(exchange))
-		answer_owners(exchange, SCHEDULE_OLLAMA, delete);
+		answer_owners(exchange, SCHEDULE_OLLAMA, delete_model);
 }
 
 /*
@@ -478,7 +479,7 @@ answer_delete(struct exchange *exchange)
  * keeps its model until it exits, so success would be wrong there.
  */
 static void
-unload(struct exchange *exchange, const struct catalog *catalog,
+unload_model(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	struct model_change like = { .kind = CHANGE_UNLOAD };
@@ -504,7 +505,7 @@ unload(struct exchange *exchange, const struct catalog *catalog,
 void
 answer_unload(struct exchange *exchange)
 {
-	answer_owners(exchange, SCHEDULE_ANY, unload);
+	answer_owners(exchange, SCHEDULE_ANY, unload_model);
 }
 
 /*
@@ -512,7 +513,8 @@ answer_unload(struct exchange *exchange)
  * use both.
  */
 static bool
-take_names(struct exchange *exchange, char destination[SCHEDULE_MODEL_BYTES])
+parse_copy_names(struct exchange *exchange,
+    char destination[SCHEDULE_MODEL_BYTES])
 {
 	static const char *const names[] = { "source", "destination" };
 	char source[SCHEDULE_MODEL_BYTES];
@@ -531,7 +533,7 @@ take_names(struct exchange *exchange, char destination[SCHEDULE_MODEL_BYTES])
 }
 
 static void
-copy(struct exchange *exchange, const struct catalog *catalog,
+copy_model(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	struct model_change like = { .kind = CHANGE_COPY };
@@ -559,8 +561,8 @@ answer_copy(struct exchange *exchange)
 {
 	char destination[SCHEDULE_MODEL_BYTES];
 
-	if (!take_names(exchange, destination))
+	if (!parse_copy_names(exchange, destination))
 		return;
 	exchange->context = destination;
-	answer_owners(exchange, SCHEDULE_OLLAMA, copy);
+	answer_owners(exchange, SCHEDULE_OLLAMA, copy_model);
 }

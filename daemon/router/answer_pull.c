@@ -63,7 +63,7 @@ on_closed(uv_handle_t *handle)
 
 /* Free the pull.  The client has received its response or has left. */
 static void
-end(struct pull *pull)
+free_pull(struct pull *pull)
 {
 	if (pull->ask != NULL)
 		ask_stop(pull->ask);
@@ -92,7 +92,7 @@ end_row(struct pull *pull, enum drover_transfer_state state,
 
 /* Progress lines are small and infrequent, so backpressure is ignored. */
 static void
-tell(struct pull *pull, const char *line, size_t length)
+send_progress(struct pull *pull, const char *line, size_t length)
 {
 	if (pull->exchange == NULL || !pull->streams)
 		return;
@@ -104,22 +104,22 @@ tell(struct pull *pull, const char *line, size_t length)
 }
 
 static void
-tell_error(struct pull *pull, const char *why)
+send_error(struct pull *pull, const char *why)
 {
 	json_t *error = json_pack("{s:s}", "error", why);
 	char *line = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
 
 	json_decref(error);
 	if (line != NULL) {
-		tell(pull, line, strlen(line));
-		tell(pull, "\n", 1);
+		send_progress(pull, line, strlen(line));
+		send_progress(pull, "\n", 1);
 	}
 	free(line);
 }
 
 /* told is true if the client has already received the error line. */
 static void
-fail(struct pull *pull, int status, const char *why, bool told)
+fail_pull(struct pull *pull, int status, const char *why, bool told)
 {
 	struct exchange *exchange = pull->exchange;
 
@@ -128,14 +128,14 @@ fail(struct pull *pull, int status, const char *why, bool told)
 	if (exchange != NULL) {
 		exchange->gone = NULL;
 		if (pull->begun && !told)
-			tell_error(pull, why);
+			send_error(pull, why);
 		if (pull->begun)
 			exchange_end(exchange);
 		else
 			exchange_refuse(exchange, status == 0 ? 500 : status,
 			    why);
 	}
-	end(pull);
+	free_pull(pull);
 }
 
 /* The model is now available. */
@@ -149,25 +149,25 @@ on_seen(void *context)
 	pull->await = NULL;
 	if (exchange != NULL) {
 		exchange->gone = NULL;
-		tell(pull, success, sizeof(success) - 1);
+		send_progress(pull, success, sizeof(success) - 1);
 		if (pull->begun)
 			exchange_end(exchange);
 		else
 			exchange_answer(exchange, 200, "application/json",
 			    strdup(success), sizeof(success) - 2);
 	}
-	end(pull);
+	free_pull(pull);
 }
 
 static void
-take_line(struct pull *pull)
+handle_line(struct pull *pull)
 {
 	const struct progress *progress = &pull->progress;
 	double size, done;
 
 	/* The success line is held back until the model is available. */
 	if (pull->status == 200 && !progress->success)
-		tell(pull, progress->line, progress->line_bytes);
+		send_progress(pull, progress->line, progress->line_bytes);
 	if (!pull->transfer)
 		return;
 	snprintf(pull->row.message, sizeof(pull->row.message), "%s",
@@ -195,7 +195,7 @@ on_part(void *context, const char *bytes, size_t length)
 	struct pull *pull = context;
 
 	while (progress_line(&pull->progress, &bytes, &length))
-		take_line(pull);
+		handle_line(pull);
 }
 
 static void
@@ -207,15 +207,15 @@ on_done(void *context, const struct ask_answer *answer)
 	pull->ask = NULL;
 	pull->fetch = NULL;
 	if (progress_finish(&pull->progress))
-		take_line(pull);
+		handle_line(pull);
 	/*
 	 * Lines of a response other than 200 have not been sent to the client.
 	 */
 	if (progress->failed)
-		fail(pull, pull->status == 200 ? 500 : pull->status,
+		fail_pull(pull, pull->status == 200 ? 500 : pull->status,
 		    progress->error, pull->begun && pull->status == 200);
 	else if (answer->error != 0 || !progress->success)
-		fail(pull, 502, pull->status == 0 ?
+		fail_pull(pull, 502, pull->status == 0 ?
 		    "the backend does not answer" :
 		    "the backend broke off before it was done", false);
 	else {
@@ -234,7 +234,7 @@ on_gone(struct exchange *exchange)
 
 	pull->exchange = NULL;
 	if (pull->streams || !pull->stays)
-		fail(pull, 0, "who watched it has left", false);
+		fail_pull(pull, 0, "who watched it has left", false);
 }
 
 static void
@@ -243,11 +243,11 @@ on_cancel(uv_async_t *async)
 	struct pull *pull = (struct pull *)async;
 
 	if (!pull->over)
-		fail(pull, 0, "it was cancelled", false);
+		fail_pull(pull, 0, "it was cancelled", false);
 }
 
 static void
-wake(void *context)
+wake_pull(void *context)
 {
 	(void)uv_async_send(context);
 }
@@ -271,8 +271,8 @@ streamed_body(const struct exchange *exchange, bool *streams)
 }
 
 static struct pull *
-make(struct worker *worker, const struct ask_target *target, const char *id,
-    const char *model)
+create_pull(struct worker *worker, const struct ask_target *target,
+    const char *id, const char *model)
 {
 	struct pull *pull = calloc(1, sizeof(*pull));
 
@@ -296,7 +296,8 @@ make(struct worker *worker, const struct ask_target *target, const char *id,
  * and published by that node's router.
  */
 static bool
-start(struct pull *pull, const struct ask_question *question, const char *model)
+start_pull(struct pull *pull, const struct ask_question *question,
+    const char *model)
 {
 	struct worker *worker = pull->worker;
 	const struct ask_events events = { .done = on_done, .head = on_head,
@@ -307,7 +308,8 @@ start(struct pull *pull, const struct ask_question *question, const char *model)
 	    strcmp(pull->target.node, worker->router->node) != 0)
 		pull->ask = ask_start(worker, question, PATIENCE_MS, &events);
 	else if (transfers_begin(handlers_transfers(worker_handlers(worker)),
-	    &pull->row, wake, &pull->cancel, clock_ns(CLOCK_REALTIME)) == 0) {
+	    &pull->row, wake_pull, &pull->cancel,
+	    clock_ns(CLOCK_REALTIME)) == 0) {
 		pull->transfer = true;
 		pull->fetch = fetch_start(worker, question, model, PATIENCE_MS,
 		    &events);
@@ -315,7 +317,7 @@ start(struct pull *pull, const struct ask_question *question, const char *model)
 	if (pull->ask != NULL || pull->fetch != NULL)
 		return true;
 	end_row(pull, DROVER_TRANSFER_STATE_FAILED, "no memory");
-	end(pull);
+	free_pull(pull);
 	return false;
 }
 
@@ -324,7 +326,7 @@ start(struct pull *pull, const struct ask_question *question, const char *model)
  * to the pull.
  */
 static struct pull *
-begin(struct exchange *exchange, const struct ask_target *target,
+begin_pull(struct exchange *exchange, const struct ask_target *target,
     const char *path, bool downloads)
 {
 	bool streams = false;
@@ -332,10 +334,11 @@ begin(struct exchange *exchange, const struct ask_target *target,
 	const struct ask_question question = { .target = *target,
 		.method = "POST", .path = path, .exchange = exchange,
 		.body = body, .length = body == NULL ? 0 : strlen(body) };
-	struct pull *pull = body == NULL ? NULL : make(exchange->worker, target,
+	struct pull *pull = body == NULL ? NULL :
+	    create_pull(exchange->worker, target,
 	    exchange->id, exchange->model);
 
-	if (pull == NULL || !start(pull, &question, exchange->model)) {
+	if (pull == NULL || !start_pull(pull, &question, exchange->model)) {
 		exchange_refuse(exchange, body == NULL ? 400 : 503,
 		    body == NULL ? "the request is not a JSON object" :
 		    "too many models are on their way already");
@@ -361,8 +364,8 @@ pull_resume(struct worker *worker, struct download *download,
 
 	snprintf(target->node, SCHEDULE_NAME_BYTES, "%s", worker->router->node);
 	snprintf(target->backend, SCHEDULE_NAME_BYTES, "%s", order->backend);
-	pull = make(worker, target, order->id, order->model);
-	if (pull != NULL && start(pull, &question, order->model))
+	pull = create_pull(worker, target, order->id, order->model);
+	if (pull != NULL && start_pull(pull, &question, order->model))
 		pull->download = download;
 	else
 		download_end(download, false);
@@ -371,7 +374,7 @@ pull_resume(struct worker *worker, struct download *download,
 static void
 begin_watched(struct exchange *exchange, const struct ask_target *target)
 {
-	struct pull *pull = begin(exchange, target, exchange->path, false);
+	struct pull *pull = begin_pull(exchange, target, exchange->path, false);
 
 	if (pull == NULL)
 		return;
@@ -425,7 +428,7 @@ answer_pull(struct exchange *exchange)
  * accepted before 0.5.5, can name any model.
  */
 static bool
-take_from(struct exchange *exchange, char from[SCHEDULE_MODEL_BYTES])
+parse_from(struct exchange *exchange, char from[SCHEDULE_MODEL_BYTES])
 {
 	static const char *const names[] = { "from", "modelfile" };
 	struct json_part values[2];
@@ -452,7 +455,7 @@ answer_create(struct exchange *exchange)
 	char from[SCHEDULE_MODEL_BYTES];
 	struct ask_target target;
 
-	if (take_from(exchange, from) &&
+	if (parse_from(exchange, from) &&
 	    (from[0] == '\0' || answer_allowed(exchange, from)) &&
 	    answer_takes_model(exchange) &&
 	    find_target(exchange, from, &target))
@@ -498,7 +501,7 @@ answer_download(struct exchange *exchange)
 		exchange_pass(exchange, &target, NULL, 0);
 		return;
 	}
-	pull = begin(exchange, &target, "/api/pull", true);
+	pull = begin_pull(exchange, &target, "/api/pull", true);
 	if (pull == NULL)
 		return;
 	reply(exchange, REPLY_ACCEPTED, json_pack("{s:s, s:s, s:s}",
@@ -548,7 +551,7 @@ find_transfer(const struct exchange *exchange, const char *id,
 }
 
 static void
-cancel(struct exchange *exchange, const char *id)
+cancel_transfer(struct exchange *exchange, const char *id)
 {
 	int error = transfers_cancel(handlers_transfers(worker_handlers(
 	    exchange->worker)), id);
@@ -572,7 +575,7 @@ answer_cancel(struct exchange *exchange)
 	snprintf(id, sizeof(id), "%.*s", (int)length, name);
 	if (find_row(exchange, id, &row)) {
 		if (answer_allowed(exchange, row.model))
-			cancel(exchange, id);
+			cancel_transfer(exchange, id);
 	} else if (id[0] != '\0' &&
 	    find_transfer(exchange, id, &target, model)) {
 		if (answer_allowed(exchange, model) &&

@@ -42,7 +42,7 @@ answer_unable(struct exchange *exchange)
 
 /* Of these endpoints, vLLM and SGLang support only tokenization. */
 static bool
-knows(const struct catalog_backend *backend, const char *path)
+supports_path(const struct catalog_backend *backend, const char *path)
 {
 	return backend->server == DROVER_BACKEND_KIND_LLAMA_SERVER ||
 	    (backend->kind == SCHEDULE_LLAMA_SERVER &&
@@ -52,13 +52,13 @@ knows(const struct catalog_backend *backend, const char *path)
 
 /* Returns false if none of the selected backends supports the endpoint. */
 static bool
-pass(struct exchange *exchange, const struct catalog *catalog,
+pass_to_server(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen)
 {
 	size_t i;
 
 	for (i = 0; i < catalog->backend_count; i++)
-		if (chosen[i] && knows(&catalog->backends[i],
+		if (chosen[i] && supports_path(&catalog->backends[i],
 		    exchange->path)) {
 			if (exchange->endpoint->access < ACCESS_MODELS ||
 			    answer_manages(exchange,
@@ -71,11 +71,11 @@ pass(struct exchange *exchange, const struct catalog *catalog,
 }
 
 static void
-ask(struct exchange *exchange, const struct catalog *catalog,
+pass_or_refuse(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	(void)count;
-	if (!pass(exchange, catalog, chosen))
+	if (!pass_to_server(exchange, catalog, chosen))
 		answer_unable(exchange);
 }
 
@@ -85,7 +85,7 @@ count_tokens(struct exchange *exchange, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	(void)count;
-	if (pass(exchange, catalog, chosen))
+	if (pass_to_server(exchange, catalog, chosen))
 		return;
 	request_of(exchange)->translates = true;
 	answer_inference(exchange);
@@ -136,7 +136,7 @@ answer_with(struct exchange *exchange, void (*go_on)(
 void
 answer_server(struct exchange *exchange)
 {
-	answer_with(exchange, ask);
+	answer_with(exchange, pass_or_refuse);
 }
 
 void

@@ -45,7 +45,7 @@ on_gone(struct exchange *exchange)
 }
 
 static void
-finish(struct shown_model *show, bool embeds)
+finish_show(struct shown_model *show, bool embeds)
 {
 	struct exchange *exchange = show->exchange;
 	const struct show_told told = {
@@ -71,18 +71,18 @@ static void
 on_embeds(void *context, const struct spread_answer *answers, size_t count)
 {
 	(void)count;
-	finish(context, answers[0].error == 0 && answers[0].status == 400);
+	finish_show(context, answers[0].error == 0 && answers[0].status == 400);
 }
 
 static char *
-copy_of(const struct spread_answer *answer)
+copy_body(const struct spread_answer *answer)
 {
 	return strdup(answer->error == 0 && answer->status == 200 &&
 	    answer->body != NULL ? answer->body : "");
 }
 
 static bool
-may_be_asked(const char *text)
+is_awake(const char *text)
 {
 	struct llama_props props;
 
@@ -91,7 +91,7 @@ may_be_asked(const char *text)
 }
 
 static void
-on_told(void *context, const struct spread_answer *answers, size_t count)
+on_properties(void *context, const struct spread_answer *answers, size_t count)
 {
 	struct shown_model *show = context;
 	const struct ask_question question = { .target = show->target,
@@ -99,23 +99,23 @@ on_told(void *context, const struct spread_answer *answers, size_t count)
 		.length = 2 };
 
 	(void)count;
-	show->models = copy_of(&answers[0]);
-	show->props = copy_of(&answers[1]);
+	show->models = copy_body(&answers[0]);
+	show->props = copy_body(&answers[1]);
 	if (show->models == NULL || show->props == NULL) {
 		show->exchange->gone = NULL;
 		exchange_refuse(show->exchange, 503, "no memory");
 		free_show(show);
 		return;
 	}
-	show->spread = may_be_asked(show->props) ?
+	show->spread = is_awake(show->props) ?
 	    spread_start(show->exchange->worker, &question, 1, PATIENCE_MS,
 	    on_embeds, show) : NULL;
 	if (show->spread == NULL)
-		finish(show, false);
+		finish_show(show, false);
 }
 
 static void
-ask_server(struct exchange *exchange, const struct ask_target *target)
+query_server(struct exchange *exchange, const struct ask_target *target)
 {
 	const struct ask_question questions[] = {
 		{ .target = *target, .method = "GET", .path = "/v1/models" },
@@ -127,7 +127,7 @@ ask_server(struct exchange *exchange, const struct ask_target *target)
 		show->exchange = exchange;
 		show->target = *target;
 		show->spread = spread_start(exchange->worker, questions, 2,
-		    PATIENCE_MS, on_told, show);
+		    PATIENCE_MS, on_properties, show);
 	}
 	if (show == NULL || show->spread == NULL) {
 		free(show);
@@ -159,7 +159,7 @@ show(struct exchange *exchange, const struct catalog *catalog,
 	if (wrong != NULL)
 		exchange_refuse(exchange, 400, wrong);
 	else
-		ask_server(exchange, &answer_first(catalog, chosen,
+		query_server(exchange, &answer_first(catalog, chosen,
 		    SCHEDULE_LLAMA_SERVER)->target);
 }
 

@@ -60,7 +60,7 @@ on_closed(uv_handle_t *handle)
 }
 
 static void
-drop(struct store_reading *reading)
+free_reading(struct store_reading *reading)
 {
 	uv_fs_t closing;
 
@@ -83,17 +83,17 @@ on_gone(struct exchange *exchange)
 	if (reading->ask != NULL)
 		ask_stop(reading->ask);
 	if (!reading->busy)
-		drop(reading);
+		free_reading(reading);
 }
 
 static void
-refuse(struct store_reading *reading, int status, const char *why)
+refuse_reading(struct store_reading *reading, int status, const char *why)
 {
 	struct exchange *exchange = reading->exchange;
 
 	exchange->gone = NULL;
 	exchange_refuse(exchange, status, why);
-	drop(reading);
+	free_reading(reading);
 }
 
 static void
@@ -104,22 +104,22 @@ refuse_file(struct store_reading *reading, int error)
 	if (error == -EACCES || error == -EPERM) {
 		snprintf(why, sizeof(why), "the user of drover-router may not "
 		    "read %.180s", reading->path);
-		refuse(reading, 403, why);
+		refuse_reading(reading, 403, why);
 	} else if (error == -ENOENT && reading->gguf && reading->file == -1) {
 		snprintf(why, sizeof(why), "the machine of its router has no "
 		    "file %.180s", reading->path);
-		refuse(reading, 403, why);
+		refuse_reading(reading, 403, why);
 	} else
-		refuse(reading, error == -ENOENT ? 404 : 500,
+		refuse_reading(reading, error == -ENOENT ? 404 : 500,
 		    error == -ENOENT ? "not found" : strerror(-error));
 }
 
-static void	read_on(struct store_reading *reading);
+static void	read_next(struct store_reading *reading);
 
 static void
 on_pause(uv_timer_t *timer)
 {
-	read_on(timer->data);
+	read_next(timer->data);
 }
 
 /*
@@ -147,7 +147,7 @@ pause_ms(const struct store_reading *reading, size_t bytes)
 
 /* Read more data as soon as the bandwidth limit permits. */
 static void
-go_on(struct store_reading *reading)
+schedule_read(struct store_reading *reading)
 {
 	uint64_t now_ms = uv_now(&reading->worker->loop);
 
@@ -155,7 +155,7 @@ go_on(struct store_reading *reading)
 		uv_timer_start(&reading->pause, on_pause,
 		    reading->free_ms - now_ms, 0);
 	else
-		read_on(reading);
+		read_next(reading);
 }
 
 static void
@@ -169,14 +169,14 @@ on_read(uv_fs_t *fs)
 	uv_fs_req_cleanup(fs);
 	reading->busy = false;
 	if (exchange == NULL) {
-		drop(reading);
+		free_reading(reading);
 		return;
 	}
 	if (count <= 0) {
 		/* The file has shrunk.  The peer notices the missing bytes. */
 		exchange->gone = NULL;
 		exchange_end(exchange);
-		drop(reading);
+		free_reading(reading);
 		return;
 	}
 	reading->at += count;
@@ -184,11 +184,11 @@ on_read(uv_fs_t *fs)
 	    pause_ms(reading, (size_t)count);
 	result = exchange_part(exchange, reading->bytes, (size_t)count);
 	if (result == 0)
-		go_on(reading);
+		schedule_read(reading);
 }
 
 static void
-read_on(struct store_reading *reading)
+read_next(struct store_reading *reading)
 {
 	int64_t left = reading->end - reading->at;
 	int64_t ready = reading->spool == NULL ? left :
@@ -199,7 +199,7 @@ read_on(struct store_reading *reading)
 	if (left == 0 || ready < 0) {
 		reading->exchange->gone = NULL;
 		exchange_end(reading->exchange);
-		drop(reading);
+		free_reading(reading);
 		return;
 	}
 	if (ready == 0) {
@@ -221,7 +221,7 @@ on_drained(struct exchange *exchange)
 	struct store_reading *reading = exchange->context;
 
 	if (!reading->busy && !uv_is_active((uv_handle_t *)&reading->pause))
-		go_on(reading);
+		schedule_read(reading);
 }
 
 /* The requested object starts at offset place in the file. */
@@ -231,14 +231,14 @@ begin_file(struct store_reading *reading, int64_t place, int64_t size)
 	if (reading->end == -1)
 		reading->end = size;
 	if (reading->at > reading->end || reading->end > size) {
-		refuse(reading, 416, "the file is shorter");
+		refuse_reading(reading, 416, "the file is shorter");
 		return;
 	}
 	reading->at += place;
 	reading->end += place;
 	if (exchange_begin(reading->exchange, 200, "application/octet-stream",
 	    on_drained) == 0)
-		read_on(reading);
+		read_next(reading);
 }
 
 static void
@@ -248,13 +248,13 @@ answer_manifest(struct store_reading *reading, const char *digest, int64_t size)
 	char *manifest = malloc(GGUF_MANIFEST_BYTES);
 
 	if (manifest == NULL) {
-		refuse(reading, 503, "no memory");
+		refuse_reading(reading, 503, "no memory");
 		return;
 	}
 	exchange->gone = NULL;
 	exchange_answer(exchange, 200, "application/octet-stream", manifest,
 	    gguf_manifest(manifest, digest, size));
-	drop(reading);
+	free_reading(reading);
 }
 
 /*
@@ -269,9 +269,11 @@ begin_gguf(struct store_reading *reading, int64_t size)
 	    reading->worker)), &reading->worker->loop, reading->file, digest);
 
 	if (error == -EAGAIN)
-		refuse(reading, PLACES_FULL, "it reads the file through");
+		refuse_reading(reading, PLACES_FULL,
+		    "it reads the file through");
 	else if (error == -EBADMSG)
-		refuse(reading, 403, "its llama-server names no GGUF file");
+		refuse_reading(reading, 403,
+		    "its llama-server names no GGUF file");
 	else if (error != 0)
 		refuse_file(reading, error);
 	else if (reading->digest[0] == '\0')
@@ -294,7 +296,7 @@ on_open(uv_fs_t *fs)
 	if (result >= 0)
 		reading->file = result;
 	if (reading->exchange == NULL) {
-		drop(reading);
+		free_reading(reading);
 		return;
 	}
 	if (result >= 0 && (fstat(result, &status) != 0 ||
@@ -330,7 +332,7 @@ own_backend(const struct store_reading *reading)
 
 /* Sends a GET if body is NULL. */
 static void
-ask_backend(struct store_reading *reading, const char *path, const char *body,
+query_backend(struct store_reading *reading, const char *path, const char *body,
     void (*done)(void *, const struct ask_answer *))
 {
 	const struct ask_events events = { .done = done, .context = reading };
@@ -341,30 +343,31 @@ ask_backend(struct store_reading *reading, const char *path, const char *body,
 	reading->ask = ask_start(reading->worker, &question, PATIENCE_MS,
 	    &events);
 	if (reading->ask == NULL)
-		refuse(reading, 503, "no memory");
+		refuse_reading(reading, 503, "no memory");
 }
 
 static void
-on_told(void *context, const struct ask_answer *answer)
+on_gguf_location(void *context, const struct ask_answer *answer)
 {
 	struct store_reading *reading = context;
 	enum gguf_place place;
 
 	reading->ask = NULL;
 	if (answer->error != 0 || answer->status == 503) {
-		refuse(reading, 503, "its llama-server does not answer");
+		refuse_reading(reading, 503,
+		    "its llama-server does not answer");
 		return;
 	}
 	place = gguf_path(reading->path, answer->body, answer->body_bytes,
 	    reading->model);
 	if (place == GGUF_SEVERAL && !reading->gguf) {
 		reading->gguf = true;
-		ask_backend(reading, "/v1/models", NULL, on_told);
+		query_backend(reading, "/v1/models", NULL, on_gguf_location);
 	} else if (place == GGUF_FOUND) {
 		reading->gguf = true;
 		open_file(reading);
 	} else
-		refuse(reading, 403, gguf_why(place));
+		refuse_reading(reading, 403, gguf_why(place));
 }
 
 /* Ollama's description of a model contains the path of its store. */
@@ -382,14 +385,14 @@ on_shown(void *context, const struct ask_answer *answer)
 	json_decref(shown);
 	reading->ask = NULL;
 	if (error != 0)
-		refuse(reading, answer->error != 0 ? 503 : 404,
+		refuse_reading(reading, answer->error != 0 ? 503 : 404,
 		    "its Ollama does not say where it is");
 	else
 		open_file(reading);
 }
 
 static bool
-take_number(const char *query, const char *name, int64_t *number)
+parse_number(const char *query, const char *name, int64_t *number)
 {
 	char text[24], *end;
 	int error = http_query(query, name, text, sizeof(text));
@@ -402,16 +405,16 @@ take_number(const char *query, const char *name, int64_t *number)
 }
 
 static bool
-take_query(struct store_reading *reading, const char *query)
+parse_query(struct store_reading *reading, const char *query)
 {
 	return http_query(query, "model", reading->model,
 	    sizeof(reading->model)) == 0 &&
-	    take_number(query, "from", &reading->at) &&
-	    take_number(query, "to", &reading->end);
+	    parse_number(query, "from", &reading->at) &&
+	    parse_number(query, "to", &reading->end);
 }
 
 static bool
-is_of_file(const struct store_reading *reading)
+serves_gguf(const struct store_reading *reading)
 {
 	const struct ask_target target = own_backend(reading);
 
@@ -420,21 +423,21 @@ is_of_file(const struct store_reading *reading)
 }
 
 static void
-ask_where(struct store_reading *reading)
+query_location(struct store_reading *reading)
 {
 	json_t *body;
 	char *text;
 
-	if (is_of_file(reading)) {
-		ask_backend(reading, "/props", NULL, on_told);
+	if (serves_gguf(reading)) {
+		query_backend(reading, "/props", NULL, on_gguf_location);
 		return;
 	}
 	body = json_pack("{s:s}", "model", reading->model);
 	text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
 	if (text == NULL)
-		refuse(reading, 503, "no memory");
+		refuse_reading(reading, 503, "no memory");
 	else
-		ask_backend(reading, "/api/show", text, on_shown);
+		query_backend(reading, "/api/show", text, on_shown);
 	json_decref(body);
 	free(text);
 }
@@ -444,7 +447,7 @@ ask_where(struct store_reading *reading)
  * blobs.
  */
 static bool
-has_place(const struct store_reading *reading)
+acquire_slot(const struct store_reading *reading)
 {
 	const struct client *client = request_of(reading->exchange)->client;
 	char full[8] = "";
@@ -509,12 +512,13 @@ answer_store(struct exchange *exchange)
 	exchange->gone = on_gone;
 	snprintf(reading->digest, sizeof(reading->digest), "%.*s",
 	    (int)length, digest);
-	if (!take_query(reading, exchange->query))
-		refuse(reading, 400, "no model, or no sound range");
-	else if (!has_place(reading))
-		refuse(reading, PLACES_FULL, "it gives the model to others");
+	if (!parse_query(reading, exchange->query))
+		refuse_reading(reading, 400, "no model, or no sound range");
+	else if (!acquire_slot(reading))
+		refuse_reading(reading, PLACES_FULL,
+		    "it gives the model to others");
 	else if (!begin_spool(reading))
-		ask_where(reading);
+		query_location(reading);
 }
 
 static void

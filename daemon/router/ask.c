@@ -48,7 +48,7 @@ ask_stop(struct ask *ask)
 }
 
 static void
-end(struct ask *ask, int error)
+finish_subrequest(struct ask *ask, int error)
 {
 	const struct ask_answer answer = {
 		.error = error,
@@ -76,7 +76,7 @@ on_head(void *context, const struct reader_head *head)
 }
 
 static int
-keep(struct ask *ask, const char *bytes, size_t length)
+append_body(struct ask *ask, const char *bytes, size_t length)
 {
 	size_t room = ask->room == 0 ? 4096 : ask->room;
 	char *grown;
@@ -109,9 +109,9 @@ on_part(void *context, const char *bytes, size_t length)
 		ask->events.part(ask->events.context, bytes, length);
 		return;
 	}
-	error = keep(ask, bytes, length);
+	error = append_body(ask, bytes, length);
 	if (error != 0)
-		end(ask, error);
+		finish_subrequest(ask, error);
 }
 
 static void
@@ -120,7 +120,7 @@ on_done(void *context)
 	struct ask *ask = context;
 
 	ask->outgoing = NULL;
-	end(ask, 0);
+	finish_subrequest(ask, 0);
 }
 
 static void
@@ -130,7 +130,7 @@ on_failed(void *context, bool unreached, const char *why)
 
 	(void)why;
 	ask->outgoing = NULL;
-	end(ask, unreached ? -ECONNREFUSED : -EPIPE);
+	finish_subrequest(ask, unreached ? -ECONNREFUSED : -EPIPE);
 }
 
 static const struct upstream_events upstream_events = {
@@ -140,15 +140,15 @@ static const struct upstream_events upstream_events = {
 };
 
 static void
-on_patience(uv_timer_t *timer)
+on_timeout(uv_timer_t *timer)
 {
 	struct ask *ask = (struct ask *)timer;
 
-	end(ask, ask->error != 0 ? ask->error : -ETIMEDOUT);
+	finish_subrequest(ask, ask->error != 0 ? ask->error : -ETIMEDOUT);
 }
 
 static int
-begin(struct ask *ask, const struct ask_question *question)
+send_subrequest(struct ask *ask, const struct ask_question *question)
 {
 	const struct ask_target *target = &question->target;
 	struct worker *worker = ask->worker;
@@ -208,8 +208,8 @@ ask_start(struct worker *worker, const struct ask_question *question,
 	ask->worker = worker;
 	ask->events = *events;
 	uv_timer_init(&worker->loop, &ask->timer);
-	ask->error = begin(ask, question);
-	uv_timer_start(&ask->timer, on_patience, ask->error != 0 ? 0 :
+	ask->error = send_subrequest(ask, question);
+	uv_timer_start(&ask->timer, on_timeout, ask->error != 0 ? 0 :
 	    patience_ms, 0);
 	return ask;
 }

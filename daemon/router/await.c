@@ -38,7 +38,7 @@ await_stop(struct await *await)
 }
 
 static bool
-is_so(const struct await *await, const struct catalog *catalog,
+targets_match(const struct await *await, const struct catalog *catalog,
     const bool *owners)
 {
 	const struct ask_target *target;
@@ -71,7 +71,7 @@ forget_lingering(const struct await *await, const struct catalog *catalog,
 }
 
 static bool
-is_known(const struct await *await)
+is_change_visible(const struct await *await)
 {
 	const struct router *router = await->worker->router;
 	struct catalog catalog = { 0 };
@@ -83,7 +83,7 @@ is_known(const struct await *await)
 	if (owners != NULL) {
 		catalog_owners(&catalog, await->model, SCHEDULE_ANY, owners);
 		forget_lingering(await, &catalog, owners);
-		known = is_so(await, &catalog, owners);
+		known = targets_match(await, &catalog, owners);
 	}
 	free(owners);
 	catalog_free(&catalog);
@@ -95,7 +95,7 @@ on_timer(uv_timer_t *timer)
 {
 	struct await *await = (struct await *)timer;
 
-	if (--await->looks > 0 && !is_known(await))
+	if (--await->looks > 0 && !is_change_visible(await))
 		return;
 	await_stop(await);
 	await->done(await->context);

@@ -55,7 +55,7 @@ read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 
 /* Read the file without holding the mutex, since that can block. */
 static void
-take(struct backend_keys *keys, struct backend_key *key)
+reload_key(struct backend_keys *keys, struct backend_key *key)
 {
 	char text[KEY_FILE_BYTES];
 
@@ -73,7 +73,7 @@ backend_keys_look(struct backend_keys *keys)
 
 	for (i = 0; i < atomic_load(&keys->count); i++)
 		if (has_changed(&keys->keys[i]))
-			take(keys, &keys->keys[i]);
+			reload_key(keys, &keys->keys[i]);
 }
 
 static void
@@ -90,7 +90,7 @@ free_keys(struct backend_key *keys, size_t count)
 
 /* Add a key unless path is empty.  Returns 0 or -ENOMEM. */
 static int
-add(struct backend_key *keys, size_t *count, const char *backend,
+add_key(struct backend_key *keys, size_t *count, const char *backend,
     const char *path)
 {
 	struct backend_key *key = &keys[*count];
@@ -109,7 +109,7 @@ add(struct backend_key *keys, size_t *count, const char *backend,
 
 /* Load the keys of backends and remote clusters.  Returns 0 or -ENOMEM. */
 static int
-make(const struct config *config, struct backend_key **made, size_t *count)
+load_keys(const struct config *config, struct backend_key **made, size_t *count)
 {
 	char name[SCHEDULE_NAME_BYTES];
 	int error = 0;
@@ -121,12 +121,12 @@ make(const struct config *config, struct backend_key **made, size_t *count)
 	if (*made == NULL)
 		return -ENOMEM;
 	for (i = 0; error == 0 && i < config->backend_count; i++)
-		error = add(*made, count, config->backends[i].name,
+		error = add_key(*made, count, config->backends[i].name,
 		    config->backends[i].key_file);
 	for (i = 0; error == 0 && i < config->peer_count; i++) {
 		snprintf(name, sizeof(name), "%c%s", CLUSTERS_MARK,
 		    config->peers[i].name);
-		error = add(*made, count, name, config->peers[i].key_file);
+		error = add_key(*made, count, name, config->peers[i].key_file);
 	}
 	if (error != 0)
 		free_keys(*made, *count);
@@ -138,7 +138,7 @@ backend_keys_change(struct backend_keys *keys, const struct config *config)
 {
 	struct backend_key *made, *former;
 	size_t count, former_count;
-	int error = make(config, &made, &count);
+	int error = load_keys(config, &made, &count);
 
 	if (error != 0)
 		return error;

@@ -20,7 +20,7 @@ bandwidth_init(struct bandwidth *bandwidth)
 
 /* Measure the rate of other traffic over the last half second or more. */
 static void
-measure(struct bandwidth *bandwidth, uint64_t sent, int64_t now_us)
+measure_traffic(struct bandwidth *bandwidth, uint64_t sent, int64_t now_us)
 {
 	int64_t span_us = now_us - bandwidth->measured_us;
 	uint64_t all = sent - bandwidth->all_before,
@@ -36,7 +36,7 @@ measure(struct bandwidth *bandwidth, uint64_t sent, int64_t now_us)
 }
 
 static uint64_t
-rate_of(const struct bandwidth *bandwidth,
+allowed_rate(const struct bandwidth *bandwidth,
     const struct bandwidth_limits *limits)
 {
 	uint64_t least = limits->all / LEAST_PART + 1, rate = limits->all;
@@ -57,9 +57,9 @@ bandwidth_take(struct bandwidth *bandwidth,
 	uint64_t rate;
 
 	uv_mutex_lock(&bandwidth->mutex);
-	measure(bandwidth, sent, now_us);
+	measure_traffic(bandwidth, sent, now_us);
 	bandwidth->given += bytes;
-	rate = rate_of(bandwidth, limits);
+	rate = allowed_rate(bandwidth, limits);
 	if (rate > 0) {
 		if (bandwidth->free_us < now_us)
 			bandwidth->free_us = now_us;

@@ -94,7 +94,7 @@ batch_free(struct batch *batch)
 }
 
 static void
-fail(struct batch_part *part, int status, const char *why)
+fail_part(struct batch_part *part, int status, const char *why)
 {
 	struct batch *batch = part->batch;
 
@@ -117,7 +117,7 @@ batch_part_add(struct batch_part *part, const char *bytes, size_t length)
 	batch->held_bytes += length;
 	if (atomic_fetch_add(&router->held_bytes, length) + length >
 	    ROUTER_HELD_BYTES)
-		fail(part, 503, "there is no room for the answer");
+		fail_part(part, 503, "there is no room for the answer");
 	else
 		text_add(&part->answer, bytes, length);
 	return 0;
@@ -144,23 +144,23 @@ part_of(const struct json_text *text)
 
 /* The first part's response is kept as the template for the merged one. */
 static void
-take_answer(struct batch_part *part)
+extract_vectors(struct batch_part *part)
 {
 	struct batch *batch = part->batch;
 	int error = part->answer.failed ? -ENOMEM : split_take(&part->vectors,
 	    &batch->sums, part_of(&part->answer), &part->share);
 
 	if (error == -ENOMEM)
-		fail(part, 503, "no memory");
+		fail_part(part, 503, "no memory");
 	else if (error != 0)
-		fail(part, 502, "a backend has not given a vector for each "
-		    "input");
+		fail_part(part, 502,
+		    "a backend has not given a vector for each input");
 	if (part != batch->parts)
 		text_free(&part->answer);
 }
 
 static void
-add_place(struct batch *batch, const struct ticket *ticket)
+record_backend(struct batch *batch, const struct ticket *ticket)
 {
 	char place[2 * SCHEDULE_NAME_BYTES + 2];
 	size_t length = strlen(batch->places);
@@ -174,7 +174,7 @@ add_place(struct batch *batch, const struct ticket *ticket)
 
 /* Log the parent with the details of the first part, or of the failed one. */
 static void
-tell_whole(struct batch_part *part)
+copy_to_parent(struct batch_part *part)
 {
 	struct request *whole = part->batch->request;
 	const struct ticket *ticket = &part->request->exchange.ticket;
@@ -202,14 +202,15 @@ batch_part_end(struct batch_part *part)
 			whole->ticket.attempts =
 			    request->exchange.ticket.attempts;
 		if (part->status >= 400)
-			fail(part, part->status, NULL);
+			fail_part(part, part->status, NULL);
 		else if (request->state != DROVER_REQUEST_STATE_DONE)
-			fail(part, 502, "the answer of a backend broke off");
+			fail_part(part, 502,
+			    "the answer of a backend broke off");
 		else
-			take_answer(part);
+			extract_vectors(part);
 		if (part == batch->parts || part == batch->failed)
-			tell_whole(part);
-		add_place(batch, &request->exchange.ticket);
+			copy_to_parent(part);
+		record_backend(batch, &request->exchange.ticket);
 		batch->sound = batch->sound && request->sound;
 		uv_timer_start(&batch->timer, on_timer, 0, 0);
 	}
@@ -258,7 +259,7 @@ begin_part(struct batch *batch)
 	    0, 0);
 	if (request == NULL) {
 		text_free(&body);
-		fail(part, 503, "no memory");
+		fail_part(part, 503, "no memory");
 		return;
 	}
 	copy_head(request, batch->request, batch->begun);
@@ -276,7 +277,7 @@ begin_part(struct batch *batch)
 
 /* Takes ownership of text.  Ends the request and frees the batch. */
 static void
-answer(struct batch *batch, int status, const char *type,
+send_response(struct batch *batch, int status, const char *type,
     struct json_text *text)
 {
 	struct request *request = batch->request;
@@ -315,11 +316,11 @@ answer_failure(struct batch *batch)
 	if (batch->why != NULL)
 		exchange_refuse(exchange, part->status, batch->why);
 	else
-		answer(batch, part->status, part->type, &part->answer);
+		send_response(batch, part->status, part->type, &part->answer);
 }
 
 static void
-join(struct batch *batch, struct json_text *to)
+merge_parts(struct batch *batch, struct json_text *to)
 {
 	struct json_text frame = { 0 }, *vectors;
 	size_t i, place;
@@ -343,14 +344,14 @@ join(struct batch *batch, struct json_text *to)
 }
 
 static void
-answer_whole(struct batch *batch)
+send_merged(struct batch *batch)
 {
 	struct exchange *exchange = &batch->request->exchange;
 	struct ticket *ticket = &exchange->ticket;
 	char first[2 * SCHEDULE_NAME_BYTES];
 	struct json_text text = { 0 };
 
-	join(batch, &text);
+	merge_parts(batch, &text);
 	if (text.failed) {
 		text_free(&text);
 		exchange_refuse(exchange, 503, "no memory");
@@ -362,7 +363,7 @@ answer_whole(struct batch *batch)
 	snprintf(ticket->why, sizeof(ticket->why), "%u parts, by%s",
 	    (unsigned int)batch->count, batch->places);
 	batch->request->sound = batch->sound;
-	answer(batch, 200, batch->parts[0].type, &text);
+	send_response(batch, 200, batch->parts[0].type, &text);
 }
 
 /* Runs from a timer, because a part can end deep inside other calls. */
@@ -377,7 +378,7 @@ on_timer(uv_timer_t *timer)
 	if (batch->failed != NULL)
 		answer_failure(batch);
 	else if (batch->running == 0)
-		answer_whole(batch);
+		send_merged(batch);
 }
 
 /*
@@ -397,7 +398,8 @@ count_backends(struct exchange *exchange, unsigned int *kinds)
 }
 
 static struct batch *
-make(struct json_part inputs, size_t count, size_t each, size_t backends)
+create_batch(struct json_part inputs, size_t count, size_t each,
+    size_t backends)
 {
 	size_t i, running = backends < RUNNING_MAX ? backends : RUNNING_MAX;
 	size_t parts = (count + each - 1) / each;
@@ -444,7 +446,7 @@ batch_begin(struct request *request)
 	    count_backends(exchange, &kinds) : 0;
 	if (backends < 2)
 		return false;
-	request->batch = make(inputs, count, each, backends);
+	request->batch = create_batch(inputs, count, each, backends);
 	if (request->batch == NULL)
 		return false;
 	request->batch->request = request;

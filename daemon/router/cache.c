@@ -58,7 +58,7 @@ cache_free(struct cache *cache)
 
 /* Return the link that points, or would point, to the entry with this key. */
 static struct cache_entry **
-link_of(const struct cache *cache, const unsigned char *key)
+find_link(const struct cache *cache, const unsigned char *key)
 {
 	struct cache_entry **link;
 	size_t hash;
@@ -71,7 +71,7 @@ link_of(const struct cache *cache, const unsigned char *key)
 }
 
 static void
-unlist(struct cache *cache, const struct cache_entry *entry)
+lru_remove(struct cache *cache, const struct cache_entry *entry)
 {
 	if (entry == cache->newest)
 		cache->newest = entry->older;
@@ -84,7 +84,7 @@ unlist(struct cache *cache, const struct cache_entry *entry)
 }
 
 static void
-list_first(struct cache *cache, struct cache_entry *entry)
+lru_push(struct cache *cache, struct cache_entry *entry)
 {
 	entry->newer = NULL;
 	entry->older = cache->newest;
@@ -96,7 +96,7 @@ list_first(struct cache *cache, struct cache_entry *entry)
 }
 
 static void
-release(struct cache *cache, struct cache_entry *entry)
+release_entry(struct cache *cache, struct cache_entry *entry)
 {
 	if (--entry->users > 0)
 		return;
@@ -106,24 +106,24 @@ release(struct cache *cache, struct cache_entry *entry)
 }
 
 static void
-evict(struct cache *cache, struct cache_entry *entry)
+evict_entry(struct cache *cache, struct cache_entry *entry)
 {
-	*link_of(cache, entry->key) = entry->next;
-	unlist(cache, entry);
+	*find_link(cache, entry->key) = entry->next;
+	lru_remove(cache, entry);
 	cache->counts.answers--;
-	release(cache, entry);
+	release_entry(cache, entry);
 }
 
 /*
  * Reserve memory by evicting entries.  Fails if entries in use hold too much.
  */
 static bool
-reserve(struct cache *cache, size_t bytes)
+reserve_bytes(struct cache *cache, size_t bytes)
 {
 	struct cache_counts *counts = &cache->counts;
 
 	while (counts->bytes + bytes > counts->size && cache->oldest != NULL)
-		evict(cache, cache->oldest);
+		evict_entry(cache, cache->oldest);
 	if (counts->bytes + bytes > counts->size)
 		return false;
 	counts->bytes += bytes;
@@ -136,7 +136,7 @@ cache_change(struct cache *cache, size_t size, int64_t time_ms)
 	uv_mutex_lock(&cache->mutex);
 	cache->counts.size = size;
 	cache->time_ms = time_ms;
-	(void)reserve(cache, 0);
+	(void)reserve_bytes(cache, 0);
 	uv_mutex_unlock(&cache->mutex);
 }
 
@@ -148,7 +148,7 @@ cache_sweep(struct cache *cache, int64_t now_ms)
 	uv_mutex_lock(&cache->mutex);
 	for (i = 0; i < SWEPT_MAX && cache->oldest != NULL &&
 	    now_ms - cache->oldest->kept_ms >= cache->time_ms; i++)
-		evict(cache, cache->oldest);
+		evict_entry(cache, cache->oldest);
 	uv_mutex_unlock(&cache->mutex);
 }
 
@@ -161,13 +161,13 @@ cache_find(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES],
 	uv_mutex_lock(&cache->mutex);
 	if (age_ms > cache->time_ms)
 		age_ms = cache->time_ms;
-	entry = *link_of(cache, key);
+	entry = *find_link(cache, key);
 	if (entry != NULL && now_ms - entry->kept_ms >= age_ms)
 		entry = NULL;
 	if (entry != NULL) {
 		entry->users++;
-		unlist(cache, entry);
-		list_first(cache, entry);
+		lru_remove(cache, entry);
+		lru_push(cache, entry);
 	}
 	uv_mutex_unlock(&cache->mutex);
 	return entry;
@@ -182,7 +182,7 @@ cache_begin(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES])
 	if (entry == NULL)
 		return NULL;
 	uv_mutex_lock(&cache->mutex);
-	fits = reserve(cache, ENTRY_BYTES);
+	fits = reserve_bytes(cache, ENTRY_BYTES);
 	uv_mutex_unlock(&cache->mutex);
 	if (!fits) {
 		free(entry);
@@ -194,7 +194,7 @@ cache_begin(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES])
 }
 
 static bool
-grow(struct cache *cache, struct cache_entry *entry, size_t needed)
+grow_entry(struct cache *cache, struct cache_entry *entry, size_t needed)
 {
 	size_t room = needed > 2 * entry->room ? needed : 2 * entry->room, most;
 	char *body;
@@ -204,7 +204,7 @@ grow(struct cache *cache, struct cache_entry *entry, size_t needed)
 	most = cache->counts.size / CACHE_LARGEST_PART;
 	if (room > most)
 		room = most;
-	fits = needed <= room && reserve(cache, room - entry->room);
+	fits = needed <= room && reserve_bytes(cache, room - entry->room);
 	uv_mutex_unlock(&cache->mutex);
 	if (!fits)
 		return false;
@@ -222,7 +222,7 @@ cache_add(struct cache *cache, struct cache_entry *entry, const char *bytes,
 	if (length == 0)
 		return true;
 	if (entry->length + length > entry->room &&
-	    !grow(cache, entry, entry->length + length))
+	    !grow_entry(cache, entry, entry->length + length))
 		return false;
 	memcpy(entry->body + entry->length, bytes, length);
 	entry->length += length;
@@ -243,7 +243,7 @@ double_buckets(struct cache *cache)
 	cache->bucket_count *= 2;
 	for (entry = cache->newest; entry != NULL; entry = entry->older) {
 		entry->next = NULL;
-		*link_of(cache, entry->key) = entry;
+		*find_link(cache, entry->key) = entry;
 	}
 }
 
@@ -260,18 +260,18 @@ cache_keep(struct cache *cache, struct cache_entry *entry, int64_t now_ms)
 		cache->counts.bytes -= entry->room - entry->length;
 		entry->room = entry->length;
 	}
-	former = *link_of(cache, entry->key);
+	former = *find_link(cache, entry->key);
 	if (former != NULL)
-		evict(cache, former);
+		evict_entry(cache, former);
 	if (cache->counts.answers >= cache->bucket_count)
 		double_buckets(cache);
 	entry->kept_ms = now_ms;
 	entry->users++;
-	*link_of(cache, entry->key) = entry;
-	list_first(cache, entry);
+	*find_link(cache, entry->key) = entry;
+	lru_push(cache, entry);
 	cache->counts.answers++;
 	/* The limit may have been lowered since the entry was started. */
-	(void)reserve(cache, 0);
+	(void)reserve_bytes(cache, 0);
 	uv_mutex_unlock(&cache->mutex);
 }
 
@@ -279,7 +279,7 @@ void
 cache_release(struct cache *cache, struct cache_entry *entry)
 {
 	uv_mutex_lock(&cache->mutex);
-	release(cache, entry);
+	release_entry(cache, entry);
 	uv_mutex_unlock(&cache->mutex);
 }
 

@@ -18,7 +18,7 @@
 #define PIECE_BYTES	((size_t)64 << 10)
 
 static bool
-is_on(const struct config *config)
+is_enabled(const struct config *config)
 {
 	size_t i;
 
@@ -32,7 +32,7 @@ void
 cached_configure(struct router *router)
 {
 	const struct config *config = atomic_load(&router->config);
-	const bool on = is_on(config);
+	const bool on = is_enabled(config);
 
 	cache_change(router->cache, on ? config->router.cache_size_bytes : 0,
 	    (int64_t)config->router.cache_time_ms);
@@ -60,7 +60,7 @@ cached_take_models(struct router *router, const struct core_image *image)
 	struct edition *copies;
 	size_t i, count = 0;
 
-	if (!is_on(atomic_load(&router->config)))
+	if (!is_enabled(atomic_load(&router->config)))
 		return;
 	/* If allocation fails, no model is known and every lookup misses. */
 	copies = calloc(image->models.count + 1, sizeof(*copies));
@@ -78,7 +78,7 @@ cache_of(const struct request *request)
 }
 
 static struct cache_control
-control_of(const struct exchange *exchange)
+parse_cache_control(const struct exchange *exchange)
 {
 	struct cache_control control = CACHE_CONTROL_NONE;
 	size_t i;
@@ -221,7 +221,7 @@ cached_answer(struct request *request, const struct request_fields *fields)
 	if (entry == NULL || !entry->cache || request->cache != CACHE_OFF ||
 	    request->part != NULL)
 		return false;
-	control = control_of(&request->exchange);
+	control = parse_cache_control(&request->exchange);
 	if (control.no_store || !is_repeatable(request, fields) ||
 	    !make_key(request, entry, key)) {
 		set_result(request, CACHE_BYPASS);
@@ -241,7 +241,7 @@ cached_answer(struct request *request, const struct request_fields *fields)
 }
 
 static void
-let_go(struct request *request)
+release_entry(struct request *request)
 {
 	cache_release(cache_of(request), request->cached);
 	request->cached = NULL;
@@ -253,7 +253,7 @@ cached_begin(struct request *request, const struct httpd_answer *answer)
 	if (request->cache != CACHE_MISS)
 		return;
 	if (answer->status != 200) {
-		let_go(request);
+		release_entry(request);
 		return;
 	}
 	request_answer_type(answer, request->cached->type, CACHE_TYPE_BYTES);
@@ -265,12 +265,12 @@ cached_add(struct request *request, const char *bytes, size_t length)
 {
 	if (request->cache == CACHE_MISS &&
 	    !cache_add(cache_of(request), request->cached, bytes, length))
-		let_go(request);
+		release_entry(request);
 }
 
 /* The end of a stream was already checked as it was relayed. */
 static bool
-is_whole(const struct cache_entry *entry)
+is_complete(const struct cache_entry *entry)
 {
 	return strstr(entry->type, "ndjson") != NULL ||
 	    strstr(entry->type, "event-stream") != NULL ||
@@ -282,8 +282,8 @@ void
 cached_end(struct request *request)
 {
 	if (request->cache == CACHE_MISS && request->sound &&
-	    is_whole(request->cached))
+	    is_complete(request->cached))
 		cache_keep(cache_of(request), request->cached,
 		    dispatch_now_ms());
-	let_go(request);
+	release_entry(request);
 }

@@ -61,7 +61,7 @@ struct credential {
 };
 
 static void
-let_go(struct terms *terms)
+release_terms(struct terms *terms)
 {
 	if (terms == NULL || atomic_fetch_sub(&terms->holders, 1) > 1)
 		return;
@@ -71,7 +71,8 @@ let_go(struct terms *terms)
 
 /* Also sets *here if the address belongs to this machine. */
 static struct terms *
-hold(struct callers *callers, const struct sockaddr *address, bool *here)
+acquire_terms(struct callers *callers, const struct sockaddr *address,
+    bool *here)
 {
 	struct terms *terms;
 
@@ -112,7 +113,7 @@ load_tokens(struct callers *callers, struct terms *terms, char why[256])
 }
 
 static void
-put_in_force(struct callers *callers, struct terms *terms)
+install_terms(struct callers *callers, struct terms *terms)
 {
 	struct terms *former;
 
@@ -120,7 +121,7 @@ put_in_force(struct callers *callers, struct terms *terms)
 	former = callers->terms;
 	callers->terms = terms;
 	uv_mutex_unlock(&callers->mutex);
-	let_go(former);
+	release_terms(former);
 }
 
 /* If the key set file is invalid, all tokens are rejected. */
@@ -143,7 +144,7 @@ callers_change(struct callers *callers, const struct config *config,
 	snprintf(callers->path, sizeof(callers->path), "%s",
 	    config->router.jwks);
 	error = load_tokens(callers, terms, why);
-	put_in_force(callers, terms);
+	install_terms(callers, terms);
 	return error;
 }
 
@@ -162,7 +163,7 @@ has_changed(const struct callers *callers)
 
 /* Local addresses change as interfaces come and go. */
 static void
-look_around(struct callers *callers)
+refresh_addresses(struct callers *callers)
 {
 	struct origin_addresses here;
 
@@ -181,7 +182,7 @@ callers_look(struct callers *callers, char why[256])
 
 	/* An empty list means that the last query failed. */
 	if (origin_has_news(callers->watch) || callers->here.count == 0)
-		look_around(callers);
+		refresh_addresses(callers);
 	if (!has_changed(callers))
 		return 0;
 	terms = new_terms();
@@ -192,9 +193,9 @@ callers_look(struct callers *callers, char why[256])
 	memcpy(terms->audience, former->audience, sizeof(terms->audience));
 	error = load_tokens(callers, terms, why);
 	if (error == 0)
-		put_in_force(callers, terms);
+		install_terms(callers, terms);
 	else
-		let_go(terms);
+		release_terms(terms);
 	return error;
 }
 
@@ -215,7 +216,7 @@ callers_make(struct callers **made, const struct config *config,
 		callers_free(callers);
 		return -ENOMEM;
 	}
-	look_around(callers);
+	refresh_addresses(callers);
 	*made = callers;
 	return 0;
 }
@@ -226,7 +227,7 @@ callers_free(struct callers *callers)
 	if (callers == NULL)
 		return;
 	grants_free(&callers->grants);
-	let_go(callers->terms);
+	release_terms(callers->terms);
 	free(callers->rows);
 	if (callers->watch != -1)
 		close(callers->watch);
@@ -267,7 +268,7 @@ callers_take(struct callers *callers, const struct drover_key_row *rows,
 
 /* Read the credential from "Authorization: Bearer" or X-Api-Key. */
 static struct credential
-credential_of(const struct exchange *exchange)
+find_credential(const struct exchange *exchange)
 {
 	static const char scheme[] = "Bearer ";
 	const char *text = exchange_header(exchange, "authorization");
@@ -317,7 +318,7 @@ refuse(char why[128], int status, const char *text)
 
 /* The mutex must be held. */
 static int
-admit(struct callers *callers, struct exchange *exchange,
+admit_grant(struct callers *callers, struct exchange *exchange,
     struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
 {
 	struct caller *caller = &exchange->caller;
@@ -355,7 +356,7 @@ admit_key(struct callers *callers, struct exchange *exchange,
 	else if (grant != NULL) {
 		snprintf(exchange->caller.name, CALLER_NAME_BYTES, "%s",
 		    grant->row.name);
-		refusal->status = admit(callers, exchange, grant, now_ms,
+		refusal->status = admit_grant(callers, exchange, grant, now_ms,
 		    refusal);
 	}
 	uv_mutex_unlock(&callers->mutex);
@@ -383,7 +384,7 @@ admit_subject(struct callers *callers, struct exchange *exchange,
 		*refusal = (struct grant_refusal){ 401,
 			"the subject of the token is a key with a secret", 0 };
 	else if (grant != NULL)
-		refusal->status = admit(callers, exchange, grant, now_ms,
+		refusal->status = admit_grant(callers, exchange, grant, now_ms,
 		    refusal);
 	uv_mutex_unlock(&callers->mutex);
 	return refusal->status;
@@ -452,7 +453,7 @@ int
 callers_admit(struct callers *callers, struct exchange *exchange,
     int64_t now_ms, char why[128], unsigned int *retry_after_s)
 {
-	const struct credential credential = credential_of(exchange);
+	const struct credential credential = find_credential(exchange);
 	struct caller *caller = &exchange->caller;
 	struct grant_refusal refusal = { 0, "", 0 };
 	struct terms *terms;
@@ -465,7 +466,7 @@ callers_admit(struct callers *callers, struct exchange *exchange,
 	caller->key = NULL;
 	caller->manages = caller->local = false;
 	origin_text(caller->address, caller->name, sizeof(caller->name));
-	terms = hold(callers, caller->address, &here);
+	terms = acquire_terms(callers, caller->address, &here);
 	if (credential.length > sizeof(CALLER_KEY_PREFIX) - 1 &&
 	    memcmp(credential.text, CALLER_KEY_PREFIX,
 	    sizeof(CALLER_KEY_PREFIX) - 1) == 0)
@@ -477,7 +478,7 @@ callers_admit(struct callers *callers, struct exchange *exchange,
 	else
 		refusal = admit_unknown(terms, exchange, here,
 		    credential.length > 0);
-	let_go(terms);
+	release_terms(terms);
 	*retry_after_s = refusal.retry_after_s;
 	return refusal.status == 0 ? 0 :
 	    refuse(why, refusal.status, refusal.why);

@@ -19,7 +19,7 @@ catalog_free(struct catalog *catalog)
 }
 
 static void *
-copy_of(const void *elements, size_t count, size_t size)
+copy_array(const void *elements, size_t count, size_t size)
 {
 	void *copy = malloc((count + 1) * size);
 
@@ -32,9 +32,9 @@ int
 catalog_copy(struct catalog *catalog, const struct catalog *from)
 {
 	*catalog = *from;
-	catalog->backends = copy_of(from->backends, from->backend_count,
+	catalog->backends = copy_array(from->backends, from->backend_count,
 	    sizeof(from->backends[0]));
-	catalog->models = copy_of(from->models, from->model_count,
+	catalog->models = copy_array(from->models, from->model_count,
 	    sizeof(from->models[0]));
 	catalog->backend_room = from->backend_count;
 	catalog->model_room = from->model_count;
@@ -118,7 +118,7 @@ number_names(struct catalog *catalog, uint32_t *count)
  * be less than keys.  next needs keys + 1 elements.
  */
 static void
-sort_places(const struct catalog *catalog, bool by_name, uint32_t keys,
+sort_indexes(const struct catalog *catalog, bool by_name, uint32_t keys,
     const uint32_t *from, uint32_t *to, uint32_t *next)
 {
 	const struct catalog_model *models = catalog->models;
@@ -136,7 +136,7 @@ sort_places(const struct catalog *catalog, bool by_name, uint32_t keys,
 
 /* Radix sort by name, then by backend, in linear time. */
 static int
-arrange(struct catalog *catalog, uint32_t names)
+sort_models(struct catalog *catalog, uint32_t names)
 {
 	size_t count = catalog->model_count, i;
 	uint32_t backends = (uint32_t)catalog->backend_count;
@@ -153,8 +153,8 @@ arrange(struct catalog *catalog, uint32_t names)
 	}
 	for (i = 0; i < count; i++)
 		places[i] = (uint32_t)i;
-	sort_places(catalog, false, backends, places, places + count, next);
-	sort_places(catalog, true, names, places + count, places, next);
+	sort_indexes(catalog, false, backends, places, places + count, next);
+	sort_indexes(catalog, true, names, places + count, places, next);
 	for (i = 0; i < count; i++)
 		models[i] = catalog->models[places[i]];
 	free(catalog->models);
@@ -171,11 +171,11 @@ catalog_order(struct catalog *catalog)
 	uint32_t names;
 	int error = number_names(catalog, &names);
 
-	return error != 0 ? error : arrange(catalog, names);
+	return error != 0 ? error : sort_models(catalog, names);
 }
 
 static bool
-wanted(const struct catalog *catalog, const struct catalog_model *model,
+is_candidate(const struct catalog *catalog, const struct catalog_model *model,
     unsigned int kinds)
 {
 	const struct catalog_backend *backend =
@@ -240,7 +240,7 @@ cover_end(struct cover *cover)
 }
 
 static void
-put_back(struct cover *cover, uint32_t backend)
+enqueue_backend(struct cover *cover, uint32_t backend)
 {
 	uint32_t *head = &cover->heads[cover->added[backend]];
 
@@ -259,12 +259,12 @@ count_added(struct cover *cover)
 	for (i = 0; i < cover->catalog->model_count; i++, model++)
 		cover->added[model->backend] +=
 		    !cover->covered[model->number] &&
-		    wanted(cover->catalog, model, cover->kinds);
+		    is_candidate(cover->catalog, model, cover->kinds);
 	memset(cover->heads, 0, (cover->catalog->model_count + 1) *
 	    sizeof(*cover->heads));
 	cover->most = 0;
 	for (i = cover->catalog->backend_count; i > 0; i--) {
-		put_back(cover, (uint32_t)i - 1);
+		enqueue_backend(cover, (uint32_t)i - 1);
 		if (cover->added[i - 1] > cover->most)
 			cover->most = cover->added[i - 1];
 	}
@@ -282,7 +282,7 @@ cover_model(struct cover *cover, size_t i)
 		i--;
 	for (; i < cover->catalog->model_count &&
 	    models[i].number == number; i++)
-		cover->added[models[i].backend] -= wanted(cover->catalog,
+		cover->added[models[i].backend] -= is_candidate(cover->catalog,
 		    &models[i], cover->kinds);
 }
 
@@ -291,7 +291,7 @@ cover_model(struct cover *cover, size_t i)
  * correct bucket.  Returns the backend count if none adds any.
  */
 static size_t
-take_best(struct cover *cover)
+pop_best(struct cover *cover)
 {
 	uint32_t backend;
 
@@ -304,7 +304,7 @@ take_best(struct cover *cover)
 		cover->heads[cover->most] = cover->next[backend];
 		if (cover->added[backend] == cover->most)
 			return backend;
-		put_back(cover, backend);
+		enqueue_backend(cover, backend);
 	}
 	return cover->catalog->backend_count;
 }
@@ -314,14 +314,14 @@ static bool
 cover_more(struct cover *cover, bool *chosen)
 {
 	const struct catalog *catalog = cover->catalog;
-	size_t i, best = take_best(cover);
+	size_t i, best = pop_best(cover);
 
 	if (best == catalog->backend_count)
 		return false;
 	chosen[best] = true;
 	for (i = cover->first[best]; i < cover->first[best + 1]; i++)
 		if (!cover->covered[catalog->models[
-		    cover->models[i]].number] && wanted(catalog,
+		    cover->models[i]].number] && is_candidate(catalog,
 		    &catalog->models[cover->models[i]], cover->kinds))
 			cover_model(cover, cover->models[i]);
 	return true;
@@ -375,7 +375,7 @@ catalog_owners(const struct catalog *catalog, const char *model,
 	for (i = 0; i < catalog->model_count; i++) {
 		one = &catalog->models[i];
 		if (chosen[one->backend] ||
-		    !wanted(catalog, one, kinds) ||
+		    !is_candidate(catalog, one, kinds) ||
 		    !model_name_same(one->name, model))
 			continue;
 		chosen[one->backend] = true;
@@ -458,7 +458,7 @@ takes_models(const struct catalog_backend *backend)
 
 /* A transfer can remain listed briefly after the model has arrived. */
 static const struct catalog_backend *
-find_coming(const struct catalog *catalog, const char *model, const bool *has)
+find_pulling(const struct catalog *catalog, const char *model, const bool *has)
 {
 	const struct catalog_model *one;
 	size_t i;
@@ -475,7 +475,7 @@ find_coming(const struct catalog *catalog, const char *model, const bool *has)
 
 /* Prefer backends that lack the model. */
 static const struct catalog_backend *
-find_room(const struct catalog *catalog, const bool *has)
+find_most_space(const struct catalog *catalog, const bool *has)
 {
 	const struct catalog_backend *backend, *best = NULL;
 	bool best_has = true;
@@ -506,9 +506,9 @@ catalog_roomiest(const struct catalog *catalog, const char *model)
 	if (has == NULL)
 		return NULL;
 	catalog_owners(catalog, model, SCHEDULE_OLLAMA, has);
-	best = find_coming(catalog, model, has);
+	best = find_pulling(catalog, model, has);
 	if (best == NULL)
-		best = find_room(catalog, has);
+		best = find_most_space(catalog, has);
 	free(has);
 	return best;
 }

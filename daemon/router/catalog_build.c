@@ -18,7 +18,7 @@ catalog_kind(enum drover_backend_kind kind)
 }
 
 static int
-take_backend(struct catalog *catalog,
+add_backend_row(struct catalog *catalog,
     const struct drover_backend_row *source)
 {
 	struct catalog_backend backend = {
@@ -78,7 +78,7 @@ next_of_node(const struct catalog *catalog, const char *node, size_t *i)
 }
 
 static void
-take_node(struct catalog *catalog, const struct drover_node_row *row)
+apply_node_row(struct catalog *catalog, const struct drover_node_row *row)
 {
 	size_t i = find_first(catalog, row->name, "");
 	struct catalog_backend *backend;
@@ -93,7 +93,7 @@ take_node(struct catalog *catalog, const struct drover_node_row *row)
 }
 
 static void
-take_device(struct catalog *catalog, const struct drover_device_row *row)
+apply_device_row(struct catalog *catalog, const struct drover_device_row *row)
 {
 	struct catalog_backend *backend;
 	size_t i;
@@ -140,7 +140,7 @@ add_model(struct catalog *catalog, struct catalog_model *model,
 }
 
 static int
-take_model(struct catalog *catalog, const struct drover_model_row *row)
+add_model_row(struct catalog *catalog, const struct drover_model_row *row)
 {
 	struct catalog_model model = { .lingers = isnan(row->size) &&
 	    row->state == DROVER_MODEL_STATE_LOADED };
@@ -150,7 +150,7 @@ take_model(struct catalog *catalog, const struct drover_model_row *row)
 }
 
 static int
-take_transfer(struct catalog *catalog, const struct drover_transfer_row *row)
+add_transfer_row(struct catalog *catalog, const struct drover_transfer_row *row)
 {
 	struct catalog_model model = { 0 };
 
@@ -178,18 +178,18 @@ catalog_build(struct catalog *catalog, const struct catalog_rows *rows)
 	int error = 0;
 
 	for (i = 0; error == 0 && i < rows->backend_count; i++)
-		error = take_backend(catalog, &rows->backends[i]);
+		error = add_backend_row(catalog, &rows->backends[i]);
 	if (catalog->backend_count > 0)
 		qsort(catalog->backends, catalog->backend_count,
 		    sizeof(catalog->backends[0]), compare_backends);
 	for (i = 0; i < rows->node_count; i++)
-		take_node(catalog, &rows->nodes[i]);
+		apply_node_row(catalog, &rows->nodes[i]);
 	for (i = 0; i < rows->device_count; i++)
-		take_device(catalog, &rows->devices[i]);
+		apply_device_row(catalog, &rows->devices[i]);
 	for (i = 0; error == 0 && i < rows->model_count; i++)
-		error = take_model(catalog, &rows->models[i]);
+		error = add_model_row(catalog, &rows->models[i]);
 	for (i = 0; error == 0 && i < rows->transfer_count; i++)
-		error = take_transfer(catalog, &rows->transfers[i]);
+		error = add_transfer_row(catalog, &rows->transfers[i]);
 	if (error == 0)
 		error = catalog_order(catalog);
 	if (error != 0)

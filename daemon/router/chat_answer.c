@@ -36,7 +36,7 @@ chat_answer_fail(struct chat_answer *answer, int status, const char *why)
 
 /* Servers send an error as a string or as an object with "message". */
 static void
-take_error(struct chat_answer *answer, const json_t *error)
+parse_error(struct chat_answer *answer, const json_t *error)
 {
 	json_int_t code = json_integer_value(json_object_get(error, "code"));
 	const char *message = json_string_value(json_is_string(error) ?
@@ -63,7 +63,7 @@ is_new_call(const struct chat_answer *answer, json_int_t index,
 
 /* Empty text is skipped.  NUL counts as a character. */
 static void
-tell(struct chat_answer *answer, const json_t *text,
+emit_string(struct chat_answer *answer, const json_t *text,
     void (*event)(void *context, const json_t *text))
 {
 	size_t length = json_string_length(text);
@@ -77,27 +77,27 @@ tell(struct chat_answer *answer, const json_t *text,
  * The text may contain inline reasoning.  last is true at the end of the text.
  */
 static void
-tell_text(struct chat_answer *answer, const json_t *text, bool last)
+emit_text(struct chat_answer *answer, const json_t *text, bool last)
 {
 	struct thought_piece piece;
 	json_t *copy;
 
 	if (answer->thought.phase == THOUGHT_OVER) {
-		tell(answer, text, answer->events->text);
+		emit_string(answer, text, answer->events->text);
 		return;
 	}
 	thought_add(&answer->thought, json_string_value(text),
 	    json_string_length(text));
 	while (thought_next(&answer->thought, last, &piece)) {
 		copy = json_stringn(piece.bytes, piece.length);
-		tell(answer, copy, piece.thinks ? answer->events->thinking :
-		    answer->events->text);
+		emit_string(answer, copy, piece.thinks ?
+		    answer->events->thinking : answer->events->text);
 		json_decref(copy);
 	}
 }
 
 static void
-take_call(struct chat_answer *answer, const json_t *part)
+parse_tool_call(struct chat_answer *answer, const json_t *part)
 {
 	const json_t *function = json_object_get(part, "function");
 	const json_t *arguments = json_object_get(function, "arguments");
@@ -114,11 +114,11 @@ take_call(struct chat_answer *answer, const json_t *part)
 		answer->events->call(answer->context, answer->call_id, name);
 	}
 	if (answer->calls)
-		tell(answer, arguments, answer->events->arguments);
+		emit_string(answer, arguments, answer->events->arguments);
 }
 
 static void
-take_usage(struct chat_answer *answer, const json_t *usage)
+parse_usage(struct chat_answer *answer, const json_t *usage)
 {
 	if (!json_is_object(usage))
 		return;
@@ -142,7 +142,7 @@ thinking_of(const json_t *delta)
 }
 
 static void
-take_event(struct chat_answer *answer, const json_t *event)
+parse_event(struct chat_answer *answer, const json_t *event)
 {
 	const json_t *choice = json_array_get(json_object_get(event,
 	    "choices"), 0), *delta = json_object_get(choice, "delta");
@@ -153,20 +153,20 @@ take_event(struct chat_answer *answer, const json_t *event)
 	size_t i;
 
 	if (error != NULL && !json_is_null(error)) {
-		take_error(answer, error);
+		parse_error(answer, error);
 		return;
 	}
-	tell(answer, thinking_of(delta), answer->events->thinking);
-	tell_text(answer, json_object_get(delta, "content"),
+	emit_string(answer, thinking_of(delta), answer->events->thinking);
+	emit_text(answer, json_object_get(delta, "content"),
 	    reason != NULL || json_array_size(calls) > 0);
 	json_array_foreach(calls, i, call)
-		take_call(answer, call);
+		parse_tool_call(answer, call);
 	if (reason != NULL) {
 		snprintf(answer->reason, sizeof(answer->reason), "%s",
 		    reason);
 		answer->ended = true;
 	}
-	take_usage(answer, json_object_get(event, "usage"));
+	parse_usage(answer, json_object_get(event, "usage"));
 }
 
 /*
@@ -174,7 +174,7 @@ take_event(struct chat_answer *answer, const json_t *event)
  * lines.
  */
 static void
-take_line(struct chat_answer *answer, const char *line, size_t length)
+parse_line(struct chat_answer *answer, const char *line, size_t length)
 {
 	const char *at = memchr(line, '{', length);
 	json_t *event;
@@ -184,9 +184,9 @@ take_line(struct chat_answer *answer, const char *line, size_t length)
 	event = json_loadb(at, length - (size_t)(at - line), JSON_ALLOW_NUL,
 	    NULL);
 	if (length > 6 && memcmp(line, "error:", 6) == 0)
-		take_error(answer, event);
+		parse_error(answer, event);
 	else if (event != NULL)
-		take_event(answer, event);
+		parse_event(answer, event);
 	json_decref(event);
 }
 
@@ -206,7 +206,7 @@ chat_answer_part(struct chat_answer *answer, const char *bytes,
 		return false;
 	while (answer->status == 200 && (end = memchr(held->bytes + at, '\n',
 	    held->length - at)) != NULL) {
-		take_line(answer, held->bytes + used,
+		parse_line(answer, held->bytes + used,
 		    (size_t)(end - held->bytes) - used);
 		at = used = (size_t)(end - held->bytes) + 1;
 	}
@@ -223,7 +223,7 @@ chat_answer_end(struct chat_answer *answer)
 	if (answer->error[0] != '\0')
 		return;
 	if (answer->status == 200 && held->length > 0)
-		take_line(answer, held->bytes, held->length);
+		parse_line(answer, held->bytes, held->length);
 	else if (answer->status != 200)
 		llama_parse_error(held->length > 0 ? held->bytes : "",
 		    held->length, answer->error, sizeof(answer->error));

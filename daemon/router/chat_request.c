@@ -74,7 +74,7 @@ chat_add_text(struct chat_content *content, const json_t *text)
 }
 
 static json_t *
-take_text(struct chat_content *content)
+detach_text(struct chat_content *content)
 {
 	json_t *text = content->text.failed ? NULL : json_stringn(
 	    content->text.length == 0 ? "" : content->text.bytes,
@@ -89,7 +89,7 @@ end_text(struct chat_content *content)
 {
 	if (content->text.length > 0)
 		json_array_append_new(content->parts, json_pack("{s:s, s:o}",
-		    "type", "text", "text", take_text(content)));
+		    "type", "text", "text", detach_text(content)));
 }
 
 bool
@@ -115,12 +115,12 @@ chat_free_content(struct chat_content *content)
 
 /* Returns a string, or a list if there are images. */
 static json_t *
-take_content(struct chat_content *content)
+detach_content(struct chat_content *content)
 {
 	json_t *parts = content->parts;
 
 	if (parts == NULL)
-		parts = take_text(content);
+		parts = detach_text(content);
 	else
 		end_text(content);
 	memset(content, 0, sizeof(*content));
@@ -132,7 +132,7 @@ chat_add_message(struct chat_request *request, const char *role,
     struct chat_content *content)
 {
 	json_array_append_new(request->messages, json_pack("{s:s, s:o}",
-	    "role", role, "content", take_content(content)));
+	    "role", role, "content", detach_content(content)));
 }
 
 void
@@ -141,7 +141,7 @@ chat_add_result(struct chat_request *request, json_t *id,
 {
 	json_array_append_new(request->messages, json_pack("{s:s, s:O, s:o}",
 	    "role", "tool", "tool_call_id", id, "content",
-	    take_content(content)));
+	    detach_content(content)));
 }
 
 void
@@ -161,7 +161,7 @@ chat_add_turn(struct chat_request *request, struct chat_turn *turn)
 		message = json_pack("{s:s, s:o}", "role", "assistant",
 		    "tool_calls", turn->calls);
 		json_object_set_new(message, "content",
-		    some && !request->ollama ? take_content(content) :
+		    some && !request->ollama ? detach_content(content) :
 		    json_null());
 		json_array_append_new(request->messages, message);
 		some = some && request->ollama;

@@ -41,7 +41,7 @@ client_cut(struct client *client)
 }
 
 static void
-cut(struct httpd_connection *http)
+abort_connection(struct httpd_connection *http)
 {
 	client_cut((struct client *)http);
 }
@@ -352,8 +352,8 @@ clients_init(struct worker *worker)
 		.refuse = on_refuse,
 		.raw = on_raw,
 		.drained = on_drained,
-		.hurry = cut,
-		.failed = cut,
+		.hurry = abort_connection,
+		.failed = abort_connection,
 		.closed = on_closed,
 	};
 
@@ -380,7 +380,7 @@ clients_init(struct worker *worker)
 }
 
 static int
-start(struct client *client)
+start_connection(struct client *client)
 {
 	struct router *router = client->worker->router;
 	SSL_CTX *context = contexts_take(&router->contexts, client->peer ?
@@ -415,7 +415,8 @@ client_accept(struct listener *listener)
 	    (uv_stream_t *)&listener->handle) != 0 ||
 	    worker->http.counters.connections > worker->router->clients_max ||
 	    uv_tcp_getpeername(&client->http.stream.uv.tcp,
-	    &client->address.any, &length) != 0 || start(client) != 0)
+	    &client->address.any, &length) != 0 ||
+	    start_connection(client) != 0)
 		client_cut(client);
 }
 
@@ -437,7 +438,7 @@ client_cut_all(struct worker *worker)
 		    "the router ended");
 		uv_mutex_unlock(mutex);
 		request->state = DROVER_REQUEST_STATE_FAILED;
-		cut(http);
+		abort_connection(http);
 	}
 }
 
@@ -448,7 +449,7 @@ client_cut_all(struct worker *worker)
  * here.
  */
 static bool
-may_leave(const struct httpd_connection *http, uint64_t now_ms)
+can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
 {
 	return http->phase == HTTPD_IDLE && http->input_bytes == 0 &&
 	    !http->slow && http->due_ms + LEAVE_MS <=
@@ -456,7 +457,7 @@ may_leave(const struct httpd_connection *http, uint64_t now_ms)
 }
 
 static void
-look_at_request(struct request *request)
+poll_request(struct request *request)
 {
 	void (*later)(struct exchange *exchange) = request->later;
 
@@ -468,13 +469,13 @@ look_at_request(struct request *request)
 }
 
 static void
-look_at_parts(const struct batch *batch)
+poll_parts(const struct batch *batch)
 {
 	struct request *part;
 	size_t i = 0;
 
 	while ((part = batch_next(batch, &i)) != NULL)
-		look_at_request(part);
+		poll_request(part);
 }
 
 void
@@ -494,14 +495,14 @@ client_sweep(struct worker *worker, bool leaving)
 		if (checks_peers && request != NULL &&
 		    ((struct client *)http)->peer &&
 		    peer_socket_is_dead(&http->stream.uv.tcp))
-			cut(http);
+			abort_connection(http);
 		else if (request != NULL && request->batch != NULL)
-			look_at_parts(request->batch);
+			poll_parts(request->batch);
 		else if (request != NULL)
-			look_at_request(request);
+			poll_request(request);
 		else if (http->phase == HTTPD_SESSION)
 			http2_look(http, leaving);
-		else if (leaving && may_leave(http, now_ms))
-			cut(http);
+		else if (leaving && can_close_idle(http, now_ms))
+			abort_connection(http);
 	}
 }

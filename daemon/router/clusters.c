@@ -58,7 +58,7 @@ clusters_make(struct clusters **clusters)
 
 /* Returns NULL if not found.  url may be NULL.  The mutex must be held. */
 static struct member *
-find(const struct clusters *clusters, const char *name, const char *url)
+find_cluster(const struct clusters *clusters, const char *name, const char *url)
 {
 	size_t i;
 
@@ -72,7 +72,7 @@ find(const struct clusters *clusters, const char *name, const char *url)
 
 /* http_url_parse() does not know the default port for HTTPS. */
 static int
-parse(struct other_cluster *cluster)
+parse_url(struct other_cluster *cluster)
 {
 	const char *rest = strstr(cluster->url, "://") + 3;
 	const char *port = strrchr(rest, ':');
@@ -85,7 +85,7 @@ parse(struct other_cluster *cluster)
 }
 
 static void
-begin(struct member *member, const struct config_peer_entry *entry)
+init_cluster(struct member *member, const struct config_peer_entry *entry)
 {
 	struct other_cluster *cluster = &member->cluster;
 	char detail[TLS_DETAIL_BYTES];
@@ -95,7 +95,7 @@ begin(struct member *member, const struct config_peer_entry *entry)
 	snprintf(cluster->url, sizeof(cluster->url), "%s", entry->url);
 	cluster->limit = (unsigned int)entry->limit;
 	cluster->since_ns = clock_ns(CLOCK_REALTIME);
-	if (parse(cluster) != 0)
+	if (parse_url(cluster) != 0)
 		log_warnx("the cluster %s: %s is not the address of a router",
 		    entry->name, entry->url);
 	/* A router also serves the management API. */
@@ -112,7 +112,7 @@ begin(struct member *member, const struct config_peer_entry *entry)
 
 /* Carry over the state of a cluster that is still configured. */
 static void
-go_on(struct member *member, struct member *former)
+inherit_state(struct member *member, struct member *former)
 {
 	struct other_cluster *cluster = &member->cluster;
 
@@ -147,13 +147,13 @@ clusters_change(struct clusters *clusters, const struct config *config)
 	if (members == NULL)
 		return -ENOMEM;
 	for (i = 0; i < count; i++)
-		begin(&members[i], &config->peers[i]);
+		init_cluster(&members[i], &config->peers[i]);
 	uv_mutex_lock(&clusters->mutex);
 	for (i = 0; i < count; i++) {
-		former = find(clusters, members[i].cluster.name,
+		former = find_cluster(clusters, members[i].cluster.name,
 		    members[i].cluster.url);
 		if (former != NULL)
-			go_on(&members[i], former);
+			inherit_state(&members[i], former);
 	}
 	former = clusters->members;
 	former_count = clusters->count;
@@ -178,7 +178,7 @@ clusters_changed(struct clusters *clusters)
 }
 
 static void
-copy(const struct clusters *clusters, struct clusters_view *view)
+fill_view(const struct clusters *clusters, struct clusters_view *view)
 {
 	const struct member *member;
 	size_t i;
@@ -205,7 +205,7 @@ clusters_view(struct clusters *clusters, struct clusters_view *view)
 		count += clusters->members[i].cluster.model_count;
 	view->models = calloc(count, sizeof(view->models[0]));
 	if (view->models != NULL)
-		copy(clusters, view);
+		fill_view(clusters, view);
 	uv_mutex_unlock(&clusters->mutex);
 	return view->models == NULL ? -ENOMEM : 0;
 }
@@ -219,7 +219,7 @@ clusters_view_free(struct clusters_view *view)
 
 /* The mutex must be held. */
 static void
-tell(struct clusters *clusters, struct member *member,
+set_state(struct clusters *clusters, struct member *member,
     enum drover_backend_state state, const char *message)
 {
 	struct other_cluster *cluster = &member->cluster;
@@ -252,7 +252,7 @@ has_models(const struct member *member, const struct model_list *list)
 
 /* If allocation fails, the previous list remains. */
 static void
-take_models(struct clusters *clusters, struct member *member,
+store_models(struct clusters *clusters, struct member *member,
     const struct model_list *list)
 {
 	char (*models)[SCHEDULE_MODEL_BYTES];
@@ -273,7 +273,7 @@ take_models(struct clusters *clusters, struct member *member,
 }
 
 static void
-take_answer(struct clusters *clusters, struct member *member,
+handle_response(struct clusters *clusters, struct member *member,
     const struct ask_answer *answer)
 {
 	struct model_list list = { 0 };
@@ -282,21 +282,23 @@ take_answer(struct clusters *clusters, struct member *member,
 	if (answer->error != 0) {
 		bool silent = answer->error == -ETIMEDOUT;
 
-		tell(clusters, member, silent ? DROVER_BACKEND_STATE_SILENT :
+		set_state(clusters,
+		    member, silent ? DROVER_BACKEND_STATE_SILENT :
 		    DROVER_BACKEND_STATE_DOWN, silent ?
 		    "its router does not answer" : "its router is not reached");
 	} else if (answer->status != 200) {
 		snprintf(message, sizeof(message), answer->status == 401 ?
 		    "its router refuses the key (status %d)" :
 		    "its router answers with status %d", answer->status);
-		tell(clusters, member, DROVER_BACKEND_STATE_ERROR, message);
+		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,
+		    message);
 	} else if (ollama_parse_tags(answer->body, answer->body_bytes,
 	    &list) != 0) {
-		tell(clusters, member, DROVER_BACKEND_STATE_ERROR,
+		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,
 		    "its answer is not a list of models");
 	} else {
-		take_models(clusters, member, &list);
-		tell(clusters, member, DROVER_BACKEND_STATE_UP, "");
+		store_models(clusters, member, &list);
+		set_state(clusters, member, DROVER_BACKEND_STATE_UP, "");
 	}
 	model_list_free(&list);
 }
@@ -309,12 +311,12 @@ on_answer(void *context, const struct ask_answer *answer)
 	struct member *member;
 
 	uv_mutex_lock(&clusters->mutex);
-	member = find(clusters, inquiry->name, inquiry->url);
+	member = find_cluster(clusters, inquiry->name, inquiry->url);
 	if (member != NULL) {
 		member->asked = false;
 		/* The routing table does not have the cluster yet. */
 		if (answer->error != -ENOENT)
-			take_answer(clusters, member, answer);
+			handle_response(clusters, member, answer);
 	}
 	uv_mutex_unlock(&clusters->mutex);
 	free(inquiry);
@@ -322,7 +324,7 @@ on_answer(void *context, const struct ask_answer *answer)
 
 /* Return the next cluster that is due, or NULL.  The mutex must be held. */
 static struct inquiry *
-next(struct clusters *clusters, int64_t now_ms)
+next_due(struct clusters *clusters, int64_t now_ms)
 {
 	struct inquiry *inquiry;
 	struct member *member;
@@ -357,7 +359,7 @@ clusters_ask(struct worker *worker)
 
 	for (;;) {
 		uv_mutex_lock(&clusters->mutex);
-		inquiry = next(clusters, clock_ms(CLOCK_MONOTONIC));
+		inquiry = next_due(clusters, clock_ms(CLOCK_MONOTONIC));
 		uv_mutex_unlock(&clusters->mutex);
 		if (inquiry == NULL)
 			return;
@@ -380,7 +382,7 @@ clusters_session(struct clusters *clusters, const char *name)
 	struct tls *tls = NULL;
 
 	uv_mutex_lock(&clusters->mutex);
-	member = find(clusters, name, NULL);
+	member = find_cluster(clusters, name, NULL);
 	if (member != NULL && member->context != NULL)
 		tls = tls_new_client_of(member->context,
 		    member->cluster.address.host);

@@ -8,7 +8,7 @@
  * the server to report.
  */
 static long
-asked(struct json_part options)
+parse_num_ctx(struct json_part options)
 {
 	static const char *const names[] = { "num_ctx" };
 	struct json_part number = { 0 };
@@ -27,7 +27,7 @@ asked(struct json_part options)
 }
 
 static bool
-change(struct json_part options, unsigned int tokens,
+patch_options(struct json_part options, unsigned int tokens,
     char text[CONTEXT_TEXT_BYTES], struct json_patch *patch)
 {
 	static const char *const names[] = { "num_ctx" };
@@ -48,7 +48,7 @@ change(struct json_part options, unsigned int tokens,
 
 /* Return the size to set, or 0 to leave the request unchanged. */
 static unsigned int
-right(const struct context *context, long tokens)
+choose_size(const struct context *context, long tokens)
 {
 	if (context->fixed > 0)
 		return tokens == context->fixed ? 0 : context->fixed;
@@ -68,9 +68,9 @@ context_set(struct context *context, struct json_part body,
 
 	if (json_members(body, names, &options, 1, NULL) != 0)
 		return false;
-	wanted = asked(options);
+	wanted = parse_num_ctx(options);
 	context->says_none = wanted == 0;
-	tokens = right(context, wanted);
+	tokens = choose_size(context, wanted);
 	if (tokens == 0)
 		return false;
 	if (options.at == NULL) {
@@ -80,7 +80,7 @@ context_set(struct context *context, struct json_part body,
 		return true;
 	}
 	if (!json_part_none(options))
-		return change(options, tokens, text, patch);
+		return patch_options(options, tokens, text, patch);
 	/* "options": null */
 	snprintf(text, CONTEXT_TEXT_BYTES, "{\"num_ctx\":%u}", tokens);
 	*patch = (struct json_patch){ options, text };

@@ -31,7 +31,7 @@ mix(uint64_t mark, uint64_t more)
  * times, and its files are replaced one by one.
  */
 static uint64_t
-changed(const char *one, const char *other)
+fingerprint_files(const char *one, const char *other)
 {
 	const char *paths[] = { one, other };
 	struct stat status;
@@ -50,20 +50,22 @@ changed(const char *one, const char *other)
 
 /* Return a combined fingerprint of all client-facing certificates. */
 static uint64_t
-changed_for_clients(const struct config *config)
+fingerprint_certificates(const struct config *config)
 {
-	uint64_t mark = changed(config->router.certificate, config->router.key);
+	uint64_t mark = fingerprint_files(config->router.certificate,
+	    config->router.key);
 	size_t i;
 
 	for (i = 0; i < config->certificate_count; i++)
-		mark = mix(mark, changed(config->certificates[i].certificate,
+		mark = mix(mark,
+		    fingerprint_files(config->certificates[i].certificate,
 		    config->certificates[i].key));
 	return mark;
 }
 
 /* Store the fingerprint, and return true if it has changed. */
 static bool
-is_news(uint64_t *made, uint64_t now)
+update_fingerprint(uint64_t *made, uint64_t now)
 {
 	bool same = *made == now;
 
@@ -72,7 +74,7 @@ is_news(uint64_t *made, uint64_t now)
 }
 
 static void
-put(struct router_contexts *contexts, SSL_CTX *_Atomic *place,
+install_context(struct router_contexts *contexts, SSL_CTX *_Atomic *place,
     SSL_CTX *context)
 {
 	SSL_CTX *former;
@@ -141,7 +143,7 @@ make_for_clients(const struct config *config, char detail[TLS_DETAIL_BYTES])
  * context.
  */
 static void
-look_at_clients(struct router *router)
+reload_client_context(struct router *router)
 {
 	const struct config *config = atomic_load(&router->config);
 	struct router_contexts *contexts = &router->contexts;
@@ -150,21 +152,22 @@ look_at_clients(struct router *router)
 
 	if (config->router.certificate[0] == '\0') {
 		if (contexts->clients != NULL)
-			put(contexts, &contexts->clients, NULL);
+			install_context(contexts, &contexts->clients, NULL);
 		contexts->clients_made = UNSEEN;
 		return;
 	}
-	if (!is_news(&contexts->clients_made, changed_for_clients(config)))
+	if (!update_fingerprint(&contexts->clients_made,
+	    fingerprint_certificates(config)))
 		return;
 	context = make_for_clients(config, detail);
 	if (context != NULL)
-		put(contexts, &contexts->clients, context);
+		install_context(contexts, &contexts->clients, context);
 	else
 		log_warnx("%s", detail);
 }
 
 static void
-look_at_peers(struct router *router)
+reload_peer_context(struct router *router)
 {
 	struct router_contexts *contexts = &router->contexts;
 	char directory[PATH_MAX], node[PATH_MAX], authority[PATH_MAX];
@@ -176,14 +179,14 @@ look_at_peers(struct router *router)
 	    router->options.state_directory);
 	snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
 	snprintf(authority, sizeof(authority), "%.4050s/ca.crt", directory);
-	now = changed(node, authority);
-	if (!is_news(&contexts->peers_made, now) || now == MISSING)
+	now = fingerprint_files(node, authority);
+	if (!update_fingerprint(&contexts->peers_made, now) || now == MISSING)
 		return;
 	context = tls_link_context(directory, detail);
 	if (context != NULL)
 		(void)tls_context_know(context, &contexts->known);
 	if (context != NULL)
-		put(contexts, &contexts->peers, context);
+		install_context(contexts, &contexts->peers, context);
 	else
 		log_warnx("%s", detail);
 }
@@ -191,8 +194,8 @@ look_at_peers(struct router *router)
 void
 contexts_look(struct router *router)
 {
-	look_at_clients(router);
-	look_at_peers(router);
+	reload_client_context(router);
+	reload_peer_context(router);
 }
 
 void

@@ -46,7 +46,7 @@ on_closed(uv_handle_t *handle)
 }
 
 static void
-stop(struct passing *passing)
+stop_request(struct passing *passing)
 {
 	if (passing->outgoing != NULL)
 		upstream_stop(passing->outgoing);
@@ -57,24 +57,24 @@ stop(struct passing *passing)
 }
 
 static void
-fail(struct passing *passing, int status, const char *why)
+fail_request(struct passing *passing, int status, const char *why)
 {
 	struct exchange *exchange = passing->exchange;
 
-	stop(passing);
+	stop_request(passing);
 	exchange_refuse(exchange, status, why);
 }
 
 static void
 on_gone(struct exchange *exchange)
 {
-	stop(exchange->context);
+	stop_request(exchange->context);
 }
 
 static void
-on_patience(uv_timer_t *timer)
+on_timeout(uv_timer_t *timer)
 {
-	fail((struct passing *)timer, 504, "the core does not answer");
+	fail_request((struct passing *)timer, 504, "the core does not answer");
 }
 
 /* Pass on a header line if it is one of the allowed headers. */
@@ -131,7 +131,7 @@ on_part(void *context, const char *bytes, size_t length)
 	grown = room == passing->room ? passing->body :
 	    room > ANSWER_BYTES_MAX ? NULL : realloc(passing->body, room);
 	if (grown == NULL) {
-		fail(passing, 503, "there is no room for the answer");
+		fail_request(passing, 503, "there is no room for the answer");
 		return;
 	}
 	passing->body = grown;
@@ -149,7 +149,7 @@ on_done(void *context)
 
 	passing->outgoing = NULL;
 	/* The memory is freed later by the loop. */
-	stop(passing);
+	stop_request(passing);
 	if (passing->answer != NULL) {
 		passing->answer(exchange, passing->status, body,
 		    passing->bytes);
@@ -167,7 +167,7 @@ on_failed(void *context, bool unreached, const char *why)
 
 	(void)why;
 	passing->outgoing = NULL;
-	fail(passing, unreached ? 503 : 502, unreached ?
+	fail_request(passing, unreached ? 503 : 502, unreached ?
 	    "the core of this node does not run just now" :
 	    "the core ended before it answered; whether it did what was asked "
 	    "is not known");
@@ -234,7 +234,7 @@ begin_head(struct exchange *exchange, struct lines *lines,
  * request.
  */
 static void
-start(struct exchange *exchange, const struct lines *lines,
+send_request(struct exchange *exchange, const struct lines *lines,
     core_answer *answer)
 {
 	struct worker *worker = exchange->worker;
@@ -254,12 +254,12 @@ start(struct exchange *exchange, const struct lines *lines,
 	exchange->context = passing;
 	exchange->gone = on_gone;
 	uv_timer_init(&worker->loop, &passing->timer);
-	uv_timer_start(&passing->timer, on_patience, PATIENCE_MS, 0);
+	uv_timer_start(&passing->timer, on_timeout, PATIENCE_MS, 0);
 	upstream_to_core(worker->router, &upstream);
 	passing->outgoing = lines->cut ? NULL : upstream_start(worker,
 	    &options, &events, passing);
 	if (passing->outgoing == NULL)
-		fail(passing, lines->cut ? 431 : 503, lines->cut ?
+		fail_request(passing, lines->cut ? 431 : 503, lines->cut ?
 		    "the head of the request is too large" :
 		    "the core of this node does not run just now");
 }
@@ -275,7 +275,7 @@ answer_core(struct exchange *exchange)
 	begin_head(exchange, &lines, strcmp(exchange->method, "HEAD") == 0 ?
 	    "GET" : exchange->method, request_of(exchange)->target);
 	add_headers(exchange, &lines);
-	start(exchange, &lines, NULL);
+	send_request(exchange, &lines, NULL);
 }
 
 void
@@ -290,7 +290,7 @@ core_ask(struct exchange *exchange, const char *path, const char *token,
 	lines_text(&lines, "Authorization: Bearer ");
 	lines_text(&lines, token);
 	lines_add(&lines, "\r\n", 2);
-	start(exchange, &lines, answer);
+	send_request(exchange, &lines, answer);
 }
 
 void

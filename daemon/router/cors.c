@@ -17,8 +17,8 @@
  * Otherwise any page that matches a pattern could act with the user's rights.
  */
 static void
-add_leave(struct exchange *exchange, const char *origins, const char *origin,
-    enum origin_page page)
+add_allow_headers(struct exchange *exchange, const char *origins,
+    const char *origin, enum origin_page page)
 {
 	exchange_add(exchange, "Access-Control-Allow-Origin",
 	    strcmp(origins, "*") == 0 ? "*" : origin);
@@ -89,7 +89,7 @@ cors_pass(struct exchange *exchange, const char *origins)
 		return false;
 	}
 	if (page != ORIGIN_OWN)
-		add_leave(exchange, origins, origin, page);
+		add_allow_headers(exchange, origins, origin, page);
 	if (!options || (page == ORIGIN_OWN && asked[0] == '\0'))
 		return true;
 	answer_preflight(exchange);

@@ -35,7 +35,7 @@ digests_init(struct digests *digests)
 }
 
 static bool
-is_over(const struct digest_job *job)
+is_finished(const struct digest_job *job)
 {
 	return job->result.error != 0 || job->at >= job->result.status.st_size;
 }
@@ -64,7 +64,7 @@ on_work(uv_work_t *work)
 
 	do
 		job->result.error = read_more(job);
-	while (!is_over(job) && ++reads < TURN_READS);
+	while (!is_finished(job) && ++reads < TURN_READS);
 }
 
 static void
@@ -97,7 +97,7 @@ on_worked(uv_work_t *work, int status)
 	struct digests *digests = job->digests;
 
 	(void)status;
-	if (!is_over(job)) {
+	if (!is_finished(job)) {
 		(void)uv_queue_work(work->loop, work, on_work, on_worked);
 		return;
 	}
@@ -111,7 +111,7 @@ on_worked(uv_work_t *work, int status)
 }
 
 static int
-begin(struct digests *digests, uv_loop_t *loop, int file,
+start_job(struct digests *digests, uv_loop_t *loop, int file,
     const struct stat *status)
 {
 	struct digest_job *job = calloc(1, sizeof(*job));
@@ -156,7 +156,7 @@ digests_find(struct digests *digests, uv_loop_t *loop, int file,
 		known++;
 	if (known == end)
 		error = digests->reads ? -EAGAIN :
-		    begin(digests, loop, file, &status);
+		    start_job(digests, loop, file, &status);
 	else if ((error = known->error) == 0)
 		memcpy(digest, known->digest, STORE_DIGEST_BYTES);
 	else

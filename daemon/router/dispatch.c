@@ -93,7 +93,7 @@ dispatch_make(struct dispatch *dispatch, const char *node,
  * held.
  */
 static void
-hand_out(struct dispatch *dispatch, int64_t now_ms)
+wake_waiters(struct dispatch *dispatch, int64_t now_ms)
 {
 	struct forward *forward;
 	struct ticket *ticket;
@@ -109,7 +109,7 @@ hand_out(struct dispatch *dispatch, int64_t now_ms)
 
 /* Cancel a pending wake-up.  The mutex must be held. */
 static void
-take_back(struct forward *forward)
+cancel_wakeup(struct forward *forward)
 {
 	struct forward **link = &forward->worker->woken;
 
@@ -132,7 +132,7 @@ on_due(uv_timer_t *timer)
  * deadline.
  */
 static void
-arm(struct worker *worker, int64_t wake_ms, int64_t now_ms)
+arm_timer(struct worker *worker, int64_t wake_ms, int64_t now_ms)
 {
 	uint64_t delay_ms = wake_ms > now_ms ? (uint64_t)(wake_ms - now_ms) :
 	    0;
@@ -146,12 +146,12 @@ arm(struct worker *worker, int64_t wake_ms, int64_t now_ms)
 }
 
 static void
-unlock(struct dispatch *dispatch, struct worker *worker, int64_t now_ms)
+unlock_and_arm(struct dispatch *dispatch, struct worker *worker, int64_t now_ms)
 {
 	int64_t wake_ms = schedule_wake_ms(dispatch->schedule);
 
 	uv_mutex_unlock(&dispatch->mutex);
-	arm(worker, wake_ms, now_ms);
+	arm_timer(worker, wake_ms, now_ms);
 }
 
 void
@@ -162,8 +162,8 @@ dispatch_due(struct worker *worker)
 
 	uv_mutex_lock(&dispatch->mutex);
 	now_ms = dispatch_now_ms();
-	hand_out(dispatch, now_ms);
-	unlock(dispatch, worker, now_ms);
+	wake_waiters(dispatch, now_ms);
+	unlock_and_arm(dispatch, worker, now_ms);
 }
 
 static int
@@ -204,7 +204,7 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 		dispatch->upstream_count = table->upstream_count;
 		dispatch->nodes = table->nodes;
 		dispatch->node_count = table->node_count;
-		hand_out(dispatch, now_ms);
+		wake_waiters(dispatch, now_ms);
 	}
 	uv_mutex_unlock(&dispatch->mutex);
 	free(upstreams);
@@ -216,7 +216,7 @@ void
 dispatch_tick(struct dispatch *dispatch)
 {
 	uv_mutex_lock(&dispatch->mutex);
-	hand_out(dispatch, dispatch_now_ms());
+	wake_waiters(dispatch, dispatch_now_ms());
 	schedule_rank(dispatch->schedule);
 	uv_mutex_unlock(&dispatch->mutex);
 }
@@ -235,7 +235,8 @@ dispatch_ahead(struct forward *forward)
 }
 
 static bool
-is_it(const struct router_node *node, const struct identity *identity)
+matches_identity(const struct router_node *node,
+    const struct identity *identity)
 {
 	return strcmp(node->name, identity->node) == 0 &&
 	    (node->number == 0 ||
@@ -252,7 +253,7 @@ has_node(struct dispatch *dispatch, const struct identity *identity,
 
 	uv_mutex_lock(&dispatch->mutex);
 	for (i = 0; i < dispatch->node_count && !found; i++)
-		found = is_it(&dispatch->nodes[i], identity) &&
+		found = matches_identity(&dispatch->nodes[i], identity) &&
 		    (!by_key || dispatch->nodes[i].key[0] != '\0');
 	uv_mutex_unlock(&dispatch->mutex);
 	return found;
@@ -333,7 +334,8 @@ dispatch_member(struct dispatch *dispatch, struct upstream *upstream)
 
 /* The mutex must be held. */
 static const struct upstream *
-find(const struct dispatch *dispatch, const char *node, const char *backend)
+find_upstream(const struct dispatch *dispatch, const char *node,
+    const char *backend)
 {
 	size_t low = 0, high = dispatch->upstream_count, middle;
 	int order;
@@ -358,7 +360,7 @@ dispatch_upstream(struct dispatch *dispatch, const char *node,
 	const struct upstream *found;
 
 	uv_mutex_lock(&dispatch->mutex);
-	found = find(dispatch, node, backend);
+	found = find_upstream(dispatch, node, backend);
 	if (found != NULL)
 		*upstream = *found;
 	uv_mutex_unlock(&dispatch->mutex);
@@ -426,7 +428,7 @@ dispatch_ask(struct forward *forward)
 	uv_mutex_lock(&dispatch->mutex);
 	now_ms = dispatch_now_ms();
 	state = ticket_ask(dispatch->schedule, forward->ticket, now_ms);
-	unlock(dispatch, forward->worker, now_ms);
+	unlock_and_arm(dispatch, forward->worker, now_ms);
 	return state;
 }
 
@@ -435,7 +437,7 @@ dispatch_ask(struct forward *forward)
  * token.
  */
 static void
-tell_answer(struct forward *forward)
+update_ticket(struct forward *forward)
 {
 	forward->ticket->held = forward->held;
 	forward->ticket->made = forward->activity.events;
@@ -464,7 +466,7 @@ dispatch_is_lost(struct forward *forward, bool began,
 
 	uv_mutex_lock(&dispatch->mutex);
 	if (began) {
-		tell_answer(forward);
+		update_ticket(forward);
 		forward->held = forward->paused;
 		ticket_goes_on(dispatch->schedule, forward->ticket, now_ms);
 	} else if (ticket_is_lost(dispatch->schedule, forward->ticket,
@@ -580,14 +582,14 @@ dispatch_end(struct forward *forward, enum ticket_outcome outcome,
 	outcome = dispatch_attach_error(forward, outcome, &error);
 	uv_mutex_lock(&dispatch->mutex);
 	now_ms = dispatch_now_ms();
-	tell_answer(forward);
+	update_ticket(forward);
 	forward->held = false;
-	take_back(forward);
+	cancel_wakeup(forward);
 	state = ticket_end(dispatch->schedule, forward->ticket, outcome,
 	    again, tokens, now_ms);
 	forward->ticket->error = NULL;
-	hand_out(dispatch, now_ms);
-	unlock(dispatch, forward->worker, now_ms);
+	wake_waiters(dispatch, now_ms);
+	unlock_and_arm(dispatch, forward->worker, now_ms);
 	forward->over = !again;
 	return state;
 }

@@ -50,7 +50,7 @@ downloads_directory(const struct worker *worker, bool makes,
 
 /* Returns NULL if the file does not exist or another router has locked it. */
 static struct download *
-lock(const struct worker *worker, const char *name, bool makes)
+lock_record(const struct worker *worker, const char *name, bool makes)
 {
 	struct download *download = malloc(sizeof(*download));
 	char directory[PATH_MAX];
@@ -84,7 +84,7 @@ download_end(struct download *download, bool over)
 
 /* Returns false if the destination Ollama is not responding. */
 static bool
-look(struct worker *worker, const struct download_order *order,
+find_replicas(struct worker *worker, const struct download_order *order,
     struct holders *holders)
 {
 	struct catalog catalog = { 0 };
@@ -108,7 +108,7 @@ struct download *
 download_begin(struct worker *worker, const struct download_order *order)
 {
 	struct holders holders;
-	bool near = look(worker, order, &holders) && !holders.here &&
+	bool near = find_replicas(worker, order, &holders) && !holders.here &&
 	    holders.whole_count > 0;
 	json_t *text = json_pack("{s:s, s:s, s:s, s:s, s:b}", "id", order->id,
 	    "backend", order->backend, "model", order->model, "body",
@@ -118,7 +118,7 @@ download_begin(struct worker *worker, const struct download_order *order)
 
 	snprintf(name, sizeof(name), "%016llx",
 	    (unsigned long long)worker_random(worker));
-	download = text == NULL ? NULL : lock(worker, name, true);
+	download = text == NULL ? NULL : lock_record(worker, name, true);
 	if (download != NULL && json_dumpfd(text, download->file, 0) != 0) {
 		download_end(download, true);
 		download = NULL;
@@ -136,7 +136,7 @@ download_begin(struct worker *worker, const struct download_order *order)
  * to update a model that has already arrived.
  */
 static void
-take_up(struct worker *worker, struct download *download, time_t age_s)
+resume_download(struct worker *worker, struct download *download, time_t age_s)
 {
 	json_t *text = json_loadfd(download->file, 0, NULL);
 	struct download_order order;
@@ -147,7 +147,7 @@ take_up(struct worker *worker, struct download *download, time_t age_s)
 	    "backend", &order.backend, "model", &order.model, "body",
 	    &order.body, "near", &near) != 0)
 		download_end(download, age_s > NEW_S);
-	else if (!look(worker, &order, &holders))
+	else if (!find_replicas(worker, &order, &holders))
 		download_end(download, age_s > OLD_S);
 	else if (near && (holders.here || (holders.whole_count == 0 &&
 	    uv_now(&worker->loop) < worker->begun_ms + SETTLE_MS)))
@@ -160,16 +160,16 @@ take_up(struct worker *worker, struct download *download, time_t age_s)
 }
 
 static void
-look_at(struct worker *worker, const char *name)
+check_record(struct worker *worker, const char *name)
 {
-	struct download *download = lock(worker, name, false);
+	struct download *download = lock_record(worker, name, false);
 	struct stat status;
 
 	if (download == NULL)
 		return;
 	/* The pull may have finished between open() and flock(). */
 	if (fstat(download->file, &status) == 0 && status.st_nlink > 0)
-		take_up(worker, download, time(NULL) - status.st_mtime);
+		resume_download(worker, download, time(NULL) - status.st_mtime);
 	else
 		download_end(download, false);
 }
@@ -197,7 +197,7 @@ downloads_sweep(struct worker *worker)
 		if (entry->d_name[0] != '.') {
 			worker->downloads_ms = now_ms + BUSY_MS;
 			worker->downloads = true;
-			look_at(worker, entry->d_name);
+			check_record(worker, entry->d_name);
 		}
 	closedir(directory);
 }

@@ -57,7 +57,7 @@ compare_copies(const void *one, const void *other)
  * hash.
  */
 static size_t
-fold(struct edition *copies, size_t count)
+merge_replicas(struct edition *copies, size_t count)
 {
 	uint64_t content = 0;
 	size_t i, last = 0;
@@ -75,7 +75,7 @@ fold(struct edition *copies, size_t count)
 }
 
 static struct edition *
-find(const struct editions *editions, uint64_t name)
+find_edition(const struct editions *editions, uint64_t name)
 {
 	const struct edition wanted = { .name = name };
 
@@ -90,10 +90,11 @@ editions_take(struct editions *editions, struct edition *copies, size_t count)
 	struct edition *former;
 	size_t i;
 
-	count = copies == NULL || count == 0 ? 0 : fold(copies, count);
+	count = copies == NULL ||
+	    count == 0 ? 0 : merge_replicas(copies, count);
 	uv_mutex_lock(&editions->mutex);
 	for (i = 0; i < count; i++) {
-		known = find(editions, copies[i].name);
+		known = find_edition(editions, copies[i].name);
 		copies[i].number = known != NULL && known->content ==
 		    copies[i].content ? known->number : ++editions->last;
 	}
@@ -111,7 +112,7 @@ editions_renew(struct editions *editions, const char *model)
 	struct edition *edition;
 
 	uv_mutex_lock(&editions->mutex);
-	edition = find(editions, name);
+	edition = find_edition(editions, name);
 	if (edition != NULL)
 		edition->number = ++editions->last;
 	uv_mutex_unlock(&editions->mutex);
@@ -124,7 +125,7 @@ editions_number(struct editions *editions, const char *model)
 	const struct edition *edition;
 
 	uv_mutex_lock(&editions->mutex);
-	edition = find(editions, name);
+	edition = find_edition(editions, name);
 	number = edition == NULL ? 0 : edition->number;
 	uv_mutex_unlock(&editions->mutex);
 	return number;

@@ -11,7 +11,7 @@ static const struct endpoint endpoints[] = {
 };
 
 static bool
-fits(const char *pattern, const char *path)
+path_matches(const char *pattern, const char *path)
 {
 	while (*pattern != '\0') {
 		if (*pattern == '*')
@@ -30,14 +30,14 @@ fits(const char *pattern, const char *path)
 }
 
 static const struct endpoint *
-look_for(const char *method, const char *path,
+search_table(const char *method, const char *path,
     char others[ENDPOINT_METHODS_BYTES])
 {
 	size_t i, length = 0;
 	bool is_file;
 
 	for (i = 0; i < sizeof(endpoints) / sizeof(endpoints[0]); i++) {
-		if (!fits(endpoints[i].path, path))
+		if (!path_matches(endpoints[i].path, path))
 			continue;
 		/*
 		 * The static file pattern matches everything, but must not hide
@@ -66,7 +66,7 @@ endpoint_find(const char *method, const char *path,
 	if (found != NULL && strcmp(found->path, path) == 0 &&
 	    strcmp(found->method, method) == 0)
 		return found;
-	found = look_for(method, path, others);
+	found = search_table(method, path, others);
 	if (found != NULL)
 		last = found;
 	return found;

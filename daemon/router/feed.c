@@ -109,7 +109,8 @@ skip_to(struct looking *looking, uint32_t slot)
 }
 
 static void
-add(struct json_text *list, unsigned int *count, const struct json_text *row)
+append_row(struct json_text *list, unsigned int *count,
+    const struct json_text *row)
 {
 	if ((*count)++ > 0)
 		text_add(list, ",", 1);
@@ -148,7 +149,7 @@ hash_of(const struct json_text *row)
 }
 
 static void
-take_row(void *context, uint32_t slot, uint32_t generation,
+compare_row(void *context, uint32_t slot, uint32_t generation,
     const struct json_text *row)
 {
 	struct looking *looking = context;
@@ -157,7 +158,7 @@ take_row(void *context, uint32_t slot, uint32_t generation,
 	skip_to(looking, slot);
 	looking->next = slot + 1;
 	kept = row_at(looking->table, slot);
-	add(looking->all, &looking->rows, row);
+	append_row(looking->all, &looking->rows, row);
 	if (kept == NULL || (kept->hash == now.hash &&
 	    kept->generation == generation))
 		return;
@@ -165,12 +166,12 @@ take_row(void *context, uint32_t slot, uint32_t generation,
 	looking->gone |= kept->generation != 0 &&
 	    kept->generation != generation;
 	*kept = now;
-	add(looking->changed, &looking->changes, row);
+	append_row(looking->changed, &looking->changes, row);
 }
 
 /* {"type", "timestamp", "data": {"complete", "rows"}} */
 static void
-begin(struct json_text *text, const char *type, const char *complete)
+begin_message(struct json_text *text, const char *type, const char *complete)
 {
 	char when[UTC_BYTES];
 
@@ -184,7 +185,7 @@ begin(struct json_text *text, const char *type, const char *complete)
 }
 
 static void
-look_at(struct router_feed *feed, int topic, struct bulletin *bulletin)
+build_topic(struct router_feed *feed, int topic, struct bulletin *bulletin)
 {
 	static bool (*const wanted[])(const struct drover_column *) = {
 		[ALL] = NULL, [STATES] = is_state, [NUMBERS] = is_measured
@@ -194,10 +195,10 @@ look_at(struct router_feed *feed, int topic, struct bulletin *bulletin)
 		.changed = &bulletin->changed[topic],
 		.before = feed->tables[topic].slots };
 
-	begin(looking.all, topics[topic].type, "true");
-	begin(looking.changed, topics[topic].type, "false");
+	begin_message(looking.all, topics[topic].type, "true");
+	begin_message(looking.changed, topics[topic].type, "false");
 	(void)view_each(&feed->view, topics[topic].table,
-	    wanted[topics[topic].part], take_row, &looking);
+	    wanted[topics[topic].part], compare_row, &looking);
 	skip_to(&looking, looking.before);
 	text_add_word(looking.all, "]}}");
 	text_add_word(looking.changed, "]}}");
@@ -226,7 +227,7 @@ feed_look(struct router_feed *feed)
 	atomic_store(&made->holders, 1);
 	made->number = ++feed->number;
 	for (i = 0; i < TOPICS; i++)
-		look_at(feed, i, made);
+		build_topic(feed, i, made);
 	uv_mutex_lock(&feed->mutex);
 	former = feed->newest;
 	feed->newest = made;

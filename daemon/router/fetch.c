@@ -83,7 +83,7 @@ on_done(void *context, const struct ask_answer *answer)
 
 /* Let Ollama pull from the model's own registry. */
 static bool
-begin_far(struct model_fetch *fetch)
+pull_from_origin(struct model_fetch *fetch)
 {
 	const struct ask_events events = { .done = on_done, .head = on_head,
 		.part = on_part, .context = fetch };
@@ -95,7 +95,7 @@ begin_far(struct model_fetch *fetch)
 
 /* kind is "status" or "error". */
 static void
-tell_as(struct model_fetch *fetch, const char *kind, const char *before,
+report_line(struct model_fetch *fetch, const char *kind, const char *before,
     const char *what)
 {
 	char text[256];
@@ -115,12 +115,12 @@ tell_as(struct model_fetch *fetch, const char *kind, const char *before,
 }
 
 static void
-tell(struct model_fetch *fetch, const char *before, const char *what)
+report_status(struct model_fetch *fetch, const char *before, const char *what)
 {
-	tell_as(fetch, "status", before, what);
+	report_line(fetch, "status", before, what);
 }
 
-static void	go_on(struct model_fetch *fetch);
+static void	try_next_source(struct model_fetch *fetch);
 
 /* Takes ownership of body, which is NULL if its allocation failed. */
 static bool
@@ -145,7 +145,7 @@ ask_target(struct model_fetch *fetch, const char *method, const char *path,
  * Ollama cannot reach our loopback address, for example from a container.
  */
 static void
-fail_near(struct model_fetch *fetch, const char *why)
+fail_peer_pull(struct model_fetch *fetch, const char *why)
 {
 	if (strstr(why, "dial tcp") != NULL)
 		fetch->givers = (struct givers){ .count = 0 };
@@ -153,12 +153,12 @@ fail_near(struct model_fetch *fetch, const char *why)
 		registry_stop(fetch->registry);
 	fetch->registry = NULL;
 	if (why[0] != '\0')
-		tell(fetch, NOT_NEAR, why);
-	go_on(fetch);
+		report_status(fetch, NOT_NEAR, why);
+	try_next_source(fetch);
 }
 
 static void
-finish_near(struct model_fetch *fetch)
+finish_peer_pull(struct model_fetch *fetch)
 {
 	static const char success[] = "{\"status\":\"success\"}\n";
 	static const struct ask_answer whole = { .status = 200, .type = "",
@@ -167,7 +167,7 @@ finish_near(struct model_fetch *fetch)
 	if (fetch->refusal[0] == '\0')
 		on_part(fetch, success, sizeof(success) - 1);
 	else
-		tell_as(fetch, "error", "the Ollama makes no model of the "
+		report_line(fetch, "error", "the Ollama makes no model of the "
 		    "file of the llama-server: ", fetch->refusal);
 	on_done(fetch, &whole);
 }
@@ -180,7 +180,7 @@ on_removed(void *context, const struct ask_answer *answer)
 
 	(void)answer;
 	fetch->ask = NULL;
-	finish_near(fetch);
+	finish_peer_pull(fetch);
 }
 
 static void
@@ -197,11 +197,11 @@ on_named(void *context, const struct ask_answer *answer)
 		    fetch->refusal, sizeof(fetch->refusal));
 	if (fetch->refusal[0] == '\0' &&
 	    (answer->error != 0 || answer->status != 200))
-		fail_near(fetch, "the Ollama does not name it");
+		fail_peer_pull(fetch, "the Ollama does not name it");
 	else if (!ask_target(fetch, "DELETE", "/api/delete", json_pack(
 	    "{s:s}", "model", registry_name(fetch->registry)), STEP_MS,
 	    &events))
-		finish_near(fetch);
+		finish_peer_pull(fetch);
 }
 
 /* For a bare file, Ollama creates the model and detects its template. */
@@ -225,12 +225,12 @@ name_model(struct model_fetch *fetch)
 		    "{s:s, s:s}", "source", registry_name(fetch->registry),
 		    "destination", fetch->model), STEP_MS, &events);
 	if (!asked)
-		fail_near(fetch, "no memory");
+		fail_peer_pull(fetch, "no memory");
 }
 
 /* Hold back success and error lines, because more steps follow. */
 static void
-take_line(struct model_fetch *fetch)
+handle_line(struct model_fetch *fetch)
 {
 	const struct progress *progress = &fetch->progress;
 
@@ -242,35 +242,35 @@ take_line(struct model_fetch *fetch)
 }
 
 static void
-on_near_part(void *context, const char *bytes, size_t length)
+on_peer_pull_part(void *context, const char *bytes, size_t length)
 {
 	struct model_fetch *fetch = context;
 
 	while (progress_line(&fetch->progress, &bytes, &length))
-		take_line(fetch);
+		handle_line(fetch);
 }
 
 static void
-on_near(void *context, const struct ask_answer *answer)
+on_peer_pull_done(void *context, const struct ask_answer *answer)
 {
 	struct model_fetch *fetch = context;
 
 	fetch->ask = NULL;
 	if (progress_finish(&fetch->progress))
-		take_line(fetch);
+		handle_line(fetch);
 	if (answer->error == 0 && fetch->progress.success)
 		name_model(fetch);
 	else
-		fail_near(fetch, fetch->why[0] != '\0' ? fetch->why :
+		fail_peer_pull(fetch, fetch->why[0] != '\0' ? fetch->why :
 		    "the Ollama broke off");
 }
 
 /* Pull from all sources together at first, then from each one alone. */
 static bool
-begin_near(struct model_fetch *fetch)
+pull_from_peers(struct model_fetch *fetch)
 {
-	const struct ask_events events = { .done = on_near,
-		.part = on_near_part, .context = fetch };
+	const struct ask_events events = { .done = on_peer_pull_done,
+		.part = on_peer_pull_part, .context = fetch };
 	struct givers givers = fetch->givers;
 	const struct registry_options options = { &fetch->question.target,
 		fetch->model, fetch->manifest, fetch->manifest_bytes, &givers };
@@ -287,7 +287,7 @@ begin_near(struct model_fetch *fetch)
 	fetch->why[0] = '\0';
 	if (registry_start(&fetch->registry, fetch->worker, &options) != 0)
 		return false;
-	tell(fetch, "pulling from node ", givers.all[0].target.node);
+	report_status(fetch, "pulling from node ", givers.all[0].target.node);
 	return ask_target(fetch, "POST", "/api/pull", json_pack("{s:s, s:b}",
 	    "model", registry_name(fetch->registry), "insecure", 1),
 	    fetch->patience_ms, &events);
@@ -307,7 +307,7 @@ begin_search(struct model_fetch *fetch, bool whole)
 }
 
 static void
-go_on(struct model_fetch *fetch)
+try_next_source(struct model_fetch *fetch)
 {
 	static const struct ask_answer no_memory = { .error = -ENOMEM };
 
@@ -318,7 +318,7 @@ go_on(struct model_fetch *fetch)
 	if (fetch->givers.coming && fetch->tries > 0 &&
 	    begin_search(fetch, true))
 		return;
-	if (!begin_near(fetch) && !begin_far(fetch))
+	if (!pull_from_peers(fetch) && !pull_from_origin(fetch))
 		on_done(fetch, &no_memory);
 }
 
@@ -336,8 +336,8 @@ on_found(void *context, const struct sources *found)
 		fetch->manifest_bytes = found->manifest_bytes;
 		fetch->givers = *found->givers;
 	} else if (found->why[0] != '\0')
-		tell(fetch, NOT_NEAR, found->why);
-	go_on(fetch);
+		report_status(fetch, NOT_NEAR, found->why);
+	try_next_source(fetch);
 }
 
 static bool
@@ -371,8 +371,8 @@ fetch_start(struct worker *worker, const struct ask_question *question,
 	fetch->question.path = "/api/pull";
 	fetch->repair = is_repair(question);
 	snprintf(fetch->model, sizeof(fetch->model), "%s", model);
-	tell(fetch, "looking for it on other nodes", "");
-	if (begin_search(fetch, false) || begin_far(fetch))
+	report_status(fetch, "looking for it on other nodes", "");
+	if (begin_search(fetch, false) || pull_from_origin(fetch))
 		return fetch;
 	fetch_stop(fetch);
 	return NULL;

@@ -73,7 +73,7 @@ is_from_user(struct json_part message)
  * that message lies beyond the prefix limit.
  */
 static void
-take_chat(struct request_fields *fields, uint64_t instructions,
+identify_chat(struct request_fields *fields, uint64_t instructions,
     struct json_part message, struct json_scan *scan)
 {
 	struct json_part none, next;
@@ -86,7 +86,7 @@ take_chat(struct request_fields *fields, uint64_t instructions,
 }
 
 static void
-take_messages(struct request_fields *fields, struct prefix *prefix,
+scan_messages(struct request_fields *fields, struct prefix *prefix,
     struct json_part messages)
 {
 	struct json_part none, message;
@@ -101,7 +101,7 @@ take_messages(struct request_fields *fields, struct prefix *prefix,
 		before = prefix->hash;
 		prefix_add(prefix, message);
 		if (is_from_user(message)) {
-			take_chat(fields, before, message, &scan);
+			identify_chat(fields, before, message, &scan);
 			break;
 		}
 	}
@@ -169,7 +169,7 @@ refuse_members(int error, size_t length, const char **why)
 }
 
 static int
-take_model(char model[SCHEDULE_MODEL_BYTES], struct json_part part,
+parse_model(char model[SCHEDULE_MODEL_BYTES], struct json_part part,
     const char **why)
 {
 	ssize_t length = 0;
@@ -201,11 +201,11 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 	    length }, member_names, values, MEMBERS, &text_bytes), length,
 	    why);
 	if (status == 0 && !names_nothing(values[MODEL]))
-		status = take_model(fields->model, values[MODEL], why);
+		status = parse_model(fields->model, values[MODEL], why);
 	if (status != 0)
 		return status;
 	prefix_add(&prefix, values[SYSTEM]);
-	take_messages(fields, &prefix, values[MESSAGES]);
+	scan_messages(fields, &prefix, values[MESSAGES]);
 	prefix_add(&prefix, values[PROMPT]);
 	fields->prefix = prefix.hash;
 	fields->session = session_hash(values);
@@ -240,5 +240,5 @@ fields_model(char model[SCHEDULE_MODEL_BYTES], const char *body,
 	    length }, names, values, 2, NULL), length, why);
 	if (status != 0)
 		return status;
-	return take_model(model, values[is_empty(values[0])], why);
+	return parse_model(model, values[is_empty(values[0])], why);
 }

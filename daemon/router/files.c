@@ -27,7 +27,7 @@ struct wanted {
 };
 
 static const char *
-type_of(const char *path)
+content_type(const char *path)
 {
 	static const char *const types[][2] = {
 		{ ".css", "text/css; charset=utf-8" },
@@ -93,13 +93,13 @@ read_file(struct thread_job *job, int file, size_t length)
 }
 
 static void
-run(struct thread_job *job)
+load_file(struct thread_job *job)
 {
 	struct wanted *wanted = (struct wanted *)job;
 	struct stat status;
 	int file;
 
-	job->type = type_of(wanted->path);
+	job->type = content_type(wanted->path);
 	job->why = "there is no such file";
 	job->status = 404;
 	file = open_below(wanted->directory, wanted->path);
@@ -138,7 +138,7 @@ answer_file(struct exchange *exchange)
 	}
 	wanted = calloc(1, sizeof(*wanted));
 	if (wanted != NULL) {
-		wanted->job.run = run;
+		wanted->job.run = load_file;
 		snprintf(wanted->directory, sizeof(wanted->directory), "%s",
 		    directory);
 		snprintf(wanted->path, sizeof(wanted->path), "%s%s",

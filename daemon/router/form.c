@@ -36,7 +36,8 @@ span_is(struct span span, const char *word)
  * not found.
  */
 static bool
-cut(struct span *rest, const char *mark, size_t mark_bytes, struct span *before)
+split_at(struct span *rest, const char *mark, size_t mark_bytes,
+    struct span *before)
 {
 	const char *found = memmem(rest->at, rest->length, mark, mark_bytes);
 
@@ -60,7 +61,7 @@ skip_spaces(struct span *rest)
 
 /* Parse "; NAME=VALUE", where the value may be quoted. */
 static int
-take_parameter(struct span *rest, struct span *name, struct span *value)
+parse_parameter(struct span *rest, struct span *name, struct span *value)
 {
 	size_t length;
 
@@ -74,7 +75,7 @@ take_parameter(struct span *rest, struct span *name, struct span *value)
 	 * A "*" marks an encoded or continued parameter.  Only filename* is
 	 * allowed, because .NET always sends it.
 	 */
-	if (!cut(rest, "=", 1, name) || name->length == 0 ||
+	if (!split_at(rest, "=", 1, name) || name->length == 0 ||
 	    (memchr(name->at, '*', name->length) != NULL &&
 	    !span_is(*name, "filename*")) ||
 	    memchr(name->at, ' ', name->length) != NULL)
@@ -82,7 +83,7 @@ take_parameter(struct span *rest, struct span *name, struct span *value)
 	if (rest->length > 0 && *rest->at == '"') {
 		rest->at++;
 		rest->length--;
-		return cut(rest, "\"", 1, value) &&
+		return split_at(rest, "\"", 1, value) &&
 		    memchr(value->at, '\\', value->length) == NULL ? 0 :
 		    -EINVAL;
 	}
@@ -98,7 +99,7 @@ take_parameter(struct span *rest, struct span *name, struct span *value)
 
 /* Parse the field name from "form-data; name=...; filename=...". */
 static int
-take_name(struct part *part, struct span rest)
+parse_disposition(struct part *part, struct span rest)
 {
 	struct span name, value;
 
@@ -108,7 +109,7 @@ take_name(struct part *part, struct span rest)
 	rest.at += 9;
 	rest.length -= 9;
 	for (skip_spaces(&rest); rest.length > 0; skip_spaces(&rest)) {
-		if (take_parameter(&rest, &name, &value) != 0)
+		if (parse_parameter(&rest, &name, &value) != 0)
 			return -EINVAL;
 		if (!span_is(name, "name"))
 			continue;
@@ -121,23 +122,23 @@ take_name(struct part *part, struct span rest)
 
 /* Parse the header lines of a part, each with its line ending. */
 static int
-take_head(struct part *part, struct span head)
+parse_part_head(struct part *part, struct span head)
 {
 	struct span line, name;
 
 	part->plain = true;
-	while (cut(&head, LINE_END, 2, &line)) {
+	while (split_at(&head, LINE_END, 2, &line)) {
 		/*
 		 * Some parsers treat these as a line ending or a continuation.
 		 */
 		if (memchr(line.at, '\n', line.length) != NULL ||
-		    !cut(&line, ":", 1, &name) ||
+		    !split_at(&line, ":", 1, &name) ||
 		    memchr(name.at, ' ', name.length) != NULL ||
 		    memchr(name.at, '\t', name.length) != NULL)
 			return -EINVAL;
 		skip_spaces(&line);
 		if (span_is(name, "content-disposition")) {
-			if (take_name(part, line) != 0)
+			if (parse_disposition(part, line) != 0)
 				return -EINVAL;
 		} else if (!span_is(name, "content-type") &&
 		    !span_is(name, "content-length"))
@@ -148,22 +149,22 @@ take_head(struct part *part, struct span head)
 
 /* mark is CRLF, "--" and the boundary. */
 static int
-take_part(struct span *rest, const char *mark, struct part *part)
+parse_part(struct span *rest, const char *mark, struct part *part)
 {
 	struct span head;
 
 	memset(part, 0, sizeof(*part));
-	if (!cut(rest, LINE_END LINE_END, 4, &head))
+	if (!split_at(rest, LINE_END LINE_END, 4, &head))
 		return -EINVAL;
 	head.length += 2;
-	if (take_head(part, head) != 0 ||
-	    !cut(rest, mark, strlen(mark), &part->value))
+	if (parse_part_head(part, head) != 0 ||
+	    !split_at(rest, mark, strlen(mark), &part->value))
 		return -EINVAL;
 	return 0;
 }
 
 static int
-take_field(struct span *fields, const struct part *part)
+store_field(struct span *fields, const struct part *part)
 {
 	static const char *const names[FIELDS] = {
 		[MODEL] = "model", [STREAM] = "stream",
@@ -204,20 +205,20 @@ read_parts(struct span rest, const char *mark, struct span *fields)
 			return -EINVAL;
 		rest.at += 2;
 		rest.length -= 2;
-		error = take_part(&rest, mark, &part);
+		error = parse_part(&rest, mark, &part);
 		if (error == 0)
-			error = take_field(fields, &part);
+			error = store_field(fields, &part);
 	}
 	return error;
 }
 
 static int
-read_mark(char mark[BOUNDARY_BYTES + 5], const char *type)
+parse_boundary(char mark[BOUNDARY_BYTES + 5], const char *type)
 {
 	struct span rest = { type + strlen(TYPE), strlen(type) - strlen(TYPE) };
 	struct span name, value;
 
-	if (take_parameter(&rest, &name, &value) != 0 || rest.length > 0 ||
+	if (parse_parameter(&rest, &name, &value) != 0 || rest.length > 0 ||
 	    !span_is(name, "boundary") || value.length > BOUNDARY_BYTES)
 		return -EINVAL;
 	snprintf(mark, BOUNDARY_BYTES + 5, LINE_END "--%.*s",
@@ -237,7 +238,7 @@ form_read(struct request_fields *fields, const char *type, const char *body,
 {
 	struct span values[FIELDS] = { 0 }, model;
 	char mark[BOUNDARY_BYTES + 5];
-	int error = read_mark(mark, type);
+	int error = parse_boundary(mark, type);
 
 	memset(fields, 0, sizeof(*fields));
 	if (error == 0)

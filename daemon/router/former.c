@@ -104,7 +104,7 @@ read_routes(struct table_rows *routes, const struct drover_segment *segment)
 }
 
 static void
-look_at(struct formers *formers, const char *path, bool leaves)
+read_segment(struct formers *formers, const char *path, bool leaves)
 {
 	struct drover_segment *segment;
 	enum drover_liveness life;
@@ -121,7 +121,7 @@ look_at(struct formers *formers, const char *path, bool leaves)
 }
 
 static bool
-is_other(const struct formers *formers, const struct formers *before)
+routes_differ(const struct formers *formers, const struct formers *before)
 {
 	const struct drover_route_row *now, *then;
 	size_t i;
@@ -150,7 +150,7 @@ formers_look(struct formers *formers, const char *runtime_directory,
 
 	(void)grant_segment(runtime_directory, path, sizeof(path));
 	if (begins)
-		look_at(&now, path, false);
+		read_segment(&now, path, false);
 	name = strrchr(path, '/') + 1;
 	name[-1] = '\0';
 	directory = opendir(path);
@@ -161,11 +161,11 @@ formers_look(struct formers *formers, const char *runtime_directory,
 			continue;
 		snprintf(name, sizeof(path) - (size_t)(name - path), "%s",
 		    entry->d_name);
-		look_at(&now, path, true);
+		read_segment(&now, path, true);
 	}
 	if (directory != NULL)
 		closedir(directory);
-	changed = is_other(&now, formers);
+	changed = routes_differ(&now, formers);
 	table_rows_free(&formers->routes);
 	*formers = now;
 	return changed;

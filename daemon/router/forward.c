@@ -54,7 +54,7 @@ refuse_peer(struct exchange *exchange)
 
 /* No backend is known to have the model. */
 static void
-search(struct forward *forward)
+look_up_model(struct forward *forward)
 {
 	struct request *request = forward->request;
 	struct exchange *exchange = &request->exchange;
@@ -73,7 +73,7 @@ search(struct forward *forward)
 }
 
 static void
-refuse(struct forward *forward)
+refuse_request(struct forward *forward)
 {
 	struct exchange *exchange = &forward->request->exchange;
 	const struct ticket *ticket = &exchange->ticket;
@@ -84,7 +84,7 @@ refuse(struct forward *forward)
 	    ticket->refusal == TICKET_NO_MODEL) {
 		if (exchange->caller.peer ||
 		    atomic_load(&forward->worker->router->informed)) {
-			search(forward);
+			look_up_model(forward);
 			return;
 		}
 		exchange_add(exchange, "Retry-After", "1");
@@ -127,7 +127,7 @@ forward_refuse_key(struct forward *forward)
  * answer_agent().
  */
 static void
-translate(struct forward *forward)
+retry_translated(struct forward *forward)
 {
 	struct request *request = forward->request;
 
@@ -151,7 +151,7 @@ refuse_path(struct forward *forward)
 
 /* Act on the new state of the ticket. */
 static void
-go(struct forward *forward, enum ticket_state state)
+run_ticket(struct forward *forward, enum ticket_state state)
 {
 	while (state == TICKET_RUNS) {
 		forward->open = false;
@@ -171,7 +171,7 @@ go(struct forward *forward, enum ticket_state state)
 		forward_refuse_key(forward);
 	else if (forward->fails && forward->status == 404 &&
 	    forward->request->agent)
-		translate(forward);
+		retry_translated(forward);
 	else if (forward->fails && forward->status == 404 &&
 	    forward->request->exchange.dialect == DIALECT_SERVER &&
 	    !forward->request->exchange.caller.peer)
@@ -179,17 +179,17 @@ go(struct forward *forward, enum ticket_state state)
 	else if (forward->fails)
 		forward_answer_error(forward);
 	else
-		refuse(forward);
+		refuse_request(forward);
 }
 
 void
 forward_woken(struct forward *forward)
 {
-	go(forward, forward->ticket->state);
+	run_ticket(forward, forward->ticket->state);
 }
 
 static struct forward *
-make(struct exchange *exchange, char *body, size_t length)
+create_forward(struct exchange *exchange, char *body, size_t length)
 {
 	struct forward *forward = worker_take(exchange->worker,
 	    sizeof(*forward));
@@ -213,7 +213,7 @@ make(struct exchange *exchange, char *body, size_t length)
 void
 exchange_forward(struct exchange *exchange, char *body, size_t length)
 {
-	struct forward *forward = make(exchange, body, length);
+	struct forward *forward = create_forward(exchange, body, length);
 	struct ticket *ticket = &exchange->ticket;
 
 	if (forward == NULL)
@@ -227,14 +227,14 @@ exchange_forward(struct exchange *exchange, char *body, size_t length)
 		ticket->deadline_ms = INT64_MAX;
 	ticket->stays = ticket->spreads ||
 	    exchange_header(exchange, CLUSTERS_HOPS_LOWER)[0] != '\0';
-	go(forward, dispatch_ask(forward));
+	run_ticket(forward, dispatch_ask(forward));
 }
 
 void
 exchange_pass(struct exchange *exchange, const struct ask_target *target,
     char *body, size_t length)
 {
-	struct forward *forward = make(exchange, body, length);
+	struct forward *forward = create_forward(exchange, body, length);
 
 	if (forward == NULL)
 		return;
@@ -289,7 +289,7 @@ forward_peer(struct request *request)
  * End the hedge by freeing one forward and attaching the other to the request.
  */
 static void
-part(struct forward *stays, struct forward *goes)
+end_hedge(struct forward *stays, struct forward *goes)
 {
 	struct request *request = stays->request;
 
@@ -307,7 +307,7 @@ void
 forward_begins(struct forward *forward)
 {
 	if (forward->rival != NULL)
-		part(forward, forward->rival);
+		end_hedge(forward, forward->rival);
 }
 
 void
@@ -317,11 +317,11 @@ forward_give_up(struct forward *forward, enum ticket_outcome outcome)
 
 	forward->outgoing = NULL;
 	if (rival == NULL) {
-		go(forward, dispatch_end(forward, outcome, true));
+		run_ticket(forward, dispatch_end(forward, outcome, true));
 		return;
 	}
 	(void)dispatch_end(forward, outcome, false);
-	part(rival, forward);
+	end_hedge(rival, forward);
 }
 
 uint32_t
@@ -370,7 +370,7 @@ forward_failed(struct forward *forward, bool unreached, const char *why)
 
 /* Hedge a request whose backend is unusually slow to start (router.hedging). */
 static void
-ask_second(struct forward *forward)
+start_hedge(struct forward *forward)
 {
 	struct request *request = forward->request;
 	struct second *second;
@@ -415,7 +415,7 @@ forward_drained(struct forward *forward)
  * very long.
  */
 static bool
-moves(struct forward *forward, uint64_t silence_ms)
+is_progressing(struct forward *forward, uint64_t silence_ms)
 {
 	const struct ticket *ticket = forward->ticket;
 	struct upstream upstream;
@@ -463,7 +463,7 @@ is_lost(struct forward *forward, uint64_t silent_ms,
  * requested.
  */
 static void
-tell_place(struct forward *forward)
+send_queue_position(struct forward *forward)
 {
 	struct request *request = forward->request;
 	struct httpd_connection *http = &request->client->http;
@@ -534,7 +534,7 @@ forward_look(struct forward *forward)
 	bool connected;
 
 	if (outgoing == NULL) {
-		tell_place(forward);
+		send_queue_position(forward);
 		return;
 	}
 	silent_ms = upstream_silent_ms(outgoing, &connected);
@@ -569,10 +569,10 @@ forward_look(struct forward *forward)
 	}
 	if (forward->paused)
 		return;
-	ask_second(forward);
+	start_hedge(forward);
 	if (stalled_ms < (connected ? config->router.silence_time_ms :
 	    UPSTREAM_CONNECT_MS) || (connected &&
-	    moves(forward, config->router.silence_time_ms)))
+	    is_progressing(forward, config->router.silence_time_ms)))
 		return;
 	upstream_stop(outgoing);
 	forward_failed(forward, !connected, connected ? "it has sent nothing "

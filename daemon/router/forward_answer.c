@@ -52,7 +52,7 @@ forward_forget(struct forward *forward)
 }
 
 static void
-fetch(const void *memory, size_t bytes)
+prefetch(const void *memory, size_t bytes)
 {
 	size_t at;
 
@@ -70,11 +70,11 @@ on_near(void *context)
 	const struct forward *forward = context;
 	const struct request *request = forward->request;
 
-	fetch(forward, offsetof(struct forward, tail));
-	fetch(request, sizeof(*request));
+	prefetch(forward, offsetof(struct forward, tail));
+	prefetch(request, sizeof(*request));
 	if (forward->resume != NULL)
-		fetch(forward->resume, offsetof(struct resume, last));
-	fetch(request->client, sizeof(*request->client));
+		prefetch(forward->resume, offsetof(struct resume, last));
+	prefetch(request->client, sizeof(*request->client));
 }
 
 /* Hold the head until there is body data to send with it. */
@@ -156,7 +156,7 @@ straighten_tail(struct forward *forward)
 
 /* A non-streaming response gives no time to first token. */
 static void
-tell_began(struct forward *forward)
+report_first_token(struct forward *forward)
 {
 	/* A keep-alive comment is not the first token. */
 	if (forward->streams && !forward->activity.seen)
@@ -170,7 +170,7 @@ tell_began(struct forward *forward)
  * Fingerprint the request after it has been sent and before its body is freed.
  */
 static void
-tell_shape(struct forward *forward)
+record_fingerprint(struct forward *forward)
 {
 	const struct exchange *exchange = &forward->request->exchange;
 	struct ticket *ticket = forward->ticket;
@@ -205,11 +205,11 @@ begin_answer(struct forward *forward, const char *part, size_t length)
 	free(forward->body);
 	forward->lines = forward->body = NULL;
 	/* From here on, the body is needed only for resuming. */
-	tell_shape(forward);
+	record_fingerprint(forward);
 	if (forward->resume == NULL)
 		request_free_body(forward->request);
 	if (length > 0)
-		tell_began(forward);
+		report_first_token(forward);
 	return result;
 }
 
@@ -230,13 +230,13 @@ keep_error(struct forward *forward, const char *bytes, size_t length)
 }
 
 static void
-pass_on(struct forward *forward, const char *bytes, size_t length)
+relay_part(struct forward *forward, const char *bytes, size_t length)
 {
 	struct request *request = forward->request;
 	int result;
 
 	if (request->begun) {
-		tell_began(forward);
+		report_first_token(forward);
 		result = exchange_part(&request->exchange, bytes, length);
 	} else
 		result = begin_answer(forward, bytes, length);
@@ -248,9 +248,9 @@ pass_on(struct forward *forward, const char *bytes, size_t length)
 
 /* Translate or filter a part.  Some parts produce no output. */
 static void
-change_part(struct forward *forward, const char *bytes, size_t length)
+filter_part(struct forward *forward, const char *bytes, size_t length)
 {
-	tell_began(forward);
+	report_first_token(forward);
 	bytes = forward->usage != NULL ?
 	    usage_remove(forward->usage, bytes, &length) :
 	    translator_part(forward->request->translation, bytes, length,
@@ -259,7 +259,7 @@ change_part(struct forward *forward, const char *bytes, size_t length)
 		upstream_stop(forward->outgoing);
 		forward_failed(forward, false, "its answer is too long");
 	} else if (length > 0)
-		pass_on(forward, bytes, length);
+		relay_part(forward, bytes, length);
 }
 
 /*
@@ -267,7 +267,7 @@ change_part(struct forward *forward, const char *bytes, size_t length)
  * if the backend was abandoned.
  */
 static bool
-starts_well(struct forward *forward, const char *bytes, size_t length)
+check_start(struct forward *forward, const char *bytes, size_t length)
 {
 	enum ticket_outcome outcome;
 
@@ -322,7 +322,7 @@ on_part(void *context, const char *bytes, size_t length)
 	struct request *request = forward->request;
 
 	if (length == 0 || forward->keyless ||
-	    !starts_well(forward, bytes, length))
+	    !check_start(forward, bytes, length))
 		return;
 	if (forward->fails && !forward->direct) {
 		keep_error(forward, bytes, length);
@@ -346,14 +346,14 @@ on_part(void *context, const char *bytes, size_t length)
 			return;
 	}
 	if (request->translation != NULL || forward->usage != NULL)
-		change_part(forward, bytes, length);
+		filter_part(forward, bytes, length);
 	else
-		pass_on(forward, bytes, length);
+		relay_part(forward, bytes, length);
 }
 
 /* The upstream request is finished, so backpressure is ignored. */
 static void
-pass_last(struct forward *forward, const char *rest, size_t length)
+relay_last(struct forward *forward, const char *rest, size_t length)
 {
 	if (forward->request->begun)
 		(void)exchange_part(&forward->request->exchange, rest, length);
@@ -363,7 +363,7 @@ pass_last(struct forward *forward, const char *rest, size_t length)
 
 /* Send the final output of the translator or usage filter. */
 static void
-end_change(struct forward *forward)
+flush_filter(struct forward *forward)
 {
 	size_t length = 0;
 	const char *rest = forward->usage != NULL ?
@@ -372,23 +372,23 @@ end_change(struct forward *forward)
 
 	if (rest == NULL)
 		length = 0;
-	pass_last(forward, rest, length);
+	relay_last(forward, rest, length);
 }
 
 /* Send the data that was held back for resuming. */
 static void
-end_kept(struct forward *forward)
+flush_resume(struct forward *forward)
 {
 	size_t length;
 	const char *rest = forward_rest(forward, &length);
 
 	if (length > 0)
-		pass_last(forward, rest, length);
+		relay_last(forward, rest, length);
 }
 
 /* With several prompts or choices, llama-server reports usage for only one. */
 static void
-take_usage(struct forward *forward)
+parse_usage(struct forward *forward)
 {
 	struct exchange *exchange = &forward->request->exchange;
 	const struct tokens said = tokens_said(forward->tail,
@@ -409,7 +409,7 @@ take_usage(struct forward *forward)
 
 /* Log the server's own error message, which is more informative. */
 static void
-say_error(struct forward *forward)
+record_error(struct forward *forward)
 {
 	struct ticket *ticket = forward->ticket;
 	char message[64];
@@ -431,14 +431,14 @@ forward_answer_error(struct forward *forward)
 	const char *part;
 	size_t said;
 
-	say_error(forward);
+	record_error(forward);
 	if (request->translation != NULL) {
 		part = translator_part(request->translation, forward->error,
 		    forward->error_bytes, &said);
 		if (part != NULL && said > 0)
 			(void)begin_answer(forward, part, said);
 		else
-			end_change(forward);
+			flush_filter(forward);
 		exchange_end(&request->exchange);
 		return;
 	}
@@ -471,7 +471,7 @@ forward_break(struct forward *forward)
 		client_cut(request->client);
 		return;
 	}
-	end_change(forward);
+	flush_filter(forward);
 	exchange_end(&request->exchange);
 }
 
@@ -530,7 +530,7 @@ on_done(void *context)
 
 	forward->outgoing = NULL;
 	if (forward->fails && !forward->direct) {
-		tell_shape(forward);
+		record_fingerprint(forward);
 		forward_give_up(forward, outcome_held(forward));
 		return;
 	}
@@ -545,11 +545,11 @@ on_done(void *context)
 	}
 	if (forward->resume != NULL && forward_goes_on(forward))
 		return;
-	take_usage(forward);
+	parse_usage(forward);
 	if (forward->resume != NULL)
-		end_kept(forward);
+		flush_resume(forward);
 	if (request->translation != NULL || forward->usage != NULL)
-		end_change(forward);
+		flush_filter(forward);
 	if (!request->begun) {
 		if (forward->length < 0)
 			forward->length = 0;

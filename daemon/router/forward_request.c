@@ -20,7 +20,7 @@
 #include "router/worker.h"
 
 static bool
-begins(const char *name, const char *with)
+has_prefix(const char *name, const char *with)
 {
 	return name[0] == with[0] && strncmp(name, with, strlen(with)) == 0;
 }
@@ -43,8 +43,8 @@ is_for_backend(const char *name)
 	for (i = 0; i < sizeof(dropped) / sizeof(dropped[0]); i++)
 		if (name[0] == dropped[i][0] && strcmp(name, dropped[i]) == 0)
 			return false;
-	return !begins(name, "drover-") && !begins(name, "proxy-") &&
-	    !begins(name, "access-control-");
+	return !has_prefix(name, "drover-") && !has_prefix(name, "proxy-") &&
+	    !has_prefix(name, "access-control-");
 }
 
 /* Headers listed in Connection are hop-by-hop (RFC 9110, 7.6.1). */
@@ -123,7 +123,7 @@ add_head(const struct forward *forward, struct lines *lines,
  * charge for the prompt.
  */
 static void
-ask_usage(struct forward *forward, const struct upstream *upstream,
+request_usage(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
 {
 	const struct json_part body = { options->body, options->body_bytes };
@@ -224,7 +224,7 @@ forward_send(struct forward *forward)
 		if (!forward_asks(forward, &upstream, &options))
 			return false;
 	}
-	ask_usage(forward, &upstream, &options);
+	request_usage(forward, &upstream, &options);
 	set_context(forward, &upstream, &options);
 	add_head(forward, &lines, &upstream, sent_bytes(&options));
 	options.head_bytes = lines.length;

@@ -165,7 +165,7 @@ forward_asks(struct forward *forward, const struct upstream *upstream,
 
 /* Give up on resuming, and abort the response. */
 static void
-leave(struct forward *forward)
+abandon_resume(struct forward *forward)
 {
 	(void)dispatch_end(forward, TICKET_NEUTRAL, false);
 	forward_break_off(forward, forward->resume->why);
@@ -182,7 +182,7 @@ forward_hears(struct forward *forward)
 		return true;
 	upstream_stop(forward->outgoing);
 	forward->outgoing = NULL;
-	leave(forward);
+	abandon_resume(forward);
 	return false;
 }
 
@@ -191,7 +191,7 @@ forward_heard(struct forward *forward)
 {
 	if (!resume_is_open(forward->resume, forward->tail,
 	    forward->tail_bytes)) {
-		leave(forward);
+		abandon_resume(forward);
 		return;
 	}
 	forward->open = true;

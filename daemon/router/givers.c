@@ -18,8 +18,8 @@ is_same(const struct ask_target *one, const struct ask_target *other)
  * shuffle).
  */
 static void
-draw(struct giver givers[GIVERS_MAX], size_t *seen, const struct giver *giver,
-    uint64_t *seed)
+add_to_sample(struct giver givers[GIVERS_MAX], size_t *seen,
+    const struct giver *giver, uint64_t *seed)
 {
 	size_t place = random_draw(seed) % (*seen + 1);
 
@@ -97,14 +97,14 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 		memcpy(giver.model, copy->name, sizeof(giver.model));
 		if (copy->transfer[0] != '\0' && is_other(backend, target)) {
 			holders->flows |= copy->flows;
-			draw(holders->coming, &holders->receivers, &giver,
-			    &seed);
+			add_to_sample(holders->coming, &holders->receivers,
+			    &giver, &seed);
 		}
 		if (best == HOLDING_NONE ||
 		    holding_of(backend, copy, target) != best)
 			continue;
 		if (backend->answers)
-			draw(holders->whole, &whole, &giver, &seed);
+			add_to_sample(holders->whole, &whole, &giver, &seed);
 		else
 			holders->silent = true;
 	}

@@ -12,13 +12,13 @@
 
 /* Return this node's share of a limit. */
 static double
-part_of(const struct drover_key_row *row, double limit)
+local_share(const struct drover_key_row *row, double limit)
 {
 	return isnan(row->share) ? limit : limit * row->share / 100;
 }
 
 static void
-fill(struct bucket *bucket, double limit, int64_t now_ms)
+refill_bucket(struct bucket *bucket, double limit, int64_t now_ms)
 {
 	double more = limit * (double)(now_ms - bucket->at_ms) / MINUTE_MS;
 
@@ -79,9 +79,9 @@ new_grant(const struct drover_key_row *row, int64_t now_ms)
 	if (grant == NULL)
 		return NULL;
 	grant->row = *row;
-	grant->requests = (struct bucket){ part_of(row,
+	grant->requests = (struct bucket){ local_share(row,
 	    row->requests_limit), now_ms };
-	grant->tokens = (struct bucket){ part_of(row, row->tokens_limit),
+	grant->tokens = (struct bucket){ local_share(row, row->tokens_limit),
 		now_ms };
 	snprintf(grant->usage.key, sizeof(grant->usage.key), "%s",
 	    row->name);
@@ -93,23 +93,24 @@ new_grant(const struct drover_key_row *row, int64_t now_ms)
  * starts with a full bucket.
  */
 static void
-change(struct grant *grant, const struct drover_key_row *row, int64_t now_ms)
+update_limits(struct grant *grant, const struct drover_key_row *row,
+    int64_t now_ms)
 {
 	struct {
 		struct bucket	*bucket;
 		double		 former, limit;
 	} both[] = {
 		{ &grant->requests,
-		    part_of(&grant->row, grant->row.requests_limit),
-		    part_of(row, row->requests_limit) },
+		    local_share(&grant->row, grant->row.requests_limit),
+		    local_share(row, row->requests_limit) },
 		{ &grant->tokens,
-		    part_of(&grant->row, grant->row.tokens_limit),
-		    part_of(row, row->tokens_limit) },
+		    local_share(&grant->row, grant->row.tokens_limit),
+		    local_share(row, row->tokens_limit) },
 	};
 	size_t i;
 
 	for (i = 0; i < 2; i++) {
-		fill(both[i].bucket, both[i].former, now_ms);
+		refill_bucket(both[i].bucket, both[i].former, now_ms);
 		both[i].bucket->level = both[i].former <= 0 ? both[i].limit :
 		    both[i].bucket->level * both[i].limit / both[i].former;
 	}
@@ -121,7 +122,7 @@ struct taking {
 };
 
 static void
-drop(struct grants *grants, struct taking *made, size_t count)
+discard_table(struct grants *grants, struct taking *made, size_t count)
 {
 	size_t i;
 
@@ -136,7 +137,7 @@ drop(struct grants *grants, struct taking *made, size_t count)
 
 /* Build the new list, reusing existing grants. */
 static int
-make(const struct grants *grants, struct taking *made,
+build_table(const struct grants *grants, struct taking *made,
     const struct drover_key_row *rows, size_t count, int64_t now_ms)
 {
 	size_t i;
@@ -157,7 +158,7 @@ make(const struct grants *grants, struct taking *made,
 }
 
 static void
-let_go(struct grants *grants, const struct taking *made, size_t count)
+revoke_missing(struct grants *grants, const struct taking *made, size_t count)
 {
 	struct grant *grant;
 	size_t i;
@@ -174,7 +175,7 @@ let_go(struct grants *grants, const struct taking *made, size_t count)
 }
 
 static void
-put_in_place(struct grants *grants, struct taking *made, size_t count)
+install_table(struct grants *grants, struct taking *made, size_t count)
 {
 	size_t i, used = 0;
 
@@ -183,7 +184,7 @@ put_in_place(struct grants *grants, struct taking *made, size_t count)
 		if (bsearch(&grants->used[i], made->list, count,
 		    sizeof(struct grant *), compare_names) != NULL)
 			made->used[used++] = grants->used[i];
-	let_go(grants, made, count);
+	revoke_missing(grants, made, count);
 	free(grants->list);
 	free(grants->secrets);
 	free(grants->used);
@@ -207,17 +208,17 @@ grants_take(struct grants *grants, const struct drover_key_row *rows,
     size_t count, int64_t now_ms)
 {
 	struct taking made = { NULL, NULL, NULL };
-	int error = make(grants, &made, rows, count, now_ms);
+	int error = build_table(grants, &made, rows, count, now_ms);
 	size_t i;
 
 	if (error != 0) {
-		drop(grants, &made, count);
+		discard_table(grants, &made, count);
 		return error;
 	}
 	for (i = 0; i < count; i++)
-		change(made.list[i], &rows[i], now_ms);
+		update_limits(made.list[i], &rows[i], now_ms);
 	qsort(made.list, count, sizeof(struct grant *), compare_names);
-	put_in_place(grants, &made, count);
+	install_table(grants, &made, count);
 	return 0;
 }
 
@@ -267,18 +268,18 @@ grants_of_name(const struct grants *grants, const char *name)
 
 /* Refill both buckets, then check them and the concurrency limit. */
 static bool
-has_room(struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
+check_limits(struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
 {
 	const struct drover_key_row *row = &grant->row;
-	double requests = part_of(row, row->requests_limit);
-	double tokens = part_of(row, row->tokens_limit);
+	double requests = local_share(row, row->requests_limit);
+	double tokens = local_share(row, row->tokens_limit);
 	/* The allowance per minute may be less than one request. */
 	double one = fmin(1, requests);
 
-	fill(&grant->requests, requests, now_ms);
-	fill(&grant->tokens, tokens, now_ms);
+	refill_bucket(&grant->requests, requests, now_ms);
+	refill_bucket(&grant->tokens, tokens, now_ms);
 	if (row->concurrency > 0 && grant->usage.in_flight >=
-	    ceil(part_of(row, row->concurrency)))
+	    ceil(local_share(row, row->concurrency)))
 		*refusal = (struct grant_refusal){ 429,
 			"your key has as many requests at once as it may", 1 };
 	else if (row->requests_limit > 0 &&
@@ -322,7 +323,7 @@ grant_admit(struct grants *grants, struct grant *grant, int64_t now_ms,
 
 	if (has_expired(grant, now_ns, refusal))
 		return false;
-	admitted = has_room(grant, now_ms, refusal);
+	admitted = check_limits(grant, now_ms, refusal);
 	grant->usage.requests++;
 	grant->usage.last = now_ns;
 	if (!grant->used)
@@ -340,8 +341,8 @@ grant_admit(struct grants *grants, struct grant *grant, int64_t now_ms,
 void
 grant_release(struct grant *grant, unsigned int tokens, int64_t now_ms)
 {
-	fill(&grant->tokens, part_of(&grant->row, grant->row.tokens_limit),
-	    now_ms);
+	refill_bucket(&grant->tokens,
+	    local_share(&grant->row, grant->row.tokens_limit), now_ms);
 	grant->tokens.level -= tokens;
 	grant->usage.tokens += tokens;
 	grant->usage.in_flight--;

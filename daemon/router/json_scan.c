@@ -109,7 +109,7 @@ skip_nested(struct json_scan *scan)
 }
 
 static int
-take_value(struct json_scan *scan, struct json_part *value)
+scan_value(struct json_scan *scan, struct json_part *value)
 {
 	int error;
 
@@ -129,7 +129,7 @@ take_value(struct json_scan *scan, struct json_part *value)
 
 /* Scan a key and its colon. */
 static int
-take_key(struct json_scan *scan, struct json_part *key)
+scan_key(struct json_scan *scan, struct json_part *key)
 {
 	if (scan->at == scan->end || *scan->at != '"')
 		return -EBADMSG;
@@ -178,9 +178,9 @@ json_scan_next(struct json_scan *scan, struct json_part *key,
 		skip_space(scan);
 	}
 	scan->begun = true;
-	if (scan->close == '}' && take_key(scan, key) != 0)
+	if (scan->close == '}' && scan_key(scan, key) != 0)
 		return -EBADMSG;
-	return take_value(scan, value) == 0 ? 1 : -EBADMSG;
+	return scan_value(scan, value) == 0 ? 1 : -EBADMSG;
 }
 
 bool
@@ -212,7 +212,7 @@ hex_unit(const char *at, const char *end)
 
 /* Decode a \u escape, including a surrogate pair, and advance *at past it. */
 static int32_t
-take_unicode(const char **at, const char *end)
+decode_unicode(const char **at, const char *end)
 {
 	int32_t unit = hex_unit(*at, end), low;
 
@@ -235,7 +235,7 @@ take_unicode(const char **at, const char *end)
  * is invalid.
  */
 static size_t
-take_escape(const char **at, const char *end, char to[4])
+decode_escape(const char **at, const char *end, char to[4])
 {
 	static const char letters[] = "\"\\/bfnrt", meant[] = "\"\\/\b\f\n\r\t";
 	const char *letter;
@@ -245,7 +245,7 @@ take_escape(const char **at, const char *end, char to[4])
 		return 0;
 	if (**at == 'u') {
 		(*at)++;
-		character = take_unicode(at, end);
+		character = decode_unicode(at, end);
 		return character < 0 ? 0 :
 		    utf8_encode((uint32_t)character, to);
 	}
@@ -277,7 +277,7 @@ json_part_text(struct json_part part, char *to, size_t size)
 		bytes[0] = *at++;
 		length = 1;
 		if (bytes[0] == '\\')
-			length = take_escape(&at, end, bytes);
+			length = decode_escape(&at, end, bytes);
 		else if ((unsigned char)bytes[0] < ' ')
 			length = 0;
 		if (length == 0)

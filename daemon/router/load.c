@@ -21,7 +21,7 @@ struct load {
 };
 
 static void
-end(struct load *load)
+free_load(struct load *load)
 {
 	struct load **link = &load->worker->loads;
 
@@ -38,7 +38,7 @@ static void
 on_head(void *context, const struct reader_head *head)
 {
 	(void)head;
-	end(context);
+	free_load(context);
 }
 
 /* Never called, because on_head() stops the request. */
@@ -56,7 +56,7 @@ on_done(void *context)
 	struct load *load = context;
 
 	load->outgoing = NULL;
-	end(load);
+	free_load(load);
 }
 
 static void
@@ -74,7 +74,7 @@ static const struct upstream_events events = {
 };
 
 static bool
-is_kept(const struct worker *worker, const struct forward *forward)
+is_already_kept(const struct worker *worker, const struct forward *forward)
 {
 	const struct ticket *ticket = forward->ticket;
 	const struct load *load = worker->loads;
@@ -101,7 +101,7 @@ load_take_over(struct forward *forward)
 		return;
 	worker = forward->worker;
 	load_ms = dispatch_load_ms(forward);
-	if (load_ms == 0 || is_kept(worker, forward))
+	if (load_ms == 0 || is_already_kept(worker, forward))
 		return;
 	load = calloc(1, sizeof(*load));
 	if (load == NULL || !upstream_hand_over(forward->outgoing, &events,
@@ -135,6 +135,6 @@ load_sweep(struct worker *worker, bool all)
 		if (all || (load->whole && now_ms >= load->until_ms) ||
 		    upstream_silent_ms(load->outgoing, &connected) >=
 		    worker->config->router.silence_time_ms)
-			end(load);
+			free_load(load);
 	}
 }

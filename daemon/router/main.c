@@ -56,7 +56,7 @@ struct main_thread {
 };
 
 static void
-take_journal(struct main_thread *thread)
+drain_journal(struct main_thread *thread)
 {
 	struct router *router = &thread->router;
 	struct journal_ended *ended = &thread->ended;
@@ -76,7 +76,7 @@ take_journal(struct main_thread *thread)
 static void
 on_many_ended(uv_async_t *async)
 {
-	take_journal(async->data);
+	drain_journal(async->data);
 }
 
 /* A failure here does not prevent the router from serving requests. */
@@ -92,7 +92,7 @@ open_show(struct main_thread *thread)
 
 /* Check whether all workers have finished their last client. */
 static bool
-is_over(const struct router *router)
+workers_are_done(const struct router *router)
 {
 	size_t i;
 
@@ -103,7 +103,7 @@ is_over(const struct router *router)
 }
 
 static void
-look(struct main_thread *thread)
+poll_state(struct main_thread *thread)
 {
 	bool leaving = atomic_load(&thread->router.leaving);
 	char backend[SCHEDULE_NAME_BYTES];
@@ -118,33 +118,33 @@ look(struct main_thread *thread)
 		former_tell(&thread->former);
 	table_look(&thread->table, thread->show.writer == NULL);
 	dispatch_tick(&thread->router.dispatch);
-	take_journal(thread);
+	drain_journal(thread);
 	while (handlers_take_changed(thread->router.handlers, backend))
 		show_changed(&thread->show, backend);
-	if (leaving && is_over(&thread->router))
+	if (leaving && workers_are_done(&thread->router))
 		uv_stop(&thread->loop);
 }
 
 static void
-on_look(uv_timer_t *timer)
+on_poll(uv_timer_t *timer)
 {
 	struct main_thread *thread = timer->data;
 	struct router *router = &thread->router;
 
-	look(thread);
+	poll_state(thread);
 	if (thread->show.writer != NULL &&
 	    rest_begin(&router->rest, router->worker_count))
 		uv_timer_stop(timer);
 }
 
 static void
-on_roused(uv_async_t *async)
+on_idle_end(uv_async_t *async)
 {
 	struct main_thread *thread = async->data;
 
-	look(thread);
+	poll_state(thread);
 	rest_end(&thread->router.rest);
-	uv_timer_start(&thread->look, on_look, LOOK_MS, LOOK_MS);
+	uv_timer_start(&thread->look, on_poll, LOOK_MS, LOOK_MS);
 }
 
 static void
@@ -154,7 +154,7 @@ on_show(uv_timer_t *timer)
 	char why[256];
 
 	if (!uv_is_active((uv_handle_t *)&thread->look))
-		look(thread);
+		poll_state(thread);
 	access_look(&thread->access);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
 	contexts_look(&thread->router);
@@ -167,7 +167,7 @@ on_show(uv_timer_t *timer)
 }
 
 static void
-on_left(uv_timer_t *timer)
+on_drain_timeout(uv_timer_t *timer)
 {
 	const struct main_thread *thread = timer->data;
 
@@ -188,7 +188,7 @@ finish_requests(struct main_thread *thread, const char *limit,
 	size_t i;
 
 	thread->limit = limit;
-	uv_timer_start(&thread->left, on_left, limit_ms, 0);
+	uv_timer_start(&thread->left, on_drain_timeout, limit_ms, 0);
 	if (atomic_exchange(&router->leaving, true))
 		return;
 	/* router.seg now belongs to the successor. */
@@ -279,7 +279,7 @@ start_timers(struct main_thread *thread)
 	uv_timer_init(&thread->loop, &thread->shown);
 	uv_timer_init(&thread->loop, &thread->left);
 	thread->look.data = thread->shown.data = thread->left.data = thread;
-	uv_timer_start(&thread->look, on_look, 0, LOOK_MS);
+	uv_timer_start(&thread->look, on_poll, 0, LOOK_MS);
 	uv_timer_start(&thread->shown, on_show, 0, SHOW_MS);
 	uv_signal_init(&thread->loop, &thread->leave);
 	thread->leave.data = thread;
@@ -327,7 +327,7 @@ start_workers(struct router *router)
 }
 
 static int
-prepare(struct main_thread *thread)
+init_router(struct main_thread *thread)
 {
 	struct router *router = &thread->router;
 	const struct config *config = atomic_load(&router->config);
@@ -363,7 +363,7 @@ prepare(struct main_thread *thread)
 	table_init(&thread->table, router);
 	uv_async_init(&thread->loop, &router->many_ended, on_many_ended);
 	router->many_ended.data = thread;
-	rest_init(&router->rest, &thread->loop, on_roused, thread);
+	rest_init(&router->rest, &thread->loop, on_idle_end, thread);
 	access_open(&thread->access, router->options.state_directory);
 	return 0;
 }
@@ -393,7 +393,7 @@ main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	atomic_store(&router->config, config);
 	uv_loop_init(&thread.loop);
-	error = prepare(&thread);
+	error = init_router(&thread);
 	if (error != 0)
 		fatal(1, "cannot begin: %s", strerror(-error));
 	/* Load the routing table before accepting connections. */
@@ -410,7 +410,7 @@ main(int argc, char **argv)
 	(void)uv_run(&thread.loop, UV_RUN_DEFAULT);
 	for (i = 0; i < router->worker_count; i++)
 		worker_stop(&router->workers[i]);
-	take_journal(&thread);
+	drain_journal(&thread);
 	show_close(&thread.show);
 	former_end(&thread.former);
 	access_close(&thread.access);

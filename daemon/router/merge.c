@@ -226,7 +226,7 @@ entry_order(enum merge_list list, const json_t *entry)
 }
 
 static json_t *
-sorted(enum merge_list list, const json_t *entries)
+sort_entries(enum merge_list list, const json_t *entries)
 {
 	size_t i, count = json_array_size(entries);
 	struct placed_model *placed = calloc(count + 1, sizeof(*placed));
@@ -308,7 +308,7 @@ merge_entries(enum merge_list list, json_t *const *given, size_t count)
 		json_array_foreach(given[i], k, entry)
 			if (is_new(seen, entry_name(list, entry)))
 				json_array_append(all, entry);
-	result = sorted(list, all);
+	result = sort_entries(list, all);
 	json_decref(seen);
 	json_decref(all);
 	return result;

@@ -46,7 +46,7 @@ struct scrape {
 
 /* A continuation table is printed with the table that it continues. */
 static bool
-is_more(const struct drover_segment *segment, uint32_t index)
+is_continuation(const struct drover_segment *segment, uint32_t index)
 {
 	uint32_t i;
 
@@ -70,8 +70,8 @@ print_table(FILE *stream, const struct drover_snapshot *snapshot,
 	if (drover_table_describe(snapshot->segment, index, &described) != 0 ||
 	    !openmetrics_lasts(described.name) ||
 	    strcmp(described.name, PROGRESS_TABLE_NAME) == 0 ||
-	    is_more(snapshot->segment, index) || (scrape->only != NULL &&
-	    strcmp(described.name, scrape->only) != 0))
+	    is_continuation(snapshot->segment, index) ||
+	    (scrape->only != NULL && strcmp(described.name, scrape->only) != 0))
 		return 0;
 	for (i = 0; i < described.columns && table.count < COLUMNS_MAX; i++)
 		if (drover_column_describe(snapshot->segment, index, i,
@@ -87,7 +87,7 @@ print_table(FILE *stream, const struct drover_snapshot *snapshot,
 
 /* Returns -EAGAIN if the snapshot was overwritten. */
 static int
-print(FILE *stream, struct drover_segment *segment,
+print_segment(FILE *stream, struct drover_segment *segment,
     const struct scrape *scrape)
 {
 	struct drover_segment_info info;
@@ -122,7 +122,7 @@ print_once(struct drover_segment *segment, const struct scrape *scrape,
 
 	if (stream == NULL)
 		return -ENOMEM;
-	error = print(stream, segment, scrape);
+	error = print_segment(stream, segment, scrape);
 	return fclose(stream) != 0 && error == 0 ? -ENOMEM : error;
 }
 
@@ -190,7 +190,7 @@ print_cache(FILE *stream, const struct scrape *scrape)
 }
 
 static void
-run(struct thread_job *job)
+run_scrape(struct thread_job *job)
 {
 	struct scrape *scrape = (struct scrape *)job;
 	FILE *stream = open_memstream(&job->body, &job->length);
@@ -229,7 +229,7 @@ answer_metrics(struct exchange *exchange)
 	struct scrape *scrape = calloc(1, sizeof(*scrape));
 
 	if (scrape != NULL) {
-		scrape->job.run = run;
+		scrape->job.run = run_scrape;
 		scrape->format = wanted_format(exchange);
 		cache_counts(router->cache, &scrape->cache);
 		snprintf(scrape->core, sizeof(scrape->core), "%s/core.seg",

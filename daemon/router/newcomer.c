@@ -48,7 +48,8 @@ on_gone(struct exchange *exchange)
 }
 
 static void
-end(struct newcomer *newcomer, void (*next)(struct exchange *exchange))
+finish_lookup(struct newcomer *newcomer,
+    void (*next)(struct exchange *exchange))
 {
 	struct exchange *exchange = newcomer->exchange;
 
@@ -79,12 +80,12 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
 		if (strcmp(target->node, router->node) == 0)
 			handlers_changed(router->handlers, target->backend);
 	}
-	end(newcomer, found ? newcomer->found : newcomer->missing);
+	finish_lookup(newcomer, found ? newcomer->found : newcomer->missing);
 }
 
 /* Apply the rate limit.  The oldest entry is reused once it has expired. */
 static bool
-may_ask_elsewhere(const struct exchange *exchange)
+may_query_peers(const struct exchange *exchange)
 {
 	static _Thread_local struct {
 		uint64_t	model;
@@ -110,12 +111,12 @@ may_ask_elsewhere(const struct exchange *exchange)
 }
 
 static size_t
-make_questions(const struct newcomer *newcomer,
+build_queries(const struct newcomer *newcomer,
     struct ask_question questions[ASKED_MAX])
 {
 	const struct worker *worker = newcomer->exchange->worker;
 	const struct catalog_backend *backend;
-	bool elsewhere = may_ask_elsewhere(newcomer->exchange);
+	bool elsewhere = may_query_peers(newcomer->exchange);
 	struct catalog catalog = { 0 };
 	size_t i, count = 0;
 
@@ -164,7 +165,7 @@ newcomer_find(struct exchange *exchange,
 	newcomer->missing = missing;
 	newcomer->body = body_for(exchange->model);
 	count = newcomer->body == NULL ? 0 :
-	    make_questions(newcomer, questions);
+	    build_queries(newcomer, questions);
 	if (count > 0)
 		newcomer->spread = spread_start(exchange->worker, questions,
 		    count, PATIENCE_MS, on_answers, newcomer);

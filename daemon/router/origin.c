@@ -95,7 +95,7 @@ origin_is_here(const struct origin_addresses *addresses,
 
 /* Every request logs an address, so avoid the printf in inet_ntop(). */
 static void
-put_four(const unsigned char *address, char *text, size_t size)
+format_ipv4(const unsigned char *address, char *text, size_t size)
 {
 	struct lines lines = { .text = text, .room = size - 1 };
 	int i;
@@ -117,7 +117,7 @@ origin_text(const struct sockaddr *address, char *text, size_t size)
 	if (!address_of(address, &found))
 		return;
 	if (IN6_IS_ADDR_V4MAPPED(&found))
-		put_four(found.s6_addr + 12, text, size);
+		format_ipv4(found.s6_addr + 12, text, size);
 	else
 		(void)inet_ntop(AF_INET6, &found, text, (socklen_t)size);
 }
@@ -207,7 +207,7 @@ origin_host_is_own(const char *host, const char *hosts)
 
 /* Check whether the origin's host is the one that the request is for. */
 static bool
-is_same(const char *origin, const char *host)
+is_same_origin(const char *origin, const char *host)
 {
 	const char *name = strstr(origin, "://");
 
@@ -217,7 +217,7 @@ is_same(const char *origin, const char *host)
 
 /* A single "*" matches anything, as in OLLAMA_ORIGINS. */
 static bool
-matches(const char *pattern, size_t length, const char *origin)
+matches_pattern(const char *pattern, size_t length, const char *origin)
 {
 	const char *star = memchr(pattern, '*', length);
 	size_t begin = star == NULL ? length : (size_t)(star - pattern);
@@ -233,7 +233,7 @@ matches(const char *pattern, size_t length, const char *origin)
 
 /* An origin that matches only a wildcard is trusted less than a listed one. */
 static enum origin_page
-look_in(const char *list, const char *origin)
+match_list(const char *list, const char *origin)
 {
 	enum origin_page found = ORIGIN_STRANGER;
 	size_t length;
@@ -241,7 +241,7 @@ look_in(const char *list, const char *origin)
 	for (; *list != '\0'; list += length) {
 		list += strspn(list, " ");
 		length = strcspn(list, " ");
-		if (length == 0 || !matches(list, length, origin))
+		if (length == 0 || !matches_pattern(list, length, origin))
 			continue;
 		if (memchr(list, '*', length) == NULL)
 			return ORIGIN_NAMED;
@@ -261,9 +261,9 @@ origin_page(const char *list, const char *origin, const char *host)
 #undef HOST
 	enum origin_page found;
 
-	if (is_same(origin, host))
+	if (is_same_origin(origin, host))
 		return ORIGIN_OWN;
-	found = look_in(list, origin);
+	found = match_list(list, origin);
 	return found != ORIGIN_STRANGER ||
-	    look_in(local, origin) == ORIGIN_STRANGER ? found : ORIGIN_LOCAL;
+	    match_list(local, origin) == ORIGIN_STRANGER ? found : ORIGIN_LOCAL;
 }

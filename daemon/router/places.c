@@ -14,8 +14,8 @@ places_init(struct places *places)
 
 /* Return the receiver's slot or a free one, or NULL if others hold them all. */
 static struct model_place *
-find(struct places *places, const char *receiver, uint64_t model, bool full,
-    int64_t now_ms)
+find_slot(struct places *places, const char *receiver, uint64_t model,
+    bool full, int64_t now_ms)
 {
 	struct model_place *place = places->places, *last = place + PLACES_MAX,
 		     *oldest = place;
@@ -42,7 +42,7 @@ places_take(struct places *places, const char *receiver, const char *model,
 	struct model_place *place;
 
 	uv_mutex_lock(&places->mutex);
-	place = find(places, receiver, number, full, now_ms);
+	place = find_slot(places, receiver, number, full, now_ms);
 	if (place != NULL) {
 		snprintf(place->receiver, sizeof(place->receiver), "%s",
 		    receiver);

@@ -24,7 +24,7 @@ find_layer(struct progress *progress, uint64_t digest)
 
 /* Ollama omits "completed" while it is 0. */
 static void
-take_layer(struct progress *progress, const json_t *line)
+update_layer(struct progress *progress, const json_t *line)
 {
 	const char *digest = json_string_value(json_object_get(line,
 	    "digest"));
@@ -43,7 +43,7 @@ take_layer(struct progress *progress, const json_t *line)
 
 /* A line that is not progress is ignored here, but is still returned. */
 static bool
-take_line(struct progress *progress)
+parse_line(struct progress *progress)
 {
 	json_t *line = backend_json_parse(progress->line,
 	    progress->line_bytes);
@@ -59,14 +59,14 @@ take_line(struct progress *progress)
 		backend_json_text(line, "status", progress->message,
 		    sizeof(progress->message));
 		progress->success = strcmp(progress->message, "success") == 0;
-		take_layer(progress, line);
+		update_layer(progress, line);
 	}
 	json_decref(line);
 	return true;
 }
 
 static void
-add(struct progress *progress, const char *bytes, size_t length)
+append_bytes(struct progress *progress, const char *bytes, size_t length)
 {
 	if (progress->complete) {
 		progress->complete = false;
@@ -91,13 +91,13 @@ progress_line(struct progress *progress, const char **bytes, size_t *length)
 		newline = memchr(*bytes, '\n', *length);
 		part = newline == NULL ? *length :
 		    (size_t)(newline - *bytes) + 1;
-		add(progress, *bytes, part);
+		append_bytes(progress, *bytes, part);
 		*bytes += part;
 		*length -= part;
 		if (newline == NULL)
 			break;
 		if (!progress->too_long)
-			return take_line(progress);
+			return parse_line(progress);
 		progress->too_long = false;
 		progress->complete = true;
 	}
@@ -111,7 +111,7 @@ progress_finish(struct progress *progress)
 	    progress->line_bytes == 0)
 		return false;
 	progress->line[progress->line_bytes++] = '\n';
-	return take_line(progress);
+	return parse_line(progress);
 }
 
 bool

@@ -34,7 +34,7 @@ append(struct reader *reader, const char *bytes, size_t length)
 }
 
 static int
-take(struct reader *reader, const char *bytes, size_t length)
+append_or_fail(struct reader *reader, const char *bytes, size_t length)
 {
 	return append(reader, bytes, length) == 0 ? 0 : HPE_USER;
 }
@@ -42,7 +42,7 @@ take(struct reader *reader, const char *bytes, size_t length)
 static int
 on_field(llhttp_t *parser, const char *at, size_t length)
 {
-	return take(parser->data, at, length);
+	return append_or_fail(parser->data, at, length);
 }
 
 /* Add the separator once here, since the value may arrive in pieces. */
@@ -50,7 +50,7 @@ static int
 on_field_complete(llhttp_t *parser)
 {
 	struct reader *reader = parser->data;
-	int error = take(reader, ": ", 2);
+	int error = append_or_fail(reader, ": ", 2);
 
 	reader->value = reader->bytes;
 	return error;
@@ -58,7 +58,8 @@ on_field_complete(llhttp_t *parser)
 
 /* Case-insensitive prefix test.  with must be in lower case. */
 static bool
-begins(const char *name, size_t length, const char *with, size_t with_length)
+has_prefix(const char *name, size_t length, const char *with,
+    size_t with_length)
 {
 	return length >= with_length && (name[0] | ' ') == with[0] &&
 	    strncasecmp(name, with, with_length) == 0;
@@ -69,7 +70,7 @@ is_name(const char *name, size_t length, const char *other,
     size_t other_length)
 {
 	return length == other_length &&
-	    begins(name, length, other, other_length);
+	    has_prefix(name, length, other, other_length);
 }
 
 /*
@@ -100,12 +101,12 @@ is_for_client(const char *name, size_t length)
 			return false;
 	if (is_name(name, length, "drover-reply", 12))
 		return true;
-	return !begins(name, length, "drover-", 7) &&
-	    !begins(name, length, "access-control-", 15);
+	return !has_prefix(name, length, "drover-", 7) &&
+	    !has_prefix(name, length, "access-control-", 15);
 }
 
 static void
-take_type(struct reader *reader, const char *value, size_t length)
+store_type(struct reader *reader, const char *value, size_t length)
 {
 	if (length > sizeof(reader->type) - 1)
 		length = sizeof(reader->type) - 1;
@@ -132,7 +133,7 @@ names_headers(const char *value, size_t length)
  * name.
  */
 static size_t
-measure(const char *line, const char *end, size_t *name)
+measure_line(const char *line, const char *end, size_t *name)
 {
 	const char *colon = memchr(line, ':', (size_t)(end - line));
 
@@ -149,7 +150,7 @@ is_named(const struct reader *reader, const char *name, size_t name_length)
 	size_t length, own;
 
 	for (; line < end; line += length) {
-		length = measure(line, end, &own);
+		length = measure_line(line, end, &own);
 		if (is_connection(line, own) && head_lists(line + own,
 		    length - own, name, name_length))
 			return true;
@@ -168,13 +169,13 @@ drop_named(struct reader *reader)
 	size_t length, name;
 
 	for (line = reader->lines; line < end; line += length) {
-		length = measure(line, end, &name);
+		length = measure_line(line, end, &name);
 		if (!is_connection(line, name) &&
 		    is_named(reader, line, name))
 			line[0] = '\0';
 	}
 	for (line = kept = reader->lines; line < end; line += length) {
-		length = measure(line, end, &name);
+		length = measure_line(line, end, &name);
 		if (line[0] == '\0' || is_connection(line, name))
 			continue;
 		memmove(kept, line, length);
@@ -192,7 +193,7 @@ on_value_complete(llhttp_t *parser)
 	size_t length = reader->value - reader->line - 2;
 
 	if (is_name(name, length, "content-type", 12))
-		take_type(reader, value, reader->bytes - reader->value);
+		store_type(reader, value, reader->bytes - reader->value);
 	if (is_name(name, length, "drover-busy", 11))
 		reader->busy = true;
 	if (is_connection(name, length) &&
@@ -202,7 +203,7 @@ on_value_complete(llhttp_t *parser)
 		reader->bytes = reader->line;
 		return 0;
 	}
-	if (take(reader, "\r\n", 2) != 0)
+	if (append_or_fail(reader, "\r\n", 2) != 0)
 		return HPE_USER;
 	reader->line = reader->bytes;
 	return 0;

@@ -61,7 +61,7 @@ struct puller {
 };
 
 static void
-release(struct registry *registry)
+release_registry(struct registry *registry)
 {
 	if (--registry->handles > 0)
 		return;
@@ -71,7 +71,7 @@ release(struct registry *registry)
 }
 
 static void
-cut(struct httpd_connection *http)
+abort_puller(struct httpd_connection *http)
 {
 	struct puller *puller = (struct puller *)http;
 
@@ -99,13 +99,13 @@ answer_whole(struct puller *puller, const struct httpd_answer *whole)
 	httpd_next(&puller->http);
 }
 
-static void	ask_source(struct puller *puller);
+static void	fetch_range(struct puller *puller);
 
 static void
 try_next(struct puller *puller)
 {
 	puller->failed++;
-	ask_source(puller);
+	fetch_range(puller);
 }
 
 static void
@@ -226,7 +226,7 @@ find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
  * abort the connection instead, and Ollama retries later.
  */
 static void
-ask_source(struct puller *puller)
+fetch_range(struct puller *puller)
 {
 	struct registry *registry = puller->registry;
 	const struct giver *source;
@@ -242,7 +242,7 @@ ask_source(struct puller *puller)
 	source = givers_choose(&registry->givers, &holders, puller->size,
 	    puller->failed);
 	if (source == NULL) {
-		cut(&puller->http);
+		abort_puller(&puller->http);
 		return;
 	}
 	lines_text(&head, "GET /api/v1/store/blobs/");
@@ -266,7 +266,7 @@ ask_source(struct puller *puller)
 
 /* Parse a range such as "bytes=0-99", which must lie within the blob. */
 static bool
-take_range(struct puller *puller, const struct http_request *request,
+parse_range(struct puller *puller, const struct http_request *request,
     uint64_t size)
 {
 	unsigned long long first, last;
@@ -294,7 +294,7 @@ begin_range(struct puller *puller, const char *digest, int64_t size)
 	puller->failed = 0;
 	if (registry->spool != NULL)
 		puller->spool_at = spool_blob(registry->spool, digest, &size);
-	ask_source(puller);
+	fetch_range(puller);
 }
 
 /*
@@ -316,7 +316,7 @@ answer_blob(struct puller *puller, const struct http_request *request,
 		return;
 	}
 	lines_header(&lines, "Location", request->target);
-	if (!take_range(puller, request, (uint64_t)json_integer_value(size))) {
+	if (!parse_range(puller, request, (uint64_t)json_integer_value(size))) {
 		found.length = puller->http.framing.bare ?
 		    json_integer_value(size) : 0;
 		found.lines_bytes = lines.length;
@@ -376,7 +376,7 @@ on_request_head(struct httpd_connection *http, const char *bytes,
 	char *text = malloc(length + 1);
 
 	if (text == NULL) {
-		cut(http);
+		abort_puller(http);
 		return;
 	}
 	memcpy(text, bytes, length);
@@ -410,7 +410,7 @@ on_closed(struct httpd_connection *http)
 {
 	struct puller *puller = (struct puller *)http;
 
-	release(puller->registry);
+	release_registry(puller->registry);
 	free(puller);
 }
 
@@ -419,8 +419,8 @@ static const struct httpd_events puller_events = {
 	.head = on_request_head,
 	.refuse = on_refuse,
 	.drained = on_drained,
-	.hurry = cut,
-	.failed = cut,
+	.hurry = abort_puller,
+	.failed = abort_puller,
 	.closed = on_closed,
 };
 
@@ -437,7 +437,7 @@ on_connection(uv_stream_t *listener, int status)
 	registry->handles++;
 	if (httpd_accept(&registry->http, &puller->http, listener) != 0 ||
 	    httpd_start(&puller->http, NULL) != 0)
-		cut(&puller->http);
+		abort_puller(&puller->http);
 }
 
 /* Only the blob sizes are needed from the manifest. */
@@ -468,7 +468,7 @@ read_manifest(struct registry *registry)
 static void
 on_handle_closed(uv_handle_t *handle)
 {
-	release(handle->data);
+	release_registry(handle->data);
 }
 
 void
@@ -478,7 +478,7 @@ registry_stop(struct registry *registry)
 
 	for (http = registry->http.connections; http != NULL; http = next) {
 		next = http->next;
-		cut(http);
+		abort_puller(http);
 	}
 	end_spool(registry);
 	uv_close((uv_handle_t *)&registry->listener, on_handle_closed);

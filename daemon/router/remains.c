@@ -78,7 +78,7 @@ on_listed(void *context, const struct ask_answer *answer)
 }
 
 static void
-look_at(struct worker *worker, const struct ask_target *target)
+list_models(struct worker *worker, const struct ask_target *target)
 {
 	struct remains *look = malloc(sizeof(*look));
 	const struct ask_events events = { .done = on_listed,
@@ -112,7 +112,7 @@ remains_sweep(struct worker *worker)
 		backend = &catalog.backends[i];
 		if (backend->kind == SCHEDULE_OLLAMA && backend->answers &&
 		    strcmp(backend->target.node, worker->router->node) == 0)
-			look_at(worker, &backend->target);
+			list_models(worker, &backend->target);
 	}
 	catalog_free(&catalog);
 }

@@ -41,7 +41,7 @@ make_id(struct request *request)
 
 /* Keep the client's ID if it contains only safe characters. */
 static void
-take_id(struct request *request)
+adopt_client_id(struct request *request)
 {
 	static const bool allowed[256] = {
 		['A' ... 'Z'] = true, ['a' ... 'z'] = true,
@@ -63,7 +63,7 @@ take_id(struct request *request)
  * backend's.  Otherwise pass the trace context through unchanged.
  */
 static void
-take_trace(struct request *request)
+set_trace(struct request *request)
 {
 	const char *trace = exchange_header(&request->exchange, "traceparent");
 	struct worker *worker = request->client->worker;
@@ -92,7 +92,7 @@ take_trace(struct request *request)
  * above 1 KiB.  The next request usually needs the same size.
  */
 static struct request *
-take_memory(struct worker *worker, size_t needed)
+allocate_request(struct worker *worker, size_t needed)
 {
 	size_t room = (needed / REQUEST_ROOM_STEP + 1) * REQUEST_ROOM_STEP;
 	struct request *request = worker->spare_requests;
@@ -117,7 +117,7 @@ take_memory(struct worker *worker, size_t needed)
 }
 
 static void
-give_memory(struct worker *worker, struct request *request)
+recycle_request(struct worker *worker, struct request *request)
 {
 	if (worker->spare_request_count >= REQUEST_SPARES_MAX) {
 		free(request);
@@ -133,7 +133,7 @@ request_new(struct client *client, const char *head, size_t length,
     size_t headers)
 {
 	/* The decoded path is stored after the head. */
-	struct request *request = take_memory(client->worker, headers *
+	struct request *request = allocate_request(client->worker, headers *
 	    sizeof(request->headers[0]) + 2 * length + 1);
 
 	if (request == NULL)
@@ -171,8 +171,8 @@ request_take(struct request *request, const struct http_request *head,
 	    sizeof(head->headers[0]));
 	request->target = head->target;
 	request->names = head->names;
-	take_id(request);
-	take_trace(request);
+	adopt_client_id(request);
+	set_trace(request);
 	exchange->path = path;
 	error = http_request_path(head->target, path, &exchange->query);
 	request->embeds = error == 0 && strstr(path, "/embed") != NULL;
@@ -261,7 +261,7 @@ request_answer_type(const struct httpd_answer *answer, char *type, size_t size)
 }
 
 static void
-tell(const struct request *request)
+log_request(const struct request *request)
 {
 	struct worker *worker = request->client->worker;
 	struct journal_entry *entry = journal_begin(&worker->journal);
@@ -316,7 +316,7 @@ request_free_body(struct request *request)
 }
 
 static void
-release(struct request *request)
+free_request(struct request *request)
 {
 	struct worker *worker = request->client->worker;
 
@@ -325,7 +325,7 @@ release(struct request *request)
 	request_free_body(request);
 	translator_free(request->translation);
 	free(request->added);
-	give_memory(worker, request);
+	recycle_request(worker, request);
 }
 
 void
@@ -344,21 +344,21 @@ request_end(struct request *request)
 		request->state = end_state(request);
 	if (request->part != NULL) {
 		batch_part_end(request->part);
-		release(request);
+		free_request(request);
 		return;
 	}
 	if (request->batch != NULL)
 		batch_free(request->batch);
 	if (request->cached != NULL)
 		cached_end(request);
-	tell(request);
+	log_request(request);
 	if (request->admitted)
 		callers_release(worker->router->callers, &exchange->caller,
 		    exchange->prompt_tokens + exchange->tokens,
 		    dispatch_now_ms());
 	atomic_fetch_add_explicit(&worker->counters.requests, 1,
 	    memory_order_relaxed);
-	release(request);
+	free_request(request);
 	client->request = NULL;
 	httpd_next(&client->http);
 }
@@ -376,7 +376,7 @@ request_leave(struct request *request)
 }
 
 static double
-since(const struct request *request, uint64_t then_ms)
+elapsed_ms(const struct request *request, uint64_t then_ms)
 {
 	return (double)((int64_t)then_ms - request->exchange.came_ms);
 }
@@ -407,13 +407,13 @@ request_row(const struct request *request, struct drover_request_row *row)
 	row->wait = (double)(ticket->waited_ms + request->search_ms);
 	row->ahead = NAN;
 	row->ttft = request->first_ms == 0 ? NAN :
-	    since(request, request->first_ms);
+	    elapsed_ms(request, request->first_ms);
 	/* After only keep-alive comments, the prompt is still being read. */
 	if (request->forward != NULL && request->forward->streams &&
 	    request->forward->tail_bytes > 0 &&
 	    !request->forward->activity.seen)
 		row->ttft = NAN;
-	row->duration = since(request,
+	row->duration = elapsed_ms(request,
 	    uv_now(&((struct worker *)worker)->loop));
 	/* An embedding is ready as soon as its input has been evaluated. */
 	row->early = !ticket->whole || request->embeds;

@@ -13,7 +13,7 @@
 
 /* Add the first address of a family, if there is one. */
 static void
-take_address(struct upstream *upstream, const struct addrinfo *found,
+add_address(struct upstream *upstream, const struct addrinfo *found,
     int family)
 {
 	while (found != NULL && found->ai_family != family)
@@ -25,7 +25,7 @@ take_address(struct upstream *upstream, const struct addrinfo *found,
 
 /* Returns false and leaves upstream unchanged on failure. */
 static bool
-resolve(struct upstream *upstream, const struct http_url *url, int flags)
+resolve_url(struct upstream *upstream, const struct http_url *url, int flags)
 {
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
 		.ai_flags = flags };
@@ -36,8 +36,8 @@ resolve(struct upstream *upstream, const struct http_url *url, int flags)
 	memset(upstream->addresses, 0, sizeof(upstream->addresses));
 	upstream->address_count = 0;
 	/* Most backends listen on IPv4, so try it first. */
-	take_address(upstream, found, AF_INET);
-	take_address(upstream, found, AF_INET6);
+	add_address(upstream, found, AF_INET);
+	add_address(upstream, found, AF_INET6);
 	freeaddrinfo(found);
 	return true;
 }
@@ -49,7 +49,7 @@ resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC), took_ms;
 	struct upstream former;
 
-	if (resolve(upstream, url, AI_NUMERICHOST))
+	if (resolve_url(upstream, url, AI_NUMERICHOST))
 		return;
 	if (dispatch_upstream(
 		dispatch, upstream->node, upstream->backend, &former) &&
@@ -66,7 +66,7 @@ resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
 	    (upstream->address_count > 0 &&
 	    now_ms < upstream->resolved_ms + RESOLVED_MS))
 		return;
-	(void)resolve(upstream, url, 0);
+	(void)resolve_url(upstream, url, 0);
 	upstream->resolved_ms = clock_ms(CLOCK_MONOTONIC);
 	took_ms = upstream->resolved_ms - now_ms;
 	if (took_ms > NAMES_SLOW_MS)

@@ -63,7 +63,7 @@ resume_suits(const struct resume *resume, enum drover_backend_kind server)
 }
 
 static bool
-has(struct json_part line, const char *name, const char *pattern)
+has_member(struct json_part line, const char *name, const char *pattern)
 {
 	return member_find(line.at, line.at + line.length, name, pattern) !=
 	    NULL;
@@ -92,7 +92,7 @@ value_at(struct json_part line, size_t at)
 
 /* Most servers format all lines alike, so try the previous offset. */
 static bool
-is_there(const struct resume *resume, struct json_part line)
+is_at_last_offset(const struct resume *resume, struct json_part line)
 {
 	const struct resume_api *api = resume->api;
 
@@ -109,7 +109,7 @@ find_token(struct resume *resume, struct json_part line)
 	const struct resume_api *api = resume->api;
 	const char *at;
 
-	if (is_there(resume, line))
+	if (is_at_last_offset(resume, line))
 		return value_at(line, resume->at);
 	at = member_find(line.at, line.at + line.length, api->member, ":\"");
 	if (at == NULL)
@@ -164,7 +164,8 @@ static const enum figure_kind figure_kinds[FIGURES] = { FIGURE_PROMPT,
 	FIGURE_TIME, FIGURE_TIME, FIGURE_OBJECT, FIGURE_OBJECT };
 
 static int64_t
-whole(const struct resume *resume, enum figure_kind kind, int64_t number)
+adjust_figure(const struct resume *resume, enum figure_kind kind,
+    int64_t number)
 {
 	switch (kind) {
 	case FIGURE_PROMPT:
@@ -198,7 +199,7 @@ add_figures(const struct resume *resume, struct json_part object,
 		if (figure_kinds[i] == FIGURE_OBJECT)
 			add_figures(resume, values[i], edits);
 		else
-			edits_number(edits, values[i], whole(resume,
+			edits_number(edits, values[i], adjust_figure(resume,
 			    figure_kinds[i], strtoll(values[i].at, NULL, 10)));
 	}
 }
@@ -230,7 +231,7 @@ put_line(const struct resume *resume, struct json_part line,
 }
 
 static void
-say_line(struct resume *resume, struct json_part line)
+emit_line(struct resume *resume, struct json_part line)
 {
 	put_line(resume, line, &resume->said);
 	resume->open = line.at[0] != '{';
@@ -238,7 +239,7 @@ say_line(struct resume *resume, struct json_part line)
 
 /* Give up on resuming: flush the held lines and pass everything through. */
 static void
-let_go(struct resume *resume)
+stop_recording(struct resume *resume)
 {
 	text_add(&resume->said, resume->last.bytes, resume->last.length);
 	resume->last.length = 0;
@@ -247,7 +248,7 @@ let_go(struct resume *resume)
 }
 
 static void
-take_token(struct resume *resume, struct json_part line,
+handle_token(struct resume *resume, struct json_part line,
     struct json_part token)
 {
 	static const char thought[] = "<think";
@@ -257,7 +258,7 @@ take_token(struct resume *resume, struct json_part line,
 	 * choices.
 	 */
 	if (resume->ends)
-		let_go(resume);
+		stop_recording(resume);
 	/*
 	 * Some templates start a message with this tag, which would now appear
 	 * in mid-message.
@@ -275,9 +276,9 @@ take_token(struct resume *resume, struct json_part line,
 		keep_id(resume, line);
 	if (!resume->over)
 		keep_token(resume, token);
-	say_line(resume, line);
+	emit_line(resume, line);
 	if (resume->text.length > RESUME_TEXT_BYTES_MAX)
-		let_go(resume);
+		stop_recording(resume);
 }
 
 /* Check for an error that is the backend's fault. */
@@ -292,15 +293,15 @@ is_failure(struct json_part line)
 static bool
 is_more_than_text(struct json_part line)
 {
-	return has(line, "\"tool_calls\"", ":[") ||
-	    has(line, "\"thinking\"", ":\"") ||
-	    has(line, "\"reasoning_content\"", ":\"") ||
-	    has(line, "\"reasoning\"", ":\"");
+	return has_member(line, "\"tool_calls\"", ":[") ||
+	    has_member(line, "\"thinking\"", ":\"") ||
+	    has_member(line, "\"reasoning_content\"", ":\"") ||
+	    has_member(line, "\"reasoning\"", ":\"");
 }
 
 /* A line without a token is an opening line, a closing line or an error. */
 static void
-take_other(struct resume *resume, struct json_part line)
+handle_other_line(struct resume *resume, struct json_part line)
 {
 	if (is_failure(line)) {
 		resume->failed = true;
@@ -308,24 +309,25 @@ take_other(struct resume *resume, struct json_part line)
 		text_add(&resume->error, line.at, line.length);
 		if (line.at[0] != '{')
 			text_add(&resume->error, "\n", 1);
-	} else if (has(line, "data:", "[DONE]") ||
-	    has(line, "\"done\"", ":true") || is_more_than_text(line)) {
+	} else if (has_member(line, "data:", "[DONE]") ||
+	    has_member(line, "\"done\"", ":true") || is_more_than_text(line)) {
 		put_line(resume, line, &resume->last);
-		let_go(resume);
-	} else if (resume->ends || has(line, "\"finish_reason\"", ":\"")) {
+		stop_recording(resume);
+	} else if (resume->ends ||
+	    has_member(line, "\"finish_reason\"", ":\"")) {
 		resume->ends = true;
 		put_line(resume, line, &resume->last);
 	} else if (resume->again) {
 		resume->dropped = true;
 	} else {
 		keep_id(resume, line);
-		say_line(resume, line);
+		emit_line(resume, line);
 	}
 }
 
 /* The empty line that ends an event goes wherever the event went. */
 static void
-take_blank(struct resume *resume, struct json_part line)
+handle_blank_line(struct resume *resume, struct json_part line)
 {
 	if (resume->dropped)
 		resume->dropped = false;
@@ -338,7 +340,7 @@ take_blank(struct resume *resume, struct json_part line)
 }
 
 static void
-take_line(struct resume *resume, struct json_part line)
+handle_line(struct resume *resume, struct json_part line)
 {
 	struct json_part token;
 
@@ -347,13 +349,13 @@ take_line(struct resume *resume, struct json_part line)
 	if (resume->over)
 		put_line(resume, line, &resume->said);
 	else if (is_blank(line))
-		take_blank(resume, line);
+		handle_blank_line(resume, line);
 	else {
 		token = find_token(resume, line);
 		if (token.length > 0)
-			take_token(resume, line, token);
+			handle_token(resume, line, token);
 		else
-			take_other(resume, line);
+			handle_other_line(resume, line);
 	}
 }
 
@@ -380,7 +382,7 @@ pass_tokens(struct resume *resume, const char *bytes, size_t length)
 			resume->open = false;
 			continue;
 		}
-		if (!is_there(resume, line))
+		if (!is_at_last_offset(resume, line))
 			break;
 		token = value_at(line, resume->at);
 		if (token.length == 0)
@@ -392,7 +394,7 @@ pass_tokens(struct resume *resume, const char *bytes, size_t length)
 }
 
 static const char *
-said(struct resume *resume, size_t *length)
+get_output(struct resume *resume, size_t *length)
 {
 	*length = resume->said.length;
 	if (resume->said.failed || resume->held.failed ||
@@ -402,7 +404,7 @@ said(struct resume *resume, size_t *length)
 }
 
 static void
-hold(struct resume *resume, const char *bytes, size_t length)
+hold_partial_line(struct resume *resume, const char *bytes, size_t length)
 {
 	if (resume->over && !resume->failed) {
 		text_add(&resume->said, bytes, length);
@@ -411,7 +413,7 @@ hold(struct resume *resume, const char *bytes, size_t length)
 	text_add(&resume->held, bytes, length);
 	if (resume->held.length <= RESUME_LINE_BYTES_MAX)
 		return;
-	let_go(resume);
+	stop_recording(resume);
 	text_add(&resume->said, resume->held.bytes, resume->held.length);
 	resume->held.length = 0;
 }
@@ -439,20 +441,20 @@ resume_part(struct resume *resume, const char *bytes, size_t *length)
 	for (bytes += plain; bytes < end; bytes = newline + 1) {
 		newline = memchr(bytes, '\n', (size_t)(end - bytes));
 		if (newline == NULL) {
-			hold(resume, bytes, (size_t)(end - bytes));
+			hold_partial_line(resume, bytes, (size_t)(end - bytes));
 			break;
 		}
 		if (resume->held.length == 0) {
-			take_line(resume, (struct json_part){ bytes,
+			handle_line(resume, (struct json_part){ bytes,
 			    (size_t)(newline + 1 - bytes) });
 			continue;
 		}
 		text_add(&resume->held, bytes, (size_t)(newline + 1 - bytes));
-		take_line(resume, (struct json_part){ resume->held.bytes,
+		handle_line(resume, (struct json_part){ resume->held.bytes,
 		    resume->held.length });
 		resume->held.length = 0;
 	}
-	return said(resume, length);
+	return get_output(resume, length);
 }
 
 bool
@@ -471,5 +473,5 @@ resume_rest(struct resume *resume, size_t *length)
 		text_add(&resume->said, resume->error.bytes,
 		    resume->error.length);
 	resume->last.length = resume->held.length = 0;
-	return said(resume, length);
+	return get_output(resume, length);
 }

@@ -29,7 +29,7 @@ is_word(struct json_part part, const char *word)
 
 /* Check whether an option has its default value. */
 static bool
-says_nothing(const char *name, struct json_part part)
+is_default(const char *name, struct json_part part)
 {
 	return json_part_none(part) || is_word(part, "false") ||
 	    is_word(part, "0") || is_word(part, "\"\"") ||
@@ -49,7 +49,7 @@ is_plain_format(struct json_part part)
 }
 
 static bool
-is_fit(struct json_part body)
+is_resumable(struct json_part body)
 {
 	struct json_part values[UNFIT];
 	size_t i;
@@ -57,7 +57,7 @@ is_fit(struct json_part body)
 	if (json_members(body, unfit, values, UNFIT, NULL) != 0)
 		return false;
 	for (i = 0; i < UNFIT; i++)
-		if (!says_nothing(unfit[i], values[i]) &&
+		if (!is_default(unfit[i], values[i]) &&
 		    !(strcmp(unfit[i], "response_format") == 0 &&
 		    is_plain_format(values[i])))
 			return false;
@@ -66,7 +66,7 @@ is_fit(struct json_part body)
 
 /* Check whether any message has content other than text. */
 static bool
-shows_more(struct json_part messages)
+has_media(struct json_part messages)
 {
 	static const char *const names[] = { "\"images\"", "\"image_url\"",
 		"\"input_audio\"", "\"video_url\"" };
@@ -110,7 +110,7 @@ add_message(struct json_part body, struct json_part text, struct edits *edits)
 	struct json_part messages;
 
 	if (json_members(body, names, &messages, 1, NULL) != 0 ||
-	    messages.at == NULL || shows_more(messages) ||
+	    messages.at == NULL || has_media(messages) ||
 	    ends_with_model(messages))
 		return false;
 	if (text.length == 0)
@@ -171,14 +171,14 @@ resume_request(struct resume *resume, struct json_part body, int64_t ms,
 	struct json_text request = { 0 };
 	struct json_part options;
 
-	if (resume->over || resume->text.failed || !is_fit(body) ||
+	if (resume->over || resume->text.failed || !is_resumable(body) ||
 	    !(resume->api->chat ? add_message(body, text, &edits) :
 	    add_prompt(resume, body, text, &edits)))
 		return NULL;
 	lower_limits(resume, body, &edits);
 	if (json_members(body, names, &options, 1, NULL) == 0 &&
 	    !json_part_none(options)) {
-		if (!is_fit(options))
+		if (!is_resumable(options))
 			return NULL;
 		lower_limits(resume, options, &edits);
 	}

@@ -44,7 +44,7 @@ is_head(struct exchange *exchange)
 }
 
 static void
-on_look_closed(uv_handle_t *look)
+on_timer_closed(uv_handle_t *look)
 {
 	free(look->data);
 }
@@ -52,7 +52,7 @@ on_look_closed(uv_handle_t *look)
 static void
 on_closed(struct stream *server)
 {
-	uv_close((uv_handle_t *)&((struct rpc *)server)->look, on_look_closed);
+	uv_close((uv_handle_t *)&((struct rpc *)server)->look, on_timer_closed);
 }
 
 static void
@@ -67,7 +67,7 @@ on_gone(struct exchange *exchange)
 
 /* Detach the exchange, which the caller must end. */
 static struct exchange *
-let_go(struct rpc *rpc)
+detach_exchange(struct rpc *rpc)
 {
 	struct exchange *exchange = rpc->exchange;
 
@@ -79,7 +79,7 @@ let_go(struct rpc *rpc)
 static void
 on_ended(struct stream *server)
 {
-	exchange_end(let_go((struct rpc *)server));
+	exchange_end(detach_exchange((struct rpc *)server));
 }
 
 static void
@@ -90,7 +90,7 @@ on_failed(struct stream *server, const char *why)
 }
 
 static void
-on_server_came(struct stream *server, const char *bytes, size_t count)
+on_server_data(struct stream *server, const char *bytes, size_t count)
 {
 	struct rpc *rpc = (struct rpc *)server;
 	int error = exchange_part(rpc->exchange, bytes, count);
@@ -110,7 +110,7 @@ on_head_drained(struct exchange *exchange)
 }
 
 static void
-on_head_came(struct exchange *exchange, const char *bytes, size_t length)
+on_head_data(struct exchange *exchange, const char *bytes, size_t length)
 {
 	const uv_buf_t part = uv_buf_init((char *)bytes, (unsigned int)length);
 	struct rpc *rpc = exchange->context;
@@ -131,7 +131,7 @@ on_server_sent(struct stream *server)
 }
 
 static const struct stream_events server_events = {
-	.came = on_server_came,
+	.came = on_server_data,
 	.ended = on_ended,
 	.sent = on_server_sent,
 	.failed = on_failed,
@@ -139,7 +139,7 @@ static const struct stream_events server_events = {
 };
 
 static void
-on_look(uv_timer_t *look)
+on_check(uv_timer_t *look)
 {
 	struct rpc *rpc = look->data;
 	const struct worker *worker = rpc->exchange->worker;
@@ -157,13 +157,13 @@ on_connected(uv_connect_t *connect, int status)
 	if (rpc->exchange == NULL)
 		return;
 	if (status != 0 || stream_watch(&rpc->server, STREAM_READ_BYTES) != 0) {
-		exchange_refuse(let_go(rpc), 503,
+		exchange_refuse(detach_exchange(rpc), 503,
 		    "no rpc-server listens at its rpc.port");
 		return;
 	}
 	stream_keep_alive(&client_of(rpc->exchange)->http.stream);
-	uv_timer_start(&rpc->look, on_look, LOOK_MS, LOOK_MS);
-	(void)exchange_upgrade(rpc->exchange, "ggml-rpc", on_head_came,
+	uv_timer_start(&rpc->look, on_check, LOOK_MS, LOOK_MS);
+	(void)exchange_upgrade(rpc->exchange, "ggml-rpc", on_head_data,
 	    on_head_drained);
 }
 

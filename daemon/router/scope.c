@@ -65,7 +65,7 @@ is_word(const struct drover_segment *segment, int table, const char *name,
 }
 
 static bool
-leads(const struct drover_snapshot *snapshot, const char *node)
+is_leader(const struct drover_snapshot *snapshot, const char *node)
 {
 	const struct drover_segment *segment = snapshot->segment;
 	struct row_cursor rows = rows_of(snapshot, "member");
@@ -89,7 +89,7 @@ scope_find(struct scope *scope, const char *node,
 	const void *row;
 
 	*scope = (struct scope){ .node = node };
-	if (!leads(snapshot, node) || rows.table < 0 ||
+	if (!is_leader(snapshot, node) || rows.table < 0 ||
 	    drover_column_find(segment, (uint32_t)rows.table, "name",
 	    &name) != 0)
 		return 0;

@@ -144,7 +144,7 @@ show_changed(struct show *show, const char *backend)
 }
 
 static void
-put(struct show *show, enum drover_core_table table, uint32_t *count,
+put_row(struct show *show, enum drover_core_table table, uint32_t *count,
     const void *row)
 {
 	if (*count < rows_max[table])
@@ -153,7 +153,7 @@ put(struct show *show, enum drover_core_table table, uint32_t *count,
 
 /* Remove the rows that are left over from the previous update. */
 static void
-settle(struct show *show, uint32_t table, uint32_t count)
+remove_stale_rows(struct show *show, uint32_t table, uint32_t count)
 {
 	uint32_t slot;
 
@@ -202,7 +202,7 @@ put_route(struct show *show, uint32_t *count,
 	row.tpot_p90 = route->tpot_p90;
 	row.prompt_speed = route->prompt_speed;
 	row.nonsense = wall_ns(show, route->nonsense_ms, now_ms);
-	put(show, DROVER_TABLE_ROUTE, count, &row);
+	put_row(show, DROVER_TABLE_ROUTE, count, &row);
 }
 
 static void
@@ -242,7 +242,7 @@ put_queue(struct show *show, uint32_t *count,
 	row.retries = (double)queue->retries;
 	row.tokens = (double)queue->tokens;
 	row.wait_p90 = queue->wait_p90;
-	put(show, DROVER_TABLE_QUEUE, count, &row);
+	put_row(show, DROVER_TABLE_QUEUE, count, &row);
 }
 
 static void
@@ -266,7 +266,7 @@ put_latency(struct show *show, uint32_t *count,
 	    (double)histogram->within[HISTOGRAM_LE_##milliseconds];
 #include <drover/tables/bounds.def>
 #undef BOUND
-	put(show, DROVER_TABLE_LATENCY, count, &row);
+	put_row(show, DROVER_TABLE_LATENCY, count, &row);
 }
 
 static void
@@ -285,7 +285,7 @@ put_latencies(struct show *show)
 		if (found)
 			put_latency(show, &count, &latency);
 	}
-	settle(show, DROVER_TABLE_LATENCY, count);
+	remove_stale_rows(show, DROVER_TABLE_LATENCY, count);
 }
 
 /*
@@ -293,7 +293,7 @@ put_latencies(struct show *show)
  * written.  Lock per row, so that requests never wait long for the mutex.
  */
 static size_t
-take_standings(struct show *show, int64_t now_ms)
+record_standings(struct show *show, int64_t now_ms)
 {
 	struct dispatch *dispatch = &show->router->dispatch;
 	enum schedule_standing standing;
@@ -352,15 +352,15 @@ put_schedule(struct show *show)
 	uint32_t routes = 0, progress = 0, queues = 0;
 	struct schedule_queue queue;
 	int64_t now_ms = dispatch_now_ms();
-	size_t i, places = take_standings(show, now_ms);
+	size_t i, places = record_standings(show, now_ms);
 	bool found = true;
 	int standing;
 
 	for (standing = 0; standing < SCHEDULE_STANDINGS; standing++)
 		put_routes(show, &routes, &progress, places,
 		    (enum schedule_standing)standing, now_ms);
-	settle(show, DROVER_TABLE_ROUTE, routes);
-	settle(show, TABLE_PROGRESS, progress);
+	remove_stale_rows(show, DROVER_TABLE_ROUTE, routes);
+	remove_stale_rows(show, TABLE_PROGRESS, progress);
 	for (i = 0; found; i++) {
 		uv_mutex_lock(&dispatch->mutex);
 		found = schedule_queue(dispatch->schedule, i, &queue,
@@ -369,7 +369,7 @@ put_schedule(struct show *show)
 		if (found)
 			put_queue(show, &queues, &queue);
 	}
-	settle(show, DROVER_TABLE_QUEUE, queues);
+	remove_stale_rows(show, DROVER_TABLE_QUEUE, queues);
 }
 
 static void
@@ -384,7 +384,7 @@ put_requests(struct show *show)
 		journal = &router->workers[worker].journal;
 		uv_mutex_lock(&journal->mutex);
 		for (i = 0; i < journal->running.count; i++)
-			put(show, DROVER_TABLE_REQUEST, &count,
+			put_row(show, DROVER_TABLE_REQUEST, &count,
 			    &journal->running.rows[i]);
 		uv_mutex_unlock(&journal->mutex);
 		if (atomic_load(&router->workers[worker].rests))
@@ -395,9 +395,9 @@ put_requests(struct show *show)
 	}
 	for (i = 0; i < SHOW_ENDED; i++)
 		if (show->ended[i].started != 0)
-			put(show, DROVER_TABLE_REQUEST, &count,
+			put_row(show, DROVER_TABLE_REQUEST, &count,
 			    &show->ended[i]);
-	settle(show, DROVER_TABLE_REQUEST, count);
+	remove_stale_rows(show, DROVER_TABLE_REQUEST, count);
 }
 
 static void
@@ -423,9 +423,9 @@ put_workers(struct show *show)
 		row.malformed = (double)http->malformed;
 		row.received = (double)http->received;
 		row.sent = (double)http->sent;
-		put(show, DROVER_TABLE_WORKER, &count, &row);
+		put_row(show, DROVER_TABLE_WORKER, &count, &row);
 	}
-	settle(show, DROVER_TABLE_WORKER, count);
+	remove_stale_rows(show, DROVER_TABLE_WORKER, count);
 }
 
 static void
@@ -439,13 +439,13 @@ put_usage(struct show *show)
 	for (i = 0; callers_usage(show->router->callers, i, &usage); i++) {
 		snprintf(usage.node, sizeof(usage.node), "%s",
 		    show->router->node);
-		put(show, DROVER_TABLE_USAGE, &usages, &usage);
+		put_row(show, DROVER_TABLE_USAGE, &usages, &usage);
 	}
-	settle(show, DROVER_TABLE_USAGE, usages);
+	remove_stale_rows(show, DROVER_TABLE_USAGE, usages);
 	for (i = 0; handlers_transfer(show->router->handlers, i, &transfer);
 	    i++)
-		put(show, DROVER_TABLE_TRANSFER, &transfers, &transfer);
-	settle(show, DROVER_TABLE_TRANSFER, transfers);
+		put_row(show, DROVER_TABLE_TRANSFER, &transfers, &transfer);
+	remove_stale_rows(show, DROVER_TABLE_TRANSFER, transfers);
 }
 
 static void
@@ -482,9 +482,9 @@ put_clusters(struct show *show)
 		row.in_flight = counts.in_flight;
 		row.requests = (double)counts.requests;
 		row.failures = (double)counts.failures;
-		put(show, DROVER_TABLE_PEER, &count, &row);
+		put_row(show, DROVER_TABLE_PEER, &count, &row);
 	}
-	settle(show, DROVER_TABLE_PEER, count);
+	remove_stale_rows(show, DROVER_TABLE_PEER, count);
 	clusters_view_free(&view);
 }
 
@@ -502,8 +502,8 @@ put_process(struct show *show)
 	row.started = show->started_ns;
 	/* The core gets these from the parent and from /proc. */
 	row.restarts = row.cpu = row.memory = NAN;
-	put(show, DROVER_TABLE_PROCESS, &count, &row);
-	settle(show, DROVER_TABLE_PROCESS, count);
+	put_row(show, DROVER_TABLE_PROCESS, &count, &row);
+	remove_stale_rows(show, DROVER_TABLE_PROCESS, count);
 }
 
 void

@@ -68,7 +68,7 @@ sources_stop(struct source_search *search)
 }
 
 static void
-end(struct source_search *search)
+finish_search(struct source_search *search)
 {
 	const struct sources sources = { &search->givers, search->manifest,
 		search->manifest_bytes, search->why };
@@ -80,7 +80,7 @@ end(struct source_search *search)
 
 /* Start a round.  Concurrent receivers each take their share of the slots. */
 static bool
-look(struct source_search *search)
+begin_round(struct source_search *search)
 {
 	struct holders *holders = &search->holders;
 	struct catalog catalog = { 0 };
@@ -129,21 +129,21 @@ next_giver(struct source_search *search)
 	    &holders->coming[i];
 }
 
-static void	ask_next(struct source_search *search);
+static void	query_next(struct source_search *search);
 
 static void
 on_again(uv_timer_t *timer)
 {
 	struct source_search *search = (struct source_search *)timer;
 
-	if (look(search) || !search->holders.here)
-		ask_next(search);
+	if (begin_round(search) || !search->holders.here)
+		query_next(search);
 	else
-		end(search);
+		finish_search(search);
 }
 
 static void
-take_place(struct source_search *search, const struct ask_answer *answer)
+accept_slot(struct source_search *search, const struct ask_answer *answer)
 {
 	if (search->manifest == NULL) {
 		search->manifest = malloc(answer->body_bytes + 1);
@@ -163,7 +163,7 @@ on_answer(void *context, const struct ask_answer *answer)
 
 	search->ask = NULL;
 	if (answer->error == 0 && answer->status == 200)
-		take_place(search, answer);
+		accept_slot(search, answer);
 	else if (answer->status == PLACES_FULL)
 		search->full = true;
 	else if (answer->status == 503 ||
@@ -172,11 +172,11 @@ on_answer(void *context, const struct ask_answer *answer)
 	else if (answer->status == 403)
 		llama_parse_error(answer->body, answer->body_bytes,
 		    search->why, sizeof(search->why));
-	ask_next(search);
+	query_next(search);
 }
 
 static void
-ask_next(struct source_search *search)
+query_next(struct source_search *search)
 {
 	const struct ask_events events = { .done = on_answer,
 		.context = search };
@@ -190,7 +190,7 @@ ask_next(struct source_search *search)
 		    (search->missed && ++search->misses < MISSES_MAX)))
 			uv_timer_start(&search->again, on_again, AGAIN_MS, 0);
 		else
-			end(search);
+			finish_search(search);
 		return;
 	}
 	/* Older nodes do not have /api/v1/store/coming. */
@@ -204,7 +204,7 @@ ask_next(struct source_search *search)
 	search->ask = ask_start(search->worker, &question, PATIENCE_MS,
 	    &events);
 	if (search->ask == NULL)
-		end(search);
+		finish_search(search);
 }
 
 struct source_search *
@@ -223,7 +223,7 @@ sources_search(struct worker *worker, const struct ask_target *target,
 	search->found = found;
 	search->context = context;
 	snprintf(search->model, sizeof(search->model), "%s", model);
-	if (!look(search)) {
+	if (!begin_round(search)) {
 		free(search);
 		return NULL;
 	}

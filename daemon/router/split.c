@@ -96,7 +96,7 @@ split_request(struct json_text *to, struct json_part body,
 
 /* Returns -1 unless the value is a non-negative integer. */
 static int64_t
-count_in(struct json_part part)
+parse_count(struct json_part part)
 {
 	int64_t number = 0;
 	size_t i;
@@ -125,7 +125,7 @@ read_answer(struct json_part answer, struct json_part values[MEMBERS])
 }
 
 static int
-take_vectors(struct json_text *to, struct json_part list, size_t wanted)
+copy_vectors(struct json_text *to, struct json_part list, size_t wanted)
 {
 	struct json_part none, vector;
 	struct json_scan scan;
@@ -160,7 +160,7 @@ find_rows(struct row *rows, struct json_part list, size_t wanted)
 	while ((result = json_scan_next(&scan, &none, &row.whole)) == 1) {
 		if (json_members(row.whole, names, &row.index, 1, NULL) != 0)
 			return -EBADMSG;
-		index = count_in(row.index);
+		index = parse_count(row.index);
 		if (index < 0 || (size_t)index >= wanted ||
 		    rows[index].whole.at != NULL)
 			return -EBADMSG;
@@ -171,7 +171,7 @@ find_rows(struct row *rows, struct json_part list, size_t wanted)
 }
 
 static int
-take_rows(struct json_text *to, struct json_part list,
+copy_rows(struct json_text *to, struct json_part list,
     const struct split_share *share)
 {
 	struct row *rows = calloc(share->count, sizeof(*rows));
@@ -195,8 +195,8 @@ take_rows(struct json_text *to, struct json_part list,
 static void
 add_count(int64_t *sum, struct json_part part)
 {
-	if (count_in(part) > 0)
-		*sum += count_in(part);
+	if (parse_count(part) > 0)
+		*sum += parse_count(part);
 }
 
 int
@@ -209,15 +209,15 @@ split_take(struct json_text *vectors, struct split_sums *sums,
 	if (!read_answer(answer, values))
 		return -EBADMSG;
 	error = values[DATA].at != NULL ?
-	    take_rows(vectors, values[DATA], share) :
-	    take_vectors(vectors, values[EMBEDDINGS], share->count);
+	    copy_rows(vectors, values[DATA], share) :
+	    copy_vectors(vectors, values[EMBEDDINGS], share->count);
 	if (error != 0)
 		return error;
 	add_count(&sums->prompt_tokens, values[values[DATA].at != NULL ?
 	    PROMPT_TOKENS : PROMPT_COUNT]);
 	add_count(&sums->total_tokens, values[TOTAL_TOKENS]);
-	if (sums->load_ns < count_in(values[LOAD]))
-		sums->load_ns = count_in(values[LOAD]);
+	if (sums->load_ns < parse_count(values[LOAD]))
+		sums->load_ns = parse_count(values[LOAD]);
 	return vectors->failed ? -ENOMEM : 0;
 }
 

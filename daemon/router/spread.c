@@ -61,7 +61,7 @@ on_done(void *context, const struct ask_answer *answer)
 }
 
 static struct spread *
-make(size_t count)
+create_fanout(size_t count)
 {
 	struct spread *spread = calloc(1, sizeof(*spread));
 
@@ -82,7 +82,7 @@ spread_start(struct worker *worker, const struct ask_question *questions,
     size_t count, uint64_t patience_ms, void (*done)(void *context,
     const struct spread_answer *answers, size_t count), void *context)
 {
-	struct spread *spread = count == 0 ? NULL : make(count);
+	struct spread *spread = count == 0 ? NULL : create_fanout(count);
 	const struct ask_question *question;
 	struct ask_events events = { .done = on_done };
 	struct spread_part *part;

@@ -19,7 +19,7 @@ store_is_digest(const char *digest)
 
 /* Check that no component of the name can escape the directory. */
 static bool
-is_sound(const char *name)
+is_safe_name(const char *name)
 {
 	const char *at;
 
@@ -39,7 +39,7 @@ add_manifest(char *path, size_t room, const char *model)
 	const char *at;
 	int length;
 
-	if (!is_sound(model))
+	if (!is_safe_name(model))
 		return -EINVAL;
 	for (at = model; *at != '\0'; at++)
 		slashes += *at == '/';

@@ -44,7 +44,7 @@ attach(struct table *table)
 
 /* A restarted core creates a new file. */
 static bool
-attached(struct table *table)
+ensure_attached(struct table *table)
 {
 	enum drover_liveness life;
 
@@ -66,7 +66,7 @@ attached(struct table *table)
 
 /* Returns -EAGAIN if a recently started core still reports less than before. */
 static int
-weigh(struct table *table, const struct table_made *made,
+check_settled(struct table *table, const struct table_made *made,
     size_t node_count)
 {
 	size_t i, usable = 0;
@@ -89,7 +89,7 @@ weigh(struct table *table, const struct table_made *made,
  * The dispatcher takes ownership of upstreams and nodes, and copies the rest.
  */
 static int
-give_dispatch(struct table *table, const struct core_image *image)
+update_dispatch(struct table *table, const struct core_image *image)
 {
 	struct table_made made;
 	int error = table_make(table, image, &made);
@@ -105,7 +105,7 @@ give_dispatch(struct table *table, const struct core_image *image)
 	};
 
 	if (error == 0)
-		error = weigh(table, &made, image->nodes.count);
+		error = check_settled(table, &made, image->nodes.count);
 	if (error == 0) {
 		made.upstreams = NULL;
 		made.nodes = NULL;
@@ -116,7 +116,7 @@ give_dispatch(struct table *table, const struct core_image *image)
 }
 
 static int
-give_handlers(struct table *table, const struct core_image *image)
+update_catalog(struct table *table, const struct core_image *image)
 {
 	const struct catalog_rows rows = {
 		.nodes = table_rows_at(&image->nodes, 0),
@@ -145,7 +145,7 @@ give_handlers(struct table *table, const struct core_image *image)
  * members.
  */
 static bool
-shows_keys(const struct core_image *image, const char *node)
+has_valid_keys(const struct core_image *image, const char *node)
 {
 	const struct drover_member_row *row;
 	size_t i;
@@ -158,21 +158,21 @@ shows_keys(const struct core_image *image, const char *node)
 }
 
 static int
-give(struct table *table, const struct core_image *image)
+apply_image(struct table *table, const struct core_image *image)
 {
 	struct router *router = table->router;
-	int error = give_dispatch(table, image);
+	int error = update_dispatch(table, image);
 
 	/*
 	 * Do this even if the table was rejected, since a model may have
 	 * changed.
 	 */
 	cached_take_models(router, image);
-	if (error == 0 && shows_keys(image, router->node))
+	if (error == 0 && has_valid_keys(image, router->node))
 		error = callers_take(router->callers,
 		    table_rows_at(&image->keys, 0), image->keys.count,
 		    dispatch_now_ms());
-	return error == 0 ? give_handlers(table, image) : error;
+	return error == 0 ? update_catalog(table, image) : error;
 }
 
 /*
@@ -180,7 +180,7 @@ give(struct table *table, const struct core_image *image)
  * empty table is believed only after the core has had time to poll.
  */
 static void
-inform(const struct table *table)
+update_informed(const struct table *table)
 {
 	if (table->usable > 0 || (table->taken &&
 	    clock_ms(CLOCK_MONOTONIC) >= table->began_ms + SETTLE_MS))
@@ -208,12 +208,12 @@ table_look(struct table *table, bool begins)
 		table->version = 0;
 	if (clusters_changed(table->router->clusters))
 		table->version = 0;
-	if (!attached(table))
+	if (!ensure_attached(table))
 		return;
 	result = core_image_read(image, table->segment,
 	    table->taken ? table->version : UINT64_MAX);
 	if (result == 1)
-		result = give(table, image);
+		result = apply_image(table, image);
 	if (result == 0) {
 		table->version = image->version;
 		table->taken = true;
@@ -221,5 +221,5 @@ table_look(struct table *table, bool begins)
 		log_warnx("what the core shows cannot be taken: %s",
 		    strerror(-result));
 	core_image_clear(image);
-	inform(table);
+	update_informed(table);
 }

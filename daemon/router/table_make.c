@@ -161,7 +161,7 @@ make_backend(struct schedule_backend *made,
 
 /* A group is drained or out of service if any of its members is. */
 static void
-mind_members(struct schedule_backend *made, const char *members,
+apply_group_members(struct schedule_backend *made, const char *members,
     const struct core_image *image)
 {
 	const struct drover_node_row *node;
@@ -313,7 +313,7 @@ make_models(const struct table *table, struct schedule_model *made,
 
 /* Tuning may have found that a backend is faster below its slot count. */
 static void
-mind_limits(struct table_made *made, const struct core_image *image)
+apply_tuned_limits(struct table_made *made, const struct core_image *image)
 {
 	const struct drover_backend_row *rows =
 	    table_rows_at(&image->backends, 0), *row;
@@ -453,14 +453,14 @@ make_rows(struct table *table, const struct core_image *image,
 		make_upstream(table, upstream, row, node);
 		upstream->moved_ms = moved_ms(table->router, row);
 		make_backend(&made->backends[i], row, node, upstream);
-		mind_members(&made->backends[i], row->spread, image);
+		apply_group_members(&made->backends[i], row->spread, image);
 	}
 	mark_ill(made->backends, image);
 	for (i = 0; (node = table_rows_at(&image->nodes, i)) != NULL; i++)
 		make_node(&made->nodes[i], node);
 	made->model_count = make_models(table, made->models, image);
 	mark_leaving(made, image);
-	mind_limits(made, image);
+	apply_tuned_limits(made, image);
 	make_clusters(table, made, view);
 	return 0;
 }

@@ -36,7 +36,7 @@ count_blanks(const struct json_text *held)
 
 /* Return the length of the suffix that may be the start of the closing tag. */
 static size_t
-count_doubtful(const struct json_text *held)
+count_partial_tag(const struct json_text *held)
 {
 	size_t length = sizeof(CLOSE) - 2;
 
@@ -67,7 +67,7 @@ find_open(struct thought *thought, bool last)
 }
 
 static struct thought_piece
-take_thought(struct thought *thought, bool last)
+next_reasoning(struct thought *thought, bool last)
 {
 	const struct json_text *held = &thought->held;
 	const char *end = memmem(held->bytes, held->length, CLOSE,
@@ -80,7 +80,7 @@ take_thought(struct thought *thought, bool last)
 		thought->phase = THOUGHT_ENDS;
 	} else
 		piece.length = thought->used = held->length -
-		    (last ? 0 : count_doubtful(held));
+		    (last ? 0 : count_partial_tag(held));
 	return piece;
 }
 
@@ -102,7 +102,7 @@ thought_next(struct thought *thought, bool last, struct thought_piece *piece)
 				thought->phase++;
 			break;
 		case THOUGHT_GOES_ON:
-			*piece = take_thought(thought, last);
+			*piece = next_reasoning(thought, last);
 			if (piece->length > 0)
 				return true;
 			if (thought->used == 0)

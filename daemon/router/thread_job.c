@@ -13,7 +13,7 @@ on_work(uv_work_t *work)
 }
 
 static void
-answer(struct exchange *exchange, struct thread_job *job)
+send_result(struct exchange *exchange, struct thread_job *job)
 {
 	exchange->gone = NULL;
 	if (job->status != 200 && job->status != 304) {
@@ -37,7 +37,7 @@ on_worked(uv_work_t *work, int status)
 
 	(void)status;
 	if (job->exchange != NULL)
-		answer(job->exchange, job);
+		send_result(job->exchange, job);
 	free(job->body);
 	free(job);
 }

@@ -46,7 +46,7 @@ transfers_free(struct transfers *transfers)
 }
 
 static struct transfer *
-find(struct transfers *transfers, const char *id)
+find_transfer(struct transfers *transfers, const char *id)
 {
 	size_t i;
 
@@ -57,7 +57,7 @@ find(struct transfers *transfers, const char *id)
 }
 
 static void
-drop(struct transfers *transfers, size_t i)
+remove_transfer(struct transfers *transfers, size_t i)
 {
 	transfers->count--;
 	memmove(&transfers->transfers[i], &transfers->transfers[i + 1],
@@ -74,7 +74,7 @@ drop_old(struct transfers *transfers, int64_t now_ns)
 		row = &transfers->transfers[i].row;
 		if (row->ended != 0 && now_ns - row->ended >=
 		    TRANSFERS_KEPT_NS)
-			drop(transfers, i);
+			remove_transfer(transfers, i);
 		else
 			i++;
 	}
@@ -99,7 +99,7 @@ make_room(struct transfers *transfers, int64_t now_ns)
 		place = i;
 	}
 	if (oldest != NULL)
-		drop(transfers, place);
+		remove_transfer(transfers, place);
 	return oldest != NULL;
 }
 
@@ -111,7 +111,7 @@ make_unique(struct transfers *transfers, struct drover_transfer_row *row)
 	unsigned int number;
 
 	memcpy(id, row->id, sizeof(id));
-	for (number = 2; find(transfers, row->id) != NULL; number++)
+	for (number = 2; find_transfer(transfers, row->id) != NULL; number++)
 		snprintf(row->id, sizeof(row->id), "%.*s.%u",
 		    (int)sizeof(id) - 12, id, number);
 }
@@ -143,7 +143,7 @@ transfers_show(struct transfers *transfers,
 	struct transfer *transfer;
 
 	uv_mutex_lock(&transfers->mutex);
-	transfer = find(transfers, row->id);
+	transfer = find_transfer(transfers, row->id);
 	assert(transfer != NULL && transfer->row.ended == 0);
 	transfer->row = *row;
 	uv_mutex_unlock(&transfers->mutex);
@@ -158,7 +158,7 @@ transfers_end(struct transfers *transfers, struct drover_transfer_row *row,
 	row->state = (uint8_t)state;
 	row->ended = now_ns;
 	uv_mutex_lock(&transfers->mutex);
-	transfer = find(transfers, row->id);
+	transfer = find_transfer(transfers, row->id);
 	assert(transfer != NULL && transfer->row.ended == 0);
 	transfer->row = *row;
 	transfer->cancel = NULL;
@@ -172,7 +172,7 @@ transfers_cancel(struct transfers *transfers, const char *id)
 	int error = 0;
 
 	uv_mutex_lock(&transfers->mutex);
-	transfer = find(transfers, id);
+	transfer = find_transfer(transfers, id);
 	if (transfer == NULL)
 		error = -ENOENT;
 	else if (transfer->row.ended != 0)

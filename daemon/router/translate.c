@@ -139,7 +139,7 @@ translation_make(struct translation **made, const char *path,
 }
 
 static void
-forget(struct translation *translation)
+reset_response(struct translation *translation)
 {
 	text_free(&translation->held);
 	text_free(&translation->said);
@@ -155,7 +155,7 @@ translation_free(struct translation *translation)
 {
 	if (translation == NULL)
 		return;
-	forget(translation);
+	reset_response(translation);
 	free(translation);
 }
 
@@ -184,7 +184,7 @@ translation_status(const struct translation *translation, int status)
 void
 translation_begin(struct translation *translation, int status)
 {
-	forget(translation);
+	reset_response(translation);
 	translation->reason[0] = '\0';
 	translation->figures = (struct answer_figures){ 0 };
 	translation->spoke = translation->ends = false;
@@ -197,7 +197,7 @@ translation_begin(struct translation *translation, int status)
 
 /* Append an object to the output, taking ownership of it. */
 static void
-say(struct translation *translation, json_t *object)
+emit_object(struct translation *translation, json_t *object)
 {
 	char *text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
 
@@ -214,10 +214,11 @@ say(struct translation *translation, json_t *object)
 
 /* An error is the last output. */
 static void
-say_error(struct translation *translation, int status, const char *message)
+emit_error(struct translation *translation, int status, const char *message)
 {
 	translation->status = status >= 400 && status < 600 ? status : 500;
-	say(translation, json_pack("{s:s}", "error", message[0] != '\0' ?
+	emit_object(translation,
+	    json_pack("{s:s}", "error", message[0] != '\0' ?
 	    message : "the server does not say what is wrong"));
 }
 
@@ -239,7 +240,7 @@ object_of(const struct translation *translation)
  * only at the end.
  */
 static void
-add_said(const struct translation *translation, json_t *object,
+add_output(const struct translation *translation, json_t *object,
     json_t *text, json_t *thinking, json_t *calls, const char *reason)
 {
 	json_t *to = object;
@@ -267,7 +268,7 @@ add_said(const struct translation *translation, json_t *object,
 
 /* Handle more text or reasoning.  Either may be NULL or contain NUL. */
 static void
-take_words(struct translation *translation, json_t *text, json_t *thinking)
+handle_text(struct translation *translation, json_t *text, json_t *thinking)
 {
 	json_t *object;
 
@@ -276,11 +277,11 @@ take_words(struct translation *translation, json_t *text, json_t *thinking)
 		return;
 	if (translation->streams) {
 		object = object_of(translation);
-		add_said(translation, object, json_incref(text),
+		add_output(translation, object, json_incref(text),
 		    json_string_length(thinking) == 0 ? NULL :
 		    json_incref(thinking), NULL, NULL);
 		translation->spoke = true;
-		say(translation, object);
+		emit_object(translation, object);
 		return;
 	}
 	text_add(&translation->text, json_string_value(text),
@@ -290,7 +291,7 @@ take_words(struct translation *translation, json_t *text, json_t *thinking)
 }
 
 static void
-take_choice(struct translation *translation, const json_t *choice)
+handle_choice(struct translation *translation, const json_t *choice)
 {
 	const json_t *delta = json_object_get(choice, "delta"), *call;
 	const char *reason = json_string_value(json_object_get(choice,
@@ -301,7 +302,7 @@ take_choice(struct translation *translation, const json_t *choice)
 		translate_odds(translation->likely, json_object_get(
 		    json_object_get(choice, "logprobs"), "content"),
 		    translation->others);
-	take_words(translation, delta != NULL ?
+	handle_text(translation, delta != NULL ?
 	    json_object_get(delta, "content") :
 	    json_object_get(choice, "text"),
 	    json_is_string(json_object_get(delta, "reasoning")) ?
@@ -318,11 +319,11 @@ take_choice(struct translation *translation, const json_t *choice)
 
 /* The error is an object or a plain string. */
 static void
-take_error(struct translation *translation, const json_t *error)
+handle_error(struct translation *translation, const json_t *error)
 {
 	const json_t *message = json_object_get(error, "message");
 
-	say_error(translation, (int)json_integer_value(json_object_get(error,
+	emit_error(translation, (int)json_integer_value(json_object_get(error,
 	    "code")), json_is_string(message) ? json_string_value(message) :
 	    json_is_string(error) ? json_string_value(error) : "");
 }
@@ -332,7 +333,7 @@ take_error(struct translation *translation, const json_t *error)
  * servers sent errors in an "error:" field.
  */
 static void
-take_line(struct translation *translation, const char *line, size_t length)
+handle_line(struct translation *translation, const char *line, size_t length)
 {
 	static const char data[] = "data:", failure[] = "error:",
 	    end[] = "data: [DONE]";
@@ -355,16 +356,16 @@ take_line(struct translation *translation, const char *line, size_t length)
 		return;
 	error = json_object_get(event, "error");
 	if (error != NULL && !json_is_null(error))
-		take_error(translation, error);
+		handle_error(translation, error);
 	else if (event != NULL && !translation->empty)
-		take_choice(translation, json_array_get(json_object_get(event,
+		handle_choice(translation, json_array_get(json_object_get(event,
 		    "choices"), 0));
 	translate_take_figures(&translation->figures, event);
 	json_decref(event);
 }
 
 static const char *
-said(struct translation *translation, size_t *length)
+get_output(struct translation *translation, size_t *length)
 {
 	*length = translation->said.length;
 	if (translation->said.failed || translation->held.failed ||
@@ -386,29 +387,29 @@ translation_part(struct translation *translation, const char *bytes,
 		return NULL;
 	text_add(held, bytes, length);
 	if (translation->whole || held->failed || held->length == 0)
-		return said(translation, said_bytes);
+		return get_output(translation, said_bytes);
 	line = held->bytes;
 	while ((end = memchr(line, '\n', held->length - used)) != NULL) {
-		take_line(translation, line, (size_t)(end - line));
+		handle_line(translation, line, (size_t)(end - line));
 		line = end + 1;
 		used = (size_t)(line - held->bytes);
 	}
 	held->length -= used;
 	memmove(held->bytes, line, held->length);
-	return said(translation, said_bytes);
+	return get_output(translation, said_bytes);
 }
 
 static json_t *
-loaded(const struct translation *translation)
+build_loaded(const struct translation *translation)
 {
 	json_t *object = object_of(translation);
 
-	add_said(translation, object, NULL, NULL, NULL, "load");
+	add_output(translation, object, NULL, NULL, NULL, "load");
 	return object;
 }
 
 static void
-end_words(struct translation *translation)
+finish_text(struct translation *translation)
 {
 	json_t *calls = translate_calls(translation->calls), *object;
 	const struct json_text *text = &translation->text;
@@ -416,19 +417,19 @@ end_words(struct translation *translation)
 
 	if (calls != NULL && translation->streams) {
 		object = object_of(translation);
-		add_said(translation, object, NULL, NULL, calls, NULL);
+		add_output(translation, object, NULL, NULL, calls, NULL);
 		translation->spoke = true;
-		say(translation, object);
+		emit_object(translation, object);
 		calls = NULL;
 	}
 	object = object_of(translation);
-	add_said(translation, object, text->length == 0 ? NULL :
+	add_output(translation, object, text->length == 0 ? NULL :
 	    json_stringn(text->bytes, text->length), thinking->length == 0 ?
 	    NULL : json_stringn(thinking->bytes, thinking->length), calls,
 	    strcmp(translation->reason, "length") == 0 ? "length" : "stop");
 	translate_add_figures(object, &translation->figures);
 	translation->spoke = true;
-	say(translation, object);
+	emit_object(translation, object);
 }
 
 static void
@@ -437,16 +438,16 @@ end_stream(struct translation *translation)
 	const struct json_text *held = &translation->held;
 
 	if (held->length > 0)
-		take_line(translation, held->bytes, held->length);
+		handle_line(translation, held->bytes, held->length);
 	if (translation->status != 0)
 		return;
 	if (!translation->ends)
-		say_error(translation, 502, "the server ended its answer "
+		emit_error(translation, 502, "the server ended its answer "
 		    "before it was whole");
 	else if (translation->empty)
-		say(translation, loaded(translation));
+		emit_object(translation, build_loaded(translation));
 	else
-		end_words(translation);
+		finish_text(translation);
 }
 
 static void
@@ -468,7 +469,7 @@ end_whole(struct translation *translation)
 	    answer, &wanted))
 		return;
 	llama_parse_error(answer.at, answer.length, message, sizeof(message));
-	say_error(translation, translation->status != 0 ?
+	emit_error(translation, translation->status != 0 ?
 	    translation->status : 502, message[0] != '\0' ||
 	    translation->status != 0 ? message :
 	    "the answer of the server has no vectors");
@@ -483,7 +484,7 @@ translation_loaded(const char *path, const char *model)
 	char *text;
 
 	snprintf(translation.model, sizeof(translation.model), "%s", model);
-	object = loaded(&translation);
+	object = build_loaded(&translation);
 	text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
 	json_decref(object);
 	return text;
@@ -497,5 +498,5 @@ translation_end(struct translation *translation, size_t *length)
 		end_whole(translation);
 	else
 		end_stream(translation);
-	return said(translation, length);
+	return get_output(translation, length);
 }

@@ -136,7 +136,8 @@ add_text(struct message_answer *messages, const json_t *text)
 }
 
 static void
-take_text(struct message_answer *messages, enum block block, const json_t *text)
+handle_text(struct message_answer *messages, enum block block,
+    const json_t *text)
 {
 	if (messages->counts)
 		return;
@@ -150,13 +151,13 @@ take_text(struct message_answer *messages, enum block block, const json_t *text)
 static void
 on_text(void *context, const json_t *text)
 {
-	take_text(context, BLOCK_TEXT, text);
+	handle_text(context, BLOCK_TEXT, text);
 }
 
 static void
 on_thinking(void *context, const json_t *text)
 {
-	take_text(context, BLOCK_THINKING, text);
+	handle_text(context, BLOCK_THINKING, text);
 }
 
 static void
@@ -205,7 +206,7 @@ about_of(const char *model)
 }
 
 static void
-forget(struct message_answer *messages)
+reset_response(struct message_answer *messages)
 {
 	chat_answer_free(&messages->answer);
 	text_free(&messages->said);
@@ -220,7 +221,7 @@ messages_free(void *state)
 {
 	struct message_answer *messages = state;
 
-	forget(messages);
+	reset_response(messages);
 	json_decref(messages->about);
 	free(messages);
 }
@@ -261,7 +262,7 @@ messages_begin(void *state, int status)
 {
 	struct message_answer *messages = state;
 
-	forget(messages);
+	reset_response(messages);
 	chat_answer_begin(&messages->answer, status);
 	messages->content = json_array();
 	messages->block = BLOCK_NONE;
@@ -270,7 +271,7 @@ messages_begin(void *state, int status)
 }
 
 static const char *
-said(struct message_answer *messages, size_t *length)
+get_output(struct message_answer *messages, size_t *length)
 {
 	*length = messages->said.length;
 	if (messages->said.failed || messages->text.failed)
@@ -287,11 +288,11 @@ messages_part(void *state, const char *bytes, size_t length,
 	messages->said.length = 0;
 	if (!chat_answer_part(&messages->answer, bytes, length))
 		return NULL;
-	return said(messages, said_bytes);
+	return get_output(messages, said_bytes);
 }
 
 static void
-end_badly(struct message_answer *messages)
+emit_error(struct message_answer *messages)
 {
 	json_t *error = anthropic_error(messages->answer.status,
 	    messages->answer.error);
@@ -375,7 +376,7 @@ messages_end(void *state, size_t *length)
 		chat_answer_fail(answer, 501,
 		    "the server of this model does not count tokens");
 	if (answer->error[0] != '\0')
-		end_badly(messages);
+		emit_error(messages);
 	else if (messages->counts)
 		sse_add_whole(&messages->said, json_pack("{s:I}",
 		    "input_tokens", tokens_of(messages)));
@@ -383,7 +384,7 @@ messages_end(void *state, size_t *length)
 		end_events(messages);
 	else
 		end_whole(messages);
-	return said(messages, length);
+	return get_output(messages, length);
 }
 
 static const char *

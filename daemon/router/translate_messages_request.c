@@ -10,7 +10,7 @@
 #include "router/chat_request.h"
 
 static void
-take_picture(struct chat_request *request, const json_t *source,
+convert_image(struct chat_request *request, const json_t *source,
     struct chat_content *content)
 {
 	const char *type = chat_word(source, "type");
@@ -30,7 +30,7 @@ take_picture(struct chat_request *request, const json_t *source,
 
 /* A plain text document becomes part of the message text. */
 static void
-take_document(struct chat_request *request, const json_t *source,
+convert_document(struct chat_request *request, const json_t *source,
     struct chat_content *content)
 {
 	if (strcmp(chat_word(source, "type"), "text") != 0 ||
@@ -41,7 +41,7 @@ take_document(struct chat_request *request, const json_t *source,
 
 /* Returns false for any other type of block. */
 static bool
-take_said(struct chat_request *request, const json_t *block,
+convert_content(struct chat_request *request, const json_t *block,
     struct chat_content *content)
 {
 	const char *type = chat_word(block, "type");
@@ -52,16 +52,16 @@ take_said(struct chat_request *request, const json_t *block,
 			chat_wrong(request, "messages.content.text is no "
 			    "text");
 	} else if (strcmp(type, "image") == 0)
-		take_picture(request, source, content);
+		convert_image(request, source, content);
 	else if (strcmp(type, "document") == 0)
-		take_document(request, source, content);
+		convert_document(request, source, content);
 	else
 		return false;
 	return true;
 }
 
 static void
-take_call(struct chat_request *request, const json_t *block,
+convert_tool_use(struct chat_request *request, const json_t *block,
     struct chat_turn *turn)
 {
 	json_t *id = json_object_get(block, "id");
@@ -83,7 +83,7 @@ take_call(struct chat_request *request, const json_t *block,
 }
 
 static void
-take_result(struct chat_request *request, const json_t *block)
+convert_tool_result(struct chat_request *request, const json_t *block)
 {
 	json_t *id = json_object_get(block, "tool_use_id");
 	const json_t *from = json_object_get(block, "content"), *part;
@@ -97,7 +97,7 @@ take_result(struct chat_request *request, const json_t *block)
 	}
 	if (!chat_add_text(&content, from))
 		json_array_foreach(from, i, part)
-			if (!take_said(request, part, &content))
+			if (!convert_content(request, part, &content))
 				chat_wrong(request, "messages.content: of a "
 				    "tool_result the servers of this model "
 				    "take texts and images alone");
@@ -105,17 +105,17 @@ take_result(struct chat_request *request, const json_t *block)
 }
 
 static void
-take_block(struct chat_request *request, const json_t *block,
+convert_block(struct chat_request *request, const json_t *block,
     struct chat_turn *turn)
 {
 	const char *type = chat_word(block, "type");
 
-	if (take_said(request, block, &turn->content))
+	if (convert_content(request, block, &turn->content))
 		return;
 	if (strcmp(type, "tool_use") == 0)
-		take_call(request, block, turn);
+		convert_tool_use(request, block, turn);
 	else if (strcmp(type, "tool_result") == 0)
-		take_result(request, block);
+		convert_tool_result(request, block);
 	/* Earlier reasoning is dropped, since the model does not need it. */
 	else if (strcmp(type, "thinking") != 0 &&
 	    strcmp(type, "redacted_thinking") != 0)
@@ -125,7 +125,7 @@ take_block(struct chat_request *request, const json_t *block,
 }
 
 static void
-take_blocks(struct chat_request *request, const json_t *from,
+convert_blocks(struct chat_request *request, const json_t *from,
     struct chat_turn *turn)
 {
 	const json_t *block;
@@ -137,12 +137,12 @@ take_blocks(struct chat_request *request, const json_t *from,
 		chat_wrong(request, "messages.content is neither text nor a "
 		    "list");
 	json_array_foreach(from, i, block)
-		take_block(request, block, turn);
+		convert_block(request, block, turn);
 }
 
 /* turn collects consecutive assistant messages. */
 static void
-take_message(struct chat_request *request, const json_t *message,
+convert_message(struct chat_request *request, const json_t *message,
     struct chat_turn *turn)
 {
 	const char *role = chat_word(message, "role");
@@ -151,11 +151,11 @@ take_message(struct chat_request *request, const json_t *message,
 
 	if (strcmp(role, "assistant") == 0) {
 		chat_go_on(turn);
-		take_blocks(request, from, turn);
+		convert_blocks(request, from, turn);
 		return;
 	}
 	chat_add_turn(request, turn);
-	take_blocks(request, from, &other);
+	convert_blocks(request, from, &other);
 	if (other.calls != NULL)
 		chat_wrong(request, "messages.content: tool_use is of the "
 		    "assistant");
@@ -167,7 +167,7 @@ take_message(struct chat_request *request, const json_t *message,
 }
 
 static void
-take_system(struct chat_request *request, const json_t *system)
+convert_system(struct chat_request *request, const json_t *system)
 {
 	struct chat_content content = { .some = false };
 	const json_t *block;
@@ -185,22 +185,22 @@ take_system(struct chat_request *request, const json_t *system)
 }
 
 static void
-take_messages(struct chat_request *request, const json_t *from)
+convert_messages(struct chat_request *request, const json_t *from)
 {
 	const json_t *messages = json_object_get(from, "messages"), *message;
 	struct chat_turn turn = { .calls = NULL };
 	size_t i;
 
-	take_system(request, json_object_get(from, "system"));
+	convert_system(request, json_object_get(from, "system"));
 	if (json_array_size(messages) == 0)
 		chat_wrong(request, "messages is required");
 	json_array_foreach(messages, i, message)
-		take_message(request, message, &turn);
+		convert_message(request, message, &turn);
 	chat_add_turn(request, &turn);
 }
 
 static void
-take_choice(struct chat_request *request, const json_t *choice)
+convert_tool_choice(struct chat_request *request, const json_t *choice)
 {
 	const char *type = chat_word(choice, "type");
 
@@ -220,7 +220,7 @@ take_choice(struct chat_request *request, const json_t *choice)
 }
 
 static void
-take_tools(struct chat_request *request, const json_t *from)
+convert_tools(struct chat_request *request, const json_t *from)
 {
 	const json_t *tool;
 	const char *type;
@@ -235,11 +235,12 @@ take_tools(struct chat_request *request, const json_t *from)
 			chat_wrong(request, "tools.type: the servers of this "
 			    "model know tools with an input_schema alone");
 	}
-	take_choice(request, json_object_get(from, "tool_choice"));
+	convert_tool_choice(request, json_object_get(from, "tool_choice"));
 }
 
 static void
-take_limit(struct chat_request *request, const json_t *from, bool counts)
+convert_max_tokens(struct chat_request *request, const json_t *from,
+    bool counts)
 {
 	json_t *limit = json_object_get(from, "max_tokens");
 
@@ -269,11 +270,11 @@ messages_request(const json_t *from, const char *model, bool ollama,
 	char *text;
 
 	chat_begin(&request, model);
-	take_messages(&request, from);
-	take_limit(&request, from, counts);
+	convert_messages(&request, from);
+	convert_max_tokens(&request, from, counts);
 	chat_copy(request.to, from, members,
 	    sizeof(members) / sizeof(members[0]));
-	take_tools(&request, from);
+	convert_tools(&request, from);
 	if (thinks[0] != '\0')
 		chat_think(&request, strcmp(thinks, "disabled") != 0);
 	if (json_array_size(json_object_get(from, "mcp_servers")) > 0)

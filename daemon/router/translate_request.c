@@ -181,7 +181,7 @@ add_thinking(json_t *to, const json_t *think)
  * disables it.
  */
 static void
-add_odds(json_t *to, enum translated kind, const json_t *from)
+add_logprobs(json_t *to, enum translated kind, const json_t *from)
 {
 	json_int_t others = (json_int_t)json_number_value(json_object_get(from,
 	    "top_logprobs"));
@@ -225,7 +225,7 @@ add_generation(json_t *to, enum translated kind, const json_t *from)
 	if (json_array_size(tools) > 0)
 		json_object_set_new(to, "tools", tools_of(tools));
 	else
-		add_odds(to, kind, from);
+		add_logprobs(to, kind, from);
 	add_thinking(to, json_object_get(from, "think"));
 	/* Always stream, so that the response is translated incrementally. */
 	json_object_set_new(to, "stream", json_true());
@@ -241,7 +241,7 @@ has_text(const json_t *from, const char *name)
 }
 
 static const char *
-what_is_wrong(enum translated kind, const json_t *from)
+find_unsupported(enum translated kind, const json_t *from)
 {
 	if (kind == TRANSLATED_TEXT && (has_text(from, "template") ||
 	    has_text(from, "system") ||
@@ -300,7 +300,7 @@ translate_request(enum translated kind, const json_t *from, const char *model,
 {
 	json_t *to = json_pack("{s:s}", "model", model);
 
-	*why = what_is_wrong(kind, from);
+	*why = find_unsupported(kind, from);
 	if (*why == NULL)
 		*why = kind <= TRANSLATED_TEXT ?
 		    add_generation(to, kind, from) :

@@ -34,7 +34,7 @@ struct responses {
 
 /* Number and emit an event, taking ownership of it. */
 static void
-say(struct responses *responses, const char *type, json_t *event)
+emit_event(struct responses *responses, const char *type, json_t *event)
 {
 	json_object_set_new(event, "type", json_string(type));
 	json_object_set_new(event, "sequence_number",
@@ -44,14 +44,14 @@ say(struct responses *responses, const char *type, json_t *event)
 
 /* Emit an event about the open item, taking ownership of it. */
 static void
-say_item(struct responses *responses, const char *type, json_t *event)
+emit_item_event(struct responses *responses, const char *type, json_t *event)
 {
 	json_object_set_new(event, "output_index", json_integer(
 	    (json_int_t)json_array_size(responses->output)));
 	if (json_object_get(event, "item") == NULL)
 		json_object_set_new(event, "item_id",
 		    json_string(responses->id));
-	say(responses, type, event);
+	emit_event(responses, type, event);
 }
 
 static json_t *
@@ -82,10 +82,10 @@ response_of(const struct responses *responses, const char *status)
 }
 
 static void
-say_response(struct responses *responses, const char *type,
+emit_response(struct responses *responses, const char *type,
     const char *status)
 {
-	say(responses, type, json_pack("{s:o}", "response",
+	emit_event(responses, type, json_pack("{s:o}", "response",
 	    response_of(responses, status)));
 }
 
@@ -95,8 +95,8 @@ begin_events(struct responses *responses)
 	if (responses->begun || !responses->streams)
 		return;
 	responses->begun = true;
-	say_response(responses, "response.created", "in_progress");
-	say_response(responses, "response.in_progress", "in_progress");
+	emit_response(responses, "response.created", "in_progress");
+	emit_response(responses, "response.in_progress", "in_progress");
 }
 
 static json_t *
@@ -143,25 +143,27 @@ item_of(const struct responses *responses, bool whole)
 }
 
 static void
-say_end(struct responses *responses, json_t *item)
+emit_item_end(struct responses *responses, json_t *item)
 {
 	if (responses->item == ITEM_THINKING)
-		say_item(responses, "response.reasoning_summary_text.done",
+		emit_item_event(responses,
+		    "response.reasoning_summary_text.done",
 		    json_pack("{s:i, s:o}", "summary_index", 0, "text",
 		    text_of(responses)));
 	else if (responses->item == ITEM_CALL)
-		say_item(responses, "response.function_call_arguments.done",
+		emit_item_event(responses,
+		    "response.function_call_arguments.done",
 		    json_pack("{s:o}", "arguments", text_of(responses)));
 	else {
-		say_item(responses, "response.output_text.done", json_pack(
-		    "{s:i, s:o, s:[]}", "content_index", 0, "text",
+		emit_item_event(responses, "response.output_text.done",
+		    json_pack("{s:i, s:o, s:[]}", "content_index", 0, "text",
 		    text_of(responses), "logprobs"));
-		say_item(responses, "response.content_part.done", json_pack(
-		    "{s:i, s:o}", "content_index", 0, "part",
+		emit_item_event(responses, "response.content_part.done",
+		    json_pack("{s:i, s:o}", "content_index", 0, "part",
 		    part_of(text_of(responses))));
 	}
-	say_item(responses, "response.output_item.done", json_pack("{s:O}",
-	    "item", item));
+	emit_item_event(responses, "response.output_item.done",
+	    json_pack("{s:O}", "item", item));
 }
 
 static void
@@ -173,7 +175,7 @@ end_item(struct responses *responses)
 		return;
 	item = item_of(responses, true);
 	if (responses->streams)
-		say_end(responses, item);
+		emit_item_end(responses, item);
 	json_array_append_new(responses->output, item);
 	json_decref(responses->call);
 	responses->call = NULL;
@@ -194,11 +196,11 @@ begin_item(struct responses *responses, enum item item)
 	if (!responses->streams)
 		return;
 	begin_events(responses);
-	say_item(responses, "response.output_item.added", json_pack("{s:o}",
-	    "item", item_of(responses, false)));
+	emit_item_event(responses, "response.output_item.added",
+	    json_pack("{s:o}", "item", item_of(responses, false)));
 	if (item == ITEM_TEXT)
-		say_item(responses, "response.content_part.added", json_pack(
-		    "{s:i, s:o}", "content_index", 0, "part",
+		emit_item_event(responses, "response.content_part.added",
+		    json_pack("{s:i, s:o}", "content_index", 0, "part",
 		    part_of(json_string(""))));
 }
 
@@ -220,9 +222,9 @@ on_text(void *context, const json_t *text)
 	}
 	add_text(responses, text);
 	if (responses->streams)
-		say_item(responses, "response.output_text.delta", json_pack(
-		    "{s:i, s:O, s:[]}", "content_index", 0, "delta", text,
-		    "logprobs"));
+		emit_item_event(responses, "response.output_text.delta",
+		    json_pack("{s:i, s:O, s:[]}", "content_index", 0, "delta",
+		    text, "logprobs"));
 }
 
 static void
@@ -236,9 +238,9 @@ on_thinking(void *context, const json_t *text)
 	}
 	add_text(responses, text);
 	if (responses->streams)
-		say_item(responses, "response.reasoning_summary_text.delta",
-		    json_pack("{s:i, s:O}", "summary_index", 0, "delta",
-		    text));
+		emit_item_event(responses,
+		    "response.reasoning_summary_text.delta",
+		    json_pack("{s:i, s:O}", "summary_index", 0, "delta", text));
 }
 
 static void
@@ -266,7 +268,8 @@ on_arguments(void *context, const json_t *text)
 		return;
 	add_text(responses, text);
 	if (responses->streams)
-		say_item(responses, "response.function_call_arguments.delta",
+		emit_item_event(responses,
+		    "response.function_call_arguments.delta",
 		    json_pack("{s:O}", "delta", text));
 }
 
@@ -279,7 +282,7 @@ static const struct chat_events chat_events = {
 
 /* Copy the request members that a response echoes. */
 static void
-repeat(json_t *about, const json_t *from)
+echo_request(json_t *about, const json_t *from)
 {
 	static const struct chat_member members[] = {
 		{ "instructions", "instructions" },
@@ -323,12 +326,12 @@ about_of(const json_t *from, const char *model)
 	    "parallel_tool_calls", 1, "text", "format", "type", "text",
 	    "top_p", 1, "presence_penalty", 0, "frequency_penalty", 0,
 	    "top_logprobs", 0, "temperature", 1, "reasoning"));
-	repeat(about, from);
+	echo_request(about, from);
 	return about;
 }
 
 static void
-forget(struct responses *responses)
+reset_response(struct responses *responses)
 {
 	chat_answer_free(&responses->answer);
 	text_free(&responses->said);
@@ -343,7 +346,7 @@ responses_free(void *state)
 {
 	struct responses *responses = state;
 
-	forget(responses);
+	reset_response(responses);
 	json_decref(responses->about);
 	free(responses);
 }
@@ -381,7 +384,7 @@ responses_begin(void *state, int status)
 {
 	struct responses *responses = state;
 
-	forget(responses);
+	reset_response(responses);
 	chat_answer_begin(&responses->answer, status);
 	responses->output = json_array();
 	responses->item = ITEM_NONE;
@@ -390,7 +393,7 @@ responses_begin(void *state, int status)
 }
 
 static const char *
-said(struct responses *responses, size_t *length)
+get_output(struct responses *responses, size_t *length)
 {
 	*length = responses->said.length;
 	if (responses->said.failed || responses->text.failed)
@@ -407,14 +410,14 @@ responses_part(void *state, const char *bytes, size_t length,
 	responses->said.length = 0;
 	if (!chat_answer_part(&responses->answer, bytes, length))
 		return NULL;
-	return said(responses, said_bytes);
+	return get_output(responses, said_bytes);
 }
 
 /*
  * After the first event, an error is sent as an event that ends the response.
  */
 static void
-end_badly(struct responses *responses)
+emit_error(struct responses *responses)
 {
 	const struct chat_answer *answer = &responses->answer;
 	json_t *event = openai_error(answer->status, answer->error);
@@ -431,8 +434,8 @@ end_badly(struct responses *responses)
 	    type, "message", message));
 	json_object_update_new(event, json_pack("{s:O, s:O, s:n}", "code",
 	    type, "message", message, "param"));
-	say(responses, "error", event);
-	say(responses, "response.failed", json_pack("{s:o}", "response",
+	emit_event(responses, "error", event);
+	emit_event(responses, "response.failed", json_pack("{s:o}", "response",
 	    response));
 }
 
@@ -444,21 +447,21 @@ responses_end(void *state, size_t *length)
 	responses->said.length = 0;
 	chat_answer_end(&responses->answer);
 	if (responses->answer.error[0] != '\0') {
-		end_badly(responses);
-		return said(responses, length);
+		emit_error(responses);
+		return get_output(responses, length);
 	}
 	begin_events(responses);
 	end_item(responses);
 	if (responses->streams) {
-		say_response(responses, "response.completed", "completed");
-		return said(responses, length);
+		emit_response(responses, "response.completed", "completed");
+		return get_output(responses, length);
 	}
 	if (json_array_size(responses->output) == 0) {
 		begin_item(responses, ITEM_TEXT);
 		end_item(responses);
 	}
 	sse_add_whole(&responses->said, response_of(responses, "completed"));
-	return said(responses, length);
+	return get_output(responses, length);
 }
 
 static const char *

@@ -12,7 +12,7 @@
 #define COUNT(list)	(sizeof(list) / sizeof((list)[0]))
 
 static void
-take_part(struct chat_request *request, const json_t *part,
+convert_part(struct chat_request *request, const json_t *part,
     struct chat_content *content)
 {
 	const char *type = chat_word(part, "type");
@@ -34,7 +34,7 @@ take_part(struct chat_request *request, const json_t *part,
 }
 
 static void
-take_content(struct chat_request *request, const json_t *from,
+convert_content(struct chat_request *request, const json_t *from,
     struct chat_content *content)
 {
 	const json_t *part;
@@ -46,11 +46,11 @@ take_content(struct chat_request *request, const json_t *from,
 		chat_wrong(request, "input.content is neither text nor a "
 		    "list");
 	json_array_foreach(from, i, part)
-		take_part(request, part, content);
+		convert_part(request, part, content);
 }
 
 static void
-take_message(struct chat_request *request, const json_t *item,
+convert_message(struct chat_request *request, const json_t *item,
     struct chat_turn *turn)
 {
 	const char *role = chat_word(item, "role");
@@ -59,7 +59,7 @@ take_message(struct chat_request *request, const json_t *item,
 
 	if (strcmp(role, "assistant") == 0) {
 		chat_go_on(turn);
-		take_content(request, from, &turn->content);
+		convert_content(request, from, &turn->content);
 		return;
 	}
 	chat_add_turn(request, turn);
@@ -69,12 +69,12 @@ take_message(struct chat_request *request, const json_t *item,
 	if (strcmp(role, "user") != 0 && strcmp(role, "system") != 0)
 		chat_wrong(request, "input.role is user, assistant, system or "
 		    "developer");
-	take_content(request, from, &content);
+	convert_content(request, from, &content);
 	chat_add_message(request, role, &content);
 }
 
 static void
-take_call(struct chat_request *request, const json_t *item,
+convert_call(struct chat_request *request, const json_t *item,
     struct chat_turn *turn)
 {
 	json_t *id = json_object_get(item, "call_id");
@@ -93,7 +93,7 @@ take_call(struct chat_request *request, const json_t *item,
 }
 
 static void
-take_result(struct chat_request *request, const json_t *item,
+convert_result(struct chat_request *request, const json_t *item,
     struct chat_turn *turn)
 {
 	json_t *id = json_object_get(item, "call_id");
@@ -105,22 +105,22 @@ take_result(struct chat_request *request, const json_t *item,
 		    "call_id");
 		return;
 	}
-	take_content(request, json_object_get(item, "output"), &content);
+	convert_content(request, json_object_get(item, "output"), &content);
 	chat_add_result(request, id, &content);
 }
 
 static void
-take_item(struct chat_request *request, const json_t *item,
+convert_item(struct chat_request *request, const json_t *item,
     struct chat_turn *turn)
 {
 	const char *type = chat_word(item, "type");
 
 	if (type[0] == '\0' || strcmp(type, "message") == 0)
-		take_message(request, item, turn);
+		convert_message(request, item, turn);
 	else if (strcmp(type, "function_call") == 0)
-		take_call(request, item, turn);
+		convert_call(request, item, turn);
 	else if (strcmp(type, "function_call_output") == 0)
-		take_result(request, item, turn);
+		convert_result(request, item, turn);
 	/*
 	 * Earlier reasoning and searches are dropped, since the model does not
 	 * need them.
@@ -132,7 +132,7 @@ take_item(struct chat_request *request, const json_t *item,
 }
 
 static void
-take_input(struct chat_request *request, const json_t *from)
+convert_input(struct chat_request *request, const json_t *from)
 {
 	const json_t *input = json_object_get(from, "input"), *item;
 	struct chat_content content = { .some = false };
@@ -153,12 +153,12 @@ take_input(struct chat_request *request, const json_t *from)
 	    json_array_size(request->messages) == 0)
 		chat_wrong(request, "input is missing");
 	json_array_foreach(input, i, item)
-		take_item(request, item, &turn);
+		convert_item(request, item, &turn);
 	chat_add_turn(request, &turn);
 }
 
 static void
-take_tools(struct chat_request *request, const json_t *from)
+convert_tools(struct chat_request *request, const json_t *from)
 {
 	const json_t *tool, *choice = json_object_get(from, "tool_choice");
 	const char *type;
@@ -183,7 +183,7 @@ take_tools(struct chat_request *request, const json_t *from)
 }
 
 static void
-take_format(struct chat_request *request, const json_t *from)
+convert_format(struct chat_request *request, const json_t *from)
 {
 	static const struct chat_member members[] = {
 		{ "name", "name" }, { "description", "description" },
@@ -219,7 +219,7 @@ take_format(struct chat_request *request, const json_t *from)
  * template.
  */
 static void
-take_effort(struct chat_request *request, const json_t *from)
+convert_effort(struct chat_request *request, const json_t *from)
 {
 	static const struct {
 		const char	*from, *to;
@@ -241,7 +241,7 @@ take_effort(struct chat_request *request, const json_t *from)
 
 /* Reject features that need stored state or background processing. */
 static void
-refuse_kept(struct chat_request *request, const json_t *from)
+reject_stateful(struct chat_request *request, const json_t *from)
 {
 	static const struct {
 		const char	*name, *why;
@@ -279,12 +279,12 @@ responses_request(const json_t *from, const char *model, bool ollama,
 	char *text;
 
 	chat_begin(&request, model);
-	refuse_kept(&request, from);
-	take_input(&request, from);
+	reject_stateful(&request, from);
+	convert_input(&request, from);
 	chat_copy(request.to, from, members, COUNT(members));
-	take_tools(&request, from);
-	take_format(&request, from);
-	take_effort(&request, from);
+	convert_tools(&request, from);
+	convert_format(&request, from);
+	convert_effort(&request, from);
 	text = chat_end(&request);
 	*why = request.why;
 	return text;

@@ -70,7 +70,7 @@ info_of(const json_t *entry, const json_t *props)
 }
 
 static bool
-says(const char *template, const char *word)
+template_mentions(const char *template, const char *word)
 {
 	return template != NULL && strstr(template, word) != NULL;
 }
@@ -80,11 +80,11 @@ says(const char *template, const char *word)
  * them.
  */
 static bool
-takes_tools(const json_t *props, const char *template)
+supports_tools(const json_t *props, const char *template)
 {
 	const json_t *able = json_object_get(props, "chat_template_caps");
 
-	return able == NULL ? says(template, "tools") :
+	return able == NULL ? template_mentions(template, "tools") :
 	    json_is_true(json_object_get(able, "supports_tools")) ||
 	    json_is_true(json_object_get(able, "supports_tool_calls"));
 }
@@ -96,14 +96,14 @@ abilities_of(const json_t *props, const char *template, bool embeds)
 
 	if (embeds)
 		json_array_append_new(abilities, json_string("embedding"));
-	if (takes_tools(props, template))
+	if (supports_tools(props, template))
 		json_array_append_new(abilities, json_string("tools"));
 	if (json_is_true(json_object_get(json_object_get(props, "modalities"),
 	    "vision")))
 		json_array_append_new(abilities, json_string("vision"));
 	/* These are the options that "think" is translated to. */
-	if (says(template, "enable_thinking") ||
-	    says(template, "reasoning_effort"))
+	if (template_mentions(template, "enable_thinking") ||
+	    template_mentions(template, "reasoning_effort"))
 		json_array_append_new(abilities, json_string("thinking"));
 	return abilities;
 }

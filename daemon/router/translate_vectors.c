@@ -23,7 +23,7 @@ next_number(struct json_scan *scan, double *number)
 
 /* Truncate a vector and normalize it to length 1 again. */
 static void
-add_begin(struct json_text *to, struct json_part vector, size_t dimensions)
+add_truncated(struct json_text *to, struct json_part vector, size_t dimensions)
 {
 	struct json_scan scan;
 	double number, sum = 0;
@@ -73,7 +73,7 @@ add_vector(struct json_text *to, struct json_part row, size_t dimensions)
 	    vector.at == NULL)
 		text_add_word(to, "null");
 	else if (dimensions > 0 && is_longer(vector, dimensions))
-		add_begin(to, vector, dimensions);
+		add_truncated(to, vector, dimensions);
 	else
 		text_add(to, vector.at, vector.length);
 }

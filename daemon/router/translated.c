@@ -95,7 +95,7 @@ on_work(uv_work_t *work)
 
 /* The client left during the translation. */
 static void
-drop(struct translated *translated)
+discard_job(struct translated *translated)
 {
 	atomic_fetch_sub(&translated->router->held_bytes, translated->room);
 	free(translated->body);
@@ -104,7 +104,7 @@ drop(struct translated *translated)
 }
 
 static void
-go_on(struct exchange *exchange, const struct translated *translated)
+finish_job(struct exchange *exchange, const struct translated *translated)
 {
 	struct request *request = request_of(exchange);
 
@@ -126,9 +126,9 @@ on_worked(uv_work_t *work, int status)
 
 	(void)status;
 	if (translated->exchange == NULL)
-		drop(translated);
+		discard_job(translated);
 	else
-		go_on(translated->exchange, translated);
+		finish_job(translated->exchange, translated);
 	free(translated);
 }
 
@@ -142,7 +142,7 @@ on_gone(struct exchange *exchange)
 
 /* The job takes the body, because the client may leave while it runs. */
 static void
-take_body(struct translated *translated, struct request *request)
+move_body(struct translated *translated, struct request *request)
 {
 	struct exchange *exchange = &request->exchange;
 
@@ -170,7 +170,7 @@ request_for(const struct exchange *exchange)
 }
 
 static void
-forward_later(struct exchange *exchange)
+start_job(struct exchange *exchange)
 {
 	struct translated *translated = calloc(1, sizeof(*translated));
 
@@ -187,7 +187,7 @@ forward_later(struct exchange *exchange)
 	translated->request = request_for(exchange);
 	translated->request.path = translated->path;
 	translated->request.model = translated->model;
-	take_body(translated, request_of(exchange));
+	move_body(translated, request_of(exchange));
 	exchange->context = translated;
 	exchange->gone = on_gone;
 	/* This fails only if the work callback is NULL. */
@@ -204,7 +204,7 @@ translated_forward(struct exchange *exchange)
 	char *text;
 
 	if (exchange->body_bytes > SHORT_BYTES && request->body_room > 0) {
-		forward_later(exchange);
+		start_job(exchange);
 		return;
 	}
 	text = translator_make(&request->translation, &wanted,

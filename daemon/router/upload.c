@@ -48,7 +48,7 @@ upload_more(void *context)
  * already, and its connection reports the result.
  */
 static bool
-pass(struct request *request, const uv_buf_t *parts, unsigned int count)
+send_parts(struct request *request, const uv_buf_t *parts, unsigned int count)
 {
 	int result = upstream_part(request->forward->outgoing, parts, count);
 
@@ -68,11 +68,11 @@ upload_part(struct request *request, const char *bytes, size_t length)
 		return true;
 	parts[1] = uv_buf_init((char *)bytes, (unsigned int)length);
 	if (!request->client->http.framing.chunked)
-		return pass(request, parts + 1, 1);
+		return send_parts(request, parts + 1, 1);
 	lines_chunk(&lines, length);
 	parts[0] = uv_buf_init(size, (unsigned int)lines.length);
 	parts[2] = uv_buf_init((char *)"\r\n", 2);
-	return pass(request, parts, 3);
+	return send_parts(request, parts, 3);
 }
 
 void
@@ -81,6 +81,6 @@ upload_end(struct request *request)
 	uv_buf_t last = uv_buf_init((char *)"0\r\n\r\n", 5);
 
 	if (request->client->http.framing.chunked)
-		(void)pass(request, &last, 1);
+		(void)send_parts(request, &last, 1);
 	upstream_whole(request->forward->outgoing);
 }

@@ -65,7 +65,7 @@ upstream_free(struct upstream_request *outgoing)
 }
 
 static struct connection *
-let_go(struct upstream_request *outgoing)
+detach_connection(struct upstream_request *outgoing)
 {
 	struct connection *connection = outgoing->connection;
 
@@ -87,7 +87,7 @@ connection_close(struct connection *connection)
 void
 upstream_stop(struct upstream_request *outgoing)
 {
-	connection_close(let_go(outgoing));
+	connection_close(detach_connection(outgoing));
 	upstream_free(outgoing);
 }
 
@@ -108,7 +108,7 @@ upstream_hand_over(struct upstream_request *outgoing,
 }
 
 static void
-fail(struct upstream_request *outgoing, bool unreached, const char *why)
+fail_request(struct upstream_request *outgoing, bool unreached, const char *why)
 {
 	const struct upstream_events *events = outgoing->events;
 	void *context = outgoing->context;
@@ -116,7 +116,7 @@ fail(struct upstream_request *outgoing, bool unreached, const char *why)
 
 	if (outgoing->starting) {
 		outgoing->broken = true;
-		connection_close(let_go(outgoing));
+		connection_close(detach_connection(outgoing));
 		return;
 	}
 	/* why may point into the connection. */
@@ -127,7 +127,7 @@ fail(struct upstream_request *outgoing, bool unreached, const char *why)
 
 /* Return the hash bucket for idle connections to an address. */
 static struct connection **
-shelf_of(struct worker *worker, const void *address)
+idle_bucket(struct worker *worker, const void *address)
 {
 	uint64_t begin;		/* family, port and IPv4 address */
 
@@ -138,7 +138,7 @@ shelf_of(struct worker *worker, const void *address)
 static void
 connection_keep(struct connection *connection)
 {
-	struct connection **shelf = shelf_of(connection->worker,
+	struct connection **shelf = idle_bucket(connection->worker,
 	    &connection->address);
 	struct worker *worker = connection->worker;
 
@@ -166,7 +166,7 @@ connection_keep(struct connection *connection)
 static void
 connection_forget(struct connection *connection)
 {
-	struct connection **link = shelf_of(connection->worker,
+	struct connection **link = idle_bucket(connection->worker,
 	    &connection->address);
 
 	for (; *link != NULL; link = &(*link)->next)
@@ -178,7 +178,7 @@ connection_forget(struct connection *connection)
 }
 
 static void
-complete(struct upstream_request *outgoing)
+complete_request(struct upstream_request *outgoing)
 {
 	const struct upstream_events *events = outgoing->events;
 	void *context = outgoing->context;
@@ -186,7 +186,7 @@ complete(struct upstream_request *outgoing)
 	/* The server may still be waiting for the rest of the body. */
 	if (outgoing->more != NULL)
 		outgoing->connection->reader.keep = false;
-	connection_keep(let_go(outgoing));
+	connection_keep(detach_connection(outgoing));
 	upstream_free(outgoing);
 	events->done(context);
 }
@@ -237,7 +237,7 @@ connection_send(struct connection *connection)
 }
 
 static bool
-is_who_was_asked(const struct upstream_request *outgoing,
+is_expected_peer(const struct upstream_request *outgoing,
     const struct tls *tls)
 {
 	struct tls_peer peer;
@@ -260,8 +260,8 @@ on_ready(struct stream *stream)
 
 	if (outgoing == NULL)
 		return;
-	if (!is_who_was_asked(outgoing, stream->tls)) {
-		fail(outgoing, true, "another node answers there");
+	if (!is_expected_peer(outgoing, stream->tls)) {
+		fail_request(outgoing, true, "another node answers there");
 		return;
 	}
 	connection->connected = true;
@@ -278,7 +278,7 @@ static struct connection *connection_new(
  * request was sent.  If it fails later, the request itself may be the cause.
  */
 static bool
-crossed(const struct upstream_request *outgoing,
+was_stale(const struct upstream_request *outgoing,
     const struct connection *connection)
 {
 	return connection->used && uv_now(&outgoing->worker->loop) <
@@ -295,7 +295,7 @@ try_again(struct upstream_request *outgoing,
 
 	if (errand == NULL)
 		return false;
-	if (crossed(outgoing, connection))
+	if (was_stale(outgoing, connection))
 		outgoing->resent = true;
 	else if (connection->connected ||
 	    ++errand->address >= errand->address_count)
@@ -303,7 +303,7 @@ try_again(struct upstream_request *outgoing,
 	fresh = connection_new(outgoing);
 	if (fresh == NULL)
 		return false;
-	connection_close(let_go(outgoing));
+	connection_close(detach_connection(outgoing));
 	connection_begin(outgoing, fresh);
 	return true;
 }
@@ -338,7 +338,8 @@ on_failed(struct stream *stream, const char *why)
 		connection_forget(connection);
 		connection_close(connection);
 	} else if (!try_again(outgoing, connection))
-		fail(outgoing, !outgoing->resent && (!connection->connected ||
+		fail_request(outgoing, !outgoing->resent &&
+		    (!connection->connected ||
 		    is_rejected(outgoing, connection)), why);
 }
 
@@ -349,13 +350,13 @@ on_ended(struct stream *stream)
 
 	if (connection->outgoing != NULL && connection->reader.begun &&
 	    reader_finish(&connection->reader) == 1)
-		complete(connection->outgoing);
+		complete_request(connection->outgoing);
 	else
 		on_failed(stream, "it closed the connection");
 }
 
 static void
-on_came(struct stream *stream, const char *bytes, size_t count)
+on_data(struct stream *stream, const char *bytes, size_t count)
 {
 	struct connection *connection = (struct connection *)stream;
 	struct upstream_request *outgoing = connection->outgoing;
@@ -375,9 +376,9 @@ on_came(struct stream *stream, const char *bytes, size_t count)
 	if (connection->outgoing != outgoing)
 		return;
 	if (result == 1)
-		complete(outgoing);
+		complete_request(outgoing);
 	else if (result < 0)
-		fail(outgoing, false, "its answer is not HTTP");
+		fail_request(outgoing, false, "its answer is not HTTP");
 }
 
 static void
@@ -402,7 +403,7 @@ on_closed(struct stream *stream)
 
 static const struct stream_events connection_events = {
 	.ready = on_ready,
-	.came = on_came,
+	.came = on_data,
 	.ended = on_ended,
 	.sent = on_sent,
 	.failed = on_failed,
@@ -481,7 +482,7 @@ find_kept(struct upstream_request *outgoing)
 {
 	const struct errand *errand = outgoing->errand;
 	const void *address = &errand->addresses[errand->address];
-	struct connection **link = shelf_of(outgoing->worker, address),
+	struct connection **link = idle_bucket(outgoing->worker, address),
 			  *connection;
 
 	for (; *link != NULL; link = &(*link)->next) {
@@ -646,7 +647,7 @@ upstream_is_dead(const struct upstream_request *outgoing)
 }
 
 static void
-sweep(struct worker *worker, struct connection **link, bool all)
+sweep_bucket(struct worker *worker, struct connection **link, bool all)
 {
 	uint64_t now_ms = uv_now(&worker->loop);
 	struct connection *connection;
@@ -669,5 +670,5 @@ upstream_sweep(struct worker *worker, bool all)
 	size_t i;
 
 	for (i = 0; i < WORKER_SHELVES; i++)
-		sweep(worker, &worker->kept[i], all);
+		sweep_bucket(worker, &worker->kept[i], all);
 }

@@ -5,7 +5,7 @@
 #define ASKED	"\"include_usage\":true"
 
 static bool
-begins(struct json_part part, char first)
+starts_with(struct json_part part, char first)
 {
 	return part.at != NULL && part.at[0] == first;
 }
@@ -17,7 +17,7 @@ change_options(struct json_part options, struct json_patch *patch)
 	struct json_part asked;
 
 	if (json_members(options, names, &asked, 1, NULL) != 0 ||
-	    !(json_part_none(asked) || begins(asked, 'f')))
+	    !(json_part_none(asked) || starts_with(asked, 'f')))
 		return false;
 	if (asked.at == NULL)
 		*patch = (struct json_patch){ json_part_inside(options),
@@ -34,9 +34,9 @@ usage_ask(struct json_part body, struct json_patch *patch)
 	struct json_part values[2];
 
 	if (json_members(body, names, values, 2, NULL) != 0 ||
-	    !begins(values[0], 't'))
+	    !starts_with(values[0], 't'))
 		return false;
-	if (begins(values[1], '{'))
+	if (starts_with(values[1], '{'))
 		return change_options(values[1], patch);
 	if (!json_part_none(values[1]))
 		return false;
@@ -91,7 +91,7 @@ is_blank(const char *line, size_t length)
 
 /* Filter a server-sent event, which here is one data line and an empty line. */
 static void
-take_line(struct usage_filter *filter, const char *line, size_t length)
+filter_line(struct usage_filter *filter, const char *line, size_t length)
 {
 	struct json_part usage = { 0 };
 	bool behind = filter->dropped, alone = false;
@@ -117,7 +117,7 @@ take_line(struct usage_filter *filter, const char *line, size_t length)
 
 /* Handle all or part of a line.  whole is true if the line ends here. */
 static void
-take_part(struct usage_filter *filter, const char *part, size_t length,
+filter_part(struct usage_filter *filter, const char *part, size_t length,
     bool whole)
 {
 	struct json_text *held = &filter->held;
@@ -128,14 +128,14 @@ take_part(struct usage_filter *filter, const char *part, size_t length,
 		return;
 	}
 	if (whole && held->length == 0) {
-		take_line(filter, part, length);
+		filter_line(filter, part, length);
 		return;
 	}
 	text_add(held, part, length);
 	if (!whole && held->length <= USAGE_LINE_BYTES_MAX)
 		return;
 	if (whole)
-		take_line(filter, held->bytes, held->length);
+		filter_line(filter, held->bytes, held->length);
 	else
 		text_add(&filter->said, held->bytes, held->length);
 	filter->passes = !whole;
@@ -143,7 +143,7 @@ take_part(struct usage_filter *filter, const char *part, size_t length,
 }
 
 static const char *
-said(struct usage_filter *filter, size_t *length)
+get_output(struct usage_filter *filter, size_t *length)
 {
 	*length = filter->said.length;
 	if (filter->said.failed || filter->held.failed)
@@ -176,10 +176,10 @@ usage_remove(struct usage_filter *filter, const char *bytes, size_t *length)
 	for (; bytes < end; bytes = next) {
 		newline = memchr(bytes, '\n', (size_t)(end - bytes));
 		next = newline == NULL ? end : newline + 1;
-		take_part(filter, bytes, (size_t)(next - bytes),
+		filter_part(filter, bytes, (size_t)(next - bytes),
 		    newline != NULL);
 	}
-	return said(filter, length);
+	return get_output(filter, length);
 }
 
 const char *
@@ -187,9 +187,9 @@ usage_rest(struct usage_filter *filter, size_t *length)
 {
 	filter->said.length = 0;
 	if (filter->held.length > 0)
-		take_line(filter, filter->held.bytes, filter->held.length);
+		filter_line(filter, filter->held.bytes, filter->held.length);
 	filter->held.length = 0;
-	return said(filter, length);
+	return get_output(filter, length);
 }
 
 void

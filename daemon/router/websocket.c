@@ -39,7 +39,7 @@ struct websocket {
 };
 
 static void
-forget(struct websocket *socket)
+free_socket(struct websocket *socket)
 {
 	struct worker *worker = socket->exchange->worker;
 
@@ -57,12 +57,12 @@ forget(struct websocket *socket)
 static void
 on_gone(struct exchange *exchange)
 {
-	forget(exchange->context);
+	free_socket(exchange->context);
 }
 
 /* Send queued frames.  Returns false if the socket has closed and was freed. */
 static bool
-flush(struct websocket *socket)
+flush_socket(struct websocket *socket)
 {
 	struct exchange *exchange = socket->exchange;
 
@@ -71,13 +71,13 @@ flush(struct websocket *socket)
 	    wslay_event_want_write(socket->frames)))
 		return true;
 	exchange->gone = NULL;
-	forget(socket);
+	free_socket(socket);
 	exchange_end(exchange);
 	return false;
 }
 
 static void
-queue(struct websocket *socket, const char *text, size_t length)
+queue_text(struct websocket *socket, const char *text, size_t length)
 {
 	const struct wslay_event_msg message = { WSLAY_TEXT_FRAME,
 		(const uint8_t *)text, length };
@@ -87,7 +87,7 @@ queue(struct websocket *socket, const char *text, size_t length)
 
 /* Takes ownership of data. */
 static void
-say(struct websocket *socket, const char *type, json_t *data)
+send_message(struct websocket *socket, const char *type, json_t *data)
 {
 	char when[UTC_BYTES], *text;
 	json_t *message;
@@ -97,7 +97,7 @@ say(struct websocket *socket, const char *type, json_t *data)
 	text = message == NULL ? NULL : json_dumps(message, JSON_COMPACT);
 	json_decref(message);
 	if (text != NULL)
-		queue(socket, text, strlen(text));
+		queue_text(socket, text, strlen(text));
 	free(text);
 }
 
@@ -124,19 +124,19 @@ subscribe(struct websocket *socket, const json_t *message, bool wanted)
 	int topic = name == NULL ? -1 : topic_find(name);
 
 	if (topic < 0) {
-		say(socket, "error", json_pack("{s:s, s:o}", "message",
+		send_message(socket, "error", json_pack("{s:s, s:o}", "message",
 		    "there is no such topic", "topics", topic_list(NULL)));
 		return;
 	}
 	socket->wanted[topic] = wanted;
 	socket->told[topic] = 0;
-	say(socket, wanted ? "subscribed" : "unsubscribed",
+	send_message(socket, wanted ? "subscribed" : "unsubscribed",
 	    json_pack("{s:s, s:o}", "topic", name, "topics",
 	    topic_list(socket)));
 }
 
 static void
-take_message(struct websocket *socket, const uint8_t *bytes, size_t length)
+handle_message(struct websocket *socket, const uint8_t *bytes, size_t length)
 {
 	json_t *message = json_loadb((const char *)bytes, length,
 	    JSON_REJECT_DUPLICATES, NULL);
@@ -144,16 +144,16 @@ take_message(struct websocket *socket, const uint8_t *bytes, size_t length)
 	    "type"));
 
 	if (type == NULL)
-		say(socket, "error", json_pack("{s:s}", "message",
+		send_message(socket, "error", json_pack("{s:s}", "message",
 		    "a message is an object with type"));
 	else if (strcmp(type, "ping") == 0)
-		say(socket, "pong", json_object());
+		send_message(socket, "pong", json_object());
 	else if (strcmp(type, "subscribe") == 0)
 		subscribe(socket, message, true);
 	else if (strcmp(type, "unsubscribe") == 0)
 		subscribe(socket, message, false);
 	else if (strcmp(type, "pong") != 0)
-		say(socket, "error", json_pack("{s:s}", "message",
+		send_message(socket, "error", json_pack("{s:s}", "message",
 		    "there is no such type: ping, subscribe, unsubscribe"));
 	json_decref(message);
 }
@@ -164,7 +164,7 @@ on_message(wslay_event_context_ptr frames,
 {
 	(void)frames;
 	if (message->opcode == WSLAY_TEXT_FRAME)
-		take_message(context, message->msg, message->msg_length);
+		handle_message(context, message->msg, message->msg_length);
 }
 
 static ssize_t
@@ -214,7 +214,7 @@ static const struct wslay_event_callbacks callbacks = {
  * A slow client gets the current state instead of every update that it missed.
  */
 static void
-tell(struct websocket *socket, const struct bulletin *news)
+send_bulletin(struct websocket *socket, const struct bulletin *news)
 {
 	const struct json_text *text;
 	int i;
@@ -226,12 +226,12 @@ tell(struct websocket *socket, const struct bulletin *news)
 		    socket->told[i] != 0 ? &news->changed[i] : &news->all[i];
 		socket->told[i] = news->number;
 		if (text->length > 0 && !text->failed)
-			queue(socket, text->bytes, text->length);
+			queue_text(socket, text->bytes, text->length);
 	}
 }
 
 static void
-tick(struct websocket *socket)
+count_bulletin(struct websocket *socket)
 {
 	static const struct wslay_event_msg ping = { WSLAY_PING, NULL, 0 };
 
@@ -255,10 +255,10 @@ websockets_tell(struct worker *worker)
 			(void)wslay_event_queue_close(socket->frames,
 			    WSLAY_CODE_GOING_AWAY, NULL, 0);
 		else if (news != NULL && news->number != worker->news)
-			tick(socket);
+			count_bulletin(socket);
 		if (news != NULL)
-			tell(socket, news);
-		(void)flush(socket);
+			send_bulletin(socket, news);
+		(void)flush_socket(socket);
 	}
 	if (news != NULL)
 		worker->news = news->number;
@@ -266,7 +266,7 @@ websockets_tell(struct worker *worker)
 }
 
 static void
-on_came(struct exchange *exchange, const char *bytes, size_t length)
+on_data(struct exchange *exchange, const char *bytes, size_t length)
 {
 	struct websocket *socket = exchange->context;
 	struct bulletin *news;
@@ -278,9 +278,9 @@ on_came(struct exchange *exchange, const char *bytes, size_t length)
 	socket->input_bytes = 0;
 	news = feed_hold(&exchange->worker->router->feed);
 	if (news != NULL)
-		tell(socket, news);
+		send_bulletin(socket, news);
 	feed_drop(news);
-	(void)flush(socket);
+	(void)flush_socket(socket);
 }
 
 static void
@@ -289,7 +289,7 @@ on_drained(struct exchange *exchange)
 	struct websocket *socket = exchange->context;
 
 	socket->slow = false;
-	(void)flush(socket);
+	(void)flush_socket(socket);
 }
 
 static struct websocket *
@@ -354,12 +354,12 @@ on_caller(struct exchange *exchange, int status, const char *body,
 	add_accept(exchange);
 	exchange->context = socket;
 	exchange->gone = on_gone;
-	(void)exchange_upgrade(exchange, "websocket", on_came, on_drained);
-	say(socket, "welcome", json_pack("{s:s, s:s, s:s, s:s, s:o}",
+	(void)exchange_upgrade(exchange, "websocket", on_data, on_drained);
+	send_message(socket, "welcome", json_pack("{s:s, s:s, s:s, s:s, s:o}",
 	    "node", exchange->worker->router->node, "version", DROVER_VERSION,
 	    "account", exchange->caller.name, "role", role_name(role),
 	    "topics", topic_list(NULL)));
-	(void)flush(socket);
+	(void)flush_socket(socket);
 }
 
 /* Browsers cannot set headers on a WebSocket, so the token is in the query. */
@@ -373,7 +373,7 @@ token_in_query(const struct exchange *exchange)
 }
 
 static bool
-is_asked_for(const struct exchange *exchange)
+is_upgrade(const struct exchange *exchange)
 {
 	return strcasecmp(exchange_header(exchange, "upgrade"),
 	    "websocket") == 0 && strcmp(exchange_header(exchange,
@@ -387,7 +387,7 @@ answer_websocket(struct exchange *exchange)
 	char token[API_TOKEN_BYTES_MAX];
 
 	core_token(exchange, token_in_query(exchange), token);
-	if (!is_asked_for(exchange)) {
+	if (!is_upgrade(exchange)) {
 		exchange_add(exchange, "Sec-WebSocket-Version", "13");
 		exchange_refuse(exchange, 400,
 		    "a WebSocket of version 13 must be asked for");

@@ -86,7 +86,7 @@ worker_date(struct worker *worker)
 }
 
 static void
-take_date(struct worker *worker)
+update_date(struct worker *worker)
 {
 	time_t now = time(NULL);
 	struct tm tm;
@@ -110,7 +110,7 @@ sweep_every(struct worker *worker, uint64_t ms)
 }
 
 static void
-get_up(struct worker *worker, uint64_t patience_ms)
+leave_idle(struct worker *worker, uint64_t patience_ms)
 {
 	worker->idle_sweeps = 0;
 	if (!atomic_load(&worker->rests))
@@ -118,7 +118,7 @@ get_up(struct worker *worker, uint64_t patience_ms)
 	atomic_store(&worker->rests, false);
 	rest_get_up(&worker->router->rest, patience_ms);
 	uv_update_time(&worker->loop);
-	take_date(worker);
+	update_date(worker);
 	sweep_every(worker, WORKER_SWEEP_MS);
 }
 
@@ -135,7 +135,7 @@ static void
 rest_if_idle(struct worker *worker)
 {
 	if (is_needed(worker)) {
-		get_up(worker, 0);
+		leave_idle(worker, 0);
 		return;
 	}
 	if (atomic_load(&worker->rests) || ++worker->idle_sweeps < IDLE_SWEEPS)
@@ -153,13 +153,13 @@ on_connection(uv_stream_t *handle, int status)
 
 	if (status != 0)
 		return;
-	get_up(listener->worker, LOOKED_MS);
+	leave_idle(listener->worker, LOOKED_MS);
 	client_accept(listener);
 }
 
 /* Stop accepting connections, because another router has taken over. */
 static void
-leave(struct worker *worker)
+stop_accepting(struct worker *worker)
 {
 	size_t i;
 
@@ -205,7 +205,7 @@ on_sweep(uv_poll_t *poll, int status, int events)
 	if (uv_fileno((uv_handle_t *)poll, &timer) != 0 ||
 	    read(timer, &times, sizeof(times)) != sizeof(times))
 		return;
-	take_date(worker);
+	update_date(worker);
 	uv_check_start(&worker->read, on_read);
 }
 
@@ -302,9 +302,9 @@ on_wake(uv_async_t *async)
 	while ((forward = dispatch_woken(worker)) != NULL)
 		forward_woken(forward);
 	if (atomic_load(&router->leaving))
-		leave(worker);
+		stop_accepting(worker);
 	if (is_needed(worker))
-		get_up(worker, 0);
+		leave_idle(worker, 0);
 	websockets_tell(worker);
 	if (atomic_exchange(&worker->rows_wanted, false))
 		show_running(worker);
@@ -316,7 +316,7 @@ on_wake(uv_async_t *async)
 }
 
 static void
-run(void *context)
+run_worker(void *context)
 {
 	struct worker *worker = context;
 
@@ -324,7 +324,7 @@ run(void *context)
 }
 
 static void
-prepare(struct worker *worker)
+init_worker(struct worker *worker)
 {
 	if (worker->random != 0)
 		return;
@@ -335,7 +335,7 @@ prepare(struct worker *worker)
 	    (worker->number + 1) | 1;
 	worker->config = atomic_load(&worker->router->config);
 	clients_init(worker);
-	take_date(worker);
+	update_date(worker);
 }
 
 int
@@ -344,7 +344,7 @@ worker_listen(struct worker *worker, int socket, bool peers)
 	struct listener *listener;
 	int error;
 
-	prepare(worker);
+	init_worker(worker);
 	if (worker->listener_count == WORKER_LISTENERS_MAX)
 		return -ENOSPC;
 	listener = &worker->listeners[worker->listener_count++];
@@ -362,7 +362,7 @@ worker_start(struct worker *worker)
 {
 	int error;
 
-	prepare(worker);
+	init_worker(worker);
 	uv_async_init(&worker->loop, &worker->wake, on_wake);
 	worker->wake.data = worker;
 	uv_timer_init(&worker->loop, &worker->due);
@@ -371,7 +371,7 @@ worker_start(struct worker *worker)
 	worker->read.data = worker;
 	error = start_sweeps(worker);
 	return error != 0 ? error :
-	    uv_thread_create(&worker->thread, run, worker);
+	    uv_thread_create(&worker->thread, run_worker, worker);
 }
 
 void
