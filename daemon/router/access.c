@@ -29,7 +29,7 @@ static void
 report_error(struct access_log *log, int error)
 {
 	if (error != log->error && error != 0)
-		log_warnx("%s: %s; requests are not logged", log->path,
+		log_warnx("cannot write access log %s: %s", log->path,
 		    strerror(error));
 	log->error = error;
 }

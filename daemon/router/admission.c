@@ -44,8 +44,8 @@ on_account(struct exchange *exchange, int status, const char *body,
 	if (role < ROLE_VIEWER)
 		exchange_refuse(exchange, 401, "the token is not valid");
 	else if (role < ROLE_OPERATOR)
-		exchange_refuse(exchange, 403,
-		    "to manage models an account must be an operator's");
+		exchange_refuse(exchange, 403, "managing models requires an "
+		    "account with the operator role");
 	else
 		client_read_body(request_of(exchange)->client);
 }
@@ -75,9 +75,8 @@ is_private(struct exchange *exchange)
 	    exchange->caller.address))
 		return true;
 	exchange_add(exchange, "WWW-Authenticate", "Bearer");
-	exchange_refuse(exchange, 401, "from another machine the token of an "
-	    "account is taken over TLS alone: set router.certificate, see "
-	    "drover-api(7)");
+	exchange_refuse(exchange, 401, "account tokens from other machines "
+	    "require TLS; set router.certificate, see drover-api(7)");
 	return false;
 }
 
@@ -95,8 +94,8 @@ admit_to_core(struct exchange *exchange)
 {
 	if (exchange->worker->config->router.api)
 		return !brings_token(exchange) || is_private(exchange);
-	exchange_refuse(exchange, 404, "the management API is not answered "
-	    "here, see router.api in drover.conf(5)");
+	exchange_refuse(exchange, 404, "the management API is disabled on this "
+	    "router; see router.api in drover.conf(5)");
 	return false;
 }
 
@@ -125,8 +124,8 @@ admission(struct exchange *exchange)
 		return false;
 	if (!models || exchange->caller.manages)
 		return true;
-	exchange_refuse(exchange, 403, "your key is not for managing models, "
-	    "see drover-keys(7)");
+	exchange_refuse(exchange, 403,
+	    "your key does not allow managing models; see drover-keys(7)");
 	return false;
 }
 

@@ -201,11 +201,13 @@ answer_inference(struct exchange *exchange)
 	status = read_fields(&fields, exchange, &why);
 	if (status == 0 && parse_priority(exchange) != 0) {
 		status = 400;
-		why = "Drover-Priority is batch, normal or urgent";
+		why =
+		    "invalid Drover-Priority: expected batch, normal or urgent";
 	}
 	if (status == 0 && parse_deadline(exchange) != 0) {
 		status = 400;
-		why = "Drover-Deadline-Ms is a number of milliseconds";
+		why = "invalid Drover-Deadline-Ms: "
+		    "expected a number of milliseconds";
 	}
 	if (status != 0) {
 		exchange_refuse(exchange, status, why);

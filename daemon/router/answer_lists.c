@@ -191,7 +191,7 @@ finish_list(struct exchange *exchange, enum merge_list list, char *text)
 {
 	exchange->gone = NULL;
 	if (text == NULL) {
-		exchange_refuse(exchange, 503, "no backend answers");
+		exchange_refuse(exchange, 503, "no backend is responding");
 		return;
 	}
 	/*

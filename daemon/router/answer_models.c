@@ -50,7 +50,7 @@ answer_no_model(struct exchange *exchange, const struct catalog *catalog,
 	if (catalog_is_silent(catalog, model, kinds, named)) {
 		exchange_add(exchange, "Retry-After", "10");
 		exchange_refuse(exchange, 503,
-		    "no backend that has the model answers");
+		    "no backend that has the model is responding");
 		return;
 	}
 	snprintf(why, sizeof(why), "model %c%.*s%c not found", quote,
@@ -78,7 +78,7 @@ answer_allowed(struct exchange *exchange, const char *model)
 	if (callers_allow(exchange->worker->router->callers,
 	    &exchange->caller, model))
 		return true;
-	snprintf(why, sizeof(why), "your key is not for model '%s'", model);
+	snprintf(why, sizeof(why), "your key does not allow model '%s'", model);
 	exchange_refuse(exchange, 403, why);
 	return false;
 }
@@ -101,8 +101,8 @@ answer_manages(struct exchange *exchange, const char *node)
 	if (!exchange->caller.local ||
 	    strcmp(node, exchange->worker->router->node) == 0)
 		return true;
-	snprintf(why, sizeof(why), "this concerns node %s, and without a key "
-	    "you manage models of this one alone, see drover-keys(7)", node);
+	snprintf(why, sizeof(why), "managing models on node %s requires a key, "
+	    "because it is not the local node; see drover-keys(7)", node);
 	exchange_refuse(exchange, 403, why);
 	return false;
 }
@@ -111,9 +111,9 @@ void
 answer_no_ollama(struct exchange *exchange)
 {
 	if (exchange->caller.local)
-		exchange_refuse(exchange, 503, "no Ollama of this node is in "
-		    "service; models of others are managed with a key, see "
-		    "drover-keys(7)");
+		exchange_refuse(exchange, 503,
+		    "no Ollama on this node is in service, and managing models "
+		    "on other nodes requires a key; see drover-keys(7)");
 	else
 		exchange_refuse(exchange, 503, "no Ollama is in service");
 }
@@ -134,8 +134,8 @@ answer_named(struct exchange *exchange, const struct catalog *catalog,
 	*backend = catalog_find(catalog, whole);
 	if (*backend != NULL)
 		return true;
-	exchange_refuse(exchange, 404, "Drover-Backend names no backend, or "
-	    "several: it is NODE/BACKEND");
+	exchange_refuse(exchange, 404,
+	    "Drover-Backend is unknown or ambiguous: expected NODE/BACKEND");
 	return false;
 }
 
@@ -364,14 +364,15 @@ refuse_change(struct exchange *exchange, const struct spread_answer *answer,
 	    32];
 
 	if (answer->error != 0)
-		snprintf(message, sizeof(message), "it does not answer");
+		snprintf(message, sizeof(message),
+		    "the backend is not responding");
 	else
 		llama_parse_error(answer->body, answer->body_bytes, message,
 		    sizeof(message));
 	if (count == 1)
 		snprintf(why, sizeof(why), "%s", message);
 	else
-		snprintf(why, sizeof(why), "not done on %s/%s: %s",
+		snprintf(why, sizeof(why), "failed on %s/%s: %s",
 		    answer->target.node, answer->target.backend, message);
 	exchange_refuse(exchange, answer->error != 0 ? 502 : answer->status,
 	    why);
@@ -497,8 +498,8 @@ unload_model(struct exchange *exchange, const struct catalog *catalog,
 		begin_change(exchange, like, exchange->body,
 		    exchange->body_bytes, catalog, ollamas, count);
 	else
-		exchange_refuse(exchange, 400, "this model is served by a "
-		    "llama-server, which keeps it in memory until it ends");
+		exchange_refuse(exchange, 400, "cannot unload the model: "
+		    "llama-server keeps it in memory until it exits");
 	free(ollamas);
 }
 
@@ -524,8 +525,8 @@ parse_copy_names(struct exchange *exchange,
 	    exchange->body_bytes }, names, values, 2, NULL) != 0 ||
 	    json_part_text(values[0], source, sizeof(source)) <= 0 ||
 	    json_part_text(values[1], destination, sizeof(source)) <= 0) {
-		exchange_refuse(exchange, 400,
-		    "source and destination are required, each once");
+		exchange_refuse(exchange, 400, "source and destination are "
+		    "required and must not be repeated");
 		return false;
 	}
 	return answer_allowed(exchange, destination) &&
@@ -549,7 +550,8 @@ copy_model(struct exchange *exchange, const struct catalog *catalog,
 	json_decref(names);
 	snprintf(like.model, sizeof(like.model), "%s", destination);
 	if (body == NULL)
-		exchange_refuse(exchange, 400, "the names are not UTF-8");
+		exchange_refuse(exchange, 400,
+		    "the model names are not valid UTF-8");
 	else
 		begin_change(exchange, like, body, strlen(body), catalog,
 		    chosen, count);

@@ -216,8 +216,8 @@ on_done(void *context, const struct ask_answer *answer)
 		    progress->error, pull->begun && pull->status == 200);
 	else if (answer->error != 0 || !progress->success)
 		fail_pull(pull, 502, pull->status == 0 ?
-		    "the backend does not answer" :
-		    "the backend broke off before it was done", false);
+		    "the backend is not responding" :
+		    "the backend broke off the transfer", false);
 	else {
 		end_row(pull, DROVER_TRANSFER_STATE_DONE, "success");
 		pull->await = await_model(pull->worker, pull->row.model, true,
@@ -234,7 +234,7 @@ on_gone(struct exchange *exchange)
 
 	pull->exchange = NULL;
 	if (pull->streams || !pull->stays)
-		fail_pull(pull, 0, "who watched it has left", false);
+		fail_pull(pull, 0, "the client disconnected", false);
 }
 
 static void
@@ -243,7 +243,7 @@ on_cancel(uv_async_t *async)
 	struct pull *pull = (struct pull *)async;
 
 	if (!pull->over)
-		fail_pull(pull, 0, "it was cancelled", false);
+		fail_pull(pull, 0, "the transfer was cancelled", false);
 }
 
 static void
@@ -341,7 +341,7 @@ begin_pull(struct exchange *exchange, const struct ask_target *target,
 	if (pull == NULL || !start_pull(pull, &question, exchange->model)) {
 		exchange_refuse(exchange, body == NULL ? 400 : 503,
 		    body == NULL ? "the request is not a JSON object" :
-		    "too many models are on their way already");
+		    "too many model transfers are in progress");
 		pull = NULL;
 	} else if (downloads)
 		pull->download = download_begin(pull->worker,
@@ -437,14 +437,15 @@ parse_from(struct exchange *exchange, char from[SCHEDULE_MODEL_BYTES])
 
 	from[0] = '\0';
 	if (error == 0 && !json_part_none(values[1])) {
-		exchange_refuse(exchange, 400,
-		    "a modelfile is not taken: say from, template, system ...");
+		exchange_refuse(exchange, 400, "modelfile is not supported; "
+		    "use from, template, system and related fields");
 		return false;
 	}
 	if (error != -EEXIST && (error != 0 || json_part_none(values[0]) ||
 	    json_part_text(values[0], from, SCHEDULE_MODEL_BYTES) >= 0))
 		return true;
-	exchange_refuse(exchange, 400, "from is one name");
+	exchange_refuse(exchange, 400,
+	    "invalid from: expected a single model name");
 	return false;
 }
 

@@ -34,8 +34,8 @@ answer_unable(struct exchange *exchange)
 {
 	char why[SCHEDULE_MODEL_BYTES + 128];
 
-	snprintf(why, sizeof(why), "no server that has the model \"%s\" "
-	    "answers %s %s; a llama-server would", exchange->model,
+	snprintf(why, sizeof(why), "no server that has the model "
+	    "\"%s\" supports %s %s; it requires llama-server", exchange->model,
 	    exchange->method, exchange->endpoint->path);
 	exchange_refuse(exchange, 501, why);
 }
@@ -104,7 +104,7 @@ read_model(const struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES],
 
 	model[0] = '\0';
 	if (strcmp(exchange->method, "GET") == 0) {
-		*why = "the query has a model that is no name";
+		*why = "invalid model name in the query";
 		status = http_query(exchange->query, "model", model,
 		    SCHEDULE_MODEL_BYTES);
 		return status == 0 || status == -ENOENT ? 0 : 400;
@@ -155,5 +155,5 @@ answer_health(struct exchange *exchange)
 		exchange_answer(exchange, 200, "application/json",
 		    strdup(well), sizeof(well) - 1);
 	else
-		exchange_refuse(exchange, 503, "no model server answers");
+		exchange_refuse(exchange, 503, "no model server is responding");
 }

@@ -102,12 +102,13 @@ refuse_file(struct store_reading *reading, int error)
 	char why[256];
 
 	if (error == -EACCES || error == -EPERM) {
-		snprintf(why, sizeof(why), "the user of drover-router may not "
-		    "read %.180s", reading->path);
+		snprintf(why, sizeof(why),
+		    "the drover-router user may not read %.180s",
+		    reading->path);
 		refuse_reading(reading, 403, why);
 	} else if (error == -ENOENT && reading->gguf && reading->file == -1) {
-		snprintf(why, sizeof(why), "the machine of its router has no "
-		    "file %.180s", reading->path);
+		snprintf(why, sizeof(why),
+		    "the router's machine has no file %.180s", reading->path);
 		refuse_reading(reading, 403, why);
 	} else
 		refuse_reading(reading, error == -ENOENT ? 404 : 500,
@@ -231,7 +232,8 @@ begin_file(struct store_reading *reading, int64_t place, int64_t size)
 	if (reading->end == -1)
 		reading->end = size;
 	if (reading->at > reading->end || reading->end > size) {
-		refuse_reading(reading, 416, "the file is shorter");
+		refuse_reading(reading, 416,
+		    "the range is beyond the end of the file");
 		return;
 	}
 	reading->at += place;
@@ -270,10 +272,10 @@ begin_gguf(struct store_reading *reading, int64_t size)
 
 	if (error == -EAGAIN)
 		refuse_reading(reading, PLACES_FULL,
-		    "it reads the file through");
+		    "the file's digest is still being computed");
 	else if (error == -EBADMSG)
 		refuse_reading(reading, 403,
-		    "its llama-server names no GGUF file");
+		    "llama-server's model is not a GGUF file");
 	else if (error != 0)
 		refuse_file(reading, error);
 	else if (reading->digest[0] == '\0')
@@ -354,8 +356,7 @@ on_gguf_location(void *context, const struct ask_answer *answer)
 
 	reading->ask = NULL;
 	if (answer->error != 0 || answer->status == 503) {
-		refuse_reading(reading, 503,
-		    "its llama-server does not answer");
+		refuse_reading(reading, 503, "llama-server is not responding");
 		return;
 	}
 	place = gguf_path(reading->path, answer->body, answer->body_bytes,
@@ -386,7 +387,7 @@ on_shown(void *context, const struct ask_answer *answer)
 	reading->ask = NULL;
 	if (error != 0)
 		refuse_reading(reading, answer->error != 0 ? 503 : 404,
-		    "its Ollama does not say where it is");
+		    "Ollama does not report the model's location");
 	else
 		open_file(reading);
 }
@@ -513,10 +514,10 @@ answer_store(struct exchange *exchange)
 	snprintf(reading->digest, sizeof(reading->digest), "%.*s",
 	    (int)length, digest);
 	if (!parse_query(reading, exchange->query))
-		refuse_reading(reading, 400, "no model, or no sound range");
+		refuse_reading(reading, 400, "missing model or invalid range");
 	else if (!acquire_slot(reading))
 		refuse_reading(reading, PLACES_FULL,
-		    "it gives the model to others");
+		    "all upload slots for the model are busy");
 	else if (!begin_spool(reading))
 		query_location(reading);
 }
@@ -535,7 +536,7 @@ answer_follower(struct exchange *exchange, struct spool *spool,
 	    !spool_follow(spool, node)) {
 		free(copy);
 		exchange_refuse(exchange, PLACES_FULL,
-		    "it gives the model to others");
+		    "all upload slots for the model are busy");
 	} else
 		exchange_answer(exchange, 200, "application/octet-stream",
 		    memcpy(copy, manifest, length), length);

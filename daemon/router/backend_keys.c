@@ -48,8 +48,8 @@ read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 	int error = key_file_read(key->path, text);
 
 	if (error != 0 && error != key->error)
-		log_warnx("the key of backend %s: %s: %s", key->backend,
-		    key->path, strerror(-error));
+		log_warnx("cannot read the key of backend %s from %s: %s",
+		    key->backend, key->path, strerror(-error));
 	key->error = error;
 }
 

@@ -117,7 +117,8 @@ batch_part_add(struct batch_part *part, const char *bytes, size_t length)
 	batch->held_bytes += length;
 	if (atomic_fetch_add(&router->held_bytes, length) + length >
 	    ROUTER_HELD_BYTES)
-		fail_part(part, 503, "there is no room for the answer");
+		fail_part(part, 503,
+		    "not enough buffer space for the response");
 	else
 		text_add(&part->answer, bytes, length);
 	return 0;
@@ -154,7 +155,7 @@ extract_vectors(struct batch_part *part)
 		fail_part(part, 503, "no memory");
 	else if (error != 0)
 		fail_part(part, 502,
-		    "a backend has not given a vector for each input");
+		    "a backend did not return a vector for each input");
 	if (part != batch->parts)
 		text_free(&part->answer);
 }
@@ -205,7 +206,7 @@ batch_part_end(struct batch_part *part)
 			fail_part(part, part->status, NULL);
 		else if (request->state != DROVER_REQUEST_STATE_DONE)
 			fail_part(part, 502,
-			    "the answer of a backend broke off");
+			    "a backend's response was interrupted");
 		else
 			extract_vectors(part);
 		if (part == batch->parts || part == batch->failed)

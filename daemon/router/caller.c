@@ -293,7 +293,7 @@ why_not_direct(const struct exchange *exchange)
 		const char	*name, *why;
 	} signs[] = {
 #define SIGN(name, Name)						\
-	{ name, KEY_NEEDED ": " Name " says that a proxy passed this on" \
+	{ name, KEY_NEEDED ": " Name " shows that a proxy sent this" \
 	    KEY_PAGE },
 #include "router/proxies.def"
 #undef SIGN
@@ -335,8 +335,8 @@ admit_grant(struct callers *callers, struct exchange *exchange,
 	return 0;
 }
 
-static const struct grant_refusal uninformed = { 503, "this node does not "
-    "know the keys of the cluster yet" KEY_PAGE, 1 };
+static const struct grant_refusal uninformed = { 503,
+    "this node has not received the cluster's keys yet" KEY_PAGE, 1 };
 
 static int
 admit_key(struct callers *callers, struct exchange *exchange,
@@ -382,7 +382,8 @@ admit_subject(struct callers *callers, struct exchange *exchange,
 		*refusal = uninformed;
 	else if (grant != NULL && grant->row.digest[0] != '\0')
 		*refusal = (struct grant_refusal){ 401,
-			"the subject of the token is a key with a secret", 0 };
+			"the token's subject is the name of a key that has a "
+			    "secret", 0 };
 	else if (grant != NULL)
 		refusal->status = admit_grant(callers, exchange, grant, now_ms,
 		    refusal);
@@ -408,7 +409,8 @@ admit_token(struct callers *callers, const struct terms *terms,
 		    now_ms, refusal);
 	*refusal = (struct grant_refusal){ 401, error == -EKEYEXPIRED ?
 		"the token has expired" : error == -EACCES ?
-		"the token is not for here, or not valid yet" : error == 0 ?
+		"the token has the wrong issuer or audience, or is not valid "
+		    "yet" : error == 0 ?
 		"the token has no subject" : "the token is not valid", 0 };
 	return refusal->status;
 }
@@ -431,8 +433,8 @@ static struct grant_refusal
 admit_unknown(const struct terms *terms, struct exchange *exchange,
     bool here, bool tried)
 {
-	const char *why = exchange->caller.counted ? KEY_NEEDED ": this comes "
-	    "from a node without a part in the log" KEY_PAGE :
+	const char *why = exchange->caller.counted ? KEY_NEEDED ": the request "
+	    "came through a node that is not a Raft member" KEY_PAGE :
 	    here ? why_not_direct(exchange) : KEY_NEEDED KEY_PAGE;
 
 	here = why == NULL;

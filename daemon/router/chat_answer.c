@@ -5,7 +5,7 @@
 
 #include "collect/backend_llama.h"
 
-#define FAILED	"the server of the model failed"
+#define FAILED	"the model server failed"
 
 void
 chat_answer_free(struct chat_answer *answer)
@@ -233,5 +233,5 @@ chat_answer_end(struct chat_answer *answer)
 		chat_answer_fail(answer, answer->status, FAILED);
 	else if (!answer->ended)
 		chat_answer_fail(answer, 502,
-		    "the answer of the model broke off");
+		    "the model's response was interrupted");
 }

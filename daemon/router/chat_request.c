@@ -193,7 +193,7 @@ chat_add_tool(struct chat_request *request, const json_t *from,
 	json_t *function = json_object();
 
 	if (chat_word(from, "name")[0] == '\0')
-		chat_wrong(request, "tools: each needs a name");
+		chat_wrong(request, "tools: each tool needs a name");
 	chat_copy(function, from, members,
 	    sizeof(members) / sizeof(members[0]));
 	if (tools == NULL) {

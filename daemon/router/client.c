@@ -139,8 +139,8 @@ pass_head(struct client *client)
 	if (!is_encoded(request))
 		return admission(exchange);
 	exchange_add(exchange, "Accept-Encoding", "identity");
-	exchange_refuse(exchange, 415, "a body with a Content-Encoding is not "
-	    "read: send it as it is");
+	exchange_refuse(exchange, 415,
+	    "Content-Encoding is not supported; send the body uncompressed");
 	return false;
 }
 
@@ -195,7 +195,7 @@ static void
 on_head(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	struct http_refusal refusal = { 400,
-	    "a target that is not a plain path" };
+	    "the request target is not a plain path" };
 	struct client *client = (struct client *)http;
 	struct request *request = request_new(client, bytes, length,
 	    http->scan.lines);

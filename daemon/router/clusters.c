@@ -96,7 +96,7 @@ init_cluster(struct member *member, const struct config_peer_entry *entry)
 	cluster->limit = (unsigned int)entry->limit;
 	cluster->since_ns = clock_ns(CLOCK_REALTIME);
 	if (parse_url(cluster) != 0)
-		log_warnx("the cluster %s: %s is not the address of a router",
+		log_warnx("cluster %s: invalid router address \"%s\"",
 		    entry->name, entry->url);
 	/* A router also serves the management API. */
 	snprintf(cluster->api, sizeof(cluster->api), "%.127s",
@@ -107,7 +107,7 @@ init_cluster(struct member *member, const struct config_peer_entry *entry)
 		return;
 	member->context = tls_public_context(entry->ca, detail);
 	if (member->context == NULL)
-		log_warnx("the cluster %s: %s", entry->name, detail);
+		log_warnx("cluster %s: %s", entry->name, detail);
 }
 
 /* Carry over the state of a cluster that is still configured. */
@@ -233,8 +233,9 @@ set_state(struct clusters *clusters, struct member *member,
 	cluster->state = state;
 	snprintf(cluster->message, sizeof(cluster->message), "%s", message);
 	clusters->changed = true;
-	log_info("the cluster %s: %s", cluster->name + 1,
-	    state == DROVER_BACKEND_STATE_UP ? "its router answers" : message);
+	log_info("cluster %s: %s", cluster->name + 1,
+	    state == DROVER_BACKEND_STATE_UP ? "the router is responding" :
+	    message);
 }
 
 static bool
@@ -285,17 +286,18 @@ handle_response(struct clusters *clusters, struct member *member,
 		set_state(clusters,
 		    member, silent ? DROVER_BACKEND_STATE_SILENT :
 		    DROVER_BACKEND_STATE_DOWN, silent ?
-		    "its router does not answer" : "its router is not reached");
+		    "the router is not responding" :
+		    "the router is unreachable");
 	} else if (answer->status != 200) {
 		snprintf(message, sizeof(message), answer->status == 401 ?
-		    "its router refuses the key (status %d)" :
-		    "its router answers with status %d", answer->status);
+		    "the router refuses the key (status %d)" :
+		    "the router responds with status %d", answer->status);
 		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,
 		    message);
 	} else if (ollama_parse_tags(answer->body, answer->body_bytes,
 	    &list) != 0) {
 		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,
-		    "its answer is not a list of models");
+		    "the response is not a list of models");
 	} else {
 		store_models(clusters, member, &list);
 		set_state(clusters, member, DROVER_BACKEND_STATE_UP, "");

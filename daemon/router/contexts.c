@@ -115,7 +115,7 @@ make_one(const struct config *config, const char *certificate,
 	    tls_context_allow_1_2(context))
 		return context;
 	snprintf(detail, TLS_DETAIL_BYTES,
-	    "router.tls_version: there are no ciphers for TLS 1.2");
+	    "router.tls_version: no ciphers are available for TLS 1.2");
 	SSL_CTX_free(context);
 	return NULL;
 }

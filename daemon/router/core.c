@@ -74,7 +74,8 @@ on_gone(struct exchange *exchange)
 static void
 on_timeout(uv_timer_t *timer)
 {
-	fail_request((struct passing *)timer, 504, "the core does not answer");
+	fail_request((struct passing *)timer, 504,
+	    "the core is not responding");
 }
 
 /* Pass on a header line if it is one of the allowed headers. */
@@ -131,7 +132,8 @@ on_part(void *context, const char *bytes, size_t length)
 	grown = room == passing->room ? passing->body :
 	    room > ANSWER_BYTES_MAX ? NULL : realloc(passing->body, room);
 	if (grown == NULL) {
-		fail_request(passing, 503, "there is no room for the answer");
+		fail_request(passing, 503,
+		    "not enough buffer space for the response");
 		return;
 	}
 	passing->body = grown;
@@ -168,9 +170,9 @@ on_failed(void *context, bool unreached, const char *why)
 	(void)why;
 	passing->outgoing = NULL;
 	fail_request(passing, unreached ? 503 : 502, unreached ?
-	    "the core of this node does not run just now" :
-	    "the core ended before it answered; whether it did what was asked "
-	    "is not known");
+	    "the core on this node is not running" :
+	    "the core exited before responding; "
+	    "the request may or may not have been carried out");
 }
 
 static const struct upstream_events events = {
@@ -260,8 +262,8 @@ send_request(struct exchange *exchange, const struct lines *lines,
 	    &options, &events, passing);
 	if (passing->outgoing == NULL)
 		fail_request(passing, lines->cut ? 431 : 503, lines->cut ?
-		    "the head of the request is too large" :
-		    "the core of this node does not run just now");
+		    "the request head is too large" :
+		    "the core on this node is not running");
 }
 
 void

@@ -85,7 +85,7 @@ cors_pass(struct exchange *exchange, const char *origins)
 	if (page == ORIGIN_STRANGER || (page == ORIGIN_LOCAL &&
 	    !is_for_local(exchange, options ? asked : exchange->method))) {
 		exchange_refuse(exchange, 403,
-		    "pages from there may not ask, see router.origins");
+		    "this origin is not allowed; see router.origins");
 		return false;
 	}
 	if (page != ORIGIN_OWN)

@@ -553,10 +553,10 @@ static void
 log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 {
 	static const char *const words[] = {
-		[TICKET_ERROR] = "answers with an error",
-		[TICKET_UNABLE] = "cannot do this",
+		[TICKET_ERROR] = "returned an error",
+		[TICKET_UNABLE] = "cannot serve this request",
 		[TICKET_BUSY] = "is busy",
-		[TICKET_UNREACHED] = "is not reached",
+		[TICKET_UNREACHED] = "is unreachable",
 		[TICKET_MOVED] = "has sent nothing yet",
 		[TICKET_HUNG] = "hangs",
 		[TICKET_FAILED] = "failed",

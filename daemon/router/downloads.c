@@ -125,8 +125,8 @@ download_begin(struct worker *worker, const struct download_order *order)
 	}
 	json_decref(text);
 	if (download == NULL)
-		log_warnx("the download of %s cannot be written down, and ends "
-		    "with this router", order->model);
+		log_warnx("cannot record the download of %s; "
+		    "it will not survive a router restart", order->model);
 	return download;
 }
 
@@ -153,7 +153,7 @@ resume_download(struct worker *worker, struct download *download, time_t age_s)
 	    uv_now(&worker->loop) < worker->begun_ms + SETTLE_MS)))
 		download_end(download, holders.here);
 	else {
-		log_info("the download of %s goes on", order.model);
+		log_info("resuming the download of %s", order.model);
 		pull_resume(worker, download, &order);
 	}
 	json_decref(text);

@@ -14,7 +14,7 @@
 #include "router/sources.h"
 #include "router/worker.h"
 
-#define NOT_NEAR	"not from the cluster: "
+#define NOT_NEAR	"cannot pull from the cluster: "
 /* Timeout for a copy or a delete, which only touch manifests. */
 #define STEP_MS		60000
 
@@ -167,8 +167,8 @@ finish_peer_pull(struct model_fetch *fetch)
 	if (fetch->refusal[0] == '\0')
 		on_part(fetch, success, sizeof(success) - 1);
 	else
-		report_line(fetch, "error", "the Ollama makes no model of the "
-		    "file of the llama-server: ", fetch->refusal);
+		report_line(fetch, "error", "Ollama cannot create a model from "
+		    "the llama-server's file: ", fetch->refusal);
 	on_done(fetch, &whole);
 }
 
@@ -197,7 +197,7 @@ on_named(void *context, const struct ask_answer *answer)
 		    fetch->refusal, sizeof(fetch->refusal));
 	if (fetch->refusal[0] == '\0' &&
 	    (answer->error != 0 || answer->status != 200))
-		fail_peer_pull(fetch, "the Ollama does not name it");
+		fail_peer_pull(fetch, "Ollama could not name the model");
 	else if (!ask_target(fetch, "DELETE", "/api/delete", json_pack(
 	    "{s:s}", "model", registry_name(fetch->registry)), STEP_MS,
 	    &events))
@@ -262,7 +262,7 @@ on_peer_pull_done(void *context, const struct ask_answer *answer)
 		name_model(fetch);
 	else
 		fail_peer_pull(fetch, fetch->why[0] != '\0' ? fetch->why :
-		    "the Ollama broke off");
+		    "Ollama broke off the transfer");
 }
 
 /* Pull from all sources together at first, then from each one alone. */
@@ -371,7 +371,7 @@ fetch_start(struct worker *worker, const struct ask_question *question,
 	fetch->question.path = "/api/pull";
 	fetch->repair = is_repair(question);
 	snprintf(fetch->model, sizeof(fetch->model), "%s", model);
-	report_status(fetch, "looking for it on other nodes", "");
+	report_status(fetch, "looking for the model on other nodes", "");
 	if (begin_search(fetch, false) || pull_from_origin(fetch))
 		return fetch;
 	fetch_stop(fetch);

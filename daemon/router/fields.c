@@ -163,7 +163,7 @@ static int
 refuse_members(int error, size_t length, const char **why)
 {
 	*why = length == 0 ? "missing request body" :
-	    error == -EEXIST ? "a member of the request is there twice" :
+	    error == -EEXIST ? "the request has a duplicate member" :
 	    "the request is not a JSON object";
 	return error == 0 ? 0 : 400;
 }
@@ -178,12 +178,12 @@ parse_model(char model[SCHEDULE_MODEL_BYTES], struct json_part part,
 	if (!json_part_none(part))
 		length = json_part_text(part, model, SCHEDULE_MODEL_BYTES);
 	if (length == -ENAMETOOLONG) {
-		*why = "no model has so long a name";
+		*why = "the model name is too long";
 		return 404;
 	}
 	if (length > 0 && line_is_valid(model, (size_t)length))
 		return 0;
-	*why = length == 0 ? "model is required" : "model is not a name";
+	*why = length == 0 ? "model is required" : "invalid model name";
 	return 400;
 }
 

@@ -100,7 +100,7 @@ load_file(struct thread_job *job)
 	int file;
 
 	job->type = content_type(wanted->path);
-	job->why = "there is no such file";
+	job->why = "file not found";
 	job->status = 404;
 	file = open_below(wanted->directory, wanted->path);
 	if (file == -1)

@@ -243,17 +243,17 @@ form_read(struct request_fields *fields, const char *type, const char *body,
 	memset(fields, 0, sizeof(*fields));
 	if (error == 0)
 		error = read_parts((struct span){ body, length }, mark, values);
-	*why = error == -EEXIST ? "a field of the form is there twice" :
-	    "the form is not as clients write one";
+	*why = error == -EEXIST ? "the form has a duplicate field" :
+	    "invalid multipart form";
 	if (error != 0)
 		return 400;
 	model = values[MODEL];
 	if (model.length >= sizeof(fields->model)) {
-		*why = "no model has so long a name";
+		*why = "the model name is too long";
 		return 404;
 	}
 	if (model.length > 0 && !line_is_valid(model.at, model.length)) {
-		*why = "model is not a name";
+		*why = "invalid model name";
 		return 400;
 	}
 	if (model.length > 0)

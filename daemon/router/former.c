@@ -34,7 +34,7 @@ former_begin(struct former *former, struct router *router)
 	    ".%ld%s", (long)getpid(), last);
 	error = show_create(&former->writer, former->path, 0, rows);
 	if (error != 0)
-		log_warnx("cannot make %s: %s", former->path,
+		log_warnx("cannot create %s: %s", former->path,
 		    strerror(-error));
 	former_tell(former);
 }

@@ -89,7 +89,7 @@ refuse_request(struct forward *forward)
 		}
 		exchange_add(exchange, "Retry-After", "1");
 		exchange_refuse(exchange, 503,
-		    "the router has just begun, and knows no models yet");
+		    "the router is starting and knows no models yet");
 		return;
 	}
 	snprintf(seconds, sizeof(seconds), "%lld",
@@ -104,7 +104,7 @@ refuse_request(struct forward *forward)
 	if (exchange->caller.peer)
 		exchange_add(exchange, "Drover-Busy", "1");
 	snprintf(why, sizeof(why), "%s", ticket->why[0] != '\0' ?
-	    ticket->why : "no backend answers");
+	    ticket->why : "no backend is responding");
 	exchange_refuse(exchange, 503, why);
 }
 
@@ -115,8 +115,9 @@ forward_refuse_key(struct forward *forward)
 	const struct ticket *ticket = &exchange->ticket;
 	char why[SCHEDULE_WHY_BYTES];
 
-	snprintf(why, sizeof(why), "%.38s on %.38s refuses the key that "
-	    "drover has for it", ticket->backend, ticket->node);
+	snprintf(why, sizeof(why),
+	    "%.38s on %.38s refuses the key that drover sends", ticket->backend,
+	    ticket->node);
 	/* A peer would interpret 503 as a lack of slots and keep retrying. */
 	exchange_refuse(exchange, exchange->caller.peer && !forward->direct ?
 	    502 : 503, why);
@@ -163,7 +164,7 @@ run_ticket(struct forward *forward, enum ticket_state state)
 	}
 	if (state == TICKET_WAITS) {
 		forward->request->state = DROVER_REQUEST_STATE_WAITING;
-		log_debug("%s: waits for a slot",
+		log_debug("%s: waiting for a slot",
 		    forward->request->exchange.id);
 	} else if (forward->request->begun)
 		forward_break_off(forward, forward->resume->why);
@@ -243,7 +244,7 @@ exchange_pass(struct exchange *exchange, const struct ask_target *target,
 	memcpy(exchange->ticket.backend, target->backend,
 	    sizeof(target->backend));
 	if (!forward_send(forward))
-		exchange_refuse(exchange, 502, "the backend is not reached");
+		exchange_refuse(exchange, 502, "the backend is unreachable");
 }
 
 void
@@ -260,7 +261,8 @@ forward_peer(struct request *request)
 	    exchange_header(exchange, "drover-key"));
 	if (backend[0] == '\0' ||
 	    strcmp(node, exchange->worker->router->node) != 0) {
-		exchange_refuse(exchange, 421, "it is for another node");
+		exchange_refuse(exchange, 421,
+		    "the request is for another node");
 		return;
 	}
 	ticket->class = class_find(exchange_header(exchange, "drover-class"));
@@ -336,7 +338,7 @@ forward_break_off(struct forward *forward, const char *why)
 	struct request *request = forward->request;
 
 	snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
-	    "broken off: %s", why);
+	    "interrupted: %s", why);
 	request->state = DROVER_REQUEST_STATE_FAILED;
 	forward_break(forward);
 }
@@ -549,18 +551,19 @@ forward_look(struct forward *forward)
 		forward->outgoing = NULL;
 		exchange_add(&forward->request->exchange, "Retry-After", "10");
 		exchange_refuse(&forward->request->exchange, 503,
-		    "the backend does not answer");
+		    "the backend is not responding");
 		return;
 	}
 	if (is_cut_off(forward, silent_ms)) {
 		upstream_stop(outgoing);
-		forward_failed(forward, false, "the other cluster does not "
-		    "answer");
+		forward_failed(forward, false,
+		    "the remote cluster is not responding");
 		return;
 	}
 	if (is_on_lost_node(forward, silent_ms) || upstream_is_dead(outgoing)) {
 		upstream_stop(outgoing);
-		forward_failed(forward, false, "its node is unreachable");
+		forward_failed(forward, false,
+		    "the backend's node is unreachable");
 		return;
 	}
 	if (is_stalled(forward, stalled_ms)) {
@@ -575,8 +578,8 @@ forward_look(struct forward *forward)
 	    is_progressing(forward, config->router.silence_time_ms)))
 		return;
 	upstream_stop(outgoing);
-	forward_failed(forward, !connected, connected ? "it has sent nothing "
-	    "for too long" : "it does not answer");
+	forward_failed(forward, !connected, connected ? "the backend was "
+	    "silent for too long" : "the backend is not responding");
 }
 
 void

@@ -257,7 +257,7 @@ filter_part(struct forward *forward, const char *bytes, size_t length)
 	    &length);
 	if (bytes == NULL) {
 		upstream_stop(forward->outgoing);
-		forward_failed(forward, false, "its answer is too long");
+		forward_failed(forward, false, "the response is too long");
 	} else if (length > 0)
 		relay_part(forward, bytes, length);
 }
@@ -279,7 +279,7 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 	if (outcome != TICKET_FAILED)
 		return true;
 	upstream_stop(forward->outgoing);
-	forward_failed(forward, false, "its answer is not JSON");
+	forward_failed(forward, false, "the response is not JSON");
 	return false;
 }
 
@@ -517,8 +517,8 @@ end_passed(struct forward *forward)
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
 	    sizeof(message));
 	snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
-	    "broken off: %s", message[0] != '\0' ? message :
-	    "its answer has no end");
+	    "interrupted: %s", message[0] != '\0' ? message :
+	    "the response is incomplete");
 	request->state = DROVER_REQUEST_STATE_FAILED;
 }
 

@@ -213,7 +213,7 @@ forward_send(struct forward *forward)
 	struct upstream upstream;
 
 	forward_forget(forward);
-	log_debug("%s: goes to %s on %s, attempt %u", exchange->id,
+	log_debug("%s: sending to %s on %s, attempt %u", exchange->id,
 	    ticket->backend, ticket->node, ticket->attempts);
 	if (!dispatch_upstream(&worker->router->dispatch, ticket->node,
 	    ticket->backend, &upstream))

@@ -43,7 +43,7 @@ const char *
 forward_take(struct forward *forward, const char *bytes, size_t *length)
 {
 	struct resume *resume = forward->resume;
-	const char *why = "its answer is too long";
+	const char *why = "the response is too long";
 
 	/*
 	 * Free the state one part late, since the previous output may still be
@@ -58,7 +58,7 @@ forward_take(struct forward *forward, const char *bytes, size_t *length)
 	}
 	bytes = resume_part(resume, bytes, length);
 	if (resume->failed && resume->over) {
-		why = "the other backend began anew";
+		why = "the new backend restarted the response";
 		bytes = NULL;
 	}
 	if (bytes == NULL) {
@@ -91,7 +91,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	if (text == NULL)
 		return false;
 	snprintf(resume->why, sizeof(resume->why), "%s", why);
-	log_debug("%s: %s on %s broke off after %u tokens: %s", exchange->id,
+	log_debug("%s: %s on %s failed after %u tokens: %s", exchange->id,
 	    forward->ticket->backend, forward->ticket->node, resume->tokens,
 	    why);
 	free(forward->body);
@@ -120,7 +120,7 @@ forward_goes_on(struct forward *forward)
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
 	    sizeof(message));
 	return forward_resume(forward, TICKET_FAILED, message[0] != '\0' ?
-	    message : "its answer has no end");
+	    message : "the response is incomplete");
 }
 
 const char *

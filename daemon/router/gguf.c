@@ -69,13 +69,13 @@ gguf_why(enum gguf_place place)
 {
 	switch (place) {
 	case GGUF_RELATIVE:
-		return "its llama-server was not given the whole path of the "
-		    "file, from / on";
+		return
+		    "llama-server was not started with an absolute model path";
 	case GGUF_SPLIT:
-		return "its llama-server has it in several files, which an "
-		    "Ollama does not pull";
+		return "llama-server's model is split into several files, "
+		    "which Ollama cannot pull";
 	default:
-		return "its llama-server does not say which file it is";
+		return "llama-server does not report its model file";
 	}
 }
 

@@ -281,15 +281,16 @@ check_limits(struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
 	if (row->concurrency > 0 && grant->usage.in_flight >=
 	    ceil(local_share(row, row->concurrency)))
 		*refusal = (struct grant_refusal){ 429,
-			"your key has as many requests at once as it may", 1 };
+			"your key has reached its limit of concurrent requests",
+			    1 };
 	else if (row->requests_limit > 0 &&
 	    (requests <= 0 || grant->requests.level < one))
 		*refusal = (struct grant_refusal){ 429,
-			"your key has sent as many requests as it may",
+			"your key has reached its request rate limit",
 			wait_s(&grant->requests, requests, one) };
 	else if (row->tokens_limit > 0 && grant->tokens.level <= 0)
 		*refusal = (struct grant_refusal){ 429,
-			"your key has used as many tokens as it may",
+			"your key has reached its token rate limit",
 			wait_s(&grant->tokens, tokens, 1) };
 	else
 		return true;

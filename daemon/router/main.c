@@ -65,8 +65,8 @@ drain_journal(struct main_thread *thread)
 	for (i = 0; i < router->worker_count; i++) {
 		journal_take(&router->workers[i].journal, ended);
 		if (ended->lost > 0)
-			log_warnx("%llu requests are not in the access log: "
-			    "too many at one time",
+			log_warnx("%llu requests were dropped from "
+			    "the access log: too many finished at once",
 			    (unsigned long long)ended->lost);
 		access_write(&thread->access, ended);
 		show_ended(&thread->show, ended);
@@ -86,7 +86,7 @@ open_show(struct main_thread *thread)
 	int error = show_open(&thread->show, &thread->router);
 
 	if (error != 0 && error != -EBUSY && error != thread->show_error)
-		log_warnx("cannot make router.seg: %s", strerror(-error));
+		log_warnx("cannot create router.seg: %s", strerror(-error));
 	thread->show_error = error;
 }
 
@@ -171,7 +171,7 @@ on_drain_timeout(uv_timer_t *timer)
 {
 	const struct main_thread *thread = timer->data;
 
-	log_warnx("requests are cut off: they took longer than %s",
+	log_warnx("aborting the requests that are still running after %s",
 	    thread->limit);
 	uv_stop(timer->loop);
 }
@@ -250,11 +250,11 @@ on_hangup(void *context)
 	if (child_configuration(&config, router->options.configuration) != 0)
 		return;
 	if (dispatch_configure(&router->dispatch, router->node, config) != 0)
-		log_warnx("no memory for the new configuration");
+		log_warnx("cannot apply the new configuration: out of memory");
 	if (backend_keys_change(&router->backend_keys, config) != 0)
-		log_warnx("no memory for the keys of backends");
+		log_warnx("cannot load the backend keys: out of memory");
 	if (clusters_change(router->clusters, config) != 0)
-		log_warnx("no memory for other clusters");
+		log_warnx("cannot update the remote clusters: out of memory");
 	if (callers_change(router->callers, config, why) != 0)
 		log_warnx("%s", why);
 	atomic_store(&router->config, config);
@@ -395,12 +395,12 @@ main(int argc, char **argv)
 	uv_loop_init(&thread.loop);
 	error = init_router(&thread);
 	if (error != 0)
-		fatal(1, "cannot begin: %s", strerror(-error));
+		fatal(1, "cannot start: %s", strerror(-error));
 	/* Load the routing table before accepting connections. */
 	table_look(&thread.table, true);
 	error = start_workers(router);
 	if (error != 0)
-		fatal(1, "cannot begin: %s", strerror(-error));
+		fatal(1, "cannot start: %s", strerror(-error));
 	open_show(&thread);
 	memory_settle();
 	start_timers(&thread);

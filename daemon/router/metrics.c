@@ -197,7 +197,7 @@ run_scrape(struct thread_job *job)
 	int error = stream == NULL ? -ENOMEM : scrape_both(scrape, stream);
 
 	job->type = types[scrape->format];
-	job->why = "there is nothing to show yet";
+	job->why = "no metrics are available yet";
 	if (stream != NULL) {
 		if (scrape->cache.size > 0)
 			print_cache(stream, scrape);

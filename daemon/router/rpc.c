@@ -158,7 +158,7 @@ on_connected(uv_connect_t *connect, int status)
 		return;
 	if (status != 0 || stream_watch(&rpc->server, STREAM_READ_BYTES) != 0) {
 		exchange_refuse(detach_exchange(rpc), 503,
-		    "no rpc-server listens at its rpc.port");
+		    "no rpc-server is listening on rpc.port");
 		return;
 	}
 	stream_keep_alive(&client_of(rpc->exchange)->http.stream);

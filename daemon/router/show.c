@@ -130,7 +130,7 @@ show_changed(struct show *show, const char *backend)
 	struct drover_event event = {
 		.time_ns = clock_ns(CLOCK_REALTIME),
 		.severity = DROVER_SEVERITY_INFO,
-		.text = "models were put on it or removed from it",
+		.text = "models were added or removed",
 	};
 
 	if (show->writer == NULL)
@@ -535,6 +535,6 @@ show_now(struct show *show)
 	if (error != 0)
 		segment_abandon(show->writer);
 	if (error != 0 && error != show->error)
-		log_warnx("cannot publish: %s", strerror(-error));
+		log_warnx("cannot publish router.seg: %s", strerror(-error));
 	show->error = error;
 }

@@ -54,8 +54,8 @@ ensure_attached(struct table *table)
 	if (life == DROVER_WRITER_SUPERSEDED)
 		(void)attach(table);
 	else if (life != DROVER_WRITER_ALIVE && !table->dead) {
-		log_warnx("the core is gone (%s); going on with what it "
-		    "showed last", drover_liveness_name(life));
+		log_warnx("the core is gone (%s); continuing with its last "
+		    "routing table", drover_liveness_name(life));
 		table->dead = true;
 	} else if (life == DROVER_WRITER_ALIVE && table->dead) {
 		log_info("the core is back");
@@ -218,7 +218,7 @@ table_look(struct table *table, bool begins)
 		table->version = image->version;
 		table->taken = true;
 	} else if (result != -EAGAIN)
-		log_warnx("what the core shows cannot be taken: %s",
+		log_warnx("cannot update the routing table: %s",
 		    strerror(-result));
 	core_image_clear(image);
 	update_informed(table);

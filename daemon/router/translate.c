@@ -219,7 +219,7 @@ emit_error(struct translation *translation, int status, const char *message)
 	translation->status = status >= 400 && status < 600 ? status : 500;
 	emit_object(translation,
 	    json_pack("{s:s}", "error", message[0] != '\0' ?
-	    message : "the server does not say what is wrong"));
+	    message : "the server returned an error without a message"));
 }
 
 /* Ollama's timestamps have fractional seconds. */
@@ -442,8 +442,8 @@ end_stream(struct translation *translation)
 	if (translation->status != 0)
 		return;
 	if (!translation->ends)
-		emit_error(translation, 502, "the server ended its answer "
-		    "before it was whole");
+		emit_error(translation, 502,
+		    "the server sent an incomplete response");
 	else if (translation->empty)
 		emit_object(translation, build_loaded(translation));
 	else
@@ -472,7 +472,7 @@ end_whole(struct translation *translation)
 	emit_error(translation, translation->status != 0 ?
 	    translation->status : 502, message[0] != '\0' ||
 	    translation->status != 0 ? message :
-	    "the answer of the server has no vectors");
+	    "the server's response has no vectors");
 }
 
 char *

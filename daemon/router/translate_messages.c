@@ -374,7 +374,7 @@ messages_end(void *state, size_t *length)
 	if (messages->counts && answer->error[0] == '\0' &&
 	    answer->prompt_tokens == 0)
 		chat_answer_fail(answer, 501,
-		    "the server of this model does not count tokens");
+		    "the server for this model does not count tokens");
 	if (answer->error[0] != '\0')
 		emit_error(messages);
 	else if (messages->counts)

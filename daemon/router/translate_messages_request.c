@@ -24,8 +24,8 @@ convert_image(struct chat_request *request, const json_t *source,
 		url = strcmp(type, "url") == 0 && json_is_string(url) ?
 		    json_incref(url) : NULL;
 	if (!chat_add_picture(content, url))
-		chat_wrong(request, "messages.content.source is base64 with "
-		    "data, or url");
+		chat_wrong(request,
+		    "messages.content.source must be base64 with data, or url");
 }
 
 /* A plain text document becomes part of the message text. */
@@ -35,8 +35,8 @@ convert_document(struct chat_request *request, const json_t *source,
 {
 	if (strcmp(chat_word(source, "type"), "text") != 0 ||
 	    !chat_add_text(content, json_object_get(source, "data")))
-		chat_wrong(request, "messages.content.source: of documents "
-		    "the servers of this model take text alone");
+		chat_wrong(request, "messages.content.source: "
+		    "the servers for this model support only text documents");
 }
 
 /* Returns false for any other type of block. */
@@ -49,8 +49,8 @@ convert_content(struct chat_request *request, const json_t *block,
 
 	if (strcmp(type, "text") == 0) {
 		if (!chat_add_text(content, json_object_get(block, "text")))
-			chat_wrong(request, "messages.content.text is no "
-			    "text");
+			chat_wrong(request,
+			    "messages.content.text must be a string");
 	} else if (strcmp(type, "image") == 0)
 		convert_image(request, source, content);
 	else if (strcmp(type, "document") == 0)
@@ -98,9 +98,9 @@ convert_tool_result(struct chat_request *request, const json_t *block)
 	if (!chat_add_text(&content, from))
 		json_array_foreach(from, i, part)
 			if (!convert_content(request, part, &content))
-				chat_wrong(request, "messages.content: of a "
-				    "tool_result the servers of this model "
-				    "take texts and images alone");
+				chat_wrong(request, "messages.content: "
+				    "the servers for this model support only "
+				    "text and images in a tool_result");
 	chat_add_result(request, id, &content);
 }
 
@@ -119,9 +119,9 @@ convert_block(struct chat_request *request, const json_t *block,
 	/* Earlier reasoning is dropped, since the model does not need it. */
 	else if (strcmp(type, "thinking") != 0 &&
 	    strcmp(type, "redacted_thinking") != 0)
-		chat_wrong(request, "messages.content.type: the servers of "
-		    "this model know text, image, tool_use and tool_result "
-		    "alone");
+		chat_wrong(request,
+		    "messages.content.type: the servers for this model support "
+		    "only text, image, tool_use and tool_result");
 }
 
 static void
@@ -134,8 +134,8 @@ convert_blocks(struct chat_request *request, const json_t *from,
 	if (chat_add_text(&turn->content, from))
 		return;
 	if (!json_is_array(from))
-		chat_wrong(request, "messages.content is neither text nor a "
-		    "list");
+		chat_wrong(request,
+		    "messages.content must be a string or a list");
 	json_array_foreach(from, i, block)
 		convert_block(request, block, turn);
 }
@@ -157,11 +157,11 @@ convert_message(struct chat_request *request, const json_t *message,
 	chat_add_turn(request, turn);
 	convert_blocks(request, from, &other);
 	if (other.calls != NULL)
-		chat_wrong(request, "messages.content: tool_use is of the "
-		    "assistant");
+		chat_wrong(request, "messages.content: "
+		    "tool_use is allowed only in assistant messages");
 	json_decref(other.calls);
 	if (strcmp(role, "user") != 0 && strcmp(role, "system") != 0)
-		chat_wrong(request, "messages.role is user or assistant");
+		chat_wrong(request, "messages.role must be user or assistant");
 	if (other.content.some || other.content.parts != NULL)
 		chat_add_message(request, role, &other.content);
 }
@@ -179,7 +179,8 @@ convert_system(struct chat_request *request, const json_t *system)
 		json_array_foreach(system, i, block)
 			if (!chat_add_text(&content, json_object_get(block,
 			    "text")))
-				chat_wrong(request, "system is text alone");
+				chat_wrong(request,
+				    "system must contain only text");
 	if (content.text.length > 0)
 		chat_add_message(request, "system", &content);
 }
@@ -215,8 +216,8 @@ convert_tool_choice(struct chat_request *request, const json_t *choice)
 	else if (strcmp(type, "auto") == 0 || strcmp(type, "none") == 0)
 		chat_choose(request, type);
 	else if (choice != NULL && !json_is_null(choice))
-		chat_wrong(request, "tool_choice.type is auto, any, tool or "
-		    "none");
+		chat_wrong(request,
+		    "tool_choice.type must be auto, any, tool or none");
 }
 
 static void
@@ -232,8 +233,8 @@ convert_tools(struct chat_request *request, const json_t *from)
 			chat_add_tool(request, tool, "input_schema");
 		/* Clients offer web search to every model, so ignore it. */
 		else if (strncmp(type, "web_search", 10) != 0)
-			chat_wrong(request, "tools.type: the servers of this "
-			    "model know tools with an input_schema alone");
+			chat_wrong(request, "tools.type: the servers for this "
+			    "model support only tools with an input_schema");
 	}
 	convert_tool_choice(request, json_object_get(from, "tool_choice"));
 }
@@ -278,8 +279,8 @@ messages_request(const json_t *from, const char *model, bool ollama,
 	if (thinks[0] != '\0')
 		chat_think(&request, strcmp(thinks, "disabled") != 0);
 	if (json_array_size(json_object_get(from, "mcp_servers")) > 0)
-		chat_wrong(&request, "mcp_servers: the servers of this model "
-		    "ask no others");
+		chat_wrong(&request, "mcp_servers: "
+		    "the servers for this model do not support MCP");
 	text = chat_end(&request);
 	*why = request.why;
 	return text;

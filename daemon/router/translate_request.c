@@ -250,11 +250,11 @@ find_unsupported(enum translated kind, const json_t *from)
 		    "context";
 	if (kind == TRANSLATED_TEXT &&
 	    json_array_size(json_object_get(from, "images")) > 0)
-		return "this model is served by a llama-server, which takes "
-		    "no images in raw mode";
+		return "this model is served by a llama-server, which does not "
+		    "support images in raw mode";
 	if (kind != TRANSLATED_CHAT && (has_text(from, "suffix") ||
 	    has_text(from, "template")))
-		return "this model is served by a llama-server, which takes "
+		return "this model is served by a llama-server, which supports "
 		    "neither suffix nor template";
 	return NULL;
 }

@@ -21,16 +21,17 @@ convert_part(struct chat_request *request, const json_t *part,
 	if (strcmp(type, "input_text") == 0 || strcmp(type, "text") == 0 ||
 	    strcmp(type, "output_text") == 0) {
 		if (!chat_add_text(content, json_object_get(part, "text")))
-			chat_wrong(request, "input.content.text is no text");
+			chat_wrong(request,
+			    "input.content.text must be a string");
 	} else if (strcmp(type, "refusal") == 0)
 		(void)chat_add_text(content, json_object_get(part, "refusal"));
 	else if (strcmp(type, "input_image") != 0)
-		chat_wrong(request, "input.content.type: the servers of this "
-		    "model take texts and images alone");
+		chat_wrong(request, "input.content.type: "
+		    "the servers for this model support only text and images");
 	else if (!json_is_string(url) ||
 	    !chat_add_picture(content, json_incref(url)))
 		chat_wrong(request, "input.content.image_url is missing: "
-		    "drover keeps no files");
+		    "drover does not store files");
 }
 
 static void
@@ -43,8 +44,7 @@ convert_content(struct chat_request *request, const json_t *from,
 	if (chat_add_text(content, from))
 		return;
 	if (!json_is_array(from))
-		chat_wrong(request, "input.content is neither text nor a "
-		    "list");
+		chat_wrong(request, "input.content must be a string or a list");
 	json_array_foreach(from, i, part)
 		convert_part(request, part, content);
 }
@@ -67,8 +67,8 @@ convert_message(struct chat_request *request, const json_t *item,
 	if (strcmp(role, "developer") == 0)
 		role = "system";
 	if (strcmp(role, "user") != 0 && strcmp(role, "system") != 0)
-		chat_wrong(request, "input.role is user, assistant, system or "
-		    "developer");
+		chat_wrong(request,
+		    "input.role must be user, assistant, system or developer");
 	convert_content(request, from, &content);
 	chat_add_message(request, role, &content);
 }
@@ -127,8 +127,8 @@ convert_item(struct chat_request *request, const json_t *item,
 	 */
 	else if (strcmp(type, "reasoning") != 0 &&
 	    strcmp(type, "web_search_call") != 0)
-		chat_wrong(request, "input.type: the servers of this model "
-		    "know messages and calls of functions alone");
+		chat_wrong(request, "input.type: the servers for this model "
+		    "support only messages and function calls");
 }
 
 static void
@@ -148,7 +148,7 @@ convert_input(struct chat_request *request, const json_t *from)
 		chat_add_message(request, "user", &content);
 	else if (input != NULL && !json_is_null(input) &&
 	    !json_is_array(input))
-		chat_wrong(request, "input is neither text nor a list");
+		chat_wrong(request, "input must be a string or a list");
 	else if (json_array_size(input) == 0 &&
 	    json_array_size(request->messages) == 0)
 		chat_wrong(request, "input is missing");
@@ -170,16 +170,16 @@ convert_tools(struct chat_request *request, const json_t *from)
 			chat_add_tool(request, tool, "parameters");
 		/* Clients offer web search to every model, so ignore it. */
 		else if (strncmp(type, "web_search", 10) != 0)
-			chat_wrong(request, "tools.type: the servers of this "
-			    "model know functions alone");
+			chat_wrong(request, "tools.type: the servers for this "
+			    "model support only functions");
 	}
 	if (json_is_string(choice))
 		chat_choose(request, json_string_value(choice));
 	else if (strcmp(chat_word(choice, "type"), "function") == 0)
 		chat_choose_tool(request, chat_word(choice, "name"));
 	else if (choice != NULL && !json_is_null(choice))
-		chat_wrong(request, "tool_choice is auto, none, required or a "
-		    "function");
+		chat_wrong(request,
+		    "tool_choice must be auto, none, required or a function");
 }
 
 static void
@@ -204,7 +204,7 @@ convert_format(struct chat_request *request, const json_t *from)
 	}
 	if (strcmp(type, "json_schema") != 0 ||
 	    !json_is_object(json_object_get(format, "schema"))) {
-		chat_wrong(request, "text.format is text, json_object, or "
+		chat_wrong(request, "text.format must be text, json_object, or "
 		    "json_schema with a schema");
 		return;
 	}
@@ -246,13 +246,14 @@ reject_stateful(struct chat_request *request, const json_t *from)
 	static const struct {
 		const char	*name, *why;
 	} kept[] = {
-		{ "previous_response_id", "previous_response_id: drover keeps "
-		    "no conversations, send all of it as input" },
-		{ "conversation", "conversation: drover keeps none, send all "
-		    "of it as input" },
-		{ "prompt", "prompt: drover keeps no templates, send "
-		    "instructions and input" },
-		{ "background", "background: drover keeps no answers" },
+		{ "previous_response_id",
+		    "previous_response_id: drover does not store "
+		    "conversations; send the whole conversation as input" },
+		{ "conversation", "conversation: drover does not store "
+		    "conversations; send the whole conversation as input" },
+		{ "prompt", "prompt: drover does not store templates; "
+		    "send instructions and input" },
+		{ "background", "background: drover does not store responses" },
 	};
 	const json_t *value;
 	size_t i;

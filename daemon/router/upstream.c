@@ -231,7 +231,7 @@ connection_send(struct connection *connection)
 	if (sent < 0 ||
 	    stream_watch(&connection->stream, STREAM_READ_BYTES) != 0)
 		connection->stream.events->failed(&connection->stream,
-		    "the request cannot be sent");
+		    "cannot send the request");
 	else if (sent == 1 && outgoing->more != NULL)
 		outgoing->more(outgoing->context);
 }
@@ -261,7 +261,8 @@ on_ready(struct stream *stream)
 	if (outgoing == NULL)
 		return;
 	if (!is_expected_peer(outgoing, stream->tls)) {
-		fail_request(outgoing, true, "another node answers there");
+		fail_request(outgoing, true,
+		    "a different node responded at that address");
 		return;
 	}
 	connection->connected = true;
@@ -352,7 +353,7 @@ on_ended(struct stream *stream)
 	    reader_finish(&connection->reader) == 1)
 		complete_request(connection->outgoing);
 	else
-		on_failed(stream, "it closed the connection");
+		on_failed(stream, "the server closed the connection");
 }
 
 static void
@@ -378,7 +379,7 @@ on_data(struct stream *stream, const char *bytes, size_t count)
 	if (result == 1)
 		complete_request(outgoing);
 	else if (result < 0)
-		fail_request(outgoing, false, "its answer is not HTTP");
+		fail_request(outgoing, false, "the response is not valid HTTP");
 }
 
 static void

@@ -125,7 +125,7 @@ subscribe(struct websocket *socket, const json_t *message, bool wanted)
 
 	if (topic < 0) {
 		send_message(socket, "error", json_pack("{s:s, s:o}", "message",
-		    "there is no such topic", "topics", topic_list(NULL)));
+		    "unknown topic", "topics", topic_list(NULL)));
 		return;
 	}
 	socket->wanted[topic] = wanted;
@@ -145,7 +145,7 @@ handle_message(struct websocket *socket, const uint8_t *bytes, size_t length)
 
 	if (type == NULL)
 		send_message(socket, "error", json_pack("{s:s}", "message",
-		    "a message is an object with type"));
+		    "a message must be an object with a type"));
 	else if (strcmp(type, "ping") == 0)
 		send_message(socket, "pong", json_object());
 	else if (strcmp(type, "subscribe") == 0)
@@ -154,7 +154,8 @@ handle_message(struct websocket *socket, const uint8_t *bytes, size_t length)
 		subscribe(socket, message, false);
 	else if (strcmp(type, "pong") != 0)
 		send_message(socket, "error", json_pack("{s:s}", "message",
-		    "there is no such type: ping, subscribe, unsubscribe"));
+		    "unknown message type: "
+		    "expected ping, subscribe or unsubscribe"));
 	json_decref(message);
 }
 
@@ -390,7 +391,7 @@ answer_websocket(struct exchange *exchange)
 	if (!is_upgrade(exchange)) {
 		exchange_add(exchange, "Sec-WebSocket-Version", "13");
 		exchange_refuse(exchange, 400,
-		    "a WebSocket of version 13 must be asked for");
+		    "expected a WebSocket upgrade with version 13");
 	} else if (token[0] == '\0')
 		exchange_refuse(exchange, 401, "a token is needed");
 	else

@@ -80,13 +80,13 @@ curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
 echo secret >"$work/new.gguf"
 mv "$work/new.gguf" "$work/own.gguf"
 pull own
-grep -q 'not from the cluster: .*no GGUF file' "$work/pull.log" ||
+grep -q 'from the cluster: .*not a GGUF file' "$work/pull.log" ||
     fail 'what is no model is not refused'
 pull relative
-grep -q 'not from the cluster: .*whole path' "$work/pull.log" ||
+grep -q 'from the cluster: .*absolute model path' "$work/pull.log" ||
     fail 'it does not say why'
 pull cut
-grep -q '"error":"the Ollama makes no model of the file' "$work/pull.log" &&
+grep -q '"error":"Ollama cannot create a model from' "$work/pull.log" &&
     [ "$(grep -c 'pulling from node' "$work/pull.log")" = 1 ] ||
     fail 'a broken file is not told, or pulled twice'
 ! output_has 127.0.0.1 curl -sS "$real_url/api/tags" || fail 'a name is left'

@@ -36,9 +36,10 @@ await_requests 300
 stop_load fails
 expect fails '.answered + .failed == .asked and .failed <= .asked / 10'
 # The log shows both attempts of a request that moved to another backend.
-moved=$(grep -o '[^ ]*: bad on n1 answers with an error' "$work/n1.log" |
+moved=$(grep -o '[^ ]*: bad on n1 returned an error' "$work/n1.log" |
     head -n 1)
-for line in 'goes to bad on n1, attempt 1' 'goes to good on n1, attempt 2'; do
+for line in 'sending to bad on n1, attempt 1' \
+    'sending to good on n1, attempt 2'; do
 	grep -qF "${moved%%: *}: $line" "$work/n1.log" ||
 	    fail "not in the log: ${moved%%: *}: $line"
 done

@@ -68,7 +68,7 @@ reaches() {
 # given NAME: count the requests sent to the backend.  Use the router's log,
 # because the core shows them seconds later.
 given() {
-	grep -c ": goes to $1 on n1, attempt" "$work/droverd.log" || true
+	grep -c ": sending to $1 on n1, attempt" "$work/droverd.log" || true
 }
 client() {
 	while [ ! -e "$work/enough" ]; do

@@ -14,4 +14,4 @@ client=$last
 await 60 "a comment to reach the client" grep -q '^: ping' "$work/stream.log"
 await 120 "the stream to end" gone "$client"
 await 60 "the reason in the access log" \
-    grep -q 'sent nothing for too long' "$work/state/access.log"
+    grep -q 'was silent for too long' "$work/state/access.log"

@@ -80,7 +80,7 @@ token() {
 shop=$secret
 put_key deploy || fail "no key: $(cat "$work/advice")"
 await 30 "the router to know it" delete_gives 403 "$secret"
-grep -q 'not for managing models' "$work/answer" || fail "$(<"$work/answer")"
+grep -q 'does not allow managing models' "$work/answer" || fail "$(<"$work/answer")"
 ctl key put deploy --manage >"$work/shown" || fail "no change"
 await 30 "that to be shown" output_has 'deploy.* yes ' ctl keys
 await 30 "the key to be for it" delete_gives 404 "$secret"

@@ -75,7 +75,7 @@ at_n1=https://$(router_of n1 8)
 must 200 "${as_node[@]}" "$at_n1/api/tags"
 while read -r method path body; do
 	must 401 "${as_node[@]}" -X "$method" "$at_n1$path" -d "$body"
-	grep -q 'without a part in the log' "$work/answer" ||
+	grep -q 'not a Raft member' "$work/answer" ||
 	    fail "not said why: $(cat "$work/answer")"
 done <<-END
 	DELETE /api/delete {"model": "shop-1"}

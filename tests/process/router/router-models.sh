@@ -54,7 +54,7 @@ refused() {
 	local status
 	status=$(curl -sS --max-time 40 -o "$work/answer" -w '%{http_code}' \
 	    -H "X-Api-Key: $2" "$1/api/v1/transfers/$3/cancel" -d '{}')
-	[ "$status" = 403 ] && grep -q 'not for model .*endless' "$work/answer"
+	[ "$status" = 403 ] && grep -q 'not allow model .*endless' "$work/answer"
 }
 
 both_known() {
@@ -75,7 +75,7 @@ must_give() {
 	[[ "$status $(cat "$work/answer")" =~ ^$1\ .*$2 ]] ||
 	    fail "$4 $5: $status, $(cat "$work/answer")"
 }
-theirs='concerns node n2, and without a key .* see drover-keys'
+theirs='on node n2 requires a key, .* see drover-keys'
 for _ in 1 2; do
 	must_give 200 success "$at_n1" /api/pull \
 	    '{"model": "here", "stream": false}'
@@ -91,7 +91,7 @@ must_give 403 "$theirs" "$at_n1" /api/copy \
 must_give 200 '' "$at_n1" /api/copy \
     '{"source": "tiny", "destination": "other"}' -H 'Drover-Backend: n1/one'
 must_give 200 '' "$at_n1" /api/delete '{"model": "other"}' -X DELETE
-must_give 503 'no Ollama of this node .* drover-keys' "$at_n3" /api/pull \
+must_give 503 'no Ollama on this node .* drover-keys' "$at_n3" /api/pull \
     '{"model": "there"}'
 [ "$(names "$first") $(names "$second")" = 'tiny:latest tiny:latest' ] ||
     fail "changed: $(names "$first") $(names "$second")"
@@ -151,7 +151,7 @@ done
 post "/api/v1/transfers/$id/cancel" '{}' | grep -q '"number":1000' ||
     fail 'not cancelled'
 wait $slow || fail 'the stream broke off'
-tail -n 1 "$work/slow" | grep -q '"error":"it was cancelled"' ||
+tail -n 1 "$work/slow" | grep -q '"error":"the transfer was cancelled"' ||
     fail "the stream does not say so: $(tail -n 1 "$work/slow")"
 await 10 'it to be shown as cancelled' row "$id" '.state == "cancelled"'
 post /api/v1/transfers/none/cancel '{}' | grep -q 'no such transfer' ||

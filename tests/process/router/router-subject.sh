@@ -56,7 +56,7 @@ curl -sS --max-time 20 --rate 20/s -o "$work/answer" -w '%{http_code}\n' \
 kill_node n2
 run_node n2
 await 30 "n2 to know no keys" gives 503 eve
-grep -q 'does not know the keys' "$work/answer" || fail "$(<"$work/answer")"
+grep -q 'has not received the cluster' "$work/answer" || fail "$(<"$work/answer")"
 run_node n1
 await 60 "n2 to know them again" gives 401 eve
 gives 200 bo || fail "bo: $(<"$work/answer")"

@@ -27,7 +27,7 @@ await 30 "an answer" output_has '"done":true' ask good true
 
 error='{"error":"no room"}'
 word='{"response":"a","done":false}'
-half='{"error":"the server ended its answer before it was whole"}'
+half='{"error":"the server sent an incomplete response"}'
 must_say first true "500 application/json
 $error"
 must_say first false "500 application/json

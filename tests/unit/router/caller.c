@@ -130,8 +130,8 @@ proxied_requests_not_treated_as_local(void)
 	add("host", "127.0.0.1");
 	add("x-forwarded-for", "203.0.113.9");
 	CU_ASSERT_EQUAL(admit(0), 401);
-	CU_ASSERT_STRING_EQUAL(why, "a key is needed: X-Forwarded-For says "
-	    "that a proxy passed this on, see drover-keys(7)");
+	CU_ASSERT_STRING_EQUAL(why, "a key is needed: X-Forwarded-For shows "
+	    "that a proxy sent this, see drover-keys(7)");
 	/* These host names could come from a DNS rebinding attack. */
 	ask_from("127.0.0.1");
 	add("host", "evil.example.com:11435");
@@ -303,8 +303,8 @@ no_key_accepted_until_keys_loaded(void)
 	write_secret(path, "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
 	configure("auto", path);
 	CU_ASSERT_EQUAL(admit_token("bo", 60, 0), 503);
-	CU_ASSERT_STRING_EQUAL(why, "this node does not know the keys of the "
-	    "cluster yet, see drover-keys(7)");
+	CU_ASSERT_STRING_EQUAL(why, "this node has not received the "
+	    "cluster's keys yet, see drover-keys(7)");
 	CU_ASSERT_TRUE(retry_after_s > 0);
 	ask_from("203.0.113.9");
 	add("x-api-key", SECRET);

@@ -187,7 +187,7 @@ rejected_backend_key_not_blamed_on_client(void)
 	CU_ASSERT_EQUAL(ask_with_key(path, 1, 401), 1);
 	CU_ASSERT_EQUAL(refused, 503);
 	CU_ASSERT_STRING_EQUAL(refusal, "a on n1 refuses the key that drover "
-	    "has for it");
+	    "sends");
 	CU_ASSERT_EQUAL(ask_with_key(path, 1, 403), 1);
 	CU_ASSERT_EQUAL(refused, 503);
 	/* The other router would interpret 503 as a lack of free slots. */

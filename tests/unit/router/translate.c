@@ -136,7 +136,7 @@ vectors_passed_on_unchanged(void)
 	free(said);
 	said = answer(200, "not JSON", 3);
 	CU_ASSERT_STRING_EQUAL(said,
-	    "{\"error\":\"the answer of the server has no vectors\"}");
+	    "{\"error\":\"the server's response has no vectors\"}");
 	CU_ASSERT_EQUAL(translation_status(translation, 200), 502);
 	free(said);
 	translation_free(translation);

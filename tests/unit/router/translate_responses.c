@@ -294,7 +294,7 @@ errors_translated(void)
 		    "\"failed\""));
 		CU_ASSERT_TRUE(is(GET(events, "6", "response", "error",
 		    "message"), i == 0 ?
-		    "\"the answer of the model broke off\"" : "\"no\""));
+		    "\"the model's response was interrupted\"" : "\"no\""));
 		CU_ASSERT_EQUAL(translator_status(translator), 200);
 		json_decref(events);
 		free(said);
