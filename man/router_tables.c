@@ -21,7 +21,7 @@ table_endpoints(void)
 	puts(".Bl -tag -width Ds");
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 	print_endpoint(#METHOD, path, help);
-#include "daemon/router/endpoints.def"
+#include "daemon/router/engine/endpoints.def"
 #undef ENDPOINT
 	puts(".El");
 }
@@ -42,7 +42,7 @@ table_topics(void)
 	puts(".Bl -tag -width metrics -compact");
 #define TOPIC(NAME, name, type, table, part, help)			\
 	printf(".It Cm %s\n%s, as\n.Li %s\n", name, help, type);
-#include "daemon/router/topics.def"
+#include "daemon/router/handlers/topics.def"
 #undef TOPIC
 	puts(".El");
 }

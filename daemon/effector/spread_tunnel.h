@@ -1,8 +1,8 @@
 /*
  * Tunnels from llama-server to the RPC servers of other nodes.  Each member
  * gets a loopback port, whose traffic is forwarded over the cluster's TLS to
- * that node's router (router/rpc.c).  A connection to each member is always
- * open, so that its loss is noticed even when idle.
+ * that node's router (router/handlers/rpc.c).  A connection to each member is
+ * always open, so that its loss is noticed even when idle.
  */
 #ifndef DROVER_EFFECTOR_SPREAD_TUNNEL_H
 #define DROVER_EFFECTOR_SPREAD_TUNNEL_H

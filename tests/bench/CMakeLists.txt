@@ -62,7 +62,7 @@ drover_bench(screens SOURCES screens.c ../unit/ui/cluster.c
 	../unit/ui/stage.c ../unit/ui/fixture.c
 	../unit/ui/fixture_served.c LIBS drover-ui)
 drover_bench(size SOURCES size.c LIBS drover-core-parts
-	drover-router-surface)
+	drover-router-catalog)
 drover_bench(suspicion SOURCES suspicion.c LIBS drover-cluster)
 drover_bench(links SOURCES links.c wire.c LIBS drover-cluster)
 drover_bench(door SOURCES door.c etcd.c samples.c LIBS PkgConfig::SQLITE)

@@ -16,7 +16,7 @@
 
 #include "core/publish/merge.h"
 #include "core/publish/report.h"
-#include "router/catalog.h"
+#include "router/catalog/catalog.h"
 #include "shm/clock.h"
 
 #define SIZES	3

@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "fuzz.h"
-#include "router/fields.h"
+#include "router/protocol/request_fields.h"
 
 static void
 require(int condition)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "router/form.h"
+#include "router/protocol/multipart.h"
 
 static void
 require(int condition)

@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "fuzz.h"
-#include "router/translate.h"
+#include "router/translate/ollama.h"
 
 static void
 require(bool condition)

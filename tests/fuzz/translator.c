@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "fuzz.h"
-#include "router/translator.h"
+#include "router/translate/translator.h"
 
 static void
 require(int condition)

@@ -185,7 +185,7 @@ each_inference_path_has_operation(void)
 	static const struct { const char *path, *handler; } endpoints[] = {
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 		{ path, #handler },
-#include "router/endpoints.def"
+#include "router/engine/endpoints.def"
 #undef ENDPOINT
 	};
 	bool answers;

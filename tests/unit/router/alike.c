@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/alike.h"
+#include "router/protocol/token_repeat.h"
 #include "tests/unit/suite.h"
 
 static struct alike alike;

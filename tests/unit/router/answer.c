@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/reader.h"
-#include "router/tokens.h"
+#include "router/protocol/response_parser.h"
+#include "router/protocol/token_count.h"
 #include "tests/unit/suite.h"
 
 struct heard {

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/cache.h"
-#include "router/cache_rules.h"
-#include "router/editions.h"
+#include "router/cache/model_generation.h"
+#include "router/cache/policy.h"
+#include "router/cache/store.h"
 
 #define SIZE	((size_t)80 << 10)
 #define TIME_MS	1000

@@ -8,8 +8,8 @@
 
 #include <drover/rows.h>
 
-#include "router/exchange.h"
-#include "router/origin.h"
+#include "router/auth/origin.h"
+#include "router/engine/exchange.h"
 #include "rules/digest.h"
 #include "tests/unit/jwt/sign.h"
 #include "tests/unit/suite.h"

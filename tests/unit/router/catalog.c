@@ -10,7 +10,7 @@
 #include <drover/rows.h>
 
 #include "../suite.h"
-#include "router/catalog.h"
+#include "router/catalog/catalog.h"
 
 static void
 add_backend(struct catalog *catalog, const char *node, unsigned int kind,

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "router/confine.h"
+#include "router/seccomp.h"
 #include "tests/unit/suite.h"
 
 static void *

@@ -4,7 +4,7 @@
 
 #include "../suite.h"
 #include "patched.h"
-#include "router/context.h"
+#include "router/protocol/num_ctx.h"
 
 /* Return the request body as the server would receive it. */
 static const char *

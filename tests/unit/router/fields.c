@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/fields.h"
+#include "router/protocol/request_fields.h"
 
 static struct request_fields
 read_fields(const char *body)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/form.h"
+#include "router/protocol/multipart.h"
 
 #define TYPE	"multipart/form-data; boundary=xyz"
 #define MODEL(value)							\

@@ -10,11 +10,11 @@
 #include "../scratch.h"
 #include "../suite.h"
 #include "config/config.h"
-#include "router/forward.h"
-#include "router/request.h"
-#include "router/resume.h"
-#include "router/upstream.h"
-#include "router/worker.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/protocol/resume.h"
+#include "router/proxy/forward.h"
+#include "router/upstream/upstream.h"
 
 #define ROUTERS	8
 

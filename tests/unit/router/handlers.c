@@ -1,6 +1,6 @@
 /* Test that the handlers remember when each model was first seen. */
 #include "../suite.h"
-#include "router/handlers.h"
+#include "router/engine/shared_state.h"
 
 static void
 model_keeps_first_seen_time(void)

@@ -1,5 +1,5 @@
 /* Test how the router interprets a backend.stuck fault. */
-#include "router/table_make.h"
+#include "router/routing_build.h"
 #include "tests/unit/suite.h"
 
 static void

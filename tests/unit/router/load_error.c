@@ -1,7 +1,7 @@
 /* Test the classification of error responses and of request options. */
 #include <string.h>
 
-#include "router/load_error.h"
+#include "router/protocol/load_error.h"
 #include "rules/line.h"
 #include "tests/unit/suite.h"
 

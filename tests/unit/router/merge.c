@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/merge.h"
+#include "router/catalog/model_list.h"
 #include "schedule/schedule.h"
 
 #define TAG(name, when, digest)						\

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/outcome.h"
-#include "router/shape.h"
+#include "router/protocol/fingerprint.h"
+#include "router/protocol/outcome.h"
 #include "tests/unit/suite.h"
 
 #define OLLAMA "{\"model\":\"m\",\"created_at\":\"2026-12-23T15:43:49Z\","

@@ -5,9 +5,9 @@
 
 #include "../scratch.h"
 #include "../suite.h"
-#include "router/extents.h"
-#include "router/givers.h"
-#include "router/spool.h"
+#include "router/transfer/extents.h"
+#include "router/transfer/peer_select.h"
+#include "router/transfer/spool.h"
 #include "schedule/random.h"
 
 #define BYTES	300

@@ -4,7 +4,7 @@
  */
 #include <stdatomic.h>
 
-#include "router/rest.h"
+#include "router/engine/idle.h"
 #include "tests/unit/suite.h"
 
 #define HOUR_MS	3600000

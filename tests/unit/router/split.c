@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/split.h"
+#include "router/batch/split.h"
 
 static struct json_part
 json(const char *text)

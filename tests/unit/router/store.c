@@ -9,10 +9,10 @@
 
 #include "../suite.h"
 #include "collect/temporary_name.h"
-#include "router/bandwidth.h"
-#include "router/gguf.h"
-#include "router/places.h"
-#include "router/store_path.h"
+#include "router/transfer/bandwidth.h"
+#include "router/transfer/gguf.h"
+#include "router/transfer/store_path.h"
+#include "router/transfer/upload_slots.h"
 
 #define HEX16	"0123456789abcdef"
 #define HEX64	HEX16 HEX16 HEX16 HEX16

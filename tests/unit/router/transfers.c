@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/progress.h"
-#include "router/transfers.h"
+#include "router/transfer/progress.h"
+#include "router/transfer/transfers.h"
 
 #define S	INT64_C(1000000000)
 

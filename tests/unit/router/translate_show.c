@@ -5,7 +5,7 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "router/translate_show.h"
+#include "router/translate/ollama_show.h"
 
 #define MODELS	"{\"data\":[{\"id\":\"/srv/tiny.gguf\",\"meta\":{"	\
 	"\"n_ctx\":4096,\"n_ctx_train\":16384,\"n_embd\":64,"		\

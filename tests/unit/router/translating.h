@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "router/translator.h"
+#include "router/translate/translator.h"
 
 #define EVENT(json)	"data: " json "\n\n"
 #define DELTA(json)	EVENT("{\"choices\":[{\"delta\":" json "}]}")

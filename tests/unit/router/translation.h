@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "router/translate.h"
+#include "router/translate/ollama.h"
 
 static struct translation *translation;
 

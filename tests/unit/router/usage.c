@@ -9,7 +9,7 @@
 
 #include "../suite.h"
 #include "patched.h"
-#include "router/usage.h"
+#include "router/protocol/usage_filter.h"
 
 #define PLAIN	"{\"choices\":[{\"text\":\"a \\\"usage\\\":{}\"}]," \
 	"\"model\":\"m\"}"

@@ -1,0 +1,210 @@
+#include "router/access_log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "api/text.h"
+#include "process/child.h"
+#include "process/log.h"
+#include "router/upstream/remote_clusters.h"
+#include "schedule/schedule.h"
+
+static void
+open_file(struct access_log *log)
+{
+	struct stat status;
+
+	log->fd = open(log->path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC,
+	    0640);
+	log->bytes = log->fd != -1 && fstat(log->fd, &status) == 0 ?
+	    status.st_size : 0;
+}
+
+static void
+report_error(struct access_log *log, int error)
+{
+	if (error != log->error && error != 0)
+		log_warnx("cannot write access log %s: %s", log->path,
+		    strerror(error));
+	log->error = error;
+}
+
+void
+access_open(struct access_log *log, const char *directory)
+{
+	memset(log, 0, sizeof(*log));
+	snprintf(log->path, sizeof(log->path), "%.4000s/access.log",
+	    directory);
+	open_file(log);
+	report_error(log, log->fd == -1 ? errno : 0);
+}
+
+void
+access_close(struct access_log *log)
+{
+	if (log->fd != -1)
+		close(log->fd);
+	log->fd = -1;
+}
+
+void
+access_look(struct access_log *log)
+{
+	struct stat open, there;
+
+	if (log->fd == -1 || fstat(log->fd, &open) != 0 ||
+	    (stat(log->path, &there) == 0 && there.st_ino == open.st_ino))
+		return;
+	access_close(log);
+	open_file(log);
+}
+
+static void
+rotate_log(struct access_log *log)
+{
+	char former[PATH_MAX + 4];
+
+	snprintf(former, sizeof(former), "%s.1", log->path);
+	(void)rename(log->path, former);
+	access_close(log);
+	open_file(log);
+}
+
+/*
+ * Expands to a member name with its JSON punctuation, and the length of that
+ * text.
+ */
+#define MEMBER(name)	",\"" name "\":", sizeof(",\"" name "\":") - 1
+
+static void
+add_text(struct json_text *text, const char *name, size_t length,
+    const char *value)
+{
+	if (value[0] == '\0')
+		return;
+	text_add(text, name, length);
+	text_add_string(text, value);
+}
+
+static void
+add_number(struct json_text *text, const char *name, size_t length,
+    double value)
+{
+	text_add(text, name, length);
+	text_add_integer(text, (int64_t)value);
+}
+
+static void
+add_time(struct access_log *log, struct json_text *text, int64_t time_ns)
+{
+	time_t second = time_ns / 1000000000;
+	int ms = (int)(time_ns / 1000000 % 1000);
+	char end[] = { '.', (char)('0' + ms / 100), (char)('0' + ms / 10 % 10),
+	    (char)('0' + ms % 10), 'Z', '"', '\0' };
+	struct tm tm;
+
+	if (second != log->second) {
+		gmtime_r(&second, &tm);
+		strftime(log->when, sizeof(log->when), "%Y-%m-%dT%H:%M:%S",
+		    &tm);
+		log->second = second;
+	}
+	text_add_word(text, "{\"time\":\"");
+	text_add_word(text, log->when);
+	text_add_word(text, end);
+}
+
+static const char *
+state_word(unsigned int state)
+{
+	static const char *const words[] = {
+#define WORD(dictionary, name, value, text)	[value] = text,
+		DROVER_DICTIONARY_REQUEST_STATE(WORD)
+#undef WORD
+	};
+
+	return state < sizeof(words) / sizeof(words[0]) ? words[state] : "?";
+}
+
+static const char *
+server_word(enum drover_backend_kind kind)
+{
+	static const char *const words[] = {
+#define WORD(dictionary, name, value, text)	[value] = text,
+		DROVER_DICTIONARY_BACKEND_KIND(WORD)
+#undef WORD
+	};
+
+	/* A node running a newer version may report other kinds. */
+	return kind == DROVER_BACKEND_KIND_UNKNOWN ||
+	    kind >= sizeof(words) / sizeof(words[0]) ? "" : words[kind];
+}
+
+static void
+add_entry(struct access_log *log, struct json_text *text,
+    const struct journal_entry *entry)
+{
+	const struct drover_request_row *row = &entry->row;
+
+	add_time(log, text, row->started);
+	add_text(text, MEMBER("id"), row->id);
+	add_text(text, MEMBER("trace"), entry->trace);
+	add_text(text, MEMBER("parent"), entry->parent);
+	add_text(text, MEMBER("address"), entry->address);
+	add_text(text, MEMBER("key"), row->key);
+	if (entry->http2)
+		text_add_word(text, ",\"http\":\"2\"");
+	add_text(text, MEMBER("method"), entry->method);
+	add_text(text, MEMBER("path"), row->endpoint);
+	add_text(text, MEMBER("model"), row->model);
+	add_number(text, MEMBER("status"), (double)row->status);
+	add_text(text, MEMBER("state"), state_word(row->state));
+	add_text(text, MEMBER("node"), row->backend_node);
+	add_text(text, MEMBER("backend"), row->backend);
+	add_text(text, MEMBER("server"), row->backend[0] == CLUSTERS_MARK ?
+	    "drover" : server_word(entry->server));
+	add_text(text, MEMBER("why"), row->why);
+	add_text(text, MEMBER("cache"), cache_words[entry->cache]);
+	add_number(text, MEMBER("attempts"), row->attempts);
+	if (entry->resumed > 0)
+		add_number(text, MEMBER("resumed"), entry->resumed);
+	add_number(text, MEMBER("wait_ms"), row->wait);
+	if (entry->streams)
+		text_add_word(text, ",\"stream\":true");
+	if (row->ttft >= 0)
+		add_number(text, MEMBER("ttft_ms"), row->ttft);
+	add_number(text, MEMBER("duration_ms"), row->duration);
+	add_number(text, MEMBER("prompt_tokens"), row->prompt_tokens);
+	add_number(text, MEMBER("tokens"), row->tokens);
+	add_number(text, MEMBER("received_bytes"), (double)entry->received);
+	add_number(text, MEMBER("sent_bytes"), (double)entry->sent);
+	text_add_word(text, "}\n");
+}
+
+void
+access_write(struct access_log *log, const struct journal_ended *ended)
+{
+	struct json_text text = { 0 };
+	ssize_t written;
+	size_t i;
+
+	if (ended->count == 0)
+		return;
+	if (log->fd == -1)
+		open_file(log);
+	for (i = 0; i < ended->count; i++)
+		add_entry(log, &text, &ended->entries[i]);
+	written = log->fd == -1 ? -1 : write(log->fd, text.bytes,
+	    text.length);
+	report_error(log, written < 0 ? errno : 0);
+	if (written > 0)
+		log->bytes += written;
+	if (log->bytes >= CHILD_ACCESS_BYTES_MAX)
+		rotate_log(log);
+	text_free(&text);
+}

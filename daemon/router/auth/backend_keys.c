@@ -1,0 +1,170 @@
+#include "router/auth/backend_keys.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "process/log.h"
+#include "router/upstream/remote_clusters.h"
+#include "schedule/schedule.h"
+
+struct backend_key {
+	char		 backend[SCHEDULE_NAME_BYTES];
+	char		*path;
+	struct timespec	 changed;	/* mtime when last read */
+	ino_t		 inode;
+	int		 error;		/* last error logged */
+	char		 key[KEY_FILE_BYTES];
+};
+
+void
+backend_keys_init(struct backend_keys *keys)
+{
+	uv_mutex_init(&keys->mutex);
+}
+
+static bool
+has_changed(struct backend_key *key)
+{
+	struct stat status;
+
+	if (stat(key->path, &status) != 0)
+		memset(&status, 0, sizeof(status));
+	if (key->inode == status.st_ino &&
+	    key->changed.tv_sec == status.st_mtim.tv_sec &&
+	    key->changed.tv_nsec == status.st_mtim.tv_nsec)
+		return false;
+	key->inode = status.st_ino;
+	key->changed = status.st_mtim;
+	return true;
+}
+
+static void
+read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
+{
+	int error = key_file_read(key->path, text);
+
+	if (error != 0 && error != key->error)
+		log_warnx("cannot read the key of backend %s from %s: %s",
+		    key->backend, key->path, strerror(-error));
+	key->error = error;
+}
+
+/* Read the file without holding the mutex, since that can block. */
+static void
+reload_key(struct backend_keys *keys, struct backend_key *key)
+{
+	char text[KEY_FILE_BYTES];
+
+	read_key(key, text);
+	uv_mutex_lock(&keys->mutex);
+	memcpy(key->key, text, sizeof(key->key));
+	uv_mutex_unlock(&keys->mutex);
+	explicit_bzero(text, sizeof(text));
+}
+
+void
+backend_keys_look(struct backend_keys *keys)
+{
+	size_t i;
+
+	for (i = 0; i < atomic_load(&keys->count); i++)
+		if (has_changed(&keys->keys[i]))
+			reload_key(keys, &keys->keys[i]);
+}
+
+static void
+free_keys(struct backend_key *keys, size_t count)
+{
+	size_t i;
+
+	for (i = 0; i < count; i++)
+		free(keys[i].path);
+	if (keys != NULL)
+		explicit_bzero(keys, count * sizeof(*keys));
+	free(keys);
+}
+
+/* Add a key unless path is empty.  Returns 0 or -ENOMEM. */
+static int
+add_key(struct backend_key *keys, size_t *count, const char *backend,
+    const char *path)
+{
+	struct backend_key *key = &keys[*count];
+
+	if (path[0] == '\0')
+		return 0;
+	snprintf(key->backend, sizeof(key->backend), "%s", backend);
+	key->path = strdup(path);
+	if (key->path == NULL)
+		return -ENOMEM;
+	(*count)++;
+	(void)has_changed(key);
+	read_key(key, key->key);
+	return 0;
+}
+
+/* Load the keys of backends and remote clusters.  Returns 0 or -ENOMEM. */
+static int
+load_keys(const struct config *config, struct backend_key **made, size_t *count)
+{
+	char name[SCHEDULE_NAME_BYTES];
+	int error = 0;
+	size_t i;
+
+	*count = 0;
+	*made = calloc(config->backend_count + config->peer_count + 1,
+	    sizeof(**made));
+	if (*made == NULL)
+		return -ENOMEM;
+	for (i = 0; error == 0 && i < config->backend_count; i++)
+		error = add_key(*made, count, config->backends[i].name,
+		    config->backends[i].key_file);
+	for (i = 0; error == 0 && i < config->peer_count; i++) {
+		snprintf(name, sizeof(name), "%c%s", CLUSTERS_MARK,
+		    config->peers[i].name);
+		error = add_key(*made, count, name, config->peers[i].key_file);
+	}
+	if (error != 0)
+		free_keys(*made, *count);
+	return error;
+}
+
+int
+backend_keys_change(struct backend_keys *keys, const struct config *config)
+{
+	struct backend_key *made, *former;
+	size_t count, former_count;
+	int error = load_keys(config, &made, &count);
+
+	if (error != 0)
+		return error;
+	uv_mutex_lock(&keys->mutex);
+	former = keys->keys;
+	former_count = atomic_load(&keys->count);
+	keys->keys = made;
+	atomic_store(&keys->count, count);
+	uv_mutex_unlock(&keys->mutex);
+	free_keys(former, former_count);
+	return 0;
+}
+
+void
+backend_keys_get(struct backend_keys *keys, const char *backend,
+    char key[KEY_FILE_BYTES])
+{
+	size_t i;
+
+	key[0] = '\0';
+	/* Most backends need no key. */
+	if (atomic_load(&keys->count) == 0)
+		return;
+	uv_mutex_lock(&keys->mutex);
+	for (i = 0; i < atomic_load(&keys->count); i++)
+		if (strcmp(keys->keys[i].backend, backend) == 0)
+			memcpy(key, keys->keys[i].key, KEY_FILE_BYTES);
+	uv_mutex_unlock(&keys->mutex);
+}

@@ -1,0 +1,543 @@
+/*
+ * Identifies the caller of a request.  A briefly held mutex protects the
+ * grants.  Tokens are verified outside it, against a reference-counted
+ * snapshot of the settings.
+ */
+#include "router/auth/caller.h"
+
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <uv.h>
+
+#include "jwt/jwt.h"
+#include "router/auth/origin.h"
+#include "router/auth/quota.h"
+#include "router/engine/exchange.h"
+#include "rules/digest.h"
+#include "schedule/name.h"
+
+/* Tolerated clock skew between a token's issuer and this machine. */
+#define LEEWAY_S	30
+#define SECOND_NS	INT64_C(1000000000)
+#define KEY_NEEDED	"a key is needed"
+#define KEY_PAGE	", see drover-keys(7)"
+
+/*
+ * The authentication settings.  They are immutable and are replaced as a
+ * whole.
+ */
+struct terms {
+	atomic_uint		 holders;
+	unsigned int		 keys;		/* CONFIG_KEYS_... */
+	struct jwt_keys		*tokens;	/* NULL if none are accepted */
+	char			 issuer[256];
+	char			 audience[256];
+};
+
+struct callers {
+	uv_mutex_t		 mutex;
+	struct grants		 grants;
+	bool			 informed;	/* the key table has arrived */
+	struct terms		*terms;
+	struct origin_addresses	 here;
+	int			 watch;		/* reports address changes */
+	/* Main thread only: the current key rows and the key set file. */
+	struct drover_key_row	*rows;
+	size_t			 row_count;
+	char			 path[1024];
+	struct stat		 file;
+};
+
+struct credential {
+	const char	*text;
+	size_t		 length;	/* 0 if absent */
+};
+
+static void
+release_terms(struct terms *terms)
+{
+	if (terms == NULL || atomic_fetch_sub(&terms->holders, 1) > 1)
+		return;
+	jwt_keys_free(terms->tokens);
+	free(terms);
+}
+
+/* Also sets *here if the address belongs to this machine. */
+static struct terms *
+acquire_terms(struct callers *callers, const struct sockaddr *address,
+    bool *here)
+{
+	struct terms *terms;
+
+	uv_mutex_lock(&callers->mutex);
+	terms = callers->terms;
+	atomic_fetch_add(&terms->holders, 1);
+	*here = origin_is_here(&callers->here, address);
+	uv_mutex_unlock(&callers->mutex);
+	return terms;
+}
+
+static struct terms *
+new_terms(void)
+{
+	struct terms *terms = calloc(1, sizeof(*terms));
+
+	if (terms != NULL)
+		atomic_store(&terms->holders, 1);
+	return terms;
+}
+
+/* Load the key set, if a path is configured.  Returns 0 or a negative errno. */
+static int
+load_tokens(struct callers *callers, struct terms *terms, char why[256])
+{
+	char detail[JWT_DETAIL_BYTES];
+	int error;
+
+	memset(&callers->file, 0, sizeof(callers->file));
+	if (callers->path[0] == '\0')
+		return 0;
+	(void)stat(callers->path, &callers->file);
+	error = jwt_keys_load(callers->path, &terms->tokens, detail);
+	if (error != 0)
+		snprintf(why, 256, "router.jwks: %.80s: %s", callers->path,
+		    detail);
+	return error;
+}
+
+static void
+install_terms(struct callers *callers, struct terms *terms)
+{
+	struct terms *former;
+
+	uv_mutex_lock(&callers->mutex);
+	former = callers->terms;
+	callers->terms = terms;
+	uv_mutex_unlock(&callers->mutex);
+	release_terms(former);
+}
+
+/* If the key set file is invalid, all tokens are rejected. */
+int
+callers_change(struct callers *callers, const struct config *config,
+    char why[256])
+{
+	struct terms *terms = new_terms();
+	int error;
+
+	if (terms == NULL) {
+		snprintf(why, 256, "%s", strerror(ENOMEM));
+		return -ENOMEM;
+	}
+	terms->keys = config->router.keys;
+	snprintf(terms->issuer, sizeof(terms->issuer), "%s",
+	    config->router.issuer);
+	snprintf(terms->audience, sizeof(terms->audience), "%s",
+	    config->router.audience);
+	snprintf(callers->path, sizeof(callers->path), "%s",
+	    config->router.jwks);
+	error = load_tokens(callers, terms, why);
+	install_terms(callers, terms);
+	return error;
+}
+
+static bool
+has_changed(const struct callers *callers)
+{
+	struct stat now = { 0 };
+
+	if (callers->path[0] == '\0' || stat(callers->path, &now) != 0)
+		return false;
+	return now.st_mtim.tv_sec != callers->file.st_mtim.tv_sec ||
+	    now.st_mtim.tv_nsec != callers->file.st_mtim.tv_nsec ||
+	    now.st_size != callers->file.st_size ||
+	    now.st_ino != callers->file.st_ino;
+}
+
+/* Local addresses change as interfaces come and go. */
+static void
+refresh_addresses(struct callers *callers)
+{
+	struct origin_addresses here;
+
+	origin_look(&here);
+	uv_mutex_lock(&callers->mutex);
+	callers->here = here;
+	uv_mutex_unlock(&callers->mutex);
+}
+
+int
+callers_look(struct callers *callers, char why[256])
+{
+	const struct terms *former = callers->terms;
+	struct terms *terms;
+	int error;
+
+	/* An empty list means that the last query failed. */
+	if (origin_has_news(callers->watch) || callers->here.count == 0)
+		refresh_addresses(callers);
+	if (!has_changed(callers))
+		return 0;
+	terms = new_terms();
+	if (terms == NULL)
+		return 0;
+	terms->keys = former->keys;
+	memcpy(terms->issuer, former->issuer, sizeof(terms->issuer));
+	memcpy(terms->audience, former->audience, sizeof(terms->audience));
+	error = load_tokens(callers, terms, why);
+	if (error == 0)
+		install_terms(callers, terms);
+	else
+		release_terms(terms);
+	return error;
+}
+
+int
+callers_make(struct callers **made, const struct config *config,
+    char why[256])
+{
+	struct callers *callers = calloc(1, sizeof(*callers));
+
+	why[0] = '\0';
+	*made = NULL;
+	if (callers == NULL || uv_mutex_init(&callers->mutex) != 0) {
+		free(callers);
+		return -ENOMEM;
+	}
+	callers->watch = origin_watch();
+	if (callers_change(callers, config, why) == -ENOMEM) {
+		callers_free(callers);
+		return -ENOMEM;
+	}
+	refresh_addresses(callers);
+	*made = callers;
+	return 0;
+}
+
+void
+callers_free(struct callers *callers)
+{
+	if (callers == NULL)
+		return;
+	grants_free(&callers->grants);
+	release_terms(callers->terms);
+	free(callers->rows);
+	if (callers->watch != -1)
+		close(callers->watch);
+	uv_mutex_destroy(&callers->mutex);
+	free(callers);
+}
+
+/* The table rarely changes, so compare it first without taking the mutex. */
+int
+callers_take(struct callers *callers, const struct drover_key_row *rows,
+    size_t count, int64_t now_ms)
+{
+	size_t bytes = count * sizeof(rows[0]);
+	struct drover_key_row *copy;
+	int error;
+
+	if (callers->rows != NULL && callers->row_count == count &&
+	    (count == 0 || memcmp(callers->rows, rows, bytes) == 0))
+		return 0;
+	copy = malloc(bytes + 1);
+	if (copy == NULL)
+		return -ENOMEM;
+	if (count > 0)
+		memcpy(copy, rows, bytes);
+	uv_mutex_lock(&callers->mutex);
+	error = grants_take(&callers->grants, copy, count, now_ms);
+	callers->informed |= error == 0;
+	uv_mutex_unlock(&callers->mutex);
+	if (error != 0) {
+		free(copy);
+		return error;
+	}
+	free(callers->rows);
+	callers->rows = copy;
+	callers->row_count = count;
+	return 0;
+}
+
+/* Read the credential from "Authorization: Bearer" or X-Api-Key. */
+static struct credential
+find_credential(const struct exchange *exchange)
+{
+	static const char scheme[] = "Bearer ";
+	const char *text = exchange_header(exchange, "authorization");
+
+	if (strncasecmp(text, scheme, sizeof(scheme) - 1) == 0)
+		text += sizeof(scheme) - 1;
+	else
+		text = exchange_header(exchange, "x-api-key");
+	text += strspn(text, " ");
+	return (struct credential){ text, strcspn(text, " ") };
+}
+
+/*
+ * A local reverse proxy forwards requests from other machines.  It normally
+ * adds a header that says so; if it does not, router.keys must be "always".
+ * Returns NULL if the request is local, or else the reason for doubt.
+ */
+static const char *
+why_not_direct(const struct exchange *exchange)
+{
+	static const struct {
+		const char	*name, *why;
+	} signs[] = {
+#define SIGN(name, Name)						\
+	{ name, KEY_NEEDED ": " Name " shows that a proxy sent this" \
+	    KEY_PAGE },
+#include "router/auth/proxies.def"
+#undef SIGN
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
+		if (exchange_header(exchange, signs[i].name)[0] != '\0')
+			return signs[i].why;
+	return origin_host_is_own(exchange_header(exchange, "host"),
+	    ORIGIN_HOSTS) ? NULL :
+	    KEY_NEEDED ": Host is neither localhost nor a name of this "
+	    "machine" KEY_PAGE;
+}
+
+static int
+refuse(char why[128], int status, const char *text)
+{
+	snprintf(why, 128, "%s", text);
+	return status;
+}
+
+/* The mutex must be held. */
+static int
+admit_grant(struct callers *callers, struct exchange *exchange,
+    struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
+{
+	struct caller *caller = &exchange->caller;
+
+	if (caller->counted ?
+	    !grant_hold(grant, exchange->came_ns, refusal) :
+	    !grant_admit(&callers->grants, grant, now_ms, exchange->came_ns,
+	    refusal))
+		return refusal->status;
+	caller->key = grant;
+	caller->manages = grant->row.manage != 0;
+	caller->class = grant->row.class < SCHEDULE_CLASSES ?
+	    (enum schedule_class)grant->row.class : SCHEDULE_NORMAL;
+	return 0;
+}
+
+static const struct grant_refusal uninformed = { 503,
+    "this node has not received the cluster's keys yet" KEY_PAGE, 1 };
+
+static int
+admit_key(struct callers *callers, struct exchange *exchange,
+    const struct credential *credential, int64_t now_ms,
+    struct grant_refusal *refusal)
+{
+	unsigned char found[DIGEST_BYTES];
+	struct grant *grant;
+
+	*refusal = (struct grant_refusal){ 401, "the key is not valid", 0 };
+	if (digest(credential->text, credential->length, found) != 0)
+		return refusal->status;
+	uv_mutex_lock(&callers->mutex);
+	grant = grants_of_secret(&callers->grants, found);
+	if (!callers->informed)
+		*refusal = uninformed;
+	else if (grant != NULL) {
+		snprintf(exchange->caller.name, CALLER_NAME_BYTES, "%s",
+		    grant->row.name);
+		refusal->status = admit_grant(callers, exchange, grant, now_ms,
+		    refusal);
+	}
+	uv_mutex_unlock(&callers->mutex);
+	return refusal->status;
+}
+
+/*
+ * A subject gets the limits of the key with the same name, if one exists.  A
+ * key that has a secret is excluded, so that a token issuer cannot impersonate
+ * its owner.
+ */
+static int
+admit_subject(struct callers *callers, struct exchange *exchange,
+    const char *subject, int64_t now_ms, struct grant_refusal *refusal)
+{
+	struct grant *grant;
+
+	snprintf(exchange->caller.name, CALLER_NAME_BYTES, "%.63s", subject);
+	*refusal = (struct grant_refusal){ 0, "", 0 };
+	uv_mutex_lock(&callers->mutex);
+	grant = grants_of_name(&callers->grants, subject);
+	if (!callers->informed)
+		*refusal = uninformed;
+	else if (grant != NULL && grant->row.digest[0] != '\0')
+		*refusal = (struct grant_refusal){ 401,
+			"the token's subject is the name of a key that has a "
+			    "secret", 0 };
+	else if (grant != NULL)
+		refusal->status = admit_grant(callers, exchange, grant, now_ms,
+		    refusal);
+	uv_mutex_unlock(&callers->mutex);
+	return refusal->status;
+}
+
+static int
+admit_token(struct callers *callers, const struct terms *terms,
+    struct exchange *exchange, const struct credential *credential,
+    int64_t now_ms, struct grant_refusal *refusal)
+{
+	const struct jwt_wanted wanted = { .issuer = terms->issuer,
+		.audience = terms->audience,
+		.now_s = exchange->came_ns / SECOND_NS,
+		.leeway_s = LEEWAY_S };
+	struct jwt_claims claims;
+	int error = jwt_check(terms->tokens, credential->text,
+	    credential->length, &wanted, &claims);
+
+	if (error == 0 && claims.subject[0] != '\0')
+		return admit_subject(callers, exchange, claims.subject,
+		    now_ms, refusal);
+	*refusal = (struct grant_refusal){ 401, error == -EKEYEXPIRED ?
+		"the token has expired" : error == -EACCES ?
+		"the token has the wrong issuer or audience, or is not valid "
+		    "yet" : error == 0 ?
+		"the token has no subject" : "the token is not valid", 0 };
+	return refusal->status;
+}
+
+static bool
+is_token(const struct credential *credential)
+{
+	const char *first = memchr(credential->text, '.',
+	    credential->length);
+
+	return first != NULL && memchr(first + 1, '.', credential->length -
+	    (size_t)(first + 1 - credential->text)) != NULL;
+}
+
+/*
+ * A local caller may manage this node's models, as Ollama would allow, but not
+ * those of other nodes.
+ */
+static struct grant_refusal
+admit_unknown(const struct terms *terms, struct exchange *exchange,
+    bool here, bool tried)
+{
+	const char *why = exchange->caller.counted ? KEY_NEEDED ": the request "
+	    "came through a node that is not a Raft member" KEY_PAGE :
+	    here ? why_not_direct(exchange) : KEY_NEEDED KEY_PAGE;
+
+	here = why == NULL;
+	exchange->caller.manages = exchange->caller.local = here;
+	if (terms->keys == CONFIG_KEYS_NEVER ||
+	    (terms->keys == CONFIG_KEYS_AUTO && here))
+		return (struct grant_refusal){ 0, "", 0 };
+	return (struct grant_refusal){ 401, tried ? "the key is not valid" :
+		here ? KEY_NEEDED KEY_PAGE : why, 0 };
+}
+
+/*
+ * Clients written for hosted APIs insist on sending a key.  Where no key is
+ * required, any value is accepted, but a drover key is still checked and
+ * limited.
+ */
+int
+callers_admit(struct callers *callers, struct exchange *exchange,
+    int64_t now_ms, char why[128], unsigned int *retry_after_s)
+{
+	const struct credential credential = find_credential(exchange);
+	struct caller *caller = &exchange->caller;
+	struct grant_refusal refusal = { 0, "", 0 };
+	struct terms *terms;
+	bool here;
+
+	*retry_after_s = 0;
+	if (caller->peer && !caller->counted)
+		return 0;
+	caller->class = SCHEDULE_NORMAL;
+	caller->key = NULL;
+	caller->manages = caller->local = false;
+	origin_text(caller->address, caller->name, sizeof(caller->name));
+	terms = acquire_terms(callers, caller->address, &here);
+	if (credential.length > sizeof(CALLER_KEY_PREFIX) - 1 &&
+	    memcmp(credential.text, CALLER_KEY_PREFIX,
+	    sizeof(CALLER_KEY_PREFIX) - 1) == 0)
+		(void)admit_key(callers, exchange, &credential, now_ms,
+		    &refusal);
+	else if (terms->tokens != NULL && is_token(&credential))
+		(void)admit_token(callers, terms, exchange, &credential,
+		    now_ms, &refusal);
+	else
+		refusal = admit_unknown(terms, exchange, here,
+		    credential.length > 0);
+	release_terms(terms);
+	*retry_after_s = refusal.retry_after_s;
+	return refusal.status == 0 ? 0 :
+	    refuse(why, refusal.status, refusal.why);
+}
+
+bool
+callers_are_here(struct callers *callers, const struct sockaddr *address)
+{
+	bool here;
+
+	uv_mutex_lock(&callers->mutex);
+	here = origin_is_here(&callers->here, address);
+	uv_mutex_unlock(&callers->mutex);
+	return here;
+}
+
+bool
+callers_allow(struct callers *callers, const struct caller *caller,
+    const char *model)
+{
+	const struct grant *grant = caller->key;
+	char models[sizeof(grant->row.models)], *at = models, *pattern;
+	bool allowed;
+
+	if (grant == NULL)
+		return true;
+	uv_mutex_lock(&callers->mutex);
+	memcpy(models, grant->row.models, sizeof(models));
+	uv_mutex_unlock(&callers->mutex);
+	allowed = models[strspn(models, " ")] == '\0';
+	while (!allowed && (pattern = strsep(&at, " ")) != NULL)
+		allowed = pattern[0] != '\0' && name_matches(pattern, model);
+	return allowed;
+}
+
+void
+callers_release(struct callers *callers, struct caller *caller,
+    unsigned int tokens, int64_t now_ms)
+{
+	if (caller->key == NULL)
+		return;
+	uv_mutex_lock(&callers->mutex);
+	grant_release(caller->key, tokens, now_ms);
+	uv_mutex_unlock(&callers->mutex);
+	caller->key = NULL;
+}
+
+bool
+callers_usage(struct callers *callers, size_t index,
+    struct drover_usage_row *row)
+{
+	bool found;
+
+	uv_mutex_lock(&callers->mutex);
+	found = index < callers->grants.used_count;
+	if (found)
+		*row = callers->grants.used[index]->usage;
+	uv_mutex_unlock(&callers->mutex);
+	return found;
+}

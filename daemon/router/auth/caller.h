@@ -1,0 +1,89 @@
+/*
+ * Authentication, authorization and rate limiting of callers, by API key or
+ * JSON Web Token; see drover-keys(7).  Shared by all workers and thread-safe.
+ */
+#ifndef DROVER_ROUTER_AUTH_CALLER_H
+#define DROVER_ROUTER_AUTH_CALLER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <netinet/in.h>
+
+#include "config/config.h"
+#include "schedule/schedule.h"
+
+struct drover_key_row;
+struct drover_usage_row;
+
+#define CALLER_NAME_BYTES	64
+#define CALLER_KEY_PREFIX	"drover-key-"
+
+struct callers;
+struct exchange;
+
+struct caller {
+	/* Key name or address. */
+	char			 name[CALLER_NAME_BYTES];
+	enum schedule_class	 class;
+	bool			 peer;		/* another node's router */
+	bool			 manages;	/* may manage models */
+	bool			 local;		/* but only on this node */
+	/* The peer has charged the request; the key is only verified. */
+	bool			 counted;
+	const struct sockaddr	*address;	/* of the client */
+	void			*key; /* private; NULL without a key */
+};
+
+/*
+ * Returns 0 or -ENOMEM.  On success, why is empty or explains why tokens will
+ * be rejected.
+ */
+int	callers_make(struct callers **callers, const struct config *config,
+	    char why[256]);
+void	callers_free(struct callers *callers);
+/* The next three functions are for the main thread only. */
+/*
+ * Apply a new configuration.  On error, why holds a one-line message; the
+ * configuration still applies, but tokens are rejected.
+ */
+int	callers_change(struct callers *callers, const struct config *config,
+	    char why[256]);
+/*
+ * Reload router.jwks if it has changed.  On error, why holds a message and the
+ * previous keys remain.
+ */
+int	callers_look(struct callers *callers, char why[256]);
+/*
+ * Load the key table from core.seg.  On -ENOMEM the previous table remains.
+ * Until the first table arrives, keys and tokens are rejected with status 503.
+ */
+int	callers_take(struct callers *callers,
+	    const struct drover_key_row *keys, size_t count, int64_t now_ms);
+
+/*
+ * Authenticate a request and apply its limits.  Returns 0, or an HTTP status
+ * (401, 429 or 503) with a message in why and, if waiting helps, a delay in
+ * *retry_after_s.  exchange->caller must have its address set, and for a peer
+ * all of its fields.  An admitted request counts against the limits until
+ * callers_release(), which receives the total of prompt and response tokens.
+ */
+int	callers_admit(struct callers *callers, struct exchange *exchange,
+	    int64_t now_ms, char why[128], unsigned int *retry_after_s);
+/* Check whether an address belongs to this machine. */
+bool	callers_are_here(struct callers *callers,
+	    const struct sockaddr *address);
+/* Check whether the caller's key allows a model. */
+bool	callers_allow(struct callers *callers, const struct caller *caller,
+	    const char *model);
+void	callers_release(struct callers *callers, struct caller *caller,
+	    unsigned int tokens, int64_t now_ms);
+
+/*
+ * Fill in one row of the usage table, except for the node.  Returns false past
+ * the last row.
+ */
+bool	callers_usage(struct callers *callers, size_t index,
+	    struct drover_usage_row *row);
+
+#endif

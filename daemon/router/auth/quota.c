@@ -1,0 +1,352 @@
+#include "router/auth/quota.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/crypto.h>
+
+#define MINUTE_MS	60000.0
+
+/* Return this node's share of a limit. */
+static double
+local_share(const struct drover_key_row *row, double limit)
+{
+	return isnan(row->share) ? limit : limit * row->share / 100;
+}
+
+static void
+refill_bucket(struct bucket *bucket, double limit, int64_t now_ms)
+{
+	double more = limit * (double)(now_ms - bucket->at_ms) / MINUTE_MS;
+
+	bucket->level = fmin(bucket->level + more, limit);
+	bucket->at_ms = now_ms;
+}
+
+/* Return the time in seconds until the bucket reaches the wanted level. */
+static unsigned int
+wait_s(const struct bucket *bucket, double limit, double wanted)
+{
+	double seconds = limit <= 0 ? 60 :
+	    (wanted - bucket->level) * 60 / limit;
+
+	return (unsigned int)fmax(1, fmin(ceil(seconds), 3600));
+}
+
+static int
+compare_names(const void *left, const void *right)
+{
+	const struct grant *const *one = left, *const *other = right;
+
+	return strcmp((*one)->row.name, (*other)->row.name);
+}
+
+static int
+compare_digests(const void *left, const void *right)
+{
+	const struct grant *const *one = left, *const *other = right;
+
+	return memcmp((*one)->digest, (*other)->digest, DIGEST_BYTES);
+}
+
+static unsigned int
+value_of(char digit)
+{
+	return (unsigned int)(digit <= '9' ? digit - '0' : digit - 'a' + 10);
+}
+
+static bool
+read_digest(const char *text, unsigned char digest[DIGEST_BYTES])
+{
+	size_t i;
+
+	if (!digest_text_is_valid(text))
+		return false;
+	for (i = 0; i < DIGEST_BYTES; i++)
+		digest[i] = (unsigned char)(value_of(text[2 * i]) << 4 |
+		    value_of(text[2 * i + 1]));
+	return true;
+}
+
+static struct grant *
+new_grant(const struct drover_key_row *row, int64_t now_ms)
+{
+	struct grant *grant = calloc(1, sizeof(*grant));
+
+	if (grant == NULL)
+		return NULL;
+	grant->row = *row;
+	grant->requests = (struct bucket){ local_share(row,
+	    row->requests_limit), now_ms };
+	grant->tokens = (struct bucket){ local_share(row, row->tokens_limit),
+		now_ms };
+	snprintf(grant->usage.key, sizeof(grant->usage.key), "%s",
+	    row->name);
+	return grant;
+}
+
+/*
+ * Apply changed limits.  A bucket keeps its relative level, and a new limit
+ * starts with a full bucket.
+ */
+static void
+update_limits(struct grant *grant, const struct drover_key_row *row,
+    int64_t now_ms)
+{
+	struct {
+		struct bucket	*bucket;
+		double		 former, limit;
+	} both[] = {
+		{ &grant->requests,
+		    local_share(&grant->row, grant->row.requests_limit),
+		    local_share(row, row->requests_limit) },
+		{ &grant->tokens,
+		    local_share(&grant->row, grant->row.tokens_limit),
+		    local_share(row, row->tokens_limit) },
+	};
+	size_t i;
+
+	for (i = 0; i < 2; i++) {
+		refill_bucket(both[i].bucket, both[i].former, now_ms);
+		both[i].bucket->level = both[i].former <= 0 ? both[i].limit :
+		    both[i].bucket->level * both[i].limit / both[i].former;
+	}
+	grant->row = *row;
+}
+
+struct taking {
+	struct grant	**list, **secrets, **used;
+};
+
+static void
+discard_table(struct grants *grants, struct taking *made, size_t count)
+{
+	size_t i;
+
+	for (i = 0; made->list != NULL && i < count; i++)
+		if (made->list[i] != NULL && grants_of_name(grants,
+		    made->list[i]->row.name) != made->list[i])
+			free(made->list[i]);
+	free(made->list);
+	free(made->secrets);
+	free(made->used);
+}
+
+/* Build the new list, reusing existing grants. */
+static int
+build_table(const struct grants *grants, struct taking *made,
+    const struct drover_key_row *rows, size_t count, int64_t now_ms)
+{
+	size_t i;
+
+	made->list = calloc(count + 1, sizeof(struct grant *));
+	made->secrets = calloc(count + 1, sizeof(struct grant *));
+	made->used = calloc(count + 1, sizeof(struct grant *));
+	if (made->list == NULL || made->secrets == NULL || made->used == NULL)
+		return -ENOMEM;
+	for (i = 0; i < count; i++) {
+		made->list[i] = grants_of_name(grants, rows[i].name);
+		if (made->list[i] == NULL)
+			made->list[i] = new_grant(&rows[i], now_ms);
+		if (made->list[i] == NULL)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+static void
+revoke_missing(struct grants *grants, const struct taking *made, size_t count)
+{
+	struct grant *grant;
+	size_t i;
+
+	for (i = 0; i < grants->count; i++) {
+		grant = grants->list[i];
+		if (bsearch(&grant, made->list, count, sizeof(grant),
+		    compare_names) != NULL)
+			continue;
+		grant->gone = true;
+		if (grant->usage.in_flight == 0)
+			free(grant);
+	}
+}
+
+static void
+install_table(struct grants *grants, struct taking *made, size_t count)
+{
+	size_t i, used = 0;
+
+	/* This must happen before any grant is freed. */
+	for (i = 0; i < grants->used_count; i++)
+		if (bsearch(&grants->used[i], made->list, count,
+		    sizeof(struct grant *), compare_names) != NULL)
+			made->used[used++] = grants->used[i];
+	revoke_missing(grants, made, count);
+	free(grants->list);
+	free(grants->secrets);
+	free(grants->used);
+	grants->list = made->list;
+	grants->secrets = made->secrets;
+	grants->used = made->used;
+	grants->count = count;
+	grants->used_count = used;
+	grants->secret_count = 0;
+	for (i = 0; i < count; i++)
+		if (read_digest(made->list[i]->row.digest,
+		    made->list[i]->digest))
+			grants->secrets[grants->secret_count++] =
+			    made->list[i];
+	qsort(grants->secrets, grants->secret_count, sizeof(struct grant *),
+	    compare_digests);
+}
+
+int
+grants_take(struct grants *grants, const struct drover_key_row *rows,
+    size_t count, int64_t now_ms)
+{
+	struct taking made = { NULL, NULL, NULL };
+	int error = build_table(grants, &made, rows, count, now_ms);
+	size_t i;
+
+	if (error != 0) {
+		discard_table(grants, &made, count);
+		return error;
+	}
+	for (i = 0; i < count; i++)
+		update_limits(made.list[i], &rows[i], now_ms);
+	qsort(made.list, count, sizeof(struct grant *), compare_names);
+	install_table(grants, &made, count);
+	return 0;
+}
+
+void
+grants_free(struct grants *grants)
+{
+	size_t i;
+
+	for (i = 0; i < grants->count; i++)
+		free(grants->list[i]);
+	free(grants->list);
+	free(grants->secrets);
+	free(grants->used);
+	memset(grants, 0, sizeof(*grants));
+}
+
+/*
+ * A client cannot choose the digest of its secret, so the timing of the search
+ * reveals nothing about the stored secrets.
+ */
+struct grant *
+grants_of_secret(const struct grants *grants,
+    const unsigned char digest[DIGEST_BYTES])
+{
+	struct grant key, *wanted = &key, **found;
+
+	memcpy(key.digest, digest, DIGEST_BYTES);
+	found = grants->secret_count == 0 ? NULL : bsearch(&wanted,
+	    grants->secrets, grants->secret_count, sizeof(wanted),
+	    compare_digests);
+	return found != NULL && CRYPTO_memcmp((*found)->digest, digest,
+	    DIGEST_BYTES) == 0 ? *found : NULL;
+}
+
+struct grant *
+grants_of_name(const struct grants *grants, const char *name)
+{
+	struct grant key, *wanted = &key, **found;
+
+	if (grants->count == 0 || strlen(name) >= sizeof(key.row.name))
+		return NULL;
+	strcpy(key.row.name, name);
+	found = bsearch(&wanted, grants->list, grants->count, sizeof(wanted),
+	    compare_names);
+	return found == NULL ? NULL : *found;
+}
+
+/* Refill both buckets, then check them and the concurrency limit. */
+static bool
+check_limits(struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
+{
+	const struct drover_key_row *row = &grant->row;
+	double requests = local_share(row, row->requests_limit);
+	double tokens = local_share(row, row->tokens_limit);
+	/* The allowance per minute may be less than one request. */
+	double one = fmin(1, requests);
+
+	refill_bucket(&grant->requests, requests, now_ms);
+	refill_bucket(&grant->tokens, tokens, now_ms);
+	if (row->concurrency > 0 && grant->usage.in_flight >=
+	    ceil(local_share(row, row->concurrency)))
+		*refusal = (struct grant_refusal){ 429,
+			"your key has reached its limit of concurrent requests",
+			    1 };
+	else if (row->requests_limit > 0 &&
+	    (requests <= 0 || grant->requests.level < one))
+		*refusal = (struct grant_refusal){ 429,
+			"your key has reached its request rate limit",
+			wait_s(&grant->requests, requests, one) };
+	else if (row->tokens_limit > 0 && grant->tokens.level <= 0)
+		*refusal = (struct grant_refusal){ 429,
+			"your key has reached its token rate limit",
+			wait_s(&grant->tokens, tokens, 1) };
+	else
+		return true;
+	return false;
+}
+
+static bool
+has_expired(const struct grant *grant, int64_t now_ns,
+    struct grant_refusal *refusal)
+{
+	if (grant->row.expires == 0 || grant->row.expires > now_ns)
+		return false;
+	*refusal = (struct grant_refusal){ 401, "your key has expired", 0 };
+	return true;
+}
+
+bool
+grant_hold(struct grant *grant, int64_t now_ns, struct grant_refusal *refusal)
+{
+	if (has_expired(grant, now_ns, refusal))
+		return false;
+	grant->usage.in_flight++;
+	return true;
+}
+
+bool
+grant_admit(struct grants *grants, struct grant *grant, int64_t now_ms,
+    int64_t now_ns, struct grant_refusal *refusal)
+{
+	bool admitted;
+
+	if (has_expired(grant, now_ns, refusal))
+		return false;
+	admitted = check_limits(grant, now_ms, refusal);
+	grant->usage.requests++;
+	grant->usage.last = now_ns;
+	if (!grant->used)
+		grants->used[grants->used_count++] = grant;
+	grant->used = true;
+	if (!admitted) {
+		grant->usage.refused++;
+		return false;
+	}
+	grant->requests.level--;
+	grant->usage.in_flight++;
+	return true;
+}
+
+void
+grant_release(struct grant *grant, unsigned int tokens, int64_t now_ms)
+{
+	refill_bucket(&grant->tokens,
+	    local_share(&grant->row, grant->row.tokens_limit), now_ms);
+	grant->tokens.level -= tokens;
+	grant->usage.tokens += tokens;
+	grant->usage.in_flight--;
+	if (grant->gone && grant->usage.in_flight == 0)
+		free(grant);
+}

@@ -1,0 +1,215 @@
+#include "router/auth/tls_contexts.h"
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include <openssl/ssl.h>
+
+#include "process/log.h"
+#include "router/engine/router.h"
+#include "tls/context.h"
+
+#define MISSING	0
+/*
+ * Differs from the fingerprint of any files, present or missing, and so forces
+ * a reload.
+ */
+#define UNSEEN	UINT64_MAX
+
+static uint64_t
+mix(uint64_t mark, uint64_t more)
+{
+	return (mark ^ more) * UINT64_C(0x100000001b3) + 1;
+}
+
+/*
+ * Return a fingerprint that changes when either file is replaced or written.
+ * The modification time is not enough: a renewed pair may have equal or old
+ * times, and its files are replaced one by one.
+ */
+static uint64_t
+fingerprint_files(const char *one, const char *other)
+{
+	const char *paths[] = { one, other };
+	struct stat status;
+	uint64_t mark = 0;
+	size_t i;
+
+	for (i = 0; i < 2; i++) {
+		if (stat(paths[i], &status) != 0)
+			return MISSING;
+		mark = mix(mix(mix(mark, status.st_ino),
+		    (uint64_t)status.st_ctim.tv_sec),
+		    (uint64_t)status.st_ctim.tv_nsec);
+	}
+	return mark;
+}
+
+/* Return a combined fingerprint of all client-facing certificates. */
+static uint64_t
+fingerprint_certificates(const struct config *config)
+{
+	uint64_t mark = fingerprint_files(config->router.certificate,
+	    config->router.key);
+	size_t i;
+
+	for (i = 0; i < config->certificate_count; i++)
+		mark = mix(mark,
+		    fingerprint_files(config->certificates[i].certificate,
+		    config->certificates[i].key));
+	return mark;
+}
+
+/* Store the fingerprint, and return true if it has changed. */
+static bool
+update_fingerprint(uint64_t *made, uint64_t now)
+{
+	bool same = *made == now;
+
+	*made = now;
+	return !same;
+}
+
+static void
+install_context(struct router_contexts *contexts, SSL_CTX *_Atomic *place,
+    SSL_CTX *context)
+{
+	SSL_CTX *former;
+
+	uv_mutex_lock(&contexts->mutex);
+	former = *place;
+	*place = context;
+	uv_mutex_unlock(&contexts->mutex);
+	SSL_CTX_free(former);
+}
+
+SSL_CTX *
+contexts_take(struct router_contexts *contexts,
+    SSL_CTX *_Atomic const *context)
+{
+	SSL_CTX *taken;
+
+	/* Plain HTTP takes no lock. */
+	if (*context == NULL)
+		return NULL;
+	uv_mutex_lock(&contexts->mutex);
+	taken = *context;
+	if (taken != NULL)
+		SSL_CTX_up_ref(taken);
+	uv_mutex_unlock(&contexts->mutex);
+	return taken;
+}
+
+static SSL_CTX *
+make_one(const struct config *config, const char *certificate,
+    const char *key, char detail[TLS_DETAIL_BYTES])
+{
+	SSL_CTX *context = tls_context(certificate, key, detail);
+
+	if (context != NULL && config->router.http2)
+		tls_context_offer_http2(context);
+	if (context == NULL || config->router.tls_version == CONFIG_TLS_1_3 ||
+	    tls_context_allow_1_2(context))
+		return context;
+	snprintf(detail, TLS_DETAIL_BYTES,
+	    "router.tls_version: no ciphers are available for TLS 1.2");
+	SSL_CTX_free(context);
+	return NULL;
+}
+
+static SSL_CTX *
+make_for_clients(const struct config *config, char detail[TLS_DETAIL_BYTES])
+{
+	SSL_CTX *context = make_one(config, config->router.certificate,
+	    config->router.key, detail), *other;
+	size_t i;
+
+	for (i = 0; context != NULL && i < config->certificate_count; i++) {
+		other = make_one(config, config->certificates[i].certificate,
+		    config->certificates[i].key, detail);
+		if (other != NULL && tls_context_add(context, other))
+			continue;
+		SSL_CTX_free(context);
+		return NULL;
+	}
+	return context;
+}
+
+/*
+ * If a certificate cannot be loaded, log the error and keep the previous
+ * context.
+ */
+static void
+reload_client_context(struct router *router)
+{
+	const struct config *config = atomic_load(&router->config);
+	struct router_contexts *contexts = &router->contexts;
+	char detail[TLS_DETAIL_BYTES];
+	SSL_CTX *context;
+
+	if (config->router.certificate[0] == '\0') {
+		if (contexts->clients != NULL)
+			install_context(contexts, &contexts->clients, NULL);
+		contexts->clients_made = UNSEEN;
+		return;
+	}
+	if (!update_fingerprint(&contexts->clients_made,
+	    fingerprint_certificates(config)))
+		return;
+	context = make_for_clients(config, detail);
+	if (context != NULL)
+		install_context(contexts, &contexts->clients, context);
+	else
+		log_warnx("%s", detail);
+}
+
+static void
+reload_peer_context(struct router *router)
+{
+	struct router_contexts *contexts = &router->contexts;
+	char directory[PATH_MAX], node[PATH_MAX], authority[PATH_MAX];
+	char detail[TLS_DETAIL_BYTES];
+	SSL_CTX *context;
+	uint64_t now;
+
+	snprintf(directory, sizeof(directory), "%.4000s/cluster",
+	    router->options.state_directory);
+	snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
+	snprintf(authority, sizeof(authority), "%.4050s/ca.crt", directory);
+	now = fingerprint_files(node, authority);
+	if (!update_fingerprint(&contexts->peers_made, now) || now == MISSING)
+		return;
+	context = tls_link_context(directory, detail);
+	if (context != NULL)
+		(void)tls_context_know(context, &contexts->known);
+	if (context != NULL)
+		install_context(contexts, &contexts->peers, context);
+	else
+		log_warnx("%s", detail);
+}
+
+void
+contexts_look(struct router *router)
+{
+	reload_client_context(router);
+	reload_peer_context(router);
+}
+
+void
+contexts_change(struct router *router)
+{
+	router->contexts.clients_made = UNSEEN;
+	contexts_look(router);
+}
+
+void
+contexts_init(struct router *router)
+{
+	uv_mutex_init(&router->contexts.mutex);
+	router->contexts.known = (struct tls_known){ dispatch_is_known,
+		&router->dispatch };
+	contexts_change(router);
+}

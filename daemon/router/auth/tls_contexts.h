@@ -1,0 +1,36 @@
+/*
+ * The router's TLS contexts: one with router.certificate for clients, and one
+ * with the cluster certificate for peers.  They are rebuilt when a file
+ * changes, without affecting established connections.
+ */
+#ifndef DROVER_ROUTER_AUTH_TLS_CONTEXTS_H
+#define DROVER_ROUTER_AUTH_TLS_CONTEXTS_H
+
+#include <stdint.h>
+
+#include <openssl/types.h>
+#include <uv.h>
+
+#include "tls/context.h"
+
+struct router;
+
+struct router_contexts {
+	uv_mutex_t	 mutex;
+	SSL_CTX *_Atomic clients;	/* NULL for plain HTTP */
+	SSL_CTX *_Atomic peers;		/* NULL if not in a cluster */
+	/* Fingerprints of the files from which the contexts were built. */
+	uint64_t	 clients_made, peers_made;
+	struct tls_known known;		/* recognizes peers */
+};
+
+void	contexts_init(struct router *router);
+/* Rebuild the contexts whose files have changed. */
+void	contexts_look(struct router *router);
+/* Apply a new configuration, which may name different files. */
+void	contexts_change(struct router *router);
+/* Return a new reference to a context, or NULL if there is none. */
+SSL_CTX	*contexts_take(struct router_contexts *contexts,
+	    SSL_CTX *_Atomic const *context);
+
+#endif

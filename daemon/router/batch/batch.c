@@ -1,0 +1,460 @@
+#include "router/batch/batch.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/batch/split.h"
+#include "router/engine/client.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/protocol/response_parser.h"
+
+/* The default of routes[].batch, for a model without a route. */
+#define INPUTS_DEFAULT	32
+/* Larger requests are not split, so that their responses need no buffering. */
+#define INPUTS_MAX	4096
+#define RUNNING_MAX	16
+/*
+ * Enough parts to balance the backends.  More would add queueing and chances
+ * of rejection.
+ */
+#define PARTS_EACH	4
+#define PARTS_MAX	(RUNNING_MAX * PARTS_EACH)
+#define PLACES_BYTES	96
+
+struct batch_part {
+	struct batch		*batch;
+	struct request		*request;	/* NULL if not running */
+	struct split_share	 share;
+	struct json_text	 answer;	/* raw response */
+	struct json_text	 vectors;	/* extracted from answer */
+	int			 status;
+	char			 type[READER_TYPE_BYTES];
+};
+
+struct batch {
+	/* Must be first; fires when a part ends. */
+	uv_timer_t		 timer;
+	struct request		*request;	/* NULL once it has ended */
+	struct json_part	 inputs;
+	struct split_sums	 sums;
+	unsigned int		 kinds;
+	size_t			 begun, running, running_max, count;
+	/* Counted against ROUTER_HELD_BYTES. */
+	size_t			 held_bytes;
+	uint64_t		 begun_ns;
+	bool			 sound;		/* all parts are cacheable */
+	/*
+	 * The first part that failed.  why is NULL if its response holds the
+	 * error.
+	 */
+	struct batch_part	*failed;
+	const char		*why;
+	char			 places[PLACES_BYTES];	/* "n1/a n2/b " */
+	struct batch_part	 parts[];
+};
+
+static void	on_timer(uv_timer_t *timer);
+
+struct request *
+batch_next(const struct batch *batch, size_t *index)
+{
+	struct request *request = NULL;
+
+	while (request == NULL && *index < batch->begun)
+		request = batch->parts[(*index)++].request;
+	return request;
+}
+
+static void
+on_closed(uv_handle_t *handle)
+{
+	free(handle);
+}
+
+void
+batch_free(struct batch *batch)
+{
+	struct router *router = batch->request->exchange.worker->router;
+	struct request *request;
+	size_t i = 0;
+
+	batch->request = NULL;
+	while ((request = batch_next(batch, &i)) != NULL)
+		request_leave(request);
+	for (i = 0; i < batch->begun; i++) {
+		text_free(&batch->parts[i].answer);
+		text_free(&batch->parts[i].vectors);
+	}
+	atomic_fetch_sub(&router->held_bytes, batch->held_bytes);
+	uv_close((uv_handle_t *)&batch->timer, on_closed);
+}
+
+static void
+fail_part(struct batch_part *part, int status, const char *why)
+{
+	struct batch *batch = part->batch;
+
+	uv_timer_start(&batch->timer, on_timer, 0, 0);
+	if (batch->failed != NULL)
+		return;
+	batch->failed = part;
+	batch->why = why;
+	part->status = status;
+}
+
+int
+batch_part_add(struct batch_part *part, const char *bytes, size_t length)
+{
+	struct batch *batch = part->batch;
+	struct router *router = batch->request->exchange.worker->router;
+
+	if (batch->failed != NULL || length == 0)
+		return 0;
+	batch->held_bytes += length;
+	if (atomic_fetch_add(&router->held_bytes, length) + length >
+	    ROUTER_HELD_BYTES)
+		fail_part(part, 503,
+		    "not enough buffer space for the response");
+	else
+		text_add(&part->answer, bytes, length);
+	return 0;
+}
+
+int
+batch_part_begin(struct batch_part *part, const struct httpd_answer *answer)
+{
+	if (part->batch->failed == NULL)
+		part->status = answer->status;
+	request_answer_type(answer, part->type, sizeof(part->type));
+	(void)batch_part_add(part, answer->part, answer->part_bytes);
+	if (answer->taken)
+		free((char *)answer->part);
+	return 0;
+}
+
+static struct json_part
+part_of(const struct json_text *text)
+{
+	return (struct json_part){ text->bytes != NULL ? text->bytes : "",
+		text->length };
+}
+
+/* The first part's response is kept as the template for the merged one. */
+static void
+extract_vectors(struct batch_part *part)
+{
+	struct batch *batch = part->batch;
+	int error = part->answer.failed ? -ENOMEM : split_take(&part->vectors,
+	    &batch->sums, part_of(&part->answer), &part->share);
+
+	if (error == -ENOMEM)
+		fail_part(part, 503, "no memory");
+	else if (error != 0)
+		fail_part(part, 502,
+		    "a backend did not return a vector for each input");
+	if (part != batch->parts)
+		text_free(&part->answer);
+}
+
+static void
+record_backend(struct batch *batch, const struct ticket *ticket)
+{
+	char place[2 * SCHEDULE_NAME_BYTES + 2];
+	size_t length = strlen(batch->places);
+
+	snprintf(place, sizeof(place), " %s/%s ", ticket->node,
+	    ticket->backend);
+	if (strstr(batch->places, place) == NULL &&
+	    length + strlen(place) < sizeof(batch->places))
+		memcpy(batch->places + length - 1, place, strlen(place) + 1);
+}
+
+/* Log the parent with the details of the first part, or of the failed one. */
+static void
+copy_to_parent(struct batch_part *part)
+{
+	struct request *whole = part->batch->request;
+	const struct ticket *ticket = &part->request->exchange.ticket;
+	struct ticket *told = &whole->exchange.ticket;
+
+	memcpy(told->node, ticket->node, sizeof(told->node));
+	memcpy(told->backend, ticket->backend, sizeof(told->backend));
+	memcpy(told->why, ticket->why, sizeof(told->why));
+	told->retry_after_ms = ticket->retry_after_ms;
+	told->waited_ms = ticket->waited_ms;
+	whole->server = part->request->server;
+}
+
+void
+batch_part_end(struct batch_part *part)
+{
+	struct batch *batch = part->batch;
+	const struct request *request = part->request;
+	struct exchange *whole;
+
+	if (batch->request != NULL && batch->failed == NULL) {
+		whole = &batch->request->exchange;
+		whole->prompt_tokens += request->exchange.prompt_tokens;
+		if (whole->ticket.attempts < request->exchange.ticket.attempts)
+			whole->ticket.attempts =
+			    request->exchange.ticket.attempts;
+		if (part->status >= 400)
+			fail_part(part, part->status, NULL);
+		else if (request->state != DROVER_REQUEST_STATE_DONE)
+			fail_part(part, 502,
+			    "a backend's response was interrupted");
+		else
+			extract_vectors(part);
+		if (part == batch->parts || part == batch->failed)
+			copy_to_parent(part);
+		record_backend(batch, &request->exchange.ticket);
+		batch->sound = batch->sound && request->sound;
+		uv_timer_start(&batch->timer, on_timer, 0, 0);
+	}
+	part->request = NULL;
+	batch->running--;
+}
+
+/* A part shares the head of its parent, which outlives it. */
+static void
+copy_head(struct request *request, const struct request *whole, size_t number)
+{
+	const struct exchange *from = &whole->exchange;
+	struct exchange *exchange = &request->exchange;
+
+	exchange->endpoint = from->endpoint;
+	exchange->dialect = from->dialect;
+	exchange->method = from->method;
+	exchange->path = from->path;
+	exchange->query = from->query;
+	exchange->headers = from->headers;
+	exchange->header_count = from->header_count;
+	exchange->caller = from->caller;
+	/* The deadline is relative to the parent's arrival. */
+	exchange->came_ns = from->came_ns;
+	exchange->came_ms = from->came_ms;
+	snprintf(exchange->id, sizeof(exchange->id), "%.60s.%u", from->id,
+	    (unsigned int)(number % 100));
+	memcpy(request->trace, whole->trace, sizeof(request->trace));
+	request->target = whole->target;
+	request->names = whole->names;
+	request->embeds = true;
+}
+
+static void
+begin_part(struct batch *batch)
+{
+	struct batch_part *part = &batch->parts[batch->begun++];
+	const struct exchange *whole = &batch->request->exchange;
+	struct json_text body = { 0 };
+	struct request *request;
+
+	split_request(&body, (struct json_part){ whole->body,
+	    whole->body_bytes }, batch->inputs, &part->share);
+	text_add(&body, "", 1);
+	request = body.failed ? NULL : request_new(batch->request->client, "",
+	    0, 0);
+	if (request == NULL) {
+		text_free(&body);
+		fail_part(part, 503, "no memory");
+		return;
+	}
+	copy_head(request, batch->request, batch->begun);
+	request->part = part;
+	request->exchange.body = body.bytes;
+	request->exchange.body_bytes = body.length - 1;
+	request->body_room = body.length;
+	atomic_fetch_add(&whole->worker->router->held_bytes, body.length);
+	request->exchange.ticket.spreads = true;
+	request->exchange.ticket.kinds = batch->kinds;
+	part->request = request;
+	batch->running++;
+	answer_inference(&request->exchange);
+}
+
+/* Takes ownership of text.  Ends the request and frees the batch. */
+static void
+send_response(struct batch *batch, int status, const char *type,
+    struct json_text *text)
+{
+	struct request *request = batch->request;
+	const struct httpd_answer whole = {
+		.status = status,
+		.type = type,
+		.length = (int64_t)text->length,
+		.part = text->bytes,
+		.part_bytes = text->length,
+		.taken = true,
+	};
+
+	*text = (struct json_text){ 0 };
+	(void)request_answer(request, &whole);
+	request_end(request);
+}
+
+static void
+add_header(struct exchange *exchange, const char *name, long long number)
+{
+	char text[24];
+
+	snprintf(text, sizeof(text), "%lld", number);
+	exchange_add(exchange, name, text);
+}
+
+static void
+answer_failure(struct batch *batch)
+{
+	struct exchange *exchange = &batch->request->exchange;
+	struct batch_part *part = batch->failed;
+
+	if (exchange->ticket.retry_after_ms > 0)
+		add_header(exchange, "Retry-After",
+		    (exchange->ticket.retry_after_ms + 999) / 1000);
+	if (batch->why != NULL)
+		exchange_refuse(exchange, part->status, batch->why);
+	else
+		send_response(batch, part->status, part->type, &part->answer);
+}
+
+static void
+merge_parts(struct batch *batch, struct json_text *to)
+{
+	struct json_text frame = { 0 }, *vectors;
+	size_t i, place;
+
+	batch->sums.took_ns = (int64_t)(uv_hrtime() - batch->begun_ns);
+	place = split_frame(&frame, part_of(&batch->parts[0].answer),
+	    &batch->sums);
+	to->failed = frame.failed;
+	if (!frame.failed) {
+		text_add(to, frame.bytes, place);
+		for (i = 0; i < batch->count; i++) {
+			vectors = &batch->parts[i].vectors;
+			if (i > 0)
+				text_add_word(to, ",");
+			text_add(to, vectors->bytes, vectors->length);
+			text_free(vectors);
+		}
+		text_add(to, frame.bytes + place, frame.length - place);
+	}
+	text_free(&frame);
+}
+
+static void
+send_merged(struct batch *batch)
+{
+	struct exchange *exchange = &batch->request->exchange;
+	struct ticket *ticket = &exchange->ticket;
+	char first[2 * SCHEDULE_NAME_BYTES];
+	struct json_text text = { 0 };
+
+	merge_parts(batch, &text);
+	if (text.failed) {
+		text_free(&text);
+		exchange_refuse(exchange, 503, "no memory");
+		return;
+	}
+	snprintf(first, sizeof(first), "%s/%s", ticket->node, ticket->backend);
+	exchange_add(exchange, "Drover-Backend", first);
+	batch->places[strlen(batch->places) - 1] = '\0';
+	snprintf(ticket->why, sizeof(ticket->why), "%u parts, by%s",
+	    (unsigned int)batch->count, batch->places);
+	batch->request->sound = batch->sound;
+	send_response(batch, 200, batch->parts[0].type, &text);
+}
+
+/* Runs from a timer, because a part can end deep inside other calls. */
+static void
+on_timer(uv_timer_t *timer)
+{
+	struct batch *batch = (struct batch *)timer;
+
+	while (batch->failed == NULL && batch->begun < batch->count &&
+	    batch->running < batch->running_max)
+		begin_part(batch);
+	if (batch->failed != NULL)
+		answer_failure(batch);
+	else if (batch->running == 0)
+		send_merged(batch);
+}
+
+/*
+ * Count the backends of a single kind, which is stored in *kinds.  Different
+ * servers compute slightly different vectors, and the vectors of one response
+ * must be comparable.  Ollama is preferred because it supports embeddings for
+ * any capable model, while another server may have been started without them.
+ */
+static size_t
+count_backends(struct exchange *exchange, unsigned int *kinds)
+{
+	struct dispatch *dispatch = &exchange->worker->router->dispatch;
+
+	*kinds = dispatch_usable_kinds(dispatch, exchange->model) ==
+	    SCHEDULE_LLAMA_SERVER ? SCHEDULE_LLAMA_SERVER : SCHEDULE_OLLAMA;
+	return dispatch_takers(dispatch, exchange->model, *kinds);
+}
+
+static struct batch *
+create_batch(struct json_part inputs, size_t count, size_t each,
+    size_t backends)
+{
+	size_t i, running = backends < RUNNING_MAX ? backends : RUNNING_MAX;
+	size_t parts = (count + each - 1) / each;
+	struct split_share shares[PARTS_MAX];
+	struct batch *batch;
+
+	if (parts > running * PARTS_EACH)
+		parts = running * PARTS_EACH;
+	batch = calloc(1, sizeof(*batch) + parts * sizeof(batch->parts[0]));
+	if (batch == NULL)
+		return NULL;
+	split_shares(inputs, count, shares, parts);
+	for (i = 0; i < parts; i++) {
+		batch->parts[i].batch = batch;
+		batch->parts[i].share = shares[i];
+	}
+	batch->inputs = inputs;
+	batch->count = parts;
+	batch->running_max = running;
+	batch->sound = true;
+	batch->places[0] = ' ';
+	batch->begun_ns = uv_hrtime();
+	return batch;
+}
+
+bool
+batch_begin(struct request *request)
+{
+	const struct config_route_entry *entry = request_route(request);
+	struct exchange *exchange = &request->exchange;
+	size_t each = entry == NULL ? INPUTS_DEFAULT : (size_t)entry->batch;
+	size_t count, backends;
+	struct json_part inputs;
+	unsigned int kinds;
+
+	/* Each input takes at least two bytes and a comma. */
+	if (each == 0 || exchange->body_bytes < 3 * each ||
+	    (strcmp(exchange->path, "/api/embed") != 0 &&
+	    strcmp(exchange->path, "/v1/embeddings") != 0))
+		return false;
+	count = split_count((struct json_part){ exchange->body,
+	    exchange->body_bytes }, &inputs);
+	backends = count > each && count <= INPUTS_MAX ?
+	    count_backends(exchange, &kinds) : 0;
+	if (backends < 2)
+		return false;
+	request->batch = create_batch(inputs, count, each, backends);
+	if (request->batch == NULL)
+		return false;
+	request->batch->request = request;
+	request->batch->kinds = kinds;
+	request->state = DROVER_REQUEST_STATE_RUNNING;
+	add_header(exchange, "Drover-Parts", (long long)request->batch->count);
+	uv_timer_init(worker_loop(exchange->worker), &request->batch->timer);
+	uv_timer_start(&request->batch->timer, on_timer, 0, 0);
+	return true;
+}

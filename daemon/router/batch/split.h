@@ -1,0 +1,55 @@
+/*
+ * Splits a request for many embeddings and merges the responses, for
+ * /api/embed and /v1/embeddings.  Vectors are copied verbatim, as numbers or
+ * base64.  Does no I/O.
+ */
+#ifndef DROVER_ROUTER_BATCH_SPLIT_H
+#define DROVER_ROUTER_BATCH_SPLIT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "api/text.h"
+#include "router/protocol/json_scan.h"
+
+/* A run of consecutive inputs in the request body. */
+struct split_share {
+	struct json_part	text;		/* comma-separated */
+	size_t			first, count;
+};
+
+/* Totals over the responses of all shares; zero it before use. */
+struct split_sums {
+	int64_t	prompt_tokens, total_tokens;
+	int64_t	load_ns;	/* the maximum */
+	int64_t	took_ns;	/* set by the caller */
+};
+
+/*
+ * Find the input list and count its strings or token lists.  Returns 0 if it
+ * is not such a list.
+ */
+size_t	split_count(struct json_part body, struct json_part *inputs);
+/* Divide the inputs evenly.  share_count must not exceed count. */
+void	split_shares(struct json_part inputs, size_t count,
+	    struct split_share *shares, size_t share_count);
+/* Write a copy of the request that has only one share of the inputs. */
+void	split_request(struct json_text *to, struct json_part body,
+	    struct json_part inputs, const struct split_share *share);
+
+/*
+ * Append a share's vectors, comma-separated and numbered as in the merged
+ * response.  Returns 0, -ENOMEM, or -EBADMSG if there is not one vector per
+ * input.
+ */
+int	split_take(struct json_text *vectors, struct split_sums *sums,
+	    struct json_part answer, const struct split_share *share);
+/*
+ * Write the merged response without its vectors, using one share's response as
+ * the template.  Returns the offset at which the vectors belong.
+ */
+size_t	split_frame(struct json_text *to, struct json_part answer,
+	    const struct split_sums *sums);
+
+#endif

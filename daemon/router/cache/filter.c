@@ -1,0 +1,289 @@
+#include "router/cache/filter.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/cache/policy.h"
+#include "router/cache/store.h"
+#include "router/catalog/core_snapshot.h"
+#include "router/engine/client.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/protocol/multipart.h"
+#include "router/protocol/request_fields.h"
+#include "rules/digest.h"
+
+/* Limits how much data is copied into the output queue of a slow client. */
+#define PIECE_BYTES	((size_t)64 << 10)
+
+static bool
+is_enabled(const struct config *config)
+{
+	size_t i;
+
+	for (i = 0; i < config->route_count; i++)
+		if (config->routes[i].cache)
+			return true;
+	return false;
+}
+
+void
+cached_configure(struct router *router)
+{
+	const struct config *config = atomic_load(&router->config);
+	const bool on = is_enabled(config);
+
+	cache_change(router->cache, on ? config->router.cache_size_bytes : 0,
+	    (int64_t)config->router.cache_time_ms);
+	if (!on)
+		editions_take(&router->editions, NULL, 0);
+}
+
+/*
+ * A server that is down or loading may come back with a different model file.
+ */
+static bool
+is_served(const struct core_image *image, const struct drover_model_row *row)
+{
+	const struct drover_backend_row *backend = core_image_backend(image,
+	    row->node, row->backend);
+
+	return backend != NULL && (backend->state == DROVER_BACKEND_STATE_UP ||
+	    backend->state == DROVER_BACKEND_STATE_SILENT);
+}
+
+void
+cached_take_models(struct router *router, const struct core_image *image)
+{
+	const struct drover_model_row *row;
+	struct edition *copies;
+	size_t i, count = 0;
+
+	if (!is_enabled(atomic_load(&router->config)))
+		return;
+	/* If allocation fails, no model is known and every lookup misses. */
+	copies = calloc(image->models.count + 1, sizeof(*copies));
+	for (i = 0; copies != NULL &&
+	    (row = table_rows_at(&image->models, i)) != NULL; i++)
+		if (is_served(image, row))
+			copies[count++] = edition_of(row);
+	editions_take(&router->editions, copies, count);
+}
+
+static struct cache *
+cache_of(const struct request *request)
+{
+	return request->exchange.worker->router->cache;
+}
+
+static struct cache_control
+parse_cache_control(const struct exchange *exchange)
+{
+	struct cache_control control = CACHE_CONTROL_NONE;
+	size_t i;
+
+	for (i = 0; i < exchange->header_count; i++)
+		if (strcmp(exchange->headers[i].name, "cache-control") == 0)
+			cache_control_add(&control, exchange->headers[i].value);
+	return control;
+}
+
+static bool
+is_repeatable(const struct request *request,
+    const struct request_fields *fields)
+{
+	const struct exchange *exchange = &request->exchange;
+
+	/* A request without a prompt tells Ollama to load the model. */
+	if (form_is(exchange_header(exchange, "content-type")) ||
+	    (fields->empty && exchange->dialect == DIALECT_OLLAMA))
+		return false;
+	return request->embeds || cache_request_is_fixed(exchange->path,
+	    (struct json_part){ exchange->body, exchange->body_bytes });
+}
+
+/*
+ * The key covers everything that the response depends on, and who may see it.
+ * The caller's name is not enough, because an API key can be reissued and an
+ * address can be shared.
+ */
+static bool
+make_key(const struct request *request, const struct config_route_entry *entry,
+    unsigned char key[CACHE_KEY_BYTES])
+{
+	static const char *const callers[] = { "authorization", "x-api-key" };
+	static const char *const others[] = { "anthropic-version",
+		"anthropic-beta" };
+	const struct exchange *exchange = &request->exchange;
+	struct worker *worker = exchange->worker;
+	struct lines lines = { .text = worker->head,
+		.room = sizeof(worker->head) };
+	uint64_t edition = editions_number(&worker->router->editions,
+	    exchange->model);
+	size_t i;
+
+	if (edition == 0 ||
+	    digest(exchange->body, exchange->body_bytes, key) != 0)
+		return false;
+	lines_add(&lines, (const char *)key, CACHE_KEY_BYTES);
+	lines_hexadecimal(&lines, edition, 16);
+	lines_hexadecimal(&lines, entry->context, 16);
+	lines_header(&lines, exchange->path, exchange->query);
+	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+		lines_header(&lines, others[i],
+		    exchange_header(exchange, others[i]));
+	if (!entry->cache_shared) {
+		lines_header(&lines, "caller", exchange->caller.name);
+		for (i = 0; i < sizeof(callers) / sizeof(callers[0]); i++)
+			lines_header(&lines, callers[i],
+			    exchange_header(exchange, callers[i]));
+	}
+	return !lines.cut && digest(lines.text, lines.length, key) == 0;
+}
+
+static void
+set_result(struct request *request, enum cache_result result)
+{
+	request->cache = result;
+	cache_count(cache_of(request), result);
+	exchange_add(&request->exchange, "Drover-Cache", cache_words[result]);
+}
+
+/* Advance to the next piece of the response, and return its length. */
+static size_t
+next_piece(struct request *request, const char **piece)
+{
+	const struct cache_entry *entry = request->cached;
+	size_t length = entry->length - request->cached_sent;
+
+	if (length > PIECE_BYTES)
+		length = PIECE_BYTES;
+	*piece = entry->body + request->cached_sent;
+	request->cached_sent += length;
+	return length;
+}
+
+/*
+ * result is that of the last write.  The event loop detects a closed
+ * connection.
+ */
+static void
+send_rest(struct request *request, int result)
+{
+	const char *piece;
+	size_t length;
+
+	while (request->cached_sent < request->cached->length) {
+		if (result != 0)
+			return;
+		length = next_piece(request, &piece);
+		result = exchange_part(&request->exchange, piece, length);
+	}
+	exchange_end(&request->exchange);
+}
+
+static void
+on_drained(struct exchange *exchange)
+{
+	send_rest(request_of(exchange), 0);
+}
+
+static void
+answer_hit(struct request *request, int64_t now_ms)
+{
+	const struct cache_entry *entry = request->cached;
+	struct exchange *exchange = &request->exchange;
+	struct httpd_answer answer = { .status = 200, .type = entry->type,
+		.length = (int64_t)entry->length };
+	char age[24];
+
+	set_result(request, CACHE_HIT);
+	snprintf(age, sizeof(age), "%lld",
+	    (long long)(now_ms - entry->kept_ms) / 1000);
+	exchange_add(exchange, "Age", age);
+	snprintf(exchange->ticket.why, SCHEDULE_WHY_BYTES, "from the cache");
+	request->state = DROVER_REQUEST_STATE_RUNNING;
+	request->drained = on_drained;
+	request_free_body(request);
+	answer.part_bytes = next_piece(request, &answer.part);
+	send_rest(request, request_answer(request, &answer));
+}
+
+bool
+cached_answer(struct request *request, const struct request_fields *fields)
+{
+	const struct config_route_entry *entry = request_route(request);
+	unsigned char key[CACHE_KEY_BYTES];
+	struct cache_control control;
+	int64_t now_ms;
+
+	if (entry == NULL || !entry->cache || request->cache != CACHE_OFF ||
+	    request->part != NULL)
+		return false;
+	control = parse_cache_control(&request->exchange);
+	if (control.no_store || !is_repeatable(request, fields) ||
+	    !make_key(request, entry, key)) {
+		set_result(request, CACHE_BYPASS);
+		return false;
+	}
+	now_ms = dispatch_now_ms();
+	if (control.age_ms > 0)
+		request->cached = cache_find(cache_of(request), key,
+		    control.age_ms, now_ms);
+	if (request->cached != NULL) {
+		answer_hit(request, now_ms);
+		return true;
+	}
+	set_result(request, CACHE_MISS);
+	request->cached = cache_begin(cache_of(request), key);
+	return false;
+}
+
+static void
+release_entry(struct request *request)
+{
+	cache_release(cache_of(request), request->cached);
+	request->cached = NULL;
+}
+
+void
+cached_begin(struct request *request, const struct httpd_answer *answer)
+{
+	if (request->cache != CACHE_MISS)
+		return;
+	if (answer->status != 200) {
+		release_entry(request);
+		return;
+	}
+	request_answer_type(answer, request->cached->type, CACHE_TYPE_BYTES);
+	cached_add(request, answer->part, answer->part_bytes);
+}
+
+void
+cached_add(struct request *request, const char *bytes, size_t length)
+{
+	if (request->cache == CACHE_MISS &&
+	    !cache_add(cache_of(request), request->cached, bytes, length))
+		release_entry(request);
+}
+
+/* The end of a stream was already checked as it was relayed. */
+static bool
+is_complete(const struct cache_entry *entry)
+{
+	return strstr(entry->type, "ndjson") != NULL ||
+	    strstr(entry->type, "event-stream") != NULL ||
+	    cache_answer_is_whole((struct json_part){ entry->body,
+	    entry->length });
+}
+
+void
+cached_end(struct request *request)
+{
+	if (request->cache == CACHE_MISS && request->sound &&
+	    is_complete(request->cached))
+		cache_keep(cache_of(request), request->cached,
+		    dispatch_now_ms());
+	release_entry(request);
+}

@@ -1,0 +1,46 @@
+/*
+ * Assigns each model name a generation number, which changes whenever the
+ * models behind the name change and is never reused.  Does no I/O.  All
+ * functions except editions_take() are thread-safe.
+ */
+#ifndef DROVER_ROUTER_CACHE_MODEL_GENERATION_H
+#define DROVER_ROUTER_CACHE_MODEL_GENERATION_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include <uv.h>
+
+#include <drover/rows.h>
+
+struct edition {
+	uint64_t	name;		/* name_hash_model() */
+	uint64_t	content;	/* hash of its metadata */
+	uint64_t	number;
+};
+
+struct editions {
+	uv_mutex_t	 mutex;
+	struct edition	*all;		/* sorted by name */
+	size_t		 count;
+	uint64_t	 last;		/* last number assigned */
+};
+
+int	editions_init(struct editions *editions);
+/* Describe one replica, for editions_take(). */
+struct edition edition_of(const struct drover_model_row *row);
+/*
+ * Replace the set of replicas.  Takes ownership of copies, which may be
+ * unsorted or NULL.
+ */
+void	editions_take(struct editions *editions, struct edition *copies,
+	    size_t count);
+/*
+ * Start a new generation for a model that may have changed before the core
+ * noticed.
+ */
+void	editions_renew(struct editions *editions, const char *model);
+/* Returns 0 if the model is unknown. */
+uint64_t editions_number(struct editions *editions, const char *model);
+
+#endif

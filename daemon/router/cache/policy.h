@@ -1,0 +1,28 @@
+/* Decides which requests and responses are cacheable.  Does no I/O. */
+#ifndef DROVER_ROUTER_CACHE_POLICY_H
+#define DROVER_ROUTER_CACHE_POLICY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "router/protocol/json_scan.h"
+
+/* The cache directives of a request (RFC 9111, 5.2.1). */
+struct cache_control {
+	bool	no_store;
+	int64_t	age_ms;		/* maximum age; 0 forbids a cached response */
+};
+#define CACHE_CONTROL_NONE	{ false, INT64_MAX }
+
+/* Add the value of one Cache-Control header. */
+void	cache_control_add(struct cache_control *control, const char *value);
+
+/*
+ * Check whether a generation request is deterministic: it sets a seed or a
+ * temperature of 0, in the place where the API of path reads them.
+ */
+bool	cache_request_is_fixed(const char *path, struct json_part body);
+/* Check that a non-streaming response is complete and reports no error. */
+bool	cache_answer_is_whole(struct json_part body);
+
+#endif

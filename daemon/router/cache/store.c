@@ -1,0 +1,300 @@
+#include "router/cache/store.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <uv.h>
+
+#define BUCKETS_FIRST	64
+/* Includes malloc() overhead for two blocks and a share of the hash table. */
+#define ENTRY_BYTES	(sizeof(struct cache_entry) + 48)
+/* Bounds the time for which a sweep holds the mutex. */
+#define SWEPT_MAX	4096
+
+const char *const cache_words[CACHE_RESULTS] = {
+	[CACHE_OFF] = "",
+	[CACHE_HIT] = "hit",
+	[CACHE_MISS] = "miss",
+	[CACHE_BYPASS] = "bypass",
+};
+
+struct cache {
+	uv_mutex_t		  mutex;
+	struct cache_entry	**buckets;
+	size_t			  bucket_count;	/* a power of two */
+	struct cache_entry	 *newest, *oldest;	/* LRU list */
+	struct cache_counts	  counts;
+	int64_t			  time_ms;
+};
+
+int
+cache_make(struct cache **made)
+{
+	struct cache *cache = calloc(1, sizeof(*cache));
+	struct cache_entry **buckets = calloc(BUCKETS_FIRST,
+	    sizeof(struct cache_entry *));
+
+	if (cache == NULL || buckets == NULL ||
+	    uv_mutex_init(&cache->mutex) != 0) {
+		free(cache);
+		free(buckets);
+		return -ENOMEM;
+	}
+	cache->buckets = buckets;
+	cache->bucket_count = BUCKETS_FIRST;
+	*made = cache;
+	return 0;
+}
+
+void
+cache_free(struct cache *cache)
+{
+	cache_change(cache, 0, 0);
+	uv_mutex_destroy(&cache->mutex);
+	free(cache->buckets);
+	free(cache);
+}
+
+/* Return the link that points, or would point, to the entry with this key. */
+static struct cache_entry **
+find_link(const struct cache *cache, const unsigned char *key)
+{
+	struct cache_entry **link;
+	size_t hash;
+
+	memcpy(&hash, key, sizeof(hash));
+	link = &cache->buckets[hash & (cache->bucket_count - 1)];
+	while (*link != NULL && memcmp((*link)->key, key, CACHE_KEY_BYTES) != 0)
+		link = &(*link)->next;
+	return link;
+}
+
+static void
+lru_remove(struct cache *cache, const struct cache_entry *entry)
+{
+	if (entry == cache->newest)
+		cache->newest = entry->older;
+	else
+		entry->newer->older = entry->older;
+	if (entry == cache->oldest)
+		cache->oldest = entry->newer;
+	else
+		entry->older->newer = entry->newer;
+}
+
+static void
+lru_push(struct cache *cache, struct cache_entry *entry)
+{
+	entry->newer = NULL;
+	entry->older = cache->newest;
+	if (cache->newest != NULL)
+		cache->newest->newer = entry;
+	else
+		cache->oldest = entry;
+	cache->newest = entry;
+}
+
+static void
+release_entry(struct cache *cache, struct cache_entry *entry)
+{
+	if (--entry->users > 0)
+		return;
+	cache->counts.bytes -= ENTRY_BYTES + entry->room;
+	free(entry->body);
+	free(entry);
+}
+
+static void
+evict_entry(struct cache *cache, struct cache_entry *entry)
+{
+	*find_link(cache, entry->key) = entry->next;
+	lru_remove(cache, entry);
+	cache->counts.answers--;
+	release_entry(cache, entry);
+}
+
+/*
+ * Reserve memory by evicting entries.  Fails if entries in use hold too much.
+ */
+static bool
+reserve_bytes(struct cache *cache, size_t bytes)
+{
+	struct cache_counts *counts = &cache->counts;
+
+	while (counts->bytes + bytes > counts->size && cache->oldest != NULL)
+		evict_entry(cache, cache->oldest);
+	if (counts->bytes + bytes > counts->size)
+		return false;
+	counts->bytes += bytes;
+	return true;
+}
+
+void
+cache_change(struct cache *cache, size_t size, int64_t time_ms)
+{
+	uv_mutex_lock(&cache->mutex);
+	cache->counts.size = size;
+	cache->time_ms = time_ms;
+	(void)reserve_bytes(cache, 0);
+	uv_mutex_unlock(&cache->mutex);
+}
+
+void
+cache_sweep(struct cache *cache, int64_t now_ms)
+{
+	int i;
+
+	uv_mutex_lock(&cache->mutex);
+	for (i = 0; i < SWEPT_MAX && cache->oldest != NULL &&
+	    now_ms - cache->oldest->kept_ms >= cache->time_ms; i++)
+		evict_entry(cache, cache->oldest);
+	uv_mutex_unlock(&cache->mutex);
+}
+
+struct cache_entry *
+cache_find(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES],
+    int64_t age_ms, int64_t now_ms)
+{
+	struct cache_entry *entry;
+
+	uv_mutex_lock(&cache->mutex);
+	if (age_ms > cache->time_ms)
+		age_ms = cache->time_ms;
+	entry = *find_link(cache, key);
+	if (entry != NULL && now_ms - entry->kept_ms >= age_ms)
+		entry = NULL;
+	if (entry != NULL) {
+		entry->users++;
+		lru_remove(cache, entry);
+		lru_push(cache, entry);
+	}
+	uv_mutex_unlock(&cache->mutex);
+	return entry;
+}
+
+struct cache_entry *
+cache_begin(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES])
+{
+	struct cache_entry *entry = calloc(1, sizeof(*entry));
+	bool fits;
+
+	if (entry == NULL)
+		return NULL;
+	uv_mutex_lock(&cache->mutex);
+	fits = reserve_bytes(cache, ENTRY_BYTES);
+	uv_mutex_unlock(&cache->mutex);
+	if (!fits) {
+		free(entry);
+		return NULL;
+	}
+	memcpy(entry->key, key, CACHE_KEY_BYTES);
+	entry->users = 1;
+	return entry;
+}
+
+static bool
+grow_entry(struct cache *cache, struct cache_entry *entry, size_t needed)
+{
+	size_t room = needed > 2 * entry->room ? needed : 2 * entry->room, most;
+	char *body;
+	bool fits;
+
+	uv_mutex_lock(&cache->mutex);
+	most = cache->counts.size / CACHE_LARGEST_PART;
+	if (room > most)
+		room = most;
+	fits = needed <= room && reserve_bytes(cache, room - entry->room);
+	uv_mutex_unlock(&cache->mutex);
+	if (!fits)
+		return false;
+	entry->room = room;
+	body = realloc(entry->body, room);
+	if (body != NULL)
+		entry->body = body;
+	return body != NULL;
+}
+
+bool
+cache_add(struct cache *cache, struct cache_entry *entry, const char *bytes,
+    size_t length)
+{
+	if (length == 0)
+		return true;
+	if (entry->length + length > entry->room &&
+	    !grow_entry(cache, entry, entry->length + length))
+		return false;
+	memcpy(entry->body + entry->length, bytes, length);
+	entry->length += length;
+	return true;
+}
+
+/* If allocation fails, the chains just get longer. */
+static void
+double_buckets(struct cache *cache)
+{
+	struct cache_entry *entry, **buckets = calloc(2 * cache->bucket_count,
+	    sizeof(struct cache_entry *));
+
+	if (buckets == NULL)
+		return;
+	free(cache->buckets);
+	cache->buckets = buckets;
+	cache->bucket_count *= 2;
+	for (entry = cache->newest; entry != NULL; entry = entry->older) {
+		entry->next = NULL;
+		*find_link(cache, entry->key) = entry;
+	}
+}
+
+void
+cache_keep(struct cache *cache, struct cache_entry *entry, int64_t now_ms)
+{
+	char *body = entry->length == 0 ? NULL :
+	    realloc(entry->body, entry->length);
+	struct cache_entry *former;
+
+	uv_mutex_lock(&cache->mutex);
+	if (body != NULL) {
+		entry->body = body;
+		cache->counts.bytes -= entry->room - entry->length;
+		entry->room = entry->length;
+	}
+	former = *find_link(cache, entry->key);
+	if (former != NULL)
+		evict_entry(cache, former);
+	if (cache->counts.answers >= cache->bucket_count)
+		double_buckets(cache);
+	entry->kept_ms = now_ms;
+	entry->users++;
+	*find_link(cache, entry->key) = entry;
+	lru_push(cache, entry);
+	cache->counts.answers++;
+	/* The limit may have been lowered since the entry was started. */
+	(void)reserve_bytes(cache, 0);
+	uv_mutex_unlock(&cache->mutex);
+}
+
+void
+cache_release(struct cache *cache, struct cache_entry *entry)
+{
+	uv_mutex_lock(&cache->mutex);
+	release_entry(cache, entry);
+	uv_mutex_unlock(&cache->mutex);
+}
+
+void
+cache_count(struct cache *cache, enum cache_result result)
+{
+	uv_mutex_lock(&cache->mutex);
+	cache->counts.results[result]++;
+	uv_mutex_unlock(&cache->mutex);
+}
+
+void
+cache_counts(struct cache *cache, struct cache_counts *counts)
+{
+	uv_mutex_lock(&cache->mutex);
+	*counts = cache->counts;
+	uv_mutex_unlock(&cache->mutex);
+}

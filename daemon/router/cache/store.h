@@ -1,0 +1,92 @@
+/*
+ * An LRU cache of responses, indexed by a digest of the request.  The memory
+ * limit covers all entries, including those that are still being written or
+ * read.  Does no I/O.  Thread-safe.
+ */
+#ifndef DROVER_ROUTER_CACHE_STORE_H
+#define DROVER_ROUTER_CACHE_STORE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define CACHE_KEY_BYTES		32
+#define CACHE_TYPE_BYTES	96
+/* One response may use at most 1/CACHE_LARGEST_PART of the memory. */
+#define CACHE_LARGEST_PART	8
+
+/* How the cache handled a request. */
+enum cache_result {
+	CACHE_OFF,
+	CACHE_HIT,
+	CACHE_MISS,
+	CACHE_BYPASS,		/* not cacheable */
+	CACHE_RESULTS
+};
+extern const char *const cache_words[CACHE_RESULTS];
+
+/*
+ * An entry belongs to its writer until cache_keep(), and is immutable
+ * afterwards.
+ */
+struct cache_entry {
+	/* Uniformly distributed. */
+	unsigned char		 key[CACHE_KEY_BYTES];
+	char			 type[CACHE_TYPE_BYTES];
+	char			*body;
+	size_t			 length;
+	int64_t			 kept_ms;
+	/* Private to the cache. */
+	size_t			 room;
+	unsigned int		 users;
+	struct cache_entry	*next, *newer, *older;
+};
+
+struct cache_counts {
+	uint64_t	results[CACHE_RESULTS];
+	size_t		answers, bytes;
+	size_t		size;		/* 0 if disabled */
+};
+
+struct cache;
+
+/* Create a disabled cache.  Returns 0 or -ENOMEM. */
+int	cache_make(struct cache **cache);
+/* All entries must have been released. */
+void	cache_free(struct cache *cache);
+/*
+ * Set the size in bytes, where 0 disables the cache, and the lifetime of
+ * entries.
+ */
+void	cache_change(struct cache *cache, size_t size, int64_t time_ms);
+/* Free a bounded number of expired entries. */
+void	cache_sweep(struct cache *cache, int64_t now_ms);
+
+/*
+ * Return an entry younger than age_ms, or NULL.  Release it with
+ * cache_release().
+ */
+struct cache_entry *cache_find(struct cache *cache,
+	    const unsigned char key[CACHE_KEY_BYTES], int64_t age_ms,
+	    int64_t now_ms);
+/*
+ * Return a new, empty entry, or NULL if the cache is full.  Release it with
+ * cache_release().
+ */
+struct cache_entry *cache_begin(struct cache *cache,
+	    const unsigned char key[CACHE_KEY_BYTES]);
+/*
+ * Append to an entry.  Returns false if it does not fit; the entry must then
+ * be discarded.
+ */
+bool	cache_add(struct cache *cache, struct cache_entry *entry,
+	    const char *bytes, size_t length);
+/* Insert a complete entry, replacing any with the same key. */
+void	cache_keep(struct cache *cache, struct cache_entry *entry,
+	    int64_t now_ms);
+void	cache_release(struct cache *cache, struct cache_entry *entry);
+
+void	cache_count(struct cache *cache, enum cache_result result);
+void	cache_counts(struct cache *cache, struct cache_counts *counts);
+
+#endif

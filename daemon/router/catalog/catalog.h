@@ -1,0 +1,142 @@
+/*
+ * The catalog records which backends have which models, as published by the
+ * core.  It determines which backends are queried for lists, and where models
+ * are added or deleted.  The scheduler routes inference requests
+ * independently.
+ */
+#ifndef DROVER_ROUTER_CATALOG_CATALOG_H
+#define DROVER_ROUTER_CATALOG_CATALOG_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <drover/enums.h>
+
+#include "router/engine/exchange.h"
+
+#define CATALOG_VERSION_BYTES	24
+
+struct catalog_backend {
+	struct ask_target	 target;
+	char			 version[CATALOG_VERSION_BYTES];
+	unsigned int		 kind;		/* SCHEDULE_OLLAMA ... */
+	enum drover_backend_kind server;	/* the exact kind */
+	bool			 answers;	/* it and its node respond */
+	/* Hung or loading; it still has its models. */
+	bool			 silent;
+	bool			 leaves;	/* drained or quarantined */
+	/* Space for models; NaN if unknown. */
+	double			 free_bytes;
+};
+
+struct catalog_model {
+	char		name[SCHEDULE_MODEL_BYTES];
+	uint32_t	backend;
+	uint32_t	number;		/* equal for equivalent names */
+	/* The transfer's ID, if the model is still being pulled. */
+	char		transfer[EXCHANGE_ID_BYTES];
+	bool		flows;		/* the transfer has found a source */
+	/* The model was deleted, but Ollama still has it in memory. */
+	bool		lingers;
+};
+
+struct catalog {
+	struct catalog_backend	*backends;	/* sorted by node and name */
+	size_t			 backend_count, backend_room;
+	/* Grouped by name, then sorted by backend. */
+	struct catalog_model	*models;
+	size_t			 model_count, model_room;
+};
+
+/* The table rows from which a catalog is built. */
+struct catalog_rows {
+	const struct drover_node_row		*nodes;
+	const struct drover_device_row		*devices;
+	const struct drover_backend_row		*backends;
+	const struct drover_model_row		*models;
+	const struct drover_transfer_row	*transfers;
+	size_t	node_count, device_count, backend_count, model_count,
+		transfer_count;
+};
+
+/*
+ * Return the API of a backend kind: SCHEDULE_OLLAMA or SCHEDULE_LLAMA_SERVER.
+ */
+unsigned int catalog_kind(enum drover_backend_kind kind);
+/* Fill a zeroed catalog.  On -ENOMEM the catalog is left empty. */
+int	catalog_build(struct catalog *catalog,
+	    const struct catalog_rows *rows);
+int	catalog_copy(struct catalog *catalog, const struct catalog *from);
+/* Restrict the placement of new models to the backends of one node. */
+void	catalog_keep(struct catalog *catalog, const char *node);
+void	catalog_free(struct catalog *catalog);
+
+/*
+ * To build a catalog, add all backends, add their models, then sort.  Each
+ * returns 0 or -ENOMEM.
+ */
+int	catalog_add_backend(struct catalog *catalog,
+	    const struct catalog_backend *backend);
+int	catalog_add_model(struct catalog *catalog,
+	    const struct catalog_model *model);
+int	catalog_order(struct catalog *catalog);
+
+/*
+ * Return the only model on backends of these kinds, or NULL if there is not
+ * exactly one.
+ */
+const char *catalog_only(const struct catalog *catalog, unsigned int kinds);
+/*
+ * Select a small set of backends of these kinds that together have all their
+ * models (greedy set cover, Chvatal 1979).  Ollama is preferred because it
+ * reports more detail.  chosen has one element per backend.  Returns the
+ * number selected.
+ */
+size_t	catalog_cover(const struct catalog *catalog, unsigned int kinds,
+	    bool *chosen);
+/* Likewise, select the responsive backends of these kinds that have a model. */
+size_t	catalog_owners(const struct catalog *catalog, const char *model,
+	    unsigned int kinds, bool *chosen);
+/*
+ * Check whether an unresponsive backend of these kinds has the model.  If
+ * backend is not NULL, only that one counts.
+ */
+bool	catalog_is_silent(const struct catalog *catalog, const char *model,
+	    unsigned int kinds, const struct catalog_backend *backend);
+/* Select all responsive backends of these kinds, and return their number. */
+size_t	catalog_all(const struct catalog *catalog, unsigned int kinds,
+	    bool *chosen);
+
+/*
+ * Find a backend by "node/backend", or by its name alone if that is unique.
+ * Returns NULL if not found.
+ */
+const struct catalog_backend *catalog_find(const struct catalog *catalog,
+	    const char *name);
+/*
+ * Select the Ollama to pull a model to.  In order of preference, that is one
+ * that is already pulling it, the one with the most free space among those
+ * that lack it, or the one with the most free space.  Returns NULL if none is
+ * in service.
+ */
+const struct catalog_backend *catalog_roomiest(
+	    const struct catalog *catalog, const char *model);
+/*
+ * Select the Ollama that builds models from blobs.  It is the first in
+ * service, so all routers agree.  Returns NULL if there is none.
+ */
+const struct catalog_backend *catalog_builder(const struct catalog *catalog);
+/*
+ * Select the Ollama that creates a model from the model from, or from blobs if
+ * from is empty.  Returns NULL if there is none.
+ */
+const struct catalog_backend *catalog_maker(const struct catalog *catalog,
+	    const char *from);
+/*
+ * Return the oldest version of any responsive Ollama, whose features all of
+ * them support, or "".
+ */
+const char *catalog_version(const struct catalog *catalog);
+
+#endif

@@ -1,0 +1,198 @@
+/* Builds the catalog from the tables in core.seg. */
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "config/backend_kind.h"
+#include "router/catalog/catalog.h"
+
+unsigned int
+catalog_kind(enum drover_backend_kind kind)
+{
+	return backend_traits(kind)->ollama_api ? SCHEDULE_OLLAMA :
+	    SCHEDULE_LLAMA_SERVER;
+}
+
+static int
+add_backend_row(struct catalog *catalog,
+    const struct drover_backend_row *source)
+{
+	struct catalog_backend backend = {
+		.kind = source->kind == DROVER_BACKEND_KIND_UNKNOWN ? 0 :
+		    catalog_kind(source->kind),
+		.server = source->kind,
+		.answers = source->state == DROVER_BACKEND_STATE_UP,
+		.silent = source->state == DROVER_BACKEND_STATE_SILENT ||
+		    source->state == DROVER_BACKEND_STATE_LOADING,
+		.free_bytes = NAN,
+	};
+
+	snprintf(backend.target.node, sizeof(backend.target.node), "%s",
+	    source->node);
+	snprintf(backend.target.backend, sizeof(backend.target.backend), "%s",
+	    source->name);
+	snprintf(backend.version, sizeof(backend.version), "%s",
+	    source->version);
+	return catalog_add_backend(catalog, &backend);
+}
+
+static int
+compare_targets(const struct ask_target *target, const char *node,
+    const char *backend)
+{
+	int order = strcmp(target->node, node);
+
+	return order != 0 ? order : strcmp(target->backend, backend);
+}
+
+/* Return the index of the first backend that does not sort before this one. */
+static size_t
+find_first(const struct catalog *catalog, const char *node,
+    const char *backend)
+{
+	size_t low = 0, high = catalog->backend_count, middle;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (compare_targets(&catalog->backends[middle].target, node,
+		    backend) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* Return the node's next backend, or NULL after the last. */
+static struct catalog_backend *
+next_of_node(const struct catalog *catalog, const char *node, size_t *i)
+{
+	if (*i == catalog->backend_count ||
+	    strcmp(catalog->backends[*i].target.node, node) != 0)
+		return NULL;
+	return &catalog->backends[(*i)++];
+}
+
+static void
+apply_node_row(struct catalog *catalog, const struct drover_node_row *row)
+{
+	size_t i = find_first(catalog, row->name, "");
+	struct catalog_backend *backend;
+
+	while ((backend = next_of_node(catalog, row->name, &i)) != NULL) {
+		if (row->state == DROVER_NODE_STATE_DOWN)
+			backend->answers = backend->silent = false;
+		backend->leaves = row->drain != DROVER_NODE_DRAIN_NONE ||
+		    row->state == DROVER_NODE_STATE_DRAIN ||
+		    row->state == DROVER_NODE_STATE_QUARANTINE;
+	}
+}
+
+static void
+apply_device_row(struct catalog *catalog, const struct drover_device_row *row)
+{
+	struct catalog_backend *backend;
+	size_t i;
+
+	if (strcmp(row->name, "filesystem/models") != 0)
+		return;
+	i = find_first(catalog, row->node, "");
+	while ((backend = next_of_node(catalog, row->node, &i)) != NULL)
+		backend->free_bytes = row->free;
+}
+
+/*
+ * Try the previous model's backend first.  Returns the backend count if not
+ * found.
+ */
+static size_t
+find_backend(const struct catalog *catalog, const char *node,
+    const char *backend)
+{
+	size_t i = catalog->model_count == 0 ? catalog->backend_count :
+	    catalog->models[catalog->model_count - 1].backend;
+
+	if (i < catalog->backend_count && compare_targets(
+	    &catalog->backends[i].target, node, backend) == 0)
+		return i;
+	i = find_first(catalog, node, backend);
+	return i < catalog->backend_count && compare_targets(
+	    &catalog->backends[i].target, node, backend) == 0 ? i :
+	    catalog->backend_count;
+}
+
+/* Models of unknown backends are ignored. */
+static int
+add_model(struct catalog *catalog, struct catalog_model *model,
+    const char *name, const char *node, const char *backend)
+{
+	size_t i = find_backend(catalog, node, backend);
+
+	if (i == catalog->backend_count)
+		return 0;
+	snprintf(model->name, sizeof(model->name), "%s", name);
+	model->backend = (uint32_t)i;
+	return catalog_add_model(catalog, model);
+}
+
+static int
+add_model_row(struct catalog *catalog, const struct drover_model_row *row)
+{
+	struct catalog_model model = { .lingers = isnan(row->size) &&
+	    row->state == DROVER_MODEL_STATE_LOADED };
+
+	return add_model(catalog, &model, row->name, row->node,
+	    row->backend);
+}
+
+static int
+add_transfer_row(struct catalog *catalog, const struct drover_transfer_row *row)
+{
+	struct catalog_model model = { 0 };
+
+	snprintf(model.transfer, sizeof(model.transfer), "%s",
+	    row->id);
+	model.flows = row->size > 0;
+	if (row->state != DROVER_TRANSFER_STATE_RUNNING)
+		return 0;
+	return add_model(catalog, &model, row->model,
+	    row->node, row->backend);
+}
+
+static int
+compare_backends(const void *one, const void *other)
+{
+	const struct catalog_backend *a = one, *b = other;
+
+	return compare_targets(&a->target, b->target.node, b->target.backend);
+}
+
+int
+catalog_build(struct catalog *catalog, const struct catalog_rows *rows)
+{
+	size_t i;
+	int error = 0;
+
+	for (i = 0; error == 0 && i < rows->backend_count; i++)
+		error = add_backend_row(catalog, &rows->backends[i]);
+	if (catalog->backend_count > 0)
+		qsort(catalog->backends, catalog->backend_count,
+		    sizeof(catalog->backends[0]), compare_backends);
+	for (i = 0; i < rows->node_count; i++)
+		apply_node_row(catalog, &rows->nodes[i]);
+	for (i = 0; i < rows->device_count; i++)
+		apply_device_row(catalog, &rows->devices[i]);
+	for (i = 0; error == 0 && i < rows->model_count; i++)
+		error = add_model_row(catalog, &rows->models[i]);
+	for (i = 0; error == 0 && i < rows->transfer_count; i++)
+		error = add_transfer_row(catalog, &rows->transfers[i]);
+	if (error == 0)
+		error = catalog_order(catalog);
+	if (error != 0)
+		catalog_free(catalog);
+	return error;
+}

@@ -1,0 +1,166 @@
+#include "router/catalog/core_snapshot.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "schedule/name.h"
+#include "schedule/random.h"
+
+#define ATTEMPTS	8
+
+static const struct {
+	enum drover_core_table	table;
+	size_t			offset;
+} wanted[] = {
+	{ DROVER_TABLE_NODE, offsetof(struct core_image, nodes) },
+	{ DROVER_TABLE_BACKEND, offsetof(struct core_image, backends) },
+	{ DROVER_TABLE_MODEL, offsetof(struct core_image, models) },
+	{ DROVER_TABLE_ROUTE, offsetof(struct core_image, routes) },
+	{ DROVER_TABLE_KEY, offsetof(struct core_image, keys) },
+	{ DROVER_TABLE_DEVICE, offsetof(struct core_image, devices) },
+	{ DROVER_TABLE_TRANSFER, offsetof(struct core_image, transfers) },
+	{ DROVER_TABLE_FAULT, offsetof(struct core_image, faults) },
+	{ DROVER_TABLE_MEMBER, offsetof(struct core_image, members) },
+};
+#define WANTED	(sizeof(wanted) / sizeof(wanted[0]))
+
+static struct table_rows *
+rows_of(struct core_image *image, size_t i)
+{
+	return (struct table_rows *)(void *)((char *)image +
+	    wanted[i].offset);
+}
+
+int
+core_image_bind(struct core_image *image,
+    const struct drover_segment *segment)
+{
+	int error = 0;
+	size_t i;
+
+	for (i = 0; error == 0 && i < WANTED; i++)
+		error = table_rows_bind(rows_of(image, i), segment,
+		    wanted[i].table);
+	return error;
+}
+
+void
+core_image_clear(struct core_image *image)
+{
+	size_t i;
+
+	for (i = 0; i < WANTED; i++)
+		table_rows_free(rows_of(image, i));
+	map_free(&image->by_node);
+	map_free(&image->by_backend);
+	map_free(&image->by_route);
+}
+
+/* Hash a key of up to three columns; pass "" for unused ones. */
+static uint64_t
+key_of(const char *node, const char *backend, const char *model)
+{
+	return hash_mix(hash_mix(name_hash(node, strlen(node)) ^
+	    name_hash(backend, strlen(backend))) ^
+	    name_hash(model, strlen(model)));
+}
+
+/*
+ * With thousands of nodes, linear searches would take longer than the update
+ * interval.
+ */
+static int
+make_index(struct core_image *image)
+{
+	struct drover_backend_row *backend;
+	struct drover_route_row *route;
+	struct drover_node_row *node;
+	int error = 0;
+	size_t i;
+
+	for (i = 0; error == 0 &&
+	    (node = table_rows_at(&image->nodes, i)) != NULL; i++)
+		error = map_add(&image->by_node, key_of(node->name, "", ""),
+		    node);
+	for (i = 0; error == 0 &&
+	    (backend = table_rows_at(&image->backends, i)) != NULL; i++)
+		error = map_add(&image->by_backend, key_of(backend->node,
+		    backend->name, ""), backend);
+	for (i = 0; error == 0 &&
+	    (route = table_rows_at(&image->routes, i)) != NULL; i++)
+		error = map_add(&image->by_route, key_of(route->node,
+		    route->backend, route->model), route);
+	return error;
+}
+
+int
+core_image_read(struct core_image *image,
+    const struct drover_segment *segment, uint64_t version)
+{
+	struct drover_snapshot snapshot;
+	int attempt, error;
+	size_t i;
+
+	for (attempt = 0; attempt < ATTEMPTS; attempt++) {
+		error = drover_snapshot_begin(segment, &snapshot);
+		if (error != 0)
+			continue;
+		image->version = drover_snapshot_version(&snapshot);
+		if (image->version == version)
+			return 0;
+		for (i = 0; error == 0 && i < WANTED; i++) {
+			rows_of(image, i)->count = 0;
+			error = table_rows_add(rows_of(image, i), &snapshot,
+			    UINT32_MAX);
+		}
+		if (error == 0 && drover_snapshot_valid(&snapshot)) {
+			error = make_index(image);
+			return error == 0 ? 1 : error;
+		}
+	}
+	return -EAGAIN;
+}
+
+const struct drover_node_row *
+core_image_node(const struct core_image *image, const char *name)
+{
+	const struct drover_node_row *node;
+	size_t cursor = 0;
+
+	while ((node = map_next(&image->by_node, key_of(name, "", ""),
+	    &cursor)) != NULL)
+		if (strcmp(node->name, name) == 0)
+			break;
+	return node;
+}
+
+const struct drover_backend_row *
+core_image_backend(const struct core_image *image, const char *node,
+    const char *name)
+{
+	const struct drover_backend_row *backend;
+	size_t cursor = 0;
+
+	while ((backend = map_next(&image->by_backend, key_of(node, name,
+	    ""), &cursor)) != NULL)
+		if (strcmp(backend->name, name) == 0 &&
+		    strcmp(backend->node, node) == 0)
+			break;
+	return backend;
+}
+
+const struct drover_route_row *
+core_image_route(const struct core_image *image,
+    const struct drover_model_row *of)
+{
+	uint64_t key = key_of(of->node, of->backend, of->name);
+	const struct drover_route_row *route;
+	size_t cursor = 0;
+
+	while ((route = map_next(&image->by_route, key, &cursor)) != NULL)
+		if (strcmp(route->model, of->name) == 0 &&
+		    strcmp(route->backend, of->backend) == 0 &&
+		    strcmp(route->node, of->node) == 0)
+			break;
+	return route;
+}

@@ -1,0 +1,346 @@
+#include "router/catalog/model_list.h"
+
+#include <math.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "collect/backend_json.h"
+#include "collect/backend_llama.h"
+#include "collect/backend_ollama.h"
+#include "collect/temporary_name.h"
+#include "schedule/model_name.h"
+#include "schedule/schedule.h"
+#include "text/utc.h"
+
+/* Clients assume that there is a digest, and display its first digits. */
+#define DIGEST_UNKNOWN							\
+	"00000000000000000000000000000000"				\
+	"00000000000000000000000000000000"
+
+/* The last year that fits in a 64-bit count of nanoseconds. */
+#define STAYS		"2262-01-01T00:00:00Z"
+#define TIME_MAX_S	1e11
+#define NS_PER_S	1e9
+
+static const struct {
+	const char	*path;
+	const char	*entries;	/* member with the array */
+	const char	*name;		/* member with the name */
+	const char	*order;		/* sort key, newest first */
+} lists[] = {
+	[MERGE_TAGS] = { "/api/tags", "models", "name", "modified_at" },
+	[MERGE_PS] = { "/api/ps", "models", "name", "expires_at" },
+	[MERGE_MODELS] = { "/v1/models", "data", "id", "created" },
+};
+
+const char *
+merge_path(enum merge_list list, unsigned int kind)
+{
+	return lists[kind == SCHEDULE_OLLAMA ? list : MERGE_MODELS].path;
+}
+
+static const char *
+entry_name(enum merge_list list, const json_t *entry)
+{
+	const char *name = json_string_value(json_object_get(entry,
+	    lists[list].name));
+
+	return name == NULL ? "" : name;
+}
+
+/* Ollama always includes the tag in a name. */
+static void
+format_name(char *to, size_t size, const char *name)
+{
+	const char *last = strrchr(name, '/');
+
+	snprintf(to, size, "%s%s", name,
+	    strchr(last == NULL ? name : last, ':') == NULL ? ":latest" : "");
+}
+
+static json_t *
+ollama_entry(const struct backend_model *model, const json_t *source)
+{
+	char name[SCHEDULE_MODEL_BYTES + 8], when[UTC_BYTES];
+	double created = backend_json_amount(source, "created");
+
+	format_name(name, sizeof(name), model->name);
+	utc_text(when, created < TIME_MAX_S ? (int64_t)created : 0);
+	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:{s:s, s:s, s:s, s:[],"
+	    " s:s, s:s}}", "name", name, "model", name, "modified_at", when,
+	    "size", (json_int_t)(model->size_bytes < 1e18 ?
+	    model->size_bytes : 0), "digest", DIGEST_UNKNOWN, "details",
+	    "parent_model", "", "format", "gguf", "family", "", "families",
+	    "parameter_size", model->parameters, "quantization_level",
+	    model->quantization);
+}
+
+/*
+ * Clients display an expiry centuries away as "forever".  llama-server does
+ * not report its GPU memory use.
+ */
+static json_t *
+loaded_entry(const struct backend_model *model, const json_t *source)
+{
+	json_t *entry = ollama_entry(model, source);
+
+	json_object_del(entry, "modified_at");
+	json_object_set_new(entry, "expires_at", json_string(STAYS));
+	json_object_set_new(entry, "size_vram", json_integer(0));
+	if (model->context_tokens > 0)
+		json_object_set_new(entry, "context_length",
+		    json_integer((json_int_t)model->context_tokens));
+	return entry;
+}
+
+/* A model without an alias gets the name that core.seg has for it. */
+static json_t *
+openai_entry(const struct backend_model *model, const json_t *source)
+{
+	json_t *entry = json_copy((json_t *)source);
+
+	if (entry != NULL)
+		json_object_set_new(entry, "id", json_string(model->name));
+	return entry;
+}
+
+static int
+compare_names(const void *name, const void *model)
+{
+	return strcmp(name, ((const struct backend_model *)model)->name);
+}
+
+/*
+ * Find each model's entry.  A model's name is a path suffix of the entry's id.
+ */
+static void
+find_sources(const json_t *data, const struct model_list *models,
+    const json_t **sources)
+{
+	const struct backend_model *model;
+	const char *name, *slash;
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach(data, i, entry) {
+		name = json_string_value(json_object_get(entry, "id"));
+		while (name != NULL && models->count > 0) {
+			model = bsearch(name, models->models, models->count,
+			    sizeof(*model), compare_names);
+			if (model != NULL &&
+			    sources[model - models->models] == NULL)
+				sources[model - models->models] = entry;
+			slash = strchr(name, '/');
+			name = slash == NULL ? NULL : slash + 1;
+		}
+	}
+}
+
+static json_t *
+read_llama(enum merge_list list, const json_t *data, const char *body,
+    size_t length)
+{
+	struct model_list models = { 0 };
+	json_t *entries = json_array();
+	json_t *(*entry_of)(const struct backend_model *model,
+	    const json_t *source) = list == MERGE_TAGS ? ollama_entry :
+	    list == MERGE_PS ? loaded_entry : openai_entry;
+	const json_t **sources;
+	size_t i;
+
+	(void)llama_parse_models(body, length, &models);
+	sources = calloc(models.count + 1, sizeof(*sources));
+	if (sources != NULL)
+		find_sources(data, &models, sources);
+	for (i = 0; sources != NULL && i < models.count; i++)
+		if (sources[i] != NULL && (list != MERGE_PS ||
+		    models.models[i].state == DROVER_MODEL_STATE_LOADED))
+			json_array_append_new(entries, entry_of(
+			    &models.models[i], sources[i]));
+	free(sources);
+	model_list_free(&models);
+	return entries;
+}
+
+json_t *
+merge_read(enum merge_list list, unsigned int kind, const char *body,
+    size_t length)
+{
+	json_t *root = backend_json_parse(body, length), *entries;
+
+	entries = json_object_get(root, kind == SCHEDULE_OLLAMA ?
+	    lists[list].entries : "data");
+	if (!json_is_array(entries))
+		entries = NULL;
+	else if (kind == SCHEDULE_OLLAMA)
+		json_incref(entries);
+	else
+		entries = read_llama(list, entries, body, length);
+	json_decref(root);
+	return entries;
+}
+
+json_t *
+merge_find(enum merge_list list, const json_t *entries, const char *model)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach(entries, i, entry)
+		if (model_name_same(entry_name(list, entry), model))
+			return entry;
+	return NULL;
+}
+
+struct placed_model {
+	json_t	*entry;
+	double	 order;
+	size_t	 place;
+};
+
+static int
+compare_placed(const void *one, const void *other)
+{
+	const struct placed_model *a = one, *b = other;
+
+	if (a->order != b->order)
+		return a->order > b->order ? -1 : 1;
+	return a->place < b->place ? -1 : 1;
+}
+
+static double
+entry_order(enum merge_list list, const json_t *entry)
+{
+	const json_t *value = json_object_get(entry, lists[list].order);
+
+	/* A time of 0 also means "never expires". */
+	if (json_is_string(value)) {
+		double time = (double)ollama_parse_time(
+		    json_string_value(value));
+
+		return time == 0 && list == MERGE_PS ? INFINITY : time;
+	}
+	return json_number_value(value);
+}
+
+static json_t *
+sort_entries(enum merge_list list, const json_t *entries)
+{
+	size_t i, count = json_array_size(entries);
+	struct placed_model *placed = calloc(count + 1, sizeof(*placed));
+	json_t *result = json_array(), *entry;
+
+	if (placed == NULL || result == NULL) {
+		json_decref(result);
+		free(placed);
+		return NULL;
+	}
+	json_array_foreach(entries, i, entry)
+		placed[i] = (struct placed_model){ entry,
+			entry_order(list, entry), i };
+	qsort(placed, count, sizeof(placed[0]), compare_placed);
+	for (i = 0; i < count; i++)
+		json_array_append(result, placed[i].entry);
+	free(placed);
+	return result;
+}
+
+/* Return a key that is equal for all spellings of a model name. */
+static const char *
+name_key(char key[SCHEDULE_MODEL_BYTES], const char *name)
+{
+	size_t length = model_name_core(&name);
+	char *letter;
+
+	snprintf(key, SCHEDULE_MODEL_BYTES, "%.*s", (int)length, name);
+	for (letter = key; *letter != '\0'; letter++)
+		if (*letter >= 'A' && *letter <= 'Z')
+			*letter += 'a' - 'A';
+	return key;
+}
+
+void
+merge_date(enum merge_list list, json_t *entries,
+    int64_t (*first)(void *context, const char *model, int64_t seconds),
+    void *context)
+{
+	char key[SCHEDULE_MODEL_BYTES], when[UTC_BYTES];
+	double told;
+	json_t *entry;
+	int64_t since;
+	size_t i;
+
+	json_array_foreach(entries, i, entry) {
+		told = entry_order(list, entry) /
+		    (list == MERGE_MODELS ? 1 : NS_PER_S);
+		if (!(told > 0 && told < TIME_MAX_S))
+			continue;
+		since = first(context, name_key(key, entry_name(list, entry)),
+		    (int64_t)told);
+		json_object_set_new(entry, lists[list].order,
+		    list == MERGE_MODELS ? json_integer((json_int_t)since) :
+		    json_string(utc_text(when, since)));
+	}
+}
+
+/* Check that a name is neither a duplicate nor temporary. */
+static bool
+is_new(json_t *seen, const char *name)
+{
+	char key[SCHEDULE_MODEL_BYTES];
+
+	if (name_key(key, name)[0] == '\0' || temporary_name_is(name) ||
+	    json_object_get(seen, key) != NULL)
+		return false;
+	json_object_set_new(seen, key, json_true());
+	return true;
+}
+
+json_t *
+merge_entries(enum merge_list list, json_t *const *given, size_t count)
+{
+	json_t *all = json_array(), *seen = json_object(), *entry, *result;
+	size_t i, k;
+
+	for (i = 0; i < count; i++)
+		json_array_foreach(given[i], k, entry)
+			if (is_new(seen, entry_name(list, entry)))
+				json_array_append(all, entry);
+	result = sort_entries(list, all);
+	json_decref(seen);
+	json_decref(all);
+	return result;
+}
+
+char *
+merge_text(enum merge_list list, json_t *entries, size_t *length)
+{
+	json_t *root = list == MERGE_MODELS ?
+	    json_pack("{s:s, s:O}", "object", "list", "data", entries) :
+	    json_pack("{s:O}", "models", entries);
+	char *text = root == NULL ? NULL : json_dumps(root, JSON_COMPACT);
+
+	*length = text == NULL ? 0 : strlen(text);
+	json_decref(root);
+	return text;
+}
+
+char *
+merge_select(enum merge_list list, const char *text,
+    bool (*is_wanted)(void *context, const char *model), void *context)
+{
+	json_t *root = json_loads(text, 0, NULL), *kept = json_array(), *entry;
+	size_t i, length;
+	char *selected;
+
+	json_array_foreach(json_object_get(root, list == MERGE_MODELS ?
+	    "data" : "models"), i, entry)
+		if (is_wanted(context, entry_name(list, entry)))
+			json_array_append(kept, entry);
+	selected = root == NULL ? NULL : merge_text(list, kept, &length);
+	json_decref(kept);
+	json_decref(root);
+	return selected;
+}

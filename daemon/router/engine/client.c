@@ -1,0 +1,508 @@
+#include "router/engine/client.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include <openssl/ssl.h>
+
+#include "api/limits.h"
+#include "router/batch/batch.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/peer_socket.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/handlers/admission.h"
+#include "router/handlers/cors.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/upload.h"
+
+#define LINE_BYTES_MAX	((size_t)8 << 10)
+#define HEAD_BYTES_MAX	((size_t)32 << 10)
+#define BODY_FIRST	((size_t)16 << 10)
+/* The idle timeout once another router has taken over. */
+#define LEAVE_MS	2000
+/* Interval between checks for dead peers, each of which is a system call. */
+#define PEER_CHECK_MS	2000
+
+void
+client_cut(struct client *client)
+{
+	struct request *request = client->request;
+
+	if (request != NULL && request->begun)
+		httpd_cut(&client->http);
+	else
+		httpd_close(&client->http);
+	if (request != NULL)
+		request_leave(request);
+}
+
+static void
+abort_connection(struct httpd_connection *http)
+{
+	client_cut((struct client *)http);
+}
+
+bool
+client_is_member(const struct client *client)
+{
+	return client->node != NULL && dispatch_knows(
+	    &client->worker->router->dispatch, client->node);
+}
+
+static void
+on_refuse(struct httpd_connection *http,
+    const struct http_refusal *refusal)
+{
+	struct client *client = (struct client *)http;
+	struct request *request = client->request;
+
+	if (request == NULL)
+		request = client->request = request_new(client, "", 0, 0);
+	if (request == NULL) {
+		client_cut(client);
+		return;
+	}
+	request->exchange.dialect = endpoint_dialect(request->exchange.path);
+	exchange_refuse(&request->exchange, refusal->status, refusal->why);
+}
+
+/*
+ * Backends do not accept compressed bodies either, and would report invalid
+ * JSON.
+ */
+static bool
+is_encoded(const struct request *request)
+{
+	const char *encoding = exchange_header(&request->exchange,
+	    "content-encoding");
+
+	return http_has_body(&request->client->http.framing) &&
+	    encoding[0] != '\0' &&
+	    strcasecmp(encoding, "identity") != 0;
+}
+
+/*
+ * A peer may only forward requests that clients may send to a backend; the
+ * backend's other paths are reserved for its own machine.  A peer that is not
+ * a Raft member may not manage models itself, so its client's key is checked
+ * here.
+ */
+static bool
+pass_peer(struct client *client, const char *others)
+{
+	struct exchange *exchange = &client->request->exchange;
+
+	if (exchange->endpoint == NULL ||
+	    exchange->endpoint->access < ACCESS_KEY) {
+		exchange_refuse_path(exchange, others);
+		return false;
+	}
+	if (exchange->endpoint->access < ACCESS_MODELS ||
+	    exchange->endpoint->access == ACCESS_MEMBER ||
+	    client->node == NULL || !dispatch_is_plain(
+	    &client->worker->router->dispatch, client->node->node))
+		return true;
+	exchange->caller.counted = true;
+	return admission(exchange);
+}
+
+/*
+ * Make the checks that need only the head, to avoid waiting for the body of a
+ * request that will be rejected.  Returns false if the request was rejected,
+ * or if the core is being consulted and client_read_body() may follow.
+ */
+static bool
+pass_head(struct client *client)
+{
+	struct request *request = client->request;
+	struct exchange *exchange = &request->exchange;
+	char others[ENDPOINT_METHODS_BYTES];
+
+	exchange->dialect = endpoint_dialect(exchange->path);
+	exchange->endpoint = endpoint_find(exchange->method, exchange->path,
+	    others);
+	if (exchange->endpoint != NULL)
+		exchange->dialect = exchange->endpoint->dialect;
+	if (client->peer)
+		return pass_peer(client, others);
+	if (!cors_pass(exchange, client->worker->config->router.origins))
+		return false;
+	if (exchange->endpoint == NULL ||
+	    exchange->endpoint->access == ACCESS_MEMBER) {
+		exchange_refuse_path(exchange, others);
+		return false;
+	}
+	if (!is_encoded(request))
+		return admission(exchange);
+	exchange_add(exchange, "Accept-Encoding", "identity");
+	exchange_refuse(exchange, 415,
+	    "Content-Encoding is not supported; send the body uncompressed");
+	return false;
+}
+
+static void
+handle(struct client *client)
+{
+	struct request *request = client->request;
+	struct exchange *exchange = &request->exchange;
+
+	if (client->peer && !client_is_member(client))
+		client_cut(client);
+	else if (client->peer && !exchange->caller.counted &&
+	    exchange->endpoint->access < ACCESS_NODE)
+		forward_peer(request);
+	else
+		exchange->endpoint->handler(exchange);
+}
+
+static void
+on_request(struct httpd_connection *http)
+{
+	struct client *client = (struct client *)http;
+
+	if (client->request->uploads)
+		upload_end(client->request);
+	else
+		handle(client);
+}
+
+/* Unauthenticated clients may send no more than the core would accept. */
+static size_t
+body_bytes_max(const struct client *client)
+{
+	const struct endpoint *endpoint = client->request->exchange.endpoint;
+
+	return !client->peer && endpoint->access <= ACCESS_TOKEN ?
+	    API_BODY_BYTES_MAX :
+	    client->worker->config->router.request_size_bytes;
+}
+
+void
+client_read_body(struct client *client)
+{
+	client->request->uploads = upload_is_due(client->request);
+	if (client->request->uploads)
+		handle(client);
+	else
+		httpd_read_body(&client->http, body_bytes_max(client));
+}
+
+static void
+on_head(struct httpd_connection *http, const char *bytes, size_t length)
+{
+	struct http_refusal refusal = { 400,
+	    "the request target is not a plain path" };
+	struct client *client = (struct client *)http;
+	struct request *request = request_new(client, bytes, length,
+	    http->scan.lines);
+	struct http_request head;
+
+	client->request = request;
+	if (request == NULL) {
+		client_cut(client);
+	} else if (http_request_read(&head, request->text, length,
+	    &refusal) != 0) {
+		httpd_refuse(http, &refusal);
+	} else {
+		http->framing = head.framing;
+		if (request_take(request, &head, length) != 0)
+			httpd_refuse(http, &refusal);
+		else if (pass_head(client))
+			client_read_body(client);
+	}
+}
+
+/*
+ * Make room for count more bytes and a NUL.  The total size of all bodies is
+ * limited.
+ */
+static int
+grow_body(struct request *request, size_t count)
+{
+	atomic_size_t *held = &request->client->worker->router->held_bytes;
+	size_t room = request->body_room == 0 ? BODY_FIRST : request->body_room;
+	size_t needed = request->exchange.body_bytes + count + 1, more;
+	size_t whole = request->client->http.framing.body_bytes + 1;
+	char *grown = request->body_room == 0 ? NULL :
+	    (char *)request->exchange.body;
+
+	while (room < needed)
+		room *= 2;
+	if (room > whole && whole >= needed)
+		room = whole;
+	more = room - request->body_room;
+	if (more == 0)
+		return 0;
+	if (atomic_fetch_add(held, more) + more > ROUTER_HELD_BYTES ||
+	    (grown = realloc(grown, room)) == NULL) {
+		atomic_fetch_sub(held, more);
+		return -ENOMEM;
+	}
+	request->exchange.body = grown;
+	request->body_room = room;
+	return 0;
+}
+
+static bool
+on_body(struct httpd_connection *http, const char *bytes, size_t length)
+{
+	struct request *request = ((struct client *)http)->request;
+	struct exchange *exchange = &request->exchange;
+	char *place;
+
+	if (request->uploads)
+		return upload_part(request, bytes, length);
+	if (grow_body(request, length) != 0)
+		return false;
+	place = (char *)exchange->body + exchange->body_bytes;
+	memcpy(place, bytes, length);
+	place[length] = '\0';
+	exchange->body_bytes += length;
+	return true;
+}
+
+static void
+on_ready(struct httpd_connection *http)
+{
+	struct client *client = (struct client *)http;
+	struct tls_peer peer;
+
+	if (!client->peer)
+		return;
+	if (tls_peer(http->stream.tls, &peer) == 0)
+		client->node = malloc(sizeof(*client->node));
+	if (client->node != NULL)
+		*client->node = peer.identity;
+	if (!client_is_member(client))
+		client_cut(client);
+}
+
+/* Peers would gain nothing from HTTP/2. */
+static bool
+on_preface(struct httpd_connection *http, const char *bytes, size_t length)
+{
+	const struct client *client = (const struct client *)http;
+	struct worker *worker = client->worker;
+
+	return !client->peer && worker->config->router.http2 &&
+	    http2_begin(&worker->http2, http, bytes, length);
+}
+
+/*
+ * A stream counts against the connection limit, since it may need a backend
+ * connection.
+ */
+static struct httpd_connection *
+open_stream(struct httpd_connection *session)
+{
+	const struct client *connected = (const struct client *)session;
+	struct worker *worker = connected->worker;
+	struct client *client = worker->http.counters.connections >
+	    worker->router->clients_max ? NULL : calloc(1, sizeof(*client));
+
+	if (client == NULL)
+		return NULL;
+	client->worker = worker;
+	client->address = connected->address;
+	client->http2 = true;
+	return &client->http;
+}
+
+static void
+on_raw(struct httpd_connection *http, const char *bytes, size_t length)
+{
+	struct request *request = ((struct client *)http)->request;
+
+	request->came(&request->exchange, bytes, length);
+}
+
+static void
+on_drained(struct httpd_connection *http)
+{
+	struct request *request = ((struct client *)http)->request;
+
+	if (request->forward != NULL)
+		forward_drained(request->forward);
+	else if (request->drained != NULL)
+		request->drained(&request->exchange);
+}
+
+static void
+on_closed(struct httpd_connection *http)
+{
+	struct client *client = (struct client *)http;
+
+	free(client->node);
+	free(client);
+}
+
+void
+clients_init(struct worker *worker)
+{
+	static const struct httpd_events events = {
+		.preface = on_preface,
+		.ready = on_ready,
+		.head = on_head,
+		.body = on_body,
+		.request = on_request,
+		.refuse = on_refuse,
+		.raw = on_raw,
+		.drained = on_drained,
+		.hurry = abort_connection,
+		.failed = abort_connection,
+		.closed = on_closed,
+	};
+
+	worker->http = (struct httpd){
+		.loop = &worker->loop,
+		.scratch = &worker->scratch,
+		.events = &events,
+		.limits = {
+			.head = {
+				.line_bytes = LINE_BYTES_MAX,
+				.head_bytes = HEAD_BYTES_MAX,
+				.headers = HTTP_HEADERS_MAX,
+			},
+			.handshake_ms = 5000,
+			.idle_ms = worker->config->router.idle_time_ms,
+			.head_ms = 10000,
+			.body_ms = 30000,
+			.take_ms = 60000,
+			.linger_ms = 1000,
+			.linger_max_ms = 30000,
+		},
+	};
+	http2_init(&worker->http2, &worker->loop, open_stream);
+}
+
+static int
+start_connection(struct client *client)
+{
+	struct router *router = client->worker->router;
+	SSL_CTX *context = contexts_take(&router->contexts, client->peer ?
+	    &router->contexts.peers : &router->contexts.clients);
+	struct tls *tls = context == NULL ? NULL : tls_new(context);
+
+	SSL_CTX_free(context);
+	/* Never fall back to plain HTTP when TLS is configured. */
+	if (tls == NULL && (context != NULL || client->peer ||
+	    client->worker->config->router.certificate[0] != '\0'))
+		return -ENOTCONN;
+	if (client->peer)
+		peer_socket_watch(&client->http.stream.uv.tcp);
+	return httpd_start(&client->http, tls);
+}
+
+void
+client_accept(struct listener *listener)
+{
+	struct worker *worker = listener->worker;
+	struct client *client = calloc(1, sizeof(*client));
+	int length = sizeof(client->address);
+
+	if (client == NULL)
+		return;
+	client->worker = worker;
+	client->peer = listener->peers;
+	/*
+	 * Running out of descriptors would make every backend appear to fail.
+	 */
+	if (httpd_accept(&worker->http, &client->http,
+	    (uv_stream_t *)&listener->handle) != 0 ||
+	    worker->http.counters.connections > worker->router->clients_max ||
+	    uv_tcp_getpeername(&client->http.stream.uv.tcp,
+	    &client->address.any, &length) != 0 ||
+	    start_connection(client) != 0)
+		client_cut(client);
+}
+
+void
+client_cut_all(struct worker *worker)
+{
+	uv_mutex_t *mutex = &worker->router->dispatch.mutex;
+	struct httpd_connection *http;
+	struct request *request;
+
+	/* Closed connections stay in the list until the loop runs. */
+	for (http = worker->http.connections; http != NULL; http = http->next) {
+		request = ((struct client *)http)->request;
+		if (request == NULL || httpd_is_closing(http))
+			continue;
+		/* A queued ticket is protected by the scheduler's mutex. */
+		uv_mutex_lock(mutex);
+		snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
+		    "the router ended");
+		uv_mutex_unlock(mutex);
+		request->state = DROVER_REQUEST_STATE_FAILED;
+		abort_connection(http);
+	}
+}
+
+/*
+ * Closing a recently used connection could lose a request that is already in
+ * transit.  Such a request is served, with a response that closes the
+ * connection.  Only connections that have been idle for a while are closed
+ * here.
+ */
+static bool
+can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
+{
+	return http->phase == HTTPD_IDLE && http->input_bytes == 0 &&
+	    !http->slow && http->due_ms + LEAVE_MS <=
+	    now_ms + http->server->limits.idle_ms;
+}
+
+static void
+poll_request(struct request *request)
+{
+	void (*later)(struct exchange *exchange) = request->later;
+
+	request->later = NULL;
+	if (later != NULL)
+		later(&request->exchange);
+	else if (request->forward != NULL)
+		forward_look(request->forward);
+}
+
+static void
+poll_parts(const struct batch *batch)
+{
+	struct request *part;
+	size_t i = 0;
+
+	while ((part = batch_next(batch, &i)) != NULL)
+		poll_request(part);
+}
+
+void
+client_sweep(struct worker *worker, bool leaving)
+{
+	uint64_t now_ms = uv_now(&worker->loop);
+	bool checks_peers = now_ms % PEER_CHECK_MS < WORKER_SWEEP_MS;
+	struct httpd_connection *http, *next;
+	struct request *request;
+
+	for (http = worker->http.connections; http != NULL; http = next) {
+		/* Closed connections are freed when the loop runs. */
+		next = http->next;
+		request = ((struct client *)http)->request;
+		if (httpd_is_closing(http) || httpd_expire(http, now_ms))
+			continue;
+		if (checks_peers && request != NULL &&
+		    ((struct client *)http)->peer &&
+		    peer_socket_is_dead(&http->stream.uv.tcp))
+			abort_connection(http);
+		else if (request != NULL && request->batch != NULL)
+			poll_parts(request->batch);
+		else if (request != NULL)
+			poll_request(request);
+		else if (http->phase == HTTPD_SESSION)
+			http2_look(http, leaving);
+		else if (leaving && can_close_idle(http, now_ms))
+			abort_connection(http);
+	}
+}

@@ -1,0 +1,52 @@
+/*
+ * Connections from clients and from the routers of other nodes.  Reads each
+ * request and passes it to the handler of its endpoint.
+ */
+#ifndef DROVER_ROUTER_ENGINE_CLIENT_H
+#define DROVER_ROUTER_ENGINE_CLIENT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <netinet/in.h>
+
+#include "http/httpd.h"
+#include "tls/identity.h"
+
+struct listener;
+struct request;
+struct worker;
+
+struct client {
+	struct httpd_connection	 http;		/* must be first */
+	struct request		*request;	/* current request, or NULL */
+	struct worker		*worker;
+	union {
+		struct sockaddr		any;
+		struct sockaddr_in	ip4;
+		struct sockaddr_in6	ip6;
+	}			 address;
+	bool			 peer;		/* another node's router */
+	bool			 http2;		/* an HTTP/2 stream */
+	struct identity		*node;		/* NULL unless a peer */
+};
+
+/* Set up the worker's HTTP server.  Call this before accepting connections. */
+void	clients_init(struct worker *worker);
+/* Accept a pending connection. */
+void	client_accept(struct listener *listener);
+/* Start reading the body of a request whose head was accepted. */
+void	client_read_body(struct client *client);
+/*
+ * Abort the connection, so that a partial response does not look complete and
+ * neither side keeps waiting.
+ */
+void	client_cut(struct client *client);
+/* Check that a peer's node still belongs to the cluster. */
+bool	client_is_member(const struct client *client);
+/* Abort all requests when the worker stops, and log them as failed. */
+void	client_cut_all(struct worker *worker);
+/* Enforce timeouts.  If leaving is set, also close idle connections. */
+void	client_sweep(struct worker *worker, bool leaving);
+
+#endif

@@ -1,0 +1,611 @@
+#include "router/engine/dispatch.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/config.h"
+#include "process/log.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/proxy/forward.h"
+#include "schedule/name.h"
+#include "shm/clock.h"
+#include "tls/listener_address.h"
+
+int64_t
+dispatch_now_ms(void)
+{
+	return clock_ms(CLOCK_MONOTONIC);
+}
+
+static void
+make_rule(struct schedule_rule *rule, const struct config_route_entry *entry)
+{
+	static const enum schedule_policy policies[] = {
+		[CONFIG_BALANCE_AUTO] = SCHEDULE_AUTO,
+		[CONFIG_BALANCE_ROUND_ROBIN] = SCHEDULE_ROUND_ROBIN,
+		[CONFIG_BALANCE_WEIGHTED] = SCHEDULE_WEIGHTED,
+		[CONFIG_BALANCE_LEAST_LOADED] = SCHEDULE_LEAST_LOADED,
+		[CONFIG_BALANCE_TWO_CHOICES] = SCHEDULE_TWO_CHOICES,
+		[CONFIG_BALANCE_LATENCY] = SCHEDULE_LATENCY
+	};
+
+	snprintf(rule->model, sizeof(rule->model), "%s", entry->model);
+	rule->policy = policies[entry->policy];
+	rule->zone = entry->zone;
+	rule->ttft_ms = (int64_t)entry->ttft_ms;
+	rule->tpot_ms = (int64_t)entry->tpot_ms;
+}
+
+int
+dispatch_configure(struct dispatch *dispatch, const char *node,
+    const struct config *config)
+{
+	struct schedule_rule *rules = calloc(config->route_count + 1,
+	    sizeof(*rules));
+	const struct schedule_options options = {
+		.rules = rules,
+		.rule_count = config->route_count,
+		.node = node,
+		.zone = config->node.zone,
+		.queue_ms = (int64_t)config->router.queue_time_ms,
+		.breaker_failures = config->fault_tolerance.enabled &&
+		    config->fault_tolerance.circuit_breaker_enabled ?
+		    (unsigned int)config->circuit_breaker.failure_threshold :
+		    0,
+		.breaker_reset_ms = (int64_t)
+		    config->circuit_breaker.reset_timeout_ms,
+		.breaker_trials = (unsigned int)
+		    config->circuit_breaker.half_open_max_calls,
+		.hedges = config->router.hedging,
+		.once = config->fault_tolerance.retry_attempts == 1,
+	};
+	size_t i;
+	int error;
+
+	if (rules == NULL)
+		return -ENOMEM;
+	for (i = 0; i < config->route_count; i++)
+		make_rule(&rules[i], &config->routes[i]);
+	uv_mutex_lock(&dispatch->mutex);
+	error = dispatch->schedule == NULL ?
+	    schedule_make(&dispatch->schedule, &options,
+	    (uint64_t)clock_ns(CLOCK_REALTIME)) :
+	    schedule_change(dispatch->schedule, &options);
+	uv_mutex_unlock(&dispatch->mutex);
+	free(rules);
+	return error;
+}
+
+int
+dispatch_make(struct dispatch *dispatch, const char *node,
+    const struct config *config)
+{
+	memset(dispatch, 0, sizeof(*dispatch));
+	uv_mutex_init(&dispatch->mutex);
+	return dispatch_configure(dispatch, node, config);
+}
+
+/*
+ * Hand the requests that can proceed to their workers.  The mutex must be
+ * held.
+ */
+static void
+wake_waiters(struct dispatch *dispatch, int64_t now_ms)
+{
+	struct forward *forward;
+	struct ticket *ticket;
+
+	while ((ticket = schedule_next(dispatch->schedule, now_ms)) != NULL) {
+		forward = ticket->context;
+		forward->woken = true;
+		forward->woken_next = forward->worker->woken;
+		forward->worker->woken = forward;
+		worker_wake(forward->worker);
+	}
+}
+
+/* Cancel a pending wake-up.  The mutex must be held. */
+static void
+cancel_wakeup(struct forward *forward)
+{
+	struct forward **link = &forward->worker->woken;
+
+	if (!forward->woken)
+		return;
+	while (*link != forward)
+		link = &(*link)->woken_next;
+	*link = forward->woken_next;
+	forward->woken = false;
+}
+
+static void
+on_due(uv_timer_t *timer)
+{
+	dispatch_due(timer->data);
+}
+
+/*
+ * The worker that last called the scheduler sets the timer for its next
+ * deadline.
+ */
+static void
+arm_timer(struct worker *worker, int64_t wake_ms, int64_t now_ms)
+{
+	uint64_t delay_ms = wake_ms > now_ms ? (uint64_t)(wake_ms - now_ms) :
+	    0;
+
+	if (wake_ms == INT64_MAX || (uv_is_active((uv_handle_t *)&worker->due)
+	    && uv_timer_get_due_in(&worker->due) <= delay_ms))
+		return;
+	/* The loop's cached time may be stale. */
+	uv_update_time(&worker->loop);
+	uv_timer_start(&worker->due, on_due, delay_ms, 0);
+}
+
+static void
+unlock_and_arm(struct dispatch *dispatch, struct worker *worker, int64_t now_ms)
+{
+	int64_t wake_ms = schedule_wake_ms(dispatch->schedule);
+
+	uv_mutex_unlock(&dispatch->mutex);
+	arm_timer(worker, wake_ms, now_ms);
+}
+
+void
+dispatch_due(struct worker *worker)
+{
+	struct dispatch *dispatch = &worker->router->dispatch;
+	int64_t now_ms;
+
+	uv_mutex_lock(&dispatch->mutex);
+	now_ms = dispatch_now_ms();
+	wake_waiters(dispatch, now_ms);
+	unlock_and_arm(dispatch, worker, now_ms);
+}
+
+static int
+compare(const struct upstream *upstream, const char *node, const char *backend)
+{
+	int order = strcmp(upstream->backend, backend);
+
+	return order != 0 ? order : strcmp(upstream->node, node);
+}
+
+static int
+compare_upstreams(const void *a, const void *b)
+{
+	const struct upstream *other = b;
+
+	return compare(a, other->node, other->backend);
+}
+
+int
+dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
+{
+	struct upstream *upstreams = table->upstreams;
+	struct router_node *nodes = table->nodes;
+	int64_t now_ms;
+	int error;
+
+	/* Sort for the binary search that every request makes. */
+	qsort(upstreams, table->upstream_count, sizeof(upstreams[0]),
+	    compare_upstreams);
+	uv_mutex_lock(&dispatch->mutex);
+	now_ms = dispatch_now_ms();
+	error = schedule_table(dispatch->schedule, table->backends,
+	    table->backend_count, table->models, table->model_count, now_ms);
+	if (error == 0) {
+		upstreams = dispatch->upstreams;
+		nodes = dispatch->nodes;
+		dispatch->upstreams = table->upstreams;
+		dispatch->upstream_count = table->upstream_count;
+		dispatch->nodes = table->nodes;
+		dispatch->node_count = table->node_count;
+		wake_waiters(dispatch, now_ms);
+	}
+	uv_mutex_unlock(&dispatch->mutex);
+	free(upstreams);
+	free(nodes);
+	return error;
+}
+
+void
+dispatch_tick(struct dispatch *dispatch)
+{
+	uv_mutex_lock(&dispatch->mutex);
+	wake_waiters(dispatch, dispatch_now_ms());
+	schedule_rank(dispatch->schedule);
+	uv_mutex_unlock(&dispatch->mutex);
+}
+
+int64_t
+dispatch_ahead(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	const struct ticket *ticket = forward->ticket;
+	int64_t ahead;
+
+	uv_mutex_lock(&dispatch->mutex);
+	ahead = ticket->state == TICKET_WAITS ? ticket->ahead : -1;
+	uv_mutex_unlock(&dispatch->mutex);
+	return ahead;
+}
+
+static bool
+matches_identity(const struct router_node *node,
+    const struct identity *identity)
+{
+	return strcmp(node->name, identity->node) == 0 &&
+	    (node->number == 0 ||
+	    (uint64_t)node->number == identity->number) &&
+	    (node->key[0] == '\0' || strcmp(node->key, identity->key) == 0);
+}
+
+static bool
+has_node(struct dispatch *dispatch, const struct identity *identity,
+    bool by_key)
+{
+	bool found = false;
+	size_t i;
+
+	uv_mutex_lock(&dispatch->mutex);
+	for (i = 0; i < dispatch->node_count && !found; i++)
+		found = matches_identity(&dispatch->nodes[i], identity) &&
+		    (!by_key || dispatch->nodes[i].key[0] != '\0');
+	uv_mutex_unlock(&dispatch->mutex);
+	return found;
+}
+
+bool
+dispatch_knows(struct dispatch *dispatch, const struct identity *identity)
+{
+	return has_node(dispatch, identity, false);
+}
+
+bool
+dispatch_is_known(void *dispatch, const struct identity *identity)
+{
+	return has_node(dispatch, identity, true);
+}
+
+bool
+dispatch_is_plain(struct dispatch *dispatch, const char *name)
+{
+	const struct router_node *node;
+	bool plain = false, keyed = false;
+	size_t i;
+
+	uv_mutex_lock(&dispatch->mutex);
+	for (i = 0; i < dispatch->node_count; i++) {
+		node = &dispatch->nodes[i];
+		keyed = keyed || node->key[0] != '\0';
+		plain = plain || (node->plain &&
+		    strcmp(node->name, name) == 0);
+	}
+	uv_mutex_unlock(&dispatch->mutex);
+	return plain && keyed;
+}
+
+bool
+dispatch_is_down(struct dispatch *dispatch, const char *name)
+{
+	bool down = false;
+	size_t i;
+
+	uv_mutex_lock(&dispatch->mutex);
+	for (i = 0; i < dispatch->node_count && !down; i++)
+		down = dispatch->nodes[i].down &&
+		    strcmp(dispatch->nodes[i].name, name) == 0;
+	uv_mutex_unlock(&dispatch->mutex);
+	return down;
+}
+
+bool
+dispatch_member(struct dispatch *dispatch, struct upstream *upstream)
+{
+	const struct router_node *node;
+	struct upstream member = { 0 };
+	size_t i, count, first;
+
+	uv_mutex_lock(&dispatch->mutex);
+	count = dispatch->node_count;
+	/*
+	 * Start at a varying node, because some may be unreachable from here.
+	 */
+	first = (size_t)dispatch_now_ms();
+	for (i = 0; i < count && member.address_count == 0; i++) {
+		node = &dispatch->nodes[(first + i) % count];
+		if (node->plain || !node->up || node->key[0] == '\0' ||
+		    listener_address(node->router, &member.addresses[0]) != 0)
+			continue;
+		member.address_count = 1;
+		memcpy(member.node, node->name, sizeof(member.node));
+		memcpy(member.authority, node->router,
+		    sizeof(member.authority));
+	}
+	uv_mutex_unlock(&dispatch->mutex);
+	if (member.address_count > 0)
+		*upstream = member;
+	return member.address_count > 0;
+}
+
+/* The mutex must be held. */
+static const struct upstream *
+find_upstream(const struct dispatch *dispatch, const char *node,
+    const char *backend)
+{
+	size_t low = 0, high = dispatch->upstream_count, middle;
+	int order;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		order = compare(&dispatch->upstreams[middle], node, backend);
+		if (order == 0)
+			return &dispatch->upstreams[middle];
+		if (order < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return NULL;
+}
+
+bool
+dispatch_upstream(struct dispatch *dispatch, const char *node,
+    const char *backend, struct upstream *upstream)
+{
+	const struct upstream *found;
+
+	uv_mutex_lock(&dispatch->mutex);
+	found = find_upstream(dispatch, node, backend);
+	if (found != NULL)
+		*upstream = *found;
+	uv_mutex_unlock(&dispatch->mutex);
+	return found != NULL;
+}
+
+int
+dispatch_admit(struct dispatch *dispatch, const char *node,
+    const char *backend, const char *model)
+{
+	int error;
+
+	uv_mutex_lock(&dispatch->mutex);
+	error = schedule_admit(dispatch->schedule, node, backend, model,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	return error;
+}
+
+unsigned int
+dispatch_kinds(struct dispatch *dispatch, const char *model)
+{
+	unsigned int kinds;
+
+	uv_mutex_lock(&dispatch->mutex);
+	kinds = schedule_kinds(dispatch->schedule, model);
+	uv_mutex_unlock(&dispatch->mutex);
+	return kinds;
+}
+
+unsigned int
+dispatch_usable_kinds(struct dispatch *dispatch, const char *model)
+{
+	unsigned int kinds;
+
+	uv_mutex_lock(&dispatch->mutex);
+	kinds = schedule_usable_kinds(dispatch->schedule, model,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	return kinds;
+}
+
+size_t
+dispatch_takers(struct dispatch *dispatch, const char *model,
+    unsigned int kinds)
+{
+	size_t count;
+
+	uv_mutex_lock(&dispatch->mutex);
+	count = schedule_takers(dispatch->schedule, model, kinds);
+	uv_mutex_unlock(&dispatch->mutex);
+	return count;
+}
+
+enum ticket_state
+dispatch_ask(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	const char *caller = forward->request->exchange.caller.name;
+	enum ticket_state state;
+	int64_t now_ms;
+
+	forward->ticket->caller = name_hash(caller, strlen(caller));
+	dispatch_prepare_key(forward);
+	uv_mutex_lock(&dispatch->mutex);
+	now_ms = dispatch_now_ms();
+	state = ticket_ask(dispatch->schedule, forward->ticket, now_ms);
+	unlock_and_arm(dispatch, forward->worker, now_ms);
+	return state;
+}
+
+/*
+ * Copy the response's progress to the ticket.  This is not done for every
+ * token.
+ */
+static void
+update_ticket(struct forward *forward)
+{
+	forward->ticket->held = forward->held;
+	forward->ticket->made = forward->activity.events;
+	if (forward->streams)
+		forward->ticket->alike = forward->alike.count;
+}
+
+void
+dispatch_began(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+
+	uv_mutex_lock(&dispatch->mutex);
+	forward->ticket->made = forward->activity.events;
+	ticket_began(dispatch->schedule, forward->ticket, dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+}
+
+bool
+dispatch_is_lost(struct forward *forward, bool began,
+    enum ticket_outcome *outcome)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	int64_t now_ms = dispatch_now_ms();
+	bool lost = false;
+
+	uv_mutex_lock(&dispatch->mutex);
+	if (began) {
+		update_ticket(forward);
+		forward->held = forward->paused;
+		ticket_goes_on(dispatch->schedule, forward->ticket, now_ms);
+	} else if (ticket_is_lost(dispatch->schedule, forward->ticket,
+	    now_ms)) {
+		*outcome = TICKET_MOVED;
+		lost = true;
+	} else {
+		*outcome = TICKET_HUNG;
+		lost = ticket_hangs(dispatch->schedule, forward->ticket,
+		    now_ms);
+	}
+	uv_mutex_unlock(&dispatch->mutex);
+	return lost;
+}
+
+bool
+dispatch_is_stalled(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	bool stalled;
+
+	uv_mutex_lock(&dispatch->mutex);
+	stalled = ticket_is_stalled(dispatch->schedule, forward->ticket,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	return stalled;
+}
+
+bool
+dispatch_hangs(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	const struct ticket *ticket = forward->ticket;
+	bool hangs;
+
+	uv_mutex_lock(&dispatch->mutex);
+	hangs = schedule_hangs(dispatch->schedule, ticket->node,
+	    ticket->backend, dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	return hangs;
+}
+
+int64_t
+dispatch_progress_ms(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	int64_t progress_ms;
+
+	uv_mutex_lock(&dispatch->mutex);
+	progress_ms = ticket_progress_ms(forward->ticket);
+	uv_mutex_unlock(&dispatch->mutex);
+	return progress_ms;
+}
+
+int64_t
+dispatch_load_ms(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	int64_t load_ms;
+
+	uv_mutex_lock(&dispatch->mutex);
+	load_ms = ticket_load_ms(forward->ticket);
+	uv_mutex_unlock(&dispatch->mutex);
+	return load_ms;
+}
+
+bool
+dispatch_hedge(struct forward *first, struct forward *second)
+{
+	struct dispatch *dispatch = &first->worker->router->dispatch;
+	bool runs;
+
+	uv_mutex_lock(&dispatch->mutex);
+	runs = ticket_hedge(dispatch->schedule, first->ticket,
+	    second->ticket, dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	return runs;
+}
+
+/*
+ * Log why a backend was abandoned.  The client sees the other outcomes itself.
+ */
+static void
+log_outcome(const struct forward *forward, enum ticket_outcome outcome)
+{
+	static const char *const words[] = {
+		[TICKET_ERROR] = "returned an error",
+		[TICKET_UNABLE] = "cannot serve this request",
+		[TICKET_BUSY] = "is busy",
+		[TICKET_UNREACHED] = "is unreachable",
+		[TICKET_MOVED] = "has sent nothing yet",
+		[TICKET_HUNG] = "hangs",
+		[TICKET_FAILED] = "failed",
+	};
+	const struct ticket *ticket = forward->ticket;
+
+	if (words[outcome] != NULL)
+		log_debug("%s: %s on %s %s", forward->request->exchange.id,
+		    ticket->backend, ticket->node, words[outcome]);
+}
+
+enum ticket_state
+dispatch_end(struct forward *forward, enum ticket_outcome outcome,
+    bool again)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	unsigned int tokens = forward_made(forward);
+	struct ticket_error error;
+	enum ticket_state state;
+	int64_t now_ms;
+
+	log_outcome(forward, outcome);
+	outcome = dispatch_attach_error(forward, outcome, &error);
+	uv_mutex_lock(&dispatch->mutex);
+	now_ms = dispatch_now_ms();
+	update_ticket(forward);
+	forward->held = false;
+	cancel_wakeup(forward);
+	state = ticket_end(dispatch->schedule, forward->ticket, outcome,
+	    again, tokens, now_ms);
+	forward->ticket->error = NULL;
+	wake_waiters(dispatch, now_ms);
+	unlock_and_arm(dispatch, forward->worker, now_ms);
+	forward->over = !again;
+	return state;
+}
+
+struct forward *
+dispatch_woken(struct worker *worker)
+{
+	struct dispatch *dispatch = &worker->router->dispatch;
+	struct forward *forward;
+
+	uv_mutex_lock(&dispatch->mutex);
+	forward = worker->woken;
+	if (forward != NULL) {
+		worker->woken = forward->woken_next;
+		forward->woken = false;
+	}
+	uv_mutex_unlock(&dispatch->mutex);
+	return forward;
+}

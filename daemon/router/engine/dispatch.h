@@ -1,0 +1,190 @@
+/*
+ * Shares the scheduler and the backend addresses between workers, under one
+ * briefly held mutex.  When a queued request can proceed, it is handed to its
+ * worker, which is woken up.
+ */
+#ifndef DROVER_ROUTER_ENGINE_DISPATCH_H
+#define DROVER_ROUTER_ENGINE_DISPATCH_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/socket.h>
+
+#include <uv.h>
+
+#include <drover/enums.h>
+
+#include "schedule/schedule.h"
+#include "tls/identity.h"
+
+#define HOP_ADDRESSES_MAX	2
+#define HOP_AUTHORITY_BYTES	144
+
+struct config;
+struct forward;
+struct worker;
+
+/* The next hop for a backend: the backend itself, or the router on its node. */
+struct upstream {
+	char			node[SCHEDULE_NAME_BYTES];
+	char			backend[SCHEDULE_NAME_BYTES];
+	char			authority[HOP_AUTHORITY_BYTES];
+	struct sockaddr_storage	addresses[HOP_ADDRESSES_MAX];
+	unsigned int		address_count;
+	int64_t			resolved_ms;	/* when the name was resolved */
+	bool			here;
+	bool			abroad;		/* in a remote cluster */
+	bool			secure;		/* remote cluster uses TLS */
+	unsigned int		kind;		/* SCHEDULE_OLLAMA ... */
+	enum drover_backend_kind server;	/* the exact kind */
+	int64_t			moved_ms; /* when it last produced tokens */
+};
+
+/*
+ * A cluster node and the identity in its certificate.  0 and "" mean unknown.
+ */
+struct router_node {
+	char	name[SCHEDULE_NAME_BYTES];
+	int64_t	number;
+	char	key[IDENTITY_FINGERPRINT_BYTES];
+	char	router[HOP_AUTHORITY_BYTES];	/* address for peers */
+	bool	up;
+	bool	plain;		/* not a Raft member */
+	bool	down;		/* a suspect node is neither up nor down */
+};
+
+struct dispatch {
+	uv_mutex_t	 mutex;
+	struct schedule	*schedule;
+	struct upstream	*upstreams;
+	size_t		 upstream_count;
+	struct router_node *nodes;
+	size_t		 node_count;
+	_Atomic int64_t	 load_error_ms;	/* of the latest load error; 0 */
+};
+
+/*
+ * The input for schedule_table().  dispatch_table() takes ownership of
+ * upstreams and nodes.
+ */
+struct dispatch_table {
+	struct upstream			*upstreams;
+	size_t				 upstream_count;
+	struct router_node		*nodes;
+	size_t				 node_count;
+	const struct schedule_backend	*backends;
+	size_t				 backend_count;
+	const struct schedule_model	*models;
+	size_t				 model_count;
+};
+
+/* node is the local node's name.  Returns 0 or -ENOMEM. */
+int	dispatch_make(struct dispatch *dispatch, const char *node,
+	    const struct config *config);
+/*
+ * Apply new options without affecting current requests.  On -ENOMEM the old
+ * options remain.
+ */
+int	dispatch_configure(struct dispatch *dispatch, const char *node,
+	    const struct config *config);
+/* Install a new table.  On -ENOMEM the old table remains. */
+int	dispatch_table(struct dispatch *dispatch,
+	    const struct dispatch_table *table);
+
+/* Look up the next hop for a backend.  Returns false if it is unknown. */
+bool	dispatch_upstream(struct dispatch *dispatch, const char *node,
+	    const char *backend, struct upstream *upstream);
+
+/*
+ * Check that an identity belongs to a current node, and that its key matches
+ * if one is known.
+ */
+bool	dispatch_knows(struct dispatch *dispatch,
+	    const struct identity *identity);
+/*
+ * Like dispatch_knows(), but the key must be known.  A callback for struct
+ * tls_known.
+ */
+bool	dispatch_is_known(void *dispatch, const struct identity *identity);
+/*
+ * Check whether a node is not a Raft member, in which case its claims about
+ * callers are not trusted; see drover-keys(7).  Also returns false while node
+ * keys are unknown, as is the case until all nodes have been upgraded.
+ */
+bool	dispatch_is_plain(struct dispatch *dispatch, const char *node);
+/* Check whether the cluster has marked a node down. */
+bool	dispatch_is_down(struct dispatch *dispatch, const char *node);
+/*
+ * Point upstream at the router of a Raft member.  Returns false, leaving
+ * upstream unchanged, if none is known.
+ */
+bool	dispatch_member(struct dispatch *dispatch, struct upstream *upstream);
+/*
+ * Expire queued requests even when there is no traffic, and update their queue
+ * positions.
+ */
+void	dispatch_tick(struct dispatch *dispatch);
+
+/*
+ * Return the number of requests ahead in the queue, or -1 if unknown or not
+ * queued.
+ */
+int64_t	dispatch_ahead(struct forward *forward);
+
+/* As schedule_admit(). */
+int	dispatch_admit(struct dispatch *dispatch, const char *node,
+	    const char *backend, const char *model);
+/* As schedule_kinds(). */
+unsigned int dispatch_kinds(struct dispatch *dispatch, const char *model);
+/* As schedule_usable_kinds(). */
+unsigned int dispatch_usable_kinds(struct dispatch *dispatch,
+	    const char *model);
+/* As schedule_takers(). */
+size_t	dispatch_takers(struct dispatch *dispatch, const char *model,
+	    unsigned int kinds);
+
+/*
+ * Locked wrappers for the functions of schedule.h that act on a forward's
+ * ticket.
+ */
+enum ticket_state dispatch_ask(struct forward *forward);
+void	dispatch_began(struct forward *forward);
+/*
+ * Apply ticket_is_lost() and ticket_hangs(), and store the outcome to report.
+ * If began is set, call ticket_goes_on() instead and return false.
+ */
+bool	dispatch_is_lost(struct forward *forward, bool began,
+	    enum ticket_outcome *outcome);
+/* As ticket_is_stalled(). */
+bool	dispatch_is_stalled(struct forward *forward);
+/* As schedule_hangs(), for the backend that the request was sent to. */
+bool	dispatch_hangs(struct forward *forward);
+/* As ticket_progress_ms(). */
+int64_t	dispatch_progress_ms(struct forward *forward);
+/* As ticket_load_ms(). */
+int64_t	dispatch_load_ms(struct forward *forward);
+/* As ticket_hedge(). */
+bool	dispatch_hedge(struct forward *first, struct forward *second);
+enum ticket_state dispatch_end(struct forward *forward,
+	    enum ticket_outcome outcome, bool again);
+/* Return the worker's next request that has left the queue, or NULL. */
+struct forward *dispatch_woken(struct worker *worker);
+/* Handle the expiry of the worker's scheduler timer. */
+void	dispatch_due(struct worker *worker);
+/* Return the time on the scheduler's clock, in ms. */
+int64_t	dispatch_now_ms(void);
+
+/* Answer a request that was refused as TICKET_FAILING with the server's own
+   error.  Defined in proxy/forward_error.c, like the next two. */
+void	dispatch_repeat_error(struct forward *forward);
+/* Set the ticket's load key, if any route may be backing off. */
+void	dispatch_prepare_key(struct forward *forward);
+/*
+ * Attach the backend's error, if any, to the ticket, using the given storage.
+ * Returns the outcome to report to the scheduler.
+ */
+enum ticket_outcome dispatch_attach_error(struct forward *forward,
+	    enum ticket_outcome outcome, struct ticket_error *error);
+
+#endif

@@ -1,0 +1,107 @@
+#include "router/engine/endpoint.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const struct endpoint endpoints[] = {
+#define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
+	{ #METHOD, path, DIALECT_##DIALECT, ACCESS_##access, handler, help },
+#include "router/engine/endpoints.def"
+#undef ENDPOINT
+};
+
+static bool
+path_matches(const char *pattern, const char *path)
+{
+	while (*pattern != '\0') {
+		if (*pattern == '*')
+			return true;
+		if (*pattern == ':') {
+			if (*path == '/' || *path == '\0')
+				return false;
+			pattern = strchrnul(pattern, '/');
+			path = strchrnul(path, '/');
+			continue;
+		}
+		if (*pattern++ != *path++)
+			return false;
+	}
+	return *path == '\0';
+}
+
+static const struct endpoint *
+search_table(const char *method, const char *path,
+    char others[ENDPOINT_METHODS_BYTES])
+{
+	size_t i, length = 0;
+	bool is_file;
+
+	for (i = 0; i < sizeof(endpoints) / sizeof(endpoints[0]); i++) {
+		if (!path_matches(endpoints[i].path, path))
+			continue;
+		/*
+		 * The static file pattern matches everything, but must not hide
+		 * an API path.
+		 */
+		is_file = strcmp(endpoints[i].path, "/*") == 0;
+		if (strcmp(endpoints[i].method, method) == 0)
+			return is_file && length > 0 ? NULL : &endpoints[i];
+		if (!is_file && strstr(others, endpoints[i].method) == NULL)
+			length += (size_t)snprintf(others + length,
+			    ENDPOINT_METHODS_BYTES - length, "%s%s",
+			    length == 0 ? "" : ", ", endpoints[i].method);
+	}
+	return NULL;
+}
+
+/* Most requests are for the same endpoint as the previous one. */
+const struct endpoint *
+endpoint_find(const char *method, const char *path,
+    char others[ENDPOINT_METHODS_BYTES])
+{
+	static _Thread_local const struct endpoint *last;
+	const struct endpoint *found = last;
+
+	others[0] = '\0';
+	if (found != NULL && strcmp(found->path, path) == 0 &&
+	    strcmp(found->method, method) == 0)
+		return found;
+	found = search_table(method, path, others);
+	if (found != NULL)
+		last = found;
+	return found;
+}
+
+enum dialect
+endpoint_dialect(const char *path)
+{
+	if (strncmp(path, "/v1/messages", 12) == 0)
+		return DIALECT_ANTHROPIC;
+	if (strncmp(path, "/v1/", 4) == 0)
+		return DIALECT_OPENAI;
+	return strncmp(path, "/api/v1/", 8) == 0 ? DIALECT_DROVER :
+	    DIALECT_OLLAMA;
+}
+
+const char *
+endpoint_part(const struct exchange *exchange, unsigned int i,
+    size_t *length)
+{
+	const char *pattern = exchange->endpoint->path;
+	const char *path = exchange->path;
+
+	for (; *pattern != '\0' && *path != '\0'; pattern++, path++) {
+		if (*pattern != ':' && *pattern != '*')
+			continue;
+		*length = *pattern == '*' ? strlen(path) :
+		    strcspn(path, "/");
+		if (i-- == 0)
+			return path;
+		pattern = strchrnul(pattern, '/');
+		path += *length;
+		if (*pattern == '\0' || *path == '\0')
+			break;
+	}
+	*length = 0;
+	return "";
+}

@@ -1,0 +1,207 @@
+/* The functions of exchange.h that send responses. */
+#include "router/engine/exchange.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "api/text.h"
+#include "http/lines.h"
+#include "router/batch/batch.h"
+#include "router/cache/filter.h"
+#include "router/engine/client.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/protocol/api_error.h"
+#include "router/proxy/forward.h"
+#include "rules/reply.h"
+
+const char *
+exchange_header(const struct exchange *exchange, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < exchange->header_count; i++)
+		if (exchange->headers[i].name[0] == name[0] &&
+		    strcmp(exchange->headers[i].name, name) == 0)
+			return exchange->headers[i].value;
+	return "";
+}
+
+void
+exchange_add(struct exchange *exchange, const char *name, const char *value)
+{
+	struct request *request = request_of(exchange);
+	size_t length = strlen(name) + strlen(value) + 4;
+	struct lines lines = { .length = request->added_bytes };
+
+	assert(!request->begun && strpbrk(value, "\r\n") == NULL);
+	if (request->added_bytes + length > REQUEST_ADDED_BYTES_MAX)
+		return;
+	lines.room = request->added_bytes + length;
+	lines.text = realloc(request->added, lines.room);
+	if (lines.text == NULL)
+		return;
+	request->added = lines.text;
+	lines_header(&lines, name, value);
+	request->added_bytes = lines.length;
+}
+
+void
+exchange_answer(struct exchange *exchange, int status, const char *type,
+    char *body, size_t length)
+{
+	struct request *request = request_of(exchange);
+	const struct httpd_answer answer = {
+		.status = status,
+		.type = type,
+		.length = (int64_t)length,
+		.part = body,
+		.part_bytes = length,
+		.taken = true,
+	};
+
+	(void)request_answer(request, &answer);
+	request_end(request);
+}
+
+/* An unsupported OpenAI path must not be reported as a missing model. */
+static json_t *
+refusal_of_openai(const struct exchange *exchange, int status, const char *why)
+{
+	json_t *error = openai_error(status, why);
+
+	if (status == 404 && (exchange->endpoint == NULL ||
+	    exchange->endpoint->dialect != DIALECT_OPENAI))
+		json_object_set_new(json_object_get(error, "error"), "code",
+		    json_string("unknown_url"));
+	return error;
+}
+
+/* Use the numbered reply that best matches the HTTP status. */
+static json_t *
+drover_error(int status, const char *why)
+{
+	const struct reply_row *row = reply_find(REPLY_BUSY), *other;
+	size_t i;
+
+	for (i = 0; status != 503 && (other = reply_at(i)) != NULL; i++)
+		if (other->http == status) {
+			row = other;
+			break;
+		}
+	return json_pack("{s:{s:i, s:s, s:s, s:o}}", "reply", "number",
+	    row->number, "name", row->name, "text", row->text, "detail",
+	    text_json(why));
+}
+
+void
+exchange_refuse(struct exchange *exchange, int status, const char *why)
+{
+	json_t *error;
+	char *body;
+
+	snprintf(exchange->ticket.why, sizeof(exchange->ticket.why), "%s",
+	    why);
+	if (exchange->dialect == DIALECT_OPENAI)
+		error = refusal_of_openai(exchange, status, why);
+	else if (exchange->dialect == DIALECT_ANTHROPIC)
+		error = anthropic_error(status, why);
+	else if (exchange->dialect == DIALECT_SERVER)
+		error = server_error(status, why);
+	else if (exchange->dialect == DIALECT_DROVER)
+		error = drover_error(status, why);
+	else
+		error = json_pack("{s:o}", "error", text_json(why));
+	body = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
+	json_decref(error);
+	/*
+	 * The OpenAI and Anthropic SDKs retry any 5xx status, but a 501 would
+	 * fail again.
+	 */
+	if (status == 501)
+		exchange_add(exchange, "X-Should-Retry", "false");
+	exchange_answer(exchange, status, exchange->dialect ==
+	    DIALECT_DROVER ? "application/json" : EXCHANGE_JSON, body,
+	    body == NULL ? 0 : strlen(body));
+}
+
+/* Ollama sends these errors as plain text. */
+void
+exchange_refuse_path(struct exchange *exchange, const char *methods)
+{
+	const bool known = methods[0] != '\0';
+	const int status = known ? 405 : 404;
+	const char *text = known ? "405 method not allowed" :
+	    "404 page not found";
+
+	if (known)
+		exchange_add(exchange, "Allow", methods);
+	if (exchange->dialect != DIALECT_OLLAMA) {
+		exchange_refuse(exchange, status, text + 4);
+		return;
+	}
+	snprintf(exchange->ticket.why, sizeof(exchange->ticket.why), "%s",
+	    text + 4);
+	exchange_answer(exchange, status, "text/plain", strdup(text),
+	    strlen(text));
+}
+
+int
+exchange_begin(struct exchange *exchange, int status, const char *type,
+    void (*drained)(struct exchange *exchange))
+{
+	const struct httpd_answer answer = {
+		.status = status,
+		.type = type,
+		.length = -1,
+	};
+
+	request_of(exchange)->drained = drained;
+	return request_answer(request_of(exchange), &answer);
+}
+
+int
+exchange_part(struct exchange *exchange, const char *bytes, size_t length)
+{
+	struct request *request = request_of(exchange);
+
+	assert(request->begun);
+	if (request->part != NULL)
+		return batch_part_add(request->part, bytes, length);
+	if (request->cached != NULL)
+		cached_add(request, bytes, length);
+	return httpd_part(&request->client->http, bytes, length);
+}
+
+void
+exchange_end(struct exchange *exchange)
+{
+	struct request *request = request_of(exchange);
+
+	if (request->part == NULL)
+		httpd_end(&request->client->http);
+	request_end(request);
+}
+
+int
+exchange_upgrade(struct exchange *exchange, const char *protocol,
+    void (*came)(struct exchange *exchange, const char *bytes, size_t length),
+    void (*drained)(struct exchange *exchange))
+{
+	struct request *request = request_of(exchange);
+	const struct httpd_answer answer = {
+		.status = 101,
+	};
+
+	exchange_add(exchange, "Upgrade", protocol);
+	request->client->http.raw = true;
+	request->came = came;
+	request->drained = drained;
+	return request_answer(request, &answer);
+}

@@ -1,0 +1,433 @@
+#include "router/engine/request.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "router/auth/origin.h"
+#include "router/batch/batch.h"
+#include "router/cache/filter.h"
+#include "router/engine/client.h"
+#include "router/engine/worker.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/load_keeper.h"
+#include "router/translate/translator.h"
+#include "schedule/name.h"
+#include "shm/clock.h"
+
+#define MILLISECOND_NS	INT64_C(1000000)
+
+/*
+ * Generate an ID from the node name, the worker number and a time-based
+ * counter.
+ */
+static void
+make_id(struct request *request)
+{
+	struct worker *worker = request->client->worker;
+	struct lines lines = { .text = request->exchange.id,
+		.room = EXCHANGE_ID_BYTES - 1 };
+
+	lines_add(&lines, worker->router->node,
+	    strnlen(worker->router->node, 40));
+	lines_add(&lines, "-", 1);
+	lines_hexadecimal(&lines, worker->number, 2);
+	lines_hexadecimal(&lines, worker->ids++, 13);
+	lines.text[lines.length] = '\0';
+}
+
+/* Keep the client's ID if it contains only safe characters. */
+static void
+adopt_client_id(struct request *request)
+{
+	static const bool allowed[256] = {
+		['A' ... 'Z'] = true, ['a' ... 'z'] = true,
+		['0' ... '9'] = true, ['.'] = true, ['_'] = true,
+		[':'] = true, ['/'] = true, ['+'] = true, ['='] = true,
+		['-'] = true
+	};
+	const char *id = exchange_header(&request->exchange, "x-request-id");
+	size_t length = 0;
+
+	while (allowed[(unsigned char)id[length]])
+		length++;
+	if (length > 0 && id[length] == '\0' && length < EXCHANGE_ID_BYTES)
+		memcpy(request->exchange.id, id, length + 1);
+}
+
+/*
+ * If spans are exported, insert the router's span between the client's and the
+ * backend's.  Otherwise pass the trace context through unchanged.
+ */
+static void
+set_trace(struct request *request)
+{
+	const char *trace = exchange_header(&request->exchange, "traceparent");
+	struct worker *worker = request->client->worker;
+	const struct config *config = worker->config;
+	struct lines lines = { .text = request->trace,
+		.room = sizeof(request->trace) - 1 };
+
+	if (traceparent_take(trace, request->trace)) {
+		if (config->telemetry.endpoint[0] != '\0' &&
+		    config->telemetry.traces)
+			traceparent_enter(request->trace, worker_random(worker),
+			    request->parent);
+		return;
+	}
+	lines_text(&lines, "00-");
+	lines_hexadecimal(&lines, worker_random(worker), 16);
+	lines_hexadecimal(&lines, worker_random(worker), 16);
+	lines_add(&lines, "-", 1);
+	lines_hexadecimal(&lines, worker_random(worker), 16);
+	lines_text(&lines, "-01");
+	lines.text[lines.length] = '\0';
+}
+
+/*
+ * Reuse requests, because malloc() consolidates its free lists for any size
+ * above 1 KiB.  The next request usually needs the same size.
+ */
+static struct request *
+allocate_request(struct worker *worker, size_t needed)
+{
+	size_t room = (needed / REQUEST_ROOM_STEP + 1) * REQUEST_ROOM_STEP;
+	struct request *request = worker->spare_requests;
+
+	if (request != NULL) {
+		worker->spare_requests = request->next_spare;
+		worker->spare_request_count--;
+		if (request->room < needed ||
+		    request->room > room + REQUEST_ROOM_STEP) {
+			free(request);
+			request = NULL;
+		} else
+			room = request->room;
+	}
+	if (request == NULL)
+		request = malloc(sizeof(*request) + room);
+	if (request == NULL)
+		return NULL;
+	memset(request, 0, sizeof(*request));
+	request->room = room;
+	return request;
+}
+
+static void
+recycle_request(struct worker *worker, struct request *request)
+{
+	if (worker->spare_request_count >= REQUEST_SPARES_MAX) {
+		free(request);
+		return;
+	}
+	request->next_spare = worker->spare_requests;
+	worker->spare_requests = request;
+	worker->spare_request_count++;
+}
+
+struct request *
+request_new(struct client *client, const char *head, size_t length,
+    size_t headers)
+{
+	/* The decoded path is stored after the head. */
+	struct request *request = allocate_request(client->worker, headers *
+	    sizeof(request->headers[0]) + 2 * length + 1);
+
+	if (request == NULL)
+		return NULL;
+	request->exchange.headers = request->headers;
+	request->text = (char *)(request->headers + headers);
+	memcpy(request->text, head, length);
+	request->client = client;
+	request->state = DROVER_REQUEST_STATE_WAITING;
+	request->exchange.worker = client->worker;
+	request->exchange.came_ns = clock_ns(CLOCK_REALTIME);
+	request->exchange.came_ms = (int64_t)uv_now(&client->worker->loop);
+	request->exchange.caller.address = &client->address.any;
+	request->exchange.caller.peer = client->peer;
+	request->exchange.method = "";
+	request->exchange.path = request->exchange.query = "";
+	request->exchange.body = "";
+	make_id(request);
+	atomic_fetch_add_explicit(&client->worker->counters.in_flight, 1,
+	    memory_order_relaxed);
+	return request;
+}
+
+int
+request_take(struct request *request, const struct http_request *head,
+    size_t length)
+{
+	struct exchange *exchange = &request->exchange;
+	char *path = request->text + length;
+	int error;
+
+	exchange->method = head->method;
+	exchange->header_count = head->header_count;
+	memcpy(request->headers, head->headers, head->header_count *
+	    sizeof(head->headers[0]));
+	request->target = head->target;
+	request->names = head->names;
+	adopt_client_id(request);
+	set_trace(request);
+	exchange->path = path;
+	error = http_request_path(head->target, path, &exchange->query);
+	request->embeds = error == 0 && strstr(path, "/embed") != NULL;
+	return error;
+}
+
+const struct config_route_entry *
+request_route(const struct request *request)
+{
+	const struct exchange *exchange = &request->exchange;
+	const struct config *config = exchange->worker->config;
+	size_t i;
+
+	for (i = 0; i < config->route_count; i++)
+		if (name_matches(config->routes[i].model, exchange->model))
+			return &config->routes[i];
+	return NULL;
+}
+
+static void
+add_head(struct request *request, struct lines *lines,
+    const struct httpd_answer *answer)
+{
+	struct worker *worker = request->client->worker;
+	const struct ticket *ticket = &request->exchange.ticket;
+
+	httpd_begin_head(lines, answer);
+	if (answer->lines == NULL)
+		lines_header(lines, "Date", worker_date(worker));
+	else {
+		lines_text(lines, "Drover-Backend: ");
+		lines_text(lines, ticket->node);
+		lines_add(lines, "/", 1);
+		lines_text(lines, ticket->backend);
+		lines_add(lines, "\r\n", 2);
+	}
+	lines_header(lines, "X-Request-Id", request->exchange.id);
+	/* The Anthropic SDK reads this header. */
+	if (request->exchange.dialect == DIALECT_ANTHROPIC)
+		lines_header(lines, "Request-Id", request->exchange.id);
+	lines_add(lines, request->added, request->added_bytes);
+	/* Otherwise nginx would buffer several KiB of a stream. */
+	if (answer->length < 0)
+		lines_header(lines, "X-Accel-Buffering", "no");
+}
+
+int
+request_answer(struct request *request, const struct httpd_answer *answer)
+{
+	struct worker *worker = request->client->worker;
+	struct lines lines = { .text = worker->head,
+		.room = sizeof(worker->head) };
+
+	request->begun = true;
+	request->exchange.status = answer->status;
+	request->first_ms = uv_now(&worker->loop);
+	if (request->part != NULL)
+		return batch_part_begin(request->part, answer);
+	if (atomic_load(&worker->router->leaving))
+		request->client->http.framing.keep = false;
+	add_head(request, &lines, answer);
+	if (request->cached != NULL)
+		cached_begin(request, answer);
+	return httpd_answer(&request->client->http, &lines, answer);
+}
+
+void
+request_answer_type(const struct httpd_answer *answer, char *type, size_t size)
+{
+	static const char name[] = "content-type: ";
+	const size_t skipped = sizeof(name) - 1;
+	const char *line, *end;
+	size_t at, length;
+
+	snprintf(type, size, "%s", answer->type != NULL ? answer->type : "");
+	for (at = 0; at < answer->lines_bytes; at += length + 2) {
+		line = answer->lines + at;
+		end = memchr(line, '\r', answer->lines_bytes - at);
+		if (end == NULL)
+			return;
+		length = (size_t)(end - line);
+		if (length > skipped && strncasecmp(line, name, skipped) == 0)
+			snprintf(type, size, "%.*s", (int)(length - skipped),
+			    line + skipped);
+	}
+}
+
+static void
+log_request(const struct request *request)
+{
+	struct worker *worker = request->client->worker;
+	struct journal_entry *entry = journal_begin(&worker->journal);
+
+	if (entry != NULL) {
+		request_row(request, &entry->row);
+		lines_copy(entry->method, sizeof(entry->method),
+		    request->exchange.method);
+		lines_copy(entry->trace, sizeof(entry->trace),
+		    request->trace);
+		lines_copy(entry->parent, sizeof(entry->parent),
+		    request->parent);
+		entry->server = request->server;
+		entry->resumed = request->exchange.ticket.resumed;
+		entry->streams = request->exchange.ticket.streams &&
+		    !request->embeds;
+		entry->cache = request->cache;
+		entry->http2 = request->client->http2;
+		origin_text(&request->client->address.any, entry->address,
+		    sizeof(entry->address));
+		entry->received = request->client->http.received;
+		entry->sent = request->client->http.sent;
+	}
+	if (journal_end(&worker->journal))
+		(void)uv_async_send(&worker->router->many_ended);
+}
+
+/* Derive the final state, unless it was set explicitly. */
+static int
+end_state(const struct request *request)
+{
+	if (request->left)
+		return DROVER_REQUEST_STATE_CANCELLED;
+	if (request->exchange.status >= 500 &&
+	    request->exchange.ticket.attempts > 0)
+		return DROVER_REQUEST_STATE_FAILED;
+	return request->exchange.status >= 400 ? DROVER_REQUEST_STATE_REFUSED :
+	    DROVER_REQUEST_STATE_DONE;
+}
+
+void
+request_free_body(struct request *request)
+{
+	struct router *router = request->client->worker->router;
+
+	if (request->body_room == 0)
+		return;
+	atomic_fetch_sub(&router->held_bytes, request->body_room);
+	free((char *)request->exchange.body);
+	request->exchange.body = "";
+	request->exchange.body_bytes = request->body_room = 0;
+}
+
+static void
+free_request(struct request *request)
+{
+	struct worker *worker = request->client->worker;
+
+	atomic_fetch_sub_explicit(&worker->counters.in_flight, 1,
+	    memory_order_relaxed);
+	request_free_body(request);
+	translator_free(request->translation);
+	free(request->added);
+	recycle_request(worker, request);
+}
+
+void
+request_end(struct request *request)
+{
+	struct exchange *exchange = &request->exchange;
+	struct client *client = request->client;
+	struct worker *worker = client->worker;
+
+	if (request->left)
+		load_take_over(request->forward);
+	/* Do this first, because a queued ticket belongs to the scheduler. */
+	forward_free(request->forward);
+	request->forward = NULL;
+	if (request->state != DROVER_REQUEST_STATE_FAILED)
+		request->state = end_state(request);
+	if (request->part != NULL) {
+		batch_part_end(request->part);
+		free_request(request);
+		return;
+	}
+	if (request->batch != NULL)
+		batch_free(request->batch);
+	if (request->cached != NULL)
+		cached_end(request);
+	log_request(request);
+	if (request->admitted)
+		callers_release(worker->router->callers, &exchange->caller,
+		    exchange->prompt_tokens + exchange->tokens,
+		    dispatch_now_ms());
+	atomic_fetch_add_explicit(&worker->counters.requests, 1,
+	    memory_order_relaxed);
+	free_request(request);
+	client->request = NULL;
+	httpd_next(&client->http);
+}
+
+void
+request_leave(struct request *request)
+{
+	void (*gone)(struct exchange *exchange) = request->exchange.gone;
+
+	request->left = true;
+	request->exchange.gone = NULL;
+	if (gone != NULL)
+		gone(&request->exchange);
+	request_end(request);
+}
+
+static double
+elapsed_ms(const struct request *request, uint64_t then_ms)
+{
+	return (double)((int64_t)then_ms - request->exchange.came_ms);
+}
+
+void
+request_row(const struct request *request, struct drover_request_row *row)
+{
+	const struct exchange *exchange = &request->exchange;
+	const struct ticket *ticket = &exchange->ticket;
+	const struct worker *worker = exchange->worker;
+
+	memset(row, 0, sizeof(*row));
+	lines_copy(row->id, sizeof(row->id), exchange->id);
+	lines_copy(row->node, sizeof(row->node), worker->router->node);
+	if (request->client->node != NULL)
+		lines_copy(row->passed_by, sizeof(row->passed_by),
+		    request->client->node->node);
+	lines_copy(row->endpoint, sizeof(row->endpoint), exchange->path);
+	lines_copy(row->model, sizeof(row->model), exchange->model);
+	lines_copy(row->key, sizeof(row->key), exchange->caller.name);
+	lines_copy(row->backend, sizeof(row->backend), ticket->backend);
+	lines_copy(row->backend_node, sizeof(row->backend_node), ticket->node);
+	lines_copy(row->why, sizeof(row->why), ticket->why);
+	row->state = (uint8_t)request->state;
+	row->status = exchange->status;
+	row->started = exchange->came_ns;
+	row->attempts = ticket->attempts;
+	row->wait = (double)(ticket->waited_ms + request->search_ms);
+	row->ahead = NAN;
+	row->ttft = request->first_ms == 0 ? NAN :
+	    elapsed_ms(request, request->first_ms);
+	/* After only keep-alive comments, the prompt is still being read. */
+	if (request->forward != NULL && request->forward->streams &&
+	    request->forward->tail_bytes > 0 &&
+	    !request->forward->activity.seen)
+		row->ttft = NAN;
+	row->duration = elapsed_ms(request,
+	    uv_now(&((struct worker *)worker)->loop));
+	/* An embedding is ready as soon as its input has been evaluated. */
+	row->early = !ticket->whole || request->embeds;
+	row->prompt_tokens = exchange->prompt_tokens > 0 ?
+	    exchange->prompt_tokens : ticket->prompt_tokens;
+	row->tokens = exchange->tokens;
+	if (request->state == DROVER_REQUEST_STATE_WAITING &&
+	    ticket->state == TICKET_WAITS) {
+		row->wait += (double)(dispatch_now_ms() - ticket->queued_ms);
+		if (ticket->ahead >= 0)
+			row->ahead = (double)ticket->ahead;
+	}
+	if (request->forward != NULL && request->state ==
+	    DROVER_REQUEST_STATE_RUNNING && !request->forward->direct)
+		row->given = exchange->came_ns + (ticket->given_ms -
+		    exchange->came_ms) * MILLISECOND_NS;
+}

@@ -1,0 +1,137 @@
+/*
+ * The engine's state for a request and its response.  Handlers see only the
+ * exchange.  A request belongs to its client and is freed by request_end().
+ */
+#ifndef DROVER_ROUTER_ENGINE_REQUEST_H
+#define DROVER_ROUTER_ENGINE_REQUEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <drover/enums.h>
+
+#include "http/request.h"
+#include "router/cache/store.h"
+#include "router/engine/exchange.h"
+#include "router/protocol/traceparent.h"
+
+/* The limit for headers from exchange_add(). */
+#define REQUEST_ADDED_BYTES_MAX	8192
+/*
+ * The number of requests that a worker keeps for reuse, and the granularity of
+ * their sizes.
+ */
+#define REQUEST_SPARES_MAX		64
+#define REQUEST_ROOM_STEP		((size_t)256)
+
+struct batch;
+struct batch_part;
+struct client;
+struct config_route_entry;
+struct forward;
+struct upstream_options;
+
+struct request {
+	struct exchange	 exchange;	/* must be first */
+	/*
+	 * The fields used for every token and sweep are kept together, because
+	 * with thousands of streams they leave the CPU cache between uses.
+	 */
+	struct client	*client;
+	struct translator *translation; /* NULL if not translated */
+	struct cache_entry *cached;	/* being read or written, or NULL */
+	struct batch_part *part;	/* receives the response, or NULL */
+	bool		 begun;		/* the response has started */
+	bool		 hedges;	/* may be hedged */
+	struct forward	*forward;	/* NULL if not forwarded */
+	/* A handler to call again at the next sweep, or NULL. */
+	void		(*later)(struct exchange *exchange);
+	struct batch	*batch;		/* NULL unless split */
+	const char	*target;	/* raw request target */
+	size_t		 body_room;
+	bool		 names;		/* Connection lists headers */
+	bool		 admitted;	/* counted by callers_admit() */
+	bool		 uploads;	/* see proxy/upload.h */
+	bool		 embeds;	/* an embedding request */
+	bool		 left;		/* the client disconnected */
+	bool		 early;		/* the router knows no models yet */
+	bool		 searched;	/* see proxy/model_lookup.h */
+	bool		 agent;		/* see answer_agent() */
+	/* No server with the model supports the API. */
+	bool		 translates;
+	/*
+	 * One backend in this cluster gave a complete response without error.
+	 */
+	bool		 sound;
+	enum cache_result cache;
+	size_t		 cached_sent;	/* bytes of a hit sent so far */
+	int64_t		 search_ms;	/* time spent locating the model */
+	bool		 ranked;	/* the queue position was sent */
+	struct request	*next_spare;
+	char		*added;		/* headers from exchange_add() */
+	size_t		 added_bytes;
+	uint64_t	 first_ms;	/* start of the response, or 0 */
+	int		 state;		/* DROVER_REQUEST_STATE_* */
+	int64_t		 ahead;		/* last queue position sent */
+	void		(*drained)(struct exchange *exchange);
+	void		(*came)(struct exchange *exchange, const char *bytes,
+			    size_t length);
+	char		 trace[64];	/* outgoing traceparent */
+	/* The client's span, if replaced. */
+	char		 parent[TRACEPARENT_SPAN_BYTES];
+	enum drover_backend_kind server; /* kind of the backend */
+	char		*text;		/* the head, split into strings */
+	size_t		 room;		/* size of headers plus text */
+	struct header	 headers[];
+};
+
+static inline struct request *
+request_of(struct exchange *exchange)
+{
+	return (struct request *)exchange;
+}
+
+/*
+ * Create a request, copying head to request->text for http_request_read().
+ * headers is an upper bound on the number of headers.  Returns NULL if out of
+ * memory.
+ */
+struct request *request_new(struct client *client, const char *head,
+	    size_t length, size_t headers);
+/*
+ * Fill in a request from its parsed head of the given length.  Returns -EINVAL
+ * for an invalid path.
+ */
+int	request_take(struct request *request, const struct http_request *head,
+	    size_t length);
+/* Return the first entry in "routes" that matches the model, or NULL. */
+const struct config_route_entry *request_route(const struct request *request);
+/* Free the request body once it is no longer needed. */
+void	request_free_body(struct request *request);
+/*
+ * Finish a request whose response has been sent or never will be: release the
+ * caller, log the request and free it.
+ */
+void	request_end(struct request *request);
+/* Like request_end(), for a request whose client has left. */
+void	request_leave(struct request *request);
+
+/* Like httpd_answer().  answer->lines holds a backend's headers, or is NULL. */
+struct httpd_answer;
+int	request_answer(struct request *request,
+	    const struct httpd_answer *answer);
+
+/*
+ * Copy a response's content type, which may be in its header lines, or "" if
+ * it has none.
+ */
+void	request_answer_type(const struct httpd_answer *answer, char *type,
+	    size_t size);
+
+/* Fill in a row of the request table, for a running or finished request. */
+struct drover_request_row;
+void	request_row(const struct request *request,
+	    struct drover_request_row *row);
+
+#endif

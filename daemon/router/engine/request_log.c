@@ -1,0 +1,68 @@
+#include "router/engine/request_log.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ENTRIES_FIRST	64
+
+void
+journal_init(struct access_journal *journal)
+{
+	memset(journal, 0, sizeof(*journal));
+	uv_mutex_init(&journal->mutex);
+}
+
+static bool
+has_room(struct journal_ended *ended)
+{
+	size_t room = ended->room == 0 ? ENTRIES_FIRST : 2 * ended->room;
+	struct journal_entry *grown;
+
+	if (ended->count < ended->room)
+		return true;
+	if (ended->count >= JOURNAL_ENDED_MAX)
+		return false;
+	grown = realloc(ended->entries, room * sizeof(grown[0]));
+	if (grown == NULL)
+		return false;
+	ended->entries = grown;
+	ended->room = room;
+	return true;
+}
+
+struct journal_entry *
+journal_begin(struct access_journal *journal)
+{
+	struct journal_ended *ended = &journal->ended;
+
+	uv_mutex_lock(&journal->mutex);
+	if (has_room(ended))
+		return &ended->entries[ended->count++];
+	ended->lost++;
+	return NULL;
+}
+
+bool
+journal_end(struct access_journal *journal)
+{
+	bool many = journal->ended.count == JOURNAL_ENDED_MANY;
+
+	uv_mutex_unlock(&journal->mutex);
+	return many;
+}
+
+void
+journal_take(struct access_journal *journal, struct journal_ended *ended)
+{
+	struct journal_ended next = { 0 };
+
+	if (ended->room <= 2 * JOURNAL_ENDED_MANY) {
+		next.entries = ended->entries;
+		next.room = ended->room;
+	} else
+		free(ended->entries);
+	uv_mutex_lock(&journal->mutex);
+	*ended = journal->ended;
+	journal->ended = next;
+	uv_mutex_unlock(&journal->mutex);
+}

@@ -1,0 +1,80 @@
+/*
+ * Passes request records from a worker to the main thread: finished requests
+ * as they end, and running requests on demand.  The main thread builds the
+ * access log and the request table from them, outside the request path.
+ */
+#ifndef DROVER_ROUTER_ENGINE_REQUEST_LOG_H
+#define DROVER_ROUTER_ENGINE_REQUEST_LOG_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <uv.h>
+
+#include <drover/rows.h>
+
+#include "router/cache/store.h"
+#include "router/protocol/traceparent.h"
+
+/* The limit for queued entries.  Further entries are counted and dropped. */
+#define JOURNAL_ENDED_MAX	16384
+/*
+ * Wake the main thread at this many entries of 1 KiB each, while they are
+ * still in the CPU cache.
+ */
+#define JOURNAL_ENDED_MANY	128
+/* The maximum number of running requests that are published. */
+#define JOURNAL_RUNNING_MAX	1000
+
+struct journal_entry {
+	struct drover_request_row	row;
+	char				method[16];
+	char				address[64];	/* of the client */
+	char				trace[64];	/* traceparent */
+	char				parent[TRACEPARENT_SPAN_BYTES];
+	enum drover_backend_kind	server;	/* UNKNOWN if none */
+	bool				streams; /* the response was streamed */
+	bool				http2;
+	enum cache_result		cache;
+	/* Times the response was resumed. */
+	unsigned int			resumed;
+	uint64_t			received, sent;	/* bytes */
+};
+
+struct journal_ended {
+	struct journal_entry	*entries;
+	size_t			 count, room;
+	uint64_t		 lost;
+};
+
+struct journal_running {
+	struct drover_request_row	*rows;
+	size_t				 count, room;
+};
+
+struct access_journal {
+	uv_mutex_t		 mutex;
+	struct journal_ended	 ended;
+	struct journal_running	 running;
+};
+
+void	journal_init(struct access_journal *journal);
+/*
+ * Lock the journal and return a new entry, or NULL if it is dropped.  Always
+ * call journal_end().
+ */
+struct journal_entry *journal_begin(struct access_journal *journal);
+/*
+ * Unlock the journal.  Returns true if it has just reached JOURNAL_ENDED_MANY
+ * entries.
+ */
+bool	journal_end(struct access_journal *journal);
+/*
+ * Move the queued entries into ended.  Its previous buffer is reused for new
+ * entries, unless it is oversized.
+ */
+void	journal_take(struct access_journal *journal,
+	    struct journal_ended *ended);
+
+#endif

@@ -1,0 +1,64 @@
+/*
+ * State shared by the router's threads.  The main thread reads core.seg,
+ * writes router.seg and the access log, and handles signals from the parent.
+ * Each worker is an event loop that accepts, serves and forwards requests
+ * independently.  The threads communicate through dispatch.h and the atomic
+ * fields here.
+ *
+ * docs/architecture.md describes the path of a request.
+ */
+#ifndef DROVER_ROUTER_ENGINE_ROUTER_H
+#define DROVER_ROUTER_ENGINE_ROUTER_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "config/config.h"
+#include "process/child.h"
+#include "router/auth/backend_keys.h"
+#include "router/auth/caller.h"
+#include "router/auth/tls_contexts.h"
+#include "router/cache/model_generation.h"
+#include "router/engine/dispatch.h"
+#include "router/engine/idle.h"
+#include "router/handlers/websocket_feed.h"
+#include "router/transfer/spool.h"
+
+#define ROUTER_NODE_BYTES	SCHEDULE_NAME_BYTES
+/* The limit for all buffered request bodies together. */
+#define ROUTER_HELD_BYTES	((size_t)1 << 30)
+
+struct cache;
+struct clusters;
+struct handlers;
+struct worker;
+
+struct router {
+	struct child_options	 options;
+	char			 node[ROUTER_NODE_BYTES];
+	/* Each worker switches to it by itself; see worker.h. */
+	_Atomic(const struct config *) config;
+	struct config		*former;	/* the previous one */
+	struct dispatch		 dispatch;
+	struct router_contexts	 contexts;
+	struct backend_keys	 backend_keys;
+	struct clusters		*clusters;	/* remote clusters */
+	struct callers		*callers;
+	struct router_feed		 feed;
+	struct handlers		*handlers;
+	struct cache		*cache;
+	struct editions		 editions; /* model generations for the cache */
+	struct spools		 spools;
+	uv_async_t		 many_ended;	/* wakes the main thread */
+	struct router_rest	 rest;
+	struct worker		*workers;
+	size_t			 worker_count;
+	size_t			 clients_max;	/* per worker */
+	atomic_size_t		 held_bytes;	/* up to ROUTER_HELD_BYTES */
+	atomic_bool		 leaving;	/* replaced or stopping */
+	atomic_bool		 informed;	/* the models are known */
+};
+
+#endif

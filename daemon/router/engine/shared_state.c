@@ -1,0 +1,342 @@
+#include "router/engine/shared_state.h"
+
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+#include <uv.h>
+
+#include "router/catalog/catalog.h"
+#include "router/transfer/bandwidth.h"
+#include "router/transfer/digests.h"
+#include "router/transfer/transfers.h"
+#include "router/transfer/upload_slots.h"
+#include "schedule/model_name.h"
+#include "schedule/name.h"
+#include "shm/clock.h"
+
+#define LISTS		(MERGE_MODELS + 1)
+/*
+ * More backends than a node has.  A change that does not fit is noticed by the
+ * next poll.
+ */
+#define CHANGED_MAX	16
+#define SEEN_MAX	10000
+
+struct handlers {
+	uv_mutex_t		 mutex;		/* protects all but transfers */
+	atomic_bool		 any_name;
+	struct transfers	*transfers;
+	struct places		 places;	/* these have their own locks */
+	struct bandwidth	 bandwidth;
+	struct digests		 digests;
+	char			*lists[LISTS];
+	int64_t			 merged_ms[LISTS];
+	char			 changed[CHANGED_MAX][SCHEDULE_NAME_BYTES];
+	size_t			 changed_count;
+	struct catalog		 catalog;
+	json_t			*seen;		/* first seen time by model */
+};
+
+int
+handlers_make(struct handlers **handlers)
+{
+	int error = -ENOMEM;
+
+	*handlers = calloc(1, sizeof(**handlers));
+	if (*handlers != NULL)
+		(*handlers)->seen = json_object();
+	if (*handlers != NULL && (*handlers)->seen != NULL)
+		error = transfers_make(&(*handlers)->transfers);
+	if (error == 0)
+		error = places_init(&(*handlers)->places);
+	if (error == 0)
+		error = bandwidth_init(&(*handlers)->bandwidth);
+	if (error == 0)
+		error = digests_init(&(*handlers)->digests);
+	if (error == 0)
+		error = uv_mutex_init(&(*handlers)->mutex);
+	if (error == 0)
+		return 0;
+	if (*handlers != NULL) {
+		json_decref((*handlers)->seen);
+		transfers_free((*handlers)->transfers);
+	}
+	free(*handlers);
+	*handlers = NULL;
+	return error;
+}
+
+static void
+forget_lists(struct handlers *handlers)
+{
+	size_t i;
+
+	for (i = 0; i < LISTS; i++) {
+		free(handlers->lists[i]);
+		handlers->lists[i] = NULL;
+	}
+}
+
+bool
+handlers_transfer(struct handlers *handlers, size_t index,
+    struct drover_transfer_row *row)
+{
+	return transfers_row(handlers->transfers, index, row,
+	    (int64_t)clock_ns(CLOCK_REALTIME));
+}
+
+int
+handlers_catalog(struct handlers *handlers, struct catalog *catalog)
+{
+	int error;
+
+	uv_mutex_lock(&handlers->mutex);
+	error = catalog_copy(catalog, &handlers->catalog);
+	uv_mutex_unlock(&handlers->mutex);
+	return error;
+}
+
+enum drover_backend_kind
+handlers_server(struct handlers *handlers, const struct ask_target *target)
+{
+	enum drover_backend_kind kind = DROVER_BACKEND_KIND_UNKNOWN;
+	const struct catalog_backend *backend;
+	char name[sizeof(*target)];
+
+	snprintf(name, sizeof(name), "%s/%s", target->node, target->backend);
+	uv_mutex_lock(&handlers->mutex);
+	backend = catalog_find(&handlers->catalog, name);
+	if (backend != NULL)
+		kind = backend->server;
+	uv_mutex_unlock(&handlers->mutex);
+	return kind;
+}
+
+void
+handlers_take_catalog(struct handlers *handlers, struct catalog *catalog)
+{
+	struct catalog former;
+
+	uv_mutex_lock(&handlers->mutex);
+	former = handlers->catalog;
+	handlers->catalog = *catalog;
+	atomic_store_explicit(&handlers->any_name, catalog->backend_count ==
+	    1 && catalog->model_count == 1 &&
+	    catalog->backends[0].kind == SCHEDULE_LLAMA_SERVER,
+	    memory_order_relaxed);
+	uv_mutex_unlock(&handlers->mutex);
+	catalog_free(&former);
+}
+
+/* Two workers may have looked up the model at the same time. */
+static bool
+has_model(const struct catalog *catalog, const struct catalog_model *model)
+{
+	uint64_t name = name_hash_model(model->name);
+	size_t i;
+
+	for (i = 0; i < catalog->model_count; i++)
+		if (catalog->models[i].backend == model->backend &&
+		    catalog->models[i].transfer[0] == '\0' &&
+		    name_hash_model(catalog->models[i].name) == name)
+			return true;
+	return false;
+}
+
+/* If allocation fails, the model appears once the core has seen it. */
+void
+handlers_add_model(struct handlers *handlers, const struct ask_target *target,
+    const char *model)
+{
+	const struct catalog_backend *backend;
+	struct catalog_model added = { 0 };
+	struct catalog *catalog = &handlers->catalog;
+
+	snprintf(added.name, sizeof(added.name), "%s", model);
+	uv_mutex_lock(&handlers->mutex);
+	for (; added.backend < catalog->backend_count; added.backend++) {
+		backend = &catalog->backends[added.backend];
+		if (strcmp(backend->target.node, target->node) == 0 &&
+		    strcmp(backend->target.backend, target->backend) == 0)
+			break;
+	}
+	if (added.backend < catalog->backend_count &&
+	    !has_model(catalog, &added) &&
+	    catalog_add_model(catalog, &added) == 0 &&
+	    catalog_order(catalog) != 0)
+		catalog->model_count--;
+	uv_mutex_unlock(&handlers->mutex);
+}
+
+bool
+handlers_serve(struct handlers *handlers)
+{
+	const struct catalog *catalog = &handlers->catalog;
+	bool answers = false;
+	size_t i;
+
+	uv_mutex_lock(&handlers->mutex);
+	for (i = 0; i < catalog->backend_count && !answers; i++)
+		answers = catalog->backends[i].answers;
+	uv_mutex_unlock(&handlers->mutex);
+	return answers;
+}
+
+bool
+handlers_only_model(struct handlers *handlers, unsigned int kinds,
+    char model[SCHEDULE_MODEL_BYTES])
+{
+	const char *only;
+
+	uv_mutex_lock(&handlers->mutex);
+	only = catalog_only(&handlers->catalog, kinds);
+	if (only != NULL)
+		memcpy(model, only, SCHEDULE_MODEL_BYTES);
+	uv_mutex_unlock(&handlers->mutex);
+	return only != NULL;
+}
+
+bool
+handlers_served_name(struct handlers *handlers, const char *model,
+    char name[SCHEDULE_MODEL_BYTES])
+{
+	const struct catalog *catalog = &handlers->catalog;
+	const struct catalog_model *one;
+	bool found = false;
+	size_t i;
+
+	uv_mutex_lock(&handlers->mutex);
+	for (i = 0; i < catalog->model_count; i++) {
+		one = &catalog->models[i];
+		if (catalog->backends[one->backend].kind == SCHEDULE_OLLAMA ||
+		    !model_name_same(one->name, model))
+			continue;
+		/* Of several spellings, prefer the one that the client used. */
+		if (!found || strcmp(one->name, model) == 0)
+			memcpy(name, one->name, SCHEDULE_MODEL_BYTES);
+		found = true;
+	}
+	uv_mutex_unlock(&handlers->mutex);
+	return found;
+}
+
+bool
+handlers_take_any_name(const struct handlers *handlers)
+{
+	return atomic_load_explicit(&handlers->any_name,
+	    memory_order_relaxed);
+}
+
+struct transfers *
+handlers_transfers(struct handlers *handlers)
+{
+	return handlers->transfers;
+}
+
+struct places *
+handlers_places(struct handlers *handlers)
+{
+	return &handlers->places;
+}
+
+struct digests *
+handlers_digests(struct handlers *handlers)
+{
+	return &handlers->digests;
+}
+
+struct bandwidth *
+handlers_bandwidth(struct handlers *handlers)
+{
+	return &handlers->bandwidth;
+}
+
+char *
+handlers_list(struct handlers *handlers, enum merge_list list, int64_t now_ms)
+{
+	char *copy = NULL;
+
+	uv_mutex_lock(&handlers->mutex);
+	if (handlers->lists[list] != NULL &&
+	    now_ms - handlers->merged_ms[list] < HANDLERS_LIST_MS)
+		copy = strdup(handlers->lists[list]);
+	uv_mutex_unlock(&handlers->mutex);
+	return copy;
+}
+
+void
+handlers_keep_list(struct handlers *handlers, enum merge_list list,
+    const char *text, int64_t now_ms)
+{
+	uv_mutex_lock(&handlers->mutex);
+	free(handlers->lists[list]);
+	handlers->lists[list] = strdup(text);
+	handlers->merged_ms[list] = now_ms;
+	uv_mutex_unlock(&handlers->mutex);
+}
+
+int64_t
+handlers_first_seen(struct handlers *handlers, const char *model,
+    int64_t seconds)
+{
+	json_t *known;
+	int64_t first = seconds;
+
+	uv_mutex_lock(&handlers->mutex);
+	if (json_object_size(handlers->seen) >= SEEN_MAX)
+		json_object_clear(handlers->seen);
+	known = json_object_get(handlers->seen, model);
+	if (known != NULL && json_integer_value(known) <= seconds)
+		first = json_integer_value(known);
+	else
+		json_object_set_new(handlers->seen, model,
+		    json_integer((json_int_t)seconds));
+	uv_mutex_unlock(&handlers->mutex);
+	return first;
+}
+
+void
+handlers_forget_lists(struct handlers *handlers)
+{
+	uv_mutex_lock(&handlers->mutex);
+	forget_lists(handlers);
+	uv_mutex_unlock(&handlers->mutex);
+}
+
+void
+handlers_changed(struct handlers *handlers, const char *backend)
+{
+	uv_mutex_lock(&handlers->mutex);
+	forget_lists(handlers);
+	if (handlers->changed_count < CHANGED_MAX)
+		snprintf(handlers->changed[handlers->changed_count++],
+		    SCHEDULE_NAME_BYTES, "%s", backend);
+	uv_mutex_unlock(&handlers->mutex);
+}
+
+void
+handlers_passed(struct handlers *handlers, const char *path,
+    const char *backend)
+{
+	if (strcmp(path, "/api/copy") == 0 || strcmp(path, "/api/delete") == 0)
+		handlers_changed(handlers, backend);
+}
+
+bool
+handlers_take_changed(struct handlers *handlers,
+    char backend[SCHEDULE_NAME_BYTES])
+{
+	bool changed;
+
+	uv_mutex_lock(&handlers->mutex);
+	changed = handlers->changed_count > 0;
+	if (changed)
+		memcpy(backend, handlers->changed[--handlers->changed_count],
+		    SCHEDULE_NAME_BYTES);
+	uv_mutex_unlock(&handlers->mutex);
+	return changed;
+}

@@ -1,0 +1,389 @@
+#include "router/engine/worker.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/timerfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "router/batch/batch.h"
+#include "router/engine/client.h"
+#include "router/engine/request.h"
+#include "router/handlers/websocket.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/load_keeper.h"
+#include "router/transfer/background_pull.h"
+#include "router/transfer/temp_cleanup.h"
+#include "router/upstream/remote_clusters.h"
+#include "router/upstream/upstream.h"
+#include "shm/clock.h"
+
+#define BACKLOG		4096
+#define MILLISECOND_NS	1000000L
+/* A worker becomes idle after this many sweeps without work. */
+#define IDLE_SWEEPS	8
+/* The first worker still runs non-urgent housekeeping while idle. */
+#define CHORES_MS	5000
+/*
+ * How long to wait for a fresh routing table before using the one from a
+ * second ago.
+ */
+#define LOOKED_MS	150
+
+static void	show_running(struct worker *worker);
+
+struct uv_loop_s *
+worker_loop(struct worker *worker)
+{
+	return &worker->loop;
+}
+
+struct handlers *
+worker_handlers(struct worker *worker)
+{
+	return worker->router->handlers;
+}
+
+/*
+ * splitmix64, from Steele, Lea and Flood, "Fast splittable pseudorandom number
+ * generators" (2014).
+ */
+uint64_t
+worker_random(struct worker *worker)
+{
+	uint64_t z = worker->random += UINT64_C(0x9e3779b97f4a7c15);
+
+	z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
+	z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
+	return z ^ (z >> 31);
+}
+
+void *
+worker_take(struct worker *worker, size_t bytes)
+{
+	if (bytes > WORKER_BLOCK_BYTES)
+		return malloc(bytes);
+	return worker->block_count == 0 ? malloc(WORKER_BLOCK_BYTES) :
+	    worker->blocks[--worker->block_count];
+}
+
+void
+worker_give(struct worker *worker, void *memory, size_t bytes)
+{
+	if (memory == NULL || bytes > WORKER_BLOCK_BYTES ||
+	    worker->block_count >= WORKER_BLOCKS_MAX)
+		free(memory);
+	else
+		worker->blocks[worker->block_count++] = memory;
+}
+
+const char *
+worker_date(struct worker *worker)
+{
+	return worker->date;
+}
+
+static void
+update_date(struct worker *worker)
+{
+	time_t now = time(NULL);
+	struct tm tm;
+
+	gmtime_r(&now, &tm);
+	strftime(worker->date, sizeof(worker->date),
+	    "%a, %d %b %Y %H:%M:%S GMT", &tm);
+}
+
+/* An interval of 0 stops the timer. */
+static void
+sweep_every(struct worker *worker, uint64_t ms)
+{
+	const struct timespec period = { (time_t)(ms / 1000),
+		(long)(ms % 1000) * MILLISECOND_NS };
+	const struct itimerspec times = { period, period };
+	int timer;
+
+	if (uv_fileno((uv_handle_t *)&worker->sweep, &timer) == 0)
+		(void)timerfd_settime(timer, 0, &times, NULL);
+}
+
+static void
+leave_idle(struct worker *worker, uint64_t patience_ms)
+{
+	worker->idle_sweeps = 0;
+	if (!atomic_load(&worker->rests))
+		return;
+	atomic_store(&worker->rests, false);
+	rest_get_up(&worker->router->rest, patience_ms);
+	uv_update_time(&worker->loop);
+	update_date(worker);
+	sweep_every(worker, WORKER_SWEEP_MS);
+}
+
+/* Check whether the worker has anything that needs regular sweeps. */
+static bool
+is_needed(const struct worker *worker)
+{
+	return worker->http.connections != NULL || worker->loads != NULL ||
+	    worker->kept_count > 0 || worker->left || (worker->number == 0 &&
+	    (worker->config->peer_count > 0 || worker->downloads));
+}
+
+static void
+rest_if_idle(struct worker *worker)
+{
+	if (is_needed(worker)) {
+		leave_idle(worker, 0);
+		return;
+	}
+	if (atomic_load(&worker->rests) || ++worker->idle_sweeps < IDLE_SWEEPS)
+		return;
+	show_running(worker);
+	atomic_store(&worker->rests, true);
+	rest_lie_down(&worker->router->rest);
+	sweep_every(worker, worker->number == 0 ? CHORES_MS : 0);
+}
+
+static void
+on_connection(uv_stream_t *handle, int status)
+{
+	struct listener *listener = handle->data;
+
+	if (status != 0)
+		return;
+	leave_idle(listener->worker, LOOKED_MS);
+	client_accept(listener);
+}
+
+/* Stop accepting connections, because another router has taken over. */
+static void
+stop_accepting(struct worker *worker)
+{
+	size_t i;
+
+	if (worker->left)
+		return;
+	worker->left = true;
+	for (i = 0; i < worker->listener_count; i++)
+		uv_close((uv_handle_t *)&worker->listeners[i].handle, NULL);
+	upstream_sweep(worker, true);
+}
+
+/*
+ * Sweep only after pending I/O has been handled, so that a connection or
+ * request that arrived in time while the loop was busy does not time out.
+ */
+static void
+on_read(uv_check_t *check)
+{
+	struct worker *worker = check->data;
+
+	uv_check_stop(check);
+	client_sweep(worker, worker->left);
+	load_sweep(worker, worker->left);
+	remains_sweep(worker);
+	downloads_sweep(worker);
+	upstream_sweep(worker, worker->left);
+	if (worker->number == 0 && !worker->left)
+		clusters_ask(worker);
+	if (worker->left && worker->http.connections == NULL)
+		atomic_store(&worker->done, true);
+	rest_if_idle(worker);
+}
+
+static void
+on_sweep(uv_poll_t *poll, int status, int events)
+{
+	struct worker *worker = poll->data;
+	uint64_t times;
+	int timer;
+
+	(void)status;
+	(void)events;
+	if (uv_fileno((uv_handle_t *)poll, &timer) != 0 ||
+	    read(timer, &times, sizeof(times)) != sizeof(times))
+		return;
+	update_date(worker);
+	uv_check_start(&worker->read, on_read);
+}
+
+/*
+ * With a libuv timer, the kernel would arm and cancel a timer each time the
+ * loop waits, which is once per token.
+ */
+static int
+start_sweeps(struct worker *worker)
+{
+	/*
+	 * Nonblocking, because rearming the timer discards an expiry that the
+	 * loop has already seen.
+	 */
+	int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+
+	if (timer == -1)
+		return -errno;
+	worker->sweep.data = worker;
+	uv_poll_init(&worker->loop, &worker->sweep, timer);
+	sweep_every(worker, WORKER_SWEEP_MS);
+	return uv_poll_start(&worker->sweep, UV_READABLE, on_sweep);
+}
+
+/* A queued ticket belongs to the scheduler, which any thread may call. */
+static void
+show_request(struct worker *worker, const struct request *request,
+    struct drover_request_row *row)
+{
+	uv_mutex_t *mutex = &worker->router->dispatch.mutex;
+	bool waits = request->state == DROVER_REQUEST_STATE_WAITING;
+
+	if (waits)
+		uv_mutex_lock(mutex);
+	request_row(request, row);
+	if (waits)
+		uv_mutex_unlock(mutex);
+}
+
+/*
+ * Publish the parts, since they are what the backends run and the core
+ * monitors.
+ */
+static void
+show_parts(struct worker *worker, const struct batch *batch)
+{
+	struct journal_running *running = &worker->journal.running;
+	const struct request *part;
+	size_t i = 0;
+
+	while (running->count < JOURNAL_RUNNING_MAX &&
+	    (part = batch_next(batch, &i)) != NULL)
+		show_request(worker, part, &running->rows[running->count++]);
+}
+
+/* Publish the rows of the running requests. */
+static void
+show_running(struct worker *worker)
+{
+	struct journal_running *running = &worker->journal.running;
+	const struct httpd_connection *http = worker->http.connections;
+	struct request *request;
+
+	uv_mutex_lock(&worker->journal.mutex);
+	if (running->rows == NULL)
+		running->rows = malloc(JOURNAL_RUNNING_MAX *
+		    sizeof(running->rows[0]));
+	running->count = 0;
+	for (; running->rows != NULL && http != NULL &&
+	    running->count < JOURNAL_RUNNING_MAX; http = http->next) {
+		request = ((const struct client *)http)->request;
+		if (request != NULL && request->batch != NULL)
+			show_parts(worker, request->batch);
+		else if (request != NULL && http->phase == HTTPD_ANSWER)
+			show_request(worker, request, &running->rows[
+			    running->count++]);
+	}
+	uv_mutex_unlock(&worker->journal.mutex);
+}
+
+static void
+on_wake(uv_async_t *async)
+{
+	struct worker *worker = async->data;
+	struct router *router = worker->router;
+	const struct config *former = worker->config;
+	struct forward *forward;
+
+	atomic_store(&worker->config, atomic_load(&router->config));
+	/* HTTP/2 connections can last for days. */
+	if (worker->config != former)
+		http2_renew(&worker->http2);
+	worker->http.limits.idle_ms = worker->config->router.idle_time_ms;
+	while ((forward = dispatch_woken(worker)) != NULL)
+		forward_woken(forward);
+	if (atomic_load(&router->leaving))
+		stop_accepting(worker);
+	if (is_needed(worker))
+		leave_idle(worker, 0);
+	websockets_tell(worker);
+	if (atomic_exchange(&worker->rows_wanted, false))
+		show_running(worker);
+	if (atomic_load(&worker->stopping)) {
+		client_cut_all(worker);
+		load_sweep(worker, true);
+		uv_stop(&worker->loop);
+	}
+}
+
+static void
+run_worker(void *context)
+{
+	struct worker *worker = context;
+
+	(void)uv_run(&worker->loop, UV_RUN_DEFAULT);
+}
+
+static void
+init_worker(struct worker *worker)
+{
+	if (worker->random != 0)
+		return;
+	uv_loop_init(&worker->loop);
+	journal_init(&worker->journal);
+	worker->ids = (uint64_t)clock_ms(CLOCK_REALTIME) << 8;
+	worker->random = (uint64_t)clock_ns(CLOCK_REALTIME) *
+	    (worker->number + 1) | 1;
+	worker->config = atomic_load(&worker->router->config);
+	clients_init(worker);
+	update_date(worker);
+}
+
+int
+worker_listen(struct worker *worker, int socket, bool peers)
+{
+	struct listener *listener;
+	int error;
+
+	init_worker(worker);
+	if (worker->listener_count == WORKER_LISTENERS_MAX)
+		return -ENOSPC;
+	listener = &worker->listeners[worker->listener_count++];
+	listener->worker = worker;
+	listener->peers = peers;
+	uv_tcp_init(&worker->loop, &listener->handle);
+	listener->handle.data = listener;
+	error = uv_tcp_open(&listener->handle, socket);
+	return error != 0 ? error : uv_listen(
+	    (uv_stream_t *)&listener->handle, BACKLOG, on_connection);
+}
+
+int
+worker_start(struct worker *worker)
+{
+	int error;
+
+	init_worker(worker);
+	uv_async_init(&worker->loop, &worker->wake, on_wake);
+	worker->wake.data = worker;
+	uv_timer_init(&worker->loop, &worker->due);
+	worker->due.data = worker;
+	uv_check_init(&worker->loop, &worker->read);
+	worker->read.data = worker;
+	error = start_sweeps(worker);
+	return error != 0 ? error :
+	    uv_thread_create(&worker->thread, run_worker, worker);
+}
+
+void
+worker_wake(struct worker *worker)
+{
+	(void)uv_async_send(&worker->wake);
+}
+
+void
+worker_stop(struct worker *worker)
+{
+	atomic_store(&worker->stopping, true);
+	worker_wake(worker);
+	(void)uv_thread_join(&worker->thread);
+}

@@ -1,0 +1,126 @@
+/*
+ * A worker thread: an event loop with its own listeners, clients and idle
+ * backend connections.  Other threads may access only the atomic fields and
+ * those marked as shared.
+ */
+#ifndef DROVER_ROUTER_ENGINE_WORKER_H
+#define DROVER_ROUTER_ENGINE_WORKER_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <uv.h>
+
+#include "http/http2.h"
+#include "http/httpd.h"
+#include "router/engine/request_log.h"
+#include "router/engine/router.h"
+
+/*
+ * Enough for a single worker to hold all sockets of both ports
+ * (parent/ports.h).
+ */
+#define WORKER_LISTENERS_MAX	128
+#define WORKER_DATE_BYTES	32
+#define WORKER_HEAD_BYTES	((size_t)48 << 10)
+#define WORKER_SHELVES		128
+/* The block size of worker_take(), enough for a forward or a request head. */
+#define WORKER_BLOCK_BYTES	((size_t)1 << 10)
+#define WORKER_BLOCKS_MAX	128
+/* The interval at which timeouts are checked. */
+#define WORKER_SWEEP_MS		250
+
+struct forward;
+struct load;
+struct request;
+struct websocket;
+struct connection;
+
+struct listener {
+	uv_tcp_t	 handle;
+	struct worker	*worker;
+	bool		 peers;
+	bool		 open;
+};
+
+/* Totals since startup, which the main thread reads. */
+struct worker_counters {
+	atomic_ullong	in_flight;		/* current value */
+	atomic_ullong	requests;
+};
+
+struct worker {
+	struct router		*router;
+	unsigned int		 number;
+	uv_thread_t		 thread;
+	uv_loop_t		 loop;
+	uv_async_t		 wake;
+	uv_poll_t		 sweep;		/* a timerfd */
+	uv_check_t		 read;		/* runs the sweep after I/O */
+	uv_timer_t		 due;		/* the scheduler's timer */
+	struct stream_scratch	 scratch;
+	/* May be replaced whenever control returns to the loop. */
+	_Atomic(const struct config *) config;
+	struct listener		 listeners[WORKER_LISTENERS_MAX];
+	size_t			 listener_count;
+	struct httpd		 http;		/* see client.h */
+	struct http2		 http2;
+	/* Idle connections, hashed by address. */
+	struct connection		*kept[WORKER_SHELVES];
+	size_t			 kept_count;
+	struct request		*spare_requests;	/* free list */
+	size_t			 spare_request_count;
+	void			*blocks[WORKER_BLOCKS_MAX];	/* free list */
+	size_t			 block_count;
+	struct websocket	*websockets;
+	struct load		*loads;		/* see proxy/load_keeper.h */
+	/* Last check in transfer/temp_cleanup.h. */
+	uint64_t		 remains_ms;
+	/* Next scan in transfer/background_pull.h. */
+	uint64_t		 downloads_ms;
+	uint64_t		 begun_ms;	/* first scan */
+	bool			 downloads;	/* the last scan found some */
+	uint64_t		 news;		/* last bulletin sent */
+	struct forward		*woken; /* shared; under the dispatch mutex */
+	struct access_journal		 journal;
+	struct worker_counters	 counters;
+	/* For the Date header. */
+	char			 date[WORKER_DATE_BYTES];
+	/* Scratch space for building a message head. */
+	char			 head[WORKER_HEAD_BYTES];
+	uint64_t		 ids;		/* next request ID */
+	uint64_t		 random;
+	unsigned int		 idle_sweeps;	/* consecutive */
+	atomic_bool		 rests; /* idle, with no rows; see idle.h */
+	atomic_bool		 rows_wanted; /* publish the running requests */
+	atomic_bool		 stopping;
+	bool			 left;		/* no longer accepting */
+	atomic_bool		 done;		/* and has no clients left */
+};
+
+/* Start the thread of a worker in router->workers. */
+int	worker_start(struct worker *worker);
+/*
+ * Add a listening socket, taking ownership of it.  Call this before
+ * worker_start().
+ */
+int	worker_listen(struct worker *worker, int socket, bool peers);
+/* Make the worker check its configuration and flags.  Thread-safe. */
+void	worker_wake(struct worker *worker);
+/* Stop the worker's loop at once, and join its thread. */
+void	worker_stop(struct worker *worker);
+
+/*
+ * Allocate from the worker's free list, on its own thread only.  glibc caches
+ * only seven blocks of each size.  Release the memory with worker_give() and
+ * the same size.
+ */
+void	*worker_take(struct worker *worker, size_t bytes);
+void	worker_give(struct worker *worker, void *memory, size_t bytes);
+uint64_t worker_random(struct worker *worker);
+/* Return the current time in the format of the Date header. */
+const char *worker_date(struct worker *worker);
+
+#endif

@@ -1,0 +1,28 @@
+/* Access control: decides whether a client may use an endpoint. */
+#ifndef DROVER_ROUTER_HANDLERS_ADMISSION_H
+#define DROVER_ROUTER_HANDLERS_ADMISSION_H
+
+#include <stdbool.h>
+
+struct exchange;
+struct upstream;
+struct lines;
+
+/*
+ * Check access as soon as the request head has arrived, so that the body of a
+ * rejected request is never read.  Returns false if the request was rejected,
+ * or if the core is verifying an account token; in that case
+ * client_read_body() is called once the token is accepted.
+ */
+bool	admission(struct exchange *exchange);
+
+/*
+ * Add credentials to a request that manages models on another node.  Other
+ * nodes do not trust a node that is not a Raft member.  Such a node therefore
+ * forwards the client's key and redirects upstream to a member, which checks
+ * the key and passes the request on.
+ */
+void	admission_elsewhere(const struct exchange *exchange,
+	    struct lines *lines, struct upstream *upstream);
+
+#endif

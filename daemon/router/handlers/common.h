@@ -1,0 +1,81 @@
+/* Helpers that the request handlers share. */
+#ifndef DROVER_ROUTER_HANDLERS_COMMON_H
+#define DROVER_ROUTER_HANDLERS_COMMON_H
+
+#include <stdbool.h>
+
+#include "router/catalog/catalog.h"
+#include "router/engine/exchange.h"
+
+/*
+ * Set the request's model.  If the caller's key does not allow it, reject the
+ * request and return false.
+ */
+bool	answer_allowed(struct exchange *exchange, const char *model);
+/*
+ * Like answer_allowed(), for the model that fields_model() finds in the body.
+ */
+bool	answer_takes_model(struct exchange *exchange);
+/*
+ * Respond with Ollama's 404.  Respond with 503 instead if an unresponsive
+ * backend of one of these kinds has the model; if named is not NULL, only that
+ * backend counts.
+ */
+void	answer_no_model(struct exchange *exchange,
+	    const struct catalog *catalog,
+	    const struct catalog_backend *named, unsigned int kinds,
+	    const char *model);
+
+/*
+ * Supply the model for a request that names none.  Returns true if there is
+ * exactly one model and its server accepts any name.
+ */
+bool	answer_takes_only(struct exchange *exchange,
+	    char model[SCHEDULE_MODEL_BYTES]);
+/*
+ * If the cluster consists of one server with one model, replace model with
+ * that model's name.  Otherwise leave it unchanged.
+ */
+void	answer_takes_any(struct exchange *exchange,
+	    char model[SCHEDULE_MODEL_BYTES]);
+/*
+ * Call go_on with the backends of these kinds that have the request's model.
+ * If there are none, respond with an error.
+ */
+void	answer_owners(struct exchange *exchange, unsigned int kinds,
+	    void (*go_on)(struct exchange *exchange,
+	    const struct catalog *catalog, const bool *chosen, size_t count));
+/* Respond with 501: no server that has the model supports this endpoint. */
+void	answer_unable(struct exchange *exchange);
+
+/* Respond with 404: no suitable backend has the request's model. */
+void	answer_unserved(struct exchange *exchange);
+/* Unload the model on every backend that has it in memory. */
+void	answer_unload(struct exchange *exchange);
+
+/*
+ * Copy the catalog for a request that modifies models.  A caller without a key
+ * cannot place models on other nodes.
+ */
+void	answer_catalog(const struct exchange *exchange,
+	    struct catalog *catalog);
+/*
+ * Check that the caller may manage models on a node.  Rejects the request if
+ * not.
+ */
+bool	answer_manages(struct exchange *exchange, const char *node);
+/* Respond with 503: no Ollama backend can accept a model from this caller. */
+void	answer_no_ollama(struct exchange *exchange);
+/*
+ * Find the backend named by the Drover-Backend header; *backend is NULL
+ * without that header.  If no such backend exists, reject the request and
+ * return false.
+ */
+bool	answer_named(struct exchange *exchange,
+	    const struct catalog *catalog,
+	    const struct catalog_backend **backend);
+/* Return the first selected backend of one of these kinds, or NULL. */
+const struct catalog_backend *answer_first(const struct catalog *catalog,
+	    const bool *chosen, unsigned int kinds);
+
+#endif

@@ -1,0 +1,97 @@
+#include "router/handlers/cors.h"
+
+#include <string.h>
+
+#include "router/auth/origin.h"
+#include "router/engine/endpoint.h"
+
+/* The same as Ollama's. */
+#define METHODS	"GET,POST,PUT,PATCH,DELETE,HEAD,OPTIONS"
+#define HEADERS	"Authorization,Content-Type,User-Agent,Accept,"		\
+	"X-Requested-With"
+#define EXPOSED	"X-Request-Id, Request-Id, Retry-After, "		\
+	"Drover-Backend, Drover-Reply, Drover-Cache, Drover-Parts"
+
+/*
+ * Allow credentials only for origins that router.origins lists exactly.
+ * Otherwise any page that matches a pattern could act with the user's rights.
+ */
+static void
+add_allow_headers(struct exchange *exchange, const char *origins,
+    const char *origin, enum origin_page page)
+{
+	exchange_add(exchange, "Access-Control-Allow-Origin",
+	    strcmp(origins, "*") == 0 ? "*" : origin);
+	if (page == ORIGIN_NAMED)
+		exchange_add(exchange, "Access-Control-Allow-Credentials",
+		    "true");
+	exchange_add(exchange, "Access-Control-Expose-Headers", EXPOSED);
+}
+
+/*
+ * Echo the requested headers if they form a valid list, because each SDK has
+ * its own, such as X-Stainless-Lang.
+ */
+static void
+answer_preflight(struct exchange *exchange)
+{
+	static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	    "abcdefghijklmnopqrstuvwxyz0123456789-_, ";
+	const char *headers = exchange_header(exchange,
+	    "access-control-request-headers");
+
+	exchange_add(exchange, "Access-Control-Allow-Methods", METHODS);
+	exchange_add(exchange, "Access-Control-Allow-Headers",
+	    headers[0] != '\0' && headers[strspn(headers, allowed)] == '\0' ?
+	    headers : HEADERS);
+	exchange_add(exchange, "Access-Control-Max-Age", "600");
+	exchange_answer(exchange, 204, "", NULL, 0);
+}
+
+/*
+ * Ollama's default origins do not extend to drover's management API.  asked is
+ * the request's method, or the one that a preflight asks about.
+ */
+static bool
+is_for_local(const struct exchange *exchange, const char *asked)
+{
+	char others[ENDPOINT_METHODS_BYTES];
+	const struct endpoint *endpoint = endpoint_find(asked, exchange->path,
+	    others);
+
+	return (endpoint != NULL ? endpoint->dialect :
+	    endpoint_dialect(exchange->path)) != DIALECT_DROVER;
+}
+
+bool
+cors_pass(struct exchange *exchange, const char *origins)
+{
+	const char *origin = exchange_header(exchange, "origin");
+	const char *asked = exchange_header(exchange,
+	    "access-control-request-method");
+	bool options = strcmp(exchange->method, "OPTIONS") == 0;
+	enum origin_page page;
+
+	/*
+	 * Caches store only GET responses, and must not share them between
+	 * origins.
+	 */
+	if (strcmp(origins, "*") != 0 && (origin[0] != '\0' ||
+	    exchange->method[0] == 'G'))
+		exchange_add(exchange, "Vary", "Origin");
+	if (origin[0] == '\0')
+		return true;
+	page = origin_page(origins, origin, exchange_header(exchange, "host"));
+	if (page == ORIGIN_STRANGER || (page == ORIGIN_LOCAL &&
+	    !is_for_local(exchange, options ? asked : exchange->method))) {
+		exchange_refuse(exchange, 403,
+		    "this origin is not allowed; see router.origins");
+		return false;
+	}
+	if (page != ORIGIN_OWN)
+		add_allow_headers(exchange, origins, origin, page);
+	if (!options || (page == ORIGIN_OWN && asked[0] == '\0'))
+		return true;
+	answer_preflight(exchange);
+	return false;
+}

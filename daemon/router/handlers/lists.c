@@ -1,0 +1,408 @@
+/*
+ * Cluster-wide lists of available and loaded models, and the liveness
+ * endpoints.  The catalog determines which backends to query, so every detail
+ * comes from a backend.  A backend that does not respond in time is omitted.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+#include <uv.h>
+
+#include "router/catalog/catalog.h"
+#include "router/catalog/model_list.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/exchange.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/handlers/common.h"
+#include "router/translate/ollama.h"
+#include "router/upstream/fanout.h"
+#include "shm/clock.h"
+
+/* Backends serve these lists from memory. */
+#define PATIENCE_MS	2000
+
+#define JSON_TYPE	EXCHANGE_JSON
+
+/*
+ * Responses up to this size take only milliseconds to merge on the event loop.
+ */
+#define SHORT_BYTES	((size_t)64 << 10)
+
+struct gather {
+	uv_work_t	 work;		/* must be first */
+	struct exchange	*exchange;	/* NULL if the client left */
+	struct spread	*spread;
+	struct handlers	*handlers;
+	enum merge_list	 list;
+	/*
+	 * Large responses, copied for the thread pool, and the merged result.
+	 */
+	struct spread_answer *answers;
+	size_t		 count;
+	char		*text;
+};
+
+static void
+answer_text(struct exchange *exchange, const char *type, char *text)
+{
+	if (text == NULL)
+		exchange_refuse(exchange, 503, "no memory");
+	else
+		exchange_answer(exchange, 200, type, text, strlen(text));
+}
+
+void
+answer_root(struct exchange *exchange)
+{
+	answer_text(exchange, "text/plain; charset=utf-8",
+	    strdup("Ollama is running"));
+}
+
+void
+answer_version(struct exchange *exchange)
+{
+	struct catalog catalog = { 0 };
+	const char *version;
+	char text[64];
+
+	(void)handlers_catalog(worker_handlers(exchange->worker), &catalog);
+	version = catalog_version(&catalog);
+	snprintf(text, sizeof(text), "{\"version\":\"%s\"}",
+	    version[0] != '\0' ? version : TRANSLATION_VERSION);
+	catalog_free(&catalog);
+	answer_text(exchange, JSON_TYPE, strdup(text));
+}
+
+/* GET /v1/models/NAME: return one entry, under the requested name. */
+static void
+answer_one(struct exchange *exchange, const char *text, const char *name)
+{
+	json_t *root = json_loads(text, 0, NULL), *entry;
+	struct catalog catalog = { 0 };
+	char *one = NULL;
+
+	entry = merge_find(MERGE_MODELS, json_object_get(root, "data"), name);
+	if (entry != NULL) {
+		json_object_set_new(entry, "id", json_string(name));
+		one = json_dumps(entry, JSON_COMPACT);
+		answer_text(exchange, JSON_TYPE, one);
+	} else {
+		(void)handlers_catalog(worker_handlers(exchange->worker),
+		    &catalog);
+		answer_no_model(exchange, &catalog, NULL, SCHEDULE_ANY, name);
+		catalog_free(&catalog);
+	}
+	json_decref(root);
+}
+
+static bool
+is_for_caller(void *context, const char *model)
+{
+	const struct exchange *exchange = context;
+
+	return callers_allow(exchange->worker->router->callers,
+	    &exchange->caller, model);
+}
+
+/*
+ * Keep only the models that the caller's key allows.  Takes ownership of text.
+ */
+static char *
+select_models(struct exchange *exchange, enum merge_list list, char *text)
+{
+	char *selected;
+
+	/* Only an unrestricted key, the common case, matches the empty name. */
+	if (text == NULL || is_for_caller(exchange, ""))
+		return text;
+	selected = merge_select(list, text, is_for_caller, exchange);
+	free(text);
+	return selected;
+}
+
+/* Takes ownership of text. */
+static void
+answer_list(struct exchange *exchange, enum merge_list list, char *text)
+{
+	size_t length = 0;
+	const char *name = list == MERGE_MODELS ?
+	    endpoint_part(exchange, 0, &length) : "";
+
+	if (text == NULL || length == 0) {
+		answer_text(exchange, JSON_TYPE,
+		    select_models(exchange, list, text));
+		return;
+	}
+	answer_one(exchange, text, name);
+	free(text);
+}
+
+static void
+on_gone(struct exchange *exchange)
+{
+	struct gather *gather = exchange->context;
+
+	spread_stop(gather->spread);
+	free(gather);
+}
+
+static int64_t
+first_seen(void *context, const char *model, int64_t seconds)
+{
+	return handlers_first_seen(context, model, seconds);
+}
+
+/* Return the merged list as text, or NULL if no backend responded. */
+static char *
+merge_answers(struct handlers *handlers, enum merge_list list,
+    const struct spread_answer *answers, size_t count)
+{
+	json_t **given = calloc(count + 1, sizeof(*given)), *entries = NULL;
+	size_t i, length, good = 0;
+	char *text = NULL;
+
+	for (i = 0; given != NULL && i < count; i++) {
+		if (answers[i].error != 0 || answers[i].status != 200)
+			continue;
+		given[i] = merge_read(list, answers[i].kind, answers[i].body,
+		    answers[i].body_bytes);
+		if (answers[i].kind != SCHEDULE_OLLAMA && list != MERGE_PS)
+			merge_date(list, given[i], first_seen, handlers);
+		good += given[i] != NULL;
+	}
+	if (good > 0)
+		entries = merge_entries(list, given, count);
+	if (entries != NULL)
+		text = merge_text(list, entries, &length);
+	json_decref(entries);
+	for (i = 0; given != NULL && i < count; i++)
+		json_decref(given[i]);
+	free(given);
+	return text;
+}
+
+/* Takes ownership of text. */
+static void
+finish_list(struct exchange *exchange, enum merge_list list, char *text)
+{
+	exchange->gone = NULL;
+	if (text == NULL) {
+		exchange_refuse(exchange, 503, "no backend is responding");
+		return;
+	}
+	/*
+	 * Do not cache /api/ps: clients expect to see a model that they just
+	 * loaded.
+	 */
+	if (list != MERGE_PS)
+		handlers_keep_list(worker_handlers(exchange->worker), list,
+		    text, clock_ms(CLOCK_MONOTONIC));
+	answer_list(exchange, list, text);
+}
+
+static void
+on_work(uv_work_t *work)
+{
+	struct gather *gather = (struct gather *)work;
+
+	gather->text = merge_answers(gather->handlers, gather->list,
+	    gather->answers, gather->count);
+}
+
+static void
+on_worked(uv_work_t *work, int status)
+{
+	struct gather *gather = (struct gather *)work;
+	size_t i;
+
+	(void)status;
+	if (gather->exchange != NULL)
+		finish_list(gather->exchange, gather->list, gather->text);
+	else
+		free(gather->text);
+	for (i = 0; i < gather->count; i++)
+		free(gather->answers[i].body);
+	free(gather->answers);
+	free(gather);
+}
+
+static void
+on_left(struct exchange *exchange)
+{
+	struct gather *gather = exchange->context;
+
+	gather->exchange = NULL;
+}
+
+/* A response that cannot be copied is treated as failed. */
+static bool
+copy_responses(struct gather *gather, const struct spread_answer *answers,
+    size_t count)
+{
+	struct spread_answer *kept = calloc(count, sizeof(*kept));
+	char *body;
+	size_t i;
+
+	if (kept == NULL)
+		return false;
+	for (i = 0; i < count; i++) {
+		kept[i] = answers[i];
+		body = malloc(answers[i].body_bytes + 1);
+		if (body == NULL)
+			kept[i].error = -ENOMEM;
+		else if (answers[i].body != NULL)
+			memcpy(body, answers[i].body,
+			    answers[i].body_bytes + 1);
+		kept[i].body = body;
+	}
+	gather->answers = kept;
+	gather->count = count;
+	return true;
+}
+
+/*
+ * Lists of thousands of models are merged in the thread pool, to keep the loop
+ * responsive.
+ */
+static void
+on_answers(void *context, const struct spread_answer *answers, size_t count)
+{
+	struct gather *gather = context;
+	struct exchange *exchange = gather->exchange;
+	struct handlers *handlers = gather->handlers;
+	enum merge_list list = gather->list;
+	size_t i, bytes = 0;
+
+	for (i = 0; i < count; i++)
+		bytes += answers[i].body_bytes;
+	if (bytes <= SHORT_BYTES || !copy_responses(gather, answers, count)) {
+		free(gather);
+		finish_list(exchange, list,
+		    merge_answers(handlers, list, answers, count));
+		return;
+	}
+	exchange->gone = on_left;
+	(void)uv_queue_work(worker_loop(exchange->worker), &gather->work,
+	    on_work, on_worked);
+}
+
+/*
+ * Select the backends to query and return their number.  Local Ollama backends
+ * are always included, because they may have models that the core has not seen
+ * yet.  The list of loaded models needs every backend.
+ */
+static size_t
+select_backends(const struct gather *gather, const struct catalog *catalog,
+    bool *chosen)
+{
+	const char *node = gather->exchange->worker->router->node;
+	const struct catalog_backend *backend = catalog->backends;
+	size_t i, count;
+
+	if (gather->list == MERGE_PS)
+		return catalog_all(catalog, SCHEDULE_ANY, chosen);
+	count = catalog_cover(catalog, SCHEDULE_ANY, chosen);
+	for (i = 0; i < catalog->backend_count; i++, backend++)
+		if (!chosen[i] && backend->answers &&
+		    backend->kind == SCHEDULE_OLLAMA &&
+		    strcmp(backend->target.node, node) == 0) {
+			chosen[i] = true;
+			count++;
+		}
+	return count;
+}
+
+/* Returns -ENOENT if there is no backend to query. */
+static int
+query_backends(struct gather *gather, const struct catalog *catalog)
+{
+	struct ask_question *questions = calloc(catalog->backend_count + 1,
+	    sizeof(*questions));
+	bool *chosen = calloc(catalog->backend_count + 1, sizeof(*chosen));
+	const struct catalog_backend *backend;
+	size_t i, count = 0;
+	int error = -ENOMEM;
+
+	if (questions != NULL && chosen != NULL) {
+		error = select_backends(gather, catalog, chosen) == 0 ?
+		    -ENOENT : 0;
+		for (i = 0; i < catalog->backend_count; i++) {
+			if (!chosen[i])
+				continue;
+			backend = &catalog->backends[i];
+			questions[count++] = (struct ask_question){
+				.target = backend->target,
+				.kind = backend->kind,
+				.method = "GET",
+				.path = merge_path(gather->list,
+				    backend->kind),
+			};
+		}
+	}
+	if (error == 0) {
+		gather->spread = spread_start(gather->exchange->worker,
+		    questions, count, PATIENCE_MS, on_answers, gather);
+		error = gather->spread == NULL ? -ENOMEM : 0;
+	}
+	free(chosen);
+	free(questions);
+	return error;
+}
+
+static void
+gather_list(struct exchange *exchange, enum merge_list list)
+{
+	struct handlers *handlers = worker_handlers(exchange->worker);
+	char *text = handlers_list(handlers, list, clock_ms(CLOCK_MONOTONIC));
+	struct gather *gather;
+	struct catalog catalog = { 0 };
+	int error = -ENOMEM;
+
+	if (text != NULL) {
+		answer_list(exchange, list, text);
+		return;
+	}
+	gather = calloc(1, sizeof(*gather));
+	if (gather != NULL) {
+		*gather = (struct gather){ .exchange = exchange,
+			.handlers = handlers, .list = list };
+		(void)handlers_catalog(handlers, &catalog);
+		error = query_backends(gather, &catalog);
+		catalog_free(&catalog);
+	}
+	if (error == 0) {
+		exchange->context = gather;
+		exchange->gone = on_gone;
+		return;
+	}
+	free(gather);
+	answer_list(exchange, list, error != -ENOENT ? NULL :
+	    strdup(list == MERGE_MODELS ? "{\"object\":\"list\",\"data\":[]}" :
+	    "{\"models\":[]}"));
+}
+
+void
+answer_tags(struct exchange *exchange)
+{
+	gather_list(exchange, MERGE_TAGS);
+}
+
+void
+answer_ps(struct exchange *exchange)
+{
+	gather_list(exchange, MERGE_PS);
+}
+
+void
+answer_models(struct exchange *exchange)
+{
+	size_t length;
+	const char *name = endpoint_part(exchange, 0, &length);
+
+	if (length == 0 || answer_allowed(exchange, name))
+		gather_list(exchange, MERGE_MODELS);
+}

@@ -1,0 +1,243 @@
+/*
+ * GET /metrics: this node's rows of core.seg (metrics_scope.h), formatted as by
+ * droverstat -o, plus the histograms in router.seg and the cache statistics.
+ * If no core is running, all of router.seg is used instead.  The work is done
+ * in the thread pool, since it takes a while for a large cluster.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "process/grant.h"
+#include "router/cache/store.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/exchange.h"
+#include "router/engine/thread_job.h"
+#include "router/engine/worker.h"
+#include "router/handlers/metrics_scope.h"
+#include "shm/clock.h"
+#include "shm/progress_table.h"
+#include "text/openmetrics.h"
+
+/* A snapshot can be overwritten while it is being read. */
+#define TRIES		8
+#define COLUMNS_MAX	256
+
+static const char *const types[] = {
+	[OPENMETRICS_1] = "application/openmetrics-text; version=1.0.0; "
+	    "charset=utf-8",
+	[OPENMETRICS_PROMETHEUS] = "text/plain; version=0.0.4; "
+	    "charset=utf-8",
+};
+
+#define HISTOGRAMS	"latency"
+
+struct scrape {
+	struct thread_job	job;		/* must be first */
+	enum openmetrics_format	format;
+	const char	*only;		/* one table, or NULL for all */
+	char		core[PATH_MAX];	/* segment paths */
+	char		router[PATH_MAX];
+	char		node[ROUTER_NODE_BYTES];
+	struct cache_counts cache;
+};
+
+/* A continuation table is printed with the table that it continues. */
+static bool
+is_continuation(const struct drover_segment *segment, uint32_t index)
+{
+	uint32_t i;
+
+	for (i = 0; i < index; i++)
+		if (drover_table_more(segment, i) == (int)index)
+			return true;
+	return false;
+}
+
+static int
+print_table(FILE *stream, const struct drover_snapshot *snapshot,
+    const struct scrape *scrape, const struct scope *scope, uint32_t index)
+{
+	struct drover_column columns[COLUMNS_MAX];
+	struct drover_table described;
+	struct openmetrics_table table = { .table = &described,
+		.columns = columns };
+	uint32_t i;
+	int error;
+
+	if (drover_table_describe(snapshot->segment, index, &described) != 0 ||
+	    !openmetrics_lasts(described.name) ||
+	    strcmp(described.name, PROGRESS_TABLE_NAME) == 0 ||
+	    is_continuation(snapshot->segment, index) ||
+	    (scrape->only != NULL && strcmp(described.name, scrape->only) != 0))
+		return 0;
+	for (i = 0; i < described.columns && table.count < COLUMNS_MAX; i++)
+		if (drover_column_describe(snapshot->segment, index, i,
+		    &columns[table.count]) == 0)
+			table.count++;
+	error = scope_rows(scope, snapshot, &table);
+	if (error == 0)
+		openmetrics_rows(stream, scrape->format, snapshot->segment,
+		    &table);
+	free(table.rows);
+	return error;
+}
+
+/* Returns -EAGAIN if the snapshot was overwritten. */
+static int
+print_segment(FILE *stream, struct drover_segment *segment,
+    const struct scrape *scrape)
+{
+	struct drover_segment_info info;
+	struct drover_snapshot snapshot;
+	struct scope scope;
+	int error = drover_snapshot_begin(segment, &snapshot);
+	uint32_t i;
+
+	if (error == 0)
+		error = scope_find(&scope, scrape->node, &snapshot);
+	if (error != 0)
+		return error;
+	drover_segment_info(segment, &info);
+	if (scrape->only == NULL)
+		openmetrics_writer(stream, scrape->format,
+		    drover_segment_liveness(segment, 0), info.version,
+		    clock_silence(info.heartbeat_ns));
+	for (i = 0; error == 0 && i < info.tables; i++)
+		error = print_table(stream, &snapshot, scrape, &scope, i);
+	free(scope.down);
+	return error != 0 ? error :
+	    drover_snapshot_valid(&snapshot) ? 0 : -EAGAIN;
+}
+
+/* Print to a new buffer, which is complete only if this returns 0. */
+static int
+print_once(struct drover_segment *segment, const struct scrape *scrape,
+    char **text, size_t *length)
+{
+	FILE *stream = open_memstream(text, length);
+	int error;
+
+	if (stream == NULL)
+		return -ENOMEM;
+	error = print_segment(stream, segment, scrape);
+	return fclose(stream) != 0 && error == 0 ? -ENOMEM : error;
+}
+
+static int
+scrape_segment(const struct scrape *scrape, const char *path, bool alive,
+    FILE *stream)
+{
+	struct drover_segment *segment;
+	char *text = NULL;
+	size_t length;
+	int i, error;
+
+	error = drover_segment_attach(&segment, path);
+	if (error != 0)
+		return error;
+	error = alive && drover_segment_liveness(segment, 0) !=
+	    DROVER_WRITER_ALIVE ? -ESTALE : -EAGAIN;
+	for (i = 0; error == -EAGAIN && i < TRIES; i++) {
+		free(text);
+		text = NULL;
+		error = print_once(segment, scrape, &text, &length);
+	}
+	if (error == 0)
+		fwrite(text, 1, length, stream);
+	free(text);
+	drover_segment_detach(segment);
+	return error;
+}
+
+static int
+scrape_both(struct scrape *scrape, FILE *stream)
+{
+	int error;
+
+	if (scrape_segment(scrape, scrape->core, true, stream) != 0)
+		return scrape_segment(scrape, scrape->router, false, stream);
+	scrape->only = HISTOGRAMS;
+	error = scrape_segment(scrape, scrape->router, false, stream);
+	/* There are no histograms yet. */
+	return error == -ENOENT ? 0 : error;
+}
+
+static void
+print_cache(FILE *stream, const struct scrape *scrape)
+{
+	const struct cache_counts *counts = &scrape->cache;
+	const char *total = scrape->format == OPENMETRICS_1 ? "" : "_total";
+	char node[2 * ROUTER_NODE_BYTES];
+	int result;
+
+	openmetrics_escape(node, sizeof(node), scrape->node);
+	fprintf(stream, "# TYPE drover_cache_requests%s counter\n"
+	    "# HELP drover_cache_requests%s requests of routes with a cache\n",
+	    total, total);
+	for (result = CACHE_HIT; result < CACHE_RESULTS; result++)
+		fprintf(stream, "drover_cache_requests_total{node=\"%s\","
+		    "result=\"%s\"} %llu\n", node, cache_words[result],
+		    (unsigned long long)counts->results[result]);
+	fprintf(stream, "# TYPE drover_cache_answers gauge\n"
+	    "# HELP drover_cache_answers answers in the cache\n"
+	    "drover_cache_answers{node=\"%s\"} %zu\n", node, counts->answers);
+	fprintf(stream, "# TYPE drover_cache_used_bytes gauge\n"
+	    "# HELP drover_cache_used_bytes memory that the cache takes\n"
+	    "drover_cache_used_bytes{node=\"%s\"} %zu\n", node, counts->bytes);
+}
+
+static void
+run_scrape(struct thread_job *job)
+{
+	struct scrape *scrape = (struct scrape *)job;
+	FILE *stream = open_memstream(&job->body, &job->length);
+	int error = stream == NULL ? -ENOMEM : scrape_both(scrape, stream);
+
+	job->type = types[scrape->format];
+	job->why = "no metrics are available yet";
+	if (stream != NULL) {
+		if (scrape->cache.size > 0)
+			print_cache(stream, scrape);
+		openmetrics_end(stream, scrape->format);
+		if (fclose(stream) != 0)
+			error = -ENOMEM;
+	}
+	job->status = error == 0 ? 200 : 503;
+}
+
+/*
+ * Use OpenMetrics unless the client accepts only the older text format.
+ * Clients that accept anything have always received OpenMetrics.
+ */
+static enum openmetrics_format
+wanted_format(const struct exchange *exchange)
+{
+	const char *accept = exchange_header(exchange, "accept");
+
+	return strcasestr(accept, "text/plain") != NULL &&
+	    strcasestr(accept, "application/openmetrics-text") == NULL ?
+	    OPENMETRICS_PROMETHEUS : OPENMETRICS_1;
+}
+
+void
+answer_metrics(struct exchange *exchange)
+{
+	const struct router *router = exchange->worker->router;
+	struct scrape *scrape = calloc(1, sizeof(*scrape));
+
+	if (scrape != NULL) {
+		scrape->job.run = run_scrape;
+		scrape->format = wanted_format(exchange);
+		cache_counts(router->cache, &scrape->cache);
+		snprintf(scrape->core, sizeof(scrape->core), "%s/core.seg",
+		    router->options.runtime_directory);
+		(void)grant_segment(router->options.runtime_directory,
+		    scrape->router, sizeof(scrape->router));
+		snprintf(scrape->node, sizeof(scrape->node), "%s",
+		    router->node);
+	}
+	thread_job_start(exchange, (struct thread_job *)scrape);
+}

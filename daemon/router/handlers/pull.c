@@ -1,0 +1,587 @@
+/*
+ * Pulling models from a registry, and creating models from others.
+ *
+ * A pull is a row of the transfer table on the destination node, whose router
+ * runs it no matter which router received the request.  As with Ollama, a
+ * client that streams the progress cancels the pull by disconnecting.  A
+ * client that only waits for the result, or that used POST
+ * /api/v1/models/NAME/download, may disconnect.  The latter kind of pull also
+ * survives a router restart; see transfer/background_pull.h.
+ */
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "router/engine/endpoint.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/handlers/common.h"
+#include "router/protocol/json_scan.h"
+#include "router/transfer/background_pull.h"
+#include "router/transfer/catalog_wait.h"
+#include "router/transfer/progress.h"
+#include "router/transfer/pull.h"
+#include "router/transfer/transfers.h"
+#include "rules/reply.h"
+#include "shm/clock.h"
+
+/* Hundreds of GiB may have to cross a slow link. */
+#define PATIENCE_MS	(UINT64_C(30) * 86400 * 1000)
+
+struct pull {
+	uv_async_t			 cancel;	/* must be first */
+	struct worker			*worker;
+	/* NULL if no client is waiting. */
+	struct exchange			*exchange;
+	struct ask			*ask;		/* NULL once finished */
+	/* Used instead of ask, or NULL. */
+	struct model_fetch		*fetch;
+	struct await			*await;
+	/* NULL unless in the background. */
+	struct download			*download;
+	struct progress			 progress;
+	struct drover_transfer_row	 row;
+	struct ask_target		 target;
+	int				 status;	/* from the backend */
+	/* This router publishes row. */
+	bool				 transfer;
+	bool				 stays; /* continues without a client */
+	bool				 streams; /* progress is streamed */
+	bool				 begun;
+	bool				 over;		/* the row is final */
+};
+
+static void
+on_closed(uv_handle_t *handle)
+{
+	free(handle);
+}
+
+/* Free the pull.  The client has received its response or has left. */
+static void
+free_pull(struct pull *pull)
+{
+	if (pull->ask != NULL)
+		ask_stop(pull->ask);
+	if (pull->fetch != NULL)
+		fetch_stop(pull->fetch);
+	if (pull->await != NULL)
+		await_stop(pull->await);
+	uv_close((uv_handle_t *)&pull->cancel, on_closed);
+}
+
+static void
+end_row(struct pull *pull, enum drover_transfer_state state,
+    const char *message)
+{
+	/* When droverd stops, its Ollama may exit before the router does. */
+	download_end(pull->download, state != DROVER_TRANSFER_STATE_FAILED ||
+	    !atomic_load(&pull->worker->router->leaving));
+	pull->download = NULL;
+	if (!pull->transfer || pull->over)
+		return;
+	pull->over = true;
+	snprintf(pull->row.message, sizeof(pull->row.message), "%s", message);
+	transfers_end(handlers_transfers(worker_handlers(pull->worker)),
+	    &pull->row, state, clock_ns(CLOCK_REALTIME));
+}
+
+/* Progress lines are small and infrequent, so backpressure is ignored. */
+static void
+send_progress(struct pull *pull, const char *line, size_t length)
+{
+	if (pull->exchange == NULL || !pull->streams)
+		return;
+	if (!pull->begun)
+		(void)exchange_begin(pull->exchange, 200,
+		    "application/x-ndjson", NULL);
+	pull->begun = true;
+	(void)exchange_part(pull->exchange, line, length);
+}
+
+static void
+send_error(struct pull *pull, const char *why)
+{
+	json_t *error = json_pack("{s:s}", "error", why);
+	char *line = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
+
+	json_decref(error);
+	if (line != NULL) {
+		send_progress(pull, line, strlen(line));
+		send_progress(pull, "\n", 1);
+	}
+	free(line);
+}
+
+/* told is true if the client has already received the error line. */
+static void
+fail_pull(struct pull *pull, int status, const char *why, bool told)
+{
+	struct exchange *exchange = pull->exchange;
+
+	end_row(pull, status == 0 ? DROVER_TRANSFER_STATE_CANCELLED :
+	    DROVER_TRANSFER_STATE_FAILED, why);
+	if (exchange != NULL) {
+		exchange->gone = NULL;
+		if (pull->begun && !told)
+			send_error(pull, why);
+		if (pull->begun)
+			exchange_end(exchange);
+		else
+			exchange_refuse(exchange, status == 0 ? 500 : status,
+			    why);
+	}
+	free_pull(pull);
+}
+
+/* The model is now available. */
+static void
+on_seen(void *context)
+{
+	static const char success[] = "{\"status\":\"success\"}\n";
+	struct pull *pull = context;
+	struct exchange *exchange = pull->exchange;
+
+	pull->await = NULL;
+	if (exchange != NULL) {
+		exchange->gone = NULL;
+		send_progress(pull, success, sizeof(success) - 1);
+		if (pull->begun)
+			exchange_end(exchange);
+		else
+			exchange_answer(exchange, 200, "application/json",
+			    strdup(success), sizeof(success) - 2);
+	}
+	free_pull(pull);
+}
+
+static void
+handle_line(struct pull *pull)
+{
+	const struct progress *progress = &pull->progress;
+	double size, done;
+
+	/* The success line is held back until the model is available. */
+	if (pull->status == 200 && !progress->success)
+		send_progress(pull, progress->line, progress->line_bytes);
+	if (!pull->transfer)
+		return;
+	snprintf(pull->row.message, sizeof(pull->row.message), "%s",
+	    progress->message);
+	if (progress_bytes(progress, &size, &done)) {
+		pull->row.size = size;
+		pull->row.done = done;
+	}
+	transfers_show(handlers_transfers(worker_handlers(pull->worker)),
+	    &pull->row);
+}
+
+static void
+on_head(void *context, int status, const char *type)
+{
+	struct pull *pull = context;
+
+	(void)type;
+	pull->status = status;
+}
+
+static void
+on_part(void *context, const char *bytes, size_t length)
+{
+	struct pull *pull = context;
+
+	while (progress_line(&pull->progress, &bytes, &length))
+		handle_line(pull);
+}
+
+static void
+on_done(void *context, const struct ask_answer *answer)
+{
+	struct pull *pull = context;
+	const struct progress *progress = &pull->progress;
+
+	pull->ask = NULL;
+	pull->fetch = NULL;
+	if (progress_finish(&pull->progress))
+		handle_line(pull);
+	/*
+	 * Lines of a response other than 200 have not been sent to the client.
+	 */
+	if (progress->failed)
+		fail_pull(pull, pull->status == 200 ? 500 : pull->status,
+		    progress->error, pull->begun && pull->status == 200);
+	else if (answer->error != 0 || !progress->success)
+		fail_pull(pull, 502, pull->status == 0 ?
+		    "the backend is not responding" :
+		    "the backend broke off the transfer", false);
+	else {
+		end_row(pull, DROVER_TRANSFER_STATE_DONE, "success");
+		pull->await = await_model(pull->worker, pull->row.model, true,
+		    AWAIT_PATIENCE_MS, &pull->target, 1, on_seen, pull);
+		if (pull->await == NULL)
+			on_seen(pull);
+	}
+}
+
+static void
+on_gone(struct exchange *exchange)
+{
+	struct pull *pull = exchange->context;
+
+	pull->exchange = NULL;
+	if (pull->streams || !pull->stays)
+		fail_pull(pull, 0, "the client disconnected", false);
+}
+
+static void
+on_cancel(uv_async_t *async)
+{
+	struct pull *pull = (struct pull *)async;
+
+	if (!pull->over)
+		fail_pull(pull, 0, "the transfer was cancelled", false);
+}
+
+static void
+wake_pull(void *context)
+{
+	(void)uv_async_send(context);
+}
+
+/* Return the request body with streaming enabled, or NULL on failure. */
+static char *
+streamed_body(const struct exchange *exchange, bool *streams)
+{
+	json_t *body = exchange->body_bytes == 0 ? json_object() :
+	    json_loadb(exchange->body, exchange->body_bytes, 0, NULL);
+	char *text = NULL;
+
+	if (body == NULL)
+		return NULL;
+	*streams = !json_is_false(json_object_get(body, "stream"));
+	json_object_set_new(body, "stream", json_true());
+	json_object_set_new(body, "model", json_string(exchange->model));
+	text = json_dumps(body, JSON_COMPACT);
+	json_decref(body);
+	return text;
+}
+
+static struct pull *
+create_pull(struct worker *worker, const struct ask_target *target,
+    const char *id, const char *model)
+{
+	struct pull *pull = calloc(1, sizeof(*pull));
+
+	if (pull == NULL)
+		return NULL;
+	pull->worker = worker;
+	pull->target = *target;
+	pull->row.size = NAN;
+	snprintf(pull->row.id, sizeof(pull->row.id), "%s", id);
+	snprintf(pull->row.node, sizeof(pull->row.node), "%s", target->node);
+	snprintf(pull->row.backend, sizeof(pull->row.backend), "%s",
+	    target->backend);
+	snprintf(pull->row.model, sizeof(pull->row.model), "%.*s",
+	    (int)sizeof(pull->row.model) - 1, model);
+	uv_async_init(worker_loop(pull->worker), &pull->cancel, on_cancel);
+	return pull;
+}
+
+/*
+ * Start the pull, or free it and return false.  A pull to another node is run
+ * and published by that node's router.
+ */
+static bool
+start_pull(struct pull *pull, const struct ask_question *question,
+    const char *model)
+{
+	struct worker *worker = pull->worker;
+	const struct ask_events events = { .done = on_done, .head = on_head,
+		.part = on_part, .context = pull };
+
+	pull->stays = strcmp(question->path, "/api/pull") == 0;
+	if (!pull->stays ||
+	    strcmp(pull->target.node, worker->router->node) != 0)
+		pull->ask = ask_start(worker, question, PATIENCE_MS, &events);
+	else if (transfers_begin(handlers_transfers(worker_handlers(worker)),
+	    &pull->row, wake_pull, &pull->cancel,
+	    clock_ns(CLOCK_REALTIME)) == 0) {
+		pull->transfer = true;
+		pull->fetch = fetch_start(worker, question, model, PATIENCE_MS,
+		    &events);
+	}
+	if (pull->ask != NULL || pull->fetch != NULL)
+		return true;
+	end_row(pull, DROVER_TRANSFER_STATE_FAILED, "no memory");
+	free_pull(pull);
+	return false;
+}
+
+/*
+ * Returns NULL if the request was rejected.  The exchange is not yet attached
+ * to the pull.
+ */
+static struct pull *
+begin_pull(struct exchange *exchange, const struct ask_target *target,
+    const char *path, bool downloads)
+{
+	bool streams = false;
+	char *body = streamed_body(exchange, &streams);
+	const struct ask_question question = { .target = *target,
+		.method = "POST", .path = path, .exchange = exchange,
+		.body = body, .length = body == NULL ? 0 : strlen(body) };
+	struct pull *pull = body == NULL ? NULL :
+	    create_pull(exchange->worker, target,
+	    exchange->id, exchange->model);
+
+	if (pull == NULL || !start_pull(pull, &question, exchange->model)) {
+		exchange_refuse(exchange, body == NULL ? 400 : 503,
+		    body == NULL ? "the request is not a JSON object" :
+		    "too many model transfers are in progress");
+		pull = NULL;
+	} else if (downloads)
+		pull->download = download_begin(pull->worker,
+		    &(struct download_order){ pull->row.id, target->backend,
+		    exchange->model, body });
+	else
+		pull->streams = streams;
+	free(body);
+	return pull;
+}
+
+void
+pull_resume(struct worker *worker, struct download *download,
+    const struct download_order *order)
+{
+	struct ask_question question = { .method = "POST", .path = "/api/pull",
+		.body = order->body, .length = strlen(order->body) };
+	struct ask_target *target = &question.target;
+	struct pull *pull;
+
+	snprintf(target->node, SCHEDULE_NAME_BYTES, "%s", worker->router->node);
+	snprintf(target->backend, SCHEDULE_NAME_BYTES, "%s", order->backend);
+	pull = create_pull(worker, target, order->id, order->model);
+	if (pull != NULL && start_pull(pull, &question, order->model))
+		pull->download = download;
+	else
+		download_end(download, false);
+}
+
+static void
+begin_watched(struct exchange *exchange, const struct ask_target *target)
+{
+	struct pull *pull = begin_pull(exchange, target, exchange->path, false);
+
+	if (pull == NULL)
+		return;
+	pull->exchange = exchange;
+	exchange->context = pull;
+	exchange->gone = on_gone;
+}
+
+/*
+ * Select the destination.  If there is none, reject the request and return
+ * false.
+ */
+static bool
+find_target(struct exchange *exchange, const char *from,
+    struct ask_target *target)
+{
+	const struct catalog_backend *backend;
+	struct catalog catalog = { 0 };
+	bool found;
+
+	answer_catalog(exchange, &catalog);
+	found = answer_named(exchange, &catalog, &backend);
+	if (found && backend == NULL) {
+		backend = from == NULL ?
+		    catalog_roomiest(&catalog, exchange->model) :
+		    catalog_maker(&catalog, from);
+		if (backend == NULL)
+			answer_no_ollama(exchange);
+	}
+	found = found && backend != NULL &&
+	    answer_manages(exchange, backend->target.node);
+	if (found)
+		*target = backend->target;
+	catalog_free(&catalog);
+	return found;
+}
+
+void
+answer_pull(struct exchange *exchange)
+{
+	struct ask_target target;
+
+	if (answer_takes_model(exchange) &&
+	    find_target(exchange, NULL, &target))
+		begin_watched(exchange, &target);
+}
+
+/*
+ * Parse "from".  Rejects the request and returns false if the backend could
+ * read a different base model than the router does.  A modelfile, which Ollama
+ * accepted before 0.5.5, can name any model.
+ */
+static bool
+parse_from(struct exchange *exchange, char from[SCHEDULE_MODEL_BYTES])
+{
+	static const char *const names[] = { "from", "modelfile" };
+	struct json_part values[2];
+	int error = json_members((struct json_part){ exchange->body,
+	    exchange->body_bytes }, names, values, 2, NULL);
+
+	from[0] = '\0';
+	if (error == 0 && !json_part_none(values[1])) {
+		exchange_refuse(exchange, 400, "modelfile is not supported; "
+		    "use from, template, system and related fields");
+		return false;
+	}
+	if (error != -EEXIST && (error != 0 || json_part_none(values[0]) ||
+	    json_part_text(values[0], from, SCHEDULE_MODEL_BYTES) >= 0))
+		return true;
+	exchange_refuse(exchange, 400,
+	    "invalid from: expected a single model name");
+	return false;
+}
+
+/* A model is created on the backend that has its base model or its blobs. */
+void
+answer_create(struct exchange *exchange)
+{
+	char from[SCHEDULE_MODEL_BYTES];
+	struct ask_target target;
+
+	if (parse_from(exchange, from) &&
+	    (from[0] == '\0' || answer_allowed(exchange, from)) &&
+	    answer_takes_model(exchange) &&
+	    find_target(exchange, from, &target))
+		begin_watched(exchange, &target);
+}
+
+/* Takes ownership of detail, which may be NULL. */
+static void
+reply(struct exchange *exchange, enum reply number, json_t *detail)
+{
+	const struct reply_row *row = reply_find(number);
+	json_t *body = json_pack("{s:{s:i, s:s, s:s}}", "reply", "number",
+	    row->number, "name", row->name, "text", row->text);
+	char *text = NULL;
+
+	if (body != NULL && (detail == NULL ||
+	    json_object_update(body, detail) == 0))
+		text = json_dumps(body, JSON_COMPACT);
+	json_decref(detail);
+	json_decref(body);
+	if (text == NULL)
+		exchange_refuse(exchange, 503, "no memory");
+	else
+		exchange_answer(exchange, row->http, "application/json", text,
+		    strlen(text));
+}
+
+/* POST /api/v1/models/NAME/download: start a pull in the background. */
+void
+answer_download(struct exchange *exchange)
+{
+	char model[SCHEDULE_MODEL_BYTES];
+	struct ask_target target;
+	struct pull *pull;
+	size_t length;
+	const char *name = endpoint_part(exchange, 0, &length);
+
+	snprintf(model, sizeof(model), "%.*s", (int)length, name);
+	if (!answer_allowed(exchange, model) ||
+	    !find_target(exchange, NULL, &target))
+		return;
+	if (strcmp(target.node, exchange->worker->router->node) != 0) {
+		exchange_pass(exchange, &target, NULL, 0);
+		return;
+	}
+	pull = begin_pull(exchange, &target, "/api/pull", true);
+	if (pull == NULL)
+		return;
+	reply(exchange, REPLY_ACCEPTED, json_pack("{s:s, s:s, s:s}",
+	    "transfer", pull->row.id, "node", pull->row.node, "backend",
+	    pull->row.backend));
+}
+
+/* Find a transfer that this router runs.  Returns false if there is none. */
+static bool
+find_row(const struct exchange *exchange, const char *id,
+    struct drover_transfer_row *row)
+{
+	struct transfers *transfers = handlers_transfers(worker_handlers(
+	    exchange->worker));
+	int64_t now_ns = clock_ns(CLOCK_REALTIME);
+	size_t i;
+
+	for (i = 0; transfers_row(transfers, i, row, now_ns); i++)
+		if (strcmp(row->id, id) == 0)
+			return true;
+	return false;
+}
+
+/* Find the backend and model of a transfer that another router runs. */
+static bool
+find_transfer(const struct exchange *exchange, const char *id,
+    struct ask_target *target, char name[SCHEDULE_MODEL_BYTES])
+{
+	const struct catalog_model *model;
+	struct catalog catalog = { 0 };
+	bool found = false;
+	size_t i;
+
+	(void)handlers_catalog(worker_handlers(exchange->worker), &catalog);
+	for (i = 0; !found && i < catalog.model_count; i++) {
+		model = &catalog.models[i];
+		found = strcmp(model->transfer, id) == 0;
+		if (!found)
+			continue;
+		*target = catalog.backends[model->backend].target;
+		memcpy(name, model->name, sizeof(model->name));
+	}
+	catalog_free(&catalog);
+	return found &&
+	    (!exchange->caller.peer || exchange->caller.counted) &&
+	    strcmp(target->node, exchange->worker->router->node) != 0;
+}
+
+static void
+cancel_transfer(struct exchange *exchange, const char *id)
+{
+	int error = transfers_cancel(handlers_transfers(worker_handlers(
+	    exchange->worker)), id);
+
+	if (error == -ENOENT)
+		reply(exchange, REPLY_NO_TRANSFER, NULL);
+	else
+		reply(exchange, error == 0 ? REPLY_OK : REPLY_UNCHANGED, NULL);
+}
+
+/* POST /api/v1/transfers/ID/cancel, which any node accepts. */
+void
+answer_cancel(struct exchange *exchange)
+{
+	char id[EXCHANGE_ID_BYTES], model[SCHEDULE_MODEL_BYTES];
+	struct drover_transfer_row row;
+	struct ask_target target;
+	size_t length;
+	const char *name = endpoint_part(exchange, 0, &length);
+
+	snprintf(id, sizeof(id), "%.*s", (int)length, name);
+	if (find_row(exchange, id, &row)) {
+		if (answer_allowed(exchange, row.model))
+			cancel_transfer(exchange, id);
+	} else if (id[0] != '\0' &&
+	    find_transfer(exchange, id, &target, model)) {
+		if (answer_allowed(exchange, model) &&
+		    answer_manages(exchange, target.node))
+			exchange_pass(exchange, &target, NULL, 0);
+	} else
+		reply(exchange, REPLY_NO_TRANSFER, NULL);
+}

@@ -1,0 +1,159 @@
+/*
+ * Endpoints of llama-server and similar servers that belong to neither the
+ * Ollama nor the OpenAI API.  They generate nothing, so they bypass the queue
+ * and go to any server that has the model.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "http/request.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/engine/shared_state.h"
+#include "router/handlers/common.h"
+#include "router/protocol/request_fields.h"
+
+bool
+answer_takes_only(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
+{
+	struct handlers *handlers = worker_handlers(exchange->worker);
+	char other[SCHEDULE_MODEL_BYTES];
+
+	if (exchange->dialect == DIALECT_SERVER)
+		return handlers_only_model(handlers, SCHEDULE_LLAMA_SERVER,
+		    model);
+	/* Ollama always requires a model name. */
+	return !handlers_only_model(handlers, SCHEDULE_OLLAMA, other) &&
+	    handlers_only_model(handlers, SCHEDULE_ANY, model);
+}
+
+void
+answer_unable(struct exchange *exchange)
+{
+	char why[SCHEDULE_MODEL_BYTES + 128];
+
+	snprintf(why, sizeof(why), "no server that has the model "
+	    "\"%s\" supports %s %s; it requires llama-server", exchange->model,
+	    exchange->method, exchange->endpoint->path);
+	exchange_refuse(exchange, 501, why);
+}
+
+/* Of these endpoints, vLLM and SGLang support only tokenization. */
+static bool
+supports_path(const struct catalog_backend *backend, const char *path)
+{
+	return backend->server == DROVER_BACKEND_KIND_LLAMA_SERVER ||
+	    (backend->kind == SCHEDULE_LLAMA_SERVER &&
+	    (strcmp(path, "/tokenize") == 0 ||
+	    strcmp(path, "/detokenize") == 0));
+}
+
+/* Returns false if none of the selected backends supports the endpoint. */
+static bool
+pass_to_server(struct exchange *exchange, const struct catalog *catalog,
+    const bool *chosen)
+{
+	size_t i;
+
+	for (i = 0; i < catalog->backend_count; i++)
+		if (chosen[i] && supports_path(&catalog->backends[i],
+		    exchange->path)) {
+			if (exchange->endpoint->access < ACCESS_MODELS ||
+			    answer_manages(exchange,
+			    catalog->backends[i].target.node))
+				exchange_pass(exchange,
+				    &catalog->backends[i].target, NULL, 0);
+			return true;
+		}
+	return false;
+}
+
+static void
+pass_or_refuse(struct exchange *exchange, const struct catalog *catalog,
+    const bool *chosen, size_t count)
+{
+	(void)count;
+	if (!pass_to_server(exchange, catalog, chosen))
+		answer_unable(exchange);
+}
+
+/* Ollama counts tokens only by evaluating them; see translate/anthropic.h. */
+static void
+count_tokens(struct exchange *exchange, const struct catalog *catalog,
+    const bool *chosen, size_t count)
+{
+	(void)count;
+	if (pass_to_server(exchange, catalog, chosen))
+		return;
+	request_of(exchange)->translates = true;
+	answer_inference(exchange);
+}
+
+/*
+ * Read the model from the body, or from the query of a GET.  Returns 0 or an
+ * HTTP status.
+ */
+static int
+read_model(const struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES],
+    const char **why)
+{
+	struct request_fields fields;
+	int status;
+
+	model[0] = '\0';
+	if (strcmp(exchange->method, "GET") == 0) {
+		*why = "invalid model name in the query";
+		status = http_query(exchange->query, "model", model,
+		    SCHEDULE_MODEL_BYTES);
+		return status == 0 || status == -ENOENT ? 0 : 400;
+	}
+	status = fields_read(&fields, exchange->body, exchange->body_bytes,
+	    why);
+	if (status == 0)
+		memcpy(model, fields.model, sizeof(fields.model));
+	return status;
+}
+
+static void
+answer_with(struct exchange *exchange, void (*go_on)(
+    struct exchange *exchange, const struct catalog *catalog,
+    const bool *chosen, size_t count))
+{
+	char model[SCHEDULE_MODEL_BYTES];
+	const char *why;
+	int status = read_model(exchange, model, &why);
+
+	if (status != 0)
+		exchange_refuse(exchange, status, why);
+	else if (model[0] == '\0' && !answer_takes_only(exchange, model))
+		exchange_refuse(exchange, 400, "model is required");
+	else if (answer_allowed(exchange, model))
+		answer_owners(exchange, SCHEDULE_ANY, go_on);
+}
+
+void
+answer_server(struct exchange *exchange)
+{
+	answer_with(exchange, pass_or_refuse);
+}
+
+void
+answer_count(struct exchange *exchange)
+{
+	answer_with(exchange, count_tokens);
+}
+
+/* Respond in llama-server's format, for load balancers and startup scripts. */
+void
+answer_health(struct exchange *exchange)
+{
+	static const char well[] = "{\"status\":\"ok\"}";
+
+	if (handlers_serve(worker_handlers(exchange->worker)))
+		exchange_answer(exchange, 200, "application/json",
+		    strdup(well), sizeof(well) - 1);
+	else
+		exchange_refuse(exchange, 503, "no model server is responding");
+}

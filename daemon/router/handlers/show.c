@@ -1,0 +1,171 @@
+/*
+ * POST /api/show.  The request is forwarded to an Ollama that has the model.
+ * Otherwise the response is built from a llama-server's model list and
+ * properties, and from a probe for embedding support unless the probe would
+ * wake the server.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "collect/backend_llama.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/worker.h"
+#include "router/handlers/common.h"
+#include "router/translate/ollama_show.h"
+#include "router/translate/ollama_validate.h"
+#include "router/upstream/fanout.h"
+
+/* Servers respond to these requests from memory. */
+#define PATIENCE_MS	2000
+
+struct shown_model {
+	struct exchange		*exchange;
+	struct spread		*spread;
+	struct ask_target	 target;
+	char			*models, *props;	/* raw responses */
+};
+
+static void
+free_show(struct shown_model *show)
+{
+	free(show->models);
+	free(show->props);
+	free(show);
+}
+
+static void
+on_gone(struct exchange *exchange)
+{
+	struct shown_model *show = exchange->context;
+
+	spread_stop(show->spread);
+	free_show(show);
+}
+
+static void
+finish_show(struct shown_model *show, bool embeds)
+{
+	struct exchange *exchange = show->exchange;
+	const struct show_told told = {
+		.models = show->models,
+		.models_bytes = strlen(show->models),
+		.props = show->props,
+		.props_bytes = strlen(show->props),
+		.embeds = embeds,
+	};
+	char *text = translate_show(exchange->model, &told);
+
+	exchange->gone = NULL;
+	free_show(show);
+	if (text == NULL)
+		exchange_refuse(exchange, 503, "no memory");
+	else
+		exchange_answer(exchange, 200, "application/json", text,
+		    strlen(text));
+}
+
+/* A server that supports embeddings rejects the empty request with 400. */
+static void
+on_embeds(void *context, const struct spread_answer *answers, size_t count)
+{
+	(void)count;
+	finish_show(context, answers[0].error == 0 && answers[0].status == 400);
+}
+
+static char *
+copy_body(const struct spread_answer *answer)
+{
+	return strdup(answer->error == 0 && answer->status == 200 &&
+	    answer->body != NULL ? answer->body : "");
+}
+
+static bool
+is_awake(const char *text)
+{
+	struct llama_props props;
+
+	return llama_parse_props(text, strlen(text), &props) == 0 &&
+	    !props.sleeping;
+}
+
+static void
+on_properties(void *context, const struct spread_answer *answers, size_t count)
+{
+	struct shown_model *show = context;
+	const struct ask_question question = { .target = show->target,
+		.method = "POST", .path = "/v1/embeddings", .body = "{}",
+		.length = 2 };
+
+	(void)count;
+	show->models = copy_body(&answers[0]);
+	show->props = copy_body(&answers[1]);
+	if (show->models == NULL || show->props == NULL) {
+		show->exchange->gone = NULL;
+		exchange_refuse(show->exchange, 503, "no memory");
+		free_show(show);
+		return;
+	}
+	show->spread = is_awake(show->props) ?
+	    spread_start(show->exchange->worker, &question, 1, PATIENCE_MS,
+	    on_embeds, show) : NULL;
+	if (show->spread == NULL)
+		finish_show(show, false);
+}
+
+static void
+query_server(struct exchange *exchange, const struct ask_target *target)
+{
+	const struct ask_question questions[] = {
+		{ .target = *target, .method = "GET", .path = "/v1/models" },
+		{ .target = *target, .method = "GET", .path = "/props" },
+	};
+	struct shown_model *show = calloc(1, sizeof(*show));
+
+	if (show != NULL) {
+		show->exchange = exchange;
+		show->target = *target;
+		show->spread = spread_start(exchange->worker, questions, 2,
+		    PATIENCE_MS, on_properties, show);
+	}
+	if (show == NULL || show->spread == NULL) {
+		free(show);
+		exchange_refuse(exchange, 503, "no memory");
+		return;
+	}
+	exchange->context = show;
+	exchange->gone = on_gone;
+}
+
+static void
+show(struct exchange *exchange, const struct catalog *catalog,
+    const bool *chosen, size_t count)
+{
+	const struct catalog_backend *ollama = answer_first(catalog, chosen,
+	    SCHEDULE_OLLAMA);
+	const char *wrong;
+	json_t *request;
+
+	(void)count;
+	if (ollama != NULL) {
+		exchange_pass(exchange, &ollama->target, NULL, 0);
+		return;
+	}
+	request = json_loadb(exchange->body, exchange->body_bytes, 0, NULL);
+	wrong = request == NULL ? "the request is not a JSON object" :
+	    translate_form(FORM_SHOW, request);
+	json_decref(request);
+	if (wrong != NULL)
+		exchange_refuse(exchange, 400, wrong);
+	else
+		query_server(exchange, &answer_first(catalog, chosen,
+		    SCHEDULE_LLAMA_SERVER)->target);
+}
+
+void
+answer_show(struct exchange *exchange)
+{
+	if (answer_takes_model(exchange))
+		answer_owners(exchange, SCHEDULE_ANY, show);
+}

@@ -1,0 +1,162 @@
+/*
+ * Serves the static files in router.files.  Each path component is opened
+ * relative to the previous one without following symbolic links, so a request
+ * cannot escape the directory.  Names that start with a dot are hidden.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "router/engine/endpoint.h"
+#include "router/engine/thread_job.h"
+#include "router/engine/worker.h"
+
+#define FILE_BYTES_MAX	((off_t)64 << 20)
+
+struct wanted {
+	struct thread_job	job;		/* must be first */
+	char		known[THREAD_JOB_TAG_BYTES];	/* If-None-Match */
+	char		directory[PATH_MAX];
+	char		path[PATH_MAX];
+};
+
+static const char *
+content_type(const char *path)
+{
+	static const char *const types[][2] = {
+		{ ".css", "text/css; charset=utf-8" },
+		{ ".gif", "image/gif" },
+		{ ".html", "text/html; charset=utf-8" },
+		{ ".ico", "image/x-icon" },
+		{ ".jpg", "image/jpeg" },
+		{ ".js", "text/javascript; charset=utf-8" },
+		{ ".json", "application/json" },
+		{ ".map", "application/json" },
+		{ ".mjs", "text/javascript; charset=utf-8" },
+		{ ".png", "image/png" },
+		{ ".svg", "image/svg+xml" },
+		{ ".txt", "text/plain; charset=utf-8" },
+		{ ".wasm", "application/wasm" },
+		{ ".webmanifest", "application/manifest+json" },
+		{ ".webp", "image/webp" },
+		{ ".woff2", "font/woff2" },
+	};
+	const char *end = strrchr(path, '.');
+	size_t i;
+
+	for (i = 0; end != NULL && i < sizeof(types) / sizeof(types[0]); i++)
+		if (strcasecmp(end, types[i][0]) == 0)
+			return types[i][1];
+	return "application/octet-stream";
+}
+
+/* Returns -1 if there is no such file. */
+static int
+open_below(const char *directory, char *path)
+{
+	int at = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC), next;
+	char *part, *rest = path;
+
+	while (at != -1 && (part = strsep(&rest, "/")) != NULL) {
+		next = part[0] == '\0' || part[0] == '.' ? -1 :
+		    openat(at, part, O_NOFOLLOW | O_CLOEXEC | (rest == NULL ?
+		    O_RDONLY | O_NONBLOCK : O_PATH | O_DIRECTORY));
+		close(at);
+		at = next;
+	}
+	return at;
+}
+
+/* Returns an HTTP status. */
+static int
+read_file(struct thread_job *job, int file, size_t length)
+{
+	size_t done = 0;
+	ssize_t count = 1;
+
+	job->body = malloc(length + 1);
+	if (job->body == NULL)
+		return 503;
+	while (done < length && count > 0) {
+		count = read(file, job->body + done, length - done);
+		if (count > 0)
+			done += (size_t)count;
+	}
+	job->length = done;
+	return count < 0 ? 500 : 200;
+}
+
+static void
+load_file(struct thread_job *job)
+{
+	struct wanted *wanted = (struct wanted *)job;
+	struct stat status;
+	int file;
+
+	job->type = content_type(wanted->path);
+	job->why = "file not found";
+	job->status = 404;
+	file = open_below(wanted->directory, wanted->path);
+	if (file == -1)
+		return;
+	if (fstat(file, &status) != 0 || !S_ISREG(status.st_mode) ||
+	    status.st_size > FILE_BYTES_MAX) {
+		close(file);
+		return;
+	}
+	snprintf(job->tag, sizeof(job->tag), "\"%llx-%lx-%llx\"",
+	    (unsigned long long)status.st_mtim.tv_sec,
+	    (unsigned long)status.st_mtim.tv_nsec,
+	    (unsigned long long)status.st_size);
+	if (strcmp(wanted->known, job->tag) == 0) {
+		job->status = 304;
+		job->type = "";
+	} else
+		job->status = read_file(job, file,
+		    (size_t)status.st_size);
+	close(file);
+}
+
+void
+answer_file(struct exchange *exchange)
+{
+	const char *directory = exchange->worker->config->router.files;
+	const char *known = exchange_header(exchange, "if-none-match");
+	size_t length = strlen(exchange->path);
+	struct wanted *wanted;
+
+	exchange->dialect = endpoint_dialect(exchange->path);
+	if (directory[0] == '\0' || length >= PATH_MAX - sizeof("index.html")) {
+		exchange_refuse_path(exchange, "");
+		return;
+	}
+	wanted = calloc(1, sizeof(*wanted));
+	if (wanted != NULL) {
+		wanted->job.run = load_file;
+		snprintf(wanted->directory, sizeof(wanted->directory), "%s",
+		    directory);
+		snprintf(wanted->path, sizeof(wanted->path), "%s%s",
+		    exchange->path + 1, exchange->path[length - 1] == '/' ?
+		    "index.html" : "");
+		if (strlen(known) < sizeof(wanted->known))
+			strcpy(wanted->known, known);
+	}
+	thread_job_start(exchange, (struct thread_job *)wanted);
+}
+
+/* Browsers get the index page, and other clients get Ollama's greeting. */
+void
+answer_front(struct exchange *exchange)
+{
+	if (exchange->worker->config->router.files[0] != '\0' && strstr(
+	    exchange_header(exchange, "accept"), "text/html") != NULL)
+		answer_file(exchange);
+	else
+		answer_root(exchange);
+}

@@ -1,0 +1,564 @@
+/*
+ * Serves this node's models to the routers of other nodes: the manifest of a
+ * model, and its blobs by digest.  They are read from Ollama's model store,
+ * whose location Ollama reports.  A model that is still being received is read
+ * from its spool as the data arrives.  A llama-server's model file is served
+ * as a blob with a generated manifest.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include <jansson.h>
+
+#include "config/backend_kind.h"
+#include "router/engine/client.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/transfer/bandwidth.h"
+#include "router/transfer/digests.h"
+#include "router/transfer/gguf.h"
+#include "router/transfer/spool.h"
+#include "router/transfer/store_path.h"
+#include "router/transfer/upload_slots.h"
+#include "shm/clock.h"
+
+#define PATIENCE_MS	30000
+/* Polling interval for a spool, which another thread may be writing. */
+#define SPOOL_MS	20
+#define READ_BYTES	((size_t)256 << 10)
+
+struct store_reading {
+	uv_fs_t		 fs;		/* must be first */
+	uv_timer_t	 pause;		/* for rate limiting */
+	struct exchange	*exchange;	/* NULL if the client left */
+	struct worker	*worker;
+	struct ask	*ask;		/* query for the path, or NULL */
+	char		 model[SCHEDULE_MODEL_BYTES];
+	/* Empty for the manifest. */
+	char		 digest[STORE_DIGEST_BYTES];
+	char		 path[PATH_MAX];
+	struct spool	*spool;		/* owner of file, or NULL */
+	uv_file		 file;		/* -1 if not open */
+	int64_t		 at, end;	/* byte range; end is -1 for all */
+	uint64_t	 free_ms;	/* when more may be sent */
+	bool		 busy;		/* a read is in progress */
+	bool		 gguf;		/* path is a llama-server's file */
+	char		 bytes[READ_BYTES];
+};
+
+static void
+on_closed(uv_handle_t *handle)
+{
+	free(handle->data);
+}
+
+static void
+free_reading(struct store_reading *reading)
+{
+	uv_fs_t closing;
+
+	if (reading->spool != NULL)
+		spool_release(reading->spool, &reading->worker->loop);
+	else if (reading->file != -1) {
+		(void)uv_fs_close(&reading->worker->loop, &closing,
+		    reading->file, NULL);
+		uv_fs_req_cleanup(&closing);
+	}
+	uv_close((uv_handle_t *)&reading->pause, on_closed);
+}
+
+static void
+on_gone(struct exchange *exchange)
+{
+	struct store_reading *reading = exchange->context;
+
+	reading->exchange = NULL;
+	if (reading->ask != NULL)
+		ask_stop(reading->ask);
+	if (!reading->busy)
+		free_reading(reading);
+}
+
+static void
+refuse_reading(struct store_reading *reading, int status, const char *why)
+{
+	struct exchange *exchange = reading->exchange;
+
+	exchange->gone = NULL;
+	exchange_refuse(exchange, status, why);
+	free_reading(reading);
+}
+
+static void
+refuse_file(struct store_reading *reading, int error)
+{
+	char why[256];
+
+	if (error == -EACCES || error == -EPERM) {
+		snprintf(why, sizeof(why),
+		    "the drover-router user may not read %.180s",
+		    reading->path);
+		refuse_reading(reading, 403, why);
+	} else if (error == -ENOENT && reading->gguf && reading->file == -1) {
+		snprintf(why, sizeof(why),
+		    "the router's machine has no file %.180s", reading->path);
+		refuse_reading(reading, 403, why);
+	} else
+		refuse_reading(reading, error == -ENOENT ? 404 : 500,
+		    error == -ENOENT ? "not found" : strerror(-error));
+}
+
+static void	read_next(struct store_reading *reading);
+
+static void
+on_pause(uv_timer_t *timer)
+{
+	read_next(timer->data);
+}
+
+/*
+ * Return the delay in ms that the bandwidth limit requires after sending
+ * bytes.
+ */
+static uint64_t
+pause_ms(const struct store_reading *reading, size_t bytes)
+{
+	const struct router *router = reading->worker->router;
+	const struct config *config = reading->worker->config;
+	const struct bandwidth_limits limits = {
+		config->transfers.bandwidth_bytes,
+		config->router.bandwidth_bytes };
+	uint64_t sent = 0;
+	size_t i;
+
+	for (i = 0; i < router->worker_count; i++)
+		sent += atomic_load_explicit(
+		    &router->workers[i].http.counters.sent,
+		    memory_order_relaxed);
+	return (uint64_t)bandwidth_take(handlers_bandwidth(router->handlers),
+	    &limits, bytes, sent, clock_ns(CLOCK_MONOTONIC) / 1000) / 1000;
+}
+
+/* Read more data as soon as the bandwidth limit permits. */
+static void
+schedule_read(struct store_reading *reading)
+{
+	uint64_t now_ms = uv_now(&reading->worker->loop);
+
+	if (reading->free_ms > now_ms)
+		uv_timer_start(&reading->pause, on_pause,
+		    reading->free_ms - now_ms, 0);
+	else
+		read_next(reading);
+}
+
+static void
+on_read(uv_fs_t *fs)
+{
+	struct store_reading *reading = (struct store_reading *)fs;
+	struct exchange *exchange = reading->exchange;
+	ssize_t count = fs->result;
+	int result;
+
+	uv_fs_req_cleanup(fs);
+	reading->busy = false;
+	if (exchange == NULL) {
+		free_reading(reading);
+		return;
+	}
+	if (count <= 0) {
+		/* The file has shrunk.  The peer notices the missing bytes. */
+		exchange->gone = NULL;
+		exchange_end(exchange);
+		free_reading(reading);
+		return;
+	}
+	reading->at += count;
+	reading->free_ms = uv_now(&reading->worker->loop) +
+	    pause_ms(reading, (size_t)count);
+	result = exchange_part(exchange, reading->bytes, (size_t)count);
+	if (result == 0)
+		schedule_read(reading);
+}
+
+static void
+read_next(struct store_reading *reading)
+{
+	int64_t left = reading->end - reading->at;
+	int64_t ready = reading->spool == NULL ? left :
+	    spool_ready(reading->spool, reading->at);
+	uv_buf_t buffer;
+
+	/* If the spool failed, the peer notices the missing bytes. */
+	if (left == 0 || ready < 0) {
+		reading->exchange->gone = NULL;
+		exchange_end(reading->exchange);
+		free_reading(reading);
+		return;
+	}
+	if (ready == 0) {
+		uv_timer_start(&reading->pause, on_pause, SPOOL_MS, 0);
+		return;
+	}
+	if (left > ready)
+		left = ready;
+	buffer = uv_buf_init(reading->bytes, (unsigned int)(
+	    left < (int64_t)READ_BYTES ? left : (int64_t)READ_BYTES));
+	reading->busy = true;
+	(void)uv_fs_read(&reading->worker->loop, &reading->fs, reading->file,
+	    &buffer, 1, reading->at, on_read);
+}
+
+static void
+on_drained(struct exchange *exchange)
+{
+	struct store_reading *reading = exchange->context;
+
+	if (!reading->busy && !uv_is_active((uv_handle_t *)&reading->pause))
+		schedule_read(reading);
+}
+
+/* The requested object starts at offset place in the file. */
+static void
+begin_file(struct store_reading *reading, int64_t place, int64_t size)
+{
+	if (reading->end == -1)
+		reading->end = size;
+	if (reading->at > reading->end || reading->end > size) {
+		refuse_reading(reading, 416,
+		    "the range is beyond the end of the file");
+		return;
+	}
+	reading->at += place;
+	reading->end += place;
+	if (exchange_begin(reading->exchange, 200, "application/octet-stream",
+	    on_drained) == 0)
+		read_next(reading);
+}
+
+static void
+answer_manifest(struct store_reading *reading, const char *digest, int64_t size)
+{
+	struct exchange *exchange = reading->exchange;
+	char *manifest = malloc(GGUF_MANIFEST_BYTES);
+
+	if (manifest == NULL) {
+		refuse_reading(reading, 503, "no memory");
+		return;
+	}
+	exchange->gone = NULL;
+	exchange_answer(exchange, 200, "application/octet-stream", manifest,
+	    gguf_manifest(manifest, digest, size));
+	free_reading(reading);
+}
+
+/*
+ * While the digest is being computed, tell the peer to retry, as if all slots
+ * were busy.
+ */
+static void
+begin_gguf(struct store_reading *reading, int64_t size)
+{
+	char digest[STORE_DIGEST_BYTES];
+	int error = digests_find(handlers_digests(worker_handlers(
+	    reading->worker)), &reading->worker->loop, reading->file, digest);
+
+	if (error == -EAGAIN)
+		refuse_reading(reading, PLACES_FULL,
+		    "the file's digest is still being computed");
+	else if (error == -EBADMSG)
+		refuse_reading(reading, 403,
+		    "llama-server's model is not a GGUF file");
+	else if (error != 0)
+		refuse_file(reading, error);
+	else if (reading->digest[0] == '\0')
+		answer_manifest(reading, digest, size);
+	else if (strcmp(reading->digest, digest) != 0)
+		refuse_file(reading, -ENOENT);
+	else
+		begin_file(reading, 0, size);
+}
+
+static void
+on_open(uv_fs_t *fs)
+{
+	struct store_reading *reading = (struct store_reading *)fs;
+	int result = (int)fs->result;
+	struct stat status;
+
+	uv_fs_req_cleanup(fs);
+	reading->busy = false;
+	if (result >= 0)
+		reading->file = result;
+	if (reading->exchange == NULL) {
+		free_reading(reading);
+		return;
+	}
+	if (result >= 0 && (fstat(result, &status) != 0 ||
+	    !S_ISREG(status.st_mode)))
+		result = -ENOENT;
+	if (result < 0)
+		refuse_file(reading, result);
+	else if (reading->gguf)
+		begin_gguf(reading, status.st_size);
+	else
+		begin_file(reading, 0, status.st_size);
+}
+
+static void
+open_file(struct store_reading *reading)
+{
+	reading->busy = true;
+	(void)uv_fs_open(&reading->worker->loop, &reading->fs, reading->path,
+	    O_RDONLY | O_CLOEXEC | O_NONBLOCK, 0, on_open);
+}
+
+static struct ask_target
+own_backend(const struct store_reading *reading)
+{
+	struct ask_target target;
+
+	snprintf(target.node, sizeof(target.node), "%s",
+	    reading->worker->router->node);
+	snprintf(target.backend, sizeof(target.backend), "%s",
+	    exchange_header(reading->exchange, "drover-backend"));
+	return target;
+}
+
+/* Sends a GET if body is NULL. */
+static void
+query_backend(struct store_reading *reading, const char *path, const char *body,
+    void (*done)(void *, const struct ask_answer *))
+{
+	const struct ask_events events = { .done = done, .context = reading };
+	const struct ask_question question = { .target = own_backend(reading),
+		.method = body == NULL ? "GET" : "POST", .path = path,
+		.body = body, .length = body == NULL ? 0 : strlen(body) };
+
+	reading->ask = ask_start(reading->worker, &question, PATIENCE_MS,
+	    &events);
+	if (reading->ask == NULL)
+		refuse_reading(reading, 503, "no memory");
+}
+
+static void
+on_gguf_location(void *context, const struct ask_answer *answer)
+{
+	struct store_reading *reading = context;
+	enum gguf_place place;
+
+	reading->ask = NULL;
+	if (answer->error != 0 || answer->status == 503) {
+		refuse_reading(reading, 503, "llama-server is not responding");
+		return;
+	}
+	place = gguf_path(reading->path, answer->body, answer->body_bytes,
+	    reading->model);
+	if (place == GGUF_SEVERAL && !reading->gguf) {
+		reading->gguf = true;
+		query_backend(reading, "/v1/models", NULL, on_gguf_location);
+	} else if (place == GGUF_FOUND) {
+		reading->gguf = true;
+		open_file(reading);
+	} else
+		refuse_reading(reading, 403, gguf_why(place));
+}
+
+/* Ollama's description of a model contains the path of its store. */
+static void
+on_shown(void *context, const struct ask_answer *answer)
+{
+	struct store_reading *reading = context;
+	json_t *shown = answer->error != 0 || answer->status != 200 ? NULL :
+	    json_loadb(answer->body, answer->body_bytes, 0, NULL);
+	const char *file = json_string_value(json_object_get(shown,
+	    "modelfile"));
+	int error = file == NULL ? -ENOENT : store_path(reading->path, file,
+	    reading->model, reading->digest);
+
+	json_decref(shown);
+	reading->ask = NULL;
+	if (error != 0)
+		refuse_reading(reading, answer->error != 0 ? 503 : 404,
+		    "Ollama does not report the model's location");
+	else
+		open_file(reading);
+}
+
+static bool
+parse_number(const char *query, const char *name, int64_t *number)
+{
+	char text[24], *end;
+	int error = http_query(query, name, text, sizeof(text));
+
+	if (error == -ENOENT)
+		return true;
+	errno = 0;
+	*number = error != 0 ? -1 : strtoll(text, &end, 10);
+	return error == 0 && *number >= 0 && *end == '\0' && errno == 0;
+}
+
+static bool
+parse_query(struct store_reading *reading, const char *query)
+{
+	return http_query(query, "model", reading->model,
+	    sizeof(reading->model)) == 0 &&
+	    parse_number(query, "from", &reading->at) &&
+	    parse_number(query, "to", &reading->end);
+}
+
+static bool
+serves_gguf(const struct store_reading *reading)
+{
+	const struct ask_target target = own_backend(reading);
+
+	return backend_traits(handlers_server(worker_handlers(reading->worker),
+	    &target))->names_files;
+}
+
+static void
+query_location(struct store_reading *reading)
+{
+	json_t *body;
+	char *text;
+
+	if (serves_gguf(reading)) {
+		query_backend(reading, "/props", NULL, on_gguf_location);
+		return;
+	}
+	body = json_pack("{s:s}", "model", reading->model);
+	text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
+	if (text == NULL)
+		refuse_reading(reading, 503, "no memory");
+	else
+		query_backend(reading, "/api/show", text, on_shown);
+	json_decref(body);
+	free(text);
+}
+
+/*
+ * A peer gets an upload slot with the manifest, and keeps it while it requests
+ * blobs.
+ */
+static bool
+acquire_slot(const struct store_reading *reading)
+{
+	const struct client *client = request_of(reading->exchange)->client;
+	char full[8] = "";
+
+	(void)http_query(reading->exchange->query, "full", full, sizeof(full));
+	return places_take(handlers_places(worker_handlers(reading->worker)),
+	    client->node->node, reading->model, reading->digest[0] != '\0' ||
+	    strcmp(full, "yes") == 0, dispatch_now_ms());
+}
+
+static struct spool *
+find_spool(const struct exchange *exchange, const char *model)
+{
+	return spool_find(&exchange->worker->router->spools,
+	    exchange_header(exchange, "drover-backend"), model);
+}
+
+/* Returns false if the blob is not in a spool that the peer may read. */
+static bool
+begin_spool(struct store_reading *reading)
+{
+	const struct client *client = request_of(reading->exchange)->client;
+	struct spool *spool = find_spool(reading->exchange, reading->model);
+	int64_t place, size;
+
+	if (spool == NULL)
+		return false;
+	place = spool_blob(spool, reading->digest, &size);
+	if (place == -1 || !spool_is_followed(spool, client->node->node)) {
+		spool_release(spool, &reading->worker->loop);
+		return false;
+	}
+	reading->spool = spool;
+	reading->file = spool_file(spool);
+	begin_file(reading, place, size);
+	return true;
+}
+
+/*
+ * Serve a manifest, or a blob if the path has a digest.  ?from=0&to=9 selects
+ * a range.
+ */
+void
+answer_store(struct exchange *exchange)
+{
+	struct store_reading *reading = malloc(sizeof(*reading));
+	size_t length;
+	const char *digest = endpoint_part(exchange, 0, &length);
+
+	if (reading == NULL) {
+		exchange_refuse(exchange, 503, "no memory");
+		return;
+	}
+	memset(reading, 0, offsetof(struct store_reading, bytes));
+	reading->exchange = exchange;
+	reading->worker = exchange->worker;
+	reading->file = -1;
+	reading->end = -1;
+	uv_timer_init(worker_loop(exchange->worker), &reading->pause);
+	reading->pause.data = reading;
+	exchange->context = reading;
+	exchange->gone = on_gone;
+	snprintf(reading->digest, sizeof(reading->digest), "%.*s",
+	    (int)length, digest);
+	if (!parse_query(reading, exchange->query))
+		refuse_reading(reading, 400, "missing model or invalid range");
+	else if (!acquire_slot(reading))
+		refuse_reading(reading, PLACES_FULL,
+		    "all upload slots for the model are busy");
+	else if (!begin_spool(reading))
+		query_location(reading);
+}
+
+static void
+answer_follower(struct exchange *exchange, struct spool *spool,
+    const char *model)
+{
+	const char *node = request_of(exchange)->client->node->node;
+	size_t length;
+	const char *manifest = spool_manifest(spool, &length);
+	char *copy = malloc(length + 1);
+
+	if (copy == NULL || !places_take(handlers_places(worker_handlers(
+	    exchange->worker)), node, model, false, dispatch_now_ms()) ||
+	    !spool_follow(spool, node)) {
+		free(copy);
+		exchange_refuse(exchange, PLACES_FULL,
+		    "all upload slots for the model are busy");
+	} else
+		exchange_answer(exchange, 200, "application/octet-stream",
+		    memcpy(copy, manifest, length), length);
+}
+
+/*
+ * Serve the manifest of a model that is still being received, and grant an
+ * upload slot.
+ */
+void
+answer_coming(struct exchange *exchange)
+{
+	uv_loop_t *loop = worker_loop(exchange->worker);
+	char model[SCHEDULE_MODEL_BYTES];
+	struct spool *spool = NULL;
+
+	if (http_query(exchange->query, "model", model, sizeof(model)) == 0)
+		spool = find_spool(exchange, model);
+	if (spool == NULL) {
+		exchange_refuse(exchange, 404, "not found");
+		return;
+	}
+	answer_follower(exchange, spool, model);
+	spool_release(spool, loop);
+}

@@ -1,0 +1,399 @@
+#include "router/handlers/websocket.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include <jansson.h>
+#include <openssl/evp.h>
+#include <wslay/wslay.h>
+
+#include "api/limits.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/exchange.h"
+#include "router/engine/worker.h"
+#include "router/upstream/core_client.h"
+#include "rules/reply.h"
+#include "text/utc.h"
+
+#define MESSAGE_BYTES_MAX	4096	/* from a client */
+/* Send a ping after this many bulletins, which come once a second. */
+#define PING_EVERY		30
+/*
+ * Limit a socket's lifetime to that of a session, so that revoking a token
+ * takes effect.
+ */
+#define BULLETINS_MAX		API_SESSION_S
+
+struct websocket {
+	struct websocket	*next, *previous;	/* the worker's list */
+	struct exchange		*exchange;
+	wslay_event_context_ptr	 frames;
+	const char		*input;		/* valid while parsing */
+	size_t			 input_bytes;
+	uint64_t		 told[TOPICS];	/* last bulletin sent, or 0 */
+	bool			 wanted[TOPICS];
+	unsigned int		 bulletins;
+	bool			 slow;		/* wait for drained() */
+};
+
+static void
+free_socket(struct websocket *socket)
+{
+	struct worker *worker = socket->exchange->worker;
+
+	if (socket->previous != NULL)
+		socket->previous->next = socket->next;
+	else
+		worker->websockets = socket->next;
+	if (socket->next != NULL)
+		socket->next->previous = socket->previous;
+	atomic_fetch_sub(&worker->router->feed.listeners, 1);
+	wslay_event_context_free(socket->frames);
+	free(socket);
+}
+
+static void
+on_gone(struct exchange *exchange)
+{
+	free_socket(exchange->context);
+}
+
+/* Send queued frames.  Returns false if the socket has closed and was freed. */
+static bool
+flush_socket(struct websocket *socket)
+{
+	struct exchange *exchange = socket->exchange;
+
+	if (wslay_event_send(socket->frames) == 0 &&
+	    (wslay_event_want_read(socket->frames) ||
+	    wslay_event_want_write(socket->frames)))
+		return true;
+	exchange->gone = NULL;
+	free_socket(socket);
+	exchange_end(exchange);
+	return false;
+}
+
+static void
+queue_text(struct websocket *socket, const char *text, size_t length)
+{
+	const struct wslay_event_msg message = { WSLAY_TEXT_FRAME,
+		(const uint8_t *)text, length };
+
+	(void)wslay_event_queue_msg(socket->frames, &message);
+}
+
+/* Takes ownership of data. */
+static void
+send_message(struct websocket *socket, const char *type, json_t *data)
+{
+	char when[UTC_BYTES], *text;
+	json_t *message;
+
+	message = json_pack("{s:s, s:s, s:o}", "type", type, "timestamp",
+	    utc_text(when, time(NULL)), "data", data);
+	text = message == NULL ? NULL : json_dumps(message, JSON_COMPACT);
+	json_decref(message);
+	if (text != NULL)
+		queue_text(socket, text, strlen(text));
+	free(text);
+}
+
+static json_t *
+topic_list(const struct websocket *socket)
+{
+	json_t *list = json_array();
+	int i;
+
+	for (i = 0; i < TOPICS; i++)
+		if (socket == NULL || socket->wanted[i])
+			json_array_append_new(list,
+			    json_string(topic_name((enum topic)i)));
+	return list;
+}
+
+/* "topic" may be inside "data" or next to it. */
+static void
+subscribe(struct websocket *socket, const json_t *message, bool wanted)
+{
+	const json_t *data = json_object_get(message, "data");
+	const char *name = json_string_value(json_object_get(
+	    json_is_object(data) ? data : message, "topic"));
+	int topic = name == NULL ? -1 : topic_find(name);
+
+	if (topic < 0) {
+		send_message(socket, "error", json_pack("{s:s, s:o}", "message",
+		    "unknown topic", "topics", topic_list(NULL)));
+		return;
+	}
+	socket->wanted[topic] = wanted;
+	socket->told[topic] = 0;
+	send_message(socket, wanted ? "subscribed" : "unsubscribed",
+	    json_pack("{s:s, s:o}", "topic", name, "topics",
+	    topic_list(socket)));
+}
+
+static void
+handle_message(struct websocket *socket, const uint8_t *bytes, size_t length)
+{
+	json_t *message = json_loadb((const char *)bytes, length,
+	    JSON_REJECT_DUPLICATES, NULL);
+	const char *type = json_string_value(json_object_get(message,
+	    "type"));
+
+	if (type == NULL)
+		send_message(socket, "error", json_pack("{s:s}", "message",
+		    "a message must be an object with a type"));
+	else if (strcmp(type, "ping") == 0)
+		send_message(socket, "pong", json_object());
+	else if (strcmp(type, "subscribe") == 0)
+		subscribe(socket, message, true);
+	else if (strcmp(type, "unsubscribe") == 0)
+		subscribe(socket, message, false);
+	else if (strcmp(type, "pong") != 0)
+		send_message(socket, "error", json_pack("{s:s}", "message",
+		    "unknown message type: "
+		    "expected ping, subscribe or unsubscribe"));
+	json_decref(message);
+}
+
+static void
+on_message(wslay_event_context_ptr frames,
+    const struct wslay_event_on_msg_recv_arg *message, void *context)
+{
+	(void)frames;
+	if (message->opcode == WSLAY_TEXT_FRAME)
+		handle_message(context, message->msg, message->msg_length);
+}
+
+static ssize_t
+on_read(wslay_event_context_ptr frames, uint8_t *buffer, size_t room,
+    int flags, void *context)
+{
+	struct websocket *socket = context;
+	size_t count = socket->input_bytes < room ? socket->input_bytes :
+	    room;
+
+	(void)flags;
+	if (count == 0) {
+		wslay_event_set_error(frames, WSLAY_ERR_WOULDBLOCK);
+		return -1;
+	}
+	memcpy(buffer, socket->input, count);
+	socket->input += count;
+	socket->input_bytes -= count;
+	return (ssize_t)count;
+}
+
+static ssize_t
+on_write(wslay_event_context_ptr frames, const uint8_t *bytes, size_t length,
+    int flags, void *context)
+{
+	struct websocket *socket = context;
+	int result = exchange_part(socket->exchange, (const char *)bytes,
+	    length);
+
+	(void)flags;
+	if (result == -EAGAIN)
+		socket->slow = true;
+	else if (result != 0) {
+		wslay_event_set_error(frames, WSLAY_ERR_CALLBACK_FAILURE);
+		return -1;
+	}
+	return (ssize_t)length;
+}
+
+static const struct wslay_event_callbacks callbacks = {
+	.recv_callback = on_read,
+	.send_callback = on_write,
+	.on_msg_recv_callback = on_message,
+};
+
+/*
+ * A slow client gets the current state instead of every update that it missed.
+ */
+static void
+send_bulletin(struct websocket *socket, const struct bulletin *news)
+{
+	const struct json_text *text;
+	int i;
+
+	for (i = 0; i < TOPICS && !socket->slow; i++) {
+		if (!socket->wanted[i] || socket->told[i] == news->number)
+			continue;
+		text = socket->told[i] + 1 == news->number &&
+		    socket->told[i] != 0 ? &news->changed[i] : &news->all[i];
+		socket->told[i] = news->number;
+		if (text->length > 0 && !text->failed)
+			queue_text(socket, text->bytes, text->length);
+	}
+}
+
+static void
+count_bulletin(struct websocket *socket)
+{
+	static const struct wslay_event_msg ping = { WSLAY_PING, NULL, 0 };
+
+	if (++socket->bulletins % PING_EVERY == 0)
+		(void)wslay_event_queue_msg(socket->frames, &ping);
+	if (socket->bulletins >= BULLETINS_MAX)
+		(void)wslay_event_queue_close(socket->frames,
+		    WSLAY_CODE_POLICY_VIOLATION, NULL, 0);
+}
+
+void
+websockets_tell(struct worker *worker)
+{
+	struct websocket *socket, *next;
+	struct bulletin *news = worker->websockets == NULL ? NULL :
+	    feed_hold(&worker->router->feed);
+
+	for (socket = worker->websockets; socket != NULL; socket = next) {
+		next = socket->next;
+		if (worker->left)
+			(void)wslay_event_queue_close(socket->frames,
+			    WSLAY_CODE_GOING_AWAY, NULL, 0);
+		else if (news != NULL && news->number != worker->news)
+			count_bulletin(socket);
+		if (news != NULL)
+			send_bulletin(socket, news);
+		(void)flush_socket(socket);
+	}
+	if (news != NULL)
+		worker->news = news->number;
+	feed_drop(news);
+}
+
+static void
+on_data(struct exchange *exchange, const char *bytes, size_t length)
+{
+	struct websocket *socket = exchange->context;
+	struct bulletin *news;
+
+	socket->input = bytes;
+	socket->input_bytes = length;
+	if (wslay_event_recv(socket->frames) != 0)
+		wslay_event_shutdown_read(socket->frames);
+	socket->input_bytes = 0;
+	news = feed_hold(&exchange->worker->router->feed);
+	if (news != NULL)
+		send_bulletin(socket, news);
+	feed_drop(news);
+	(void)flush_socket(socket);
+}
+
+static void
+on_drained(struct exchange *exchange)
+{
+	struct websocket *socket = exchange->context;
+
+	socket->slow = false;
+	(void)flush_socket(socket);
+}
+
+static struct websocket *
+new_socket(struct exchange *exchange)
+{
+	struct worker *worker = exchange->worker;
+	struct websocket *socket = calloc(1, sizeof(*socket));
+
+	if (socket == NULL || wslay_event_context_server_init(
+	    &socket->frames, &callbacks, socket) != 0) {
+		free(socket);
+		return NULL;
+	}
+	wslay_event_config_set_max_recv_msg_length(socket->frames,
+	    MESSAGE_BYTES_MAX);
+	socket->exchange = exchange;
+	socket->next = worker->websockets;
+	if (socket->next != NULL)
+		socket->next->previous = socket;
+	worker->websockets = socket;
+	atomic_fetch_add(&worker->router->feed.listeners, 1);
+	return socket;
+}
+
+/* Compute the handshake response (RFC 6455, 4.2.2). */
+static void
+add_accept(struct exchange *exchange)
+{
+	static const char magic[] = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+	unsigned char sum[EVP_MAX_MD_SIZE], text[64];
+	unsigned int bytes = 0;
+	char joined[128];
+	int length = snprintf(joined, sizeof(joined), "%s%s",
+	    exchange_header(exchange, "sec-websocket-key"), magic);
+
+	(void)EVP_Digest(joined, (size_t)length, sum, &bytes, EVP_sha1(),
+	    NULL);
+	(void)EVP_EncodeBlock(text, sum, (int)bytes);
+	exchange_add(exchange, "Sec-WebSocket-Accept", (char *)text);
+}
+
+/*
+ * Handle the core's response to GET /api/v1/version.  Any viewer may
+ * subscribe.
+ */
+static void
+on_caller(struct exchange *exchange, int status, const char *body,
+    size_t length)
+{
+	int role = core_caller(status, body, length, exchange->caller.name);
+	struct websocket *socket;
+
+	if (role < ROLE_VIEWER) {
+		exchange_refuse(exchange, 401, "the token is not valid");
+		return;
+	}
+	socket = new_socket(exchange);
+	if (socket == NULL) {
+		exchange_refuse(exchange, 503, "no memory");
+		return;
+	}
+	add_accept(exchange);
+	exchange->context = socket;
+	exchange->gone = on_gone;
+	(void)exchange_upgrade(exchange, "websocket", on_data, on_drained);
+	send_message(socket, "welcome", json_pack("{s:s, s:s, s:s, s:s, s:o}",
+	    "node", exchange->worker->router->node, "version", DROVER_VERSION,
+	    "account", exchange->caller.name, "role", role_name(role),
+	    "topics", topic_list(NULL)));
+	(void)flush_socket(socket);
+}
+
+/* Browsers cannot set headers on a WebSocket, so the token is in the query. */
+static const char *
+token_in_query(const struct exchange *exchange)
+{
+	static const char member[] = "token=";
+
+	return strncmp(exchange->query, member, sizeof(member) - 1) == 0 ?
+	    exchange->query + sizeof(member) - 1 : "";
+}
+
+static bool
+is_upgrade(const struct exchange *exchange)
+{
+	return strcasecmp(exchange_header(exchange, "upgrade"),
+	    "websocket") == 0 && strcmp(exchange_header(exchange,
+	    "sec-websocket-version"), "13") == 0 &&
+	    strlen(exchange_header(exchange, "sec-websocket-key")) == 24;
+}
+
+void
+answer_websocket(struct exchange *exchange)
+{
+	char token[API_TOKEN_BYTES_MAX];
+
+	core_token(exchange, token_in_query(exchange), token);
+	if (!is_upgrade(exchange)) {
+		exchange_add(exchange, "Sec-WebSocket-Version", "13");
+		exchange_refuse(exchange, 400,
+		    "expected a WebSocket upgrade with version 13");
+	} else if (token[0] == '\0')
+		exchange_refuse(exchange, 401, "a token is needed");
+	else
+		core_ask(exchange, "/api/v1/version", token, on_caller);
+}

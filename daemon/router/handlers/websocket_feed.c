@@ -1,0 +1,237 @@
+#include "router/handlers/websocket_feed.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "shm/clock.h"
+#include "shm/hash.h"
+#include "text/utc.h"
+
+enum part { ALL, STATES, NUMBERS };
+
+static const struct {
+	const char	*name, *type, *table;
+	enum part	 part;
+} topics[TOPICS] = {
+#define TOPIC(NAME, name, type, table, part, help)			\
+	{ name, type, table, part },
+#include "router/handlers/topics.def"
+#undef TOPIC
+};
+
+int
+topic_find(const char *name)
+{
+	int i;
+
+	for (i = 0; i < TOPICS; i++)
+		if (strcmp(topics[i].name, name) == 0)
+			return i;
+	return -1;
+}
+
+const char *
+topic_name(enum topic topic)
+{
+	return topics[topic].name;
+}
+
+void
+feed_init(struct router_feed *feed, const char *directory)
+{
+	memset(feed, 0, sizeof(*feed));
+	uv_mutex_init(&feed->mutex);
+	(void)view_init(&feed->view, directory, "core.seg");
+}
+
+void
+feed_drop(struct bulletin *bulletin)
+{
+	int i;
+
+	if (bulletin == NULL || atomic_fetch_sub(&bulletin->holders, 1) > 1)
+		return;
+	for (i = 0; i < TOPICS; i++) {
+		text_free(&bulletin->all[i]);
+		text_free(&bulletin->changed[i]);
+	}
+	free(bulletin);
+}
+
+struct bulletin *
+feed_hold(struct router_feed *feed)
+{
+	struct bulletin *bulletin;
+
+	uv_mutex_lock(&feed->mutex);
+	bulletin = feed->newest;
+	if (bulletin != NULL)
+		atomic_fetch_add(&bulletin->holders, 1);
+	uv_mutex_unlock(&feed->mutex);
+	return bulletin;
+}
+
+/* Exclude the sampling time, which changes with every sample. */
+static bool
+is_state(const struct drover_column *column)
+{
+	return column->semantics == DROVER_SEMANTICS_ID ||
+	    (column->semantics == DROVER_SEMANTICS_STATE &&
+	    strcmp(column->name, "sampled") != 0);
+}
+
+static bool
+is_measured(const struct drover_column *column)
+{
+	return column->semantics != DROVER_SEMANTICS_STATE;
+}
+
+struct looking {
+	struct feed_table	*table;
+	struct json_text		*all, *changed;
+	uint32_t		 before;	/* previous slot count */
+	uint32_t		 next;		/* next slot */
+	unsigned int		 rows, changes;
+	bool			 gone;		/* a row was removed */
+};
+
+static void
+skip_to(struct looking *looking, uint32_t slot)
+{
+	for (; looking->next < slot; looking->next++) {
+		if (looking->next >= looking->before)
+			continue;
+		looking->gone |=
+		    looking->table->rows[looking->next].generation != 0;
+		looking->table->rows[looking->next].generation = 0;
+	}
+}
+
+static void
+append_row(struct json_text *list, unsigned int *count,
+    const struct json_text *row)
+{
+	if ((*count)++ > 0)
+		text_add(list, ",", 1);
+	text_add(list, row->bytes, row->length);
+}
+
+static struct feed_row *
+row_at(struct feed_table *table, uint32_t slot)
+{
+	uint32_t slots = table->slots == 0 ? 64 : table->slots;
+	struct feed_row *grown;
+
+	while (slots <= slot)
+		slots *= 2;
+	if (slots != table->slots) {
+		grown = realloc(table->rows, slots * sizeof(*grown));
+		if (grown == NULL)
+			return NULL;
+		memset(grown + table->slots, 0,
+		    (slots - table->slots) * sizeof(*grown));
+		table->rows = grown;
+		table->slots = slots;
+	}
+	return &table->rows[slot];
+}
+
+static uint64_t
+hash_of(const struct json_text *row)
+{
+	uint64_t hash = HASH_START;
+	size_t i;
+
+	for (i = 0; i < row->length; i++)
+		hash = hash_add(hash, (unsigned char)row->bytes[i]);
+	return hash;
+}
+
+static void
+compare_row(void *context, uint32_t slot, uint32_t generation,
+    const struct json_text *row)
+{
+	struct looking *looking = context;
+	struct feed_row now = { hash_of(row), generation }, *kept;
+
+	skip_to(looking, slot);
+	looking->next = slot + 1;
+	kept = row_at(looking->table, slot);
+	append_row(looking->all, &looking->rows, row);
+	if (kept == NULL || (kept->hash == now.hash &&
+	    kept->generation == generation))
+		return;
+	/* The slot now holds a different object. */
+	looking->gone |= kept->generation != 0 &&
+	    kept->generation != generation;
+	*kept = now;
+	append_row(looking->changed, &looking->changes, row);
+}
+
+/* {"type", "timestamp", "data": {"complete", "rows"}} */
+static void
+begin_message(struct json_text *text, const char *type, const char *complete)
+{
+	char when[UTC_BYTES];
+
+	text_add_word(text, "{\"type\":");
+	text_add_string(text, type);
+	text_add_word(text, ",\"timestamp\":");
+	text_add_string(text, utc_text(when, clock_ms(CLOCK_REALTIME) / 1000));
+	text_add_word(text, ",\"data\":{\"complete\":");
+	text_add_word(text, complete);
+	text_add_word(text, ",\"rows\":[");
+}
+
+static void
+build_topic(struct router_feed *feed, int topic, struct bulletin *bulletin)
+{
+	static bool (*const wanted[])(const struct drover_column *) = {
+		[ALL] = NULL, [STATES] = is_state, [NUMBERS] = is_measured
+	};
+	struct looking looking = { .table = &feed->tables[topic],
+		.all = &bulletin->all[topic],
+		.changed = &bulletin->changed[topic],
+		.before = feed->tables[topic].slots };
+
+	begin_message(looking.all, topics[topic].type, "true");
+	begin_message(looking.changed, topics[topic].type, "false");
+	(void)view_each(&feed->view, topics[topic].table,
+	    wanted[topics[topic].part], compare_row, &looking);
+	skip_to(&looking, looking.before);
+	text_add_word(looking.all, "]}}");
+	text_add_word(looking.changed, "]}}");
+	if (looking.changes > 0 && !looking.gone)
+		return;
+	/* A removal is reported by sending the complete list. */
+	text_free(looking.changed);
+	memset(looking.changed, 0, sizeof(*looking.changed));
+	if (looking.gone)
+		text_add(looking.changed, looking.all->bytes,
+		    looking.all->length);
+}
+
+bool
+feed_look(struct router_feed *feed)
+{
+	struct bulletin *made, *former;
+	int i;
+
+	if (atomic_load(&feed->listeners) == 0 ||
+	    view_refresh(&feed->view) != 0)
+		return false;
+	made = calloc(1, sizeof(*made));
+	if (made == NULL)
+		return false;
+	atomic_store(&made->holders, 1);
+	made->number = ++feed->number;
+	for (i = 0; i < TOPICS; i++)
+		build_topic(feed, i, made);
+	uv_mutex_lock(&feed->mutex);
+	former = feed->newest;
+	feed->newest = made;
+	uv_mutex_unlock(&feed->mutex);
+	feed_drop(former);
+	return true;
+}

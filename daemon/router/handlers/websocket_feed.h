@@ -1,0 +1,67 @@
+/*
+ * The updates for WebSocket subscribers (topics.def).  While there are
+ * subscribers, the main thread reads core.seg once a second and builds a
+ * bulletin of the changes.  Workers take a reference to the latest bulletin
+ * and send its messages unchanged.
+ */
+#ifndef DROVER_ROUTER_HANDLERS_WEBSOCKET_FEED_H
+#define DROVER_ROUTER_HANDLERS_WEBSOCKET_FEED_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <uv.h>
+
+#include "api/view.h"
+
+enum topic {
+#define TOPIC(NAME, name, type, table, part, help)	TOPIC_##NAME,
+#include "router/handlers/topics.def"
+#undef TOPIC
+	TOPICS
+};
+
+/* Returns -1 for an unknown name. */
+int	topic_find(const char *name);
+const char *topic_name(enum topic topic);
+
+struct bulletin {
+	atomic_uint	holders;
+	uint64_t	number;		/* sequence number */
+	/*
+	 * Complete messages with all rows, and with only the new or changed
+	 * rows.  The latter is empty if nothing changed.
+	 */
+	struct json_text	all[TOPICS];
+	struct json_text	changed[TOPICS];
+};
+
+/* A row as last published.  generation is 0 if the slot was empty. */
+struct feed_row {
+	uint64_t	hash;
+	uint32_t	generation;
+};
+
+struct router_feed {
+	uv_mutex_t	 mutex;		/* protects newest */
+	struct bulletin	*newest;	/* NULL before the first */
+	atomic_uint	 listeners;
+	/* Main thread only. */
+	struct api_view	 view;
+	uint64_t	 number;
+	struct feed_table {
+		struct feed_row	*rows;		/* indexed by slot */
+		uint32_t	 slots;
+	}		 tables[TOPICS];
+};
+
+void	feed_init(struct router_feed *feed, const char *directory);
+/* Check for changes.  Returns true if a new bulletin was published. */
+bool	feed_look(struct router_feed *feed);
+/* Return the latest bulletin, or NULL.  Release it with feed_drop(). */
+struct bulletin *feed_hold(struct router_feed *feed);
+void	feed_drop(struct bulletin *bulletin);
+
+#endif

@@ -1,0 +1,53 @@
+/*
+ * A router that has been replaced (SIGUSR2) finishes its requests, which still
+ * occupy backend slots.  It publishes them in router.PID.seg, next to
+ * router.seg, so that its successor can count them.  Main thread only.
+ */
+#ifndef DROVER_ROUTER_OLD_PROCESS_H
+#define DROVER_ROUTER_OLD_PROCESS_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "shm/table_rows.h"
+
+struct router;
+struct segment_writer;
+
+/* The segment that this router publishes after it has been replaced. */
+struct former {
+	struct router		*router;
+	struct segment_writer	*writer;	/* NULL if there is none */
+	uint32_t		 shown;
+	char			 path[PATH_MAX];
+};
+
+/*
+ * If the segment cannot be created, the successor does not count our requests.
+ */
+void	former_begin(struct former *former, struct router *router);
+void	former_tell(struct former *former);
+void	former_end(struct former *former);
+
+/* The requests that earlier routers still have in flight. */
+struct formers {
+	struct table_rows	routes;
+};
+
+/*
+ * Reread their segments, and return true if anything changed.  If begins is
+ * set, router.seg still belongs to the outgoing router and is read too.
+ */
+bool	formers_look(struct formers *formers, const char *runtime_directory,
+	    bool begins);
+/*
+ * Stop counting earlier routers, once this one has been replaced too.  Returns
+ * true if anything changed.
+ */
+bool	formers_forget(struct formers *formers);
+unsigned int formers_in_flight(const struct formers *formers,
+	    const char *backend, const char *model);
+
+#endif

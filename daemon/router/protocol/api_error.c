@@ -1,0 +1,83 @@
+#include "router/protocol/api_error.h"
+
+#include <stddef.h>
+
+#include "api/text.h"
+
+struct status_type {
+	int		 status;
+	const char	*type;
+};
+
+/* Look up a status in a list that ends with status 0.  The default is usual. */
+static const char *
+type_of(const struct status_type *types, int status, const char *usual)
+{
+	for (; types->status != 0; types++)
+		if (types->status == status)
+			return types->type;
+	return usual;
+}
+
+json_t *
+openai_error(int status, const char *why)
+{
+	static const struct {
+		int		 status;
+		const char	*type, *code;
+	} kinds[] = {
+		{ 401, "invalid_request_error", "invalid_api_key" },
+		{ 403, "invalid_request_error", "access_denied" },
+		{ 404, "invalid_request_error", "model_not_found" },
+		{ 429, "rate_limit_error", "rate_limit_exceeded" },
+		{ 503, "server_error", "overloaded" },
+	};
+	const char *type = status < 500 ? "invalid_request_error" :
+	    "server_error", *code = NULL;
+	size_t i;
+
+	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (kinds[i].status == status) {
+			type = kinds[i].type;
+			code = kinds[i].code;
+		}
+	return json_pack("{s:{s:o, s:s, s:n, s:s?}}", "error", "message",
+	    text_json(why), "type", type, "param", "code", code);
+}
+
+/* https://docs.anthropic.com/en/api/errors */
+json_t *
+anthropic_error(int status, const char *why)
+{
+	static const struct status_type types[] = {
+		{ 401, "authentication_error" },
+		{ 403, "permission_error" },
+		{ 404, "not_found_error" },
+		{ 413, "request_too_large" },
+		{ 429, "rate_limit_error" },
+		{ 503, "overloaded_error" },
+		{ 0, NULL }
+	};
+
+	return json_pack("{s:s, s:{s:s, s:o}}", "type", "error", "error",
+	    "type", type_of(types, status, status < 500 ?
+	    "invalid_request_error" : "api_error"), "message",
+	    text_json(why));
+}
+
+json_t *
+server_error(int status, const char *why)
+{
+	static const struct status_type types[] = {
+		{ 401, "authentication_error" },
+		{ 403, "permission_error" },
+		{ 404, "not_found_error" },
+		{ 501, "not_supported_error" },
+		{ 503, "unavailable_error" },
+		{ 0, NULL }
+	};
+
+	return json_pack("{s:{s:i, s:o, s:s}}", "error", "code", status,
+	    "message", text_json(why), "type", type_of(types, status,
+	    status < 500 ? "invalid_request_error" : "server_error"));
+}

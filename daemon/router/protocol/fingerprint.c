@@ -1,0 +1,173 @@
+#include "router/protocol/fingerprint.h"
+
+#include <string.h>
+
+#include "router/protocol/json_scan.h"
+#include "schedule/random.h"
+
+enum part {
+	PART_AS_IT_IS,
+	PART_NONE,		/* ignored */
+	PART_CONTENT,		/* only its presence and type count */
+	PART_MESSAGES,
+	PART_OPTIONS
+};
+
+static const struct {
+	const char	*name;
+	enum part	 part;
+} parts[] = {
+	{ "\"prompt\"", PART_CONTENT },
+	{ "\"messages\"", PART_MESSAGES },
+	{ "\"input\"", PART_CONTENT },
+	{ "\"images\"", PART_CONTENT },
+	{ "\"system\"", PART_CONTENT },
+	{ "\"suffix\"", PART_CONTENT },
+	{ "\"context\"", PART_CONTENT },
+	{ "\"options\"", PART_OPTIONS },
+	{ "\"seed\"", PART_NONE },
+	{ "\"user\"", PART_NONE },
+	{ "\"metadata\"", PART_NONE },
+	{ "\"prompt_cache_key\"", PART_NONE },
+	{ "\"keep_alive\"", PART_NONE },
+};
+
+static uint64_t
+hash_bytes(uint64_t hash, struct json_part text)
+{
+	uint64_t word;
+	size_t at;
+
+	for (at = 0; at + sizeof(word) <= text.length; at += sizeof(word)) {
+		memcpy(&word, text.at + at, sizeof(word));
+		hash = (hash ^ word) * UINT64_C(0x9e3779b97f4a7c15);
+		hash ^= hash >> 29;
+	}
+	word = text.length;
+	memcpy(&word, text.at + at, text.length - at);
+	return hash_mix(hash ^ word);
+}
+
+static enum part
+part_of(struct json_part key)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
+		if (parts[i].name[1] == key.at[1] &&
+		    strlen(parts[i].name) == key.length &&
+		    memcmp(parts[i].name, key.at, key.length) == 0)
+			return parts[i].part;
+	return PART_AS_IT_IS;
+}
+
+/* Return the type of a value and, for a list, that of its first element. */
+static uint64_t
+kind_of(struct json_part value)
+{
+	struct json_part none, first;
+	struct json_scan scan;
+	uint64_t kind = (unsigned char)value.at[0];
+
+	if (kind >= '0' && kind <= '9')
+		return '0';
+	if (kind == '[' && json_scan_begin(&scan, value, '[') == 0 &&
+	    json_scan_next(&scan, &none, &first) > 0)
+		kind = kind << 8 | (unsigned char)first.at[0];
+	return kind;
+}
+
+/* Map a feature of a message to one bit, so that repetitions do not count. */
+static uint64_t
+bit_of(struct json_part key, uint64_t what)
+{
+	return UINT64_C(1) << (hash_mix(hash_bytes(what, key)) % 64);
+}
+
+/* Collect the types in [{"type": "text", ...}, {"type": "image_url", ...}]. */
+static uint64_t
+bits_of_content(struct json_part content)
+{
+	static const char *const names[] = { "type" };
+	struct json_part none, part, type;
+	struct json_scan scan;
+	uint64_t bits = 0;
+
+	if (json_scan_begin(&scan, content, '[') != 0)
+		return 0;
+	while (json_scan_next(&scan, &none, &part) > 0)
+		if (json_members(part, names, &type, 1, NULL) == 0 &&
+		    type.at != NULL)
+			bits |= bit_of(type, 1);
+	return bits;
+}
+
+static uint64_t
+bits_of_messages(struct json_part messages)
+{
+	struct json_part none, message, key, value;
+	struct json_scan list, members;
+	uint64_t bits = 0;
+
+	if (json_scan_begin(&list, messages, '[') != 0)
+		return 1;
+	while (json_scan_next(&list, &none, &message) > 0) {
+		if (json_scan_begin(&members, message, '{') != 0)
+			return 1;
+		while (json_scan_next(&members, &key, &value) > 0) {
+			bits |= bit_of(key, kind_of(value));
+			if (value.at[0] == '[')
+				bits |= bits_of_content(value);
+		}
+	}
+	return bits;
+}
+
+static uint64_t	hash_members(struct json_part object, bool options);
+
+static uint64_t
+hash_member(struct json_part key, struct json_part value, bool option)
+{
+	uint64_t hash = hash_bytes(0, key);
+
+	switch (part_of(key)) {
+	case PART_NONE:
+		return 0;
+	case PART_CONTENT:
+		return hash_mix(hash ^ kind_of(value));
+	case PART_MESSAGES:
+		return hash_mix(hash ^ bits_of_messages(value));
+	case PART_OPTIONS:
+		if (!option && value.at[0] == '{')
+			return hash_mix(hash ^ hash_members(value, true));
+		break;
+	default:
+		break;
+	}
+	return hash_bytes(hash, value);
+}
+
+/* The hash ignores the order of members, which clients do not keep stable. */
+static uint64_t
+hash_members(struct json_part object, bool options)
+{
+	struct json_part key, value;
+	struct json_scan scan;
+	uint64_t hash = 1;
+
+	if (json_scan_begin(&scan, object, '{') != 0)
+		return 0;
+	while (json_scan_next(&scan, &key, &value) > 0)
+		hash += hash_member(key, value, options);
+	return hash;
+}
+
+uint64_t
+shape_of(const char *path, const char *body, size_t length)
+{
+	uint64_t hash = hash_bytes(0, (struct json_part){ path,
+	    strlen(path) });
+
+	return hash_mix(hash ^ hash_members((struct json_part){ body,
+	    length }, false)) | 1;
+}

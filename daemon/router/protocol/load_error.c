@@ -1,0 +1,128 @@
+#include "router/protocol/load_error.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/protocol/json_scan.h"
+#include "router/protocol/outcome.h"
+#include "rules/line.h"
+#include "schedule/name.h"
+#include "schedule/random.h"
+
+#define COUNT(array)		(sizeof(array) / sizeof((array)[0]))
+/* A context up to this size is not the reason why a model does not fit. */
+#define MODEST_CONTEXT		8192
+
+/*
+ * The first pattern that matches decides.  Each is anchored at the start of
+ * the message, because other errors can quote text that the client chose.
+ */
+static const struct {
+	const char	*pattern;
+	bool		 any_options;	/* no request option can cause it */
+} messages[] = {
+	/* Ollama */
+	{ "unable to load model*", true },
+	{ "invalid file magic*", true },
+	{ "tensor \"*\" offset+size * exceeds file size*", true },
+	{ "open /*/blobs/sha256-*", true },
+	{ "error starting runner*", true },
+	{ "llama runner process has terminated*unknown model arch*", true },
+	{ "llama-server process has terminated*unknown model arch*", true },
+	{ "llama runner process has terminated*", false },
+	{ "llama-server process has terminated*", false },
+	{ "error loading model*", false },
+	{ "model failed to load*", false },
+	{ "model requires more system memory*", false },
+	{ "memory layout cannot be allocated*", false },
+	{ "timed out waiting for llama*to start*", false },
+	/* llama-server with several models */
+	{ "model name=* failed to load", true },
+	/* llama-swap */
+	{ "unspecific error: *", true },
+	{ "llama-swap: unspecific error: *", true },
+	{ "unable to start process: *", true },
+};
+
+struct load_options
+load_options_parse(const char *body, size_t length)
+{
+	static const char *const outer[] = { "options" };
+	static const char *const names[] = { "num_ctx", "num_batch", "num_gpu",
+		"main_gpu", "use_mmap", "use_mlock" };
+	struct json_part options, values[COUNT(names)];
+	struct load_options parsed = { 0 };
+	char number[24];
+	size_t i;
+	int error;
+
+	if (length == 0)
+		return parsed;
+	error = json_members((struct json_part){ body, length }, outer,
+	    &options, 1, NULL);
+	if (error == 0 && json_part_none(options))
+		return parsed;
+	if (error == 0)
+		error = json_members(options, names, values, COUNT(names),
+		    NULL);
+	/* The server may still find options in a body with duplicate keys. */
+	if (error != 0)
+		return (struct load_options){ 1, true };
+	for (i = 0; i < COUNT(names); i++) {
+		if (json_part_none(values[i]))
+			continue;
+		parsed.key = hash_mix(parsed.key + i +
+		    name_hash(values[i].at, values[i].length)) | 1;
+		if (i > 0 || values[i].length >= sizeof(number)) {
+			parsed.demanding = true;
+			continue;
+		}
+		memcpy(number, values[i].at, values[i].length);
+		number[values[i].length] = '\0';
+		parsed.demanding = !(strtod(number, NULL) >= 1 &&
+		    strtod(number, NULL) <= MODEST_CONTEXT);
+	}
+	return parsed;
+}
+
+static void
+copy_text(char *message, size_t size, const char *body, size_t length)
+{
+	size_t i;
+
+	if (length >= size)
+		length = size - 1;
+	while (length > 0 && (unsigned char)body[length - 1] <= ' ')
+		length--;
+	for (i = 0; i < length; i++)
+		message[i] = (char)((unsigned char)body[i] < ' ' ? ' ' :
+		    body[i]);
+	message[length] = '\0';
+}
+
+void
+load_error_parse(struct ticket_error *error, int status, const char *body,
+    size_t length, bool demanding)
+{
+	size_t i;
+
+	/* A stream can report an error after status 200. */
+	error->status = status >= 500 ? status : 500;
+	error->kind = TICKET_ERROR_OTHER;
+	outcome_message(body, length, error->message, sizeof(error->message));
+	if (error->message[0] == '\0')
+		copy_text(error->message, sizeof(error->message), body, length);
+	if (error->message[0] == '\0')
+		snprintf(error->message, sizeof(error->message),
+		    "the response is empty or incomplete");
+	line_make(error->message);
+	for (i = 0; i < COUNT(messages); i++) {
+		if (fnmatch(messages[i].pattern, error->message, 0) != 0)
+			continue;
+		error->kind = demanding && !messages[i].any_options ?
+		    TICKET_ERROR_OPTIONS : TICKET_ERROR_LOAD;
+		return;
+	}
+}

@@ -1,0 +1,28 @@
+/*
+ * Recognize the errors with which servers report that they cannot load a
+ * model, and the request options that can provoke them.  No I/O is done here.
+ */
+#ifndef DROVER_ROUTER_PROTOCOL_LOAD_ERROR_H
+#define DROVER_ROUTER_PROTOCOL_LOAD_ERROR_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "schedule/schedule.h"
+
+/* The options of a request that change how Ollama loads a model. */
+struct load_options {
+	uint64_t	key;		/* their hash; 0 if there are none */
+	bool		demanding;	/* they alone could make a load fail */
+};
+
+struct load_options load_options_parse(const char *body, size_t length);
+/*
+ * Describe an error response, whose body may be JSON, a stream or plain text.
+ * The message is one valid line, and is never empty.
+ */
+void	load_error_parse(struct ticket_error *error, int status,
+	    const char *body, size_t length, bool demanding);
+
+#endif

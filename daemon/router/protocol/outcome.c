@@ -1,0 +1,251 @@
+#include "router/protocol/outcome.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "router/protocol/json_member.h"
+#include "router/protocol/json_scan.h"
+
+/* The number of equal tokens to look for.  Ollama stops a model after 30. */
+#define ALIKE_MIN	3
+
+/* Check that the body is a single JSON object, and find its error. */
+static bool
+find_error(const char *body, size_t length, struct json_part *error)
+{
+	static const char *const names[] = { "error", "object" };
+	const struct json_part whole = { body, length };
+	struct json_part values[2];
+	char object[8];
+
+	if (json_members(whole, names, values, 2, NULL) != 0)
+		return false;
+	*error = values[0];
+	/* In a response of SGLang the whole object is the error. */
+	if (json_part_none(*error) && !json_part_none(values[1]) &&
+	    json_part_text(values[1], object, sizeof(object)) > 0 &&
+	    strcmp(object, "error") == 0)
+		*error = whole;
+	return !json_part_none(*error);
+}
+
+bool
+outcome_is_held(int status)
+{
+	return status >= 500 || status == 400 || status == 404;
+}
+
+/* Ollama blames the request when a model's file is missing. */
+static enum ticket_outcome
+outcome_of_refusal(int status, const char *body, size_t length)
+{
+	static const char lacks[] = "does not support";
+
+	if (status == 404)
+		return TICKET_UNABLE;
+	return memmem(body, length, lacks, sizeof(lacks) - 1) != NULL ?
+	    TICKET_ERROR : TICKET_NEUTRAL;
+}
+
+enum ticket_outcome
+outcome_of_error(int status, const char *body, size_t length)
+{
+	struct json_part error;
+
+	if (status < 500)
+		return outcome_of_refusal(status, body, length);
+	/*
+	 * A long error, such as one that quotes the request, has been
+	 * truncated.
+	 */
+	if (!find_error(body, length, &error) && (length < OUTCOME_BYTES_MAX ||
+	    member_match(body, body + length, "{\"error\":") == NULL))
+		return TICKET_FAILED;
+	/* The server is loading its model or is at capacity. */
+	if (status == 503)
+		return TICKET_BUSY;
+	return status == 501 ? TICKET_UNABLE : TICKET_ERROR;
+}
+
+/* Recognize the error formats of all servers, in a line or a complete body. */
+static bool
+is_error_line(const char *line, size_t length)
+{
+	const char *end = line + length;
+
+	return member_match(line, end, "{\"error\":") != NULL ||
+	    member_match(line, end, "data:{\"error\":") != NULL ||
+	    member_match(line, end, "data:{\"type\":\"error\"") != NULL ||
+	    member_match(line, end, "error:{") != NULL;
+}
+
+enum ticket_outcome
+outcome_of_start(bool json, const char *bytes, size_t length)
+{
+	while (length > 0 && strchr(" \t\r\n", bytes[0]) != NULL) {
+		bytes++;
+		length--;
+	}
+	if (is_error_line(bytes, length))
+		return TICKET_ERROR;
+	return json && length > 0 && bytes[0] != '{' && bytes[0] != '[' ?
+	    TICKET_FAILED : TICKET_DONE;
+}
+
+/* Return the last non-empty line of the first length bytes. */
+static struct json_part
+last_line(const char *tail, size_t length)
+{
+	const char *end, *begin;
+
+	while (length > 0 && (tail[length - 1] == '\n' ||
+	    tail[length - 1] == '\r'))
+		length--;
+	end = tail + length;
+	begin = length == 0 ? NULL : memrchr(tail, '\n', length);
+	begin = begin == NULL ? tail : begin + 1;
+	return (struct json_part){ begin, (size_t)(end - begin) };
+}
+
+/* Check whether the error corresponds to a 4xx status. */
+static bool
+blames_request(struct json_part line)
+{
+	static const char *const names[] = { "\"code\"", "\"status\"",
+		"\"status_code\"" };
+	const char *end = line.at + line.length;
+	size_t i;
+
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (member_find(line.at, end, names[i], ":4") != NULL)
+			return true;
+	return member_find(line.at, end, "\"invalid_request_error\"", "") !=
+	    NULL;
+}
+
+/*
+ * Return the first non-empty token in a line of a stream.  If the line has
+ * only empty ones, the result has length 0; if it has none, "at" is NULL.
+ */
+static struct json_part
+token_of(struct json_part line)
+{
+	static const char *const names[] = { "\"response\"", "content\"",
+		"\"text\"", "\"thinking\"", "\"reasoning\"", "\"delta\"" };
+	const char *end = line.at + line.length, *at, *quote;
+	struct json_part token = { 0 };
+	size_t i;
+
+	for (i = 0; i < sizeof(names) / sizeof(names[0]) && token.length == 0;
+	    i++) {
+		at = member_string(member_find(line.at, end, names[i], ":\""),
+		    end);
+		if (at == NULL)
+			continue;
+		for (quote = at; quote < end && *quote != '"'; quote++)
+			quote += *quote == '\\' && quote + 1 < end;
+		if (quote < end)
+			token = (struct json_part){ at, (size_t)(quote - at) };
+	}
+	return token;
+}
+
+static bool
+repeats_itself(const char *tail, size_t length)
+{
+	struct json_part line, token, first = { 0 };
+	int alike;
+
+	for (alike = 0; alike < ALIKE_MIN; alike++) {
+		line = last_line(tail, length);
+		token = token_of(line);
+		if (token.at == NULL || (alike > 0 &&
+		    (token.length != first.length ||
+		    memcmp(token.at, first.at, token.length) != 0)))
+			return false;
+		first = token;
+		length = (size_t)(line.at - tail);
+	}
+	return true;
+}
+
+/*
+ * Recognize the final line of a stream that does not end in "[DONE]".  The
+ * line may be longer than the tail, so match members near its end.
+ */
+static bool
+is_last(struct json_part line)
+{
+	static const char *const marks[][2] = {
+		/* Ollama; /v1/messages; /v1/responses; /completion */
+		{ "\"done\"", ":true" }, { "\"total_duration\"", ":" },
+		{ "\"message_stop\"", "" }, { "\"output_tokens\"", ":" },
+		{ "\"predicted_n\"", ":" } };
+	size_t i;
+
+	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+		if (member_find(line.at, line.at + line.length, marks[i][0],
+		    marks[i][1]) != NULL)
+			return true;
+	return false;
+}
+
+/*
+ * Return the last line before "[DONE]", and set *ends if that marker is
+ * present.
+ */
+static struct json_part
+last_event(const char *tail, size_t length, bool *ends)
+{
+	struct json_part line = last_line(tail, length);
+
+	*ends = member_match(line.at, line.at + line.length,
+	    "data:[DONE]") != NULL;
+	return *ends ? last_line(tail, (size_t)(line.at - tail)) : line;
+}
+
+enum ticket_outcome
+outcome_of_stream(const char *tail, size_t length)
+{
+	bool ends;
+	struct json_part line = last_event(tail, length, &ends);
+
+	if (is_error_line(line.at, line.length))
+		return blames_request(line) ? TICKET_NEUTRAL : TICKET_FAILED;
+	if (ends || is_last(line))
+		return TICKET_DONE;
+	return repeats_itself(tail, length) ? TICKET_NEUTRAL : TICKET_FAILED;
+}
+
+void
+outcome_last_message(const char *tail, size_t length, char *message,
+    size_t size)
+{
+	bool ends;
+	struct json_part line = last_event(tail, length, &ends);
+
+	outcome_message(line.at, line.length, message, size);
+}
+
+void
+outcome_message(const char *body, size_t length, char *message, size_t size)
+{
+	static const char *const names[] = { "message" };
+	struct json_part error, text;
+	const char *begin = memchr(body, '{', length);
+	char whole[1024], *at;
+
+	message[0] = '\0';
+	if (begin == NULL)
+		return;
+	if (!find_error(begin, length - (size_t)(begin - body), &error))
+		return;
+	if (json_members(error, names, &text, 1, NULL) != 0)
+		text = error;
+	if (json_part_text(text, whole, sizeof(whole)) < 0)
+		return;
+	snprintf(message, size, "%s", whole);
+	for (at = message; *at != '\0'; at++)
+		if ((unsigned char)*at < ' ')
+			*at = ' ';
+}

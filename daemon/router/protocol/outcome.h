@@ -1,0 +1,47 @@
+/*
+ * Classifies a response by what it shows about the backend.  A server that
+ * reports an error in its API's format is working, and the scheduler decides
+ * who is at fault (blame.h).  A response that is truncated, or that has an
+ * error after the first tokens, is a failure whatever its status.  Does no
+ * I/O.
+ */
+#ifndef DROVER_ROUTER_PROTOCOL_OUTCOME_H
+#define DROVER_ROUTER_PROTOCOL_OUTCOME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "schedule/schedule.h"
+
+/* Longer error bodies are truncated, also for the client. */
+#define OUTCOME_BYTES_MAX	((size_t)64 << 10)
+
+/*
+ * Check whether a response with this status must be buffered, because only its
+ * body shows whether the backend is at fault.
+ */
+bool	outcome_is_held(int status);
+/* Classify such a response from its complete body. */
+enum ticket_outcome outcome_of_error(int status, const char *body,
+	    size_t length);
+/*
+ * Classify the first bytes of a 200 response.  Returns TICKET_DONE if nothing
+ * is wrong so far, TICKET_ERROR if it starts with an error, or TICKET_FAILED
+ * if it should be JSON but is not.
+ */
+enum ticket_outcome outcome_of_start(bool json, const char *bytes,
+	    size_t length);
+/*
+ * Classify a finished stream from its last bytes.  TICKET_NEUTRAL means that
+ * the request was at fault, or that the model repeated itself and Ollama
+ * stopped it, which it does without a final line.
+ */
+enum ticket_outcome outcome_of_stream(const char *tail, size_t length);
+/* Extract the error message as one line, or "" if there is none. */
+void	outcome_message(const char *body, size_t length, char *message,
+	    size_t size);
+/* Like outcome_message(), for the last bytes of a stream. */
+void	outcome_last_message(const char *tail, size_t length, char *message,
+	    size_t size);
+
+#endif

@@ -1,0 +1,244 @@
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/protocol/request_fields.h"
+#include "router/protocol/json_scan.h"
+#include "rules/line.h"
+#include "schedule/name.h"
+#include "schedule/random.h"
+
+/* The number of messages that are searched for the first user message. */
+#define FIRST_MESSAGES_MAX	8
+
+enum member {
+	MODEL,
+	SYSTEM,
+	PROMPT,
+	MESSAGES,
+	INPUT,
+	KEEP_ALIVE,
+	PROMPT_CACHE_KEY,
+	USER,
+	STREAM,
+	TOOLS,
+	MEMBERS
+};
+
+static const char *const member_names[MEMBERS] = {
+	[MODEL] = "model",
+	[SYSTEM] = "system",
+	[PROMPT] = "prompt",
+	[MESSAGES] = "messages",
+	[INPUT] = "input",
+	[KEEP_ALIVE] = "keep_alive",
+	[PROMPT_CACHE_KEY] = "prompt_cache_key",
+	[USER] = "user",
+	[STREAM] = "stream",
+	[TOOLS] = "tools",
+};
+
+/* A hash of the leading text of a prompt. */
+struct prefix {
+	uint64_t	hash;
+	size_t		left;
+};
+
+static void
+prefix_add(struct prefix *prefix, struct json_part part)
+{
+	size_t length = part.length < prefix->left ? part.length :
+	    prefix->left;
+
+	if (json_part_none(part) || length == 0)
+		return;
+	prefix->hash = hash_mix(prefix->hash ^ name_hash(part.at, length));
+	prefix->left -= length;
+}
+
+static bool
+is_from_user(struct json_part message)
+{
+	static const char *const names[] = { "role" };
+	struct json_part role;
+	char text[16];
+
+	return json_members(message, names, &role, 1, NULL) == 0 &&
+	    json_part_text(role, text, sizeof(text)) >= 0 &&
+	    strcmp(text, "user") == 0;
+}
+
+/*
+ * A chat is identified by its system prompt and first user message, even if
+ * that message lies beyond the prefix limit.
+ */
+static void
+identify_chat(struct request_fields *fields, uint64_t instructions,
+    struct json_part message, struct json_scan *scan)
+{
+	struct json_part none, next;
+	size_t length = message.length < FIELDS_PREFIX_BYTES ?
+	    message.length : FIELDS_PREFIX_BYTES;
+
+	fields->chat = hash_mix(instructions ^
+	    name_hash(message.at, length)) | 1;
+	fields->goes_on = json_scan_next(scan, &none, &next) > 0;
+}
+
+static void
+scan_messages(struct request_fields *fields, struct prefix *prefix,
+    struct json_part messages)
+{
+	struct json_part none, message;
+	struct json_scan scan;
+	uint64_t before;
+	int i;
+
+	if (messages.at == NULL || json_scan_begin(&scan, messages, '[') != 0)
+		return;
+	for (i = 0; i < FIRST_MESSAGES_MAX &&
+	    json_scan_next(&scan, &none, &message) > 0; i++) {
+		before = prefix->hash;
+		prefix_add(prefix, message);
+		if (is_from_user(message)) {
+			identify_chat(fields, before, message, &scan);
+			break;
+		}
+	}
+}
+
+static bool
+names_nothing(struct json_part part)
+{
+	return json_part_none(part) || (part.length == 2 &&
+	    part.at[0] == '"');
+}
+
+/* Check for an absent value, "" or []. */
+static bool
+is_empty(struct json_part part)
+{
+	return names_nothing(part) || json_part_empty(part, '[');
+}
+
+/* A list of token IDs is a single prompt. */
+static bool
+are_several(struct json_part prompts)
+{
+	struct json_part none, first, second;
+	struct json_scan scan;
+
+	return prompts.at != NULL &&
+	    json_scan_begin(&scan, prompts, '[') == 0 &&
+	    json_scan_next(&scan, &none, &first) > 0 &&
+	    (first.at[0] == '"' || first.at[0] == '[') &&
+	    json_scan_next(&scan, &none, &second) > 0;
+}
+
+/* Check for 0, "0", "0s" or "0m". */
+static bool
+is_zero(struct json_part part)
+{
+	char text[16];
+
+	if (part.at == NULL)
+		return false;
+	if (json_part_text(part, text, sizeof(text)) < 0)
+		return part.length == 1 && part.at[0] == '0';
+	return text[0] == '0' && strspn(text, "0hmsu") == strlen(text);
+}
+
+static uint64_t
+session_hash(const struct json_part *values)
+{
+	struct json_part part = values[PROMPT_CACHE_KEY];
+
+	if (is_empty(part))
+		part = values[USER];
+	return is_empty(part) ? 0 : name_hash(part.at, part.length) | 1;
+}
+
+/* Convert the result of json_members() to 0 or an HTTP status and message. */
+static int
+refuse_members(int error, size_t length, const char **why)
+{
+	*why = length == 0 ? "missing request body" :
+	    error == -EEXIST ? "the request has a duplicate member" :
+	    "the request is not a JSON object";
+	return error == 0 ? 0 : 400;
+}
+
+static int
+parse_model(char model[SCHEDULE_MODEL_BYTES], struct json_part part,
+    const char **why)
+{
+	ssize_t length = 0;
+
+	model[0] = '\0';
+	if (!json_part_none(part))
+		length = json_part_text(part, model, SCHEDULE_MODEL_BYTES);
+	if (length == -ENAMETOOLONG) {
+		*why = "the model name is too long";
+		return 404;
+	}
+	if (length > 0 && line_is_valid(model, (size_t)length))
+		return 0;
+	*why = length == 0 ? "model is required" : "invalid model name";
+	return 400;
+}
+
+int
+fields_read(struct request_fields *fields, const char *body, size_t length,
+    const char **why)
+{
+	struct json_part values[MEMBERS];
+	struct prefix prefix = { .left = FIELDS_PREFIX_BYTES };
+	uint64_t text_bytes;
+	int status;
+
+	memset(fields, 0, sizeof(*fields));
+	status = refuse_members(json_members((struct json_part){ body,
+	    length }, member_names, values, MEMBERS, &text_bytes), length,
+	    why);
+	if (status == 0 && !names_nothing(values[MODEL]))
+		status = parse_model(fields->model, values[MODEL], why);
+	if (status != 0)
+		return status;
+	prefix_add(&prefix, values[SYSTEM]);
+	scan_messages(fields, &prefix, values[MESSAGES]);
+	prefix_add(&prefix, values[PROMPT]);
+	fields->prefix = prefix.hash;
+	fields->session = session_hash(values);
+	fields->prompt_tokens = text_bytes / 4 < UINT32_MAX ?
+	    (uint32_t)(text_bytes / 4) : UINT32_MAX;
+	fields->says_streams = !json_part_none(values[STREAM]);
+	fields->streams = fields->says_streams &&
+	    values[STREAM].at[0] == 't';
+	fields->has_tools = !is_empty(values[TOOLS]);
+	fields->several = are_several(values[PROMPT]);
+	/*
+	 * A list as the prompt or a string as the messages is invalid, not
+	 * empty.
+	 */
+	fields->empty = is_empty(values[PROMPT]) &&
+	    !json_part_empty(values[PROMPT], '[') &&
+	    (json_part_none(values[MESSAGES]) ||
+	    json_part_empty(values[MESSAGES], '[')) && is_empty(values[INPUT]);
+	fields->unloads = fields->empty && is_zero(values[KEEP_ALIVE]);
+	return 0;
+}
+
+int
+fields_model(char model[SCHEDULE_MODEL_BYTES], const char *body,
+    size_t length, const char **why)
+{
+	static const char *const names[] = { "model", "name" };
+	struct json_part values[2];
+	int status;
+
+	status = refuse_members(json_members((struct json_part){ body,
+	    length }, names, values, 2, NULL), length, why);
+	if (status != 0)
+		return status;
+	return parse_model(model, values[is_empty(values[0])], why);
+}

@@ -1,0 +1,58 @@
+/*
+ * Extracts the model name and the prompt properties that the scheduler needs
+ * from an inference request.  Everything else is left to the backend.
+ */
+#ifndef DROVER_ROUTER_PROTOCOL_REQUEST_FIELDS_H
+#define DROVER_ROUTER_PROTOCOL_REQUEST_FIELDS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "schedule/schedule.h"
+
+/* The length of the prompt prefix that determines affinity. */
+#define FIELDS_PREFIX_BYTES	1024
+
+struct request_fields {
+	char		model[SCHEDULE_MODEL_BYTES];	/* empty if none */
+	uint32_t	prompt_tokens;	/* estimated as text bytes / 4 */
+	/*
+	 * A hash of the system prompt and the start of the first user message,
+	 * which stay the same during a chat.  0 if there is no prompt.
+	 */
+	uint64_t	prefix;
+	/*
+	 * A hash that identifies the chat across its turns, or 0 if the request
+	 * is not a chat.  goes_on is set after the first turn.
+	 */
+	uint64_t	chat;
+	bool		goes_on;
+	uint64_t	session; /* user or prompt_cache_key; 0 if none */
+	bool		empty;		/* there is no prompt */
+	/*
+	 * The value of "stream", and whether it is present.  The APIs have
+	 * different defaults.
+	 */
+	bool		streams, says_streams;
+	bool		has_tools;	/* the model may call tools */
+	bool		several;	/* has several prompts */
+	/* The prompt is empty and keep_alive is 0, which unloads the model. */
+	bool		unloads;
+};
+
+/*
+ * Parse a JSON body.  Returns 0, or an HTTP status with a static message in
+ * *why.  A model name that is too long yields 404.
+ */
+int	fields_read(struct request_fields *fields, const char *body,
+	    size_t length, const char **why);
+
+/*
+ * Parse only the model name, from "model" or the older "name".  Returns as
+ * fields_read() does.
+ */
+int	fields_model(char model[SCHEDULE_MODEL_BYTES], const char *body,
+	    size_t length, const char **why);
+
+#endif

@@ -1,0 +1,477 @@
+#include "router/protocol/resume.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/protocol/json_edit.h"
+#include "router/protocol/json_member.h"
+#include "router/protocol/outcome.h"
+
+static const struct resume_api apis[] = {
+#define API(path, member, chat, servers)				\
+	{ path, "\"" member "\"", sizeof(member) + 1, chat, servers }
+	API("/api/chat", "content", true, false),
+	API("/api/generate", "response", false, false),
+	API("/v1/chat/completions", "content", true, false),
+	API("/v1/completions", "text", false, true),
+#undef API
+};
+
+struct resume *
+resume_make(const char *path)
+{
+	struct resume *resume;
+	size_t i;
+
+	for (i = 0; i < sizeof(apis) / sizeof(apis[0]); i++)
+		if (strcmp(apis[i].path, path) == 0)
+			break;
+	if (i == sizeof(apis) / sizeof(apis[0]))
+		return NULL;
+	resume = calloc(1, sizeof(*resume));
+	if (resume != NULL)
+		resume->api = &apis[i];
+	return resume;
+}
+
+void
+resume_free(struct resume *resume)
+{
+	if (resume == NULL)
+		return;
+	text_free(&resume->text);
+	text_free(&resume->held);
+	text_free(&resume->last);
+	text_free(&resume->error);
+	text_free(&resume->said);
+	free(resume);
+}
+
+/*
+ * Ollama wraps a /v1/completions prompt in the model's template, so the
+ * generated text would become part of the user's message.
+ */
+bool
+resume_suits(const struct resume *resume, enum drover_backend_kind server)
+{
+	const struct resume_api *api = resume->api;
+
+	return server == DROVER_BACKEND_KIND_LLAMA_SERVER ||
+	    resume->text.length == 0 || (!api->servers && (!api->chat ||
+	    server == DROVER_BACKEND_KIND_OLLAMA));
+}
+
+static bool
+has_member(struct json_part line, const char *name, const char *pattern)
+{
+	return member_find(line.at, line.at + line.length, name, pattern) !=
+	    NULL;
+}
+
+static bool
+is_blank(struct json_part line)
+{
+	return line.length == 1 || (line.length == 2 && line.at[0] == '\r');
+}
+
+/* Return the contents of the string after the name that ends at that offset. */
+static struct json_part
+value_at(struct json_part line, size_t at)
+{
+	const char *end = line.at + line.length;
+	const char *begin = member_string(line.at + at, end), *quote = begin;
+
+	if (begin == NULL)
+		return (struct json_part){ 0 };
+	while (quote < end && *quote != '"')
+		quote += *quote == '\\' ? 2 : 1;
+	return quote < end ? (struct json_part){ begin,
+	    (size_t)(quote - begin) } : (struct json_part){ 0 };
+}
+
+/* Most servers format all lines alike, so try the previous offset. */
+static bool
+is_at_last_offset(const struct resume *resume, struct json_part line)
+{
+	const struct resume_api *api = resume->api;
+
+	return resume->at >= api->member_length &&
+	    line.length > resume->at &&
+	    memcmp(line.at + resume->at - api->member_length, api->member,
+	    api->member_length) == 0 &&
+	    member_string(line.at + resume->at, line.at + line.length) != NULL;
+}
+
+static struct json_part
+find_token(struct resume *resume, struct json_part line)
+{
+	const struct resume_api *api = resume->api;
+	const char *at;
+
+	if (is_at_last_offset(resume, line))
+		return value_at(line, resume->at);
+	at = member_find(line.at, line.at + line.length, api->member, ":\"");
+	if (at == NULL)
+		return (struct json_part){ 0 };
+	resume->at = (uint32_t)(at - line.at);
+	return value_at(line, resume->at);
+}
+
+static void
+keep_token(struct resume *resume, struct json_part token)
+{
+	text_add(&resume->text, token.at, token.length);
+	resume->tokens++;
+}
+
+/* All events of a response have the same id. */
+static void
+keep_id(struct resume *resume, struct json_part line)
+{
+	const char *at = member_find(line.at, line.at + line.length, "\"id\"",
+	    ":\"");
+	struct json_part id = { 0 };
+
+	if (at != NULL)
+		id = value_at(line, (size_t)(at - line.at));
+	if (id.at != NULL && id.length + 3 <= sizeof(resume->id)) {
+		resume->id[0] = '"';
+		memcpy(resume->id + 1, id.at, id.length);
+		resume->id[id.length + 1] = '"';
+	}
+}
+
+/*
+ * How to convert a count from the last backend into one for the whole
+ * response.  That backend counted the earlier text as part of the prompt.
+ */
+enum figure_kind {
+	FIGURE_PROMPT,
+	FIGURE_ANSWER,
+	FIGURE_ALL,
+	FIGURE_TIME,		/* in ns */
+	FIGURE_OBJECT		/* contains further counts */
+};
+
+static const char *const figure_names[] = { "prompt_eval_count",
+	"prompt_tokens", "cached_tokens", "eval_count", "completion_tokens",
+	"total_tokens", "total_duration", "eval_duration", "usage",
+	"prompt_tokens_details" };
+#define FIGURES	(sizeof(figure_names) / sizeof(figure_names[0]))
+static const enum figure_kind figure_kinds[FIGURES] = { FIGURE_PROMPT,
+	FIGURE_PROMPT, FIGURE_PROMPT, FIGURE_ANSWER, FIGURE_ANSWER, FIGURE_ALL,
+	FIGURE_TIME, FIGURE_TIME, FIGURE_OBJECT, FIGURE_OBJECT };
+
+static int64_t
+adjust_figure(const struct resume *resume, enum figure_kind kind,
+    int64_t number)
+{
+	switch (kind) {
+	case FIGURE_PROMPT:
+		number -= resume->earlier;
+		break;
+	case FIGURE_ANSWER:
+		number += resume->earlier;
+		/* FALLTHROUGH */
+	case FIGURE_ALL:
+		/* The one extra token was not sent to the client. */
+		number -= resume->mute;
+		break;
+	default:
+		number += resume->earlier_ms * 1000000;
+	}
+	return number < 0 ? 0 : number;
+}
+
+static void
+add_figures(const struct resume *resume, struct json_part object,
+    struct edits *edits)
+{
+	struct json_part values[FIGURES];
+	size_t i;
+
+	if (json_members(object, figure_names, values, FIGURES, NULL) != 0)
+		return;
+	for (i = 0; i < FIGURES; i++) {
+		if (json_part_none(values[i]))
+			continue;
+		if (figure_kinds[i] == FIGURE_OBJECT)
+			add_figures(resume, values[i], edits);
+		else
+			edits_number(edits, values[i], adjust_figure(resume,
+			    figure_kinds[i], strtoll(values[i].at, NULL, 10)));
+	}
+}
+
+/*
+ * Append a line, with its id and counts adjusted if the response was resumed.
+ */
+static void
+put_line(const struct resume *resume, struct json_part line,
+    struct json_text *to)
+{
+	static const char *const names[] = { "id" };
+	const char *begin = memchr(line.at, '{', line.length);
+	struct edits edits = { 0 };
+	struct json_part object, id;
+
+	if (!resume->again || begin == NULL) {
+		text_add(to, line.at, line.length);
+		return;
+	}
+	object = (struct json_part){ begin,
+	    line.length - (size_t)(begin - line.at) };
+	if (resume->id[0] != '\0' &&
+	    json_members(object, names, &id, 1, NULL) == 0 && id.at != NULL)
+		edits_add(&edits, id, (struct json_part){ resume->id,
+		    strlen(resume->id) });
+	add_figures(resume, object, &edits);
+	edits_write(&edits, line, to);
+}
+
+static void
+emit_line(struct resume *resume, struct json_part line)
+{
+	put_line(resume, line, &resume->said);
+	resume->open = line.at[0] != '{';
+}
+
+/* Give up on resuming: flush the held lines and pass everything through. */
+static void
+stop_recording(struct resume *resume)
+{
+	text_add(&resume->said, resume->last.bytes, resume->last.length);
+	resume->last.length = 0;
+	resume->over = true;
+	text_free(&resume->text);
+}
+
+static void
+handle_token(struct resume *resume, struct json_part line,
+    struct json_part token)
+{
+	static const char thought[] = "<think";
+
+	/*
+	 * More output after a finish reason means that there are several
+	 * choices.
+	 */
+	if (resume->ends)
+		stop_recording(resume);
+	/*
+	 * Some templates start a message with this tag, which would now appear
+	 * in mid-message.
+	 */
+	if (resume->again && resume->tokens == resume->earlier &&
+	    token.length >= sizeof(thought) - 1 &&
+	    memcmp(token.at, thought, sizeof(thought) - 1) == 0) {
+		resume->failed = resume->over = true;
+		return;
+	}
+	resume->dropped = resume->mute;
+	if (resume->mute)
+		return;
+	if (resume->tokens == 0 && !resume->again)
+		keep_id(resume, line);
+	if (!resume->over)
+		keep_token(resume, token);
+	emit_line(resume, line);
+	if (resume->text.length > RESUME_TEXT_BYTES_MAX)
+		stop_recording(resume);
+}
+
+/* Check for an error that is the backend's fault. */
+static bool
+is_failure(struct json_part line)
+{
+	return outcome_of_start(false, line.at, line.length) ==
+	    TICKET_ERROR && outcome_of_stream(line.at, line.length) ==
+	    TICKET_FAILED;
+}
+
+static bool
+is_more_than_text(struct json_part line)
+{
+	return has_member(line, "\"tool_calls\"", ":[") ||
+	    has_member(line, "\"thinking\"", ":\"") ||
+	    has_member(line, "\"reasoning_content\"", ":\"") ||
+	    has_member(line, "\"reasoning\"", ":\"");
+}
+
+/* A line without a token is an opening line, a closing line or an error. */
+static void
+handle_other_line(struct resume *resume, struct json_part line)
+{
+	if (is_failure(line)) {
+		resume->failed = true;
+		resume->error.length = 0;
+		text_add(&resume->error, line.at, line.length);
+		if (line.at[0] != '{')
+			text_add(&resume->error, "\n", 1);
+	} else if (has_member(line, "data:", "[DONE]") ||
+	    has_member(line, "\"done\"", ":true") || is_more_than_text(line)) {
+		put_line(resume, line, &resume->last);
+		stop_recording(resume);
+	} else if (resume->ends ||
+	    has_member(line, "\"finish_reason\"", ":\"")) {
+		resume->ends = true;
+		put_line(resume, line, &resume->last);
+	} else if (resume->again) {
+		resume->dropped = true;
+	} else {
+		keep_id(resume, line);
+		emit_line(resume, line);
+	}
+}
+
+/* The empty line that ends an event goes wherever the event went. */
+static void
+handle_blank_line(struct resume *resume, struct json_part line)
+{
+	if (resume->dropped)
+		resume->dropped = false;
+	else if (resume->ends)
+		text_add(&resume->last, line.at, line.length);
+	else {
+		text_add(&resume->said, line.at, line.length);
+		resume->open = false;
+	}
+}
+
+static void
+handle_line(struct resume *resume, struct json_part line)
+{
+	struct json_part token;
+
+	if (resume->failed)
+		return;
+	if (resume->over)
+		put_line(resume, line, &resume->said);
+	else if (is_blank(line))
+		handle_blank_line(resume, line);
+	else {
+		token = find_token(resume, line);
+		if (token.length > 0)
+			handle_token(resume, line, token);
+		else
+			handle_other_line(resume, line);
+	}
+}
+
+/*
+ * The fast path: return the number of leading bytes that are token lines,
+ * which pass through without being copied.
+ */
+static size_t
+pass_tokens(struct resume *resume, const char *bytes, size_t length)
+{
+	const char *at = bytes, *end = bytes + length, *newline;
+	struct json_part line, token;
+
+	if (resume->held.length > 0 || resume->ends || resume->again ||
+	    resume->failed || resume->tokens == 0 ||
+	    resume->text.length > RESUME_TEXT_BYTES_MAX)
+		return 0;
+	for (; at < end; at = newline + 1) {
+		newline = memchr(at, '\n', (size_t)(end - at));
+		if (newline == NULL)
+			break;
+		line = (struct json_part){ at, (size_t)(newline + 1 - at) };
+		if (is_blank(line)) {
+			resume->open = false;
+			continue;
+		}
+		if (!is_at_last_offset(resume, line))
+			break;
+		token = value_at(line, resume->at);
+		if (token.length == 0)
+			break;
+		keep_token(resume, token);
+		resume->open = bytes[0] != '{';
+	}
+	return (size_t)(at - bytes);
+}
+
+static const char *
+get_output(struct resume *resume, size_t *length)
+{
+	*length = resume->said.length;
+	if (resume->said.failed || resume->held.failed ||
+	    resume->last.failed || resume->text.failed)
+		return NULL;
+	return resume->said.bytes != NULL ? resume->said.bytes : "";
+}
+
+static void
+hold_partial_line(struct resume *resume, const char *bytes, size_t length)
+{
+	if (resume->over && !resume->failed) {
+		text_add(&resume->said, bytes, length);
+		return;
+	}
+	text_add(&resume->held, bytes, length);
+	if (resume->held.length <= RESUME_LINE_BYTES_MAX)
+		return;
+	stop_recording(resume);
+	text_add(&resume->said, resume->held.bytes, resume->held.length);
+	resume->held.length = 0;
+}
+
+const char *
+resume_part(struct resume *resume, const char *bytes, size_t *length)
+{
+	const char *end = bytes + *length, *newline;
+	size_t plain;
+
+	if (resume->over && !resume->again)
+		return bytes;
+	plain = pass_tokens(resume, bytes, *length);
+	if (plain == *length) {
+		/* From here on, nearly all parts take the fast path. */
+		if (resume->said.room > 0)
+			text_free(&resume->said);
+		return bytes;
+	}
+	resume->said.length = 0;
+	if (resume->torn)
+		text_add(&resume->said, "\n", 1);
+	resume->torn = false;
+	text_add(&resume->said, bytes, plain);
+	for (bytes += plain; bytes < end; bytes = newline + 1) {
+		newline = memchr(bytes, '\n', (size_t)(end - bytes));
+		if (newline == NULL) {
+			hold_partial_line(resume, bytes, (size_t)(end - bytes));
+			break;
+		}
+		if (resume->held.length == 0) {
+			handle_line(resume, (struct json_part){ bytes,
+			    (size_t)(newline + 1 - bytes) });
+			continue;
+		}
+		text_add(&resume->held, bytes, (size_t)(newline + 1 - bytes));
+		handle_line(resume, (struct json_part){ resume->held.bytes,
+		    resume->held.length });
+		resume->held.length = 0;
+	}
+	return get_output(resume, length);
+}
+
+bool
+resume_is_whole(const struct resume *resume)
+{
+	return resume->ends && !resume->failed;
+}
+
+const char *
+resume_rest(struct resume *resume, size_t *length)
+{
+	resume->said.length = 0;
+	text_add(&resume->said, resume->last.bytes, resume->last.length);
+	text_add(&resume->said, resume->held.bytes, resume->held.length);
+	if (resume->failed)
+		text_add(&resume->said, resume->error.bytes,
+		    resume->error.length);
+	resume->last.length = resume->held.length = 0;
+	return get_output(resume, length);
+}

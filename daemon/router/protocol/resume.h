@@ -1,0 +1,114 @@
+/*
+ * Resumes a streamed response after its backend fails.  The generated text is
+ * recorded in its JSON encoding, and the client receives only complete lines.
+ * After a failure, another backend is asked to continue from that text, and
+ * its output is spliced into the same response: its first empty event is
+ * dropped, the id is kept, and the final counts cover the whole response.
+ *
+ * The sequence of calls is resume_part() until the failure, resume_request(),
+ * resume_part() again, and finally resume_rest().
+ *
+ * Only plain text can be resumed, because a grammar, a tool call or reasoning
+ * would start again.  Both the response and, after a failure, the request
+ * (resume_request.c) are checked for these.  Does no I/O.
+ */
+#ifndef DROVER_ROUTER_PROTOCOL_RESUME_H
+#define DROVER_ROUTER_PROTOCOL_RESUME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <drover/enums.h>
+
+#include "api/text.h"
+#include "router/protocol/json_scan.h"
+
+/* Larger requests and longer texts are not kept for resuming. */
+#define RESUME_BODY_BYTES_MAX	((size_t)1 << 20)
+#define RESUME_TEXT_BYTES_MAX	((size_t)256 << 10)
+#define RESUME_LINE_BYTES_MAX	((size_t)64 << 10)
+#define RESUME_ID_BYTES		64
+#define RESUME_WHY_BYTES	96
+#define RESUME_QUESTION		"/api/chat"
+
+/* The properties of an API, selected by path. */
+struct resume_api {
+	const char	*path;
+	const char	*member;	/* that holds a token */
+	size_t		 member_length;
+	bool		 chat;		/* has messages, not a prompt */
+	bool		 servers;	/* only llama-server can resume */
+};
+
+struct resume {
+	/* The fields used for every token come first. */
+	const struct resume_api	*api;
+	struct json_text	 text;		/* sent to the client so far */
+	uint32_t		 tokens;	/* in text */
+	uint32_t		 at; /* offset of the last token in its line */
+	bool			 over; /* resuming is no longer possible */
+	bool			 failed; /* discard this backend's output */
+	bool			 ends;		/* last holds closing lines */
+	bool			 again; /* another backend has taken over */
+	bool			 mute; /* the token limit was already reached */
+	bool			 dropped; /* drop the next empty line too */
+	bool			 open; /* an event lacks its empty line */
+	/* Add it before the next backend's output. */
+	bool			 torn;
+	struct json_text	 held;		/* incomplete line */
+	struct json_text	 last;		/* closing lines so far */
+	struct json_text	 error; /* the last error from a backend */
+	struct json_text	 said;		/* current output */
+	uint32_t		 earlier; /* tokens from earlier backends */
+	int64_t			 earlier_ms;	/* time that they took */
+	char			 id[RESUME_ID_BYTES];	/* including quotes */
+	/* Failure reason, set by the caller. */
+	char			 why[RESUME_WHY_BYTES];
+};
+
+/* Returns NULL if the path does not support resuming, or if out of memory. */
+struct resume *resume_make(const char *path);
+void	resume_free(struct resume *resume);
+
+/*
+ * Check whether a kind of server would continue the recorded text instead of
+ * starting a new response.  For a chat, Ollama must also be probed.
+ */
+bool	resume_suits(const struct resume *resume,
+	    enum drover_backend_kind server);
+
+/*
+ * Process stream data and return the output for the client, which is valid
+ * until the next call.  Returns NULL if out of memory.
+ */
+const char *resume_part(struct resume *resume, const char *bytes,
+	    size_t *length);
+/*
+ * Check whether the model has finished.  Only "[DONE]" can then be missing,
+ * which some servers omit.
+ */
+bool	resume_is_whole(const struct resume *resume);
+/* Return the remaining output at the end of the stream, including any error. */
+const char *resume_rest(struct resume *resume, size_t *length);
+
+/*
+ * Build the continuation request from the original body.  ms is the time that
+ * earlier backends spent on the text.  Returns *length bytes, which the caller
+ * frees, or NULL if the request is invalid or not for plain text.
+ */
+char	*resume_request(struct resume *resume, struct json_part body,
+	    int64_t ms, size_t *length);
+/*
+ * Build a probe for RESUME_QUESTION from a continuation request; the caller
+ * frees it.  Depending on the model's template, Ollama closes the last message
+ * and starts a new one.  The probe makes it return the prompt that it would
+ * use.
+ */
+char	*resume_question(const struct resume *resume,
+	    struct json_part request, size_t *length);
+/* Check from the tail of the probe's response that the message stays open. */
+bool	resume_is_open(const struct resume *resume, const char *tail,
+	    size_t length);
+
+#endif

@@ -1,0 +1,141 @@
+#include "router/protocol/token_count.h"
+
+#include <string.h>
+
+#include "schedule/prompt_speed.h"
+
+/* Leaves room for decades in nanoseconds without overflowing. */
+#define NUMBER_MAX	(UINT64_MAX / 16)
+
+enum number {
+	PROMPT_OLLAMA,
+	PROMPT_OPENAI,
+	PROMPT_AGENT,		/* /v1/responses, /v1/messages */
+	ANSWER_OLLAMA,
+	ANSWER_OPENAI,
+	ANSWER_AGENT,
+	PROMPT_AGENT_CACHED,	/* not included in PROMPT_AGENT */
+	/* llama-server's timings, since its streamed chats have no usage. */
+	PROMPT_CACHED,
+	PROMPT_READ,
+	ANSWER_LLAMA,
+	PROMPT_PER_SECOND,
+	PROMPT_NS,
+	NUMBERS
+};
+
+static const struct token_name {
+	const char	*text;
+	size_t		 length;
+} names[NUMBERS] = {
+#define NAME(text)	{ text, sizeof(text) - 1 }
+	[PROMPT_OLLAMA] = NAME("\"prompt_eval_count\""),
+	[PROMPT_OPENAI] = NAME("\"prompt_tokens\""),
+	[PROMPT_AGENT] = NAME("\"input_tokens\""),
+	[ANSWER_OLLAMA] = NAME("\"eval_count\""),
+	[ANSWER_OPENAI] = NAME("\"completion_tokens\""),
+	[ANSWER_AGENT] = NAME("\"output_tokens\""),
+	[PROMPT_AGENT_CACHED] = NAME("\"cache_read_input_tokens\""),
+	[PROMPT_CACHED] = NAME("\"cache_n\""),
+	[PROMPT_READ] = NAME("\"prompt_n\""),
+	[ANSWER_LLAMA] = NAME("\"predicted_n\""),
+	[PROMPT_PER_SECOND] = NAME("\"prompt_per_second\""),
+	[PROMPT_NS] = NAME("\"prompt_eval_duration\""),
+#undef NAME
+};
+
+/*
+ * Identify the member name before a colon, or return NUMBERS.  Generated text
+ * cannot match, because its quotes are escaped.
+ */
+static enum number
+number_at(const char *text, const char *colon)
+{
+	size_t before = (size_t)(colon - text);
+	enum number i;
+
+	if (before < 3 || colon[-1] != '"')
+		return NUMBERS;
+	for (i = 0; i < NUMBERS; i++)
+		if (before >= names[i].length &&
+		    colon[-3] == names[i].text[names[i].length - 3] &&
+		    memcmp(colon - names[i].length, names[i].text,
+		    names[i].length) == 0)
+			break;
+	return i;
+}
+
+/* Find the last value of each name in a single pass. */
+static void
+read_numbers(const char *text, size_t length, uint64_t numbers[NUMBERS])
+{
+	const char *at = text, *end = text + length, *colon;
+	enum number which;
+	uint64_t number;
+
+	memset(numbers, 0, NUMBERS * sizeof(numbers[0]));
+	while ((colon = memchr(at, ':', (size_t)(end - at))) != NULL) {
+		at = colon + 1;
+		while (at < end && *at == ' ')
+			at++;
+		/* Most values are not numbers. */
+		if (at == end || *at < '0' || *at > '9')
+			continue;
+		which = number_at(text, colon);
+		if (which == NUMBERS)
+			continue;
+		for (number = 0; at < end && *at >= '0' && *at <= '9' &&
+		    number < NUMBER_MAX; at++)
+			number = number * 10 + (uint64_t)(*at - '0');
+		numbers[which] = number;
+	}
+}
+
+static uint32_t
+count_of(uint64_t number)
+{
+	return number < UINT32_MAX ? (uint32_t)number : UINT32_MAX;
+}
+
+/* Return the first nonzero number in a range. */
+static uint32_t
+first_of(const uint64_t numbers[NUMBERS], enum number first,
+    enum number last)
+{
+	while (first < last && numbers[first] == 0)
+		first++;
+	return count_of(numbers[first]);
+}
+
+static float
+prompt_speed(const uint64_t numbers[NUMBERS])
+{
+	if (numbers[PROMPT_OLLAMA] > 0 && numbers[PROMPT_NS] > 0)
+		return (float)numbers[PROMPT_OLLAMA] * 1e9f /
+		    (float)numbers[PROMPT_NS];
+	/*
+	 * llama-server's speed is meaningless if most of the prompt was cached.
+	 */
+	if (numbers[PROMPT_READ] < PROMPT_SPEED_TOKENS_MIN)
+		return 0;
+	return (float)numbers[PROMPT_PER_SECOND];
+}
+
+struct tokens
+tokens_said(const char *tail, size_t length)
+{
+	uint64_t numbers[NUMBERS];
+	struct tokens said;
+
+	read_numbers(tail, length, numbers);
+	numbers[PROMPT_AGENT] += numbers[PROMPT_AGENT_CACHED];
+	said.prompt_speed = prompt_speed(numbers);
+	said.prompt = first_of(numbers, PROMPT_OLLAMA, PROMPT_AGENT);
+	said.generated = first_of(numbers, ANSWER_OLLAMA, ANSWER_AGENT);
+	if (said.prompt > 0 || said.generated > 0)
+		return said;
+	said.prompt = count_of((uint64_t)count_of(numbers[PROMPT_READ]) +
+	    count_of(numbers[PROMPT_CACHED]));
+	said.generated = count_of(numbers[ANSWER_LLAMA]);
+	return said;
+}

@@ -1,0 +1,188 @@
+#include "router/protocol/token_repeat.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#include "router/protocol/json_member.h"
+
+/* The longest token, in bytes, that is recognized in non-streaming text. */
+#define PERIOD_MAX	8
+
+/* The members that hold a token.  A name also matches as a suffix, so
+   "content" covers "reasoning_content". */
+static const struct alike_name {
+	const char	*text;
+	size_t		 length;
+} names[] = {
+#define NAME(text)	{ text, sizeof(text) - 1 }
+	NAME("response\""),
+	NAME("content\""),
+	NAME("text\""),
+	NAME("thinking\""),
+	NAME("reasoning\""),
+	NAME("delta\""),
+#undef NAME
+};
+#define NAMES	(sizeof(names) / sizeof(names[0]))
+
+/* Hash a string value.  Returns its end, or NULL if it is incomplete. */
+static const char *
+hash_value(const char *at, const char *end, uint32_t *hash)
+{
+	*hash = 2166136261u;
+	for (; at < end && *at != '"'; at++) {
+		*hash = (*hash ^ (unsigned char)*at) * 16777619u;
+		if (*at == '\\' && ++at < end)
+			*hash = (*hash ^ (unsigned char)*at) * 16777619u;
+	}
+	return at < end ? at : NULL;
+}
+
+/* Check for a complete, non-empty string after a name, which may be NULL. */
+static bool
+is_token(const char *name_end, const char *end, uint32_t *hash)
+{
+	const char *value = member_string(name_end, end), *after;
+
+	if (value == NULL)
+		return false;
+	after = hash_value(value, end, hash);
+	return after != NULL && after > value;
+}
+
+/*
+ * Try the offset of the previous line, since most servers format all lines
+ * alike.
+ */
+static bool
+find_at_last_offset(const struct alike *alike, const char *line,
+    const char *end, uint32_t *hash)
+{
+	const struct alike_name *name = &names[alike->name];
+
+	return alike->at >= name->length && end - line > alike->at &&
+	    memcmp(line + alike->at - name->length, name->text,
+	    name->length) == 0 && is_token(line + alike->at, end, hash);
+}
+
+static bool
+find_token(struct alike *alike, const char *line, const char *end,
+    uint32_t *hash)
+{
+	const char *at;
+	size_t i;
+
+	if (find_at_last_offset(alike, line, end, hash))
+		return true;
+	for (i = 0; i < NAMES; i++) {
+		at = member_find(line, end, names[i].text, ":\"");
+		if (!is_token(at, end, hash))
+			continue;
+		alike->at = at - line <= UINT16_MAX ?
+		    (uint16_t)(at - line) : 0;
+		alike->name = (uint16_t)i;
+		return true;
+	}
+	return false;
+}
+
+static bool
+has_tool_call(const char *line, const char *end)
+{
+	uint32_t hash;
+
+	return member_find(line, end, "\"tool_calls\"", ":[{") != NULL ||
+	    member_find(line, end, "\"function_call\"", ":{") != NULL ||
+	    is_token(member_find(line, end, "\"partial_json\"", ":\""), end,
+	    &hash);
+}
+
+/* Fragments of a tool call count as tokens, but may legitimately repeat. */
+static void
+count_other_line(struct alike *alike, const char *line, const char *end)
+{
+	if (has_tool_call(line, end))
+		alike->tokens++;
+	else if (member_find(line, end, "\"finish_reason\"", ":\"") != NULL)
+		alike->ends++;
+}
+
+void
+alike_in_lines(struct alike *alike, const char *bytes, size_t length)
+{
+	const char *end = bytes + length, *line_end;
+	uint32_t hash;
+
+	for (; bytes < end; bytes = line_end + 1) {
+		line_end = memchr(bytes, '\n', (size_t)(end - bytes));
+		if (line_end == NULL)
+			line_end = end;
+		if (line_end - bytes < 2)
+			continue;
+		if (!find_token(alike, bytes, line_end, &hash)) {
+			count_other_line(alike, bytes, line_end);
+			continue;
+		}
+		alike->tokens++;
+		alike->count = alike->count > 0 && hash == alike->hash ?
+		    alike->count + 1 : 1;
+		alike->hash = hash;
+	}
+}
+
+/* Count how often the last period bytes repeat at the end of the text. */
+static uint32_t
+count_repeats(const char *text, size_t length, size_t period)
+{
+	size_t same = 0;
+
+	while (same + period < length &&
+	    text[length - 1 - same] == text[length - 1 - same - period])
+		same++;
+	return (uint32_t)(same / period + 1);
+}
+
+/*
+ * Find the generated text in the tail of a non-streaming response.  If its
+ * start is not in the tail, take everything up to the first quote.
+ */
+static const char *
+find_text(const char *tail, size_t length, size_t *text_length)
+{
+	const char *end = tail + length, *text = tail, *at, *after;
+	uint32_t hash;
+	size_t i;
+
+	for (i = 0; i < NAMES; i++) {
+		at = member_find(tail, end, names[i].text, ":\"");
+		if (is_token(at, end, &hash)) {
+			text = member_string(at, end);
+			break;
+		}
+	}
+	after = hash_value(text, end, &hash);
+	*text_length = after == NULL ? 0 : (size_t)(after - text);
+	return text;
+}
+
+uint32_t
+alike_in_tail(const char *tail, size_t length)
+{
+	const char *text = find_text(tail, length, &length);
+	uint32_t most = 0, count;
+	size_t period;
+
+	/* Ollama appends the token IDs after the text. */
+	if (length > 2 && memcmp(text + length - 2, "],", 2) == 0)
+		length -= 2;
+	/* The numbers of an embedding are not tokens. */
+	if (length < (size_t)2 * PERIOD_MAX ||
+	    (text == tail && memchr(text, '.', length) != NULL))
+		return 0;
+	for (period = 1; period <= PERIOD_MAX; period++) {
+		count = count_repeats(text, length, period);
+		if (count > most)
+			most = count;
+	}
+	return most;
+}

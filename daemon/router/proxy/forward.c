@@ -1,0 +1,608 @@
+/* Backend selection and retries. */
+#include "router/proxy/forward.h"
+
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "http/lines.h"
+#include "process/log.h"
+#include "router/engine/client.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/handlers/common.h"
+#include "router/protocol/priority.h"
+#include "router/protocol/resume.h"
+#include "router/proxy/model_lookup.h"
+#include "router/upstream/remote_clusters.h"
+#include "router/upstream/upstream.h"
+
+#define LOST_MS	2000	/* minimum silence before checking for a hang */
+
+_Static_assert(sizeof(struct forward) <= WORKER_BLOCK_BYTES,
+    "a forward must fit in a worker's block");
+
+/* A hedged forward, with its own ticket. */
+struct second {
+	struct forward	forward;	/* must be first */
+	struct ticket	ticket;
+};
+
+static void
+on_found(struct exchange *exchange)
+{
+	struct request *request = request_of(exchange);
+
+	request->search_ms = dispatch_now_ms() - exchange->ticket.queued_ms;
+	answer_inference(exchange);
+}
+
+static void
+on_found_for_peer(struct exchange *exchange)
+{
+	forward_peer(request_of(exchange));
+}
+
+static void
+refuse_peer(struct exchange *exchange)
+{
+	exchange_add(exchange, "Drover-Busy", "1");
+	exchange_refuse(exchange, 503, "no backend has the model");
+}
+
+/* No backend is known to have the model. */
+static void
+look_up_model(struct forward *forward)
+{
+	struct request *request = forward->request;
+	struct exchange *exchange = &request->exchange;
+	bool peer = exchange->caller.peer, searched = request->searched;
+	void (*missing)(struct exchange *exchange) = peer ? refuse_peer :
+	    answer_unserved;
+
+	request->searched = true;
+	request->forward = NULL;
+	forward_free(forward);
+	request->state = DROVER_REQUEST_STATE_WAITING;
+	if (searched || request->translation != NULL ||
+	    !newcomer_find(exchange, peer ? on_found_for_peer : on_found,
+	    missing))
+		missing(exchange);
+}
+
+static void
+refuse_request(struct forward *forward)
+{
+	struct exchange *exchange = &forward->request->exchange;
+	const struct ticket *ticket = &exchange->ticket;
+	char seconds[24], why[SCHEDULE_WHY_BYTES];
+
+	/* A peer may learn of a new local model before this router does. */
+	if (ticket->state == TICKET_REFUSED &&
+	    ticket->refusal == TICKET_NO_MODEL) {
+		if (exchange->caller.peer ||
+		    atomic_load(&forward->worker->router->informed)) {
+			look_up_model(forward);
+			return;
+		}
+		exchange_add(exchange, "Retry-After", "1");
+		exchange_refuse(exchange, 503,
+		    "the router is starting and knows no models yet");
+		return;
+	}
+	snprintf(seconds, sizeof(seconds), "%lld",
+	    (long long)(ticket->retry_after_ms + 999) / 1000);
+	if (ticket->retry_after_ms > 0)
+		exchange_add(exchange, "Retry-After", seconds);
+	if (ticket->state == TICKET_REFUSED &&
+	    ticket->refusal == TICKET_FAILING) {
+		dispatch_repeat_error(forward);
+		return;
+	}
+	if (exchange->caller.peer)
+		exchange_add(exchange, "Drover-Busy", "1");
+	snprintf(why, sizeof(why), "%s", ticket->why[0] != '\0' ?
+	    ticket->why : "no backend is responding");
+	exchange_refuse(exchange, 503, why);
+}
+
+void
+forward_refuse_key(struct forward *forward)
+{
+	struct exchange *exchange = &forward->request->exchange;
+	const struct ticket *ticket = &exchange->ticket;
+	char why[SCHEDULE_WHY_BYTES];
+
+	snprintf(why, sizeof(why),
+	    "%.38s on %.38s refuses the key that drover sends", ticket->backend,
+	    ticket->node);
+	/* A peer would interpret 503 as a lack of slots and keep retrying. */
+	exchange_refuse(exchange, exchange->caller.peer && !forward->direct ?
+	    502 : 503, why);
+}
+
+/*
+ * No server with the model supports the endpoint, so translate; see
+ * answer_agent().
+ */
+static void
+retry_translated(struct forward *forward)
+{
+	struct request *request = forward->request;
+
+	request->agent = false;
+	request->translates = true;
+	request->forward = NULL;
+	forward_free(forward);
+	answer_inference(&request->exchange);
+}
+
+/* No server with the model supports the endpoint, and it has no translation. */
+static void
+refuse_path(struct forward *forward)
+{
+	struct request *request = forward->request;
+
+	request->forward = NULL;
+	forward_free(forward);
+	answer_unable(&request->exchange);
+}
+
+/* Act on the new state of the ticket. */
+static void
+run_ticket(struct forward *forward, enum ticket_state state)
+{
+	while (state == TICKET_RUNS) {
+		forward->open = false;
+		if (forward_send(forward))
+			return;
+		/* Nothing was sent, so this does not count as a retry. */
+		state = dispatch_end(forward, forward->unable ?
+		    TICKET_MOVED : TICKET_UNREACHED, true);
+	}
+	if (state == TICKET_WAITS) {
+		forward->request->state = DROVER_REQUEST_STATE_WAITING;
+		log_debug("%s: waiting for a slot",
+		    forward->request->exchange.id);
+	} else if (forward->request->begun)
+		forward_break_off(forward, forward->resume->why);
+	else if (forward->keyless)
+		forward_refuse_key(forward);
+	else if (forward->fails && forward->status == 404 &&
+	    forward->request->agent)
+		retry_translated(forward);
+	else if (forward->fails && forward->status == 404 &&
+	    forward->request->exchange.dialect == DIALECT_SERVER &&
+	    !forward->request->exchange.caller.peer)
+		refuse_path(forward);
+	else if (forward->fails)
+		forward_answer_error(forward);
+	else
+		refuse_request(forward);
+}
+
+void
+forward_woken(struct forward *forward)
+{
+	run_ticket(forward, forward->ticket->state);
+}
+
+static struct forward *
+create_forward(struct exchange *exchange, char *body, size_t length)
+{
+	struct forward *forward = worker_take(exchange->worker,
+	    sizeof(*forward));
+	struct request *request = request_of(exchange);
+
+	if (forward == NULL) {
+		free(body);
+		exchange_refuse(exchange, 503, "no memory");
+		return NULL;
+	}
+	memset(forward, 0, offsetof(struct forward, tail));
+	forward->request = request;
+	forward->worker = exchange->worker;
+	forward->ticket = &exchange->ticket;
+	forward->body = body;
+	forward->body_bytes = length;
+	request->forward = forward;
+	return forward;
+}
+
+void
+exchange_forward(struct exchange *exchange, char *body, size_t length)
+{
+	struct forward *forward = create_forward(exchange, body, length);
+	struct ticket *ticket = &exchange->ticket;
+
+	if (forward == NULL)
+		return;
+	ticket->context = forward;
+	if (ticket->model == NULL)
+		ticket->model = exchange->model;
+	if (ticket->kinds == 0)
+		ticket->kinds = SCHEDULE_ANY;
+	if (ticket->deadline_ms == 0)
+		ticket->deadline_ms = INT64_MAX;
+	ticket->stays = ticket->spreads ||
+	    exchange_header(exchange, CLUSTERS_HOPS_LOWER)[0] != '\0';
+	run_ticket(forward, dispatch_ask(forward));
+}
+
+void
+exchange_pass(struct exchange *exchange, const struct ask_target *target,
+    char *body, size_t length)
+{
+	struct forward *forward = create_forward(exchange, body, length);
+
+	if (forward == NULL)
+		return;
+	forward->direct = true;
+	memcpy(exchange->ticket.node, target->node, sizeof(target->node));
+	memcpy(exchange->ticket.backend, target->backend,
+	    sizeof(target->backend));
+	if (!forward_send(forward))
+		exchange_refuse(exchange, 502, "the backend is unreachable");
+}
+
+void
+forward_peer(struct request *request)
+{
+	struct exchange *exchange = &request->exchange;
+	struct ticket *ticket = &exchange->ticket;
+	const char *node = exchange_header(exchange, "drover-node");
+	const char *backend = exchange_header(exchange, "drover-backend");
+	const char *model = exchange_header(exchange, "drover-model");
+	struct ask_target target;
+
+	snprintf(exchange->caller.name, CALLER_NAME_BYTES, "%s",
+	    exchange_header(exchange, "drover-key"));
+	if (backend[0] == '\0' ||
+	    strcmp(node, exchange->worker->router->node) != 0) {
+		exchange_refuse(exchange, 421,
+		    "the request is for another node");
+		return;
+	}
+	ticket->class = class_find(exchange_header(exchange, "drover-class"));
+	if (ticket->class == SCHEDULE_CLASSES)
+		ticket->class = SCHEDULE_NORMAL;
+	if (model[0] != '\0') {
+		snprintf(exchange->model, sizeof(exchange->model), "%s",
+		    model);
+		ticket->prompt_tokens = (uint32_t)strtoul(exchange_header(
+		    exchange, "drover-prompt-tokens"), NULL, 10);
+		ticket->whole = exchange_header(exchange,
+		    "drover-streams")[0] == '\0';
+		ticket->pin_node = node;
+		ticket->pin_backend = backend;
+		ticket->deadline_ms = dispatch_now_ms() +
+		    FORWARD_PEER_WAIT_MS;
+		exchange_forward(exchange, NULL, 0);
+		return;
+	}
+	snprintf(target.node, sizeof(target.node), "%s", node);
+	snprintf(target.backend, sizeof(target.backend), "%s", backend);
+	exchange_pass(exchange, &target, NULL, 0);
+}
+
+/*
+ * End the hedge by freeing one forward and attaching the other to the request.
+ */
+static void
+end_hedge(struct forward *stays, struct forward *goes)
+{
+	struct request *request = stays->request;
+
+	stays->rival = goes->rival = NULL;
+	forward_free(goes);
+	if (stays->ticket != &request->exchange.ticket) {
+		request->exchange.ticket = *stays->ticket;
+		stays->ticket = &request->exchange.ticket;
+		stays->ticket->context = stays;
+	}
+	request->forward = stays;
+}
+
+void
+forward_begins(struct forward *forward)
+{
+	if (forward->rival != NULL)
+		end_hedge(forward, forward->rival);
+}
+
+void
+forward_give_up(struct forward *forward, enum ticket_outcome outcome)
+{
+	struct forward *rival = forward->rival;
+
+	forward->outgoing = NULL;
+	if (rival == NULL) {
+		run_ticket(forward, dispatch_end(forward, outcome, true));
+		return;
+	}
+	(void)dispatch_end(forward, outcome, false);
+	end_hedge(rival, forward);
+}
+
+uint32_t
+forward_made(const struct forward *forward)
+{
+	return forward->request->exchange.tokens - forward->earlier;
+}
+
+void
+forward_break_off(struct forward *forward, const char *why)
+{
+	struct request *request = forward->request;
+
+	snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
+	    "interrupted: %s", why);
+	request->state = DROVER_REQUEST_STATE_FAILED;
+	forward_break(forward);
+}
+
+/*
+ * Never start a second response.  Once one has started, it is either resumed
+ * on another backend or visibly aborted.
+ */
+void
+forward_failed(struct forward *forward, bool unreached, const char *why)
+{
+	struct request *request = forward->request;
+
+	if (!request->begun && !forward->direct) {
+		forward_give_up(forward, unreached ? TICKET_UNREACHED :
+		    TICKET_FAILED);
+		return;
+	}
+	forward->outgoing = NULL;
+	if (!request->begun) {
+		exchange_refuse(&request->exchange, 502, why);
+		return;
+	}
+	if (forward_resume(forward, unreached ? TICKET_UNREACHED :
+	    TICKET_FAILED, why))
+		return;
+	if (!forward->direct)
+		(void)dispatch_end(forward, TICKET_FAILED, false);
+	forward_break_off(forward, why);
+}
+
+/* Hedge a request whose backend is unusually slow to start (router.hedging). */
+static void
+start_hedge(struct forward *forward)
+{
+	struct request *request = forward->request;
+	struct second *second;
+
+	if (!request->hedges || request->begun)
+		return;
+	second = calloc(1, sizeof(*second));
+	if (second == NULL)
+		return;
+	second->forward.second = true;
+	second->forward.request = request;
+	second->forward.worker = forward->worker;
+	second->forward.ticket = &second->ticket;
+	if (!dispatch_hedge(forward, &second->forward)) {
+		free(second);
+		return;
+	}
+	/* Hedge only once. */
+	request->hedges = false;
+	if (!forward_send(&second->forward)) {
+		(void)dispatch_end(&second->forward, TICKET_UNREACHED, false);
+		forward_free(&second->forward);
+		return;
+	}
+	second->forward.rival = forward;
+	forward->rival = &second->forward;
+}
+
+void
+forward_drained(struct forward *forward)
+{
+	if (!forward->paused)
+		return;
+	forward->paused = false;
+	forward->progress_ms = uv_now(&forward->worker->loop);
+	if (forward->outgoing != NULL)
+		upstream_pause(forward->outgoing, false);
+}
+
+/*
+ * Check whether the backend is making progress, since a long prompt can take
+ * very long.
+ */
+static bool
+is_progressing(struct forward *forward, uint64_t silence_ms)
+{
+	const struct ticket *ticket = forward->ticket;
+	struct upstream upstream;
+
+	if (!forward->direct && dispatch_progress_ms(forward) +
+	    (int64_t)silence_ms > dispatch_now_ms())
+		return true;
+	return dispatch_upstream(&forward->worker->router->dispatch,
+	    ticket->node, ticket->backend, &upstream) &&
+	    upstream.moved_ms + (int64_t)silence_ms > dispatch_now_ms();
+}
+
+/* Return the time without progress, which keep-alive comments do not reset. */
+static uint64_t
+time_stalled_ms(const struct forward *forward, uint64_t silent_ms)
+{
+	if (forward->direct || !forward->streams || forward->asks ||
+	    forward->tail_bytes == 0)
+		return silent_ms;
+	return uv_now(&forward->worker->loop) - forward->progress_ms;
+}
+
+/*
+ * Report progress to the scheduler, which considers a backend hung when no
+ * response advances.  A request without any output yet may be better off on
+ * another backend.
+ */
+static bool
+is_lost(struct forward *forward, uint64_t silent_ms,
+    enum ticket_outcome *outcome)
+{
+	bool began = forward->tail_bytes > 0;
+
+	if (began && forward->streams && !forward->activity.seen)
+		return false;
+	if (forward->direct || forward->fails || (began ?
+	    silent_ms > WORKER_SWEEP_MS && !forward->paused :
+	    silent_ms < LOST_MS))
+		return false;
+	return dispatch_is_lost(forward, began, outcome);
+}
+
+/*
+ * Send the queue position in an interim response (RFC 9110, 15.2), if
+ * requested.
+ */
+static void
+send_queue_position(struct forward *forward)
+{
+	struct request *request = forward->request;
+	struct httpd_connection *http = &request->client->http;
+	char text[96];
+	int64_t ahead;
+	int length;
+
+	if (http->framing.old || request->begun || http->slow ||
+	    request->part != NULL ||
+	    exchange_header(&request->exchange, "drover-queue")[0] == '\0')
+		return;
+	ahead = dispatch_ahead(forward);
+	if (ahead < 0 || (request->ranked && request->ahead == ahead))
+		return;
+	request->ranked = true;
+	request->ahead = ahead;
+	length = snprintf(text, sizeof(text), "HTTP/1.1 102 Processing\r\n"
+	    "Drover-Queue: %lld\r\n\r\n", (long long)ahead);
+	(void)stream_say(&http->stream, text, (size_t)length);
+}
+
+/* A request that bypasses the scheduler has no other backend to try. */
+static bool
+is_hung(struct forward *forward, uint64_t silent_ms)
+{
+	return forward->direct && !forward->request->begun &&
+	    silent_ms >= LOST_MS && dispatch_hangs(forward);
+}
+
+/* A remote cluster can become unreachable in the middle of a response. */
+static bool
+is_cut_off(struct forward *forward, uint64_t silent_ms)
+{
+	return forward->abroad && forward->request->begun &&
+	    !forward->paused && silent_ms >= LOST_MS &&
+	    dispatch_hangs(forward);
+}
+
+/*
+ * Check whether a response has begun on a node that is now down.  One that is
+ * still arriving is left alone, because a router can outlive its node's core.
+ */
+static bool
+is_on_lost_node(struct forward *forward, uint64_t silent_ms)
+{
+	return silent_ms >= LOST_MS && !forward->direct && !forward->paused &&
+	    !forward->ticket->here &&
+	    (forward->request->begun || forward->tail_bytes > 0) &&
+	    dispatch_is_down(&forward->worker->router->dispatch,
+	    forward->ticket->node);
+}
+
+static bool
+is_stalled(struct forward *forward, uint64_t stalled_ms)
+{
+	return stalled_ms >= LOST_MS && !forward->direct && !forward->paused &&
+	    (forward->request->begun || forward->tail_bytes > 0) &&
+	    dispatch_is_stalled(forward);
+}
+
+void
+forward_look(struct forward *forward)
+{
+	const struct config *config = forward->worker->config;
+	struct upstream_request *outgoing = forward->outgoing;
+	enum ticket_outcome outcome;
+	uint64_t silent_ms, stalled_ms;
+	bool connected;
+
+	if (outgoing == NULL) {
+		send_queue_position(forward);
+		return;
+	}
+	silent_ms = upstream_silent_ms(outgoing, &connected);
+	stalled_ms = time_stalled_ms(forward, silent_ms);
+	if (is_lost(forward, stalled_ms, &outcome)) {
+		upstream_stop(outgoing);
+		forward_give_up(forward, outcome);
+		return;
+	}
+	if (is_hung(forward, silent_ms)) {
+		upstream_stop(outgoing);
+		forward->outgoing = NULL;
+		exchange_add(&forward->request->exchange, "Retry-After", "10");
+		exchange_refuse(&forward->request->exchange, 503,
+		    "the backend is not responding");
+		return;
+	}
+	if (is_cut_off(forward, silent_ms)) {
+		upstream_stop(outgoing);
+		forward_failed(forward, false,
+		    "the remote cluster is not responding");
+		return;
+	}
+	if (is_on_lost_node(forward, silent_ms) || upstream_is_dead(outgoing)) {
+		upstream_stop(outgoing);
+		forward_failed(forward, false,
+		    "the backend's node is unreachable");
+		return;
+	}
+	if (is_stalled(forward, stalled_ms)) {
+		forward_stalled(forward);
+		return;
+	}
+	if (forward->paused)
+		return;
+	start_hedge(forward);
+	if (stalled_ms < (connected ? config->router.silence_time_ms :
+	    UPSTREAM_CONNECT_MS) || (connected &&
+	    is_progressing(forward, config->router.silence_time_ms)))
+		return;
+	upstream_stop(outgoing);
+	forward_failed(forward, !connected, connected ? "the backend was "
+	    "silent for too long" : "the backend is not responding");
+}
+
+void
+forward_free(struct forward *forward)
+{
+	struct forward *rival;
+
+	if (forward == NULL)
+		return;
+	rival = forward->rival;
+	if (rival != NULL) {
+		forward->rival = rival->rival = NULL;
+		forward_free(rival);
+	}
+	if (forward->outgoing != NULL)
+		upstream_stop(forward->outgoing);
+	if (!forward->direct && !forward->over)
+		(void)dispatch_end(forward, TICKET_LEFT, false);
+	forward_forget(forward);
+	free(forward->body);
+	resume_free(forward->resume);
+	if (forward->second)
+		free(forward);
+	else
+		worker_give(forward->worker, forward, sizeof(*forward));
+}

@@ -1,0 +1,196 @@
+/*
+ * Forwards a request to a backend and relays the response.  The scheduler
+ * selects a backend for the request's ticket, and another if the first fails
+ * before anything has reached the client.  A request from a peer is pinned to
+ * the backend named in its headers.
+ *
+ * If the first backend is unusually slow to start, the request is also sent to
+ * a second one (router.hedging).  It then has two forwards, each with its own
+ * ticket.  The first to deliver a byte wins, and the other is cancelled.
+ *
+ * If a backend fails in the middle of a response that another can continue
+ * (router.resume), the ticket moves there and the client sees one stream.
+ */
+#ifndef DROVER_ROUTER_PROXY_FORWARD_H
+#define DROVER_ROUTER_PROXY_FORWARD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "router/protocol/activity.h"
+#include "router/protocol/token_repeat.h"
+#include "schedule/schedule.h"
+
+/*
+ * The end of a response is kept for its token counts.  The size is chosen so
+ * that a forward fits in WORKER_BLOCK_BYTES.
+ */
+#define FORWARD_TAIL_BYTES	816
+/* How long a peer's request waits for a slot before it is rejected. */
+#define FORWARD_PEER_WAIT_MS	250
+
+struct upstream_events;
+struct upstream_request;
+struct request;
+struct resume;
+struct usage_filter;
+struct worker;
+
+/* How an error can be added to a response that has stalled. */
+enum forward_stall {
+	FORWARD_STALL_NONE,	/* it has not stalled, or must be cut */
+	FORWARD_STALL_LINES,	/* as a line of JSON */
+	FORWARD_STALL_EVENTS	/* as a server-sent event */
+};
+
+struct forward {
+	/*
+	 * The fields used for every token and sweep come first; see struct
+	 * request.
+	 */
+	struct request	*request;
+	struct usage_filter *usage;	/* NULL if nothing is filtered */
+	struct resume	*resume;	/* NULL if not resumable */
+	uint64_t	 progress_ms;	/* of a stream, in loop time */
+	struct activity	 activity;	/* of a stream */
+	struct alike	 alike;		/* of a stream */
+	uint16_t	 tail_at;	/* next write position */
+	uint16_t	 tail_bytes;
+	bool		 direct;	/* bypasses the scheduler */
+	bool		 abroad;	/* goes to a remote cluster */
+	bool		 fails;		/* the response is a backend error */
+	bool		 streams;	/* lines or events */
+	bool		 began;		/* reported to the scheduler */
+	bool		 paused;
+	bool		 held;		/* paused since the last sweep */
+	struct upstream_request	*outgoing;	/* NULL while queued */
+	struct worker	*worker;
+	struct ticket	*ticket; /* the request's, or its own if hedged */
+	struct forward	*rival;		/* the other hedged forward, or NULL */
+	struct forward	*woken_next;	/* protected by the dispatch mutex */
+	bool		 woken;
+	bool		 over;		/* the ticket has been returned */
+	bool		 second;	/* is the hedge */
+	bool		 busy;
+	bool		 marked; /* the stream has a recognizable last line */
+	bool		 json;
+	bool		 unable;	/* the backend cannot resume */
+	bool		 asks;		/* resume_question() is in flight */
+	bool		 open;		/* and showed that it can resume */
+	bool		 keyless;	/* the backend rejects drover's key */
+	uint8_t		 stall;		/* enum forward_stall */
+	int		 status;
+	uint32_t	 earlier;	/* tokens from earlier backends */
+	unsigned int	 kind;		/* SCHEDULE_OLLAMA ... */
+	char		*question;
+	char		*body;		/* replaces the client's body */
+	size_t		 body_bytes;
+	/* The response head, held until the first part of the body arrives. */
+	char		*lines;
+	size_t		 lines_bytes;
+	int64_t		 length;
+	char		*context;	/* patch text from context_set() */
+	char		*error;		/* error body */
+	size_t		 error_bytes;
+	/*
+	 * A ring buffer until the response ends.  Must be last, since it is not
+	 * cleared.
+	 */
+	char		 tail[FORWARD_TAIL_BYTES];
+};
+
+/* Forward a peer's request to a local backend. */
+void	forward_peer(struct request *request);
+/*
+ * Continue a queued request, which has either got a backend or been rejected.
+ */
+void	forward_woken(struct forward *forward);
+/* Resume relaying after the client's output queue has drained. */
+void	forward_drained(struct forward *forward);
+/* Check timeouts, and whether another backend should be tried. */
+void	forward_look(struct forward *forward);
+/* Cancel and free a forward, which may be NULL. */
+void	forward_free(struct forward *forward);
+
+/*
+ * The rest is internal to the forward*.c files.
+ *
+ * forward_request.c: send the request to the ticket's backend.  Returns false
+ * if it is unreachable.
+ */
+bool	forward_send(struct forward *forward);
+/*
+ * Check whether drover sends its own key to the backend.  The client's key is
+ * never sent.
+ */
+bool	forward_shows_key(const struct forward *forward);
+/* forward_response.c: the response callbacks, whose context is the forward. */
+extern const struct upstream_events forward_events;
+/* Reset the response state before trying another backend. */
+void	forward_forget(struct forward *forward);
+/*
+ * Send the last backend's error to the client, when no other backend is left.
+ */
+void	forward_answer_error(struct forward *forward);
+/* Report that the backend rejects drover's key, which the client cannot fix. */
+void	forward_refuse_key(struct forward *forward);
+/* End the response so that the client can tell that it is incomplete. */
+void	forward_break(struct forward *forward);
+/* forward.c: the response has started, so cancel the other hedged forward. */
+void	forward_begins(struct forward *forward);
+/* Try another backend.  The upstream request must already be gone. */
+void	forward_give_up(struct forward *forward, enum ticket_outcome outcome);
+/* Handle a failure of the upstream request. */
+void	forward_failed(struct forward *forward, bool unreached,
+	    const char *why);
+/* Abort a response that cannot be resumed. */
+void	forward_break_off(struct forward *forward, const char *why);
+/* forward_stall.c: give up on a response whose backend is hung. */
+void	forward_stalled(struct forward *forward);
+/* End a stalled stream with an error in the format of its API.  Returns false
+   if the response has not stalled or cannot carry an error. */
+bool	forward_report_stall(struct forward *forward);
+/* Return the number of tokens that the current backend has generated. */
+uint32_t forward_made(const struct forward *forward);
+
+/*
+ * forward_resume.c: at the start of a response, prepare to resume it if
+ * possible.
+ */
+void	forward_keep(struct forward *forward);
+/*
+ * Record stream data and return the part for the client.  Returns NULL on
+ * failure, when the forward may have been freed.
+ */
+const char *forward_take(struct forward *forward, const char *bytes,
+	    size_t *length);
+/* Return the data that remains at the end of the stream. */
+const char *forward_rest(struct forward *forward, size_t *length);
+/*
+ * Resume an interrupted response on another backend.  Returns false if that is
+ * not possible.
+ */
+bool	forward_resume(struct forward *forward, enum ticket_outcome outcome,
+	    const char *why);
+/*
+ * At the end of a stream, resume it if it is incomplete.  Returns false if it
+ * is complete or cannot be resumed.
+ */
+bool	forward_goes_on(struct forward *forward);
+/*
+ * If necessary, replace the request with a probe for whether the new backend
+ * can resume.  Returns false if it is known that it cannot.
+ */
+struct upstream;
+struct upstream_options;
+bool	forward_asks(struct forward *forward, const struct upstream *upstream,
+	    struct upstream_options *options);
+/*
+ * Check more of the probe's response.  Returns false, after ending the
+ * forward, if it is not a response to the probe.
+ */
+bool	forward_hears(struct forward *forward);
+void	forward_heard(struct forward *forward);
+
+#endif

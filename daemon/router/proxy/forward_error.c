@@ -1,0 +1,72 @@
+/* Pass the errors of backends to the scheduler; see schedule/failure.h. */
+#include <stdatomic.h>
+#include <stdio.h>
+
+#include "router/engine/dispatch.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/protocol/load_error.h"
+#include "router/proxy/forward.h"
+
+/* The upper limit of circuit_breaker.reset_timeout. */
+#define BACKOFF_MAX_MS	3600000
+
+static struct load_options
+options_of(const struct forward *forward)
+{
+	const struct exchange *exchange = &forward->request->exchange;
+
+	return load_options_parse(exchange->body, exchange->body_bytes);
+}
+
+/* Scanning the body delays the request, so avoid it while all models load. */
+void
+dispatch_prepare_key(struct forward *forward)
+{
+	int64_t error_ms = atomic_load_explicit(
+	    &forward->worker->router->dispatch.load_error_ms,
+	    memory_order_relaxed);
+
+	forward->ticket->load_key = error_ms != 0 &&
+	    dispatch_now_ms() - error_ms < BACKOFF_MAX_MS ?
+	    options_of(forward).key : 0;
+}
+
+enum ticket_outcome
+dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
+    struct ticket_error *error)
+{
+	struct load_options options;
+
+	if ((outcome != TICKET_ERROR && outcome != TICKET_FAILED) ||
+	    (forward->status >= 400 && forward->status < 500))
+		return outcome;
+	options = options_of(forward);
+	load_error_parse(error, forward->status,
+	    forward->error != NULL ? forward->error : "", forward->error_bytes,
+	    options.demanding);
+	forward->ticket->error = error;
+	if (error->kind == TICKET_ERROR_OTHER)
+		return outcome;
+	forward->ticket->load_key = options.key;
+	atomic_store(&forward->worker->router->dispatch.load_error_ms,
+	    dispatch_now_ms());
+	/* Try another replica, but do not count it against the backend. */
+	return TICKET_UNABLE;
+}
+
+void
+dispatch_repeat_error(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	struct ticket_error error = { .status = 500 };
+
+	snprintf(error.message, sizeof(error.message), "%s",
+	    forward->ticket->why);
+	uv_mutex_lock(&dispatch->mutex);
+	(void)schedule_load_error(dispatch->schedule, forward->ticket, &error,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	exchange_refuse(&forward->request->exchange, error.status,
+	    error.message);
+}

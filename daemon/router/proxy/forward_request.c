@@ -1,0 +1,240 @@
+/*
+ * Builds the request for a backend: the head, and any patches to the body.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "http/head.h"
+#include "http/lines.h"
+#include "process/log.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/handlers/admission.h"
+#include "router/protocol/num_ctx.h"
+#include "router/protocol/priority.h"
+#include "router/protocol/resume.h"
+#include "router/protocol/usage_filter.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/upload.h"
+#include "router/upstream/remote_clusters.h"
+#include "router/upstream/upstream.h"
+
+static bool
+has_prefix(const char *name, const char *with)
+{
+	return name[0] == with[0] && strncmp(name, with, strlen(with)) == 0;
+}
+
+/*
+ * Drop hop-by-hop headers, drover's own headers and those that a backend
+ * should not see.
+ */
+static bool
+is_for_backend(const char *name)
+{
+	static const char *const dropped[] = {
+		"accept-encoding", "authorization", "connection",
+		"content-length", "cookie", "expect", "host", "keep-alive",
+		"origin", "referer", "te", "traceparent", "trailer",
+		"transfer-encoding", "upgrade", "x-api-key", "x-request-id"
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(dropped) / sizeof(dropped[0]); i++)
+		if (name[0] == dropped[i][0] && strcmp(name, dropped[i]) == 0)
+			return false;
+	return !has_prefix(name, "drover-") && !has_prefix(name, "proxy-") &&
+	    !has_prefix(name, "access-control-");
+}
+
+/* Headers listed in Connection are hop-by-hop (RFC 9110, 7.6.1). */
+static bool
+is_for_next(const struct exchange *exchange, const char *name)
+{
+	const struct header *header = exchange->headers;
+	size_t i;
+
+	for (i = 0; i < exchange->header_count; i++, header++)
+		if (strcmp(header->name, "connection") == 0 && head_lists(
+		    header->value, strlen(header->value), name, strlen(name)))
+			return false;
+	return true;
+}
+
+/* Add the headers for the peer router; see forward_peer(). */
+static void
+add_pins(const struct request *request, struct lines *lines,
+    struct upstream *upstream)
+{
+	const struct exchange *exchange = &request->exchange;
+
+	lines_header(lines, "Drover-Node", upstream->node);
+	lines_header(lines, "Drover-Backend", upstream->backend);
+	lines_header(lines, "Drover-Key", exchange->caller.name);
+	lines_header(lines, "Drover-Class",
+	    class_words[exchange->ticket.class]);
+	if (exchange->ticket.model == NULL) {
+		admission_elsewhere(exchange, lines, upstream);
+		return;
+	}
+	lines_header(lines, "Drover-Model", exchange->ticket.model);
+	lines_text(lines, "Drover-Prompt-Tokens: ");
+	lines_number(lines, exchange->ticket.prompt_tokens);
+	lines_add(lines, "\r\n", 2);
+	if (!exchange->ticket.whole)
+		lines_header(lines, "Drover-Streams", "1");
+}
+
+static void
+add_head(const struct forward *forward, struct lines *lines,
+    struct upstream *upstream, size_t body_bytes)
+{
+	const struct request *request = forward->request;
+	const struct exchange *exchange = &request->exchange;
+	size_t i;
+
+	lines_text(lines, exchange->method);
+	lines_add(lines, " ", 1);
+	lines_text(lines, forward->asks ? RESUME_QUESTION : request->target);
+	lines_text(lines, " HTTP/1.1\r\n");
+	for (i = 0; i < exchange->header_count; i++)
+		if (is_for_backend(exchange->headers[i].name) &&
+		    (!request->names ||
+		    is_for_next(exchange, exchange->headers[i].name)))
+			lines_header(lines, exchange->headers[i].name,
+			    exchange->headers[i].value);
+	lines_header(lines, "X-Request-Id", exchange->id);
+	lines_header(lines, "traceparent", request->trace);
+	if (!upstream->here)
+		add_pins(request, lines, upstream);
+	if (upstream->abroad)
+		lines_header(lines, CLUSTERS_HOPS, "1");
+	if (request->uploads)
+		upload_add_framing(request, lines);
+	else if (body_bytes > 0 || strcmp(exchange->method, "GET") != 0) {
+		lines_text(lines, "Content-Length: ");
+		lines_number(lines, body_bytes);
+		lines_add(lines, "\r\n", 2);
+	}
+}
+
+/*
+ * Ask for usage figures, because only the backend knows how many tokens to
+ * charge for the prompt.
+ */
+static void
+request_usage(struct forward *forward, const struct upstream *upstream,
+    struct upstream_options *options)
+{
+	const struct json_part body = { options->body, options->body_bytes };
+
+	if (forward->direct || (upstream->kind & SCHEDULE_OLLAMA) == 0 ||
+	    forward->request->exchange.dialect != DIALECT_OPENAI ||
+	    !usage_ask(body, &options->patch))
+		return;
+	forward->usage = calloc(1, sizeof(*forward->usage));
+	if (forward->usage == NULL)
+		options->patch.text = NULL;
+}
+
+/* A different context size would make Ollama reload the model. */
+static void
+set_context(struct forward *forward, const struct upstream *upstream,
+    struct upstream_options *options)
+{
+	const struct exchange *exchange = &forward->request->exchange;
+	const struct json_part body = { options->body, options->body_bytes };
+	const struct config_route_entry *entry;
+	struct context context = {
+		.loaded = forward->ticket->loaded_context,
+		.plain = forward->ticket->plain_context,
+	};
+	char text[CONTEXT_TEXT_BYTES];
+
+	/* The OpenAI API cannot set a context size. */
+	forward->ticket->plain = exchange->dialect == DIALECT_OPENAI;
+	if (forward->direct || !upstream->here ||
+	    upstream->kind != SCHEDULE_OLLAMA ||
+	    exchange->dialect != DIALECT_OLLAMA)
+		return;
+	entry = request_route(forward->request);
+	if (entry != NULL)
+		context.fixed = (unsigned int)entry->context;
+	if (!context_set(&context, body, text, &options->patch)) {
+		forward->ticket->plain = context.says_none;
+		return;
+	}
+	/* The patch must outlive this function. */
+	forward->context = strdup(text);
+	options->patch.text = forward->context;
+}
+
+static size_t
+sent_bytes(const struct upstream_options *options)
+{
+	const struct json_patch *patch = &options->patch;
+
+	return patch->text == NULL ? options->body_bytes :
+	    options->body_bytes - patch->old.length + strlen(patch->text);
+}
+
+bool
+forward_shows_key(const struct forward *forward)
+{
+	struct router *router = forward->worker->router;
+	const struct ticket *ticket = forward->ticket;
+	struct upstream upstream;
+	char key[KEY_FILE_BYTES];
+
+	/* A peer adds the key for its own backends. */
+	if (!dispatch_upstream(&router->dispatch, ticket->node,
+	    ticket->backend, &upstream) || !upstream.here)
+		return false;
+	backend_keys_get(&router->backend_keys, ticket->backend, key);
+	return key[0] != '\0';
+}
+
+bool
+forward_send(struct forward *forward)
+{
+	const struct ticket *ticket = forward->ticket;
+	struct worker *worker = forward->worker;
+	struct exchange *exchange = &forward->request->exchange;
+	struct lines lines = { .text = worker->head,
+		.room = sizeof(worker->head) };
+	struct upstream_options options = {
+		.body = forward->body != NULL ? forward->body :
+		    exchange->body,
+		.body_bytes = forward->body != NULL ? forward->body_bytes :
+		    exchange->body_bytes,
+		.head = lines.text,
+		.more = forward->request->uploads ? upload_more : NULL,
+	};
+	struct upstream upstream;
+
+	forward_forget(forward);
+	log_debug("%s: sending to %s on %s, attempt %u", exchange->id,
+	    ticket->backend, ticket->node, ticket->attempts);
+	if (!dispatch_upstream(&worker->router->dispatch, ticket->node,
+	    ticket->backend, &upstream))
+		return false;
+	if (forward->resume != NULL) {
+		forward->earlier = forward->resume->earlier;
+		exchange->tokens = forward->earlier;
+		if (!forward_asks(forward, &upstream, &options))
+			return false;
+	}
+	request_usage(forward, &upstream, &options);
+	set_context(forward, &upstream, &options);
+	add_head(forward, &lines, &upstream, sent_bytes(&options));
+	options.head_bytes = lines.length;
+	options.upstream = &upstream;
+	forward->request->server = upstream.server;
+	forward->abroad = upstream.abroad;
+	forward->kind = upstream.kind;
+	forward->request->state = DROVER_REQUEST_STATE_RUNNING;
+	forward->paused = false;
+	forward->outgoing = lines.cut ? NULL : upstream_start(worker,
+	    &options, &forward_events, forward);
+	return forward->outgoing != NULL;
+}

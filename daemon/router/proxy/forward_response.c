@@ -1,0 +1,578 @@
+/* Relays a backend's response to the client. */
+#include "router/proxy/forward.h"
+
+#include <errno.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/engine/client.h"
+#include "router/engine/request.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/protocol/fingerprint.h"
+#include "router/protocol/outcome.h"
+#include "router/protocol/resume.h"
+#include "router/protocol/token_count.h"
+#include "router/protocol/usage_filter.h"
+#include "router/translate/translator.h"
+#include "router/upstream/upstream.h"
+
+#define HEAD_BYTES	256
+#define CACHE_LINE_BYTES	64
+
+static void
+forget_usage(struct forward *forward)
+{
+	if (forward->usage == NULL)
+		return;
+	usage_free(forward->usage);
+	free(forward->usage);
+	forward->usage = NULL;
+}
+
+void
+forward_forget(struct forward *forward)
+{
+	forget_usage(forward);
+	free(forward->lines);
+	free(forward->error);
+	free(forward->context);
+	free(forward->question);
+	forward->lines = forward->error = forward->context = NULL;
+	forward->question = NULL;
+	forward->lines_bytes = forward->error_bytes = 0;
+	forward->busy = forward->fails = forward->began = false;
+	forward->asks = forward->unable = forward->keyless = false;
+	forward->status = 0;
+	forward->tail_bytes = forward->tail_at = 0;
+	memset(&forward->alike, 0, sizeof(forward->alike));
+	memset(&forward->activity, 0, sizeof(forward->activity));
+}
+
+static void
+prefetch(const void *memory, size_t bytes)
+{
+	size_t at;
+
+	for (at = 0; at < bytes; at += CACHE_LINE_BYTES)
+		__builtin_prefetch((const char *)memory + at);
+}
+
+/*
+ * Dozens of other requests have run since this one was sent, so its data has
+ * left the CPU cache.  Prefetch it while the response head is being parsed.
+ */
+static void
+on_near(void *context)
+{
+	const struct forward *forward = context;
+	const struct request *request = forward->request;
+
+	prefetch(forward, offsetof(struct forward, tail));
+	prefetch(request, sizeof(*request));
+	if (forward->resume != NULL)
+		prefetch(forward->resume, offsetof(struct resume, last));
+	prefetch(request->client, sizeof(*request->client));
+}
+
+/* Hold the head until there is body data to send with it. */
+static void
+on_head(void *context, const struct reader_head *head)
+{
+	struct forward *forward = context;
+	const char *json = strstr(head->type, "json");
+
+	if (forward->request->translation != NULL)
+		translator_begin(forward->request->translation, head->status);
+	else
+		forward->lines = malloc(head->lines_bytes + 1);
+	if (forward->lines != NULL) {
+		memcpy(forward->lines, head->lines, head->lines_bytes);
+		forward->lines_bytes = head->lines_bytes;
+	}
+	forward->status = head->status;
+	forward->length = head->length;
+	forward->busy = head->busy || head->status == 429;
+	forward->keyless = (head->status == 401 || head->status == 403) &&
+	    forward_shows_key(forward);
+	forward->fails = forward->busy || forward->keyless ||
+	    outcome_is_held(head->status);
+	forward->json = json != NULL;
+	/* "application/x-ndjson" */
+	forward->marked = json == NULL ?
+	    strstr(head->type, "event-stream") != NULL :
+	    json - head->type > 2 && memcmp(json - 2, "nd", 2) == 0;
+	forward->streams = forward->marked ||
+	    (head->type[0] == '\0' && head->length < 0);
+	/*
+	 * When resuming, the client already has a head and part of the
+	 * response.
+	 */
+	if (forward->request->begun)
+		forward->fails = forward->fails || head->status != 200 ||
+		    (!forward->marked && !forward->asks);
+	if (!forward->marked)
+		forget_usage(forward);
+	else if (forward->usage != NULL)
+		forward->length = -1;
+}
+
+static void
+keep_tail(struct forward *forward, const char *bytes, size_t length)
+{
+	size_t at = forward->tail_at, first;
+
+	if (length > FORWARD_TAIL_BYTES) {
+		bytes += length - FORWARD_TAIL_BYTES;
+		length = FORWARD_TAIL_BYTES;
+	}
+	first = length < FORWARD_TAIL_BYTES - at ? length :
+	    FORWARD_TAIL_BYTES - at;
+	memcpy(forward->tail + at, bytes, first);
+	memcpy(forward->tail, bytes + first, length - first);
+	forward->tail_at = (uint16_t)((at + length) % FORWARD_TAIL_BYTES);
+	if (forward->tail_bytes + length < FORWARD_TAIL_BYTES)
+		forward->tail_bytes += (uint16_t)length;
+	else
+		forward->tail_bytes = FORWARD_TAIL_BYTES;
+}
+
+/* Rotate the ring buffer so that the tail can be read from its first byte. */
+static void
+straighten_tail(struct forward *forward)
+{
+	size_t at = forward->tail_at;
+	char begin[FORWARD_TAIL_BYTES];
+
+	if (forward->tail_bytes < FORWARD_TAIL_BYTES || at == 0)
+		return;
+	memcpy(begin, forward->tail, at);
+	memmove(forward->tail, forward->tail + at, FORWARD_TAIL_BYTES - at);
+	memcpy(forward->tail + FORWARD_TAIL_BYTES - at, begin, at);
+	forward->tail_at = 0;
+}
+
+/* A non-streaming response gives no time to first token. */
+static void
+report_first_token(struct forward *forward)
+{
+	/* A keep-alive comment is not the first token. */
+	if (forward->streams && !forward->activity.seen)
+		return;
+	if (!forward->direct && forward->streams && !forward->began)
+		dispatch_began(forward);
+	forward->began = true;
+}
+
+/*
+ * Fingerprint the request after it has been sent and before its body is freed.
+ */
+static void
+record_fingerprint(struct forward *forward)
+{
+	const struct exchange *exchange = &forward->request->exchange;
+	struct ticket *ticket = forward->ticket;
+
+	if (forward->direct || ticket->shape != 0 ||
+	    exchange->body_bytes == 0)
+		return;
+	ticket->shape = shape_of(exchange->path, exchange->body,
+	    exchange->body_bytes);
+}
+
+static int
+begin_answer(struct forward *forward, const char *part, size_t length)
+{
+	const struct translator *translation = forward->request->translation;
+	const struct httpd_answer answer = {
+		.status = translation != NULL ?
+		    translator_status(translation) : forward->status,
+		.type = translation != NULL ? translator_type(translation) :
+		    NULL,
+		.lines = forward->lines != NULL ? forward->lines : "",
+		.lines_bytes = forward->lines_bytes,
+		.length = translation != NULL ? -1 : forward->length,
+		.part = part,
+		.part_bytes = length,
+	};
+	int result;
+
+	forward_begins(forward);
+	result = request_answer(forward->request, &answer);
+	free(forward->lines);
+	free(forward->body);
+	forward->lines = forward->body = NULL;
+	/* From here on, the body is needed only for resuming. */
+	record_fingerprint(forward);
+	if (forward->resume == NULL)
+		request_free_body(forward->request);
+	if (length > 0)
+		report_first_token(forward);
+	return result;
+}
+
+static void
+keep_error(struct forward *forward, const char *bytes, size_t length)
+{
+	size_t room = OUTCOME_BYTES_MAX - forward->error_bytes;
+	char *grown;
+
+	if (length > room)
+		length = room;
+	grown = realloc(forward->error, forward->error_bytes + length + 1);
+	if (grown == NULL)
+		return;
+	memcpy(grown + forward->error_bytes, bytes, length);
+	forward->error = grown;
+	forward->error_bytes += length;
+}
+
+static void
+relay_part(struct forward *forward, const char *bytes, size_t length)
+{
+	struct request *request = forward->request;
+	int result;
+
+	if (request->begun) {
+		report_first_token(forward);
+		result = exchange_part(&request->exchange, bytes, length);
+	} else
+		result = begin_answer(forward, bytes, length);
+	if (result == -EAGAIN && !forward->paused) {
+		forward->paused = forward->held = true;
+		upstream_pause(forward->outgoing, true);
+	}
+}
+
+/* Translate or filter a part.  Some parts produce no output. */
+static void
+filter_part(struct forward *forward, const char *bytes, size_t length)
+{
+	report_first_token(forward);
+	bytes = forward->usage != NULL ?
+	    usage_remove(forward->usage, bytes, &length) :
+	    translator_part(forward->request->translation, bytes, length,
+	    &length);
+	if (bytes == NULL) {
+		upstream_stop(forward->outgoing);
+		forward_failed(forward, false, "the response is too long");
+	} else if (length > 0)
+		relay_part(forward, bytes, length);
+}
+
+/*
+ * Check the first bytes before anything is sent to the client.  Returns false
+ * if the backend was abandoned.
+ */
+static bool
+check_start(struct forward *forward, const char *bytes, size_t length)
+{
+	enum ticket_outcome outcome;
+
+	if (forward->tail_bytes > 0 || forward->fails || forward->direct ||
+	    forward->status != 200)
+		return true;
+	outcome = outcome_of_start(forward->json, bytes, length);
+	forward->fails = outcome == TICKET_ERROR;
+	if (outcome != TICKET_FAILED)
+		return true;
+	upstream_stop(forward->outgoing);
+	forward_failed(forward, false, "the response is not JSON");
+	return false;
+}
+
+/*
+ * Estimate the prompt tokens now, in case the client leaves before the final
+ * count.  llama-server reports them before the vectors of an embedding; Ollama
+ * does not always.
+ */
+static void
+count_prompt(struct forward *forward, const char *bytes, size_t length)
+{
+	struct exchange *exchange = &forward->request->exchange;
+	uint32_t prompt = 0;
+
+	if (forward->direct || forward->status != 200)
+		return;
+	if (forward->request->embeds)
+		prompt = tokens_said(bytes, length < HEAD_BYTES ? length :
+		    HEAD_BYTES).prompt;
+	exchange->prompt_tokens = prompt > 0 ? prompt :
+	    forward->ticket->prompt_tokens;
+}
+
+/* Record the progress of a stream, and count its tokens. */
+static void
+scan_stream(struct forward *forward, const char *bytes, size_t length)
+{
+	if (activity_scan(&forward->activity, bytes, length) ||
+	    forward->tail_bytes == 0)
+		forward->progress_ms = uv_now(&forward->worker->loop);
+	alike_in_lines(&forward->alike, bytes, length);
+	forward->request->exchange.tokens = forward->earlier +
+	    forward->alike.tokens;
+}
+
+static void
+on_part(void *context, const char *bytes, size_t length)
+{
+	struct forward *forward = context;
+	struct request *request = forward->request;
+
+	if (length == 0 || forward->keyless ||
+	    !check_start(forward, bytes, length))
+		return;
+	if (forward->fails && !forward->direct) {
+		keep_error(forward, bytes, length);
+		return;
+	}
+	if (forward->asks) {
+		if (forward_hears(forward))
+			keep_tail(forward, bytes, length);
+		return;
+	}
+	if (forward->tail_bytes == 0) {
+		forward_keep(forward);
+		count_prompt(forward, bytes, length);
+	}
+	if (forward->streams)
+		scan_stream(forward, bytes, length);
+	keep_tail(forward, bytes, length);
+	if (forward->resume != NULL) {
+		bytes = forward_take(forward, bytes, &length);
+		if (bytes == NULL || length == 0)
+			return;
+	}
+	if (request->translation != NULL || forward->usage != NULL)
+		filter_part(forward, bytes, length);
+	else
+		relay_part(forward, bytes, length);
+}
+
+/* The upstream request is finished, so backpressure is ignored. */
+static void
+relay_last(struct forward *forward, const char *rest, size_t length)
+{
+	if (forward->request->begun)
+		(void)exchange_part(&forward->request->exchange, rest, length);
+	else
+		(void)begin_answer(forward, rest, length);
+}
+
+/* Send the final output of the translator or usage filter. */
+static void
+flush_filter(struct forward *forward)
+{
+	size_t length = 0;
+	const char *rest = forward->usage != NULL ?
+	    usage_rest(forward->usage, &length) :
+	    translator_end(forward->request->translation, &length);
+
+	if (rest == NULL)
+		length = 0;
+	relay_last(forward, rest, length);
+}
+
+/* Send the data that was held back for resuming. */
+static void
+flush_resume(struct forward *forward)
+{
+	size_t length;
+	const char *rest = forward_rest(forward, &length);
+
+	if (length > 0)
+		relay_last(forward, rest, length);
+}
+
+/* With several prompts or choices, llama-server reports usage for only one. */
+static void
+parse_usage(struct forward *forward)
+{
+	struct exchange *exchange = &forward->request->exchange;
+	const struct tokens said = tokens_said(forward->tail,
+	    forward->tail_bytes);
+
+	if (said.prompt > forward->earlier && (!exchange->several ||
+	    said.prompt > exchange->prompt_tokens))
+		exchange->prompt_tokens = said.prompt - forward->earlier;
+	if (said.generated > 0 && (forward->alike.ends < 2 ||
+	    said.generated > exchange->tokens))
+		exchange->tokens = forward->earlier + said.generated;
+	forward->ticket->prompt_speed = said.prompt_speed;
+	forward->ticket->prompt_counted = said.prompt;
+	if (!forward->streams)
+		forward->ticket->alike = alike_in_tail(forward->tail,
+		    forward->tail_bytes);
+}
+
+/* Log the server's own error message, which is more informative. */
+static void
+record_error(struct forward *forward)
+{
+	struct ticket *ticket = forward->ticket;
+	char message[64];
+
+	if (forward->error == NULL)
+		return;
+	outcome_message(forward->error, forward->error_bytes, message,
+	    sizeof(message));
+	if (message[0] != '\0')
+		snprintf(ticket->why, sizeof(ticket->why),
+		    "%.24s on %.24s: %s", ticket->backend, ticket->node,
+		    message);
+}
+
+void
+forward_answer_error(struct forward *forward)
+{
+	struct request *request = forward->request;
+	const char *part;
+	size_t said;
+
+	record_error(forward);
+	if (request->translation != NULL) {
+		part = translator_part(request->translation, forward->error,
+		    forward->error_bytes, &said);
+		if (part != NULL && said > 0)
+			(void)begin_answer(forward, part, said);
+		else
+			flush_filter(forward);
+		exchange_end(&request->exchange);
+		return;
+	}
+	forward->length = (int64_t)forward->error_bytes;
+	(void)begin_answer(forward, forward->error, forward->error_bytes);
+	request_end(request);
+}
+
+void
+forward_break(struct forward *forward)
+{
+	struct request *request = forward->request;
+	const struct resume *resume = forward->resume;
+
+	/* Relay the backend's own error, which was held back. */
+	if (resume != NULL && resume->error.length > 0) {
+		(void)exchange_part(&request->exchange, resume->error.bytes,
+		    resume->error.length);
+		exchange_end(&request->exchange);
+		return;
+	}
+	if (request->part != NULL) {
+		request_end(request);
+		return;
+	}
+	if (request->translation == NULL && forward_report_stall(forward))
+		return;
+	if (request->translation == NULL ||
+	    !translator_has_errors(request->translation)) {
+		client_cut(request->client);
+		return;
+	}
+	flush_filter(forward);
+	exchange_end(&request->exchange);
+}
+
+/* Classify a response that was not relayed to the client. */
+static enum ticket_outcome
+outcome_held(const struct forward *forward)
+{
+	const char *error = forward->error != NULL ? forward->error : "";
+
+	/*
+	 * The backend did no work, so the retry is free.  It must not count as
+	 * a failure, which would get the backend restarted.
+	 */
+	if (forward->keyless)
+		return TICKET_MOVED;
+	if (forward->busy)
+		return TICKET_BUSY;
+	if (forward->status != 200)
+		return outcome_of_error(forward->status, error,
+		    forward->error_bytes);
+	return outcome_of_stream(error, forward->error_bytes) ==
+	    TICKET_NEUTRAL ? TICKET_NEUTRAL : TICKET_ERROR;
+}
+
+/* Report the outcome of a response that was relayed to its end. */
+static void
+end_passed(struct forward *forward)
+{
+	struct request *request = forward->request;
+	enum ticket_outcome outcome = TICKET_DONE;
+	char message[96];
+
+	if (forward->status >= 400)
+		outcome = TICKET_NEUTRAL;
+	else if (forward->marked)
+		outcome = outcome_of_stream(forward->tail,
+		    forward->tail_bytes);
+	(void)dispatch_end(forward, outcome, false);
+	request->sound = outcome == TICKET_DONE && !forward->abroad &&
+	    forward->ticket->resumed == 0;
+	if (outcome != TICKET_FAILED)
+		return;
+	outcome_last_message(forward->tail, forward->tail_bytes, message,
+	    sizeof(message));
+	snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
+	    "interrupted: %s", message[0] != '\0' ? message :
+	    "the response is incomplete");
+	request->state = DROVER_REQUEST_STATE_FAILED;
+}
+
+static void
+on_done(void *context)
+{
+	struct forward *forward = context;
+	struct request *request = forward->request;
+
+	forward->outgoing = NULL;
+	if (forward->fails && !forward->direct) {
+		record_fingerprint(forward);
+		forward_give_up(forward, outcome_held(forward));
+		return;
+	}
+	if (forward->keyless) {
+		forward_refuse_key(forward);
+		return;
+	}
+	straighten_tail(forward);
+	if (forward->asks) {
+		forward_heard(forward);
+		return;
+	}
+	if (forward->resume != NULL && forward_goes_on(forward))
+		return;
+	parse_usage(forward);
+	if (forward->resume != NULL)
+		flush_resume(forward);
+	if (request->translation != NULL || forward->usage != NULL)
+		flush_filter(forward);
+	if (!request->begun) {
+		if (forward->length < 0)
+			forward->length = 0;
+		(void)begin_answer(forward, NULL, 0);
+	}
+	if (!forward->direct)
+		end_passed(forward);
+	else if (request->exchange.caller.peer)
+		handlers_passed(forward->worker->router->handlers,
+		    request->exchange.path,
+		    exchange_header(&request->exchange, "drover-backend"));
+	exchange_end(&request->exchange);
+}
+
+static void
+on_failed(void *context, bool unreached, const char *why)
+{
+	forward_failed(context, unreached, why);
+}
+
+const struct upstream_events forward_events = {
+	.near = on_near,
+	.answer = { .head = on_head, .part = on_part },
+	.done = on_done,
+	.failed = on_failed,
+};

@@ -1,0 +1,200 @@
+/* Resumes an interrupted response on another backend; see protocol/resume.h. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "process/log.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/protocol/outcome.h"
+#include "router/protocol/resume.h"
+#include "router/protocol/usage_filter.h"
+#include "router/proxy/forward.h"
+#include "router/upstream/upstream.h"
+
+/*
+ * Only the cheap conditions are checked here.  The response may still rule out
+ * resuming, and the request is parsed only after a failure.
+ */
+void
+forward_keep(struct forward *forward)
+{
+	const struct request *request = forward->request;
+	const struct exchange *exchange = &request->exchange;
+
+	if (request->begun)
+		return;
+	resume_free(forward->resume);
+	forward->resume = NULL;
+	/* A response with a fixed length cannot get a different ending. */
+	if (!forward->worker->config->router.resume || forward->direct ||
+	    exchange->caller.peer || !forward->marked ||
+	    forward->length >= 0 || forward->status != 200 ||
+	    exchange->ticket.whole ||
+	    request->translation != NULL || forward->body != NULL ||
+	    exchange->body_bytes == 0 ||
+	    exchange->body_bytes > RESUME_BODY_BYTES_MAX ||
+	    atomic_load(&forward->worker->router->held_bytes) >
+	    ROUTER_HELD_BYTES / 2)
+		return;
+	forward->resume = resume_make(exchange->path);
+}
+
+const char *
+forward_take(struct forward *forward, const char *bytes, size_t *length)
+{
+	struct resume *resume = forward->resume;
+	const char *why = "the response is too long";
+
+	/*
+	 * Free the state one part late, since the previous output may still be
+	 * in use.
+	 */
+	if (resume->over && !resume->again) {
+		resume_free(resume);
+		forward->resume = NULL;
+		if (forward->request->begun)
+			request_free_body(forward->request);
+		return bytes;
+	}
+	bytes = resume_part(resume, bytes, length);
+	if (resume->failed && resume->over) {
+		why = "the new backend restarted the response";
+		bytes = NULL;
+	}
+	if (bytes == NULL) {
+		resume->over = true;
+		upstream_stop(forward->outgoing);
+		forward_failed(forward, false, why);
+	}
+	return bytes;
+}
+
+bool
+forward_resume(struct forward *forward, enum ticket_outcome outcome,
+    const char *why)
+{
+	struct request *request = forward->request;
+	struct resume *resume = forward->resume;
+	const struct exchange *exchange = &request->exchange;
+	const struct json_part body = { exchange->body,
+		exchange->body_bytes };
+	size_t length;
+	char *text;
+
+	/* Only backends of the same kind are candidates. */
+	if (resume == NULL || !request->begun ||
+	    (forward->kind == SCHEDULE_OLLAMA &&
+	    !resume_suits(resume, DROVER_BACKEND_KIND_OLLAMA)))
+		return false;
+	text = resume_request(resume, body, (int64_t)(uv_now(
+	    &forward->worker->loop) - request->first_ms), &length);
+	if (text == NULL)
+		return false;
+	snprintf(resume->why, sizeof(resume->why), "%s", why);
+	log_debug("%s: %s on %s failed after %u tokens: %s", exchange->id,
+	    forward->ticket->backend, forward->ticket->node, resume->tokens,
+	    why);
+	free(forward->body);
+	forward->body = text;
+	forward->body_bytes = length;
+	forward->outgoing = NULL;
+	forward->ticket->resumes = true;
+	/* Another kind of server would use a different stream format. */
+	forward->ticket->kinds = forward->kind;
+	forward_give_up(forward, outcome);
+	return true;
+}
+
+/*
+ * When its runner dies, Ollama ends the stream with an error or without a
+ * final line.
+ */
+bool
+forward_goes_on(struct forward *forward)
+{
+	char message[RESUME_WHY_BYTES];
+
+	if (resume_is_whole(forward->resume) || outcome_of_stream(
+	    forward->tail, forward->tail_bytes) != TICKET_FAILED)
+		return false;
+	outcome_last_message(forward->tail, forward->tail_bytes, message,
+	    sizeof(message));
+	return forward_resume(forward, TICKET_FAILED, message[0] != '\0' ?
+	    message : "the response is incomplete");
+}
+
+const char *
+forward_rest(struct forward *forward, size_t *length)
+{
+	const char *rest = resume_rest(forward->resume, length);
+
+	if (rest != NULL && *length > 0 && forward->usage != NULL)
+		rest = usage_remove(forward->usage, rest, length);
+	if (rest == NULL)
+		*length = 0;
+	return rest;
+}
+
+/*
+ * Only Ollama itself knows whether the model's template can continue a partial
+ * message, so it is probed.  Servers other than Ollama and llama-server would
+ * start a new message.
+ */
+bool
+forward_asks(struct forward *forward, const struct upstream *upstream,
+    struct upstream_options *options)
+{
+	const struct resume *resume = forward->resume;
+	const struct json_part request = { options->body,
+		options->body_bytes };
+
+	if (!resume->again)
+		return true;
+	forward->unable = !resume_suits(resume, upstream->server);
+	if (forward->unable)
+		return false;
+	if (resume->text.length == 0 || forward->open || !resume->api->chat ||
+	    upstream->server == DROVER_BACKEND_KIND_LLAMA_SERVER)
+		return true;
+	forward->question = resume_question(resume, request,
+	    &options->body_bytes);
+	options->body = forward->question;
+	forward->asks = true;
+	return forward->question != NULL;
+}
+
+/* Give up on resuming, and abort the response. */
+static void
+abandon_resume(struct forward *forward)
+{
+	(void)dispatch_end(forward, TICKET_NEUTRAL, false);
+	forward_break_off(forward, forward->resume->why);
+}
+
+/* A server that does not understand the probe streams a normal response. */
+bool
+forward_hears(struct forward *forward)
+{
+	size_t last = (forward->tail_at + FORWARD_TAIL_BYTES - 1) %
+	    FORWARD_TAIL_BYTES;
+
+	if (forward->tail_bytes == 0 || forward->tail[last] != '\n')
+		return true;
+	upstream_stop(forward->outgoing);
+	forward->outgoing = NULL;
+	abandon_resume(forward);
+	return false;
+}
+
+void
+forward_heard(struct forward *forward)
+{
+	if (!resume_is_open(forward->resume, forward->tail,
+	    forward->tail_bytes)) {
+		abandon_resume(forward);
+		return;
+	}
+	forward->open = true;
+	if (!forward_send(forward))
+		forward_give_up(forward, TICKET_UNREACHED);
+}

@@ -1,0 +1,91 @@
+/* Resuming or ending a response whose backend hangs after it has begun. */
+#include <string.h>
+
+#include "router/engine/request.h"
+#include "router/protocol/api_error.h"
+#include "router/protocol/sse.h"
+#include "router/proxy/forward.h"
+#include "router/upstream/upstream.h"
+
+#define STALL_STATUS	503
+#define STALL_MESSAGE	"the backend has stopped responding"
+
+/* An error must not be appended to half a line that the client has received. */
+static enum forward_stall
+stall_format(const struct forward *forward)
+{
+	if (!forward->marked || forward->length >= 0 ||
+	    (forward->activity.in_line && forward->resume == NULL &&
+	    forward->usage == NULL))
+		return FORWARD_STALL_NONE;
+	return forward->json ? FORWARD_STALL_LINES : FORWARD_STALL_EVENTS;
+}
+
+void
+forward_stalled(struct forward *forward)
+{
+	/* The head of a backend that never sent a body describes nothing. */
+	if (forward->tail_bytes > 0 && !forward->asks)
+		forward->stall = (uint8_t)stall_format(forward);
+	upstream_stop(forward->outgoing);
+	forward_failed(forward, false, STALL_MESSAGE);
+}
+
+static json_t *
+make_error(const struct exchange *exchange)
+{
+	switch (exchange->dialect) {
+	case DIALECT_OPENAI:
+		return openai_error(STALL_STATUS, STALL_MESSAGE);
+	case DIALECT_ANTHROPIC:
+		return anthropic_error(STALL_STATUS, STALL_MESSAGE);
+	case DIALECT_SERVER:
+		return server_error(STALL_STATUS, STALL_MESSAGE);
+	default:
+		return json_pack("{s:s}", "error", STALL_MESSAGE);
+	}
+}
+
+static void
+add_event(struct json_text *text, const struct exchange *exchange)
+{
+	json_t *error = make_error(exchange);
+
+	/* The previous event may lack its closing empty line. */
+	text_add_word(text, "\n");
+	if (strcmp(exchange->path, "/v1/responses") == 0)
+		(void)json_object_update_new(error, json_pack(
+		    "{s:s, s:s, s:s, s:n}", "type", "error", "code",
+		    "server_error", "message", STALL_MESSAGE, "param"));
+	if (json_object_get(error, "type") != NULL) {
+		sse_add(text, error);
+		return;
+	}
+	text_add_word(text, "data: ");
+	sse_add_whole(text, error);
+	text_add_word(text, "\n\n");
+}
+
+bool
+forward_report_stall(struct forward *forward)
+{
+	struct exchange *exchange = &forward->request->exchange;
+	struct json_text text = { 0 };
+	bool reported;
+
+	if (forward->stall == FORWARD_STALL_NONE)
+		return false;
+	if (forward->stall == FORWARD_STALL_EVENTS) {
+		add_event(&text, exchange);
+	} else {
+		sse_add_whole(&text, make_error(exchange));
+		text_add_word(&text, "\n");
+	}
+	reported = !text.failed;
+	if (reported) {
+		(void)exchange_part(exchange, text.bytes, text.length);
+		exchange_end(exchange);
+	}
+	text_free(&text);
+	return reported;
+}

@@ -1,0 +1,14 @@
+/*
+ * Forwards a request that must be translated to another API
+ * (translate/translator.h).  Large requests are translated in the thread pool,
+ * because tens of megabytes of JSON would block the loop for seconds.
+ */
+#ifndef DROVER_ROUTER_PROXY_FORWARD_TRANSLATE_H
+#define DROVER_ROUTER_PROXY_FORWARD_TRANSLATE_H
+
+struct exchange;
+
+/* Translate and forward, or reject, a request whose ticket is filled in. */
+void	translated_forward(struct exchange *exchange);
+
+#endif

@@ -1,0 +1,140 @@
+#include "router/proxy/load_keeper.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/proxy/forward.h"
+#include "router/upstream/upstream.h"
+
+struct load {
+	struct worker	*worker;
+	struct upstream_request	*outgoing;
+	struct load	*next;
+	bool		 whole; /* no head signals the end of the load */
+	int64_t		 until_ms;	/* deadline in loop time */
+	char		 node[SCHEDULE_NAME_BYTES];
+	char		 backend[SCHEDULE_NAME_BYTES];
+	char		 model[SCHEDULE_MODEL_BYTES];
+};
+
+static void
+free_load(struct load *load)
+{
+	struct load **link = &load->worker->loads;
+
+	while (*link != load)
+		link = &(*link)->next;
+	*link = load->next;
+	if (load->outgoing != NULL)
+		upstream_stop(load->outgoing);
+	free(load);
+}
+
+/* A response means that the model is loaded. */
+static void
+on_head(void *context, const struct reader_head *head)
+{
+	(void)head;
+	free_load(context);
+}
+
+/* Never called, because on_head() stops the request. */
+static void
+on_part(void *context, const char *bytes, size_t length)
+{
+	(void)context;
+	(void)bytes;
+	(void)length;
+}
+
+static void
+on_done(void *context)
+{
+	struct load *load = context;
+
+	load->outgoing = NULL;
+	free_load(load);
+}
+
+static void
+on_failed(void *context, bool unreached, const char *why)
+{
+	(void)unreached;
+	(void)why;
+	on_done(context);
+}
+
+static const struct upstream_events events = {
+	.answer = { .head = on_head, .part = on_part },
+	.done = on_done,
+	.failed = on_failed,
+};
+
+static bool
+is_already_kept(const struct worker *worker, const struct forward *forward)
+{
+	const struct ticket *ticket = forward->ticket;
+	const struct load *load = worker->loads;
+
+	while (load != NULL && (strcmp(load->model,
+	    forward->request->exchange.model) != 0 ||
+	    strcmp(load->backend, ticket->backend) != 0 ||
+	    strcmp(load->node, ticket->node) != 0))
+		load = load->next;
+	return load != NULL;
+}
+
+void
+load_take_over(struct forward *forward)
+{
+	struct worker *worker;
+	struct load *load;
+	int64_t load_ms;
+
+	/* Once a response head has arrived, the model is loaded. */
+	if (forward == NULL || forward->outgoing == NULL || forward->direct ||
+	    forward->rival != NULL || forward->status != 0 ||
+	    atomic_load(&forward->worker->stopping))
+		return;
+	worker = forward->worker;
+	load_ms = dispatch_load_ms(forward);
+	if (load_ms == 0 || is_already_kept(worker, forward))
+		return;
+	load = calloc(1, sizeof(*load));
+	if (load == NULL || !upstream_hand_over(forward->outgoing, &events,
+	    load)) {
+		free(load);
+		return;
+	}
+	load->worker = worker;
+	load->outgoing = forward->outgoing;
+	load->whole = forward->ticket->whole;
+	load->until_ms = (int64_t)uv_now(&worker->loop) + load_ms;
+	memcpy(load->node, forward->ticket->node, sizeof(load->node));
+	memcpy(load->backend, forward->ticket->backend,
+	    sizeof(load->backend));
+	memcpy(load->model, forward->request->exchange.model,
+	    sizeof(load->model));
+	load->next = worker->loads;
+	worker->loads = load;
+	forward->outgoing = NULL;
+}
+
+void
+load_sweep(struct worker *worker, bool all)
+{
+	int64_t now_ms = (int64_t)uv_now(&worker->loop);
+	struct load *load, *next;
+	bool connected;
+
+	for (load = worker->loads; load != NULL; load = next) {
+		next = load->next;
+		if (all || (load->whole && now_ms >= load->until_ms) ||
+		    upstream_silent_ms(load->outgoing, &connected) >=
+		    worker->config->router.silence_time_ms)
+			free_load(load);
+	}
+}

@@ -1,0 +1,179 @@
+#include "router/proxy/model_lookup.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "router/catalog/catalog.h"
+#include "router/engine/dispatch.h"
+#include "router/engine/exchange.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/upstream/fanout.h"
+#include "schedule/name.h"
+
+#define PATIENCE_MS	2000
+#define ASKED_MAX	64
+/*
+ * A client may keep requesting a model that does not exist.  Limit how often
+ * other nodes are queried for each model, and for how many models at once.
+ */
+#define ELSEWHERE_MS	1000
+#define ELSEWHERE_MAX	16
+
+struct newcomer {
+	struct exchange	*exchange;
+	void		(*found)(struct exchange *exchange);
+	void		(*missing)(struct exchange *exchange);
+	struct spread	*spread;	/* NULL once all have responded */
+	char		*body;
+};
+
+static void
+newcomer_free(struct newcomer *newcomer)
+{
+	free(newcomer->body);
+	free(newcomer);
+}
+
+static void
+on_gone(struct exchange *exchange)
+{
+	struct newcomer *newcomer = exchange->context;
+
+	if (newcomer->spread != NULL)
+		spread_stop(newcomer->spread);
+	newcomer_free(newcomer);
+}
+
+static void
+finish_lookup(struct newcomer *newcomer,
+    void (*next)(struct exchange *exchange))
+{
+	struct exchange *exchange = newcomer->exchange;
+
+	newcomer_free(newcomer);
+	exchange->gone = NULL;
+	next(exchange);
+}
+
+static void
+on_answers(void *context, const struct spread_answer *answers, size_t count)
+{
+	struct newcomer *newcomer = context;
+	struct router *router = newcomer->exchange->worker->router;
+	const struct ask_target *target;
+	bool found = false;
+	size_t i;
+
+	newcomer->spread = NULL;
+	for (i = 0; i < count; i++) {
+		target = &answers[i].target;
+		if (answers[i].error != 0 || answers[i].status != 200 ||
+		    dispatch_admit(&router->dispatch, target->node,
+		    target->backend, newcomer->exchange->model) != 0)
+			continue;
+		found = true;
+		handlers_add_model(router->handlers, target,
+		    newcomer->exchange->model);
+		if (strcmp(target->node, router->node) == 0)
+			handlers_changed(router->handlers, target->backend);
+	}
+	finish_lookup(newcomer, found ? newcomer->found : newcomer->missing);
+}
+
+/* Apply the rate limit.  The oldest entry is reused once it has expired. */
+static bool
+may_query_peers(const struct exchange *exchange)
+{
+	static _Thread_local struct {
+		uint64_t	model;
+		int64_t		until_ms;
+	} asked[ELSEWHERE_MAX];
+	uint64_t model = name_hash_model(exchange->model);
+	int64_t now_ms = dispatch_now_ms();
+	size_t i, first = 0;
+
+	if (exchange->caller.peer)
+		return false;
+	for (i = 0; i < ELSEWHERE_MAX; i++) {
+		if (asked[i].model == model && now_ms < asked[i].until_ms)
+			return false;
+		if (asked[i].until_ms < asked[first].until_ms)
+			first = i;
+	}
+	if (now_ms < asked[first].until_ms)
+		return false;
+	asked[first].model = model;
+	asked[first].until_ms = now_ms + ELSEWHERE_MS;
+	return true;
+}
+
+static size_t
+build_queries(const struct newcomer *newcomer,
+    struct ask_question questions[ASKED_MAX])
+{
+	const struct worker *worker = newcomer->exchange->worker;
+	const struct catalog_backend *backend;
+	bool elsewhere = may_query_peers(newcomer->exchange);
+	struct catalog catalog = { 0 };
+	size_t i, count = 0;
+
+	if (handlers_catalog(worker->router->handlers, &catalog) != 0)
+		return 0;
+	for (i = 0; i < catalog.backend_count && count < ASKED_MAX; i++) {
+		backend = &catalog.backends[i];
+		if (backend->answers && backend->kind == SCHEDULE_OLLAMA &&
+		    (elsewhere || strcmp(backend->target.node,
+		    worker->router->node) == 0))
+			questions[count++] = (struct ask_question){
+				.target = backend->target,
+				.method = "POST",
+				.path = "/api/show",
+				.body = newcomer->body,
+				.length = strlen(newcomer->body),
+			};
+	}
+	catalog_free(&catalog);
+	return count;
+}
+
+static char *
+body_for(const char *model)
+{
+	json_t *object = json_pack("{s:s}", "model", model);
+	char *body = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
+
+	json_decref(object);
+	return body;
+}
+
+bool
+newcomer_find(struct exchange *exchange,
+    void (*found)(struct exchange *exchange),
+    void (*missing)(struct exchange *exchange))
+{
+	struct newcomer *newcomer = calloc(1, sizeof(*newcomer));
+	struct ask_question questions[ASKED_MAX];
+	size_t count;
+
+	if (newcomer == NULL)
+		return false;
+	newcomer->exchange = exchange;
+	newcomer->found = found;
+	newcomer->missing = missing;
+	newcomer->body = body_for(exchange->model);
+	count = newcomer->body == NULL ? 0 :
+	    build_queries(newcomer, questions);
+	if (count > 0)
+		newcomer->spread = spread_start(exchange->worker, questions,
+		    count, PATIENCE_MS, on_answers, newcomer);
+	if (newcomer->spread == NULL) {
+		newcomer_free(newcomer);
+		return false;
+	}
+	exchange->context = newcomer;
+	exchange->gone = on_gone;
+	return true;
+}

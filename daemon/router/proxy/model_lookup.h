@@ -1,0 +1,24 @@
+/*
+ * Looks for a model that no backend is known to have.  It may just have been
+ * added by "ollama create" or "ollama pull": the core polls an idle Ollama
+ * only occasionally, and other nodes learn of the model later still.
+ */
+#ifndef DROVER_ROUTER_PROXY_MODEL_LOOKUP_H
+#define DROVER_ROUTER_PROXY_MODEL_LOOKUP_H
+
+#include <stdbool.h>
+
+struct exchange;
+
+/*
+ * Query the Ollama backends for the request's model, and add any replicas to
+ * the scheduler and the catalog.  Then call found(), or missing() if there are
+ * none.  Returns false, and calls neither, if there is no backend to query.
+ *
+ * For a peer's request, only local backends are queried.
+ */
+bool	newcomer_find(struct exchange *exchange,
+	    void (*found)(struct exchange *exchange),
+	    void (*missing)(struct exchange *exchange));
+
+#endif

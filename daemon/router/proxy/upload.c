@@ -1,0 +1,86 @@
+#include "router/proxy/upload.h"
+
+#include <errno.h>
+#include <stdint.h>
+
+#include "http/lines.h"
+#include "router/engine/client.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/proxy/forward.h"
+#include "router/upstream/upstream.h"
+
+bool
+upload_is_due(const struct request *request)
+{
+	return request->exchange.endpoint->handler == answer_blob &&
+	    http_has_body(&request->client->http.framing);
+}
+
+void
+upload_add_framing(const struct request *request, struct lines *lines)
+{
+	const struct http_framing *framing = &request->client->http.framing;
+
+	if (framing->chunked) {
+		lines_header(lines, "Transfer-Encoding", "chunked");
+		return;
+	}
+	lines_text(lines, "Content-Length: ");
+	lines_number(lines, framing->body_bytes);
+	lines_add(lines, "\r\n", 2);
+}
+
+void
+upload_more(void *context)
+{
+	const struct forward *forward = context;
+	struct httpd_connection *http = &forward->request->client->http;
+
+	if (http->body_begun)
+		httpd_hold_body(http, false);
+	else
+		httpd_read_body(http, UINT64_MAX);
+}
+
+/*
+ * A failed send does not end the request.  The backend may have responded
+ * already, and its connection reports the result.
+ */
+static bool
+send_parts(struct request *request, const uv_buf_t *parts, unsigned int count)
+{
+	int result = upstream_part(request->forward->outgoing, parts, count);
+
+	if (result != 0)
+		httpd_hold_body(&request->client->http, true);
+	return result != -ENOMEM;
+}
+
+bool
+upload_part(struct request *request, const char *bytes, size_t length)
+{
+	char size[20];
+	struct lines lines = { .text = size, .room = sizeof(size) };
+	uv_buf_t parts[3];
+
+	if (length == 0)
+		return true;
+	parts[1] = uv_buf_init((char *)bytes, (unsigned int)length);
+	if (!request->client->http.framing.chunked)
+		return send_parts(request, parts + 1, 1);
+	lines_chunk(&lines, length);
+	parts[0] = uv_buf_init(size, (unsigned int)lines.length);
+	parts[2] = uv_buf_init((char *)"\r\n", 2);
+	return send_parts(request, parts, 3);
+}
+
+void
+upload_end(struct request *request)
+{
+	uv_buf_t last = uv_buf_init((char *)"0\r\n\r\n", 5);
+
+	if (request->client->http.framing.chunked)
+		(void)send_parts(request, &last, 1);
+	upstream_whole(request->forward->outgoing);
+}

@@ -1,0 +1,540 @@
+#include "router/publish.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <math.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "process/grant.h"
+#include "process/log.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/upstream/remote_clusters.h"
+#include "shm/clock.h"
+#include "shm/progress_table.h"
+
+#define MILLISECOND_NS	INT64_C(1000000)
+#define REQUESTS_MAX	2000
+#define TABLE_PROGRESS	DROVER_TABLES
+
+/* Table capacities.  Rows beyond them are not published. */
+static const uint32_t rows_max[DROVER_TABLES] = {
+	[DROVER_TABLE_ROUTE] = 1000,
+	[DROVER_TABLE_QUEUE] = 500,
+	[DROVER_TABLE_REQUEST] = REQUESTS_MAX,
+	[DROVER_TABLE_USAGE] = 1000,
+	[DROVER_TABLE_TRANSFER] = 100,
+	[DROVER_TABLE_WORKER] = 64,
+	[DROVER_TABLE_LATENCY] = 2000,
+	[DROVER_TABLE_PEER] = CLUSTERS_MAX,
+	[DROVER_TABLE_PROCESS] = 1
+};
+
+enum event_index {
+#define EVENT(NAME, kind, severity, page, help)	EVENT_##NAME,
+#include <drover/tables/events.def>
+#undef EVENT
+	EVENTS
+};
+
+static const char *const event_kinds[EVENTS] = {
+#define EVENT(NAME, kind, severity, page, help)	kind,
+#include <drover/tables/events.def>
+#undef EVENT
+};
+
+static const struct segment_column progress_columns[] = {
+#define COLUMN(name, type, semantics, unit, help)			\
+	{ #name, unit, help, NULL, DROVER_TYPE_##type,			\
+	    DROVER_SEMANTICS_##semantics,				\
+	    offsetof(struct progress_row, name),			\
+	    sizeof(((struct progress_row *)NULL)->name) }
+	COLUMN(model, CHAR, ID, "none", "name of the model"),
+	COLUMN(backend, CHAR, ID, "none", "backend that serves it"),
+	COLUMN(last, I64, STATE, "ns", "last response byte (UNIX time)"),
+	COLUMN(abandoned, I64, STATE, "none", "1 if clients gave up on it"),
+	COLUMN(error, CHAR, STATE, "none", "why every request fails")
+#undef COLUMN
+};
+
+/*
+ * The capacities in core.seg are sized for a whole cluster and would waste
+ * memory here.
+ */
+int
+show_create(struct segment_writer **writer, const char *path, mode_t mode,
+    const uint32_t rows[DROVER_TABLES])
+{
+	struct segment_table tables[DROVER_TABLES + 1];
+	uint32_t counts[DROVER_TABLES + 1];
+	struct segment_schema schema = segment_core_schema;
+	struct segment_options options = { .mode = mode };
+	uint32_t i;
+
+	for (i = 0; i < DROVER_TABLES; i++) {
+		tables[i] = schema.tables[i];
+		tables[i].rows_max = rows[i] > 0 ? rows[i] : 1;
+		counts[i] = rows[i];
+	}
+	counts[TABLE_PROGRESS] = PROGRESS_ROWS_MAX;
+	tables[TABLE_PROGRESS] = (struct segment_table){
+		.name = PROGRESS_TABLE_NAME,
+		.help = "when each busy model last sent a response byte",
+		.columns = progress_columns,
+		.column_count = sizeof(progress_columns) /
+		    sizeof(progress_columns[0]),
+		.row_bytes = sizeof(struct progress_row),
+		.rows_max = PROGRESS_ROWS_MAX
+	};
+	schema.table_count = DROVER_TABLES + 1;
+	schema.tables = tables;
+	options.pool_bytes = segment_pool_bytes(&schema, counts);
+	return segment_create(writer, path, &schema, &options);
+}
+
+int
+show_open(struct show *show, struct router *router)
+{
+	char path[PATH_MAX];
+	bool own;
+
+	show->router = router;
+	show->started_ns = clock_ns(CLOCK_REALTIME);
+	own = grant_segment(router->options.runtime_directory, path,
+	    sizeof(path));
+	/*
+	 * The core then runs as another user, and the directory restricts
+	 * access.
+	 */
+	return show_create(&show->writer, path, own ? 0644 : 0, rows_max);
+}
+
+void
+show_close(struct show *show)
+{
+	if (show->writer != NULL)
+		segment_close(show->writer);
+	show->writer = NULL;
+	free(show->standings);
+	show->standings = NULL;
+	show->standings_room = 0;
+}
+
+void
+show_changed(struct show *show, const char *backend)
+{
+	struct drover_event event = {
+		.time_ns = clock_ns(CLOCK_REALTIME),
+		.severity = DROVER_SEVERITY_INFO,
+		.text = "models were added or removed",
+	};
+
+	if (show->writer == NULL)
+		return;
+	snprintf(event.node, sizeof(event.node), "%s", show->router->node);
+	snprintf(event.kind, sizeof(event.kind), "%s",
+	    event_kinds[EVENT_MODELS_CHANGED]);
+	snprintf(event.object, sizeof(event.object), "backend/%.39s",
+	    backend);
+	segment_event(show->writer, &event);
+}
+
+static void
+put_row(struct show *show, enum drover_core_table table, uint32_t *count,
+    const void *row)
+{
+	if (*count < rows_max[table])
+		(void)segment_put(show->writer, table, (*count)++, row);
+}
+
+/* Remove the rows that are left over from the previous update. */
+static void
+remove_stale_rows(struct show *show, uint32_t table, uint32_t count)
+{
+	uint32_t slot;
+
+	for (slot = count; slot < show->shown[table]; slot++)
+		(void)segment_remove(show->writer, table, slot);
+	show->shown[table] = count;
+}
+
+/*
+ * Convert a monotonic time to wall time; 0 means never.  The offset changes
+ * only when the clock is set, because a changed row is sent to all nodes.
+ */
+static int64_t
+wall_ns(struct show *show, int64_t then_ms, int64_t now_ms)
+{
+	int64_t offset_ns = clock_ns(CLOCK_REALTIME) -
+	    now_ms * MILLISECOND_NS;
+
+	if (llabs(offset_ns - show->offset_ns) > 1000 * MILLISECOND_NS)
+		show->offset_ns = offset_ns;
+	return then_ms == 0 ? 0 : show->offset_ns + then_ms * MILLISECOND_NS;
+}
+
+static void
+put_route(struct show *show, uint32_t *count,
+    const struct schedule_route *route, int64_t now_ms)
+{
+	struct drover_route_row row;
+
+	memset(&row, 0, sizeof(row));
+	snprintf(row.model, sizeof(row.model), "%.95s", route->model);
+	snprintf(row.backend, sizeof(row.backend), "%s", route->backend);
+	snprintf(row.node, sizeof(row.node), "%s", route->node);
+	snprintf(row.message, sizeof(row.message), "%s", route->message);
+	row.breaker = (uint8_t)route->breaker;
+	row.ejected = route->ejected;
+	row.since = wall_ns(show, route->since_ms, now_ms);
+	row.limit = route->limit;
+	row.in_flight = route->in_flight + route->former;
+	row.requests = (double)route->requests;
+	row.failures = (double)route->failures;
+	row.tokens = (double)route->tokens;
+	row.ttft_p50 = route->ttft_p50;
+	row.ttft_p90 = route->ttft_p90;
+	row.tpot_p50 = route->tpot_p50;
+	row.tpot_p90 = route->tpot_p90;
+	row.prompt_speed = route->prompt_speed;
+	row.nonsense = wall_ns(show, route->nonsense_ms, now_ms);
+	put_row(show, DROVER_TABLE_ROUTE, count, &row);
+}
+
+static void
+put_progress(struct show *show, uint32_t *count,
+    const struct schedule_route *route, int64_t now_ms)
+{
+	struct progress_row row;
+
+	if ((route->in_flight == 0 && !route->ejected &&
+	    route->error[0] == '\0') || *count == PROGRESS_ROWS_MAX)
+		return;
+	memset(&row, 0, sizeof(row));
+	snprintf(row.model, sizeof(row.model), "%.95s", route->model);
+	snprintf(row.backend, sizeof(row.backend), "%s", route->backend);
+	row.last = wall_ns(show, route->progress_ms, now_ms);
+	row.abandoned = route->abandoned;
+	if (!route->abroad)
+		memcpy(row.error, route->error, strlen(route->error));
+	(void)segment_put(show->writer, TABLE_PROGRESS, (*count)++, &row);
+}
+
+static void
+put_queue(struct show *show, uint32_t *count,
+    const struct schedule_queue *queue)
+{
+	struct drover_queue_row row;
+
+	memset(&row, 0, sizeof(row));
+	snprintf(row.model, sizeof(row.model), "%.95s", queue->model);
+	snprintf(row.node, sizeof(row.node), "%s", show->router->node);
+	row.waiting = queue->waiting;
+	row.longest = (double)queue->longest_ms;
+	row.in_flight = queue->in_flight;
+	row.requests = (double)queue->requests;
+	row.refused = (double)queue->refused;
+	row.failures = (double)queue->failures;
+	row.retries = (double)queue->retries;
+	row.tokens = (double)queue->tokens;
+	row.wait_p90 = queue->wait_p90;
+	put_row(show, DROVER_TABLE_QUEUE, count, &row);
+}
+
+static void
+put_latency(struct show *show, uint32_t *count,
+    const struct schedule_latency *latency)
+{
+	const struct histogram *histogram = &latency->histogram;
+	struct drover_latency_row row;
+
+	if (histogram->all == 0)
+		return;
+	memset(&row, 0, sizeof(row));
+	snprintf(row.measure, sizeof(row.measure), "%s", latency->measure);
+	snprintf(row.model, sizeof(row.model), "%.95s", latency->model);
+	snprintf(row.backend, sizeof(row.backend), "%s", latency->backend);
+	snprintf(row.node, sizeof(row.node), "%s", show->router->node);
+	row.count = (double)histogram->all;
+	row.sum = histogram->sum_ms;
+#define BOUND(milliseconds)						\
+	row.le_##milliseconds =						\
+	    (double)histogram->within[HISTOGRAM_LE_##milliseconds];
+#include <drover/tables/bounds.def>
+#undef BOUND
+	put_row(show, DROVER_TABLE_LATENCY, count, &row);
+}
+
+static void
+put_latencies(struct show *show)
+{
+	struct dispatch *dispatch = &show->router->dispatch;
+	struct schedule_latency latency;
+	uint32_t count = 0;
+	bool found = true;
+	size_t i;
+
+	for (i = 0; found; i++) {
+		uv_mutex_lock(&dispatch->mutex);
+		found = schedule_latency(dispatch->schedule, i, &latency);
+		uv_mutex_unlock(&dispatch->mutex);
+		if (found)
+			put_latency(show, &count, &latency);
+	}
+	remove_stale_rows(show, DROVER_TABLE_LATENCY, count);
+}
+
+/*
+ * Record each route's standing once, since it can change while rows are
+ * written.  Lock per row, so that requests never wait long for the mutex.
+ */
+static size_t
+record_standings(struct show *show, int64_t now_ms)
+{
+	struct dispatch *dispatch = &show->router->dispatch;
+	enum schedule_standing standing;
+	unsigned char *grown;
+	bool found;
+	size_t i;
+
+	for (i = 0; ; i++) {
+		uv_mutex_lock(&dispatch->mutex);
+		found = schedule_route_standing(dispatch->schedule, i,
+		    &standing, now_ms);
+		uv_mutex_unlock(&dispatch->mutex);
+		if (!found)
+			return i;
+		if (i == show->standings_room) {
+			grown = realloc(show->standings, 2 * i + 64);
+			if (grown == NULL)
+				return i;
+			show->standings = grown;
+			show->standings_room = 2 * i + 64;
+		}
+		show->standings[i] = (unsigned char)standing;
+	}
+}
+
+/* Publish the routes that have the wanted standing. */
+static void
+put_routes(struct show *show, uint32_t *count, uint32_t *progress_count,
+    size_t places, enum schedule_standing wanted, int64_t now_ms)
+{
+	struct dispatch *dispatch = &show->router->dispatch;
+	struct schedule_route route;
+	bool found;
+	size_t i;
+
+	for (i = 0; i < places && *count < rows_max[DROVER_TABLE_ROUTE];
+	    i++) {
+		if (show->standings[i] != wanted)
+			continue;
+		uv_mutex_lock(&dispatch->mutex);
+		found = schedule_route(dispatch->schedule, i, &route,
+		    dispatch_now_ms());
+		uv_mutex_unlock(&dispatch->mutex);
+		/* A remote cluster may have many unused models. */
+		if (found && (!route.abroad || wanted != SCHEDULE_UNUSED))
+			put_route(show, count, &route, now_ms);
+		if (found)
+			put_progress(show, progress_count, &route, now_ms);
+	}
+}
+
+static void
+put_schedule(struct show *show)
+{
+	struct dispatch *dispatch = &show->router->dispatch;
+	uint32_t routes = 0, progress = 0, queues = 0;
+	struct schedule_queue queue;
+	int64_t now_ms = dispatch_now_ms();
+	size_t i, places = record_standings(show, now_ms);
+	bool found = true;
+	int standing;
+
+	for (standing = 0; standing < SCHEDULE_STANDINGS; standing++)
+		put_routes(show, &routes, &progress, places,
+		    (enum schedule_standing)standing, now_ms);
+	remove_stale_rows(show, DROVER_TABLE_ROUTE, routes);
+	remove_stale_rows(show, TABLE_PROGRESS, progress);
+	for (i = 0; found; i++) {
+		uv_mutex_lock(&dispatch->mutex);
+		found = schedule_queue(dispatch->schedule, i, &queue,
+		    dispatch_now_ms());
+		uv_mutex_unlock(&dispatch->mutex);
+		if (found)
+			put_queue(show, &queues, &queue);
+	}
+	remove_stale_rows(show, DROVER_TABLE_QUEUE, queues);
+}
+
+static void
+put_requests(struct show *show)
+{
+	struct router *router = show->router;
+	struct access_journal *journal;
+	uint32_t count = 0;
+	size_t i, worker;
+
+	for (worker = 0; worker < router->worker_count; worker++) {
+		journal = &router->workers[worker].journal;
+		uv_mutex_lock(&journal->mutex);
+		for (i = 0; i < journal->running.count; i++)
+			put_row(show, DROVER_TABLE_REQUEST, &count,
+			    &journal->running.rows[i]);
+		uv_mutex_unlock(&journal->mutex);
+		if (atomic_load(&router->workers[worker].rests))
+			continue;
+		/* Request the rows for the next update. */
+		atomic_store(&router->workers[worker].rows_wanted, true);
+		worker_wake(&router->workers[worker]);
+	}
+	for (i = 0; i < SHOW_ENDED; i++)
+		if (show->ended[i].started != 0)
+			put_row(show, DROVER_TABLE_REQUEST, &count,
+			    &show->ended[i]);
+	remove_stale_rows(show, DROVER_TABLE_REQUEST, count);
+}
+
+static void
+put_workers(struct show *show)
+{
+	const struct router *router = show->router;
+	const struct worker_counters *counters;
+	const struct httpd_counters *http;
+	struct drover_worker_row row;
+	uint32_t count = 0;
+	size_t i;
+
+	for (i = 0; i < router->worker_count; i++) {
+		counters = &router->workers[i].counters;
+		http = &router->workers[i].http.counters;
+		memset(&row, 0, sizeof(row));
+		snprintf(row.name, sizeof(row.name), "%zu", i);
+		snprintf(row.node, sizeof(row.node), "%s", router->node);
+		row.connections = (double)http->connections;
+		row.in_flight = (double)counters->in_flight;
+		row.accepted = (double)http->accepted;
+		row.requests = (double)counters->requests;
+		row.malformed = (double)http->malformed;
+		row.received = (double)http->received;
+		row.sent = (double)http->sent;
+		put_row(show, DROVER_TABLE_WORKER, &count, &row);
+	}
+	remove_stale_rows(show, DROVER_TABLE_WORKER, count);
+}
+
+static void
+put_usage(struct show *show)
+{
+	struct drover_transfer_row transfer;
+	struct drover_usage_row usage;
+	uint32_t usages = 0, transfers = 0;
+	size_t i;
+
+	for (i = 0; callers_usage(show->router->callers, i, &usage); i++) {
+		snprintf(usage.node, sizeof(usage.node), "%s",
+		    show->router->node);
+		put_row(show, DROVER_TABLE_USAGE, &usages, &usage);
+	}
+	remove_stale_rows(show, DROVER_TABLE_USAGE, usages);
+	for (i = 0; handlers_transfer(show->router->handlers, i, &transfer);
+	    i++)
+		put_row(show, DROVER_TABLE_TRANSFER, &transfers, &transfer);
+	remove_stale_rows(show, DROVER_TABLE_TRANSFER, transfers);
+}
+
+static void
+put_clusters(struct show *show)
+{
+	struct dispatch *dispatch = &show->router->dispatch;
+	const struct other_cluster *cluster;
+	struct schedule_abroad counts;
+	struct clusters_view view;
+	struct drover_peer_row row;
+	uint32_t count = 0;
+	size_t i;
+
+	if (clusters_view(show->router->clusters, &view) != 0)
+		return;
+	for (i = 0; i < view.count; i++) {
+		cluster = &view.clusters[i];
+		memset(&row, 0, sizeof(row));
+		memset(&counts, 0, sizeof(counts));
+		uv_mutex_lock(&dispatch->mutex);
+		(void)schedule_abroad(dispatch->schedule, show->router->node,
+		    cluster->name, &counts);
+		uv_mutex_unlock(&dispatch->mutex);
+		memcpy(row.name, cluster->name + 1, sizeof(row.name) - 1);
+		snprintf(row.node, sizeof(row.node), "%s", show->router->node);
+		memcpy(row.url, cluster->url, sizeof(row.url));
+		memcpy(row.api, cluster->api, sizeof(row.api));
+		memcpy(row.ca, cluster->ca, sizeof(row.ca));
+		memcpy(row.message, cluster->message, sizeof(row.message));
+		row.state = (uint8_t)cluster->state;
+		row.since = cluster->since_ns;
+		row.models = (double)cluster->model_count;
+		row.limit = cluster->limit;
+		row.in_flight = counts.in_flight;
+		row.requests = (double)counts.requests;
+		row.failures = (double)counts.failures;
+		put_row(show, DROVER_TABLE_PEER, &count, &row);
+	}
+	remove_stale_rows(show, DROVER_TABLE_PEER, count);
+	clusters_view_free(&view);
+}
+
+static void
+put_process(struct show *show)
+{
+	struct drover_process_row row;
+	uint32_t count = 0;
+
+	memset(&row, 0, sizeof(row));
+	memcpy(row.name, "router", sizeof("router"));
+	snprintf(row.node, sizeof(row.node), "%s", show->router->node);
+	row.state = DROVER_PROCESS_STATE_UP;
+	row.pid = getpid();
+	row.started = show->started_ns;
+	/* The core gets these from the parent and from /proc. */
+	row.restarts = row.cpu = row.memory = NAN;
+	put_row(show, DROVER_TABLE_PROCESS, &count, &row);
+	remove_stale_rows(show, DROVER_TABLE_PROCESS, count);
+}
+
+void
+show_ended(struct show *show, const struct journal_ended *ended)
+{
+	size_t i = ended->count > SHOW_ENDED ? ended->count - SHOW_ENDED : 0;
+
+	for (; i < ended->count; i++) {
+		show->ended[show->ended_next] = ended->entries[i].row;
+		show->ended_next = (show->ended_next + 1) % SHOW_ENDED;
+	}
+}
+
+void
+show_now(struct show *show)
+{
+	int error;
+
+	if (show->writer == NULL)
+		return;
+	put_process(show);
+	put_workers(show);
+	put_schedule(show);
+	put_latencies(show);
+	put_clusters(show);
+	put_usage(show);
+	put_requests(show);
+	error = segment_publish(show->writer);
+	if (error != 0)
+		segment_abandon(show->writer);
+	if (error != 0 && error != show->error)
+		log_warnx("cannot publish router.seg: %s", strerror(-error));
+	show->error = error;
+}

@@ -1,0 +1,51 @@
+/*
+ * Publishes the router's state in router.seg, for the core, the console and
+ * droverstat(1).  Main thread only.
+ */
+#ifndef DROVER_ROUTER_PUBLISH_H
+#define DROVER_ROUTER_PUBLISH_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+#include <drover/rows.h>
+
+#include "router/engine/request_log.h"
+#include "router/engine/router.h"
+#include "shm/writer.h"
+
+/* The number of recently finished requests that are published. */
+#define SHOW_ENDED	256
+
+struct show {
+	struct router			*router;
+	struct segment_writer		*writer;
+	int64_t				 started_ns;
+	int64_t				 offset_ns;	/* wall time at 0 ms */
+	/* Rows published per table.  The last entry is the "progress" table. */
+	uint32_t			 shown[DROVER_TABLES + 1];
+	struct drover_request_row	 ended[SHOW_ENDED];
+	size_t				 ended_next;
+	unsigned char			*standings;	/* of each route */
+	size_t				 standings_room;
+	int				 error;		/* last error logged */
+};
+
+/*
+ * Create a segment with the given row capacities.  Returns as segment_create()
+ * does.
+ */
+int	show_create(struct segment_writer **writer, const char *path,
+	    mode_t mode, const uint32_t rows[DROVER_TABLES]);
+/* show must be zeroed, or left from a failed call. */
+int	show_open(struct show *show, struct router *router);
+void	show_close(struct show *show);
+/*
+ * Emit an event that makes the core poll a backend whose models have changed.
+ */
+void	show_changed(struct show *show, const char *backend);
+/* Record finished requests for the next show_now(). */
+void	show_ended(struct show *show, const struct journal_ended *ended);
+void	show_now(struct show *show);
+
+#endif

@@ -1,0 +1,489 @@
+/* Builds the dispatcher's tables from the rows of core.seg. */
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <netinet/in.h>
+
+#include "collect/http_url.h"
+#include "config/group.h"
+#include "router/catalog/catalog.h"
+#include "router/routing_build.h"
+#include "router/upstream/remote_clusters.h"
+#include "router/upstream/resolve.h"
+#include "schedule/name.h"
+#include "shm/clock.h"
+#include "tls/listener_address.h"
+
+/* The default for a backend that does not report its slots. */
+#define SLOTS_USUAL	4
+#define CANARY_MS	120000	/* how long a failed canary counts */
+/*
+ * The confidence, in percent, of a fault whose server was observed to be idle.
+ */
+#define SURE		95
+#define MILLISECOND_NS	INT64_C(1000000)
+
+/* Check whether the backend responds to the core. */
+static bool
+is_reached(const struct drover_backend_row *backend)
+{
+	return backend->state == DROVER_BACKEND_STATE_UP ||
+	    backend->state == DROVER_BACKEND_STATE_LOADING;
+}
+
+/* A backend listens only locally, so other nodes go through its router. */
+static void
+make_upstream(struct table *table, struct upstream *upstream,
+    const struct drover_backend_row *backend,
+    const struct drover_node_row *node)
+{
+	struct router *router = table->router;
+	struct http_url url;
+
+	memset(upstream, 0, sizeof(*upstream));
+	snprintf(upstream->node, sizeof(upstream->node), "%s", backend->node);
+	snprintf(upstream->backend, sizeof(upstream->backend), "%s",
+	    backend->name);
+	upstream->here = strcmp(backend->node, router->node) == 0;
+	upstream->kind = catalog_kind(backend->kind);
+	upstream->server = (enum drover_backend_kind)backend->kind;
+	if (upstream->here && http_url_parse(&url, backend->url) == 0) {
+		snprintf(upstream->authority, sizeof(upstream->authority), "%s",
+		    url.authority);
+		resolve_upstream(&router->dispatch, upstream, &url,
+		    is_reached(backend), &table->names_ms);
+	} else if (!upstream->here && node != NULL && listener_address(
+	    node->router, &upstream->addresses[0]) == 0) {
+		upstream->address_count = 1;
+		snprintf(upstream->authority, sizeof(upstream->authority), "%s",
+		    node->router);
+	}
+}
+
+/*
+ * Return when the backend last processed tokens, which can be long before it
+ * responds.
+ */
+static int64_t
+moved_ms(const struct router *router, const struct drover_backend_row *row)
+{
+	struct upstream former;
+
+	if (row->tokens > 0 || row->prompt_tokens > 0)
+		return dispatch_now_ms();
+	return dispatch_upstream((struct dispatch *)&router->dispatch,
+	    row->node, row->name, &former) ? former.moved_ms : 0;
+}
+
+static int64_t
+monotonic_ms(int64_t unix_ns)
+{
+	if (unix_ns == 0)
+		return INT64_MIN;
+	return clock_ms(CLOCK_MONOTONIC) -
+	    (clock_ns(CLOCK_REALTIME) - unix_ns) / MILLISECOND_NS;
+}
+
+/* A node that is waiting for its turn to drain keeps serving. */
+static bool
+is_drained(const struct drover_node_row *node)
+{
+	return node->drain != DROVER_NODE_DRAIN_NONE &&
+	    node->drain != DROVER_NODE_DRAIN_WAITING;
+}
+
+/*
+ * A silent backend accepts requests and serves them when it recovers, which is
+ * better than having no backend.
+ */
+static bool
+is_in_service(const struct drover_backend_row *backend,
+    const struct drover_node_row *node, const struct upstream *upstream)
+{
+	bool answers = is_reached(backend) ||
+	    backend->state == DROVER_BACKEND_STATE_SILENT;
+
+	return upstream->address_count > 0 && !backend->quarantined &&
+	    answers && (upstream->here || (node != NULL &&
+	    node->state != DROVER_NODE_STATE_DOWN &&
+	    node->state != DROVER_NODE_STATE_QUARANTINE));
+}
+
+/* Return the slots, reduced to what a plan allows, or 0 if unknown. */
+static unsigned int
+slots_of(const struct drover_backend_row *row)
+{
+	double slots = row->slots_total > 0 ? row->slots_total : 0;
+
+	if (!(row->allowed < 100))
+		return (unsigned int)slots;
+	slots = (slots > 0 ? slots : SLOTS_USUAL) * row->allowed / 100;
+	return slots < 1 ? 1 : (unsigned int)slots;
+}
+
+/*
+ * An old failure is ignored, because real requests have since replaced the
+ * canary.
+ */
+static bool
+failed_canary(const struct drover_backend_row *backend)
+{
+	return (backend->canary == DROVER_CANARY_FAILED ||
+	    backend->canary == DROVER_CANARY_WRONG) &&
+	    clock_ns(CLOCK_REALTIME) - backend->canary_ended <
+	    CANARY_MS * MILLISECOND_NS;
+}
+
+static void
+make_backend(struct schedule_backend *made,
+    const struct drover_backend_row *row, const struct drover_node_row *node,
+    const struct upstream *upstream)
+{
+	memset(made, 0, sizeof(*made));
+	snprintf(made->node, sizeof(made->node), "%s", row->node);
+	snprintf(made->name, sizeof(made->name), "%s", row->name);
+	made->kind = upstream->kind;
+	made->in_service = is_in_service(row, node, upstream);
+	made->slots = slots_of(row);
+	made->memory_free = node == NULL ? NAN : node->memory_available;
+	made->canary_ms = row->canary == DROVER_CANARY_GOOD ?
+	    monotonic_ms(row->canary_ended) : INT64_MIN;
+	made->doubtful = failed_canary(row);
+	made->doubt_ms = monotonic_ms(row->canary_ended);
+	made->silent = made->ill = row->state == DROVER_BACKEND_STATE_SILENT;
+	if (node == NULL)
+		return;
+	snprintf(made->zone, sizeof(made->zone), "%s", node->zone);
+	made->leaves = is_drained(node);
+}
+
+/* A group is drained or out of service if any of its members is. */
+static void
+apply_group_members(struct schedule_backend *made, const char *members,
+    const struct core_image *image)
+{
+	const struct drover_node_row *node;
+	char name[GROUP_NAME_BYTES];
+
+	while (members[0] != '\0' && group_next(&members, name)) {
+		node = core_image_node(image, name);
+		made->leaves |= node != NULL && is_drained(node);
+		made->in_service &= node != NULL &&
+		    node->state != DROVER_NODE_STATE_DOWN &&
+		    node->state != DROVER_NODE_STATE_QUARANTINE;
+	}
+}
+
+/* Check for an unresolved fault that reports a hang or bad output. */
+static bool
+is_illness(const struct drover_fault_row *fault)
+{
+	if (strcmp(fault->class, "backend.stuck") != 0 &&
+	    strcmp(fault->class, "backend.badoutput") != 0)
+		return false;
+	return (fault->state >= DROVER_FAULT_STATE_OPEN &&
+	    fault->state <= DROVER_FAULT_STATE_VERIFYING) ||
+	    fault->state == DROVER_FAULT_STATE_SILENCED ||
+	    fault->state == DROVER_FAULT_STATE_ESCALATED;
+}
+
+enum schedule_hang
+table_hang(const struct drover_fault_row *fault,
+    const struct drover_backend_row *backend)
+{
+	return fault->confidence >= SURE &&
+	    backend->state == DROVER_BACKEND_STATE_SILENT &&
+	    backend->silent_time > 0 ? SCHEDULE_HANGS : SCHEDULE_HANGS_PARTLY;
+}
+
+/* Find the backend in a fault's "NODE/BACKEND" target, or return NULL. */
+static const struct drover_backend_row *
+backend_of(const struct core_image *image, const struct drover_fault_row *fault)
+{
+	char node[sizeof(fault->target)], *name;
+
+	memcpy(node, fault->target, sizeof(node));
+	name = strchr(node, '/');
+	if (name == NULL)
+		return NULL;
+	*name++ = '\0';
+	return core_image_backend(image, node, name);
+}
+
+/* Check whether a model of the backend has that health in its route. */
+static bool
+has_route(const struct core_image *image,
+    const struct drover_backend_row *backend, enum drover_health health)
+{
+	const struct drover_route_row *route;
+	size_t i;
+
+	for (i = 0; (route = table_rows_at(&image->routes, i)) != NULL; i++)
+		if (route->health == health &&
+		    strcmp(route->backend, backend->name) == 0 &&
+		    strcmp(route->node, backend->node) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * The routes say which models are hung, and they follow a repair sooner than
+ * the fault does.  The fault applies to the whole backend only if no route is
+ * healthy, which includes nodes that are too old to report it.
+ */
+static void
+mark_ill(struct schedule_backend *backends, const struct core_image *image)
+{
+	const struct drover_backend_row *rows =
+	    table_rows_at(&image->backends, 0), *row;
+	const struct drover_fault_row *fault;
+	bool stuck;
+	size_t i;
+
+	for (i = 0; (fault = table_rows_at(&image->faults, i)) != NULL; i++) {
+		row = is_illness(fault) ? backend_of(image, fault) : NULL;
+		stuck = strcmp(fault->class, "backend.stuck") == 0;
+		if (row == NULL ||
+		    (stuck && has_route(image, row, DROVER_HEALTH_OK)))
+			continue;
+		backends[row - rows].ill = true;
+		if (stuck)
+			backends[row - rows].hang = table_hang(fault, row);
+	}
+}
+
+/* Apply what the router on the model's own node reports about it. */
+static void
+add_route(struct schedule_model *made, const struct drover_route_row *route)
+{
+	made->limit = route->limit > 0 ? (unsigned int)route->limit : 0;
+	made->in_flight = route->in_flight > 0 ?
+	    (unsigned int)route->in_flight : 0;
+	made->hung = route->health == DROVER_HEALTH_HUNG;
+	made->open = route->breaker == DROVER_BREAKER_OPEN;
+	made->half_open = route->breaker == DROVER_BREAKER_HALF_OPEN;
+	if (strcmp(route->tuned_affinity, "none") == 0)
+		made->draws = SCHEDULE_DRAWS_NONE;
+	else if (strcmp(route->tuned_affinity, "chats") == 0)
+		made->draws = SCHEDULE_DRAWS_CHATS;
+}
+
+static void
+make_model(const struct table *table, struct schedule_model *made,
+    const struct core_image *image, const struct drover_model_row *row)
+{
+	const struct drover_route_row *route = core_image_route(image, row);
+
+	memset(made, 0, sizeof(*made));
+	snprintf(made->name, sizeof(made->name), "%s", row->name);
+	made->loaded = row->state == DROVER_MODEL_STATE_LOADED;
+	if (row->digest[0] != '\0')
+		made->digest = (uint32_t)name_hash(row->digest,
+		    strlen(row->digest));
+	made->size = row->memory > 0 ? row->memory : row->size;
+	made->context = row->context > 0 ? (unsigned int)row->context : 0;
+	if (route != NULL)
+		add_route(made, route);
+	/* This router counts its own requests for local backends. */
+	if (strcmp(row->node, table->router->node) == 0)
+		made->in_flight = formers_in_flight(&table->formers,
+		    row->backend, row->name);
+}
+
+static size_t
+make_models(const struct table *table, struct schedule_model *made,
+    const struct core_image *image)
+{
+	const struct drover_backend_row *backends =
+	    table_rows_at(&image->backends, 0), *backend;
+	const struct drover_model_row *row;
+	size_t i, count = 0;
+
+	for (i = 0; (row = table_rows_at(&image->models, i)) != NULL; i++) {
+		backend = core_image_backend(image, row->node, row->backend);
+		if (backend == NULL)
+			continue;
+		make_model(table, &made[count], image, row);
+		made[count++].backend = (uint32_t)(backend - backends);
+	}
+	return count;
+}
+
+/* Tuning may have found that a backend is faster below its slot count. */
+static void
+apply_tuned_limits(struct table_made *made, const struct core_image *image)
+{
+	const struct drover_backend_row *rows =
+	    table_rows_at(&image->backends, 0), *row;
+	const struct drover_route_row *route;
+	size_t i;
+
+	for (i = 0; (route = table_rows_at(&image->routes, i)) != NULL; i++) {
+		row = route->tuned_limit >= 1 ? core_image_backend(image,
+		    route->node, route->backend) : NULL;
+		if (row != NULL &&
+		    route->tuned_limit < made->backends[row - rows].slots)
+			made->backends[row - rows].slots =
+			    (unsigned int)route->tuned_limit;
+	}
+}
+
+/* A plan is unloading the replica, and the next request would reload it. */
+static bool
+is_leaving(const struct drover_fault_row *fault)
+{
+	return (fault->state == DROVER_FAULT_STATE_HEALING ||
+	    fault->state == DROVER_FAULT_STATE_VERIFYING) &&
+	    strcmp(fault->class, "placement.idle") == 0;
+}
+
+/* Such a replica is used only if no other is loaded. */
+static void
+mark_leaving(struct table_made *made, const struct core_image *image)
+{
+	const struct drover_backend_row *rows =
+	    table_rows_at(&image->backends, 0), *row;
+	const struct drover_fault_row *fault;
+	size_t i, j;
+
+	for (i = 0; (fault = table_rows_at(&image->faults, i)) != NULL; i++) {
+		row = is_leaving(fault) ? backend_of(image, fault) : NULL;
+		for (j = 0; row != NULL && j < made->model_count; j++)
+			if (&rows[made->models[j].backend] == row &&
+			    strcmp(made->models[j].name, fault->device) == 0) {
+				made->models[j].loaded = false;
+				made->models[j].leaving = true;
+			}
+	}
+}
+
+static void
+make_node(struct router_node *made, const struct drover_node_row *row)
+{
+	snprintf(made->name, sizeof(made->name), "%s", row->name);
+	made->number = row->joined;
+	snprintf(made->key, sizeof(made->key), "%.64s", row->key);
+	snprintf(made->router, sizeof(made->router), "%s", row->router);
+	made->up = row->state == DROVER_NODE_STATE_UP;
+	made->down = row->state == DROVER_NODE_STATE_DOWN;
+	made->plain = row->role == DROVER_MEMBER_KIND_PLAIN;
+}
+
+static void
+make_cluster(struct table *table, struct table_made *made,
+    const struct other_cluster *cluster)
+{
+	struct router *router = table->router;
+	struct upstream *upstream = &made->upstreams[made->backend_count];
+	struct schedule_backend *backend = &made->backends[
+	    made->backend_count++];
+	bool silent = cluster->state == DROVER_BACKEND_STATE_SILENT;
+
+	memcpy(upstream->node, router->node, sizeof(upstream->node));
+	memcpy(upstream->backend, cluster->name, sizeof(upstream->backend));
+	snprintf(upstream->authority, sizeof(upstream->authority), "%s",
+	    cluster->address.authority);
+	upstream->here = upstream->abroad = true;
+	upstream->secure = cluster->secure;
+	upstream->kind = SCHEDULE_ANY;
+	resolve_upstream(&router->dispatch, upstream, &cluster->address, true,
+	    &table->names_ms);
+	memcpy(backend->node, upstream->node, sizeof(backend->node));
+	memcpy(backend->name, upstream->backend, sizeof(backend->name));
+	backend->kind = upstream->kind;
+	backend->abroad = true;
+	backend->in_service = cluster->limit > 0 && (silent ||
+	    cluster->state == DROVER_BACKEND_STATE_UP);
+	backend->silent = backend->ill = silent;
+	backend->hang = silent ? SCHEDULE_HANGS : SCHEDULE_HANGS_NOT;
+	backend->slots = cluster->limit;
+	backend->memory_free = NAN;
+	backend->canary_ms = INT64_MIN;
+}
+
+/* Append the remote clusters as local backends. */
+static void
+make_clusters(struct table *table, struct table_made *made,
+    const struct clusters_view *view)
+{
+	struct schedule_model *model;
+	size_t i, n, next = 0;
+
+	for (i = 0; i < view->count; i++) {
+		for (n = 0; n < view->clusters[i].model_count; n++) {
+			model = &made->models[made->model_count++];
+			memcpy(model->name, view->models[next++],
+			    sizeof(model->name));
+			model->backend = (uint32_t)made->backend_count;
+			model->size = NAN;
+			model->in_flight = formers_in_flight(&table->formers,
+			    view->clusters[i].name, model->name);
+		}
+		make_cluster(table, made, &view->clusters[i]);
+	}
+}
+
+static int
+make_rows(struct table *table, const struct core_image *image,
+    const struct clusters_view *view, struct table_made *made)
+{
+	const struct drover_backend_row *row;
+	const struct drover_node_row *node;
+	struct upstream *upstream;
+	size_t i;
+
+	*made = (struct table_made){
+		.upstreams = calloc(image->backends.count + view->count + 1,
+		    sizeof(*made->upstreams)),
+		.nodes = calloc(image->nodes.count + 1, sizeof(*made->nodes)),
+		.backends = calloc(image->backends.count + view->count + 1,
+		    sizeof(*made->backends)),
+		.backend_count = image->backends.count,
+		.models = calloc(image->models.count + view->model_count + 1,
+		    sizeof(*made->models)),
+	};
+	if (made->upstreams == NULL || made->nodes == NULL ||
+	    made->backends == NULL || made->models == NULL)
+		return -ENOMEM;
+	for (i = 0; (row = table_rows_at(&image->backends, i)) != NULL; i++) {
+		node = core_image_node(image, row->node);
+		upstream = &made->upstreams[i];
+		make_upstream(table, upstream, row, node);
+		upstream->moved_ms = moved_ms(table->router, row);
+		make_backend(&made->backends[i], row, node, upstream);
+		apply_group_members(&made->backends[i], row->spread, image);
+	}
+	mark_ill(made->backends, image);
+	for (i = 0; (node = table_rows_at(&image->nodes, i)) != NULL; i++)
+		make_node(&made->nodes[i], node);
+	made->model_count = make_models(table, made->models, image);
+	mark_leaving(made, image);
+	apply_tuned_limits(made, image);
+	make_clusters(table, made, view);
+	return 0;
+}
+
+int
+table_make(struct table *table, const struct core_image *image,
+    struct table_made *made)
+{
+	struct clusters_view view;
+	int error = clusters_view(table->router->clusters, &view);
+
+	*made = (struct table_made){ 0 };
+	if (error == 0)
+		error = make_rows(table, image, &view, made);
+	clusters_view_free(&view);
+	return error;
+}
+
+void
+table_made_free(struct table_made *made)
+{
+	free(made->upstreams);
+	free(made->nodes);
+	free(made->backends);
+	free(made->models);
+}

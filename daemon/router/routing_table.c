@@ -1,0 +1,225 @@
+#include "router/routing_table.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "process/log.h"
+#include "router/cache/filter.h"
+#include "router/catalog/catalog.h"
+#include "router/engine/shared_state.h"
+#include "router/routing_build.h"
+#include "router/upstream/remote_clusters.h"
+#include "shm/clock.h"
+
+#define SETTLE_MS	15000
+
+void
+table_init(struct table *table, struct router *router)
+{
+	table->router = router;
+	table->began_ms = clock_ms(CLOCK_MONOTONIC);
+	snprintf(table->path, sizeof(table->path), "%s/core.seg",
+	    router->options.runtime_directory);
+}
+
+static int
+attach(struct table *table)
+{
+	struct drover_segment *segment;
+	int error = drover_segment_attach(&segment, table->path);
+
+	if (error == 0)
+		error = core_image_bind(&table->image, segment);
+	if (error != 0) {
+		drover_segment_detach(segment);
+		return error;
+	}
+	drover_segment_detach(table->segment);
+	table->segment = segment;
+	table->version = 0;
+	table->settled_ms = clock_ms(CLOCK_MONOTONIC) + SETTLE_MS;
+	return 0;
+}
+
+/* A restarted core creates a new file. */
+static bool
+ensure_attached(struct table *table)
+{
+	enum drover_liveness life;
+
+	if (table->segment == NULL)
+		return attach(table) == 0;
+	life = drover_segment_liveness(table->segment, 0);
+	if (life == DROVER_WRITER_SUPERSEDED)
+		(void)attach(table);
+	else if (life != DROVER_WRITER_ALIVE && !table->dead) {
+		log_warnx("the core is gone (%s); continuing with its last "
+		    "routing table", drover_liveness_name(life));
+		table->dead = true;
+	} else if (life == DROVER_WRITER_ALIVE && table->dead) {
+		log_info("the core is back");
+		table->dead = false;
+	}
+	return true;
+}
+
+/* Returns -EAGAIN if a recently started core still reports less than before. */
+static int
+check_settled(struct table *table, const struct table_made *made,
+    size_t node_count)
+{
+	size_t i, usable = 0;
+	bool less;
+
+	for (i = 0; i < made->model_count; i++)
+		usable += made->backends[made->models[i].backend].in_service &&
+		    !made->backends[made->models[i].backend].abroad;
+	less = usable < table->usable || node_count < table->nodes;
+	if (less && clock_ms(CLOCK_MONOTONIC) < table->settled_ms)
+		return -EAGAIN;
+	if (!less)
+		table->settled_ms = 0;
+	table->usable = usable;
+	table->nodes = node_count;
+	return 0;
+}
+
+/*
+ * The dispatcher takes ownership of upstreams and nodes, and copies the rest.
+ */
+static int
+update_dispatch(struct table *table, const struct core_image *image)
+{
+	struct table_made made;
+	int error = table_make(table, image, &made);
+	const struct dispatch_table given = {
+		.upstreams = made.upstreams,
+		.upstream_count = made.backend_count,
+		.nodes = made.nodes,
+		.node_count = image->nodes.count,
+		.backends = made.backends,
+		.backend_count = made.backend_count,
+		.models = made.models,
+		.model_count = made.model_count,
+	};
+
+	if (error == 0)
+		error = check_settled(table, &made, image->nodes.count);
+	if (error == 0) {
+		made.upstreams = NULL;
+		made.nodes = NULL;
+		error = dispatch_table(&table->router->dispatch, &given);
+	}
+	table_made_free(&made);
+	return error;
+}
+
+static int
+update_catalog(struct table *table, const struct core_image *image)
+{
+	const struct catalog_rows rows = {
+		.nodes = table_rows_at(&image->nodes, 0),
+		.node_count = image->nodes.count,
+		.devices = table_rows_at(&image->devices, 0),
+		.device_count = image->devices.count,
+		.backends = table_rows_at(&image->backends, 0),
+		.backend_count = image->backends.count,
+		.models = table_rows_at(&image->models, 0),
+		.model_count = image->models.count,
+		.transfers = table_rows_at(&image->transfers, 0),
+		.transfer_count = image->transfers.count,
+	};
+	struct catalog catalog = { 0 };
+	int error = catalog_build(&catalog, &rows);
+
+	if (error == 0)
+		handlers_take_catalog(table->router->handlers, &catalog);
+	return error;
+}
+
+/*
+ * Check whether the core's key table can be trusted.  A non-member has no keys
+ * until it has heard from a member.  A member reports a problem for itself
+ * until it has read the log, but keeps showing the last known state of other
+ * members.
+ */
+static bool
+has_valid_keys(const struct core_image *image, const char *node)
+{
+	const struct drover_member_row *row;
+	size_t i;
+
+	for (i = 0; (row = table_rows_at(&image->members, i)) != NULL; i++)
+		if (row->applied_index > 0 && (row->problem[0] == '\0' ||
+		    strcmp(row->name, node) != 0))
+			return true;
+	return false;
+}
+
+static int
+apply_image(struct table *table, const struct core_image *image)
+{
+	struct router *router = table->router;
+	int error = update_dispatch(table, image);
+
+	/*
+	 * Do this even if the table was rejected, since a model may have
+	 * changed.
+	 */
+	cached_take_models(router, image);
+	if (error == 0 && has_valid_keys(image, router->node))
+		error = callers_take(router->callers,
+		    table_rows_at(&image->keys, 0), image->keys.count,
+		    dispatch_now_ms());
+	return error == 0 ? update_catalog(table, image) : error;
+}
+
+/*
+ * If the router and the core start together, no models are known at first.  An
+ * empty table is believed only after the core has had time to poll.
+ */
+static void
+update_informed(const struct table *table)
+{
+	if (table->usable > 0 || (table->taken &&
+	    clock_ms(CLOCK_MONOTONIC) >= table->began_ms + SETTLE_MS))
+		atomic_store(&table->router->informed, true);
+}
+
+/* Requests of earlier routers finish without any change in core.seg. */
+static bool
+formers_changed(struct table *table, bool begins)
+{
+	const struct router *router = table->router;
+
+	return atomic_load(&router->leaving) ?
+	    formers_forget(&table->formers) : formers_look(&table->formers,
+	    router->options.runtime_directory, begins);
+}
+
+void
+table_look(struct table *table, bool begins)
+{
+	struct core_image *image = &table->image;
+	int result;
+
+	if (formers_changed(table, begins))
+		table->version = 0;
+	if (clusters_changed(table->router->clusters))
+		table->version = 0;
+	if (!ensure_attached(table))
+		return;
+	result = core_image_read(image, table->segment,
+	    table->taken ? table->version : UINT64_MAX);
+	if (result == 1)
+		result = apply_image(table, image);
+	if (result == 0) {
+		table->version = image->version;
+		table->taken = true;
+	} else if (result != -EAGAIN)
+		log_warnx("cannot update the routing table: %s",
+		    strerror(-result));
+	core_image_clear(image);
+	update_informed(table);
+}

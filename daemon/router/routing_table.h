@@ -1,0 +1,43 @@
+/*
+ * Reads the cluster's backends and models from core.seg, and passes each
+ * change to the dispatcher and to the callers.  If the core exits, the last
+ * table stays in effect.  A restarted core is not trusted until it reports as
+ * many models and nodes as before, or has had time to find them.
+ */
+#ifndef DROVER_ROUTER_ROUTING_TABLE_H
+#define DROVER_ROUTER_ROUTING_TABLE_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "router/catalog/core_snapshot.h"
+#include "router/engine/router.h"
+#include "router/old_process.h"
+
+struct table {
+	struct router		*router;
+	struct drover_segment	*segment;	/* NULL until attached */
+	struct core_image	 image;		/* valid during an update */
+	uint64_t		 version;	/* last version applied */
+	/*
+	 * The numbers of usable models and known nodes, and the time until
+	 * which lower numbers are ignored.
+	 */
+	size_t			 usable, nodes;
+	int64_t			 settled_ms;
+	int64_t			 began_ms;	/* when the router started */
+	int64_t			 names_ms;	/* no DNS lookups before this */
+	struct formers		 formers;
+	bool			 taken;		/* a table has been applied */
+	bool			 dead;		/* the core's exit was logged */
+	char			 path[PATH_MAX];
+};
+
+/* table must be zeroed already, since most of its pages are never touched. */
+void	table_init(struct table *table, struct router *router);
+/* Apply any changes.  begins is passed to formers_look(). */
+void	table_look(struct table *table, bool begins);
+
+#endif

@@ -1,0 +1,203 @@
+#include "router/transfer/background_pull.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <jansson.h>
+
+#include "process/grant.h"
+#include "process/log.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/transfer/peer_select.h"
+
+/* Scan intervals with and without recorded pulls. */
+#define BUSY_MS		1000
+#define IDLE_MS		30000
+/*
+ * A node that has just started does not yet know which models other nodes
+ * have.
+ */
+#define SETTLE_MS	60000
+/* Give up on a pull whose Ollama has been away for this long. */
+#define OLD_S		((time_t)7 * 86400)
+/* A younger file may be about to be locked and written. */
+#define NEW_S		60
+
+struct download {
+	int	file;
+	char	path[PATH_MAX];
+};
+
+const char *
+downloads_directory(const struct worker *worker, bool makes,
+    char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%.3700s/" GRANT_DOWNLOADS,
+	    worker->router->options.state_directory);
+	if (makes)
+		(void)mkdir(path, 0700);
+	return path;
+}
+
+/* Returns NULL if the file does not exist or another router has locked it. */
+static struct download *
+lock_record(const struct worker *worker, const char *name, bool makes)
+{
+	struct download *download = malloc(sizeof(*download));
+	char directory[PATH_MAX];
+
+	if (download == NULL)
+		return NULL;
+	(void)downloads_directory(worker, makes, directory);
+	snprintf(download->path, sizeof(download->path), "%.3800s/%.255s",
+	    directory, name);
+	download->file = open(download->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW |
+	    (makes ? O_CREAT | O_EXCL : 0), 0600);
+	/* A scanner that locks a new file releases it at once. */
+	if (download->file != -1 &&
+	    flock(download->file, LOCK_EX | (makes ? 0 : LOCK_NB)) == 0)
+		return download;
+	download_end(download, false);
+	return NULL;
+}
+
+void
+download_end(struct download *download, bool over)
+{
+	if (download == NULL)
+		return;
+	if (over)
+		(void)unlink(download->path);
+	if (download->file != -1)
+		close(download->file);
+	free(download);
+}
+
+/* Returns false if the destination Ollama is not responding. */
+static bool
+find_replicas(struct worker *worker, const struct download_order *order,
+    struct holders *holders)
+{
+	struct catalog catalog = { 0 };
+	char name[2 * SCHEDULE_NAME_BYTES];
+	const struct catalog_backend *backend;
+	bool answers;
+
+	snprintf(name, sizeof(name), "%s/%s", worker->router->node,
+	    order->backend);
+	(void)handlers_catalog(worker_handlers(worker), &catalog);
+	backend = catalog_find(&catalog, name);
+	answers = backend != NULL && backend->answers;
+	if (answers)
+		holders_find(holders, &catalog, &backend->target, order->model,
+		    0);
+	catalog_free(&catalog);
+	return answers;
+}
+
+struct download *
+download_begin(struct worker *worker, const struct download_order *order)
+{
+	struct holders holders;
+	bool near = find_replicas(worker, order, &holders) && !holders.here &&
+	    holders.whole_count > 0;
+	json_t *text = json_pack("{s:s, s:s, s:s, s:s, s:b}", "id", order->id,
+	    "backend", order->backend, "model", order->model, "body",
+	    order->body, "near", near);
+	struct download *download;
+	char name[24];
+
+	snprintf(name, sizeof(name), "%016llx",
+	    (unsigned long long)worker_random(worker));
+	download = text == NULL ? NULL : lock_record(worker, name, true);
+	if (download != NULL && json_dumpfd(text, download->file, 0) != 0) {
+		download_end(download, true);
+		download = NULL;
+	}
+	json_decref(text);
+	if (download == NULL)
+		log_warnx("cannot record the download of %s; "
+		    "it will not survive a router restart", order->model);
+	return download;
+}
+
+/*
+ * "near" means that the model was to come from other nodes.  In that case do
+ * not fall back to the internet just because those nodes are not known yet, or
+ * to update a model that has already arrived.
+ */
+static void
+resume_download(struct worker *worker, struct download *download, time_t age_s)
+{
+	json_t *text = json_loadfd(download->file, 0, NULL);
+	struct download_order order;
+	struct holders holders;
+	int near;
+
+	if (json_unpack(text, "{s:s, s:s, s:s, s:s, s:b}", "id", &order.id,
+	    "backend", &order.backend, "model", &order.model, "body",
+	    &order.body, "near", &near) != 0)
+		download_end(download, age_s > NEW_S);
+	else if (!find_replicas(worker, &order, &holders))
+		download_end(download, age_s > OLD_S);
+	else if (near && (holders.here || (holders.whole_count == 0 &&
+	    uv_now(&worker->loop) < worker->begun_ms + SETTLE_MS)))
+		download_end(download, holders.here);
+	else {
+		log_info("resuming the download of %s", order.model);
+		pull_resume(worker, download, &order);
+	}
+	json_decref(text);
+}
+
+static void
+check_record(struct worker *worker, const char *name)
+{
+	struct download *download = lock_record(worker, name, false);
+	struct stat status;
+
+	if (download == NULL)
+		return;
+	/* The pull may have finished between open() and flock(). */
+	if (fstat(download->file, &status) == 0 && status.st_nlink > 0)
+		resume_download(worker, download, time(NULL) - status.st_mtime);
+	else
+		download_end(download, false);
+}
+
+void
+downloads_sweep(struct worker *worker)
+{
+	uint64_t now_ms = uv_now(&worker->loop);
+	const struct dirent *entry;
+	char path[PATH_MAX];
+	DIR *directory;
+
+	if (worker->begun_ms == 0)
+		worker->begun_ms = now_ms;
+	if (worker->number != 0 || worker->left ||
+	    now_ms < worker->downloads_ms)
+		return;
+	worker->downloads_ms = now_ms + IDLE_MS;
+	worker->downloads = false;
+	(void)downloads_directory(worker, false, path);
+	directory = opendir(path);
+	if (directory == NULL)
+		return;
+	while ((entry = readdir(directory)) != NULL)
+		if (entry->d_name[0] != '.') {
+			worker->downloads_ms = now_ms + BUSY_MS;
+			worker->downloads = true;
+			check_record(worker, entry->d_name);
+		}
+	closedir(directory);
+}

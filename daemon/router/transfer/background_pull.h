@@ -1,0 +1,52 @@
+/*
+ * Background pulls.  No client would retry them after a router restart, so
+ * each is recorded in a file in the state directory.  The router that runs a
+ * pull locks its file, and any router resumes the pulls whose files are
+ * unlocked.
+ */
+#ifndef DROVER_ROUTER_TRANSFER_BACKGROUND_PULL_H
+#define DROVER_ROUTER_TRANSFER_BACKGROUND_PULL_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "router/engine/exchange.h"
+
+struct download;
+
+/* A pull request for a local Ollama. */
+struct download_order {
+	const char	*id;		/* transfer ID */
+	const char	*backend;
+	const char	*model;
+	const char	*body;		/* for POST /api/pull */
+};
+
+/*
+ * Build the path of the directory for these files and for spools.  Returns
+ * path.
+ */
+const char *downloads_directory(const struct worker *worker, bool makes,
+	    char path[PATH_MAX]);
+/*
+ * Record a pull.  Returns NULL on failure; the pull then ends with this
+ * router.
+ */
+struct download *download_begin(struct worker *worker,
+	    const struct download_order *order);
+/*
+ * Release a record, which may be NULL.  Unless over is set, a router resumes
+ * the pull later.
+ */
+void	download_end(struct download *download, bool over);
+/* Periodically resume unowned pulls.  Only the first worker does so. */
+void	downloads_sweep(struct worker *worker);
+
+/*
+ * Run a recorded pull and release its record.  Defined in handlers/pull.c.
+ * order is copied.
+ */
+void	pull_resume(struct worker *worker, struct download *download,
+	    const struct download_order *order);
+
+#endif

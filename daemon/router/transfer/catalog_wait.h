@@ -1,0 +1,32 @@
+/*
+ * Wait until the local core has seen a model appear on, or disappear from, a
+ * set of backends.  A client that gets its response after this wait can use
+ * the model at once, because the scheduler knows it.
+ */
+#ifndef DROVER_ROUTER_TRANSFER_CATALOG_WAIT_H
+#define DROVER_ROUTER_TRANSFER_CATALOG_WAIT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "router/engine/exchange.h"
+
+/* A core that has not seen the change by then is not going to. */
+#define AWAIT_PATIENCE_MS	20000
+
+struct await;
+
+/*
+ * Call done once, from the loop, when all targets have the model (or no longer
+ * have it, if there is false) or when the timeout expires.  Returns NULL if
+ * out of memory.
+ */
+struct await *await_model(struct worker *worker, const char *model,
+	    bool there, uint64_t patience_ms,
+	    const struct ask_target *targets, size_t count,
+	    void (*done)(void *context), void *context);
+/* Cancel the wait; done is not called. */
+void	await_stop(struct await *await);
+
+#endif

@@ -1,0 +1,108 @@
+#include "router/transfer/gguf.h"
+
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "schedule/model_name.h"
+
+/* The naming scheme of llama-gguf-split. */
+#define PART_NAME	"*-[0-9][0-9][0-9][0-9][0-9]-of-[0-9]*.gguf"
+
+static const char *
+text_of(const json_t *value)
+{
+	return json_is_string(value) ? json_string_value(value) : "";
+}
+
+/* Find the path in the command line of the model's server. */
+static const char *
+path_in_list(const json_t *list, const char *model)
+{
+	const json_t *one, *words, *word;
+	size_t i, k;
+
+	json_array_foreach(list, i, one) {
+		if (!model_name_same(text_of(json_object_get(one, "id")),
+		    model))
+			continue;
+		words = json_object_get(json_object_get(one, "status"), "args");
+		json_array_foreach(words, k, word)
+			if (strcmp(text_of(word), "--model") == 0 ||
+			    strcmp(text_of(word), "-m") == 0)
+				return text_of(json_array_get(words, k + 1));
+	}
+	return "";
+}
+
+enum gguf_place
+gguf_path(char path[PATH_MAX], const char *answer, size_t length,
+    const char *model)
+{
+	json_t *object = json_loadb(answer, length, 0, NULL);
+	const json_t *list = json_object_get(object, "data");
+	const char *told = list != NULL ? path_in_list(list, model) :
+	    text_of(json_object_get(object, "model_path"));
+	enum gguf_place place = GGUF_FOUND;
+
+	if (list == NULL &&
+	    strcmp(text_of(json_object_get(object, "role")), "router") == 0)
+		place = GGUF_SEVERAL;
+	else if (told[0] == '\0' || strlen(told) >= PATH_MAX)
+		place = GGUF_UNKNOWN;
+	else if (told[0] != '/')
+		place = GGUF_RELATIVE;
+	else if (fnmatch(PART_NAME, told, 0) == 0 &&
+	    strstr(told, "-of-00001.gguf") == NULL)
+		place = GGUF_SPLIT;
+	else
+		memcpy(path, told, strlen(told) + 1);
+	json_decref(object);
+	return place;
+}
+
+const char *
+gguf_why(enum gguf_place place)
+{
+	switch (place) {
+	case GGUF_RELATIVE:
+		return
+		    "llama-server was not started with an absolute model path";
+	case GGUF_SPLIT:
+		return "llama-server's model is split into several files, "
+		    "which Ollama cannot pull";
+	default:
+		return "llama-server does not report its model file";
+	}
+}
+
+size_t
+gguf_manifest(char manifest[GGUF_MANIFEST_BYTES], const char *digest,
+    int64_t size)
+{
+	return (size_t)snprintf(manifest, GGUF_MANIFEST_BYTES,
+	    "{\"schemaVersion\":2,\"mediaType\":\"application/vnd.docker."
+	    "distribution.manifest.v2+json\",\"layers\":[{\"mediaType\":"
+	    "\"application/vnd.ollama.image.model\",\"digest\":\"%.71s\","
+	    "\"size\":%" PRId64 "}]}", digest, size);
+}
+
+bool
+gguf_of_manifest(char digest[STORE_DIGEST_BYTES], const char *manifest,
+    size_t length)
+{
+	json_t *object = json_loadb(manifest, length, 0, NULL);
+	const json_t *layers = json_object_get(object, "layers");
+	const char *told = text_of(json_object_get(json_array_get(layers, 0),
+	    "digest"));
+	bool is = json_object_get(object, "config") == NULL &&
+	    json_array_size(layers) == 1 && store_is_digest(told);
+
+	if (is)
+		memcpy(digest, told, STORE_DIGEST_BYTES);
+	json_decref(object);
+	return is;
+}

@@ -1,0 +1,156 @@
+#include "router/transfer/peer_select.h"
+
+#include <string.h>
+
+#include "config/backend_kind.h"
+#include "schedule/model_name.h"
+#include "schedule/random.h"
+
+static bool
+is_same(const struct ask_target *one, const struct ask_target *other)
+{
+	return strcmp(one->node, other->node) == 0 &&
+	    strcmp(one->backend, other->backend) == 0;
+}
+
+/*
+ * Keep a uniform random sample in random order (inside-out Fisher-Yates
+ * shuffle).
+ */
+static void
+add_to_sample(struct giver givers[GIVERS_MAX], size_t *seen,
+    const struct giver *giver, uint64_t *seed)
+{
+	size_t place = random_draw(seed) % (*seen + 1);
+
+	if (place < *seen && *seen < GIVERS_MAX)
+		givers[*seen] = givers[place];
+	if (place < GIVERS_MAX)
+		givers[place] = *giver;
+	(*seen)++;
+}
+
+static bool
+is_other(const struct catalog_backend *backend, const struct ask_target *target)
+{
+	return (backend->kind & SCHEDULE_OLLAMA) != 0 && backend->answers &&
+	    strcmp(backend->target.node, target->node) != 0;
+}
+
+/* In order of preference. */
+enum holding {
+	HOLDING_MODEL,		/* with its template and parameters */
+	HOLDING_FILE,
+	HOLDING_MEMORY,		/* possibly too new to be listed */
+	HOLDING_NONE
+};
+
+static enum holding
+holding_of(const struct catalog_backend *backend,
+    const struct catalog_model *copy, const struct ask_target *target)
+{
+	if (strcmp(backend->target.node, target->node) == 0 ||
+	    !(backend->answers || backend->silent) || copy->transfer[0] != '\0')
+		return HOLDING_NONE;
+	if ((backend->kind & SCHEDULE_OLLAMA) != 0)
+		return copy->lingers ? HOLDING_MEMORY : HOLDING_MODEL;
+	return backend_traits(backend->server)->names_files ? HOLDING_FILE :
+	    HOLDING_NONE;
+}
+
+static enum holding
+best_holding(const struct catalog *catalog, const struct ask_target *target,
+    const char *model)
+{
+	const struct catalog_model *copy = catalog->models;
+	enum holding best = HOLDING_NONE, own;
+	size_t i;
+
+	for (i = 0; i < catalog->model_count; i++, copy++) {
+		own = holding_of(&catalog->backends[copy->backend], copy,
+		    target);
+		if (own < best && model_name_same(copy->name, model))
+			best = own;
+	}
+	return best;
+}
+
+void
+holders_find(struct holders *holders, const struct catalog *catalog,
+    const struct ask_target *target, const char *model, uint64_t seed)
+{
+	enum holding best = best_holding(catalog, target, model);
+	const struct catalog_backend *backend;
+	const struct catalog_model *copy;
+	size_t i, whole = 0, others = 0;
+	struct giver giver;
+
+	memset(holders, 0, sizeof(*holders));
+	for (i = 0; i < catalog->model_count; i++) {
+		copy = &catalog->models[i];
+		backend = &catalog->backends[copy->backend];
+		if (!model_name_same(copy->name, model))
+			continue;
+		holders->here |= copy->transfer[0] == '\0' &&
+		    !copy->lingers && is_same(&backend->target, target);
+		giver.target = backend->target;
+		memcpy(giver.model, copy->name, sizeof(giver.model));
+		if (copy->transfer[0] != '\0' && is_other(backend, target)) {
+			holders->flows |= copy->flows;
+			add_to_sample(holders->coming, &holders->receivers,
+			    &giver, &seed);
+		}
+		if (best == HOLDING_NONE ||
+		    holding_of(backend, copy, target) != best)
+			continue;
+		if (backend->answers)
+			add_to_sample(holders->whole, &whole, &giver, &seed);
+		else
+			holders->silent = true;
+	}
+	for (i = 0; i < catalog->backend_count; i++)
+		others += is_other(&catalog->backends[i], target);
+	holders->lacked = others > (best == HOLDING_FILE ? 0 : whole);
+	holders->whole_count = whole < GIVERS_MAX ? whole : GIVERS_MAX;
+	holders->coming_count = holders->receivers < GIVERS_MAX ?
+	    holders->receivers : GIVERS_MAX;
+}
+
+void
+givers_look(struct givers *givers, const struct catalog *catalog)
+{
+	size_t i, k;
+
+	for (i = 0; i < givers->count; i++) {
+		givers->down[i] = true;
+		for (k = 0; k < catalog->backend_count; k++)
+			if (is_same(&catalog->backends[k].target,
+			    &givers->all[i].target))
+				givers->down[i] = !catalog->backends[k].answers;
+	}
+}
+
+/*
+ * Sources with a slot get two attempts: one that was still receiving the model
+ * ends its responses when it finishes, and then serves the rest from Ollama's
+ * store.  Skip sources that are down, because a machine without power does not
+ * refuse connections, and Ollama would give up on each range before the kernel
+ * times out.
+ */
+const struct giver *
+givers_choose(struct givers *givers, const struct holders *holders,
+    uint64_t size, size_t failed)
+{
+	size_t own = 2 * givers->count, next;
+	size_t others = givers->alone ? 0 : holders->whole_count;
+
+	if (failed >= own + others)
+		return NULL;
+	if (givers->coming && size < GIVERS_SMALL_BYTES)
+		failed = (failed + own) % (own + others);
+	if (failed >= own)
+		return &holders->whole[failed - own];
+	next = givers->turn++ % givers->count;
+	return givers->down[next] && others > 0 ?
+	    &holders->whole[failed % others] : &givers->all[next];
+}

@@ -1,0 +1,66 @@
+/*
+ * Selects the peer to ask for a range of a blob.  The nodes that have granted
+ * an upload slot (sources.h) are used in turn.  If they fail, any other node
+ * with a complete replica is used.  Does no I/O.
+ */
+#ifndef DROVER_ROUTER_TRANSFER_PEER_SELECT_H
+#define DROVER_ROUTER_TRANSFER_PEER_SELECT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "router/catalog/catalog.h"
+
+#define GIVERS_MAX		16
+/*
+ * Smaller blobs are templates and licences.  Ollama often has them from
+ * another model, so they never reach its router's spool.
+ */
+#define GIVERS_SMALL_BYTES	((uint64_t)1 << 20)
+
+/* A backend that has the model, and the model's name on that backend. */
+struct giver {
+	struct ask_target	target;
+	char			model[SCHEDULE_MODEL_BYTES];
+};
+
+struct givers {
+	struct giver	all[GIVERS_MAX];
+	bool		down[GIVERS_MAX];
+	size_t		count;
+	size_t		turn;
+	bool		coming; /* they are still receiving it; see spool.h */
+	bool		alone;		/* do not fall back to others */
+};
+
+/* The replicas of a model, from the point of view of the destination Ollama. */
+struct holders {
+	struct giver	whole[GIVERS_MAX];	/* a random sample */
+	struct giver	coming[GIVERS_MAX];	/* likewise */
+	size_t		whole_count, coming_count;
+	size_t		receivers;	/* others that are pulling it */
+	bool		flows;		/* one of them is receiving data */
+	bool		lacked;		/* another node's Ollama lacks it */
+	bool		here;		/* the target has it */
+	bool		silent;		/* an unresponsive backend has it */
+};
+
+/*
+ * Find the replicas.  llama-server replicas count only if no Ollama has the
+ * model.  The same seed gives the same order.
+ */
+void	holders_find(struct holders *holders, const struct catalog *catalog,
+	    const struct ask_target *target, const char *model, uint64_t seed);
+
+/* Mark the sources that are currently unresponsive. */
+void	givers_look(struct givers *givers, const struct catalog *catalog);
+/*
+ * Select the source for a range of a blob of the given size.  failed counts
+ * the failures since data last arrived.  Returns NULL when all sources have
+ * failed.
+ */
+const struct giver *givers_choose(struct givers *givers,
+	    const struct holders *holders, uint64_t size, size_t failed);
+
+#endif

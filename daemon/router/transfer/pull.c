@@ -1,0 +1,379 @@
+#include "router/transfer/pull.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "collect/backend_llama.h"
+#include "router/engine/worker.h"
+#include "router/transfer/gguf.h"
+#include "router/transfer/progress.h"
+#include "router/transfer/registry.h"
+#include "router/transfer/sources.h"
+
+#define NOT_NEAR	"cannot pull from the cluster: "
+/* Timeout for a copy or a delete, which only touch manifests. */
+#define STEP_MS		60000
+
+struct model_fetch {
+	struct worker		*worker;
+	struct source_search	*search;	/* NULL once finished */
+	struct ask		*ask;		/* the current step */
+	struct registry		*registry;	/* NULL if not needed */
+	struct ask_events	 events;
+	uint64_t		 patience_ms;
+	struct ask_question	 question;	/* owns its strings */
+	char			 model[SCHEDULE_MODEL_BYTES];
+	struct givers		 givers;
+	char			*manifest;
+	size_t			 manifest_bytes;
+	size_t			 tries; /* attempts to pull from peers */
+	struct progress		 progress;
+	char			 why[128];	/* error of the last attempt */
+	bool			 repair;	/* restoring missing files */
+	bool			 creates;	/* source is a bare GGUF file */
+	char			 refusal[160];	/* why Ollama rejected it */
+};
+
+typedef void	step_done(void *context, const struct ask_answer *answer);
+
+void
+fetch_stop(struct model_fetch *fetch)
+{
+	if (fetch->search != NULL)
+		sources_stop(fetch->search);
+	if (fetch->ask != NULL)
+		ask_stop(fetch->ask);
+	if (fetch->registry != NULL)
+		registry_stop(fetch->registry);
+	free((char *)fetch->question.body);
+	free(fetch->manifest);
+	free(fetch);
+}
+
+static void
+on_head(void *context, int status, const char *type)
+{
+	struct model_fetch *fetch = context;
+
+	fetch->events.head(fetch->events.context, status, type);
+}
+
+static void
+on_part(void *context, const char *bytes, size_t length)
+{
+	struct model_fetch *fetch = context;
+
+	fetch->events.part(fetch->events.context, bytes, length);
+}
+
+static void
+on_done(void *context, const struct ask_answer *answer)
+{
+	struct model_fetch *fetch = context;
+	const struct ask_events events = fetch->events;
+
+	fetch->ask = NULL;
+	fetch_stop(fetch);
+	events.done(events.context, answer);
+}
+
+/* Let Ollama pull from the model's own registry. */
+static bool
+pull_from_origin(struct model_fetch *fetch)
+{
+	const struct ask_events events = { .done = on_done, .head = on_head,
+		.part = on_part, .context = fetch };
+
+	fetch->ask = ask_start(fetch->worker, &fetch->question,
+	    fetch->patience_ms, &events);
+	return fetch->ask != NULL;
+}
+
+/* kind is "status" or "error". */
+static void
+report_line(struct model_fetch *fetch, const char *kind, const char *before,
+    const char *what)
+{
+	char text[256];
+	json_t *line;
+	char *whole;
+
+	snprintf(text, sizeof(text), "%s%s", before, what);
+	line = json_pack("{s:s}", kind, text);
+	whole = line == NULL ? NULL : json_dumps(line, JSON_COMPACT);
+	json_decref(line);
+	if (whole != NULL) {
+		on_head(fetch, 200, "application/x-ndjson");
+		on_part(fetch, whole, strlen(whole));
+		on_part(fetch, "\n", 1);
+	}
+	free(whole);
+}
+
+static void
+report_status(struct model_fetch *fetch, const char *before, const char *what)
+{
+	report_line(fetch, "status", before, what);
+}
+
+static void	try_next_source(struct model_fetch *fetch);
+
+/* Takes ownership of body, which is NULL if its allocation failed. */
+static bool
+ask_target(struct model_fetch *fetch, const char *method, const char *path,
+    json_t *body, uint64_t patience_ms, const struct ask_events *events)
+{
+	struct ask_question question = { .target = fetch->question.target,
+		.method = method, .path = path };
+	char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
+
+	json_decref(body);
+	question.body = text;
+	question.length = text == NULL ? 0 : strlen(text);
+	fetch->ask = text == NULL ? NULL : ask_start(fetch->worker, &question,
+	    patience_ms, events);
+	free(text);
+	return fetch->ask != NULL;
+}
+
+/*
+ * A single source may succeed where several together failed.  Do not retry if
+ * Ollama cannot reach our loopback address, for example from a container.
+ */
+static void
+fail_peer_pull(struct model_fetch *fetch, const char *why)
+{
+	if (strstr(why, "dial tcp") != NULL)
+		fetch->givers = (struct givers){ .count = 0 };
+	if (fetch->registry != NULL)
+		registry_stop(fetch->registry);
+	fetch->registry = NULL;
+	if (why[0] != '\0')
+		report_status(fetch, NOT_NEAR, why);
+	try_next_source(fetch);
+}
+
+static void
+finish_peer_pull(struct model_fetch *fetch)
+{
+	static const char success[] = "{\"status\":\"success\"}\n";
+	static const struct ask_answer whole = { .status = 200, .type = "",
+		.body = "" };
+
+	if (fetch->refusal[0] == '\0')
+		on_part(fetch, success, sizeof(success) - 1);
+	else
+		report_line(fetch, "error", "Ollama cannot create a model from "
+		    "the llama-server's file: ", fetch->refusal);
+	on_done(fetch, &whole);
+}
+
+/* If the delete failed, the temporary name is cleaned up later. */
+static void
+on_removed(void *context, const struct ask_answer *answer)
+{
+	struct model_fetch *fetch = context;
+
+	(void)answer;
+	fetch->ask = NULL;
+	finish_peer_pull(fetch);
+}
+
+static void
+on_named(void *context, const struct ask_answer *answer)
+{
+	struct model_fetch *fetch = context;
+	const struct ask_events events = { .done = on_removed,
+		.context = fetch };
+
+	fetch->ask = NULL;
+	/* The file arrived intact, so another attempt would not help. */
+	if (fetch->creates && answer->error == 0 && answer->status != 200)
+		llama_parse_error(answer->body, answer->body_bytes,
+		    fetch->refusal, sizeof(fetch->refusal));
+	if (fetch->refusal[0] == '\0' &&
+	    (answer->error != 0 || answer->status != 200))
+		fail_peer_pull(fetch, "Ollama could not name the model");
+	else if (!ask_target(fetch, "DELETE", "/api/delete", json_pack(
+	    "{s:s}", "model", registry_name(fetch->registry)), STEP_MS,
+	    &events))
+		finish_peer_pull(fetch);
+}
+
+/* For a bare file, Ollama creates the model and detects its template. */
+static void
+name_model(struct model_fetch *fetch)
+{
+	const struct ask_events events = { .done = on_named,
+		.context = fetch };
+	char digest[STORE_DIGEST_BYTES];
+	bool asked;
+
+	fetch->creates = gguf_of_manifest(digest, fetch->manifest,
+	    fetch->manifest_bytes);
+	if (fetch->creates)
+		asked = ask_target(fetch, "POST", "/api/create", json_pack(
+		    "{s:s, s:b, s:{s:s}}", "model", fetch->model, "stream", 0,
+		    "files", "model.gguf", digest), fetch->patience_ms,
+		    &events);
+	else
+		asked = ask_target(fetch, "POST", "/api/copy", json_pack(
+		    "{s:s, s:s}", "source", registry_name(fetch->registry),
+		    "destination", fetch->model), STEP_MS, &events);
+	if (!asked)
+		fail_peer_pull(fetch, "no memory");
+}
+
+/* Hold back success and error lines, because more steps follow. */
+static void
+handle_line(struct model_fetch *fetch)
+{
+	const struct progress *progress = &fetch->progress;
+
+	if (progress->failed)
+		snprintf(fetch->why, sizeof(fetch->why), "%s",
+		    progress->message);
+	else if (!progress->success)
+		on_part(fetch, progress->line, progress->line_bytes);
+}
+
+static void
+on_peer_pull_part(void *context, const char *bytes, size_t length)
+{
+	struct model_fetch *fetch = context;
+
+	while (progress_line(&fetch->progress, &bytes, &length))
+		handle_line(fetch);
+}
+
+static void
+on_peer_pull_done(void *context, const struct ask_answer *answer)
+{
+	struct model_fetch *fetch = context;
+
+	fetch->ask = NULL;
+	if (progress_finish(&fetch->progress))
+		handle_line(fetch);
+	if (answer->error == 0 && fetch->progress.success)
+		name_model(fetch);
+	else
+		fail_peer_pull(fetch, fetch->why[0] != '\0' ? fetch->why :
+		    "Ollama broke off the transfer");
+}
+
+/* Pull from all sources together at first, then from each one alone. */
+static bool
+pull_from_peers(struct model_fetch *fetch)
+{
+	const struct ask_events events = { .done = on_peer_pull_done,
+		.part = on_peer_pull_part, .context = fetch };
+	struct givers givers = fetch->givers;
+	const struct registry_options options = { &fetch->question.target,
+		fetch->model, fetch->manifest, fetch->manifest_bytes, &givers };
+
+	if (givers.count == 0 || fetch->tries > givers.count)
+		return false;
+	if (fetch->tries > 0) {
+		givers.all[0] = fetch->givers.all[fetch->tries - 1];
+		givers.count = 1;
+		givers.alone = true;
+	}
+	fetch->tries++;
+	memset(&fetch->progress, 0, sizeof(fetch->progress));
+	fetch->why[0] = '\0';
+	if (registry_start(&fetch->registry, fetch->worker, &options) != 0)
+		return false;
+	report_status(fetch, "pulling from node ", givers.all[0].target.node);
+	return ask_target(fetch, "POST", "/api/pull", json_pack("{s:s, s:b}",
+	    "model", registry_name(fetch->registry), "insecure", 1),
+	    fetch->patience_ms, &events);
+}
+
+static void	on_found(void *context, const struct sources *found);
+
+static bool
+begin_search(struct model_fetch *fetch, bool whole)
+{
+	fetch->givers = (struct givers){ .count = 0 };
+	fetch->tries = 0;
+	fetch->search = sources_search(fetch->worker, &fetch->question.target,
+	    fetch->model, (struct sources_wish){ whole, fetch->repair },
+	    on_found, fetch);
+	return fetch->search != NULL;
+}
+
+static void
+try_next_source(struct model_fetch *fetch)
+{
+	static const struct ask_answer no_memory = { .error = -ENOMEM };
+
+	/*
+	 * Data relayed from a spool was unverified, so look for complete
+	 * replicas.
+	 */
+	if (fetch->givers.coming && fetch->tries > 0 &&
+	    begin_search(fetch, true))
+		return;
+	if (!pull_from_peers(fetch) && !pull_from_origin(fetch))
+		on_done(fetch, &no_memory);
+}
+
+static void
+on_found(void *context, const struct sources *found)
+{
+	struct model_fetch *fetch = context;
+
+	fetch->search = NULL;
+	free(fetch->manifest);
+	fetch->manifest = malloc(found->manifest_bytes + 1);
+	if (fetch->manifest != NULL && found->givers->count > 0) {
+		memcpy(fetch->manifest, found->manifest,
+		    found->manifest_bytes);
+		fetch->manifest_bytes = found->manifest_bytes;
+		fetch->givers = *found->givers;
+	} else if (found->why[0] != '\0')
+		report_status(fetch, NOT_NEAR, found->why);
+	try_next_source(fetch);
+}
+
+static bool
+is_repair(const struct ask_question *question)
+{
+	json_t *body = json_loadb(question->body, question->length, 0, NULL);
+	bool repair = json_is_true(json_object_get(body, "repair"));
+
+	json_decref(body);
+	return repair;
+}
+
+struct model_fetch *
+fetch_start(struct worker *worker, const struct ask_question *question,
+    const char *model, uint64_t patience_ms, const struct ask_events *events)
+{
+	struct model_fetch *fetch = calloc(1, sizeof(*fetch));
+	char *body = malloc(question->length + 1);
+
+	if (fetch == NULL || body == NULL) {
+		free(fetch);
+		free(body);
+		return NULL;
+	}
+	memcpy(body, question->body, question->length);
+	fetch->worker = worker;
+	fetch->events = *events;
+	fetch->patience_ms = patience_ms;
+	fetch->question = *question;
+	fetch->question.body = body;
+	fetch->question.path = "/api/pull";
+	fetch->repair = is_repair(question);
+	snprintf(fetch->model, sizeof(fetch->model), "%s", model);
+	report_status(fetch, "looking for the model on other nodes", "");
+	if (begin_search(fetch, false) || pull_from_origin(fetch))
+		return fetch;
+	fetch_stop(fetch);
+	return NULL;
+}

@@ -1,0 +1,26 @@
+/*
+ * Pulls a model to a local Ollama.  Other nodes that have the model are tried
+ * first: Ollama pulls it under a temporary name from a loopback registry that
+ * fetches it from them (registry.h).  If no node has it, or the transfer
+ * fails, Ollama runs the original pull from the internet.
+ */
+#ifndef DROVER_ROUTER_TRANSFER_PULL_H
+#define DROVER_ROUTER_TRANSFER_PULL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "router/engine/exchange.h"
+
+struct model_fetch;
+
+/*
+ * Like ask_start(), for POST /api/pull of a model.  The progress of all steps
+ * is reported as a single pull.
+ */
+struct model_fetch *fetch_start(struct worker *worker,
+	    const struct ask_question *question, const char *model,
+	    uint64_t patience_ms, const struct ask_events *events);
+void	fetch_stop(struct model_fetch *fetch);
+
+#endif

@@ -1,0 +1,602 @@
+#include "router/transfer/registry.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include <jansson.h>
+
+#include "collect/temporary_name.h"
+#include "http/httpd.h"
+#include "router/engine/dispatch.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/transfer/background_pull.h"
+#include "router/transfer/spool.h"
+#include "router/transfer/store_path.h"
+#include "router/upstream/upstream.h"
+
+#define BACKLOG		64
+#define HEAD_BYTES_MAX	((size_t)8 << 10)
+#define ANSWER_HEAD_BYTES 1024
+#define MANIFEST_TYPE	"application/vnd.docker.distribution.manifest.v2+json"
+/* Ollama keeps idle connections for longer, and retries if one is closed. */
+#define IDLE_MS		90000
+#define HEAD_MS		10000
+/* Ollama reads nothing while it verifies another blob. */
+#define TAKE_MS		600000
+
+struct registry {
+	uv_tcp_t		 listener;	/* must be first */
+	struct httpd		 http;
+	struct worker		*worker;
+	char			 name[TEMPORARY_NAME_BYTES];
+	char			 path[TEMPORARY_NAME_BYTES];	/* "/v2/..." */
+	char			*manifest;
+	size_t			 manifest_bytes;
+	json_t			*sizes;		/* blob sizes by digest */
+	struct ask_target	 target;
+	char			 model[SCHEDULE_MODEL_BYTES];
+	struct givers		 givers;
+	struct spool		*spool;		/* NULL if not spooling */
+	unsigned int		 handles;	/* still open */
+	bool			 stopped;
+};
+
+/* A connection from Ollama. */
+struct puller {
+	struct httpd_connection	 http;		/* must be first */
+	struct registry		*registry;
+	struct upstream_request	*outgoing;	/* NULL if not fetching */
+	char			 digest[STORE_DIGEST_BYTES];
+	uint64_t		 at, end;	/* range left to send */
+	uint64_t		 size;		/* of the whole blob */
+	uint64_t		 seed;		/* for the order of sources */
+	struct spool_chunk	*chunk;
+	int64_t			 spool_at; /* the blob's offset in the spool */
+	size_t			 failed;	/* consecutive failures */
+	bool			 comes;		/* the source returned 200 */
+};
+
+static void
+release_registry(struct registry *registry)
+{
+	if (--registry->handles > 0)
+		return;
+	json_decref(registry->sizes);
+	free(registry->manifest);
+	free(registry);
+}
+
+static void
+abort_puller(struct httpd_connection *http)
+{
+	struct puller *puller = (struct puller *)http;
+
+	if (puller->outgoing != NULL)
+		upstream_stop(puller->outgoing);
+	puller->outgoing = NULL;
+	spool_flush(&puller->chunk);
+	httpd_cut(http);
+}
+
+static void
+begin_answer(struct puller *puller, const struct httpd_answer *begun)
+{
+	char text[ANSWER_HEAD_BYTES];
+	struct lines head = { .text = text, .room = sizeof(text) };
+
+	httpd_begin_head(&head, begun);
+	(void)httpd_answer(&puller->http, &head, begun);
+}
+
+static void
+answer_whole(struct puller *puller, const struct httpd_answer *whole)
+{
+	begin_answer(puller, whole);
+	httpd_next(&puller->http);
+}
+
+static void	fetch_range(struct puller *puller);
+
+static void
+try_next(struct puller *puller)
+{
+	puller->failed++;
+	fetch_range(puller);
+}
+
+static void
+on_head(void *context, const struct reader_head *head)
+{
+	struct puller *puller = context;
+
+	puller->comes = head->status == 200;
+}
+
+/* Read from the source only while Ollama and the disk keep up. */
+static void
+set_pause(struct puller *puller)
+{
+	const struct spool *spool = puller->registry->spool;
+
+	if (puller->outgoing != NULL)
+		upstream_pause(puller->outgoing, puller->http.slow ||
+		    (spool != NULL && spool_is_behind(spool)));
+}
+
+static void
+on_spool_drained(void *context)
+{
+	const struct registry *registry = context;
+	struct httpd_connection *http = registry->http.connections;
+
+	for (; http != NULL; http = http->next)
+		set_pause((struct puller *)http);
+}
+
+static void
+end_spool(struct registry *registry)
+{
+	struct httpd_connection *http = registry->http.connections;
+
+	if (registry->spool == NULL)
+		return;
+	for (; http != NULL; http = http->next)
+		spool_flush(&((struct puller *)http)->chunk);
+	spool_end(registry->spool);
+	registry->spool = NULL;
+	on_spool_drained(registry);
+}
+
+static void
+on_part(void *context, const char *bytes, size_t length)
+{
+	struct puller *puller = context;
+	struct spool *spool = puller->registry->spool;
+
+	if (!puller->comes || puller->outgoing == NULL)
+		return;
+	if (length > puller->end - puller->at)
+		length = (size_t)(puller->end - puller->at);
+	if (spool != NULL && !spool_write(spool, &puller->chunk,
+	    puller->spool_at + (int64_t)puller->at, bytes, length))
+		end_spool(puller->registry);
+	puller->at += length;
+	puller->failed = 0;
+	(void)httpd_part(&puller->http, bytes, length);
+	set_pause(puller);
+}
+
+static void
+on_done(void *context)
+{
+	struct puller *puller = context;
+
+	puller->outgoing = NULL;
+	spool_flush(&puller->chunk);
+	if (puller->at < puller->end)
+		try_next(puller);
+	else
+		httpd_next(&puller->http);
+}
+
+static void
+on_failed(void *context, bool unreached, const char *why)
+{
+	(void)unreached;
+	(void)why;
+	on_done(context);
+}
+
+static const struct upstream_events source_events = {
+	.answer = { .head = on_head, .part = on_part },
+	.done = on_done,
+	.failed = on_failed,
+};
+
+void
+registry_add_model(struct lines *lines, const struct giver *giver)
+{
+	const char *at;
+
+	lines_text(lines, "?model=");
+	for (at = giver->model; *at != '\0'; at++) {
+		lines_add(lines, "%", 1);
+		lines_hexadecimal(lines, (unsigned char)*at, 2);
+	}
+}
+
+static void
+find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
+{
+	struct catalog catalog = { 0 };
+
+	(void)handlers_catalog(worker_handlers(registry->worker), &catalog);
+	holders_find(holders, &catalog, &registry->target, registry->model,
+	    seed);
+	givers_look(&registry->givers, &catalog);
+	catalog_free(&catalog);
+}
+
+/*
+ * Ollama would take an error response for model data.  If no source is left,
+ * abort the connection instead, and Ollama retries later.
+ */
+static void
+fetch_range(struct puller *puller)
+{
+	struct registry *registry = puller->registry;
+	const struct giver *source;
+	struct holders holders;
+	char text[ANSWER_HEAD_BYTES];
+	struct lines head = { .text = text, .room = sizeof(text) };
+	struct upstream upstream;
+	struct upstream_options options = { .upstream = &upstream,
+		.head = text };
+
+	puller->comes = false;
+	find_holders(registry, puller->seed, &holders);
+	source = givers_choose(&registry->givers, &holders, puller->size,
+	    puller->failed);
+	if (source == NULL) {
+		abort_puller(&puller->http);
+		return;
+	}
+	lines_text(&head, "GET /api/v1/store/blobs/");
+	lines_text(&head, puller->digest);
+	registry_add_model(&head, source);
+	lines_text(&head, "&from=");
+	lines_number(&head, puller->at);
+	lines_text(&head, "&to=");
+	lines_number(&head, puller->end);
+	lines_text(&head, " HTTP/1.1\r\n");
+	lines_header(&head, "Drover-Node", source->target.node);
+	lines_header(&head, "Drover-Backend", source->target.backend);
+	options.head_bytes = head.length;
+	if (dispatch_upstream(&registry->worker->router->dispatch,
+	    source->target.node, source->target.backend, &upstream))
+		puller->outgoing = upstream_start(registry->worker, &options,
+		    &source_events, puller);
+	if (puller->outgoing == NULL)
+		try_next(puller);
+}
+
+/* Parse a range such as "bytes=0-99", which must lie within the blob. */
+static bool
+parse_range(struct puller *puller, const struct http_request *request,
+    uint64_t size)
+{
+	unsigned long long first, last;
+	size_t i;
+
+	for (i = 0; i < request->header_count; i++)
+		if (strcmp(request->headers[i].name, "range") == 0 &&
+		    sscanf(request->headers[i].value, "bytes=%llu-%llu",
+		    &first, &last) == 2 && first <= last && last < size) {
+			puller->at = first;
+			puller->end = last + 1;
+			return true;
+		}
+	return false;
+}
+
+static void
+begin_range(struct puller *puller, const char *digest, int64_t size)
+{
+	const struct registry *registry = puller->registry;
+
+	snprintf(puller->digest, sizeof(puller->digest), "%s", digest);
+	puller->size = (uint64_t)size;
+	puller->seed = worker_random(registry->worker);
+	puller->failed = 0;
+	if (registry->spool != NULL)
+		puller->spool_at = spool_blob(registry->spool, digest, &size);
+	fetch_range(puller);
+}
+
+/*
+ * Ollama first requests the blob to get a Location header, and then requests
+ * ranges from that location.
+ */
+static void
+answer_blob(struct puller *puller, const struct http_request *request,
+    const char *digest)
+{
+	char text[ANSWER_HEAD_BYTES];
+	struct lines lines = { .text = text, .room = sizeof(text) };
+	json_t *size = json_object_get(puller->registry->sizes, digest);
+	struct httpd_answer found = { .status = 200, .lines = text,
+		.type = "application/octet-stream" };
+
+	if (size == NULL) {
+		answer_whole(puller, &(struct httpd_answer){ .status = 404 });
+		return;
+	}
+	lines_header(&lines, "Location", request->target);
+	if (!parse_range(puller, request, (uint64_t)json_integer_value(size))) {
+		found.length = puller->http.framing.bare ?
+		    json_integer_value(size) : 0;
+		found.lines_bytes = lines.length;
+		answer_whole(puller, &found);
+		return;
+	}
+	lines_text(&lines, "Content-Range: bytes ");
+	lines_number(&lines, puller->at);
+	lines_text(&lines, "-");
+	lines_number(&lines, puller->end - 1);
+	lines_text(&lines, "/");
+	lines_number(&lines, (uint64_t)json_integer_value(size));
+	lines_text(&lines, "\r\n");
+	found.status = 206;
+	found.length = (int64_t)(puller->end - puller->at);
+	found.lines_bytes = lines.length;
+	begin_answer(puller, &found);
+	begin_range(puller, digest, json_integer_value(size));
+}
+
+static void
+answer_request(struct puller *puller, const struct http_request *request)
+{
+	static const char blobs[] = "/blobs/", manifests[] = "/manifests/";
+	const struct registry *registry = puller->registry;
+	size_t length = strlen(registry->path);
+	const char *rest = request->target + length;
+
+	if (strncmp(request->target, registry->path, length) != 0)
+		answer_whole(puller, &(struct httpd_answer){ .status = 404 });
+	else if (strncmp(rest, blobs, sizeof(blobs) - 1) == 0)
+		answer_blob(puller, request, rest + sizeof(blobs) - 1);
+	else if (strncmp(rest, manifests, sizeof(manifests) - 1) == 0)
+		answer_whole(puller, &(struct httpd_answer){ .status = 200,
+		    .type = MANIFEST_TYPE, .part = registry->manifest,
+		    .part_bytes = registry->manifest_bytes,
+		    .length = (int64_t)registry->manifest_bytes });
+	else
+		answer_whole(puller, &(struct httpd_answer){ .status = 404 });
+}
+
+static void
+on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
+{
+	answer_whole((struct puller *)http, &(struct httpd_answer){
+	    .status = refusal->status });
+}
+
+/* No supported request has a body. */
+static void
+on_request_head(struct httpd_connection *http, const char *bytes,
+    size_t length)
+{
+	struct puller *puller = (struct puller *)http;
+	struct http_refusal refusal = { 405, "method not allowed" };
+	struct http_request request;
+	char *text = malloc(length + 1);
+
+	if (text == NULL) {
+		abort_puller(http);
+		return;
+	}
+	memcpy(text, bytes, length);
+	text[length] = '\0';
+	if (http_request_read(&request, text, length, &refusal) == 0)
+		http->framing = request.framing;
+	else
+		request.method = "";
+	if (strcmp(request.method, "GET") == 0 ||
+	    strcmp(request.method, "HEAD") == 0)
+		answer_request(puller, &request);
+	else
+		httpd_refuse(http, &refusal);
+	free(text);
+}
+
+static void
+on_ready(struct httpd_connection *http)
+{
+	(void)http;
+}
+
+static void
+on_drained(struct httpd_connection *http)
+{
+	set_pause((struct puller *)http);
+}
+
+static void
+on_closed(struct httpd_connection *http)
+{
+	struct puller *puller = (struct puller *)http;
+
+	release_registry(puller->registry);
+	free(puller);
+}
+
+static const struct httpd_events puller_events = {
+	.ready = on_ready,
+	.head = on_request_head,
+	.refuse = on_refuse,
+	.drained = on_drained,
+	.hurry = abort_puller,
+	.failed = abort_puller,
+	.closed = on_closed,
+};
+
+static void
+on_connection(uv_stream_t *listener, int status)
+{
+	struct registry *registry = (struct registry *)listener;
+	struct puller *puller = status == 0 ? calloc(1, sizeof(*puller)) :
+	    NULL;
+
+	if (puller == NULL)
+		return;
+	puller->registry = registry;
+	registry->handles++;
+	if (httpd_accept(&registry->http, &puller->http, listener) != 0 ||
+	    httpd_start(&puller->http, NULL) != 0)
+		abort_puller(&puller->http);
+}
+
+/* Only the blob sizes are needed from the manifest. */
+static int
+read_manifest(struct registry *registry)
+{
+	json_t *manifest = json_loadb(registry->manifest,
+	    registry->manifest_bytes, 0, NULL), *layer;
+	json_t *layers = json_object_get(manifest, "layers");
+	json_t *config = json_object_get(manifest, "config");
+	const char *digest;
+	size_t i;
+
+	registry->sizes = json_object();
+	if (json_is_array(layers) && json_is_object(config))
+		json_array_append(layers, config);
+	json_array_foreach(layers, i, layer) {
+		digest = json_string_value(json_object_get(layer, "digest"));
+		if (digest != NULL && store_is_digest(digest) &&
+		    json_integer_value(json_object_get(layer, "size")) > 0)
+			json_object_set(registry->sizes, digest,
+			    json_object_get(layer, "size"));
+	}
+	json_decref(manifest);
+	return json_object_size(registry->sizes) > 0 ? 0 : -EBADMSG;
+}
+
+static void
+on_handle_closed(uv_handle_t *handle)
+{
+	release_registry(handle->data);
+}
+
+void
+registry_stop(struct registry *registry)
+{
+	struct httpd_connection *http, *next;
+
+	for (http = registry->http.connections; http != NULL; http = next) {
+		next = http->next;
+		abort_puller(http);
+	}
+	end_spool(registry);
+	uv_close((uv_handle_t *)&registry->listener, on_handle_closed);
+	uv_close((uv_handle_t *)&registry->http.timer, on_handle_closed);
+}
+
+static int
+listen_on_loopback(struct registry *registry)
+{
+	struct sockaddr_in address;
+	int length = sizeof(address), error;
+	uint64_t word[2];
+
+	if (getrandom(word, sizeof(word), 0) != sizeof(word))
+		return -errno;
+	(void)uv_ip4_addr("127.0.0.1", 0, &address);
+	error = uv_tcp_bind(&registry->listener,
+	    (const struct sockaddr *)&address, 0);
+	if (error == 0)
+		error = uv_listen((uv_stream_t *)&registry->listener, BACKLOG,
+		    on_connection);
+	if (error == 0)
+		error = uv_tcp_getsockname(&registry->listener,
+		    (struct sockaddr *)&address, &length);
+	temporary_name(registry->name, ntohs(address.sin_port), word);
+	snprintf(registry->path, sizeof(registry->path), "/v2%s",
+	    strchr(registry->name, '/'));
+	*strrchr(registry->path, ':') = '\0';
+	return error;
+}
+
+static void
+init_server(struct registry *registry)
+{
+	struct worker *worker = registry->worker;
+
+	registry->http = (struct httpd){
+		.loop = &worker->loop,
+		.scratch = &worker->scratch,
+		.events = &puller_events,
+		.timed = true,
+		.limits = {
+			.head = { .line_bytes = HEAD_BYTES_MAX,
+				.head_bytes = HEAD_BYTES_MAX,
+				.headers = HTTP_HEADERS_MAX },
+			.idle_ms = IDLE_MS,
+			.head_ms = HEAD_MS,
+			.take_ms = TAKE_MS,
+			.linger_ms = 1000,
+			.linger_max_ms = 1000,
+		},
+	};
+	uv_timer_init(&worker->loop, &registry->http.timer);
+	uv_tcp_init(&worker->loop, &registry->listener);
+	registry->http.timer.data = registry->listener.data = registry;
+	registry->handles = 2;
+}
+
+/* Spool only if another Ollama might want the model. */
+static void
+begin_spool(struct registry *registry)
+{
+	struct router *router = registry->worker->router;
+	char directory[PATH_MAX];
+	const struct spool_options options = {
+		.directory = downloads_directory(registry->worker, true,
+		    directory),
+		.backend = registry->target.backend,
+		.model = registry->model,
+		.manifest = registry->manifest,
+		.manifest_bytes = registry->manifest_bytes,
+		.sizes = registry->sizes,
+		.drained = on_spool_drained,
+		.context = registry,
+	};
+	struct holders holders;
+
+	find_holders(registry, 0, &holders);
+	if (holders.lacked)
+		registry->spool = spool_begin(&router->spools,
+		    &registry->worker->loop, &options);
+}
+
+int
+registry_start(struct registry **started, struct worker *worker,
+    const struct registry_options *options)
+{
+	struct registry *registry = calloc(1, sizeof(*registry));
+	int error = -ENOMEM;
+
+	if (registry == NULL)
+		return error;
+	registry->worker = worker;
+	registry->target = *options->target;
+	registry->givers = *options->givers;
+	snprintf(registry->model, sizeof(registry->model), "%s",
+	    options->model);
+	init_server(registry);
+	registry->manifest = malloc(options->manifest_bytes + 1);
+	if (registry->manifest != NULL) {
+		memcpy(registry->manifest, options->manifest,
+		    options->manifest_bytes);
+		registry->manifest_bytes = options->manifest_bytes;
+		error = read_manifest(registry);
+	}
+	if (error == 0)
+		error = listen_on_loopback(registry);
+	if (error != 0) {
+		registry_stop(registry);
+		return error;
+	}
+	begin_spool(registry);
+	*started = registry;
+	return 0;
+}
+
+const char *
+registry_name(const struct registry *registry)
+{
+	return registry->name;
+}

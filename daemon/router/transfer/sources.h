@@ -1,0 +1,41 @@
+/*
+ * Finds the peers that will send a model to a local Ollama.  Each node serves
+ * only a few receivers at a time (upload_slots.h), and those serve others
+ * while they are still receiving (spool.h).  The search repeats until a slot
+ * is free.
+ */
+#ifndef DROVER_ROUTER_TRANSFER_SOURCES_H
+#define DROVER_ROUTER_TRANSFER_SOURCES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "router/transfer/peer_select.h"
+
+struct source_search;
+
+/* Valid until found() returns. */
+struct sources {
+	const struct givers	*givers; /* empty if there is no source */
+	const char		*manifest;
+	size_t			 manifest_bytes;
+	const char		*why;		/* reason for that, or empty */
+};
+typedef void	sources_found(void *context, const struct sources *sources);
+
+struct sources_wish {
+	bool	whole;		/* accept only complete replicas */
+	bool	repair;		/* the target lacks some of its files */
+};
+
+/*
+ * Start a search; found is called once, from the loop.  Returns NULL if no
+ * other node has the model, or if the target has it and needs no repair, since
+ * a repeated pull asks for a newer version.
+ */
+struct source_search *sources_search(struct worker *worker,
+	    const struct ask_target *target, const char *model,
+	    struct sources_wish wish, sources_found *found, void *context);
+void	sources_stop(struct source_search *search);
+
+#endif

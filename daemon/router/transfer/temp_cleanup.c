@@ -1,0 +1,118 @@
+#include "router/transfer/temp_cleanup.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "collect/backend_ollama.h"
+#include "collect/temporary_name.h"
+#include "router/catalog/catalog.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "shm/clock.h"
+
+#define FIRST_MS	10000
+#define PERIOD_MS	60000
+#define PATIENCE_MS	30000
+/* A completed pull gets its final name within milliseconds. */
+#define OLD_NS		(INT64_C(10) * 1000000000)
+
+struct remains {
+	struct worker		*worker;
+	struct ask_target	 target;
+};
+
+static void
+on_removed(void *context, const struct ask_answer *answer)
+{
+	(void)context;
+	(void)answer;
+}
+
+static void
+remove_name(const struct remains *look, const char *name)
+{
+	const struct ask_events events = { .done = on_removed };
+	struct ask_question question = { .target = look->target,
+		.method = "DELETE", .path = "/api/delete" };
+	json_t *body = json_pack("{s:s}", "model", name);
+	char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
+
+	json_decref(body);
+	if (text == NULL)
+		return;
+	question.body = text;
+	question.length = strlen(text);
+	(void)ask_start(look->worker, &question, PATIENCE_MS, &events);
+	free(text);
+}
+
+static bool
+is_old(const json_t *model)
+{
+	const char *since = json_string_value(json_object_get(model,
+	    "modified_at"));
+
+	return since != NULL && clock_ns(CLOCK_REALTIME) -
+	    ollama_parse_time(since) > OLD_NS;
+}
+
+static void
+on_listed(void *context, const struct ask_answer *answer)
+{
+	struct remains *look = context;
+	json_t *list = answer->error != 0 || answer->status != 200 ? NULL :
+	    json_loadb(answer->body, answer->body_bytes, 0, NULL);
+	const json_t *model;
+	const char *name;
+	size_t i;
+
+	json_array_foreach(json_object_get(list, "models"), i, model) {
+		name = json_string_value(json_object_get(model, "name"));
+		if (name != NULL && temporary_name_is(name) && is_old(model))
+			remove_name(look, name);
+	}
+	json_decref(list);
+	free(look);
+}
+
+static void
+list_models(struct worker *worker, const struct ask_target *target)
+{
+	struct remains *look = malloc(sizeof(*look));
+	const struct ask_events events = { .done = on_listed,
+		.context = look };
+	const struct ask_question question = { .target = *target,
+		.method = "GET", .path = "/api/tags" };
+
+	if (look == NULL)
+		return;
+	*look = (struct remains){ worker, *target };
+	if (ask_start(worker, &question, PATIENCE_MS, &events) == NULL)
+		free(look);
+}
+
+void
+remains_sweep(struct worker *worker)
+{
+	uint64_t now_ms = uv_now(&worker->loop);
+	const struct catalog_backend *backend;
+	struct catalog catalog = { 0 };
+	size_t i;
+
+	if (worker->remains_ms == 0)
+		worker->remains_ms = now_ms + FIRST_MS - PERIOD_MS;
+	if (worker->number != 0 || worker->left ||
+	    now_ms < worker->remains_ms + PERIOD_MS)
+		return;
+	worker->remains_ms = now_ms;
+	(void)handlers_catalog(worker_handlers(worker), &catalog);
+	for (i = 0; i < catalog.backend_count; i++) {
+		backend = &catalog.backends[i];
+		if (backend->kind == SCHEDULE_OLLAMA && backend->answers &&
+		    strcmp(backend->target.node, worker->router->node) == 0)
+			list_models(worker, &backend->target);
+	}
+	catalog_free(&catalog);
+}

@@ -1,0 +1,416 @@
+#include "router/translate/anthropic.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/protocol/api_error.h"
+#include "router/protocol/sse.h"
+#include "router/translate/chat_response.h"
+#include "router/translate/translator.h"
+
+/* No model has a smaller context unless it was configured that way. */
+#define CONTEXT_MIN	2048
+
+enum block {
+	BLOCK_NONE,
+	BLOCK_THINKING,
+	BLOCK_TEXT,
+	BLOCK_CALL
+};
+
+/* The names of a block's type and text member, and of those in its deltas. */
+static const struct {
+	const char	*type, *text, *delta, *piece;
+} blocks[] = {
+	[BLOCK_THINKING] = { "thinking", "thinking", "thinking_delta",
+	    "thinking" },
+	[BLOCK_TEXT] = { "text", "text", "text_delta", "text" },
+	[BLOCK_CALL] = { "tool_use", "input", "input_json_delta",
+	    "partial_json" },
+};
+
+struct message_answer {
+	struct chat_answer	 answer;
+	json_t			*about; /* the message's fixed members */
+	json_t			*content; /* of a non-streaming response */
+	struct json_text	 said;		/* current output */
+	enum block		 block;		/* the open block */
+	json_t			*call; /* that block, for a tool call */
+	struct json_text	 text;		/* of the open block */
+	json_int_t		 count;		/* finished blocks */
+	json_int_t		 estimate;	/* of the prompt tokens */
+	bool			 streams;
+	bool			 counts;	/* only counts tokens */
+	bool			 begun;		/* an event has been sent */
+};
+
+static void
+begin_events(struct message_answer *messages)
+{
+	json_t *message;
+
+	if (messages->begun)
+		return;
+	messages->begun = true;
+	message = json_copy(messages->about);
+	/* The server reports the real count only at the end. */
+	json_object_set_new(message, "usage", json_pack("{s:I, s:i}",
+	    "input_tokens", messages->estimate, "output_tokens", 0));
+	sse_add(&messages->said, json_pack("{s:s, s:o}", "type",
+	    "message_start", "message", message));
+}
+
+/* In this API, tool arguments are an object. */
+static json_t *
+value_of(const struct message_answer *messages)
+{
+	const struct json_text *text = &messages->text;
+	json_t *value;
+
+	if (messages->block != BLOCK_CALL)
+		return json_stringn(text->length == 0 ? "" : text->bytes,
+		    text->length);
+	value = text->length == 0 ? NULL : json_loadb(text->bytes,
+	    text->length, JSON_ALLOW_NUL, NULL);
+	if (json_is_object(value))
+		return value;
+	json_decref(value);
+	return json_object();
+}
+
+/* Return the open block with its text so far. */
+static json_t *
+block_of(const struct message_answer *messages)
+{
+	json_t *block = messages->block == BLOCK_CALL ?
+	    json_copy(messages->call) : json_object();
+
+	json_object_set_new(block, "type",
+	    json_string(blocks[messages->block].type));
+	json_object_set_new(block, blocks[messages->block].text,
+	    value_of(messages));
+	return block;
+}
+
+static void
+end_block(struct message_answer *messages)
+{
+	if (messages->block == BLOCK_NONE)
+		return;
+	if (messages->streams)
+		sse_add(&messages->said, json_pack("{s:s, s:I}", "type",
+		    "content_block_stop", "index", messages->count));
+	else
+		json_array_append_new(messages->content, block_of(messages));
+	messages->count++;
+	json_decref(messages->call);
+	messages->call = NULL;
+	messages->text.length = 0;
+	messages->block = BLOCK_NONE;
+}
+
+static void
+begin_block(struct message_answer *messages, enum block block)
+{
+	messages->block = block;
+	if (!messages->streams)
+		return;
+	begin_events(messages);
+	sse_add(&messages->said, json_pack("{s:s, s:I, s:o}", "type",
+	    "content_block_start", "index", messages->count, "content_block",
+	    block_of(messages)));
+}
+
+static void
+add_text(struct message_answer *messages, const json_t *text)
+{
+	if (!messages->streams) {
+		text_add(&messages->text, json_string_value(text),
+		    json_string_length(text));
+		return;
+	}
+	sse_add(&messages->said, json_pack("{s:s, s:I, s:{s:s, s:O}}",
+	    "type", "content_block_delta", "index", messages->count, "delta",
+	    "type", blocks[messages->block].delta,
+	    blocks[messages->block].piece, text));
+}
+
+static void
+handle_text(struct message_answer *messages, enum block block,
+    const json_t *text)
+{
+	if (messages->counts)
+		return;
+	if (messages->block != block) {
+		end_block(messages);
+		begin_block(messages, block);
+	}
+	add_text(messages, text);
+}
+
+static void
+on_text(void *context, const json_t *text)
+{
+	handle_text(context, BLOCK_TEXT, text);
+}
+
+static void
+on_thinking(void *context, const json_t *text)
+{
+	handle_text(context, BLOCK_THINKING, text);
+}
+
+static void
+on_call(void *context, const char *id, const char *name)
+{
+	struct message_answer *messages = context;
+	char own[SSE_ID_BYTES];
+
+	if (messages->counts)
+		return;
+	end_block(messages);
+	if (id[0] == '\0') {
+		sse_id(own, "toolu_");
+		id = own;
+	}
+	messages->call = json_pack("{s:o, s:s}", "id", text_json(id), "name",
+	    name);
+	begin_block(messages, BLOCK_CALL);
+}
+
+static void
+on_arguments(void *context, const json_t *text)
+{
+	struct message_answer *messages = context;
+
+	if (messages->block == BLOCK_CALL)
+		add_text(messages, text);
+}
+
+static const struct chat_events chat_events = {
+	.text = on_text,
+	.thinking = on_thinking,
+	.call = on_call,
+	.arguments = on_arguments,
+};
+
+static json_t *
+about_of(const char *model)
+{
+	char id[SSE_ID_BYTES];
+
+	sse_id(id, "msg_");
+	return json_pack("{s:s, s:s, s:s, s:s, s:[], s:n, s:n}", "id", id,
+	    "type", "message", "role", "assistant", "model", model, "content",
+	    "stop_reason", "stop_sequence");
+}
+
+static void
+reset_response(struct message_answer *messages)
+{
+	chat_answer_free(&messages->answer);
+	text_free(&messages->said);
+	text_free(&messages->text);
+	json_decref(messages->content);
+	json_decref(messages->call);
+	messages->content = messages->call = NULL;
+}
+
+static void
+messages_free(void *state)
+{
+	struct message_answer *messages = state;
+
+	reset_response(messages);
+	json_decref(messages->about);
+	free(messages);
+}
+
+static char *
+messages_make(void **state, const struct translator_request *request,
+    const char **target, const char **why)
+{
+	json_t *from = json_loadb(request->body, request->length,
+	    JSON_ALLOW_NUL, NULL);
+	struct message_answer *messages = calloc(1, sizeof(*messages));
+	bool counts = strstr(request->path, "/count_tokens") != NULL;
+	char *text = NULL;
+
+	*why = messages == NULL ? "no memory" :
+	    "the request is not a JSON object";
+	if (json_is_object(from) && messages != NULL)
+		text = messages_request(from, request->model, request->ollama,
+		    counts, why);
+	if (text != NULL) {
+		messages->answer.events = &chat_events;
+		messages->answer.context = messages;
+		messages->about = about_of(request->model);
+		messages->counts = counts;
+		messages->streams = !counts && json_is_true(json_object_get(
+		    from, "stream"));
+		messages->estimate = request->tokens;
+		*target = "/v1/chat/completions";
+		*state = messages;
+	} else
+		free(messages);
+	json_decref(from);
+	return text;
+}
+
+static void
+messages_begin(void *state, int status)
+{
+	struct message_answer *messages = state;
+
+	reset_response(messages);
+	chat_answer_begin(&messages->answer, status);
+	messages->content = json_array();
+	messages->block = BLOCK_NONE;
+	messages->count = 0;
+	messages->begun = false;
+}
+
+static const char *
+get_output(struct message_answer *messages, size_t *length)
+{
+	*length = messages->said.length;
+	if (messages->said.failed || messages->text.failed)
+		return NULL;
+	return messages->said.bytes != NULL ? messages->said.bytes : "";
+}
+
+static const char *
+messages_part(void *state, const char *bytes, size_t length,
+    size_t *said_bytes)
+{
+	struct message_answer *messages = state;
+
+	messages->said.length = 0;
+	if (!chat_answer_part(&messages->answer, bytes, length))
+		return NULL;
+	return get_output(messages, said_bytes);
+}
+
+static void
+emit_error(struct message_answer *messages)
+{
+	json_t *error = anthropic_error(messages->answer.status,
+	    messages->answer.error);
+
+	if (messages->begun)
+		sse_add(&messages->said, error);
+	else
+		sse_add_whole(&messages->said, error);
+}
+
+/* In this API, input_tokens excludes cached tokens. */
+static json_t *
+usage_of(const struct chat_answer *answer)
+{
+	json_t *usage = json_pack("{s:I, s:I}", "input_tokens",
+	    answer->prompt_tokens - answer->cached_tokens, "output_tokens",
+	    answer->tokens);
+
+	if (answer->cached_tokens > 0)
+		json_object_set_new(usage, "cache_read_input_tokens",
+		    json_integer(answer->cached_tokens));
+	return usage;
+}
+
+/* The server does not report whether a stop sequence matched. */
+static const char *
+stop_reason(const struct chat_answer *answer)
+{
+	if (strcmp(answer->reason, "length") == 0)
+		return "max_tokens";
+	if (strcmp(answer->reason, "content_filter") == 0)
+		return "refusal";
+	return answer->calls ? "tool_use" : "end_turn";
+}
+
+static void
+end_events(struct message_answer *messages)
+{
+	begin_events(messages);
+	end_block(messages);
+	sse_add(&messages->said, json_pack("{s:s, s:{s:s, s:n}, s:o}", "type",
+	    "message_delta", "delta", "stop_reason",
+	    stop_reason(&messages->answer), "stop_sequence", "usage",
+	    usage_of(&messages->answer)));
+	sse_add(&messages->said, json_pack("{s:s}", "type", "message_stop"));
+}
+
+static void
+end_whole(struct message_answer *messages)
+{
+	json_t *message = json_copy(messages->about);
+
+	end_block(messages);
+	json_object_set(message, "content", messages->content);
+	json_object_set_new(message, "stop_reason",
+	    json_string(stop_reason(&messages->answer)));
+	json_object_set_new(message, "usage", usage_of(&messages->answer));
+	sse_add_whole(&messages->said, message);
+}
+
+/* Ollama truncates a prompt to its context size. */
+static json_int_t
+tokens_of(const struct message_answer *messages)
+{
+	json_int_t count = messages->answer.prompt_tokens;
+
+	return count >= CONTEXT_MIN && count < messages->estimate / 2 ?
+	    messages->estimate : count;
+}
+
+static const char *
+messages_end(void *state, size_t *length)
+{
+	struct message_answer *messages = state;
+	struct chat_answer *answer = &messages->answer;
+
+	messages->said.length = 0;
+	chat_answer_end(answer);
+	if (messages->counts && answer->error[0] == '\0' &&
+	    answer->prompt_tokens == 0)
+		chat_answer_fail(answer, 501,
+		    "the server for this model does not count tokens");
+	if (answer->error[0] != '\0')
+		emit_error(messages);
+	else if (messages->counts)
+		sse_add_whole(&messages->said, json_pack("{s:I}",
+		    "input_tokens", tokens_of(messages)));
+	else if (messages->streams)
+		end_events(messages);
+	else
+		end_whole(messages);
+	return get_output(messages, length);
+}
+
+static const char *
+messages_type(const void *state)
+{
+	return ((const struct message_answer *)state)->begun ?
+	    "text/event-stream" : "application/json";
+}
+
+/* An error after the first event is sent as an event. */
+static int
+messages_status(const void *state, int status)
+{
+	const struct message_answer *messages = state;
+
+	return messages->begun || messages->answer.error[0] == '\0' ?
+	    status : messages->answer.status;
+}
+
+const struct translator_api messages_api = {
+	.make = messages_make,
+	.begin = messages_begin,
+	.part = messages_part,
+	.end = messages_end,
+	.type = messages_type,
+	.status = messages_status,
+	.free = messages_free,
+	.has_errors = true,
+};

@@ -1,0 +1,62 @@
+/*
+ * Incremental parser for a streamed response to POST /v1/chat/completions.  It
+ * reports the contents through callbacks.  Does no I/O.
+ *
+ * Sources: openai/openai.go in Ollama 0.9.6, and tools/server/README.md in
+ * llama.cpp.
+ */
+#ifndef DROVER_ROUTER_TRANSLATE_CHAT_RESPONSE_H
+#define DROVER_ROUTER_TRANSLATE_CHAT_RESPONSE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include <jansson.h>
+
+#include "api/text.h"
+#include "router/translate/reasoning.h"
+
+/* The limit for the text of one response plus an incomplete line. */
+#define CHAT_ANSWER_BYTES_MAX	((size_t)64 << 20)
+
+/* Text is passed as a non-empty JSON string, which may contain NUL. */
+struct chat_events {
+	void	(*text)(void *context, const json_t *text);
+	void	(*thinking)(void *context, const json_t *text);
+	/*
+	 * Start of a tool call.  Its arguments follow until any other event.
+	 * id may be empty.
+	 */
+	void	(*call)(void *context, const char *id, const char *name);
+	void	(*arguments)(void *context, const json_t *text);
+};
+
+struct chat_answer {
+	const struct chat_events *events;
+	void		*context;
+	struct json_text held;		/* incomplete line or error body */
+	struct thought	 thought;
+	size_t		 bytes;		/* text so far */
+	int		 status;	/* of the error, if any */
+	bool		 ended;		/* ended normally */
+	bool		 calls;		/* a tool was called */
+	json_int_t	 call;		/* index of the current call */
+	char		 call_id[64];
+	char		 reason[24];	/* finish reason, such as "stop" */
+	json_int_t	 prompt_tokens, cached_tokens, tokens;
+	char		 error[512];	/* empty if none */
+};
+
+/* Reset the parser for a new response, keeping events and context. */
+void	chat_answer_begin(struct chat_answer *answer, int status);
+/* Returns false if the response is too long or memory runs out. */
+bool	chat_answer_part(struct chat_answer *answer, const char *bytes,
+	    size_t length);
+/* Signal the end of input.  A truncated response sets the error. */
+void	chat_answer_end(struct chat_answer *answer);
+/* Mark the response as failed, regardless of its content. */
+void	chat_answer_fail(struct chat_answer *answer, int status,
+	    const char *why);
+void	chat_answer_free(struct chat_answer *answer);
+
+#endif

@@ -1,0 +1,502 @@
+#include "router/translate/ollama.h"
+
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include <jansson.h>
+
+#include "api/text.h"
+#include "collect/backend_llama.h"
+#include "router/protocol/json_scan.h"
+#include "router/translate/ollama_embed.h"
+#include "router/translate/ollama_parts.h"
+#include "router/translate/ollama_request.h"
+#include "router/translate/ollama_validate.h"
+#include "schedule/schedule.h"
+#include "shm/clock.h"
+#include "text/utc.h"
+
+#define NS_PER_S	1000000000
+
+struct translation {
+	enum translated	 kind;
+	bool		 streams;	/* the client wants a stream */
+	bool		 empty;		/* the request has no prompt */
+	bool		 odds;		/* logprobs were requested */
+	size_t		 others;	/* top_logprobs */
+	size_t		 dimensions;	/* per vector; 0 for all */
+	int64_t		 made_ns;
+	char		 model[SCHEDULE_MODEL_BYTES];
+	/* The state of the current response. */
+	bool		 whole;		/* it is a single object */
+	int		 status;	/* error status, or 0 */
+	bool		 spoke;		/* output has been produced */
+	bool		 ends;		/* the server signalled the end */
+	struct json_text held; /* incomplete line, or the whole body */
+	struct json_text	 said;		/* current output */
+	/* Accumulated text for a non-streaming client. */
+	struct json_text	 text, thinking;
+	json_t		*calls;		/* tool calls */
+	json_t		*likely;	/* logprobs not yet sent */
+	char		 reason[16];	/* finish reason */
+	struct answer_figures figures;
+};
+
+static const struct {
+	const char	*path, *target;
+	enum translated	 kind;
+	enum form_of	 form;
+} paths[] = {
+	{ "/api/chat", "/v1/chat/completions", TRANSLATED_CHAT, FORM_CHAT },
+	{ "/api/generate", "/v1/chat/completions", TRANSLATED_ANSWER,
+	    FORM_GENERATE },
+	{ "/api/generate", "/v1/completions", TRANSLATED_TEXT,
+	    FORM_GENERATE },
+	{ "/api/embed", "/v1/embeddings", TRANSLATED_VECTORS, FORM_EMBED },
+	{ "/api/embeddings", "/v1/embeddings", TRANSLATED_VECTOR,
+	    FORM_EMBEDDINGS },
+};
+
+static size_t
+find_path(const char *path, bool raw)
+{
+	size_t i = 0;
+
+	while (i + 1 < sizeof(paths) / sizeof(paths[0]) &&
+	    strcmp(paths[i].path, path) != 0)
+		i++;
+	return i + (raw && paths[i].kind == TRANSLATED_ANSWER);
+}
+
+static size_t
+count_of(const json_t *from, const char *name)
+{
+	double number = json_number_value(json_object_get(from, name));
+
+	return number > 0 && number < INT32_MAX ? (size_t)number : 0;
+}
+
+/* Record the request options that affect the response. */
+static struct translation *
+new_translation(enum translated kind, const json_t *from, const char *model)
+{
+	struct translation *translation = calloc(1, sizeof(*translation));
+
+	if (translation == NULL)
+		return NULL;
+	translation->kind = kind;
+	translation->empty = translate_is_empty(kind, from);
+	translation->streams = kind <= TRANSLATED_TEXT &&
+	    !translation->empty &&
+	    !json_is_false(json_object_get(from, "stream"));
+	translation->odds = json_is_true(json_object_get(from, "logprobs"));
+	translation->others = count_of(from, "top_logprobs");
+	translation->dimensions = count_of(from, "dimensions");
+	translation->made_ns = clock_ns(CLOCK_MONOTONIC);
+	snprintf(translation->model, sizeof(translation->model), "%s", model);
+	return translation;
+}
+
+char *
+translation_make(struct translation **made, const char *path,
+    const char *body, size_t length, const char *model, const char **target,
+    const char **why)
+{
+	json_t *from = json_loadb(body, length, JSON_ALLOW_NUL, NULL);
+	size_t row = find_path(path, false);
+	struct translation *translation = NULL;
+	json_t *to = NULL;
+	char *text = NULL;
+
+	*why = json_is_object(from) ? translate_form(paths[row].form, from) :
+	    "the request is not a JSON object";
+	if (*why == NULL) {
+		row = find_path(path, json_is_true(json_object_get(from,
+		    "raw")));
+		to = translate_request(paths[row].kind, from, model, why);
+		translation = new_translation(paths[row].kind, from, model);
+	}
+	if (to != NULL && translation != NULL && translation->empty) {
+		json_decref(to);
+		to = translate_empty(paths[row].kind, model);
+		/* Use raw mode, in which no template can fail. */
+		if (paths[row].kind <= TRANSLATED_TEXT)
+			row = find_path("/api/generate", true);
+	}
+	if (to != NULL && translation != NULL)
+		text = json_dumps(to, JSON_COMPACT);
+	if (text != NULL) {
+		*target = paths[row].target;
+		*made = translation;
+	} else
+		free(translation);
+	json_decref(to);
+	json_decref(from);
+	return text;
+}
+
+static void
+reset_response(struct translation *translation)
+{
+	text_free(&translation->held);
+	text_free(&translation->said);
+	text_free(&translation->text);
+	text_free(&translation->thinking);
+	json_decref(translation->calls);
+	json_decref(translation->likely);
+	translation->calls = translation->likely = NULL;
+}
+
+void
+translation_free(struct translation *translation)
+{
+	if (translation == NULL)
+		return;
+	reset_response(translation);
+	free(translation);
+}
+
+/* An error before any output is a single object, even for a stream. */
+static bool
+is_object(const struct translation *translation)
+{
+	return !translation->streams || translation->whole ||
+	    (translation->status != 0 && !translation->spoke);
+}
+
+const char *
+translation_type(const struct translation *translation)
+{
+	return is_object(translation) ? "application/json" :
+	    "application/x-ndjson";
+}
+
+int
+translation_status(const struct translation *translation, int status)
+{
+	return translation->status != 0 && !translation->spoke ?
+	    translation->status : status;
+}
+
+void
+translation_begin(struct translation *translation, int status)
+{
+	reset_response(translation);
+	translation->reason[0] = '\0';
+	translation->figures = (struct answer_figures){ 0 };
+	translation->spoke = translation->ends = false;
+	translation->status = status == 200 ? 0 : status;
+	translation->whole = status != 200 ||
+	    translation->kind >= TRANSLATED_VECTORS;
+	translation->calls = json_array();
+	translation->likely = json_array();
+}
+
+/* Append an object to the output, taking ownership of it. */
+static void
+emit_object(struct translation *translation, json_t *object)
+{
+	char *text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
+
+	json_decref(object);
+	if (text == NULL) {
+		translation->said.failed = true;
+		return;
+	}
+	text_add_word(&translation->said, text);
+	if (!is_object(translation))
+		text_add(&translation->said, "\n", 1);
+	free(text);
+}
+
+/* An error is the last output. */
+static void
+emit_error(struct translation *translation, int status, const char *message)
+{
+	translation->status = status >= 400 && status < 600 ? status : 500;
+	emit_object(translation,
+	    json_pack("{s:s}", "error", message[0] != '\0' ?
+	    message : "the server returned an error without a message"));
+}
+
+/* Ollama's timestamps have fractional seconds. */
+static json_t *
+object_of(const struct translation *translation)
+{
+	int64_t now_ns = clock_ns(CLOCK_REALTIME);
+	char when[UTC_BYTES];
+
+	utc_text(when, now_ns / NS_PER_S);
+	return json_pack("{s:s, s:o}", "model", translation->model,
+	    "created_at", json_sprintf("%.*s.%09dZ", (int)strcspn(when, "Z"),
+	    when, (int)(now_ns % NS_PER_S)));
+}
+
+/*
+ * Takes ownership of the JSON arguments, which may be NULL.  reason is set
+ * only at the end.
+ */
+static void
+add_output(const struct translation *translation, json_t *object,
+    json_t *text, json_t *thinking, json_t *calls, const char *reason)
+{
+	json_t *to = object;
+
+	if (translation->kind == TRANSLATED_CHAT) {
+		to = json_pack("{s:s}", "role", "assistant");
+		json_object_set_new(object, "message", to);
+	}
+	json_object_set_new(to, translation->kind == TRANSLATED_CHAT ?
+	    "content" : "response", text != NULL ? text : json_string(""));
+	if (thinking != NULL)
+		json_object_set_new(to, "thinking", thinking);
+	if (calls != NULL)
+		json_object_set_new(to, "tool_calls", calls);
+	json_object_set_new(object, "done", json_boolean(reason != NULL));
+	if (reason != NULL)
+		json_object_set_new(object, "done_reason",
+		    json_string(reason));
+	if (json_array_size(translation->likely) > 0) {
+		json_object_set_new(object, "logprobs",
+		    json_copy(translation->likely));
+		json_array_clear(translation->likely);
+	}
+}
+
+/* Handle more text or reasoning.  Either may be NULL or contain NUL. */
+static void
+handle_text(struct translation *translation, json_t *text, json_t *thinking)
+{
+	json_t *object;
+
+	if (json_string_length(text) == 0 &&
+	    json_string_length(thinking) == 0)
+		return;
+	if (translation->streams) {
+		object = object_of(translation);
+		add_output(translation, object, json_incref(text),
+		    json_string_length(thinking) == 0 ? NULL :
+		    json_incref(thinking), NULL, NULL);
+		translation->spoke = true;
+		emit_object(translation, object);
+		return;
+	}
+	text_add(&translation->text, json_string_value(text),
+	    json_string_length(text));
+	text_add(&translation->thinking, json_string_value(thinking),
+	    json_string_length(thinking));
+}
+
+static void
+handle_choice(struct translation *translation, const json_t *choice)
+{
+	const json_t *delta = json_object_get(choice, "delta"), *call;
+	const char *reason = json_string_value(json_object_get(choice,
+	    "finish_reason"));
+	size_t i;
+
+	if (translation->odds)
+		translate_odds(translation->likely, json_object_get(
+		    json_object_get(choice, "logprobs"), "content"),
+		    translation->others);
+	handle_text(translation, delta != NULL ?
+	    json_object_get(delta, "content") :
+	    json_object_get(choice, "text"),
+	    json_is_string(json_object_get(delta, "reasoning")) ?
+	    json_object_get(delta, "reasoning") :
+	    json_object_get(delta, "reasoning_content"));
+	json_array_foreach(json_object_get(delta, "tool_calls"), i, call)
+		translate_call_part(translation->calls, call);
+	if (reason == NULL)
+		return;
+	translation->ends = true;
+	snprintf(translation->reason, sizeof(translation->reason), "%s",
+	    reason);
+}
+
+/* The error is an object or a plain string. */
+static void
+handle_error(struct translation *translation, const json_t *error)
+{
+	const json_t *message = json_object_get(error, "message");
+
+	emit_error(translation, (int)json_integer_value(json_object_get(error,
+	    "code")), json_is_string(message) ? json_string_value(message) :
+	    json_is_string(error) ? json_string_value(error) : "");
+}
+
+/*
+ * Parse a server-sent event, which here is always one data line.  Older
+ * servers sent errors in an "error:" field.
+ */
+static void
+handle_line(struct translation *translation, const char *line, size_t length)
+{
+	static const char data[] = "data:", failure[] = "error:",
+	    end[] = "data: [DONE]";
+	const size_t name = sizeof(data) - 1;
+	const json_t *error;
+	json_t *event;
+
+	if (translation->status != 0)
+		return;
+	if (length >= sizeof(end) - 1 && memcmp(line, end, sizeof(end) - 1) ==
+	    0)
+		translation->ends = true;
+	if (length > name && memcmp(line, data, name) == 0)
+		event = json_loadb(line + name, length - name, JSON_ALLOW_NUL,
+		    NULL);
+	else if (length > name + 1 && memcmp(line, failure, name + 1) == 0)
+		event = json_pack("{s:o*}", "error", json_loadb(line + name +
+		    1, length - name - 1, 0, NULL));
+	else
+		return;
+	error = json_object_get(event, "error");
+	if (error != NULL && !json_is_null(error))
+		handle_error(translation, error);
+	else if (event != NULL && !translation->empty)
+		handle_choice(translation, json_array_get(json_object_get(event,
+		    "choices"), 0));
+	translate_take_figures(&translation->figures, event);
+	json_decref(event);
+}
+
+static const char *
+get_output(struct translation *translation, size_t *length)
+{
+	*length = translation->said.length;
+	if (translation->said.failed || translation->held.failed ||
+	    translation->text.failed || translation->thinking.failed)
+		return NULL;
+	return translation->said.bytes != NULL ? translation->said.bytes : "";
+}
+
+const char *
+translation_part(struct translation *translation, const char *bytes,
+    size_t length, size_t *said_bytes)
+{
+	struct json_text *held = &translation->held;
+	const char *line, *end;
+	size_t used = 0;
+
+	translation->said.length = 0;
+	if (held->length + length > TRANSLATION_BYTES_MAX)
+		return NULL;
+	text_add(held, bytes, length);
+	if (translation->whole || held->failed || held->length == 0)
+		return get_output(translation, said_bytes);
+	line = held->bytes;
+	while ((end = memchr(line, '\n', held->length - used)) != NULL) {
+		handle_line(translation, line, (size_t)(end - line));
+		line = end + 1;
+		used = (size_t)(line - held->bytes);
+	}
+	held->length -= used;
+	memmove(held->bytes, line, held->length);
+	return get_output(translation, said_bytes);
+}
+
+static json_t *
+build_loaded(const struct translation *translation)
+{
+	json_t *object = object_of(translation);
+
+	add_output(translation, object, NULL, NULL, NULL, "load");
+	return object;
+}
+
+static void
+finish_text(struct translation *translation)
+{
+	json_t *calls = translate_calls(translation->calls), *object;
+	const struct json_text *text = &translation->text;
+	const struct json_text *thinking = &translation->thinking;
+
+	if (calls != NULL && translation->streams) {
+		object = object_of(translation);
+		add_output(translation, object, NULL, NULL, calls, NULL);
+		translation->spoke = true;
+		emit_object(translation, object);
+		calls = NULL;
+	}
+	object = object_of(translation);
+	add_output(translation, object, text->length == 0 ? NULL :
+	    json_stringn(text->bytes, text->length), thinking->length == 0 ?
+	    NULL : json_stringn(thinking->bytes, thinking->length), calls,
+	    strcmp(translation->reason, "length") == 0 ? "length" : "stop");
+	translate_add_figures(object, &translation->figures);
+	translation->spoke = true;
+	emit_object(translation, object);
+}
+
+static void
+end_stream(struct translation *translation)
+{
+	const struct json_text *held = &translation->held;
+
+	if (held->length > 0)
+		handle_line(translation, held->bytes, held->length);
+	if (translation->status != 0)
+		return;
+	if (!translation->ends)
+		emit_error(translation, 502,
+		    "the server sent an incomplete response");
+	else if (translation->empty)
+		emit_object(translation, build_loaded(translation));
+	else
+		finish_text(translation);
+}
+
+static void
+end_whole(struct translation *translation)
+{
+	const struct json_text *held = &translation->held;
+	const struct json_part answer = { held->bytes != NULL ? held->bytes :
+	    "", held->length };
+	const struct vectors_wanted wanted = {
+		.model = translation->model,
+		.one = translation->kind == TRANSLATED_VECTOR,
+		.none = translation->empty,
+		.dimensions = translation->dimensions,
+		.took_ns = clock_ns(CLOCK_MONOTONIC) - translation->made_ns,
+	};
+	char message[512] = "";
+
+	if (translation->status == 0 && translate_vectors(&translation->said,
+	    answer, &wanted))
+		return;
+	llama_parse_error(answer.at, answer.length, message, sizeof(message));
+	emit_error(translation, translation->status != 0 ?
+	    translation->status : 502, message[0] != '\0' ||
+	    translation->status != 0 ? message :
+	    "the server's response has no vectors");
+}
+
+char *
+translation_loaded(const char *path, const char *model)
+{
+	struct translation translation = {
+		.kind = paths[find_path(path, false)].kind };
+	json_t *object;
+	char *text;
+
+	snprintf(translation.model, sizeof(translation.model), "%s", model);
+	object = build_loaded(&translation);
+	text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
+	json_decref(object);
+	return text;
+}
+
+const char *
+translation_end(struct translation *translation, size_t *length)
+{
+	translation->said.length = 0;
+	if (translation->whole)
+		end_whole(translation);
+	else
+		end_stream(translation);
+	return get_output(translation, length);
+}

@@ -1,0 +1,144 @@
+#include "router/translate/ollama_embed.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <jansson.h>
+
+/* Parse the next element as a number.  Returns false if there is none. */
+static bool
+next_number(struct json_scan *scan, double *number)
+{
+	struct json_part none, value;
+	char text[64], *end;
+
+	if (json_scan_next(scan, &none, &value) != 1 ||
+	    value.length >= sizeof(text))
+		return false;
+	snprintf(text, sizeof(text), "%.*s", (int)value.length, value.at);
+	*number = strtod(text, &end);
+	return end != text;
+}
+
+/* Truncate a vector and normalize it to length 1 again. */
+static void
+add_truncated(struct json_text *to, struct json_part vector, size_t dimensions)
+{
+	struct json_scan scan;
+	double number, sum = 0;
+	char text[32];
+	size_t i;
+
+	if (json_scan_begin(&scan, vector, '[') == 0)
+		for (i = 0; i < dimensions && next_number(&scan, &number); i++)
+			sum += number * number;
+	text_add_word(to, "[");
+	if (json_scan_begin(&scan, vector, '[') == 0)
+		for (i = 0; i < dimensions && next_number(&scan, &number);
+		    i++) {
+			snprintf(text, sizeof(text), "%s%.9g",
+			    i > 0 ? "," : "", sum > 0 ? number / sqrt(sum) : 0);
+			text_add_word(to, text);
+		}
+	text_add_word(to, "]");
+}
+
+static bool
+is_longer(struct json_part vector, size_t dimensions)
+{
+	struct json_part none, value;
+	struct json_scan scan;
+	size_t i;
+
+	if (json_scan_begin(&scan, vector, '[') != 0)
+		return false;
+	for (i = 0; i <= dimensions; i++)
+		if (json_scan_next(&scan, &none, &value) != 1)
+			return false;
+	return true;
+}
+
+/*
+ * Copy the vector of one "data" element verbatim.  Parsing and printing a
+ * million numbers would block the loop.
+ */
+static void
+add_vector(struct json_text *to, struct json_part row, size_t dimensions)
+{
+	static const char *const names[] = { "embedding" };
+	struct json_part vector = { NULL, 0 };
+
+	if (json_members(row, names, &vector, 1, NULL) != 0 ||
+	    vector.at == NULL)
+		text_add_word(to, "null");
+	else if (dimensions > 0 && is_longer(vector, dimensions))
+		add_truncated(to, vector, dimensions);
+	else
+		text_add(to, vector.at, vector.length);
+}
+
+static void
+add_vectors(struct json_text *to, struct json_part data,
+    const struct vectors_wanted *wanted)
+{
+	struct json_part none, row;
+	struct json_scan scan;
+	size_t count = 0;
+
+	if (json_scan_begin(&scan, data, '[') != 0)
+		return;
+	while ((count == 0 || !wanted->one) &&
+	    json_scan_next(&scan, &none, &row) == 1) {
+		if (count++ > 0)
+			text_add_word(to, ",");
+		add_vector(to, row, wanted->dimensions);
+	}
+}
+
+static int64_t
+prompt_tokens(struct json_part usage)
+{
+	json_t *root = usage.at == NULL ? NULL : json_loadb(usage.at,
+	    usage.length, 0, NULL);
+	int64_t tokens = json_integer_value(json_object_get(root,
+	    "prompt_tokens"));
+
+	json_decref(root);
+	return tokens;
+}
+
+bool
+translate_vectors(struct json_text *to, struct json_part answer,
+    const struct vectors_wanted *wanted)
+{
+	static const char *const names[] = { "data", "usage" };
+	struct json_part parts[2] = { { NULL, 0 }, { NULL, 0 } };
+
+	if (json_members(answer, names, parts, 2, NULL) != 0 ||
+	    parts[0].at == NULL || json_part_empty(parts[0], '['))
+		return false;
+	if (wanted->one) {
+		text_add_word(to, "{\"embedding\":");
+		if (wanted->none)
+			text_add_word(to, "[]");
+		else
+			add_vectors(to, parts[0], wanted);
+		text_add_word(to, "}");
+		return true;
+	}
+	text_add_word(to, "{\"model\":");
+	text_add_string(to, wanted->model);
+	text_add_word(to, ",\"embeddings\":[");
+	if (!wanted->none)
+		add_vectors(to, parts[0], wanted);
+	text_add_word(to, "]");
+	if (!wanted->none) {
+		text_add_word(to, ",\"total_duration\":");
+		text_add_integer(to, wanted->took_ns);
+		text_add_word(to, ",\"prompt_eval_count\":");
+		text_add_integer(to, prompt_tokens(parts[1]));
+	}
+	text_add_word(to, "}");
+	return true;
+}

@@ -1,0 +1,128 @@
+#include "router/translate/ollama_parts.h"
+
+void
+translate_call_part(json_t *calls, const json_t *part)
+{
+	size_t index = (size_t)json_integer_value(json_object_get(part,
+	    "index")), count = json_array_size(calls);
+	const json_t *function = json_object_get(part, "function");
+	json_t *id = json_object_get(part, "id");
+	json_t *name = json_object_get(function, "name");
+	const char *more = json_string_value(json_object_get(function,
+	    "arguments"));
+	json_t *call;
+
+	if (index > count)
+		return;
+	if (index == count)
+		json_array_append_new(calls, json_pack("{s:s, s:s}", "name",
+		    "", "arguments", ""));
+	call = json_array_get(calls, index);
+	if (json_string_length(id) > 0)
+		json_object_set(call, "id", id);
+	if (json_is_string(name))
+		json_object_set(call, "name", name);
+	if (more != NULL)
+		json_object_set_new(call, "arguments", json_sprintf("%s%s",
+		    json_string_value(json_object_get(call, "arguments")),
+		    more));
+}
+
+/* In Ollama's API, the arguments are an object. */
+json_t *
+translate_calls(const json_t *calls)
+{
+	json_t *list, *call, *arguments;
+	const char *text;
+	size_t i;
+
+	if (json_array_size(calls) == 0)
+		return NULL;
+	list = json_array();
+	json_array_foreach(calls, i, call) {
+		text = json_string_value(json_object_get(call, "arguments"));
+		arguments = text == NULL ? NULL : json_loads(text, 0, NULL);
+		json_array_append_new(list, json_pack(
+		    "{s:O*, s:{s:I, s:O, s:o}}", "id",
+		    json_object_get(call, "id"), "function", "index",
+		    (json_int_t)i, "name", json_object_get(call, "name"),
+		    "arguments", arguments != NULL ? arguments :
+		    json_object()));
+	}
+	return list;
+}
+
+static json_t *
+odds_of(const json_t *token)
+{
+	return json_pack("{s:O*, s:O*, s:O*}", "token",
+	    json_object_get(token, "token"), "logprob",
+	    json_object_get(token, "logprob"), "bytes",
+	    json_object_get(token, "bytes"));
+}
+
+void
+translate_odds(json_t *odds, const json_t *tokens, size_t others)
+{
+	const json_t *token, *other;
+	json_t *entry, *list;
+	size_t i, k;
+
+	json_array_foreach(tokens, i, token) {
+		entry = odds_of(token);
+		list = json_array();
+		json_array_foreach(json_object_get(token, "top_logprobs"), k,
+		    other)
+			if (k < others)
+				json_array_append_new(list, odds_of(other));
+		if (json_array_size(list) > 0)
+			json_object_set(entry, "top_logprobs", list);
+		json_decref(list);
+		json_array_append_new(odds, entry);
+	}
+}
+
+void
+translate_take_figures(struct answer_figures *figures, const json_t *event)
+{
+	const json_t *usage = json_object_get(event, "usage");
+	const json_t *timings = json_object_get(event, "timings");
+
+	if (usage != NULL) {
+		figures->prompt_tokens = json_integer_value(json_object_get(
+		    usage, "prompt_tokens"));
+		figures->answer_tokens = json_integer_value(json_object_get(
+		    usage, "completion_tokens"));
+	}
+	if (timings != NULL) {
+		figures->prompt_ms = json_number_value(json_object_get(
+		    timings, "prompt_ms"));
+		figures->answer_ms = json_number_value(json_object_get(
+		    timings, "predicted_ms"));
+	}
+}
+
+static void
+add_time(json_t *object, const char *name, double ms)
+{
+	json_object_set_new(object, name, json_integer((json_int_t)(ms *
+	    1e6)));
+}
+
+/* Clients divide by the durations, so unknown ones are omitted. */
+void
+translate_add_figures(json_t *object, const struct answer_figures *figures)
+{
+	double prompt_ms = figures->prompt_ms, answer_ms = figures->answer_ms;
+
+	json_object_set_new(object, "prompt_eval_count",
+	    json_integer(figures->prompt_tokens));
+	json_object_set_new(object, "eval_count",
+	    json_integer(figures->answer_tokens));
+	if (answer_ms <= 0)
+		return;
+	add_time(object, "total_duration", prompt_ms + answer_ms);
+	add_time(object, "load_duration", 0);
+	add_time(object, "prompt_eval_duration", prompt_ms);
+	add_time(object, "eval_duration", answer_ms);
+}

@@ -1,0 +1,160 @@
+#include "router/translate/ollama_show.h"
+
+#include <string.h>
+
+#include <jansson.h>
+
+#include "collect/backend_json.h"
+#include "collect/backend_llama.h"
+#include "router/catalog/model_list.h"
+#include "schedule/schedule.h"
+
+/*
+ * Keys in model_info start with the architecture, which llama-server does not
+ * report.  Clients read "general.architecture" and use it as the prefix.
+ */
+#define ARCHITECTURE	"unknown"
+
+static json_int_t
+number_of(const json_t *object, const char *name)
+{
+	double amount = backend_json_amount(object, name);
+
+	return amount > 0 && amount < 1e18 ? (json_int_t)amount : 0;
+}
+
+/*
+ * Return the context available to one request, which may be less than the
+ * trained size.
+ */
+static json_int_t
+context_of(const json_t *entry, const json_t *props)
+{
+	const json_t *meta = json_object_get(entry, "meta");
+	json_int_t trained = number_of(meta, "n_ctx_train");
+	json_int_t given = number_of(meta, "n_ctx");
+
+	/* vLLM and SGLang */
+	if (given == 0)
+		given = number_of(entry, "max_model_len");
+	if (given == 0)
+		given = number_of(json_object_get(props,
+		    "default_generation_settings"), "n_ctx");
+	return given == 0 || (trained > 0 && trained < given) ? trained :
+	    given;
+}
+
+static void
+add_number(json_t *to, const char *name, json_int_t number)
+{
+	if (number > 0)
+		json_object_set_new(to, name, json_integer(number));
+}
+
+static json_t *
+info_of(const json_t *entry, const json_t *props)
+{
+	const json_t *meta = json_object_get(entry, "meta");
+	json_t *info = json_pack("{s:s}", "general.architecture",
+	    ARCHITECTURE);
+
+	add_number(info, "general.parameter_count", number_of(meta,
+	    "n_params"));
+	add_number(info, ARCHITECTURE ".context_length", context_of(entry,
+	    props));
+	add_number(info, ARCHITECTURE ".embedding_length", number_of(meta,
+	    "n_embd"));
+	add_number(info, ARCHITECTURE ".vocab_size", number_of(meta,
+	    "n_vocab"));
+	return info;
+}
+
+static bool
+template_mentions(const char *template, const char *word)
+{
+	return template != NULL && strstr(template, word) != NULL;
+}
+
+/*
+ * Older servers report only the template, which mentions tools if it supports
+ * them.
+ */
+static bool
+supports_tools(const json_t *props, const char *template)
+{
+	const json_t *able = json_object_get(props, "chat_template_caps");
+
+	return able == NULL ? template_mentions(template, "tools") :
+	    json_is_true(json_object_get(able, "supports_tools")) ||
+	    json_is_true(json_object_get(able, "supports_tool_calls"));
+}
+
+static json_t *
+abilities_of(const json_t *props, const char *template, bool embeds)
+{
+	json_t *abilities = json_pack("[s]", "completion");
+
+	if (embeds)
+		json_array_append_new(abilities, json_string("embedding"));
+	if (supports_tools(props, template))
+		json_array_append_new(abilities, json_string("tools"));
+	if (json_is_true(json_object_get(json_object_get(props, "modalities"),
+	    "vision")))
+		json_array_append_new(abilities, json_string("vision"));
+	/* These are the options that "think" is translated to. */
+	if (template_mentions(template, "enable_thinking") ||
+	    template_mentions(template, "reasoning_effort"))
+		json_array_append_new(abilities, json_string("thinking"));
+	return abilities;
+}
+
+/* Format the parameters as in a Modelfile. */
+static json_t *
+parameters_of(json_int_t context)
+{
+	return context == 0 ? json_string("") : json_sprintf("%-30s %lld",
+	    "num_ctx", (long long)context);
+}
+
+static json_t *
+details_of(const char *model, const struct show_told *told)
+{
+	struct model_list models = { 0 };
+	const char *parameters = "";
+	json_t *details;
+	size_t i;
+
+	(void)llama_parse_models(told->models, told->models_bytes, &models);
+	for (i = 0; i < models.count; i++)
+		if (strcmp(models.models[i].name, model) == 0)
+			parameters = models.models[i].parameters;
+	details = json_pack("{s:s, s:s, s:s, s:[], s:s, s:s}", "parent_model",
+	    "", "format", "gguf", "family", "", "families", "parameter_size",
+	    parameters, "quantization_level", "unknown");
+	model_list_free(&models);
+	return details;
+}
+
+char *
+translate_show(const char *model, const struct show_told *told)
+{
+	json_t *props = backend_json_parse(told->props, told->props_bytes);
+	json_t *entries = merge_read(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
+	    told->models, told->models_bytes);
+	const json_t *entry = merge_find(MERGE_MODELS, entries, model);
+	const char *template = json_string_value(json_object_get(props,
+	    "chat_template"));
+	const char *name = json_string_value(json_object_get(entry, "id"));
+	json_t *answer = json_pack("{s:o, s:s, s:o, s:o, s:o}", "parameters",
+	    parameters_of(context_of(entry, props)), "template",
+	    template != NULL ? template : "", "details",
+	    details_of(name != NULL ? name : "", told), "model_info",
+	    info_of(entry, props), "capabilities", abilities_of(props,
+	    template, told->embeds));
+	char *text = answer == NULL ? NULL : json_dumps(answer, JSON_COMPACT);
+
+	json_decref(answer);
+	json_decref(entries);
+	json_decref(props);
+	return text;
+}

@@ -1,0 +1,26 @@
+/*
+ * Validates the member types of an Ollama request, with Ollama's own error
+ * messages.  Like Ollama, it ignores unknown members.
+ *
+ * Source: the responses of Ollama 0.24 to each of these mistakes.
+ */
+#ifndef DROVER_ROUTER_TRANSLATE_OLLAMA_VALIDATE_H
+#define DROVER_ROUTER_TRANSLATE_OLLAMA_VALIDATE_H
+
+#include <jansson.h>
+
+enum form_of {
+	FORM_GENERATE,
+	FORM_CHAT,
+	FORM_EMBED,
+	FORM_EMBEDDINGS,
+	FORM_SHOW
+};
+
+/*
+ * Returns NULL if the request is valid, or else a static message.  Also
+ * normalizes the case of member names, which Ollama ignores.
+ */
+const char *translate_form(enum form_of form, json_t *request);
+
+#endif

@@ -1,0 +1,118 @@
+#include "router/translate/reasoning.h"
+
+#include <string.h>
+
+#define OPEN	"<think>"
+#define CLOSE	"</think>"
+
+void
+thought_add(struct thought *thought, const char *bytes, size_t length)
+{
+	text_add(&thought->held, bytes, length);
+}
+
+static void
+drop_used(struct thought *thought)
+{
+	struct json_text *held = &thought->held;
+
+	if (thought->used == 0)
+		return;
+	held->length -= thought->used;
+	memmove(held->bytes, held->bytes + thought->used, held->length);
+	thought->used = 0;
+}
+
+static size_t
+count_blanks(const struct json_text *held)
+{
+	size_t i = 0;
+
+	while (i < held->length && strchr(" \t\r\n", held->bytes[i]) != NULL &&
+	    held->bytes[i] != '\0')
+		i++;
+	return i;
+}
+
+/* Return the length of the suffix that may be the start of the closing tag. */
+static size_t
+count_partial_tag(const struct json_text *held)
+{
+	size_t length = sizeof(CLOSE) - 2;
+
+	if (length > held->length)
+		length = held->length;
+	while (length > 0 && memcmp(held->bytes + held->length - length, CLOSE,
+	    length) != 0)
+		length--;
+	return length;
+}
+
+/* Returns false if more input is needed. */
+static bool
+find_open(struct thought *thought, bool last)
+{
+	const struct json_text *held = &thought->held;
+	size_t blanks = count_blanks(held), left = held->length - blanks;
+	size_t length = left < sizeof(OPEN) - 1 ? left : sizeof(OPEN) - 1;
+
+	if (memcmp(held->bytes + blanks, OPEN, length) != 0 ||
+	    (last && length < sizeof(OPEN) - 1))
+		thought->phase = THOUGHT_OVER;
+	else if (length == sizeof(OPEN) - 1) {
+		thought->phase = THOUGHT_BEGINS;
+		thought->used = blanks + length;
+	}
+	return thought->phase != THOUGHT_NONE;
+}
+
+static struct thought_piece
+next_reasoning(struct thought *thought, bool last)
+{
+	const struct json_text *held = &thought->held;
+	const char *end = memmem(held->bytes, held->length, CLOSE,
+	    sizeof(CLOSE) - 1);
+	struct thought_piece piece = { .bytes = held->bytes, .thinks = true };
+
+	if (end != NULL) {
+		piece.length = (size_t)(end - held->bytes);
+		thought->used = piece.length + sizeof(CLOSE) - 1;
+		thought->phase = THOUGHT_ENDS;
+	} else
+		piece.length = thought->used = held->length -
+		    (last ? 0 : count_partial_tag(held));
+	return piece;
+}
+
+bool
+thought_next(struct thought *thought, bool last, struct thought_piece *piece)
+{
+	const struct json_text *held = &thought->held;
+
+	for (drop_used(thought); held->length > 0; drop_used(thought))
+		switch (thought->phase) {
+		case THOUGHT_NONE:
+			if (!find_open(thought, last))
+				return false;
+			break;
+		case THOUGHT_BEGINS:
+		case THOUGHT_ENDS:
+			thought->used = count_blanks(held);
+			if (thought->used < held->length)
+				thought->phase++;
+			break;
+		case THOUGHT_GOES_ON:
+			*piece = next_reasoning(thought, last);
+			if (piece->length > 0)
+				return true;
+			if (thought->used == 0)
+				return false;
+			break;
+		case THOUGHT_OVER:
+			*piece = (struct thought_piece){ held->bytes,
+				held->length, false };
+			thought->used = held->length;
+			return true;
+		}
+	return false;
+}

@@ -1,0 +1,493 @@
+#include "router/translate/responses.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "router/protocol/api_error.h"
+#include "router/protocol/sse.h"
+#include "router/translate/chat_request.h"
+#include "router/translate/chat_response.h"
+#include "router/translate/translator.h"
+
+/* A response is a list of items, of which the last may still be open. */
+enum item {
+	ITEM_NONE,
+	ITEM_THINKING,
+	ITEM_TEXT,
+	ITEM_CALL
+};
+
+struct responses {
+	struct chat_answer	 answer;
+	json_t			*about; /* the response's fixed members */
+	json_t			*output;	/* finished items */
+	struct json_text	 said;		/* current output */
+	enum item		 item;
+	char			 id[SSE_ID_BYTES];	/* of the open item */
+	json_t			*call;		/* that item, for a tool call */
+	struct json_text	 text;		/* of the open item */
+	bool			 streams;
+	bool			 begun;		/* an event has been sent */
+	json_int_t		 events;
+};
+
+/* Number and emit an event, taking ownership of it. */
+static void
+emit_event(struct responses *responses, const char *type, json_t *event)
+{
+	json_object_set_new(event, "type", json_string(type));
+	json_object_set_new(event, "sequence_number",
+	    json_integer(responses->events++));
+	sse_add(&responses->said, event);
+}
+
+/* Emit an event about the open item, taking ownership of it. */
+static void
+emit_item_event(struct responses *responses, const char *type, json_t *event)
+{
+	json_object_set_new(event, "output_index", json_integer(
+	    (json_int_t)json_array_size(responses->output)));
+	if (json_object_get(event, "item") == NULL)
+		json_object_set_new(event, "item_id",
+		    json_string(responses->id));
+	emit_event(responses, type, event);
+}
+
+static json_t *
+usage_of(const struct chat_answer *answer)
+{
+	return json_pack("{s:I, s:I, s:I, s:{s:I}, s:{s:i}}",
+	    "input_tokens", answer->prompt_tokens,
+	    "output_tokens", answer->tokens,
+	    "total_tokens", answer->prompt_tokens + answer->tokens,
+	    "input_tokens_details", "cached_tokens", answer->cached_tokens,
+	    "output_tokens_details", "reasoning_tokens", 0);
+}
+
+/* Return the response in its current state. */
+static json_t *
+response_of(const struct responses *responses, const char *status)
+{
+	json_t *response = json_copy(responses->about);
+
+	json_object_set_new(response, "status", json_string(status));
+	json_object_set(response, "output", responses->output);
+	if (strcmp(status, "completed") != 0)
+		return response;
+	json_object_set_new(response, "completed_at",
+	    json_integer((json_int_t)time(NULL)));
+	json_object_set_new(response, "usage", usage_of(&responses->answer));
+	return response;
+}
+
+static void
+emit_response(struct responses *responses, const char *type,
+    const char *status)
+{
+	emit_event(responses, type, json_pack("{s:o}", "response",
+	    response_of(responses, status)));
+}
+
+static void
+begin_events(struct responses *responses)
+{
+	if (responses->begun || !responses->streams)
+		return;
+	responses->begun = true;
+	emit_response(responses, "response.created", "in_progress");
+	emit_response(responses, "response.in_progress", "in_progress");
+}
+
+static json_t *
+text_of(const struct responses *responses)
+{
+	const struct json_text *text = &responses->text;
+
+	return json_stringn(text->length == 0 ? "" : text->bytes,
+	    text->length);
+}
+
+/* Build a message part, taking ownership of text. */
+static json_t *
+part_of(json_t *text)
+{
+	return json_pack("{s:s, s:o, s:[], s:[]}", "type", "output_text",
+	    "text", text, "annotations", "logprobs");
+}
+
+static json_t *
+item_of(const struct responses *responses, bool whole)
+{
+	const char *status = whole ? "completed" : "in_progress";
+	json_t *item;
+
+	if (responses->item == ITEM_CALL) {
+		item = json_copy(responses->call);
+		json_object_set_new(item, "arguments", text_of(responses));
+	} else if (responses->item == ITEM_TEXT)
+		item = json_pack("{s:s, s:s, s:o}", "type", "message", "role",
+		    "assistant", "content", whole ? json_pack("[o]",
+		    part_of(text_of(responses))) : json_array());
+	else if (!whole)
+		return json_pack("{s:s, s:s, s:[]}", "id", responses->id,
+		    "type", "reasoning", "summary");
+	else
+		return json_pack("{s:s, s:s, s:[{s:s, s:o}], s:o}", "id",
+		    responses->id, "type", "reasoning", "summary", "type",
+		    "summary_text", "text", text_of(responses),
+		    "encrypted_content", text_of(responses));
+	json_object_set_new(item, "id", json_string(responses->id));
+	json_object_set_new(item, "status", json_string(status));
+	return item;
+}
+
+static void
+emit_item_end(struct responses *responses, json_t *item)
+{
+	if (responses->item == ITEM_THINKING)
+		emit_item_event(responses,
+		    "response.reasoning_summary_text.done",
+		    json_pack("{s:i, s:o}", "summary_index", 0, "text",
+		    text_of(responses)));
+	else if (responses->item == ITEM_CALL)
+		emit_item_event(responses,
+		    "response.function_call_arguments.done",
+		    json_pack("{s:o}", "arguments", text_of(responses)));
+	else {
+		emit_item_event(responses, "response.output_text.done",
+		    json_pack("{s:i, s:o, s:[]}", "content_index", 0, "text",
+		    text_of(responses), "logprobs"));
+		emit_item_event(responses, "response.content_part.done",
+		    json_pack("{s:i, s:o}", "content_index", 0, "part",
+		    part_of(text_of(responses))));
+	}
+	emit_item_event(responses, "response.output_item.done",
+	    json_pack("{s:O}", "item", item));
+}
+
+static void
+end_item(struct responses *responses)
+{
+	json_t *item;
+
+	if (responses->item == ITEM_NONE)
+		return;
+	item = item_of(responses, true);
+	if (responses->streams)
+		emit_item_end(responses, item);
+	json_array_append_new(responses->output, item);
+	json_decref(responses->call);
+	responses->call = NULL;
+	responses->text.length = 0;
+	responses->item = ITEM_NONE;
+}
+
+static void
+begin_item(struct responses *responses, enum item item)
+{
+	static const char *const prefixes[] = {
+		[ITEM_THINKING] = "rs_", [ITEM_TEXT] = "msg_",
+		[ITEM_CALL] = "fc_"
+	};
+
+	responses->item = item;
+	sse_id(responses->id, prefixes[item]);
+	if (!responses->streams)
+		return;
+	begin_events(responses);
+	emit_item_event(responses, "response.output_item.added",
+	    json_pack("{s:o}", "item", item_of(responses, false)));
+	if (item == ITEM_TEXT)
+		emit_item_event(responses, "response.content_part.added",
+		    json_pack("{s:i, s:o}", "content_index", 0, "part",
+		    part_of(json_string(""))));
+}
+
+static void
+add_text(struct responses *responses, const json_t *text)
+{
+	text_add(&responses->text, json_string_value(text),
+	    json_string_length(text));
+}
+
+static void
+on_text(void *context, const json_t *text)
+{
+	struct responses *responses = context;
+
+	if (responses->item != ITEM_TEXT) {
+		end_item(responses);
+		begin_item(responses, ITEM_TEXT);
+	}
+	add_text(responses, text);
+	if (responses->streams)
+		emit_item_event(responses, "response.output_text.delta",
+		    json_pack("{s:i, s:O, s:[]}", "content_index", 0, "delta",
+		    text, "logprobs"));
+}
+
+static void
+on_thinking(void *context, const json_t *text)
+{
+	struct responses *responses = context;
+
+	if (responses->item != ITEM_THINKING) {
+		end_item(responses);
+		begin_item(responses, ITEM_THINKING);
+	}
+	add_text(responses, text);
+	if (responses->streams)
+		emit_item_event(responses,
+		    "response.reasoning_summary_text.delta",
+		    json_pack("{s:i, s:O}", "summary_index", 0, "delta", text));
+}
+
+static void
+on_call(void *context, const char *id, const char *name)
+{
+	struct responses *responses = context;
+	char own[SSE_ID_BYTES];
+
+	end_item(responses);
+	if (id[0] == '\0') {
+		sse_id(own, "call_");
+		id = own;
+	}
+	responses->call = json_pack("{s:s, s:o, s:s}", "type",
+	    "function_call", "call_id", text_json(id), "name", name);
+	begin_item(responses, ITEM_CALL);
+}
+
+static void
+on_arguments(void *context, const json_t *text)
+{
+	struct responses *responses = context;
+
+	if (responses->item != ITEM_CALL)
+		return;
+	add_text(responses, text);
+	if (responses->streams)
+		emit_item_event(responses,
+		    "response.function_call_arguments.delta",
+		    json_pack("{s:O}", "delta", text));
+}
+
+static const struct chat_events chat_events = {
+	.text = on_text,
+	.thinking = on_thinking,
+	.call = on_call,
+	.arguments = on_arguments,
+};
+
+/* Copy the request members that a response echoes. */
+static void
+echo_request(json_t *about, const json_t *from)
+{
+	static const struct chat_member members[] = {
+		{ "instructions", "instructions" },
+		{ "max_output_tokens", "max_output_tokens" },
+		{ "metadata", "metadata" },
+		{ "parallel_tool_calls", "parallel_tool_calls" },
+		{ "reasoning", "reasoning" },
+		{ "temperature", "temperature" },
+		{ "tool_choice", "tool_choice" },
+		{ "tools", "tools" },
+		{ "top_p", "top_p" },
+		{ "truncation", "truncation" },
+	};
+	json_t *format = json_object_get(json_object_get(from, "text"),
+	    "format");
+
+	chat_copy(about, from, members, sizeof(members) / sizeof(members[0]));
+	if (json_is_object(format))
+		json_object_set_new(about, "text", json_pack("{s:O}",
+		    "format", format));
+}
+
+static json_t *
+about_of(const json_t *from, const char *model)
+{
+	char id[SSE_ID_BYTES];
+	json_t *about;
+
+	sse_id(id, "resp_");
+	about = json_pack("{s:s, s:s, s:I, s:n, s:n, s:n, s:s, s:n, s:n,"
+	    " s:b, s:n, s:n, s:b, s:s, s:{}, s:n, s:n, s:n}",
+	    "id", id, "object", "response", "created_at",
+	    (json_int_t)time(NULL), "completed_at", "error",
+	    "incomplete_details", "model", model, "previous_response_id",
+	    "instructions", "background", 0, "max_output_tokens",
+	    "max_tool_calls", "store", 0, "service_tier", "default",
+	    "metadata", "safety_identifier", "prompt_cache_key", "usage");
+	json_object_update_new(about, json_pack("{s:[], s:s, s:s, s:b,"
+	    " s:{s:{s:s}}, s:i, s:i, s:i, s:i, s:i, s:n}",
+	    "tools", "tool_choice", "auto", "truncation", "disabled",
+	    "parallel_tool_calls", 1, "text", "format", "type", "text",
+	    "top_p", 1, "presence_penalty", 0, "frequency_penalty", 0,
+	    "top_logprobs", 0, "temperature", 1, "reasoning"));
+	echo_request(about, from);
+	return about;
+}
+
+static void
+reset_response(struct responses *responses)
+{
+	chat_answer_free(&responses->answer);
+	text_free(&responses->said);
+	text_free(&responses->text);
+	json_decref(responses->output);
+	json_decref(responses->call);
+	responses->output = responses->call = NULL;
+}
+
+static void
+responses_free(void *state)
+{
+	struct responses *responses = state;
+
+	reset_response(responses);
+	json_decref(responses->about);
+	free(responses);
+}
+
+static char *
+responses_make(void **state, const struct translator_request *request,
+    const char **target, const char **why)
+{
+	json_t *from = json_loadb(request->body, request->length,
+	    JSON_ALLOW_NUL, NULL);
+	struct responses *responses = calloc(1, sizeof(*responses));
+	char *text = NULL;
+
+	*why = responses == NULL ? "no memory" :
+	    "the request is not a JSON object";
+	if (json_is_object(from) && responses != NULL)
+		text = responses_request(from, request->model,
+		    request->ollama, why);
+	if (text != NULL) {
+		responses->answer.events = &chat_events;
+		responses->answer.context = responses;
+		responses->about = about_of(from, request->model);
+		responses->streams = json_is_true(json_object_get(from,
+		    "stream"));
+		*target = "/v1/chat/completions";
+		*state = responses;
+	} else
+		free(responses);
+	json_decref(from);
+	return text;
+}
+
+static void
+responses_begin(void *state, int status)
+{
+	struct responses *responses = state;
+
+	reset_response(responses);
+	chat_answer_begin(&responses->answer, status);
+	responses->output = json_array();
+	responses->item = ITEM_NONE;
+	responses->begun = false;
+	responses->events = 0;
+}
+
+static const char *
+get_output(struct responses *responses, size_t *length)
+{
+	*length = responses->said.length;
+	if (responses->said.failed || responses->text.failed)
+		return NULL;
+	return responses->said.bytes != NULL ? responses->said.bytes : "";
+}
+
+static const char *
+responses_part(void *state, const char *bytes, size_t length,
+    size_t *said_bytes)
+{
+	struct responses *responses = state;
+
+	responses->said.length = 0;
+	if (!chat_answer_part(&responses->answer, bytes, length))
+		return NULL;
+	return get_output(responses, said_bytes);
+}
+
+/*
+ * After the first event, an error is sent as an event that ends the response.
+ */
+static void
+emit_error(struct responses *responses)
+{
+	const struct chat_answer *answer = &responses->answer;
+	json_t *event = openai_error(answer->status, answer->error);
+	const json_t *error = json_object_get(event, "error");
+	json_t *type = json_object_get(error, "type");
+	json_t *message = json_object_get(error, "message"), *response;
+
+	if (!responses->begun) {
+		sse_add_whole(&responses->said, event);
+		return;
+	}
+	response = response_of(responses, "failed");
+	json_object_set_new(response, "error", json_pack("{s:O, s:O}", "code",
+	    type, "message", message));
+	json_object_update_new(event, json_pack("{s:O, s:O, s:n}", "code",
+	    type, "message", message, "param"));
+	emit_event(responses, "error", event);
+	emit_event(responses, "response.failed", json_pack("{s:o}", "response",
+	    response));
+}
+
+static const char *
+responses_end(void *state, size_t *length)
+{
+	struct responses *responses = state;
+
+	responses->said.length = 0;
+	chat_answer_end(&responses->answer);
+	if (responses->answer.error[0] != '\0') {
+		emit_error(responses);
+		return get_output(responses, length);
+	}
+	begin_events(responses);
+	end_item(responses);
+	if (responses->streams) {
+		emit_response(responses, "response.completed", "completed");
+		return get_output(responses, length);
+	}
+	if (json_array_size(responses->output) == 0) {
+		begin_item(responses, ITEM_TEXT);
+		end_item(responses);
+	}
+	sse_add_whole(&responses->said, response_of(responses, "completed"));
+	return get_output(responses, length);
+}
+
+static const char *
+responses_type(const void *state)
+{
+	return ((const struct responses *)state)->begun ?
+	    "text/event-stream" : "application/json";
+}
+
+/* An error after the first event is sent as an event. */
+static int
+responses_status(const void *state, int status)
+{
+	const struct responses *responses = state;
+
+	return responses->begun || responses->answer.error[0] == '\0' ?
+	    status : responses->answer.status;
+}
+
+const struct translator_api responses_api = {
+	.make = responses_make,
+	.begin = responses_begin,
+	.part = responses_part,
+	.end = responses_end,
+	.type = responses_type,
+	.status = responses_status,
+	.free = responses_free,
+	.has_errors = true,
+};

@@ -1,0 +1,81 @@
+/*
+ * Translates a request to an API that the model's server supports, and the
+ * response back.  The path selects the translation:
+ *
+ *	/api/...	Ollama, for llama-server (ollama.h)
+ *	/v1/responses	OpenAI Responses, for older servers
+ *	/v1/messages	Anthropic Messages and count_tokens, likewise
+ *
+ * Does no I/O.
+ */
+#ifndef DROVER_ROUTER_TRANSLATE_TRANSLATOR_H
+#define DROVER_ROUTER_TRANSLATE_TRANSLATOR_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct translator;
+
+struct translator_request {
+	const char	*path;		/* as the client sent it */
+	const char	*body;
+	size_t		 length;
+	const char	*model;
+	uint32_t	 tokens;	/* estimated prompt size */
+	bool		 ollama;	/* an Ollama may serve it */
+};
+
+/*
+ * The operations of one API, called by translator_make() and the functions
+ * below.
+ */
+struct translator_api {
+	char		*(*make)(void **state,
+			    const struct translator_request *request,
+			    const char **target, const char **why);
+	void		(*begin)(void *state, int status);
+	const char	*(*part)(void *state, const char *bytes,
+			    size_t length, size_t *said);
+	const char	*(*end)(void *state, size_t *said);
+	const char	*(*type)(const void *state);
+	int		(*status)(const void *state, int status);
+	void		(*free)(void *state);
+	bool		 has_errors;	/* can report errors in a stream */
+};
+
+/*
+ * Translate a request.  Returns the new body, which the caller frees, and
+ * stores its path in *target.  On an invalid request, returns NULL with a
+ * static message for status 400 in *why.
+ */
+char	*translator_make(struct translator **translator,
+	    const struct translator_request *request, const char **target,
+	    const char **why);
+void	translator_free(struct translator *translator);
+
+/* Start or restart translating a response that has the given status. */
+void	translator_begin(struct translator *translator, int status);
+/*
+ * Translate part of the response.  Returns *said bytes for the client,
+ * possibly 0, which are valid until the next call.  Returns NULL if the
+ * response is too long or memory runs out.
+ */
+const char *translator_part(struct translator *translator,
+	    const char *bytes, size_t length, size_t *said);
+/*
+ * Return the remaining output once the response has ended or was interrupted.
+ */
+const char *translator_end(struct translator *translator, size_t *said);
+
+/* Check whether translator_end() reports an interruption to the client. */
+bool	translator_has_errors(const struct translator *translator);
+
+/*
+ * Return the content type and status for the client, once there is output.
+ * The server may have sent an error with status 200.
+ */
+const char *translator_type(const struct translator *translator);
+int	translator_status(const struct translator *translator);
+
+#endif

@@ -1,0 +1,44 @@
+/*
+ * The state that an upstream request needs until its response starts: the
+ * addresses to try and the request head.
+ */
+#ifndef DROVER_ROUTER_UPSTREAM_CONNECT_STATE_H
+#define DROVER_ROUTER_UPSTREAM_CONNECT_STATE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <netinet/in.h>
+#include <sys/un.h>
+
+#include "router/upstream/upstream.h"
+
+struct worker;
+
+union address {
+	struct sockaddr		any;
+	struct sockaddr_in	ip4;
+	struct sockaddr_in6	ip6;
+	struct sockaddr_un	path;
+};
+
+/* Freed when the response starts, since thousands of streams may be open. */
+struct errand {
+	size_t		bytes;		/* allocated size */
+	char		node[SCHEDULE_NAME_BYTES];
+	union address	addresses[HOP_ADDRESSES_MAX];
+	unsigned int	address_count;
+	unsigned int	address;	/* the current one */
+	bool		here;
+	/* Nonzero for TLS to a remote cluster, whose name is then in node. */
+	uint64_t	cluster;
+	size_t		head_bytes;
+	char		head[];
+};
+
+/* Returns NULL if out of memory. */
+struct errand *errand_make(struct worker *worker,
+	    const struct upstream_options *options);
+void	errand_free(struct worker *worker, struct errand *errand);
+
+#endif

@@ -1,0 +1,330 @@
+/*
+ * Proxies the management API to the local core, over a socket on which the
+ * caller is anonymous unless the request carries a token.  Each request uses a
+ * new connection, so that none is ever sent twice.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/un.h>
+
+#include <jansson.h>
+
+#include "api/api.h"
+#include "http/lines.h"
+#include "router/auth/origin.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/upstream/core_client.h"
+#include "router/upstream/upstream.h"
+#include "rules/reply.h"
+
+/* A long poll for events can last API_WAIT_SECONDS_MAX. */
+#define PATIENCE_MS	((uint64_t)(API_WAIT_SECONDS_MAX + 30) * 1000)
+#define ANSWER_BYTES_MAX ((size_t)512 << 20)
+
+struct passing {
+	uv_timer_t	 timer;		/* must be first */
+	struct exchange	*exchange;
+	struct upstream_request	*outgoing;	/* NULL if not running */
+	char		*body;
+	size_t		 bytes, room;
+	int		 status;
+	char		 type[READER_TYPE_BYTES];
+	core_answer	*answer;	/* NULL to relay to the client */
+};
+
+static void
+on_closed(uv_handle_t *handle)
+{
+	struct passing *passing = (struct passing *)handle;
+
+	free(passing->body);
+	free(passing);
+}
+
+static void
+stop_request(struct passing *passing)
+{
+	if (passing->outgoing != NULL)
+		upstream_stop(passing->outgoing);
+	passing->outgoing = NULL;
+	passing->exchange->gone = NULL;
+	if (!uv_is_closing((uv_handle_t *)&passing->timer))
+		uv_close((uv_handle_t *)&passing->timer, on_closed);
+}
+
+static void
+fail_request(struct passing *passing, int status, const char *why)
+{
+	struct exchange *exchange = passing->exchange;
+
+	stop_request(passing);
+	exchange_refuse(exchange, status, why);
+}
+
+static void
+on_gone(struct exchange *exchange)
+{
+	stop_request(exchange->context);
+}
+
+static void
+on_timeout(uv_timer_t *timer)
+{
+	fail_request((struct passing *)timer, 504,
+	    "the core is not responding");
+}
+
+/* Pass on a header line if it is one of the allowed headers. */
+static void
+add_line(struct exchange *exchange, const char *line, size_t length)
+{
+	static const char *const kept[] = { "Allow", "Cache-Control",
+		"Drover-Reply", "WWW-Authenticate" };
+	size_t i, name;
+	char value[256];
+
+	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
+		name = strlen(kept[i]);
+		if (length <= name + 2 || line[name] != ':' ||
+		    strncasecmp(line, kept[i], name) != 0)
+			continue;
+		snprintf(value, sizeof(value), "%.*s",
+		    (int)(length - name - 2), line + name + 2);
+		exchange_add(exchange, kept[i], value);
+	}
+}
+
+static void
+on_head(void *context, const struct reader_head *head)
+{
+	struct passing *passing = context;
+	const char *line = head->lines, *end = line + head->lines_bytes, *next;
+
+	passing->status = head->status;
+	snprintf(passing->type, sizeof(passing->type), "%s", head->type);
+	for (; line < end; line = next + 2) {
+		next = memmem(line, (size_t)(end - line), "\r\n", 2);
+		if (next == NULL)
+			break;
+		/* The headers of an internal query are not for the client. */
+		if (passing->answer != NULL && head->status == 200)
+			break;
+		add_line(passing->exchange, line, (size_t)(next - line));
+	}
+}
+
+static void
+on_part(void *context, const char *bytes, size_t length)
+{
+	struct passing *passing = context;
+	size_t room = passing->room == 0 ? 16384 : passing->room;
+	char *grown;
+
+	/* Discard data that arrives after the request was stopped. */
+	if (passing->outgoing == NULL)
+		return;
+	while (room < passing->bytes + length)
+		room *= 2;
+	grown = room == passing->room ? passing->body :
+	    room > ANSWER_BYTES_MAX ? NULL : realloc(passing->body, room);
+	if (grown == NULL) {
+		fail_request(passing, 503,
+		    "not enough buffer space for the response");
+		return;
+	}
+	passing->body = grown;
+	passing->room = room;
+	memcpy(passing->body + passing->bytes, bytes, length);
+	passing->bytes += length;
+}
+
+static void
+on_done(void *context)
+{
+	struct passing *passing = context;
+	struct exchange *exchange = passing->exchange;
+	char *body = passing->body;
+
+	passing->outgoing = NULL;
+	/* The memory is freed later by the loop. */
+	stop_request(passing);
+	if (passing->answer != NULL) {
+		passing->answer(exchange, passing->status, body,
+		    passing->bytes);
+		return;
+	}
+	passing->body = NULL;
+	exchange_answer(exchange, passing->status, passing->type, body,
+	    passing->bytes);
+}
+
+static void
+on_failed(void *context, bool unreached, const char *why)
+{
+	struct passing *passing = context;
+
+	(void)why;
+	passing->outgoing = NULL;
+	fail_request(passing, unreached ? 503 : 502, unreached ?
+	    "the core on this node is not running" :
+	    "the core exited before responding; "
+	    "the request may or may not have been carried out");
+}
+
+static const struct upstream_events events = {
+	.answer = { .head = on_head, .part = on_part },
+	.done = on_done,
+	.failed = on_failed,
+};
+
+static void
+upstream_to_core(const struct router *router, struct upstream *upstream)
+{
+	struct sockaddr_un *address =
+	    (struct sockaddr_un *)&upstream->addresses[0];
+
+	memset(upstream, 0, sizeof(*upstream));
+	address->sun_family = AF_UNIX;
+	snprintf(address->sun_path, sizeof(address->sun_path), "%s/%s",
+	    router->options.runtime_directory, API_INNER_NAME);
+	strcpy(upstream->authority, "drover");
+	upstream->address_count = 1;
+	upstream->here = true;
+}
+
+/* Forward no header that identifies the client, except for its token. */
+static void
+add_headers(struct exchange *exchange, struct lines *lines)
+{
+	static const char *const kept[][2] = {
+		{ "authorization", "Authorization" },
+		{ "content-type", "Content-Type" },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
+		if (exchange_header(exchange, kept[i][0])[0] != '\0')
+			lines_header(lines, kept[i][1],
+			    exchange_header(exchange, kept[i][0]));
+	if (exchange->body_bytes > 0 || strcmp(exchange->method, "GET") != 0) {
+		lines_text(lines, "Content-Length: ");
+		lines_number(lines, exchange->body_bytes);
+		lines_add(lines, "\r\n", 2);
+	}
+}
+
+static void
+begin_head(struct exchange *exchange, struct lines *lines,
+    const char *method, const char *target)
+{
+	char from[INET6_ADDRSTRLEN];
+
+	origin_text(exchange->caller.address, from, sizeof(from));
+	lines_text(lines, method);
+	lines_add(lines, " ", 1);
+	lines_text(lines, target);
+	lines_text(lines, " HTTP/1.1\r\nConnection: close\r\n");
+	lines_header(lines, "Drover-From", from);
+}
+
+/*
+ * Send the head in lines.  The body is included when proxying the client's own
+ * request.
+ */
+static void
+send_request(struct exchange *exchange, const struct lines *lines,
+    core_answer *answer)
+{
+	struct worker *worker = exchange->worker;
+	struct passing *passing = calloc(1, sizeof(*passing));
+	struct upstream upstream;
+	struct upstream_options options = { .upstream = &upstream,
+		.head = lines->text, .head_bytes = lines->length,
+		.body = exchange->body,
+		.body_bytes = answer == NULL ? exchange->body_bytes : 0 };
+
+	if (passing == NULL) {
+		exchange_refuse(exchange, 503, "no memory");
+		return;
+	}
+	passing->exchange = exchange;
+	passing->answer = answer;
+	exchange->context = passing;
+	exchange->gone = on_gone;
+	uv_timer_init(&worker->loop, &passing->timer);
+	uv_timer_start(&passing->timer, on_timeout, PATIENCE_MS, 0);
+	upstream_to_core(worker->router, &upstream);
+	passing->outgoing = lines->cut ? NULL : upstream_start(worker,
+	    &options, &events, passing);
+	if (passing->outgoing == NULL)
+		fail_request(passing, lines->cut ? 431 : 503, lines->cut ?
+		    "the request head is too large" :
+		    "the core on this node is not running");
+}
+
+void
+answer_core(struct exchange *exchange)
+{
+	struct worker *worker = exchange->worker;
+	struct lines lines = { .text = worker->head,
+		.room = sizeof(worker->head) };
+
+	/* The HTTP server omits the body for a HEAD request. */
+	begin_head(exchange, &lines, strcmp(exchange->method, "HEAD") == 0 ?
+	    "GET" : exchange->method, request_of(exchange)->target);
+	add_headers(exchange, &lines);
+	send_request(exchange, &lines, NULL);
+}
+
+void
+core_ask(struct exchange *exchange, const char *path, const char *token,
+    core_answer *answer)
+{
+	struct worker *worker = exchange->worker;
+	struct lines lines = { .text = worker->head,
+		.room = sizeof(worker->head) };
+
+	begin_head(exchange, &lines, "GET", path);
+	lines_text(&lines, "Authorization: Bearer ");
+	lines_text(&lines, token);
+	lines_add(&lines, "\r\n", 2);
+	send_request(exchange, &lines, answer);
+}
+
+void
+core_token(const struct exchange *exchange, const char *other,
+    char token[API_TOKEN_BYTES_MAX])
+{
+	static const char scheme[] = "Bearer ",
+	    plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+	    "0123456789-._";
+	const char *text = exchange_header(exchange, "authorization");
+
+	if (strncasecmp(text, scheme, sizeof(scheme) - 1) == 0)
+		text += sizeof(scheme) - 1;
+	else
+		text = other;
+	snprintf(token, API_TOKEN_BYTES_MAX, "%.*s",
+	    (int)strspn(text, plain), text);
+}
+
+int
+core_caller(int status, const char *body, size_t length,
+    char name[CALLER_NAME_BYTES])
+{
+	const char *found = "", *word = "none";
+	json_t *answer = status != 200 ? NULL :
+	    json_loadb(body, length, 0, NULL);
+	int role;
+
+	(void)json_unpack(answer, "{s:{s:s, s:s}}", "caller", "name", &found,
+	    "role", &word);
+	role = role_of_account(word);
+	snprintf(name, CALLER_NAME_BYTES, "%s", found);
+	json_decref(answer);
+	return role;
+}

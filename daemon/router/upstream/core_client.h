@@ -1,0 +1,37 @@
+/* Requests that a handler sends to the local core on behalf of its client. */
+#ifndef DROVER_ROUTER_UPSTREAM_CORE_CLIENT_H
+#define DROVER_ROUTER_UPSTREAM_CORE_CLIENT_H
+
+#include <stddef.h>
+
+#include "api/limits.h"
+#include "router/auth/caller.h"
+
+struct exchange;
+
+/* body is not NUL-terminated, and is valid only during the call. */
+typedef void	core_answer(struct exchange *exchange, int status,
+		    const char *body, size_t length);
+
+/*
+ * Send GET path with the given token, which must not need escaping.  answer is
+ * called once unless the client leaves.  If the core is unreachable, the
+ * request is rejected instead.
+ */
+void	core_ask(struct exchange *exchange, const char *path,
+	    const char *token, core_answer *answer);
+
+/*
+ * Extract the token from the Authorization header, or else from the start of
+ * other.
+ */
+void	core_token(const struct exchange *exchange, const char *other,
+	    char token[API_TOKEN_BYTES_MAX]);
+/*
+ * Parse a response to GET /api/v1/version.  Stores the account name and
+ * returns the role, which is less than ROLE_VIEWER if the token is invalid.
+ */
+int	core_caller(int status, const char *body, size_t length,
+	    char name[CALLER_NAME_BYTES]);
+
+#endif

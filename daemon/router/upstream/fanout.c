@@ -1,0 +1,110 @@
+#include "router/upstream/fanout.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct spread_part {
+	struct spread	*spread;
+	struct ask	*ask;		/* NULL once finished */
+	size_t		 place;
+};
+
+struct spread {
+	void			(*done)(void *context,
+				    const struct spread_answer *answers,
+				    size_t count);
+	void			*context;
+	struct spread_part		*parts;
+	struct spread_answer	*answers;
+	size_t			 count, left;
+};
+
+void
+spread_stop(struct spread *spread)
+{
+	size_t i;
+
+	for (i = 0; i < spread->count; i++) {
+		if (spread->parts[i].ask != NULL)
+			ask_stop(spread->parts[i].ask);
+		free(spread->answers[i].body);
+	}
+	free(spread->parts);
+	free(spread->answers);
+	free(spread);
+}
+
+static void
+on_done(void *context, const struct ask_answer *answer)
+{
+	struct spread_part *part = context;
+	struct spread *spread = part->spread;
+	struct spread_answer *own = &spread->answers[part->place];
+
+	part->ask = NULL;
+	own->error = answer->error;
+	own->status = answer->status;
+	if (answer->error == 0) {
+		own->body = malloc(answer->body_bytes + 1);
+		own->error = own->body == NULL ? -ENOMEM : 0;
+	}
+	if (own->body != NULL) {
+		memcpy(own->body, answer->body, answer->body_bytes);
+		own->body[answer->body_bytes] = '\0';
+		own->body_bytes = answer->body_bytes;
+	}
+	if (--spread->left > 0)
+		return;
+	spread->done(spread->context, spread->answers, spread->count);
+	spread_stop(spread);
+}
+
+static struct spread *
+create_fanout(size_t count)
+{
+	struct spread *spread = calloc(1, sizeof(*spread));
+
+	if (spread == NULL)
+		return NULL;
+	spread->parts = calloc(count, sizeof(spread->parts[0]));
+	spread->answers = calloc(count, sizeof(spread->answers[0]));
+	if (spread->parts == NULL || spread->answers == NULL) {
+		spread_stop(spread);
+		return NULL;
+	}
+	spread->count = count;
+	return spread;
+}
+
+struct spread *
+spread_start(struct worker *worker, const struct ask_question *questions,
+    size_t count, uint64_t patience_ms, void (*done)(void *context,
+    const struct spread_answer *answers, size_t count), void *context)
+{
+	struct spread *spread = count == 0 ? NULL : create_fanout(count);
+	const struct ask_question *question;
+	struct ask_events events = { .done = on_done };
+	struct spread_part *part;
+	size_t i;
+
+	if (spread == NULL)
+		return NULL;
+	spread->done = done;
+	spread->context = context;
+	for (i = 0; i < count; i++) {
+		question = &questions[i];
+		part = &spread->parts[i];
+		*part = (struct spread_part){ .spread = spread, .place = i };
+		spread->answers[i] = (struct spread_answer){
+			.target = question->target, .kind = question->kind,
+			.error = -ENOMEM };
+		events.context = part;
+		part->ask = ask_start(worker, question, patience_ms, &events);
+		spread->left += part->ask != NULL;
+	}
+	if (spread->left > 0)
+		return spread;
+	spread_stop(spread);
+	return NULL;
+}

@@ -1,0 +1,38 @@
+/*
+ * Sends subrequests to several backends in parallel, for model lists and for
+ * operations on all replicas of a model.
+ */
+#ifndef DROVER_ROUTER_UPSTREAM_FANOUT_H
+#define DROVER_ROUTER_UPSTREAM_FANOUT_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "router/engine/exchange.h"
+
+/* The result of one subrequest.  body is NULL if there was no response. */
+struct spread_answer {
+	struct ask_target	 target;
+	unsigned int		 kind;
+	int			 error;
+	int			 status;
+	char			*body;		/* NUL-terminated */
+	size_t			 body_bytes;
+};
+
+struct spread;
+
+/*
+ * done is called once, from the loop, when all backends have responded or
+ * patience_ms has passed.  The responses are in request order and are valid
+ * only during the call.  Returns NULL if out of memory or if count is 0.
+ */
+struct spread *spread_start(struct worker *worker,
+	    const struct ask_question *questions, size_t count,
+	    uint64_t patience_ms, void (*done)(void *context,
+	    const struct spread_answer *answers, size_t count),
+	    void *context);
+/* Cancel all subrequests; done is not called. */
+void	spread_stop(struct spread *spread);
+
+#endif

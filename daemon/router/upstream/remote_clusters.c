@@ -1,0 +1,393 @@
+#include "router/upstream/remote_clusters.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/ssl.h>
+#include <uv.h>
+
+#include "collect/backend_ollama.h"
+#include "config/config.h"
+#include "process/log.h"
+#include "router/engine/exchange.h"
+#include "router/engine/worker.h"
+#include "shm/clock.h"
+#include "tls/context.h"
+
+#define ASK_MS		5000	/* polling interval */
+#define ASK_AGAIN_MS	1000	/* interval after a failure */
+#define PATIENCE_MS	5000
+
+/* A remote cluster and its private state. */
+struct member {
+	struct other_cluster cluster;
+	SSL_CTX		*context;	/* NULL for plain HTTP */
+	char		(*models)[SCHEDULE_MODEL_BYTES];
+	int64_t		 due_ms;
+	bool		 asked;
+};
+
+struct clusters {
+	uv_mutex_t	 mutex;
+	struct member	*members;
+	size_t		 count;
+	bool		 changed;
+};
+
+/*
+ * Identifies the polled cluster by value, since the configuration may change
+ * meanwhile.
+ */
+struct inquiry {
+	struct clusters	*clusters;
+	char		 name[SCHEDULE_NAME_BYTES];
+	char		 url[128];
+};
+
+int
+clusters_make(struct clusters **clusters)
+{
+	*clusters = calloc(1, sizeof(**clusters));
+	if (*clusters == NULL)
+		return -ENOMEM;
+	uv_mutex_init(&(*clusters)->mutex);
+	return 0;
+}
+
+/* Returns NULL if not found.  url may be NULL.  The mutex must be held. */
+static struct member *
+find_cluster(const struct clusters *clusters, const char *name, const char *url)
+{
+	size_t i;
+
+	for (i = 0; i < clusters->count; i++)
+		if (strcmp(clusters->members[i].cluster.name, name) == 0 &&
+		    (url == NULL || strcmp(clusters->members[i].cluster.url,
+		    url) == 0))
+			return &clusters->members[i];
+	return NULL;
+}
+
+/* http_url_parse() does not know the default port for HTTPS. */
+static int
+parse_url(struct other_cluster *cluster)
+{
+	const char *rest = strstr(cluster->url, "://") + 3;
+	const char *port = strrchr(rest, ':');
+	char text[160];
+
+	cluster->secure = strncmp(cluster->url, "https", 5) == 0;
+	snprintf(text, sizeof(text), "http://%s%s", rest, !cluster->secure ||
+	    (port != NULL && strchr(port, ']') == NULL) ? "" : ":443");
+	return http_url_parse(&cluster->address, text);
+}
+
+static void
+init_cluster(struct member *member, const struct config_peer_entry *entry)
+{
+	struct other_cluster *cluster = &member->cluster;
+	char detail[TLS_DETAIL_BYTES];
+
+	snprintf(cluster->name, sizeof(cluster->name), "%c%s", CLUSTERS_MARK,
+	    entry->name);
+	snprintf(cluster->url, sizeof(cluster->url), "%s", entry->url);
+	cluster->limit = (unsigned int)entry->limit;
+	cluster->since_ns = clock_ns(CLOCK_REALTIME);
+	if (parse_url(cluster) != 0)
+		log_warnx("cluster %s: invalid router address \"%s\"",
+		    entry->name, entry->url);
+	/* A router also serves the management API. */
+	snprintf(cluster->api, sizeof(cluster->api), "%.127s",
+	    entry->api[0] != '\0' || !cluster->secure ? entry->api :
+	    cluster->address.authority);
+	snprintf(cluster->ca, sizeof(cluster->ca), "%s", entry->ca);
+	if (!cluster->secure)
+		return;
+	member->context = tls_public_context(entry->ca, detail);
+	if (member->context == NULL)
+		log_warnx("cluster %s: %s", entry->name, detail);
+}
+
+/* Carry over the state of a cluster that is still configured. */
+static void
+inherit_state(struct member *member, struct member *former)
+{
+	struct other_cluster *cluster = &member->cluster;
+
+	memcpy(cluster->message, former->cluster.message,
+	    sizeof(cluster->message));
+	cluster->state = former->cluster.state;
+	cluster->since_ns = former->cluster.since_ns;
+	cluster->model_count = former->cluster.model_count;
+	member->models = former->models;
+	member->asked = former->asked;
+	former->models = NULL;
+}
+
+static void
+free_members(struct member *members, size_t count)
+{
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		SSL_CTX_free(members[i].context);
+		free(members[i].models);
+	}
+	free(members);
+}
+
+int
+clusters_change(struct clusters *clusters, const struct config *config)
+{
+	size_t i, count = config->peer_count, former_count;
+	struct member *members = calloc(count + 1, sizeof(*members)), *former;
+
+	if (members == NULL)
+		return -ENOMEM;
+	for (i = 0; i < count; i++)
+		init_cluster(&members[i], &config->peers[i]);
+	uv_mutex_lock(&clusters->mutex);
+	for (i = 0; i < count; i++) {
+		former = find_cluster(clusters, members[i].cluster.name,
+		    members[i].cluster.url);
+		if (former != NULL)
+			inherit_state(&members[i], former);
+	}
+	former = clusters->members;
+	former_count = clusters->count;
+	clusters->members = members;
+	clusters->count = count;
+	clusters->changed = true;
+	uv_mutex_unlock(&clusters->mutex);
+	free_members(former, former_count);
+	return 0;
+}
+
+bool
+clusters_changed(struct clusters *clusters)
+{
+	bool changed;
+
+	uv_mutex_lock(&clusters->mutex);
+	changed = clusters->changed;
+	clusters->changed = false;
+	uv_mutex_unlock(&clusters->mutex);
+	return changed;
+}
+
+static void
+fill_view(const struct clusters *clusters, struct clusters_view *view)
+{
+	const struct member *member;
+	size_t i;
+
+	for (i = 0; i < clusters->count; i++) {
+		member = &clusters->members[i];
+		view->clusters[view->count++] = member->cluster;
+		if (member->cluster.model_count > 0)
+			memcpy(view->models + view->model_count,
+			    member->models, member->cluster.model_count *
+			    sizeof(view->models[0]));
+		view->model_count += member->cluster.model_count;
+	}
+}
+
+int
+clusters_view(struct clusters *clusters, struct clusters_view *view)
+{
+	size_t i, count = 1;
+
+	memset(view, 0, sizeof(*view));
+	uv_mutex_lock(&clusters->mutex);
+	for (i = 0; i < clusters->count; i++)
+		count += clusters->members[i].cluster.model_count;
+	view->models = calloc(count, sizeof(view->models[0]));
+	if (view->models != NULL)
+		fill_view(clusters, view);
+	uv_mutex_unlock(&clusters->mutex);
+	return view->models == NULL ? -ENOMEM : 0;
+}
+
+void
+clusters_view_free(struct clusters_view *view)
+{
+	free(view->models);
+	memset(view, 0, sizeof(*view));
+}
+
+/* The mutex must be held. */
+static void
+set_state(struct clusters *clusters, struct member *member,
+    enum drover_backend_state state, const char *message)
+{
+	struct other_cluster *cluster = &member->cluster;
+
+	member->due_ms = clock_ms(CLOCK_MONOTONIC) +
+	    (state == DROVER_BACKEND_STATE_UP ? ASK_MS : ASK_AGAIN_MS);
+	if (cluster->state == state && strcmp(cluster->message, message) == 0)
+		return;
+	if (cluster->state != state)
+		cluster->since_ns = clock_ns(CLOCK_REALTIME);
+	cluster->state = state;
+	snprintf(cluster->message, sizeof(cluster->message), "%s", message);
+	clusters->changed = true;
+	log_info("cluster %s: %s", cluster->name + 1,
+	    state == DROVER_BACKEND_STATE_UP ? "the router is responding" :
+	    message);
+}
+
+static bool
+has_models(const struct member *member, const struct model_list *list)
+{
+	size_t i;
+
+	if (member->cluster.model_count != list->count)
+		return false;
+	for (i = 0; i < list->count; i++)
+		if (strcmp(member->models[i], list->models[i].name) != 0)
+			return false;
+	return true;
+}
+
+/* If allocation fails, the previous list remains. */
+static void
+store_models(struct clusters *clusters, struct member *member,
+    const struct model_list *list)
+{
+	char (*models)[SCHEDULE_MODEL_BYTES];
+	size_t i;
+
+	if (has_models(member, list))
+		return;
+	models = calloc(list->count + 1, sizeof(models[0]));
+	if (models == NULL)
+		return;
+	for (i = 0; i < list->count; i++)
+		snprintf(models[i], sizeof(models[i]), "%s",
+		    list->models[i].name);
+	free(member->models);
+	member->models = models;
+	member->cluster.model_count = list->count;
+	clusters->changed = true;
+}
+
+static void
+handle_response(struct clusters *clusters, struct member *member,
+    const struct ask_answer *answer)
+{
+	struct model_list list = { 0 };
+	char message[96];
+
+	if (answer->error != 0) {
+		bool silent = answer->error == -ETIMEDOUT;
+
+		set_state(clusters,
+		    member, silent ? DROVER_BACKEND_STATE_SILENT :
+		    DROVER_BACKEND_STATE_DOWN, silent ?
+		    "the router is not responding" :
+		    "the router is unreachable");
+	} else if (answer->status != 200) {
+		snprintf(message, sizeof(message), answer->status == 401 ?
+		    "the router refuses the key (status %d)" :
+		    "the router responds with status %d", answer->status);
+		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,
+		    message);
+	} else if (ollama_parse_tags(answer->body, answer->body_bytes,
+	    &list) != 0) {
+		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,
+		    "the response is not a list of models");
+	} else {
+		store_models(clusters, member, &list);
+		set_state(clusters, member, DROVER_BACKEND_STATE_UP, "");
+	}
+	model_list_free(&list);
+}
+
+static void
+on_answer(void *context, const struct ask_answer *answer)
+{
+	struct inquiry *inquiry = context;
+	struct clusters *clusters = inquiry->clusters;
+	struct member *member;
+
+	uv_mutex_lock(&clusters->mutex);
+	member = find_cluster(clusters, inquiry->name, inquiry->url);
+	if (member != NULL) {
+		member->asked = false;
+		/* The routing table does not have the cluster yet. */
+		if (answer->error != -ENOENT)
+			handle_response(clusters, member, answer);
+	}
+	uv_mutex_unlock(&clusters->mutex);
+	free(inquiry);
+}
+
+/* Return the next cluster that is due, or NULL.  The mutex must be held. */
+static struct inquiry *
+next_due(struct clusters *clusters, int64_t now_ms)
+{
+	struct inquiry *inquiry;
+	struct member *member;
+	size_t i;
+
+	for (i = 0; i < clusters->count; i++) {
+		member = &clusters->members[i];
+		if (member->asked || now_ms < member->due_ms)
+			continue;
+		inquiry = calloc(1, sizeof(*inquiry));
+		if (inquiry == NULL)
+			return NULL;
+		inquiry->clusters = clusters;
+		memcpy(inquiry->name, member->cluster.name,
+		    sizeof(inquiry->name));
+		memcpy(inquiry->url, member->cluster.url,
+		    sizeof(inquiry->url));
+		member->asked = true;
+		return inquiry;
+	}
+	return NULL;
+}
+
+void
+clusters_ask(struct worker *worker)
+{
+	struct clusters *clusters = worker->router->clusters;
+	struct ask_question question = { .method = "GET",
+		.path = "/api/tags" };
+	struct ask_events events = { .done = on_answer };
+	struct inquiry *inquiry;
+
+	for (;;) {
+		uv_mutex_lock(&clusters->mutex);
+		inquiry = next_due(clusters, clock_ms(CLOCK_MONOTONIC));
+		uv_mutex_unlock(&clusters->mutex);
+		if (inquiry == NULL)
+			return;
+		memcpy(question.target.node, worker->router->node,
+		    sizeof(question.target.node));
+		memcpy(question.target.backend, inquiry->name,
+		    sizeof(question.target.backend));
+		events.context = inquiry;
+		if (ask_start(worker, &question, PATIENCE_MS, &events) ==
+		    NULL)
+			on_answer(inquiry, &(struct ask_answer){
+			    .error = -ENOENT });
+	}
+}
+
+struct tls *
+clusters_session(struct clusters *clusters, const char *name)
+{
+	const struct member *member;
+	struct tls *tls = NULL;
+
+	uv_mutex_lock(&clusters->mutex);
+	member = find_cluster(clusters, name, NULL);
+	if (member != NULL && member->context != NULL)
+		tls = tls_new_client_of(member->context,
+		    member->cluster.address.host);
+	uv_mutex_unlock(&clusters->mutex);
+	return tls;
+}

@@ -1,0 +1,82 @@
+/*
+ * Remote clusters, configured as peers in drover.conf(5).  The scheduler
+ * treats each as an extra local backend of last resort, whose server is a
+ * router in that cluster.  Its name starts with a character that no backend
+ * name can have.
+ *
+ * The first worker polls each cluster for its models.  A request header tells
+ * the remote router that the request came from another cluster, so that it is
+ * not forwarded again.
+ */
+#ifndef DROVER_ROUTER_UPSTREAM_REMOTE_CLUSTERS_H
+#define DROVER_ROUTER_UPSTREAM_REMOTE_CLUSTERS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <drover/enums.h>
+
+#include "collect/http_url.h"
+#include "schedule/schedule.h"
+
+#define CLUSTERS_MAX	16
+#define CLUSTERS_MARK	'@'
+/* The header that counts the clusters a request has passed through. */
+#define CLUSTERS_HOPS		"Drover-Hops"
+#define CLUSTERS_HOPS_LOWER	"drover-hops"
+
+struct clusters;
+struct config;
+struct tls;
+struct worker;
+
+struct other_cluster {
+	char			name[SCHEDULE_NAME_BYTES];	/* "@eu" */
+	char			url[128];
+	char			api[128];	/* HOST:PORT, or empty */
+	char			ca[256];
+	struct http_url		address;
+	bool			secure;
+	unsigned int		limit;
+	enum drover_backend_state state;
+	char			message[96];
+	int64_t			since_ns;	/* UNIX time */
+	size_t			model_count;
+};
+
+/*
+ * A snapshot of the remote clusters.  models holds their models in the same
+ * order.
+ */
+struct clusters_view {
+	struct other_cluster	clusters[CLUSTERS_MAX];
+	size_t		count, model_count;
+	char		(*models)[SCHEDULE_MODEL_BYTES];
+};
+
+/* Returns 0 or -ENOMEM. */
+int	clusters_make(struct clusters **clusters);
+/*
+ * Apply a new configuration, keeping the state of unchanged clusters.  On
+ * -ENOMEM nothing changes.
+ */
+int	clusters_change(struct clusters *clusters,
+	    const struct config *config);
+/* Check whether anything has changed since the last call. */
+bool	clusters_changed(struct clusters *clusters);
+/*
+ * Take a snapshot; free it with clusters_view_free().  On -ENOMEM it is empty.
+ */
+int	clusters_view(struct clusters *clusters, struct clusters_view *view);
+void	clusters_view_free(struct clusters_view *view);
+
+/* Poll the clusters that are due.  Only one worker may call this. */
+void	clusters_ask(struct worker *worker);
+/*
+ * Create a TLS session that verifies the cluster's router.  Returns NULL on
+ * failure.  Thread-safe.
+ */
+struct tls *clusters_session(struct clusters *clusters, const char *name);
+
+#endif

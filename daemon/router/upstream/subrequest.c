@@ -1,0 +1,215 @@
+/* Subrequests to backends; see ask_start() in engine/exchange.h. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "http/lines.h"
+#include "router/engine/exchange.h"
+#include "router/engine/worker.h"
+#include "router/handlers/admission.h"
+#include "router/upstream/remote_clusters.h"
+#include "router/upstream/upstream.h"
+
+/* The limit for a buffered response. */
+#define BODY_BYTES_MAX	((size_t)64 << 20)
+
+struct ask {
+	uv_timer_t		 timer;		/* timeout */
+	struct worker		*worker;
+	struct upstream_request		*outgoing; /* NULL if not running */
+	struct ask_events	 events;
+	char			*request;	/* request body */
+	char			*body;
+	size_t			 body_bytes, room;
+	int			 status;
+	int			 error;		/* detected before sending */
+	char			 type[READER_TYPE_BYTES];
+};
+
+static void
+on_closed(uv_handle_t *handle)
+{
+	struct ask *ask = (struct ask *)handle;
+
+	free(ask->request);
+	free(ask->body);
+	free(ask);
+}
+
+void
+ask_stop(struct ask *ask)
+{
+	if (ask->outgoing != NULL)
+		upstream_stop(ask->outgoing);
+	ask->outgoing = NULL;
+	if (!uv_is_closing((uv_handle_t *)&ask->timer))
+		uv_close((uv_handle_t *)&ask->timer, on_closed);
+}
+
+static void
+finish_subrequest(struct ask *ask, int error)
+{
+	const struct ask_answer answer = {
+		.error = error,
+		.status = ask->status,
+		.type = ask->type,
+		.body = ask->body != NULL ? ask->body : "",
+		.body_bytes = ask->body_bytes,
+	};
+	const struct ask_events events = ask->events;
+
+	/* The memory is freed later by the loop, after done() has returned. */
+	ask_stop(ask);
+	events.done(events.context, &answer);
+}
+
+static void
+on_head(void *context, const struct reader_head *head)
+{
+	struct ask *ask = context;
+
+	ask->status = head->status;
+	snprintf(ask->type, sizeof(ask->type), "%s", head->type);
+	if (ask->events.head != NULL)
+		ask->events.head(ask->events.context, head->status, head->type);
+}
+
+static int
+append_body(struct ask *ask, const char *bytes, size_t length)
+{
+	size_t room = ask->room == 0 ? 4096 : ask->room;
+	char *grown;
+
+	if (ask->body_bytes + length >= BODY_BYTES_MAX)
+		return -EMSGSIZE;
+	while (room < ask->body_bytes + length + 1)
+		room *= 2;
+	grown = room == ask->room ? ask->body : realloc(ask->body, room);
+	if (grown == NULL)
+		return -ENOMEM;
+	ask->body = grown;
+	ask->room = room;
+	memcpy(ask->body + ask->body_bytes, bytes, length);
+	ask->body_bytes += length;
+	ask->body[ask->body_bytes] = '\0';
+	return 0;
+}
+
+static void
+on_part(void *context, const char *bytes, size_t length)
+{
+	struct ask *ask = context;
+	int error;
+
+	/* Discard data that arrives after the subrequest was stopped. */
+	if (ask->outgoing == NULL)
+		return;
+	if (ask->events.part != NULL) {
+		ask->events.part(ask->events.context, bytes, length);
+		return;
+	}
+	error = append_body(ask, bytes, length);
+	if (error != 0)
+		finish_subrequest(ask, error);
+}
+
+static void
+on_done(void *context)
+{
+	struct ask *ask = context;
+
+	ask->outgoing = NULL;
+	finish_subrequest(ask, 0);
+}
+
+static void
+on_failed(void *context, bool unreached, const char *why)
+{
+	struct ask *ask = context;
+
+	(void)why;
+	ask->outgoing = NULL;
+	finish_subrequest(ask, unreached ? -ECONNREFUSED : -EPIPE);
+}
+
+static const struct upstream_events upstream_events = {
+	.answer = { .head = on_head, .part = on_part },
+	.done = on_done,
+	.failed = on_failed,
+};
+
+static void
+on_timeout(uv_timer_t *timer)
+{
+	struct ask *ask = (struct ask *)timer;
+
+	finish_subrequest(ask, ask->error != 0 ? ask->error : -ETIMEDOUT);
+}
+
+static int
+send_subrequest(struct ask *ask, const struct ask_question *question)
+{
+	const struct ask_target *target = &question->target;
+	struct worker *worker = ask->worker;
+	struct lines lines = { .text = worker->head,
+		.room = sizeof(worker->head) };
+	struct upstream upstream;
+	struct upstream_options options = {
+		.upstream = &upstream,
+		.head = lines.text,
+		.body = ask->request,
+		.body_bytes = question->length,
+	};
+
+	if (!dispatch_upstream(&worker->router->dispatch, target->node,
+	    target->backend, &upstream))
+		return -ENOENT;
+	lines_text(&lines, question->method);
+	lines_add(&lines, " ", 1);
+	lines_text(&lines, question->path);
+	lines_text(&lines, " HTTP/1.1\r\n");
+	if (question->length > 0 || strcmp(question->method, "GET") != 0) {
+		lines_text(&lines, "Content-Type: application/json\r\n"
+		    "Content-Length: ");
+		lines_number(&lines, question->length);
+		lines_add(&lines, "\r\n", 2);
+	}
+	if (upstream.abroad)
+		lines_header(&lines, CLUSTERS_HOPS, "1");
+	if (!upstream.here) {
+		lines_header(&lines, "Drover-Node", upstream.node);
+		lines_header(&lines, "Drover-Backend", upstream.backend);
+		if (question->exchange != NULL)
+			admission_elsewhere(question->exchange, &lines,
+			    &upstream);
+	}
+	options.head_bytes = lines.length;
+	ask->outgoing = lines.cut ? NULL : upstream_start(worker, &options,
+	    &upstream_events, ask);
+	return ask->outgoing == NULL ? -ECONNREFUSED : 0;
+}
+
+struct ask *
+ask_start(struct worker *worker, const struct ask_question *question,
+    uint64_t patience_ms, const struct ask_events *events)
+{
+	struct ask *ask = calloc(1, sizeof(*ask));
+
+	if (ask == NULL)
+		return NULL;
+	ask->request = malloc(question->length + 1);
+	if (ask->request == NULL) {
+		free(ask);
+		return NULL;
+	}
+	if (question->length > 0)
+		memcpy(ask->request, question->body, question->length);
+	ask->worker = worker;
+	ask->events = *events;
+	uv_timer_init(&worker->loop, &ask->timer);
+	ask->error = send_subrequest(ask, question);
+	uv_timer_start(&ask->timer, on_timeout, ask->error != 0 ? 0 :
+	    patience_ms, 0);
+	return ask;
+}

@@ -1,0 +1,675 @@
+#include "router/upstream/upstream.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/ssl.h>
+
+#include "http/lines.h"
+#include "router/engine/peer_socket.h"
+#include "router/engine/worker.h"
+#include "router/upstream/connect_state.h"
+#include "router/upstream/remote_clusters.h"
+#include "schedule/random.h"
+
+/* A connection, either in use or idle. */
+struct connection {
+	struct stream		 stream;	/* must be first */
+	struct worker		*worker;
+	struct upstream_request *outgoing; /* NULL if idle or closed */
+	struct connection		*next;		/* in the idle list */
+	struct reader		 reader;
+	union address		 address;
+	uint64_t		 kept_ms;
+	bool			 connected;
+	bool			 used;		/* has carried a request */
+	bool			 secure;
+	uint64_t		 cluster;	/* see struct errand */
+};
+
+struct upstream_request {
+	struct worker			*worker;
+	const struct upstream_events	*events;
+	void				*context;
+	struct connection			*connection;
+	/* NULL once the response starts. */
+	struct errand			*errand;
+	uint64_t			 heard_ms;	/* last activity */
+	const char			*body;
+	size_t				 body_bytes;
+	struct json_patch		 patch;
+	void				(*more)(void *context);
+	bool				 resent; /* may have been sent twice */
+	bool				 starting;	/* suppress callbacks */
+	bool				 broken; /* failed while starting */
+};
+
+static const struct stream_events connection_events;
+
+static void
+forget_errand(struct upstream_request *outgoing)
+{
+	if (outgoing->errand != NULL)
+		errand_free(outgoing->worker, outgoing->errand);
+	outgoing->errand = NULL;
+}
+
+static void
+upstream_free(struct upstream_request *outgoing)
+{
+	forget_errand(outgoing);
+	free(outgoing);
+}
+
+static struct connection *
+detach_connection(struct upstream_request *outgoing)
+{
+	struct connection *connection = outgoing->connection;
+
+	outgoing->connection = NULL;
+	if (connection != NULL) {
+		connection->outgoing = NULL;
+		connection->reader.context = NULL;
+	}
+	return connection;
+}
+
+static void
+connection_close(struct connection *connection)
+{
+	if (connection != NULL && !uv_is_closing(&connection->stream.uv.handle))
+		stream_close(&connection->stream);
+}
+
+void
+upstream_stop(struct upstream_request *outgoing)
+{
+	connection_close(detach_connection(outgoing));
+	upstream_free(outgoing);
+}
+
+bool
+upstream_hand_over(struct upstream_request *outgoing,
+    const struct upstream_events *events, void *context)
+{
+	struct connection *connection = outgoing->connection;
+
+	if (connection == NULL || !connection->connected)
+		return false;
+	outgoing->events = events;
+	outgoing->context = context;
+	forget_errand(outgoing);
+	connection->reader.events = &events->answer;
+	connection->reader.context = context;
+	return true;
+}
+
+static void
+fail_request(struct upstream_request *outgoing, bool unreached, const char *why)
+{
+	const struct upstream_events *events = outgoing->events;
+	void *context = outgoing->context;
+	char text[160];
+
+	if (outgoing->starting) {
+		outgoing->broken = true;
+		connection_close(detach_connection(outgoing));
+		return;
+	}
+	/* why may point into the connection. */
+	snprintf(text, sizeof(text), "%s", why);
+	upstream_stop(outgoing);
+	events->failed(context, unreached, text);
+}
+
+/* Return the hash bucket for idle connections to an address. */
+static struct connection **
+idle_bucket(struct worker *worker, const void *address)
+{
+	uint64_t begin;		/* family, port and IPv4 address */
+
+	memcpy(&begin, address, sizeof(begin));
+	return &worker->kept[hash_mix(begin) % WORKER_SHELVES];
+}
+
+static void
+connection_keep(struct connection *connection)
+{
+	struct connection **shelf = idle_bucket(connection->worker,
+	    &connection->address);
+	struct worker *worker = connection->worker;
+
+	if (!connection->reader.keep || worker->left ||
+	    worker->kept_count >= UPSTREAM_KEPT_MAX) {
+		connection_close(connection);
+		return;
+	}
+	reader_free(&connection->reader);
+	connection->used = true;
+	connection->kept_ms = uv_now(&worker->loop);
+	connection->next = *shelf;
+	*shelf = connection;
+	worker->kept_count++;
+	/*
+	 * A subrequest can finish on an idle worker, which must now sweep
+	 * again.
+	 */
+	if (atomic_load(&worker->rests))
+		worker_wake(worker);
+	/* Keep reading, to notice when the server closes it. */
+	(void)stream_watch(&connection->stream, STREAM_READ_BYTES);
+}
+
+static void
+connection_forget(struct connection *connection)
+{
+	struct connection **link = idle_bucket(connection->worker,
+	    &connection->address);
+
+	for (; *link != NULL; link = &(*link)->next)
+		if (*link == connection) {
+			*link = connection->next;
+			connection->worker->kept_count--;
+			return;
+		}
+}
+
+static void
+complete_request(struct upstream_request *outgoing)
+{
+	const struct upstream_events *events = outgoing->events;
+	void *context = outgoing->context;
+
+	/* The server may still be waiting for the rest of the body. */
+	if (outgoing->more != NULL)
+		outgoing->connection->reader.keep = false;
+	connection_keep(detach_connection(outgoing));
+	upstream_free(outgoing);
+	events->done(context);
+}
+
+static uv_buf_t
+buffer_of(const char *from, const char *to)
+{
+	return uv_buf_init((char *)from, (unsigned int)(to - from));
+}
+
+/* Fill in the buffers for the head and the body, and return their number. */
+static unsigned int
+make_parts(const struct upstream_request *outgoing, uv_buf_t parts[4])
+{
+	const struct json_patch *patch = &outgoing->patch;
+	const char *body = outgoing->body, *end = body + outgoing->body_bytes;
+
+	parts[0] = buffer_of(outgoing->errand->head,
+	    outgoing->errand->head + outgoing->errand->head_bytes);
+	if (patch->text == NULL) {
+		parts[1] = buffer_of(body, end);
+		return 2;
+	}
+	parts[1] = buffer_of(body, patch->old.at);
+	parts[2] = buffer_of(patch->text, patch->text + strlen(patch->text));
+	parts[3] = buffer_of(patch->old.at + patch->old.length, end);
+	return 4;
+}
+
+static void
+connection_send(struct connection *connection)
+{
+	struct upstream_request *outgoing = connection->outgoing;
+	uv_buf_t parts[4];
+	unsigned int count = make_parts(outgoing, parts);
+	int sent;
+
+	reader_reset(&connection->reader, outgoing->context);
+	connection->reader.bare = strncmp(outgoing->errand->head, "HEAD ", 5) ==
+	    0;
+	sent = stream_pass(&connection->stream, parts, count);
+	if (sent < 0 ||
+	    stream_watch(&connection->stream, STREAM_READ_BYTES) != 0)
+		connection->stream.events->failed(&connection->stream,
+		    "cannot send the request");
+	else if (sent == 1 && outgoing->more != NULL)
+		outgoing->more(outgoing->context);
+}
+
+static bool
+is_expected_peer(const struct upstream_request *outgoing,
+    const struct tls *tls)
+{
+	struct tls_peer peer;
+
+	/* The handshake has already verified the host name. */
+	if (outgoing->errand->cluster != 0)
+		return true;
+	return tls_peer(tls, &peer) == 0 &&
+	    strcmp(peer.identity.node, outgoing->errand->node) == 0 &&
+	    dispatch_knows(&outgoing->worker->router->dispatch,
+	    &peer.identity);
+}
+
+/* A peer must prove that it is the expected node. */
+static void
+on_ready(struct stream *stream)
+{
+	struct connection *connection = (struct connection *)stream;
+	struct upstream_request *outgoing = connection->outgoing;
+
+	if (outgoing == NULL)
+		return;
+	if (!is_expected_peer(outgoing, stream->tls)) {
+		fail_request(outgoing, true,
+		    "a different node responded at that address");
+		return;
+	}
+	connection->connected = true;
+	connection_send(connection);
+}
+
+static void	connection_begin(struct upstream_request *outgoing,
+		    struct connection *connection);
+static struct connection *connection_new(
+		    struct upstream_request *outgoing);
+
+/*
+ * A reused connection usually fails because the server closed it just as the
+ * request was sent.  If it fails later, the request itself may be the cause.
+ */
+static bool
+was_stale(const struct upstream_request *outgoing,
+    const struct connection *connection)
+{
+	return connection->used && uv_now(&outgoing->worker->loop) <
+	    outgoing->heard_ms + UPSTREAM_CROSSED_MS;
+}
+
+/* Before the response has started, try another address or a new connection. */
+static bool
+try_again(struct upstream_request *outgoing,
+    const struct connection *connection)
+{
+	struct errand *errand = outgoing->errand;
+	struct connection *fresh;
+
+	if (errand == NULL)
+		return false;
+	if (was_stale(outgoing, connection))
+		outgoing->resent = true;
+	else if (connection->connected ||
+	    ++errand->address >= errand->address_count)
+		return false;
+	fresh = connection_new(outgoing);
+	if (fresh == NULL)
+		return false;
+	connection_close(detach_connection(outgoing));
+	connection_begin(outgoing, fresh);
+	return true;
+}
+
+/* Check whether it leads to the router of another node of this cluster. */
+static bool
+is_to_peer(const struct connection *connection)
+{
+	return connection->secure && connection->cluster == 0;
+}
+
+/*
+ * A router closes the connection of a node that it does not know yet, without
+ * handling the request.  With TLS 1.3 the request has been sent by then.
+ */
+static bool
+is_rejected(const struct upstream_request *outgoing,
+    const struct connection *connection)
+{
+	return is_to_peer(connection) && !connection->used &&
+	    outgoing->errand != NULL && uv_now(&outgoing->worker->loop) <
+	    outgoing->heard_ms + UPSTREAM_REJECTED_MS;
+}
+
+static void
+on_failed(struct stream *stream, const char *why)
+{
+	struct connection *connection = (struct connection *)stream;
+	struct upstream_request *outgoing = connection->outgoing;
+
+	if (outgoing == NULL) {
+		connection_forget(connection);
+		connection_close(connection);
+	} else if (!try_again(outgoing, connection))
+		fail_request(outgoing, !outgoing->resent &&
+		    (!connection->connected ||
+		    is_rejected(outgoing, connection)), why);
+}
+
+static void
+on_ended(struct stream *stream)
+{
+	struct connection *connection = (struct connection *)stream;
+
+	if (connection->outgoing != NULL && connection->reader.begun &&
+	    reader_finish(&connection->reader) == 1)
+		complete_request(connection->outgoing);
+	else
+		on_failed(stream, "the server closed the connection");
+}
+
+static void
+on_data(struct stream *stream, const char *bytes, size_t count)
+{
+	struct connection *connection = (struct connection *)stream;
+	struct upstream_request *outgoing = connection->outgoing;
+	int result;
+
+	if (outgoing == NULL) {
+		/* Data on an idle connection is unsolicited. */
+		on_failed(stream, "");
+		return;
+	}
+	if (outgoing->errand != NULL && outgoing->events->near != NULL)
+		outgoing->events->near(outgoing->context);
+	outgoing->heard_ms = uv_now(&connection->worker->loop);
+	forget_errand(outgoing);
+	result = reader_feed(&connection->reader, bytes, count);
+	/* A callback may have stopped the request. */
+	if (connection->outgoing != outgoing)
+		return;
+	if (result == 1)
+		complete_request(outgoing);
+	else if (result < 0)
+		fail_request(outgoing, false, "the response is not valid HTTP");
+}
+
+static void
+on_sent(struct stream *stream)
+{
+	const struct connection *connection =
+	    (const struct connection *)stream;
+	const struct upstream_request *outgoing = connection->outgoing;
+
+	if (outgoing != NULL && outgoing->more != NULL)
+		outgoing->more(outgoing->context);
+}
+
+static void
+on_closed(struct stream *stream)
+{
+	struct connection *connection = (struct connection *)stream;
+
+	reader_free(&connection->reader);
+	free(connection);
+}
+
+static const struct stream_events connection_events = {
+	.ready = on_ready,
+	.came = on_data,
+	.ended = on_ended,
+	.sent = on_sent,
+	.failed = on_failed,
+	.closed = on_closed,
+};
+
+/* Returns NULL on failure, or if there is no certificate. */
+static struct tls *
+make_session(const struct connection *connection)
+{
+	struct router *router = connection->worker->router;
+	const struct errand *errand = connection->outgoing->errand;
+	SSL_CTX *context;
+	struct tls *tls;
+
+	if (connection->cluster != 0)
+		return clusters_session(router->clusters, errand->node);
+	context = contexts_take(&router->contexts, &router->contexts.peers);
+	tls = context == NULL ? NULL : tls_new_client(context);
+	SSL_CTX_free(context);
+	return tls;
+}
+
+static void
+on_connected(uv_connect_t *connect, int status)
+{
+	struct connection *connection = connect->data;
+	struct tls *tls;
+	int error = status;
+
+	free(connect);
+	if (connection->outgoing == NULL ||
+	    uv_is_closing(&connection->stream.uv.handle))
+		return;
+	if (error == 0 && is_to_peer(connection))
+		peer_socket_watch(&connection->stream.uv.tcp);
+	if (error == 0 && connection->secure) {
+		tls = make_session(connection);
+		error = tls == NULL ? UV_ENOTCONN :
+		    stream_secure(&connection->stream, tls);
+		if (error == 0)
+			error = stream_watch(&connection->stream,
+			    STREAM_READ_BYTES);
+	} else if (error == 0) {
+		connection->connected = true;
+		connection_send(connection);
+	}
+	if (error != 0)
+		on_failed(&connection->stream, uv_strerror(error));
+}
+
+static struct connection *
+connection_new(struct upstream_request *outgoing)
+{
+	struct worker *worker = outgoing->worker;
+	struct connection *connection = calloc(1, sizeof(*connection));
+
+	if (connection == NULL)
+		return NULL;
+	connection->address = outgoing->errand->addresses[
+	    outgoing->errand->address];
+	stream_init(&connection->stream, &worker->loop,
+	    connection->address.any.sa_family == AF_UNIX ? UV_NAMED_PIPE :
+							   UV_TCP,
+	    &connection_events, &worker->scratch);
+	connection->worker = worker;
+	connection->cluster = outgoing->errand->cluster;
+	connection->secure = !outgoing->errand->here ||
+	    connection->cluster != 0;
+	reader_init(&connection->reader, &outgoing->events->answer);
+	return connection;
+}
+
+static struct connection *
+find_kept(struct upstream_request *outgoing)
+{
+	const struct errand *errand = outgoing->errand;
+	const void *address = &errand->addresses[errand->address];
+	struct connection **link = idle_bucket(outgoing->worker, address),
+			  *connection;
+
+	for (; *link != NULL; link = &(*link)->next) {
+		connection = *link;
+		if (connection->secure != (!errand->here ||
+		    errand->cluster != 0) ||
+		    connection->cluster != errand->cluster || memcmp(
+		    (const void *)&connection->address, address,
+		    sizeof(connection->address)) != 0)
+			continue;
+		*link = connection->next;
+		outgoing->worker->kept_count--;
+		connection->reader.events = &outgoing->events->answer;
+		return connection;
+	}
+	return NULL;
+}
+
+static int
+connection_connect(struct connection *connection)
+{
+	uv_tcp_t *tcp = &connection->stream.uv.tcp;
+	uv_connect_t *connect = malloc(sizeof(*connect));
+	int error;
+
+	if (connect == NULL)
+		return UV_ENOMEM;
+	/*
+	 * The loop's cached time may be stale by as much as the connect
+	 * timeout.
+	 */
+	uv_update_time(&connection->worker->loop);
+	connection->outgoing->heard_ms = uv_now(&connection->worker->loop);
+	connect->data = connection;
+	if (connection->address.any.sa_family == AF_UNIX) {
+		uv_pipe_connect(connect, &connection->stream.uv.pipe,
+		    connection->address.path.sun_path, on_connected);
+		return 0;
+	}
+	(void)uv_tcp_nodelay(tcp, 1);
+	error = uv_tcp_connect(connect, tcp, &connection->address.any,
+	    on_connected);
+	if (error != 0)
+		free(connect);
+	return error;
+}
+
+/* Start the request on a new or reused connection. */
+static void
+connection_begin(struct upstream_request *outgoing,
+    struct connection *connection)
+{
+	int error;
+
+	outgoing->connection = connection;
+	connection->outgoing = outgoing;
+	if (connection->used) {
+		connection_send(connection);
+		return;
+	}
+	error = connection_connect(connection);
+	if (error != 0)
+		on_failed(&connection->stream, uv_strerror(error));
+}
+
+struct upstream_request *
+upstream_start(struct worker *worker, const struct upstream_options *options,
+    const struct upstream_events *events, void *context)
+{
+	/* Unlike malloc(), calloc() bypasses the thread's cache. */
+	struct upstream_request *outgoing = malloc(sizeof(*outgoing));
+	struct connection *connection;
+
+	if (outgoing == NULL)
+		return NULL;
+	*outgoing = (struct upstream_request){
+		.worker = worker,
+		.events = events,
+		.context = context,
+		.body = options->body,
+		.body_bytes = options->body_bytes,
+		.patch = options->patch,
+		.more = options->more,
+		.heard_ms = uv_now(&worker->loop),
+	};
+	outgoing->errand = options->upstream->address_count == 0 ? NULL :
+	    errand_make(worker, options);
+	if (outgoing->errand == NULL) {
+		free(outgoing);
+		return NULL;
+	}
+	/*
+	 * A streamed body cannot be resent, so it must not risk a stale
+	 * connection.
+	 */
+	connection = options->more != NULL ? NULL : find_kept(outgoing);
+	if (connection == NULL)
+		connection = connection_new(outgoing);
+	if (connection != NULL) {
+		outgoing->starting = true;
+		connection_begin(outgoing, connection);
+		outgoing->starting = false;
+		if (!outgoing->broken)
+			return outgoing;
+	}
+	upstream_free(outgoing);
+	return NULL;
+}
+
+int
+upstream_part(struct upstream_request *outgoing, const uv_buf_t *parts,
+    unsigned int count)
+{
+	struct connection *connection = outgoing->connection;
+	int result;
+
+	if (uv_is_closing(&connection->stream.uv.handle))
+		return -EPIPE;
+	outgoing->heard_ms = uv_now(&outgoing->worker->loop);
+	result = stream_pass(&connection->stream, parts, count);
+	return result == 0 ? -EAGAIN : result == 1 ? 0 : result;
+}
+
+void
+upstream_whole(struct upstream_request *outgoing)
+{
+	outgoing->more = NULL;
+}
+
+void
+upstream_pause(struct upstream_request *outgoing, bool paused)
+{
+	struct connection *connection = outgoing->connection;
+
+	if (connection != NULL && !uv_is_closing(&connection->stream.uv.handle))
+		(void)stream_watch(&connection->stream, paused ? 0 :
+		    STREAM_READ_BYTES);
+	outgoing->heard_ms = uv_now(&outgoing->worker->loop);
+}
+
+uint64_t
+upstream_silent_ms(const struct upstream_request *outgoing, bool *connected)
+{
+	/*
+	 * Once the response has started, avoid touching the connection's
+	 * memory.
+	 */
+	*connected = outgoing->errand == NULL ||
+	    (outgoing->connection != NULL && outgoing->connection->connected);
+	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms;
+}
+
+bool
+upstream_is_dead(const struct upstream_request *outgoing)
+{
+	const struct connection *connection = outgoing->connection;
+
+	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms >=
+	    PEER_SOCKET_DEAD_MS && connection != NULL &&
+	    is_to_peer(connection) &&
+	    peer_socket_is_dead(&connection->stream.uv.tcp);
+}
+
+static void
+sweep_bucket(struct worker *worker, struct connection **link, bool all)
+{
+	uint64_t now_ms = uv_now(&worker->loop);
+	struct connection *connection;
+
+	while ((connection = *link) != NULL) {
+		if (!all && now_ms - connection->kept_ms < (connection->secure ?
+		    UPSTREAM_KEEP_PEER_MS : UPSTREAM_KEEP_MS)) {
+			link = &connection->next;
+			continue;
+		}
+		*link = connection->next;
+		worker->kept_count--;
+		connection_close(connection);
+	}
+}
+
+void
+upstream_sweep(struct worker *worker, bool all)
+{
+	size_t i;
+
+	for (i = 0; i < WORKER_SHELVES; i++)
+		sweep_bucket(worker, &worker->kept[i], all);
+}

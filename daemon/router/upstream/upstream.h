@@ -1,0 +1,109 @@
+/*
+ * Sends a request to a backend, to the router of its node, or to the core's
+ * UNIX socket, and delivers the response incrementally.  Connections are kept
+ * for reuse.  If a reused one turns out to be closed, the request is retried
+ * once on a new connection.
+ *
+ * A callback may stop the request.  Otherwise it is freed before done() or
+ * failed() is called.
+ */
+#ifndef DROVER_ROUTER_UPSTREAM_UPSTREAM_H
+#define DROVER_ROUTER_UPSTREAM_UPSTREAM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "router/engine/dispatch.h"
+#include "router/protocol/json_scan.h"
+#include "router/protocol/response_parser.h"
+
+/* The timeout for connecting and for the TLS handshake. */
+#define UPSTREAM_CONNECT_MS	3000
+/*
+ * How long idle connections are kept.  Many servers close them after 5 s, and
+ * a peer after router.idle_time.
+ */
+#define UPSTREAM_KEEP_MS	4000
+#define UPSTREAM_KEEP_PEER_MS	60000
+#define UPSTREAM_KEPT_MAX	256	/* per worker */
+/*
+ * A reused connection that closes this soon was closed before the request
+ * arrived.
+ */
+#define UPSTREAM_CROSSED_MS	500
+/* A router that closes a new connection this soon has rejected it. */
+#define UPSTREAM_REJECTED_MS	500
+
+struct upstream_request;
+struct connection;
+struct worker;
+
+struct upstream_events {
+	/* Optional; called just before the first bytes are parsed. */
+	void	(*near)(void *context);
+	struct reader_events	answer;
+	void	(*done)(void *context);
+	/*
+	 * unreached is true if the server cannot have seen any of the request.
+	 */
+	void	(*failed)(void *context, bool unreached, const char *why);
+};
+
+struct upstream_options {
+	const struct upstream	*upstream;
+	/*
+	 * The request line and headers, without Host or the final empty line.
+	 * Copied.
+	 */
+	const char		*head;
+	size_t			 head_bytes;
+	/* Must remain valid until the request ends. */
+	const char		*body;
+	size_t			 body_bytes;
+	struct json_patch	 patch;		/* applied to the body */
+	/*
+	 * Set if the body is streamed.  Each call allows upstream_part() to
+	 * send more.
+	 */
+	void			(*more)(void *context);
+};
+
+/*
+ * Start a request.  Returns NULL if it fails at once.  No callback is called
+ * from here.
+ */
+struct upstream_request *upstream_start(struct worker *worker,
+	    const struct upstream_options *request,
+	    const struct upstream_events *events, void *context);
+/*
+ * Send part of a streamed body verbatim.  Returns 0, -EAGAIN if the data was
+ * queued but the next part must wait for more(), or -ENOMEM.  Any other error
+ * is followed by an event.
+ */
+int	upstream_part(struct upstream_request *outgoing,
+	    const uv_buf_t *parts, unsigned int count);
+/* Mark the streamed body as complete. */
+void	upstream_whole(struct upstream_request *outgoing);
+/* Cancel a request and close its connection, which stops generation. */
+void	upstream_stop(struct upstream_request *outgoing);
+/*
+ * Redirect the events to a new owner; the body may then be freed.  Returns
+ * false, and changes nothing, if the request has not been sent yet.
+ */
+bool	upstream_hand_over(struct upstream_request *outgoing,
+	    const struct upstream_events *events, void *context);
+/* Pause or resume reading the response. */
+void	upstream_pause(struct upstream_request *outgoing, bool paused);
+/*
+ * Return the ms since the last activity, and store whether the connection is
+ * established.
+ */
+uint64_t upstream_silent_ms(const struct upstream_request *outgoing,
+	    bool *connected);
+/* Check whether another node has stopped acknowledging the request's data. */
+bool	upstream_is_dead(const struct upstream_request *outgoing);
+/* Close the idle connections that have expired, or all of them. */
+void	upstream_sweep(struct worker *worker, bool all);
+
+#endif
