@@ -14,8 +14,6 @@ add_subdirectory(handlers)
 
 # The engine still calls into the modules above it.
 target_link_libraries(drover-router-engine PUBLIC drover-router-handlers)
-target_link_libraries(drover-router-auth PUBLIC drover-router-engine)
-target_link_libraries(drover-router-translate PUBLIC drover-router-catalog)
 set_property(TARGET drover-router-engine
 	PROPERTY LINK_INTERFACE_MULTIPLICITY 6)
 

@@ -157,7 +157,8 @@ on_show(uv_timer_t *timer)
 		poll_state(thread);
 	access_look(&thread->access);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
-	contexts_look(&thread->router);
+	contexts_look(&thread->router.contexts,
+	    atomic_load(&thread->router.config));
 	backend_keys_look(&thread->router.backend_keys);
 	if (callers_look(thread->router.callers, why) != 0)
 		log_warnx("%s", why);
@@ -259,7 +260,7 @@ on_hangup(void *context)
 		log_warnx("%s", why);
 	atomic_store(&router->config, config);
 	cached_configure(router);
-	contexts_change(router);
+	contexts_change(&router->contexts, config);
 	for (i = 0; i < router->worker_count; i++)
 		worker_wake(&router->workers[i]);
 	/*
@@ -335,7 +336,9 @@ init_router(struct main_thread *thread)
 	int error;
 
 	config_node_name(config, router->node);
-	contexts_init(router);
+	contexts_init(&router->contexts, config,
+	    router->options.state_directory,
+	    (struct tls_known){ dispatch_is_known, &router->dispatch });
 	feed_init(&router->feed, router->options.runtime_directory);
 	backend_keys_init(&router->backend_keys);
 	error = backend_keys_change(&router->backend_keys, config);

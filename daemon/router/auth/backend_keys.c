@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "process/log.h"
-#include "router/upstream/remote_clusters.h"
+#include "router/catalog/target.h"
 #include "schedule/schedule.h"
 
 struct backend_key {

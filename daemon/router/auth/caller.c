@@ -19,7 +19,7 @@
 #include "jwt/jwt.h"
 #include "router/auth/origin.h"
 #include "router/auth/quota.h"
-#include "router/engine/exchange.h"
+#include "router/protocol/header.h"
 #include "rules/digest.h"
 #include "schedule/name.h"
 
@@ -266,17 +266,23 @@ callers_take(struct callers *callers, const struct drover_key_row *rows,
 	return 0;
 }
 
+static const char *
+claim_header(const struct caller_claim *claim, const char *name)
+{
+	return header_value(claim->headers, claim->header_count, name);
+}
+
 /* Read the credential from "Authorization: Bearer" or X-Api-Key. */
 static struct credential
-find_credential(const struct exchange *exchange)
+find_credential(const struct caller_claim *claim)
 {
 	static const char scheme[] = "Bearer ";
-	const char *text = exchange_header(exchange, "authorization");
+	const char *text = claim_header(claim, "authorization");
 
 	if (strncasecmp(text, scheme, sizeof(scheme) - 1) == 0)
 		text += sizeof(scheme) - 1;
 	else
-		text = exchange_header(exchange, "x-api-key");
+		text = claim_header(claim, "x-api-key");
 	text += strspn(text, " ");
 	return (struct credential){ text, strcspn(text, " ") };
 }
@@ -287,7 +293,7 @@ find_credential(const struct exchange *exchange)
  * Returns NULL if the request is local, or else the reason for doubt.
  */
 static const char *
-why_not_direct(const struct exchange *exchange)
+why_not_direct(const struct caller_claim *claim)
 {
 	static const struct {
 		const char	*name, *why;
@@ -301,9 +307,9 @@ why_not_direct(const struct exchange *exchange)
 	size_t i;
 
 	for (i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
-		if (exchange_header(exchange, signs[i].name)[0] != '\0')
+		if (claim_header(claim, signs[i].name)[0] != '\0')
 			return signs[i].why;
-	return origin_host_is_own(exchange_header(exchange, "host"),
+	return origin_host_is_own(claim_header(claim, "host"),
 	    ORIGIN_HOSTS) ? NULL :
 	    KEY_NEEDED ": Host is neither localhost nor a name of this "
 	    "machine" KEY_PAGE;
@@ -318,14 +324,14 @@ refuse(char why[128], int status, const char *text)
 
 /* The mutex must be held. */
 static int
-admit_grant(struct callers *callers, struct exchange *exchange,
+admit_grant(struct callers *callers, const struct caller_claim *claim,
     struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
 {
-	struct caller *caller = &exchange->caller;
+	struct caller *caller = claim->caller;
 
 	if (caller->counted ?
-	    !grant_hold(grant, exchange->came_ns, refusal) :
-	    !grant_admit(&callers->grants, grant, now_ms, exchange->came_ns,
+	    !grant_hold(grant, claim->came_ns, refusal) :
+	    !grant_admit(&callers->grants, grant, now_ms, claim->came_ns,
 	    refusal))
 		return refusal->status;
 	caller->key = grant;
@@ -339,7 +345,7 @@ static const struct grant_refusal uninformed = { 503,
     "this node has not received the cluster's keys yet" KEY_PAGE, 1 };
 
 static int
-admit_key(struct callers *callers, struct exchange *exchange,
+admit_key(struct callers *callers, const struct caller_claim *claim,
     const struct credential *credential, int64_t now_ms,
     struct grant_refusal *refusal)
 {
@@ -354,9 +360,9 @@ admit_key(struct callers *callers, struct exchange *exchange,
 	if (!callers->informed)
 		*refusal = uninformed;
 	else if (grant != NULL) {
-		snprintf(exchange->caller.name, CALLER_NAME_BYTES, "%s",
+		snprintf(claim->caller->name, CALLER_NAME_BYTES, "%s",
 		    grant->row.name);
-		refusal->status = admit_grant(callers, exchange, grant, now_ms,
+		refusal->status = admit_grant(callers, claim, grant, now_ms,
 		    refusal);
 	}
 	uv_mutex_unlock(&callers->mutex);
@@ -369,12 +375,12 @@ admit_key(struct callers *callers, struct exchange *exchange,
  * its owner.
  */
 static int
-admit_subject(struct callers *callers, struct exchange *exchange,
+admit_subject(struct callers *callers, const struct caller_claim *claim,
     const char *subject, int64_t now_ms, struct grant_refusal *refusal)
 {
 	struct grant *grant;
 
-	snprintf(exchange->caller.name, CALLER_NAME_BYTES, "%.63s", subject);
+	snprintf(claim->caller->name, CALLER_NAME_BYTES, "%.63s", subject);
 	*refusal = (struct grant_refusal){ 0, "", 0 };
 	uv_mutex_lock(&callers->mutex);
 	grant = grants_of_name(&callers->grants, subject);
@@ -385,7 +391,7 @@ admit_subject(struct callers *callers, struct exchange *exchange,
 			"the token's subject is the name of a key that has a "
 			    "secret", 0 };
 	else if (grant != NULL)
-		refusal->status = admit_grant(callers, exchange, grant, now_ms,
+		refusal->status = admit_grant(callers, claim, grant, now_ms,
 		    refusal);
 	uv_mutex_unlock(&callers->mutex);
 	return refusal->status;
@@ -393,19 +399,19 @@ admit_subject(struct callers *callers, struct exchange *exchange,
 
 static int
 admit_token(struct callers *callers, const struct terms *terms,
-    struct exchange *exchange, const struct credential *credential,
+    const struct caller_claim *claim, const struct credential *credential,
     int64_t now_ms, struct grant_refusal *refusal)
 {
 	const struct jwt_wanted wanted = { .issuer = terms->issuer,
 		.audience = terms->audience,
-		.now_s = exchange->came_ns / SECOND_NS,
+		.now_s = claim->came_ns / SECOND_NS,
 		.leeway_s = LEEWAY_S };
 	struct jwt_claims claims;
 	int error = jwt_check(terms->tokens, credential->text,
 	    credential->length, &wanted, &claims);
 
 	if (error == 0 && claims.subject[0] != '\0')
-		return admit_subject(callers, exchange, claims.subject,
+		return admit_subject(callers, claim, claims.subject,
 		    now_ms, refusal);
 	*refusal = (struct grant_refusal){ 401, error == -EKEYEXPIRED ?
 		"the token has expired" : error == -EACCES ?
@@ -430,15 +436,15 @@ is_token(const struct credential *credential)
  * those of other nodes.
  */
 static struct grant_refusal
-admit_unknown(const struct terms *terms, struct exchange *exchange,
+admit_unknown(const struct terms *terms, const struct caller_claim *claim,
     bool here, bool tried)
 {
-	const char *why = exchange->caller.counted ? KEY_NEEDED ": the request "
+	const char *why = claim->caller->counted ? KEY_NEEDED ": the request "
 	    "came through a node that is not a Raft member" KEY_PAGE :
-	    here ? why_not_direct(exchange) : KEY_NEEDED KEY_PAGE;
+	    here ? why_not_direct(claim) : KEY_NEEDED KEY_PAGE;
 
 	here = why == NULL;
-	exchange->caller.manages = exchange->caller.local = here;
+	claim->caller->manages = claim->caller->local = here;
 	if (terms->keys == CONFIG_KEYS_NEVER ||
 	    (terms->keys == CONFIG_KEYS_AUTO && here))
 		return (struct grant_refusal){ 0, "", 0 };
@@ -452,11 +458,11 @@ admit_unknown(const struct terms *terms, struct exchange *exchange,
  * limited.
  */
 int
-callers_admit(struct callers *callers, struct exchange *exchange,
+callers_admit(struct callers *callers, const struct caller_claim *claim,
     int64_t now_ms, char why[128], unsigned int *retry_after_s)
 {
-	const struct credential credential = find_credential(exchange);
-	struct caller *caller = &exchange->caller;
+	const struct credential credential = find_credential(claim);
+	struct caller *caller = claim->caller;
 	struct grant_refusal refusal = { 0, "", 0 };
 	struct terms *terms;
 	bool here;
@@ -472,13 +478,13 @@ callers_admit(struct callers *callers, struct exchange *exchange,
 	if (credential.length > sizeof(CALLER_KEY_PREFIX) - 1 &&
 	    memcmp(credential.text, CALLER_KEY_PREFIX,
 	    sizeof(CALLER_KEY_PREFIX) - 1) == 0)
-		(void)admit_key(callers, exchange, &credential, now_ms,
+		(void)admit_key(callers, claim, &credential, now_ms,
 		    &refusal);
 	else if (terms->tokens != NULL && is_token(&credential))
-		(void)admit_token(callers, terms, exchange, &credential,
+		(void)admit_token(callers, terms, claim, &credential,
 		    now_ms, &refusal);
 	else
-		refusal = admit_unknown(terms, exchange, here,
+		refusal = admit_unknown(terms, claim, here,
 		    credential.length > 0);
 	release_terms(terms);
 	*retry_after_s = refusal.retry_after_s;

@@ -20,7 +20,7 @@ struct drover_usage_row;
 #define CALLER_KEY_PREFIX	"drover-key-"
 
 struct callers;
-struct exchange;
+struct header;
 
 struct caller {
 	/* Key name or address. */
@@ -33,6 +33,14 @@ struct caller {
 	bool			 counted;
 	const struct sockaddr	*address;	/* of the client */
 	void			*key; /* private; NULL without a key */
+};
+
+/* The parts of a request that authentication needs. */
+struct caller_claim {
+	struct caller		*caller;
+	const struct header	*headers;
+	size_t			 header_count;
+	int64_t			 came_ns;	/* UNIX time */
 };
 
 /*
@@ -64,11 +72,11 @@ int	callers_take(struct callers *callers,
 /*
  * Authenticate a request and apply its limits.  Returns 0, or an HTTP status
  * (401, 429 or 503) with a message in why and, if waiting helps, a delay in
- * *retry_after_s.  exchange->caller must have its address set, and for a peer
+ * *retry_after_s.  claim->caller must have its address set, and for a peer
  * all of its fields.  An admitted request counts against the limits until
  * callers_release(), which receives the total of prompt and response tokens.
  */
-int	callers_admit(struct callers *callers, struct exchange *exchange,
+int	callers_admit(struct callers *callers, const struct caller_claim *claim,
 	    int64_t now_ms, char why[128], unsigned int *retry_after_s);
 /* Check whether an address belongs to this machine. */
 bool	callers_are_here(struct callers *callers,

@@ -9,8 +9,8 @@
 #include <openssl/ssl.h>
 
 #include "process/log.h"
-#include "router/engine/router.h"
 #include "tls/context.h"
+#include "config/config.h"
 
 #define MISSING	0
 /*
@@ -143,10 +143,9 @@ make_for_clients(const struct config *config, char detail[TLS_DETAIL_BYTES])
  * context.
  */
 static void
-reload_client_context(struct router *router)
+reload_client_context(struct router_contexts *contexts,
+    const struct config *config)
 {
-	const struct config *config = atomic_load(&router->config);
-	struct router_contexts *contexts = &router->contexts;
 	char detail[TLS_DETAIL_BYTES];
 	SSL_CTX *context;
 
@@ -167,16 +166,15 @@ reload_client_context(struct router *router)
 }
 
 static void
-reload_peer_context(struct router *router)
+reload_peer_context(struct router_contexts *contexts)
 {
-	struct router_contexts *contexts = &router->contexts;
 	char directory[PATH_MAX], node[PATH_MAX], authority[PATH_MAX];
 	char detail[TLS_DETAIL_BYTES];
 	SSL_CTX *context;
 	uint64_t now;
 
 	snprintf(directory, sizeof(directory), "%.4000s/cluster",
-	    router->options.state_directory);
+	    contexts->state_directory);
 	snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
 	snprintf(authority, sizeof(authority), "%.4050s/ca.crt", directory);
 	now = fingerprint_files(node, authority);
@@ -192,24 +190,25 @@ reload_peer_context(struct router *router)
 }
 
 void
-contexts_look(struct router *router)
+contexts_look(struct router_contexts *contexts, const struct config *config)
 {
-	reload_client_context(router);
-	reload_peer_context(router);
+	reload_client_context(contexts, config);
+	reload_peer_context(contexts);
 }
 
 void
-contexts_change(struct router *router)
+contexts_change(struct router_contexts *contexts, const struct config *config)
 {
-	router->contexts.clients_made = UNSEEN;
-	contexts_look(router);
+	contexts->clients_made = UNSEEN;
+	contexts_look(contexts, config);
 }
 
 void
-contexts_init(struct router *router)
+contexts_init(struct router_contexts *contexts, const struct config *config,
+    const char *state_directory, struct tls_known known)
 {
-	uv_mutex_init(&router->contexts.mutex);
-	router->contexts.known = (struct tls_known){ dispatch_is_known,
-		&router->dispatch };
-	contexts_change(router);
+	uv_mutex_init(&contexts->mutex);
+	contexts->state_directory = state_directory;
+	contexts->known = known;
+	contexts_change(contexts, config);
 }

@@ -13,7 +13,7 @@
 
 #include "tls/context.h"
 
-struct router;
+struct config;
 
 struct router_contexts {
 	uv_mutex_t	 mutex;
@@ -22,13 +22,19 @@ struct router_contexts {
 	/* Fingerprints of the files from which the contexts were built. */
 	uint64_t	 clients_made, peers_made;
 	struct tls_known known;		/* recognizes peers */
+	const char	*state_directory;
 };
 
-void	contexts_init(struct router *router);
+/* state_directory is not copied. */
+void	contexts_init(struct router_contexts *contexts,
+	    const struct config *config, const char *state_directory,
+	    struct tls_known known);
 /* Rebuild the contexts whose files have changed. */
-void	contexts_look(struct router *router);
+void	contexts_look(struct router_contexts *contexts,
+	    const struct config *config);
 /* Apply a new configuration, which may name different files. */
-void	contexts_change(struct router *router);
+void	contexts_change(struct router_contexts *contexts,
+	    const struct config *config);
 /* Return a new reference to a context, or NULL if there is none. */
 SSL_CTX	*contexts_take(struct router_contexts *contexts,
 	    SSL_CTX *_Atomic const *context);

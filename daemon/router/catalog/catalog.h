@@ -13,9 +13,10 @@
 
 #include <drover/enums.h>
 
-#include "router/engine/exchange.h"
+#include "router/catalog/target.h"
 
 #define CATALOG_VERSION_BYTES	24
+#define CATALOG_TRANSFER_BYTES	64
 
 struct catalog_backend {
 	struct ask_target	 target;
@@ -35,7 +36,7 @@ struct catalog_model {
 	uint32_t	backend;
 	uint32_t	number;		/* equal for equivalent names */
 	/* The transfer's ID, if the model is still being pulled. */
-	char		transfer[EXCHANGE_ID_BYTES];
+	char		transfer[CATALOG_TRANSFER_BYTES];
 	bool		flows;		/* the transfer has found a source */
 	/* The model was deleted, but Ollama still has it in memory. */
 	bool		lingers;

@@ -18,19 +18,14 @@
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/api_error.h"
+#include "router/protocol/header.h"
 #include "router/proxy/forward.h"
 #include "rules/reply.h"
 
 const char *
 exchange_header(const struct exchange *exchange, const char *name)
 {
-	size_t i;
-
-	for (i = 0; i < exchange->header_count; i++)
-		if (exchange->headers[i].name[0] == name[0] &&
-		    strcmp(exchange->headers[i].name, name) == 0)
-			return exchange->headers[i].value;
-	return "";
+	return header_value(exchange->headers, exchange->header_count, name);
 }
 
 void

@@ -18,6 +18,7 @@
 
 #include "http/request.h"
 #include "router/auth/caller.h"
+#include "router/catalog/target.h"
 #include "schedule/schedule.h"
 
 #define EXCHANGE_ID_BYTES	64
@@ -105,10 +106,6 @@ void	exchange_forward(struct exchange *exchange, char *body,
  * Forward a request that is not inference to a given backend, bypassing the
  * scheduler.  body is handled as above.
  */
-struct ask_target {
-	char		node[SCHEDULE_NAME_BYTES];
-	char		backend[SCHEDULE_NAME_BYTES];
-};
 void	exchange_pass(struct exchange *exchange,
 	    const struct ask_target *target, char *body, size_t length);
 

@@ -15,9 +15,11 @@
 static bool
 admit(struct exchange *exchange)
 {
+	const struct caller_claim claim = { &exchange->caller,
+		exchange->headers, exchange->header_count, exchange->came_ns };
 	char why[128] = "", seconds[16];
 	unsigned int retry_after_s = 0;
-	int status = callers_admit(exchange->worker->router->callers, exchange,
+	int status = callers_admit(exchange->worker->router->callers, &claim,
 	    dispatch_now_ms(), why, &retry_after_s);
 
 	request_of(exchange)->admitted = status == 0;

@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #include "collect/backend_llama.h"
+#include "router/catalog/model_list.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
@@ -55,8 +56,12 @@ finish_show(struct shown_model *show, bool embeds)
 		.props_bytes = strlen(show->props),
 		.embeds = embeds,
 	};
-	char *text = translate_show(exchange->model, &told);
+	json_t *entries = merge_read(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
+	    told.models, told.models_bytes);
+	char *text = translate_show(merge_find(MERGE_MODELS, entries,
+	    exchange->model), &told);
 
+	json_decref(entries);
 	exchange->gone = NULL;
 	free_show(show);
 	if (text == NULL)

@@ -11,6 +11,7 @@
 #include "collect/temporary_name.h"
 #include "http/httpd.h"
 #include "router/engine/dispatch.h"
+#include "router/engine/exchange.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/background_pull.h"

@@ -15,6 +15,7 @@
 
 struct lines;
 struct registry;
+struct worker;
 
 struct registry_options {
 	const struct ask_target	*target;	/* the Ollama that pulls */

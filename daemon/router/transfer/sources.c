@@ -7,6 +7,7 @@
 
 #include "collect/backend_llama.h"
 #include "http/lines.h"
+#include "router/engine/exchange.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/registry.h"

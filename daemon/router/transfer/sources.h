@@ -13,6 +13,7 @@
 #include "router/transfer/peer_select.h"
 
 struct source_search;
+struct worker;
 
 /* Valid until found() returns. */
 struct sources {

@@ -8,6 +8,7 @@
 #include "collect/backend_ollama.h"
 #include "collect/temporary_name.h"
 #include "router/catalog/catalog.h"
+#include "router/engine/exchange.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "shm/clock.h"

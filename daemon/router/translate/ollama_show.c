@@ -6,7 +6,6 @@
 
 #include "collect/backend_json.h"
 #include "collect/backend_llama.h"
-#include "router/catalog/model_list.h"
 #include "schedule/schedule.h"
 
 /*
@@ -136,12 +135,9 @@ details_of(const char *model, const struct show_told *told)
 }
 
 char *
-translate_show(const char *model, const struct show_told *told)
+translate_show(const json_t *entry, const struct show_told *told)
 {
 	json_t *props = backend_json_parse(told->props, told->props_bytes);
-	json_t *entries = merge_read(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
-	    told->models, told->models_bytes);
-	const json_t *entry = merge_find(MERGE_MODELS, entries, model);
 	const char *template = json_string_value(json_object_get(props,
 	    "chat_template"));
 	const char *name = json_string_value(json_object_get(entry, "id"));
@@ -154,7 +150,6 @@ translate_show(const char *model, const struct show_told *told)
 	char *text = answer == NULL ? NULL : json_dumps(answer, JSON_COMPACT);
 
 	json_decref(answer);
-	json_decref(entries);
 	json_decref(props);
 	return text;
 }

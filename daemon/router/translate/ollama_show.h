@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include <jansson.h>
+
 /* The server's responses to GET /v1/models and /props, or "" if missing. */
 struct show_told {
 	const char	*models, *props;
@@ -15,7 +17,10 @@ struct show_told {
 	bool		 embeds;	/* it supports embeddings */
 };
 
-/* Returns a string that the caller frees, or NULL if out of memory. */
-char	*translate_show(const char *model, const struct show_told *told);
+/*
+ * entry is the model's element of told->models, or NULL.  Returns a string
+ * that the caller frees, or NULL if out of memory.
+ */
+char	*translate_show(const json_t *entry, const struct show_told *told);
 
 #endif

@@ -18,10 +18,10 @@
 #include <drover/enums.h>
 
 #include "collect/http_url.h"
+#include "router/catalog/target.h"
 #include "schedule/schedule.h"
 
 #define CLUSTERS_MAX	16
-#define CLUSTERS_MARK	'@'
 /* The header that counts the clusters a request has passed through. */
 #define CLUSTERS_HOPS		"Drover-Hops"
 #define CLUSTERS_HOPS_LOWER	"drover-hops"

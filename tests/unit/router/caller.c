@@ -8,8 +8,9 @@
 
 #include <drover/rows.h>
 
+#include "http/request.h"
+#include "router/auth/caller.h"
 #include "router/auth/origin.h"
-#include "router/engine/exchange.h"
 #include "rules/digest.h"
 #include "tests/unit/jwt/sign.h"
 #include "tests/unit/suite.h"
@@ -19,7 +20,8 @@
 
 static struct callers *callers;
 static struct config *config;
-static struct exchange exchange;
+static struct caller caller;
+static struct caller_claim claim;
 static struct header headers[HTTP_HEADERS_MAX];
 static char why[256];
 static unsigned int retry_after_s;
@@ -71,8 +73,8 @@ take_keys(void)
 static void
 add(const char *name, const char *value)
 {
-	exchange.headers = headers;
-	headers[exchange.header_count++] = (struct header){ name, value };
+	claim.headers = headers;
+	headers[claim.header_count++] = (struct header){ name, value };
 }
 
 static void
@@ -80,25 +82,26 @@ ask_from(const char *address)
 {
 	static struct sockaddr_in from;
 
-	memset(&exchange, 0, sizeof(exchange));
+	memset(&caller, 0, sizeof(caller));
+	claim = (struct caller_claim){ .caller = &caller };
 	from.sin_family = AF_INET;
 	CU_ASSERT_EQUAL(inet_pton(AF_INET, address, &from.sin_addr), 1);
-	exchange.caller.address = (const struct sockaddr *)&from;
-	exchange.came_ns = NOW_S * 1000000000;
+	caller.address = (const struct sockaddr *)&from;
+	claim.came_ns = NOW_S * 1000000000;
 }
 
 static int
 admit(int64_t now_ms)
 {
-	return callers_admit(callers, &exchange, now_ms, why,
+	return callers_admit(callers, &claim, now_ms, why,
 	    &retry_after_s);
 }
 
 static void
 release(void)
 {
-	callers_release(callers, &exchange.caller, 0, 0);
-	CU_ASSERT_PTR_NULL(exchange.caller.key);
+	callers_release(callers, &caller, 0, 0);
+	CU_ASSERT_PTR_NULL(caller.key);
 }
 
 static void
@@ -107,19 +110,19 @@ remote_clients_need_key(void)
 	configure("auto", "");
 	ask_from("203.0.113.9");
 	CU_ASSERT_EQUAL(admit(0), 401);
-	CU_ASSERT_STRING_EQUAL(exchange.caller.name, "203.0.113.9");
-	CU_ASSERT_FALSE(exchange.caller.manages);
+	CU_ASSERT_STRING_EQUAL(caller.name, "203.0.113.9");
+	CU_ASSERT_FALSE(caller.manages);
 	ask_from("127.0.0.1");
 	add("host", "localhost:11435");
 	add("authorization", "Bearer ollama");
 	CU_ASSERT_EQUAL(admit(0), 0);
-	CU_ASSERT_TRUE(exchange.caller.manages);
+	CU_ASSERT_TRUE(caller.manages);
 	configure("always", "");
 	CU_ASSERT_EQUAL(admit(0), 401);
 	configure("never", "");
 	ask_from("203.0.113.9");
 	CU_ASSERT_EQUAL(admit(0), 0);
-	CU_ASSERT_FALSE(exchange.caller.manages);
+	CU_ASSERT_FALSE(caller.manages);
 }
 
 static void
@@ -171,7 +174,7 @@ proxy_headers_recognized(void)
 		add("host", "localhost:11435");
 		add(added[i].name, added[i].value);
 		CU_ASSERT_EQUAL(admit(0), 401);
-		CU_ASSERT_FALSE(exchange.caller.manages);
+		CU_ASSERT_FALSE(caller.manages);
 	}
 	/* The headers of Ollama and OpenAI clients do not indicate a proxy. */
 	ask_from("127.0.0.1");
@@ -180,7 +183,7 @@ proxy_headers_recognized(void)
 	add("x-stainless-lang", "python");
 	add("x-request-id", "7");
 	CU_ASSERT_EQUAL(admit(0), 0);
-	CU_ASSERT_TRUE(exchange.caller.manages);
+	CU_ASSERT_TRUE(caller.manages);
 }
 
 static void
@@ -192,14 +195,14 @@ key_limits_apply_everywhere(void)
 	add("host", "localhost");
 	add("authorization", "bearer " SECRET);
 	CU_ASSERT_EQUAL(admit(0), 0);
-	CU_ASSERT_STRING_EQUAL(exchange.caller.name, "shop");
-	CU_ASSERT_EQUAL(exchange.caller.class, SCHEDULE_URGENT);
-	CU_ASSERT_FALSE(exchange.caller.manages);
-	CU_ASSERT_TRUE(callers_allow(callers, &exchange.caller,
+	CU_ASSERT_STRING_EQUAL(caller.name, "shop");
+	CU_ASSERT_EQUAL(caller.class, SCHEDULE_URGENT);
+	CU_ASSERT_FALSE(caller.manages);
+	CU_ASSERT_TRUE(callers_allow(callers, &caller,
 	    "llama3:8b"));
-	CU_ASSERT_TRUE(callers_allow(callers, &exchange.caller,
+	CU_ASSERT_TRUE(callers_allow(callers, &caller,
 	    "tiny:latest"));
-	CU_ASSERT_FALSE(callers_allow(callers, &exchange.caller, "qwen"));
+	CU_ASSERT_FALSE(callers_allow(callers, &caller, "qwen"));
 	release();
 	CU_ASSERT_EQUAL(admit(1000), 429);
 	CU_ASSERT_EQUAL(retry_after_s, 59);
@@ -263,13 +266,13 @@ token_subjects_treated_as_callers(void)
 	write_secret(path, "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
 	configure("always", path);
 	CU_ASSERT_EQUAL(admit_token("ann", 60, 0), 0);
-	CU_ASSERT_EQUAL(exchange.caller.class, SCHEDULE_BATCH);
+	CU_ASSERT_EQUAL(caller.class, SCHEDULE_BATCH);
 	release();
-	CU_ASSERT_TRUE(exchange.caller.manages);
+	CU_ASSERT_TRUE(caller.manages);
 	CU_ASSERT_EQUAL(admit_token("bo", 60, 0), 0);
-	CU_ASSERT_FALSE(exchange.caller.manages);
-	CU_ASSERT_STRING_EQUAL(exchange.caller.name, "bo");
-	CU_ASSERT_EQUAL(exchange.caller.class, SCHEDULE_NORMAL);
+	CU_ASSERT_FALSE(caller.manages);
+	CU_ASSERT_STRING_EQUAL(caller.name, "bo");
+	CU_ASSERT_EQUAL(caller.class, SCHEDULE_NORMAL);
 	CU_ASSERT_EQUAL(admit_token("shop", 60, 0), 401);
 	CU_ASSERT_EQUAL(admit_token("eve", 60, 0), 401);
 	CU_ASSERT_STRING_EQUAL(why, "your key has expired");
@@ -319,23 +322,25 @@ no_key_accepted_until_keys_loaded(void)
 	config_free(config);
 }
 
-static struct exchange of_thread;
+static struct caller_claim of_thread;
 
-/* Each thread uses its own copy of the exchange. */
+/* Each thread uses its own copy of the claim. */
 static void *
 ask_much(void *context)
 {
-	struct exchange own = of_thread;
+	struct caller own_caller = *of_thread.caller;
+	struct caller_claim own = of_thread;
 	unsigned int seconds;
 	char text[128];
 	int i;
 
+	own.caller = &own_caller;
 	(void)context;
 	for (i = 0; i < 3000; i++) {
 		if (callers_admit(callers, &own, i, text, &seconds) != 0)
 			continue;
-		(void)callers_allow(callers, &own.caller, "llama3");
-		callers_release(callers, &own.caller, 10, i);
+		(void)callers_allow(callers, &own_caller, "llama3");
+		callers_release(callers, &own_caller, 10, i);
 	}
 	return NULL;
 }
@@ -353,7 +358,7 @@ keys_can_change_during_admission(void)
 	take_keys();
 	ask_from("203.0.113.9");
 	add("authorization", "Bearer " SECRET);
-	of_thread = exchange;
+	of_thread = claim;
 	for (i = 0; i < 4; i++)
 		CU_ASSERT_EQUAL_FATAL(pthread_create(&threads[i], NULL,
 		    ask_much, NULL), 0);

@@ -5,7 +5,9 @@
 #include <jansson.h>
 
 #include "../suite.h"
+#include "router/catalog/model_list.h"
 #include "router/translate/ollama_show.h"
+#include "schedule/schedule.h"
 
 #define MODELS	"{\"data\":[{\"id\":\"/srv/tiny.gguf\",\"meta\":{"	\
 	"\"n_ctx\":4096,\"n_ctx_train\":16384,\"n_embd\":64,"		\
@@ -16,9 +18,13 @@ show(const char *models, const char *props, bool embeds)
 {
 	const struct show_told told = { models, props, strlen(models),
 		strlen(props), embeds };
-	char *text = translate_show("tiny.gguf", &told);
+	json_t *entries = merge_read(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
+	    models, strlen(models));
+	char *text = translate_show(merge_find(MERGE_MODELS, entries,
+	    "tiny.gguf"), &told);
 	json_t *answer = json_loads(text, 0, NULL);
 
+	json_decref(entries);
 	CU_ASSERT_PTR_NOT_NULL(answer);
 	free(text);
 	return answer;
