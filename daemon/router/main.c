@@ -21,13 +21,20 @@
 #include "router/auth/tls_contexts.h"
 #include "router/cache/filter.h"
 #include "router/cache/store.h"
+#include "router/engine/module.h"
 #include "router/engine/router.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/handlers/pull.h"
+#include "router/handlers/websocket.h"
+#include "router/handlers/websocket_feed.h"
 #include "router/old_process.h"
+#include "router/proxy/load_keeper.h"
 #include "router/publish.h"
 #include "router/routing_table.h"
 #include "router/seccomp.h"
+#include "router/transfer/state.h"
+#include "router/upstream/module.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 #include "tls/memory.h"
@@ -37,6 +44,16 @@
 #define SHOW_MS		1000
 /* Descriptors reserved for other uses. */
 #define FILES_SPARE	256
+
+static const struct router_module *const modules[] = {
+	&load_keeper_module,
+	&transfer_module,
+	&pull_module,
+	&upstream_module,
+	&cache_module,
+	&websocket_module,
+	NULL
+};
 
 struct main_thread {
 	struct router		 router;
@@ -163,7 +180,7 @@ on_show(uv_timer_t *timer)
 	if (callers_look(thread->router.callers, why) != 0)
 		log_warnx("%s", why);
 	/* This must precede show_now(), which wakes the workers. */
-	(void)feed_look(&thread->router.feed);
+	(void)feed_look(thread->router.feed);
 	show_now(&thread->show);
 }
 
@@ -327,6 +344,21 @@ start_workers(struct router *router)
 	return error;
 }
 
+static void
+init_modules(struct router *router)
+{
+	const struct router_module *const *module;
+	int error;
+
+	router->modules = modules;
+	for (module = modules; *module != NULL; module++) {
+		error = (*module)->init == NULL ? 0 : (*module)->init(router);
+		if (error != 0)
+			fatal(1, "cannot start the %s module: %s",
+			    (*module)->name, strerror(-error));
+	}
+}
+
 static int
 init_router(struct main_thread *thread)
 {
@@ -339,30 +371,19 @@ init_router(struct main_thread *thread)
 	contexts_init(&router->contexts, config,
 	    router->options.state_directory,
 	    (struct tls_known){ dispatch_is_known, &router->dispatch });
-	feed_init(&router->feed, router->options.runtime_directory);
 	backend_keys_init(&router->backend_keys);
 	error = backend_keys_change(&router->backend_keys, config);
 	if (error == 0)
 		error = dispatch_make(&router->dispatch, router->node, config);
-	if (error == 0)
-		error = clusters_make(&router->clusters);
-	if (error == 0)
-		error = clusters_change(router->clusters, config);
 	if (error == 0)
 		error = callers_make(&router->callers, config, why);
 	if (why[0] != '\0')
 		log_warnx("%s", why);
 	if (error == 0)
 		error = handlers_make(&router->handlers);
-	if (error == 0)
-		error = cache_make(&router->cache);
-	if (error == 0)
-		error = editions_init(&router->editions);
-	if (error == 0)
-		error = spools_init(&router->spools);
 	if (error != 0)
 		return error;
-	cached_configure(router);
+	init_modules(router);
 	table_init(&thread->table, router);
 	uv_async_init(&thread->loop, &router->many_ended, on_many_ended);
 	router->many_ended.data = thread;

@@ -11,8 +11,8 @@
 
 #include "process/grant.h"
 #include "process/log.h"
-#include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/transfer/state.h"
 #include "router/upstream/remote_clusters.h"
 #include "shm/clock.h"
 #include "shm/progress_table.h"
@@ -442,8 +442,8 @@ put_usage(struct show *show)
 		put_row(show, DROVER_TABLE_USAGE, &usages, &usage);
 	}
 	remove_stale_rows(show, DROVER_TABLE_USAGE, usages);
-	for (i = 0; handlers_transfer(show->router->handlers, i, &transfer);
-	    i++)
+	for (i = 0; transfers_row(show->router->transfer->transfers, i,
+	    &transfer, clock_ns(CLOCK_REALTIME)); i++)
 		put_row(show, DROVER_TABLE_TRANSFER, &transfers, &transfer);
 	remove_stale_rows(show, DROVER_TABLE_TRANSFER, transfers);
 }

@@ -1,13 +1,16 @@
 #include "router/cache/filter.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "router/cache/model_generation.h"
 #include "router/cache/policy.h"
 #include "router/cache/store.h"
 #include "router/catalog/core_snapshot.h"
 #include "router/engine/client.h"
+#include "router/engine/module.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/multipart.h"
@@ -37,7 +40,7 @@ cached_configure(struct router *router)
 	cache_change(router->cache, on ? config->router.cache_size_bytes : 0,
 	    (int64_t)config->router.cache_time_ms);
 	if (!on)
-		editions_take(&router->editions, NULL, 0);
+		editions_take(router->editions, NULL, 0);
 }
 
 /*
@@ -68,7 +71,7 @@ cached_take_models(struct router *router, const struct core_image *image)
 	    (row = table_rows_at(&image->models, i)) != NULL; i++)
 		if (is_served(image, row))
 			copies[count++] = edition_of(row);
-	editions_take(&router->editions, copies, count);
+	editions_take(router->editions, copies, count);
 }
 
 static struct cache *
@@ -119,7 +122,7 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 	struct worker *worker = exchange->worker;
 	struct lines lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
-	uint64_t edition = editions_number(&worker->router->editions,
+	uint64_t edition = editions_number(worker->router->editions,
 	    exchange->model);
 	size_t i;
 
@@ -287,3 +290,24 @@ cached_end(struct request *request)
 		    dispatch_now_ms());
 	release_entry(request);
 }
+
+static int
+init_cache(struct router *router)
+{
+	int error = cache_make(&router->cache);
+
+	if (error != 0)
+		return error;
+	router->editions = malloc(sizeof(*router->editions));
+	if (router->editions == NULL)
+		return -ENOMEM;
+	error = editions_init(router->editions);
+	if (error == 0)
+		cached_configure(router);
+	return error;
+}
+
+const struct router_module cache_module = {
+	.name = "cache",
+	.init = init_cache,
+};

@@ -37,4 +37,7 @@ void	cached_begin(struct request *request,
 void	cached_add(struct request *request, const char *bytes, size_t length);
 void	cached_end(struct request *request);
 
+/* Creates the cache. */
+extern const struct router_module cache_module;
+
 #endif

@@ -12,13 +12,6 @@
 /* Bounds the time for which a sweep holds the mutex. */
 #define SWEPT_MAX	4096
 
-const char *const cache_words[CACHE_RESULTS] = {
-	[CACHE_OFF] = "",
-	[CACHE_HIT] = "hit",
-	[CACHE_MISS] = "miss",
-	[CACHE_BYPASS] = "bypass",
-};
-
 struct cache {
 	uv_mutex_t		  mutex;
 	struct cache_entry	**buckets;

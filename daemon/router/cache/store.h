@@ -10,20 +10,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "router/protocol/cache_result.h"
+
 #define CACHE_KEY_BYTES		32
 #define CACHE_TYPE_BYTES	96
 /* One response may use at most 1/CACHE_LARGEST_PART of the memory. */
 #define CACHE_LARGEST_PART	8
-
-/* How the cache handled a request. */
-enum cache_result {
-	CACHE_OFF,
-	CACHE_HIT,
-	CACHE_MISS,
-	CACHE_BYPASS,		/* not cacheable */
-	CACHE_RESULTS
-};
-extern const char *const cache_words[CACHE_RESULTS];
 
 /*
  * An entry belongs to its writer until cache_keep(), and is immutable

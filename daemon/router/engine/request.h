@@ -12,8 +12,8 @@
 #include <drover/enums.h>
 
 #include "http/request.h"
-#include "router/cache/store.h"
 #include "router/engine/exchange.h"
+#include "router/protocol/cache_result.h"
 #include "router/protocol/traceparent.h"
 
 /* The limit for headers from exchange_add(). */

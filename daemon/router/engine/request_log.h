@@ -14,7 +14,7 @@
 
 #include <drover/rows.h>
 
-#include "router/cache/store.h"
+#include "router/protocol/cache_result.h"
 #include "router/protocol/traceparent.h"
 
 /* The limit for queued entries.  Further entries are counted and dropped. */

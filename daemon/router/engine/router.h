@@ -20,11 +20,8 @@
 #include "router/auth/backend_keys.h"
 #include "router/auth/caller.h"
 #include "router/auth/tls_contexts.h"
-#include "router/cache/model_generation.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/idle.h"
-#include "router/handlers/websocket_feed.h"
-#include "router/transfer/spool.h"
 
 #define ROUTER_NODE_BYTES	SCHEDULE_NAME_BYTES
 /* The limit for all buffered request bodies together. */
@@ -32,7 +29,11 @@
 
 struct cache;
 struct clusters;
+struct editions;
 struct handlers;
+struct router_feed;
+struct router_module;
+struct transfer_state;
 struct worker;
 
 struct router {
@@ -46,11 +47,16 @@ struct router {
 	struct backend_keys	 backend_keys;
 	struct clusters		*clusters;	/* remote clusters */
 	struct callers		*callers;
-	struct router_feed		 feed;
 	struct handlers		*handlers;
+	/* Ends with NULL; see module.h. */
+	const struct router_module *const *modules;
+
+	/* The private state of modules above the engine. */
 	struct cache		*cache;
-	struct editions		 editions; /* model generations for the cache */
-	struct spools		 spools;
+	struct editions		*editions;	/* model generations */
+	struct transfer_state	*transfer;
+	struct router_feed	*feed;
+
 	uv_async_t		 many_ended;	/* wakes the main thread */
 	struct router_rest	 rest;
 	struct worker		*workers;

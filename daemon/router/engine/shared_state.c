@@ -10,10 +10,6 @@
 #include <uv.h>
 
 #include "router/catalog/catalog.h"
-#include "router/transfer/bandwidth.h"
-#include "router/transfer/digests.h"
-#include "router/transfer/transfers.h"
-#include "router/transfer/upload_slots.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"
 #include "shm/clock.h"
@@ -27,12 +23,8 @@
 #define SEEN_MAX	10000
 
 struct handlers {
-	uv_mutex_t		 mutex;		/* protects all but transfers */
+	uv_mutex_t		 mutex;
 	atomic_bool		 any_name;
-	struct transfers	*transfers;
-	struct places		 places;	/* these have their own locks */
-	struct bandwidth	 bandwidth;
-	struct digests		 digests;
 	char			*lists[LISTS];
 	int64_t			 merged_ms[LISTS];
 	char			 changed[CHANGED_MAX][SCHEDULE_NAME_BYTES];
@@ -50,21 +42,11 @@ handlers_make(struct handlers **handlers)
 	if (*handlers != NULL)
 		(*handlers)->seen = json_object();
 	if (*handlers != NULL && (*handlers)->seen != NULL)
-		error = transfers_make(&(*handlers)->transfers);
-	if (error == 0)
-		error = places_init(&(*handlers)->places);
-	if (error == 0)
-		error = bandwidth_init(&(*handlers)->bandwidth);
-	if (error == 0)
-		error = digests_init(&(*handlers)->digests);
-	if (error == 0)
 		error = uv_mutex_init(&(*handlers)->mutex);
 	if (error == 0)
 		return 0;
-	if (*handlers != NULL) {
+	if (*handlers != NULL)
 		json_decref((*handlers)->seen);
-		transfers_free((*handlers)->transfers);
-	}
 	free(*handlers);
 	*handlers = NULL;
 	return error;
@@ -79,14 +61,6 @@ forget_lists(struct handlers *handlers)
 		free(handlers->lists[i]);
 		handlers->lists[i] = NULL;
 	}
-}
-
-bool
-handlers_transfer(struct handlers *handlers, size_t index,
-    struct drover_transfer_row *row)
-{
-	return transfers_row(handlers->transfers, index, row,
-	    (int64_t)clock_ns(CLOCK_REALTIME));
 }
 
 int
@@ -229,30 +203,6 @@ handlers_take_any_name(const struct handlers *handlers)
 {
 	return atomic_load_explicit(&handlers->any_name,
 	    memory_order_relaxed);
-}
-
-struct transfers *
-handlers_transfers(struct handlers *handlers)
-{
-	return handlers->transfers;
-}
-
-struct places *
-handlers_places(struct handlers *handlers)
-{
-	return &handlers->places;
-}
-
-struct digests *
-handlers_digests(struct handlers *handlers)
-{
-	return &handlers->digests;
-}
-
-struct bandwidth *
-handlers_bandwidth(struct handlers *handlers)
-{
-	return &handlers->bandwidth;
 }
 
 char *

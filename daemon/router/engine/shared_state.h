@@ -1,7 +1,6 @@
 /*
- * State that the handlers of all workers share: the catalog, the recently
- * merged model lists and the transfers.  All functions except handlers_make()
- * are thread-safe.
+ * State that the handlers of all workers share: the catalog and the recently
+ * merged model lists.  All functions except handlers_make() are thread-safe.
  */
 #ifndef DROVER_ROUTER_ENGINE_SHARED_STATE_H
 #define DROVER_ROUTER_ENGINE_SHARED_STATE_H
@@ -19,19 +18,10 @@
 #define HANDLERS_LIST_MS	1000
 
 struct ask_target;
-struct bandwidth;
 struct catalog;
-struct digests;
-struct drover_transfer_row;
-struct places;
 struct handlers;
-struct transfers;
 
 int	handlers_make(struct handlers **handlers);
-
-/* Get a row for the transfer table.  Returns false past the last row. */
-bool	handlers_transfer(struct handlers *handlers, size_t index,
-	    struct drover_transfer_row *row);
 
 /* Copy the current catalog into a zeroed one.  Returns 0 or -ENOMEM. */
 int	handlers_catalog(struct handlers *handlers, struct catalog *catalog);
@@ -64,10 +54,6 @@ bool	handlers_only_model(struct handlers *handlers, unsigned int kinds,
  * lock, since every request calls it.
  */
 bool	handlers_take_any_name(const struct handlers *handlers);
-struct transfers *handlers_transfers(struct handlers *handlers);
-struct places *handlers_places(struct handlers *handlers);
-struct digests *handlers_digests(struct handlers *handlers);
-struct bandwidth *handlers_bandwidth(struct handlers *handlers);
 
 /*
  * Return a copy of a cached list, which the caller frees, or NULL if it is not

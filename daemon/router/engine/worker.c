@@ -10,14 +10,9 @@
 
 #include "router/batch/batch.h"
 #include "router/engine/client.h"
+#include "router/engine/module.h"
 #include "router/engine/request.h"
-#include "router/handlers/websocket.h"
 #include "router/proxy/forward.h"
-#include "router/proxy/load_keeper.h"
-#include "router/transfer/background_pull.h"
-#include "router/transfer/temp_cleanup.h"
-#include "router/upstream/remote_clusters.h"
-#include "router/upstream/upstream.h"
 #include "shm/clock.h"
 
 #define BACKLOG		4096
@@ -31,6 +26,15 @@
  * second ago.
  */
 #define LOOKED_MS	150
+
+/* Call a hook in every module that has it. */
+#define CALL_MODULES(worker, hook) do {					\
+	const struct router_module *const *module;			\
+									\
+	for (module = (worker)->router->modules; *module != NULL; module++) \
+		if ((*module)->hook != NULL)				\
+			(*module)->hook(worker);			\
+} while (0)
 
 static void	show_running(struct worker *worker);
 
@@ -126,9 +130,15 @@ leave_idle(struct worker *worker, uint64_t patience_ms)
 static bool
 is_needed(const struct worker *worker)
 {
-	return worker->http.connections != NULL || worker->loads != NULL ||
-	    worker->kept_count > 0 || worker->left || (worker->number == 0 &&
-	    (worker->config->peer_count > 0 || worker->downloads));
+	const struct router_module *const *module;
+
+	if (worker->http.connections != NULL || worker->left)
+		return true;
+	for (module = worker->router->modules; *module != NULL; module++)
+		if ((*module)->worker_is_busy != NULL &&
+		    (*module)->worker_is_busy(worker))
+			return true;
+	return false;
 }
 
 static void
@@ -168,7 +178,7 @@ stop_accepting(struct worker *worker)
 	worker->left = true;
 	for (i = 0; i < worker->listener_count; i++)
 		uv_close((uv_handle_t *)&worker->listeners[i].handle, NULL);
-	upstream_sweep(worker, true);
+	CALL_MODULES(worker, worker_leave);
 }
 
 /*
@@ -182,12 +192,7 @@ on_read(uv_check_t *check)
 
 	uv_check_stop(check);
 	client_sweep(worker, worker->left);
-	load_sweep(worker, worker->left);
-	remains_sweep(worker);
-	downloads_sweep(worker);
-	upstream_sweep(worker, worker->left);
-	if (worker->number == 0 && !worker->left)
-		clusters_ask(worker);
+	CALL_MODULES(worker, worker_tick);
 	if (worker->left && worker->http.connections == NULL)
 		atomic_store(&worker->done, true);
 	rest_if_idle(worker);
@@ -305,12 +310,12 @@ on_wake(uv_async_t *async)
 		stop_accepting(worker);
 	if (is_needed(worker))
 		leave_idle(worker, 0);
-	websockets_tell(worker);
+	CALL_MODULES(worker, worker_wake);
 	if (atomic_exchange(&worker->rows_wanted, false))
 		show_running(worker);
 	if (atomic_load(&worker->stopping)) {
 		client_cut_all(worker);
-		load_sweep(worker, true);
+		CALL_MODULES(worker, worker_stop);
 		uv_stop(&worker->loop);
 	}
 }

@@ -76,12 +76,6 @@ struct worker {
 	size_t			 block_count;
 	struct websocket	*websockets;
 	struct load		*loads;		/* see proxy/load_keeper.h */
-	/* Last check in transfer/temp_cleanup.h. */
-	uint64_t		 remains_ms;
-	/* Next scan in transfer/background_pull.h. */
-	uint64_t		 downloads_ms;
-	uint64_t		 begun_ms;	/* first scan */
-	bool			 downloads;	/* the last scan found some */
 	uint64_t		 news;		/* last bulletin sent */
 	struct forward		*woken; /* shared; under the dispatch mutex */
 	struct access_journal		 journal;

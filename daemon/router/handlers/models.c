@@ -11,6 +11,7 @@
 
 #include "collect/backend_llama.h"
 #include "http/lines.h"
+#include "router/cache/model_generation.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
@@ -390,10 +391,13 @@ on_changed(void *context, const struct spread_answer *answers, size_t count)
 	for (i = 0; i < count && has_succeeded(change, &answers[i]); i++)
 		if (targets != NULL)
 			targets[i] = answers[i].target;
-	if (i == count && change->kind != CHANGE_UNLOAD && targets != NULL)
+	if (i == count && change->kind != CHANGE_UNLOAD && targets != NULL) {
+		editions_renew(exchange->worker->router->editions,
+		    change->model);
 		change->await = await_model(exchange->worker, change->model,
 		    change->kind == CHANGE_COPY, AWAIT_PATIENCE_MS,
 		    targets, count, on_seen, change);
+	}
 	free(targets);
 	if (change->await != NULL)
 		return;

@@ -16,15 +16,19 @@
 
 #include <jansson.h>
 
+#include "router/cache/model_generation.h"
 #include "router/engine/endpoint.h"
+#include "router/engine/module.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/handlers/pull.h"
 #include "router/protocol/json_scan.h"
 #include "router/transfer/background_pull.h"
 #include "router/transfer/catalog_wait.h"
 #include "router/transfer/progress.h"
 #include "router/transfer/pull.h"
+#include "router/transfer/state.h"
 #include "router/transfer/transfers.h"
 #include "rules/reply.h"
 #include "shm/clock.h"
@@ -86,7 +90,7 @@ end_row(struct pull *pull, enum drover_transfer_state state,
 		return;
 	pull->over = true;
 	snprintf(pull->row.message, sizeof(pull->row.message), "%s", message);
-	transfers_end(handlers_transfers(worker_handlers(pull->worker)),
+	transfers_end(pull->worker->router->transfer->transfers,
 	    &pull->row, state, clock_ns(CLOCK_REALTIME));
 }
 
@@ -176,8 +180,7 @@ handle_line(struct pull *pull)
 		pull->row.size = size;
 		pull->row.done = done;
 	}
-	transfers_show(handlers_transfers(worker_handlers(pull->worker)),
-	    &pull->row);
+	transfers_show(pull->worker->router->transfer->transfers, &pull->row);
 }
 
 static void
@@ -220,6 +223,7 @@ on_done(void *context, const struct ask_answer *answer)
 		    "the backend broke off the transfer", false);
 	else {
 		end_row(pull, DROVER_TRANSFER_STATE_DONE, "success");
+		editions_renew(pull->worker->router->editions, pull->row.model);
 		pull->await = await_model(pull->worker, pull->row.model, true,
 		    AWAIT_PATIENCE_MS, &pull->target, 1, on_seen, pull);
 		if (pull->await == NULL)
@@ -307,7 +311,7 @@ start_pull(struct pull *pull, const struct ask_question *question,
 	if (!pull->stays ||
 	    strcmp(pull->target.node, worker->router->node) != 0)
 		pull->ask = ask_start(worker, question, PATIENCE_MS, &events);
-	else if (transfers_begin(handlers_transfers(worker_handlers(worker)),
+	else if (transfers_begin(worker->router->transfer->transfers,
 	    &pull->row, wake_pull, &pull->cancel,
 	    clock_ns(CLOCK_REALTIME)) == 0) {
 		pull->transfer = true;
@@ -353,8 +357,8 @@ begin_pull(struct exchange *exchange, const struct ask_target *target,
 	return pull;
 }
 
-void
-pull_resume(struct worker *worker, struct download *download,
+static void
+resume_pull(struct worker *worker, struct download *download,
     const struct download_order *order)
 {
 	struct ask_question question = { .method = "POST", .path = "/api/pull",
@@ -515,8 +519,8 @@ static bool
 find_row(const struct exchange *exchange, const char *id,
     struct drover_transfer_row *row)
 {
-	struct transfers *transfers = handlers_transfers(worker_handlers(
-	    exchange->worker));
+	struct transfers *transfers =
+	    exchange->worker->router->transfer->transfers;
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	size_t i;
 
@@ -554,8 +558,8 @@ find_transfer(const struct exchange *exchange, const char *id,
 static void
 cancel_transfer(struct exchange *exchange, const char *id)
 {
-	int error = transfers_cancel(handlers_transfers(worker_handlers(
-	    exchange->worker)), id);
+	int error =
+	    transfers_cancel(exchange->worker->router->transfer->transfers, id);
 
 	if (error == -ENOENT)
 		reply(exchange, REPLY_NO_TRANSFER, NULL);
@@ -585,3 +589,15 @@ answer_cancel(struct exchange *exchange)
 	} else
 		reply(exchange, REPLY_NO_TRANSFER, NULL);
 }
+
+static void
+on_tick(struct worker *worker)
+{
+	downloads_sweep(worker, resume_pull);
+}
+
+const struct router_module pull_module = {
+	.name = "background pull",
+	.worker_tick = on_tick,
+	.worker_is_busy = downloads_are_pending,
+};

@@ -25,6 +25,7 @@
 #include "router/transfer/digests.h"
 #include "router/transfer/gguf.h"
 #include "router/transfer/spool.h"
+#include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
 #include "router/transfer/upload_slots.h"
 #include "shm/clock.h"
@@ -142,7 +143,7 @@ pause_ms(const struct store_reading *reading, size_t bytes)
 		sent += atomic_load_explicit(
 		    &router->workers[i].http.counters.sent,
 		    memory_order_relaxed);
-	return (uint64_t)bandwidth_take(handlers_bandwidth(router->handlers),
+	return (uint64_t)bandwidth_take(&router->transfer->bandwidth,
 	    &limits, bytes, sent, clock_ns(CLOCK_MONOTONIC) / 1000) / 1000;
 }
 
@@ -267,8 +268,8 @@ static void
 begin_gguf(struct store_reading *reading, int64_t size)
 {
 	char digest[STORE_DIGEST_BYTES];
-	int error = digests_find(handlers_digests(worker_handlers(
-	    reading->worker)), &reading->worker->loop, reading->file, digest);
+	int error = digests_find(&reading->worker->router->transfer->digests,
+	    &reading->worker->loop, reading->file, digest);
 
 	if (error == -EAGAIN)
 		refuse_reading(reading, PLACES_FULL,
@@ -454,7 +455,7 @@ acquire_slot(const struct store_reading *reading)
 	char full[8] = "";
 
 	(void)http_query(reading->exchange->query, "full", full, sizeof(full));
-	return places_take(handlers_places(worker_handlers(reading->worker)),
+	return places_take(&reading->worker->router->transfer->places,
 	    client->node->node, reading->model, reading->digest[0] != '\0' ||
 	    strcmp(full, "yes") == 0, dispatch_now_ms());
 }
@@ -462,7 +463,7 @@ acquire_slot(const struct store_reading *reading)
 static struct spool *
 find_spool(const struct exchange *exchange, const char *model)
 {
-	return spool_find(&exchange->worker->router->spools,
+	return spool_find(&exchange->worker->router->transfer->spools,
 	    exchange_header(exchange, "drover-backend"), model);
 }
 
@@ -531,8 +532,9 @@ answer_follower(struct exchange *exchange, struct spool *spool,
 	const char *manifest = spool_manifest(spool, &length);
 	char *copy = malloc(length + 1);
 
-	if (copy == NULL || !places_take(handlers_places(worker_handlers(
-	    exchange->worker)), node, model, false, dispatch_now_ms()) ||
+	if (copy == NULL ||
+	    !places_take(&exchange->worker->router->transfer->places, node,
+	    model, false, dispatch_now_ms()) ||
 	    !spool_follow(spool, node)) {
 		free(copy);
 		exchange_refuse(exchange, PLACES_FULL,

@@ -12,7 +12,9 @@
 #include "api/limits.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/exchange.h"
+#include "router/engine/module.h"
 #include "router/engine/worker.h"
+#include "router/handlers/websocket_feed.h"
 #include "router/upstream/core_client.h"
 #include "rules/reply.h"
 #include "text/utc.h"
@@ -49,7 +51,7 @@ free_socket(struct websocket *socket)
 		worker->websockets = socket->next;
 	if (socket->next != NULL)
 		socket->next->previous = socket->previous;
-	atomic_fetch_sub(&worker->router->feed.listeners, 1);
+	atomic_fetch_sub(&worker->router->feed->listeners, 1);
 	wslay_event_context_free(socket->frames);
 	free(socket);
 }
@@ -243,12 +245,13 @@ count_bulletin(struct websocket *socket)
 		    WSLAY_CODE_POLICY_VIOLATION, NULL, 0);
 }
 
-void
-websockets_tell(struct worker *worker)
+/* Send any new bulletin, or close the sockets if the worker is leaving. */
+static void
+on_wake(struct worker *worker)
 {
 	struct websocket *socket, *next;
 	struct bulletin *news = worker->websockets == NULL ? NULL :
-	    feed_hold(&worker->router->feed);
+	    feed_hold(worker->router->feed);
 
 	for (socket = worker->websockets; socket != NULL; socket = next) {
 		next = socket->next;
@@ -277,7 +280,7 @@ on_data(struct exchange *exchange, const char *bytes, size_t length)
 	if (wslay_event_recv(socket->frames) != 0)
 		wslay_event_shutdown_read(socket->frames);
 	socket->input_bytes = 0;
-	news = feed_hold(&exchange->worker->router->feed);
+	news = feed_hold(exchange->worker->router->feed);
 	if (news != NULL)
 		send_bulletin(socket, news);
 	feed_drop(news);
@@ -311,7 +314,7 @@ new_socket(struct exchange *exchange)
 	if (socket->next != NULL)
 		socket->next->previous = socket;
 	worker->websockets = socket;
-	atomic_fetch_add(&worker->router->feed.listeners, 1);
+	atomic_fetch_add(&worker->router->feed->listeners, 1);
 	return socket;
 }
 
@@ -397,3 +400,19 @@ answer_websocket(struct exchange *exchange)
 	else
 		core_ask(exchange, "/api/v1/version", token, on_caller);
 }
+
+static int
+init_feed(struct router *router)
+{
+	router->feed = malloc(sizeof(*router->feed));
+	if (router->feed == NULL)
+		return -ENOMEM;
+	feed_init(router->feed, router->options.runtime_directory);
+	return 0;
+}
+
+const struct router_module websocket_module = {
+	.name = "WebSocket",
+	.init = init_feed,
+	.worker_wake = on_wake,
+};

@@ -5,11 +5,7 @@
 #ifndef DROVER_ROUTER_HANDLERS_WEBSOCKET_H
 #define DROVER_ROUTER_HANDLERS_WEBSOCKET_H
 
-struct worker;
-
-/*
- * Send any new bulletin, or close the sockets if the worker is shutting down.
- */
-void	websockets_tell(struct worker *worker);
+/* Creates the feed and sends its bulletins to subscribers. */
+extern const struct router_module websocket_module;
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "router/engine/module.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/proxy/forward.h"
@@ -123,8 +124,9 @@ load_take_over(struct forward *forward)
 	forward->outgoing = NULL;
 }
 
-void
-load_sweep(struct worker *worker, bool all)
+/* Abandon the loads that have timed out, or all loads. */
+static void
+sweep_loads(struct worker *worker, bool all)
 {
 	int64_t now_ms = (int64_t)uv_now(&worker->loop);
 	struct load *load, *next;
@@ -138,3 +140,28 @@ load_sweep(struct worker *worker, bool all)
 			free_load(load);
 	}
 }
+
+static void
+on_tick(struct worker *worker)
+{
+	sweep_loads(worker, worker->left);
+}
+
+static void
+on_stop(struct worker *worker)
+{
+	sweep_loads(worker, true);
+}
+
+static bool
+has_loads(const struct worker *worker)
+{
+	return worker->loads != NULL;
+}
+
+const struct router_module load_keeper_module = {
+	.name = "load keeper",
+	.worker_tick = on_tick,
+	.worker_is_busy = has_loads,
+	.worker_stop = on_stop,
+};

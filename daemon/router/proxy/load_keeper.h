@@ -11,14 +11,14 @@
 #include <stdbool.h>
 
 struct forward;
-struct worker;
 
 /*
  * Take over the upstream request of a departed client, if it is loading a
  * model.
  */
 void	load_take_over(struct forward *forward);
-/* Abandon the loads that have timed out, or all loads. */
-void	load_sweep(struct worker *worker, bool all);
+
+/* Abandons the loads that time out. */
+extern const struct router_module load_keeper_module;
 
 #endif

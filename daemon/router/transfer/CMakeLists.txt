@@ -1,7 +1,7 @@
 # Model transfers between nodes.
 add_library(drover-router-transfer STATIC background_pull.c
 	bandwidth.c catalog_wait.c digests.c extents.c gguf.c peer_select.c
-	progress.c pull.c registry.c sources.c spool.c store_path.c
+	progress.c pull.c registry.c sources.c spool.c state.c store_path.c
 	temp_cleanup.c transfers.c upload_slots.c)
 target_link_libraries(drover-router-transfer PUBLIC
 	drover-router-upstream)

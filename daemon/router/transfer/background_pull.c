@@ -18,6 +18,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/peer_select.h"
+#include "router/transfer/state.h"
 
 /* Scan intervals with and without recorded pulls. */
 #define BUSY_MS		1000
@@ -136,7 +137,8 @@ download_begin(struct worker *worker, const struct download_order *order)
  * to update a model that has already arrived.
  */
 static void
-resume_download(struct worker *worker, struct download *download, time_t age_s)
+resume_download(struct worker *worker, struct download *download, time_t age_s,
+    download_resume *resume)
 {
 	json_t *text = json_loadfd(download->file, 0, NULL);
 	struct download_order order;
@@ -150,17 +152,18 @@ resume_download(struct worker *worker, struct download *download, time_t age_s)
 	else if (!find_replicas(worker, &order, &holders))
 		download_end(download, age_s > OLD_S);
 	else if (near && (holders.here || (holders.whole_count == 0 &&
-	    uv_now(&worker->loop) < worker->begun_ms + SETTLE_MS)))
+	    uv_now(&worker->loop) <
+	    worker->router->transfer->begun_ms + SETTLE_MS)))
 		download_end(download, holders.here);
 	else {
 		log_info("resuming the download of %s", order.model);
-		pull_resume(worker, download, &order);
+		resume(worker, download, &order);
 	}
 	json_decref(text);
 }
 
 static void
-check_record(struct worker *worker, const char *name)
+check_record(struct worker *worker, const char *name, download_resume *resume)
 {
 	struct download *download = lock_record(worker, name, false);
 	struct stat status;
@@ -169,35 +172,44 @@ check_record(struct worker *worker, const char *name)
 		return;
 	/* The pull may have finished between open() and flock(). */
 	if (fstat(download->file, &status) == 0 && status.st_nlink > 0)
-		resume_download(worker, download, time(NULL) - status.st_mtime);
+		resume_download(worker, download, time(NULL) - status.st_mtime,
+		    resume);
 	else
 		download_end(download, false);
 }
 
 void
-downloads_sweep(struct worker *worker)
+downloads_sweep(struct worker *worker, download_resume *resume)
 {
+	struct transfer_state *state = worker->router->transfer;
 	uint64_t now_ms = uv_now(&worker->loop);
 	const struct dirent *entry;
 	char path[PATH_MAX];
 	DIR *directory;
 
-	if (worker->begun_ms == 0)
-		worker->begun_ms = now_ms;
-	if (worker->number != 0 || worker->left ||
-	    now_ms < worker->downloads_ms)
+	if (worker->number != 0 || worker->left)
 		return;
-	worker->downloads_ms = now_ms + IDLE_MS;
-	worker->downloads = false;
+	if (state->begun_ms == 0)
+		state->begun_ms = now_ms;
+	if (now_ms < state->downloads_ms)
+		return;
+	state->downloads_ms = now_ms + IDLE_MS;
+	state->downloads = false;
 	(void)downloads_directory(worker, false, path);
 	directory = opendir(path);
 	if (directory == NULL)
 		return;
 	while ((entry = readdir(directory)) != NULL)
 		if (entry->d_name[0] != '.') {
-			worker->downloads_ms = now_ms + BUSY_MS;
-			worker->downloads = true;
-			check_record(worker, entry->d_name);
+			state->downloads_ms = now_ms + BUSY_MS;
+			state->downloads = true;
+			check_record(worker, entry->d_name, resume);
 		}
 	closedir(directory);
+}
+
+bool
+downloads_are_pending(const struct worker *worker)
+{
+	return worker->number == 0 && worker->router->transfer->downloads;
 }

@@ -39,14 +39,14 @@ struct download *download_begin(struct worker *worker,
  * the pull later.
  */
 void	download_end(struct download *download, bool over);
-/* Periodically resume unowned pulls.  Only the first worker does so. */
-void	downloads_sweep(struct worker *worker);
 
-/*
- * Run a recorded pull and release its record.  Defined in handlers/pull.c.
- * order is copied.
- */
-void	pull_resume(struct worker *worker, struct download *download,
+/* Run a recorded pull and release its record.  order is not kept. */
+typedef void download_resume(struct worker *worker, struct download *download,
 	    const struct download_order *order);
+
+/* Periodically resume unowned pulls.  Only the first worker does so. */
+void	downloads_sweep(struct worker *worker, download_resume *resume);
+/* Check whether this worker's last scan found any recorded pulls. */
+bool	downloads_are_pending(const struct worker *worker);
 
 #endif

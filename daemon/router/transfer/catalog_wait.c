@@ -120,7 +120,6 @@ await_model(struct worker *worker, const char *model, bool there,
 	await->count = count;
 	memcpy(await->targets, targets, count * sizeof(targets[0]));
 	snprintf(await->model, sizeof(await->model), "%s", model);
-	editions_renew(&worker->router->editions, model);
 	for (i = 0; i < count; i++)
 		if (strcmp(targets[i].node, worker->router->node) == 0)
 			handlers_changed(worker->router->handlers,

@@ -16,6 +16,7 @@
 #include "router/engine/worker.h"
 #include "router/transfer/background_pull.h"
 #include "router/transfer/spool.h"
+#include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
 #include "router/upstream/upstream.h"
 
@@ -559,7 +560,7 @@ begin_spool(struct registry *registry)
 
 	find_holders(registry, 0, &holders);
 	if (holders.lacked)
-		registry->spool = spool_begin(&router->spools,
+		registry->spool = spool_begin(&router->transfer->spools,
 		    &registry->worker->loop, &options);
 }
 

@@ -11,6 +11,7 @@
 #include "router/engine/exchange.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/transfer/state.h"
 #include "shm/clock.h"
 
 #define FIRST_MS	10000
@@ -97,17 +98,19 @@ list_models(struct worker *worker, const struct ask_target *target)
 void
 remains_sweep(struct worker *worker)
 {
+	struct transfer_state *state = worker->router->transfer;
 	uint64_t now_ms = uv_now(&worker->loop);
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
 	size_t i;
 
-	if (worker->remains_ms == 0)
-		worker->remains_ms = now_ms + FIRST_MS - PERIOD_MS;
-	if (worker->number != 0 || worker->left ||
-	    now_ms < worker->remains_ms + PERIOD_MS)
+	if (worker->number != 0 || worker->left)
 		return;
-	worker->remains_ms = now_ms;
+	if (state->remains_ms == 0)
+		state->remains_ms = now_ms + FIRST_MS - PERIOD_MS;
+	if (now_ms < state->remains_ms + PERIOD_MS)
+		return;
+	state->remains_ms = now_ms;
 	(void)handlers_catalog(worker_handlers(worker), &catalog);
 	for (i = 0; i < catalog.backend_count; i++) {
 		backend = &catalog.backends[i];

@@ -1,0 +1,17 @@
+/*
+ * The values of the Drover-Cache response header.
+ */
+#ifndef DROVER_ROUTER_PROTOCOL_CACHE_RESULT_H
+#define DROVER_ROUTER_PROTOCOL_CACHE_RESULT_H
+
+/* How the cache handled a request. */
+enum cache_result {
+	CACHE_OFF,
+	CACHE_HIT,
+	CACHE_MISS,
+	CACHE_BYPASS,		/* not cacheable */
+	CACHE_RESULTS
+};
+extern const char *const cache_words[CACHE_RESULTS];
+
+#endif

@@ -1,0 +1,34 @@
+/*
+ * The state of model transfers, shared by all workers as router->transfer.
+ */
+#ifndef DROVER_ROUTER_TRANSFER_STATE_H
+#define DROVER_ROUTER_TRANSFER_STATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "router/transfer/bandwidth.h"
+#include "router/transfer/digests.h"
+#include "router/transfer/spool.h"
+#include "router/transfer/transfers.h"
+#include "router/transfer/upload_slots.h"
+
+struct transfer_state {
+	/* Each of these has its own lock. */
+	struct transfers	*transfers;
+	struct places		 places;
+	struct bandwidth	 bandwidth;
+	struct digests		 digests;
+	struct spools		 spools;
+
+	/* First worker only. */
+	uint64_t		 remains_ms;	/* last temporary name check */
+	uint64_t		 begun_ms;	/* first scan for downloads */
+	uint64_t		 downloads_ms;	/* next scan */
+	bool			 downloads;	/* the last scan found some */
+};
+
+/* Creates the state, and deletes leftover temporary names. */
+extern const struct router_module transfer_module;
+
+#endif
