@@ -7,9 +7,9 @@
 
 #include "router/batch/split.h"
 #include "router/engine/client.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
+#include "router/handlers/endpoints.h"
 #include "router/protocol/response_parser.h"
 
 /* The default of routes[].batch, for a model without a route. */
@@ -59,8 +59,8 @@ struct batch {
 
 static void	on_timer(uv_timer_t *timer);
 
-struct request *
-batch_next(const struct batch *batch, size_t *index)
+static struct request *
+next_part(const struct batch *batch, size_t *index)
 {
 	struct request *request = NULL;
 
@@ -75,15 +75,15 @@ on_closed(uv_handle_t *handle)
 	free(handle);
 }
 
-void
-batch_free(struct batch *batch)
+static void
+free_batch(struct batch *batch)
 {
 	struct router *router = batch->request->exchange.worker->router;
 	struct request *request;
 	size_t i = 0;
 
 	batch->request = NULL;
-	while ((request = batch_next(batch, &i)) != NULL)
+	while ((request = next_part(batch, &i)) != NULL)
 		request_leave(request);
 	for (i = 0; i < batch->begun; i++) {
 		text_free(&batch->parts[i].answer);
@@ -106,14 +106,15 @@ fail_part(struct batch_part *part, int status, const char *why)
 	part->status = status;
 }
 
-int
-batch_part_add(struct batch_part *part, const char *bytes, size_t length)
+static void
+on_part_write(struct request *request, const char *bytes, size_t length)
 {
+	struct batch_part *part = request->part;
 	struct batch *batch = part->batch;
 	struct router *router = batch->request->exchange.worker->router;
 
 	if (batch->failed != NULL || length == 0)
-		return 0;
+		return;
 	batch->held_bytes += length;
 	if (atomic_fetch_add(&router->held_bytes, length) + length >
 	    ROUTER_HELD_BYTES)
@@ -121,19 +122,19 @@ batch_part_add(struct batch_part *part, const char *bytes, size_t length)
 		    "not enough buffer space for the response");
 	else
 		text_add(&part->answer, bytes, length);
-	return 0;
 }
 
-int
-batch_part_begin(struct batch_part *part, const struct httpd_answer *answer)
+static void
+on_part_begin(struct request *request, const struct httpd_answer *answer)
 {
+	struct batch_part *part = request->part;
+
 	if (part->batch->failed == NULL)
 		part->status = answer->status;
 	request_answer_type(answer, part->type, sizeof(part->type));
-	(void)batch_part_add(part, answer->part, answer->part_bytes);
+	on_part_write(request, answer->part, answer->part_bytes);
 	if (answer->taken)
 		free((char *)answer->part);
-	return 0;
 }
 
 static struct json_part
@@ -189,11 +190,11 @@ copy_to_parent(struct batch_part *part)
 	whole->server = part->request->server;
 }
 
-void
-batch_part_end(struct batch_part *part)
+static void
+on_part_end(struct request *request)
 {
+	struct batch_part *part = request->part;
 	struct batch *batch = part->batch;
-	const struct request *request = part->request;
 	struct exchange *whole;
 
 	if (batch->request != NULL && batch->failed == NULL) {
@@ -218,6 +219,17 @@ batch_part_end(struct batch_part *part)
 	part->request = NULL;
 	batch->running--;
 }
+
+static const struct response_filter part_filter = {
+	.begin = on_part_begin,
+	.write = on_part_write,
+	.end = on_part_end,
+};
+
+static const struct batch_ops batch_ops = {
+	.next = next_part,
+	.free = free_batch,
+};
 
 /* A part shares the head of its parent, which outlives it. */
 static void
@@ -265,6 +277,7 @@ begin_part(struct batch *batch)
 	}
 	copy_head(request, batch->request, batch->begun);
 	request->part = part;
+	request->filter = &part_filter;
 	request->exchange.body = body.bytes;
 	request->exchange.body_bytes = body.length - 1;
 	request->body_room = body.length;
@@ -450,6 +463,7 @@ batch_begin(struct request *request)
 	request->batch = create_batch(inputs, count, each, backends);
 	if (request->batch == NULL)
 		return false;
+	request->batch_ops = &batch_ops;
 	request->batch->request = request;
 	request->batch->kinds = kinds;
 	request->state = DROVER_REQUEST_STATE_RUNNING;

@@ -11,9 +11,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct batch;
-struct batch_part;
-struct httpd_answer;
 struct request;
 
 /*
@@ -21,20 +18,5 @@ struct request;
  * if it was split; the response is then sent later from the loop.
  */
 bool	batch_begin(struct request *request);
-/*
- * Iterate over the running parts, starting with *index at 0.  Returns NULL at
- * the end.
- */
-struct request *batch_next(const struct batch *batch, size_t *index);
-/* Free the batch and abort its parts when the parent request ends. */
-void	batch_free(struct batch *batch);
-
-/* Receive the response of a part.  These functions never end a request. */
-int	batch_part_begin(struct batch_part *part,
-	    const struct httpd_answer *answer);
-int	batch_part_add(struct batch_part *part, const char *bytes,
-	    size_t length);
-/* Called just before the request of a part is freed. */
-void	batch_part_end(struct batch_part *part);
 
 #endif

@@ -213,6 +213,62 @@ answer_hit(struct request *request, int64_t now_ms)
 	send_rest(request, request_answer(request, &answer));
 }
 
+static void
+release_entry(struct request *request)
+{
+	cache_release(cache_of(request), request->cached);
+	request->cached = NULL;
+	request->filter = NULL;
+}
+
+static void
+on_write(struct request *request, const char *bytes, size_t length)
+{
+	if (request->cache == CACHE_MISS &&
+	    !cache_add(cache_of(request), request->cached, bytes, length))
+		release_entry(request);
+}
+
+static void
+on_begin(struct request *request, const struct httpd_answer *answer)
+{
+	if (request->cache != CACHE_MISS)
+		return;
+	if (answer->status != 200) {
+		release_entry(request);
+		return;
+	}
+	request_answer_type(answer, request->cached->type, CACHE_TYPE_BYTES);
+	on_write(request, answer->part, answer->part_bytes);
+}
+
+/* The end of a stream was already checked as it was relayed. */
+static bool
+is_complete(const struct cache_entry *entry)
+{
+	return strstr(entry->type, "ndjson") != NULL ||
+	    strstr(entry->type, "event-stream") != NULL ||
+	    cache_answer_is_whole((struct json_part){ entry->body,
+	    entry->length });
+}
+
+static void
+on_end(struct request *request)
+{
+	if (request->cache == CACHE_MISS && request->sound &&
+	    is_complete(request->cached))
+		cache_keep(cache_of(request), request->cached,
+		    dispatch_now_ms());
+	release_entry(request);
+}
+
+/* Installed while request->cached is set. */
+static const struct response_filter cache_filter = {
+	.begin = on_begin,
+	.write = on_write,
+	.end = on_end,
+};
+
 bool
 cached_answer(struct request *request, const struct request_fields *fields)
 {
@@ -235,60 +291,15 @@ cached_answer(struct request *request, const struct request_fields *fields)
 		request->cached = cache_find(cache_of(request), key,
 		    control.age_ms, now_ms);
 	if (request->cached != NULL) {
+		request->filter = &cache_filter;
 		answer_hit(request, now_ms);
 		return true;
 	}
 	set_result(request, CACHE_MISS);
 	request->cached = cache_begin(cache_of(request), key);
+	if (request->cached != NULL)
+		request->filter = &cache_filter;
 	return false;
-}
-
-static void
-release_entry(struct request *request)
-{
-	cache_release(cache_of(request), request->cached);
-	request->cached = NULL;
-}
-
-void
-cached_begin(struct request *request, const struct httpd_answer *answer)
-{
-	if (request->cache != CACHE_MISS)
-		return;
-	if (answer->status != 200) {
-		release_entry(request);
-		return;
-	}
-	request_answer_type(answer, request->cached->type, CACHE_TYPE_BYTES);
-	cached_add(request, answer->part, answer->part_bytes);
-}
-
-void
-cached_add(struct request *request, const char *bytes, size_t length)
-{
-	if (request->cache == CACHE_MISS &&
-	    !cache_add(cache_of(request), request->cached, bytes, length))
-		release_entry(request);
-}
-
-/* The end of a stream was already checked as it was relayed. */
-static bool
-is_complete(const struct cache_entry *entry)
-{
-	return strstr(entry->type, "ndjson") != NULL ||
-	    strstr(entry->type, "event-stream") != NULL ||
-	    cache_answer_is_whole((struct json_part){ entry->body,
-	    entry->length });
-}
-
-void
-cached_end(struct request *request)
-{
-	if (request->cache == CACHE_MISS && request->sound &&
-	    is_complete(request->cached))
-		cache_keep(cache_of(request), request->cached,
-		    dispatch_now_ms());
-	release_entry(request);
 }
 
 static int

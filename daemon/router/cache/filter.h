@@ -10,7 +10,6 @@
 #include <stddef.h>
 
 struct core_image;
-struct httpd_answer;
 struct request;
 struct request_fields;
 struct router;
@@ -30,12 +29,6 @@ void	cached_take_models(struct router *router,
  */
 bool	cached_answer(struct request *request,
 	    const struct request_fields *fields);
-
-/* Record the response while request->cached is set. */
-void	cached_begin(struct request *request,
-	    const struct httpd_answer *answer);
-void	cached_add(struct request *request, const char *bytes, size_t length);
-void	cached_end(struct request *request);
 
 /* Creates the cache. */
 extern const struct router_module cache_module;

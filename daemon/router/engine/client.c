@@ -9,7 +9,6 @@
 #include <openssl/ssl.h>
 
 #include "api/limits.h"
-#include "router/batch/batch.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/peer_socket.h"
 #include "router/engine/request.h"
@@ -123,8 +122,8 @@ pass_head(struct client *client)
 	char others[ENDPOINT_METHODS_BYTES];
 
 	exchange->dialect = endpoint_dialect(exchange->path);
-	exchange->endpoint = endpoint_find(exchange->method, exchange->path,
-	    others);
+	exchange->endpoint = endpoint_find(client->worker->router->endpoints,
+	    exchange->method, exchange->path, others);
 	if (exchange->endpoint != NULL)
 		exchange->dialect = exchange->endpoint->dialect;
 	if (client->peer)
@@ -165,7 +164,7 @@ on_request(struct httpd_connection *http)
 	struct client *client = (struct client *)http;
 
 	if (client->request->uploads)
-		upload_end(client->request);
+		client->request->forward_ops->body_end(client->request);
 	else
 		handle(client);
 }
@@ -255,7 +254,7 @@ on_body(struct httpd_connection *http, const char *bytes, size_t length)
 	char *place;
 
 	if (request->uploads)
-		return upload_part(request, bytes, length);
+		return request->forward_ops->body_part(request, bytes, length);
 	if (grow_body(request, length) != 0)
 		return false;
 	place = (char *)exchange->body + exchange->body_bytes;
@@ -326,7 +325,7 @@ on_drained(struct httpd_connection *http)
 	struct request *request = ((struct client *)http)->request;
 
 	if (request->forward != NULL)
-		forward_drained(request->forward);
+		request->forward_ops->drained(request->forward);
 	else if (request->drained != NULL)
 		request->drained(&request->exchange);
 }
@@ -465,16 +464,16 @@ poll_request(struct request *request)
 	if (later != NULL)
 		later(&request->exchange);
 	else if (request->forward != NULL)
-		forward_look(request->forward);
+		request->forward_ops->poll(request->forward);
 }
 
 static void
-poll_parts(const struct batch *batch)
+poll_parts(const struct request *whole)
 {
 	struct request *part;
 	size_t i = 0;
 
-	while ((part = batch_next(batch, &i)) != NULL)
+	while ((part = whole->batch_ops->next(whole->batch, &i)) != NULL)
 		poll_request(part);
 }
 
@@ -497,7 +496,7 @@ client_sweep(struct worker *worker, bool leaving)
 		    peer_socket_is_dead(&http->stream.uv.tcp))
 			abort_connection(http);
 		else if (request != NULL && request->batch != NULL)
-			poll_parts(request->batch);
+			poll_parts(request);
 		else if (request != NULL)
 			poll_request(request);
 		else if (http->phase == HTTPD_SESSION)

@@ -7,9 +7,7 @@
 
 #include "config/config.h"
 #include "process/log.h"
-#include "router/engine/request.h"
 #include "router/engine/worker.h"
-#include "router/proxy/forward.h"
 #include "schedule/name.h"
 #include "shm/clock.h"
 #include "tls/listener_address.h"
@@ -88,37 +86,33 @@ dispatch_make(struct dispatch *dispatch, const char *node,
 	return dispatch_configure(dispatch, node, config);
 }
 
-/*
- * Hand the requests that can proceed to their workers.  The mutex must be
- * held.
- */
-static void
-wake_waiters(struct dispatch *dispatch, int64_t now_ms)
+void
+dispatch_wake_waiters(struct dispatch *dispatch, int64_t now_ms)
 {
-	struct forward *forward;
+	struct dispatch_waiter *waiter;
 	struct ticket *ticket;
 
 	while ((ticket = schedule_next(dispatch->schedule, now_ms)) != NULL) {
-		forward = ticket->context;
-		forward->woken = true;
-		forward->woken_next = forward->worker->woken;
-		forward->worker->woken = forward;
-		worker_wake(forward->worker);
+		waiter = ticket->context;
+		waiter->woken = true;
+		waiter->next = waiter->worker->woken;
+		waiter->worker->woken = waiter;
+		worker_wake(waiter->worker);
 	}
 }
 
-/* Cancel a pending wake-up.  The mutex must be held. */
-static void
-cancel_wakeup(struct forward *forward)
+void
+dispatch_cancel_wakeup(struct dispatch_waiter *waiter)
 {
-	struct forward **link = &forward->worker->woken;
+	struct dispatch_waiter **link;
 
-	if (!forward->woken)
+	if (!waiter->woken)
 		return;
-	while (*link != forward)
-		link = &(*link)->woken_next;
-	*link = forward->woken_next;
-	forward->woken = false;
+	link = &waiter->worker->woken;
+	while (*link != waiter)
+		link = &(*link)->next;
+	*link = waiter->next;
+	waiter->woken = false;
 }
 
 static void
@@ -145,8 +139,9 @@ arm_timer(struct worker *worker, int64_t wake_ms, int64_t now_ms)
 	uv_timer_start(&worker->due, on_due, delay_ms, 0);
 }
 
-static void
-unlock_and_arm(struct dispatch *dispatch, struct worker *worker, int64_t now_ms)
+void
+dispatch_unlock(struct dispatch *dispatch, struct worker *worker,
+    int64_t now_ms)
 {
 	int64_t wake_ms = schedule_wake_ms(dispatch->schedule);
 
@@ -162,8 +157,8 @@ dispatch_due(struct worker *worker)
 
 	uv_mutex_lock(&dispatch->mutex);
 	now_ms = dispatch_now_ms();
-	wake_waiters(dispatch, now_ms);
-	unlock_and_arm(dispatch, worker, now_ms);
+	dispatch_wake_waiters(dispatch, now_ms);
+	dispatch_unlock(dispatch, worker, now_ms);
 }
 
 static int
@@ -204,7 +199,7 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 		dispatch->upstream_count = table->upstream_count;
 		dispatch->nodes = table->nodes;
 		dispatch->node_count = table->node_count;
-		wake_waiters(dispatch, now_ms);
+		dispatch_wake_waiters(dispatch, now_ms);
 	}
 	uv_mutex_unlock(&dispatch->mutex);
 	free(upstreams);
@@ -216,22 +211,9 @@ void
 dispatch_tick(struct dispatch *dispatch)
 {
 	uv_mutex_lock(&dispatch->mutex);
-	wake_waiters(dispatch, dispatch_now_ms());
+	dispatch_wake_waiters(dispatch, dispatch_now_ms());
 	schedule_rank(dispatch->schedule);
 	uv_mutex_unlock(&dispatch->mutex);
-}
-
-int64_t
-dispatch_ahead(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	const struct ticket *ticket = forward->ticket;
-	int64_t ahead;
-
-	uv_mutex_lock(&dispatch->mutex);
-	ahead = ticket->state == TICKET_WAITS ? ticket->ahead : -1;
-	uv_mutex_unlock(&dispatch->mutex);
-	return ahead;
 }
 
 static bool
@@ -415,197 +397,18 @@ dispatch_takers(struct dispatch *dispatch, const char *model,
 	return count;
 }
 
-enum ticket_state
-dispatch_ask(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	const char *caller = forward->request->exchange.caller.name;
-	enum ticket_state state;
-	int64_t now_ms;
-
-	forward->ticket->caller = name_hash(caller, strlen(caller));
-	dispatch_prepare_key(forward);
-	uv_mutex_lock(&dispatch->mutex);
-	now_ms = dispatch_now_ms();
-	state = ticket_ask(dispatch->schedule, forward->ticket, now_ms);
-	unlock_and_arm(dispatch, forward->worker, now_ms);
-	return state;
-}
-
-/*
- * Copy the response's progress to the ticket.  This is not done for every
- * token.
- */
-static void
-update_ticket(struct forward *forward)
-{
-	forward->ticket->held = forward->held;
-	forward->ticket->made = forward->activity.events;
-	if (forward->streams)
-		forward->ticket->alike = forward->alike.count;
-}
-
-void
-dispatch_began(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-
-	uv_mutex_lock(&dispatch->mutex);
-	forward->ticket->made = forward->activity.events;
-	ticket_began(dispatch->schedule, forward->ticket, dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-}
-
-bool
-dispatch_is_lost(struct forward *forward, bool began,
-    enum ticket_outcome *outcome)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	int64_t now_ms = dispatch_now_ms();
-	bool lost = false;
-
-	uv_mutex_lock(&dispatch->mutex);
-	if (began) {
-		update_ticket(forward);
-		forward->held = forward->paused;
-		ticket_goes_on(dispatch->schedule, forward->ticket, now_ms);
-	} else if (ticket_is_lost(dispatch->schedule, forward->ticket,
-	    now_ms)) {
-		*outcome = TICKET_MOVED;
-		lost = true;
-	} else {
-		*outcome = TICKET_HUNG;
-		lost = ticket_hangs(dispatch->schedule, forward->ticket,
-		    now_ms);
-	}
-	uv_mutex_unlock(&dispatch->mutex);
-	return lost;
-}
-
-bool
-dispatch_is_stalled(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	bool stalled;
-
-	uv_mutex_lock(&dispatch->mutex);
-	stalled = ticket_is_stalled(dispatch->schedule, forward->ticket,
-	    dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return stalled;
-}
-
-bool
-dispatch_hangs(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	const struct ticket *ticket = forward->ticket;
-	bool hangs;
-
-	uv_mutex_lock(&dispatch->mutex);
-	hangs = schedule_hangs(dispatch->schedule, ticket->node,
-	    ticket->backend, dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return hangs;
-}
-
-int64_t
-dispatch_progress_ms(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	int64_t progress_ms;
-
-	uv_mutex_lock(&dispatch->mutex);
-	progress_ms = ticket_progress_ms(forward->ticket);
-	uv_mutex_unlock(&dispatch->mutex);
-	return progress_ms;
-}
-
-int64_t
-dispatch_load_ms(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	int64_t load_ms;
-
-	uv_mutex_lock(&dispatch->mutex);
-	load_ms = ticket_load_ms(forward->ticket);
-	uv_mutex_unlock(&dispatch->mutex);
-	return load_ms;
-}
-
-bool
-dispatch_hedge(struct forward *first, struct forward *second)
-{
-	struct dispatch *dispatch = &first->worker->router->dispatch;
-	bool runs;
-
-	uv_mutex_lock(&dispatch->mutex);
-	runs = ticket_hedge(dispatch->schedule, first->ticket,
-	    second->ticket, dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return runs;
-}
-
-/*
- * Log why a backend was abandoned.  The client sees the other outcomes itself.
- */
-static void
-log_outcome(const struct forward *forward, enum ticket_outcome outcome)
-{
-	static const char *const words[] = {
-		[TICKET_ERROR] = "returned an error",
-		[TICKET_UNABLE] = "cannot serve this request",
-		[TICKET_BUSY] = "is busy",
-		[TICKET_UNREACHED] = "is unreachable",
-		[TICKET_MOVED] = "has sent nothing yet",
-		[TICKET_HUNG] = "hangs",
-		[TICKET_FAILED] = "failed",
-	};
-	const struct ticket *ticket = forward->ticket;
-
-	if (words[outcome] != NULL)
-		log_debug("%s: %s on %s %s", forward->request->exchange.id,
-		    ticket->backend, ticket->node, words[outcome]);
-}
-
-enum ticket_state
-dispatch_end(struct forward *forward, enum ticket_outcome outcome,
-    bool again)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	unsigned int tokens = forward_made(forward);
-	struct ticket_error error;
-	enum ticket_state state;
-	int64_t now_ms;
-
-	log_outcome(forward, outcome);
-	outcome = dispatch_attach_error(forward, outcome, &error);
-	uv_mutex_lock(&dispatch->mutex);
-	now_ms = dispatch_now_ms();
-	update_ticket(forward);
-	forward->held = false;
-	cancel_wakeup(forward);
-	state = ticket_end(dispatch->schedule, forward->ticket, outcome,
-	    again, tokens, now_ms);
-	forward->ticket->error = NULL;
-	wake_waiters(dispatch, now_ms);
-	unlock_and_arm(dispatch, forward->worker, now_ms);
-	forward->over = !again;
-	return state;
-}
-
-struct forward *
+struct dispatch_waiter *
 dispatch_woken(struct worker *worker)
 {
 	struct dispatch *dispatch = &worker->router->dispatch;
-	struct forward *forward;
+	struct dispatch_waiter *waiter;
 
 	uv_mutex_lock(&dispatch->mutex);
-	forward = worker->woken;
-	if (forward != NULL) {
-		worker->woken = forward->woken_next;
-		forward->woken = false;
+	waiter = worker->woken;
+	if (waiter != NULL) {
+		worker->woken = waiter->next;
+		waiter->woken = false;
 	}
 	uv_mutex_unlock(&dispatch->mutex);
-	return forward;
+	return waiter;
 }

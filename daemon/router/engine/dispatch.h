@@ -22,7 +22,6 @@
 #define HOP_AUTHORITY_BYTES	144
 
 struct config;
-struct forward;
 struct worker;
 
 /* The next hop for a backend: the backend itself, or the router on its node. */
@@ -52,6 +51,16 @@ struct router_node {
 	bool	up;
 	bool	plain;		/* not a Raft member */
 	bool	down;		/* a suspect node is neither up nor down */
+};
+
+/* The context of every ticket: tells a queued request that it can proceed. */
+struct dispatch_waiter {
+	struct worker		*worker;
+	/* Called on the worker's thread, once the ticket has left the queue. */
+	void			(*wake)(struct dispatch_waiter *waiter);
+	/* Protected by the mutex. */
+	struct dispatch_waiter	*next;
+	bool			 woken;		/* is in worker->woken */
 };
 
 struct dispatch {
@@ -126,12 +135,6 @@ bool	dispatch_member(struct dispatch *dispatch, struct upstream *upstream);
  */
 void	dispatch_tick(struct dispatch *dispatch);
 
-/*
- * Return the number of requests ahead in the queue, or -1 if unknown or not
- * queued.
- */
-int64_t	dispatch_ahead(struct forward *forward);
-
 /* As schedule_admit(). */
 int	dispatch_admit(struct dispatch *dispatch, const char *node,
 	    const char *backend, const char *model);
@@ -144,47 +147,21 @@ unsigned int dispatch_usable_kinds(struct dispatch *dispatch,
 size_t	dispatch_takers(struct dispatch *dispatch, const char *model,
 	    unsigned int kinds);
 
-/*
- * Locked wrappers for the functions of schedule.h that act on a forward's
- * ticket.
- */
-enum ticket_state dispatch_ask(struct forward *forward);
-void	dispatch_began(struct forward *forward);
-/*
- * Apply ticket_is_lost() and ticket_hangs(), and store the outcome to report.
- * If began is set, call ticket_goes_on() instead and return false.
- */
-bool	dispatch_is_lost(struct forward *forward, bool began,
-	    enum ticket_outcome *outcome);
-/* As ticket_is_stalled(). */
-bool	dispatch_is_stalled(struct forward *forward);
-/* As schedule_hangs(), for the backend that the request was sent to. */
-bool	dispatch_hangs(struct forward *forward);
-/* As ticket_progress_ms(). */
-int64_t	dispatch_progress_ms(struct forward *forward);
-/* As ticket_load_ms(). */
-int64_t	dispatch_load_ms(struct forward *forward);
-/* As ticket_hedge(). */
-bool	dispatch_hedge(struct forward *first, struct forward *second);
-enum ticket_state dispatch_end(struct forward *forward,
-	    enum ticket_outcome outcome, bool again);
 /* Return the worker's next request that has left the queue, or NULL. */
-struct forward *dispatch_woken(struct worker *worker);
+struct dispatch_waiter *dispatch_woken(struct worker *worker);
 /* Handle the expiry of the worker's scheduler timer. */
 void	dispatch_due(struct worker *worker);
 /* Return the time on the scheduler's clock, in ms. */
 int64_t	dispatch_now_ms(void);
 
-/* Answer a request that was refused as TICKET_FAILING with the server's own
-   error.  Defined in proxy/forward_error.c, like the next two. */
-void	dispatch_repeat_error(struct forward *forward);
-/* Set the ticket's load key, if any route may be backing off. */
-void	dispatch_prepare_key(struct forward *forward);
-/*
- * Attach the backend's error, if any, to the ticket, using the given storage.
- * Returns the outcome to report to the scheduler.
- */
-enum ticket_outcome dispatch_attach_error(struct forward *forward,
-	    enum ticket_outcome outcome, struct ticket_error *error);
+/* The next three functions require the mutex to be held. */
+
+/* Hand the requests that can proceed to their workers. */
+void	dispatch_wake_waiters(struct dispatch *dispatch, int64_t now_ms);
+/* Cancel a pending wake-up. */
+void	dispatch_cancel_wakeup(struct dispatch_waiter *waiter);
+/* Release the mutex, and set the worker's timer for the next deadline. */
+void	dispatch_unlock(struct dispatch *dispatch, struct worker *worker,
+	    int64_t now_ms);
 
 #endif

@@ -3,13 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static const struct endpoint endpoints[] = {
-#define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
-	{ #METHOD, path, DIALECT_##DIALECT, ACCESS_##access, handler, help },
-#include "router/engine/endpoints.def"
-#undef ENDPOINT
-};
-
 static bool
 path_matches(const char *pattern, const char *path)
 {
@@ -30,13 +23,13 @@ path_matches(const char *pattern, const char *path)
 }
 
 static const struct endpoint *
-search_table(const char *method, const char *path,
-    char others[ENDPOINT_METHODS_BYTES])
+search_table(const struct endpoint *endpoints, const char *method,
+    const char *path, char others[ENDPOINT_METHODS_BYTES])
 {
 	size_t i, length = 0;
 	bool is_file;
 
-	for (i = 0; i < sizeof(endpoints) / sizeof(endpoints[0]); i++) {
+	for (i = 0; endpoints[i].path != NULL; i++) {
 		if (!path_matches(endpoints[i].path, path))
 			continue;
 		/*
@@ -56,8 +49,8 @@ search_table(const char *method, const char *path,
 
 /* Most requests are for the same endpoint as the previous one. */
 const struct endpoint *
-endpoint_find(const char *method, const char *path,
-    char others[ENDPOINT_METHODS_BYTES])
+endpoint_find(const struct endpoint *endpoints, const char *method,
+    const char *path, char others[ENDPOINT_METHODS_BYTES])
 {
 	static _Thread_local const struct endpoint *last;
 	const struct endpoint *found = last;
@@ -66,7 +59,7 @@ endpoint_find(const char *method, const char *path,
 	if (found != NULL && strcmp(found->path, path) == 0 &&
 	    strcmp(found->method, method) == 0)
 		return found;
-	found = search_table(method, path, others);
+	found = search_table(endpoints, method, path, others);
 	if (found != NULL)
 		last = found;
 	return found;

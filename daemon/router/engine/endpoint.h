@@ -1,5 +1,5 @@
 /*
- * The endpoint table, generated from endpoints.def.  In a path pattern,
+ * Looks up a request in the endpoint table (endpoints.def).  In a path pattern,
  * ":name" matches any one segment and a final "*" matches the rest of the
  * path.  The first matching row is used.
  */
@@ -26,12 +26,6 @@ struct endpoint {
 	const char	*help;
 };
 
-/* Declare the handlers. */
-#define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
-	void	handler(struct exchange *exchange);
-#include "router/engine/endpoints.def"
-#undef ENDPOINT
-
 /* "GET, HEAD, POST, PUT, DELETE" */
 #define ENDPOINT_METHODS_BYTES	32
 
@@ -39,7 +33,8 @@ struct endpoint {
  * Find an endpoint.  If there is none, return NULL and list the methods that
  * the path does support, if any, in others.
  */
-const struct endpoint *endpoint_find(const char *method, const char *path,
+const struct endpoint *endpoint_find(const struct endpoint *endpoints,
+	    const char *method, const char *path,
 	    char others[ENDPOINT_METHODS_BYTES]);
 /* Return the error format for a path that has no endpoint. */
 enum dialect endpoint_dialect(const char *path);

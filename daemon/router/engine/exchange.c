@@ -11,15 +11,12 @@
 
 #include "api/text.h"
 #include "http/lines.h"
-#include "router/batch/batch.h"
-#include "router/cache/filter.h"
 #include "router/engine/client.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/api_error.h"
 #include "router/protocol/header.h"
-#include "router/proxy/forward.h"
 #include "rules/reply.h"
 
 const char *
@@ -167,10 +164,11 @@ exchange_part(struct exchange *exchange, const char *bytes, size_t length)
 	struct request *request = request_of(exchange);
 
 	assert(request->begun);
-	if (request->part != NULL)
-		return batch_part_add(request->part, bytes, length);
-	if (request->cached != NULL)
-		cached_add(request, bytes, length);
+	if (request->filter != NULL) {
+		request->filter->write(request, bytes, length);
+		if (request->part != NULL)
+			return 0;
+	}
 	return httpd_part(&request->client->http, bytes, length);
 }
 

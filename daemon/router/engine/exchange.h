@@ -1,9 +1,9 @@
 /*
- * A client's request and its response, owned by the engine (client.c,
- * proxy/forward.c, upstream/subrequest.c) and confined to one worker's loop.
- * The endpoint's handler is called once the request is complete.  It finishes
- * the exchange with one of the functions below, immediately or later from the
- * loop, which frees the exchange and everything that it points to.
+ * A client's request and its response, owned by the engine and confined to one
+ * worker's loop.  The endpoint's handler is called once the request is
+ * complete.  It finishes the exchange with one of the functions below,
+ * immediately or later from the loop, which frees the exchange and everything
+ * that it points to.
  *
  * If the client disconnects or the worker stops, the engine cancels its own
  * work and calls gone(), if the handler has set it.  That callback must drop
@@ -18,7 +18,6 @@
 
 #include "http/request.h"
 #include "router/auth/caller.h"
-#include "router/catalog/target.h"
 #include "schedule/schedule.h"
 
 #define EXCHANGE_ID_BYTES	64
@@ -26,7 +25,6 @@
 #define EXCHANGE_JSON		"application/json; charset=utf-8"
 
 struct endpoint;
-struct handlers;
 struct worker;
 
 /* The API family, which determines the format of errors. */
@@ -94,22 +92,6 @@ void	exchange_add(struct exchange *exchange, const char *name,
 	    const char *value);
 
 /*
- * Forward the request to the backend that the scheduler selects, retry
- * elsewhere on a failure before the first byte, and relay the response.  If
- * body is not NULL, it replaces the client's body and the engine takes
- * ownership of it.
- */
-void	exchange_forward(struct exchange *exchange, char *body,
-	    size_t length);
-
-/*
- * Forward a request that is not inference to a given backend, bypassing the
- * scheduler.  body is handled as above.
- */
-void	exchange_pass(struct exchange *exchange,
-	    const struct ask_target *target, char *body, size_t length);
-
-/*
  * Send a streamed response: the head, any number of parts, then the end.
  * Returns 0, or -EAGAIN if the data was queued but the caller should wait for
  * drained().  Any other error means that the client is gone.
@@ -128,47 +110,5 @@ void	exchange_end(struct exchange *exchange);
 int	exchange_upgrade(struct exchange *exchange, const char *protocol,
 	    void (*came)(struct exchange *exchange, const char *bytes,
 	    size_t length), void (*drained)(struct exchange *exchange));
-
-/*
- * Send a subrequest to a backend, through its node's router if it is remote.
- * done is called once, with error set to 0 or a negative errno; the response
- * is valid only during that call.  The optional head callback receives the
- * status and content type.  If part is set, it receives the body incrementally
- * and done gets none.  ask_stop() cancels all callbacks, and may be called
- * from within them.
- */
-struct ask_answer {
-	int		 error;
-	int		 status;
-	const char	*type;
-	const char	*body;		/* NUL-terminated */
-	size_t		 body_bytes;
-};
-struct ask_events {
-	void	(*done)(void *context, const struct ask_answer *answer);
-	void	(*head)(void *context, int status, const char *type);
-	void	(*part)(void *context, const char *bytes, size_t length);
-	void	*context;
-};
-struct ask_question {
-	struct ask_target	 target;
-	unsigned int		 kind;		/* for the sender's use */
-	const char		*method;
-	const char		*path;
-	const char		*body;
-	size_t			 length;
-	/* The client request on whose behalf models are managed, or NULL. */
-	const struct exchange	*exchange;
-};
-struct ask;
-struct ask *ask_start(struct worker *worker,
-	    const struct ask_question *question, uint64_t patience_ms,
-	    const struct ask_events *events);
-void	ask_stop(struct ask *ask);
-
-/* Return the worker's event loop, for a handler's timers. */
-struct uv_loop_s *worker_loop(struct worker *worker);
-/* Return the state that the handlers share; see shared_state.h. */
-struct handlers *worker_handlers(struct worker *worker);
 
 #endif

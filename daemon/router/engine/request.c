@@ -8,17 +8,11 @@
 #include <strings.h>
 
 #include "router/auth/origin.h"
-#include "router/batch/batch.h"
-#include "router/cache/filter.h"
 #include "router/engine/client.h"
 #include "router/engine/worker.h"
-#include "router/proxy/forward.h"
-#include "router/proxy/load_keeper.h"
 #include "router/translate/translator.h"
 #include "schedule/name.h"
 #include "shm/clock.h"
-
-#define MILLISECOND_NS	INT64_C(1000000)
 
 /*
  * Generate an ID from the node name, the worker number and a time-based
@@ -229,13 +223,13 @@ request_answer(struct request *request, const struct httpd_answer *answer)
 	request->begun = true;
 	request->exchange.status = answer->status;
 	request->first_ms = uv_now(&worker->loop);
+	if (request->filter != NULL)
+		request->filter->begin(request, answer);
 	if (request->part != NULL)
-		return batch_part_begin(request->part, answer);
+		return 0;
 	if (atomic_load(&worker->router->leaving))
 		request->client->http.framing.keep = false;
 	add_head(request, &lines, answer);
-	if (request->cached != NULL)
-		cached_begin(request, answer);
 	return httpd_answer(&request->client->http, &lines, answer);
 }
 
@@ -335,22 +329,21 @@ request_end(struct request *request)
 	struct client *client = request->client;
 	struct worker *worker = client->worker;
 
-	if (request->left)
-		load_take_over(request->forward);
 	/* Do this first, because a queued ticket belongs to the scheduler. */
-	forward_free(request->forward);
+	if (request->forward != NULL)
+		request->forward_ops->free(request->forward, request->left);
 	request->forward = NULL;
 	if (request->state != DROVER_REQUEST_STATE_FAILED)
 		request->state = end_state(request);
 	if (request->part != NULL) {
-		batch_part_end(request->part);
+		request->filter->end(request);
 		free_request(request);
 		return;
 	}
 	if (request->batch != NULL)
-		batch_free(request->batch);
-	if (request->cached != NULL)
-		cached_end(request);
+		request->batch_ops->free(request->batch);
+	if (request->filter != NULL)
+		request->filter->end(request);
 	log_request(request);
 	if (request->admitted)
 		callers_release(worker->router->callers, &exchange->caller,
@@ -408,11 +401,6 @@ request_row(const struct request *request, struct drover_request_row *row)
 	row->ahead = NAN;
 	row->ttft = request->first_ms == 0 ? NAN :
 	    elapsed_ms(request, request->first_ms);
-	/* After only keep-alive comments, the prompt is still being read. */
-	if (request->forward != NULL && request->forward->streams &&
-	    request->forward->tail_bytes > 0 &&
-	    !request->forward->activity.seen)
-		row->ttft = NAN;
 	row->duration = elapsed_ms(request,
 	    uv_now(&((struct worker *)worker)->loop));
 	/* An embedding is ready as soon as its input has been evaluated. */
@@ -426,8 +414,6 @@ request_row(const struct request *request, struct drover_request_row *row)
 		if (ticket->ahead >= 0)
 			row->ahead = (double)ticket->ahead;
 	}
-	if (request->forward != NULL && request->state ==
-	    DROVER_REQUEST_STATE_RUNNING && !request->forward->direct)
-		row->given = exchange->came_ns + (ticket->given_ms -
-		    exchange->came_ms) * MILLISECOND_NS;
+	if (request->forward != NULL)
+		request->forward_ops->describe(request->forward, row);
 }

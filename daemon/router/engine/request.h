@@ -12,6 +12,7 @@
 #include <drover/enums.h>
 
 #include "http/request.h"
+#include "router/engine/dispatch.h"
 #include "router/engine/exchange.h"
 #include "router/protocol/cache_result.h"
 #include "router/protocol/traceparent.h"
@@ -29,8 +30,48 @@ struct batch;
 struct batch_part;
 struct client;
 struct config_route_entry;
+struct drover_request_row;
 struct forward;
-struct upstream_options;
+struct httpd_answer;
+struct request;
+
+/* The calls that the engine makes into the proxy while a forward exists. */
+struct forward_ops {
+	/* Check timeouts.  Called at every sweep. */
+	void	(*poll)(struct forward *forward);
+	/* The client's output queue has drained. */
+	void	(*drained)(struct forward *forward);
+	/* Complete a row of the request table. */
+	void	(*describe)(const struct forward *forward,
+		    struct drover_request_row *row);
+	/* Receive a streamed request body; see struct httpd_events. */
+	bool	(*body_part)(struct request *request, const char *bytes,
+		    size_t length);
+	void	(*body_end)(struct request *request);
+	/* The request is ending, so free the forward. */
+	void	(*free)(struct forward *forward, bool client_left);
+};
+
+/* The calls that the engine makes for a request that was split into parts. */
+struct batch_ops {
+	/* Iterate over the running parts from *index 0, until NULL. */
+	struct request *(*next)(const struct batch *batch, size_t *index);
+	/* The request is ending, so abort its parts and free the batch. */
+	void	(*free)(struct batch *batch);
+};
+
+/*
+ * An output filter sees the response as it is sent, and must not end the
+ * request.  The response of a part goes only to its filter, not to the client.
+ */
+struct response_filter {
+	void	(*begin)(struct request *request,
+		    const struct httpd_answer *answer);
+	void	(*write)(struct request *request, const char *bytes,
+		    size_t length);
+	/* Called just before the request is freed. */
+	void	(*end)(struct request *request);
+};
 
 struct request {
 	struct exchange	 exchange;	/* must be first */
@@ -40,14 +81,18 @@ struct request {
 	 */
 	struct client	*client;
 	struct translator *translation; /* NULL if not translated */
-	struct cache_entry *cached;	/* being read or written, or NULL */
-	struct batch_part *part;	/* receives the response, or NULL */
+	const struct response_filter *filter;	/* NULL if none */
+	struct batch_part *part;	/* NULL unless this is a part */
 	bool		 begun;		/* the response has started */
 	bool		 hedges;	/* may be hedged */
 	struct forward	*forward;	/* NULL if not forwarded */
+	const struct forward_ops *forward_ops;
 	/* A handler to call again at the next sweep, or NULL. */
 	void		(*later)(struct exchange *exchange);
 	struct batch	*batch;		/* NULL unless split */
+	const struct batch_ops *batch_ops;
+	struct cache_entry *cached;	/* being read or written, or NULL */
+	struct dispatch_waiter waiter;
 	const char	*target;	/* raw request target */
 	size_t		 body_room;
 	bool		 names;		/* Connection lists headers */
@@ -118,7 +163,6 @@ void	request_end(struct request *request);
 void	request_leave(struct request *request);
 
 /* Like httpd_answer().  answer->lines holds a backend's headers, or is NULL. */
-struct httpd_answer;
 int	request_answer(struct request *request,
 	    const struct httpd_answer *answer);
 
@@ -130,7 +174,6 @@ void	request_answer_type(const struct httpd_answer *answer, char *type,
 	    size_t size);
 
 /* Fill in a row of the request table, for a running or finished request. */
-struct drover_request_row;
 void	request_row(const struct request *request,
 	    struct drover_request_row *row);
 

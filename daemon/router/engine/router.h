@@ -30,6 +30,7 @@
 struct cache;
 struct clusters;
 struct editions;
+struct endpoint;
 struct handlers;
 struct router_feed;
 struct router_module;
@@ -48,6 +49,7 @@ struct router {
 	struct clusters		*clusters;	/* remote clusters */
 	struct callers		*callers;
 	struct handlers		*handlers;
+	const struct endpoint	*endpoints;	/* see endpoint.h */
 	/* Ends with NULL; see module.h. */
 	const struct router_module *const *modules;
 

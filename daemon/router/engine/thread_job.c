@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "router/engine/exchange.h"
+#include "router/engine/worker.h"
 
 static void
 on_work(uv_work_t *work)

@@ -8,11 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "router/batch/batch.h"
 #include "router/engine/client.h"
 #include "router/engine/module.h"
 #include "router/engine/request.h"
-#include "router/proxy/forward.h"
 #include "shm/clock.h"
 
 #define BACKLOG		4096
@@ -255,14 +253,14 @@ show_request(struct worker *worker, const struct request *request,
  * monitors.
  */
 static void
-show_parts(struct worker *worker, const struct batch *batch)
+show_parts(struct worker *worker, const struct request *whole)
 {
 	struct journal_running *running = &worker->journal.running;
 	const struct request *part;
 	size_t i = 0;
 
 	while (running->count < JOURNAL_RUNNING_MAX &&
-	    (part = batch_next(batch, &i)) != NULL)
+	    (part = whole->batch_ops->next(whole->batch, &i)) != NULL)
 		show_request(worker, part, &running->rows[running->count++]);
 }
 
@@ -283,7 +281,7 @@ show_running(struct worker *worker)
 	    running->count < JOURNAL_RUNNING_MAX; http = http->next) {
 		request = ((const struct client *)http)->request;
 		if (request != NULL && request->batch != NULL)
-			show_parts(worker, request->batch);
+			show_parts(worker, request);
 		else if (request != NULL && http->phase == HTTPD_ANSWER)
 			show_request(worker, request, &running->rows[
 			    running->count++]);
@@ -297,15 +295,15 @@ on_wake(uv_async_t *async)
 	struct worker *worker = async->data;
 	struct router *router = worker->router;
 	const struct config *former = worker->config;
-	struct forward *forward;
+	struct dispatch_waiter *waiter;
 
 	atomic_store(&worker->config, atomic_load(&router->config));
 	/* HTTP/2 connections can last for days. */
 	if (worker->config != former)
 		http2_renew(&worker->http2);
 	worker->http.limits.idle_ms = worker->config->router.idle_time_ms;
-	while ((forward = dispatch_woken(worker)) != NULL)
-		forward_woken(forward);
+	while ((waiter = dispatch_woken(worker)) != NULL)
+		waiter->wake(waiter);
 	if (atomic_load(&router->leaving))
 		stop_accepting(worker);
 	if (is_needed(worker))

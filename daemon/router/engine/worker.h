@@ -32,7 +32,6 @@
 /* The interval at which timeouts are checked. */
 #define WORKER_SWEEP_MS		250
 
-struct forward;
 struct load;
 struct request;
 struct websocket;
@@ -77,7 +76,8 @@ struct worker {
 	struct websocket	*websockets;
 	struct load		*loads;		/* see proxy/load_keeper.h */
 	uint64_t		 news;		/* last bulletin sent */
-	struct forward		*woken; /* shared; under the dispatch mutex */
+	/* Shared; protected by the dispatch mutex. */
+	struct dispatch_waiter	*woken;
 	struct access_journal		 journal;
 	struct worker_counters	 counters;
 	/* For the Date header. */
@@ -116,5 +116,10 @@ void	worker_give(struct worker *worker, void *memory, size_t bytes);
 uint64_t worker_random(struct worker *worker);
 /* Return the current time in the format of the Date header. */
 const char *worker_date(struct worker *worker);
+
+/* Return the worker's event loop, for a handler's timers. */
+struct uv_loop_s *worker_loop(struct worker *worker);
+/* Return the state that the handlers share; see shared_state.h. */
+struct handlers *worker_handlers(struct worker *worker);
 
 #endif

@@ -5,8 +5,6 @@
 #include <stdbool.h>
 
 struct exchange;
-struct upstream;
-struct lines;
 
 /*
  * Check access as soon as the request head has arrived, so that the body of a
@@ -15,14 +13,5 @@ struct lines;
  * client_read_body() is called once the token is accepted.
  */
 bool	admission(struct exchange *exchange);
-
-/*
- * Add credentials to a request that manages models on another node.  Other
- * nodes do not trust a node that is not a Raft member.  Such a node therefore
- * forwards the client's key and redirects upstream to a member, which checks
- * the key and passes the request on.
- */
-void	admission_elsewhere(const struct exchange *exchange,
-	    struct lines *lines, struct upstream *upstream);
 
 #endif

@@ -45,11 +45,7 @@ void	answer_takes_any(struct exchange *exchange,
 void	answer_owners(struct exchange *exchange, unsigned int kinds,
 	    void (*go_on)(struct exchange *exchange,
 	    const struct catalog *catalog, const bool *chosen, size_t count));
-/* Respond with 501: no server that has the model supports this endpoint. */
-void	answer_unable(struct exchange *exchange);
 
-/* Respond with 404: no suitable backend has the request's model. */
-void	answer_unserved(struct exchange *exchange);
 /* Unload the model on every backend that has it in memory. */
 void	answer_unload(struct exchange *exchange);
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "router/auth/origin.h"
-#include "router/engine/endpoint.h"
+#include "router/handlers/endpoints.h"
 
 /* The same as Ollama's. */
 #define METHODS	"GET,POST,PUT,PATCH,DELETE,HEAD,OPTIONS"
@@ -56,8 +56,8 @@ static bool
 is_for_local(const struct exchange *exchange, const char *asked)
 {
 	char others[ENDPOINT_METHODS_BYTES];
-	const struct endpoint *endpoint = endpoint_find(asked, exchange->path,
-	    others);
+	const struct endpoint *endpoint = endpoint_find(router_endpoints,
+	    asked, exchange->path, others);
 
 	return (endpoint != NULL ? endpoint->dialect :
 	    endpoint_dialect(exchange->path)) != DIALECT_DROVER;

@@ -13,13 +13,14 @@
 
 #include "router/catalog/catalog.h"
 #include "router/catalog/model_list.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/exchange.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/handlers/endpoints.h"
 #include "router/translate/ollama.h"
 #include "router/upstream/fanout.h"
+#include "router/upstream/subrequest.h"
 #include "shm/clock.h"
 
 /* Backends serve these lists from memory. */

@@ -12,10 +12,10 @@
 
 #include "process/grant.h"
 #include "router/cache/store.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/exchange.h"
 #include "router/engine/thread_job.h"
 #include "router/engine/worker.h"
+#include "router/handlers/endpoints.h"
 #include "router/handlers/metrics_scope.h"
 #include "shm/clock.h"
 #include "shm/progress_table.h"

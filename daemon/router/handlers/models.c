@@ -12,16 +12,18 @@
 #include "collect/backend_llama.h"
 #include "http/lines.h"
 #include "router/cache/model_generation.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/handlers/endpoints.h"
 #include "router/protocol/json_scan.h"
 #include "router/protocol/request_fields.h"
+#include "router/proxy/forward.h"
 #include "router/proxy/model_lookup.h"
 #include "router/transfer/catalog_wait.h"
 #include "router/upstream/fanout.h"
+#include "router/upstream/subrequest.h"
 
 /* A copy only writes a manifest, but deleting many GiB takes a while. */
 #define PATIENCE_MS	60000
@@ -56,17 +58,6 @@ answer_no_model(struct exchange *exchange, const struct catalog *catalog,
 	}
 	snprintf(why, sizeof(why), "model %c%.*s%c not found", quote,
 	    SCHEDULE_MODEL_BYTES, model, quote);
-	exchange_refuse(exchange, 404, why);
-}
-
-/* Ollama clients match this text and offer to pull the model. */
-void
-answer_unserved(struct exchange *exchange)
-{
-	char why[SCHEDULE_MODEL_BYTES + 64];
-
-	snprintf(why, sizeof(why), "model \"%s\" not found, try pulling it "
-	    "first", exchange->model);
 	exchange_refuse(exchange, 404, why);
 }
 

@@ -17,19 +17,21 @@
 #include <jansson.h>
 
 #include "router/cache/model_generation.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/module.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/handlers/endpoints.h"
 #include "router/handlers/pull.h"
 #include "router/protocol/json_scan.h"
+#include "router/proxy/forward.h"
 #include "router/transfer/background_pull.h"
 #include "router/transfer/catalog_wait.h"
 #include "router/transfer/progress.h"
 #include "router/transfer/pull.h"
 #include "router/transfer/state.h"
 #include "router/transfer/transfers.h"
+#include "router/upstream/subrequest.h"
 #include "rules/reply.h"
 #include "shm/clock.h"
 

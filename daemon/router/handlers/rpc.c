@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "router/engine/client.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
+#include "router/handlers/endpoints.h"
 
 #define LOOK_MS		1000
 /*

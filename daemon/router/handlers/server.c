@@ -9,11 +9,14 @@
 #include <string.h>
 
 #include "http/request.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/handlers/endpoints.h"
 #include "router/protocol/request_fields.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/refusal.h"
 
 bool
 answer_takes_only(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
@@ -27,17 +30,6 @@ answer_takes_only(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
 	/* Ollama always requires a model name. */
 	return !handlers_only_model(handlers, SCHEDULE_OLLAMA, other) &&
 	    handlers_only_model(handlers, SCHEDULE_ANY, model);
-}
-
-void
-answer_unable(struct exchange *exchange)
-{
-	char why[SCHEDULE_MODEL_BYTES + 128];
-
-	snprintf(why, sizeof(why), "no server that has the model "
-	    "\"%s\" supports %s %s; it requires llama-server", exchange->model,
-	    exchange->method, exchange->endpoint->path);
-	exchange_refuse(exchange, 501, why);
 }
 
 /* Of these endpoints, vLLM and SGLang support only tokenization. */

@@ -11,12 +11,14 @@
 
 #include "collect/backend_llama.h"
 #include "router/catalog/model_list.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/handlers/endpoints.h"
+#include "router/proxy/forward.h"
 #include "router/translate/ollama_show.h"
 #include "router/translate/ollama_validate.h"
 #include "router/upstream/fanout.h"
+#include "router/upstream/subrequest.h"
 
 /* Servers respond to these requests from memory. */
 #define PATIENCE_MS	2000

@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "router/engine/endpoint.h"
 #include "router/engine/thread_job.h"
 #include "router/engine/worker.h"
+#include "router/handlers/endpoints.h"
 
 #define FILE_BYTES_MAX	((off_t)64 << 20)
 

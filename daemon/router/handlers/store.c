@@ -17,10 +17,10 @@
 
 #include "config/backend_kind.h"
 #include "router/engine/client.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/handlers/endpoints.h"
 #include "router/transfer/bandwidth.h"
 #include "router/transfer/digests.h"
 #include "router/transfer/gguf.h"
@@ -28,6 +28,7 @@
 #include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
 #include "router/transfer/upload_slots.h"
+#include "router/upstream/subrequest.h"
 #include "shm/clock.h"
 
 #define PATIENCE_MS	30000

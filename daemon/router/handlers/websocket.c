@@ -10,10 +10,10 @@
 #include <wslay/wslay.h>
 
 #include "api/limits.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/exchange.h"
 #include "router/engine/module.h"
 #include "router/engine/worker.h"
+#include "router/handlers/endpoints.h"
 #include "router/handlers/websocket_feed.h"
 #include "router/upstream/core_client.h"
 #include "rules/reply.h"

@@ -2,6 +2,7 @@
 #include "router/proxy/forward.h"
 
 #include <stddef.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,17 +10,21 @@
 #include "http/lines.h"
 #include "process/log.h"
 #include "router/engine/client.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
-#include "router/handlers/common.h"
+#include "router/handlers/endpoints.h"
 #include "router/protocol/priority.h"
 #include "router/protocol/resume.h"
+#include "router/proxy/dispatch_ticket.h"
+#include "router/proxy/load_keeper.h"
 #include "router/proxy/model_lookup.h"
+#include "router/proxy/refusal.h"
+#include "router/proxy/upload.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 
 #define LOST_MS	2000	/* minimum silence before checking for a hang */
+#define MILLISECOND_NS	INT64_C(1000000)
 
 _Static_assert(sizeof(struct forward) <= WORKER_BLOCK_BYTES,
     "a forward must fit in a worker's block");
@@ -29,6 +34,8 @@ struct second {
 	struct forward	forward;	/* must be first */
 	struct ticket	ticket;
 };
+
+static const struct forward_ops forward_ops;
 
 static void
 on_found(struct exchange *exchange)
@@ -183,10 +190,14 @@ run_ticket(struct forward *forward, enum ticket_state state)
 		refuse_request(forward);
 }
 
-void
-forward_woken(struct forward *forward)
+/* A queued request has either got a backend or been rejected. */
+static void
+on_woken(struct dispatch_waiter *waiter)
 {
-	run_ticket(forward, forward->ticket->state);
+	struct request *request = (struct request *)(void *)
+	    ((char *)waiter - offsetof(struct request, waiter));
+
+	run_ticket(request->forward, request->forward->ticket->state);
 }
 
 static struct forward *
@@ -208,6 +219,7 @@ create_forward(struct exchange *exchange, char *body, size_t length)
 	forward->body = body;
 	forward->body_bytes = length;
 	request->forward = forward;
+	request->forward_ops = &forward_ops;
 	return forward;
 }
 
@@ -215,11 +227,14 @@ void
 exchange_forward(struct exchange *exchange, char *body, size_t length)
 {
 	struct forward *forward = create_forward(exchange, body, length);
+	struct request *request = request_of(exchange);
 	struct ticket *ticket = &exchange->ticket;
 
 	if (forward == NULL)
 		return;
-	ticket->context = forward;
+	request->waiter.worker = exchange->worker;
+	request->waiter.wake = on_woken;
+	ticket->context = &request->waiter;
 	if (ticket->model == NULL)
 		ticket->model = exchange->model;
 	if (ticket->kinds == 0)
@@ -300,7 +315,7 @@ end_hedge(struct forward *stays, struct forward *goes)
 	if (stays->ticket != &request->exchange.ticket) {
 		request->exchange.ticket = *stays->ticket;
 		stays->ticket = &request->exchange.ticket;
-		stays->ticket->context = stays;
+		stays->ticket->context = &request->waiter;
 	}
 	request->forward = stays;
 }
@@ -401,8 +416,8 @@ start_hedge(struct forward *forward)
 	forward->rival = &second->forward;
 }
 
-void
-forward_drained(struct forward *forward)
+static void
+on_drained(struct forward *forward)
 {
 	if (!forward->paused)
 		return;
@@ -526,8 +541,9 @@ is_stalled(struct forward *forward, uint64_t stalled_ms)
 	    dispatch_is_stalled(forward);
 }
 
-void
-forward_look(struct forward *forward)
+/* Check timeouts, and whether another backend should be tried. */
+static void
+on_poll(struct forward *forward)
 {
 	const struct config *config = forward->worker->config;
 	struct upstream_request *outgoing = forward->outgoing;
@@ -606,3 +622,35 @@ forward_free(struct forward *forward)
 	else
 		worker_give(forward->worker, forward, sizeof(*forward));
 }
+
+static void
+on_describe(const struct forward *forward, struct drover_request_row *row)
+{
+	const struct request *request = forward->request;
+	const struct exchange *exchange = &request->exchange;
+
+	/* After only keep-alive comments, the prompt is still being read. */
+	if (forward->streams && forward->tail_bytes > 0 &&
+	    !forward->activity.seen)
+		row->ttft = NAN;
+	if (request->state == DROVER_REQUEST_STATE_RUNNING && !forward->direct)
+		row->given = exchange->came_ns + MILLISECOND_NS *
+		    (exchange->ticket.given_ms - exchange->came_ms);
+}
+
+static void
+on_free(struct forward *forward, bool client_left)
+{
+	if (client_left)
+		load_take_over(forward);
+	forward_free(forward);
+}
+
+static const struct forward_ops forward_ops = {
+	.poll = on_poll,
+	.drained = on_drained,
+	.describe = on_describe,
+	.body_part = upload_part,
+	.body_end = upload_end,
+	.free = on_free,
+};

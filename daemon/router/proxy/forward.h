@@ -30,6 +30,8 @@
 /* How long a peer's request waits for a slot before it is rejected. */
 #define FORWARD_PEER_WAIT_MS	250
 
+struct ask_target;
+struct exchange;
 struct upstream_events;
 struct upstream_request;
 struct request;
@@ -68,8 +70,6 @@ struct forward {
 	struct worker	*worker;
 	struct ticket	*ticket; /* the request's, or its own if hedged */
 	struct forward	*rival;		/* the other hedged forward, or NULL */
-	struct forward	*woken_next;	/* protected by the dispatch mutex */
-	bool		 woken;
 	bool		 over;		/* the ticket has been returned */
 	bool		 second;	/* is the hedge */
 	bool		 busy;
@@ -100,16 +100,22 @@ struct forward {
 	char		 tail[FORWARD_TAIL_BYTES];
 };
 
+/*
+ * Forward the request to the backend that the scheduler selects, retry
+ * elsewhere on a failure before the first byte, and relay the response.  If
+ * body is not NULL, it replaces the client's body and the engine takes
+ * ownership of it.
+ */
+void	exchange_forward(struct exchange *exchange, char *body,
+	    size_t length);
+/*
+ * Forward a request that is not inference to a given backend, bypassing the
+ * scheduler.  body is handled as above.
+ */
+void	exchange_pass(struct exchange *exchange,
+	    const struct ask_target *target, char *body, size_t length);
 /* Forward a peer's request to a local backend. */
 void	forward_peer(struct request *request);
-/*
- * Continue a queued request, which has either got a backend or been rejected.
- */
-void	forward_woken(struct forward *forward);
-/* Resume relaying after the client's output queue has drained. */
-void	forward_drained(struct forward *forward);
-/* Check timeouts, and whether another backend should be tried. */
-void	forward_look(struct forward *forward);
 /* Cancel and free a forward, which may be NULL. */
 void	forward_free(struct forward *forward);
 

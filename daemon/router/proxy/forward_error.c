@@ -6,6 +6,7 @@
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/load_error.h"
+#include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
 
 /* The upper limit of circuit_breaker.reset_timeout. */

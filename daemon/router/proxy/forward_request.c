@@ -9,13 +9,13 @@
 #include "process/log.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
-#include "router/handlers/admission.h"
 #include "router/protocol/num_ctx.h"
 #include "router/protocol/priority.h"
 #include "router/protocol/resume.h"
 #include "router/protocol/usage_filter.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/upload.h"
+#include "router/upstream/credentials.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 
@@ -74,7 +74,7 @@ add_pins(const struct request *request, struct lines *lines,
 	lines_header(lines, "Drover-Class",
 	    class_words[exchange->ticket.class]);
 	if (exchange->ticket.model == NULL) {
-		admission_elsewhere(exchange, lines, upstream);
+		credentials_forward(exchange, lines, upstream);
 		return;
 	}
 	lines_header(lines, "Drover-Model", exchange->ticket.model);

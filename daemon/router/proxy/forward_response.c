@@ -16,6 +16,7 @@
 #include "router/protocol/resume.h"
 #include "router/protocol/token_count.h"
 #include "router/protocol/usage_filter.h"
+#include "router/proxy/dispatch_ticket.h"
 #include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
 

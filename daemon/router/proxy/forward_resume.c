@@ -8,6 +8,7 @@
 #include "router/protocol/outcome.h"
 #include "router/protocol/resume.h"
 #include "router/protocol/usage_filter.h"
+#include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
 #include "router/upstream/upstream.h"
 

@@ -11,6 +11,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/json_scan.h"
+#include "router/proxy/forward.h"
 #include "router/translate/translator.h"
 
 /* Bodies up to this size take only milliseconds to translate on the loop. */

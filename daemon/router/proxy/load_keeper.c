@@ -7,6 +7,7 @@
 #include "router/engine/module.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
+#include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
 #include "router/upstream/upstream.h"
 
@@ -96,7 +97,7 @@ load_take_over(struct forward *forward)
 	int64_t load_ms;
 
 	/* Once a response head has arrived, the model is loaded. */
-	if (forward == NULL || forward->outgoing == NULL || forward->direct ||
+	if (forward->outgoing == NULL || forward->direct ||
 	    forward->rival != NULL || forward->status != 0 ||
 	    atomic_load(&forward->worker->stopping))
 		return;

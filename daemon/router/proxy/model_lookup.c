@@ -11,6 +11,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/upstream/fanout.h"
+#include "router/upstream/subrequest.h"
 #include "schedule/name.h"
 
 #define PATIENCE_MS	2000

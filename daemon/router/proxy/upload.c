@@ -5,8 +5,8 @@
 
 #include "http/lines.h"
 #include "router/engine/client.h"
-#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
+#include "router/handlers/endpoints.h"
 #include "router/proxy/forward.h"
 #include "router/upstream/upstream.h"
 

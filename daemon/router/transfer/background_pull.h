@@ -9,10 +9,10 @@
 
 #include <limits.h>
 #include <stdbool.h>
-
-#include "router/engine/exchange.h"
+#include <stdbool.h>
 
 struct download;
+struct worker;
 
 /* A pull request for a local Ollama. */
 struct download_order {

@@ -10,12 +10,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/engine/exchange.h"
+#include "router/catalog/target.h"
 
 /* A core that has not seen the change by then is not going to. */
 #define AWAIT_PATIENCE_MS	20000
 
 struct await;
+struct worker;
 
 /*
  * Call done once, from the loop, when all targets have the model (or no longer

@@ -13,6 +13,7 @@
 #include "router/transfer/progress.h"
 #include "router/transfer/registry.h"
 #include "router/transfer/sources.h"
+#include "router/upstream/subrequest.h"
 
 #define NOT_NEAR	"cannot pull from the cluster: "
 /* Timeout for a copy or a delete, which only touch manifests. */

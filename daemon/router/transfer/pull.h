@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "router/engine/exchange.h"
+#include "router/upstream/subrequest.h"
 
 struct model_fetch;
 

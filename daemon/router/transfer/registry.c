@@ -10,8 +10,8 @@
 
 #include "collect/temporary_name.h"
 #include "http/httpd.h"
+#include "router/catalog/target.h"
 #include "router/engine/dispatch.h"
-#include "router/engine/exchange.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/background_pull.h"

@@ -7,11 +7,11 @@
 
 #include "collect/backend_llama.h"
 #include "http/lines.h"
-#include "router/engine/exchange.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/registry.h"
 #include "router/transfer/upload_slots.h"
+#include "router/upstream/subrequest.h"
 
 #define TARGET_BYTES	1024
 #define PATIENCE_MS	60000

@@ -34,4 +34,7 @@ void	core_token(const struct exchange *exchange, const char *other,
 int	core_caller(int status, const char *body, size_t length,
 	    char name[CALLER_NAME_BYTES]);
 
+/* The handler for the management API. */
+void	answer_core(struct exchange *exchange);
+
 #endif

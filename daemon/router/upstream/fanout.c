@@ -1,4 +1,5 @@
 #include "router/upstream/fanout.h"
+#include "router/upstream/subrequest.h"
 
 #include <errno.h>
 #include <stdlib.h>

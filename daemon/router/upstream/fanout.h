@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/engine/exchange.h"
+#include "router/upstream/subrequest.h"
 
 /* The result of one subrequest.  body is NULL if there was no response. */
 struct spread_answer {

@@ -11,8 +11,8 @@
 #include "collect/backend_ollama.h"
 #include "config/config.h"
 #include "process/log.h"
-#include "router/engine/exchange.h"
 #include "router/engine/worker.h"
+#include "router/upstream/subrequest.h"
 #include "shm/clock.h"
 #include "tls/context.h"
 

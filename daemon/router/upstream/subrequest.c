@@ -1,4 +1,5 @@
-/* Subrequests to backends; see ask_start() in engine/exchange.h. */
+#include "router/upstream/subrequest.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +8,7 @@
 #include "http/lines.h"
 #include "router/engine/exchange.h"
 #include "router/engine/worker.h"
-#include "router/handlers/admission.h"
+#include "router/upstream/credentials.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 
@@ -181,7 +182,7 @@ send_subrequest(struct ask *ask, const struct ask_question *question)
 		lines_header(&lines, "Drover-Node", upstream.node);
 		lines_header(&lines, "Drover-Backend", upstream.backend);
 		if (question->exchange != NULL)
-			admission_elsewhere(question->exchange, &lines,
+			credentials_forward(question->exchange, &lines,
 			    &upstream);
 	}
 	options.head_bytes = lines.length;

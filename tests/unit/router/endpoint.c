@@ -1,13 +1,14 @@
 /* Test the access level that an endpoint requires. */
 #include "../suite.h"
-#include "router/engine/endpoint.h"
+#include "router/handlers/endpoints.h"
 
 /* A server's slots may reveal the prompts of other clients. */
 static void
 slots_endpoint_needs_management_access(void)
 {
 	char others[ENDPOINT_METHODS_BYTES];
-	const struct endpoint *slots = endpoint_find("GET", "/slots", others);
+	const struct endpoint *slots = endpoint_find(router_endpoints, "GET",
+	    "/slots", others);
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(slots);
 	CU_ASSERT_EQUAL(slots->access, ACCESS_MODELS);

@@ -13,6 +13,7 @@
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
+#include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
 #include "router/upstream/upstream.h"
 
@@ -125,7 +126,7 @@ ask(struct worker *worker, int status)
 		.method = "POST", .path = "/v1/chat/completions",
 		.ticket = { .model = "m", .kinds = SCHEDULE_ANY,
 		.class = SCHEDULE_NORMAL, .deadline_ms = INT64_MAX,
-		.context = &forward } } };
+		.context = &request.waiter } } };
 	forward = (struct forward){ .request = &request, .worker = worker,
 		.ticket = &request.exchange.ticket };
 	refused = 0;

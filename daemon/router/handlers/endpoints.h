@@ -1,0 +1,18 @@
+/*
+ * The endpoint table and its handlers, generated from engine/endpoints.def.
+ */
+#ifndef DROVER_ROUTER_HANDLERS_ENDPOINTS_H
+#define DROVER_ROUTER_HANDLERS_ENDPOINTS_H
+
+#include "router/engine/endpoint.h"
+
+/* Ends with an entry whose path is NULL. */
+extern const struct endpoint router_endpoints[];
+
+/* Declare the handlers. */
+#define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
+	void	handler(struct exchange *exchange);
+#include "router/engine/endpoints.def"
+#undef ENDPOINT
+
+#endif

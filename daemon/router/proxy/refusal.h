@@ -1,0 +1,14 @@
+/*
+ * Responses for a request that no backend can serve.
+ */
+#ifndef DROVER_ROUTER_PROXY_REFUSAL_H
+#define DROVER_ROUTER_PROXY_REFUSAL_H
+
+struct exchange;
+
+/* Respond with 501: no server that has the model supports this endpoint. */
+void	answer_unable(struct exchange *exchange);
+/* Respond with 404: no suitable backend has the request's model. */
+void	answer_unserved(struct exchange *exchange);
+
+#endif

@@ -1,0 +1,43 @@
+#include "router/upstream/credentials.h"
+
+#include <string.h>
+
+#include "api/limits.h"
+#include "http/lines.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/worker.h"
+
+/* A session is valid only on the node that issued it. */
+static bool
+is_session(const char *value)
+{
+	return strstr(value, API_SESSION_PREFIX) != NULL;
+}
+
+void
+credentials_forward(const struct exchange *exchange, struct lines *lines,
+    struct upstream *upstream)
+{
+	static const char *const kept[][2] = {
+		{ "authorization", "Authorization" },
+		{ "x-api-key", "X-Api-Key" },
+	};
+	struct router *router = exchange->worker->router;
+	const char *value;
+	size_t i;
+
+	if (exchange->endpoint->access < ACCESS_MODELS ||
+	    !dispatch_is_plain(&router->dispatch, router->node))
+		return;
+	/*
+	 * Never reveal the key to another non-member, which may be compromised.
+	 */
+	if (dispatch_is_plain(&router->dispatch, upstream->node) &&
+	    !dispatch_member(&router->dispatch, upstream))
+		return;
+	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
+		value = exchange_header(exchange, kept[i][0]);
+		if (value[0] != '\0' && !is_session(value))
+			lines_header(lines, kept[i][1], value);
+	}
+}

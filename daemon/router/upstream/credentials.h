@@ -1,0 +1,20 @@
+/*
+ * Decides when a client's key is passed on to another node.
+ */
+#ifndef DROVER_ROUTER_UPSTREAM_CREDENTIALS_H
+#define DROVER_ROUTER_UPSTREAM_CREDENTIALS_H
+
+struct exchange;
+struct lines;
+struct upstream;
+
+/*
+ * Add credentials to a request that manages models on another node.  Other
+ * nodes do not trust a node that is not a Raft member.  Such a node therefore
+ * forwards the client's key and redirects upstream to a member, which checks
+ * the key and passes the request on.
+ */
+void	credentials_forward(const struct exchange *exchange,
+	    struct lines *lines, struct upstream *upstream);
+
+#endif

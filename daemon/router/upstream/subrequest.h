@@ -1,0 +1,52 @@
+/*
+ * Requests that the router itself sends to a backend.
+ */
+#ifndef DROVER_ROUTER_UPSTREAM_SUBREQUEST_H
+#define DROVER_ROUTER_UPSTREAM_SUBREQUEST_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "router/catalog/target.h"
+
+struct exchange;
+struct worker;
+
+/*
+ * Send a subrequest to a backend, through its node's router if it is remote.
+ * done is called once, with error set to 0 or a negative errno; the response
+ * is valid only during that call.  The optional head callback receives the
+ * status and content type.  If part is set, it receives the body incrementally
+ * and done gets none.  ask_stop() cancels all callbacks, and may be called
+ * from within them.
+ */
+struct ask_answer {
+	int		 error;
+	int		 status;
+	const char	*type;
+	const char	*body;		/* NUL-terminated */
+	size_t		 body_bytes;
+};
+struct ask_events {
+	void	(*done)(void *context, const struct ask_answer *answer);
+	void	(*head)(void *context, int status, const char *type);
+	void	(*part)(void *context, const char *bytes, size_t length);
+	void	*context;
+};
+struct ask_question {
+	struct ask_target	 target;
+	unsigned int		 kind;		/* for the sender's use */
+	const char		*method;
+	const char		*path;
+	const char		*body;
+	size_t			 length;
+	/* The client request on whose behalf models are managed, or NULL. */
+	const struct exchange	*exchange;
+};
+struct ask;
+struct ask *ask_start(struct worker *worker,
+	    const struct ask_question *question, uint64_t patience_ms,
+	    const struct ask_events *events);
+void	ask_stop(struct ask *ask);
+
+#endif
