@@ -8,6 +8,7 @@
 #include "router/batch/split.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
 #include "router/protocol/response_parser.h"
@@ -78,7 +79,7 @@ on_closed(uv_handle_t *handle)
 static void
 free_batch(struct batch *batch)
 {
-	struct router *router = batch->request->exchange.worker->router;
+	struct router *router = batch->request->worker->router;
 	struct request *request;
 	size_t i = 0;
 
@@ -111,7 +112,7 @@ on_part_write(struct request *request, const char *bytes, size_t length)
 {
 	struct batch_part *part = request->part;
 	struct batch *batch = part->batch;
-	struct router *router = batch->request->exchange.worker->router;
+	struct router *router = batch->request->worker->router;
 
 	if (batch->failed != NULL || length == 0)
 		return;
@@ -179,8 +180,8 @@ static void
 copy_to_parent(struct batch_part *part)
 {
 	struct request *whole = part->batch->request;
-	const struct ticket *ticket = &part->request->exchange.ticket;
-	struct ticket *told = &whole->exchange.ticket;
+	const struct ticket *ticket = &part->request->ticket;
+	struct ticket *told = &whole->ticket;
 
 	memcpy(told->node, ticket->node, sizeof(told->node));
 	memcpy(told->backend, ticket->backend, sizeof(told->backend));
@@ -195,14 +196,14 @@ on_part_end(struct request *request)
 {
 	struct batch_part *part = request->part;
 	struct batch *batch = part->batch;
-	struct exchange *whole;
+	struct request *whole;
 
 	if (batch->request != NULL && batch->failed == NULL) {
-		whole = &batch->request->exchange;
-		whole->prompt_tokens += request->exchange.prompt_tokens;
-		if (whole->ticket.attempts < request->exchange.ticket.attempts)
+		whole = batch->request;
+		whole->prompt_tokens += request->prompt_tokens;
+		if (whole->ticket.attempts < request->ticket.attempts)
 			whole->ticket.attempts =
-			    request->exchange.ticket.attempts;
+			    request->ticket.attempts;
 		if (part->status >= 400)
 			fail_part(part, part->status, NULL);
 		else if (request->state != DROVER_REQUEST_STATE_DONE)
@@ -212,7 +213,7 @@ on_part_end(struct request *request)
 			extract_vectors(part);
 		if (part == batch->parts || part == batch->failed)
 			copy_to_parent(part);
-		record_backend(batch, &request->exchange.ticket);
+		record_backend(batch, &request->ticket);
 		batch->sound = batch->sound && request->sound;
 		uv_timer_start(&batch->timer, on_timer, 0, 0);
 	}
@@ -235,21 +236,19 @@ static const struct batch_ops batch_ops = {
 static void
 copy_head(struct request *request, const struct request *whole, size_t number)
 {
-	const struct exchange *from = &whole->exchange;
-	struct exchange *exchange = &request->exchange;
 
-	exchange->endpoint = from->endpoint;
-	exchange->dialect = from->dialect;
-	exchange->method = from->method;
-	exchange->path = from->path;
-	exchange->query = from->query;
-	exchange->headers = from->headers;
-	exchange->header_count = from->header_count;
-	exchange->caller = from->caller;
+	request->endpoint = whole->endpoint;
+	request->dialect = whole->dialect;
+	request->method = whole->method;
+	request->path = whole->path;
+	request->query = whole->query;
+	request->headers = whole->headers;
+	request->header_count = whole->header_count;
+	request->caller = whole->caller;
 	/* The deadline is relative to the parent's arrival. */
-	exchange->came_ns = from->came_ns;
-	exchange->came_ms = from->came_ms;
-	snprintf(exchange->id, sizeof(exchange->id), "%.60s.%u", from->id,
+	request->came_ns = whole->came_ns;
+	request->came_ms = whole->came_ms;
+	snprintf(request->id, sizeof(request->id), "%.60s.%u", whole->id,
 	    (unsigned int)(number % 100));
 	memcpy(request->trace, whole->trace, sizeof(request->trace));
 	request->target = whole->target;
@@ -261,7 +260,7 @@ static void
 begin_part(struct batch *batch)
 {
 	struct batch_part *part = &batch->parts[batch->begun++];
-	const struct exchange *whole = &batch->request->exchange;
+	const struct request *whole = batch->request;
 	struct json_text body = { 0 };
 	struct request *request;
 
@@ -278,15 +277,15 @@ begin_part(struct batch *batch)
 	copy_head(request, batch->request, batch->begun);
 	request->part = part;
 	request->filter = &part_filter;
-	request->exchange.body = body.bytes;
-	request->exchange.body_bytes = body.length - 1;
+	request->body = body.bytes;
+	request->body_bytes = body.length - 1;
 	request->body_room = body.length;
 	atomic_fetch_add(&whole->worker->router->held_bytes, body.length);
-	request->exchange.ticket.spreads = true;
-	request->exchange.ticket.kinds = batch->kinds;
+	request->ticket.spreads = true;
+	request->ticket.kinds = batch->kinds;
 	part->request = request;
 	batch->running++;
-	answer_inference(&request->exchange);
+	answer_inference(request);
 }
 
 /* Takes ownership of text.  Ends the request and frees the batch. */
@@ -310,25 +309,25 @@ send_response(struct batch *batch, int status, const char *type,
 }
 
 static void
-add_header(struct exchange *exchange, const char *name, long long number)
+add_header(struct request *request, const char *name, long long number)
 {
 	char text[24];
 
 	snprintf(text, sizeof(text), "%lld", number);
-	exchange_add(exchange, name, text);
+	response_add_header(request, name, text);
 }
 
 static void
 answer_failure(struct batch *batch)
 {
-	struct exchange *exchange = &batch->request->exchange;
+	struct request *request = batch->request;
 	struct batch_part *part = batch->failed;
 
-	if (exchange->ticket.retry_after_ms > 0)
-		add_header(exchange, "Retry-After",
-		    (exchange->ticket.retry_after_ms + 999) / 1000);
+	if (request->ticket.retry_after_ms > 0)
+		add_header(request, "Retry-After",
+		    (request->ticket.retry_after_ms + 999) / 1000);
 	if (batch->why != NULL)
-		exchange_refuse(exchange, part->status, batch->why);
+		response_error(request, part->status, batch->why);
 	else
 		send_response(batch, part->status, part->type, &part->answer);
 }
@@ -360,19 +359,19 @@ merge_parts(struct batch *batch, struct json_text *to)
 static void
 send_merged(struct batch *batch)
 {
-	struct exchange *exchange = &batch->request->exchange;
-	struct ticket *ticket = &exchange->ticket;
+	struct request *request = batch->request;
+	struct ticket *ticket = &request->ticket;
 	char first[2 * SCHEDULE_NAME_BYTES];
 	struct json_text text = { 0 };
 
 	merge_parts(batch, &text);
 	if (text.failed) {
 		text_free(&text);
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return;
 	}
 	snprintf(first, sizeof(first), "%s/%s", ticket->node, ticket->backend);
-	exchange_add(exchange, "Drover-Backend", first);
+	response_add_header(request, "Drover-Backend", first);
 	batch->places[strlen(batch->places) - 1] = '\0';
 	snprintf(ticket->why, sizeof(ticket->why), "%u parts, by%s",
 	    (unsigned int)batch->count, batch->places);
@@ -402,13 +401,13 @@ on_timer(uv_timer_t *timer)
  * any capable model, while another server may have been started without them.
  */
 static size_t
-count_backends(struct exchange *exchange, unsigned int *kinds)
+count_backends(struct request *request, unsigned int *kinds)
 {
-	struct dispatch *dispatch = &exchange->worker->router->dispatch;
+	struct dispatch *dispatch = &request->worker->router->dispatch;
 
-	*kinds = dispatch_usable_kinds(dispatch, exchange->model) ==
+	*kinds = dispatch_usable_kinds(dispatch, request->model) ==
 	    SCHEDULE_LLAMA_SERVER ? SCHEDULE_LLAMA_SERVER : SCHEDULE_OLLAMA;
-	return dispatch_takers(dispatch, exchange->model, *kinds);
+	return dispatch_takers(dispatch, request->model, *kinds);
 }
 
 static struct batch *
@@ -443,21 +442,20 @@ bool
 batch_begin(struct request *request)
 {
 	const struct config_route_entry *entry = request_route(request);
-	struct exchange *exchange = &request->exchange;
 	size_t each = entry == NULL ? INPUTS_DEFAULT : (size_t)entry->batch;
 	size_t count, backends;
 	struct json_part inputs;
 	unsigned int kinds;
 
 	/* Each input takes at least two bytes and a comma. */
-	if (each == 0 || exchange->body_bytes < 3 * each ||
-	    (strcmp(exchange->path, "/api/embed") != 0 &&
-	    strcmp(exchange->path, "/v1/embeddings") != 0))
+	if (each == 0 || request->body_bytes < 3 * each ||
+	    (strcmp(request->path, "/api/embed") != 0 &&
+	    strcmp(request->path, "/v1/embeddings") != 0))
 		return false;
-	count = split_count((struct json_part){ exchange->body,
-	    exchange->body_bytes }, &inputs);
+	count = split_count((struct json_part){ request->body,
+	    request->body_bytes }, &inputs);
 	backends = count > each && count <= INPUTS_MAX ?
-	    count_backends(exchange, &kinds) : 0;
+	    count_backends(request, &kinds) : 0;
 	if (backends < 2)
 		return false;
 	request->batch = create_batch(inputs, count, each, backends);
@@ -467,8 +465,8 @@ batch_begin(struct request *request)
 	request->batch->request = request;
 	request->batch->kinds = kinds;
 	request->state = DROVER_REQUEST_STATE_RUNNING;
-	add_header(exchange, "Drover-Parts", (long long)request->batch->count);
-	uv_timer_init(worker_loop(exchange->worker), &request->batch->timer);
+	add_header(request, "Drover-Parts", (long long)request->batch->count);
+	uv_timer_init(worker_loop(request->worker), &request->batch->timer);
 	uv_timer_start(&request->batch->timer, on_timer, 0, 0);
 	return true;
 }

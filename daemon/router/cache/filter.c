@@ -12,6 +12,7 @@
 #include "router/engine/client.h"
 #include "router/engine/module.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/protocol/multipart.h"
 #include "router/protocol/request_fields.h"
@@ -77,18 +78,18 @@ cached_take_models(struct router *router, const struct core_image *image)
 static struct cache *
 cache_of(const struct request *request)
 {
-	return request->exchange.worker->router->cache;
+	return request->worker->router->cache;
 }
 
 static struct cache_control
-parse_cache_control(const struct exchange *exchange)
+parse_cache_control(const struct request *request)
 {
 	struct cache_control control = CACHE_CONTROL_NONE;
 	size_t i;
 
-	for (i = 0; i < exchange->header_count; i++)
-		if (strcmp(exchange->headers[i].name, "cache-control") == 0)
-			cache_control_add(&control, exchange->headers[i].value);
+	for (i = 0; i < request->header_count; i++)
+		if (strcmp(request->headers[i].name, "cache-control") == 0)
+			cache_control_add(&control, request->headers[i].value);
 	return control;
 }
 
@@ -96,14 +97,12 @@ static bool
 is_repeatable(const struct request *request,
     const struct request_fields *fields)
 {
-	const struct exchange *exchange = &request->exchange;
-
 	/* A request without a prompt tells Ollama to load the model. */
-	if (form_is(exchange_header(exchange, "content-type")) ||
-	    (fields->empty && exchange->dialect == DIALECT_OLLAMA))
+	if (form_is(request_header(request, "content-type")) ||
+	    (fields->empty && request->dialect == DIALECT_OLLAMA))
 		return false;
-	return request->embeds || cache_request_is_fixed(exchange->path,
-	    (struct json_part){ exchange->body, exchange->body_bytes });
+	return request->embeds || cache_request_is_fixed(request->path,
+	    (struct json_part){ request->body, request->body_bytes });
 }
 
 /*
@@ -118,29 +117,28 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 	static const char *const callers[] = { "authorization", "x-api-key" };
 	static const char *const others[] = { "anthropic-version",
 		"anthropic-beta" };
-	const struct exchange *exchange = &request->exchange;
-	struct worker *worker = exchange->worker;
+	struct worker *worker = request->worker;
 	struct lines lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 	uint64_t edition = editions_number(worker->router->editions,
-	    exchange->model);
+	    request->model);
 	size_t i;
 
 	if (edition == 0 ||
-	    digest(exchange->body, exchange->body_bytes, key) != 0)
+	    digest(request->body, request->body_bytes, key) != 0)
 		return false;
 	lines_add(&lines, (const char *)key, CACHE_KEY_BYTES);
 	lines_hexadecimal(&lines, edition, 16);
 	lines_hexadecimal(&lines, entry->context, 16);
-	lines_header(&lines, exchange->path, exchange->query);
+	lines_header(&lines, request->path, request->query);
 	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		lines_header(&lines, others[i],
-		    exchange_header(exchange, others[i]));
+		    request_header(request, others[i]));
 	if (!entry->cache_shared) {
-		lines_header(&lines, "caller", exchange->caller.name);
+		lines_header(&lines, "caller", request->caller.name);
 		for (i = 0; i < sizeof(callers) / sizeof(callers[0]); i++)
 			lines_header(&lines, callers[i],
-			    exchange_header(exchange, callers[i]));
+			    request_header(request, callers[i]));
 	}
 	return !lines.cut && digest(lines.text, lines.length, key) == 0;
 }
@@ -150,7 +148,7 @@ set_result(struct request *request, enum cache_result result)
 {
 	request->cache = result;
 	cache_count(cache_of(request), result);
-	exchange_add(&request->exchange, "Drover-Cache", cache_words[result]);
+	response_add_header(request, "Drover-Cache", cache_words[result]);
 }
 
 /* Advance to the next piece of the response, and return its length. */
@@ -181,22 +179,21 @@ send_rest(struct request *request, int result)
 		if (result != 0)
 			return;
 		length = next_piece(request, &piece);
-		result = exchange_part(&request->exchange, piece, length);
+		result = response_write(request, piece, length);
 	}
-	exchange_end(&request->exchange);
+	response_end(request);
 }
 
 static void
-on_drained(struct exchange *exchange)
+on_drained(struct request *request)
 {
-	send_rest(request_of(exchange), 0);
+	send_rest(request, 0);
 }
 
 static void
 answer_hit(struct request *request, int64_t now_ms)
 {
 	const struct cache_entry *entry = request->cached;
-	struct exchange *exchange = &request->exchange;
 	struct httpd_answer answer = { .status = 200, .type = entry->type,
 		.length = (int64_t)entry->length };
 	char age[24];
@@ -204,8 +201,8 @@ answer_hit(struct request *request, int64_t now_ms)
 	set_result(request, CACHE_HIT);
 	snprintf(age, sizeof(age), "%lld",
 	    (long long)(now_ms - entry->kept_ms) / 1000);
-	exchange_add(exchange, "Age", age);
-	snprintf(exchange->ticket.why, SCHEDULE_WHY_BYTES, "from the cache");
+	response_add_header(request, "Age", age);
+	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES, "from the cache");
 	request->state = DROVER_REQUEST_STATE_RUNNING;
 	request->drained = on_drained;
 	request_free_body(request);
@@ -280,7 +277,7 @@ cached_answer(struct request *request, const struct request_fields *fields)
 	if (entry == NULL || !entry->cache || request->cache != CACHE_OFF ||
 	    request->part != NULL)
 		return false;
-	control = parse_cache_control(&request->exchange);
+	control = parse_cache_control(request);
 	if (control.no_store || !is_repeatable(request, fields) ||
 	    !make_key(request, entry, key)) {
 		set_result(request, CACHE_BYPASS);

@@ -12,6 +12,7 @@
 #include "router/engine/endpoint.h"
 #include "router/engine/peer_socket.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/admission.h"
 #include "router/handlers/cors.h"
@@ -65,8 +66,8 @@ on_refuse(struct httpd_connection *http,
 		client_cut(client);
 		return;
 	}
-	request->exchange.dialect = endpoint_dialect(request->exchange.path);
-	exchange_refuse(&request->exchange, refusal->status, refusal->why);
+	request->dialect = endpoint_dialect(request->path);
+	response_error(request, refusal->status, refusal->why);
 }
 
 /*
@@ -76,7 +77,7 @@ on_refuse(struct httpd_connection *http,
 static bool
 is_encoded(const struct request *request)
 {
-	const char *encoding = exchange_header(&request->exchange,
+	const char *encoding = request_header(request,
 	    "content-encoding");
 
 	return http_has_body(&request->client->http.framing) &&
@@ -93,20 +94,20 @@ is_encoded(const struct request *request)
 static bool
 pass_peer(struct client *client, const char *others)
 {
-	struct exchange *exchange = &client->request->exchange;
+	struct request *request = client->request;
 
-	if (exchange->endpoint == NULL ||
-	    exchange->endpoint->access < ACCESS_KEY) {
-		exchange_refuse_path(exchange, others);
+	if (request->endpoint == NULL ||
+	    request->endpoint->access < ACCESS_KEY) {
+		response_no_endpoint(request, others);
 		return false;
 	}
-	if (exchange->endpoint->access < ACCESS_MODELS ||
-	    exchange->endpoint->access == ACCESS_MEMBER ||
+	if (request->endpoint->access < ACCESS_MODELS ||
+	    request->endpoint->access == ACCESS_MEMBER ||
 	    client->node == NULL || !dispatch_is_plain(
 	    &client->worker->router->dispatch, client->node->node))
 		return true;
-	exchange->caller.counted = true;
-	return admission(exchange);
+	request->caller.counted = true;
+	return admission(request);
 }
 
 /*
@@ -118,27 +119,26 @@ static bool
 pass_head(struct client *client)
 {
 	struct request *request = client->request;
-	struct exchange *exchange = &request->exchange;
 	char others[ENDPOINT_METHODS_BYTES];
 
-	exchange->dialect = endpoint_dialect(exchange->path);
-	exchange->endpoint = endpoint_find(client->worker->router->endpoints,
-	    exchange->method, exchange->path, others);
-	if (exchange->endpoint != NULL)
-		exchange->dialect = exchange->endpoint->dialect;
+	request->dialect = endpoint_dialect(request->path);
+	request->endpoint = endpoint_find(client->worker->router->endpoints,
+	    request->method, request->path, others);
+	if (request->endpoint != NULL)
+		request->dialect = request->endpoint->dialect;
 	if (client->peer)
 		return pass_peer(client, others);
-	if (!cors_pass(exchange, client->worker->config->router.origins))
+	if (!cors_pass(request, client->worker->config->router.origins))
 		return false;
-	if (exchange->endpoint == NULL ||
-	    exchange->endpoint->access == ACCESS_MEMBER) {
-		exchange_refuse_path(exchange, others);
+	if (request->endpoint == NULL ||
+	    request->endpoint->access == ACCESS_MEMBER) {
+		response_no_endpoint(request, others);
 		return false;
 	}
 	if (!is_encoded(request))
-		return admission(exchange);
-	exchange_add(exchange, "Accept-Encoding", "identity");
-	exchange_refuse(exchange, 415,
+		return admission(request);
+	response_add_header(request, "Accept-Encoding", "identity");
+	response_error(request, 415,
 	    "Content-Encoding is not supported; send the body uncompressed");
 	return false;
 }
@@ -147,15 +147,14 @@ static void
 handle(struct client *client)
 {
 	struct request *request = client->request;
-	struct exchange *exchange = &request->exchange;
 
 	if (client->peer && !client_is_member(client))
 		client_cut(client);
-	else if (client->peer && !exchange->caller.counted &&
-	    exchange->endpoint->access < ACCESS_NODE)
+	else if (client->peer && !request->caller.counted &&
+	    request->endpoint->access < ACCESS_NODE)
 		forward_peer(request);
 	else
-		exchange->endpoint->handler(exchange);
+		request->endpoint->handler(request);
 }
 
 static void
@@ -173,7 +172,7 @@ on_request(struct httpd_connection *http)
 static size_t
 body_bytes_max(const struct client *client)
 {
-	const struct endpoint *endpoint = client->request->exchange.endpoint;
+	const struct endpoint *endpoint = client->request->endpoint;
 
 	return !client->peer && endpoint->access <= ACCESS_TOKEN ?
 	    API_BODY_BYTES_MAX :
@@ -224,10 +223,10 @@ grow_body(struct request *request, size_t count)
 {
 	atomic_size_t *held = &request->client->worker->router->held_bytes;
 	size_t room = request->body_room == 0 ? BODY_FIRST : request->body_room;
-	size_t needed = request->exchange.body_bytes + count + 1, more;
+	size_t needed = request->body_bytes + count + 1, more;
 	size_t whole = request->client->http.framing.body_bytes + 1;
 	char *grown = request->body_room == 0 ? NULL :
-	    (char *)request->exchange.body;
+	    (char *)request->body;
 
 	while (room < needed)
 		room *= 2;
@@ -241,7 +240,7 @@ grow_body(struct request *request, size_t count)
 		atomic_fetch_sub(held, more);
 		return -ENOMEM;
 	}
-	request->exchange.body = grown;
+	request->body = grown;
 	request->body_room = room;
 	return 0;
 }
@@ -250,17 +249,16 @@ static bool
 on_body(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	struct request *request = ((struct client *)http)->request;
-	struct exchange *exchange = &request->exchange;
 	char *place;
 
 	if (request->uploads)
 		return request->forward_ops->body_part(request, bytes, length);
 	if (grow_body(request, length) != 0)
 		return false;
-	place = (char *)exchange->body + exchange->body_bytes;
+	place = (char *)request->body + request->body_bytes;
 	memcpy(place, bytes, length);
 	place[length] = '\0';
-	exchange->body_bytes += length;
+	request->body_bytes += length;
 	return true;
 }
 
@@ -316,7 +314,7 @@ on_raw(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	struct request *request = ((struct client *)http)->request;
 
-	request->came(&request->exchange, bytes, length);
+	request->came(request, bytes, length);
 }
 
 static void
@@ -327,7 +325,7 @@ on_drained(struct httpd_connection *http)
 	if (request->forward != NULL)
 		request->forward_ops->drained(request->forward);
 	else if (request->drained != NULL)
-		request->drained(&request->exchange);
+		request->drained(request);
 }
 
 static void
@@ -433,7 +431,7 @@ client_cut_all(struct worker *worker)
 			continue;
 		/* A queued ticket is protected by the scheduler's mutex. */
 		uv_mutex_lock(mutex);
-		snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
+		snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
 		    "the router ended");
 		uv_mutex_unlock(mutex);
 		request->state = DROVER_REQUEST_STATE_FAILED;
@@ -458,11 +456,11 @@ can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
 static void
 poll_request(struct request *request)
 {
-	void (*later)(struct exchange *exchange) = request->later;
+	void (*later)(struct request *request) = request->later;
 
 	request->later = NULL;
 	if (later != NULL)
-		later(&request->exchange);
+		later(request);
 	else if (request->forward != NULL)
 		request->forward_ops->poll(request->forward);
 }

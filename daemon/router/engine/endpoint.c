@@ -77,11 +77,11 @@ endpoint_dialect(const char *path)
 }
 
 const char *
-endpoint_part(const struct exchange *exchange, unsigned int i,
+endpoint_part(const struct request *request, unsigned int i,
     size_t *length)
 {
-	const char *pattern = exchange->endpoint->path;
-	const char *path = exchange->path;
+	const char *pattern = request->endpoint->path;
+	const char *path = request->path;
 
 	for (; *pattern != '\0' && *path != '\0'; pattern++, path++) {
 		if (*pattern != ':' && *pattern != '*')

@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "router/engine/exchange.h"
+#include "router/engine/request.h"
 
 struct endpoint {
 	const char	*method;
@@ -22,7 +22,7 @@ struct endpoint {
 		ACCESS_NODE,	/* likewise, and peers run the handler */
 		ACCESS_MEMBER	/* peers only */
 	}		 access;
-	void		(*handler)(struct exchange *exchange);
+	void		(*handler)(struct request *request);
 	const char	*help;
 };
 
@@ -42,7 +42,7 @@ enum dialect endpoint_dialect(const char *path);
  * Return the part of the path that matches the i-th ":name" or "*", and store
  * its length.  Returns "" if there is none.
  */
-const char *endpoint_part(const struct exchange *exchange, unsigned int i,
+const char *endpoint_part(const struct request *request, unsigned int i,
 	    size_t *length);
 
 #endif

@@ -10,9 +10,16 @@
 #include "router/auth/origin.h"
 #include "router/engine/client.h"
 #include "router/engine/worker.h"
+#include "router/protocol/header.h"
 #include "router/translate/translator.h"
 #include "schedule/name.h"
 #include "shm/clock.h"
+
+const char *
+request_header(const struct request *request, const char *name)
+{
+	return header_value(request->headers, request->header_count, name);
+}
 
 /*
  * Generate an ID from the node name, the worker number and a time-based
@@ -22,8 +29,8 @@ static void
 make_id(struct request *request)
 {
 	struct worker *worker = request->client->worker;
-	struct lines lines = { .text = request->exchange.id,
-		.room = EXCHANGE_ID_BYTES - 1 };
+	struct lines lines = { .text = request->id,
+		.room = REQUEST_ID_BYTES - 1 };
 
 	lines_add(&lines, worker->router->node,
 	    strnlen(worker->router->node, 40));
@@ -43,13 +50,13 @@ adopt_client_id(struct request *request)
 		[':'] = true, ['/'] = true, ['+'] = true, ['='] = true,
 		['-'] = true
 	};
-	const char *id = exchange_header(&request->exchange, "x-request-id");
+	const char *id = request_header(request, "x-request-id");
 	size_t length = 0;
 
 	while (allowed[(unsigned char)id[length]])
 		length++;
-	if (length > 0 && id[length] == '\0' && length < EXCHANGE_ID_BYTES)
-		memcpy(request->exchange.id, id, length + 1);
+	if (length > 0 && id[length] == '\0' && length < REQUEST_ID_BYTES)
+		memcpy(request->id, id, length + 1);
 }
 
 /*
@@ -59,7 +66,7 @@ adopt_client_id(struct request *request)
 static void
 set_trace(struct request *request)
 {
-	const char *trace = exchange_header(&request->exchange, "traceparent");
+	const char *trace = request_header(request, "traceparent");
 	struct worker *worker = request->client->worker;
 	const struct config *config = worker->config;
 	struct lines lines = { .text = request->trace,
@@ -128,23 +135,23 @@ request_new(struct client *client, const char *head, size_t length,
 {
 	/* The decoded path is stored after the head. */
 	struct request *request = allocate_request(client->worker, headers *
-	    sizeof(request->headers[0]) + 2 * length + 1);
+	    sizeof(request->header_space[0]) + 2 * length + 1);
 
 	if (request == NULL)
 		return NULL;
-	request->exchange.headers = request->headers;
-	request->text = (char *)(request->headers + headers);
+	request->headers = request->header_space;
+	request->text = (char *)(request->header_space + headers);
 	memcpy(request->text, head, length);
 	request->client = client;
 	request->state = DROVER_REQUEST_STATE_WAITING;
-	request->exchange.worker = client->worker;
-	request->exchange.came_ns = clock_ns(CLOCK_REALTIME);
-	request->exchange.came_ms = (int64_t)uv_now(&client->worker->loop);
-	request->exchange.caller.address = &client->address.any;
-	request->exchange.caller.peer = client->peer;
-	request->exchange.method = "";
-	request->exchange.path = request->exchange.query = "";
-	request->exchange.body = "";
+	request->worker = client->worker;
+	request->came_ns = clock_ns(CLOCK_REALTIME);
+	request->came_ms = (int64_t)uv_now(&client->worker->loop);
+	request->caller.address = &client->address.any;
+	request->caller.peer = client->peer;
+	request->method = "";
+	request->path = request->query = "";
+	request->body = "";
 	make_id(request);
 	atomic_fetch_add_explicit(&client->worker->counters.in_flight, 1,
 	    memory_order_relaxed);
@@ -155,20 +162,19 @@ int
 request_take(struct request *request, const struct http_request *head,
     size_t length)
 {
-	struct exchange *exchange = &request->exchange;
 	char *path = request->text + length;
 	int error;
 
-	exchange->method = head->method;
-	exchange->header_count = head->header_count;
-	memcpy(request->headers, head->headers, head->header_count *
+	request->method = head->method;
+	request->header_count = head->header_count;
+	memcpy(request->header_space, head->headers, head->header_count *
 	    sizeof(head->headers[0]));
 	request->target = head->target;
 	request->names = head->names;
 	adopt_client_id(request);
 	set_trace(request);
-	exchange->path = path;
-	error = http_request_path(head->target, path, &exchange->query);
+	request->path = path;
+	error = http_request_path(head->target, path, &request->query);
 	request->embeds = error == 0 && strstr(path, "/embed") != NULL;
 	return error;
 }
@@ -176,12 +182,11 @@ request_take(struct request *request, const struct http_request *head,
 const struct config_route_entry *
 request_route(const struct request *request)
 {
-	const struct exchange *exchange = &request->exchange;
-	const struct config *config = exchange->worker->config;
+	const struct config *config = request->worker->config;
 	size_t i;
 
 	for (i = 0; i < config->route_count; i++)
-		if (name_matches(config->routes[i].model, exchange->model))
+		if (name_matches(config->routes[i].model, request->model))
 			return &config->routes[i];
 	return NULL;
 }
@@ -191,7 +196,7 @@ add_head(struct request *request, struct lines *lines,
     const struct httpd_answer *answer)
 {
 	struct worker *worker = request->client->worker;
-	const struct ticket *ticket = &request->exchange.ticket;
+	const struct ticket *ticket = &request->ticket;
 
 	httpd_begin_head(lines, answer);
 	if (answer->lines == NULL)
@@ -203,10 +208,10 @@ add_head(struct request *request, struct lines *lines,
 		lines_text(lines, ticket->backend);
 		lines_add(lines, "\r\n", 2);
 	}
-	lines_header(lines, "X-Request-Id", request->exchange.id);
+	lines_header(lines, "X-Request-Id", request->id);
 	/* The Anthropic SDK reads this header. */
-	if (request->exchange.dialect == DIALECT_ANTHROPIC)
-		lines_header(lines, "Request-Id", request->exchange.id);
+	if (request->dialect == DIALECT_ANTHROPIC)
+		lines_header(lines, "Request-Id", request->id);
 	lines_add(lines, request->added, request->added_bytes);
 	/* Otherwise nginx would buffer several KiB of a stream. */
 	if (answer->length < 0)
@@ -221,7 +226,7 @@ request_answer(struct request *request, const struct httpd_answer *answer)
 		.room = sizeof(worker->head) };
 
 	request->begun = true;
-	request->exchange.status = answer->status;
+	request->status = answer->status;
 	request->first_ms = uv_now(&worker->loop);
 	if (request->filter != NULL)
 		request->filter->begin(request, answer);
@@ -263,14 +268,14 @@ log_request(const struct request *request)
 	if (entry != NULL) {
 		request_row(request, &entry->row);
 		lines_copy(entry->method, sizeof(entry->method),
-		    request->exchange.method);
+		    request->method);
 		lines_copy(entry->trace, sizeof(entry->trace),
 		    request->trace);
 		lines_copy(entry->parent, sizeof(entry->parent),
 		    request->parent);
 		entry->server = request->server;
-		entry->resumed = request->exchange.ticket.resumed;
-		entry->streams = request->exchange.ticket.streams &&
+		entry->resumed = request->ticket.resumed;
+		entry->streams = request->ticket.streams &&
 		    !request->embeds;
 		entry->cache = request->cache;
 		entry->http2 = request->client->http2;
@@ -289,10 +294,10 @@ end_state(const struct request *request)
 {
 	if (request->left)
 		return DROVER_REQUEST_STATE_CANCELLED;
-	if (request->exchange.status >= 500 &&
-	    request->exchange.ticket.attempts > 0)
+	if (request->status >= 500 &&
+	    request->ticket.attempts > 0)
 		return DROVER_REQUEST_STATE_FAILED;
-	return request->exchange.status >= 400 ? DROVER_REQUEST_STATE_REFUSED :
+	return request->status >= 400 ? DROVER_REQUEST_STATE_REFUSED :
 	    DROVER_REQUEST_STATE_DONE;
 }
 
@@ -304,9 +309,9 @@ request_free_body(struct request *request)
 	if (request->body_room == 0)
 		return;
 	atomic_fetch_sub(&router->held_bytes, request->body_room);
-	free((char *)request->exchange.body);
-	request->exchange.body = "";
-	request->exchange.body_bytes = request->body_room = 0;
+	free((char *)request->body);
+	request->body = "";
+	request->body_bytes = request->body_room = 0;
 }
 
 static void
@@ -325,7 +330,6 @@ free_request(struct request *request)
 void
 request_end(struct request *request)
 {
-	struct exchange *exchange = &request->exchange;
 	struct client *client = request->client;
 	struct worker *worker = client->worker;
 
@@ -346,8 +350,8 @@ request_end(struct request *request)
 		request->filter->end(request);
 	log_request(request);
 	if (request->admitted)
-		callers_release(worker->router->callers, &exchange->caller,
-		    exchange->prompt_tokens + exchange->tokens,
+		callers_release(worker->router->callers, &request->caller,
+		    request->prompt_tokens + request->tokens,
 		    dispatch_now_ms());
 	atomic_fetch_add_explicit(&worker->counters.requests, 1,
 	    memory_order_relaxed);
@@ -359,43 +363,42 @@ request_end(struct request *request)
 void
 request_leave(struct request *request)
 {
-	void (*gone)(struct exchange *exchange) = request->exchange.gone;
+	void (*gone)(struct request *request) = request->gone;
 
 	request->left = true;
-	request->exchange.gone = NULL;
+	request->gone = NULL;
 	if (gone != NULL)
-		gone(&request->exchange);
+		gone(request);
 	request_end(request);
 }
 
 static double
 elapsed_ms(const struct request *request, uint64_t then_ms)
 {
-	return (double)((int64_t)then_ms - request->exchange.came_ms);
+	return (double)((int64_t)then_ms - request->came_ms);
 }
 
 void
 request_row(const struct request *request, struct drover_request_row *row)
 {
-	const struct exchange *exchange = &request->exchange;
-	const struct ticket *ticket = &exchange->ticket;
-	const struct worker *worker = exchange->worker;
+	const struct ticket *ticket = &request->ticket;
+	const struct worker *worker = request->worker;
 
 	memset(row, 0, sizeof(*row));
-	lines_copy(row->id, sizeof(row->id), exchange->id);
+	lines_copy(row->id, sizeof(row->id), request->id);
 	lines_copy(row->node, sizeof(row->node), worker->router->node);
 	if (request->client->node != NULL)
 		lines_copy(row->passed_by, sizeof(row->passed_by),
 		    request->client->node->node);
-	lines_copy(row->endpoint, sizeof(row->endpoint), exchange->path);
-	lines_copy(row->model, sizeof(row->model), exchange->model);
-	lines_copy(row->key, sizeof(row->key), exchange->caller.name);
+	lines_copy(row->endpoint, sizeof(row->endpoint), request->path);
+	lines_copy(row->model, sizeof(row->model), request->model);
+	lines_copy(row->key, sizeof(row->key), request->caller.name);
 	lines_copy(row->backend, sizeof(row->backend), ticket->backend);
 	lines_copy(row->backend_node, sizeof(row->backend_node), ticket->node);
 	lines_copy(row->why, sizeof(row->why), ticket->why);
 	row->state = (uint8_t)request->state;
-	row->status = exchange->status;
-	row->started = exchange->came_ns;
+	row->status = request->status;
+	row->started = request->came_ns;
 	row->attempts = ticket->attempts;
 	row->wait = (double)(ticket->waited_ms + request->search_ms);
 	row->ahead = NAN;
@@ -405,9 +408,9 @@ request_row(const struct request *request, struct drover_request_row *row)
 	    uv_now(&((struct worker *)worker)->loop));
 	/* An embedding is ready as soon as its input has been evaluated. */
 	row->early = !ticket->whole || request->embeds;
-	row->prompt_tokens = exchange->prompt_tokens > 0 ?
-	    exchange->prompt_tokens : ticket->prompt_tokens;
-	row->tokens = exchange->tokens;
+	row->prompt_tokens = request->prompt_tokens > 0 ?
+	    request->prompt_tokens : ticket->prompt_tokens;
+	row->tokens = request->tokens;
 	if (request->state == DROVER_REQUEST_STATE_WAITING &&
 	    ticket->state == TICKET_WAITS) {
 		row->wait += (double)(dispatch_now_ms() - ticket->queued_ms);

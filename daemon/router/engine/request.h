@@ -1,6 +1,12 @@
 /*
- * The engine's state for a request and its response.  Handlers see only the
- * exchange.  A request belongs to its client and is freed by request_end().
+ * A client's request and its response.  A request belongs to its client, is
+ * confined to one worker's loop, and is freed by request_end().
+ *
+ * A handler finishes the request with the functions in response.h, immediately
+ * or later from the loop.  If the client disconnects or the worker stops
+ * first, the engine cancels its own work and calls gone(), if the handler has
+ * set it.  That callback must drop its references to the request and must not
+ * respond.
  */
 #ifndef DROVER_ROUTER_ENGINE_REQUEST_H
 #define DROVER_ROUTER_ENGINE_REQUEST_H
@@ -12,12 +18,17 @@
 #include <drover/enums.h>
 
 #include "http/request.h"
+#include "router/auth/caller.h"
 #include "router/engine/dispatch.h"
-#include "router/engine/exchange.h"
 #include "router/protocol/cache_result.h"
 #include "router/protocol/traceparent.h"
+#include "schedule/schedule.h"
 
-/* The limit for headers from exchange_add(). */
+#define REQUEST_ID_BYTES	64
+/* The content type that Ollama and llama-server send. */
+#define RESPONSE_JSON		"application/json; charset=utf-8"
+
+/* The limit for headers from response_add_header(). */
 #define REQUEST_ADDED_BYTES_MAX	8192
 /*
  * The number of requests that a worker keeps for reuse, and the granularity of
@@ -31,9 +42,20 @@ struct batch_part;
 struct client;
 struct config_route_entry;
 struct drover_request_row;
+struct endpoint;
 struct forward;
 struct httpd_answer;
 struct request;
+struct worker;
+
+/* The API family, which determines the format of errors. */
+enum dialect {
+	DIALECT_OLLAMA,		/* {"error": "..."} */
+	DIALECT_OPENAI,		/* {"error": {"message", "type", "code"}} */
+	DIALECT_ANTHROPIC,	/* {"type": "error", "error": {...}} */
+	DIALECT_SERVER,		/* llama-server's own endpoints */
+	DIALECT_DROVER		/* {"reply": {...}}, drover-api(7) */
+};
 
 /* The calls that the engine makes into the proxy while a forward exists. */
 struct forward_ops {
@@ -74,7 +96,33 @@ struct response_filter {
 };
 
 struct request {
-	struct exchange	 exchange;	/* must be first */
+	struct worker		*worker;
+	const struct endpoint	*endpoint;
+	enum dialect		 dialect;
+	const char		*method;	/* "POST" */
+	const char		*path;		/* decoded; "/api/chat" */
+	const char		*query;		/* raw; empty if none */
+	const struct header	*headers;
+	size_t			 header_count;
+	const char		*body; /* complete and NUL-terminated */
+	size_t			 body_bytes;
+	char			 id[REQUEST_ID_BYTES]; /* X-Request-Id */
+	struct caller		 caller;
+	/*
+	 * For inference, the handler fills this in before forward_start().
+	 */
+	struct ticket		 ticket;
+	char			 model[SCHEDULE_MODEL_BYTES];
+	int64_t			 came_ns;	/* UNIX time */
+	int64_t			 came_ms;	/* loop time */
+	int			 status; /* 0 until the response starts */
+	bool			 several;	/* has several prompts */
+	/* As reported in the response. */
+	uint32_t		 prompt_tokens;
+	uint32_t		 tokens;
+	void			(*gone)(struct request *request);
+	void			*context;	/* for the handler's use */
+
 	/*
 	 * The fields used for every token and sweep are kept together, because
 	 * with thousands of streams they leave the CPU cache between uses.
@@ -88,7 +136,7 @@ struct request {
 	struct forward	*forward;	/* NULL if not forwarded */
 	const struct forward_ops *forward_ops;
 	/* A handler to call again at the next sweep, or NULL. */
-	void		(*later)(struct exchange *exchange);
+	void		(*later)(struct request *request);
 	struct batch	*batch;		/* NULL unless split */
 	const struct batch_ops *batch_ops;
 	struct cache_entry *cached;	/* being read or written, or NULL */
@@ -114,13 +162,13 @@ struct request {
 	int64_t		 search_ms;	/* time spent locating the model */
 	bool		 ranked;	/* the queue position was sent */
 	struct request	*next_spare;
-	char		*added;		/* headers from exchange_add() */
+	char		*added;		/* headers from response_add_header() */
 	size_t		 added_bytes;
 	uint64_t	 first_ms;	/* start of the response, or 0 */
 	int		 state;		/* DROVER_REQUEST_STATE_* */
 	int64_t		 ahead;		/* last queue position sent */
-	void		(*drained)(struct exchange *exchange);
-	void		(*came)(struct exchange *exchange, const char *bytes,
+	void		(*drained)(struct request *request);
+	void		(*came)(struct request *request, const char *bytes,
 			    size_t length);
 	char		 trace[64];	/* outgoing traceparent */
 	/* The client's span, if replaced. */
@@ -128,14 +176,14 @@ struct request {
 	enum drover_backend_kind server; /* kind of the backend */
 	char		*text;		/* the head, split into strings */
 	size_t		 room;		/* size of headers plus text */
-	struct header	 headers[];
+	struct header	 header_space[];
 };
 
-static inline struct request *
-request_of(struct exchange *exchange)
-{
-	return (struct request *)exchange;
-}
+/*
+ * Return a request header, or "" if it is absent.  name must be in lower case.
+ */
+const char *request_header(const struct request *request,
+	    const char *name);
 
 /*
  * Create a request, copying head to request->text for http_request_read().

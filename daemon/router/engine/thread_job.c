@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "router/engine/exchange.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 
 static void
@@ -14,19 +14,19 @@ on_work(uv_work_t *work)
 }
 
 static void
-send_result(struct exchange *exchange, struct thread_job *job)
+send_result(struct request *request, struct thread_job *job)
 {
-	exchange->gone = NULL;
+	request->gone = NULL;
 	if (job->status != 200 && job->status != 304) {
-		exchange_refuse(exchange, job->status, job->why);
+		response_error(request, job->status, job->why);
 		return;
 	}
 	if (job->tag[0] != '\0') {
-		exchange_add(exchange, "ETag", job->tag);
-		exchange_add(exchange, "Cache-Control", "no-cache");
+		response_add_header(request, "ETag", job->tag);
+		response_add_header(request, "Cache-Control", "no-cache");
 	}
-	exchange_add(exchange, "X-Content-Type-Options", "nosniff");
-	exchange_answer(exchange, job->status, job->type, job->body,
+	response_add_header(request, "X-Content-Type-Options", "nosniff");
+	response_send(request, job->status, job->type, job->body,
 	    job->length);
 	job->body = NULL;
 }
@@ -37,32 +37,32 @@ on_worked(uv_work_t *work, int status)
 	struct thread_job *job = (struct thread_job *)work;
 
 	(void)status;
-	if (job->exchange != NULL)
-		send_result(job->exchange, job);
+	if (job->request != NULL)
+		send_result(job->request, job);
 	free(job->body);
 	free(job);
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct thread_job *job = exchange->context;
+	struct thread_job *job = request->context;
 
-	job->exchange = NULL;
+	job->request = NULL;
 }
 
 void
-thread_job_start(struct exchange *exchange, struct thread_job *job)
+thread_job_start(struct request *request, struct thread_job *job)
 {
 	if (job != NULL) {
-		job->exchange = exchange;
-		exchange->context = job;
-		exchange->gone = on_gone;
+		job->request = request;
+		request->context = job;
+		request->gone = on_gone;
 	}
-	if (job != NULL && uv_queue_work(worker_loop(exchange->worker),
+	if (job != NULL && uv_queue_work(worker_loop(request->worker),
 	    &job->work, on_work, on_worked) == 0)
 		return;
-	exchange->gone = NULL;
+	request->gone = NULL;
 	free(job);
-	exchange_refuse(exchange, 503, "no memory");
+	response_error(request, 503, "no memory");
 }

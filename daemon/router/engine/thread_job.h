@@ -11,11 +11,11 @@
 
 #define THREAD_JOB_TAG_BYTES	64
 
-struct exchange;
+struct request;
 
 struct thread_job {
 	uv_work_t	 work;		/* must be first */
-	struct exchange	*exchange;	/* loop only; NULL if the client left */
+	struct request	*request;	/* loop only; NULL if the client left */
 	/*
 	 * Runs in the thread pool, and may access only the job's own
 	 * allocation.  It fills in the fields below.
@@ -34,6 +34,6 @@ struct thread_job {
  * as the first member of a larger struct, and be zeroed except for run.  A
  * NULL job is reported as out of memory.
  */
-void	thread_job_start(struct exchange *exchange, struct thread_job *job);
+void	thread_job_start(struct request *request, struct thread_job *job);
 
 #endif

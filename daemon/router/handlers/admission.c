@@ -8,48 +8,49 @@
 #include "router/engine/dispatch.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/upstream/core_client.h"
 #include "rules/reply.h"
 
 static bool
-admit(struct exchange *exchange)
+admit(struct request *request)
 {
-	const struct caller_claim claim = { &exchange->caller,
-		exchange->headers, exchange->header_count, exchange->came_ns };
+	const struct caller_claim claim = { &request->caller,
+		request->headers, request->header_count, request->came_ns };
 	char why[128] = "", seconds[16];
 	unsigned int retry_after_s = 0;
-	int status = callers_admit(exchange->worker->router->callers, &claim,
+	int status = callers_admit(request->worker->router->callers, &claim,
 	    dispatch_now_ms(), why, &retry_after_s);
 
-	request_of(exchange)->admitted = status == 0;
+	request->admitted = status == 0;
 	if (status == 0)
 		return true;
 	if (status == 401)
-		exchange_add(exchange, "WWW-Authenticate", "Bearer");
+		response_add_header(request, "WWW-Authenticate", "Bearer");
 	snprintf(seconds, sizeof(seconds), "%u", retry_after_s);
 	if (retry_after_s > 0)
-		exchange_add(exchange, "Retry-After", seconds);
-	exchange_refuse(exchange, status, why);
+		response_add_header(request, "Retry-After", seconds);
+	response_error(request, status, why);
 	return false;
 }
 
 /* Handle the core's response to GET /api/v1/version. */
 static void
-on_account(struct exchange *exchange, int status, const char *body,
+on_account(struct request *request, int status, const char *body,
     size_t length)
 {
-	int role = core_caller(status, body, length, exchange->caller.name);
+	int role = core_caller(status, body, length, request->caller.name);
 
-	exchange->context = NULL;
-	exchange->caller.class = SCHEDULE_NORMAL;
+	request->context = NULL;
+	request->caller.class = SCHEDULE_NORMAL;
 	if (role < ROLE_VIEWER)
-		exchange_refuse(exchange, 401, "the token is not valid");
+		response_error(request, 401, "the token is not valid");
 	else if (role < ROLE_OPERATOR)
-		exchange_refuse(exchange, 403, "managing models requires an "
+		response_error(request, 403, "managing models requires an "
 		    "account with the operator role");
 	else
-		client_read_body(request_of(exchange)->client);
+		client_read_body(request->client);
 }
 
 /* Check for an account or session token.  API keys share their prefix. */
@@ -63,41 +64,41 @@ has_account(const char *token)
 
 /* An account token must not cross the network unencrypted. */
 static bool
-is_private(struct exchange *exchange)
+is_private(struct request *request)
 {
-	if (request_of(exchange)->client->http.stream.secure ||
-	    callers_are_here(exchange->worker->router->callers,
-	    exchange->caller.address))
+	if (request->client->http.stream.secure ||
+	    callers_are_here(request->worker->router->callers,
+	    request->caller.address))
 		return true;
-	exchange_add(exchange, "WWW-Authenticate", "Bearer");
-	exchange_refuse(exchange, 401, "account tokens from other machines "
+	response_add_header(request, "WWW-Authenticate", "Bearer");
+	response_error(request, 401, "account tokens from other machines "
 	    "require TLS; set router.certificate, see drover-api(7)");
 	return false;
 }
 
 /* A token can be in a header, in a WebSocket's query or in a login body. */
 static bool
-brings_token(const struct exchange *exchange)
+brings_token(const struct request *request)
 {
-	return exchange_header(exchange, "authorization")[0] != '\0' ||
-	    strncmp(exchange->query, "token=", 6) == 0 ||
-	    strcmp(exchange->path, "/api/v1/auth/login") == 0;
+	return request_header(request, "authorization")[0] != '\0' ||
+	    strncmp(request->query, "token=", 6) == 0 ||
+	    strcmp(request->path, "/api/v1/auth/login") == 0;
 }
 
 static bool
-admit_to_core(struct exchange *exchange)
+admit_to_core(struct request *request)
 {
-	if (exchange->worker->config->router.api)
-		return !brings_token(exchange) || is_private(exchange);
-	exchange_refuse(exchange, 404, "the management API is disabled on this "
+	if (request->worker->config->router.api)
+		return !brings_token(request) || is_private(request);
+	response_error(request, 404, "the management API is disabled on this "
 	    "router; see router.api in drover.conf(5)");
 	return false;
 }
 
 bool
-admission(struct exchange *exchange)
+admission(struct request *request)
 {
-	const struct endpoint *endpoint = exchange->endpoint;
+	const struct endpoint *endpoint = request->endpoint;
 	bool models = endpoint->access == ACCESS_MODELS ||
 	    endpoint->access == ACCESS_NODE;
 	char token[API_TOKEN_BYTES_MAX];
@@ -105,21 +106,21 @@ admission(struct exchange *exchange)
 	if (endpoint->access == ACCESS_OPEN)
 		return true;
 	if (endpoint->access == ACCESS_TOKEN)
-		return admit_to_core(exchange);
+		return admit_to_core(request);
 	if (models) {
-		core_token(exchange, "", token);
+		core_token(request, "", token);
 		if (has_account(token)) {
-			if (is_private(exchange))
-				core_ask(exchange, "/api/v1/version", token,
+			if (is_private(request))
+				core_ask(request, "/api/v1/version", token,
 				    on_account);
 			return false;
 		}
 	}
-	if (!admit(exchange))
+	if (!admit(request))
 		return false;
-	if (!models || exchange->caller.manages)
+	if (!models || request->caller.manages)
 		return true;
-	exchange_refuse(exchange, 403,
+	response_error(request, 403,
 	    "your key does not allow managing models; see drover-keys(7)");
 	return false;
 }

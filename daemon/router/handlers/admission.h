@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-struct exchange;
+struct request;
 
 /*
  * Check access as soon as the request head has arrived, so that the body of a
@@ -12,6 +12,6 @@ struct exchange;
  * or if the core is verifying an account token; in that case
  * client_read_body() is called once the token is accepted.
  */
-bool	admission(struct exchange *exchange);
+bool	admission(struct request *request);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "router/auth/origin.h"
+#include "router/engine/response.h"
 #include "router/handlers/endpoints.h"
 
 /* The same as Ollama's. */
@@ -17,15 +18,15 @@
  * Otherwise any page that matches a pattern could act with the user's rights.
  */
 static void
-add_allow_headers(struct exchange *exchange, const char *origins,
+add_allow_headers(struct request *request, const char *origins,
     const char *origin, enum origin_page page)
 {
-	exchange_add(exchange, "Access-Control-Allow-Origin",
+	response_add_header(request, "Access-Control-Allow-Origin",
 	    strcmp(origins, "*") == 0 ? "*" : origin);
 	if (page == ORIGIN_NAMED)
-		exchange_add(exchange, "Access-Control-Allow-Credentials",
+		response_add_header(request, "Access-Control-Allow-Credentials",
 		    "true");
-	exchange_add(exchange, "Access-Control-Expose-Headers", EXPOSED);
+	response_add_header(request, "Access-Control-Expose-Headers", EXPOSED);
 }
 
 /*
@@ -33,19 +34,19 @@ add_allow_headers(struct exchange *exchange, const char *origins,
  * its own, such as X-Stainless-Lang.
  */
 static void
-answer_preflight(struct exchange *exchange)
+answer_preflight(struct request *request)
 {
 	static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	    "abcdefghijklmnopqrstuvwxyz0123456789-_, ";
-	const char *headers = exchange_header(exchange,
+	const char *headers = request_header(request,
 	    "access-control-request-headers");
 
-	exchange_add(exchange, "Access-Control-Allow-Methods", METHODS);
-	exchange_add(exchange, "Access-Control-Allow-Headers",
+	response_add_header(request, "Access-Control-Allow-Methods", METHODS);
+	response_add_header(request, "Access-Control-Allow-Headers",
 	    headers[0] != '\0' && headers[strspn(headers, allowed)] == '\0' ?
 	    headers : HEADERS);
-	exchange_add(exchange, "Access-Control-Max-Age", "600");
-	exchange_answer(exchange, 204, "", NULL, 0);
+	response_add_header(request, "Access-Control-Max-Age", "600");
+	response_send(request, 204, "", NULL, 0);
 }
 
 /*
@@ -53,23 +54,23 @@ answer_preflight(struct exchange *exchange)
  * the request's method, or the one that a preflight asks about.
  */
 static bool
-is_for_local(const struct exchange *exchange, const char *asked)
+is_for_local(const struct request *request, const char *asked)
 {
 	char others[ENDPOINT_METHODS_BYTES];
 	const struct endpoint *endpoint = endpoint_find(router_endpoints,
-	    asked, exchange->path, others);
+	    asked, request->path, others);
 
 	return (endpoint != NULL ? endpoint->dialect :
-	    endpoint_dialect(exchange->path)) != DIALECT_DROVER;
+	    endpoint_dialect(request->path)) != DIALECT_DROVER;
 }
 
 bool
-cors_pass(struct exchange *exchange, const char *origins)
+cors_pass(struct request *request, const char *origins)
 {
-	const char *origin = exchange_header(exchange, "origin");
-	const char *asked = exchange_header(exchange,
+	const char *origin = request_header(request, "origin");
+	const char *asked = request_header(request,
 	    "access-control-request-method");
-	bool options = strcmp(exchange->method, "OPTIONS") == 0;
+	bool options = strcmp(request->method, "OPTIONS") == 0;
 	enum origin_page page;
 
 	/*
@@ -77,21 +78,21 @@ cors_pass(struct exchange *exchange, const char *origins)
 	 * origins.
 	 */
 	if (strcmp(origins, "*") != 0 && (origin[0] != '\0' ||
-	    exchange->method[0] == 'G'))
-		exchange_add(exchange, "Vary", "Origin");
+	    request->method[0] == 'G'))
+		response_add_header(request, "Vary", "Origin");
 	if (origin[0] == '\0')
 		return true;
-	page = origin_page(origins, origin, exchange_header(exchange, "host"));
+	page = origin_page(origins, origin, request_header(request, "host"));
 	if (page == ORIGIN_STRANGER || (page == ORIGIN_LOCAL &&
-	    !is_for_local(exchange, options ? asked : exchange->method))) {
-		exchange_refuse(exchange, 403,
+	    !is_for_local(request, options ? asked : request->method))) {
+		response_error(request, 403,
 		    "this origin is not allowed; see router.origins");
 		return false;
 	}
 	if (page != ORIGIN_OWN)
-		add_allow_headers(exchange, origins, origin, page);
+		add_allow_headers(request, origins, origin, page);
 	if (!options || (page == ORIGIN_OWN && asked[0] == '\0'))
 		return true;
-	answer_preflight(exchange);
+	answer_preflight(request);
 	return false;
 }

@@ -6,13 +6,13 @@
 
 #include <stdbool.h>
 
-struct exchange;
+struct request;
 
 /*
  * Apply router.origins before any other processing.  Returns false if a
  * response was sent, either to a preflight or to reject the origin.  Rejecting
  * is necessary because browsers send simple requests without a preflight.
  */
-bool	cors_pass(struct exchange *exchange, const char *origins);
+bool	cors_pass(struct request *request, const char *origins);
 
 #endif

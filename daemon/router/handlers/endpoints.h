@@ -11,7 +11,7 @@ extern const struct endpoint router_endpoints[];
 
 /* Declare the handlers. */
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
-	void	handler(struct exchange *exchange);
+	void	handler(struct request *request);
 #include "router/engine/endpoints.def"
 #undef ENDPOINT
 

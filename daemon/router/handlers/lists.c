@@ -13,7 +13,7 @@
 
 #include "router/catalog/catalog.h"
 #include "router/catalog/model_list.h"
-#include "router/engine/exchange.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
@@ -26,7 +26,7 @@
 /* Backends serve these lists from memory. */
 #define PATIENCE_MS	2000
 
-#define JSON_TYPE	EXCHANGE_JSON
+#define JSON_TYPE	RESPONSE_JSON
 
 /*
  * Responses up to this size take only milliseconds to merge on the event loop.
@@ -35,7 +35,7 @@
 
 struct gather {
 	uv_work_t	 work;		/* must be first */
-	struct exchange	*exchange;	/* NULL if the client left */
+	struct request	*request;	/* NULL if the client left */
 	struct spread	*spread;
 	struct handlers	*handlers;
 	enum merge_list	 list;
@@ -48,39 +48,39 @@ struct gather {
 };
 
 static void
-answer_text(struct exchange *exchange, const char *type, char *text)
+answer_text(struct request *request, const char *type, char *text)
 {
 	if (text == NULL)
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 	else
-		exchange_answer(exchange, 200, type, text, strlen(text));
+		response_send(request, 200, type, text, strlen(text));
 }
 
 void
-answer_root(struct exchange *exchange)
+answer_root(struct request *request)
 {
-	answer_text(exchange, "text/plain; charset=utf-8",
+	answer_text(request, "text/plain; charset=utf-8",
 	    strdup("Ollama is running"));
 }
 
 void
-answer_version(struct exchange *exchange)
+answer_version(struct request *request)
 {
 	struct catalog catalog = { 0 };
 	const char *version;
 	char text[64];
 
-	(void)handlers_catalog(worker_handlers(exchange->worker), &catalog);
+	(void)handlers_catalog(worker_handlers(request->worker), &catalog);
 	version = catalog_version(&catalog);
 	snprintf(text, sizeof(text), "{\"version\":\"%s\"}",
 	    version[0] != '\0' ? version : TRANSLATION_VERSION);
 	catalog_free(&catalog);
-	answer_text(exchange, JSON_TYPE, strdup(text));
+	answer_text(request, JSON_TYPE, strdup(text));
 }
 
 /* GET /v1/models/NAME: return one entry, under the requested name. */
 static void
-answer_one(struct exchange *exchange, const char *text, const char *name)
+answer_one(struct request *request, const char *text, const char *name)
 {
 	json_t *root = json_loads(text, 0, NULL), *entry;
 	struct catalog catalog = { 0 };
@@ -90,11 +90,11 @@ answer_one(struct exchange *exchange, const char *text, const char *name)
 	if (entry != NULL) {
 		json_object_set_new(entry, "id", json_string(name));
 		one = json_dumps(entry, JSON_COMPACT);
-		answer_text(exchange, JSON_TYPE, one);
+		answer_text(request, JSON_TYPE, one);
 	} else {
-		(void)handlers_catalog(worker_handlers(exchange->worker),
+		(void)handlers_catalog(worker_handlers(request->worker),
 		    &catalog);
-		answer_no_model(exchange, &catalog, NULL, SCHEDULE_ANY, name);
+		answer_no_model(request, &catalog, NULL, SCHEDULE_ANY, name);
 		catalog_free(&catalog);
 	}
 	json_decref(root);
@@ -103,49 +103,49 @@ answer_one(struct exchange *exchange, const char *text, const char *name)
 static bool
 is_for_caller(void *context, const char *model)
 {
-	const struct exchange *exchange = context;
+	const struct request *request = context;
 
-	return callers_allow(exchange->worker->router->callers,
-	    &exchange->caller, model);
+	return callers_allow(request->worker->router->callers,
+	    &request->caller, model);
 }
 
 /*
  * Keep only the models that the caller's key allows.  Takes ownership of text.
  */
 static char *
-select_models(struct exchange *exchange, enum merge_list list, char *text)
+select_models(struct request *request, enum merge_list list, char *text)
 {
 	char *selected;
 
 	/* Only an unrestricted key, the common case, matches the empty name. */
-	if (text == NULL || is_for_caller(exchange, ""))
+	if (text == NULL || is_for_caller(request, ""))
 		return text;
-	selected = merge_select(list, text, is_for_caller, exchange);
+	selected = merge_select(list, text, is_for_caller, request);
 	free(text);
 	return selected;
 }
 
 /* Takes ownership of text. */
 static void
-answer_list(struct exchange *exchange, enum merge_list list, char *text)
+answer_list(struct request *request, enum merge_list list, char *text)
 {
 	size_t length = 0;
 	const char *name = list == MERGE_MODELS ?
-	    endpoint_part(exchange, 0, &length) : "";
+	    endpoint_part(request, 0, &length) : "";
 
 	if (text == NULL || length == 0) {
-		answer_text(exchange, JSON_TYPE,
-		    select_models(exchange, list, text));
+		answer_text(request, JSON_TYPE,
+		    select_models(request, list, text));
 		return;
 	}
-	answer_one(exchange, text, name);
+	answer_one(request, text, name);
 	free(text);
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct gather *gather = exchange->context;
+	struct gather *gather = request->context;
 
 	spread_stop(gather->spread);
 	free(gather);
@@ -188,11 +188,11 @@ merge_answers(struct handlers *handlers, enum merge_list list,
 
 /* Takes ownership of text. */
 static void
-finish_list(struct exchange *exchange, enum merge_list list, char *text)
+finish_list(struct request *request, enum merge_list list, char *text)
 {
-	exchange->gone = NULL;
+	request->gone = NULL;
 	if (text == NULL) {
-		exchange_refuse(exchange, 503, "no backend is responding");
+		response_error(request, 503, "no backend is responding");
 		return;
 	}
 	/*
@@ -200,9 +200,9 @@ finish_list(struct exchange *exchange, enum merge_list list, char *text)
 	 * loaded.
 	 */
 	if (list != MERGE_PS)
-		handlers_keep_list(worker_handlers(exchange->worker), list,
+		handlers_keep_list(worker_handlers(request->worker), list,
 		    text, clock_ms(CLOCK_MONOTONIC));
-	answer_list(exchange, list, text);
+	answer_list(request, list, text);
 }
 
 static void
@@ -221,8 +221,8 @@ on_worked(uv_work_t *work, int status)
 	size_t i;
 
 	(void)status;
-	if (gather->exchange != NULL)
-		finish_list(gather->exchange, gather->list, gather->text);
+	if (gather->request != NULL)
+		finish_list(gather->request, gather->list, gather->text);
 	else
 		free(gather->text);
 	for (i = 0; i < gather->count; i++)
@@ -232,11 +232,11 @@ on_worked(uv_work_t *work, int status)
 }
 
 static void
-on_left(struct exchange *exchange)
+on_left(struct request *request)
 {
-	struct gather *gather = exchange->context;
+	struct gather *gather = request->context;
 
-	gather->exchange = NULL;
+	gather->request = NULL;
 }
 
 /* A response that cannot be copied is treated as failed. */
@@ -273,7 +273,7 @@ static void
 on_answers(void *context, const struct spread_answer *answers, size_t count)
 {
 	struct gather *gather = context;
-	struct exchange *exchange = gather->exchange;
+	struct request *request = gather->request;
 	struct handlers *handlers = gather->handlers;
 	enum merge_list list = gather->list;
 	size_t i, bytes = 0;
@@ -282,12 +282,12 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
 		bytes += answers[i].body_bytes;
 	if (bytes <= SHORT_BYTES || !copy_responses(gather, answers, count)) {
 		free(gather);
-		finish_list(exchange, list,
+		finish_list(request, list,
 		    merge_answers(handlers, list, answers, count));
 		return;
 	}
-	exchange->gone = on_left;
-	(void)uv_queue_work(worker_loop(exchange->worker), &gather->work,
+	request->gone = on_left;
+	(void)uv_queue_work(worker_loop(request->worker), &gather->work,
 	    on_work, on_worked);
 }
 
@@ -300,7 +300,7 @@ static size_t
 select_backends(const struct gather *gather, const struct catalog *catalog,
     bool *chosen)
 {
-	const char *node = gather->exchange->worker->router->node;
+	const char *node = gather->request->worker->router->node;
 	const struct catalog_backend *backend = catalog->backends;
 	size_t i, count;
 
@@ -345,7 +345,7 @@ query_backends(struct gather *gather, const struct catalog *catalog)
 		}
 	}
 	if (error == 0) {
-		gather->spread = spread_start(gather->exchange->worker,
+		gather->spread = spread_start(gather->request->worker,
 		    questions, count, PATIENCE_MS, on_answers, gather);
 		error = gather->spread == NULL ? -ENOMEM : 0;
 	}
@@ -355,55 +355,55 @@ query_backends(struct gather *gather, const struct catalog *catalog)
 }
 
 static void
-gather_list(struct exchange *exchange, enum merge_list list)
+gather_list(struct request *request, enum merge_list list)
 {
-	struct handlers *handlers = worker_handlers(exchange->worker);
+	struct handlers *handlers = worker_handlers(request->worker);
 	char *text = handlers_list(handlers, list, clock_ms(CLOCK_MONOTONIC));
 	struct gather *gather;
 	struct catalog catalog = { 0 };
 	int error = -ENOMEM;
 
 	if (text != NULL) {
-		answer_list(exchange, list, text);
+		answer_list(request, list, text);
 		return;
 	}
 	gather = calloc(1, sizeof(*gather));
 	if (gather != NULL) {
-		*gather = (struct gather){ .exchange = exchange,
+		*gather = (struct gather){ .request = request,
 			.handlers = handlers, .list = list };
 		(void)handlers_catalog(handlers, &catalog);
 		error = query_backends(gather, &catalog);
 		catalog_free(&catalog);
 	}
 	if (error == 0) {
-		exchange->context = gather;
-		exchange->gone = on_gone;
+		request->context = gather;
+		request->gone = on_gone;
 		return;
 	}
 	free(gather);
-	answer_list(exchange, list, error != -ENOENT ? NULL :
+	answer_list(request, list, error != -ENOENT ? NULL :
 	    strdup(list == MERGE_MODELS ? "{\"object\":\"list\",\"data\":[]}" :
 	    "{\"models\":[]}"));
 }
 
 void
-answer_tags(struct exchange *exchange)
+answer_tags(struct request *request)
 {
-	gather_list(exchange, MERGE_TAGS);
+	gather_list(request, MERGE_TAGS);
 }
 
 void
-answer_ps(struct exchange *exchange)
+answer_ps(struct request *request)
 {
-	gather_list(exchange, MERGE_PS);
+	gather_list(request, MERGE_PS);
 }
 
 void
-answer_models(struct exchange *exchange)
+answer_models(struct request *request)
 {
 	size_t length;
-	const char *name = endpoint_part(exchange, 0, &length);
+	const char *name = endpoint_part(request, 0, &length);
 
-	if (length == 0 || answer_allowed(exchange, name))
-		gather_list(exchange, MERGE_MODELS);
+	if (length == 0 || answer_allowed(request, name))
+		gather_list(request, MERGE_MODELS);
 }

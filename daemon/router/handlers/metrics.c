@@ -12,7 +12,7 @@
 
 #include "process/grant.h"
 #include "router/cache/store.h"
-#include "router/engine/exchange.h"
+#include "router/engine/request.h"
 #include "router/engine/thread_job.h"
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
@@ -213,9 +213,9 @@ run_scrape(struct thread_job *job)
  * Clients that accept anything have always received OpenMetrics.
  */
 static enum openmetrics_format
-wanted_format(const struct exchange *exchange)
+wanted_format(const struct request *request)
 {
-	const char *accept = exchange_header(exchange, "accept");
+	const char *accept = request_header(request, "accept");
 
 	return strcasestr(accept, "text/plain") != NULL &&
 	    strcasestr(accept, "application/openmetrics-text") == NULL ?
@@ -223,14 +223,14 @@ wanted_format(const struct exchange *exchange)
 }
 
 void
-answer_metrics(struct exchange *exchange)
+answer_metrics(struct request *request)
 {
-	const struct router *router = exchange->worker->router;
+	const struct router *router = request->worker->router;
 	struct scrape *scrape = calloc(1, sizeof(*scrape));
 
 	if (scrape != NULL) {
 		scrape->job.run = run_scrape;
-		scrape->format = wanted_format(exchange);
+		scrape->format = wanted_format(request);
 		cache_counts(router->cache, &scrape->cache);
 		snprintf(scrape->core, sizeof(scrape->core), "%s/core.seg",
 		    router->options.runtime_directory);
@@ -239,5 +239,5 @@ answer_metrics(struct exchange *exchange)
 		snprintf(scrape->node, sizeof(scrape->node), "%s",
 		    router->node);
 	}
-	thread_job_start(exchange, (struct thread_job *)scrape);
+	thread_job_start(request, (struct thread_job *)scrape);
 }

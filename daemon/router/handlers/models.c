@@ -13,6 +13,7 @@
 #include "http/lines.h"
 #include "router/cache/model_generation.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
@@ -30,7 +31,7 @@
 
 /* One operation that runs on several backends. */
 struct model_change {
-	struct exchange		*exchange;
+	struct request		*request;
 	struct spread		*spread; /* NULL once all have responded */
 	struct await		*await;
 	enum {
@@ -42,115 +43,115 @@ struct model_change {
 };
 
 void
-answer_no_model(struct exchange *exchange, const struct catalog *catalog,
+answer_no_model(struct request *request, const struct catalog *catalog,
     const struct catalog_backend *named, unsigned int kinds,
     const char *model)
 {
-	char quote = strcmp(exchange->path, "/api/copy") == 0 ? '"' : '\'';
+	char quote = strcmp(request->path, "/api/copy") == 0 ? '"' : '\'';
 	char why[SCHEDULE_MODEL_BYTES + 32];
 
 	/* A 404 would make the client pull the model again. */
 	if (catalog_is_silent(catalog, model, kinds, named)) {
-		exchange_add(exchange, "Retry-After", "10");
-		exchange_refuse(exchange, 503,
+		response_add_header(request, "Retry-After", "10");
+		response_error(request, 503,
 		    "no backend that has the model is responding");
 		return;
 	}
 	snprintf(why, sizeof(why), "model %c%.*s%c not found", quote,
 	    SCHEDULE_MODEL_BYTES, model, quote);
-	exchange_refuse(exchange, 404, why);
+	response_error(request, 404, why);
 }
 
 bool
-answer_allowed(struct exchange *exchange, const char *model)
+answer_allowed(struct request *request, const char *model)
 {
 	char why[SCHEDULE_MODEL_BYTES + 32];
 
-	lines_copy(exchange->model, sizeof(exchange->model), model);
-	if (callers_allow(exchange->worker->router->callers,
-	    &exchange->caller, model))
+	lines_copy(request->model, sizeof(request->model), model);
+	if (callers_allow(request->worker->router->callers,
+	    &request->caller, model))
 		return true;
 	snprintf(why, sizeof(why), "your key does not allow model '%s'", model);
-	exchange_refuse(exchange, 403, why);
+	response_error(request, 403, why);
 	return false;
 }
 
 void
-answer_catalog(const struct exchange *exchange, struct catalog *catalog)
+answer_catalog(const struct request *request, struct catalog *catalog)
 {
-	struct worker *worker = exchange->worker;
+	struct worker *worker = request->worker;
 
 	(void)handlers_catalog(worker_handlers(worker), catalog);
-	if (exchange->caller.local)
+	if (request->caller.local)
 		catalog_keep(catalog, worker->router->node);
 }
 
 bool
-answer_manages(struct exchange *exchange, const char *node)
+answer_manages(struct request *request, const char *node)
 {
 	char why[SCHEDULE_NAME_BYTES + 128];
 
-	if (!exchange->caller.local ||
-	    strcmp(node, exchange->worker->router->node) == 0)
+	if (!request->caller.local ||
+	    strcmp(node, request->worker->router->node) == 0)
 		return true;
 	snprintf(why, sizeof(why), "managing models on node %s requires a key, "
 	    "because it is not the local node; see drover-keys(7)", node);
-	exchange_refuse(exchange, 403, why);
+	response_error(request, 403, why);
 	return false;
 }
 
 void
-answer_no_ollama(struct exchange *exchange)
+answer_no_ollama(struct request *request)
 {
-	if (exchange->caller.local)
-		exchange_refuse(exchange, 503,
+	if (request->caller.local)
+		response_error(request, 503,
 		    "no Ollama on this node is in service, and managing models "
 		    "on other nodes requires a key; see drover-keys(7)");
 	else
-		exchange_refuse(exchange, 503, "no Ollama is in service");
+		response_error(request, 503, "no Ollama is in service");
 }
 
 bool
-answer_named(struct exchange *exchange, const struct catalog *catalog,
+answer_named(struct request *request, const struct catalog *catalog,
     const struct catalog_backend **backend)
 {
-	const char *name = exchange_header(exchange, "drover-backend");
+	const char *name = request_header(request, "drover-backend");
 	char whole[2 * SCHEDULE_NAME_BYTES];
 
 	*backend = NULL;
 	if (name[0] == '\0')
 		return true;
-	snprintf(whole, sizeof(whole), "%s%s%s", exchange->caller.peer ?
-	    exchange_header(exchange, "drover-node") : "",
-	    exchange->caller.peer ? "/" : "", name);
+	snprintf(whole, sizeof(whole), "%s%s%s", request->caller.peer ?
+	    request_header(request, "drover-node") : "",
+	    request->caller.peer ? "/" : "", name);
 	*backend = catalog_find(catalog, whole);
 	if (*backend != NULL)
 		return true;
-	exchange_refuse(exchange, 404,
+	response_error(request, 404,
 	    "Drover-Backend is unknown or ambiguous: expected NODE/BACKEND");
 	return false;
 }
 
 bool
-answer_takes_model(struct exchange *exchange)
+answer_takes_model(struct request *request)
 {
 	char model[SCHEDULE_MODEL_BYTES];
 	const char *why;
-	int status = fields_model(model, exchange->body, exchange->body_bytes,
+	int status = fields_model(model, request->body, request->body_bytes,
 	    &why);
 
 	if (status == 0)
-		return answer_allowed(exchange, model);
-	exchange_refuse(exchange, status, why);
+		return answer_allowed(request, model);
+	response_error(request, status, why);
 	return false;
 }
 
 /* Mark the backends that have the model, or only the named one. */
 static size_t
-find_owners(const struct exchange *exchange, const struct catalog *catalog,
+find_owners(const struct request *request, const struct catalog *catalog,
     const struct catalog_backend *named, unsigned int kinds, bool *chosen)
 {
-	size_t i, count = catalog_owners(catalog, exchange->model, kinds,
+	size_t i, count = catalog_owners(catalog, request->model, kinds,
 	    chosen);
 
 	for (i = 0; named != NULL && i < catalog->backend_count; i++)
@@ -162,9 +163,9 @@ find_owners(const struct exchange *exchange, const struct catalog *catalog,
 }
 
 void
-answer_takes_any(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
+answer_takes_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
-	struct worker *worker = exchange->worker;
+	struct worker *worker = request->worker;
 	struct handlers *handlers = worker_handlers(worker);
 
 	/*
@@ -178,22 +179,22 @@ answer_takes_any(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
 
 /* Requests that modify models are for Ollama only, and need the real name. */
 static bool
-resolve_any_name(struct exchange *exchange, unsigned int kinds)
+resolve_any_name(struct request *request, unsigned int kinds)
 {
 	char model[SCHEDULE_MODEL_BYTES];
 
 	if (kinds != SCHEDULE_ANY)
 		return true;
-	memcpy(model, exchange->model, sizeof(model));
-	answer_takes_any(exchange, model);
-	return answer_allowed(exchange, model);
+	memcpy(model, request->model, sizeof(model));
+	answer_takes_any(request, model);
+	return answer_allowed(request, model);
 }
 
 /* Run the handler again; it either finds the model or reports it missing. */
 static void
-rerun_handler(struct exchange *exchange)
+rerun_handler(struct request *request)
 {
-	exchange->endpoint->handler(exchange);
+	request->endpoint->handler(request);
 }
 
 /*
@@ -201,19 +202,17 @@ rerun_handler(struct exchange *exchange)
  * started.  The handler of an alias cannot be run twice.
  */
 static bool
-start_lookup(struct exchange *exchange)
+start_lookup(struct request *request)
 {
-	struct request *request = request_of(exchange);
-
-	if (request->searched || exchange->endpoint->handler == answer_alias)
+	if (request->searched || request->endpoint->handler == answer_alias)
 		return false;
 	request->searched = true;
-	return newcomer_find(exchange, rerun_handler, rerun_handler);
+	return newcomer_find(request, rerun_handler, rerun_handler);
 }
 
 void
-answer_owners(struct exchange *exchange, unsigned int kinds,
-    void (*go_on)(struct exchange *exchange, const struct catalog *catalog,
+answer_owners(struct request *request, unsigned int kinds,
+    void (*go_on)(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count))
 {
 	const struct catalog_backend *named;
@@ -221,19 +220,19 @@ answer_owners(struct exchange *exchange, unsigned int kinds,
 	bool *chosen;
 	size_t count;
 
-	if (!resolve_any_name(exchange, kinds))
+	if (!resolve_any_name(request, kinds))
 		return;
-	(void)handlers_catalog(worker_handlers(exchange->worker), &catalog);
+	(void)handlers_catalog(worker_handlers(request->worker), &catalog);
 	chosen = calloc(catalog.backend_count + 1, sizeof(*chosen));
 	if (chosen == NULL)
-		exchange_refuse(exchange, 503, "no memory");
-	else if (answer_named(exchange, &catalog, &named)) {
-		count = find_owners(exchange, &catalog, named, kinds, chosen);
+		response_error(request, 503, "no memory");
+	else if (answer_named(request, &catalog, &named)) {
+		count = find_owners(request, &catalog, named, kinds, chosen);
 		if (count > 0)
-			go_on(exchange, &catalog, chosen, count);
-		else if (!start_lookup(exchange))
-			answer_no_model(exchange, &catalog, named, kinds,
-			    exchange->model);
+			go_on(request, &catalog, chosen, count);
+		else if (!start_lookup(request))
+			answer_no_model(request, &catalog, named, kinds,
+			    request->model);
 	}
 	free(chosen);
 	catalog_free(&catalog);
@@ -256,13 +255,13 @@ answer_first(const struct catalog *catalog, const bool *chosen,
  * if not.
  */
 static bool
-may_change(struct exchange *exchange, const struct catalog *catalog,
+may_change(struct request *request, const struct catalog *catalog,
     const bool *chosen)
 {
 	size_t i;
 
 	for (i = 0; i < catalog->backend_count; i++)
-		if (chosen[i] && !answer_manages(exchange,
+		if (chosen[i] && !answer_manages(request,
 		    catalog->backends[i].target.node))
 			return false;
 	return true;
@@ -270,7 +269,7 @@ may_change(struct exchange *exchange, const struct catalog *catalog,
 
 /* Prefer a local replica, so that no other node is involved. */
 static void
-push_model(struct exchange *exchange, const struct catalog *catalog,
+push_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	const struct catalog_backend *from = answer_first(catalog, chosen,
@@ -280,44 +279,44 @@ push_model(struct exchange *exchange, const struct catalog *catalog,
 	(void)count;
 	for (i = 0; i < catalog->backend_count; i++)
 		if (chosen[i] && strcmp(catalog->backends[i].target.node,
-		    exchange->worker->router->node) == 0)
+		    request->worker->router->node) == 0)
 			from = &catalog->backends[i];
 	if (from == NULL)
-		answer_no_ollama(exchange);
-	else if (answer_manages(exchange, from->target.node))
-		exchange_pass(exchange, &from->target, NULL, 0);
+		answer_no_ollama(request);
+	else if (answer_manages(request, from->target.node))
+		forward_direct(request, &from->target, NULL, 0);
 }
 
 void
-answer_push(struct exchange *exchange)
+answer_push(struct request *request)
 {
-	if (answer_takes_model(exchange))
-		answer_owners(exchange, SCHEDULE_OLLAMA, push_model);
+	if (answer_takes_model(request))
+		answer_owners(request, SCHEDULE_OLLAMA, push_model);
 }
 
 /* All blobs of a new model must go to the backend that will create it. */
 void
-answer_blob(struct exchange *exchange)
+answer_blob(struct request *request)
 {
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
 
-	answer_catalog(exchange, &catalog);
-	if (answer_named(exchange, &catalog, &backend)) {
+	answer_catalog(request, &catalog);
+	if (answer_named(request, &catalog, &backend)) {
 		if (backend == NULL)
 			backend = catalog_builder(&catalog);
 		if (backend == NULL)
-			answer_no_ollama(exchange);
-		else if (answer_manages(exchange, backend->target.node))
-			exchange_pass(exchange, &backend->target, NULL, 0);
+			answer_no_ollama(request);
+		else if (answer_manages(request, backend->target.node))
+			forward_direct(request, &backend->target, NULL, 0);
 	}
 	catalog_free(&catalog);
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct model_change *change = exchange->context;
+	struct model_change *change = request->context;
 
 	if (change->spread != NULL)
 		spread_stop(change->spread);
@@ -331,11 +330,11 @@ static void
 on_seen(void *context)
 {
 	struct model_change *change = context;
-	struct exchange *exchange = change->exchange;
+	struct request *request = change->request;
 
 	free(change);
-	exchange->gone = NULL;
-	exchange_answer(exchange, 200, "", NULL, 0);
+	request->gone = NULL;
+	response_send(request, 200, "", NULL, 0);
 }
 
 /* Deleting a model that a backend does not have counts as success. */
@@ -349,7 +348,7 @@ has_succeeded(const struct model_change *change,
 
 /* Report the first failure.  Other backends may have succeeded. */
 static void
-refuse_change(struct exchange *exchange, const struct spread_answer *answer,
+refuse_change(struct request *request, const struct spread_answer *answer,
     size_t count)
 {
 	char message[4096] = "", why[sizeof(message) + sizeof(answer->target) +
@@ -366,7 +365,7 @@ refuse_change(struct exchange *exchange, const struct spread_answer *answer,
 	else
 		snprintf(why, sizeof(why), "failed on %s/%s: %s",
 		    answer->target.node, answer->target.backend, message);
-	exchange_refuse(exchange, answer->error != 0 ? 502 : answer->status,
+	response_error(request, answer->error != 0 ? 502 : answer->status,
 	    why);
 }
 
@@ -374,7 +373,7 @@ static void
 on_changed(void *context, const struct spread_answer *answers, size_t count)
 {
 	struct model_change *change = context;
-	struct exchange *exchange = change->exchange;
+	struct request *request = change->request;
 	struct ask_target *targets = calloc(count, sizeof(*targets));
 	size_t i;
 
@@ -383,9 +382,9 @@ on_changed(void *context, const struct spread_answer *answers, size_t count)
 		if (targets != NULL)
 			targets[i] = answers[i].target;
 	if (i == count && change->kind != CHANGE_UNLOAD && targets != NULL) {
-		editions_renew(exchange->worker->router->editions,
+		editions_renew(request->worker->router->editions,
 		    change->model);
-		change->await = await_model(exchange->worker, change->model,
+		change->await = await_model(request->worker, change->model,
 		    change->kind == CHANGE_COPY, AWAIT_PATIENCE_MS,
 		    targets, count, on_seen, change);
 	}
@@ -393,12 +392,12 @@ on_changed(void *context, const struct spread_answer *answers, size_t count)
 	if (change->await != NULL)
 		return;
 	free(change);
-	exchange->gone = NULL;
-	handlers_forget_lists(worker_handlers(exchange->worker));
+	request->gone = NULL;
+	handlers_forget_lists(worker_handlers(request->worker));
 	if (i < count)
-		refuse_change(exchange, &answers[i], count);
+		refuse_change(request, &answers[i], count);
 	else
-		exchange_answer(exchange, 200, EXCHANGE_JSON,
+		response_send(request, 200, RESPONSE_JSON,
 		    strdup(answers[0].body), answers[0].body_bytes);
 }
 
@@ -416,58 +415,58 @@ send_to_all(struct model_change *change, const struct ask_question *question,
 			questions[k++].target = catalog->backends[i].target;
 		}
 	if (questions != NULL)
-		change->spread = spread_start(change->exchange->worker,
+		change->spread = spread_start(change->request->worker,
 		    questions, count, PATIENCE_MS, on_changed, change);
 	free(questions);
 	return change->spread != NULL;
 }
 
 static void
-begin_change(struct exchange *exchange, struct model_change like,
+begin_change(struct request *request, struct model_change like,
     const char *body, size_t length, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	struct ask_question question = {
-		.method = exchange->method,
-		.path = exchange->path,
+		.method = request->method,
+		.path = request->path,
 		.body = body,
 		.length = length,
-		.exchange = exchange,
+		.request = request,
 	};
 	struct model_change *change = malloc(sizeof(*change));
 
 	if (change != NULL) {
 		*change = like;
-		change->exchange = exchange;
+		change->request = request;
 	}
 	if (change == NULL || !send_to_all(change, &question, catalog, chosen,
 	    count)) {
 		free(change);
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return;
 	}
-	exchange->context = change;
-	exchange->gone = on_gone;
+	request->context = change;
+	request->gone = on_gone;
 }
 
 static void
-delete_model(struct exchange *exchange, const struct catalog *catalog,
+delete_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	struct model_change like = { .kind = CHANGE_DELETE };
 
-	if (!may_change(exchange, catalog, chosen))
+	if (!may_change(request, catalog, chosen))
 		return;
-	memcpy(like.model, exchange->model, sizeof(like.model));
-	begin_change(exchange, like, exchange->body, exchange->body_bytes,
+	memcpy(like.model, request->model, sizeof(like.model));
+	begin_change(request, like, request->body, request->body_bytes,
 	    catalog, chosen, count);
 }
 
 void
-answer_delete(struct exchange *exchange)
+answer_delete(struct request *request)
 {
-	if (answer_takes_model(exchange))
-		answer_owners(exchange, SCHEDULE_OLLAMA, delete_model);
+	if (answer_takes_model(request))
+		answer_owners(request, SCHEDULE_OLLAMA, delete_model);
 }
 
 /*
@@ -475,7 +474,7 @@ answer_delete(struct exchange *exchange)
  * keeps its model until it exits, so success would be wrong there.
  */
 static void
-unload_model(struct exchange *exchange, const struct catalog *catalog,
+unload_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	struct model_change like = { .kind = CHANGE_UNLOAD };
@@ -488,20 +487,20 @@ unload_model(struct exchange *exchange, const struct catalog *catalog,
 		count -= chosen[i] && !ollamas[i];
 	}
 	if (ollamas == NULL)
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 	else if (count > 0)
-		begin_change(exchange, like, exchange->body,
-		    exchange->body_bytes, catalog, ollamas, count);
+		begin_change(request, like, request->body,
+		    request->body_bytes, catalog, ollamas, count);
 	else
-		exchange_refuse(exchange, 400, "cannot unload the model: "
+		response_error(request, 400, "cannot unload the model: "
 		    "llama-server keeps it in memory until it exits");
 	free(ollamas);
 }
 
 void
-answer_unload(struct exchange *exchange)
+answer_unload(struct request *request)
 {
-	answer_owners(exchange, SCHEDULE_ANY, unload_model);
+	answer_owners(request, SCHEDULE_ANY, unload_model);
 }
 
 /*
@@ -509,57 +508,57 @@ answer_unload(struct exchange *exchange)
  * use both.
  */
 static bool
-parse_copy_names(struct exchange *exchange,
+parse_copy_names(struct request *request,
     char destination[SCHEDULE_MODEL_BYTES])
 {
 	static const char *const names[] = { "source", "destination" };
 	char source[SCHEDULE_MODEL_BYTES];
 	struct json_part values[2];
 
-	if (json_members((struct json_part){ exchange->body,
-	    exchange->body_bytes }, names, values, 2, NULL) != 0 ||
+	if (json_members((struct json_part){ request->body,
+	    request->body_bytes }, names, values, 2, NULL) != 0 ||
 	    json_part_text(values[0], source, sizeof(source)) <= 0 ||
 	    json_part_text(values[1], destination, sizeof(source)) <= 0) {
-		exchange_refuse(exchange, 400, "source and destination are "
+		response_error(request, 400, "source and destination are "
 		    "required and must not be repeated");
 		return false;
 	}
-	return answer_allowed(exchange, destination) &&
-	    answer_allowed(exchange, source);
+	return answer_allowed(request, destination) &&
+	    answer_allowed(request, source);
 }
 
 static void
-copy_model(struct exchange *exchange, const struct catalog *catalog,
+copy_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	struct model_change like = { .kind = CHANGE_COPY };
-	const char *destination = exchange->context;
+	const char *destination = request->context;
 	json_t *names;
 	char *body;
 
-	if (!may_change(exchange, catalog, chosen))
+	if (!may_change(request, catalog, chosen))
 		return;
-	names = json_pack("{s:s, s:s}", "source", exchange->model,
+	names = json_pack("{s:s, s:s}", "source", request->model,
 	    "destination", destination);
 	body = names == NULL ? NULL : json_dumps(names, JSON_COMPACT);
 	json_decref(names);
 	snprintf(like.model, sizeof(like.model), "%s", destination);
 	if (body == NULL)
-		exchange_refuse(exchange, 400,
+		response_error(request, 400,
 		    "the model names are not valid UTF-8");
 	else
-		begin_change(exchange, like, body, strlen(body), catalog,
+		begin_change(request, like, body, strlen(body), catalog,
 		    chosen, count);
 	free(body);
 }
 
 void
-answer_copy(struct exchange *exchange)
+answer_copy(struct request *request)
 {
 	char destination[SCHEDULE_MODEL_BYTES];
 
-	if (!parse_copy_names(exchange, destination))
+	if (!parse_copy_names(request, destination))
 		return;
-	exchange->context = destination;
-	answer_owners(exchange, SCHEDULE_OLLAMA, copy_model);
+	request->context = destination;
+	answer_owners(request, SCHEDULE_OLLAMA, copy_model);
 }

@@ -18,6 +18,7 @@
 
 #include "router/cache/model_generation.h"
 #include "router/engine/module.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
@@ -42,7 +43,7 @@ struct pull {
 	uv_async_t			 cancel;	/* must be first */
 	struct worker			*worker;
 	/* NULL if no client is waiting. */
-	struct exchange			*exchange;
+	struct request			*request;
 	struct ask			*ask;		/* NULL once finished */
 	/* Used instead of ask, or NULL. */
 	struct model_fetch		*fetch;
@@ -100,13 +101,13 @@ end_row(struct pull *pull, enum drover_transfer_state state,
 static void
 send_progress(struct pull *pull, const char *line, size_t length)
 {
-	if (pull->exchange == NULL || !pull->streams)
+	if (pull->request == NULL || !pull->streams)
 		return;
 	if (!pull->begun)
-		(void)exchange_begin(pull->exchange, 200,
+		(void)response_begin(pull->request, 200,
 		    "application/x-ndjson", NULL);
 	pull->begun = true;
-	(void)exchange_part(pull->exchange, line, length);
+	(void)response_write(pull->request, line, length);
 }
 
 static void
@@ -127,18 +128,18 @@ send_error(struct pull *pull, const char *why)
 static void
 fail_pull(struct pull *pull, int status, const char *why, bool told)
 {
-	struct exchange *exchange = pull->exchange;
+	struct request *request = pull->request;
 
 	end_row(pull, status == 0 ? DROVER_TRANSFER_STATE_CANCELLED :
 	    DROVER_TRANSFER_STATE_FAILED, why);
-	if (exchange != NULL) {
-		exchange->gone = NULL;
+	if (request != NULL) {
+		request->gone = NULL;
 		if (pull->begun && !told)
 			send_error(pull, why);
 		if (pull->begun)
-			exchange_end(exchange);
+			response_end(request);
 		else
-			exchange_refuse(exchange, status == 0 ? 500 : status,
+			response_error(request, status == 0 ? 500 : status,
 			    why);
 	}
 	free_pull(pull);
@@ -150,16 +151,16 @@ on_seen(void *context)
 {
 	static const char success[] = "{\"status\":\"success\"}\n";
 	struct pull *pull = context;
-	struct exchange *exchange = pull->exchange;
+	struct request *request = pull->request;
 
 	pull->await = NULL;
-	if (exchange != NULL) {
-		exchange->gone = NULL;
+	if (request != NULL) {
+		request->gone = NULL;
 		send_progress(pull, success, sizeof(success) - 1);
 		if (pull->begun)
-			exchange_end(exchange);
+			response_end(request);
 		else
-			exchange_answer(exchange, 200, "application/json",
+			response_send(request, 200, "application/json",
 			    strdup(success), sizeof(success) - 2);
 	}
 	free_pull(pull);
@@ -234,11 +235,11 @@ on_done(void *context, const struct ask_answer *answer)
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct pull *pull = exchange->context;
+	struct pull *pull = request->context;
 
-	pull->exchange = NULL;
+	pull->request = NULL;
 	if (pull->streams || !pull->stays)
 		fail_pull(pull, 0, "the client disconnected", false);
 }
@@ -260,17 +261,17 @@ wake_pull(void *context)
 
 /* Return the request body with streaming enabled, or NULL on failure. */
 static char *
-streamed_body(const struct exchange *exchange, bool *streams)
+streamed_body(const struct request *request, bool *streams)
 {
-	json_t *body = exchange->body_bytes == 0 ? json_object() :
-	    json_loadb(exchange->body, exchange->body_bytes, 0, NULL);
+	json_t *body = request->body_bytes == 0 ? json_object() :
+	    json_loadb(request->body, request->body_bytes, 0, NULL);
 	char *text = NULL;
 
 	if (body == NULL)
 		return NULL;
 	*streams = !json_is_false(json_object_get(body, "stream"));
 	json_object_set_new(body, "stream", json_true());
-	json_object_set_new(body, "model", json_string(exchange->model));
+	json_object_set_new(body, "model", json_string(request->model));
 	text = json_dumps(body, JSON_COMPACT);
 	json_decref(body);
 	return text;
@@ -328,31 +329,31 @@ start_pull(struct pull *pull, const struct ask_question *question,
 }
 
 /*
- * Returns NULL if the request was rejected.  The exchange is not yet attached
+ * Returns NULL if the request was rejected.  The request is not yet attached
  * to the pull.
  */
 static struct pull *
-begin_pull(struct exchange *exchange, const struct ask_target *target,
+begin_pull(struct request *request, const struct ask_target *target,
     const char *path, bool downloads)
 {
 	bool streams = false;
-	char *body = streamed_body(exchange, &streams);
+	char *body = streamed_body(request, &streams);
 	const struct ask_question question = { .target = *target,
-		.method = "POST", .path = path, .exchange = exchange,
+		.method = "POST", .path = path, .request = request,
 		.body = body, .length = body == NULL ? 0 : strlen(body) };
 	struct pull *pull = body == NULL ? NULL :
-	    create_pull(exchange->worker, target,
-	    exchange->id, exchange->model);
+	    create_pull(request->worker, target,
+	    request->id, request->model);
 
-	if (pull == NULL || !start_pull(pull, &question, exchange->model)) {
-		exchange_refuse(exchange, body == NULL ? 400 : 503,
+	if (pull == NULL || !start_pull(pull, &question, request->model)) {
+		response_error(request, body == NULL ? 400 : 503,
 		    body == NULL ? "the request is not a JSON object" :
 		    "too many model transfers are in progress");
 		pull = NULL;
 	} else if (downloads)
 		pull->download = download_begin(pull->worker,
 		    &(struct download_order){ pull->row.id, target->backend,
-		    exchange->model, body });
+		    request->model, body });
 	else
 		pull->streams = streams;
 	free(body);
@@ -378,15 +379,15 @@ resume_pull(struct worker *worker, struct download *download,
 }
 
 static void
-begin_watched(struct exchange *exchange, const struct ask_target *target)
+begin_watched(struct request *request, const struct ask_target *target)
 {
-	struct pull *pull = begin_pull(exchange, target, exchange->path, false);
+	struct pull *pull = begin_pull(request, target, request->path, false);
 
 	if (pull == NULL)
 		return;
-	pull->exchange = exchange;
-	exchange->context = pull;
-	exchange->gone = on_gone;
+	pull->request = request;
+	request->context = pull;
+	request->gone = on_gone;
 }
 
 /*
@@ -394,24 +395,24 @@ begin_watched(struct exchange *exchange, const struct ask_target *target)
  * false.
  */
 static bool
-find_target(struct exchange *exchange, const char *from,
+find_target(struct request *request, const char *from,
     struct ask_target *target)
 {
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
 	bool found;
 
-	answer_catalog(exchange, &catalog);
-	found = answer_named(exchange, &catalog, &backend);
+	answer_catalog(request, &catalog);
+	found = answer_named(request, &catalog, &backend);
 	if (found && backend == NULL) {
 		backend = from == NULL ?
-		    catalog_roomiest(&catalog, exchange->model) :
+		    catalog_roomiest(&catalog, request->model) :
 		    catalog_maker(&catalog, from);
 		if (backend == NULL)
-			answer_no_ollama(exchange);
+			answer_no_ollama(request);
 	}
 	found = found && backend != NULL &&
-	    answer_manages(exchange, backend->target.node);
+	    answer_manages(request, backend->target.node);
 	if (found)
 		*target = backend->target;
 	catalog_free(&catalog);
@@ -419,13 +420,13 @@ find_target(struct exchange *exchange, const char *from,
 }
 
 void
-answer_pull(struct exchange *exchange)
+answer_pull(struct request *request)
 {
 	struct ask_target target;
 
-	if (answer_takes_model(exchange) &&
-	    find_target(exchange, NULL, &target))
-		begin_watched(exchange, &target);
+	if (answer_takes_model(request) &&
+	    find_target(request, NULL, &target))
+		begin_watched(request, &target);
 }
 
 /*
@@ -434,44 +435,44 @@ answer_pull(struct exchange *exchange)
  * accepted before 0.5.5, can name any model.
  */
 static bool
-parse_from(struct exchange *exchange, char from[SCHEDULE_MODEL_BYTES])
+parse_from(struct request *request, char from[SCHEDULE_MODEL_BYTES])
 {
 	static const char *const names[] = { "from", "modelfile" };
 	struct json_part values[2];
-	int error = json_members((struct json_part){ exchange->body,
-	    exchange->body_bytes }, names, values, 2, NULL);
+	int error = json_members((struct json_part){ request->body,
+	    request->body_bytes }, names, values, 2, NULL);
 
 	from[0] = '\0';
 	if (error == 0 && !json_part_none(values[1])) {
-		exchange_refuse(exchange, 400, "modelfile is not supported; "
+		response_error(request, 400, "modelfile is not supported; "
 		    "use from, template, system and related fields");
 		return false;
 	}
 	if (error != -EEXIST && (error != 0 || json_part_none(values[0]) ||
 	    json_part_text(values[0], from, SCHEDULE_MODEL_BYTES) >= 0))
 		return true;
-	exchange_refuse(exchange, 400,
+	response_error(request, 400,
 	    "invalid from: expected a single model name");
 	return false;
 }
 
 /* A model is created on the backend that has its base model or its blobs. */
 void
-answer_create(struct exchange *exchange)
+answer_create(struct request *request)
 {
 	char from[SCHEDULE_MODEL_BYTES];
 	struct ask_target target;
 
-	if (parse_from(exchange, from) &&
-	    (from[0] == '\0' || answer_allowed(exchange, from)) &&
-	    answer_takes_model(exchange) &&
-	    find_target(exchange, from, &target))
-		begin_watched(exchange, &target);
+	if (parse_from(request, from) &&
+	    (from[0] == '\0' || answer_allowed(request, from)) &&
+	    answer_takes_model(request) &&
+	    find_target(request, from, &target))
+		begin_watched(request, &target);
 }
 
 /* Takes ownership of detail, which may be NULL. */
 static void
-reply(struct exchange *exchange, enum reply number, json_t *detail)
+reply(struct request *request, enum reply number, json_t *detail)
 {
 	const struct reply_row *row = reply_find(number);
 	json_t *body = json_pack("{s:{s:i, s:s, s:s}}", "reply", "number",
@@ -484,45 +485,45 @@ reply(struct exchange *exchange, enum reply number, json_t *detail)
 	json_decref(detail);
 	json_decref(body);
 	if (text == NULL)
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 	else
-		exchange_answer(exchange, row->http, "application/json", text,
+		response_send(request, row->http, "application/json", text,
 		    strlen(text));
 }
 
 /* POST /api/v1/models/NAME/download: start a pull in the background. */
 void
-answer_download(struct exchange *exchange)
+answer_download(struct request *request)
 {
 	char model[SCHEDULE_MODEL_BYTES];
 	struct ask_target target;
 	struct pull *pull;
 	size_t length;
-	const char *name = endpoint_part(exchange, 0, &length);
+	const char *name = endpoint_part(request, 0, &length);
 
 	snprintf(model, sizeof(model), "%.*s", (int)length, name);
-	if (!answer_allowed(exchange, model) ||
-	    !find_target(exchange, NULL, &target))
+	if (!answer_allowed(request, model) ||
+	    !find_target(request, NULL, &target))
 		return;
-	if (strcmp(target.node, exchange->worker->router->node) != 0) {
-		exchange_pass(exchange, &target, NULL, 0);
+	if (strcmp(target.node, request->worker->router->node) != 0) {
+		forward_direct(request, &target, NULL, 0);
 		return;
 	}
-	pull = begin_pull(exchange, &target, "/api/pull", true);
+	pull = begin_pull(request, &target, "/api/pull", true);
 	if (pull == NULL)
 		return;
-	reply(exchange, REPLY_ACCEPTED, json_pack("{s:s, s:s, s:s}",
+	reply(request, REPLY_ACCEPTED, json_pack("{s:s, s:s, s:s}",
 	    "transfer", pull->row.id, "node", pull->row.node, "backend",
 	    pull->row.backend));
 }
 
 /* Find a transfer that this router runs.  Returns false if there is none. */
 static bool
-find_row(const struct exchange *exchange, const char *id,
+find_row(const struct request *request, const char *id,
     struct drover_transfer_row *row)
 {
 	struct transfers *transfers =
-	    exchange->worker->router->transfer->transfers;
+	    request->worker->router->transfer->transfers;
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	size_t i;
 
@@ -534,7 +535,7 @@ find_row(const struct exchange *exchange, const char *id,
 
 /* Find the backend and model of a transfer that another router runs. */
 static bool
-find_transfer(const struct exchange *exchange, const char *id,
+find_transfer(const struct request *request, const char *id,
     struct ask_target *target, char name[SCHEDULE_MODEL_BYTES])
 {
 	const struct catalog_model *model;
@@ -542,7 +543,7 @@ find_transfer(const struct exchange *exchange, const char *id,
 	bool found = false;
 	size_t i;
 
-	(void)handlers_catalog(worker_handlers(exchange->worker), &catalog);
+	(void)handlers_catalog(worker_handlers(request->worker), &catalog);
 	for (i = 0; !found && i < catalog.model_count; i++) {
 		model = &catalog.models[i];
 		found = strcmp(model->transfer, id) == 0;
@@ -553,43 +554,43 @@ find_transfer(const struct exchange *exchange, const char *id,
 	}
 	catalog_free(&catalog);
 	return found &&
-	    (!exchange->caller.peer || exchange->caller.counted) &&
-	    strcmp(target->node, exchange->worker->router->node) != 0;
+	    (!request->caller.peer || request->caller.counted) &&
+	    strcmp(target->node, request->worker->router->node) != 0;
 }
 
 static void
-cancel_transfer(struct exchange *exchange, const char *id)
+cancel_transfer(struct request *request, const char *id)
 {
 	int error =
-	    transfers_cancel(exchange->worker->router->transfer->transfers, id);
+	    transfers_cancel(request->worker->router->transfer->transfers, id);
 
 	if (error == -ENOENT)
-		reply(exchange, REPLY_NO_TRANSFER, NULL);
+		reply(request, REPLY_NO_TRANSFER, NULL);
 	else
-		reply(exchange, error == 0 ? REPLY_OK : REPLY_UNCHANGED, NULL);
+		reply(request, error == 0 ? REPLY_OK : REPLY_UNCHANGED, NULL);
 }
 
 /* POST /api/v1/transfers/ID/cancel, which any node accepts. */
 void
-answer_cancel(struct exchange *exchange)
+answer_cancel(struct request *request)
 {
-	char id[EXCHANGE_ID_BYTES], model[SCHEDULE_MODEL_BYTES];
+	char id[REQUEST_ID_BYTES], model[SCHEDULE_MODEL_BYTES];
 	struct drover_transfer_row row;
 	struct ask_target target;
 	size_t length;
-	const char *name = endpoint_part(exchange, 0, &length);
+	const char *name = endpoint_part(request, 0, &length);
 
 	snprintf(id, sizeof(id), "%.*s", (int)length, name);
-	if (find_row(exchange, id, &row)) {
-		if (answer_allowed(exchange, row.model))
-			cancel_transfer(exchange, id);
+	if (find_row(request, id, &row)) {
+		if (answer_allowed(request, row.model))
+			cancel_transfer(request, id);
 	} else if (id[0] != '\0' &&
-	    find_transfer(exchange, id, &target, model)) {
-		if (answer_allowed(exchange, model) &&
-		    answer_manages(exchange, target.node))
-			exchange_pass(exchange, &target, NULL, 0);
+	    find_transfer(request, id, &target, model)) {
+		if (answer_allowed(request, model) &&
+		    answer_manages(request, target.node))
+			forward_direct(request, &target, NULL, 0);
 	} else
-		reply(exchange, REPLY_NO_TRANSFER, NULL);
+		reply(request, REPLY_NO_TRANSFER, NULL);
 }
 
 static void

@@ -10,6 +10,7 @@
 
 #include "router/engine/client.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
 
@@ -24,23 +25,23 @@ struct rpc {
 	struct stream	 server;	/* must be first */
 	uv_connect_t	 connect;
 	uv_timer_t	 look;
-	struct exchange	*exchange;	/* NULL once finished */
+	struct request	*request;	/* NULL once finished */
 	uint64_t	 moved_ms;
 };
 
 static struct client *
-client_of(struct exchange *exchange)
+client_of(struct request *request)
 {
-	return request_of(exchange)->client;
+	return request->client;
 }
 
 static bool
-is_head(struct exchange *exchange)
+is_head(struct request *request)
 {
-	const struct client *client = client_of(exchange);
+	const struct client *client = client_of(request);
 
 	return client_is_member(client) && strcmp(client->node->node,
-	    exchange->worker->config->rpc.head) == 0;
+	    request->worker->config->rpc.head) == 0;
 }
 
 static void
@@ -56,30 +57,30 @@ on_closed(struct stream *server)
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct rpc *rpc = exchange->context;
+	struct rpc *rpc = request->context;
 
-	rpc->exchange = NULL;
+	rpc->request = NULL;
 	uv_timer_stop(&rpc->look);
 	stream_close(&rpc->server);
 }
 
-/* Detach the exchange, which the caller must end. */
-static struct exchange *
-detach_exchange(struct rpc *rpc)
+/* Detach the request, which the caller must end. */
+static struct request *
+detach_request(struct rpc *rpc)
 {
-	struct exchange *exchange = rpc->exchange;
+	struct request *request = rpc->request;
 
-	exchange->gone = NULL;
-	on_gone(exchange);
-	return exchange;
+	request->gone = NULL;
+	on_gone(request);
+	return request;
 }
 
 static void
 on_ended(struct stream *server)
 {
-	exchange_end(detach_exchange((struct rpc *)server));
+	response_end(detach_request((struct rpc *)server));
 }
 
 static void
@@ -93,32 +94,32 @@ static void
 on_server_data(struct stream *server, const char *bytes, size_t count)
 {
 	struct rpc *rpc = (struct rpc *)server;
-	int error = exchange_part(rpc->exchange, bytes, count);
+	int error = response_write(rpc->request, bytes, count);
 
 	if (error == -EAGAIN)
 		(void)stream_watch(server, 0);
-	else if (error != 0 && rpc->exchange != NULL)
+	else if (error != 0 && rpc->request != NULL)
 		on_ended(server);
 }
 
 static void
-on_head_drained(struct exchange *exchange)
+on_head_drained(struct request *request)
 {
-	struct rpc *rpc = exchange->context;
+	struct rpc *rpc = request->context;
 
 	(void)stream_watch(&rpc->server, STREAM_READ_BYTES);
 }
 
 static void
-on_head_data(struct exchange *exchange, const char *bytes, size_t length)
+on_head_data(struct request *request, const char *bytes, size_t length)
 {
 	const uv_buf_t part = uv_buf_init((char *)bytes, (unsigned int)length);
-	struct rpc *rpc = exchange->context;
+	struct rpc *rpc = request->context;
 	int sent = stream_pass(&rpc->server, &part, 1);
 
-	rpc->moved_ms = uv_now(&exchange->worker->loop);
+	rpc->moved_ms = uv_now(&request->worker->loop);
 	if (sent == 0)
-		httpd_hold_body(&client_of(exchange)->http, true);
+		httpd_hold_body(&client_of(request)->http, true);
 	else if (sent < 0)
 		on_ended(&rpc->server);
 }
@@ -126,7 +127,7 @@ on_head_data(struct exchange *exchange, const char *bytes, size_t length)
 static void
 on_server_sent(struct stream *server)
 {
-	httpd_hold_body(&client_of(((struct rpc *)server)->exchange)->http,
+	httpd_hold_body(&client_of(((struct rpc *)server)->request)->http,
 	    false);
 }
 
@@ -142,9 +143,9 @@ static void
 on_check(uv_timer_t *look)
 {
 	struct rpc *rpc = look->data;
-	const struct worker *worker = rpc->exchange->worker;
+	const struct worker *worker = rpc->request->worker;
 
-	if (!is_head(rpc->exchange) || (worker->left &&
+	if (!is_head(rpc->request) || (worker->left &&
 	    uv_now(&worker->loop) - rpc->moved_ms > QUIET_MS))
 		on_ended(&rpc->server);
 }
@@ -154,23 +155,23 @@ on_connected(uv_connect_t *connect, int status)
 {
 	struct rpc *rpc = connect->data;
 
-	if (rpc->exchange == NULL)
+	if (rpc->request == NULL)
 		return;
 	if (status != 0 || stream_watch(&rpc->server, STREAM_READ_BYTES) != 0) {
-		exchange_refuse(detach_exchange(rpc), 503,
+		response_error(detach_request(rpc), 503,
 		    "no rpc-server is listening on rpc.port");
 		return;
 	}
-	stream_keep_alive(&client_of(rpc->exchange)->http.stream);
+	stream_keep_alive(&client_of(rpc->request)->http.stream);
 	uv_timer_start(&rpc->look, on_check, LOOK_MS, LOOK_MS);
-	(void)exchange_upgrade(rpc->exchange, "ggml-rpc", on_head_data,
+	(void)response_upgrade(rpc->request, "ggml-rpc", on_head_data,
 	    on_head_drained);
 }
 
 void
-answer_rpc(struct exchange *exchange)
+answer_rpc(struct request *request)
 {
-	struct worker *worker = exchange->worker;
+	struct worker *worker = request->worker;
 	const struct sockaddr_in address = { .sin_family = AF_INET,
 		.sin_addr.s_addr = htonl(INADDR_LOOPBACK),
 		.sin_port = htons((uint16_t)worker->config->rpc.port) };
@@ -178,23 +179,23 @@ answer_rpc(struct exchange *exchange)
 	char why[128];
 	int error;
 
-	if (!is_head(exchange)) {
+	if (!is_head(request)) {
 		snprintf(why, sizeof(why), "its rpc.head is not %s",
-		    client_of(exchange)->node->node);
-		exchange_refuse(exchange, 403, why);
+		    client_of(request)->node->node);
+		response_error(request, 403, why);
 		return;
 	}
 	rpc = calloc(1, sizeof(*rpc));
 	if (rpc == NULL) {
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return;
 	}
 	stream_init(&rpc->server, &worker->loop, UV_TCP, &server_events,
 	    &worker->scratch);
 	uv_timer_init(&worker->loop, &rpc->look);
-	rpc->look.data = rpc->connect.data = exchange->context = rpc;
-	rpc->exchange = exchange;
-	exchange->gone = on_gone;
+	rpc->look.data = rpc->connect.data = request->context = rpc;
+	rpc->request = request;
+	request->gone = on_gone;
 	(void)uv_tcp_nodelay(&rpc->server.uv.tcp, 1);
 	error = uv_tcp_connect(&rpc->connect, &rpc->server.uv.tcp,
 	    (const struct sockaddr *)&address, on_connected);

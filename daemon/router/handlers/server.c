@@ -10,6 +10,7 @@
 
 #include "http/request.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
@@ -19,12 +20,12 @@
 #include "router/proxy/refusal.h"
 
 bool
-answer_takes_only(struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES])
+answer_takes_only(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
-	struct handlers *handlers = worker_handlers(exchange->worker);
+	struct handlers *handlers = worker_handlers(request->worker);
 	char other[SCHEDULE_MODEL_BYTES];
 
-	if (exchange->dialect == DIALECT_SERVER)
+	if (request->dialect == DIALECT_SERVER)
 		return handlers_only_model(handlers, SCHEDULE_LLAMA_SERVER,
 		    model);
 	/* Ollama always requires a model name. */
@@ -44,18 +45,18 @@ supports_path(const struct catalog_backend *backend, const char *path)
 
 /* Returns false if none of the selected backends supports the endpoint. */
 static bool
-pass_to_server(struct exchange *exchange, const struct catalog *catalog,
+pass_to_server(struct request *request, const struct catalog *catalog,
     const bool *chosen)
 {
 	size_t i;
 
 	for (i = 0; i < catalog->backend_count; i++)
 		if (chosen[i] && supports_path(&catalog->backends[i],
-		    exchange->path)) {
-			if (exchange->endpoint->access < ACCESS_MODELS ||
-			    answer_manages(exchange,
+		    request->path)) {
+			if (request->endpoint->access < ACCESS_MODELS ||
+			    answer_manages(request,
 			    catalog->backends[i].target.node))
-				exchange_pass(exchange,
+				forward_direct(request,
 				    &catalog->backends[i].target, NULL, 0);
 			return true;
 		}
@@ -63,24 +64,24 @@ pass_to_server(struct exchange *exchange, const struct catalog *catalog,
 }
 
 static void
-pass_or_refuse(struct exchange *exchange, const struct catalog *catalog,
+pass_or_refuse(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	(void)count;
-	if (!pass_to_server(exchange, catalog, chosen))
-		answer_unable(exchange);
+	if (!pass_to_server(request, catalog, chosen))
+		answer_unable(request);
 }
 
 /* Ollama counts tokens only by evaluating them; see translate/anthropic.h. */
 static void
-count_tokens(struct exchange *exchange, const struct catalog *catalog,
+count_tokens(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	(void)count;
-	if (pass_to_server(exchange, catalog, chosen))
+	if (pass_to_server(request, catalog, chosen))
 		return;
-	request_of(exchange)->translates = true;
-	answer_inference(exchange);
+	request->translates = true;
+	answer_inference(request);
 }
 
 /*
@@ -88,20 +89,20 @@ count_tokens(struct exchange *exchange, const struct catalog *catalog,
  * HTTP status.
  */
 static int
-read_model(const struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES],
+read_model(const struct request *request, char model[SCHEDULE_MODEL_BYTES],
     const char **why)
 {
 	struct request_fields fields;
 	int status;
 
 	model[0] = '\0';
-	if (strcmp(exchange->method, "GET") == 0) {
+	if (strcmp(request->method, "GET") == 0) {
 		*why = "invalid model name in the query";
-		status = http_query(exchange->query, "model", model,
+		status = http_query(request->query, "model", model,
 		    SCHEDULE_MODEL_BYTES);
 		return status == 0 || status == -ENOENT ? 0 : 400;
 	}
-	status = fields_read(&fields, exchange->body, exchange->body_bytes,
+	status = fields_read(&fields, request->body, request->body_bytes,
 	    why);
 	if (status == 0)
 		memcpy(model, fields.model, sizeof(fields.model));
@@ -109,43 +110,43 @@ read_model(const struct exchange *exchange, char model[SCHEDULE_MODEL_BYTES],
 }
 
 static void
-answer_with(struct exchange *exchange, void (*go_on)(
-    struct exchange *exchange, const struct catalog *catalog,
+answer_with(struct request *request, void (*go_on)(
+    struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count))
 {
 	char model[SCHEDULE_MODEL_BYTES];
 	const char *why;
-	int status = read_model(exchange, model, &why);
+	int status = read_model(request, model, &why);
 
 	if (status != 0)
-		exchange_refuse(exchange, status, why);
-	else if (model[0] == '\0' && !answer_takes_only(exchange, model))
-		exchange_refuse(exchange, 400, "model is required");
-	else if (answer_allowed(exchange, model))
-		answer_owners(exchange, SCHEDULE_ANY, go_on);
+		response_error(request, status, why);
+	else if (model[0] == '\0' && !answer_takes_only(request, model))
+		response_error(request, 400, "model is required");
+	else if (answer_allowed(request, model))
+		answer_owners(request, SCHEDULE_ANY, go_on);
 }
 
 void
-answer_server(struct exchange *exchange)
+answer_server(struct request *request)
 {
-	answer_with(exchange, pass_or_refuse);
+	answer_with(request, pass_or_refuse);
 }
 
 void
-answer_count(struct exchange *exchange)
+answer_count(struct request *request)
 {
-	answer_with(exchange, count_tokens);
+	answer_with(request, count_tokens);
 }
 
 /* Respond in llama-server's format, for load balancers and startup scripts. */
 void
-answer_health(struct exchange *exchange)
+answer_health(struct request *request)
 {
 	static const char well[] = "{\"status\":\"ok\"}";
 
-	if (handlers_serve(worker_handlers(exchange->worker)))
-		exchange_answer(exchange, 200, "application/json",
+	if (handlers_serve(worker_handlers(request->worker)))
+		response_send(request, 200, "application/json",
 		    strdup(well), sizeof(well) - 1);
 	else
-		exchange_refuse(exchange, 503, "no model server is responding");
+		response_error(request, 503, "no model server is responding");
 }

@@ -11,6 +11,7 @@
 
 #include "collect/backend_llama.h"
 #include "router/catalog/model_list.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
@@ -24,7 +25,7 @@
 #define PATIENCE_MS	2000
 
 struct shown_model {
-	struct exchange		*exchange;
+	struct request		*request;
 	struct spread		*spread;
 	struct ask_target	 target;
 	char			*models, *props;	/* raw responses */
@@ -39,9 +40,9 @@ free_show(struct shown_model *show)
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct shown_model *show = exchange->context;
+	struct shown_model *show = request->context;
 
 	spread_stop(show->spread);
 	free_show(show);
@@ -50,7 +51,7 @@ on_gone(struct exchange *exchange)
 static void
 finish_show(struct shown_model *show, bool embeds)
 {
-	struct exchange *exchange = show->exchange;
+	struct request *request = show->request;
 	const struct show_told told = {
 		.models = show->models,
 		.models_bytes = strlen(show->models),
@@ -61,15 +62,15 @@ finish_show(struct shown_model *show, bool embeds)
 	json_t *entries = merge_read(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    told.models, told.models_bytes);
 	char *text = translate_show(merge_find(MERGE_MODELS, entries,
-	    exchange->model), &told);
+	    request->model), &told);
 
 	json_decref(entries);
-	exchange->gone = NULL;
+	request->gone = NULL;
 	free_show(show);
 	if (text == NULL)
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 	else
-		exchange_answer(exchange, 200, "application/json", text,
+		response_send(request, 200, "application/json", text,
 		    strlen(text));
 }
 
@@ -109,20 +110,20 @@ on_properties(void *context, const struct spread_answer *answers, size_t count)
 	show->models = copy_body(&answers[0]);
 	show->props = copy_body(&answers[1]);
 	if (show->models == NULL || show->props == NULL) {
-		show->exchange->gone = NULL;
-		exchange_refuse(show->exchange, 503, "no memory");
+		show->request->gone = NULL;
+		response_error(show->request, 503, "no memory");
 		free_show(show);
 		return;
 	}
 	show->spread = is_awake(show->props) ?
-	    spread_start(show->exchange->worker, &question, 1, PATIENCE_MS,
+	    spread_start(show->request->worker, &question, 1, PATIENCE_MS,
 	    on_embeds, show) : NULL;
 	if (show->spread == NULL)
 		finish_show(show, false);
 }
 
 static void
-query_server(struct exchange *exchange, const struct ask_target *target)
+query_server(struct request *request, const struct ask_target *target)
 {
 	const struct ask_question questions[] = {
 		{ .target = *target, .method = "GET", .path = "/v1/models" },
@@ -131,48 +132,48 @@ query_server(struct exchange *exchange, const struct ask_target *target)
 	struct shown_model *show = calloc(1, sizeof(*show));
 
 	if (show != NULL) {
-		show->exchange = exchange;
+		show->request = request;
 		show->target = *target;
-		show->spread = spread_start(exchange->worker, questions, 2,
+		show->spread = spread_start(request->worker, questions, 2,
 		    PATIENCE_MS, on_properties, show);
 	}
 	if (show == NULL || show->spread == NULL) {
 		free(show);
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return;
 	}
-	exchange->context = show;
-	exchange->gone = on_gone;
+	request->context = show;
+	request->gone = on_gone;
 }
 
 static void
-show(struct exchange *exchange, const struct catalog *catalog,
+show(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	const struct catalog_backend *ollama = answer_first(catalog, chosen,
 	    SCHEDULE_OLLAMA);
 	const char *wrong;
-	json_t *request;
+	json_t *body;
 
 	(void)count;
 	if (ollama != NULL) {
-		exchange_pass(exchange, &ollama->target, NULL, 0);
+		forward_direct(request, &ollama->target, NULL, 0);
 		return;
 	}
-	request = json_loadb(exchange->body, exchange->body_bytes, 0, NULL);
-	wrong = request == NULL ? "the request is not a JSON object" :
-	    translate_form(FORM_SHOW, request);
-	json_decref(request);
+	body = json_loadb(request->body, request->body_bytes, 0, NULL);
+	wrong = body == NULL ? "the request is not a JSON object" :
+	    translate_form(FORM_SHOW, body);
+	json_decref(body);
 	if (wrong != NULL)
-		exchange_refuse(exchange, 400, wrong);
+		response_error(request, 400, wrong);
 	else
-		query_server(exchange, &answer_first(catalog, chosen,
+		query_server(request, &answer_first(catalog, chosen,
 		    SCHEDULE_LLAMA_SERVER)->target);
 }
 
 void
-answer_show(struct exchange *exchange)
+answer_show(struct request *request)
 {
-	if (answer_takes_model(exchange))
-		answer_owners(exchange, SCHEDULE_ANY, show);
+	if (answer_takes_model(request))
+		answer_owners(request, SCHEDULE_ANY, show);
 }

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "router/engine/response.h"
 #include "router/engine/thread_job.h"
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
@@ -124,16 +125,16 @@ load_file(struct thread_job *job)
 }
 
 void
-answer_file(struct exchange *exchange)
+answer_file(struct request *request)
 {
-	const char *directory = exchange->worker->config->router.files;
-	const char *known = exchange_header(exchange, "if-none-match");
-	size_t length = strlen(exchange->path);
+	const char *directory = request->worker->config->router.files;
+	const char *known = request_header(request, "if-none-match");
+	size_t length = strlen(request->path);
 	struct wanted *wanted;
 
-	exchange->dialect = endpoint_dialect(exchange->path);
+	request->dialect = endpoint_dialect(request->path);
 	if (directory[0] == '\0' || length >= PATH_MAX - sizeof("index.html")) {
-		exchange_refuse_path(exchange, "");
+		response_no_endpoint(request, "");
 		return;
 	}
 	wanted = calloc(1, sizeof(*wanted));
@@ -142,21 +143,21 @@ answer_file(struct exchange *exchange)
 		snprintf(wanted->directory, sizeof(wanted->directory), "%s",
 		    directory);
 		snprintf(wanted->path, sizeof(wanted->path), "%s%s",
-		    exchange->path + 1, exchange->path[length - 1] == '/' ?
+		    request->path + 1, request->path[length - 1] == '/' ?
 		    "index.html" : "");
 		if (strlen(known) < sizeof(wanted->known))
 			strcpy(wanted->known, known);
 	}
-	thread_job_start(exchange, (struct thread_job *)wanted);
+	thread_job_start(request, (struct thread_job *)wanted);
 }
 
 /* Browsers get the index page, and other clients get Ollama's greeting. */
 void
-answer_front(struct exchange *exchange)
+answer_front(struct request *request)
 {
-	if (exchange->worker->config->router.files[0] != '\0' && strstr(
-	    exchange_header(exchange, "accept"), "text/html") != NULL)
-		answer_file(exchange);
+	if (request->worker->config->router.files[0] != '\0' && strstr(
+	    request_header(request, "accept"), "text/html") != NULL)
+		answer_file(request);
 	else
-		answer_root(exchange);
+		answer_root(request);
 }

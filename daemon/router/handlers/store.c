@@ -18,6 +18,7 @@
 #include "config/backend_kind.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
@@ -39,7 +40,7 @@
 struct store_reading {
 	uv_fs_t		 fs;		/* must be first */
 	uv_timer_t	 pause;		/* for rate limiting */
-	struct exchange	*exchange;	/* NULL if the client left */
+	struct request	*request;	/* NULL if the client left */
 	struct worker	*worker;
 	struct ask	*ask;		/* query for the path, or NULL */
 	char		 model[SCHEDULE_MODEL_BYTES];
@@ -77,11 +78,11 @@ free_reading(struct store_reading *reading)
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct store_reading *reading = exchange->context;
+	struct store_reading *reading = request->context;
 
-	reading->exchange = NULL;
+	reading->request = NULL;
 	if (reading->ask != NULL)
 		ask_stop(reading->ask);
 	if (!reading->busy)
@@ -91,10 +92,10 @@ on_gone(struct exchange *exchange)
 static void
 refuse_reading(struct store_reading *reading, int status, const char *why)
 {
-	struct exchange *exchange = reading->exchange;
+	struct request *request = reading->request;
 
-	exchange->gone = NULL;
-	exchange_refuse(exchange, status, why);
+	request->gone = NULL;
+	response_error(request, status, why);
 	free_reading(reading);
 }
 
@@ -165,27 +166,27 @@ static void
 on_read(uv_fs_t *fs)
 {
 	struct store_reading *reading = (struct store_reading *)fs;
-	struct exchange *exchange = reading->exchange;
+	struct request *request = reading->request;
 	ssize_t count = fs->result;
 	int result;
 
 	uv_fs_req_cleanup(fs);
 	reading->busy = false;
-	if (exchange == NULL) {
+	if (request == NULL) {
 		free_reading(reading);
 		return;
 	}
 	if (count <= 0) {
 		/* The file has shrunk.  The peer notices the missing bytes. */
-		exchange->gone = NULL;
-		exchange_end(exchange);
+		request->gone = NULL;
+		response_end(request);
 		free_reading(reading);
 		return;
 	}
 	reading->at += count;
 	reading->free_ms = uv_now(&reading->worker->loop) +
 	    pause_ms(reading, (size_t)count);
-	result = exchange_part(exchange, reading->bytes, (size_t)count);
+	result = response_write(request, reading->bytes, (size_t)count);
 	if (result == 0)
 		schedule_read(reading);
 }
@@ -200,8 +201,8 @@ read_next(struct store_reading *reading)
 
 	/* If the spool failed, the peer notices the missing bytes. */
 	if (left == 0 || ready < 0) {
-		reading->exchange->gone = NULL;
-		exchange_end(reading->exchange);
+		reading->request->gone = NULL;
+		response_end(reading->request);
 		free_reading(reading);
 		return;
 	}
@@ -219,9 +220,9 @@ read_next(struct store_reading *reading)
 }
 
 static void
-on_drained(struct exchange *exchange)
+on_drained(struct request *request)
 {
-	struct store_reading *reading = exchange->context;
+	struct store_reading *reading = request->context;
 
 	if (!reading->busy && !uv_is_active((uv_handle_t *)&reading->pause))
 		schedule_read(reading);
@@ -240,7 +241,7 @@ begin_file(struct store_reading *reading, int64_t place, int64_t size)
 	}
 	reading->at += place;
 	reading->end += place;
-	if (exchange_begin(reading->exchange, 200, "application/octet-stream",
+	if (response_begin(reading->request, 200, "application/octet-stream",
 	    on_drained) == 0)
 		read_next(reading);
 }
@@ -248,15 +249,15 @@ begin_file(struct store_reading *reading, int64_t place, int64_t size)
 static void
 answer_manifest(struct store_reading *reading, const char *digest, int64_t size)
 {
-	struct exchange *exchange = reading->exchange;
+	struct request *request = reading->request;
 	char *manifest = malloc(GGUF_MANIFEST_BYTES);
 
 	if (manifest == NULL) {
 		refuse_reading(reading, 503, "no memory");
 		return;
 	}
-	exchange->gone = NULL;
-	exchange_answer(exchange, 200, "application/octet-stream", manifest,
+	request->gone = NULL;
+	response_send(request, 200, "application/octet-stream", manifest,
 	    gguf_manifest(manifest, digest, size));
 	free_reading(reading);
 }
@@ -299,7 +300,7 @@ on_open(uv_fs_t *fs)
 	reading->busy = false;
 	if (result >= 0)
 		reading->file = result;
-	if (reading->exchange == NULL) {
+	if (reading->request == NULL) {
 		free_reading(reading);
 		return;
 	}
@@ -330,7 +331,7 @@ own_backend(const struct store_reading *reading)
 	snprintf(target.node, sizeof(target.node), "%s",
 	    reading->worker->router->node);
 	snprintf(target.backend, sizeof(target.backend), "%s",
-	    exchange_header(reading->exchange, "drover-backend"));
+	    request_header(reading->request, "drover-backend"));
 	return target;
 }
 
@@ -452,28 +453,28 @@ query_location(struct store_reading *reading)
 static bool
 acquire_slot(const struct store_reading *reading)
 {
-	const struct client *client = request_of(reading->exchange)->client;
+	const struct client *client = reading->request->client;
 	char full[8] = "";
 
-	(void)http_query(reading->exchange->query, "full", full, sizeof(full));
+	(void)http_query(reading->request->query, "full", full, sizeof(full));
 	return places_take(&reading->worker->router->transfer->places,
 	    client->node->node, reading->model, reading->digest[0] != '\0' ||
 	    strcmp(full, "yes") == 0, dispatch_now_ms());
 }
 
 static struct spool *
-find_spool(const struct exchange *exchange, const char *model)
+find_spool(const struct request *request, const char *model)
 {
-	return spool_find(&exchange->worker->router->transfer->spools,
-	    exchange_header(exchange, "drover-backend"), model);
+	return spool_find(&request->worker->router->transfer->spools,
+	    request_header(request, "drover-backend"), model);
 }
 
 /* Returns false if the blob is not in a spool that the peer may read. */
 static bool
 begin_spool(struct store_reading *reading)
 {
-	const struct client *client = request_of(reading->exchange)->client;
-	struct spool *spool = find_spool(reading->exchange, reading->model);
+	const struct client *client = reading->request->client;
+	struct spool *spool = find_spool(reading->request, reading->model);
 	int64_t place, size;
 
 	if (spool == NULL)
@@ -494,28 +495,28 @@ begin_spool(struct store_reading *reading)
  * a range.
  */
 void
-answer_store(struct exchange *exchange)
+answer_store(struct request *request)
 {
 	struct store_reading *reading = malloc(sizeof(*reading));
 	size_t length;
-	const char *digest = endpoint_part(exchange, 0, &length);
+	const char *digest = endpoint_part(request, 0, &length);
 
 	if (reading == NULL) {
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return;
 	}
 	memset(reading, 0, offsetof(struct store_reading, bytes));
-	reading->exchange = exchange;
-	reading->worker = exchange->worker;
+	reading->request = request;
+	reading->worker = request->worker;
 	reading->file = -1;
 	reading->end = -1;
-	uv_timer_init(worker_loop(exchange->worker), &reading->pause);
+	uv_timer_init(worker_loop(request->worker), &reading->pause);
 	reading->pause.data = reading;
-	exchange->context = reading;
-	exchange->gone = on_gone;
+	request->context = reading;
+	request->gone = on_gone;
 	snprintf(reading->digest, sizeof(reading->digest), "%.*s",
 	    (int)length, digest);
-	if (!parse_query(reading, exchange->query))
+	if (!parse_query(reading, request->query))
 		refuse_reading(reading, 400, "missing model or invalid range");
 	else if (!acquire_slot(reading))
 		refuse_reading(reading, PLACES_FULL,
@@ -525,23 +526,23 @@ answer_store(struct exchange *exchange)
 }
 
 static void
-answer_follower(struct exchange *exchange, struct spool *spool,
+answer_follower(struct request *request, struct spool *spool,
     const char *model)
 {
-	const char *node = request_of(exchange)->client->node->node;
+	const char *node = request->client->node->node;
 	size_t length;
 	const char *manifest = spool_manifest(spool, &length);
 	char *copy = malloc(length + 1);
 
 	if (copy == NULL ||
-	    !places_take(&exchange->worker->router->transfer->places, node,
+	    !places_take(&request->worker->router->transfer->places, node,
 	    model, false, dispatch_now_ms()) ||
 	    !spool_follow(spool, node)) {
 		free(copy);
-		exchange_refuse(exchange, PLACES_FULL,
+		response_error(request, PLACES_FULL,
 		    "all upload slots for the model are busy");
 	} else
-		exchange_answer(exchange, 200, "application/octet-stream",
+		response_send(request, 200, "application/octet-stream",
 		    memcpy(copy, manifest, length), length);
 }
 
@@ -550,18 +551,18 @@ answer_follower(struct exchange *exchange, struct spool *spool,
  * upload slot.
  */
 void
-answer_coming(struct exchange *exchange)
+answer_coming(struct request *request)
 {
-	uv_loop_t *loop = worker_loop(exchange->worker);
+	uv_loop_t *loop = worker_loop(request->worker);
 	char model[SCHEDULE_MODEL_BYTES];
 	struct spool *spool = NULL;
 
-	if (http_query(exchange->query, "model", model, sizeof(model)) == 0)
-		spool = find_spool(exchange, model);
+	if (http_query(request->query, "model", model, sizeof(model)) == 0)
+		spool = find_spool(request, model);
 	if (spool == NULL) {
-		exchange_refuse(exchange, 404, "not found");
+		response_error(request, 404, "not found");
 		return;
 	}
-	answer_follower(exchange, spool, model);
+	answer_follower(request, spool, model);
 	spool_release(spool, loop);
 }

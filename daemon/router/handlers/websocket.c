@@ -10,8 +10,8 @@
 #include <wslay/wslay.h>
 
 #include "api/limits.h"
-#include "router/engine/exchange.h"
 #include "router/engine/module.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
 #include "router/handlers/websocket_feed.h"
@@ -30,7 +30,7 @@
 
 struct websocket {
 	struct websocket	*next, *previous;	/* the worker's list */
-	struct exchange		*exchange;
+	struct request		*request;
 	wslay_event_context_ptr	 frames;
 	const char		*input;		/* valid while parsing */
 	size_t			 input_bytes;
@@ -43,7 +43,7 @@ struct websocket {
 static void
 free_socket(struct websocket *socket)
 {
-	struct worker *worker = socket->exchange->worker;
+	struct worker *worker = socket->request->worker;
 
 	if (socket->previous != NULL)
 		socket->previous->next = socket->next;
@@ -57,24 +57,24 @@ free_socket(struct websocket *socket)
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	free_socket(exchange->context);
+	free_socket(request->context);
 }
 
 /* Send queued frames.  Returns false if the socket has closed and was freed. */
 static bool
 flush_socket(struct websocket *socket)
 {
-	struct exchange *exchange = socket->exchange;
+	struct request *request = socket->request;
 
 	if (wslay_event_send(socket->frames) == 0 &&
 	    (wslay_event_want_read(socket->frames) ||
 	    wslay_event_want_write(socket->frames)))
 		return true;
-	exchange->gone = NULL;
+	request->gone = NULL;
 	free_socket(socket);
-	exchange_end(exchange);
+	response_end(request);
 	return false;
 }
 
@@ -194,7 +194,7 @@ on_write(wslay_event_context_ptr frames, const uint8_t *bytes, size_t length,
     int flags, void *context)
 {
 	struct websocket *socket = context;
-	int result = exchange_part(socket->exchange, (const char *)bytes,
+	int result = response_write(socket->request, (const char *)bytes,
 	    length);
 
 	(void)flags;
@@ -270,9 +270,9 @@ on_wake(struct worker *worker)
 }
 
 static void
-on_data(struct exchange *exchange, const char *bytes, size_t length)
+on_data(struct request *request, const char *bytes, size_t length)
 {
-	struct websocket *socket = exchange->context;
+	struct websocket *socket = request->context;
 	struct bulletin *news;
 
 	socket->input = bytes;
@@ -280,7 +280,7 @@ on_data(struct exchange *exchange, const char *bytes, size_t length)
 	if (wslay_event_recv(socket->frames) != 0)
 		wslay_event_shutdown_read(socket->frames);
 	socket->input_bytes = 0;
-	news = feed_hold(exchange->worker->router->feed);
+	news = feed_hold(request->worker->router->feed);
 	if (news != NULL)
 		send_bulletin(socket, news);
 	feed_drop(news);
@@ -288,18 +288,18 @@ on_data(struct exchange *exchange, const char *bytes, size_t length)
 }
 
 static void
-on_drained(struct exchange *exchange)
+on_drained(struct request *request)
 {
-	struct websocket *socket = exchange->context;
+	struct websocket *socket = request->context;
 
 	socket->slow = false;
 	(void)flush_socket(socket);
 }
 
 static struct websocket *
-new_socket(struct exchange *exchange)
+new_socket(struct request *request)
 {
-	struct worker *worker = exchange->worker;
+	struct worker *worker = request->worker;
 	struct websocket *socket = calloc(1, sizeof(*socket));
 
 	if (socket == NULL || wslay_event_context_server_init(
@@ -309,7 +309,7 @@ new_socket(struct exchange *exchange)
 	}
 	wslay_event_config_set_max_recv_msg_length(socket->frames,
 	    MESSAGE_BYTES_MAX);
-	socket->exchange = exchange;
+	socket->request = request;
 	socket->next = worker->websockets;
 	if (socket->next != NULL)
 		socket->next->previous = socket;
@@ -320,19 +320,19 @@ new_socket(struct exchange *exchange)
 
 /* Compute the handshake response (RFC 6455, 4.2.2). */
 static void
-add_accept(struct exchange *exchange)
+add_accept(struct request *request)
 {
 	static const char magic[] = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 	unsigned char sum[EVP_MAX_MD_SIZE], text[64];
 	unsigned int bytes = 0;
 	char joined[128];
 	int length = snprintf(joined, sizeof(joined), "%s%s",
-	    exchange_header(exchange, "sec-websocket-key"), magic);
+	    request_header(request, "sec-websocket-key"), magic);
 
 	(void)EVP_Digest(joined, (size_t)length, sum, &bytes, EVP_sha1(),
 	    NULL);
 	(void)EVP_EncodeBlock(text, sum, (int)bytes);
-	exchange_add(exchange, "Sec-WebSocket-Accept", (char *)text);
+	response_add_header(request, "Sec-WebSocket-Accept", (char *)text);
 }
 
 /*
@@ -340,65 +340,65 @@ add_accept(struct exchange *exchange)
  * subscribe.
  */
 static void
-on_caller(struct exchange *exchange, int status, const char *body,
+on_caller(struct request *request, int status, const char *body,
     size_t length)
 {
-	int role = core_caller(status, body, length, exchange->caller.name);
+	int role = core_caller(status, body, length, request->caller.name);
 	struct websocket *socket;
 
 	if (role < ROLE_VIEWER) {
-		exchange_refuse(exchange, 401, "the token is not valid");
+		response_error(request, 401, "the token is not valid");
 		return;
 	}
-	socket = new_socket(exchange);
+	socket = new_socket(request);
 	if (socket == NULL) {
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return;
 	}
-	add_accept(exchange);
-	exchange->context = socket;
-	exchange->gone = on_gone;
-	(void)exchange_upgrade(exchange, "websocket", on_data, on_drained);
+	add_accept(request);
+	request->context = socket;
+	request->gone = on_gone;
+	(void)response_upgrade(request, "websocket", on_data, on_drained);
 	send_message(socket, "welcome", json_pack("{s:s, s:s, s:s, s:s, s:o}",
-	    "node", exchange->worker->router->node, "version", DROVER_VERSION,
-	    "account", exchange->caller.name, "role", role_name(role),
+	    "node", request->worker->router->node, "version", DROVER_VERSION,
+	    "account", request->caller.name, "role", role_name(role),
 	    "topics", topic_list(NULL)));
 	(void)flush_socket(socket);
 }
 
 /* Browsers cannot set headers on a WebSocket, so the token is in the query. */
 static const char *
-token_in_query(const struct exchange *exchange)
+token_in_query(const struct request *request)
 {
 	static const char member[] = "token=";
 
-	return strncmp(exchange->query, member, sizeof(member) - 1) == 0 ?
-	    exchange->query + sizeof(member) - 1 : "";
+	return strncmp(request->query, member, sizeof(member) - 1) == 0 ?
+	    request->query + sizeof(member) - 1 : "";
 }
 
 static bool
-is_upgrade(const struct exchange *exchange)
+is_upgrade(const struct request *request)
 {
-	return strcasecmp(exchange_header(exchange, "upgrade"),
-	    "websocket") == 0 && strcmp(exchange_header(exchange,
+	return strcasecmp(request_header(request, "upgrade"),
+	    "websocket") == 0 && strcmp(request_header(request,
 	    "sec-websocket-version"), "13") == 0 &&
-	    strlen(exchange_header(exchange, "sec-websocket-key")) == 24;
+	    strlen(request_header(request, "sec-websocket-key")) == 24;
 }
 
 void
-answer_websocket(struct exchange *exchange)
+answer_websocket(struct request *request)
 {
 	char token[API_TOKEN_BYTES_MAX];
 
-	core_token(exchange, token_in_query(exchange), token);
-	if (!is_upgrade(exchange)) {
-		exchange_add(exchange, "Sec-WebSocket-Version", "13");
-		exchange_refuse(exchange, 400,
+	core_token(request, token_in_query(request), token);
+	if (!is_upgrade(request)) {
+		response_add_header(request, "Sec-WebSocket-Version", "13");
+		response_error(request, 400,
 		    "expected a WebSocket upgrade with version 13");
 	} else if (token[0] == '\0')
-		exchange_refuse(exchange, 401, "a token is needed");
+		response_error(request, 401, "a token is needed");
 	else
-		core_ask(exchange, "/api/v1/version", token, on_caller);
+		core_ask(request, "/api/v1/version", token, on_caller);
 }
 
 static int

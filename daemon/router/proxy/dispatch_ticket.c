@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "process/log.h"
-#include "schedule/name.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/proxy/forward.h"
+#include "schedule/name.h"
 
 int64_t
 dispatch_ahead(struct forward *forward)
@@ -25,7 +25,7 @@ enum ticket_state
 dispatch_ask(struct forward *forward)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	const char *caller = forward->request->exchange.caller.name;
+	const char *caller = forward->request->caller.name;
 	enum ticket_state state;
 	int64_t now_ms;
 
@@ -170,7 +170,7 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 	const struct ticket *ticket = forward->ticket;
 
 	if (words[outcome] != NULL)
-		log_debug("%s: %s on %s %s", forward->request->exchange.id,
+		log_debug("%s: %s on %s %s", forward->request->id,
 		    ticket->backend, ticket->node, words[outcome]);
 }
 

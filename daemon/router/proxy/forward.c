@@ -11,6 +11,7 @@
 #include "process/log.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
 #include "router/protocol/priority.h"
@@ -38,25 +39,23 @@ struct second {
 static const struct forward_ops forward_ops;
 
 static void
-on_found(struct exchange *exchange)
+on_found(struct request *request)
 {
-	struct request *request = request_of(exchange);
-
-	request->search_ms = dispatch_now_ms() - exchange->ticket.queued_ms;
-	answer_inference(exchange);
+	request->search_ms = dispatch_now_ms() - request->ticket.queued_ms;
+	answer_inference(request);
 }
 
 static void
-on_found_for_peer(struct exchange *exchange)
+on_found_for_peer(struct request *request)
 {
-	forward_peer(request_of(exchange));
+	forward_peer(request);
 }
 
 static void
-refuse_peer(struct exchange *exchange)
+refuse_peer(struct request *request)
 {
-	exchange_add(exchange, "Drover-Busy", "1");
-	exchange_refuse(exchange, 503, "no backend has the model");
+	response_add_header(request, "Drover-Busy", "1");
+	response_error(request, 503, "no backend has the model");
 }
 
 /* No backend is known to have the model. */
@@ -64,9 +63,8 @@ static void
 look_up_model(struct forward *forward)
 {
 	struct request *request = forward->request;
-	struct exchange *exchange = &request->exchange;
-	bool peer = exchange->caller.peer, searched = request->searched;
-	void (*missing)(struct exchange *exchange) = peer ? refuse_peer :
+	bool peer = request->caller.peer, searched = request->searched;
+	void (*missing)(struct request *request) = peer ? refuse_peer :
 	    answer_unserved;
 
 	request->searched = true;
@@ -74,59 +72,59 @@ look_up_model(struct forward *forward)
 	forward_free(forward);
 	request->state = DROVER_REQUEST_STATE_WAITING;
 	if (searched || request->translation != NULL ||
-	    !newcomer_find(exchange, peer ? on_found_for_peer : on_found,
+	    !newcomer_find(request, peer ? on_found_for_peer : on_found,
 	    missing))
-		missing(exchange);
+		missing(request);
 }
 
 static void
 refuse_request(struct forward *forward)
 {
-	struct exchange *exchange = &forward->request->exchange;
-	const struct ticket *ticket = &exchange->ticket;
+	struct request *request = forward->request;
+	const struct ticket *ticket = &request->ticket;
 	char seconds[24], why[SCHEDULE_WHY_BYTES];
 
 	/* A peer may learn of a new local model before this router does. */
 	if (ticket->state == TICKET_REFUSED &&
 	    ticket->refusal == TICKET_NO_MODEL) {
-		if (exchange->caller.peer ||
+		if (request->caller.peer ||
 		    atomic_load(&forward->worker->router->informed)) {
 			look_up_model(forward);
 			return;
 		}
-		exchange_add(exchange, "Retry-After", "1");
-		exchange_refuse(exchange, 503,
+		response_add_header(request, "Retry-After", "1");
+		response_error(request, 503,
 		    "the router is starting and knows no models yet");
 		return;
 	}
 	snprintf(seconds, sizeof(seconds), "%lld",
 	    (long long)(ticket->retry_after_ms + 999) / 1000);
 	if (ticket->retry_after_ms > 0)
-		exchange_add(exchange, "Retry-After", seconds);
+		response_add_header(request, "Retry-After", seconds);
 	if (ticket->state == TICKET_REFUSED &&
 	    ticket->refusal == TICKET_FAILING) {
 		dispatch_repeat_error(forward);
 		return;
 	}
-	if (exchange->caller.peer)
-		exchange_add(exchange, "Drover-Busy", "1");
+	if (request->caller.peer)
+		response_add_header(request, "Drover-Busy", "1");
 	snprintf(why, sizeof(why), "%s", ticket->why[0] != '\0' ?
 	    ticket->why : "no backend is responding");
-	exchange_refuse(exchange, 503, why);
+	response_error(request, 503, why);
 }
 
 void
 forward_refuse_key(struct forward *forward)
 {
-	struct exchange *exchange = &forward->request->exchange;
-	const struct ticket *ticket = &exchange->ticket;
+	struct request *request = forward->request;
+	const struct ticket *ticket = &request->ticket;
 	char why[SCHEDULE_WHY_BYTES];
 
 	snprintf(why, sizeof(why),
 	    "%.38s on %.38s refuses the key that drover sends", ticket->backend,
 	    ticket->node);
 	/* A peer would interpret 503 as a lack of slots and keep retrying. */
-	exchange_refuse(exchange, exchange->caller.peer && !forward->direct ?
+	response_error(request, request->caller.peer && !forward->direct ?
 	    502 : 503, why);
 }
 
@@ -143,7 +141,7 @@ retry_translated(struct forward *forward)
 	request->translates = true;
 	request->forward = NULL;
 	forward_free(forward);
-	answer_inference(&request->exchange);
+	answer_inference(request);
 }
 
 /* No server with the model supports the endpoint, and it has no translation. */
@@ -154,7 +152,7 @@ refuse_path(struct forward *forward)
 
 	request->forward = NULL;
 	forward_free(forward);
-	answer_unable(&request->exchange);
+	answer_unable(request);
 }
 
 /* Act on the new state of the ticket. */
@@ -172,7 +170,7 @@ run_ticket(struct forward *forward, enum ticket_state state)
 	if (state == TICKET_WAITS) {
 		forward->request->state = DROVER_REQUEST_STATE_WAITING;
 		log_debug("%s: waiting for a slot",
-		    forward->request->exchange.id);
+		    forward->request->id);
 	} else if (forward->request->begun)
 		forward_break_off(forward, forward->resume->why);
 	else if (forward->keyless)
@@ -181,8 +179,8 @@ run_ticket(struct forward *forward, enum ticket_state state)
 	    forward->request->agent)
 		retry_translated(forward);
 	else if (forward->fails && forward->status == 404 &&
-	    forward->request->exchange.dialect == DIALECT_SERVER &&
-	    !forward->request->exchange.caller.peer)
+	    forward->request->dialect == DIALECT_SERVER &&
+	    !forward->request->caller.peer)
 		refuse_path(forward);
 	else if (forward->fails)
 		forward_answer_error(forward);
@@ -201,21 +199,20 @@ on_woken(struct dispatch_waiter *waiter)
 }
 
 static struct forward *
-create_forward(struct exchange *exchange, char *body, size_t length)
+create_forward(struct request *request, char *body, size_t length)
 {
-	struct forward *forward = worker_take(exchange->worker,
+	struct forward *forward = worker_take(request->worker,
 	    sizeof(*forward));
-	struct request *request = request_of(exchange);
 
 	if (forward == NULL) {
 		free(body);
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return NULL;
 	}
 	memset(forward, 0, offsetof(struct forward, tail));
 	forward->request = request;
-	forward->worker = exchange->worker;
-	forward->ticket = &exchange->ticket;
+	forward->worker = request->worker;
+	forward->ticket = &request->ticket;
 	forward->body = body;
 	forward->body_bytes = length;
 	request->forward = forward;
@@ -224,82 +221,80 @@ create_forward(struct exchange *exchange, char *body, size_t length)
 }
 
 void
-exchange_forward(struct exchange *exchange, char *body, size_t length)
+forward_start(struct request *request, char *body, size_t length)
 {
-	struct forward *forward = create_forward(exchange, body, length);
-	struct request *request = request_of(exchange);
-	struct ticket *ticket = &exchange->ticket;
+	struct forward *forward = create_forward(request, body, length);
+	struct ticket *ticket = &request->ticket;
 
 	if (forward == NULL)
 		return;
-	request->waiter.worker = exchange->worker;
+	request->waiter.worker = request->worker;
 	request->waiter.wake = on_woken;
 	ticket->context = &request->waiter;
 	if (ticket->model == NULL)
-		ticket->model = exchange->model;
+		ticket->model = request->model;
 	if (ticket->kinds == 0)
 		ticket->kinds = SCHEDULE_ANY;
 	if (ticket->deadline_ms == 0)
 		ticket->deadline_ms = INT64_MAX;
 	ticket->stays = ticket->spreads ||
-	    exchange_header(exchange, CLUSTERS_HOPS_LOWER)[0] != '\0';
+	    request_header(request, CLUSTERS_HOPS_LOWER)[0] != '\0';
 	run_ticket(forward, dispatch_ask(forward));
 }
 
 void
-exchange_pass(struct exchange *exchange, const struct ask_target *target,
+forward_direct(struct request *request, const struct ask_target *target,
     char *body, size_t length)
 {
-	struct forward *forward = create_forward(exchange, body, length);
+	struct forward *forward = create_forward(request, body, length);
 
 	if (forward == NULL)
 		return;
 	forward->direct = true;
-	memcpy(exchange->ticket.node, target->node, sizeof(target->node));
-	memcpy(exchange->ticket.backend, target->backend,
+	memcpy(request->ticket.node, target->node, sizeof(target->node));
+	memcpy(request->ticket.backend, target->backend,
 	    sizeof(target->backend));
 	if (!forward_send(forward))
-		exchange_refuse(exchange, 502, "the backend is unreachable");
+		response_error(request, 502, "the backend is unreachable");
 }
 
 void
 forward_peer(struct request *request)
 {
-	struct exchange *exchange = &request->exchange;
-	struct ticket *ticket = &exchange->ticket;
-	const char *node = exchange_header(exchange, "drover-node");
-	const char *backend = exchange_header(exchange, "drover-backend");
-	const char *model = exchange_header(exchange, "drover-model");
+	struct ticket *ticket = &request->ticket;
+	const char *node = request_header(request, "drover-node");
+	const char *backend = request_header(request, "drover-backend");
+	const char *model = request_header(request, "drover-model");
 	struct ask_target target;
 
-	snprintf(exchange->caller.name, CALLER_NAME_BYTES, "%s",
-	    exchange_header(exchange, "drover-key"));
+	snprintf(request->caller.name, CALLER_NAME_BYTES, "%s",
+	    request_header(request, "drover-key"));
 	if (backend[0] == '\0' ||
-	    strcmp(node, exchange->worker->router->node) != 0) {
-		exchange_refuse(exchange, 421,
+	    strcmp(node, request->worker->router->node) != 0) {
+		response_error(request, 421,
 		    "the request is for another node");
 		return;
 	}
-	ticket->class = class_find(exchange_header(exchange, "drover-class"));
+	ticket->class = class_find(request_header(request, "drover-class"));
 	if (ticket->class == SCHEDULE_CLASSES)
 		ticket->class = SCHEDULE_NORMAL;
 	if (model[0] != '\0') {
-		snprintf(exchange->model, sizeof(exchange->model), "%s",
+		snprintf(request->model, sizeof(request->model), "%s",
 		    model);
-		ticket->prompt_tokens = (uint32_t)strtoul(exchange_header(
-		    exchange, "drover-prompt-tokens"), NULL, 10);
-		ticket->whole = exchange_header(exchange,
+		ticket->prompt_tokens = (uint32_t)strtoul(request_header(
+		    request, "drover-prompt-tokens"), NULL, 10);
+		ticket->whole = request_header(request,
 		    "drover-streams")[0] == '\0';
 		ticket->pin_node = node;
 		ticket->pin_backend = backend;
 		ticket->deadline_ms = dispatch_now_ms() +
 		    FORWARD_PEER_WAIT_MS;
-		exchange_forward(exchange, NULL, 0);
+		forward_start(request, NULL, 0);
 		return;
 	}
 	snprintf(target.node, sizeof(target.node), "%s", node);
 	snprintf(target.backend, sizeof(target.backend), "%s", backend);
-	exchange_pass(exchange, &target, NULL, 0);
+	forward_direct(request, &target, NULL, 0);
 }
 
 /*
@@ -312,9 +307,9 @@ end_hedge(struct forward *stays, struct forward *goes)
 
 	stays->rival = goes->rival = NULL;
 	forward_free(goes);
-	if (stays->ticket != &request->exchange.ticket) {
-		request->exchange.ticket = *stays->ticket;
-		stays->ticket = &request->exchange.ticket;
+	if (stays->ticket != &request->ticket) {
+		request->ticket = *stays->ticket;
+		stays->ticket = &request->ticket;
 		stays->ticket->context = &request->waiter;
 	}
 	request->forward = stays;
@@ -344,7 +339,7 @@ forward_give_up(struct forward *forward, enum ticket_outcome outcome)
 uint32_t
 forward_made(const struct forward *forward)
 {
-	return forward->request->exchange.tokens - forward->earlier;
+	return forward->request->tokens - forward->earlier;
 }
 
 void
@@ -352,7 +347,7 @@ forward_break_off(struct forward *forward, const char *why)
 {
 	struct request *request = forward->request;
 
-	snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
+	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", why);
 	request->state = DROVER_REQUEST_STATE_FAILED;
 	forward_break(forward);
@@ -374,7 +369,7 @@ forward_failed(struct forward *forward, bool unreached, const char *why)
 	}
 	forward->outgoing = NULL;
 	if (!request->begun) {
-		exchange_refuse(&request->exchange, 502, why);
+		response_error(request, 502, why);
 		return;
 	}
 	if (forward_resume(forward, unreached ? TICKET_UNREACHED :
@@ -490,7 +485,7 @@ send_queue_position(struct forward *forward)
 
 	if (http->framing.old || request->begun || http->slow ||
 	    request->part != NULL ||
-	    exchange_header(&request->exchange, "drover-queue")[0] == '\0')
+	    request_header(request, "drover-queue")[0] == '\0')
 		return;
 	ahead = dispatch_ahead(forward);
 	if (ahead < 0 || (request->ranked && request->ahead == ahead))
@@ -565,8 +560,8 @@ on_poll(struct forward *forward)
 	if (is_hung(forward, silent_ms)) {
 		upstream_stop(outgoing);
 		forward->outgoing = NULL;
-		exchange_add(&forward->request->exchange, "Retry-After", "10");
-		exchange_refuse(&forward->request->exchange, 503,
+		response_add_header(forward->request, "Retry-After", "10");
+		response_error(forward->request, 503,
 		    "the backend is not responding");
 		return;
 	}
@@ -627,15 +622,14 @@ static void
 on_describe(const struct forward *forward, struct drover_request_row *row)
 {
 	const struct request *request = forward->request;
-	const struct exchange *exchange = &request->exchange;
 
 	/* After only keep-alive comments, the prompt is still being read. */
 	if (forward->streams && forward->tail_bytes > 0 &&
 	    !forward->activity.seen)
 		row->ttft = NAN;
 	if (request->state == DROVER_REQUEST_STATE_RUNNING && !forward->direct)
-		row->given = exchange->came_ns + MILLISECOND_NS *
-		    (exchange->ticket.given_ms - exchange->came_ms);
+		row->given = request->came_ns + MILLISECOND_NS *
+		    (request->ticket.given_ms - request->came_ms);
 }
 
 static void

@@ -31,11 +31,10 @@
 #define FORWARD_PEER_WAIT_MS	250
 
 struct ask_target;
-struct exchange;
-struct upstream_events;
-struct upstream_request;
 struct request;
 struct resume;
+struct upstream_events;
+struct upstream_request;
 struct usage_filter;
 struct worker;
 
@@ -106,13 +105,13 @@ struct forward {
  * body is not NULL, it replaces the client's body and the engine takes
  * ownership of it.
  */
-void	exchange_forward(struct exchange *exchange, char *body,
+void	forward_start(struct request *request, char *body,
 	    size_t length);
 /*
  * Forward a request that is not inference to a given backend, bypassing the
  * scheduler.  body is handled as above.
  */
-void	exchange_pass(struct exchange *exchange,
+void	forward_direct(struct request *request,
 	    const struct ask_target *target, char *body, size_t length);
 /* Forward a peer's request to a local backend. */
 void	forward_peer(struct request *request);

@@ -4,6 +4,7 @@
 
 #include "router/engine/dispatch.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/protocol/load_error.h"
 #include "router/proxy/dispatch_ticket.h"
@@ -15,9 +16,9 @@
 static struct load_options
 options_of(const struct forward *forward)
 {
-	const struct exchange *exchange = &forward->request->exchange;
+	const struct request *request = forward->request;
 
-	return load_options_parse(exchange->body, exchange->body_bytes);
+	return load_options_parse(request->body, request->body_bytes);
 }
 
 /* Scanning the body delays the request, so avoid it while all models load. */
@@ -68,6 +69,6 @@ dispatch_repeat_error(struct forward *forward)
 	(void)schedule_load_error(dispatch->schedule, forward->ticket, &error,
 	    dispatch_now_ms());
 	uv_mutex_unlock(&dispatch->mutex);
-	exchange_refuse(&forward->request->exchange, error.status,
+	response_error(forward->request, error.status,
 	    error.message);
 }

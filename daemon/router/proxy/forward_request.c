@@ -49,12 +49,12 @@ is_for_backend(const char *name)
 
 /* Headers listed in Connection are hop-by-hop (RFC 9110, 7.6.1). */
 static bool
-is_for_next(const struct exchange *exchange, const char *name)
+is_for_next(const struct request *request, const char *name)
 {
-	const struct header *header = exchange->headers;
+	const struct header *header = request->headers;
 	size_t i;
 
-	for (i = 0; i < exchange->header_count; i++, header++)
+	for (i = 0; i < request->header_count; i++, header++)
 		if (strcmp(header->name, "connection") == 0 && head_lists(
 		    header->value, strlen(header->value), name, strlen(name)))
 			return false;
@@ -66,22 +66,20 @@ static void
 add_pins(const struct request *request, struct lines *lines,
     struct upstream *upstream)
 {
-	const struct exchange *exchange = &request->exchange;
-
 	lines_header(lines, "Drover-Node", upstream->node);
 	lines_header(lines, "Drover-Backend", upstream->backend);
-	lines_header(lines, "Drover-Key", exchange->caller.name);
+	lines_header(lines, "Drover-Key", request->caller.name);
 	lines_header(lines, "Drover-Class",
-	    class_words[exchange->ticket.class]);
-	if (exchange->ticket.model == NULL) {
-		credentials_forward(exchange, lines, upstream);
+	    class_words[request->ticket.class]);
+	if (request->ticket.model == NULL) {
+		credentials_forward(request, lines, upstream);
 		return;
 	}
-	lines_header(lines, "Drover-Model", exchange->ticket.model);
+	lines_header(lines, "Drover-Model", request->ticket.model);
 	lines_text(lines, "Drover-Prompt-Tokens: ");
-	lines_number(lines, exchange->ticket.prompt_tokens);
+	lines_number(lines, request->ticket.prompt_tokens);
 	lines_add(lines, "\r\n", 2);
-	if (!exchange->ticket.whole)
+	if (!request->ticket.whole)
 		lines_header(lines, "Drover-Streams", "1");
 }
 
@@ -90,20 +88,19 @@ add_head(const struct forward *forward, struct lines *lines,
     struct upstream *upstream, size_t body_bytes)
 {
 	const struct request *request = forward->request;
-	const struct exchange *exchange = &request->exchange;
 	size_t i;
 
-	lines_text(lines, exchange->method);
+	lines_text(lines, request->method);
 	lines_add(lines, " ", 1);
 	lines_text(lines, forward->asks ? RESUME_QUESTION : request->target);
 	lines_text(lines, " HTTP/1.1\r\n");
-	for (i = 0; i < exchange->header_count; i++)
-		if (is_for_backend(exchange->headers[i].name) &&
+	for (i = 0; i < request->header_count; i++)
+		if (is_for_backend(request->headers[i].name) &&
 		    (!request->names ||
-		    is_for_next(exchange, exchange->headers[i].name)))
-			lines_header(lines, exchange->headers[i].name,
-			    exchange->headers[i].value);
-	lines_header(lines, "X-Request-Id", exchange->id);
+		    is_for_next(request, request->headers[i].name)))
+			lines_header(lines, request->headers[i].name,
+			    request->headers[i].value);
+	lines_header(lines, "X-Request-Id", request->id);
 	lines_header(lines, "traceparent", request->trace);
 	if (!upstream->here)
 		add_pins(request, lines, upstream);
@@ -111,7 +108,7 @@ add_head(const struct forward *forward, struct lines *lines,
 		lines_header(lines, CLUSTERS_HOPS, "1");
 	if (request->uploads)
 		upload_add_framing(request, lines);
-	else if (body_bytes > 0 || strcmp(exchange->method, "GET") != 0) {
+	else if (body_bytes > 0 || strcmp(request->method, "GET") != 0) {
 		lines_text(lines, "Content-Length: ");
 		lines_number(lines, body_bytes);
 		lines_add(lines, "\r\n", 2);
@@ -129,7 +126,7 @@ request_usage(struct forward *forward, const struct upstream *upstream,
 	const struct json_part body = { options->body, options->body_bytes };
 
 	if (forward->direct || (upstream->kind & SCHEDULE_OLLAMA) == 0 ||
-	    forward->request->exchange.dialect != DIALECT_OPENAI ||
+	    forward->request->dialect != DIALECT_OPENAI ||
 	    !usage_ask(body, &options->patch))
 		return;
 	forward->usage = calloc(1, sizeof(*forward->usage));
@@ -142,7 +139,7 @@ static void
 set_context(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
 {
-	const struct exchange *exchange = &forward->request->exchange;
+	const struct request *request = forward->request;
 	const struct json_part body = { options->body, options->body_bytes };
 	const struct config_route_entry *entry;
 	struct context context = {
@@ -152,10 +149,10 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	char text[CONTEXT_TEXT_BYTES];
 
 	/* The OpenAI API cannot set a context size. */
-	forward->ticket->plain = exchange->dialect == DIALECT_OPENAI;
+	forward->ticket->plain = request->dialect == DIALECT_OPENAI;
 	if (forward->direct || !upstream->here ||
 	    upstream->kind != SCHEDULE_OLLAMA ||
-	    exchange->dialect != DIALECT_OLLAMA)
+	    request->dialect != DIALECT_OLLAMA)
 		return;
 	entry = request_route(forward->request);
 	if (entry != NULL)
@@ -199,28 +196,28 @@ forward_send(struct forward *forward)
 {
 	const struct ticket *ticket = forward->ticket;
 	struct worker *worker = forward->worker;
-	struct exchange *exchange = &forward->request->exchange;
+	struct request *request = forward->request;
 	struct lines lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 	struct upstream_options options = {
 		.body = forward->body != NULL ? forward->body :
-		    exchange->body,
+		    request->body,
 		.body_bytes = forward->body != NULL ? forward->body_bytes :
-		    exchange->body_bytes,
+		    request->body_bytes,
 		.head = lines.text,
 		.more = forward->request->uploads ? upload_more : NULL,
 	};
 	struct upstream upstream;
 
 	forward_forget(forward);
-	log_debug("%s: sending to %s on %s, attempt %u", exchange->id,
+	log_debug("%s: sending to %s on %s, attempt %u", request->id,
 	    ticket->backend, ticket->node, ticket->attempts);
 	if (!dispatch_upstream(&worker->router->dispatch, ticket->node,
 	    ticket->backend, &upstream))
 		return false;
 	if (forward->resume != NULL) {
 		forward->earlier = forward->resume->earlier;
-		exchange->tokens = forward->earlier;
+		request->tokens = forward->earlier;
 		if (!forward_asks(forward, &upstream, &options))
 			return false;
 	}

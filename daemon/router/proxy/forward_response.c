@@ -9,6 +9,7 @@
 
 #include "router/engine/client.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/fingerprint.h"
@@ -173,14 +174,14 @@ report_first_token(struct forward *forward)
 static void
 record_fingerprint(struct forward *forward)
 {
-	const struct exchange *exchange = &forward->request->exchange;
+	const struct request *request = forward->request;
 	struct ticket *ticket = forward->ticket;
 
 	if (forward->direct || ticket->shape != 0 ||
-	    exchange->body_bytes == 0)
+	    request->body_bytes == 0)
 		return;
-	ticket->shape = shape_of(exchange->path, exchange->body,
-	    exchange->body_bytes);
+	ticket->shape = shape_of(request->path, request->body,
+	    request->body_bytes);
 }
 
 static int
@@ -238,7 +239,7 @@ relay_part(struct forward *forward, const char *bytes, size_t length)
 
 	if (request->begun) {
 		report_first_token(forward);
-		result = exchange_part(&request->exchange, bytes, length);
+		result = response_write(request, bytes, length);
 	} else
 		result = begin_answer(forward, bytes, length);
 	if (result == -EAGAIN && !forward->paused) {
@@ -292,7 +293,7 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 static void
 count_prompt(struct forward *forward, const char *bytes, size_t length)
 {
-	struct exchange *exchange = &forward->request->exchange;
+	struct request *request = forward->request;
 	uint32_t prompt = 0;
 
 	if (forward->direct || forward->status != 200)
@@ -300,7 +301,7 @@ count_prompt(struct forward *forward, const char *bytes, size_t length)
 	if (forward->request->embeds)
 		prompt = tokens_said(bytes, length < HEAD_BYTES ? length :
 		    HEAD_BYTES).prompt;
-	exchange->prompt_tokens = prompt > 0 ? prompt :
+	request->prompt_tokens = prompt > 0 ? prompt :
 	    forward->ticket->prompt_tokens;
 }
 
@@ -312,7 +313,7 @@ scan_stream(struct forward *forward, const char *bytes, size_t length)
 	    forward->tail_bytes == 0)
 		forward->progress_ms = uv_now(&forward->worker->loop);
 	alike_in_lines(&forward->alike, bytes, length);
-	forward->request->exchange.tokens = forward->earlier +
+	forward->request->tokens = forward->earlier +
 	    forward->alike.tokens;
 }
 
@@ -357,7 +358,7 @@ static void
 relay_last(struct forward *forward, const char *rest, size_t length)
 {
 	if (forward->request->begun)
-		(void)exchange_part(&forward->request->exchange, rest, length);
+		(void)response_write(forward->request, rest, length);
 	else
 		(void)begin_answer(forward, rest, length);
 }
@@ -391,16 +392,16 @@ flush_resume(struct forward *forward)
 static void
 parse_usage(struct forward *forward)
 {
-	struct exchange *exchange = &forward->request->exchange;
+	struct request *request = forward->request;
 	const struct tokens said = tokens_said(forward->tail,
 	    forward->tail_bytes);
 
-	if (said.prompt > forward->earlier && (!exchange->several ||
-	    said.prompt > exchange->prompt_tokens))
-		exchange->prompt_tokens = said.prompt - forward->earlier;
+	if (said.prompt > forward->earlier && (!request->several ||
+	    said.prompt > request->prompt_tokens))
+		request->prompt_tokens = said.prompt - forward->earlier;
 	if (said.generated > 0 && (forward->alike.ends < 2 ||
-	    said.generated > exchange->tokens))
-		exchange->tokens = forward->earlier + said.generated;
+	    said.generated > request->tokens))
+		request->tokens = forward->earlier + said.generated;
 	forward->ticket->prompt_speed = said.prompt_speed;
 	forward->ticket->prompt_counted = said.prompt;
 	if (!forward->streams)
@@ -440,7 +441,7 @@ forward_answer_error(struct forward *forward)
 			(void)begin_answer(forward, part, said);
 		else
 			flush_filter(forward);
-		exchange_end(&request->exchange);
+		response_end(request);
 		return;
 	}
 	forward->length = (int64_t)forward->error_bytes;
@@ -456,9 +457,9 @@ forward_break(struct forward *forward)
 
 	/* Relay the backend's own error, which was held back. */
 	if (resume != NULL && resume->error.length > 0) {
-		(void)exchange_part(&request->exchange, resume->error.bytes,
+		(void)response_write(request, resume->error.bytes,
 		    resume->error.length);
-		exchange_end(&request->exchange);
+		response_end(request);
 		return;
 	}
 	if (request->part != NULL) {
@@ -473,7 +474,7 @@ forward_break(struct forward *forward)
 		return;
 	}
 	flush_filter(forward);
-	exchange_end(&request->exchange);
+	response_end(request);
 }
 
 /* Classify a response that was not relayed to the client. */
@@ -517,7 +518,7 @@ end_passed(struct forward *forward)
 		return;
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
 	    sizeof(message));
-	snprintf(request->exchange.ticket.why, SCHEDULE_WHY_BYTES,
+	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", message[0] != '\0' ? message :
 	    "the response is incomplete");
 	request->state = DROVER_REQUEST_STATE_FAILED;
@@ -558,11 +559,11 @@ on_done(void *context)
 	}
 	if (!forward->direct)
 		end_passed(forward);
-	else if (request->exchange.caller.peer)
+	else if (request->caller.peer)
 		handlers_passed(forward->worker->router->handlers,
-		    request->exchange.path,
-		    exchange_header(&request->exchange, "drover-backend"));
-	exchange_end(&request->exchange);
+		    request->path,
+		    request_header(request, "drover-backend"));
+	response_end(request);
 }
 
 static void

@@ -20,7 +20,6 @@ void
 forward_keep(struct forward *forward)
 {
 	const struct request *request = forward->request;
-	const struct exchange *exchange = &request->exchange;
 
 	if (request->begun)
 		return;
@@ -28,16 +27,16 @@ forward_keep(struct forward *forward)
 	forward->resume = NULL;
 	/* A response with a fixed length cannot get a different ending. */
 	if (!forward->worker->config->router.resume || forward->direct ||
-	    exchange->caller.peer || !forward->marked ||
+	    request->caller.peer || !forward->marked ||
 	    forward->length >= 0 || forward->status != 200 ||
-	    exchange->ticket.whole ||
+	    request->ticket.whole ||
 	    request->translation != NULL || forward->body != NULL ||
-	    exchange->body_bytes == 0 ||
-	    exchange->body_bytes > RESUME_BODY_BYTES_MAX ||
+	    request->body_bytes == 0 ||
+	    request->body_bytes > RESUME_BODY_BYTES_MAX ||
 	    atomic_load(&forward->worker->router->held_bytes) >
 	    ROUTER_HELD_BYTES / 2)
 		return;
-	forward->resume = resume_make(exchange->path);
+	forward->resume = resume_make(request->path);
 }
 
 const char *
@@ -76,9 +75,8 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 {
 	struct request *request = forward->request;
 	struct resume *resume = forward->resume;
-	const struct exchange *exchange = &request->exchange;
-	const struct json_part body = { exchange->body,
-		exchange->body_bytes };
+	const struct json_part body = { request->body,
+		request->body_bytes };
 	size_t length;
 	char *text;
 
@@ -92,7 +90,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	if (text == NULL)
 		return false;
 	snprintf(resume->why, sizeof(resume->why), "%s", why);
-	log_debug("%s: %s on %s failed after %u tokens: %s", exchange->id,
+	log_debug("%s: %s on %s failed after %u tokens: %s", request->id,
 	    forward->ticket->backend, forward->ticket->node, resume->tokens,
 	    why);
 	free(forward->body);

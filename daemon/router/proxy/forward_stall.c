@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/protocol/api_error.h"
 #include "router/protocol/sse.h"
 #include "router/proxy/forward.h"
@@ -32,9 +33,9 @@ forward_stalled(struct forward *forward)
 }
 
 static json_t *
-make_error(const struct exchange *exchange)
+make_error(const struct request *request)
 {
-	switch (exchange->dialect) {
+	switch (request->dialect) {
 	case DIALECT_OPENAI:
 		return openai_error(STALL_STATUS, STALL_MESSAGE);
 	case DIALECT_ANTHROPIC:
@@ -47,13 +48,13 @@ make_error(const struct exchange *exchange)
 }
 
 static void
-add_event(struct json_text *text, const struct exchange *exchange)
+add_event(struct json_text *text, const struct request *request)
 {
-	json_t *error = make_error(exchange);
+	json_t *error = make_error(request);
 
 	/* The previous event may lack its closing empty line. */
 	text_add_word(text, "\n");
-	if (strcmp(exchange->path, "/v1/responses") == 0)
+	if (strcmp(request->path, "/v1/responses") == 0)
 		(void)json_object_update_new(error, json_pack(
 		    "{s:s, s:s, s:s, s:n}", "type", "error", "code",
 		    "server_error", "message", STALL_MESSAGE, "param"));
@@ -69,22 +70,22 @@ add_event(struct json_text *text, const struct exchange *exchange)
 bool
 forward_report_stall(struct forward *forward)
 {
-	struct exchange *exchange = &forward->request->exchange;
+	struct request *request = forward->request;
 	struct json_text text = { 0 };
 	bool reported;
 
 	if (forward->stall == FORWARD_STALL_NONE)
 		return false;
 	if (forward->stall == FORWARD_STALL_EVENTS) {
-		add_event(&text, exchange);
+		add_event(&text, request);
 	} else {
-		sse_add_whole(&text, make_error(exchange));
+		sse_add_whole(&text, make_error(request));
 		text_add_word(&text, "\n");
 	}
 	reported = !text.failed;
 	if (reported) {
-		(void)exchange_part(exchange, text.bytes, text.length);
-		exchange_end(exchange);
+		(void)response_write(request, text.bytes, text.length);
+		response_end(request);
 	}
 	text_free(&text);
 	return reported;

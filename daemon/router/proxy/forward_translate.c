@@ -8,6 +8,7 @@
 #include <uv.h>
 
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/json_scan.h"
@@ -20,14 +21,14 @@
 struct translated {
 	uv_work_t		 work;		/* must be first */
 	/* Loop only; NULL if the client left. */
-	struct exchange		*exchange;
+	struct request		*request;
 	struct router		*router;
 	char			*body;		/* the original body */
 	size_t			 body_bytes;
 	size_t			 room;		/* its accounted size */
 	char			 path[32];
 	char			 model[SCHEDULE_MODEL_BYTES];
-	struct translator_request request;	/* points to the above */
+	struct translator_request input;	/* points to the above */
 	/* The result. */
 	struct translator	*translation;
 	char			*text;
@@ -36,9 +37,9 @@ struct translated {
 
 /* A server with the Ollama API also has the OpenAI API. */
 static unsigned int
-kinds_of(const struct exchange *exchange)
+kinds_of(const struct request *request)
 {
-	return exchange->dialect == DIALECT_OLLAMA ? SCHEDULE_LLAMA_SERVER :
+	return request->dialect == DIALECT_OLLAMA ? SCHEDULE_LLAMA_SERVER :
 	    SCHEDULE_ANY;
 }
 
@@ -48,7 +49,7 @@ kinds_of(const struct exchange *exchange)
  * with the name that the server lists, in place of text.
  */
 static char *
-use_served_name(const struct exchange *exchange, char *text)
+use_served_name(const struct request *request, char *text)
 {
 	static const char *const names[] = { "model" };
 	const struct json_part body = { text, strlen(text) };
@@ -56,8 +57,8 @@ use_served_name(const struct exchange *exchange, char *text)
 	struct json_part old;
 	json_t *string;
 
-	if (!handlers_served_name(worker_handlers(exchange->worker),
-	    exchange->model, name) || strcmp(name, exchange->model) == 0 ||
+	if (!handlers_served_name(worker_handlers(request->worker),
+	    request->model, name) || strcmp(name, request->model) == 0 ||
 	    json_members(body, names, &old, 1, NULL) != 0 || old.at == NULL)
 		return text;
 	string = json_string(name);
@@ -74,15 +75,15 @@ use_served_name(const struct exchange *exchange, char *text)
 
 /* Takes ownership of text.  If it is NULL, why holds the error. */
 static void
-forward(struct exchange *exchange, char *text, const char *why)
+forward(struct request *request, char *text, const char *why)
 {
 	if (text == NULL) {
-		exchange_refuse(exchange, 400, why);
+		response_error(request, 400, why);
 		return;
 	}
-	text = use_served_name(exchange, text);
-	exchange->ticket.kinds = kinds_of(exchange);
-	exchange_forward(exchange, text, strlen(text));
+	text = use_served_name(request, text);
+	request->ticket.kinds = kinds_of(request);
+	forward_start(request, text, strlen(text));
 }
 
 static void
@@ -91,7 +92,7 @@ on_work(uv_work_t *work)
 	struct translated *translated = (struct translated *)work;
 
 	translated->text = translator_make(&translated->translation,
-	    &translated->request, &translated->target, &translated->why);
+	    &translated->input, &translated->target, &translated->why);
 }
 
 /* The client left during the translation. */
@@ -105,19 +106,17 @@ discard_job(struct translated *translated)
 }
 
 static void
-finish_job(struct exchange *exchange, const struct translated *translated)
+finish_job(struct request *request, const struct translated *translated)
 {
-	struct request *request = request_of(exchange);
-
-	exchange->gone = NULL;
-	exchange->context = NULL;
-	exchange->body = translated->body;
-	exchange->body_bytes = translated->body_bytes;
+	request->gone = NULL;
+	request->context = NULL;
+	request->body = translated->body;
+	request->body_bytes = translated->body_bytes;
 	request->body_room = translated->room;
 	request->translation = translated->translation;
 	if (translated->text != NULL)
 		request->target = translated->target;
-	forward(exchange, translated->text, translated->why);
+	forward(request, translated->text, translated->why);
 }
 
 static void
@@ -126,89 +125,86 @@ on_worked(uv_work_t *work, int status)
 	struct translated *translated = (struct translated *)work;
 
 	(void)status;
-	if (translated->exchange == NULL)
+	if (translated->request == NULL)
 		discard_job(translated);
 	else
-		finish_job(translated->exchange, translated);
+		finish_job(translated->request, translated);
 	free(translated);
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct translated *translated = exchange->context;
+	struct translated *translated = request->context;
 
-	translated->exchange = NULL;
+	translated->request = NULL;
 }
 
 /* The job takes the body, because the client may leave while it runs. */
 static void
 move_body(struct translated *translated, struct request *request)
 {
-	struct exchange *exchange = &request->exchange;
-
-	translated->body = (char *)exchange->body;
-	translated->body_bytes = exchange->body_bytes;
+	translated->body = (char *)request->body;
+	translated->body_bytes = request->body_bytes;
 	translated->room = request->body_room;
-	exchange->body = "";
-	exchange->body_bytes = request->body_room = 0;
+	request->body = "";
+	request->body_bytes = request->body_room = 0;
 }
 
 static struct translator_request
-request_for(const struct exchange *exchange)
+request_for(const struct request *request)
 {
-	struct dispatch *dispatch = &exchange->worker->router->dispatch;
+	struct dispatch *dispatch = &request->worker->router->dispatch;
 
 	return (struct translator_request){
-		.path = exchange->path,
-		.body = exchange->body,
-		.length = exchange->body_bytes,
-		.model = exchange->model,
-		.tokens = exchange->ticket.prompt_tokens,
-		.ollama = (dispatch_kinds(dispatch, exchange->model) &
+		.path = request->path,
+		.body = request->body,
+		.length = request->body_bytes,
+		.model = request->model,
+		.tokens = request->ticket.prompt_tokens,
+		.ollama = (dispatch_kinds(dispatch, request->model) &
 		    SCHEDULE_OLLAMA) != 0,
 	};
 }
 
 static void
-start_job(struct exchange *exchange)
+start_job(struct request *request)
 {
 	struct translated *translated = calloc(1, sizeof(*translated));
 
 	if (translated == NULL) {
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return;
 	}
-	translated->exchange = exchange;
-	translated->router = exchange->worker->router;
+	translated->request = request;
+	translated->router = request->worker->router;
 	snprintf(translated->path, sizeof(translated->path), "%s",
-	    exchange->path);
+	    request->path);
 	snprintf(translated->model, sizeof(translated->model), "%s",
-	    exchange->model);
-	translated->request = request_for(exchange);
-	translated->request.path = translated->path;
-	translated->request.model = translated->model;
-	move_body(translated, request_of(exchange));
-	exchange->context = translated;
-	exchange->gone = on_gone;
+	    request->model);
+	translated->input = request_for(request);
+	translated->input.path = translated->path;
+	translated->input.model = translated->model;
+	move_body(translated, request);
+	request->context = translated;
+	request->gone = on_gone;
 	/* This fails only if the work callback is NULL. */
-	(void)uv_queue_work(worker_loop(exchange->worker), &translated->work,
+	(void)uv_queue_work(worker_loop(request->worker), &translated->work,
 	    on_work, on_worked);
 }
 
 void
-translated_forward(struct exchange *exchange)
+translated_forward(struct request *request)
 {
-	const struct translator_request wanted = request_for(exchange);
-	struct request *request = request_of(exchange);
+	const struct translator_request wanted = request_for(request);
 	const char *why = NULL;
 	char *text;
 
-	if (exchange->body_bytes > SHORT_BYTES && request->body_room > 0) {
-		start_job(exchange);
+	if (request->body_bytes > SHORT_BYTES && request->body_room > 0) {
+		start_job(request);
 		return;
 	}
 	text = translator_make(&request->translation, &wanted,
 	    &request->target, &why);
-	forward(exchange, text, why);
+	forward(request, text, why);
 }

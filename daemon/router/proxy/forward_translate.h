@@ -6,9 +6,9 @@
 #ifndef DROVER_ROUTER_PROXY_FORWARD_TRANSLATE_H
 #define DROVER_ROUTER_PROXY_FORWARD_TRANSLATE_H
 
-struct exchange;
+struct request;
 
 /* Translate and forward, or reject, a request whose ticket is filled in. */
-void	translated_forward(struct exchange *exchange);
+void	translated_forward(struct request *request);
 
 #endif

@@ -82,7 +82,7 @@ is_already_kept(const struct worker *worker, const struct forward *forward)
 	const struct load *load = worker->loads;
 
 	while (load != NULL && (strcmp(load->model,
-	    forward->request->exchange.model) != 0 ||
+	    forward->request->model) != 0 ||
 	    strcmp(load->backend, ticket->backend) != 0 ||
 	    strcmp(load->node, ticket->node) != 0))
 		load = load->next;
@@ -118,7 +118,7 @@ load_take_over(struct forward *forward)
 	memcpy(load->node, forward->ticket->node, sizeof(load->node));
 	memcpy(load->backend, forward->ticket->backend,
 	    sizeof(load->backend));
-	memcpy(load->model, forward->request->exchange.model,
+	memcpy(load->model, forward->request->model,
 	    sizeof(load->model));
 	load->next = worker->loads;
 	worker->loads = load;

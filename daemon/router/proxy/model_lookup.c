@@ -7,7 +7,7 @@
 
 #include "router/catalog/catalog.h"
 #include "router/engine/dispatch.h"
-#include "router/engine/exchange.h"
+#include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/upstream/fanout.h"
@@ -24,9 +24,9 @@
 #define ELSEWHERE_MAX	16
 
 struct newcomer {
-	struct exchange	*exchange;
-	void		(*found)(struct exchange *exchange);
-	void		(*missing)(struct exchange *exchange);
+	struct request	*request;
+	void		(*found)(struct request *request);
+	void		(*missing)(struct request *request);
 	struct spread	*spread;	/* NULL once all have responded */
 	char		*body;
 };
@@ -39,9 +39,9 @@ newcomer_free(struct newcomer *newcomer)
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	struct newcomer *newcomer = exchange->context;
+	struct newcomer *newcomer = request->context;
 
 	if (newcomer->spread != NULL)
 		spread_stop(newcomer->spread);
@@ -50,20 +50,20 @@ on_gone(struct exchange *exchange)
 
 static void
 finish_lookup(struct newcomer *newcomer,
-    void (*next)(struct exchange *exchange))
+    void (*next)(struct request *request))
 {
-	struct exchange *exchange = newcomer->exchange;
+	struct request *request = newcomer->request;
 
 	newcomer_free(newcomer);
-	exchange->gone = NULL;
-	next(exchange);
+	request->gone = NULL;
+	next(request);
 }
 
 static void
 on_answers(void *context, const struct spread_answer *answers, size_t count)
 {
 	struct newcomer *newcomer = context;
-	struct router *router = newcomer->exchange->worker->router;
+	struct router *router = newcomer->request->worker->router;
 	const struct ask_target *target;
 	bool found = false;
 	size_t i;
@@ -73,11 +73,11 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
 		target = &answers[i].target;
 		if (answers[i].error != 0 || answers[i].status != 200 ||
 		    dispatch_admit(&router->dispatch, target->node,
-		    target->backend, newcomer->exchange->model) != 0)
+		    target->backend, newcomer->request->model) != 0)
 			continue;
 		found = true;
 		handlers_add_model(router->handlers, target,
-		    newcomer->exchange->model);
+		    newcomer->request->model);
 		if (strcmp(target->node, router->node) == 0)
 			handlers_changed(router->handlers, target->backend);
 	}
@@ -86,17 +86,17 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
 
 /* Apply the rate limit.  The oldest entry is reused once it has expired. */
 static bool
-may_query_peers(const struct exchange *exchange)
+may_query_peers(const struct request *request)
 {
 	static _Thread_local struct {
 		uint64_t	model;
 		int64_t		until_ms;
 	} asked[ELSEWHERE_MAX];
-	uint64_t model = name_hash_model(exchange->model);
+	uint64_t model = name_hash_model(request->model);
 	int64_t now_ms = dispatch_now_ms();
 	size_t i, first = 0;
 
-	if (exchange->caller.peer)
+	if (request->caller.peer)
 		return false;
 	for (i = 0; i < ELSEWHERE_MAX; i++) {
 		if (asked[i].model == model && now_ms < asked[i].until_ms)
@@ -115,9 +115,9 @@ static size_t
 build_queries(const struct newcomer *newcomer,
     struct ask_question questions[ASKED_MAX])
 {
-	const struct worker *worker = newcomer->exchange->worker;
+	const struct worker *worker = newcomer->request->worker;
 	const struct catalog_backend *backend;
-	bool elsewhere = may_query_peers(newcomer->exchange);
+	bool elsewhere = may_query_peers(newcomer->request);
 	struct catalog catalog = { 0 };
 	size_t i, count = 0;
 
@@ -151,9 +151,9 @@ body_for(const char *model)
 }
 
 bool
-newcomer_find(struct exchange *exchange,
-    void (*found)(struct exchange *exchange),
-    void (*missing)(struct exchange *exchange))
+newcomer_find(struct request *request,
+    void (*found)(struct request *request),
+    void (*missing)(struct request *request))
 {
 	struct newcomer *newcomer = calloc(1, sizeof(*newcomer));
 	struct ask_question questions[ASKED_MAX];
@@ -161,20 +161,20 @@ newcomer_find(struct exchange *exchange,
 
 	if (newcomer == NULL)
 		return false;
-	newcomer->exchange = exchange;
+	newcomer->request = request;
 	newcomer->found = found;
 	newcomer->missing = missing;
-	newcomer->body = body_for(exchange->model);
+	newcomer->body = body_for(request->model);
 	count = newcomer->body == NULL ? 0 :
 	    build_queries(newcomer, questions);
 	if (count > 0)
-		newcomer->spread = spread_start(exchange->worker, questions,
+		newcomer->spread = spread_start(request->worker, questions,
 		    count, PATIENCE_MS, on_answers, newcomer);
 	if (newcomer->spread == NULL) {
 		newcomer_free(newcomer);
 		return false;
 	}
-	exchange->context = newcomer;
-	exchange->gone = on_gone;
+	request->context = newcomer;
+	request->gone = on_gone;
 	return true;
 }

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-struct exchange;
+struct request;
 
 /*
  * Query the Ollama backends for the request's model, and add any replicas to
@@ -17,8 +17,8 @@ struct exchange;
  *
  * For a peer's request, only local backends are queried.
  */
-bool	newcomer_find(struct exchange *exchange,
-	    void (*found)(struct exchange *exchange),
-	    void (*missing)(struct exchange *exchange));
+bool	newcomer_find(struct request *request,
+	    void (*found)(struct request *request),
+	    void (*missing)(struct request *request));
 
 #endif

@@ -4,11 +4,11 @@
 #ifndef DROVER_ROUTER_PROXY_REFUSAL_H
 #define DROVER_ROUTER_PROXY_REFUSAL_H
 
-struct exchange;
+struct request;
 
 /* Respond with 501: no server that has the model supports this endpoint. */
-void	answer_unable(struct exchange *exchange);
+void	answer_unable(struct request *request);
 /* Respond with 404: no suitable backend has the request's model. */
-void	answer_unserved(struct exchange *exchange);
+void	answer_unserved(struct request *request);
 
 #endif

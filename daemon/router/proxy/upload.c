@@ -13,7 +13,7 @@
 bool
 upload_is_due(const struct request *request)
 {
-	return request->exchange.endpoint->handler == answer_blob &&
+	return request->endpoint->handler == answer_blob &&
 	    http_has_body(&request->client->http.framing);
 }
 

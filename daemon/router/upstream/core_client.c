@@ -16,6 +16,7 @@
 #include "router/auth/origin.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/upstream/core_client.h"
 #include "router/upstream/upstream.h"
@@ -27,7 +28,7 @@
 
 struct passing {
 	uv_timer_t	 timer;		/* must be first */
-	struct exchange	*exchange;
+	struct request	*request;
 	struct upstream_request	*outgoing;	/* NULL if not running */
 	char		*body;
 	size_t		 bytes, room;
@@ -51,7 +52,7 @@ stop_request(struct passing *passing)
 	if (passing->outgoing != NULL)
 		upstream_stop(passing->outgoing);
 	passing->outgoing = NULL;
-	passing->exchange->gone = NULL;
+	passing->request->gone = NULL;
 	if (!uv_is_closing((uv_handle_t *)&passing->timer))
 		uv_close((uv_handle_t *)&passing->timer, on_closed);
 }
@@ -59,16 +60,16 @@ stop_request(struct passing *passing)
 static void
 fail_request(struct passing *passing, int status, const char *why)
 {
-	struct exchange *exchange = passing->exchange;
+	struct request *request = passing->request;
 
 	stop_request(passing);
-	exchange_refuse(exchange, status, why);
+	response_error(request, status, why);
 }
 
 static void
-on_gone(struct exchange *exchange)
+on_gone(struct request *request)
 {
-	stop_request(exchange->context);
+	stop_request(request->context);
 }
 
 static void
@@ -80,7 +81,7 @@ on_timeout(uv_timer_t *timer)
 
 /* Pass on a header line if it is one of the allowed headers. */
 static void
-add_line(struct exchange *exchange, const char *line, size_t length)
+add_line(struct request *request, const char *line, size_t length)
 {
 	static const char *const kept[] = { "Allow", "Cache-Control",
 		"Drover-Reply", "WWW-Authenticate" };
@@ -94,7 +95,7 @@ add_line(struct exchange *exchange, const char *line, size_t length)
 			continue;
 		snprintf(value, sizeof(value), "%.*s",
 		    (int)(length - name - 2), line + name + 2);
-		exchange_add(exchange, kept[i], value);
+		response_add_header(request, kept[i], value);
 	}
 }
 
@@ -113,7 +114,7 @@ on_head(void *context, const struct reader_head *head)
 		/* The headers of an internal query are not for the client. */
 		if (passing->answer != NULL && head->status == 200)
 			break;
-		add_line(passing->exchange, line, (size_t)(next - line));
+		add_line(passing->request, line, (size_t)(next - line));
 	}
 }
 
@@ -146,19 +147,19 @@ static void
 on_done(void *context)
 {
 	struct passing *passing = context;
-	struct exchange *exchange = passing->exchange;
+	struct request *request = passing->request;
 	char *body = passing->body;
 
 	passing->outgoing = NULL;
 	/* The memory is freed later by the loop. */
 	stop_request(passing);
 	if (passing->answer != NULL) {
-		passing->answer(exchange, passing->status, body,
+		passing->answer(request, passing->status, body,
 		    passing->bytes);
 		return;
 	}
 	passing->body = NULL;
-	exchange_answer(exchange, passing->status, passing->type, body,
+	response_send(request, passing->status, passing->type, body,
 	    passing->bytes);
 }
 
@@ -198,7 +199,7 @@ upstream_to_core(const struct router *router, struct upstream *upstream)
 
 /* Forward no header that identifies the client, except for its token. */
 static void
-add_headers(struct exchange *exchange, struct lines *lines)
+add_headers(struct request *request, struct lines *lines)
 {
 	static const char *const kept[][2] = {
 		{ "authorization", "Authorization" },
@@ -207,23 +208,23 @@ add_headers(struct exchange *exchange, struct lines *lines)
 	size_t i;
 
 	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
-		if (exchange_header(exchange, kept[i][0])[0] != '\0')
+		if (request_header(request, kept[i][0])[0] != '\0')
 			lines_header(lines, kept[i][1],
-			    exchange_header(exchange, kept[i][0]));
-	if (exchange->body_bytes > 0 || strcmp(exchange->method, "GET") != 0) {
+			    request_header(request, kept[i][0]));
+	if (request->body_bytes > 0 || strcmp(request->method, "GET") != 0) {
 		lines_text(lines, "Content-Length: ");
-		lines_number(lines, exchange->body_bytes);
+		lines_number(lines, request->body_bytes);
 		lines_add(lines, "\r\n", 2);
 	}
 }
 
 static void
-begin_head(struct exchange *exchange, struct lines *lines,
+begin_head(struct request *request, struct lines *lines,
     const char *method, const char *target)
 {
 	char from[INET6_ADDRSTRLEN];
 
-	origin_text(exchange->caller.address, from, sizeof(from));
+	origin_text(request->caller.address, from, sizeof(from));
 	lines_text(lines, method);
 	lines_add(lines, " ", 1);
 	lines_text(lines, target);
@@ -236,25 +237,25 @@ begin_head(struct exchange *exchange, struct lines *lines,
  * request.
  */
 static void
-send_request(struct exchange *exchange, const struct lines *lines,
+send_request(struct request *request, const struct lines *lines,
     core_answer *answer)
 {
-	struct worker *worker = exchange->worker;
+	struct worker *worker = request->worker;
 	struct passing *passing = calloc(1, sizeof(*passing));
 	struct upstream upstream;
 	struct upstream_options options = { .upstream = &upstream,
 		.head = lines->text, .head_bytes = lines->length,
-		.body = exchange->body,
-		.body_bytes = answer == NULL ? exchange->body_bytes : 0 };
+		.body = request->body,
+		.body_bytes = answer == NULL ? request->body_bytes : 0 };
 
 	if (passing == NULL) {
-		exchange_refuse(exchange, 503, "no memory");
+		response_error(request, 503, "no memory");
 		return;
 	}
-	passing->exchange = exchange;
+	passing->request = request;
 	passing->answer = answer;
-	exchange->context = passing;
-	exchange->gone = on_gone;
+	request->context = passing;
+	request->gone = on_gone;
 	uv_timer_init(&worker->loop, &passing->timer);
 	uv_timer_start(&passing->timer, on_timeout, PATIENCE_MS, 0);
 	upstream_to_core(worker->router, &upstream);
@@ -267,42 +268,42 @@ send_request(struct exchange *exchange, const struct lines *lines,
 }
 
 void
-answer_core(struct exchange *exchange)
+answer_core(struct request *request)
 {
-	struct worker *worker = exchange->worker;
+	struct worker *worker = request->worker;
 	struct lines lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
 	/* The HTTP server omits the body for a HEAD request. */
-	begin_head(exchange, &lines, strcmp(exchange->method, "HEAD") == 0 ?
-	    "GET" : exchange->method, request_of(exchange)->target);
-	add_headers(exchange, &lines);
-	send_request(exchange, &lines, NULL);
+	begin_head(request, &lines, strcmp(request->method, "HEAD") == 0 ?
+	    "GET" : request->method, request->target);
+	add_headers(request, &lines);
+	send_request(request, &lines, NULL);
 }
 
 void
-core_ask(struct exchange *exchange, const char *path, const char *token,
+core_ask(struct request *request, const char *path, const char *token,
     core_answer *answer)
 {
-	struct worker *worker = exchange->worker;
+	struct worker *worker = request->worker;
 	struct lines lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
-	begin_head(exchange, &lines, "GET", path);
+	begin_head(request, &lines, "GET", path);
 	lines_text(&lines, "Authorization: Bearer ");
 	lines_text(&lines, token);
 	lines_add(&lines, "\r\n", 2);
-	send_request(exchange, &lines, answer);
+	send_request(request, &lines, answer);
 }
 
 void
-core_token(const struct exchange *exchange, const char *other,
+core_token(const struct request *request, const char *other,
     char token[API_TOKEN_BYTES_MAX])
 {
 	static const char scheme[] = "Bearer ",
 	    plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	    "0123456789-._";
-	const char *text = exchange_header(exchange, "authorization");
+	const char *text = request_header(request, "authorization");
 
 	if (strncasecmp(text, scheme, sizeof(scheme) - 1) == 0)
 		text += sizeof(scheme) - 1;

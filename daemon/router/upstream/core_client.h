@@ -7,10 +7,10 @@
 #include "api/limits.h"
 #include "router/auth/caller.h"
 
-struct exchange;
+struct request;
 
 /* body is not NUL-terminated, and is valid only during the call. */
-typedef void	core_answer(struct exchange *exchange, int status,
+typedef void	core_answer(struct request *request, int status,
 		    const char *body, size_t length);
 
 /*
@@ -18,14 +18,14 @@ typedef void	core_answer(struct exchange *exchange, int status,
  * called once unless the client leaves.  If the core is unreachable, the
  * request is rejected instead.
  */
-void	core_ask(struct exchange *exchange, const char *path,
+void	core_ask(struct request *request, const char *path,
 	    const char *token, core_answer *answer);
 
 /*
  * Extract the token from the Authorization header, or else from the start of
  * other.
  */
-void	core_token(const struct exchange *exchange, const char *other,
+void	core_token(const struct request *request, const char *other,
 	    char token[API_TOKEN_BYTES_MAX]);
 /*
  * Parse a response to GET /api/v1/version.  Stores the account name and
@@ -35,6 +35,6 @@ int	core_caller(int status, const char *body, size_t length,
 	    char name[CALLER_NAME_BYTES]);
 
 /* The handler for the management API. */
-void	answer_core(struct exchange *exchange);
+void	answer_core(struct request *request);
 
 #endif

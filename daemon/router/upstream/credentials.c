@@ -15,18 +15,18 @@ is_session(const char *value)
 }
 
 void
-credentials_forward(const struct exchange *exchange, struct lines *lines,
+credentials_forward(const struct request *request, struct lines *lines,
     struct upstream *upstream)
 {
 	static const char *const kept[][2] = {
 		{ "authorization", "Authorization" },
 		{ "x-api-key", "X-Api-Key" },
 	};
-	struct router *router = exchange->worker->router;
+	struct router *router = request->worker->router;
 	const char *value;
 	size_t i;
 
-	if (exchange->endpoint->access < ACCESS_MODELS ||
+	if (request->endpoint->access < ACCESS_MODELS ||
 	    !dispatch_is_plain(&router->dispatch, router->node))
 		return;
 	/*
@@ -36,7 +36,7 @@ credentials_forward(const struct exchange *exchange, struct lines *lines,
 	    !dispatch_member(&router->dispatch, upstream))
 		return;
 	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
-		value = exchange_header(exchange, kept[i][0]);
+		value = request_header(request, kept[i][0]);
 		if (value[0] != '\0' && !is_session(value))
 			lines_header(lines, kept[i][1], value);
 	}

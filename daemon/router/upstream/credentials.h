@@ -4,8 +4,8 @@
 #ifndef DROVER_ROUTER_UPSTREAM_CREDENTIALS_H
 #define DROVER_ROUTER_UPSTREAM_CREDENTIALS_H
 
-struct exchange;
 struct lines;
+struct request;
 struct upstream;
 
 /*
@@ -14,7 +14,7 @@ struct upstream;
  * forwards the client's key and redirects upstream to a member, which checks
  * the key and passes the request on.
  */
-void	credentials_forward(const struct exchange *exchange,
+void	credentials_forward(const struct request *request,
 	    struct lines *lines, struct upstream *upstream);
 
 #endif

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "http/lines.h"
-#include "router/engine/exchange.h"
+#include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/upstream/credentials.h"
 #include "router/upstream/remote_clusters.h"
@@ -181,8 +181,8 @@ send_subrequest(struct ask *ask, const struct ask_question *question)
 	if (!upstream.here) {
 		lines_header(&lines, "Drover-Node", upstream.node);
 		lines_header(&lines, "Drover-Backend", upstream.backend);
-		if (question->exchange != NULL)
-			credentials_forward(question->exchange, &lines,
+		if (question->request != NULL)
+			credentials_forward(question->request, &lines,
 			    &upstream);
 	}
 	options.head_bytes = lines.length;

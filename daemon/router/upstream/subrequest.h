@@ -9,7 +9,7 @@
 
 #include "router/catalog/target.h"
 
-struct exchange;
+struct request;
 struct worker;
 
 /*
@@ -41,7 +41,7 @@ struct ask_question {
 	const char		*body;
 	size_t			 length;
 	/* The client request on whose behalf models are managed, or NULL. */
-	const struct exchange	*exchange;
+	const struct request	*request;
 };
 struct ask;
 struct ask *ask_start(struct worker *worker,

@@ -28,5 +28,5 @@ drover_unit_test(router-caller SOURCES caller.c ../jwt/sign.c
 	LIBS drover-router-auth)
 
 target_link_libraries(test-router-translate_show PRIVATE drover-router-catalog)
-target_link_options(test-router-forward PRIVATE -Wl,--wrap=exchange_refuse)
+target_link_options(test-router-forward PRIVATE -Wl,--wrap=response_error)
 set_property(TEST router-caller router-rest APPEND PROPERTY LABELS tsan)

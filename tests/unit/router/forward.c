@@ -27,8 +27,8 @@ is_kept(int64_t length)
 	static struct router router;
 	static struct worker worker = { .router = &router,
 		.config = &config };
-	static struct request request = { .exchange = {
-		.path = "/api/chat", .body = "{}", .body_bytes = 2 } };
+	static struct request request = {
+		.path = "/api/chat", .body = "{}", .body_bytes = 2 };
 	struct forward forward = { .request = &request, .worker = &worker,
 		.marked = true, .status = 200, .length = length };
 	bool kept;
@@ -48,17 +48,17 @@ response_of_known_length_not_kept_for_resuming(void)
 
 /* Whether the request comes from the router of another node. */
 static bool from_peer;
-/* The error sent to the client, captured by wrapping exchange_refuse(). */
+/* The error sent to the client, captured in place of response.c. */
 static int refused;
 static char refusal[SCHEDULE_WHY_BYTES];
 
-void	__wrap_exchange_refuse(struct exchange *exchange, int status,
+void	__wrap_response_error(struct request *request, int status,
 	    const char *why);
 
 void
-__wrap_exchange_refuse(struct exchange *exchange, int status, const char *why)
+__wrap_response_error(struct request *request, int status, const char *why)
 {
-	(void)exchange;
+	(void)request;
 	refused = status;
 	snprintf(refusal, sizeof(refusal), "%s", why);
 }
@@ -121,14 +121,14 @@ ask(struct worker *worker, int status)
 		.type = "application/json", .length = -1 };
 
 	request = (struct request){ .target = "/v1/chat/completions",
-		.forward = &forward, .exchange = { .worker = worker,
+		.forward = &forward, .worker = worker,
 		.caller = { .peer = from_peer },
 		.method = "POST", .path = "/v1/chat/completions",
 		.ticket = { .model = "m", .kinds = SCHEDULE_ANY,
 		.class = SCHEDULE_NORMAL, .deadline_ms = INT64_MAX,
-		.context = &request.waiter } } };
+		.context = &request.waiter } };
 	forward = (struct forward){ .request = &request, .worker = worker,
-		.ticket = &request.exchange.ticket };
+		.ticket = &request.ticket };
 	refused = 0;
 	CU_ASSERT_EQUAL_FATAL(dispatch_ask(&forward), TICKET_RUNS);
 	forward_events.answer.head(&forward, &head);
@@ -138,7 +138,7 @@ ask(struct worker *worker, int status)
 		forward_events.done(&forward);
 	}
 	forward_forget(&forward);
-	return request.exchange.ticket.attempts;
+	return request.ticket.attempts;
 }
 
 static unsigned int

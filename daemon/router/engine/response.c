@@ -1,5 +1,4 @@
-/* The functions of exchange.h that send responses. */
-#include "router/engine/exchange.h"
+#include "router/engine/response.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -16,19 +15,12 @@
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/api_error.h"
-#include "router/protocol/header.h"
 #include "rules/reply.h"
 
-const char *
-exchange_header(const struct exchange *exchange, const char *name)
-{
-	return header_value(exchange->headers, exchange->header_count, name);
-}
-
 void
-exchange_add(struct exchange *exchange, const char *name, const char *value)
+response_add_header(struct request *request, const char *name,
+    const char *value)
 {
-	struct request *request = request_of(exchange);
 	size_t length = strlen(name) + strlen(value) + 4;
 	struct lines lines = { .length = request->added_bytes };
 
@@ -45,10 +37,9 @@ exchange_add(struct exchange *exchange, const char *name, const char *value)
 }
 
 void
-exchange_answer(struct exchange *exchange, int status, const char *type,
+response_send(struct request *request, int status, const char *type,
     char *body, size_t length)
 {
-	struct request *request = request_of(exchange);
 	const struct httpd_answer answer = {
 		.status = status,
 		.type = type,
@@ -64,12 +55,12 @@ exchange_answer(struct exchange *exchange, int status, const char *type,
 
 /* An unsupported OpenAI path must not be reported as a missing model. */
 static json_t *
-refusal_of_openai(const struct exchange *exchange, int status, const char *why)
+refusal_of_openai(const struct request *request, int status, const char *why)
 {
 	json_t *error = openai_error(status, why);
 
-	if (status == 404 && (exchange->endpoint == NULL ||
-	    exchange->endpoint->dialect != DIALECT_OPENAI))
+	if (status == 404 && (request->endpoint == NULL ||
+	    request->endpoint->dialect != DIALECT_OPENAI))
 		json_object_set_new(json_object_get(error, "error"), "code",
 		    json_string("unknown_url"));
 	return error;
@@ -93,20 +84,20 @@ drover_error(int status, const char *why)
 }
 
 void
-exchange_refuse(struct exchange *exchange, int status, const char *why)
+response_error(struct request *request, int status, const char *why)
 {
 	json_t *error;
 	char *body;
 
-	snprintf(exchange->ticket.why, sizeof(exchange->ticket.why), "%s",
+	snprintf(request->ticket.why, sizeof(request->ticket.why), "%s",
 	    why);
-	if (exchange->dialect == DIALECT_OPENAI)
-		error = refusal_of_openai(exchange, status, why);
-	else if (exchange->dialect == DIALECT_ANTHROPIC)
+	if (request->dialect == DIALECT_OPENAI)
+		error = refusal_of_openai(request, status, why);
+	else if (request->dialect == DIALECT_ANTHROPIC)
 		error = anthropic_error(status, why);
-	else if (exchange->dialect == DIALECT_SERVER)
+	else if (request->dialect == DIALECT_SERVER)
 		error = server_error(status, why);
-	else if (exchange->dialect == DIALECT_DROVER)
+	else if (request->dialect == DIALECT_DROVER)
 		error = drover_error(status, why);
 	else
 		error = json_pack("{s:o}", "error", text_json(why));
@@ -117,15 +108,15 @@ exchange_refuse(struct exchange *exchange, int status, const char *why)
 	 * fail again.
 	 */
 	if (status == 501)
-		exchange_add(exchange, "X-Should-Retry", "false");
-	exchange_answer(exchange, status, exchange->dialect ==
-	    DIALECT_DROVER ? "application/json" : EXCHANGE_JSON, body,
+		response_add_header(request, "X-Should-Retry", "false");
+	response_send(request, status, request->dialect ==
+	    DIALECT_DROVER ? "application/json" : RESPONSE_JSON, body,
 	    body == NULL ? 0 : strlen(body));
 }
 
 /* Ollama sends these errors as plain text. */
 void
-exchange_refuse_path(struct exchange *exchange, const char *methods)
+response_no_endpoint(struct request *request, const char *methods)
 {
 	const bool known = methods[0] != '\0';
 	const int status = known ? 405 : 404;
@@ -133,20 +124,20 @@ exchange_refuse_path(struct exchange *exchange, const char *methods)
 	    "404 page not found";
 
 	if (known)
-		exchange_add(exchange, "Allow", methods);
-	if (exchange->dialect != DIALECT_OLLAMA) {
-		exchange_refuse(exchange, status, text + 4);
+		response_add_header(request, "Allow", methods);
+	if (request->dialect != DIALECT_OLLAMA) {
+		response_error(request, status, text + 4);
 		return;
 	}
-	snprintf(exchange->ticket.why, sizeof(exchange->ticket.why), "%s",
+	snprintf(request->ticket.why, sizeof(request->ticket.why), "%s",
 	    text + 4);
-	exchange_answer(exchange, status, "text/plain", strdup(text),
+	response_send(request, status, "text/plain", strdup(text),
 	    strlen(text));
 }
 
 int
-exchange_begin(struct exchange *exchange, int status, const char *type,
-    void (*drained)(struct exchange *exchange))
+response_begin(struct request *request, int status, const char *type,
+    void (*drained)(struct request *request))
 {
 	const struct httpd_answer answer = {
 		.status = status,
@@ -154,15 +145,13 @@ exchange_begin(struct exchange *exchange, int status, const char *type,
 		.length = -1,
 	};
 
-	request_of(exchange)->drained = drained;
-	return request_answer(request_of(exchange), &answer);
+	request->drained = drained;
+	return request_answer(request, &answer);
 }
 
 int
-exchange_part(struct exchange *exchange, const char *bytes, size_t length)
+response_write(struct request *request, const char *bytes, size_t length)
 {
-	struct request *request = request_of(exchange);
-
 	assert(request->begun);
 	if (request->filter != NULL) {
 		request->filter->write(request, bytes, length);
@@ -173,26 +162,23 @@ exchange_part(struct exchange *exchange, const char *bytes, size_t length)
 }
 
 void
-exchange_end(struct exchange *exchange)
+response_end(struct request *request)
 {
-	struct request *request = request_of(exchange);
-
 	if (request->part == NULL)
 		httpd_end(&request->client->http);
 	request_end(request);
 }
 
 int
-exchange_upgrade(struct exchange *exchange, const char *protocol,
-    void (*came)(struct exchange *exchange, const char *bytes, size_t length),
-    void (*drained)(struct exchange *exchange))
+response_upgrade(struct request *request, const char *protocol,
+    void (*came)(struct request *request, const char *bytes, size_t length),
+    void (*drained)(struct request *request))
 {
-	struct request *request = request_of(exchange);
 	const struct httpd_answer answer = {
 		.status = 101,
 	};
 
-	exchange_add(exchange, "Upgrade", protocol);
+	response_add_header(request, "Upgrade", protocol);
 	request->client->http.raw = true;
 	request->came = came;
 	request->drained = drained;

@@ -1,0 +1,52 @@
+/*
+ * Sending the response to a request.  The functions that complete a response
+ * also free the request, and everything that it points to.
+ */
+#ifndef DROVER_ROUTER_ENGINE_RESPONSE_H
+#define DROVER_ROUTER_ENGINE_RESPONSE_H
+
+#include <stddef.h>
+
+#include "router/engine/request.h"
+
+/*
+ * Send a complete response.  Takes ownership of body, which is freed with
+ * free().
+ */
+void	response_send(struct request *request, int status,
+	    const char *type, char *body, size_t length);
+/* Send an error in the format of the request's API.  why is a single line. */
+void	response_error(struct request *request, int status,
+	    const char *why);
+
+/* Send 404, or 405 if methods lists the methods that the path supports. */
+void	response_no_endpoint(struct request *request, const char *methods);
+
+/*
+ * Add a response header, such as Retry-After, before the response starts.  It
+ * is also added to a backend's response.
+ */
+void	response_add_header(struct request *request, const char *name,
+	    const char *value);
+
+/*
+ * Send a streamed response: the head, any number of parts, then the end.
+ * Returns 0, or -EAGAIN if the data was queued but the caller should wait for
+ * drained().  Any other error means that the client is gone.
+ */
+int	response_begin(struct request *request, int status,
+	    const char *type, void (*drained)(struct request *request));
+int	response_write(struct request *request, const char *bytes,
+	    size_t length);
+void	response_end(struct request *request);
+
+/*
+ * Switch to another protocol, such as "websocket".  Sends 101 with the headers
+ * from response_add_header(), and passes all further input to came().
+ * response_write() and response_end() then write raw bytes.
+ */
+int	response_upgrade(struct request *request, const char *protocol,
+	    void (*came)(struct request *request, const char *bytes,
+	    size_t length), void (*drained)(struct request *request));
+
+#endif
