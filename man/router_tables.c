@@ -21,7 +21,10 @@ table_endpoints(void)
 	puts(".Bl -tag -width Ds");
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 	print_endpoint(#METHOD, path, help);
+#define INFERENCE(path, DIALECT, KIND, canonical, help)			\
+	endpoint("POST", path, help);
 #include "daemon/router/engine/endpoints.def"
+#undef INFERENCE
 #undef ENDPOINT
 	puts(".El");
 }

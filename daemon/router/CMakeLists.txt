@@ -12,11 +12,6 @@ add_subdirectory(batch)
 add_subdirectory(transfer)
 add_subdirectory(handlers)
 
-# The engine still calls into the modules above it.
-target_link_libraries(drover-router-engine PUBLIC drover-router-handlers)
-set_property(TARGET drover-router-engine
-	PROPERTY LINK_INTERFACE_MULTIPLICITY 6)
-
 # The main thread, except for main(), is a library so that tests can use it.
 add_library(drover-router-main STATIC access_log.c old_process.c
 	publish.c routing_build.c routing_table.c seccomp.c)

@@ -26,6 +26,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
+#include "router/handlers/pipeline.h"
 #include "router/handlers/pull.h"
 #include "router/handlers/websocket.h"
 #include "router/handlers/websocket_feed.h"
@@ -385,6 +386,7 @@ init_router(struct main_thread *thread)
 	if (error != 0)
 		return error;
 	router->endpoints = router_endpoints;
+	router->phases = pipeline_phases;
 	init_modules(router);
 	table_init(&thread->table, router);
 	uv_async_init(&thread->loop, &router->many_ended, on_many_ended);

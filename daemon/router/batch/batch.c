@@ -10,7 +10,6 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/handlers/endpoints.h"
 #include "router/protocol/response_parser.h"
 
 /* The default of routes[].batch, for a model without a route. */
@@ -253,7 +252,7 @@ copy_head(struct request *request, const struct request *whole, size_t number)
 	memcpy(request->trace, whole->trace, sizeof(request->trace));
 	request->target = whole->target;
 	request->names = whole->names;
-	request->embeds = true;
+	request->kind = whole->kind;
 }
 
 static void
@@ -285,7 +284,7 @@ begin_part(struct batch *batch)
 	request->ticket.kinds = batch->kinds;
 	part->request = request;
 	batch->running++;
-	answer_inference(request);
+	phase_run(request, PHASE_PARSE);
 }
 
 /* Takes ownership of text.  Ends the request and frees the batch. */
@@ -438,29 +437,32 @@ create_batch(struct json_part inputs, size_t count, size_t each,
 	return batch;
 }
 
-bool
+enum request_phase
 batch_begin(struct request *request)
 {
-	const struct config_route_entry *entry = request_route(request);
-	size_t each = entry == NULL ? INPUTS_DEFAULT : (size_t)entry->batch;
-	size_t count, backends;
+	const struct config_route_entry *entry;
+	size_t each, count, backends;
 	struct json_part inputs;
 	unsigned int kinds;
 
+	if (request->kind != KIND_EMBED || request->part != NULL)
+		return PHASE_NEXT;
+	entry = request_route(request);
+	each = entry == NULL ? INPUTS_DEFAULT : (size_t)entry->batch;
 	/* Each input takes at least two bytes and a comma. */
 	if (each == 0 || request->body_bytes < 3 * each ||
 	    (strcmp(request->path, "/api/embed") != 0 &&
 	    strcmp(request->path, "/v1/embeddings") != 0))
-		return false;
+		return PHASE_NEXT;
 	count = split_count((struct json_part){ request->body,
 	    request->body_bytes }, &inputs);
 	backends = count > each && count <= INPUTS_MAX ?
 	    count_backends(request, &kinds) : 0;
 	if (backends < 2)
-		return false;
+		return PHASE_NEXT;
 	request->batch = create_batch(inputs, count, each, backends);
 	if (request->batch == NULL)
-		return false;
+		return PHASE_NEXT;
 	request->batch_ops = &batch_ops;
 	request->batch->request = request;
 	request->batch->kinds = kinds;
@@ -468,5 +470,5 @@ batch_begin(struct request *request)
 	add_header(request, "Drover-Parts", (long long)request->batch->count);
 	uv_timer_init(worker_loop(request->worker), &request->batch->timer);
 	uv_timer_start(&request->batch->timer, on_timer, 0, 0);
-	return true;
+	return PHASE_AGAIN;
 }

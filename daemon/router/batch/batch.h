@@ -8,15 +8,12 @@
 #ifndef DROVER_ROUTER_BATCH_BATCH_H
 #define DROVER_ROUTER_BATCH_BATCH_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
-struct request;
+#include "router/engine/phase.h"
 
 /*
- * Try to split an embedding request whose ticket is filled in.  Returns true
- * if it was split; the response is then sent later from the loop.
+ * The handler of PHASE_SPLIT.  A request that is split stays in that phase
+ * until its response is sent.
  */
-bool	batch_begin(struct request *request);
+enum request_phase batch_begin(struct request *request);
 
 #endif

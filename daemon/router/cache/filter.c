@@ -94,14 +94,14 @@ parse_cache_control(const struct request *request)
 }
 
 static bool
-is_repeatable(const struct request *request,
-    const struct request_fields *fields)
+is_repeatable(const struct request *request)
 {
 	/* A request without a prompt tells Ollama to load the model. */
 	if (form_is(request_header(request, "content-type")) ||
-	    (fields->empty && request->dialect == DIALECT_OLLAMA))
+	    (request->fields.empty && request->dialect == DIALECT_OLLAMA))
 		return false;
-	return request->embeds || cache_request_is_fixed(request->path,
+	return request->kind == KIND_EMBED ||
+	    cache_request_is_fixed(request->path,
 	    (struct json_part){ request->body, request->body_bytes });
 }
 
@@ -266,8 +266,8 @@ static const struct response_filter cache_filter = {
 	.end = on_end,
 };
 
-bool
-cached_answer(struct request *request, const struct request_fields *fields)
+enum request_phase
+cached_answer(struct request *request)
 {
 	const struct config_route_entry *entry = request_route(request);
 	unsigned char key[CACHE_KEY_BYTES];
@@ -276,12 +276,12 @@ cached_answer(struct request *request, const struct request_fields *fields)
 
 	if (entry == NULL || !entry->cache || request->cache != CACHE_OFF ||
 	    request->part != NULL)
-		return false;
+		return PHASE_NEXT;
 	control = parse_cache_control(request);
-	if (control.no_store || !is_repeatable(request, fields) ||
+	if (control.no_store || !is_repeatable(request) ||
 	    !make_key(request, entry, key)) {
 		set_result(request, CACHE_BYPASS);
-		return false;
+		return PHASE_NEXT;
 	}
 	now_ms = dispatch_now_ms();
 	if (control.age_ms > 0)
@@ -290,13 +290,13 @@ cached_answer(struct request *request, const struct request_fields *fields)
 	if (request->cached != NULL) {
 		request->filter = &cache_filter;
 		answer_hit(request, now_ms);
-		return true;
+		return PHASE_DONE;
 	}
 	set_result(request, CACHE_MISS);
 	request->cached = cache_begin(cache_of(request), key);
 	if (request->cached != NULL)
 		request->filter = &cache_filter;
-	return false;
+	return PHASE_NEXT;
 }
 
 static int

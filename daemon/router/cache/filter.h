@@ -9,9 +9,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "router/engine/phase.h"
+
 struct core_image;
-struct request;
-struct request_fields;
 struct router;
 
 /*
@@ -22,13 +22,8 @@ void	cached_configure(struct router *router);
 void	cached_take_models(struct router *router,
 	    const struct core_image *image);
 
-/*
- * Serve a request from the cache, once the caller is known to be allowed the
- * model.  Returns true on a hit; the request may then have been freed.  A
- * second call for the same request does nothing.
- */
-bool	cached_answer(struct request *request,
-	    const struct request_fields *fields);
+/* The handler of PHASE_CACHE.  It does nothing if it runs a second time. */
+enum request_phase cached_answer(struct request *request);
 
 /* Creates the cache. */
 extern const struct router_module cache_module;

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include <openssl/ssl.h>
 
@@ -14,10 +13,6 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/handlers/admission.h"
-#include "router/handlers/cors.h"
-#include "router/proxy/forward.h"
-#include "router/proxy/upload.h"
 
 #define LINE_BYTES_MAX	((size_t)8 << 10)
 #define HEAD_BYTES_MAX	((size_t)32 << 10)
@@ -70,93 +65,6 @@ on_refuse(struct httpd_connection *http,
 	response_error(request, refusal->status, refusal->why);
 }
 
-/*
- * Backends do not accept compressed bodies either, and would report invalid
- * JSON.
- */
-static bool
-is_encoded(const struct request *request)
-{
-	const char *encoding = request_header(request,
-	    "content-encoding");
-
-	return http_has_body(&request->client->http.framing) &&
-	    encoding[0] != '\0' &&
-	    strcasecmp(encoding, "identity") != 0;
-}
-
-/*
- * A peer may only forward requests that clients may send to a backend; the
- * backend's other paths are reserved for its own machine.  A peer that is not
- * a Raft member may not manage models itself, so its client's key is checked
- * here.
- */
-static bool
-pass_peer(struct client *client, const char *others)
-{
-	struct request *request = client->request;
-
-	if (request->endpoint == NULL ||
-	    request->endpoint->access < ACCESS_KEY) {
-		response_no_endpoint(request, others);
-		return false;
-	}
-	if (request->endpoint->access < ACCESS_MODELS ||
-	    request->endpoint->access == ACCESS_MEMBER ||
-	    client->node == NULL || !dispatch_is_plain(
-	    &client->worker->router->dispatch, client->node->node))
-		return true;
-	request->caller.counted = true;
-	return admission(request);
-}
-
-/*
- * Make the checks that need only the head, to avoid waiting for the body of a
- * request that will be rejected.  Returns false if the request was rejected,
- * or if the core is being consulted and client_read_body() may follow.
- */
-static bool
-pass_head(struct client *client)
-{
-	struct request *request = client->request;
-	char others[ENDPOINT_METHODS_BYTES];
-
-	request->dialect = endpoint_dialect(request->path);
-	request->endpoint = endpoint_find(client->worker->router->endpoints,
-	    request->method, request->path, others);
-	if (request->endpoint != NULL)
-		request->dialect = request->endpoint->dialect;
-	if (client->peer)
-		return pass_peer(client, others);
-	if (!cors_pass(request, client->worker->config->router.origins))
-		return false;
-	if (request->endpoint == NULL ||
-	    request->endpoint->access == ACCESS_MEMBER) {
-		response_no_endpoint(request, others);
-		return false;
-	}
-	if (!is_encoded(request))
-		return admission(request);
-	response_add_header(request, "Accept-Encoding", "identity");
-	response_error(request, 415,
-	    "Content-Encoding is not supported; send the body uncompressed");
-	return false;
-}
-
-static void
-handle(struct client *client)
-{
-	struct request *request = client->request;
-
-	if (client->peer && !client_is_member(client))
-		client_cut(client);
-	else if (client->peer && !request->caller.counted &&
-	    request->endpoint->access < ACCESS_NODE)
-		forward_peer(request);
-	else
-		request->endpoint->handler(request);
-}
-
 static void
 on_request(struct httpd_connection *http)
 {
@@ -165,7 +73,7 @@ on_request(struct httpd_connection *http)
 	if (client->request->uploads)
 		client->request->forward_ops->body_end(client->request);
 	else
-		handle(client);
+		phase_run(client->request, PHASE_CONTENT);
 }
 
 /* Unauthenticated clients may send no more than the core would accept. */
@@ -182,11 +90,7 @@ body_bytes_max(const struct client *client)
 void
 client_read_body(struct client *client)
 {
-	client->request->uploads = upload_is_due(client->request);
-	if (client->request->uploads)
-		handle(client);
-	else
-		httpd_read_body(&client->http, body_bytes_max(client));
+	httpd_read_body(&client->http, body_bytes_max(client));
 }
 
 static void
@@ -209,8 +113,8 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 		http->framing = head.framing;
 		if (request_take(request, &head, length) != 0)
 			httpd_refuse(http, &refusal);
-		else if (pass_head(client))
-			client_read_body(client);
+		else
+			phase_run(request, PHASE_ROUTE);
 	}
 }
 
@@ -456,13 +360,14 @@ can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
 static void
 poll_request(struct request *request)
 {
-	void (*later)(struct request *request) = request->later;
-
-	request->later = NULL;
-	if (later != NULL)
-		later(request);
-	else if (request->forward != NULL)
+	/* In this phase a request waits only for the first routing table. */
+	if (request->phase == PHASE_RESOLVE) {
+		request->search_ms = (int64_t)uv_now(&request->worker->loop) -
+		    request->came_ms;
+		phase_run(request, PHASE_RESOLVE);
+	} else if (request->forward != NULL) {
 		request->forward_ops->poll(request->forward);
+	}
 }
 
 static void

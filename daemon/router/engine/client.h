@@ -1,6 +1,6 @@
 /*
  * Connections from clients and from the routers of other nodes.  Reads each
- * request and passes it to the handler of its endpoint.
+ * request and starts its phases.
  */
 #ifndef DROVER_ROUTER_ENGINE_CLIENT_H
 #define DROVER_ROUTER_ENGINE_CLIENT_H
@@ -35,7 +35,7 @@ struct client {
 void	clients_init(struct worker *worker);
 /* Accept a pending connection. */
 void	client_accept(struct listener *listener);
-/* Start reading the body of a request whose head was accepted. */
+/* Buffer the request body, then continue at PHASE_CONTENT. */
 void	client_read_body(struct client *client);
 /*
  * Abort the connection, so that a partial response does not look complete and

@@ -22,8 +22,12 @@ struct endpoint {
 		ACCESS_NODE,	/* likewise, and peers run the handler */
 		ACCESS_MEMBER	/* peers only */
 	}		 access;
+	/* NULL for inference, which runs through the remaining phases. */
 	void		(*handler)(struct request *request);
 	const char	*help;
+	enum request_kind kind;
+	/* The path to use in place of an alias, or NULL. */
+	const char	*canonical;
 };
 
 /* "GET, HEAD, POST, PUT, DELETE" */

@@ -152,6 +152,7 @@ request_new(struct client *client, const char *head, size_t length,
 	request->method = "";
 	request->path = request->query = "";
 	request->body = "";
+	request->ahead = -1;
 	make_id(request);
 	atomic_fetch_add_explicit(&client->worker->counters.in_flight, 1,
 	    memory_order_relaxed);
@@ -163,7 +164,6 @@ request_take(struct request *request, const struct http_request *head,
     size_t length)
 {
 	char *path = request->text + length;
-	int error;
 
 	request->method = head->method;
 	request->header_count = head->header_count;
@@ -174,9 +174,7 @@ request_take(struct request *request, const struct http_request *head,
 	adopt_client_id(request);
 	set_trace(request);
 	request->path = path;
-	error = http_request_path(head->target, path, &request->query);
-	request->embeds = error == 0 && strstr(path, "/embed") != NULL;
-	return error;
+	return http_request_path(head->target, path, &request->query);
 }
 
 const struct config_route_entry *
@@ -276,7 +274,7 @@ log_request(const struct request *request)
 		entry->server = request->server;
 		entry->resumed = request->ticket.resumed;
 		entry->streams = request->ticket.streams &&
-		    !request->embeds;
+		    request->kind != KIND_EMBED;
 		entry->cache = request->cache;
 		entry->http2 = request->client->http2;
 		origin_text(&request->client->address.any, entry->address,
@@ -290,9 +288,9 @@ log_request(const struct request *request)
 
 /* Derive the final state, unless it was set explicitly. */
 static int
-end_state(const struct request *request)
+end_state(const struct request *request, bool client_left)
 {
-	if (request->left)
+	if (client_left)
 		return DROVER_REQUEST_STATE_CANCELLED;
 	if (request->status >= 500 &&
 	    request->ticket.attempts > 0)
@@ -327,18 +325,19 @@ free_request(struct request *request)
 	recycle_request(worker, request);
 }
 
-void
-request_end(struct request *request)
+static void
+finish_request(struct request *request, bool client_left)
 {
 	struct client *client = request->client;
 	struct worker *worker = client->worker;
 
+	phase_enter(request, PHASE_LOG);
 	/* Do this first, because a queued ticket belongs to the scheduler. */
 	if (request->forward != NULL)
-		request->forward_ops->free(request->forward, request->left);
+		request->forward_ops->free(request->forward, client_left);
 	request->forward = NULL;
 	if (request->state != DROVER_REQUEST_STATE_FAILED)
-		request->state = end_state(request);
+		request->state = end_state(request, client_left);
 	if (request->part != NULL) {
 		request->filter->end(request);
 		free_request(request);
@@ -349,7 +348,7 @@ request_end(struct request *request)
 	if (request->filter != NULL)
 		request->filter->end(request);
 	log_request(request);
-	if (request->admitted)
+	if (request->caller.key != NULL)
 		callers_release(worker->router->callers, &request->caller,
 		    request->prompt_tokens + request->tokens,
 		    dispatch_now_ms());
@@ -361,15 +360,20 @@ request_end(struct request *request)
 }
 
 void
+request_end(struct request *request)
+{
+	finish_request(request, false);
+}
+
+void
 request_leave(struct request *request)
 {
 	void (*gone)(struct request *request) = request->gone;
 
-	request->left = true;
 	request->gone = NULL;
 	if (gone != NULL)
 		gone(request);
-	request_end(request);
+	finish_request(request, true);
 }
 
 static double
@@ -407,7 +411,7 @@ request_row(const struct request *request, struct drover_request_row *row)
 	row->duration = elapsed_ms(request,
 	    uv_now(&((struct worker *)worker)->loop));
 	/* An embedding is ready as soon as its input has been evaluated. */
-	row->early = !ticket->whole || request->embeds;
+	row->early = !ticket->whole || request->kind == KIND_EMBED;
 	row->prompt_tokens = request->prompt_tokens > 0 ?
 	    request->prompt_tokens : ticket->prompt_tokens;
 	row->tokens = request->tokens;

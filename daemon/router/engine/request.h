@@ -20,7 +20,9 @@
 #include "http/request.h"
 #include "router/auth/caller.h"
 #include "router/engine/dispatch.h"
+#include "router/engine/phase.h"
 #include "router/protocol/cache_result.h"
+#include "router/protocol/request_fields.h"
 #include "router/protocol/traceparent.h"
 #include "schedule/schedule.h"
 
@@ -95,88 +97,98 @@ struct response_filter {
 	void	(*end)(struct request *request);
 };
 
-struct request {
-	struct worker		*worker;
-	const struct endpoint	*endpoint;
-	enum dialect		 dialect;
-	const char		*method;	/* "POST" */
-	const char		*path;		/* decoded; "/api/chat" */
-	const char		*query;		/* raw; empty if none */
-	const struct header	*headers;
-	size_t			 header_count;
-	const char		*body; /* complete and NUL-terminated */
-	size_t			 body_bytes;
-	char			 id[REQUEST_ID_BYTES]; /* X-Request-Id */
-	struct caller		 caller;
-	/*
-	 * For inference, the handler fills this in before forward_start().
-	 */
-	struct ticket		 ticket;
-	char			 model[SCHEDULE_MODEL_BYTES];
-	int64_t			 came_ns;	/* UNIX time */
-	int64_t			 came_ms;	/* loop time */
-	int			 status; /* 0 until the response starts */
-	bool			 several;	/* has several prompts */
-	/* As reported in the response. */
-	uint32_t		 prompt_tokens;
-	uint32_t		 tokens;
-	void			(*gone)(struct request *request);
-	void			*context;	/* for the handler's use */
+/* The kind of an endpoint.  All kinds but KIND_OTHER are inference. */
+enum request_kind {
+	KIND_OTHER,
+	KIND_GENERATE,
+	KIND_EMBED,
+	KIND_AGENT	/* translated for servers that respond with 404 */
+};
 
+struct request {
 	/*
 	 * The fields used for every token and sweep are kept together, because
 	 * with thousands of streams they leave the CPU cache between uses.
 	 */
-	struct client	*client;
-	struct translator *translation; /* NULL if not translated */
+	struct client		*client;
+	struct translator	*translation;	/* NULL if not translated */
 	const struct response_filter *filter;	/* NULL if none */
-	struct batch_part *part;	/* NULL unless this is a part */
-	bool		 begun;		/* the response has started */
-	bool		 hedges;	/* may be hedged */
-	struct forward	*forward;	/* NULL if not forwarded */
+	struct forward		*forward;	/* NULL if not forwarded */
 	const struct forward_ops *forward_ops;
-	/* A handler to call again at the next sweep, or NULL. */
-	void		(*later)(struct request *request);
-	struct batch	*batch;		/* NULL unless split */
-	const struct batch_ops *batch_ops;
-	struct cache_entry *cached;	/* being read or written, or NULL */
-	struct dispatch_waiter waiter;
-	const char	*target;	/* raw request target */
-	size_t		 body_room;
-	bool		 names;		/* Connection lists headers */
-	bool		 admitted;	/* counted by callers_admit() */
-	bool		 uploads;	/* see proxy/upload.h */
-	bool		 embeds;	/* an embedding request */
-	bool		 left;		/* the client disconnected */
-	bool		 early;		/* the router knows no models yet */
-	bool		 searched;	/* see proxy/model_lookup.h */
-	bool		 agent;		/* see answer_agent() */
-	/* No server with the model supports the API. */
-	bool		 translates;
-	/*
-	 * One backend in this cluster gave a complete response without error.
-	 */
-	bool		 sound;
-	enum cache_result cache;
-	size_t		 cached_sent;	/* bytes of a hit sent so far */
-	int64_t		 search_ms;	/* time spent locating the model */
-	bool		 ranked;	/* the queue position was sent */
-	struct request	*next_spare;
-	char		*added;		/* headers from response_add_header() */
-	size_t		 added_bytes;
-	uint64_t	 first_ms;	/* start of the response, or 0 */
-	int		 state;		/* DROVER_REQUEST_STATE_* */
-	int64_t		 ahead;		/* last queue position sent */
-	void		(*drained)(struct request *request);
-	void		(*came)(struct request *request, const char *bytes,
-			    size_t length);
-	char		 trace[64];	/* outgoing traceparent */
+	struct batch		*batch;		/* NULL unless split */
+	enum request_phase	 phase;
+	uint32_t		 tokens;	/* generated so far */
+	bool			 begun;		/* the response has started */
+	bool			 hedges;	/* may be hedged */
+
+	/* The head. */
+	struct worker		*worker;
+	const char		*method;	/* "POST" */
+	const char		*target;	/* as sent to a backend */
+	const char		*path;		/* decoded; "/api/chat" */
+	const char		*query;		/* raw; empty if none */
+	const struct header	*headers;
+	size_t			 header_count;
+	bool			 names;		/* Connection lists headers */
+	char			 id[REQUEST_ID_BYTES]; /* X-Request-Id */
+	char			 trace[64];	/* outgoing traceparent */
 	/* The client's span, if replaced. */
-	char		 parent[TRACEPARENT_SPAN_BYTES];
-	enum drover_backend_kind server; /* kind of the backend */
-	char		*text;		/* the head, split into strings */
-	size_t		 room;		/* size of headers plus text */
-	struct header	 header_space[];
+	char			 parent[TRACEPARENT_SPAN_BYTES];
+	int64_t			 came_ns;	/* UNIX time */
+	int64_t			 came_ms;	/* loop time */
+
+	/* The results of PHASE_ROUTE and PHASE_ACCESS. */
+	const struct endpoint	*endpoint;
+	enum dialect		 dialect;
+	enum request_kind	 kind;
+	struct caller		 caller;
+
+	/* The body. */
+	const char		*body;		/* NUL-terminated */
+	size_t			 body_bytes;
+	size_t			 body_room;
+	bool			 uploads;	/* streamed, not buffered */
+	struct request_fields	 fields;
+
+	/* Inference. */
+	char			 model[SCHEDULE_MODEL_BYTES];
+	struct ticket		 ticket;
+	struct dispatch_waiter	 waiter;
+	int64_t			 ahead;		/* queue position sent, or -1 */
+	int64_t			 search_ms;	/* spent locating the model */
+	bool			 searched;	/* a model lookup has run */
+	bool			 translates;	/* no server has the API */
+	enum drover_backend_kind server;	/* kind of the backend */
+	uint32_t		 prompt_tokens;	/* as the response reports */
+	struct batch_part	*part;		/* NULL unless this is a part */
+	const struct batch_ops	*batch_ops;
+
+	/* The cache. */
+	enum cache_result	 cache;
+	struct cache_entry	*cached;	/* being read or written */
+	size_t			 cached_sent;	/* bytes of a hit sent so far */
+	/* One backend in this cluster gave a complete, successful response. */
+	bool			 sound;
+
+	/* The response. */
+	int			 status;	/* 0 until it starts */
+	int			 state;		/* DROVER_REQUEST_STATE_* */
+	uint64_t		 first_ms;	/* when it started, or 0 */
+	char			*added;		/* from response_add_header() */
+	size_t			 added_bytes;
+
+	/* Set by the handler; see response.h for drained and came. */
+	void			*context;
+	void			(*gone)(struct request *request);
+	void			(*drained)(struct request *request);
+	void			(*came)(struct request *request,
+				    const char *bytes, size_t length);
+
+	/* The allocation. */
+	struct request		*next_spare;
+	char			*text;		/* the head, as strings */
+	size_t			 room;		/* for header_space and text */
+	struct header		 header_space[];
 };
 
 /*

@@ -22,6 +22,7 @@
 #include "router/auth/tls_contexts.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/idle.h"
+#include "router/engine/phase.h"
 
 #define ROUTER_NODE_BYTES	SCHEDULE_NAME_BYTES
 /* The limit for all buffered request bodies together. */
@@ -50,6 +51,7 @@ struct router {
 	struct callers		*callers;
 	struct handlers		*handlers;
 	const struct endpoint	*endpoints;	/* see endpoint.h */
+	phase_handler *const	*phases;	/* indexed by phase */
 	/* Ends with NULL; see module.h. */
 	const struct router_module *const *modules;
 

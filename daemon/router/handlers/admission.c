@@ -23,7 +23,6 @@ admit(struct request *request)
 	int status = callers_admit(request->worker->router->callers, &claim,
 	    dispatch_now_ms(), why, &retry_after_s);
 
-	request->admitted = status == 0;
 	if (status == 0)
 		return true;
 	if (status == 401)
@@ -50,7 +49,7 @@ on_account(struct request *request, int status, const char *body,
 		response_error(request, 403, "managing models requires an "
 		    "account with the operator role");
 	else
-		client_read_body(request->client);
+		phase_run(request, PHASE_READ_BODY);
 }
 
 /* Check for an account or session token.  API keys share their prefix. */
@@ -95,32 +94,51 @@ admit_to_core(struct request *request)
 	return false;
 }
 
-bool
-admission(struct request *request)
+/*
+ * A peer has already checked its client.  The exception is model management
+ * through a node that is not a Raft member, which is not trusted to allow it.
+ */
+static bool
+is_checked_by_peer(const struct request *request)
+{
+	const struct identity *node = request->client->node;
+
+	return request->endpoint->access < ACCESS_MODELS ||
+	    request->endpoint->access == ACCESS_MEMBER || node == NULL ||
+	    !dispatch_is_plain(&request->worker->router->dispatch, node->node);
+}
+
+enum request_phase
+admission_check(struct request *request)
 {
 	const struct endpoint *endpoint = request->endpoint;
 	bool models = endpoint->access == ACCESS_MODELS ||
 	    endpoint->access == ACCESS_NODE;
 	char token[API_TOKEN_BYTES_MAX];
 
+	if (request->caller.peer) {
+		if (is_checked_by_peer(request))
+			return PHASE_NEXT;
+		request->caller.counted = true;
+	}
 	if (endpoint->access == ACCESS_OPEN)
-		return true;
+		return PHASE_NEXT;
 	if (endpoint->access == ACCESS_TOKEN)
-		return admit_to_core(request);
+		return admit_to_core(request) ? PHASE_NEXT : PHASE_DONE;
 	if (models) {
 		core_token(request, "", token);
 		if (has_account(token)) {
-			if (is_private(request))
-				core_ask(request, "/api/v1/version", token,
-				    on_account);
-			return false;
+			if (!is_private(request))
+				return PHASE_DONE;
+			core_ask(request, "/api/v1/version", token, on_account);
+			return PHASE_AGAIN;
 		}
 	}
 	if (!admit(request))
-		return false;
+		return PHASE_DONE;
 	if (!models || request->caller.manages)
-		return true;
+		return PHASE_NEXT;
 	response_error(request, 403,
 	    "your key does not allow managing models; see drover-keys(7)");
-	return false;
+	return PHASE_DONE;
 }

@@ -1,17 +1,16 @@
-/* Access control: decides whether a client may use an endpoint. */
+/*
+ * Access control: decides whether a client may use an endpoint.
+ */
 #ifndef DROVER_ROUTER_HANDLERS_ADMISSION_H
 #define DROVER_ROUTER_HANDLERS_ADMISSION_H
 
-#include <stdbool.h>
-
-struct request;
+#include "router/engine/phase.h"
 
 /*
- * Check access as soon as the request head has arrived, so that the body of a
- * rejected request is never read.  Returns false if the request was rejected,
- * or if the core is verifying an account token; in that case
- * client_read_body() is called once the token is accepted.
+ * The handler of PHASE_ACCESS.  It needs only the head, so the body of a
+ * rejected request is never read.  It waits if the core must verify an account
+ * token.
  */
-bool	admission(struct request *request);
+enum request_phase admission_check(struct request *request);
 
 #endif

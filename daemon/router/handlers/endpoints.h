@@ -12,7 +12,9 @@ extern const struct endpoint router_endpoints[];
 /* Declare the handlers. */
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 	void	handler(struct request *request);
+#define INFERENCE(path, DIALECT, KIND, canonical, help)
 #include "router/engine/endpoints.def"
+#undef INFERENCE
 #undef ENDPOINT
 
 #endif

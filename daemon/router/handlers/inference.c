@@ -2,24 +2,20 @@
  * Inference requests.  Extracts what the scheduler needs to know, then
  * forwards the request to the backend that the scheduler selects.
  */
-#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "router/batch/batch.h"
-#include "router/cache/filter.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/handlers/endpoints.h"
+#include "router/handlers/inference.h"
 #include "router/protocol/multipart.h"
 #include "router/protocol/priority.h"
 #include "router/protocol/request_fields.h"
-#include "router/proxy/forward.h"
 #include "router/proxy/forward_translate.h"
 #include "router/proxy/refusal.h"
 #include "router/translate/ollama.h"
@@ -84,7 +80,7 @@ set_affinity(struct request *request,
 	if (affinity == CONFIG_AFFINITY_SESSION && session != 0) {
 		ticket->affinity = ticket->chat = session;
 		ticket->goes_on = true;
-	} else if (!request->embeds) {
+	} else if (request->kind != KIND_EMBED) {
 		ticket->affinity = fields->prefix;
 		ticket->chat = fields->chat;
 		ticket->goes_on = fields->goes_on;
@@ -92,23 +88,20 @@ set_affinity(struct request *request,
 	/* One chat may use several models. */
 	if (ticket->chat != 0)
 		ticket->chat = hash_mix(ticket->chat ^
-		    name_hash_model(fields->model)) | 1;
+		    name_hash_model(request->model)) | 1;
 }
 
 /* A router that has just started knows no models for a second or two. */
 static bool
-is_early(struct request *request, const char *model)
+is_early(const struct request *request)
 {
 	struct router *router = request->worker->router;
 	int64_t waited_ms = (int64_t)uv_now(worker_loop(request->worker)) -
 	    request->came_ms;
 
-	if (request->early)
-		request->search_ms = waited_ms;
-	request->early = !atomic_load(&router->informed) &&
-	    dispatch_kinds(&router->dispatch, model) == 0 && waited_ms <
-	    (int64_t)request->worker->config->router.queue_time_ms;
-	return request->early;
+	return !atomic_load(&router->informed) &&
+	    dispatch_kinds(&router->dispatch, request->model) == 0 &&
+	    waited_ms < (int64_t)request->worker->config->router.queue_time_ms;
 }
 
 /*
@@ -142,30 +135,12 @@ native_kinds(const struct request *request)
 	    SCHEDULE_ANY;
 }
 
-/* Handle a request for a model whose backends speak a different API. */
-static void
-answer_translated(struct request *request,
-    const struct request_fields *fields)
-{
-	char *body;
-
-	request->hedges = false;
-	if (request->dialect != DIALECT_OLLAMA || !fields->empty ||
-	    request->embeds) {
-		translated_forward(request);
-		return;
-	}
-	body = translation_loaded(request->path, request->model);
-	response_send(request, 200, "application/json", body,
-	    body == NULL ? 0 : strlen(body));
-}
-
 /* The APIs have different defaults for streaming. */
 static bool
 wants_stream(struct request *request,
     const struct request_fields *fields)
 {
-	if (request->embeds)
+	if (request->kind == KIND_EMBED)
 		return false;
 	return fields->says_streams ? fields->streams :
 	    request->dialect == DIALECT_OLLAMA;
@@ -179,131 +154,111 @@ is_buffered(struct request *request,
 	return !wants_stream(request, fields) || fields->has_tools;
 }
 
-static int
-read_fields(struct request_fields *fields, const struct request *request,
-    const char **why)
+static enum request_phase
+refuse_request(struct request *request, int status, const char *why)
 {
-	const char *type = request_header(request, "content-type");
-
-	if (form_is(type))
-		return form_read(fields, type, request->body,
-		    request->body_bytes, why);
-	return fields_read(fields, request->body, request->body_bytes, why);
+	response_error(request, status, why);
+	return PHASE_DONE;
 }
 
-void
-answer_inference(struct request *request)
+enum request_phase
+inference_parse(struct request *request)
 {
-	struct ticket *ticket = &request->ticket;
-	struct request_fields fields;
-	unsigned int kinds;
-	const char *why;
+	const char *type = request_header(request, "content-type"), *why;
 	int status;
 
-	status = read_fields(&fields, request, &why);
-	if (status == 0 && parse_priority(request) != 0) {
-		status = 400;
-		why =
-		    "invalid Drover-Priority: expected batch, normal or urgent";
-	}
-	if (status == 0 && parse_deadline(request) != 0) {
-		status = 400;
-		why = "invalid Drover-Deadline-Ms: "
-		    "expected a number of milliseconds";
-	}
-	if (status != 0) {
-		response_error(request, status, why);
-		return;
-	}
-	answer_takes_any(request, fields.model);
-	if (fields.model[0] == '\0')
-		(void)answer_takes_only(request, fields.model);
-	if (!answer_allowed(request, fields.model))
-		return;
-	if (is_early(request, fields.model)) {
-		request->later = answer_inference;
+	if (form_is(type))
+		status = form_read(&request->fields, type, request->body,
+		    request->body_bytes, &why);
+	else
+		status = fields_read(&request->fields, request->body,
+		    request->body_bytes, &why);
+	return status == 0 ? PHASE_NEXT : refuse_request(request, status, why);
+}
+
+enum request_phase
+inference_resolve(struct request *request)
+{
+	char model[SCHEDULE_MODEL_BYTES];
+
+	if (parse_priority(request) != 0)
+		return refuse_request(request, 400, "invalid Drover-Priority: "
+		    "expected batch, normal or urgent");
+	if (parse_deadline(request) != 0)
+		return refuse_request(request, 400,
+		    "invalid Drover-Deadline-Ms: "
+		    "expected a number of milliseconds");
+	/* Work on a copy, since this phase can run again with a new catalog. */
+	memcpy(model, request->fields.model, sizeof(model));
+	answer_takes_any(request, model);
+	if (model[0] == '\0')
+		(void)answer_takes_only(request, model);
+	if (!answer_allowed(request, model))
+		return PHASE_DONE;
+	if (is_early(request)) {
 		request->state = DROVER_REQUEST_STATE_WAITING;
-		return;
+		return PHASE_AGAIN;
 	}
-	if (fields.model[0] == '\0') {
-		response_error(request, 400, "model is required");
-		return;
-	}
-	if (fields.unloads && request->dialect == DIALECT_OLLAMA) {
-		answer_unload(request);
-		return;
-	}
-	if (cached_answer(request, &fields))
-		return;
+	if (model[0] == '\0')
+		return refuse_request(request, 400, "model is required");
+	if (request->fields.unloads && request->dialect == DIALECT_OLLAMA)
+		return PHASE_UNLOAD;
+	return PHASE_NEXT;
+}
+
+enum request_phase
+inference_unload(struct request *request)
+{
+	answer_unload(request);
+	return PHASE_DONE;
+}
+
+enum request_phase
+inference_fill_ticket(struct request *request)
+{
+	const struct request_fields *fields = &request->fields;
+	struct ticket *ticket = &request->ticket;
+
 	ticket->model = request->model;
 	ticket->kinds = native_kinds(request);
-	set_affinity(request, &fields, ticket);
-	ticket->prompt_tokens = fields.empty ? 0 : fields.prompt_tokens;
-	request->several = fields.several;
-	ticket->whole = is_buffered(request, &fields);
-	ticket->streams = wants_stream(request, &fields);
-	if (request->embeds && !ticket->spreads &&
-	    batch_begin(request))
-		return;
-	kinds = available_kinds(request, fields.model);
-	if (request->translates ||
-	    (request->dialect == DIALECT_OLLAMA &&
-	    kinds == SCHEDULE_LLAMA_SERVER)) {
-		answer_translated(request, &fields);
-		return;
-	}
-	if (request->dialect == DIALECT_SERVER &&
-	    kinds == SCHEDULE_OLLAMA) {
+	set_affinity(request, fields, ticket);
+	ticket->prompt_tokens = fields->empty ? 0 : fields->prompt_tokens;
+	ticket->whole = is_buffered(request, fields);
+	ticket->streams = wants_stream(request, fields);
+	return PHASE_NEXT;
+}
+
+/* Handle a request for a model whose backends speak a different API. */
+static enum request_phase
+start_translation(struct request *request)
+{
+	char *body;
+
+	/* A translator handles only one response. */
+	request->hedges = false;
+	if (request->dialect != DIALECT_OLLAMA || !request->fields.empty ||
+	    request->kind == KIND_EMBED)
+		return translated_forward(request);
+	body = translation_loaded(request->path, request->model);
+	response_send(request, 200, "application/json", body,
+	    body == NULL ? 0 : strlen(body));
+	return PHASE_DONE;
+}
+
+enum request_phase
+inference_translate(struct request *request)
+{
+	unsigned int kinds = available_kinds(request, request->model);
+
+	if (request->translates || (request->dialect == DIALECT_OLLAMA &&
+	    kinds == SCHEDULE_LLAMA_SERVER))
+		return start_translation(request);
+	if (request->dialect == DIALECT_SERVER && kinds == SCHEDULE_OLLAMA) {
 		answer_unable(request);
-		return;
+		return PHASE_DONE;
 	}
-	/*
-	 * Translated requests are not hedged, because a translator handles only
-	 * one response.  Only in a stream is a late first token noticed early.
-	 */
-	request->hedges = !ticket->whole &&
+	/* Only in a stream is a late first token noticed early. */
+	request->hedges = !request->ticket.whole &&
 	    request->worker->config->router.hedging;
-	forward_start(request, NULL, 0);
-}
-
-/*
- * Newer servers implement these endpoints; for older ones they are translated.
- */
-void
-answer_agent(struct request *request)
-{
-	request->agent = true;
-	answer_inference(request);
-}
-
-/*
- * Map an alternative path to its canonical path.  Backends know the management
- * API's inference paths by Ollama's names.  The other aliases exist only in
- * llama-server, whereas the canonical path also works with other servers and
- * with nodes that run an older version.
- */
-void
-answer_alias(struct request *request)
-{
-	static const char *const names[][2] = {
-		{ "/api/v1/generate", "/api/generate" },
-		{ "/api/v1/chat", "/api/chat" },
-		{ "/api/v1/embeddings", "/api/embed" },
-		{ "/chat/completions", "/v1/chat/completions" },
-		{ "/responses", "/v1/responses" },
-		{ "/completions", "/completion" },
-		{ "/embeddings", "/embedding" },
-		{ "/reranking", "/rerank" },
-		{ "/v1/reranking", "/v1/rerank" },
-	};
-	size_t i;
-
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(names[i][0], request->path) == 0)
-			break;
-	assert(i < sizeof(names) / sizeof(names[0]));
-	request->path = request->target = names[i][1];
-	request->agent =
-	    strcmp(request->path, "/v1/responses") == 0;
-	answer_inference(request);
+	return PHASE_NEXT;
 }

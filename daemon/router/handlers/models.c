@@ -20,7 +20,7 @@
 #include "router/handlers/endpoints.h"
 #include "router/protocol/json_scan.h"
 #include "router/protocol/request_fields.h"
-#include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
 #include "router/proxy/model_lookup.h"
 #include "router/transfer/catalog_wait.h"
 #include "router/upstream/fanout.h"
@@ -194,17 +194,20 @@ resolve_any_name(struct request *request, unsigned int kinds)
 static void
 rerun_handler(struct request *request)
 {
-	request->endpoint->handler(request);
+	if (request->kind == KIND_OTHER)
+		request->endpoint->handler(request);
+	else
+		phase_run(request, PHASE_RESOLVE);
 }
 
 /*
  * Look for a model that is not in the catalog.  Returns false if no lookup was
- * started.  The handler of an alias cannot be run twice.
+ * started.  Requests to an alias get no lookup.
  */
 static bool
 start_lookup(struct request *request)
 {
-	if (request->searched || request->endpoint->handler == answer_alias)
+	if (request->searched || request->endpoint->canonical != NULL)
 		return false;
 	request->searched = true;
 	return newcomer_find(request, rerun_handler, rerun_handler);
@@ -284,7 +287,7 @@ push_model(struct request *request, const struct catalog *catalog,
 	if (from == NULL)
 		answer_no_ollama(request);
 	else if (answer_manages(request, from->target.node))
-		forward_direct(request, &from->target, NULL, 0);
+		forward_direct(request, &from->target);
 }
 
 void
@@ -308,7 +311,7 @@ answer_blob(struct request *request)
 		if (backend == NULL)
 			answer_no_ollama(request);
 		else if (answer_manages(request, backend->target.node))
-			forward_direct(request, &backend->target, NULL, 0);
+			forward_direct(request, &backend->target);
 	}
 	catalog_free(&catalog);
 }

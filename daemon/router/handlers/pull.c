@@ -25,7 +25,7 @@
 #include "router/handlers/endpoints.h"
 #include "router/handlers/pull.h"
 #include "router/protocol/json_scan.h"
-#include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
 #include "router/transfer/background_pull.h"
 #include "router/transfer/catalog_wait.h"
 #include "router/transfer/progress.h"
@@ -506,7 +506,7 @@ answer_download(struct request *request)
 	    !find_target(request, NULL, &target))
 		return;
 	if (strcmp(target.node, request->worker->router->node) != 0) {
-		forward_direct(request, &target, NULL, 0);
+		forward_direct(request, &target);
 		return;
 	}
 	pull = begin_pull(request, &target, "/api/pull", true);
@@ -588,7 +588,7 @@ answer_cancel(struct request *request)
 	    find_transfer(request, id, &target, model)) {
 		if (answer_allowed(request, model) &&
 		    answer_manages(request, target.node))
-			forward_direct(request, &target, NULL, 0);
+			forward_direct(request, &target);
 	} else
 		reply(request, REPLY_NO_TRANSFER, NULL);
 }

@@ -15,8 +15,9 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
+#include "router/protocol/multipart.h"
 #include "router/protocol/request_fields.h"
-#include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
 #include "router/proxy/refusal.h"
 
 bool
@@ -57,7 +58,7 @@ pass_to_server(struct request *request, const struct catalog *catalog,
 			    answer_manages(request,
 			    catalog->backends[i].target.node))
 				forward_direct(request,
-				    &catalog->backends[i].target, NULL, 0);
+				    &catalog->backends[i].target);
 			return true;
 		}
 	return false;
@@ -81,7 +82,9 @@ count_tokens(struct request *request, const struct catalog *catalog,
 	if (pass_to_server(request, catalog, chosen))
 		return;
 	request->translates = true;
-	answer_inference(request);
+	/* read_model() has parsed the body, but only as JSON. */
+	phase_run(request, form_is(request_header(request, "content-type")) ?
+	    PHASE_PARSE : PHASE_RESOLVE);
 }
 
 /*
@@ -89,10 +92,9 @@ count_tokens(struct request *request, const struct catalog *catalog,
  * HTTP status.
  */
 static int
-read_model(const struct request *request, char model[SCHEDULE_MODEL_BYTES],
+read_model(struct request *request, char model[SCHEDULE_MODEL_BYTES],
     const char **why)
 {
-	struct request_fields fields;
 	int status;
 
 	model[0] = '\0';
@@ -102,10 +104,10 @@ read_model(const struct request *request, char model[SCHEDULE_MODEL_BYTES],
 		    SCHEDULE_MODEL_BYTES);
 		return status == 0 || status == -ENOENT ? 0 : 400;
 	}
-	status = fields_read(&fields, request->body, request->body_bytes,
-	    why);
+	status = fields_read(&request->fields, request->body,
+	    request->body_bytes, why);
 	if (status == 0)
-		memcpy(model, fields.model, sizeof(fields.model));
+		memcpy(model, request->fields.model, SCHEDULE_MODEL_BYTES);
 	return status;
 }
 

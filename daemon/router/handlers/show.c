@@ -15,7 +15,7 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
-#include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
 #include "router/translate/ollama_show.h"
 #include "router/translate/ollama_validate.h"
 #include "router/upstream/fanout.h"
@@ -157,7 +157,7 @@ show(struct request *request, const struct catalog *catalog,
 
 	(void)count;
 	if (ollama != NULL) {
-		forward_direct(request, &ollama->target, NULL, 0);
+		forward_direct(request, &ollama->target);
 		return;
 	}
 	body = json_loadb(request->body, request->body_bytes, 0, NULL);

@@ -1,4 +1,4 @@
-/* Backend selection and retries. */
+/* The life cycle of a forward: failures, hedging and timeouts. */
 #include "router/proxy/forward.h"
 
 #include <stddef.h>
@@ -13,15 +13,10 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/handlers/endpoints.h"
-#include "router/protocol/priority.h"
 #include "router/protocol/resume.h"
 #include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/load_keeper.h"
-#include "router/proxy/model_lookup.h"
-#include "router/proxy/refusal.h"
 #include "router/proxy/upload.h"
-#include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 
 #define LOST_MS	2000	/* minimum silence before checking for a hang */
@@ -38,81 +33,6 @@ struct second {
 
 static const struct forward_ops forward_ops;
 
-static void
-on_found(struct request *request)
-{
-	request->search_ms = dispatch_now_ms() - request->ticket.queued_ms;
-	answer_inference(request);
-}
-
-static void
-on_found_for_peer(struct request *request)
-{
-	forward_peer(request);
-}
-
-static void
-refuse_peer(struct request *request)
-{
-	response_add_header(request, "Drover-Busy", "1");
-	response_error(request, 503, "no backend has the model");
-}
-
-/* No backend is known to have the model. */
-static void
-look_up_model(struct forward *forward)
-{
-	struct request *request = forward->request;
-	bool peer = request->caller.peer, searched = request->searched;
-	void (*missing)(struct request *request) = peer ? refuse_peer :
-	    answer_unserved;
-
-	request->searched = true;
-	request->forward = NULL;
-	forward_free(forward);
-	request->state = DROVER_REQUEST_STATE_WAITING;
-	if (searched || request->translation != NULL ||
-	    !newcomer_find(request, peer ? on_found_for_peer : on_found,
-	    missing))
-		missing(request);
-}
-
-static void
-refuse_request(struct forward *forward)
-{
-	struct request *request = forward->request;
-	const struct ticket *ticket = &request->ticket;
-	char seconds[24], why[SCHEDULE_WHY_BYTES];
-
-	/* A peer may learn of a new local model before this router does. */
-	if (ticket->state == TICKET_REFUSED &&
-	    ticket->refusal == TICKET_NO_MODEL) {
-		if (request->caller.peer ||
-		    atomic_load(&forward->worker->router->informed)) {
-			look_up_model(forward);
-			return;
-		}
-		response_add_header(request, "Retry-After", "1");
-		response_error(request, 503,
-		    "the router is starting and knows no models yet");
-		return;
-	}
-	snprintf(seconds, sizeof(seconds), "%lld",
-	    (long long)(ticket->retry_after_ms + 999) / 1000);
-	if (ticket->retry_after_ms > 0)
-		response_add_header(request, "Retry-After", seconds);
-	if (ticket->state == TICKET_REFUSED &&
-	    ticket->refusal == TICKET_FAILING) {
-		dispatch_repeat_error(forward);
-		return;
-	}
-	if (request->caller.peer)
-		response_add_header(request, "Drover-Busy", "1");
-	snprintf(why, sizeof(why), "%s", ticket->why[0] != '\0' ?
-	    ticket->why : "no backend is responding");
-	response_error(request, 503, why);
-}
-
 void
 forward_refuse_key(struct forward *forward)
 {
@@ -128,78 +48,8 @@ forward_refuse_key(struct forward *forward)
 	    502 : 503, why);
 }
 
-/*
- * No server with the model supports the endpoint, so translate; see
- * answer_agent().
- */
-static void
-retry_translated(struct forward *forward)
-{
-	struct request *request = forward->request;
-
-	request->agent = false;
-	request->translates = true;
-	request->forward = NULL;
-	forward_free(forward);
-	answer_inference(request);
-}
-
-/* No server with the model supports the endpoint, and it has no translation. */
-static void
-refuse_path(struct forward *forward)
-{
-	struct request *request = forward->request;
-
-	request->forward = NULL;
-	forward_free(forward);
-	answer_unable(request);
-}
-
-/* Act on the new state of the ticket. */
-static void
-run_ticket(struct forward *forward, enum ticket_state state)
-{
-	while (state == TICKET_RUNS) {
-		forward->open = false;
-		if (forward_send(forward))
-			return;
-		/* Nothing was sent, so this does not count as a retry. */
-		state = dispatch_end(forward, forward->unable ?
-		    TICKET_MOVED : TICKET_UNREACHED, true);
-	}
-	if (state == TICKET_WAITS) {
-		forward->request->state = DROVER_REQUEST_STATE_WAITING;
-		log_debug("%s: waiting for a slot",
-		    forward->request->id);
-	} else if (forward->request->begun)
-		forward_break_off(forward, forward->resume->why);
-	else if (forward->keyless)
-		forward_refuse_key(forward);
-	else if (forward->fails && forward->status == 404 &&
-	    forward->request->agent)
-		retry_translated(forward);
-	else if (forward->fails && forward->status == 404 &&
-	    forward->request->dialect == DIALECT_SERVER &&
-	    !forward->request->caller.peer)
-		refuse_path(forward);
-	else if (forward->fails)
-		forward_answer_error(forward);
-	else
-		refuse_request(forward);
-}
-
-/* A queued request has either got a backend or been rejected. */
-static void
-on_woken(struct dispatch_waiter *waiter)
-{
-	struct request *request = (struct request *)(void *)
-	    ((char *)waiter - offsetof(struct request, waiter));
-
-	run_ticket(request->forward, request->forward->ticket->state);
-}
-
-static struct forward *
-create_forward(struct request *request, char *body, size_t length)
+struct forward *
+forward_create(struct request *request, char *body, size_t length)
 {
 	struct forward *forward = worker_take(request->worker,
 	    sizeof(*forward));
@@ -218,83 +68,6 @@ create_forward(struct request *request, char *body, size_t length)
 	request->forward = forward;
 	request->forward_ops = &forward_ops;
 	return forward;
-}
-
-void
-forward_start(struct request *request, char *body, size_t length)
-{
-	struct forward *forward = create_forward(request, body, length);
-	struct ticket *ticket = &request->ticket;
-
-	if (forward == NULL)
-		return;
-	request->waiter.worker = request->worker;
-	request->waiter.wake = on_woken;
-	ticket->context = &request->waiter;
-	if (ticket->model == NULL)
-		ticket->model = request->model;
-	if (ticket->kinds == 0)
-		ticket->kinds = SCHEDULE_ANY;
-	if (ticket->deadline_ms == 0)
-		ticket->deadline_ms = INT64_MAX;
-	ticket->stays = ticket->spreads ||
-	    request_header(request, CLUSTERS_HOPS_LOWER)[0] != '\0';
-	run_ticket(forward, dispatch_ask(forward));
-}
-
-void
-forward_direct(struct request *request, const struct ask_target *target,
-    char *body, size_t length)
-{
-	struct forward *forward = create_forward(request, body, length);
-
-	if (forward == NULL)
-		return;
-	forward->direct = true;
-	memcpy(request->ticket.node, target->node, sizeof(target->node));
-	memcpy(request->ticket.backend, target->backend,
-	    sizeof(target->backend));
-	if (!forward_send(forward))
-		response_error(request, 502, "the backend is unreachable");
-}
-
-void
-forward_peer(struct request *request)
-{
-	struct ticket *ticket = &request->ticket;
-	const char *node = request_header(request, "drover-node");
-	const char *backend = request_header(request, "drover-backend");
-	const char *model = request_header(request, "drover-model");
-	struct ask_target target;
-
-	snprintf(request->caller.name, CALLER_NAME_BYTES, "%s",
-	    request_header(request, "drover-key"));
-	if (backend[0] == '\0' ||
-	    strcmp(node, request->worker->router->node) != 0) {
-		response_error(request, 421,
-		    "the request is for another node");
-		return;
-	}
-	ticket->class = class_find(request_header(request, "drover-class"));
-	if (ticket->class == SCHEDULE_CLASSES)
-		ticket->class = SCHEDULE_NORMAL;
-	if (model[0] != '\0') {
-		snprintf(request->model, sizeof(request->model), "%s",
-		    model);
-		ticket->prompt_tokens = (uint32_t)strtoul(request_header(
-		    request, "drover-prompt-tokens"), NULL, 10);
-		ticket->whole = request_header(request,
-		    "drover-streams")[0] == '\0';
-		ticket->pin_node = node;
-		ticket->pin_backend = backend;
-		ticket->deadline_ms = dispatch_now_ms() +
-		    FORWARD_PEER_WAIT_MS;
-		forward_start(request, NULL, 0);
-		return;
-	}
-	snprintf(target.node, sizeof(target.node), "%s", node);
-	snprintf(target.backend, sizeof(target.backend), "%s", backend);
-	forward_direct(request, &target, NULL, 0);
 }
 
 /*
@@ -329,7 +102,8 @@ forward_give_up(struct forward *forward, enum ticket_outcome outcome)
 
 	forward->outgoing = NULL;
 	if (rival == NULL) {
-		run_ticket(forward, dispatch_end(forward, outcome, true));
+		forward->decision = dispatch_end(forward, outcome, true);
+		phase_run(forward->request, PHASE_SCHEDULE);
 		return;
 	}
 	(void)dispatch_end(forward, outcome, false);
@@ -488,9 +262,8 @@ send_queue_position(struct forward *forward)
 	    request_header(request, "drover-queue")[0] == '\0')
 		return;
 	ahead = dispatch_ahead(forward);
-	if (ahead < 0 || (request->ranked && request->ahead == ahead))
+	if (ahead < 0 || request->ahead == ahead)
 		return;
-	request->ranked = true;
 	request->ahead = ahead;
 	length = snprintf(text, sizeof(text), "HTTP/1.1 102 Processing\r\n"
 	    "Drover-Queue: %lld\r\n\r\n", (long long)ahead);

@@ -30,7 +30,6 @@
 /* How long a peer's request waits for a slot before it is rejected. */
 #define FORWARD_PEER_WAIT_MS	250
 
-struct ask_target;
 struct request;
 struct resume;
 struct upstream_events;
@@ -69,6 +68,8 @@ struct forward {
 	struct worker	*worker;
 	struct ticket	*ticket; /* the request's, or its own if hedged */
 	struct forward	*rival;		/* the other hedged forward, or NULL */
+	/* The ticket's state as last returned under the dispatch mutex. */
+	enum ticket_state decision;
 	bool		 over;		/* the ticket has been returned */
 	bool		 second;	/* is the hedge */
 	bool		 busy;
@@ -100,21 +101,12 @@ struct forward {
 };
 
 /*
- * Forward the request to the backend that the scheduler selects, retry
- * elsewhere on a failure before the first byte, and relay the response.  If
- * body is not NULL, it replaces the client's body and the engine takes
- * ownership of it.
+ * Attach a forward to a request.  If body is not NULL, it replaces the client's
+ * body and the forward takes ownership of it.  If memory runs out, rejects the
+ * request and returns NULL.
  */
-void	forward_start(struct request *request, char *body,
+struct forward *forward_create(struct request *request, char *body,
 	    size_t length);
-/*
- * Forward a request that is not inference to a given backend, bypassing the
- * scheduler.  body is handled as above.
- */
-void	forward_direct(struct request *request,
-	    const struct ask_target *target, char *body, size_t length);
-/* Forward a peer's request to a local backend. */
-void	forward_peer(struct request *request);
 /* Cancel and free a forward, which may be NULL. */
 void	forward_free(struct forward *forward);
 

@@ -298,7 +298,7 @@ count_prompt(struct forward *forward, const char *bytes, size_t length)
 
 	if (forward->direct || forward->status != 200)
 		return;
-	if (forward->request->embeds)
+	if (forward->request->kind == KIND_EMBED)
 		prompt = tokens_said(bytes, length < HEAD_BYTES ? length :
 		    HEAD_BYTES).prompt;
 	request->prompt_tokens = prompt > 0 ? prompt :
@@ -396,7 +396,7 @@ parse_usage(struct forward *forward)
 	const struct tokens said = tokens_said(forward->tail,
 	    forward->tail_bytes);
 
-	if (said.prompt > forward->earlier && (!request->several ||
+	if (said.prompt > forward->earlier && (!request->fields.several ||
 	    said.prompt > request->prompt_tokens))
 		request->prompt_tokens = said.prompt - forward->earlier;
 	if (said.generated > 0 && (forward->alike.ends < 2 ||

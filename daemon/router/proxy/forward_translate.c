@@ -74,16 +74,17 @@ use_served_name(const struct request *request, char *text)
 }
 
 /* Takes ownership of text.  If it is NULL, why holds the error. */
-static void
-forward(struct request *request, char *text, const char *why)
+static enum request_phase
+attach_forward(struct request *request, char *text, const char *why)
 {
 	if (text == NULL) {
 		response_error(request, 400, why);
-		return;
+		return PHASE_DONE;
 	}
 	text = use_served_name(request, text);
 	request->ticket.kinds = kinds_of(request);
-	forward_start(request, text, strlen(text));
+	return forward_create(request, text, strlen(text)) == NULL ?
+	    PHASE_DONE : PHASE_SCHEDULE;
 }
 
 static void
@@ -116,7 +117,8 @@ finish_job(struct request *request, const struct translated *translated)
 	request->translation = translated->translation;
 	if (translated->text != NULL)
 		request->target = translated->target;
-	forward(request, translated->text, translated->why);
+	phase_run(request,
+	    attach_forward(request, translated->text, translated->why));
 }
 
 static void
@@ -167,14 +169,14 @@ request_for(const struct request *request)
 	};
 }
 
-static void
+static enum request_phase
 start_job(struct request *request)
 {
 	struct translated *translated = calloc(1, sizeof(*translated));
 
 	if (translated == NULL) {
 		response_error(request, 503, "no memory");
-		return;
+		return PHASE_DONE;
 	}
 	translated->request = request;
 	translated->router = request->worker->router;
@@ -191,20 +193,19 @@ start_job(struct request *request)
 	/* This fails only if the work callback is NULL. */
 	(void)uv_queue_work(worker_loop(request->worker), &translated->work,
 	    on_work, on_worked);
+	return PHASE_AGAIN;
 }
 
-void
+enum request_phase
 translated_forward(struct request *request)
 {
 	const struct translator_request wanted = request_for(request);
 	const char *why = NULL;
 	char *text;
 
-	if (request->body_bytes > SHORT_BYTES && request->body_room > 0) {
-		start_job(request);
-		return;
-	}
+	if (request->body_bytes > SHORT_BYTES && request->body_room > 0)
+		return start_job(request);
 	text = translator_make(&request->translation, &wanted,
 	    &request->target, &why);
-	forward(request, text, why);
+	return attach_forward(request, text, why);
 }

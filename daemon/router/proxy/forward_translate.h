@@ -6,9 +6,9 @@
 #ifndef DROVER_ROUTER_PROXY_FORWARD_TRANSLATE_H
 #define DROVER_ROUTER_PROXY_FORWARD_TRANSLATE_H
 
-struct request;
+#include "router/engine/phase.h"
 
-/* Translate and forward, or reject, a request whose ticket is filled in. */
-void	translated_forward(struct request *request);
+/* Translate a request whose ticket is filled in.  Returns a phase result. */
+enum request_phase translated_forward(struct request *request);
 
 #endif

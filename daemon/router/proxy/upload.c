@@ -6,16 +6,8 @@
 #include "http/lines.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
-#include "router/handlers/endpoints.h"
 #include "router/proxy/forward.h"
 #include "router/upstream/upstream.h"
-
-bool
-upload_is_due(const struct request *request)
-{
-	return request->endpoint->handler == answer_blob &&
-	    http_has_body(&request->client->http.framing);
-}
 
 void
 upload_add_framing(const struct request *request, struct lines *lines)

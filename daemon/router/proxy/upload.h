@@ -15,8 +15,6 @@
 struct lines;
 struct request;
 
-/* Check whether a request's unread body is to be streamed. */
-bool	upload_is_due(const struct request *request);
 /* Add Content-Length or Transfer-Encoding to the head for the backend. */
 void	upload_add_framing(const struct request *request,
 	    struct lines *lines);

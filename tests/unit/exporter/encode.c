@@ -182,23 +182,23 @@ other_records_produce_no_span(void)
 static void
 each_inference_path_has_operation(void)
 {
-	static const struct { const char *path, *handler; } endpoints[] = {
+	static const struct {
+		const char	*path;
+		bool		 inference;
+	} endpoints[] = {
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
-		{ path, #handler },
+		{ path, false },
+#define INFERENCE(path, DIALECT, KIND, canonical, help)			\
+		{ path, true },
 #include "router/engine/endpoints.def"
+#undef INFERENCE
 #undef ENDPOINT
 	};
-	bool answers;
 	size_t i;
 
-	for (i = 0; i < sizeof(endpoints) / sizeof(endpoints[0]); i++) {
-		answers = strcmp(endpoints[i].handler,
-		    "answer_inference") == 0 ||
-		    strcmp(endpoints[i].handler, "answer_agent") == 0 ||
-		    strcmp(endpoints[i].handler, "answer_alias") == 0;
+	for (i = 0; i < sizeof(endpoints) / sizeof(endpoints[0]); i++)
 		CU_ASSERT_EQUAL(encode_operation(endpoints[i].path) != NULL,
-		    answers);
-	}
+		    endpoints[i].inference);
 }
 
 static void

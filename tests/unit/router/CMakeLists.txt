@@ -13,7 +13,7 @@ router_tests(translate thought translate translate_messages translate_request
 	translate_responses translate_show)
 router_tests(catalog catalog merge)
 router_tests(auth grants)
-router_tests(engine handlers rest)
+router_tests(engine handlers phase rest)
 router_tests(proxy forward)
 router_tests(cache cache)
 router_tests(batch split)

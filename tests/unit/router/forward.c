@@ -15,9 +15,15 @@
 #include "router/protocol/resume.h"
 #include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
 #include "router/upstream/upstream.h"
 
 #define ROUTERS	8
+
+static phase_handler *const phases[PHASES] = {
+	[PHASE_SCHEDULE] = forward_schedule_phase,
+	[PHASE_SEND] = forward_send_phase,
+};
 
 /* Return whether a chat response of this length (-1 if unknown) is kept. */
 static bool
@@ -153,6 +159,7 @@ ask_with_key(const char *key_file, unsigned int backends, int status)
 	unsigned int tried;
 
 	CU_ASSERT_FATAL(count <= ROUTERS);
+	router->phases = phases;
 	strcpy(router->node, "n1");
 	backend_keys_init(&router->backend_keys);
 	CU_ASSERT_EQUAL(backend_keys_change(&router->backend_keys, config), 0);

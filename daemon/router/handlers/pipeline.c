@@ -1,0 +1,113 @@
+/* The phases that every request passes through, and the table of all phases. */
+#include "router/handlers/pipeline.h"
+
+#include <strings.h>
+
+#include "router/batch/batch.h"
+#include "router/cache/filter.h"
+#include "router/engine/client.h"
+#include "router/engine/response.h"
+#include "router/engine/worker.h"
+#include "router/handlers/admission.h"
+#include "router/handlers/cors.h"
+#include "router/handlers/endpoints.h"
+#include "router/handlers/inference.h"
+#include "router/proxy/forward_phases.h"
+
+/*
+ * Backends do not accept compressed bodies either, and would report invalid
+ * JSON.
+ */
+static bool
+is_encoded(const struct request *request)
+{
+	const char *encoding = request_header(request,
+	    "content-encoding");
+
+	return http_has_body(&request->client->http.framing) &&
+	    encoding[0] != '\0' &&
+	    strcasecmp(encoding, "identity") != 0;
+}
+
+/*
+ * A peer may only forward requests that clients may send to a backend.  The
+ * backend's other paths are reserved for its own machine.
+ */
+static bool
+is_offered(const struct endpoint *endpoint, bool peer)
+{
+	if (endpoint == NULL)
+		return false;
+	return peer ? endpoint->access >= ACCESS_KEY :
+	    endpoint->access != ACCESS_MEMBER;
+}
+
+static enum request_phase
+pipeline_route(struct request *request)
+{
+	const struct worker *worker = request->worker;
+	bool peer = request->caller.peer;
+	char others[ENDPOINT_METHODS_BYTES];
+	const struct endpoint *endpoint = endpoint_find(
+	    worker->router->endpoints, request->method, request->path, others);
+
+	request->endpoint = endpoint;
+	if (endpoint != NULL) {
+		request->dialect = endpoint->dialect;
+		request->kind = endpoint->kind;
+	} else {
+		request->dialect = endpoint_dialect(request->path);
+	}
+	if (!peer && !cors_pass(request, worker->config->router.origins))
+		return PHASE_DONE;
+	if (!is_offered(endpoint, peer)) {
+		response_no_endpoint(request, others);
+		return PHASE_DONE;
+	}
+	if (peer || !is_encoded(request))
+		return PHASE_NEXT;
+	response_add_header(request, "Accept-Encoding", "identity");
+	response_error(request, 415,
+	    "Content-Encoding is not supported; send the body uncompressed");
+	return PHASE_DONE;
+}
+
+static enum request_phase
+pipeline_read_body(struct request *request)
+{
+	/* A blob is read only as the backend accepts it; see proxy/upload.h. */
+	request->uploads = request->endpoint->handler == answer_blob &&
+	    http_has_body(&request->client->http.framing);
+	if (request->uploads)
+		return PHASE_NEXT;
+	client_read_body(request->client);
+	return PHASE_AGAIN;
+}
+
+static enum request_phase
+pipeline_content(struct request *request)
+{
+	const struct endpoint *endpoint = request->endpoint;
+
+	if (request->caller.peer) {
+		if (!client_is_member(request->client)) {
+			client_cut(request->client);
+			return PHASE_DONE;
+		}
+		if (!request->caller.counted && endpoint->access < ACCESS_NODE)
+			return forward_peer(request);
+	}
+	if (request->kind == KIND_OTHER) {
+		endpoint->handler(request);
+		return PHASE_DONE;
+	}
+	if (endpoint->canonical != NULL)
+		request->path = request->target = endpoint->canonical;
+	return PHASE_NEXT;
+}
+
+phase_handler *const pipeline_phases[PHASES] = {
+#define PHASE(NAME, name, handler)	handler,
+#include "router/engine/phases.def"
+#undef PHASE
+};

@@ -1,0 +1,254 @@
+#include "router/proxy/forward_phases.h"
+
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "process/log.h"
+#include "router/engine/response.h"
+#include "router/engine/worker.h"
+#include "router/protocol/priority.h"
+#include "router/protocol/resume.h"
+#include "router/proxy/dispatch_ticket.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/model_lookup.h"
+#include "router/proxy/refusal.h"
+#include "router/upstream/remote_clusters.h"
+
+static void
+drop_forward(struct request *request)
+{
+	struct forward *forward = request->forward;
+
+	request->forward = NULL;
+	forward_free(forward);
+}
+
+static void
+on_found(struct request *request)
+{
+	if (request->caller.peer) {
+		phase_run(request, PHASE_CONTENT);
+		return;
+	}
+	request->search_ms = dispatch_now_ms() - request->ticket.queued_ms;
+	phase_run(request, PHASE_RESOLVE);
+}
+
+static void
+refuse_peer(struct request *request)
+{
+	response_add_header(request, "Drover-Busy", "1");
+	response_error(request, 503, "no backend has the model");
+}
+
+enum request_phase
+forward_lookup_phase(struct request *request)
+{
+	void (*missing)(struct request *request) =
+	    request->caller.peer ? refuse_peer : answer_unserved;
+	bool searched = request->searched;
+
+	request->searched = true;
+	drop_forward(request);
+	request->state = DROVER_REQUEST_STATE_WAITING;
+	if (!searched && request->translation == NULL &&
+	    newcomer_find(request, on_found, missing))
+		return PHASE_AGAIN;
+	missing(request);
+	return PHASE_DONE;
+}
+
+/* Respond to a request for which the scheduler has no backend. */
+static enum request_phase
+refuse_request(struct forward *forward)
+{
+	struct request *request = forward->request;
+	const struct ticket *ticket = &request->ticket;
+	char seconds[24], why[SCHEDULE_WHY_BYTES];
+
+	/* A peer may learn of a new local model before this router does. */
+	if (ticket->state == TICKET_REFUSED &&
+	    ticket->refusal == TICKET_NO_MODEL) {
+		if (request->caller.peer ||
+		    atomic_load(&forward->worker->router->informed))
+			return PHASE_LOOKUP;
+		response_add_header(request, "Retry-After", "1");
+		response_error(request, 503,
+		    "the router is starting and knows no models yet");
+		return PHASE_DONE;
+	}
+	snprintf(seconds, sizeof(seconds), "%lld",
+	    (long long)(ticket->retry_after_ms + 999) / 1000);
+	if (ticket->retry_after_ms > 0)
+		response_add_header(request, "Retry-After", seconds);
+	if (ticket->state == TICKET_REFUSED &&
+	    ticket->refusal == TICKET_FAILING) {
+		dispatch_repeat_error(forward);
+		return PHASE_DONE;
+	}
+	if (request->caller.peer)
+		response_add_header(request, "Drover-Busy", "1");
+	snprintf(why, sizeof(why), "%s", ticket->why[0] != '\0' ?
+	    ticket->why : "no backend is responding");
+	response_error(request, 503, why);
+	return PHASE_DONE;
+}
+
+/* Decide what becomes of a request when no backend is left to try. */
+static enum request_phase
+handle_no_backend(struct forward *forward)
+{
+	struct request *request = forward->request;
+	bool unsupported = forward->fails && forward->status == 404 &&
+	    !request->caller.peer;
+
+	if (request->begun) {
+		forward_break_off(forward, forward->resume->why);
+	} else if (forward->keyless) {
+		forward_refuse_key(forward);
+	} else if (unsupported && request->kind == KIND_AGENT &&
+	    !request->translates) {
+		/* Only newer servers implement these endpoints. */
+		request->translates = true;
+		drop_forward(request);
+		return PHASE_TRANSLATE;
+	} else if (unsupported && request->dialect == DIALECT_SERVER) {
+		drop_forward(request);
+		answer_unable(request);
+	} else if (forward->fails) {
+		forward_answer_error(forward);
+	} else {
+		return refuse_request(forward);
+	}
+	return PHASE_DONE;
+}
+
+/* A queued request has either got a backend or been rejected. */
+static void
+on_woken(struct dispatch_waiter *waiter)
+{
+	struct request *request = (struct request *)(void *)
+	    ((char *)waiter - offsetof(struct request, waiter));
+
+	request->forward->decision = request->forward->ticket->state;
+	phase_run(request, PHASE_SCHEDULE);
+}
+
+static enum ticket_state
+submit_ticket(struct forward *forward)
+{
+	struct request *request = forward->request;
+	struct ticket *ticket = &request->ticket;
+
+	request->waiter.worker = request->worker;
+	request->waiter.wake = on_woken;
+	ticket->context = &request->waiter;
+	if (ticket->model == NULL)
+		ticket->model = request->model;
+	if (ticket->kinds == 0)
+		ticket->kinds = SCHEDULE_ANY;
+	if (ticket->deadline_ms == 0)
+		ticket->deadline_ms = INT64_MAX;
+	ticket->stays = ticket->spreads ||
+	    request_header(request, CLUSTERS_HOPS_LOWER)[0] != '\0';
+	return dispatch_ask(forward);
+}
+
+enum request_phase
+forward_schedule_phase(struct request *request)
+{
+	struct forward *forward = request->forward;
+
+	if (forward == NULL)
+		forward = forward_create(request, NULL, 0);
+	if (forward == NULL)
+		return PHASE_DONE;
+	/* A retry or a wake-up has already received the next decision. */
+	if (forward->decision == TICKET_NEW)
+		forward->decision = submit_ticket(forward);
+	if (forward->decision == TICKET_RUNS)
+		return PHASE_NEXT;
+	if (forward->decision != TICKET_WAITS)
+		return handle_no_backend(forward);
+	request->state = DROVER_REQUEST_STATE_WAITING;
+	log_debug("%s: waiting for a slot", request->id);
+	return PHASE_AGAIN;
+}
+
+enum request_phase
+forward_send_phase(struct request *request)
+{
+	struct forward *forward = request->forward;
+
+	forward->open = false;
+	if (forward_send(forward))
+		return PHASE_NEXT;
+	if (forward->direct) {
+		response_error(request, 502, "the backend is unreachable");
+		return PHASE_DONE;
+	}
+	/* Nothing was sent, so this does not count as a retry. */
+	forward->decision = dispatch_end(forward,
+	    forward->unable ? TICKET_MOVED : TICKET_UNREACHED, true);
+	return PHASE_SCHEDULE;
+}
+
+static enum request_phase
+pin_backend(struct request *request, const struct ask_target *target)
+{
+	struct forward *forward = forward_create(request, NULL, 0);
+
+	if (forward == NULL)
+		return PHASE_DONE;
+	forward->direct = true;
+	memcpy(request->ticket.node, target->node, sizeof(target->node));
+	memcpy(request->ticket.backend, target->backend,
+	    sizeof(target->backend));
+	return PHASE_SEND;
+}
+
+void
+forward_direct(struct request *request, const struct ask_target *target)
+{
+	phase_run(request, pin_backend(request, target));
+}
+
+enum request_phase
+forward_peer(struct request *request)
+{
+	struct ticket *ticket = &request->ticket;
+	const char *node = request_header(request, "drover-node");
+	const char *backend = request_header(request, "drover-backend");
+	const char *model = request_header(request, "drover-model");
+	struct ask_target target;
+
+	snprintf(request->caller.name, CALLER_NAME_BYTES, "%s",
+	    request_header(request, "drover-key"));
+	if (backend[0] == '\0' ||
+	    strcmp(node, request->worker->router->node) != 0) {
+		response_error(request, 421,
+		    "the request is for another node");
+		return PHASE_DONE;
+	}
+	ticket->class = class_find(request_header(request, "drover-class"));
+	if (ticket->class == SCHEDULE_CLASSES)
+		ticket->class = SCHEDULE_NORMAL;
+	if (model[0] != '\0') {
+		snprintf(request->model, sizeof(request->model), "%s",
+		    model);
+		ticket->prompt_tokens = (uint32_t)strtoul(request_header(
+		    request, "drover-prompt-tokens"), NULL, 10);
+		ticket->whole = request_header(request,
+		    "drover-streams")[0] == '\0';
+		ticket->pin_node = node;
+		ticket->pin_backend = backend;
+		ticket->deadline_ms = dispatch_now_ms() +
+		    FORWARD_PEER_WAIT_MS;
+		return PHASE_SCHEDULE;
+	}
+	snprintf(target.node, sizeof(target.node), "%s", node);
+	snprintf(target.backend, sizeof(target.backend), "%s", backend);
+	return pin_backend(request, &target);
+}
