@@ -33,25 +33,33 @@ floor_of()
 }
 
 # The modules of the large directories, lowest first.  Files directly in such a
-# directory rank above all its modules.
+# directory rank above all its modules.  Modules that are joined by commas have the same
+# rank, and must not include each other.
 modules="\
 daemon/core publish sample state serving faults heal optimize notify cluster
+daemon/router protocol translate catalog auth engine upstream \
+proxy,cache,batch,transfer handlers
 console/ui draw data status state view input"
 
-# Whether the second file is in a higher module than the first.
+# Whether the second file is in a higher module than the first, or in another
+# module of the same rank.
 is_higher_module()
 {
-	local folder names name rank=0 from=99 to=99
+	local folder names group name rank=0 from=99 to=99 from_name='' to_name=''
 
 	while read -r folder names; do
 		[[ $1 == "$folder"/* && $2 == "$folder"/* ]] || continue
-		for name in $names; do
+		for group in $names; do
 			rank=$((rank + 1))
-			[[ $1 == "$folder/$name"/* ]] && from=$rank
-			[[ $2 == "$folder/$name"/* ]] && to=$rank
+			for name in ${group//,/ }; do
+				[[ $1 == "$folder/$name"/* ]] &&
+				    from=$rank from_name=$name
+				[[ $2 == "$folder/$name"/* ]] &&
+				    to=$rank to_name=$name
+			done
 		done
 	done <<<"$modules"
-	[ $to -gt $from ]
+	[ $to -ge $from ] && [ "$to_name" != "$from_name" ]
 }
 
 tests/lint/files '*.h' | xargs grep -L '^#ifndef DROVER_[A-Z0-9_]*_H$' \
@@ -82,7 +90,7 @@ while IFS=: read -r file _ included; do
 		[ "$target_floor" -le "$floor" ] ||
 		    breach "$file: includes $target of a higher floor"
 		! is_higher_module "$file" "$target" ||
-		    breach "$file: includes $target of a higher module"
+		    breach "$file: includes $target of a module that is not lower"
 		break
 	done
 done < <(tests/lint/files '*.c' '*.h' | xargs grep -no '^#include "[^"]*"' |
