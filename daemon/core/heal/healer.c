@@ -205,6 +205,7 @@ verify_repair(struct healer *healer, const struct cluster_state *model,
 		return PLAN_VERDICT_NONE;
 	if (!facts.told)
 		want_canary(healer, plan);
+	facts.replicas = healer->rows.models;
 	return verify_judge_plan(verify, model, plan, &facts, healer->text);
 }
 

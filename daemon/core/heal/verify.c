@@ -4,17 +4,119 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <drover/rows.h>
+
+#include "core/publish/table_image.h"
 #include "detect/fault.h"
 #include "rules/fault.h"
 #include "rules/strategy.h"
+#include "rules/target.h"
+#include "schedule/model_name.h"
 
 #define MAJOR	3
 
+/* Check whether a step touched the fault's target, or a resource it needs. */
+static bool
+step_can_cause(const struct row_step *step, const struct row_fault *fault)
+{
+	bool same_node = strcmp(fault->node, step->node) == 0;
+
+	if (step->state == STEP_STATE_WAITING ||
+	    step->state == STEP_STATE_CANCELLED)
+		return false;
+	switch (step->operation) {
+	case OPERATION_WATCH:
+	case OPERATION_LEADER_TRANSFER:
+		return false;
+	case OPERATION_DISK_CLEAN:
+		return same_node && (fault->class == FAULT_MODEL_MISSING ||
+		    fault->class == FAULT_MODEL_DAMAGED ||
+		    fault->class == FAULT_MODEL_FAILING);
+	case OPERATION_MODEL_PULL:
+	case OPERATION_MODEL_REPAIR:
+		if (same_node && fault->class == FAULT_DISK_FULL)
+			return true;
+		break;
+	case OPERATION_BACKEND_RESTART:
+	case OPERATION_MODEL_LOAD:
+	case OPERATION_MODEL_KEEP:
+	case OPERATION_TUNE_TRY:
+		if (same_node && fault->class == FAULT_NODE_MEM)
+			return true;
+		break;
+	default:
+		break;
+	}
+	return strcmp(step->target, fault->target) == 0 ||
+	    strcmp(step->target, fault->node) == 0;
+}
+
+/* Return the replica in a slot if it is on the node or backend, or NULL. */
+static const struct drover_model_row *
+replica_on(const struct table_image *replicas, size_t slot, const char *target)
+{
+	const struct drover_model_row *replica =
+	    (const void *)replicas->rows[slot].row;
+	char backend[TARGET_BYTES];
+
+	if (replica == NULL)
+		return NULL;
+	target_of_backend(backend, replica->node, replica->backend);
+	return strcmp(backend, target) == 0 ||
+	    strcmp(replica->node, target) == 0 ? replica : NULL;
+}
+
+/* Check whether the fault is an overload by requests that the plan diverted. */
+static bool
+is_shifted_load(const struct table_image *replicas, const struct row_plan *plan,
+    const struct row_fault *fault)
+{
+	const struct strategy_effect *effect = strategy_effect(plan->strategy);
+	const struct drover_model_row *from, *to;
+	size_t i, j;
+
+	if (replicas == NULL || effect == NULL ||
+	    effect->takes == STRATEGY_TAKES_NOTHING ||
+	    (fault->class != FAULT_CAP_SATURATED &&
+	    fault->class != FAULT_CAP_KVPRESSURE &&
+	    fault->class != FAULT_BACKEND_SLOW))
+		return false;
+	for (i = 0; i < replicas->slots; i++) {
+		to = replica_on(replicas, i, fault->target);
+		if (to == NULL || to->state == DROVER_MODEL_STATE_STORED)
+			continue;
+		for (j = 0; j < replicas->slots; j++) {
+			from = replica_on(replicas, j,
+			    effect->takes == STRATEGY_TAKES_NODE ? plan->node :
+			    plan->target);
+			if (from != NULL &&
+			    model_name_compare(from->name, to->name) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool
+plan_can_cause(const struct cluster_state *model, const struct row_plan *plan,
+    const struct verify_facts *facts, const struct row_fault *fault)
+{
+	const struct row_step *step;
+	int64_t n;
+
+	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
+		if (step_can_cause(step, fault))
+			return true;
+	return is_shifted_load(facts->replicas, plan, fault);
+}
+
 /*
- * Find another major fault that has opened on the node since the plan started.
+ * Find a new major fault that the plan may have caused.  Detection takes time,
+ * so a fault that was recorded after the start may have begun before it.
  */
 static const struct row_fault *
-find_new_fault(const struct cluster_state *model, const struct row_plan *plan)
+find_new_fault(const struct cluster_state *model, const struct row_plan *plan,
+    const struct verify_facts *facts)
 {
 	const struct row_fault *fault;
 	size_t i;
@@ -23,9 +125,9 @@ find_new_fault(const struct cluster_state *model, const struct row_plan *plan)
 		fault = model_at(model, ROW_TABLE_FAULT, i);
 		if (fault->id != plan->fault && fault->severity >= MAJOR &&
 		    fault->state == FAULT_STATE_OPEN &&
-		    fault->open_ms > plan->start_ms &&
 		    fault->first_ms > plan->start_ms &&
-		    strcmp(fault->node, plan->node) == 0)
+		    fault->since_ms > plan->start_ms &&
+		    plan_can_cause(model, plan, facts, fault))
 			return fault;
 	}
 	return NULL;
@@ -154,7 +256,7 @@ verify_judge_plan(struct verify *verify, const struct cluster_state *model,
     const struct row_plan *plan, const struct verify_facts *facts,
     char why[257])
 {
-	const struct row_fault *worse = find_new_fault(model, plan);
+	const struct row_fault *worse = find_new_fault(model, plan, facts);
 	const struct fault_kind *kind;
 
 	if (verify->plan != plan->id ||

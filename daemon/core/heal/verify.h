@@ -11,9 +11,9 @@
  * If a backend responded after the plan acted and has since exited, the plan
  * is judged ineffective without waiting for the time limit.
  *
- * A plan has made things worse if another major fault has opened on the same
- * node since it started.  A fault that clears only because monitoring stopped
- * is no success, so unmonitored time does not count.
+ * A plan has made things worse if another major fault began after it started,
+ * and its steps can have caused that fault.  A fault that clears only because
+ * monitoring stopped is no success, so unmonitored time does not count.
  */
 #ifndef DROVER_CORE_VERIFY_H
 #define DROVER_CORE_VERIFY_H
@@ -60,8 +60,11 @@ struct verify {
 	int64_t	loads_ms;	/* cluster time when last seen loading */
 };
 
+struct table_image;
+
 /* The current observations. */
 struct verify_facts {
+	const struct table_image *replicas;	/* model rows, or NULL */
 	struct verify_clients clients;
 	int64_t	now_ms;		/* CLOCK_BOOTTIME */
 	int64_t	cluster_ms;

@@ -347,7 +347,65 @@ a_guard_explains_itself_with_units(void)
 	}
 }
 
+/* Judge a plan with one step on n2 after a fault has been recorded. */
+static bool
+is_blamed(enum strategy_number strategy, enum operation_number operation,
+    const char *touched, enum fault_class class, const char *target,
+    int64_t since_ms)
+{
+	struct row_plan plan = { .id = 6, .fault = 4, .strategy = strategy,
+		.start_ms = 10000, .acted_ms = 12000, .node = "n2" };
+	struct row_step step = { .plan = 6, .operation = operation,
+		.state = STEP_STATE_DONE, .node = "n2" };
+	struct row_fault fault = { .id = 9, .class = class, .severity = 3,
+		.state = FAULT_STATE_OPEN, .first_ms = 13000, .open_ms = 13000,
+		.since_ms = since_ms };
+	struct verify_facts facts = { .gap_ms = 5000, .cluster_ms = 14000,
+		.replicas = &models };
+	struct verify verify = { .plan = 0 };
+	enum plan_verdict verdict;
+	char why[257];
+
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n1", "small", DROVER_MODEL_STATE_LOADED);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
+	snprintf(plan.target, sizeof(plan.target), "%s", touched);
+	snprintf(step.target, sizeof(step.target), "%s", touched);
+	snprintf(fault.target, sizeof(fault.target), "%s", target);
+	snprintf(fault.node, sizeof(fault.node), "%.2s", target);
+	put(ROW_TABLE_STEP, &step);
+	put(ROW_TABLE_FAULT, &fault);
+	verdict = verify_look(&verify, door.model, &plan, &facts, why);
+	end();
+	return verdict == PLAN_VERDICT_WORSE;
+}
+
+#define BLAMED(action, touched, class, target, since_ms)		\
+	is_blamed(STRATEGY_##action, OPERATION_##action, touched,	\
+	    FAULT_##class, target, since_ms)
+
+static void
+a_plan_is_blamed_only_for_what_it_can_cause(void)
+{
+	CU_ASSERT_FALSE(BLAMED(BACKEND_RESTART, "n2/a", BACKEND_STUCK, "n2/b",
+	    11000));
+	CU_ASSERT_TRUE(BLAMED(BACKEND_RESTART, "n2/a", BACKEND_STUCK, "n2/a",
+	    11000));
+	CU_ASSERT_TRUE(BLAMED(BACKEND_RESTART, "n2/a", NODE_MEM, "n2", 11000));
+	CU_ASSERT_FALSE(BLAMED(BACKEND_RESTART, "n2/a", NODE_MEM, "n2", 9000));
+	CU_ASSERT_FALSE(BLAMED(DISK_CLEAN, "n2", BACKEND_STUCK, "n2/a", 11000));
+	CU_ASSERT_TRUE(BLAMED(DISK_CLEAN, "n2", MODEL_DAMAGED, "n2/a", 11000));
+	CU_ASSERT_TRUE(BLAMED(MODEL_PULL, "n2/a", DISK_FULL, "n2", 11000));
+	CU_ASSERT_TRUE(BLAMED(GPU_RESET, "n2", BACKEND_CRASH, "n2/a", 11000));
+	CU_ASSERT_FALSE(BLAMED(WATCH, "n2", BACKEND_CRASH, "n2/a", 11000));
+	CU_ASSERT_TRUE(BLAMED(DRAIN, "n2", CAP_SATURATED, "n3/a", 11000));
+	CU_ASSERT_FALSE(BLAMED(DRAIN, "n2", CAP_SATURATED, "n1/a", 11000));
+}
+
 static const struct suite_test tests[] = {
+	{ "a plan is blamed only for what it can cause",
+	    a_plan_is_blamed_only_for_what_it_can_cause },
 	{ "a rollback revokes the success credit",
 	    rollback_revokes_success_credit },
 	{ "a rollback before the verdict counts too",

@@ -692,7 +692,11 @@ no_effect_versus_harm(void)
 		.canaries = true, .now_ms = 1, .cluster_ms = 12000 };
 	struct row_fault other = { .id = 9, .state = FAULT_STATE_OPEN,
 		.class = FAULT_NODE_MEM, .severity = 3, .open_ms = 13000,
-		.first_ms = 12500, .node = "n1", .target = "n1" };
+		.first_ms = 12500, .since_ms = 12500, .node = "n1",
+		.target = "n1" };
+	struct row_step restart = { .plan = 6, .state = STEP_STATE_DONE,
+		.operation = OPERATION_BACKEND_RESTART, .node = "n1",
+		.target = "n1/a" };
 	char why[257];
 
 	(void)begin(FAULT_BACKEND_CRASH);
@@ -712,6 +716,7 @@ no_effect_versus_harm(void)
 	    PLAN_VERDICT_NO_EFFECT);
 	CU_ASSERT_STRING_EQUAL(why,
 	    "the backend responds but produces no output");
+	put(ROW_TABLE_STEP, &restart);
 	put(ROW_TABLE_FAULT, &other);
 	CU_ASSERT_EQUAL(verify_judge_plan(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_WORSE);
