@@ -561,7 +561,10 @@ detect_judge(struct detect *detect, const struct judge_row *row,
 		step = (struct step){ one->verdict, row->at_ms, one->since_ms,
 		    { latch->kind->confirm_ms, latch->kind->clear_ms,
 		    detect->gap_ms }, NULL };
+		one->revised &= latch->dwell.active;
 		latch_step(detect, latch, &step, sink);
+		if (one->revised && latch->dwell.active)
+			emit(detect, latch, FINDING_STANDS, NULL, sink);
 	}
 	end_backlog(detect, row->at_ms, sink);
 }

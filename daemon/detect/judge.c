@@ -214,6 +214,21 @@ describe_remedy(struct judge *judge, const struct hang_row *row)
 	return judge->remedy;
 }
 
+/* A count of affected requests changes all the time and is not advice. */
+static bool
+revise_advice(struct judge *judge, const struct judgement *stuck)
+{
+	char advice[sizeof(judge->advice)];
+
+	snprintf(advice, sizeof(advice), "%.90s; %s", stuck->metric,
+	    judge->verdict.kind == HANG_STOPPED && stuck->remedy != NULL ?
+	    stuck->remedy : "");
+	if (strcmp(advice, judge->advice) == 0)
+		return false;
+	memcpy(judge->advice, advice, strlen(advice) + 1);
+	return true;
+}
+
 static int32_t
 hang_confidence(const struct hang_verdict *verdict, const struct hang_row *row)
 {
@@ -234,7 +249,7 @@ judge_stuck(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
 	const struct hang_verdict *found = &judge->verdict;
 
 	judge->verdict = detect_hang(judge, row, gap_ms);
-	if (found->kind != HANG_NONE)
+	if (found->kind != HANG_NONE) {
 		*stuck = (struct judgement){ .verdict = VERDICT_BAD,
 			.value = found->value_s, .threshold = found->limit_s,
 			.unit = "s",
@@ -243,7 +258,8 @@ judge_stuck(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
 			    (int64_t)(found->value_s * 1000),
 			.confidence_ppm = hang_confidence(found, row->hang),
 			.remedy = describe_remedy(judge, row->hang) };
-	else {
+		stuck->revised = revise_advice(judge, stuck);
+	} else {
 		judge->recovered |= found->works || is_empty(judge, row);
 		stuck->verdict = judge->recovered ? VERDICT_GOOD :
 		    VERDICT_UNKNOWN;

@@ -84,6 +84,7 @@ struct judgement {
 	int64_t		since_ms;	/* -1: since the verdict */
 	int32_t		confidence_ppm;
 	const char	*remedy;	/* a note for the operator, or NULL */
+	bool		 revised;	/* the symptom or advice has changed */
 };
 
 struct judge {
@@ -92,6 +93,7 @@ struct judge {
 	struct hang_verdict	verdict;	/* for the last sample */
 	char			symptom[96];
 	char			remedy[HANG_PIDS_BYTES + 32];
+	char			advice[HANG_PIDS_BYTES + 128];
 	double			tokens_total;
 	double			slots_busy;
 	double			top_mhz;	/* of its GPUs so far */

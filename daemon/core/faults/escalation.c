@@ -46,6 +46,16 @@ escalation_get_reason(const char *text)
 	return between == NULL ? "" : between + strlen(BETWEEN);
 }
 
+bool
+escalation_starts_with(const char *text, const char *what)
+{
+	size_t length = strlen(what);
+
+	return length == 0 || (strncmp(text, what, length) == 0 &&
+	    (text[length] == '\0' ||
+	    strncmp(text + length, BETWEEN, strlen(BETWEEN)) == 0));
+}
+
 void
 escalation_get_symptom(char what[ESCALATION_TEXT_BYTES], const char *text)
 {

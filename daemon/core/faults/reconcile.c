@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/faults/escalation.h"
 #include "core/faults/reconcile_parts.h"
 #include "rules/priority.h"
 
@@ -167,6 +168,20 @@ reconcile_is_reporting(const struct reconcile_node *one, int64_t now_ms)
 {
 	return one != NULL &&
 	    now_ms - one->taken_ms <= one->findings.gap_ms;
+}
+
+/*
+ * The texts of minor classes, such as predictions, contain figures that change
+ * all the time, so they wait for the periodic refresh.
+ */
+bool
+reconcile_text_is_stale(const struct finding_standing *standing,
+    const struct row_fault *fault, int64_t cluster_ms)
+{
+	return fault_kind_find(standing->class)->severity >=
+	    DROVER_SEVERITY_MAJOR &&
+	    cluster_ms - fault->last_ms >= RECONCILE_TEXT_MS &&
+	    !escalation_starts_with(fault->text, standing->text);
 }
 
 bool

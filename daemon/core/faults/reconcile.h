@@ -26,6 +26,8 @@
 
 /* Interval at which the evidence for an active fault is refreshed. */
 #define RECONCILE_REFRESH_MS	60000
+/* The minimum interval between entries for a finding whose text changes. */
+#define RECONCILE_TEXT_MS		3000
 /* Time allowed for restarted detectors to find earlier faults again. */
 #define RECONCILE_GRACE_MS	policy_time(120000)
 /*

@@ -257,6 +257,7 @@ needs_update(const struct watch_look *look,
 		    (fault->state == FAULT_STATE_SILENCED))
 			return true;
 	return look->cluster_ms - fault->last_ms >= RECONCILE_REFRESH_MS ||
+	    reconcile_text_is_stale(standing, fault, look->cluster_ms) ||
 	    lacks_refusal(look, standing, fault);
 }
 
@@ -390,9 +391,7 @@ next_of_replicas(struct watch_look *look, enum fault_class class)
 	return false;
 }
 
-/*
- * Take the nodes in turn, so that one with many findings cannot starve others.
- */
+/* Take the nodes in turn, so that a busy one cannot starve the others. */
 static bool
 next_news(struct watch_look *look)
 {

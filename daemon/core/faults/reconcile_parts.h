@@ -68,6 +68,9 @@ const struct reconcile_finding *reconcile_get_findings(
 /* Return the severity of a finding, given the capacity that remains. */
 int64_t	reconcile_get_severity(const struct reconciler *watch,
 	    const struct finding_standing *standing);
+/* Return true if the fault's text must be replaced by the finding's now. */
+bool	reconcile_text_is_stale(const struct finding_standing *standing,
+	    const struct row_fault *fault, int64_t cluster_ms);
 bool	reconcile_node_is_down(const struct cluster_state *model,
 	    const char *node);
 

@@ -403,7 +403,24 @@ a_plan_is_blamed_only_for_what_it_can_cause(void)
 	CU_ASSERT_FALSE(BLAMED(DRAIN, "n2", CAP_SATURATED, "n1/a", 11000));
 }
 
+static void
+a_fault_text_follows_the_finding(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_BACKEND_STUCK, "n2/a", "");
+	strcpy(standing[1][0].text, "kill -CONT 6264");
+	run(5000);
+	strcpy(standing[1][0].text, "kill -CONT 6944");
+	findings[1].revision++;
+	run(1000);
+	CU_ASSERT_STRING_EQUAL(model_fault_of(door.model, FAULT_BACKEND_STUCK,
+	    "n2/a", "")->text, "kill -CONT 6944");
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a fault's text follows the finding",
+	    a_fault_text_follows_the_finding },
 	{ "a plan is blamed only for what it can cause",
 	    a_plan_is_blamed_only_for_what_it_can_cause },
 	{ "a rollback revokes the success credit",

@@ -413,6 +413,16 @@ stopped_process_reported_with_remedy(void)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(finding);
 	CU_ASSERT_STRING_EQUAL(finding->text, "a server process has been "
 	    "stopped for 5 s, limit 5 s; resume it with kill -CONT 12 15");
+	/* A change of the advice is reported once. */
+	hang.stopped_pids = "44";
+	for (; judged.at_ms < 15000; judged.at_ms += 1000) {
+		hang.at_ms = judged.at_ms;
+		detect_judge(detect, &judged, &sink);
+	}
+	CU_ASSERT_EQUAL_FATAL(found_count(&found, FINDING_STANDS,
+	    FAULT_BACKEND_STUCK), 1);
+	finding = found_last(&found, FINDING_STANDS, FAULT_BACKEND_STUCK);
+	CU_ASSERT_PTR_NOT_NULL(strstr(finding->text, "kill -CONT 44"));
 	detect_free(detect);
 }
 
