@@ -94,17 +94,27 @@ list_plan_arms(FILE *stream, const json_t *list)
 	LIST(stream, arms, list, "");
 }
 
-/* Add "undo", the number of the step that each step undoes (undo_of - 1). */
+/*
+ * Add "undo", the number of the step that each step undoes (undo_of - 1), and
+ * explain the undo steps that have not run.
+ */
 static void
 add_undo_numbers(const json_t *steps)
 {
+	char state[LIST_WORD_BYTES];
 	json_t *step;
 	size_t i;
 
-	json_array_foreach((json_t *)steps, i, step)
-		if (list_number(step, "undo_of") > 0)
-			json_object_set_new(step, "undo",
-			    json_integer(list_number(step, "undo_of") - 1));
+	json_array_foreach((json_t *)steps, i, step) {
+		if (list_number(step, "undo_of") <= 0)
+			continue;
+		json_object_set_new(step, "undo",
+		    json_integer(list_number(step, "undo_of") - 1));
+		if (json_object_get(step, "state") == NULL ||
+		    strcmp(list_word(step, "state", state), "waiting") == 0)
+			json_object_set_new(step, "result",
+			    json_string("runs only on rollback"));
+	}
 }
 
 void
@@ -113,7 +123,7 @@ list_steps_to_be(FILE *stream, const json_t *list)
 	static const struct list_column steps[] = {
 		{ "STEP", "n", "" }, { "operation", "operation", "" },
 		{ "target", "target", "" }, { "argument", "argument", "" },
-		{ "undoes", "undo", "" },
+		{ "undoes", "undo", "" }, { "note", "result", "" },
 	};
 
 	add_undo_numbers(list);

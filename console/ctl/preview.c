@@ -155,6 +155,21 @@ print_effects(FILE *stream, const json_t *effects)
 		fprintf(stream, "%s\n", effect_line(effect, line));
 }
 
+static void
+print_warnings(FILE *stream, const json_t *warnings)
+{
+	char line[EFFECT_BYTES];
+	const json_t *warning;
+	size_t i;
+
+	json_array_foreach(warnings, i, warning) {
+		if (!json_is_string(warning))
+			continue;
+		text_clean(line, sizeof(line), json_string_value(warning));
+		fprintf(stream, "warning: %s\n", line);
+	}
+}
+
 void
 report_moves(FILE *stream, const json_t *answer)
 {
@@ -165,6 +180,7 @@ report_moves(FILE *stream, const json_t *answer)
 		print_plan(stream, plan);
 	list_impact(stream, answer);
 	print_effects(stream, json_object_get(answer, "effects"));
+	print_warnings(stream, json_object_get(answer, "warnings"));
 	if (json_is_object(preview)) {
 		print_targets(stream, preview);
 		print_capacity(stream, preview);

@@ -308,6 +308,18 @@ add_effects(struct ui *ui, const json_t *effects)
 		    effect_line(effect, line));
 }
 
+static void
+add_warnings(struct ui *ui, const json_t *warnings)
+{
+	const json_t *warning;
+	size_t i;
+
+	json_array_foreach(warnings, i, warning)
+		if (json_is_string(warning))
+			flow_add(ui, ROLE_WARNING, label_at("warning", i), "%s",
+			    json_string_value(warning));
+}
+
 void
 flow_add_preview(struct ui *ui, const json_t *answer)
 {
@@ -321,6 +333,7 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 	/* Put the verdict first, since a small screen may cut off the rest. */
 	if (json_is_object(would))
 		add_verdict(ui, would);
+	add_warnings(ui, json_object_get(answer, "warnings"));
 	add_effects(ui, json_object_get(answer, "effects"));
 	/*
 	 * Skip the details if the request is invalid, as for an unknown node.

@@ -11,6 +11,7 @@
 #include "core/heal/impact.h"
 #include "plan/obstacle.h"
 #include "rules/kind.h"
+#include "rules/strategy.h"
 
 static int64_t
 get_integer(const json_t *object, const char *name)
@@ -119,6 +120,59 @@ describe_impact(struct drover_plan_row *row, const struct healer *healer,
 		row->slots_needed = impact.models[0].needed;
 	}
 	impact_free(&impact);
+}
+
+static void
+note_credit(json_t *notes, const struct cluster_state *model,
+    const struct strategy *strategy, const struct changes *changes)
+{
+	const struct row_arm *before, *after;
+	size_t i;
+
+	for (i = 0; i < changes->count; i++) {
+		if (changes->list[i].table != ROW_TABLE_ARM)
+			continue;
+		after = changes->list[i].row;
+		if (after->strategy != strategy->number)
+			continue;
+		before = model_arm(model, after->class, after->strategy);
+		(void)json_array_append_new(notes, json_sprintf(
+		    before != NULL && after->helped < before->helped ?
+		    "strategy %s loses its credit: this plan will count as a "
+		    "failure instead of a success" :
+		    "this plan will count as a failure of strategy %s",
+		    strategy->name));
+		return;
+	}
+}
+
+json_t *
+plan_outlook_rollback(const struct cluster_state *model, int64_t id,
+    const struct changes *changes)
+{
+	const struct row_plan *plan = model_plan(model, id);
+	const struct strategy *strategy = plan == NULL ? NULL :
+	    strategy_find((unsigned int)plan->strategy);
+	const struct operation *operation;
+	const struct row_step *step;
+	json_t *notes = json_array();
+	int64_t n, noted = OPERATION_WATCH;
+
+	if (strategy == NULL || changes->result.reply != REPLY_OK)
+		return notes;
+	for (n = 0; !strategy->undo &&
+	    (step = model_step(model, id, n)) != NULL; n++) {
+		operation = operation_find(step->operation);
+		if (step->phase != STEP_PHASE_ACT || step->begin_ms == 0 ||
+		    step->operation == noted || operation == NULL)
+			continue;
+		noted = step->operation;
+		(void)json_array_append_new(notes, json_sprintf(
+		    "%s of %s cannot be undone", operation->name,
+		    step->target));
+	}
+	note_credit(notes, model, strategy, changes);
+	return notes;
 }
 
 void

@@ -5,6 +5,8 @@
 #ifndef DROVER_CORE_PLAN_PREVIEW_H
 #define DROVER_CORE_PLAN_PREVIEW_H
 
+#include <jansson.h>
+
 #include "core/heal/healer.h"
 
 struct drover_plan_row;
@@ -23,5 +25,11 @@ void	plan_preview_fill_row(struct drover_plan_row *row,
 void	plan_preview_describe_cleanup(const struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan,
 	    char *text, size_t size);
+/*
+ * Given the changes that the rollback of a plan would make, return the member
+ * "warnings" of drover-api(7).  The caller owns the result.
+ */
+json_t	*plan_outlook_rollback(const struct cluster_state *model, int64_t id,
+	    const struct changes *changes);
 
 #endif

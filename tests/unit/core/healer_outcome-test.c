@@ -4,6 +4,7 @@
 
 #include <drover/rows.h>
 
+#include "core/heal/plan_outlook.h"
 #include "plan/cover.h"
 #include "plan/obstacle.h"
 #include "rules/fault.h"
@@ -418,7 +419,40 @@ a_fault_text_follows_the_finding(void)
 	end();
 }
 
+static void
+a_rollback_preview_warns_of_its_limits(void)
+{
+	struct row_plan plan = { .id = 6, .class = FAULT_BACKEND_CRASH,
+		.strategy = STRATEGY_BACKEND_RESTART };
+	struct row_step step = { .plan = 6, .phase = STEP_PHASE_ACT,
+		.operation = OPERATION_BACKEND_RESTART, .begin_ms = 1000,
+		.state = STEP_STATE_DONE, .target = "n2/a" };
+	struct row_arm arm = { .class = FAULT_BACKEND_CRASH,
+		.strategy = STRATEGY_BACKEND_RESTART, .tried = 1, .helped = 1 };
+	struct row_change change = { .table = ROW_TABLE_ARM, .put = true,
+		.row = &arm };
+	struct changes changes = { .result.reply = REPLY_OK, .list = &change,
+		.count = 1 };
+	json_t *warnings;
+
+	begin(MODEL_FEATURE_LEVEL);
+	put(ROW_TABLE_PLAN, &plan);
+	put(ROW_TABLE_STEP, &step);
+	put(ROW_TABLE_ARM, &arm);
+	arm.helped = 0;
+	warnings = plan_outlook_rollback(door.model, 6, &changes);
+	CU_ASSERT_EQUAL_FATAL(json_array_size(warnings), 2);
+	CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(warnings, 0)),
+	    "backend.restart of n2/a cannot be undone");
+	CU_ASSERT_PTR_NOT_NULL(strstr(json_string_value(json_array_get(warnings,
+	    1)), "backend.restart loses its credit"));
+	json_decref(warnings);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a rollback preview warns of its limits",
+	    a_rollback_preview_warns_of_its_limits },
 	{ "a fault's text follows the finding",
 	    a_fault_text_follows_the_finding },
 	{ "a plan is blamed only for what it can cause",

@@ -88,6 +88,12 @@ moving_models_shown_in_columns(void)
 	    "load\n"
 	    "limit violated: last copy of llama3:8b: 0 available, 1 "
 	    "required\n");
+	CU_ASSERT_STRING_EQUAL(printed(&options,
+	    "{\"warnings\":[1,\"it cannot be undone\"]}"),
+	    "warning: it cannot be undone\n");
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"plan\":{\"steps\":"
+	    "[{\"n\":3,\"operation\":\"release\",\"undo_of\":1}]}}"),
+	    "runs only on rollback"));
 	/* Other actions have no preview table. */
 	CU_ASSERT_STRING_EQUAL(printed(&options, "{\"would\":{}}"), "");
 	/* A malformed preview must be handled safely. */
