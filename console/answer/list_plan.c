@@ -72,8 +72,10 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 		    list_word(plan, "mode", b), list_word(plan, "policy", c));
 	fprintf(stream, "%s\n", list_word(plan, "proposer", a));
 	print_risk(stream, plan, why);
-	fprintf(stream, "costs %" JSON_INTEGER_FORMAT
-	    " slot-seconds, may recover %" JSON_INTEGER_FORMAT "\n",
+	fprintf(stream, "estimated cost: %" JSON_INTEGER_FORMAT
+	    " slot-seconds (request slots out of service x seconds)\n"
+	    "estimated benefit: %" JSON_INTEGER_FORMAT
+	    " slot-seconds, if it prevents a 10-minute outage\n",
 	    list_number(plan, "cost_slot_s"), list_number(plan, "gain_slot_s"));
 	list_impact(stream, answer);
 	print_guard(stream, plan);

@@ -39,6 +39,9 @@ describe(const struct rules_result *result, char *text, size_t size)
 		snprintf(text, size, "%s: %s", result->subject,
 		    guard_text(result->subject, result->have, result->need,
 		    reason));
+	else if (result->reply == REPLY_NO_REASON)
+		snprintf(text, size, "%s", result->have == 0 ?
+		    "none was given" : "the one given is too short");
 	else if (result->have == 0 && result->need == 0)
 		snprintf(text, size, "%s", result->subject);
 	else

@@ -14,6 +14,7 @@
 #include "rules/prediction.h"
 #include "rules/strategy.h"
 #include "shm/clock.h"
+#include "text/fault_text.h"
 #include "text/severity.h"
 
 static const char *
@@ -84,10 +85,14 @@ add_field(struct json_text *text, const struct row_kind *kind,
     const struct row_field *field, const void *row)
 {
 	const char *bytes = (const char *)row + field->offset;
+	char shown[FAULT_TEXT_BYTES];
 	const char *word;
 	int64_t number;
 
 	if (field->room != 0) {
+		if (kind == row_kind(ROW_TABLE_FAULT) &&
+		    strcmp(field->name, "text") == 0)
+			bytes = fault_text_format(shown, bytes);
 		text_add_string(text, bytes);
 		return;
 	}

@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BETWEEN	"; not mended: "
+#include "text/fault_text.h"
+
+#define BETWEEN	FAULT_TEXT_SEPARATOR
 #define CUT	" ..."
 
 /* End a truncated text with an ellipsis. */

@@ -15,6 +15,7 @@
 #include "plan/cover.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
+#include "text/fault_text.h"
 
 /* Fill in the fault's cause and the plan that handles it. */
 static void
@@ -56,7 +57,7 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)fault->class);
 	struct drover_fault_row row;
-	char key[24];
+	char key[24], text[FAULT_TEXT_BYTES];
 
 	memset(&row, 0, sizeof(row));
 	row.id = fault->id;
@@ -68,7 +69,8 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 	COPY(row.device, fault->device);
 	COPY(row.node, fault->node);
 	COPY(row.acknowledged_by, fault->acknowledged_by);
-	escalation_copy(row.text, sizeof(row.text), fault->text);
+	escalation_copy(row.text, sizeof(row.text),
+	    fault_text_format(text, fault->text));
 	row.state = (uint8_t)fault->state;
 	row.severity = (uint8_t)fault->severity;
 	row.confidence = (double)fault->confidence_ppm / 10000;

@@ -10,6 +10,7 @@
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
+#include "text/fault_text.h"
 
 static void
 command_done(void *context, int status, const char *said)
@@ -84,9 +85,10 @@ static void
 check_fault(struct pager *pager, const char *command,
     const struct cluster_state *model, const struct row_fault *fault)
 {
+	char text[FAULT_TEXT_BYTES];
 	const struct hook_env_subject page = { "fault", fault->id,
 	    fault_state_word(fault->state), fault->node, fault->target,
-	    class_name(fault->class), fault->text };
+	    class_name(fault->class), fault_text_format(text, fault->text) };
 
 	if (fault->state == FAULT_STATE_ESCALATED &&
 	    (fault->class != FAULT_MODEL_UNAVAILABLE ||

@@ -15,6 +15,7 @@
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
+#include "text/fault_text.h"
 
 /*
  * Time allowed for a fault to get a plan or be escalated, so that the first
@@ -154,7 +155,8 @@ due_for_ended_fault(const struct notices_now *now,
 
 static void
 fill_notice(const struct notices_now *now, const struct row_fault *fault,
-    const struct row_plan *plan, struct fault_notice *notice)
+    const struct row_plan *plan, struct fault_notice *notice,
+    char text[FAULT_TEXT_BYTES])
 {
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
@@ -167,7 +169,8 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	notice->node = fault->node;
 	notice->target = fault->target;
 	notice->device = fault->device;
-	notice->text = fault->text[0] != '\0' ? fault->text : kind->help;
+	notice->text = fault->text[0] == '\0' ? kind->help :
+	    fault_text_format(text, fault->text);
 	notice->page = kind->page;
 	notice->since_ms = fault->first_wall_ms;
 	notice->end_ms = notice->kind == NOTICE_OVER ? fault->end_wall_ms : 0;
@@ -201,7 +204,7 @@ notices_next(struct notices *notices, const struct notices_now *now,
 		if (notice->kind == NOTICE_KINDS ||
 		    (!is_over(fault) && is_suppressed(now, fault)))
 			continue;
-		fill_notice(now, fault, plan, notice);
+		fill_notice(now, fault, plan, notice, notices->text);
 		return true;
 	}
 	return false;

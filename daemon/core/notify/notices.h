@@ -15,6 +15,7 @@
 #include "config/config.h"
 #include "core/notify/notice.h"
 #include "rules/model.h"
+#include "text/fault_text.h"
 
 /* What the receiver has been sent about one fault. */
 struct notices_told {
@@ -30,6 +31,7 @@ struct notices {
 	struct notices_told	*told;
 	size_t			 count;
 	size_t			 capacity;
+	char			 text[FAULT_TEXT_BYTES];
 };
 
 struct notices_now {
@@ -48,7 +50,8 @@ struct notices_now {
 };
 
 /*
- * Get the next notification that is due.  Its strings point into the model.
+ * Get the next notification that is due.  Its strings point into the model or
+ * into notices, and are valid until the next call.
  * Returns false if none is due.
  */
 bool	notices_next(struct notices *notices, const struct notices_now *now,

@@ -125,7 +125,7 @@ stranger=$last
 await 10 "a stranger listens" listens
 kill -CONT "$core"
 await 60 "the fault says it" output_has \
-    "backend.crash .*not mended: perl (pid $stranger) has its port" \
+    "backend.crash .*not repaired: perl (pid $stranger) has its port" \
     "$bin/droverctl" -d "$work/run" faults
 ! gone "$stranger" || fail "the stranger was ended"
 kill -TERM "$droverd"

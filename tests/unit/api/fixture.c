@@ -53,6 +53,8 @@ propose(void *context, struct entry *entry, api_done *done,
 		.leader = "" };
 	struct fixture *fixture = context;
 
+	if (fixture->refusal.reply != 0)
+		outcome.result = fixture->refusal;
 	if (fixture->index != 0)
 		outcome.result = (struct rules_result){ .reply = REPLY_OK,
 			.index = fixture->index };

@@ -29,6 +29,7 @@ struct fixture {
 	char			 request[65];
 	enum role		 role;
 	int64_t			 index;	/* of proposals; 0 rejects them */
+	struct rules_result	 refusal;	/* replaces STALE_FACTS */
 	/* The leader, to which this node forwards requests. */
 	struct fixture		*leader;	/* NULL if we are the leader */
 	bool			 plain;	/* is a non-member node */

@@ -233,6 +233,19 @@ response_waits_until_entry_applied(void)
 }
 
 static void
+short_reason_explained(void)
+{
+	struct pair pair;
+
+	pair_open(&pair);
+	pair.there.refusal = (struct rules_result){ .reply = REPLY_NO_REASON,
+		.have = 1, .need = 3 };
+	CU_ASSERT_EQUAL(ask(&pair.here, "POST", DRAIN, "",
+	    "{\"reason\":\"x\"}", "is too short"), REPLY_NO_REASON);
+	pair_close(&pair);
+}
+
+static void
 member_resolves_tokens_itself(void)
 {
 	struct pair pair;
@@ -459,6 +472,7 @@ users_cannot_send_internal_requests(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a reason that is too short is explained", short_reason_explained },
 	{ "the leader runs a forwarded command",
 	    leader_runs_forwarded_command },
 	{ "a member serves shared state locally",

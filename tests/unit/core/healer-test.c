@@ -16,6 +16,7 @@
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
+#include "text/fault_text.h"
 
 #define JOBS_MAX	8
 #define STEP_MS		500
@@ -750,11 +751,13 @@ step_retries_follow_configured_count_and_delay(void)
 static void
 long_text_truncated_at_word_boundary(void)
 {
-	char text[ESCALATION_TEXT_BYTES], row[24];
+	char text[ESCALATION_TEXT_BYTES], row[24], shown[FAULT_TEXT_BYTES];
 
 	escalation_join(text, "it hangs", "no way");
 	CU_ASSERT_STRING_EQUAL(text, "it hangs; not mended: no way");
 	CU_ASSERT_STRING_EQUAL(escalation_get_reason(text), "no way");
+	CU_ASSERT_STRING_EQUAL(fault_text_format(shown, text),
+	    "it hangs; not repaired: no way");
 	escalation_copy(row, sizeof(row), text);
 	CU_ASSERT_STRING_EQUAL(row, "it hangs; not ...");
 	escalation_copy(row, sizeof(row), "it hangs");

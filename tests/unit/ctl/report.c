@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "list.h"
+#include "list_plan.h"
 #include "perform.h"
 #include "refusal.h"
 #include "setting.h"
@@ -102,6 +103,23 @@ moving_models_shown_in_columns(void)
 	    "\"models\":{},\"slots\":4,\"limits\":\"all\"}}"),
 	    "limits: none violated"));
 	CU_ASSERT_PTR_NULL(strchr(output, '\033'));
+}
+
+static void
+show_plan(FILE *stream, const struct ctl_options *options, const json_t *value)
+{
+	(void)options;
+	list_plan(stream, value);
+}
+
+static void
+plan_explains_cost_and_undo_steps(void)
+{
+	shown = show_plan;
+	(void)printed(NULL, "{\"plans\":[{\"gain_slot_s\":1800}],\"steps\":"
+	    "[{\"n\":3,\"state\":\"waiting\",\"undo_of\":1}]}");
+	CU_ASSERT_PTR_NOT_NULL(strstr(output, "benefit: 1800 slot-seconds"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(output, "runs only on rollback"));
 }
 
 static void
@@ -371,6 +389,8 @@ static const struct suite_test tests[] = {
 	    wait_option_accepts_every_name_form },
 	{ "moving models are shown in columns",
 	    moving_models_shown_in_columns },
+	{ "a plan explains its cost and undo steps",
+	    plan_explains_cost_and_undo_steps },
 	{ "a preview result is one line", preview_result_one_line },
 	{ "a command result is one line", command_result_one_line },
 	{ "a reload marks ineffective settings",

@@ -1,0 +1,18 @@
+#include "fault_text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+const char *
+fault_text_format(char shown[FAULT_TEXT_BYTES], const char *text)
+{
+	const char *separator = strstr(text, FAULT_TEXT_SEPARATOR);
+
+	if (separator == NULL)
+		snprintf(shown, FAULT_TEXT_BYTES, "%s", text);
+	else
+		snprintf(shown, FAULT_TEXT_BYTES, "%.*s; not repaired: %s",
+		    (int)(separator - text), text,
+		    separator + strlen(FAULT_TEXT_SEPARATOR));
+	return shown;
+}
