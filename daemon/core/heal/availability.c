@@ -19,6 +19,7 @@
 #define CONFIDENCE_PPM	990000
 /* The space for model names in a text; the rest is for the reason. */
 #define NAMES_BYTES	66
+#define OUTAGE_BYTES	64
 
 /*
  * Why a replica is unusable.  A model is attributed to the replica with the
@@ -60,6 +61,8 @@ struct lost_model {
 	bool		 stored;	/* it was not loaded on that replica */
 	bool		 served;	/* another replica is usable */
 	struct outage	 outage;
+	struct outage	 second;	/* of another target, if there is one */
+	bool		 more;		/* further targets are out of service */
 };
 
 struct replica_search {
@@ -242,6 +245,18 @@ compare_targets(const void *left, const void *right)
 	return order != 0 ? order : compare_names(left, right);
 }
 
+/* Record another unusable replica.  Those of one target are adjacent. */
+static void
+add_outage(struct lost_model *lost, const struct outage *outage)
+{
+	if (strcmp(lost->outage.target, outage->target) == 0)
+		return;
+	if (lost->second.reason == REASON_NONE)
+		lost->second = *outage;
+	else if (strcmp(lost->second.target, outage->target) != 0)
+		lost->more = true;
+}
+
 /* List each model that has an unusable replica once, sorted by name. */
 static void
 list_affected(struct replica_search *search)
@@ -255,15 +270,18 @@ list_affected(struct replica_search *search)
 		replica = (const void *)search->replicas->rows[i].row;
 		if (check_replica(search, replica, &outage) &&
 		    outage.reason > REASON_FAILING)
-			lost[count++] = (struct lost_model){ replica->name,
-				replica->state == DROVER_MODEL_STATE_STORED,
-				false, outage };
+			lost[count++] = (struct lost_model){
+				.name = replica->name, .outage = outage,
+				.stored = replica->state ==
+				    DROVER_MODEL_STATE_STORED };
 	}
 	qsort(lost, count, sizeof(*lost), compare_replicas);
 	for (i = 0; i < count; i++)
 		if (search->count == 0 ||
 		    compare_names(&lost[search->count - 1], &lost[i]) != 0)
 			lost[search->count++] = lost[i];
+		else
+			add_outage(&lost[search->count - 1], &lost[i].outage);
 }
 
 static void
@@ -307,8 +325,18 @@ add_finding(struct availability *availability, const char *node,
 		.threshold_milli = FINDING_NO_VALUE };
 	findings_set_place(&finding->standing.place, target, "");
 	COPY(finding->node, node);
-	COPY(finding->standing.text, text);
+	escalation_copy(finding->standing.text, sizeof(finding->standing.text),
+	    text);
 	line_make(finding->standing.text);
+}
+
+static const char *
+describe_outage(const struct outage *outage, char text[OUTAGE_BYTES])
+{
+	snprintf(text, OUTAGE_BYTES, "%s %.28s %s",
+	    outage->target == outage->node ? "node" : "backend",
+	    outage->target, reasons[outage->reason]);
+	return text;
 }
 
 /* Add one finding for models that have the same target. */
@@ -317,7 +345,8 @@ report_models(struct availability *availability, const struct lost_model *lost,
     size_t count, int64_t now_ms)
 {
 	const struct outage *outage = &lost[0].outage;
-	char names[NAMES_BYTES], more[32] = "", text[256];
+	char names[NAMES_BYTES], more[32] = "", text[320];
+	char first[OUTAGE_BYTES], second[OUTAGE_BYTES];
 	size_t i, length;
 
 	COPY(names, lost[0].name);
@@ -329,9 +358,17 @@ report_models(struct availability *availability, const struct lost_model *lost,
 	}
 	if (i < count)
 		snprintf(more, sizeof(more), " and %zu more", count - i);
-	snprintf(text, sizeof(text), "no usable replica of %s%s: %s %.28s %s",
-	    names, more, outage->target == outage->node ? "node" : "backend",
-	    outage->target, reasons[outage->reason]);
+	describe_outage(outage, first);
+	for (i = 0; i < count && lost[i].second.reason == REASON_NONE; i++)
+		continue;
+	if (i == count)
+		snprintf(text, sizeof(text), "no usable replica of %s%s: %s",
+		    names, more, first);
+	else
+		snprintf(text, sizeof(text), "all replicas of %s%s are out of "
+		    "service: %s, %s%s", names, more, first,
+		    describe_outage(&lost[i].second, second),
+		    lost[i].more ? ", and others" : "");
 	add_finding(availability, outage->node, outage->target, text, now_ms);
 }
 

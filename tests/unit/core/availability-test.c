@@ -161,6 +161,9 @@ test_other_replicas(void)
 	    "no usable replica of A: node n2 is drained");
 	open_fault(FAULT_BACKEND_CRASH, "n1/b", "");
 	CU_ASSERT_PTR_NOT_NULL(strstr(finding(), "n1/b has crashed"));
+	drain("n1");
+	CU_ASSERT_STRING_EQUAL(finding(), "all replicas of a:latest are out of "
+	    "service: node n1 is drained, node n2 is drained");
 	end();
 }
 
