@@ -336,7 +336,7 @@ describe_failure(struct ticket *ticket, enum ticket_outcome outcome)
 	snprintf(ticket->why, sizeof(ticket->why), "%.38s on %.38s %s%s",
 	    ticket->backend, ticket->node, outcome == TICKET_UNREACHED ?
 	    "could not be reached" : "failed", ticket->attempts > 1 ?
-	    ", after another backend had failed" : "");
+	    ", after another had failed" : "");
 }
 
 /*
