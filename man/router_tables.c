@@ -22,7 +22,7 @@ table_endpoints(void)
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 	print_endpoint(#METHOD, path, help);
 #define INFERENCE(path, DIALECT, KIND, canonical, help)			\
-	endpoint("POST", path, help);
+	print_endpoint("POST", path, help);
 #include "daemon/router/engine/endpoints.def"
 #undef INFERENCE
 #undef ENDPOINT

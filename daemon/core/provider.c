@@ -7,7 +7,7 @@
 #include "core/core.h"
 #include "core/heal/healer_ask.h"
 #include "core/heal/impact.h"
-#include "core/heal/plan_outlook.h"
+#include "core/heal/plan_preview.h"
 #include "core/provider.h"
 #include "core/serving/names.h"
 #include "core/serving/serving.h"
@@ -277,7 +277,7 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 	if (body != NULL && needs_effects(entry))
 		json_object_set_new(body, "effects", list_effects(&changes));
 	if (body != NULL && entry->kind == ENTRY_PLAN_ROLLBACK)
-		json_object_set_new(body, "warnings", plan_outlook_rollback(
+		json_object_set_new(body, "warnings", plan_preview_rollback(
 		    shared_model(&core->shared, NULL, NULL),
 		    entry_number(entry, ARGUMENT_ID, 0), &changes));
 	changes_free(&changes);

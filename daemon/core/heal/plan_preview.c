@@ -147,7 +147,7 @@ note_credit(json_t *notes, const struct cluster_state *model,
 }
 
 json_t *
-plan_outlook_rollback(const struct cluster_state *model, int64_t id,
+plan_preview_rollback(const struct cluster_state *model, int64_t id,
     const struct changes *changes)
 {
 	const struct row_plan *plan = model_plan(model, id);

@@ -29,7 +29,7 @@ void	plan_preview_describe_cleanup(const struct healer *healer,
  * Given the changes that the rollback of a plan would make, return the member
  * "warnings" of drover-api(7).  The caller owns the result.
  */
-json_t	*plan_outlook_rollback(const struct cluster_state *model, int64_t id,
+json_t	*plan_preview_rollback(const struct cluster_state *model, int64_t id,
 	    const struct changes *changes);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/plan_outlook.h"
+#include "core/heal/plan_preview.h"
 #include "plan/cover.h"
 #include "plan/obstacle.h"
 #include "rules/fault.h"
@@ -440,7 +440,7 @@ a_rollback_preview_warns_of_its_limits(void)
 	put(ROW_TABLE_STEP, &step);
 	put(ROW_TABLE_ARM, &arm);
 	arm.helped = 0;
-	warnings = plan_outlook_rollback(door.model, 6, &changes);
+	warnings = plan_preview_rollback(door.model, 6, &changes);
 	CU_ASSERT_EQUAL_FATAL(json_array_size(warnings), 2);
 	CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(warnings, 0)),
 	    "backend.restart of n2/a cannot be undone");
