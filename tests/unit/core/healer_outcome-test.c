@@ -377,7 +377,7 @@ is_blamed(enum strategy_number strategy, enum operation_number operation,
 	snprintf(fault.node, sizeof(fault.node), "%.2s", target);
 	put(ROW_TABLE_STEP, &step);
 	put(ROW_TABLE_FAULT, &fault);
-	verdict = verify_look(&verify, door.model, &plan, &facts, why);
+	verdict = verify_judge_plan(&verify, door.model, &plan, &facts, why);
 	end();
 	return verdict == PLAN_VERDICT_WORSE;
 }

@@ -248,8 +248,8 @@ a_recovery_after_the_last_sample_withdraws_the_plan(void)
 	hung = true;
 	samples = false;
 	approve_restart(FAULT_BACKEND_STUCK);
-	advance(1000);
-	CU_ASSERT_EQUAL(dispatched.code, PRECONDITION_HUNG);
+	advance(3000);
+	CU_ASSERT_EQUAL(route.held_count, 1);
 	hung = false;
 	samples = true;
 	advance(8000);
@@ -324,6 +324,7 @@ a_late_copy_of_a_dispatch_withdraws_nothing(void)
 		advance(STEP_MS);
 	hung = false;
 	step_route_send(&route, "n2", &dispatched);
+	step_route_release(&route);
 	advance(4000);
 	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_VERIFYING);
 	tear_down();
