@@ -99,7 +99,7 @@ request_found_while_log_exists(void)
 	    fixture.directory);
 	ask(&fixture, "requests/one-7", "200 OK", "\"model\":\"tiny\"");
 	/* The ID names node "one", which is not yet this node's name. */
-	ask(&fixture, "requests/one-8", "404", "it came to one, whose");
+	ask(&fixture, "requests/one-8", "404", "access log of one");
 	free(fixture.config->node.name);
 	fixture.config->node.name = strdup("one");
 	ask(&fixture, "requests/one-8", "404", "NO_REQUEST");

@@ -153,7 +153,7 @@ growing_demand_needs_more_slots(void)
 	nodes[1].size[OUTLOOK_SLOTS] = NAN;
 	look();
 	SAYS("no known limit is reached within 7 d");
-	SAYS("the slots of n2 are not known");
+	SAYS("the slot count of n2 is unknown");
 	finish();
 }
 
@@ -186,7 +186,7 @@ only_fullest_nodes_kept(void)
 	SAYS("first limit: disk of m5, now");
 	SAYS("m1, m10, m2 and 7 more have no series here");
 	SAYS("reached later and not listed: 2");
-	SAYS("1 d recorded: a forecast needs 3 d");
+	SAYS("1 d of history; a forecast needs at least 3 d");
 	finish();
 }
 

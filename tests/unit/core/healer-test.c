@@ -756,8 +756,8 @@ long_text_truncated_at_word_boundary(void)
 	escalation_join(text, "it hangs", "no way");
 	CU_ASSERT_STRING_EQUAL(text, "it hangs; not mended: no way");
 	CU_ASSERT_STRING_EQUAL(escalation_get_reason(text), "no way");
-	CU_ASSERT_STRING_EQUAL(fault_text_format(shown, text),
-	    "it hangs; not repaired: no way");
+	fault_text_format(shown, text);
+	CU_ASSERT_STRING_EQUAL(shown, "it hangs; not repaired: no way");
 	escalation_copy(row, sizeof(row), text);
 	CU_ASSERT_STRING_EQUAL(row, "it hangs; not ...");
 	escalation_copy(row, sizeof(row), "it hangs");
@@ -780,8 +780,7 @@ static const struct suite_test tests[] = {
 	    step_retries_follow_configured_count_and_delay },
 	{ "long text is truncated at a word boundary",
 	    long_text_truncated_at_word_boundary },
-	{ "an escalation gives the fault and the reason",
-	    escalation_gives_fault_and_reason },
+	{ "an escalation gives its reason", escalation_gives_fault_and_reason },
 	{ "a diverged leader steps down and is repaired",
 	    diverged_leader_steps_down_and_repaired },
 	{ "a node's only replica is loaded elsewhere",

@@ -695,8 +695,7 @@ no_effect_versus_harm(void)
 		.first_ms = 12500, .since_ms = 12500, .node = "n1",
 		.target = "n1" };
 	struct row_step restart = { .plan = 6, .state = STEP_STATE_DONE,
-		.operation = OPERATION_BACKEND_RESTART, .node = "n1",
-		.target = "n1/a" };
+		.operation = OPERATION_BACKEND_RESTART, .node = "n1" };
 	char why[257];
 
 	(void)begin(FAULT_BACKEND_CRASH);

@@ -259,7 +259,7 @@ missing_options_detected_before_sending(void)
 	CU_ASSERT_EQUAL(verb_request(&request, &line.call, complaint),
 	    -EINVAL);
 	CU_ASSERT_PTR_NOT_NULL(strstr(complaint,
-	    "drain: -r text is missing: why"));
+	    "drain: -r text is missing: reason"));
 }
 
 static void
