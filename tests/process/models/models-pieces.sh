@@ -91,7 +91,7 @@ begin_all
 # A replacement router resumes a download.
 kill -USR2 "$(pid_of_node "$other")"
 await 60 "the next router of $other to go on" \
-    grep -q 'the download of padded goes on' "$work/$other.log"
+    grep -q 'resuming the download of padded' "$work/$other.log"
 
 # Kill the forwarding node and leave it down.  Kill the origin and restart it.
 kill_node "$giver"

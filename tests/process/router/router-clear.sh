@@ -74,10 +74,10 @@ token=$("$bin/droverctl" -d "$work/run" account token ann --expires 1h \
 await 20 "an answer to another machine" gives 200 '"number":1000' \
     /api/v1/version
 asks 401 'require TLS; set router.certificate'
-must_give 401 'over TLS alone' /api/v1/holds --http2-prior-knowledge \
+must_give 401 'require TLS' /api/v1/holds --http2-prior-knowledge \
     -H "Authorization: Bearer $token"
-must_give 401 'over TLS alone' "/ws?token=$token"
-must_give 401 'over TLS alone' /api/delete -X DELETE -d '{"model": "none"}' \
+must_give 401 'require TLS' "/ws?token=$token"
+must_give 401 'require TLS' /api/delete -X DELETE -d '{"model": "none"}' \
     -H "Authorization: Bearer $token"
 from=here
 asks 200 '"number":1000'

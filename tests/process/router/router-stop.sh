@@ -53,5 +53,5 @@ wait_load late
 expect late '.answered == 0'
 [ "$took_us" -ge 1000000 ] || fail "droverd exited before stop_time"
 # The router logs this only if its own timer fires before droverd kills it.
-grep -q 'longer than router.stop_time' "$work/droverd.log" ||
+grep -q 'running after router.stop_time' "$work/droverd.log" ||
     fail "the log does not say why"
