@@ -24,12 +24,13 @@ phase_enter(struct request *request, enum request_phase phase)
 void
 phase_run(struct request *request, enum request_phase phase)
 {
-	phase_handler *handler;
+	const struct phase_handler *handler;
 
 	while (phase < PHASES) {
 		phase_enter(request, phase);
-		handler = request->worker->router->phases[phase];
-		phase = handler == NULL ? PHASE_AGAIN : handler(request);
+		handler = &request->worker->router->phases[phase];
+		phase = handler->run == NULL ? PHASE_AGAIN :
+		    handler->run(request);
 		if (phase == PHASE_NEXT)
 			phase = request->phase + 1;
 	}

@@ -18,7 +18,10 @@ enum request_phase {
 	PHASE_DONE	/* the request has ended, or a handler has taken over */
 };
 
-typedef enum request_phase phase_handler(struct request *request);
+struct phase_handler {
+	/* NULL if the phase only waits. */
+	enum request_phase	(*run)(struct request *request);
+};
 
 /*
  * Run a request from the given phase until a handler returns PHASE_AGAIN or

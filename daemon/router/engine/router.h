@@ -51,7 +51,7 @@ struct router {
 	struct callers		*callers;
 	struct handlers		*handlers;
 	const struct endpoint	*endpoints;	/* see endpoint.h */
-	phase_handler *const	*phases;	/* indexed by phase */
+	const struct phase_handler *phases;	/* indexed by phase */
 	/* Ends with NULL; see module.h. */
 	const struct router_module *const *modules;
 

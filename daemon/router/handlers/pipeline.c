@@ -106,8 +106,8 @@ pipeline_content(struct request *request)
 	return PHASE_NEXT;
 }
 
-phase_handler *const pipeline_phases[PHASES] = {
-#define PHASE(NAME, name, handler)	handler,
+const struct phase_handler pipeline_phases[PHASES] = {
+#define PHASE(NAME, name, handler)	{ handler },
 #include "router/engine/phases.def"
 #undef PHASE
 };

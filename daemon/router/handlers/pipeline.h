@@ -6,6 +6,6 @@
 
 #include "router/engine/phase.h"
 
-extern phase_handler *const pipeline_phases[PHASES];
+extern const struct phase_handler pipeline_phases[PHASES];
 
 #endif

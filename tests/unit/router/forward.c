@@ -20,9 +20,9 @@
 
 #define ROUTERS	8
 
-static phase_handler *const phases[PHASES] = {
-	[PHASE_SCHEDULE] = forward_schedule_phase,
-	[PHASE_SEND] = forward_send_phase,
+static const struct phase_handler phases[PHASES] = {
+	[PHASE_SCHEDULE] = { forward_schedule_phase },
+	[PHASE_SEND] = { forward_send_phase },
 };
 
 /* Return whether a chat response of this length (-1 if unknown) is kept. */

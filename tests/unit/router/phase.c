@@ -25,10 +25,10 @@ follow_script(struct request *request)
 static struct request *
 make_request(const enum request_phase *results)
 {
-	static phase_handler *const phases[PHASES] = {
-		[PHASE_TRANSLATE] = follow_script,
-		[PHASE_SCHEDULE] = follow_script,
-		[PHASE_SEND] = follow_script,
+	static const struct phase_handler phases[PHASES] = {
+		[PHASE_TRANSLATE] = { follow_script },
+		[PHASE_SCHEDULE] = { follow_script },
+		[PHASE_SEND] = { follow_script },
 	};
 	static struct router router = { .phases = phases };
 	static struct worker worker = { .router = &router };
