@@ -135,8 +135,9 @@ ticket_refuse_hung(struct sched_model *model, struct ticket *ticket,
 {
 	char why[SCHEDULE_WHY_BYTES];
 
-	snprintf(why, sizeof(why), "no backend that has the model answers; "
-	    "waited %.1f s", (double)(now_ms - ticket->asked_ms) / 1000);
+	snprintf(why, sizeof(why), "no backend that has the model is "
+	    "responding; waited %.1f s",
+	    (double)(now_ms - ticket->asked_ms) / 1000);
 	return ticket_refuse(model, ticket, TICKET_NO_BACKEND, why,
 	    HUNG_AFTER_MS);
 }

@@ -77,7 +77,7 @@ curl -sS --noproxy '*' -X POST "http://127.0.0.1:$three/sleep"
 complete mistral "2 s" >"$work/before.log" &
 wait $!
 await 90 "that it sleeps" shows third \
-    '.models_loaded == 0 and (.message | startswith("sleeps"))'
+    '.models_loaded == 0 and (.message | startswith("is asleep"))'
 # The router reads that from the segment a moment later.
 await 10 "the router to know it" eval '! answers mistral'
 asked=$(grep -c '^asleep' "$work/three.log") || true

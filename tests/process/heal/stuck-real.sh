@@ -43,7 +43,7 @@ refused() {
 	[ "$(ask "$1" "$2")" = 503 ] || fail "$1: $(cat "$work/head")"
 	grep -qi '^Retry-After: [1-9]' "$work/head" ||
 	    fail "$1: $(cat "$work/head")"
-	jq -e "$3 | startswith(\"no backend that has the model answers\")" \
+	jq -e "$3 | startswith(\"no backend that has the model is resp\")" \
 	    "$work/body" >/dev/null || fail "$1: $(cat "$work/body")"
 }
 

@@ -76,7 +76,7 @@ requests_fail_quickly_if_all_backends_hang(void)
 	    TICKET_REFUSED);
 	CU_ASSERT_EQUAL(runs[1].retry_after_ms, 10000);
 	CU_ASSERT_STRING_EQUAL(runs[1].why,
-	    "no backend that has the model answers; waited 5.0 s");
+	    "no backend that has the model is responding; waited 5.0 s");
 	CU_ASSERT_STRING_EQUAL(waits.why, runs[1].why);
 	bed_end(&bed, &runs[0], TICKET_HUNG, true);
 	bed_free(&bed);

@@ -323,7 +323,7 @@ timed_out_request_reports_silent_backend(void)
 	held[1] = at("a", 100);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &waits), TICKET_WAITS);
 	CU_ASSERT_STRING_EQUAL(refused(&waits),
-	    "no backend that has the model answers; waited 30.0 s");
+	    "no backend that has the model is responding; waited 30.0 s");
 	/* If the backend is working, the reason is the lack of slots. */
 	ticket_began(bed.schedule, &held[0], bed.now_ms);
 	waits = bed_ticket();
@@ -343,7 +343,7 @@ timed_out_request_reports_silent_backend(void)
 	bed.models[0].loaded = false;
 	bed_take(&bed);
 	CU_ASSERT_STRING_EQUAL(refused(&waits),
-	    "no backend that has the model answers; waited 30.0 s");
+	    "no backend that has the model is responding; waited 30.0 s");
 	bed_end(&bed, &held[0], TICKET_DONE, false);
 	bed_end(&bed, &held[1], TICKET_DONE, false);
 	bed_free(&bed);
