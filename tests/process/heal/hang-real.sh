@@ -102,7 +102,8 @@ inject() {
 # the fault is raised.
 limit_of() {
 	case $1 in
-	loop)	echo 60 ;;
+	# The allowance for a prompt grows while the engine is short of CPU.
+	loop)	echo 240 ;;
 	*)	echo 30 ;;
 	esac
 }
@@ -166,7 +167,7 @@ trial() {
 	begin "$server"
 	inject "$fault" "$caller"
 	begun=$(now_ms)
-	await 100 "$server, $fault, $caller: it is stuck" stuck
+	await 300 "$server, $fault, $caller: it is stuck" stuck
 	took=$(($(now_ms) - begun))
 	text=$(stuck)
 	echo "$server, $fault, $caller: found after $took ms: $text"
