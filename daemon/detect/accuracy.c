@@ -3,7 +3,8 @@
 #include "detect/accuracy.h"
 
 #define PPM		1000000
-#define KEPT_MILLI	980	/* weight kept at each outcome */
+/* Share of the weighted sums that is kept at each outcome, in thousandths. */
+#define KEPT_MILLI	980
 
 static void
 fade(struct accuracy *accuracy)

@@ -39,8 +39,8 @@ enum outcome {
 };
 
 /*
- * Statistics of one fault class.  Each settled prediction reduces the weighted
- * values to 98 %.
+ * Accuracy statistics of one fault class.  The weighted sums are multiplied by
+ * 0.98 each time a prediction is settled.
  */
 struct accuracy {
 	int64_t	hits;
@@ -48,8 +48,8 @@ struct accuracy {
 	int64_t	averted;
 	int64_t	voids;
 	int64_t	unforeseen;
-	int64_t	lead_ms;		/* sum over all hits */
-	int64_t	hits_milli;		/* weighted */
+	int64_t	lead_ms;		/* total warning time of all hits */
+	int64_t	hits_milli;		/* weighted sums from here on */
 	int64_t	misses_milli;
 	int64_t	unforeseen_milli;
 	int64_t	brier_milli_ppm;
@@ -64,7 +64,10 @@ struct accuracy {
  */
 enum outcome outcome_when_reached(int64_t made_ms, int64_t horizon_ms,
 	    bool acted, int64_t reached_ms);
-/* Return the outcome at the end of the horizon. looked: it was monitored. */
+/*
+ * Return the outcome of a prediction whose horizon has ended.  "looked" is
+ * true if the object was still monitored at that time.
+ */
 enum outcome outcome_when_due(bool acted, bool looked);
 /* Return the name of an outcome, such as "hit", or "none" if it is invalid. */
 const char *outcome_word(int64_t outcome);

@@ -6,7 +6,8 @@
 
 _Static_assert(sizeof(struct band) <= BAND_BYTES_MAX, "grew");
 
-#define NORMAL		1.4826		/* 1 / quantile(3/4) of the normal */
+/* Scales a MAD to the standard deviation of a normal distribution. */
+#define NORMAL		1.4826
 #define PEERS_MAX	64
 
 /* Return the index of the first element that is not less than value. */

@@ -29,7 +29,8 @@ struct band {
 	float		median;
 	float		spread;		/* 1.4826 MAD */
 	uint16_t	count;
-	uint16_t	next;		/* next index in came */
+	/* Index in came[] at which the next value is stored. */
+	uint16_t	next;
 };
 
 /* Add a value, ignoring non-finite ones.  The band must start zeroed. */

@@ -17,7 +17,8 @@
 #define BASELINE_NAME_BYTES	64
 
 struct baseline {
-	char		 backend[BASELINE_NAME_BYTES];	/* "": the node */
+	/* Name of the backend, or "" for the node's own baseline. */
+	char		 backend[BASELINE_NAME_BYTES];
 	struct usual	*usual;
 };
 
@@ -29,13 +30,16 @@ struct baselines {
 
 void	baselines_free(struct baselines *baselines);
 
-/* Return the metrics of metrics_backend.def, or of metrics_node.def for "". */
+/*
+ * Return the metrics in metrics_backend.def, or those in metrics_node.def if
+ * the backend name is empty.
+ */
 const struct usual_metric *baseline_metrics(const char *backend,
 	    size_t *count);
 /*
- * Pass a row of those metrics to usual_step().  A new backend may replace one
- * that has not been seen for a day.  The row is ignored if there is no free
- * slot or no memory.
+ * Pass one row of metric values to the backend's baseline; see usual_step().
+ * A new backend may replace one that has not been seen for a day.  The row is
+ * ignored if there is no free slot or no memory.
  */
 bool	baselines_step(struct baselines *baselines, const char *backend,
 	    int64_t time_ms, const double *values,

@@ -21,7 +21,10 @@ struct watched_trend {
 	struct latch			 latch;
 	struct foresee			 foresee;
 	const struct trend_rule		*rule;
-	/* first of its class; only this one reports the limit */
+	/*
+	 * True for the first trend of a fault class.  Only that trend reports
+	 * that the limit was reached.
+	 */
 	bool				 first;
 };
 
@@ -45,7 +48,8 @@ struct detect {
 	size_t				 threshold_count;
 	struct watched_trend		*trends;
 	size_t				 trend_count;
-	struct foresight		*foresight;	/* NULL: trends only */
+	/* NULL if learned predictors are not enabled. */
+	struct foresight		*foresight;
 	struct learned_predictor	*predictors;
 	size_t				 predictor_count;
 	struct watched_leak		*leak;		/* GPUs only */
@@ -302,7 +306,7 @@ count_active(const struct detect *detect, enum fault_class number)
 	return count;
 }
 
-/* Context for adding the object's names to a finding for the caller's sink. */
+/* Wraps the caller's sink, adding the object's names to each finding. */
 struct detect_relay {
 	const struct detect		*detect;
 	const struct finding_sink	*sink;
@@ -348,9 +352,11 @@ clear(const struct detect *detect, struct latch *latch, int64_t at_ms,
 struct step {
 	enum verdict		 verdict;
 	int64_t			 at_ms;
-	int64_t			 since_ms;	/* -1: time of the verdict */
+	/* Start of the condition, or -1 to use the time of the verdict. */
+	int64_t			 since_ms;
 	struct dwell_times	 times;
-	const char		*text;		/* NULL: generate it */
+	/* Text of the finding, or NULL to generate one. */
+	const char		*text;
 };
 
 static void
@@ -369,7 +375,10 @@ latch_step(const struct detect *detect, struct latch *latch,
 		    FINDING_CLEAR, step->text, sink);
 }
 
-/* Confidence rises from 80 % at the limit to 99 % one hysteresis past it. */
+/*
+ * Return the confidence in a finding.  It is 80 % at the limit, and rises to
+ * 99 % when the value is past the limit by the width of the hysteresis.
+ */
 static int32_t
 threshold_confidence(const struct threshold_rule *rule, double value)
 {
@@ -391,9 +400,10 @@ is_out(const struct detect *detect)
 }
 
 /*
- * A queue caused by overload tends to return, so it must stay empty for a
- * while.  A backlog from an outage is cleared at once; otherwise it would
- * outlive its cause and be reported and treated as a lack of capacity.
+ * Clear a queue finding that was caused by an outage.  Normally the queue must
+ * stay empty for a while, because overload tends to return.  After an outage,
+ * that delay would make the finding outlive its cause, so that it would be
+ * reported and treated as a lack of capacity.
  */
 static void
 end_backlog(struct detect *detect, int64_t at_ms,
@@ -444,7 +454,10 @@ emit_reached(const struct detect *detect, const struct watched_trend *one,
 	emit(detect, &reached, FINDING_REACHED, text, sink);
 }
 
-/* Return true if the class's learned model covers the horizon and disagrees. */
+/*
+ * Return true if the learned predictor of the same fault class covers the
+ * trend's horizon and considers the fault unlikely.
+ */
 static bool
 is_doubted(const struct detect *detect, const struct trend_rule *rule)
 {
@@ -574,7 +587,10 @@ detect_wants_canary(const struct detect *detect, const struct judge_row *row)
 {
 	const struct latch *latch = detect->backend->latch;
 
-	/* Only a canary can clear a fault of a backend that has no work. */
+	/*
+	 * If a backend has no requests, only a canary (a test request) can show
+	 * that its fault has cleared.
+	 */
 	return detect->backend->judge.verdict.wants_probe ||
 	    ((latch[JUDGE_STUCK].dwell.active ||
 	    latch[JUDGE_BADOUTPUT].dwell.active) &&

@@ -27,12 +27,15 @@
 
 struct detect_subject {
 	enum drover_metric_scope	scope;
-	enum drover_device_kind		kind;	/* UNKNOWN if no device */
-	const char			*object;	/* both copied, up to */
-	const char			*device;	/* FINDING_NAME_MAX */
+	/* UNKNOWN if the object is not a device. */
+	enum drover_device_kind		kind;
+	/* Both names are copied, up to FINDING_NAME_MAX bytes each. */
+	const char			*object;
+	const char			*device;
 	/*
-	 * 0 means DETECT_GAP_MS.  Should be several sampling intervals,
-	 * because rows further apart never raise a finding.
+	 * Rows further apart than this count as a gap and never raise a
+	 * finding, so it should be several sampling intervals.  0 selects
+	 * DETECT_GAP_MS.
 	 */
 	int64_t				gap_ms;
 };
@@ -82,7 +85,10 @@ int	detect_condition(struct detect *detect, enum fault_class number,
 	    enum verdict verdict, int64_t at_ms, const char *text,
 	    const struct finding_sink *sink);
 
-/* Report every active finding as FINDING_STANDS, dated when last seen. */
+/*
+ * Report every active finding as FINDING_STANDS, with the time at which its
+ * condition was last observed.
+ */
 void	detect_standing(const struct detect *detect,
 	    const struct finding_sink *sink);
 /* Clear every active finding, because the object has been removed. */

@@ -32,9 +32,9 @@ struct dwell_times {
 /* Must be zeroed before first use. */
 struct dwell {
 	int64_t	since_ms;	/* when the condition started */
-	int64_t	back_ms;	/* when it became good again */
+	int64_t	back_ms;	/* when the condition disappeared */
 	int64_t	last_ms;	/* time of the last known verdict */
-	bool	active;		/* raised */
+	bool	active;		/* the condition has been raised */
 	bool	pending;	/* bad, but not yet raised */
 	bool	leaving;	/* good, but not yet cleared */
 	bool	seen;

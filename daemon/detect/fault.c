@@ -26,7 +26,7 @@ fault_kind_find(unsigned int number)
 {
 	size_t i;
 
-	/* Fast path: class numbers are consecutive so far. */
+	/* Fast path, valid while the class numbers have no gaps. */
 	if (number >= 1 && number <= FAULT_CLASSES &&
 	    kinds[number - 1].number == number)
 		return &kinds[number - 1];

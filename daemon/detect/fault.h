@@ -32,13 +32,15 @@ enum {
 
 struct fault_kind {
 	enum fault_class		 number;
-	int64_t				 since;		/* feature level */
-	const char			*name;		/* "disk.full" */
+	/* Feature level that added the class. */
+	int64_t				 since;
+	const char			*name; /* such as "disk.full" */
 	enum drover_metric_scope	 scope;
 	enum drover_severity		 severity;
 	int64_t				 confirm_ms;
 	int64_t				 clear_ms;
-	const char			*page;	/* section 7, or "" */
+	/* Name of the manual page in section 7, or "" if there is none. */
+	const char			*page;
 	const char			*help;
 };
 

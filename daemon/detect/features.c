@@ -10,8 +10,8 @@
 #define TICK_SLACK_MS		500
 #define USUAL_S			3600.0
 /*
- * After SETTLED_S the baseline is established.  Values are then capped at a
- * multiple of it, so that it does not follow a failure upwards.
+ * The baseline is established after SETTLED_S.  Later values are capped at a
+ * multiple of the baseline, so that a failure does not pull the baseline up.
  */
 #define SETTLED_S		300.0
 #define SURGE			2.0
@@ -26,7 +26,10 @@
 /* Reaching the limit within 1/REACH_MAX of the horizon saturates a feature. */
 #define REACH_MAX		30.0
 #define RATIO_MAX		5.0	/* natural logarithm */
-/* Noise level and "near the limit" distance, in the first signal's unit. */
+/*
+ * The smallest distance to the limit that is not noise, and the distance that
+ * counts as near the limit.  Both are in the unit of the first signal.
+ */
 #define HEADROOM_MIN		2.0
 #define HEADROOM_NEAR		25.0
 /* NVML's SW_THERMAL_SLOWDOWN and HW_THERMAL_SLOWDOWN. */
@@ -460,7 +463,10 @@ headroom(const struct features *features)
 	    features->signal[0].mean[0], HEADROOM_MIN);
 }
 
-/* Compute slopes between history parts, oldest first, in headrooms/horizon. */
+/*
+ * Compute the slopes between consecutive parts of the history, oldest first.
+ * A slope of 1 covers the remaining distance to the limit in one horizon.
+ */
 static void
 paces(const struct features *features, int scale, double pace[PARTS - 1])
 {
@@ -491,7 +497,10 @@ of_history(const struct features *features, int shape, int scale)
 	return within((most - least) / (fabs(most) + 1), 1.5);
 }
 
-/* A signal plus its floor. mean and usual are NaN if it is unknown. */
+/*
+ * The averages of a signal, with its floor from predictors.def added.  mean
+ * and usual are NaN if the signal is unknown.
+ */
 struct features_level {
 	double	mean[FEATURES_SCALES];
 	double	usual;

@@ -41,9 +41,15 @@ enum feature_number {
 /* The failure that a predictor predicts. */
 enum predictor_failure {
 	FAILURE_LIMIT,		/* the first signal is at the limit */
-	FAILURE_HEAT,		/* the same, or thermal throttling */
+	/*
+	 * The first signal is at the limit, or the device is thermally
+	 * throttled.
+	 */
+	FAILURE_HEAT,
 	FAILURE_LOST,		/* the driver has lost the GPU */
-	/* requests are queued and first tokens are slow, if known */
+	/*
+	 * Requests are queued, and the time to first token is high or unknown.
+	 */
 	FAILURE_SLOW,
 	FAILURE_CARRIER,	/* the link is down */
 	FAILURE_SILENCE		/* no sample for longer than a gap */
@@ -56,29 +62,47 @@ enum predictor_family {
 
 enum feature_shape {
 	SHAPE_ONE,
-	/* log of headrooms covered per horizon at the slowest slope */
+	/*
+	 * How fast the signal approaches its limit: the logarithm of the
+	 * distance that the slowest slope covers in one horizon, relative to
+	 * the distance left.
+	 */
 	SHAPE_CLIMB,
-	SHAPE_GOES_ON,	/* lesser CLIMB of this scale and the next */
-	SHAPE_EASES,	/* the last slope is below the steepest */
-	SHAPE_JUMPS,	/* the steepest slope exceeds the flattest */
-	SHAPE_RISEN,	/* share of the way from baseline to limit */
+	/* The lesser of CLIMB at this time scale and at the next one. */
+	SHAPE_GOES_ON,
+	SHAPE_EASES, /* How far the latest slope is below the steepest slope. */
+	/* How far the steepest slope exceeds the flattest slope. */
+	SHAPE_JUMPS,
+	/*
+	 * The share of the distance from the baseline to the limit that is
+	 * covered.
+	 */
+	SHAPE_RISEN,
 	SHAPE_NEAR,
-	/* like CLIMB, from the slope between two means, towards 100 % */
+	/*
+	 * Like CLIMB, but uses the slope between two means and a limit of 100
+	 * %.
+	 */
 	SHAPE_HEADS,
-	SHAPE_ABOVE,	/* log of a mean over the baseline */
-	SHAPE_BOTH,	/* lesser ABOVE of two signals */
-	SHAPE_BEYOND,	/* ABOVE of one signal minus the other's */
-	SHAPE_GROWS,	/* log of a mean over the next longer one */
+	SHAPE_ABOVE, /* The logarithm of the ratio of a mean to the baseline. */
+	SHAPE_BOTH,	/* The lesser of the ABOVE values of two signals. */
+	/* The ABOVE value of one signal minus that of the other. */
+	SHAPE_BEYOND,
+	/* The logarithm of the ratio of a mean to the next longer mean. */
+	SHAPE_GROWS,
 	SHAPE_FALLS,	/* the inverse of GROWS */
-	/* recent share of time above baseline; the lesser of two signals */
+	/*
+	 * The share of recent time spent above the baseline, for whichever of
+	 * two signals has the lower share.
+	 */
 	SHAPE_LASTS,
 	SHAPE_INSTEAD,	/* LASTS, if the other signal is unknown */
 	SHAPE_ALONE,	/* ABOVE, if the other signal is unknown */
-	SHAPE_SHARE	/* higher of two means, as a share of 100 % */
+	SHAPE_SHARE	/* The higher of two means, as a fraction of 100 %. */
 };
 
 struct predictor_rule {
-	const char			*name;		/* as in the table */
+	const char			*name; /* name in predictors.def */
 	enum fault_class		 number;
 	enum fault_class		 foreseen;
 	enum drover_metric_scope	 scope;
@@ -107,18 +131,22 @@ struct features_row {
 	int64_t		 at_ms;
 	const double	*own;		/* the object's metrics */
 	const double	*node;		/* its node's metrics, or NULL */
-	double		 round_trip_ms;	/* to the nearest other node */
+	/* Round-trip time to the nearest other node. */
+	double		 round_trip_ms;
 };
 
 struct features_signal {
 	double	counted;		/* last counter value */
-	double	sum;			/* value times seconds, this tick */
+	/* Sum of value times duration in seconds, over the current tick. */
+	double	sum;
 	float	sum_s;
 	float	known_s;		/* time observed */
-	float	missed_s;		/* time missing since last seen */
-	float	mean[FEATURES_SCALES];	/* short to long */
+	float	missed_s; /* How long the signal has been missing. */
+	/* Moving averages, from the shortest time scale to the longest. */
+	float	mean[FEATURES_SCALES];
 	float	usual;
-	float	lasts[2];		/* share of ticks above baseline */
+	/* Share of recent ticks above the baseline, at two time scales. */
+	float	lasts[2];
 };
 
 /* Means of the first signal over equal intervals, oldest first. */
@@ -135,9 +163,10 @@ struct features {
 	int64_t			 tick_ms;
 	int64_t			 known_ms;	/* length of history */
 	bool			 seen;
-	bool			 fresh;		/* restart the means */
-	bool			 sound;		/* has been seen healthy */
-	bool			 failing;	/* in the last row */
+	bool			 fresh; /* the means must be restarted */
+	/* The object has been seen healthy at least once. */
+	bool			 sound;
+	bool			 failing; /* The last row showed the failure. */
 	struct dwell		 failed;
 	struct features_signal	 signal[FEATURES_SIGNALS_MAX];
 	struct features_history	 history[FEATURES_SCALES];

@@ -49,7 +49,7 @@ finding_text(char *text, size_t size, double value, const char *unit)
 	    sizes[i]);
 }
 
-/* "40 s", "12 min", "3.5 h" */
+/* Format a duration, such as "40 s", "12 min" or "3.5 h". */
 static void
 duration_text(char *text, size_t size, double seconds)
 {

@@ -21,7 +21,10 @@ enum finding_edge {
 	FINDING_RAISED,
 	FINDING_STANDS,		/* still present, with newer evidence */
 	FINDING_CLEAR,
-	/* the limit of a predictor was reached, predicted or not */
+	/*
+	 * The limit that a predictor watches was reached, whether or not that
+	 * had been predicted.
+	 */
 	FINDING_REACHED
 };
 
@@ -36,10 +39,12 @@ struct finding {
 	int64_t			threshold_milli;
 	int64_t			since_ms;	/* start of the condition */
 	int64_t			at_ms;		/* time of this evidence */
-	int32_t			confidence_ppm;	/* that the fault is real */
+	/* Confidence that the fault is real. */
+	int32_t			confidence_ppm;
 	/*
-	 * Number of detectors that still find this class on this object.  A
-	 * CLEAR with 0 ends the evidence.
+	 * Number of detectors that still report this fault class for this
+	 * object.  FINDING_CLEAR with a count of 0 means that no evidence
+	 * remains.
 	 */
 	int32_t			standing;
 	/*
@@ -49,7 +54,10 @@ struct finding {
 	enum fault_class	foreseen;
 	int32_t			probability_ppm;
 	int64_t			horizon_ms;
-	/* The 90 % interval after at_ms.  FINDING_NO_VALUE means unbounded. */
+	/*
+	 * The 90 % interval for the time to the fault, counted from at_ms.
+	 * FINDING_NO_VALUE means unbounded.
+	 */
 	int64_t			soonest_ms;
 	int64_t			latest_ms;
 	char			text[160];	/* one-line description */
@@ -72,9 +80,10 @@ void	finding_text(char *text, size_t size, double value,
 void	finding_foresee(struct finding *finding, const char *what,
 	    const struct trend_span *span);
 /*
- * Parse the rounded span from such a text, which may be followed by reasons.
- * The text is the only form that all versions report and the state stores.
- * Returns false, leaving span unchanged, if there is none.
+ * Parse the rounded time span from a text made by finding_foresee(), which may
+ * be followed by reasons.  The span must be parsed because only the text is
+ * reported by all versions and stored in the shared state.  Returns false,
+ * leaving span unchanged, if the text has no span.
  */
 bool	finding_span_of(const char *text, struct trend_span *span);
 

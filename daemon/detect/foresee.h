@@ -15,21 +15,27 @@
 #define FORESEE_BYTES_MAX	(TREND_BYTES_MAX + 112)
 
 /*
- * Trends often reverse, for example after a cleanup, so each keeps a track
- * record.  A line that reaches the limit within the horizon makes a claim.
- * The claim is evaluated when it is due, or earlier if the value reaches the
- * limit or falls below its start.  The trend has continued if at least half of
- * the distance was covered.
+ * Trends often reverse, for example after a cleanup, so each trend records how
+ * often it was right.  When the fitted line reaches the limit within the
+ * horizon, the trend opens an internal prediction, called a claim.  The claim
+ * is evaluated when it is due, or earlier if the value reaches the limit or
+ * falls below its starting point.  The trend has continued if the value
+ * covered at least half of the distance to the limit.
  *
  * Probabilities are multiplied by the share of trends that continued.  The
- * prior is FORESEE_GOES_ON, with the weight of FORESEE_GOES_ON_OF claims.  The
- * record decays with the time constant FORESEE_RECORD_MS.
+ * prior for that share is FORESEE_GOES_ON, weighted as FORESEE_GOES_ON_OF
+ * claims.  Old results decay with the time constant FORESEE_RECORD_MS.
  */
 #define FORESEE_GOES_ON		0.8	/* measured on simulated nodes */
 #define FORESEE_GOES_ON_OF	8.0
 #define FORESEE_RECORD_MS	INT64_C(86400000)
-#define FORESEE_CLAIM		0.9	/* raw probability for a claim */
-#define FORESEE_FELL		0.1	/* share of the distance */
+/* Minimum unadjusted probability at which a claim is opened. */
+#define FORESEE_CLAIM		0.9
+/*
+ * A claim fails early if the value falls by this share of its distance to the
+ * limit.
+ */
+#define FORESEE_FELL		0.1
 
 struct trend_rule {
 	enum fault_class		number;
@@ -46,20 +52,23 @@ struct trend_rule {
 
 struct foresee {
 	struct trend	trend;
-	double		probability;	/* NaN: not known yet */
+	/* Probability of reaching the limit, or NaN if not yet known. */
+	double		probability;
 	double		value;		/* latest value */
 	struct dwell	reached;
 	/* When the open claim is due, or 0 if there is none. */
 	int64_t		claim_due_ms;
 	double		claim_value;
-	int64_t		record_ms;	/* last decay of the record */
+	/* When decay was last applied to the results of past claims. */
+	int64_t		record_ms;
 	double		went_on;
 	double		turned;
 };
 
 /*
- * The limit is reached after FORESEE_REACHED_MS at or above it, and left after
- * FORESEE_LEFT_MS at least FORESEE_LEFT_SHARE below it.
+ * The limit counts as reached once the value has been at or above it for
+ * FORESEE_REACHED_MS.  That state ends once the value has been at least
+ * FORESEE_LEFT_SHARE below the limit for FORESEE_LEFT_MS.
  */
 #define FORESEE_REACHED_MS	10000
 #define FORESEE_LEFT_MS		60000
@@ -72,12 +81,13 @@ void	foresee_init(struct foresee *foresee, const struct trend_rule *rule);
 /* Return the share of trends that continued, according to the record. */
 double	foresee_goes_on(const struct foresee *foresee);
 /*
- * Return when the line reaches the limit.  The slope's confidence interval
- * assumes linear growth, but leaks tend to accelerate.  The span therefore
- * covers at least FORESEE_SOONER to FORESEE_LATER times the expected time.
+ * Estimate when the fitted line reaches the limit.  The slope's confidence
+ * interval assumes linear growth, but leaks tend to accelerate.  The span
+ * therefore covers at least FORESEE_SOONER to FORESEE_LATER times the expected
+ * time.  These factors gave 90 % coverage on simulated nodes.
  */
-#define FORESEE_SOONER		(1.0 / 3)	/* measured on simulated */
-#define FORESEE_LATER		1.5		/* nodes, for 90 % coverage */
+#define FORESEE_SOONER		(1.0 / 3)
+#define FORESEE_LATER		1.5
 struct trend_span foresee_span(const struct foresee *foresee, double limit);
 /* Process a sample.  Returns UNKNOWN unless a new line was fitted. */
 enum verdict foresee_step(struct foresee *foresee,

@@ -11,20 +11,30 @@
 #include "detect/foresee.h"
 #include "detect/learner.h"
 
-/* The window setting that the windows in trends.def correspond to. */
+/*
+ * The windows in trends.def apply unscaled at this value of the window
+ * setting.
+ */
 #define FORESIGHT_WINDOW_MS	300000
 /* A model predicts only once it has this many windows of history. */
 #define FORESIGHT_WINDOWS	3
-/* The threshold that the probabilities in trends.def correspond to. */
+/*
+ * The probabilities in trends.def apply unscaled at this value of the
+ * threshold setting.
+ */
 #define FORESIGHT_THRESHOLD	0.7
 
 /* The settings may change between rows. */
 struct foresight_settings {
 	bool	trends;
-	bool	levels;		/* learned models, by family */
+	/*
+	 * Enable the learned models of FAMILY_LEVELS and FAMILY_EVENTS,
+	 * respectively.
+	 */
+	bool	levels;
 	bool	events;
 	double	threshold;	/* probability needed to predict */
-	int64_t	interval_ms;	/* between updates of a prediction */
+	int64_t	interval_ms;	/* Interval between updates of a prediction. */
 	int64_t	window_ms;
 };
 
@@ -32,7 +42,7 @@ struct foresight_learned {
 	struct learner		learner[PREDICTORS];
 	/*
 	 * The active node.down prediction, or zeros.  If the node does fail,
-	 * it can learn from that only at its next start.
+	 * the outcome can be recorded only after it restarts.
 	 */
 	struct learner_claim	last_words;
 };
@@ -41,7 +51,8 @@ struct foresight {
 	struct foresight_settings	 settings;
 	const struct learner_weights	*weights;
 	struct foresight_learned	 learned;
-	uint64_t			 revision;	/* counts changes */
+	/* Incremented on each change. */
+	uint64_t			 revision;
 	/* Set by the caller for the following rows; see struct features_row. */
 	const double			*node;
 	double				 round_trip_ms;
@@ -69,9 +80,9 @@ void	foresight_take_leave(struct foresight *foresight);
 void	foresight_save(const struct foresight *foresight,
 	    struct foresight_image *image);
 /*
- * Load the learned state.  A saved node.down prediction is learned as a hit.
- * Returns 0, or without any change -EBADMSG if the data is damaged or -ESTALE
- * if it is from another version or other weights.
+ * Load the learned state.  A saved node.down prediction is counted as a hit.
+ * Returns 0, -EBADMSG if the data is corrupt, or -ESTALE if it was saved by
+ * another version or with other weights.  On error, nothing is changed.
  */
 int	foresight_load(struct foresight *foresight, const void *bytes,
 	    size_t length);

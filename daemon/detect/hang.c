@@ -5,15 +5,26 @@
 
 _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 
-/* A wait that ended this long ago says nothing about the next request. */
+/*
+ * Forget the accumulated waiting time once no request has waited for this
+ * long.
+ */
 #define FORGET_MS		120000
-/* A failed probe is proof for this long. */
+/* A failed probe counts as proof of a hang for this long. */
 #define PROOF_MS		60000
-/* An idle server that has passed a probe gets the next one after this long. */
+/*
+ * Minimum delay before probing an idle server again after a successful probe.
+ */
 #define PROBE_REST_MS		120000
-/* A probe gets the slot of a younger request as soon as its client gives up. */
+/*
+ * Minimum age of a request whose output may be held back.  The client of a
+ * younger request may still give up, which frees the slot for a probe.
+ */
 #define HELD_MIN_S		8.0
-/* The largest batch that common servers process without a sign of life. */
+/*
+ * The largest prompt batch that common servers process without visible
+ * progress.
+ */
 #define BATCH_TOKENS		2048
 #define BATCH_MIN_MS		95000
 /* The prompt length that is assumed if not even the context size is known. */
@@ -48,7 +59,10 @@ has_changed(double before, double now)
 	return before < now || before > now;
 }
 
-/* The task stands for direct clients, whose model may even be a cloud model. */
+/*
+ * Return true if the task holds the requests that bypass the router.  Their
+ * model is unknown, and may even be a cloud model.
+ */
 static bool
 is_unattributed(const struct hang_row *row, const struct hang_task *task)
 {
@@ -101,7 +115,7 @@ read_signs(struct hang *hang, struct sample_signs *signs)
 	    row->probe.at_ms > hang->probe_ms;
 	if (signs->probed)
 		hang->probe_ms = row->probe.at_ms;
-	/* A server that stops responding still has its counters. */
+	/* Remember that a server has counters while it is not responding. */
 	hang->has_steps = !isnan(row->steps) ||
 	    (hang->has_steps && row->silent);
 	hang->steps = row->steps;
@@ -142,7 +156,7 @@ has_progress(const struct hang *hang, const struct hang_history *history,
 	    (!row->engine_per_model || hang->engines.count == 1);
 }
 
-/* Other work is going on that this task may have to wait for. */
+/* Return true if this task may be waiting for other work on the server. */
 static bool
 may_be_queued(const struct hang *hang, const struct hang_task *task,
     const struct sample_signs *signs)
@@ -172,7 +186,7 @@ count_blocked(const struct hang *hang, const struct sample_signs *signs)
 		return 0;
 	if (activity->requests_known)
 		return activity->blocked;
-	/* Ollama can hold requests back while it makes room for a model. */
+	/* Ollama can delay requests while it frees memory for a model. */
 	return row->swapping || signs->waiting < activity->working ||
 	    activity->working == hang->engines.count ? 0 :
 	    signs->waiting - activity->working;
@@ -226,14 +240,20 @@ prompt_allowance_ms(const struct hang *hang, const struct hang_task *task,
 	return fmax(allowance_ms(row, tokens), HANG_HIDDEN_MS);
 }
 
-/* Generation would be visible even if the clients received nothing. */
+/*
+ * Return true if counters or engine traffic would show token generation even
+ * when clients receive nothing.
+ */
 static bool
 is_observable(const struct hang *hang, const struct sample_signs *signs)
 {
 	return hang->has_steps || signs->activity.traffic_known;
 }
 
-/* Healthy work could be going on that neither counters nor a probe can show. */
+/*
+ * Return true if the server may be doing useful work that neither its counters
+ * nor a probe can show.
+ */
 static bool
 may_hide_work(const struct hang *hang, const struct hang_task *task,
     const struct sample_signs *signs)
@@ -363,7 +383,10 @@ is_late(const struct hang *hang, const struct hang_history *history,
 
 	if (history->late_ms < HANG_LATE_MS || history->excused)
 		return false;
-	/* A failed probe also counts against the model that it was sent to. */
+	/*
+	 * Skip the task for direct clients if it has no requests.  A failed
+	 * probe also counts against the model that it was sent to.
+	 */
 	if (is_unattributed(row, task) && task->requests == 0)
 		return false;
 	if (has_failed_probe(history, row->at_ms))
@@ -381,7 +404,7 @@ make_verdict(enum hang_kind kind, int64_t value_ms, int64_t limit_ms)
 		.limit_s = (double)limit_ms / 1000 };
 }
 
-/* Find a process that is stopped, or an interface that does not respond. */
+/* Check for a stopped process or an unresponsive HTTP interface. */
 static struct hang_verdict
 judge_server(struct hang *hang, const struct sample_signs *signs)
 {
@@ -432,7 +455,10 @@ judge_tasks(struct hang *hang, const struct sample_signs *signs)
 	size_t i, candidates = 0;
 	bool idle;
 
-	/* With more candidates than idle engines, one of them is innocent. */
+	/*
+	 * If more tasks look idle than there are idle engines, at least one of
+	 * those tasks is not hung.
+	 */
 	for (i = 0; i < hang->task_count; i++)
 		candidates += is_idle(&hang->task[i], &tasks[i], signs);
 	for (i = 0; i < hang->task_count; i++) {
@@ -450,7 +476,10 @@ judge_tasks(struct hang *hang, const struct sample_signs *signs)
 		    make_verdict(HANG_IDLE, history->idle_ms, HANG_IDLE_MS) :
 		    make_verdict(HANG_LATE, history->quiet_ms, HANG_LATE_MS +
 		    history->quiet_ms - history->late_ms);
-		/* Counters or traffic that stand still are a second sign. */
+		/*
+		 * The hang is confirmed if the engine is idle, or if its
+		 * counters or traffic are visible and have stopped.
+		 */
 		hang->found.proven = idle || is_observable(hang, signs);
 		hang->found.model = task->model;
 		hang->found.requests = task->requests;
@@ -474,9 +503,9 @@ clear_verdict(struct hang *hang)
 }
 
 /*
- * The router sends no requests to a hung model, so only a probe can show that
- * it has recovered.  If there can be none, activity of the idle engine or the
- * passing of time has to do.
+ * Return true if the hang is over.  The router sends no requests to a hung
+ * model, so only a probe can show that the model has recovered.  If no probe
+ * is possible, accept activity of the idle engine or a timeout instead.
  */
 static bool
 has_recovered(const struct hang *hang, const struct sample_signs *signs)
@@ -521,7 +550,7 @@ needs_probe(const struct hang_history *history, const struct hang_task *task,
 	if (history->suspect ||
 	    (history->late_ms >= HANG_PROBE_MS && !history->excused))
 		return true;
-	/* A probe costs Ollama its prompt cache, so do not repeat it often. */
+	/* A probe evicts Ollama's prompt cache, so probe rarely. */
 	return is_unattributed(row, task) && task->requests > 0 &&
 	    history->idle_ms >= HANG_PROBE_MS && (history->probed_ms == 0 ||
 	    row->at_ms - history->probed_ms >= PROBE_REST_MS);

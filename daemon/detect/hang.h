@@ -1,13 +1,14 @@
 /*
- * Decide whether a model server hangs.  Status endpoints cannot tell: Ollama's
- * respond while its engine hangs, and some of llama-server's do not respond
- * while it processes a long prompt.  The evidence is therefore progress: a
- * response byte, a moving server counter, output from an engine to its front
- * end, a model being loaded, or a successful probe (a canary).
+ * Detect hung model servers.  Status endpoints are unreliable for this:
+ * Ollama's respond while its engine hangs, and some of llama-server's do not
+ * respond while it processes a long prompt.  The detector therefore looks for
+ * progress: a response byte, a change in a server counter, output from an
+ * engine to its front end, a model being loaded, or a successful probe (a test
+ * request, also called a canary).
  *
- * Time without progress counts only while a request or a probe is waiting, so
- * clients that give up and retry add up.  A busy CPU or GPU is not progress,
- * and an idle process is evidence only if it is known to be the engine.
+ * Time without progress counts only while a request or a probe is waiting, and
+ * accumulates across client retries.  A busy CPU or GPU is not progress, and
+ * an idle process is evidence only if it is known to be the engine.
  * drover-faults(7) lists the rules.  A verdict stays in place until the server
  * makes progress or the suspect engine exits.  Does no I/O.
  */
@@ -22,16 +23,24 @@
 
 #define HANG_STOPPED_MS		5000
 #define HANG_SILENT_MS		15000
-/* The same limit for a server that is busy or whose processes are unknown. */
+/*
+ * Replaces HANG_SILENT_MS if the server is busy or its processes are unknown.
+ */
 #define HANG_SILENT_BUSY_MS	45000
 #define HANG_IDLE_MS		15000
-/* The time without progress after the allowance for prompts has run out. */
+/*
+ * How long a server may make no progress after the time allowed for processing
+ * prompts has run out.
+ */
 #define HANG_LATE_MS		25000
-/* A probe is requested after this much of the idle or the late time. */
+/*
+ * Request a probe once an engine has been idle, or a request overdue, for this
+ * long.
+ */
 #define HANG_PROBE_MS		10000
-/* The allowance for work that drover has no means of observing. */
+/* Time allowed for work that drover cannot observe. */
 #define HANG_HIDDEN_MS		900000
-/* The allowance for a prompt is this multiple of its estimated time. */
+/* A prompt may take this multiple of its estimated processing time. */
 #define HANG_ESTIMATES		4
 /* The prompt speed in tokens/s that is assumed until one is measured. */
 #define HANG_SPEED_MIN		5.0
@@ -47,21 +56,26 @@ enum hang_kind {
 	HANG_NONE,
 	HANG_STOPPED,		/* a process of the server is stopped */
 	HANG_SILENT,		/* the HTTP interface does not respond */
-	HANG_IDLE,		/* an engine with requests does nothing */
-	HANG_LATE		/* no progress, whatever the engine does */
+	HANG_IDLE, /* An engine is idle although it has requests. */
+	/* There was no progress in time, even if the engine is busy. */
+	HANG_LATE
 };
 
 /*
- * The requests for one loaded model.  A server with one engine has a single
- * task, HANG_ANY_MODEL.  On a server with an engine for each model, that id
- * stands for the clients that bypass the router.
+ * A task is the set of requests for one loaded model.  A server with one
+ * engine has a single task, with the id HANG_ANY_MODEL.  On a server with an
+ * engine for each model, that id is used for requests that bypass the router.
  */
 struct hang_task {
 	uint64_t	 model;		/* hang_model_id() */
 	const char	*name;		/* NULL for HANG_ANY_MODEL */
-	unsigned int	 requests;	/* in the server and unfinished */
+	/* Number of unfinished requests in the server. */
+	unsigned int	 requests;
 	double		 output;	/* changes when clients receive bytes */
-	/* The estimated time for the longest unread prompt; NaN if unknown. */
+	/*
+	 * Estimated time to process the longest pending prompt, or NaN if
+	 * unknown.
+	 */
 	double		 prompt_s;
 	/*
 	 * The age of the oldest request whose output the server may hold back,
@@ -78,23 +92,26 @@ enum hang_probe_result {
 	HANG_PROBE_LATE		/* past its timeout and still unanswered */
 };
 
-/* The most recent probe, and what can be expected of the next one. */
+/* The result of the most recent probe, and whether another can be sent. */
 struct hang_probe {
 	enum hang_probe_result	result;
 	/* The start of a failed probe, or the end of a good one. */
 	int64_t			at_ms;
 	uint64_t		model;
 	bool			possible;
-	bool			has_slot;	/* it would not be queued */
+	/* A new probe would get a slot without queueing. */
+	bool			has_slot;
 };
 
 /* One sample of a server. */
 struct hang_row {
 	int64_t				 at_ms;
 	bool				 stopped;
-	const char			*stopped_pids;	/* "12 15", or NULL */
+	/* PIDs of the stopped processes, such as "12 15", or NULL. */
+	const char			*stopped_pids;
 	bool				 silent;
-	bool				 restarting;	/* down or loading */
+	/* The server is down or loading. */
+	bool				 restarting;
 	/* Each model has its own engine, as in Ollama and llama-swap. */
 	bool				 engine_per_model;
 	bool				 several_loaded;
@@ -107,10 +124,13 @@ struct hang_row {
 	size_t				 task_count;
 	/* A counter that moves while the server works; NaN if there is none. */
 	double				 steps;
-	bool				 steps_in_prompt; /* per batch */
-	bool				 counted;	/* a counter moved */
+	/* The steps counter also advances with each batch of a prompt. */
+	bool				 steps_in_prompt;
+	/* A server counter has changed. */
+	bool				 counted;
 	double				 prompt_speed;	/* tokens/s, or NaN */
-	double				 context_tokens; /* or NaN */
+	/* Context size, or NaN. */
+	double				 context_tokens;
 	struct hang_probe		 probe;
 };
 
@@ -127,22 +147,25 @@ struct hang_verdict {
 	double		limit_s;
 };
 
-/* The history of a task since its last progress. */
+/* The state of a task since it last made progress. */
 struct hang_history {
 	uint64_t	model;
 	double		output;
 	int64_t		output_ms;	/* when clients last received bytes */
-	int64_t		progress_ms;	/* when it last made progress */
+	int64_t		progress_ms;	/* when the task last made progress */
 	int64_t		waited_ms;	/* when a request was last waiting */
 	int64_t		failed_ms;	/* when a probe was last seen failing */
 	int64_t		probed_ms;	/* when a probe last succeeded */
-	int64_t		quiet_ms;	/* how long requests have waited */
-	int64_t		idle_ms;	/* how long beside an idle engine */
-	int64_t		late_ms;	/* how long beyond the allowance */
-	double		allowed_ms;	/* the allowance for prompts */
-	double		spent_ms;	/* how much of it has been used */
+	/* How long requests have waited without progress. */
+	int64_t		quiet_ms;
+	/* How long requests have waited while the engine was idle. */
+	int64_t		idle_ms;
+	int64_t		late_ms;	/* time waited beyond allowed_ms */
+	double		allowed_ms; /* Time allowed for processing prompts. */
+	double		spent_ms;	/* part of allowed_ms already used */
 	bool		held;		/* output may have been held back */
-	bool		excused;	/* an allowance covers this sample */
+	/* The lack of progress in this sample has a legitimate explanation. */
+	bool		excused;
 	bool		suspect;	/* the verdict is about this task */
 };
 
@@ -152,9 +175,12 @@ struct hang {
 	struct hang_history	task[HANG_TASKS_MAX];
 	size_t			task_count;
 	int64_t			at_ms;
-	int64_t			stopped_ms;	/* for how long */
-	int64_t			silent_ms;	/* likewise */
-	int64_t			probe_ms;	/* of the last good probe */
+	/* How long a process has been stopped. */
+	int64_t			stopped_ms;
+	/* How long the HTTP interface has not responded. */
+	int64_t			silent_ms;
+	/* Time of the last successful probe. */
+	int64_t			probe_ms;
 	double			steps;
 	bool			has_steps;
 	bool			seen;
@@ -163,7 +189,10 @@ struct hang {
 
 /* Return the id of a model name, which is never HANG_ANY_MODEL. */
 uint64_t hang_model_id(const char *name);
-/* Process a sample.  Time between samples over gap_ms apart does not count. */
+/*
+ * Process a sample.  If two samples are more than gap_ms apart, the time
+ * between them is not counted.
+ */
 struct hang_verdict hang_step(struct hang *hang, const struct hang_row *row,
 	    int64_t gap_ms);
 /* Check whether the current verdict applies to a model. */

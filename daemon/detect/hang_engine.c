@@ -4,7 +4,10 @@
 #include <string.h>
 
 #define MIB		1048576.0
-/* Growth by this much shows that a model is loading or a batch has begun. */
+/*
+ * Growth in memory use or bytes read by this much shows that a model is
+ * loading or a batch has started.
+ */
 #define MEMORY_BYTES	(4 * MIB)
 #define READ_BYTES	(1 * MIB)
 
@@ -32,8 +35,9 @@ is_listed(const struct hang_processes *processes, int pid)
 }
 
 /*
- * Shrinking is no sign of work, because the kernel also reclaims pages from an
- * engine that hangs.
+ * Return true if the engine's memory use or bytes read have grown.  A decrease
+ * in memory use is not a sign of work, because the kernel also reclaims pages
+ * from a hung engine.
  */
 static bool
 is_loading(struct hang_tracked *tracked, const struct hang_engine *engine)
@@ -63,7 +67,7 @@ compare_samples(struct hang_tracked *tracked, const struct hang_engine *engine,
     int64_t at_ms, int64_t passed_ms, struct hang_activity *activity)
 {
 	double ran_s = engine->cpu_s - tracked->cpu_s;
-	/* The collector reports 0 while it does not measure this. */
+	/* runnable_s is 0 while the collector does not measure it. */
 	double waited_s = tracked->runnable_s > 0 ?
 	    fmax(engine->runnable_s - tracked->runnable_s, 0) : 0;
 	bool loading = is_loading(tracked, engine);
@@ -83,7 +87,7 @@ compare_samples(struct hang_tracked *tracked, const struct hang_engine *engine,
 	activity->suspect_works |= tracked->suspect && tracked->works;
 }
 
-/* Return the tracked process for a sample, or NULL if there is no room. */
+/* Return the tracking entry for an engine, or NULL if the table is full. */
 static struct hang_tracked *
 track_engine(struct hang_engines *engines, const struct hang_engine *engine,
     int64_t at_ms, int64_t passed_ms, struct hang_activity *activity)

@@ -1,6 +1,6 @@
 /*
- * Follow the engines of a model server from sample to sample, for hang.c.  An
- * engine is a process that computes: llama-server itself, or one of Ollama's
+ * Track the engines of a model server across samples, for hang.c.  An engine
+ * is a process that runs inference: llama-server itself, or one of Ollama's
  * runners.  Does no I/O.
  */
 #ifndef DROVER_DETECT_HANG_ENGINE_H
@@ -11,9 +11,12 @@
 #include <stdint.h>
 
 #define HANG_ENGINES_MAX	8
-/* An engine that wants less than this share of one CPU is idle. */
+/* An engine is idle if its CPU demand is below this percentage of one CPU. */
 #define HANG_IDLE_PERCENT	5.0
-/* Output this recent counts as continuing; slow engines skip some samples. */
+/*
+ * An engine counts as producing output for this long after its last output,
+ * because a slow engine does not produce output in every sample.
+ */
 #define HANG_RECENT_MS		10000
 
 /* One sample of an engine.  Times and byte counts are cumulative. */
@@ -22,39 +25,48 @@ struct hang_engine {
 	double		cpu_s;
 	double		memory_bytes;
 	double		read_bytes;
-	bool		waits;		/* for a disk */
+	bool		waits;		/* the engine is waiting for disk I/O */
 	/* The remaining fields are zero where they cannot be measured. */
 	double		runnable_s;	/* time spent waiting for a CPU */
 	bool		traffic_known;	/* output_bytes is measured */
-	double		output_bytes;	/* of responses to its front end */
-	bool		requests_known;	/* requests is measured */
-	unsigned int	requests;	/* from its front end, unfinished */
+	/* Bytes of responses that the engine has sent to its front end. */
+	double		output_bytes;
+	bool		requests_known;	/* the requests field is measured */
+	/* Number of unfinished requests from the front end. */
+	unsigned int	requests;
 	char		model[96];	/* the name of the model it runs */
 };
 
 struct hang_processes {
 	const struct hang_engine	*engines;
 	size_t				 count;
-	/* They are known to be the server, and not merely to hold its port. */
+	/*
+	 * The processes are known to be the server itself, and not merely a
+	 * process that holds its port.
+	 */
 	bool				 identified;
-	bool				 on_gpu;	/* or possibly so */
-	bool				 gpu_works;	/* or possibly so */
+	/* The server runs on a GPU, or may do so. */
+	bool				 on_gpu;
+	/* The GPU is busy, or may be. */
+	bool				 gpu_works;
 };
 
 struct hang_tracked {
 	int		pid;
 	double		cpu_s, runnable_s;
 	double		memory_bytes, read_bytes, output_bytes;
-	int64_t		output_ms;	/* when it last produced output */
-	int64_t		blocked_ms;	/* how long idle with requests */
+	int64_t		output_ms; /* When the engine last produced output. */
+	/* How long the engine has been idle although it has requests. */
+	int64_t		blocked_ms;
 	bool		traffic_known;
 	bool		works;
-	bool		produces;	/* within HANG_RECENT_MS */
-	bool		unused;		/* it is known to have no request */
+	/* The engine produced output within the last HANG_RECENT_MS. */
+	bool		produces;
+	bool		unused; /* The engine is known to have no requests. */
 	bool		suspect;
 };
 
-/* Zero it before use. */
+/* The tracked engines of one server.  Must be zeroed before first use. */
 struct hang_engines {
 	struct hang_tracked	engine[HANG_ENGINES_MAX];
 	size_t			count;
@@ -65,14 +77,25 @@ struct hang_activity {
 	size_t	working;	/* engines that are not idle */
 	size_t	producing;	/* engines with recent output */
 	size_t	blocked;	/* idle engines known to have requests */
-	int64_t	blocked_ms;	/* the longest that one of them has been so */
+	/* The longest time that any engine has been idle with requests. */
+	int64_t	blocked_ms;
 	bool	output;		/* an engine produced output in this sample */
 	bool	loading;	/* an engine started, exited or loaded data */
-	bool	traffic_known;	/* of all engines, and there is at least one */
-	bool	requests_known;	/* likewise */
+	/*
+	 * There is at least one engine, and the traffic of every engine is
+	 * measured.
+	 */
+	bool	traffic_known;
+	/*
+	 * There is at least one engine, and the request count of every engine
+	 * is measured.
+	 */
+	bool	requests_known;
 	bool	suspect_gone;
 	bool	suspect_works;
-	/* The share of the CPU time they wanted that the engines received. */
+	/*
+	 * The CPU time that the engines received, as a share of their demand.
+	 */
 	double	cpu_share;
 };
 

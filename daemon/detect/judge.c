@@ -7,11 +7,14 @@
 
 _Static_assert(sizeof(struct judge) <= JUDGE_BYTES_MAX, "grew");
 
-/* Consecutive samples are correlated, so learn only one in this time. */
+/* Consecutive samples are correlated, so learn at most one per interval. */
 #define LEARN_MS		10000
 /* A deviation within this share of the median is never slow. */
 #define FLOOR_SHARE		0.05
-/* Power saving explains a slowdown to this share of full speed at most. */
+/*
+ * Power saving is assumed not to slow a GPU below this share of its full
+ * speed.
+ */
 #define RESTING_SHARE_MIN	0.25
 /* The failure rate of backend.crash in thresholds.def. */
 #define JAMMED_PERCENT		60.0
@@ -71,7 +74,10 @@ judge_tpot_ms(const double *value)
 	return busy >= 1 ? 1000 * busy / tokens_per_s : NAN;
 }
 
-/* A server that does not respond keeps the work that it last reported. */
+/*
+ * Return true if the backend has requests.  If it does not respond, assume
+ * that it still has the requests that it last reported.
+ */
 static bool
 has_work(const struct judge *judge, const struct judge_row *row)
 {
@@ -93,7 +99,10 @@ is_running(const struct judge_row *row)
 	    row->state == DROVER_BACKEND_STATE_ERROR);
 }
 
-/* A counter that has fallen was reset by a restart. */
+/*
+ * Return true if the token counter has grown.  A decrease means that the
+ * server restarted.
+ */
 static bool
 tokens_moved(struct judge *judge, const struct judge_row *row)
 {
@@ -106,7 +115,11 @@ tokens_moved(struct judge *judge, const struct judge_row *row)
 	    row->value[DETECT_BACKEND_prompt_tokens] > 0;
 }
 
-/* Requests that fail while others are queued have timed out. */
+/*
+ * Return true if a change in the number of busy slots shows progress.
+ * Requests that fail while others are queued have timed out, so the slots that
+ * they free do not count.
+ */
 static bool
 slots_moved(struct judge *judge, const struct judge_row *row)
 {
@@ -142,7 +155,10 @@ judge_crash(const struct judge_row *row, struct judgement *crash)
 	crash->confidence_ppm = SURE_PPM;
 }
 
-/* Recorded telemetry has no requests or processes, only their totals. */
+/*
+ * Build the hang detector's input from metrics alone.  Recorded telemetry has
+ * only totals, and no individual requests or processes.
+ */
 static struct hang_row
 row_from_metrics(struct judge *judge, const struct judge_row *row,
     struct hang_task *task)
@@ -195,7 +211,10 @@ describe_symptom(struct judge *judge, const struct hang_row *row)
 	return judge->symptom;
 }
 
-/* A stopped process has lost nothing, so it needs no restart. */
+/*
+ * Return advice for the operator.  A stopped process keeps its state, so it
+ * only needs to be resumed, not restarted.
+ */
 static const char *
 describe_remedy(struct judge *judge, const struct hang_row *row)
 {
@@ -214,7 +233,10 @@ describe_remedy(struct judge *judge, const struct hang_row *row)
 	return judge->remedy;
 }
 
-/* A count of affected requests changes all the time and is not advice. */
+/*
+ * Return true if the symptom or the advice has changed.  Ignore the number of
+ * affected requests, which changes constantly.
+ */
 static bool
 revise_advice(struct judge *judge, const struct judgement *stuck)
 {
@@ -298,7 +320,10 @@ is_slow(double score, double value, double usual)
 	    value >= JUDGE_SLOW_SHARE * usual;
 }
 
-/* Return the share of its full speed at which a power-saving GPU runs, or 1. */
+/*
+ * Return the speed of a power-saving GPU as a share of its full speed, or 1 if
+ * power saving does not apply.
+ */
 static double
 resting_share(const struct judge *judge, const struct judge_row *row)
 {
@@ -343,12 +368,18 @@ judge_slow(struct judge *judge, const struct judge_row *row,
 		slow->verdict = own >= JUDGE_SLOW_SPREADS ||
 		    peer >= JUDGE_SLOW_SPREADS ? VERDICT_BETWEEN :
 		    VERDICT_GOOD;
-	/* The correction for the clock is an estimate, so do not learn it. */
+	/*
+	 * The correction for the GPU clock is only an estimate, so keep
+	 * corrected values out of the baseline.
+	 */
 	if (by_own || JUDGE_SLOW_SHARE * awake_ms > tpot_ms)
 		learn(judge, band, tpot_ms, by_own, row->at_ms);
 }
 
-/* The most recent evidence decides, whether from clients or from a canary. */
+/*
+ * Check for invalid output.  The most recent evidence decides, whether it
+ * comes from client requests or from a canary.
+ */
 static void
 judge_badoutput(const struct judge_row *row, struct judgement *bad)
 {
@@ -366,7 +397,10 @@ judge_badoutput(const struct judge_row *row, struct judgement *bad)
 	bad->confidence_ppm = SURE_PPM;
 }
 
-/* The server works, but gets no requests until the key is corrected. */
+/*
+ * Check whether the backend rejects its API key.  Such a backend works, but
+ * gets no requests until the key is corrected.
+ */
 static void
 judge_key(const struct judge_row *row, struct judgement *key)
 {

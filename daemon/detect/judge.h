@@ -19,18 +19,22 @@
 #include "detect/fault.h"
 #include "detect/hang.h"
 
-/* A CPU or GPU is busy from this load on. */
+/* A CPU or GPU counts as busy at or above this load. */
 #define JUDGE_WORK_PERCENT	20.0
-/* Slow is this many deviations above the median, and this multiple of it. */
+/*
+ * A backend is slow if its time per token is both this many deviations above
+ * the median and this multiple of the median.
+ */
 #define JUDGE_SLOW_SPREADS	3.0
 #define JUDGE_SLOW_SHARE	1.5
-#define JUDGE_BANDS		4	/* 1, 2-3, 4-7, 8 and more slots */
+/* There is one baseline each for 1, 2-3, 4-7, and 8 or more busy slots. */
+#define JUDGE_BANDS		4
 /* A slowdown that lasts this long becomes the new baseline. */
 #define JUDGE_RELEARN_MS	INT64_C(86400000)
 #define JUDGE_BYTES_MAX		4352
 
 enum judge_canary {
-	CANARY_NONE,		/* none has ended yet */
+	CANARY_NONE,		/* no canary has finished yet */
 	CANARY_GOOD,
 	CANARY_FAILED,		/* an error or a timeout */
 	CANARY_WRONG		/* a response with invalid output */
@@ -42,15 +46,21 @@ struct judge_row {
 	enum drover_backend_state	 state;
 	/* Indexed as in metrics_backend.def. */
 	const double			*value;
-	/* The load of its processes or of its GPU, whichever is higher. */
+	/* The load of the backend's processes or GPU, whichever is higher. */
 	double				 work_percent;
-	/* The last canary; the time is its start if it failed, or its end. */
+	/*
+	 * The result of the last canary (test request).  canary_ms is its start
+	 * time if it failed, and its end time otherwise.
+	 */
 	enum judge_canary		 canary;
 	int64_t				 canary_ms;
 	/* The time per token of other backends that serve the same model. */
 	const double			*peer_tpot_ms;
 	size_t				 peer_count;
-	/* NULL in recorded telemetry, which is judged by its metrics alone. */
+	/*
+	 * Input for the hang detector.  NULL for recorded telemetry, which is
+	 * judged by its metrics alone.
+	 */
 	const struct hang_row		*hang;
 	/*
 	 * When several clients last received invalid output, and when one
@@ -58,10 +68,13 @@ struct judge_row {
 	 */
 	int64_t				 nonsense_ms;
 	int64_t				 sense_ms;
-	bool				 wants_key;	/* it refuses ours */
-	/* The highest clock of its GPUs, or 0. */
+	/* The backend rejects drover's API key. */
+	bool				 wants_key;
+	/* The highest clock rate among the backend's GPUs, or 0. */
 	double				 gpu_mhz;
-	/* All its GPUs are lightly loaded, and none is throttled. */
+	/*
+	 * All of the backend's GPUs are lightly loaded, and none is throttled.
+	 */
 	bool				 gpu_rests;
 };
 
@@ -74,21 +87,27 @@ enum judge_finding {
 	JUDGE_FINDINGS
 };
 
-/* Its strings are constants or belong to the judge. */
+/*
+ * The result for one fault class.  The strings are constants or are owned by
+ * struct judge.
+ */
 struct judgement {
 	enum verdict	verdict;
-	double		value;		/* in unit, or NaN */
+	double		value;		/* measured value, or NaN */
 	double		threshold;
 	const char	*unit;
-	const char	*metric;	/* NULL: judge_metric() */
-	int64_t		since_ms;	/* -1: since the verdict */
+	/* Name of the metric, or NULL to use judge_metric(). */
+	const char	*metric;
+	/* Start of the condition, or -1 to use the time of the verdict. */
+	int64_t		since_ms;
 	int32_t		confidence_ppm;
 	const char	*remedy;	/* a note for the operator, or NULL */
 	bool		 revised;	/* the symptom or advice has changed */
 };
 
 struct judge {
-	struct band		band[JUDGE_BANDS];	/* ms per token */
+	/* Baselines of the time per token, in ms. */
+	struct band		band[JUDGE_BANDS];
 	struct hang		hang;
 	struct hang_verdict	verdict;	/* for the last sample */
 	char			symptom[96];
@@ -96,18 +115,25 @@ struct judge {
 	char			advice[HANG_PIDS_BYTES + 128];
 	double			tokens_total;
 	double			slots_busy;
-	double			top_mhz;	/* of its GPUs so far */
+	/* The highest GPU clock rate seen so far. */
+	double			top_mhz;
 	int64_t			at_ms;
 	int64_t			learned_ms;
-	int64_t			slow_ms;	/* when it left its band */
+	/* When the backend became slower than its baseline. */
+	int64_t			slow_ms;
 	bool			seen;
 	bool			slow;
-	bool			has_work;	/* as last known */
-	bool			recovered;	/* it has been seen to work */
+	/* The backend had requests when that was last known. */
+	bool			has_work;
+	/* The backend has been seen to make progress. */
+	bool			recovered;
 };
 
 void	judge_init(struct judge *judge);
-/* Process a sample.  Time between samples over gap_ms apart does not count. */
+/*
+ * Process a sample.  If two samples are more than gap_ms apart, the time
+ * between them is not counted.
+ */
 void	judge_step(struct judge *judge, const struct judge_row *row,
 	    int64_t gap_ms, struct judgement result[JUDGE_FINDINGS]);
 

@@ -11,7 +11,8 @@ struct latch {
 	const struct fault_kind	*kind;
 	const char		*metric;
 	const char		*unit;
-	const char		*did;		/* "", "grew by " */
+	/* Words that precede the value in the text: "" or "grew by ". */
+	const char		*did;
 	const char		*remedy;	/* short advice, or NULL */
 	double			 value;		/* NaN if none */
 	double			 threshold;

@@ -9,7 +9,7 @@
  */
 #define REASON_LEAST	0.3
 #define REASONS_MAX	3
-/* Less likely than not. */
+/* Below this probability, the predictor contradicts a trend. */
 #define DOUBTED_BELOW	0.5
 /*
  * Memory and disk usage grow in steps, such as when a model is loaded, and a

@@ -15,7 +15,7 @@
 #define PREDICTOR_KEPT		10	/* samples per horizon */
 /* A prediction clears at this share of the threshold, like a trend. */
 #define PREDICTOR_CLEAR_SHARE	0.35
-/* The text must fit in a prediction row. */
+/* Size limit of a prediction's text, which must fit in a prediction row. */
 #define PREDICTOR_TEXT_BYTES	128
 
 struct predictor_moment {
@@ -26,9 +26,10 @@ struct predictor_moment {
 struct learned_predictor {
 	struct features		features;
 	struct dwell		dwell;		/* active while predicting */
-	struct learner_claim	claim;		/* last one with symptoms */
+	/* The most recent sample that showed symptoms. */
+	struct learner_claim	claim;
 	double			probability;
-	int64_t			at_ms;		/* time of probability */
+	int64_t			at_ms; /* When probability was computed. */
 	int64_t			told_ms;
 	struct predictor_moment	kept[PREDICTOR_KEPT];	/* oldest first */
 	size_t			kept_count;
@@ -39,9 +40,10 @@ void	predictor_init(struct learned_predictor *predictor,
 bool	predictor_is_on(const struct learned_predictor *predictor,
 	    const struct foresight *foresight);
 /*
- * Process a row.  Findings lack object, device and standing.  FINDING_REACHED
- * is not reported for a limit, which a trend reports, or for a stopped node,
- * which only other nodes can observe.
+ * Process a row.  The caller must fill in the object, device and standing
+ * fields of each finding.  FINDING_REACHED is not reported for FAILURE_LIMIT,
+ * which the trend detector reports, or for a stopped node, which only other
+ * nodes can observe.
  */
 void	predictor_step(struct learned_predictor *predictor,
 	    struct foresight *foresight, const double *value, int64_t at_ms,

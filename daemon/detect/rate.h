@@ -19,7 +19,7 @@
 struct rate {
 	double	part[RATE_PARTS];	/* growth in each bucket */
 	double	value;
-	int64_t	at_ms;			/* time of value */
+	int64_t	at_ms;			/* time of the last value */
 	int32_t	over_ms;
 	bool	seen;
 };

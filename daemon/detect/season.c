@@ -14,7 +14,11 @@
 /* A small number of backtests underestimates the spread; see widening(). */
 #define WIDEN_VALUE	1.0
 #define WIDEN_PEAK	2.0
-#define OUTLIER		2.0	/* multiple of the models' range */
+/*
+ * Backtest values are clamped using this multiple of the range of the models'
+ * forecasts.
+ */
+#define OUTLIER		2.0
 #define HALVINGS	20	/* bisection steps for the peak */
 #define SHARP		8	/* a weight is 1 / error^SHARP */
 
@@ -30,17 +34,21 @@ struct season_work {
 	/* The highest forecast of each day ahead so far. */
 	double			tops[SEASON_DAYS];
 	size_t			top_count;
-	struct season_fit	fits[];		/* by origin */
+	struct season_fit	fits[]; /* One fit for each backtest origin. */
 };
 
 /* Backtest results for the hours of one day ahead. */
 struct season_lead {
 	double			weight[SEASON_MODELS];
-	struct season_band	value;		/* errors */
+	/* Error bands of the hourly value and of the peak. */
+	struct season_band	value;
 	struct season_band	peak;
 };
 
-/* Return the end of the range of origins that can backtest this day ahead. */
+/*
+ * Return the exclusive upper bound of the origins from which a forecast for
+ * the given day ahead can be backtested.
+ */
 static int
 trials_end(const struct season_work *work, int day)
 {
@@ -134,7 +142,10 @@ quantiles(double *errors, size_t count)
 	    .high = order_select(errors, count, count - 1 - tail) };
 }
 
-/* Widen a band for few backtests.  Overlapping ones count for little. */
+/*
+ * Return the factor by which to widen a band that is based on few backtests.
+ * Overlapping backtests are given less weight.
+ */
 static double
 widening(double widen, size_t trials, int day)
 {

@@ -15,8 +15,10 @@
 
 #define SEASON_DAY		24
 #define SEASON_WEEK		(7 * SEASON_DAY)
-#define SEASON_LEAST		(3 * SEASON_DAY)	/* known hours */
-#define SEASON_HISTORY		(12 * SEASON_WEEK)	/* hours used */
+/* Minimum number of hours with data that a forecast needs. */
+#define SEASON_LEAST		(3 * SEASON_DAY)
+/* Maximum number of past hours that a forecast uses. */
+#define SEASON_HISTORY		(12 * SEASON_WEEK)
 #define SEASON_AHEAD_MAX	(SEASON_HISTORY / 2)
 
 /* An 80 % prediction interval. */

@@ -5,10 +5,12 @@
 
 #include "detect/order.h"
 
-#define WINDOW_DAYS	28	/* for the trend and weekly pattern */
-#define DAILY_DAYS	14	/* for the daily pattern */
+/* Days of history used for the trend and the weekly pattern. */
+#define WINDOW_DAYS	28
+#define DAILY_DAYS	14 /* Days of history used for the daily pattern. */
 #define LEAST_DAYS	2
-#define LEVEL_HOURS	6	/* known hours needed for a day's level */
+/* Minimum hours of data needed to estimate a day's level. */
+#define LEVEL_HOURS	6
 #define LAST_HOURS	3
 #define TURN_DAYS	3	/* days that must confirm a new slope */
 #define TURN_SPREADS	4.0
@@ -146,8 +148,8 @@ slope_change(const double *level, int days, double slope)
 		if (!(fabs(change) > bar) || change * last[0] <= 0)
 			return 0;
 		/*
-		 * Ignore a weekly pattern: the same change a week ago, since
-		 * undone.
+		 * Ignore a change that also occurred a week ago and was then
+		 * reversed, because it is part of a weekly pattern.
 		 */
 		if (fabs(change - before) <= bar && days > 8 &&
 		    fabs(level[0] - level[7] - 7 * slope) <= fabs(change))
@@ -287,7 +289,10 @@ fit_trend(const struct season_past *past, int origin, int days, int trend,
 		fit->anchor[trend][pattern][SEASON_LAST_WEEK] += step;
 }
 
-/* Apply a slope change.  The weekly anchor is stale, and the others lag. */
+/*
+ * Apply a change of slope and correct the anchors.  The weekly anchor predates
+ * the change, and the shorter ones lag behind it.
+ */
 static void
 change_slope(struct season_fit *fit, int trend, double change)
 {

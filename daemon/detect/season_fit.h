@@ -8,7 +8,10 @@
 
 #define SEASON_DAYS	(SEASON_HISTORY / SEASON_DAY)
 
-/* Each model combines one trend, one pattern and one anchor. */
+/*
+ * Each model combines one trend, one seasonal pattern and one anchor, which is
+ * the recent period that sets the forecast's level.
+ */
 enum { SEASON_FLAT, SEASON_LINEAR, SEASON_SCALED, SEASON_TRENDS };
 enum { SEASON_DAILY, SEASON_WEEKLY, SEASON_PATTERNS };
 enum { SEASON_LAST_WEEK, SEASON_LAST_DAY, SEASON_LAST_HOURS, SEASON_ANCHORS };
@@ -18,13 +21,15 @@ enum { SEASON_LAST_WEEK, SEASON_LAST_DAY, SEASON_LAST_HOURS, SEASON_ANCHORS };
 struct season_past {
 	int	days;
 	double	value[SEASON_DAYS][SEASON_DAY];
-	double	level[SEASON_DAYS];	/* without the daily pattern */
+	/* Level of each day, with the daily pattern removed. */
+	double	level[SEASON_DAYS];
 };
 
 struct season_fit {
 	bool	known;
 	double	slope[SEASON_TRENDS];	/* per hour */
-	double	growth[SEASON_TRENDS];	/* of the pattern, per hour */
+	/* Relative growth of the pattern per hour. */
+	double	growth[SEASON_TRENDS];
 	/* Indexed by hours after the origin. */
 	double	pattern[SEASON_TRENDS][SEASON_PATTERNS][SEASON_WEEK];
 	double	anchor[SEASON_TRENDS][SEASON_PATTERNS][SEASON_ANCHORS];

@@ -25,7 +25,7 @@ enum comparison {
 
 struct threshold_limit {
 	enum comparison	comparison;
-	size_t		metric;		/* index in its table */
+	size_t		metric;		/* index in the metric table */
 	int64_t		raise_milli;
 	int64_t		clear_milli;
 };
@@ -42,9 +42,10 @@ struct threshold_rule {
 };
 
 struct threshold {
-	struct rate	rate;		/* for RISES */
-	double		value;		/* average, growth or sample */
-	int64_t		at_ms;		/* time of value */
+	struct rate	rate;		/* used for COMPARISON_RISES */
+	/* The average, growth or sample that is compared with the limit. */
+	double		value;
+	int64_t		at_ms;		/* when value was updated */
 };
 
 /* Return rule i in table order, or NULL past the end. */

@@ -8,7 +8,7 @@ _Static_assert(sizeof(struct trend) <= TREND_BYTES_MAX, "grew");
 
 #define PAIRS		(TREND_POINTS * (TREND_POINTS - 1) / 2)
 #define NORMAL		1.4826
-#define Z90		1.6449		/* two-sided 90 % */
+#define Z90		1.6449 /* The z-score of a two-sided 90 % interval. */
 /* Upper limit on the autocorrelation of the residuals. */
 #define FOLLOW_MAX	0.9
 
@@ -202,7 +202,10 @@ trend_step(struct trend *trend, double value, int64_t at_ms)
 	return full;
 }
 
-/* Return the lesser slope towards the limit, or 0 unless both point there. */
+/*
+ * Return the lesser of the overall and the recent slope, or 0 unless both lead
+ * towards the limit.
+ */
 static double
 pace(const struct trend_line *line, double left)
 {

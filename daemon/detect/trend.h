@@ -28,12 +28,13 @@ struct trend_line {
 	double	slope;
 	double	slope_low;
 	double	slope_high;
-	double	slope_late;	/* of the later half */
-	double	level;		/* of the later half, at at_ms */
-	double	spread;		/* of the residuals */
+	double	slope_late;	/* Slope of the later half of the points. */
+	/* Value at at_ms of the line through the later half of the points. */
+	double	level;
+	double	spread;		/* spread of the residuals */
 	int64_t	at_ms;
 	bool	known;		/* there are enough points */
-	bool	trend;		/* the interval excludes zero */
+	bool	trend; /* The slope's confidence interval excludes zero. */
 };
 
 struct trend {
@@ -43,7 +44,7 @@ struct trend {
 	int64_t			start_ms;
 	double			sum;
 	int32_t			window_ms;
-	uint16_t		part_count;	/* values in sum */
+	uint16_t		part_count;	/* number of values in sum */
 	uint8_t			count;
 	uint8_t			next;
 	struct trend_line	line;

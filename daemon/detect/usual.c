@@ -7,9 +7,10 @@ _Static_assert(sizeof(struct usual_track) + USUAL_NAME_MAX + 1 <=
     USUAL_METRIC_BYTES_MAX, "grew");
 
 /*
- * Only surprise above the hinge counts, which for one metric is the rarest 1.6
- * %.  With many metrics or a long history such values occur by chance, so the
- * hinge grows with the logarithm of either.
+ * A deviation's surprise is -log10 of its frequency in the history.  Only
+ * surprise above a cutoff (the hinge) counts, which for one metric selects the
+ * rarest 1.6 % of values.  With many metrics or a long history such values
+ * occur by chance, so the hinge grows with the logarithm of either.
  */
 #define HINGE		1.8f
 #define HINGE_METRICS	0.3f

@@ -39,25 +39,41 @@ struct usual_metric {
 
 enum usual_alarm {
 	USUAL_QUIET,
-	USUAL_RAISED,	/* raised now, or again if much worse */
+	/*
+	 * The alarm was raised in this period, or raised again because the
+	 * anomaly became much worse.
+	 */
+	USUAL_RAISED,
 	USUAL_STANDS,
-	USUAL_OVER	/* ended now; QUIET or RAISED follows */
+	/*
+	 * The alarm ended in this period.  The next verdict is QUIET or RAISED.
+	 */
+	USUAL_OVER
 };
 
 struct usual_cause {
 	size_t	metric;		/* index in the list given to usual_new() */
 	double	value;		/* the period's mean, or a counter's rate */
 	double	level;		/* baseline for this time of day */
-	double	share;		/* of the score, 0 to 1 */
+	double	share; /* This metric's share of the score, from 0 to 1. */
 };
 
 struct usual_verdict {
-	int64_t			time_ms;	/* of the period's last row */
-	double			score;		/* 0 or more; 1 is rare */
-	double			threshold;	/* at least 1, times the bar */
+	int64_t			time_ms; /* Time of the period's last row. */
+	/* Anomaly score, 0 or more.  A score of 1 is rare. */
+	double			score;
+	/*
+	 * Alarm threshold: at least 1, multiplied by the factor from
+	 * usual_set_bar().
+	 */
+	double			threshold;
 	enum usual_alarm	alarm;
-	bool			learning;	/* no alarm can be raised */
-	/* Largest share first.  A RAISED verdict has at least one cause. */
+	/* The baseline is still being learned, so no alarm can be raised. */
+	bool			learning;
+	/*
+	 * The metrics that contributed most to the score, in descending order.
+	 * A USUAL_RAISED verdict has at least one.
+	 */
 	size_t			cause_count;
 	struct usual_cause	causes[USUAL_CAUSES];
 };
@@ -103,9 +119,9 @@ size_t	usual_save(const struct usual *usual, void *buffer, size_t size);
 
 /*
  * Replace the learned state, and clear any alarm.  Metrics are matched by name
- * and kind, and unmatched ones start untrained.  Returns the number matched,
- * or without any change -EBADMSG for damaged data or -ENOTSUP for another
- * version.
+ * and kind, and unmatched ones start untrained.  Returns the number of matched
+ * metrics, -EBADMSG if the data is corrupt, or -ENOTSUP if its version
+ * differs.  On error, the state is unchanged.
  */
 int	usual_load(struct usual *usual, const void *buffer, size_t length);
 

@@ -10,7 +10,10 @@
 #define PERIODS_MAX	1e6f
 #define VISITS_MIN	2
 #define VISITS_MAX	60
-/* Cap on a profile update, in mean errors, so one event is not learned. */
+/*
+ * Limit a profile update to this multiple of the mean error, so that a single
+ * event does not distort the profile.
+ */
 #define PROFILE_PULL	4
 /* Holt's damped trend. */
 #define HOLT_LEVEL	0.3f
@@ -29,7 +32,10 @@ forecast(const struct usual_baseline *b)
 	return b->level + HOLT_DAMPING * b->trend;
 }
 
-/* Return the profile, using the other day type as a fallback, or NaN. */
+/*
+ * Return the expected value for a time slot, or NaN if it is unknown.
+ * Weekdays and weekends substitute for each other if one has too little data.
+ */
 static float
 profile_at(const struct usual_baseline *b, unsigned slot)
 {
@@ -64,7 +70,10 @@ learn(struct usual_baseline *b, float x, unsigned slot)
 	all = 1 / b->periods;
 	run = 1 / b->run;
 	follow(&b->mean16, x, larger(run, 1.0f / 16));
-	/* A change during a gap is not a rise; the profile evaluates it. */
+	/*
+	 * Shift the long means after a gap, so that a change during the gap is
+	 * not seen as a rise.  The daily profile still detects such a change.
+	 */
 	if (b->run <= RUN_MIN && b->run < b->periods) {
 		b->mean256 = within(b->mean256 + b->mean16 - before, VALUE_MAX);
 		b->mean512 = within(b->mean512 + b->mean16 - before, VALUE_MAX);

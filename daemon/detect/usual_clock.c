@@ -9,13 +9,19 @@
 #include "detect/usual_parts.h"
 
 #define GAP_INTERVALS	4
-/* After this many consecutive periods, a new interval becomes the norm. */
+/* Adopt a new sampling interval after this many consecutive periods. */
 #define ODD_PERIODS	12
-/* A period with this many times fewer rows is noisier than the baseline. */
+/*
+ * A period is too noisy to trust if its row count is below the typical count
+ * by this factor.
+ */
 #define FEWER_ROWS	4
 #define HALF_LIFE_MS	(28 * DAY_MS)
 #define AGE_MS		HOUR_MS
-/* The lead that the rival needs, so that noise does not select it. */
+/*
+ * The margin by which the rival slot must fit better, so that noise does not
+ * select it.
+ */
 #define LEAD_MIN	2
 /* 1970 began on a Thursday. */
 #define MONDAY_MS	(3 * DAY_MS)

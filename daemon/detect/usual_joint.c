@@ -11,19 +11,35 @@
 
 /* Share of the previous period's evidence that carries over. */
 #define LEAK		0.2f
-#define LEAK_SINGLE	0.25f	/* extra, divided by the metric count */
-/* The level of an object without peaks.  It grows with the metric count. */
+/* Added to LEAK after division by the number of metrics. */
+#define LEAK_SINGLE	0.25f
+/*
+ * The minimum level by which the evidence is divided.  It grows with the
+ * number of metrics.
+ */
 #define FLOOR		0.65f
 #define FLOOR_POWER	0.45f
-/* Added per recent alarm, divided by the metric count. */
+/*
+ * Each recent alarm raises that level by this amount, divided by the number of
+ * metrics.
+ */
 #define HABIT		0.12f
 #define HABIT_MS	(10 * DAY_MS)
-/* Also add this share of the peak that is exceeded once in OFTEN_HOURS. */
+/*
+ * The level also includes this share of the peak that is exceeded once in
+ * OFTEN_HOURS.
+ */
 #define PEAK_SHARE	0.5f
 #define OFTEN_HOURS	6
-/* Chosen to give about one alarm a day, including those raised again. */
+/*
+ * The threshold uses the peak that is exceeded once in this many hours.  This
+ * gives about one alarm a day, including repeated alarms.
+ */
 #define SELDOM_HOURS	30
-/* An alarm ends when the score has been low for both of these. */
+/*
+ * An alarm ends when the score has been low for at least CALM_MS and
+ * CALM_PERIODS.
+ */
 #define CALM_MS		HOUR_MS
 #define CALM_PERIODS	24
 /* An active alarm is raised again at this multiple of its worst evidence. */
@@ -31,9 +47,9 @@
 #define WORSE_AFTER_MS	(HOUR_MS / 4)
 
 /*
- * Channel weights.  A single metric is judged by its level, since quick moves
- * are noise unless other metrics move too.  With n metrics, the weight is 1/n
- * of single plus the rest of many.
+ * Channel weights.  A single metric is judged by its level, since quick
+ * changes are noise unless other metrics change too.  With n metrics, the
+ * weight is single / n + many * (1 - 1 / n).
  */
 static const struct {
 	float	single, many;
@@ -113,7 +129,10 @@ peak_passed(const struct usual_judge *judge, int64_t every)
 	return top[last];
 }
 
-/* An alarm counts as one peak, so a long one cannot desensitize a week. */
+/*
+ * Record the hourly peak.  An alarm counts as only one peak, so that a long
+ * alarm does not reduce the sensitivity for a week.
+ */
 static void
 keep_peak(struct usual_judge *judge, int64_t length_ms)
 {

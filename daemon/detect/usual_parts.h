@@ -22,40 +22,64 @@
 #define DAY_SLOTS	96
 #define FACTORS		3
 #define PEAK_HOURS	168
-/* More consecutive periods without a value count as a gap in that metric. */
+/*
+ * A metric has a gap if it is missing for more than this many consecutive
+ * periods.
+ */
 #define MISSED_MAX	3
 
-/* Each channel measures the distance of a value or its short mean from: */
+/*
+ * A channel is one way of measuring how far a metric's value, or its
+ * short-term mean, deviates from what is expected.
+ */
 enum usual_channel {
-	CHANNEL_SEASON,		/* the profile for this time of day */
-	CHANNEL_SHIFT,		/* the long mean */
-	CHANNEL_RISE,		/* a shorter mean, upwards only */
-	CHANNEL_RATIO,		/* the last hour's mean, as a ratio */
-	CHANNEL_UNREST,		/* for volatility, its long mean */
-	CHANNEL_STEP,		/* the forecast */
-	CHANNEL_JOLT,		/* the short mean, in recent moves */
-	CHANNEL_ALONE,		/* the forecast plus common factors */
+	CHANNEL_SEASON, /* Deviation from the profile for this time of day. */
+	CHANNEL_SHIFT,		/* Deviation from the long-term mean. */
+	/* Rise above a shorter-term mean; decreases are ignored. */
+	CHANNEL_RISE,
+	CHANNEL_RATIO,		/* Ratio to the mean of the last hour. */
+	CHANNEL_UNREST, /* Volatility, compared with its long-term mean. */
+	CHANNEL_STEP,		/* Deviation from the forecast. */
+	/*
+	 * Deviation from the short-term mean, relative to the size of recent
+	 * changes.
+	 */
+	CHANNEL_JOLT,
+	/*
+	 * Deviation from the forecast, after removing the movement that the
+	 * metrics have in common.
+	 */
+	CHANNEL_ALONE,
 	CHANNELS
 };
 
-/* The history of one channel, as a histogram in quarter octaves. */
+/* The history of one channel, as a histogram with four bins per doubling. */
 struct usual_rank {
 	float	total;
 	float	record;
-	float	gate;			/* lower values are common */
-	float	bins[RANK_BINS];	/* descending from the record */
+	float	gate; /* Values below this are common and are not ranked. */
+	/*
+	 * The bins, in descending order from the highest value seen (record).
+	 */
+	float	bins[RANK_BINS];
 };
 
 /* The learned baseline of one metric. */
 struct usual_baseline {
-	float	periods, run;		/* in total; since the last gap */
+	/* Number of periods learned in total, and since the last gap. */
+	float	periods, run;
 	float	last;
-	float	mean16, mean64, mean256, mean512;	/* by period count */
-	float	level, trend;		/* Holt's method */
+	/* Moving averages over 16, 64, 256 and 512 periods. */
+	float	mean16, mean64, mean256, mean512;
+	float	level, trend; /* State of the forecast by Holt's method. */
 	float	moves12, moves512;	/* means of |x - last| */
 	float	misses;			/* mean of |x - profile| */
 	float	loadings[FACTORS];
-	float	profile[2 * DAY_SLOTS];	/* weekdays, then the weekend */
+	/*
+	 * Expected value by time of day, first for weekdays and then for the
+	 * weekend.
+	 */
+	float	profile[2 * DAY_SLOTS];
 	uint8_t	visits[2 * DAY_SLOTS];
 	struct usual_rank ranks[CHANNELS];
 };
@@ -70,8 +94,10 @@ struct usual_track {
 	unsigned	 missed;	/* consecutive missing periods */
 	float		 value;		/* NaN: unknown */
 	float		 expected;
-	float		 step;		/* forecast error, in typical moves */
-	float		 rest;		/* residual during deflation */
+	/* Forecast error, relative to the typical change per period. */
+	float		 step;
+	/* The part of step that the common factors have not yet explained. */
+	float		 rest;
 	float		 excess[CHANNELS];
 	struct usual_baseline baseline;
 };
@@ -80,7 +106,7 @@ struct usual_clock {
 	int64_t	row_ms;		/* time of the last row */
 	int64_t	step_ms;	/* recent interval between rows */
 	int64_t	open_ms;	/* start of the current period */
-	bool	running;	/* the above are valid */
+	bool	running;	/* the fields above are valid */
 	int64_t	open_rows;
 	int64_t	rows;		/* typical rows per period */
 	int64_t	last_ms;	/* end of the last period */
@@ -88,22 +114,26 @@ struct usual_clock {
 	int64_t	odd_periods;	/* consecutive atypical periods */
 	int64_t	periods, span_ms;
 	int64_t	unaged_ms;
-	int64_t	settling;	/* periods to relearn the interval */
+	/* Periods left until a new interval has been learned. */
+	int64_t	settling;
 	int64_t	phase_ms;	/* added to a time to find its slot */
-	int64_t	rival_ms;	/* phase if the last gap was a jump */
+	/* The phase that applies if the last gap was a clock jump. */
+	int64_t	rival_ms;
 	int64_t	doubt_ms;	/* time left to try both phases */
-	float	lead;		/* the rival's lead */
+	float	lead; /* How much better rival_ms has fitted than phase_ms. */
 };
 
 /* Timing of a row, and of the period that it completes. */
 struct usual_period {
-	double		row_seconds;	/* since the last row; 0: unreliable */
+	/* Time since the previous row, or 0 if it is unreliable. */
+	double		row_seconds;
 	int64_t		length_ms;
 	bool		gap;		/* a gap preceded the period */
-	bool		unsure;		/* may be unrepresentative */
+	bool		unsure; /* The period may be unrepresentative. */
 	bool		changed;	/* the interval changed permanently */
 	float		keep;		/* decay factor for the history */
-	unsigned	slot, rival;	/* profile slots */
+	/* The profile slots given by phase_ms and by rival_ms. */
+	unsigned	slot, rival;
 };
 
 struct usual_judge {
@@ -112,9 +142,13 @@ struct usual_judge {
 	float	peaks[PEAK_HOURS];
 	float	seldom, often;		/* see SELDOM_HOURS, OFTEN_HOURS */
 	int64_t	hours, hour_ms;
-	float	alarms;			/* decaying count */
-	float	worst;			/* of the active alarm */
-	int64_t	raised_ms, calm_ms;	/* time since raised; time calm */
+	float	alarms; /* Number of recent alarms, which decays over time. */
+	float	worst; /* Highest evidence during the active alarm. */
+	/*
+	 * Time since the alarm was raised, and time for which the score has
+	 * been low.
+	 */
+	int64_t	raised_ms, calm_ms;
 	bool	stands;
 };
 
@@ -126,7 +160,7 @@ struct usual {
 	struct usual_track	tracks[];
 };
 
-/* usual_means.c */
+/* Accumulate the values of a period (usual_means.c). */
 void	usual_means_reset(struct usual_track *track);
 void	usual_means_add(struct usual_track *track, double seconds,
 	    double value);
@@ -140,8 +174,9 @@ bool	usual_clock_row(struct usual_clock *clock, int64_t time_ms,
 void	usual_clock_vote(struct usual_clock *clock, float vote);
 
 /*
- * Return -log10 of the share of history that is at least residual, or 0 if it
- * is common, then learn the residual (usual_rank.c).
+ * Rank a residual and add it to the history (usual_rank.c).  Returns -log10 of
+ * the share of past residuals that were at least as large, or 0 if that share
+ * is high.
  */
 float	usual_rank_step(struct usual_rank *rank, float residual);
 void	usual_rank_age(struct usual_rank *rank, float keep);
@@ -153,8 +188,9 @@ void	usual_factors_step(struct usual *usual);
 void	usual_channels_open(struct usual_track *track,
 	    const struct usual_period *period);
 /*
- * Set expected and excess, the surprise above the hinge, then learn the value.
- * Returns a vote for usual_clock_vote().
+ * Set track->expected and track->excess, which is each channel's surprise
+ * above the hinge (see usual.c).  Then learn the value.  Returns a vote for
+ * usual_clock_vote().
  */
 float	usual_channels_step(struct usual_track *track,
 	    const struct usual_period *period, float hinge);

@@ -1,20 +1,27 @@
 /*
  * Ranks a residual against its own history, which puts all channels and
- * metrics on one scale regardless of their distribution.  Beyond the record, a
- * Pareto tail is assumed, with Hill's estimator for its index.
+ * metrics on one scale regardless of their distribution.  Beyond the highest
+ * value seen (the record), a Pareto tail is assumed, with Hill's estimator for
+ * its index.
  */
 #include "detect/usual_parts.h"
 
-/* A value that more than this share of the history reached is common. */
+/* A value is common if more than this share of past values were as large. */
 #define COMMON		0.03f
 #define TAIL_SHARE	0.02f
 #define TAIL_MIN	6
 #define INDEX_MIN	1
 #define INDEX_MAX	10
 #define SURPRISE_MAX	12
-/* A record whose weight has decayed below this is replaced by the next. */
+/*
+ * When the weight of the highest value decays below this, the next highest
+ * value replaces it.
+ */
 #define FADED		0.25f
-/* The bits of a float from here up are its exponent and quarter octave. */
+/*
+ * Shifting a float's bits right by this much leaves the exponent and the top
+ * two bits of the mantissa, which gives four bins per doubling.
+ */
 #define BIN_SHIFT	21
 #define BIN_LOG		0.1733f		/* ln(2) / 4 */
 
