@@ -560,7 +560,7 @@ rules_apply(const struct cluster_state *model, int64_t index, int64_t term,
 	/* Cluster time never goes backwards, even after a change of leader. */
 	applying.now_ms = entry->cluster_ms > meta->cluster_ms ?
 	    entry->cluster_ms : meta->cluster_ms;
-	/* In a row, a time of 0 means "not set". */
+	/* Avoid a time of 0, which means "not set" in a row. */
 	if (applying.now_ms == 0)
 		applying.now_ms = 1;
 	error = digest_request(entry, asked);

@@ -44,7 +44,10 @@
  */
 #define RULES_REQUESTS_MAX	4096
 #define RULES_REQUEST_AGE_MS	86400000
-/* Maximum age of facts that may be acted on (R6). */
+/*
+ * Maximum age of the measurements (facts) in an entry that a rule may act on;
+ * see invariant R6 in docs/healing.md.
+ */
 #define RULES_FACT_AGE_MS	30000
 /* Maximum duration of a hold, a drain deadline or a prediction horizon. */
 #define RULES_SPAN_MS		((int64_t)30 * 86400000)
@@ -55,21 +58,29 @@ struct rules_result {
 	int		reply;		/* enum reply */
 	int64_t		have;
 	int64_t		need;
-	char		subject[129];	/* object of the reply, or "" */
+	/* The object that the reply refers to, or "". */
+	char		subject[129];
 	int64_t		index;		/* entry that produced the result */
-	bool		repeated;	/* stored result of an earlier entry */
+	/*
+	 * This is the stored result of an earlier entry with the same request
+	 * ID.
+	 */
+	bool		repeated;
 };
 
 struct row_change {
-	bool		put;		/* false to delete */
+	/* True to insert or replace the row, false to delete it. */
+	bool		put;
 	enum row_table	table;
-	void		*row;		/* owned; a delete uses only the key */
+	/* The row, which this struct owns.  A deletion uses only its key. */
+	void		*row;
 };
 
 /* The changes made by one entry.  Zero it before first use; it is reusable. */
 struct changes {
 	struct rules_result	result;
-	struct model_meta	meta;	/* after the entry */
+	/* The metadata after the entry has been applied. */
+	struct model_meta	meta;
 	/* Each row appears at most once. */
 	struct row_change		*list;
 	size_t			count;

@@ -7,8 +7,8 @@
 #define EXPIRED_MAX	16
 
 /*
- * Return whether an account such as "root@n4" predates the current node n4.
- * Putting the account again then assigns it to the current node.
+ * Return whether an account such as "root@n4" was created for an earlier node
+ * named n4.  Updating the account then assigns it to the current node.
  */
 static bool
 belongs_to_former_node(const struct applying *applying,

@@ -43,7 +43,8 @@ apply_fault_wrong(struct applying *applying)
 	same = model_find(applying->model, ROW_TABLE_BAR, &bar);
 	if (before != NULL && !is_higher(&bar, before)) {
 		/*
-		 * A fault that once passed the threshold must still be ended.
+		 * Close a fault that exceeded the existing threshold, even
+		 * though the threshold itself does not change.
 		 */
 		if (fault->end_ms != 0 || fault->open_ms <= before->made_ms)
 			return REPLY_UNCHANGED;

@@ -92,7 +92,10 @@ check_invitation(struct applying *applying,
 		return refuse(applying, REPLY_BAD_FIELD, "hash", 0, 0);
 	if (invitation->uses == 0)
 		return refuse(applying, REPLY_BAD_FIELD, "uses", 0, 1);
-	/* Nodes must be designated as members individually. */
+	/*
+	 * An invitation cannot designate Raft members; each node must be
+	 * designated individually.
+	 */
 	if (invitation->seat == SEAT_MEMBER)
 		return refuse(applying, REPLY_BAD_FIELD, "seat", 0, 0);
 	if (model_invitation(applying->model, invitation->id) != NULL)

@@ -4,7 +4,8 @@
 #include "rules/applying.h"
 #include "rules/drains.h"
 
-#define SEEN_ZERO_NEEDED	2	/* see docs/healing.md */
+/* Samples with no requests in flight that are needed to complete a drain. */
+#define SEEN_ZERO_NEEDED	2
 
 /*
  * Refuse a drain that would remove a model's last ready replica.  The facts
@@ -140,8 +141,8 @@ clear_drain(struct row_node *node)
 /*
  * Return whether the node's drain must wait.  Nodes in the first target's zone
  * start at once, and the others wait for their turn.  If placed models must
- * move first, all nodes wait, unless the operator typed the name to override
- * that.  A drain that has already started continues.
+ * move first, all nodes wait, unless the operator overrode that by typing the
+ * node's name as confirmation.  A drain that has already started continues.
  */
 static bool
 has_to_wait(struct applying *applying, size_t target)
@@ -208,7 +209,10 @@ node_undrain_by(struct applying *applying, const struct row_node *before)
 	change_drain_of(applying, before, &node);
 }
 
-/* If the drain waits for a model to move, the result's subject names it. */
+/*
+ * Drain the target nodes.  If the drain must wait for a model to move, the
+ * result's subject is the name of that model.
+ */
 int
 apply_node_drain(struct applying *applying)
 {

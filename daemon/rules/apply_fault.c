@@ -97,7 +97,10 @@ suspect_fault(const struct applying *applying, struct row_fault *fault)
 
 	if (!advance_fault(fault, FAULT_EVENT_SEEN))
 		return;
-	/* Include the time for which the detector has already observed it. */
+	/*
+	 * Include the time for which the detector has already observed the
+	 * fault.
+	 */
 	fault->since_ms = applying->now_ms > age_ms ?
 	    applying->now_ms - age_ms : 1;
 	fault->end_ms = fault->end_wall_ms = 0;
@@ -192,7 +195,10 @@ apply_fault_seen(struct applying *applying)
 	return refuse(applying, REPLY_OK, "", 0, 0);
 }
 
-/* A fault whose live plan is also being ended is handled in forget.c. */
+/*
+ * Close the faults of removed nodes.  If a fault's live plan is being ended
+ * too, forget.c closes the fault instead.
+ */
 void
 faults_forget(struct applying *applying)
 {

@@ -55,7 +55,10 @@ void
 plan_learn(struct plan_work *work, enum plan_verdict verdict)
 {
 	work->plan.verdict = verdict;
-	/* An operator's plan has no fault class to learn for. */
+	/*
+	 * A plan that an operator requested has no fault class, so there are no
+	 * statistics to update.
+	 */
 	if (plan_is_asked(&work->plan))
 		return;
 	/*
@@ -74,8 +77,9 @@ plan_learn(struct plan_work *work, enum plan_verdict verdict)
 }
 
 /*
- * A quarantine, a drain or a failover stays in force until it is rolled back.
- * Once the fault is over, that is its normal end and not a complaint.
+ * Return whether a rollback is the normal end of the plan.  A quarantine, a
+ * drain or a failover stays in force until it is rolled back, so a rollback
+ * after the fault has cleared does not count against the strategy.
  */
 static bool
 has_served_its_purpose(const struct plan_work *work)
@@ -101,7 +105,10 @@ plan_learn_rollback(struct plan_work *work)
 	    (!plan_is_asked(plan) && has_served_its_purpose(work)))
 		return;
 	plan->verdict = PLAN_VERDICT_NO_EFFECT;
-	/* A plan with skipped steps gave its strategy no credit. */
+	/*
+	 * A plan with skipped steps was not counted as a success, so there is
+	 * nothing to retract.
+	 */
 	if (before == NULL || plan_work_has_skipped(work))
 		return;
 	arm = *before;

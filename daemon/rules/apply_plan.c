@@ -199,7 +199,10 @@ other_plan_on(const struct cluster_state *model, const char *target)
 	return NULL;
 }
 
-/* As with a drain, removing a model's last replica requires the typed name. */
+/*
+ * As with a drain, the operator must type the target's name to confirm the
+ * removal of a model's last replica.
+ */
 static int
 check_last_replica(struct applying *applying)
 {

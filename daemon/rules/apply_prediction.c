@@ -116,8 +116,8 @@ is_orphaned(const struct applying *applying,
 }
 
 /*
- * Count all voided predictions of a class when called for the first of them,
- * because an entry may change each row only once.
+ * Update the class's count of void predictions.  All of them are counted in
+ * the call for the first one, because an entry may change each row only once.
  */
 static void
 count_voids(struct applying *applying, size_t first)

@@ -75,8 +75,8 @@ check_guards(struct plan_work *work, const struct row_step *step)
 	if (bypasses_guards(step))
 		return REPLY_OK;
 	/*
-	 * The facts may count on a node that has left service since they were
-	 * measured.  The leader measures again and retries.
+	 * The measurements may include a node that has since left service.
+	 * Refuse, so that the leader measures again and retries.
 	 */
 	if (plan_has_availability(applying->model) && measured < serving)
 		return refuse(applying, REPLY_STALE_FACTS, "index", measured,

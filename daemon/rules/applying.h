@@ -32,10 +32,16 @@ void	applying_put(struct applying *applying, enum row_table table,
 	    const void *row);
 void	applying_delete(struct applying *applying, enum row_table table,
 	    const void *row);
-/* Add an audit row for a change of object from old to new. */
+/*
+ * Add an audit row that records a change of the object's value from "old" to
+ * "new".
+ */
 void	applying_audit(struct applying *applying, const char *object,
 	    const char *old, const char *new);
-/* Store subject, have and need in the result, and return reply. */
+/*
+ * Store the refusal's subject and its actual (have) and required (need) values
+ * in the result.  Returns reply.
+ */
 int	refuse(struct applying *applying, enum reply reply,
 	    const char *subject, int64_t have, int64_t need);
 /* Return the caller's current role. */
@@ -75,7 +81,8 @@ void	holds_forget(struct applying *applying);
 void	fault_end(const struct applying *applying, struct row_fault *fault);
 
 /*
- * Return the node for a target index or NULL, and its object name ("node/n1").
+ * find_node() returns the node for a target index, or NULL.  object_of_node()
+ * formats its object name, such as "node/n1".
  */
 const struct row_node *find_node(const struct applying *applying,
 	    size_t target);

@@ -6,7 +6,10 @@
 #include "detect/fault.h"
 
 #define WHOLE_PPM	INT64_C(1000000)
-/* The bar is 25% further from the threshold than the false alarm, plus this. */
+/*
+ * The new threshold is 25% further from the detector's threshold than the
+ * false alarm was, plus this margin.
+ */
 #define STEP_PPM	10000
 #define LIKELY_MOST_PPM	990000
 #define LASTING_LEAST_MS 60000
@@ -35,7 +38,10 @@ clamp(int64_t value, int64_t least, int64_t most)
 	return value < least ? least : value > most ? most : value;
 }
 
-/* The threshold must be positive.  Byte counts can overflow 64 bits here. */
+/*
+ * Return the value in ppm of the threshold, which must be positive.  Use 128
+ * bits, because byte counts can overflow 64.
+ */
 static int64_t
 share_ppm(int64_t value_milli, int64_t threshold_milli)
 {

@@ -14,8 +14,10 @@
 
 /* The meaning of row_bar.least.  The numbers are stored; never change them. */
 enum bar_kind {
-	BAR_ABOVE = 1,	/* minimum value, in ppm of the detector's threshold */
-	BAR_BELOW = 2,	/* maximum value, in the same unit */
+	/* The minimum value, in ppm of the detector's threshold. */
+	BAR_ABOVE = 1,
+	/* The maximum value, in ppm of the detector's threshold. */
+	BAR_BELOW = 2,
 	BAR_LIKELY = 3,	/* minimum probability of a prediction, in ppm */
 	BAR_LASTING = 4	/* minimum duration of the finding, in ms */
 };
@@ -24,7 +26,11 @@ enum bar_kind {
 struct bar_finding {
 	int64_t		 class;
 	const char	*target, *device;
-	int64_t		 value_milli, threshold_milli;	/* negative if none */
+	/*
+	 * The measured value and the detector's threshold; negative if there is
+	 * none.
+	 */
+	int64_t		 value_milli, threshold_milli;
 	int64_t		 confidence_ppm;
 	int64_t		 age_ms;
 };
@@ -35,12 +41,16 @@ struct bar_finding {
  */
 bool	bar_make(struct row_bar *bar, const struct row_fault *fault,
 	    int64_t now_ms);
-/* Return the bar for the detector with the given threshold, or NULL. */
+/*
+ * Return the false-alarm threshold recorded for this class, target, device and
+ * detector threshold, or NULL.
+ */
 const struct row_bar *bar_find(const struct cluster_state *model, int64_t class,
 	    const char *target, const char *device, int64_t threshold_milli);
 /*
- * Return whether the finding is suppressed.  Once a fault has passed the bar,
- * it stays open until its detector clears it, so that it does not flap.
+ * Return whether a false-alarm threshold suppresses the finding.  Once a fault
+ * has exceeded that threshold, it stays open until its detector clears it, so
+ * that it does not flap.
  */
 bool	bar_stops(const struct cluster_state *model,
 	    const struct bar_finding *finding);

@@ -13,7 +13,7 @@
 	BIT(TYPED) }
 
 struct entry_use {
-	uint8_t		least;		/* range of the target count */
+	uint8_t		least; /* Minimum and maximum number of targets. */
 	uint8_t		most;
 	uint64_t	needed;		/* required arguments */
 	uint64_t	allowed;	/* optional arguments */

@@ -152,7 +152,10 @@ correlate_waits(const struct cluster_state *model,
 		return false;
 	if (absence_is_class(root->class))
 		return true;
-	/* A backend must not stay out of service until an operator arrives. */
+	/*
+	 * If the cause has been escalated to an operator, do not delay the
+	 * repair of a fault that keeps a backend out of service.
+	 */
 	if (root->state == FAULT_STATE_ESCALATED)
 		return !stops_service(fault);
 	return root->state != FAULT_STATE_SILENCED;

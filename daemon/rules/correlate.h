@@ -24,7 +24,7 @@ const struct row_fault *correlate_cause(const struct cluster_state *model,
 	    const struct row_fault *fault);
 /*
  * Return whether the fault has a cause, or is about to be cleared because its
- * cause has just ended.  Such a fault is not notified.
+ * cause has just ended.  No notification is sent for such a fault.
  */
 bool	correlate_is_symptom(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);

@@ -30,8 +30,9 @@ bool	drain_must_wait(const struct cluster_state *model,
 const struct row_node *drains_first(const struct cluster_state *model,
 	    const struct row_node *behind);
 /*
- * Store the names of up to room waiting nodes in first's zone, and return
- * their count (0 if first is NULL).  The names point into the state.
+ * Collect the names of the nodes waiting to drain in the same zone as "first",
+ * at most "room" of them.  Returns the count, or 0 if "first" is NULL.  The
+ * names point into the state.
  */
 size_t	drains_next(const struct cluster_state *model,
 	    const struct row_node *first, const char **names, size_t room);

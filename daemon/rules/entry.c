@@ -239,7 +239,10 @@ code_zeros(struct coder *coder)
 			mark_invalid(coder);
 }
 
-/* Code a whole entry.  The length field is checked or filled in afterwards. */
+/*
+ * Encode or decode a whole entry.  The length field is checked or filled in
+ * afterwards.
+ */
 static void
 code_entry(struct coder *coder, struct entry *entry)
 {

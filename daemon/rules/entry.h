@@ -57,7 +57,8 @@ enum entry_via {
 struct entry_caller {
 	const char	*name;
 	const char	*origin;	/* "uid 1000", "192.0.2.7" or "" */
-	uint8_t		 role;		/* at the time of authentication */
+	/* The caller's role at the time of authentication. */
+	uint8_t		 role;
 	uint8_t		 via;
 };
 
@@ -69,8 +70,9 @@ struct entry_fact {
 
 struct entry_argument {
 	uint16_t	 number;
-	int64_t		 value;		/* for a NUMBER */
-	const char	*text;		/* for a TEXT, otherwise NULL */
+	int64_t		 value;		/* value of a NUMBER argument */
+	/* The value of a TEXT argument, or NULL for other types. */
+	const char	*text;
 };
 
 struct entry {
@@ -117,7 +119,10 @@ int	entry_decode(struct entry *entry, const void *bytes, size_t length);
 int	entry_add_target(struct entry *entry, const char *name);
 int	entry_add_fact(struct entry *entry, enum entry_fact_number number,
 	    const char *subject, int64_t value);
-/* Likewise for arguments, which are kept sorted.  A duplicate gives -EEXIST. */
+/*
+ * Add an argument, keeping the list sorted.  Returns 0, -E2BIG if the list is
+ * full, or -EEXIST for a duplicate.
+ */
 int	entry_add_number(struct entry *entry,
 	    enum entry_argument_number number, int64_t value);
 int	entry_add_text(struct entry *entry,
@@ -126,7 +131,10 @@ int	entry_add_text(struct entry *entry,
 /* Return an argument, or NULL if it is absent. */
 const struct entry_argument *entry_argument(const struct entry *entry,
 	    enum entry_argument_number number);
-/* Return an argument's value, or "" or otherwise if it is absent. */
+/*
+ * Return an argument's value.  If it is absent, entry_text() returns "" and
+ * entry_number() returns the "otherwise" parameter.
+ */
 const char *entry_text(const struct entry *entry,
 	    enum entry_argument_number number);
 int64_t	entry_number(const struct entry *entry,

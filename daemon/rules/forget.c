@@ -92,7 +92,10 @@ remove_curbs(struct applying *applying)
 	}
 }
 
-/* The thresholds must not apply to another machine that reuses the name. */
+/*
+ * Remove the node's false-alarm thresholds, which must not apply to another
+ * machine that reuses the name.
+ */
 static void
 remove_bars(struct applying *applying)
 {

@@ -277,7 +277,10 @@ check_quorum(const struct guard_case *asked)
 	    denied(GUARD_QUORUM, after->value, majority->value) : passed;
 }
 
-/* A plan that transfers the leadership is checked only before its steps. */
+/*
+ * If a plan transfers the leadership itself, check this guard only before its
+ * individual steps.
+ */
 static struct guard_answer
 check_leader(const struct guard_case *asked)
 {
@@ -478,8 +481,8 @@ has_vanished(const struct row_node *node)
 }
 
 /*
- * Count backwards from the most recent loss, so that the guard stays in force
- * for the full delay after it.
+ * Block plans after many nodes have gone down.  Count backwards from the most
+ * recent loss, so that the guard stays in force for the full delay after it.
  */
 static struct guard_answer
 check_vanished(const struct guard_case *asked)

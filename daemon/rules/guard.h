@@ -36,7 +36,8 @@
 
 struct guard_case {
 	const struct cluster_state	*model;
-	const struct entry	*entry;		/* supplies the facts */
+	/* The entry that supplies the measurements. */
+	const struct entry	*entry;
 	const struct row_plan	*plan;
 	const struct row_step	*steps;
 	size_t			 count;
@@ -45,7 +46,8 @@ struct guard_case {
 };
 
 struct guard_answer {
-	enum guard_number	guard;		/* GUARD_NONE if all pass */
+	/* The guard that blocks the plan, or GUARD_NONE. */
+	enum guard_number	guard;
 	int64_t			have;
 	int64_t			need;
 };

@@ -18,9 +18,9 @@ enum entry_kind {
 
 struct kind {
 	enum entry_kind	 number;
-	unsigned int	 since;		/* feature level */
+	unsigned int	 since; /* Feature level that introduced this kind. */
 	enum role	 role;		/* minimum role of the caller */
-	const char	*name;		/* "node.drain" */
+	const char	*name;		/* such as "node.drain" */
 	const char	*help;
 };
 

@@ -62,7 +62,9 @@ strategy_stats_retract(struct row_arm *arm)
 {
 	if (arm->helped > 0)
 		arm->helped--;
-	/* Part of the credit may have decayed already. */
+	/*
+	 * Do not go below the prior, since the success may have partly decayed.
+	 */
 	arm->a_milli = arm->a_milli - ONE > arm->a0_milli ?
 	    arm->a_milli - ONE : arm->a0_milli;
 	arm->b_milli += ONE;

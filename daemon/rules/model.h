@@ -148,7 +148,7 @@ const struct row_plan *model_plan_on(const struct cluster_state *model,
 	    const char *target);
 const struct row_step *model_step(const struct cluster_state *model,
 	    int64_t plan, int64_t n);
-/* Copy up to room steps of a plan, in order, and return their count. */
+/* Copy at most "room" steps of a plan, in order, and return their count. */
 size_t	model_steps(const struct cluster_state *model, int64_t plan,
 	    struct row_step *steps, size_t room);
 const struct row_approval *model_approval(const struct cluster_state *model,
@@ -161,7 +161,10 @@ const struct row_flap *model_flap(const struct cluster_state *model,
 	    int64_t class, const char *target, const char *device);
 const struct row_arm *model_arm(const struct cluster_state *model,
 	    int64_t class, int64_t strategy);
-/* Return the target's quarantine and limit, or NULL if it is unrestricted. */
+/*
+ * Return the quarantine and lowered concurrency limit imposed on the target,
+ * or NULL if it has neither.
+ */
 const struct row_curb *model_curb(const struct cluster_state *model,
 	    const char *target);
 const struct row_request *model_request(const struct cluster_state *model,

@@ -27,7 +27,8 @@ static const struct {
 struct state_word {
 	int64_t		 number;
 	const char	*word;
-	bool		 flag;		/* live, or open */
+	/* The state is live (for a plan) or open (for a step). */
+	bool		 flag;
 };
 
 static const struct state_word plan_states[] = {

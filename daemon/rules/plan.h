@@ -29,7 +29,7 @@
 /* Reason for refusing or ending an operator's plan.  Stored in the state. */
 #define PLAN_LOST	"its node is down"
 
-/* The start of the end reason of a withdrawn plan. */
+/* Prefix of the reason that is recorded when a plan is withdrawn. */
 #define PLAN_WITHDRAWN	"withdrawn: "
 
 /* Exit codes of a step; see drover-hooks(5). */
@@ -67,8 +67,9 @@ enum plan_event {
 
 /* The approval that a plan requires. */
 enum plan_mode {
-	PLAN_MODE_AUTO,		/* none */
-	PLAN_MODE_VETO,		/* none, unless rejected in time */
+	PLAN_MODE_AUTO,		/* no approval is needed */
+	/* The plan starts unless an operator rejects it in time. */
+	PLAN_MODE_VETO,
 	PLAN_MODE_MANUAL,	/* one operator */
 	PLAN_MODE_TWO		/* two operators other than the proposer */
 };
@@ -139,9 +140,10 @@ enum operation_by { BY_STATE, BY_EFFECTOR, BY_CORE };
 
 struct operation {
 	enum operation_number	 number;
-	const char		*name;		/* "backend.restart" */
+	const char		*name;		/* such as "backend.restart" */
 	enum operation_by	 by;
-	int			 idempotence;	/* 0 to 3 */
+	/* Idempotence class from 0 to 3; see operations.def. */
+	int			 idempotence;
 	bool			 disruptive;
 	int64_t			 timeout_ms;
 	const char		*help;
@@ -156,8 +158,8 @@ enum guard_number {
 
 struct guard_kind {
 	enum guard_number	 number;
-	const char		*id;		/* "G1" */
-	const char		*name;		/* "min-ready" */
+	const char		*id;		/* such as "G1" */
+	const char		*name;		/* such as "min-ready" */
 	const char		*help;
 };
 

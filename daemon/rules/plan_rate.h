@@ -10,7 +10,10 @@
 
 #include "rules/applying.h"
 
-/* Return whether the plan may run.  If not, have and need give the details. */
+/*
+ * Return whether the rate limits allow the plan to run.  If not, have and need
+ * are set to the actual and required values.
+ */
 bool	plan_rate_allows(const struct cluster_state *model,
 	    const struct row_plan *plan, int64_t now_ms, int64_t *have,
 	    int64_t *need);

@@ -56,7 +56,10 @@ plan_is_attempt(const struct row_plan *plan)
 	    !fault_kind_is_placement(plan->class);
 }
 
-/* Later remedies are left out, because they differ between versions. */
+/*
+ * Return whether the strategy is a remedy for the fault class.  LATER_REMEDY
+ * rows are ignored, because they differ between versions.
+ */
 static bool
 is_remedy_of(int64_t class, int64_t number)
 {

@@ -26,8 +26,10 @@ struct plan_work {
 	size_t			 count;
 	const struct row_fault	*fault_before;	/* NULL if there is no fault */
 	struct row_fault	 fault;
-	bool			 locks; /* acquire the locks when stored */
-	bool			 unlocks; /* release the locks when stored */
+	/* Acquire the plan's locks when the plan is stored. */
+	bool			 locks;
+	/* Release the plan's locks when the plan is stored. */
+	bool			 unlocks;
 };
 
 /*
@@ -37,7 +39,10 @@ struct plan_work {
 bool	plan_is_asked(const struct row_plan *plan);
 /* Return whether the rules of feature level 16 are in force. */
 bool	plan_has_availability(const struct cluster_state *model);
-/* Return whether the plan only watches, and so must hold up nothing else. */
+/*
+ * Return whether the plan only observes its target.  Such a plan must not
+ * block other plans.
+ */
 bool	plan_is_passive(const struct cluster_state *model,
 	    const struct row_plan *plan);
 /*

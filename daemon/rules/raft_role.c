@@ -6,9 +6,12 @@
 #include "rules/model.h"
 #include "rules/raft_role.h"
 
-/* There are fewer voters than this only if there are fewer nodes. */
+/* The minimum number of voters, unless the cluster has fewer nodes. */
 #define VOTERS_LEAST	3
-/* Any further members are considered after some of these have been removed. */
+/*
+ * Maximum number of members examined at once.  Any others are considered after
+ * some of these have been removed.
+ */
 #define MEMBERS_MAX	64
 #define NOBODY		ROLE_NOBODY
 
@@ -73,7 +76,10 @@ may_vote(const struct role_node *node)
 	    (!node->only_dials || node->member != MEMBER_PLAIN);
 }
 
-/* Nodes that are down count towards the first three voters, but no further. */
+/*
+ * Return the desired number of voters.  Nodes that are down count towards the
+ * first three voters only.
+ */
 static size_t
 target_of(const struct role_case *asked)
 {
@@ -123,7 +129,10 @@ member_at(const struct role_look *look, size_t i)
 	return &look->asked->nodes[look->members[i]];
 }
 
-/* Count the other good members in the node's zone with at least this role. */
+/*
+ * Count the other members in the node's zone that have at least this role and
+ * need no replacement.
+ */
 static size_t
 count_zone_peers(const struct role_look *look, const struct role_node *node,
     enum node_member member)
@@ -448,7 +457,10 @@ role_is_sure(const struct cluster_state *model, const struct row_node *node,
 	    role_is_open_to(model, node);
 }
 
-/* Return whether the node is or will be a member, given that some are named. */
+/*
+ * Return whether the node is or will be a member, in a cluster that has
+ * designated members.
+ */
 static bool
 fills_seat(const struct row_node *node, int64_t now_ms)
 {

@@ -47,17 +47,25 @@ struct row_node;
 
 struct role_node {
 	const char		*name;
-	const char		*zone; /* "" if it is a zone of its own */
+	/* Failure zone, or "" if the node forms a zone of its own. */
+	const char		*zone;
 	enum node_member	 member;	/* current Raft role */
-	bool			 up; /* a member must also respond in Raft */
-	/* Time for which it has been up or down. */
+	/*
+	 * The node is up.  For a member, its Raft instance must be responding
+	 * too.
+	 */
+	bool			 up;
+	/* How long the node has been up or down. */
 	int64_t			 since_ms;
-	bool			 silent; /* only its Raft instance is down */
+	/* The node is running, but its Raft instance does not respond. */
+	bool			 silent;
 	bool			 barred; /* not eligible for membership */
 	bool			 named; /* designated with SEAT_MEMBER */
 	bool			 leaving;	/* drained, or in maintenance */
-	bool			 only_dials;	/* has no address */
-	bool			 caught_up;	/* for a standby or voter */
+	/* The node has no address, so it can only make outgoing connections. */
+	bool			 only_dials;
+	/* The node is a standby or voter whose log is up to date. */
+	bool			 caught_up;
 	bool			 leads;
 };
 
@@ -84,7 +92,8 @@ struct role_change {
 	 * administrator should designate, or ROLE_NOBODY.
 	 */
 	size_t		 node;
-	char		 why[192];	/* "n2 has been down for 45 s" */
+	/* The reason for the change, such as "n2 has been down for 45 s". */
+	char		 why[192];
 };
 
 struct role_change role_next(const struct role_case *asked);

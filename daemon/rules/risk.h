@@ -29,7 +29,10 @@ struct risk_case {
 	int64_t	lower_ppm;	/* 90% lower bound of the success rate */
 };
 
-/* The base risk in points, its factors in thousandths, and the result. */
+/*
+ * The base risk in points, the factors applied to it in thousandths, and the
+ * resulting risk.
+ */
 struct risk {
 	int64_t	base;
 	int64_t	scope;
@@ -46,13 +49,15 @@ enum policy_stage {
 	POLICY_OBSERVE,		/* only report what would be done */
 	POLICY_PROPOSE,		/* operators approve plans */
 	POLICY_VETO,		/* low-risk plans start after a veto period */
-	POLICY_AUTO		/* the lowest-risk plans also start at once */
+	/* Like POLICY_VETO, but the lowest-risk plans start at once. */
+	POLICY_AUTO
 };
 
 struct policy {
 	const char		*name;
 	enum policy_stage	 stage;
-	int64_t			 auto_below;	/* in points, inclusive */
+	/* Risk limits in points, inclusive. */
+	int64_t			 auto_below;
 	int64_t			 veto_below;
 	int64_t			 two_from;
 	int64_t			 veto_wait_ms;

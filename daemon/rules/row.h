@@ -53,7 +53,7 @@ struct row_kind {
 	size_t			 bytes;		/* size of the struct */
 	bool			 kept;		/* also kept in memory */
 	size_t			 keys;
-	/* Trailing fields added by later versions. */
+	/* Number of trailing fields that later versions added. */
 	size_t			 later;
 	size_t			 count;
 	const struct row_field	*fields;

@@ -75,7 +75,10 @@ quarantine_target(struct plan_work *work, const struct row_step *step,
 	return STEP_CODE_DONE;
 }
 
-/* Return whether an operator's restart resolves the holder's fault. */
+/*
+ * Return whether a restart by an operator resolves the fault of the plan that
+ * holds the quarantine.
+ */
 static bool
 is_for_restart(const struct row_plan *holder)
 {

@@ -22,11 +22,14 @@ enum strategy_number {
 struct strategy {
 	enum strategy_number	 number;
 	const char		*name;		/* "backend.restart" */
-	int64_t			 risk;		/* points */
+	int64_t			 risk;		/* base risk in points */
 	int64_t			 duration_ms;
 	int64_t			 cost_slot_s;
 	bool			 undo;		/* can be undone */
-	int64_t			 a_milli;	/* prior, Beta(a, b) */
+	/*
+	 * Parameters of the prior Beta(a, b) distribution of the success rate.
+	 */
+	int64_t			 a_milli;
 	int64_t			 b_milli;
 	const char		*help;
 };
@@ -62,8 +65,8 @@ const struct strategy_effect *strategy_effect(int64_t number);
 /* Return the strategy with the given number, or NULL. */
 const struct strategy *strategy_find(unsigned int number);
 /*
- * Return whether the strategy contains a fault without repairing it.  An
- * operator is then still needed.
+ * Return whether the strategy limits the impact of a fault without repairing
+ * it.  An operator is then still needed.
  */
 bool	strategy_isolates(int64_t number);
 /*
@@ -76,7 +79,10 @@ bool	strategy_relieves(int64_t number);
  * are excluded, so the result is the same in all versions.
  */
 const struct strategy *strategy_of_class(unsigned int class, size_t i);
-/* Likewise, but include LATER_REMEDY rows.  The planner uses this list. */
+/*
+ * Like strategy_of_class(), but includes LATER_REMEDY rows.  The planner uses
+ * this list.
+ */
 const struct strategy *strategy_for(unsigned int class, size_t i);
 
 #endif
