@@ -5,7 +5,10 @@
 
 #define ALIKE	1.5	/* costs within this factor count as equal */
 
-/* Rank a candidate by residency, lag and zone.  Higher is better. */
+/*
+ * Rank a candidate by whether it has the model loaded, whether it lags, and
+ * its zone.  Higher is better.
+ */
 static int
 rank_candidate(const struct candidate *candidate, const struct balance *balance)
 {
@@ -14,7 +17,10 @@ rank_candidate(const struct candidate *candidate, const struct balance *balance)
 	if (balance->policy == SCHEDULE_AUTO && !balance->spreads)
 		value = candidate->loaded ? 3 : candidate->loading ? 2 :
 		    candidate->fits;
-	/* With auto, lag is no reason to load the model a second time. */
+	/*
+	 * With the auto policy, a lagging replica still ranks above a backend
+	 * that would have to load the model.
+	 */
 	return 4 * value + 2 * !candidate->lags +
 	    (balance->zone && candidate->near);
 }
@@ -72,7 +78,7 @@ choose_by_hash(const struct candidate *candidates, size_t count,
 		limit += candidates[i].limit;
 	}
 	for (i = 0; i < count; i++) {
-		/* Skip it if its load is over 5/4 of its share. */
+		/* Skip a candidate whose load is over 5/4 of its fair share. */
 		if (4 * candidates[i].load * limit >
 		    5 * load * candidates[i].limit)
 			continue;
@@ -106,7 +112,7 @@ choose_of_two(const struct candidate *candidates, size_t count, bool by_latency,
 	size_t other = (one + 1 + (random >> 32) % (count - 1)) % count;
 	float known_ms = candidates[one].tpot_ms;
 
-	/* Treat an unknown time per token as equal to the other's. */
+	/* If one candidate's time per token is unknown, use the other's. */
 	if (!(known_ms > 0))
 		known_ms = candidates[other].tpot_ms > 0 ?
 		    candidates[other].tpot_ms : 1;

@@ -32,15 +32,18 @@
 struct sched_route;
 
 struct candidate {
-	uint64_t	id;		/* backend ID, equal on all nodes */
+	uint64_t	id; /* Backend ID, which is the same on all nodes. */
 	struct sched_route	*route;		/* opaque to this module */
-	uint32_t	limit;		/* concurrency limit; exceeds load */
+	/* Concurrency limit, which must be greater than load. */
+	uint32_t	limit;
 	uint32_t	load;
 	float		tpot_ms;	/* 0 if unknown */
 	bool		loaded;
-	bool		loading;	/* requested, but not yet loaded */
+	/* The model has been requested, but is not yet loaded. */
+	bool		loading;
 	bool		lags;		/* see silence_lags() */
-	bool		fits;		/* enough memory is free to load it */
+	/* There is enough free memory to load the model. */
+	bool		fits;
 	bool		near;		/* in the router's zone */
 	uint8_t		draws;		/* enum schedule_affinity */
 };
@@ -49,10 +52,11 @@ struct balance {
 	enum schedule_policy	policy;
 	bool			zone;		/* prefer the router's zone */
 	bool			spreads;	/* part of a split request */
-	uint64_t		affinity;	/* prompt hash, or 0 */
-	uint64_t		stays_at;	/* chat's last backend, or 0 */
+	uint64_t		affinity;	/* hash of the prompt, or 0 */
+	/* ID of the backend that served the chat's last turn, or 0. */
+	uint64_t		stays_at;
 	uint64_t		random;		/* a random number */
-	uint64_t		turn;		/* ID of the last choice */
+	uint64_t		turn; /* ID of the backend chosen last. */
 };
 
 enum balance_reason {

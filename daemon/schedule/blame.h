@@ -28,7 +28,7 @@ struct blame_shape {
 struct blame {
 	struct blame_shape	answered[BLAME_SHAPES]; /* newest first */
 	uint64_t		caller;	/* last caller with an error, or 0 */
-	/* Errors on known shapes since a success. */
+	/* Errors on requests of a known shape since the last success. */
 	uint32_t		errors;
 	/* The backend is known to be at fault. */
 	bool			proven;
@@ -36,7 +36,10 @@ struct blame {
 
 /* Record a successful response.  shape is 0 if unknown. */
 void	blame_answered(struct blame *blame, uint64_t shape, uint32_t tokens);
-/* Return whether the backend has served a similar request, or none at all. */
+/*
+ * Return whether the backend has served a similar request, or has not yet
+ * served any request.
+ */
 bool	blame_is_able(const struct blame *blame, uint64_t shape,
 	    uint32_t tokens);
 /* Return whether the backend has served a similar request. */
@@ -48,7 +51,10 @@ bool	blame_knows(const struct blame *blame, uint64_t shape,
  * request may be at fault.
  */
 int64_t	blame_pause_ms(struct blame *blame, uint64_t shape, uint32_t tokens);
-/* Record an error that was not retried.  Returns true if the backend is bad. */
+/*
+ * Record an error that was not retried.  Returns true if the backend is at
+ * fault.
+ */
 bool	blame_error(struct blame *blame, uint64_t shape, uint32_t tokens,
 	    uint64_t caller);
 

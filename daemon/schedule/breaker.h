@@ -31,7 +31,8 @@
 #define BREAKER_OPEN_MS		2000
 
 struct breaker_rules {
-	unsigned int	failures;	/* consecutive; 0 disables it */
+	/* Consecutive failures that open the breaker; 0 disables this rule. */
+	unsigned int	failures;
 	int64_t		reset_ms;	/* maximum open time */
 	unsigned int	trials;		/* maximum concurrent trials */
 };
@@ -40,28 +41,36 @@ enum breaker_event {
 	BREAKER_GOOD,
 	BREAKER_BAD,
 	BREAKER_UNREACHED,
-	BREAKER_NEUTRAL		/* says nothing about the backend */
+	/* The outcome shows nothing about the backend's health. */
+	BREAKER_NEUTRAL
 };
 
 struct breaker {
 	struct {
 		uint16_t	good, bad;
 	}		part[BREAKER_PARTS];
-	int64_t		part_number;	/* newest bucket, counted from time 0 */
-	int64_t		since_ms;	/* when it last opened or closed */
-	int64_t		opened_ms;	/* last opening, including reopening */
-	int64_t		until_ms;	/* when it becomes half-open */
-	int64_t		open_ms;	/* last open time, or 0 */
+	/* Number of the newest time bucket, counted from time 0. */
+	int64_t		part_number;
+	int64_t		since_ms; /* When the breaker last opened or closed. */
+	/* When the breaker last opened, including after a failed trial. */
+	int64_t		opened_ms;
+	int64_t		until_ms; /* When the breaker becomes half-open. */
+	int64_t		open_ms; /* Duration of the last open period, or 0. */
 	uint16_t	in_row, unreached;
-	uint16_t	trials;		/* in progress */
-	uint16_t	ramp, ramp_good; /* ramp limit or 0; its successes */
+	uint16_t	trials;		/* trial requests in progress */
+	/*
+	 * The concurrency allowed while ramping up (0 if not ramping), and the
+	 * number of successes at that level.
+	 */
+	uint16_t	ramp, ramp_good;
 	bool		open;
 };
 
 enum drover_breaker breaker_state(const struct breaker *breaker,
 	    int64_t now_ms);
 /*
- * Return whether the breaker is closed and not ramping up, so needs no check.
+ * Return whether the breaker is closed and not ramping up.  If so, the caller
+ * can skip breaker_allows().
  */
 bool	breaker_plain(const struct breaker *breaker);
 /* Return whether one more request may be sent, in addition to in_flight. */
@@ -77,7 +86,10 @@ bool	breaker_take(struct breaker *breaker);
 void	breaker_record(struct breaker *breaker,
 	    const struct breaker_rules *rules, enum breaker_event event,
 	    bool trial, unsigned int limit, int64_t now_ms, uint64_t random);
-/* Record a successful canary.  This closes a breaker that opened before it. */
+/*
+ * Record a successful canary (test request).  This closes the breaker if it
+ * opened before the canary succeeded.
+ */
 void	breaker_proved(struct breaker *breaker, int64_t proved_ms,
 	    int64_t now_ms);
 

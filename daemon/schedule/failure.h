@@ -11,9 +11,15 @@
 
 #include "schedule/schedule.h"
 
-/* Failed load attempts in a row, for which no request can be blamed. */
+/*
+ * A model is failing after this many consecutive failed loads that no request
+ * can be blamed for.
+ */
 #define FAILURE_LOADS		3
-/* Other errors in a row.  They must come from at least two callers. */
+/*
+ * A model is also failing after this many consecutive other errors, if at
+ * least two callers got them.
+ */
 #define FAILURE_ERRORS		5
 #define FAILURE_BACKOFF_MS	2000
 #define FAILURE_KEYS		4
@@ -24,25 +30,35 @@ struct sched_route;
 
 /* The errors on a route since its last successful response. */
 struct failure {
-	struct ticket_error error;	/* a load error, if there was one */
-	uint64_t	keys[FAILURE_KEYS];	/* load options that failed */
-	unsigned int	key_count;	/* including overwritten keys */
+	/* The error to report; a load error takes precedence. */
+	struct ticket_error error;
+	/* Hashes of the load options that failed. */
+	uint64_t	keys[FAILURE_KEYS];
+	/* Number of keys recorded, including overwritten ones. */
+	unsigned int	key_count;
 	unsigned int	loads, errors;
-	uint64_t	caller;		/* of the first counted error */
+	/* The caller that got the first counted error. */
+	uint64_t	caller;
 	bool		several;	/* a second caller got an error */
-	bool		breaker;	/* the breaker counts them too */
+	/* The circuit breaker also counts these errors. */
+	bool		breaker;
 	bool		cold;		/* the model was not in memory */
 	bool		confirmed;
 	uint32_t	digest;
 	int64_t		first_ms, last_ms;
-	int64_t		delay_ms, until_ms;	/* of the back-off */
-	int64_t		loaded_ms;	/* in memory and idle since; 0: no */
+	/* Length and end time of the current back-off. */
+	int64_t		delay_ms, until_ms;
+	/* Since when the model has been loaded and idle, or 0 if it is not. */
+	int64_t		loaded_ms;
 };
 
 /* Record the outcome of a request that is still counted on its route. */
 void	failure_record(const struct schedule *schedule, struct ticket *ticket,
 	    enum ticket_outcome outcome, unsigned int tokens, int64_t now_ms);
-/* Forget the errors if the model has been replaced, or loaded directly. */
+/*
+ * Forget the errors if the model has been replaced, or has been loaded without
+ * the router.
+ */
 void	failure_review(struct sched_route *route, int64_t now_ms);
 /* Check whether every request on the route fails. */
 bool	failure_is_confirmed(const struct sched_route *route);

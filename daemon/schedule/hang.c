@@ -1,7 +1,7 @@
 /*
  * Refuse requests for a model whose backends are all hung.  A request is
- * refused only if the hang is certain, so that a doubtful case costs waiting
- * time but never a response.
+ * refused only if the hang is certain.  In a doubtful case it keeps waiting,
+ * because it may still get a response.
  */
 #include <stdio.h>
 
@@ -24,7 +24,10 @@ backend_is_hung(const struct backend *backend, int64_t now_ms)
 	    backend->answered_ms <= backend->found_ms;
 }
 
-/* If the request is not running on the route, judge by the other requests. */
+/*
+ * Return whether the request has waited too long on the route.  If it is not
+ * running there, use the waiting time of the route's other requests.
+ */
 static bool
 is_kept_waiting(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
@@ -38,7 +41,9 @@ is_kept_waiting(const struct sched_route *route, const struct ticket *ticket,
 		    silence_is_sure(silence, now_ms);
 	if (ticket->whole || ticket->behind)
 		return false;
-	/* Allow for a load, since Ollama reloads a model for other options. */
+	/*
+	 * Add the load time, since Ollama reloads a model whose options change.
+	 */
 	since_ms += ticket->cold ? route_load_ms(route) :
 	    (int64_t)silence->load_ms;
 	return silence_exceeds(silence, ticket->owed_tokens,
@@ -57,7 +62,10 @@ engine_hangs(const struct sched_route *route, const struct ticket *ticket,
 	    is_kept_waiting(route, ticket, now_ms);
 }
 
-/* A request that arrived after the verdict may be loading a new engine. */
+/*
+ * Return whether the model is hung for this request.  A request that arrived
+ * after the hang was detected may be waiting for a new engine to load.
+ */
 static bool
 model_hangs(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)

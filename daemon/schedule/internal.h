@@ -11,7 +11,8 @@
 
 struct schedule {
 	struct routes		 routes;
-	struct schedule_options	 options;	/* points to the copies below */
+	/* Its pointers refer to the copies below. */
+	struct schedule_options	 options;
 	struct schedule_rule	*rules;
 	char			 node[SCHEDULE_NAME_BYTES];
 	char			 zone[SCHEDULE_NAME_BYTES];
@@ -50,9 +51,12 @@ struct offer {
 	enum balance_reason reason;
 	int64_t		 later_ms;	/* when a slot may become free */
 	bool		 exists;	/* some backend has the model */
-	bool		 in_service;	/* one of them is in service */
-	bool		 hopeful;	/* one may accept the request soon */
-	bool		 well;		/* one of those is healthy */
+	/* A backend that has the model is in service. */
+	bool		 in_service;
+	/* Such a backend may accept the request soon. */
+	bool		 hopeful;
+	/* A backend that may accept the request is healthy. */
+	bool		 well;
 };
 
 /* Find a route for the request.  Changes nothing except the random seed. */

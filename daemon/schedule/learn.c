@@ -11,9 +11,15 @@
 #define BUSY_MS		50	/* pause after a busy response, plus jitter */
 #define BUSY_MORE_MS	200
 #define TOKENS_MS	100
-#define READ_AT_ONCE	64	/* prompt tokens that cost one output token */
-#define OVERDUE_FACTOR	3	/* multiple of the normal wait */
-#define SILENT_FACTOR	4	/* multiple of the target TTFT: a timeout */
+/* Number of prompt tokens that take as long as one output token. */
+#define READ_AT_ONCE	64
+/* A request is overdue after this multiple of the normal wait. */
+#define OVERDUE_FACTOR	3
+/*
+ * A wait of this multiple of the target time to first token counts as a
+ * timeout.
+ */
+#define SILENT_FACTOR	4
 
 void
 schedule_measure(struct histogram **histogram, double ms, int64_t now_ms)
@@ -276,10 +282,10 @@ overdue_ms(const struct sched_route *route,
 }
 
 /*
- * Check whether the request has waited much longer than normal.  The time
- * until another client last received a byte does not count, and neither does
- * a request that had to load the model.  Waits that do not overlap add up, so
- * each of them only has to be longer than normal.
+ * Check whether the request has waited much longer than normal.  The wait is
+ * counted from the last byte that any client received, and a request that had
+ * to load the model is never overdue.  Consecutive waits that do not overlap
+ * add up, so each of them only has to be longer than normal.
  */
 static bool
 is_overdue(const struct sched_route *route, const struct ticket *ticket,
@@ -378,7 +384,7 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ticket->began_ms = now_ms;
 	remember_prompt(schedule, ticket);
 	route->plain = ticket->plain;
-	/* The first byte is enough for a trial to succeed. */
+	/* A trial request succeeds as soon as its first byte arrives. */
 	if (ticket->trial)
 		record_breaker(schedule, ticket, BREAKER_GOOD, now_ms);
 	if (schedule->options.hedges && !ticket->cold)
@@ -439,7 +445,7 @@ learn_limit(struct sched_route *route, struct ticket *ticket,
 	if (!whole && tokens < ticket->made)
 		tokens = ticket->made;
 	if (whole && ticket->cold)
-		/* Loading the model distorted the time. */;
+		/* Ignore this sample; it includes loading the model. */;
 	else if (outcome == TICKET_DONE ||
 	    (outcome == TICKET_LEFT && tokens > 0))
 		count_tokens(ticket, whole ? work_of(ticket, tokens) : tokens,
@@ -450,7 +456,10 @@ learn_limit(struct sched_route *route, struct ticket *ticket,
 	limit_stops(&route->limits, &ticket->mark, now_ms);
 }
 
-/* Use the backend's figure, or else the TTFT of a request that ran alone. */
+/*
+ * Learn the prompt speed from the backend's own report, or else from the time
+ * to first token of a request that ran alone.
+ */
 static void
 learn_prompt(struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)

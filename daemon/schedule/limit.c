@@ -3,19 +3,30 @@
 #include "schedule/limit.h"
 
 #define GROW		1.25f
-#define GROW_FAR	1.5f /* while the ideal is over FAR times the limit */
+/* Growth factor while the ideal limit is over FAR times the current one. */
+#define GROW_FAR	1.5f
 #define FAR		2
-#define USED		0.8f	/* share of the limit in use before it grows */
+/* Share of the limit that must be in use before the limit grows. */
+#define USED		0.8f
 #define RUN		0.9f	/* share of the limit that must be running */
-#define FALL		0.9f	/* largest decrease per window */
-#define FALL_LATE	0.85f	/* decrease for late first tokens */
+/* Factor for the largest decrease in one window. */
+#define FALL		0.9f
+#define FALL_LATE	0.85f	/* Factor applied when first tokens are late. */
 #define ALONE_FACTOR	1.5
-#define WORSE		0.9f	/* share of the best throughput */
+/* A window is bad if its throughput is below this share of the best. */
+#define WORSE		0.9f
 #define WORSE_WINDOWS	2
-#define FAR_WORSE	0.8f	/* bad enough to act on one window */
-#define TOO_FAST	1.05f	/* cap, relative to the expected speed */
-#define LATE_MS		2000	/* a longer window gives delayed feedback */
-#define LATE_MORE	2	/* then, the maximum step above good */
+/* Below this share, a single bad window is enough to lower the limit. */
+#define FAR_WORSE	0.8f
+/* Cap on a measured speed, relative to the expected speed. */
+#define TOO_FAST	1.05f
+/* A window longer than this gives delayed feedback. */
+#define LATE_MS		2000
+/*
+ * With delayed feedback, the limit exceeds the last good value by at most
+ * this.
+ */
+#define LATE_MORE	2
 /*
  * If other models keep more requests in flight than this limit, raise it by
  * one per BESIDE_MS, up to the share BESIDE of their count.  Following them
@@ -28,9 +39,11 @@
 #define BEST_WEIGHT	0.3f	/* weight of the newest throughput */
 #define SLOWDOWN_MAX	1.0f
 #define SLOWDOWN_KEPT	0.99f	/* decay factor per window */
-#define FLAT		0.001f	/* times n squared, added to its variance */
+/* This times n squared is added to the variance of n. */
+#define FLAT		0.001f
 #define ALONE_WEIGHT	0.2f
-#define FIRST_WEIGHT	0.01f	/* weight of a sample above the best */
+/* Weight of a time to first token that is worse than the best one. */
+#define FIRST_WEIGHT	0.01f
 /*
  * A request is assumed to have queued for a slot if its TTFT exceeds WAITED_MS
  * plus WAITED times the normal value.
@@ -127,7 +140,7 @@ extend_delay(int64_t *wait_ms, int64_t now_ms)
 static void
 record_slots(struct limit *limit, unsigned int slots, int64_t now_ms)
 {
-	/* Concurrent observations extend the delay only once. */
+	/* Extend the delay only once for concurrent observations. */
 	if (limit->found == 0 || now_ms >= limit->found_again_ms)
 		limit->found_again_ms = extend_delay(&limit->found_wait_ms,
 		    now_ms);
@@ -262,7 +275,8 @@ fall_back(struct limit *limit, int64_t now_ms)
 	limit->back = limit->good < 1 ? 1 : limit->good;
 	limit->too_many = most > limit->back + 1 ? most : limit->back + 1;
 	/*
-	 * A trial with delayed feedback is expensive, so repeat it less often.
+	 * With delayed feedback, trying a higher limit is expensive, so do it
+	 * less often.
 	 */
 	if (limit->wait_ms < TRIAL_COSTS * (now_ms - limit->since_ms))
 		limit->wait_ms = TRIAL_COSTS * (now_ms - limit->since_ms);
@@ -537,7 +551,10 @@ limit_first(struct limit *limit, const struct limit_wanted *wanted,
 		lower_limit(limit, now_ms);
 	else if (now_ms - limit->from_ms > LIMIT_FIRSTS_MS &&
 	    is_used_up(limit))
-		/* Very short responses never fill a window, so grow here. */
+		/*
+		 * Very short responses never fill a window, so raise the limit
+		 * here.
+		 */
 		grow_limit(limit, LIMIT_MAX, now_ms);
 	limit->first_from_ms = now_ms;
 	limit->first_count = limit->first_late = 0;

@@ -33,20 +33,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define LIMIT_START		4	/* if the slot count is unknown */
+/* Initial limit if the slot count is unknown. */
+#define LIMIT_START		4
 #define LIMIT_MAX		1024	/* upper bound of the limit */
 #define LIMIT_WINDOW_MS		500
 #define LIMIT_TOKENS_MIN	24	/* minimum tokens per window */
 #define LIMIT_FIRSTS_MS		5000	/* interval of TTFT checks */
 #define LIMIT_FIRSTS_MIN	3
-/* Until a bad limit is retried; doubles. */
+/*
+ * Delay before a limit that overloaded the server is tried again.  It doubles
+ * each time.
+ */
 #define LIMIT_AGAIN_MS		60000
 #define LIMIT_AGAIN_MAX_MS	480000
-#define LIMIT_BUSY_MS		120000 /* until more slots are tried; doubles */
-#define LIMIT_CLOSED_MS		5000	/* refusals are ignored this long */
+/* Delay before more slots are tried.  It doubles each time. */
+#define LIMIT_BUSY_MS		120000
+/* How long to ignore refusals from a server that refuses everything. */
+#define LIMIT_CLOSED_MS		5000
 
 struct limit_wanted {
-	double	ttft_ms;	/* excluding prompt processing */
+	/* Target time to first token, excluding prompt processing. */
+	double	ttft_ms;
 	double	tpot_ms;
 };
 
@@ -63,8 +70,10 @@ struct limit_server {
 	/* Maintained by the caller. */
 	uint16_t	in_flight;
 	uint16_t	models;		/* models with requests in flight */
-	uint16_t	singles;	/* models with exactly one */
-	uint16_t	running;	/* generating, or non-streaming */
+	/* Models with exactly one request in flight. */
+	uint16_t	singles;
+	/* Requests that are generating tokens or are non-streaming. */
+	uint16_t	running;
 	/* Total run time of all requests, and when it was last updated. */
 	double		shared_ms;
 	int64_t		shared_at_ms;
@@ -74,21 +83,28 @@ struct limit {
 	struct limit_server	*server;
 	float		value;		/* limit for the whole server */
 	bool		fell;		/* the limit has been lowered */
-	uint16_t	slots;		/* as reported, or 0 */
-	uint16_t	running;	/* requests of this model */
-	/* Observed slot count or 0, which caps the limit until retried. */
+	uint16_t	slots; /* Slot count that the server reports, or 0. */
+	uint16_t	running;	/* running requests of this model */
+	/*
+	 * The slot count inferred from the server's behaviour, or 0.  It caps
+	 * the limit until found_again_ms.
+	 */
 	uint16_t	found;
-	bool		refused;	/* found came from a refusal */
+	/* The inferred slot count came from a refused request. */
+	bool		refused;
 	int64_t		found_again_ms;
-	int64_t		found_wait_ms;	/* doubles each time */
+	/* Delay before more slots are tried.  It doubles each time. */
+	int64_t		found_wait_ms;
 	int64_t		refused_ms;
-	int64_t		closed_ms;	/* ignore refusals until then */
-	/* The current window. */
+	int64_t		closed_ms;	/* Ignore refusals until this time. */
+	/* Measurements of the current window. */
 	int64_t		from_ms;
-	int64_t		since_ms;	/* start of its earliest sample */
-	uint16_t	peak, running_peak;	/* for this model */
+	int64_t		since_ms; /* Start of the window's earliest sample. */
+	/* Highest numbers of this model's in-flight and running requests. */
+	uint16_t	peak, running_peak;
 	uint16_t	server_peak, server_running_peak;
-	uint16_t	counted_peak;	/* excluding singles */
+	/* Highest in-flight count, excluding models with a single request. */
+	uint16_t	counted_peak;
 	float		time_ms, beside_ms, tokens;
 	uint16_t	firsts, late, waited;
 	/* Learned values. */
@@ -99,18 +115,27 @@ struct limit {
 	 */
 	float		windows, mean_n, mean_ms, spread_n, spread_ms;
 	float		best_speed, best_n;
-	float		good;		/* highest n that performed well */
+	/* Highest number of streams that performed well. */
+	float		good;
 	uint8_t		worse;		/* consecutive bad windows */
-	float		back;		/* value it fell back to, or 0 */
-	float		too_many;	/* avoided until again_ms */
+	/* The limit that was restored after an overload, or 0. */
+	float		back;
+	/*
+	 * The number of streams that caused the overload.  It is avoided until
+	 * again_ms.
+	 */
+	float		too_many;
 	int64_t		again_ms;
-	int64_t		wait_ms;	/* doubles each time */
+	/* Delay before too_many is tried again.  It doubles each time. */
+	int64_t		wait_ms;
 	int64_t		changed_ms;	/* last change of the limit */
 	/* First-token statistics since first_from_ms. */
 	int64_t		first_from_ms, fell_ms;
 	uint16_t	first_count, first_late;
-	float		prompt_ms;	/* unloaded time per prompt token */
-	float		first_ms;	/* best TTFT excluding the prompt */
+	/* Time per prompt token on an otherwise idle server. */
+	float		prompt_ms;
+	/* Best time to first token, excluding prompt processing. */
+	float		first_ms;
 	int64_t		stopped_ms;	/* when a request last ended */
 };
 

@@ -30,12 +30,13 @@ struct scan {
 	const struct ticket	*ticket;
 	const struct breaker_rules *breaker;
 	int64_t			 now_ms;
-	/* Accept outliers as a last resort. */
+	/* Accept routes that were ejected as outliers, as a last resort. */
 	bool			 outliers;
 	bool			 hung;		/* accept even hung routes */
 	/* Some backend is loading the model. */
 	bool			 loading;
-	bool			 soon; /* a load may start within a second */
+	/* A backend may start loading the model within a second. */
+	bool			 soon;
 	bool			 abroad;	/* scan only other clusters */
 };
 
@@ -108,7 +109,10 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 	if (breaker_state(&route->breaker, scan->now_ms) ==
 	    DROVER_BREAKER_OPEN)
 		wake_by(scan->offer, until_ms);
-	/* Unless it stays open for long, the breaker soon admits or opens. */
+	/*
+	 * The request may wait for this route, unless the breaker stays open
+	 * for a long time.
+	 */
 	scan->offer->hopeful |= until_ms - scan->now_ms < SOON_MS;
 	return true;
 }
@@ -133,9 +137,10 @@ is_full_abroad(const struct sched_route *route)
 }
 
 /*
- * A request for a hung model can block the other models of an Ollama, so the
- * router of its node keeps such requests in the queue.  An occasional trial
- * gets through, in case nothing else would show that the model has recovered.
+ * Return whether requests for a hung model must stay in the queue.  In Ollama,
+ * such a request can block the other models, so the router on that node holds
+ * it back.  An occasional trial request is let through, because nothing else
+ * may show that the model has recovered.
  */
 static bool
 is_quarantined(const struct sched_route *route, int64_t now_ms)

@@ -5,8 +5,10 @@
 #include "schedule/outlier.h"
 
 #define DEVIATIONS	4
-#define MAD_NORMAL	1.4826	/* standard deviation / MAD, if normal */
-#define TPOT_MAD_MIN	0.05	/* as a share of the median */
+/* Ratio of the standard deviation to the MAD in a normal distribution. */
+#define MAD_NORMAL	1.4826
+/* Minimum MAD of the time per token, as a share of the median. */
+#define TPOT_MAD_MIN	0.05
 #define FAILURES_MAD_MIN 0.05
 
 bool

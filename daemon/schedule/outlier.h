@@ -29,14 +29,15 @@
 struct outlier {
 	int64_t		until_ms;	/* end of the ejection, or 0 */
 	int64_t		since_ms;
-	uint16_t	times;		/* consecutive ejections */
+	uint16_t	times;		/* number of consecutive ejections */
 };
 
 struct outlier_peer {
 	struct outlier	*outlier;
 	double		 tpot_ms;	/* NaN if unknown */
 	double		 failures;	/* failure rate, 0 to 1 */
-	unsigned int	 samples;	/* responses behind both values */
+	/* Number of responses that both values are based on. */
+	unsigned int	 samples;
 	bool		 ready;		/* usable unless ejected */
 };
 

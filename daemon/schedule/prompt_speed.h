@@ -13,8 +13,12 @@
 #define PROMPT_SPEED_TURN_MS	1800000
 
 struct prompt_speed {
-	float	slowest, before;	/* tokens per second, or 0 */
-	int64_t	turned_ms;		/* start of the period of slowest */
+	/*
+	 * Slowest speed in the current and the previous period, in tokens per
+	 * second, or 0 if unknown.
+	 */
+	float	slowest, before;
+	int64_t	turned_ms;		/* start of the current period */
 };
 
 void	prompt_speed_add(struct prompt_speed *speed, float tokens_per_s,

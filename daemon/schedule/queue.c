@@ -152,7 +152,10 @@ queue_late(struct queue *queue, int64_t now_ms)
 		    ticket = ticket->next) {
 			if (ticket->due_ms <= now_ms) {
 				queue_drop(queue, ticket);
-				/* A pinned request does not imply overload. */
+				/*
+				 * The timeout of a request pinned to one
+				 * backend does not imply overload.
+				 */
 				if (ticket->pin_backend == NULL &&
 				    ticket->refusal != TICKET_FULL &&
 				    queue->count > 0)

@@ -22,15 +22,17 @@
 struct queue {
 	struct ticket	*first[SCHEDULE_CLASSES];	/* oldest */
 	struct ticket	*last[SCHEDULE_CLASSES];
-	/* The same tickets, ordered by turn. */
+	/* The same tickets, in fair queuing order; see turns.h. */
 	struct ticket	*turn_first[SCHEDULE_CLASSES];
 	struct ticket	*turn_last[SCHEDULE_CLASSES];
 	uint32_t	 count;
-	uint32_t	 restricted;	/* limited to certain backends */
-	int64_t		 due_ms;	/* no ticket expires earlier */
+	/* Number of tickets that are limited to certain backends. */
+	uint32_t	 restricted;
+	int64_t		 due_ms; /* No ticket expires before this time. */
 	/* Either flag enables LIFO order. */
 	bool		 overload;	/* this queue is overloaded */
-	bool		 beside;	/* a model sharing its slots is */
+	/* A model that shares slots with this one is overloaded. */
+	bool		 beside;
 };
 
 void	queue_init(struct queue *queue);
@@ -42,9 +44,9 @@ void	queue_drop(struct queue *queue, struct ticket *ticket);
 /* Remove and return an expired ticket, or return NULL. */
 struct ticket *queue_late(struct queue *queue, int64_t now_ms);
 /*
- * Return whether a request of the class may join a queue of at most most
- * tickets.  It may displace the oldest ticket of the same or a lower class,
- * which queue_late() then returns with the refusal TICKET_FULL.
+ * Return whether a request of the class may join the queue, whose maximum
+ * length is "most".  The request may displace the oldest ticket of the same or
+ * a lower class, which queue_late() then returns with the refusal TICKET_FULL.
  */
 bool	queue_admits(struct queue *queue, enum schedule_class class,
 	    uint64_t most, int64_t now_ms);

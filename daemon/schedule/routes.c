@@ -183,8 +183,8 @@ route_is_abandoned(const struct sched_route *route)
 }
 
 /*
- * A later response overrides the verdict, which a stopped core cannot
- * withdraw.
+ * A later response overrides the hang verdict, because the core process cannot
+ * withdraw the verdict while it is stopped.
  */
 bool
 route_is_hung(const struct sched_route *route)

@@ -24,9 +24,11 @@ struct backend {
 	char		name[SCHEDULE_NAME_BYTES];
 	uint64_t	id;		/* hash of node and name */
 	double		memory_free;	/* bytes, or NaN */
-	int64_t		canary_ms;	/* INT64_MIN if unknown */
+	/* Time of the last successful canary, or INT64_MIN. */
+	int64_t		canary_ms;
 	struct limit_server server;
-	uint16_t	former;		/* requests of previous routers */
+	/* Requests still running in previous router processes. */
+	uint16_t	former;
 	uint16_t	most; /* highest server_limit of its active models */
 	/* When schedule_table() last found one of its models overloaded. */
 	int64_t		overload_ms;
@@ -35,23 +37,27 @@ struct backend {
 	bool		listed;		/* in the latest table */
 	bool		here, near, in_service, leaves;
 	bool		abroad;
-	uint64_t	requests, failures;	/* totals, for other clusters */
+	/* Totals, kept if the backend is another cluster. */
+	uint64_t	requests, failures;
 	bool		returns;	/* just returned to service */
 	bool		ill;
 	bool		doubtful;	/* a canary failed, cause unknown */
 	bool		has_unhung;	/* one of its models is not hung */
-	int64_t		verdict_ms;	/* when a model was last seen hung */
-	bool		silent;		/* from the table */
-	enum schedule_hang hang;	/* from the table */
-	int64_t		hangs_ms;	/* start of the current hang level */
-	int64_t		found_ms;	/* start of the hang, at any level */
+	/* When one of its models was last seen hung. */
+	int64_t		verdict_ms;
+	bool		silent;		/* copied from the cluster table */
+	enum schedule_hang hang;	/* copied from the cluster table */
+	int64_t		hangs_ms;	/* When the hang field last changed. */
+	/* When the hang started, whether partial or complete. */
+	int64_t		found_ms;
 	int64_t		answered_ms;	/* last response for any model */
 	bool		recovers;	/* just became healthy again */
-	int64_t		ailing_ms;	/* start of trouble, or 0 */
+	/* When the backend became unhealthy, or 0. */
+	int64_t		ailing_ms;
 };
 
 struct sched_model {
-	/* As spelled in the table. */
+	/* The name as spelled in the cluster table. */
 	char		name[SCHEDULE_MODEL_BYTES];
 	const struct schedule_rule *rule;
 	struct queue	queue;
@@ -63,21 +69,29 @@ struct sched_model {
 	/* The routes in the latest table, with the loaded ones first. */
 	struct sched_route	**routes;
 	uint32_t	count, loaded;
-	bool		in_doubt;	/* a route may need a trial */
+	bool		in_doubt;	/* A route may need a trial request. */
 	bool		hangs;		/* a route or its backend is hung */
 	uint32_t	limit;		/* sum of the route limits */
-	uint32_t	limit_alone;	/* the same, without other models */
-	/* Kinds of the backends that have it: all, and those in service. */
+	/* The sum of the route limits if no other model were running. */
+	uint32_t	limit_alone;
+	/*
+	 * Masks of the kinds of backends that have the model: all of them, and
+	 * those in service.
+	 */
 	uint8_t		kinds, kinds_in_service;
-	uint8_t		kinds_abroad;	/* in service in other clusters */
+	/* The same mask for in-service backends in other clusters. */
+	uint8_t		kinds_abroad;
 	uint32_t	in_flight[SCHEDULE_CLASSES];
-	struct sched_model	*next_waiting;	/* next model with a queue */
-	bool		is_waiting;	/* is in that list */
+	/* Next model in the list of models with queued requests. */
+	struct sched_model	*next_waiting;
+	bool		is_waiting;	/* The model is in that list. */
 	int64_t		wake_ms;	/* next check of the queue */
-	unsigned int	full;		/* kinds with no slot until wake_ms */
+	/* Kinds of backends that have no free slot until wake_ms. */
+	unsigned int	full;
 	uint64_t	turn;		/* round-robin position */
 	uint64_t	caller_turn;	/* latest turn served; see turns.h */
-	uint64_t	faulty;		/* shape that two backends failed */
+	/* A request shape (see blame.h) that has failed on two backends. */
+	uint64_t	faulty;
 	size_t		at;		/* index in routes.models */
 	int64_t		asked_ms;	/* time of the last request */
 	float		mean_ms;	/* mean request duration */
@@ -87,21 +101,30 @@ struct sched_model {
 struct sched_route {
 	/* Fields read by every routing decision, in the first 64 bytes. */
 	uint64_t	id;		/* backend ID */
-	int64_t		busy_ms;	/* accepts no requests until then */
-	int64_t		silent_ms;	/* cannot be silent before then */
+	/* The route accepts no requests until this time. */
+	int64_t		busy_ms;
+	/* Earliest time at which the route can count as silent. */
+	int64_t		silent_ms;
 	uint16_t	limit;		/* see route_limit() */
-	uint16_t	server_limit;	/* UINT16_MAX if not shared */
-	uint16_t	in_flight;	/* sent by this router */
-	uint16_t	others;		/* sent by other routers, estimated */
+	/*
+	 * Limit shared with the server's other models, or UINT16_MAX if none.
+	 */
+	uint16_t	server_limit;
+	uint16_t	in_flight; /* Requests in flight from this router. */
+	/* Estimated requests in flight from other routers. */
+	uint16_t	others;
 	uint8_t		kind;
 	bool		listed;		/* in the latest table */
 	bool		in_service, leaves;
 	bool		here, near, loaded, fits;
-	bool		open;		/* its own router's breaker is open */
-	bool		guarded;	/* check the breaker and failure.h */
+	/* The breaker is open in the router on the backend's own node. */
+	bool		open;
+	/* The breaker and the failure back-off must be checked before use. */
+	bool		guarded;
 	bool		ejected;		/* ejected as an outlier */
 	bool		ill;		/* unhealthy backend or hung model */
-	bool		half_open;	/* as reported by its own router */
+	/* The breaker is half-open in the router on the backend's own node. */
+	bool		half_open;
 	bool		crowded;	/* loading would evict other models */
 	bool		abroad;		/* in another cluster */
 	uint8_t		draws;		/* enum schedule_affinity */
@@ -110,14 +133,24 @@ struct sched_route {
 	struct sched_model	*model;
 
 	int64_t		tpot_at_ms;	/* last update of tpot_ms */
-	uint32_t	context;	/* tokens while loaded, or 0 */
+	/* Context size of the loaded model in tokens, or 0. */
+	uint32_t	context;
 	uint32_t	plain_context;	/* default context size, or 0 */
-	bool		plain;		/* last request used the default */
-	/* Kept until then, even if not in the table. */
+	/* The last request used the default context size. */
+	bool		plain;
+	/*
+	 * The route is kept until this time, even if it is not in the cluster
+	 * table.
+	 */
 	int64_t		admitted_ms;
-	int64_t		loads_ms; /* still loading for a client that left */
+	/*
+	 * Until this time, the model is assumed to be loading for a client that
+	 * has disconnected.
+	 */
+	int64_t		loads_ms;
 	uint16_t	reported;	/* in-flight count in the table */
-	int64_t		reported_ms;	/* last update of others */
+	/* When the others field was last updated. */
+	int64_t		reported_ms;
 	struct breaker	breaker;
 	int64_t		tried_ms;	/* start of the last trial */
 	struct limit	limits;
@@ -125,10 +158,12 @@ struct sched_route {
 	struct prompt_speed prompt;
 	struct silence	silence;
 	int64_t		answered_ms;	/* time of the last response byte */
-	int64_t		hung_ms;	/* judged hung since then; 0: not */
+	/* When the model was judged hung, or 0 if it is not hung. */
+	int64_t		hung_ms;
 	struct sense	sense;
 	struct blame	*blame;		/* NULL before the first success */
-	struct failure	*failure;	/* NULL: no error since a success */
+	/* NULL if there has been no error since the last success. */
+	struct failure	*failure;
 	uint32_t	good, bad;	/* decaying counts for outlier.h */
 	int64_t		shared_ms;	/* last time with concurrent requests */
 	uint64_t	requests, failures, tokens;
@@ -148,8 +183,10 @@ struct routes {
 	/* The route of each row in the last table, cached for the next one. */
 	struct sched_route	**rows;
 	size_t		row_count;
-	size_t		here_count;	/* local routes, which come first */
-	size_t		asked_count;	/* recently used models, likewise */
+	/* Number of local routes, which are first in their list. */
+	size_t		here_count;
+	/* Number of recently used models, which are first in their list. */
+	size_t		asked_count;
 };
 
 void	routes_free(struct routes *routes);
@@ -206,9 +243,11 @@ void	route_listen(struct sched_route *route);
 int64_t	route_load_ms(const struct sched_route *route);
 /* Return whether the route accepts requests but sends no responses. */
 bool	route_is_silent(const struct sched_route *route, int64_t now_ms);
-/* Check whether clients gave up on it, and it has not recovered since. */
+/*
+ * Check whether clients gave up on the route, and it has not recovered since.
+ */
 bool	route_is_abandoned(const struct sched_route *route);
-/* Check whether it has been judged hung, and has not responded since. */
+/* Check whether the route has been judged hung, and has not responded since. */
 bool	route_is_hung(const struct sched_route *route);
 
 /* Look up a model, backend or route.  Returns NULL if it does not exist. */

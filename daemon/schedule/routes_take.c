@@ -147,7 +147,10 @@ route_load_ms(const struct sched_route *route)
 	return LOAD_LEAST_MS + 2 * (int64_t)route->silence.load_ms;
 }
 
-/* When a hang ends, the back-off that it caused must not delay the return. */
+/*
+ * When a hang ends, clear the back-off that it caused, so that the route
+ * returns to service at once.
+ */
 static void
 update_verdict(struct sched_route *route, bool hung, int64_t now_ms)
 {
@@ -206,7 +209,9 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 			limit_restarted(&route->limits);
 	} else {
 		route->open = given->open;
-		/* Give the route's own router time to run a trial first. */
+		/*
+		 * Let the router on the backend's own node run a trial first.
+		 */
 		if (given->half_open && !route->half_open)
 			route->tried_ms = now_ms;
 		route->half_open = given->half_open;
@@ -244,7 +249,10 @@ reset_order(struct routes *routes)
 	}
 }
 
-/* Mark everything as unlisted.  Routes that stay so are out of service. */
+/*
+ * Mark everything as unlisted.  Routes that the new table does not list again
+ * are out of service.
+ */
 static void
 unlist_all(struct routes *routes)
 {
@@ -494,7 +502,10 @@ routes_take(struct routes *routes, const struct schedule_options *options,
 	for (i = 0; i < model_count; i++)
 		if (rows[i] != NULL && !rows[i]->listed) {
 			update_route(rows[i], &models[i], now_ms);
-			/* Replace the spelling that the request used. */
+			/*
+			 * Replace the request's spelling of the model name with
+			 * the table's.
+			 */
 			if (rows[i]->admitted_ms != 0)
 				memcpy(rows[i]->model->name, models[i].name,
 				    sizeof(rows[i]->model->name));

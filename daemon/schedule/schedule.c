@@ -191,7 +191,10 @@ schedule_kinds(const struct schedule *schedule, const char *name)
 	    model->kinds_abroad != 0 ? model->kinds_abroad : model->kinds;
 }
 
-/* An ejected route counts again when a trial is due, so that it can get one. */
+/*
+ * An ejected route no longer counts as hung when a trial is due, so that it
+ * can receive the trial request.
+ */
 static bool
 is_hung(const struct sched_route *route, int64_t now_ms)
 {

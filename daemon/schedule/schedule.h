@@ -56,11 +56,11 @@ enum schedule_policy {		/* matches CONFIG_BALANCE_* */
 
 /* Balancing rule for a set of models; see routes in drover.conf(5). */
 struct schedule_rule {
-	/* May contain "*". */
+	/* Model name pattern, which may contain "*". */
 	char			model[SCHEDULE_MODEL_BYTES];
 	enum schedule_policy	policy;
 	bool			zone;		/* prefer the router's zone */
-	/* Target, excluding prompt processing. */
+	/* Target time to first token, excluding prompt processing. */
 	int64_t			ttft_ms;
 	int64_t			tpot_ms;
 };
@@ -69,7 +69,7 @@ struct schedule_options {
 	const struct schedule_rule	*rules;	/* the first match applies */
 	size_t				 rule_count;
 	const char			*node;	/* this router's node */
-	const char			*zone;	/* its zone, or "" */
+	const char			*zone;	/* this router's zone, or "" */
 	/* Maximum time in the queue. */
 	int64_t				 queue_ms;
 	/* See circuit_breaker in drover.conf(5). */
@@ -84,8 +84,8 @@ struct schedule_options {
 /* The extent of a confirmed hang, according to the fault backend.stuck. */
 enum schedule_hang {
 	SCHEDULE_HANGS_NOT,
-	SCHEDULE_HANGS_PARTLY,	/* one engine; others may work */
-	SCHEDULE_HANGS		/* the whole backend */
+	SCHEDULE_HANGS_PARTLY,	/* One engine is hung; the others may work. */
+	SCHEDULE_HANGS		/* The whole backend is hung. */
 };
 
 /* The requests that stick to a backend because it has served similar ones. */
@@ -95,7 +95,10 @@ enum schedule_affinity {
 	SCHEDULE_DRAWS_NONE
 };
 
-/* A backend in the cluster table.  This router counts local backends' load. */
+/*
+ * A backend in the cluster table.  The router counts the load of local
+ * backends itself.
+ */
 struct schedule_backend {
 	char		node[SCHEDULE_NAME_BYTES];
 	char		name[SCHEDULE_NAME_BYTES];
@@ -104,13 +107,20 @@ struct schedule_backend {
 	bool		in_service;	/* up and reachable */
 	bool		leaves; /* draining; accepts only pinned requests */
 	/*
-	 * Another cluster, used as a last resort; its models share the slots.
+	 * The backend is another cluster, which is used as a last resort.  All
+	 * its models share its slots.
 	 */
 	bool		abroad;
-	/* Not responding, so the state of its models is unknown. */
+	/*
+	 * The backend is not responding, so the state of its models is unknown.
+	 */
 	bool		silent;
-	bool		doubtful;	/* a canary failed; prefer others */
-	/* Hung or producing garbage; prefer others, and move its requests. */
+	/* A canary failed, so other backends are preferred. */
+	bool		doubtful;
+	/*
+	 * The backend is hung or producing garbage.  Other backends are
+	 * preferred, and its requests are moved to them.
+	 */
 	bool		ill;
 	enum schedule_hang hang;
 	unsigned int	slots;		/* 0 if unknown */
@@ -125,19 +135,23 @@ struct schedule_model {
 	char		name[SCHEDULE_MODEL_BYTES];
 	uint32_t	backend;	/* index into the backends array */
 	bool		loaded;
-	bool		leaving;	/* do not load it here again */
-	bool		hung;		/* its node has judged it hung */
+	/* Do not load the model on this backend again. */
+	bool		leaving;
+	/* The backend's node has judged the model hung. */
+	bool		hung;
 	enum schedule_affinity draws;
 	uint32_t	digest;		/* hash of the model, or 0 */
 	double		size;		/* bytes of memory, or NaN */
-	unsigned int	context;	/* tokens while loaded, or 0 */
+	/* Context size of the loaded model in tokens, or 0. */
+	unsigned int	context;
 	/*
-	 * For a remote backend, the values that its router publishes in the
-	 * route table.  For a local one, those of previous router processes.
+	 * For a remote backend, the following fields hold the values that its
+	 * router publishes in the route table.  For a local backend, they hold
+	 * the values of previous router processes.
 	 */
 	unsigned int	limit;		/* 0 if unknown */
 	unsigned int	in_flight;
-	bool		open;		/* state of its breaker */
+	bool		open;		/* the circuit breaker is open */
 	bool		half_open;
 };
 
@@ -151,13 +165,17 @@ enum ticket_state {
 
 enum ticket_refusal {
 	TICKET_NO_MODEL,	/* no backend has the model */
-	TICKET_NO_BACKEND,	/* its backends are out of service */
-	TICKET_FAILING,		/* loads fail; see schedule_load_error() */
+	TICKET_NO_BACKEND,	/* The model's backends are out of service. */
+	/* The model cannot be loaded; see schedule_load_error(). */
+	TICKET_FAILING,
 	TICKET_FULL,		/* the queue is full */
 	TICKET_LATE		/* timed out in the queue */
 };
 
-/* Maximum resumptions of one response, which may itself cause the failures. */
+/*
+ * Maximum number of times that one response is resumed.  It is limited because
+ * the response itself may be causing the failures.
+ */
 #define TICKET_RESUMED_MAX	3
 
 /* The outcome of one attempt on a backend. */
@@ -187,16 +205,22 @@ struct ticket_error {
 };
 
 struct ticket {
-	/* Set by the caller before ticket_ask(), and valid until the end. */
+	/*
+	 * The caller sets these fields before ticket_ask().  They must remain
+	 * valid until the ticket ends.
+	 */
 	const char		*model;		/* as named in the request */
-	const char		*pin_node;	/* NULL for any */
-	const char		*pin_backend;	/* NULL for any */
-	unsigned int		 kinds; /* backend kinds that can serve it */
+	const char		*pin_node; /* required node, or NULL for any */
+	/* Required backend, or NULL for any. */
+	const char		*pin_backend;
+	/* Kinds of backends that can serve the request. */
+	unsigned int		 kinds;
 	bool			 stays;		/* must stay in this cluster */
 	bool			 spreads;	/* part of a split request */
 	enum schedule_class	 class;
 	uint64_t		 affinity;	/* prompt prefix hash, or 0 */
-	uint64_t		 chat;		/* equal for all turns, or 0 */
+	/* Hash that is the same for all turns of a chat, or 0. */
+	uint64_t		 chat;
 	bool			 goes_on;	/* not the chat's first turn */
 	uint32_t		 prompt_tokens;	/* estimated */
 	bool			 whole;		/* non-streaming response */
@@ -209,14 +233,17 @@ struct ticket {
 	uint64_t		 shape;		/* see blame.h */
 	uint64_t		 caller;	/* identifies the client */
 	uint64_t		 load_key;	/* hash of the load options */
-	const struct ticket_error *error;	/* only during ticket_end() */
+	/* Must be valid only during ticket_end(). */
+	const struct ticket_error *error;
 	/* Prompt length and tokens per second, as reported by the backend. */
 	uint32_t		 prompt_counted;
 	float			 prompt_speed;
 	uint32_t		 alike; /* repeated tokens; see sense.h */
 	uint32_t		 made;		/* stream events so far */
-	bool			 held;		/* slowed down by the client */
-	bool			 plain;		/* requests no context size */
+	/* The client has slowed the response down. */
+	bool			 held;
+	/* The request does not specify a context size. */
+	bool			 plain;
 	/* Another backend can continue the response. */
 	bool			 resumes;
 
@@ -228,13 +255,19 @@ struct ticket {
 	bool			 here;		/* the backend is local */
 	char			 why[SCHEDULE_WHY_BYTES];
 	unsigned int		 attempts;
-	/* Times that it was resumed; see TICKET_RESUMED_MAX. */
+	/*
+	 * Number of times that the response was resumed; see
+	 * TICKET_RESUMED_MAX.
+	 */
 	unsigned int		 resumed;
 	int64_t			 waited_ms;	/* total time in the queue */
-	/* Current context size, or 0. */
+	/* Context size of the loaded model, or 0. */
 	unsigned int		 loaded_context;
 	unsigned int		 plain_context;	/* default context size, or 0 */
-	/* If refused, delay before a retry. */
+	/*
+	 * For a refused request, how long the client should wait before
+	 * retrying.
+	 */
 	int64_t			 retry_after_ms;
 	/* Queue position at the last schedule_rank(), or -1. */
 	int64_t			 ahead;
@@ -245,17 +278,21 @@ struct ticket {
 	uint64_t		 turn;		/* see turns.h */
 	int64_t			 asked_ms, queued_ms, due_ms;
 	int64_t			 given_ms, began_ms;
-	void			*route;		/* route while it is running */
+	void			*route; /* the route, while the request runs */
 	uint64_t		 tried[4]; /* IDs of backends that failed */
 	unsigned int		 tries;
 	uint64_t		 refused_by;	/* backend that sent an error */
 	struct limit_mark	 mark;
 	bool			 began, trial, cold, retried;
-	bool			 free_retry;	/* next retry needs no budget */
-	uint32_t		 begun; /* silence.begun when it was sent */
-	/* Prompt tokens pending on the route, including its own. */
+	/* The next retry is not charged to the retry budget. */
+	bool			 free_retry;
+	/* The value of silence.begun when the request was sent. */
+	uint32_t		 begun;
+	/*
+	 * Prompt tokens pending on the route, including those of this request.
+	 */
 	uint64_t		 owed_tokens;
-	/* May wait behind a request of unknown duration. */
+	/* The request may be waiting behind one of unknown duration. */
 	bool			 behind;
 };
 
@@ -327,9 +364,9 @@ void	ticket_began(struct schedule *schedule, struct ticket *ticket,
 void	ticket_goes_on(struct schedule *schedule, struct ticket *ticket,
 	    int64_t now_ms);
 /*
- * Return whether the request should move to another backend, because its own
- * is unhealthy or has been silent for longer than any prompt explains.  If so,
- * end it with TICKET_MOVED.
+ * Return whether the request should move to another backend, because its
+ * current backend is unhealthy or has been silent for longer than any prompt
+ * could take.  If so, end it with TICKET_MOVED.
  */
 bool	ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 	    int64_t now_ms);
@@ -351,12 +388,16 @@ bool	ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 bool	schedule_load_error(struct schedule *schedule,
 	    const struct ticket *ticket, struct ticket_error *error,
 	    int64_t now_ms);
-/* Check whether a response that has begun will not continue, because its
-   backend or its model there is known to be hung. */
+/*
+ * Check whether a response that has begun cannot continue, because the
+ * backend, or the model on that backend, is known to be hung.
+ */
 bool	ticket_is_stalled(struct schedule *schedule,
 	    const struct ticket *ticket, int64_t now_ms);
-/* Return when its backend last sent any client a response byte for its model,
-   or 0 if it never has or the ticket is not running. */
+/*
+ * Return when the ticket's backend last sent a response byte for this model to
+ * any client.  Returns 0 if it never has, or if the ticket is not running.
+ */
 int64_t	ticket_progress_ms(const struct ticket *ticket);
 /* Return the time to allow for loading the model, or 0 if it is loaded. */
 int64_t	ticket_load_ms(const struct ticket *ticket);
@@ -390,7 +431,10 @@ struct ticket *schedule_next(struct schedule *schedule, int64_t now_ms);
 void	schedule_rank(struct schedule *schedule);
 int64_t	schedule_wake_ms(const struct schedule *schedule);
 
-/* Requests sent to another cluster.  The function returns false if unknown. */
+/*
+ * Counts of the requests sent to another cluster.  schedule_abroad() returns
+ * false if that cluster is unknown.
+ */
 struct schedule_abroad {
 	unsigned int	in_flight;
 	uint64_t	requests, failures;
@@ -406,19 +450,22 @@ struct schedule_route {
 	int		breaker;	/* DROVER_BREAKER_* */
 	bool		ejected;
 	bool		abandoned;	/* ejected because clients gave up */
-	bool		silent, ill;	/* other routes are preferred */
+	/* If either is set, other routes are preferred. */
+	bool		silent, ill;
 	bool		hung;
 	bool		abroad;
 	int64_t		since_ms;
 	char		message[96];
-	char		error[160];	/* "" unless every request fails */
+	/* The error text if every request fails, otherwise "". */
+	char		error[160];
 	unsigned int	limit, in_flight;
-	unsigned int	former;		/* requests of previous routers */
+	/* Requests still running in previous router processes. */
+	unsigned int	former;
 	uint64_t	requests, failures, tokens;
 	double		ttft_p50, ttft_p90, tpot_p50, tpot_p90;	/* ms, or NaN */
 	double		prompt_speed;	/* tokens per second, or NaN */
 	int64_t		progress_ms;	/* last response byte, or 0 */
-	/* Last garbage output, or 0; see sense.h. */
+	/* Time of the last garbage output, or 0; see sense.h. */
 	int64_t		nonsense_ms;
 };
 
@@ -442,7 +489,10 @@ struct schedule_latency {
 	struct histogram histogram;	/* .all is 0 without samples */
 };
 
-/* Get row index.  Returns false past the end.  Other calls may reorder rows. */
+/*
+ * Get the row with the given index.  Returns false past the end.  Other calls
+ * may reorder the rows.
+ */
 bool	schedule_route(const struct schedule *schedule, size_t index,
 	    struct schedule_route *route, int64_t now_ms);
 /*
@@ -453,7 +503,7 @@ enum schedule_standing {
 	SCHEDULE_TROUBLED,	/* its traffic is reduced or stopped */
 	SCHEDULE_BUSY,		/* has requests that a drain waits for */
 	SCHEDULE_USED,
-	SCHEDULE_UNUSED,	/* since the scheduler was created */
+	SCHEDULE_UNUSED,	/* not used since the scheduler was created */
 	SCHEDULE_STANDINGS
 };
 bool	schedule_route_standing(const struct schedule *schedule, size_t index,

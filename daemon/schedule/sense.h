@@ -10,16 +10,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SENSE_ALIKE_MIN		20	/* repeats at the end of a response */
-#define SENSE_ALIKE_LONG	100	/* repeats in an ongoing response */
+/* Identical tokens at the end of a finished response that count as garbage. */
+#define SENSE_ALIKE_MIN		20
+/* The same count for a response that is still in progress. */
+#define SENSE_ALIKE_LONG	100
 #define SENSE_TOKENS_MIN	4	/* minimum length of a good response */
 #define SENSE_LATELY_MS		INT64_C(600000)
 
 /* State of one model on one backend. */
 struct sense {
 	uint64_t	caller;		/* last affected caller, or 0 */
-	int64_t		caller_ms;	/* time of that response */
-	/* Last time that several were affected, or 0 after a good response. */
+	int64_t		caller_ms;	/* time of that caller's response */
+	/*
+	 * When several callers last received garbage, or 0 after a good
+	 * response.
+	 */
 	int64_t		several_ms;
 };
 

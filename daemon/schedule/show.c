@@ -12,7 +12,10 @@ quantile(const struct histogram *histogram, double share, int64_t now_ms)
 	    histogram_quantile(histogram, share, now_ms);
 }
 
-/* Without a healthy replica, an abandoned route still gets the requests. */
+/*
+ * A route that clients gave up on still gets requests if there is no healthy
+ * replica.
+ */
 static bool
 has_healthy_replica(const struct sched_route *route, int64_t now_ms)
 {

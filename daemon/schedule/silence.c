@@ -6,7 +6,11 @@
 #define SPEED_SLOW	20	/* assumed prompt tokens per second */
 /* Estimates decay by 1/N of the difference to each lower sample. */
 #define FIRST_FADES	16
-#define WHOLE_FADES	64	/* slower, since their lengths vary more */
+/*
+ * Non-streaming estimates decay more slowly, because those responses vary more
+ * in length.
+ */
+#define WHOLE_FADES	64
 #define PROMPT_FADES	8
 
 static double
@@ -62,7 +66,10 @@ remove_request(struct silence *silence, const struct silence_request *request)
 	silence->tokens -= request->prompt_tokens;
 }
 
-/* Follow an increase at once, but cap it near double in case of a hang. */
+/*
+ * Update an estimate of the normal wait.  An increase takes effect at once,
+ * but is capped at about double, because the sample may come from a hang.
+ */
 static void
 update_estimate(float *usual_ms, double took_ms, float fades)
 {
@@ -108,9 +115,9 @@ silence_answered(struct silence *silence,
 }
 
 /*
- * There are two estimates of the cost of the prompt, and each can be far too
- * high: the prompt speed may be unknown, and a response that is mostly
- * generation does not take longer in proportion to its prompt.
+ * The time for the prompt is estimated in two ways, because either estimate
+ * can be far too high.  The prompt speed may be unknown, and a response that
+ * is mostly generation does not take longer in proportion to its prompt.
  */
 int64_t
 silence_overdue_ms(const struct silence *silence,
@@ -206,7 +213,8 @@ silence_lasts(const struct silence *silence, int64_t now_ms)
 }
 
 /*
- * Check for a silence over times the threshold, plus a model load and more_ms.
+ * Return whether the silence has lasted longer than the threshold multiplied
+ * by "times", plus the model's load time and more_ms.
  */
 static bool
 outlasts(const struct silence *silence, int64_t now_ms, int64_t times,

@@ -38,29 +38,38 @@
 #define SILENCE_LOST_MS		10000
 
 struct silence {
-	int64_t		heard_ms;	/* last byte, or start of the wait */
-	int64_t		trial_ms;	/* earliest trial, once it is idle */
+	/* Time of the last response byte, or the start of the wait. */
+	int64_t		heard_ms;
+	/* Earliest time for a trial request, once the route is idle. */
+	int64_t		trial_ms;
 	uint64_t	tokens;		/* pending prompt tokens */
 	float		first_ms;	/* normal wait for a first byte, or 0 */
-	float		whole_ms;	/* the same, for non-streaming */
+	/* Normal wait for a non-streaming response, or 0. */
+	float		whole_ms;
 	uint32_t	owed;		/* responses that have not begun */
-	uint32_t	whole;		/* the non-streaming ones among them */
+	/* How many of those responses are non-streaming. */
+	uint32_t	whole;
 	float		speed;		/* prompt tokens per second, or 0 */
 	float		load_ms;	/* estimated model load time */
 	uint32_t	begun;		/* total responses begun */
 	/* Recent times to the first byte, including the prompt, and the mean
 	   length of those prompts; indexed by silence_request.whole. */
 	struct silence_baseline {
-		float	took_ms;	/* 0: no response yet */
+		float	took_ms;	/* 0 before the first response */
 		float	prompt_tokens;
 	}		baseline[2];
-	int64_t		abandoned_ms;	/* when the last one gave up */
-	uint8_t		abandoned;	/* requests in a row */
-	uint8_t		failed_trials;	/* in a row */
-	bool		gone;		/* all requests left while silent */
+	int64_t		abandoned_ms;	/* When a client last gave up. */
+	/* Consecutive requests whose clients gave up. */
+	uint8_t		abandoned;
+	uint8_t		failed_trials;	/* consecutive failed trials */
+	/* All requests left while the route was silent. */
+	bool		gone;
 };
 
-/* The properties of a request that matter here.  They must not change. */
+/*
+ * The properties of a request that silence detection uses.  They must not
+ * change while the request runs.
+ */
 struct silence_request {
 	uint32_t	prompt_tokens;
 	bool		whole;
@@ -116,8 +125,9 @@ bool	silence_is_sure(const struct silence *silence, int64_t now_ms);
 bool	silence_exceeds(const struct silence *silence, uint64_t tokens,
 	    int64_t waited_ms);
 /*
- * Return whether later requests have overtaken one sent waited_ms ago.  begun
- * is silence->begun at that time, and limit is the route's concurrency limit.
+ * Return true if requests sent later have overtaken this one, which was sent
+ * waited_ms ago.  "begun" is the value of silence->begun when it was sent, and
+ * "limit" is the route's concurrency limit.
  */
 bool	silence_is_passed(const struct silence *silence,
 	    const struct silence_request *request, int64_t waited_ms,

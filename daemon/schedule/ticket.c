@@ -39,8 +39,9 @@ queue_ends_ms(const struct sched_model *model)
 }
 
 /*
- * Allow as many queued requests as can finish within the queue timeout.  Many
- * short requests arrive at once when a router returns, and none need be lost.
+ * Return the maximum queue length, which is the number of requests that can
+ * finish within the queue timeout.  Many short requests arrive at once when a
+ * router restarts, and they need not be refused.
  */
 static uint64_t
 most_waiting(const struct schedule *schedule, const struct sched_model *model)
@@ -174,8 +175,8 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		model->wake_ms = later_ms;
 	enqueue_ticket(schedule, model, ticket);
 	/*
-	 * Some requests will time out, so sacrifice the oldest to save the
-	 * rest.
+	 * Some requests will time out, so switch to LIFO order, which lets the
+	 * newer ones succeed.
 	 */
 	if (queue_ends_ms(model) > schedule->options.queue_ms)
 		model->queue.overload = true;
@@ -286,7 +287,7 @@ may_retry(struct schedule *schedule, struct sched_model *model,
 	if (ticket_is_pinned(ticket) ||
 	    ticket->tries == sizeof(ticket->tried) / sizeof(ticket->tried[0]))
 		return false;
-	/* Every backend is expected to reject this shape. */
+	/* Every backend is expected to reject requests of this shape. */
 	if (outcome == TICKET_ERROR && ticket->shape != 0 &&
 	    ticket->shape == model->faulty)
 		return false;
@@ -493,8 +494,8 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 	other.tried[other.tries++] = route->id;
 	offer = schedule_offer(schedule, route->model, &other, now_ms);
 	/*
-	 * Silence may end by itself, so it justifies a move only to a free
-	 * slot.
+	 * A silent route may recover by itself, so move the request only if
+	 * another route has a free slot.
 	 */
 	return offer.well && (offer.route != NULL ||
 	    (backend->ailing_ms != 0 && route->model->queue.count <

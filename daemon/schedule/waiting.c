@@ -21,7 +21,10 @@ scan_class(struct schedule *schedule, struct sched_model *model,
 	    ticket = queue_after(ticket)) {
 		if (found->full == SCHEDULE_ANY && queue->restricted == 0)
 			break;
-		/* Skip kinds that are already known to be full. */
+		/*
+		 * Skip the ticket if all its backend kinds are known to be
+		 * full.
+		 */
 		restricted = ticket_is_restricted(ticket);
 		if (!restricted && (ticket->kinds & ~found->full) == 0)
 			continue;
