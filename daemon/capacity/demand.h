@@ -16,14 +16,16 @@ struct demand {
 	double		sum[SEASON_HISTORY];
 	unsigned int	present[SEASON_HISTORY];
 	unsigned int	expected[SEASON_HISTORY];
-	/* Recent hours that some node has not written. */
+	/*
+	 * Number of recent hours for which some node has not yet written data.
+	 */
 	size_t		unwritten;
 };
 
 void	demand_add(struct demand *demand, const double node[SEASON_HISTORY]);
 void	demand_total(const struct demand *demand, double total[SEASON_HISTORY]);
 /*
- * Estimate the rate that one busy slot delivered in the last week, giving most
+ * Estimate the throughput of one busy slot over the last week, giving most
  * weight to busy hours.  Returns NaN if no slot was busy.
  */
 double	demand_per_slot(const double rate[SEASON_HISTORY],

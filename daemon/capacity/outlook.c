@@ -24,7 +24,10 @@ struct outlook_work {
 	/* Hourly history of the node that was read last. */
 	double		 hours[OUTLOOK_RESOURCES][SEASON_HISTORY];
 	struct demand	 demand[OUTLOOK_RESOURCES];
-	/* Total size of the nodes that have data for each past hour. */
+	/*
+	 * For each past hour, the total capacity of the nodes that have data
+	 * for it.
+	 */
 	double		 sizes[OUTLOOK_RESOURCES][SEASON_HISTORY];
 };
 
@@ -68,8 +71,8 @@ add_demand(struct outlook_work *work)
 }
 
 /*
- * Find when the limit is reached.  A resource that is full now needs no
- * forecast, but a momentary burst of demand does not count.
+ * Find when the limit is reached.  A resource that is full now has reached it
+ * without any forecast, but a momentary burst of demand does not count.
  */
 static void
 find_limit(struct outlook_row *row)
@@ -130,7 +133,9 @@ keep_fullest(struct outlook_part *part, struct outlook_row *row)
 		free(row);
 }
 
-/* Beyond the end of its forecast, a node is assumed to stay constant. */
+/*
+ * Beyond the end of its forecast, a node's usage is assumed to stay constant.
+ */
 static void
 add_band(struct season_band *sum, const struct outlook_row *row,
     const struct season_band *bands, size_t hour)
@@ -171,7 +176,10 @@ add_to_cluster(struct outlook_work *work, const struct outlook_row *row)
 		}
 }
 
-/* Convert a percentage to an amount used.  Disks record the free share. */
+/*
+ * Convert a percentage to the amount used.  For disks, the recorded percentage
+ * is the free space.
+ */
 static double
 used_of(const struct outlook_row *row, double percent)
 {
@@ -188,7 +196,8 @@ shift_band(struct season_band *band, double by, double least)
 }
 
 /*
- * Shift a disk forecast to start at the current usage, since changes persist.
+ * Shift a disk forecast to start at the current usage.  Unlike load, disk
+ * usage does not return to its usual level.
  */
 static void
 start_from_now(struct outlook_row *row)
@@ -306,7 +315,10 @@ add_former_nodes(struct outlook_work *work)
 	closedir(directory);
 }
 
-/* If any node's slots are unknown, so is the limit: it would be too low. */
+/*
+ * If any node's slot count is unknown, leave the cluster's limit unknown too,
+ * because the sum would be too low.
+ */
 static int
 finish_demand(struct outlook_work *work, enum outlook_resource resource)
 {
@@ -321,7 +333,7 @@ finish_demand(struct outlook_work *work, enum outlook_resource resource)
 	    &row->forecast);
 }
 
-/* Assume that nodes missing from an hour were as full as the others. */
+/* Assume that nodes with no data for an hour were as full as the others. */
 static void
 finish_past(struct outlook_work *work, enum outlook_resource resource)
 {

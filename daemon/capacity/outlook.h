@@ -29,23 +29,27 @@ struct outlook_kind {
 	const char	*metric;
 	const char	*consolidation;
 	const char	*unit;
-	double		 limit;		/* percent, or 0 for demand */
+	/* Usage limit in percent; 0 for demand metrics. */
+	double		 limit;
 };
 extern const struct outlook_kind outlook_kinds[OUTLOOK_RESOURCES];
 
 /* The current state of a node.  Unknown values are NaN. */
 struct outlook_node {
 	char	name[64];
-	bool	serving;			/* count its slots */
-	double	now[OUTLOOK_RESOURCES];		/* metric values */
-	double	size[OUTLOOK_RESOURCES];	/* bytes, or slots */
+	bool	serving; /* The node's slots count towards the capacity. */
+	double	now[OUTLOOK_RESOURCES];		/* current metric values */
+	double	size[OUTLOOK_RESOURCES]; /* Capacity in bytes or slots. */
 };
 
 struct outlook_query {
-	const char		*directory;	/* contains the series */
-	struct outlook_node	*nodes;		/* sorted in place */
+	/* Directory that contains the time series. */
+	const char		*directory;
+	/* The nodes to forecast.  The array is sorted in place. */
+	struct outlook_node	*nodes;
 	size_t			 count;
-	bool			 whole;		/* nodes is the whole cluster */
+	/* True if nodes[] lists every node of the cluster. */
+	bool			 whole;
 	int64_t			 now_s;
 	size_t			 hours;		/* forecast horizon */
 };
@@ -59,15 +63,18 @@ struct outlook_row {
 	double			 limit;
 	double			 size;		/* total capacity */
 	double			 past[SEASON_HISTORY];
-	struct season_forecast	 forecast;	/* starts at start_s */
+	/* The forecast, which starts at outlook.start_s. */
+	struct season_forecast	 forecast;
 	/* Hours from start_s until the limit is reached, or -1 if it is not. */
-	int			 reached;	/* by the expected value */
-	int			 earliest;	/* by the upper bound */
+	/* When the expected value reaches it. */
+	int			 reached;
+	int			 earliest; /* when the upper bound reaches it */
 };
 
 struct outlook_part {
 	struct outlook_row	 cluster;
-	struct outlook_row	*nodes[OUTLOOK_NODES];	/* fullest first */
+	/* The fullest nodes, in descending order. */
+	struct outlook_row	*nodes[OUTLOOK_NODES];
 	size_t			 count;
 	size_t			 measured;	/* nodes with this resource */
 	size_t			 reaching;	/* nodes that reach the limit */
@@ -86,7 +93,7 @@ struct outlook {
 	size_t			nodes;
 	struct outlook_lack	unrecorded;	/* nodes without series */
 	struct outlook_lack	young; /* nodes with too little history */
-	struct outlook_lack	untold;		/* nodes with unknown slots */
+	struct outlook_lack	untold; /* Nodes whose slot count is unknown. */
 	struct outlook_part	parts[OUTLOOK_RESOURCES];
 };
 
