@@ -19,22 +19,29 @@ struct backend_traits {
 	 * kind "openai" has no program and uses it only as a backend name.
 	 */
 	const char			*program;
-	/* Model owner in /v1/models, or NULL if no owner is distinctive. */
+	/*
+	 * The owner that this server reports in /v1/models, or NULL if the
+	 * owner does not identify the server.
+	 */
 	const char			*owner;
 	bool				ollama_api;	/* has the Ollama API */
 	/*
-	 * Can pull, create, delete, load and unload models on request.  Other
-	 * servers have only the models that they were started with.
+	 * The server can pull, create, delete, load and unload models on
+	 * request.  Other servers have only the models that they were started
+	 * with.
 	 */
 	bool				manages_models;
-	/* Reports each model's GGUF file, which Ollama can import. */
+	/*
+	 * The server reports each model's GGUF file, which Ollama can import.
+	 */
 	bool				names_files;
 	/*
-	 * In multi-model mode, starts and stops a server per model on request.
+	 * In multi-model mode, the server starts and stops a process per model
+	 * on request.
 	 */
 	bool				starts_models;
 	/*
-	 * Runs one process per loaded model, each of which can hang
+	 * The server runs one process per loaded model, each of which can hang
 	 * separately.
 	 */
 	bool				has_engines;
@@ -44,7 +51,10 @@ struct backend_traits {
 const struct backend_traits *backend_traits(enum drover_backend_kind kind);
 /* Return the kind of server that reports this model owner, or UNKNOWN. */
 enum drover_backend_kind backend_kind_of_owner(const char *owner);
-/* Return true if that owner is a proxy that starts engines on demand. */
+/*
+ * Return true if this model owner identifies a proxy that starts engines on
+ * demand.
+ */
 bool	backend_owner_is_proxy(const char *owner);
 /* Convert a backends[].kind setting.  Returns UNKNOWN for "auto". */
 enum drover_backend_kind backend_kind(enum config_backends_kind setting);

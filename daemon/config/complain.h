@@ -10,7 +10,7 @@
 struct mark {
 	unsigned int	line;
 	unsigned int	column;
-	bool		refused;	/* the value here is invalid */
+	bool		refused; /* The value at this position was rejected. */
 };
 
 struct complaints {

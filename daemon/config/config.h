@@ -87,8 +87,9 @@ enum config_fit {
 };
 
 struct config_setting {
-	const char	*path;		/* "collect.interval" */
-	const char	*value;		/* in file syntax */
+	const char	*path;		/* such as "collect.interval" */
+	/* The value, in the syntax of the configuration file. */
+	const char	*value;
 	const char	*who;		/* who set it; "" if unknown */
 	enum config_fit	 fit;		/* set by config_override() */
 };
@@ -115,7 +116,8 @@ int	config_print(const struct config *config, FILE *stream);
 
 /* One difference between two configurations. */
 struct config_change {
-	char	path[96];	/* "collect.interval", "backends[0].url" */
+	/* The parameter, such as "collect.interval" or "backends[0].url". */
+	char	path[96];
 	/* Canonical values, truncated if necessary; "" if absent. */
 	char	old_text[CONFIG_CHANGE_BYTES];
 	char	new_text[CONFIG_CHANGE_BYTES];
@@ -124,13 +126,13 @@ struct config_change {
 	bool	secret;
 };
 
-/* Call found for each difference, in table order.  Returns the count. */
+/* Call found() for each difference, in table order.  Returns the count. */
 size_t	config_difference(const struct config *from, const struct config *to,
 	    void (*found)(const struct config_change *change, void *context),
 	    void *context);
 
 /*
- * Call found for each parameter that differs from its default but has no
+ * Call found() for each parameter that differs from its default but has no
  * effect.  Returns the count.
  */
 size_t	config_idle(const struct config *config,
@@ -143,7 +145,7 @@ size_t	config_idle(const struct config *config,
  */
 bool	config_is_changed(const struct config *config, const char *path);
 
-/* Swap the live parameters of config and from. */
+/* Swap the parameters that can change on reload between "config" and "from". */
 void	config_take_live(struct config *config, struct config *from);
 
 /* Return true if url points to this node's own router. */

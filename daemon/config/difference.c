@@ -133,7 +133,10 @@ config_is_changed(const struct config *config, const char *path)
 	    config_field_of(config, &config_parameters[found]));
 }
 
-/* Swap a list if it is live, which its first member determines. */
+/*
+ * Swap a list if it can change on reload.  The flag of its first member
+ * applies to the whole list.
+ */
 static void
 swap_list(struct config *config, struct config *from,
     const struct config_list *list)
@@ -156,7 +159,9 @@ config_take_live(struct config *config, struct config *from)
 	char **set_by = config->set_by;
 	size_t i;
 
-	/* Cluster-wide settings are always live, so set_by moves with them. */
+	/*
+	 * All cluster-wide settings can change on reload, so swap set_by too.
+	 */
 	config->set_by = from->set_by;
 	from->set_by = set_by;
 	for (i = 0; i < CONFIG_PARAMETERS; i++) {

@@ -36,7 +36,10 @@ mark_of(const yaml_mark_t *mark)
 	    .column = (unsigned int)mark->column + 1 };
 }
 
-/* Convert a byte offset, which is how libyaml reports invalid UTF-8. */
+/*
+ * Convert a byte offset to a line and column.  libyaml reports invalid UTF-8
+ * by offset only.
+ */
 static struct mark
 mark_of_offset(const struct document *document, size_t offset)
 {
@@ -98,7 +101,10 @@ static void
 stop_parsing(struct document *document)
 {
 	document->stopped = true;
-	/* Clear the event, so that returning callers see no start or end. */
+	/*
+	 * Clear the event, so that callers up the stack do not mistake it for
+	 * the start or end of a collection.
+	 */
 	yaml_event_delete(&document->event);
 }
 

@@ -94,7 +94,10 @@ struct config {
 	struct config_##item *list;					\
 	size_t count;
 #include <drover/tables/config.def>
-	/* Who set each parameter cluster-wide, or NULL.  May itself be NULL. */
+	/*
+	 * For each parameter, the user who set it cluster-wide, or NULL.  The
+	 * array itself may be NULL.
+	 */
 	char **set_by;
 };
 

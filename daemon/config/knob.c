@@ -97,7 +97,10 @@ knob_set(struct knob_values *values, const struct knob_setting *setting)
 		values->of[KNOB_LIMIT][0] = '\0';
 }
 
-/* Return a number's value or a word's position from 1, or 0 if invalid. */
+/*
+ * Return a value's sort order: the number itself, or a word's position counted
+ * from 1.  Returns 0 if the value is invalid.
+ */
 static long long
 rank_of(enum knob_number knob, const char *value)
 {
@@ -242,7 +245,10 @@ add_context(const struct config_backend_entry *backend,
 		append(command, " %s %lld", knobs[KNOB_CONTEXT].option, each);
 }
 
-/* Set a variable, replacing an assignment in the command that would win. */
+/*
+ * Set an environment variable in the command.  An existing assignment is
+ * replaced, because it would take precedence.
+ */
 static void
 set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
     const char *value)

@@ -60,7 +60,10 @@ bool	knob_sets_router(const char *text);
  */
 bool	knob_is_of(enum knob_number knob,
 	    const struct config_backend_entry *backend);
-/* Return true if the knob applies to the backend and tune lists it. */
+/*
+ * Return true if the knob applies to the backend and is listed in the
+ * backend's "tune" setting.
+ */
 bool	knob_is_tuned(enum knob_number knob,
 	    const struct config_backend_entry *backend);
 
@@ -68,19 +71,26 @@ bool	knob_is_tuned(enum knob_number knob,
 bool	knob_read(struct knob_setting *setting, const char *text);
 void	knob_write(const struct knob_setting *setting,
 	    char text[KNOB_SETTING_BYTES]);
-/* Store a setting.  Changing slots clears the limit, which depended on them. */
+/*
+ * Store a setting.  Changing the slot count clears the concurrency limit,
+ * which was tuned for the old count.
+ */
 void	knob_set(struct knob_values *values,
 	    const struct knob_setting *setting);
 /* Compare two values like strcmp().  Returns 0 if either is invalid. */
 int	knob_compare(enum knob_number knob, const char *value,
 	    const char *other);
 /*
- * Find the next candidate above or below from.  Returns false if none exists.
+ * Find the knob's next value above or below "from".  Returns false if there is
+ * none.
  */
 bool	knob_step(enum knob_number knob, const char *from, bool up,
 	    struct knob_setting *next);
 
-/* Get each knob's value from the command or its default, except context. */
+/*
+ * Get each knob's value from the backend's command line, or else its default.
+ * The context knob is left out.
+ */
 void	knob_given(const struct config_backend_entry *backend,
 	    struct knob_values *values);
 /*

@@ -9,7 +9,8 @@ struct origin {
 	struct mark	 parameters[CONFIG_PARAMETERS];
 	struct mark	 sections[CONFIG_SECTIONS];
 	struct mark	 lists[CONFIG_LISTS];
-	struct mark	*members[CONFIG_LISTS];	/* item * members + member */
+	/* Indexed by item * members + member. */
+	struct mark	*members[CONFIG_LISTS];
 };
 
 static inline struct mark *

@@ -109,7 +109,10 @@ refuse_unknown(struct overlay *overlay, size_t index)
 		*end = '.';
 		word = end + 1;
 	}
-	/* A parameter has no children, so report the whole remainder. */
+	/*
+	 * A parameter has no keys below it, so report the whole rest of the
+	 * path.
+	 */
 	if (end != NULL && config_parameter_find(path) >= 0)
 		*end = '.';
 	if (is_section(path))
@@ -232,7 +235,9 @@ record_author(struct config *config, int parameter, const char *who)
 		free(copy);
 		return -ENOMEM;
 	}
-	/* The name is printed in a comment of the canonical form. */
+	/*
+	 * Sanitize the user name, because config_print() puts it in a comment.
+	 */
 	for (c = copy; *c != '\0'; c++)
 		if ((unsigned char)*c < 0x20 || (unsigned char)*c >= 0x7f)
 			*c = '?';

@@ -54,7 +54,7 @@ print_text(const char *text, FILE *stream)
 	putc('"', stream);
 }
 
-/* who is the user who set the value cluster-wide, or NULL. */
+/* Print a value.  "who" is the user who set it cluster-wide, or NULL. */
 static void
 print_value(const struct config_parameter *parameter, const void *field,
     const char *who, int indent, FILE *stream)

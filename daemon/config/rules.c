@@ -16,7 +16,7 @@
 
 #define NUMBER_BYTES	64
 
-/* One side of a rule. */
+/* One of the two parameters that a rule compares. */
 struct side {
 	const struct config_parameter	*parameter;
 	uint64_t			 number;
@@ -33,7 +33,7 @@ mark_of(const struct origin *origin, const char *path)
 	return &origin->parameters[index];
 }
 
-/* The name must exist, here and in member_find(). */
+/* Return the index of a list.  As in member_find(), the name must exist. */
 static size_t
 list_find(const char *name)
 {
@@ -192,7 +192,7 @@ check_users(const struct config *config, const struct origin *origin,
 	}
 }
 
-/* Only api.listen is checked outside strict mode, as in earlier releases. */
+/* Outside strict mode, check only api.listen, as earlier releases did. */
 static void
 check_listen(const struct config *config, const struct origin *origin,
     struct complaints *complaints)

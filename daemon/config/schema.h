@@ -33,8 +33,10 @@ struct config_parameter {
 	enum config_type	 type;
 	bool			 live;		/* applied on reload */
 	bool			 shared;	/* can be set cluster-wide */
-	size_t			 offset;	/* within its struct */
-	const char		*value;		/* default; NULL: required */
+	/* Offset of the value within its struct. */
+	size_t			 offset;
+	/* Default value, or NULL if a value is required. */
+	const char		*value;
 	const char		*minimum;
 	const char		*maximum;
 	const char		*help;
@@ -48,7 +50,8 @@ struct config_section {
 struct config_list {
 	const char	*name;
 	const char	*help;
-	size_t		 items_offset;	/* of the pointer, in struct config */
+	/* Offset of the item pointer in struct config. */
+	size_t		 items_offset;
 	size_t		 count_offset;
 	size_t		 item_bytes;
 	size_t		 maximum;	/* maximum number of items */
@@ -61,7 +64,8 @@ struct config_rule {
 	const char	*right;
 	const char	*why;
 	uint64_t	 factor;
-	bool		 at_least;	/* false means at most */
+	/* True for a lower bound, false for an upper bound. */
+	bool		 at_least;
 };
 
 /* The number of entries in each array. */
