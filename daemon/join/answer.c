@@ -48,7 +48,10 @@ read_reply(json_t *json, char detail[TLS_DETAIL_BYTES])
 	if (number == REPLY_DONE)
 		return 0;
 	format_detail(detail, text, more);
-	/* Any detail other than a node name needs operator action. */
+	/*
+	 * If the detail is a node name, the name is in use and the caller may
+	 * retry.  Other conflicts need operator action.
+	 */
 	if (number == REPLY_EXISTS && identity_name_is_valid(more))
 		return -EEXIST;
 	return number < REPLY_SERVER ? -EACCES : -EAGAIN;

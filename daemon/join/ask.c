@@ -19,7 +19,7 @@
 struct conversation {
 	int		 socket;
 	struct tls	*tls;
-	int64_t		 until_ns;	/* CLOCK_MONOTONIC */
+	int64_t		 until_ns;	/* Deadline, on CLOCK_MONOTONIC. */
 	struct link_frames heard;
 };
 
@@ -49,7 +49,9 @@ connect_to(struct conversation *with, const struct addrinfo *to)
 	    SOCK_CLOEXEC, 0);
 	if (with->socket == -1)
 		return -errno;
-	/* Without this, Nagle's algorithm delays the request by 40 ms. */
+	/*
+	 * Without TCP_NODELAY, Nagle's algorithm delays the request by 40 ms.
+	 */
 	(void)setsockopt(with->socket, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 },
 	    sizeof(int));
 	if (connect(with->socket, to->ai_addr, to->ai_addrlen) == 0)

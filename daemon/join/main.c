@@ -146,7 +146,10 @@ ask_members(struct join *join, SSL_CTX *context, const char *question,
 	return error;
 }
 
-/* Retry while a node of this name is up, since it may be us, just stopped. */
+/*
+ * Retry while the cluster reports that a node of this name is up.  That may be
+ * this node, whose shutdown the cluster has not yet noticed.
+ */
 static int
 await_members(struct join *join, SSL_CTX *context, const char *question,
     const char **refusal)
@@ -160,7 +163,10 @@ await_members(struct join *join, SSL_CTX *context, const char *question,
 	fprintf(stderr, "droverd: the cluster still considers %s up; "
 	    "waiting up to %d s for it to be marked down\n", join->name,
 	    DOWN_MS / 1000);
-	/* Retry -EAGAIN too, since we may have been the leader. */
+	/*
+	 * Also retry on -EAGAIN: if this node was the leader, the cluster must
+	 * first elect another.
+	 */
 	while ((error == -EEXIST || error == -EAGAIN) &&
 	    clock_ms(CLOCK_MONOTONIC) < end_ms) {
 		nanosleep(&pause, NULL);
@@ -202,7 +208,10 @@ request_admission(struct join *join, SSL_CTX *context)
 	return error == 0 ? 0 : report_member_errors(join, error, refusal);
 }
 
-/* Check whether the token is for our own cluster, with a renewed CA. */
+/*
+ * Check whether the token is for the cluster that this node already belongs
+ * to, whose CA has since been renewed.
+ */
 static bool
 is_of_cluster(struct join *join, SSL_CTX *context)
 {
@@ -272,7 +281,10 @@ main(int argc, char **argv)
 	const char *token;
 	int status;
 
-	/* The environment keeps the token out of process listings. */
+	/*
+	 * The token is passed in the environment to keep it out of process
+	 * listings.
+	 */
 	token = getenv("DROVER_JOIN_TOKEN");
 	if (argc != 4) {
 		(void)report_error("drover-join is run by \"droverd join\"");

@@ -7,12 +7,16 @@
 #include "store/durable.h"
 
 #define JOINING	"cluster/joining"
-/* Suffixes for the files of a standalone node and of a cluster that it left. */
+/*
+ * Suffixes for files that are set aside: ALONE when a standalone node joins a
+ * cluster, and FORMER when a node leaves one.
+ */
 #define ALONE	"alone"
 #define FORMER	"former"
 
 /*
- * Files to set aside.  Any CA key belongs to a cluster that was never formed.
+ * Files to set aside.  A CA key can only be left over from a cluster that was
+ * never formed.
  */
 static const char *const kept[] = { "cluster/log", "cluster/id",
 	"cluster/ca.key" };

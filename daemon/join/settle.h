@@ -19,8 +19,10 @@
 
 struct settled {
 	bool	joined;			/* a committed join was found */
-	char	state[PATH_MAX];	/* new name of the old state, or "" */
-	char	log[PATH_MAX];		/* new name of the old log, or "" */
+	/* Path to which the old state was moved, or "". */
+	char	state[PATH_MAX];
+	/* Path to which the old Raft log was moved, or "". */
+	char	log[PATH_MAX];
 };
 
 /*

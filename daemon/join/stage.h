@@ -15,7 +15,7 @@
 struct stage_answer {
 	const char	*certificate;
 	const char	*authority;
-	const char	*roster;	/* JSON */
+	const char	*roster;	/* the member list, in JSON */
 };
 
 /*
@@ -26,8 +26,8 @@ struct stage_answer {
 int	stage_request(const char *directory, const char *fingerprint,
 	    char request[PEM_BYTES], char detail[TLS_DETAIL_BYTES]);
 /*
- * Check whether member belongs to this node's current cluster.  It is
- * identified by its key, which does not change when the CA is renewed.
+ * Check whether a member belongs to this node's current cluster.  The member
+ * is identified by its key, which does not change when the CA is renewed.
  */
 bool	stage_knows(const char *directory, const struct identity *member);
 /*
