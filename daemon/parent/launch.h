@@ -17,9 +17,11 @@
 struct launch_plan {
 	const char		*path;
 	char *const		*arguments;	/* NULL-terminated */
-	const struct process_identity *identity; /* NULL to keep ours */
+	/* The user to run as, or NULL to keep the current user. */
+	const struct process_identity *identity;
 	unsigned long		 descriptors;	/* open file limit */
-	const int		*sockets;	/* passed from fd 4 up */
+	/* Passed to the child as descriptors 4 and up. */
+	const int		*sockets;
 	size_t			 socket_count;
 };
 

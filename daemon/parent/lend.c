@@ -18,7 +18,9 @@
 
 #define NAME_CONFIGURATION	"drover.conf"
 #define PATH_ROOM		(CONFIG_PATH_BYTES + 80)
-/* How long to wait for the copier.  It takes longer only if it hangs. */
+/*
+ * How long to wait for the copying process.  It takes longer only if it hangs.
+ */
 #define COPY_MS			2000
 
 /*
@@ -36,7 +38,10 @@ give_directory(const char *runtime, uid_t uid, gid_t gid)
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd == -1)
 		return -errno;
-	/* The router could not replace a segment that another user owns. */
+	/*
+	 * If another user owns router.seg, remove it, because the router would
+	 * be unable to replace it.
+	 */
 	if (fstatat(fd, "router.seg", &status, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    status.st_uid != uid)
 		(void)unlinkat(fd, "router.seg", 0);
@@ -64,7 +69,9 @@ link_to_state(const struct lend *lend, const char *name)
 	return symlink(target, path) == 0 ? 0 : -errno;
 }
 
-/* This runs with the permissions of the service's user. */
+/*
+ * Create the router's directories, with the permissions of the service's user.
+ */
 static int
 make_directories(struct lend *lend, const char *runtime)
 {
@@ -101,7 +108,10 @@ make_directories(struct lend *lend, const char *runtime)
 	return error == 0 ? link_to_state(lend, "access.log") : error;
 }
 
-/* Test access as the router, since a parent directory may be closed to it. */
+/*
+ * Test access as the router's user, which may lack permission for a parent
+ * directory.
+ */
 static int
 try_as_router(const struct lend *lend, const char *runtime)
 {
@@ -357,7 +367,7 @@ lend_look(struct lend *lend)
 		return;
 	for (i = 0; i < lend->count && i < LEND_OWN; i++)
 		refresh_copy(lend, &lend->files[i]);
-	/* The router logs its own write errors. */
+	/* Ignore errors, because the router logs them when it writes. */
 	(void)maintain_access_log(lend);
 	identity_return();
 	if (collect_copier(lend, 0) && lend->count > LEND_OWN)

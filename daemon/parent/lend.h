@@ -23,9 +23,12 @@
 #include "config/config.h"
 #include "process/identity.h"
 
-/* The first two files are the cluster's, from the state directory. */
+/*
+ * The first two files are the cluster's CA certificate and the node's
+ * certificate, which come from the state directory.
+ */
 #define LEND_OWN		2
-/* Maximum number of entries lent from the list of certificates. */
+/* Maximum number of entries in the certificates list that are copied. */
 #define LEND_CERTIFICATES_MAX	16
 /*
  * Maximum number of backend keys.  The status of all files must fit in a pipe.
@@ -56,10 +59,14 @@ struct lend {
 	char			 directory[CONFIG_PATH_BYTES + 16];
 	char			 configuration[CONFIG_PATH_BYTES + 32];
 	char			 log[CONFIG_PATH_BYTES + 32];
-	ino_t			 log_inode;	/* inode last granted */
+	/*
+	 * Inode of the access log that the router was last granted access to.
+	 */
+	ino_t			 log_inode;
 	struct lent		 files[LEND_FILES_MAX];
 	size_t			 count;
-	int			 copier;	/* result pipe, or -1 */
+	/* Pipe for the results of the copying process, or -1. */
+	int			 copier;
 	pid_t			 copying;	/* PID of the copier */
 	/* Last error logged for writing the configuration, or 0. */
 	int			 error;

@@ -31,7 +31,10 @@ owner_set(struct directory_owner *owner,
 	owner->mode = identity != NULL ? 0750 : 0700;
 }
 
-/* Create and lock a directory, or exit.  error is the result of choosing it. */
+/*
+ * Create and lock a directory, or exit on failure.  "error" is the result of
+ * determining the directory's path.
+ */
 static void
 acquire_directory(struct locked_directory *place,
     const struct directory_owner *owner,
@@ -47,7 +50,10 @@ acquire_directory(struct locked_directory *place,
 		    "%s", complaint->text);
 }
 
-/* If both directories are the same, the lock is already held. */
+/*
+ * Lock the state directory, unless it is also the runtime directory, which is
+ * already locked.
+ */
 static void
 acquire_state_directory(struct locked_directory *state, const char *runtime,
     const struct droverd_options *options, const struct settings *settings,
@@ -281,8 +287,8 @@ exec_join(const struct droverd_options *options,
 	int error = 0;
 
 	/*
-	 * Without --service, root's own state would join instead of the
-	 * service's.
+	 * Without --service, the join would use root's state directory instead
+	 * of the service's.
 	 */
 	if (identity == NULL && geteuid() == 0 &&
 	    options->state_directory == NULL &&

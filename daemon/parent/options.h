@@ -18,7 +18,8 @@ struct droverd_options {
 	const char	*state_directory;
 	const char	*libexec_directory;
 	const char	*user;
-	const char	*router_user;	/* NULL for the default, if it exists */
+	/* NULL to use the default router user, if that user exists. */
+	const char	*router_user;
 	const char	*token;			/* invitation for "join" */
 	const char	*token_file; /* file containing the invitation */
 	bool		 join;

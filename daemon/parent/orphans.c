@@ -17,8 +17,8 @@
 
 /*
  * Recognize a backend, or one of its descendants, by its environment.  Without
- * CAP_SYS_PTRACE even root cannot read that of another user's process, so
- * assume that such a process is a backend.
+ * CAP_SYS_PTRACE, even root cannot read the environment of another user's
+ * process, so assume that such a process is a backend.
  */
 static bool
 is_backend(long pid)

@@ -36,7 +36,7 @@ enable_option(int fd, int option)
 }
 
 /*
- * Open a listening socket.  If alone is set, SO_REUSEPORT is enabled only
+ * Open a listening socket.  If "alone" is set, SO_REUSEPORT is enabled only
  * after listen().  The bind then fails if the port is in use, but our other
  * sockets can still share the port afterwards.
  */
@@ -74,7 +74,10 @@ port_close(struct port *port)
 	port->address[0] = '\0';
 }
 
-/* Open sockets until the port has count.  Returns 0 or a negative errno. */
+/*
+ * Open sockets until the port has "count" of them.  Returns 0 or a negative
+ * errno.
+ */
 static int
 port_fill(struct port *port, size_t count, bool alone)
 {
@@ -110,7 +113,10 @@ port_move(struct port *port, const char *address, size_t count)
 	int error;
 
 	snprintf(made.address, sizeof(made.address), "%s", address);
-	/* If the port number is unchanged, we must share it with ourselves. */
+	/*
+	 * If the port number is unchanged, the new sockets must share it with
+	 * the old ones.
+	 */
 	error = port_fill(&made, count, port->count == 0 ||
 	    port_number(address) != port_number(port->address));
 	if (error != 0) {
@@ -149,7 +155,10 @@ ports_take(struct ports *ports, const struct ports_wanted *wanted,
 {
 	size_t count = wanted->sockets < PORT_SOCKETS_MAX ?
 	    wanted->sockets : PORT_SOCKETS_MAX;
-	/* Fewer threads can use the same sockets, but need a new router. */
+	/*
+	 * If the thread count falls, the sockets can stay, but the router must
+	 * still be replaced.
+	 */
 	bool changed = wanted->sockets != ports->sockets;
 	int i;
 

@@ -26,7 +26,10 @@ enum port_index {
 struct ports_wanted {
 	const char	*addresses[PORTS];	/* empty if disabled */
 	size_t		 sockets;		/* sockets per port */
-	/* The router's configuration was written late, so it must reload. */
+	/*
+	 * The router's copy of the configuration was written after a delay, so
+	 * the router must reload it.
+	 */
 	bool		 told;
 };
 
@@ -39,7 +42,8 @@ struct port {
 
 struct ports {
 	struct port	ports[PORTS];
-	size_t		sockets;	/* last requested count */
+	/* Number of sockets per port that was last requested. */
+	size_t		sockets;
 };
 
 /*

@@ -220,7 +220,7 @@ process_signal(const struct process *process, int number)
 {
 	if (process->pid == 0)
 		return;
-	/* Kill its process group too, if it has created one. */
+	/* Also kill the child's process group, if it has created one. */
 	if (number == SIGKILL)
 		(void)kill(-process->pid, number);
 	if (kill(process->pid, number) == -1)
@@ -297,7 +297,7 @@ process_listen(struct process *process)
 void
 process_reaped(struct process *process, int64_t now_ns, int status)
 {
-	/* Its last message may explain why it exited. */
+	/* Read the child's last message, which may explain why it exited. */
 	process_listen(process);
 	control_close(process);
 	process->pid = 0;

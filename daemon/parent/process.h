@@ -29,7 +29,8 @@ struct process_setup {
 	const char		*directory;	/* program directory, or NULL */
 	const char		*runtime_directory;
 	const char		*state_directory;
-	const char		*configuration;	/* or NULL */
+	/* Configuration file, or NULL. */
+	const char		*configuration;
 	/* A NULL entry means the user who runs droverd. */
 	const struct process_identity	*identities[PROCESS_USERS];
 	/* The router's paths if it has its own user; otherwise NULL. */
@@ -49,8 +50,9 @@ struct process {
 	int				 control;	/* -1 if closed */
 	int64_t				 started_wall_ns;
 	bool				 changed; /* state changed recently */
-	bool				 told; /* the core has its status */
-	/* Requested a global reload. */
+	/* The core has been sent this process's current status. */
+	bool				 told;
+	/* The process has asked for all processes to be reloaded. */
 	bool				 asks_reload;
 	/* The last message logged, to suppress duplicates. */
 	char				 logged[SUPERVISE_MESSAGE_BYTES];

@@ -39,7 +39,10 @@ remove_former(struct replace *replace, size_t index)
 	replace->formers[index] = replace->formers[--replace->former_count];
 }
 
-/* Keep its control socket open, because it would exit at once on EOF. */
+/*
+ * Track an old router.  Keep its control socket open, because it would exit at
+ * once on EOF.
+ */
 static void
 keep_former(struct replace *replace, const struct process *former)
 {

@@ -18,9 +18,10 @@
 
 struct replace {
 	struct process	*process;	/* the router being replaced */
-	struct process	 next;		/* valid while under_way */
+	/* The new router; valid while under_way is set. */
+	struct process	 next;
 	bool		 under_way;
-	bool		 again;		/* another one is pending */
+	bool		 again;		/* Another replacement is pending. */
 	struct {
 		pid_t	pid;
 		int	control;

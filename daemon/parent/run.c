@@ -25,8 +25,8 @@
 _Static_assert(CHILD_STOP_MS * MILLISECOND_NS < GIVE_UP_NS,
     "a child must be killed before droverd gives up on it");
 /*
- * Extra wait from the moment we notice the timeout.  On a busy machine,
- * SIGKILL may not even have been sent by then.
+ * Extra time to wait, counted from when the shutdown timeout is noticed.  On a
+ * busy machine, SIGKILL may not even have been sent by then.
  */
 #define LAST_WAIT_NS	INT64_C(900000000)
 #define SIGNAL_SLOT	PROCESSES
@@ -42,9 +42,11 @@ struct parent {
 	struct replace		 replace;	/* router replacement */
 	struct child_status	 own;		/* the parent's own status */
 	bool			 own_told;
-	bool			 ready;		/* the core has been up */
+	/* The core has been up at least once. */
+	bool			 ready;
 	bool			 stopping;
-	bool			 overdue;	/* in the LAST_WAIT_NS period */
+	/* The shutdown timeout has passed; see LAST_WAIT_NS. */
+	bool			 overdue;
 	int			 signals;
 	int64_t			 give_up_ns;
 	int64_t			 watchdog_ns;	/* next watchdog ping */
@@ -186,7 +188,8 @@ stop_all(struct parent *parent, const char *signal_name, uint32_t sender)
 }
 
 /*
- * Reload everything.  If a process asked for this, "who" has already reloaded.
+ * Reload all processes.  "who" is the process that asked for the reload and
+ * has already done its own, or NULL.
  */
 static void
 reload_all(struct parent *parent, const struct process *who)
@@ -362,7 +365,7 @@ handle_changes(struct parent *parent)
 
 	changed = false;
 	if (parent->processes[PROCESS_core].changed && core_is_up(parent)) {
-		/* A restarted core needs every status again. */
+		/* A restarted core must be sent every status again. */
 		parent->own_told = false;
 		for (i = 0; i < PROCESSES; i++)
 			parent->processes[i].told = false;

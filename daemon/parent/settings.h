@@ -18,7 +18,8 @@ struct settings {
 	const char	**told;		/* file passed to children, or NULL */
 	/* Path of the node certificate, which exists only in a cluster. */
 	char		 certificate[CONFIG_PATH_BYTES + 32];
-	struct lend	*lend;		/* NULL unless files are lent */
+	/* NULL unless files are copied for the router; see lend.h. */
+	struct lend	*lend;
 	bool		 service;
 	bool		 verbose;	/* overrides log.level */
 };

@@ -42,10 +42,12 @@ struct supervise_rules {
 	int64_t	last_ns;	/* maximum backoff */
 	int64_t	stable_ns;	/* run time that resets the backoff */
 	int64_t	absent_ns;	/* retry interval when ABSENT */
-	int64_t	stop_ns;	/* from SIGTERM to SIGKILL */
+	int64_t	stop_ns;	/* Delay between SIGTERM and SIGKILL. */
 	int64_t	life_ns;	/* heartbeat timeout */
-	int64_t	late_ns;	/* tolerated lateness of our own timer */
-	double	jitter;		/* 0.2 scales the backoff by 0.8 to 1.2 */
+	/* How late the parent's own timer may fire; see supervise_lives(). */
+	int64_t	late_ns;
+	/* Random variation of the backoff; 0.2 scales it by 0.8 to 1.2. */
+	double	jitter;
 };
 
 extern const struct supervise_rules supervise_rules_default;
