@@ -19,7 +19,8 @@ enum durable_flag {
 	 */
 	DURABLE_UNSYNCED = 1,
 	/*
-	 * Apply the mode regardless of the umask, so other users can read it.
+	 * Apply the mode regardless of the umask, so that other users can read
+	 * the file.
 	 */
 	DURABLE_SHARED = 2
 };
@@ -38,8 +39,9 @@ int	durable_write(const char *path, mode_t mode,
 /* Make the directory entry of path durable by syncing its directory. */
 int	durable_sync_name(const char *path);
 /*
- * Store the first unused name of the form PATH.ENDING.N in aside, which must
- * hold PATH_MAX bytes.  Returns -EEXIST if 1000 such files exist.
+ * Find the first unused name of the form PATH.ENDING.N and store it in
+ * "aside", which must hold PATH_MAX bytes.  Returns -EEXIST if 1000 such files
+ * exist.
  */
 int	durable_aside_name(const char *path, const char *ending, char *aside);
 /* Rename a file to its durable_aside_name(), keeping earlier copies. */

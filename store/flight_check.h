@@ -13,9 +13,12 @@
 
 /* Must be zeroed before first use. */
 struct flight_check {
-	uint64_t	next;		/* sequence of the last file checked */
+	uint64_t	next; /* Sequence number of the last file checked. */
 	uint64_t	found[FLIGHT_CHECK_FOUND];
-	uint64_t	found_count;	/* total; found[] keeps the newest */
+	/*
+	 * Total number of corrupt files found.  found[] keeps only the newest.
+	 */
+	uint64_t	found_count;
 };
 
 /*

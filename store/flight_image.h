@@ -22,7 +22,8 @@
 
 struct flight_column {
 	char		name[32];
-	bool		counter;	/* only increases, unless it is reset */
+	/* The value only increases, unless it is reset. */
+	bool		counter;
 	uint32_t	offset;
 	uint32_t	width;
 	uint32_t	type;		/* enum drover_column_type */
@@ -36,7 +37,7 @@ struct flight_table {
 	uint32_t		 row_bytes;
 	uint32_t		 rows_max;
 	uint32_t		 used;		/* slots in use */
-	/* Slots allocated; unused ones are zero. */
+	/* Number of slots allocated.  Unused slots are zeroed. */
 	uint32_t		 room;
 };
 
@@ -58,7 +59,8 @@ struct flight_image {
 	struct flight_moment	 moment;
 	struct drover_event	*events; /* ring of FLIGHT_EVENTS entries */
 	uint64_t		 event_count;	/* total number ever added */
-	bool			 borrows; /* schema and columns are shared */
+	/* The schema and columns belong to another image. */
+	bool			 borrows;
 };
 
 /* Initialize an empty image with its own copy of the schema. */

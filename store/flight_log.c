@@ -17,8 +17,8 @@
 #define FILE_NS		(INT64_C(3600) * 1000000000)
 #define KEY_NS		(INT64_C(600) * 1000000000)
 /*
- * Write a new KEY once the records after the last one exceed this multiple of
- * its size.  That limits how much a seek has to read.
+ * Write a new KEY record once the records since the last KEY exceed this
+ * multiple of that KEY's size.  This limits how much a seek has to read.
  */
 #define KEY_RATIO	16u
 
@@ -212,7 +212,8 @@ write_at(struct flight_log *log, const void *bytes, size_t length)
 			int error = wrote == 0 ? -ENOSPC : -errno;
 
 			/*
-			 * If this fails, the next record overwrites the rest.
+			 * Remove the partial record.  If that fails, the next
+			 * record overwrites it.
 			 */
 			if (ftruncate(log->file,
 			    (off_t)log->self.bytes) != 0)

@@ -1,6 +1,7 @@
 /*
  * The flight log writer.  The flight log is a directory of files that record
- * every published state in order.  See flight_reader.h for the reader.
+ * every published state in order, as complete images (KEY records) and changes
+ * to them (STEP records).  See flight_reader.h for the reader.
  *
  * Only one thread of one process may write.  Data survives a system crash once
  * flight_log_sync() has returned 0.  Errors are negative errno values.  If an
@@ -22,7 +23,8 @@ struct flight_limits {
 	int64_t		age_ns;		/* retention time; 0 for no limit */
 	uint64_t	file_bytes;	/* size per file; 0 means 16 MiB */
 	int64_t		file_ns;	/* time per file; 0 means 1 hour */
-	int64_t		key_ns;		/* KEY interval; 0 means 10 min */
+	/* Interval between KEY records; 0 means 10 minutes. */
+	int64_t		key_ns;
 	mode_t		mode;		/* file mode; 0 means 0640 */
 };
 
@@ -30,7 +32,8 @@ struct flight_limits {
 struct flight_damage {
 	char		file[NAME_MAX + 1];	/* empty if none was found */
 	uint64_t	lost_bytes;
-	int64_t		last_good_ns;	/* UNIX time; 0 if no valid record */
+	/* UNIX time of the last valid record, or 0 if there is none. */
+	int64_t		last_good_ns;
 };
 
 struct flight_log;

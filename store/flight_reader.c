@@ -16,10 +16,12 @@ struct flight_reader {
 	char			 directory[PATH_MAX - FLIGHT_NAME_BYTES - 1];
 	struct flight_files	 files;
 	struct flight_map	 map;
-	uint64_t		 sequence;	/* open file's sequence, or 0 */
+	/* Sequence number of the open file, or 0. */
+	uint64_t		 sequence;
 	size_t			 offset;	/* offset of the next record */
 	struct flight_image	 image;
-	bool			 sound;		/* a STEP can be applied */
+	/* The image is valid, so a STEP record can be applied to it. */
+	bool			 sound;
 	uint64_t		 step;
 	uint64_t		 damaged;
 };

@@ -29,7 +29,8 @@ struct flight_head {
 	char		magic[8];
 	uint32_t	byte_order;
 	uint32_t	version;
-	uint32_t	check;		/* CRC-32 of later fields and schema */
+	/* CRC-32 of the following fields and the schema. */
+	uint32_t	check;
 	uint32_t	schema_bytes;
 	uint64_t	schema_hash;
 	uint64_t	sequence;	/* also part of the file name */
@@ -54,7 +55,8 @@ struct flight_record {
 	 * moment.  Otherwise 0.
 	 */
 	uint32_t	left;
-	uint64_t	step; /* consecutive, assigned by the sender */
+	/* Consecutive record number, assigned by the sender. */
+	uint64_t	step;
 	struct flight_moment moment;
 };
 

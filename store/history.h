@@ -17,7 +17,7 @@
 struct history_query {
 	const char	*directory;	/* contains flight/ and rrd/ */
 	const char	*node;
-	const char	*object;	/* "node", a device, backend/NAME */
+	const char	*object; /* "node", a device name, or "backend/NAME". */
 	const char	*metric;
 	int64_t		 start_s;	/* UNIX time of the first column */
 	int64_t		 column_s;
@@ -49,7 +49,10 @@ int	history_read(const struct history_query *query,
 	    struct history_curve *curve);
 void	history_free(struct history_curve *curve);
 
-/* If whole is set, return -ENOENT unless the log covers the first column. */
+/*
+ * Read a curve from the flight log.  If "whole" is set, return -ENOENT unless
+ * the log covers the first column.
+ */
 int	history_read_flight(const struct history_query *query,
 	    struct history_curve *curve, bool whole);
 int	history_read_rrd(const struct history_query *query,

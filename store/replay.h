@@ -10,7 +10,7 @@
 /* The result of a lookup in the flight log. */
 struct replay_found {
 	int64_t	wall_ns;	/* time of the image */
-	int64_t	first_ns;	/* start of the log, if no image */
+	int64_t	first_ns; /* Start time of the log, set if there is no image. */
 };
 
 /*

@@ -247,7 +247,7 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 	series->due = set->options.batch / 2 +
 	    stagger_offset(key, set->options.batch);
 	series_metrics_place(series, metrics);
-	/* A node's file has all of its data sources from the start. */
+	/* The file of a node is created with all of its data sources. */
 	for (i = 0; i < metrics->count; i++)
 		series->seen[i] = kind == SERIES_NODE ||
 		    (kind == SERIES_OTHER && metrics->keys[i]);

@@ -27,7 +27,7 @@ struct series_set;
 
 struct series_options {
 	const char	*directory;
-	const char	*node;		/* the node to record in full */
+	const char	*node; /* The node whose metrics are all recorded. */
 	/* Also record devices, backends and other nodes. */
 	bool		 devices;
 	unsigned int	 batch;		/* rows per batch; 0 means 60 */

@@ -12,7 +12,10 @@
 struct series_cell {
 	double		sum;
 	uint32_t	samples;
-	/* Latest counter value and its time, which is 0 if there is none. */
+	/*
+	 * The latest counter value and its time.  The time is 0 if there is no
+	 * value yet.
+	 */
 	double		last;
 	int64_t		last_ns;
 	/* The same values at the end of the previous step. */
@@ -27,7 +30,7 @@ struct series_bin {
 	unsigned int		 step_s;
 };
 
-/* Returns 0 or -ENOMEM. */
+/* Initialize a bin for "count" metrics.  Returns 0 or -ENOMEM. */
 int	series_bin_init(struct series_bin *bin, size_t count,
 	    unsigned int step_s);
 void	series_bin_free(struct series_bin *bin);

@@ -104,7 +104,10 @@ create_rrd(const char *path, enum series_kind kind, const char *const *names,
 
 	for (i = 0; i < count; i++)
 		source_argument(text[n++], names[i], kind);
-	/* Device files get no spares, because they are cheap to rewrite. */
+	/*
+	 * Device files get no spare data sources, because they are cheap to
+	 * rewrite.
+	 */
 	for (i = 0; kind != SERIES_DEVICE && i < SPARES; i++) {
 		snprintf(spare, sizeof(spare), "spare%zu", i);
 		source_argument(text[n++], spare, kind);
@@ -184,7 +187,10 @@ tune_rrd(struct series_file *file, const char *option, const char *value)
 	    call_librrd(&(struct series_rrd_call){ .verb = SERIES_RRD_TUNE,
 	    .path = file->path, .words = words,
 	    .count = value == NULL ? 1 : 2 });
-	/* The helper process may have made the change and then died. */
+	/*
+	 * Reread the header even after an error, because the helper process may
+	 * have made the change and then died.
+	 */
 	int unread = read_header(file);
 
 	return error != 0 ? error : unread;

@@ -42,7 +42,8 @@ struct series_file {
 
 struct series_row {
 	time_t		 time;		/* a multiple of the step */
-	const double	*values;	/* per data source; NaN if unknown */
+	/* One value per data source; NaN if unknown. */
+	const double	*values;
 };
 
 /* Return the RRD step, in seconds, for a kind of file. */

@@ -20,14 +20,17 @@ struct series {
 	enum series_kind	 kind;
 	struct series_file	*file;		/* NULL until opened */
 	struct series_bin	 bin;
-	int			*places; /* data source per metric, or -1 */
-	bool			*seen;		/* metric has had a value */
+	/* Index of each metric's data source, or -1. */
+	int			*places;
+	/* Whether each metric has ever had a value. */
+	bool			*seen;
 	struct waiting_row {
 		time_t	 time;
 		double	*values;		/* one per metric */
 	}			*waiting;
 	size_t			 waiting_count;
-	unsigned int		 due; /* write at this many buffered rows */
+	/* Write the file when this many rows are buffered. */
+	unsigned int		 due;
 	int64_t			 sampled_ns;
 	bool			 complained;
 };
@@ -37,7 +40,8 @@ struct series_metrics {
 	int			 table;		/* index in the image, or -1 */
 	struct flight_column	*columns;
 	bool			*counters;
-	bool			*keys; /* also recorded for other nodes */
+	/* Whether each metric is also recorded for other nodes. */
+	bool			*keys;
 	size_t			 count;
 	uint32_t		 name_offset;
 	uint32_t		 node_offset;
@@ -50,7 +54,8 @@ struct series_set {
 	struct series_options	 options;
 	char			 directory[PATH_MAX - 256];
 	char			 node[64];
-	uint64_t		 schema_hash; /* schema that metrics describe */
+	/* Hash of the schema that the metric lists were built from. */
+	uint64_t		 schema_hash;
 	bool			 ready;
 	struct series_metrics		 metrics[OF_TABLES];
 	struct series		**series;

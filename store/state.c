@@ -482,7 +482,10 @@ state_store(struct state *state, const struct changes *changes)
 	return error;
 }
 
-/* No log can replay this change, so sync it before the new log starts. */
+/*
+ * This change is not in any log and cannot be replayed, so sync it before the
+ * new log starts.
+ */
 int
 state_rebase(struct state *state)
 {

@@ -69,17 +69,17 @@ int	state_begin(struct state *state);
 int	state_end(struct state *state);
 
 /*
- * Prepare for a restarted log by setting log_base and log_base_ms to the last
- * applied index and time.  The change is on disk on return.  The caller must
- * then reload the model.
+ * Prepare for replacing the Raft log with an empty one: set log_base and
+ * log_base_ms to the last applied index and time.  The change is on disk when
+ * this returns.  The caller must then reload the model.
  */
 int	state_rebase(struct state *state);
 
 /*
  * Read the offset between log indexes and the entry numbers shown to users,
- * which is nonzero if the log was restarted.  The file must not be open
- * elsewhere, and is not modified.  Returns 0, -ENODATA if no entry has been
- * applied, or another negative errno.
+ * which is nonzero if the Raft log was ever replaced with an empty one.  The
+ * file must not be open elsewhere, and is not modified.  Returns 0, -ENODATA
+ * if no entry has been applied, or another negative errno.
  */
 int	state_log_base(const char *path, int64_t *base);
 
@@ -110,8 +110,8 @@ int	state_restore(const char *path, const char *from,
 	    struct state_report *report);
 
 struct state_audit_query {
-	int64_t		before;		/* only lower IDs; 0 for no bound */
-	int64_t		after;		/* only higher IDs */
+	int64_t		before; /* Match only IDs below this; 0 for no bound. */
+	int64_t		after;		/* Match only IDs above this. */
 	size_t		limit;		/* 0 for no limit */
 	const char	*actor;		/* exact match; NULL for any */
 	const char	*object;	/* exact match; NULL for any */

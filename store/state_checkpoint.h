@@ -24,12 +24,14 @@
 #define CHECKPOINT_PAGES_MAX	1200
 
 struct checkpoints {
-	sqlite3		*db;		/* thread's connection, opened lazily */
+	/* The checkpoint thread's connection, opened on first use. */
+	sqlite3		*db;
 	pthread_t	 thread;
 	bool		 running;	/* thread has not been joined yet */
 	atomic_bool	 over;
 	int		 pages;		/* WAL size at the last commit */
-	int		 given;		/* pages already given to a thread */
+	/* Number of WAL pages already handed to a checkpoint thread. */
+	int		 given;
 };
 
 /* Install the writer's commit hook.  *checkpoints must be zeroed. */

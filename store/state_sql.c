@@ -77,7 +77,10 @@ sql_number(sqlite3 *db, const char *sql, int64_t *number)
 	return error;
 }
 
-/* Write a list of fields first to count - 1, each in the given form. */
+/*
+ * Write the list of the fields from index "first" to count - 1, each in the
+ * given form.
+ */
 static void
 write_fields(FILE *stream, const struct row_kind *kind, size_t first,
     size_t count, const char *between, const char *form)
@@ -98,7 +101,10 @@ write_fields(FILE *stream, const struct row_kind *kind, size_t first,
 	}
 }
 
-/* OR ROLLBACK avoids a statement journal.  Any failure aborts anyway. */
+/*
+ * OR ROLLBACK avoids a statement journal.  Any failure aborts the transaction
+ * anyway.
+ */
 static void
 write_put(FILE *stream, const struct row_kind *kind)
 {
@@ -180,7 +186,10 @@ sql_prepare_meta(sqlite3 *db, sqlite3_stmt **statement)
 	    "audit_hash = ?, sum = ? WHERE one = 1", statement);
 }
 
-/* Strings are not copied, so the row must stay valid until the reset. */
+/*
+ * Strings are not copied, so the row must stay valid until the statement is
+ * reset.
+ */
 int
 sql_bind_row(sqlite3_stmt *statement, enum row_table table, const void *row,
     size_t count)
