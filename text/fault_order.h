@@ -18,7 +18,10 @@ struct fault_set {
  * Return true if the fault is cleared, closed or resolved. It may still recur.
  */
 bool	fault_is_over(const struct drover_fault_row *row);
-/* Return a fault's cause, or NULL if it has none in the set or is over. */
+/*
+ * Return a fault's cause.  Returns NULL if the fault is over or its cause is
+ * not in the set.
+ */
 const struct drover_fault_row *fault_set_cause(const struct fault_set *set,
 	    const struct drover_fault_row *row);
 /*

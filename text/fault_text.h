@@ -3,13 +3,17 @@
 #define DROVER_TEXT_FAULT_TEXT_H
 
 /*
- * Separates the symptom from the reason why drover does not repair it.  Nodes
- * of all versions parse this in the shared state, so it must not change.
+ * Separates a fault's symptom from the reason why drover does not repair the
+ * fault.  Nodes of all versions parse this separator in the shared state, so
+ * it must not change.
  */
 #define FAULT_TEXT_SEPARATOR	"; not mended: "
 #define FAULT_TEXT_BYTES	272
 
-/* Write the text with the separator reworded.  Returns shown. */
+/*
+ * Copy a fault's text to "shown", replacing the separator with its wording for
+ * display.  Returns "shown".
+ */
 const char *fault_text_format(char shown[FAULT_TEXT_BYTES], const char *text);
 
 #endif

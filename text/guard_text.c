@@ -36,7 +36,10 @@ find_guard(const char *guard)
 	return GUARD_NONE;
 }
 
-/* In a template, H stands for have, N for need, and S for a plural "s". */
+/*
+ * Return the message template.  H and N are replaced by the actual and
+ * required values, and S by a plural "s".
+ */
 static const char *
 choose_template(enum guard_number guard, int64_t have, int64_t need)
 {

@@ -62,7 +62,10 @@ strip_reserved(char *name)
 	}
 }
 
-/* Replace invalid characters, since a foreign segment may contain any name. */
+/*
+ * Replace invalid characters, since a segment from another program may contain
+ * any name.
+ */
 static void
 sanitize_name(char *name)
 {
@@ -166,7 +169,8 @@ print_label(FILE *stream, const char **separator, const char *name,
 }
 
 /*
- * Print the identifying columns as labels. "name" is renamed after the table.
+ * Print the identifying columns as labels.  The "name" column is labelled with
+ * the table's name.
  */
 static void
 print_row_labels(FILE *stream, const char **separator,
@@ -237,7 +241,10 @@ print_bucket_label(FILE *stream, const char **separator, double bound)
 	print_label(stream, separator, "le", isinf(bound) ? "+Inf" : text);
 }
 
-/* bound points to the upper bound of a bucket, or is NULL for other samples. */
+/*
+ * Print one sample.  "bound" points to the upper bound of a histogram bucket,
+ * or is NULL for other samples.
+ */
 static void
 print_sample(const struct table_samples *samples, const char *name,
     const char *suffix, const double *bound, const void *row, double value)

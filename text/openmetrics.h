@@ -24,7 +24,7 @@ enum openmetrics_format {
 };
 
 struct openmetrics_family {
-	char		name[160];	/* without _total */
+	char		name[160]; /* Family name, without the _total suffix. */
 	const char	*unit;		/* empty if there is no unit */
 	double		scale;		/* converts a value to the base unit */
 };

@@ -5,8 +5,8 @@
 #define WHO_MAY_BYTES	256
 
 /*
- * Describe who may access a path that this user cannot, and how to gain access
- * if a group grants it. Returns text.
+ * Explain who has access to a path that the current user cannot open, and
+ * which group to join, if any.  Returns the text buffer.
  */
 const char *who_may(const char *path, char text[WHO_MAY_BYTES]);
 
