@@ -50,14 +50,16 @@ enum drover_column_type {
 	DROVER_TYPE_I64 = 1,
 	DROVER_TYPE_F64 = 2,
 	DROVER_TYPE_CHAR = 3,	/* fixed width, NUL padded, UTF-8 */
-	DROVER_TYPE_ENUM8 = 4,	/* index into a dictionary of the schema */
+	/* Index into one of the schema's dictionaries. */
+	DROVER_TYPE_ENUM8 = 4,
 	DROVER_TYPE_TEXT = 5	/* unused; kept for source compatibility */
 };
 
 enum drover_liveness {
 	DROVER_WRITER_ALIVE,
-	DROVER_WRITER_HUNG,	/* lock is held, but heartbeat is stale */
-	DROVER_WRITER_DEAD,	/* exited without closing the segment */
+	/* The writer holds its lock, but its heartbeat is stale. */
+	DROVER_WRITER_HUNG,
+	DROVER_WRITER_DEAD, /* The writer exited without closing the segment. */
 	DROVER_WRITER_CLOSED,	/* shut down cleanly */
 	DROVER_WRITER_SUPERSEDED, /* a newer file has replaced this one */
 	DROVER_WRITER_IMAGE	/* an image has no writer */
@@ -83,7 +85,8 @@ struct drover_column {
 	uint32_t	 table;		/* index of its table */
 	uint32_t	 offset;	/* byte offset in the row */
 	uint32_t	 width;		/* in bytes */
-	int32_t		 dictionary;	/* -1 unless type is ENUM8 */
+	/* Index of the column's dictionary, or -1 unless the type is ENUM8. */
+	int32_t		 dictionary;
 };
 
 /* The state of a snapshot.  Its fields are private to the library. */
@@ -210,9 +213,10 @@ int64_t	drover_table_copy(const struct drover_segment *segment,
 	    uint64_t *version);
 
 /*
- * A cached copy of a table.  Each refresh copies only the leaves that changed
- * since the previous one.  The caller provides the memory, and
- * drover_cache_bytes() returns the size needed for a given capacity.
+ * A cached copy of a table.  Each refresh copies only the leaves (blocks of
+ * rows) that changed since the previous refresh.  The caller provides the
+ * memory, and drover_cache_bytes() returns the size needed for a given
+ * capacity.
  */
 struct drover_cache {
 	const struct drover_segment	*segment;
@@ -222,8 +226,9 @@ struct drover_cache {
 	uint64_t			 instance;
 	uint32_t			 table;
 	uint32_t			 row_bytes;
-	uint32_t			 capacity;	/* in slots */
-	uint32_t			 used;		/* in slots */
+	/* Number of slots allocated. */
+	uint32_t			 capacity;
+	uint32_t			 used; /* number of slots in use */
 };
 
 size_t	drover_cache_bytes(const struct drover_segment *segment,
@@ -280,7 +285,10 @@ struct drover_binding {
 	uint32_t	row_bytes;	/* size of the C struct */
 	uint32_t	columns;
 	struct drover_bound {
-		struct drover_column	source;	/* width is 0 if missing */
+		/*
+		 * The column in the segment.  Its width is 0 if it is missing.
+		 */
+		struct drover_column	source;
 		uint32_t		offset;	/* offset in the C struct */
 		uint32_t		width;
 		enum drover_column_type	type;
