@@ -13,7 +13,8 @@
 
 /* Must be zeroed before first use. */
 struct flight_check {
-	uint64_t	next; /* Sequence number of the last file checked. */
+	/* Sequence number of the last file checked. */
+	uint64_t	next;
 	uint64_t	found[FLIGHT_CHECK_FOUND];
 	/*
 	 * Total number of corrupt files found.  found[] keeps only the newest.

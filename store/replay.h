@@ -10,7 +10,8 @@
 /* The result of a lookup in the flight log. */
 struct replay_found {
 	int64_t	wall_ns;	/* time of the image */
-	int64_t	first_ns; /* Start time of the log, set if there is no image. */
+	/* Start time of the log, set if there is no image. */
+	int64_t	first_ns;
 };
 
 /*

@@ -27,7 +27,8 @@ struct series_set;
 
 struct series_options {
 	const char	*directory;
-	const char	*node; /* The node whose metrics are all recorded. */
+	/* The node whose metrics are all recorded. */
+	const char	*node;
 	/* Also record devices, backends and other nodes. */
 	bool		 devices;
 	unsigned int	 batch;		/* rows per batch; 0 means 60 */

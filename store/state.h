@@ -110,8 +110,10 @@ int	state_restore(const char *path, const char *from,
 	    struct state_report *report);
 
 struct state_audit_query {
-	int64_t		before; /* Match only IDs below this; 0 for no bound. */
-	int64_t		after;		/* Match only IDs above this. */
+	/* Match only IDs below this; 0 for no bound. */
+	int64_t		before;
+	/* Match only IDs above this. */
+	int64_t		after;
 	size_t		limit;		/* 0 for no limit */
 	const char	*actor;		/* exact match; NULL for any */
 	const char	*object;	/* exact match; NULL for any */

@@ -24,7 +24,8 @@ enum openmetrics_format {
 };
 
 struct openmetrics_family {
-	char		name[160]; /* Family name, without the _total suffix. */
+	/* Family name, without the _total suffix. */
+	char		name[160];
 	const char	*unit;		/* empty if there is no unit */
 	double		scale;		/* converts a value to the base unit */
 };

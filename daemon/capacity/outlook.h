@@ -37,9 +37,11 @@ extern const struct outlook_kind outlook_kinds[OUTLOOK_RESOURCES];
 /* The current state of a node.  Unknown values are NaN. */
 struct outlook_node {
 	char	name[64];
-	bool	serving; /* The node's slots count towards the capacity. */
+	/* The node's slots count towards the capacity. */
+	bool	serving;
 	double	now[OUTLOOK_RESOURCES];		/* current metric values */
-	double	size[OUTLOOK_RESOURCES]; /* Capacity in bytes or slots. */
+	/* Capacity in bytes or slots. */
+	double	size[OUTLOOK_RESOURCES];
 };
 
 struct outlook_query {
@@ -65,10 +67,12 @@ struct outlook_row {
 	double			 past[SEASON_HISTORY];
 	/* The forecast, which starts at outlook.start_s. */
 	struct season_forecast	 forecast;
-	/* Hours from start_s until the limit is reached, or -1 if it is not. */
-	/* When the expected value reaches it. */
+	/*
+	 * Hours from start_s until the expected value (reached) and the upper
+	 * bound (earliest) reach the limit, or -1 if they do not.
+	 */
 	int			 reached;
-	int			 earliest; /* when the upper bound reaches it */
+	int			 earliest;
 };
 
 struct outlook_part {
@@ -93,7 +97,8 @@ struct outlook {
 	size_t			nodes;
 	struct outlook_lack	unrecorded;	/* nodes without series */
 	struct outlook_lack	young; /* nodes with too little history */
-	struct outlook_lack	untold; /* Nodes whose slot count is unknown. */
+	/* Nodes whose slot count is unknown. */
+	struct outlook_lack	untold;
 	struct outlook_part	parts[OUTLOOK_RESOURCES];
 };
 

@@ -10,7 +10,8 @@
 struct mark {
 	unsigned int	line;
 	unsigned int	column;
-	bool		refused; /* The value at this position was rejected. */
+	/* The value at this position was rejected. */
+	bool		refused;
 };
 
 struct complaints {

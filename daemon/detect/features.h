@@ -70,7 +70,8 @@ enum feature_shape {
 	SHAPE_CLIMB,
 	/* The lesser of CLIMB at this time scale and at the next one. */
 	SHAPE_GOES_ON,
-	SHAPE_EASES, /* How far the latest slope is below the steepest slope. */
+	/* How far the latest slope is below the steepest slope. */
+	SHAPE_EASES,
 	/* How far the steepest slope exceeds the flattest slope. */
 	SHAPE_JUMPS,
 	/*
@@ -80,12 +81,14 @@ enum feature_shape {
 	SHAPE_RISEN,
 	SHAPE_NEAR,
 	/*
-	 * Like CLIMB, but uses the slope between two means and a limit of 100
-	 * %.
+	 * Like CLIMB, but uses the slope between two means and a limit of
+	 * 100 %.
 	 */
 	SHAPE_HEADS,
-	SHAPE_ABOVE, /* The logarithm of the ratio of a mean to the baseline. */
-	SHAPE_BOTH,	/* The lesser of the ABOVE values of two signals. */
+	/* The logarithm of the ratio of a mean to the baseline. */
+	SHAPE_ABOVE,
+	/* The lesser of the ABOVE values of two signals. */
+	SHAPE_BOTH,
 	/* The ABOVE value of one signal minus that of the other. */
 	SHAPE_BEYOND,
 	/* The logarithm of the ratio of a mean to the next longer mean. */
@@ -98,7 +101,8 @@ enum feature_shape {
 	SHAPE_LASTS,
 	SHAPE_INSTEAD,	/* LASTS, if the other signal is unknown */
 	SHAPE_ALONE,	/* ABOVE, if the other signal is unknown */
-	SHAPE_SHARE	/* The higher of two means, as a fraction of 100 %. */
+	/* The higher of two means, as a fraction of 100 %. */
+	SHAPE_SHARE
 };
 
 struct predictor_rule {
@@ -141,7 +145,8 @@ struct features_signal {
 	double	sum;
 	float	sum_s;
 	float	known_s;		/* time observed */
-	float	missed_s; /* How long the signal has been missing. */
+	/* How long the signal has been missing. */
+	float	missed_s;
 	/* Moving averages, from the shortest time scale to the longest. */
 	float	mean[FEATURES_SCALES];
 	float	usual;
@@ -166,7 +171,8 @@ struct features {
 	bool			 fresh; /* the means must be restarted */
 	/* The object has been seen healthy at least once. */
 	bool			 sound;
-	bool			 failing; /* The last row showed the failure. */
+	/* The last row showed the failure. */
+	bool			 failing;
 	struct dwell		 failed;
 	struct features_signal	 signal[FEATURES_SIGNALS_MAX];
 	struct features_history	 history[FEATURES_SCALES];

@@ -34,7 +34,8 @@ struct foresight_settings {
 	bool	levels;
 	bool	events;
 	double	threshold;	/* probability needed to predict */
-	int64_t	interval_ms;	/* Interval between updates of a prediction. */
+	/* Interval between updates of a prediction. */
+	int64_t	interval_ms;
 	int64_t	window_ms;
 };
 

@@ -56,7 +56,8 @@ enum hang_kind {
 	HANG_NONE,
 	HANG_STOPPED,		/* a process of the server is stopped */
 	HANG_SILENT,		/* the HTTP interface does not respond */
-	HANG_IDLE, /* An engine is idle although it has requests. */
+	/* An engine is idle although it has requests. */
+	HANG_IDLE,
 	/* There was no progress in time, even if the engine is busy. */
 	HANG_LATE
 };
@@ -161,7 +162,8 @@ struct hang_history {
 	/* How long requests have waited while the engine was idle. */
 	int64_t		idle_ms;
 	int64_t		late_ms;	/* time waited beyond allowed_ms */
-	double		allowed_ms; /* Time allowed for processing prompts. */
+	/* Time allowed for processing prompts. */
+	double		allowed_ms;
 	double		spent_ms;	/* part of allowed_ms already used */
 	bool		held;		/* output may have been held back */
 	/* The lack of progress in this sample has a legitimate explanation. */

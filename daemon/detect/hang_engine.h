@@ -55,14 +55,16 @@ struct hang_tracked {
 	int		pid;
 	double		cpu_s, runnable_s;
 	double		memory_bytes, read_bytes, output_bytes;
-	int64_t		output_ms; /* When the engine last produced output. */
+	/* When the engine last produced output. */
+	int64_t		output_ms;
 	/* How long the engine has been idle although it has requests. */
 	int64_t		blocked_ms;
 	bool		traffic_known;
 	bool		works;
 	/* The engine produced output within the last HANG_RECENT_MS. */
 	bool		produces;
-	bool		unused; /* The engine is known to have no requests. */
+	/* The engine is known to have no requests. */
+	bool		unused;
 	bool		suspect;
 };
 

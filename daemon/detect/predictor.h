@@ -29,7 +29,8 @@ struct learned_predictor {
 	/* The most recent sample that showed symptoms. */
 	struct learner_claim	claim;
 	double			probability;
-	int64_t			at_ms; /* When probability was computed. */
+	/* When probability was computed. */
+	int64_t			at_ms;
 	int64_t			told_ms;
 	struct predictor_moment	kept[PREDICTOR_KEPT];	/* oldest first */
 	size_t			kept_count;

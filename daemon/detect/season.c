@@ -34,7 +34,8 @@ struct season_work {
 	/* The highest forecast of each day ahead so far. */
 	double			tops[SEASON_DAYS];
 	size_t			top_count;
-	struct season_fit	fits[]; /* One fit for each backtest origin. */
+	/* One fit for each backtest origin. */
+	struct season_fit	fits[];
 };
 
 /* Backtest results for the hours of one day ahead. */

@@ -7,7 +7,8 @@
 
 /* Days of history used for the trend and the weekly pattern. */
 #define WINDOW_DAYS	28
-#define DAILY_DAYS	14 /* Days of history used for the daily pattern. */
+/* Days of history used for the daily pattern. */
+#define DAILY_DAYS	14
 #define LEAST_DAYS	2
 /* Minimum hours of data needed to estimate a day's level. */
 #define LEVEL_HOURS	6

@@ -8,7 +8,8 @@ _Static_assert(sizeof(struct trend) <= TREND_BYTES_MAX, "grew");
 
 #define PAIRS		(TREND_POINTS * (TREND_POINTS - 1) / 2)
 #define NORMAL		1.4826
-#define Z90		1.6449 /* The z-score of a two-sided 90 % interval. */
+/* The z-score of a two-sided 90 % interval. */
+#define Z90		1.6449
 /* Upper limit on the autocorrelation of the residuals. */
 #define FOLLOW_MAX	0.9
 

@@ -28,13 +28,15 @@ struct trend_line {
 	double	slope;
 	double	slope_low;
 	double	slope_high;
-	double	slope_late;	/* Slope of the later half of the points. */
+	/* Slope of the later half of the points. */
+	double	slope_late;
 	/* Value at at_ms of the line through the later half of the points. */
 	double	level;
 	double	spread;		/* spread of the residuals */
 	int64_t	at_ms;
 	bool	known;		/* there are enough points */
-	bool	trend; /* The slope's confidence interval excludes zero. */
+	/* The slope's confidence interval excludes zero. */
+	bool	trend;
 };
 
 struct trend {

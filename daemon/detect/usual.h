@@ -55,11 +55,13 @@ struct usual_cause {
 	size_t	metric;		/* index in the list given to usual_new() */
 	double	value;		/* the period's mean, or a counter's rate */
 	double	level;		/* baseline for this time of day */
-	double	share; /* This metric's share of the score, from 0 to 1. */
+	/* This metric's share of the score, from 0 to 1. */
+	double	share;
 };
 
 struct usual_verdict {
-	int64_t			time_ms; /* Time of the period's last row. */
+	/* Time of the period's last row. */
+	int64_t			time_ms;
 	/* Anomaly score, 0 or more.  A score of 1 is rare. */
 	double			score;
 	/*

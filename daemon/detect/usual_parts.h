@@ -33,13 +33,18 @@
  * short-term mean, deviates from what is expected.
  */
 enum usual_channel {
-	CHANNEL_SEASON, /* Deviation from the profile for this time of day. */
-	CHANNEL_SHIFT,		/* Deviation from the long-term mean. */
+	/* Deviation from the profile for this time of day. */
+	CHANNEL_SEASON,
+	/* Deviation from the long-term mean. */
+	CHANNEL_SHIFT,
 	/* Rise above a shorter-term mean; decreases are ignored. */
 	CHANNEL_RISE,
-	CHANNEL_RATIO,		/* Ratio to the mean of the last hour. */
-	CHANNEL_UNREST, /* Volatility, compared with its long-term mean. */
-	CHANNEL_STEP,		/* Deviation from the forecast. */
+	/* Ratio to the mean of the last hour. */
+	CHANNEL_RATIO,
+	/* Volatility, compared with its long-term mean. */
+	CHANNEL_UNREST,
+	/* Deviation from the forecast. */
+	CHANNEL_STEP,
 	/*
 	 * Deviation from the short-term mean, relative to the size of recent
 	 * changes.
@@ -57,7 +62,8 @@ enum usual_channel {
 struct usual_rank {
 	float	total;
 	float	record;
-	float	gate; /* Values below this are common and are not ranked. */
+	/* Values below this are common and are not ranked. */
+	float	gate;
 	/*
 	 * The bins, in descending order from the highest value seen (record).
 	 */
@@ -71,7 +77,8 @@ struct usual_baseline {
 	float	last;
 	/* Moving averages over 16, 64, 256 and 512 periods. */
 	float	mean16, mean64, mean256, mean512;
-	float	level, trend; /* State of the forecast by Holt's method. */
+	/* State of the forecast by Holt's method. */
+	float	level, trend;
 	float	moves12, moves512;	/* means of |x - last| */
 	float	misses;			/* mean of |x - profile| */
 	float	loadings[FACTORS];
@@ -120,7 +127,8 @@ struct usual_clock {
 	/* The phase that applies if the last gap was a clock jump. */
 	int64_t	rival_ms;
 	int64_t	doubt_ms;	/* time left to try both phases */
-	float	lead; /* How much better rival_ms has fitted than phase_ms. */
+	/* How much better rival_ms has fitted than phase_ms. */
+	float	lead;
 };
 
 /* Timing of a row, and of the period that it completes. */
@@ -129,7 +137,8 @@ struct usual_period {
 	double		row_seconds;
 	int64_t		length_ms;
 	bool		gap;		/* a gap preceded the period */
-	bool		unsure; /* The period may be unrepresentative. */
+	/* The period may be unrepresentative. */
+	bool		unsure;
 	bool		changed;	/* the interval changed permanently */
 	float		keep;		/* decay factor for the history */
 	/* The profile slots given by phase_ms and by rival_ms. */
@@ -142,8 +151,10 @@ struct usual_judge {
 	float	peaks[PEAK_HOURS];
 	float	seldom, often;		/* see SELDOM_HOURS, OFTEN_HOURS */
 	int64_t	hours, hour_ms;
-	float	alarms; /* Number of recent alarms, which decays over time. */
-	float	worst; /* Highest evidence during the active alarm. */
+	/* Number of recent alarms, which decays over time. */
+	float	alarms;
+	/* Highest evidence during the active alarm. */
+	float	worst;
 	/*
 	 * Time since the alarm was raised, and time for which the score has
 	 * been low.

@@ -19,7 +19,8 @@
 struct conversation {
 	int		 socket;
 	struct tls	*tls;
-	int64_t		 until_ns;	/* Deadline, on CLOCK_MONOTONIC. */
+	/* Deadline, on CLOCK_MONOTONIC. */
+	int64_t		 until_ns;
 	struct link_frames heard;
 };
 

@@ -21,7 +21,8 @@ struct replace {
 	/* The new router; valid while under_way is set. */
 	struct process	 next;
 	bool		 under_way;
-	bool		 again;		/* Another replacement is pending. */
+	/* Another replacement is pending. */
+	bool		 again;
 	struct {
 		pid_t	pid;
 		int	control;

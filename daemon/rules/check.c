@@ -13,7 +13,8 @@
 	BIT(TYPED) }
 
 struct entry_use {
-	uint8_t		least; /* Minimum and maximum number of targets. */
+	/* Minimum and maximum number of targets. */
+	uint8_t		least;
 	uint8_t		most;
 	uint64_t	needed;		/* required arguments */
 	uint64_t	allowed;	/* optional arguments */

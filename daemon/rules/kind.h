@@ -18,7 +18,8 @@ enum entry_kind {
 
 struct kind {
 	enum entry_kind	 number;
-	unsigned int	 since; /* Feature level that introduced this kind. */
+	/* Feature level that introduced this kind. */
+	unsigned int	 since;
 	enum role	 role;		/* minimum role of the caller */
 	const char	*name;		/* such as "node.drain" */
 	const char	*help;

@@ -7,7 +7,8 @@
 #include "rules/strategy.h"
 
 static const struct {
-	const char	*legacy; /* The wording used below feature level 16. */
+	/* The wording used below feature level 16. */
+	const char	*legacy;
 	const char	*current;
 } messages[] = {
 	[PLAN_MESSAGE_UNDECIDED] = { "nobody decided in time",

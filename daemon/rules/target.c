@@ -8,7 +8,8 @@
 /* Maximum lengths of the shortened names, including the hash suffix. */
 #define NODE_MAX	30
 #define BACKEND_MAX	(TARGET_BYTES - 2 - NODE_MAX)
-#define DIGEST_MAX	9 /* Length of a hash suffix such as "_0123abcd". */
+/* Length of a hash suffix such as "_0123abcd". */
+#define DIGEST_MAX	9
 
 /* 32-bit FNV-1a. */
 static uint32_t

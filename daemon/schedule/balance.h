@@ -32,7 +32,8 @@
 struct sched_route;
 
 struct candidate {
-	uint64_t	id; /* Backend ID, which is the same on all nodes. */
+	/* Backend ID, which is the same on all nodes. */
+	uint64_t	id;
 	struct sched_route	*route;		/* opaque to this module */
 	/* Concurrency limit, which must be greater than load. */
 	uint32_t	limit;
@@ -56,7 +57,8 @@ struct balance {
 	/* ID of the backend that served the chat's last turn, or 0. */
 	uint64_t		stays_at;
 	uint64_t		random;		/* a random number */
-	uint64_t		turn; /* ID of the backend chosen last. */
+	/* ID of the backend chosen last. */
+	uint64_t		turn;
 };
 
 enum balance_reason {

@@ -51,11 +51,14 @@ struct breaker {
 	}		part[BREAKER_PARTS];
 	/* Number of the newest time bucket, counted from time 0. */
 	int64_t		part_number;
-	int64_t		since_ms; /* When the breaker last opened or closed. */
+	/* When the breaker last opened or closed. */
+	int64_t		since_ms;
 	/* When the breaker last opened, including after a failed trial. */
 	int64_t		opened_ms;
-	int64_t		until_ms; /* When the breaker becomes half-open. */
-	int64_t		open_ms; /* Duration of the last open period, or 0. */
+	/* When the breaker becomes half-open. */
+	int64_t		until_ms;
+	/* Duration of the last open period, or 0. */
+	int64_t		open_ms;
 	uint16_t	in_row, unreached;
 	uint16_t	trials;		/* trial requests in progress */
 	/*

@@ -11,7 +11,8 @@
 #define RUN		0.9f	/* share of the limit that must be running */
 /* Factor for the largest decrease in one window. */
 #define FALL		0.9f
-#define FALL_LATE	0.85f	/* Factor applied when first tokens are late. */
+/* Factor applied when first tokens are late. */
+#define FALL_LATE	0.85f
 #define ALONE_FACTOR	1.5
 /* A window is bad if its throughput is below this share of the best. */
 #define WORSE		0.9f

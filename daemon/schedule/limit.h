@@ -83,7 +83,8 @@ struct limit {
 	struct limit_server	*server;
 	float		value;		/* limit for the whole server */
 	bool		fell;		/* the limit has been lowered */
-	uint16_t	slots; /* Slot count that the server reports, or 0. */
+	/* Slot count that the server reports, or 0. */
+	uint16_t	slots;
 	uint16_t	running;	/* running requests of this model */
 	/*
 	 * The slot count inferred from the server's behaviour, or 0.  It caps
@@ -96,10 +97,12 @@ struct limit {
 	/* Delay before more slots are tried.  It doubles each time. */
 	int64_t		found_wait_ms;
 	int64_t		refused_ms;
-	int64_t		closed_ms;	/* Ignore refusals until this time. */
+	/* Ignore refusals until this time. */
+	int64_t		closed_ms;
 	/* Measurements of the current window. */
 	int64_t		from_ms;
-	int64_t		since_ms; /* Start of the window's earliest sample. */
+	/* Start of the window's earliest sample. */
+	int64_t		since_ms;
 	/* Highest numbers of this model's in-flight and running requests. */
 	uint16_t	peak, running_peak;
 	uint16_t	server_peak, server_running_peak;

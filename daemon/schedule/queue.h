@@ -28,7 +28,8 @@ struct queue {
 	uint32_t	 count;
 	/* Number of tickets that are limited to certain backends. */
 	uint32_t	 restricted;
-	int64_t		 due_ms; /* No ticket expires before this time. */
+	/* No ticket expires before this time. */
+	int64_t		 due_ms;
 	/* Either flag enables LIFO order. */
 	bool		 overload;	/* this queue is overloaded */
 	/* A model that shares slots with this one is overloaded. */

@@ -47,7 +47,8 @@ struct backend {
 	int64_t		verdict_ms;
 	bool		silent;		/* copied from the cluster table */
 	enum schedule_hang hang;	/* copied from the cluster table */
-	int64_t		hangs_ms;	/* When the hang field last changed. */
+	/* When the hang field last changed. */
+	int64_t		hangs_ms;
 	/* When the hang started, whether partial or complete. */
 	int64_t		found_ms;
 	int64_t		answered_ms;	/* last response for any model */
@@ -69,7 +70,8 @@ struct sched_model {
 	/* The routes in the latest table, with the loaded ones first. */
 	struct sched_route	**routes;
 	uint32_t	count, loaded;
-	bool		in_doubt;	/* A route may need a trial request. */
+	/* A route may need a trial request. */
+	bool		in_doubt;
 	bool		hangs;		/* a route or its backend is hung */
 	uint32_t	limit;		/* sum of the route limits */
 	/* The sum of the route limits if no other model were running. */
@@ -79,12 +81,13 @@ struct sched_model {
 	 * those in service.
 	 */
 	uint8_t		kinds, kinds_in_service;
-	/* The same mask for in-service backends in other clusters. */
+	/* Mask of the kinds of in-service backends in other clusters. */
 	uint8_t		kinds_abroad;
 	uint32_t	in_flight[SCHEDULE_CLASSES];
 	/* Next model in the list of models with queued requests. */
 	struct sched_model	*next_waiting;
-	bool		is_waiting;	/* The model is in that list. */
+	/* The model is in the list of models with queued requests. */
+	bool		is_waiting;
 	int64_t		wake_ms;	/* next check of the queue */
 	/* Kinds of backends that have no free slot until wake_ms. */
 	unsigned int	full;
@@ -110,7 +113,8 @@ struct sched_route {
 	 * Limit shared with the server's other models, or UINT16_MAX if none.
 	 */
 	uint16_t	server_limit;
-	uint16_t	in_flight; /* Requests in flight from this router. */
+	/* Requests in flight from this router. */
+	uint16_t	in_flight;
 	/* Estimated requests in flight from other routers. */
 	uint16_t	others;
 	uint8_t		kind;

@@ -84,8 +84,10 @@ struct schedule_options {
 /* The extent of a confirmed hang, according to the fault backend.stuck. */
 enum schedule_hang {
 	SCHEDULE_HANGS_NOT,
-	SCHEDULE_HANGS_PARTLY,	/* One engine is hung; the others may work. */
-	SCHEDULE_HANGS		/* The whole backend is hung. */
+	/* One engine is hung; the others may work. */
+	SCHEDULE_HANGS_PARTLY,
+	/* The whole backend is hung. */
+	SCHEDULE_HANGS
 };
 
 /* The requests that stick to a backend because it has served similar ones. */
@@ -165,7 +167,8 @@ enum ticket_state {
 
 enum ticket_refusal {
 	TICKET_NO_MODEL,	/* no backend has the model */
-	TICKET_NO_BACKEND,	/* The model's backends are out of service. */
+	/* The model's backends are out of service. */
+	TICKET_NO_BACKEND,
 	/* The model cannot be loaded; see schedule_load_error(). */
 	TICKET_FAILING,
 	TICKET_FULL,		/* the queue is full */

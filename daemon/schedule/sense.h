@@ -12,7 +12,7 @@
 
 /* Identical tokens at the end of a finished response that count as garbage. */
 #define SENSE_ALIKE_MIN		20
-/* The same count for a response that is still in progress. */
+/* Identical tokens that count as garbage in an unfinished response. */
 #define SENSE_ALIKE_LONG	100
 #define SENSE_TOKENS_MIN	4	/* minimum length of a good response */
 #define SENSE_LATELY_MS		INT64_C(600000)

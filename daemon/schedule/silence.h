@@ -58,7 +58,8 @@ struct silence {
 		float	took_ms;	/* 0 before the first response */
 		float	prompt_tokens;
 	}		baseline[2];
-	int64_t		abandoned_ms;	/* When a client last gave up. */
+	/* When a client last gave up. */
+	int64_t		abandoned_ms;
 	/* Consecutive requests whose clients gave up. */
 	uint8_t		abandoned;
 	uint8_t		failed_trials;	/* consecutive failed trials */

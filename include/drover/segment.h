@@ -59,7 +59,8 @@ enum drover_liveness {
 	DROVER_WRITER_ALIVE,
 	/* The writer holds its lock, but its heartbeat is stale. */
 	DROVER_WRITER_HUNG,
-	DROVER_WRITER_DEAD, /* The writer exited without closing the segment. */
+	/* The writer exited without closing the segment. */
+	DROVER_WRITER_DEAD,
 	DROVER_WRITER_CLOSED,	/* shut down cleanly */
 	DROVER_WRITER_SUPERSEDED, /* a newer file has replaced this one */
 	DROVER_WRITER_IMAGE	/* an image has no writer */
