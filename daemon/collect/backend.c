@@ -90,7 +90,9 @@ on_done(void *context, const struct http_result *result)
 	struct backend_watch *watch = context;
 
 	backend_round_take(watch, result);
-	/* Send it now, as the model list may be invalid by the next tick. */
+	/*
+	 * Send the canary now: the model list may be invalid by the next tick.
+	 */
 	if (watch->endpoint == NULL && watch->canary_wanted)
 		send_canary_if_due(watch);
 }
@@ -126,7 +128,7 @@ on_tick(uv_timer_t *timer)
 		send_canary_if_due(watch);
 	if (watch->endpoint != NULL)
 		return;
-	/* Poll it rarely, because it may log every request. */
+	/* Poll an unusable backend rarely, because it may log every request. */
 	if (is_unusable(watch) &&
 	    passed_ms + watch->interval_ms / 2 < BACKEND_REST_MS)
 		return;
@@ -302,7 +304,7 @@ void
 backend_watch_need_canary(struct backend_watch *watch)
 {
 	watch->canary_wanted = true;
-	/* The detector repeats the request for as long as it holds. */
+	/* The detector renews this request for as long as it needs a canary. */
 	watch->canary_needed_ms = uv_now(watch->loop) + 2 * watch->interval_ms;
 }
 

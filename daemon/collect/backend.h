@@ -30,11 +30,15 @@
 struct backend_options {
 	const char		*name;
 	const char		*url;	/* http://HOST:PORT */
-	enum drover_backend_kind kind;	/* UNKNOWN: detect it */
-	/* not configured; the port may belong to another program */
+	/* The kind of server, or UNKNOWN to detect it. */
+	enum drover_backend_kind kind;
+	/*
+	 * The backend was discovered, not configured, so its port may belong to
+	 * another program.
+	 */
 	bool			looked_for;
-	uint64_t		interval_ms;	/* between probes */
-	uint64_t		timeout_ms;	/* per response */
+	uint64_t		interval_ms;	/* time between polls */
+	uint64_t		timeout_ms;	/* timeout for each response */
 	uint64_t		canary_interval_ms; /* 0 disables canaries */
 	uint64_t		canary_timeout_ms;
 };
@@ -49,8 +53,10 @@ struct backend_model {
 	double			memory_bytes;
 	double			memory_gpu_bytes;
 	double			context_tokens;
-	int64_t			expires_ns;	/* UNIX time, 0: never */
-	bool			elsewhere;	/* on another machine */
+	/* When the model will be unloaded, in UNIX time; 0 if never. */
+	int64_t			expires_ns;
+	/* The model runs on another machine. */
+	bool			elsewhere;
 };
 
 struct backend_status {
@@ -60,42 +66,60 @@ struct backend_status {
 	char			message[96];
 	enum drover_backend_kind kind;
 	enum drover_backend_state state;
-	bool			refuses;	/* down: connection refused */
-	/* error: key missing or wrong */
+	/* The backend is down because it refuses connections. */
+	bool			refuses;
+	/* The server reported that the API key is missing or wrong. */
 	bool			wants_key;
-	/* in_flight is an upper bound */
+	/* The in_flight metric is only an upper bound. */
 	bool			in_flight_is_bound;
-	bool			passes_on;	/* some of its models are on
-						   other machines */
-	bool			proxy;		/* starts engines on demand, so
-						   a request may wait for
-						   another model */
-	/* up, but its models are not known yet */
+	/* The server forwards some models to other machines. */
+	bool			passes_on;
+	/*
+	 * The server starts engines on demand, so a request may wait for
+	 * another model.
+	 */
+	bool			proxy;
+	/* The backend is up, but its models are not known yet. */
 	bool			first_round;
-	enum canary_outcome	canary;		/* latest outcome */
+	enum canary_outcome	canary; /* outcome of the latest canary */
 	bool			canaries;	/* canaries are enabled */
-	bool			listens;	/* on this host, just now */
+	/*
+	 * The latest sample found a local socket listening on the backend's
+	 * port.
+	 */
+	bool			listens;
 	bool			canary_late;	/* see canary_is_late() */
 	char			canary_model[96]; /* see canary_model() */
-	/* The server accepts a new request beside those that are running. */
+	/* The server can process a new request while others are running. */
 	bool			batches;
 	int64_t			canary_ms;	/* see canary_outcome() */
 	int64_t			canary_wall_ns;
-	/* of one CPU, or NaN; see work.h */
+	/* CPU use of the server in percent of one CPU, or NaN; see work.h. */
 	double			work_percent;
-	/* From client requests, in CLOCK_BOOTTIME; 0 if never seen. */
-	/* last run of garbled responses */
+	/*
+	 * The next two times come from client requests.  They are in
+	 * CLOCK_BOOTTIME, or 0 if the event has not occurred.
+	 */
+	/* Time of the last series of garbled responses. */
 	int64_t			nonsense_ms;
-	int64_t			sense_ms;	/* good response after that */
-	/* changes with progress; NaN if not reported */
+	/* Time of a good response after nonsense_ms. */
+	int64_t			sense_ms;
+	/*
+	 * A value that changes whenever the engine makes progress, or NaN if
+	 * the server reports none.
+	 */
 	double			steps;
-	/* requests and processes; NULL if not monitored */
+	/*
+	 * Request and process data for the hang detector, or NULL if the
+	 * backend is not monitored.
+	 */
 	const struct hang_row	*hang;
 	double			value[BACKEND_METRICS];
-	/* sorted by name; valid until the loop runs again */
+	/* The models, sorted by name.  Valid until the loop runs again. */
 	const struct backend_model *models;
 	size_t			model_count;
-	size_t			models_seen;	/* including unlisted ones */
+	/* Number of models, including those that did not fit in the list. */
+	size_t			models_seen;
 };
 
 struct backend_watch;
@@ -130,7 +154,7 @@ void	backend_watch_cancel_canary(struct backend_watch *watch);
  * detector does so when it has decided that the canary can do no harm.
  */
 void	backend_watch_need_canary(struct backend_watch *watch);
-/* Send canaries to this model while it is loaded; "" selects any model. */
+/* Send canaries to the given model while it is loaded; "" selects any model. */
 void	backend_watch_doubt(struct backend_watch *watch, const char *model);
 /*
  * Whether the backend is in use, as reported by the caller at each sample.  A
@@ -142,7 +166,8 @@ void	backend_watch_doubt(struct backend_watch *watch, const char *model);
 enum backend_use {
 	BACKEND_USED,
 	BACKEND_RESTS,
-	BACKEND_RESTS_PERHAPS	/* may have unseen clients */
+	/* Looks idle, but may have clients that drover cannot see. */
+	BACKEND_RESTS_PERHAPS
 };
 void	backend_watch_use(struct backend_watch *watch, enum backend_use use);
 /*
@@ -157,7 +182,10 @@ void	backend_watch_look(struct backend_watch *watch);
 void	backend_watch_status(const struct backend_watch *watch,
 	    struct backend_status *status);
 
-/* Prepare count for clients_count().  It is valid until the loop runs again. */
+/*
+ * Fill in the input fields of "count" for clients_count().  They are valid
+ * until the loop runs again.
+ */
 void	backend_watch_clients(const struct backend_watch *watch,
 	    struct client_count *count);
 /* Return true if the model is loaded. */

@@ -53,8 +53,9 @@ set_detected_kind(struct backend_watch *watch, enum drover_backend_kind kind)
 }
 
 /*
- * Check /api/ps, and then /api/tags for versions that lack /api/ps.  A server
- * that has the path but fails is an Ollama whose driver will report the error.
+ * Confirm that the server is Ollama by checking /api/ps, and then /api/tags
+ * for versions that lack /api/ps.  A server that has the path but returns an
+ * error counts as Ollama, whose driver will report the error.
  */
 static enum verdict
 confirm_ollama(struct backend_watch *watch, const struct http_result *result)

@@ -22,15 +22,20 @@ struct backend_driver {
 	/* Requested in order in each round, starting with the probe. */
 	const struct backend_endpoint	*endpoints;
 	size_t			 endpoint_count;
-	/* An extra request does not delay others while a slot is free. */
+	/*
+	 * True if an extra request does not delay others while a slot is free.
+	 */
 	bool			 has_slots;
 	/* Return true if this 503 body means "loading".  May be NULL. */
 	bool	(*is_loading)(const char *body, size_t length);
 	/* Convert the results of a round into metric values and models. */
 	void	(*conclude)(struct backend_watch *watch);
-	/* canary() builds the body to post here; -EINVAL means not now. */
+	/*
+	 * The path for canary requests.  canary() builds their body, or returns
+	 * -EINVAL if none can be sent now.
+	 */
 	const char		*canary_path;
-	/* The path for a server that loads models on demand, or NULL. */
+	/* The canary path for a server that loads models on demand, or NULL. */
 	const char		*canary_path_several;
 	int	(*canary)(const struct canary_question *question,
 		    json_t **body);

@@ -15,7 +15,10 @@ llama_parse_health(const char *body, size_t length)
 	json_t *root = backend_json_parse(body, length);
 	int error = -EBADMSG;
 
-	/* "ok"; old versions also send "no slot available" or "error". */
+	/*
+	 * The status is "ok"; old versions also send "no slot available" or
+	 * "error".
+	 */
 	if (json_is_string(json_object_get(root, "status")))
 		error = 0;
 	json_decref(root);
@@ -154,9 +157,9 @@ llama_model_state(const json_t *entry)
 }
 
 /*
- * A llama-server names a model without an alias by its path, and accepts any
- * name.  The router passes the lists of other servers through here as well.
- * Those need the whole id, even if it is a path.
+ * llama-server names a model that has no alias by its path, and accepts any
+ * name in requests.  The router also uses this parser for the model lists of
+ * other servers, which need the whole id even if it is a path.
  */
 static void
 parse_model_name(struct backend_model *model, const json_t *entry)

@@ -15,9 +15,9 @@
 
 struct llama_slot {
 	int64_t	id;
-	int64_t	task;		/* -1: none */
+	int64_t	task;		/* task ID, or -1 if none */
 	bool	busy;
-	double	decoded;	/* tokens generated for its task, or NaN */
+	double	decoded; /* tokens generated for the slot's task, or NaN */
 	double	context;	/* capacity in tokens, or NaN */
 	double	used;		/* tokens stored, or NaN */
 	double	processed;	/* prompt tokens processed, or NaN */
@@ -26,17 +26,18 @@ struct llama_slot {
 struct llama_slots {
 	struct llama_slot	slot[LLAMA_SLOTS_MAX];
 	size_t			count;
-	size_t			seen;	/* including unlisted ones */
-	size_t			busy;	/* out of seen */
+	/* Number of slots, including those that did not fit in the list. */
+	size_t			seen;
+	size_t			busy; /* number of busy slots, listed or not */
 };
 
 struct llama_props {
 	char	version[24];
 	double	slots_total;
-	double	context_tokens;	/* per slot */
-	bool	several;	/* serves several models */
+	double	context_tokens;	/* context size of each slot */
+	bool	several;	/* the server has several models */
 	bool	can_sleep;	/* supports --sleep-idle-seconds */
-	bool	sleeping;	/* model unloaded until the next request */
+	bool	sleeping; /* the model is unloaded until the next request */
 };
 
 /* Return 0 if the body is {"status":"ok"} or similar. */

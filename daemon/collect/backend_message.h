@@ -1,4 +1,4 @@
-/* The message and the state for a backend that is not up. */
+/* Derives the status message and the state of a backend that is not up. */
 #ifndef DROVER_COLLECT_BACKEND_MESSAGE_H
 #define DROVER_COLLECT_BACKEND_MESSAGE_H
 

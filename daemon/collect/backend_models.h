@@ -10,7 +10,8 @@ struct model_list {
 	struct backend_model	*models;
 	size_t			 count;
 	size_t			 room;
-	size_t			 seen;	/* including unlisted ones */
+	/* Number of models, including those that did not fit in the list. */
+	size_t			 seen;
 };
 
 /* Initialize a model with the given state and all other fields unknown. */
@@ -29,8 +30,8 @@ void	model_list_sort(struct model_list *list);
 int	model_list_read(struct model_list *list, const json_t *entries,
 	    void (*take)(struct backend_model *model, const json_t *entry));
 /*
- * Merge two sorted lists.  A model in both gets its runtime fields from
- * loaded.  On -ENOMEM, merged is left empty.
+ * Merge two sorted lists.  A model that is in both takes its runtime fields
+ * from the list "loaded".  On -ENOMEM, "merged" is left empty.
  */
 int	model_list_merge(struct model_list *merged,
 	    const struct model_list *stored, const struct model_list *loaded);

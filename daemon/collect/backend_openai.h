@@ -22,12 +22,13 @@ int	vllm_parse_metrics(const char *body, size_t length,
 int	sglang_parse_metrics(const char *body, size_t length,
 	    struct server_metrics *metrics);
 
-/* Helpers for drivers. */
+/* Response handlers and other helpers that the drivers share. */
 enum verdict openai_take_models(struct backend_watch *watch,
 	    const struct http_result *result);
 /*
- * Parse /v1/models of a backend of the kind "openai", and switch between the
- * generic driver and that for llama-swap according to the owner of the models.
+ * Parse the /v1/models response of an "openai" backend.  Use the llama-swap
+ * driver if the models' owner field names llama-swap, and the generic driver
+ * otherwise.
  */
 enum verdict openai_take_listing(struct backend_watch *watch,
 	    const struct http_result *result);

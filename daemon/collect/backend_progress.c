@@ -19,9 +19,9 @@ backend_progress_reset(struct backend_progress *progress)
 }
 
 /*
- * The value drops below the high-water mark when a request ends between two of
- * our requests.  Nothing is counted until it passes the mark again, which
- * keeps the sum of all rates correct.
+ * The counter can decrease when a request ends between two polls.  Count
+ * nothing until it exceeds its previous maximum, so that the total stays
+ * correct.
  */
 double
 progress_rate(struct progress_counter *counter, double value, uint64_t now_ns)

@@ -12,7 +12,10 @@
 
 #include "collect/backend_llama.h"
 
-/* A counter that may drop briefly, without the same range counting twice. */
+/*
+ * A counter that may decrease briefly.  Only growth beyond its previous
+ * maximum is counted.
+ */
 struct progress_counter {
 	double		high;		/* high-water mark, or NaN */
 	uint64_t	since_ns;
@@ -30,16 +33,23 @@ struct backend_progress {
 	struct progress_counter	slot_tokens;	/* from /slots only */
 	struct progress_counter	prompt;
 	struct progress_counter	requests;
-	double			predicted;	/* last /metrics value */
-	double			followed;	/* tokens seen in slots */
-	double			finished;	/* requests seen to end */
-	struct llama_slots	slots;		/* last seen */
+	/* Generated tokens as last reported by /metrics. */
+	double			predicted;
+	/* Tokens counted by watching /slots. */
+	double			followed;
+	/* Number of requests that were seen to end. */
+	double			finished;
+	struct llama_slots	slots;		/* slots at the last poll */
 	bool			slots_known;
 
-	/* For backend_progress_count_steps(); NaN until first seen. */
+	/*
+	 * State of backend_progress_count_steps().  A value is NaN until the
+	 * server has reported it.
+	 */
 	double			steps;
-	double			last_position;	/* of all slots together */
-	double			last_batches;	/* n_decode_total */
+	/* Sum of the token positions of all slots. */
+	double			last_position;
+	double			last_batches; /* last value of n_decode_total */
 	double			last_answers;
 };
 

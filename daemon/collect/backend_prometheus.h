@@ -12,13 +12,16 @@
 struct server_metrics {
 	double	tokens_predicted_total;
 	double	prompt_tokens_total;
-	double	requests_total;		/* completed */
+	double	requests_total;		/* completed requests */
 	double	requests_processing;
 	double	requests_deferred;
 	double	kv_cache_usage_ratio;
 	double	preemptions_total;
-	double	awake;			/* 0 while sleeping */
-	/* Used if the first two counters advance only when a request ends. */
+	double	awake;			/* 0 while the server sleeps */
+	/*
+	 * Live token counts, for servers whose first two counters above advance
+	 * only when a request ends.
+	 */
 	double	live_predicted_total;
 	double	live_prompt_total;
 	/* Changes while the engine works; see backend_status.steps. */
@@ -26,11 +29,16 @@ struct server_metrics {
 };
 
 struct metric_name {
-	/* A ':' also matches '_', because some versions changed it. */
+	/*
+	 * The metric name.  A ':' also matches '_', because the separator
+	 * differs between server versions.
+	 */
 	const char	*name;
 	const char	*label;		/* required label, or NULL */
-	size_t		 offset;	/* in struct server_metrics */
-	bool		 highest;	/* use the maximum, not the sum */
+	/* Offset of the field in struct server_metrics. */
+	size_t		 offset;
+	/* Combine several series by their maximum, not their sum. */
+	bool		 highest;
 };
 
 #define METRIC_NAME(called, field, ...)					\

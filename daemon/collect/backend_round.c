@@ -15,7 +15,8 @@
 #define PATIENCE_TIMEOUTS	20
 
 /*
- * Expensive or rarely changing endpoints are polled once in this many rounds.
+ * Number of rounds between "slow rounds", which also poll the expensive or
+ * rarely changing endpoints.
  */
 #define SLOW_ROUNDS		30
 #define SLOW_MS_MAX		UINT64_C(60000)
@@ -269,7 +270,9 @@ is_foreign_response(const struct http_result *result)
 static void
 note_absent(struct backend_watch *watch, int status)
 {
-	/* With several models, 400 means that this one was just unloaded. */
+	/*
+	 * On a multi-model server, 400 means that the model was just unloaded.
+	 */
 	if (watch->props.several && status == 400)
 		return;
 	watch->absent |= 1U <<

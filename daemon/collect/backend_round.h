@@ -8,7 +8,10 @@
 
 #include "collect/backend_watch.h"
 
-/* Start a round with only this endpoint, or with all wanted ones if NULL. */
+/*
+ * Start a round that polls only the given endpoint or, if it is NULL, every
+ * endpoint that is due.
+ */
 void	backend_round_begin(struct backend_watch *watch,
 	    const struct backend_endpoint *endpoint);
 /* Return the endpoint to poll next on an idle server, or NULL if none. */

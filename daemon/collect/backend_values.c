@@ -88,7 +88,10 @@ backend_canary_question(struct backend_watch *watch)
 		return;
 	snprintf(question->model, sizeof(question->model), "%s",
 	    model->name);
-	/* A refusal applied only to the previous model. */
+	/*
+	 * If the server rejected canaries, that applied only to the previous
+	 * model.
+	 */
 	if (strcmp(before.model, question->model) != 0)
 		canary_forget(watch->canary);
 	question->context_tokens = model->context_tokens;

@@ -31,15 +31,21 @@ struct backend_endpoint {
 	 */
 	bool		(*question)(const struct backend_watch *, size_t nth,
 			    char path[HTTP_PATH_BYTES]);
-	bool		 probe;		/* health probe; waits longer */
-	bool		 essential;	/* must succeed for state UP */
-	/* If NULL, the endpoint is polled in every round. */
+	/* This is the health probe, which has a longer timeout. */
+	bool		 probe;
+	/* The backend is UP only if this endpoint responds. */
+	bool		 essential;
+	/*
+	 * Return true to poll the endpoint in this round.  If NULL, it is
+	 * polled in every round.
+	 */
 	bool		(*wanted)(const struct backend_watch *);
 	enum verdict	(*take)(struct backend_watch *,
 			    const struct http_result *);
 	/*
-	 * On an idle server, poll this endpoint once in this many turns, or
-	 * never if 0.  If several are due, the largest value wins.
+	 * An idle server gets one request per round.  Poll this endpoint once
+	 * in this many such rounds, or never if 0.  If several endpoints are
+	 * due, the one with the largest value is polled.
 	 */
 	unsigned int	 rest_turns;
 };
@@ -47,8 +53,8 @@ struct backend_endpoint {
 /* Whether the model list from the last round is still valid. */
 enum backend_models_known {
 	MODELS_KNOWN,
-	MODELS_CHANGED,		/* no round has started since */
-	MODELS_ASKED		/* a round is in progress */
+	MODELS_CHANGED, /* the models changed, and no round has started since */
+	MODELS_ASKED		/* a round is fetching the new list */
 };
 
 struct backend_watch {
@@ -59,55 +65,76 @@ struct backend_watch {
 	struct backend_status	 status;
 	uint64_t		 interval_ms;
 	uint64_t		 timeout_ms;
-	unsigned int		 slots_given;	/* configured, or 0 */
-	bool			 has_key;	/* a key is sent */
-	int			 key_error;	/* from reading the key */
-	bool			 find_kind;	/* kind not configured */
-	bool			 kind_sure;	/* since it last came up */
-	bool			 maybe_ollama;	/* has /api/version; its kind is
-						   not confirmed yet */
-	bool			 looked_for;	/* discovered, not configured */
+	/* Configured number of slots, or 0. */
+	unsigned int		 slots_given;
+	bool			 has_key;	/* an API key is sent */
+	int			 key_error; /* error from reading the API key */
+	/* The kind is not configured and must be detected. */
+	bool			 find_kind;
+	/* The kind has been confirmed since the server last came up. */
+	bool			 kind_sure;
+	/*
+	 * The server has /api/version, but is not yet confirmed to be Ollama.
+	 */
+	bool			 maybe_ollama;
+	/* The backend was discovered, not configured. */
+	bool			 looked_for;
 
 	/* The current round. */
-	const struct backend_endpoint	*endpoint;	/* NULL: none */
-	size_t			 asked;		/* request number */
+	/* The endpoint being polled, or NULL between rounds. */
+	const struct backend_endpoint	*endpoint;
+	/* Index of the current request to this endpoint. */
+	size_t			 asked;
 	bool			 late_told;
-	/* 401 or 403 during detection, or 0 */
+	/*
+	 * The status, 401 or 403, if the server denied access while its kind
+	 * was being detected; otherwise 0.
+	 */
 	int			 refused;
 	bool			 slow_round;
-	bool			 rest_round;	/* only one request */
+	/* The server is idle, so this round has only one request. */
+	bool			 rest_round;
 	bool			 metrics_known;
 	bool			 slots_known;
-	/* Responses to /metrics and /slots; see backend_progress.h. */
+	/*
+	 * Number of responses to /metrics and /slots; see backend_progress.h.
+	 */
 	double			 answers;
 
-	/* Polling rate. */
-	bool			 use_told;	/* by backend_watch_use() */
+	/* State that determines the polling rate. */
+	/* backend_watch_use() has been called. */
+	bool			 use_told;
 	bool			 in_use;
-	/* idle, with no other clients */
+	/* The backend is idle and is known to have no other clients. */
 	bool			 rests;
 	unsigned int		 rest_turn;
 	uint64_t		 round_ms;	/* start of the last round */
 
 	/* Canaries. */
 	struct canary		*canary;
-	struct canary_question	 canary_question; /* from the last good round */
-	char			 canary_model[96]; /* suspect model, or "" */
+	/* Canary parameters from the last successful round. */
+	struct canary_question	 canary_question;
+	/* The model suspected of hanging, or "". */
+	char			 canary_model[96];
 	uint64_t		 canary_interval_ms;
 	uint64_t		 canary_timeout_ms;
 	uint64_t		 canary_due_ms;
-	/* send even if busy until then */
+	/* Until this time, send canaries even if the backend is busy. */
 	uint64_t		 canary_needed_ms;
 	bool			 canary_wanted;
 	enum backend_models_known models_known;
-	/* sent before this round, so the server counts it */
+	/*
+	 * A canary was sent before this round began, so the server's load
+	 * figures include it.
+	 */
 	bool			 canary_counted;
 
 	/* State kept between rounds. */
 	bool			 stored_known;
 	bool			 loaded_known;
 	uint64_t		 slow_next_ms;
-	unsigned int		 absent;	/* endpoints, one bit each */
+	/* Bit mask of the endpoints that the server lacks. */
+	unsigned int		 absent;
 	uint64_t		 good_ns;
 	double			 probe_ms;
 	struct model_list	 stored;

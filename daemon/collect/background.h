@@ -18,7 +18,7 @@ struct background_work {
 	void	(*round)(struct background *background, void *context);
 	void	(*release)(void *context);	/* frees context */
 	int64_t	pace_ns;
-	size_t	stack_bytes;	/* 0: a small default */
+	size_t	stack_bytes;	/* stack size, or 0 for a small default */
 };
 
 /*

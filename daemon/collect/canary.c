@@ -13,7 +13,10 @@
 
 /* A late canary is abandoned after this many timeouts. */
 #define PATIENCE_TIMEOUTS	20
-/* Ollama cannot unload or replace a runner while a canary waits for it. */
+/*
+ * The same limit for a server without slots.  It is lower because Ollama
+ * cannot unload or replace a runner while a canary waits for that runner.
+ */
 #define PATIENCE_NO_SLOTS	2
 /* A character repeated at least this often is considered garbage. */
 #define SAME_MIN		8
@@ -26,9 +29,11 @@ struct canary {
 	int64_t			 outcome_wall_ns;
 	uint64_t		 ended_ms;
 	enum canary_outcome	 outcome;
-	unsigned int		 wrong;		/* consecutive */
+	/* Number of consecutive garbled responses. */
+	unsigned int		 wrong;
 	char			 asked[96];	/* model of the last canary */
-	char			 model[96];	/* model of the outcome */
+	/* Model that the outcome refers to. */
+	char			 model[96];
 	bool			 out;
 	bool			 late;
 	bool			 refused;

@@ -31,14 +31,15 @@ enum canary_outcome {
 	CANARY_OUTCOME_NONE,	/* none yet, or inconclusive */
 	CANARY_OUTCOME_GOOD,	/* tokens were generated */
 	CANARY_OUTCOME_FAILED,	/* error or timeout */
-	CANARY_OUTCOME_WRONG	/* garbage twice in a row */
+	CANARY_OUTCOME_WRONG	/* garbled output twice in a row */
 };
 
 /* The model to send a canary to, and its current settings. */
 struct canary_question {
 	char				model[96];
 	double				context_tokens;	/* NaN if unknown */
-	int64_t				expires_ns;	/* UNIX time, or 0 */
+	/* When the model will be unloaded, in UNIX time, or 0. */
+	int64_t				expires_ns;
 	int64_t				stay_s;		/* keep-alive time */
 	bool				several;	/* multi-model server */
 	enum drover_backend_kind	kind;
@@ -72,7 +73,10 @@ bool	canary_is_late(const struct canary *canary);
 const char *canary_model(const struct canary *canary);
 /* Check whether the server has rejected a canary since canary_forget(). */
 bool	canary_is_refused(const struct canary *canary);
-/* Check whether one response was garbage and a second must confirm it. */
+/*
+ * Return true if one response was garbled and a second canary must confirm the
+ * result.
+ */
 bool	canary_is_in_doubt(const struct canary *canary);
 /*
  * Return the last outcome.  *at_ms is set to the start of a failed canary or

@@ -21,8 +21,10 @@ struct cgroup {
 	char			*membership;	/* /proc/self/cgroup */
 	size_t			 membership_length;
 	struct collect_source		 usage;
-	struct collect_source		 events;	/* or oom_control */
-	struct collect_source		 failures;	/* version 1: failcnt */
+	/* memory.events, or memory.oom_control in v1. */
+	struct collect_source		 events;
+	/* Failcnt (cgroup v1 only). */
+	struct collect_source		 failures;
 	struct pressure_file	 cpu_pressure;
 	struct pressure_file	 memory_pressure;
 	struct pressure_file	 io_pressure;

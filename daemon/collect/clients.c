@@ -10,7 +10,7 @@
 #include "collect/held.h"
 #include "collect/socket_diag.h"
 
-/* Per server; http_client resolves no more than this. */
+/* Maximum addresses per server; http_client resolves no more than this. */
 #define ADDRESSES_MAX	8
 #define NOBODY		SIZE_MAX
 #define STATE(name)	(1U << TCP_##name)
@@ -19,8 +19,9 @@
 struct own_connection {
 	struct socket_end	local;
 	struct socket_end	remote;
-	bool			known;		/* both ends are set */
-	bool			met;		/* server side was seen */
+	bool			known;		/* both endpoints are known */
+	/* The server's side of the connection was found locally. */
+	bool			met;
 };
 
 /* The state for one server during a count. */
@@ -45,7 +46,8 @@ struct clients {
 	struct socket_seen	*listeners;
 	size_t			 listener_count;
 	size_t			 listener_room;
-	struct held		 held;		/* by drover's router */
+	/* Connections that belong to drover's router. */
+	struct held		 held;
 	int			 error;
 };
 
@@ -281,8 +283,8 @@ take_connection(void *context, const struct socket_seen *seen)
 
 /*
  * Query the kernel's sockets.  If the server's listen queue is full, its end
- * of our connection stays in SYN_RECV.  That is not counted, but it shows that
- * the server is local.
+ * of our connection stays in SYN_RECV.  Such a socket is not counted as a
+ * client, but it shows that the server is local.
  */
 static int
 dump(struct clients *clients, int router)

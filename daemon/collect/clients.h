@@ -32,9 +32,9 @@ struct client_count {
 	 */
 	uint32_t idle_ms;
 	/*
-	 * Output.  NaN if the server is on another machine or in another
-	 * network namespace (drover's own connection has no local server
-	 * side), or if the kernel query fails.
+	 * Output: the number of client connections.  NaN if the server is on
+	 * another machine or in another network namespace (drover's own
+	 * connection has no local server side), or if the kernel query fails.
 	 */
 	double	 connections;
 	/* Output: connections that are waiting for a response. */
@@ -43,7 +43,9 @@ struct client_count {
 	size_t	 idle;
 	/* Output: connections on which a response is being sent. */
 	size_t	 answered;
-	/* Output: the listening socket, or 0 if it was not found. */
+	/*
+	 * Output: the inode of the listening socket, or 0 if it was not found.
+	 */
 	uint64_t listener_inode;
 	uint32_t listener_uid;
 	uint16_t listener_port;

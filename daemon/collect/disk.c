@@ -114,7 +114,10 @@ disk_open(struct disk *disk, const char *root, const char *name,
 	return true;
 }
 
-/* Move a disk from the old list.  Returns false if it is absent or gone. */
+/*
+ * Move a disk from the old list.  Returns false if it is not in that list or
+ * has been removed from the system.
+ */
 static bool
 disk_take(struct disk *disk, const char *name, struct disks *from)
 {

@@ -19,7 +19,7 @@ struct disk_counts {
 };
 
 struct disk {
-	char			name[64];	/* disk/sda */
+	char			name[64];	/* e.g. "disk/sda" */
 	char			label[64];
 	double			size;
 	struct collect_source		stat;

@@ -319,7 +319,7 @@ const struct backend_driver llama_driver = {
 	.is_loading = llama_is_loading,
 	.conclude = conclude_llama,
 	.canary_path = "/v1/completions",
-	/* See write_question(). */
+	/* See format_model_path() for why autoload is turned off. */
 	.canary_path_several = "/v1/completions?autoload=false",
 	.canary = llama_question,
 };

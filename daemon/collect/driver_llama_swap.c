@@ -34,7 +34,7 @@ take_running(struct backend_watch *watch, const struct http_result *result)
 	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
-/* None of these starts a model or keeps one running. */
+/* None of these endpoints starts a model or keeps one running. */
 static const struct backend_endpoint swap_endpoints[] = {
 	{ .path = "/v1/models", .probe = true, .essential = true,
 	    .take = openai_take_listing, .rest_turns = 3 },
@@ -58,7 +58,7 @@ conclude_swap(struct backend_watch *watch)
 		value[BACKEND_METRIC_slots_total] = watch->slots_given;
 }
 
-/* Canaries are built by the driver of the kind, openai_driver. */
+/* Canaries are built by openai_driver, the main driver for this kind. */
 const struct backend_driver llama_swap_driver = {
 	.kind = DROVER_BACKEND_KIND_OPENAI,
 	.endpoints = swap_endpoints,

@@ -46,8 +46,9 @@ take_info(struct backend_watch *watch, const struct http_result *result)
 }
 
 /*
- * Use the old name only if /server_info is absent, because new versions log a
- * warning for it.  No other endpoint can be marked absent at this point.
+ * Use the endpoint's old name only if /server_info is absent, because new
+ * versions log a warning for the old name.  No other endpoint can be marked
+ * absent at this point.
  */
 static bool
 old_info_wanted(const struct backend_watch *watch)
@@ -90,13 +91,16 @@ sglang_parse_metrics(const char *body, size_t length,
 	    sizeof(names) / sizeof(names[0]), metrics);
 
 	/*
-	 * Only realtime_tokens moves while a request runs.  Versions without it
-	 * report no steps.
+	 * Only realtime_tokens advances while a request runs.  Versions without
+	 * that metric give no progress signal.
 	 */
 	if (isnan(metrics->live_predicted_total) &&
 	    isnan(metrics->live_prompt_total))
 		return error;
-	/* A series appears with its first token.  fmax() maps NaN to 0. */
+	/*
+	 * The server exports a series only after its first token.  fmax() maps
+	 * NaN to 0.
+	 */
 	metrics->live_predicted_total = fmax(metrics->live_predicted_total, 0);
 	metrics->live_prompt_total = fmax(metrics->live_prompt_total, 0);
 	metrics->steps = metrics->live_predicted_total +

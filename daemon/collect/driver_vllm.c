@@ -8,7 +8,10 @@
 #include "collect/backend_ollama.h"
 #include "collect/backend_openai.h"
 
-/* Keeps a small change of the KV cache usage visible beside large counters. */
+/*
+ * Scale factor that keeps a small change in KV cache usage visible when it is
+ * added to large counters.
+ */
 #define KV_USAGE_SCALE	1e6
 
 /* The body is empty.  The status is 503 once the engine has died. */
@@ -80,7 +83,7 @@ vllm_parse_metrics(const char *body, size_t length,
 		METRIC_NAME("vllm:num_requests_waiting", requests_deferred),
 		METRIC_NAME("vllm:kv_cache_usage_perc", kv_cache_usage_ratio,
 		    .highest = true),
-		/* The name used until shortly after version 0.9. */
+		/* vLLM used this name until shortly after version 0.9. */
 		METRIC_NAME("vllm:gpu_cache_usage_perc", kv_cache_usage_ratio,
 		    .highest = true),
 		METRIC_NAME("vllm:num_preemptions_total", preemptions_total),
@@ -94,10 +97,10 @@ vllm_parse_metrics(const char *body, size_t length,
 	    sizeof(names) / sizeof(names[0]), metrics);
 
 	/*
-	 * No counter moves during a chunked prompt, which is counted with its
-	 * first output token.  But each chunk allocates KV cache blocks, and
-	 * that gauge is updated only by a step of the engine.  fmax() maps NaN
-	 * to 0.
+	 * No counter advances while a prompt is processed in chunks, because
+	 * the prompt is counted with its first output token.  However, each
+	 * chunk allocates KV cache blocks, and the KV cache gauge changes only
+	 * when the engine makes progress.  fmax() maps NaN to 0.
 	 */
 	metrics->steps = metrics->tokens_predicted_total +
 	    fmax(metrics->prompt_tokens_total, 0) +

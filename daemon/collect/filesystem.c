@@ -19,19 +19,27 @@
 #define STALE_NS	(INT64_C(5) * 1000000000)
 
 struct filesystem_space {
-	int64_t	asked_ns;	/* CLOCK_BOOTTIME; 0 if no result yet */
+	/*
+	 * Time of the statvfs call, in CLOCK_BOOTTIME; 0 if there is no result
+	 * yet.
+	 */
+	int64_t	asked_ns;
 	bool	known;
-	char	directory[64];	/* truncated on the left */
+	char	directory[64];	/* path for display, truncated on the left */
 	double	size, used, free;
 	double	inodes, inodes_free;
 };
 
-/* The first of places that is a directory is monitored. */
+/*
+ * Maximum number of candidate paths.  The first one that is a directory is
+ * monitored.
+ */
 #define PLACES_MAX	3
 
 struct filesystem_context {
 	char		*places[PLACES_MAX];
-	struct filesystem_space	 space;		/* published, under the lock */
+	/* Latest result, protected by the lock. */
+	struct filesystem_space	 space;
 };
 
 static bool

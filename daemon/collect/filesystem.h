@@ -12,7 +12,7 @@
 struct filesystem {
 	struct background		*background;
 	struct filesystem_context	*context;
-	const char			*name;	/* filesystem/models */
+	const char			*name;	/* e.g. "filesystem/models" */
 	enum node_metric		 free;
 	enum node_metric		 free_share;
 	enum node_metric		 inodes_free;

@@ -21,7 +21,10 @@ parse_docker_proxy(struct forwarder *forwarder,
 	snprintf(forwarder->address, sizeof(forwarder->address), "%s", address);
 }
 
-/* Map a port by a list of "[ADDRESS/]FIRST[-LAST][:FIRST[-LAST]]", or 0. */
+/*
+ * Map a host port using a list of "[ADDRESS/]FIRST[-LAST][:FIRST[-LAST]]"
+ * entries.  Returns the container's port, or 0 if no entry matches.
+ */
 static uint16_t
 map_port(const char *list, uint16_t host_port)
 {
@@ -86,7 +89,10 @@ parse_slirp(struct forwarder *forwarder, const struct program_line *line,
 		parse_namespace(forwarder, before);
 }
 
-/* Those without a parser receive their port mappings through a pipe. */
+/*
+ * Known forwarders.  Those without a parser receive their port mappings
+ * through a pipe instead of the command line.
+ */
 static const struct known_forwarder {
 	const char	 *name;
 	void		(*parse)(struct forwarder *forwarder,

@@ -1,6 +1,6 @@
 /*
- * Programs that publish a port of a container on the host, and what their
- * command lines reveal about where the connections go.
+ * Recognizes forwarders, the programs that publish a container's port on the
+ * host, and finds the destination of the connections from their command lines.
  */
 #ifndef DROVER_COLLECT_FORWARDER_H
 #define DROVER_COLLECT_FORWARDER_H
@@ -12,10 +12,11 @@
 
 /* A field is zero or empty if the command line does not give it. */
 struct forwarder {
-	uint16_t	port;		/* in the container */
-	char		address[16];	/* of the container, IPv4 */
-	int		pid;		/* of a process in the container */
-	char		netns[256];	/* the path of its network namespace */
+	uint16_t	port;		/* port in the container */
+	char		address[16];	/* IPv4 address of the container */
+	int		pid;		/* a process in the container */
+	/* Path of the container's network namespace. */
+	char		netns[256];
 };
 
 /*
@@ -24,7 +25,7 @@ struct forwarder {
  */
 bool	forwarder_parse(struct forwarder *forwarder,
 	    const struct program_line *line, uint16_t host_port);
-/* Do the same for a running process. */
+/* Like forwarder_parse(), but read the command line of a running process. */
 bool	forwarder_read(struct forwarder *forwarder, int pid,
 	    uint16_t host_port);
 

@@ -32,14 +32,17 @@ struct hardware_report {
 	size_t		 room;
 	double		 core_throttles;
 	double		 package_throttles;
-	int64_t		 taken_ns;	/* CLOCK_BOOTTIME at its start */
+	int64_t		 taken_ns; /* start of the reading, in CLOCK_BOOTTIME */
 };
 
-/* The lock protects published.  All other members belong to the thread. */
+/*
+ * The lock protects the "published" field.  All other fields belong to the
+ * background thread.
+ */
 struct hardware_context {
 	struct hardware_report	 published;
 	struct hardware_report	 next;
-	struct hardware_report	 speeds;	/* as of the last scan */
+	struct hardware_report	 speeds; /* link speeds at the last scan */
 	struct source_buffer	 buffer;
 	struct sensors		 sensors;
 	struct throttle		 throttle;

@@ -19,7 +19,10 @@ held_free(struct held *held)
 	memset(held, 0, sizeof(*held));
 }
 
-/* Make room for one more element.  Returns NULL on failure and keeps rows. */
+/*
+ * Grow the array by one element.  On failure, returns NULL and leaves "rows"
+ * valid.
+ */
 static void *
 grow(void *rows, size_t count, size_t *room, size_t bytes)
 {
@@ -114,7 +117,10 @@ is_inode_held(const struct held *held, uint64_t inode)
 	    held->inode_count, sizeof(*held->inodes), compare_inodes) != NULL;
 }
 
-/* Keep only the connections of the process, or of user if that is not 0. */
+/*
+ * Keep only the connections of the process or, if "user" is not 0, those of
+ * that user.
+ */
 static void
 keep_held(struct held *held, uid_t user)
 {

@@ -12,12 +12,12 @@
 
 #include "collect/socket_diag.h"
 
-/* Zero it before its first use. */
+/* The connections found.  Zero the structure before its first use. */
 struct held {
 	struct socket_seen	*seen;		/* sorted by client port */
 	size_t			 count;
 	size_t			 room;
-	uint64_t		*inodes;	/* of the process */
+	uint64_t		*inodes; /* socket inodes of the process */
 	size_t			 inode_count;
 	size_t			 inode_room;
 	int			 error;

@@ -1,7 +1,7 @@
 /*
- * Finds the process that holds a socket, by the links in /proc/PID/fd.  Only
- * root can read those of other users.  Holding a port does not make a process
- * the model server; see locate.h.
+ * Finds the process that holds a socket, using the links in /proc/PID/fd.
+ * Only root can read the links of other users' processes.  The process that
+ * holds a port is not necessarily the model server; see locate.h.
  */
 #ifndef DROVER_COLLECT_HOLDER_H
 #define DROVER_COLLECT_HOLDER_H

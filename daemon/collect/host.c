@@ -21,7 +21,10 @@
 
 /* Interval between scans for added or removed files and devices. */
 #define RESCAN_NS	(INT64_C(10) * 1000000000)
-/* The interval when a device is known to have been added or removed. */
+/*
+ * The shorter interval used once a device is known to have been added or
+ * removed.
+ */
 #define RESCAN_CHANGED_NS (INT64_C(1) * 1000000000)
 /* How long to wait at startup for each background reader. */
 #define FIRST_WAIT_NS	(INT64_C(50) * 1000000)
@@ -40,7 +43,8 @@ struct host_collector {
 	struct filesystem	state;
 	struct hardware		hardware;
 	bool			changed;
-	int64_t			sampled_ns;	/* CLOCK_BOOTTIME; 0: never */
+	/* Time of the last sample, in CLOCK_BOOTTIME; 0 if none. */
+	int64_t			sampled_ns;
 	int64_t			rescanned_ns;
 };
 
@@ -58,7 +62,10 @@ rescan(struct host_collector *collector, int64_t now_ns)
 	nics_rescan(&collector->nics, &collector->buffer);
 }
 
-/* Start the background readers first, so that they run during the rest. */
+/*
+ * Start the background readers first, so that they run while the other sources
+ * are opened.
+ */
 static void
 open_all(struct host_collector *collector,
     const struct host_options *options)

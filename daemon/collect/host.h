@@ -18,8 +18,10 @@ struct host_collector;
 
 struct host_options {
 	const char	*root;		/* "" or the root of a test tree */
-	const char	*model_store;	/* NULL or "": search for it */
-	const char	*state_directory; /* drover's own, or NULL */
+	/* Path of the model store; NULL or "" to search for it. */
+	const char	*model_store;
+	/* drover's state directory, or NULL. */
+	const char	*state_directory;
 };
 
 /*

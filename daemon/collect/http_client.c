@@ -25,9 +25,10 @@ struct http_connection {
 	uv_connect_t		 connect;
 	uv_write_t		 write;
 	struct http_client	*client;
-	bool			 used;		/* has carried a response */
-	char			 request[2048 + HTTP_KEY_BYTES]; /* libuv
-							reads it later */
+	/* A response has been received on this connection. */
+	bool			 used;
+	/* Must stay valid until libuv has written it. */
+	char			 request[2048 + HTTP_KEY_BYTES];
 	char			 buffer[READ_BYTES];
 };
 
@@ -44,9 +45,11 @@ struct http_client {
 	size_t			 address_next;
 	char			 key[HTTP_KEY_BYTES];
 	char			 path[HTTP_PATH_BYTES];
-	char			 body[HTTP_POST_BYTES_MAX]; /* "": GET */
+	/* POST body, or "" for a GET. */
+	char			 body[HTTP_POST_BYTES_MAX];
 	uint64_t		 started_ns;
-	uint64_t		 attempt_until_ms; /* for the current address */
+	/* Deadline for connecting to the current address. */
+	uint64_t		 attempt_until_ms;
 	uint64_t		 late_at_ms;
 	uint64_t		 patience_until_ms;
 	enum http_phase		 phase;
@@ -327,7 +330,10 @@ connect_to(struct http_client *client, const struct sockaddr *address)
 	return error;
 }
 
-/* Try the next address.  The remaining addresses share the time until late. */
+/*
+ * Try the next address.  The time left to connect is divided among the
+ * remaining addresses.
+ */
 static void
 connect_next(struct http_client *client, int error)
 {

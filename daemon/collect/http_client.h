@@ -24,7 +24,7 @@
 enum http_phase {
 	HTTP_PHASE_RESOLVE,	/* looking up the name */
 	HTTP_PHASE_CONNECT,
-	HTTP_PHASE_ANSWER	/* connected */
+	HTTP_PHASE_ANSWER	/* connected, waiting for the response */
 };
 
 /*
@@ -37,11 +37,11 @@ enum http_phase {
  */
 struct http_result {
 	int		 error;
-	enum http_phase	 phase;		/* where it ended */
+	enum http_phase	 phase;		/* phase in which the request ended */
 	int		 status;
 	const char	*body;		/* NUL-terminated, never NULL */
 	size_t		 body_bytes;
-	const char	*location;	/* of a redirect, "" if none */
+	const char	*location;	/* redirect target, or "" */
 	uint64_t	 elapsed_ns;
 };
 
@@ -78,7 +78,9 @@ void	http_client_key(struct http_client *client, const char *key);
 int	http_client_get(struct http_client *client, const char *path,
 	    uint64_t late_ms, uint64_t patience_ms);
 
-/* Likewise for POST.  Returns -EINVAL if the body is too long. */
+/*
+ * Like http_client_get(), for POST.  Returns -EINVAL if the body is too long.
+ */
 int	http_client_post(struct http_client *client, const char *path,
 	    const char *body, uint64_t late_ms, uint64_t patience_ms);
 

@@ -21,9 +21,9 @@ struct http_response {
 	size_t		 header_bytes;
 	char		 field[16];	/* name of the header being read */
 	size_t		 field_bytes;
-	char		 location[128];	/* of a redirect, as sent */
+	char		 location[128];	/* redirect target, as sent */
 	size_t		 location_bytes;
-	size_t		 received;	/* bytes fed since the reset */
+	size_t		 received;	/* bytes parsed since the last reset */
 	int		 status;
 	int		 error;
 	bool		 complete;

@@ -19,8 +19,8 @@
 /* A listening socket, and the network namespace that it is in. */
 struct listen_socket {
 	uint64_t	netns;
-	uint64_t	inode;		/* 0: there is none */
-	uint64_t	cgroup;		/* 0: unknown */
+	uint64_t	inode;		/* 0 if there is no listener */
+	uint64_t	cgroup;		/* cgroup ID, or 0 if unknown */
 	uint32_t	uid;
 	uint16_t	port;
 };
@@ -90,8 +90,9 @@ is_in_other_cgroup(int pid, uint64_t cgroup)
 }
 
 /*
- * Decide whether a server whose descriptors are hidden can be the one that
- * listens.  The port may come from its environment, which is hidden too.
+ * Return true if a server whose descriptors we cannot read may own the
+ * listening socket.  Its port may be set in its environment, which we cannot
+ * read either.
  */
 static bool
 may_listen(const struct process_stat *process,
@@ -107,7 +108,10 @@ may_listen(const struct process_stat *process,
 		return false;
 	if (program->default_port == listener->port)
 		return true;
-	/* If its user listens on the default port, that is probably it. */
+	/*
+	 * If the server's user has a listener on the default port, that
+	 * listener probably belongs to this server.
+	 */
 	usual = find_listener(process->pid, program->default_port);
 	return usual.inode == 0 || usual.uid != process->uid;
 }
@@ -156,7 +160,10 @@ find_listening_server(const struct process_table *table,
 	return found;
 }
 
-/* Processes of a rootless container have subordinate uids, but not conmon. */
+/*
+ * The processes of a rootless container have subordinate uids, but its
+ * monitor, conmon, runs as the user who started it.
+ */
 static bool
 was_started_by_user(const struct process_table *table,
     const struct process_stat *process, uint32_t uid)
@@ -186,7 +193,10 @@ is_in_named_netns(int pid, const char *path)
 	return named.st_ino == actual.st_ino;
 }
 
-/* Check whether the forwarder can lead to the namespace of a process. */
+/*
+ * Return true if the forwarder may forward to the network namespace of the
+ * process.
+ */
 static bool
 may_forward_to(const struct forwarder *forwarder, int pid)
 {
@@ -210,9 +220,10 @@ add_namespace(uint64_t *list, size_t *count, uint64_t netns)
 }
 
 /*
- * Return a process in the only other network namespace that the forwarder can
- * lead to, or 0 or AMBIGUOUS.  Namespaces without a known server count too,
- * because the backend may be an unknown server in one of them.
+ * Find the one other network namespace that the forwarder may forward to.
+ * Returns a process in it, 0 if there is none, or AMBIGUOUS if there are
+ * several.  Namespaces without a known server count too, because the backend
+ * may be an unknown server in one of them.
  */
 static int
 find_container(const struct process_table *table,
@@ -248,7 +259,10 @@ follow_forwarder(const struct process_table *table,
 	struct listen_socket listener = { 0 };
 	int inside = forwarder->pid;
 
-	/* rootlessport, and pasta with a command, have a child in there. */
+	/*
+	 * rootlessport, and pasta when given a command, have a child process
+	 * inside the container's namespace.
+	 */
 	if (inside == 0)
 		inside = find_container(table, owner, forwarder, true);
 	if (inside == 0 &&
@@ -264,8 +278,9 @@ follow_forwarder(const struct process_table *table,
 }
 
 /*
- * Follow a process if it forwards the port.  Unless it is known to hold the
- * socket, a command line must name the port.
+ * If the process forwards the port, find the server that it forwards to.
+ * Unless the process is known to hold the socket, a command line must name the
+ * port.
  */
 static int
 find_forwarded_server(const struct process_table *table,
@@ -293,7 +308,10 @@ find_forwarded_server(const struct process_table *table,
 	return found == 0 && forwarder.port != 0 ? AMBIGUOUS : found;
 }
 
-/* Try every forwarder that can be the hidden holder of the socket. */
+/*
+ * The socket's holder is not visible, so try every forwarder that could be the
+ * holder.
+ */
 static int
 find_behind_hidden_holder(const struct process_table *table,
     const struct locate_query *query, const struct listen_socket *listener)

@@ -13,16 +13,16 @@
 #include "collect/process_table.h"
 
 struct locate_query {
-	uint64_t		 inode;		/* of the listening socket */
-	uint32_t		 uid;		/* its owner */
+	uint64_t		 inode; /* inode of the listening socket */
+	uint32_t		 uid;		/* owner of the socket */
 	uint16_t		 port;
 	int			 holder;	/* see holder_of_socket() */
-	enum drover_backend_kind kind;		/* of the backend */
+	enum drover_backend_kind kind;		/* kind of the backend */
 };
 
 /*
- * Return the pid of the server, or 0 if no process is known to be it.  The
- * table must be filled.  This can read the command lines of many processes, so
+ * Return the pid of the server, or 0 if it cannot be identified.  The table
+ * must be filled.  This can read the command lines of many processes, so
  * callers should cache the result.
  */
 int	locate_server(const struct process_table *table,

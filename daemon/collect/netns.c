@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 
 /*
- * /proc/PID/ns/net is closed to other users, but each namespace has its own
- * files under /proc/PID/net, with their own inode numbers.
+ * Other users cannot read /proc/PID/ns/net.  Use an inode number under
+ * /proc/PID/net instead, since each namespace has its own files there.
  */
 uint64_t
 netns_of_process(int pid)

@@ -21,8 +21,8 @@ struct nic_counts {
 };
 
 struct nic {
-	char			name[24];	/* nic/eth0 */
-	char			label[24];	/* type, if any */
+	char			name[24];	/* e.g. "nic/eth0" */
+	char			label[24];	/* interface type, if any */
 	struct collect_source		operstate;
 	struct collect_source		carrier_changes;
 	struct nic_counts	before;
@@ -38,7 +38,11 @@ struct nics {
 	struct collect_source	 dev;
 	struct nic	*nics;		/* sorted by name */
 	size_t		 count;
-	size_t		*order;		/* last index for each line of dev */
+	/*
+	 * For each line of /proc/net/dev, the index of the interface last seen
+	 * there.
+	 */
+	size_t		*order;
 };
 
 void	nics_open(struct nics *nics, const char *root);

@@ -19,7 +19,8 @@ struct pressure_file {
 	struct collect_source		source;
 	struct pressure_totals	before;
 	enum node_metric	some;
-	enum node_metric	full;	/* NODE_METRICS: unused */
+	/* Metric for "full" pressure, or NODE_METRICS if there is none. */
+	enum node_metric	full;
 };
 
 struct pressure {

@@ -14,16 +14,18 @@ struct process_stat {
 	int		parent;
 	uint32_t	uid;
 	char		state;		/* as in ps(1) */
-	uint64_t	ticks;		/* of CPU time */
-	uint64_t	start_ticks;	/* distinguishes uses of one pid */
-	uint64_t	pages;		/* resident */
+	uint64_t	ticks;		/* CPU time in clock ticks */
+	/* Start time, which tells apart processes that reuse a pid. */
+	uint64_t	start_ticks;
+	uint64_t	pages;		/* resident memory in pages */
 };
 
-/* Zero it before its first use. */
+/* A list of processes.  Zero the structure before its first use. */
 struct process_table {
 	struct process_stat	*list;		/* sorted by pid */
 	size_t			 count, capacity;
-	unsigned int		 readings;	/* of /proc: 0 or 1 */
+	/* 1 once /proc has been read, otherwise 0. */
+	unsigned int		 readings;
 };
 
 /*

@@ -94,8 +94,8 @@ idle_growth(double before, double now)
 }
 
 /*
- * Guest time is already included in user and nice.  If any time is unknown, so
- * are all shares.
+ * Guest time is already included in user and nice.  If any CPU time is
+ * unknown, all percentages are unknown.
  */
 static void
 fill_shares(const struct processor_counts *before,

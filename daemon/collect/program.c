@@ -12,8 +12,9 @@
 #define KIND(name)	DROVER_BACKEND_KIND_##name
 
 /*
- * The name is a pattern for an executable, a Python script or a Python module.
- * If there is a verb, it must be the first argument.
+ * Known programs.  The name is a pattern for an executable, a Python script or
+ * a Python module.  If a verb (subcommand) is given, it must be the first
+ * argument.
  */
 static const struct known_program {
 	const char			*name;
@@ -39,7 +40,7 @@ static const struct known_program {
 	{ "mlx_lm", "server", PROGRAM_SERVER, KIND(OPENAI), 8080 },
 };
 
-/* Text in the first argument of a Python helper process. */
+/* Strings that identify a Python helper process by its first argument. */
 static const char *const helper_marks[] = {
 	"multiprocessing.resource_tracker",
 	"torch/_inductor/compile_worker",

@@ -16,17 +16,22 @@
 enum program_role {
 	PROGRAM_UNKNOWN,
 	PROGRAM_SERVER,
-	PROGRAM_RUNNER,		/* runs one model for an Ollama */
+	PROGRAM_RUNNER,		/* a child of Ollama that runs one model */
 	PROGRAM_HELPER		/* a child that never works on requests */
 };
 
 struct program_info {
 	enum program_role	 role;
-	/* For a runner, LLAMA_SERVER or OLLAMA says which program it is. */
+	/*
+	 * The kind of server.  For a runner, this is LLAMA_SERVER or OLLAMA,
+	 * depending on which program it runs.
+	 */
 	enum drover_backend_kind kind;
 	uint16_t		 port;		/* from --port, or 0 */
 	uint16_t		 default_port;
-	/* Part of its work is done by processes that it did not start. */
+	/*
+	 * Part of the server's work is done by processes that it did not start.
+	 */
 	bool			 distributed;
 };
 
@@ -54,7 +59,7 @@ struct program_info program_classify(const struct program_line *line,
 	    const char *executable);
 /* Classify a process.  A llama-server that Ollama started is a runner. */
 struct program_info program_of_process(int pid);
-/* Check whether the program is a server that a backend of this kind can be. */
+/* Return true if the program can be the server of a backend of this kind. */
 bool	program_serves(const struct program_info *program,
 	    enum drover_backend_kind kind);
 

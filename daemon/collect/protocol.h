@@ -17,10 +17,11 @@
  */
 struct protocol {
 	struct collect_source	 source;
-	const char	*label;		/* "Tcp:" */
+	const char	*label;		/* line prefix, e.g. "Tcp:" */
 	const char	*wanted[PROTOCOL_COLUMNS];
 	enum node_metric metric[PROTOCOL_COLUMNS];
-	int		 column[PROTOCOL_COLUMNS]; /* -1: missing */
+	/* Column index, or -1 if missing. */
+	int		 column[PROTOCOL_COLUMNS];
 	char		*names;
 	size_t		 names_length;
 };

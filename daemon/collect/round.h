@@ -11,8 +11,10 @@
 struct collect_round {
 	struct source_buffer	*buffer;
 	struct sample		*sample;
-	double			 seconds; /* since the last one, or NaN */
-	bool			 changed; /* output: the devices changed */
+	/* Time since the last sample, or NaN. */
+	double			 seconds;
+	/* output: a device was added or removed. */
+	bool			 changed;
 };
 
 /* Append a device with all values NaN.  Returns NULL if out of memory. */

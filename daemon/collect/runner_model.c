@@ -16,7 +16,7 @@
 #define BLOB_MARK	"/blobs/sha256-"
 #define MANIFEST_BYTES	8192
 
-/* Older kernel headers lack it, and older kernels reject it. */
+/* Older kernel headers lack this flag, and older kernels reject it. */
 #ifndef RESOLVE_CACHED
 #define RESOLVE_CACHED	0x20
 #endif
@@ -61,7 +61,10 @@ make_manifest_path(char path[PATH_MAX], const char *store, size_t store_length,
 	    tag + 1) < PATH_MAX;
 }
 
-/* Without access to the root of the process, assume that it is the host's. */
+/*
+ * If the process's root directory is inaccessible, assume that it is the
+ * host's root directory.
+ */
 static int
 open_root(int pid)
 {

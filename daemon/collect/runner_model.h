@@ -10,9 +10,9 @@
 struct backend_model;
 
 /*
- * Return the only one of the models whose manifest lists the blob, which is a
- * path in the file system of the process.  Returns NULL if there is none or if
- * several models share the blob, and with it the runner.
+ * Return the model whose manifest lists the blob, which is a path in the
+ * process's file system.  Returns NULL if no model does, or if several models
+ * share the blob and therefore the runner.
  */
 const char *runner_model_find(int pid, const char *blob,
 	    const struct backend_model *models, size_t count);

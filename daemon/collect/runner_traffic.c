@@ -45,8 +45,9 @@ sample_connection(void *context, const struct socket_seen *seen)
 	bool unanswered = seen->waits || seen->unread > 0;
 
 	/*
-	 * A request often follows the reply to a health check within one tick,
-	 * and then only the segment counts show which came last.
+	 * A request often follows the reply to a health check within one kernel
+	 * clock tick.  In that case only the TCP segment counts show which came
+	 * last.
 	 */
 	if (seen->same_tick && (in == 0 && out == 0 ? old.unanswered :
 	    in == out + 1 && out <= HEALTH_CHECKS_MAX))
@@ -56,8 +57,9 @@ sample_connection(void *context, const struct socket_seen *seen)
 	if (sample->next.count == RUNNER_CONNECTIONS_MAX)
 		return;
 	/*
-	 * The reply to a health check is as large as a token, but it takes at
-	 * most two segments for each one received.
+	 * A health check reply is as large as a token, so size cannot tell them
+	 * apart.  However, health checks send at most two TCP segments for each
+	 * one received.
 	 */
 	if (out > 2 * in)
 		sample->next.output_bytes += (double)(seen->bytes_out -

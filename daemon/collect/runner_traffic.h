@@ -23,7 +23,7 @@ struct runner_traffic {
 		bool		unanswered;
 	}		connections[RUNNER_CONNECTIONS_MAX];
 	size_t		count;
-	double		written, read;	/* from /proc/PID/io */
+	double		written, read;	/* byte counts from /proc/PID/io */
 	double		output_bytes;
 };
 

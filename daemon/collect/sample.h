@@ -35,7 +35,7 @@ enum backend_metric {
 };
 
 struct sample_device {
-	char			name[64];	/* nic/eth0, disk/sda ... */
+	char			name[64]; /* e.g. "nic/eth0", "disk/sda" */
 	char			label[64];
 	enum drover_device_kind	kind;
 	double			value[DEVICE_METRICS];

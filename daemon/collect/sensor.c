@@ -11,9 +11,9 @@
 #define WORD_SIZE	32
 
 struct chip {
-	char	directory[32];		/* hwmon0 */
-	char	name[WORD_SIZE];	/* coretemp */
-	char	device[WORD_SIZE];	/* coretemp.0, or "" */
+	char	directory[32];		/* e.g. "hwmon0" */
+	char	name[WORD_SIZE];	/* e.g. "coretemp" */
+	char	device[WORD_SIZE];	/* e.g. "coretemp.0", or "" */
 	bool	shares_name;
 };
 

@@ -14,8 +14,8 @@
 struct sensor {
 	char		name[64];
 	char		label[64];
-	char		disk[32];	/* the disk it measures, or "" */
-	bool		gpu;		/* of a graphics card */
+	char		disk[32]; /* the disk that the sensor measures, or "" */
+	bool		gpu;		/* the sensor is on a graphics card */
 	struct collect_source	input;	/* thousandths of a degree Celsius */
 };
 

@@ -14,7 +14,10 @@
 
 /* TCP_ESTABLISHED; <netinet/tcp.h> conflicts with <linux/tcp.h>. */
 #define ESTABLISHED	1
-/* Streamed tokens are usually less than this far apart. */
+/*
+ * A socket counts as sending if it sent data within this time.  Streamed
+ * tokens are usually closer together.
+ */
 #define SENDS_MS	300
 /* The maximum size of one netlink response. */
 #define ANSWER_BYTES	((size_t)32 << 10)

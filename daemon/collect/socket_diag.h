@@ -34,18 +34,20 @@ struct socket_seen {
 	struct socket_end	local;
 	struct socket_end	remote;
 	int			state;	/* TCP_ESTABLISHED ... */
-	/* has received data and sent nothing since */
+	/* The socket has received data and has sent nothing since. */
 	bool			waits;
-	bool			sends;	/* sent data recently */
-	uint32_t		silent_ms; /* since the last data */
+	bool			sends;	/* the socket sent data recently */
+	uint32_t		silent_ms; /* time since the last data */
 	uint32_t		uid;	/* owner */
 	uint64_t		inode;
-	uint64_t		cgroup;	/* of its creator; 0: unknown */
+	/* Cgroup of the socket's creator, or 0 if unknown. */
+	uint64_t		cgroup;
 	uint32_t		unread;	/* bytes in the receive queue */
 	/* Both ends last sent data within the same tick of the clock. */
 	bool			same_tick;
-	uint64_t		bytes_out;	/* acknowledged by the peer */
-	uint32_t		segments_in, segments_out;	/* with data */
+	uint64_t		bytes_out; /* bytes acknowledged by the peer */
+	/* TCP segments that carried data. */
+	uint32_t		segments_in, segments_out;
 };
 
 struct socket_diag {
@@ -59,7 +61,7 @@ struct socket_diag {
 int	socket_diag_open(struct socket_diag *diag);
 void	socket_diag_close(struct socket_diag *diag);
 
-/* The end of a connection whose port is matched. */
+/* Selects which end of a connection must have the given port. */
 enum socket_diag_end {
 	SOCKET_DIAG_LOCAL,
 	SOCKET_DIAG_REMOTE

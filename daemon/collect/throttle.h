@@ -10,13 +10,14 @@
 struct throttle_counter {
 	struct collect_source	source;
 	double		package;
-	double		core;	/* NaN for a package counter */
+	double		core;	/* core ID, or NaN for a package counter */
 };
 
 struct throttle {
 	struct throttle_counter	*counters;
 	size_t			 count;
-	size_t			 cpus;	/* entries at the last scan */
+	/* Number of CPU entries at the last scan. */
+	size_t			 cpus;
 };
 
 /* Rebuild the list if the CPUs have changed or a counter is unreadable. */

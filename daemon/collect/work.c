@@ -14,11 +14,17 @@
 #include "collect/netns.h"
 #include "collect/runner_model.h"
 
-/* Status requests cost a server less than this, in CPUs and bytes/s. */
+/*
+ * Upper bounds on the load that our own polling causes in a server, in CPUs
+ * and in bytes written per second.
+ */
 #define OWN_CPU		0.02
 #define OWN_WRITTEN	5e5
 
-/* Each is both a node or directory and a prefix of the driver's other nodes. */
+/*
+ * GPU device paths.  Each is a device file or directory, and also a prefix of
+ * the driver's other device files.
+ */
 static const char *const gpu_devices[] = { "/dev/nvidiactl", "/dev/nvidia-uvm",
 	"/dev/nvgpu", "/dev/nvmap", "/dev/kfd", "/dev/dri", "/dev/dxg",
 	"/dev/accel", "/dev/mali0", NULL };
@@ -82,9 +88,9 @@ update_server(struct work *work, const struct work_question *question)
 }
 
 /*
- * Reading a command line blocks while its process holds its memory lock, as a
- * hung engine may.  So it is only read again while the process is new and may
- * not have called exec yet.
+ * Reading a command line blocks while the process holds its memory lock, as a
+ * hung engine may.  Reread it only while the process is new and may not have
+ * called exec yet.
  */
 static struct work_member
 make_member(const struct work *work, const struct process_stat *process,
@@ -241,7 +247,10 @@ update_runnable(struct work_member *member)
 	return member->runnable_s;
 }
 
-/* The result changes when a model is created from the same file. */
+/*
+ * Find the name of the runner's model.  The result can change when another
+ * model is created from the same file.
+ */
 static void
 name_runner(struct work_runner *runner, const struct work_question *question)
 {
@@ -311,8 +320,9 @@ add_engine(struct work *work, struct work_member *member,
 		engine->runnable_s = update_runnable(member);
 	}
 	/*
-	 * Recognizing the next request takes a sample from after the previous
-	 * one, so a runner on the host is also sampled whenever it has run.
+	 * Detecting the next request requires a sample taken after the previous
+	 * request, so also sample a runner on the host whenever it has used CPU
+	 * time.
 	 */
 	if (member->program.role == PROGRAM_RUNNER && work->server != 0 &&
 	    (in_doubt || (member->ticks != process->ticks &&
@@ -337,8 +347,9 @@ sample_front_end(struct work *work, const struct process_stat *process,
 }
 
 /*
- * The pids are arguments for "kill -CONT", which cannot resume a process that a
- * debugger has stopped.  Those that do not fit are listed in a later sample.
+ * List the stopped processes as arguments for "kill -CONT".  That command
+ * cannot resume a process that a debugger has stopped.  Pids that do not fit
+ * are listed in a later sample.
  */
 static void
 add_stopped(struct work_report *report, const struct process_stat *process)
@@ -355,7 +366,7 @@ add_stopped(struct work_report *report, const struct process_stat *process)
 		memcpy(report->stopped_pids + length, word, strlen(word) + 1);
 }
 
-/* Returns false if one of the members has exited. */
+/* Sample the server's processes.  Returns false if one of them has exited. */
 static bool
 sample_members(struct work *work, const struct work_question *question,
     struct work_report *report, double *cpu_s)
@@ -385,7 +396,7 @@ sample_members(struct work *work, const struct work_question *question,
 		else if (question->in_doubt)
 			sample_front_end(work, &process, question, report);
 	}
-	/* Such a server is idle while it waits for its workers. */
+	/* A distributed server is idle while it waits for its workers. */
 	report->identified = report->seen && work->server != 0 && !distributed;
 	report->may_use_gpu = !report->identified || work->may_use_gpu;
 	return all;
@@ -409,7 +420,7 @@ work_look(struct work *work, const struct work_question *question,
 		list_processes(work, question);
 		(void)sample_members(work, question, report, &cpu_s);
 	}
-	/* The total drops when a member exits. */
+	/* The total drops when one of the processes exits. */
 	if (report->seen && work->at_ns != 0 && cpu_s >= work->cpu_s &&
 	    question->now_ns > work->at_ns)
 		report->percent = 100e9 * (cpu_s - work->cpu_s) /

@@ -17,7 +17,7 @@
 #include "detect/hang.h"
 
 #define WORK_PROCESSES_MAX	32
-/* At rest, the process table is read this often. */
+/* Interval between reads of the process table while no hang is suspected. */
 #define WORK_LIST_NS		INT64_C(10000000000)
 
 struct backend_model;
@@ -27,34 +27,44 @@ struct work_member {
 	uint64_t	start_ticks;
 	int64_t		found_ns;
 	struct program_info program;
-	uint64_t	ticks;		/* at the previous sample */
-	double		delay_s;	/* of the threads that lived then */
+	uint64_t	ticks;		/* CPU time at the previous sample */
+	/* Run queue time of the threads that existed at the previous sample. */
+	double		delay_s;
 	double		runnable_s;
 };
 
 /* The state for one server.  Zero it before its first use. */
 struct work {
-	uint64_t	inode;		/* of the listening socket */
-	int		holder;		/* of that socket; 0: not visible */
-	int		server;		/* 0: not identified */
+	uint64_t	inode;		/* inode of the listening socket */
+	/* Pid that holds the socket, or 0 if not visible. */
+	int		holder;
+	int		server; /* pid of the server, or 0 if not identified */
 	uint64_t	server_start_ticks;
-	enum drover_backend_kind kind;	/* when the server was searched for */
+	/* The backend's kind when the server was last searched for. */
+	enum drover_backend_kind kind;
 	int64_t		located_ns;
-	int		root;		/* the other members descend from it */
+	/* Pid from which all other measured processes descend. */
+	int		root;
 	struct work_member members[WORK_PROCESSES_MAX];
 	size_t		count;
 	struct work_runner {
-		int			pid;	/* 0: the slot is free */
+		int			pid;	/* 0 if this entry is free */
 		struct runner_traffic	traffic;
-		char			blob[512];	/* from --model */
+		/* Model file, from --model. */
+		char			blob[512];
 		char			model[96];
-		int64_t			named_ns;	/* 0: not yet */
+		/* Time of the last model name lookup, or 0. */
+		int64_t			named_ns;
 	}		runners[HANG_ENGINES_MAX];
 	bool		may_use_gpu;
-	uint64_t	children;	/* the sum of the root's child pids */
+	/* Sum of the pids of root's children, to detect changes. */
+	uint64_t	children;
 	int64_t		listed_ns;
 	double		cpu_s;
-	double		own_cpu_s, own_written;	/* without its runners */
+	/*
+	 * CPU time and bytes written by the server itself, without its runners.
+	 */
+	double		own_cpu_s, own_written;
 	int64_t		at_ns;
 };
 
@@ -65,36 +75,43 @@ struct work_round {
 
 struct work_question {
 	struct work_round *round;
-	uint64_t	inode;		/* of its listening socket */
-	uint32_t	uid;		/* the owner of that socket */
+	uint64_t	inode; /* inode of the server's listening socket */
+	uint32_t	uid;		/* owner of the listening socket */
 	uint16_t	port;
 	enum drover_backend_kind kind;
-	const struct backend_model *models;	/* loaded or not */
+	const struct backend_model *models;	/* all models, loaded or not */
 	size_t		model_count;
-	bool		has_runners;	/* its children compute, not itself */
-	bool		in_doubt;	/* take the costlier measurements too */
+	/* Inference runs in child processes, not in the server itself. */
+	bool		has_runners;
+	/* A hang is suspected, so take the costlier measurements too. */
+	bool		in_doubt;
 	int64_t		now_ns;		/* monotonic */
 };
 
 struct work_report {
-	bool			seen;		/* any of its processes */
-	/* They are known to be the server, and not merely to hold its port. */
+	/* At least one of the server's processes was found. */
+	bool			seen;
+	/*
+	 * The processes are known to be the server, and not merely to hold its
+	 * port.
+	 */
 	bool			identified;
-	/* False only if it is known that none of them uses a GPU. */
+	/* False only if none of the processes can be using a GPU. */
 	bool			may_use_gpu;
-	bool			stopped;	/* one of them is */
+	bool			stopped; /* one of the processes is stopped */
 	char			stopped_pids[HANG_PIDS_BYTES];
 	/* The server itself is working, for example on a download. */
 	bool			busy;
-	double			percent;	/* of a CPU; NaN: not yet */
+	/* CPU use in percent of one CPU; NaN until measured. */
+	double			percent;
 	struct hang_engine	engines[HANG_ENGINES_MAX];
 	size_t			engine_count;
 };
 
 /*
- * Sample the processes of one server.  This reads a few files in /proc for each
- * of them.  While in doubt, and every WORK_LIST_NS otherwise, it also reads the
- * process table, at most once in a round.
+ * Sample the processes of one server.  This reads a few files in /proc for
+ * each of them.  If in_doubt is set, and every WORK_LIST_NS otherwise, it also
+ * reads the process table, at most once in a round.
  */
 void	work_look(struct work *work, const struct work_question *question,
 	    struct work_report *report);
