@@ -45,7 +45,10 @@ load(void)
 	tried = true;
 	handle = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
 	if (handle == NULL) {
-		/* If both fail, report the error for the usual name. */
+		/*
+		 * If neither library name can be loaded, report the error for
+		 * the usual one.
+		 */
 		snprintf(why, sizeof(why), "%s", dlerror());
 		handle = dlopen(LIBRARY_GNUTLS, RTLD_NOW | RTLD_LOCAL);
 	}
@@ -99,8 +102,9 @@ make_headers(const struct config_backend_entry *backend)
 }
 
 /*
- * Send a request and free headers.  A NULL method means GET, or POST if there
- * is a body. own marks a local server, whose certificate is not verified.
+ * Send a request and free "headers".  A NULL method means GET, or POST if
+ * there is a body.  "own" marks a local server, whose certificate is not
+ * verified.
  */
 static long
 request(const char *method, const char *base, const char *path,

@@ -13,7 +13,10 @@
  */
 long	ask(const struct config_backend_entry *backend, const char *path,
 	    const char *body, long wait_ms, json_t **object);
-/* Like ask(), but takes ownership of a JSON body.  Returns 0 if it is NULL. */
+/*
+ * Like ask(), but take ownership of a JSON body.  Returns 0 if the body is
+ * NULL.
+ */
 long	ask_with(const struct config_backend_entry *backend,
 	    const char *path, json_t *body, long wait_ms, json_t **object);
 /* Ask Ollama to delete a model name, ignoring errors. */

@@ -16,15 +16,19 @@
 
 struct builtin_case {
 	const struct config	*config;
-	const char		*directory;	/* from place_open() */
-	const char		*logs;		/* backend logs; likewise */
+	/* The effector's directory, from place_open(). */
+	const char		*directory;
+	/* Directory of backend logs, from place_open(). */
+	const char		*logs;
 	const char		*state_directory;
 	const char		*runtime_directory;	/* NULL if unknown */
 	const char		*configuration;	/* path, or "-" */
 	const char		*target;
 	const char		*argument;
-	int64_t			 started_ms;	/* for probes; CLOCK_BOOTTIME */
-	const struct knob_setting *trial;	/* trial value, or NULL */
+	/* For a probe, when the operation began, in CLOCK_BOOTTIME. */
+	int64_t			 started_ms;
+	/* Setting to try in a tuning trial, or NULL. */
+	const struct knob_setting *trial;
 };
 
 typedef int	builtin_function(const struct builtin_case *asked);
@@ -32,7 +36,7 @@ typedef int	builtin_function(const struct builtin_case *asked);
 struct builtin {
 	const char		*op;
 	builtin_function	*act;
-	builtin_function	*probe;		/* NULL if it has no probe */
+	builtin_function	*probe; /* NULL if the operation has no probe */
 };
 
 /* Look up a built-in operation.  Returns NULL if there is none. */
@@ -51,20 +55,24 @@ const struct config_backend_entry *builtin_backend(
 pid_t	builtin_holder(const struct config_backend_entry *backend);
 
 /*
- * Pull the model named by the argument.  With again, fetch it from other nodes
- * even if the backend has it.  Returns as ask() does.
+ * Pull the model named by the step's argument.  If "again" is set, fetch it
+ * from other nodes even if the backend has it.  Returns the same values as
+ * ask().
  */
 long	builtin_pull(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, bool again,
 	    json_t **object);
 
-/* Like supervised_start(), for a backend that has spread set. */
+/* Like supervised_start(), for a backend that is spread over several nodes. */
 int	spread_start_group(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, const char *log);
 /* Start or stop this node's RPC server to match the configuration. */
 void	spread_start_member(const struct builtin_case *asked);
 
-/* Build the backend's tuned command, and record its values (tuned.h). */
+/*
+ * Build the backend's command line with its tuned settings, and record those
+ * settings (see tuned.h).
+ */
 void	tune_command(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend,
 	    char command[KNOB_COMMAND_BYTES]);

@@ -25,15 +25,24 @@
 #include "rules/plan.h"
 #include "rules/target.h"
 
-/* Time allowed for a clean exit.  A stopped process has no work to finish. */
+/*
+ * Time allowed for a clean exit.  A process that was stopped by a signal gets
+ * less, because it has no work to finish.
+ */
 #define GRACE_MS	5000
 #define GRACE_STOPPED_MS 1000
 #define FORWARDER_EXIT_MS 2000
-/* Shorter than the 90 s that systemd waits by default before killing. */
+/*
+ * Time allowed for a unit to stop.  This is shorter than the 90 s that systemd
+ * waits by default before killing it.
+ */
 #define UNIT_GRACE_MS	10000
-/* Polling has no deadline of its own, because the step has a timeout. */
+/* Polling interval.  No deadline is needed, because the step has a timeout. */
 #define LOOK_MS		100
-/* Number of polls for which a restart waits for the members of a group. */
+/*
+ * Number of polls for which a restart waits for the other nodes of a
+ * multi-node server.
+ */
 #define MEMBER_LOOKS	150
 
 /* Match the target by name, or by the shortened form used for long names. */
@@ -129,7 +138,10 @@ wait_listening(const struct builtin_case *asked,
 	return listens;
 }
 
-/* Warn about a guessed user, which the operator may not expect. */
+/*
+ * Warn if the server's user was guessed, since the operator may not expect
+ * that user.
+ */
 static void
 warn_guessed_user(const struct config_backend_entry *backend,
     const struct runner *runner)
@@ -210,8 +222,9 @@ stop_one(const struct supervised_child *child, int *error)
 }
 
 /*
- * Stop the process that drover started and the server that is still there
- * afterwards.  Returns the number of leftover processes that were killed.
+ * Stop the process that drover started, and then any server that is still
+ * running at the backend's address.  Returns the number of leftover processes
+ * that were killed.
  */
 static size_t
 stop_running(const struct builtin_case *asked,
@@ -237,7 +250,9 @@ stop_running(const struct builtin_case *asked,
 	if (occupant.server != 0 && kill(occupant.server, 0) == 0 &&
 	    supervised_of_pid(&child, occupant.server) == 0)
 		left += stop_one(&child, error);
-	/* A forwarder releases the port shortly after its container exits. */
+	/*
+	 * A port forwarder releases the port shortly after its container exits.
+	 */
 	if (occupant.forwards &&
 	    supervised_of_pid(&child, occupant.holder) == 0)
 		(void)supervised_ends(&child, FORWARDER_EXIT_MS);
@@ -245,8 +260,8 @@ stop_running(const struct builtin_case *asked,
 }
 
 /*
- * If drover did not start the previous server, only the new one shows which
- * program and address its orphaned runners have.
+ * Kill orphaned runners.  If drover did not start the previous server, their
+ * program and address can only be learned from the new server.
  */
 static size_t
 end_orphans(const struct config_backend_entry *backend)
@@ -266,7 +281,10 @@ may_restart(const struct builtin_case *asked,
 	char name[HOLDER_NAME_BYTES];
 	struct occupant occupant;
 
-	/* It may run behind a proxy, which stop_running() leaves alone. */
+	/*
+	 * A server that we started may be behind a proxy; stop_running() does
+	 * not stop the proxy.
+	 */
 	if (supervised_read(asked->directory, backend->name, &child) == 0 &&
 	    supervised_lives(&child))
 		return true;
@@ -532,8 +550,9 @@ backend_start(const struct builtin_case *asked)
 		if (backend->command[0] == '\0')
 			continue;
 		/*
-		 * A live process may not be listening yet.  A group that was
-		 * blocked is retried, because the problem may have been fixed.
+		 * Skip a live process, which may not be listening yet.  Retry a
+		 * multi-node server that could not start, since the cause may
+		 * have been fixed.
 		 */
 		if ((supervised_read(asked->directory, backend->name,
 		    &child) != 0 || ((!supervised_is_of_run(&child) ||
@@ -541,7 +560,8 @@ backend_start(const struct builtin_case *asked)
 		    !supervised_lives(&child))) &&
 		    builtin_holder(backend) == 0)
 			/*
-			 * Do not wait for a group, whose members may be slow.
+			 * Do not wait for a multi-node server, whose other
+			 * nodes may be slow.
 			 */
 			(void)start(asked, backend, backend->spread[0] == '\0');
 		else

@@ -1,4 +1,7 @@
-/* The built-in step disk.clean, which removes the files of garbage.h. */
+/*
+ * The built-in step disk.clean, which removes unused files from the model
+ * store; see garbage.h.
+ */
 #include <string.h>
 
 #include <drover/rows.h>

@@ -20,11 +20,20 @@
 #include "rules/plan.h"
 #include "schedule/model_name.h"
 
-/* Normally takes milliseconds, but 10 s if one of Ollama's runners hangs. */
+/*
+ * Timeout for listing models.  That normally takes milliseconds, but 10 s if
+ * one of Ollama's runners hangs.
+ */
 #define LIST_MS		15000
-/* With a hung runner, the response takes ten seconds or never arrives. */
+/*
+ * Timeout for an unload request.  With a hung runner, the response takes ten
+ * seconds or never arrives.
+ */
 #define UNLOAD_MS	2000
-/* Delay for all routers to see the plan.  A request would reload the model. */
+/*
+ * Time for all routers to learn of the plan before the unload.  Otherwise a
+ * request could load the model again.
+ */
 #define UNHURRIED_S	2
 #define LOOKS		50
 #define LOOKS_BY_FORCE	20
@@ -32,8 +41,9 @@
 #define NAME_BYTES	257
 
 /*
- * Return the total size of the loaded models, and set *listed if model is one.
- * Returns -ENOTSUP if the server is not Ollama, or -EIO on other errors.
+ * Return the total size of the loaded models, and set *listed if the given
+ * model is among them.  Returns -ENOTSUP if the server is not Ollama, or -EIO
+ * on other errors.
  */
 static json_int_t
 query_loaded(const struct config_backend_entry *backend, const char *model,
@@ -283,8 +293,8 @@ find_blob(const struct config_backend_entry *backend, const char *model,
 }
 
 /*
- * A hung runner ignores the request to unload.  Once it is killed, the server
- * starts another one for the next request.
+ * Kill the model's runner, because a hung runner ignores the request to
+ * unload.  The server starts another one for the next request.
  */
 static int
 end_runner(const struct config_backend_entry *backend, const char *model)

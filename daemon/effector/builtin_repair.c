@@ -29,7 +29,7 @@
 
 struct repair {
 	const char	*model;
-	/* backup name */
+	/* Name under which the manifest is backed up. */
 	char		 kept[sizeof(MANIFEST_KEPT) + 16];
 	int		 store;
 	int		 blobs;
@@ -118,9 +118,9 @@ restore(const struct config_backend_entry *backend, const struct repair *repair)
 }
 
 /*
- * Pull the model.  The name may now refer to a different or newer model, so
- * the manifest is saved under a backup name and restored. why receives the
- * error.
+ * Pull the model.  Its name may now refer to a different or newer model, so
+ * the manifest is saved under a backup name and restored afterwards.  On
+ * failure, the error is written to "why".
  */
 static void
 fetch(const struct builtin_case *asked,

@@ -1,4 +1,7 @@
-/* Starts drover-spread (spread_main.c) for a group's head or for a member. */
+/*
+ * Starts drover-spread (spread_main.c) on the head or on a member of a group,
+ * the set of nodes that serve one model together.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -12,7 +15,10 @@
 #include "process/log.h"
 
 #define PROGRAM		"drover-spread"
-/* Record name of the RPC server, which cannot clash with a backend name. */
+/*
+ * The name under which the RPC server's process is recorded.  It cannot clash
+ * with a backend name.
+ */
 #define MEMBER		"+rpc"
 #define GRACE_MS	5000
 

@@ -1,7 +1,8 @@
 /*
- * Tuning trials.  A trial value is not stored with the kept values, so any
- * other start of the backend omits it.  A router knob is only recorded; the
- * core reads the file and publishes the value to the routers.
+ * Tuning trials, which try a new value for one setting (knob).  A trial value
+ * is not stored with the values that tuning has kept, so any other start of
+ * the backend omits it.  A router setting is only recorded; the core reads the
+ * file and publishes the value to the routers.
  */
 #include <stdio.h>
 #include <string.h>
@@ -79,7 +80,10 @@ save(const struct builtin_case *asked, const struct tune_step *step)
 	    strerror(-error));
 }
 
-/* Restart with the trial value, or with only the kept values if it is NULL. */
+/*
+ * Restart the backend with the trial value or, if that is NULL, with only the
+ * values that tuning has kept.
+ */
 static int
 restart(const struct builtin_case *asked, const struct knob_setting *trial)
 {
@@ -90,7 +94,7 @@ restart(const struct builtin_case *asked, const struct knob_setting *trial)
 	return backend_restart(&again);
 }
 
-/* Like restart(), but for a router knob, so the server keeps running. */
+/* Like restart(), but for a router setting, so the server keeps running. */
 static int
 reroute(const struct builtin_case *asked, struct tune_step *step,
     const struct knob_setting *trial)

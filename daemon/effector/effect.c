@@ -19,9 +19,11 @@ struct effect {
 	uv_process_t			 process;
 	uv_pipe_t			 output;
 	uv_timer_t			 limit;
-	char				 last[257];	/* partial line */
+	/* Incomplete line of output. */
+	char				 last[257];
 	size_t				 last_length;
-	char				 text[257];	/* last complete line */
+	/* Last complete line of output. */
+	char				 text[257];
 	size_t				 taken;
 	int64_t				 status;
 	int				 signal;
@@ -29,7 +31,8 @@ struct effect {
 	bool				 probe;
 	bool				 late;
 	bool				 exited;
-	bool				 closed;	/* output has ended */
+	/* The output pipe has closed. */
+	bool				 closed;
 };
 
 static void
@@ -68,7 +71,9 @@ describe(struct effect *effect, char text[257])
 	else if (effect->text[0] != '\0')
 		memcpy(text, effect->text, sizeof(effect->text));
 	else if (effect->status == STEP_CODE_DONE)
-		/* A task outside any plan may have had nothing to do. */
+		/*
+		 * A task that is not part of a plan may have nothing to report.
+		 */
 		snprintf(text, 257, "%s", effect->message.plan == 0 ? "" :
 		    "done");
 	else

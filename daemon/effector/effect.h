@@ -19,7 +19,7 @@
 #define EFFECT_GRACE_MS		2000
 #define EFFECT_PROBE_MS		10000
 
-/* Receives the result in the message's code and text. */
+/* Completion callback.  The result is in the message's code and text. */
 typedef void	effect_done(void *context,
 		    const struct effector_message *message, bool probe);
 

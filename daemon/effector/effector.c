@@ -28,14 +28,16 @@ struct effector {
 	uv_loop_t			 loop;
 	struct effector_socket		 server;
 	struct log_server		 logs;
-	uv_pipe_t			*core;		/* NULL: none */
+	/* Connection to the core, or NULL. */
+	uv_pipe_t			*core;
 	uv_timer_t			 repeat;
 	struct child_loop		 child;
 	struct effector_lines		 lines;
 	struct journal			 journal;
 	struct effect_setup		 setup;
 	const struct child_options	*options;
-	int				 ledger;	/* -1: none */
+	/* Test log (see note_effect()), or -1. */
+	int				 ledger;
 };
 
 struct writing {
@@ -162,8 +164,8 @@ effect_ended(void *context, const struct effector_message *message,
 }
 
 /*
- * Accept only the effector's operations from operations.def, so that the core
- * cannot have anything else run as root.
+ * Accept only operations that operations.def assigns to the effector, so that
+ * the core cannot make it run anything else as root.
  */
 static bool
 is_ours(struct effector *effector, const struct effector_message *message,
@@ -216,8 +218,8 @@ handle_dispatch(struct effector *effector,
 }
 
 /*
- * Fence off a step's token.  Once a step is reported as not started, a delayed
- * message must not start it.
+ * Record a step's token as used.  Once a step is reported as not started, a
+ * delayed message must not start it.
  */
 static int
 fence_step(struct effector *effector, const struct effector_message *message,
@@ -301,7 +303,7 @@ handle_probe(struct effector *effector, const struct effector_message *message)
 	snprintf(answer.text, sizeof(answer.text), "the step never started on "
 	    "this node");
 	if (job != NULL && job->state == JOB_STARTED && job->lives)
-		return;		/* its result will follow */
+		return;		/* the job's result will be sent later */
 	if (job != NULL && job->state == JOB_FINISHED &&
 	    job->message.code != STEP_CODE_UNKNOWN) {
 		send_message(effector, &job->message, EFFECTOR_PROBED);
@@ -394,8 +396,9 @@ repeat_fired(uv_timer_t *timer)
 }
 
 /*
- * Finish the jobs of a previous effector process.  A started job has an
- * unknown result.  An accepted one is fenced off and may be dispatched again.
+ * Finish the jobs of a previous effector process.  A job that had started has
+ * an unknown result.  For one that was only accepted, the token is recorded as
+ * used, and the step may be dispatched again.
  */
 static void
 recover_jobs(struct effector *effector)

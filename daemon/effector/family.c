@@ -18,7 +18,7 @@
 
 #define BUNDLED_RUNNER	"/lib/ollama/llama-server"
 
-/* Returns true if the process belongs to the family. */
+/* Return true if the process belongs to the set being collected. */
 typedef bool	family_test(const void *context, pid_t pid);
 
 static pid_t
@@ -176,7 +176,7 @@ struct program_file {
 	ino_t	file;
 	uid_t	user;
 	uint64_t netns;
-	char	address[256];	/* "OLLAMA_HOST=..", or "" */
+	char	address[256];	/* "OLLAMA_HOST=...", or "" */
 };
 
 /* Runners inherit the environment of their server. */
@@ -212,8 +212,8 @@ read_program(pid_t pid, struct program_file *program)
 
 /*
  * Return true if the process was reparented: its parent is PID 1 or in another
- * session, and it is not a session leader.  A parent that is the server does
- * not count, since that can be PID 1 in a container.
+ * session, and it is not a session leader.  A child of the server never
+ * counts, since the server itself can be PID 1 in a container.
  */
 static bool
 is_reparented(pid_t pid)
@@ -227,7 +227,8 @@ is_reparented(pid_t pid)
 
 /*
  * Ollama 0.30 and later run their own copy of llama-server.  Users also run
- * llama-server on Ollama's files, so every mark of Ollama's is required.
+ * llama-server on Ollama's files, so a process counts only if it has every
+ * characteristic of Ollama's copy.
  */
 static bool
 is_bundled_runner(pid_t pid)

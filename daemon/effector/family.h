@@ -26,7 +26,10 @@ struct family {
 #define FAMILY_WORDS_BYTES	65536
 size_t	family_words(pid_t pid, const char *file,
 	    char words[FAMILY_WORDS_BYTES]);
-/* Return true if drover started the process or an ancestor as this backend. */
+/*
+ * Return true if drover started the process, or one of its ancestors, as the
+ * named backend.
+ */
 bool	family_is_started(pid_t pid, const char *name);
 /* Find all descendants of a running server. */
 void	family_of(struct family *family, pid_t server);

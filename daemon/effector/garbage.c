@@ -17,7 +17,7 @@
 #include "text/figure.h"
 
 #define PARTIAL_S	86400
-/* The number of digits that Ollama shows of a digest. */
+/* The number of digest digits that Ollama displays. */
 #define SHORT_DIGITS	12
 /* Space for " and N more". */
 #define MORE_BYTES	20
@@ -89,7 +89,7 @@ add_file(struct garbage *found, const char *name, long long bytes)
 
 	snprintf(file.name, sizeof(file.name), "%.*s*%.20s",
 	    (int)(prefix + SHORT_DIGITS), name, name + prefix + BLOB_DIGITS);
-	/* The name ends up in JSON and on terminals. */
+	/* Sanitize the name, because it appears in JSON and on terminals. */
 	for (at = file.name; *at != '\0'; at++)
 		if (*at <= ' ' || *at > '~')
 			*at = '?';

@@ -11,13 +11,14 @@
 #define GARBAGE_NAMED	4
 
 struct garbage_file {
-	char		name[48];	/* the digest is abbreviated with "*" */
+	/* File name, with the digest shortened by "*". */
+	char		name[48];
 	long long	bytes;
 };
 
 struct garbage {
 	long long		files;
-	long long		bytes;		/* allocated on the disk */
+	long long		bytes;		/* disk space allocated */
 	struct garbage_file	largest[GARBAGE_NAMED];	/* largest first */
 };
 

@@ -46,7 +46,10 @@ raise_fence(struct journal *journal, const char *target, int64_t token)
 	for (i = 0; i < journal->fence_count; i++)
 		if (strcmp(journal->fences[i].target, target) == 0)
 			fence = &journal->fences[i];
-	/* Evict the oldest fence, whose token can no longer be in transit. */
+	/*
+	 * Evict the oldest fence; messages with its token can no longer be in
+	 * transit.
+	 */
 	if (fence == NULL && journal->fence_count == JOURNAL_FENCES_MAX) {
 		journal->fence_count--;
 		memmove(journal->fences, journal->fences + 1,
@@ -61,7 +64,10 @@ raise_fence(struct journal *journal, const char *target, int64_t token)
 		fence->token = token;
 }
 
-/* Write the word, a space and the message.  Returns 0 or a negative errno. */
+/*
+ * Write one line: the record type, a space and the message.  Returns 0 or a
+ * negative errno.
+ */
 static int
 write_line(int fd, const char *word, const struct effector_message *message,
     bool sync)
@@ -235,8 +241,8 @@ write_all(const struct journal *journal, int fd)
 }
 
 /*
- * Compact the journal line by line. durable_replace() would need it all in
- * memory, and the effector would keep that heap.
+ * Compact the journal line by line.  durable_replace() would need the whole
+ * file in memory, and the effector's heap would not shrink afterwards.
  */
 static int
 rewrite(struct journal *journal)

@@ -28,11 +28,12 @@ enum job_state {
 };
 
 struct job {
-	struct effector_message	message;	/* also holds the result */
+	struct effector_message	message; /* the step, and later its result */
 	enum job_state		state;
 	int64_t			accepted_ms;	/* CLOCK_BOOTTIME */
 	int64_t			started_ms;
-	bool			lives;		/* started by this process */
+	/* The job was started by this effector process. */
+	bool			lives;
 };
 
 struct fence {
@@ -71,7 +72,7 @@ int	journal_start(struct journal *journal, struct job *job,
 	    int64_t now_ms);
 int	journal_finish(struct journal *journal, struct job *job,
 	    int64_t code, const char *text);
-/* Prevent this token and all lower ones from acting on the target. */
+/* Prevent steps with this token or a lower one from acting on the target. */
 int	journal_bar(struct journal *journal, const char *target,
 	    int64_t token);
 /* Remove the job.  The pointer is invalid afterwards. */

@@ -10,7 +10,7 @@
 #include "schedule/model_name.h"
 
 #define LIST_MS		15000
-/* Polling has no deadline of its own, because the step has a timeout. */
+/* Polling interval.  No deadline is needed, because the step has a timeout. */
 #define LOOK_MS		200
 #define NAME_BYTES	257
 
@@ -22,7 +22,7 @@ text_of(const json_t *object, const char *name)
 	return text == NULL ? "" : text;
 }
 
-/* A sleeping model has released its memory, so it counts as stored. */
+/* A sleeping model has released its memory, so it counts as not loaded. */
 static enum llama_state
 state_of(const char *value)
 {
@@ -80,7 +80,10 @@ post_command(const struct config_backend_entry *backend, const char *path,
 	json_decref(object);
 }
 
-/* An embedding model passes by responding that it cannot generate. */
+/*
+ * Test that the model works.  An embedding model passes by responding that it
+ * cannot generate.
+ */
 static int
 verify_model(const struct config_backend_entry *backend, const char *name)
 {

@@ -21,7 +21,7 @@
 #define LOG_LINES_MAX		1000	/* per response */
 #define LOG_BYTES_MAX		262144	/* log bytes per response */
 #define LOG_LINE_BYTES		4096	/* longer lines are truncated */
-/* Larger than any valid response. */
+/* Size limit for a response; no valid response reaches it. */
 #define LOG_ANSWER_BYTES_MAX	(8 * LOG_BYTES_MAX)
 #define LOG_LIMIT_S		8	/* timeout for a request */
 

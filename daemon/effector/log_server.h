@@ -13,7 +13,8 @@
 struct log_server {
 	struct effector_socket		 socket;
 	const struct child_options	*options;
-	unsigned int			 readers;	/* running readers */
+	/* Number of running reader processes. */
+	unsigned int			 readers;
 };
 
 /* Start listening.  Returns as socket_open() does. */

@@ -37,7 +37,7 @@ open_file(struct log_source *source, const char *path, const char *shown,
 	return error;
 }
 
-/* Reopen the descriptor held with the privileges of the process's user. */
+/* Reopen the descriptor "held" with the privileges of the process's user. */
 static bool
 reopen_as_user(struct log_source *source, int held, int pid, const char *shown)
 {
@@ -105,7 +105,7 @@ log_source_unit(struct log_source *source, const char *group)
 	for (; *group != '\0'; group += length) {
 		group += strspn(group, "/");
 		length = strcspn(group, "/");
-		/* Groups below this one are named by the user. */
+		/* Control groups below this one are named by the user. */
 		if (!source->of_user && sscanf(group, "user@%u.service",
 		    &source->user) == 1) {
 			source->of_user = true;

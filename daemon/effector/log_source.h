@@ -13,7 +13,7 @@
 struct log_source {
 	int	 file;		/* descriptor, or -1 for the journal */
 	char	 name[512];	/* path or unit name */
-	bool	 of_user;	/* the unit is a user unit */
+	bool	 of_user;	/* the unit is a systemd user unit */
 	uid_t	 user;		/* the owner of a user unit */
 	bool	 closed;	/* the server's user cannot read the file */
 };
@@ -21,7 +21,7 @@ struct log_source {
 /* The backend whose log the core requested. */
 struct log_backend {
 	const char	*name;
-	const char	*url;		/* if discovered, else "" */
+	const char	*url; /* URL of a discovered backend, otherwise "" */
 	const char	*logs;		/* log directory; see place_open() */
 	const char	*state_directory;
 };
@@ -35,9 +35,9 @@ struct log_backend {
 bool	log_source_find(struct log_source *source, const struct config *config,
 	    const struct log_backend *backend, char problem[512]);
 /*
- * Get the service of a control group, such as ollama.service for
- * /system.slice/ollama.service.  Sessions and containers have none, whatever
- * their subgroups are called.
+ * Get the systemd service of a control group, such as ollama.service for
+ * /system.slice/ollama.service.  Sessions and containers have no service,
+ * whatever their subgroups are called.
  */
 bool	log_source_unit(struct log_source *source, const char *group);
 /* Find droverd's log, which is the standard error of this process. */

@@ -193,9 +193,9 @@ become_journalctl(const struct log_source *source, size_t limit,
 }
 
 /*
- * Read all of journalctl's output, because the cursor is in the last line.
- * Without one, the cursor is unchanged.  Returns true if the first lines were
- * dropped to fit the response.
+ * Read all of journalctl's output, because the cursor is in the last line.  If
+ * the output has no cursor, the old one is kept.  Returns true if the first
+ * lines were dropped to fit the response.
  */
 static bool
 parse_journal(struct log_tail *tail, FILE *stream)
@@ -260,7 +260,7 @@ read_journal(struct log_tail *tail, const struct log_source *source,
 	if (strncmp(after, "file-", 5) == 0)
 		after = "";
 	status = run_journalctl(tail, source, limit, after, &dropped);
-	/* When following, read fewer lines so that none are lost. */
+	/* When following the log, read fewer lines so that none are lost. */
 	while (dropped && after[0] != '\0' && limit > 1) {
 		limit /= 2;
 		status = run_journalctl(tail, source, limit, after, &dropped);

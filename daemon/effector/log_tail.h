@@ -15,10 +15,10 @@ struct log_tail {
 };
 
 /*
- * Read at most limit lines.  An unterminated last line is returned on a first
- * read, but when following only once it is complete.  A cursor from another or
- * a truncated file restarts at the first line.  Returns false with problem set
- * on failure.
+ * Read at most "limit" lines.  An unterminated last line is returned on a
+ * first read; when following the log, it is returned only once it is complete.
+ * If the cursor is from another file or the file was truncated, reading
+ * restarts at the first line.  On failure, returns false and sets "problem".
  */
 bool	log_tail_read(struct log_tail *tail, const struct log_source *source,
 	    size_t limit, const char *after, char problem[512]);

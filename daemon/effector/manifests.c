@@ -20,7 +20,8 @@ struct manifest_walk {
 	manifest_visit	*visit;
 	void		*context;
 	char		 model[(DEPTH_MAX + 2) * (NAME_MAX + 1)];
-	int		 unread;	/* last error that was skipped */
+	/* Error from the last entry that was skipped. */
+	int		 unread;
 };
 
 static int

@@ -25,8 +25,8 @@ struct manifest_blob {
 typedef int	manifest_visit(void *context, const struct manifest_blob *blob);
 
 /*
- * Visit the files of all models in the directory store.  Unreadable entries
- * are skipped, and their error is returned at the end.
+ * Visit the files of all models in the store, given as a directory descriptor.
+ * Unreadable entries are skipped, and their error is returned at the end.
  */
 int	manifests_walk(int store, manifest_visit *visit, void *context);
 /* Open the blob directory, and return its descriptor. */

@@ -1,6 +1,6 @@
 /*
  * Determines which process the effector may signal as the server of a backend.
- * Holding the backend's port or answering there is not enough: a proxy does
+ * Holding the backend's port or responding on it is not enough: a proxy does
  * both, and any program can take the port after the server has exited.
  */
 #ifndef DROVER_EFFECTOR_OCCUPANT_H
@@ -13,9 +13,10 @@
 
 /* A pid is 0 if there is no such process, or if it is not visible. */
 struct occupant {
-	pid_t	holder;		/* holds the port */
-	pid_t	server;		/* is known to be the server */
-	bool	forwards;	/* the holder publishes a container's port */
+	pid_t	holder;		/* the process that holds the port */
+	pid_t	server;		/* the process that is known to be the server */
+	/* The holder is a proxy that forwards the port to a container. */
+	bool	forwards;
 };
 
 /*

@@ -95,7 +95,10 @@ set_aside(int parent, const char *state, const char *name)
 	return -errno;
 }
 
-/* Replace the directory. former is its descriptor, or negative if none. */
+/*
+ * Replace the directory.  "former" is the old directory's descriptor, or
+ * negative if there is none.
+ */
 static int
 make_anew(int parent, const char *state, const char *name, int former)
 {

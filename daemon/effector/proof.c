@@ -31,7 +31,10 @@ probe_ollama(const struct config_backend_entry *backend)
 	return is ? SERVER_OLLAMA : SERVER_NONE;
 }
 
-/* The port opens long before the model is loaded.  Not all have /health. */
+/*
+ * Check whether a server other than Ollama is ready.  Its port opens long
+ * before the model is loaded, and not every server has /health.
+ */
 static enum server
 probe_other(const struct config_backend_entry *backend)
 {
@@ -126,7 +129,10 @@ proof_of_model(const struct config_backend_entry *backend, const char *model,
 	    "{s:s, s:s, s:b, s:b, s:{s:i}}", "model", model, "prompt", "a",
 	    "raw", 1, "stream", 0, "options", "num_predict", 1), stays, error);
 
-	/* On 400 the model cannot generate, so try an embedding instead. */
+	/*
+	 * Status 400 means that the model cannot generate, so try an embedding
+	 * instead.
+	 */
 	if (status != 400)
 		return status;
 	return ask_model(backend, "/api/embed", json_pack("{s:s, s:s}",

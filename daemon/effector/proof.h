@@ -29,7 +29,7 @@ int	proof_of_backend(const struct config_backend_entry *backend,
  */
 long	proof_of_model(const struct config_backend_entry *backend,
 	    const char *model, bool keep, char error[129]);
-/* List the models that Ollama has loaded, or "" if it does not respond. */
+/* List the models that Ollama has loaded, or "" if Ollama does not respond. */
 void	proof_models(const struct config_backend_entry *backend,
 	    char models[PROOF_MODELS]);
 

@@ -13,8 +13,10 @@
 #include "process/identity.h"
 
 struct runner {
-	bool		changes;	/* differs from the current user */
-	bool		guessed;	/* neither configured nor observed */
+	/* The chosen user differs from the current one. */
+	bool		changes;
+	/* The user is a fallback, neither configured nor observed. */
+	bool		guessed;
 	bool		serves;		/* droverd runs as a service */
 	char		name[64];
 	char		home[256];
@@ -22,10 +24,11 @@ struct runner {
 };
 
 /*
- * Choose the configured user; or else the user of the last server that drover
- * started, unless that is root or the service user; or else ollama or nobody,
- * with the GPU groups.  Returns a negative errno if the user cannot be
- * assumed.  Call runner_free() in either case.
+ * Choose the server's user.  The first choice is the configured user.  The
+ * second is the user of the last server that drover started, unless that is
+ * root or the service user.  The fallback is the user "ollama" or "nobody",
+ * with the GPU groups.  Returns a negative errno if we cannot switch to the
+ * user.  Call runner_free() in either case.
  */
 int	runner_find(struct runner *runner, const struct builtin_case *asked,
 	    const struct config_backend_entry *backend);
@@ -36,7 +39,7 @@ void	runner_free(struct runner *runner);
  */
 void	runner_seen(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, pid_t pid);
-/* Assume the user.  Call this in the child, just before exec. */
+/* Switch to the chosen user.  Call this in the child, just before exec. */
 int	runner_become(const struct runner *runner);
 
 #endif

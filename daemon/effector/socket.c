@@ -55,7 +55,8 @@ socket_accept(const struct effector_socket *socket)
 
 /*
  * In service mode the core runs as another user.  Create the socket as that
- * user, who could otherwise swap the file before a chown().
+ * user instead of calling chown(), because the user could replace the file
+ * before the chown().
  */
 static int
 bind_server(struct effector_socket *socket, const char *path, gid_t group)

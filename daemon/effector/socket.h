@@ -11,12 +11,13 @@
 
 struct effector_socket {
 	uv_pipe_t	server;
-	uid_t		owner;		/* of the runtime directory */
+	uid_t		owner;		/* owner of the runtime directory */
 };
 
 /*
- * Listen, and call connects as uv_listen() does, with context as the handle's
- * data.  Returns 0 or a negative errno; listen errors are logged.
+ * Start listening.  The callback "connects" is called as by uv_listen(), with
+ * context as the handle's data.  Returns 0 or a negative errno; listen errors
+ * are logged.
  */
 int	socket_open(struct effector_socket *socket, uv_loop_t *loop,
 	    const char *runtime_directory, const char *name,

@@ -40,12 +40,14 @@
 
 struct keeper {
 	const char	*runtime, *state, *configuration;
-	const char	*name;		/* of the backend */
+	const char	*name;		/* backend name */
 	char		 node[64];
-	char		 command[1024];	/* verified to support RPC */
+	/* Last command that was verified to support RPC. */
+	char		 command[1024];
 	char		 directory[PLACE_BYTES];
 	struct runner	 runner;
-	int		 signals;	/* SIGTERM and SIGCHLD */
+	/* Descriptor that receives SIGTERM and SIGCHLD. */
+	int		 signals;
 	bool		 ends;
 	int64_t		 pause_ms;
 	char		 status[SPREAD_STATUS_BYTES];
@@ -93,7 +95,10 @@ set_status(struct keeper *keeper, const char *prefix, const char *text)
 	(void)spread_status_write(keeper->runtime, keeper->name, status);
 }
 
-/* Run the command with extra arguments. output replaces stdout unless -1. */
+/*
+ * Run the command with extra arguments.  Its stdout is redirected to "output"
+ * unless that is -1.
+ */
 static pid_t
 spawn(const struct keeper *keeper, const char *command,
     const char *const *more, int output)
@@ -220,8 +225,8 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 		if (keeper->ends && server > 0)
 			(void)kill(server, SIGTERM);
 		/*
-		 * Check this first, so that the tunnel's report of the cause
-		 * is seen.
+		 * Check for the server's exit before reading the tunnel, so
+		 * that the tunnel's report of the cause is not missed.
 		 */
 		ended = server > 0 && waitpid(server, NULL, WNOHANG) == server;
 		if (!receive_report(reports, &report) ||
@@ -318,7 +323,7 @@ run_member(struct keeper *keeper)
 	char port[24];
 	pid_t pid = 0;
 
-	/* The file may be in the middle of an edit. */
+	/* The configuration file may be invalid because it is being edited. */
 	if (child_configuration(&config, keeper->configuration) != 0)
 		return true;
 	server.user = config->rpc.user;

@@ -23,9 +23,10 @@
 #define LOOK_MS		1000
 #define CONNECT_MS	10000
 /*
- * If llama-server cannot use a member, it loads the whole model itself.  A
- * working one also has no connection while it reads its file, so allow for
- * that.
+ * Time after which a member without a connection counts as unused.  If
+ * llama-server cannot use a member, it loads the whole model itself.  A
+ * working llama-server also has no connection while it reads the model file,
+ * so the limit must allow for that.
  */
 #define UNUSED_MS	30000
 #define ROWS_MAX	65536
@@ -44,12 +45,17 @@ struct path {
 	uv_tcp_t		 listener;
 	uint16_t		 port;
 	uv_connect_t		 connect;
-	struct end		*far;		/* to the member's router */
-	struct end		*near;		/* from llama-server, or NULL */
-	bool			 open;		/* far has responded with 101 */
-	bool			 knocks;	/* a connection awaits accept */
-	uint64_t		 asked_ms;	/* when far was dialled */
-	uint64_t		 left_ms;	/* when near closed, or 0 */
+	struct end		*far; /* connection to the member's router */
+	/* Connection from llama-server, or NULL. */
+	struct end		*near;
+	/* The member's router has responded with 101. */
+	bool			 open;
+	/* A local connection is waiting to be accepted. */
+	bool			 knocks;
+	/* When the connection to the member was started. */
+	uint64_t		 asked_ms;
+	/* When llama-server's connection closed, or 0. */
+	uint64_t		 left_ms;
 	char			 answer[2048];
 	size_t			 answer_bytes;
 };
@@ -510,7 +516,7 @@ tunnel_run(const struct tunnel_options *options)
 	if (tunnel.context == NULL)
 		end_with(&tunnel, false, "this node", detail);
 	/*
-	 * The server's user must not be able to read the key from this
+	 * The server's user must not be able to read the node's key from this
 	 * process.
 	 */
 	if (seteuid(user) != 0 || runner_become(options->runner) != 0 ||

@@ -12,23 +12,29 @@
 /* A report from the tunnel process, sent as one datagram. */
 struct tunnel_report {
 	enum {
-		TUNNEL_READY,	/* all are connected; text is for --rpc */
-		TUNNEL_LOST,	/* text names member and cause; it exits */
-		TUNNEL_UNUSED	/* like LOST, but retrying will not help */
+		/* All members are connected; text is the value for --rpc. */
+		TUNNEL_READY,
+		/*
+		 * A member was lost, and the tunnel exits; text names the
+		 * member and the cause.
+		 */
+		TUNNEL_LOST,
+		TUNNEL_UNUSED /* like TUNNEL_LOST, but retrying will not help */
 	}	what;
 	char	text[320];
 };
 
 struct tunnel_options {
 	const char		*runtime, *state;	/* directories */
-	const char		*node, *backend;	/* of the head */
-	const char		*members;		/* config/group.h */
+	/* Node and backend name of the group's head. */
+	const char		*node, *backend;
+	const char		*members; /* member list; see config/group.h */
 	/*
-	 * The user to assume after loading the node's key.  Only this user may
-	 * connect to the ports.
+	 * The user to switch to after loading the node's key.  Only this user
+	 * may connect to the ports.
 	 */
 	const struct runner	*runner;
-	int			 report;		/* a socket */
+	int			 report; /* socket on which reports are sent */
 };
 
 /* Run the tunnel in the calling process.  Does not return. */

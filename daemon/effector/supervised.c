@@ -156,7 +156,7 @@ supervised_is_stopped(const struct supervised_child *child)
 	    (state == 'T' || state == 't');
 }
 
-/* Uses a pidfd to wait without polling. */
+/* Use a pidfd to wait without polling. */
 bool
 supervised_ends(const struct supervised_child *child, int64_t wait_ms)
 {
@@ -175,7 +175,8 @@ int
 supervised_stop(const struct supervised_child *child, int64_t grace_ms)
 {
 	/*
-	 * Signal the group only if it leads one; it may share a shell's group.
+	 * Signal the process group only if the process leads it; otherwise the
+	 * group may be a shell's.
 	 */
 	pid_t whom = getpgid(child->pid) == child->pid ? -child->pid :
 	    child->pid;

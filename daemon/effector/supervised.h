@@ -24,7 +24,7 @@ int	supervised_read(const char *directory, const char *name,
 	    struct supervised_child *child);
 /* Describe a process that drover did not start.  Returns -ESRCH if none. */
 int	supervised_of_pid(struct supervised_child *child, pid_t pid);
-/* Return true if that same process is still running. */
+/* Return true if the recorded process is still running. */
 bool	supervised_lives(const struct supervised_child *child);
 /* Return true if the process is stopped by a signal or a debugger. */
 bool	supervised_is_stopped(const struct supervised_child *child);
@@ -37,8 +37,8 @@ bool	supervised_ends(const struct supervised_child *child,
 /* Return true if the process was started during this boot. */
 bool	supervised_is_of_boot(const struct supervised_child *child);
 /*
- * Return true if it was also started during this run of the service. systemd
- * kills a service's children when it stops the service.
+ * Return true if the process was started during this boot and this run of the
+ * service.  systemd kills a service's children when it stops the service.
  */
 bool	supervised_is_of_run(const struct supervised_child *child);
 /*
@@ -48,8 +48,9 @@ bool	supervised_is_of_run(const struct supervised_child *child);
 int	supervised_stop(const struct supervised_child *child,
 	    int64_t grace_ms);
 /*
- * Start command in a new session as runner, with its output in log, and record
- * it.  Returns 0 or a negative errno, including errors from exec.
+ * Start the command in a new session as the user in "runner", with its output
+ * in "log", and record the process.  Returns 0 or a negative errno, including
+ * errors from exec.
  */
 struct runner;
 int	supervised_start(const char *directory, const char *name,

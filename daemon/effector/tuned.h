@@ -1,8 +1,9 @@
 /*
- * The values that tuning has kept for a backend, and those it was last started
- * with.  The effector writes them to STATE/tuning/NAME, and the core reads
- * them.  Kept values apply only to the command they were measured with, and
- * only to knobs that tune still lists.
+ * The setting values that tuning has kept for a backend, and those that the
+ * backend was last started with.  The effector writes them to
+ * STATE/tuning/NAME, and the core reads them.  Kept values apply only to the
+ * command they were measured with, and only to settings (knobs) that the
+ * backend's "tune" option still lists.
  */
 #ifndef DROVER_EFFECTOR_TUNED_H
 #define DROVER_EFFECTOR_TUNED_H
@@ -13,7 +14,7 @@
 #include "config/knob.h"
 
 #define TUNED_DIRECTORY	"tuning"
-/* Exceeds the total number of values of all knobs. */
+/* This limit exceeds the total number of possible values of all knobs. */
 #define TUNED_MAX	64
 
 struct tuned {
@@ -34,7 +35,7 @@ int	tuned_write(const struct tuned *tuned, const char *directory,
 
 void	tuned_keep(struct tuned *tuned, const struct knob_setting *setting);
 void	tuned_forget(struct tuned *tuned, const struct knob_setting *setting);
-/* Apply the kept values to values, leaving other knobs unchanged. */
+/* Copy the kept values into "values", leaving other knobs unchanged. */
 void	tuned_values(const struct tuned *tuned,
 	    const struct config_backend_entry *backend,
 	    struct knob_values *values);
