@@ -15,7 +15,10 @@
 #include "rules/line.h"
 
 #define AGAIN_MS	2000
-/* After this long, the record is only written to this node's own log. */
+/*
+ * If a record cannot be submitted within this time, it is only written to this
+ * node's own log.
+ */
 #define GIVE_UP_MS	3600000
 #define ACTS_MAX	64
 
@@ -147,7 +150,10 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	uint64_t number;
 	size_t count = 0;
 
-	/* Older voters cannot read this kind; only its event reports it. */
+	/*
+	 * Older voters cannot read this kind of entry, so the action is
+	 * reported only by its event.
+	 */
 	if (!is_kind_supported(core, kind))
 		return;
 	for (at = &core->audited; *at != NULL; at = &(*at)->next)
@@ -171,7 +177,10 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	snprintf(act->request, sizeof(act->request), "%.20s.%016" PRIx64,
 	    core->name, number);
 	snprintf(act->text, sizeof(act->text), "%s", text);
-	/* An entry accepts only a valid line, and a rejected record is lost. */
+	/*
+	 * An entry must contain a valid line of text, or it is rejected and the
+	 * record is lost.
+	 */
 	line_make(act->text);
 	act->since_ms = uv_now(&core->loop);
 	*at = act;

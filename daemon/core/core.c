@@ -18,7 +18,7 @@
 
 #define ANSWERED_MS	30
 #define HEARTBEAT_MS	1000
-/* Minimum interval between checks for entries that are not urgent. */
+/* Minimum interval between checks for applied entries that are not urgent. */
 #define LOOK_MS		SHARED_COMMIT_MS
 /* Time allowed for a leadership transfer, out of the parent's CHILD_STOP_MS. */
 #define HAND_OVER_MS	700
@@ -45,7 +45,10 @@ emit_event(void *context, enum event_id id, const char *object,
 	publish_event(context, id, object, text, true);
 }
 
-/* Every member emits these events itself, so they are not sent to members. */
+/*
+ * Emit the event of an applied entry.  Every member does so itself, so these
+ * events are not sent to members.
+ */
 static void
 emit_applied(void *context, enum event_id id, const char *object,
     const char *text)
@@ -67,7 +70,8 @@ heart_fired(uv_timer_t *timer)
 
 	publisher_heartbeat(&core->publisher);
 	/*
-	 * Use the elapsed time, so that a stalled core reports as it resumes.
+	 * Use the elapsed time, so that a stalled core sends a heartbeat as
+	 * soon as it resumes.
 	 */
 	if (now_ms - core->signed_ms <= CHILD_SIGN_MS - HEARTBEAT_MS)
 		return;

@@ -52,12 +52,14 @@ enum show_reach {
 
 struct showing {
 	enum show_reach	due;
-	bool		untold;		/* not yet sent to the recorder and
-					   non-member nodes */
-	int64_t		tell_ns;	/* earliest next send;
-					   CLOCK_MONOTONIC */
-	int64_t		shown_ns;	/* last update above SHOW_ROWS;
-					   CLOCK_MONOTONIC */
+	/*
+	 * Changes have not yet been sent to the recorder and non-member nodes.
+	 */
+	bool		untold;
+	/* Earliest time of the next send, in CLOCK_MONOTONIC. */
+	int64_t		tell_ns;
+	/* Time of the last update beyond SHOW_ROWS, in CLOCK_MONOTONIC. */
+	int64_t		shown_ns;
 	int64_t		cost_ns;	/* CPU time of that update */
 	int		error;		/* last logged error */
 };
@@ -81,15 +83,15 @@ struct core {
 	struct machine_conditions	 conditions;
 	/* This node's rows. */
 	struct table_image		 own[DROVER_TABLES];
-	struct report			 report;	/* report of those
-							   rows */
+	/* This node's rows as reported to the members. */
+	struct report			 report;
 	struct publisher		 publisher;
 	struct dropped_rows		 left_out;	/* rows omitted from
 							   core.seg */
 	struct feed			 feed;	/* feed to the recorder */
 	struct shared			 shared;
-	struct shares			 shares;	/* shares of key
-							   limits */
+	/* This node's shares of the API key limits. */
+	struct shares			 shares;
 	struct cluster			 cluster;
 	struct leader_tasks			 tasks;
 	struct faults			*faults;	/* NULL if out of
@@ -97,10 +99,11 @@ struct core {
 	struct reconciler		*watch;		/* NULL if out of
 							   memory */
 	struct anomalies		 unusual;
-	const char			*findings; /* to be sent, or NULL */
+	/* Findings report to be sent, or NULL. */
+	const char			*findings;
 	struct copy_wanted		 copies[COPIES_MAX];
-	int64_t				 copies_ms;	/* time of the last
-							   check */
+	/* Time of the last check of replica counts. */
+	int64_t				 copies_ms;
 	struct replicas			 replicas;
 	struct healer			 healer;
 	struct placer			*placer;	/* NULL if out of
@@ -118,38 +121,42 @@ struct core {
 							   from blocking */
 	uv_timer_t			 later;		/* for a deferred
 							   update */
-	uint64_t			 looked_ms;	/* last check for
-							   entries */
+	/* Time of the last check for applied entries. */
+	uint64_t			 looked_ms;
 	struct showing			 show;
 	struct log_reader		 logs;
-	struct api			*api;	/* NULL if not served */
-	unsigned int			 asked;	/* unanswered commands */
-	char				 listening[128]; /* TLS address, or
-							    "" */
+	/* NULL if the API is not being served. */
+	struct api			*api;
+	/* Number of API commands awaiting a response. */
+	unsigned int			 asked;
+	/* The API's TLS address, or "". */
+	char				 listening[128];
 	struct event_sink		 sink;
-	struct event_sink		 applied_sink;	/* for applied
-							   entries */
+	/* Receives the events of applied entries. */
+	struct event_sink		 applied_sink;
 	char				 name[64];
 	char				 system[64];
 	int64_t				 processes_measured_ns;
 	int64_t				 stores_measured_ns;
 	double				 log_bytes;
 	double				 state_bytes;
-	uint64_t			 signed_ms;	/* last sign of life
-							   to parent */
-	bool				 attended;	/* has a parent
-							   process */
-	bool				 hung_up;	/* handling SIGHUP */
+	/* Time of the last heartbeat to the parent. */
+	uint64_t			 signed_ms;
+	/* The core has a parent process. */
+	bool				 attended;
+	/* A SIGHUP is being handled. */
+	bool				 hung_up;
 	bool				 sampled;
-	struct audit_act		*audited;	/* queue; see
-							   core/audit.c */
-	bool				 auditing;	/* first record is
-							   submitted */
-	uint64_t			 audited_ms; /* last failed attempt,
-							or 0 */
-	int64_t				 leftovers; /* drain last reported on */
-	bool				 drain_next;	/* a proposal is
-							   outstanding */
+	/* Queued audit records; see core/audit.c. */
+	struct audit_act		*audited;
+	/* The first queued record has been submitted. */
+	bool				 auditing;
+	/* Time of the last failed submission, or 0. */
+	uint64_t			 audited_ms;
+	/* The last drain whose remaining requests were reported. */
+	int64_t				 leftovers;
+	/* drain_next.c has a proposal outstanding. */
+	bool				 drain_next;
 };
 
 /*
@@ -167,7 +174,8 @@ void	healing_start(struct core *core);
 void	healing_stop(struct core *core);
 void	healing_free(struct core *core);
 /*
- * Call the first after each sample, and the second after each tick and entry.
+ * Call healing_sample() after each sample, and healing_look() after each tick
+ * and each applied entry.
  */
 void	healing_sample(struct core *core);
 void	healing_look(struct core *core);

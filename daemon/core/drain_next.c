@@ -1,6 +1,6 @@
 /*
  * Continues a waiting drain with the next zone (see rules/drains.h), once the
- * wanted models have moved off it.
+ * models that have a placement have moved off that zone.
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * Connects the detectors, findings, plans and steps:
  *
- *   sample -> faults -> watch -> shared state -> healer -> step_route
+ *	sample -> faults -> reconciler -> shared state -> healer -> step_route
  */
 #include <math.h>
 #include <stdio.h>
@@ -334,7 +334,10 @@ poll_scrubber(const struct core *core)
 static void
 check_failing(struct core *core)
 {
-	/* Only the pages that hold rows are ever touched. */
+	/*
+	 * The array is large, but only the pages that hold rows are ever
+	 * touched.
+	 */
 	static struct progress_row rows[PROGRESS_ROWS_MAX];
 	int count = router_progress_failing(&core->router, rows,
 	    PROGRESS_ROWS_MAX);

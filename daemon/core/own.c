@@ -167,8 +167,9 @@ report_model_change(struct core *core, const char *name,
 }
 
 /*
- * When a backend is down, models that were only stored on disk still are.  The
- * state of loaded models is unknown; they are loaded again after a restart.
+ * When a backend is down, models that were only stored on disk keep that
+ * state.  The state of loaded models is unknown; they are loaded again after a
+ * restart.
  */
 static void
 keep_stored(struct drover_model_row *row,
@@ -221,7 +222,8 @@ was_up(struct table_image *backends, const char *name)
 }
 
 /*
- * For a group, show its status instead of the uninformative connection error.
+ * For a multi-node server, show its status instead of the uninformative
+ * connection error.
  */
 static void
 describe_group(const struct core *core, struct drover_backend_row *row)

@@ -124,7 +124,8 @@ proposal_done(void *context, const struct rules_result *result)
 		outcome.leader = status.leader_address;
 	}
 	/*
-	 * Publish first, so that the caller sees the change wherever it looks.
+	 * Publish first, so that the caller sees the change through every
+	 * interface.
 	 */
 	core_show_applied(asked->core);
 	asked->done(asked->context, &outcome);

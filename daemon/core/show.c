@@ -22,7 +22,8 @@
 #define SHOW_SHARE	10
 #define SHOW_CHEAP_NS	2000000
 /*
- * A higher limit for a lone command, whose caller is about to read the result.
+ * A higher cost limit that applies if only one command is pending, since its
+ * caller is about to read the result.
  */
 #define SHOW_ANSWER_NS	20000000
 

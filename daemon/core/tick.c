@@ -13,7 +13,10 @@
 #include "core/publish/summary.h"
 #include "shm/clock.h"
 
-/* CPU time is counted in 10 ms ticks, so one second cannot resolve 0.3 %. */
+/*
+ * Interval for measuring drover's own processes.  CPU time is counted in 10 ms
+ * ticks, so one second is too short to resolve a load of 0.3 %.
+ */
 #define PROCESSES_INTERVAL_NS	INT64_C(10000000000)
 #define STORES_INTERVAL_NS	INT64_C(10000000000)
 /*

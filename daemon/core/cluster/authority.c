@@ -15,10 +15,14 @@
 #include "process/log.h"
 #include "rules/kind.h"
 
-/* A MESSAGE_SEAT keyword.  Older versions ignore it. */
+/*
+ * Prefix of the MESSAGE_SEAT message that announces a certificate authority.
+ * Older versions ignore it.
+ */
 #define AUTHORITY	"authority "
 /*
- * Time allowed for a requested authority to be created before the leader acts.
+ * Time allowed for a requested certificate authority to appear before the
+ * leader creates it itself.
  */
 #define DUE_MS		5000
 #define DUE_AGAIN_MS	30000
@@ -77,9 +81,9 @@ has_authority(const struct cluster *cluster, const struct peers_node *node,
 }
 
 /*
- * Choose a linked node whose authority is newer (if later is set) or the same
- * as ours.  Prefer the leader, which is sure to have the shared state.  After
- * each refusal, try the next node.
+ * Choose a linked node whose authority is newer (if "later" is set) or the
+ * same as ours.  Prefer the leader, which is sure to have the shared state.
+ * After each refusal, try the next node.
  */
 static const struct peers_node *
 choose_signer(const struct cluster *cluster, bool later)

@@ -25,9 +25,15 @@
 /* Delay before retrying after a failure. */
 #define RETRY_MS	600000
 #define BEGIN_MS	60000
-/* A clock that jumps by this much may well jump back. */
+/*
+ * Smallest clock change that counts as a jump.  Such a change may soon be
+ * reverted.
+ */
 #define JUMP_S		3600
-/* A certificate valid for this much too long indicates a clock mismatch. */
+/*
+ * If a certificate's remaining lifetime exceeds the maximum by this much, the
+ * clocks disagree.
+ */
 #define AHEAD_S		86400
 /*
  * Renewal starts a month before expiry.  Report refusals after half that time.
@@ -168,7 +174,7 @@ handle_certificate(void *context, enum reply reply, const void *bytes,
 	free(authority);
 }
 
-/* Send the request to whom, or to any member if whom is NULL. */
+/* Send the request to the node "whom", or to any member if that is NULL. */
 static void
 send_request(struct cluster *cluster, const struct peers_node *whom,
     enum request_method method, const char *target, const json_t *body,

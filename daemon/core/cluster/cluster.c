@@ -41,8 +41,8 @@ is_cluster_peer(const struct cluster *cluster, const struct identity *identity)
 /*
  * Decide whether to accept a peer.  A removed node has no row, or its name now
  * belongs to a node with another number.  A node whose join entry has not been
- * applied here yet is refused, but not as removed.  Without the model, only
- * nodes in the roster are accepted.
+ * applied here yet is refused, but is not told that it was removed.  Without
+ * the shared state, only nodes in the roster are accepted.
  */
 static bool
 admit_peer(void *context, const struct identity *identity,
@@ -57,7 +57,10 @@ admit_peer(void *context, const struct identity *identity,
 	    identity->node, cluster->identity.cluster);
 	if (!is_cluster_peer(cluster, identity))
 		return false;
-	/* An empty log lists no nodes, but must accept links to be filled. */
+	/*
+	 * An empty log lists no nodes, but we must accept links in order to
+	 * receive entries.
+	 */
 	if (model == NULL || model_count(model, ROW_TABLE_NODE) == 0)
 		return cluster_roster_has(cluster, identity);
 	row = model_node(model, identity->node);
@@ -473,7 +476,8 @@ cluster_start(struct cluster *cluster)
 	cluster_authority_load(cluster);
 	error = authority_node(path, &self, detail);
 	/*
-	 * Abandon the log first, because the node's description depends on it.
+	 * Abandon the log first, because the description that this node sends
+	 * to its peers depends on it.
 	 */
 	if (error == 0 && mark_is_there(cluster->shared, MARK_DISMISSED)) {
 		if (!mark_is_there(cluster->shared, MARK_YIELDED))

@@ -81,7 +81,11 @@ enum cluster_message {
 				   heard */
 	MESSAGE_HEARD,		/* age in ms or -1, and the node name */
 	MESSAGE_ROSTER,		/* JSON list of members */
-	MESSAGE_SEAT,		/* "log": open a log; "none": abandon it */
+	/*
+	 * "log": open a log; "none": abandon it; other texts are prefixed with
+	 * a keyword.
+	 */
+	MESSAGE_SEAT,
 	MESSAGE_VIEW_WANT,	/* "1" subscribes to the cluster view; "0"
 				   unsubscribes */
 	MESSAGE_VIEW,		/* a record; see report.h */
@@ -91,7 +95,7 @@ enum cluster_message {
 				   detect/baselines.h */
 	MESSAGE_USUAL_WANT,	/* empty; requests the sender's stored
 				   baselines */
-	MESSAGE_USUAL		/* the response to that request */
+	MESSAGE_USUAL		/* the response to MESSAGE_USUAL_WANT */
 };
 
 /* A forwarded request that is awaiting its response. */
@@ -115,12 +119,18 @@ struct cluster {
 							   memory */
 	struct anomalies		*unusual;	/* may be NULL */
 	struct event_sink		*sink;
-	struct event_sink		*applied_sink;	/* for applied
-							   entries */
-	struct api			*api;		/* NULL if not served */
-	bool				 shown;	/* core.seg was published */
-	bool				 knows;	/* backend inventory is known */
-	/* Stop the core once pending responses are sent, or at ends_ms. */
+	/* Receives the events of applied entries. */
+	struct event_sink		*applied_sink;
+	/* NULL if the API is not being served. */
+	struct api			*api;
+	/* core.seg has been published. */
+	bool				 shown;
+	/* The local backends are known. */
+	bool				 knows;
+	/*
+	 * Callback that stops the core once pending responses are sent, or at
+	 * ends_ms.
+	 */
 	void				(*end)(void *context);
 	void				*context;
 
@@ -128,27 +138,29 @@ struct cluster {
 	struct raft_uv_transport	*transport;
 	struct identity			 identity;
 	int64_t				 expires_s;	/* certificate expiry */
-	struct hello			 about;	/* describes this node */
+	struct hello			 about;	/* description of this node */
 	struct peers			 known;
 	struct suspicions		 suspicions;
 	uv_timer_t			 timer;
 	uint64_t			 due_ms;	/* when the timer is
 							   due */
 	char				 leader[65];	/* "" if unknown */
-	bool				 anew;	/* a restart is pending */
+	/* A restart of the core is pending. */
+	bool				 anew;
 	uint64_t			 ends_ms;	/* deadline for the
 							   restart */
 
-	/* external_address.c */
+	/* State of external_address.c. */
 	uint64_t			 moved_ms;	/* time of the last
 							   check */
-	unsigned int			 moved;		/* checks that saw it */
+	/* Consecutive checks that saw the new address. */
+	unsigned int			 moved;
 	char				 moving[CLUSTER_ADDRESS_BYTES];
 	char				 listening[CLUSTER_ADDRESS_BYTES];
 
-	/* certificate.c */
-	bool				 certifying;	/* a request is
-							   pending */
+	/* State of certificate.c. */
+	/* A certificate request is pending. */
+	bool				 certifying;
 	int64_t				 certified_ms;	/* time of the last
 							   check */
 	int64_t				 jumped_ms;	/* last clock jump,
@@ -157,73 +169,81 @@ struct cluster {
 							    uptime */
 	int64_t				 authority_s;	/* start of CA
 							   validity */
-	bool				 signed_anew;	/* signed by the
-							   current CA */
-	unsigned int			 refusals;	/* consecutive
-							   refusals */
-	uint64_t			 owed_ms;	/* when to renew the
-							   CA, or 0 */
+	/* Our certificate is signed by the current CA. */
+	bool				 signed_anew;
+	/* Consecutive refused requests. */
+	unsigned int			 refusals;
+	/* When to create the requested CA, or 0. */
+	uint64_t			 owed_ms;
 
-	/* epoch.c */
+	/* State of epoch.c. */
 	uint64_t			 begun_ms; /* time of first check, or
 						      0 */
-	bool				 settled; /* all members were tried */
+	/* Every known member has linked or failed to respond. */
+	bool				 settled;
 
 	struct cluster_request		*requests;
 	uint64_t			 request_count;
-	size_t				 parts_bytes;	/* fragment.c */
+	/* Total size of the responses queued by fragment.c. */
+	size_t				 parts_bytes;
 
-	/* repair_audit.c */
+	/* State of repair_audit.c. */
 	uint64_t			 mended_ms; /* time of the next
 						       resend */
 
-	/* roles.c */
-	bool				 seating; /* a change is in progress */
+	/* State of roles.c. */
+	/* A Raft role change is in progress. */
+	bool				 seating;
 	bool				 compacted;
-	char				 seating_why[192]; /* last logged
-							      reason */
-	bool				 lacks_names;	/* seat.free was
-							   reported */
+	/* Last logged reason for a role change. */
+	char				 seating_why[192];
+	/* The event seat.free has been emitted. */
+	bool				 lacks_names;
 	int64_t				 seated_ms;
 	struct cluster_silence {
 		uint64_t	server;
-		int64_t		ms;	/* 0 if it responds */
+		/* How long the server has been silent, or 0. */
+		int64_t		ms;
 	}				 silences[CONSENSUS_SERVERS_MAX];
 
-	/* leader.c */
+	/* State of leader.c. */
 	char				 led[65];	/* last reported
 							   leader */
-	int64_t				 led_ms;	/* last time with a
-							   leader */
+	/* When there was last a leader. */
+	int64_t				 led_ms;
 	int64_t				 leaderless_wall_ms;
-	bool				 leaderless;	/* no leader;
-							   reported */
-	bool				 removed;	/* removed; reported */
+	/* The lack of a leader has been reported. */
+	bool				 leaderless;
+	/* This node's removal has been reported. */
+	bool				 removed;
 
-	/* rosters.c */
+	/* State of rosters.c. */
 	struct discovery		*discovery;	/* NULL if not in use */
-	bool				 waits;		/* the wait was
-							   logged */
+	/* The wait for a trusted roster has been logged. */
+	bool				 waits;
 	uint64_t			 discovered_ms;
 	char				*told;		/* the roster as JSON
 							   text */
-	bool				 tells;		/* it comes from the
-							   log */
+	/* The roster was derived from the local log. */
+	bool				 tells;
 	struct json_t			*roster;	/* NULL until known */
 	struct json_t			*kept;		/* the roster on disk */
-	uint64_t			 unopposed_ms;	/* undisputed since
-							   then */
-	uint64_t			 new_until_ms;	/* trusted after a
-							   join */
+	/* Time since which the roster has been undisputed. */
+	uint64_t			 unopposed_ms;
+	/* After a join, the roster is trusted until this time. */
+	uint64_t			 new_until_ms;
 
-	/* view.c */
-	struct report			 view;	/* view sent by a member */
-	unsigned int			 views;	/* count of versions */
-	struct reported			 whole;	/* view from a member */
-	char				 viewing[65];	/* name of that
-							   member */
-	int64_t				 viewed_ms;	/* last request or
-							   record */
+	/* State of view.c. */
+	/* The view that this node sends as a member. */
+	struct report			 view;
+	/* Number of view versions so far. */
+	unsigned int			 views;
+	/* The view received from a member. */
+	struct reported			 whole;
+	/* The member that supplies the view. */
+	char				 viewing[65];
+	/* Time of the last request for the view, or of its last record. */
+	int64_t				 viewed_ms;
 };
 
 /*
@@ -300,7 +320,7 @@ void	fragment_send_response(struct cluster *cluster, const char *node,
 void	cluster_forward_step(struct cluster *cluster, const char *node,
 	    const void *bytes, size_t length);
 
-/* liveness.c */
+/* Functions in liveness.c. */
 /*
  * Return the minimum time for which a node must be silent to be declared down.
  * This is the longest time implied by the detection settings that differ from
@@ -314,7 +334,7 @@ void	liveness_handle_query(struct cluster *cluster, struct peers_node *node,
 void	liveness_handle_response(struct cluster *cluster,
 	    struct peers_node *node, const char *text);
 
-/* rosters.c */
+/* Functions in rosters.c. */
 void	cluster_discover(struct cluster *cluster);
 void	cluster_roster_load(struct cluster *cluster);
 void	cluster_roster_free(struct cluster *cluster);
@@ -329,7 +349,8 @@ void	cluster_hear_roster(struct cluster *cluster,
  */
 bool	cluster_roster_is_sure(const struct cluster *cluster);
 /*
- * Like cluster_roster_is_sure(), for a leader's command.  Logs the wait once.
+ * Like cluster_roster_is_sure(), for deciding whether to obey a leader's
+ * command.  If the command must wait, that is logged once.
  */
 bool	cluster_obeys(struct cluster *cluster);
 /* Return true if the roster lists this identity, or if there is no roster. */
@@ -339,14 +360,14 @@ bool	cluster_roster_has(const struct cluster *cluster,
 bool	cluster_roster_knows(const struct cluster *cluster,
 	    const struct identity *identity);
 
-/* external_address.c */
+/* Functions in external_address.c. */
 void	external_address_check(struct cluster *cluster);
 /* Send the current address, in case the link predates an address change. */
 void	external_address_send(const struct cluster *cluster,
 	    const char *node);
 void	external_address_receive(struct peers_node *node, const char *text);
 
-/* members.c */
+/* Functions in members.c. */
 /* Add the proof of membership to the hello, if this node has the CA key. */
 void	cluster_members_prove(struct cluster *cluster);
 /* Verify the proof of membership of a node that has just linked. */
@@ -407,7 +428,7 @@ bool	roles_abandon_log(struct cluster *cluster);
 int	cluster_carry_out(struct cluster *cluster, const struct row_step *step,
 	    char text[257]);
 
-/* baseline_sync.c */
+/* Functions in baseline_sync.c. */
 /* Request this node's stored baselines from a node that has just linked. */
 void	baseline_sync_request(const struct cluster *cluster,
 	    const struct peers_node *node);
@@ -419,12 +440,12 @@ void	baseline_sync_receive(struct cluster *cluster,
 /* tasks.c: run the leader's tasks.  Call once per tick. */
 void	cluster_tasks(struct cluster *cluster);
 
-/* certificate.c */
+/* Functions in certificate.c. */
 void	cluster_certificate_look(struct cluster *cluster);
 /* Start using the certificate that is installed on disk. */
 void	cluster_certificate_use(struct cluster *cluster);
 
-/* authority.c */
+/* Functions in authority.c. */
 /*
  * Sign this node's own certificate with the authority's key.  The first node
  * does this when the cluster is created, or at its next start if it was
@@ -463,7 +484,7 @@ enum reply cluster_authority_renew(struct cluster *cluster,
  */
 void	cluster_authority_look(struct cluster *cluster);
 
-/* epoch.c */
+/* Functions in epoch.c. */
 void	cluster_epoch_load(struct cluster *cluster);
 /*
  * Adopt the epoch of the node that supplies the log.  Returns false if the
@@ -512,7 +533,7 @@ void	repair_audit_send(struct cluster *cluster);
 bool	repair_audit_receive(struct cluster *cluster,
 	    const struct peers_node *node, const char *word);
 
-/* view.c */
+/* Functions in view.c. */
 void	cluster_view_look(struct cluster *cluster);
 void	cluster_view_meet(struct cluster *cluster, const char *name);
 void	cluster_hear_view_want(struct cluster *cluster,

@@ -33,10 +33,14 @@
  */
 #define STRANGE_MS	10000
 /*
- * Follows CLUSTER_REMOVED, because a node that refuses a link sends no hello.
+ * Appended to CLUSTER_REMOVED to give the epoch, because a node that refuses a
+ * link sends no hello.
  */
 #define IN_EPOCH	" in epoch "
-/* A MESSAGE_SEAT keyword.  Older versions ignore it. */
+/*
+ * Prefix of the MESSAGE_SEAT message that announces an epoch.  Older versions
+ * ignore it.
+ */
 #define EPOCH		"epoch "
 #define EPOCH_BYTES	(HELLO_RECOVERIES_BYTES + 24)
 
@@ -107,7 +111,10 @@ is_foreign(const struct cluster *cluster, const struct hello *other)
 	do
 		number = parse_number(&list);
 	while (number != 0 && number == parse_number(&own));
-	/* 0 means not reported.  A higher number may have joined since. */
+	/*
+	 * A node number of 0 means that none was reported.  A number above the
+	 * applied index may belong to a node that has joined since.
+	 */
 	if (model == NULL || number == 0 || number > shared_applied(shared))
 		return false;
 	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {

@@ -13,7 +13,8 @@
 
 #define LOOK_MS		2000
 /*
- * Checks needed to accept a change.  An address may vanish briefly on renewal.
+ * Consecutive checks needed to accept a new address.  An address may vanish
+ * briefly while it is renewed.
  */
 #define LOOKS		3
 

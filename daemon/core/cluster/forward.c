@@ -23,8 +23,9 @@ struct cluster_request {
 	uint64_t		 number;
 	uint64_t		 until_ms;
 	char			 node[65];
-	bool			 leads;		/* sent to the node as leader */
-	unsigned char		*came;		/* response parts received */
+	/* The request was addressed to the leader. */
+	bool			 leads;
+	unsigned char		*came; /* response parts received so far */
 	size_t			 came_bytes;
 	api_passed		*done;
 	void			*context;
@@ -43,8 +44,8 @@ cluster_forward_is_local(const struct cluster *cluster, enum api_scope scope)
 {
 
 	/*
-	 * A restarting core takes no commands; they are resent to the next
-	 * one.
+	 * A restarting core accepts no commands; they are resent to its
+	 * successor.
 	 */
 	if (cluster->anew && scope == API_SCOPE_LEADER)
 		return false;

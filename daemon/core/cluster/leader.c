@@ -48,7 +48,7 @@ cluster_count_voters(const struct cluster *cluster, int *reachable,
 	count_voters(cluster, reachable, voters);
 	if (*voters > 0)
 		return;
-	/* A node without the log relies on what a member reported last. */
+	/* A node without the log relies on the last report from a member. */
 	for (slot = 0; slot < nodes->slots; slot++) {
 		row = (const void *)nodes->rows[slot].row;
 		if (row == NULL || row->role != DROVER_MEMBER_KIND_VOTER)

@@ -10,7 +10,10 @@
 #include "core/cluster/cluster.h"
 #include "rules/model.h"
 
-/* A fault's ID is the index of its log entry; the first entry is never one. */
+/*
+ * A fault's ID is the index of its log entry.  The first entry is never a
+ * fault, so this ID is free.
+ */
 #define QUORUM_FAULT_ID	1
 
 /* Fill in the fault and return true if this node has lost the quorum. */

@@ -13,7 +13,10 @@
 #include "rules/kind.h"
 #include "rules/line.h"
 
-/* A MESSAGE_SEAT keyword.  Older versions ignore it. */
+/*
+ * Prefix of the MESSAGE_SEAT message that reports a repair.  Older versions
+ * ignore it.
+ */
 #define MENDED		"mended "
 #define AGAIN_MS	10000
 

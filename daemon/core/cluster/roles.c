@@ -22,7 +22,8 @@ struct seats {
 	size_t			server_count;
 	struct role_node	*nodes;
 	size_t			count;
-	bool			closed;	/* only nominated nodes may join */
+	/* Only nominated nodes may become members. */
+	bool			closed;
 };
 
 static const struct consensus_server *
@@ -95,7 +96,7 @@ add_member(struct cluster *cluster, const struct seats *seats, const char *name)
 	if (!node->about.has_log)
 		send_seat(cluster, name, "log");
 	else if (server == NULL && !cluster_epoch_shares(cluster, name))
-		/* It must first abandon its own log. */
+		/* The node must first abandon its own log. */
 		return;
 	else if (server != NULL)
 		check_change_started(cluster, consensus_assign(consensus,
@@ -227,7 +228,10 @@ update_silences(struct cluster *cluster, const struct seats *seats,
 	for (i = 0; i < seats->server_count; i++) {
 		server = &seats->servers[i];
 		now[i].server = server->id;
-		/* A spare is sent nothing to respond to. */
+		/*
+		 * A spare receives no Raft messages, so its silence means
+		 * nothing.
+		 */
 		if (server->seat != CONSENSUS_SEAT_SPARE &&
 		    server->answered_ms > REACHABLE_MS)
 			now[i].ms = silence_ms(cluster, server) + passed_ms;
@@ -329,7 +333,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 	}
 }
 
-/* Give this advice once per node. */
+/* Give the advice about zones only once per node. */
 static void
 advise_zone(const struct cluster *cluster, const char *name, const char *why)
 {
@@ -344,7 +348,7 @@ advise_zone(const struct cluster *cluster, const char *name, const char *why)
 	    "droverctl cluster seat %s member # %s", name, why);
 }
 
-/* Give this advice once each time the condition arises. */
+/* Advise nominating more members, once each time that becomes necessary. */
 static void
 advise_names(struct cluster *cluster, const struct cluster_state *model)
 {

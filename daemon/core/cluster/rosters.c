@@ -173,7 +173,10 @@ cluster_roster_load(struct cluster *cluster)
 		return;
 	use_roster(cluster, strdup(text));
 	cluster->kept = json_incref(cluster->roster);
-	/* Index 0 marks the roster received on joining, which has no rival. */
+	/*
+	 * Index 0 marks the roster received on joining, which cannot conflict
+	 * with a saved one.
+	 */
 	if (roster_index(cluster->roster) == 0)
 		cluster->new_until_ms = uv_now(cluster->loop) +
 		    UNSURE_MS;
@@ -189,7 +192,8 @@ cluster_roster_free(struct cluster *cluster)
 }
 
 /*
- * Return true if the node is a saved member, and not another of the same name.
+ * Return true if the node is a saved member, and not a different node with the
+ * same name.
  */
 static bool
 is_saved_member(const struct cluster *cluster, const struct peers_node *node)
@@ -426,7 +430,10 @@ cluster_roster_look(struct cluster *cluster)
 	consensus_status(shared->consensus, &status);
 	snprintf(cluster->leader, sizeof(cluster->leader), "%.64s",
 	    status.leader_id == 0 ? "" : status.leader_address);
-	/* Compare at the old index, so that only members and leader count. */
+	/*
+	 * Build the roster with the old index, so that only a change of members
+	 * or leader counts as a difference.
+	 */
 	text = build_roster(cluster, model, roster_index(cluster->roster));
 	if (text == NULL || (cluster->tells && cluster->told != NULL &&
 	    strcmp(text, cluster->told) == 0)) {

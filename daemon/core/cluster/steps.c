@@ -11,7 +11,7 @@
 #include "core/publish/publish.h"
 #include "rules/plan.h"
 
-/* The step has not finished. */
+/* Return value for a step that has not finished. */
 #define GOES_ON	(-1)
 
 static void

@@ -29,17 +29,22 @@ struct anomalies_alarm {
 	int64_t		judged_ms;	/* time of the last verdict */
 };
 
-/* Must be zeroed before first use.  Times are from CLOCK_BOOTTIME. */
+/*
+ * Anomaly detection state.  Must be zeroed before first use.  Times are from
+ * CLOCK_BOOTTIME.
+ */
 struct anomalies {
 	const char		*node, *state_directory;
 	struct finding_sink	 sink;
 	struct baselines	 baselines;
 	struct anomalies_alarm	 alarms[BASELINES_MAX];	/* the active alarms */
 	size_t			 alarm_count;
-	struct spawn		*learner;	/* NULL if not running */
-	int64_t			 save_ms;	/* next save; 0 if not
-						   scheduled */
-	int64_t			 share_ms;	/* next copy to the members */
+	/* Process that learns the baselines, or NULL. */
+	struct spawn		*learner;
+	/* Time of the next save; 0 if not scheduled. */
+	int64_t			 save_ms;
+	/* When to send the next copy to the members. */
+	int64_t			 share_ms;
 };
 
 /* Load or learn the baselines.  The strings must remain valid. */

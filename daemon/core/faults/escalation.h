@@ -21,7 +21,7 @@ void	escalation_join(char text[ESCALATION_TEXT_BYTES], const char *what,
 void	escalation_copy(char *to, size_t size, const char *text);
 /* Return the second part of the text, or "" if it has none. */
 const char *escalation_get_reason(const char *text);
-/* Return whether what is the first part of the text, or is empty. */
+/* Return true if "what" is the first part of the text, or is empty. */
 bool	escalation_starts_with(const char *text, const char *what);
 /* Copy the first part of the text. */
 void	escalation_get_symptom(char what[ESCALATION_TEXT_BYTES],

@@ -84,8 +84,8 @@ struct faults_input {
 	size_t				 gpu_count;
 	const struct backend_status	*backends;
 	size_t				 backend_count;
-	const struct scrub_report	*scrubbed;	/* NULL if there is
-							   no scrub */
+	/* NULL if model files are not being checked. */
+	const struct scrub_report	*scrubbed;
 };
 
 /* Run the detectors on a sample.  Times are from CLOCK_BOOTTIME. */

@@ -3,7 +3,10 @@
 #include "core/faults/faults_parts.h"
 #include "schedule/model_name.h"
 
-/* A store does not name its owner, so blame each Ollama that has the model. */
+/*
+ * A model store does not record its owner, so report the damage for each
+ * Ollama backend that has the model.
+ */
 static void
 report_damage(struct faults *faults, const struct backend_status *status,
     const struct scrub_damage *damage)

@@ -65,7 +65,8 @@ store_finding(struct faults *faults, const struct finding *finding,
 }
 
 /*
- * Drop the oldest reached limits while there are too many or they are too old.
+ * Drop the oldest limit-reached events while there are too many or they are
+ * too old.
  */
 static void
 forget_reached(struct faults *faults, size_t most)
@@ -125,8 +126,8 @@ faults_add_finding(void *context, const struct finding *finding)
 		return;
 	}
 	/*
-	 * A weakening detector must not overwrite another one's active
-	 * finding.
+	 * A detector whose evidence is weakening must not overwrite another
+	 * detector's active finding.
 	 */
 	if (finding->edge == FINDING_STANDS && finding->standing > 1)
 		return;
@@ -492,7 +493,10 @@ step_wanted(struct faults *faults, const struct faults_input *seen)
 				    wanted->backends[i].models);
 }
 
-/* Clear the findings of models that are tracked only for their GPU share. */
+/*
+ * Clear the findings of models that are tracked only for how much of them is
+ * in GPU memory.
+ */
 static void
 clear_unwanted(struct faults *faults)
 {

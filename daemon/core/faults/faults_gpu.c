@@ -4,7 +4,9 @@
 
 #include "core/faults/faults_parts.h"
 
-/* The drop in a model's share in GPU memory that counts as a fault. */
+/*
+ * A model has a fault if the fraction of it in GPU memory drops by this much.
+ */
 #define FELL_SHARE	0.2
 
 static double
@@ -54,7 +56,8 @@ faults_check_gpus(struct faults *faults,
 			check_model(faults, status, &status->models[i]);
 		else
 			/*
-			 * Remember its GPU share for when it is loaded again.
+			 * Remember how much of the model was in GPU memory, for
+			 * when it is loaded again.
 			 */
 			(void)faults_keep_model(faults, status->name,
 			    status->models[i].name);

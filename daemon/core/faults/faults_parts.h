@@ -15,15 +15,15 @@ struct faults_object {
 	struct detect	*detect;	/* NULL if no detector applies */
 	char		 object[FINDING_NAME_MAX];
 	char		 device[FINDING_NAME_MAX];
-	bool		 seen;		/* present in the last sample */
+	bool		 seen; /* the object was present in the last sample */
 	bool		 wants_canary;
 	bool		 down;		/* backend was down in the last
 					   sample */
-	bool		 wanted;	/* model that should be present */
+	bool		 wanted;	/* the model should be present */
 	bool		 damaged;	/* model was damaged in the last
 					   sample */
-	double		 gpu_share;	/* highest share of a model in GPU
-					   memory */
+	/* Highest fraction of the model seen in GPU memory. */
+	double		 gpu_share;
 };
 
 struct faults {
@@ -32,34 +32,38 @@ struct faults {
 	struct faults_object	*looked;
 	size_t		 looked_count;
 	bool		 others;	/* objects were added or removed */
-	int64_t		 looked_ms;	/* last sample; -1 if none */
+	int64_t		 looked_ms; /* time of the last sample; -1 if none */
 	int64_t		 wall_ms;	/* wall time of that sample */
-	struct findings	 findings;	/* run is 0 before any sample */
-	int64_t		 number;	/* of the last reached limit */
+	/* findings.run is 0 before the first sample. */
+	struct findings	 findings;
+	/* Sequence number of the last limit-reached event. */
+	int64_t		 number;
 	char		*report;	/* last regular report */
 	char		*whole;		/* last requested full report */
-	int64_t		 revision;	/* of the last full report */
-	int64_t		 whole_ms;	/* time of that report */
+	int64_t		 revision;	/* revision of the last full report */
+	int64_t		 whole_ms;	/* time of the last full report */
 	int64_t		 report_ms;
-	bool		 failed;	/* out of memory; logged once */
-	const struct config *wanted;	/* wanted models, or NULL */
+	bool		 failed; /* an allocation failure has been logged */
+	/* Configuration that lists the models to keep loaded, or NULL. */
+	const struct config *wanted;
 	const struct copy_wanted *copies;
 	size_t		 copy_count;
 	struct foresight foresight;
-	char		 file[PATH_MAX];	/* predictor state, or "" */
-	uint64_t	 saved;		/* revision in that file */
-	int64_t		 saved_ms;	/* time of the last attempt */
+	/* File with the predictors' state, or "". */
+	char		 file[PATH_MAX];
+	uint64_t	 saved; /* revision of the state saved in that file */
+	int64_t		 saved_ms;	/* time of the last attempt to save */
 	bool		 saved_last_words;
-	bool		 save_failed;	/* logged once */
-	struct finding_sink tap;	/* also receives each finding; for
-					   tests/unit/detect/replay.c */
+	bool		 save_failed;	/* a failure to save has been logged */
+	/* An extra receiver of each finding, for tests/unit/detect/replay.c. */
+	struct finding_sink tap;
 };
 
 /* Apply the predictive_detection settings. */
 void	faults_configure(struct faults *faults, const struct config *config);
 /*
- * Save the predictors' state if it has changed, and if a save is due or now is
- * set.
+ * Save the predictors' state if it has changed, and if a save is due or "now"
+ * is set.
  */
 void	faults_save(struct faults *faults, bool now);
 /* Find or add a model of a local backend.  Returns NULL if out of memory. */
@@ -70,7 +74,7 @@ struct faults_object *faults_track_model(struct faults *faults,
  */
 struct faults_object *faults_keep_model(struct faults *faults,
 	    const char *backend, const char *model);
-/* Report the verdict on one condition of an object. looked may be NULL. */
+/* Report the verdict on one condition of an object.  "looked" may be NULL. */
 void	faults_set_condition(struct faults *faults,
 	    struct faults_object *looked,
 	    enum fault_class class, enum verdict verdict, const char *text);

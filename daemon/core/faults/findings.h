@@ -43,25 +43,32 @@ struct finding_standing {
 	enum fault_class	class;
 	int64_t			since_ms;
 	int64_t			confidence_ppm;
-	int64_t			value_milli;	/* or FINDING_NO_VALUE */
-	int64_t			threshold_milli;	/* or
-							   FINDING_NO_VALUE */
+	/* Measured value, or FINDING_NO_VALUE. */
+	int64_t			value_milli;
+	/* Threshold, or FINDING_NO_VALUE. */
+	int64_t			threshold_milli;
 	/* Set for predictions; otherwise 0. */
 	int64_t			probability_ppm;
 	int64_t			horizon_ms;
 	char			text[160];
 };
 
-/* A limit that the detectors make predictions about has been reached. */
+/*
+ * An event recording that a metric has reached a limit for which the detectors
+ * make predictions.
+ */
 struct finding_reached {
 	struct finding_place	place;
 	enum fault_class	class;
-	int64_t			number;		/* increases on each node */
+	int64_t			number; /* sequence number, counted per node */
 	int64_t			at_ms;
 	int64_t			found_ms;
 };
 
-/* Must be zeroed before first use.  Times are on the local node's clock. */
+/*
+ * The findings of one node.  Must be zeroed before first use.  Times are on
+ * the local node's clock.
+ */
 struct findings {
 	int64_t			 run;		/* identifies the detector
 						   run */
@@ -75,7 +82,8 @@ struct findings {
 	size_t			 standing_count;
 	struct finding_reached	*reached;	/* oldest first */
 	size_t			 reached_count;
-	struct finding_place	*ahead;		/* places with predictors */
+	/* The subjects for which predictions are made. */
+	struct finding_place	*ahead;
 	size_t			 ahead_count;
 };
 

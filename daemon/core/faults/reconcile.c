@@ -218,7 +218,10 @@ reconcile_get_severity(const struct reconciler *watch,
 	const struct fault_kind *kind = fault_kind_find(standing->class);
 	int64_t room_milli = -1;
 
-	/* The capacity of the target's other models does not help these. */
+	/*
+	 * For these classes, the remaining capacity for the target's other
+	 * models is irrelevant.
+	 */
 	if (watch->calls.room_milli != NULL &&
 	    standing->class != FAULT_MODEL_FAILING &&
 	    standing->class != FAULT_MODEL_UNAVAILABLE)

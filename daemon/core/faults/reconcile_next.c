@@ -13,7 +13,10 @@
 #include "rules/kind.h"
 #include "rules/plan_work.h"
 
-/* These findings are confirmed by more than one node. */
+/*
+ * Confidence of the findings that the leader makes itself, which more than one
+ * node confirms.
+ */
 #define FOUND_HERE_PPM	990000
 
 /* The context of one comparison. */
@@ -34,9 +37,10 @@ would_be_found(const struct reconcile_node *one, const struct row_fault *fault,
 }
 
 /*
- * Detectors that have just started report only what is wrong, so their silence
- * proves nothing.  Direct evidence of health does, once they have run long
- * enough to confirm and to clear a fault of this class.
+ * Return true if there is direct evidence that the fault is over.  Detectors
+ * that have just started report only what is wrong, so their silence proves
+ * nothing.  Evidence of health counts once they have run long enough to
+ * confirm and to clear a fault of this class.
  */
 static bool
 is_disproved(const struct reconciler *watch, const struct reconcile_node *one,
@@ -169,8 +173,8 @@ reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
 }
 
 /*
- * Propose as the node that found it, so that the caller is the same on any
- * leader.
+ * Propose on behalf of the node that made the finding, so that the entry's
+ * caller is the same on any leader.
  */
 static void
 begin_entry(struct watch_look *look, const char *node, const char *finder)
@@ -524,7 +528,10 @@ next_reached(struct watch_look *look)
 	return false;
 }
 
-/* Return true if its detectors were past their grace period when last heard. */
+/*
+ * Return true if the node's detectors were past their grace period at its last
+ * report.
+ */
 static bool
 could_predict(const struct reconcile_node *one)
 {
@@ -563,8 +570,8 @@ next_node_down(struct watch_look *look)
 }
 
 /*
- * Return true if it is known whether the target was monitored; *looked says
- * which.
+ * Return true if it is known whether the target was monitored, and if so store
+ * the answer in *looked.
  */
 static bool
 is_known(const struct watch_look *look, const struct row_prediction *one,

@@ -19,10 +19,12 @@ struct reconcile_node {
 	 * run; -1 if it has not yet.
 	 */
 	int64_t		met_ms;
-	int64_t		told;		/* number of the last recorded limit */
+	/* Sequence number of the last limit-reached event that was recorded. */
+	int64_t		told;
 	int64_t		down_ms;	/* cluster time of the last recorded
 					   outage */
-	int64_t		paused_ms;	/* propose nothing new before this */
+	/* Propose nothing new for this node before this time. */
+	int64_t		paused_ms;
 };
 
 struct reconciler {
@@ -31,24 +33,29 @@ struct reconciler {
 	struct reconcile_node	*nodes;		/* sorted by name */
 	size_t			 count;
 	size_t			 room;
-	size_t			 turn;		/* node to check first */
-	int64_t			 begun_ms;	/* first check as leader, or
-						   -1 */
-	int64_t			 paused_ms;	/* no placement before this */
+	size_t			 turn; /* index of the node to check first */
+	/* Time of the first check as leader, or -1. */
+	int64_t			 begun_ms;
+	/* Propose no placement entries before this time. */
+	int64_t			 paused_ms;
 	/* Details of the last entry built. */
-	char			 asked[65];	/* the node that it concerns */
+	/* The node that the entry concerns. */
+	char			 asked[65];
 	char			 caller[ENTRY_NAME_MAX + 1];
 	char			 request[ENTRY_NAME_MAX + 1];
 	char			 text[ESCALATION_TEXT_BYTES];
-	int64_t			 number;	/* number of its limit, or 0 */
-	int64_t			 down_ms;	/* time of its outage, or 0 */
+	/* Sequence number of the entry's limit-reached event, or 0. */
+	int64_t			 number;
+	/* Time of the outage that the entry records, or 0. */
+	int64_t			 down_ms;
 	bool			 is_news;
 	bool			 is_placed;
 	struct finding_standing	 found;		/* the leader's own finding */
 	/* Proposal state. */
 	uint64_t		 proposals;
 	int64_t			 now_ms;	/* time of the last sample */
-	unsigned int		 burst;		/* entries since that sample */
+	/* Entries proposed since the last sample. */
+	unsigned int		 burst;
 	bool			 busy;		/* a proposal is outstanding */
 };
 
@@ -56,7 +63,8 @@ struct reconciler {
 struct reconcile_node *reconcile_find_node(const struct reconciler *watch,
 	    const char *node);
 /*
- * Return true if the node is reporting, so that the lack of a finding counts.
+ * Return true if the node is reporting, so that the absence of a finding is
+ * meaningful.
  */
 bool	reconcile_is_reporting(const struct reconcile_node *one,
 	    int64_t now_ms);

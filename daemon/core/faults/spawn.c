@@ -115,7 +115,10 @@ on_written(uv_write_t *write, int status)
 {
 	struct spawn *spawn = write->data;
 
-	/* The program need not read its input. */
+	/*
+	 * A write error is harmless, because the program need not read its
+	 * input.
+	 */
 	(void)status;
 	close_handle((uv_handle_t *)&spawn->input);
 }

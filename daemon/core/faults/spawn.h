@@ -16,8 +16,8 @@
 struct spawn;
 
 /*
- * Called with the exit status, or with 128 plus the signal number. said is the
- * first line of the program's standard error, or "".
+ * Called with the exit status, or with 128 plus the signal number.  "said" is
+ * the first line of the program's standard error, or "".
  */
 typedef void	spawn_done(void *context, int status, const char *said);
 

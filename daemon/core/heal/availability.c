@@ -46,7 +46,7 @@ static const char *const reasons[] = {
 struct outage {
 	enum reason	 reason;
 	const char	*node;
-	const char	*target;	/* the node itself, or a backend */
+	const char	*target;	/* the failed node or backend */
 };
 
 /* The state of a backend, by its index in the service. */
@@ -58,10 +58,11 @@ struct backend_outage {
 
 struct lost_model {
 	const char	*name;
-	bool		 stored;	/* it was not loaded on that replica */
+	bool		 stored; /* the model was not loaded on that replica */
 	bool		 served;	/* another replica is usable */
 	struct outage	 outage;
-	struct outage	 second;	/* of another target, if there is one */
+	/* Outage of a second target, if there is one. */
+	struct outage	 second;
 	bool		 more;		/* further targets are out of service */
 };
 
@@ -245,7 +246,10 @@ compare_targets(const void *left, const void *right)
 	return order != 0 ? order : compare_names(left, right);
 }
 
-/* Record another unusable replica.  Those of one target are adjacent. */
+/*
+ * Record another unusable replica.  The replicas of one target are adjacent in
+ * the list.
+ */
 static void
 add_outage(struct lost_model *lost, const struct outage *outage)
 {

@@ -17,21 +17,28 @@
 
 #define AVAILABILITY_FINDINGS_MAX	64
 
-/* Zero it before its first use. */
+/*
+ * The leader's model.unavailable findings.  Zero the structure before its
+ * first use.
+ */
 struct availability {
 	struct reconcile_finding	findings[AVAILABILITY_FINDINGS_MAX];
 	size_t			count;
 	bool			valid;		/* the findings are current */
-	int64_t			started_ms;	/* of the first update */
+	int64_t			started_ms;	/* time of the first update */
 	int64_t			updated_ms;
-	int64_t			applied_index;	/* at the last update */
+	/* Applied log index at the last update. */
+	int64_t			applied_index;
 };
 
 /* Compute the findings.  They are not valid if memory is short. */
 void	availability_find(struct availability *availability,
 	    const struct service *service, const struct table_image *replicas,
 	    const struct cluster_state *state, int64_t now_ms);
-/* Do that if this node is the leader and the findings may have changed. */
+/*
+ * Call availability_find() if this node is the leader and the findings may
+ * have changed.
+ */
 void	availability_update(struct availability *availability,
 	    const struct healer *healer, int64_t now_ms);
 /* Return the findings, or NULL if they are not known. */

@@ -10,8 +10,9 @@
 #include "schedule/model_name.h"
 
 /*
- * A bad verdict undoes the plan.  That must not override an operator's wish,
- * nor return a backend to service that cannot serve anyway.
+ * Return true if the plan is judged by what clients experience.  A bad verdict
+ * undoes the plan, which must neither override an operator's request nor
+ * return a backend to service that cannot serve anyway.
  */
 static bool
 is_judged(const struct row_plan *plan)
@@ -76,7 +77,10 @@ client_view_count(const struct healer *healer,
 		sum.sources++;
 		sum.requests += (int64_t)fmax(queue->requests, 0);
 		sum.failed += (int64_t)fmax(queue->failures, 0);
-		/* Overload is the plan's doing only if it removed capacity. */
+		/*
+		 * The plan is to blame for overload only if it removed
+		 * capacity.
+		 */
 		if (strategy_isolates(plan->strategy))
 			sum.failed += (int64_t)fmax(queue->refused, 0);
 	}

@@ -9,7 +9,8 @@
 
 /*
  * Sum the routers' counters for the models that a plan affects.  The sums are
- * zero if clients cannot tell how the plan did.  Call from the core's loop.
+ * zero if client requests say nothing about the plan's success.  Call from the
+ * core's loop.
  */
 struct verify_clients client_view_count(const struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan);

@@ -31,7 +31,10 @@
  */
 #define ESCALATE_MS	policy_time(10000)
 #define PUT_OFF_MS	1000
-/* How long a fault waits for a cause that the policy leaves untreated. */
+/*
+ * How long a fault waits for the repair of its cause, if the policy leaves
+ * that cause untreated.
+ */
 #define UNTREATED_MS	120000
 /* Interval at which an escalated fault is reconsidered. */
 #define AGAIN_MS	policy_time(5000)
@@ -315,7 +318,10 @@ awaited_cause(const struct healer *healer, const struct cluster_state *model,
 		return NULL;
 	if (has_waited_enough(healer, fault, cause))
 		return NULL;
-	/* Such a cause is never repaired, and never escalated either. */
+	/*
+	 * A cause that the policy leaves untreated is never repaired or
+	 * escalated.
+	 */
 	if (is_untreated(healer, cause) &&
 	    shared_time_ms(healer->shared) - fault->open_ms >= UNTREATED_MS)
 		return NULL;
@@ -340,7 +346,10 @@ why_unneeded(struct healer *healer, const struct cluster_state *model,
 	if (other != NULL)
 		snprintf(healer->text, sizeof(healer->text),
 		    "plan %" PRId64 " takes the same action", other->id);
-	/* The plan is still right when an absent node returns. */
+	/*
+	 * If the cause is an absent node, the plan will still be needed when
+	 * that node returns.
+	 */
 	else if (cause != NULL && !absence_is_class(cause->class))
 		snprintf(healer->text, sizeof(healer->text),
 		    "the fault is caused by fault %" PRId64, cause->id);

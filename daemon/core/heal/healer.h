@@ -48,8 +48,8 @@ struct healer_try {
 
 /* The current state of the voters. */
 struct healer_quorum {
-	int64_t	reachable;	/* including this node */
-	int64_t	majority;	/* majority of all voters */
+	int64_t	reachable;	/* reachable voters, including this node */
+	int64_t	majority;	/* number of voters that form a majority */
 	bool	votes;		/* the given node is a reachable voter */
 	bool	leads;		/* the given node is the leader */
 };
@@ -88,7 +88,8 @@ struct healer {
 	struct shared		*shared;
 	const struct reconciler	*watch;		/* may be NULL */
 	struct serving		 rows;		/* the published rows */
-	const struct table_image *queues;	/* of all routers, or NULL */
+	/* Queue rows of all routers, or NULL. */
+	const struct table_image *queues;
 	const struct config	*config;
 	const char		*node;
 	struct healer_calls	 calls;
@@ -98,12 +99,12 @@ struct healer {
 	/* Effector messages that are not in the log yet. */
 	struct effector_message	 heard[HEALER_HEARD_MAX];
 	size_t			 heard_count;
-	int64_t			 strange_ms;	/* rate limit for unknown
-						   steps */
+	/* Time used to rate-limit messages about unknown steps. */
+	int64_t			 strange_ms;
 	struct healer_try	 tries[HEALER_STARTS_MAX];
 	struct healer_try	 sent[HEALER_STARTS_MAX];
 	struct healer_try	 failed[HEALER_STARTS_MAX];
-	struct planner_plan	 planned;	/* holds the texts of entries */
+	struct planner_plan	 planned; /* storage for the texts of entries */
 	char			 store[1024];	/* model store directory */
 	char			 text[257];
 	const char		*state_directory;
@@ -121,7 +122,7 @@ struct healer {
 	int64_t			 now_ms;	/* CLOCK_BOOTTIME */
 	int64_t			 state_room_mib; /* -1 if unknown */
 	uint64_t		 proposals;
-	bool			 asks;		/* asking is valid */
+	bool			 asks; /* the field "asking" is valid */
 	bool			 proposes;	/* a plan is being proposed */
 	bool			 busy;
 };
@@ -152,8 +153,12 @@ bool	healer_can_clean(const struct service_node *node,
 	    const struct row_fault *fault);
 /* The capacity that a fault takes out of service, and what remains. */
 struct healer_weight {
-	int64_t	room_milli;	/* of the needed slots; -1 if unknown */
-	int64_t	impact_ppm;	/* mean over the target's models */
+	/*
+	 * Remaining capacity, in thousandths of the needed slots; -1 if
+	 * unknown.
+	 */
+	int64_t	room_milli;
+	int64_t	impact_ppm;	/* impact, averaged over the target's models */
 };
 
 void	healer_weigh(const struct healer *healer,

@@ -13,7 +13,7 @@
 
 /* Storage for the entry's texts, in addition to those in the healer. */
 struct healer_request {
-	struct row_plan	plan;		/* where the plan acts */
+	struct row_plan	plan;		/* the target of the plan */
 	char		subject[129];	/* subject of a refusal */
 };
 

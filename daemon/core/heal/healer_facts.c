@@ -375,7 +375,9 @@ add_impact_facts(const struct healer *healer,
 	impact_free(&impact);
 }
 
-/* A sole voter does not count as a leader that must hand over first. */
+/*
+ * A sole voter does not count as a leader that must transfer leadership first.
+ */
 static void
 add_quorum_facts(const struct healer *healer, const struct row_plan *plan,
     struct entry *entry)

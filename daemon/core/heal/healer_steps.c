@@ -316,7 +316,10 @@ follow_drain(struct healer *healer, const struct cluster_state *model,
 	if (step->operation != OPERATION_DRAIN ||
 	    step->state != STEP_STATE_RUNNING)
 		return false;
-	/* Only a step that is done is undone, which ends the drain. */
+	/*
+	 * Only completed steps are undone, and undoing this step ends the
+	 * drain.
+	 */
 	if (plan->state == PLAN_STATE_ROLLING_BACK)
 		propose_result(healer, step, STEP_CODE_DONE, "stopped waiting");
 	else if (!ours)

@@ -31,7 +31,8 @@ struct impact_scope {
 	const struct table_image	*replicas;
 	const char			*node;
 	const struct service_backend	*backend;
-	const char			*model;	/* the only one; NULL: all */
+	/* The only affected model, or NULL for all. */
+	const char			*model;
 };
 
 int64_t
@@ -87,9 +88,10 @@ is_in_scope(const struct impact_scope *scope,
 }
 
 /*
- * A backend that is down, hung or already out of service has nothing to lose,
- * so it can be repaired even if it holds the last replica.  A drain outlasts
- * the loading of a model or a few missed heartbeats, so those do not count.
+ * Return true if the backend has capacity to lose.  One that is down, hung or
+ * already out of service has none, so it can be repaired even if it holds the
+ * last replica.  A drain lasts longer than the loading of a model or a few
+ * missed heartbeats, so those states do not count as out of service.
  */
 static bool
 has_something_to_lose(const struct impact_scope *scope,
@@ -105,7 +107,10 @@ has_something_to_lose(const struct impact_scope *scope,
 	    backend->row->state == DROVER_BACKEND_STATE_LOADING;
 }
 
-/* Stored replicas count when a node is taken, as for an operator's drain. */
+/*
+ * When a whole node goes out of service, replicas that are only stored on disk
+ * count too, as for an operator's drain.
+ */
 static bool
 is_affected(const struct impact_scope *scope,
     const struct service_backend *backend,
@@ -212,7 +217,10 @@ slots_after(const struct impact_model *model)
 	return model->unavailable ? 0 : model->ready - model->lost;
 }
 
-/* What is cut off at the end of an entry or a line must matter least. */
+/*
+ * Sort the worst affected models first, because the end of the list may not
+ * fit in an entry or a line.
+ */
 static int
 compare_harm(const void *left, const void *right)
 {
@@ -288,8 +296,8 @@ impact_add_facts(const struct impact *impact, struct entry *entry)
 		(void)entry_add_fact(entry, FACT_READY_AFTER, name,
 		    slots_after(model));
 		/*
-		 * G1 ignores a target without slots, so a last replica that is
-		 * only stored counts as one slot.
+		 * Guard G1 ignores a target without slots, so a last replica
+		 * that is only stored on disk counts as one slot.
 		 */
 		(void)entry_add_fact(entry, FACT_TARGET_SLOTS, name,
 		    model->lost > 0 ? model->lost : 1);

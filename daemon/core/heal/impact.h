@@ -17,9 +17,10 @@
 struct impact_model {
 	const char	*name;		/* points into a published model row */
 	int64_t		 ready;		/* ready slots in the cluster now */
-	int64_t		 lost;		/* those that the plan takes away */
-	int64_t		 needed;	/* slots that G1 requires */
-	bool		 any_replica;	/* G1 accepts a stored one too */
+	int64_t		 lost; /* ready slots that the plan takes away */
+	int64_t		 needed;	/* slots that guard G1 requires */
+	/* Guard G1 also accepts a replica that is only stored on disk. */
+	bool		 any_replica;
 	bool		 unavailable;	/* no usable replica remains */
 };
 

@@ -29,7 +29,10 @@ class_name(int64_t class)
 	return kind == NULL ? "" : kind->name;
 }
 
-/* Return true if this has not been reported yet, and record it as reported. */
+/*
+ * Return true if this plan or fault has not been reported yet, and record it
+ * as reported.
+ */
 static bool
 is_new(struct pager *pager, int64_t id, int64_t open_ms)
 {

@@ -30,7 +30,8 @@ struct pager {
 		int64_t	 open_ms;	/* when the fault opened */
 	}		 told[PAGER_TOLD_MAX];	/* ring buffer */
 	size_t		 at;
-	bool		 complained;	/* a failure to run it was logged */
+	/* A failure to run the command was logged. */
+	bool		 complained;
 };
 
 /*

@@ -44,7 +44,10 @@ describe_risk(struct drover_plan_row *row, const json_t *risk)
 static void
 describe_slots(struct drover_plan_row *row, const json_t *slots)
 {
-	/* The planner does not measure slots for most faults of a node. */
+	/*
+	 * Most node-level faults have no slot counts, so there is nothing to
+	 * show.
+	 */
 	if (get_integer(slots, "needed") == 0)
 		return;
 	row->slots_before = get_integer(slots, "ready");

@@ -70,8 +70,8 @@ step_route_stop(struct step_route *route)
 }
 
 /*
- * Hand a step to the effector if its precondition holds.  The leader sends the
- * precondition in the code of a dispatch, and the hung model in its text.
+ * Pass a step to the effector if its precondition holds.  The leader sends the
+ * precondition in the message's code, and the hung model in its text.
  */
 static void
 dispatch(struct step_route *route, const struct effector_message *message)
@@ -95,9 +95,10 @@ dispatch(struct step_route *route, const struct effector_message *message)
 }
 
 /*
- * The last sample may predate a recovery that the operator has just caused, so
- * the precondition must be checked against a new one.  If there is no room, the
- * leader repeats the step.
+ * Hold a step until the next sample.  The last sample may predate a recovery
+ * that the operator has just caused, so the precondition must be checked
+ * against a new one.  If the list is full, the step is dropped and the leader
+ * resends it.
  */
 static void
 hold_step(struct step_route *route, const struct effector_message *message)

@@ -204,7 +204,10 @@ count_clients(struct verify *verify, const struct verify_clients *now)
 	int64_t requests = now->requests - verify->counters.requests;
 	int64_t failed = now->failed - verify->counters.failed;
 
-	/* The sums jump when a router restarts or a model appears. */
+	/*
+	 * Ignore jumps in the sums, which occur when a router restarts or a
+	 * model appears.
+	 */
 	if (now->sources == verify->counters.sources && requests >= 0 &&
 	    failed >= 0) {
 		verify->window.requests += requests;
@@ -216,8 +219,9 @@ count_clients(struct verify *verify, const struct verify_clients *now)
 }
 
 /*
- * Close a window in which the target looked healthy, and return whether clients
- * agree.  After failures, a window without requests proves no recovery.
+ * Close a window in which the target looked healthy, and return true if client
+ * requests succeeded too.  After failures, a window without requests does not
+ * prove a recovery.
  */
 static bool
 clients_are_served(struct verify *verify)

@@ -35,29 +35,37 @@
  */
 #define VERIFY_LOAD_MS		1800000
 
-/* Clients suffer if more than this share of their requests fails. */
+/* Clients count as affected if more than this share of their requests fails. */
 #define VERIFY_FAILED_PERCENT	5
-/* This many failures after an isolation show that it did harm. */
+/*
+ * This many failed requests after a target was isolated show that the plan did
+ * harm.
+ */
 #define VERIFY_FAILED_WORSE	3
 
 /* Requests of clients for the models that a plan affects. */
 struct verify_clients {
-	int64_t	sources;	/* counters in the sums */
+	int64_t	sources;	/* number of counters in the sums */
 	int64_t	requests;
 	int64_t	failed;
 };
 
 struct verify {
-	struct verify_clients counters;	/* at the previous check */
-	struct verify_clients window;	/* since good_ms */
-	struct verify_clients total;	/* since the plan acted */
-	bool	failing;	/* and no window has shown a recovery since */
+	struct verify_clients counters;	/* totals at the previous check */
+	struct verify_clients window;	/* requests since good_ms */
+	struct verify_clients total;	/* requests since the plan acted */
+	/*
+	 * Client requests have failed, and no window has shown a recovery
+	 * since.
+	 */
+	bool	failing;
 	int64_t	plan;		/* the plan being verified; 0 if none */
-	int64_t	good_ms;	/* healthy since then; -1 if not healthy */
-	int64_t	gone_ms;	/* exited since then; -1 if running */
-	bool	answered;	/* has responded since the plan acted */
+	int64_t	good_ms; /* when the target became healthy; -1 if it is not */
+	int64_t	gone_ms; /* when the backend exited; -1 if it is running */
+	bool	answered; /* the backend has responded since the plan acted */
 	int64_t	looked_ms;
-	int64_t	loads_ms;	/* cluster time when last seen loading */
+	/* Cluster time when the backend was last seen loading a model. */
+	int64_t	loads_ms;
 };
 
 struct table_image;
@@ -68,15 +76,19 @@ struct verify_facts {
 	struct verify_clients clients;
 	int64_t	now_ms;		/* CLOCK_BOOTTIME */
 	int64_t	cluster_ms;
-	int64_t	gap_ms;		/* a longer gap restarts the verification */
+	/* A longer gap between checks restarts the verification. */
+	int64_t	gap_ms;
 	int64_t	watch_ms;	/* minimum wait for any verdict but "worse" */
 	bool	stands;		/* the finding is still active */
 	bool	answers;	/* the target responds, or is not a backend */
 	bool	gone;		/* nothing listens at the backend's address */
-	bool	proven;		/* it responded before the last step ended */
-	bool	loads;		/* it reports that it is loading a model */
-	bool	canaries;	/* it is known to generate, or probes are off */
-	bool	told;		/* a canary or a token has shown that */
+	/* The backend responded before the plan's last step ended. */
+	bool	proven;
+	bool	loads; /* the backend reports that it is loading a model */
+	/* The backend is known to generate tokens, or canaries are disabled. */
+	bool	canaries;
+	/* A canary or a token has shown that the backend generates. */
+	bool	told;
 };
 
 /*

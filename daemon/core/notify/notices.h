@@ -26,7 +26,7 @@ struct notices_told {
 	bool	over;		/* the end of the fault was reported */
 };
 
-/* Must be zeroed before first use. */
+/* The notifications sent to one receiver.  Must be zeroed before first use. */
 struct notices {
 	struct notices_told	*told;
 	size_t			 count;

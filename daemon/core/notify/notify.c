@@ -21,7 +21,8 @@
 #include "text/severity.h"
 
 #define RECEIVERS	16	/* the limit in drover.conf */
-#define FIRST_WAIT_MS	((uint64_t)policy_time(5000))	/* then doubled */
+/* First retry delay; doubled after each failure. */
+#define FIRST_WAIT_MS	((uint64_t)policy_time(5000))
 #define LONGEST_WAIT_MS	((uint64_t)policy_time(600000))
 #define TEST_MS		4000	/* shorter than the API request timeout */
 

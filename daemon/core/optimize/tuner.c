@@ -11,7 +11,8 @@
 #include "rules/fault.h"
 
 /*
- * Windows per config_adaptation.interval, and the minimum samples per window.
+ * Number of measurement windows per config_adaptation.interval, and the
+ * minimum samples per window.
  */
 #define WINDOWS_AN_INTERVAL	60
 #define WINDOW_SAMPLES_MIN	5
@@ -21,8 +22,8 @@
  */
 #define SHOW_MS			1000
 /*
- * A window is stretched, up to this factor, until both sides have enough
- * requests.
+ * A window is extended, by up to WINDOW_STRETCH times, until both the backend
+ * and its peers have enough requests.
  */
 #define WINDOW_REQUESTS_MIN	8
 #define WINDOW_STRETCH		8
@@ -41,7 +42,10 @@ tuner_new(const struct healer *healer, const struct tuner_tables *tables,
 	return tuner;
 }
 
-/* Free the tracks that were not wanted since the last sweep. */
+/*
+ * Free the state of backends that have not needed measuring since the last
+ * sweep.
+ */
 static void
 sweep_tracks(struct tuner *tuner)
 {

@@ -17,8 +17,8 @@
 /* Windows with traffic that are required before a trial is proposed. */
 #define WINDOWS_MIN	2
 /*
- * Extra windows that the backend of the last trial waits, so its peers get a
- * turn.
+ * Extra windows that the backend of the last trial must wait, so that its
+ * peers get a turn.
  */
 #define YIELD_WINDOWS	4
 /*
@@ -34,7 +34,10 @@ is_of_pool(const struct tuner *tuner, const struct tuner_track *track,
 	return tuner_find_replica(tuner, target, track->model) != NULL;
 }
 
-/* A pool runs one trial at a time, the oldest first. */
+/*
+ * A pool of backends with the same model runs one trial at a time, the oldest
+ * first.
+ */
 static bool
 has_turn(const struct tuner *tuner, const struct tuner_track *track)
 {

@@ -34,7 +34,8 @@ struct tuner_track {
 	struct tuner_track	*next;
 	char			 target[TARGET_BYTES];
 	char			 model[TUNER_MODEL_BYTES];
-	bool			 wanted;	/* wanted at the last check */
+	/* The backend needed measuring at the last check. */
+	bool			 wanted;
 	struct trial_windows	 before, after;
 	/*
 	 * The start of the open window, or -1 if none, and the pool at that
@@ -55,8 +56,8 @@ struct tuner {
 	const struct healer		*healer;
 	struct tuner_tables		 tables;
 	const struct event_sink		*sink;
-	long				 cores;	/* -1 if not read; 0 if
-						   unknown */
+	/* CPU cores; -1 if not read yet, 0 if unknown. */
+	long				 cores;
 	/* Cluster time of the last event, or 0. */
 	int64_t				 told_ms;
 	/* The state and its time; valid only during tuner_update(). */

@@ -36,7 +36,7 @@ drop_first(struct feed *feed)
 		feed->sent = feed->first;
 }
 
-/* Discard the queue, so that the next record is a KEY. */
+/* Discard the queue, so that the next record is a full snapshot (KEY). */
 static void
 reset_queue(struct feed *feed)
 {
@@ -83,7 +83,7 @@ queue_record(struct feed *feed, struct flight_record *record)
 
 /*
  * Resume from the recorder's last step if all later records are still queued.
- * Otherwise, start again with a KEY.
+ * Otherwise, start again with a full snapshot (KEY).
  */
 static void
 handle_hello(struct feed *feed, const struct recorder_answer *answer)

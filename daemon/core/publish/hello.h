@@ -21,9 +21,9 @@ struct hello {
 	bool		has_log;	/* Raft log is open or opening */
 	char		address[129];	/* HOST:PORT; "" if not listening */
 	char		zone[65];
-	uint64_t	schema;		/* hash of its row schema */
+	uint64_t	schema;		/* hash of the node's row schema */
 	uint64_t	epoch;		/* log epoch; see cluster/epoch.c */
-	bool		tells_epoch;	/* on input: epoch was present */
+	bool		tells_epoch; /* when parsing: the epoch was present */
 	/* Numbers of the nodes that recovered the log, in order. */
 	char		recoveries[HELLO_RECOVERIES_BYTES];
 	/*

@@ -20,28 +20,40 @@ struct peers_node {
 	int		 suspicion;	/* failure detector index, or -1 */
 	enum drover_node_state found;	/* state as seen by this node */
 	char		 reason[200];	/* reason for that state */
-	int64_t		 number;	/* node number at that time; the node
-					   may rejoin */
+	/*
+	 * The node's number when that state was determined; it changes if the
+	 * node rejoins.
+	 */
+	int64_t		 number;
 	struct report_stream telling;	/* queue for this node's rows */
 	struct report_stream viewing;	/* queue for the cluster's rows */
 	bool		 linked;
-	bool		 proven;	/* proved to be a Raft member; see
-					   cluster/members.c */
-	char		 key[65];	/* key of its certificate; see
-					   cluster/tasks.c */
-	int64_t		 authority_s;	/* start of its CA's validity, or 0;
-					   see cluster/authority.c */
-	struct json_t	*roster;	/* roster that it sent, or NULL */
-	bool		 told;		/* is up to date with our report */
-	bool		 views;		/* subscribes to the cluster view */
-	bool		 viewed;	/* is up to date with that view */
+	/*
+	 * The node has proved that it is a Raft member; see cluster/members.c.
+	 */
+	bool		 proven;
+	/* Key of the node's certificate; see cluster/tasks.c. */
+	char		 key[65];
+	/*
+	 * Start of the validity of the node's CA, or 0; see
+	 * cluster/authority.c.
+	 */
+	int64_t		 authority_s;
+	struct json_t	*roster; /* the roster that the node sent, or NULL */
+	bool		 told; /* the node is up to date with our report */
+	bool		 views; /* the node subscribes to the cluster view */
+	/* The node is up to date with the cluster view. */
+	bool		 viewed;
 	int64_t		 asked_ms;	/* time of last resync request */
-	int64_t		 strange_ms;	/* first seen with an earlier epoch,
-					   or 0; see cluster/epoch.c */
+	/*
+	 * When the node was first seen with an earlier epoch, or 0; see
+	 * cluster/epoch.c.
+	 */
+	int64_t		 strange_ms;
 	bool		 defied;	/* epoch conflict has been reported;
 					   see cluster/epoch.c */
-	bool		 zone_told;	/* seat.zone was reported for it; see
-					   cluster/roles.c */
+	/* The event seat.zone was emitted for the node; see cluster/roles.c. */
+	bool		 zone_told;
 	char		 failed[256];	/* last reported link error */
 };
 
@@ -49,7 +61,7 @@ struct peers {
 	struct peers_node	**nodes;
 	size_t			  count;
 	size_t			  room;
-	const struct flight_image *like;	/* schema for their rows */
+	const struct flight_image *like;	/* schema for the nodes' rows */
 };
 
 void	peers_free(struct peers *known);

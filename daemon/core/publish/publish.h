@@ -24,7 +24,8 @@ struct publisher {
 						   UINT32_MAX if unlimited */
 	unsigned int		 cut_commits;	/* commits until the limit is
 						   lifted */
-	int64_t			 carried_ns;	/* newest event carried over */
+	/* Time of the newest event copied from the previous segment. */
+	int64_t			 carried_ns;
 };
 
 /*

@@ -7,7 +7,8 @@
 #include "shm/schema.h"
 #include "store/flight_codec.h"
 
-#define STEP_FIRST	1000	/* exceeds the number of parts */
+/* First step number; larger than any number of parts. */
+#define STEP_FIRST	1000
 
 static int
 init_image(struct flight_image *image)
@@ -302,7 +303,7 @@ reported_free(struct reported *reported)
 	flight_image_free(&reported->rows);
 }
 
-/* From here on it speaks of these tables. */
+/* Adopt the sender's schema, which applies to all its later records. */
 static int
 apply_schema(struct reported *reported, const struct flight_record *record)
 {

@@ -30,8 +30,8 @@ struct report {
 	struct flight_image	said;
 	struct bits_writer	bits;
 	uint64_t		step;
-	uint32_t		parts;		/* cached count for
-						   parts_step, or 0 */
+	/* Cached number of parts for parts_step, or 0. */
+	uint32_t		parts;
 	uint64_t		parts_step;
 };
 
@@ -75,7 +75,10 @@ struct reported {
 	bool			 partial;	/* more parts will follow */
 };
 
-/* Initialize the receiver. like has the core's schema and must outlive it. */
+/*
+ * Initialize the receiver.  The image "like" has the core's schema and must
+ * outlive the receiver.
+ */
 void	reported_init(struct reported *reported,
 	    const struct flight_image *like);
 void	reported_free(struct reported *reported);

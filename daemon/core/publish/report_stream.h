@@ -41,7 +41,8 @@ void	report_stream_release_full(struct report_stream_full *all);
 struct report_stream {
 	/* Ring buffer. */
 	struct report_stream_record	*records[REPORT_STREAM_RECORDS];
-	size_t			 first;		/* counts from 0; never wraps */
+	/* Number of the oldest record; counts from 0 and never wraps. */
+	size_t			 first;
 	size_t			 next;
 };
 
@@ -52,7 +53,10 @@ struct report_stream_link {
 };
 
 void	report_stream_clear(struct report_stream *telling);
-/* Clear the queue and start sending all rows. all is built on first use. */
+/*
+ * Clear the queue and start sending all rows.  The records in "all" are built
+ * on first use.
+ */
 int	report_stream_start(struct report_stream *telling,
 	    const struct report_stream_link *link,
 	    struct report *report, struct report_stream_full *all);

@@ -13,7 +13,8 @@ struct source {
 
 struct schema_compat {
 	struct flight_image	image;
-	int			tables[FLIGHT_TABLES_MAX];	/* or -ENOENT */
+	/* Index of the matching table, or -ENOENT. */
+	int			tables[FLIGHT_TABLES_MAX];
 	struct source		*sources[FLIGHT_TABLES_MAX];
 };
 

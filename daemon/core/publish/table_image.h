@@ -21,8 +21,7 @@
  * The key is last, so that most keys share a cache line with the other fields.
  */
 struct table_image_row {
-	unsigned char	*row;		/* row_bytes; NULL if the slot is
-					   free */
+	unsigned char	*row; /* row_bytes of data; NULL if the slot is free */
 	uint32_t	 filled;	/* number of times the slot was used */
 	uint32_t	 next;		/* hash chain: slot + 1, or 0 at the
 					   end */
@@ -33,7 +32,8 @@ struct table_image_row {
 struct table_image {
 	struct table_image_row	*rows;	/* indexed by slot */
 	size_t			 slots;
-	uint32_t		*buckets; /* one per slot: slot + 1, or 0 */
+	/* Hash buckets, one per slot; each holds slot + 1, or 0. */
+	uint32_t		*buckets;
 	size_t			 next;	/* expected slot of the next key */
 	size_t			 taken;	/* all lower slots are in use */
 	uint64_t		 looked; /* total slot visits, a measure of
@@ -43,8 +43,8 @@ struct table_image {
 	uint32_t		 rows_max; /* capacity of one segment table */
 	uint32_t		 slots_max; /* capacity including overflow
 					       tables */
-	uint32_t		 left_out; /* rows that will not fit next
-					      time either */
+	/* Number of rows omitted, less those that will fit next time. */
+	uint32_t		 left_out;
 	/* Half-open range of slots that were set or freed; both 0 if none. */
 	size_t			 touched_from, touched_to;
 };
@@ -74,9 +74,9 @@ void	table_image_end(struct table_image *image,
 	    void (*gone)(void *context, const void *row), void *context);
 
 /*
- * Write the slots below most to the segment; the writer skips unchanged rows.
- * Returns the result of segment_put(), or -ENOSPC if the rows need the wide
- * schema and the segment does not have it.
+ * Write the slots below index "most" to the segment; the writer skips
+ * unchanged rows.  Returns the result of segment_put(), or -ENOSPC if the rows
+ * need the wide schema and the segment does not have it.
  */
 int	table_image_write(const struct table_image *image,
 	    struct segment_writer *writer, uint32_t most);

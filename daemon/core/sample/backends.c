@@ -27,7 +27,8 @@ static const struct usual_place {
 #define USUAL_PLACES	(sizeof(usual_places) / sizeof(usual_places[0]))
 
 /*
- * Samples before a stop is reported.  A short stop may be its owner debugging.
+ * Number of samples before a stopped process is reported.  A short stop may be
+ * caused by a debugger.
  */
 #define STOPPED_LOOKS		2
 #define LONG_REQUEST_S		20
@@ -58,7 +59,10 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	error = backend_watch_start(&entry->watch, loop, &options);
 	if (error != 0)
 		return error;
-	/* Until its use is known, send nothing that could wake the server. */
+	/*
+	 * Until we know whether the server is in use, send nothing that could
+	 * wake it.
+	 */
 	backend_watch_use(entry->watch, BACKEND_RESTS_PERHAPS);
 	entry->shown = shown;
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
@@ -357,7 +361,10 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
 		.now_ns = clock_ns(CLOCK_MONOTONIC) };
 
 	work_look(&entry->work, &question, &entry->report);
-	/* One stopped runner of several is found as an idle engine. */
+	/*
+	 * If only one of several runners is stopped, it is detected as an idle
+	 * engine instead.
+	 */
 	if (question.has_runners && status->state == DROVER_BACKEND_STATE_UP &&
 	    status->value[BACKEND_METRIC_models_loaded] > 1)
 		entry->report.stopped = false;
@@ -409,7 +416,7 @@ get_use(const struct client_count *count, double routed)
 	    BACKEND_RESTS;
 }
 
-/* Long prompts and held-back responses are normal, so they are no fault. */
+/* Long prompts and buffered responses are normal, so they are not faults. */
 static void
 show_long_request(const struct backend_entry *entry,
     struct backend_status *status)

@@ -25,28 +25,32 @@ struct backend_entry {
 	bool				 shown;
 	int				 key_error;	/* last logged key
 							   error */
-	bool				 crowded;	/* too many models;
-							   reported */
+	/* An excess of models has been reported. */
+	bool				 crowded;
 	struct work			 work;
 	struct work_report		 report;
-	unsigned int			 stopped;	/* consecutive
-							   samples */
-	int64_t				 engines;	/* sum of their pids */
+	/* Consecutive samples with a stopped process. */
+	unsigned int			 stopped;
+	/* Sum of the engines' pids, to detect changes. */
+	int64_t				 engines;
 	struct traffic			 traffic;
 	struct backend_waiting		 waiting;
 	struct hang_row			 hang;
-	uint64_t			 probe_model;	/* a hang_model_id() */
+	/* hang_model_id() of the model to probe. */
+	uint64_t			 probe_model;
 };
 
 struct backends {
 	struct backend_entry	*entries;
-	struct backend_status	*statuses;	/* of the published backends */
-	struct client_count	*counts;	/* published backends first */
+	/* Statuses of the published backends. */
+	struct backend_status	*statuses;
+	/* Client counts, published backends first. */
+	struct client_count	*counts;
 	struct clients		*clients;
 	struct work_round	 round;
 	size_t			 count;
 	size_t			 shown;
-	bool			 known;		/* all were probed once */
+	bool			 known; /* every backend has been probed once */
 };
 
 int	backends_start(struct backends *backends, uv_loop_t *loop,
@@ -60,8 +64,8 @@ void	backends_pace(struct backends *backends,
 /* Refresh the model list of a backend.  The name may be truncated. */
 void	backends_models(struct backends *backends, const char *name);
 /*
- * Request a canary for published backend number which, whose health is in
- * doubt.
+ * Request a canary for the published backend at index "which", whose health is
+ * in doubt.
  */
 void	backends_want_canary(struct backends *backends, size_t which);
 /* Request the canary that the hang detector needs for a hang_model_id(). */

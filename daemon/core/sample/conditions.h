@@ -43,7 +43,8 @@ struct machine_conditions {
 	struct condition	state_full;
 	double			pressure;	/* mean memory pressure, in
 						   percent */
-	int64_t			pressure_ns;	/* boottime of that mean */
+	/* Time of that mean, in CLOCK_BOOTTIME. */
+	int64_t			pressure_ns;
 	double			oom_kills;	/* count at the last sample */
 	int64_t			wall_offset_ns;
 	bool			sampled;

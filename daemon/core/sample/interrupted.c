@@ -12,7 +12,7 @@ is_running_on(const struct drover_request_row *request, const char *node)
 	    strcmp(request->backend_node, node) == 0;
 }
 
-/* Requests beyond the limit are only counted. */
+/* Emit an event for a request.  Requests beyond the limit are only counted. */
 static void
 report_request(const struct drover_request_row *request, enum event_id id,
     size_t number, const struct event_sink *sink)

@@ -10,7 +10,10 @@
 
 #include "effector/garbage.h"
 
-/* A scan reads every manifest, and garbage is a day old, so scans are rare. */
+/*
+ * Normal interval between scans.  It is long because a scan reads every
+ * manifest, and a file must be a day old to count as garbage.
+ */
 #define RECLAIMABLE_SCAN_MS	600000
 /* The interval while free space is low enough that a plan may follow. */
 #define RECLAIMABLE_SOON_MS	60000
@@ -31,7 +34,8 @@ struct reclaimable_disk {
 struct reclaimable_report {
 	struct garbage	garbage;
 	bool		known;	/* the store has been read */
-	bool		shared;	/* the state directory is on its file system */
+	/* The state directory is on the same file system as the store. */
+	bool		shared;
 };
 
 /*

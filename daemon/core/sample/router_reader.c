@@ -153,7 +153,7 @@ handle_router_exit(struct router_reader *reader, uint32_t restarts)
 	    &reader->tables[ROUTER_TABLE_REQUEST];
 	size_t i;
 
-	/* Its last rows are still in the file. */
+	/* The exited router's last rows are still in the file. */
 	(void)read_all(reader);
 	for (i = 0; i < ROUTER_TABLES; i++)
 		if (i != ROUTER_TABLE_REQUEST && i != ROUTER_TABLE_TRANSFER)

@@ -36,8 +36,8 @@ struct router_reader {
 	struct drover_event_cursor cursor;
 	struct table_rows	 tables[ROUTER_TABLES];
 	bool			 lives;
-	uint32_t		 restarts;	/* router restarts when
-						   attached */
+	/* The router's restart count when the segment was attached. */
+	uint32_t		 restarts;
 	char			 path[PATH_MAX];
 };
 

@@ -29,17 +29,18 @@ struct scrub_record {
 struct scrub {
 	char			*store;
 	char			*file;
-	json_t			*records;	/* for the blobs in use */
+	json_t			*records; /* records of the blobs in use */
 	bool			 unsaved;
-	int64_t			 looked_ms;	/* last manifest scan; 0 if
-						   none */
+	/* Time of the last manifest scan; 0 if none. */
+	int64_t			 looked_ms;
 	struct scrub_report	 found;		/* result of that scan */
 	struct blob_check	*check;		/* NULL if no blob is being
 						   read */
 	char			 checked[BLOB_NAME_BYTES];
-	struct scrub_record	 before;	/* its record at the start */
-	int64_t			 credit;	/* bytes; negative if
-						   overspent */
+	/* That blob's record when the check began. */
+	struct scrub_record	 before;
+	/* Remaining read budget in bytes; negative if overspent. */
+	int64_t			 credit;
 };
 
 /* The context of one manifest scan. */

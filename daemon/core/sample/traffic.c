@@ -11,16 +11,17 @@
 
 /* Totals over all models of one backend. */
 struct backend_traffic {
-	const char		*node;		/* "" if it has no route */
+	const char		*node; /* "" if the backend has no route */
 	struct traffic_sum	sum;
 	double			tokens;
 	double			ended;		/* finished requests */
-	double			ttft_ms, tpot_ms;	/* of the slowest
-							   model */
+	/* Latencies of the slowest model. */
+	double			ttft_ms, tpot_ms;
 	double			waiting;
 	int64_t			open_ns;	/* when a breaker opened, or
 						   0 */
-	int64_t			nonsense_ns;	/* last garbled output, or 0 */
+	/* Time of the last garbled output, or 0. */
+	int64_t			nonsense_ns;
 	const char		*nonsense_model;
 	bool			half_open;
 };

@@ -34,18 +34,25 @@ struct traffic_sum {
 struct traffic {
 	struct progress_counter	tokens;
 	struct progress_counter	requests;
-	struct traffic_sum	before;		/* at previous window's start */
-	struct traffic_sum	begin;		/* at this window's start */
+	/* Counters at the start of the previous window. */
+	struct traffic_sum	before;
+	/* Counters at the start of this window. */
+	struct traffic_sum	begin;
 	int64_t			begin_ms;
 	char			nonsense_model[96]; /* model with garbled
 						       output, or "" */
 	double			given;		/* total requests so far */
-	double			ended;		/* finished since last step */
-	int64_t			nonsense_ns;	/* router's time of garbling */
-	int64_t			nonsense_ms;	/* when that was last seen */
-	int64_t			sense_ms;	/* when it was cleared */
+	/* Requests finished since the last step. */
+	double			ended;
+	/* The router's timestamp of the last garbled output. */
+	int64_t			nonsense_ns;
+	/* When garbled output was last seen. */
+	int64_t			nonsense_ms;
+	/* When the garbled output was found to have ended. */
+	int64_t			sense_ms;
 	bool			seen;
-	bool			open;		/* a breaker is not closed */
+	/* A circuit breaker is open or half open. */
+	bool			open;
 };
 
 /*

@@ -10,18 +10,28 @@
 #include "core/sample/router_progress.h"
 #include "schedule/model_name.h"
 
-/* Many short requests, such as refused ones, must not add up to a long wait. */
+/*
+ * Minimum wait that counts.  Many short requests, such as refused ones, must
+ * not add up to a long wait.
+ */
 #define WAITING_MS		1000
-/* Ollama already lists a model as loaded while it is still loading it. */
+/*
+ * How long a newly listed model may still be loading.  Ollama lists a model as
+ * loaded before it has finished loading it.
+ */
 #define COLD_NS			INT64_C(600000000000)
-/* Attention roughly halves the average prompt speed at this length. */
+/*
+ * The prompt length at which the cost of attention roughly halves the average
+ * processing speed.
+ */
 #define SLOWDOWN_TOKENS		16384.0
 
 /* The requests on one route. */
 struct requests {
 	unsigned int	count;
-	double		tokens;		/* sent to clients so far */
-	double		prompt_tokens;	/* of the longest unread prompt */
+	double		tokens;		/* tokens sent to clients so far */
+	/* Length of the longest prompt not yet processed. */
+	double		prompt_tokens;
 	double		held_s;		/* see struct hang_task */
 	double		silent_s;
 	int64_t		output_ns;
@@ -226,8 +236,8 @@ keep_loaded(struct backend_waiting *waiting,
 }
 
 /*
- * All models of such a server share one engine.  One of unknown kind that lists
- * several models may load each on its first request.
+ * Merge the tasks for a server whose models all share one engine.  A server of
+ * unknown kind that lists several models may load each on its first request.
  */
 static struct hang_task
 merge_tasks(const struct backend_waiting *waiting,

@@ -22,17 +22,25 @@ struct backend_waiting {
 	/* The models that had requests most recently. */
 	struct waiting_model {
 		char		name[96];
-		int64_t		output_ns;	/* UNIX time of the last byte */
-		int64_t		asked_ns;	/* and of the last request */
-		int64_t		unloaded_ns;	/* 0 once it has responded */
-		double		tokens;		/* of the running requests */
-		double		output;		/* samples that had output */
+		/* UNIX time of the last response byte. */
+		int64_t		output_ns;
+		int64_t		asked_ns; /* UNIX time of the last request */
+		/*
+		 * When the model may have begun loading; 0 once it has
+		 * responded.
+		 */
+		int64_t		unloaded_ns;
+		double		tokens; /* tokens of the running requests */
+		/* Number of samples in which the model had output. */
+		double		output;
 		bool		loaded;
 	}			models[WAITING_MODELS_MAX];
 	size_t			count;
-	double			output;		/* the same, for any model */
+	/* Number of times that any model had output. */
+	double			output;
 	uint64_t		loaded;		/* hash of the loaded models */
-	int64_t			changed_ns;	/* when that last changed */
+	/* When the set of loaded models last changed. */
+	int64_t			changed_ns;
 	struct hang_task	tasks[HANG_TASKS_MAX];
 	/* The age of the oldest request without output, or 0. */
 	double			silent_s;

@@ -20,9 +20,10 @@
 struct site {
 	const struct drover_backend_row	*backend;
 	const struct drover_node_row	*node;
-	bool				 has;	/* has the model or is
-						   assigned it */
-	bool				 hung;	/* some model on it is hung */
+	/* The backend has the model or is assigned it. */
+	bool				 has;
+	/* A model on the backend is hung. */
+	bool				 hung;
 };
 
 /* Limits for all models, from fault_tolerance in drover.conf(5). */

@@ -38,7 +38,8 @@ struct copy_wanted {
 	char		backend[64];
 	char		model[96];
 	unsigned int	have, wanted;	/* replica counts, cluster-wide */
-	bool		busy;		/* wanted because requests are queued */
+	/* The replica is wanted because requests are queued. */
+	bool		busy;
 };
 
 /* Return the interval between two checks. */

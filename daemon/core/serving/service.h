@@ -27,30 +27,40 @@ struct serving {
 
 struct service_node {
 	const struct drover_node_row	*row;
-	/* Not down, suspect, quarantined, drained or draining. */
+	/* The node is not down, suspect, quarantined, drained or draining. */
 	bool				 in_service;
-	/* Deliberately out of service, so its capacity is not expected. */
+	/*
+	 * The node is deliberately out of service, so its capacity is not
+	 * expected.
+	 */
 	bool				 drained;
 	struct service_backend		*backends;	/* linked list, or
 							   NULL */
-	/* Waiting for its turn to be drained.  It serves until then. */
+	/*
+	 * The node is waiting for its turn to be drained, and serves until
+	 * then.
+	 */
 	bool				 leaves;
 };
 
 struct service_backend {
 	const struct drover_backend_row	*row;
-	struct service_backend		*next;	/* next on the same node */
+	/* Next backend on the same node. */
+	struct service_backend		*next;
 	const struct service_node	*node;	/* NULL if not published */
 	char				 target[TARGET_BYTES];
-	/* 1 if the backend does not report its slots. */
+	/* Number of slots, or 1 if the backend does not report it. */
 	int64_t				 slots;
-	/* It responds, is not quarantined, and produces usable output. */
+	/*
+	 * The backend responds, is not quarantined, and produces usable output.
+	 */
 	bool				 works;
-	/* It would work, except that some of its models are hung. */
+	/* The backend would work, except that some of its models are hung. */
 	bool				 partly_hung;
-	/* A node that holds a part of its model is drained. */
+	/* A node that holds a part of the backend's model is drained. */
 	bool				 drained;
-	size_t				 first;	/* index of its first replica */
+	/* Index of the backend's first replica. */
+	size_t				 first;
 	size_t				 count;
 };
 
@@ -69,10 +79,10 @@ struct service_total {
 	int64_t		 ready;
 };
 
-/* Must be zeroed before first use. */
+/* The service index.  Must be zeroed before first use. */
 struct service {
-	struct model_meta	 meta;		/* of the state it was built
-						   from */
+	/* Metadata of the state that the index was built from. */
+	struct model_meta	 meta;
 	bool			 made;
 	const struct table_image *routes;
 	struct service_node	*nodes;		/* sorted by name */

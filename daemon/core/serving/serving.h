@@ -22,9 +22,9 @@
 struct serving_model {
 	char		name[97];
 	unsigned int	here;		/* replicas on the targets */
-	unsigned int	loaded;		/* how many of those are loaded */
+	unsigned int	loaded;		/* loaded replicas on the targets */
 	unsigned int	elsewhere;	/* replicas on the remaining nodes */
-	unsigned int	ready;		/* how many of those are loaded */
+	unsigned int	ready; /* loaded replicas on the remaining nodes */
 	/* The model has a placement, and must first be made ready elsewhere. */
 	bool		moves;
 };

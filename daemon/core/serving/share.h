@@ -29,11 +29,11 @@
 /* A node that uses the key. */
 struct share_user {
 	double	rate;		/* request rate, in any common unit */
-	double	percent;	/* its current share */
+	double	percent;	/* the node's current share */
 };
 
 struct share_look {
-	const struct share_user	*others;	/* excluding this node */
+	const struct share_user	*others; /* the other nodes that use the key */
 	size_t			 other_count;
 	size_t			 nodes;		/* live nodes, including this
 						   one */

@@ -15,18 +15,18 @@
 /* One node's usage of a key, indexed by the slot of its usage row. */
 struct shares_use {
 	uint32_t	filled;		/* generation of the row */
-	double		requests;	/* count at the last step */
-	double		rate;		/* moving average per step */
+	double		requests;	/* request count at the last step */
+	double		rate; /* moving average of requests per step */
 };
 
 struct shares_key {
 	char	name[64];
 	double	percent;
-	int64_t	used_ms;	/* start of use on this node; -1 if unused */
+	int64_t	used_ms; /* when this node began to use the key; -1 if unused */
 	int64_t	raised_ms;
 };
 
-/* Must be zeroed before first use. */
+/* This node's shares of all keys.  Must be zeroed before first use. */
 struct shares {
 	struct shares_use	*uses;
 	size_t			 use_count;

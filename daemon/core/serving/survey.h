@@ -29,9 +29,9 @@ struct survey_source {
 };
 
 /*
- * Site i is backend i of the service.  Model i is placement i of the shared
- * state, under the name that the backends use for it.  No model has a history
- * yet.
+ * The input for placement.  Site i is backend i of the service.  Model i is
+ * placement i of the shared state, under the name that the backends use for
+ * it.  The models' histories are not filled in.
  */
 struct survey {
 	struct placement_case	 asked;

@@ -45,10 +45,10 @@ struct leader_tasks_node {
 	const char		*key;		/* verified key; "" if
 						   unknown */
 	enum node_member	 member;	/* current Raft role */
-	bool			 says;		/* its description has been
-						   received */
-	enum node_found		 found;		/* NODE_UNKNOWN until
-						   determined */
+	/* The node's description has been received. */
+	bool			 says;
+	/* Observed state; NODE_UNKNOWN until determined. */
+	enum node_found		 found;
 	const char		*reason;	/* reason for that state */
 	double			 in_flight;	/* NaN if unknown */
 	int64_t			 sampled_ns;	/* when in_flight was sampled */
@@ -81,8 +81,8 @@ struct leader_tasks {
 	bool			 sampled;	/* this run has a new sample */
 	uint64_t		 proposals;
 	bool			 busy;		/* a proposal is outstanding */
-	bool			 mending;	/* that proposal records a
-						   repair */
+	/* The outstanding proposal records a repair. */
+	bool			 mending;
 };
 
 void	leader_tasks_init(struct leader_tasks *tasks, struct shared *shared,

@@ -212,7 +212,7 @@ report_rejection(const struct reload *reload,
 	    without_directory(errors->errors[0].text) : "out of memory");
 }
 
-/* Move text into taken, making it the active text. */
+/* Move "text" into "taken", making it the active text. */
 static void
 move_text(struct reload_text *taken, struct reload_text *text)
 {

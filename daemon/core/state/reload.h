@@ -31,9 +31,10 @@
 /* The state of the saved configuration at startup. */
 enum reload_kept {
 	RELOAD_KEPT_NOTHING,
-	RELOAD_KEPT_TAKEN,	/* used in place of the file */
-	RELOAD_KEPT_EDITED,	/* saved for a different file */
-	RELOAD_KEPT_DAMAGED	/* unreadable or corrupt */
+	RELOAD_KEPT_TAKEN, /* the saved text is used in place of the file */
+	/* The file has been edited since the text was saved. */
+	RELOAD_KEPT_EDITED,
+	RELOAD_KEPT_DAMAGED	/* the saved text is unreadable or corrupt */
 };
 
 /* A configuration text and its origin. */
@@ -46,7 +47,8 @@ struct reload_text {
 
 struct reload_options {
 	uv_loop_t		*loop;
-	struct config		*config;	/* active; modified in place */
+	/* The active configuration; modified in place. */
+	struct config		*config;
 	const char		*path;		/* argument of -f, or NULL */
 	const char		*directory;	/* state directory */
 	const struct event_sink	*sink;
@@ -84,7 +86,7 @@ struct reload {
 						   pending */
 	char			 who[65];	/* author of the pending
 						   change */
-	enum reload_kept	 found;		/* result at startup */
+	enum reload_kept	 found; /* state of the saved text at startup */
 	int64_t			 settings_count; /* number of applied
 						    settings */
 	int64_t			 settings_sum;

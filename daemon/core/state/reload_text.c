@@ -36,7 +36,10 @@ reload_text_free(struct reload_text *text)
 	memset(text, 0, sizeof(*text));
 }
 
-/* The read buffer has the maximum file size, but the text is long-lived. */
+/*
+ * Shrink the buffer.  It was allocated for the maximum file size, but the text
+ * is long-lived.
+ */
 static int
 shrink(struct reload_text *text)
 {

@@ -25,10 +25,13 @@ struct replica_state {
 	unsigned int	odd;		/* consecutive mismatches */
 };
 
-/* A single mismatch may be due to corruption in transit. */
+/*
+ * Consecutive mismatches that indicate divergence.  A single one may be due to
+ * corruption in transit.
+ */
 #define REPLICAS_ODD		2
 
-/* Must be zeroed before first use. */
+/* Recent state hashes.  Must be zeroed before first use. */
 struct replicas {
 	struct replica_point	kept[REPLICAS_KEPT];	/* ring buffer */
 	size_t			next;

@@ -11,7 +11,10 @@
 #include "rules/kind.h"
 #include "shm/clock.h"
 
-/* Long enough for several heartbeats from the leader. */
+/*
+ * How recent contact with the leader must be; long enough for several
+ * heartbeats.
+ */
 #define CONTACT_MS	2000
 
 struct shared_proposal {

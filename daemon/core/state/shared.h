@@ -62,7 +62,7 @@
 enum shared_phase {
 	SHARED_CLOSED,
 	SHARED_OPENING,
-	SHARED_WAITING,		/* will be retried */
+	SHARED_WAITING,		/* opening will be retried */
 	SHARED_FAILED,		/* needs repair by an operator */
 	SHARED_READY,
 	SHARED_CLOSING
@@ -97,7 +97,8 @@ struct shared {
 	struct raft_uv_transport *transport;
 	uint32_t		 election_timeout_ms;
 	int64_t			 news_ms;	/* SHARED_NEWS_MS */
-	bool			 joins;		/* waiting to be added */
+	/* This node is waiting to be added to the cluster. */
+	bool			 joins;
 	bool			 others;	/* other nodes replicate the
 						   log */
 	/* Missing entries are still arriving, so the model is not exposed. */
@@ -114,8 +115,8 @@ struct shared {
 	struct state		*state;
 	struct cluster_state		*model;
 	struct consensus	*consensus;
-	struct changes		 changes;	/* made by the last applied
-						   entry */
+	/* Changes made by the last applied entry. */
+	struct changes		 changes;
 	bool			 replaying;
 	bool			 uncommitted;	/* a transaction is open */
 	bool			 mending;	/* the log must be set aside */
@@ -123,8 +124,8 @@ struct shared {
 						   missing */
 	bool			 log_short;	/* log files were lost as
 						   well */
-	bool			 starved;	/* disk full, as last
-						   reported */
+	/* The disk was last reported as full. */
+	bool			 starved;
 	int64_t			 watched_ms;	/* cluster time of the last
 						   check for expired holds */
 	uint64_t		 missed_index;	/* missed entries are applied
@@ -144,7 +145,7 @@ struct shared {
 	 * is older than the audit rows in memory.
 	 */
 	int64_t			 rekeyed_ms;
-	int64_t			 rekeyed_at_ms;	/* the same, in cluster time */
+	int64_t			 rekeyed_at_ms;	/* rekeyed_ms in cluster time */
 };
 
 struct shared_options {

@@ -229,8 +229,8 @@ should_report(const struct shared *shared, const struct entry *entry,
 		return false;
 	consensus_status(shared->consensus, &status);
 	/*
-	 * A leader that is rebuilding a lost store has no missed_index to go
-	 * by.
+	 * A leader that is rebuilding a lost store has no missed_index to
+	 * compare with.
 	 */
 	if (shared->catching_up && status.role == CONSENSUS_LEADER)
 		return false;

@@ -26,7 +26,10 @@
 #define RETRY_MS	5000
 #define NOT_ALL		"the state is lost, and the log does not have all of it"
 #define ID_DIGITS	16
-/* More than the size that the store's WAL reaches before it is reset. */
+/*
+ * Free space required to open the log.  It exceeds the size that the store's
+ * WAL reaches before it is reset.
+ */
 #define ROOM_BYTES	((uint64_t)8 << 20)
 
 static const char *
@@ -54,8 +57,8 @@ report_unavailable(struct shared *shared, enum reply why, const char *detail)
 	if (!news)
 		return;
 	/*
-	 * Report a lack of space as a full disk, so that its end is reported
-	 * too.
+	 * Report a lack of space as a full disk, so that the recovery is
+	 * reported too.
 	 */
 	if (why == REPLY_NO_ROOM)
 		shared->starved = true;
@@ -256,9 +259,9 @@ handle_notice(void *context, const char *text)
 
 	log_warnx("%s", text);
 	/*
-	 * A tail torn by a crash is not damage, but files that were set aside
-	 * are.  If the store is lost too, there is no way to tell how much is
-	 * missing, so every notice is recorded.
+	 * An incomplete last record is normal after a crash, but a file that
+	 * was set aside indicates corruption.  If the store is lost too, we
+	 * cannot tell how much is missing, so record every notice.
 	 */
 	if (shared->phase != SHARED_OPENING)
 		return;

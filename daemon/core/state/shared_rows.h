@@ -19,7 +19,7 @@ struct drover_node_row;
  */
 void	row_of_drain(struct drover_node_row *row,
 	    const struct shared *shared);
-/* Fill in the quarantine and the limit that plans have put on a backend. */
+/* Fill in the quarantine and the limit that plans have imposed on a backend. */
 void	row_of_curb(struct drover_backend_row *row,
 	    const struct shared *shared);
 /*
