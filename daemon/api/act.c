@@ -86,7 +86,8 @@ outcome_body(struct act *act, const struct api_outcome *outcome)
 		return body;
 	json_object_set_new(body, "id", json_string(act->id));
 	/*
-	 * A repeated request stored no new secret, and the first one is lost.
+	 * A repeated request stored no new secret, and the original secret
+	 * cannot be recovered.
 	 */
 	if (!result->repeated)
 		json_object_set_new(body, "token", json_string(act->secret));
@@ -129,8 +130,8 @@ done(void *context, const struct api_outcome *outcome)
 	act->reply = reply;
 	act->answer = outcome_body(act, outcome);
 	/*
-	 * A repeated rekey must not revoke invitations created since the
-	 * first.
+	 * A repeated rekey request must not revoke invitations created since
+	 * the original request.
 	 */
 	if (act->entry.kind != ENTRY_CLUSTER_REKEY || !reply_is_done(reply) ||
 	    outcome->result.repeated ||

@@ -26,7 +26,8 @@ struct act {
 	struct fields	 fields;
 	int64_t		 now_ms;	/* cluster time */
 	char		 id[2 * ACT_ID_BYTES + 1];
-	char		 secret[TOKEN_BYTES];	/* "" if none */
+	/* The new secret, or "" if there is none. */
+	char		 secret[TOKEN_BYTES];
 	char		 hash[DIGEST_TEXT];
 	/* The response to send when the action has completed. */
 	int		 reply;
@@ -75,8 +76,8 @@ bool	act_revoke_invitations(const struct act *act, api_done *done,
 void	act_open_cluster(struct act *act, json_t *body);
 /*
  * Return true if this is cluster.init on a restored state: the state names the
- * cluster, but the node has no certificate.  That needs a new certificate
- * authority and no log entry.
+ * cluster, but the node has no certificate.  That case needs a new certificate
+ * authority but no log entry.
  */
 bool	act_begins_again(const struct act *act);
 

@@ -34,7 +34,10 @@ act_begins_again(const struct act *act)
 	    provider->authority, &node, why) == -ENOENT;
 }
 
-/* An authority left by an interrupted attempt is reused. */
+/*
+ * Create the certificate authority, or reuse one that an interrupted attempt
+ * left behind.
+ */
 enum reply
 act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -102,7 +105,8 @@ transferred(void *context, const struct api_outcome *outcome)
 /* A leadership transfer that waits for its audit entry to commit. */
 struct handing_over {
 	struct api_exchange	*exchange;
-	char			 node[ENTRY_NAME_MAX + 1];	/* "": any */
+	/* The new leader, or "" for any. */
+	char			 node[ENTRY_NAME_MAX + 1];
 };
 
 static void
@@ -131,7 +135,10 @@ recorded(void *context, const struct api_outcome *outcome)
 	free(handing);
 }
 
-/* Return true if the transfer is to be audited, which needs another voter. */
+/*
+ * Return true if the transfer should be audited, which is the case only if
+ * there is another voter.
+ */
 static bool
 is_for_audit(const struct cluster_state *model)
 {

@@ -13,7 +13,10 @@ static const struct {
 	enum api_named	named;
 	/* Refuse unknown names here instead of in the state machine. */
 	bool		must;
-	/* Do so only on request, as older clients may hold future objects. */
+	/*
+	 * Refuse unknown names only if the client asks for that, because older
+	 * clients may place holds on objects that do not exist yet.
+	 */
 	bool		asked;
 } kinds[] = {
 	{ ENTRY_NODE_DRAIN, API_NAMED_NODE, false, false },

@@ -10,7 +10,10 @@
 
 typedef char	invitation_id[sizeof(((struct row_invitation *)0)->id)];
 
-/* List usable invitations.  The next new invitation purges the others. */
+/*
+ * List the usable invitations.  The others are purged when the next invitation
+ * is created.
+ */
 static size_t
 find_open(const struct act *act, const struct cluster_state *model,
     invitation_id *found)

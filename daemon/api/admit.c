@@ -37,7 +37,10 @@ is_of_use(const struct api *api, const struct api_origin *origin)
 	return origin->connections > 0 || has_guessed(api, origin);
 }
 
-/* Drop unused origins, and the oldest if too many are kept only for guesses. */
+/*
+ * Drop unused origins.  If too many are kept only to count invalid tokens,
+ * drop the oldest too.
+ */
 static void
 prune_origins(struct api *api)
 {

@@ -41,7 +41,7 @@ struct api;
 /* The result of an operator action. */
 struct api_outcome {
 	struct rules_result	 result;
-	/* set for NOT_LEADER, else "" */
+	/* The leader's name if the reply is NOT_LEADER, otherwise "". */
 	const char		*leader;
 };
 
@@ -60,7 +60,10 @@ typedef void	api_performed(void *context, const void *bytes,
 		    size_t length);
 /* Receives a response as one JSON object, valid only during the call. */
 typedef void	api_joined(void *context, const char *json);
-/* STORE means a backend that can pull models, or a node with exactly one. */
+/*
+ * What a name must refer to.  STORE means a backend that can pull models, or a
+ * node with exactly one such backend.
+ */
 enum api_named { API_NAMED_NODE, API_NAMED_BACKEND, API_NAMED_ANY,
 	API_NAMED_STORE, API_NAMED_MODEL };
 /* Receives a list, which the callback must free. */
@@ -75,30 +78,34 @@ enum api_notice {
 };
 
 struct api_simulate {
-	int64_t		 plan;		/* 0: no specific plan */
+	int64_t		 plan;		/* plan ID, or 0 for no specific plan */
 	bool		 approve;
-	char		 inject[160];	/* "backend.crash@n1/llama" */
+	/* Fault to inject, e.g. "backend.crash@n1/llama". */
+	char		 inject[160];
 	char		 outcome[24];
-	char		 fail[64];	/* "backend.restart=30" */
+	/* Operation that fails, e.g. "backend.restart=30". */
+	char		 fail[64];
 };
 
 /* A query for one of this node's logs. */
 struct api_log {
-	const char	*backend;	/* "": droverd itself */
+	const char	*backend; /* backend name, or "" for droverd itself */
 	const char	*after;		/* cursor from a response, or "" */
-	unsigned int	 limit;		/* lines; 0: the maximum */
+	unsigned int	 limit; /* number of lines, or 0 for the maximum */
 };
 
 /* Options of a configuration reload. */
 struct api_reload {
 	bool	preview;
-	int64_t	confirm_ms;	/* 0: needs no confirmation */
+	/* Time allowed for confirmation; 0 if none is needed. */
+	int64_t	confirm_ms;
 };
 
 enum api_rekey {
-	API_REKEY_TRY,		/* only check that it is possible */
+	API_REKEY_TRY,		/* only check that the CA can be replaced */
 	API_REKEY_NOW,
-	API_REKEY_DUE		/* unless done since the request */
+	/* Replace the CA unless that was done since the request. */
+	API_REKEY_DUE
 };
 
 /*
@@ -120,10 +127,11 @@ struct api_provider {
 	const struct cluster_state	*(*model)(void *context,
 	    enum reply *why, const char **detail);
 	struct state		*(*state)(void *context);
-	int64_t			(*time_ms)(void *context);	/* cluster */
+	/* Returns cluster time. */
+	int64_t			(*time_ms)(void *context);
 	/*
-	 * Store, apply and publish everything in model() before returning.
-	 * May be NULL if that is always the case.
+	 * Before returning, store, apply and publish every change that model()
+	 * shows.  May be NULL if that is always the case.
 	 */
 	void			(*settle)(void *context);
 	/*
@@ -145,9 +153,9 @@ struct api_provider {
 				    enum api_scope scope);
 	/*
 	 * Forward a request to api_perform() on the leader, or on any member
-	 * for API_SCOPE_MEMBER.  Required if answers is set. bytes is valid
-	 * only during the call. done is called exactly once within a few
-	 * seconds, possibly before this returns.
+	 * for API_SCOPE_MEMBER.  Required if the "answers" callback is set.
+	 * bytes is valid only during the call.  done is called exactly once
+	 * within a few seconds, possibly before this returns.
 	 */
 	void			(*pass)(void *context, enum api_scope scope,
 				    const void *bytes, size_t length,
@@ -255,8 +263,9 @@ struct api_provider {
 	enum reply		(*open)(void *context,
 				    char text[API_OPEN_BYTES]);
 	/*
-	 * Overwrite text, which holds the logged address, if a newer address
-	 * of the node is known.  "" means that it accepts no connections.
+	 * Overwrite "text", which holds the node's address from the log, if a
+	 * newer address is known.  "" means that the node accepts no
+	 * connections.
 	 */
 	void			(*address)(void *context, const char *node,
 				    char text[API_OPEN_BYTES]);
@@ -283,19 +292,22 @@ struct api_provider {
 /* Settings of the TLS listener. */
 struct api_remote {
 	const char	*listen;	/* ADDRESS:PORT or [ADDRESS]:PORT */
-	const char	*certificate;	/* PEM; if both are "", generate */
+	/* PEM file; if this and the key are "", a certificate is generated. */
+	const char	*certificate;
 	const char	*key;
-	const char	*directory;	/* where to keep a generated one */
-	const char	*names;		/* its names; see certificate.h */
+	const char	*directory; /* where to keep a generated certificate */
+	/* Names for a generated certificate; see certificate.h. */
+	const char	*names;
 };
 
 struct api_options {
 	uv_loop_t		*loop;
-	const char		*directory;	/* for the socket and segment */
-	/* holds the access log; NULL if there is none */
+	/* Directory of the socket and the segment. */
+	const char		*directory;
+	/* The directory that holds the access log, or NULL if there is none. */
 	const char		*state_directory;
 	struct api_provider	 provider;
-	const struct api_limits	*limits;	/* NULL: the defaults */
+	const struct api_limits	*limits;	/* NULL selects the defaults */
 };
 
 /*

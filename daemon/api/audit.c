@@ -48,7 +48,10 @@ name_caller(const struct api_exchange *exchange, json_t *body,
 		.via = believed && via == VIA_TOKEN ? VIA_TOKEN : VIA_LOCAL };
 }
 
-/* Older nodes report only the first of these kinds. */
+/*
+ * Return true for the entry kinds that a node may report.  Older nodes report
+ * only the first of them.
+ */
 static bool
 is_of_node(int kind)
 {

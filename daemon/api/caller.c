@@ -72,7 +72,10 @@ caller_of_group(const struct cluster_state *model, struct peer *peer)
 {
 	const struct row_account *account;
 
-	/* peer_identify() gives this role only to members of the group. */
+	/*
+	 * peer_identify() gives the operator role only to members of the
+	 * socket's group.
+	 */
 	if (peer->via != VIA_LOCAL || peer->role != ROLE_OPERATOR)
 		return;
 	account = model_account(model, peer->name);

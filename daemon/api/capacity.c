@@ -22,11 +22,12 @@ struct capacity_job {
 	uv_work_t		 work;
 	struct capacity_job	*next;
 	struct api_exchange	*exchange;
-	struct api_view		 view;		/* private to the worker */
-	char			 node[ROUTE_NAME_BYTES];	/* "": all */
+	struct api_view		 view; /* used only by the worker thread */
+	/* Node name, or "" for all nodes. */
+	char			 node[ROUTE_NAME_BYTES];
 	bool			 curves;
 	struct outlook_query	 query;
-	json_t			*gpus;		/* bytes, by node */
+	json_t			*gpus; /* GPU memory in bytes, by node */
 	json_t			*body;
 	int			 error;
 };

@@ -148,8 +148,9 @@ add_roles(const struct api_exchange *exchange,
 }
 
 /*
- * Resolve a caller for a non-member node, which has no accounts.  A user that
- * it names is a member of the socket's group there.
+ * Identify a caller on behalf of a non-member node, which has no accounts.
+ * Any user named in the request is a member of the socket's group on that
+ * node.
  */
 void
 resource_cluster_caller(struct api_exchange *exchange)
@@ -347,7 +348,10 @@ resource_cluster_certificate(struct api_exchange *exchange)
 }
 
 
-/* Every member gets the CA key, so that the cluster can lose any of them. */
+/*
+ * Every member gets the CA key, so that the cluster survives the loss of any
+ * one member.
+ */
 void
 resource_cluster_authority(struct api_exchange *exchange)
 {

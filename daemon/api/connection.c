@@ -159,7 +159,7 @@ connection_pause(struct api_connection *connection, uint64_t ms,
 	httpd_set_due(&connection->http, ms);
 }
 
-/* Make a waiting handler respond immediately. */
+/* Make a handler that is waiting to respond do so immediately. */
 static void
 on_hurry(struct httpd_connection *http)
 {
@@ -257,7 +257,10 @@ connection_open(struct api *api, uv_stream_t *listener)
 	} else if (api->refusal_count >= API_REFUSALS_MAX) {
 		connection_close(connection);
 	} else {
-		/* Send a reason, as long as few such refusals are pending. */
+		/*
+		 * Send the reason for the refusal, unless too many refusals are
+		 * already pending.
+		 */
 		connection->refused = true;
 		api->refusal_count++;
 		refuse(connection, REPLY_TOO_MANY_CONNECTIONS, "");

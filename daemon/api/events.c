@@ -16,8 +16,9 @@
 struct waiter {
 	uint64_t	since;
 	uint64_t	limit;
-	uint64_t	until_ms;	/* loop time */
-	uint64_t	instance;	/* segment that since refers to */
+	uint64_t	until_ms;	/* deadline, in loop time */
+	/* The segment instance that "since" refers to. */
+	uint64_t	instance;
 	struct api_exchange	*next;
 };
 
@@ -45,8 +46,8 @@ collect(const struct api_view *view, struct drover_event_cursor *cursor,
 }
 
 /*
- * Respond if there are events or must is set.  Reading starts at the caller's
- * sequence number, so no event is missed.
+ * Respond if there are events or "must" is set.  Reading starts at the
+ * caller's sequence number, so no event is missed.
  */
 static bool
 try_answer(struct api_exchange *exchange, const struct waiter *waiter,

@@ -27,7 +27,8 @@ struct api_connection;
 
 struct api_exchange {
 	struct api		*api;
-	struct api_connection	*connection;	/* NULL: the caller is gone */
+	/* NULL if the client has disconnected. */
+	struct api_connection	*connection;
 	struct peer		 peer;
 	struct api_request		 request;
 	struct route_match	 match;
@@ -40,7 +41,8 @@ struct api_exchange {
 	/* The node that forwarded or sent the request, or "". */
 	char			 node[ENTRY_NAME_MAX + 1];
 	/*
-	 * Receives the response to a request without a connection; else NULL.
+	 * Receives the response if the request has no connection; otherwise
+	 * NULL.
 	 */
 	void			(*performed)(void *context,
 				    const void *bytes, size_t length);
@@ -57,7 +59,7 @@ void	exchange_reply_detail(struct api_exchange *exchange, enum reply reply,
 	    const char *detail, json_t *body);
 /*
  * Like exchange_reply(), with additional members as JSON text, each preceded
- * by a comma.  The caller keeps ownership of more.
+ * by a comma.  The caller keeps ownership of "more".
  */
 void	exchange_reply_text(struct api_exchange *exchange, enum reply reply,
 	    json_t *body, const struct json_text *more);

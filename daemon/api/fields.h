@@ -20,9 +20,9 @@
 
 /* Fields that control the request and are not part of the entry. */
 struct fields {
-	const char	*request;	/* NULL: not given */
+	const char	*request;	/* request ID, or NULL if not given */
 	bool		 preview;
-	int64_t		 version;	/* -1: not given */
+	int64_t		 version;	/* state version, or -1 if not given */
 };
 
 /*

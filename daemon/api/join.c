@@ -28,14 +28,14 @@ struct join_call {
 	json_t		*body;
 	struct entry	 entry;
 	const char	*name;
-	const char	*secret;	/* "ID-SECRET" */
-	const char	*request;	/* in PEM */
+	const char	*secret;	/* the invitation, as "ID-SECRET" */
+	const char	*request;	/* certificate request in PEM */
 	const char	*version;
-	const char	*address;	/* "" if it accepts no connections */
+	const char	*address; /* "" if the node accepts no connections */
 	char		 actor[ENTRY_NAME_MAX + 1];
 	char		 invitation[ENTRY_NAME_MAX + 1];
 	char		 hash[DIGEST_TEXT];
-	bool		 anew;		/* retried with a new request ID */
+	bool		 anew; /* the join was retried with a new request ID */
 };
 
 static void
@@ -256,7 +256,10 @@ joined_node(const struct join_call *joining, const struct rules_result *result)
 	    node->number == result->index ? node : NULL;
 }
 
-/* Retry once if the result is a stale repeat, such as for a removed node. */
+/*
+ * Retry once if the result repeats an outdated one, as when the node has since
+ * been removed.
+ */
 static bool
 prepare_retry(struct join_call *joining, const struct rules_result *result)
 {

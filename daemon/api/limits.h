@@ -9,10 +9,10 @@
 #include <stdint.h>
 
 #define API_REQUEST_LINE_BYTES_MAX	2048
-#define API_HEAD_BYTES_MAX		8192	/* request line included */
+#define API_HEAD_BYTES_MAX		8192	/* includes the request line */
 #define API_HEADERS_MAX			64
 #define API_BODY_BYTES_MAX		65536
-#define API_TOKEN_BYTES_MAX		128	/* NUL included */
+#define API_TOKEN_BYTES_MAX		128 /* includes the terminating NUL */
 /* Pipelined requests served per connection before yielding to the loop. */
 #define API_REQUESTS_A_TURN		8
 #define API_EVENTS_MAX			1000	/* per response */
@@ -22,7 +22,9 @@
 #define API_LOG_MAX			1000	/* lines per response */
 #define API_LOG_USUAL			100
 #define API_WAIT_SECONDS_MAX		60
-/* Excess connections that may wait at once to be sent a refusal. */
+/*
+ * Maximum number of excess connections that may be waiting for their refusal.
+ */
 #define API_REFUSALS_MAX		64
 
 #define API_REQUEST_MS		10000
@@ -37,7 +39,7 @@
 #define API_HANDSHAKE_MS	3000
 #define API_CONNECTIONS_REMOTE	1024
 #define API_CONNECTIONS_ADDRESS	128
-#define API_HANDSHAKES		256	/* concurrent */
+#define API_HANDSHAKES		256	/* concurrent handshakes */
 /* Concurrent requests from other nodes. */
 #define API_PERFORMED_MAX	1024
 /* Certificate lifetime, which limits how long a node may stay offline. */
@@ -53,8 +55,8 @@
 #define API_SHOW_AGAIN_MS	5
 #define API_SHOW_MS		1000
 /*
- * The first API_GUESSES invalid tokens from an address within the span are
- * rejected immediately.  Later rejections are delayed.
+ * The first API_GUESSES invalid tokens from an address within
+ * API_GUESS_SPAN_MS are rejected immediately.  Later rejections are delayed.
  */
 #define API_GUESSES		5
 #define API_GUESS_SPAN_MS	60000
@@ -63,17 +65,21 @@
 #define API_SESSION_S		3600
 #define API_SESSION_PREFIX	"drover-session-"
 #define API_SESSIONS		1024
-/* Disconnected addresses whose invalid tokens are remembered. */
+/*
+ * Maximum number of disconnected addresses whose invalid tokens are
+ * remembered.
+ */
 #define API_GUESSERS		1024
 
 /* Limits that tests can lower.  The defaults are the constants above. */
 struct api_limits {
-	uint64_t	request_ms;	/* from first byte to last */
-	uint64_t	idle_ms;	/* between two requests */
-	uint64_t	reply_ms;	/* to read a response */
-	uint64_t	linger_ms;	/* to close after the last response */
+	/* Time from a request's first byte to its last. */
+	uint64_t	request_ms;
+	uint64_t	idle_ms;	/* time between two requests */
+	uint64_t	reply_ms; /* time for the client to read a response */
+	uint64_t	linger_ms; /* time to close after the last response */
 	unsigned int	connections;	/* capped by the open file limit */
-	unsigned int	connections_uid; /* per user */
+	unsigned int	connections_uid; /* connections per user */
 	uint64_t	handshake_ms;
 	unsigned int	connections_remote;
 	unsigned int	connections_address;
@@ -83,6 +89,6 @@ struct api_limits {
 	size_t		output_bytes;	/* total unsent response data */
 };
 
-extern const struct api_limits api_limits_usual;	/* server.c */
+extern const struct api_limits api_limits_usual; /* defined in server.c */
 
 #endif

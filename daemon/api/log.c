@@ -13,7 +13,7 @@
 /* "n1/llama" names the backend llama on n1, and "n1" names its droverd. */
 struct log_name {
 	char		 node[ROUTE_NAME_BYTES];
-	const char	*backend;	/* "": none */
+	const char	*backend;	/* backend name, or "" for droverd */
 };
 
 static void

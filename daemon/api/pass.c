@@ -21,7 +21,8 @@ struct pass_call {
 	enum reply	 reply;		/* why the last attempt failed */
 	/* For pass_to(): the refusal to send if there is no response. */
 	enum reply	 refusal;
-	const char	*why;		/* NULL: use reply */
+	/* Detail of the refusal; if NULL, "reply" is used. */
+	const char	*why;
 };
 
 static void	send_again(struct api_exchange *exchange);
@@ -41,7 +42,10 @@ pass_is_due(const struct api_exchange *exchange)
 	const struct route *route = exchange->match.route;
 	struct row_fault local;
 
-	/* A node that is cut off must still be able to say so. */
+	/*
+	 * A node that is cut off from the cluster must still be able to report
+	 * that.
+	 */
 	if ((route->handle == resource_faults ||
 	    route->handle == resource_fault) &&
 	    shared_local_fault(exchange, &local))
@@ -187,7 +191,8 @@ create_call(struct api_exchange *exchange)
 
 /*
  * A non-member node may be unable to reach the leader, so a member forwards
- * for it.  Requests are never forwarded to non-members, so they cannot loop.
+ * its requests.  Requests are never forwarded to non-members, so they cannot
+ * loop.
  */
 static bool
 is_of_plain_node(const struct api_exchange *exchange)

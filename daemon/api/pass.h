@@ -22,8 +22,8 @@ bool	pass_is_due(const struct api_exchange *exchange);
 void	pass_on(struct api_exchange *exchange);
 /*
  * Forward the request once to the named node.  If there is no response, refuse
- * with the static string why.  Returns false if the request came from another
- * node or forwarding is unavailable.
+ * with the static string "why".  Returns false if the request came from
+ * another node or forwarding is unavailable.
  */
 bool	pass_to(struct api_exchange *exchange, const char *node,
 	    enum reply refusal, const char *why);

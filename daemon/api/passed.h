@@ -39,16 +39,17 @@
 #define PASSED_ID_BYTES			(ENTRY_NAME_MAX + 1)
 
 struct passed_answer {
-	int		 reply;		/* may be unknown to this version */
+	int		 reply; /* reply code; may be unknown to this version */
 	int		 http;
-	char		 type[64];	/* "application/json" */
+	char		 type[64]; /* content type, e.g. "application/json" */
 	const void	*body;		/* points into the message */
 	size_t		 body_bytes;
 };
 
 /*
  * Encode a request into *bytes, which the caller frees.  A VIA_SYSTEM caller
- * is omitted, because it is the node or its home.  Returns 0 or -ENOMEM.
+ * is omitted, because it is either the forwarding node or the node named in
+ * "home".  Returns 0 or -ENOMEM.
  */
 int	passed_request_encode(const struct api_request *request,
 	    const struct peer *caller, const char *id, void **bytes,

@@ -22,25 +22,28 @@
 #define PEER_ADDRESS_BYTES	16
 
 struct peer {
-	uid_t		uid;		/* -1: not known */
+	uid_t		uid;		/* -1 if unknown */
 	gid_t		gid;
 	pid_t		pid;
 	enum role	role;
 	enum entry_via	via;
 	/* IPv6 or IPv4-mapped address; all zeros for a UNIX socket. */
 	unsigned char	address[PEER_ADDRESS_BYTES];
-	char		name[65];	/* after peer_name() */
+	char		name[65];	/* set by peer_name() */
 	char		origin[65];	/* "uid 1000", or an address */
 	/*
-	 * The user's own node and role there, if that node is untrusted or
-	 * forwards through a member; otherwise "".  See rights.h, and passed.h
-	 * for VIA_SYSTEM.
+	 * The user's own node and the user's role there, if that node is
+	 * untrusted or forwards through a member; otherwise "".  See rights.h,
+	 * and passed.h for VIA_SYSTEM.
 	 */
 	char		home[65];
 	enum role	home_role;
 };
 
-/* Identify a local peer. group is the socket's, or -1 if it has no access. */
+/*
+ * Identify a local peer.  "group" is the socket's group, or -1 if that group
+ * has no access.
+ */
 int	peer_identify(struct peer *peer, int descriptor, gid_t group);
 /* Initialize a remote peer, which has no role yet. */
 void	peer_of_address(struct peer *peer, const struct sockaddr *address);

@@ -51,7 +51,7 @@ name_origin(struct peer *peer, const char *node)
 		    "%sat %.60s", used > 0 ? " " : "", node);
 }
 
-/* Return true if a trusted node forwards this for a non-member node. */
+/* Return true if a trusted node forwards this request for a non-member node. */
 static bool
 is_at_home(const struct api_exchange *exchange)
 {

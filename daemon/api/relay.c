@@ -9,7 +9,7 @@
 struct relaying {
 	struct passed_answer	 answer;
 	int64_t			 index;		/* log index of the entry */
-	uint64_t		 until_ms;	/* loop time */
+	uint64_t		 until_ms;	/* deadline, in loop time */
 	char			 body[];
 };
 

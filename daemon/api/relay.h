@@ -7,7 +7,7 @@
 
 #include "api/exchange.h"
 
-/* The caller keeps ownership of answer. */
+/* Relay the response.  The caller keeps ownership of "answer". */
 void	relay(struct api_exchange *exchange,
 	    const struct passed_answer *answer);
 

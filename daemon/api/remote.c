@@ -40,7 +40,7 @@ api_listen(struct api *api, const struct api_remote *remote,
 	return error;
 }
 
-/* Existing connections keep the certificate of their handshake. */
+/* Existing connections keep the certificate that they were established with. */
 int
 api_certificate(struct api *api, const struct api_remote *remote,
     char detail[TLS_DETAIL_BYTES])

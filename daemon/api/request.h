@@ -28,12 +28,14 @@ struct api_request {
 	char			*body;		/* freed by the caller */
 	size_t			 body_bytes;
 	char			 token[API_TOKEN_BYTES_MAX]; /* "" if none */
-	char			 from[INET6_ADDRSTRLEN]; /* Drover-From */
+	/* Value of the Drover-From header. */
+	char			 from[INET6_ADDRSTRLEN];
 	bool			 json;		/* the body is JSON */
 	/* Set by "Drover-Names: known", which makes unknown names an error. */
 	bool			 known_names;
 	struct http_framing	 framing;
-	bool			 parts;		/* see passed.h */
+	/* The response may span several messages; see passed.h. */
+	bool			 parts;
 };
 
 /* The reply code and detail of a refusal. */

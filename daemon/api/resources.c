@@ -54,7 +54,9 @@ resource_health(struct api_exchange *exchange)
 	    json_null()));
 }
 
-/* Append begin, the member name, and the table's rows as an array. */
+/*
+ * Append the text "begin", the member name, and the table's rows as an array.
+ */
 static int
 add_table(struct api_exchange *exchange, struct json_text *rows,
     const char *begin, const char *member, const char *table, const char *node)

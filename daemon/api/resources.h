@@ -37,8 +37,8 @@ bool	resource_asked_node(struct api_exchange *exchange,
 void	resource_table(struct api_exchange *exchange, const char *member,
 	    const char *table);
 /*
- * Respond with the segment's frame and rows, or with a refusal if error is
- * negative.  Frees rows and takes ownership of body.
+ * Respond with the rows and the segment's metadata (see view_frame()), or with
+ * a refusal if error is negative.  Frees rows and takes ownership of body.
  */
 void	resource_rows(struct api_exchange *exchange, json_t *body,
 	    struct json_text *rows, int error);

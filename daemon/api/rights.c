@@ -43,7 +43,7 @@ rights_account(const struct cluster_state *model, const char *user,
 
 	rights_name(name, user, node);
 	account = model_account(model, name);
-	/* Below that feature level, the account cannot be renewed. */
+	/* Below the required feature level, the account cannot be renewed. */
 	return account == NULL || row == NULL ||
 	    (account->at_ms < row->registered_ms &&
 	    model_meta(model)->feature_level >= MODEL_FEATURE_PINS) ? NULL :

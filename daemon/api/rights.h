@@ -47,7 +47,10 @@ enum reply rights_identify(struct api_exchange *exchange,
  */
 enum reply rights_of_route(const struct api_exchange *exchange,
 	    char detail[FIELDS_DETAIL_BYTES]);
-/* Check a complete action, and store the effective role in the entry. */
+/*
+ * Authorize an action whose entry is complete, and store the effective role in
+ * the entry.
+ */
 enum reply rights_of_act(const struct api_exchange *exchange,
 	    struct entry *entry, char detail[FIELDS_DETAIL_BYTES]);
 

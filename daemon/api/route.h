@@ -23,7 +23,8 @@ struct route {
 	void			(*handle)(struct api_exchange *exchange);
 	enum role		 role;		/* minimum role */
 	enum api_scope		 scope;
-	const char		*query;		/* "name=VALUE name=VALUE" */
+	/* Accepted parameters, as "name=VALUE name=VALUE". */
+	const char		*query;
 	const char		*help;
 	uint16_t		 entry;		/* action's entry kind, or 0 */
 	enum route_target	 target;
@@ -32,7 +33,7 @@ struct route {
 struct route_match {
 	const struct route	*route;
 	char			 name[ROUTE_NAME_BYTES]; /* value of ":name" */
-	/* allowed methods, for NO_METHOD */
+	/* The allowed methods, for REPLY_NO_METHOD. */
 	char			 allow[ROUTE_ALLOW_BYTES];
 };
 
@@ -47,8 +48,8 @@ enum reply route_find(const struct api_request *request,
 int	route_query(const struct api_request *request, const char *name,
 	    char *value, size_t size);
 /*
- * Get a numeric query parameter between minimum and maximum, or usual if it is
- * absent.  Returns 0 or -EINVAL.
+ * Get a numeric query parameter between minimum and maximum, or the default
+ * "usual" if it is absent.  Returns 0 or -EINVAL.
  */
 int	route_query_number(const struct api_request *request, const char *name,
 	    unsigned long long minimum, unsigned long long maximum,

@@ -3,8 +3,8 @@
 #define DROVER_API_SCOPE_H
 
 enum api_scope {
-	API_SCOPE_NODE,		/* the receiving node; clients only */
-	API_SCOPE_ANY,		/* the receiving node; may be forwarded */
+	API_SCOPE_NODE, /* the receiving node; only for its own clients */
+	API_SCOPE_ANY, /* the receiving node; also for forwarded requests */
 	API_SCOPE_MEMBER,	/* any node with the shared state */
 	API_SCOPE_LEADER
 };

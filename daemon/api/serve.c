@@ -85,7 +85,10 @@ serve(struct api_exchange *exchange)
 	}
 }
 
-/* The delay applies even if the client has closed its side. */
+/*
+ * Refuse an invalid token after its delay, which applies even if the client
+ * has closed its side.
+ */
 static void
 refuse_guess(struct api_exchange *exchange)
 {
@@ -113,9 +116,8 @@ serve_caller(struct api_exchange *exchange, enum reply reply,
 		detail = right;
 	}
 	/*
-	 * The leader makes and audits the final decision on an action.  If
-	 * this node has become leader by then, resource_act() checks the role
-	 * again.
+	 * Let the leader decide and audit a denied action.  If this node
+	 * becomes leader in the meantime, resource_act() checks the role again.
 	 */
 	if (reply == REPLY_ROLE && exchange->match.route->entry != 0 &&
 	    exchange->node[0] == '\0' && pass_is_due(exchange)) {

@@ -116,7 +116,10 @@ resource_route(struct api_exchange *exchange)
 	resource_rows(exchange, json_object(), &rows, count);
 }
 
-/* Respond with the requested row.  Returns false, not responding, if none. */
+/*
+ * Respond with the requested row.  If there is none, return false without
+ * responding.
+ */
 static bool
 answer_id(struct api_exchange *exchange, const char *member, const char *table)
 {
@@ -143,8 +146,9 @@ resource_transfer(struct api_exchange *exchange)
 }
 
 /*
- * A request ID starts with the name of the receiving node, which alone has it
- * in its access log.  Returns false if that is this node or is unknown.
+ * Find the node that received a request.  The request ID starts with that
+ * node's name, and only its access log has the request.  Returns false if it
+ * is this node or is unknown.
  */
 static bool
 came_elsewhere(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])

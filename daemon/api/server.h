@@ -22,10 +22,11 @@ struct api_connection {
 	struct api		*api;
 	struct api_exchange	*exchange;	/* set once the head is read */
 	struct peer		 peer;
-	unsigned int		 in_a_row;	/* pipelined requests */
-	bool			 inner;		/* from the router */
-	bool			 counted;	/* in connection_count */
-	bool			 refused;	/* in refusal_count */
+	/* Consecutive pipelined requests served. */
+	unsigned int		 in_a_row;
+	bool			 inner; /* the connection is from the router */
+	bool			 counted; /* included in connection_count */
+	bool			 refused;	/* included in refusal_count */
 };
 
 /* The source of connections: a local user or a remote address. */
@@ -33,33 +34,37 @@ struct api_origin {
 	uid_t		uid;
 	unsigned char	address[PEER_ADDRESS_BYTES];
 	unsigned int	connections;
-	unsigned int	guesses;	/* since guess_ms */
-	uint64_t	guess_ms;	/* loop time */
+	unsigned int	guesses;	/* invalid tokens since guess_ms */
+	/* Start of the counting period, in loop time. */
+	uint64_t	guess_ms;
 };
 
 /* Rate limits for security events. */
 #define NOTICE_SPAN_MS	60000
 #define NOTICES_MAX	16
-#define NOTICE_JOIN	API_NOTICES	/* follows enum api_notice */
+/* An extra kind, numbered after enum api_notice. */
+#define NOTICE_JOIN	API_NOTICES
 #define NOTICE_KINDS	(API_NOTICES + 1)
 struct notice {
-	char		who[140];	/* "": none */
-	uint64_t	told_ms;	/* loop time */
+	char		who[140]; /* the caller, or "" if the slot is free */
+	uint64_t	told_ms;	/* when it was reported, in loop time */
 };
 
 struct api {
 	uv_pipe_t		 listener;
-	uv_pipe_t		 inner;		/* for the router */
+	uv_pipe_t		 inner;		/* listener for the router */
 	uv_tcp_t		*remote;	/* TLS listener */
-	uv_timer_t		 poll;		/* runs while waiters exist */
-	SSL_CTX			*tls;		/* NULL: no TLS */
+	uv_timer_t		 poll; /* runs while requests wait for events */
+	SSL_CTX			*tls;		/* NULL if TLS is not in use */
 	struct httpd		 http;
 	uv_loop_t		*loop;
 	struct api_provider	 provider;
 	struct api_limits	 limits;
 	struct api_view		 view;
-	struct api_exchange		*waiters;	/* for events */
-	struct capacity_job	*capacity_jobs;	/* the first one runs */
+	/* Requests waiting for events. */
+	struct api_exchange		*waiters;
+	/* Queued forecasts; only the first is running. */
+	struct capacity_job	*capacity_jobs;
 	struct api_origin	*origins;
 	size_t			 origin_count;
 	size_t			 origin_room;
@@ -67,16 +72,18 @@ struct api {
 	unsigned int		 remote_count;	/* TLS connections */
 	unsigned int		 handshakes;	/* handshakes in progress */
 	unsigned int		 refusal_count;
-	unsigned int		 performed_count; /* pending node requests */
+	/* Pending requests from other nodes. */
+	unsigned int		 performed_count;
 	gid_t			 group;
 	unsigned int		 handles;	/* reference count */
 	bool			 stopping;
 	struct notice		 notices[NOTICE_KINDS][NOTICES_MAX];
-	struct api_session	*sessions;	/* from auth/login */
+	struct api_session	*sessions; /* sessions created by auth/login */
 	size_t			 session_count;
 	char			 path[API_SUN_BYTES];
 	char			 inner_path[API_SUN_BYTES];
-	char			 access_log[API_PATH_BYTES + 16]; /* or "" */
+	/* Path of the access log, or "". */
+	char			 access_log[API_PATH_BYTES + 16];
 	struct stream_scratch	 scratch;
 };
 
@@ -104,8 +111,8 @@ void	admit_intruder(struct api *api, const char *origin);
 bool	admit_record(struct api *api, const char *origin);
 
 /*
- * Return true unless this kind of notice was reported for who, or for
- * NOTICES_MAX others, within NOTICE_SPAN_MS (notice.c).
+ * Return true unless, within NOTICE_SPAN_MS, this kind of notice was reported
+ * for the caller "who" or for NOTICES_MAX other callers (notice.c).
  */
 bool	notice_is_due(struct api *api, unsigned int kind, const char *who);
 /* Report that the caller received a backup or the CA key. */
@@ -120,20 +127,23 @@ void	notice_refused(struct api_exchange *exchange);
 extern const struct httpd_events connection_events;
 void	connection_open(struct api *api, uv_stream_t *listener);
 void	connection_close(struct api_connection *connection);
-/* Send a response and take ownership of body. allow lists methods, or is "". */
+/*
+ * Send a response and take ownership of body.  "allow" lists the allowed
+ * methods, or is "".
+ */
 void	connection_answer(struct api_connection *connection,
 	    const struct reply_row *row, const char *type, const char *allow,
 	    void *body, size_t length);
 /*
- * Call hurry for the current exchange after ms, or earlier if the client stops
- * waiting.
+ * Call the current exchange's hurry callback after ms, or earlier if the
+ * client stops waiting.
  */
 void	connection_pause(struct api_connection *connection, uint64_t ms,
 	    void (*hurry)(struct api_exchange *exchange));
 
 /*
  * Build a response body in allocated memory, or return NULL (exchange.c).
- * Takes ownership of body. more may be NULL.
+ * Takes ownership of body.  "more" may be NULL.
  */
 char	*exchange_body(enum reply reply, const char *detail, json_t *body,
 	    const struct json_text *more, size_t *length);

@@ -16,8 +16,8 @@
 #define SECRET_BYTES	32
 
 struct api_session {
-	uint64_t	number;		/* never 0 */
-	uint64_t	until_ms;	/* loop time */
+	uint64_t	number;		/* session number; never 0 */
+	uint64_t	until_ms;	/* expiry, in loop time */
 	unsigned char	hash[DIGEST_BYTES];
 	char		token[API_TOKEN_BYTES_MAX];
 };

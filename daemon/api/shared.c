@@ -270,7 +270,7 @@ parse_query(const struct api_exchange *exchange, const char *name, char *text,
 	return error == 0 || error == -ENOENT;
 }
 
-/* Respond with body on success, or else refuse with what as the detail. */
+/* Respond with body on success, or else refuse with "what" as the detail. */
 static void
 answer_provided(struct api_exchange *exchange, enum reply reply, json_t *body,
     const char *what)
@@ -524,7 +524,10 @@ resource_audit(struct api_exchange *exchange)
 	    add_audit, &page);
 	text_add_word(&page.text, "]");
 	if (error >= 0) {
-		/* The cursor for the next page, or 0 if this is the last. */
+		/*
+		 * Include the cursor for the next page, or 0 if this page is
+		 * the last.
+		 */
 		answer(exchange, json_pack("{s:I}", "next_before",
 		    error == 1 ? (json_int_t)page.last : (json_int_t)0),
 		    &page.text);

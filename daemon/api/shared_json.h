@@ -23,8 +23,9 @@ void	shared_add_wall(struct json_text *text, const char *name,
 bool	shared_local_fault(const struct api_exchange *exchange,
 	    struct row_fault *fault);
 /*
- * Add a member with the rows of the table that fit, or all if fits is NULL.
- * The faults include the local one, and model may be NULL for them.
+ * Add a member with the rows of the table that fits() accepts, or all rows if
+ * fits is NULL.  The fault table includes the local fault, and for that table
+ * model may be NULL.
  */
 void	shared_add_table(struct api_exchange *exchange, struct json_text *text,
 	    const struct cluster_state *model, const char *member,

@@ -111,7 +111,10 @@ text_add_real(struct json_text *text, double value)
 	text_add_word(text, digits);
 }
 
-/* Word-at-a-time tests.  ANY_BELOW is nonzero if any byte is less than byte. */
+/*
+ * Tests on eight bytes at a time.  ANY_BELOW is nonzero if any byte of the
+ * word is less than the given value.
+ */
 #define EACH(byte)		(UINT64_C(0x0101010101010101) * (byte))
 #define ANY_BELOW(word, byte)	(((word) - EACH(byte)) & ~(word) & EACH(0x80))
 

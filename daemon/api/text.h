@@ -11,7 +11,10 @@
 
 #include <jansson.h>
 
-/* Initialize with zeros, and release with text_free(). */
+/*
+ * A growing JSON text.  Initialize it with zeros, and release it with
+ * text_free().
+ */
 struct json_text {
 	char	*bytes;		/* not NUL-terminated */
 	size_t	 length;

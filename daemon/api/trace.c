@@ -23,7 +23,7 @@ struct trace_search {
 	char		*line;
 };
 
-/* Return a copy of the line that contains place. */
+/* Return a copy of the line that "place" points into. */
 static char *
 line_at(const char *log, size_t length, const char *place)
 {
@@ -69,7 +69,10 @@ trace_line(const char *path, const char *id)
 	    0);
 	if (log == MAP_FAILED)
 		goto out;
-	/* The router may still truncate it, which would raise SIGBUS. */
+	/*
+	 * The router may still truncate the mapped file, which would raise
+	 * SIGBUS.
+	 */
 	sigbus_endure(true);
 	line = find_last(log, (size_t)status.st_size, key);
 	sigbus_endure(false);

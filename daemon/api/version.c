@@ -13,7 +13,10 @@
 #define API_VERSION	1
 #define CALLER_PATH	"/api/v1/cluster/caller"
 
-/* role applies cluster-wide, and the peer's role applies on this node. */
+/*
+ * Respond with both roles: "role" applies cluster-wide, and the peer's role
+ * applies on this node.
+ */
 static void
 answer(struct api_exchange *exchange, enum role role)
 {

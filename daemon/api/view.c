@@ -202,7 +202,8 @@ add_row(struct json_text *text, const struct copy *copy, const void *row)
 /* A row filter. */
 struct filter {
 	struct drover_column	 by;
-	const char		*value;		/* NULL: all */
+	/* Value to match, or NULL for all rows. */
+	const char		*value;
 	bool			(*same)(const char *one, const char *other);
 };
 

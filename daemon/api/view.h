@@ -17,7 +17,7 @@
 
 struct api_view {
 	char			 path[1024];
-	struct drover_segment	*segment;	/* NULL: not attached */
+	struct drover_segment	*segment;	/* NULL if not attached */
 	enum drover_liveness	 liveness;
 };
 
@@ -43,13 +43,13 @@ int	view_refresh(struct api_view *view);
  */
 int	view_rows(const struct api_view *view, const char *table,
 	    const char *node, struct json_text *text);
-/* Like view_rows(), for rows whose column matches value according to same. */
+/* Like view_rows(), for rows whose column matches value according to same(). */
 int	view_rows_where(const struct api_view *view, const char *table,
 	    const char *column, const char *value,
 	    bool (*same)(const char *one, const char *other),
 	    struct json_text *text);
 /*
- * Call take with each row as an object, in slot order. wanted selects the
+ * Call take() with each row as an object, in slot order.  "wanted" selects the
  * columns, or is NULL for all.  Returns 0 or a negative errno.
  */
 int	view_each(const struct api_view *view, const char *table,
@@ -57,8 +57,9 @@ int	view_each(const struct api_view *view, const char *table,
 	    void (*take)(void *context, uint32_t slot, uint32_t generation,
 	    const struct json_text *row), void *context);
 /*
- * Store a real column with each row's "id" in an allocated array, skipping NaN
- * values.  Returns the count or a negative errno.
+ * Store the values of a floating-point column, each with its row's "id", in an
+ * allocated array.  NaN values are skipped.  Returns the count or a negative
+ * errno.
  */
 int	view_numbers(const struct api_view *view, const char *table,
 	    const char *column, struct view_number **numbers);
