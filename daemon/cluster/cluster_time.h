@@ -11,7 +11,7 @@
 
 struct cluster_time {
 	int64_t	base_ms;	/* cluster time at the last adjustment */
-	int64_t	boot_ms;	/* this node's clock at that moment */
+	int64_t	boot_ms;	/* this node's clock at the last adjustment */
 };
 
 /*

@@ -18,12 +18,16 @@
 /* An idle leader's heartbeat interval, which dominates its CPU cost. */
 #define IDLE_HEARTBEAT_MS	300
 #define ALONE_TICK_MS		2000
-/* Beyond this limit, the engine sends an empty message for each new entry. */
+/*
+ * Maximum unacknowledged entries.  Beyond this limit, the engine sends an
+ * empty message for each new entry.
+ */
 #define INFLIGHT_ENTRIES	128
 #define SNAPSHOT_THRESHOLD	8192
 /*
- * A voter that lags by fewer entries receives them instead of a snapshot.
- * C-Raft 0.22.1 crashes if a snapshot arrives while the voter is taking one.
+ * Entries kept before a snapshot.  A voter that lags by fewer entries receives
+ * them instead of a snapshot.  C-Raft 0.22.1 crashes if a snapshot arrives
+ * while the voter is taking one.
  */
 #define SNAPSHOT_TRAILING	4096
 #define SEGMENT_BYTES		(8 * 1024 * 1024)
@@ -120,9 +124,9 @@ probe_disk(struct consensus *consensus)
 }
 
 /*
- * A voter that stops hearing the leader becomes a candidate and forgets it.  A
- * standby never does, so it would report the old leader forever and refuse to
- * vote for a new one.
+ * A voter that stops hearing from the leader becomes a candidate and forgets
+ * that leader.  A standby never becomes a candidate, so it would report the
+ * old leader forever and refuse to vote for a new one.
  */
 static void
 forget_silent_leader(struct consensus *consensus)

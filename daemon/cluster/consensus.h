@@ -75,8 +75,9 @@ struct consensus_clock {
 };
 
 struct consensus_options {
-	const char	*directory;	/* must exist; used exclusively */
-	uint64_t	 id;		/* nonzero and never reused */
+	/* Must exist, and is used only by this log. */
+	const char	*directory;
+	uint64_t	 id; /* server ID; nonzero and never reused */
 	const char	*address;	/* our address, as peers know it */
 	bool		 bootstrap;	/* create a log if there is none */
 	/*
@@ -88,15 +89,16 @@ struct consensus_options {
 	struct raft_uv_transport *transport;	/* NULL if no peers */
 	struct consensus_clock clock;	/* NULL functions use system clocks */
 	/* For the fields below, 0 selects the default shown in brackets. */
-	uint32_t	 election_timeout_ms;	/* [1000] */
-	uint32_t	 heartbeat_ms;		/* [100] */
+	uint32_t	 election_timeout_ms;	/* election timeout [1000] */
+	uint32_t	 heartbeat_ms;		/* heartbeat interval [100] */
 	/* Number of entries between snapshots [8192]. */
 	uint32_t	 snapshot_threshold;
 	/* Entries to keep before a snapshot, for lagging voters [4096]. */
 	uint32_t	 snapshot_trailing;
 	/* Segment size, at most 16 MiB; two are preallocated [8 MiB]. */
 	uint32_t	 segment_bytes;
-	uint32_t	 disk_retry_ms;	/* retry if disk is full [500] */
+	/* Retry interval while the disk is full [500]. */
+	uint32_t	 disk_retry_ms;
 };
 
 /* A log entry, as passed to the state machine. */
@@ -171,19 +173,22 @@ struct consensus_status {
 	uint32_t	servers;	/* including standbys and spares */
 	uint64_t	term;
 	uint64_t	commit_index;
-	uint64_t	leader_commit; /* leader's commit index; may be ahead */
+	/* The leader's commit index; may be ahead of ours. */
+	uint64_t	leader_commit;
 	/*
 	 * The last index committed while this server was away, or within a
-	 * second of its return.  A server is away until it first hears a
-	 * leader, and after CONSENSUS_AWAY_MS without one.
+	 * second of its return.  A server counts as away until it first hears
+	 * from a leader, and again after CONSENSUS_AWAY_MS without one.
 	 */
 	uint64_t	missed_index;
-	uint64_t	applied_index;	/* counts the engine's own entries */
+	/* Last applied index, counting the engine's own entries. */
+	uint64_t	applied_index;
 	uint64_t	last_index;
 	uint64_t	first_index;	/* oldest entry still in the log */
 	uint64_t	snapshot_index;
 	/*
-	 * The state machine's index in that snapshot; 0 means an empty state.
+	 * The state machine's applied index in the latest snapshot; 0 means an
+	 * empty state.
 	 */
 	uint64_t	snapshot_applied;
 	uint64_t	leader_id;	/* 0 if unknown */
@@ -197,11 +202,13 @@ struct consensus_status {
 	int64_t		time_ms;	/* cluster time of the last entry */
 	uint32_t	outstanding;	/* proposals in progress */
 	uint32_t	reserved_kib;	/* disk space reserved for entries */
-	bool		starved;	/* disk is full; cannot reserve more */
+	/* The disk is full, so no more space can be reserved. */
+	bool		starved;
 	/* Count and latency of local log writes. */
 	uint64_t	appends;
 	uint32_t	append_last_us;
-	uint32_t	append_mean_us;	/* mean of about 16 writes */
+	/* Mean latency of about the last 16 writes. */
+	uint32_t	append_mean_us;
 	uint32_t	append_longest_us;
 };
 
@@ -259,7 +266,7 @@ void	consensus_close(struct consensus *consensus,
 
 /*
  * Abandon the log by renaming it to DIRECTORY/log.ENDING.N.  The new name is
- * stored in aside, which must hold PATH_MAX bytes, and is empty if there was
+ * stored in "aside", which must hold PATH_MAX bytes, and is empty if there was
  * no log.  Returns -EBUSY if a process has the log open.
  */
 int	consensus_set_aside(const char *directory, const char *ending,

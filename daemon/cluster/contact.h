@@ -18,9 +18,13 @@ struct contact {
 	struct {
 		uint64_t	id;		/* 0 if the slot is free */
 		int64_t		answered_ms;
-		/* Time when it first reported a shortened log, or -1. */
+		/*
+		 * When the server first reported a log shorter than it had
+		 * acknowledged, or -1.
+		 */
 		int64_t		short_ms;
-		uint16_t	room_kib;	/* space reserved for entries */
+		/* Disk space that the server has reserved for entries. */
+		uint16_t	room_kib;
 	} servers[CONSENSUS_SERVERS_MAX];
 	bool	heard;
 	int64_t	heard_ms;	/* last contact with leader or majority */
@@ -39,7 +43,9 @@ int64_t	contact_answer_age_ms(const struct contact *contact, uint64_t id,
  */
 bool	contact_has_room(const struct contact *contact, uint64_t id,
 	    uint16_t room_kib);
-/* Check that a majority has reserved room_kib, assuming that we have. */
+/*
+ * Check that a majority has reserved room_kib, assuming that this server has.
+ */
 bool	contact_majority_has_room(const struct contact *contact,
 	    const struct raft *raft, uint16_t room_kib);
 /*

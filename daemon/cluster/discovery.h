@@ -20,9 +20,10 @@ struct discovery;
 struct discovery_options {
 	struct finder_options	 finder;
 	bool			 lan;		/* use multicast DNS */
-	const char		*cluster;	/* ignore other clusters */
+	/* Cluster name; other clusters are ignored. */
+	const char		*cluster;
 	const char		*node;
-	unsigned int		 port;	/* to advertise; 0 for none */
+	unsigned int		 port;	/* port to advertise, or 0 for none */
 };
 
 /* Start discovery.  Returns -EINVAL if a seed or the STUN server is invalid. */

@@ -3,9 +3,9 @@
  *
  * After a failed set_term, set_vote or append, C-Raft 0.22.1 continues with a
  * state in memory that differs from the disk.  It also arms the wrong timer to
- * retry a failed write.  All of these call fail() here.  The last is visible
- * only in the engine's trace, which is also how we learn of a full disk and of
- * truncation at load time.
+ * retry a failed write.  The wrapper calls fail() in each of these cases.  A
+ * write that is to be retried is reported only in the engine's trace, as are a
+ * full disk and truncation at load time.
  *
  * The wrapper also measures write latency, and checks the log against the
  * state machine before any entry is applied.  Messages to and from other
@@ -46,19 +46,22 @@ struct log_disk {
 	void		(*heard)(void *context,
 			    const struct raft_message *message);
 	/* Internal state. */
-	struct raft_io		 engine;	/* the original functions */
+	/* The engine's original I/O functions. */
+	struct raft_io		 engine;
 	raft_io_tick_cb		 engine_tick;
 	uv_timer_t		*ticker;	/* exists from start to close */
 	struct outbox		*outbox;	/* exists from start to close */
 	uint64_t		 tick_ms;
-	unsigned int		 quick;		/* fast ticks left */
-	bool			 beats; /* force a heartbeat next tick */
+	unsigned int		 quick; /* number of fast ticks remaining */
+	bool			 beats; /* send a heartbeat at the next tick */
 	struct messages		 messages;
 	struct raft_tracer	 tracer;
-	bool			 behind; /* log ends before applied index */
+	/* The log ends before the applied index. */
+	bool			 behind;
 	uint64_t		 loaded_index;	/* last index at load time */
-	bool			 starved;	/* no space for a segment */
-	bool			 snapshot_starved; /* no space for a snapshot */
+	bool			 starved; /* there is no space for a segment */
+	/* There is no space for a snapshot. */
+	bool			 snapshot_starved;
 	uint64_t		 appends;
 	uint32_t		 append_last_us;
 	uint32_t		 append_mean_us;

@@ -78,7 +78,10 @@ begin_term(struct raft_io *io, const struct raft_snapshot *snapshot,
 	return error;
 }
 
-/* Every applied entry was once on this disk, so a shorter log has lost some. */
+/*
+ * Every applied entry was once on this disk, so a log that ends before the
+ * applied index has lost entries.
+ */
 static int
 check_applied_index(struct log_disk *disk)
 {

@@ -34,8 +34,13 @@ struct put {
 	struct raft_io_snapshot_put	 inner;
 	struct raft_io_snapshot_put	*outer;
 	struct raft_snapshot		 snapshot;
-	struct raft_configuration	 all; /* corrected servers, or empty */
-	const struct log_directory	*taking; /* NULL for our own snapshot */
+	/* Corrected server configuration, or empty. */
+	struct raft_configuration	 all;
+	/*
+	 * Directory with the marker for a leader's snapshot; NULL for our own
+	 * snapshot.
+	 */
+	const struct log_directory	*taking;
 };
 
 static void

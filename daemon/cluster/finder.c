@@ -29,8 +29,10 @@ struct finding_out {
 	bool			 has_name_server;
 	int64_t			 names_due_s;
 	int64_t			 stun_due_s;
-	struct finder_found	 next;		/* private to the thread */
-	struct finder_found	 found;		/* protected by the lock */
+	/* Results being collected; private to the thread. */
+	struct finder_found	 next;
+	/* Published results; protected by the lock. */
+	struct finder_found	 found;
 };
 
 struct finder {
@@ -115,8 +117,8 @@ publish_results(struct background *background, struct finding_out *work)
 }
 
 /*
- * Query the server's first address of a family.  On failure, returns false and
- * leaves outer unchanged.
+ * Query the STUN server at its first address of the given family.  On failure,
+ * returns false and leaves "outer" unchanged.
  */
 static bool
 ask_stun(const struct addrinfo *list, int family,

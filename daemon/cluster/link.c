@@ -153,7 +153,7 @@ link_close(struct link *link)
 		flush_output(link);
 	if (link->is_due)
 		TAILQ_REMOVE(&link->common->due, link, of_due);
-	link->is_due = true;	/* never queue it again */
+	link->is_due = true;	/* prevents the link from being queued again */
 	link->state = LINK_OVER;
 	uv_close((uv_handle_t *)&link->timer, on_timer_closed);
 	stream_close(&link->stream);

@@ -24,7 +24,8 @@
 
 enum link_state {
 	LINK_GREETING,		/* waiting for the peer's greeting */
-	LINK_JOINER,		/* a joining node; never becomes a link */
+	/* The peer is joining; the connection never becomes a link. */
+	LINK_JOINER,
 	LINK_GREETED,		/* greeted but not yet selected */
 	LINK_TAKEN,
 	LINK_LEAVING,		/* replaced by another link */
@@ -59,9 +60,11 @@ struct link_events {
 struct link_common {
 	uv_loop_t			*loop;
 	const struct link_events	*events;
-	void				*owner;		/* for links.c */
-	SSL_CTX				*context;	/* for new links */
-	unsigned int			 generation;	/* of the TLS context */
+	void				*owner; /* private data of links.c */
+	/* TLS context for new links. */
+	SSL_CTX				*context;
+	/* Generation of the TLS context. */
+	unsigned int			 generation;
 	uint32_t			 heartbeat_ms;
 	uint32_t			 greeting_ms;
 	uv_prepare_t			 turn;
@@ -72,7 +75,7 @@ struct link_common {
 struct link {
 	struct stream		 stream;	/* must be first */
 	struct link_common	*common;
-	void			*owner;		/* for links.c */
+	void			*owner;		/* private data of links.c */
 	TAILQ_ENTRY(link)	 of_all;
 	TAILQ_ENTRY(link)	 of_guests;
 	bool			 is_guest;
@@ -81,13 +84,14 @@ struct link {
 	enum link_state		 state;
 	enum link_state		 ended_from;
 	bool			 dialed;
-	bool			 anew;		/* replaces a live link */
+	bool			 anew; /* this link replaces a live one */
 	struct sockaddr_storage	 address;	/* peer's address */
 	struct tls_peer		 peer;
 	struct link_hello	 hello;		/* peer's greeting */
 	char			*greeting;	/* JSON from the peer's core */
-	uint64_t		 id;		/* same at both ends */
-	unsigned int		 generation;	/* of our TLS context */
+	uint64_t		 id; /* link ID, the same at both ends */
+	/* Generation of the TLS context that this link uses. */
+	unsigned int		 generation;
 	uv_connect_t		 connect;
 	uv_timer_t		 timer;		/* greeting timeout */
 	unsigned int		 handles;
@@ -95,20 +99,23 @@ struct link {
 
 	struct link_frames	 frames;
 	bool			 held;		/* reading is paused */
-	bool			 moved;		/* LINK_MOVED received */
+	bool			 moved; /* LINK_MOVED has been received */
 
 	unsigned char		*output;
 	size_t			 output_bytes;
 	size_t			 output_room;
 	size_t			 sending;	/* bytes being written */
 
-	unsigned int		 silent;	/* heartbeats without input */
+	unsigned int		 silent; /* heartbeat intervals without input */
 	unsigned int		 silent_most;
-	uint64_t		 echo_us;	/* peer's last timestamp */
+	/* Last timestamp received from the peer. */
+	uint64_t		 echo_us;
 	uint64_t		 echo_at_us;
 	uint32_t		 round_trip_us;
-	uint64_t		 since_ms;	/* time created or selected */
-	uint64_t		 renew_ms;	/* earliest next renewal */
+	/* When the link was created or selected. */
+	uint64_t		 since_ms;
+	/* Earliest time of the next renewal. */
+	uint64_t		 renew_ms;
 	uint64_t		 heard_ms;
 	uint64_t		 sent_bytes;
 	uint64_t		 came_bytes;
@@ -132,13 +139,15 @@ int	link_write(struct link *link, uint16_t type, const void *first,
 size_t	link_waiting(const struct link *link);
 /* Make a greeted link the active one for its peer. */
 void	link_take(struct link *link);
-/* Check whether the link is so new that another may have raced with it. */
+/* Return true if the link is so new that both nodes may have dialed at once. */
 bool	link_is_young(const struct link *link);
 /* Restart the timeout, for a joining node. */
 void	link_wait(struct link *link, uint64_t wait_ms);
 /* Pause or resume the reading of frames. */
 void	link_hold(struct link *link, bool held);
-/* End the link with a reason.  If told is set, send the reason to the peer. */
+/*
+ * End the link with a reason.  If "told" is set, send the reason to the peer.
+ */
 void	link_end(struct link *link, bool told, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
 /*

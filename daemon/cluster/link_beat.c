@@ -10,7 +10,10 @@
 #include "cluster/link.h"
 
 #define HEARTBEAT_MS_MAX	60000
-/* After this many silent intervals, one of our beats should have been ACKed. */
+/*
+ * After this many silent intervals, the peer's kernel should have acknowledged
+ * one of our heartbeats.
+ */
 #define SILENT			2
 #define ACKNOWLEDGE_MS		200
 

@@ -32,7 +32,9 @@ enum link_frame_type {
 	 * received from the peer (or 0), and the time since its arrival.
 	 */
 	LINK_BEAT,
-	/* The last frame here.  Traffic continues on the selected link. */
+	/*
+	 * The last frame on this link.  Traffic continues on the selected link.
+	 */
 	LINK_MOVED,
 	/* Asks the dialer for a new link, because our certificate changed. */
 	LINK_AGAIN,
@@ -40,8 +42,9 @@ enum link_frame_type {
 	/* Opens a Raft stream.  The payload is the server ID and stream ID. */
 	LINK_LOG_OPEN = 8,
 	LINK_LOG_BYTES,		/* data for the latest stream */
-	LINK_LOG_CLOSE,		/* sent by the stream's writer */
-	LINK_LOG_BREAK,		/* sent by its reader, with the stream ID */
+	LINK_LOG_CLOSE,		/* closes a stream; sent by its writer */
+	/* Aborts a stream; sent by its reader, with the stream ID. */
+	LINK_LOG_BREAK,
 	LINK_FREE = 16,
 	/* JSON; the only frames allowed with ALPN drover-join/1. */
 	LINK_JOIN = 30,
@@ -50,10 +53,10 @@ enum link_frame_type {
 
 struct link_hello {
 	uint32_t	version;	/* LINK_VERSION */
-	uint32_t	heartbeat_ms;	/* sender's interval */
+	uint32_t	heartbeat_ms;	/* the sender's heartbeat interval */
 	uint64_t	server;		/* Raft server ID, or 0 */
 	uint64_t	link;		/* link ID, chosen by the dialer */
-	uint64_t	holds;		/* sender's current link, or 0 */
+	uint64_t	holds; /* ID of the sender's current link, or 0 */
 };
 
 #define LINK_VERSION		1

@@ -27,7 +27,7 @@
 #include "cluster/link_frame.h"
 
 #define LINKS_DETAIL_BYTES	256
-#define LINKS_ADDRESSES_MAX	8	/* per node */
+#define LINKS_ADDRESSES_MAX	8	/* maximum addresses per node */
 
 #define LINKS_HEARTBEAT_MS	500
 /*
@@ -37,7 +37,10 @@
 #define LINKS_SILENCE		6
 #define LINKS_PATIENCE		10
 #define LINKS_GREETING_MS	3000
-/* Limits on accepted connections that are not links yet: total, per address. */
+/*
+ * Limits on accepted connections that are not links yet, in total and per
+ * address.
+ */
 #define LINKS_GREETINGS		512
 #define LINKS_GREETINGS_ADDRESS	256
 #define LINKS_JOINING_MS	30000
@@ -58,7 +61,8 @@ struct links_events {
 	bool	(*admit)(void *context, const struct identity *identity,
 		    char detail[LINKS_DETAIL_BYTES]);
 	/*
-	 * A link is up.  server is its Raft ID or 0; hello is its core's JSON.
+	 * A link is up.  "server" is the peer's Raft ID or 0, and "hello" is
+	 * the JSON greeting of the peer's core.
 	 */
 	void	(*up)(void *context, const char *node, uint64_t server,
 		    const char *hello);
@@ -98,16 +102,17 @@ struct links_options {
 
 struct link_status {
 	bool		up;
-	bool		dialed;		/* this node dialed */
+	bool		dialed;		/* this node opened the connection */
 	char		address[ADDRESS_BYTES];	/* peer's address */
 	uint64_t	heard_ms;	/* time since last input */
-	bool		stands_still;	/* silent, but its kernel responds */
+	/* The peer is silent, but its kernel responds. */
+	bool		stands_still;
 	uint32_t	round_trip_us;	/* 0 if not known yet */
-	uint64_t	sent_bytes;	/* frame bytes */
+	uint64_t	sent_bytes;	/* bytes of frames sent */
 	uint64_t	came_bytes;
 	int64_t		expires_s;	/* certificate expiry, UNIX time */
-	uint64_t	number;		/* see tls/identity.h */
-	char		key[65];	/* hash of its public key */
+	uint64_t	number;		/* node number; see tls/identity.h */
+	char		key[65];	/* hash of the peer's public key */
 	uint32_t	failures;	/* consecutive dial failures */
 	char		why[LINKS_DETAIL_BYTES];	/* last error */
 };
@@ -148,13 +153,19 @@ void	links_drop(struct links *links, const char *node, const char *why);
  */
 int	links_send(struct links *links, const char *node, uint16_t type,
 	    const void *bytes, size_t length);
-/* Queue an optional frame.  If too much is queued, just return -ENOBUFS. */
+/*
+ * Queue a frame that may be dropped.  If too much is already queued, return
+ * -ENOBUFS and keep the link.
+ */
 int	links_offer(struct links *links, const char *node, uint16_t type,
 	    const void *bytes, size_t length);
 /* Return the number of bytes queued for a node. */
 size_t	links_waiting(const struct links *links, const char *node);
 
-/* Respond to joining() and close that connection, or return -ENOENT if gone. */
+/*
+ * Respond to a joining() callback and close that connection.  Returns -ENOENT
+ * if it has already closed.
+ */
 int	links_joined(struct links *links, uint64_t joiner, const char *json);
 
 /*

@@ -17,9 +17,10 @@ struct link_peer {
 	struct link		*link;		/* the active link */
 	struct link		*former;	/* old link being drained */
 	struct link		*dialing;
-	unsigned int		 uses;		/* links that refer to it */
-	bool			 full;		/* see links_hold() */
-	bool			 awaited;	/* see links_await() */
+	/* Number of links that refer to this peer. */
+	unsigned int		 uses;
+	bool			 full; /* reading is paused by links_hold() */
+	bool			 awaited; /* links_await() has been called */
 	uint64_t		 server;	/* Raft server ID, or 0 */
 	/* Addresses to dial.  If there are none, the peer is not dialed. */
 	struct sockaddr_storage	 addresses[LINKS_ADDRESSES_MAX];
@@ -28,7 +29,7 @@ struct link_peer {
 	uint64_t		 dial_ms;	/* loop time of next attempt */
 	uint32_t		 failures;
 	char			 why[LINKS_DETAIL_BYTES];
-	bool			 hurried;	/* see links_hurry() */
+	bool			 hurried; /* links_hurry() has been called */
 };
 
 LIST_HEAD(peer_list, link_peer);
@@ -46,7 +47,8 @@ struct links_carrier {
 struct links {
 	struct link_common	 common;
 	struct links_events	 events;
-	struct tls_known	 known;		/* events.knows, for TLS */
+	/* The events.knows callback, wrapped for TLS. */
+	struct tls_known	 known;
 	struct links_carrier	 carrier;	/* zeroed if there is none */
 	char			 directory[LINKS_PATH_BYTES];
 	struct identity		 identity;	/* this node's identity */
@@ -56,20 +58,22 @@ struct links {
 	struct peer_list	 peers;
 	void			*by_name;	/* tsearch(3) tree of peers */
 	struct link_list	 all;
-	struct link_list	 guests;	/* accepted, not yet active */
+	/* Accepted connections that are not links yet. */
+	struct link_list	 guests;
 	unsigned int		 guest_count;
-	uint64_t		 joiners;	/* last joiner ID */
+	uint64_t		 joiners; /* last ID given to a joining node */
 	uv_timer_t		 dialer;
 	uv_timer_t		 heartbeat;
-	uint64_t		 renew_ms;	/* earliest next renewal */
+	/* Earliest time of the next renewal. */
+	uint64_t		 renew_ms;
 	unsigned int		 handles;	/* open libuv handles */
 };
 
-/* links.c */
+/* Functions in links.c. */
 void	links_handle_gone(struct links *links);
 bool	links_is_up(const struct links *links, const char *node);
 
-/* links_peers.c */
+/* Defined in links_peers.c. */
 extern const struct link_events links_peer_events;
 
 struct link_peer *peer_find(const struct links *links, const char *node);
@@ -81,18 +85,21 @@ void	peer_forget(struct link_peer *peer);
 void	links_add(struct links *links, struct link *link,
 	    struct link_peer *peer);
 void	links_carry(struct links *links, const struct links_carrier *carrier);
-/* Pause or resume reading from a node.  Heartbeats pause too, so be brief. */
+/*
+ * Pause or resume reading from a node.  Heartbeats are not read either, so
+ * keep the pause short.
+ */
 void	links_hold(struct links *links, const char *node, bool held);
 void	links_await(struct links *links, const char *node);
 
-/* links_guests.c */
+/* Functions in links_guests.c. */
 void	guest_comes(uv_stream_t *listener, int status);
 /* Remove a link from the guests, if it is one. */
 void	guest_leaves(struct links *links, struct link *link);
 void	guest_asks(struct link *link, const struct link_frame *frame);
 void	guest_refused(struct links *links, const struct link *link);
 
-/* links_dial.c */
+/* Functions in links_dial.c. */
 /* Start the timers for dialing and for the heartbeats of all links. */
 void	dialer_start(struct links *links);
 /* Schedule a redial after a lost link or a failed attempt. */

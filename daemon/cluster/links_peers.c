@@ -78,7 +78,10 @@ selects_link(const struct link_peer *peer)
 	return strcmp(peer->links->identity.node, peer->name) < 0;
 }
 
-/* Do not read a continuation link until the old link has been drained. */
+/*
+ * Do not read from a link that continues an older one until the older link has
+ * been drained.
+ */
 static void
 update_hold(struct link_peer *peer)
 {
@@ -169,7 +172,8 @@ activate_link(struct link *link, uint64_t after)
 		held->state = LINK_LEAVING;
 		peer->former = held;
 		/*
-		 * Drain the old link even if paused, since the new one waits.
+		 * Drain the old link even if reading is paused, since the new
+		 * link is waiting for it.
 		 */
 		link_hold(held, false);
 		update_hold(peer);
@@ -182,9 +186,10 @@ activate_link(struct link *link, uint64_t after)
 }
 
 /*
- * Decide whether to select a greeted link.  If the current link is new, this
- * is a simultaneous dial and is rejected.  Later on, the peer redials only if
- * it has lost or is renewing that link.
+ * Decide whether to select a link whose greeting has arrived.  If the current
+ * link is new, both nodes dialed at once, and the second link is rejected.
+ * Later on, the peer redials only if it has lost or is renewing the current
+ * link.
  */
 static void
 select_link(struct link *link)
@@ -407,7 +412,10 @@ detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 		dialer_lost(peer);
 	} else if (peer->former == link) {
 		peer->former = NULL;
-		/* Frames may have been lost, so the successor must end too. */
+		/*
+		 * Frames may have been lost, so the link that continues this
+		 * one must end too.
+		 */
 		if (!link->moved)
 			link_end(next, true, "%s", link->why);
 	} else if (state < LINK_TAKEN && link->anew) {

@@ -82,7 +82,10 @@ log_directory_has_log(const struct log_directory *directory)
 {
 	struct stat status;
 
-	/* If in doubt, assume that it exists, so it is never overwritten. */
+	/*
+	 * If in doubt, assume that the log exists, so that it is never
+	 * overwritten.
+	 */
 	return lstat(directory->path, &status) == 0 || errno != ENOENT;
 }
 

@@ -52,8 +52,8 @@ int	log_directory_replace(const struct log_directory *directory,
 void	log_directory_lengthen_segments(
 	    const struct log_directory *directory);
 /*
- * The engine writes a little at startup.  Delete the reserve file before that,
- * and recreate it afterwards if there is space.
+ * The engine writes a little data at startup.  Delete the reserve file before
+ * that, and recreate it afterwards if there is space.
  */
 void	log_directory_spend_reserve(const struct log_directory *directory);
 void	log_directory_make_reserve(const struct log_directory *directory);

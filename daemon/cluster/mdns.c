@@ -83,7 +83,10 @@ on_helper_exit(uv_process_t *process, int64_t status, int number)
 {
 	struct helper *helper = process->data;
 
-	/* Without the browser, its results would go stale. */
+	/*
+	 * Discard the results of avahi-browse when it exits, because they would
+	 * go stale.
+	 */
 	if (helper == &helper->mdns->browser)
 		helper->mdns->services.count = 0;
 	helper->absent = status == STATUS_ABSENT;
@@ -208,7 +211,10 @@ static void
 helper_stop(struct helper *helper)
 {
 	if (uv_is_active((uv_handle_t *)&helper->process)) {
-		/* The loop waits for the exit, so use SIGKILL.  Avahi copes. */
+		/*
+		 * The loop waits for the helper to exit, so use SIGKILL.  Avahi
+		 * tolerates that.
+		 */
 		uv_ref((uv_handle_t *)&helper->process);
 		uv_process_kill(&helper->process, SIGKILL);
 	}

@@ -26,12 +26,15 @@ struct consensus_server {
 	char		 address[CONSENSUS_ADDRESS_BYTES];
 	enum consensus_seat seat;
 	/*
-	 * Known only on the leader.  Elsewhere these are 0, INT64_MAX or false.
+	 * The fields below are known only on the leader.  Elsewhere they are 0,
+	 * INT64_MAX or false.
 	 */
-	uint64_t	 match_index;	/* last index on its disk */
+	/* Last index stored on the server's disk. */
+	uint64_t	 match_index;
 	int64_t		 answered_ms;	/* age of last response, or INT64_MAX */
-	bool		 current;	/* has all committed entries */
-	bool		 lost_entries;	/* lost acknowledged entries */
+	bool		 current; /* the server has all committed entries */
+	/* The server has lost acknowledged entries. */
+	bool		 lost_entries;
 };
 
 /*

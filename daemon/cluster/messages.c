@@ -89,7 +89,10 @@ piece_length(const struct raft_append_entries *append, unsigned int first)
 	return end - first;
 }
 
-/* After an absence the first messages are stale, so track them for BACK_MS. */
+/*
+ * After an absence the first messages are stale, so keep tracking the commit
+ * index for BACK_MS.
+ */
 static void
 note_commit(struct messages *messages, uint64_t commit)
 {

@@ -62,13 +62,16 @@ struct messages {
 				    raft_io_send_cb done);
 	/* Internal state. */
 	struct held_answer	 held[CONSENSUS_SERVERS_MAX];
-	bool			 refuses;	/* current message is stale */
-	uint64_t		 leader_commit;	/* as last sent by the leader */
-	/* Commit index after an absence. */
+	/* The message being processed is stale. */
+	bool			 refuses;
+	/* Commit index last sent by the leader. */
+	uint64_t		 leader_commit;
+	/* The commit index after this server's last absence. */
 	uint64_t		 missed_index;
-	int64_t			 heard_ms;	/* last leader message, or 0 */
-	int64_t			 back_ms;	/* end of the last absence */
-	/* Last commit advance (io clock). */
+	/* Time of the last message from the leader, or 0. */
+	int64_t			 heard_ms;
+	int64_t			 back_ms; /* when the last absence ended */
+	/* When the commit index was last advanced, on the engine's clock. */
 	raft_time		 applied_ms;
 	/* The snapshot that was most recently read for sending. */
 	uint64_t		 snapshot_index;

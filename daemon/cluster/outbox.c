@@ -24,7 +24,7 @@ struct outbox {
 	uv_idle_t	 turn;		/* must be first */
 	struct raft_io	*io;
 	outbox_way	*way;
-	struct bundle	*waiting;	/* at most one per server */
+	struct bundle	*waiting; /* queued bundles, at most one per server */
 };
 
 struct outbox *

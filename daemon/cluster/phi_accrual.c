@@ -10,7 +10,7 @@
  * tight.
  */
 #define DEVIATION_MS	100.0f
-/* Longer intervals were outages, so cap their effect on the statistics. */
+/* Longer intervals are outages, so cap their effect on the statistics. */
 #define INTERVAL_MAX_MS	5000
 
 struct phi_accrual

@@ -18,7 +18,7 @@
 
 struct recovery {
 	const char		*address;
-	uint64_t		 id;		/* 0 to inspect only */
+	uint64_t		 id; /* server ID, or 0 to inspect only */
 	struct consensus_report	*report;
 };
 

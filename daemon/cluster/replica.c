@@ -98,7 +98,9 @@ snapshot_finalize(struct raft_fsm *fsm, struct raft_buffer *buffers[],
 
 	replica->machine.release(replica->machine.context,
 	    replica->buffers[1].base);
-	/* The engine retries until it succeeds, so it is on disk now. */
+	/*
+	 * The engine retries until it succeeds, so the snapshot is on disk now.
+	 */
 	replica->snapshot_applied = replica->taken_applied;
 	*buffers = NULL;
 	*count = 0;

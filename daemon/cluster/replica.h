@@ -29,11 +29,14 @@ struct replica {
 	struct raft_fsm		 fsm;
 	int64_t			 time_ms;	/* time of the last entry */
 	uint64_t		 snapshot_index;
-	uint64_t		 snapshot_applied; /* in the snapshot on disk */
-	uint64_t		 taken_applied; /* in the one being written */
+	/* Applied index of the snapshot on disk. */
+	uint64_t		 snapshot_applied;
+	/* Applied index of the snapshot being written. */
+	uint64_t		 taken_applied;
 	/* Result of the last snapshot. */
 	int			 snapshot_error;
-	bool			 damaged; /* failure was due to corruption */
+	/* The failure was due to corruption. */
+	bool			 damaged;
 	unsigned char		 head[FRAME_BYTES];
 	struct raft_buffer	 buffers[2];
 };

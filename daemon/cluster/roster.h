@@ -27,7 +27,10 @@ int64_t	 roster_index(const json_t *roster);
 const char *roster_leader(const json_t *roster);
 /* Return a member's address, or NULL if it is not a member. */
 const char *roster_address(const json_t *roster, const char *name);
-/* Check for a member.  If by_key is set, the roster must list its key. */
+/*
+ * Return true if the node is a member.  If by_key is set, the roster must also
+ * list its key.
+ */
 bool	 roster_has(const json_t *roster, const struct identity *identity,
 	    bool by_key);
 /* Check that both rosters have the same members, ignoring their addresses. */

@@ -36,8 +36,8 @@ read_target(const ns_msg *message, const ns_rr *record,
 }
 
 /*
- * Weights are meant for load sharing.  We try all targets, so only sort by
- * them.
+ * Weights are meant for load sharing.  We try all targets, so weights only
+ * affect the order.
  */
 static int
 compare_targets(const void *left, const void *right)

@@ -8,7 +8,7 @@
 #include "cluster/stun_message.h"
 #include "shm/clock.h"
 
-/* Rc and Rm of RFC 8489, 6.2.1. */
+/* The request count (Rc) and final wait factor (Rm) of RFC 8489, 6.2.1. */
 #define REQUESTS	7
 #define LAST_WAIT	16
 

@@ -7,12 +7,15 @@
 
 #include "cluster/suspicion_parts.h"
 
-/* Time to connect after a node was added or we became the leader. */
+/*
+ * Time that a node is given to connect after it was added or we became the
+ * leader.
+ */
 #define FIRST_PATIENCE_MS	10000
 /* Maximum wait for witnesses, and minimum wait for other evidence of life. */
 #define CONFIRM_MS		4000
 #define CONFIRM_LEAST_MS	400
-/* A witness hears a node if it did so within this time. */
+/* A witness counts as hearing a node if it last heard it within this time. */
 #define HEARS_MS		PHI_ACCRUAL_PAUSE_MS
 /* Interval for asking witnesses again while a path is broken. */
 #define ASK_AGAIN_MS		2000
@@ -23,9 +26,14 @@
 #define STANDSTILL_MS		30000
 /* Grace period after a clean shutdown, which may be just a restart. */
 #define STOPPED_MS		4000
-/* Half-life of the allowance for our own lateness. */
+/*
+ * Half-life of the extra timeout that is allowed when our own timer runs late.
+ */
 #define LATE_HALF_MS		5000
-/* See struct suspicions. */
+/*
+ * Time window and share of nodes for detecting a mass failure; see struct
+ * suspicions.
+ */
 #define VANISHED_MS		60000
 #define VANISHED_SHARE		5
 
@@ -125,13 +133,19 @@ suspicion_heard(struct suspicions *suspicions, int number, int64_t now_ms)
 	int64_t interval_ms = now_ms - node->heard_ms;
 
 	if (!node->seen || node->ended) {
-		/* A new link may take a different route, so start afresh. */
+		/*
+		 * A new link may take a different route, so reset the arrival
+		 * statistics.
+		 */
 		node->arrivals = phi_accrual_new();
 		node->steady_ms = now_ms;
 	} else {
 		if (interval_ms >= node->patience_ms)
 			node->steady_ms = now_ms;
-		/* Ignore intervals that our own lateness distorted. */
+		/*
+		 * Ignore intervals that were distorted because our own timer
+		 * ran late.
+		 */
 		if (suspicions->doubt_ms < PHI_ACCRUAL_BEAT_MS)
 			phi_accrual_add(&node->arrivals, interval_ms);
 	}
@@ -157,8 +171,8 @@ suspicion_counted(struct suspicions *suspicions, int number,
 	struct suspicion *node = get_node(suspicions, number);
 
 	/*
-	 * Use the time it was last heard, so evidence does not decay in
-	 * silence.
+	 * Evaluate as of the time when the node was last heard, so that the
+	 * evidence does not decay while it is silent.
 	 */
 	if (node->seen)
 		link_signs_add(&node->link, counters, node->heard_ms);
@@ -175,7 +189,7 @@ suspicion_ended(struct suspicions *suspicions, int number, bool in_order,
 	node->ended_ms = now_ms;
 }
 
-/* Return the remaining allowance for our own lateness. */
+/* Return the extra timeout that remains from our own timer running late. */
 static int64_t
 doubt_ms(const struct suspicions *suspicions, int64_t now_ms)
 {

@@ -48,9 +48,10 @@
 enum suspicion_cause {
 	SUSPICION_HEARD,
 	SUSPICION_SILENT,
-	SUSPICION_STANDSTILL,	/* its kernel responds, but droverd does not */
-	SUSPICION_PATH,		/* only this node cannot hear it */
-	SUSPICION_STOPPED	/* it announced its shutdown */
+	/* The node's kernel responds, but droverd does not. */
+	SUSPICION_STANDSTILL,
+	SUSPICION_PATH,		/* only the path from this node is broken */
+	SUSPICION_STOPPED	/* the node announced its shutdown */
 };
 
 enum suspicion_sign {
@@ -78,11 +79,12 @@ struct suspicions {
 	int64_t	 silence_ms;
 	bool	 tells_cut_off;
 	/*
-	 * vanished counts the nodes that fell silent within one minute and are
-	 * still gone.  many is set if that is more than one node and more than
-	 * a fifth of all nodes.  A network failure is then just as likely, so
-	 * the nodes are still marked down but should not trigger healing.  The
-	 * flag stays set until enough of them have returned or been removed.
+	 * "vanished" counts the nodes that fell silent within one minute and
+	 * are still gone.  "many" is set if that is more than one node and more
+	 * than a fifth of all nodes.  A network failure is then just as likely,
+	 * so the nodes are still marked down but should not trigger healing.
+	 * The flag stays set until enough of them have returned or been
+	 * removed.
 	 */
 	size_t	 vanished;
 	bool	 many;
@@ -90,11 +92,13 @@ struct suspicions {
 	struct suspicion	*nodes;
 	size_t			 room;
 	size_t			 count;		/* slots in use */
-	size_t			 cursor; /* position of suspicion_look() */
-	size_t			 recent; /* vanished in the last minute */
-	size_t			 since;		/* vanished since many_ms */
+	/* Next node for suspicion_look() to check. */
+	size_t			 cursor;
+	/* Nodes that vanished in the last minute. */
+	size_t			 recent;
+	size_t			 since; /* nodes that vanished since many_ms */
 	int64_t			 many_ms;
-	int64_t			 late_ms;	/* lateness of our timer */
+	int64_t			 late_ms;	/* how late our own timer ran */
 	int64_t			 late_at_ms;
 	int64_t			 doubt_ms;	/* late_ms after decay */
 };
@@ -102,7 +106,7 @@ struct suspicions {
 /* An action that suspicion_look() requests. */
 struct suspicion_decision {
 	int			 node;
-	/* Member to ask about node; -1 for a state change. */
+	/* The member to ask about the node, or -1 if this is a state change. */
 	int			 witness;
 	enum drover_node_state	 state;		/* UP, SUSPECT or DOWN */
 	enum suspicion_cause	 cause;

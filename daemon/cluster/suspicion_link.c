@@ -7,7 +7,10 @@
 /* Time constants of the recent and the baseline sums. */
 #define RECENT_S	120.0
 #define USUAL_S		3600.0
-/* Compare with the baseline, since healthy interfaces also drop and flap. */
+/*
+ * Factor by which errors must exceed the baseline.  Healthy interfaces also
+ * drop packets and flap.
+ */
 #define TIMES_USUAL	4.0
 
 static const struct {

@@ -36,13 +36,17 @@ struct suspicion {
 	struct phi_accrual	arrivals;
 	struct flap	flap;
 	int64_t		heard_ms;
-	int64_t		steady_ms;	/* heard continuously since then */
-	int64_t		state_ms;	/* last change to or from "up" */
-	int64_t		ended_ms;	/* when its link ended */
-	int64_t		asked_ms;	/* start of this witness round */
-	int64_t		machine_ms;	/* last response from its kernel */
+	/* The node has been heard continuously since this time. */
+	int64_t		steady_ms;
+	int64_t		state_ms; /* time of the last change to or from "up" */
+	int64_t		ended_ms;	/* when the node's link ended */
+	/* When the current round of witness queries began. */
+	int64_t		asked_ms;
+	/* Time of the last response from the node's kernel. */
+	int64_t		machine_ms;
 	int32_t		patience_ms;
-	int32_t		heard_ago_ms;	/* as reported by a witness */
+	/* Time since a witness last heard the node. */
+	int32_t		heard_ago_ms;
 	int32_t		witness[SUSPICION_WITNESSES_MAX];
 	uint8_t		answer[SUSPICION_WITNESSES_MAX];
 	uint8_t		witnesses;
@@ -51,10 +55,10 @@ struct suspicion {
 	uint8_t		cause;
 	bool		used;
 	bool		member;
-	bool		seen;		/* has ever been heard */
+	bool		seen; /* the node has been heard at least once */
 	bool		ended;
 	bool		stopped;
-	bool		questioned;	/* a witness round has started */
+	bool		questioned; /* a round of witness queries has started */
 	char		name[SUSPICION_NAME_BYTES];
 };
 

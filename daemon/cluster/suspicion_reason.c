@@ -64,7 +64,10 @@ explain_heard(const struct suspicion *node, int64_t now_ms,
 		    (double)(now_ms - node->state_ms) / 1000);
 }
 
-/* A link that ended soon after its last data was closed by the peer. */
+/*
+ * Return true if the peer closed the link, which is assumed if the link ended
+ * soon after its last data.
+ */
 static bool
 has_hung_up(const struct suspicion *node)
 {

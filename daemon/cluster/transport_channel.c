@@ -93,7 +93,10 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 	links_await(links, node);
 }
 
-/* The engine frees its end, so that must come from raft_malloc(). */
+/*
+ * The engine frees its end of the socket pair, so that end must be allocated
+ * with raft_malloc().
+ */
 struct channel *
 channel_open(struct transport *transport, struct server *server,
     uv_stream_t **engine)

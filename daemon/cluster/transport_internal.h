@@ -29,8 +29,8 @@ struct channel {
 struct server {
 	SLIST_ENTRY(server)	 others;
 	char			 name[IDENTITY_NAME_BYTES];
-	struct channel		*out;		/* written by our engine */
-	struct channel		*in; /* written by the peer's engine */
+	struct channel		*out; /* stream written by our engine */
+	struct channel		*in; /* stream written by the peer's engine */
 };
 
 struct transport {
@@ -42,7 +42,8 @@ struct transport {
 	raft_uv_accept_cb	 accept;	/* NULL if not listening */
 	raft_uv_transport_close_cb closed;
 	SLIST_HEAD(, server)	 servers;
-	unsigned int		 channels;	/* not yet freed */
+	/* Number of channels not yet freed. */
+	unsigned int		 channels;
 	char			 read[CHANNEL_READ_BYTES];
 };
 
