@@ -46,6 +46,7 @@ struct log_disk {
 	void		(*heard)(void *context,
 			    const struct raft_message *message);
 	/* Internal state. */
+
 	/* The engine's original I/O functions. */
 	struct raft_io		 engine;
 	raft_io_tick_cb		 engine_tick;

@@ -29,6 +29,7 @@ struct consensus_server {
 	 * The fields below are known only on the leader.  Elsewhere they are 0,
 	 * INT64_MAX or false.
 	 */
+
 	/* Last index stored on the server's disk. */
 	uint64_t	 match_index;
 	int64_t		 answered_ms;	/* age of last response, or INT64_MAX */

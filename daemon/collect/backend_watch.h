@@ -81,6 +81,7 @@ struct backend_watch {
 	bool			 looked_for;
 
 	/* The current round. */
+
 	/* The endpoint being polled, or NULL between rounds. */
 	const struct backend_endpoint	*endpoint;
 	/* Index of the current request to this endpoint. */
@@ -102,6 +103,7 @@ struct backend_watch {
 	double			 answers;
 
 	/* State that determines the polling rate. */
+
 	/* backend_watch_use() has been called. */
 	bool			 use_told;
 	bool			 in_use;

@@ -159,6 +159,7 @@ struct cluster {
 	char				 listening[CLUSTER_ADDRESS_BYTES];
 
 	/* State of certificate.c. */
+
 	/* A certificate request is pending. */
 	bool				 certifying;
 	int64_t				 certified_ms;	/* time of the last
@@ -192,6 +193,7 @@ struct cluster {
 						       resend */
 
 	/* State of roles.c. */
+
 	/* A Raft role change is in progress. */
 	bool				 seating;
 	bool				 compacted;
@@ -234,6 +236,7 @@ struct cluster {
 	uint64_t			 new_until_ms;
 
 	/* State of view.c. */
+
 	/* The view that this node sends as a member. */
 	struct report			 view;
 	/* Number of view versions so far. */

@@ -39,6 +39,7 @@ struct reconciler {
 	/* Propose no placement entries before this time. */
 	int64_t			 paused_ms;
 	/* Details of the last entry built. */
+
 	/* The node that the entry concerns. */
 	char			 asked[65];
 	char			 caller[ENTRY_NAME_MAX + 1];

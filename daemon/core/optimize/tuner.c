@@ -22,8 +22,8 @@
  */
 #define SHOW_MS			1000
 /*
- * A window is extended, by up to WINDOW_STRETCH times, until both the backend
- * and its peers have enough requests.
+ * A window is extended, up to WINDOW_STRETCH times its length, until both the
+ * backend and its peers have enough requests.
  */
 #define WINDOW_REQUESTS_MIN	8
 #define WINDOW_STRETCH		8
