@@ -12,7 +12,7 @@ configure n3
 sed -i 's/^  name: n3$/  name: uninvited/' "$work/n3/drover.conf"
 token=$(invite n1 --uses 2)
 revoked=$(invite n1)
-ctl n1 cluster revoke "$(sed -n 's/.*cluster revoke \([0-9a-f]*\) .*/\1/p' \
+ctl n1 cluster revoke "$(sed -n 's/.*cluster revoke \([0-9a-f]*\)$/\1/p' \
     "$work/invite.err")" >"$work/revoked"
 
 # refused TEXT: joining n3 with the revoked token must fail with TEXT.

@@ -89,6 +89,6 @@ exec 4<&-
 set -- "$work"/drover.prom?*
 [ ! -e "$1" ] || fail "left behind: $*"
 ends 1 "$stat" -p "$work/none/drover.prom"
-complains 'none/drover.prom: No such file'
+complains 'none/drover.prom": No such file'
 ends 1 "$stat" -p "$work"
 complains 'not a regular file'

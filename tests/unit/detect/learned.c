@@ -147,10 +147,10 @@ static const struct {
 	int		 fails_s;	/* approximate */
 	const char	*why;
 } failures[PREDICTORS] = {
-	[PREDICTOR_DISK_FULL] = { fills, 6000, "climbs" },
-	[PREDICTOR_NODE_MEM] = { leaks, 1500, "climbs" },
-	[PREDICTOR_GPU_MEM] = { gpu_leaks, 800, "climbs" },
-	[PREDICTOR_GPU_THERMAL] = { heats, 800, "climbs" },
+	[PREDICTOR_DISK_FULL] = { fills, 6000, "rising" },
+	[PREDICTOR_NODE_MEM] = { leaks, 1500, "rising" },
+	[PREDICTOR_GPU_MEM] = { gpu_leaks, 800, "rising" },
+	[PREDICTOR_GPU_THERMAL] = { heats, 800, "rising" },
 	[PREDICTOR_GPU_LOST] = { decays, 1200, "errors" },
 	[PREDICTOR_BACKEND_SLOW] = { slows, 450, "token" },
 	[PREDICTOR_NET_FLAP] = { frays, 600, "errors" },
