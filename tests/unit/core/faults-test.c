@@ -72,7 +72,7 @@ static void
 apply(struct entry *entry)
 {
 	static struct made made;
-	char request[32];
+	static char request[32];
 
 	entries++;
 	snprintf(request, sizeof(request), "f%u", ++requests);

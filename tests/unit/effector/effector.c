@@ -67,7 +67,15 @@ message_round_trip(void)
 	CU_ASSERT_TRUE_FATAL(length > 0);
 	CU_ASSERT_EQUAL(effector_message_read(&other, line,
 	    (size_t)length - 1), 0);
-	CU_ASSERT_EQUAL(memcmp(&one, &other, sizeof(one)), 0);
+	CU_ASSERT_TRUE(effector_message_same(&one, &other));
+	CU_ASSERT_EQUAL(other.type, one.type);
+	CU_ASSERT_EQUAL(other.timeout_ms, one.timeout_ms);
+	CU_ASSERT_EQUAL(other.code, one.code);
+	CU_ASSERT_STRING_EQUAL(other.op, one.op);
+	CU_ASSERT_STRING_EQUAL(other.node, one.node);
+	CU_ASSERT_STRING_EQUAL(other.target, one.target);
+	CU_ASSERT_STRING_EQUAL(other.argument, one.argument);
+	CU_ASSERT_STRING_EQUAL(other.text, one.text);
 	CU_ASSERT_EQUAL(effector_message_read(&other, "{}", 2), -EPROTO);
 	CU_ASSERT_EQUAL(effector_message_read(&other, line, 40), -EPROTO);
 	CU_ASSERT_EQUAL(effector_message_write(&one, line, 40), -ENOSPC);
