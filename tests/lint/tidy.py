@@ -5,7 +5,8 @@
 or only those in DROVER_CHANGED if that is set.  A changed header is checked
 through the C file of the same name, or else through one that includes it.
 A file in which only comments, names and strings changed has no new code.
-"all" also checks every other file of the product.
+"all" also checks every other file of the product, and lets the static analyzer
+explore more paths through each function.
 
 A file is not checked again if it has passed with the same contents, headers,
 compiler options, checks and version of clang-tidy.
@@ -27,6 +28,8 @@ SOURCE = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ["DROVER_BUILD"]).resolve()
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
 PASSED = CACHE / "drover-tests" / "passed"
+# The analyzer's default limit takes three times as long as the smaller one.
+ANALYZER_NODES = {"new": 50000, "all": 225000}
 
 
 def output_of(*command: object) -> str:
@@ -119,9 +122,10 @@ def stamp(command: dict, inputs: set[Path], version: str) -> Path:
     return PASSED / key.hexdigest()[:32]
 
 
-def check(file: Path, passed: Path, database: Path) -> bool:
+def check(file: Path, passed: Path, database: Path,
+          options: list[str]) -> bool:
     result = subprocess.run(
-        ["nice", "clang-tidy", "--quiet", "-p", database,
+        ["nice", "clang-tidy", "--quiet", "-p", database, *options,
          "--warnings-as-errors=*", file],
         text=True, capture_output=True, check=False)
     if result.returncode == 0:
@@ -136,7 +140,10 @@ def main(scope: str) -> int:
     if shutil.which("clang-tidy") is None:
         print("SKIP: clang-tidy is not here")
         return 77
-    version = output_of("clang-tidy", "--version")
+    options = [f"--extra-arg={word}" for word in (
+        "-Xclang", "-analyzer-config", "-Xclang",
+        f"max-nodes={ANALYZER_NODES[scope]}")]
+    version = output_of("clang-tidy", "--version") + options[-1]
     commands = read_commands()
     inputs = {file: files for file, files in read_inputs().items()
               if file in commands}
@@ -156,7 +163,7 @@ def main(scope: str) -> int:
     PASSED.mkdir(parents=True, exist_ok=True)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = list(pool.map(
-            lambda file: check(file, stamps[file], database), due))
+            lambda file: check(file, stamps[file], database, options), due))
     if len(due) < len(stamps):
         print(f"NOT RUN: {len(stamps) - len(due)} of {len(stamps)} files "
               "have passed for the same inputs")
