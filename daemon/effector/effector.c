@@ -196,6 +196,9 @@ handle_dispatch(struct effector *effector,
 
 	if (!is_ours(effector, message, EFFECTOR_RESULT))
 		return;
+	/* A running job has no result yet, and reports it when it ends. */
+	if (job != NULL && job->state == JOB_STARTED)
+		return;
 	if (job != NULL) {
 		send_message(effector, &job->message,
 		    job->state == JOB_ACCEPTED ?
