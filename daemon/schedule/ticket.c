@@ -91,7 +91,7 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 		    "newer requests and higher classes have priority");
 	else if (ticket_meets_only(model, ticket, is_silent, now_ms))
 		snprintf(why, sizeof(why), "no backend that has the model "
-		    "answers; waited %.1f s",
+		    "is responding; waited %.1f s",
 		    (double)ticket->waited_ms / 1000);
 	else
 		snprintf(why, sizeof(why), "no slot was free within %.1f s",
