@@ -11,6 +11,8 @@ set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME drover)
 # Layers, lowest first.  A module may use only those listed before it.
 add_subdirectory(lib)
 add_subdirectory(shm)
+# libdrover is installed on its own, so it may use only the headers of lib.
+link_libraries(drover-lib)
 add_subdirectory(text)
 add_subdirectory(daemon/config)
 add_subdirectory(daemon/detect)

@@ -1,5 +1,10 @@
-# Code that every layer may use.  It depends on the C library only.
-add_library(drover-lib STATIC time_scale.c)
+# Code that every layer may use.  It depends on the C library only, never logs,
+# and reports errors as negative errno values.
+add_library(drover-lib STATIC file.c json_scan.c time_scale.c)
 if(DROVER_TESTS)
 	target_compile_definitions(drover-lib PRIVATE DROVER_TIME_SCALE)
 endif()
+
+# JSON output, which also needs jansson.
+add_library(drover-json STATIC json_writer.c)
+target_link_libraries(drover-json PUBLIC drover-lib PkgConfig::JANSSON m)

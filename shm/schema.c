@@ -3,7 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "shm/hash.h"
+#include "lib/hash.h"
 #include "shm/schema.h"
 
 /* An overlong name or help text is a bug in the table, so never truncate. */

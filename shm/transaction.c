@@ -9,8 +9,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/clock.h"
 #include "shm/access.h"
-#include "shm/clock.h"
 #include "shm/mutant.h"
 #include "shm/writer_state.h"
 

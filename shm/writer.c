@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "shm/access.h"
-#include "shm/clock.h"
 #include "shm/schema.h"
 #include "shm/writer_state.h"
 

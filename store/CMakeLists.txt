@@ -12,15 +12,12 @@ foreach(schema schema schema-2 schema-3 schema-4 schema-5
 		CONTENT "@bytes@0\n" @ONLY)
 endforeach()
 
-# Crash-safe replacement of small files.  Depends only on the C library.
-add_library(drover-durable STATIC durable.c)
-
 # The flight log.
 add_library(drover-flight STATIC flight_check.c flight_codec.c flight_files.c
 	flight_image.c flight_log.c flight_map.c flight_number.c
 	flight_reader.c flight_record.c replay.c
 	series_header.c series_hours.c series_path.c)
-target_link_libraries(drover-flight PUBLIC drover-durable drover-static
+target_link_libraries(drover-flight PUBLIC drover-static
 	PkgConfig::ZLIB m)
 
 # Metric history for graphs.  librrd is loaded on first use.

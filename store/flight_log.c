@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 #include "store/flight_files.h"
 #include "store/flight_map.h"
 #include "store/flight_reader.h"

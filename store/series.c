@@ -12,8 +12,8 @@
 
 #include <drover/enums.h>
 
-#include "shm/clock.h"
-#include "store/durable.h"
+#include "lib/clock.h"
+#include "lib/file.h"
 #include "store/series_parts.h"
 #include "store/series_path.h"
 

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 #include "store/series_header.h"
 #include "store/series_rrd.h"
 

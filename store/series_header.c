@@ -11,7 +11,7 @@
 
 #include <zlib.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 
 /* Sizes of the header's sections on platforms with 8-byte longs. */
 #define HEAD_BYTES	128u

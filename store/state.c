@@ -7,7 +7,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 #include "store/state_sql.h"
 
 #define BUSY_MS		2000

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 #include "store/state_sql.h"
 
 /* Offsets of the SQLite header bytes that select WAL mode. */

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "detect/baselines.h"
-#include "store/durable.h"
+#include "lib/file.h"
 
 static void
 path_of(char path[PATH_MAX], const char *state, const char *node,

@@ -19,7 +19,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 static volatile sig_atomic_t test;
 

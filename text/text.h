@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "shm/hash.h"
-#include "shm/utf8.h"
+#include "lib/hash.h"
+#include "lib/utf8.h"
 
 #define TEXT_REPLACEMENT	0xFFFDU
 

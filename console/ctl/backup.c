@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "act.h"
-#include "store/durable.h"
+#include "lib/file.h"
 #include "store/state.h"
 #include "text.h"
 

@@ -2,9 +2,9 @@
 #include <time.h>
 
 #include "act.h"
+#include "lib/clock.h"
 #include "perform.h"
 #include "request.h"
-#include "shm/clock.h"
 
 #define LOOK_MS		50
 

@@ -8,10 +8,10 @@
 #include <time.h>
 
 #include "act.h"
+#include "lib/clock.h"
 #include "perform.h"
 #include "request.h"
 #include "schedule/model_name.h"
-#include "shm/clock.h"
 #include "text.h"
 
 #define LOOK_MS		1000

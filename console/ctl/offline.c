@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 
 int
 offline_complain(const char *what, int error)

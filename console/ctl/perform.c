@@ -8,12 +8,12 @@
 #include "act.h"
 #include "answer.h"
 #include "left.h"
+#include "lib/clock.h"
 #include "list_plan.h"
 #include "person.h"
 #include "refusal.h"
 #include "report.h"
 #include "request.h"
-#include "shm/clock.h"
 
 /*
  * Retry interval after a lost response. There is at least one retry, and

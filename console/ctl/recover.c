@@ -12,9 +12,9 @@
 
 #include "act.h"
 #include "cluster/recovery.h"
+#include "lib/clock.h"
 #include "offline.h"
 #include "person.h"
-#include "shm/clock.h"
 #include "store/state.h"
 #include "text.h"
 #include "tls/authority.h"

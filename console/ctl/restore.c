@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "lib/file.h"
 #include "offline.h"
 #include "person.h"
-#include "store/durable.h"
 #include "store/state.h"
 
 struct restoring {

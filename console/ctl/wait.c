@@ -8,9 +8,9 @@
 #include <time.h>
 
 #include "act.h"
+#include "lib/clock.h"
 #include "perform.h"
 #include "request.h"
-#include "shm/clock.h"
 #include "text.h"
 
 /* droverd updates its in-flight counts at about this interval. */

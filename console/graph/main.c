@@ -7,12 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/clock.h"
 #include "options.h"
 #include "page.h"
 #include "picture.h"
 #include "place.h"
 #include "recorder/client.h"
-#include "shm/clock.h"
 #include "values.h"
 
 #define NS_PER_S	INT64_C(1000000000)

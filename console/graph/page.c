@@ -11,7 +11,7 @@
 
 #include "draw/sign.h"
 #include "draw/theme.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "status/plans.h"
 #include "status/quorum.h"
 #include "text.h"

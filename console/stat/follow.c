@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "output.h"
 #include "selection.h"
-#include "shm/clock.h"
 
 /* heading interval if stdout is not a terminal */
 #define HEADING_LINES	20

@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "shm/place.h"
 #include "store/replay.h"
 #include "utc.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "config/value.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "text.h"
 #include "when.h"
 

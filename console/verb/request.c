@@ -10,8 +10,8 @@
 #include <sys/random.h>
 
 #include "id.h"
+#include "lib/clock.h"
 #include "option.h"
-#include "shm/clock.h"
 #include "when.h"
 
 #define JOINED_BYTES	4096

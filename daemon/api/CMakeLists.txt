@@ -1,7 +1,3 @@
-# The JSON text writer.
-add_library(drover-json STATIC text.c)
-target_link_libraries(drover-json PUBLIC PkgConfig::JANSSON m)
-
 # The JSON view of the segment.
 add_library(drover-view STATIC view.c)
 target_link_libraries(drover-view PUBLIC drover-json drover-segment-json

@@ -9,7 +9,7 @@
 #include "api/act.h"
 #include "api/cluster.h"
 #include "api/server.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define SECRET_BYTES	32
 

@@ -11,7 +11,7 @@
 #include "api/resources.h"
 #include "api/server.h"
 #include "capacity/outlook.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "store/series_hours.h"
 
 #define JOBS_MAX	16

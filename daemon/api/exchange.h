@@ -20,7 +20,7 @@
 #include "api/peer.h"
 #include "api/request.h"
 #include "api/route.h"
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 struct api;
 struct api_connection;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "api/passed.h"
-#include "api/text.h"
+#include "lib/json_writer.h"
 #include "rules/line.h"
 
 #define LENGTH_BYTES	4

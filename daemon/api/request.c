@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "api/request.h"
-#include "http/digit.h"
+#include "lib/str.h"
 
 static int
 refuse(struct request_refusal *refusal, enum reply reply, const char *detail)

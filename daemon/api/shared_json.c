@@ -8,12 +8,12 @@
 #include <drover/enums.h>
 
 #include "api/server.h"
+#include "lib/clock.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/prediction.h"
 #include "rules/strategy.h"
-#include "shm/clock.h"
 #include "text/fault_text.h"
 #include "text/severity.h"
 

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 #include "rules/model.h"
 
 struct api_exchange;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "api/view.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "text/segment_json.h"
 
 #define TEXT_BYTES		512

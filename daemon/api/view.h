@@ -11,7 +11,7 @@
 
 #include <drover/segment.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 #define VIEW_FORMAT	1	/* same as droverstat -j */
 

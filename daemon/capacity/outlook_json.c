@@ -1,8 +1,8 @@
 /* Encode a capacity forecast as JSON for the management API. */
 #include <math.h>
 
-#include "api/text.h"
 #include "capacity/outlook.h"
+#include "lib/json_writer.h"
 #include "store/series_hours.h"
 
 #define NS_PER_S	INT64_C(1000000000)

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "cluster/consensus_internal.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define ELECTION_TIMEOUT_MS	1000
 #define HEARTBEAT_MS		100

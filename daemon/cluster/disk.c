@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 /* An append whose latency is being measured. */
 struct append {

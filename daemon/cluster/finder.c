@@ -9,7 +9,7 @@
 #include "cluster/srv.h"
 #include "cluster/stun.h"
 #include "collect/background.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define PACE_NS		(INT64_C(5) * 1000000000)
 /* Refresh intervals for names, for names after a failure, and for STUN. */

@@ -15,7 +15,7 @@
 #include <raft/uv.h>
 
 #include "cluster/log_files.h"
-#include "store/durable.h"
+#include "lib/file.h"
 
 /* The largest segment plus the largest header that the engine accepts. */
 #define LENGTHENED_BYTES	((16 + 8) * 1024 * 1024)

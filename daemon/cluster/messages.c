@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define BACK_MS	1000
 #define APPLY_MS	10

@@ -6,7 +6,7 @@
 
 #include "cluster/stun.h"
 #include "cluster/stun_message.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 /* The request count (Rc) and final wait factor (Rm) of RFC 8489, 6.2.1. */
 #define REQUESTS	7

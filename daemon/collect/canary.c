@@ -9,7 +9,7 @@
 #include "collect/backend_driver.h"
 #include "collect/backend_json.h"
 #include "collect/http_client.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 /* A late canary is abandoned after this many timeouts. */
 #define PATIENCE_TIMEOUTS	20

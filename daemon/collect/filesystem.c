@@ -12,7 +12,7 @@
 #include <time.h>
 
 #include "collect/background.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define PACE_NS		(INT64_C(1) * 1000000000)
 /* If the result is older than this, statvfs is assumed to hang. */

@@ -10,7 +10,7 @@
 #include "collect/directory.h"
 #include "collect/sensor.h"
 #include "collect/throttle.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define PACE_NS		(INT64_C(2) * 1000000000)
 #define STALE_NS	(INT64_C(10) * 1000000000)

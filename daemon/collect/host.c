@@ -17,7 +17,7 @@
 #include "collect/protocol.h"
 #include "collect/round.h"
 #include "collect/source.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 /* Interval between scans for added or removed files and devices. */
 #define RESCAN_NS	(INT64_C(10) * 1000000000)

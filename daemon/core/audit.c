@@ -9,8 +9,8 @@
 #include <jansson.h>
 
 #include "api/passed.h"
-#include "api/text.h"
 #include "core/core.h"
+#include "lib/json_writer.h"
 #include "process/log.h"
 #include "rules/line.h"
 

@@ -11,10 +11,10 @@
 #include "core/endpoint.h"
 #include "core/provider.h"
 #include "join/settle.h"
+#include "lib/clock.h"
 #include "process/grant.h"
 #include "process/log.h"
 #include "process/memory.h"
-#include "shm/clock.h"
 
 #define ANSWERED_MS	30
 #define HEARTBEAT_MS	1000

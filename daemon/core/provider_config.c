@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/text.h"
 #include "core/audit.h"
 #include "core/core.h"
 #include "core/provider.h"
+#include "lib/json_writer.h"
 
 /* Space reserved for " and N more". */
 #define MORE_BYTES	32

@@ -12,8 +12,8 @@
 #include "core/heal/fault_rows.h"
 #include "core/heal/plan_rows.h"
 #include "core/state/shared_rows.h"
+#include "lib/clock.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 /*
  * Once an update costs more than SHOW_CHEAP_NS, updates for applied entries

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 
 #include "core/core.h"
-#include "core/sample/interrupted.h"
 #include "core/publish/summary.h"
-#include "shm/clock.h"
+#include "core/sample/interrupted.h"
+#include "lib/clock.h"
 
 /*
  * Interval for measuring drover's own processes.  CPU time is counted in 10 ms

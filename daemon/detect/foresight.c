@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "shm/hash.h"
+#include "lib/hash.h"
 
 #define IMAGE_MAGIC	UINT32_C(0x6e726c64)
 #define IMAGE_VERSION	1

@@ -18,11 +18,11 @@
 #include "effector/log_server.h"
 #include "effector/place.h"
 #include "effector/socket.h"
+#include "lib/clock.h"
 #include "process/child_loop.h"
 #include "process/log.h"
 #include "process/read_room.h"
 #include "rules/plan.h"
-#include "shm/clock.h"
 
 struct effector {
 	uv_loop_t			 loop;

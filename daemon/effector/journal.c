@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 
 static const char *const words[] = {
 	"accepted", "started", "finished", "forgotten", "fence"

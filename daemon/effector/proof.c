@@ -6,8 +6,8 @@
 #include <time.h>
 
 #include "effector/ask.h"
+#include "lib/clock.h"
 #include "rules/plan.h"
-#include "shm/clock.h"
 
 #define LOOK_MS		100
 /* A healthy server responds to a health check within milliseconds. */

@@ -25,10 +25,10 @@
 #include "effector/place.h"
 #include "effector/spread_status.h"
 #include "effector/spread_tunnel.h"
+#include "lib/clock.h"
 #include "process/child_configuration.h"
 #include "process/command_line.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 #define PAUSE_FIRST_MS		1000
 /* Maximum backoff when waiting for a member, and when restarting. */

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 
 static void
 path_of(char path[PATH_MAX], const char *runtime, const char *backend)

@@ -14,11 +14,11 @@
 #include <unistd.h>
 
 #include "effector/runner.h"
+#include "lib/clock.h"
+#include "lib/file.h"
 #include "process/child.h"
 #include "process/command_line.h"
 #include "process/log.h"
-#include "shm/clock.h"
-#include "store/durable.h"
 
 #define BOOT_ID		"/proc/sys/kernel/random/boot_id"
 #define KILL_WAIT_MS	5000

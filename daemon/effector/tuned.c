@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 
 #define MARK_BYTES	17
 

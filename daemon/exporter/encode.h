@@ -11,7 +11,7 @@
 
 #include <drover/segment.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 enum telemetry_signal {
 	TELEMETRY_TRACES,

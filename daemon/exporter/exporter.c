@@ -18,11 +18,11 @@
 #include "exporter/post.h"
 #include "exporter/queue.h"
 #include "exporter/tail.h"
+#include "lib/clock.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
 #include "recorder/message.h"
-#include "shm/clock.h"
 
 /* Interval at which records are collected into batches. */
 #define TOGETHER_MS	1000

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 #define QUEUE_RECORDS_MAX	2048
 #define QUEUE_BATCH_MAX		512

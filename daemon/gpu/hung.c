@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 
 #define FILE_NAME	"gpu.hung"
 

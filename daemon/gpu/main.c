@@ -16,10 +16,10 @@
 #include "gpu/hung.h"
 #include "gpu/publish.h"
 #include "gpu/worker.h"
+#include "lib/clock.h"
 #include "process/child.h"
 #include "process/child_configuration.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 #define MILLISECOND_NS	INT64_C(1000000)
 /* Interval of segment heartbeats when samples are less frequent than this. */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 enum need {
 	OPTIONAL,

@@ -10,8 +10,8 @@
 
 #include <drover/rows.h>
 
+#include "lib/clock.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 #define PROCESS_SLOT	0
 

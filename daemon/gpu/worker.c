@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define SECOND_NS	INT64_C(1000000000)
 /* Reopen NVML at this interval, or it would not notice a reset GPU. */

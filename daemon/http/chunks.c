@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "http/digit.h"
 #include "http/head.h"
+#include "lib/str.h"
 
 /*
  * Validate and count a discarded byte.  A client that signs its chunks adds

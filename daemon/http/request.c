@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "http/digit.h"
+#include "lib/str.h"
 
 /* Temporary state for parsing one head. */
 struct reading {

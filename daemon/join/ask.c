@@ -11,7 +11,7 @@
 
 #include "cluster/link_frame.h"
 #include "join/ask.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "tls/token.h"
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)

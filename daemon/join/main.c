@@ -12,7 +12,7 @@
 #include "join/answer.h"
 #include "join/ask.h"
 #include "join/settle.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "tls/context.h"
 #include "tls/token.h"
 

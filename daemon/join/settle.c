@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "join/settle.h"
-#include "store/durable.h"
+#include "lib/file.h"
 
 #define JOINING	"cluster/joining"
 /*

@@ -6,7 +6,7 @@
 
 #include "cluster/roster.h"
 #include "join/stage.h"
-#include "store/durable.h"
+#include "lib/file.h"
 
 #define CLUSTER		"cluster"
 #define STAGE		CLUSTER "/joining.new"

@@ -11,9 +11,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "process/child.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 /*
  * Recognize a backend, or one of its descendants, by its environment.  Without

@@ -10,10 +10,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "parent/launch.h"
 #include "parent/program.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 #define ARGUMENTS_MAX	12
 /* Messages read per call, so that one child cannot starve the others. */

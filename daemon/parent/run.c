@@ -13,10 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "parent/orphans.h"
 #include "parent/replace.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 #define SECOND_NS	INT64_C(1000000000)
 #define MILLISECOND_NS	INT64_C(1000000)

@@ -9,8 +9,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "recorder/message.h"
-#include "shm/clock.h"
 #include "store/flight_record.h"
 
 static int

@@ -13,6 +13,7 @@
 
 #include <uv.h>
 
+#include "lib/clock.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
@@ -21,7 +22,6 @@
 #include "recorder/exporter_process.h"
 #include "recorder/history.h"
 #include "recorder/message.h"
-#include "shm/clock.h"
 #include "store/flight_check.h"
 #include "store/flight_log.h"
 #include "text/utc.h"

@@ -9,8 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "parent/program.h"
-#include "shm/clock.h"
 #include "store/series_rrd.h"
 
 /*

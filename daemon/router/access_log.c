@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 #include "process/child.h"
 #include "process/log.h"
 #include "router/upstream/remote_clusters.h"

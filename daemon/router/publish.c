@@ -9,12 +9,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "process/grant.h"
 #include "process/log.h"
 #include "router/engine/worker.h"
 #include "router/transfer/state.h"
 #include "router/upstream/remote_clusters.h"
-#include "shm/clock.h"
 #include "shm/progress_table.h"
 
 #define MILLISECOND_NS	INT64_C(1000000)

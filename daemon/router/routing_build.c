@@ -8,12 +8,12 @@
 
 #include "collect/http_url.h"
 #include "config/group.h"
+#include "lib/clock.h"
 #include "router/catalog/catalog.h"
 #include "router/routing_build.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/resolve.h"
 #include "schedule/name.h"
-#include "shm/clock.h"
 #include "tls/listener_address.h"
 
 /* The default for a backend that does not report its slots. */

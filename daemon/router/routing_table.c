@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/clock.h"
 #include "process/log.h"
 #include "router/cache/filter.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/shared_state.h"
 #include "router/routing_build.h"
 #include "router/upstream/remote_clusters.h"
-#include "shm/clock.h"
 
 #define SETTLE_MS	15000
 

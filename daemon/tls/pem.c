@@ -6,7 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 #include "tls/pem.h"
 
 int

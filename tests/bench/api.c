@@ -17,7 +17,7 @@
 
 #include "api/api.h"
 #include "core/publish/publish.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define ROUNDS		7
 #define NODES		200

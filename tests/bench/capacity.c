@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "tests/unit/capacity/recorded.h"
 
 #define NODES_MAX	500

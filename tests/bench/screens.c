@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "input/command.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "tests/unit/ui/cluster.h"
 
 #define NODES		2000

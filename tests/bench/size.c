@@ -16,8 +16,8 @@
 
 #include "core/publish/merge.h"
 #include "core/publish/report.h"
+#include "lib/clock.h"
 #include "router/catalog/catalog.h"
-#include "shm/clock.h"
 
 #define SIZES	3
 #define ROUNDS	15

@@ -19,7 +19,7 @@
 
 #include "api/api.h"
 #include "core/publish/publish.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 #define ROUNDS		7
 #define ANSWER_BYTES	4096

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "data/source_parts.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "shm/place.h"
 #include "who_may.h"
 

@@ -8,7 +8,7 @@
 #include <jansson.h>
 
 #include "data/source_parts.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 #include "text.h"
 
 #define TIMEOUT_MS	10000

@@ -16,8 +16,8 @@
 #include "api/passed.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
+#include "lib/clock.h"
 #include "process/log.h"
-#include "shm/clock.h"
 #include "tls/authority.h"
 
 #define LOOK_MS		10000

@@ -11,8 +11,8 @@
 #include <drover/rows.h>
 
 #include "core/faults/faults_parts.h"
+#include "lib/file.h"
 #include "process/log.h"
-#include "store/durable.h"
 
 void
 faults_configure(struct faults *faults, const struct config *config)

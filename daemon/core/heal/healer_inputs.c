@@ -6,9 +6,9 @@
 
 #include "core/heal/healer.h"
 #include "core/heal/planner_inputs.h"
+#include "lib/clock.h"
 #include "plan/snapshot.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 /* Hold the input in memory until the outcome is known. */
 void

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 
 /*
  * Prune once per this many saves, to avoid scanning the directory for each

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/clock.h"
 #include "process/log.h"
 #include "shm/build.h"
-#include "shm/clock.h"
 #include "store/flight_codec.h"
 
 #define RETRY_MS	250

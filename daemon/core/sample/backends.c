@@ -11,8 +11,8 @@
 #include "core/sample/conditions.h"
 #include "core/sample/router_progress.h"
 #include "detect/judge.h"
+#include "lib/clock.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 #define USUAL_OLLAMA		"http://127.0.0.1:11434"
 /* The default addresses of the other kinds of server. */

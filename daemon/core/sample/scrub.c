@@ -13,7 +13,7 @@
 #include "collect/filesystem.h"
 #include "effector/blob_check.h"
 #include "effector/manifests.h"
-#include "store/durable.h"
+#include "lib/file.h"
 
 /*
  * The state of one blob.  The file maps each blob name to a list of these

@@ -9,8 +9,8 @@
 #include "config/complain.h"
 #include "core/state/reload_make.h"
 #include "core/state/reload_text.h"
+#include "lib/clock.h"
 #include "process/log.h"
-#include "shm/clock.h"
 
 #define OBJECT	"node/configuration"
 

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "core/state/reload_text.h"
+#include "lib/file.h"
 #include "process/log.h"
 #include "rules/digest.h"
-#include "store/durable.h"
 
 /*
  * The first line of the saved file.  It is a comment in configuration syntax.

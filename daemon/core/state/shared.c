@@ -8,8 +8,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/clock.h"
 #include "rules/kind.h"
-#include "shm/clock.h"
 
 /*
  * How recent contact with the leader must be; long enough for several

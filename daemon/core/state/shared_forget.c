@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "core/state/shared_marks.h"
+#include "lib/file.h"
 #include "process/log.h"
-#include "store/durable.h"
 
 static const char *const marks[] = {
 	MARK_LOST, MARK_RESTORED, MARK_INCOMPLETE, MARK_DISMISSED,

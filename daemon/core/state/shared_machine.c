@@ -11,8 +11,8 @@
 #include <time.h>
 
 #include "core/state/shared.h"
+#include "lib/clock.h"
 #include "rules/kind.h"
-#include "shm/clock.h"
 
 _Static_assert(sizeof(struct rules_result) <= CONSENSUS_RESULT_BYTES,
     "a rules result must fit in a consensus result");

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "core/state/shared_marks.h"
+#include "lib/file.h"
 #include "rules/line.h"
-#include "store/durable.h"
 
 #define MENDED		"state.mended"
 

@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/text.h"
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
+#include "lib/json_writer.h"
 
 /* A run of consecutive inputs in the request body. */
 struct split_share {

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
 
 /* The cache directives of a request (RFC 9111, 5.2.1). */
 struct cache_control {

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "lib/clock.h"
 #include "process/log.h"
 #include "router/engine/worker.h"
 #include "schedule/name.h"
-#include "shm/clock.h"
 #include "tls/listener_address.h"
 
 int64_t

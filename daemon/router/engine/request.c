@@ -7,13 +7,13 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/clock.h"
 #include "router/auth/origin.h"
 #include "router/engine/client.h"
 #include "router/engine/worker.h"
 #include "router/protocol/header.h"
 #include "router/translate/translator.h"
 #include "schedule/name.h"
-#include "shm/clock.h"
 
 const char *
 request_header(const struct request *request, const char *name)

@@ -8,8 +8,8 @@
 
 #include <jansson.h>
 
-#include "api/text.h"
 #include "http/lines.h"
+#include "lib/json_writer.h"
 #include "router/engine/client.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"

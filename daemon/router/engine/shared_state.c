@@ -9,10 +9,10 @@
 #include <jansson.h>
 #include <uv.h>
 
+#include "lib/clock.h"
 #include "router/catalog/catalog.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"
-#include "shm/clock.h"
 
 #define LISTS		(MERGE_MODELS + 1)
 /*

@@ -8,10 +8,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "router/engine/client.h"
 #include "router/engine/module.h"
 #include "router/engine/request.h"
-#include "shm/clock.h"
 
 #define BACKLOG		4096
 #define MILLISECOND_NS	1000000L

@@ -11,6 +11,7 @@
 #include <jansson.h>
 #include <uv.h>
 
+#include "lib/clock.h"
 #include "router/catalog/catalog.h"
 #include "router/catalog/model_list.h"
 #include "router/engine/response.h"
@@ -21,7 +22,6 @@
 #include "router/translate/ollama.h"
 #include "router/upstream/fanout.h"
 #include "router/upstream/subrequest.h"
-#include "shm/clock.h"
 
 /* Backends serve these lists from memory. */
 #define PATIENCE_MS	2000

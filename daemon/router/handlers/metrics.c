@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/clock.h"
 #include "process/grant.h"
 #include "router/cache/store.h"
 #include "router/engine/request.h"
@@ -17,7 +18,6 @@
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
 #include "router/handlers/metrics_scope.h"
-#include "shm/clock.h"
 #include "shm/progress_table.h"
 #include "text/openmetrics.h"
 

@@ -11,6 +11,7 @@
 
 #include "collect/backend_llama.h"
 #include "http/lines.h"
+#include "lib/json_scan.h"
 #include "router/cache/model_generation.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -18,7 +19,6 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
-#include "router/protocol/json_scan.h"
 #include "router/protocol/request_fields.h"
 #include "router/proxy/forward_phases.h"
 #include "router/proxy/model_lookup.h"

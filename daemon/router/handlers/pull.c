@@ -16,6 +16,8 @@
 
 #include <jansson.h>
 
+#include "lib/clock.h"
+#include "lib/json_scan.h"
 #include "router/cache/model_generation.h"
 #include "router/engine/module.h"
 #include "router/engine/response.h"
@@ -24,7 +26,6 @@
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
 #include "router/handlers/pull.h"
-#include "router/protocol/json_scan.h"
 #include "router/proxy/forward_phases.h"
 #include "router/transfer/background_pull.h"
 #include "router/transfer/catalog_wait.h"
@@ -34,7 +35,6 @@
 #include "router/transfer/transfers.h"
 #include "router/upstream/subrequest.h"
 #include "rules/reply.h"
-#include "shm/clock.h"
 
 /* Hundreds of GiB may have to cross a slow link. */
 #define PATIENCE_MS	(UINT64_C(30) * 86400 * 1000)

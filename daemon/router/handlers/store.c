@@ -16,6 +16,7 @@
 #include <jansson.h>
 
 #include "config/backend_kind.h"
+#include "lib/clock.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -30,7 +31,6 @@
 #include "router/transfer/store_path.h"
 #include "router/transfer/upload_slots.h"
 #include "router/upstream/subrequest.h"
-#include "shm/clock.h"
 
 #define PATIENCE_MS	30000
 /* Polling interval for a spool, which another thread may be writing. */

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "shm/clock.h"
-#include "shm/hash.h"
+#include "lib/clock.h"
+#include "lib/hash.h"
 #include "text/utc.h"
 
 enum part { ALL, STATES, NUMBERS };

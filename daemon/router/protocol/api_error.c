@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 struct status_type {
 	int		 status;

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
 #include "schedule/random.h"
 
 enum part {

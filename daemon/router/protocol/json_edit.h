@@ -8,8 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/text.h"
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
+#include "lib/json_writer.h"
 
 #define EDITS_MAX	12
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
 #include "router/protocol/outcome.h"
 #include "rules/line.h"
 #include "schedule/name.h"

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
 
 #define CONTEXT_TEXT_BYTES	48
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/json_scan.h"
 #include "router/protocol/json_member.h"
-#include "router/protocol/json_scan.h"
 
 /* The number of equal tokens to look for.  Ollama stops a model after 30. */
 #define ALIKE_MIN	3

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/json_scan.h"
 #include "router/protocol/request_fields.h"
-#include "router/protocol/json_scan.h"
 #include "rules/line.h"
 #include "schedule/name.h"
 #include "schedule/random.h"

@@ -21,8 +21,8 @@
 
 #include <drover/enums.h>
 
-#include "api/text.h"
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
+#include "lib/json_writer.h"
 
 /* Larger requests and longer texts are not kept for resuming. */
 #define RESUME_BODY_BYTES_MAX	((size_t)1 << 20)

@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 /* A prefix and 24 digits. */
 #define SSE_ID_BYTES	40

@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "api/text.h"
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
+#include "lib/json_writer.h"
 
 /* Longer lines pass through unchanged. */
 #define USAGE_LINE_BYTES_MAX	((size_t)64 << 10)

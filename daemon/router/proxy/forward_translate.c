@@ -7,11 +7,11 @@
 #include <jansson.h>
 #include <uv.h>
 
+#include "lib/json_scan.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_scan.h"
 #include "router/proxy/forward.h"
 #include "router/translate/translator.h"
 

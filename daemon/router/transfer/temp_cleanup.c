@@ -7,12 +7,12 @@
 
 #include "collect/backend_ollama.h"
 #include "collect/temporary_name.h"
+#include "lib/clock.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/state.h"
 #include "router/upstream/subrequest.h"
-#include "shm/clock.h"
 
 #define FIRST_MS	10000
 #define PERIOD_MS	60000

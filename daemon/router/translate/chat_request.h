@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 /*
  * The content of one message; zero it before use.  Without images, all text is

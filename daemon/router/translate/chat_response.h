@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 #include "router/translate/reasoning.h"
 
 /* The limit for the text of one response plus an incomplete line. */

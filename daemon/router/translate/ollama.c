@@ -8,15 +8,15 @@
 
 #include <jansson.h>
 
-#include "api/text.h"
 #include "collect/backend_llama.h"
-#include "router/protocol/json_scan.h"
+#include "lib/clock.h"
+#include "lib/json_scan.h"
+#include "lib/json_writer.h"
 #include "router/translate/ollama_embed.h"
 #include "router/translate/ollama_parts.h"
 #include "router/translate/ollama_request.h"
 #include "router/translate/ollama_validate.h"
 #include "schedule/schedule.h"
-#include "shm/clock.h"
 #include "text/utc.h"
 
 #define NS_PER_S	1000000000

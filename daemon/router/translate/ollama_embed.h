@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api/text.h"
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
+#include "lib/json_writer.h"
 
 struct vectors_wanted {
 	const char	*model;

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 enum thought_phase {
 	THOUGHT_NONE,		/* the input may still be the opening tag */

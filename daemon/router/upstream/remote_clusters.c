@@ -10,10 +10,10 @@
 
 #include "collect/backend_ollama.h"
 #include "config/config.h"
+#include "lib/clock.h"
 #include "process/log.h"
 #include "router/engine/worker.h"
 #include "router/upstream/subrequest.h"
-#include "shm/clock.h"
 #include "tls/context.h"
 
 #define ASK_MS		5000	/* polling interval */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "collect/http_url.h"
-#include "shm/clock.h"
+#include "lib/clock.h"
 
 /* How long a resolved address is cached. */
 #define RESOLVED_MS	10000

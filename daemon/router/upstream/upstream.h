@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/json_scan.h"
 #include "router/engine/dispatch.h"
-#include "router/protocol/json_scan.h"
 #include "router/protocol/response_parser.h"
 
 /* The timeout for connecting and for the TLS handshake. */

@@ -7,7 +7,7 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 static json_t *
 read_back(struct json_text *text)

@@ -13,9 +13,9 @@
 
 #include "core/heal/plan_rows.h"
 #include "core/state/shared_rows.h"
+#include "lib/clock.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
-#include "shm/clock.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"

@@ -13,3 +13,4 @@ add_test(NAME lib-time_scale-invalid COMMAND test-lib-time_scale)
 set_tests_properties(lib-time_scale-invalid PROPERTIES LABELS unit
 	ENVIRONMENT DROVER_TEST_TIME_SCALE=0
 	PASS_REGULAR_EXPRESSION "invalid DROVER_TEST_TIME_SCALE \"0\"")
+drover_unit_test(lib-file SOURCES file_test.c LIBS drover-lib)

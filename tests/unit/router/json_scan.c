@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
 
 static struct json_part
 part(const char *text)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "../suite.h"
-#include "router/protocol/json_scan.h"
+#include "lib/json_scan.h"
 
 /*
  * Return body with the patch applied, if changed is true.  The result is valid

@@ -1,7 +1,6 @@
 add_library(store-place STATIC place.c)
 target_link_libraries(store-place PUBLIC rules-generate drover-store)
 
-drover_unit_test(store-durable SOURCES durable.c LIBS drover-store)
 drover_unit_test(store-state SOURCES state.c LIBS store-place)
 drover_unit_test(store-checkpoint SOURCES checkpoint.c LIBS store-place)
 drover_unit_test(store-versions SOURCES versions.c LIBS store-place)

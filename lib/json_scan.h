@@ -5,8 +5,8 @@
  * Valid JSON is read as any parser would read it.  The scanner does not fully
  * validate its input; the backend rejects an invalid body with its own error.
  */
-#ifndef DROVER_ROUTER_PROTOCOL_JSON_SCAN_H
-#define DROVER_ROUTER_PROTOCOL_JSON_SCAN_H
+#ifndef DROVER_LIB_JSON_SCAN_H
+#define DROVER_LIB_JSON_SCAN_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "api/text.h"
+#include "lib/json_writer.h"
 
 /* Start small, because thousands of streams each keep a buffer. */
 #define FIRST_BYTES	256

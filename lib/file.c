@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 
 /* Maximum number of files that can be set aside under one name. */
 #define ASIDE_MAX	1000

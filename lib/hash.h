@@ -2,8 +2,8 @@
  * FNV-1a hash, for input that is not chosen by an attacker.  Start with
  * HASH_START and call hash_add() for each byte.
  */
-#ifndef DROVER_SHM_HASH_H
-#define DROVER_SHM_HASH_H
+#ifndef DROVER_LIB_HASH_H
+#define DROVER_LIB_HASH_H
 
 #include <stdint.h>
 

@@ -2,8 +2,8 @@
  * Writes JSON directly as text.  For large tables, building a tree of values
  * would cost several times as much.
  */
-#ifndef DROVER_API_TEXT_H
-#define DROVER_API_TEXT_H
+#ifndef DROVER_LIB_JSON_WRITER_H
+#define DROVER_LIB_JSON_WRITER_H
 
 #include <stdbool.h>
 #include <stddef.h>

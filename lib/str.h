@@ -1,6 +1,6 @@
 /* Hexadecimal digit parsing for paths, chunk sizes and JSON. */
-#ifndef DROVER_HTTP_DIGIT_H
-#define DROVER_HTTP_DIGIT_H
+#ifndef DROVER_LIB_STR_H
+#define DROVER_LIB_STR_H
 
 /* Return the digit's value, or -1 if it is not a hexadecimal digit. */
 static inline int

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/durable.h"
+#include "lib/file.h"
 #include "tests/unit/suite.h"
 
 static char directory[64], path[96], new[104];

@@ -2,8 +2,8 @@
  * Atomic replacement of small files.  After a crash, a file has either its old
  * or its new content.  All functions return 0 or a negative errno.
  */
-#ifndef DROVER_STORE_DURABLE_H
-#define DROVER_STORE_DURABLE_H
+#ifndef DROVER_LIB_FILE_H
+#define DROVER_LIB_FILE_H
 
 #include <stddef.h>
 #include <sys/types.h>

@@ -2,9 +2,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "http/digit.h"
-#include "router/protocol/json_scan.h"
-#include "shm/utf8.h"
+#include "lib/json_scan.h"
+#include "lib/str.h"
+#include "lib/utf8.h"
 
 /* Strings of at least this length are sampled for base64 image data. */
 #define IMAGE_BYTES_MIN		4096

@@ -1,6 +1,6 @@
 /* UTF-8 encoding (RFC 3629). */
-#ifndef DROVER_SHM_UTF8_H
-#define DROVER_SHM_UTF8_H
+#ifndef DROVER_LIB_UTF8_H
+#define DROVER_LIB_UTF8_H
 
 #include <stddef.h>
 #include <stdint.h>

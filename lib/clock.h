@@ -1,8 +1,8 @@
 /*
  * Helpers that read a kernel clock as a single integer.
  */
-#ifndef DROVER_SHM_CLOCK_H
-#define DROVER_SHM_CLOCK_H
+#ifndef DROVER_LIB_CLOCK_H
+#define DROVER_LIB_CLOCK_H
 
 #include <math.h>
 #include <stdint.h>
