@@ -4,6 +4,7 @@
 
 #include <drover/rows.h>
 
+#include "lib/util.h"
 #include "shm/layout.h"
 #include "shm/writer.h"
 
@@ -16,8 +17,8 @@ DROVER_DICTIONARIES(DICTIONARY)
 #undef DICTIONARY
 #undef WORD
 
-#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
-#define DICTIONARY(name, NAME)	{ #name, name##_words, COUNT(name##_words) },
+#define DICTIONARY(name, NAME) \
+	{ #name, name##_words, ARRAY_SIZE(name##_words) },
 static const struct segment_dictionary core_dictionaries[] = {
 	DROVER_DICTIONARIES(DICTIONARY)
 };
@@ -193,7 +194,7 @@ enum rows_max {
 #define TABLE(name, NAME, rows_max, help)				\
 	static_assert(sizeof(struct drover_##name##_row) <=		\
 	    DROVER_ROW_BYTES_MAX, "a row of " #name " is too long");	\
-	static_assert(COUNT(name##_columns) <=				\
+	static_assert(ARRAY_SIZE(name##_columns) <=			\
 	    DROVER_BINDING_COLUMNS_MAX, #name " has too many columns");	\
 	static_assert((rows_max) <= SEGMENT_LEAVES_MAX *		\
 	    (SEGMENT_LEAF_BYTES / sizeof(struct drover_##name##_row)),	\
@@ -202,7 +203,7 @@ enum rows_max {
 #undef TABLE
 
 #define TABLE(name, NAME, rows_max, help)				\
-	{ #name, help, name##_columns, COUNT(name##_columns),		\
+	{ #name, help, name##_columns, ARRAY_SIZE(name##_columns),	\
 	    sizeof(struct drover_##name##_row), rows_max },
 static const struct segment_table core_tables[] = {
 #include <drover/tables/tables.def>
@@ -210,7 +211,7 @@ static const struct segment_table core_tables[] = {
 
 #define MORE_MODELS(number)						\
 	{ "model_" #number, "what table model has no room for",		\
-	    model_columns, COUNT(model_columns),			\
+	    model_columns, ARRAY_SIZE(model_columns),			\
 	    sizeof(struct drover_model_row), MODEL_ROWS }
 static const struct segment_table wide_tables[] = {
 #include <drover/tables/tables.def>
@@ -218,19 +219,19 @@ static const struct segment_table wide_tables[] = {
 	MORE_MODELS(6)
 };
 #undef TABLE
-static_assert(COUNT(wide_tables) == SEGMENT_WIDE_TABLES,
+static_assert(ARRAY_SIZE(wide_tables) == SEGMENT_WIDE_TABLES,
     "SEGMENT_WIDE_TABLES must match wide_tables");
 
 const struct segment_schema segment_core_schema = {
 	.tables = core_tables,
 	.dictionaries = core_dictionaries,
-	.table_count = COUNT(core_tables),
-	.dictionary_count = COUNT(core_dictionaries)
+	.table_count = ARRAY_SIZE(core_tables),
+	.dictionary_count = ARRAY_SIZE(core_dictionaries)
 };
 
 const struct segment_schema segment_wide_schema = {
 	.tables = wide_tables,
 	.dictionaries = core_dictionaries,
-	.table_count = COUNT(wide_tables),
-	.dictionary_count = COUNT(core_dictionaries)
+	.table_count = ARRAY_SIZE(wide_tables),
+	.dictionary_count = ARRAY_SIZE(core_dictionaries)
 };

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "store/flight_image.h"
 
 #include <errno.h>
@@ -17,8 +18,8 @@ load_column(struct flight_table *table, const struct drover_segment *segment,
 
 	if (error != 0)
 		return error;
-	snprintf(table->columns[i].name, sizeof(table->columns[i].name),
-	    "%s", column.name);
+	str_copy(table->columns[i].name, sizeof(table->columns[i].name),
+	    column.name);
 	table->columns[i].counter =
 	    column.semantics == DROVER_SEMANTICS_COUNTER;
 	table->columns[i].offset = column.offset;
@@ -38,7 +39,7 @@ load_table(struct flight_table *table, const struct drover_segment *segment,
 	error = drover_table_describe(segment, number, &description);
 	if (error != 0)
 		return error;
-	snprintf(table->name, sizeof(table->name), "%s", description.name);
+	str_copy(table->name, sizeof(table->name), description.name);
 	table->row_bytes = description.row_bytes;
 	table->rows_max = description.rows_max;
 	table->column_count = description.columns;

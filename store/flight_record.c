@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "store/flight_record.h"
 
 #include <errno.h>
@@ -91,7 +92,7 @@ flight_record_key(const struct flight_image *image, uint64_t step,
 
 	bits->used = 0;
 	if (flight_encode(NULL, image, events, newest_events(image, events,
-	    sizeof(events) / sizeof(events[0])), bits, &changed) != 0)
+	    ARRAY_SIZE(events)), bits, &changed) != 0)
 		return NULL;
 	return flight_record_make(FLIGHT_KEY, &image->moment, step,
 	    bits->bytes, bits->used);

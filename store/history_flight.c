@@ -7,10 +7,9 @@
 
 #include <drover/enums.h>
 
+#include "lib/util.h"
 #include "store/flight_reader.h"
 #include "store/history.h"
-
-#define NS_PER_S	INT64_C(1000000000)
 
 /* The location of a metric in the rows of an image. */
 struct metric_place {

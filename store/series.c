@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "store/series.h"
 
 #include <dirent.h>
@@ -68,7 +69,7 @@ series_open(struct series_set **set, const struct series_options *options)
 		free(made);
 		return -ENAMETOOLONG;
 	}
-	snprintf(made->node, sizeof(made->node), "%s", options->node);
+	str_copy(made->node, sizeof(made->node), options->node);
 	if (mkdir(made->directory, 0750) != 0 && errno != EEXIST) {
 		free(made);
 		return -errno;
@@ -234,7 +235,7 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 		free(series);
 		return NULL;
 	}
-	snprintf(series->key, sizeof(series->key), "%s", key);
+	str_copy(series->key, sizeof(series->key), key);
 	series->kind = kind;
 	series->places = calloc(metrics->count + 1, sizeof(int));
 	series->seen = calloc(metrics->count + 1, sizeof(bool));

@@ -1,11 +1,10 @@
+#include "lib/util.h"
 #include "store/series_bin.h"
 
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define NS_PER_S	INT64_C(1000000000)
 
 int
 series_bin_init(struct series_bin *bin, size_t count, unsigned int step_s)

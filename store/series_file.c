@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "store/series_file.h"
 
 #include <errno.h>
@@ -67,7 +68,7 @@ archive_arguments(char (*text)[ARGUMENT_BYTES], enum series_kind kind)
 {
 	size_t count = 0, i;
 
-	for (i = 0; i < sizeof(archives) / sizeof(archives[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(archives); i++)
 		if (archives[i].kind == kind)
 			snprintf(text[count++], ARGUMENT_BYTES,
 			    "RRA:%s:0.5:%u:%u", archives[i].consolidation,

@@ -6,11 +6,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "lib/util.h"
 #include "store/series.h"
 #include "store/series_bin.h"
 #include "store/series_file.h"
 
-#define NS_PER_S	INT64_C(1000000000)
 #define SERIES_FUTURE_S	120
 #define SERIES_KEY_BYTES	136
 

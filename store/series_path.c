@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "store/series_path.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@ series_path(const char *directory, const char *node, const char *object,
 	char name[NAME_BYTES];
 	size_t i;
 
-	snprintf(name, sizeof(name), "%s", object);
+	str_copy(name, sizeof(name), object);
 	for (i = 0; name[i] != '\0'; i++)
 		if (strchr("/ \t:", name[i]) != NULL ||
 		    (unsigned char)name[i] < ' ')

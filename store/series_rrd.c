@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "store/series_rrd.h"
 
 #include <stdio.h>
@@ -33,7 +34,7 @@ series_rrd(const struct series_rrd_call *call,
 		    (int)call->count, call->words);
 	if (result == 0)
 		return true;
-	snprintf(complaint, SERIES_COMPLAINT_BYTES, "%s", rrd_get_error());
+	str_copy(complaint, SERIES_COMPLAINT_BYTES, rrd_get_error());
 	rrd_clear_error();
 	return false;
 }

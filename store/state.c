@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "store/state_sql.h"
 
 #define BUSY_MS		2000
@@ -310,7 +311,7 @@ state_open(struct state **opened, const char *path,
 		return 0;
 	}
 	if (error == -EUCLEAN && report->why[0] == '\0')
-		snprintf(report->why, sizeof(report->why), "%s",
+		str_copy(report->why, sizeof(report->why),
 		    state->db == NULL ? "not a drover state database" :
 		    sqlite3_errmsg(state->db));
 	/* SQLite may append the failing statement on further lines. */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "store/state_sql.h"
 
 /* Offsets of the SQLite header bytes that select WAL mode. */
@@ -92,7 +93,7 @@ write_copy(const char *path, sqlite3 *from, char *why, size_t size)
 	if (error == 0)
 		error = state_check(to, why, size);
 	if (error == -EUCLEAN && why[0] == '\0')
-		snprintf(why, size, "%s", sqlite3_errmsg(to));
+		str_copy(why, size, sqlite3_errmsg(to));
 	sqlite3_close(to);
 	return error == 0 ? sync_file(path) : error;
 }

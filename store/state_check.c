@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "store/state_sql.h"
 
 /* Store a one-line reason, skipping SQLite's banner, and return -EUCLEAN. */
@@ -17,7 +18,7 @@ report_corruption(char *why, size_t size, const char *what)
 
 	if (strncmp(what, head, sizeof(head) - 1) == 0)
 		what += sizeof(head) - 1;
-	snprintf(why, size, "%s", what);
+	str_copy(why, size, what);
 	why[strcspn(why, "\n")] = '\0';
 	return -EUCLEAN;
 }
@@ -131,6 +132,6 @@ state_check(sqlite3 *db, char *why, size_t size)
 	if (error == 0)
 		error = check_audit(db, why, size);
 	if (error == -EUCLEAN && why[0] == '\0')
-		snprintf(why, size, "%s", sqlite3_errmsg(db));
+		str_copy(why, size, sqlite3_errmsg(db));
 	return error;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "store/state_sql.h"
 
 int
@@ -254,7 +255,7 @@ sql_bind_meta(sqlite3_stmt *statement, const struct model_meta *meta)
 	const int64_t numbers[] = { meta->applied_index, meta->applied_term,
 		meta->cluster_ms, meta->wall_ms, meta->feature_level,
 		meta->serving_index, meta->log_base, meta->log_base_ms };
-	int count = sizeof(numbers) / sizeof(numbers[0]);
+	int count = ARRAY_SIZE(numbers);
 	int result = SQLITE_OK, i;
 
 	for (i = 0; result == SQLITE_OK && i < count; i++)
@@ -290,7 +291,7 @@ read_meta_row(sqlite3_stmt *statement, struct model_meta *meta)
 		&meta->applied_term, &meta->cluster_ms, &meta->wall_ms,
 		&meta->feature_level, &meta->serving_index, &meta->log_base,
 		&meta->log_base_ms };
-	int count = sizeof(numbers) / sizeof(numbers[0]);
+	int count = ARRAY_SIZE(numbers);
 	int error, i;
 
 	for (i = 0; i < count; i++)

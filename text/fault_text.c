@@ -1,4 +1,5 @@
 #include "fault_text.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +10,7 @@ fault_text_format(char shown[FAULT_TEXT_BYTES], const char *text)
 	const char *separator = strstr(text, FAULT_TEXT_SEPARATOR);
 
 	if (separator == NULL)
-		snprintf(shown, FAULT_TEXT_BYTES, "%s", text);
+		str_copy(shown, FAULT_TEXT_BYTES, text);
 	else
 		snprintf(shown, FAULT_TEXT_BYTES, "%.*s; not repaired: %s",
 		    (int)(separator - text), text,

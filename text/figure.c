@@ -1,4 +1,5 @@
 #include "figure.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -47,7 +48,7 @@ is_whole(const char *unit)
 	    "code", "bits" };
 	size_t i;
 
-	for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(units); i++)
 		if (strcmp(unit, units[i]) == 0)
 			return true;
 	return false;

@@ -1,10 +1,9 @@
 #include "guard_text.h"
+#include "lib/util.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-#define MS_PER_S	1000
 
 enum guard_number {
 	GUARD_NONE,
@@ -28,7 +27,7 @@ find_guard(const char *guard)
 {
 	size_t length = strcspn(guard, " "), i;
 
-	for (i = 0; i < sizeof(guards) / sizeof(guards[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(guards); i++)
 		if (strcmp(guards[i].name, guard) == 0 ||
 		    (strlen(guards[i].id) == length &&
 		    strncmp(guards[i].id, guard, length) == 0))

@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "openmetrics.h"
 
 #include <ctype.h>
@@ -54,7 +56,7 @@ strip_reserved(char *name)
 	    "_count", "_sum", "_bucket", "_info", "_gcount", "_gsum" };
 	size_t length = strlen(name), suffix, i;
 
-	for (i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(suffixes); i++) {
 		suffix = strlen(suffixes[i]);
 		if (length > suffix &&
 		    strcmp(name + length - suffix, suffixes[i]) == 0)
@@ -83,7 +85,7 @@ openmetrics_family(struct openmetrics_family *family, const char *table,
 
 	family->unit = "";
 	family->scale = 1;
-	for (i = 0; i < sizeof(base_units) / sizeof(base_units[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(base_units); i++) {
 		if (strcmp(base_units[i].unit, column->unit) == 0) {
 			family->unit = base_units[i].base;
 			family->scale = base_units[i].scale;
@@ -161,7 +163,7 @@ print_label(FILE *stream, const char **separator, const char *name,
 {
 	char escaped[VALUE_BYTES * 2], clean[VALUE_BYTES];
 
-	snprintf(clean, sizeof(clean), "%s", name);
+	str_copy(clean, sizeof(clean), name);
 	sanitize_name(clean);
 	openmetrics_escape(escaped, sizeof(escaped), text);
 	fprintf(stream, "%s%s=\"%s\"", *separator, clean, escaped);

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "text/severity.h"
 
 #include <drover/enums.h>
@@ -11,6 +12,6 @@ severity_word(int64_t severity)
 		DROVER_DICTIONARY_SEVERITY(WORD)
 	};
 
-	return severity >= 0 && severity < (int64_t)(sizeof(words) /
-	    sizeof(words[0])) ? words[severity] : "?";
+	return severity >= 0 && severity < (int64_t)(ARRAY_SIZE(words)) ?
+	    words[severity] : "?";
 }

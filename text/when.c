@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "when.h"
 
 #include <ctype.h>
@@ -7,7 +8,6 @@
 #include <string.h>
 #include <time.h>
 
-#define NS_PER_S	INT64_C(1000000000)
 #define DAY_S		86400
 #define SECONDS_MAX	INT64_C(9000000000)
 

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "who_may.h"
 
 #include <sys/stat.h>
@@ -16,7 +17,7 @@ stat_nearest(const char *path, struct stat *status)
 {
 	char place[PATH_BYTES], *slash;
 
-	snprintf(place, sizeof(place), "%s", path);
+	str_copy(place, sizeof(place), path);
 	while (stat(place, status) != 0) {
 		slash = strrchr(place, '/');
 		if (slash == NULL || slash == place)

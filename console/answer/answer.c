@@ -1,4 +1,5 @@
 #include "answer.h"
+#include "lib/util.h"
 
 #include "capacity.h"
 #include "list.h"
@@ -21,7 +22,7 @@ static const struct {
 	{ VERB_PROCESSES, "processes", "process" },
 	{ VERB_TRANSFERS, "transfers", "transfer" },
 };
-#define LISTED	(sizeof(listed) / sizeof(listed[0]))
+#define LISTED	ARRAY_SIZE(listed)
 
 static void
 print_fault(FILE *stream, const json_t *answer)
@@ -64,7 +65,7 @@ static const struct {
 	{ VERB_CLUSTER, list_cluster },
 	{ VERB_CLUSTER_TOKENS, list_invitations },
 };
-#define PRINTED	(sizeof(printed) / sizeof(printed[0]))
+#define PRINTED	ARRAY_SIZE(printed)
 
 bool
 answer_print(enum verb_id verb, FILE *stream, const json_t *answer)

@@ -1,4 +1,5 @@
 #include "field.h"
+#include "lib/util.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -79,7 +80,7 @@ static const struct ctl_field fields[] = {
 #undef FIELD_TABLE
 };
 #undef COLUMN
-#define FIELDS		(sizeof(fields) / sizeof(fields[0]))
+#define FIELDS		ARRAY_SIZE(fields)
 
 static const struct {
 	const char	*table;
@@ -107,7 +108,7 @@ field_shown(const char *table, unsigned int index)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(shown) / sizeof(shown[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(shown); i++)
 		if (strcmp(shown[i].table, table) == 0 && index-- == 0)
 			return field_find(table, shown[i].column);
 	return NULL;

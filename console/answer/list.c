@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "list.h"
 
 #include <stdbool.h>
@@ -32,7 +33,7 @@ format_cell(char text[TEXT_BYTES], const struct list_column *column,
 		snprintf(text, TEXT_BYTES, "%" JSON_INTEGER_FORMAT " %%",
 		    json_integer_value(value) / 10000);
 	} else if (strcmp(column->unit, "flag") == 0) {
-		snprintf(text, TEXT_BYTES, "%s",
+		str_copy(text, TEXT_BYTES,
 		    json_integer_value(value) != 0 ? "yes" : "no");
 	} else if (json_is_integer(value)) {
 		snprintf(text, TEXT_BYTES, "%" JSON_INTEGER_FORMAT,
@@ -93,7 +94,7 @@ list_rows(FILE *stream, const struct list_column *columns, size_t count,
 		}
 	}
 	for (i = 0; i < count; i++)
-		snprintf(texts[i], TEXT_BYTES, "%s", columns[i].heading);
+		str_copy(texts[i], TEXT_BYTES, columns[i].heading);
 	print_line(stream, cells, texts, count);
 	for (j = 0; j < json_array_size(rows); j++) {
 		for (i = 0; i < count; i++)

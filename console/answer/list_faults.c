@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "list.h"
 #include "list_rows.h"
 #include "text/fault_order.h"
@@ -121,7 +122,7 @@ list_faults(FILE *stream, const json_t *answer)
 	json_t *ordered = sort_faults(rows, &related);
 	size_t count = 0, i;
 
-	for (i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(all); i++)
 		if (related || strcmp(all[i].member, "from") != 0)
 			columns[count++] = all[i];
 	list_rows(stream, columns, count, ordered != NULL ? ordered : rows,

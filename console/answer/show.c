@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "show.h"
 
 #include <ctype.h>
@@ -24,10 +26,10 @@ format_heading(char heading[64], const struct ctl_field *field)
 	size_t i;
 
 	if (strcmp(field->name, "name") != 0) {
-		snprintf(heading, 64, "%s", field->name);
+		str_copy(heading, 64, field->name);
 		return;
 	}
-	snprintf(heading, 64, "%s", field->table);
+	str_copy(heading, 64, field->table);
 	for (i = 0; heading[i] != '\0'; i++)
 		heading[i] = (char)toupper((unsigned char)heading[i]);
 }
@@ -218,7 +220,7 @@ show_status(FILE *stream, const json_t *answer)
 		fprintf(stream, "droverd core is %s, pid %s since %s\n",
 		    get_text(writer, "state", state), get_text(writer, "pid",
 		    pid), get_text(writer, "started", started));
-	for (i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(tables); i++) {
 		rows = json_object_get(json_object_get(answer, "tables"),
 		    tables[i]);
 		if (json_array_size(rows) == 0)
@@ -239,7 +241,7 @@ show_node(FILE *stream, const json_t *answer)
 	size_t i;
 
 	show_row(stream, "node", json_object_get(answer, "node"));
-	for (i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(parts); i++) {
 		rows = json_object_get(answer, parts[i].member);
 		if (json_array_size(rows) == 0)
 			continue;

@@ -12,6 +12,7 @@
 
 #include "act.h"
 #include "lib/file.h"
+#include "lib/util.h"
 #include "store/state.h"
 #include "text.h"
 
@@ -63,7 +64,7 @@ remove_side_files(const char *path)
 	char name[PATH_MAX];
 	size_t i;
 
-	for (i = 0; i < sizeof(ends) / sizeof(ends[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(ends); i++)
 		if (snprintf(name, sizeof(name), "%s%s", path, ends[i]) <
 		    (int)sizeof(name))
 			unlink(name);

@@ -4,6 +4,7 @@
 
 #include "act.h"
 #include "follow.h"
+#include "lib/str.h"
 #include "request.h"
 #include "show.h"
 
@@ -42,8 +43,7 @@ segment_changed(struct place *place, const json_t *answer)
 	    strcmp(instance, place->instance) != 0;
 
 	if (instance != NULL)
-		snprintf(place->instance, sizeof(place->instance), "%s",
-		    instance);
+		str_copy(place->instance, sizeof(place->instance), instance);
 	return other;
 }
 

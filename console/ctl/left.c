@@ -1,4 +1,5 @@
 #include "left.h"
+#include "lib/util.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -48,7 +49,7 @@ left_report(struct session *session, const struct ctl_options *options)
 	bool told = false;
 	size_t i, j;
 
-	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(kinds); i++) {
 		document = session_read(session, kinds[i].target);
 		json_array_foreach(json_object_get(document, kinds[i].list),
 		    j, row) {

@@ -5,6 +5,7 @@
 
 #include "act.h"
 #include "follow.h"
+#include "lib/str.h"
 #include "refusal.h"
 #include "request.h"
 #include "show.h"
@@ -73,7 +74,7 @@ handle_page(const struct ctl_options *options, const json_t *answer,
 	/* When following, skip empty responses after the first. */
 	if (*count > 0 || !place->begun)
 		print_lines(options, answer);
-	snprintf(place->cursor, sizeof(place->cursor), "%s", cursor);
+	str_copy(place->cursor, sizeof(place->cursor), cursor);
 	place->begun = true;
 	place->full = is_full(json_object_get(answer, "lines"));
 	place->missing = false;

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "options.h"
 
 #include <ctype.h>
@@ -28,7 +29,7 @@ static const struct own own_options[] = {
 #include <drover/tables/options_droverctl.def>
 #undef OPTION
 };
-#define OWN	(sizeof(own_options) / sizeof(own_options[0]))
+#define OWN	ARRAY_SIZE(own_options)
 
 static void
 print_verb(FILE *stream, const struct verb *verb)

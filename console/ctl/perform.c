@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "perform.h"
 
 #include <errno.h>
@@ -466,7 +467,7 @@ confirm_plan(struct verb_act *performing, json_t *document)
 
 	if (hash == NULL)
 		return report_refusal(performing, document);
-	snprintf(performing->hash, sizeof(performing->hash), "%s", hash);
+	str_copy(performing->hash, sizeof(performing->hash), hash);
 	performing->options.call.options[VERB_OPTION_HASH] =
 	    performing->hash;
 	if (!shows)

@@ -13,6 +13,7 @@
 #include "act.h"
 #include "cluster/recovery.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "offline.h"
 #include "person.h"
 #include "store/state.h"
@@ -236,7 +237,7 @@ begin_epoch(const struct recovering *recovering)
 		return offline_complain("cannot generate a random number",
 		    errno);
 	before = strtoull(text, &more, 16);
-	snprintf(recoveries, sizeof(recoveries), "%s", more);
+	str_copy(recoveries, sizeof(recoveries), more);
 	epoch = (uint64_t)clock_ms(CLOCK_REALTIME) << 20 | (draw & 0xfffff);
 	/* The epoch must increase even if the clock is behind. */
 	if (epoch <= before)

@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "refusal.h"
 
 #include <ctype.h>
@@ -102,10 +104,9 @@ choose_advice(const struct ctl_options *options, int number,
 	size_t i;
 
 	advice[0] = '\0';
-	for (i = 0; i < sizeof(advices) / sizeof(advices[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(advices); i++)
 		if (advices[i].number == number)
-			snprintf(advice, PART_BYTES, "%s",
-			    advices[i].advice);
+			str_copy(advice, PART_BYTES, advices[i].advice);
 	for (i = 0; verb->role[i] != '\0' && i < sizeof(role) - 1; i++)
 		role[i] = (char)tolower((unsigned char)verb->role[i]);
 	role[i < sizeof(role) ? i : 0] = '\0';

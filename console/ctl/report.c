@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "list_rows.h"
 #include "report.h"
 
@@ -120,7 +121,7 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(words); i++)
 		if (words[i].verb == verb->id) {
 			fprintf(stream, "%s%s%s", words[i].before, name,
 			    words[i].after);

@@ -1,4 +1,5 @@
 #include "cell.h"
+#include "lib/util.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -80,7 +81,7 @@ cell_unknown(const char *text)
 	static const char *const words[] = { "", "-", "nan", "-nan", "na",
 	    "n/a", "#n/a", "null", "none", "u", "undefined" };
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
 		if (strcasecmp(text, words[i]) == 0)
 			return true;
 	return false;

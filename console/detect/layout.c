@@ -1,4 +1,5 @@
 #include "layout.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <math.h>
@@ -62,7 +63,7 @@ is_time_name(const char *name)
 	static const char *const names[] = { "time", "timestamp", "time stamp",
 	    "_time", "ts", "t", "epoch", "date", "datetime", "seconds" };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		if (strcasecmp(name, names[i]) == 0)
 			return true;
 	return false;

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "readings.h"
 
 #include <errno.h>
@@ -85,7 +86,7 @@ column_name(const struct table_layout *layout, size_t column,
 		snprintf(name, USUAL_NAME_MAX + 1, "%s#%u", given,
 		    (unsigned)column + 1);
 	else
-		snprintf(name, USUAL_NAME_MAX + 1, "%s", given);
+		str_copy(name, USUAL_NAME_MAX + 1, given);
 }
 
 static bool
@@ -170,8 +171,7 @@ add_row(struct table_reader *reader, int64_t time_ms)
 		*value = NAN;
 		if (!cell_unknown(cell) && reader->texts++ == 0) {
 			reader->text_line = reader->record.line;
-			snprintf(reader->text, sizeof(reader->text), "%s",
-			    cell);
+			str_copy(reader->text, sizeof(reader->text), cell);
 		}
 	}
 }
@@ -199,7 +199,7 @@ report_bad_time(struct table_reader *reader, struct csv_place place, int error)
 	size_t line = reader->record.line;
 	char cell[CSV_CELL_BYTES];
 
-	snprintf(cell, sizeof(cell), "%s",
+	str_copy(cell, sizeof(cell),
 	    csv_cell(&reader->record, reader->layout.time));
 	if (error == -EDOM)
 		complain(name, line,

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "options.h"
 #include "page.h"
 #include "picture.h"
@@ -15,7 +16,6 @@
 #include "recorder/client.h"
 #include "values.h"
 
-#define NS_PER_S	INT64_C(1000000000)
 #define VALUES		600	/* values per curve, unless --step is given */
 #define PICTURE_COLUMNS	400	/* data points used to forecast in an image */
 #define FLUSH_MS	2000

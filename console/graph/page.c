@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "page.h"
 
 #include <errno.h>
@@ -18,7 +19,6 @@
 #include "view/frame.h"
 #include "view/view.h"
 
-#define NS_PER_S	INT64_C(1000000000)
 #define HEIGHT		20
 #define REPORT_HEIGHT	11
 
@@ -288,7 +288,7 @@ page_report(const struct graph_options *options,
 	report_faults(place, start_s, end_s);
 	report_plans(place, start_s, end_s);
 	for (i = 0; status == 0 &&
-	    i < sizeof(report_metrics) / sizeof(report_metrics[0]); i++)
+	    i < ARRAY_SIZE(report_metrics); i++)
 		status = report_graph(options, place, report_metrics[i],
 		    start_s, end_s);
 	return status;

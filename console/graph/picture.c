@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "picture.h"
 
 #include <ctype.h>
@@ -14,7 +15,6 @@
 #include "data/forecast.h"
 #include "store/series_path.h"
 
-#define NS_PER_S	INT64_C(1000000000)
 #define ARGUMENTS_MAX	512
 #define WIDTH		800
 #define HEIGHT		240
@@ -199,7 +199,7 @@ add_figures(struct rrd_arguments *arguments, const struct graph *graph,
 
 	add_argument(arguments, "CDEF:u%d=a%d,%.12g,/", number, number,
 	    axis.power);
-	for (i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(figures); i++)
 		add_argument(arguments, "GPRINT:u%d:%s:%s %%8.2lf", number,
 		    figures[i][0], figures[i][1]);
 	add_argument(arguments, "COMMENT:%s\\l", axis.unit);

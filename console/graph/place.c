@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "place.h"
 
 #include <dirent.h>
@@ -51,8 +52,7 @@ find_node(struct graph_place *place)
 	    slot < place->model.table[DROVER_TABLE_NODE].slots; slot++) {
 		node = model_row(&place->model, DROVER_TABLE_NODE, slot);
 		if (node != NULL)
-			snprintf(place->node, sizeof(place->node), "%s",
-			    node->name);
+			str_copy(place->node, sizeof(place->node), node->name);
 	}
 	snprintf(path, sizeof(path), "%s/rrd", place->directory);
 	count = scandir(path, &entries, is_visible, compare_names);
@@ -98,7 +98,7 @@ place_open(struct graph_place *place, const char *wanted, const char *node)
 		return GRAPH_EXIT_NONE;
 	}
 	*slash = '\0';
-	snprintf(place->directory, sizeof(place->directory), "%s", path);
+	str_copy(place->directory, sizeof(place->directory), path);
 	read_model(place, wanted);
 	if (node != NULL)
 		snprintf(place->node, sizeof(place->node), "%.63s", node);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "completion.h"
+#include "lib/util.h"
 
 #define OPTION(letter, name, argument, complete, help)			\
 	{ letter, name, argument, complete },
@@ -177,7 +178,7 @@ print_tables(void)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(tables) / sizeof(tables[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(tables); i++)
 		printf("%s%s", i > 0 ? " " : "", tables[i]);
 }
 
@@ -297,7 +298,7 @@ main(int argc, char **argv)
 	size_t i;
 
 	for (i = 0; argc == 2 &&
-	    i < sizeof(programs) / sizeof(programs[0]); i++) {
+	    i < ARRAY_SIZE(programs); i++) {
 		if (strcmp(programs[i].name, argv[1]) == 0) {
 			print_script(&programs[i]);
 			return ferror(stdout) || fflush(stdout) != 0;

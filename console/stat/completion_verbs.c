@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "completion.h"
+#include "lib/util.h"
 
 static const struct completed_verb {
 	const char	*name;
@@ -20,7 +21,7 @@ static const struct completed_verb {
 #include <drover/tables/verbs.def>
 #undef VERB
 };
-#define VERBS	(sizeof(verbs) / sizeof(verbs[0]))
+#define VERBS	ARRAY_SIZE(verbs)
 
 static const struct {
 	char		 letter;
@@ -32,7 +33,7 @@ static const struct {
 #include <drover/tables/verb_options.def>
 #undef VERB_OPTION
 };
-#define VERB_OPTIONS	(sizeof(verb_options) / sizeof(verb_options[0]))
+#define VERB_OPTIONS	ARRAY_SIZE(verb_options)
 
 static const struct {
 	char		 letter;
@@ -42,7 +43,7 @@ static const struct {
 #include <drover/tables/options_droverctl.def>
 #undef OPTION
 };
-#define OWN_OPTIONS	(sizeof(own_options) / sizeof(own_options[0]))
+#define OWN_OPTIONS	ARRAY_SIZE(own_options)
 
 #define CHANGE_LIVE	true
 #define CHANGE_HERE	false
@@ -56,7 +57,7 @@ static const struct {
 	{ #section "." #name, CHANGE_##change },
 #include <drover/tables/config.def>
 };
-#define PARAMETERS	(sizeof(parameters) / sizeof(parameters[0]))
+#define PARAMETERS	ARRAY_SIZE(parameters)
 
 /* These options select the droverd to connect to. */
 static const char place_options[] = " connect ca directory token-file ";

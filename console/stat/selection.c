@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "selection.h"
 
 #include <errno.h>
@@ -16,7 +18,7 @@ static const struct shown {
 #include <drover/tables/shown.def>
 #undef SHOWN
 };
-#define SHOWN_COUNT	(sizeof(shown) / sizeof(shown[0]))
+#define SHOWN_COUNT	ARRAY_SIZE(shown)
 
 static int
 report_no_memory(void)
@@ -320,7 +322,7 @@ selection_make(struct stat_selection *selection,
 		status = for_each_name(options->tables, "-t", choose_table,
 		    &choice);
 		if (status == 0)
-			snprintf(choice.table, sizeof(choice.table), "%s",
+			str_copy(choice.table, sizeof(choice.table),
 			    selection->tables[0].table.name);
 	}
 	if (status == 0 && options->columns != NULL)

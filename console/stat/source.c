@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "source.h"
 
 #include <sys/stat.h>
@@ -111,7 +112,7 @@ read_image(struct stat_source *source, const char *path)
 		error = read_all(source, STDIN_FILENO);
 		return error == 0 ? 0 : report_error(source->path, error);
 	}
-	snprintf(source->path, sizeof(source->path), "%s", path);
+	str_copy(source->path, sizeof(source->path), path);
 	descriptor = open(path, O_RDONLY | O_CLOEXEC);
 	if (descriptor == -1) {
 		fprintf(stderr, "droverstat: cannot open \"%s\": %s\n", path,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "aligned.h"
+#include "lib/str.h"
 #include "output.h"
 #include "severity.h"
 #include "text.h"
@@ -25,8 +26,7 @@ output_state(FILE *stream, const struct stat_source *source)
 
 	if (source->liveness == DROVER_WRITER_ALIVE)
 		return;
-	snprintf(state, sizeof(state), "%s",
-	    drover_liveness_name(source->liveness));
+	str_copy(state, sizeof(state), drover_liveness_name(source->liveness));
 	to_upper_case(state);
 	if (source->liveness == DROVER_WRITER_IMAGE) {
 		fprintf(stream, "%s %s\n", state, source->path);

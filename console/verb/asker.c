@@ -1,4 +1,5 @@
 #include "asker.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -169,8 +170,8 @@ run_job(struct asker *asker, struct asker_job *job)
 		    "%s: no complete response within %g s", asker->client.name,
 		    asker->timeout_ms / 1000.0);
 	else if (fault > CLIENT_OK)
-		snprintf(job->answer.problem, sizeof(job->answer.problem),
-		    "%s", asker->client.complaint);
+		str_copy(job->answer.problem, sizeof(job->answer.problem),
+		    asker->client.complaint);
 	job->answer.sent = asker->client.sent;
 	if (fault != CLIENT_OK ||
 	    job->answer.answer.status == HTTP_UNAUTHORIZED)

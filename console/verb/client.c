@@ -1,4 +1,5 @@
 #include "client.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -45,7 +46,7 @@ open_host(struct api_client *client, const struct client_place *place)
 		return place_complain(client, CLIENT_MISUSED, "--ca",
 		    strerror(ENAMETOOLONG));
 	if (place->ca != NULL)
-		snprintf(client->ca, sizeof(client->ca), "%s", place->ca);
+		str_copy(client->ca, sizeof(client->ca), place->ca);
 	if (fault == CLIENT_OK && token_file != NULL &&
 	    token_file[0] != '\0')
 		fault = place_token(client, token_file);

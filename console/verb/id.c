@@ -1,4 +1,5 @@
 #include "id.h"
+#include "lib/util.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -47,7 +48,7 @@ kind_of_verb(const struct verb *verb)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(paths); i++)
 		if (strstr(verb->pattern, paths[i].path) != NULL)
 			return paths[i].kind;
 	return ID_NONE;

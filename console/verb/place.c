@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "place.h"
 
 #include <sys/socket.h>
@@ -254,7 +255,7 @@ place_host(struct api_client *client, const char *text)
 
 	if (strncasecmp(text, scheme, strlen(scheme)) == 0)
 		text += strlen(scheme);
-	snprintf(copy, sizeof(copy), "%s", text);
+	str_copy(copy, sizeof(copy), text);
 	length = strlen(copy);
 	if (length > 0 && copy[length - 1] == '/')
 		copy[length - 1] = '\0';
@@ -325,7 +326,7 @@ place_token(struct api_client *client, const char *path)
 	enum client_fault fault;
 	int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 
-	snprintf(client->token_file, sizeof(client->token_file), "%s", path);
+	str_copy(client->token_file, sizeof(client->token_file), path);
 	if (file == -1)
 		return place_complain(client, errno == EACCES ?
 		    CLIENT_FORBIDDEN : CLIENT_MISUSED, path,

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "request.h"
 
 #include <ctype.h>
@@ -50,7 +51,7 @@ find_entry(const struct verb *verb)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(acts) / sizeof(acts[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(acts); i++)
 		if (strcmp(acts[i].method, verb->method) == 0 &&
 		    strcmp(acts[i].pattern, verb->pattern) == 0)
 			return acts[i].entry;
@@ -62,7 +63,7 @@ is_needed(const char *entry, const char *member)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(members) / sizeof(members[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(members); i++)
 		if (strcmp(members[i].entry, entry) == 0 &&
 		    strcmp(members[i].member, member) == 0)
 			return strcmp(members[i].need, "MUST") == 0;

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "verb.h"
 
 #include <errno.h>
@@ -91,7 +92,7 @@ find_legacy_prefix(const char *word)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(kept); i++)
 		if (strcmp(word, kept[i].word) == 0)
 			return &verbs[kept[i].verb];
 	return NULL;

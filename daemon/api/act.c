@@ -10,6 +10,8 @@
 #include "api/resources.h"
 #include "api/rights.h"
 #include "api/server.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "rules/kind.h"
 #include "text/guard_text.h"
 
@@ -40,10 +42,10 @@ describe(const struct rules_result *result, char *text, size_t size)
 		    guard_text(result->subject, result->have, result->need,
 		    reason));
 	else if (result->reply == REPLY_NO_REASON)
-		snprintf(text, size, "%s", result->have == 0 ?
+		str_copy(text, size, result->have == 0 ?
 		    "none was given" : "the one given is too short");
 	else if (result->have == 0 && result->need == 0)
-		snprintf(text, size, "%s", result->subject);
+		str_copy(text, size, result->subject);
 	else
 		snprintf(text, size, "%s%shave %lld, need %lld",
 		    result->subject, result->subject[0] != '\0' ? ": " : "",
@@ -235,7 +237,7 @@ prepare(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(all); i++)
 		if (all[i].kind == act->entry.kind)
 			return all[i].prepare(act, detail);
 	return REPLY_OK;

@@ -8,6 +8,7 @@
 #include "api/body.h"
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "rules/kind.h"
 #include "tls/authority.h"
 
@@ -184,7 +185,7 @@ begin_handing_over(struct api_exchange *exchange, const char *node)
 		return;
 	}
 	handing->exchange = exchange;
-	snprintf(handing->node, sizeof(handing->node), "%s", node);
+	str_copy(handing->node, sizeof(handing->node), node);
 	if (is_for_audit(provider->model(provider->context, NULL, NULL)))
 		audit_transfer(handing);
 	else

@@ -6,6 +6,7 @@
 
 #include "api/act.h"
 #include "api/server.h"
+#include "lib/util.h"
 #include "rules/kind.h"
 
 static const struct {
@@ -64,7 +65,7 @@ act_settle_names(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 
 	if (act->exchange->api->provider.name == NULL)
 		return REPLY_OK;
-	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(kinds); i++)
 		if (kinds[i].entry == act->entry.kind)
 			return resolve_targets(act, i, detail);
 	return REPLY_OK;

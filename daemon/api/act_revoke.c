@@ -4,6 +4,7 @@
 
 #include "api/act.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "rules/kind.h"
 
 #define REASON	"another authority signs for the nodes"
@@ -26,8 +27,7 @@ find_open(const struct act *act, const struct cluster_state *model,
 	for (i = 0; i < model_count(model, ROW_TABLE_INVITATION); i++) {
 		row = model_at(model, ROW_TABLE_INVITATION, i);
 		if (row->uses > 0 && row->expires_ms > now_ms)
-			snprintf(found[count++], sizeof(*found), "%s",
-			    row->id);
+			str_copy(found[count++], sizeof(*found), row->id);
 	}
 	return count;
 }

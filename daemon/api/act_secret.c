@@ -10,6 +10,7 @@
 #include "api/cluster.h"
 #include "api/server.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 
 #define SECRET_BYTES	32
 
@@ -105,7 +106,7 @@ act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	    provider->model(provider->context, &why, &what);
 
 	if (model == NULL) {
-		snprintf(detail, FIELDS_DETAIL_BYTES, "%s", what);
+		str_copy(detail, FIELDS_DETAIL_BYTES, what);
 		return why;
 	}
 	if (model_key(model, act->exchange->match.name) != NULL ||

@@ -8,6 +8,7 @@
 #include "api/resources.h"
 #include "api/rights.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "rules/kind.h"
 
 static void
@@ -36,7 +37,7 @@ name_caller(const struct api_exchange *exchange, json_t *body,
 	if (name == NULL)
 		return peer_caller(peer);
 	if (believed)
-		snprintf(actor, ENTRY_NAME_MAX + 1, "%s", name);
+		str_copy(actor, ENTRY_NAME_MAX + 1, name);
 	else
 		rights_name(actor, name, exchange->node);
 	snprintf(whole, sizeof(whole), "%.64s%sat %s%s%s", from,

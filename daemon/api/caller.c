@@ -4,6 +4,7 @@
 #include <openssl/crypto.h>
 
 #include "api/caller.h"
+#include "lib/str.h"
 #include "rules/digest.h"
 
 #define TOKEN_PREFIX	"drover-"
@@ -61,7 +62,7 @@ caller_of_token(const struct cluster_state *model, int64_t now_ms,
 		return REPLY_BAD_CREDENTIALS;
 	if (row->expires_ms <= now_ms)
 		return REPLY_EXPIRED;
-	snprintf(peer->name, sizeof(peer->name), "%s", account->name);
+	str_copy(peer->name, sizeof(peer->name), account->name);
 	peer->role = (enum role)account->role;
 	peer->via = VIA_TOKEN;
 	return REPLY_OK;

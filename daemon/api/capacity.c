@@ -12,6 +12,7 @@
 #include "api/server.h"
 #include "capacity/outlook.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "store/series_hours.h"
 
 #define JOBS_MAX	16
@@ -83,7 +84,7 @@ fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 	bool down = strcmp(state, "down") == 0;
 	size_t i;
 
-	snprintf(node->name, sizeof(node->name), "%s", word_of(row, "name"));
+	str_copy(node->name, sizeof(node->name), word_of(row, "name"));
 	node->serving = !down && strcmp(state, "quarantine") != 0 &&
 	    real_of(row, "drain_since") == 0 && real_of(row, "backends_up") > 0;
 	for (i = 0; i < OUTLOOK_RESOURCES; i++) {

@@ -1,4 +1,5 @@
 #include "api/cluster.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -34,7 +35,7 @@ next_member(const struct api_provider *provider,
 		node = model_at(model, ROW_TABLE_NODE, (*at)++);
 		if (node->member == MEMBER_PLAIN)
 			continue;
-		snprintf(address, API_OPEN_BYTES, "%s", node->address);
+		str_copy(address, API_OPEN_BYTES, node->address);
 		if (provider->address != NULL)
 			provider->address(provider->context, node->name,
 			    address);
@@ -109,9 +110,9 @@ cluster_certify(struct api_exchange *exchange, const struct row_node *node,
 	struct identity identity = { .number = (uint64_t)node->number };
 	int error;
 
-	snprintf(identity.cluster, sizeof(identity.cluster), "%s",
+	str_copy(identity.cluster, sizeof(identity.cluster),
 	    model_cluster(model)->name);
-	snprintf(identity.node, sizeof(identity.node), "%s", node->name);
+	str_copy(identity.node, sizeof(identity.node), node->name);
 	error = authority_sign(provider->authority, request, &identity,
 	    API_CERTIFICATE_S, certificate, detail);
 	if (error == 0)
@@ -139,7 +140,7 @@ add_roles(const struct api_exchange *exchange,
 	if (role_of_account(role) <= ROLE_NONE)
 		return;
 	peer.role = (enum role)role_of_account(role);
-	snprintf(peer.name, sizeof(peer.name), "%s", name);
+	str_copy(peer.name, sizeof(peer.name), name);
 	caller_of_group(model, &peer);
 	json_object_set_new(body, "here",
 	    json_string(role_name((int)peer.role)));
@@ -170,7 +171,7 @@ resource_cluster_caller(struct api_exchange *exchange)
 		return;
 	(void)json_unpack(body, "{s?s, s?s, s?s}", "token", &token, "name",
 	    &name, "role", &role);
-	snprintf(peer.name, sizeof(peer.name), "%s", name);
+	str_copy(peer.name, sizeof(peer.name), name);
 	if (token != NULL)
 		reply = caller_of_token(model,
 		    provider->time_ms(provider->context), token, &peer);
@@ -346,7 +347,6 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	else
 		certify(certifying);
 }
-
 
 /*
  * Every member gets the CA key, so that the cluster survives the loss of any

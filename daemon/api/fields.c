@@ -1,4 +1,5 @@
 #include "api/fields.h"
+#include "lib/util.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -33,7 +34,7 @@ static const struct field table[] = {
 #include <drover/tables/fields.def>
 #undef FIELD
 };
-#define FIELDS	(sizeof(table) / sizeof(table[0]))
+#define FIELDS	ARRAY_SIZE(table)
 
 /* The maximum length or value of each argument. */
 static const int64_t limits[] = {
@@ -153,7 +154,7 @@ parse_range(const char *text, int64_t *least, int64_t *most)
 		return false;
 	*least = *most = strtoll(text, &end, 10);
 	end += strspn(end, " ");
-	for (i = 0; i < sizeof(betweens) / sizeof(betweens[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(betweens); i++) {
 		if (strncmp(end, betweens[i], strlen(betweens[i])) != 0)
 			continue;
 		text = end + strlen(betweens[i]);
@@ -228,8 +229,7 @@ read_hold(struct fields_reading *reading, const struct field *field,
 		[HOLD_SILENCE] = "silence", [HOLD_VETO] = "veto" };
 
 	return read_word(reading, field, value, words,
-	    sizeof(words) / sizeof(words[0]),
-	    "pause, maintenance, silence or veto");
+	    ARRAY_SIZE(words), "pause, maintenance, silence or veto");
 }
 
 static enum reply
@@ -240,7 +240,7 @@ read_seat(struct fields_reading *reading, const struct field *field,
 		[SEAT_PLAIN] = "plain", [SEAT_MEMBER] = "member" };
 
 	return read_word(reading, field, value, words,
-	    sizeof(words) / sizeof(words[0]), "auto, member or plain");
+	    ARRAY_SIZE(words), "auto, member or plain");
 }
 
 static enum reply
@@ -254,7 +254,7 @@ read_class(struct fields_reading *reading, const struct field *field,
 	};
 
 	return read_word(reading, field, value, words,
-	    sizeof(words) / sizeof(words[0]), "batch, normal or urgent");
+	    ARRAY_SIZE(words), "batch, normal or urgent");
 }
 
 static enum reply

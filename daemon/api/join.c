@@ -15,6 +15,7 @@
 #include "api/perform.h"
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "rules/kind.h"
 #include "rules/raft_role.h"
 #include "tls/authority.h"
@@ -388,15 +389,14 @@ api_join(struct api *api, const char *address, const char *json,
 	}
 	*joiner = (struct joiner){ .api = api, .done = done,
 		.context = context };
-	snprintf(joiner->address, sizeof(joiner->address), "%s", address);
+	str_copy(joiner->address, sizeof(joiner->address), address);
 	exchange->request = (struct api_request){ .method = REQUEST_POST,
 		.body = body, .body_bytes = strlen(body), .json = true };
 	(void)request_set_target(&exchange->request, JOIN_PATH,
 	    sizeof(JOIN_PATH) - 1, &why);
 	exchange->peer = (struct peer){ .uid = (uid_t)-1, .gid = (gid_t)-1,
 		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
-	snprintf(exchange->peer.origin, sizeof(exchange->peer.origin), "%s",
-	    address);
+	str_copy(exchange->peer.origin, sizeof(exchange->peer.origin), address);
 	perform(api, exchange, on_performed, joiner);
 	return 0;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/server.h"
+#include "lib/str.h"
 #include "rules/kind.h"
 
 #define WHO_BYTES	sizeof(((struct notice *)0)->who)
@@ -29,7 +30,7 @@ notice_is_due(struct api *api, unsigned int kind, const char *who)
 			return false;
 	if (place == NULL)
 		return false;
-	snprintf(place->who, sizeof(place->who), "%s", who);
+	str_copy(place->who, sizeof(place->who), who);
 	place->told_ms = now_ms;
 	return true;
 }

@@ -1,4 +1,5 @@
 #include "api/pass.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -163,7 +164,7 @@ name_home(struct api_exchange *exchange)
 	    strcmp(peer->home, exchange->node) == 0 ||
 	    exchange->request.token[0] != '\0'))
 		return;
-	snprintf(peer->home, sizeof(peer->home), "%s", exchange->node);
+	str_copy(peer->home, sizeof(peer->home), exchange->node);
 	peer->home_role = peer->role;
 }
 
@@ -285,7 +286,7 @@ read_caller(const void *bytes, size_t length, struct peer *peer)
 	(void)json_unpack(body, "{s:s, s:s}", "name", &name, "role", &word);
 	role = role_of_account(word);
 	if (name != NULL && role > ROLE_NONE) {
-		snprintf(peer->name, sizeof(peer->name), "%s", name);
+		str_copy(peer->name, sizeof(peer->name), name);
 		peer->role = (enum role)role;
 	} else {
 		reply = REPLY_INTERNAL;

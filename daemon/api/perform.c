@@ -1,4 +1,5 @@
 #include "api/perform.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -26,7 +27,7 @@ perform_answer(struct api_exchange *exchange, const struct reply_row *row,
 		    "directly");
 		return;
 	}
-	snprintf(answer.type, sizeof(answer.type), "%s", type);
+	str_copy(answer.type, sizeof(answer.type), type);
 	/* If this fails, the empty response is treated as an error. */
 	(void)passed_answer_encode(&answer, &bytes, &count);
 	free(body);
@@ -72,13 +73,12 @@ name_node(struct api_exchange *exchange, const char *node)
 {
 	struct peer *peer = &exchange->peer;
 
-	snprintf(exchange->node, sizeof(exchange->node), "%s", node);
+	str_copy(exchange->node, sizeof(exchange->node), node);
 	name_origin(peer, node);
 	if (peer->via != VIA_SYSTEM || peer->home[0] == '\0')
 		return;
 	if (is_at_home(exchange))
-		snprintf(exchange->node, sizeof(exchange->node), "%s",
-		    peer->home);
+		str_copy(exchange->node, sizeof(exchange->node), peer->home);
 	else
 		peer->role = ROLE_NONE;
 	peer->home[0] = '\0';

@@ -7,6 +7,7 @@
 #include <openssl/ssl.h>
 
 #include "api/server.h"
+#include "lib/str.h"
 #include "tls/certificate.h"
 #include "tls/context.h"
 #include "tls/listener.h"
@@ -54,9 +55,8 @@ api_certificate(struct api *api, const struct api_remote *remote,
 		error = certificate_own(remote->directory, remote->names,
 		    certificate, key, detail);
 	} else {
-		snprintf(certificate, sizeof(certificate), "%s",
-		    remote->certificate);
-		snprintf(key, sizeof(key), "%s", remote->key);
+		str_copy(certificate, sizeof(certificate), remote->certificate);
+		str_copy(key, sizeof(key), remote->key);
 	}
 	if (error != 0)
 		return error;

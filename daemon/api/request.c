@@ -5,6 +5,7 @@
 
 #include "api/request.h"
 #include "lib/str.h"
+#include "lib/util.h"
 
 static int
 refuse(struct request_refusal *refusal, enum reply reply, const char *detail)
@@ -37,7 +38,7 @@ request_refuse(struct request_refusal *refusal, const struct http_refusal *http)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(known); i++)
 		if (known[i].status == http->status)
 			return refuse(refusal, known[i].reply,
 			    known[i].detail != NULL ? known[i].detail :
@@ -103,7 +104,7 @@ find_headers(const struct http_request *http, struct own_headers *own,
 	size_t i, k;
 
 	for (i = 0; i < http->header_count; i++)
-		for (k = 0; k < sizeof(known) / sizeof(known[0]); k++) {
+		for (k = 0; k < ARRAY_SIZE(known); k++) {
 			if (strcmp(http->headers[i].name, known[k].name) != 0)
 				continue;
 			if (*known[k].value != NULL)

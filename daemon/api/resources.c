@@ -8,6 +8,7 @@
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/util.h"
 #include "store/replay.h"
 #include "text/utc.h"
 
@@ -85,7 +86,7 @@ resource_status(struct api_exchange *exchange)
 
 	if (!resource_have_view(exchange))
 		return;
-	for (i = 0; error >= 0 && i < sizeof(names) / sizeof(names[0]); i++) {
+	for (i = 0; error >= 0 && i < ARRAY_SIZE(names); i++) {
 		/* Skip the metric table, which is static. */
 		if (i == DROVER_TABLE_METRIC)
 			continue;
@@ -187,7 +188,7 @@ resource_node(struct api_exchange *exchange)
 		exchange_refuse(exchange, REPLY_NO_NODE, name);
 		return;
 	}
-	for (i = 0; found >= 0 && i < sizeof(others) / sizeof(others[0]); i++)
+	for (i = 0; found >= 0 && i < ARRAY_SIZE(others); i++)
 		found = add_table(exchange, &rows, ",", others[i].member,
 		    others[i].table, name);
 	resource_rows(exchange, json_object(), &rows, found);

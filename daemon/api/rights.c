@@ -4,6 +4,7 @@
 #include "api/caller.h"
 #include "api/rights.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "rules/kind.h"
 #include "rules/plan.h"
 #include "rules/target.h"
@@ -155,7 +156,7 @@ refuse(const struct api_exchange *exchange, char detail[FIELDS_DETAIL_BYTES])
 	const char *role = role_name((int)exchange->match.route->role);
 
 	if (peer->home[0] == '\0')
-		snprintf(detail, FIELDS_DETAIL_BYTES, "%s", role);
+		str_copy(detail, FIELDS_DETAIL_BYTES, role);
 	else
 		snprintf(detail, FIELDS_DETAIL_BYTES, "%.8s; users of %.32s "
 		    "can act only there; use a token, or run on a member: "

@@ -5,6 +5,7 @@
 
 #include "api/resources.h"
 #include "api/route.h"
+#include "lib/util.h"
 #include "rules/kind.h"
 
 /* The role that each entry requires. */
@@ -28,7 +29,7 @@ static const struct route routes[] = {
 #include <drover/tables/acts.def>
 #undef ACT
 };
-#define ROUTES	(sizeof(routes) / sizeof(routes[0]))
+#define ROUTES	ARRAY_SIZE(routes)
 
 /* Return 1 if path matches, 0 if not, or a negative errno for a bad name. */
 static int

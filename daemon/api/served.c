@@ -6,6 +6,7 @@
 #include "api/resources.h"
 #include "api/server.h"
 #include "api/trace.h"
+#include "lib/util.h"
 #include "schedule/model_name.h"
 
 void
@@ -102,7 +103,7 @@ resource_route(struct api_exchange *exchange)
 
 	if (!resource_have_view(exchange))
 		return;
-	for (i = 0; count >= 0 && i < sizeof(parts) / sizeof(parts[0]); i++) {
+	for (i = 0; count >= 0 && i < ARRAY_SIZE(parts); i++) {
 		count = add_named(exchange, &rows, parts[i].member,
 		    parts[i].table, parts[i].column, model_name_same);
 		found += count > 0;

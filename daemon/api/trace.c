@@ -1,4 +1,6 @@
 #include "api/trace.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -107,7 +109,7 @@ row_of(json_t *entry, const char *node)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(names); i++) {
 		json_object_set(entry, names[i][1],
 		    json_object_get(entry, names[i][0]));
 		json_object_del(entry, names[i][0]);
@@ -173,8 +175,8 @@ trace_find(struct api_exchange *exchange)
 	}
 	search->work.data = search;
 	search->exchange = exchange;
-	snprintf(search->path, sizeof(search->path), "%s", api->access_log);
-	snprintf(search->id, sizeof(search->id), "%s", exchange->match.name);
+	str_copy(search->path, sizeof(search->path), api->access_log);
+	str_copy(search->id, sizeof(search->id), exchange->match.name);
 	if (uv_queue_work(api->loop, &search->work, on_work, on_done) == 0)
 		return;
 	free(search);

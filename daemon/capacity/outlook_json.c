@@ -3,9 +3,9 @@
 
 #include "capacity/outlook.h"
 #include "lib/json_writer.h"
+#include "lib/util.h"
 #include "store/series_hours.h"
 
-#define NS_PER_S	INT64_C(1000000000)
 #define CURVE_POINTS	168	/* maximum in each direction */
 
 /* Round to six significant digits, keeping all integer digits. */

@@ -1,5 +1,6 @@
 /* Open, start and close the replicated log, and run its periodic work. */
 #include "cluster/consensus.h"
+#include "lib/str.h"
 
 #include <sys/random.h>
 
@@ -60,7 +61,7 @@ value_or(uint32_t value, uint32_t otherwise)
 static int
 set_error(struct consensus_text *complaint, const char *what, int error)
 {
-	snprintf(complaint->text, sizeof(complaint->text), "%s", what);
+	str_copy(complaint->text, sizeof(complaint->text), what);
 	return error;
 }
 
@@ -71,8 +72,7 @@ on_fatal_error(void *context, const char *text)
 	struct consensus *consensus = context;
 
 	if (consensus->failure[0] == '\0')
-		snprintf(consensus->failure, sizeof(consensus->failure),
-		    "%s", text);
+		str_copy(consensus->failure, sizeof(consensus->failure), text);
 	/* During startup, consensus_start() returns the error instead. */
 	if (consensus->phase == PHASE_STARTED ||
 	    consensus->phase == PHASE_CLOSING)

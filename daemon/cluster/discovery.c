@@ -5,6 +5,7 @@
 
 #include "cluster/discovery.h"
 #include "cluster/mdns.h"
+#include "lib/str.h"
 
 enum source {
 	SOURCE_SEEDS,
@@ -61,7 +62,7 @@ add_address(const char *address, char addresses[][ADDRESS_BYTES], size_t count,
 		if (strcmp(addresses[i], address) == 0)
 			return count;
 	if (count < max)
-		snprintf(addresses[count++], ADDRESS_BYTES, "%s", address);
+		str_copy(addresses[count++], ADDRESS_BYTES, address);
 	return count;
 }
 
@@ -110,7 +111,7 @@ discovery_problem(struct discovery *discovery, char text[FINDER_TEXT_BYTES])
 		told = discovery->told[i];
 		if (problems[i][0] == '\0' || strcmp(problems[i], told) == 0)
 			continue;
-		snprintf(told, FINDER_TEXT_BYTES, "%s", problems[i]);
+		str_copy(told, FINDER_TEXT_BYTES, problems[i]);
 		memcpy(text, told, FINDER_TEXT_BYTES);
 		return true;
 	}

@@ -1,5 +1,6 @@
 /* The public interface of the links, as used by the core. */
 #include "cluster/links.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <search.h>
@@ -80,7 +81,7 @@ links_new(const struct links_options *options)
 		free(links);
 		return NULL;
 	}
-	snprintf(links->directory, sizeof(links->directory), "%s",
+	str_copy(links->directory, sizeof(links->directory),
 	    options->directory);
 	links->server = options->server;
 	links->events = options->events;
@@ -105,7 +106,7 @@ links_start(struct links **made, const struct links_options *options,
 
 	*made = NULL;
 	if (links == NULL) {
-		snprintf(detail, LINKS_DETAIL_BYTES, "%s", strerror(ENOMEM));
+		str_copy(detail, LINKS_DETAIL_BYTES, strerror(ENOMEM));
 		return -ENOMEM;
 	}
 	error = read_certificate(links, detail);
@@ -265,7 +266,7 @@ links_status(const struct links *links, const char *node,
 	if (peer == NULL)
 		return -ENOENT;
 	status->failures = peer->failures;
-	snprintf(status->why, sizeof(status->why), "%s", peer->why);
+	str_copy(status->why, sizeof(status->why), peer->why);
 	if (link != NULL)
 		describe_link(link, status);
 	return 0;

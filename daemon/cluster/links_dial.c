@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "cluster/links_internal.h"
+#include "lib/str.h"
 #include "tls/listener.h"
 
 /* Delay between dial attempts.  It doubles after each round of addresses. */
@@ -105,7 +106,7 @@ dialer_failed(struct link_peer *peer, const char *why)
 	uint64_t pause_ms = PAUSE_MS;
 	size_t rounds;
 
-	snprintf(peer->why, sizeof(peer->why), "%s", why);
+	str_copy(peer->why, sizeof(peer->why), why);
 	if (peer->count == 0)
 		return;
 	for (rounds = peer->failures++ / peer->count;

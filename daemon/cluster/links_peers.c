@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cluster/links_internal.h"
-
+#include "lib/str.h"
 
 /* Compare names.  A peer starts with its name, so either can be passed. */
 static int
@@ -133,7 +133,7 @@ report_down(struct link_peer *peer, const char *why)
 	struct links *links = peer->links;
 
 	peer->full = peer->awaited = false;
-	snprintf(peer->why, sizeof(peer->why), "%s", why);
+	str_copy(peer->why, sizeof(peer->why), why);
 	if (links->carrier.down != NULL)
 		links->carrier.down(links->carrier.context, peer->name);
 	links->events.down(links->events.context, peer->name, why);
@@ -420,7 +420,7 @@ detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 			link_end(next, true, "%s", link->why);
 	} else if (state < LINK_TAKEN && link->anew) {
 		/* A renewal failed, but the current link continues. */
-		snprintf(peer->why, sizeof(peer->why), "%s", link->why);
+		str_copy(peer->why, sizeof(peer->why), link->why);
 	} else if (state < LINK_TAKEN && next == NULL) {
 		if (link->dialed)
 			fail_to_dial(peer, link->why);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/mdns.h"
+#include "lib/str.h"
 #include "process/read_room.h"
 
 #define SERVICE_TYPE	"_drover._tcp"
@@ -187,10 +188,10 @@ mdns_start(struct mdns **mdns, uv_loop_t *loop, const char *cluster,
 	if (made == NULL)
 		return -ENOMEM;
 	made->loop = loop;
-	snprintf(made->services.cluster, sizeof(made->services.cluster),
-	    "%s", cluster);
+	str_copy(made->services.cluster, sizeof(made->services.cluster),
+	    cluster);
 	snprintf(made->port, sizeof(made->port), "%u", port & 0xffffU);
-	snprintf(made->node, sizeof(made->node), "%s", node);
+	str_copy(made->node, sizeof(made->node), node);
 	snprintf(made->node_text, sizeof(made->node_text), "node=%s",
 	    made->node);
 	snprintf(made->cluster_text, sizeof(made->cluster_text),

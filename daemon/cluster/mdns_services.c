@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cluster/mdns_services.h"
+#include "lib/str.h"
 
 /* The fields of a line.  Interface, protocol and name form the key. */
 enum field {
@@ -106,7 +107,7 @@ add_service(struct mdns_services *services,
 			return;
 		known = &services->list[services->count++];
 	}
-	snprintf(found.key, sizeof(found.key), "%s", key);
+	str_copy(found.key, sizeof(found.key), key);
 	*known = found;
 }
 

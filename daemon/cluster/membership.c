@@ -8,6 +8,7 @@
  * writes such an entry only if it has uncommitted entries.
  */
 #include "cluster/membership.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -60,8 +61,7 @@ describe_server(struct consensus *consensus, const struct raft_server *from,
 		.id = from->id, .seat = consensus_seat_of(from->role),
 		.answered_ms = INT64_MAX,
 	};
-	snprintf(server->address, sizeof(server->address), "%s",
-	    from->address);
+	str_copy(server->address, sizeof(server->address), from->address);
 	if (!consensus_leads(consensus))
 		return;
 	(void)raft_match_index(raft, from->id, &match);
@@ -247,7 +247,7 @@ consensus_add(struct consensus *consensus, uint64_t id, const char *address,
 	if (id == 0 || address[0] == '\0' ||
 	    strlen(address) >= sizeof(change.address))
 		return -EINVAL;
-	snprintf(change.address, sizeof(change.address), "%s", address);
+	str_copy(change.address, sizeof(change.address), address);
 	return start_change(consensus, &change);
 }
 

@@ -1,4 +1,5 @@
 #include "cluster/outbox.h"
+#include "lib/str.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -101,7 +102,7 @@ begin_bundle(const struct raft_message *message)
 	bundle->request.data = bundle;
 	bundle->part_count = 0;
 	/* Copy the address, since the server may be removed in the meantime. */
-	snprintf(bundle->address, sizeof(bundle->address), "%s",
+	str_copy(bundle->address, sizeof(bundle->address),
 	    message->server_address);
 	bundle->message = *message;
 	bundle->message.server_address = bundle->address;

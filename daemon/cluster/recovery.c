@@ -1,5 +1,6 @@
 /* Inspect and recover a log whose majority is lost. */
 #include "cluster/recovery.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -37,7 +38,7 @@ describe_servers(const struct raft_configuration *all,
 		server->id = all->servers[i].id;
 		server->seat = consensus_seat_of(all->servers[i].role);
 		server->answered_ms = INT64_MAX;
-		snprintf(server->address, sizeof(server->address), "%s",
+		str_copy(server->address, sizeof(server->address),
 		    all->servers[i].address);
 	}
 }

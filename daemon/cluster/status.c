@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "cluster/consensus_internal.h"
+#include "lib/str.h"
 
 static enum consensus_role
 role_of(struct consensus *consensus)
@@ -97,8 +98,8 @@ consensus_status(struct consensus *consensus,
 	status->snapshot_index = consensus->replica.snapshot_index;
 	status->snapshot_applied = consensus->replica.snapshot_applied;
 	status->leader_id = leader;
-	snprintf(status->leader_address, sizeof(status->leader_address),
-	    "%s", address != NULL ? address : "");
+	str_copy(status->leader_address, sizeof(status->leader_address),
+	    address != NULL ? address : "");
 	status->contact_ms = contact_ms(consensus);
 	status->time_ms = consensus->replica.time_ms;
 	status->outstanding = consensus->outstanding;

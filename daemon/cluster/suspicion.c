@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/suspicion_parts.h"
+#include "lib/str.h"
 
 /*
  * Time that a node is given to connect after it was added or we became the
@@ -88,7 +89,7 @@ suspicion_add(struct suspicions *suspicions, const char *name,
 	memset(node, 0, sizeof(*node));
 	node->used = true;
 	node->machine_ms = now_ms - MACHINE_ANSWERS_MS;
-	snprintf(node->name, sizeof(node->name), "%s", name);
+	str_copy(node->name, sizeof(node->name), name);
 	suspicions->count++;
 	suspicion_assume(suspicions, (int)i, DROVER_NODE_STATE_UNKNOWN,
 	    now_ms, now_ms);

@@ -14,6 +14,7 @@
 #include "collect/backend_text.h"
 #include "collect/backend_watch.h"
 #include "collect/canary.h"
+#include "lib/str.h"
 
 /*
  * Ollama sends nothing while a model generates a tool call.  That can take
@@ -247,7 +248,7 @@ backend_watch_stop(struct backend_watch *watch)
 void
 backend_watch_name(struct backend_watch *watch, const char *name)
 {
-	snprintf(watch->status.name, sizeof(watch->status.name), "%s", name);
+	str_copy(watch->status.name, sizeof(watch->status.name), name);
 }
 
 void
@@ -313,7 +314,7 @@ backend_watch_doubt(struct backend_watch *watch, const char *model)
 {
 	if (strcmp(watch->canary_model, model) == 0)
 		return;
-	snprintf(watch->canary_model, sizeof(watch->canary_model), "%s", model);
+	str_copy(watch->canary_model, sizeof(watch->canary_model), model);
 	/* The model of the next canary is chosen when the models are polled. */
 	if (model[0] != '\0')
 		backend_watch_look(watch);
@@ -333,7 +334,7 @@ backend_watch_status(const struct backend_watch *watch,
 	    watch->loaded.seen - watch->loaded.count;
 	status->canary = canary_outcome(watch->canary, &status->canary_ms);
 	status->canary_late = canary_is_late(watch->canary);
-	snprintf(status->canary_model, sizeof(status->canary_model), "%s",
+	str_copy(status->canary_model, sizeof(status->canary_model),
 	    canary_model(watch->canary));
 	status->batches = backend_driver(status->kind)->has_slots;
 	status->canary_wall_ns = canary_wall_ns(watch->canary);

@@ -1,4 +1,5 @@
 #include "collect/backend_driver.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -149,8 +150,7 @@ conclude_nothing(struct backend_watch *watch)
 
 static const struct backend_driver unknown_driver = {
 	.endpoints = unknown_endpoints,
-	.endpoint_count = sizeof(unknown_endpoints) /
-	    sizeof(unknown_endpoints[0]),
+	.endpoint_count = ARRAY_SIZE(unknown_endpoints),
 	.conclude = conclude_nothing,
 };
 
@@ -164,7 +164,7 @@ backend_driver(enum drover_backend_kind kind)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(drivers) / sizeof(drivers[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(drivers); i++)
 		if (drivers[i]->kind == kind)
 			return drivers[i];
 	return &unknown_driver;

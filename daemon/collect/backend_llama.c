@@ -8,6 +8,7 @@
 #include "collect/backend_json.h"
 #include "collect/backend_llama.h"
 #include "collect/backend_text.h"
+#include "lib/util.h"
 
 int
 llama_parse_health(const char *body, size_t length)
@@ -244,5 +245,5 @@ llama_parse_metrics(const char *body, size_t length,
 	};
 
 	return server_metrics_parse(body, length, names,
-	    sizeof(names) / sizeof(names[0]), metrics);
+	    ARRAY_SIZE(names), metrics);
 }

@@ -8,8 +8,7 @@
 #include "collect/backend_ollama.h"
 #include "collect/backend_text.h"
 #include "collect/temporary_name.h"
-
-#define NS_PER_S	INT64_C(1000000000)
+#include "lib/util.h"
 
 int
 ollama_parse_version(const char *body, size_t length, char *version,

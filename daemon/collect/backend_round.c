@@ -1,4 +1,5 @@
 #include "collect/backend_round.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -164,7 +165,7 @@ send_request(struct backend_watch *watch,
 	char path[HTTP_PATH_BYTES];
 
 	if (endpoint->question == NULL)
-		snprintf(path, sizeof(path), "%s", endpoint->path);
+		str_copy(path, sizeof(path), endpoint->path);
 	if (endpoint->question == NULL ? nth > 0 :
 	    !endpoint->question(watch, nth, path))
 		return false;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "collect/backend_text.h"
+#include "lib/util.h"
 
 /*
  * Decode one UTF-8 character, rejecting overlong forms and surrogates (RFC
@@ -57,7 +58,7 @@ is_harmful(uint32_t c)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(harmful) / sizeof(harmful[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(harmful); i++)
 		if (c >= harmful[i].first && c <= harmful[i].last)
 			return true;
 	return false;

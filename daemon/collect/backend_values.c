@@ -9,6 +9,7 @@
 
 #include "collect/backend_driver.h"
 #include "collect/backend_watch.h"
+#include "lib/str.h"
 
 static void
 values_clear(struct backend_watch *watch)
@@ -86,8 +87,7 @@ backend_canary_question(struct backend_watch *watch)
 	question->several = watch->props.several;
 	if (model == NULL)
 		return;
-	snprintf(question->model, sizeof(question->model), "%s",
-	    model->name);
+	str_copy(question->model, sizeof(question->model), model->name);
 	/*
 	 * If the server rejected canaries, that applied only to the previous
 	 * model.

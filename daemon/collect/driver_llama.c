@@ -6,6 +6,8 @@
 #include "collect/backend_driver.h"
 #include "collect/backend_llama.h"
 #include "collect/backend_watch.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 static enum verdict
 take_health(struct backend_watch *watch, const struct http_result *result)
@@ -79,7 +81,7 @@ ask_each(const struct backend_watch *watch, const char *about, size_t nth,
 	size_t i;
 
 	if (!watch->props.several) {
-		snprintf(path, HTTP_PATH_BYTES, "%s", about);
+		str_copy(path, HTTP_PATH_BYTES, about);
 		return nth == 0;
 	}
 	for (i = 0; i < watch->loaded.count; i++, model++)
@@ -180,7 +182,7 @@ take_props(struct backend_watch *watch, const struct http_result *result)
 	if (llama_parse_props(result->body, result->body_bytes,
 	    &watch->props) != 0)
 		return VERDICT_FAILED;
-	snprintf(watch->status.version, sizeof(watch->status.version), "%s",
+	str_copy(watch->status.version, sizeof(watch->status.version),
 	    watch->props.version);
 	return VERDICT_NEXT;
 }
@@ -313,8 +315,7 @@ llama_question(const struct canary_question *question, json_t **value)
 const struct backend_driver llama_driver = {
 	.kind = DROVER_BACKEND_KIND_LLAMA_SERVER,
 	.endpoints = llama_endpoints,
-	.endpoint_count = sizeof(llama_endpoints) /
-	    sizeof(llama_endpoints[0]),
+	.endpoint_count = ARRAY_SIZE(llama_endpoints),
 	.has_slots = true,
 	.is_loading = llama_is_loading,
 	.conclude = conclude_llama,

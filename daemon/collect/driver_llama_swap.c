@@ -8,6 +8,7 @@
 
 #include "collect/backend_json.h"
 #include "collect/backend_openai.h"
+#include "lib/util.h"
 
 static void
 parse_running_model(struct backend_model *model, const json_t *entry)
@@ -62,6 +63,6 @@ conclude_swap(struct backend_watch *watch)
 const struct backend_driver llama_swap_driver = {
 	.kind = DROVER_BACKEND_KIND_OPENAI,
 	.endpoints = swap_endpoints,
-	.endpoint_count = sizeof(swap_endpoints) / sizeof(swap_endpoints[0]),
+	.endpoint_count = ARRAY_SIZE(swap_endpoints),
 	.conclude = conclude_swap,
 };

@@ -7,6 +7,7 @@
 #include "collect/backend_driver.h"
 #include "collect/backend_ollama.h"
 #include "collect/backend_watch.h"
+#include "lib/util.h"
 
 static enum verdict
 take_ps(struct backend_watch *watch, const struct http_result *result)
@@ -92,8 +93,7 @@ ollama_question(const struct canary_question *question, json_t **value)
 const struct backend_driver ollama_driver = {
 	.kind = DROVER_BACKEND_KIND_OLLAMA,
 	.endpoints = ollama_endpoints,
-	.endpoint_count = sizeof(ollama_endpoints) /
-	    sizeof(ollama_endpoints[0]),
+	.endpoint_count = ARRAY_SIZE(ollama_endpoints),
 	.conclude = conclude_ollama,
 	.canary_path = "/api/generate",
 	.canary = ollama_question,

@@ -3,6 +3,7 @@
  * and possibly its health.  Its load is inferred from its connections.
  */
 #include "collect/backend_openai.h"
+#include "lib/util.h"
 
 /* Ignore the body, which is empty or server-specific. */
 static enum verdict
@@ -22,8 +23,7 @@ static const struct backend_endpoint openai_endpoints[] = {
 const struct backend_driver openai_driver = {
 	.kind = DROVER_BACKEND_KIND_OPENAI,
 	.endpoints = openai_endpoints,
-	.endpoint_count = sizeof(openai_endpoints) /
-	    sizeof(openai_endpoints[0]),
+	.endpoint_count = ARRAY_SIZE(openai_endpoints),
 	.conclude = openai_conclude,
 	.canary_path = "/v1/completions",
 	.canary = openai_question,

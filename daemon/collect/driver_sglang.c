@@ -6,6 +6,7 @@
 
 #include "collect/backend_json.h"
 #include "collect/backend_openai.h"
+#include "lib/util.h"
 
 static enum verdict
 take_metrics(struct backend_watch *watch, const struct http_result *result)
@@ -88,7 +89,7 @@ sglang_parse_metrics(const char *body, size_t length,
 		    live_prompt_total, .label = "mode=\"prefill_compute\""),
 	};
 	int error = server_metrics_parse(body, length, names,
-	    sizeof(names) / sizeof(names[0]), metrics);
+	    ARRAY_SIZE(names), metrics);
 
 	/*
 	 * Only realtime_tokens advances while a request runs.  Versions without
@@ -111,8 +112,7 @@ sglang_parse_metrics(const char *body, size_t length,
 const struct backend_driver sglang_driver = {
 	.kind = DROVER_BACKEND_KIND_SGLANG,
 	.endpoints = sglang_endpoints,
-	.endpoint_count = sizeof(sglang_endpoints) /
-	    sizeof(sglang_endpoints[0]),
+	.endpoint_count = ARRAY_SIZE(sglang_endpoints),
 	.has_slots = true,
 	.conclude = openai_conclude,
 	.canary_path = "/v1/completions",

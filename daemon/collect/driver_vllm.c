@@ -7,6 +7,7 @@
 #include "collect/backend_json.h"
 #include "collect/backend_ollama.h"
 #include "collect/backend_openai.h"
+#include "lib/util.h"
 
 /*
  * Scale factor that keeps a small change in KV cache usage visible when it is
@@ -94,7 +95,7 @@ vllm_parse_metrics(const char *body, size_t length,
 		METRIC_NAME("vllm:gpu_cache_usage_perc", steps),
 	};
 	int error = server_metrics_parse(body, length, names,
-	    sizeof(names) / sizeof(names[0]), metrics);
+	    ARRAY_SIZE(names), metrics);
 
 	/*
 	 * No counter advances while a prompt is processed in chunks, because
@@ -111,8 +112,7 @@ vllm_parse_metrics(const char *body, size_t length,
 const struct backend_driver vllm_driver = {
 	.kind = DROVER_BACKEND_KIND_VLLM,
 	.endpoints = vllm_endpoints,
-	.endpoint_count = sizeof(vllm_endpoints) /
-	    sizeof(vllm_endpoints[0]),
+	.endpoint_count = ARRAY_SIZE(vllm_endpoints),
 	.has_slots = true,
 	.conclude = openai_conclude,
 	.canary_path = "/v1/completions",

@@ -1,4 +1,5 @@
 #include "collect/forwarder.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +19,7 @@ parse_docker_proxy(struct forwarder *forwarder,
 		return;
 	forwarder->port = program_parse_port(program_line_option(line,
 	    "-container-port"));
-	snprintf(forwarder->address, sizeof(forwarder->address), "%s", address);
+	str_copy(forwarder->address, sizeof(forwarder->address), address);
 }
 
 /*
@@ -52,8 +53,7 @@ parse_namespace(struct forwarder *forwarder, const char *argument)
 	if (argument == NULL)
 		return;
 	if (argument[0] == '/')
-		snprintf(forwarder->netns, sizeof(forwarder->netns), "%s",
-		    argument);
+		str_copy(forwarder->netns, sizeof(forwarder->netns), argument);
 	else if (argument[strspn(argument, "0123456789")] == '\0')
 		forwarder->pid = atoi(argument);
 }

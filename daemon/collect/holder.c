@@ -1,4 +1,5 @@
 #include "collect/holder.h"
+#include "lib/util.h"
 
 #include <netinet/tcp.h>
 
@@ -100,7 +101,7 @@ holder_passes_on(int pid)
 	size_t i;
 
 	holder_name(pid, name);
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(names); i++)
 		if (strcmp(name, names[i]) == 0)
 			return true;
 	return false;

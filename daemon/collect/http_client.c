@@ -7,6 +7,7 @@
 
 #include "collect/http_client.h"
 #include "collect/http_response.h"
+#include "lib/str.h"
 
 #define ADDRESSES_MAX	8
 #define READ_BYTES	((size_t)16 << 10)
@@ -467,7 +468,7 @@ client_begin(struct http_client *client)
 void
 http_client_key(struct http_client *client, const char *key)
 {
-	snprintf(client->key, sizeof(client->key), "%s", key);
+	str_copy(client->key, sizeof(client->key), key);
 }
 
 int
@@ -479,8 +480,8 @@ http_client_post(struct http_client *client, const char *path,
 	if (strlen(path) >= sizeof(client->path) ||
 	    strlen(body) >= sizeof(client->body))
 		return -EINVAL;
-	snprintf(client->path, sizeof(client->path), "%s", path);
-	snprintf(client->body, sizeof(client->body), "%s", body);
+	str_copy(client->path, sizeof(client->path), path);
+	str_copy(client->body, sizeof(client->body), body);
 	uv_update_time(client->loop);
 	client->busy = true;
 	client->late_told = late_ms >= patience_ms;

@@ -7,6 +7,7 @@
 #include <uv.h>
 
 #include "collect/http_url.h"
+#include "lib/str.h"
 
 #define NAME_CHARACTERS							\
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"		\
@@ -36,7 +37,7 @@ check_ipv6(struct http_url *url)
 	char bare[sizeof(url->host)];
 	struct in6_addr address;
 
-	snprintf(bare, sizeof(bare), "%s", url->host);
+	str_copy(bare, sizeof(bare), url->host);
 	bare[strcspn(bare, "%")] = '\0';
 	if (uv_inet_pton(AF_INET6, bare, &address) != 0)
 		return -EINVAL;
@@ -69,8 +70,7 @@ parse_host(struct http_url *url, const char **text)
 	*text = begin + length;
 	error = copy_host(url, begin, length);
 	if (error == 0)
-		snprintf(url->authority, sizeof(url->authority), "%s",
-		    url->host);
+		str_copy(url->authority, sizeof(url->authority), url->host);
 	return error;
 }
 

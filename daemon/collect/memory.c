@@ -1,5 +1,6 @@
 /* Memory and reclaim metrics. */
 #include "collect/memory.h"
+#include "lib/util.h"
 
 struct meminfo_name {
 	const char		*name;
@@ -47,7 +48,7 @@ meminfo_line(struct collect_text line, double *node)
 {
 	const struct meminfo_name *name = meminfo_names;
 	const struct meminfo_name *last = name +
-	    sizeof(meminfo_names) / sizeof(meminfo_names[0]);
+	    ARRAY_SIZE(meminfo_names);
 
 	for (; name < last; name++) {
 		if (!text_starts(line, name->name, name->length))

@@ -1,4 +1,5 @@
 #include "collect/program.h"
+#include "lib/util.h"
 
 #include <fnmatch.h>
 #include <limits.h>
@@ -130,7 +131,7 @@ is_helper(const char *target)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(helper_marks) / sizeof(helper_marks[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(helper_marks); i++)
 		if (strstr(target, helper_marks[i]) != NULL)
 			return true;
 	return false;

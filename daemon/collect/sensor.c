@@ -1,5 +1,6 @@
 /* Temperatures. */
 #include "collect/sensor.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -209,7 +210,7 @@ add_input(struct sensors *sensors, const char *root, const struct chip *chip,
 	snprintf(sensor.name, sizeof(sensor.name), "sensor/%.18s%s%.14s/%.20s",
 	    chip->name, chip->shares_name ? "@" : "",
 	    chip->shares_name ? chip->device : "", label);
-	snprintf(sensor.label, sizeof(sensor.label), "%s", label);
+	str_copy(sensor.label, sizeof(sensor.label), label);
 	if (number == 1)
 		find_disk(chip, root, sensor.disk, sizeof(sensor.disk));
 	source_open(&sensor.input, "%s/sys/class/hwmon/%s/temp%u_input", root,

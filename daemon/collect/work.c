@@ -1,4 +1,5 @@
 #include "collect/work.h"
+#include "lib/str.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -262,11 +263,11 @@ name_runner(struct work_runner *runner, const struct work_question *question)
 		return;
 	if (runner->named_ns == 0 && program_line_read(&line, runner->pid) &&
 	    (text = program_line_option(&line, "--model")) != NULL)
-		snprintf(runner->blob, sizeof(runner->blob), "%s", text);
+		str_copy(runner->blob, sizeof(runner->blob), text);
 	runner->named_ns = question->now_ns;
 	text = runner_model_find(runner->pid, runner->blob, question->models,
 	    question->model_count);
-	snprintf(runner->model, sizeof(runner->model), "%s",
+	str_copy(runner->model, sizeof(runner->model),
 	    text != NULL ? text : "");
 }
 
@@ -287,7 +288,7 @@ sample_runner(struct work *work, const struct work_member *member,
 	runner_traffic_sample(&runner->traffic, &member->program, engine);
 	if (question->in_doubt)
 		name_runner(runner, question);
-	snprintf(engine->model, sizeof(engine->model), "%s", runner->model);
+	str_copy(engine->model, sizeof(engine->model), runner->model);
 }
 
 static double

@@ -1,4 +1,5 @@
 #include "config/backend_kind.h"
+#include "lib/util.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -19,7 +20,7 @@ static const struct backend_traits traits[] = {
 	{ .kind = DROVER_BACKEND_KIND_OPENAI,
 	    .setting = CONFIG_BACKEND_OPENAI, .program = "openai" },
 };
-#define COUNT	(sizeof(traits) / sizeof(traits[0]))
+#define COUNT	ARRAY_SIZE(traits)
 
 /* Servers of the kind "openai" that can be recognized by their models. */
 static const struct known_owner {
@@ -35,7 +36,7 @@ find_openai_owner(const char *owner)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(openai_owners) / sizeof(openai_owners[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(openai_owners); i++)
 		if (strcmp(openai_owners[i].owner, owner) == 0)
 			return &openai_owners[i];
 	return NULL;

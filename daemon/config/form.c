@@ -6,6 +6,7 @@
 #include "config/config.h"
 #include "config/form.h"
 #include "config/value.h"
+#include "lib/util.h"
 
 #define LOCALHOST	"localhost:"
 
@@ -25,7 +26,7 @@ form_of(const struct config_parameter *parameter)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(forms) / sizeof(forms[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(forms); i++)
 		if (strcmp(forms[i].section, parameter->section) == 0 &&
 		    strcmp(forms[i].name, parameter->name) == 0)
 			return &forms[i];

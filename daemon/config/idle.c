@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "config/idle.h"
+#include "lib/util.h"
 
 bool
 idle_parameter(const char *path)
@@ -12,7 +13,7 @@ idle_parameter(const char *path)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(paths); i++)
 		if (strcmp(paths[i], path) == 0)
 			return true;
 	return false;

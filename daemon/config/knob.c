@@ -1,4 +1,5 @@
 #include "config/knob.h"
+#include "lib/str.h"
 
 #include <ctype.h>
 #include <stdarg.h>
@@ -76,8 +77,7 @@ knob_read(struct knob_setting *setting, const char *text)
 	if (setting->knob == KNOBS ||
 	    !group_has(knobs[setting->knob].values, text + length + 1))
 		return false;
-	snprintf(setting->value, sizeof(setting->value), "%s",
-	    text + length + 1);
+	str_copy(setting->value, sizeof(setting->value), text + length + 1);
 	return true;
 }
 
@@ -91,8 +91,7 @@ knob_write(const struct knob_setting *setting, char text[KNOB_SETTING_BYTES])
 void
 knob_set(struct knob_values *values, const struct knob_setting *setting)
 {
-	snprintf(values->of[setting->knob], KNOB_VALUE_BYTES, "%s",
-	    setting->value);
+	str_copy(values->of[setting->knob], KNOB_VALUE_BYTES, setting->value);
 	if (setting->knob == KNOB_SLOTS)
 		values->of[KNOB_LIMIT][0] = '\0';
 }
@@ -202,8 +201,7 @@ knob_given(const struct config_backend_entry *backend,
 	for (knob = 0; knob < KNOBS; knob++) {
 		value = values->of[knob];
 		if (!read_given(backend, knob, value))
-			snprintf(value, KNOB_VALUE_BYTES, "%s",
-			    knobs[knob].usual);
+			str_copy(value, KNOB_VALUE_BYTES, knobs[knob].usual);
 		if (knob == KNOB_CONTEXT || rank_of(knob, value) == 0)
 			value[0] = '\0';
 	}
@@ -284,7 +282,7 @@ knob_command(const struct config_backend_entry *backend,
 	bool ollama = backend->kind == CONFIG_BACKEND_OLLAMA;
 	enum knob_number knob;
 
-	snprintf(command, KNOB_COMMAND_BYTES, "%s", backend->command);
+	str_copy(command, KNOB_COMMAND_BYTES, backend->command);
 	for (knob = 0; knob < KNOBS; knob++) {
 		if (values->of[knob][0] == '\0' || knob_is_of_router(knob))
 			continue;

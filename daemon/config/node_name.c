@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "config/config.h"
+#include "lib/str.h"
 
 void
 config_node_name(const struct config *config, char name[64])
@@ -17,5 +18,5 @@ config_node_name(const struct config *config, char name[64])
 		snprintf(host, sizeof(host), "localhost");
 	host[sizeof(host) - 1] = '\0';
 	host[strcspn(host, ".")] = '\0';
-	snprintf(name, 64, "%s", host);
+	str_copy(name, 64, host);
 }

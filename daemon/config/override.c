@@ -9,6 +9,7 @@
 #include "config/text.h"
 #include "config/unknown.h"
 #include "config/value.h"
+#include "lib/str.h"
 
 #define SUBJECT_BYTES	192
 #define WORD_BYTES	128
@@ -100,12 +101,12 @@ refuse_unknown(struct overlay *overlay, size_t index)
 	struct complaints complaints = complaints_about(setting,
 	    overlay->errors, subject);
 
-	snprintf(path, sizeof(path), "%s", setting->path);
+	str_copy(path, sizeof(path), setting->path);
 	while ((end = strchr(word, '.')) != NULL) {
 		*end = '\0';
 		if (!is_section(path))
 			break;
-		snprintf(section, sizeof(section), "%s", path);
+		str_copy(section, sizeof(section), path);
 		*end = '.';
 		word = end + 1;
 	}

@@ -6,6 +6,7 @@
 #include "config/defaults.h"
 #include "config/idle.h"
 #include "config/value.h"
+#include "lib/util.h"
 
 #define VALUE_BYTES	1024
 #define INDENT		4
@@ -18,7 +19,7 @@ is_special(const char *text)
 	    "no", "on", "off", "y", "n" };
 	size_t i;
 
-	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(words); i++)
 		if (strcasecmp(text, words[i]) == 0)
 			return true;
 	return false;

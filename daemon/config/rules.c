@@ -13,6 +13,8 @@
 #include "config/rules.h"
 #include "config/text.h"
 #include "config/value.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #define NUMBER_BYTES	64
 
@@ -247,7 +249,7 @@ check_certificate(const struct config *config, const struct origin *origin,
 	bool missing;
 	size_t i;
 
-	for (i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(pairs); i++) {
 		snprintf(path[0], sizeof(path[0]), "%s.certificate",
 		    pairs[i].section);
 		snprintf(path[1], sizeof(path[1]), "%s.key",
@@ -464,7 +466,7 @@ const char *
 rules_class_meant(const char *pattern)
 {
 	return suggest_name(pattern, classes,
-	    sizeof(classes) / sizeof(classes[0]));
+	    ARRAY_SIZE(classes));
 }
 
 static void
@@ -487,12 +489,11 @@ check_policies(const struct config *config, const struct origin *origin,
 			complain(complaints, class, "policies[%zu].class: "
 			    "unknown fault class \"%s\"; did you mean \"%s\"?",
 			    i, config->policies[i].class, meant);
-		snprintf(words, sizeof(words), "%s",
+		str_copy(words, sizeof(words),
 		    allow->refused ? "" : config->policies[i].allow);
 		for (rest = words; (word = strsep(&rest, " ")) != NULL;) {
 			meant = *word == '\0' ? NULL : suggest_name(word,
-			    strategies, sizeof(strategies) /
-			    sizeof(strategies[0]));
+			    strategies, ARRAY_SIZE(strategies));
 			if (meant != NULL)
 				complain(complaints, allow, "policies[%zu]."
 				    "allow: unknown strategy \"%s\"; did you "

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "config/text.h"
+#include "lib/util.h"
 
 #define QUOTE_CHARACTERS	40
 #define WORD_LETTERS_MAX	40
@@ -29,7 +30,7 @@ is_control(const char *text, size_t length)
 		return c < 0x20 || c == 0x7f;
 	if (c == 0xc2)
 		return length > 1 && (unsigned char)text[1] < 0xa0;
-	for (i = 0; i < sizeof(special) / sizeof(special[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(special); i++)
 		if (length >= 3 && memcmp(text, special[i], 3) == 0)
 			return true;
 	return false;

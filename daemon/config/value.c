@@ -9,6 +9,8 @@
 #include "config/form.h"
 #include "config/text.h"
 #include "config/value.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #define QUOTED_BYTES	192
 
@@ -90,7 +92,7 @@ read_flag(const struct value_source *source, void *field)
 	bool flag;
 	size_t i;
 
-	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(words); i++) {
 		if (strlen(words[i]) != source->length || strncasecmp(words[i],
 		    source->text, source->length) != 0)
 			continue;
@@ -242,7 +244,7 @@ value_write(const struct config_parameter *parameter, const void *field,
 	}
 	if (parameter->type == CONFIG_FLAG) {
 		memcpy(&flag, field, sizeof(flag));
-		snprintf(text, size, "%s", flag ? "true" : "false");
+		str_copy(text, size, flag ? "true" : "false");
 	} else if (parameter->type == CONFIG_WORD) {
 		write_word(parameter->minimum, field, text, size);
 	} else {

@@ -1,4 +1,5 @@
 #include "core/audit.h"
+#include "lib/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -176,7 +177,7 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 		number = uv_hrtime();
 	snprintf(act->request, sizeof(act->request), "%.20s.%016" PRIx64,
 	    core->name, number);
-	snprintf(act->text, sizeof(act->text), "%s", text);
+	str_copy(act->text, sizeof(act->text), text);
 	/*
 	 * An entry must contain a valid line of text, or it is rejected and the
 	 * record is lost.

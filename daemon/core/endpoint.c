@@ -5,6 +5,7 @@
 
 #include "core/endpoint.h"
 #include "core/provider.h"
+#include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"
 #include "tls/names.h"
@@ -49,8 +50,7 @@ listen_remote(struct core *core, const struct config *config,
 
 	if (error != 0)
 		return error;
-	snprintf(core->listening, sizeof(core->listening), "%s",
-	    remote.listen);
+	str_copy(core->listening, sizeof(core->listening), remote.listen);
 	log_info("API listening on %s", core->listening);
 	return 0;
 }

@@ -11,6 +11,7 @@
 #include "core/publish/summary.h"
 #include "core/sample/reclaimable.h"
 #include "effector/spread_status.h"
+#include "lib/str.h"
 
 static enum drover_severity
 max_severity(enum drover_severity one, enum drover_severity other)
@@ -70,15 +71,14 @@ set_node_row(struct core *core)
 
 	memset(&row, 0, sizeof(row));
 	row_of_sample(&row, &core->sample);
-	snprintf(row.name, sizeof(row.name), "%s", core->name);
-	snprintf(row.address, sizeof(row.address), "%s",
-	    core->config->node.address);
+	str_copy(row.name, sizeof(row.name), core->name);
+	str_copy(row.address, sizeof(row.address), core->config->node.address);
 	snprintf(row.zone, sizeof(row.zone), "%.63s",
 	    core->config->node.zone);
 	snprintf(row.labels, sizeof(row.labels), "%.127s",
 	    core->config->node.labels);
-	snprintf(row.system, sizeof(row.system), "%s", core->system);
-	snprintf(row.version, sizeof(row.version), "%s", DROVER_VERSION);
+	str_copy(row.system, sizeof(row.system), core->system);
+	str_copy(row.version, sizeof(row.version), DROVER_VERSION);
 	/*
 	 * Omit a path that does not fit, because truncation changes its
 	 * meaning.

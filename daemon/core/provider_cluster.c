@@ -13,6 +13,7 @@
 #include "core/core.h"
 #include "core/provider.h"
 #include "core/state/shared_own.h"
+#include "lib/str.h"
 #include "rules/kind.h"
 #include "tls/authority.h"
 
@@ -161,7 +162,7 @@ mark_next_down(struct parting *parting)
 		free(parting);
 		return;
 	}
-	snprintf(parting->node, sizeof(parting->node), "%s", row->name);
+	str_copy(parting->node, sizeof(parting->node), row->name);
 	snprintf(request, sizeof(request), "%" PRId64 ".%d.begin",
 	    shared_applied(&core->shared), (int)getpid());
 	entry.request = request;
@@ -194,8 +195,7 @@ open_cluster(void *context, char text[API_OPEN_BYTES])
 
 	/* The request is a repeat, and the cluster already exists. */
 	if (cluster_is_joined(&core->cluster)) {
-		snprintf(text, API_OPEN_BYTES, "%s",
-		    core->cluster.about.address);
+		str_copy(text, API_OPEN_BYTES, core->cluster.about.address);
 		return REPLY_OK;
 	}
 	if (cluster_certify_self(&core->shared, detail) != 0) {
@@ -203,7 +203,7 @@ open_cluster(void *context, char text[API_OPEN_BYTES])
 		return REPLY_FAILED;
 	}
 	cluster_address(&core->cluster, address, sizeof(address));
-	snprintf(text, API_OPEN_BYTES, "%s", address);
+	str_copy(text, API_OPEN_BYTES, address);
 	mark_others_down(core);
 	cluster_begin_anew(&core->cluster, "this node is now in a cluster");
 	return REPLY_OK;
@@ -217,9 +217,9 @@ address(void *context, const char *name, char text[API_OPEN_BYTES])
 	const struct peers_node *node = peers_find(&cluster->known, name);
 
 	if (cluster_is_joined(cluster) && strcmp(name, core->name) == 0)
-		snprintf(text, API_OPEN_BYTES, "%s", cluster->about.address);
+		str_copy(text, API_OPEN_BYTES, cluster->about.address);
 	else if (node != NULL && node->linked)
-		snprintf(text, API_OPEN_BYTES, "%s", node->about.address);
+		str_copy(text, API_OPEN_BYTES, node->about.address);
 }
 
 /* Return the time since the last contact with the leader, or -1 if none. */

@@ -1,4 +1,5 @@
 #include "detect/baselines.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <math.h>
@@ -77,7 +78,7 @@ store_baseline(struct baselines *baselines, size_t i, const char *backend,
 	else
 		usual_free(baseline->usual);
 	memset(baseline, 0, sizeof(*baseline));
-	snprintf(baseline->backend, sizeof(baseline->backend), "%s", backend);
+	str_copy(baseline->backend, sizeof(baseline->backend), backend);
 	baseline->usual = usual;
 }
 

@@ -9,6 +9,8 @@
 #include "detect/metric.h"
 #include "detect/predictor.h"
 #include "detect/threshold.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 struct watched_threshold {
 	struct latch			 latch;
@@ -150,7 +152,7 @@ static const enum fault_class conditions[] = {
 	FAULT_MODEL_MISSING, FAULT_MODEL_COPIES, FAULT_MODEL_OFFGPU,
 	FAULT_MODEL_DAMAGED
 };
-#define CONDITIONS	(sizeof(conditions) / sizeof(conditions[0]))
+#define CONDITIONS	ARRAY_SIZE(conditions)
 
 static int
 make_conditions(struct detect *detect)
@@ -197,8 +199,8 @@ detect_new(struct detect **detect, const struct detect_subject *subject)
 	made->scope = subject->scope;
 	made->kind = subject->kind;
 	made->gap_ms = subject->gap_ms > 0 ? subject->gap_ms : DETECT_GAP_MS;
-	snprintf(made->object, sizeof(made->object), "%s", subject->object);
-	snprintf(made->device, sizeof(made->device), "%s", subject->device);
+	str_copy(made->object, sizeof(made->object), subject->object);
+	str_copy(made->device, sizeof(made->device), subject->device);
 	if (make_thresholds(made) != 0 || make_trends(made) != 0 ||
 	    make_special(made) != 0) {
 		detect_free(made);
@@ -333,7 +335,7 @@ emit(const struct detect *detect, const struct latch *latch,
 
 	latch_describe(latch, edge, &finding);
 	if (text != NULL && text[0] != '\0')
-		snprintf(finding.text, sizeof(finding.text), "%s", text);
+		str_copy(finding.text, sizeof(finding.text), text);
 	name_and_pass(&relay, &finding);
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "detect/finding.h"
+#include "lib/util.h"
 
 /* With this many digits, hours still fit in 64 bits as nanoseconds. */
 #define DURATION_DIGITS_MAX	5
@@ -40,8 +41,7 @@ finding_text(char *text, size_t size, double value, const char *unit)
 		    unit[0] == '\0' ? "" : " ", unit);
 		return;
 	}
-	while (fabs(value) >= 1024 && i + 1 < sizeof(sizes) /
-	    sizeof(sizes[0])) {
+	while (fabs(value) >= 1024 && i + 1 < ARRAY_SIZE(sizes)) {
 		value /= 1024;
 		i++;
 	}

@@ -3,6 +3,7 @@
 
 #include "detect/foresee.h"
 #include "detect/metric.h"
+#include "lib/util.h"
 
 _Static_assert(sizeof(struct foresee) <= FORESEE_BYTES_MAX, "grew");
 
@@ -19,7 +20,7 @@ static const struct trend_rule rules[] = {
 const struct trend_rule *
 trend_rule_at(size_t i)
 {
-	return i < sizeof(rules) / sizeof(rules[0]) ? &rules[i] : NULL;
+	return i < ARRAY_SIZE(rules) ? &rules[i] : NULL;
 }
 
 void

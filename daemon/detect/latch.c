@@ -1,4 +1,5 @@
 #include "detect/latch.h"
+#include "lib/str.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -33,7 +34,7 @@ evidence_text(const struct latch *latch, struct finding *finding)
 	char value[32], limit[32];
 
 	if (isnan(latch->value)) {
-		snprintf(finding->text, sizeof(finding->text), "%s",
+		str_copy(finding->text, sizeof(finding->text),
 		    latch->kind->help);
 		return;
 	}

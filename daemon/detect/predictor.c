@@ -1,4 +1,5 @@
 #include "detect/predictor.h"
+#include "lib/str.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -123,7 +124,7 @@ report_finding(const struct learned_predictor *predictor,
 	if (edge == FINDING_REACHED) {
 		finding.since_ms = features->failed.since_ms;
 		finding.at_ms = features->row_ms;
-		snprintf(finding.text, sizeof(finding.text), "%s", rule->what);
+		str_copy(finding.text, sizeof(finding.text), rule->what);
 	} else if (edge == FINDING_CLEAR) {
 		snprintf(finding.text, sizeof(finding.text),
 		    "no longer predicted: %s", rule->what);

@@ -4,6 +4,7 @@
 
 #include "detect/metric.h"
 #include "detect/threshold.h"
+#include "lib/util.h"
 
 _Static_assert(sizeof(struct threshold) <= THRESHOLD_BYTES_MAX, "grew");
 
@@ -34,7 +35,7 @@ static const struct threshold_rule rules[] = {
 const struct threshold_rule *
 threshold_rule_at(size_t i)
 {
-	return i < sizeof(rules) / sizeof(rules[0]) ? &rules[i] : NULL;
+	return i < ARRAY_SIZE(rules) ? &rules[i] : NULL;
 }
 
 void

@@ -1,4 +1,5 @@
 #include "effector/ask.h"
+#include "lib/str.h"
 
 #include <dlfcn.h>
 #include <stdio.h>
@@ -49,7 +50,7 @@ load(void)
 		 * If neither library name can be loaded, report the error for
 		 * the usual one.
 		 */
-		snprintf(why, sizeof(why), "%s", dlerror());
+		str_copy(why, sizeof(why), dlerror());
 		handle = dlopen(LIBRARY_GNUTLS, RTLD_NOW | RTLD_LOCAL);
 	}
 	loaded = handle != NULL;

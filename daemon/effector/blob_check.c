@@ -1,4 +1,5 @@
 #include "effector/blob_check.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,7 +50,7 @@ blob_check_begin(int blobs, const char *name)
 
 	if (check == NULL)
 		return NULL;
-	snprintf(check->name, sizeof(check->name), "%s", name);
+	str_copy(check->name, sizeof(check->name), name);
 	check->fd = open_blob(blobs, name, &check->error);
 	check->piece = aligned_alloc(ALIGNMENT, PIECE_BYTES);
 	if (check->piece != NULL && SHA256_Init(&check->hash) == 1)

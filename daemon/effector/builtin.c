@@ -1,4 +1,5 @@
 #include "effector/builtin.h"
+#include "lib/util.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -23,7 +24,7 @@ builtin_find(const char *op)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(builtins) / sizeof(builtins[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(builtins); i++)
 		if (strcmp(builtins[i].op, op) == 0)
 			return &builtins[i];
 	return NULL;

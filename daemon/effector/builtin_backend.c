@@ -21,6 +21,7 @@
 #include "effector/runner.h"
 #include "effector/spread_status.h"
 #include "effector/supervised.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/plan.h"
 #include "rules/target.h"
@@ -441,7 +442,7 @@ find_models(const struct builtin_case *asked,
 {
 	enum drover_backend_kind kind = backend_kind(backend->kind);
 
-	snprintf(models, PROOF_MODELS, "%s", asked->argument);
+	str_copy(models, PROOF_MODELS, asked->argument);
 	if (models[0] == '\0' && (kind == DROVER_BACKEND_KIND_UNKNOWN ||
 	    backend_traits(kind)->manages_models))
 		proof_models(backend, models);

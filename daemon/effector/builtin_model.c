@@ -17,6 +17,7 @@
 #include "effector/llama.h"
 #include "effector/occupant.h"
 #include "effector/proof.h"
+#include "lib/str.h"
 #include "rules/plan.h"
 #include "schedule/model_name.h"
 
@@ -311,7 +312,7 @@ end_runner(const struct config_backend_entry *backend, const char *model)
 	}
 	/* The MLX runner is given the name of its model instead of a file. */
 	if (!find_blob(backend, model, blob))
-		snprintf(blob, sizeof(blob), "%s", model);
+		str_copy(blob, sizeof(blob), model);
 	if (family_runner(&runner, occupant.server, blob) != 0)
 		return builtin_say(STEP_CODE_UNKNOWN, "%s is still in "
 		    "memory, and its runner cannot be found", model);

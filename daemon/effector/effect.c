@@ -1,4 +1,5 @@
 #include "effector/effect.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -74,8 +75,7 @@ describe(struct effect *effect, char text[257])
 		/*
 		 * A task that is not part of a plan may have nothing to report.
 		 */
-		snprintf(text, 257, "%s", effect->message.plan == 0 ? "" :
-		    "done");
+		str_copy(text, 257, effect->message.plan == 0 ? "" : "done");
 	else
 		snprintf(text, 257, "exited with status %" PRId64,
 		    effect->status);

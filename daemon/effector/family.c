@@ -1,4 +1,5 @@
 #include "effector/family.h"
+#include "lib/str.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -186,8 +187,7 @@ read_address(pid_t pid, char address[256])
 	char words[FAMILY_WORDS_BYTES];
 	size_t length = family_words(pid, "environ", words);
 
-	snprintf(address, 256, "%s", find_word(words, length,
-	    "OLLAMA_HOST="));
+	str_copy(address, 256, find_word(words, length, "OLLAMA_HOST="));
 }
 
 static bool

@@ -1,4 +1,6 @@
 #include "effector/journal.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -147,7 +149,7 @@ replay_line(struct journal *journal, const char *line, size_t length)
 	struct effector_message message;
 	size_t i, word;
 
-	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(words); i++) {
 		word = strlen(words[i]);
 		if (length > word && memcmp(line, words[i], word) == 0 &&
 		    line[word] == ' ')
@@ -326,7 +328,7 @@ journal_finish(struct journal *journal, struct job *job, int64_t code,
     const char *text)
 {
 	job->message.code = code;
-	snprintf(job->message.text, sizeof(job->message.text), "%s", text);
+	str_copy(job->message.text, sizeof(job->message.text), text);
 	job->state = JOB_FINISHED;
 	return append(journal, words[JOB_FINISHED], &job->message);
 }
@@ -340,7 +342,7 @@ journal_bar(struct journal *journal, const char *target, int64_t token)
 
 	if (token <= journal_fence(journal, target))
 		return 0;
-	snprintf(message.target, sizeof(message.target), "%s", target);
+	str_copy(message.target, sizeof(message.target), target);
 	error = append(journal, words[WORD_FENCE], &message);
 	if (error == 0)
 		raise_fence(journal, target, token);

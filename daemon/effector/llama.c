@@ -1,4 +1,5 @@
 #include "effector/llama.h"
+#include "lib/str.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -40,7 +41,7 @@ query_state(const struct config_backend_entry *backend, const char *model,
 	json_t *object, *one, *status;
 	size_t i;
 
-	snprintf(name, NAME_BYTES, "%s", model);
+	str_copy(name, NAME_BYTES, model);
 	(void)ask(backend, "/v1/models", NULL, LIST_MS, &object);
 	json_array_foreach(json_object_get(object, "data"), i, one) {
 		status = json_object_get(one, "status");
@@ -49,7 +50,7 @@ query_state(const struct config_backend_entry *backend, const char *model,
 		state = LLAMA_MISSING;
 		if (!model_name_same(text_of(one, "id"), model))
 			continue;
-		snprintf(name, NAME_BYTES, "%s", text_of(one, "id"));
+		str_copy(name, NAME_BYTES, text_of(one, "id"));
 		state = state_of(text_of(status, "value"));
 		break;
 	}

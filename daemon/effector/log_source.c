@@ -1,4 +1,5 @@
 #include "effector/log_source.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,7 +34,7 @@ open_file(struct log_source *source, const char *path, const char *shown,
 		close(source->file);
 		source->file = -1;
 	}
-	snprintf(source->name, sizeof(source->name), "%s", shown);
+	str_copy(source->name, sizeof(source->name), shown);
 	return error;
 }
 
@@ -212,8 +213,7 @@ log_source_find(struct log_source *source, const struct config *config,
 	if (entry != NULL && entry->unit[0] != '\0') {
 		source->user = geteuid();
 		source->of_user = source->user != 0;
-		snprintf(source->name, sizeof(source->name), "%s",
-		    entry->unit);
+		str_copy(source->name, sizeof(source->name), entry->unit);
 		return true;
 	}
 	snprintf(problem, 512, "cannot find the log of %.64s: set its unit or "

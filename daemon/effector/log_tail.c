@@ -1,4 +1,5 @@
 #include "effector/log_tail.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -128,7 +129,7 @@ read_file(struct log_tail *tail, int file, size_t limit, const char *after,
 
 	if (text == NULL || fstat(file, &status) != 0) {
 		free(text);
-		snprintf(problem, 512, "%s", strerror(errno));
+		str_copy(problem, 512, strerror(errno));
 		return false;
 	}
 	place = place_of(after, &status);
@@ -139,7 +140,7 @@ read_file(struct log_tail *tail, int file, size_t limit, const char *after,
 		read_part(tail, &status, text, (size_t)length, offset,
 		    place < 0, limit);
 	else
-		snprintf(problem, 512, "%s", strerror(errno));
+		str_copy(problem, 512, strerror(errno));
 	free(text);
 	return length >= 0;
 }
@@ -209,7 +210,7 @@ parse_journal(struct log_tail *tail, FILE *stream)
 		if (line[length - 1] == '\n')
 			line[--length] = '\0';
 		if (strncmp(line, CURSOR_LINE, strlen(CURSOR_LINE)) == 0) {
-			snprintf(tail->cursor, sizeof(tail->cursor), "%s",
+			str_copy(tail->cursor, sizeof(tail->cursor),
 			    line + strlen(CURSOR_LINE));
 			continue;
 		}
@@ -236,7 +237,7 @@ run_journalctl(struct log_tail *tail, const struct log_source *source,
 	pid_t pid;
 
 	json_array_clear(tail->lines);
-	snprintf(tail->cursor, sizeof(tail->cursor), "%s", after);
+	str_copy(tail->cursor, sizeof(tail->cursor), after);
 	if (pipe2(ends, O_CLOEXEC) != 0 ||
 	    (stream = fdopen(ends[0], "r")) == NULL)
 		return -1;

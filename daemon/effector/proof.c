@@ -1,4 +1,5 @@
 #include "effector/proof.h"
+#include "lib/str.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -174,7 +175,7 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 	int good = 0;
 	long status;
 
-	snprintf(copy, sizeof(copy), "%s", models);
+	str_copy(copy, sizeof(copy), models);
 	while ((model = strsep(&rest, " ")) != NULL) {
 		if (model[0] == '\0')
 			continue;

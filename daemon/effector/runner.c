@@ -1,4 +1,6 @@
 #include "effector/runner.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -28,8 +30,8 @@ set_user(struct runner *runner, const struct passwd *entry)
 {
 	if (entry == NULL)
 		return errno != 0 ? -errno : -ENOENT;
-	snprintf(runner->name, sizeof(runner->name), "%s", entry->pw_name);
-	snprintf(runner->home, sizeof(runner->home), "%s", entry->pw_dir);
+	str_copy(runner->name, sizeof(runner->name), entry->pw_name);
+	str_copy(runner->home, sizeof(runner->home), entry->pw_dir);
 	return identity_find(&runner->identity, runner->name);
 }
 
@@ -172,7 +174,7 @@ drop_rights(void)
 		CAP_SETPCAP };
 	size_t i;
 
-	for (i = 0; i < sizeof(rights) / sizeof(rights[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(rights); i++)
 		(void)prctl(PR_CAPBSET_DROP, rights[i], 0, 0, 0);
 }
 

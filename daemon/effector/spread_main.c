@@ -26,6 +26,7 @@
 #include "effector/spread_status.h"
 #include "effector/spread_tunnel.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "process/child_configuration.h"
 #include "process/command_line.h"
 #include "process/log.h"
@@ -287,8 +288,7 @@ try_group(struct keeper *keeper, const struct config *config, bool *started)
 	if (strcmp(keeper->command, backend->command) != 0 &&
 	    !has_rpc(keeper, backend->command))
 		return false;
-	snprintf(keeper->command, sizeof(keeper->command), "%s",
-	    backend->command);
+	str_copy(keeper->command, sizeof(keeper->command), backend->command);
 	return !keeper->ends && run_group(keeper, backend, started);
 }
 

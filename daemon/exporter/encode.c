@@ -1,4 +1,5 @@
 #include "exporter/encode.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdbool.h>
@@ -62,7 +63,7 @@ encode_operation(const char *path)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(operations) / sizeof(operations[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(operations); i++)
 		if (strcmp(operations[i][0], path) == 0)
 			return operations[i][1];
 	return NULL;
@@ -174,7 +175,7 @@ add_attributes(struct json_text *text, const json_t *entry,
 	size_t i;
 
 	add_text(text, "gen_ai.operation.name", operation);
-	for (i = 0; i < sizeof(attributes) / sizeof(attributes[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(attributes); i++)
 		if (attributes[i].scope <= scope)
 			add_attribute(text, &attributes[i],
 			    json_object_get(entry, attributes[i].member));
@@ -293,8 +294,8 @@ encode_event(struct json_text *text, const struct drover_event *event)
 		[DROVER_SEVERITY_MAJOR] = { 17, "ERROR" },
 		[DROVER_SEVERITY_CRITICAL] = { 21, "FATAL" },
 	};
-	size_t severity = (size_t)event->severity < sizeof(severities) /
-	    sizeof(severities[0]) ? event->severity : DROVER_SEVERITY_INFO;
+	size_t severity = (size_t)event->severity < ARRAY_SIZE(severities) ?
+	    event->severity : DROVER_SEVERITY_INFO;
 	char body[sizeof(event->object) + sizeof(event->text) + 4];
 
 	text_add_word(text, "{\"timeUnixNano\":");

@@ -1,4 +1,5 @@
 #include "exporter/events.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +11,7 @@ events_open(struct events *events, const char *runtime_directory,
 	memset(events, 0, sizeof(*events));
 	snprintf(events->path, sizeof(events->path), "%.4000s/core.seg",
 	    runtime_directory);
-	snprintf(events->node, sizeof(events->node), "%s", node);
+	str_copy(events->node, sizeof(events->node), node);
 	events->last_ns = last_ns;
 }
 

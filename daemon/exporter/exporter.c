@@ -1,4 +1,5 @@
 #include "exporter/exporter.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -240,9 +241,9 @@ start_post(struct exporter *exporter, enum telemetry_signal signal)
 	if (exporter->body.failed)
 		return false;
 	post_address(post, config->telemetry.endpoint, flow->word);
-	snprintf(post->headers, sizeof(post->headers), "%s",
+	str_copy(post->headers, sizeof(post->headers),
 	    config->telemetry.headers);
-	snprintf(post->certificate, sizeof(post->certificate), "%s",
+	str_copy(post->certificate, sizeof(post->certificate),
 	    config->telemetry.certificate);
 	post->body = exporter->body.bytes;
 	post->length = exporter->body.length;
@@ -332,7 +333,7 @@ describe_source(struct exporter *exporter)
 	/* Report a wildcard address as the host name. */
 	if (strcmp(source->address, "0.0.0.0") == 0 ||
 	    strcmp(source->address, "::") == 0)
-		snprintf(source->address, sizeof(source->address), "%s",
+		str_copy(source->address, sizeof(source->address),
 		    source->host);
 }
 

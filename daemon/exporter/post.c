@@ -1,4 +1,5 @@
 #include "exporter/post.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -24,7 +25,7 @@ post_address(struct post *post, const char *endpoint, const char *signal)
 	static const char *const ends[] = { "/v1/traces", "/v1/logs" };
 	size_t length = strlen(endpoint), end, i;
 
-	for (i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(ends); i++) {
 		end = strlen(ends[i]);
 		if (length > end && strcmp(endpoint + length - end,
 		    ends[i]) == 0)

@@ -1,4 +1,5 @@
 #include "gpu/publish.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <math.h>
@@ -49,9 +50,8 @@ raise_event(struct gpu_publisher *publisher, enum event_index index,
 	event.time_ns = clock_ns(CLOCK_REALTIME);
 	event.severity = event_entries[index].severity;
 	memcpy(event.node, publisher->node, sizeof(event.node));
-	snprintf(event.kind, sizeof(event.kind), "%s",
-	    event_entries[index].kind);
-	snprintf(event.object, sizeof(event.object), "%s", object);
+	str_copy(event.kind, sizeof(event.kind), event_entries[index].kind);
+	str_copy(event.object, sizeof(event.object), object);
 	va_start(list, format);
 	vsnprintf(event.text, sizeof(event.text), format, list);
 	va_end(list);
@@ -86,7 +86,7 @@ put_process(struct gpu_publisher *publisher, enum drover_process_state state,
 	memset(&row, 0, sizeof(row));
 	memcpy(row.name, publisher->process, sizeof(row.name));
 	memcpy(row.node, publisher->node, sizeof(row.node));
-	snprintf(row.message, sizeof(row.message), "%s", message);
+	str_copy(row.message, sizeof(row.message), message);
 	row.state = (uint8_t)state;
 	row.pid = getpid();
 	row.started = publisher->started_ns;
@@ -143,7 +143,7 @@ publisher_open(struct gpu_publisher *publisher, const char *path,
 	uint32_t rows[DROVER_TABLES] = { 0 };
 
 	memset(publisher, 0, sizeof(*publisher));
-	snprintf(publisher->node, sizeof(publisher->node), "%s", node);
+	str_copy(publisher->node, sizeof(publisher->node), node);
 	memcpy(publisher->process, "gpu", sizeof("gpu"));
 	publisher->started_ns = clock_ns(CLOCK_REALTIME);
 	rows[DROVER_TABLE_DEVICE] = SAMPLER_GPUS_MAX;

@@ -1,4 +1,5 @@
 #include "gpu/sampler.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <math.h>
@@ -243,7 +244,7 @@ sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 	gpu = &sampler->gpus[index];
 	memset(device, 0, sizeof(*device));
 	snprintf(device->name, sizeof(device->name), "gpu/%zu", index);
-	snprintf(device->label, sizeof(device->label), "%s", gpu->label);
+	str_copy(device->label, sizeof(device->label), gpu->label);
 	device->kind = DROVER_DEVICE_KIND_GPU;
 	for (i = 0; i < DEVICE_METRICS; i++)
 		device->value[i] = NAN;

@@ -1,4 +1,5 @@
 #include "gpu/worker.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -38,7 +39,7 @@ post_report(struct gpu_worker *worker, enum worker_state state, const char *why,
 	pthread_mutex_lock(&worker->mutex);
 	report = &worker->report;
 	report->state = state;
-	snprintf(report->why, sizeof(report->why), "%s", why);
+	str_copy(report->why, sizeof(report->why), why);
 	memcpy(report->driver, worker->sampler.driver,
 	    sizeof(report->driver));
 	memcpy(report->devices, worker->taken,
@@ -138,7 +139,7 @@ worker_start(struct gpu_worker *worker, const char *library,
 	worker->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (worker->news == -1)
 		return -errno;
-	snprintf(worker->library, sizeof(worker->library), "%s", library);
+	str_copy(worker->library, sizeof(worker->library), library);
 	worker->hung = *hung;
 	atomic_store(&worker->interval_ns, interval_ns);
 	pthread_mutex_init(&worker->mutex, NULL);

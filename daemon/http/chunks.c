@@ -1,4 +1,5 @@
 #include "http/chunks.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdbool.h>
@@ -62,7 +63,7 @@ trailer_name(struct chunks *chunks, char byte)
 	}
 	chunks->name[chunks->digits] = '\0';
 	chunks->state = CHUNK_TRAILER;
-	for (i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(refused); i++)
 		if (strcasecmp(chunks->name, refused[i]) == 0)
 			return false;
 	return chunks->digits > 0;

@@ -1,4 +1,5 @@
 #include "http/http2.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -368,7 +369,7 @@ set_limits(struct http2_session *session)
 	};
 
 	return nghttp2_submit_settings(session->nghttp2, NGHTTP2_FLAG_NONE,
-	    settings, sizeof(settings) / sizeof(settings[0])) == 0 &&
+	    settings, ARRAY_SIZE(settings)) == 0 &&
 	    nghttp2_session_set_local_window_size(session->nghttp2,
 	    NGHTTP2_FLAG_NONE, 0, 2 * HTTP2_LONG_WINDOW_BYTES) == 0;
 }

@@ -1,4 +1,5 @@
 #include "http/http2_head.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -71,7 +72,7 @@ add_line(struct http2_head *head, size_t max, const struct http2_text *name,
 	int error = 0;
 	size_t i;
 
-	for (i = 0; error == 0 && i < sizeof(parts) / sizeof(parts[0]); i++)
+	for (i = 0; error == 0 && i < ARRAY_SIZE(parts); i++)
 		error = insert_text(head, max, head->length, parts[i].bytes,
 		    parts[i].length);
 	return error;
@@ -204,7 +205,7 @@ is_connection_header(const struct http2_text *name)
 		TEXT("proxy-connection"), TEXT("upgrade") };
 	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(names); i++)
 		if (name->length == names[i].length && strncasecmp(name->bytes,
 		    names[i].bytes, name->length) == 0)
 			return true;

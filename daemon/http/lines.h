@@ -68,16 +68,6 @@ lines_chunk(struct lines *lines, size_t length)
 	lines_add(lines, "\r\n", 2);
 }
 
-/* Copy a string, truncating it to fit.  The result is NUL-terminated. */
-static inline void
-lines_copy(char *place, size_t size, const char *text)
-{
-	size_t length = strnlen(text, size - 1);
-
-	memcpy(place, text, length);
-	place[length] = '\0';
-}
-
 /* Append a header line, "name: value" followed by CRLF. */
 static inline void
 lines_header(struct lines *lines, const char *name, const char *value)

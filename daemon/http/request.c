@@ -1,4 +1,5 @@
 #include "http/request.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <string.h>
@@ -113,7 +114,7 @@ parse_known_header(struct reading *reading, const char *name, const char *value)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(known); i++)
 		if (name[0] == known[i].name[0] &&
 		    strcmp(name, known[i].name) == 0)
 			return known[i].take(reading, value);

@@ -1,4 +1,5 @@
 #include "http/status.h"
+#include "lib/util.h"
 
 #include <stddef.h>
 
@@ -35,7 +36,7 @@ reason_of(int status)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(reasons); i++)
 		if (reasons[i].status == status)
 			return reasons[i].reason;
 	return "Unknown";

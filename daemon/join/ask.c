@@ -12,6 +12,7 @@
 #include "cluster/link_frame.h"
 #include "join/ask.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "tls/token.h"
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)
@@ -79,8 +80,7 @@ connect_to_host(struct conversation *with, const char *address,
 	assert(error == 0);
 	error = getaddrinfo(host, port, &wanted, &found);
 	if (error != 0) {
-		snprintf(detail, TLS_DETAIL_BYTES, "%s",
-		    gai_strerror(error));
+		str_copy(detail, TLS_DETAIL_BYTES, gai_strerror(error));
 		return -EHOSTUNREACH;
 	}
 	error = -EHOSTUNREACH;
@@ -92,7 +92,7 @@ connect_to_host(struct conversation *with, const char *address,
 	}
 	freeaddrinfo(found);
 	if (error != 0)
-		snprintf(detail, TLS_DETAIL_BYTES, "%s", strerror(-error));
+		str_copy(detail, TLS_DETAIL_BYTES, strerror(-error));
 	return error;
 }
 
@@ -187,7 +187,6 @@ receive_response(struct conversation *with, char **answer)
 	return *answer == NULL ? -ENOMEM : 0;
 }
 
-
 static const char *
 describe_error(const struct conversation *with, int error)
 {
@@ -231,8 +230,7 @@ end_conversation(struct conversation *with, int error,
     char detail[TLS_DETAIL_BYTES])
 {
 	if (error != 0 && detail[0] == '\0')
-		snprintf(detail, TLS_DETAIL_BYTES, "%s",
-		    describe_error(with, error));
+		str_copy(detail, TLS_DETAIL_BYTES, describe_error(with, error));
 	tls_free(with->tls);
 	link_frames_free(&with->heard);
 	if (with->socket != -1)

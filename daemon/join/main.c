@@ -13,6 +13,7 @@
 #include "join/ask.h"
 #include "join/settle.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "tls/context.h"
 #include "tls/token.h"
 
@@ -113,7 +114,7 @@ leave_cluster(const struct join *join)
 		return report_error("this node is not in a cluster");
 	/* Remove the certificate even if it cannot be read. */
 	if (error != 0)
-		snprintf(node.identity.node, sizeof(node.identity.node), "%s",
+		str_copy(node.identity.node, sizeof(node.identity.node),
 		    join->name);
 	error = join_unsettle(join->directory, &settled);
 	status = report_kept_files(join, error, &settled, "the cluster state");

@@ -5,6 +5,7 @@
 
 #include "join/settle.h"
 #include "lib/file.h"
+#include "lib/util.h"
 
 #define JOINING	"cluster/joining"
 /*
@@ -30,8 +31,6 @@ static const char *const marks[] = { "state.lost", "state.mended",
 /* Files to install.  The last one marks the node as joined. */
 static const char *const staged[] = { "name", "roster.json", "ca.crt",
 	"node.pem" };
-
-#define COUNT(list)	(sizeof(list) / sizeof((list)[0]))
 
 static void
 path_of(const char *directory, const char *name, char path[PATH_MAX])
@@ -68,12 +67,12 @@ set_log_aside(const char *directory, const char *ending, char log[PATH_MAX])
 	int error = 0;
 	size_t i;
 
-	for (i = 0; error == 0 && i < COUNT(kept); i++) {
+	for (i = 0; error == 0 && i < ARRAY_SIZE(kept); i++) {
 		path_of(directory, kept[i], path);
 		error = ignore_missing(durable_set_aside(path, ending,
 		    i == 0 ? log : aside), i == 0 ? log : aside);
 	}
-	for (i = 0; error == 0 && i < COUNT(marks); i++) {
+	for (i = 0; error == 0 && i < ARRAY_SIZE(marks); i++) {
 		path_of(directory, marks[i], path);
 		if (unlink(path) != 0 && errno != ENOENT)
 			error = -errno;
@@ -88,7 +87,7 @@ install_staged_files(const char *directory)
 	int error = 0;
 	size_t i;
 
-	for (i = 0; error == 0 && i < COUNT(staged); i++) {
+	for (i = 0; error == 0 && i < ARRAY_SIZE(staged); i++) {
 		snprintf(from, sizeof(from), "%s/" JOINING "/%s", directory,
 		    staged[i]);
 		snprintf(to, sizeof(to), "%s/cluster/%s", directory,
@@ -137,7 +136,7 @@ join_unsettle(const char *directory, struct settled *settled)
 		error = set_state_aside(directory, FORMER, settled->state);
 	if (error == 0)
 		error = set_log_aside(directory, FORMER, settled->log);
-	for (i = 0; error == 0 && i < COUNT(staged); i++) {
+	for (i = 0; error == 0 && i < ARRAY_SIZE(staged); i++) {
 		snprintf(path, sizeof(path), "%s/cluster/%s", directory,
 		    staged[i]);
 		if (unlink(path) != 0 && errno != ENOENT)

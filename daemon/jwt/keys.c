@@ -1,5 +1,7 @@
 /* Parse a JSON Web Key Set. */
 #include "jwt/keys.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -21,7 +23,7 @@
 static const char *const algorithms[] = {
 	[JWT_HS256] = "HS256", [JWT_RS256] = "RS256", [JWT_ES256] = "ES256"
 };
-#define ALGORITHMS	(sizeof(algorithms) / sizeof(algorithms[0]))
+#define ALGORITHMS	ARRAY_SIZE(algorithms)
 
 int
 algorithm_find(const char *name)
@@ -246,7 +248,7 @@ jwt_keys_read(const char *text, size_t length, struct jwt_keys **keys,
 		error = read_list(*keys, list, detail);
 	json_decref(root);
 	if (error == -ENOMEM)
-		snprintf(detail, JWT_DETAIL_BYTES, "%s", strerror(ENOMEM));
+		str_copy(detail, JWT_DETAIL_BYTES, strerror(ENOMEM));
 	if (error != 0) {
 		jwt_keys_free(*keys);
 		*keys = NULL;
@@ -270,7 +272,7 @@ jwt_keys_load(const char *path, struct jwt_keys **keys,
 		    length == FILE_BYTES_MAX ? -EFBIG : 0;
 	}
 	if (error != 0)
-		snprintf(detail, JWT_DETAIL_BYTES, "%s", strerror(-error));
+		str_copy(detail, JWT_DETAIL_BYTES, strerror(-error));
 	else
 		error = jwt_keys_read(text, length, keys, detail);
 	if (file != NULL)

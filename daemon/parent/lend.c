@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "parent/lend.h"
 
 #include <errno.h>
@@ -380,8 +381,8 @@ add_file(struct lend *lend, const char *name, const char *source)
 	struct lent *lent = &lend->files[lend->count++];
 
 	memset(lent, 0, sizeof(*lent));
-	snprintf(lent->name, sizeof(lent->name), "%s", name);
-	snprintf(lent->source, sizeof(lent->source), "%s", source);
+	str_copy(lent->name, sizeof(lent->name), name);
+	str_copy(lent->source, sizeof(lent->source), source);
 	return lent;
 }
 

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "parent/options.h"
 
 #include <assert.h>
@@ -25,7 +26,7 @@ static const struct option_help entries[] = {
 #undef OPTION
 };
 
-#define ENTRIES	((int)(sizeof(entries) / sizeof(entries[0])))
+#define ENTRIES	((int)(ARRAY_SIZE(entries)))
 
 /* Maps each option to the string or bool field that it sets. */
 static const struct target {
@@ -109,7 +110,7 @@ store_option(struct droverd_options *options, const struct option_help *entry)
 	char *place;
 	size_t i;
 
-	for (i = 0; i < sizeof(targets) / sizeof(targets[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(targets); i++) {
 		if (strcmp(targets[i].name, entry->name) != 0)
 			continue;
 		place = (char *)options + targets[i].offset;
@@ -199,8 +200,8 @@ check_combinations(int argc, char **argv, const struct droverd_options *options)
 void
 options_read(int argc, char **argv, struct droverd_options *options)
 {
-	struct option long_forms[sizeof(entries) / sizeof(entries[0]) + 1];
-	char letters[2 * sizeof(entries) / sizeof(entries[0]) + 1];
+	struct option long_forms[ARRAY_SIZE(entries) + 1];
+	char letters[2 * ARRAY_SIZE(entries) + 1];
 	int form;
 
 	memset(options, 0, sizeof(*options));

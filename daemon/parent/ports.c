@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "parent/ports.h"
 
 #include <errno.h>
@@ -112,7 +113,7 @@ port_move(struct port *port, const char *address, size_t count)
 	struct port made = { .error = port->error };
 	int error;
 
-	snprintf(made.address, sizeof(made.address), "%s", address);
+	str_copy(made.address, sizeof(made.address), address);
 	/*
 	 * If the port number is unchanged, the new sockets must share it with
 	 * the old ones.

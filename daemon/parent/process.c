@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "parent/process.h"
 
 #include <errno.h>
@@ -42,7 +44,7 @@ process_state_word(enum drover_process_state state)
 #undef WORD
 	};
 
-	if ((size_t)state >= sizeof(words) / sizeof(words[0]))
+	if ((size_t)state >= ARRAY_SIZE(words))
 		return "?";
 	return words[state];
 }
@@ -309,7 +311,7 @@ void
 process_status(const struct process *process, struct child_status *status)
 {
 	memset(status, 0, sizeof(*status));
-	snprintf(status->name, sizeof(status->name), "%s", process->name);
+	str_copy(status->name, sizeof(status->name), process->name);
 	/* A hung process has no exit message yet, so use its last report. */
 	memcpy(status->message,
 	    process->supervised.state == DROVER_PROCESS_STATE_HUNG ?

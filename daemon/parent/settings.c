@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "parent/settings.h"
 
 #include <errno.h>
@@ -34,7 +35,7 @@ settings_find(struct settings *settings, const char *wanted)
 	}
 	/* Use an absolute path, for messages and for the children. */
 	if (realpath(wanted, absolute) == NULL)
-		snprintf(absolute, sizeof(absolute), "%s", wanted);
+		str_copy(absolute, sizeof(absolute), wanted);
 	if (strlen(absolute) >= sizeof(settings->path))
 		return -ENAMETOOLONG;
 	strcpy(settings->path, absolute);

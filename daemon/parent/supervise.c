@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "parent/supervise.h"
 
 #include <signal.h>
@@ -35,7 +36,7 @@ const struct supervise_rules supervise_rules_prompt = {
 static void
 message_set(char *message, const char *text)
 {
-	snprintf(message, SUPERVISE_MESSAGE_BYTES, "%s", text);
+	str_copy(message, SUPERVISE_MESSAGE_BYTES, text);
 }
 
 /*

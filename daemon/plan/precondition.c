@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "plan/precondition.h"
 
 #include <math.h>
@@ -52,7 +53,7 @@ precondition_holds(enum precondition precondition, const char *operation,
 	if (precondition == PRECONDITION_NONE || (evidence->proven && unloads))
 		return true;
 	if (precondition != PRECONDITION_IDLE && !evidence->proven) {
-		snprintf(reason, size, "%s", evidence->doubt);
+		str_copy(reason, size, evidence->doubt);
 		return false;
 	}
 	/* One hung model does not justify cutting the requests of others. */

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "process/directory.h"
 
 #include <errno.h>
@@ -149,7 +150,7 @@ parent_is_shared(const char *path, uid_t uid)
 	struct stat status;
 	char *slash;
 
-	snprintf(part, sizeof(part), "%s", path);
+	str_copy(part, sizeof(part), path);
 	slash = strrchr(part, '/');
 	if (slash == NULL)
 		return true;

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/access_log.h"
 
 #include <errno.h>
@@ -128,7 +129,7 @@ state_word(unsigned int state)
 #undef WORD
 	};
 
-	return state < sizeof(words) / sizeof(words[0]) ? words[state] : "?";
+	return state < ARRAY_SIZE(words) ? words[state] : "?";
 }
 
 static const char *
@@ -142,7 +143,7 @@ server_word(enum drover_backend_kind kind)
 
 	/* A node running a newer version may report other kinds. */
 	return kind == DROVER_BACKEND_KIND_UNKNOWN ||
-	    kind >= sizeof(words) / sizeof(words[0]) ? "" : words[kind];
+	    kind >= ARRAY_SIZE(words) ? "" : words[kind];
 }
 
 static void

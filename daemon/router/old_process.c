@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/old_process.h"
 
 #include <dirent.h>
@@ -60,8 +61,7 @@ former_tell(struct former *former)
 			continue;
 		memset(&row, 0, sizeof(row));
 		snprintf(row.model, sizeof(row.model), "%.95s", route.model);
-		snprintf(row.backend, sizeof(row.backend), "%s",
-		    route.backend);
+		str_copy(row.backend, sizeof(row.backend), route.backend);
 		row.in_flight = route.in_flight;
 		(void)segment_put(former->writer, DROVER_TABLE_ROUTE, count++,
 		    &row);
@@ -159,7 +159,7 @@ formers_look(struct formers *formers, const char *runtime_directory,
 		if (strncmp(entry->d_name, first, strlen(first)) != 0 ||
 		    strspn(entry->d_name + strlen(first), "0123456789") == 0)
 			continue;
-		snprintf(name, sizeof(path) - (size_t)(name - path), "%s",
+		str_copy(name, sizeof(path) - (size_t)(name - path),
 		    entry->d_name);
 		read_segment(&now, path, true);
 	}

@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "router/publish.h"
 
 #include <errno.h>
@@ -85,8 +87,7 @@ show_create(struct segment_writer **writer, const char *path, mode_t mode,
 		.name = PROGRESS_TABLE_NAME,
 		.help = "when each busy model last sent a response byte",
 		.columns = progress_columns,
-		.column_count = sizeof(progress_columns) /
-		    sizeof(progress_columns[0]),
+		.column_count = ARRAY_SIZE(progress_columns),
 		.row_bytes = sizeof(struct progress_row),
 		.rows_max = PROGRESS_ROWS_MAX
 	};
@@ -135,8 +136,8 @@ show_changed(struct show *show, const char *backend)
 
 	if (show->writer == NULL)
 		return;
-	snprintf(event.node, sizeof(event.node), "%s", show->router->node);
-	snprintf(event.kind, sizeof(event.kind), "%s",
+	str_copy(event.node, sizeof(event.node), show->router->node);
+	str_copy(event.kind, sizeof(event.kind),
 	    event_kinds[EVENT_MODELS_CHANGED]);
 	snprintf(event.object, sizeof(event.object), "backend/%.39s",
 	    backend);
@@ -185,9 +186,9 @@ put_route(struct show *show, uint32_t *count,
 
 	memset(&row, 0, sizeof(row));
 	snprintf(row.model, sizeof(row.model), "%.95s", route->model);
-	snprintf(row.backend, sizeof(row.backend), "%s", route->backend);
-	snprintf(row.node, sizeof(row.node), "%s", route->node);
-	snprintf(row.message, sizeof(row.message), "%s", route->message);
+	str_copy(row.backend, sizeof(row.backend), route->backend);
+	str_copy(row.node, sizeof(row.node), route->node);
+	str_copy(row.message, sizeof(row.message), route->message);
 	row.breaker = (uint8_t)route->breaker;
 	row.ejected = route->ejected;
 	row.since = wall_ns(show, route->since_ms, now_ms);
@@ -216,7 +217,7 @@ put_progress(struct show *show, uint32_t *count,
 		return;
 	memset(&row, 0, sizeof(row));
 	snprintf(row.model, sizeof(row.model), "%.95s", route->model);
-	snprintf(row.backend, sizeof(row.backend), "%s", route->backend);
+	str_copy(row.backend, sizeof(row.backend), route->backend);
 	row.last = wall_ns(show, route->progress_ms, now_ms);
 	row.abandoned = route->abandoned;
 	if (!route->abroad)
@@ -232,7 +233,7 @@ put_queue(struct show *show, uint32_t *count,
 
 	memset(&row, 0, sizeof(row));
 	snprintf(row.model, sizeof(row.model), "%.95s", queue->model);
-	snprintf(row.node, sizeof(row.node), "%s", show->router->node);
+	str_copy(row.node, sizeof(row.node), show->router->node);
 	row.waiting = queue->waiting;
 	row.longest = (double)queue->longest_ms;
 	row.in_flight = queue->in_flight;
@@ -255,10 +256,10 @@ put_latency(struct show *show, uint32_t *count,
 	if (histogram->all == 0)
 		return;
 	memset(&row, 0, sizeof(row));
-	snprintf(row.measure, sizeof(row.measure), "%s", latency->measure);
+	str_copy(row.measure, sizeof(row.measure), latency->measure);
 	snprintf(row.model, sizeof(row.model), "%.95s", latency->model);
-	snprintf(row.backend, sizeof(row.backend), "%s", latency->backend);
-	snprintf(row.node, sizeof(row.node), "%s", show->router->node);
+	str_copy(row.backend, sizeof(row.backend), latency->backend);
+	str_copy(row.node, sizeof(row.node), show->router->node);
 	row.count = (double)histogram->all;
 	row.sum = histogram->sum_ms;
 #define BOUND(milliseconds)						\
@@ -415,7 +416,7 @@ put_workers(struct show *show)
 		http = &router->workers[i].http.counters;
 		memset(&row, 0, sizeof(row));
 		snprintf(row.name, sizeof(row.name), "%zu", i);
-		snprintf(row.node, sizeof(row.node), "%s", router->node);
+		str_copy(row.node, sizeof(row.node), router->node);
 		row.connections = (double)http->connections;
 		row.in_flight = (double)counters->in_flight;
 		row.accepted = (double)http->accepted;
@@ -437,8 +438,7 @@ put_usage(struct show *show)
 	size_t i;
 
 	for (i = 0; callers_usage(show->router->callers, i, &usage); i++) {
-		snprintf(usage.node, sizeof(usage.node), "%s",
-		    show->router->node);
+		str_copy(usage.node, sizeof(usage.node), show->router->node);
 		put_row(show, DROVER_TABLE_USAGE, &usages, &usage);
 	}
 	remove_stale_rows(show, DROVER_TABLE_USAGE, usages);
@@ -470,7 +470,7 @@ put_clusters(struct show *show)
 		    cluster->name, &counts);
 		uv_mutex_unlock(&dispatch->mutex);
 		memcpy(row.name, cluster->name + 1, sizeof(row.name) - 1);
-		snprintf(row.node, sizeof(row.node), "%s", show->router->node);
+		str_copy(row.node, sizeof(row.node), show->router->node);
 		memcpy(row.url, cluster->url, sizeof(row.url));
 		memcpy(row.api, cluster->api, sizeof(row.api));
 		memcpy(row.ca, cluster->ca, sizeof(row.ca));
@@ -496,7 +496,7 @@ put_process(struct show *show)
 
 	memset(&row, 0, sizeof(row));
 	memcpy(row.name, "router", sizeof("router"));
-	snprintf(row.node, sizeof(row.node), "%s", show->router->node);
+	str_copy(row.node, sizeof(row.node), show->router->node);
 	row.state = DROVER_PROCESS_STATE_UP;
 	row.pid = getpid();
 	row.started = show->started_ns;

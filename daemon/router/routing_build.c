@@ -9,6 +9,7 @@
 #include "collect/http_url.h"
 #include "config/group.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "router/catalog/catalog.h"
 #include "router/routing_build.h"
 #include "router/upstream/remote_clusters.h"
@@ -43,21 +44,20 @@ make_upstream(struct table *table, struct upstream *upstream,
 	struct http_url url;
 
 	memset(upstream, 0, sizeof(*upstream));
-	snprintf(upstream->node, sizeof(upstream->node), "%s", backend->node);
-	snprintf(upstream->backend, sizeof(upstream->backend), "%s",
-	    backend->name);
+	str_copy(upstream->node, sizeof(upstream->node), backend->node);
+	str_copy(upstream->backend, sizeof(upstream->backend), backend->name);
 	upstream->here = strcmp(backend->node, router->node) == 0;
 	upstream->kind = catalog_kind(backend->kind);
 	upstream->server = (enum drover_backend_kind)backend->kind;
 	if (upstream->here && http_url_parse(&url, backend->url) == 0) {
-		snprintf(upstream->authority, sizeof(upstream->authority), "%s",
+		str_copy(upstream->authority, sizeof(upstream->authority),
 		    url.authority);
 		resolve_upstream(&router->dispatch, upstream, &url,
 		    is_reached(backend), &table->names_ms);
 	} else if (!upstream->here && node != NULL && listener_address(
 	    node->router, &upstream->addresses[0]) == 0) {
 		upstream->address_count = 1;
-		snprintf(upstream->authority, sizeof(upstream->authority), "%s",
+		str_copy(upstream->authority, sizeof(upstream->authority),
 		    node->router);
 	}
 }
@@ -142,8 +142,8 @@ make_backend(struct schedule_backend *made,
     const struct upstream *upstream)
 {
 	memset(made, 0, sizeof(*made));
-	snprintf(made->node, sizeof(made->node), "%s", row->node);
-	snprintf(made->name, sizeof(made->name), "%s", row->name);
+	str_copy(made->node, sizeof(made->node), row->node);
+	str_copy(made->name, sizeof(made->name), row->name);
 	made->kind = upstream->kind;
 	made->in_service = is_in_service(row, node, upstream);
 	made->slots = slots_of(row);
@@ -155,7 +155,7 @@ make_backend(struct schedule_backend *made,
 	made->silent = made->ill = row->state == DROVER_BACKEND_STATE_SILENT;
 	if (node == NULL)
 		return;
-	snprintf(made->zone, sizeof(made->zone), "%s", node->zone);
+	str_copy(made->zone, sizeof(made->zone), node->zone);
 	made->leaves = is_drained(node);
 }
 
@@ -277,7 +277,7 @@ make_model(const struct table *table, struct schedule_model *made,
 	const struct drover_route_row *route = core_image_route(image, row);
 
 	memset(made, 0, sizeof(*made));
-	snprintf(made->name, sizeof(made->name), "%s", row->name);
+	str_copy(made->name, sizeof(made->name), row->name);
 	made->loaded = row->state == DROVER_MODEL_STATE_LOADED;
 	if (row->digest[0] != '\0')
 		made->digest = (uint32_t)name_hash(row->digest,
@@ -362,10 +362,10 @@ mark_leaving(struct table_made *made, const struct core_image *image)
 static void
 make_node(struct router_node *made, const struct drover_node_row *row)
 {
-	snprintf(made->name, sizeof(made->name), "%s", row->name);
+	str_copy(made->name, sizeof(made->name), row->name);
 	made->number = row->joined;
 	snprintf(made->key, sizeof(made->key), "%.64s", row->key);
-	snprintf(made->router, sizeof(made->router), "%s", row->router);
+	str_copy(made->router, sizeof(made->router), row->router);
 	made->up = row->state == DROVER_NODE_STATE_UP;
 	made->down = row->state == DROVER_NODE_STATE_DOWN;
 	made->plain = row->role == DROVER_MEMBER_KIND_PLAIN;
@@ -383,7 +383,7 @@ make_cluster(struct table *table, struct table_made *made,
 
 	memcpy(upstream->node, router->node, sizeof(upstream->node));
 	memcpy(upstream->backend, cluster->name, sizeof(upstream->backend));
-	snprintf(upstream->authority, sizeof(upstream->authority), "%s",
+	str_copy(upstream->authority, sizeof(upstream->authority),
 	    cluster->address.authority);
 	upstream->here = upstream->abroad = true;
 	upstream->secure = cluster->secure;

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/seccomp.h"
 
 #include <errno.h>
@@ -52,7 +53,7 @@ confine(void)
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
 	};
 	const struct sock_fprog program = {
-		sizeof(filter) / sizeof(filter[0]), filter };
+		ARRAY_SIZE(filter), filter };
 
 	/*
 	 * Without SPEC_ALLOW, some kernels enable mitigations that slow down

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/util.h"
 #include "rules/applying.h"
 
 /* Maximum number of old request records that one entry removes. */
@@ -343,8 +344,8 @@ refused_object(const struct applying *applying, char object[129])
 		[ENTRY_PLACEMENT_REMOVE] = "model/",
 	};
 	const struct entry *entry = applying->entry;
-	const char *prefix = entry->kind < sizeof(prefixes) /
-	    sizeof(prefixes[0]) ? prefixes[entry->kind] : NULL;
+	const char *prefix = entry->kind < ARRAY_SIZE(prefixes) ?
+	    prefixes[entry->kind] : NULL;
 	int64_t id = entry_number(entry, ARGUMENT_ID, 0);
 
 	object[0] = '\0';

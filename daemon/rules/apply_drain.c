@@ -1,6 +1,7 @@
 /* Rules for draining nodes and returning them to service. */
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/drains.h"
 
@@ -96,7 +97,7 @@ describe_drain(const struct row_node *node, char text[1025])
 	};
 
 	if (node->drain == DRAIN_NONE)
-		snprintf(text, 1025, "%s", names[DRAIN_NONE]);
+		str_copy(text, 1025, names[DRAIN_NONE]);
 	else
 		snprintf(text, 1025, "%s by %s%s: %s", names[node->drain],
 		    node->drain_who, node->drain_forced ? ", forced" : "",

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "rules/guard.h"
 #include "rules/plan_audit.h"
 #include "rules/plan_work.h"
@@ -98,7 +99,7 @@ end_step(struct plan_work *work, struct row_step *step, int64_t code,
 	enum step_event event = STEP_EVENT_LOSE;
 
 	step->code = code;
-	snprintf(step->result, sizeof(step->result), "%s", result);
+	str_copy(step->result, sizeof(step->result), result);
 	if (code == STEP_CODE_DONE)
 		event = STEP_EVENT_SUCCEED;
 	else if (code == STEP_CODE_REFUSED)
@@ -146,7 +147,7 @@ static void
 skip_step(struct plan_work *work, struct row_step *step)
 {
 	step->code = STEP_CODE_SKIPPED;
-	snprintf(step->result, sizeof(step->result), "%s",
+	str_copy(step->result, sizeof(step->result),
 	    plan_message(work->applying, PLAN_MESSAGE_SKIPPED));
 	(void)plan_step_go(work, step, STEP_EVENT_CANCEL);
 }
@@ -228,7 +229,7 @@ end_unbegun(struct plan_work *work, struct row_step *step, int64_t code,
     const char *result)
 {
 	step->code = code;
-	snprintf(step->result, sizeof(step->result), "%s", result);
+	str_copy(step->result, sizeof(step->result), result);
 	if (code == STEP_CODE_REFUSED)
 		plan_work_reason(work, step->result);
 	(void)plan_step_go(work, step, code == STEP_CODE_REFUSED ?
@@ -262,7 +263,7 @@ end_probed(struct plan_work *work, struct row_step *step, int64_t code,
 		return;
 	}
 	step->code = code;
-	snprintf(step->result, sizeof(step->result), "%s", result);
+	str_copy(step->result, sizeof(step->result), result);
 	if (code == STEP_CODE_DONE)
 		(void)plan_step_go(work, step, STEP_EVENT_SUCCEED);
 	else if (step->tries > 0)
@@ -292,8 +293,7 @@ apply_step_result(struct applying *applying)
 	 * Replace overlong text, since truncation could split a UTF-8
 	 * character.
 	 */
-	snprintf(result, sizeof(result), "%s", strlen(text) <
-	    sizeof(result) ? text :
+	str_copy(result, sizeof(result), strlen(text) < sizeof(result) ? text :
 	    plan_message(applying, PLAN_MESSAGE_TOO_LONG));
 	if (!step_is_open(step->state) ||
 	    probed != (step->state == STEP_STATE_UNKNOWN))

@@ -1,6 +1,7 @@
 /* Validate the targets and arguments of each kind of entry. */
 #include <string.h>
 
+#include "lib/util.h"
 #include "rules/applying.h"
 
 /* Argument numbers start at 1, so the mask has space for numbers 1 to 64. */
@@ -115,7 +116,7 @@ static const char *const argument_names[] = {
 #include <drover/tables/arguments.def>
 #undef ARGUMENT
 };
-_Static_assert(sizeof(argument_names) / sizeof(argument_names[0]) <= 64 + 1,
+_Static_assert(ARRAY_SIZE(argument_names) <= 64 + 1,
     "too many arguments for the bit mask");
 
 static int

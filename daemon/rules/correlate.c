@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "rules/correlate.h"
 
 #include <string.h>
@@ -23,7 +24,7 @@ static const struct {
 #include <drover/tables/causes.def>
 #undef CAUSE
 };
-#define CAUSES	(sizeof(causes) / sizeof(causes[0]))
+#define CAUSES	ARRAY_SIZE(causes)
 
 bool
 correlate_pair(size_t i, int64_t *root, int64_t *fault)

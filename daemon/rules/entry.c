@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "rules/entry.h"
 #include "rules/kind.h"
 #include "rules/line.h"
@@ -31,7 +32,7 @@ static const struct argument_row argument_rows[] = {
 static const struct argument_row *
 argument_row(unsigned int number)
 {
-	if (number >= sizeof(argument_rows) / sizeof(argument_rows[0]) ||
+	if (number >= ARRAY_SIZE(argument_rows) ||
 	    argument_rows[number].limit == 0)
 		return NULL;
 	return &argument_rows[number];

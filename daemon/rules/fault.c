@@ -1,5 +1,6 @@
 #include <stddef.h>
 
+#include "lib/util.h"
 #include "rules/fault.h"
 
 static const struct {
@@ -29,7 +30,7 @@ fault_next(enum fault_state state, enum fault_event event)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(edges) / sizeof(edges[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(edges); i++)
 		if (edges[i].from == state && edges[i].event == event)
 			return edges[i].to;
 	return FAULT_STATE_NONE;
@@ -44,7 +45,7 @@ fault_void(enum fault_state state)
 	enum fault_state next;
 	size_t i;
 
-	for (i = 0; i < sizeof(way) / sizeof(way[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(way); i++) {
 		next = fault_next(state, way[i]);
 		state = next == FAULT_STATE_NONE ? state : next;
 	}
@@ -56,7 +57,7 @@ fault_is_live(int64_t state)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(states) / sizeof(states[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(states); i++)
 		if ((int64_t)states[i].state == state)
 			return states[i].live;
 	return false;
@@ -67,7 +68,7 @@ fault_state_word(int64_t state)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(states) / sizeof(states[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(states); i++)
 		if ((int64_t)states[i].state == state)
 			return states[i].word;
 	return "none";

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "lib/util.h"
 #include "rules/apply.h"
 #include "rules/drains.h"
 #include "rules/fault.h"
@@ -575,7 +576,7 @@ guard_ask(const struct guard_case *asked)
 	size_t i;
 
 	for (i = 0; answer.guard == GUARD_NONE &&
-	    i < sizeof(order) / sizeof(order[0]); i++)
+	    i < ARRAY_SIZE(order); i++)
 		answer = guard_ask_one(asked, order[i]);
 	return answer;
 }

@@ -1,4 +1,5 @@
 /* The table of the kinds of entries. */
+#include "lib/util.h"
 #include "rules/kind.h"
 
 static const struct kind kinds[] = {
@@ -8,7 +9,7 @@ static const struct kind kinds[] = {
 #undef ENTRY
 };
 
-#define KINDS	(sizeof(kinds) / sizeof(kinds[0]))
+#define KINDS	ARRAY_SIZE(kinds)
 
 const struct kind *
 kind_find(unsigned int number)

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "lib/util.h"
 #include "rules/plan.h"
 
 static const struct {
@@ -61,14 +62,12 @@ static const struct guard_kind guards[] = {
 #undef GUARD
 };
 
-#define COUNT(list)	(sizeof(list) / sizeof((list)[0]))
-
 enum plan_state
 plan_next(enum plan_state state, enum plan_event event)
 {
 	size_t i;
 
-	for (i = 0; i < COUNT(plan_edges); i++)
+	for (i = 0; i < ARRAY_SIZE(plan_edges); i++)
 		if (plan_edges[i].from == state &&
 		    plan_edges[i].event == event)
 			return plan_edges[i].to;
@@ -80,7 +79,7 @@ step_next(enum step_state state, enum step_event event)
 {
 	size_t i;
 
-	for (i = 0; i < COUNT(step_edges); i++)
+	for (i = 0; i < ARRAY_SIZE(step_edges); i++)
 		if (step_edges[i].from == state &&
 		    step_edges[i].event == event)
 			return step_edges[i].to;
@@ -102,7 +101,7 @@ bool
 plan_is_live(int64_t state)
 {
 	const struct state_word *found = state_find(plan_states,
-	    COUNT(plan_states), state);
+	    ARRAY_SIZE(plan_states), state);
 
 	return found != NULL && found->flag;
 }
@@ -118,7 +117,7 @@ bool
 step_is_open(int64_t state)
 {
 	const struct state_word *found = state_find(step_states,
-	    COUNT(step_states), state);
+	    ARRAY_SIZE(step_states), state);
 
 	return found != NULL && found->flag;
 }
@@ -127,7 +126,7 @@ const char *
 plan_state_word(int64_t state)
 {
 	const struct state_word *found = state_find(plan_states,
-	    COUNT(plan_states), state);
+	    ARRAY_SIZE(plan_states), state);
 
 	return found == NULL ? "none" : found->word;
 }
@@ -136,7 +135,7 @@ const char *
 step_state_word(int64_t state)
 {
 	const struct state_word *found = state_find(step_states,
-	    COUNT(step_states), state);
+	    ARRAY_SIZE(step_states), state);
 
 	return found == NULL ? "none" : found->word;
 }
@@ -148,7 +147,7 @@ plan_mode_word(int64_t mode)
 		"auto", "veto", "manual", "two"
 	};
 
-	return mode >= 0 && mode < (int64_t)COUNT(words) ? words[mode] :
+	return mode >= 0 && mode < (int64_t)ARRAY_SIZE(words) ? words[mode] :
 	    "none";
 }
 
@@ -159,7 +158,7 @@ plan_verdict_word(int64_t verdict)
 		"none", "helped", "no-effect", "worse", "unknown"
 	};
 
-	return verdict >= 0 && verdict < (int64_t)COUNT(words) ?
+	return verdict >= 0 && verdict < (int64_t)ARRAY_SIZE(words) ?
 	    words[verdict] : "none";
 }
 
@@ -168,7 +167,7 @@ operation_find(int64_t number)
 {
 	size_t i;
 
-	for (i = 0; i < COUNT(operations); i++)
+	for (i = 0; i < ARRAY_SIZE(operations); i++)
 		if ((int64_t)operations[i].number == number)
 			return &operations[i];
 	return NULL;
@@ -179,7 +178,7 @@ operation_by_name(const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < COUNT(operations); i++)
+	for (i = 0; i < ARRAY_SIZE(operations); i++)
 		if (strcmp(operations[i].name, name) == 0)
 			return &operations[i];
 	return NULL;
@@ -190,7 +189,7 @@ guard_find(int64_t number)
 {
 	size_t i;
 
-	for (i = 0; i < COUNT(guards); i++)
+	for (i = 0; i < ARRAY_SIZE(guards); i++)
 		if ((int64_t)guards[i].number == number)
 			return &guards[i];
 	return NULL;
@@ -199,5 +198,5 @@ guard_find(int64_t number)
 const struct guard_kind *
 guard_at(size_t i)
 {
-	return i < COUNT(guards) ? &guards[i] : NULL;
+	return i < ARRAY_SIZE(guards) ? &guards[i] : NULL;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "rules/plan_text.h"
 
 #define FIELDS		10
@@ -190,7 +191,7 @@ write_step(const struct row_step *step, char *at, const char *end)
 	if (length >= end - at)
 		return NULL;
 	at += length;
-	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(texts); i++) {
 		if (at == end)
 			return NULL;
 		*at++ = ' ';

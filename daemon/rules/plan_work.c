@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "rules/plan_audit.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
@@ -175,8 +176,8 @@ void
 plan_work_reason(struct plan_work *work, const char *why)
 {
 	if (work->plan.end_reason[0] == '\0')
-		snprintf(work->plan.end_reason,
-		    sizeof(work->plan.end_reason), "%s", why);
+		str_copy(work->plan.end_reason,
+		    sizeof(work->plan.end_reason), why);
 }
 
 /* Apply an event to the plan's fault, if it has one. */
@@ -525,7 +526,7 @@ lock_of(const struct row_step *step, char resource[129])
 	if (operation != NULL && operation->disruptive)
 		snprintf(resource, 129, "node/%s", step->node);
 	else
-		snprintf(resource, 129, "%s", step->target);
+		str_copy(resource, 129, step->target);
 }
 
 static bool

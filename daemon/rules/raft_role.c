@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
+#include "lib/util.h"
 #include "rules/drains.h"
 #include "rules/model.h"
 #include "rules/raft_role.h"
@@ -236,7 +238,7 @@ change(enum role_act act, size_t node, const char *why)
 {
 	struct role_change change = { .act = act, .node = node };
 
-	snprintf(change.why, sizeof(change.why), "%s", why);
+	str_copy(change.why, sizeof(change.why), why);
 	return change;
 }
 
@@ -413,7 +415,7 @@ role_next(const struct role_case *asked)
 	if (look.live < majority(look.voters))
 		return change(ROLE_ACT_KEEP, NOBODY,
 		    "a majority of the voters is not available");
-	for (i = 0; i < sizeof(acts) / sizeof(acts[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(acts); i++)
 		if (acts[i](&look, &next))
 			return next;
 	return advise_designation(&look);

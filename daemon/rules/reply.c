@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "rules/reply.h"
 
 static const struct reply_row replies[] = {
@@ -18,7 +19,7 @@ static const struct {
 #undef ROLE
 };
 
-#define REPLIES	(sizeof(replies) / sizeof(replies[0]))
+#define REPLIES	ARRAY_SIZE(replies)
 
 const struct reply_row *
 reply_find(int number)

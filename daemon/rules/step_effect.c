@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "rules/step_effect.h"
 
 #define LIMIT_ALL_PPM	1000000
@@ -132,7 +133,7 @@ drain_node(struct plan_work *work, const struct row_step *step,
 	char who[65];
 
 	if (before == NULL || before->drain != DRAIN_NONE) {
-		snprintf(result, 257, "%s", before == NULL ?
+		str_copy(result, 257, before == NULL ?
 		    "there is no such node" : "it is drained by another");
 		return STEP_CODE_REFUSED;
 	}

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "lib/util.h"
 #include "rules/strategy.h"
 
 static const struct strategy strategies[] = {
@@ -36,14 +37,12 @@ static const struct {
 #undef REMEDY
 };
 
-#define COUNT(list)	(sizeof(list) / sizeof((list)[0]))
-
 const struct strategy *
 strategy_find(unsigned int number)
 {
 	size_t i;
 
-	for (i = 0; i < COUNT(strategies); i++)
+	for (i = 0; i < ARRAY_SIZE(strategies); i++)
 		if (strategies[i].number == number)
 			return &strategies[i];
 	return NULL;
@@ -54,7 +53,7 @@ strategy_effect(int64_t number)
 {
 	size_t i;
 
-	for (i = 0; i < COUNT(effects); i++)
+	for (i = 0; i < ARRAY_SIZE(effects); i++)
 		if (effects[i].number == number)
 			return &effects[i];
 	return NULL;
@@ -85,7 +84,7 @@ remedy_of(unsigned int class, size_t i, bool later)
 {
 	size_t at;
 
-	for (at = 0; at < COUNT(remedies); at++)
+	for (at = 0; at < ARRAY_SIZE(remedies); at++)
 		if (remedies[at].class == class &&
 		    (later || !remedies[at].later) && i-- == 0)
 			return strategy_find(remedies[at].strategy);

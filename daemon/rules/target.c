@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "rules/target.h"
 
 #include <stddef.h>
@@ -27,7 +28,7 @@ static void
 shorten_name(char *to, size_t most, const char *name)
 {
 	if (strlen(name) <= most)
-		snprintf(to, most + 1, "%s", name);
+		str_copy(to, most + 1, name);
 	else
 		snprintf(to, most + 1, "%.*s_%08x", (int)(most - DIGEST_MAX),
 		    name, digest_of(name));

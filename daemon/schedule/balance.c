@@ -1,7 +1,7 @@
 #include <assert.h>
 
+#include "lib/hash.h"
 #include "schedule/balance.h"
-#include "schedule/random.h"
 
 #define ALIKE	1.5	/* costs within this factor count as equal */
 

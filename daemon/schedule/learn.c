@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "schedule/internal.h"
-#include "schedule/random.h"
 
 #define TPOT_TOKENS_MIN	4	/* tokens needed to measure the TPOT */
 #define TPOT_WEIGHT	0.2f	/* weight of the newest sample */

@@ -1,7 +1,6 @@
 #include "lib/hash.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"
-#include "schedule/random.h"
 
 /* Fold only ASCII letters, so that the result does not depend on the locale. */
 static unsigned char

@@ -1,9 +1,9 @@
 /* Find the routes that can accept a request, and choose one of them. */
 #include <string.h>
 
+#include "lib/hash.h"
 #include "schedule/internal.h"
 #include "lib/time_scale.h"
-#include "schedule/random.h"
 
 /*
  * Maximum number of candidates.  A longer list is scanned from a random

@@ -3,11 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/hash.h"
+#include "lib/str.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"
 #include "schedule/routes.h"
 #include "schedule/routes_make.h"
-#include "schedule/random.h"
 
 #define CAPACITY_MIN 16
 
@@ -113,8 +114,8 @@ routes_add_backend(struct routes *routes, const char *node, const char *name)
 	    sizeof(*backend));
 	if (backend == NULL)
 		return NULL;
-	snprintf(backend->node, sizeof(backend->node), "%s", node);
-	snprintf(backend->name, sizeof(backend->name), "%s", name);
+	str_copy(backend->node, sizeof(backend->node), node);
+	str_copy(backend->name, sizeof(backend->name), name);
 	backend->id = hash;
 	backend->canary_ms = INT64_MIN;
 	return backend;
@@ -131,7 +132,7 @@ routes_add_model(struct routes *routes, const char *name)
 	    name_hash_model(name), sizeof(*model));
 	if (model == NULL)
 		return NULL;
-	snprintf(model->name, sizeof(model->name), "%s", name);
+	str_copy(model->name, sizeof(model->name), name);
 	queue_init(&model->queue);
 	model->at = routes->models.count - 1;
 	return model;

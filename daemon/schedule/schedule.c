@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "schedule/internal.h"
 
 #define COMPARE_MS 5000	/* interval of outlier checks */
@@ -46,8 +47,8 @@ schedule_change(struct schedule *schedule,
 		return -ENOMEM;
 	if (bytes > 0)
 		memcpy(rules, options->rules, bytes);
-	snprintf(schedule->node, sizeof(schedule->node), "%s", options->node);
-	snprintf(schedule->zone, sizeof(schedule->zone), "%s", options->zone);
+	str_copy(schedule->node, sizeof(schedule->node), options->node);
+	str_copy(schedule->zone, sizeof(schedule->zone), options->zone);
 	schedule->options = *options;
 	schedule->options.rules = rules;
 	schedule->options.node = schedule->node;

@@ -3,8 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/hash.h"
+#include "lib/util.h"
 #include "schedule/internal.h"
-#include "schedule/random.h"
 
 #define AILING_MS	2000	/* wait before leaving an unhealthy backend */
 #define AT_ONCE_MS	100
@@ -285,7 +286,7 @@ may_retry(struct schedule *schedule, struct sched_model *model,
 	if (ticket->resumes && ticket->began)
 		return may_resume(schedule, ticket, failed);
 	if (ticket_is_pinned(ticket) ||
-	    ticket->tries == sizeof(ticket->tried) / sizeof(ticket->tried[0]))
+	    ticket->tries == ARRAY_SIZE(ticket->tried))
 		return false;
 	/* Every backend is expected to reject requests of this shape. */
 	if (outcome == TICKET_ERROR && ticket->shape != 0 &&
@@ -473,7 +474,7 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 
 	if (ticket->state != TICKET_RUNS || ticket->began ||
 	    ticket_is_pinned(ticket) ||
-	    ticket->tries == sizeof(ticket->tried) / sizeof(ticket->tried[0]))
+	    ticket->tries == ARRAY_SIZE(ticket->tried))
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
 	if (route_is_hung(route)) {

@@ -10,6 +10,7 @@
 #include <openssl/evp.h>
 #include <openssl/x509v3.h>
 
+#include "lib/str.h"
 #include "tls/authority.h"
 #include "tls/authority_files.h"
 #include "tls/issue.h"
@@ -348,8 +349,7 @@ authority_sign(const char *directory, const char *request,
 		error = made == NULL ? -ENOMEM :
 		    pem_certificate_text(made, certificate);
 		if (error != 0)
-			snprintf(detail, TLS_DETAIL_BYTES, "%s",
-			    strerror(-error));
+			str_copy(detail, TLS_DETAIL_BYTES, strerror(-error));
 	}
 	ERR_clear_error();
 	X509_free(made);

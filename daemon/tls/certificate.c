@@ -8,6 +8,7 @@
 #include <openssl/evp.h>
 #include <openssl/x509v3.h>
 
+#include "lib/str.h"
 #include "tls/certificate.h"
 #include "tls/issue.h"
 #include "tls/names.h"
@@ -30,7 +31,7 @@ format_alt_names(const char *names, char *list, size_t size)
 
 	used = (size_t)snprintf(list, size,
 	    "DNS:localhost,IP:127.0.0.1,IP:0:0:0:0:0:0:0:1");
-	snprintf(copy, sizeof(copy), "%s", names);
+	str_copy(copy, sizeof(copy), names);
 	for (name = strtok_r(copy, " ", &rest); name != NULL && used < size;
 	    name = strtok_r(NULL, " ", &rest))
 		used += (size_t)snprintf(list + used, size - used, ",%s:%s",

@@ -10,6 +10,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "lib/str.h"
 #include "tls/tls.h"
 
 /* Initial size of the output buffer.  Larger sizes are slower to allocate. */
@@ -221,7 +222,7 @@ static int
 fail_session(struct tls *tls, int error)
 {
 	if (error == -EPROTO)
-		snprintf(tls->why, sizeof(tls->why), "%s",
+		str_copy(tls->why, sizeof(tls->why),
 		    describe_failure(tls->ssl));
 	ERR_clear_error();
 	tls->input_bytes = 0;

@@ -1,3 +1,4 @@
+#include "lib/hash.h"
 #include "tests/bench/goodput.h"
 
 #include <assert.h>
@@ -7,7 +8,6 @@
 #include <string.h>
 
 #include "schedule/histogram.h"
-#include "schedule/random.h"
 #include "schedule/schedule.h"
 
 #define STEP_MS		10

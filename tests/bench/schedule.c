@@ -11,7 +11,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "schedule/random.h"
+#include "lib/hash.h"
 #include "schedule/schedule.h"
 #include "tests/bench/goodput.h"
 

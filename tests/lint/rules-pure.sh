@@ -13,6 +13,6 @@ allowed="$allowed|fault_kind_(find|is_predicted|is_placement)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"
 allowed="$allowed|accuracy_(settle|unforeseen)"
 # The time scale is constant while a process runs.
-calls_only "$allowed|policy_time"
+calls_only "$allowed|policy_time|vec_grow"
 has_no 'float|double|time_t|FILE' "$sources"/*.[ch]
 passed

@@ -9,7 +9,7 @@ allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|snprintf'
 allowed="$allowed|st[pr]n?cpy|str(n?casecmp|chr|cmp|len|ncmp)|__.*"
 allowed="$allowed|exp|fabs|fmaxf?|fmin"
 # The time scale is constant while a process runs.
-calls_only "$allowed|policy_time"
+calls_only "$allowed|policy_time|vec_grow"
 keeps_nothing
 has_no 'time_t|FILE' "$sources"/*.[ch]
 passed

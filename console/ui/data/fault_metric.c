@@ -1,4 +1,5 @@
 #include "data/fault_metric.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -69,5 +70,5 @@ fault_metric(const char *class, const char *target, const char *device,
 	else if (name != NULL && device[0] != '\0')
 		snprintf(spec, size, "%s:%s", device, name);
 	else if (name != NULL)
-		snprintf(spec, size, "%s", name);
+		str_copy(spec, size, name);
 }

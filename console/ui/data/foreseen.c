@@ -1,4 +1,5 @@
 #include "data/foreseen.h"
+#include "lib/str.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -14,7 +15,7 @@ has_prediction(const struct model *model, const struct graph_curve *curve)
 	char own[GRAPH_SPEC_BYTES], spec[GRAPH_SPEC_BYTES];
 
 	if (strcmp(curve->object, "node") == 0)
-		snprintf(own, sizeof(own), "%s", curve->metric);
+		str_copy(own, sizeof(own), curve->metric);
 	else
 		snprintf(own, sizeof(own), "%s:%s", curve->object,
 		    curve->metric);

@@ -1,4 +1,5 @@
 #include "data/manual.h"
+#include "lib/str.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -316,7 +317,7 @@ manual_load(struct manual *manual, const char *name, int width, bool ascii)
 		manual_release(&fresh);
 		return error;
 	}
-	snprintf(fresh.name, sizeof(fresh.name), "%s", name);
+	str_copy(fresh.name, sizeof(fresh.name), name);
 	fresh.width = width;
 	manual_release(manual);
 	*manual = fresh;

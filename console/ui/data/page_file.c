@@ -1,4 +1,5 @@
 #include "data/page_file.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -13,7 +14,7 @@ static char own_path[PATH_MAX];
 void
 page_file_set_path(const char *path)
 {
-	snprintf(own_path, sizeof(own_path), "%s", path);
+	str_copy(own_path, sizeof(own_path), path);
 }
 
 static int

@@ -1,11 +1,11 @@
 #include "data/rates.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NS_PER_S	INT64_C(1000000000)
 #define STEP_NS		(5 * NS_PER_S)
 
 static struct ui_rate *

@@ -1,4 +1,5 @@
 #include "data/serving.h"
+#include "lib/str.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -48,7 +49,7 @@ get_model(struct ui_serving *serving, const char *name)
 	serving->models = models;
 	model = &models[serving->count];
 	memset(model, 0, sizeof(*model));
-	snprintf(model->name, sizeof(model->name), "%s", name);
+	str_copy(model->name, sizeof(model->name), name);
 	model->key = key;
 	model->in_flight = model->limit = model->waiting = NAN;
 	model->requests = model->tokens = model->failing = NAN;

@@ -1,4 +1,6 @@
 #include "data/source.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,7 +18,6 @@
 
 #define SNAPSHOT_TRIES	8
 #define EVENTS_AT_ONCE	65536
-#define NS_PER_S	1000000000LL
 
 void
 source_prepare(struct ui_source *source)
@@ -88,7 +89,7 @@ source_open_bytes(struct ui_source *source, void *bytes, size_t length,
 	source_prepare(source);
 	source->image = true;
 	source->bytes = bytes;
-	snprintf(source->path, sizeof(source->path), "%s", path);
+	str_copy(source->path, sizeof(source->path), path);
 	error = drover_segment_attach_image(&source->segment, bytes, length);
 	if (error == 0)
 		source_bind(source);
@@ -153,7 +154,7 @@ set_problem(struct model *model, int error)
 	default:
 		why = strerror(-error);
 	}
-	snprintf(model->problem, sizeof(model->problem), "%s", why);
+	str_copy(model->problem, sizeof(model->problem), why);
 }
 
 static int
@@ -164,7 +165,7 @@ attach_segment(struct ui_source *source, struct model *model)
 
 	error = segment_place(source->directory, "core", source->path,
 	    sizeof(source->path));
-	snprintf(model->path, sizeof(model->path), "%s", source->path);
+	str_copy(model->path, sizeof(model->path), source->path);
 	if (error == 0 && stat(source->path, &status) != 0)
 		error = -errno;
 	if (error == 0)
@@ -341,7 +342,7 @@ source_refresh(struct ui_source *source, struct model *model)
 	changed = follow_writer(source, model) || first;
 	if (source->segment == NULL)
 		return false;
-	snprintf(model->path, sizeof(model->path), "%s", source->path);
+	str_copy(model->path, sizeof(model->path), source->path);
 	if (changed || version_changed(source, model)) {
 		int error = source_read_snapshot(source, model);
 

@@ -9,6 +9,7 @@
 
 #include "data/source_parts.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "text.h"
 
 #define TIMEOUT_MS	10000
@@ -25,7 +26,7 @@ source_open_api(struct ui_source *source, const struct client_place *place,
 
 	source_prepare(source);
 	snprintf(source->path, sizeof(source->path), "%.255s", client.name);
-	snprintf(complaint, CLIENT_COMPLAINT_BYTES, "%s", client.complaint);
+	str_copy(complaint, CLIENT_COMPLAINT_BYTES, client.complaint);
 	client_close(&client);
 	if (fault != CLIENT_OK)
 		return fault;
@@ -183,7 +184,7 @@ source_api_refresh(struct ui_source *source, struct model *model)
 	bool changed = false;
 
 	model->remote = true;
-	snprintf(model->path, sizeof(model->path), "%s", source->path);
+	str_copy(model->path, sizeof(model->path), source->path);
 	if (!model->attached && !model->lost)
 		snprintf(model->problem, sizeof(model->problem),
 		    "connecting ...");

@@ -1,10 +1,10 @@
 #include "data/trend.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NS_PER_S	1000000000
 /* A cell shows two steps, either side by side or as their mean. */
 #define STEPS_PER_CELL	2
 

@@ -1,12 +1,11 @@
 #include "draw/format.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-
-#define NS_PER_S	1000000000
 
 /* This is a macro so that the compiler can check each format string. */
 #define print(text, format, value)					\

@@ -1,4 +1,6 @@
 #include "draw/graph.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <math.h>
@@ -27,7 +29,7 @@ const struct graph_window graph_windows[] = {
 	{ "1 year", 365 * DAY_S }, { "2 years", 731 * DAY_S },
 };
 const int graph_window_count =
-    sizeof(graph_windows) / sizeof(graph_windows[0]);
+    ARRAY_SIZE(graph_windows);
 
 static const struct graph_metric of_node[] = {
 #define METRIC(name, unit, semantics, key, title, help)			\
@@ -45,14 +47,14 @@ static const struct graph_metric *
 get_metric_table(const char *object, int *count)
 {
 	if (strcmp(object, "node") == 0) {
-		*count = sizeof(of_node) / sizeof(of_node[0]);
+		*count = ARRAY_SIZE(of_node);
 		return of_node;
 	}
 	if (strncmp(object, "backend/", 8) == 0) {
-		*count = sizeof(of_backend) / sizeof(of_backend[0]);
+		*count = ARRAY_SIZE(of_backend);
 		return of_backend;
 	}
-	*count = sizeof(of_device) / sizeof(of_device[0]);
+	*count = ARRAY_SIZE(of_device);
 	return of_device;
 }
 
@@ -164,7 +166,7 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 		    GRAPH_CURVES);
 		return -E2BIG;
 	}
-	snprintf(text, sizeof(text), "%s", spec);
+	str_copy(text, sizeof(text), spec);
 	at = strchr(text, '@');
 	if (at != NULL) {
 		*at++ = '\0';
@@ -198,8 +200,8 @@ graph_default_node(struct graph *graph, const char *node)
 
 	for (i = 0; i < graph->count; i++)
 		if (graph->curves[i].node[0] == '\0') {
-			snprintf(graph->curves[i].node,
-			    sizeof(graph->curves[i].node), "%s", node);
+			str_copy(graph->curves[i].node,
+			    sizeof(graph->curves[i].node), node);
 			graph->stale = true;
 		}
 }
@@ -309,7 +311,7 @@ round_width(int64_t seconds)
 		43200, DAY_S, 2 * DAY_S, 7 * DAY_S };
 	size_t i;
 
-	for (i = 0; i < sizeof(widths) / sizeof(widths[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(widths); i++)
 		if (widths[i] >= seconds)
 			return widths[i];
 	return (seconds + DAY_S - 1) / DAY_S * DAY_S;
@@ -519,12 +521,12 @@ graph_step_metric(struct graph *graph, int step)
 		return;
 	next = step_metric(graph->curves[0].object,
 	    graph->curves[0].metric, step);
-	snprintf(former, sizeof(former), "%s", graph->curves[0].metric);
+	str_copy(former, sizeof(former), graph->curves[0].metric);
 	for (i = 0; i < graph->count; i++)
 		if (i == 0 || (graph->curves[i].before_s != 0 &&
 		    strcmp(graph->curves[i].metric, former) == 0))
-			snprintf(graph->curves[i].metric,
-			    sizeof(graph->curves[i].metric), "%s",
+			str_copy(graph->curves[i].metric,
+			    sizeof(graph->curves[i].metric),
 			    next->name);
 	graph->stale = true;
 }

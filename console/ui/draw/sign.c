@@ -1,14 +1,14 @@
 #include "draw/sign.h"
+#include "lib/util.h"
 
 #include <drover/rows.h>
 
 #include "severity.h"
 
-#define COUNT(array)	(sizeof(array) / sizeof((array)[0]))
 #define WORD(dictionary, name, value, text)	[value] = text,
 #define NO_SIGN		(struct sign){"?", GLYPH_UNKNOWN, ROLE_WARNING}
 #define PICK(table, words, value)					\
-	((value) < COUNT(table) && (value) < COUNT(words) ?		\
+	((value) < ARRAY_SIZE(table) && (value) < ARRAY_SIZE(words) ?	\
 	    (struct sign){(words)[value], (table)[value].glyph,		\
 		(table)[value].role} : NO_SIGN)
 
@@ -290,7 +290,7 @@ sign_severity(unsigned int severity)
 		[DROVER_SEVERITY_CRITICAL] = {GLYPH_ALARM, ROLE_CRITICAL},
 	};
 
-	return severity >= COUNT(looks) ? NO_SIGN :
+	return severity >= ARRAY_SIZE(looks) ? NO_SIGN :
 	    (struct sign){severity_word(severity), looks[severity].glyph,
 		looks[severity].role};
 }

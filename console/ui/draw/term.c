@@ -1,4 +1,5 @@
 #include "draw/term.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -484,7 +485,7 @@ map_key(wint_t key)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(codes) / sizeof(codes[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(codes); i++)
 		if (codes[i].curses == key)
 			return codes[i].code;
 	return 0;

@@ -1,4 +1,6 @@
 #include "draw/theme.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -65,7 +67,7 @@ parse_colour(const char *word)
 	long number;
 	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(names); i++)
 		if (strcasecmp(names[i], word) == 0)
 			return (short)(i - 1);
 	number = strtol(word, &end, 10);
@@ -90,7 +92,7 @@ theme_own_line(const char *line, char *complaint, size_t size)
 	short *colour = &look.fg;
 	int role;
 
-	snprintf(copy, sizeof(copy), "%s", line);
+	str_copy(copy, sizeof(copy), line);
 	word = strtok_r(copy, SPACE, &rest);
 	if (word == NULL || *word == '#')
 		return 0;

@@ -1,4 +1,5 @@
 #include "input/command.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -167,7 +168,7 @@ show_man(struct ui *ui, int count, char **words)
 		snprintf(name, sizeof(name), "%.70s(%.4s)", words[1],
 		    words[2]);
 	else
-		snprintf(name, sizeof(name), "%s", words[1]);
+		str_copy(name, sizeof(name), words[1]);
 	ui_show_page(ui, name);
 	return 0;
 }
@@ -177,7 +178,7 @@ request_dump(struct ui *ui, const char *path)
 {
 	if (*path == '\0')
 		return report_error(ui, "dump", "a file name is required");
-	snprintf(ui->want_path, sizeof(ui->want_path), "%s", path);
+	str_copy(ui->want_path, sizeof(ui->want_path), path);
 	ui->want |= WANT_DUMP;
 	return 0;
 }
@@ -263,8 +264,8 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 	case COMMAND_TREND:
 		return set_trend(ui, count, words);
 	case COMMAND_FILTER:
-		snprintf(ui->filter[ui->screen],
-		    sizeof(ui->filter[ui->screen]), "%s", rest);
+		str_copy(ui->filter[ui->screen],
+		    sizeof(ui->filter[ui->screen]), rest);
 		return 0;
 	case COMMAND_FREEZE:
 		ui->frozen = !ui->frozen;
@@ -280,7 +281,7 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 	case COMMAND_DUMP:
 		return request_dump(ui, rest);
 	case COMMAND_AT:
-		snprintf(ui->want_path, sizeof(ui->want_path), "%s", rest);
+		str_copy(ui->want_path, sizeof(ui->want_path), rest);
 		ui->want |= WANT_TIME;
 		return 0;
 	case COMMAND_QUIT:
@@ -369,7 +370,7 @@ run_words(struct ui *ui, const char *line)
 	char copy[UI_LINE_BYTES], *words[WORDS_MOST];
 	int command, count;
 
-	snprintf(copy, sizeof(copy), "%s", line);
+	str_copy(copy, sizeof(copy), line);
 	count = words_split(copy, words, WORDS_MOST);
 	if (count < 0)
 		return report_error(ui, count == -E2BIG ? "too many words" :

@@ -6,6 +6,8 @@
 #include "input/command.h"
 #include "input/verb_line.h"
 #include "input/words.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "option.h"
 #include "view/node_columns.h"
 #include "view/view.h"
@@ -32,8 +34,7 @@ offer_word(struct completion *completion, const char *word)
 	snprintf(completion->list + used, sizeof(completion->list) - used,
 	    "%s%s", used > 0 ? " " : "", word);
 	if (completion->count++ == 0) {
-		snprintf(completion->common, sizeof(completion->common),
-		    "%s", word);
+		str_copy(completion->common, sizeof(completion->common), word);
 		return;
 	}
 	for (i = 0; completion->common[i] == word[i] && word[i] != '\0'; i++)
@@ -60,7 +61,7 @@ offer_pages(struct completion *completion)
 #include <drover/tables/events.def>
 #undef EVENT
 	};
-	size_t i, j, count = sizeof(pages) / sizeof(pages[0]);
+	size_t i, j, count = ARRAY_SIZE(pages);
 
 	for (i = 0; i < count; i++) {
 		for (j = 0; j < i && strcmp(pages[i], pages[j]) != 0; j++)

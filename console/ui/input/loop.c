@@ -1,4 +1,6 @@
 #include "input/loop.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -32,7 +34,7 @@ open_signals(void)
 	size_t i;
 
 	sigemptyset(&set);
-	for (i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(wanted); i++)
 		sigaddset(&set, wanted[i]);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	signal(SIGPIPE, SIG_IGN);
@@ -125,7 +127,7 @@ load_graph(struct loop *loop)
 	if (!graph_settle(graph, graph_columns(graph, ui->width, ui->glyphs),
 	    shown(loop)->now_ns / 1000000000))
 		return;
-	snprintf(directory, sizeof(directory), "%s", source->path);
+	str_copy(directory, sizeof(directory), source->path);
 	directory[strrchr(directory, '/') == NULL ? 0 :
 	    (size_t)(strrchr(directory, '/') - directory)] = '\0';
 	graph_load(graph, directory);
@@ -153,7 +155,7 @@ load_page(struct ui *ui)
 	char former[MANUAL_NAME_BYTES];
 	int error, top = ui->list[SCREEN_MANUAL].top;
 
-	snprintf(former, sizeof(former), "%s", ui->manual.name);
+	str_copy(former, sizeof(former), ui->manual.name);
 	error = manual_load(&ui->manual, ui->want_page, ui->width,
 	    ui->glyphs == GLYPH_MODE_ASCII);
 	if (error == 0)
@@ -422,7 +424,7 @@ wait_for_work(struct loop *loop, int tty)
 		{past_descriptor(&loop->past), POLLIN, 0},
 		{loop_outlook_descriptor(loop), POLLIN, 0}};
 
-	if (poll(wait, sizeof(wait) / sizeof(wait[0]), -1) < 0)
+	if (poll(wait, ARRAY_SIZE(wait), -1) < 0)
 		return;
 	if (wait[2].revents & (POLLHUP | POLLERR | POLLNVAL)) {
 		loop->stop = true;

@@ -13,6 +13,7 @@
 #include "input/command.h"
 #include "input/loop.h"
 #include "input/settings.h"
+#include "lib/util.h"
 #include "view/view.h"
 
 /*
@@ -31,7 +32,7 @@ static const struct {
 #include <drover/tables/options_drover.def>
 #undef OPTION
 };
-#define OPTIONS	(int)(sizeof(table) / sizeof(table[0]))
+#define OPTIONS	(int)(ARRAY_SIZE(table))
 
 struct arguments {
 	const char	*directory;
@@ -229,8 +230,8 @@ static const struct {
 	{"man-path", set_man_path}, {"version", print_version},
 	{"help", print_help},
 };
-_Static_assert(sizeof(takers) / sizeof(takers[0]) ==
-    sizeof(table) / sizeof(table[0]), "every option needs a handler");
+_Static_assert(ARRAY_SIZE(takers) ==
+    ARRAY_SIZE(table), "every option needs a handler");
 
 static int
 apply_option(int value, struct arguments *arguments, struct ui *ui)

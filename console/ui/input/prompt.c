@@ -1,5 +1,6 @@
 /* Line editing and history for the prompt at the bottom of the screen. */
 #include "input/act.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -77,7 +78,7 @@ recall_history(struct prompt *prompt, int step)
 	    at > prompt->history_count)
 		return;
 	prompt->history_at = at;
-	snprintf(prompt->text, sizeof(prompt->text), "%s",
+	str_copy(prompt->text, sizeof(prompt->text),
 	    at < prompt->history_count ? prompt->history[at] : "");
 	prompt->cursor = (int)strlen(prompt->text);
 }

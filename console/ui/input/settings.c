@@ -1,4 +1,5 @@
 #include "input/settings.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -93,7 +94,7 @@ settings_load(struct ui *ui)
 		line[strcspn(line, "\n")] = '\0';
 		if (line[0] == '#' || command_run(ui, line) == 0)
 			continue;
-		snprintf(problem, sizeof(problem), "%s", ui->message);
+		str_copy(problem, sizeof(problem), ui->message);
 		ui_say(ui, true, "%.100s:%d: %.140s", path, number, problem);
 	}
 	fclose(file);

@@ -1,4 +1,6 @@
 #include "input/verb_line.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -47,7 +49,7 @@ static const struct {
 	{VERB_NOTES, SCREEN_CONSENSUS, "notes"},
 	{VERB_HELP, SCREEN_HELP, NULL},
 };
-#define READS	(sizeof(reads) / sizeof(reads[0]))
+#define READS	ARRAY_SIZE(reads)
 
 bool
 verb_line_begins(const char *word, bool *whole)
@@ -99,8 +101,7 @@ apply_selection(struct ui *ui, const struct verb_call *call, enum screen screen)
 	if (text == NULL)
 		text = call->options[VERB_OPTION_ACTOR];
 	if (text != NULL)
-		snprintf(ui->filter[screen], sizeof(ui->filter[screen]),
-		    "%s", text);
+		str_copy(ui->filter[screen], sizeof(ui->filter[screen]), text);
 }
 
 /* The Audit screen has only recent records, so these options need a query. */
@@ -190,8 +191,7 @@ add_name(struct names *names, const char *name)
 {
 	if (names->count > UI_MARKS)
 		return;
-	snprintf(names->text[names->count], sizeof(names->text[0]), "%s",
-	    name);
+	str_copy(names->text[names->count], sizeof(names->text[0]), name);
 	names->pointers[names->count] = names->text[names->count];
 	names->count++;
 }
@@ -423,7 +423,7 @@ toggle_load(struct ui *ui, const struct model *model)
 		return;
 	}
 	view_log_name(&here, name);
-	snprintf(copy, sizeof(copy), "%s", here.copy->name);
+	str_copy(copy, sizeof(copy), here.copy->name);
 	call.verb = &verbs[copy_is_loaded(here.copy) ? VERB_UNLOAD :
 	    VERB_LOAD];
 	flow_begin_verb(ui, &call);
@@ -484,7 +484,7 @@ warn_if_moved(struct ui *ui, const struct model *model, enum key key)
 	else if (here.backend != NULL)
 		view_log_name(&here, name);
 	else if (here.node != NULL)
-		snprintf(name, sizeof(name), "%s", here.node->name);
+		str_copy(name, sizeof(name), here.node->name);
 	ui_say(ui, true,
 	    "the selection just moved to %s; check it and press the key again",
 	    name);

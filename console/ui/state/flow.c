@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "state/flow.h"
 
 #include <stdio.h>
@@ -214,7 +215,7 @@ static void
 prompt_again(struct ui *ui, enum prompt_mode mode, const char *typed)
 {
 	prompt_open(ui, mode);
-	snprintf(ui->prompt.text, sizeof(ui->prompt.text), "%s", typed);
+	str_copy(ui->prompt.text, sizeof(ui->prompt.text), typed);
 	ui->prompt.cursor = (int)strlen(ui->prompt.text);
 }
 

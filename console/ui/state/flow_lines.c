@@ -7,6 +7,8 @@
 #include "answer.h"
 #include "draw/format.h"
 #include "effect.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "state/flow.h"
 #include "state/ui.h"
 
@@ -71,7 +73,7 @@ flow_add(struct ui *ui, enum role role, const char *label,
 	if (line == NULL)
 		return;
 	line->role = role;
-	snprintf(line->label, sizeof(line->label), "%s", label);
+	str_copy(line->label, sizeof(line->label), label);
 	va_start(arguments, format);
 	vsnprintf(line->text, sizeof(line->text), format, arguments);
 	va_end(arguments);
@@ -354,14 +356,14 @@ static void
 format_value(const json_t *value, char *text, size_t size)
 {
 	if (json_is_string(value))
-		snprintf(text, size, "%s", json_string_value(value));
+		str_copy(text, size, json_string_value(value));
 	else if (json_is_integer(value))
 		snprintf(text, size, "%" JSON_INTEGER_FORMAT,
 		    json_integer_value(value));
 	else if (json_is_real(value))
 		snprintf(text, size, "%g", json_real_value(value));
 	else
-		snprintf(text, size, "%s", json_is_true(value) ? "yes" :
+		str_copy(text, size, json_is_true(value) ? "yes" :
 		    json_is_false(value) ? "no" : "-");
 }
 
@@ -437,7 +439,7 @@ is_common_member(const char *name)
 		"need"};
 	size_t i;
 
-	for (i = 0; i < sizeof(usual) / sizeof(usual[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(usual); i++)
 		if (strcmp(usual[i], name) == 0)
 			return true;
 	return false;

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "request.h"
 #include "state/flow.h"
 #include "state/ui.h"
@@ -39,7 +40,7 @@ flow_show_log(struct ui *ui, json_t *answer)
 	json_array_foreach(json_object_get(answer, "lines"), i, line)
 		if (json_is_string(line))
 			add_line(ui, json_string_value(line));
-	snprintf(ui->flow.cursor, sizeof(ui->flow.cursor), "%s",
+	str_copy(ui->flow.cursor, sizeof(ui->flow.cursor),
 	    cursor == NULL ? "" : cursor);
 }
 
@@ -51,7 +52,7 @@ flow_follow(struct ui *ui)
 	/* Skip this if the log was refused or a response is still pending. */
 	if (flow->cursor[0] == '\0' || flow->following)
 		return;
-	snprintf(flow->next, sizeof(flow->next), "%s", flow->act.target);
+	str_copy(flow->next, sizeof(flow->next), flow->act.target);
 	if (verb_query(flow->next, "after", flow->cursor) != 0)
 		return;
 	flow->following = true;

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "state/flow_verb.h"
 
 #include <errno.h>
@@ -193,15 +194,14 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	act.verb = call->verb->id;
 	format_title(call, act.title);
 	format_success(call, act.title, act.done);
-	snprintf(act.method, sizeof(act.method), "%s", request.method);
-	snprintf(act.target, sizeof(act.target), "%s", request.target);
+	str_copy(act.method, sizeof(act.method), request.method);
+	str_copy(act.target, sizeof(act.target), request.target);
 	if (verb_is_act(call->verb) && verb_new_id(id) == 0)
-		snprintf(act.id, sizeof(act.id), "%s", id);
+		str_copy(act.id, sizeof(act.id), id);
 	act.deadline = verb_takes(call->verb, VERB_OPTION_DEADLINE);
 	act.guarded = verb_takes(call->verb, VERB_OPTION_FORCE);
 	if (call->count > 0)
-		snprintf(act.name, sizeof(act.name), "%s",
-		    call->arguments[0]);
+		str_copy(act.name, sizeof(act.name), call->arguments[0]);
 	act.thing = call->verb->id == VERB_RELEASE ? FLOW_HOLD :
 	    is_plan_verb(call->verb) ? FLOW_PLAN : FLOW_NODE;
 	if (takes_several_names(call->verb))

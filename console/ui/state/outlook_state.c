@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "state/outlook_state.h"
 
 #include <stdio.h>
@@ -21,7 +22,7 @@ outlook_step(struct outlook_state *outlook, int longer)
 {
 	static const int64_t days[] = { 1, 3, 7, 14, 28,
 		SEASON_AHEAD_MAX / SEASON_DAY };
-	int count = sizeof(days) / sizeof(days[0]), i;
+	int count = ARRAY_SIZE(days), i;
 
 	for (i = longer > 0 ? 0 : count - 1; i >= 0 && i < count; i += longer)
 		if ((days[i] * 86400 - outlook->in_s) * longer > 0) {

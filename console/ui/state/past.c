@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "state/past.h"
 
 #include <errno.h>
@@ -13,8 +15,6 @@
 #include "store/replay.h"
 #include "when.h"
 
-#define NS_PER_S	INT64_C(1000000000)
-#define NS_PER_MS	INT64_C(1000000)
 #define ASK_MS		10000
 #define HTTP_OK		200
 #define TREND_NS	((int64_t)TREND_STEPS * TREND_STEP_S * NS_PER_S)
@@ -24,7 +24,7 @@ static const struct {
 	int64_t		 seconds;
 } paces[] = { { "1s", 1 }, { "10s", 10 }, { "1min", 60 }, { "10min", 600 },
 	{ "1h", 3600 } };
-#define PACES	(int)(sizeof(paces) / sizeof(paces[0]))
+#define PACES	(int)(ARRAY_SIZE(paces))
 
 static int
 open_reader(struct past *past, const struct ui_source *source)
@@ -231,7 +231,7 @@ handle_response(struct past *past, const struct ui_source *source,
 	int error;
 
 	if (answer->fault != CLIENT_OK) {
-		snprintf(complaint, size, "%s", answer->problem);
+		str_copy(complaint, size, answer->problem);
 		return -EIO;
 	}
 	if (answer->answer.status != HTTP_OK) {

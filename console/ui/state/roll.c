@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "state/roll.h"
 
 #include <stdio.h>
@@ -98,7 +99,7 @@ roll_accepted(struct ui *ui)
 	uint64_t mark = model_node_hash(flow->act.name);
 
 	memset(&ui->roll, 0, sizeof(ui->roll));
-	snprintf(ui->roll.reason, sizeof(ui->roll.reason), "%s",
+	str_copy(ui->roll.reason, sizeof(ui->roll.reason),
 	    reason != NULL ? reason : "");
 	ui->roll.deadline_s = flow_deadline_s(flow);
 	if (ui_has(ui->marks, ui->mark_count, mark))

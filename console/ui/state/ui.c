@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "state/ui.h"
 
 #include <stdarg.h>
@@ -100,7 +101,7 @@ show_object_screen(struct ui *ui, enum screen screen, char *shown, size_t size,
 	struct ui_list *list = &ui->list[screen];
 
 	if (strcmp(shown, name) != 0) {
-		snprintf(shown, size, "%s", name);
+		str_copy(shown, size, name);
 		list->cursor = list->top = 0;
 		list->cursor_key = 0;
 	}
@@ -143,7 +144,7 @@ ui_show_plan(struct ui *ui, int64_t id)
 void
 ui_show_page(struct ui *ui, const char *name)
 {
-	snprintf(ui->want_page, sizeof(ui->want_page), "%s", name);
+	str_copy(ui->want_page, sizeof(ui->want_page), name);
 	ui->want |= WANT_PAGE;
 }
 
@@ -155,7 +156,7 @@ prompt_open(struct ui *ui, enum prompt_mode mode)
 	prompt->mode = mode;
 	prompt->text[0] = '\0';
 	if (mode == PROMPT_FILTER)
-		snprintf(prompt->text, sizeof(prompt->text), "%s",
+		str_copy(prompt->text, sizeof(prompt->text),
 		    ui->filter[ui->screen]);
 	prompt->cursor = (int)strlen(prompt->text);
 	prompt->history_at = prompt->history_count;

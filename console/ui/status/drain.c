@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "status/drain.h"
 
 #include <math.h>
@@ -26,8 +27,7 @@ drain_word(const struct drover_node_row *node)
 
 	if (node->drain == DROVER_NODE_DRAIN_NONE)
 		return "";
-	return node->drain < sizeof(words) / sizeof(words[0]) ?
-	    words[node->drain] : "?";
+	return node->drain < ARRAY_SIZE(words) ? words[node->drain] : "?";
 }
 
 void

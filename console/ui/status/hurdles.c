@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "status/hurdles.h"
 
 #include <math.h>
@@ -6,7 +8,6 @@
 #include "draw/format.h"
 #include "draw/sign.h"
 
-#define NS_PER_S	1e9
 #define NEAR		80	/* percentage of a limit */
 
 struct found {
@@ -37,11 +38,11 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
 
 	*text = '\0';
 	if (closed && !row->ejected) {
-		snprintf(text, size, "%s", row->message);
+		str_copy(text, size, row->message);
 		return;
 	}
 	format_moment(since, row->since, now_ns);
-	format_age(age, (double)(now_ns - row->since) / NS_PER_S);
+	format_age(age, (double)(now_ns - row->since) / (double)NS_PER_S);
 	snprintf(text, size, "%s since %s, %s%s%s", closed ? "ejected" :
 	    sign_breaker(row->breaker).word, since, age,
 	    row->message[0] != '\0' ? ": " : "", row->message);
@@ -69,7 +70,7 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 		if (hurdle == NULL)
 			continue;
 		format_age(age, (double)(model->now_ns - row->since) /
-		    NS_PER_S);
+		    (double)NS_PER_S);
 		snprintf(hurdle->text, sizeof(hurdle->text), "%s on %s/%s: "
 		    "%s%s for %s: %s", row->model, row->node, row->backend,
 		    ejected ? "" : "breaker ", ejected ? "ejected" :

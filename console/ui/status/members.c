@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "status/members.h"
 
 #include <math.h>
@@ -7,7 +8,6 @@
 #include "status/quorum.h"
 #include "status/node_health.h"
 
-#define NS_PER_S	1000000000.0
 /* Certificates are renewed much earlier, so this indicates a failed renewal. */
 #define CERTIFICATE_LOW_S	(7 * 86400.0)
 
@@ -49,7 +49,7 @@ certificate_s(const struct model *model,
     const struct drover_member_row *member)
 {
 	return member->certificate == 0 ? NAN :
-	    (double)(member->certificate - model->now_ns) / NS_PER_S;
+	    (double)(member->certificate - model->now_ns) / (double)NS_PER_S;
 }
 
 bool

@@ -1,11 +1,10 @@
+#include "lib/util.h"
 #include "status/node_health.h"
 
 #include <stdio.h>
 
 #include "draw/format.h"
 #include "status/drain.h"
-
-#define NS_PER_S	1000000000.0
 
 struct sign
 node_health_sign(const struct drover_node_row *node)
@@ -86,7 +85,7 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 	if (node->state_since != 0) {
 		format_moment(since, node->state_since, now_ns);
 		format_age(age, (double)(now_ns - node->state_since) /
-		    NS_PER_S);
+		    (double)NS_PER_S);
 		length += snprintf(line + length,
 		    STANDING_LINE_BYTES - (size_t)length, " since %s, %s",
 		    since, age);

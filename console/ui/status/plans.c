@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "status/plans.h"
 
 #include <math.h>
@@ -7,8 +9,6 @@
 #include "draw/format.h"
 #include "draw/sign.h"
 #include "status/guards.h"
-
-#define NS_PER_S	1e9
 
 bool
 plan_is_asked(const struct drover_plan_row *plan)
@@ -121,7 +121,7 @@ plan_takes(const struct drover_plan_row *plan, const char *event)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(edges) / sizeof(edges[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(edges); i++)
 		if (edges[i].from == plan->state &&
 		    strcmp(edges[i].event, event) == 0)
 			return true;
@@ -216,10 +216,10 @@ plan_decision(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 	char age[FORMAT_BYTES];
 
 	if (plan->decided == 0 || plan->decided_by[0] == '\0') {
-		snprintf(text, size, "%s", state);
+		str_copy(text, size, state);
 		return;
 	}
-	format_age(age, (double)(now_ns - plan->decided) / NS_PER_S);
+	format_age(age, (double)(now_ns - plan->decided) / (double)NS_PER_S);
 	snprintf(text, size, plan->state == DROVER_PLAN_STATE_REJECTED ?
 	    "%s by %s %s ago" : "%s; approved by %s %s ago", state,
 	    plan->decided_by, age);
@@ -247,11 +247,11 @@ format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
 
 	if (plan->veto_until != 0) {
 		format_age(left, (double)(plan->veto_until - now_ns) /
-		    NS_PER_S);
+		    (double)NS_PER_S);
 		snprintf(text, size, "starts in %s unless rejected", left);
 		return;
 	}
-	format_age(left, (double)(plan->decide_by - now_ns) / NS_PER_S);
+	format_age(left, (double)(plan->decide_by - now_ns) / (double)NS_PER_S);
 	snprintf(text, size, "awaits approval, %lld of %lld given, %s left",
 	    (long long)plan->approvals,
 	    (long long)plan->approvals_needed, left);
@@ -286,8 +286,7 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 		snprintf(text, size, "%s; review it, then :plan release %lld",
 		    plan->end_reason, (long long)plan->id);
 	} else {
-		snprintf(text, size, "%s", plan->state <
-		    sizeof(progress) / sizeof(progress[0]) &&
+		str_copy(text, size, plan->state < ARRAY_SIZE(progress) &&
 		    progress[plan->state] != NULL ? progress[plan->state] :
 		    plan->end_reason);
 	}

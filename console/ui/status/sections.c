@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "status/sections.h"
 
 #include <math.h>
@@ -8,9 +10,6 @@
 #include "status/faults.h"
 #include "status/members.h"
 #include "text.h"
-
-#define NS_PER_S	1000000000.0
-#define COUNT(array)	(int)(sizeof(array) / sizeof((array)[0]))
 
 #define DEVICE(title, name, unit, width)				\
 	{title, offsetof(struct drover_device_row, name), UNIT_##unit,	\
@@ -210,10 +209,11 @@ process_sign(const struct model *model, const void *row)
 
 #define OBJECTS(title, TABLE, table, name, sign, fields, note)		\
 	{title, DROVER_TABLE_##TABLE, 0, 0, 0, sign, fields,		\
-	    COUNT(fields), note, offsetof(struct drover_##table##_row, name)}
+	    (int)ARRAY_SIZE(fields), note,				\
+	    offsetof(struct drover_##table##_row, name)}
 #define DEVICES(title, KIND, fields, note)				\
 	{title, DROVER_TABLE_DEVICE, DROVER_DEVICE_KIND_##KIND, 0, 0,	\
-	    NULL, fields, COUNT(fields), note,				\
+	    NULL, fields, (int)ARRAY_SIZE(fields), note,		\
 	    offsetof(struct drover_device_row, name)}
 /* A section of the node metrics from first up to, but not including, end. */
 #define METRICS(title, first, end)					\
@@ -396,7 +396,7 @@ section_row_note(const struct section *section, const struct model *model,
 	const struct drover_node_row *node;
 
 	if (section->fields == NULL) {
-		snprintf(note, SECTION_NOTE_BYTES, "%s", node_metrics[i].help);
+		str_copy(note, SECTION_NOTE_BYTES, node_metrics[i].help);
 	} else if (section->table == DROVER_TABLE_HOLD) {
 		hold = model_row(model, section->table, i);
 		snprintf(note, SECTION_NOTE_BYTES, "%s: %s", hold->who,
@@ -411,7 +411,7 @@ section_row_note(const struct section *section, const struct model *model,
 		snprintf(note, SECTION_NOTE_BYTES, "%s: %s",
 		    node->drain_who, node->drain_reason);
 	} else {
-		snprintf(note, SECTION_NOTE_BYTES, "%s", row_note(section,
+		str_copy(note, SECTION_NOTE_BYTES, row_note(section,
 		    model_row(model, section->table, i)));
 	}
 }
@@ -431,8 +431,8 @@ field_value(const struct section_field *field, const void *row, int64_t now_ns)
 	if (number == 0)
 		return NAN;
 	if (field->type == FIELD_SINCE)
-		return (double)(now_ns - number) / NS_PER_S;
+		return (double)(now_ns - number) / (double)NS_PER_S;
 	if (field->type == FIELD_UNTIL)
-		return (double)(number - now_ns) / NS_PER_S;
+		return (double)(number - now_ns) / (double)NS_PER_S;
 	return (double)number;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "draw/format.h"
+#include "lib/str.h"
 #include "status/backend_acts.h"
 #include "status/drain.h"
 #include "status/plans.h"
@@ -79,7 +80,7 @@ add_line(struct flow *flow, enum role role, const char *label,
 		return;
 	flow->about_count++;
 	line->role = role;
-	snprintf(line->label, sizeof(line->label), "%s", label);
+	str_copy(line->label, sizeof(line->label), label);
 	va_start(arguments, format);
 	vsnprintf(line->text, sizeof(line->text), format, arguments);
 	va_end(arguments);

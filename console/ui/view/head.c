@@ -1,4 +1,5 @@
 /* The header of every screen, which has one or two rows. */
+#include "lib/util.h"
 #include "view/frame.h"
 
 #include <math.h>
@@ -12,7 +13,6 @@
 #include "status/quorum.h"
 #include "text.h"
 
-#define NS_PER_S	1000000000
 #define NARROW		60	/* below this width, omit the date */
 #define WIDE		100
 /* Warn when the data from other nodes is older than this. */

@@ -1,11 +1,10 @@
+#include "lib/util.h"
 #include "view/mark_row.h"
 
 #include <string.h>
 
 #include "draw/canvas.h"
 #include "draw/sign.h"
-
-#define NS_PER_S	INT64_C(1000000000)
 
 static bool
 graph_has_node(const struct graph *graph, const char *node)

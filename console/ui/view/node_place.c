@@ -2,6 +2,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "view/node_columns.h"
 
 #define CURSOR_WIDTH	2
@@ -46,9 +47,8 @@ static const struct {
 	{NODE_COLUMN_ROLE, 24, false},
 	{NODE_COLUMN_TREND, 8, false},
 };
-#define USUAL	(int)(sizeof(usual) / sizeof(usual[0]))
-_Static_assert(sizeof(usual) / sizeof(usual[0]) <= UI_COLUMNS,
-    "too many default columns");
+#define USUAL	(int)(ARRAY_SIZE(usual))
+_Static_assert(ARRAY_SIZE(usual) <= UI_COLUMNS, "too many default columns");
 
 /* Return the columns that would be shown if the width were unlimited. */
 static int

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "view/request_sheet.h"
 
 #include <math.h>
@@ -5,7 +6,6 @@
 
 #include "state/list.h"
 
-#define NS_PER_MS	1e6
 #define FIRST		1e15	/* larger than any age in ms */
 
 enum request_column { REQUEST_STATE, REQUEST_AGE, REQUEST_MODEL,
@@ -58,7 +58,7 @@ request_is_over(const struct drover_request_row *row)
 double
 request_age(const struct drover_request_row *row, int64_t now_ns)
 {
-	double age = (double)(now_ns - row->started) / NS_PER_MS;
+	double age = (double)(now_ns - row->started) / (double)NS_PER_MS;
 
 	return age > 0 ? age : 0;
 }

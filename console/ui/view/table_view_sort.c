@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "data/lookup.h"
+#include "lib/str.h"
 #include "state/list.h"
 #include "view/table_view.h"
 
@@ -51,7 +52,7 @@ read_cell(const struct table_view *sheet, const struct model *model,
 	struct table_cell cell = {.text = cell.made, .order = NAN};
 
 	sheet->fill(model, row, column, &cell);
-	snprintf(text, TEXT_BYTES, "%s", cell.text);
+	str_copy(text, TEXT_BYTES, cell.text);
 	return cell.order;
 }
 

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "view/view.h"
 
 #include <stdio.h>
@@ -106,7 +107,7 @@ view_log_name(const struct selection *selection, char name[160])
 		snprintf(name, 160, "%s/%s", selection->backend->node,
 		    selection->backend->name);
 	else
-		snprintf(name, 160, "%s", selection->node == NULL ? "" :
+		str_copy(name, 160, selection->node == NULL ? "" :
 		    selection->node->name);
 }
 

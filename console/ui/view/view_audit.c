@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "draw/sign.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "state/flow_verb.h"
 #include "state/list.h"
 #include "status/sections.h"
@@ -30,7 +32,7 @@ static const struct {
 #include <drover/tables/replies.def>
 #undef REPLY
 };
-#define REPLIES	(sizeof(replies) / sizeof(replies[0]))
+#define REPLIES	ARRAY_SIZE(replies)
 
 static const char *
 reply_text(int64_t number)
@@ -100,7 +102,7 @@ audit_text(const struct model *model, const struct ui *ui,
 	const struct drover_audit_row *row = audit_row(model, item);
 
 	(void)ui;
-	snprintf(text, size, "%s", older);
+	str_copy(text, size, older);
 	if (row != NULL)
 		row_text(row, text, size);
 }
@@ -272,7 +274,7 @@ static const struct {
 	{"note/", SCREEN_CONSENSUS, DROVER_TABLE_NOTE,
 	    offsetof(struct drover_note_row, id), CONSENSUS_NOTES},
 };
-#define NUMBERED	(sizeof(numbered) / sizeof(numbered[0]))
+#define NUMBERED	ARRAY_SIZE(numbered)
 
 /* Return the rest of object if it starts with kind, or else NULL. */
 static const char *

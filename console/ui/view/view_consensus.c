@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "state/list.h"
 #include "status/drain.h"
 #include "status/members.h"
@@ -41,7 +42,7 @@ consensus_text(const struct model *model, const struct ui *ui,
 
 	(void)ui;
 	if (item->index == ITEM_TITLE) {
-		snprintf(text, size, "%s", part->title);
+		str_copy(text, size, part->title);
 		return;
 	}
 	section_row_note(part, model, item->index, note);

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "draw/sign.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "state/list.h"
 #include "text.h"
 #include "view/frame.h"
@@ -22,7 +24,7 @@ static const struct {
 #include <drover/tables/events.def>
 #undef EVENT
 };
-#define KINDS	(sizeof(kinds) / sizeof(kinds[0]))
+#define KINDS	ARRAY_SIZE(kinds)
 
 const char *
 event_page(const char *kind)
@@ -146,7 +148,7 @@ draw_detail(const struct drover_event *event, struct grid *grid, int y)
 	char title[128];
 	int x;
 
-	snprintf(title, sizeof(title), "%s", event->kind);
+	str_copy(title, sizeof(title), event->kind);
 	grid_rule(grid, y, title);
 	grid_print(grid, y + 1, 0, ROLE_STRONG, "%s", event->text);
 	grid_print(grid, y + 2, 0, ROLE_TEXT, "%s%s%s: %s",

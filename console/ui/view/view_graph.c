@@ -14,12 +14,13 @@
 #include "draw/graph.h"
 #include "draw/scale.h"
 #include "draw/sign.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "view/frame.h"
 #include "view/mark_row.h"
 #include "view/view.h"
 #include "view/view_list.h"
 
-#define NS_PER_S	INT64_C(1000000000)
 #define LETTERS		"*ox+#@"
 #define MOMENT		18	/* width of the cursor's timestamp */
 
@@ -215,7 +216,7 @@ tick_step(const struct graph *graph, const struct graph_layout *layout)
 	int64_t span_s = graph->columns * graph->column_s;
 	size_t i;
 
-	for (i = 0; i < sizeof(steps) / sizeof(steps[0]) - 1; i++)
+	for (i = 0; i < ARRAY_SIZE(steps) - 1; i++)
 		if (span_s / steps[i] * 12 <= layout->width)
 			break;
 	return steps[i];
@@ -362,7 +363,7 @@ describe_error(int error, char *text, size_t size)
 	case -ELIBACC:
 		return "librrd8 is not installed";
 	default:
-		snprintf(text, size, "%s", strerror(-error));
+		str_copy(text, size, strerror(-error));
 		return text;
 	}
 }

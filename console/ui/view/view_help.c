@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
+#include "lib/util.h"
 #include "state/command_table.h"
 #include "state/list.h"
 #include "view/frame.h"
@@ -30,7 +32,7 @@ static const char *const signs[] = {
 	"LOST     no response from the remote droverd for the time shown",
 	"-        unknown or not applicable; never means zero",
 };
-#define SIGNS	(sizeof(signs) / sizeof(signs[0]))
+#define SIGNS	ARRAY_SIZE(signs)
 
 static void
 format_term(const struct item *item, char *text, size_t size)
@@ -38,7 +40,7 @@ format_term(const struct item *item, char *text, size_t size)
 	const char *name = "", *arguments = "";
 
 	if (item->kind == KIND_KEY) {
-		snprintf(text, size, "%s", keys[item->index].keys);
+		str_copy(text, size, keys[item->index].keys);
 		return;
 	}
 	if (item->kind == KIND_COMMAND) {
@@ -161,7 +163,7 @@ help_text(const struct model *model, const struct ui *ui,
 	(void)ui;
 	*text = '\0';
 	if (item->kind == KIND_SIGN)
-		snprintf(text, size, "%s", signs[item->index]);
+		str_copy(text, size, signs[item->index]);
 	if (!has_help_text(item))
 		return;
 	format_term(item, left, sizeof(left));

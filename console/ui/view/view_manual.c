@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "state/list.h"
 #include "text.h"
 #include "view/frame.h"
@@ -25,7 +26,7 @@ manual_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
 	(void)model;
-	snprintf(text, size, "%s", ui->manual.lines[item->index].text);
+	str_copy(text, size, ui->manual.lines[item->index].text);
 }
 
 static enum role
@@ -116,8 +117,8 @@ manual_loaded(struct ui *ui, const char *former, int top)
 	    strcmp(former, ui->manual.name) != 0) {
 		if (ui->page_back_count == UI_BACK)
 			ui->page_back_count = 0;
-		snprintf(ui->page_back[ui->page_back_count],
-		    MANUAL_NAME_BYTES, "%s", former);
+		str_copy(ui->page_back[ui->page_back_count],
+		    MANUAL_NAME_BYTES, former);
 		ui->page_back_top[ui->page_back_count++] = top;
 	}
 	ui_show(ui, SCREEN_MANUAL);

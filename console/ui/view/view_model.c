@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "state/list.h"
 #include "text.h"
 #include "view/frame.h"
@@ -235,7 +236,7 @@ model_text(const struct model *model, const struct ui *ui,
 		return;
 	}
 	sheet->fill(model, sheet->row(model, item), 0, &cell);
-	snprintf(text, size, "%s", cell.text);
+	str_copy(text, size, cell.text);
 }
 
 /* Return the node that an item refers to, or NULL. */

@@ -8,6 +8,8 @@
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "state/list.h"
 #include "text.h"
 #include "view/frame.h"
@@ -16,7 +18,6 @@
 #include "view/view_list.h"
 
 #define TRANSFERS_MOST	8
-#define NS_PER_S	1e9
 /* after a transfer ends */
 #define SHOWN_NS	(600 * INT64_C(1000000000))
 #define BAR_MOST	30
@@ -118,7 +119,8 @@ progress_text(const struct model *model,
     const struct drover_transfer_row *row, char *text, size_t size)
 {
 	char done[FORMAT_BYTES], whole[FORMAT_BYTES], left[FORMAT_BYTES];
-	double seconds = (double)(model->now_ns - row->started) / NS_PER_S;
+	double seconds = (double)(model->now_ns - row->started) /
+	    (double)NS_PER_S;
 
 	*text = '\0';
 	format_short(done, row->done, UNIT_bytes);
@@ -291,7 +293,7 @@ models_text(const struct model *model, const struct ui *ui,
 	const struct served *row = get_row(model, item);
 
 	(void)ui;
-	snprintf(text, size, "%s", row == NULL ? "" : row->name);
+	str_copy(text, size, row == NULL ? "" : row->name);
 }
 
 /* Draw the routes that fit, explaining unhealthy ones. Returns their number. */

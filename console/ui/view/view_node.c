@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "draw/sign.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "state/list.h"
 #include "status/drain.h"
 #include "status/faults.h"
@@ -119,7 +121,7 @@ node_text(const struct model *model, const struct ui *ui,
 
 	(void)ui;
 	if (item->index == ITEM_TITLE) {
-		snprintf(text, size, "%s", part->title);
+		str_copy(text, size, part->title);
 		return;
 	}
 	section_row_note(part, model, item->index, note);
@@ -354,7 +356,7 @@ device_metric(const struct drover_device_row *device)
 		{ device->temperature, "temperature" } };
 	size_t i;
 
-	for (i = 0; i < sizeof(known) / sizeof(known[0]) - 1; i++)
+	for (i = 0; i < ARRAY_SIZE(known) - 1; i++)
 		if (!isnan(known[i].value))
 			break;
 	return known[i].name;
@@ -369,7 +371,7 @@ name_graph(const struct section *part, const struct model *model,
 	const struct drover_backend_row *backend;
 
 	if (part->fields == NULL) {
-		snprintf(graph, size, "%s", node_metrics[index].name);
+		str_copy(graph, size, node_metrics[index].name);
 	} else if (part->table == DROVER_TABLE_DEVICE) {
 		device = model_row(model, part->table, index);
 		snprintf(graph, size, "%s:%s", device->name,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "draw/sign.h"
+#include "lib/str.h"
 #include "state/list.h"
 #include "status/drain.h"
 #include "status/node_health.h"
@@ -232,7 +233,7 @@ nodes_text(const struct model *model, const struct ui *ui,
 		snprintf(text, size, "%s %s", backend->name, backend->url);
 	} else {
 		loaded = model_row(model, DROVER_TABLE_MODEL, item->index);
-		snprintf(text, size, "%s", loaded->name);
+		str_copy(text, size, loaded->name);
 	}
 }
 
@@ -250,8 +251,7 @@ draw_titles(const struct ui *ui, const struct placed *placed, int count,
 		    ROLE_HEAD;
 		int width = placed[i].width, x = placed[i].x;
 
-		snprintf(title, sizeof(title), "%s",
-		    node_column_title(column));
+		str_copy(title, sizeof(title), node_column_title(column));
 		if (column == NODE_COLUMN_TREND)
 			snprintf(title, sizeof(title), "%s %ds",
 			    node_metrics[ui->trend].title,
@@ -430,7 +430,7 @@ nodes_enter(struct ui *ui, const struct model *model,
 		return;
 	}
 	peer = model_row(model, DROVER_TABLE_PEER, item->index);
-	snprintf(ui->want_path, sizeof(ui->want_path), "%s", peer->name);
+	str_copy(ui->want_path, sizeof(ui->want_path), peer->name);
 	ui->want |= WANT_VISIT;
 }
 

@@ -9,6 +9,7 @@
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "lib/str.h"
 #include "state/list.h"
 #include "status/guards.h"
 #include "status/plans.h"
@@ -160,7 +161,7 @@ plan_text(const struct model *model, const struct ui *ui,
 
 	*text = '\0';
 	if (item->kind == LINE_REASON && plan != NULL) {
-		snprintf(text, size, "%s", plan->reason);
+		str_copy(text, size, plan->reason);
 	} else if (item->kind == LINE_STEP) {
 		step_text(model_row(model, DROVER_TABLE_STEP, item->index),
 		    text, size);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "state/list.h"
 #include "text.h"
 #include "view/frame.h"
@@ -78,7 +79,7 @@ line_text(const struct model *model, const struct drover_request_row *row,
 		snprintf(text, size, "%s via %s", row->model, row->endpoint);
 		break;
 	case LINE_CALLER:
-		snprintf(text, size, "%s", row->key);
+		str_copy(text, size, row->key);
 		break;
 	case LINE_CAME:
 		format_date(value, row->started);
@@ -97,7 +98,7 @@ line_text(const struct model *model, const struct drover_request_row *row,
 			snprintf(text, size, "none yet");
 		break;
 	case LINE_WHY:
-		snprintf(text, size, "%s", row->why);
+		str_copy(text, size, row->why);
 		break;
 	case LINE_FIRST:
 		format_short(value, row->ttft, UNIT_ms);
@@ -113,7 +114,7 @@ line_text(const struct model *model, const struct drover_request_row *row,
 		    "" : " so far");
 		break;
 	case LINE_ID:
-		snprintf(text, size, "%s", row->id);
+		str_copy(text, size, row->id);
 		break;
 	default:
 		break;

@@ -13,6 +13,7 @@
 #include "cluster/roster.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
+#include "lib/str.h"
 #include "tls/listener_address.h"
 
 #define ANY_IPV4	"0.0.0.0:"
@@ -72,13 +73,13 @@ find_address(const struct cluster *cluster, const char *port, char *address,
 	if (roster == NULL && mark_read(cluster->shared,
 	    "cluster/roster.json", text, sizeof(text)) == 0)
 		roster = roster_read(text);
-	snprintf(before, sizeof(before), "%s", cluster->about.address);
+	str_copy(before, sizeof(before), cluster->about.address);
 	if (!find_route_to_members(json_object_get(roster, "members"),
 	    cluster->name, before, host) && !listener_own_any(host))
 		host[0] = '\0';
 	json_decref(roster);
 	if (host[0] == '\0' && before[0] != '\0')
-		snprintf(address, size, "%s", before);
+		str_copy(address, size, before);
 	else if (host[0] != '\0' || listener_own_any(host))
 		snprintf(address, size, "%s%s", host, port);
 	else
@@ -112,15 +113,15 @@ cluster_address(struct cluster *cluster, char *address, size_t size)
 	if (port == NULL)
 		;
 	else if (has_port(given))
-		snprintf(found, sizeof(found), "%s", given);
+		str_copy(found, sizeof(found), given);
 	else if (given[0] != '\0')
 		snprintf(found, sizeof(found), strchr(given, ':') != NULL &&
 		    given[0] != '[' ? "[%s]%s" : "%s%s", given, port);
 	else if (!is_wildcard(listen))
-		snprintf(found, sizeof(found), "%s", listen);
+		str_copy(found, sizeof(found), listen);
 	else
 		find_address(cluster, port, found, sizeof(found));
-	snprintf(address, size, "%s", found);
+	str_copy(address, size, found);
 }
 
 void
@@ -134,5 +135,5 @@ cluster_listen(const struct cluster *cluster, char *address, size_t size)
 		snprintf(address, size, ANY_IPV6 "%s",
 		    listen + strlen(ANY_IPV4));
 	else
-		snprintf(address, size, "%s", listen);
+		str_copy(address, size, listen);
 }

@@ -12,6 +12,7 @@
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "core/state/shared_own.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/kind.h"
 
@@ -172,9 +173,9 @@ cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
 		return -ENOENT;
 	}
 	identity.number = (uint64_t)node->number;
-	snprintf(identity.cluster, sizeof(identity.cluster), "%s",
+	str_copy(identity.cluster, sizeof(identity.cluster),
 	    model_cluster(model)->name);
-	snprintf(identity.node, sizeof(identity.node), "%s", node->name);
+	str_copy(identity.node, sizeof(identity.node), node->name);
 	mark_path(shared, "cluster", directory);
 	error = authority_request(directory, request, detail);
 	if (error == 0)
@@ -281,7 +282,7 @@ revoke_stale_invitations(struct cluster *cluster)
 		row = model_at(shared->model, ROW_TABLE_INVITATION, i);
 		if (!is_stale_invitation(shared, row))
 			continue;
-		snprintf(id, sizeof(id), "%s", row->id);
+		str_copy(id, sizeof(id), row->id);
 		snprintf(request, sizeof(request), "%" PRId64 ".%.40s",
 		    shared_applied(shared), id);
 		(void)entry_add_target(&entry, id);

@@ -1,4 +1,5 @@
 #include "core/cluster/cluster.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -197,7 +198,7 @@ handle_link_failed(void *context, const char *name, const char *why)
 	if (node == NULL || strncmp(node->failed, why,
 	    sizeof(node->failed) - 1) == 0)
 		return;
-	snprintf(node->failed, sizeof(node->failed), "%s", why);
+	str_copy(node->failed, sizeof(node->failed), why);
 	log_info("cannot link to %s: %s", name, why);
 }
 
@@ -328,8 +329,7 @@ describe_self(struct cluster *cluster)
 {
 	struct hello *about = &cluster->about;
 
-	snprintf(about->version, sizeof(about->version), "%s",
-	    DROVER_VERSION);
+	str_copy(about->version, sizeof(about->version), DROVER_VERSION);
 	about->level = MODEL_FEATURE_LEVEL;
 	about->has_log = mark_is_there(cluster->shared, "cluster/log") ||
 	    mark_is_there(cluster->shared, MARK_SEAT);
@@ -337,7 +337,7 @@ describe_self(struct cluster *cluster)
 	cluster_epoch_load(cluster);
 	snprintf(about->zone, sizeof(about->zone), "%.64s",
 	    cluster->config->node.zone);
-	snprintf(about->address, sizeof(about->address), "%s",
+	str_copy(about->address, sizeof(about->address),
 	    cluster->config->node.address);
 }
 
@@ -497,8 +497,8 @@ cluster_start(struct cluster *cluster)
 	}
 	cluster->identity = self.identity;
 	cluster->expires_s = self.expires_s;
-	snprintf(cluster->suspicions.name, sizeof(cluster->suspicions.name),
-	    "%s", cluster->name);
+	str_copy(cluster->suspicions.name, sizeof(cluster->suspicions.name),
+	    cluster->name);
 	start_networking(cluster, path);
 }
 

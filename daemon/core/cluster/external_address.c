@@ -9,6 +9,7 @@
 
 #include "cluster/discovery.h"
 #include "core/cluster/cluster.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 #define LOOK_MS		2000
@@ -69,8 +70,7 @@ listen_again(struct cluster *cluster)
 	cluster_listen(cluster, address, sizeof(address));
 	if (address[0] != '[' || strcmp(address, cluster->listening) == 0)
 		return;
-	snprintf(cluster->listening, sizeof(cluster->listening), "%s",
-	    address);
+	str_copy(cluster->listening, sizeof(cluster->listening), address);
 	if (links_listen(cluster->links, address, detail) != 0)
 		log_warnx("cannot listen for cluster links: %s", detail);
 }
@@ -83,7 +83,7 @@ has_moved(struct cluster *cluster, const char *address)
 {
 	if (strcmp(address, cluster->moving) != 0)
 		cluster->moved = 0;
-	snprintf(cluster->moving, sizeof(cluster->moving), "%s", address);
+	str_copy(cluster->moving, sizeof(cluster->moving), address);
 	return strcmp(address, cluster->about.address) != 0 &&
 	    ++cluster->moved >= LOOKS;
 }
@@ -104,8 +104,8 @@ external_address_check(struct cluster *cluster)
 	if (!has_moved(cluster, address))
 		return;
 	log_info("address of this node changed to %s", address);
-	snprintf(cluster->about.address, sizeof(cluster->about.address),
-	    "%s", address);
+	str_copy(cluster->about.address, sizeof(cluster->about.address),
+	    address);
 	listen_again(cluster);
 	announce_address(cluster);
 }
@@ -114,6 +114,6 @@ void
 external_address_receive(struct peers_node *node, const char *text)
 {
 	if (address_is_sound(text))
-		snprintf(node->about.address, sizeof(node->about.address),
-		    "%s", text);
+		str_copy(node->about.address, sizeof(node->about.address),
+		    text);
 }

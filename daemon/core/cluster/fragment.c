@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/cluster/cluster.h"
+#include "lib/str.h"
 
 #define PART_BYTES	((size_t)64 << 10)
 #define WAITING_BYTES	(2 * PART_BYTES)
@@ -80,7 +81,7 @@ fragment_send_response(struct cluster *cluster, const char *node,
 	cluster->parts_bytes += length;
 	*parts = (struct parts){ .cluster = cluster, .number = number,
 		.length = length };
-	snprintf(parts->node, sizeof(parts->node), "%s", node);
+	str_copy(parts->node, sizeof(parts->node), node);
 	memcpy(parts->bytes, bytes, length);
 	uv_timer_init(cluster->loop, &parts->timer);
 	parts->timer.data = parts;

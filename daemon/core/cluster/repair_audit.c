@@ -9,6 +9,7 @@
 
 #include "core/cluster/cluster.h"
 #include "core/state/shared_own.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/kind.h"
 #include "rules/line.h"
@@ -57,7 +58,7 @@ repair_audit_receive(struct cluster *cluster, const struct peers_node *node,
 		return false;
 	if (!shared_leads(cluster->shared))
 		return true;
-	snprintf(text, sizeof(text), "%s", word + strlen(MENDED));
+	str_copy(text, sizeof(text), word + strlen(MENDED));
 	line_make(text);
 	snprintf(request, sizeof(request), "%" PRId64 ".mended",
 	    shared_applied(cluster->shared));

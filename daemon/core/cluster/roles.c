@@ -10,6 +10,7 @@
 
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/drains.h"
 #include "rules/raft_role.h"
@@ -115,7 +116,7 @@ log_change(struct cluster *cluster, const struct role_change *change)
 {
 	if (strcmp(cluster->seating_why, change->why) == 0)
 		return;
-	snprintf(cluster->seating_why, sizeof(cluster->seating_why), "%s",
+	str_copy(cluster->seating_why, sizeof(cluster->seating_why),
 	    change->why);
 	log_info("Raft roles: %s", change->why);
 }

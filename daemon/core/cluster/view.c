@@ -14,6 +14,7 @@
 #include "core/state/replicas.h"
 #include "core/sample/router_rows.h"
 #include "core/state/shared_rows.h"
+#include "lib/str.h"
 
 /* Switch to another member if the current one sends nothing for this long. */
 #define SILENT_MS	30000
@@ -572,7 +573,7 @@ cluster_view_look(struct cluster *cluster)
 	if (node != NULL)
 		want_view(cluster, node->name, "0");
 	node = told ? choose_view_source(cluster, cluster->viewing) : NULL;
-	snprintf(cluster->viewing, sizeof(cluster->viewing), "%s",
+	str_copy(cluster->viewing, sizeof(cluster->viewing),
 	    node == NULL ? "" : node->name);
 	cluster->viewed_ms = now_ms;
 	reported_begin(&cluster->whole);

@@ -1,4 +1,5 @@
 #include "core/faults/anomalies.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -150,7 +151,7 @@ report_alarm(struct anomalies *unusual, struct anomalies_alarm *alarm,
 	char object[TARGET_BYTES];
 
 	if (alarm->backend[0] == '\0')
-		snprintf(object, sizeof(object), "%s", unusual->node);
+		str_copy(object, sizeof(object), unusual->node);
 	else
 		target_of_backend(object, unusual->node, alarm->backend);
 	alarm->finding.edge = edge;
@@ -213,7 +214,7 @@ apply_verdict(struct anomalies *unusual, const char *backend,
 			FAULT_BACKEND_UNUSUAL, .device = "", .metric = "score",
 			.unit = "", .since_ms = now_ms,
 			.confidence_ppm = CONFIDENCE_PPM } };
-		snprintf(alarm->backend, sizeof(alarm->backend), "%s", backend);
+		str_copy(alarm->backend, sizeof(alarm->backend), backend);
 	}
 	finding = &alarm->finding;
 	finding->at_ms = alarm->judged_ms = now_ms;

@@ -7,6 +7,7 @@
 
 #include "config/config.h"
 #include "core/faults/faults_parts.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 /* Maximum number of peers with the same model to compare a backend with. */
@@ -154,8 +155,8 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	faults->looked = more;
 	more = &faults->looked[faults->looked_count];
 	memset(more, 0, sizeof(*more));
-	snprintf(more->object, sizeof(more->object), "%s", subject->object);
-	snprintf(more->device, sizeof(more->device), "%s", subject->device);
+	str_copy(more->object, sizeof(more->object), subject->object);
+	str_copy(more->device, sizeof(more->device), subject->device);
 	/* Keep an entry even if no detector applies to the object. */
 	if (detect_new(&more->detect, &paced) == -ENOMEM)
 		return NULL;

@@ -6,6 +6,7 @@
 #include "core/faults/predictions.h"
 #include "core/publish/row_text.h"
 #include "core/faults/reconcile_parts.h"
+#include "lib/str.h"
 #include "lib/time_scale.h"
 #include "rules/absence.h"
 #include "rules/bar.h"
@@ -181,7 +182,7 @@ begin_entry(struct watch_look *look, const char *node, const char *finder)
 {
 	struct reconciler *watch = look->watch;
 
-	snprintf(watch->asked, sizeof(watch->asked), "%s", node);
+	str_copy(watch->asked, sizeof(watch->asked), node);
 	snprintf(watch->caller, sizeof(watch->caller), "drover/%.57s",
 	    finder);
 	look->entry->caller = (struct entry_caller){ .name = watch->caller,

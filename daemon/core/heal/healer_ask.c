@@ -1,4 +1,6 @@
 #include "core/heal/healer_ask.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +23,7 @@ static const struct {
 	{ ENTRY_MODEL_UNLOAD, STRATEGY_MODEL_UNLOAD },
 	{ ENTRY_MODEL_COPY, STRATEGY_MODEL_PULL },
 };
-#define KINDS	(sizeof(asked_kinds) / sizeof(asked_kinds[0]))
+#define KINDS	ARRAY_SIZE(asked_kinds)
 
 static enum strategy_number
 strategy_of(const struct entry *entry)
@@ -128,7 +130,7 @@ check_request(const struct healer *healer, const struct service *service,
 		return REPLY_NOT_ABLE;
 	}
 	if (copy == NULL) {
-		snprintf(asked->subject, sizeof(asked->subject), "%s", model);
+		str_copy(asked->subject, sizeof(asked->subject), model);
 		return REPLY_NO_MODEL;
 	}
 	snprintf(asked->plan.device, sizeof(asked->plan.device), "%.64s",
@@ -163,7 +165,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	}
 	lacks = planner_lacks(&planned, strategy);
 	if (lacks != NULL) {
-		snprintf(asked->subject, sizeof(asked->subject), "%s", lacks);
+		str_copy(asked->subject, sizeof(asked->subject), lacks);
 		return REPLY_NOT_ABLE;
 	}
 	planner_steps(&planned, strategy, made);
@@ -209,11 +211,10 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	enum reply reply;
 
 	memset(asked, 0, sizeof(*asked));
-	snprintf(asked->subject, sizeof(asked->subject), "%s",
-	    entry->targets[0]);
+	str_copy(asked->subject, sizeof(asked->subject), entry->targets[0]);
 	if (backend == NULL)
 		return REPLY_NO_BACKEND;
-	snprintf(plan->node, sizeof(plan->node), "%s", backend->row->node);
+	str_copy(plan->node, sizeof(plan->node), backend->row->node);
 	/* The rows of a node that is down are only its last report. */
 	if (plan_is_lost(model, plan)) {
 		snprintf(asked->subject, sizeof(asked->subject), PLAN_LOST);
@@ -223,7 +224,7 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	if (reply != REPLY_OK)
 		return reply;
 	plan->strategy = strategy_of(entry);
-	snprintf(plan->target, sizeof(plan->target), "%s", entry->targets[0]);
+	str_copy(plan->target, sizeof(plan->target), entry->targets[0]);
 	reply = make_steps(healer, model, asked);
 	if (reply == REPLY_OK)
 		complete_entry(healer, model, asked, entry);

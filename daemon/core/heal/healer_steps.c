@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/heal/healer_parts.h"
+#include "lib/str.h"
 #include "plan/obstacle.h"
 #include "plan/precondition.h"
 #include "rules/kind.h"
@@ -73,7 +74,7 @@ healer_receive(struct healer *healer, const char *node,
 		return;
 	said = &healer->heard[healer->heard_count++];
 	*said = *message;
-	snprintf(said->node, sizeof(said->node), "%s", node);
+	str_copy(said->node, sizeof(said->node), node);
 	/* The leader's own node declines a step from within healer_run(). */
 	if (message->code == PRECONDITION_FAILED)
 		healer->calls.look_soon(healer->calls.context);
@@ -120,8 +121,7 @@ add_precondition(const struct healer *healer, const struct row_plan *plan,
 		snprintf(message->text, sizeof(message->text), "%.*s",
 		    (int)strcspn(step->argument, " "), step->argument);
 	else
-		snprintf(message->text, sizeof(message->text), "%s",
-		    plan->device);
+		str_copy(message->text, sizeof(message->text), plan->device);
 }
 
 /*
@@ -268,7 +268,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	    healer->now_ms, type == EFFECTOR_PROBE ? 5 * HEALER_SEND_MS :
 	    HEALER_SEND_MS))
 		return;
-	snprintf(message.op, sizeof(message.op), "%s", operation->name);
+	str_copy(message.op, sizeof(message.op), operation->name);
 	memcpy(message.node, step->node, sizeof(message.node));
 	memcpy(message.target, step->target, sizeof(message.target));
 	memcpy(message.argument, step->argument, sizeof(message.argument));

@@ -1,4 +1,5 @@
 #include "core/heal/plan_preview.h"
+#include "lib/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -96,7 +97,7 @@ plan_preview_describe_cleanup(const struct healer *healer,
 		return;
 	node = service_node(healer_get_service(healer, model), plan->node);
 	if (node != NULL && node->row->cleanup[0] != '\0')
-		snprintf(text, size, "%s", node->row->cleanup);
+		str_copy(text, size, node->row->cleanup);
 	else if (node != NULL && node->row->garbage > 0)
 		snprintf(text, size, "removes %.0f bytes: this node's version "
 		    "does not list the files", node->row->garbage);

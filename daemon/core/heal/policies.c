@@ -1,4 +1,5 @@
 #include "core/heal/policies.h"
+#include "lib/util.h"
 
 #include <string.h>
 
@@ -55,7 +56,7 @@ bar_predicted(const struct config *config, unsigned int class)
 	size_t i;
 
 	for (i = 0; fault_kind_is_predicted(class) &&
-	    i < sizeof(foresight) / sizeof(foresight[0]); i++)
+	    i < ARRAY_SIZE(foresight); i++)
 		if (!is_on(config, foresight[i].offset))
 			return foresight[i].why;
 	return NULL;
@@ -67,7 +68,7 @@ policies_check_strategy(const struct config *config, unsigned int class,
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(switches); i++)
 		if (switches[i].strategy == strategy &&
 		    !is_on(config, switches[i].offset))
 			return switches[i].why;

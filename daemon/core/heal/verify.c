@@ -1,4 +1,5 @@
 #include "core/heal/verify.h"
+#include "lib/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -181,7 +182,7 @@ blame_failures(const struct verify *verify, enum plan_verdict verdict,
 static enum plan_verdict
 no_effect(const struct verify_facts *facts, char why[257])
 {
-	snprintf(why, 257, "%s", facts->stands ? "the fault persists" :
+	str_copy(why, 257, facts->stands ? "the fault persists" :
 	    !facts->answers ? "the backend does not respond" :
 	    "the backend responds but produces no output");
 	return PLAN_VERDICT_NO_EFFECT;
@@ -289,8 +290,7 @@ verify_judge_plan(struct verify *verify, const struct cluster_state *model,
 	if (verify->good_ms >= 0 &&
 	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS) {
 		if (clients_are_served(verify)) {
-			snprintf(why, 257, "%s",
-			    describe_success(plan->strategy));
+			str_copy(why, 257, describe_success(plan->strategy));
 			return PLAN_VERDICT_HELPED;
 		}
 		if (strategy_isolates(plan->strategy) &&

@@ -1,4 +1,5 @@
 #include "core/notify/notice.h"
+#include "lib/str.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -167,7 +168,7 @@ encode_header(const char *text, char *to, size_t size)
 	for (i = 0; i < length && from[i] < 0x80; i++)
 		continue;
 	if (i == length) {
-		snprintf(to, size, "%s", text);
+		str_copy(to, size, text);
 		return;
 	}
 	while (length > 0 && used + 80 < size) {

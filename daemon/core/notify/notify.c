@@ -1,4 +1,5 @@
 #include "core/notify/notify.h"
+#include "lib/str.h"
 
 #include <fnmatch.h>
 #include <inttypes.h>
@@ -138,7 +139,7 @@ sync_receivers(struct notifier *notify, const struct config *config)
 			continue;
 		receiver = find_receiver(notify, "");
 		if (receiver != NULL)
-			snprintf(receiver->name, sizeof(receiver->name), "%s",
+			str_copy(receiver->name, sizeof(receiver->name),
 			    config->notify[i].name);
 	}
 }
@@ -261,7 +262,7 @@ handle_failure(struct receiver *receiver, const char *problem)
 	if (receiver->problem[0] == '\0')
 		event_emit(notify->options.sink, EVENT_NOTIFY_FAILED, "notify",
 		    "cannot notify %s: %s", receiver->name, problem);
-	snprintf(receiver->problem, sizeof(receiver->problem), "%s", problem);
+	str_copy(receiver->problem, sizeof(receiver->problem), problem);
 	back_off(receiver);
 }
 

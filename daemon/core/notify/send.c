@@ -1,4 +1,6 @@
 #include "core/notify/send.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -26,7 +28,7 @@ make_variables(const struct fault_notice *notice, struct hook_env *variables)
 	notice_title(notice, title);
 	hook_env_init(variables, &subject);
 	hook_env_add(variables, "DROVER_TITLE", title);
-	for (i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(passed); i++)
 		if (getenv(passed[i]) != NULL)
 			hook_env_add(variables, passed[i], getenv(passed[i]));
 }
@@ -117,7 +119,7 @@ send_problem(int status, const char *said, char problem[SPAWN_SAID_BYTES])
 	if (strncmp(said, own, sizeof(own) - 1) == 0)
 		said += sizeof(own) - 1;
 	if (said[0] != '\0')
-		snprintf(problem, SPAWN_SAID_BYTES, "%s", said);
+		str_copy(problem, SPAWN_SAID_BYTES, said);
 	else
 		snprintf(problem, SPAWN_SAID_BYTES, "exited with status %d",
 		    status);

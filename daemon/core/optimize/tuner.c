@@ -1,4 +1,5 @@
 #include "core/optimize/tuner.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,7 +87,7 @@ want_track(struct tuner *tuner, const char *target)
 	struct tuner_track *track = tuner_find_track(tuner, target);
 
 	if (track == NULL && (track = calloc(1, sizeof(*track))) != NULL) {
-		snprintf(track->target, sizeof(track->target), "%s", target);
+		str_copy(track->target, sizeof(track->target), target);
 		track->begin_ms = -1;
 		track->next = tuner->tracks;
 		tuner->tracks = track;
@@ -236,7 +237,7 @@ set_verdict(struct tuner_track *track, enum plan_verdict verdict,
     const char *why)
 {
 	track->verdict = verdict;
-	snprintf(track->why, sizeof(track->why), "%s", why);
+	str_copy(track->why, sizeof(track->why), why);
 }
 
 static void

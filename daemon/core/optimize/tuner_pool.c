@@ -7,6 +7,8 @@
 
 #include "core/heal/policies.h"
 #include "core/optimize/tuner_parts.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "rules/fault.h"
 #include "schedule/model_name.h"
 
@@ -61,7 +63,7 @@ tuner_choose_model(const struct tuner *tuner, const char *target,
 		    tuner_find_replica(tuner, target, route->model) == NULL)
 			continue;
 		most = route->requests;
-		snprintf(model, TUNER_MODEL_BYTES, "%s", route->model);
+		str_copy(model, TUNER_MODEL_BYTES, route->model);
 	}
 }
 
@@ -97,7 +99,7 @@ is_broken(const struct cluster_state *shared,
 	const struct row_fault *fault;
 	size_t i;
 
-	for (i = 0; i < sizeof(classes) / sizeof(classes[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(classes); i++) {
 		fault = model_fault_of(shared, classes[i], backend->target, "");
 		if (fault != NULL && fault->end_ms == 0)
 			return true;
@@ -273,7 +275,7 @@ tuner_settle(const struct tuner *tuner, const struct row_step *step,
 	    is_broken(shared, backend) :
 	    backend->row->state == DROVER_BACKEND_STATE_DOWN));
 
-	snprintf(text, 257, "%s", gone ? "the backend is not working" :
+	str_copy(text, 257, gone ? "the backend is not working" :
 	    "no requests in flight");
 	if (gone || (backend != NULL && waited_ms >= SETTLE_MS +
 	    2 * (int64_t)healer->config->collect.interval_ms &&

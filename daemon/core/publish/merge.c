@@ -1,4 +1,5 @@
 #include "core/publish/merge.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -14,7 +15,7 @@ static const enum drover_core_table own[] = {
 	DROVER_TABLE_USAGE, DROVER_TABLE_TRANSFER, DROVER_TABLE_WORKER,
 	DROVER_TABLE_PEER
 };
-#define OWN_TABLES	(sizeof(own) / sizeof(own[0]))
+#define OWN_TABLES	ARRAY_SIZE(own)
 
 static bool
 is_own(enum drover_core_table table)

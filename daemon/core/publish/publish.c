@@ -7,6 +7,8 @@
 #include <drover/segment.h>
 
 #include "core/publish/publish.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "process/grant.h"
 
 /*
@@ -135,10 +137,10 @@ add_metric(struct table_image *image, enum drover_metric_scope scope,
 	char id[64];
 
 	memset(&row, 0, sizeof(row));
-	snprintf(row.name, sizeof(row.name), "%s", name);
-	snprintf(row.unit, sizeof(row.unit), "%s", unit);
-	snprintf(row.title, sizeof(row.title), "%s", title);
-	snprintf(row.help, sizeof(row.help), "%s", help);
+	str_copy(row.name, sizeof(row.name), name);
+	str_copy(row.unit, sizeof(row.unit), unit);
+	str_copy(row.title, sizeof(row.title), title);
+	str_copy(row.help, sizeof(row.help), help);
 	row.scope = (uint8_t)scope;
 	row.semantics = (uint8_t)semantics;
 	row.key = (uint8_t)key;
@@ -178,7 +180,7 @@ add_metrics(struct table_image *image)
 	error = 0;
 	table_image_begin(image);
 	for (i = 0; error == 0 &&
-	    i < sizeof(metrics) / sizeof(metrics[0]); i++)
+	    i < ARRAY_SIZE(metrics); i++)
 		error = add_metric(image, metrics[i].scope,
 		    metrics[i].semantics, metrics[i].key, metrics[i].name,
 		    metrics[i].unit, metrics[i].title, metrics[i].help);
@@ -195,8 +197,8 @@ publisher_open(struct publisher *publisher, const char *path,
 
 	memset(publisher, 0, sizeof(*publisher));
 	publisher->most = UINT32_MAX;
-	snprintf(publisher->path, sizeof(publisher->path), "%s", path);
-	snprintf(publisher->node, sizeof(publisher->node), "%s", node);
+	str_copy(publisher->path, sizeof(publisher->path), path);
+	str_copy(publisher->node, sizeof(publisher->node), node);
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_init(&publisher->tables[table], table,
 		    &segment_core_schema.tables[table]);
@@ -336,10 +338,10 @@ publisher_event(struct publisher *publisher, enum event_id id,
 	memset(event, 0, sizeof(*event));
 	event->time_ns = wall_ns;
 	event->severity = kind->severity;
-	snprintf(event->node, sizeof(event->node), "%s", publisher->node);
-	snprintf(event->kind, sizeof(event->kind), "%s", kind->kind);
-	snprintf(event->object, sizeof(event->object), "%s", object);
-	snprintf(event->text, sizeof(event->text), "%s", text);
+	str_copy(event->node, sizeof(event->node), publisher->node);
+	str_copy(event->kind, sizeof(event->kind), kind->kind);
+	str_copy(event->object, sizeof(event->object), object);
+	str_copy(event->text, sizeof(event->text), text);
 	publisher_foreign(publisher, event);
 }
 
@@ -359,7 +361,7 @@ publisher_relay(struct publisher *publisher,
 	if (publisher->writer == NULL ||
 	    event->time_ns <= publisher->carried_ns)
 		return false;
-	snprintf(relayed.node, sizeof(relayed.node), "%s", publisher->node);
+	str_copy(relayed.node, sizeof(relayed.node), publisher->node);
 	segment_event(publisher->writer, &relayed);
 	return true;
 }

@@ -1,6 +1,7 @@
 #include <math.h>
 
 #include "core/publish/summary.h"
+#include "lib/util.h"
 
 /* Sums and maxima ignore NaN values, and are NaN until a value is known. */
 static void
@@ -86,7 +87,7 @@ summary_of_backends(struct sample *sample,
 	double *node = sample->node;
 	size_t i, up;
 
-	for (i = 0; i < sizeof(summed) / sizeof(summed[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(summed); i++)
 		node[summed[i]] = NAN;
 	for (i = up = 0; i < count; i++) {
 		if (statuses[i].state != DROVER_BACKEND_STATE_UP)

@@ -12,6 +12,7 @@
 #include "core/sample/router_progress.h"
 #include "detect/judge.h"
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "process/log.h"
 
 #define USUAL_OLLAMA		"http://127.0.0.1:11434"
@@ -24,7 +25,7 @@ static const struct usual_place {
 	{ DROVER_BACKEND_KIND_VLLM, "http://127.0.0.1:8000" },
 	{ DROVER_BACKEND_KIND_SGLANG, "http://127.0.0.1:30000" },
 };
-#define USUAL_PLACES	(sizeof(usual_places) / sizeof(usual_places[0]))
+#define USUAL_PLACES	ARRAY_SIZE(usual_places)
 
 /*
  * Number of samples before a stopped process is reported.  A short stop may be

@@ -5,6 +5,7 @@
 #include <drover/rows.h>
 
 #include "core/sample/conditions.h"
+#include "lib/str.h"
 #include "rules/target.h"
 
 #define MIB			(1024.0 * 1024.0)
@@ -259,7 +260,7 @@ is_silenced(const struct table_image *holds, const char *node,
 	size_t slot;
 
 	/* Truncate the target in the same way as the scope in the row. */
-	snprintf(shown, sizeof(shown), "%s", target);
+	str_copy(shown, sizeof(shown), target);
 	for (slot = 0; slot < holds->slots; slot++) {
 		hold = (const void *)holds->rows[slot].row;
 		if (hold != NULL && hold->kind == DROVER_HOLD_KIND_SILENCE &&

@@ -6,6 +6,7 @@
 
 #include "core/sample/gpu_reader.h"
 #include "core/sample/rows.h"
+#include "lib/str.h"
 
 #define ATTEMPTS	4
 
@@ -13,7 +14,7 @@ void
 gpu_reader_init(struct gpu_reader *reader, const char *path)
 {
 	memset(reader, 0, sizeof(*reader));
-	snprintf(reader->path, sizeof(reader->path), "%s", path);
+	str_copy(reader->path, sizeof(reader->path), path);
 }
 
 void

@@ -1,4 +1,5 @@
 #include "core/sample/reclaimable.h"
+#include "lib/str.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -42,9 +43,8 @@ start_scan(const char *store, const char *state, int64_t now_ms)
 
 	waste.began = true;
 	waste.began_ms = now_ms;
-	snprintf(waste.store, sizeof(waste.store), "%s", store);
-	snprintf(waste.state, sizeof(waste.state), "%s",
-	    state != NULL ? state : "");
+	str_copy(waste.store, sizeof(waste.store), store);
+	str_copy(waste.state, sizeof(waste.state), state != NULL ? state : "");
 	atomic_store(&waste.busy, true);
 	if (pthread_create(&thread, NULL, scan_store, NULL) == 0)
 		(void)pthread_detach(thread);

@@ -5,6 +5,7 @@
 #include <drover/rows.h>
 
 #include "core/sample/router_reader.h"
+#include "lib/str.h"
 #include "shm/sigbus.h"
 #include "shm/writer.h"
 
@@ -20,7 +21,7 @@ static const enum drover_core_table core_table[ROUTER_TABLES] = {
 void
 router_reader_init(struct router_reader *reader, const char *path)
 {
-	snprintf(reader->path, sizeof(reader->path), "%s", path);
+	str_copy(reader->path, sizeof(reader->path), path);
 }
 
 static void

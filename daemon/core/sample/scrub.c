@@ -1,4 +1,5 @@
 #include "core/sample/scrub.h"
+#include "lib/str.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -126,7 +127,7 @@ add_damage(struct scrub_report *report, const struct manifest_blob *blob,
 	    strlen(blob->model) >= sizeof(damage->model) ||
 	    (report->count > 0 && strcmp(damage[-1].model, blob->model) == 0))
 		return;
-	snprintf(damage->model, sizeof(damage->model), "%s", blob->model);
+	str_copy(damage->model, sizeof(damage->model), blob->model);
 	snprintf(damage->text, sizeof(damage->text), "file %.19s %s",
 	    blob->name, what);
 	report->count++;
@@ -223,7 +224,7 @@ begin_check(struct scrub *scrub, int blobs, const struct scrub_order *order)
 	if (next_due(scrub, order, &name) > order->now_ms || name == NULL ||
 	    !get_record(scrub->records, name, &scrub->before))
 		return false;
-	snprintf(scrub->checked, sizeof(scrub->checked), "%s", name);
+	str_copy(scrub->checked, sizeof(scrub->checked), name);
 	scrub->check = blob_check_begin(blobs, name);
 	return scrub->check != NULL;
 }

@@ -1,4 +1,5 @@
 #include "core/sample/traffic.h"
+#include "lib/str.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -162,8 +163,8 @@ track_garbled_output(struct traffic *traffic,
 	else if (!anew)
 		traffic->sense_ms = now_ms;
 	traffic->nonsense_ns = look->nonsense_ns;
-	snprintf(traffic->nonsense_model, sizeof(traffic->nonsense_model),
-	    "%s", look->nonsense_model);
+	str_copy(traffic->nonsense_model, sizeof(traffic->nonsense_model),
+	    look->nonsense_model);
 }
 
 static void

@@ -1,4 +1,5 @@
 #include "core/sample/waiting.h"
+#include "lib/str.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -119,7 +120,7 @@ add_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
 		return NULL;
 	*model = (struct waiting_model){ .asked_ns = now_ns,
 		.unloaded_ns = waiting->changed_ns };
-	snprintf(model->name, sizeof(model->name), "%s", name);
+	str_copy(model->name, sizeof(model->name), name);
 	return model;
 }
 

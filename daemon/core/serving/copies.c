@@ -1,4 +1,5 @@
 #include "core/serving/copies.h"
+#include "lib/str.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -322,8 +323,7 @@ add_model(const struct copies_tables *tables, const struct sites *sites,
 			.wanted = wanted, .busy = busy };
 		memcpy(copies[count].backend, site->backend->name,
 		    sizeof(copies[count].backend));
-		snprintf(copies[count++].model, sizeof(copies[0].model), "%s",
-		    model);
+		str_copy(copies[count++].model, sizeof(copies[0].model), model);
 	}
 	return count;
 }

@@ -1,4 +1,5 @@
 #include "core/serving/names.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -110,8 +111,8 @@ names_settle(const struct service *service, const char *given,
 	    find_node(service, node);
 	struct meant meant = { .detail = detail };
 
-	snprintf(detail, NAMES_DETAIL_BYTES, "%s", given);
-	snprintf(name, ENTRY_NAME_MAX + 1, "%s", given);
+	str_copy(detail, NAMES_DETAIL_BYTES, given);
+	str_copy(name, ENTRY_NAME_MAX + 1, given);
 	if (place != NULL && kind == API_NAMED_STORE)
 		find_store(service, place, &meant);
 	else if (place != NULL)
@@ -119,7 +120,7 @@ names_settle(const struct service *service, const char *given,
 	if (meant.count == 0 && kind != API_NAMED_NODE && node == given)
 		find_backend(service, backend, &meant);
 	if (meant.count == 1) {
-		snprintf(name, ENTRY_NAME_MAX + 1, "%s", meant.name);
+		str_copy(name, ENTRY_NAME_MAX + 1, meant.name);
 		return REPLY_OK;
 	}
 	if (meant.count > 1)
@@ -151,7 +152,7 @@ enum reply
 names_settle_model(const struct serving *serving, const char *given,
     char name[ENTRY_NAME_MAX + 1], char detail[NAMES_DETAIL_BYTES])
 {
-	snprintf(detail, NAMES_DETAIL_BYTES, "%s", given);
+	str_copy(detail, NAMES_DETAIL_BYTES, given);
 	return wanted_name(given, name) && entry_name_is_valid(name) &&
 	    (model_placement(serving->shared, name) != NULL ||
 	    is_stored(serving->models, given)) ? REPLY_OK : REPLY_NO_MODEL;

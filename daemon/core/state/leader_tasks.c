@@ -1,4 +1,5 @@
 #include "core/state/leader_tasks.h"
+#include "lib/str.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -93,7 +94,7 @@ static void
 propose_on_node(struct leader_tasks *tasks, struct entry *entry,
     const char *node)
 {
-	snprintf(tasks->about, sizeof(tasks->about), "%s", node);
+	str_copy(tasks->about, sizeof(tasks->about), node);
 	(void)entry_add_target(entry, tasks->about);
 	propose_entry(tasks, entry);
 }
@@ -214,7 +215,7 @@ get_drain(struct leader_tasks *tasks, const char *node)
 			free_one = &tasks->drains[i];
 	}
 	if (free_one != NULL)
-		snprintf(free_one->node, sizeof(free_one->node), "%s", node);
+		str_copy(free_one->node, sizeof(free_one->node), node);
 	return free_one;
 }
 

@@ -1,4 +1,6 @@
 #include "core/state/reload.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -143,7 +145,7 @@ can_await_confirmation(const struct reload_text *text,
 	size_t i, j;
 
 	for (i = 0; i < report->count; i++)
-		for (j = 0; j < sizeof(found_by) / sizeof(found_by[0]); j++)
+		for (j = 0; j < ARRAY_SIZE(found_by); j++)
 			if (strcmp(report->changes[i].path, found_by[j]) == 0)
 				complain(&complaints, NULL,
 				    "cannot change %s with a confirmation "
@@ -331,7 +333,7 @@ apply_reload(struct reload *reload, struct reload_text *text,
 	move_text(&reload->taken, text);
 	apply_config(reload, config, report);
 	if (end == RELOAD_WAITS)
-		snprintf(reload->who, sizeof(reload->who), "%s", who);
+		str_copy(reload->who, sizeof(reload->who), who);
 	else
 		reload->options.settled(reload->options.context);
 	return end;

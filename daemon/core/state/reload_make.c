@@ -5,6 +5,7 @@
 
 #include "core/state/reload_make.h"
 #include "core/state/reload_text.h"
+#include "lib/str.h"
 
 static int
 compare_revisions(const void *left, const void *right)
@@ -105,8 +106,7 @@ reload_judge(const struct reload *reload, const char *name,
 	(void)config_override(config, settings, count, &errors);
 	fit = settings[count - 1].fit;
 	if (errors.count > 0)
-		snprintf(detail, size, "%s",
-		    errors.errors[errors.count - 1].text);
+		str_copy(detail, size, errors.errors[errors.count - 1].text);
 out:
 	if (fit == CONFIG_FITS)
 		detail[0] = '\0';

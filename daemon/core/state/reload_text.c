@@ -7,6 +7,7 @@
 
 #include "core/state/reload_text.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/digest.h"
 
@@ -59,7 +60,7 @@ reload_text_read(const char *path, struct reload_text *text,
 
 	memset(text, 0, sizeof(*text));
 	if (path != NULL)
-		snprintf(text->path, sizeof(text->path), "%s", path);
+		str_copy(text->path, sizeof(text->path), path);
 	else if (config_find(text->path) != 0)
 		text->path[0] = '\0';
 	error = config_read(text->path[0] == '\0' ? NULL : text->path,

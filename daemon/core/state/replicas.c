@@ -1,4 +1,5 @@
 #include "core/state/replicas.h"
+#include "lib/str.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +14,7 @@ replicas_note(struct replicas *replicas, int64_t index, const char *chain)
 		return;
 	last = &replicas->kept[replicas->next++ % REPLICAS_KEPT];
 	last->index = index;
-	snprintf(last->chain, sizeof(last->chain), "%s", chain);
+	str_copy(last->chain, sizeof(last->chain), chain);
 }
 
 /* Find or allocate the member's slot.  Returns NULL if all are in use. */
@@ -26,8 +27,7 @@ get_member(struct replicas *replicas, const char *node)
 	for (i = 0; i < REPLICAS_MEMBERS_MAX; i++) {
 		member = &replicas->members[i];
 		if (member->node[0] == '\0')
-			snprintf(member->node, sizeof(member->node), "%s",
-			    node);
+			str_copy(member->node, sizeof(member->node), node);
 		if (strcmp(member->node, node) == 0)
 			return member;
 	}

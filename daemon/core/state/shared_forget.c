@@ -8,6 +8,7 @@
 
 #include "core/state/shared_marks.h"
 #include "lib/file.h"
+#include "lib/util.h"
 #include "process/log.h"
 
 static const char *const marks[] = {
@@ -37,7 +38,7 @@ shared_forget(struct shared *shared, const char *why)
 		return error;
 	}
 	/* Remove the id last, so that an interrupted attempt is repeated. */
-	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(marks); i++)
 		mark_clear(shared, marks[i]);
 	log_warnx("%s; old files kept: %s%s%s", why, aside, aside[0] != '\0' &&
 	    log[0] != '\0' ? " and " : "", log);

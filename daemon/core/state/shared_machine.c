@@ -12,6 +12,7 @@
 
 #include "core/state/shared.h"
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "rules/kind.h"
 
 _Static_assert(sizeof(struct rules_result) <= CONSENSUS_RESULT_BYTES,
@@ -202,7 +203,7 @@ report_action(struct shared *shared, const struct entry *entry,
 		report_node_state(shared, entry, row);
 	if (entry->kind == ENTRY_NODE_REGISTER)
 		report_role_change(shared, row);
-	for (i = 0; i < sizeof(told) / sizeof(told[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(told); i++) {
 		if (told[i].kind != (enum entry_kind)entry->kind ||
 		    is_side_effect(entry, row))
 			continue;

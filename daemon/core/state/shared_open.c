@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "core/state/shared_marks.h"
+#include "lib/str.h"
 #include "process/child.h"
 #include "process/log.h"
 
@@ -53,7 +54,7 @@ report_unavailable(struct shared *shared, enum reply why, const char *detail)
 	    strcmp(shared->detail, detail) != 0;
 
 	shared->why = why;
-	snprintf(shared->detail, sizeof(shared->detail), "%s", detail);
+	str_copy(shared->detail, sizeof(shared->detail), detail);
 	if (!news)
 		return;
 	/*
@@ -358,7 +359,7 @@ repair_log(struct shared *shared)
 {
 	char why[160];
 
-	snprintf(why, sizeof(why), "%s", shared->failure);
+	str_copy(why, sizeof(why), shared->failure);
 	shared->mending = false;
 	if (shared->others && shared->transport != NULL)
 		abandon_replica(shared, why);
@@ -491,7 +492,7 @@ start_log(struct shared *shared, const struct consensus_options *options,
 		return error;
 	/* Log files were set aside.  Remember that for the next start. */
 	error = mark_set(shared, MARK_INCOMPLETE);
-	snprintf(complaint->text, sizeof(complaint->text), "%s",
+	str_copy(complaint->text, sizeof(complaint->text),
 	    error != 0 ? strerror(-error) : NOT_ALL);
 	return error != 0 ? error : -EUCLEAN;
 }

@@ -1,4 +1,6 @@
 #include "core/state/shared_rows.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -383,7 +385,7 @@ static const struct mirror {
 	{ ROW_TABLE_KEY, DROVER_TABLE_KEY, set_key_row },
 	{ ROW_TABLE_AUDIT, DROVER_TABLE_AUDIT, set_audit_row },
 };
-#define MIRRORS	(sizeof(mirrors) / sizeof(mirrors[0]))
+#define MIRRORS	ARRAY_SIZE(mirrors)
 
 /* A row's key is its first column.  Audit rows also use the second column. */
 static void
@@ -393,7 +395,7 @@ format_key(enum row_table table, const void *row,
 	const struct row_audit *act = row;
 
 	if (table == ROW_TABLE_KEY)
-		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%s",
+		str_copy(key, TABLE_IMAGE_KEY_BYTES,
 		    ((const struct row_key *)row)->name);
 	else if (table == ROW_TABLE_AUDIT)
 		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64 ".%" PRId64,

@@ -4,6 +4,7 @@
 
 #include "config/backend_kind.h"
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "plan/strategies/common.h"
 #include "rules/plan_work.h"
 
@@ -63,8 +64,8 @@ strategy_add_step(struct planner_plan *plan, enum step_phase phase,
 	step->timeout_ms = operation_find(operation)->timeout_ms;
 	step->tries = operation_find(operation)->idempotence < 3 ? TRIES : 1;
 	step->state = STEP_STATE_WAITING;
-	snprintf(step->node, sizeof(step->node), "%s", node);
-	snprintf(step->target, sizeof(step->target), "%s", target);
+	str_copy(step->node, sizeof(step->node), node);
+	str_copy(step->target, sizeof(step->target), target);
 	/* Depend on all earlier steps.  Undo steps are always added last. */
 	step->after = (INT64_C(1) << plan->step_count) - 1;
 	return plan->step_count++;
@@ -91,8 +92,8 @@ strategy_add_action(struct planner_plan *plan, enum operation_number operation,
 	size_t n = strategy_add_step(plan, STEP_PHASE_ACT, operation,
 	    fault->node, fault->target);
 
-	snprintf(plan->steps[n].argument, sizeof(plan->steps[n].argument),
-	    "%s", argument);
+	str_copy(plan->steps[n].argument, sizeof(plan->steps[n].argument),
+	    argument);
 	return n;
 }
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "plan/strategies/common.h"
 
 /*
@@ -51,8 +52,8 @@ build_failover(const struct planner_case *asked, struct planner_plan *plan)
 			continue;
 		loads[count] = strategy_add_step(plan, STEP_PHASE_CAPACITY,
 		    OPERATION_MODEL_LOAD, offer->node, offer->target);
-		snprintf(plan->steps[loads[count]].argument,
-		    sizeof(plan->steps[0].argument), "%s", offer->model);
+		str_copy(plan->steps[loads[count]].argument,
+		    sizeof(plan->steps[0].argument), offer->model);
 		count++;
 	}
 	for (i = 0; i < count; i++)

@@ -3,6 +3,7 @@
 
 #include "config/knob.h"
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "plan/strategies/common.h"
 
 static bool
@@ -20,8 +21,8 @@ add_tune_undo(struct planner_plan *plan, const struct row_fault *fault,
     size_t before_try)
 {
 	strategy_add_undo(plan, OPERATION_TUNE_UNDO, before_try);
-	snprintf(plan->steps[plan->step_count - 1].argument,
-	    sizeof(plan->steps[0].argument), "%s", fault->device);
+	str_copy(plan->steps[plan->step_count - 1].argument,
+	    sizeof(plan->steps[0].argument), fault->device);
 }
 
 /* A router knob needs no restart, so the backend stays in service. */

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/auth/backend_keys.h"
 
 #include <errno.h>
@@ -97,7 +98,7 @@ add_key(struct backend_key *keys, size_t *count, const char *backend,
 
 	if (path[0] == '\0')
 		return 0;
-	snprintf(key->backend, sizeof(key->backend), "%s", backend);
+	str_copy(key->backend, sizeof(key->backend), backend);
 	key->path = strdup(path);
 	if (key->path == NULL)
 		return -ENOMEM;

@@ -3,6 +3,8 @@
  * grants.  Tokens are verified outside it, against a reference-counted
  * snapshot of the settings.
  */
+#include "lib/str.h"
+#include "lib/util.h"
 #include "router/auth/caller.h"
 
 #include <errno.h>
@@ -133,16 +135,14 @@ callers_change(struct callers *callers, const struct config *config,
 	int error;
 
 	if (terms == NULL) {
-		snprintf(why, 256, "%s", strerror(ENOMEM));
+		str_copy(why, 256, strerror(ENOMEM));
 		return -ENOMEM;
 	}
 	terms->keys = config->router.keys;
-	snprintf(terms->issuer, sizeof(terms->issuer), "%s",
-	    config->router.issuer);
-	snprintf(terms->audience, sizeof(terms->audience), "%s",
+	str_copy(terms->issuer, sizeof(terms->issuer), config->router.issuer);
+	str_copy(terms->audience, sizeof(terms->audience),
 	    config->router.audience);
-	snprintf(callers->path, sizeof(callers->path), "%s",
-	    config->router.jwks);
+	str_copy(callers->path, sizeof(callers->path), config->router.jwks);
 	error = load_tokens(callers, terms, why);
 	install_terms(callers, terms);
 	return error;
@@ -306,7 +306,7 @@ why_not_direct(const struct caller_claim *claim)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(signs) / sizeof(signs[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(signs); i++)
 		if (claim_header(claim, signs[i].name)[0] != '\0')
 			return signs[i].why;
 	return origin_host_is_own(claim_header(claim, "host"),
@@ -318,7 +318,7 @@ why_not_direct(const struct caller_claim *claim)
 static int
 refuse(char why[128], int status, const char *text)
 {
-	snprintf(why, 128, "%s", text);
+	str_copy(why, 128, text);
 	return status;
 }
 
@@ -360,7 +360,7 @@ admit_key(struct callers *callers, const struct caller_claim *claim,
 	if (!callers->informed)
 		*refusal = uninformed;
 	else if (grant != NULL) {
-		snprintf(claim->caller->name, CALLER_NAME_BYTES, "%s",
+		str_copy(claim->caller->name, CALLER_NAME_BYTES,
 		    grant->row.name);
 		refusal->status = admit_grant(callers, claim, grant, now_ms,
 		    refusal);

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/auth/origin.h"
 
 #include <arpa/inet.h>
@@ -131,7 +132,7 @@ cut_port(const char *host, char name[256])
 
 	name[0] = '\0';
 	if (length < 256)
-		lines_copy(name, length + 1, host);
+		str_copy(name, length + 1, host);
 }
 
 static bool

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/auth/quota.h"
 
 #include <errno.h>
@@ -83,8 +84,7 @@ new_grant(const struct drover_key_row *row, int64_t now_ms)
 	    row->requests_limit), now_ms };
 	grant->tokens = (struct bucket){ local_share(row, row->tokens_limit),
 		now_ms };
-	snprintf(grant->usage.key, sizeof(grant->usage.key), "%s",
-	    row->name);
+	str_copy(grant->usage.key, sizeof(grant->usage.key), row->name);
 	return grant;
 }
 

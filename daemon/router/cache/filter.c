@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/cache/filter.h"
 
 #include <errno.h>
@@ -131,12 +132,12 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 	lines_hexadecimal(&lines, edition, 16);
 	lines_hexadecimal(&lines, entry->context, 16);
 	lines_header(&lines, request->path, request->query);
-	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(others); i++)
 		lines_header(&lines, others[i],
 		    request_header(request, others[i]));
 	if (!entry->cache_shared) {
 		lines_header(&lines, "caller", request->caller.name);
-		for (i = 0; i < sizeof(callers) / sizeof(callers[0]); i++)
+		for (i = 0; i < ARRAY_SIZE(callers); i++)
 			lines_header(&lines, callers[i],
 			    request_header(request, callers[i]));
 	}

@@ -1,10 +1,10 @@
+#include "lib/hash.h"
 #include "router/cache/model_generation.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "schedule/name.h"
-#include "schedule/random.h"
 
 int
 editions_init(struct editions *editions)

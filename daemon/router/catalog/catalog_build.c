@@ -8,6 +8,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "lib/str.h"
 #include "router/catalog/catalog.h"
 
 unsigned int
@@ -31,12 +32,11 @@ add_backend_row(struct catalog *catalog,
 		.free_bytes = NAN,
 	};
 
-	snprintf(backend.target.node, sizeof(backend.target.node), "%s",
+	str_copy(backend.target.node, sizeof(backend.target.node),
 	    source->node);
-	snprintf(backend.target.backend, sizeof(backend.target.backend), "%s",
+	str_copy(backend.target.backend, sizeof(backend.target.backend),
 	    source->name);
-	snprintf(backend.version, sizeof(backend.version), "%s",
-	    source->version);
+	str_copy(backend.version, sizeof(backend.version), source->version);
 	return catalog_add_backend(catalog, &backend);
 }
 
@@ -134,7 +134,7 @@ add_model(struct catalog *catalog, struct catalog_model *model,
 
 	if (i == catalog->backend_count)
 		return 0;
-	snprintf(model->name, sizeof(model->name), "%s", name);
+	str_copy(model->name, sizeof(model->name), name);
 	model->backend = (uint32_t)i;
 	return catalog_add_model(catalog, model);
 }
@@ -154,8 +154,7 @@ add_transfer_row(struct catalog *catalog, const struct drover_transfer_row *row)
 {
 	struct catalog_model model = { 0 };
 
-	snprintf(model.transfer, sizeof(model.transfer), "%s",
-	    row->id);
+	str_copy(model.transfer, sizeof(model.transfer), row->id);
 	model.flows = row->size > 0;
 	if (row->state != DROVER_TRANSFER_STATE_RUNNING)
 		return 0;

@@ -1,10 +1,11 @@
+#include "lib/hash.h"
+#include "lib/util.h"
 #include "router/catalog/core_snapshot.h"
 
 #include <errno.h>
 #include <string.h>
 
 #include "schedule/name.h"
-#include "schedule/random.h"
 
 #define ATTEMPTS	8
 
@@ -22,7 +23,7 @@ static const struct {
 	{ DROVER_TABLE_FAULT, offsetof(struct core_image, faults) },
 	{ DROVER_TABLE_MEMBER, offsetof(struct core_image, members) },
 };
-#define WANTED	(sizeof(wanted) / sizeof(wanted[0]))
+#define WANTED	ARRAY_SIZE(wanted)
 
 static struct table_rows *
 rows_of(struct core_image *image, size_t i)

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/catalog/model_list.h"
 
 #include <math.h>
@@ -22,7 +23,6 @@
 /* The last year that fits in a 64-bit count of nanoseconds. */
 #define STAYS		"2262-01-01T00:00:00Z"
 #define TIME_MAX_S	1e11
-#define NS_PER_S	1e9
 
 static const struct {
 	const char	*path;
@@ -274,7 +274,7 @@ merge_date(enum merge_list list, json_t *entries,
 
 	json_array_foreach(entries, i, entry) {
 		told = entry_order(list, entry) /
-		    (list == MERGE_MODELS ? 1 : NS_PER_S);
+		    (list == MERGE_MODELS ? 1 : (double)NS_PER_S);
 		if (!(told > 0 && told < TIME_MAX_S))
 			continue;
 		since = first(context, name_key(key, entry_name(list, entry)),

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/engine/dispatch.h"
 
 #include <errno.h>
@@ -30,7 +31,7 @@ make_rule(struct schedule_rule *rule, const struct config_route_entry *entry)
 		[CONFIG_BALANCE_LATENCY] = SCHEDULE_LATENCY
 	};
 
-	snprintf(rule->model, sizeof(rule->model), "%s", entry->model);
+	str_copy(rule->model, sizeof(rule->model), entry->model);
 	rule->policy = policies[entry->policy];
 	rule->zone = entry->zone;
 	rule->ttft_ms = (int64_t)entry->ttft_ms;

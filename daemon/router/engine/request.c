@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/engine/request.h"
 
 #include <errno.h>
@@ -244,7 +245,7 @@ request_answer_type(const struct httpd_answer *answer, char *type, size_t size)
 	const char *line, *end;
 	size_t at, length;
 
-	snprintf(type, size, "%s", answer->type != NULL ? answer->type : "");
+	str_copy(type, size, answer->type != NULL ? answer->type : "");
 	for (at = 0; at < answer->lines_bytes; at += length + 2) {
 		line = answer->lines + at;
 		end = memchr(line, '\r', answer->lines_bytes - at);
@@ -265,12 +266,9 @@ log_request(const struct request *request)
 
 	if (entry != NULL) {
 		request_row(request, &entry->row);
-		lines_copy(entry->method, sizeof(entry->method),
-		    request->method);
-		lines_copy(entry->trace, sizeof(entry->trace),
-		    request->trace);
-		lines_copy(entry->parent, sizeof(entry->parent),
-		    request->parent);
+		str_copy(entry->method, sizeof(entry->method), request->method);
+		str_copy(entry->trace, sizeof(entry->trace), request->trace);
+		str_copy(entry->parent, sizeof(entry->parent), request->parent);
 		entry->server = request->server;
 		entry->resumed = request->ticket.resumed;
 		entry->streams = request->ticket.streams &&
@@ -389,17 +387,17 @@ request_row(const struct request *request, struct drover_request_row *row)
 	const struct worker *worker = request->worker;
 
 	memset(row, 0, sizeof(*row));
-	lines_copy(row->id, sizeof(row->id), request->id);
-	lines_copy(row->node, sizeof(row->node), worker->router->node);
+	str_copy(row->id, sizeof(row->id), request->id);
+	str_copy(row->node, sizeof(row->node), worker->router->node);
 	if (request->client->node != NULL)
-		lines_copy(row->passed_by, sizeof(row->passed_by),
+		str_copy(row->passed_by, sizeof(row->passed_by),
 		    request->client->node->node);
-	lines_copy(row->endpoint, sizeof(row->endpoint), request->path);
-	lines_copy(row->model, sizeof(row->model), request->model);
-	lines_copy(row->key, sizeof(row->key), request->caller.name);
-	lines_copy(row->backend, sizeof(row->backend), ticket->backend);
-	lines_copy(row->backend_node, sizeof(row->backend_node), ticket->node);
-	lines_copy(row->why, sizeof(row->why), ticket->why);
+	str_copy(row->endpoint, sizeof(row->endpoint), request->path);
+	str_copy(row->model, sizeof(row->model), request->model);
+	str_copy(row->key, sizeof(row->key), request->caller.name);
+	str_copy(row->backend, sizeof(row->backend), ticket->backend);
+	str_copy(row->backend_node, sizeof(row->backend_node), ticket->node);
+	str_copy(row->why, sizeof(row->why), ticket->why);
 	row->state = (uint8_t)request->state;
 	row->status = request->status;
 	row->started = request->came_ns;

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/engine/response.h"
 
 #include <assert.h>
@@ -89,8 +90,7 @@ response_error(struct request *request, int status, const char *why)
 	json_t *error;
 	char *body;
 
-	snprintf(request->ticket.why, sizeof(request->ticket.why), "%s",
-	    why);
+	str_copy(request->ticket.why, sizeof(request->ticket.why), why);
 	if (request->dialect == DIALECT_OPENAI)
 		error = refusal_of_openai(request, status, why);
 	else if (request->dialect == DIALECT_ANTHROPIC)
@@ -129,8 +129,7 @@ response_no_endpoint(struct request *request, const char *methods)
 		response_error(request, status, text + 4);
 		return;
 	}
-	snprintf(request->ticket.why, sizeof(request->ticket.why), "%s",
-	    text + 4);
+	str_copy(request->ticket.why, sizeof(request->ticket.why), text + 4);
 	response_send(request, status, "text/plain", strdup(text),
 	    strlen(text));
 }

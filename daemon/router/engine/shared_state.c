@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/engine/shared_state.h"
 
 #include <errno.h>
@@ -130,7 +131,7 @@ handlers_add_model(struct handlers *handlers, const struct ask_target *target,
 	struct catalog_model added = { 0 };
 	struct catalog *catalog = &handlers->catalog;
 
-	snprintf(added.name, sizeof(added.name), "%s", model);
+	str_copy(added.name, sizeof(added.name), model);
 	uv_mutex_lock(&handlers->mutex);
 	for (; added.backend < catalog->backend_count; added.backend++) {
 		backend = &catalog->backends[added.backend];
@@ -263,8 +264,8 @@ handlers_changed(struct handlers *handlers, const char *backend)
 	uv_mutex_lock(&handlers->mutex);
 	forget_lists(handlers);
 	if (handlers->changed_count < CHANGED_MAX)
-		snprintf(handlers->changed[handlers->changed_count++],
-		    SCHEDULE_NAME_BYTES, "%s", backend);
+		str_copy(handlers->changed[handlers->changed_count++],
+		    SCHEDULE_NAME_BYTES, backend);
 	uv_mutex_unlock(&handlers->mutex);
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -20,7 +21,6 @@
 #include "router/proxy/refusal.h"
 #include "router/translate/ollama.h"
 #include "schedule/name.h"
-#include "schedule/random.h"
 
 #define DEADLINE_MS_MAX	(INT64_C(24) * 3600 * 1000)
 

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "process/grant.h"
 #include "router/cache/store.h"
 #include "router/engine/request.h"
@@ -236,8 +237,7 @@ answer_metrics(struct request *request)
 		    router->options.runtime_directory);
 		(void)grant_segment(router->options.runtime_directory,
 		    scrape->router, sizeof(scrape->router));
-		snprintf(scrape->node, sizeof(scrape->node), "%s",
-		    router->node);
+		str_copy(scrape->node, sizeof(scrape->node), router->node);
 	}
 	thread_job_start(request, (struct thread_job *)scrape);
 }

@@ -12,6 +12,7 @@
 #include "collect/backend_llama.h"
 #include "http/lines.h"
 #include "lib/json_scan.h"
+#include "lib/str.h"
 #include "router/cache/model_generation.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -67,7 +68,7 @@ answer_allowed(struct request *request, const char *model)
 {
 	char why[SCHEDULE_MODEL_BYTES + 32];
 
-	lines_copy(request->model, sizeof(request->model), model);
+	str_copy(request->model, sizeof(request->model), model);
 	if (callers_allow(request->worker->router->callers,
 	    &request->caller, model))
 		return true;
@@ -364,7 +365,7 @@ refuse_change(struct request *request, const struct spread_answer *answer,
 		llama_parse_error(answer->body, answer->body_bytes, message,
 		    sizeof(message));
 	if (count == 1)
-		snprintf(why, sizeof(why), "%s", message);
+		str_copy(why, sizeof(why), message);
 	else
 		snprintf(why, sizeof(why), "failed on %s/%s: %s",
 		    answer->target.node, answer->target.backend, message);
@@ -545,7 +546,7 @@ copy_model(struct request *request, const struct catalog *catalog,
 	    "destination", destination);
 	body = names == NULL ? NULL : json_dumps(names, JSON_COMPACT);
 	json_decref(names);
-	snprintf(like.model, sizeof(like.model), "%s", destination);
+	str_copy(like.model, sizeof(like.model), destination);
 	if (body == NULL)
 		response_error(request, 400,
 		    "the model names are not valid UTF-8");

@@ -18,6 +18,7 @@
 
 #include "lib/clock.h"
 #include "lib/json_scan.h"
+#include "lib/str.h"
 #include "router/cache/model_generation.h"
 #include "router/engine/module.h"
 #include "router/engine/response.h"
@@ -92,7 +93,7 @@ end_row(struct pull *pull, enum drover_transfer_state state,
 	if (!pull->transfer || pull->over)
 		return;
 	pull->over = true;
-	snprintf(pull->row.message, sizeof(pull->row.message), "%s", message);
+	str_copy(pull->row.message, sizeof(pull->row.message), message);
 	transfers_end(pull->worker->router->transfer->transfers,
 	    &pull->row, state, clock_ns(CLOCK_REALTIME));
 }
@@ -177,7 +178,7 @@ handle_line(struct pull *pull)
 		send_progress(pull, progress->line, progress->line_bytes);
 	if (!pull->transfer)
 		return;
-	snprintf(pull->row.message, sizeof(pull->row.message), "%s",
+	str_copy(pull->row.message, sizeof(pull->row.message),
 	    progress->message);
 	if (progress_bytes(progress, &size, &done)) {
 		pull->row.size = size;
@@ -288,10 +289,9 @@ create_pull(struct worker *worker, const struct ask_target *target,
 	pull->worker = worker;
 	pull->target = *target;
 	pull->row.size = NAN;
-	snprintf(pull->row.id, sizeof(pull->row.id), "%s", id);
-	snprintf(pull->row.node, sizeof(pull->row.node), "%s", target->node);
-	snprintf(pull->row.backend, sizeof(pull->row.backend), "%s",
-	    target->backend);
+	str_copy(pull->row.id, sizeof(pull->row.id), id);
+	str_copy(pull->row.node, sizeof(pull->row.node), target->node);
+	str_copy(pull->row.backend, sizeof(pull->row.backend), target->backend);
 	snprintf(pull->row.model, sizeof(pull->row.model), "%.*s",
 	    (int)sizeof(pull->row.model) - 1, model);
 	uv_async_init(worker_loop(pull->worker), &pull->cancel, on_cancel);
@@ -369,8 +369,8 @@ resume_pull(struct worker *worker, struct download *download,
 	struct ask_target *target = &question.target;
 	struct pull *pull;
 
-	snprintf(target->node, SCHEDULE_NAME_BYTES, "%s", worker->router->node);
-	snprintf(target->backend, SCHEDULE_NAME_BYTES, "%s", order->backend);
+	str_copy(target->node, SCHEDULE_NAME_BYTES, worker->router->node);
+	str_copy(target->backend, SCHEDULE_NAME_BYTES, order->backend);
 	pull = create_pull(worker, target, order->id, order->model);
 	if (pull != NULL && start_pull(pull, &question, order->model))
 		pull->download = download;

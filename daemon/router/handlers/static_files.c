@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/str.h"
+#include "lib/util.h"
 #include "router/engine/response.h"
 #include "router/engine/thread_job.h"
 #include "router/engine/worker.h"
@@ -51,7 +53,7 @@ content_type(const char *path)
 	const char *end = strrchr(path, '.');
 	size_t i;
 
-	for (i = 0; end != NULL && i < sizeof(types) / sizeof(types[0]); i++)
+	for (i = 0; end != NULL && i < ARRAY_SIZE(types); i++)
 		if (strcasecmp(end, types[i][0]) == 0)
 			return types[i][1];
 	return "application/octet-stream";
@@ -140,7 +142,7 @@ answer_file(struct request *request)
 	wanted = calloc(1, sizeof(*wanted));
 	if (wanted != NULL) {
 		wanted->job.run = load_file;
-		snprintf(wanted->directory, sizeof(wanted->directory), "%s",
+		str_copy(wanted->directory, sizeof(wanted->directory),
 		    directory);
 		snprintf(wanted->path, sizeof(wanted->path), "%s%s",
 		    request->path + 1, request->path[length - 1] == '/' ?

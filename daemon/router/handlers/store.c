@@ -17,6 +17,7 @@
 
 #include "config/backend_kind.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -328,9 +329,9 @@ own_backend(const struct store_reading *reading)
 {
 	struct ask_target target;
 
-	snprintf(target.node, sizeof(target.node), "%s",
+	str_copy(target.node, sizeof(target.node),
 	    reading->worker->router->node);
-	snprintf(target.backend, sizeof(target.backend), "%s",
+	str_copy(target.backend, sizeof(target.backend),
 	    request_header(reading->request, "drover-backend"));
 	return target;
 }

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/protocol/api_error.h"
 
 #include <stddef.h>
@@ -36,7 +37,7 @@ openai_error(int status, const char *why)
 	    "server_error", *code = NULL;
 	size_t i;
 
-	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(kinds); i++)
 		if (kinds[i].status == status) {
 			type = kinds[i].type;
 			code = kinds[i].code;

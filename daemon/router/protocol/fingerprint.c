@@ -1,9 +1,10 @@
+#include "lib/hash.h"
+#include "lib/util.h"
 #include "router/protocol/fingerprint.h"
 
 #include <string.h>
 
 #include "lib/json_scan.h"
-#include "schedule/random.h"
 
 enum part {
 	PART_AS_IT_IS,
@@ -53,7 +54,7 @@ part_of(struct json_part key)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(parts); i++)
 		if (parts[i].name[1] == key.at[1] &&
 		    strlen(parts[i].name) == key.length &&
 		    memcmp(parts[i].name, key.at, key.length) == 0)

@@ -1,3 +1,5 @@
+#include "lib/hash.h"
+#include "lib/util.h"
 #include "router/protocol/load_error.h"
 
 #include <fnmatch.h>
@@ -9,9 +11,7 @@
 #include "router/protocol/outcome.h"
 #include "rules/line.h"
 #include "schedule/name.h"
-#include "schedule/random.h"
 
-#define COUNT(array)		(sizeof(array) / sizeof((array)[0]))
 /* A context up to this size is not the reason why a model does not fit. */
 #define MODEST_CONTEXT		8192
 
@@ -52,7 +52,7 @@ load_options_parse(const char *body, size_t length)
 	static const char *const outer[] = { "options" };
 	static const char *const names[] = { "num_ctx", "num_batch", "num_gpu",
 		"main_gpu", "use_mmap", "use_mlock" };
-	struct json_part options, values[COUNT(names)];
+	struct json_part options, values[ARRAY_SIZE(names)];
 	struct load_options parsed = { 0 };
 	char number[24];
 	size_t i;
@@ -65,12 +65,12 @@ load_options_parse(const char *body, size_t length)
 	if (error == 0 && json_part_none(options))
 		return parsed;
 	if (error == 0)
-		error = json_members(options, names, values, COUNT(names),
+		error = json_members(options, names, values, ARRAY_SIZE(names),
 		    NULL);
 	/* The server may still find options in a body with duplicate keys. */
 	if (error != 0)
 		return (struct load_options){ 1, true };
-	for (i = 0; i < COUNT(names); i++) {
+	for (i = 0; i < ARRAY_SIZE(names); i++) {
 		if (json_part_none(values[i]))
 			continue;
 		parsed.key = hash_mix(parsed.key + i +
@@ -118,7 +118,7 @@ load_error_parse(struct ticket_error *error, int status, const char *body,
 		snprintf(error->message, sizeof(error->message),
 		    "the response is empty or incomplete");
 	line_make(error->message);
-	for (i = 0; i < COUNT(messages); i++) {
+	for (i = 0; i < ARRAY_SIZE(messages); i++) {
 		if (fnmatch(messages[i].pattern, error->message, 0) != 0)
 			continue;
 		error->kind = demanding && !messages[i].any_options ?

@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "router/protocol/outcome.h"
 
 #include <stdio.h>
@@ -116,7 +118,7 @@ blames_request(struct json_part line)
 	const char *end = line.at + line.length;
 	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(names); i++)
 		if (member_find(line.at, end, names[i], ":4") != NULL)
 			return true;
 	return member_find(line.at, end, "\"invalid_request_error\"", "") !=
@@ -136,7 +138,7 @@ token_of(struct json_part line)
 	struct json_part token = { 0 };
 	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]) && token.length == 0;
+	for (i = 0; i < ARRAY_SIZE(names) && token.length == 0;
 	    i++) {
 		at = member_string(member_find(line.at, end, names[i], ":\""),
 		    end);
@@ -183,7 +185,7 @@ is_last(struct json_part line)
 		{ "\"predicted_n\"", ":" } };
 	size_t i;
 
-	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(marks); i++)
 		if (member_find(line.at, line.at + line.length, marks[i][0],
 		    marks[i][1]) != NULL)
 			return true;
@@ -244,7 +246,7 @@ outcome_message(const char *body, size_t length, char *message, size_t size)
 		text = error;
 	if (json_part_text(text, whole, sizeof(whole)) < 0)
 		return;
-	snprintf(message, size, "%s", whole);
+	str_copy(message, size, whole);
 	for (at = message; *at != '\0'; at++)
 		if ((unsigned char)*at < ' ')
 			*at = ' ';

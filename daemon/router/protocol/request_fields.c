@@ -2,11 +2,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "lib/json_scan.h"
 #include "router/protocol/request_fields.h"
 #include "rules/line.h"
 #include "schedule/name.h"
-#include "schedule/random.h"
 
 /* The number of messages that are searched for the first user message. */
 #define FIRST_MESSAGES_MAX	8

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/protocol/response_parser.h"
 
 #include <assert.h>
@@ -96,7 +97,7 @@ is_for_client(const char *name, size_t length)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(dropped) / sizeof(dropped[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(dropped); i++)
 		if (is_name(name, length, dropped[i].name, dropped[i].length))
 			return false;
 	if (is_name(name, length, "drover-reply", 12))

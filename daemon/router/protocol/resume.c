@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/protocol/resume.h"
 
 #include <errno.h>
@@ -24,10 +25,10 @@ resume_make(const char *path)
 	struct resume *resume;
 	size_t i;
 
-	for (i = 0; i < sizeof(apis) / sizeof(apis[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(apis); i++)
 		if (strcmp(apis[i].path, path) == 0)
 			break;
-	if (i == sizeof(apis) / sizeof(apis[0]))
+	if (i == ARRAY_SIZE(apis))
 		return NULL;
 	resume = calloc(1, sizeof(*resume));
 	if (resume != NULL)
@@ -158,7 +159,7 @@ static const char *const figure_names[] = { "prompt_eval_count",
 	"prompt_tokens", "cached_tokens", "eval_count", "completion_tokens",
 	"total_tokens", "total_duration", "eval_duration", "usage",
 	"prompt_tokens_details" };
-#define FIGURES	(sizeof(figure_names) / sizeof(figure_names[0]))
+#define FIGURES	ARRAY_SIZE(figure_names)
 static const enum figure_kind figure_kinds[FIGURES] = { FIGURE_PROMPT,
 	FIGURE_PROMPT, FIGURE_PROMPT, FIGURE_ANSWER, FIGURE_ANSWER, FIGURE_ALL,
 	FIGURE_TIME, FIGURE_TIME, FIGURE_OBJECT, FIGURE_OBJECT };

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "router/protocol/json_edit.h"
 #include "router/protocol/resume.h"
 
@@ -13,12 +14,12 @@ static const char *const unfit[] = { "tools", "functions", "format",
 	"response_format", "grammar", "json_schema", "think",
 	"chat_template_kwargs", "stop", "logprobs", "top_logprobs", "n_probs",
 	"suffix", "images", "echo", "n", "best_of", "continue_final_message" };
-#define UNFIT	(sizeof(unfit) / sizeof(unfit[0]))
+#define UNFIT	ARRAY_SIZE(unfit)
 
 /* The names of the token limit in the various APIs. */
 static const char *const limits[] = { "max_tokens", "max_completion_tokens",
 	"n_predict", "num_predict" };
-#define LIMITS	(sizeof(limits) / sizeof(limits[0]))
+#define LIMITS	ARRAY_SIZE(limits)
 
 static bool
 is_word(struct json_part part, const char *word)
@@ -72,7 +73,7 @@ has_media(struct json_part messages)
 		"\"input_audio\"", "\"video_url\"" };
 	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(names); i++)
 		if (memmem(messages.at, messages.length, names[i],
 		    strlen(names[i])) != NULL)
 			return true;

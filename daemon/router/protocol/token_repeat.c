@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/protocol/token_repeat.h"
 
 #include <stdbool.h>
@@ -23,7 +24,7 @@ static const struct alike_name {
 	NAME("delta\""),
 #undef NAME
 };
-#define NAMES	(sizeof(names) / sizeof(names[0]))
+#define NAMES	ARRAY_SIZE(names)
 
 /* Hash a string value.  Returns its end, or NULL if it is incomplete. */
 static const char *

@@ -2,6 +2,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 
+#include "lib/str.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -63,8 +64,7 @@ dispatch_repeat_error(struct forward *forward)
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	struct ticket_error error = { .status = 500 };
 
-	snprintf(error.message, sizeof(error.message), "%s",
-	    forward->ticket->why);
+	str_copy(error.message, sizeof(error.message), forward->ticket->why);
 	uv_mutex_lock(&dispatch->mutex);
 	(void)schedule_load_error(dispatch->schedule, forward->ticket, &error,
 	    dispatch_now_ms());

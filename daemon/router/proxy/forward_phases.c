@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/proxy/forward_phases.h"
 
 #include <stddef.h>
@@ -90,7 +91,7 @@ refuse_request(struct forward *forward)
 	}
 	if (request->caller.peer)
 		response_add_header(request, "Drover-Busy", "1");
-	snprintf(why, sizeof(why), "%s", ticket->why[0] != '\0' ?
+	str_copy(why, sizeof(why), ticket->why[0] != '\0' ?
 	    ticket->why : "no backend is responding");
 	response_error(request, 503, why);
 	return PHASE_DONE;
@@ -224,7 +225,7 @@ forward_peer(struct request *request)
 	const char *model = request_header(request, "drover-model");
 	struct ask_target target;
 
-	snprintf(request->caller.name, CALLER_NAME_BYTES, "%s",
+	str_copy(request->caller.name, CALLER_NAME_BYTES,
 	    request_header(request, "drover-key"));
 	if (backend[0] == '\0' ||
 	    strcmp(node, request->worker->router->node) != 0) {
@@ -236,8 +237,7 @@ forward_peer(struct request *request)
 	if (ticket->class == SCHEDULE_CLASSES)
 		ticket->class = SCHEDULE_NORMAL;
 	if (model[0] != '\0') {
-		snprintf(request->model, sizeof(request->model), "%s",
-		    model);
+		str_copy(request->model, sizeof(request->model), model);
 		ticket->prompt_tokens = (uint32_t)strtoul(request_header(
 		    request, "drover-prompt-tokens"), NULL, 10);
 		ticket->whole = request_header(request,
@@ -248,7 +248,7 @@ forward_peer(struct request *request)
 		    FORWARD_PEER_WAIT_MS;
 		return PHASE_SCHEDULE;
 	}
-	snprintf(target.node, sizeof(target.node), "%s", node);
-	snprintf(target.backend, sizeof(target.backend), "%s", backend);
+	str_copy(target.node, sizeof(target.node), node);
+	str_copy(target.backend, sizeof(target.backend), backend);
 	return pin_backend(request, &target);
 }

@@ -6,6 +6,7 @@
 
 #include "http/head.h"
 #include "http/lines.h"
+#include "lib/util.h"
 #include "process/log.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
@@ -40,7 +41,7 @@ is_for_backend(const char *name)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(dropped) / sizeof(dropped[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(dropped); i++)
 		if (name[0] == dropped[i][0] && strcmp(name, dropped[i]) == 0)
 			return false;
 	return !has_prefix(name, "drover-") && !has_prefix(name, "proxy-") &&

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/str.h"
 #include "process/log.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
@@ -89,7 +90,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	    &forward->worker->loop) - request->first_ms), &length);
 	if (text == NULL)
 		return false;
-	snprintf(resume->why, sizeof(resume->why), "%s", why);
+	str_copy(resume->why, sizeof(resume->why), why);
 	log_debug("%s: %s on %s failed after %u tokens: %s", request->id,
 	    forward->ticket->backend, forward->ticket->node, resume->tokens,
 	    why);

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/proxy/forward_translate.h"
 
 #include <stdio.h>
@@ -180,10 +181,8 @@ start_job(struct request *request)
 	}
 	translated->request = request;
 	translated->router = request->worker->router;
-	snprintf(translated->path, sizeof(translated->path), "%s",
-	    request->path);
-	snprintf(translated->model, sizeof(translated->model), "%s",
-	    request->model);
+	str_copy(translated->path, sizeof(translated->path), request->path);
+	str_copy(translated->model, sizeof(translated->model), request->model);
 	translated->input = request_for(request);
 	translated->input.path = translated->path;
 	translated->input.model = translated->model;

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/transfer/catalog_wait.h"
 
 #include <stdio.h>
@@ -119,7 +120,7 @@ await_model(struct worker *worker, const char *model, bool there,
 	await->context = context;
 	await->count = count;
 	memcpy(await->targets, targets, count * sizeof(targets[0]));
-	snprintf(await->model, sizeof(await->model), "%s", model);
+	str_copy(await->model, sizeof(await->model), model);
 	for (i = 0; i < count; i++)
 		if (strcmp(targets[i].node, worker->router->node) == 0)
 			handlers_changed(worker->router->handlers,

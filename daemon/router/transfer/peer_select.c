@@ -1,10 +1,10 @@
+#include "lib/hash.h"
 #include "router/transfer/peer_select.h"
 
 #include <string.h>
 
 #include "config/backend_kind.h"
 #include "schedule/model_name.h"
-#include "schedule/random.h"
 
 static bool
 is_same(const struct ask_target *one, const struct ask_target *other)

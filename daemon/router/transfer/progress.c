@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/transfer/progress.h"
 
 #include <math.h>
@@ -51,7 +52,7 @@ parse_line(struct progress *progress)
 
 	progress->complete = true;
 	if (error != NULL) {
-		snprintf(progress->error, sizeof(progress->error), "%s", error);
+		str_copy(progress->error, sizeof(progress->error), error);
 		backend_json_text(line, "error", progress->message,
 		    sizeof(progress->message));
 		progress->failed = true;

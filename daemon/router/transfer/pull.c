@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/transfer/pull.h"
 
 #include <errno.h>
@@ -236,8 +237,7 @@ handle_line(struct model_fetch *fetch)
 	const struct progress *progress = &fetch->progress;
 
 	if (progress->failed)
-		snprintf(fetch->why, sizeof(fetch->why), "%s",
-		    progress->message);
+		str_copy(fetch->why, sizeof(fetch->why), progress->message);
 	else if (!progress->success)
 		on_part(fetch, progress->line, progress->line_bytes);
 }
@@ -371,7 +371,7 @@ fetch_start(struct worker *worker, const struct ask_question *question,
 	fetch->question.body = body;
 	fetch->question.path = "/api/pull";
 	fetch->repair = is_repair(question);
-	snprintf(fetch->model, sizeof(fetch->model), "%s", model);
+	str_copy(fetch->model, sizeof(fetch->model), model);
 	report_status(fetch, "looking for the model on other nodes", "");
 	if (begin_search(fetch, false) || pull_from_origin(fetch))
 		return fetch;

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/transfer/registry.h"
 
 #include <errno.h>
@@ -290,7 +291,7 @@ begin_range(struct puller *puller, const char *digest, int64_t size)
 {
 	const struct registry *registry = puller->registry;
 
-	snprintf(puller->digest, sizeof(puller->digest), "%s", digest);
+	str_copy(puller->digest, sizeof(puller->digest), digest);
 	puller->size = (uint64_t)size;
 	puller->seed = worker_random(registry->worker);
 	puller->failed = 0;
@@ -576,8 +577,7 @@ registry_start(struct registry **started, struct worker *worker,
 	registry->worker = worker;
 	registry->target = *options->target;
 	registry->givers = *options->givers;
-	snprintf(registry->model, sizeof(registry->model), "%s",
-	    options->model);
+	str_copy(registry->model, sizeof(registry->model), options->model);
 	init_server(registry);
 	registry->manifest = malloc(options->manifest_bytes + 1);
 	if (registry->manifest != NULL) {

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/transfer/sources.h"
 
 #include <errno.h>
@@ -223,7 +224,7 @@ sources_search(struct worker *worker, const struct ask_target *target,
 	search->chance = worker_random(worker);
 	search->found = found;
 	search->context = context;
-	snprintf(search->model, sizeof(search->model), "%s", model);
+	str_copy(search->model, sizeof(search->model), model);
 	if (!begin_round(search)) {
 		free(search);
 		return NULL;

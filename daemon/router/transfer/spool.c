@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/transfer/spool.h"
 
 #include <fcntl.h>
@@ -79,7 +80,7 @@ place_blobs(struct spool *spool, json_t *sizes)
 
 	json_object_foreach(sizes, digest, size) {
 		blob = &spool->blobs[spool->blob_count++];
-		snprintf(blob->digest, sizeof(blob->digest), "%s", digest);
+		str_copy(blob->digest, sizeof(blob->digest), digest);
 		blob->at = at;
 		blob->size = json_integer_value(size);
 		if (__builtin_add_overflow(at, blob->size, &at))
@@ -141,9 +142,8 @@ spool_begin(struct spools *spools, uv_loop_t *loop,
 	}
 	spool->spools = spools;
 	spool->file = file;
-	snprintf(spool->backend, sizeof(spool->backend), "%s",
-	    options->backend);
-	snprintf(spool->model, sizeof(spool->model), "%s", options->model);
+	str_copy(spool->backend, sizeof(spool->backend), options->backend);
+	str_copy(spool->model, sizeof(spool->model), options->model);
 	spool->manifest = memcpy(manifest, options->manifest,
 	    options->manifest_bytes);
 	spool->manifest_bytes = options->manifest_bytes;
@@ -342,7 +342,7 @@ spool_follow(struct spool *spool, const char *node)
 	uv_mutex_lock(&spool->spools->mutex);
 	place = find_follower(spool, node);
 	if (place != NULL)
-		snprintf(place, SCHEDULE_NAME_BYTES, "%s", node);
+		str_copy(place, SCHEDULE_NAME_BYTES, node);
 	uv_mutex_unlock(&spool->spools->mutex);
 	return place != NULL;
 }

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/transfer/upload_slots.h"
 
 #include <stdio.h>
@@ -44,8 +45,7 @@ places_take(struct places *places, const char *receiver, const char *model,
 	uv_mutex_lock(&places->mutex);
 	place = find_slot(places, receiver, number, full, now_ms);
 	if (place != NULL) {
-		snprintf(place->receiver, sizeof(place->receiver), "%s",
-		    receiver);
+		str_copy(place->receiver, sizeof(place->receiver), receiver);
 		place->model = number;
 		place->asked_ms = now_ms;
 	}

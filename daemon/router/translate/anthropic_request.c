@@ -2,6 +2,7 @@
  * Translates a POST /v1/messages request to POST /v1/chat/completions.  One
  * user message can become several, with the tool results first.
  */
+#include "lib/util.h"
 #include "router/translate/anthropic.h"
 
 #include <stdlib.h>
@@ -274,7 +275,7 @@ messages_request(const json_t *from, const char *model, bool ollama,
 	convert_messages(&request, from);
 	convert_max_tokens(&request, from, counts);
 	chat_copy(request.to, from, members,
-	    sizeof(members) / sizeof(members[0]));
+	    ARRAY_SIZE(members));
 	convert_tools(&request, from);
 	if (thinks[0] != '\0')
 		chat_think(&request, strcmp(thinks, "disabled") != 0);

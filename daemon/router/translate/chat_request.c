@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/translate/chat_request.h"
 
 #include <stdlib.h>
@@ -195,7 +196,7 @@ chat_add_tool(struct chat_request *request, const json_t *from,
 	if (chat_word(from, "name")[0] == '\0')
 		chat_wrong(request, "tools: each tool needs a name");
 	chat_copy(function, from, members,
-	    sizeof(members) / sizeof(members[0]));
+	    ARRAY_SIZE(members));
 	if (tools == NULL) {
 		tools = json_array();
 		json_object_set_new(request->to, "tools", tools);

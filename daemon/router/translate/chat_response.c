@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/translate/chat_response.h"
 
 #include <stdio.h>
@@ -31,7 +32,7 @@ void
 chat_answer_fail(struct chat_answer *answer, int status, const char *why)
 {
 	answer->status = status;
-	snprintf(answer->error, sizeof(answer->error), "%s", why);
+	str_copy(answer->error, sizeof(answer->error), why);
 }
 
 /* Servers send an error as a string or as an object with "message". */
@@ -109,7 +110,7 @@ parse_tool_call(struct chat_answer *answer, const json_t *part)
 	if (is_new_call(answer, index, id, name)) {
 		answer->calls = true;
 		answer->call = index;
-		snprintf(answer->call_id, sizeof(answer->call_id), "%s",
+		str_copy(answer->call_id, sizeof(answer->call_id),
 		    id != NULL ? id : "");
 		answer->events->call(answer->context, answer->call_id, name);
 	}
@@ -162,8 +163,7 @@ parse_event(struct chat_answer *answer, const json_t *event)
 	json_array_foreach(calls, i, call)
 		parse_tool_call(answer, call);
 	if (reason != NULL) {
-		snprintf(answer->reason, sizeof(answer->reason), "%s",
-		    reason);
+		str_copy(answer->reason, sizeof(answer->reason), reason);
 		answer->ended = true;
 	}
 	parse_usage(answer, json_object_get(event, "usage"));

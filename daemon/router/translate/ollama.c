@@ -1,3 +1,5 @@
+#include "lib/str.h"
+#include "lib/util.h"
 #include "router/translate/ollama.h"
 
 #include <stdint.h>
@@ -18,8 +20,6 @@
 #include "router/translate/ollama_validate.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"
-
-#define NS_PER_S	1000000000
 
 struct translation {
 	enum translated	 kind;
@@ -65,8 +65,7 @@ find_path(const char *path, bool raw)
 {
 	size_t i = 0;
 
-	while (i + 1 < sizeof(paths) / sizeof(paths[0]) &&
-	    strcmp(paths[i].path, path) != 0)
+	while (i + 1 < ARRAY_SIZE(paths) && strcmp(paths[i].path, path) != 0)
 		i++;
 	return i + (raw && paths[i].kind == TRANSLATED_ANSWER);
 }
@@ -96,7 +95,7 @@ new_translation(enum translated kind, const json_t *from, const char *model)
 	translation->others = count_of(from, "top_logprobs");
 	translation->dimensions = count_of(from, "dimensions");
 	translation->made_ns = clock_ns(CLOCK_MONOTONIC);
-	snprintf(translation->model, sizeof(translation->model), "%s", model);
+	str_copy(translation->model, sizeof(translation->model), model);
 	return translation;
 }
 
@@ -313,8 +312,7 @@ handle_choice(struct translation *translation, const json_t *choice)
 	if (reason == NULL)
 		return;
 	translation->ends = true;
-	snprintf(translation->reason, sizeof(translation->reason), "%s",
-	    reason);
+	str_copy(translation->reason, sizeof(translation->reason), reason);
 }
 
 /* The error is an object or a plain string. */
@@ -483,7 +481,7 @@ translation_loaded(const char *path, const char *model)
 	json_t *object;
 	char *text;
 
-	snprintf(translation.model, sizeof(translation.model), "%s", model);
+	str_copy(translation.model, sizeof(translation.model), model);
 	object = build_loaded(&translation);
 	text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
 	json_decref(object);

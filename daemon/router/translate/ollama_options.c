@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/translate/ollama_options.h"
 
 #include <stdbool.h>
@@ -104,7 +105,7 @@ translate_options(json_t *to, const json_t *from)
 	json_t *value;
 	size_t i;
 
-	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(options); i++) {
 		value = json_object_get(from, options[i].from);
 		if (value == NULL || json_is_null(value))
 			continue;

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/translate/ollama_validate.h"
 
 #include <stdbool.h>
@@ -91,12 +92,12 @@ is_duration(const char *text)
 		if (strcspn(text, "0123456789") >= digits)
 			return false;
 		text += digits;
-		for (i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+		for (i = 0; i < ARRAY_SIZE(units); i++)
 			if (strncmp(text, units[i], strlen(units[i])) == 0 &&
 			    strchr("0123456789.", text[strlen(units[i])]) !=
 			    NULL)
 				break;
-		if (i == sizeof(units) / sizeof(units[0]))
+		if (i == ARRAY_SIZE(units))
 			return false;
 		text += strlen(units[i]);
 	} while (*text != '\0');
@@ -121,7 +122,7 @@ check_think(const json_t *value)
 
 	if (!json_is_string(value))
 		return NULL;
-	for (i = 0; i < sizeof(levels) / sizeof(levels[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(levels); i++)
 		if (strcmp(json_string_value(value), levels[i]) == 0)
 			return NULL;
 	return "invalid think value (must be \"high\", \"medium\", \"low\", "

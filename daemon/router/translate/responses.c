@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/translate/responses.h"
 
 #include <stdlib.h>
@@ -299,7 +300,7 @@ echo_request(json_t *about, const json_t *from)
 	json_t *format = json_object_get(json_object_get(from, "text"),
 	    "format");
 
-	chat_copy(about, from, members, sizeof(members) / sizeof(members[0]));
+	chat_copy(about, from, members, ARRAY_SIZE(members));
 	if (json_is_object(format))
 		json_object_set_new(about, "text", json_pack("{s:O}",
 		    "format", format));

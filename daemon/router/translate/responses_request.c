@@ -3,13 +3,12 @@
  * assistant's text and its tool calls are separate items in the former, and
  * one message in the latter.
  */
+#include "lib/util.h"
 #include "router/translate/responses.h"
 
 #include <string.h>
 
 #include "router/translate/chat_request.h"
-
-#define COUNT(list)	(sizeof(list) / sizeof((list)[0]))
 
 static void
 convert_part(struct chat_request *request, const json_t *part,
@@ -209,7 +208,7 @@ convert_format(struct chat_request *request, const json_t *from)
 		return;
 	}
 	schema = json_object();
-	chat_copy(schema, format, members, COUNT(members));
+	chat_copy(schema, format, members, ARRAY_SIZE(members));
 	json_object_set_new(request->to, "response_format", json_pack(
 	    "{s:s, s:o}", "type", type, "json_schema", schema));
 }
@@ -233,7 +232,7 @@ convert_effort(struct chat_request *request, const json_t *from)
 
 	if (strcmp(effort, "none") == 0)
 		chat_think(request, false);
-	for (i = 0; i < COUNT(words); i++)
+	for (i = 0; i < ARRAY_SIZE(words); i++)
 		if (strcmp(effort, words[i].from) == 0)
 			json_object_set_new(request->to, "reasoning_effort",
 			    json_string(words[i].to));
@@ -258,7 +257,7 @@ reject_stateful(struct chat_request *request, const json_t *from)
 	const json_t *value;
 	size_t i;
 
-	for (i = 0; i < COUNT(kept); i++) {
+	for (i = 0; i < ARRAY_SIZE(kept); i++) {
 		value = json_object_get(from, kept[i].name);
 		if (value != NULL && !json_is_null(value) &&
 		    !json_is_false(value))
@@ -282,7 +281,7 @@ responses_request(const json_t *from, const char *model, bool ollama,
 	chat_begin(&request, model);
 	reject_stateful(&request, from);
 	convert_input(&request, from);
-	chat_copy(request.to, from, members, COUNT(members));
+	chat_copy(request.to, from, members, ARRAY_SIZE(members));
 	convert_tools(&request, from);
 	convert_format(&request, from);
 	convert_effort(&request, from);

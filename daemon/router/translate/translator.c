@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/translate/translator.h"
 
 #include <stdlib.h>
@@ -86,7 +87,7 @@ find_api(const char *path)
 {
 	size_t i = 0;
 
-	while (i + 1 < sizeof(apis) / sizeof(apis[0]) &&
+	while (i + 1 < ARRAY_SIZE(apis) &&
 	    strncmp(path, apis[i].path, strlen(apis[i].path)) != 0)
 		i++;
 	return apis[i].api;

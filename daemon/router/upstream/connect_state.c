@@ -1,3 +1,4 @@
+#include "lib/hash.h"
 #include "router/upstream/connect_state.h"
 
 #include <string.h>
@@ -5,7 +6,6 @@
 #include "http/lines.h"
 #include "router/engine/worker.h"
 #include "schedule/name.h"
-#include "schedule/random.h"
 
 /* Only local backends get a key here; a peer adds the key for its own. */
 static void

@@ -13,6 +13,8 @@
 
 #include "api/api.h"
 #include "http/lines.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "router/auth/origin.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
@@ -88,7 +90,7 @@ add_line(struct request *request, const char *line, size_t length)
 	size_t i, name;
 	char value[256];
 
-	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(kept); i++) {
 		name = strlen(kept[i]);
 		if (length <= name + 2 || line[name] != ':' ||
 		    strncasecmp(line, kept[i], name) != 0)
@@ -106,7 +108,7 @@ on_head(void *context, const struct reader_head *head)
 	const char *line = head->lines, *end = line + head->lines_bytes, *next;
 
 	passing->status = head->status;
-	snprintf(passing->type, sizeof(passing->type), "%s", head->type);
+	str_copy(passing->type, sizeof(passing->type), head->type);
 	for (; line < end; line = next + 2) {
 		next = memmem(line, (size_t)(end - line), "\r\n", 2);
 		if (next == NULL)
@@ -207,7 +209,7 @@ add_headers(struct request *request, struct lines *lines)
 	};
 	size_t i;
 
-	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
+	for (i = 0; i < ARRAY_SIZE(kept); i++)
 		if (request_header(request, kept[i][0])[0] != '\0')
 			lines_header(lines, kept[i][1],
 			    request_header(request, kept[i][0]));
@@ -325,7 +327,7 @@ core_caller(int status, const char *body, size_t length,
 	(void)json_unpack(answer, "{s:{s:s, s:s}}", "caller", "name", &found,
 	    "role", &word);
 	role = role_of_account(word);
-	snprintf(name, CALLER_NAME_BYTES, "%s", found);
+	str_copy(name, CALLER_NAME_BYTES, found);
 	json_decref(answer);
 	return role;
 }

@@ -1,3 +1,4 @@
+#include "lib/util.h"
 #include "router/upstream/credentials.h"
 
 #include <string.h>
@@ -35,7 +36,7 @@ credentials_forward(const struct request *request, struct lines *lines,
 	if (dispatch_is_plain(&router->dispatch, upstream->node) &&
 	    !dispatch_member(&router->dispatch, upstream))
 		return;
-	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(kept); i++) {
 		value = request_header(request, kept[i][0]);
 		if (value[0] != '\0' && !is_session(value))
 			lines_header(lines, kept[i][1], value);

@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/upstream/remote_clusters.h"
 
 #include <errno.h>
@@ -92,7 +93,7 @@ init_cluster(struct member *member, const struct config_peer_entry *entry)
 
 	snprintf(cluster->name, sizeof(cluster->name), "%c%s", CLUSTERS_MARK,
 	    entry->name);
-	snprintf(cluster->url, sizeof(cluster->url), "%s", entry->url);
+	str_copy(cluster->url, sizeof(cluster->url), entry->url);
 	cluster->limit = (unsigned int)entry->limit;
 	cluster->since_ns = clock_ns(CLOCK_REALTIME);
 	if (parse_url(cluster) != 0)
@@ -102,7 +103,7 @@ init_cluster(struct member *member, const struct config_peer_entry *entry)
 	snprintf(cluster->api, sizeof(cluster->api), "%.127s",
 	    entry->api[0] != '\0' || !cluster->secure ? entry->api :
 	    cluster->address.authority);
-	snprintf(cluster->ca, sizeof(cluster->ca), "%s", entry->ca);
+	str_copy(cluster->ca, sizeof(cluster->ca), entry->ca);
 	if (!cluster->secure)
 		return;
 	member->context = tls_public_context(entry->ca, detail);
@@ -231,7 +232,7 @@ set_state(struct clusters *clusters, struct member *member,
 	if (cluster->state != state)
 		cluster->since_ns = clock_ns(CLOCK_REALTIME);
 	cluster->state = state;
-	snprintf(cluster->message, sizeof(cluster->message), "%s", message);
+	str_copy(cluster->message, sizeof(cluster->message), message);
 	clusters->changed = true;
 	log_info("cluster %s: %s", cluster->name + 1,
 	    state == DROVER_BACKEND_STATE_UP ? "the router is responding" :
@@ -265,8 +266,7 @@ store_models(struct clusters *clusters, struct member *member,
 	if (models == NULL)
 		return;
 	for (i = 0; i < list->count; i++)
-		snprintf(models[i], sizeof(models[i]), "%s",
-		    list->models[i].name);
+		str_copy(models[i], sizeof(models[i]), list->models[i].name);
 	free(member->models);
 	member->models = models;
 	member->cluster.model_count = list->count;

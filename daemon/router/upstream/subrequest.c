@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "router/upstream/subrequest.h"
 
 #include <errno.h>
@@ -71,7 +72,7 @@ on_head(void *context, const struct reader_head *head)
 	struct ask *ask = context;
 
 	ask->status = head->status;
-	snprintf(ask->type, sizeof(ask->type), "%s", head->type);
+	str_copy(ask->type, sizeof(ask->type), head->type);
 	if (ask->events.head != NULL)
 		ask->events.head(ask->events.context, head->status, head->type);
 }

@@ -1,3 +1,5 @@
+#include "lib/hash.h"
+#include "lib/str.h"
 #include "router/upstream/upstream.h"
 
 #include <assert.h>
@@ -13,7 +15,6 @@
 #include "router/engine/worker.h"
 #include "router/upstream/connect_state.h"
 #include "router/upstream/remote_clusters.h"
-#include "schedule/random.h"
 
 /* A connection, either in use or idle. */
 struct connection {
@@ -120,7 +121,7 @@ fail_request(struct upstream_request *outgoing, bool unreached, const char *why)
 		return;
 	}
 	/* why may point into the connection. */
-	snprintf(text, sizeof(text), "%s", why);
+	str_copy(text, sizeof(text), why);
 	upstream_stop(outgoing);
 	events->failed(context, unreached, text);
 }

@@ -5,10 +5,10 @@
 
 #include "../scratch.h"
 #include "../suite.h"
+#include "lib/hash.h"
 #include "router/transfer/extents.h"
 #include "router/transfer/peer_select.h"
 #include "router/transfer/spool.h"
-#include "schedule/random.h"
 
 #define BYTES	300
 #define LARGE	(GIVERS_SMALL_BYTES + 1)

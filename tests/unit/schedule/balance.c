@@ -1,7 +1,7 @@
 #include <string.h>
 
+#include "lib/hash.h"
 #include "schedule/balance.h"
-#include "schedule/random.h"
 #include "tests/unit/suite.h"
 
 static struct candidate candidates[8];

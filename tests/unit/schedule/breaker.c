@@ -1,7 +1,7 @@
 #include <string.h>
 
+#include "lib/hash.h"
 #include "schedule/breaker.h"
-#include "schedule/random.h"
 #include "tests/unit/suite.h"
 
 static const struct breaker_rules rules = {

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "schedule/histogram.h"
-#include "schedule/random.h"
 #include "tests/unit/suite.h"
 
 #define VALUES 2000

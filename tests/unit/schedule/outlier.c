@@ -1,8 +1,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "schedule/outlier.h"
-#include "schedule/random.h"
 #include "tests/unit/suite.h"
 
 static struct outlier outliers[16];

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "schedule/model_name.h"
-#include "schedule/random.h"
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 

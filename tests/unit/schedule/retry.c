@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "schedule/random.h"
+#include "lib/hash.h"
 #include "schedule/retry.h"
 #include "tests/unit/suite.h"
 

@@ -2,10 +2,10 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 #include "when.h"
 
-#define NS_PER_S	INT64_C(1000000000)
 /* 2026-11-21T00:12:07Z */
 #define NOW_S		INT64_C(1795219927)
 

@@ -1,4 +1,5 @@
 #include "cluster.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -7,7 +8,6 @@
 #include "fixture.h"
 
 #define GIB		(1024.0 * 1024 * 1024)
-#define NS_PER_S	INT64_C(1000000000)
 #define MINUTE_NS	(60 * NS_PER_S)
 #define TEXT(to, ...)	snprintf(to, sizeof(to), __VA_ARGS__)
 

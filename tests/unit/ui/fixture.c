@@ -1,4 +1,5 @@
 #include "fixture.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stddef.h>
@@ -6,7 +7,6 @@
 #include <string.h>
 
 #define GIB		(1024.0 * 1024 * 1024)
-#define NS_PER_S	1000000000LL
 
 /* Mark every metric as missing. */
 static void

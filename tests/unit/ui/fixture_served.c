@@ -1,4 +1,5 @@
 #include "fixture_served.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -12,8 +13,6 @@
 #define USAGES		3
 #define TRANSFERS	4
 #define WORKERS		2
-#define NS_PER_MS	1000000LL
-#define NS_PER_S	1000000000LL
 #define TEXT(field, ...)						\
 	snprintf(field, sizeof(field), __VA_ARGS__)
 
