@@ -35,16 +35,10 @@ target_link_libraries(drover-collect PUBLIC Threads::Threads m)
 target_sources(drover-collect PRIVATE
 	backend.c
 	backend_driver.c
-	backend_json.c
-	backend_llama.c
 	backend_message.c
-	backend_models.c
-	backend_ollama.c
 	backend_openai.c
 	backend_progress.c
-	backend_prometheus.c
 	backend_round.c
-	backend_text.c
 	backend_values.c
 	canary.c
 	driver_llama.c
@@ -52,10 +46,5 @@ target_sources(drover-collect PRIVATE
 	driver_ollama.c
 	driver_openai.c
 	driver_sglang.c
-	driver_vllm.c
-	http_client.c
-	http_response.c
-	http_url.c
-	temporary_name.c)
-target_link_libraries(drover-collect PUBLIC drover-backend-kind llhttp PkgConfig::LIBUV
-	PkgConfig::JANSSON)
+	driver_vllm.c)
+target_link_libraries(drover-collect PUBLIC drover-backend drover-http-client)

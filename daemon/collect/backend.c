@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backend/backend_text.h"
 #include "collect/backend_driver.h"
 #include "collect/backend_round.h"
-#include "collect/backend_text.h"
 #include "collect/backend_watch.h"
 #include "collect/canary.h"
 #include "lib/str.h"

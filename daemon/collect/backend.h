@@ -15,17 +15,13 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "backend/backend_models.h"
 #include "collect/canary.h"
 #include "collect/clients.h"
 #include "collect/sample.h"
 #include "detect/hang.h"
 
 #define BACKEND_REST_MS		10000
-/*
- * Maximum number of models listed per backend; any others are only counted.  A
- * list of this size takes a few tens of milliseconds to parse.
- */
-#define BACKEND_MODELS_MAX	8192
 
 struct backend_options {
 	const char		*name;
@@ -41,22 +37,6 @@ struct backend_options {
 	uint64_t		timeout_ms;	/* timeout for each response */
 	uint64_t		canary_interval_ms; /* 0 disables canaries */
 	uint64_t		canary_timeout_ms;
-};
-
-struct backend_model {
-	char			name[96];
-	char			digest[24];
-	char			quantization[16];
-	char			parameters[16];
-	enum drover_model_state	state;
-	double			size_bytes;
-	double			memory_bytes;
-	double			memory_gpu_bytes;
-	double			context_tokens;
-	/* When the model will be unloaded, in UNIX time; 0 if never. */
-	int64_t			expires_ns;
-	/* The model runs on another machine. */
-	bool			elsewhere;
 };
 
 struct backend_status {

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backend/backend_ollama.h"
 #include "collect/backend_message.h"
-#include "collect/backend_ollama.h"
 #include "collect/backend_openai.h"
 #include "collect/backend_watch.h"
 #include "config/backend_kind.h"

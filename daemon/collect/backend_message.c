@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
+#include "backend/backend_text.h"
 #include "collect/backend_message.h"
-#include "collect/backend_text.h"
 
 static void
 resolve_message(char *text, size_t size,

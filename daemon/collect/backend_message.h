@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 #include "collect/backend.h"
-#include "collect/http_client.h"
+#include "http/http_client.h"
 
 struct backend_question {
 	const char	*path;

@@ -4,7 +4,7 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "collect/backend_json.h"
+#include "backend/backend_json.h"
 #include "config/backend_kind.h"
 
 /* The id is kept whole, because requests must name the model by it. */

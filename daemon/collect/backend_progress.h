@@ -10,7 +10,7 @@
 #ifndef DROVER_COLLECT_BACKEND_PROGRESS_H
 #define DROVER_COLLECT_BACKEND_PROGRESS_H
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
 
 /*
  * A counter that may decrease briefly.  Only growth beyond its previous

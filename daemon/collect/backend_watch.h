@@ -10,11 +10,11 @@
 
 #include <stdbool.h>
 
+#include "backend/backend_llama.h"
+#include "backend/backend_models.h"
 #include "collect/backend.h"
-#include "collect/backend_llama.h"
-#include "collect/backend_models.h"
 #include "collect/backend_progress.h"
-#include "collect/http_client.h"
+#include "http/http_client.h"
 
 /* The effect of a response on the round. */
 enum verdict {

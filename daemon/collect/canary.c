@@ -6,9 +6,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "backend/backend_json.h"
 #include "collect/backend_driver.h"
-#include "collect/backend_json.h"
-#include "collect/http_client.h"
+#include "http/http_client.h"
 #include "lib/clock.h"
 
 /* A late canary is abandoned after this many timeouts. */

@@ -19,8 +19,8 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "collect/http_url.h"
 #include "collect/sample.h"
+#include "http/http_url.h"
 
 #define CANARY_PROMPT	"1, 2, 3, 4, 5, 6,"
 #define CANARY_TOKENS	16

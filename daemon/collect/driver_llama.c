@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backend/backend_llama.h"
 #include "collect/backend_driver.h"
-#include "collect/backend_llama.h"
 #include "collect/backend_watch.h"
 #include "lib/str.h"
 #include "lib/util.h"

@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "collect/backend_json.h"
+#include "backend/backend_json.h"
 #include "collect/backend_openai.h"
 #include "lib/util.h"
 

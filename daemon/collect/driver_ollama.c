@@ -4,8 +4,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "backend/backend_ollama.h"
 #include "collect/backend_driver.h"
-#include "collect/backend_ollama.h"
 #include "collect/backend_watch.h"
 #include "lib/util.h"
 

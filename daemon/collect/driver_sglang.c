@@ -4,7 +4,7 @@
  */
 #include <math.h>
 
-#include "collect/backend_json.h"
+#include "backend/backend_json.h"
 #include "collect/backend_openai.h"
 #include "lib/util.h"
 

@@ -4,8 +4,8 @@
  */
 #include <math.h>
 
-#include "collect/backend_json.h"
-#include "collect/backend_ollama.h"
+#include "backend/backend_json.h"
+#include "backend/backend_ollama.h"
 #include "collect/backend_openai.h"
 #include "lib/util.h"
 

@@ -1,8 +1,8 @@
 # drover-effector: runs plan steps.  The core also links the message format
 # and the code that determines which operations are available.
-add_library(drover-effector-message STATIC blob_check.c garbage.c hook.c
-	manifests.c message.c spread_status.c tuned.c)
-target_link_libraries(drover-effector-message PUBLIC drover-backend-kind
+add_library(drover-effector-message STATIC hook.c message.c
+	spread_status.c tuned.c)
+target_link_libraries(drover-effector-message PUBLIC drover-backend
 	drover-flight drover-rules drover-text PkgConfig::JANSSON)
 add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
 	builtin_disk.c builtin_model.c builtin_repair.c builtin_spread.c

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "collect/holder.h"
-#include "collect/http_url.h"
 #include "config/backend_kind.h"
 #include "effector/builtin.h"
 #include "effector/family.h"
@@ -21,6 +20,7 @@
 #include "effector/runner.h"
 #include "effector/spread_status.h"
 #include "effector/supervised.h"
+#include "http/http_url.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "rules/plan.h"

@@ -6,8 +6,8 @@
 
 #include <drover/rows.h>
 
+#include "backend/garbage.h"
 #include "effector/builtin.h"
-#include "effector/garbage.h"
 #include "rules/plan.h"
 
 int

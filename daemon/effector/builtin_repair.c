@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backend/blob_check.h"
+#include "backend/manifests.h"
 #include "collect/filesystem.h"
 #include "effector/ask.h"
-#include "effector/blob_check.h"
 #include "effector/builtin.h"
-#include "effector/manifests.h"
 #include "rules/plan.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"

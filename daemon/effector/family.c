@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backend/manifests.h"
 #include "collect/netns.h"
 #include "collect/program.h"
-#include "effector/manifests.h"
 #include "process/child.h"
 #include "schedule/model_name.h"
 

@@ -7,10 +7,10 @@
 
 #include "collect/forwarder.h"
 #include "collect/holder.h"
-#include "collect/http_url.h"
 #include "collect/locate.h"
 #include "config/backend_kind.h"
 #include "effector/family.h"
+#include "http/http_url.h"
 #include "process/command_line.h"
 
 static bool

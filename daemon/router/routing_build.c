@@ -6,8 +6,8 @@
 #include <string.h>
 #include <netinet/in.h>
 
-#include "collect/http_url.h"
 #include "config/group.h"
+#include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "router/catalog/catalog.h"

@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
+#include "backend/backend_ollama.h"
 #include "collect/backend_message.h"
-#include "collect/backend_ollama.h"
 #include "collect/backend_openai.h"
 #include "collect/backend_progress.h"
-#include "collect/http_response.h"
 #include "fuzz.h"
+#include "http/http_response.h"
 
 static void
 require(int condition)

@@ -22,7 +22,7 @@ floor_of()
 	shm/*|text/*)	floor=1 ;;
 	daemon/config/*|daemon/rules/*|daemon/detect/*|daemon/tls/*|store/*)
 			floor=2 ;;
-	daemon/http/*|daemon/jwt/*|daemon/schedule/*)
+	daemon/http/*|daemon/jwt/*|daemon/schedule/*|daemon/backend/*)
 			floor=2 ;;
 	daemon/collect/*|daemon/process/*|daemon/api/*|daemon/capacity/*)
 			floor=3 ;;

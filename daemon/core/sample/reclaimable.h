@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "effector/garbage.h"
+#include "backend/garbage.h"
 
 /*
  * Normal interval between scans.  It is long because a scan reads every

@@ -11,9 +11,9 @@
 
 #include <jansson.h>
 
+#include "backend/blob_check.h"
+#include "backend/manifests.h"
 #include "collect/filesystem.h"
-#include "effector/blob_check.h"
-#include "effector/manifests.h"
 #include "lib/file.h"
 
 /*

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "collect/backend_json.h"
-#include "collect/backend_llama.h"
-#include "collect/backend_ollama.h"
-#include "collect/temporary_name.h"
+#include "backend/backend_json.h"
+#include "backend/backend_llama.h"
+#include "backend/backend_ollama.h"
+#include "backend/temporary_name.h"
 #include "schedule/model_name.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"

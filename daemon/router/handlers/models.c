@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
 #include "http/lines.h"
 #include "lib/json_scan.h"
 #include "lib/str.h"

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
 #include "router/catalog/model_list.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "collect/backend_json.h"
+#include "backend/backend_json.h"
 #include "schedule/name.h"
 
 static struct progress_layer *

@@ -8,7 +8,7 @@
 
 #include <jansson.h>
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
 #include "router/engine/worker.h"
 #include "router/transfer/gguf.h"
 #include "router/transfer/progress.h"

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "collect/temporary_name.h"
+#include "backend/temporary_name.h"
 #include "http/httpd.h"
 #include "router/catalog/target.h"
 #include "router/engine/dispatch.h"

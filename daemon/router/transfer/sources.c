@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
 #include "http/lines.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"

@@ -5,8 +5,8 @@
 
 #include <jansson.h>
 
-#include "collect/backend_ollama.h"
-#include "collect/temporary_name.h"
+#include "backend/backend_ollama.h"
+#include "backend/temporary_name.h"
 #include "lib/clock.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/shared_state.h"

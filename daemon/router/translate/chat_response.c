@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
 
 #define FAILED	"the model server failed"
 

@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#include "collect/backend_llama.h"
+#include "backend/backend_llama.h"
 #include "lib/clock.h"
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"

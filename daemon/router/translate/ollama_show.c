@@ -4,8 +4,8 @@
 
 #include <jansson.h>
 
-#include "collect/backend_json.h"
-#include "collect/backend_llama.h"
+#include "backend/backend_json.h"
+#include "backend/backend_llama.h"
 #include "schedule/schedule.h"
 
 /*

@@ -9,7 +9,7 @@
 #include <openssl/ssl.h>
 #include <uv.h>
 
-#include "collect/backend_ollama.h"
+#include "backend/backend_ollama.h"
 #include "config/config.h"
 #include "lib/clock.h"
 #include "process/log.h"

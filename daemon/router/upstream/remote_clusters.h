@@ -17,7 +17,7 @@
 
 #include <drover/enums.h>
 
-#include "collect/http_url.h"
+#include "http/http_url.h"
 #include "router/catalog/target.h"
 #include "schedule/schedule.h"
 

@@ -3,7 +3,7 @@
 #include <netdb.h>
 #include <string.h>
 
-#include "collect/http_url.h"
+#include "http/http_url.h"
 #include "lib/clock.h"
 
 /* How long a resolved address is cached. */

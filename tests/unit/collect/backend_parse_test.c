@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "collect/backend_json.h"
-#include "collect/backend_llama.h"
+#include "backend/backend_json.h"
+#include "backend/backend_llama.h"
+#include "backend/backend_ollama.h"
+#include "backend/backend_text.h"
 #include "collect/backend_message.h"
-#include "collect/backend_ollama.h"
 #include "collect/backend_progress.h"
-#include "collect/backend_text.h"
 
 static void
 check_clean(const char *from, const char *wanted)

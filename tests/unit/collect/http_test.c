@@ -6,8 +6,8 @@
 
 #include "../loop_clock.h"
 #include "../suite.h"
-#include "collect/http_client.h"
-#include "collect/http_response.h"
+#include "http/http_client.h"
+#include "http/http_response.h"
 #include "loop_await.h"
 #include "mock_server.h"
 

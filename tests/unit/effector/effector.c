@@ -11,8 +11,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "backend/garbage.h"
 #include "effector/builtin.h"
-#include "effector/garbage.h"
 #include "effector/hook.h"
 #include "effector/journal.h"
 #include "process/command_line.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "collect/temporary_name.h"
+#include "backend/temporary_name.h"
 #include "router/transfer/bandwidth.h"
 #include "router/transfer/gguf.h"
 #include "router/transfer/store_path.h"

@@ -3,8 +3,8 @@
  * lists a model's files, blobs/sha256-DIGEST.  Symbolic links are not
  * followed.  The functions block, and return a negative errno on failure.
  */
-#ifndef DROVER_EFFECTOR_MANIFESTS_H
-#define DROVER_EFFECTOR_MANIFESTS_H
+#ifndef DROVER_BACKEND_MANIFESTS_H
+#define DROVER_BACKEND_MANIFESTS_H
 
 #include <stdint.h>
 

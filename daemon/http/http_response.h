@@ -2,8 +2,8 @@
  * Incremental parsing of one HTTP/1.1 response (RFC 9112) with llhttp, with
  * limits on its size.
  */
-#ifndef DROVER_COLLECT_HTTP_RESPONSE_H
-#define DROVER_COLLECT_HTTP_RESPONSE_H
+#ifndef DROVER_HTTP_HTTP_RESPONSE_H
+#define DROVER_HTTP_HTTP_RESPONSE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "collect/backend_prometheus.h"
+#include "backend/backend_prometheus.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "collect/http_response.h"
+#include "http/http_response.h"
 
 #define BODY_KEPT_BYTES		((size_t)64 << 10)
 

@@ -2,8 +2,8 @@
  * Parser for a model server's /metrics in the Prometheus text format.  It maps
  * server-specific names to common fields and does no I/O.
  */
-#ifndef DROVER_COLLECT_BACKEND_PROMETHEUS_H
-#define DROVER_COLLECT_BACKEND_PROMETHEUS_H
+#ifndef DROVER_BACKEND_BACKEND_PROMETHEUS_H
+#define DROVER_BACKEND_BACKEND_PROMETHEUS_H
 
 #include <stdbool.h>
 #include <stddef.h>

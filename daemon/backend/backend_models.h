@@ -1,10 +1,36 @@
 /* A bounded list of models, sorted by name and without duplicates. */
-#ifndef DROVER_COLLECT_BACKEND_MODELS_H
-#define DROVER_COLLECT_BACKEND_MODELS_H
+#ifndef DROVER_BACKEND_BACKEND_MODELS_H
+#define DROVER_BACKEND_BACKEND_MODELS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 #include <jansson.h>
 
-#include "collect/backend.h"
+#include <drover/enums.h>
+
+/*
+ * Maximum number of models listed per backend; any others are only counted.  A
+ * list of this size takes a few tens of milliseconds to parse.
+ */
+#define BACKEND_MODELS_MAX	8192
+
+struct backend_model {
+	char			name[96];
+	char			digest[24];
+	char			quantization[16];
+	char			parameters[16];
+	enum drover_model_state	state;
+	double			size_bytes;
+	double			memory_bytes;
+	double			memory_gpu_bytes;
+	double			context_tokens;
+	/* When the model will be unloaded, in UNIX time; 0 if never. */
+	int64_t			expires_ns;
+	/* The model runs on another machine. */
+	bool			elsewhere;
+};
 
 struct model_list {
 	struct backend_model	*models;

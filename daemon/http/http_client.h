@@ -8,14 +8,14 @@
  * loop's monotonic clock.  The process must ignore SIGPIPE, because libuv
  * writes without MSG_NOSIGNAL.
  */
-#ifndef DROVER_COLLECT_HTTP_CLIENT_H
-#define DROVER_COLLECT_HTTP_CLIENT_H
+#ifndef DROVER_HTTP_HTTP_CLIENT_H
+#define DROVER_HTTP_HTTP_CLIENT_H
 
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>
 
-#include "collect/http_url.h"
+#include "http/http_url.h"
 
 #define HTTP_POST_BYTES_MAX	1024
 #define HTTP_KEY_BYTES		1024

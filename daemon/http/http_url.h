@@ -2,8 +2,8 @@
  * Parsing of server URLs of the form http://HOST[:PORT].  An IPv6 address is
  * written in brackets (RFC 3986, 3.2.2) and may have a zone (RFC 6874).
  */
-#ifndef DROVER_COLLECT_HTTP_URL_H
-#define DROVER_COLLECT_HTTP_URL_H
+#ifndef DROVER_HTTP_HTTP_URL_H
+#define DROVER_HTTP_HTTP_URL_H
 
 struct http_url {
 	char	host[128];	/* without brackets, ready for a resolver */

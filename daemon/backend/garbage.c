@@ -1,4 +1,4 @@
-#include "effector/garbage.h"
+#include "backend/garbage.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#include "effector/manifests.h"
+#include "backend/manifests.h"
 #include "text/figure.h"
 
 #define PARTIAL_S	86400

@@ -3,10 +3,10 @@
  * /api/ps.  They do no I/O.  They return 0, -EBADMSG for malformed input, or
  * -ENOMEM.
  */
-#ifndef DROVER_COLLECT_BACKEND_OLLAMA_H
-#define DROVER_COLLECT_BACKEND_OLLAMA_H
+#ifndef DROVER_BACKEND_BACKEND_OLLAMA_H
+#define DROVER_BACKEND_BACKEND_OLLAMA_H
 
-#include "collect/backend_models.h"
+#include "backend/backend_models.h"
 
 int	ollama_parse_version(const char *body, size_t length, char *version,
 	    size_t size);

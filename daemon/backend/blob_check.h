@@ -3,8 +3,8 @@
  * name.  Reads bypass the page cache if possible, in order to check the data
  * on disk and to leave the cache undisturbed.  All functions block.
  */
-#ifndef DROVER_EFFECTOR_BLOB_CHECK_H
-#define DROVER_EFFECTOR_BLOB_CHECK_H
+#ifndef DROVER_BACKEND_BLOB_CHECK_H
+#define DROVER_BACKEND_BLOB_CHECK_H
 
 #include <stdint.h>
 

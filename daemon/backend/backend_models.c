@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "collect/backend_models.h"
+#include "backend/backend_models.h"
 
 void
 backend_model_init(struct backend_model *model,

@@ -2,7 +2,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "collect/backend_text.h"
+#include "backend/backend_text.h"
 #include "lib/util.h"
 
 /*

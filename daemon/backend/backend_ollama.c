@@ -4,10 +4,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "collect/backend_json.h"
-#include "collect/backend_ollama.h"
-#include "collect/backend_text.h"
-#include "collect/temporary_name.h"
+#include "backend/backend_json.h"
+#include "backend/backend_ollama.h"
+#include "backend/backend_text.h"
+#include "backend/temporary_name.h"
 #include "lib/util.h"
 
 int

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "collect/backend_json.h"
-#include "collect/backend_llama.h"
-#include "collect/backend_text.h"
+#include "backend/backend_json.h"
+#include "backend/backend_llama.h"
+#include "backend/backend_text.h"
 #include "lib/util.h"
 
 int

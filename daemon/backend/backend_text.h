@@ -3,8 +3,8 @@
  * must not be able to move the cursor, change colours or reverse the text
  * direction on a terminal.
  */
-#ifndef DROVER_COLLECT_BACKEND_TEXT_H
-#define DROVER_COLLECT_BACKEND_TEXT_H
+#ifndef DROVER_BACKEND_BACKEND_TEXT_H
+#define DROVER_BACKEND_BACKEND_TEXT_H
 
 #include <stddef.h>
 

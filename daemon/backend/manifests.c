@@ -1,4 +1,4 @@
-#include "effector/manifests.h"
+#include "backend/manifests.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "collect/temporary_name.h"
+#include "backend/temporary_name.h"
 
 #include <inttypes.h>
 #include <stdio.h>

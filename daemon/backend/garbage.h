@@ -2,8 +2,8 @@
  * Unused files in an Ollama model store: blobs that no manifest refers to, and
  * partial downloads.  Files that were modified within a day are never garbage.
  */
-#ifndef DROVER_EFFECTOR_GARBAGE_H
-#define DROVER_EFFECTOR_GARBAGE_H
+#ifndef DROVER_BACKEND_GARBAGE_H
+#define DROVER_BACKEND_GARBAGE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "collect/http_client.h"
-#include "collect/http_response.h"
+#include "http/http_client.h"
+#include "http/http_response.h"
 #include "lib/str.h"
 
 #define ADDRESSES_MAX	8

@@ -1,4 +1,4 @@
-#include "effector/blob_check.h"
+#include "backend/blob_check.h"
 #include "lib/str.h"
 
 #include <errno.h>
@@ -14,7 +14,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 
-#include "effector/manifests.h"
+#include "backend/manifests.h"
 #include "rules/digest.h"
 
 #define PIECE_BYTES	(1 << 20)

@@ -3,13 +3,13 @@
  * /v1/models, /props and /metrics, including the formats of older versions.
  * They do no I/O.  They return 0, -EBADMSG for malformed input, or -ENOMEM.
  */
-#ifndef DROVER_COLLECT_BACKEND_LLAMA_H
-#define DROVER_COLLECT_BACKEND_LLAMA_H
+#ifndef DROVER_BACKEND_BACKEND_LLAMA_H
+#define DROVER_BACKEND_BACKEND_LLAMA_H
 
 #include <stdbool.h>
 
-#include "collect/backend_models.h"
-#include "collect/backend_prometheus.h"
+#include "backend/backend_models.h"
+#include "backend/backend_prometheus.h"
 
 #define LLAMA_SLOTS_MAX	256
 

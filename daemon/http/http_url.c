@@ -6,7 +6,7 @@
 #include <strings.h>
 #include <uv.h>
 
-#include "collect/http_url.h"
+#include "http/http_url.h"
 #include "lib/str.h"
 
 #define NAME_CHARACTERS							\

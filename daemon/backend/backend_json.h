@@ -2,8 +2,8 @@
  * Parsing of JSON from an untrusted server, with bounded memory use and no
  * assumptions about types.
  */
-#ifndef DROVER_COLLECT_BACKEND_JSON_H
-#define DROVER_COLLECT_BACKEND_JSON_H
+#ifndef DROVER_BACKEND_BACKEND_JSON_H
+#define DROVER_BACKEND_BACKEND_JSON_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,8 +1,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "collect/backend_json.h"
-#include "collect/backend_text.h"
+#include "backend/backend_json.h"
+#include "backend/backend_text.h"
 
 /*
  * Return an upper bound on the number of values in text, without allocating.

@@ -3,8 +3,8 @@
  * the model is named 127.0.0.1:PORT/drover-WORD/copy:latest, where WORD is
  * random.  Such models are hidden from users, and leftovers are removed.
  */
-#ifndef DROVER_COLLECT_TEMPORARY_NAME_H
-#define DROVER_COLLECT_TEMPORARY_NAME_H
+#ifndef DROVER_BACKEND_TEMPORARY_NAME_H
+#define DROVER_BACKEND_TEMPORARY_NAME_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,0 +1,14 @@
+# Parsers for the responses of model servers, and access to their model stores.
+add_library(drover-backend STATIC
+	backend_json.c
+	backend_llama.c
+	backend_models.c
+	backend_ollama.c
+	backend_prometheus.c
+	backend_text.c
+	blob_check.c
+	garbage.c
+	manifests.c
+	temporary_name.c)
+target_link_libraries(drover-backend PUBLIC drover-backend-kind drover-rules
+	drover-text PkgConfig::JANSSON m)
