@@ -19,7 +19,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version supports. */
-#define MODEL_FEATURE_LEVEL	16
+#define MODEL_FEATURE_LEVEL	17
 /*
  * The initial level of every log, whichever version creates it, so that a
  * replay from the first entry gives the same state.  The leader raises it.
@@ -48,6 +48,8 @@
 #define MODEL_FEATURE_ATTEMPTS	15
 /* From this level on, failing and unavailable models are faults. */
 #define MODEL_FEATURE_AVAILABILITY 16
+/* This level adds model aliases, key rotation and token budgets. */
+#define MODEL_FEATURE_TEAMS	17
 
 /* State that belongs to no table. */
 struct model_meta {
