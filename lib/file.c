@@ -13,7 +13,7 @@
 #define ASIDE_MAX	1000
 
 int
-durable_sync_name(const char *path)
+file_sync_name(const char *path)
 {
 	char name[PATH_MAX];
 	int directory, error = 0;
@@ -30,7 +30,7 @@ durable_sync_name(const char *path)
 }
 
 static int
-write_piece(int file, const struct durable_piece *piece)
+write_piece(int file, const struct file_piece *piece)
 {
 	const char *bytes = piece->bytes;
 	size_t left = piece->length;
@@ -49,7 +49,7 @@ write_piece(int file, const struct durable_piece *piece)
 }
 
 static int
-write_all(int file, const struct durable_piece *pieces, size_t count)
+write_all(int file, const struct file_piece *pieces, size_t count)
 {
 	int error = 0;
 	size_t i;
@@ -60,10 +60,10 @@ write_all(int file, const struct durable_piece *pieces, size_t count)
 }
 
 int
-durable_replace(const char *path, mode_t mode,
-    const struct durable_piece *pieces, size_t count, unsigned int flags)
+file_replace(const char *path, mode_t mode,
+    const struct file_piece *pieces, size_t count, unsigned int flags)
 {
-	bool syncs = (flags & DURABLE_UNSYNCED) == 0;
+	bool syncs = (flags & FILE_UNSYNCED) == 0;
 	char new[PATH_MAX];
 	int file, error;
 
@@ -74,7 +74,7 @@ durable_replace(const char *path, mode_t mode,
 	file = open(new, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 	if (file == -1)
 		return -errno;
-	error = (flags & DURABLE_SHARED) != 0 && fchmod(file, mode) != 0 ?
+	error = (flags & FILE_SHARED) != 0 && fchmod(file, mode) != 0 ?
 	    -errno : write_all(file, pieces, count);
 	if (error == 0 && syncs && fsync(file) != 0)
 		error = -errno;
@@ -84,18 +84,18 @@ durable_replace(const char *path, mode_t mode,
 		error = -errno;
 	if (error != 0)
 		(void)unlink(new);
-	return error == 0 && syncs ? durable_sync_name(path) : error;
+	return error == 0 && syncs ? file_sync_name(path) : error;
 }
 
 int
-durable_write(const char *path, mode_t mode,
-    const struct durable_piece *pieces, size_t count)
+file_save(const char *path, mode_t mode,
+    const struct file_piece *pieces, size_t count)
 {
-	return durable_replace(path, mode, pieces, count, 0);
+	return file_replace(path, mode, pieces, count, 0);
 }
 
 int
-durable_aside_name(const char *path, const char *ending, char *aside)
+file_aside_name(const char *path, const char *ending, char *aside)
 {
 	int i;
 
@@ -110,9 +110,9 @@ durable_aside_name(const char *path, const char *ending, char *aside)
 }
 
 int
-durable_set_aside(const char *path, const char *ending, char *aside)
+file_set_aside(const char *path, const char *ending, char *aside)
 {
-	int error = durable_aside_name(path, ending, aside);
+	int error = file_aside_name(path, ending, aside);
 
 	if (error != 0)
 		return error;
@@ -135,9 +135,9 @@ rename_with(const char *path, const char *to, const char *ending)
  * the same name.
  */
 int
-durable_set_aside_database(const char *path, const char *ending, char *aside)
+file_set_aside_database(const char *path, const char *ending, char *aside)
 {
-	int error = durable_aside_name(path, ending, aside);
+	int error = file_aside_name(path, ending, aside);
 
 	if (error == 0)
 		error = rename_with(path, aside, "-wal");

@@ -8,21 +8,21 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-struct durable_piece {
+struct file_piece {
 	const void	*bytes;
 	size_t		 length;
 };
 
-enum durable_flag {
+enum file_flag {
 	/*
 	 * Skip fsync().  The update is atomic, but a power loss can corrupt it.
 	 */
-	DURABLE_UNSYNCED = 1,
+	FILE_UNSYNCED = 1,
 	/*
 	 * Apply the mode regardless of the umask, so that other users can read
 	 * the file.
 	 */
-	DURABLE_SHARED = 2
+	FILE_SHARED = 2
 };
 
 /*
@@ -30,27 +30,27 @@ enum durable_flag {
  * is path with the suffix "+new", which cannot collide with a node or backend
  * name.  A symbolic link of that name is not followed.
  */
-int	durable_replace(const char *path, mode_t mode,
-	    const struct durable_piece *pieces, size_t count,
+int	file_replace(const char *path, mode_t mode,
+	    const struct file_piece *pieces, size_t count,
 	    unsigned int flags);
-/* Call durable_replace() with no flags. */
-int	durable_write(const char *path, mode_t mode,
-	    const struct durable_piece *pieces, size_t count);
+/* Call file_replace() with no flags. */
+int	file_save(const char *path, mode_t mode,
+	    const struct file_piece *pieces, size_t count);
 /* Make the directory entry of path durable by syncing its directory. */
-int	durable_sync_name(const char *path);
+int	file_sync_name(const char *path);
 /*
  * Find the first unused name of the form PATH.ENDING.N and store it in
  * "aside", which must hold PATH_MAX bytes.  Returns -EEXIST if 1000 such files
  * exist.
  */
-int	durable_aside_name(const char *path, const char *ending, char *aside);
-/* Rename a file to its durable_aside_name(), keeping earlier copies. */
-int	durable_set_aside(const char *path, const char *ending, char *aside);
+int	file_aside_name(const char *path, const char *ending, char *aside);
+/* Rename a file to its file_aside_name(), keeping earlier copies. */
+int	file_set_aside(const char *path, const char *ending, char *aside);
 /*
- * Like durable_set_aside(), but for an SQLite database.  Its WAL and
+ * Like file_set_aside(), but for an SQLite database.  Its WAL and
  * shared-memory files are renamed too, because the WAL is part of the data.
  */
-int	durable_set_aside_database(const char *path, const char *ending,
+int	file_set_aside_database(const char *path, const char *ending,
 	    char *aside);
 
 #endif

@@ -16,14 +16,14 @@
 #define REPLACEMENT	"\xef\xbf\xbd"
 
 void
-text_free(struct json_text *text)
+json_writer_free(struct json_writer *text)
 {
 	free(text->bytes);
 	memset(text, 0, sizeof(*text));
 }
 
 static bool
-grow(struct json_text *text, size_t length)
+grow(struct json_writer *text, size_t length)
 {
 	size_t room = text->room == 0 ? FIRST_BYTES : text->room;
 	char *more;
@@ -44,13 +44,13 @@ grow(struct json_text *text, size_t length)
 }
 
 static inline bool
-make_room(struct json_text *text, size_t length)
+make_room(struct json_writer *text, size_t length)
 {
 	return text->room - text->length >= length || grow(text, length);
 }
 
 void
-text_add(struct json_text *text, const char *bytes, size_t length)
+json_writer_add(struct json_writer *text, const char *bytes, size_t length)
 {
 	/* bytes may be NULL if length is 0. */
 	if (length == 0 || !make_room(text, length))
@@ -60,13 +60,13 @@ text_add(struct json_text *text, const char *bytes, size_t length)
 }
 
 void
-text_add_word(struct json_text *text, const char *word)
+json_writer_text(struct json_writer *text, const char *word)
 {
-	text_add(text, word, strlen(word));
+	json_writer_add(text, word, strlen(word));
 }
 
 void
-text_add_integer(struct json_text *text, int64_t value)
+json_writer_integer(struct json_writer *text, int64_t value)
 {
 	uint64_t left = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
 	char digits[DIGITS_BYTES];
@@ -78,7 +78,7 @@ text_add_integer(struct json_text *text, int64_t value)
 	} while (left > 0);
 	if (value < 0)
 		digits[--at] = '-';
-	text_add(text, digits + at, sizeof(digits) - at);
+	json_writer_add(text, digits + at, sizeof(digits) - at);
 }
 
 /* Most values are integers, which can be formatted without printf. */
@@ -92,23 +92,23 @@ is_whole(double value)
 
 /* Use 15 digits like droverstat, and always mark the value as a real. */
 void
-text_add_real(struct json_text *text, double value)
+json_writer_real(struct json_writer *text, double value)
 {
 	char digits[DIGITS_BYTES];
 
 	if (!isfinite(value)) {
-		text_add_word(text, "null");
+		json_writer_text(text, "null");
 		return;
 	}
 	if (is_whole(value)) {
-		text_add_integer(text, (int64_t)value);
-		text_add(text, ".0", 2);
+		json_writer_integer(text, (int64_t)value);
+		json_writer_add(text, ".0", 2);
 		return;
 	}
 	snprintf(digits, sizeof(digits), "%.15g", value);
 	if (strpbrk(digits, ".e") == NULL)
 		strcat(digits, ".0");
-	text_add_word(text, digits);
+	json_writer_text(text, digits);
 }
 
 /*
@@ -178,7 +178,7 @@ replaced(const char *value)
 }
 
 json_t *
-text_json(const char *value)
+json_string_lossy(const char *value)
 {
 	json_t *string = json_string(value);
 
@@ -186,22 +186,22 @@ text_json(const char *value)
 }
 
 static void
-add_escaped(struct json_text *text, const char *value)
+add_escaped(struct json_writer *text, const char *value)
 {
-	json_t *string = text_json(value);
+	json_t *string = json_string_lossy(value);
 	char *escaped;
 
 	escaped = json_dumps(string, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
 	if (escaped == NULL)
 		text->failed = true;
 	else
-		text_add_word(text, escaped);
+		json_writer_text(text, escaped);
 	free(escaped);
 	json_decref(string);
 }
 
 void
-text_add_string(struct json_text *text, const char *value)
+json_writer_string(struct json_writer *text, const char *value)
 {
 	size_t length = strlen(value);
 	char *place;

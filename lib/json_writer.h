@@ -13,28 +13,29 @@
 
 /*
  * A growing JSON text.  Initialize it with zeros, and release it with
- * text_free().
+ * json_writer_free().
  */
-struct json_text {
+struct json_writer {
 	char	*bytes;		/* not NUL-terminated */
 	size_t	 length;
 	size_t	 room;
 	bool	 failed;	/* out of memory; further text is dropped */
 };
 
-void	text_free(struct json_text *text);
-void	text_add(struct json_text *text, const char *bytes, size_t length);
-void	text_add_word(struct json_text *text, const char *word);
+void	json_writer_free(struct json_writer *text);
+void	json_writer_add(struct json_writer *text, const char *bytes,
+	    size_t length);
+void	json_writer_text(struct json_writer *text, const char *word);
 /* Append a JSON value in ASCII.  Non-finite numbers become null. */
-void	text_add_real(struct json_text *text, double value);
-void	text_add_integer(struct json_text *text, int64_t value);
-void	text_add_string(struct json_text *text, const char *value);
+void	json_writer_real(struct json_writer *text, double value);
+void	json_writer_integer(struct json_writer *text, int64_t value);
+void	json_writer_string(struct json_writer *text, const char *value);
 
 /*
  * Create a JSON string from text that may be truncated inside a character.
  * Invalid bytes become U+FFFD, and invalid text may be cut after 512 bytes.
  * Returns NULL if out of memory.
  */
-json_t	*text_json(const char *value);
+json_t	*json_string_lossy(const char *value);
 
 #endif

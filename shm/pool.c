@@ -108,7 +108,7 @@ raise_horizon(struct pool *pool, uint64_t last_version)
  * failing the transaction.
  */
 int
-pool_take(struct pool *pool, struct pool_class *from, uint64_t now_ns,
+pool_alloc(struct pool *pool, struct pool_class *from, uint64_t now_ns,
     struct pool_block *block)
 {
 	if (from->fresh != from->fresh_end && (from->count == 0 ||
@@ -127,7 +127,7 @@ pool_take(struct pool *pool, struct pool_class *from, uint64_t now_ns,
 }
 
 void
-pool_untake(struct pool_class *from, const struct pool_block *block)
+pool_unalloc(struct pool_class *from, const struct pool_block *block)
 {
 	/* A block that was never published can return to the fresh range. */
 	if (block->last_version == 0 &&

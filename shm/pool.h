@@ -50,12 +50,12 @@ void	pool_free(struct pool *pool);
 
 /*
  * Allocate a block.  If it is not published after all, pass *block to
- * pool_untake().  Returns 0, or -ENOSPC if no block is free.
+ * pool_unalloc().  Returns 0, or -ENOSPC if no block is free.
  */
-int	pool_take(struct pool *pool, struct pool_class *from, uint64_t now_ns,
+int	pool_alloc(struct pool *pool, struct pool_class *from, uint64_t now_ns,
 	    struct pool_block *block);
-/* Undo the most recent pool_take() that has not been undone yet. */
-void	pool_untake(struct pool_class *from, const struct pool_block *block);
+/* Undo the most recent pool_alloc() that has not been undone yet. */
+void	pool_unalloc(struct pool_class *from, const struct pool_block *block);
 /* Retire a block.  last_version is the last version that refers to it. */
 void	pool_retire(struct pool_class *to, uint32_t unit,
 	    uint64_t last_version, uint64_t now_ns);

@@ -35,7 +35,7 @@ replace_block(struct segment_writer *writer, struct pool_class *class,
 {
 	int error;
 
-	error = pool_take(&writer->pool, class, writer->now_ns,
+	error = pool_alloc(&writer->pool, class, writer->now_ns,
 	    &change->block);
 	if (error != 0)
 		return error;
@@ -331,7 +331,7 @@ undo_changes(struct pool_class *class, struct writer_change *changes,
 {
 	while (count-- > 0) {
 		*changes[count].reference = changes[count].replaced;
-		pool_untake(class, &changes[count].block);
+		pool_unalloc(class, &changes[count].block);
 	}
 }
 

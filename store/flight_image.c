@@ -238,7 +238,7 @@ copy_table(struct flight_table *table, const struct drover_segment *segment,
 }
 
 int
-flight_image_take(struct flight_image *image,
+flight_image_capture(struct flight_image *image,
     const struct drover_segment *segment, int64_t wall_ns)
 {
 	struct drover_segment_info info;

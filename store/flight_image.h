@@ -97,7 +97,7 @@ int	flight_table_find(const struct flight_image *image,
 	    const char *name);
 
 /* Copy the current rows of a segment, which must have the image's schema. */
-int	flight_image_take(struct flight_image *image,
+int	flight_image_capture(struct flight_image *image,
 	    const struct drover_segment *segment, int64_t wall_ns);
 void	flight_image_event(struct flight_image *image,
 	    const struct drover_event *event);

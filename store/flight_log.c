@@ -100,7 +100,7 @@ truncate_corrupt_tail(const struct flight_log *log,
 		if (stat(path, &status) == 0)
 			damage->lost_bytes = (uint64_t)status.st_size;
 		/* None of the file's records can be read. */
-		return durable_set_aside(path, "damaged", aside);
+		return file_set_aside(path, "damaged", aside);
 	}
 	if (error != 0)
 		return error;
@@ -341,7 +341,7 @@ open_file(struct flight_log *log, int64_t first_ns)
 		return -errno;
 	error = write_head(log, first_ns);
 	if (error == 0)
-		error = durable_sync_name(path);
+		error = file_sync_name(path);
 	if (error != 0) {
 		close(log->file);
 		log->file = -1;

@@ -175,7 +175,7 @@ series_set_aside(const struct series_set *set, struct series *series,
 {
 	char aside[PATH_MAX];
 
-	if (durable_set_aside(path, "damaged", aside) == 0 &&
+	if (file_set_aside(path, "damaged", aside) == 0 &&
 	    set->options.complain != NULL)
 		set->options.complain(set->options.context, -EUCLEAN,
 		    series->key, why);
@@ -408,7 +408,7 @@ write_nearly_due(struct series_set *set)
 }
 
 void
-series_take(struct series_set *set, const struct flight_image *image)
+series_add_image(struct series_set *set, const struct flight_image *image)
 {
 	const struct flight_table *table;
 	uint64_t rows = set->rows;

@@ -58,7 +58,7 @@ int	series_open(struct series_set **set,
 void	series_close(struct series_set *set);
 
 /* Add the samples of an image, skipping any that were already added. */
-void	series_take(struct series_set *set,
+void	series_add_image(struct series_set *set,
 	    const struct flight_image *image);
 /* Write all complete rows of one node, or of all nodes if node is NULL. */
 int	series_flush(struct series_set *set, const char *node);

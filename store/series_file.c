@@ -122,7 +122,7 @@ create_rrd(const char *path, enum series_kind kind, const char *const *names,
 		return error;
 	(void)chmod(path, 0640);
 	drop_from_cache(path);
-	return durable_sync_name(path);
+	return file_sync_name(path);
 }
 
 static int

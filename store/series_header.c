@@ -199,7 +199,7 @@ int
 series_header_arm(const char *path, size_t header_bytes)
 {
 	struct undo_head head = { UNDO_MAGIC, header_bytes, 0, 0 };
-	struct durable_piece pieces[2] = { { &head, sizeof(head) } };
+	struct file_piece pieces[2] = { { &head, sizeof(head) } };
 	unsigned char *bytes;
 	char undo[PATH_MAX];
 	uint64_t ignored;
@@ -215,7 +215,7 @@ series_header_arm(const char *path, size_t header_bytes)
 	pieces[1].bytes = bytes;
 	pieces[1].length = length;
 	error = length != header_bytes ? -EUCLEAN :
-	    durable_write(undo, 0640, pieces, 2);
+	    file_save(undo, 0640, pieces, 2);
 	free(bytes);
 	return error;
 }

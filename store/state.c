@@ -55,7 +55,7 @@ static const char pragmas[] =
 	"PRAGMA trusted_schema = OFF;";
 
 int
-state_take_lock(const char *path, int *lock)
+state_acquire_lock(const char *path, int *lock)
 {
 	char name[PATH_MAX];
 
@@ -303,7 +303,7 @@ state_open(struct state **opened, const char *path,
 	if (state == NULL)
 		return -ENOMEM;
 	state->lock = -1;
-	error = state_take_lock(path, &state->lock);
+	error = state_acquire_lock(path, &state->lock);
 	if (error == 0)
 		error = open_file(state, path, report);
 	if (error == 0) {
@@ -318,7 +318,7 @@ state_open(struct state **opened, const char *path,
 	report->why[strcspn(report->why, "\n")] = '\0';
 	close_damaged(state);
 	if (error == -EUCLEAN) {
-		aside = durable_set_aside_database(path, "damaged",
+		aside = file_set_aside_database(path, "damaged",
 		    report->aside);
 		error = aside == 0 ? error : aside;
 	}

@@ -118,11 +118,11 @@ install_restored_file(const char *path, const char *part,
     struct state_report *report)
 {
 	int error = access(path, F_OK) != 0 ? 0 :
-	    durable_set_aside_database(path, "replaced", report->aside);
+	    file_set_aside_database(path, "replaced", report->aside);
 
 	if (error == 0 && rename(part, path) != 0)
 		error = -errno;
-	return error == 0 ? durable_sync_name(path) : error;
+	return error == 0 ? file_sync_name(path) : error;
 }
 
 static int
@@ -151,7 +151,7 @@ state_restore(const char *path, const char *from,
 	int lock = -1, error;
 
 	memset(report, 0, sizeof(*report));
-	error = state_take_lock(path, &lock);
+	error = state_acquire_lock(path, &lock);
 	if (error == 0)
 		error = open_copy(from, &db);
 	if (error == 0)

@@ -76,6 +76,6 @@ int	state_check_version(sqlite3 *db, char *why, size_t size);
  */
 int	state_check(sqlite3 *db, char *why, size_t size);
 /* Take the writer's lock.  It is held until the descriptor *lock is closed. */
-int	state_take_lock(const char *path, int *lock);
+int	state_acquire_lock(const char *path, int *lock);
 
 #endif

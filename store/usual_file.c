@@ -34,8 +34,8 @@ usual_file_write(const char *state, const char *node, const char *ending,
 	char path[PATH_MAX];
 
 	path_of(path, state, node, ending);
-	return durable_replace(path, 0666,
-	    &(struct durable_piece){ bytes, length }, 1, DURABLE_UNSYNCED);
+	return file_replace(path, 0666,
+	    &(struct file_piece){ bytes, length }, 1, FILE_UNSYNCED);
 }
 
 int

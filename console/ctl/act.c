@@ -94,7 +94,7 @@ act_receive(struct session *session, const struct ctl_options *options,
 
 /* A healthy node hears from the leader several times per second. */
 void
-act_tell_age(const json_t *document)
+act_warn_stale(const json_t *document)
 {
 	const json_t *age = json_object_get(document, "age_ms");
 
@@ -195,7 +195,7 @@ handle_response(const struct ctl_options *options, const struct answer *answer)
 	if (options->json)
 		written = print_body(answer);
 	else if (status == 0 && document != NULL) {
-		act_tell_age(document);
+		act_warn_stale(document);
 		written = print_answer(options, document);
 	}
 	if (status == 0 && document == NULL) {
@@ -233,7 +233,7 @@ act_help(const struct ctl_options *options)
 	int used;
 
 	if (options->call.count == 0) {
-		options_usage(stdout);
+		ctl_options_usage(stdout);
 		return act_flush();
 	}
 	verb = verb_find(options->call.count, options->call.arguments,
@@ -268,7 +268,7 @@ dispatch_verb(struct session *session, const struct ctl_options *options)
 		break;
 	}
 	if (strcmp(options->call.verb->method, "GET") != 0)
-		return perform(session, options);
+		return perform_verb(session, options);
 	if (verb_request(&request, &options->call, complaint) != 0) {
 		fprintf(stderr, "droverctl: %s\n", complaint);
 		return CTL_EXIT_USAGE;

@@ -24,7 +24,7 @@ int	act_status(const struct ctl_options *options,
 int	act_receive(struct session *session, const struct ctl_options *options,
 	    const char *target, FILE *sink);
 /* Print a warning if the response may be out of date. */
-void	act_tell_age(const json_t *document);
+void	act_warn_stale(const json_t *document);
 /*
  * Return true if status means that droverd may be only temporarily unavailable.
  */

@@ -75,7 +75,7 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	if (status == 0)
 		status = act_status(options, &answer, document);
 	if (before == 0 && !options->json)
-		act_tell_age(*document);
+		act_warn_stale(*document);
 	answer_release(&answer);
 	verb_request_release(&asked);
 	return status;

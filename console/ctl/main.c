@@ -14,10 +14,10 @@ main(int argc, char **argv)
 	setlocale(LC_CTYPE, "");
 	/* Handle a closed pipe through EPIPE instead of being killed. */
 	signal(SIGPIPE, SIG_IGN);
-	if (options_parse(&options, argc, argv) != 0)
+	if (ctl_options_parse(&options, argc, argv) != 0)
 		return CTL_EXIT_USAGE;
 	if (options.help)
-		options_usage(stdout);
+		ctl_options_usage(stdout);
 	else if (options.version)
 		puts("droverctl " DROVER_VERSION);
 	else

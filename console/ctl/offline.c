@@ -154,13 +154,13 @@ int
 offline_write(const struct offline *offline, const char *name,
     const char *line)
 {
-	struct durable_piece piece = { .bytes = line,
+	struct file_piece piece = { .bytes = line,
 		.length = strlen(line) };
 	char path[PATH_MAX];
 	int error;
 
 	snprintf(path, sizeof(path), "%s/%s", offline->directory, name);
-	error = durable_write(path, 0600, &piece, 1);
+	error = file_save(path, 0600, &piece, 1);
 	return error != 0 ? offline_complain(path, -error) :
 	    offline_give(offline, path);
 }

@@ -51,7 +51,7 @@ print_verb_option(FILE *stream, enum verb_option option)
 }
 
 void
-options_usage(FILE *stream)
+ctl_options_usage(FILE *stream)
 {
 	size_t i;
 
@@ -208,7 +208,7 @@ check_options(const struct ctl_options *options,
 }
 
 int
-options_parse(struct ctl_options *options, int argc, char **argv)
+ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 {
 	char complaint[VERB_COMPLAINT_BYTES] = "";
 	struct option described[OWN + 1];

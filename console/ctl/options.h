@@ -33,8 +33,8 @@ struct ctl_options {
  * Parse the command line. Returns 0, or prints an error and returns -EINVAL.
  * The strings in options point into argv.
  */
-int	options_parse(struct ctl_options *options, int argc, char **argv);
-void	options_usage(FILE *stream);
+int	ctl_options_parse(struct ctl_options *options, int argc, char **argv);
+void	ctl_options_usage(FILE *stream);
 /* Print the help for one verb: its options, API request and required role. */
 void	options_usage_verb(FILE *stream, const struct verb *verb);
 

@@ -582,7 +582,7 @@ perform_copies(struct verb_act *performing)
 }
 
 int
-perform(struct session *session, const struct ctl_options *options)
+perform_verb(struct session *session, const struct ctl_options *options)
 {
 	struct verb_act performing = { .session = session,
 		.options = *options };

@@ -16,7 +16,8 @@
 #define PERFORM_ID_BYTES	(VERB_ID_BYTES + 17)
 
 /* Run the verb. Returns an exit status and prints an error if it is not 0. */
-int	perform(struct session *session, const struct ctl_options *options);
+int	perform_verb(struct session *session,
+	    const struct ctl_options *options);
 
 /* Wait until the named nodes are drained or the timeout expires (wait.c). */
 int	perform_wait(struct session *session,

@@ -65,7 +65,7 @@ set_log_aside(void *context)
 	    stamp);
 	if (rename(log, restoring->aside) != 0)
 		return -errno;
-	return durable_sync_name(log);
+	return file_sync_name(log);
 }
 
 static int

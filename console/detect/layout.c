@@ -248,12 +248,13 @@ layout_find(struct table_layout *layout, const char *name, const char *text,
 	    detect_separator(text, record) };
 	if (!find_first_row(layout, options->time, record)) {
 		if (options->time != NULL)
-			complain(name, 0,
+			input_error(name, 0,
 			    "no column named \"%s\" contains timestamps",
 			    options->time);
 		else
-			complain(name, 0, "cannot find rows with a timestamp "
-			    "and numbers, such as \"2026-11-21 00:12:07,1.5\" "
+			input_error(name, 0,
+			    "cannot find rows with a timestamp and numbers, "
+			    "such as \"2026-11-21 00:12:07,1.5\" "
 			    "or \"1790000000;1.5\"; use --time to name the "
 			    "time column");
 		return false;

@@ -15,7 +15,7 @@ analyze_file(const char *path, const struct detect_options *options)
 	if (status == DETECT_EXIT_DONE && (usual = usual_new(readings.metrics,
 	    readings.metric_count)) == NULL) {
 		status = errno == EINVAL ? DETECT_EXIT_DATA : DETECT_EXIT_ERROR;
-		complain(path, 0, "%s", status == DETECT_EXIT_DATA ?
+		input_error(path, 0, "%s", status == DETECT_EXIT_DATA ?
 		    "two columns have the same name" : strerror(ENOMEM));
 	}
 	if (usual != NULL) {
@@ -37,7 +37,7 @@ analyze_files(const struct detect_options *options, int argc, char **argv)
 	int status = DETECT_EXIT_DONE;
 
 	if (options->first == argc && isatty(STDIN_FILENO)) {
-		options_usage(stderr);
+		detect_options_usage(stderr);
 		return DETECT_EXIT_USAGE;
 	}
 	if (options->scores)
@@ -59,16 +59,16 @@ main(int argc, char **argv)
 	struct detect_options options;
 	int status = DETECT_EXIT_DONE;
 
-	if (options_parse(&options, argc, argv) != 0)
+	if (detect_options_parse(&options, argc, argv) != 0)
 		return DETECT_EXIT_USAGE;
 	if (options.help)
-		options_usage(stdout);
+		detect_options_usage(stdout);
 	else if (options.version)
 		puts("drover-detect " DROVER_VERSION);
 	else
 		status = analyze_files(&options, argc, argv);
 	if (fflush(stdout) != 0 || ferror(stdout)) {
-		complain("standard output", 0, "%s", strerror(errno));
+		input_error("standard output", 0, "%s", strerror(errno));
 		return DETECT_EXIT_ERROR;
 	}
 	return status;

@@ -21,7 +21,7 @@ static const struct option long_options[] = {
 };
 
 void
-options_usage(FILE *stream)
+detect_options_usage(FILE *stream)
 {
 	fputs("usage: drover-detect [options] [file ...]\n", stream);
 #define OPTION(letter, name, argument, complete, help)			\
@@ -31,7 +31,7 @@ options_usage(FILE *stream)
 }
 
 void
-complain(const char *file, size_t line, const char *format, ...)
+input_error(const char *file, size_t line, const char *format, ...)
 {
 	char raw[MESSAGE_BYTES], what[MESSAGE_BYTES], where[MESSAGE_BYTES];
 	va_list arguments;
@@ -52,7 +52,7 @@ static int
 add_pattern(struct column_patterns *list, const char *pattern)
 {
 	if (list->count == PATTERNS_MAX) {
-		complain(pattern, 0, "too many patterns (the limit is %d)",
+		input_error(pattern, 0, "too many patterns (the limit is %d)",
 		    PATTERNS_MAX);
 		return -EINVAL;
 	}
@@ -66,7 +66,7 @@ parse_threshold(struct detect_options *options, const char *text)
 	if (cell_number(text, '.', &options->bar) && options->bar >= 1 &&
 	    options->bar <= BAR_MAX)
 		return 0;
-	complain("--bar", 0,
+	input_error("--bar", 0,
 	    "invalid threshold \"%s\": expected a number from 1 to %d", text,
 	    BAR_MAX);
 	return -EINVAL;
@@ -79,8 +79,8 @@ parse_date_order(struct detect_options *options, const char *text)
 	    strcasecmp(text, "mdy") == 0 ? DATES_MONTH_FIRST : DATES_UNKNOWN;
 	if (options->dates != DATES_UNKNOWN)
 		return 0;
-	complain("--dates", 0, "invalid date order \"%s\": expected dmy or mdy",
-	    text);
+	input_error("--dates", 0,
+	    "invalid date order \"%s\": expected dmy or mdy", text);
 	return -EINVAL;
 }
 
@@ -101,7 +101,7 @@ apply_option(struct detect_options *options, int code, const char *value)
 }
 
 int
-options_parse(struct detect_options *options, int argc, char **argv)
+detect_options_parse(struct detect_options *options, int argc, char **argv)
 {
 	char letters[64];
 	int code;

@@ -37,14 +37,15 @@ struct detect_options {
  * Parse the command line. Returns 0, or prints an error and returns -EINVAL.
  * The strings in options point into argv.
  */
-int	options_parse(struct detect_options *options, int argc, char **argv);
-void	options_usage(FILE *stream);
+int	detect_options_parse(struct detect_options *options, int argc,
+	    char **argv);
+void	detect_options_usage(FILE *stream);
 
 /*
  * Print a message to stderr with control characters removed. Pass 0 as line if
  * the message applies to the whole file.
  */
-void	complain(const char *file, size_t line, const char *format, ...)
+void	input_error(const char *file, size_t line, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
 
 #endif

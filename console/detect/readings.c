@@ -54,7 +54,7 @@ check_patterns(const struct table_reader *reader,
 		    !matches_pattern(list->patterns[i], header->cells[column]))
 			column++;
 		if (column == header->count)
-			complain(reader->readings->name, header->line,
+			input_error(reader->readings->name, header->line,
 			    "no column is named \"%s\"", list->patterns[i]);
 	}
 }
@@ -111,12 +111,12 @@ choose_metrics(struct table_reader *reader,
 		    matches_any(&options->excluded, name))
 			continue;
 		if (!has_numbers(reader, column)) {
-			complain(readings->name, 0, "ignoring column \"%s\" "
+			input_error(readings->name, 0, "ignoring column \"%s\" "
 			    "because it contains no plain numbers", name);
 			continue;
 		}
 		if (n == USUAL_METRICS_MAX) {
-			complain(readings->name, 0, "more than %d numeric "
+			input_error(readings->name, 0, "more than %d numeric "
 			    "columns; use --exclude to remove some",
 			    USUAL_METRICS_MAX);
 			return false;
@@ -128,7 +128,7 @@ choose_metrics(struct table_reader *reader,
 		reader->columns[readings->metric_count++] = column;
 	}
 	if (readings->metric_count == 0)
-		complain(readings->name, 0,
+		input_error(readings->name, 0,
 		    "no numeric columns other than the timestamp");
 	return readings->metric_count > 0;
 }
@@ -202,17 +202,19 @@ report_bad_time(struct table_reader *reader, struct csv_place place, int error)
 	str_copy(cell, sizeof(cell),
 	    csv_cell(&reader->record, reader->layout.time));
 	if (error == -EDOM)
-		complain(name, line,
+		input_error(name, line,
 		    "ambiguous date \"%s\"; use --dates dmy or --dates mdy",
 		    cell);
 	else if (reader->readings->row_count == 0 ||
 	    has_more_rows(reader, place))
-		complain(name, line, "invalid timestamp \"%s\": expected the "
-		    "same format in every row, such as 2026-11-21 00:12:07 or "
+		input_error(name, line,
+		    "invalid timestamp \"%s\": expected the same format in "
+		    "every row, such as 2026-11-21 00:12:07 or "
 		    "1790000000", cell);
 	else {
-		complain(name, line, "ignoring the rest of the file because it "
-		    "has no timestamps");
+		input_error(name, line,
+		    "ignoring the rest of the file because it has no "
+		    "timestamps");
 		return DETECT_EXIT_DONE;
 	}
 	return DETECT_EXIT_DATA;
@@ -230,7 +232,7 @@ read_rows(struct table_reader *reader)
 
 	while (csv_next(&place, record)) {
 		if (record->unclosed) {
-			complain(name, record->line,
+			input_error(name, record->line,
 			    "unterminated quoted cell");
 			return DETECT_EXIT_DATA;
 		}
@@ -243,14 +245,14 @@ read_rows(struct table_reader *reader)
 		if ((error = layout_time(layout, record, &time_ms)) != 0)
 			return report_bad_time(reader, place, error);
 		if (record->count > layout->columns) {
-			complain(name, record->line, "row has %zu cells but "
+			input_error(name, record->line, "row has %zu cells but "
 			    "the table has %zu columns; quote cells that "
 			    "contain \"%c\"",
 			    record->count, layout->columns, place.separator);
 			return DETECT_EXIT_DATA;
 		}
 		if (!grow_rows(reader->readings)) {
-			complain(name, record->line, "%s", strerror(ENOMEM));
+			input_error(name, record->line, "%s", strerror(ENOMEM));
 			return DETECT_EXIT_ERROR;
 		}
 		add_row(reader, time_ms);
@@ -282,8 +284,9 @@ order_rows(struct readings *readings)
 	for (size_t i = 1; i < readings->row_count; i++)
 		same += rows[i].time_ms == rows[i - 1].time_ms;
 	if (same * 3 > readings->row_count)
-		complain(readings->name, 0, "%zu rows repeat a timestamp and "
-		    "will be averaged; put each series in its own column",
+		input_error(readings->name, 0,
+		    "%zu rows repeat a timestamp and will be averaged; "
+		    "put each series in its own column",
 		    same);
 }
 
@@ -303,7 +306,7 @@ parse_table(struct table_reader *reader, const char *text,
 	if ((status = read_rows(reader)) != DETECT_EXIT_DONE)
 		return status;
 	if (reader->texts > 0)
-		complain(name, reader->text_line, "\"%s\" is not a number; "
+		input_error(name, reader->text_line, "\"%s\" is not a number; "
 		    "non-numeric cells are treated as missing (%zu in total)",
 		    reader->text, reader->texts);
 	order_rows(reader->readings);
@@ -327,11 +330,11 @@ readings_read(struct readings *readings, const char *path,
 		reader->readings = readings;
 		status = parse_table(reader, text, options);
 	} else if (error == EILSEQ) {
-		complain(path, 0,
+		input_error(path, 0,
 		    "not a text file; decompress it or save it as CSV");
 		status = DETECT_EXIT_DATA;
 	} else {
-		complain(path, 0, "%s", strerror(error));
+		input_error(path, 0, "%s", strerror(error));
 		status = error == ENOMEM ? DETECT_EXIT_ERROR :
 		    DETECT_EXIT_INPUT;
 	}

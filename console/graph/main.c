@@ -126,7 +126,7 @@ run_command(const struct graph_options *options)
 
 	if (options_span(options, &start_s, &end_s) != 0)
 		return GRAPH_EXIT_USAGE;
-	status = place_open(&place, options->directory, options->node);
+	status = graph_place_open(&place, options->directory, options->node);
 	if (status == 0 && options->output == OUTPUT_LIST)
 		status = place_list(&place, stdout);
 	else if (status == 0 && options->output == OUTPUT_REPORT)
@@ -145,10 +145,10 @@ main(int argc, char **argv)
 
 	setlocale(LC_CTYPE, "");
 	signal(SIGPIPE, SIG_IGN);
-	if (options_parse(&options, argc, argv) != 0)
+	if (graph_options_parse(&options, argc, argv) != 0)
 		return GRAPH_EXIT_USAGE;
 	if (options.output == OUTPUT_HELP)
-		options_usage(stdout);
+		graph_options_usage(stdout);
 	else if (options.output == OUTPUT_VERSION)
 		puts("drovergraph " DROVER_VERSION);
 	else

@@ -23,7 +23,7 @@ static const struct option long_options[] = {
 };
 
 void
-options_usage(FILE *stream)
+graph_options_usage(FILE *stream)
 {
 	fputs("usage: drovergraph [options] "
 	    "[[node:][object:]metric[@span] ...]\n", stream);
@@ -132,7 +132,7 @@ check_options(struct graph_options *options)
 }
 
 int
-options_parse(struct graph_options *options, int argc, char **argv)
+graph_options_parse(struct graph_options *options, int argc, char **argv)
 {
 	char letters[64];
 	int code;

@@ -40,8 +40,9 @@ struct graph_options {
 };
 
 /* Parse the command line. Returns 0, or prints an error and returns -EINVAL. */
-int	options_parse(struct graph_options *options, int argc, char **argv);
-void	options_usage(FILE *stream);
+int	graph_options_parse(struct graph_options *options, int argc,
+	    char **argv);
+void	graph_options_usage(FILE *stream);
 
 /*
  * Convert --start and --end to Unix times. They use the "AT-STYLE TIME

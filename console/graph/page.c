@@ -247,7 +247,7 @@ report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		print_date(plan->proposed);
 		printf("  %-12s %s %s", sign_plan_state(plan->state).word,
 		    plan->strategy, plan->target);
-		if (plan_is_asked(plan))
+		if (plan_is_manual(plan))
 			printf(" for %s", plan->decided_by);
 		else
 			printf(" for f%lld", (long long)plan->fault);

@@ -78,7 +78,8 @@ is_known(const struct graph_place *place)
 }
 
 int
-place_open(struct graph_place *place, const char *wanted, const char *node)
+graph_place_open(struct graph_place *place, const char *wanted,
+    const char *node)
 {
 	char path[PATH_MAX], *slash;
 	int error;

@@ -19,7 +19,7 @@ struct graph_place {
  * Locate the history of a node. wanted and node are the arguments of -d and -n;
  * either may be NULL. Returns 0, or prints an error and returns an exit status.
  */
-int	place_open(struct graph_place *place, const char *wanted,
+int	graph_place_open(struct graph_place *place, const char *wanted,
 	    const char *node);
 void	place_close(struct graph_place *place);
 /* Print a line "NODE OBJECT METRIC..." for each RRD file. */

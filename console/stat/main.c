@@ -114,23 +114,23 @@ main(int argc, char **argv)
 	setlocale(LC_CTYPE, "");
 	/* Handle a closed pipe through EPIPE instead of being killed. */
 	signal(SIGPIPE, SIG_IGN);
-	if (options_parse(&options, argc, argv) != 0)
+	if (stat_options_parse(&options, argc, argv) != 0)
 		return STAT_EXIT_USAGE;
 	if (options.output == OUTPUT_HELP || options.output ==
 	    OUTPUT_VERSION) {
 		if (options.output == OUTPUT_HELP)
-			options_usage(stdout);
+			stat_options_usage(stdout);
 		else
 			puts("droverstat " DROVER_VERSION);
 		return follow_flush() != 0 ? STAT_EXIT_ERROR : 0;
 	}
-	status = source_open(&source, &options);
+	status = stat_source_open(&source, &options);
 	if (status == 0 && options.events)
 		status = follow_events(&source, &options);
 	else if (status == 0 && options.follow)
 		status = follow_values(&source, &options);
 	else if (status == 0)
 		status = print_once(&source, &options);
-	source_close(&source);
+	stat_source_close(&source);
 	return status;
 }

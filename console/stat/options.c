@@ -25,7 +25,7 @@ static const struct option long_options[] = {
 };
 
 void
-options_usage(FILE *stream)
+stat_options_usage(FILE *stream)
 {
 	fputs("usage: droverstat [options] [interval [count]]\n", stream);
 #define OPTION(letter, name, argument, complete, help)			\
@@ -168,7 +168,7 @@ check_options(const struct stat_options *options)
 }
 
 int
-options_parse(struct stat_options *options, int argc, char **argv)
+stat_options_parse(struct stat_options *options, int argc, char **argv)
 {
 	char letters[128];
 	int code;

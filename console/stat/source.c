@@ -209,7 +209,7 @@ open_by_name(struct stat_source *source, const struct stat_options *options,
 }
 
 int
-source_open(struct stat_source *source, const struct stat_options *options)
+stat_source_open(struct stat_source *source, const struct stat_options *options)
 {
 	const char *name = options->segment != NULL ? options->segment :
 	    "core";
@@ -315,7 +315,7 @@ source_renew(struct stat_source *source)
 }
 
 void
-source_close(struct stat_source *source)
+stat_source_close(struct stat_source *source)
 {
 	drover_segment_detach(source->image);
 	drover_segment_detach(source->live);

@@ -36,14 +36,14 @@ struct stat_source {
  * printing anything. Both return 0, or print an error and return an exit
  * status.
  */
-int	source_open(struct stat_source *source,
+int	stat_source_open(struct stat_source *source,
 	    const struct stat_options *options);
 int	source_capture(struct stat_source *source);
 /*
  * If a new segment has replaced the current one, switch to it and return true.
  */
 bool	source_renew(struct stat_source *source);
-void	source_close(struct stat_source *source);
+void	stat_source_close(struct stat_source *source);
 
 /* Return the exit status that corresponds to the writer's state. */
 int	source_status(const struct stat_source *source);

@@ -370,7 +370,7 @@ asker_drop(struct asker *asker, uint32_t number)
 }
 
 bool
-asker_take(struct asker *asker, struct asker_answer *answer)
+asker_receive(struct asker *asker, struct asker_answer *answer)
 {
 	struct asker_job *job;
 

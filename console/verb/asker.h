@@ -56,6 +56,6 @@ void	asker_drop(struct asker *asker, uint32_t number);
  * Take the next response, or return false if none is ready. The caller must
  * release answer->answer, even if the request failed.
  */
-bool	asker_take(struct asker *asker, struct asker_answer *answer);
+bool	asker_receive(struct asker *asker, struct asker_answer *answer);
 
 #endif

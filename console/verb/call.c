@@ -146,7 +146,7 @@ verb_read_words(struct verb_call *call, int count, char **words,
 	call->arguments = words + used;
 	call->count = count - used;
 	if (verb_check(call->verb, call->count, complaint) != 0 ||
-	    verb_take_ids(call, words + used, complaint) != 0)
+	    verb_parse_ids(call, words + used, complaint) != 0)
 		return -EINVAL;
 	return check_options(call, complaint);
 }

@@ -69,7 +69,7 @@ check_id_kind(const char *taker, enum id_kind wanted, const char *word,
 }
 
 int
-verb_take_ids(struct verb_call *call, char **first,
+verb_parse_ids(struct verb_call *call, char **first,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	const char **plan = &call->options[VERB_OPTION_PLAN];

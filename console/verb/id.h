@@ -14,7 +14,7 @@
  * that the API expects. The argument may be modified in place. Returns 0, or
  * -EINVAL with a message in complaint if an ID is of the wrong kind.
  */
-int	verb_take_ids(struct verb_call *call, char **first,
+int	verb_parse_ids(struct verb_call *call, char **first,
 	    char complaint[VERB_COMPLAINT_BYTES]);
 /*
  * Return the value of --object, or NULL if it was not given. For the audit

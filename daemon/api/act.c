@@ -252,7 +252,7 @@ make_entry(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	snprintf(detail, FIELDS_DETAIL_BYTES, "%.60s",
 	    act->exchange->match.name);
 	if (reply == REPLY_OK)
-		reply = fields_read(&act->fields, &act->entry, act->object,
+		reply = api_fields_read(&act->fields, &act->entry, act->object,
 		    act->now_ms, detail);
 	if (reply == REPLY_OK)
 		reply = act_settle_names(act, detail);

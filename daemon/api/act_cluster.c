@@ -76,7 +76,7 @@ act_open_cluster(struct act *act, json_t *body)
 	    provider->open(provider->context, text);
 
 	json_object_set_new(body, reply == REPLY_OK ? "address" : "problem",
-	    text_json(text));
+	    json_string_lossy(text));
 }
 
 /* Older voters cannot decode the role "member". */

@@ -59,7 +59,7 @@ is_of_gpu(const struct drover_column *column)
 
 static void
 add_device(void *context, uint32_t slot, uint32_t generation,
-    const struct json_text *text)
+    const struct json_writer *text)
 {
 	struct capacity_job *job = context;
 	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
@@ -102,7 +102,7 @@ fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 
 static void
 add_node(void *context, uint32_t slot, uint32_t generation,
-    const struct json_text *text)
+    const struct json_writer *text)
 {
 	struct capacity_job *job = context;
 	struct outlook_query *query = &job->query;

@@ -40,11 +40,11 @@ connection_close(struct api_connection *connection)
 }
 
 void
-connection_answer(struct api_connection *connection,
+connection_respond(struct api_connection *connection,
     const struct reply_row *row, const char *type, const char *allow,
     void *body, size_t length)
 {
-	const struct httpd_answer answer = {
+	const struct httpd_reply answer = {
 		.status = row->http,
 		.type = type,
 		.length = (int64_t)length,
@@ -53,17 +53,17 @@ connection_answer(struct api_connection *connection,
 		.taken = true,
 	};
 	char text[HEAD_BYTES];
-	struct lines head = { .text = text, .room = sizeof(text) };
+	struct buf head = { .text = text, .room = sizeof(text) };
 
 	httpd_begin_head(&head, &answer);
-	lines_text(&head, "Cache-Control: no-store\r\nDrover-Reply: ");
-	lines_number(&head, (uint64_t)row->number);
-	lines_text(&head, "\r\n");
+	buf_text(&head, "Cache-Control: no-store\r\nDrover-Reply: ");
+	buf_number(&head, (uint64_t)row->number);
+	buf_text(&head, "\r\n");
 	if (allow[0] != '\0')
-		lines_header(&head, "Allow", allow);
+		buf_header(&head, "Allow", allow);
 	if (row->http == 401)
-		lines_header(&head, "WWW-Authenticate", "Bearer");
-	(void)httpd_answer(&connection->http, &head, &answer);
+		buf_header(&head, "WWW-Authenticate", "Bearer");
+	(void)httpd_respond(&connection->http, &head, &answer);
 	httpd_next(&connection->http);
 }
 
@@ -77,8 +77,8 @@ refuse(struct api_connection *connection, enum reply reply, const char *detail)
 	exchange_free(connection->exchange);
 	connection->exchange = NULL;
 	connection->http.framing.keep = false;
-	connection_answer(connection, reply_find(reply), "application/json", "",
-	    body, length);
+	connection_respond(connection, reply_find(reply), "application/json",
+	    "", body, length);
 }
 
 static void

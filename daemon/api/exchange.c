@@ -18,7 +18,7 @@
 
 char *
 exchange_body(enum reply reply, const char *detail, json_t *body,
-    const struct json_text *more, size_t *length)
+    const struct json_writer *more, size_t *length)
 {
 	const struct reply_row *row = reply_find(reply);
 	size_t members = more == NULL ? 0 : more->length, used;
@@ -28,7 +28,7 @@ exchange_body(enum reply reply, const char *detail, json_t *body,
 	assert(row != NULL);
 	object = json_pack("{s:{s:i, s:s, s:s, s:o}}", "reply",
 	    "number", row->number, "name", row->name, "text", row->text,
-	    "detail", text_json(detail));
+	    "detail", json_string_lossy(detail));
 	if (body != NULL)
 		json_object_update(object, body);
 	json_decref(body);
@@ -65,14 +65,14 @@ send_answer(struct api_exchange *exchange, const struct reply_row *row,
 	struct api_connection *connection = exchange->connection;
 
 	if (exchange->performed != NULL) {
-		perform_answer(exchange, row, type, body, length);
+		perform_respond(exchange, row, type, body, length);
 		return;
 	}
 	if (connection != NULL) {
 		if (exchange->api->stopping)
 			connection->http.framing.keep = false;
 		connection->exchange = NULL;
-		connection_answer(connection, row, type,
+		connection_respond(connection, row, type,
 		    row->number == REPLY_NO_METHOD ? exchange->match.allow : "",
 		    body, length);
 	} else
@@ -82,7 +82,7 @@ send_answer(struct api_exchange *exchange, const struct reply_row *row,
 
 static void
 answer_json(struct api_exchange *exchange, enum reply reply, const char *detail,
-    json_t *object, const struct json_text *more)
+    json_t *object, const struct json_writer *more)
 {
 	size_t length = 0;
 	char *body;
@@ -118,7 +118,7 @@ exchange_reply_detail(struct api_exchange *exchange, enum reply reply,
 
 void
 exchange_reply_text(struct api_exchange *exchange, enum reply reply,
-    json_t *body, const struct json_text *more)
+    json_t *body, const struct json_writer *more)
 {
 	answer_json(exchange, reply, "", body, more);
 }

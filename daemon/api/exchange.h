@@ -62,7 +62,7 @@ void	exchange_reply_detail(struct api_exchange *exchange, enum reply reply,
  * by a comma.  The caller keeps ownership of "more".
  */
 void	exchange_reply_text(struct api_exchange *exchange, enum reply reply,
-	    json_t *body, const struct json_text *more);
+	    json_t *body, const struct json_writer *more);
 /* Refuse the request. detail is one line, or "". */
 void	exchange_refuse(struct api_exchange *exchange, enum reply reply,
 	    const char *detail);

@@ -356,7 +356,7 @@ add_defaults(struct entry *entry, int64_t now_ms)
 }
 
 enum reply
-fields_read(struct fields *fields, struct entry *entry,
+api_fields_read(struct fields *fields, struct entry *entry,
     const json_t *object, int64_t now_ms, char detail[FIELDS_DETAIL_BYTES])
 {
 	struct fields_reading reading = { fields, entry, now_ms, detail };

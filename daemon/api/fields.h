@@ -31,7 +31,7 @@ struct fields {
  * time.  Returns REPLY_OK, or a refusal with the field name and its valid
  * values in detail.
  */
-enum reply fields_read(struct fields *fields, struct entry *entry,
+enum reply api_fields_read(struct fields *fields, struct entry *entry,
 	    const json_t *object, int64_t now_ms,
 	    char detail[FIELDS_DETAIL_BYTES]);
 

@@ -338,7 +338,7 @@ on_performed(void *context, const void *bytes, size_t length)
 	struct passed_answer answer;
 	char *text = NULL;
 
-	if (passed_answer_decode(bytes, length, &answer) == 0) {
+	if (passed_reply_decode(bytes, length, &answer) == 0) {
 		text = strndup(answer.body, answer.body_bytes);
 		if (answer.reply == REPLY_BAD_INVITATION ||
 		    answer.reply == REPLY_SPENT_INVITATION)

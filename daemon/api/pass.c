@@ -107,7 +107,7 @@ on_answer(void *context, enum reply reply, const void *bytes, size_t length)
 	bool answered = reply == REPLY_OK;
 
 	passing->reply = reply;
-	if (answered && passed_answer_decode(bytes, length, &answer) != 0) {
+	if (answered && passed_reply_decode(bytes, length, &answer) != 0) {
 		passing->reply = REPLY_INTERNAL;
 		answered = false;
 	}
@@ -276,7 +276,7 @@ read_caller(const void *bytes, size_t length, struct peer *peer)
 	json_t *body;
 	int role;
 
-	if (passed_answer_decode(bytes, length, &answer) != 0 ||
+	if (passed_reply_decode(bytes, length, &answer) != 0 ||
 	    reply_find(answer.reply) == NULL)
 		return REPLY_INTERNAL;
 	reply = (enum reply)answer.reply;

@@ -63,7 +63,7 @@ static json_t *
 caller_object(const struct peer *caller)
 {
 	json_t *object = json_pack("{s:o, s:i, s:i}", "name",
-	    text_json(caller->name), "role", (int)caller->role, "via",
+	    json_string_lossy(caller->name), "role", (int)caller->role, "via",
 	    (int)caller->via);
 
 	if (object != NULL && caller->home[0] != '\0') {
@@ -85,7 +85,7 @@ passed_request_encode(const struct api_request *request,
 	    request->query[0] != '\0' ? "?" : "", request->query);
 	head = json_pack("{s:s, s:s, s:s, s:o, s:b}", "method",
 	    request_method_name(request->method), "target", target, "id",
-	    id, "origin", text_json(caller->origin), "parts", 1);
+	    id, "origin", json_string_lossy(caller->origin), "parts", 1);
 	if (head != NULL && caller->via != VIA_SYSTEM)
 		json_object_set_new(head, "caller", caller_object(caller));
 	else if (head != NULL && caller->home[0] != '\0')
@@ -222,7 +222,7 @@ passed_request_decode(const void *bytes, size_t length,
 }
 
 int
-passed_answer_encode(const struct passed_answer *answer, void **bytes,
+passed_reply_encode(const struct passed_answer *answer, void **bytes,
     size_t *length)
 {
 	return encode(json_pack("{s:i, s:i, s:s}", "reply", answer->reply,
@@ -231,7 +231,7 @@ passed_answer_encode(const struct passed_answer *answer, void **bytes,
 }
 
 int
-passed_answer_decode(const void *bytes, size_t length,
+passed_reply_decode(const void *bytes, size_t length,
     struct passed_answer *answer)
 {
 	json_t *head = decode(bytes, length, &answer->body,

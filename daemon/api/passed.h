@@ -66,10 +66,10 @@ int	passed_request_decode(const void *bytes, size_t length,
 	    struct api_request *request, struct peer *caller,
 	    char id[PASSED_ID_BYTES]);
 
-int	passed_answer_encode(const struct passed_answer *answer,
+int	passed_reply_encode(const struct passed_answer *answer,
 	    void **bytes, size_t *length);
 /* Decode a response.  Returns 0, or -EPROTO if it is malformed. */
-int	passed_answer_decode(const void *bytes, size_t length,
+int	passed_reply_decode(const void *bytes, size_t length,
 	    struct passed_answer *answer);
 
 #endif

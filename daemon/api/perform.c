@@ -11,7 +11,7 @@
 #include "api/server.h"
 
 void
-perform_answer(struct api_exchange *exchange, const struct reply_row *row,
+perform_respond(struct api_exchange *exchange, const struct reply_row *row,
     const char *type, void *body, size_t length)
 {
 	struct passed_answer answer = { .reply = row->number,
@@ -29,7 +29,7 @@ perform_answer(struct api_exchange *exchange, const struct reply_row *row,
 	}
 	str_copy(answer.type, sizeof(answer.type), type);
 	/* If this fails, the empty response is treated as an error. */
-	(void)passed_answer_encode(&answer, &bytes, &count);
+	(void)passed_reply_encode(&answer, &bytes, &count);
 	free(body);
 	exchange->performed(exchange->performed_context, bytes, count);
 	free(bytes);

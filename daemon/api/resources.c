@@ -24,7 +24,7 @@ resource_have_view(struct api_exchange *exchange)
 
 void
 resource_rows(struct api_exchange *exchange, json_t *body,
-    struct json_text *rows, int error)
+    struct json_writer *rows, int error)
 {
 	if (error >= 0)
 		error = view_frame(&exchange->api->view, body);
@@ -34,7 +34,7 @@ resource_rows(struct api_exchange *exchange, json_t *body,
 		json_decref(body);
 		exchange_refuse(exchange, REPLY_INTERNAL, strerror(-error));
 	}
-	text_free(rows);
+	json_writer_free(rows);
 }
 
 void
@@ -59,16 +59,16 @@ resource_health(struct api_exchange *exchange)
  * Append the text "begin", the member name, and the table's rows as an array.
  */
 static int
-add_table(struct api_exchange *exchange, struct json_text *rows,
+add_table(struct api_exchange *exchange, struct json_writer *rows,
     const char *begin, const char *member, const char *table, const char *node)
 {
 	int count;
 
-	text_add_word(rows, begin);
-	text_add_string(rows, member);
-	text_add_word(rows, ":[");
+	json_writer_text(rows, begin);
+	json_writer_string(rows, member);
+	json_writer_text(rows, ":[");
 	count = view_rows(&exchange->api->view, table, node, rows);
-	text_add_word(rows, "]");
+	json_writer_text(rows, "]");
 	return count;
 }
 
@@ -80,7 +80,7 @@ resource_status(struct api_exchange *exchange)
 #include <drover/tables/tables.def>
 #undef TABLE
 	};
-	struct json_text rows = { 0 };
+	struct json_writer rows = { 0 };
 	int error = 0;
 	size_t i;
 
@@ -94,7 +94,7 @@ resource_status(struct api_exchange *exchange)
 		    i == 0 ? ",\"tables\":{" : ",", names[i], names[i],
 		    NULL);
 	}
-	text_add_word(&rows, "}");
+	json_writer_text(&rows, "}");
 	resource_rows(exchange, json_pack("{s:i, s:s}", "format", VIEW_FORMAT,
 	    "version", DROVER_VERSION), &rows, error);
 }
@@ -119,7 +119,7 @@ resource_table(struct api_exchange *exchange, const char *member,
     const char *table)
 {
 	char node[ROUTE_NAME_BYTES];
-	struct json_text rows = { 0 };
+	struct json_writer rows = { 0 };
 	int error;
 
 	if (!resource_asked_node(exchange, node))
@@ -175,16 +175,16 @@ resource_node(struct api_exchange *exchange)
 		{ "processes", "process" },
 	};
 	const char *name = exchange->match.name;
-	struct json_text rows = { 0 };
+	struct json_writer rows = { 0 };
 	int found;
 	size_t i;
 
 	if (!resource_have_view(exchange))
 		return;
-	text_add_word(&rows, ",\"node\":");
+	json_writer_text(&rows, ",\"node\":");
 	found = view_rows(&exchange->api->view, "node", name, &rows);
 	if (found == 0) {
-		text_free(&rows);
+		json_writer_free(&rows);
 		exchange_refuse(exchange, REPLY_NO_NODE, name);
 		return;
 	}

@@ -17,7 +17,7 @@
 
 struct api_exchange;
 struct cluster_state;
-struct json_text;
+struct json_writer;
 
 #define RESOURCE(METHOD, pattern, handler, ROLE, SCOPE, query, help)	\
 	void	resource_##handler(struct api_exchange *exchange);
@@ -41,7 +41,7 @@ void	resource_table(struct api_exchange *exchange, const char *member,
  * a refusal if error is negative.  Frees rows and takes ownership of body.
  */
 void	resource_rows(struct api_exchange *exchange, json_t *body,
-	    struct json_text *rows, int error);
+	    struct json_writer *rows, int error);
 /* Return the shared state, or NULL after refusing the request (shared.c). */
 const struct cluster_state *resource_model(struct api_exchange *exchange);
 

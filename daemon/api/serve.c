@@ -75,7 +75,7 @@ serve(struct api_exchange *exchange)
 		exchange_refuse(exchange, reply, detail);
 		return;
 	}
-	if (!session_take(exchange))
+	if (!session_resolve(exchange))
 		return;
 	if (pass_must_identify(exchange)) {
 		pass_credentials(exchange);

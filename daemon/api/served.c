@@ -24,17 +24,17 @@ is_same(const char *one, const char *other)
 /* A router reports its queued requests only to its own node. */
 static int
 add_waiting(struct api_exchange *exchange, const char *node,
-    struct json_text *rows)
+    struct json_writer *rows)
 {
 	char own[ENTRY_NAME_MAX + 1];
 	int count = 0;
 
 	trace_own_node(exchange, own);
-	text_add_word(rows, "],\"waiting\":[");
+	json_writer_text(rows, "],\"waiting\":[");
 	if (node[0] == '\0' || strcmp(node, own) == 0)
 		count = view_rows_where(&exchange->api->view, "request",
 		    "state", "waiting", is_same, rows);
-	text_add_word(rows, "]");
+	json_writer_text(rows, "]");
 	return count;
 }
 
@@ -42,12 +42,12 @@ void
 resource_queues(struct api_exchange *exchange)
 {
 	char node[ROUTE_NAME_BYTES];
-	struct json_text rows = { 0 };
+	struct json_writer rows = { 0 };
 	int count;
 
 	if (!resource_asked_node(exchange, node))
 		return;
-	text_add_word(&rows, ",\"queues\":[");
+	json_writer_text(&rows, ",\"queues\":[");
 	count = view_rows(&exchange->api->view, "queue",
 	    node[0] != '\0' ? node : NULL, &rows);
 	if (count >= 0)
@@ -72,18 +72,18 @@ resource_transfers(struct api_exchange *exchange)
  * Returns their number or a negative errno.
  */
 static int
-add_named(struct api_exchange *exchange, struct json_text *rows,
+add_named(struct api_exchange *exchange, struct json_writer *rows,
     const char *member, const char *table, const char *column,
     bool (*same)(const char *, const char *))
 {
 	int count;
 
-	text_add_word(rows, ",");
-	text_add_string(rows, member);
-	text_add_word(rows, ":[");
+	json_writer_text(rows, ",");
+	json_writer_string(rows, member);
+	json_writer_text(rows, ":[");
 	count = view_rows_where(&exchange->api->view, table, column,
 	    exchange->match.name, same, rows);
-	text_add_word(rows, "]");
+	json_writer_text(rows, "]");
 	return count;
 }
 
@@ -97,7 +97,7 @@ resource_route(struct api_exchange *exchange)
 		{ "queues", "queue", "model" },
 		{ "requests", "request", "model" },
 	};
-	struct json_text rows = { 0 };
+	struct json_writer rows = { 0 };
 	int found = 0, count = 0;
 	size_t i;
 
@@ -109,7 +109,7 @@ resource_route(struct api_exchange *exchange)
 		found += count > 0;
 	}
 	if (count >= 0 && found == 0) {
-		text_free(&rows);
+		json_writer_free(&rows);
 		exchange_refuse(exchange, REPLY_NO_MODEL,
 		    exchange->match.name);
 		return;
@@ -124,14 +124,14 @@ resource_route(struct api_exchange *exchange)
 static bool
 answer_id(struct api_exchange *exchange, const char *member, const char *table)
 {
-	struct json_text rows = { 0 };
+	struct json_writer rows = { 0 };
 	int found;
 
 	if (!resource_have_view(exchange))
 		return true;
 	found = add_named(exchange, &rows, member, table, "id", is_same);
 	if (found == 0) {
-		text_free(&rows);
+		json_writer_free(&rows);
 		return false;
 	}
 	resource_rows(exchange, json_object(), &rows, found);
@@ -156,7 +156,7 @@ came_elsewhere(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])
 {
 	const char *id = exchange->match.name, *end = strrchr(id, '-');
 	char own[ENTRY_NAME_MAX + 1];
-	struct json_text rows = { 0 };
+	struct json_writer rows = { 0 };
 	int found;
 
 	if (end == NULL)
@@ -164,7 +164,7 @@ came_elsewhere(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])
 	snprintf(node, ROUTE_NAME_BYTES, "%.*s", (int)(end - id), id);
 	trace_own_node(exchange, own);
 	found = view_rows(&exchange->api->view, "node", node, &rows);
-	text_free(&rows);
+	json_writer_free(&rows);
 	return found > 0 && strcmp(node, own) != 0;
 }
 

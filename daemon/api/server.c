@@ -218,7 +218,8 @@ api_start(struct api **api, const struct api_options *options)
 		    "%.*s/access.log", API_PATH_BYTES,
 		    options->state_directory);
 	raise_files(&made->limits);
-	error = view_init(&made->view, options->directory, API_SEGMENT_NAME);
+	error = api_view_init(&made->view, options->directory,
+	    API_SEGMENT_NAME);
 	if (error != 0) {
 		free(made);
 		return error;

@@ -131,7 +131,7 @@ void	connection_close(struct api_connection *connection);
  * Send a response and take ownership of body.  "allow" lists the allowed
  * methods, or is "".
  */
-void	connection_answer(struct api_connection *connection,
+void	connection_respond(struct api_connection *connection,
 	    const struct reply_row *row, const char *type, const char *allow,
 	    void *body, size_t length);
 /*
@@ -146,7 +146,7 @@ void	connection_pause(struct api_connection *connection, uint64_t ms,
  * Takes ownership of body.  "more" may be NULL.
  */
 char	*exchange_body(enum reply reply, const char *detail, json_t *body,
-	    const struct json_text *more, size_t *length);
+	    const struct json_writer *more, size_t *length);
 void	exchange_free(struct api_exchange *exchange);
 
 #endif

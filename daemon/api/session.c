@@ -97,7 +97,7 @@ parse_login(struct api_exchange *exchange)
 }
 
 bool
-session_take(struct api_exchange *exchange)
+session_resolve(struct api_exchange *exchange)
 {
 	if (exchange->performed != NULL)
 		return true;

@@ -17,7 +17,7 @@ struct api_exchange;
  * auth/login read the token from the body.  Returns false after refusing the
  * request.
  */
-bool	session_take(struct api_exchange *exchange);
+bool	session_resolve(struct api_exchange *exchange);
 void	sessions_free(struct api *api);
 
 #endif

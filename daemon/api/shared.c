@@ -44,7 +44,7 @@ add_age(const struct api_exchange *exchange, json_t *body)
 
 /* Respond with body and text, and free both. */
 static void
-answer(struct api_exchange *exchange, json_t *body, struct json_text *text)
+answer(struct api_exchange *exchange, json_t *body, struct json_writer *text)
 {
 	add_age(exchange, body);
 	if (text->failed) {
@@ -53,7 +53,7 @@ answer(struct api_exchange *exchange, json_t *body, struct json_text *text)
 	} else {
 		exchange_reply_text(exchange, REPLY_OK, body, text);
 	}
-	text_free(text);
+	json_writer_free(text);
 }
 
 static void
@@ -62,7 +62,7 @@ answer_table(struct api_exchange *exchange, const char *member,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
 {
 	const struct cluster_state *model = resource_model(exchange);
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 
 	if (model == NULL)
 		return;
@@ -120,7 +120,7 @@ answer_with_local_fault(struct api_exchange *exchange,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
 {
 	const struct api_provider *provider = &exchange->api->provider;
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 
 	shared_add_table(exchange, &text, provider->model(provider->context,
 	    NULL, NULL), "faults", ROW_TABLE_FAULT, fits);
@@ -150,7 +150,7 @@ void
 resource_fault(struct api_exchange *exchange)
 {
 	const struct cluster_state *model;
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	struct row_fault local;
 
 	if (shared_local_fault(exchange, &local) &&
@@ -231,7 +231,7 @@ resource_plan(struct api_exchange *exchange)
 	const struct api_provider *provider = &exchange->api->provider;
 	const struct cluster_state *model = resource_model(exchange);
 	int64_t id = strtoll(exchange->match.name, NULL, 10);
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	json_t *impact;
 
 	if (model == NULL)
@@ -378,7 +378,7 @@ void
 resource_accounts(struct api_exchange *exchange)
 {
 	const struct cluster_state *model = resource_model(exchange);
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 
 	if (model == NULL)
 		return;
@@ -394,16 +394,16 @@ void
 resource_keys(struct api_exchange *exchange)
 {
 	const struct cluster_state *model = resource_model(exchange);
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 
 	if (model == NULL)
 		return;
 	shared_add_table(exchange, &text, model, "keys", ROW_TABLE_KEY, NULL);
-	text_add_word(&text, ",\"usage\":[");
+	json_writer_text(&text, ",\"usage\":[");
 	if (view_refresh(&exchange->api->view) == 0 &&
 	    view_rows(&exchange->api->view, "usage", NULL, &text) < 0)
 		text.failed = true;
-	text_add_word(&text, "]");
+	json_writer_text(&text, "]");
 	answer(exchange, json_object(), &text);
 }
 
@@ -428,7 +428,7 @@ void
 resource_cluster_status(struct api_exchange *exchange)
 {
 	const struct api_provider *provider = &exchange->api->provider;
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	json_t *body;
 
 	if (provider->cluster == NULL ||
@@ -436,10 +436,10 @@ resource_cluster_status(struct api_exchange *exchange)
 		exchange_refuse(exchange, REPLY_STARTING, "");
 		return;
 	}
-	text_add_word(&text, ",\"members\":[");
+	json_writer_text(&text, ",\"members\":[");
 	if (view_rows(&exchange->api->view, "member", NULL, &text) < 0)
 		text.failed = true;
-	text_add_word(&text, "]");
+	json_writer_text(&text, "]");
 	body = provider->cluster(provider->context);
 	if (body == NULL)
 		text.failed = true;
@@ -447,7 +447,7 @@ resource_cluster_status(struct api_exchange *exchange)
 }
 
 struct audit_page {
-	struct json_text	text;
+	struct json_writer	text;
 	size_t		limit;
 	size_t		count;
 	int64_t		last;		/* id of the last row */
@@ -462,10 +462,10 @@ add_audit(void *context, const struct row_audit *row)
 	if (page->count >= page->limit && row->id != page->last)
 		return 1;
 	if (page->count++ > 0)
-		text_add_word(&page->text, ",");
+		json_writer_text(&page->text, ",");
 	shared_add_row(&page->text, ROW_TABLE_AUDIT, row);
 	shared_add_wall(&page->text, "time", row->wall_ms);
-	text_add_word(&page->text, "}");
+	json_writer_text(&page->text, "}");
 	page->last = row->id;
 	return page->text.failed ? -ENOMEM : 0;
 }
@@ -519,10 +519,10 @@ resource_audit(struct api_exchange *exchange)
 		return;
 	page.limit = query.limit;
 	query.limit = 0;
-	text_add_word(&page.text, ",\"audit\":[");
+	json_writer_text(&page.text, ",\"audit\":[");
 	error = state_audit_read(provider->state(provider->context), &query,
 	    add_audit, &page);
-	text_add_word(&page.text, "]");
+	json_writer_text(&page.text, "]");
 	if (error >= 0) {
 		/*
 		 * Include the cursor for the next page, or 0 if this page is
@@ -533,7 +533,7 @@ resource_audit(struct api_exchange *exchange)
 		    &page.text);
 		return;
 	}
-	text_free(&page.text);
+	json_writer_free(&page.text);
 	exchange_refuse(exchange, error == -EUCLEAN ? REPLY_STATE_DAMAGED :
 	    REPLY_INTERNAL, strerror(-error));
 }

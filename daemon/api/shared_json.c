@@ -81,7 +81,7 @@ word_of(const char *table, const char *field, int64_t value)
 }
 
 static void
-add_field(struct json_text *text, const struct row_kind *kind,
+add_field(struct json_writer *text, const struct row_kind *kind,
     const struct row_field *field, const void *row)
 {
 	const char *bytes = (const char *)row + field->offset;
@@ -93,19 +93,19 @@ add_field(struct json_text *text, const struct row_kind *kind,
 		if (kind == row_kind(ROW_TABLE_FAULT) &&
 		    strcmp(field->name, "text") == 0)
 			bytes = fault_text_format(shown, bytes);
-		text_add_string(text, bytes);
+		json_writer_string(text, bytes);
 		return;
 	}
 	memcpy(&number, bytes, sizeof(number));
 	word = word_of(kind->name, field->name, number);
 	if (word != NULL)
-		text_add_string(text, word);
+		json_writer_string(text, word);
 	else
-		text_add_integer(text, number);
+		json_writer_integer(text, number);
 }
 
 void
-shared_add_row(struct json_text *text, enum row_table table, const void *row)
+shared_add_row(struct json_writer *text, enum row_table table, const void *row)
 {
 	const struct row_kind *kind = row_kind(table);
 	size_t i, count = 0;
@@ -115,37 +115,37 @@ shared_add_row(struct json_text *text, enum row_table table, const void *row)
 		    table == ROW_TABLE_INVITATION) &&
 		    strcmp(kind->fields[i].name, "hash") == 0)
 			continue;
-		text_add_word(text, count++ == 0 ? "{" : ",");
-		text_add_string(text, kind->fields[i].name);
-		text_add_word(text, ":");
+		json_writer_text(text, count++ == 0 ? "{" : ",");
+		json_writer_string(text, kind->fields[i].name);
+		json_writer_text(text, ":");
 		add_field(text, kind, &kind->fields[i], row);
 	}
 }
 
 void
-shared_add_wall(struct json_text *text, const char *name, int64_t wall_ms)
+shared_add_wall(struct json_writer *text, const char *name, int64_t wall_ms)
 {
-	text_add_word(text, ",");
-	text_add_string(text, name);
-	text_add_word(text, ":");
-	text_add_integer(text, wall_ms * 1000000);
+	json_writer_text(text, ",");
+	json_writer_string(text, name);
+	json_writer_text(text, ":");
+	json_writer_integer(text, wall_ms * 1000000);
 }
 
 static void
-add_ppm(struct json_text *text, const char *name, int32_t ppm)
+add_ppm(struct json_writer *text, const char *name, int32_t ppm)
 {
-	text_add_word(text, ",");
-	text_add_string(text, name);
-	text_add_word(text, ":");
+	json_writer_text(text, ",");
+	json_writer_string(text, name);
+	json_writer_text(text, ":");
 	if (ppm == ACCURACY_UNKNOWN)
-		text_add_word(text, "null");
+		json_writer_text(text, "null");
 	else
-		text_add_integer(text, ppm);
+		json_writer_integer(text, ppm);
 }
 
 /* Append the scores that are derived from a class's counters. */
 static void
-add_accuracy(struct json_text *text, const struct row_accuracy *row)
+add_accuracy(struct json_writer *text, const struct row_accuracy *row)
 {
 	const struct accuracy accuracy = prediction_accuracy(row);
 
@@ -166,36 +166,36 @@ wall_of(const struct api_exchange *exchange, int64_t cluster_ms)
 }
 
 static void
-add_end(const struct api_exchange *exchange, struct json_text *text,
+add_end(const struct api_exchange *exchange, struct json_writer *text,
     const struct row_key *key)
 {
 	if (key->expires_ms == 0)
-		text_add_word(text, ",\"expires\":null");
+		json_writer_text(text, ",\"expires\":null");
 	else
 		shared_add_wall(text, "expires", wall_of(exchange,
 		    key->expires_ms));
 }
 
 static void
-add_cause(struct json_text *text, const struct cluster_state *model,
+add_cause(struct json_writer *text, const struct cluster_state *model,
     const struct row_fault *fault)
 {
 	const struct row_fault *cause = correlate_cause(model, fault);
 
-	text_add_word(text, ",\"cause\":");
-	text_add_integer(text, cause == NULL ? 0 : cause->id);
+	json_writer_text(text, ",\"cause\":");
+	json_writer_integer(text, cause == NULL ? 0 : cause->id);
 }
 
 static void
-add_priority(struct json_text *text, const struct view_number *priorities,
+add_priority(struct json_writer *text, const struct view_number *priorities,
     int count, const struct row_fault *fault)
 {
 	int i = 0;
 
 	while (i < count && priorities[i].id != fault->id)
 		i++;
-	text_add_word(text, ",\"priority\":");
-	text_add_real(text, i < count ? priorities[i].value : NAN);
+	json_writer_text(text, ",\"priority\":");
+	json_writer_real(text, i < count ? priorities[i].value : NAN);
 }
 
 bool
@@ -208,7 +208,7 @@ shared_local_fault(const struct api_exchange *exchange, struct row_fault *fault)
 }
 
 void
-shared_add_table(struct api_exchange *exchange, struct json_text *text,
+shared_add_table(struct api_exchange *exchange, struct json_writer *text,
     const struct cluster_state *model, const char *member, enum row_table table,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
 {
@@ -224,13 +224,13 @@ shared_add_table(struct api_exchange *exchange, struct json_text *text,
 	if (table == ROW_TABLE_FAULT && view_refresh(&exchange->api->view) == 0)
 		weighed = view_numbers(&exchange->api->view, "fault",
 		    "priority", &priorities);
-	text_add_word(text, ",");
-	text_add_string(text, member);
-	text_add_word(text, ":[");
+	json_writer_text(text, ",");
+	json_writer_string(text, member);
+	json_writer_text(text, ":[");
 	if (table == ROW_TABLE_FAULT && shared_local_fault(exchange, &local) &&
 	    (fits == NULL || fits(exchange, &local))) {
 		shared_add_row(text, table, &local);
-		text_add_word(text, ",\"cause\":0,\"priority\":null}");
+		json_writer_text(text, ",\"cause\":0,\"priority\":null}");
 		count++;
 	}
 	for (i = 0; model != NULL && i < model_count(model, table); i++) {
@@ -238,7 +238,7 @@ shared_add_table(struct api_exchange *exchange, struct json_text *text,
 		if (fits != NULL && !fits(exchange, row))
 			continue;
 		if (count++ > 0)
-			text_add_word(text, ",");
+			json_writer_text(text, ",");
 		shared_add_row(text, table, row);
 		if (table == ROW_TABLE_HOLD)
 			shared_add_wall(text, "until", wall_of(exchange,
@@ -251,8 +251,8 @@ shared_add_table(struct api_exchange *exchange, struct json_text *text,
 			add_end(exchange, text, row);
 		if (table == ROW_TABLE_ACCURACY)
 			add_accuracy(text, row);
-		text_add_word(text, "}");
+		json_writer_text(text, "}");
 	}
-	text_add_word(text, "]");
+	json_writer_text(text, "]");
 	free(priorities);
 }

@@ -14,10 +14,10 @@ struct api_exchange;
  * Append a row as an object, which the caller must close.  Secret hashes are
  * omitted.  Cluster times are in ms, as stored.
  */
-void	shared_add_row(struct json_text *text, enum row_table table,
+void	shared_add_row(struct json_writer *text, enum row_table table,
 	    const void *row);
 /* Append a member that holds a wall-clock time in ns. */
-void	shared_add_wall(struct json_text *text, const char *name,
+void	shared_add_wall(struct json_writer *text, const char *name,
 	    int64_t wall_ms);
 /* Get the provider's local fault.  Returns false if there is none. */
 bool	shared_local_fault(const struct api_exchange *exchange,
@@ -27,9 +27,9 @@ bool	shared_local_fault(const struct api_exchange *exchange,
  * fits is NULL.  The fault table includes the local fault, and for that table
  * model may be NULL.
  */
-void	shared_add_table(struct api_exchange *exchange, struct json_text *text,
-	    const struct cluster_state *model, const char *member,
-	    enum row_table table,
+void	shared_add_table(struct api_exchange *exchange,
+	    struct json_writer *text, const struct cluster_state *model,
+	    const char *member, enum row_table table,
 	    bool (*fits)(const struct api_exchange *exchange, const void *row));
 
 #endif

@@ -52,7 +52,7 @@ on_role(void *context, enum reply reply, const void *bytes, size_t length)
 	enum role role = ROLE_VIEWER;
 	json_t *body = NULL;
 
-	if (reply == REPLY_OK && passed_answer_decode(bytes, length,
+	if (reply == REPLY_OK && passed_reply_decode(bytes, length,
 	    &answered) == 0 && reply_is_done(answered.reply))
 		body = json_loadb(answered.body, answered.body_bytes, 0,
 		    NULL);

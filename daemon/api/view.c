@@ -13,7 +13,7 @@
 #define ATTEMPTS		8
 
 int
-view_init(struct api_view *view, const char *directory, const char *name)
+api_view_init(struct api_view *view, const char *directory, const char *name)
 {
 	int length;
 
@@ -166,37 +166,37 @@ copy_table(struct copy *copy, const struct drover_segment *segment,
 }
 
 static void
-add_value(struct json_text *text, const struct drover_segment *segment,
+add_value(struct json_writer *text, const struct drover_segment *segment,
     const struct drover_column *column, const void *row)
 {
 	char value[TEXT_BYTES];
 
 	switch (column->type) {
 	case DROVER_TYPE_F64:
-		text_add_real(text, drover_get_f64(column, row));
+		json_writer_real(text, drover_get_f64(column, row));
 		break;
 	case DROVER_TYPE_I64:
-		text_add_integer(text, drover_get_i64(column, row));
+		json_writer_integer(text, drover_get_i64(column, row));
 		break;
 	default:
 		drover_get_str(segment, column, row, value, sizeof(value));
-		text_add_string(text, value);
+		json_writer_string(text, value);
 		break;
 	}
 }
 
 static void
-add_row(struct json_text *text, const struct copy *copy, const void *row)
+add_row(struct json_writer *text, const struct copy *copy, const void *row)
 {
 	uint32_t i;
 
 	for (i = 0; i < copy->table.columns; i++) {
-		text_add(text, i == 0 ? "{" : ",", 1);
-		text_add_string(text, copy->columns[i].name);
-		text_add(text, ":", 1);
+		json_writer_add(text, i == 0 ? "{" : ",", 1);
+		json_writer_string(text, copy->columns[i].name);
+		json_writer_add(text, ":", 1);
 		add_value(text, copy->segment, &copy->columns[i], row);
 	}
-	text_add(text, "}", 1);
+	json_writer_add(text, "}", 1);
 }
 
 /* A row filter. */
@@ -230,7 +230,7 @@ row_fits(const struct copy *copy, const struct filter *filter,
 
 static int
 add_rows(const struct copy *copy, const struct filter *filter,
-    struct json_text *text)
+    struct json_writer *text)
 {
 	const unsigned char *row;
 	int count = 0;
@@ -241,7 +241,7 @@ add_rows(const struct copy *copy, const struct filter *filter,
 		if (!row_fits(copy, filter, row))
 			continue;
 		if (count++ > 0)
-			text_add(text, ",", 1);
+			json_writer_add(text, ",", 1);
 		add_row(text, copy, row);
 	}
 	return text->failed ? -ENOMEM : count;
@@ -250,7 +250,7 @@ add_rows(const struct copy *copy, const struct filter *filter,
 int
 view_rows_where(const struct api_view *view, const char *table,
     const char *column, const char *value,
-    bool (*same)(const char *one, const char *other), struct json_text *text)
+    bool (*same)(const char *one, const char *other), struct json_writer *text)
 {
 	struct filter filter = { .value = value, .same = same };
 	struct copy copy;
@@ -269,7 +269,7 @@ view_rows_where(const struct api_view *view, const char *table,
 
 int
 view_rows(const struct api_view *view, const char *table, const char *node,
-    struct json_text *text)
+    struct json_writer *text)
 {
 	int result = view_rows_where(view, table, "node", node, is_equal,
 	    text);
@@ -282,10 +282,10 @@ int
 view_each(const struct api_view *view, const char *table,
     bool (*wanted)(const struct drover_column *column),
     void (*take)(void *context, uint32_t slot, uint32_t generation,
-    const struct json_text *row), void *context)
+    const struct json_writer *row), void *context)
 {
 	const struct filter all = { .value = NULL };
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	struct copy copy;
 	const unsigned char *row;
 	uint32_t i, columns = 0;
@@ -308,7 +308,7 @@ view_each(const struct api_view *view, const char *table,
 			    row)->generation, &text);
 	}
 	result = text.failed ? -ENOMEM : 0;
-	text_free(&text);
+	json_writer_free(&text);
 	copy_free(&copy);
 	return result;
 }

@@ -26,7 +26,7 @@ struct view_number {
 	double	value;
 };
 
-int	view_init(struct api_view *view, const char *directory,
+int	api_view_init(struct api_view *view, const char *directory,
 	    const char *name);
 void	view_close(struct api_view *view);
 
@@ -42,12 +42,12 @@ int	view_refresh(struct api_view *view);
  * rows or a negative errno.
  */
 int	view_rows(const struct api_view *view, const char *table,
-	    const char *node, struct json_text *text);
+	    const char *node, struct json_writer *text);
 /* Like view_rows(), for rows whose column matches value according to same(). */
 int	view_rows_where(const struct api_view *view, const char *table,
 	    const char *column, const char *value,
 	    bool (*same)(const char *one, const char *other),
-	    struct json_text *text);
+	    struct json_writer *text);
 /*
  * Call take() with each row as an object, in slot order.  "wanted" selects the
  * columns, or is NULL for all.  Returns 0 or a negative errno.
@@ -55,7 +55,7 @@ int	view_rows_where(const struct api_view *view, const char *table,
 int	view_each(const struct api_view *view, const char *table,
 	    bool (*wanted)(const struct drover_column *column),
 	    void (*take)(void *context, uint32_t slot, uint32_t generation,
-	    const struct json_text *row), void *context);
+	    const struct json_writer *row), void *context);
 /*
  * Store the values of a floating-point column, each with its row's "id", in an
  * allocated array.  NaN values are skipped.  Returns the count or a negative

@@ -114,7 +114,7 @@ scan_blobs(struct clean *clean, int store)
 
 	if (stream == NULL)
 		return -errno;
-	manifests_take_rights(fd);
+	manifests_become_owner(fd);
 	while ((found = readdir(stream)) != NULL) {
 		if (fstatat(fd, found->d_name, &status,
 		    AT_SYMLINK_NOFOLLOW) != 0 ||

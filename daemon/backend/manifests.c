@@ -149,7 +149,7 @@ manifests_open_blobs(int store)
 }
 
 void
-manifests_take_rights(int blobs)
+manifests_become_owner(int blobs)
 {
 	struct stat status;
 

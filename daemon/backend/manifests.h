@@ -32,7 +32,7 @@ int	manifests_walk(int store, manifest_visit *visit, void *context);
 /* Open the blob directory, and return its descriptor. */
 int	manifests_open_blobs(int store);
 /* Switch to the file system identity of the directory's owner, and back. */
-void	manifests_take_rights(int blobs);
+void	manifests_become_owner(int blobs);
 void	manifests_give_rights_back(void);
 
 #endif

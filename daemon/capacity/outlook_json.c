@@ -102,9 +102,9 @@ row_of(const struct outlook *outlook, const struct outlook_row *row,
 	return json_pack("{s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, "
 	    "s:o, s:o, s:o, s:o, s:o, s:o*}",
 	    "resource", outlook_kinds[row->resource].name,
-	    "node", row->node[0] == '\0' ? json_null() : text_json(row->node),
-	    "unit", row->unit, "now", encode_number(row->now),
-	    "peak", encode_number(peak.expected),
+	    "node", row->node[0] == '\0' ? json_null() :
+	    json_string_lossy(row->node), "unit", row->unit, "now",
+	    encode_number(row->now), "peak", encode_number(peak.expected),
 	    "peak_low", encode_number(peak.low),
 	    "peak_high", encode_number(peak.high),
 	    "limit", encode_number(row->limit),
@@ -147,7 +147,8 @@ names_of(const struct outlook_lack *lack)
 	size_t i;
 
 	for (i = 0; i < lack->count && i < OUTLOOK_NAMES; i++)
-		(void)json_array_append_new(names, text_json(lack->names[i]));
+		(void)json_array_append_new(names,
+		    json_string_lossy(lack->names[i]));
 	return names;
 }
 

@@ -160,7 +160,7 @@ consensus_lost(struct consensus *consensus, const char *address)
 }
 
 void
-consensus_tell_commit(struct consensus *consensus)
+consensus_send_commit(struct consensus *consensus)
 {
 	if (consensus->phase == PHASE_STARTED && consensus_leads(consensus))
 		disk_beat(&consensus->disk);
@@ -192,7 +192,7 @@ on_tick(void *context)
 	forget_silent_leader(consensus);
 	(void)consensus_time_ms(consensus);
 	probe_disk(consensus);
-	consensus_tell_time(consensus);
+	consensus_record_time(consensus);
 	consensus_compact_step(consensus);
 	consensus_yield_if_full(consensus);
 	return rest_ms(consensus);

@@ -306,7 +306,7 @@ int	consensus_transfer(struct consensus *consensus, uint64_t id,
 	    consensus_finished *done, void *context);
 
 /* Send the commit index to the followers now, ahead of the next heartbeat. */
-void	consensus_tell_commit(struct consensus *consensus);
+void	consensus_send_commit(struct consensus *consensus);
 /*
  * Report that the link to a server was lost.  If it is the leader, half of the
  * election timeout is treated as already elapsed.

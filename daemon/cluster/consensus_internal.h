@@ -108,7 +108,7 @@ int	consensus_not_taken(struct consensus *consensus, int raft_error);
  * If the log is idle, append an entry that records the cluster time.  Called
  * on every tick.
  */
-void	consensus_tell_time(struct consensus *consensus);
+void	consensus_record_time(struct consensus *consensus);
 /* Convert the final status of an accepted request to 0 or a negative errno. */
 int	consensus_ended(struct consensus *consensus, int raft_status);
 

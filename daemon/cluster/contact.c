@@ -53,7 +53,7 @@ find_server(const struct contact *contact, uint64_t id)
 }
 
 int64_t
-contact_answer_age_ms(const struct contact *contact, uint64_t id,
+contact_reply_age_ms(const struct contact *contact, uint64_t id,
     int64_t now_ms)
 {
 	size_t i = find_server(contact, id);
@@ -113,7 +113,7 @@ majority_age_ms(const struct contact *contact, const struct raft *raft,
 		if (all->servers[i].role != RAFT_VOTER)
 			continue;
 		age = all->servers[i].id == raft->id ? 0 :
-		    contact_answer_age_ms(contact, all->servers[i].id,
+		    contact_reply_age_ms(contact, all->servers[i].id,
 		    now_ms);
 		for (j = count++; j > 0 && ages[j - 1] > age; j--)
 			ages[j] = ages[j - 1];

@@ -36,7 +36,7 @@ void	contact_note(struct contact *contact, struct raft *raft,
 /* Return the time since heard_ms, or INT64_MAX if there was no contact. */
 int64_t	contact_age_ms(const struct contact *contact, int64_t now_ms);
 /* Return the time since a server last responded to us, or INT64_MAX. */
-int64_t	contact_answer_age_ms(const struct contact *contact, uint64_t id,
+int64_t	contact_reply_age_ms(const struct contact *contact, uint64_t id,
 	    int64_t now_ms);
 /*
  * Check that a server has reserved room_kib.  Unknown servers are assumed to.

@@ -81,7 +81,7 @@ discovery_addresses(struct discovery *discovery, const char *node,
 				count = add_address(services->list[i].address,
 				    addresses, count, max);
 	}
-	finder_take(discovery->finder, &discovery->found);
+	finder_results(discovery->finder, &discovery->found);
 	for (i = 0; i < found->count; i++)
 		count = add_address(found->addresses[i], addresses, count, max);
 	return count;
@@ -91,7 +91,7 @@ void
 discovery_outer(struct discovery *discovery, char ipv4[ADDRESS_BYTES],
     char ipv6[ADDRESS_BYTES])
 {
-	finder_take(discovery->finder, &discovery->found);
+	finder_results(discovery->finder, &discovery->found);
 	memcpy(ipv4, discovery->found.outer_ipv4, ADDRESS_BYTES);
 	memcpy(ipv6, discovery->found.outer_ipv6, ADDRESS_BYTES);
 }
@@ -104,7 +104,7 @@ discovery_problem(struct discovery *discovery, char text[FINDER_TEXT_BYTES])
 	char *told;
 	int i;
 
-	finder_take(discovery->finder, &discovery->found);
+	finder_results(discovery->finder, &discovery->found);
 	if (discovery->mdns != NULL)
 		problems[SOURCE_LAN] = mdns_problem(discovery->mdns);
 	for (i = 0; i < SOURCES; i++) {

@@ -275,7 +275,7 @@ finder_stop(struct finder *finder)
 }
 
 void
-finder_take(struct finder *finder, struct finder_found *found)
+finder_results(struct finder *finder, struct finder_found *found)
 {
 	background_lock(finder->background);
 	*found = finder->work->found;

@@ -49,6 +49,6 @@ int	finder_start(struct finder **finder,
 	    const struct finder_options *options);
 void	finder_stop(struct finder *finder);
 /* Copy the latest results. */
-void	finder_take(struct finder *finder, struct finder_found *found);
+void	finder_results(struct finder *finder, struct finder_found *found);
 
 #endif

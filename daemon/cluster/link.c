@@ -213,7 +213,7 @@ handle_frame(struct link *link, const struct link_frame *frame)
 	else if (link->state == LINK_GREETING)
 		handle_hello(link, frame);
 	else if (frame->type == LINK_BEAT && link->state >= LINK_TAKEN)
-		link_take_beat(link, frame);
+		link_receive_beat(link, frame);
 	else
 		link->common->events->came(link, frame);
 }
@@ -328,7 +328,7 @@ on_timer(uv_timer_t *timer)
 }
 
 void
-link_take(struct link *link)
+link_activate(struct link *link)
 {
 	struct link_common *common = link->common;
 

@@ -138,7 +138,7 @@ int	link_write(struct link *link, uint16_t type, const void *first,
 	    size_t first_bytes, const void *rest, size_t rest_bytes);
 size_t	link_waiting(const struct link *link);
 /* Make a greeted link the active one for its peer. */
-void	link_take(struct link *link);
+void	link_activate(struct link *link);
 /* Return true if the link is so new that both nodes may have dialed at once. */
 bool	link_is_young(const struct link *link);
 /* Restart the timeout, for a joining node. */
@@ -158,7 +158,7 @@ void	link_close(struct link *link);
 
 /* link_beat.c: heartbeat handling.  Call link_beat() once per interval. */
 void	link_begin_beats(struct link *link);
-void	link_take_beat(struct link *link, const struct link_frame *frame);
+void	link_receive_beat(struct link *link, const struct link_frame *frame);
 /* Check whether the peer is silent although its kernel still sends ACKs. */
 bool	link_stands_still(const struct link *link);
 void	link_beat(struct link *link);

@@ -36,7 +36,7 @@ send_beat(struct link *link)
 }
 
 void
-link_take_beat(struct link *link, const struct link_frame *frame)
+link_receive_beat(struct link *link, const struct link_frame *frame)
 {
 	uint64_t now = now_us(), times[3], took, mean = link->round_trip_us;
 

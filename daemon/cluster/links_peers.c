@@ -165,7 +165,7 @@ activate_link(struct link *link, uint64_t after)
 	if (peer->dialing == link)
 		peer->dialing = NULL;
 	guest_leaves(peer->links, link);
-	link_take(link);
+	link_activate(link);
 	peer->link = link;
 	if (after != 0) {
 		(void)link_write(held, LINK_MOVED, NULL, 0, NULL, 0);

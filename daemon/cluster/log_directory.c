@@ -134,7 +134,7 @@ move_into_place(const char *new, const char *path)
 	error = sync_directory(new);
 	if (error != 0)
 		return error;
-	return rename(new, path) == 0 ? durable_sync_name(path) : -errno;
+	return rename(new, path) == 0 ? file_sync_name(path) : -errno;
 }
 
 int
@@ -167,7 +167,7 @@ log_directory_make_empty(const struct log_directory *directory,
 	int error;
 
 	error = mkdir(directory->path, 0700) == 0 ?
-	    durable_sync_name(directory->path) : -errno;
+	    file_sync_name(directory->path) : -errno;
 	if (error != 0)
 		set_error(complaint, directory->path, strerror(-error), 0);
 	return error;
@@ -229,7 +229,7 @@ log_directory_make_reserve(const struct log_directory *directory)
 int
 log_directory_begin_taking(const struct log_directory *directory)
 {
-	return durable_write(directory->taking, 0600, NULL, 0);
+	return file_save(directory->taking, 0600, NULL, 0);
 }
 
 void
@@ -301,7 +301,7 @@ log_directory_replace(const struct log_directory *directory,
 {
 	const char *path = directory->path;
 	char aside[PATH_MAX];
-	int error = durable_aside_name(path, ending, aside);
+	int error = file_aside_name(path, ending, aside);
 
 	if (error == 0)
 		error = sync_directory(new);
@@ -312,7 +312,7 @@ log_directory_replace(const struct log_directory *directory,
 		error = rename(new, aside) == 0 ? 0 : -errno;
 	else if (rename(path, aside) != 0 || rename(new, path) != 0)
 		error = -errno;
-	return error == 0 ? durable_sync_name(path) : error;
+	return error == 0 ? file_sync_name(path) : error;
 }
 
 int
@@ -327,7 +327,7 @@ consensus_set_aside(const char *directory, const char *ending,
 	if (error != 0)
 		return error;
 	if (log_directory_has_log(&log))
-		error = durable_set_aside(log.path, ending, aside);
+		error = file_set_aside(log.path, ending, aside);
 	if (error == 0)
 		error = sync_directory(directory);
 	if (error != 0) {

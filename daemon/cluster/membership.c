@@ -67,7 +67,7 @@ describe_server(struct consensus *consensus, const struct raft_server *from,
 	(void)raft_match_index(raft, from->id, &match);
 	server->match_index = match;
 	server->answered_ms = from->id == raft->id ? 0 :
-	    contact_answer_age_ms(&consensus->contact, from->id,
+	    contact_reply_age_ms(&consensus->contact, from->id,
 	    consensus_boot_ms(consensus));
 	server->lost_entries = contact_lost_entries(&consensus->contact, raft,
 	    from->id, consensus_boot_ms(consensus));

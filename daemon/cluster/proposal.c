@@ -197,7 +197,7 @@ on_time_logged(struct raft_apply *request, int status, void *result)
 }
 
 void
-consensus_tell_time(struct consensus *consensus)
+consensus_record_time(struct consensus *consensus)
 {
 	int64_t boot_ms = consensus_boot_ms(consensus);
 	struct raft_buffer buffer;

@@ -36,7 +36,7 @@ await_response(const struct question *question, int64_t wait_ms,
 		    MSG_DONTWAIT);
 		if (length == -1 && errno != EAGAIN && errno != EINTR)
 			return -errno;
-		error = length <= 0 ? -EBADMSG : stun_answer_read(answer,
+		error = length <= 0 ? -EBADMSG : stun_response_read(answer,
 		    (size_t)length, question->id, outer, code);
 		if (error != -EBADMSG)
 			return error;

@@ -142,7 +142,7 @@ is_known(unsigned int type)
 }
 
 int
-stun_answer_read(const void *answer, size_t length,
+stun_response_read(const void *answer, size_t length,
     const unsigned char id[STUN_ID_BYTES], struct sockaddr_storage *outer,
     int *code)
 {

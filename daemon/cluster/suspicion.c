@@ -451,7 +451,7 @@ finish_round(struct suspicions *suspicions, int64_t now_ms)
 }
 
 bool
-suspicion_look(struct suspicions *suspicions, int64_t now_ms,
+suspicion_poll(struct suspicions *suspicions, int64_t now_ms,
     struct suspicion_decision *decision)
 {
 	struct suspicion *node;

@@ -92,7 +92,7 @@ struct suspicions {
 	struct suspicion	*nodes;
 	size_t			 room;
 	size_t			 count;		/* slots in use */
-	/* Next node for suspicion_look() to check. */
+	/* Next node for suspicion_poll() to check. */
 	size_t			 cursor;
 	/* Nodes that vanished in the last minute. */
 	size_t			 recent;
@@ -103,7 +103,7 @@ struct suspicions {
 	int64_t			 doubt_ms;	/* late_ms after decay */
 };
 
-/* An action that suspicion_look() requests. */
+/* An action that suspicion_poll() requests. */
 struct suspicion_decision {
 	int			 node;
 	/* The member to ask about the node, or -1 if this is a state change. */
@@ -150,7 +150,7 @@ void	suspicion_counted(struct suspicions *suspicions, int node,
 /* Record the end of a link.  in_order means that the node announced it. */
 void	suspicion_ended(struct suspicions *suspicions, int node,
 	    bool in_order, int64_t now_ms);
-/* Record the lateness of the timer, before each round of suspicion_look(). */
+/* Record the lateness of the timer, before each round of suspicion_poll(). */
 void	suspicion_late(struct suspicions *suspicions, int64_t late_ms,
 	    int64_t now_ms);
 /* Record how long ago a witness heard a node, or -1 if it never did. */
@@ -164,7 +164,7 @@ int64_t	suspicion_heard_ago_ms(const struct suspicions *suspicions,
  * Get the next decision.  Every half second, call this repeatedly with the
  * same now_ms until it returns false.
  */
-bool	suspicion_look(struct suspicions *suspicions, int64_t now_ms,
+bool	suspicion_poll(struct suspicions *suspicions, int64_t now_ms,
 	    struct suspicion_decision *decision);
 
 #endif

@@ -34,7 +34,7 @@ can_lead(struct consensus *consensus, const struct raft_server *server)
 	const struct raft *raft = &consensus->raft;
 
 	return server->role == RAFT_VOTER && server->id != raft->id &&
-	    contact_answer_age_ms(&consensus->contact, server->id,
+	    contact_reply_age_ms(&consensus->contact, server->id,
 	    consensus_boot_ms(consensus)) <= raft->election_timeout &&
 	    contact_has_room(&consensus->contact, server->id,
 	    consensus->threshold_kib);

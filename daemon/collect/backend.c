@@ -90,7 +90,7 @@ on_done(void *context, const struct http_result *result)
 {
 	struct backend_watch *watch = context;
 
-	backend_round_take(watch, result);
+	backend_round_handle(watch, result);
 	/*
 	 * Send the canary now: the model list may be invalid by the next tick.
 	 */
@@ -281,7 +281,7 @@ backend_watch_pace(struct backend_watch *watch,
 }
 
 void
-backend_watch_look(struct backend_watch *watch)
+backend_watch_refresh(struct backend_watch *watch)
 {
 	watch->slow_next_ms = 0;
 	watch->models_known = MODELS_CHANGED;
@@ -317,7 +317,7 @@ backend_watch_doubt(struct backend_watch *watch, const char *model)
 	str_copy(watch->canary_model, sizeof(watch->canary_model), model);
 	/* The model of the next canary is chosen when the models are polled. */
 	if (model[0] != '\0')
-		backend_watch_look(watch);
+		backend_watch_refresh(watch);
 }
 
 void

@@ -154,7 +154,7 @@ void	backend_watch_use(struct backend_watch *watch, enum backend_use use);
  * Poll all endpoints at once because the models have changed.  No canary is
  * sent until the new list is known.
  */
-void	backend_watch_look(struct backend_watch *watch);
+void	backend_watch_refresh(struct backend_watch *watch);
 /*
  * Get the status.  connections and in_flight are left as NaN; see
  * backend_status_conclude().

@@ -94,9 +94,9 @@ find_by_models(struct backend_watch *watch, const struct http_result *result)
 		return VERDICT_FAILED;
 	/* The round skips the first endpoint of the new driver. */
 	if (backend_driver(kind) == &openai_driver)
-		return openai_take_listing(watch, result);
+		return openai_handle_listing(watch, result);
 	if (backend_driver(kind) == &sglang_driver)
-		return openai_take_models(watch, result);
+		return openai_handle_models(watch, result);
 	return VERDICT_NEXT;
 }
 
@@ -186,7 +186,7 @@ backend_verdict(int error)
 }
 
 enum verdict
-backend_take_version(struct backend_watch *watch,
+backend_parse_version(struct backend_watch *watch,
     const struct http_result *result)
 {
 	return backend_verdict(ollama_parse_version(result->body,

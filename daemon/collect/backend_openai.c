@@ -39,7 +39,7 @@ openai_parse_owner(const char *body, size_t length, char *owner, size_t size)
 }
 
 enum verdict
-openai_take_models(struct backend_watch *watch,
+openai_handle_models(struct backend_watch *watch,
     const struct http_result *result)
 {
 	watch->loaded_known = openai_parse_models(result->body,
@@ -48,7 +48,7 @@ openai_take_models(struct backend_watch *watch,
 }
 
 enum verdict
-openai_take_listing(struct backend_watch *watch,
+openai_handle_listing(struct backend_watch *watch,
     const struct http_result *result)
 {
 	char owner[64];
@@ -66,7 +66,7 @@ openai_take_listing(struct backend_watch *watch,
 	}
 	if (!watch->status.proxy) {
 		model_list_clear(&watch->stored);
-		return openai_take_models(watch, result);
+		return openai_handle_models(watch, result);
 	}
 	watch->stored_known = openai_parse_models(result->body,
 	    result->body_bytes, &watch->stored) == 0;

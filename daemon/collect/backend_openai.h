@@ -23,14 +23,14 @@ int	sglang_parse_metrics(const char *body, size_t length,
 	    struct server_metrics *metrics);
 
 /* Response handlers and other helpers that the drivers share. */
-enum verdict openai_take_models(struct backend_watch *watch,
+enum verdict openai_handle_models(struct backend_watch *watch,
 	    const struct http_result *result);
 /*
  * Parse the /v1/models response of an "openai" backend.  Use the llama-swap
  * driver if the models' owner field names llama-swap, and the generic driver
  * otherwise.
  */
-enum verdict openai_take_listing(struct backend_watch *watch,
+enum verdict openai_handle_listing(struct backend_watch *watch,
 	    const struct http_result *result);
 /* Return how many models of the list are loaded. */
 double	openai_count_loaded(const struct model_list *models);

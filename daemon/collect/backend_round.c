@@ -321,7 +321,7 @@ classify_response(struct backend_watch *watch, const struct http_result *result)
 }
 
 void
-backend_round_take(struct backend_watch *watch,
+backend_round_handle(struct backend_watch *watch,
     const struct http_result *result)
 {
 	if (watch->endpoint->probe && result->error == 0)

@@ -18,7 +18,7 @@ void	backend_round_begin(struct backend_watch *watch,
 const struct backend_endpoint *backend_round_at_rest(
 	    struct backend_watch *watch);
 /* Handle the result of the pending request. */
-void	backend_round_take(struct backend_watch *watch,
+void	backend_round_handle(struct backend_watch *watch,
 	    const struct http_result *result);
 /* The "late" callback of struct http_events; context is the watch. */
 void	backend_round_late(void *context);

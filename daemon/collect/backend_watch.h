@@ -151,7 +151,7 @@ struct backend_watch {
 /* Return VERDICT_NEXT if error is 0, and VERDICT_FAILED otherwise. */
 enum verdict backend_verdict(int error);
 /* Parse {"version": "0.24.0"}, as sent by Ollama and vLLM. */
-enum verdict backend_take_version(struct backend_watch *watch,
+enum verdict backend_parse_version(struct backend_watch *watch,
 	    const struct http_result *result);
 bool	backend_now_and_then(const struct backend_watch *watch);
 /* Convert the results of a round into metric values and models. */

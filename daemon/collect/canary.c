@@ -100,7 +100,7 @@ classify_text(const json_t *answer)
 }
 
 enum canary_outcome
-canary_judge_answer(const char *body, size_t length)
+canary_judge_response(const char *body, size_t length)
 {
 	json_t *answer = backend_json_parse_tokens(body, length);
 	enum canary_outcome outcome = classify_text(answer);
@@ -119,7 +119,7 @@ classify_result(struct canary *canary, const struct http_result *result)
 	if (result->error != 0)
 		return CANARY_OUTCOME_FAILED;
 	if (result->status == 200)
-		return canary_judge_answer(result->body, result->body_bytes);
+		return canary_judge_response(result->body, result->body_bytes);
 	if (result->status == 429 || result->status == 503)
 		return CANARY_OUTCOME_NONE;
 	canary->refused = result->status < 500 || result->status == 501;

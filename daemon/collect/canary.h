@@ -94,6 +94,6 @@ int	canary_socket(const struct canary *canary);
  * is WRONG if the body is not a completion, has no tokens, or repeats a single
  * character, which is what a model produces when its values have become NaN.
  */
-enum canary_outcome canary_judge_answer(const char *body, size_t length);
+enum canary_outcome canary_judge_response(const char *body, size_t length);
 
 #endif

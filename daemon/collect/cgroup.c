@@ -32,12 +32,12 @@ cgroup_open(struct cgroup *cgroup, const char *root)
 static void
 close_sources(struct cgroup *cgroup)
 {
-	source_close(&cgroup->usage);
-	source_close(&cgroup->events);
-	source_close(&cgroup->failures);
-	source_close(&cgroup->cpu_pressure.source);
-	source_close(&cgroup->memory_pressure.source);
-	source_close(&cgroup->io_pressure.source);
+	source_file_close(&cgroup->usage);
+	source_file_close(&cgroup->events);
+	source_file_close(&cgroup->failures);
+	source_file_close(&cgroup->cpu_pressure.source);
+	source_file_close(&cgroup->memory_pressure.source);
+	source_file_close(&cgroup->io_pressure.source);
 }
 
 void
@@ -112,7 +112,7 @@ static void
 open_file(struct collect_source *source, const char *root, const char *mount,
     struct collect_text path, const char *file)
 {
-	source_open(source, "%s/sys/fs/cgroup%s%.*s/%s", root, mount,
+	source_file_open(source, "%s/sys/fs/cgroup%s%.*s/%s", root, mount,
 	    (int)text_length(path), path.at, file);
 }
 

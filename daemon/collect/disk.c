@@ -30,7 +30,7 @@ close_all(struct disk *disks, size_t count)
 	size_t i;
 
 	for (i = 0; i < count; i++)
-		source_close(&disks[i].stat);
+		source_file_close(&disks[i].stat);
 	free(disks);
 }
 
@@ -109,7 +109,7 @@ disk_open(struct disk *disk, const char *root, const char *name,
 	    (int)sizeof(disk->name))
 		return false;
 	read_label(disk, root, name, buffer);
-	source_open(&disk->stat, "%s/sys/block/%s/stat", root, name);
+	source_file_open(&disk->stat, "%s/sys/block/%s/stat", root, name);
 	disk->before = unknown;
 	return true;
 }

@@ -38,11 +38,11 @@ take_running(struct backend_watch *watch, const struct http_result *result)
 /* None of these endpoints starts a model or keeps one running. */
 static const struct backend_endpoint swap_endpoints[] = {
 	{ .path = "/v1/models", .probe = true, .essential = true,
-	    .take = openai_take_listing, .rest_turns = 3 },
+	    .take = openai_handle_listing, .rest_turns = 3 },
 	{ .path = "/running", .essential = true, .take = take_running,
 	    .rest_turns = 1 },
 	{ .path = "/api/version", .wanted = backend_now_and_then,
-	    .take = backend_take_version },
+	    .take = backend_parse_version },
 };
 
 static void

@@ -27,7 +27,7 @@ take_tags(struct backend_watch *watch, const struct http_result *result)
 
 static const struct backend_endpoint ollama_endpoints[] = {
 	{ .path = "/api/version", .probe = true, .essential = true,
-	    .take = backend_take_version },
+	    .take = backend_parse_version },
 	{ .path = "/api/ps", .essential = true, .take = take_ps,
 	    .rest_turns = 1 },
 	{ .path = "/api/tags", .wanted = backend_now_and_then,

@@ -16,7 +16,7 @@ take_health(struct backend_watch *watch, const struct http_result *result)
 
 static const struct backend_endpoint openai_endpoints[] = {
 	{ .path = "/v1/models", .probe = true, .essential = true,
-	    .take = openai_take_listing, .rest_turns = 1 },
+	    .take = openai_handle_listing, .rest_turns = 1 },
 	{ .path = "/health", .take = take_health },
 };
 

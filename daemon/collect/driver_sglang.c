@@ -59,7 +59,7 @@ old_info_wanted(const struct backend_watch *watch)
 
 static const struct backend_endpoint sglang_endpoints[] = {
 	{ .path = "/v1/models", .probe = true, .essential = true,
-	    .take = openai_take_models, .rest_turns = 1 },
+	    .take = openai_handle_models, .rest_turns = 1 },
 	{ .path = "/server_info", .wanted = backend_now_and_then,
 	    .take = take_info },
 	{ .path = "/get_server_info", .wanted = old_info_wanted,

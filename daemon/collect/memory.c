@@ -25,15 +25,15 @@ static const struct meminfo_name meminfo_names[] = {
 void
 memory_open(struct memory *memory, const char *root)
 {
-	source_open(&memory->meminfo, "%s/proc/meminfo", root);
-	source_open(&memory->vmstat, "%s/proc/vmstat", root);
+	source_file_open(&memory->meminfo, "%s/proc/meminfo", root);
+	source_file_open(&memory->vmstat, "%s/proc/vmstat", root);
 }
 
 void
 memory_close(struct memory *memory)
 {
-	source_close(&memory->meminfo);
-	source_close(&memory->vmstat);
+	source_file_close(&memory->meminfo);
+	source_file_close(&memory->vmstat);
 }
 
 void

@@ -18,7 +18,7 @@ void
 nics_open(struct nics *nics, const char *root)
 {
 	nics->root = strdup(root);
-	source_open(&nics->dev, "%s/proc/net/dev", root);
+	source_file_open(&nics->dev, "%s/proc/net/dev", root);
 	nics->nics = NULL;
 	nics->order = NULL;
 	nics->count = 0;
@@ -30,8 +30,8 @@ close_all(struct nic *nics, size_t count)
 	size_t i;
 
 	for (i = 0; i < count; i++) {
-		source_close(&nics[i].operstate);
-		source_close(&nics[i].carrier_changes);
+		source_file_close(&nics[i].operstate);
+		source_file_close(&nics[i].carrier_changes);
 	}
 	free(nics);
 }
@@ -40,7 +40,7 @@ void
 nics_close(struct nics *nics)
 {
 	close_all(nics->nics, nics->count);
-	source_close(&nics->dev);
+	source_file_close(&nics->dev);
 	free(nics->order);
 	free(nics->root);
 	nics->nics = NULL;
@@ -130,9 +130,9 @@ nic_open(struct nic *nic, const char *root, const char *name,
 	snprintf(nic->name, sizeof(nic->name), PREFIX "%s", name);
 	nic->physical = is_hardware(root, name);
 	read_type(nic, root, name, buffer);
-	source_open(&nic->operstate, "%s/sys/class/net/%s/operstate", root,
+	source_file_open(&nic->operstate, "%s/sys/class/net/%s/operstate", root,
 	    name);
-	source_open(&nic->carrier_changes,
+	source_file_open(&nic->carrier_changes,
 	    "%s/sys/class/net/%s/carrier_changes", root, name);
 	nic->before = unknown;
 }

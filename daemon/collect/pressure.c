@@ -5,7 +5,7 @@ static void
 open_file(struct pressure_file *file, const char *root, const char *name,
     enum node_metric some, enum node_metric full)
 {
-	source_open(&file->source, "%s/proc/pressure/%s", root, name);
+	source_file_open(&file->source, "%s/proc/pressure/%s", root, name);
 	file->before.some = file->before.full = NAN;
 	file->some = some;
 	file->full = full;
@@ -26,9 +26,9 @@ pressure_open(struct pressure *pressure, const char *root)
 void
 pressure_close(struct pressure *pressure)
 {
-	source_close(&pressure->cpu.source);
-	source_close(&pressure->memory.source);
-	source_close(&pressure->io.source);
+	source_file_close(&pressure->cpu.source);
+	source_file_close(&pressure->memory.source);
+	source_file_close(&pressure->io.source);
 }
 
 void

@@ -18,16 +18,16 @@ static const struct processor_counts unknown = {
 void
 processor_open(struct processor *processor, const char *root)
 {
-	source_open(&processor->stat, "%s/proc/stat", root);
-	source_open(&processor->loadavg, "%s/proc/loadavg", root);
+	source_file_open(&processor->stat, "%s/proc/stat", root);
+	source_file_open(&processor->loadavg, "%s/proc/loadavg", root);
 	processor->before = unknown;
 }
 
 void
 processor_close(struct processor *processor)
 {
-	source_close(&processor->stat);
-	source_close(&processor->loadavg);
+	source_file_close(&processor->stat);
+	source_file_close(&processor->loadavg);
 }
 
 void

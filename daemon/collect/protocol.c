@@ -14,7 +14,7 @@ protocol_open_snmp(struct protocol *protocol, const char *root)
 		    NODE_METRIC_tcp_retransmits},
 		.column = {-1, -1},
 	};
-	source_open(&protocol->source, "%s/proc/net/snmp", root);
+	source_file_open(&protocol->source, "%s/proc/net/snmp", root);
 }
 
 void
@@ -27,13 +27,13 @@ protocol_open_netstat(struct protocol *protocol, const char *root)
 		    NODE_METRIC_tcp_timeouts},
 		.column = {-1, -1},
 	};
-	source_open(&protocol->source, "%s/proc/net/netstat", root);
+	source_file_open(&protocol->source, "%s/proc/net/netstat", root);
 }
 
 void
 protocol_close(struct protocol *protocol)
 {
-	source_close(&protocol->source);
+	source_file_close(&protocol->source);
 	free(protocol->names);
 	protocol->names = NULL;
 	protocol->names_length = 0;

@@ -32,7 +32,7 @@ sensors_close(struct sensors *sensors)
 	size_t i;
 
 	for (i = 0; i < sensors->count; i++)
-		source_close(&sensors->sensors[i].input);
+		source_file_close(&sensors->sensors[i].input);
 	free(sensors->sensors);
 	sensors->sensors = NULL;
 	sensors->count = sensors->room = 0;
@@ -97,7 +97,7 @@ add(struct sensors *sensors, struct sensor *sensor)
 		room = sensors->room * 2 + 16;
 		grown = realloc(sensors->sensors, room * sizeof(*grown));
 		if (grown == NULL) {
-			source_close(&sensor->input);
+			source_file_close(&sensor->input);
 			return;
 		}
 		sensors->sensors = grown;
@@ -213,8 +213,8 @@ add_input(struct sensors *sensors, const char *root, const struct chip *chip,
 	str_copy(sensor.label, sizeof(sensor.label), label);
 	if (number == 1)
 		find_disk(chip, root, sensor.disk, sizeof(sensor.disk));
-	source_open(&sensor.input, "%s/sys/class/hwmon/%s/temp%u_input", root,
-	    chip->directory, number);
+	source_file_open(&sensor.input, "%s/sys/class/hwmon/%s/temp%u_input",
+	    root, chip->directory, number);
 	add(sensors, &sensor);
 }
 
@@ -280,7 +280,7 @@ scan_zones(struct sensors *sensors, const char *root,
 			continue;
 		snprintf(sensor.name, sizeof(sensor.name),
 		    "sensor/thermal/%.31s", sensor.label);
-		source_open(&sensor.input, "%s/sys/class/thermal/%s/temp",
+		source_file_open(&sensor.input, "%s/sys/class/thermal/%s/temp",
 		    root, zone);
 		add(sensors, &sensor);
 	}

@@ -69,7 +69,7 @@ open_regular(const char *path)
 }
 
 void
-source_open(struct collect_source *source, const char *format, ...)
+source_file_open(struct collect_source *source, const char *format, ...)
 {
 	va_list arguments;
 
@@ -90,7 +90,7 @@ source_retry(struct collect_source *source)
 }
 
 void
-source_close(struct collect_source *source)
+source_file_close(struct collect_source *source)
 {
 	if (source->fd >= 0)
 		close(source->fd);

@@ -31,11 +31,11 @@ void	source_buffer_close(struct source_buffer *buffer);
  * Open the file with the formatted path.  A missing file is not an error, and
  * source_retry() tries again.  If out of memory, the source stays closed.
  */
-void	source_open(struct collect_source *source, const char *format, ...)
+void	source_file_open(struct collect_source *source, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
 /* Reopen the file if it is closed.  Returns true if it is now open. */
 bool	source_retry(struct collect_source *source);
-void	source_close(struct collect_source *source);
+void	source_file_close(struct collect_source *source);
 
 /*
  * Read the whole file into the buffer.  The text is valid until the next read.

@@ -13,7 +13,7 @@ throttle_close(struct throttle *throttle)
 	size_t i;
 
 	for (i = 0; i < throttle->count; i++)
-		source_close(&throttle->counters[i].source);
+		source_file_close(&throttle->counters[i].source);
 	free(throttle->counters);
 	throttle->counters = NULL;
 	throttle->count = throttle->cpus = 0;
@@ -56,13 +56,13 @@ add(struct throttle *throttle, const char *root, const char *cpu,
 	counter = &throttle->counters[throttle->count];
 	counter->package = package;
 	counter->core = core;
-	source_open(&counter->source,
+	source_file_open(&counter->source,
 	    "%s/sys/devices/system/cpu/%s/thermal_throttle/%s", root, cpu,
 	    isnan(core) ? "package_throttle_count" : "core_throttle_count");
 	if (counter->source.fd >= 0)
 		throttle->count++;
 	else
-		source_close(&counter->source);
+		source_file_close(&counter->source);
 }
 
 static bool

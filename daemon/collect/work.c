@@ -404,7 +404,7 @@ sample_members(struct work *work, const struct work_question *question,
 }
 
 void
-work_look(struct work *work, const struct work_question *question,
+work_sample(struct work *work, const struct work_question *question,
     struct work_report *report)
 {
 	uint64_t children = question->has_runners ?

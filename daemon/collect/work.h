@@ -113,7 +113,7 @@ struct work_report {
  * each of them.  If in_doubt is set, and every WORK_LIST_NS otherwise, it also
  * reads the process table, at most once in a round.
  */
-void	work_look(struct work *work, const struct work_question *question,
+void	work_sample(struct work *work, const struct work_question *question,
 	    struct work_report *report);
 /* Free the process table after the last server of a round. */
 void	work_round_end(struct work_round *round);

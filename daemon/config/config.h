@@ -146,7 +146,7 @@ size_t	config_idle(const struct config *config,
 bool	config_is_changed(const struct config *config, const char *path);
 
 /* Swap the parameters that can change on reload between "config" and "from". */
-void	config_take_live(struct config *config, struct config *from);
+void	config_swap_live(struct config *config, struct config *from);
 
 /* Return true if url points to this node's own router. */
 bool	config_is_own_router(const struct config *config, const char *url);

@@ -153,7 +153,7 @@ swap_list(struct config *config, struct config *from,
 }
 
 void
-config_take_live(struct config *config, struct config *from)
+config_swap_live(struct config *config, struct config *from)
 {
 	const struct config_parameter *parameter;
 	char **set_by = config->set_by;

@@ -88,7 +88,7 @@ forward_done(void *context, enum reply reply, const void *bytes, size_t length)
 	struct passed_answer answer;
 
 	if (reply == REPLY_OK)
-		reply = passed_answer_decode(bytes, length, &answer) == 0 &&
+		reply = passed_reply_decode(bytes, length, &answer) == 0 &&
 		    reply_find(answer.reply) != NULL ?
 		    (enum reply)answer.reply : REPLY_INTERNAL;
 	handle_reply(context, reply);
@@ -105,8 +105,9 @@ forward_record(struct core *core, const struct audit_act *act)
 
 	if (body != NULL && act->peer.via != VIA_SYSTEM)
 		json_object_set_new(body, "caller", json_pack(
-		    "{s:o, s:o, s:i}", "name", text_json(act->peer.name),
-		    "origin", text_json(act->peer.origin), "via",
+		    "{s:o, s:o, s:i}", "name",
+		    json_string_lossy(act->peer.name), "origin",
+		    json_string_lossy(act->peer.origin), "via",
 		    (int)act->peer.via));
 	if (body != NULL && passed_request_make(REQUEST_POST,
 	    "/api/v1/cluster/audit", body, &bytes, &length) == 0)
@@ -119,7 +120,7 @@ forward_record(struct core *core, const struct audit_act *act)
 }
 
 void
-audit_look(struct core *core)
+audit_flush(struct core *core)
 {
 	uint64_t now_ms = uv_now(&core->loop);
 
@@ -185,7 +186,7 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	line_make(act->text);
 	act->since_ms = uv_now(&core->loop);
 	*at = act;
-	audit_look(core);
+	audit_flush(core);
 }
 
 void

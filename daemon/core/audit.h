@@ -22,7 +22,7 @@ struct audit_act;
 void	audit_add(struct core *core, enum entry_kind kind,
 	    const struct peer *peer, const char *text);
 /* Submit the queued records.  Call once per tick. */
-void	audit_look(struct core *core);
+void	audit_flush(struct core *core);
 void	audit_free(struct core *core);
 
 #endif

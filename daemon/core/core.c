@@ -300,7 +300,7 @@ open_segments(struct core *core)
 static void
 later_fired(uv_timer_t *timer)
 {
-	core_look_soon(timer->data);
+	core_poll_soon(timer->data);
 }
 
 /* Schedule a check within ms milliseconds.  Does nothing if ms is 0. */
@@ -328,10 +328,10 @@ run_pending_work(uv_check_t *check)
 	core->looked_ms = uv_now(&core->loop);
 	reload_settings(&core->reload);
 	core_show_applied(core);
-	schedule_check(core, (uint64_t)show_tell(core));
+	schedule_check(core, (uint64_t)show_send(core));
 	/* Start the next task, finding or step without waiting for a tick. */
 	cluster_tasks(&core->cluster);
-	healing_look(core);
+	healing_poll(core);
 }
 
 /* An active idle handle keeps the loop from blocking. */
@@ -342,7 +342,7 @@ stay_awake(uv_idle_t *idle)
 }
 
 void
-core_look_soon(void *context)
+core_poll_soon(void *context)
 {
 	struct core *core = context;
 
@@ -365,7 +365,7 @@ shared_changed(void *context)
 	show_applied(core);
 	if (since_ms >= LOOK_MS || (core->show.due > SHOW_ROWS &&
 	    shared_leads(&core->shared)))
-		core_look_soon(core);
+		core_poll_soon(core);
 	else
 		schedule_check(core, LOOK_MS - since_ms);
 }
@@ -450,7 +450,7 @@ prepare_shared(struct core *core)
 	core->applied.data = core;
 	core->later.data = core;
 	leader_tasks_init(&core->tasks, &core->shared, core->name,
-	    core_look_soon, core);
+	    core_poll_soon, core);
 	healing_start(core);
 	anomalies_start(&core->unusual, &core->loop, core->name,
 	    core->options.state_directory,

@@ -167,21 +167,21 @@ int	core_run(const struct child_options *options, struct config *config,
 	    struct reload_text *text);
 
 /* core.c: schedule the pending work for the next loop iteration. */
-void	core_look_soon(void *context);
+void	core_poll_soon(void *context);
 
 /* healing.c: detectors, faults, plans and steps. */
 void	healing_start(struct core *core);
 void	healing_stop(struct core *core);
 void	healing_free(struct core *core);
 /*
- * Call healing_sample() after each sample, and healing_look() after each tick
+ * Call healing_sample() after each sample, and healing_poll() after each tick
  * and each applied entry.
  */
 void	healing_sample(struct core *core);
-void	healing_look(struct core *core);
+void	healing_poll(struct core *core);
 
 /* drain_next.c: on the leader, start draining the next waiting nodes. */
-void	drain_next_look(struct core *core);
+void	drain_next_poll(struct core *core);
 
 /* own.c: build this node's rows in core->own. */
 int	own_name(struct core *core);
@@ -202,7 +202,7 @@ int64_t	show_due(struct core *core);
  * Send the published changes to the recorder and to non-member nodes.  Returns
  * 0 or a delay, as show_due() does.
  */
-int64_t	show_tell(struct core *core);
+int64_t	show_send(struct core *core);
 /*
  * The two halves of a tick's update. show_name_nodes() builds the rows of all
  * nodes. show_all() takes its result, builds the other rows and publishes.

@@ -76,7 +76,7 @@ try_zone(struct core *core, const struct cluster_state *model,
 }
 
 void
-drain_next_look(struct core *core)
+drain_next_poll(struct core *core)
 {
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);

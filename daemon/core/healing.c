@@ -151,7 +151,7 @@ static void
 start_faults(struct core *core)
 {
 	const struct reconcile_calls calls = { .room_milli = room_milli,
-		.soon = core_look_soon, .diverged = has_diverged,
+		.soon = core_poll_soon, .diverged = has_diverged,
 		.unavailable = get_availability_findings,
 		.placed = get_placement_findings, .disproves = is_disproved,
 		    .context = core };
@@ -229,7 +229,7 @@ start_healer(struct core *core)
 	healer->queues = publisher_table(publisher, DROVER_TABLE_QUEUE);
 	healer->config = core->config;
 	healer->node = core->name;
-	healer->calls = (struct healer_calls){ .look_soon = core_look_soon,
+	healer->calls = (struct healer_calls){ .look_soon = core_poll_soon,
 		.send = send_step, .quorum = get_quorum,
 		.carry_out = run_step, .trial_is_ready = is_trial_ready,
 		.judge_trial = judge_trial, .context = core };
@@ -305,7 +305,7 @@ want_copies(struct core *core)
 		.queues = publisher_table(publisher, DROVER_TABLE_QUEUE),
 		.config = core->config, .node = core->name };
 
-	if (now_ms(core) - core->copies_ms < copies_look_ms(core->config))
+	if (now_ms(core) - core->copies_ms < copies_poll_ms(core->config))
 		return;
 	core->copies_ms = now_ms(core);
 	faults_set_replicas(core->faults, core->copies,
@@ -326,7 +326,7 @@ poll_scrubber(const struct core *core)
 		stores |= backend_traits(status->kind)->manages_models;
 		busy |= status->value[BACKEND_METRIC_in_flight] > 0;
 	}
-	return !stores ? NULL : scrubber_look(core->config,
+	return !stores ? NULL : scrubber_poll(core->config,
 	    core->options.state_directory, busy,
 	    core->sample.wall_ns / 1000000);
 }
@@ -389,7 +389,7 @@ healing_sample(struct core *core)
 }
 
 void
-healing_look(struct core *core)
+healing_poll(struct core *core)
 {
 	double room = core->sample.node[NODE_METRIC_state_free];
 	struct notify_nobody nobody = { .since_ms = 0 };
@@ -405,5 +405,5 @@ healing_look(struct core *core)
 	if (core->notify == NULL)
 		return;
 	cluster_leaderless(&core->cluster, &nobody.since_ms, nobody.text);
-	notify_look(core->notify, core->config, &nobody);
+	notify_poll(core->notify, core->config, &nobody);
 }

@@ -22,9 +22,9 @@ list_changes(const struct reload_report *report)
 		change = &report->changes[i];
 		/* Long values are truncated. */
 		json_array_append_new(list, json_pack("{s:s, s:o, s:o, s:b}",
-		    "path", change->path, "old", text_json(change->old_text),
-		    "new", text_json(change->new_text),
-		    "live", change->live));
+		    "path", change->path, "old",
+		    json_string_lossy(change->old_text), "new",
+		    json_string_lossy(change->new_text), "live", change->live));
 	}
 	return list;
 }
@@ -39,8 +39,8 @@ list_errors(const struct reload_report *report)
 	for (i = 0; list != NULL && i < report->errors.count; i++) {
 		error = &report->errors.errors[i];
 		json_array_append_new(list, json_pack("{s:o, s:i, s:i}",
-		    "text", text_json(error->text), "line", (int)error->line,
-		    "column", (int)error->column));
+		    "text", json_string_lossy(error->text), "line",
+		    (int)error->line, "column", (int)error->column));
 	}
 	return list;
 }

@@ -119,7 +119,7 @@ show_name_nodes(struct core *core)
 	int error = own_name(core);
 
 	if (error == 0)
-		error = report_take(report, core->own, core->sample.wall_ns);
+		error = report_capture(report, core->own, core->sample.wall_ns);
 	if (error != 0)
 		return error;
 	healer_forget_rows(&core->healer);
@@ -179,14 +179,14 @@ send_updates(struct core *core)
 	dropped_rows_check(&core->left_out, &core->publisher, core->own,
 	    &core->sink);
 	feed_published(&core->feed);
-	cluster_view_tell(&core->cluster);
+	cluster_view_send(&core->cluster);
 	show->tell_ns = clock_ns(CLOCK_MONOTONIC) + SHOW_SHARE *
 	    (clock_ns(CLOCK_THREAD_CPUTIME_ID) - begin_ns);
 }
 
 /* This is rate-limited because it copies all rows, however few have changed. */
 int64_t
-show_tell(struct core *core)
+show_send(struct core *core)
 {
 	int64_t wait_ns = core->show.tell_ns - clock_ns(CLOCK_MONOTONIC);
 

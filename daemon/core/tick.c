@@ -76,7 +76,7 @@ take_sample(struct core *core)
 	    (double)(clock_ns(CLOCK_MONOTONIC) - start_ns) / 1000.0;
 	sample_processes(core, router.restarts);
 	summary_of_gpus(sample, core->gpus.gpus, core->gpus.count);
-	backends_look(&core->backends, &requests, &core->sink);
+	backends_update(&core->backends, &requests, &core->sink);
 	summary_of_backends(sample, core->backends.statuses,
 	    core->backends.shown);
 	if (sample->boottime_ns - core->processes_measured_ns >=
@@ -128,9 +128,9 @@ run_shared_tasks(struct core *core)
 	measure_stores(core);
 	shared_watch(&core->shared);
 	cluster_tasks(&core->cluster);
-	healing_look(core);
-	drain_next_look(core);
-	audit_look(core);
+	healing_poll(core);
+	drain_next_poll(core);
+	audit_flush(core);
 }
 
 /*

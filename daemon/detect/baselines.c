@@ -188,7 +188,7 @@ load_baseline(struct baselines *baselines, const char *backend,
 }
 
 int
-baselines_take(struct baselines *baselines, const void *bytes, size_t length)
+baselines_adopt(struct baselines *baselines, const void *bytes, size_t length)
 {
 	const unsigned char *at = bytes;
 	int taken = 0, result = 0;

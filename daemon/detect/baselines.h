@@ -53,7 +53,7 @@ void	*baselines_save(const struct baselines *baselines, size_t *length);
  * Load each saved baseline that has more training than the current one.
  * Returns the number loaded, or an error from usual_load() if none was.
  */
-int	baselines_take(struct baselines *baselines, const void *bytes,
+int	baselines_adopt(struct baselines *baselines, const void *bytes,
 	    size_t length);
 
 #endif

@@ -45,7 +45,7 @@ foresight_has_last_words(const struct foresight *foresight)
 }
 
 void
-foresight_take_leave(struct foresight *foresight)
+foresight_clean_stop(struct foresight *foresight)
 {
 	if (!foresight_has_last_words(foresight))
 		return;
@@ -99,6 +99,6 @@ foresight_load(struct foresight *foresight, const void *bytes, size_t length)
 		learner_update(&learned->learner[PREDICTOR_NODE_DOWN],
 		    foresight->weights, PREDICTOR_NODE_DOWN,
 		    &learned->last_words, true);
-	foresight_take_leave(foresight);
+	foresight_clean_stop(foresight);
 	return 0;
 }

@@ -76,7 +76,7 @@ struct trend_rule foresight_trend(const struct foresight_settings *settings,
 	    const struct trend_rule *rule);
 bool	foresight_has_last_words(const struct foresight *foresight);
 /* Drop the node.down prediction, because a clean stop is not a failure. */
-void	foresight_take_leave(struct foresight *foresight);
+void	foresight_clean_stop(struct foresight *foresight);
 
 void	foresight_save(const struct foresight *foresight,
 	    struct foresight_image *image);

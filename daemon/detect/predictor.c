@@ -157,7 +157,7 @@ predictor_clear(struct learned_predictor *predictor,
 		return;
 	predictor->at_ms = at_ms;
 	if (rule_of(predictor)->failure == FAILURE_SILENCE)
-		foresight_take_leave(foresight);
+		foresight_clean_stop(foresight);
 	report_finding(predictor, foresight, FINDING_CLEAR, sink);
 }
 
@@ -258,7 +258,7 @@ evaluate_tick(struct learned_predictor *predictor, struct foresight *foresight,
 		foresight->learned.last_words = predictor->claim;
 		foresight->revision++;
 	} else if (rule->failure == FAILURE_SILENCE && edge < 0) {
-		foresight_take_leave(foresight);
+		foresight_clean_stop(foresight);
 	}
 	if (edge == 0 && (!predictor->dwell.active ||
 	    at_ms - predictor->told_ms < foresight->settings.interval_ms))

@@ -93,7 +93,7 @@ probe_loaded(const struct builtin_case *asked, bool loaded)
 	(void)read_argument(asked, model);
 	bytes = backend == NULL ? -EIO : query_loaded(backend, model, &listed);
 	if (bytes == -ENOTSUP) {
-		state = llama_look(backend, model);
+		state = llama_get_state(backend, model);
 		listed = state == LLAMA_LOADED;
 	}
 	if (bytes < 0 && (state == LLAMA_UNKNOWN || state == LLAMA_LOADING))
@@ -134,7 +134,7 @@ load(const struct builtin_case *asked, bool keep)
 		    "(HTTP %ld)",
 		    status);
 	if (status == 404 &&
-	    llama_look(backend, asked->argument) != LLAMA_UNKNOWN)
+	    llama_get_state(backend, asked->argument) != LLAMA_UNKNOWN)
 		return llama_load(backend, asked->argument);
 	if (status == 404 || status == 400)
 		return builtin_say(STEP_CODE_REFUSED,
@@ -343,7 +343,8 @@ model_unload(const struct builtin_case *asked)
 	if (strcmp(asked->argument + strlen(model), PLAN_UNHURRIED) == 0)
 		(void)nanosleep(&(struct timespec){ UNHURRIED_S, 0 }, NULL);
 	before = query_loaded(backend, model, &listed);
-	if (before == -ENOTSUP && llama_look(backend, model) != LLAMA_UNKNOWN)
+	if (before == -ENOTSUP && llama_get_state(backend, model) !=
+	    LLAMA_UNKNOWN)
 		return llama_unload(backend, model);
 	if (before < 0)
 		return builtin_say(STEP_CODE_REFUSED, "cannot list the loaded "

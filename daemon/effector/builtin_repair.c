@@ -159,7 +159,7 @@ repair_files(const struct builtin_case *asked,
 	size_t lacking;
 	int error;
 
-	manifests_take_rights(repair->blobs);
+	manifests_become_owner(repair->blobs);
 	error = set_aside(repair);
 	manifests_give_rights_back();
 	if (error == 0)
@@ -167,7 +167,7 @@ repair_files(const struct builtin_case *asked,
 	else
 		snprintf(why, sizeof(why), "cannot move it aside: %s",
 		    strerror(-error));
-	manifests_take_rights(repair->blobs);
+	manifests_become_owner(repair->blobs);
 	lacking = put_back(repair);
 	manifests_give_rights_back();
 	if (error != 0 || lacking > 0)

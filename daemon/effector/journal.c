@@ -243,7 +243,7 @@ write_all(const struct journal *journal, int fd)
 }
 
 /*
- * Compact the journal line by line.  durable_replace() would need the whole
+ * Compact the journal line by line.  file_replace() would need the whole
  * file in memory, and the effector's heap would not shrink afterwards.
  */
 static int
@@ -261,7 +261,7 @@ rewrite(struct journal *journal)
 	if (error == 0 && rename(path, journal->path) != 0)
 		error = -errno;
 	if (error == 0)
-		error = durable_sync_name(journal->path);
+		error = file_sync_name(journal->path);
 	if (error != 0) {
 		close(fd);
 		return error;

@@ -59,7 +59,7 @@ query_state(const struct config_backend_entry *backend, const char *model,
 }
 
 enum llama_state
-llama_look(const struct config_backend_entry *backend, const char *model)
+llama_get_state(const struct config_backend_entry *backend, const char *model)
 {
 	char name[NAME_BYTES];
 
@@ -117,7 +117,7 @@ llama_load(const struct config_backend_entry *backend, const char *model)
 		    "have %s",
 		    model);
 	post_command(backend, "/models/load", name);
-	while ((state = llama_look(backend, name)) == LLAMA_LOADING)
+	while ((state = llama_get_state(backend, name)) == LLAMA_LOADING)
 		(void)poll(NULL, 0, LOOK_MS);
 	if (state == LLAMA_STORED)
 		return builtin_say(STEP_CODE_REFUSED, "the server for %s "
@@ -135,7 +135,7 @@ llama_unload(const struct config_backend_entry *backend, const char *model)
 		return builtin_say(STEP_CODE_DONE, "%s was not in memory",
 		    model);
 	post_command(backend, "/models/unload", name);
-	while ((state = llama_look(backend, name)) >= LLAMA_LOADING)
+	while ((state = llama_get_state(backend, name)) >= LLAMA_LOADING)
 		(void)poll(NULL, 0, LOOK_MS);
 	if (state == LLAMA_UNKNOWN)
 		return builtin_say(STEP_CODE_UNKNOWN,

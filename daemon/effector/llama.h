@@ -15,7 +15,7 @@ enum llama_state {
 	LLAMA_LOADED
 };
 
-enum llama_state llama_look(const struct config_backend_entry *backend,
+enum llama_state llama_get_state(const struct config_backend_entry *backend,
 	    const char *model);
 /* These print a result and return an enum step_code, as in builtin.h. */
 int	llama_load(const struct config_backend_entry *backend,

@@ -13,7 +13,7 @@ static const char *const types[EFFECTOR_MESSAGES] = {
 };
 
 bool
-effector_message_is_answer(const struct effector_message *message)
+effector_message_is_reply(const struct effector_message *message)
 {
 	return message->type == EFFECTOR_BEGIN ||
 	    message->type == EFFECTOR_RESULT ||

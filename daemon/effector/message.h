@@ -61,7 +61,7 @@ struct effector_message {
 };
 
 /* Return true for a message from an effector to the leader. */
-bool	effector_message_is_answer(const struct effector_message *message);
+bool	effector_message_is_reply(const struct effector_message *message);
 /* Return true if both messages refer to the same attempt of the same step. */
 bool	effector_message_same(const struct effector_message *left,
 	    const struct effector_message *right);

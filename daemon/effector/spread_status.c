@@ -18,15 +18,15 @@ path_of(char path[PATH_MAX], const char *runtime, const char *backend)
 int
 spread_status_write(const char *runtime, const char *backend, const char *text)
 {
-	const struct durable_piece piece = { text,
+	const struct file_piece piece = { text,
 		strnlen(text, SPREAD_STATUS_BYTES - 1) };
 	char path[PATH_MAX];
 
 	path_of(path, runtime, backend);
 	if (piece.length == 0)
 		return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
-	return durable_replace(path, 0644, &piece, 1,
-	    DURABLE_UNSYNCED | DURABLE_SHARED);
+	return file_replace(path, 0644, &piece, 1,
+	    FILE_UNSYNCED | FILE_SHARED);
 }
 
 bool

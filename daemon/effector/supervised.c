@@ -216,8 +216,8 @@ write_record(const char *directory, const char *name, pid_t pid)
 	snprintf(line, sizeof(line), "%d %" PRIu64 " %" PRId64 " %s %s\n",
 	    (int)pid, read_start(pid), clock_ms(CLOCK_BOOTTIME), boot,
 	    this_run());
-	return durable_write(path, 0666,
-	    &(struct durable_piece){ line, strlen(line) }, 1);
+	return file_save(path, 0666,
+	    &(struct file_piece){ line, strlen(line) }, 1);
 }
 
 static int

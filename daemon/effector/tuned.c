@@ -85,8 +85,8 @@ tuned_write(const struct tuned *tuned, const char *directory,
 	snprintf(path, sizeof(path), "%s/%s", directory, backend->name);
 	/* The core may run as another user and must be able to read it. */
 	error = fclose(stream) != 0 || chmod(directory, 0755) != 0 ? -errno :
-	    durable_replace(path, 0644,
-	    &(struct durable_piece){ text, length }, 1, DURABLE_SHARED);
+	    file_replace(path, 0644,
+	    &(struct file_piece){ text, length }, 1, FILE_SHARED);
 	free(text);
 	return error;
 }

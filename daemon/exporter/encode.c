@@ -71,42 +71,42 @@ encode_operation(const char *path)
 
 /* Start an attribute.  The caller appends the value and "}}". */
 static void
-begin_attribute(struct json_text *text, const char *name, const char *type)
+begin_attribute(struct json_writer *text, const char *name, const char *type)
 {
 	if (text->length > 0 && text->bytes[text->length - 1] == '}')
-		text_add(text, ",", 1);
-	text_add_word(text, "{\"key\":\"");
-	text_add_word(text, name);
-	text_add_word(text, "\",\"value\":{\"");
-	text_add_word(text, type);
-	text_add_word(text, "\":");
+		json_writer_add(text, ",", 1);
+	json_writer_text(text, "{\"key\":\"");
+	json_writer_text(text, name);
+	json_writer_text(text, "\",\"value\":{\"");
+	json_writer_text(text, type);
+	json_writer_text(text, "\":");
 }
 
 static void
-add_text(struct json_text *text, const char *name, const char *value)
+add_text(struct json_writer *text, const char *name, const char *value)
 {
 	if (value == NULL || value[0] == '\0')
 		return;
 	begin_attribute(text, name, "stringValue");
-	text_add_string(text, value);
-	text_add(text, "}}", 2);
+	json_writer_string(text, value);
+	json_writer_add(text, "}}", 2);
 }
 
 /* The protobuf JSON mapping encodes 64-bit integers as strings. */
 static void
-add_integer(struct json_text *text, int64_t value)
+add_integer(struct json_writer *text, int64_t value)
 {
-	text_add(text, "\"", 1);
-	text_add_integer(text, value);
-	text_add(text, "\"", 1);
+	json_writer_add(text, "\"", 1);
+	json_writer_integer(text, value);
+	json_writer_add(text, "\"", 1);
 }
 
 static void
-add_number(struct json_text *text, const char *name, int64_t value)
+add_number(struct json_writer *text, const char *name, int64_t value)
 {
 	begin_attribute(text, name, "intValue");
 	add_integer(text, value);
-	text_add(text, "}}", 2);
+	json_writer_add(text, "}}", 2);
 }
 
 static const char *
@@ -124,7 +124,7 @@ member_number(const json_t *entry, const char *name)
 }
 
 static void
-add_attribute(struct json_text *text, const struct span_attribute *attribute,
+add_attribute(struct json_writer *text, const struct span_attribute *attribute,
     const json_t *value)
 {
 	switch (attribute->type) {
@@ -139,15 +139,15 @@ add_attribute(struct json_text *text, const struct span_attribute *attribute,
 		break;
 	case FLAG:
 		begin_attribute(text, attribute->name, "boolValue");
-		text_add_word(text, json_is_true(value) ? "true}}" :
+		json_writer_text(text, json_is_true(value) ? "true}}" :
 		    "false}}");
 		break;
 	case SECONDS:
 		if (!json_is_integer(value))
 			break;
 		begin_attribute(text, attribute->name, "doubleValue");
-		text_add_real(text, (double)json_integer_value(value) / 1e3);
-		text_add(text, "}}", 2);
+		json_writer_real(text, (double)json_integer_value(value) / 1e3);
+		json_writer_add(text, "}}", 2);
 	}
 }
 
@@ -166,7 +166,7 @@ error_type(const json_t *entry, char number[24])
 }
 
 static void
-add_attributes(struct json_text *text, const json_t *entry,
+add_attributes(struct json_writer *text, const json_t *entry,
     const char *operation, const struct telemetry_source *source)
 {
 	enum attribute_scope scope = operation == NULL ? ANY :
@@ -191,7 +191,7 @@ add_attributes(struct json_text *text, const json_t *entry,
  * API path, and no path at all for static files or 404 responses.
  */
 static void
-add_name(struct json_text *text, const json_t *entry, const char *operation)
+add_name(struct json_writer *text, const json_t *entry, const char *operation)
 {
 	const char *path = member_text(entry, "path");
 	const char *model = member_text(entry, "model");
@@ -213,20 +213,20 @@ add_name(struct json_text *text, const json_t *entry, const char *operation)
 		snprintf(name, sizeof(name), "%.15s",
 		    member_text(entry, "method"));
 	}
-	text_add_string(text, name);
+	json_writer_string(text, name);
 }
 
 static void
-add_id(struct json_text *text, const char *name, const char *digits,
+add_id(struct json_writer *text, const char *name, const char *digits,
     size_t length)
 {
-	text_add_word(text, name);
-	text_add(text, digits, length);
-	text_add(text, "\"", 1);
+	json_writer_text(text, name);
+	json_writer_add(text, digits, length);
+	json_writer_add(text, "\"", 1);
 }
 
 static void
-add_span(struct json_text *text, const json_t *entry, int64_t started_ns,
+add_span(struct json_writer *text, const json_t *entry, int64_t started_ns,
     const struct telemetry_source *source)
 {
 	const char *trace = member_text(entry, "trace");
@@ -238,19 +238,20 @@ add_span(struct json_text *text, const json_t *entry, int64_t started_ns,
 	add_id(text, ",\"spanId\":\"", trace + 36, 16);
 	if (strspn(parent, DIGITS_HEX) == 16)
 		add_id(text, ",\"parentSpanId\":\"", parent, 16);
-	text_add_word(text, ",\"name\":");
+	json_writer_text(text, ",\"name\":");
 	add_name(text, entry, operation);
-	text_add_word(text, ",\"kind\":" KIND_SERVER ",\"startTimeUnixNano\":");
+	json_writer_text(text,
+	    ",\"kind\":" KIND_SERVER ",\"startTimeUnixNano\":");
 	add_integer(text, started_ns);
-	text_add_word(text, ",\"endTimeUnixNano\":");
+	json_writer_text(text, ",\"endTimeUnixNano\":");
 	add_integer(text, started_ns + member_number(entry, "duration_ms") *
 	    MILLISECOND_NS);
-	text_add_word(text, ",\"attributes\":[");
+	json_writer_text(text, ",\"attributes\":[");
 	add_attributes(text, entry, operation, source);
-	text_add_word(text, "],\"status\":{");
+	json_writer_text(text, "],\"status\":{");
 	if (error_type(entry, number)[0] != '\0')
-		text_add_word(text, "\"code\":" STATUS_ERROR);
-	text_add_word(text, "}}");
+		json_writer_text(text, "\"code\":" STATUS_ERROR);
+	json_writer_text(text, "}}");
 }
 
 /* Check the traceparent format: "00-" TRACE "-" SPAN "-" FLAGS. */
@@ -264,7 +265,7 @@ is_trace(const char *trace)
 }
 
 int
-encode_request(struct json_text *text, const char *line, size_t length,
+encode_request(struct json_writer *text, const char *line, size_t length,
     const struct telemetry_source *source, int64_t *ended_ns)
 {
 	json_t *entry = json_loadb(line, length, 0, NULL);
@@ -285,7 +286,7 @@ encode_request(struct json_text *text, const char *line, size_t length,
 }
 
 void
-encode_event(struct json_text *text, const struct drover_event *event)
+encode_event(struct json_writer *text, const struct drover_event *event)
 {
 	static const struct { int number; const char *word; } severities[] = {
 		[DROVER_SEVERITY_INFO] = { 9, "INFO" },
@@ -298,47 +299,47 @@ encode_event(struct json_text *text, const struct drover_event *event)
 	    event->severity : DROVER_SEVERITY_INFO;
 	char body[sizeof(event->object) + sizeof(event->text) + 4];
 
-	text_add_word(text, "{\"timeUnixNano\":");
+	json_writer_text(text, "{\"timeUnixNano\":");
 	add_integer(text, event->time_ns);
-	text_add_word(text, ",\"observedTimeUnixNano\":");
+	json_writer_text(text, ",\"observedTimeUnixNano\":");
 	add_integer(text, event->time_ns);
-	text_add_word(text, ",\"severityNumber\":");
-	text_add_integer(text, severities[severity].number);
-	text_add_word(text, ",\"severityText\":\"");
-	text_add_word(text, severities[severity].word);
-	text_add_word(text, "\",\"eventName\":");
-	text_add_string(text, event->kind);
+	json_writer_text(text, ",\"severityNumber\":");
+	json_writer_integer(text, severities[severity].number);
+	json_writer_text(text, ",\"severityText\":\"");
+	json_writer_text(text, severities[severity].word);
+	json_writer_text(text, "\",\"eventName\":");
+	json_writer_string(text, event->kind);
 	snprintf(body, sizeof(body), "%s: %s", event->object, event->text);
-	text_add_word(text, ",\"body\":{\"stringValue\":");
-	text_add_string(text, body);
-	text_add_word(text, "},\"attributes\":[");
+	json_writer_text(text, ",\"body\":{\"stringValue\":");
+	json_writer_string(text, body);
+	json_writer_text(text, "},\"attributes\":[");
 	add_text(text, "drover.event.kind", event->kind);
 	add_text(text, "drover.event.object", event->object);
-	text_add_word(text, "]}");
+	json_writer_text(text, "]}");
 }
 
 void
-encode_begin(struct json_text *text, enum telemetry_signal signal,
+encode_begin(struct json_writer *text, enum telemetry_signal signal,
     const struct telemetry_source *source)
 {
 	bool traces = signal == TELEMETRY_TRACES;
 
-	text_add_word(text, traces ? "{\"resourceSpans\":[" :
+	json_writer_text(text, traces ? "{\"resourceSpans\":[" :
 	    "{\"resourceLogs\":[");
-	text_add_word(text, "{\"resource\":{\"attributes\":[");
+	json_writer_text(text, "{\"resource\":{\"attributes\":[");
 	add_text(text, "service.name", "drover");
 	add_text(text, "service.version", DROVER_VERSION);
 	add_text(text, "service.instance.id", source->node);
 	add_text(text, "host.name", source->host);
-	text_add_word(text, traces ? "]},\"scopeSpans\":[" :
+	json_writer_text(text, traces ? "]},\"scopeSpans\":[" :
 	    "]},\"scopeLogs\":[");
-	text_add_word(text, "{\"scope\":{\"name\":\"drover\",\"version\":\""
+	json_writer_text(text, "{\"scope\":{\"name\":\"drover\",\"version\":\""
 	    DROVER_VERSION "\"},");
-	text_add_word(text, traces ? "\"spans\":[" : "\"logRecords\":[");
+	json_writer_text(text, traces ? "\"spans\":[" : "\"logRecords\":[");
 }
 
 void
-encode_end(struct json_text *text)
+encode_end(struct json_writer *text)
 {
-	text_add_word(text, "]}]}]}");
+	json_writer_text(text, "]}]}]}");
 }

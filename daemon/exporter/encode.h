@@ -36,14 +36,15 @@ const char *encode_operation(const char *path);
  * time.  Returns -ECANCELED if the trace is not sampled, or -EINVAL if the
  * line is invalid.  Nothing is appended in either case.
  */
-int	encode_request(struct json_text *text, const char *line,
+int	encode_request(struct json_writer *text, const char *line,
 	    size_t length, const struct telemetry_source *source,
 	    int64_t *ended_ns);
-void	encode_event(struct json_text *text, const struct drover_event *event);
+void	encode_event(struct json_writer *text,
+	    const struct drover_event *event);
 
 /* Append the envelope that surrounds a comma-separated list of records. */
-void	encode_begin(struct json_text *text, enum telemetry_signal signal,
+void	encode_begin(struct json_writer *text, enum telemetry_signal signal,
 	    const struct telemetry_source *source);
-void	encode_end(struct json_text *text);
+void	encode_end(struct json_writer *text);
 
 #endif

@@ -23,7 +23,7 @@ events_close(struct events *events)
 }
 
 void
-events_look(struct events *events)
+events_poll(struct events *events)
 {
 	if (events->segment != NULL && drover_segment_liveness(events->segment,
 	    0) != DROVER_WRITER_SUPERSEDED)

@@ -27,7 +27,7 @@ void	events_open(struct events *events, const char *runtime_directory,
 	    const char *node, int64_t last_ns);
 void	events_close(struct events *events);
 /* Reattach if the core has restarted.  Call this once a second. */
-void	events_look(struct events *events);
+void	events_poll(struct events *events);
 /* Read the next event.  Returns false if none is available. */
 bool	events_next(struct events *events, struct drover_event *event);
 

@@ -56,7 +56,7 @@ struct exporter {
 	struct telemetry_flow		 flows[TELEMETRY_SIGNALS];
 	struct tail			 tail;
 	struct events			 events;
-	struct json_text		 record, body;
+	struct json_writer		 record, body;
 	struct post			 post;
 	struct telemetry_flow		*posting;	/* NULL if idle */
 	size_t				 batch; /* records in that batch */
@@ -128,7 +128,7 @@ queue_requests(struct exporter *exporter)
 		if (exporter->config->telemetry.traces && encode_request(
 		    &exporter->record, line, length, &exporter->source,
 		    &ended_ns) == 0)
-			queue_put(queue, &exporter->record, ended_ns, &place,
+			queue_add(queue, &exporter->record, ended_ns, &place,
 			    now_ns);
 	}
 }
@@ -148,7 +148,7 @@ queue_events(struct exporter *exporter)
 		exporter->record.length = 0;
 		encode_event(&exporter->record, &event);
 		if (exporter->config->telemetry.logs)
-			queue_put(queue, &exporter->record, event.time_ns,
+			queue_add(queue, &exporter->record, event.time_ns,
 			    &place, now_ns);
 	}
 	queue->lost += exporter->events.lost;
@@ -284,8 +284,8 @@ on_tick(uv_timer_t *timer)
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	int i;
 
-	tail_look(&exporter->tail);
-	events_look(&exporter->events);
+	tail_poll(&exporter->tail);
+	events_poll(&exporter->events);
 	/* Do not drop records from a queue whose batch is in flight. */
 	for (i = 0; i < TELEMETRY_SIGNALS; i++)
 		if (exporter->posting != &exporter->flows[i])

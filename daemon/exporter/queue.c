@@ -10,7 +10,7 @@ record_of(const struct telemetry_queue *queue, size_t number)
 }
 
 void
-queue_put(struct telemetry_queue *queue, const struct json_text *record,
+queue_add(struct telemetry_queue *queue, const struct json_writer *record,
     int64_t time_ns, const struct queue_place *place, int64_t now_ns)
 {
 	struct queue_record *last = &queue->records[(queue->first +
@@ -38,14 +38,14 @@ queue_drop_late(struct telemetry_queue *queue, int64_t now_ns)
 }
 
 size_t
-queue_batch(const struct telemetry_queue *queue, struct json_text *text)
+queue_batch(const struct telemetry_queue *queue, struct json_writer *text)
 {
 	size_t count = queue->count < QUEUE_BATCH_MAX ? queue->count :
 	    QUEUE_BATCH_MAX, i;
 
 	for (i = 0; i < count; i++) {
-		text_add(text, ",", i > 0);
-		text_add(text, record_of(queue, i)->text,
+		json_writer_add(text, ",", i > 0);
+		json_writer_add(text, record_of(queue, i)->text,
 		    record_of(queue, i)->length);
 	}
 	return count;

@@ -45,14 +45,15 @@ queue_is_full(const struct telemetry_queue *queue)
  * Append to a queue that is not full.  A record that has expired or cannot be
  * allocated is counted as lost.
  */
-void	queue_put(struct telemetry_queue *queue, const struct json_text *record,
-	    int64_t time_ns, const struct queue_place *place, int64_t now_ns);
+void	queue_add(struct telemetry_queue *queue,
+	    const struct json_writer *record, int64_t time_ns,
+	    const struct queue_place *place, int64_t now_ns);
 void	queue_drop_late(struct telemetry_queue *queue, int64_t now_ns);
 /*
  * Append up to QUEUE_BATCH_MAX records, comma-separated.  Returns their count.
  */
 size_t	queue_batch(const struct telemetry_queue *queue,
-	    struct json_text *text);
+	    struct json_writer *text);
 /* Remove the oldest records, after they were sent or rejected. */
 void	queue_remove(struct telemetry_queue *queue, size_t count);
 /* Return the position of the oldest record, or NULL if the queue is empty. */

@@ -116,7 +116,7 @@ tail_line(struct tail *tail, size_t *length)
 }
 
 void
-tail_look(struct tail *tail)
+tail_poll(struct tail *tail)
 {
 	uint64_t now = file_at(tail->path, "");
 	struct stat status;

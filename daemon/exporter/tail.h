@@ -36,6 +36,6 @@ void	tail_close(struct tail *tail);
  */
 const char *tail_line(struct tail *tail, size_t *length);
 /* Check for rotation or truncation.  Call this once a second. */
-void	tail_look(struct tail *tail);
+void	tail_poll(struct tail *tail);
 
 #endif

@@ -39,6 +39,6 @@ hung_add(const char *directory, int gpu, int64_t now_ns)
 	snprintf(line, sizeof(line), "%" PRIx32 " %" PRId64 "\n",
 	    hung.gpus | UINT32_C(1) << gpu, now_ns + HUNG_LEAVE_NS);
 	/* No sync is needed, because the file is meaningless after a reboot. */
-	return durable_replace(path, 0666,
-	    &(struct durable_piece){ line, strlen(line) }, 1, DURABLE_UNSYNCED);
+	return file_replace(path, 0666,
+	    &(struct file_piece){ line, strlen(line) }, 1, FILE_UNSYNCED);
 }

@@ -75,7 +75,7 @@ static void exit_process(struct gpu_process *process, int status)
 static void
 exit_process(struct gpu_process *process, int status)
 {
-	publisher_close(&process->publisher);
+	gpu_publisher_close(&process->publisher);
 	_exit(status);
 }
 
@@ -95,7 +95,7 @@ exit_hung(struct gpu_process *process, const char *message)
 		    strerror(-error));
 	error = 0;
 	if (process->publisher.writer != NULL)
-		error = publisher_hung(&process->publisher, message);
+		error = gpu_publisher_hung(&process->publisher, message);
 	if (error != 0)
 		log_warnx("cannot publish gpu.seg: %s", strerror(-error));
 	/* Leave the segment unclosed, so that readers see a dead writer. */
@@ -112,7 +112,7 @@ begin_publishing(struct gpu_process *process)
 	config_node_name(process->config, node);
 	snprintf(path, sizeof(path), "%s/gpu.seg",
 	    process->options->runtime_directory);
-	error = publisher_open(&process->publisher, path, node);
+	error = gpu_publisher_open(&process->publisher, path, node);
 	if (error == 0)
 		return;
 	snprintf(why, sizeof(why), "cannot create gpu.seg: %s",
@@ -130,7 +130,7 @@ handle_report(struct gpu_process *process)
 	int error;
 
 	report = &process->report;
-	if (!worker_take(&process->worker, report))
+	if (!gpu_worker_poll(&process->worker, report))
 		return;
 	if (report->state == WORKER_ABSENT ||
 	    report->state == WORKER_FAILED) {
@@ -144,7 +144,7 @@ handle_report(struct gpu_process *process)
 	}
 	if (process->publisher.writer == NULL)
 		begin_publishing(process);
-	error = publisher_show(&process->publisher, report);
+	error = gpu_publisher_show(&process->publisher, report);
 	if (error != 0)
 		log_warnx("cannot publish gpu.seg: %s", strerror(-error));
 	if (error != 0 || process->ready)
@@ -201,12 +201,12 @@ run_loop(struct gpu_process *process)
 			check_parent(process);
 		if (count > 0 && slots[1].revents != 0)
 			handle_report(process);
-		if (worker_stuck(&process->worker,
+		if (gpu_worker_stuck(&process->worker,
 		    (int64_t)process->config->collect.gpu_timeout_ms *
 		    MILLISECOND_NS, text, sizeof(text)))
 			exit_hung(process, text);
 		if (count == 0 && process->publisher.writer != NULL)
-			publisher_heartbeat(&process->publisher);
+			gpu_publisher_heartbeat(&process->publisher);
 	}
 }
 
@@ -228,7 +228,7 @@ main(int argc, char **argv)
 	if (hung.gpus != 0)
 		log_warnx("skipping GPUs that hung recently (bit mask 0x%x)",
 		    (unsigned int)hung.gpus);
-	error = worker_start(&process.worker,
+	error = gpu_worker_start(&process.worker,
 	    process.config->collect.nvml_library, &hung,
 	    (int64_t)process.config->collect.interval_ms * MILLISECOND_NS);
 	if (error != 0)

@@ -136,7 +136,7 @@ publish_report(struct gpu_publisher *publisher,
 }
 
 int
-publisher_open(struct gpu_publisher *publisher, const char *path,
+gpu_publisher_open(struct gpu_publisher *publisher, const char *path,
     const char *node)
 {
 	struct segment_options options = { 0 };
@@ -154,7 +154,7 @@ publisher_open(struct gpu_publisher *publisher, const char *path,
 }
 
 void
-publisher_close(struct gpu_publisher *publisher)
+gpu_publisher_close(struct gpu_publisher *publisher)
 {
 	if (publisher->writer != NULL)
 		segment_close(publisher->writer);
@@ -200,7 +200,7 @@ raise_gpu_events(struct gpu_publisher *publisher,
 }
 
 int
-publisher_show(struct gpu_publisher *publisher,
+gpu_publisher_show(struct gpu_publisher *publisher,
     const struct worker_report *report)
 {
 	size_t gpu;
@@ -211,7 +211,7 @@ publisher_show(struct gpu_publisher *publisher,
 }
 
 int
-publisher_hung(struct gpu_publisher *publisher, const char *message)
+gpu_publisher_hung(struct gpu_publisher *publisher, const char *message)
 {
 	struct worker_report report;
 	size_t gpu, metric;
@@ -227,7 +227,7 @@ publisher_hung(struct gpu_publisher *publisher, const char *message)
 }
 
 void
-publisher_heartbeat(struct gpu_publisher *publisher)
+gpu_publisher_heartbeat(struct gpu_publisher *publisher)
 {
 	segment_heartbeat(publisher->writer);
 }

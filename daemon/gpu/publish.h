@@ -16,16 +16,17 @@ struct gpu_publisher {
 };
 
 /* Create the segment at path.  Returns the result of segment_create(). */
-int	publisher_open(struct gpu_publisher *publisher, const char *path,
+int	gpu_publisher_open(struct gpu_publisher *publisher, const char *path,
 	    const char *node);
-void	publisher_close(struct gpu_publisher *publisher);
+void	gpu_publisher_close(struct gpu_publisher *publisher);
 
 /* Publish a sample, and raise events for new Xid errors and lost GPUs. */
-int	publisher_show(struct gpu_publisher *publisher,
+int	gpu_publisher_show(struct gpu_publisher *publisher,
 	    const struct worker_report *report);
 /* Publish a hang: all values become NaN, and the process state is HUNG. */
-int	publisher_hung(struct gpu_publisher *publisher, const char *message);
+int	gpu_publisher_hung(struct gpu_publisher *publisher,
+	    const char *message);
 /* Update the heartbeat without publishing changes. */
-void	publisher_heartbeat(struct gpu_publisher *publisher);
+void	gpu_publisher_heartbeat(struct gpu_publisher *publisher);
 
 #endif

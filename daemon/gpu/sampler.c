@@ -265,7 +265,7 @@ sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 }
 
 size_t
-sampler_take(struct sampler *sampler, struct sample_device *devices)
+sampler_read(struct sampler *sampler, struct sample_device *devices)
 {
 	size_t i;
 

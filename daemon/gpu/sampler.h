@@ -47,7 +47,7 @@ void	sampler_close(struct sampler *sampler);
  * Sample every GPU into devices, which must hold SAMPLER_GPUS_MAX entries.
  * Unavailable values are NaN.  Returns the number of GPUs.
  */
-size_t	sampler_take(struct sampler *sampler, struct sample_device *devices);
+size_t	sampler_read(struct sampler *sampler, struct sample_device *devices);
 /* Check for lost GPUs, which can recover only if the library is reopened. */
 bool	sampler_lost_any(const struct sampler *sampler);
 

@@ -119,7 +119,7 @@ run_worker(void *argument)
 		if (reopen && reopen_sampler(worker) != 0)
 			return NULL;
 		post_report(worker, WORKER_SAMPLING, "",
-		    sampler_take(&worker->sampler, worker->taken));
+		    sampler_read(&worker->sampler, worker->taken));
 		due_ns += atomic_load(&worker->interval_ns);
 		/* After a delay, do not try to catch up on missed samples. */
 		if (due_ns < now_ns())
@@ -129,7 +129,7 @@ run_worker(void *argument)
 }
 
 int
-worker_start(struct gpu_worker *worker, const char *library,
+gpu_worker_start(struct gpu_worker *worker, const char *library,
     const struct hung *hung, int64_t interval_ns)
 {
 	pthread_t thread;
@@ -153,7 +153,7 @@ worker_start(struct gpu_worker *worker, const char *library,
 }
 
 bool
-worker_take(struct gpu_worker *worker, struct worker_report *report)
+gpu_worker_poll(struct gpu_worker *worker, struct worker_report *report)
 {
 	uint64_t count;
 
@@ -167,7 +167,7 @@ worker_take(struct gpu_worker *worker, struct worker_report *report)
 }
 
 bool
-worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
+gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
     size_t size)
 {
 	const char *symbol;

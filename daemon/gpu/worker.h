@@ -1,7 +1,8 @@
 /*
  * The sampling thread.  An NVML call may never return, and then only process
  * exit can get rid of the thread.  The owner therefore never waits for it, but
- * polls worker->news, collects reports, and calls worker_stuck() periodically.
+ * polls worker->news, collects reports, and calls gpu_worker_stuck()
+ * periodically.
  */
 #ifndef DROVER_GPU_WORKER_H
 #define DROVER_GPU_WORKER_H
@@ -51,16 +52,17 @@ struct gpu_worker {
  * Start the thread.  *worker must stay valid until the process exits.  The
  * GPUs in hung are skipped until that set expires.
  */
-int	worker_start(struct gpu_worker *worker, const char *library,
+int	gpu_worker_start(struct gpu_worker *worker, const char *library,
 	    const struct hung *hung, int64_t interval_ns);
 /* If there is a new report, copy it and return true.  This never blocks. */
-bool	worker_take(struct gpu_worker *worker, struct worker_report *report);
+bool	gpu_worker_poll(struct gpu_worker *worker,
+	    struct worker_report *report);
 /*
  * Return true if an NVML call has been running for longer than timeout_ns, and
  * describe the call in text.
  */
-bool	worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
-	    size_t size);
+bool	gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns,
+	    char *text, size_t size);
 /* Return the GPU index of the current call, or -1 if it has none. */
 int	worker_gpu(const struct gpu_worker *worker);
 

@@ -419,7 +419,7 @@ http2_renew(struct http2 *http2)
  * to open new streams, and any that it opened before then are still served.
  */
 void
-http2_look(struct httpd_connection *connection, bool leaving)
+http2_poll(struct httpd_connection *connection, bool leaving)
 {
 	struct http2_session *session = session_of(&connection->stream);
 	uint64_t now = now_ms(session);

@@ -26,7 +26,7 @@
 #define HTTP2_LONG_WINDOW_BYTES	(2 << 20)
 /*
  * Limit on streams that are reset before their response is complete.  Each
- * http2_look() reduces the count by HTTP2_BROKEN_FORGOTTEN.
+ * http2_poll() reduces the count by HTTP2_BROKEN_FORGOTTEN.
  */
 #define HTTP2_BROKEN_MAX	500
 #define HTTP2_BROKEN_FORGOTTEN	10
@@ -62,6 +62,6 @@ void	http2_renew(struct http2 *http2);
  * Periodic check of an HTTPD_SESSION connection.  If leaving is set, start a
  * graceful shutdown.
  */
-void	http2_look(struct httpd_connection *connection, bool leaving);
+void	http2_poll(struct httpd_connection *connection, bool leaving);
 
 #endif

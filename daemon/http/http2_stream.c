@@ -266,13 +266,13 @@ http2_feed_body(struct http2_session *session, int32_t id, const char *bytes,
 {
 	struct http2_stream *stream = http2_find(session, id);
 	char size[20], end[] = "\r\n";
-	struct lines lines = { .text = size, .room = sizeof(size) };
+	struct buf lines = { .text = size, .room = sizeof(size) };
 
 	if (stream == NULL)
 		return;
 	stream->unread += length;
 	if (stream->chunked) {
-		lines_chunk(&lines, length);
+		buf_chunk_size(&lines, length);
 		http2_feed(session, id, size, lines.length);
 		http2_feed(session, id, bytes, length);
 		http2_feed(session, id, end, sizeof(end) - 1);

@@ -214,7 +214,7 @@ on_received(struct stream *stream, const char *bytes, size_t count)
 		httpd_watch(connection);
 		return;
 	}
-	httpd_take_input(connection, bytes, count);
+	httpd_feed_input(connection, bytes, count);
 }
 
 static void

@@ -21,8 +21,8 @@
 #include <stdint.h>
 
 #include "http/chunks.h"
-#include "http/lines.h"
 #include "http/request.h"
+#include "lib/buf.h"
 #include "tls/stream.h"
 
 /* Maximum input to buffer behind the request that is being handled. */
@@ -205,7 +205,7 @@ void	httpd_hold_body(struct httpd_connection *connection, bool held);
 void	httpd_refuse(struct httpd_connection *connection,
 	    const struct http_refusal *refusal);
 
-struct httpd_answer {
+struct httpd_reply {
 	int		 status;
 	const char	*type;		/* content type, or NULL or "" */
 	const char	*lines;		/* extra header lines, or NULL */
@@ -216,14 +216,14 @@ struct httpd_answer {
 	bool		 taken;		/* free() part after sending */
 };
 /* Write the status line, extra headers and content type.  More may be added. */
-void	httpd_begin_head(struct lines *head, const struct httpd_answer *answer);
+void	httpd_begin_head(struct buf *head, const struct httpd_reply *answer);
 /*
  * Add the framing headers to head and send the response.  Returns 0 on
  * success, or -EAGAIN if output was queued and the caller should wait for
  * drained().  Any other error means that the client has disconnected.
  */
-int	httpd_answer(struct httpd_connection *connection, struct lines *head,
-	    const struct httpd_answer *answer);
+int	httpd_respond(struct httpd_connection *connection, struct buf *head,
+	    const struct httpd_reply *answer);
 /* Send more of the body, or data of an upgraded protocol. */
 int	httpd_part(struct httpd_connection *connection, const char *bytes,
 	    size_t length);

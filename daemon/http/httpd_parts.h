@@ -15,7 +15,7 @@ void	httpd_set_due_at(struct httpd_connection *connection, uint64_t due_ms);
 void	httpd_watch(struct httpd_connection *connection);
 
 /* Process request input.  The bytes may be modified, and are not retained. */
-void	httpd_take_input(struct httpd_connection *connection, const char *bytes,
+void	httpd_feed_input(struct httpd_connection *connection, const char *bytes,
 	    size_t count);
 /* Parse buffered input until it runs out or a response is pending. */
 void	httpd_read_on(struct httpd_connection *connection);

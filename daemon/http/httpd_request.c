@@ -259,7 +259,7 @@ httpd_hold_body(struct httpd_connection *connection, bool held)
 }
 
 void
-httpd_take_input(struct httpd_connection *connection, const char *bytes,
+httpd_feed_input(struct httpd_connection *connection, const char *bytes,
     size_t count)
 {
 	if (connection->input_bytes == 0)

@@ -72,8 +72,8 @@ skip_body(struct httpd_connection *connection)
 }
 
 static void
-add_framing(struct httpd_connection *connection, struct lines *head,
-    const struct httpd_answer *answer)
+add_framing(struct httpd_connection *connection, struct buf *head,
+    const struct httpd_reply *answer)
 {
 	struct http_framing *framing = &connection->framing;
 	bool bodiless = connection->raw || answer->status == 204 ||
@@ -82,36 +82,36 @@ add_framing(struct httpd_connection *connection, struct lines *head,
 	connection->chunked = !bodiless && answer->length < 0 &&
 	    !framing->old && connection->stream.carrier == NULL;
 	if (connection->chunked)
-		lines_header(head, "Transfer-Encoding", "chunked");
+		buf_header(head, "Transfer-Encoding", "chunked");
 	else if (!bodiless && answer->length >= 0) {
-		lines_text(head, "Content-Length: ");
-		lines_number(head, (uint64_t)answer->length);
-		lines_add(head, "\r\n", 2);
+		buf_text(head, "Content-Length: ");
+		buf_number(head, (uint64_t)answer->length);
+		buf_add(head, "\r\n", 2);
 	} else if (!bodiless)
 		framing->keep = false;
 	if (connection->raw)
-		lines_text(head, "Connection: Upgrade\r\n");
+		buf_text(head, "Connection: Upgrade\r\n");
 	else if (!framing->keep)
-		lines_text(head, "Connection: close\r\n");
+		buf_text(head, "Connection: close\r\n");
 	else if (framing->old)
-		lines_text(head, "Connection: keep-alive\r\n");
-	lines_add(head, "\r\n", 2);
-	if (head->cut)
+		buf_text(head, "Connection: keep-alive\r\n");
+	buf_add(head, "\r\n", 2);
+	if (head->failed)
 		framing->keep = false;
 }
 
 void
-httpd_begin_head(struct lines *head, const struct httpd_answer *answer)
+httpd_begin_head(struct buf *head, const struct httpd_reply *answer)
 {
 	status_line(head, answer->status);
-	lines_add(head, answer->lines, answer->lines_bytes);
+	buf_add(head, answer->lines, answer->lines_bytes);
 	if (answer->type != NULL && answer->type[0] != '\0')
-		lines_header(head, "Content-Type", answer->type);
+		buf_header(head, "Content-Type", answer->type);
 }
 
 int
-httpd_answer(struct httpd_connection *connection, struct lines *head,
-    const struct httpd_answer *answer)
+httpd_respond(struct httpd_connection *connection, struct buf *head,
+    const struct httpd_reply *answer)
 {
 	bool part = answer->part_bytes > 0 && !connection->framing.bare;
 	uv_buf_t parts[3];
@@ -130,7 +130,7 @@ httpd_answer(struct httpd_connection *connection, struct lines *head,
 		connection->framing.keep = false;
 	add_framing(connection, head, answer);
 	if (connection->chunked && part)
-		lines_chunk(head, answer->part_bytes);
+		buf_chunk_size(head, answer->part_bytes);
 	if (answer->taken && part && answer->part_bytes >= LARGE_BYTES &&
 	    head->length <= STREAM_HEAD_BYTES && !connection->slow &&
 	    !httpd_is_closing(connection))
@@ -153,7 +153,7 @@ httpd_part(struct httpd_connection *connection, const char *bytes,
     size_t length)
 {
 	char size[20];
-	struct lines lines = { .text = size, .room = sizeof(size) };
+	struct buf lines = { .text = size, .room = sizeof(size) };
 	uv_buf_t parts[3];
 
 	if (length == 0 || connection->framing.bare)
@@ -161,7 +161,7 @@ httpd_part(struct httpd_connection *connection, const char *bytes,
 	parts[1] = uv_buf_init((char *)bytes, (unsigned int)length);
 	if (!connection->chunked)
 		return send_parts(connection, parts + 1, 1);
-	lines_chunk(&lines, length);
+	buf_chunk_size(&lines, length);
 	parts[0] = uv_buf_init(size, (unsigned int)lines.length);
 	parts[2] = uv_buf_init((char *)"\r\n", 2);
 	return send_parts(connection, parts, 3);

@@ -43,11 +43,11 @@ reason_of(int status)
 }
 
 void
-status_line(struct lines *lines, int status)
+status_line(struct buf *lines, int status)
 {
-	lines_text(lines, "HTTP/1.1 ");
-	lines_number(lines, (uint64_t)status);
-	lines_add(lines, " ", 1);
-	lines_text(lines, reason_of(status));
-	lines_add(lines, "\r\n", 2);
+	buf_text(lines, "HTTP/1.1 ");
+	buf_number(lines, (uint64_t)status);
+	buf_add(lines, " ", 1);
+	buf_text(lines, reason_of(status));
+	buf_add(lines, "\r\n", 2);
 }

@@ -2,9 +2,9 @@
 #ifndef DROVER_HTTP_STATUS_H
 #define DROVER_HTTP_STATUS_H
 
-#include "http/lines.h"
+#include "lib/buf.h"
 
 /* Append a status line.  Codes that drover never generates get "Unknown". */
-void	status_line(struct lines *lines, int status);
+void	status_line(struct buf *lines, int status);
 
 #endif

@@ -239,7 +239,7 @@ end_conversation(struct conversation *with, int error,
 }
 
 int
-ask(const char *address, SSL_CTX *context, const char *question,
+join_request(const char *address, SSL_CTX *context, const char *question,
     char **answer, char detail[TLS_DETAIL_BYTES])
 {
 	struct conversation with;

@@ -15,8 +15,8 @@
  * NUL-terminated *answer.  Returns 0, or a negative errno with a one-line
  * message in detail.
  */
-int	ask(const char *address, SSL_CTX *context, const char *question,
-	    char **answer, char detail[TLS_DETAIL_BYTES]);
+int	join_request(const char *address, SSL_CTX *context,
+	    const char *question, char **answer, char detail[TLS_DETAIL_BYTES]);
 /* Perform only the handshake, and return the member's verified identity. */
 int	ask_who(const char *address, SSL_CTX *context,
 	    struct identity *member, char detail[TLS_DETAIL_BYTES]);

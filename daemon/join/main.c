@@ -136,8 +136,8 @@ ask_members(struct join *join, SSL_CTX *context, const char *question,
 
 	for (i = 0; i < join->token.address_count && error != 0 &&
 	    error != -EACCES && error != -EEXIST; i++) {
-		error = ask(join->token.addresses[i], context, question,
-		    &text, join->why[i]);
+		error = join_request(join->token.addresses[i], context,
+		    question, &text, join->why[i]);
 		if (error != 0)
 			continue;
 		error = answer_read(text, &join->answer, join->why[i]);

@@ -55,9 +55,9 @@ set_state_aside(const char *directory, const char *ending,
 	int error;
 
 	path_of(directory, "state.db", path);
-	error = ignore_missing(durable_set_aside_database(path, ending, aside),
+	error = ignore_missing(file_set_aside_database(path, ending, aside),
 	    aside);
-	return error == 0 ? durable_sync_name(path) : error;
+	return error == 0 ? file_sync_name(path) : error;
 }
 
 static int
@@ -69,7 +69,7 @@ set_log_aside(const char *directory, const char *ending, char log[PATH_MAX])
 
 	for (i = 0; error == 0 && i < ARRAY_SIZE(kept); i++) {
 		path_of(directory, kept[i], path);
-		error = ignore_missing(durable_set_aside(path, ending,
+		error = ignore_missing(file_set_aside(path, ending,
 		    i == 0 ? log : aside), i == 0 ? log : aside);
 	}
 	for (i = 0; error == 0 && i < ARRAY_SIZE(marks); i++) {
@@ -95,7 +95,7 @@ install_staged_files(const char *directory)
 		if (rename(from, to) != 0 && errno != ENOENT)
 			error = -errno;
 		else
-			error = durable_sync_name(to);
+			error = file_sync_name(to);
 	}
 	return error;
 }
@@ -118,7 +118,7 @@ join_settle(const char *directory, struct settled *settled)
 		error = install_staged_files(directory);
 	if (error == 0 && rmdir(joining) != 0)
 		error = -errno;
-	return error == 0 ? durable_sync_name(joining) : error;
+	return error == 0 ? file_sync_name(joining) : error;
 }
 
 int
@@ -142,7 +142,7 @@ join_unsettle(const char *directory, struct settled *settled)
 		if (unlink(path) != 0 && errno != ENOENT)
 			error = -errno;
 		else
-			error = durable_sync_name(path);
+			error = file_sync_name(path);
 	}
 	return error;
 }

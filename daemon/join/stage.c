@@ -91,13 +91,13 @@ static int
 write_text(const char *stage, const char *name, const char *text,
     char detail[TLS_DETAIL_BYTES])
 {
-	const struct durable_piece pieces[] = { { text, strlen(text) },
+	const struct file_piece pieces[] = { { text, strlen(text) },
 		{ "\n", 1 } };
 	char path[PATH_MAX];
 	int error;
 
 	snprintf(path, sizeof(path), "%s/%s", stage, name);
-	error = durable_write(path, 0600, pieces, 2);
+	error = file_save(path, 0600, pieces, 2);
 	return error == 0 ? 0 : format_error(path, error, detail);
 }
 
@@ -149,6 +149,6 @@ stage_commit(const char *directory, const char *name,
 		return error;
 	if (rename(stage, joining) != 0)
 		return format_error(joining, -errno, detail);
-	error = durable_sync_name(joining);
+	error = file_sync_name(joining);
 	return error == 0 ? 0 : format_error(joining, error, detail);
 }

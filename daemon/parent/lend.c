@@ -154,7 +154,7 @@ lend_begin(struct lend *lend, const char *runtime, const char *state,
 		error = give_directory(runtime, router->uid, owner->gid);
 	if (error != 0)
 		return error;
-	lend_look(lend);
+	lend_poll(lend);
 	return try_as_router(lend, runtime);
 }
 
@@ -170,7 +170,7 @@ lend_nothing(const char *runtime, const struct process_identity *owner)
 
 /*
  * Atomically install a file.  Access is granted before the rename, so that the
- * router never finds a file that it cannot read.  durable_replace() has no
+ * router never finds a file that it cannot read.  file_replace() has no
  * hook for that.
  */
 static int
@@ -360,7 +360,7 @@ maintain_access_log(struct lend *lend)
 }
 
 void
-lend_look(struct lend *lend)
+lend_poll(struct lend *lend)
 {
 	size_t i;
 
@@ -527,7 +527,7 @@ lend_configuration(struct lend *lend, struct config *config)
 	if (error != 0)
 		return;
 	check_files(lend, config->router.files);
-	lend_look(lend);
+	lend_poll(lend);
 	/* Wait for the copies, because the router is about to read them. */
 	(void)collect_copier(lend, COPY_MS);
 }

@@ -88,6 +88,6 @@ void	lend_nothing(const char *runtime, const struct process_identity *owner);
  */
 void	lend_configuration(struct lend *lend, struct config *config);
 /* Copy the files that have changed, and rotate the access log. */
-void	lend_look(struct lend *lend);
+void	lend_poll(struct lend *lend);
 
 #endif

@@ -126,7 +126,7 @@ get_wanted_ports(void *argument, struct ports_wanted *wanted)
 		lend_configuration(settings->lend, settings->config);
 		wanted->told = settings->lend->error == 0;
 	} else if (settings->lend != NULL) {
-		lend_look(settings->lend);
+		lend_poll(settings->lend);
 	}
 	wanted->addresses[PORT_CLIENTS] = config->router.listen;
 	wanted->addresses[PORT_PEERS] = access(settings->certificate,

@@ -151,7 +151,7 @@ update_port(struct port *port, enum port_index index, const char *address,
 }
 
 bool
-ports_take(struct ports *ports, const struct ports_wanted *wanted,
+ports_apply(struct ports *ports, const struct ports_wanted *wanted,
     bool *missing)
 {
 	size_t count = wanted->sockets < PORT_SOCKETS_MAX ?

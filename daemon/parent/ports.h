@@ -52,7 +52,7 @@ struct ports {
  * logged once, the old sockets are kept, and *missing is set so that the
  * caller can retry.
  */
-bool	ports_take(struct ports *ports, const struct ports_wanted *wanted,
+bool	ports_apply(struct ports *ports, const struct ports_wanted *wanted,
 	    bool *missing);
 void	ports_close(struct ports *ports);
 

@@ -115,7 +115,7 @@ update_ports(struct parent *parent, int64_t now_ns)
 	if (wanted.told)
 		process_act(router, supervise_reload(&router->supervised), 0);
 	parent->ports_ns = now_ns + PORTS_NS;
-	return ports_take(&parent->ports, &wanted, &missing);
+	return ports_apply(&parent->ports, &wanted, &missing);
 }
 
 static void

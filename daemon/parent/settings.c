@@ -98,7 +98,7 @@ settings_load(struct settings *settings)
 	if (settings->told != NULL)
 		*settings->told = settings->file;
 	if (settings->config != NULL) {
-		config_take_live(settings->config, config);
+		config_swap_live(settings->config, config);
 		config_free(config);
 	} else
 		settings->config = config;

@@ -653,7 +653,7 @@ placement_has_place(const struct placement_case *asked, size_t which)
 }
 
 int
-placement_look(const struct placement_case *asked, struct placement_move *moves,
+placement_plan(const struct placement_case *asked, struct placement_move *moves,
     size_t room)
 {
 	struct placement_work work = { .asked = asked, .moves = moves,

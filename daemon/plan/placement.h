@@ -128,7 +128,7 @@ struct placement_case {
  * Compute up to room moves, most urgent first.  Returns their count or
  * -ENOMEM.  Updates the models' histories and the nodes' free space.
  */
-int	placement_look(const struct placement_case *asked,
+int	placement_plan(const struct placement_case *asked,
 	    struct placement_move *moves, size_t room);
 /*
  * Return whether a replica of the model is being loaded, or some site could

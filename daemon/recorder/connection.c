@@ -24,7 +24,7 @@ pipe_closed(uv_handle_t *handle)
 }
 
 void
-connection_close(struct recorder_connection *connection)
+recorder_conn_close(struct recorder_connection *connection)
 {
 	if (connection->closing)
 		return;
@@ -94,7 +94,7 @@ on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	if (length > 0)
 		connection->used += (size_t)length;
 	if (length < 0 || (length > 0 && deliver_records(connection) != 0))
-		connection_close(connection);
+		recorder_conn_close(connection);
 }
 
 /* Accept log records only from our own user or from root. */
@@ -111,7 +111,7 @@ may_feed(const uv_pipe_t *pipe)
 }
 
 struct recorder_connection *
-connection_accept(uv_stream_t *server, const struct connection_calls *calls,
+recorder_conn_accept(uv_stream_t *server, const struct connection_calls *calls,
     void *context)
 {
 	struct recorder_connection *connection = calloc(1, sizeof(*connection));
@@ -125,7 +125,7 @@ connection_accept(uv_stream_t *server, const struct connection_calls *calls,
 	if (uv_accept(server, (uv_stream_t *)&connection->pipe) != 0 ||
 	    uv_read_start((uv_stream_t *)&connection->pipe, allocate_buffer,
 	    on_read) != 0) {
-		connection_close(connection);
+		recorder_conn_close(connection);
 		return NULL;
 	}
 	connection->may_feed = may_feed(&connection->pipe);
@@ -140,7 +140,7 @@ on_written(uv_write_t *request, int status)
 }
 
 void
-connection_answer(struct recorder_connection *connection,
+recorder_conn_reply(struct recorder_connection *connection,
     const struct recorder_answer *answer)
 {
 	struct answering *answering;

@@ -39,10 +39,10 @@ struct recorder_connection {
 };
 
 /* Accept a pending connection.  Returns NULL on failure. */
-struct recorder_connection *connection_accept(uv_stream_t *server,
+struct recorder_connection *recorder_conn_accept(uv_stream_t *server,
 	    const struct connection_calls *calls, void *context);
-void	connection_answer(struct recorder_connection *connection,
+void	recorder_conn_reply(struct recorder_connection *connection,
 	    const struct recorder_answer *answer);
-void	connection_close(struct recorder_connection *connection);
+void	recorder_conn_close(struct recorder_connection *connection);
 
 #endif

@@ -48,7 +48,7 @@ catch_up(struct history *history, const char *flight)
 	if (since_ns == 0 || flight_reader_seek(reader, since_ns) != 0)
 		(void)flight_reader_seek(reader, 0);
 	while (flight_reader_next(reader) == 1) {
-		series_take(history->set, flight_reader_image(reader));
+		series_add_image(history->set, flight_reader_image(reader));
 		steps++;
 	}
 	if (flight_reader_damaged(reader) > 0)
@@ -103,10 +103,10 @@ history_close(struct history *history)
 }
 
 void
-history_take(struct history *history, const struct flight_image *image)
+history_feed(struct history *history, const struct flight_image *image)
 {
 	if (history != NULL && image != NULL)
-		series_take(history->set, image);
+		series_add_image(history->set, image);
 	rrd_process_rest();
 }
 

@@ -66,7 +66,7 @@ send_report(struct recorder *recorder, struct recorder_answer *news)
 {
 	if (recorder->core == NULL || news->kind == 0)
 		return;
-	connection_answer(recorder->core, news);
+	recorder_conn_reply(recorder->core, news);
 	news->kind = 0;
 }
 
@@ -127,7 +127,7 @@ send_hello(struct recorder *recorder, struct recorder_connection *connection)
 		answer.instance = image->moment.instance;
 		answer.step = flight_log_step(recorder->flight);
 	}
-	connection_answer(connection, &answer);
+	recorder_conn_reply(connection, &answer);
 }
 
 static void
@@ -142,7 +142,7 @@ append_record(struct recorder *recorder, const struct flight_record *record)
 	if (error != 0)
 		recorder->missed++;
 	report_result(recorder, "flight log", error);
-	history_take(recorder->history,
+	history_feed(recorder->history,
 	    flight_log_image(recorder->flight));
 }
 
@@ -155,7 +155,7 @@ on_record(void *context, struct recorder_connection *connection,
 
 	if (record->kind == RECORDER_FLUSH) {
 		answer.error = history_flush(recorder->history);
-		connection_answer(connection, &answer);
+		recorder_conn_reply(connection, &answer);
 		return;
 	}
 	/* The latest connection to send a record is the live core. */
@@ -182,7 +182,7 @@ on_drained(void *context, struct recorder_connection *connection)
 	if (error != 0)
 		report_result(recorder, "flight log", error);
 	answer.step = flight_log_step(recorder->flight);
-	connection_answer(connection, &answer);
+	recorder_conn_reply(connection, &answer);
 	/* Only now do we know that this connection is the core. */
 	send_report(recorder, &recorder->news);
 	send_report(recorder, &recorder->telemetry);
@@ -208,7 +208,7 @@ on_connection(uv_stream_t *server, int status)
 {
 	struct recorder *recorder = server->data;
 	struct recorder_connection *connection = status != 0 ? NULL :
-	    connection_accept(server, &calls, recorder);
+	    recorder_conn_accept(server, &calls, recorder);
 
 	if (connection != NULL && connection->may_feed)
 		send_hello(recorder, connection);

@@ -54,7 +54,7 @@ access_close(struct access_log *log)
 }
 
 void
-access_look(struct access_log *log)
+access_log_poll(struct access_log *log)
 {
 	struct stat open, there;
 
@@ -83,25 +83,25 @@ rotate_log(struct access_log *log)
 #define MEMBER(name)	",\"" name "\":", sizeof(",\"" name "\":") - 1
 
 static void
-add_text(struct json_text *text, const char *name, size_t length,
+add_text(struct json_writer *text, const char *name, size_t length,
     const char *value)
 {
 	if (value[0] == '\0')
 		return;
-	text_add(text, name, length);
-	text_add_string(text, value);
+	json_writer_add(text, name, length);
+	json_writer_string(text, value);
 }
 
 static void
-add_number(struct json_text *text, const char *name, size_t length,
+add_number(struct json_writer *text, const char *name, size_t length,
     double value)
 {
-	text_add(text, name, length);
-	text_add_integer(text, (int64_t)value);
+	json_writer_add(text, name, length);
+	json_writer_integer(text, (int64_t)value);
 }
 
 static void
-add_time(struct access_log *log, struct json_text *text, int64_t time_ns)
+add_time(struct access_log *log, struct json_writer *text, int64_t time_ns)
 {
 	time_t second = time_ns / 1000000000;
 	int ms = (int)(time_ns / 1000000 % 1000);
@@ -115,9 +115,9 @@ add_time(struct access_log *log, struct json_text *text, int64_t time_ns)
 		    &tm);
 		log->second = second;
 	}
-	text_add_word(text, "{\"time\":\"");
-	text_add_word(text, log->when);
-	text_add_word(text, end);
+	json_writer_text(text, "{\"time\":\"");
+	json_writer_text(text, log->when);
+	json_writer_text(text, end);
 }
 
 static const char *
@@ -147,7 +147,7 @@ server_word(enum drover_backend_kind kind)
 }
 
 static void
-add_entry(struct access_log *log, struct json_text *text,
+add_entry(struct access_log *log, struct json_writer *text,
     const struct journal_entry *entry)
 {
 	const struct drover_request_row *row = &entry->row;
@@ -159,7 +159,7 @@ add_entry(struct access_log *log, struct json_text *text,
 	add_text(text, MEMBER("address"), entry->address);
 	add_text(text, MEMBER("key"), row->key);
 	if (entry->http2)
-		text_add_word(text, ",\"http\":\"2\"");
+		json_writer_text(text, ",\"http\":\"2\"");
 	add_text(text, MEMBER("method"), entry->method);
 	add_text(text, MEMBER("path"), row->endpoint);
 	add_text(text, MEMBER("model"), row->model);
@@ -176,7 +176,7 @@ add_entry(struct access_log *log, struct json_text *text,
 		add_number(text, MEMBER("resumed"), entry->resumed);
 	add_number(text, MEMBER("wait_ms"), row->wait);
 	if (entry->streams)
-		text_add_word(text, ",\"stream\":true");
+		json_writer_text(text, ",\"stream\":true");
 	if (row->ttft >= 0)
 		add_number(text, MEMBER("ttft_ms"), row->ttft);
 	add_number(text, MEMBER("duration_ms"), row->duration);
@@ -184,13 +184,13 @@ add_entry(struct access_log *log, struct json_text *text,
 	add_number(text, MEMBER("tokens"), row->tokens);
 	add_number(text, MEMBER("received_bytes"), (double)entry->received);
 	add_number(text, MEMBER("sent_bytes"), (double)entry->sent);
-	text_add_word(text, "}\n");
+	json_writer_text(text, "}\n");
 }
 
 void
 access_write(struct access_log *log, const struct journal_ended *ended)
 {
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	ssize_t written;
 	size_t i;
 
@@ -207,5 +207,5 @@ access_write(struct access_log *log, const struct journal_ended *ended)
 		log->bytes += written;
 	if (log->bytes >= CHILD_ACCESS_BYTES_MAX)
 		rotate_log(log);
-	text_free(&text);
+	json_writer_free(&text);
 }

@@ -25,7 +25,7 @@ struct access_log {
 
 void	access_open(struct access_log *log, const char *directory);
 /* Reopen the log if another process has rotated it. */
-void	access_look(struct access_log *log);
+void	access_log_poll(struct access_log *log);
 void	access_close(struct access_log *log);
 void	access_write(struct access_log *log,
 	    const struct journal_ended *ended);

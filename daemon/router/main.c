@@ -82,13 +82,13 @@ drain_journal(struct main_thread *thread)
 	size_t i;
 
 	for (i = 0; i < router->worker_count; i++) {
-		journal_take(&router->workers[i].journal, ended);
+		request_log_drain(&router->workers[i].journal, ended);
 		if (ended->lost > 0)
 			log_warnx("%llu requests were dropped from "
 			    "the access log: too many finished at once",
 			    (unsigned long long)ended->lost);
 		access_write(&thread->access, ended);
-		show_ended(&thread->show, ended);
+		publish_ended(&thread->show, ended);
 	}
 }
 
@@ -102,7 +102,7 @@ on_many_ended(uv_async_t *async)
 static void
 open_show(struct main_thread *thread)
 {
-	int error = show_open(&thread->show, &thread->router);
+	int error = publish_open(&thread->show, &thread->router);
 
 	if (error != 0 && error != -EBUSY && error != thread->show_error)
 		log_warnx("cannot create router.seg: %s", strerror(-error));
@@ -134,12 +134,12 @@ poll_state(struct main_thread *thread)
 	if (thread->show.writer == NULL && !leaving)
 		open_show(thread);
 	if (leaving)
-		former_tell(&thread->former);
-	table_look(&thread->table, thread->show.writer == NULL);
+		old_process_report(&thread->former);
+	routing_table_poll(&thread->table, thread->show.writer == NULL);
 	dispatch_tick(&thread->router.dispatch);
 	drain_journal(thread);
-	while (handlers_take_changed(thread->router.handlers, backend))
-		show_changed(&thread->show, backend);
+	while (shared_state_pop_changed(thread->router.handlers, backend))
+		publish_changed(&thread->show, backend);
 	if (leaving && workers_are_done(&thread->router))
 		uv_stop(&thread->loop);
 }
@@ -152,7 +152,7 @@ on_poll(uv_timer_t *timer)
 
 	poll_state(thread);
 	if (thread->show.writer != NULL &&
-	    rest_begin(&router->rest, router->worker_count))
+	    idle_begin(&router->rest, router->worker_count))
 		uv_timer_stop(timer);
 }
 
@@ -162,7 +162,7 @@ on_idle_end(uv_async_t *async)
 	struct main_thread *thread = async->data;
 
 	poll_state(thread);
-	rest_end(&thread->router.rest);
+	idle_end(&thread->router.rest);
 	uv_timer_start(&thread->look, on_poll, LOOK_MS, LOOK_MS);
 }
 
@@ -174,16 +174,16 @@ on_show(uv_timer_t *timer)
 
 	if (!uv_is_active((uv_handle_t *)&thread->look))
 		poll_state(thread);
-	access_look(&thread->access);
+	access_log_poll(&thread->access);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
-	contexts_look(&thread->router.contexts,
+	tls_contexts_poll(&thread->router.contexts,
 	    atomic_load(&thread->router.config));
-	backend_keys_look(&thread->router.backend_keys);
-	if (callers_look(thread->router.callers, why) != 0)
+	backend_keys_poll(&thread->router.backend_keys);
+	if (callers_poll(thread->router.callers, why) != 0)
 		log_warnx("%s", why);
-	/* This must precede show_now(), which wakes the workers. */
-	(void)feed_look(thread->router.feed);
-	show_now(&thread->show);
+	/* This must precede publish_now(), which wakes the workers. */
+	(void)feed_poll(thread->router.feed);
+	publish_now(&thread->show);
 }
 
 static void
@@ -212,8 +212,8 @@ finish_requests(struct main_thread *thread, const char *limit,
 	if (atomic_exchange(&router->leaving, true))
 		return;
 	/* router.seg now belongs to the successor. */
-	former_begin(&thread->former, router);
-	show_close(&thread->show);
+	old_process_begin(&thread->former, router);
+	publish_close(&thread->show);
 	for (i = 0; i < router->worker_count; i++)
 		worker_wake(&router->workers[i]);
 }
@@ -278,7 +278,7 @@ on_hangup(void *context)
 	if (callers_change(router->callers, config, why) != 0)
 		log_warnx("%s", why);
 	atomic_store(&router->config, config);
-	cached_configure(router);
+	cache_configure(router);
 	contexts_change(&router->contexts, config);
 	for (i = 0; i < router->worker_count; i++)
 		worker_wake(&router->workers[i]);
@@ -382,7 +382,7 @@ init_router(struct main_thread *thread)
 	if (why[0] != '\0')
 		log_warnx("%s", why);
 	if (error == 0)
-		error = handlers_make(&router->handlers);
+		error = shared_state_make(&router->handlers);
 	if (error != 0)
 		return error;
 	router->endpoints = router_endpoints;
@@ -391,7 +391,7 @@ init_router(struct main_thread *thread)
 	table_init(&thread->table, router);
 	uv_async_init(&thread->loop, &router->many_ended, on_many_ended);
 	router->many_ended.data = thread;
-	rest_init(&router->rest, &thread->loop, on_idle_end, thread);
+	idle_init(&router->rest, &thread->loop, on_idle_end, thread);
 	access_open(&thread->access, router->options.state_directory);
 	return 0;
 }
@@ -425,7 +425,7 @@ main(int argc, char **argv)
 	if (error != 0)
 		fatal(1, "cannot start: %s", strerror(-error));
 	/* Load the routing table before accepting connections. */
-	table_look(&thread.table, true);
+	routing_table_poll(&thread.table, true);
 	error = start_workers(router);
 	if (error != 0)
 		fatal(1, "cannot start: %s", strerror(-error));
@@ -439,8 +439,8 @@ main(int argc, char **argv)
 	for (i = 0; i < router->worker_count; i++)
 		worker_stop(&router->workers[i]);
 	drain_journal(&thread);
-	show_close(&thread.show);
-	former_end(&thread.former);
+	publish_close(&thread.show);
+	old_process_end(&thread.former);
 	access_close(&thread.access);
 	_exit(CHILD_EXIT_ORDERLY);
 }

@@ -18,7 +18,7 @@
 static const char first[] = "router.", last[] = ".seg";
 
 void
-former_begin(struct former *former, struct router *router)
+old_process_begin(struct former *former, struct router *router)
 {
 	static const uint32_t rows[DROVER_TABLES] = {
 		[DROVER_TABLE_ROUTE] = ROUTES_MAX
@@ -33,15 +33,15 @@ former_begin(struct former *former, struct router *router)
 	length = strlen(former->path) - strlen(last);
 	snprintf(former->path + length, sizeof(former->path) - length,
 	    ".%ld%s", (long)getpid(), last);
-	error = show_create(&former->writer, former->path, 0, rows);
+	error = publish_create(&former->writer, former->path, 0, rows);
 	if (error != 0)
 		log_warnx("cannot create %s: %s", former->path,
 		    strerror(-error));
-	former_tell(former);
+	old_process_report(former);
 }
 
 void
-former_tell(struct former *former)
+old_process_report(struct former *former)
 {
 	struct dispatch *dispatch = &former->router->dispatch;
 	struct drover_route_row row;
@@ -75,7 +75,7 @@ former_tell(struct former *former)
 }
 
 void
-former_end(struct former *former)
+old_process_end(struct former *former)
 {
 	if (former->writer == NULL)
 		return;
@@ -139,7 +139,7 @@ routes_differ(const struct formers *formers, const struct formers *before)
 }
 
 bool
-formers_look(struct formers *formers, const char *runtime_directory,
+old_processes_poll(struct formers *formers, const char *runtime_directory,
     bool begins)
 {
 	struct formers now = { 0 };
@@ -172,7 +172,7 @@ formers_look(struct formers *formers, const char *runtime_directory,
 }
 
 bool
-formers_forget(struct formers *formers)
+old_processes_forget(struct formers *formers)
 {
 	bool had = formers->routes.count > 0;
 
@@ -181,7 +181,7 @@ formers_forget(struct formers *formers)
 }
 
 unsigned int
-formers_in_flight(const struct formers *formers, const char *backend,
+old_processes_in_flight(const struct formers *formers, const char *backend,
     const char *model)
 {
 	const struct drover_route_row *route;

@@ -27,9 +27,9 @@ struct former {
 /*
  * If the segment cannot be created, the successor does not count our requests.
  */
-void	former_begin(struct former *former, struct router *router);
-void	former_tell(struct former *former);
-void	former_end(struct former *former);
+void	old_process_begin(struct former *former, struct router *router);
+void	old_process_report(struct former *former);
+void	old_process_end(struct former *former);
 
 /* The requests that earlier routers still have in flight. */
 struct formers {
@@ -40,14 +40,14 @@ struct formers {
  * Reread their segments, and return true if anything changed.  If begins is
  * set, router.seg still belongs to the outgoing router and is read too.
  */
-bool	formers_look(struct formers *formers, const char *runtime_directory,
-	    bool begins);
+bool	old_processes_poll(struct formers *formers,
+	    const char *runtime_directory, bool begins);
 /*
  * Stop counting earlier routers, once this one has been replaced too.  Returns
  * true if anything changed.
  */
-bool	formers_forget(struct formers *formers);
-unsigned int formers_in_flight(const struct formers *formers,
+bool	old_processes_forget(struct formers *formers);
+unsigned int old_processes_in_flight(const struct formers *formers,
 	    const char *backend, const char *model);
 
 #endif

@@ -68,7 +68,7 @@ static const struct segment_column progress_columns[] = {
  * memory here.
  */
 int
-show_create(struct segment_writer **writer, const char *path, mode_t mode,
+publish_create(struct segment_writer **writer, const char *path, mode_t mode,
     const uint32_t rows[DROVER_TABLES])
 {
 	struct segment_table tables[DROVER_TABLES + 1];
@@ -98,7 +98,7 @@ show_create(struct segment_writer **writer, const char *path, mode_t mode,
 }
 
 int
-show_open(struct show *show, struct router *router)
+publish_open(struct show *show, struct router *router)
 {
 	char path[PATH_MAX];
 	bool own;
@@ -111,11 +111,11 @@ show_open(struct show *show, struct router *router)
 	 * The core then runs as another user, and the directory restricts
 	 * access.
 	 */
-	return show_create(&show->writer, path, own ? 0644 : 0, rows_max);
+	return publish_create(&show->writer, path, own ? 0644 : 0, rows_max);
 }
 
 void
-show_close(struct show *show)
+publish_close(struct show *show)
 {
 	if (show->writer != NULL)
 		segment_close(show->writer);
@@ -126,7 +126,7 @@ show_close(struct show *show)
 }
 
 void
-show_changed(struct show *show, const char *backend)
+publish_changed(struct show *show, const char *backend)
 {
 	struct drover_event event = {
 		.time_ns = clock_ns(CLOCK_REALTIME),
@@ -507,7 +507,7 @@ put_process(struct show *show)
 }
 
 void
-show_ended(struct show *show, const struct journal_ended *ended)
+publish_ended(struct show *show, const struct journal_ended *ended)
 {
 	size_t i = ended->count > SHOW_ENDED ? ended->count - SHOW_ENDED : 0;
 
@@ -518,7 +518,7 @@ show_ended(struct show *show, const struct journal_ended *ended)
 }
 
 void
-show_now(struct show *show)
+publish_now(struct show *show)
 {
 	int error;
 

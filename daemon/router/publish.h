@@ -35,17 +35,17 @@ struct show {
  * Create a segment with the given row capacities.  Returns as segment_create()
  * does.
  */
-int	show_create(struct segment_writer **writer, const char *path,
+int	publish_create(struct segment_writer **writer, const char *path,
 	    mode_t mode, const uint32_t rows[DROVER_TABLES]);
 /* show must be zeroed, or left from a failed call. */
-int	show_open(struct show *show, struct router *router);
-void	show_close(struct show *show);
+int	publish_open(struct show *show, struct router *router);
+void	publish_close(struct show *show);
 /*
  * Emit an event that makes the core poll a backend whose models have changed.
  */
-void	show_changed(struct show *show, const char *backend);
-/* Record finished requests for the next show_now(). */
-void	show_ended(struct show *show, const struct journal_ended *ended);
-void	show_now(struct show *show);
+void	publish_changed(struct show *show, const char *backend);
+/* Record finished requests for the next publish_now(). */
+void	publish_ended(struct show *show, const struct journal_ended *ended);
+void	publish_now(struct show *show);
 
 #endif

@@ -190,7 +190,7 @@ is_illness(const struct drover_fault_row *fault)
 }
 
 enum schedule_hang
-table_hang(const struct drover_fault_row *fault,
+routing_hang(const struct drover_fault_row *fault,
     const struct drover_backend_row *backend)
 {
 	return fault->confidence >= SURE &&
@@ -250,7 +250,7 @@ mark_ill(struct schedule_backend *backends, const struct core_image *image)
 			continue;
 		backends[row - rows].ill = true;
 		if (stuck)
-			backends[row - rows].hang = table_hang(fault, row);
+			backends[row - rows].hang = routing_hang(fault, row);
 	}
 }
 
@@ -288,7 +288,7 @@ make_model(const struct table *table, struct schedule_model *made,
 		add_route(made, route);
 	/* This router counts its own requests for local backends. */
 	if (strcmp(row->node, table->router->node) == 0)
-		made->in_flight = formers_in_flight(&table->formers,
+		made->in_flight = old_processes_in_flight(&table->formers,
 		    row->backend, row->name);
 }
 
@@ -418,7 +418,8 @@ make_clusters(struct table *table, struct table_made *made,
 			    sizeof(model->name));
 			model->backend = (uint32_t)made->backend_count;
 			model->size = NAN;
-			model->in_flight = formers_in_flight(&table->formers,
+			model->in_flight =
+			    old_processes_in_flight(&table->formers,
 			    view->clusters[i].name, model->name);
 		}
 		make_cluster(table, made, &view->clusters[i]);
@@ -466,7 +467,7 @@ make_rows(struct table *table, const struct core_image *image,
 }
 
 int
-table_make(struct table *table, const struct core_image *image,
+routing_build(struct table *table, const struct core_image *image,
     struct table_made *made)
 {
 	struct clusters_view view;
@@ -480,7 +481,7 @@ table_make(struct table *table, const struct core_image *image,
 }
 
 void
-table_made_free(struct table_made *made)
+routing_build_free(struct table_made *made)
 {
 	free(made->upstreams);
 	free(made->nodes);

@@ -21,16 +21,16 @@ struct table_made {
 };
 
 /* Returns 0 or -ENOMEM.  The result must be freed in either case. */
-int	table_make(struct table *table, const struct core_image *image,
+int	routing_build(struct table *table, const struct core_image *image,
 	    struct table_made *made);
-void	table_made_free(struct table_made *made);
+void	routing_build_free(struct table_made *made);
 /*
  * Determine how much of a backend with a backend.stuck fault is hung.  Ollama
  * responds to probes while one of its runners hangs.  llama-server responds to
  * none while it evaluates a long prompt, and only its processes distinguish
  * that from a hang.
  */
-enum schedule_hang table_hang(const struct drover_fault_row *fault,
+enum schedule_hang routing_hang(const struct drover_fault_row *fault,
 	    const struct drover_backend_row *backend);
 
 #endif

@@ -92,7 +92,7 @@ static int
 update_dispatch(struct table *table, const struct core_image *image)
 {
 	struct table_made made;
-	int error = table_make(table, image, &made);
+	int error = routing_build(table, image, &made);
 	const struct dispatch_table given = {
 		.upstreams = made.upstreams,
 		.upstream_count = made.backend_count,
@@ -111,7 +111,7 @@ update_dispatch(struct table *table, const struct core_image *image)
 		made.nodes = NULL;
 		error = dispatch_table(&table->router->dispatch, &given);
 	}
-	table_made_free(&made);
+	routing_build_free(&made);
 	return error;
 }
 
@@ -134,7 +134,7 @@ update_catalog(struct table *table, const struct core_image *image)
 	int error = catalog_build(&catalog, &rows);
 
 	if (error == 0)
-		handlers_take_catalog(table->router->handlers, &catalog);
+		shared_state_set_catalog(table->router->handlers, &catalog);
 	return error;
 }
 
@@ -167,9 +167,9 @@ apply_image(struct table *table, const struct core_image *image)
 	 * Do this even if the table was rejected, since a model may have
 	 * changed.
 	 */
-	cached_take_models(router, image);
+	cache_set_models(router, image);
 	if (error == 0 && has_valid_keys(image, router->node))
-		error = callers_take(router->callers,
+		error = callers_load(router->callers,
 		    table_rows_at(&image->keys, 0), image->keys.count,
 		    dispatch_now_ms());
 	return error == 0 ? update_catalog(table, image) : error;
@@ -194,12 +194,13 @@ formers_changed(struct table *table, bool begins)
 	const struct router *router = table->router;
 
 	return atomic_load(&router->leaving) ?
-	    formers_forget(&table->formers) : formers_look(&table->formers,
+	    old_processes_forget(&table->formers) :
+	    old_processes_poll(&table->formers,
 	    router->options.runtime_directory, begins);
 }
 
 void
-table_look(struct table *table, bool begins)
+routing_table_poll(struct table *table, bool begins)
 {
 	struct core_image *image = &table->image;
 	int result;

@@ -37,7 +37,7 @@ struct table {
 
 /* table must be zeroed already, since most of its pages are never touched. */
 void	table_init(struct table *table, struct router *router);
-/* Apply any changes.  begins is passed to formers_look(). */
-void	table_look(struct table *table, bool begins);
+/* Apply any changes.  begins is passed to old_processes_poll(). */
+void	routing_table_poll(struct table *table, bool begins);
 
 #endif

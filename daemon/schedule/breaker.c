@@ -36,7 +36,7 @@ breaker_allows(const struct breaker *breaker, const struct breaker_rules *rules,
 }
 
 bool
-breaker_take(struct breaker *breaker)
+breaker_admit(struct breaker *breaker)
 {
 	if (breaker->open)
 		breaker->trials++;

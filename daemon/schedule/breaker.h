@@ -81,7 +81,7 @@ bool	breaker_allows(const struct breaker *breaker,
 	    const struct breaker_rules *rules, unsigned int in_flight,
 	    int64_t now_ms);
 /* Admit a request.  Returns true for a trial; pass that to breaker_record(). */
-bool	breaker_take(struct breaker *breaker);
+bool	breaker_admit(struct breaker *breaker);
 /*
  * Record the outcome of an admitted request.  The ramp ends when it reaches
  * limit.  random is used for jitter.

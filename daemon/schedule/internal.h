@@ -95,7 +95,7 @@ enum ticket_state ticket_refuse_late(struct sched_model *model,
 void	ticket_give(struct schedule *schedule, struct ticket *ticket,
 	    const struct offer *offer, int64_t now_ms);
 /* Remove the request from its route, and update all statistics. */
-void	ticket_take_back(struct schedule *schedule, struct ticket *ticket,
+void	ticket_release(struct schedule *schedule, struct ticket *ticket,
 	    enum ticket_outcome outcome, unsigned int tokens,
 	    int64_t now_ms);
 

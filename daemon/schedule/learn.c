@@ -205,7 +205,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	model->turn = route->id;
 	if (model->caller_turn < ticket->turn)
 		model->caller_turn = ticket->turn;
-	ticket->trial = route->guarded && breaker_take(&route->breaker);
+	ticket->trial = route->guarded && breaker_admit(&route->breaker);
 	ticket->free_retry = ticket->trial || route->half_open;
 	if (ticket->free_retry || failure_is_confirmed(route) ||
 	    route_is_hung(route))
@@ -634,7 +634,7 @@ wake_waiting(struct schedule *schedule, const struct sched_route *route)
 }
 
 void
-ticket_take_back(struct schedule *schedule, struct ticket *ticket,
+ticket_release(struct schedule *schedule, struct ticket *ticket,
     enum ticket_outcome outcome, unsigned int tokens, int64_t now_ms)
 {
 	static const enum breaker_event events[] = {

@@ -195,7 +195,7 @@ struct routes {
 
 void	routes_free(struct routes *routes);
 /* Implement schedule_table(). */
-int	routes_take(struct routes *routes,
+int	routes_apply(struct routes *routes,
 	    const struct schedule_options *options,
 	    const struct schedule_backend *backends, size_t backend_count,
 	    const struct schedule_model *models, size_t model_count,

@@ -474,7 +474,7 @@ routes_admit(struct routes *routes, const struct schedule_options *options,
 }
 
 int
-routes_take(struct routes *routes, const struct schedule_options *options,
+routes_apply(struct routes *routes, const struct schedule_options *options,
     const struct schedule_backend *backends, size_t backend_count,
     const struct schedule_model *models, size_t model_count, int64_t now_ms)
 {

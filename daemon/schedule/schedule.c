@@ -157,7 +157,7 @@ schedule_table(struct schedule *schedule,
 	int error;
 
 	now_ms = schedule_now(schedule, now_ms);
-	error = routes_take(routes, &schedule->options, backends,
+	error = routes_apply(routes, &schedule->options, backends,
 	    backend_count, models, model_count, now_ms);
 	if (error != 0)
 		return error;

@@ -222,7 +222,7 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		return ticket_refuse(NULL, ticket, TICKET_NO_MODEL,
 		    "no backend has the model", 0);
 	routes_asked(&schedule->routes, model, now_ms);
-	ticket->turn = turns_take(&schedule->turns, hash_mix(ticket->caller +
+	ticket->turn = turns_next(&schedule->turns, hash_mix(ticket->caller +
 	    (uint64_t)(uintptr_t)model), estimate_tokens(ticket),
 	    model->caller_turn);
 	retry_earn(&model->retry, estimate_tokens(ticket), now_ms);
@@ -376,7 +376,7 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 	bool failed = outcome == TICKET_UNREACHED ||
 	    outcome == TICKET_MOVED || outcome == TICKET_FAILED;
 
-	ticket_take_back(schedule, ticket, outcome, tokens, now_ms);
+	ticket_release(schedule, ticket, outcome, tokens, now_ms);
 	if (outcome == TICKET_HUNG && again)
 		return ticket_refuse_hung(model, ticket, now_ms);
 	if (outcome == TICKET_DONE)

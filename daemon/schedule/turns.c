@@ -1,7 +1,7 @@
 #include "schedule/turns.h"
 
 uint64_t
-turns_take(struct turns *turns, uint64_t caller, uint64_t tokens,
+turns_next(struct turns *turns, uint64_t caller, uint64_t tokens,
     uint64_t now)
 {
 	struct turns_caller *one = &turns->callers[caller % TURNS_CALLERS];

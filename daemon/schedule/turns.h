@@ -25,7 +25,7 @@ struct turns {
  * Return the turn of a caller's request for this many tokens.  now is the most
  * recently served turn.
  */
-uint64_t turns_take(struct turns *turns, uint64_t caller, uint64_t tokens,
+uint64_t turns_next(struct turns *turns, uint64_t caller, uint64_t tokens,
 	    uint64_t now);
 
 #endif

@@ -120,14 +120,14 @@ pem_save(const char *path, const EVP_PKEY *key, const X509 *certificate)
 {
 	/* A secure BIO is wiped when it is freed. */
 	BIO *pem = BIO_new(BIO_s_secmem());
-	struct durable_piece piece;
+	struct file_piece piece;
 	int error = -ENOMEM;
 	char *bytes;
 
 	if (pem != NULL && write_all(pem, key, certificate)) {
 		piece.length = (size_t)BIO_get_mem_data(pem, &bytes);
 		piece.bytes = bytes;
-		error = durable_write(path, key != NULL ? 0600 : 0644,
+		error = file_save(path, key != NULL ? 0600 : 0644,
 		    &piece, 1);
 	}
 	BIO_free(pem);

@@ -249,7 +249,7 @@ write_cipher(struct stream *stream)
 	if (cipher == NULL)
 		return -ENOMEM;
 	cipher->stream = stream;
-	cipher->bytes = tls_output_take(stream->tls, &length);
+	cipher->bytes = tls_output_detach(stream->tls, &length);
 	cipher->write.data = cipher;
 	buffer = uv_buf_init(cipher->bytes, (unsigned int)length);
 	error = uv_write(&cipher->write, &stream->uv.stream, &buffer, 1,

@@ -351,7 +351,7 @@ tls_output_sent(struct tls *tls, size_t count)
 }
 
 char *
-tls_output_take(struct tls *tls, size_t *length)
+tls_output_detach(struct tls *tls, size_t *length)
 {
 	char *taken = tls->output;
 

@@ -81,7 +81,7 @@ size_t	tls_output(const struct tls *tls, const char **bytes);
 /* Discard count bytes of output that have been sent. */
 void	tls_output_sent(struct tls *tls, size_t count);
 /* Take the pending output, or NULL if there is none.  The caller frees it. */
-char	*tls_output_take(struct tls *tls, size_t *length);
+char	*tls_output_detach(struct tls *tls, size_t *length);
 
 /* Describe the earliest error in OpenSSL's error queue. */
 const char *tls_reason(void);

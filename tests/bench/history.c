@@ -164,7 +164,7 @@ measure_ours(uint32_t nodes, int steps, bool with_series)
 		must(flight_log_append(log, records[i]) == 0 &&
 		    flight_log_sync(log) == 0, "append");
 		if (set != NULL)
-			series_take(set, flight_log_image(log));
+			series_add_image(set, flight_log_image(log));
 		free(records[i]);
 	}
 	/* Include the cost of the final flush. */

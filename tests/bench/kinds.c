@@ -184,7 +184,7 @@ beat(struct kinds_run *run, const struct llmsim_row *row)
 		if (row->runs &&
 		    (double)(row->at_ms - run->now_ms) >= missed_ms)
 			suspicion_heard(suspicions, run->node, run->now_ms);
-		while (suspicion_look(suspicions, run->now_ms, &decision))
+		while (suspicion_poll(suspicions, run->now_ms, &decision))
 			if (decision.witness >= 0)
 				suspicion_answered(suspicions, decision.node,
 				    decision.witness,

@@ -67,8 +67,8 @@ join(const char *directory, const char *name, SSL_CTX *context)
 	require(stage_request(path, token.fingerprint, request,
 	    detail) == 0, detail);
 	asked = question_write(&question);
-	require(asked != NULL && ask(token.addresses[0], context, asked,
-	    &text, detail) == 0, detail);
+	require(asked != NULL && join_request(token.addresses[0], context,
+	    asked, &text, detail) == 0, detail);
 	require(answer_read(text, &answer, detail) == 0, detail);
 	require(stage_commit(path, name, token.fingerprint, &answer.stage,
 	    &identity, detail) == 0, detail);
@@ -195,7 +195,7 @@ tell_all(struct node *node, unsigned int second)
 	struct flight_record *record;
 
 	sample(node->name, second);
-	require(report_take(&report, tables, 0) == 0, "report");
+	require(report_capture(&report, tables, 0) == 0, "report");
 	free(report_step(&report));
 	report.step = second + 1;
 	record = report_part(&report, 0);
@@ -214,11 +214,11 @@ tell(unsigned int second)
 	 * it.
 	 */
 	sample("template", second - 1);
-	require(report_take(&report, tables, 0) == 0, "report");
+	require(report_capture(&report, tables, 0) == 0, "report");
 	free(report_step(&report));
 	report.step = second;
 	sample("template", second);
-	require(report_take(&report, tables, 0) == 0, "report");
+	require(report_capture(&report, tables, 0) == 0, "report");
 	step = report_step(&report);
 	for (i = 0; i < count; i++)
 		if (nodes[i].up && nodes[i].told)

@@ -340,7 +340,7 @@ place(struct world *world)
 			models[i].in_flight += copies[i][j].in_flight;
 		}
 	}
-	take_moves(world, moves, placement_look(&(struct placement_case){ sites,
+	take_moves(world, moves, placement_plan(&(struct placement_case){ sites,
 	    NODES, models, MODELS, world->now_ms }, moves, NODES * MODELS));
 }
 

@@ -128,7 +128,7 @@ begin_core(void)
 	for (i = 0; i < size.nodes; i++) {
 		name_rows(i);
 		require(report_init(&reports[i]) == 0 &&
-		    report_take(&reports[i], tables, 1) == 0);
+		    report_capture(&reports[i], tables, 1) == 0);
 	}
 	snprintf(path, sizeof(path), "/tmp/bench-size-%d.seg", (int)getpid());
 	require(publisher_open(&publisher, path, "node0") == 0);
@@ -168,7 +168,7 @@ show_all(void)
 	}
 	merge_end(&publisher);
 	require(publisher_commit(&publisher) == 0);
-	require(report_take(&view, publisher.tables, 1) == 0);
+	require(report_capture(&view, publisher.tables, 1) == 0);
 	free(report_step(&view));
 }
 

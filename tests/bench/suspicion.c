@@ -60,7 +60,7 @@ main(int argc, char **argv)
 		hear(&suspicions, now_ms);
 		heard_ns += now_ns() - start;
 		start = now_ns();
-		while (suspicion_look(&suspicions, now_ms, &decision))
+		while (suspicion_poll(&suspicions, now_ms, &decision))
 			continue;
 		look_ns += now_ns() - start;
 	}

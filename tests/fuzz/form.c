@@ -30,8 +30,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	require(body != NULL);
 	if (size > 0)
 		memcpy(body, data, size);
-	status = form_read(&fields, "multipart/form-data; boundary=x", body,
-	    size, &why);
+	status = multipart_read(&fields, "multipart/form-data; boundary=x",
+	    body, size, &why);
 	require(status == 0 || status == 400 || status == 404);
 	require(status == 0 || why != NULL);
 	length = snprintf(value, sizeof(value), "\r\n\r\n%s\r\n--x",

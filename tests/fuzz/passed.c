@@ -67,7 +67,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		check_again(&request, &caller, id);
 	}
 	free(request.body);
-	if (passed_answer_decode(copy, size, &answer) == 0)
+	if (passed_reply_decode(copy, size, &answer) == 0)
 		require(answer.http >= 200 && strlen(answer.type) <
 		    sizeof(answer.type) && answer.body_bytes < size);
 	free(copy);

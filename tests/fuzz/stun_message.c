@@ -17,7 +17,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct sockaddr_storage outer;
 	int code, error;
 
-	error = stun_answer_read(data, size, id, &outer, &code);
+	error = stun_response_read(data, size, id, &outer, &code);
 	if (error == 0 && outer.ss_family != AF_INET &&
 	    outer.ss_family != AF_INET6)
 		abort();

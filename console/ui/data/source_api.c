@@ -188,7 +188,7 @@ source_api_refresh(struct ui_source *source, struct model *model)
 	if (!model->attached && !model->lost)
 		snprintf(model->problem, sizeof(model->problem),
 		    "connecting ...");
-	while (asker_take(source->asker, &answer)) {
+	while (asker_receive(source->asker, &answer)) {
 		handle_response(source, model, &answer);
 		answer_release(&answer.answer);
 		changed = true;

@@ -339,7 +339,7 @@ term_set_theme(struct term *term, enum theme theme)
 		theme = THEME_MONO;
 	term->theme = theme;
 	for (role = 0; role < ROLES; role++) {
-		look = theme_look(theme, (enum role)role);
+		look = theme_style(theme, (enum role)role);
 		term->attributes[role] = map_attributes(look->attributes);
 		term->pairs[role] = 0;
 		term->selected[role] = theme == THEME_MONO ? 0 :

@@ -43,7 +43,7 @@ const char *const glyph_mode_names[GLYPH_MODE_COUNT] = {
 static struct look own[ROLES];
 
 const struct look *
-theme_look(enum theme theme, enum role role)
+theme_style(enum theme theme, enum role role)
 {
 	return theme == THEME_OWN ? &own[role] : &looks[theme][role];
 }

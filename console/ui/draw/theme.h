@@ -27,7 +27,7 @@ struct look {
 extern const char *const theme_names[THEMES];
 extern const char *const glyph_mode_names[GLYPH_MODE_COUNT];
 
-const struct look *theme_look(enum theme theme, enum role role);
+const struct look *theme_style(enum theme theme, enum role role);
 
 /*
  * The theme "own" is the default theme, modified by lines from the user's theme

@@ -187,7 +187,7 @@ send_request(struct loop *loop)
 	struct flow_request request;
 	int error = -ENODEV;
 
-	if (!flow_take(loop->ui, &request))
+	if (!flow_next_request(loop->ui, &request))
 		return;
 	if (loop->asker != NULL)
 		error = asker_ask(loop->asker, &(struct asker_request){
@@ -208,7 +208,7 @@ handle_responses(struct loop *loop)
 {
 	struct asker_answer answer;
 
-	while (asker_take(loop->asker, &answer)) {
+	while (asker_receive(loop->asker, &answer)) {
 		flow_answered(loop->ui, &(struct flow_answer){
 		    .number = answer.number, .sent = answer.sent,
 		    .problem = answer.fault == CLIENT_OK ? NULL :
@@ -343,8 +343,8 @@ handle_tick(struct loop *loop)
 	source_ask(loop->source);
 	if (source_refresh(loop->source, model) && !loop->ui->past)
 		loop->stale = true;
-	roll_look(loop->ui, model);
-	begun_look(loop->ui, model);
+	roll_advance(loop->ui, model);
+	begun_poll(loop->ui, model);
 	handle_wants(loop);
 	if (loop->ui->past) {
 		loop_play(loop);
@@ -442,9 +442,9 @@ wait_for_work(struct loop *loop, int tty)
 	if (wait[4].revents != 0)
 		handle_image(loop);
 	if (wait[5].revents != 0)
-		loop_take_past(loop);
+		loop_apply_past(loop);
 	if (wait[6].revents != 0)
-		loop_take_outlook(loop);
+		loop_apply_outlook(loop);
 }
 
 int

@@ -44,11 +44,11 @@ loop_outlook_descriptor(const struct loop *loop)
 }
 
 void
-loop_take_outlook(struct loop *loop)
+loop_apply_outlook(struct loop *loop)
 {
 	struct asker_answer answer;
 
-	while (asker_take(loop->outlook_asker, &answer)) {
+	while (asker_receive(loop->outlook_asker, &answer)) {
 		outlook_answered(&loop->ui->outlook, answer.fault == CLIENT_OK ?
 		    NULL : answer.problem, answer.answer.body,
 		    answer.answer.length);
@@ -66,5 +66,5 @@ loop_await_outlook(struct loop *loop)
 	wait.fd = loop_outlook_descriptor(loop);
 	while (loop->ui->outlook.waiting &&
 	    (poll(&wait, 1, -1) >= 0 || errno == EINTR))
-		loop_take_outlook(loop);
+		loop_apply_outlook(loop);
 }

@@ -46,7 +46,7 @@ shown(struct loop *loop)
 /* Handle the replay requests in want (loop_past.c). */
 void	loop_travel(struct loop *loop, unsigned int want);
 /* Handle a past image received from a remote host. */
-void	loop_take_past(struct loop *loop);
+void	loop_apply_past(struct loop *loop);
 /* Advance one step if playback is running. */
 void	loop_play(struct loop *loop);
 
@@ -54,7 +54,7 @@ void	loop_play(struct loop *loop);
 void	loop_ask_outlook(struct loop *loop);
 /* Return a descriptor that is readable when the forecast arrives, or -1. */
 int	loop_outlook_descriptor(const struct loop *loop);
-void	loop_take_outlook(struct loop *loop);
+void	loop_apply_outlook(struct loop *loop);
 /* Request the forecast and wait for it. */
 void	loop_await_outlook(struct loop *loop);
 

@@ -45,11 +45,11 @@ request_past(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 }
 
 void
-loop_take_past(struct loop *loop)
+loop_apply_past(struct loop *loop)
 {
 	char complaint[UI_LINE_BYTES];
 	int64_t wall_ns;
-	int result = past_take(&loop->past, loop->source, &wall_ns,
+	int result = past_apply(&loop->past, loop->source, &wall_ns,
 	    complaint, sizeof(complaint));
 
 	loop->stale = true;

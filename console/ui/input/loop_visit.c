@@ -96,7 +96,8 @@ run_console(struct loop *loop, char *const *arguments)
 void
 loop_visit(struct loop *loop, const char *cluster)
 {
-	const struct drover_peer_row *peer = peer_find(shown(loop), cluster);
+	const struct drover_peer_row *peer = peer_row_find(shown(loop),
+	    cluster);
 	char connect[sizeof(peer->api)], ca[sizeof(peer->ca)];
 	char name[sizeof(peer->name)], token[PATH_MAX];
 	char *arguments[10] = { "drover", "-c", connect, "--visit", name,

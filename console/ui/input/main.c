@@ -404,7 +404,7 @@ main(int argc, char **argv)
 		return 1;
 	setlocale(LC_CTYPE, "");
 	view_init(ui);
-	settings_load(ui);
+	ui_settings_load(ui);
 	read_environment(ui);
 	error = parse_arguments(argc, argv, &arguments, ui);
 	ui->want = 0;

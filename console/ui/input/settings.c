@@ -78,7 +78,7 @@ settings_load_theme(struct ui *ui)
 }
 
 void
-settings_load(struct ui *ui)
+ui_settings_load(struct ui *ui)
 {
 	char path[PATH_MAX], line[UI_LINE_BYTES], problem[UI_LINE_BYTES];
 	int number = 0;

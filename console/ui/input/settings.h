@@ -11,7 +11,7 @@
  * Load the settings, if the file exists. Invalid lines are skipped and reported
  * in the status message.
  */
-void	settings_load(struct ui *ui);
+void	ui_settings_load(struct ui *ui);
 /* Load $XDG_CONFIG_HOME/drover/theme, by default under ~/.config. */
 int	settings_load_theme(struct ui *ui);
 /*

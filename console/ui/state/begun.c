@@ -20,7 +20,7 @@ begun_keep(struct ui *ui, const struct flow_act *act, const json_t *answer)
 }
 
 void
-begun_look(struct ui *ui, const struct model *model)
+begun_poll(struct ui *ui, const struct model *model)
 {
 	const struct drover_plan_row *plan = ui->begun == 0 ? NULL :
 	    plan_find(model, ui->begun);

@@ -12,6 +12,6 @@ struct ui;
 void	begun_keep(struct ui *ui, const struct flow_act *act,
 	    const json_t *answer);
 /* Report the plan's outcome if it has ended. Call this once per second. */
-void	begun_look(struct ui *ui, const struct model *model);
+void	begun_poll(struct ui *ui, const struct model *model);
 
 #endif

@@ -443,7 +443,7 @@ flow_tick(struct ui *ui)
 }
 
 bool
-flow_take(struct ui *ui, struct flow_request *request)
+flow_next_request(struct ui *ui, struct flow_request *request)
 {
 	struct flow *flow = &ui->flow;
 

@@ -125,7 +125,7 @@ struct flow {
 	char		 cursor[FLOW_CURSOR_BYTES];
 	char		 next[FLOW_TARGET_BYTES];
 	bool		 following;
-	/* The body of the pending request, for flow_take(). */
+	/* The body of the pending request, for flow_next_request(). */
 	json_t		*asks;
 	uint32_t	 number;	/* number of the last request */
 	uint32_t	 dropped;	/* request to cancel on WANT_DROP */
@@ -177,7 +177,7 @@ void	flow_answered(struct ui *ui, const struct flow_answer *answer);
  * Fetch the request after WANT_ASK. Its strings are valid until the next flow
  * call. Returns false if there is no request.
  */
-bool	flow_take(struct ui *ui, struct flow_request *request);
+bool	flow_next_request(struct ui *ui, struct flow_request *request);
 
 /* Call this once per second. */
 void	flow_tick(struct ui *ui);

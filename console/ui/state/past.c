@@ -247,13 +247,13 @@ handle_response(struct past *past, const struct ui_source *source,
 }
 
 int
-past_take(struct past *past, const struct ui_source *source, int64_t *wall_ns,
+past_apply(struct past *past, const struct ui_source *source, int64_t *wall_ns,
     char *complaint, size_t size)
 {
 	struct asker_answer answer;
 	int result = 0;
 
-	while (asker_take(past->asker, &answer)) {
+	while (asker_receive(past->asker, &answer)) {
 		if (answer.number == past->asked)
 			result = handle_response(past, source, &answer,
 			    complaint, size);

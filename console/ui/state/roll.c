@@ -126,7 +126,7 @@ drain_next(struct ui *ui, const struct model *model)
 }
 
 void
-roll_look(struct ui *ui, const struct model *model)
+roll_advance(struct ui *ui, const struct model *model)
 {
 	const struct drover_node_row *node;
 

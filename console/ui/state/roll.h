@@ -37,6 +37,6 @@ void	roll_begin(struct ui *ui, const struct model *model);
 /* Record that the drain in the current dialog was accepted. */
 void	roll_accepted(struct ui *ui);
 /* Advance the roll. Call this once per second with the live model. */
-void	roll_look(struct ui *ui, const struct model *model);
+void	roll_advance(struct ui *ui, const struct model *model);
 
 #endif

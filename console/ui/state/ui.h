@@ -94,7 +94,7 @@ enum want {
 	WANT_DUMP = 4,		/* save the screen to want_path */
 	WANT_REDRAW = 8,
 	WANT_SAVE = 16,		/* save the settings */
-	WANT_ASK = 32,		/* send the request from flow_take() */
+	WANT_ASK = 32,		/* send the request from flow_next_request() */
 	WANT_DROP = 64,		/* cancel the request flow.dropped */
 	WANT_PAST = 128,	/* replay the time want_ns */
 	WANT_NOW = 256,		/* return to the live view */

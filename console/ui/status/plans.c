@@ -11,7 +11,7 @@
 #include "status/guards.h"
 
 bool
-plan_is_asked(const struct drover_plan_row *plan)
+plan_is_manual(const struct drover_plan_row *plan)
 {
 	return plan->fault == plan->id;
 }

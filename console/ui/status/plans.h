@@ -9,7 +9,7 @@
 /*
  * Return true if the plan was requested by an operator, not caused by a fault.
  */
-bool	plan_is_asked(const struct drover_plan_row *plan);
+bool	plan_is_manual(const struct drover_plan_row *plan);
 /* Return the plan with this ID, or NULL. */
 const struct drover_plan_row *plan_find(const struct model *model,
 	    int64_t id);

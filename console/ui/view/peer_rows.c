@@ -13,7 +13,7 @@ struct total {
 };
 
 const struct drover_peer_row *
-peer_find(const struct model *model, const char *name)
+peer_row_find(const struct model *model, const char *name)
 {
 	const struct drover_peer_row *row = NULL;
 
@@ -27,7 +27,7 @@ const struct drover_peer_row *
 peer_next(const struct model *model, const struct drover_peer_row *row)
 {
 	while ((row = model_next(model, DROVER_TABLE_PEER, row)) != NULL)
-		if (peer_find(model, row->name) == row)
+		if (peer_row_find(model, row->name) == row)
 			return row;
 	return NULL;
 }

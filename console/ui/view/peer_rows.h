@@ -12,7 +12,7 @@
 const struct drover_peer_row *peer_next(const struct model *model,
 	    const struct drover_peer_row *row);
 /* Return the first entry with this name, or NULL. */
-const struct drover_peer_row *peer_find(const struct model *model,
+const struct drover_peer_row *peer_row_find(const struct model *model,
 	    const char *name);
 /* Return an entry in which the peer is not up, or else the given entry. */
 const struct drover_peer_row *peer_worst(const struct model *model,

@@ -223,7 +223,7 @@ draw_fault(const struct model *model, const struct drover_plan_row *plan,
     struct grid *grid, int y)
 {
 	const struct drover_fault_row *fault = plan_fault(model, plan);
-	int x = 2 + (plan_is_asked(plan) ? grid_print(grid, y, 2, ROLE_TEXT,
+	int x = 2 + (plan_is_manual(plan) ? grid_print(grid, y, 2, ROLE_TEXT,
 	    "requested by %s: ", plan->decided_by) : grid_print(grid, y, 2,
 	    ROLE_TEXT, "fault %lld %s of ", (long long)plan->fault,
 	    plan->class));

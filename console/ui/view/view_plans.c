@@ -109,11 +109,11 @@ draw_detail(const struct model *model, const struct drover_plan_row *row,
 	grid_rule(grid, y, title);
 	grid_text(grid, y + 1, 0, grid->width, ROLE_STRONG, row->reason);
 	format_date(when, row->proposed);
-	if (!plan_is_asked(row))
+	if (!plan_is_manual(row))
 		snprintf(fault, sizeof(fault), " for fault %lld, %s",
 		    (long long)row->fault, row->class);
 	grid_print(grid, y + 2, 0, ROLE_TEXT, "%s at %s%s, risk %lld, mode %s",
-	    plan_is_asked(row) ? "requested" : "proposed", when, fault,
+	    plan_is_manual(row) ? "requested" : "proposed", when, fault,
 	    (long long)row->risk, row->mode ==
 	    DROVER_PLAN_MODE_AUTO ? "auto" : row->mode ==
 	    DROVER_PLAN_MODE_VETO ? "veto" : row->mode ==

@@ -40,7 +40,7 @@ cluster_authority_load(struct cluster *cluster)
 
 /* Only a node that can sign certificates announces its authority. */
 void
-cluster_authority_tell(const struct cluster *cluster, const char *node)
+cluster_authority_send(const struct cluster *cluster, const char *node)
 {
 	char text[40];
 
@@ -53,13 +53,13 @@ cluster_authority_tell(const struct cluster *cluster, const char *node)
 }
 
 void
-cluster_authority_tell_all(const struct cluster *cluster)
+cluster_authority_send_all(const struct cluster *cluster)
 {
 	size_t i;
 
 	for (i = 0; i < cluster->known.count; i++)
 		if (cluster->known.nodes[i]->linked)
-			cluster_authority_tell(cluster,
+			cluster_authority_send(cluster,
 			    cluster->known.nodes[i]->name);
 }
 
@@ -300,7 +300,7 @@ revoke_stale_invitations(struct cluster *cluster)
  * former one.
  */
 void
-cluster_authority_look(struct cluster *cluster)
+cluster_authority_poll(struct cluster *cluster)
 {
 	uint64_t now_ms = uv_now(cluster->loop);
 	char text[API_OPEN_BYTES];

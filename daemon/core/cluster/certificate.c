@@ -61,7 +61,7 @@ get_response_string(const void *bytes, size_t length, const char *name)
 	const char *text;
 	char *taken = NULL;
 
-	if (passed_answer_decode(bytes, length, &answer) == 0 &&
+	if (passed_reply_decode(bytes, length, &answer) == 0 &&
 	    reply_is_done(answer.reply))
 		body = json_loadb(answer.body, answer.body_bytes,
 		    JSON_REJECT_DUPLICATES, NULL);
@@ -114,7 +114,7 @@ cluster_certificate_use(struct cluster *cluster)
 	cluster->certified_ms = 0;
 	cluster_members_doubt(cluster);
 	cluster_members_prove(cluster);
-	cluster_authority_tell_all(cluster);
+	cluster_authority_send_all(cluster);
 }
 
 static void
@@ -135,7 +135,7 @@ handle_refusal(struct cluster *cluster, enum reply reply, const void *bytes,
 		return;
 	}
 	if (reply == REPLY_OK &&
-	    passed_answer_decode(bytes, length, &answer) == 0)
+	    passed_reply_decode(bytes, length, &answer) == 0)
 		reply = (enum reply)answer.reply;
 	report_failure(cluster, "cannot renew the certificate",
 	    reply_find(reply)->text);
@@ -242,7 +242,7 @@ handle_key(void *context, enum reply reply, const void *bytes, size_t length)
 		    "cannot install the certificate authority key", detail);
 	if (error == 0) {
 		cluster_members_prove(cluster);
-		cluster_authority_tell_all(cluster);
+		cluster_authority_send_all(cluster);
 	}
 	OPENSSL_cleanse(key, strlen(key));
 	free(key);
@@ -294,7 +294,7 @@ renew_certificate(struct cluster *cluster)
 }
 
 void
-cluster_certificate_look(struct cluster *cluster)
+cluster_certificate_poll(struct cluster *cluster)
 {
 	const struct cluster_state *model = shared_model(cluster->shared,
 	    NULL, NULL);

@@ -124,8 +124,8 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	cluster_members_meet(cluster, node);
 	cluster_report_all_rows(cluster, node);
 	cluster_view_meet(cluster, name);
-	cluster_roster_tell(cluster, name);
-	cluster_authority_tell(cluster, name);
+	cluster_roster_send(cluster, name);
+	cluster_authority_send(cluster, name);
 	external_address_send(cluster, name);
 	baseline_sync_request(cluster, node);
 }
@@ -313,15 +313,15 @@ run_periodic_checks(uv_timer_t *timer)
 	liveness_check_nodes(cluster, late_ms);
 	cluster_forward_fail_requests(cluster, NULL);
 	external_address_check(cluster);
-	cluster_roster_look(cluster);
-	cluster_leader_look(cluster);
+	cluster_roster_poll(cluster);
+	cluster_leader_poll(cluster);
 	baseline_sync_send(cluster);
-	cluster_epoch_look(cluster);
+	cluster_epoch_poll(cluster);
 	roles_assign(cluster);
 	repair_audit_send(cluster);
-	cluster_view_look(cluster);
-	cluster_authority_look(cluster);
-	cluster_certificate_look(cluster);
+	cluster_view_poll(cluster);
+	cluster_authority_poll(cluster);
+	cluster_certificate_poll(cluster);
 }
 
 static void

@@ -271,8 +271,8 @@ cluster_is_joined(const struct cluster *cluster)
 void	cluster_begin_anew(struct cluster *cluster, const char *why);
 
 /*
- * report.c: send this node's report.  Call once per tick, after report_take().
- * findings is the result of faults_build_report(), or NULL.
+ * report.c: send this node's report.  Call once per tick, after
+ * report_capture().  findings is the result of faults_build_report(), or NULL.
  */
 void	cluster_report_changes(struct cluster *cluster, const char *findings);
 void	cluster_report_receive_findings(struct cluster *cluster,
@@ -341,8 +341,8 @@ void	liveness_handle_response(struct cluster *cluster,
 void	cluster_discover(struct cluster *cluster);
 void	cluster_roster_load(struct cluster *cluster);
 void	cluster_roster_free(struct cluster *cluster);
-void	cluster_roster_tell(struct cluster *cluster, const char *node);
-void	cluster_roster_look(struct cluster *cluster);
+void	cluster_roster_send(struct cluster *cluster, const char *node);
+void	cluster_roster_poll(struct cluster *cluster);
 void	cluster_hear_roster(struct cluster *cluster,
 	    struct peers_node *node, const char *text);
 /*
@@ -392,8 +392,8 @@ bool	cluster_may_say(const struct cluster *cluster,
  */
 bool	cluster_trusts(struct cluster *cluster, const char *node);
 
-/* leader.c: check for a change of leader.  Call after cluster_roster_look(). */
-void	cluster_leader_look(struct cluster *cluster);
+/* leader.c: check for a change of leader.  Call after cluster_roster_poll(). */
+void	cluster_leader_poll(struct cluster *cluster);
 /* Count the voters, and those that are connected; 0 if they are not known. */
 void	cluster_count_voters(const struct cluster *cluster, int *reachable,
 	    int *voters);
@@ -444,7 +444,7 @@ void	baseline_sync_receive(struct cluster *cluster,
 void	cluster_tasks(struct cluster *cluster);
 
 /* Functions in certificate.c. */
-void	cluster_certificate_look(struct cluster *cluster);
+void	cluster_certificate_poll(struct cluster *cluster);
 /* Start using the certificate that is installed on disk. */
 void	cluster_certificate_use(struct cluster *cluster);
 
@@ -461,9 +461,9 @@ void	cluster_authority_load(struct cluster *cluster);
 /*
  * Announce the start time of this node's authority to one or all linked nodes.
  */
-void	cluster_authority_tell(const struct cluster *cluster,
+void	cluster_authority_send(const struct cluster *cluster,
 	    const char *node);
-void	cluster_authority_tell_all(const struct cluster *cluster);
+void	cluster_authority_send_all(const struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns true if it announced an authority. */
 bool	cluster_authority_hear(struct peers_node *node, const char *word);
 /*
@@ -485,7 +485,7 @@ enum reply cluster_authority_renew(struct cluster *cluster,
  * On the leader, create an authority that the log requests but that does not
  * exist yet, and revoke the invitations of the previous one.
  */
-void	cluster_authority_look(struct cluster *cluster);
+void	cluster_authority_poll(struct cluster *cluster);
 
 /* Functions in epoch.c. */
 void	cluster_epoch_load(struct cluster *cluster);
@@ -496,7 +496,7 @@ void	cluster_epoch_load(struct cluster *cluster);
 bool	cluster_epoch_follow(struct cluster *cluster,
 	    const struct peers_node *node);
 /* Tell the nodes of an earlier epoch whether to keep or abandon their log. */
-void	cluster_epoch_look(struct cluster *cluster);
+void	cluster_epoch_poll(struct cluster *cluster);
 /*
  * Handle a MESSAGE_SEAT text.  Returns true if it was handled or must be
  * ignored.
@@ -537,7 +537,7 @@ bool	repair_audit_receive(struct cluster *cluster,
 	    const struct peers_node *node, const char *word);
 
 /* Functions in view.c. */
-void	cluster_view_look(struct cluster *cluster);
+void	cluster_view_poll(struct cluster *cluster);
 void	cluster_view_meet(struct cluster *cluster, const char *name);
 void	cluster_hear_view_want(struct cluster *cluster,
 	    struct peers_node *node, const char *word);
@@ -548,7 +548,7 @@ int64_t	cluster_view_age_ms(const struct cluster *cluster);
 /* Merge the rows of all nodes.  Without a log, copy the shared tables too. */
 int	cluster_merge(struct cluster *cluster);
 /* Send a new version of core.seg to the subscribers. */
-void	cluster_view_tell(struct cluster *cluster);
+void	cluster_view_send(struct cluster *cluster);
 
 /* join.c: handle a join request from the holder of an invitation. */
 void	cluster_hear_joining(void *cluster, uint64_t joiner,

@@ -299,7 +299,7 @@ learn_recoveries(struct cluster *cluster, const struct peers_node *node)
 }
 
 void
-cluster_epoch_look(struct cluster *cluster)
+cluster_epoch_poll(struct cluster *cluster)
 {
 	struct peers_node *node;
 	size_t i;

@@ -164,7 +164,7 @@ cluster_forward_request(struct cluster *cluster, enum api_scope scope,
 	bool leads = scope == API_SCOPE_LEADER;
 
 	if (leads && has_new_leader(cluster))
-		cluster_roster_look(cluster);
+		cluster_roster_poll(cluster);
 	send_request(cluster, leads && cluster->anew ? NULL :
 	    choose_target(cluster, scope), leads, bytes, length, done,
 	    done_context);
@@ -289,7 +289,7 @@ send_response(void *context, const void *bytes, size_t length)
 		    MESSAGE_ANSWER, performing->number, bytes, length);
 	/* The requesting node replies only after it has applied the entry. */
 	if (shared_applied(cluster->shared) > performing->applied)
-		consensus_tell_commit(cluster->shared->consensus);
+		consensus_send_commit(cluster->shared->consensus);
 	free(performing);
 }
 

@@ -211,7 +211,7 @@ check_removal(struct cluster *cluster)
 }
 
 void
-cluster_leader_look(struct cluster *cluster)
+cluster_leader_poll(struct cluster *cluster)
 {
 	const struct cluster_state *model = shared_model(cluster->shared,
 	    NULL, NULL);

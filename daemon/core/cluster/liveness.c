@@ -224,7 +224,7 @@ liveness_check_nodes(struct cluster *cluster, int64_t late_ms)
 	cluster->suspicions.silence_ms =
 	    liveness_get_timeout_ms(cluster->config);
 	suspicion_late(&cluster->suspicions, late_ms, now_ms);
-	while (suspicion_look(&cluster->suspicions, now_ms, &decision))
+	while (suspicion_poll(&cluster->suspicions, now_ms, &decision))
 		apply_decision(cluster, &decision);
 }
 

@@ -150,7 +150,7 @@ void
 cluster_report_receive_rows(struct cluster *cluster, struct peers_node *node,
     const void *bytes, size_t length)
 {
-	if (reported_take(&node->rows, bytes, length) != 0)
+	if (reported_apply(&node->rows, bytes, length) != 0)
 		request_resend(cluster, node);
 }
 

@@ -380,7 +380,7 @@ cluster_roster_knows(const struct cluster *cluster,
 
 /* Send only a roster derived from the log; any other may be outdated. */
 void
-cluster_roster_tell(struct cluster *cluster, const char *node)
+cluster_roster_send(struct cluster *cluster, const char *node)
 {
 	if (cluster->tells)
 		(void)links_send(cluster->links, node, MESSAGE_ROSTER,
@@ -394,7 +394,7 @@ broadcast_roster(struct cluster *cluster)
 
 	for (i = 0; i < cluster->known.count; i++)
 		if (cluster->known.nodes[i]->linked)
-			cluster_roster_tell(cluster,
+			cluster_roster_send(cluster,
 			    cluster->known.nodes[i]->name);
 }
 
@@ -415,7 +415,7 @@ refresh_discovery(struct cluster *cluster)
 }
 
 void
-cluster_roster_look(struct cluster *cluster)
+cluster_roster_poll(struct cluster *cluster)
 {
 	const struct shared *shared = cluster->shared;
 	const struct cluster_state *model = shared_model(shared, NULL, NULL);

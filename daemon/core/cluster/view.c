@@ -455,7 +455,7 @@ send_queued_parts(struct cluster *cluster)
 }
 
 void
-cluster_view_tell(struct cluster *cluster)
+cluster_view_send(struct cluster *cluster)
 {
 	struct report_stream_record *step = NULL;
 	struct report_stream_full all = { .count = 0 };
@@ -471,7 +471,7 @@ cluster_view_tell(struct cluster *cluster)
 		node = cluster->known.nodes[i];
 		if (!node->linked || !node->views)
 			continue;
-		if (!taken && report_take(&cluster->view,
+		if (!taken && report_capture(&cluster->view,
 		    cluster->publisher->tables,
 		    cluster->sample->wall_ns) == 0)
 			step = report_stream_wrap(report_step(&cluster->view));
@@ -507,7 +507,7 @@ cluster_hear_view(struct cluster *cluster, struct peers_node *node,
 		return;
 	/* After an invalid record, the whole view is requested again. */
 	cluster->viewed_ms = (int64_t)uv_now(cluster->loop);
-	if (reported_take(&cluster->whole, bytes, length) != 0)
+	if (reported_apply(&cluster->whole, bytes, length) != 0)
 		cluster->viewing[0] = '\0';
 }
 
@@ -559,7 +559,7 @@ choose_view_source(const struct cluster *cluster, const char *former)
 }
 
 void
-cluster_view_look(struct cluster *cluster)
+cluster_view_poll(struct cluster *cluster)
 {
 	const struct peers_node *node = peers_find(&cluster->known,
 	    cluster->viewing);

@@ -43,7 +43,7 @@ static bool
 load_baselines(struct anomalies *unusual, const void *bytes, size_t length,
     const char *from)
 {
-	int taken = baselines_take(&unusual->baselines, bytes, length);
+	int taken = baselines_adopt(&unusual->baselines, bytes, length);
 
 	if (taken < 0)
 		log_warnx("cannot load the baselines from %s: %s; learning "

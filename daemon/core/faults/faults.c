@@ -28,7 +28,7 @@ forget_all(struct faults *faults)
 	while (faults->looked_count > 0)
 		detect_free(faults->looked[--faults->looked_count].detect);
 	findings_free(&faults->findings);
-	foresight_take_leave(&faults->foresight);
+	foresight_clean_stop(&faults->foresight);
 }
 
 void

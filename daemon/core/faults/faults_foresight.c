@@ -111,8 +111,8 @@ faults_save(struct faults *faults, bool now)
 	    faults->looked_ms - faults->saved_ms < FAULTS_SAVE_MS))
 		return;
 	foresight_save(foresight, &image);
-	error = durable_write(faults->file, 0600,
-	    &(struct durable_piece){ &image, sizeof(image) }, 1);
+	error = file_save(faults->file, 0600,
+	    &(struct file_piece){ &image, sizeof(image) }, 1);
 	if (error != 0 && !faults->save_failed)
 		log_warnx("cannot write %s: %s", faults->file,
 		    strerror(-error));

@@ -108,8 +108,8 @@ planner_inputs_save(const char *state_directory, const char *name,
 	if (text == NULL)
 		return -ENOMEM;
 	/* The file only explains a plan, so do not block the loop on a sync. */
-	error = durable_replace(path, 0666,
-	    &(struct durable_piece){ text, strlen(text) }, 1, DURABLE_UNSYNCED);
+	error = file_replace(path, 0666,
+	    &(struct file_piece){ text, strlen(text) }, 1, FILE_UNSYNCED);
 	free(text);
 	if (error == 0)
 		remove_old(directory);

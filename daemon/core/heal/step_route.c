@@ -159,7 +159,7 @@ step_route_receive(struct step_route *route, const char *from, bool leads,
 
 	if (error != 0)
 		return error;
-	if (effector_message_is_answer(&message))
+	if (effector_message_is_reply(&message))
 		route->calls.heard(route->calls.context, from, &message);
 	else if (leads)
 		deliver_locally(route, &message);

@@ -229,7 +229,7 @@ notices_went(struct notices *notices, const struct fault_notice *notice,
 }
 
 void
-notices_take(struct notices_told *told, const char *name, const char *text,
+notices_replay(struct notices_told *told, const char *name, const char *text,
     int64_t at_ms)
 {
 	size_t length = strlen(name);

@@ -63,7 +63,7 @@ void	notices_went(struct notices *notices, const struct fault_notice *notice,
  * Update *told from an audit text such as "night: open".  Pass the newest
  * first.
  */
-void	notices_take(struct notices_told *told, const char *name,
+void	notices_replay(struct notices_told *told, const char *name,
 	    const char *text, int64_t at_ms);
 void	notices_free(struct notices *notices);
 

@@ -155,7 +155,7 @@ load_history_row(void *context, const struct row_audit *row)
 	const struct recalling *recalling = context;
 
 	if (strcmp(row->verb, kind_find(ENTRY_NOTICE_SENT)->name) == 0)
-		notices_take(recalling->told, recalling->name, row->new,
+		notices_replay(recalling->told, recalling->name, row->new,
 		    row->at_ms);
 	return 0;
 }
@@ -406,7 +406,7 @@ clear_history(struct notifier *notify)
 }
 
 void
-notify_look(struct notifier *notify, const struct config *config,
+notify_poll(struct notifier *notify, const struct config *config,
     const struct notify_nobody *nobody)
 {
 	const struct cluster_state *model = shared_model(
@@ -462,7 +462,7 @@ notify_test(struct notifier *notify, const struct config *config,
 	notify->test = (struct test){ .done = done, .context = context,
 		.config = config, .until_ms = uv_now(notify->options.loop) +
 		TEST_MS };
-	notify_look(notify, config, NULL);
+	notify_poll(notify, config, NULL);
 }
 
 /* Describe the destination, omitting any parts that may be secret. */

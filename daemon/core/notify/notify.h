@@ -30,7 +30,7 @@ struct notify_options {
 struct notifier *notify_make(const struct notify_options *options);
 void	notify_free(struct notifier *notify);
 /*
- * The argument of notify_look(), which is called once per tick.  It holds the
+ * The argument of notify_poll(), which is called once per tick.  It holds the
  * time since which there has been no leader, and the reason. since_ms is 0 if
  * there is a leader, or if another node is responsible for reporting the loss.
  */
@@ -38,7 +38,7 @@ struct notify_nobody {
 	int64_t	since_ms;		/* UNIX time */
 	char	text[257];
 };
-void	notify_look(struct notifier *notify, const struct config *config,
+void	notify_poll(struct notifier *notify, const struct config *config,
 	    const struct notify_nobody *nobody);
 /*
  * Send a test to the named receiver, or to all if name is "". done is called

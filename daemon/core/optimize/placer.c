@@ -190,7 +190,7 @@ find_moves(struct placer *placer, const struct healer *healer,
 			survey.models[which].history =
 			    &placer->models[which].history;
 		survey.asked.now_ms = placer->looked_ms;
-		count = placement_look(&survey.asked, moves, PLACER_MOVES_MAX);
+		count = placement_plan(&survey.asked, moves, PLACER_MOVES_MAX);
 	}
 	for (i = 0; i < count; i++)
 		fill_finding(placer, healer_get_service(healer, shared),

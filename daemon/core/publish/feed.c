@@ -286,7 +286,7 @@ feed_published(struct feed *feed)
 
 	if (feed->link.loop == NULL || feed->link.stopping ||
 	    attach_segment(feed) != 0 ||
-	    flight_image_take(&feed->now, feed->segment,
+	    flight_image_capture(&feed->now, feed->segment,
 	    clock_ns(CLOCK_REALTIME)) != 0)
 		return;
 	count = read_events(feed, events);

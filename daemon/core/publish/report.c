@@ -93,7 +93,7 @@ copy_table(struct flight_table *table, const struct table_image *from,
 }
 
 int
-report_take(struct report *report, const struct table_image *tables,
+report_capture(struct report *report, const struct table_image *tables,
     int64_t wall_ns)
 {
 	uint32_t i, part;
@@ -314,7 +314,7 @@ apply_schema(struct reported *reported, const struct flight_record *record)
 }
 
 int
-reported_take(struct reported *reported, const void *bytes, size_t length)
+reported_apply(struct reported *reported, const void *bytes, size_t length)
 {
 	const struct flight_record *record = bytes;
 	int error;

@@ -42,7 +42,7 @@ void	report_free(struct report *report);
  * Copy the DROVER_TABLES tables into report->now, preserving slot numbers.
  * wall_ns is the UNIX time of the snapshot.  Returns 0 or -ENOMEM.
  */
-int	report_take(struct report *report, const struct table_image *tables,
+int	report_capture(struct report *report, const struct table_image *tables,
 	    int64_t wall_ns);
 /*
  * Encode the changes since the last step, and mark them as sent.  The caller
@@ -91,7 +91,7 @@ void	reported_begin(struct reported *reported);
  * Apply one record.  Returns 0, -ENOMEM, or -EBADMSG if the record is corrupt
  * or out of sequence, in which case the node must resend all rows.
  */
-int	reported_take(struct reported *reported, const void *bytes,
+int	reported_apply(struct reported *reported, const void *bytes,
 	    size_t length);
 
 #endif

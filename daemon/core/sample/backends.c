@@ -307,7 +307,7 @@ backends_models(struct backends *backends, const char *name)
 	for (i = 0; i < backends->shown; i++)
 		if (strncmp(backends->statuses[i].name, name, strlen(name)) ==
 		    0)
-			backend_watch_look(shown_entry(backends, i)->watch);
+			backend_watch_refresh(shown_entry(backends, i)->watch);
 }
 
 void
@@ -361,7 +361,7 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
 		    is_in_doubt(status, entry->report.percent),
 		.now_ns = clock_ns(CLOCK_MONOTONIC) };
 
-	work_look(&entry->work, &question, &entry->report);
+	work_sample(&entry->work, &question, &entry->report);
 	/*
 	 * If only one of several runners is stopped, it is detected as an idle
 	 * engine instead.
@@ -384,7 +384,7 @@ check_engine_changes(struct backend_entry *entry, uint64_t inode)
 	for (i = 0; i < entry->report.engine_count; i++)
 		engines += entry->report.engines[i].pid;
 	if (entry->work.inode != inode || entry->engines != engines)
-		backend_watch_look(entry->watch);
+		backend_watch_refresh(entry->watch);
 	/* Ollama does not replace a dead runner while a request holds it. */
 	if (engines < entry->engines)
 		backend_watch_cancel_canary(entry->watch);
@@ -520,7 +520,7 @@ is_found(const struct backend_status *status)
 }
 
 void
-backends_look(struct backends *backends,
+backends_update(struct backends *backends,
     const struct backends_requests *requests, const struct event_sink *sink)
 {
 	struct backend_status *status;

@@ -80,7 +80,7 @@ struct backends_requests {
 };
 
 /* Update the statuses and emit events for changes. */
-void	backends_look(struct backends *backends,
+void	backends_update(struct backends *backends,
 	    const struct backends_requests *requests,
 	    const struct event_sink *sink);
 

@@ -278,7 +278,7 @@ save_records(struct scrub *scrub)
 	char *text = json_dumps(scrub->records, JSON_COMPACT);
 
 	if (text != NULL)
-		(void)durable_write(scrub->file, 0600, &(struct durable_piece){
+		(void)file_save(scrub->file, 0600, &(struct file_piece){
 		    text, strlen(text) }, 1);
 	free(text);
 	scrub->unsaved = false;

@@ -57,7 +57,7 @@ is_due(const struct config *config, int64_t now_ms)
 }
 
 const struct scrub_report *
-scrubber_look(const struct config *config, const char *state_directory,
+scrubber_poll(const struct config *config, const char *state_directory,
     bool busy, int64_t now_ms)
 {
 	static const struct scrub_report nothing;

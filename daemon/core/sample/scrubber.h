@@ -22,7 +22,7 @@
  * is due.  The result is valid until the next call. now_ms is UNIX time.  Call
  * from one thread only.
  */
-const struct scrub_report *scrubber_look(const struct config *config,
+const struct scrub_report *scrubber_poll(const struct config *config,
 	    const char *state_directory, bool busy, int64_t now_ms);
 
 #endif

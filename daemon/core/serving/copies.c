@@ -342,7 +342,7 @@ is_first(const struct table_image *models, size_t slot, const char *model)
 }
 
 int64_t
-copies_look_ms(const struct config *config)
+copies_poll_ms(const struct config *config)
 {
 	return config_is_changed(config,
 	    "fault_tolerance.redundancy.update_interval") ? (int64_t)

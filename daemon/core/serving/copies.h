@@ -43,7 +43,7 @@ struct copy_wanted {
 };
 
 /* Return the interval between two checks. */
-int64_t	copies_look_ms(const struct config *config);
+int64_t	copies_poll_ms(const struct config *config);
 /* Store the replicas that this node should create, and return their number. */
 size_t	copies_wanted(const struct copies_tables *tables,
 	    struct copy_wanted copies[COPIES_MAX]);

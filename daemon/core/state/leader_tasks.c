@@ -64,7 +64,7 @@ proposal_done(void *context, const struct rules_result *result)
 		    strcmp(tasks->about, tasks->node) != 0)
 			pause_node(tasks);
 	} else if (tasks->mending) {
-		shared_mended_told(tasks->shared);
+		shared_repair_logged(tasks->shared);
 	}
 	/* Do not immediately repeat an entry that changed nothing. */
 	if (result->reply == REPLY_OK && tasks->soon != NULL)
@@ -159,7 +159,7 @@ propose_repair(struct leader_tasks *tasks)
 }
 
 enum node_drain
-drain_watch_look(struct drain_watch *watch, const struct row_node *node,
+drain_watch_update(struct drain_watch *watch, const struct row_node *node,
     double in_flight, int64_t now_ms, int64_t cluster_ms,
     int64_t interval_ms)
 {
@@ -232,7 +232,7 @@ check_drain(struct leader_tasks *tasks, const struct leader_tasks_node *node,
 	    drain->sampled_ns == node->sampled_ns))
 		return false;
 	drain->sampled_ns = node->sampled_ns;
-	end = drain_watch_look(&drain->watch, row, node->in_flight,
+	end = drain_watch_update(&drain->watch, row, node->in_flight,
 	    tasks->now_ms, shared_time_ms(tasks->shared), interval_ms);
 	if (end == DRAIN_NONE)
 		return false;

@@ -111,7 +111,7 @@ bool	leader_tasks_time_is_due(const struct cluster_state *model,
  * there is no change. now_ms is from any monotonic clock, and cluster_ms is
  * the cluster time.  Does no I/O.
  */
-enum node_drain drain_watch_look(struct drain_watch *watch,
+enum node_drain drain_watch_update(struct drain_watch *watch,
 	    const struct row_node *node, double in_flight, int64_t now_ms,
 	    int64_t cluster_ms, int64_t interval_ms);
 

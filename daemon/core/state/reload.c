@@ -196,7 +196,7 @@ apply_config(struct reload *reload, struct config *config,
 	int64_t begun_ns = clock_ns(CLOCK_MONOTONIC);
 	size_t i;
 
-	config_take_live(reload->options.config, config);
+	config_swap_live(reload->options.config, config);
 	reload->options.changed(reload->options.context);
 	report->apply_us += (clock_ns(CLOCK_MONOTONIC) - begun_ns) / 1000;
 	config_free(config);

@@ -88,14 +88,14 @@ reload_text_keep(const char *directory, const struct reload_text *text,
     const struct reload_text *refused)
 {
 	char path[PATH_MAX], head[HEAD_BYTES + 1];
-	const struct durable_piece pieces[] = {
+	const struct file_piece pieces[] = {
 		{ head, HEAD_BYTES },
 		{ text->text, text->length },
 	};
 	int error = make_head(refused, head);
 
 	kept_path(directory, path);
-	return error == 0 ? durable_write(path, 0600, pieces, 2) : error;
+	return error == 0 ? file_save(path, 0600, pieces, 2) : error;
 }
 
 /* Read the whole saved file.  Returns -ENOENT if it does not exist. */
@@ -174,7 +174,7 @@ reload_text_settle(const char *directory)
 	if (unlink(path) != 0)
 		error = errno == ENOENT ? 0 : -errno;
 	else
-		error = durable_sync_name(path);
+		error = file_sync_name(path);
 	if (error != 0)
 		log_warnx("cannot remove %s: %s", path,
 		    strerror(-error));

@@ -239,7 +239,7 @@ int	shared_preview(struct shared *shared, struct entry *entry,
  */
 int	shared_forget(struct shared *shared, const char *why);
 /* shared_marks.c: clear the repair text once it is in the audit log. */
-void	shared_mended_told(struct shared *shared);
+void	shared_repair_logged(struct shared *shared);
 /* shared_open.c: mark the log as complete after a snapshot was written. */
 void	shared_log_is_complete(struct shared *shared);
 /* Log the text and exit with CHILD_EXIT_LOG. */

@@ -26,7 +26,7 @@ shared_forget(struct shared *shared, const char *why)
 
 	mark_path(shared, "state.db", path);
 	if (access(path, F_OK) == 0)
-		error = durable_set_aside_database(path, "former", aside);
+		error = file_set_aside_database(path, "former", aside);
 	mark_path(shared, "cluster", path);
 	if (error == 0)
 		error = consensus_set_aside(path, "former", log,

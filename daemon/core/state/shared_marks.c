@@ -38,7 +38,7 @@ mark_set(const struct shared *shared, const char *name)
 	if (fsync(file) != 0)
 		error = -errno;
 	close(file);
-	return error == 0 ? durable_sync_name(path) : error;
+	return error == 0 ? file_sync_name(path) : error;
 }
 
 void
@@ -53,11 +53,11 @@ mark_clear(const struct shared *shared, const char *name)
 int
 mark_write(const struct shared *shared, const char *name, const char *text)
 {
-	const struct durable_piece piece = { text, strlen(text) };
+	const struct file_piece piece = { text, strlen(text) };
 	char path[PATH_MAX];
 
 	mark_path(shared, name, path);
-	return durable_write(path, 0600, &piece, 1);
+	return file_save(path, 0600, &piece, 1);
 }
 
 int
@@ -91,7 +91,7 @@ append_repair(struct shared *shared, const char *text)
 }
 
 void
-mended_note(struct shared *shared, const char *text)
+repair_note(struct shared *shared, const char *text)
 {
 	append_repair(shared, text);
 	/*
@@ -114,19 +114,19 @@ load_line(struct shared *shared, const char *name, const char *otherwise)
 }
 
 void
-mended_load(struct shared *shared)
+repair_note_load(struct shared *shared)
 {
 	load_line(shared, MENDED, "");
 }
 
 void
-mended_note_restored(struct shared *shared)
+repair_note_restored(struct shared *shared)
 {
 	load_line(shared, MARK_RESTORED, "state.db was restored");
 }
 
 void
-shared_mended_told(struct shared *shared)
+shared_repair_logged(struct shared *shared)
 {
 	shared_commit(shared);
 	shared->mended[0] = '\0';

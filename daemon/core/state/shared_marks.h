@@ -56,11 +56,11 @@ int	mark_read(const struct shared *shared, const char *name, char *text,
  * log is available.  The text is saved on disk if possible.  Duplicates are
  * ignored.
  */
-void	mended_note(struct shared *shared, const char *text);
+void	repair_note(struct shared *shared, const char *text);
 /*
  * Load the repair text left by a previous process, and the note of a restore.
  */
-void	mended_load(struct shared *shared);
-void	mended_note_restored(struct shared *shared);
+void	repair_note_load(struct shared *shared);
+void	repair_note_restored(struct shared *shared);
 
 #endif

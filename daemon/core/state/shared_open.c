@@ -110,7 +110,7 @@ report_store_damaged(struct shared *shared, const struct state_report *report)
 
 	snprintf(text, sizeof(text), "state.db was damaged (%.120s) and is "
 	    "kept as %.80s", report->why, base_name(report->aside));
-	mended_note(shared, text);
+	repair_note(shared, text);
 	event_emit(shared->sink, EVENT_STATE_DAMAGED, "state", "%.32s; kept "
 	    "as %.32s", report->why, base_name(report->aside));
 	log_warnx("%s", text);
@@ -132,7 +132,7 @@ check_store_exists(struct shared *shared)
 	    mark_is_there(shared, "state.db") ||
 	    !mark_is_there(shared, MARK_ID) || mark_is_there(shared, MARK_LOST))
 		return 0;
-	mended_note(shared, text);
+	repair_note(shared, text);
 	event_emit(shared->sink, EVENT_STATE_DAMAGED, "state", "%s", text);
 	log_warnx("%s", text);
 	return mark_set(shared, MARK_LOST);
@@ -267,12 +267,12 @@ handle_notice(void *context, const char *text)
 	if (shared->phase != SHARED_OPENING)
 		return;
 	if (shared->state_lost)
-		mended_note(shared, text);
+		repair_note(shared, text);
 	if (strstr(text, "set aside") == NULL)
 		return;
 	if (shared->state_lost)
 		shared->log_short = true;
-	mended_note(shared, text);
+	repair_note(shared, text);
 	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log", "%.78s", text);
 }
 
@@ -289,7 +289,7 @@ report_log_set_aside(struct shared *shared, const char *why, const char *aside)
 	log_warnx("%s", text);
 	if (mark_is_there(shared, MARK_RESTORED))
 		return;
-	mended_note(shared, text);
+	repair_note(shared, text);
 	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log",
 	    "%.30s; new log starts after entry %" PRId64,
 	    aside[0] != '\0' ? base_name(aside) : "log is missing",
@@ -339,7 +339,7 @@ abandon_replica(struct shared *shared, const char *why)
 
 	snprintf(text, sizeof(text), "the log was given up, as the others "
 	    "have it: %.160s", why);
-	mended_note(shared, text);
+	repair_note(shared, text);
 	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log",
 	    "local log abandoned, will resync: %.45s", why);
 	state_close(shared->state);
@@ -429,7 +429,7 @@ schedule_snapshot(struct shared *shared)
 	snprintf(text, sizeof(text), "another log began behind entry %"
 	    PRId64, model_meta(shared->model)->log_base);
 	if (shared->mended[0] == '\0')
-		mended_note(shared, text);
+		repair_note(shared, text);
 }
 
 void
@@ -463,7 +463,7 @@ become_ready(struct shared *shared)
 	    (shared->state_lost || meta->applied_index == 0);
 	if (!shared->catching_up)
 		shared_is_whole(shared);
-	mended_note_restored(shared);
+	repair_note_restored(shared);
 	schedule_snapshot(shared);
 	log_info("shared state: entry %" PRId64 ", %zu node(s), %zu hold(s)",
 	    meta->applied_index, model_count(shared->model, ROW_TABLE_NODE),
@@ -574,7 +574,7 @@ shared_open(struct shared *shared)
 		    "disk space");
 		return;
 	}
-	mended_load(shared);
+	repair_note_load(shared);
 	check_other_members(shared);
 	if (open_state(shared) == 0)
 		open_log(shared);

@@ -68,7 +68,7 @@ reload_key(struct backend_keys *keys, struct backend_key *key)
 }
 
 void
-backend_keys_look(struct backend_keys *keys)
+backend_keys_poll(struct backend_keys *keys)
 {
 	size_t i;
 

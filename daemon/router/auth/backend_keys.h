@@ -26,7 +26,7 @@ void	backend_keys_init(struct backend_keys *keys);
 int	backend_keys_change(struct backend_keys *keys,
 	    const struct config *config);
 /* Reload the key files that have changed. */
-void	backend_keys_look(struct backend_keys *keys);
+void	backend_keys_poll(struct backend_keys *keys);
 /* Copy a local backend's key, or "" if it needs none or none is known. */
 void	backend_keys_get(struct backend_keys *keys, const char *backend,
 	    char key[KEY_FILE_BYTES]);

@@ -167,14 +167,14 @@ refresh_addresses(struct callers *callers)
 {
 	struct origin_addresses here;
 
-	origin_look(&here);
+	origin_refresh(&here);
 	uv_mutex_lock(&callers->mutex);
 	callers->here = here;
 	uv_mutex_unlock(&callers->mutex);
 }
 
 int
-callers_look(struct callers *callers, char why[256])
+callers_poll(struct callers *callers, char why[256])
 {
 	const struct terms *former = callers->terms;
 	struct terms *terms;
@@ -226,7 +226,7 @@ callers_free(struct callers *callers)
 {
 	if (callers == NULL)
 		return;
-	grants_free(&callers->grants);
+	quota_free(&callers->grants);
 	release_terms(callers->terms);
 	free(callers->rows);
 	if (callers->watch != -1)
@@ -237,7 +237,7 @@ callers_free(struct callers *callers)
 
 /* The table rarely changes, so compare it first without taking the mutex. */
 int
-callers_take(struct callers *callers, const struct drover_key_row *rows,
+callers_load(struct callers *callers, const struct drover_key_row *rows,
     size_t count, int64_t now_ms)
 {
 	size_t bytes = count * sizeof(rows[0]);
@@ -253,7 +253,7 @@ callers_take(struct callers *callers, const struct drover_key_row *rows,
 	if (count > 0)
 		memcpy(copy, rows, bytes);
 	uv_mutex_lock(&callers->mutex);
-	error = grants_take(&callers->grants, copy, count, now_ms);
+	error = quota_load_keys(&callers->grants, copy, count, now_ms);
 	callers->informed |= error == 0;
 	uv_mutex_unlock(&callers->mutex);
 	if (error != 0) {
@@ -356,7 +356,7 @@ admit_key(struct callers *callers, const struct caller_claim *claim,
 	if (digest(credential->text, credential->length, found) != 0)
 		return refusal->status;
 	uv_mutex_lock(&callers->mutex);
-	grant = grants_of_secret(&callers->grants, found);
+	grant = quota_of_secret(&callers->grants, found);
 	if (!callers->informed)
 		*refusal = uninformed;
 	else if (grant != NULL) {
@@ -383,7 +383,7 @@ admit_subject(struct callers *callers, const struct caller_claim *claim,
 	snprintf(claim->caller->name, CALLER_NAME_BYTES, "%.63s", subject);
 	*refusal = (struct grant_refusal){ 0, "", 0 };
 	uv_mutex_lock(&callers->mutex);
-	grant = grants_of_name(&callers->grants, subject);
+	grant = quota_of_name(&callers->grants, subject);
 	if (!callers->informed)
 		*refusal = uninformed;
 	else if (grant != NULL && grant->row.digest[0] != '\0')

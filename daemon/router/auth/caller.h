@@ -61,12 +61,12 @@ int	callers_change(struct callers *callers, const struct config *config,
  * Reload router.jwks if it has changed.  On error, why holds a message and the
  * previous keys remain.
  */
-int	callers_look(struct callers *callers, char why[256]);
+int	callers_poll(struct callers *callers, char why[256]);
 /*
  * Load the key table from core.seg.  On -ENOMEM the previous table remains.
  * Until the first table arrives, keys and tokens are rejected with status 503.
  */
-int	callers_take(struct callers *callers,
+int	callers_load(struct callers *callers,
 	    const struct drover_key_row *keys, size_t count, int64_t now_ms);
 
 /*

@@ -13,7 +13,7 @@
 
 #include <linux/rtnetlink.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 
 /* Returns false if the address is neither IPv4 nor IPv6. */
 static bool
@@ -61,7 +61,7 @@ origin_has_news(int watch)
 }
 
 void
-origin_look(struct origin_addresses *addresses)
+origin_refresh(struct origin_addresses *addresses)
 {
 	struct ifaddrs *all, *one;
 
@@ -98,13 +98,13 @@ origin_is_here(const struct origin_addresses *addresses,
 static void
 format_ipv4(const unsigned char *address, char *text, size_t size)
 {
-	struct lines lines = { .text = text, .room = size - 1 };
+	struct buf lines = { .text = text, .room = size - 1 };
 	int i;
 
 	for (i = 0; i < 4; i++) {
 		if (i > 0)
-			lines_add(&lines, ".", 1);
-		lines_number(&lines, address[i]);
+			buf_add(&lines, ".", 1);
+		buf_number(&lines, address[i]);
 	}
 	text[lines.length] = '\0';
 }

@@ -21,7 +21,7 @@ struct origin_addresses {
 int	origin_watch(void);
 /* Check for changes since the last call.  Always true if watch is -1. */
 bool	origin_has_news(int watch);
-void	origin_look(struct origin_addresses *addresses);
+void	origin_refresh(struct origin_addresses *addresses);
 bool	origin_is_here(const struct origin_addresses *addresses,
 	    const struct sockaddr *address);
 /* Format an address.  "::ffff:192.0.2.7" is written as "192.0.2.7". */

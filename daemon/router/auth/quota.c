@@ -127,7 +127,7 @@ discard_table(struct grants *grants, struct taking *made, size_t count)
 	size_t i;
 
 	for (i = 0; made->list != NULL && i < count; i++)
-		if (made->list[i] != NULL && grants_of_name(grants,
+		if (made->list[i] != NULL && quota_of_name(grants,
 		    made->list[i]->row.name) != made->list[i])
 			free(made->list[i]);
 	free(made->list);
@@ -148,7 +148,7 @@ build_table(const struct grants *grants, struct taking *made,
 	if (made->list == NULL || made->secrets == NULL || made->used == NULL)
 		return -ENOMEM;
 	for (i = 0; i < count; i++) {
-		made->list[i] = grants_of_name(grants, rows[i].name);
+		made->list[i] = quota_of_name(grants, rows[i].name);
 		if (made->list[i] == NULL)
 			made->list[i] = new_grant(&rows[i], now_ms);
 		if (made->list[i] == NULL)
@@ -204,7 +204,7 @@ install_table(struct grants *grants, struct taking *made, size_t count)
 }
 
 int
-grants_take(struct grants *grants, const struct drover_key_row *rows,
+quota_load_keys(struct grants *grants, const struct drover_key_row *rows,
     size_t count, int64_t now_ms)
 {
 	struct taking made = { NULL, NULL, NULL };
@@ -223,7 +223,7 @@ grants_take(struct grants *grants, const struct drover_key_row *rows,
 }
 
 void
-grants_free(struct grants *grants)
+quota_free(struct grants *grants)
 {
 	size_t i;
 
@@ -240,7 +240,7 @@ grants_free(struct grants *grants)
  * reveals nothing about the stored secrets.
  */
 struct grant *
-grants_of_secret(const struct grants *grants,
+quota_of_secret(const struct grants *grants,
     const unsigned char digest[DIGEST_BYTES])
 {
 	struct grant key, *wanted = &key, **found;
@@ -254,7 +254,7 @@ grants_of_secret(const struct grants *grants,
 }
 
 struct grant *
-grants_of_name(const struct grants *grants, const char *name)
+quota_of_name(const struct grants *grants, const char *name)
 {
 	struct grant key, *wanted = &key, **found;
 

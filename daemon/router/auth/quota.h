@@ -47,14 +47,14 @@ struct grant_refusal {
 };
 
 /* Replace the key table.  On -ENOMEM nothing changes. */
-int	grants_take(struct grants *grants, const struct drover_key_row *rows,
-	    size_t count, int64_t now_ms);
-void	grants_free(struct grants *grants);
+int	quota_load_keys(struct grants *grants,
+	    const struct drover_key_row *rows, size_t count, int64_t now_ms);
+void	quota_free(struct grants *grants);
 
 /* Each lookup returns NULL if there is no such key. */
-struct grant *grants_of_secret(const struct grants *grants,
+struct grant *quota_of_secret(const struct grants *grants,
 	    const unsigned char digest[DIGEST_BYTES]);
-struct grant *grants_of_name(const struct grants *grants, const char *name);
+struct grant *quota_of_name(const struct grants *grants, const char *name);
 
 /*
  * Admit and charge a request, or fill in refusal.  now_ns is UNIX time.  An

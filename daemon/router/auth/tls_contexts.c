@@ -190,7 +190,7 @@ reload_peer_context(struct router_contexts *contexts)
 }
 
 void
-contexts_look(struct router_contexts *contexts, const struct config *config)
+tls_contexts_poll(struct router_contexts *contexts, const struct config *config)
 {
 	reload_client_context(contexts, config);
 	reload_peer_context(contexts);
@@ -200,7 +200,7 @@ void
 contexts_change(struct router_contexts *contexts, const struct config *config)
 {
 	contexts->clients_made = UNSEEN;
-	contexts_look(contexts, config);
+	tls_contexts_poll(contexts, config);
 }
 
 void

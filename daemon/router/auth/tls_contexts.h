@@ -30,7 +30,7 @@ void	contexts_init(struct router_contexts *contexts,
 	    const struct config *config, const char *state_directory,
 	    struct tls_known known);
 /* Rebuild the contexts whose files have changed. */
-void	contexts_look(struct router_contexts *contexts,
+void	tls_contexts_poll(struct router_contexts *contexts,
 	    const struct config *config);
 /* Apply a new configuration, which may name different files. */
 void	contexts_change(struct router_contexts *contexts,

@@ -29,8 +29,8 @@ struct batch_part {
 	struct batch		*batch;
 	struct request		*request;	/* NULL if not running */
 	struct split_share	 share;
-	struct json_text	 answer;	/* raw response */
-	struct json_text	 vectors;	/* extracted from answer */
+	struct json_writer	 answer;	/* raw response */
+	struct json_writer	 vectors;	/* extracted from answer */
 	int			 status;
 	char			 type[READER_TYPE_BYTES];
 };
@@ -86,8 +86,8 @@ free_batch(struct batch *batch)
 	while ((request = next_part(batch, &i)) != NULL)
 		request_leave(request);
 	for (i = 0; i < batch->begun; i++) {
-		text_free(&batch->parts[i].answer);
-		text_free(&batch->parts[i].vectors);
+		json_writer_free(&batch->parts[i].answer);
+		json_writer_free(&batch->parts[i].vectors);
 	}
 	atomic_fetch_sub(&router->held_bytes, batch->held_bytes);
 	uv_close((uv_handle_t *)&batch->timer, on_closed);
@@ -121,24 +121,24 @@ on_part_write(struct request *request, const char *bytes, size_t length)
 		fail_part(part, 503,
 		    "not enough buffer space for the response");
 	else
-		text_add(&part->answer, bytes, length);
+		json_writer_add(&part->answer, bytes, length);
 }
 
 static void
-on_part_begin(struct request *request, const struct httpd_answer *answer)
+on_part_begin(struct request *request, const struct httpd_reply *answer)
 {
 	struct batch_part *part = request->part;
 
 	if (part->batch->failed == NULL)
 		part->status = answer->status;
-	request_answer_type(answer, part->type, sizeof(part->type));
+	request_reply_type(answer, part->type, sizeof(part->type));
 	on_part_write(request, answer->part, answer->part_bytes);
 	if (answer->taken)
 		free((char *)answer->part);
 }
 
 static struct json_part
-part_of(const struct json_text *text)
+part_of(const struct json_writer *text)
 {
 	return (struct json_part){ text->bytes != NULL ? text->bytes : "",
 		text->length };
@@ -149,7 +149,7 @@ static void
 extract_vectors(struct batch_part *part)
 {
 	struct batch *batch = part->batch;
-	int error = part->answer.failed ? -ENOMEM : split_take(&part->vectors,
+	int error = part->answer.failed ? -ENOMEM : split_append(&part->vectors,
 	    &batch->sums, part_of(&part->answer), &part->share);
 
 	if (error == -ENOMEM)
@@ -158,7 +158,7 @@ extract_vectors(struct batch_part *part)
 		fail_part(part, 502,
 		    "a backend did not return a vector for each input");
 	if (part != batch->parts)
-		text_free(&part->answer);
+		json_writer_free(&part->answer);
 }
 
 static void
@@ -260,16 +260,16 @@ begin_part(struct batch *batch)
 {
 	struct batch_part *part = &batch->parts[batch->begun++];
 	const struct request *whole = batch->request;
-	struct json_text body = { 0 };
+	struct json_writer body = { 0 };
 	struct request *request;
 
 	split_request(&body, (struct json_part){ whole->body,
 	    whole->body_bytes }, batch->inputs, &part->share);
-	text_add(&body, "", 1);
+	json_writer_add(&body, "", 1);
 	request = body.failed ? NULL : request_new(batch->request->client, "",
 	    0, 0);
 	if (request == NULL) {
-		text_free(&body);
+		json_writer_free(&body);
 		fail_part(part, 503, "no memory");
 		return;
 	}
@@ -290,10 +290,10 @@ begin_part(struct batch *batch)
 /* Takes ownership of text.  Ends the request and frees the batch. */
 static void
 send_response(struct batch *batch, int status, const char *type,
-    struct json_text *text)
+    struct json_writer *text)
 {
 	struct request *request = batch->request;
-	const struct httpd_answer whole = {
+	const struct httpd_reply whole = {
 		.status = status,
 		.type = type,
 		.length = (int64_t)text->length,
@@ -302,8 +302,8 @@ send_response(struct batch *batch, int status, const char *type,
 		.taken = true,
 	};
 
-	*text = (struct json_text){ 0 };
-	(void)request_answer(request, &whole);
+	*text = (struct json_writer){ 0 };
+	(void)request_reply(request, &whole);
 	request_end(request);
 }
 
@@ -332,9 +332,9 @@ answer_failure(struct batch *batch)
 }
 
 static void
-merge_parts(struct batch *batch, struct json_text *to)
+merge_parts(struct batch *batch, struct json_writer *to)
 {
-	struct json_text frame = { 0 }, *vectors;
+	struct json_writer frame = { 0 }, *vectors;
 	size_t i, place;
 
 	batch->sums.took_ns = (int64_t)(uv_hrtime() - batch->begun_ns);
@@ -342,17 +342,17 @@ merge_parts(struct batch *batch, struct json_text *to)
 	    &batch->sums);
 	to->failed = frame.failed;
 	if (!frame.failed) {
-		text_add(to, frame.bytes, place);
+		json_writer_add(to, frame.bytes, place);
 		for (i = 0; i < batch->count; i++) {
 			vectors = &batch->parts[i].vectors;
 			if (i > 0)
-				text_add_word(to, ",");
-			text_add(to, vectors->bytes, vectors->length);
-			text_free(vectors);
+				json_writer_text(to, ",");
+			json_writer_add(to, vectors->bytes, vectors->length);
+			json_writer_free(vectors);
 		}
-		text_add(to, frame.bytes + place, frame.length - place);
+		json_writer_add(to, frame.bytes + place, frame.length - place);
 	}
-	text_free(&frame);
+	json_writer_free(&frame);
 }
 
 static void
@@ -361,11 +361,11 @@ send_merged(struct batch *batch)
 	struct request *request = batch->request;
 	struct ticket *ticket = &request->ticket;
 	char first[2 * SCHEDULE_NAME_BYTES];
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 
 	merge_parts(batch, &text);
 	if (text.failed) {
-		text_free(&text);
+		json_writer_free(&text);
 		response_error(request, 503, "no memory");
 		return;
 	}

@@ -85,13 +85,13 @@ elements_of(struct json_part list)
 }
 
 void
-split_request(struct json_text *to, struct json_part body,
+split_request(struct json_writer *to, struct json_part body,
     struct json_part inputs, const struct split_share *share)
 {
 	struct edits edits = { .count = 0 };
 
-	edits_add(&edits, elements_of(inputs), share->text);
-	edits_write(&edits, body, to);
+	json_edit_add(&edits, elements_of(inputs), share->text);
+	json_edit_write(&edits, body, to);
 }
 
 /* Returns -1 unless the value is a non-negative integer. */
@@ -125,7 +125,7 @@ read_answer(struct json_part answer, struct json_part values[MEMBERS])
 }
 
 static int
-copy_vectors(struct json_text *to, struct json_part list, size_t wanted)
+copy_vectors(struct json_writer *to, struct json_part list, size_t wanted)
 {
 	struct json_part none, vector;
 	struct json_scan scan;
@@ -139,7 +139,7 @@ copy_vectors(struct json_text *to, struct json_part list, size_t wanted)
 	if (result != 0 || count != wanted)
 		return -EBADMSG;
 	list = elements_of(list);
-	text_add(to, list.at, list.length);
+	json_writer_add(to, list.at, list.length);
 	return 0;
 }
 
@@ -171,7 +171,7 @@ find_rows(struct row *rows, struct json_part list, size_t wanted)
 }
 
 static int
-copy_rows(struct json_text *to, struct json_part list,
+copy_rows(struct json_writer *to, struct json_part list,
     const struct split_share *share)
 {
 	struct row *rows = calloc(share->count, sizeof(*rows));
@@ -182,11 +182,11 @@ copy_rows(struct json_text *to, struct json_part list,
 
 	for (i = 0; error == 0 && i < share->count; i++) {
 		if (i > 0)
-			text_add_word(to, ",");
+			json_writer_text(to, ",");
 		edits.count = 0;
-		edits_number(&edits, rows[i].index,
+		json_edit_number(&edits, rows[i].index,
 		    (int64_t)(share->first + i));
-		edits_write(&edits, rows[i].whole, to);
+		json_edit_write(&edits, rows[i].whole, to);
 	}
 	free(rows);
 	return error;
@@ -200,7 +200,7 @@ add_count(int64_t *sum, struct json_part part)
 }
 
 int
-split_take(struct json_text *vectors, struct split_sums *sums,
+split_append(struct json_writer *vectors, struct split_sums *sums,
     struct json_part answer, const struct split_share *share)
 {
 	struct json_part values[MEMBERS];
@@ -225,7 +225,7 @@ static void
 set_number(struct edits *edits, struct json_part old, int64_t number)
 {
 	if (old.at != NULL)
-		edits_number(edits, old, number);
+		json_edit_number(edits, old, number);
 }
 
 static struct json_part
@@ -235,7 +235,7 @@ list_of(const struct json_part values[MEMBERS])
 }
 
 size_t
-split_frame(struct json_text *to, struct json_part answer,
+split_frame(struct json_writer *to, struct json_part answer,
     const struct split_sums *sums)
 {
 	struct json_part values[MEMBERS];
@@ -245,13 +245,13 @@ split_frame(struct json_text *to, struct json_part answer,
 		to->failed = true;
 		return 0;
 	}
-	edits_add(&edits, list_of(values), (struct json_part){ "[]", 2 });
+	json_edit_add(&edits, list_of(values), (struct json_part){ "[]", 2 });
 	set_number(&edits, values[PROMPT_COUNT], sums->prompt_tokens);
 	set_number(&edits, values[PROMPT_TOKENS], sums->prompt_tokens);
 	set_number(&edits, values[TOTAL_TOKENS], sums->total_tokens);
 	set_number(&edits, values[LOAD], sums->load_ns);
 	set_number(&edits, values[TOOK], sums->took_ns);
-	edits_write(&edits, answer, to);
+	json_edit_write(&edits, answer, to);
 	if (to->failed || !read_answer((struct json_part){ to->bytes,
 	    to->length }, values))
 		return 0;

@@ -35,7 +35,7 @@ size_t	split_count(struct json_part body, struct json_part *inputs);
 void	split_shares(struct json_part inputs, size_t count,
 	    struct split_share *shares, size_t share_count);
 /* Write a copy of the request that has only one share of the inputs. */
-void	split_request(struct json_text *to, struct json_part body,
+void	split_request(struct json_writer *to, struct json_part body,
 	    struct json_part inputs, const struct split_share *share);
 
 /*
@@ -43,13 +43,13 @@ void	split_request(struct json_text *to, struct json_part body,
  * response.  Returns 0, -ENOMEM, or -EBADMSG if there is not one vector per
  * input.
  */
-int	split_take(struct json_text *vectors, struct split_sums *sums,
+int	split_append(struct json_writer *vectors, struct split_sums *sums,
 	    struct json_part answer, const struct split_share *share);
 /*
  * Write the merged response without its vectors, using one share's response as
  * the template.  Returns the offset at which the vectors belong.
  */
-size_t	split_frame(struct json_text *to, struct json_part answer,
+size_t	split_frame(struct json_writer *to, struct json_part answer,
 	    const struct split_sums *sums);
 
 #endif

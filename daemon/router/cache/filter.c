@@ -34,7 +34,7 @@ is_enabled(const struct config *config)
 }
 
 void
-cached_configure(struct router *router)
+cache_configure(struct router *router)
 {
 	const struct config *config = atomic_load(&router->config);
 	const bool on = is_enabled(config);
@@ -42,7 +42,7 @@ cached_configure(struct router *router)
 	cache_change(router->cache, on ? config->router.cache_size_bytes : 0,
 	    (int64_t)config->router.cache_time_ms);
 	if (!on)
-		editions_take(router->editions, NULL, 0);
+		generations_set(router->editions, NULL, 0);
 }
 
 /*
@@ -59,7 +59,7 @@ is_served(const struct core_image *image, const struct drover_model_row *row)
 }
 
 void
-cached_take_models(struct router *router, const struct core_image *image)
+cache_set_models(struct router *router, const struct core_image *image)
 {
 	const struct drover_model_row *row;
 	struct edition *copies;
@@ -72,8 +72,8 @@ cached_take_models(struct router *router, const struct core_image *image)
 	for (i = 0; copies != NULL &&
 	    (row = table_rows_at(&image->models, i)) != NULL; i++)
 		if (is_served(image, row))
-			copies[count++] = edition_of(row);
-	editions_take(router->editions, copies, count);
+			copies[count++] = generation_of(row);
+	generations_set(router->editions, copies, count);
 }
 
 static struct cache *
@@ -98,7 +98,7 @@ static bool
 is_repeatable(const struct request *request)
 {
 	/* A request without a prompt tells Ollama to load the model. */
-	if (form_is(request_header(request, "content-type")) ||
+	if (multipart_is_form(request_header(request, "content-type")) ||
 	    (request->fields.empty && request->dialect == DIALECT_OLLAMA))
 		return false;
 	return request->kind == KIND_EMBED ||
@@ -119,29 +119,29 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 	static const char *const others[] = { "anthropic-version",
 		"anthropic-beta" };
 	struct worker *worker = request->worker;
-	struct lines lines = { .text = worker->head,
+	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
-	uint64_t edition = editions_number(worker->router->editions,
+	uint64_t edition = generations_number(worker->router->editions,
 	    request->model);
 	size_t i;
 
 	if (edition == 0 ||
 	    digest(request->body, request->body_bytes, key) != 0)
 		return false;
-	lines_add(&lines, (const char *)key, CACHE_KEY_BYTES);
-	lines_hexadecimal(&lines, edition, 16);
-	lines_hexadecimal(&lines, entry->context, 16);
-	lines_header(&lines, request->path, request->query);
+	buf_add(&lines, (const char *)key, CACHE_KEY_BYTES);
+	buf_hex(&lines, edition, 16);
+	buf_hex(&lines, entry->context, 16);
+	buf_header(&lines, request->path, request->query);
 	for (i = 0; i < ARRAY_SIZE(others); i++)
-		lines_header(&lines, others[i],
+		buf_header(&lines, others[i],
 		    request_header(request, others[i]));
 	if (!entry->cache_shared) {
-		lines_header(&lines, "caller", request->caller.name);
+		buf_header(&lines, "caller", request->caller.name);
 		for (i = 0; i < ARRAY_SIZE(callers); i++)
-			lines_header(&lines, callers[i],
+			buf_header(&lines, callers[i],
 			    request_header(request, callers[i]));
 	}
-	return !lines.cut && digest(lines.text, lines.length, key) == 0;
+	return !lines.failed && digest(lines.text, lines.length, key) == 0;
 }
 
 static void
@@ -195,7 +195,7 @@ static void
 answer_hit(struct request *request, int64_t now_ms)
 {
 	const struct cache_entry *entry = request->cached;
-	struct httpd_answer answer = { .status = 200, .type = entry->type,
+	struct httpd_reply answer = { .status = 200, .type = entry->type,
 		.length = (int64_t)entry->length };
 	char age[24];
 
@@ -208,7 +208,7 @@ answer_hit(struct request *request, int64_t now_ms)
 	request->drained = on_drained;
 	request_free_body(request);
 	answer.part_bytes = next_piece(request, &answer.part);
-	send_rest(request, request_answer(request, &answer));
+	send_rest(request, request_reply(request, &answer));
 }
 
 static void
@@ -228,7 +228,7 @@ on_write(struct request *request, const char *bytes, size_t length)
 }
 
 static void
-on_begin(struct request *request, const struct httpd_answer *answer)
+on_begin(struct request *request, const struct httpd_reply *answer)
 {
 	if (request->cache != CACHE_MISS)
 		return;
@@ -236,7 +236,7 @@ on_begin(struct request *request, const struct httpd_answer *answer)
 		release_entry(request);
 		return;
 	}
-	request_answer_type(answer, request->cached->type, CACHE_TYPE_BYTES);
+	request_reply_type(answer, request->cached->type, CACHE_TYPE_BYTES);
 	on_write(request, answer->part, answer->part_bytes);
 }
 
@@ -246,7 +246,7 @@ is_complete(const struct cache_entry *entry)
 {
 	return strstr(entry->type, "ndjson") != NULL ||
 	    strstr(entry->type, "event-stream") != NULL ||
-	    cache_answer_is_whole((struct json_part){ entry->body,
+	    cache_response_is_whole((struct json_part){ entry->body,
 	    entry->length });
 }
 
@@ -268,7 +268,7 @@ static const struct response_filter cache_filter = {
 };
 
 enum request_phase
-cached_answer(struct request *request)
+cache_respond(struct request *request)
 {
 	const struct config_route_entry *entry = request_route(request);
 	unsigned char key[CACHE_KEY_BYTES];
@@ -310,9 +310,9 @@ init_cache(struct router *router)
 	router->editions = malloc(sizeof(*router->editions));
 	if (router->editions == NULL)
 		return -ENOMEM;
-	error = editions_init(router->editions);
+	error = generations_init(router->editions);
 	if (error == 0)
-		cached_configure(router);
+		cache_configure(router);
 	return error;
 }
 

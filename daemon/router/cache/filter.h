@@ -18,12 +18,12 @@ struct router;
  * Called on the main thread after a change of router->config or of the core's
  * tables.
  */
-void	cached_configure(struct router *router);
-void	cached_take_models(struct router *router,
+void	cache_configure(struct router *router);
+void	cache_set_models(struct router *router,
 	    const struct core_image *image);
 
 /* The handler of PHASE_CACHE.  It does nothing if it runs a second time. */
-enum request_phase cached_answer(struct request *request);
+enum request_phase cache_respond(struct request *request);
 
 /* Creates the cache. */
 extern const struct router_module cache_module;

@@ -7,7 +7,7 @@
 #include "schedule/name.h"
 
 int
-editions_init(struct editions *editions)
+generations_init(struct editions *editions)
 {
 	memset(editions, 0, sizeof(*editions));
 	return uv_mutex_init(&editions->mutex);
@@ -24,7 +24,7 @@ add_text(uint64_t hash, const char *text)
  * server starts a new generation.
  */
 struct edition
-edition_of(const struct drover_model_row *row)
+generation_of(const struct drover_model_row *row)
 {
 	uint64_t hash = row->size > 0 && row->size < 0x1p63 ?
 	    (uint64_t)row->size : 0;
@@ -84,7 +84,7 @@ find_edition(const struct editions *editions, uint64_t name)
 }
 
 void
-editions_take(struct editions *editions, struct edition *copies, size_t count)
+generations_set(struct editions *editions, struct edition *copies, size_t count)
 {
 	const struct edition *known;
 	struct edition *former;
@@ -106,7 +106,7 @@ editions_take(struct editions *editions, struct edition *copies, size_t count)
 }
 
 void
-editions_renew(struct editions *editions, const char *model)
+generations_renew(struct editions *editions, const char *model)
 {
 	uint64_t name = name_hash_model(model);
 	struct edition *edition;
@@ -119,7 +119,7 @@ editions_renew(struct editions *editions, const char *model)
 }
 
 uint64_t
-editions_number(struct editions *editions, const char *model)
+generations_number(struct editions *editions, const char *model)
 {
 	uint64_t name = name_hash_model(model), number;
 	const struct edition *edition;

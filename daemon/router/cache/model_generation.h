@@ -1,7 +1,7 @@
 /*
  * Assigns each model name a generation number, which changes whenever the
  * models behind the name change and is never reused.  Does no I/O.  All
- * functions except editions_take() are thread-safe.
+ * functions except generations_set() are thread-safe.
  */
 #ifndef DROVER_ROUTER_CACHE_MODEL_GENERATION_H
 #define DROVER_ROUTER_CACHE_MODEL_GENERATION_H
@@ -26,21 +26,21 @@ struct editions {
 	uint64_t	 last;		/* last number assigned */
 };
 
-int	editions_init(struct editions *editions);
-/* Describe one replica, for editions_take(). */
-struct edition edition_of(const struct drover_model_row *row);
+int	generations_init(struct editions *editions);
+/* Describe one replica, for generations_set(). */
+struct edition generation_of(const struct drover_model_row *row);
 /*
  * Replace the set of replicas.  Takes ownership of copies, which may be
  * unsorted or NULL.
  */
-void	editions_take(struct editions *editions, struct edition *copies,
+void	generations_set(struct editions *editions, struct edition *copies,
 	    size_t count);
 /*
  * Start a new generation for a model that may have changed before the core
  * noticed.
  */
-void	editions_renew(struct editions *editions, const char *model);
+void	generations_renew(struct editions *editions, const char *model);
 /* Returns 0 if the model is unknown. */
-uint64_t editions_number(struct editions *editions, const char *model);
+uint64_t generations_number(struct editions *editions, const char *model);
 
 #endif

@@ -102,7 +102,7 @@ is_whole_list(struct json_part body)
 
 /* Ollama stops a model that repeats itself, and reports "done": false. */
 bool
-cache_answer_is_whole(struct json_part body)
+cache_response_is_whole(struct json_part body)
 {
 	static const char *const names[] = { "error", "done" };
 	struct json_part values[2];

@@ -23,6 +23,6 @@ void	cache_control_add(struct cache_control *control, const char *value);
  */
 bool	cache_request_is_fixed(const char *path, struct json_part body);
 /* Check that a non-streaming response is complete and reports no error. */
-bool	cache_answer_is_whole(struct json_part body);
+bool	cache_response_is_whole(struct json_part body);
 
 #endif

@@ -36,7 +36,7 @@ static const struct {
 };
 
 const char *
-merge_path(enum merge_list list, unsigned int kind)
+model_list_path(enum merge_list list, unsigned int kind)
 {
 	return lists[kind == SCHEDULE_OLLAMA ? list : MERGE_MODELS].path;
 }
@@ -165,7 +165,7 @@ read_llama(enum merge_list list, const json_t *data, const char *body,
 }
 
 json_t *
-merge_read(enum merge_list list, unsigned int kind, const char *body,
+model_list_parse(enum merge_list list, unsigned int kind, const char *body,
     size_t length)
 {
 	json_t *root = backend_json_parse(body, length), *entries;
@@ -183,7 +183,7 @@ merge_read(enum merge_list list, unsigned int kind, const char *body,
 }
 
 json_t *
-merge_find(enum merge_list list, const json_t *entries, const char *model)
+model_list_find(enum merge_list list, const json_t *entries, const char *model)
 {
 	json_t *entry;
 	size_t i;
@@ -262,7 +262,7 @@ name_key(char key[SCHEDULE_MODEL_BYTES], const char *name)
 }
 
 void
-merge_date(enum merge_list list, json_t *entries,
+model_list_date(enum merge_list list, json_t *entries,
     int64_t (*first)(void *context, const char *model, int64_t seconds),
     void *context)
 {
@@ -299,7 +299,7 @@ is_new(json_t *seen, const char *name)
 }
 
 json_t *
-merge_entries(enum merge_list list, json_t *const *given, size_t count)
+model_list_entries(enum merge_list list, json_t *const *given, size_t count)
 {
 	json_t *all = json_array(), *seen = json_object(), *entry, *result;
 	size_t i, k;
@@ -315,7 +315,7 @@ merge_entries(enum merge_list list, json_t *const *given, size_t count)
 }
 
 char *
-merge_text(enum merge_list list, json_t *entries, size_t *length)
+model_list_text(enum merge_list list, json_t *entries, size_t *length)
 {
 	json_t *root = list == MERGE_MODELS ?
 	    json_pack("{s:s, s:O}", "object", "list", "data", entries) :
@@ -328,7 +328,7 @@ merge_text(enum merge_list list, json_t *entries, size_t *length)
 }
 
 char *
-merge_select(enum merge_list list, const char *text,
+model_list_select(enum merge_list list, const char *text,
     bool (*is_wanted)(void *context, const char *model), void *context)
 {
 	json_t *root = json_loads(text, 0, NULL), *kept = json_array(), *entry;
@@ -339,7 +339,7 @@ merge_select(enum merge_list list, const char *text,
 	    "data" : "models"), i, entry)
 		if (is_wanted(context, entry_name(list, entry)))
 			json_array_append(kept, entry);
-	selected = root == NULL ? NULL : merge_text(list, kept, &length);
+	selected = root == NULL ? NULL : model_list_text(list, kept, &length);
 	json_decref(kept);
 	json_decref(root);
 	return selected;

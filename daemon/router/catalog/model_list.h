@@ -19,19 +19,19 @@ enum merge_list {
 };
 
 /* Return the path to request from a backend of this kind. */
-const char *merge_path(enum merge_list list, unsigned int kind);
+const char *model_list_path(enum merge_list list, unsigned int kind);
 /*
  * Parse a response into an array of entries, which the caller owns.  Returns
  * NULL if the response is invalid or memory runs out.
  */
-json_t	*merge_read(enum merge_list list, unsigned int kind,
+json_t	*model_list_parse(enum merge_list list, unsigned int kind,
 	    const char *body, size_t length);
 /*
  * Give the entries stable timestamps, since llama-server reports the current
  * time.  first() returns when a model was first seen, given its name in lower
  * case and without ":latest".
  */
-void	merge_date(enum merge_list list, json_t *entries,
+void	model_list_date(enum merge_list list, json_t *entries,
 	    int64_t (*first)(void *context, const char *model,
 	    int64_t seconds), void *context);
 /*
@@ -39,20 +39,21 @@ void	merge_date(enum merge_list list, json_t *entries,
  * caller still owns given, whose elements may be NULL.  Returns NULL if out of
  * memory.
  */
-json_t	*merge_entries(enum merge_list list, json_t *const *given,
+json_t	*model_list_entries(enum merge_list list, json_t *const *given,
 	    size_t count);
 /*
  * Format the response, which the caller frees.  Returns NULL if out of memory.
  */
-char	*merge_text(enum merge_list list, json_t *entries, size_t *length);
+char	*model_list_text(enum merge_list list, json_t *entries, size_t *length);
 /*
- * Like merge_text(), but keep only the wanted models of an existing response.
+ * Like model_list_text(), but keep only the wanted models of an existing
+ * response.
  */
-char	*merge_select(enum merge_list list, const char *text,
+char	*model_list_select(enum merge_list list, const char *text,
 	    bool (*is_wanted)(void *context, const char *model),
 	    void *context);
 /* Return the entry for a model, or NULL. */
-json_t	*merge_find(enum merge_list list, const json_t *entries,
+json_t	*model_list_find(enum merge_list list, const json_t *entries,
 	    const char *model);
 
 #endif

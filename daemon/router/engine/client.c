@@ -111,7 +111,7 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 		httpd_refuse(http, &refusal);
 	} else {
 		http->framing = head.framing;
-		if (request_take(request, &head, length) != 0)
+		if (request_fill(request, &head, length) != 0)
 			httpd_refuse(http, &refusal);
 		else
 			phase_run(request, PHASE_ROUTE);
@@ -403,7 +403,7 @@ client_sweep(struct worker *worker, bool leaving)
 		else if (request != NULL)
 			poll_request(request);
 		else if (http->phase == HTTPD_SESSION)
-			http2_look(http, leaving);
+			http2_poll(http, leaving);
 		else if (leaving && can_close_idle(http, now_ms))
 			abort_connection(http);
 	}

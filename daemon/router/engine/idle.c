@@ -3,7 +3,7 @@
 #define MILLISECOND_NS	UINT64_C(1000000)
 
 void
-rest_init(struct router_rest *rest, uv_loop_t *loop, uv_async_cb roused,
+idle_init(struct router_rest *rest, uv_loop_t *loop, uv_async_cb roused,
     void *context)
 {
 	uv_mutex_init(&rest->mutex);
@@ -15,7 +15,7 @@ rest_init(struct router_rest *rest, uv_loop_t *loop, uv_async_cb roused,
 }
 
 bool
-rest_begin(struct router_rest *rest, size_t workers)
+idle_begin(struct router_rest *rest, size_t workers)
 {
 	bool all;
 
@@ -26,7 +26,7 @@ rest_begin(struct router_rest *rest, size_t workers)
 }
 
 void
-rest_end(struct router_rest *rest)
+idle_end(struct router_rest *rest)
 {
 	uv_mutex_lock(&rest->mutex);
 	rest->all = false;
@@ -35,7 +35,7 @@ rest_end(struct router_rest *rest)
 }
 
 void
-rest_lie_down(struct router_rest *rest)
+idle_sleep(struct router_rest *rest)
 {
 	uv_mutex_lock(&rest->mutex);
 	rest->resting++;
@@ -43,7 +43,7 @@ rest_lie_down(struct router_rest *rest)
 }
 
 void
-rest_get_up(struct router_rest *rest, uint64_t patience_ms)
+idle_wake(struct router_rest *rest, uint64_t patience_ms)
 {
 	uv_mutex_lock(&rest->mutex);
 	rest->resting--;

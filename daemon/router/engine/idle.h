@@ -22,20 +22,20 @@ struct router_rest {
 
 /*
  * roused is called on loop, with context as the handle's data.  It must
- * refresh the table and call rest_end().
+ * refresh the table and call idle_end().
  */
-void	rest_init(struct router_rest *rest, uv_loop_t *loop,
+void	idle_init(struct router_rest *rest, uv_loop_t *loop,
 	    uv_async_cb roused, void *context);
 
 /* Main thread: enter idle mode and return true if all workers are idle. */
-bool	rest_begin(struct router_rest *rest, size_t workers);
-void	rest_end(struct router_rest *rest);
+bool	idle_begin(struct router_rest *rest, size_t workers);
+void	idle_end(struct router_rest *rest);
 
 /*
  * Worker: enter and leave idle mode, alternately.  Leaving waits at most
  * patience_ms for the main thread.
  */
-void	rest_lie_down(struct router_rest *rest);
-void	rest_get_up(struct router_rest *rest, uint64_t patience_ms);
+void	idle_sleep(struct router_rest *rest);
+void	idle_wake(struct router_rest *rest, uint64_t patience_ms);
 
 #endif

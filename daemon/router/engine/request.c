@@ -30,14 +30,14 @@ static void
 make_id(struct request *request)
 {
 	struct worker *worker = request->client->worker;
-	struct lines lines = { .text = request->id,
+	struct buf lines = { .text = request->id,
 		.room = REQUEST_ID_BYTES - 1 };
 
-	lines_add(&lines, worker->router->node,
+	buf_add(&lines, worker->router->node,
 	    strnlen(worker->router->node, 40));
-	lines_add(&lines, "-", 1);
-	lines_hexadecimal(&lines, worker->number, 2);
-	lines_hexadecimal(&lines, worker->ids++, 13);
+	buf_add(&lines, "-", 1);
+	buf_hex(&lines, worker->number, 2);
+	buf_hex(&lines, worker->ids++, 13);
 	lines.text[lines.length] = '\0';
 }
 
@@ -70,22 +70,22 @@ set_trace(struct request *request)
 	const char *trace = request_header(request, "traceparent");
 	struct worker *worker = request->client->worker;
 	const struct config *config = worker->config;
-	struct lines lines = { .text = request->trace,
+	struct buf lines = { .text = request->trace,
 		.room = sizeof(request->trace) - 1 };
 
-	if (traceparent_take(trace, request->trace)) {
+	if (traceparent_parse(trace, request->trace)) {
 		if (config->telemetry.endpoint[0] != '\0' &&
 		    config->telemetry.traces)
 			traceparent_enter(request->trace, worker_random(worker),
 			    request->parent);
 		return;
 	}
-	lines_text(&lines, "00-");
-	lines_hexadecimal(&lines, worker_random(worker), 16);
-	lines_hexadecimal(&lines, worker_random(worker), 16);
-	lines_add(&lines, "-", 1);
-	lines_hexadecimal(&lines, worker_random(worker), 16);
-	lines_text(&lines, "-01");
+	buf_text(&lines, "00-");
+	buf_hex(&lines, worker_random(worker), 16);
+	buf_hex(&lines, worker_random(worker), 16);
+	buf_add(&lines, "-", 1);
+	buf_hex(&lines, worker_random(worker), 16);
+	buf_text(&lines, "-01");
 	lines.text[lines.length] = '\0';
 }
 
@@ -161,7 +161,7 @@ request_new(struct client *client, const char *head, size_t length,
 }
 
 int
-request_take(struct request *request, const struct http_request *head,
+request_fill(struct request *request, const struct http_request *head,
     size_t length)
 {
 	char *path = request->text + length;
@@ -191,37 +191,37 @@ request_route(const struct request *request)
 }
 
 static void
-add_head(struct request *request, struct lines *lines,
-    const struct httpd_answer *answer)
+add_head(struct request *request, struct buf *lines,
+    const struct httpd_reply *answer)
 {
 	struct worker *worker = request->client->worker;
 	const struct ticket *ticket = &request->ticket;
 
 	httpd_begin_head(lines, answer);
 	if (answer->lines == NULL)
-		lines_header(lines, "Date", worker_date(worker));
+		buf_header(lines, "Date", worker_date(worker));
 	else {
-		lines_text(lines, "Drover-Backend: ");
-		lines_text(lines, ticket->node);
-		lines_add(lines, "/", 1);
-		lines_text(lines, ticket->backend);
-		lines_add(lines, "\r\n", 2);
+		buf_text(lines, "Drover-Backend: ");
+		buf_text(lines, ticket->node);
+		buf_add(lines, "/", 1);
+		buf_text(lines, ticket->backend);
+		buf_add(lines, "\r\n", 2);
 	}
-	lines_header(lines, "X-Request-Id", request->id);
+	buf_header(lines, "X-Request-Id", request->id);
 	/* The Anthropic SDK reads this header. */
 	if (request->dialect == DIALECT_ANTHROPIC)
-		lines_header(lines, "Request-Id", request->id);
-	lines_add(lines, request->added, request->added_bytes);
+		buf_header(lines, "Request-Id", request->id);
+	buf_add(lines, request->added, request->added_bytes);
 	/* Otherwise nginx would buffer several KiB of a stream. */
 	if (answer->length < 0)
-		lines_header(lines, "X-Accel-Buffering", "no");
+		buf_header(lines, "X-Accel-Buffering", "no");
 }
 
 int
-request_answer(struct request *request, const struct httpd_answer *answer)
+request_reply(struct request *request, const struct httpd_reply *answer)
 {
 	struct worker *worker = request->client->worker;
-	struct lines lines = { .text = worker->head,
+	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
 	request->begun = true;
@@ -234,11 +234,11 @@ request_answer(struct request *request, const struct httpd_answer *answer)
 	if (atomic_load(&worker->router->leaving))
 		request->client->http.framing.keep = false;
 	add_head(request, &lines, answer);
-	return httpd_answer(&request->client->http, &lines, answer);
+	return httpd_respond(&request->client->http, &lines, answer);
 }
 
 void
-request_answer_type(const struct httpd_answer *answer, char *type, size_t size)
+request_reply_type(const struct httpd_reply *answer, char *type, size_t size)
 {
 	static const char name[] = "content-type: ";
 	const size_t skipped = sizeof(name) - 1;
@@ -262,7 +262,7 @@ static void
 log_request(const struct request *request)
 {
 	struct worker *worker = request->client->worker;
-	struct journal_entry *entry = journal_begin(&worker->journal);
+	struct journal_entry *entry = request_log_begin(&worker->journal);
 
 	if (entry != NULL) {
 		request_row(request, &entry->row);
@@ -280,7 +280,7 @@ log_request(const struct request *request)
 		entry->received = request->client->http.received;
 		entry->sent = request->client->http.sent;
 	}
-	if (journal_end(&worker->journal))
+	if (request_log_end(&worker->journal))
 		(void)uv_async_send(&worker->router->many_ended);
 }
 

@@ -46,7 +46,7 @@ struct config_route_entry;
 struct drover_request_row;
 struct endpoint;
 struct forward;
-struct httpd_answer;
+struct httpd_reply;
 struct request;
 struct worker;
 
@@ -90,7 +90,7 @@ struct batch_ops {
  */
 struct response_filter {
 	void	(*begin)(struct request *request,
-		    const struct httpd_answer *answer);
+		    const struct httpd_reply *answer);
 	void	(*write)(struct request *request, const char *bytes,
 		    size_t length);
 	/* Called just before the request is freed. */
@@ -208,7 +208,7 @@ struct request *request_new(struct client *client, const char *head,
  * Fill in a request from its parsed head of the given length.  Returns -EINVAL
  * for an invalid path.
  */
-int	request_take(struct request *request, const struct http_request *head,
+int	request_fill(struct request *request, const struct http_request *head,
 	    size_t length);
 /* Return the first entry in "routes" that matches the model, or NULL. */
 const struct config_route_entry *request_route(const struct request *request);
@@ -222,15 +222,17 @@ void	request_end(struct request *request);
 /* Like request_end(), for a request whose client has left. */
 void	request_leave(struct request *request);
 
-/* Like httpd_answer().  answer->lines holds a backend's headers, or is NULL. */
-int	request_answer(struct request *request,
-	    const struct httpd_answer *answer);
+/*
+ * Like httpd_respond().  answer->lines holds a backend's headers, or is NULL.
+ */
+int	request_reply(struct request *request,
+	    const struct httpd_reply *answer);
 
 /*
  * Copy a response's content type, which may be in its header lines, or "" if
  * it has none.
  */
-void	request_answer_type(const struct httpd_answer *answer, char *type,
+void	request_reply_type(const struct httpd_reply *answer, char *type,
 	    size_t size);
 
 /* Fill in a row of the request table, for a running or finished request. */

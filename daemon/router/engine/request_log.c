@@ -6,7 +6,7 @@
 #define ENTRIES_FIRST	64
 
 void
-journal_init(struct access_journal *journal)
+request_log_init(struct access_journal *journal)
 {
 	memset(journal, 0, sizeof(*journal));
 	uv_mutex_init(&journal->mutex);
@@ -31,7 +31,7 @@ has_room(struct journal_ended *ended)
 }
 
 struct journal_entry *
-journal_begin(struct access_journal *journal)
+request_log_begin(struct access_journal *journal)
 {
 	struct journal_ended *ended = &journal->ended;
 
@@ -43,7 +43,7 @@ journal_begin(struct access_journal *journal)
 }
 
 bool
-journal_end(struct access_journal *journal)
+request_log_end(struct access_journal *journal)
 {
 	bool many = journal->ended.count == JOURNAL_ENDED_MANY;
 
@@ -52,7 +52,7 @@ journal_end(struct access_journal *journal)
 }
 
 void
-journal_take(struct access_journal *journal, struct journal_ended *ended)
+request_log_drain(struct access_journal *journal, struct journal_ended *ended)
 {
 	struct journal_ended next = { 0 };
 

@@ -59,22 +59,22 @@ struct access_journal {
 	struct journal_running	 running;
 };
 
-void	journal_init(struct access_journal *journal);
+void	request_log_init(struct access_journal *journal);
 /*
  * Lock the journal and return a new entry, or NULL if it is dropped.  Always
- * call journal_end().
+ * call request_log_end().
  */
-struct journal_entry *journal_begin(struct access_journal *journal);
+struct journal_entry *request_log_begin(struct access_journal *journal);
 /*
  * Unlock the journal.  Returns true if it has just reached JOURNAL_ENDED_MANY
  * entries.
  */
-bool	journal_end(struct access_journal *journal);
+bool	request_log_end(struct access_journal *journal);
 /*
  * Move the queued entries into ended.  Its previous buffer is reused for new
  * entries, unless it is oversized.
  */
-void	journal_take(struct access_journal *journal,
+void	request_log_drain(struct access_journal *journal,
 	    struct journal_ended *ended);
 
 #endif

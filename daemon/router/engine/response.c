@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "lib/json_writer.h"
 #include "router/engine/client.h"
 #include "router/engine/endpoint.h"
@@ -23,7 +23,7 @@ response_add_header(struct request *request, const char *name,
     const char *value)
 {
 	size_t length = strlen(name) + strlen(value) + 4;
-	struct lines lines = { .length = request->added_bytes };
+	struct buf lines = { .length = request->added_bytes };
 
 	assert(!request->begun && strpbrk(value, "\r\n") == NULL);
 	if (request->added_bytes + length > REQUEST_ADDED_BYTES_MAX)
@@ -33,7 +33,7 @@ response_add_header(struct request *request, const char *name,
 	if (lines.text == NULL)
 		return;
 	request->added = lines.text;
-	lines_header(&lines, name, value);
+	buf_header(&lines, name, value);
 	request->added_bytes = lines.length;
 }
 
@@ -41,7 +41,7 @@ void
 response_send(struct request *request, int status, const char *type,
     char *body, size_t length)
 {
-	const struct httpd_answer answer = {
+	const struct httpd_reply answer = {
 		.status = status,
 		.type = type,
 		.length = (int64_t)length,
@@ -50,7 +50,7 @@ response_send(struct request *request, int status, const char *type,
 		.taken = true,
 	};
 
-	(void)request_answer(request, &answer);
+	(void)request_reply(request, &answer);
 	request_end(request);
 }
 
@@ -81,7 +81,7 @@ drover_error(int status, const char *why)
 		}
 	return json_pack("{s:{s:i, s:s, s:s, s:o}}", "reply", "number",
 	    row->number, "name", row->name, "text", row->text, "detail",
-	    text_json(why));
+	    json_string_lossy(why));
 }
 
 void
@@ -100,7 +100,7 @@ response_error(struct request *request, int status, const char *why)
 	else if (request->dialect == DIALECT_DROVER)
 		error = drover_error(status, why);
 	else
-		error = json_pack("{s:o}", "error", text_json(why));
+		error = json_pack("{s:o}", "error", json_string_lossy(why));
 	body = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
 	json_decref(error);
 	/*
@@ -138,14 +138,14 @@ int
 response_begin(struct request *request, int status, const char *type,
     void (*drained)(struct request *request))
 {
-	const struct httpd_answer answer = {
+	const struct httpd_reply answer = {
 		.status = status,
 		.type = type,
 		.length = -1,
 	};
 
 	request->drained = drained;
-	return request_answer(request, &answer);
+	return request_reply(request, &answer);
 }
 
 int
@@ -173,7 +173,7 @@ response_upgrade(struct request *request, const char *protocol,
     void (*came)(struct request *request, const char *bytes, size_t length),
     void (*drained)(struct request *request))
 {
-	const struct httpd_answer answer = {
+	const struct httpd_reply answer = {
 		.status = 101,
 	};
 
@@ -181,5 +181,5 @@ response_upgrade(struct request *request, const char *protocol,
 	request->client->http.raw = true;
 	request->came = came;
 	request->drained = drained;
-	return request_answer(request, &answer);
+	return request_reply(request, &answer);
 }

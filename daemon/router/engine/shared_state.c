@@ -35,7 +35,7 @@ struct handlers {
 };
 
 int
-handlers_make(struct handlers **handlers)
+shared_state_make(struct handlers **handlers)
 {
 	int error = -ENOMEM;
 
@@ -65,7 +65,7 @@ forget_lists(struct handlers *handlers)
 }
 
 int
-handlers_catalog(struct handlers *handlers, struct catalog *catalog)
+shared_state_catalog(struct handlers *handlers, struct catalog *catalog)
 {
 	int error;
 
@@ -76,7 +76,7 @@ handlers_catalog(struct handlers *handlers, struct catalog *catalog)
 }
 
 enum drover_backend_kind
-handlers_server(struct handlers *handlers, const struct ask_target *target)
+shared_state_server(struct handlers *handlers, const struct ask_target *target)
 {
 	enum drover_backend_kind kind = DROVER_BACKEND_KIND_UNKNOWN;
 	const struct catalog_backend *backend;
@@ -92,7 +92,7 @@ handlers_server(struct handlers *handlers, const struct ask_target *target)
 }
 
 void
-handlers_take_catalog(struct handlers *handlers, struct catalog *catalog)
+shared_state_set_catalog(struct handlers *handlers, struct catalog *catalog)
 {
 	struct catalog former;
 
@@ -124,8 +124,8 @@ has_model(const struct catalog *catalog, const struct catalog_model *model)
 
 /* If allocation fails, the model appears once the core has seen it. */
 void
-handlers_add_model(struct handlers *handlers, const struct ask_target *target,
-    const char *model)
+shared_state_add_model(struct handlers *handlers,
+    const struct ask_target *target, const char *model)
 {
 	const struct catalog_backend *backend;
 	struct catalog_model added = { 0 };
@@ -148,7 +148,7 @@ handlers_add_model(struct handlers *handlers, const struct ask_target *target,
 }
 
 bool
-handlers_serve(struct handlers *handlers)
+shared_state_serve(struct handlers *handlers)
 {
 	const struct catalog *catalog = &handlers->catalog;
 	bool answers = false;
@@ -162,7 +162,7 @@ handlers_serve(struct handlers *handlers)
 }
 
 bool
-handlers_only_model(struct handlers *handlers, unsigned int kinds,
+shared_state_only_model(struct handlers *handlers, unsigned int kinds,
     char model[SCHEDULE_MODEL_BYTES])
 {
 	const char *only;
@@ -176,7 +176,7 @@ handlers_only_model(struct handlers *handlers, unsigned int kinds,
 }
 
 bool
-handlers_served_name(struct handlers *handlers, const char *model,
+shared_state_served_name(struct handlers *handlers, const char *model,
     char name[SCHEDULE_MODEL_BYTES])
 {
 	const struct catalog *catalog = &handlers->catalog;
@@ -200,14 +200,15 @@ handlers_served_name(struct handlers *handlers, const char *model,
 }
 
 bool
-handlers_take_any_name(const struct handlers *handlers)
+shared_state_accepts_any_name(const struct handlers *handlers)
 {
 	return atomic_load_explicit(&handlers->any_name,
 	    memory_order_relaxed);
 }
 
 char *
-handlers_list(struct handlers *handlers, enum merge_list list, int64_t now_ms)
+shared_state_list(struct handlers *handlers, enum merge_list list,
+    int64_t now_ms)
 {
 	char *copy = NULL;
 
@@ -220,7 +221,7 @@ handlers_list(struct handlers *handlers, enum merge_list list, int64_t now_ms)
 }
 
 void
-handlers_keep_list(struct handlers *handlers, enum merge_list list,
+shared_state_keep_list(struct handlers *handlers, enum merge_list list,
     const char *text, int64_t now_ms)
 {
 	uv_mutex_lock(&handlers->mutex);
@@ -231,7 +232,7 @@ handlers_keep_list(struct handlers *handlers, enum merge_list list,
 }
 
 int64_t
-handlers_first_seen(struct handlers *handlers, const char *model,
+shared_state_first_seen(struct handlers *handlers, const char *model,
     int64_t seconds)
 {
 	json_t *known;
@@ -251,7 +252,7 @@ handlers_first_seen(struct handlers *handlers, const char *model,
 }
 
 void
-handlers_forget_lists(struct handlers *handlers)
+shared_state_forget_lists(struct handlers *handlers)
 {
 	uv_mutex_lock(&handlers->mutex);
 	forget_lists(handlers);
@@ -259,7 +260,7 @@ handlers_forget_lists(struct handlers *handlers)
 }
 
 void
-handlers_changed(struct handlers *handlers, const char *backend)
+shared_state_changed(struct handlers *handlers, const char *backend)
 {
 	uv_mutex_lock(&handlers->mutex);
 	forget_lists(handlers);
@@ -270,15 +271,15 @@ handlers_changed(struct handlers *handlers, const char *backend)
 }
 
 void
-handlers_passed(struct handlers *handlers, const char *path,
+shared_state_passed(struct handlers *handlers, const char *path,
     const char *backend)
 {
 	if (strcmp(path, "/api/copy") == 0 || strcmp(path, "/api/delete") == 0)
-		handlers_changed(handlers, backend);
+		shared_state_changed(handlers, backend);
 }
 
 bool
-handlers_take_changed(struct handlers *handlers,
+shared_state_pop_changed(struct handlers *handlers,
     char backend[SCHEDULE_NAME_BYTES])
 {
 	bool changed;

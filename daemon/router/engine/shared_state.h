@@ -1,6 +1,7 @@
 /*
  * State that the handlers of all workers share: the catalog and the recently
- * merged model lists.  All functions except handlers_make() are thread-safe.
+ * merged model lists.  All functions except shared_state_make() are
+ * thread-safe.
  */
 #ifndef DROVER_ROUTER_ENGINE_SHARED_STATE_H
 #define DROVER_ROUTER_ENGINE_SHARED_STATE_H
@@ -21,63 +22,66 @@ struct ask_target;
 struct catalog;
 struct handlers;
 
-int	handlers_make(struct handlers **handlers);
+int	shared_state_make(struct handlers **handlers);
 
 /* Copy the current catalog into a zeroed one.  Returns 0 or -ENOMEM. */
-int	handlers_catalog(struct handlers *handlers, struct catalog *catalog);
+int	shared_state_catalog(struct handlers *handlers,
+	    struct catalog *catalog);
 /* Install a new catalog, taking ownership of its contents. */
-void	handlers_take_catalog(struct handlers *handlers,
+void	shared_state_set_catalog(struct handlers *handlers,
 	    struct catalog *catalog);
 /* Record that a backend has a model that the core has not seen yet. */
-void	handlers_add_model(struct handlers *handlers,
+void	shared_state_add_model(struct handlers *handlers,
 	    const struct ask_target *target, const char *model);
 /* Return a backend's kind, or UNKNOWN if there is no such backend. */
-enum drover_backend_kind handlers_server(struct handlers *handlers,
+enum drover_backend_kind shared_state_server(struct handlers *handlers,
 	    const struct ask_target *target);
 /* Check whether any backend is responding. */
-bool	handlers_serve(struct handlers *handlers);
+bool	shared_state_serve(struct handlers *handlers);
 /*
  * Copy the exact name under which a server other than Ollama lists the model.
  * Returns false if there is no such server.
  */
-bool	handlers_served_name(struct handlers *handlers, const char *model,
+bool	shared_state_served_name(struct handlers *handlers, const char *model,
 	    char name[SCHEDULE_MODEL_BYTES]);
 /*
  * Like catalog_only().  Returns false and leaves model unchanged if there is
  * no single model.
  */
-bool	handlers_only_model(struct handlers *handlers, unsigned int kinds,
+bool	shared_state_only_model(struct handlers *handlers, unsigned int kinds,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
  * Check whether the cluster is a single llama-server with one model.  Such a
  * server accepts any model name or none, and so does the router.  Takes no
  * lock, since every request calls it.
  */
-bool	handlers_take_any_name(const struct handlers *handlers);
+bool	shared_state_accepts_any_name(const struct handlers *handlers);
 
 /*
  * Return a copy of a cached list, which the caller frees, or NULL if it is not
  * cached.
  */
-char	*handlers_list(struct handlers *handlers, enum merge_list list,
+char	*shared_state_list(struct handlers *handlers, enum merge_list list,
 	    int64_t now_ms);
-void	handlers_keep_list(struct handlers *handlers, enum merge_list list,
+void	shared_state_keep_list(struct handlers *handlers, enum merge_list list,
 	    const char *text, int64_t now_ms);
 /*
  * Return the earliest time recorded for a model, recording seconds if that is
  * earlier.
  */
-int64_t	handlers_first_seen(struct handlers *handlers, const char *model,
+int64_t	shared_state_first_seen(struct handlers *handlers, const char *model,
 	    int64_t seconds);
-void	handlers_forget_lists(struct handlers *handlers);
+void	shared_state_forget_lists(struct handlers *handlers);
 
 /* Ask the core to poll a local backend whose models have changed. */
-void	handlers_changed(struct handlers *handlers, const char *backend);
-/* Call handlers_changed() if a peer's request to path has modified models. */
-void	handlers_passed(struct handlers *handlers, const char *path,
+void	shared_state_changed(struct handlers *handlers, const char *backend);
+/*
+ * Call shared_state_changed() if a peer's request to path has modified models.
+ */
+void	shared_state_passed(struct handlers *handlers, const char *path,
 	    const char *backend);
 /* Pop a backend whose models have changed.  Main thread only. */
-bool	handlers_take_changed(struct handlers *handlers,
+bool	shared_state_pop_changed(struct handlers *handlers,
 	    char backend[SCHEDULE_NAME_BYTES]);
 
 #endif

@@ -63,7 +63,7 @@ worker_random(struct worker *worker)
 }
 
 void *
-worker_take(struct worker *worker, size_t bytes)
+worker_alloc(struct worker *worker, size_t bytes)
 {
 	if (bytes > WORKER_BLOCK_BYTES)
 		return malloc(bytes);
@@ -118,7 +118,7 @@ leave_idle(struct worker *worker, uint64_t patience_ms)
 	if (!atomic_load(&worker->rests))
 		return;
 	atomic_store(&worker->rests, false);
-	rest_get_up(&worker->router->rest, patience_ms);
+	idle_wake(&worker->router->rest, patience_ms);
 	uv_update_time(&worker->loop);
 	update_date(worker);
 	sweep_every(worker, WORKER_SWEEP_MS);
@@ -150,7 +150,7 @@ rest_if_idle(struct worker *worker)
 		return;
 	show_running(worker);
 	atomic_store(&worker->rests, true);
-	rest_lie_down(&worker->router->rest);
+	idle_sleep(&worker->router->rest);
 	sweep_every(worker, worker->number == 0 ? CHORES_MS : 0);
 }
 
@@ -332,7 +332,7 @@ init_worker(struct worker *worker)
 	if (worker->random != 0)
 		return;
 	uv_loop_init(&worker->loop);
-	journal_init(&worker->journal);
+	request_log_init(&worker->journal);
 	worker->ids = (uint64_t)clock_ms(CLOCK_REALTIME) << 8;
 	worker->random = (uint64_t)clock_ns(CLOCK_REALTIME) *
 	    (worker->number + 1) | 1;

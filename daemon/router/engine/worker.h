@@ -26,7 +26,7 @@
 #define WORKER_DATE_BYTES	32
 #define WORKER_HEAD_BYTES	((size_t)48 << 10)
 #define WORKER_SHELVES		128
-/* The block size of worker_take(), enough for a forward or a request head. */
+/* The block size of worker_alloc(), enough for a forward or a request head. */
 #define WORKER_BLOCK_BYTES	((size_t)1 << 10)
 #define WORKER_BLOCKS_MAX	128
 /* The interval at which timeouts are checked. */
@@ -111,7 +111,7 @@ void	worker_stop(struct worker *worker);
  * only seven blocks of each size.  Release the memory with worker_give() and
  * the same size.
  */
-void	*worker_take(struct worker *worker, size_t bytes);
+void	*worker_alloc(struct worker *worker, size_t bytes);
 void	worker_give(struct worker *worker, void *memory, size_t bytes);
 uint64_t worker_random(struct worker *worker);
 /* Return the current time in the format of the Date header. */

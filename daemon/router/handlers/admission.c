@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "router/engine/client.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/endpoint.h"

@@ -11,17 +11,17 @@
  * Set the request's model.  If the caller's key does not allow it, reject the
  * request and return false.
  */
-bool	answer_allowed(struct request *request, const char *model);
+bool	handle_allowed(struct request *request, const char *model);
 /*
- * Like answer_allowed(), for the model that fields_model() finds in the body.
+ * Like handle_allowed(), for the model that fields_model() finds in the body.
  */
-bool	answer_takes_model(struct request *request);
+bool	handle_accepts_model(struct request *request);
 /*
  * Respond with Ollama's 404.  Respond with 503 instead if an unresponsive
  * backend of one of these kinds has the model; if named is not NULL, only that
  * backend counts.
  */
-void	answer_no_model(struct request *request,
+void	handle_no_model(struct request *request,
 	    const struct catalog *catalog,
 	    const struct catalog_backend *named, unsigned int kinds,
 	    const char *model);
@@ -30,48 +30,48 @@ void	answer_no_model(struct request *request,
  * Supply the model for a request that names none.  Returns true if there is
  * exactly one model and its server accepts any name.
  */
-bool	answer_takes_only(struct request *request,
+bool	handle_accepts_only(struct request *request,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
  * If the cluster consists of one server with one model, replace model with
  * that model's name.  Otherwise leave it unchanged.
  */
-void	answer_takes_any(struct request *request,
+void	handle_accepts_any(struct request *request,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
  * Call go_on with the backends of these kinds that have the request's model.
  * If there are none, respond with an error.
  */
-void	answer_owners(struct request *request, unsigned int kinds,
+void	handle_owners(struct request *request, unsigned int kinds,
 	    void (*go_on)(struct request *request,
 	    const struct catalog *catalog, const bool *chosen, size_t count));
 
 /* Unload the model on every backend that has it in memory. */
-void	answer_unload(struct request *request);
+void	handle_unload(struct request *request);
 
 /*
  * Copy the catalog for a request that modifies models.  A caller without a key
  * cannot place models on other nodes.
  */
-void	answer_catalog(const struct request *request,
+void	handle_catalog(const struct request *request,
 	    struct catalog *catalog);
 /*
  * Check that the caller may manage models on a node.  Rejects the request if
  * not.
  */
-bool	answer_manages(struct request *request, const char *node);
+bool	handle_manages(struct request *request, const char *node);
 /* Respond with 503: no Ollama backend can accept a model from this caller. */
-void	answer_no_ollama(struct request *request);
+void	handle_no_ollama(struct request *request);
 /*
  * Find the backend named by the Drover-Backend header; *backend is NULL
  * without that header.  If no such backend exists, reject the request and
  * return false.
  */
-bool	answer_named(struct request *request,
+bool	handle_named(struct request *request,
 	    const struct catalog *catalog,
 	    const struct catalog_backend **backend);
 /* Return the first selected backend of one of these kinds, or NULL. */
-const struct catalog_backend *answer_first(const struct catalog *catalog,
+const struct catalog_backend *handle_first(const struct catalog *catalog,
 	    const bool *chosen, unsigned int kinds);
 
 #endif

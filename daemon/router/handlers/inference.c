@@ -167,8 +167,8 @@ inference_parse(struct request *request)
 	const char *type = request_header(request, "content-type"), *why;
 	int status;
 
-	if (form_is(type))
-		status = form_read(&request->fields, type, request->body,
+	if (multipart_is_form(type))
+		status = multipart_read(&request->fields, type, request->body,
 		    request->body_bytes, &why);
 	else
 		status = fields_read(&request->fields, request->body,
@@ -190,10 +190,10 @@ inference_resolve(struct request *request)
 		    "expected a number of milliseconds");
 	/* Work on a copy, since this phase can run again with a new catalog. */
 	memcpy(model, request->fields.model, sizeof(model));
-	answer_takes_any(request, model);
+	handle_accepts_any(request, model);
 	if (model[0] == '\0')
-		(void)answer_takes_only(request, model);
-	if (!answer_allowed(request, model))
+		(void)handle_accepts_only(request, model);
+	if (!handle_allowed(request, model))
 		return PHASE_DONE;
 	if (is_early(request)) {
 		request->state = DROVER_REQUEST_STATE_WAITING;
@@ -209,7 +209,7 @@ inference_resolve(struct request *request)
 enum request_phase
 inference_unload(struct request *request)
 {
-	answer_unload(request);
+	handle_unload(request);
 	return PHASE_DONE;
 }
 
@@ -238,7 +238,7 @@ start_translation(struct request *request)
 	request->hedges = false;
 	if (request->dialect != DIALECT_OLLAMA || !request->fields.empty ||
 	    request->kind == KIND_EMBED)
-		return translated_forward(request);
+		return forward_translated(request);
 	body = translation_loaded(request->path, request->model);
 	response_send(request, 200, "application/json", body,
 	    body == NULL ? 0 : strlen(body));
@@ -254,7 +254,7 @@ inference_translate(struct request *request)
 	    kinds == SCHEDULE_LLAMA_SERVER))
 		return start_translation(request);
 	if (request->dialect == DIALECT_SERVER && kinds == SCHEDULE_OLLAMA) {
-		answer_unable(request);
+		refuse_unable(request);
 		return PHASE_DONE;
 	}
 	/* Only in a stream is a late first token noticed early. */

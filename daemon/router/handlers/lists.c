@@ -36,13 +36,13 @@
 struct gather {
 	uv_work_t	 work;		/* must be first */
 	struct request	*request;	/* NULL if the client left */
-	struct spread	*spread;
+	struct fanout	*spread;
 	struct handlers	*handlers;
 	enum merge_list	 list;
 	/*
 	 * Large responses, copied for the thread pool, and the merged result.
 	 */
-	struct spread_answer *answers;
+	struct fanout_response *answers;
 	size_t		 count;
 	char		*text;
 };
@@ -57,20 +57,20 @@ answer_text(struct request *request, const char *type, char *text)
 }
 
 void
-answer_root(struct request *request)
+handle_root(struct request *request)
 {
 	answer_text(request, "text/plain; charset=utf-8",
 	    strdup("Ollama is running"));
 }
 
 void
-answer_version(struct request *request)
+handle_version(struct request *request)
 {
 	struct catalog catalog = { 0 };
 	const char *version;
 	char text[64];
 
-	(void)handlers_catalog(worker_handlers(request->worker), &catalog);
+	(void)shared_state_catalog(worker_handlers(request->worker), &catalog);
 	version = catalog_version(&catalog);
 	snprintf(text, sizeof(text), "{\"version\":\"%s\"}",
 	    version[0] != '\0' ? version : TRANSLATION_VERSION);
@@ -86,15 +86,16 @@ answer_one(struct request *request, const char *text, const char *name)
 	struct catalog catalog = { 0 };
 	char *one = NULL;
 
-	entry = merge_find(MERGE_MODELS, json_object_get(root, "data"), name);
+	entry = model_list_find(MERGE_MODELS, json_object_get(root, "data"),
+	    name);
 	if (entry != NULL) {
 		json_object_set_new(entry, "id", json_string(name));
 		one = json_dumps(entry, JSON_COMPACT);
 		answer_text(request, JSON_TYPE, one);
 	} else {
-		(void)handlers_catalog(worker_handlers(request->worker),
+		(void)shared_state_catalog(worker_handlers(request->worker),
 		    &catalog);
-		answer_no_model(request, &catalog, NULL, SCHEDULE_ANY, name);
+		handle_no_model(request, &catalog, NULL, SCHEDULE_ANY, name);
 		catalog_free(&catalog);
 	}
 	json_decref(root);
@@ -120,7 +121,7 @@ select_models(struct request *request, enum merge_list list, char *text)
 	/* Only an unrestricted key, the common case, matches the empty name. */
 	if (text == NULL || is_for_caller(request, ""))
 		return text;
-	selected = merge_select(list, text, is_for_caller, request);
+	selected = model_list_select(list, text, is_for_caller, request);
 	free(text);
 	return selected;
 }
@@ -147,20 +148,20 @@ on_gone(struct request *request)
 {
 	struct gather *gather = request->context;
 
-	spread_stop(gather->spread);
+	fanout_stop(gather->spread);
 	free(gather);
 }
 
 static int64_t
 first_seen(void *context, const char *model, int64_t seconds)
 {
-	return handlers_first_seen(context, model, seconds);
+	return shared_state_first_seen(context, model, seconds);
 }
 
 /* Return the merged list as text, or NULL if no backend responded. */
 static char *
 merge_answers(struct handlers *handlers, enum merge_list list,
-    const struct spread_answer *answers, size_t count)
+    const struct fanout_response *answers, size_t count)
 {
 	json_t **given = calloc(count + 1, sizeof(*given)), *entries = NULL;
 	size_t i, length, good = 0;
@@ -169,16 +170,16 @@ merge_answers(struct handlers *handlers, enum merge_list list,
 	for (i = 0; given != NULL && i < count; i++) {
 		if (answers[i].error != 0 || answers[i].status != 200)
 			continue;
-		given[i] = merge_read(list, answers[i].kind, answers[i].body,
-		    answers[i].body_bytes);
+		given[i] = model_list_parse(list, answers[i].kind,
+		    answers[i].body, answers[i].body_bytes);
 		if (answers[i].kind != SCHEDULE_OLLAMA && list != MERGE_PS)
-			merge_date(list, given[i], first_seen, handlers);
+			model_list_date(list, given[i], first_seen, handlers);
 		good += given[i] != NULL;
 	}
 	if (good > 0)
-		entries = merge_entries(list, given, count);
+		entries = model_list_entries(list, given, count);
 	if (entries != NULL)
-		text = merge_text(list, entries, &length);
+		text = model_list_text(list, entries, &length);
 	json_decref(entries);
 	for (i = 0; given != NULL && i < count; i++)
 		json_decref(given[i]);
@@ -200,7 +201,7 @@ finish_list(struct request *request, enum merge_list list, char *text)
 	 * loaded.
 	 */
 	if (list != MERGE_PS)
-		handlers_keep_list(worker_handlers(request->worker), list,
+		shared_state_keep_list(worker_handlers(request->worker), list,
 		    text, clock_ms(CLOCK_MONOTONIC));
 	answer_list(request, list, text);
 }
@@ -241,10 +242,10 @@ on_left(struct request *request)
 
 /* A response that cannot be copied is treated as failed. */
 static bool
-copy_responses(struct gather *gather, const struct spread_answer *answers,
+copy_responses(struct gather *gather, const struct fanout_response *answers,
     size_t count)
 {
-	struct spread_answer *kept = calloc(count, sizeof(*kept));
+	struct fanout_response *kept = calloc(count, sizeof(*kept));
 	char *body;
 	size_t i;
 
@@ -270,7 +271,7 @@ copy_responses(struct gather *gather, const struct spread_answer *answers,
  * responsive.
  */
 static void
-on_answers(void *context, const struct spread_answer *answers, size_t count)
+on_answers(void *context, const struct fanout_response *answers, size_t count)
 {
 	struct gather *gather = context;
 	struct request *request = gather->request;
@@ -321,8 +322,8 @@ select_backends(const struct gather *gather, const struct catalog *catalog,
 static int
 query_backends(struct gather *gather, const struct catalog *catalog)
 {
-	struct ask_question *questions = calloc(catalog->backend_count + 1,
-	    sizeof(*questions));
+	struct subrequest_options *questions = calloc(catalog->backend_count +
+	    1, sizeof(*questions));
 	bool *chosen = calloc(catalog->backend_count + 1, sizeof(*chosen));
 	const struct catalog_backend *backend;
 	size_t i, count = 0;
@@ -335,17 +336,17 @@ query_backends(struct gather *gather, const struct catalog *catalog)
 			if (!chosen[i])
 				continue;
 			backend = &catalog->backends[i];
-			questions[count++] = (struct ask_question){
+			questions[count++] = (struct subrequest_options){
 				.target = backend->target,
 				.kind = backend->kind,
 				.method = "GET",
-				.path = merge_path(gather->list,
+				.path = model_list_path(gather->list,
 				    backend->kind),
 			};
 		}
 	}
 	if (error == 0) {
-		gather->spread = spread_start(gather->request->worker,
+		gather->spread = fanout_start(gather->request->worker,
 		    questions, count, PATIENCE_MS, on_answers, gather);
 		error = gather->spread == NULL ? -ENOMEM : 0;
 	}
@@ -358,7 +359,8 @@ static void
 gather_list(struct request *request, enum merge_list list)
 {
 	struct handlers *handlers = worker_handlers(request->worker);
-	char *text = handlers_list(handlers, list, clock_ms(CLOCK_MONOTONIC));
+	char *text = shared_state_list(handlers, list,
+	    clock_ms(CLOCK_MONOTONIC));
 	struct gather *gather;
 	struct catalog catalog = { 0 };
 	int error = -ENOMEM;
@@ -371,7 +373,7 @@ gather_list(struct request *request, enum merge_list list)
 	if (gather != NULL) {
 		*gather = (struct gather){ .request = request,
 			.handlers = handlers, .list = list };
-		(void)handlers_catalog(handlers, &catalog);
+		(void)shared_state_catalog(handlers, &catalog);
 		error = query_backends(gather, &catalog);
 		catalog_free(&catalog);
 	}
@@ -387,23 +389,23 @@ gather_list(struct request *request, enum merge_list list)
 }
 
 void
-answer_tags(struct request *request)
+handle_tags(struct request *request)
 {
 	gather_list(request, MERGE_TAGS);
 }
 
 void
-answer_ps(struct request *request)
+handle_ps(struct request *request)
 {
 	gather_list(request, MERGE_PS);
 }
 
 void
-answer_models(struct request *request)
+handle_models(struct request *request)
 {
 	size_t length;
 	const char *name = endpoint_part(request, 0, &length);
 
-	if (length == 0 || answer_allowed(request, name))
+	if (length == 0 || handle_allowed(request, name))
 		gather_list(request, MERGE_MODELS);
 }

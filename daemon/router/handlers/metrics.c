@@ -224,7 +224,7 @@ wanted_format(const struct request *request)
 }
 
 void
-answer_metrics(struct request *request)
+handle_metrics(struct request *request)
 {
 	const struct router *router = request->worker->router;
 	struct scrape *scrape = calloc(1, sizeof(*scrape));

@@ -10,7 +10,7 @@
 #include <jansson.h>
 
 #include "backend/backend_llama.h"
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "lib/json_scan.h"
 #include "lib/str.h"
 #include "router/cache/model_generation.h"
@@ -33,7 +33,7 @@
 /* One operation that runs on several backends. */
 struct model_change {
 	struct request		*request;
-	struct spread		*spread; /* NULL once all have responded */
+	struct fanout		*spread; /* NULL once all have responded */
 	struct await		*await;
 	enum {
 		CHANGE_COPY,
@@ -44,7 +44,7 @@ struct model_change {
 };
 
 void
-answer_no_model(struct request *request, const struct catalog *catalog,
+handle_no_model(struct request *request, const struct catalog *catalog,
     const struct catalog_backend *named, unsigned int kinds,
     const char *model)
 {
@@ -64,7 +64,7 @@ answer_no_model(struct request *request, const struct catalog *catalog,
 }
 
 bool
-answer_allowed(struct request *request, const char *model)
+handle_allowed(struct request *request, const char *model)
 {
 	char why[SCHEDULE_MODEL_BYTES + 32];
 
@@ -78,17 +78,17 @@ answer_allowed(struct request *request, const char *model)
 }
 
 void
-answer_catalog(const struct request *request, struct catalog *catalog)
+handle_catalog(const struct request *request, struct catalog *catalog)
 {
 	struct worker *worker = request->worker;
 
-	(void)handlers_catalog(worker_handlers(worker), catalog);
+	(void)shared_state_catalog(worker_handlers(worker), catalog);
 	if (request->caller.local)
 		catalog_keep(catalog, worker->router->node);
 }
 
 bool
-answer_manages(struct request *request, const char *node)
+handle_manages(struct request *request, const char *node)
 {
 	char why[SCHEDULE_NAME_BYTES + 128];
 
@@ -102,7 +102,7 @@ answer_manages(struct request *request, const char *node)
 }
 
 void
-answer_no_ollama(struct request *request)
+handle_no_ollama(struct request *request)
 {
 	if (request->caller.local)
 		response_error(request, 503,
@@ -113,7 +113,7 @@ answer_no_ollama(struct request *request)
 }
 
 bool
-answer_named(struct request *request, const struct catalog *catalog,
+handle_named(struct request *request, const struct catalog *catalog,
     const struct catalog_backend **backend)
 {
 	const char *name = request_header(request, "drover-backend");
@@ -134,7 +134,7 @@ answer_named(struct request *request, const struct catalog *catalog,
 }
 
 bool
-answer_takes_model(struct request *request)
+handle_accepts_model(struct request *request)
 {
 	char model[SCHEDULE_MODEL_BYTES];
 	const char *why;
@@ -142,7 +142,7 @@ answer_takes_model(struct request *request)
 	    &why);
 
 	if (status == 0)
-		return answer_allowed(request, model);
+		return handle_allowed(request, model);
 	response_error(request, status, why);
 	return false;
 }
@@ -164,7 +164,7 @@ find_owners(const struct request *request, const struct catalog *catalog,
 }
 
 void
-answer_takes_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
+handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
 	struct worker *worker = request->worker;
 	struct handlers *handlers = worker_handlers(worker);
@@ -174,8 +174,8 @@ answer_takes_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 	 * yet.
 	 */
 	if (worker->config->backend_count <= 1 &&
-	    handlers_take_any_name(handlers))
-		(void)handlers_only_model(handlers, SCHEDULE_ANY, model);
+	    shared_state_accepts_any_name(handlers))
+		(void)shared_state_only_model(handlers, SCHEDULE_ANY, model);
 }
 
 /* Requests that modify models are for Ollama only, and need the real name. */
@@ -187,8 +187,8 @@ resolve_any_name(struct request *request, unsigned int kinds)
 	if (kinds != SCHEDULE_ANY)
 		return true;
 	memcpy(model, request->model, sizeof(model));
-	answer_takes_any(request, model);
-	return answer_allowed(request, model);
+	handle_accepts_any(request, model);
+	return handle_allowed(request, model);
 }
 
 /* Run the handler again; it either finds the model or reports it missing. */
@@ -211,11 +211,11 @@ start_lookup(struct request *request)
 	if (request->searched || request->endpoint->canonical != NULL)
 		return false;
 	request->searched = true;
-	return newcomer_find(request, rerun_handler, rerun_handler);
+	return model_lookup_start(request, rerun_handler, rerun_handler);
 }
 
 void
-answer_owners(struct request *request, unsigned int kinds,
+handle_owners(struct request *request, unsigned int kinds,
     void (*go_on)(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count))
 {
@@ -226,16 +226,16 @@ answer_owners(struct request *request, unsigned int kinds,
 
 	if (!resolve_any_name(request, kinds))
 		return;
-	(void)handlers_catalog(worker_handlers(request->worker), &catalog);
+	(void)shared_state_catalog(worker_handlers(request->worker), &catalog);
 	chosen = calloc(catalog.backend_count + 1, sizeof(*chosen));
 	if (chosen == NULL)
 		response_error(request, 503, "no memory");
-	else if (answer_named(request, &catalog, &named)) {
+	else if (handle_named(request, &catalog, &named)) {
 		count = find_owners(request, &catalog, named, kinds, chosen);
 		if (count > 0)
 			go_on(request, &catalog, chosen, count);
 		else if (!start_lookup(request))
-			answer_no_model(request, &catalog, named, kinds,
+			handle_no_model(request, &catalog, named, kinds,
 			    request->model);
 	}
 	free(chosen);
@@ -243,7 +243,7 @@ answer_owners(struct request *request, unsigned int kinds,
 }
 
 const struct catalog_backend *
-answer_first(const struct catalog *catalog, const bool *chosen,
+handle_first(const struct catalog *catalog, const bool *chosen,
     unsigned int kinds)
 {
 	size_t i;
@@ -265,7 +265,7 @@ may_change(struct request *request, const struct catalog *catalog,
 	size_t i;
 
 	for (i = 0; i < catalog->backend_count; i++)
-		if (chosen[i] && !answer_manages(request,
+		if (chosen[i] && !handle_manages(request,
 		    catalog->backends[i].target.node))
 			return false;
 	return true;
@@ -276,7 +276,7 @@ static void
 push_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	const struct catalog_backend *from = answer_first(catalog, chosen,
+	const struct catalog_backend *from = handle_first(catalog, chosen,
 	    SCHEDULE_OLLAMA);
 	size_t i;
 
@@ -286,32 +286,32 @@ push_model(struct request *request, const struct catalog *catalog,
 		    request->worker->router->node) == 0)
 			from = &catalog->backends[i];
 	if (from == NULL)
-		answer_no_ollama(request);
-	else if (answer_manages(request, from->target.node))
+		handle_no_ollama(request);
+	else if (handle_manages(request, from->target.node))
 		forward_direct(request, &from->target);
 }
 
 void
-answer_push(struct request *request)
+handle_push(struct request *request)
 {
-	if (answer_takes_model(request))
-		answer_owners(request, SCHEDULE_OLLAMA, push_model);
+	if (handle_accepts_model(request))
+		handle_owners(request, SCHEDULE_OLLAMA, push_model);
 }
 
 /* All blobs of a new model must go to the backend that will create it. */
 void
-answer_blob(struct request *request)
+handle_blob(struct request *request)
 {
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
 
-	answer_catalog(request, &catalog);
-	if (answer_named(request, &catalog, &backend)) {
+	handle_catalog(request, &catalog);
+	if (handle_named(request, &catalog, &backend)) {
 		if (backend == NULL)
 			backend = catalog_builder(&catalog);
 		if (backend == NULL)
-			answer_no_ollama(request);
-		else if (answer_manages(request, backend->target.node))
+			handle_no_ollama(request);
+		else if (handle_manages(request, backend->target.node))
 			forward_direct(request, &backend->target);
 	}
 	catalog_free(&catalog);
@@ -323,9 +323,9 @@ on_gone(struct request *request)
 	struct model_change *change = request->context;
 
 	if (change->spread != NULL)
-		spread_stop(change->spread);
+		fanout_stop(change->spread);
 	if (change->await != NULL)
-		await_stop(change->await);
+		catalog_wait_stop(change->await);
 	free(change);
 }
 
@@ -344,7 +344,7 @@ on_seen(void *context)
 /* Deleting a model that a backend does not have counts as success. */
 static bool
 has_succeeded(const struct model_change *change,
-    const struct spread_answer *answer)
+    const struct fanout_response *answer)
 {
 	return answer->error == 0 && (answer->status == 200 ||
 	    (change->kind == CHANGE_DELETE && answer->status == 404));
@@ -352,7 +352,7 @@ has_succeeded(const struct model_change *change,
 
 /* Report the first failure.  Other backends may have succeeded. */
 static void
-refuse_change(struct request *request, const struct spread_answer *answer,
+refuse_change(struct request *request, const struct fanout_response *answer,
     size_t count)
 {
 	char message[4096] = "", why[sizeof(message) + sizeof(answer->target) +
@@ -374,7 +374,7 @@ refuse_change(struct request *request, const struct spread_answer *answer,
 }
 
 static void
-on_changed(void *context, const struct spread_answer *answers, size_t count)
+on_changed(void *context, const struct fanout_response *answers, size_t count)
 {
 	struct model_change *change = context;
 	struct request *request = change->request;
@@ -386,18 +386,18 @@ on_changed(void *context, const struct spread_answer *answers, size_t count)
 		if (targets != NULL)
 			targets[i] = answers[i].target;
 	if (i == count && change->kind != CHANGE_UNLOAD && targets != NULL) {
-		editions_renew(request->worker->router->editions,
+		generations_renew(request->worker->router->editions,
 		    change->model);
-		change->await = await_model(request->worker, change->model,
-		    change->kind == CHANGE_COPY, AWAIT_PATIENCE_MS,
-		    targets, count, on_seen, change);
+		change->await = catalog_wait_start(request->worker,
+		    change->model, change->kind == CHANGE_COPY,
+		    AWAIT_PATIENCE_MS, targets, count, on_seen, change);
 	}
 	free(targets);
 	if (change->await != NULL)
 		return;
 	free(change);
 	request->gone = NULL;
-	handlers_forget_lists(worker_handlers(request->worker));
+	shared_state_forget_lists(worker_handlers(request->worker));
 	if (i < count)
 		refuse_change(request, &answers[i], count);
 	else
@@ -407,10 +407,12 @@ on_changed(void *context, const struct spread_answer *answers, size_t count)
 
 /* Send the same request to each selected backend. */
 static bool
-send_to_all(struct model_change *change, const struct ask_question *question,
-    const struct catalog *catalog, const bool *chosen, size_t count)
+send_to_all(struct model_change *change,
+    const struct subrequest_options *question, const struct catalog *catalog,
+    const bool *chosen, size_t count)
 {
-	struct ask_question *questions = calloc(count, sizeof(*questions));
+	struct subrequest_options *questions = calloc(count,
+	    sizeof(*questions));
 	size_t i, k = 0;
 
 	for (i = 0; questions != NULL && i < catalog->backend_count; i++)
@@ -419,7 +421,7 @@ send_to_all(struct model_change *change, const struct ask_question *question,
 			questions[k++].target = catalog->backends[i].target;
 		}
 	if (questions != NULL)
-		change->spread = spread_start(change->request->worker,
+		change->spread = fanout_start(change->request->worker,
 		    questions, count, PATIENCE_MS, on_changed, change);
 	free(questions);
 	return change->spread != NULL;
@@ -430,7 +432,7 @@ begin_change(struct request *request, struct model_change like,
     const char *body, size_t length, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct ask_question question = {
+	struct subrequest_options question = {
 		.method = request->method,
 		.path = request->path,
 		.body = body,
@@ -467,10 +469,10 @@ delete_model(struct request *request, const struct catalog *catalog,
 }
 
 void
-answer_delete(struct request *request)
+handle_delete(struct request *request)
 {
-	if (answer_takes_model(request))
-		answer_owners(request, SCHEDULE_OLLAMA, delete_model);
+	if (handle_accepts_model(request))
+		handle_owners(request, SCHEDULE_OLLAMA, delete_model);
 }
 
 /*
@@ -502,9 +504,9 @@ unload_model(struct request *request, const struct catalog *catalog,
 }
 
 void
-answer_unload(struct request *request)
+handle_unload(struct request *request)
 {
-	answer_owners(request, SCHEDULE_ANY, unload_model);
+	handle_owners(request, SCHEDULE_ANY, unload_model);
 }
 
 /*
@@ -527,8 +529,8 @@ parse_copy_names(struct request *request,
 		    "required and must not be repeated");
 		return false;
 	}
-	return answer_allowed(request, destination) &&
-	    answer_allowed(request, source);
+	return handle_allowed(request, destination) &&
+	    handle_allowed(request, source);
 }
 
 static void
@@ -557,12 +559,12 @@ copy_model(struct request *request, const struct catalog *catalog,
 }
 
 void
-answer_copy(struct request *request)
+handle_copy(struct request *request)
 {
 	char destination[SCHEDULE_MODEL_BYTES];
 
 	if (!parse_copy_names(request, destination))
 		return;
 	request->context = destination;
-	answer_owners(request, SCHEDULE_OLLAMA, copy_model);
+	handle_owners(request, SCHEDULE_OLLAMA, copy_model);
 }

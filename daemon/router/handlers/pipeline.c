@@ -76,7 +76,7 @@ static enum request_phase
 pipeline_read_body(struct request *request)
 {
 	/* A blob is read only as the backend accepts it; see proxy/upload.h. */
-	request->uploads = request->endpoint->handler == answer_blob &&
+	request->uploads = request->endpoint->handler == handle_blob &&
 	    http_has_body(&request->client->http.framing);
 	if (request->uploads)
 		return PHASE_NEXT;

@@ -45,7 +45,7 @@ struct pull {
 	struct worker			*worker;
 	/* NULL if no client is waiting. */
 	struct request			*request;
-	struct ask			*ask;		/* NULL once finished */
+	struct subrequest		*ask;		/* NULL once finished */
 	/* Used instead of ask, or NULL. */
 	struct model_fetch		*fetch;
 	struct await			*await;
@@ -74,11 +74,11 @@ static void
 free_pull(struct pull *pull)
 {
 	if (pull->ask != NULL)
-		ask_stop(pull->ask);
+		subrequest_stop(pull->ask);
 	if (pull->fetch != NULL)
-		fetch_stop(pull->fetch);
+		pull_stop(pull->fetch);
 	if (pull->await != NULL)
-		await_stop(pull->await);
+		catalog_wait_stop(pull->await);
 	uv_close((uv_handle_t *)&pull->cancel, on_closed);
 }
 
@@ -206,7 +206,7 @@ on_part(void *context, const char *bytes, size_t length)
 }
 
 static void
-on_done(void *context, const struct ask_answer *answer)
+on_done(void *context, const struct subrequest_response *answer)
 {
 	struct pull *pull = context;
 	const struct progress *progress = &pull->progress;
@@ -227,9 +227,10 @@ on_done(void *context, const struct ask_answer *answer)
 		    "the backend broke off the transfer", false);
 	else {
 		end_row(pull, DROVER_TRANSFER_STATE_DONE, "success");
-		editions_renew(pull->worker->router->editions, pull->row.model);
-		pull->await = await_model(pull->worker, pull->row.model, true,
-		    AWAIT_PATIENCE_MS, &pull->target, 1, on_seen, pull);
+		generations_renew(pull->worker->router->editions,
+		    pull->row.model);
+		pull->await = catalog_wait_start(pull->worker, pull->row.model,
+		    true, AWAIT_PATIENCE_MS, &pull->target, 1, on_seen, pull);
 		if (pull->await == NULL)
 			on_seen(pull);
 	}
@@ -303,22 +304,24 @@ create_pull(struct worker *worker, const struct ask_target *target,
  * and published by that node's router.
  */
 static bool
-start_pull(struct pull *pull, const struct ask_question *question,
+start_pull(struct pull *pull, const struct subrequest_options *question,
     const char *model)
 {
 	struct worker *worker = pull->worker;
-	const struct ask_events events = { .done = on_done, .head = on_head,
+	const struct subrequest_events events = { .done = on_done,
+	    .head = on_head,
 		.part = on_part, .context = pull };
 
 	pull->stays = strcmp(question->path, "/api/pull") == 0;
 	if (!pull->stays ||
 	    strcmp(pull->target.node, worker->router->node) != 0)
-		pull->ask = ask_start(worker, question, PATIENCE_MS, &events);
+		pull->ask = subrequest_start(worker, question, PATIENCE_MS,
+		    &events);
 	else if (transfers_begin(worker->router->transfer->transfers,
 	    &pull->row, wake_pull, &pull->cancel,
 	    clock_ns(CLOCK_REALTIME)) == 0) {
 		pull->transfer = true;
-		pull->fetch = fetch_start(worker, question, model, PATIENCE_MS,
+		pull->fetch = pull_start(worker, question, model, PATIENCE_MS,
 		    &events);
 	}
 	if (pull->ask != NULL || pull->fetch != NULL)
@@ -338,7 +341,7 @@ begin_pull(struct request *request, const struct ask_target *target,
 {
 	bool streams = false;
 	char *body = streamed_body(request, &streams);
-	const struct ask_question question = { .target = *target,
+	const struct subrequest_options question = { .target = *target,
 		.method = "POST", .path = path, .request = request,
 		.body = body, .length = body == NULL ? 0 : strlen(body) };
 	struct pull *pull = body == NULL ? NULL :
@@ -364,7 +367,8 @@ static void
 resume_pull(struct worker *worker, struct download *download,
     const struct download_order *order)
 {
-	struct ask_question question = { .method = "POST", .path = "/api/pull",
+	struct subrequest_options question = { .method = "POST",
+	    .path = "/api/pull",
 		.body = order->body, .length = strlen(order->body) };
 	struct ask_target *target = &question.target;
 	struct pull *pull;
@@ -402,17 +406,17 @@ find_target(struct request *request, const char *from,
 	struct catalog catalog = { 0 };
 	bool found;
 
-	answer_catalog(request, &catalog);
-	found = answer_named(request, &catalog, &backend);
+	handle_catalog(request, &catalog);
+	found = handle_named(request, &catalog, &backend);
 	if (found && backend == NULL) {
 		backend = from == NULL ?
 		    catalog_roomiest(&catalog, request->model) :
 		    catalog_maker(&catalog, from);
 		if (backend == NULL)
-			answer_no_ollama(request);
+			handle_no_ollama(request);
 	}
 	found = found && backend != NULL &&
-	    answer_manages(request, backend->target.node);
+	    handle_manages(request, backend->target.node);
 	if (found)
 		*target = backend->target;
 	catalog_free(&catalog);
@@ -420,11 +424,11 @@ find_target(struct request *request, const char *from,
 }
 
 void
-answer_pull(struct request *request)
+handle_pull(struct request *request)
 {
 	struct ask_target target;
 
-	if (answer_takes_model(request) &&
+	if (handle_accepts_model(request) &&
 	    find_target(request, NULL, &target))
 		begin_watched(request, &target);
 }
@@ -458,14 +462,14 @@ parse_from(struct request *request, char from[SCHEDULE_MODEL_BYTES])
 
 /* A model is created on the backend that has its base model or its blobs. */
 void
-answer_create(struct request *request)
+handle_create(struct request *request)
 {
 	char from[SCHEDULE_MODEL_BYTES];
 	struct ask_target target;
 
 	if (parse_from(request, from) &&
-	    (from[0] == '\0' || answer_allowed(request, from)) &&
-	    answer_takes_model(request) &&
+	    (from[0] == '\0' || handle_allowed(request, from)) &&
+	    handle_accepts_model(request) &&
 	    find_target(request, from, &target))
 		begin_watched(request, &target);
 }
@@ -493,7 +497,7 @@ reply(struct request *request, enum reply number, json_t *detail)
 
 /* POST /api/v1/models/NAME/download: start a pull in the background. */
 void
-answer_download(struct request *request)
+handle_download(struct request *request)
 {
 	char model[SCHEDULE_MODEL_BYTES];
 	struct ask_target target;
@@ -502,7 +506,7 @@ answer_download(struct request *request)
 	const char *name = endpoint_part(request, 0, &length);
 
 	snprintf(model, sizeof(model), "%.*s", (int)length, name);
-	if (!answer_allowed(request, model) ||
+	if (!handle_allowed(request, model) ||
 	    !find_target(request, NULL, &target))
 		return;
 	if (strcmp(target.node, request->worker->router->node) != 0) {
@@ -543,7 +547,7 @@ find_transfer(const struct request *request, const char *id,
 	bool found = false;
 	size_t i;
 
-	(void)handlers_catalog(worker_handlers(request->worker), &catalog);
+	(void)shared_state_catalog(worker_handlers(request->worker), &catalog);
 	for (i = 0; !found && i < catalog.model_count; i++) {
 		model = &catalog.models[i];
 		found = strcmp(model->transfer, id) == 0;
@@ -572,7 +576,7 @@ cancel_transfer(struct request *request, const char *id)
 
 /* POST /api/v1/transfers/ID/cancel, which any node accepts. */
 void
-answer_cancel(struct request *request)
+handle_cancel(struct request *request)
 {
 	char id[REQUEST_ID_BYTES], model[SCHEDULE_MODEL_BYTES];
 	struct drover_transfer_row row;
@@ -582,12 +586,12 @@ answer_cancel(struct request *request)
 
 	snprintf(id, sizeof(id), "%.*s", (int)length, name);
 	if (find_row(request, id, &row)) {
-		if (answer_allowed(request, row.model))
+		if (handle_allowed(request, row.model))
 			cancel_transfer(request, id);
 	} else if (id[0] != '\0' &&
 	    find_transfer(request, id, &target, model)) {
-		if (answer_allowed(request, model) &&
-		    answer_manages(request, target.node))
+		if (handle_allowed(request, model) &&
+		    handle_manages(request, target.node))
 			forward_direct(request, &target);
 	} else
 		reply(request, REPLY_NO_TRANSFER, NULL);

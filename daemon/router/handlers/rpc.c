@@ -169,7 +169,7 @@ on_connected(uv_connect_t *connect, int status)
 }
 
 void
-answer_rpc(struct request *request)
+handle_rpc(struct request *request)
 {
 	struct worker *worker = request->worker;
 	const struct sockaddr_in address = { .sin_family = AF_INET,

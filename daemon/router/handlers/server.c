@@ -21,17 +21,17 @@
 #include "router/proxy/refusal.h"
 
 bool
-answer_takes_only(struct request *request, char model[SCHEDULE_MODEL_BYTES])
+handle_accepts_only(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
 	struct handlers *handlers = worker_handlers(request->worker);
 	char other[SCHEDULE_MODEL_BYTES];
 
 	if (request->dialect == DIALECT_SERVER)
-		return handlers_only_model(handlers, SCHEDULE_LLAMA_SERVER,
+		return shared_state_only_model(handlers, SCHEDULE_LLAMA_SERVER,
 		    model);
 	/* Ollama always requires a model name. */
-	return !handlers_only_model(handlers, SCHEDULE_OLLAMA, other) &&
-	    handlers_only_model(handlers, SCHEDULE_ANY, model);
+	return !shared_state_only_model(handlers, SCHEDULE_OLLAMA, other) &&
+	    shared_state_only_model(handlers, SCHEDULE_ANY, model);
 }
 
 /* Of these endpoints, vLLM and SGLang support only tokenization. */
@@ -55,7 +55,7 @@ pass_to_server(struct request *request, const struct catalog *catalog,
 		if (chosen[i] && supports_path(&catalog->backends[i],
 		    request->path)) {
 			if (request->endpoint->access < ACCESS_MODELS ||
-			    answer_manages(request,
+			    handle_manages(request,
 			    catalog->backends[i].target.node))
 				forward_direct(request,
 				    &catalog->backends[i].target);
@@ -70,7 +70,7 @@ pass_or_refuse(struct request *request, const struct catalog *catalog,
 {
 	(void)count;
 	if (!pass_to_server(request, catalog, chosen))
-		answer_unable(request);
+		refuse_unable(request);
 }
 
 /* Ollama counts tokens only by evaluating them; see translate/anthropic.h. */
@@ -83,8 +83,8 @@ count_tokens(struct request *request, const struct catalog *catalog,
 		return;
 	request->translates = true;
 	/* read_model() has parsed the body, but only as JSON. */
-	phase_run(request, form_is(request_header(request, "content-type")) ?
-	    PHASE_PARSE : PHASE_RESOLVE);
+	phase_run(request, multipart_is_form(request_header(request,
+	    "content-type")) ? PHASE_PARSE : PHASE_RESOLVE);
 }
 
 /*
@@ -122,31 +122,31 @@ answer_with(struct request *request, void (*go_on)(
 
 	if (status != 0)
 		response_error(request, status, why);
-	else if (model[0] == '\0' && !answer_takes_only(request, model))
+	else if (model[0] == '\0' && !handle_accepts_only(request, model))
 		response_error(request, 400, "model is required");
-	else if (answer_allowed(request, model))
-		answer_owners(request, SCHEDULE_ANY, go_on);
+	else if (handle_allowed(request, model))
+		handle_owners(request, SCHEDULE_ANY, go_on);
 }
 
 void
-answer_server(struct request *request)
+handle_server(struct request *request)
 {
 	answer_with(request, pass_or_refuse);
 }
 
 void
-answer_count(struct request *request)
+handle_count(struct request *request)
 {
 	answer_with(request, count_tokens);
 }
 
 /* Respond in llama-server's format, for load balancers and startup scripts. */
 void
-answer_health(struct request *request)
+handle_health(struct request *request)
 {
 	static const char well[] = "{\"status\":\"ok\"}";
 
-	if (handlers_serve(worker_handlers(request->worker)))
+	if (shared_state_serve(worker_handlers(request->worker)))
 		response_send(request, 200, "application/json",
 		    strdup(well), sizeof(well) - 1);
 	else

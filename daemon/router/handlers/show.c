@@ -26,7 +26,7 @@
 
 struct shown_model {
 	struct request		*request;
-	struct spread		*spread;
+	struct fanout		*spread;
 	struct ask_target	 target;
 	char			*models, *props;	/* raw responses */
 };
@@ -44,7 +44,7 @@ on_gone(struct request *request)
 {
 	struct shown_model *show = request->context;
 
-	spread_stop(show->spread);
+	fanout_stop(show->spread);
 	free_show(show);
 }
 
@@ -59,9 +59,9 @@ finish_show(struct shown_model *show, bool embeds)
 		.props_bytes = strlen(show->props),
 		.embeds = embeds,
 	};
-	json_t *entries = merge_read(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
+	json_t *entries = model_list_parse(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    told.models, told.models_bytes);
-	char *text = translate_show(merge_find(MERGE_MODELS, entries,
+	char *text = translate_show(model_list_find(MERGE_MODELS, entries,
 	    request->model), &told);
 
 	json_decref(entries);
@@ -76,14 +76,14 @@ finish_show(struct shown_model *show, bool embeds)
 
 /* A server that supports embeddings rejects the empty request with 400. */
 static void
-on_embeds(void *context, const struct spread_answer *answers, size_t count)
+on_embeds(void *context, const struct fanout_response *answers, size_t count)
 {
 	(void)count;
 	finish_show(context, answers[0].error == 0 && answers[0].status == 400);
 }
 
 static char *
-copy_body(const struct spread_answer *answer)
+copy_body(const struct fanout_response *answer)
 {
 	return strdup(answer->error == 0 && answer->status == 200 &&
 	    answer->body != NULL ? answer->body : "");
@@ -99,10 +99,11 @@ is_awake(const char *text)
 }
 
 static void
-on_properties(void *context, const struct spread_answer *answers, size_t count)
+on_properties(void *context, const struct fanout_response *answers,
+    size_t count)
 {
 	struct shown_model *show = context;
-	const struct ask_question question = { .target = show->target,
+	const struct subrequest_options question = { .target = show->target,
 		.method = "POST", .path = "/v1/embeddings", .body = "{}",
 		.length = 2 };
 
@@ -116,7 +117,7 @@ on_properties(void *context, const struct spread_answer *answers, size_t count)
 		return;
 	}
 	show->spread = is_awake(show->props) ?
-	    spread_start(show->request->worker, &question, 1, PATIENCE_MS,
+	    fanout_start(show->request->worker, &question, 1, PATIENCE_MS,
 	    on_embeds, show) : NULL;
 	if (show->spread == NULL)
 		finish_show(show, false);
@@ -125,7 +126,7 @@ on_properties(void *context, const struct spread_answer *answers, size_t count)
 static void
 query_server(struct request *request, const struct ask_target *target)
 {
-	const struct ask_question questions[] = {
+	const struct subrequest_options questions[] = {
 		{ .target = *target, .method = "GET", .path = "/v1/models" },
 		{ .target = *target, .method = "GET", .path = "/props" },
 	};
@@ -134,7 +135,7 @@ query_server(struct request *request, const struct ask_target *target)
 	if (show != NULL) {
 		show->request = request;
 		show->target = *target;
-		show->spread = spread_start(request->worker, questions, 2,
+		show->spread = fanout_start(request->worker, questions, 2,
 		    PATIENCE_MS, on_properties, show);
 	}
 	if (show == NULL || show->spread == NULL) {
@@ -150,7 +151,7 @@ static void
 show(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	const struct catalog_backend *ollama = answer_first(catalog, chosen,
+	const struct catalog_backend *ollama = handle_first(catalog, chosen,
 	    SCHEDULE_OLLAMA);
 	const char *wrong;
 	json_t *body;
@@ -167,13 +168,13 @@ show(struct request *request, const struct catalog *catalog,
 	if (wrong != NULL)
 		response_error(request, 400, wrong);
 	else
-		query_server(request, &answer_first(catalog, chosen,
+		query_server(request, &handle_first(catalog, chosen,
 		    SCHEDULE_LLAMA_SERVER)->target);
 }
 
 void
-answer_show(struct request *request)
+handle_show(struct request *request)
 {
-	if (answer_takes_model(request))
-		answer_owners(request, SCHEDULE_ANY, show);
+	if (handle_accepts_model(request))
+		handle_owners(request, SCHEDULE_ANY, show);
 }

@@ -127,7 +127,7 @@ load_file(struct thread_job *job)
 }
 
 void
-answer_file(struct request *request)
+handle_file(struct request *request)
 {
 	const char *directory = request->worker->config->router.files;
 	const char *known = request_header(request, "if-none-match");
@@ -155,11 +155,11 @@ answer_file(struct request *request)
 
 /* Browsers get the index page, and other clients get Ollama's greeting. */
 void
-answer_front(struct request *request)
+handle_front(struct request *request)
 {
 	if (request->worker->config->router.files[0] != '\0' && strstr(
 	    request_header(request, "accept"), "text/html") != NULL)
-		answer_file(request);
+		handle_file(request);
 	else
-		answer_root(request);
+		handle_root(request);
 }

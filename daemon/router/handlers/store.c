@@ -43,7 +43,7 @@ struct store_reading {
 	uv_timer_t	 pause;		/* for rate limiting */
 	struct request	*request;	/* NULL if the client left */
 	struct worker	*worker;
-	struct ask	*ask;		/* query for the path, or NULL */
+	struct subrequest *ask;		/* query for the path, or NULL */
 	char		 model[SCHEDULE_MODEL_BYTES];
 	/* Empty for the manifest. */
 	char		 digest[STORE_DIGEST_BYTES];
@@ -85,7 +85,7 @@ on_gone(struct request *request)
 
 	reading->request = NULL;
 	if (reading->ask != NULL)
-		ask_stop(reading->ask);
+		subrequest_stop(reading->ask);
 	if (!reading->busy)
 		free_reading(reading);
 }
@@ -146,7 +146,7 @@ pause_ms(const struct store_reading *reading, size_t bytes)
 		sent += atomic_load_explicit(
 		    &router->workers[i].http.counters.sent,
 		    memory_order_relaxed);
-	return (uint64_t)bandwidth_take(&router->transfer->bandwidth,
+	return (uint64_t)bandwidth_charge(&router->transfer->bandwidth,
 	    &limits, bytes, sent, clock_ns(CLOCK_MONOTONIC) / 1000) / 1000;
 }
 
@@ -339,21 +339,23 @@ own_backend(const struct store_reading *reading)
 /* Sends a GET if body is NULL. */
 static void
 query_backend(struct store_reading *reading, const char *path, const char *body,
-    void (*done)(void *, const struct ask_answer *))
+    void (*done)(void *, const struct subrequest_response *))
 {
-	const struct ask_events events = { .done = done, .context = reading };
-	const struct ask_question question = { .target = own_backend(reading),
+	const struct subrequest_events events = { .done = done,
+	    .context = reading };
+	const struct subrequest_options question = {
+	    .target = own_backend(reading),
 		.method = body == NULL ? "GET" : "POST", .path = path,
 		.body = body, .length = body == NULL ? 0 : strlen(body) };
 
-	reading->ask = ask_start(reading->worker, &question, PATIENCE_MS,
+	reading->ask = subrequest_start(reading->worker, &question, PATIENCE_MS,
 	    &events);
 	if (reading->ask == NULL)
 		refuse_reading(reading, 503, "no memory");
 }
 
 static void
-on_gguf_location(void *context, const struct ask_answer *answer)
+on_gguf_location(void *context, const struct subrequest_response *answer)
 {
 	struct store_reading *reading = context;
 	enum gguf_place place;
@@ -377,7 +379,7 @@ on_gguf_location(void *context, const struct ask_answer *answer)
 
 /* Ollama's description of a model contains the path of its store. */
 static void
-on_shown(void *context, const struct ask_answer *answer)
+on_shown(void *context, const struct subrequest_response *answer)
 {
 	struct store_reading *reading = context;
 	json_t *shown = answer->error != 0 || answer->status != 200 ? NULL :
@@ -423,7 +425,8 @@ serves_gguf(const struct store_reading *reading)
 {
 	const struct ask_target target = own_backend(reading);
 
-	return backend_traits(handlers_server(worker_handlers(reading->worker),
+	return backend_traits(
+	    shared_state_server(worker_handlers(reading->worker),
 	    &target))->names_files;
 }
 
@@ -458,7 +461,7 @@ acquire_slot(const struct store_reading *reading)
 	char full[8] = "";
 
 	(void)http_query(reading->request->query, "full", full, sizeof(full));
-	return places_take(&reading->worker->router->transfer->places,
+	return upload_slots_acquire(&reading->worker->router->transfer->places,
 	    client->node->node, reading->model, reading->digest[0] != '\0' ||
 	    strcmp(full, "yes") == 0, dispatch_now_ms());
 }
@@ -496,7 +499,7 @@ begin_spool(struct store_reading *reading)
  * a range.
  */
 void
-answer_store(struct request *request)
+handle_store(struct request *request)
 {
 	struct store_reading *reading = malloc(sizeof(*reading));
 	size_t length;
@@ -536,8 +539,8 @@ answer_follower(struct request *request, struct spool *spool,
 	char *copy = malloc(length + 1);
 
 	if (copy == NULL ||
-	    !places_take(&request->worker->router->transfer->places, node,
-	    model, false, dispatch_now_ms()) ||
+	    !upload_slots_acquire(&request->worker->router->transfer->places,
+	    node, model, false, dispatch_now_ms()) ||
 	    !spool_follow(spool, node)) {
 		free(copy);
 		response_error(request, PLACES_FULL,
@@ -552,7 +555,7 @@ answer_follower(struct request *request, struct spool *spool,
  * upload slot.
  */
 void
-answer_coming(struct request *request)
+handle_coming(struct request *request)
 {
 	uv_loop_t *loop = worker_loop(request->worker);
 	char model[SCHEDULE_MODEL_BYTES];

@@ -219,7 +219,7 @@ static const struct wslay_event_callbacks callbacks = {
 static void
 send_bulletin(struct websocket *socket, const struct bulletin *news)
 {
-	const struct json_text *text;
+	const struct json_writer *text;
 	int i;
 
 	for (i = 0; i < TOPICS && !socket->slow; i++) {
@@ -386,7 +386,7 @@ is_upgrade(const struct request *request)
 }
 
 void
-answer_websocket(struct request *request)
+handle_websocket(struct request *request)
 {
 	char token[API_TOKEN_BYTES_MAX];
 

@@ -42,7 +42,7 @@ feed_init(struct router_feed *feed, const char *directory)
 {
 	memset(feed, 0, sizeof(*feed));
 	uv_mutex_init(&feed->mutex);
-	(void)view_init(&feed->view, directory, "core.seg");
+	(void)api_view_init(&feed->view, directory, "core.seg");
 }
 
 void
@@ -53,8 +53,8 @@ feed_drop(struct bulletin *bulletin)
 	if (bulletin == NULL || atomic_fetch_sub(&bulletin->holders, 1) > 1)
 		return;
 	for (i = 0; i < TOPICS; i++) {
-		text_free(&bulletin->all[i]);
-		text_free(&bulletin->changed[i]);
+		json_writer_free(&bulletin->all[i]);
+		json_writer_free(&bulletin->changed[i]);
 	}
 	free(bulletin);
 }
@@ -89,7 +89,7 @@ is_measured(const struct drover_column *column)
 
 struct looking {
 	struct feed_table	*table;
-	struct json_text		*all, *changed;
+	struct json_writer		*all, *changed;
 	uint32_t		 before;	/* previous slot count */
 	uint32_t		 next;		/* next slot */
 	unsigned int		 rows, changes;
@@ -109,12 +109,12 @@ skip_to(struct looking *looking, uint32_t slot)
 }
 
 static void
-append_row(struct json_text *list, unsigned int *count,
-    const struct json_text *row)
+append_row(struct json_writer *list, unsigned int *count,
+    const struct json_writer *row)
 {
 	if ((*count)++ > 0)
-		text_add(list, ",", 1);
-	text_add(list, row->bytes, row->length);
+		json_writer_add(list, ",", 1);
+	json_writer_add(list, row->bytes, row->length);
 }
 
 static struct feed_row *
@@ -138,7 +138,7 @@ row_at(struct feed_table *table, uint32_t slot)
 }
 
 static uint64_t
-hash_of(const struct json_text *row)
+hash_of(const struct json_writer *row)
 {
 	uint64_t hash = HASH_START;
 	size_t i;
@@ -150,7 +150,7 @@ hash_of(const struct json_text *row)
 
 static void
 compare_row(void *context, uint32_t slot, uint32_t generation,
-    const struct json_text *row)
+    const struct json_writer *row)
 {
 	struct looking *looking = context;
 	struct feed_row now = { hash_of(row), generation }, *kept;
@@ -171,17 +171,18 @@ compare_row(void *context, uint32_t slot, uint32_t generation,
 
 /* {"type", "timestamp", "data": {"complete", "rows"}} */
 static void
-begin_message(struct json_text *text, const char *type, const char *complete)
+begin_message(struct json_writer *text, const char *type, const char *complete)
 {
 	char when[UTC_BYTES];
 
-	text_add_word(text, "{\"type\":");
-	text_add_string(text, type);
-	text_add_word(text, ",\"timestamp\":");
-	text_add_string(text, utc_text(when, clock_ms(CLOCK_REALTIME) / 1000));
-	text_add_word(text, ",\"data\":{\"complete\":");
-	text_add_word(text, complete);
-	text_add_word(text, ",\"rows\":[");
+	json_writer_text(text, "{\"type\":");
+	json_writer_string(text, type);
+	json_writer_text(text, ",\"timestamp\":");
+	json_writer_string(text, utc_text(when,
+	    clock_ms(CLOCK_REALTIME) / 1000));
+	json_writer_text(text, ",\"data\":{\"complete\":");
+	json_writer_text(text, complete);
+	json_writer_text(text, ",\"rows\":[");
 }
 
 static void
@@ -200,20 +201,20 @@ build_topic(struct router_feed *feed, int topic, struct bulletin *bulletin)
 	(void)view_each(&feed->view, topics[topic].table,
 	    wanted[topics[topic].part], compare_row, &looking);
 	skip_to(&looking, looking.before);
-	text_add_word(looking.all, "]}}");
-	text_add_word(looking.changed, "]}}");
+	json_writer_text(looking.all, "]}}");
+	json_writer_text(looking.changed, "]}}");
 	if (looking.changes > 0 && !looking.gone)
 		return;
 	/* A removal is reported by sending the complete list. */
-	text_free(looking.changed);
+	json_writer_free(looking.changed);
 	memset(looking.changed, 0, sizeof(*looking.changed));
 	if (looking.gone)
-		text_add(looking.changed, looking.all->bytes,
+		json_writer_add(looking.changed, looking.all->bytes,
 		    looking.all->length);
 }
 
 bool
-feed_look(struct router_feed *feed)
+feed_poll(struct router_feed *feed)
 {
 	struct bulletin *made, *former;
 	int i;

@@ -34,8 +34,8 @@ struct bulletin {
 	 * Complete messages with all rows, and with only the new or changed
 	 * rows.  The latter is empty if nothing changed.
 	 */
-	struct json_text	all[TOPICS];
-	struct json_text	changed[TOPICS];
+	struct json_writer	all[TOPICS];
+	struct json_writer	changed[TOPICS];
 };
 
 /* A row as last published.  generation is 0 if the slot was empty. */
@@ -59,7 +59,7 @@ struct router_feed {
 
 void	feed_init(struct router_feed *feed, const char *directory);
 /* Check for changes.  Returns true if a new bulletin was published. */
-bool	feed_look(struct router_feed *feed);
+bool	feed_poll(struct router_feed *feed);
 /* Return the latest bulletin, or NULL.  Release it with feed_drop(). */
 struct bulletin *feed_hold(struct router_feed *feed);
 void	feed_drop(struct bulletin *bulletin);

@@ -43,7 +43,7 @@ openai_error(int status, const char *why)
 			code = kinds[i].code;
 		}
 	return json_pack("{s:{s:o, s:s, s:n, s:s?}}", "error", "message",
-	    text_json(why), "type", type, "param", "code", code);
+	    json_string_lossy(why), "type", type, "param", "code", code);
 }
 
 /* https://docs.anthropic.com/en/api/errors */
@@ -63,7 +63,7 @@ anthropic_error(int status, const char *why)
 	return json_pack("{s:s, s:{s:s, s:o}}", "type", "error", "error",
 	    "type", type_of(types, status, status < 500 ?
 	    "invalid_request_error" : "api_error"), "message",
-	    text_json(why));
+	    json_string_lossy(why));
 }
 
 json_t *
@@ -79,6 +79,6 @@ server_error(int status, const char *why)
 	};
 
 	return json_pack("{s:{s:i, s:o, s:s}}", "error", "code", status,
-	    "message", text_json(why), "type", type_of(types, status,
+	    "message", json_string_lossy(why), "type", type_of(types, status,
 	    status < 500 ? "invalid_request_error" : "server_error"));
 }

@@ -164,7 +164,7 @@ hash_members(struct json_part object, bool options)
 }
 
 uint64_t
-shape_of(const char *path, const char *body, size_t length)
+fingerprint_of(const char *path, const char *body, size_t length)
 {
 	uint64_t hash = hash_bytes(0, (struct json_part){ path,
 	    strlen(path) });

@@ -11,6 +11,6 @@
 #include <stdint.h>
 
 /* Never returns 0. */
-uint64_t shape_of(const char *path, const char *body, size_t length);
+uint64_t fingerprint_of(const char *path, const char *body, size_t length);
 
 #endif

@@ -21,7 +21,7 @@ insert(struct edits *edits, struct json_part old)
 }
 
 void
-edits_add(struct edits *edits, struct json_part old, struct json_part text)
+json_edit_add(struct edits *edits, struct json_part old, struct json_part text)
 {
 	struct edit *edit = insert(edits, old);
 
@@ -30,7 +30,7 @@ edits_add(struct edits *edits, struct json_part old, struct json_part text)
 }
 
 void
-edits_number(struct edits *edits, struct json_part old, int64_t number)
+json_edit_number(struct edits *edits, struct json_part old, int64_t number)
 {
 	struct edit *edit = insert(edits, old);
 
@@ -40,8 +40,8 @@ edits_number(struct edits *edits, struct json_part old, int64_t number)
 }
 
 void
-edits_write(const struct edits *edits, struct json_part json,
-    struct json_text *to)
+json_edit_write(const struct edits *edits, struct json_part json,
+    struct json_writer *to)
 {
 	const char *at = json.at;
 	const struct edit *edit;
@@ -49,12 +49,12 @@ edits_write(const struct edits *edits, struct json_part json,
 
 	for (i = 0; i < edits->count; i++) {
 		edit = &edits->all[i];
-		text_add(to, at, (size_t)(edit->old.at - at));
+		json_writer_add(to, at, (size_t)(edit->old.at - at));
 		if (edit->text.at != NULL)
-			text_add(to, edit->text.at, edit->text.length);
+			json_writer_add(to, edit->text.at, edit->text.length);
 		else
-			text_add_word(to, edit->number);
+			json_writer_text(to, edit->number);
 		at = edit->old.at + edit->old.length;
 	}
-	text_add(to, at, (size_t)(json.at + json.length - at));
+	json_writer_add(to, at, (size_t)(json.at + json.length - at));
 }

@@ -29,13 +29,13 @@ struct edits {
 	size_t		count;
 };
 
-/* text must remain valid until edits_write(). */
-void	edits_add(struct edits *edits, struct json_part old,
+/* text must remain valid until json_edit_write(). */
+void	json_edit_add(struct edits *edits, struct json_part old,
 	    struct json_part text);
-void	edits_number(struct edits *edits, struct json_part old,
+void	json_edit_number(struct edits *edits, struct json_part old,
 	    int64_t number);
 /* Append json to to, with the edits applied. */
-void	edits_write(const struct edits *edits, struct json_part json,
-	    struct json_text *to);
+void	json_edit_write(const struct edits *edits, struct json_part json,
+	    struct json_writer *to);
 
 #endif

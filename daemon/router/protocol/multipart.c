@@ -227,14 +227,14 @@ parse_boundary(char mark[BOUNDARY_BYTES + 5], const char *type)
 }
 
 bool
-form_is(const char *type)
+multipart_is_form(const char *type)
 {
 	return strncasecmp(type, TYPE, strlen(TYPE)) == 0;
 }
 
 int
-form_read(struct request_fields *fields, const char *type, const char *body,
-    size_t length, const char **why)
+multipart_read(struct request_fields *fields, const char *type,
+    const char *body, size_t length, const char **why)
 {
 	struct span values[FIELDS] = { 0 }, model;
 	char mark[BOUNDARY_BYTES + 5];

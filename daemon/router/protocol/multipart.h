@@ -11,13 +11,13 @@
 #include "router/protocol/request_fields.h"
 
 /* Check whether a Content-Type is multipart/form-data. */
-bool	form_is(const char *type);
+bool	multipart_is_form(const char *type);
 
 /*
  * Like fields_read().  Input that servers could interpret differently is
  * rejected, because a key may be restricted to certain models.
  */
-int	form_read(struct request_fields *fields, const char *type,
+int	multipart_read(struct request_fields *fields, const char *type,
 	    const char *body, size_t length, const char **why);
 
 #endif

@@ -58,7 +58,7 @@ choose_size(const struct context *context, long tokens)
 }
 
 bool
-context_set(struct context *context, struct json_part body,
+num_ctx_set(struct context *context, struct json_part body,
     char text[CONTEXT_TEXT_BYTES], struct json_patch *patch)
 {
 	static const char *const names[] = { "options" };

@@ -25,7 +25,7 @@ struct context {
  * context size.  text must stay valid while the patch is in use.  Returns
  * false if no change is needed.
  */
-bool	context_set(struct context *context, struct json_part body,
+bool	num_ctx_set(struct context *context, struct json_part body,
 	    char text[CONTEXT_TEXT_BYTES], struct json_patch *patch);
 
 #endif

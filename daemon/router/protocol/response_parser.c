@@ -245,7 +245,7 @@ on_headers_complete(llhttp_t *parser)
 	 * A stream can last for hours, so free the buffer.  A trailer
 	 * reallocates it.
 	 */
-	reader_free(reader);
+	response_parser_free(reader);
 	/* Returning 1 tells llhttp that no body follows. */
 	return reader->bare;
 }
@@ -284,7 +284,7 @@ static const llhttp_settings_t settings = {
 };
 
 void
-reader_reset(struct reader *reader, void *context)
+response_parser_reset(struct reader *reader, void *context)
 {
 	llhttp_init(&reader->parser, HTTP_RESPONSE, &settings);
 	reader->parser.data = reader;
@@ -296,15 +296,15 @@ reader_reset(struct reader *reader, void *context)
 }
 
 void
-reader_init(struct reader *reader, const struct reader_events *events)
+response_parser_init(struct reader *reader, const struct reader_events *events)
 {
 	memset(reader, 0, sizeof(*reader));
 	reader->events = events;
-	reader_reset(reader, NULL);
+	response_parser_reset(reader, NULL);
 }
 
 void
-reader_free(struct reader *reader)
+response_parser_free(struct reader *reader)
 {
 	free(reader->lines);
 	reader->lines = NULL;
@@ -312,7 +312,7 @@ reader_free(struct reader *reader)
 }
 
 int
-reader_feed(struct reader *reader, const char *bytes, size_t length)
+response_parser_feed(struct reader *reader, const char *bytes, size_t length)
 {
 	enum llhttp_errno result;
 
@@ -332,7 +332,7 @@ reader_feed(struct reader *reader, const char *bytes, size_t length)
 }
 
 int
-reader_finish(struct reader *reader)
+response_parser_finish(struct reader *reader)
 {
 	(void)llhttp_finish(&reader->parser);
 	reader->keep = false;

@@ -48,16 +48,18 @@ struct reader {
 	char				 type[READER_TYPE_BYTES];
 };
 
-void	reader_init(struct reader *reader, const struct reader_events *events);
+void	response_parser_init(struct reader *reader,
+	    const struct reader_events *events);
 /* Prepare for the next response. */
-void	reader_reset(struct reader *reader, void *context);
-void	reader_free(struct reader *reader);
+void	response_parser_reset(struct reader *reader, void *context);
+void	response_parser_free(struct reader *reader);
 /*
  * Returns 1 if the response is complete, 0 if more is needed, or a negative
  * errno.
  */
-int	reader_feed(struct reader *reader, const char *bytes, size_t length);
+int	response_parser_feed(struct reader *reader, const char *bytes,
+	    size_t length);
 /* Handle EOF.  Returns 1 if it completes the response, or else -EPIPE. */
-int	reader_finish(struct reader *reader);
+int	response_parser_finish(struct reader *reader);
 
 #endif

@@ -41,11 +41,11 @@ resume_free(struct resume *resume)
 {
 	if (resume == NULL)
 		return;
-	text_free(&resume->text);
-	text_free(&resume->held);
-	text_free(&resume->last);
-	text_free(&resume->error);
-	text_free(&resume->said);
+	json_writer_free(&resume->text);
+	json_writer_free(&resume->held);
+	json_writer_free(&resume->last);
+	json_writer_free(&resume->error);
+	json_writer_free(&resume->said);
 	free(resume);
 }
 
@@ -122,7 +122,7 @@ find_token(struct resume *resume, struct json_part line)
 static void
 keep_token(struct resume *resume, struct json_part token)
 {
-	text_add(&resume->text, token.at, token.length);
+	json_writer_add(&resume->text, token.at, token.length);
 	resume->tokens++;
 }
 
@@ -200,7 +200,7 @@ add_figures(const struct resume *resume, struct json_part object,
 		if (figure_kinds[i] == FIGURE_OBJECT)
 			add_figures(resume, values[i], edits);
 		else
-			edits_number(edits, values[i], adjust_figure(resume,
+			json_edit_number(edits, values[i], adjust_figure(resume,
 			    figure_kinds[i], strtoll(values[i].at, NULL, 10)));
 	}
 }
@@ -210,7 +210,7 @@ add_figures(const struct resume *resume, struct json_part object,
  */
 static void
 put_line(const struct resume *resume, struct json_part line,
-    struct json_text *to)
+    struct json_writer *to)
 {
 	static const char *const names[] = { "id" };
 	const char *begin = memchr(line.at, '{', line.length);
@@ -218,17 +218,17 @@ put_line(const struct resume *resume, struct json_part line,
 	struct json_part object, id;
 
 	if (!resume->again || begin == NULL) {
-		text_add(to, line.at, line.length);
+		json_writer_add(to, line.at, line.length);
 		return;
 	}
 	object = (struct json_part){ begin,
 	    line.length - (size_t)(begin - line.at) };
 	if (resume->id[0] != '\0' &&
 	    json_members(object, names, &id, 1, NULL) == 0 && id.at != NULL)
-		edits_add(&edits, id, (struct json_part){ resume->id,
+		json_edit_add(&edits, id, (struct json_part){ resume->id,
 		    strlen(resume->id) });
 	add_figures(resume, object, &edits);
-	edits_write(&edits, line, to);
+	json_edit_write(&edits, line, to);
 }
 
 static void
@@ -242,10 +242,10 @@ emit_line(struct resume *resume, struct json_part line)
 static void
 stop_recording(struct resume *resume)
 {
-	text_add(&resume->said, resume->last.bytes, resume->last.length);
+	json_writer_add(&resume->said, resume->last.bytes, resume->last.length);
 	resume->last.length = 0;
 	resume->over = true;
-	text_free(&resume->text);
+	json_writer_free(&resume->text);
 }
 
 static void
@@ -307,9 +307,9 @@ handle_other_line(struct resume *resume, struct json_part line)
 	if (is_failure(line)) {
 		resume->failed = true;
 		resume->error.length = 0;
-		text_add(&resume->error, line.at, line.length);
+		json_writer_add(&resume->error, line.at, line.length);
 		if (line.at[0] != '{')
-			text_add(&resume->error, "\n", 1);
+			json_writer_add(&resume->error, "\n", 1);
 	} else if (has_member(line, "data:", "[DONE]") ||
 	    has_member(line, "\"done\"", ":true") || is_more_than_text(line)) {
 		put_line(resume, line, &resume->last);
@@ -333,9 +333,9 @@ handle_blank_line(struct resume *resume, struct json_part line)
 	if (resume->dropped)
 		resume->dropped = false;
 	else if (resume->ends)
-		text_add(&resume->last, line.at, line.length);
+		json_writer_add(&resume->last, line.at, line.length);
 	else {
-		text_add(&resume->said, line.at, line.length);
+		json_writer_add(&resume->said, line.at, line.length);
 		resume->open = false;
 	}
 }
@@ -408,14 +408,14 @@ static void
 hold_partial_line(struct resume *resume, const char *bytes, size_t length)
 {
 	if (resume->over && !resume->failed) {
-		text_add(&resume->said, bytes, length);
+		json_writer_add(&resume->said, bytes, length);
 		return;
 	}
-	text_add(&resume->held, bytes, length);
+	json_writer_add(&resume->held, bytes, length);
 	if (resume->held.length <= RESUME_LINE_BYTES_MAX)
 		return;
 	stop_recording(resume);
-	text_add(&resume->said, resume->held.bytes, resume->held.length);
+	json_writer_add(&resume->said, resume->held.bytes, resume->held.length);
 	resume->held.length = 0;
 }
 
@@ -431,14 +431,14 @@ resume_part(struct resume *resume, const char *bytes, size_t *length)
 	if (plain == *length) {
 		/* From here on, nearly all parts take the fast path. */
 		if (resume->said.room > 0)
-			text_free(&resume->said);
+			json_writer_free(&resume->said);
 		return bytes;
 	}
 	resume->said.length = 0;
 	if (resume->torn)
-		text_add(&resume->said, "\n", 1);
+		json_writer_add(&resume->said, "\n", 1);
 	resume->torn = false;
-	text_add(&resume->said, bytes, plain);
+	json_writer_add(&resume->said, bytes, plain);
 	for (bytes += plain; bytes < end; bytes = newline + 1) {
 		newline = memchr(bytes, '\n', (size_t)(end - bytes));
 		if (newline == NULL) {
@@ -450,7 +450,8 @@ resume_part(struct resume *resume, const char *bytes, size_t *length)
 			    (size_t)(newline + 1 - bytes) });
 			continue;
 		}
-		text_add(&resume->held, bytes, (size_t)(newline + 1 - bytes));
+		json_writer_add(&resume->held, bytes, (size_t)(newline +
+		    1 - bytes));
 		handle_line(resume, (struct json_part){ resume->held.bytes,
 		    resume->held.length });
 		resume->held.length = 0;
@@ -468,10 +469,10 @@ const char *
 resume_rest(struct resume *resume, size_t *length)
 {
 	resume->said.length = 0;
-	text_add(&resume->said, resume->last.bytes, resume->last.length);
-	text_add(&resume->said, resume->held.bytes, resume->held.length);
+	json_writer_add(&resume->said, resume->last.bytes, resume->last.length);
+	json_writer_add(&resume->said, resume->held.bytes, resume->held.length);
 	if (resume->failed)
-		text_add(&resume->said, resume->error.bytes,
+		json_writer_add(&resume->said, resume->error.bytes,
 		    resume->error.length);
 	resume->last.length = resume->held.length = 0;
 	return get_output(resume, length);

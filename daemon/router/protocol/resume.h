@@ -44,7 +44,7 @@ struct resume_api {
 struct resume {
 	/* The fields used for every token come first. */
 	const struct resume_api	*api;
-	struct json_text	 text;		/* sent to the client so far */
+	struct json_writer	 text;		/* sent to the client so far */
 	uint32_t		 tokens;	/* in text */
 	uint32_t		 at; /* offset of the last token in its line */
 	bool			 over; /* resuming is no longer possible */
@@ -56,10 +56,10 @@ struct resume {
 	bool			 open; /* an event lacks its empty line */
 	/* Add it before the next backend's output. */
 	bool			 torn;
-	struct json_text	 held;		/* incomplete line */
-	struct json_text	 last;		/* closing lines so far */
-	struct json_text	 error; /* the last error from a backend */
-	struct json_text	 said;		/* current output */
+	struct json_writer	 held;		/* incomplete line */
+	struct json_writer	 last;		/* closing lines so far */
+	struct json_writer	 error; /* the last error from a backend */
+	struct json_writer	 said;		/* current output */
 	uint32_t		 earlier; /* tokens from earlier backends */
 	int64_t			 earlier_ms;	/* time that they took */
 	char			 id[RESUME_ID_BYTES];	/* including quotes */

@@ -116,10 +116,10 @@ add_message(struct json_part body, struct json_part text, struct edits *edits)
 		return false;
 	if (text.length == 0)
 		return true;
-	edits_add(edits, before_end(messages), (struct json_part){ begin,
+	json_edit_add(edits, before_end(messages), (struct json_part){ begin,
 	    sizeof(begin) - 1 });
-	edits_add(edits, before_end(messages), text);
-	edits_add(edits, before_end(messages), (struct json_part){ end,
+	json_edit_add(edits, before_end(messages), text);
+	json_edit_add(edits, before_end(messages), (struct json_part){ end,
 	    sizeof(end) - 1 });
 	return true;
 }
@@ -135,7 +135,7 @@ add_prompt(const struct resume *resume, struct json_part body,
 	    values[0].at == NULL || values[0].at[0] != '"' ||
 	    (!resume->api->servers && !is_word(values[1], "true")))
 		return false;
-	edits_add(edits, before_end(values[0]), text);
+	json_edit_add(edits, before_end(values[0]), text);
 	return true;
 }
 
@@ -157,7 +157,7 @@ lower_limits(struct resume *resume, struct json_part object,
 		left = strtoll(values[i].at, NULL, 10) -
 		    (int64_t)resume->tokens;
 		resume->mute = resume->mute || left <= 0;
-		edits_number(edits, values[i], left <= 0 ? 1 : left);
+		json_edit_number(edits, values[i], left <= 0 ? 1 : left);
 	}
 }
 
@@ -169,7 +169,7 @@ resume_request(struct resume *resume, struct json_part body, int64_t ms,
 	const struct json_part text = { resume->text.bytes != NULL ?
 	    resume->text.bytes : "", resume->text.length };
 	struct edits edits = { 0 };
-	struct json_text request = { 0 };
+	struct json_writer request = { 0 };
 	struct json_part options;
 
 	if (resume->over || resume->text.failed || !is_resumable(body) ||
@@ -183,9 +183,9 @@ resume_request(struct resume *resume, struct json_part body, int64_t ms,
 			return NULL;
 		lower_limits(resume, options, &edits);
 	}
-	edits_write(&edits, body, &request);
+	json_edit_write(&edits, body, &request);
 	if (request.failed) {
-		text_free(&request);
+		json_writer_free(&request);
 		return NULL;
 	}
 	resume->again = true;
@@ -208,28 +208,28 @@ resume_question(const struct resume *resume, struct json_part request,
 	    model[] = "\"model\":", messages[] = ",\"messages\":";
 	static const char *const names[] = { "model", "messages" };
 	struct json_part values[2];
-	struct json_text question = { 0 };
+	struct json_writer question = { 0 };
 
-	text_add(&question, "{", 1);
-	text_add(&question, show, sizeof(show) - 1);
+	json_writer_add(&question, "{", 1);
+	json_writer_add(&question, show, sizeof(show) - 1);
 	/*
 	 * Keep all of a native request, since its options determine the context
 	 * size.
 	 */
 	if (strcmp(resume->api->path, "/api/chat") == 0) {
-		text_add(&question, json_part_inside(request).at,
+		json_writer_add(&question, json_part_inside(request).at,
 		    request.length - (size_t)(json_part_inside(request).at -
 		    request.at));
 	} else if (json_members(request, names, values, 2, NULL) == 0) {
-		text_add(&question, model, sizeof(model) - 1);
-		text_add(&question, values[0].at, values[0].length);
-		text_add(&question, messages, sizeof(messages) - 1);
-		text_add(&question, values[1].at, values[1].length);
-		text_add(&question, "}", 1);
+		json_writer_add(&question, model, sizeof(model) - 1);
+		json_writer_add(&question, values[0].at, values[0].length);
+		json_writer_add(&question, messages, sizeof(messages) - 1);
+		json_writer_add(&question, values[1].at, values[1].length);
+		json_writer_add(&question, "}", 1);
 	} else
 		question.failed = true;
 	if (question.failed) {
-		text_free(&question);
+		json_writer_free(&question);
 		return NULL;
 	}
 	*length = question.length;

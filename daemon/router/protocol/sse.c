@@ -6,28 +6,28 @@
 #include <sys/random.h>
 
 void
-sse_add_whole(struct json_text *to, json_t *data)
+sse_add_whole(struct json_writer *to, json_t *data)
 {
 	char *text = data == NULL ? NULL : json_dumps(data, JSON_COMPACT);
 
 	if (text == NULL)
 		to->failed = true;
 	else
-		text_add_word(to, text);
+		json_writer_text(to, text);
 	free(text);
 	json_decref(data);
 }
 
 void
-sse_add(struct json_text *to, json_t *data)
+sse_add(struct json_writer *to, json_t *data)
 {
 	const char *type = json_string_value(json_object_get(data, "type"));
 
-	text_add_word(to, "event: ");
-	text_add_word(to, type != NULL ? type : "message");
-	text_add_word(to, "\ndata: ");
+	json_writer_text(to, "event: ");
+	json_writer_text(to, type != NULL ? type : "message");
+	json_writer_text(to, "\ndata: ");
 	sse_add_whole(to, data);
-	text_add_word(to, "\n\n");
+	json_writer_text(to, "\n\n");
 }
 
 void

@@ -122,7 +122,7 @@ prompt_speed(const uint64_t numbers[NUMBERS])
 }
 
 struct tokens
-tokens_said(const char *tail, size_t length)
+token_count_reported(const char *tail, size_t length)
 {
 	uint64_t numbers[NUMBERS];
 	struct tokens said;

@@ -15,6 +15,6 @@ struct tokens {
 };
 
 /* Parse the tail of a response in any supported API. */
-struct tokens tokens_said(const char *tail, size_t length);
+struct tokens token_count_reported(const char *tail, size_t length);
 
 #endif

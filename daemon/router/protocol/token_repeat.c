@@ -109,7 +109,7 @@ count_other_line(struct alike *alike, const char *line, const char *end)
 }
 
 void
-alike_in_lines(struct alike *alike, const char *bytes, size_t length)
+token_repeat_in_lines(struct alike *alike, const char *bytes, size_t length)
 {
 	const char *end = bytes + length, *line_end;
 	uint32_t hash;
@@ -167,7 +167,7 @@ find_text(const char *tail, size_t length, size_t *text_length)
 }
 
 uint32_t
-alike_in_tail(const char *tail, size_t length)
+token_repeat_in_tail(const char *tail, size_t length)
 {
 	const char *text = find_text(tail, length, &length);
 	uint32_t most = 0, count;

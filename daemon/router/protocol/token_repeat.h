@@ -24,11 +24,12 @@ struct alike {
  * Scan the next bytes of a stream of lines or events.  A token that is split
  * between two calls is skipped.
  */
-void	alike_in_lines(struct alike *alike, const char *bytes, size_t length);
+void	token_repeat_in_lines(struct alike *alike, const char *bytes,
+	    size_t length);
 /*
  * Return how often the last token repeats at the end of a non-streaming
  * response, or 0 if that cannot be determined.
  */
-uint32_t alike_in_tail(const char *tail, size_t length);
+uint32_t token_repeat_in_tail(const char *tail, size_t length);
 
 #endif

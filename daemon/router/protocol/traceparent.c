@@ -3,7 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 
 #define TRACE_AT	3
 #define SPAN_AT		36
@@ -18,7 +18,7 @@ is_number(const char *text, size_t digits, bool none)
 }
 
 bool
-traceparent_take(const char *header, char trace[TRACEPARENT_BYTES])
+traceparent_parse(const char *header, char trace[TRACEPARENT_BYTES])
 {
 	size_t length = strlen(header);
 
@@ -45,10 +45,10 @@ void
 traceparent_enter(char trace[TRACEPARENT_BYTES], uint64_t span,
     char parent[TRACEPARENT_SPAN_BYTES])
 {
-	struct lines lines = { .text = trace + SPAN_AT, .room = 16 };
+	struct buf lines = { .text = trace + SPAN_AT, .room = 16 };
 
 	memcpy(parent, trace + SPAN_AT, TRACEPARENT_SPAN_BYTES - 1);
 	parent[TRACEPARENT_SPAN_BYTES - 1] = '\0';
 	/* A span ID of 0 is invalid. */
-	lines_hexadecimal(&lines, span != 0 ? span : 1, 16);
+	buf_hex(&lines, span != 0 ? span : 1, 16);
 }

@@ -19,7 +19,7 @@
  * Parse a header, converting a later version to 00.  Returns false if it is
  * invalid.
  */
-bool	traceparent_take(const char *header, char trace[TRACEPARENT_BYTES]);
+bool	traceparent_parse(const char *header, char trace[TRACEPARENT_BYTES]);
 /* Replace the span ID in trace, and store the old one in parent. */
 void	traceparent_enter(char trace[TRACEPARENT_BYTES], uint64_t span,
 	    char parent[TRACEPARENT_SPAN_BYTES]);

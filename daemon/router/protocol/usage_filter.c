@@ -104,15 +104,15 @@ filter_line(struct usage_filter *filter, const char *line, size_t length)
 		usage = find_usage((struct json_part){ line + 5, length - 5 },
 		    &alone);
 	if (usage.at == NULL) {
-		text_add(&filter->said, line, length);
+		json_writer_add(&filter->said, line, length);
 		return;
 	}
 	filter->dropped = alone;
 	if (alone)
 		return;
 	rest = usage.at + usage.length;
-	text_add(&filter->said, line, (size_t)(usage.at - line));
-	text_add(&filter->said, rest, (size_t)(line + length - rest));
+	json_writer_add(&filter->said, line, (size_t)(usage.at - line));
+	json_writer_add(&filter->said, rest, (size_t)(line + length - rest));
 }
 
 /* Handle all or part of a line.  whole is true if the line ends here. */
@@ -120,10 +120,10 @@ static void
 filter_part(struct usage_filter *filter, const char *part, size_t length,
     bool whole)
 {
-	struct json_text *held = &filter->held;
+	struct json_writer *held = &filter->held;
 
 	if (filter->passes) {
-		text_add(&filter->said, part, length);
+		json_writer_add(&filter->said, part, length);
 		filter->passes = !whole;
 		return;
 	}
@@ -131,13 +131,13 @@ filter_part(struct usage_filter *filter, const char *part, size_t length,
 		filter_line(filter, part, length);
 		return;
 	}
-	text_add(held, part, length);
+	json_writer_add(held, part, length);
 	if (!whole && held->length <= USAGE_LINE_BYTES_MAX)
 		return;
 	if (whole)
 		filter_line(filter, held->bytes, held->length);
 	else
-		text_add(&filter->said, held->bytes, held->length);
+		json_writer_add(&filter->said, held->bytes, held->length);
 	filter->passes = !whole;
 	held->length = 0;
 }
@@ -195,6 +195,6 @@ usage_rest(struct usage_filter *filter, size_t *length)
 void
 usage_free(struct usage_filter *filter)
 {
-	text_free(&filter->held);
-	text_free(&filter->said);
+	json_writer_free(&filter->held);
+	json_writer_free(&filter->said);
 }

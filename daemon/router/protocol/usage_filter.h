@@ -18,8 +18,8 @@
 
 /* The state of one response; zero it before use. */
 struct usage_filter {
-	struct json_text	held;		/* incomplete line */
-	struct json_text	said;		/* current output */
+	struct json_writer	held;		/* incomplete line */
+	struct json_writer	said;		/* current output */
 	bool		dropped;	/* drop the next empty line too */
 	bool		passes;		/* inside an overlong line */
 };

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "process/log.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
@@ -51,7 +51,7 @@ forward_refuse_key(struct forward *forward)
 struct forward *
 forward_create(struct request *request, char *body, size_t length)
 {
-	struct forward *forward = worker_take(request->worker,
+	struct forward *forward = worker_alloc(request->worker,
 	    sizeof(*forward));
 
 	if (forward == NULL) {

@@ -90,7 +90,7 @@ struct forward {
 	char		*lines;
 	size_t		 lines_bytes;
 	int64_t		 length;
-	char		*context;	/* patch text from context_set() */
+	char		*context;	/* patch text from num_ctx_set() */
 	char		*error;		/* error body */
 	size_t		 error_bytes;
 	/*
@@ -129,7 +129,7 @@ void	forward_forget(struct forward *forward);
 /*
  * Send the last backend's error to the client, when no other backend is left.
  */
-void	forward_answer_error(struct forward *forward);
+void	forward_reply_error(struct forward *forward);
 /* Report that the backend rejects drover's key, which the client cannot fix. */
 void	forward_refuse_key(struct forward *forward);
 /* End the response so that the client can tell that it is incomplete. */
@@ -160,7 +160,7 @@ void	forward_keep(struct forward *forward);
  * Record stream data and return the part for the client.  Returns NULL on
  * failure, when the forward may have been freed.
  */
-const char *forward_take(struct forward *forward, const char *bytes,
+const char *forward_resume_record(struct forward *forward, const char *bytes,
 	    size_t *length);
 /* Return the data that remains at the end of the stream. */
 const char *forward_rest(struct forward *forward, size_t *length);

@@ -48,14 +48,14 @@ enum request_phase
 forward_lookup_phase(struct request *request)
 {
 	void (*missing)(struct request *request) =
-	    request->caller.peer ? refuse_peer : answer_unserved;
+	    request->caller.peer ? refuse_peer : refuse_unserved;
 	bool searched = request->searched;
 
 	request->searched = true;
 	drop_forward(request);
 	request->state = DROVER_REQUEST_STATE_WAITING;
 	if (!searched && request->translation == NULL &&
-	    newcomer_find(request, on_found, missing))
+	    model_lookup_start(request, on_found, missing))
 		return PHASE_AGAIN;
 	missing(request);
 	return PHASE_DONE;
@@ -117,9 +117,9 @@ handle_no_backend(struct forward *forward)
 		return PHASE_TRANSLATE;
 	} else if (unsupported && request->dialect == DIALECT_SERVER) {
 		drop_forward(request);
-		answer_unable(request);
+		refuse_unable(request);
 	} else if (forward->fails) {
-		forward_answer_error(forward);
+		forward_reply_error(forward);
 	} else {
 		return refuse_request(forward);
 	}

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "http/head.h"
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "lib/util.h"
 #include "process/log.h"
 #include "router/engine/request.h"
@@ -64,55 +64,55 @@ is_for_next(const struct request *request, const char *name)
 
 /* Add the headers for the peer router; see forward_peer(). */
 static void
-add_pins(const struct request *request, struct lines *lines,
+add_pins(const struct request *request, struct buf *lines,
     struct upstream *upstream)
 {
-	lines_header(lines, "Drover-Node", upstream->node);
-	lines_header(lines, "Drover-Backend", upstream->backend);
-	lines_header(lines, "Drover-Key", request->caller.name);
-	lines_header(lines, "Drover-Class",
+	buf_header(lines, "Drover-Node", upstream->node);
+	buf_header(lines, "Drover-Backend", upstream->backend);
+	buf_header(lines, "Drover-Key", request->caller.name);
+	buf_header(lines, "Drover-Class",
 	    class_words[request->ticket.class]);
 	if (request->ticket.model == NULL) {
 		credentials_forward(request, lines, upstream);
 		return;
 	}
-	lines_header(lines, "Drover-Model", request->ticket.model);
-	lines_text(lines, "Drover-Prompt-Tokens: ");
-	lines_number(lines, request->ticket.prompt_tokens);
-	lines_add(lines, "\r\n", 2);
+	buf_header(lines, "Drover-Model", request->ticket.model);
+	buf_text(lines, "Drover-Prompt-Tokens: ");
+	buf_number(lines, request->ticket.prompt_tokens);
+	buf_add(lines, "\r\n", 2);
 	if (!request->ticket.whole)
-		lines_header(lines, "Drover-Streams", "1");
+		buf_header(lines, "Drover-Streams", "1");
 }
 
 static void
-add_head(const struct forward *forward, struct lines *lines,
+add_head(const struct forward *forward, struct buf *lines,
     struct upstream *upstream, size_t body_bytes)
 {
 	const struct request *request = forward->request;
 	size_t i;
 
-	lines_text(lines, request->method);
-	lines_add(lines, " ", 1);
-	lines_text(lines, forward->asks ? RESUME_QUESTION : request->target);
-	lines_text(lines, " HTTP/1.1\r\n");
+	buf_text(lines, request->method);
+	buf_add(lines, " ", 1);
+	buf_text(lines, forward->asks ? RESUME_QUESTION : request->target);
+	buf_text(lines, " HTTP/1.1\r\n");
 	for (i = 0; i < request->header_count; i++)
 		if (is_for_backend(request->headers[i].name) &&
 		    (!request->names ||
 		    is_for_next(request, request->headers[i].name)))
-			lines_header(lines, request->headers[i].name,
+			buf_header(lines, request->headers[i].name,
 			    request->headers[i].value);
-	lines_header(lines, "X-Request-Id", request->id);
-	lines_header(lines, "traceparent", request->trace);
+	buf_header(lines, "X-Request-Id", request->id);
+	buf_header(lines, "traceparent", request->trace);
 	if (!upstream->here)
 		add_pins(request, lines, upstream);
 	if (upstream->abroad)
-		lines_header(lines, CLUSTERS_HOPS, "1");
+		buf_header(lines, CLUSTERS_HOPS, "1");
 	if (request->uploads)
 		upload_add_framing(request, lines);
 	else if (body_bytes > 0 || strcmp(request->method, "GET") != 0) {
-		lines_text(lines, "Content-Length: ");
-		lines_number(lines, body_bytes);
-		lines_add(lines, "\r\n", 2);
+		buf_text(lines, "Content-Length: ");
+		buf_number(lines, body_bytes);
+		buf_add(lines, "\r\n", 2);
 	}
 }
 
@@ -158,7 +158,7 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	entry = request_route(forward->request);
 	if (entry != NULL)
 		context.fixed = (unsigned int)entry->context;
-	if (!context_set(&context, body, text, &options->patch)) {
+	if (!num_ctx_set(&context, body, text, &options->patch)) {
 		forward->ticket->plain = context.says_none;
 		return;
 	}
@@ -198,7 +198,7 @@ forward_send(struct forward *forward)
 	const struct ticket *ticket = forward->ticket;
 	struct worker *worker = forward->worker;
 	struct request *request = forward->request;
-	struct lines lines = { .text = worker->head,
+	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 	struct upstream_options options = {
 		.body = forward->body != NULL ? forward->body :
@@ -232,7 +232,7 @@ forward_send(struct forward *forward)
 	forward->kind = upstream.kind;
 	forward->request->state = DROVER_REQUEST_STATE_RUNNING;
 	forward->paused = false;
-	forward->outgoing = lines.cut ? NULL : upstream_start(worker,
+	forward->outgoing = lines.failed ? NULL : upstream_start(worker,
 	    &options, &forward_events, forward);
 	return forward->outgoing != NULL;
 }

@@ -180,7 +180,7 @@ record_fingerprint(struct forward *forward)
 	if (forward->direct || ticket->shape != 0 ||
 	    request->body_bytes == 0)
 		return;
-	ticket->shape = shape_of(request->path, request->body,
+	ticket->shape = fingerprint_of(request->path, request->body,
 	    request->body_bytes);
 }
 
@@ -188,7 +188,7 @@ static int
 begin_answer(struct forward *forward, const char *part, size_t length)
 {
 	const struct translator *translation = forward->request->translation;
-	const struct httpd_answer answer = {
+	const struct httpd_reply answer = {
 		.status = translation != NULL ?
 		    translator_status(translation) : forward->status,
 		.type = translation != NULL ? translator_type(translation) :
@@ -202,7 +202,7 @@ begin_answer(struct forward *forward, const char *part, size_t length)
 	int result;
 
 	forward_begins(forward);
-	result = request_answer(forward->request, &answer);
+	result = request_reply(forward->request, &answer);
 	free(forward->lines);
 	free(forward->body);
 	forward->lines = forward->body = NULL;
@@ -299,8 +299,8 @@ count_prompt(struct forward *forward, const char *bytes, size_t length)
 	if (forward->direct || forward->status != 200)
 		return;
 	if (forward->request->kind == KIND_EMBED)
-		prompt = tokens_said(bytes, length < HEAD_BYTES ? length :
-		    HEAD_BYTES).prompt;
+		prompt = token_count_reported(bytes, length < HEAD_BYTES ?
+		    length : HEAD_BYTES).prompt;
 	request->prompt_tokens = prompt > 0 ? prompt :
 	    forward->ticket->prompt_tokens;
 }
@@ -312,7 +312,7 @@ scan_stream(struct forward *forward, const char *bytes, size_t length)
 	if (activity_scan(&forward->activity, bytes, length) ||
 	    forward->tail_bytes == 0)
 		forward->progress_ms = uv_now(&forward->worker->loop);
-	alike_in_lines(&forward->alike, bytes, length);
+	token_repeat_in_lines(&forward->alike, bytes, length);
 	forward->request->tokens = forward->earlier +
 	    forward->alike.tokens;
 }
@@ -343,7 +343,7 @@ on_part(void *context, const char *bytes, size_t length)
 		scan_stream(forward, bytes, length);
 	keep_tail(forward, bytes, length);
 	if (forward->resume != NULL) {
-		bytes = forward_take(forward, bytes, &length);
+		bytes = forward_resume_record(forward, bytes, &length);
 		if (bytes == NULL || length == 0)
 			return;
 	}
@@ -393,7 +393,7 @@ static void
 parse_usage(struct forward *forward)
 {
 	struct request *request = forward->request;
-	const struct tokens said = tokens_said(forward->tail,
+	const struct tokens said = token_count_reported(forward->tail,
 	    forward->tail_bytes);
 
 	if (said.prompt > forward->earlier && (!request->fields.several ||
@@ -405,7 +405,7 @@ parse_usage(struct forward *forward)
 	forward->ticket->prompt_speed = said.prompt_speed;
 	forward->ticket->prompt_counted = said.prompt;
 	if (!forward->streams)
-		forward->ticket->alike = alike_in_tail(forward->tail,
+		forward->ticket->alike = token_repeat_in_tail(forward->tail,
 		    forward->tail_bytes);
 }
 
@@ -427,7 +427,7 @@ record_error(struct forward *forward)
 }
 
 void
-forward_answer_error(struct forward *forward)
+forward_reply_error(struct forward *forward)
 {
 	struct request *request = forward->request;
 	const char *part;
@@ -560,7 +560,7 @@ on_done(void *context)
 	if (!forward->direct)
 		end_passed(forward);
 	else if (request->caller.peer)
-		handlers_passed(forward->worker->router->handlers,
+		shared_state_passed(forward->worker->router->handlers,
 		    request->path,
 		    request_header(request, "drover-backend"));
 	response_end(request);

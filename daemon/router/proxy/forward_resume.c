@@ -41,7 +41,8 @@ forward_keep(struct forward *forward)
 }
 
 const char *
-forward_take(struct forward *forward, const char *bytes, size_t *length)
+forward_resume_record(struct forward *forward, const char *bytes,
+    size_t *length)
 {
 	struct resume *resume = forward->resume;
 	const char *why = "the response is too long";

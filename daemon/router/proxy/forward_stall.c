@@ -48,12 +48,12 @@ make_error(const struct request *request)
 }
 
 static void
-add_event(struct json_text *text, const struct request *request)
+add_event(struct json_writer *text, const struct request *request)
 {
 	json_t *error = make_error(request);
 
 	/* The previous event may lack its closing empty line. */
-	text_add_word(text, "\n");
+	json_writer_text(text, "\n");
 	if (strcmp(request->path, "/v1/responses") == 0)
 		(void)json_object_update_new(error, json_pack(
 		    "{s:s, s:s, s:s, s:n}", "type", "error", "code",
@@ -62,16 +62,16 @@ add_event(struct json_text *text, const struct request *request)
 		sse_add(text, error);
 		return;
 	}
-	text_add_word(text, "data: ");
+	json_writer_text(text, "data: ");
 	sse_add_whole(text, error);
-	text_add_word(text, "\n\n");
+	json_writer_text(text, "\n\n");
 }
 
 bool
 forward_report_stall(struct forward *forward)
 {
 	struct request *request = forward->request;
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	bool reported;
 
 	if (forward->stall == FORWARD_STALL_NONE)
@@ -80,13 +80,13 @@ forward_report_stall(struct forward *forward)
 		add_event(&text, request);
 	} else {
 		sse_add_whole(&text, make_error(request));
-		text_add_word(&text, "\n");
+		json_writer_text(&text, "\n");
 	}
 	reported = !text.failed;
 	if (reported) {
 		(void)response_write(request, text.bytes, text.length);
 		response_end(request);
 	}
-	text_free(&text);
+	json_writer_free(&text);
 	return reported;
 }

@@ -58,7 +58,7 @@ use_served_name(const struct request *request, char *text)
 	struct json_part old;
 	json_t *string;
 
-	if (!handlers_served_name(worker_handlers(request->worker),
+	if (!shared_state_served_name(worker_handlers(request->worker),
 	    request->model, name) || strcmp(name, request->model) == 0 ||
 	    json_members(body, names, &old, 1, NULL) != 0 || old.at == NULL)
 		return text;
@@ -196,7 +196,7 @@ start_job(struct request *request)
 }
 
 enum request_phase
-translated_forward(struct request *request)
+forward_translated(struct request *request)
 {
 	const struct translator_request wanted = request_for(request);
 	const char *why = NULL;

@@ -9,6 +9,6 @@
 #include "router/engine/phase.h"
 
 /* Translate a request whose ticket is filled in.  Returns a phase result. */
-enum request_phase translated_forward(struct request *request);
+enum request_phase forward_translated(struct request *request);
 
 #endif

@@ -27,7 +27,7 @@ struct newcomer {
 	struct request	*request;
 	void		(*found)(struct request *request);
 	void		(*missing)(struct request *request);
-	struct spread	*spread;	/* NULL once all have responded */
+	struct fanout	*spread;	/* NULL once all have responded */
 	char		*body;
 };
 
@@ -44,7 +44,7 @@ on_gone(struct request *request)
 	struct newcomer *newcomer = request->context;
 
 	if (newcomer->spread != NULL)
-		spread_stop(newcomer->spread);
+		fanout_stop(newcomer->spread);
 	newcomer_free(newcomer);
 }
 
@@ -60,7 +60,7 @@ finish_lookup(struct newcomer *newcomer,
 }
 
 static void
-on_answers(void *context, const struct spread_answer *answers, size_t count)
+on_answers(void *context, const struct fanout_response *answers, size_t count)
 {
 	struct newcomer *newcomer = context;
 	struct router *router = newcomer->request->worker->router;
@@ -76,10 +76,10 @@ on_answers(void *context, const struct spread_answer *answers, size_t count)
 		    target->backend, newcomer->request->model) != 0)
 			continue;
 		found = true;
-		handlers_add_model(router->handlers, target,
+		shared_state_add_model(router->handlers, target,
 		    newcomer->request->model);
 		if (strcmp(target->node, router->node) == 0)
-			handlers_changed(router->handlers, target->backend);
+			shared_state_changed(router->handlers, target->backend);
 	}
 	finish_lookup(newcomer, found ? newcomer->found : newcomer->missing);
 }
@@ -113,7 +113,7 @@ may_query_peers(const struct request *request)
 
 static size_t
 build_queries(const struct newcomer *newcomer,
-    struct ask_question questions[ASKED_MAX])
+    struct subrequest_options questions[ASKED_MAX])
 {
 	const struct worker *worker = newcomer->request->worker;
 	const struct catalog_backend *backend;
@@ -121,14 +121,14 @@ build_queries(const struct newcomer *newcomer,
 	struct catalog catalog = { 0 };
 	size_t i, count = 0;
 
-	if (handlers_catalog(worker->router->handlers, &catalog) != 0)
+	if (shared_state_catalog(worker->router->handlers, &catalog) != 0)
 		return 0;
 	for (i = 0; i < catalog.backend_count && count < ASKED_MAX; i++) {
 		backend = &catalog.backends[i];
 		if (backend->answers && backend->kind == SCHEDULE_OLLAMA &&
 		    (elsewhere || strcmp(backend->target.node,
 		    worker->router->node) == 0))
-			questions[count++] = (struct ask_question){
+			questions[count++] = (struct subrequest_options){
 				.target = backend->target,
 				.method = "POST",
 				.path = "/api/show",
@@ -151,12 +151,12 @@ body_for(const char *model)
 }
 
 bool
-newcomer_find(struct request *request,
+model_lookup_start(struct request *request,
     void (*found)(struct request *request),
     void (*missing)(struct request *request))
 {
 	struct newcomer *newcomer = calloc(1, sizeof(*newcomer));
-	struct ask_question questions[ASKED_MAX];
+	struct subrequest_options questions[ASKED_MAX];
 	size_t count;
 
 	if (newcomer == NULL)
@@ -168,7 +168,7 @@ newcomer_find(struct request *request,
 	count = newcomer->body == NULL ? 0 :
 	    build_queries(newcomer, questions);
 	if (count > 0)
-		newcomer->spread = spread_start(request->worker, questions,
+		newcomer->spread = fanout_start(request->worker, questions,
 		    count, PATIENCE_MS, on_answers, newcomer);
 	if (newcomer->spread == NULL) {
 		newcomer_free(newcomer);

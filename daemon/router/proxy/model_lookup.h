@@ -17,7 +17,7 @@ struct request;
  *
  * For a peer's request, only local backends are queried.
  */
-bool	newcomer_find(struct request *request,
+bool	model_lookup_start(struct request *request,
 	    void (*found)(struct request *request),
 	    void (*missing)(struct request *request));
 

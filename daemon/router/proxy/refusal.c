@@ -7,7 +7,7 @@
 
 /* Ollama clients match this text and offer to pull the model. */
 void
-answer_unserved(struct request *request)
+refuse_unserved(struct request *request)
 {
 	char why[SCHEDULE_MODEL_BYTES + 64];
 
@@ -17,7 +17,7 @@ answer_unserved(struct request *request)
 }
 
 void
-answer_unable(struct request *request)
+refuse_unable(struct request *request)
 {
 	char why[SCHEDULE_MODEL_BYTES + 128];
 

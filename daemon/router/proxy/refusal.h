@@ -7,8 +7,8 @@
 struct request;
 
 /* Respond with 501: no server that has the model supports this endpoint. */
-void	answer_unable(struct request *request);
+void	refuse_unable(struct request *request);
 /* Respond with 404: no suitable backend has the request's model. */
-void	answer_unserved(struct request *request);
+void	refuse_unserved(struct request *request);
 
 #endif

@@ -3,24 +3,24 @@
 #include <errno.h>
 #include <stdint.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/proxy/forward.h"
 #include "router/upstream/upstream.h"
 
 void
-upload_add_framing(const struct request *request, struct lines *lines)
+upload_add_framing(const struct request *request, struct buf *lines)
 {
 	const struct http_framing *framing = &request->client->http.framing;
 
 	if (framing->chunked) {
-		lines_header(lines, "Transfer-Encoding", "chunked");
+		buf_header(lines, "Transfer-Encoding", "chunked");
 		return;
 	}
-	lines_text(lines, "Content-Length: ");
-	lines_number(lines, framing->body_bytes);
-	lines_add(lines, "\r\n", 2);
+	buf_text(lines, "Content-Length: ");
+	buf_number(lines, framing->body_bytes);
+	buf_add(lines, "\r\n", 2);
 }
 
 void
@@ -53,7 +53,7 @@ bool
 upload_part(struct request *request, const char *bytes, size_t length)
 {
 	char size[20];
-	struct lines lines = { .text = size, .room = sizeof(size) };
+	struct buf lines = { .text = size, .room = sizeof(size) };
 	uv_buf_t parts[3];
 
 	if (length == 0)
@@ -61,7 +61,7 @@ upload_part(struct request *request, const char *bytes, size_t length)
 	parts[1] = uv_buf_init((char *)bytes, (unsigned int)length);
 	if (!request->client->http.framing.chunked)
 		return send_parts(request, parts + 1, 1);
-	lines_chunk(&lines, length);
+	buf_chunk_size(&lines, length);
 	parts[0] = uv_buf_init(size, (unsigned int)lines.length);
 	parts[2] = uv_buf_init((char *)"\r\n", 2);
 	return send_parts(request, parts, 3);

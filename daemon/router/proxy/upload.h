@@ -12,12 +12,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct lines;
+struct buf;
 struct request;
 
 /* Add Content-Length or Transfer-Encoding to the head for the backend. */
 void	upload_add_framing(const struct request *request,
-	    struct lines *lines);
+	    struct buf *lines);
 /* The callback for upstream_options.more, whose context is the forward. */
 void	upload_more(void *context);
 /* Handle the body and request events of struct httpd_events. */

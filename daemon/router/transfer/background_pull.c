@@ -95,7 +95,7 @@ find_replicas(struct worker *worker, const struct download_order *order,
 
 	snprintf(name, sizeof(name), "%s/%s", worker->router->node,
 	    order->backend);
-	(void)handlers_catalog(worker_handlers(worker), &catalog);
+	(void)shared_state_catalog(worker_handlers(worker), &catalog);
 	backend = catalog_find(&catalog, name);
 	answers = backend != NULL && backend->answers;
 	if (answers)

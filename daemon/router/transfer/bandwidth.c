@@ -49,7 +49,7 @@ allowed_rate(const struct bandwidth *bandwidth,
 }
 
 int64_t
-bandwidth_take(struct bandwidth *bandwidth,
+bandwidth_charge(struct bandwidth *bandwidth,
     const struct bandwidth_limits *limits, size_t bytes, uint64_t sent,
     int64_t now_us)
 {

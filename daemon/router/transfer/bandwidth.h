@@ -32,7 +32,7 @@ int	bandwidth_init(struct bandwidth *bandwidth);
  * output since startup.  Returns the delay in microseconds before more may be
  * sent.  Responses to clients take precedence over models.
  */
-int64_t	bandwidth_take(struct bandwidth *bandwidth,
+int64_t	bandwidth_charge(struct bandwidth *bandwidth,
 	    const struct bandwidth_limits *limits, size_t bytes, uint64_t sent,
 	    int64_t now_us);
 

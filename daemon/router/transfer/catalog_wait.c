@@ -33,7 +33,7 @@ on_closed(uv_handle_t *handle)
 }
 
 void
-await_stop(struct await *await)
+catalog_wait_stop(struct await *await)
 {
 	uv_close((uv_handle_t *)&await->timer, on_closed);
 }
@@ -78,7 +78,7 @@ is_change_visible(const struct await *await)
 	struct catalog catalog = { 0 };
 	bool *owners, known = false;
 
-	if (handlers_catalog(router->handlers, &catalog) != 0)
+	if (shared_state_catalog(router->handlers, &catalog) != 0)
 		return false;
 	owners = calloc(catalog.backend_count + 1, sizeof(*owners));
 	if (owners != NULL) {
@@ -98,12 +98,12 @@ on_timer(uv_timer_t *timer)
 
 	if (--await->looks > 0 && !is_change_visible(await))
 		return;
-	await_stop(await);
+	catalog_wait_stop(await);
 	await->done(await->context);
 }
 
 struct await *
-await_model(struct worker *worker, const char *model, bool there,
+catalog_wait_start(struct worker *worker, const char *model, bool there,
     uint64_t patience_ms, const struct ask_target *targets, size_t count,
     void (*done)(void *context), void *context)
 {
@@ -123,7 +123,7 @@ await_model(struct worker *worker, const char *model, bool there,
 	str_copy(await->model, sizeof(await->model), model);
 	for (i = 0; i < count; i++)
 		if (strcmp(targets[i].node, worker->router->node) == 0)
-			handlers_changed(worker->router->handlers,
+			shared_state_changed(worker->router->handlers,
 			    targets[i].backend);
 	uv_timer_init(&worker->loop, &await->timer);
 	uv_timer_start(&await->timer, on_timer, LOOK_MS, LOOK_MS);

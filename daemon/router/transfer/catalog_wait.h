@@ -23,11 +23,11 @@ struct worker;
  * have it, if there is false) or when the timeout expires.  Returns NULL if
  * out of memory.
  */
-struct await *await_model(struct worker *worker, const char *model,
+struct await *catalog_wait_start(struct worker *worker, const char *model,
 	    bool there, uint64_t patience_ms,
 	    const struct ask_target *targets, size_t count,
 	    void (*done)(void *context), void *context);
 /* Cancel the wait; done is not called. */
-void	await_stop(struct await *await);
+void	catalog_wait_stop(struct await *await);
 
 #endif

@@ -117,7 +117,7 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 }
 
 void
-givers_look(struct givers *givers, const struct catalog *catalog)
+peer_select_mark(struct givers *givers, const struct catalog *catalog)
 {
 	size_t i, k;
 
@@ -138,7 +138,7 @@ givers_look(struct givers *givers, const struct catalog *catalog)
  * times out.
  */
 const struct giver *
-givers_choose(struct givers *givers, const struct holders *holders,
+peer_select_choose(struct givers *givers, const struct holders *holders,
     uint64_t size, size_t failed)
 {
 	size_t own = 2 * givers->count, next;

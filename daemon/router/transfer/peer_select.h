@@ -54,13 +54,13 @@ void	holders_find(struct holders *holders, const struct catalog *catalog,
 	    const struct ask_target *target, const char *model, uint64_t seed);
 
 /* Mark the sources that are currently unresponsive. */
-void	givers_look(struct givers *givers, const struct catalog *catalog);
+void	peer_select_mark(struct givers *givers, const struct catalog *catalog);
 /*
  * Select the source for a range of a blob of the given size.  failed counts
  * the failures since data last arrived.  Returns NULL when all sources have
  * failed.
  */
-const struct giver *givers_choose(struct givers *givers,
+const struct giver *peer_select_choose(struct givers *givers,
 	    const struct holders *holders, uint64_t size, size_t failed);
 
 #endif

@@ -23,11 +23,11 @@
 struct model_fetch {
 	struct worker		*worker;
 	struct source_search	*search;	/* NULL once finished */
-	struct ask		*ask;		/* the current step */
+	struct subrequest		*ask;		/* the current step */
 	struct registry		*registry;	/* NULL if not needed */
-	struct ask_events	 events;
+	struct subrequest_events	 events;
 	uint64_t		 patience_ms;
-	struct ask_question	 question;	/* owns its strings */
+	struct subrequest_options	 question;	/* owns its strings */
 	char			 model[SCHEDULE_MODEL_BYTES];
 	struct givers		 givers;
 	char			*manifest;
@@ -40,15 +40,16 @@ struct model_fetch {
 	char			 refusal[160];	/* why Ollama rejected it */
 };
 
-typedef void	step_done(void *context, const struct ask_answer *answer);
+typedef void	step_done(void *context,
+	    const struct subrequest_response *answer);
 
 void
-fetch_stop(struct model_fetch *fetch)
+pull_stop(struct model_fetch *fetch)
 {
 	if (fetch->search != NULL)
 		sources_stop(fetch->search);
 	if (fetch->ask != NULL)
-		ask_stop(fetch->ask);
+		subrequest_stop(fetch->ask);
 	if (fetch->registry != NULL)
 		registry_stop(fetch->registry);
 	free((char *)fetch->question.body);
@@ -73,13 +74,13 @@ on_part(void *context, const char *bytes, size_t length)
 }
 
 static void
-on_done(void *context, const struct ask_answer *answer)
+on_done(void *context, const struct subrequest_response *answer)
 {
 	struct model_fetch *fetch = context;
-	const struct ask_events events = fetch->events;
+	const struct subrequest_events events = fetch->events;
 
 	fetch->ask = NULL;
-	fetch_stop(fetch);
+	pull_stop(fetch);
 	events.done(events.context, answer);
 }
 
@@ -87,10 +88,11 @@ on_done(void *context, const struct ask_answer *answer)
 static bool
 pull_from_origin(struct model_fetch *fetch)
 {
-	const struct ask_events events = { .done = on_done, .head = on_head,
+	const struct subrequest_events events = { .done = on_done,
+	    .head = on_head,
 		.part = on_part, .context = fetch };
 
-	fetch->ask = ask_start(fetch->worker, &fetch->question,
+	fetch->ask = subrequest_start(fetch->worker, &fetch->question,
 	    fetch->patience_ms, &events);
 	return fetch->ask != NULL;
 }
@@ -127,17 +129,17 @@ static void	try_next_source(struct model_fetch *fetch);
 /* Takes ownership of body, which is NULL if its allocation failed. */
 static bool
 ask_target(struct model_fetch *fetch, const char *method, const char *path,
-    json_t *body, uint64_t patience_ms, const struct ask_events *events)
+    json_t *body, uint64_t patience_ms, const struct subrequest_events *events)
 {
-	struct ask_question question = { .target = fetch->question.target,
+	struct subrequest_options question = { .target = fetch->question.target,
 		.method = method, .path = path };
 	char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
 
 	json_decref(body);
 	question.body = text;
 	question.length = text == NULL ? 0 : strlen(text);
-	fetch->ask = text == NULL ? NULL : ask_start(fetch->worker, &question,
-	    patience_ms, events);
+	fetch->ask = text == NULL ? NULL : subrequest_start(fetch->worker,
+	    &question, patience_ms, events);
 	free(text);
 	return fetch->ask != NULL;
 }
@@ -163,7 +165,8 @@ static void
 finish_peer_pull(struct model_fetch *fetch)
 {
 	static const char success[] = "{\"status\":\"success\"}\n";
-	static const struct ask_answer whole = { .status = 200, .type = "",
+	static const struct subrequest_response whole = { .status = 200,
+	    .type = "",
 		.body = "" };
 
 	if (fetch->refusal[0] == '\0')
@@ -176,7 +179,7 @@ finish_peer_pull(struct model_fetch *fetch)
 
 /* If the delete failed, the temporary name is cleaned up later. */
 static void
-on_removed(void *context, const struct ask_answer *answer)
+on_removed(void *context, const struct subrequest_response *answer)
 {
 	struct model_fetch *fetch = context;
 
@@ -186,10 +189,10 @@ on_removed(void *context, const struct ask_answer *answer)
 }
 
 static void
-on_named(void *context, const struct ask_answer *answer)
+on_named(void *context, const struct subrequest_response *answer)
 {
 	struct model_fetch *fetch = context;
-	const struct ask_events events = { .done = on_removed,
+	const struct subrequest_events events = { .done = on_removed,
 		.context = fetch };
 
 	fetch->ask = NULL;
@@ -210,7 +213,7 @@ on_named(void *context, const struct ask_answer *answer)
 static void
 name_model(struct model_fetch *fetch)
 {
-	const struct ask_events events = { .done = on_named,
+	const struct subrequest_events events = { .done = on_named,
 		.context = fetch };
 	char digest[STORE_DIGEST_BYTES];
 	bool asked;
@@ -252,7 +255,7 @@ on_peer_pull_part(void *context, const char *bytes, size_t length)
 }
 
 static void
-on_peer_pull_done(void *context, const struct ask_answer *answer)
+on_peer_pull_done(void *context, const struct subrequest_response *answer)
 {
 	struct model_fetch *fetch = context;
 
@@ -270,7 +273,7 @@ on_peer_pull_done(void *context, const struct ask_answer *answer)
 static bool
 pull_from_peers(struct model_fetch *fetch)
 {
-	const struct ask_events events = { .done = on_peer_pull_done,
+	const struct subrequest_events events = { .done = on_peer_pull_done,
 		.part = on_peer_pull_part, .context = fetch };
 	struct givers givers = fetch->givers;
 	const struct registry_options options = { &fetch->question.target,
@@ -310,7 +313,8 @@ begin_search(struct model_fetch *fetch, bool whole)
 static void
 try_next_source(struct model_fetch *fetch)
 {
-	static const struct ask_answer no_memory = { .error = -ENOMEM };
+	static const struct subrequest_response no_memory = {
+	    .error = -ENOMEM };
 
 	/*
 	 * Data relayed from a spool was unverified, so look for complete
@@ -342,7 +346,7 @@ on_found(void *context, const struct sources *found)
 }
 
 static bool
-is_repair(const struct ask_question *question)
+is_repair(const struct subrequest_options *question)
 {
 	json_t *body = json_loadb(question->body, question->length, 0, NULL);
 	bool repair = json_is_true(json_object_get(body, "repair"));
@@ -352,8 +356,9 @@ is_repair(const struct ask_question *question)
 }
 
 struct model_fetch *
-fetch_start(struct worker *worker, const struct ask_question *question,
-    const char *model, uint64_t patience_ms, const struct ask_events *events)
+pull_start(struct worker *worker, const struct subrequest_options *question,
+    const char *model, uint64_t patience_ms,
+    const struct subrequest_events *events)
 {
 	struct model_fetch *fetch = calloc(1, sizeof(*fetch));
 	char *body = malloc(question->length + 1);
@@ -375,6 +380,6 @@ fetch_start(struct worker *worker, const struct ask_question *question,
 	report_status(fetch, "looking for the model on other nodes", "");
 	if (begin_search(fetch, false) || pull_from_origin(fetch))
 		return fetch;
-	fetch_stop(fetch);
+	pull_stop(fetch);
 	return NULL;
 }

@@ -15,12 +15,12 @@
 struct model_fetch;
 
 /*
- * Like ask_start(), for POST /api/pull of a model.  The progress of all steps
- * is reported as a single pull.
+ * Like subrequest_start(), for POST /api/pull of a model.  The progress of all
+ * steps is reported as a single pull.
  */
-struct model_fetch *fetch_start(struct worker *worker,
-	    const struct ask_question *question, const char *model,
-	    uint64_t patience_ms, const struct ask_events *events);
-void	fetch_stop(struct model_fetch *fetch);
+struct model_fetch *pull_start(struct worker *worker,
+	    const struct subrequest_options *question, const char *model,
+	    uint64_t patience_ms, const struct subrequest_events *events);
+void	pull_stop(struct model_fetch *fetch);
 
 #endif

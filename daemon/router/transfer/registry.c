@@ -86,17 +86,17 @@ abort_puller(struct httpd_connection *http)
 }
 
 static void
-begin_answer(struct puller *puller, const struct httpd_answer *begun)
+begin_answer(struct puller *puller, const struct httpd_reply *begun)
 {
 	char text[ANSWER_HEAD_BYTES];
-	struct lines head = { .text = text, .room = sizeof(text) };
+	struct buf head = { .text = text, .room = sizeof(text) };
 
 	httpd_begin_head(&head, begun);
-	(void)httpd_answer(&puller->http, &head, begun);
+	(void)httpd_respond(&puller->http, &head, begun);
 }
 
 static void
-answer_whole(struct puller *puller, const struct httpd_answer *whole)
+answer_whole(struct puller *puller, const struct httpd_reply *whole)
 {
 	begin_answer(puller, whole);
 	httpd_next(&puller->http);
@@ -201,14 +201,14 @@ static const struct upstream_events source_events = {
 };
 
 void
-registry_add_model(struct lines *lines, const struct giver *giver)
+registry_add_model(struct buf *lines, const struct giver *giver)
 {
 	const char *at;
 
-	lines_text(lines, "?model=");
+	buf_text(lines, "?model=");
 	for (at = giver->model; *at != '\0'; at++) {
-		lines_add(lines, "%", 1);
-		lines_hexadecimal(lines, (unsigned char)*at, 2);
+		buf_add(lines, "%", 1);
+		buf_hex(lines, (unsigned char)*at, 2);
 	}
 }
 
@@ -217,10 +217,10 @@ find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
 {
 	struct catalog catalog = { 0 };
 
-	(void)handlers_catalog(worker_handlers(registry->worker), &catalog);
+	(void)shared_state_catalog(worker_handlers(registry->worker), &catalog);
 	holders_find(holders, &catalog, &registry->target, registry->model,
 	    seed);
-	givers_look(&registry->givers, &catalog);
+	peer_select_mark(&registry->givers, &catalog);
 	catalog_free(&catalog);
 }
 
@@ -235,29 +235,29 @@ fetch_range(struct puller *puller)
 	const struct giver *source;
 	struct holders holders;
 	char text[ANSWER_HEAD_BYTES];
-	struct lines head = { .text = text, .room = sizeof(text) };
+	struct buf head = { .text = text, .room = sizeof(text) };
 	struct upstream upstream;
 	struct upstream_options options = { .upstream = &upstream,
 		.head = text };
 
 	puller->comes = false;
 	find_holders(registry, puller->seed, &holders);
-	source = givers_choose(&registry->givers, &holders, puller->size,
+	source = peer_select_choose(&registry->givers, &holders, puller->size,
 	    puller->failed);
 	if (source == NULL) {
 		abort_puller(&puller->http);
 		return;
 	}
-	lines_text(&head, "GET /api/v1/store/blobs/");
-	lines_text(&head, puller->digest);
+	buf_text(&head, "GET /api/v1/store/blobs/");
+	buf_text(&head, puller->digest);
 	registry_add_model(&head, source);
-	lines_text(&head, "&from=");
-	lines_number(&head, puller->at);
-	lines_text(&head, "&to=");
-	lines_number(&head, puller->end);
-	lines_text(&head, " HTTP/1.1\r\n");
-	lines_header(&head, "Drover-Node", source->target.node);
-	lines_header(&head, "Drover-Backend", source->target.backend);
+	buf_text(&head, "&from=");
+	buf_number(&head, puller->at);
+	buf_text(&head, "&to=");
+	buf_number(&head, puller->end);
+	buf_text(&head, " HTTP/1.1\r\n");
+	buf_header(&head, "Drover-Node", source->target.node);
+	buf_header(&head, "Drover-Backend", source->target.backend);
 	options.head_bytes = head.length;
 	if (dispatch_upstream(&registry->worker->router->dispatch,
 	    source->target.node, source->target.backend, &upstream))
@@ -309,16 +309,16 @@ answer_blob(struct puller *puller, const struct http_request *request,
     const char *digest)
 {
 	char text[ANSWER_HEAD_BYTES];
-	struct lines lines = { .text = text, .room = sizeof(text) };
+	struct buf lines = { .text = text, .room = sizeof(text) };
 	json_t *size = json_object_get(puller->registry->sizes, digest);
-	struct httpd_answer found = { .status = 200, .lines = text,
+	struct httpd_reply found = { .status = 200, .lines = text,
 		.type = "application/octet-stream" };
 
 	if (size == NULL) {
-		answer_whole(puller, &(struct httpd_answer){ .status = 404 });
+		answer_whole(puller, &(struct httpd_reply){ .status = 404 });
 		return;
 	}
-	lines_header(&lines, "Location", request->target);
+	buf_header(&lines, "Location", request->target);
 	if (!parse_range(puller, request, (uint64_t)json_integer_value(size))) {
 		found.length = puller->http.framing.bare ?
 		    json_integer_value(size) : 0;
@@ -326,13 +326,13 @@ answer_blob(struct puller *puller, const struct http_request *request,
 		answer_whole(puller, &found);
 		return;
 	}
-	lines_text(&lines, "Content-Range: bytes ");
-	lines_number(&lines, puller->at);
-	lines_text(&lines, "-");
-	lines_number(&lines, puller->end - 1);
-	lines_text(&lines, "/");
-	lines_number(&lines, (uint64_t)json_integer_value(size));
-	lines_text(&lines, "\r\n");
+	buf_text(&lines, "Content-Range: bytes ");
+	buf_number(&lines, puller->at);
+	buf_text(&lines, "-");
+	buf_number(&lines, puller->end - 1);
+	buf_text(&lines, "/");
+	buf_number(&lines, (uint64_t)json_integer_value(size));
+	buf_text(&lines, "\r\n");
 	found.status = 206;
 	found.length = (int64_t)(puller->end - puller->at);
 	found.lines_bytes = lines.length;
@@ -349,22 +349,22 @@ answer_request(struct puller *puller, const struct http_request *request)
 	const char *rest = request->target + length;
 
 	if (strncmp(request->target, registry->path, length) != 0)
-		answer_whole(puller, &(struct httpd_answer){ .status = 404 });
+		answer_whole(puller, &(struct httpd_reply){ .status = 404 });
 	else if (strncmp(rest, blobs, sizeof(blobs) - 1) == 0)
 		answer_blob(puller, request, rest + sizeof(blobs) - 1);
 	else if (strncmp(rest, manifests, sizeof(manifests) - 1) == 0)
-		answer_whole(puller, &(struct httpd_answer){ .status = 200,
+		answer_whole(puller, &(struct httpd_reply){ .status = 200,
 		    .type = MANIFEST_TYPE, .part = registry->manifest,
 		    .part_bytes = registry->manifest_bytes,
 		    .length = (int64_t)registry->manifest_bytes });
 	else
-		answer_whole(puller, &(struct httpd_answer){ .status = 404 });
+		answer_whole(puller, &(struct httpd_reply){ .status = 404 });
 }
 
 static void
 on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 {
-	answer_whole((struct puller *)http, &(struct httpd_answer){
+	answer_whole((struct puller *)http, &(struct httpd_reply){
 	    .status = refusal->status });
 }
 

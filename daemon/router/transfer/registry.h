@@ -13,7 +13,7 @@
 
 #include "router/transfer/peer_select.h"
 
-struct lines;
+struct buf;
 struct registry;
 struct worker;
 
@@ -36,6 +36,6 @@ void	registry_stop(struct registry *registry);
 const char *registry_name(const struct registry *registry);
 
 /* Append the query string for a peer's /api/v1/store endpoints. */
-void	registry_add_model(struct lines *lines, const struct giver *giver);
+void	registry_add_model(struct buf *lines, const struct giver *giver);
 
 #endif

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "backend/backend_llama.h"
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/registry.h"
@@ -30,7 +30,7 @@
 struct source_search {
 	uv_timer_t		 again;		/* must be first */
 	struct worker		*worker;
-	struct ask		*ask;
+	struct subrequest		*ask;
 	struct ask_target	 target;
 	char			 model[SCHEDULE_MODEL_BYTES];
 	sources_found		*found;
@@ -64,7 +64,7 @@ void
 sources_stop(struct source_search *search)
 {
 	if (search->ask != NULL)
-		ask_stop(search->ask);
+		subrequest_stop(search->ask);
 	search->ask = NULL;
 	uv_close((uv_handle_t *)&search->again, on_closed);
 }
@@ -89,7 +89,7 @@ begin_round(struct source_search *search)
 
 	search->asked = search->givers.count = 0;
 	search->full = false;
-	(void)handlers_catalog(worker_handlers(search->worker), &catalog);
+	(void)shared_state_catalog(worker_handlers(search->worker), &catalog);
 	holders_find(holders, &catalog, &search->target, search->model,
 	    worker_random(search->worker));
 	catalog_free(&catalog);
@@ -145,7 +145,8 @@ on_again(uv_timer_t *timer)
 }
 
 static void
-accept_slot(struct source_search *search, const struct ask_answer *answer)
+accept_slot(struct source_search *search,
+    const struct subrequest_response *answer)
 {
 	if (search->manifest == NULL) {
 		search->manifest = malloc(answer->body_bytes + 1);
@@ -159,7 +160,7 @@ accept_slot(struct source_search *search, const struct ask_answer *answer)
 }
 
 static void
-on_answer(void *context, const struct ask_answer *answer)
+on_answer(void *context, const struct subrequest_response *answer)
 {
 	struct source_search *search = context;
 
@@ -180,11 +181,11 @@ on_answer(void *context, const struct ask_answer *answer)
 static void
 query_next(struct source_search *search)
 {
-	const struct ask_events events = { .done = on_answer,
+	const struct subrequest_events events = { .done = on_answer,
 		.context = search };
 	char path[TARGET_BYTES];
-	struct lines lines = { .text = path, .room = sizeof(path) - 1 };
-	struct ask_question question = { .method = "GET", .path = path };
+	struct buf lines = { .text = path, .room = sizeof(path) - 1 };
+	struct subrequest_options question = { .method = "GET", .path = path };
 
 	search->giver = next_giver(search);
 	if (search->giver == NULL) {
@@ -196,14 +197,14 @@ query_next(struct source_search *search)
 		return;
 	}
 	/* Older nodes do not have /api/v1/store/coming. */
-	lines_text(&lines, search->asked > search->holders.whole_count ?
+	buf_text(&lines, search->asked > search->holders.whole_count ?
 	    "/api/v1/store/coming" : "/api/v1/store/manifest");
 	registry_add_model(&lines, search->giver);
 	if (has_waited_enough(search))
-		lines_text(&lines, "&full=yes");
+		buf_text(&lines, "&full=yes");
 	path[lines.length] = '\0';
 	question.target = search->giver->target;
-	search->ask = ask_start(search->worker, &question, PATIENCE_MS,
+	search->ask = subrequest_start(search->worker, &question, PATIENCE_MS,
 	    &events);
 	if (search->ask == NULL)
 		finish_search(search);

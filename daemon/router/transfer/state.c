@@ -18,7 +18,7 @@ init_state(struct router *router)
 	router->transfer = state;
 	error = transfers_make(&state->transfers);
 	if (error == 0)
-		error = places_init(&state->places);
+		error = upload_slots_init(&state->places);
 	if (error == 0)
 		error = bandwidth_init(&state->bandwidth);
 	if (error == 0)
@@ -29,5 +29,5 @@ init_state(struct router *router)
 const struct router_module transfer_module = {
 	.name = "transfer",
 	.init = init_state,
-	.worker_tick = remains_sweep,
+	.worker_tick = temp_cleanup_sweep,
 };

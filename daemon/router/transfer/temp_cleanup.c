@@ -26,7 +26,7 @@ struct remains {
 };
 
 static void
-on_removed(void *context, const struct ask_answer *answer)
+on_removed(void *context, const struct subrequest_response *answer)
 {
 	(void)context;
 	(void)answer;
@@ -35,8 +35,8 @@ on_removed(void *context, const struct ask_answer *answer)
 static void
 remove_name(const struct remains *look, const char *name)
 {
-	const struct ask_events events = { .done = on_removed };
-	struct ask_question question = { .target = look->target,
+	const struct subrequest_events events = { .done = on_removed };
+	struct subrequest_options question = { .target = look->target,
 		.method = "DELETE", .path = "/api/delete" };
 	json_t *body = json_pack("{s:s}", "model", name);
 	char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
@@ -46,7 +46,7 @@ remove_name(const struct remains *look, const char *name)
 		return;
 	question.body = text;
 	question.length = strlen(text);
-	(void)ask_start(look->worker, &question, PATIENCE_MS, &events);
+	(void)subrequest_start(look->worker, &question, PATIENCE_MS, &events);
 	free(text);
 }
 
@@ -61,7 +61,7 @@ is_old(const json_t *model)
 }
 
 static void
-on_listed(void *context, const struct ask_answer *answer)
+on_listed(void *context, const struct subrequest_response *answer)
 {
 	struct remains *look = context;
 	json_t *list = answer->error != 0 || answer->status != 200 ? NULL :
@@ -83,20 +83,20 @@ static void
 list_models(struct worker *worker, const struct ask_target *target)
 {
 	struct remains *look = malloc(sizeof(*look));
-	const struct ask_events events = { .done = on_listed,
+	const struct subrequest_events events = { .done = on_listed,
 		.context = look };
-	const struct ask_question question = { .target = *target,
+	const struct subrequest_options question = { .target = *target,
 		.method = "GET", .path = "/api/tags" };
 
 	if (look == NULL)
 		return;
 	*look = (struct remains){ worker, *target };
-	if (ask_start(worker, &question, PATIENCE_MS, &events) == NULL)
+	if (subrequest_start(worker, &question, PATIENCE_MS, &events) == NULL)
 		free(look);
 }
 
 void
-remains_sweep(struct worker *worker)
+temp_cleanup_sweep(struct worker *worker)
 {
 	struct transfer_state *state = worker->router->transfer;
 	uint64_t now_ms = uv_now(&worker->loop);
@@ -111,7 +111,7 @@ remains_sweep(struct worker *worker)
 	if (now_ms < state->remains_ms + PERIOD_MS)
 		return;
 	state->remains_ms = now_ms;
-	(void)handlers_catalog(worker_handlers(worker), &catalog);
+	(void)shared_state_catalog(worker_handlers(worker), &catalog);
 	for (i = 0; i < catalog.backend_count; i++) {
 		backend = &catalog.backends[i];
 		if (backend->kind == SCHEDULE_OLLAMA && backend->answers &&

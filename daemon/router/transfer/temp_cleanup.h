@@ -12,6 +12,6 @@ struct worker;
  * Check shortly after startup and then periodically.  Only the first worker
  * does so.
  */
-void	remains_sweep(struct worker *worker);
+void	temp_cleanup_sweep(struct worker *worker);
 
 #endif

@@ -7,7 +7,7 @@
 #include "schedule/name.h"
 
 int
-places_init(struct places *places)
+upload_slots_init(struct places *places)
 {
 	memset(places, 0, sizeof(*places));
 	return uv_mutex_init(&places->mutex);
@@ -36,8 +36,8 @@ find_slot(struct places *places, const char *receiver, uint64_t model,
 }
 
 bool
-places_take(struct places *places, const char *receiver, const char *model,
-    bool full, int64_t now_ms)
+upload_slots_acquire(struct places *places, const char *receiver,
+    const char *model, bool full, int64_t now_ms)
 {
 	uint64_t number = name_hash_model(model);
 	struct model_place *place;

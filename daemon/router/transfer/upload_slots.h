@@ -32,12 +32,12 @@ struct places {
 	struct model_place	places[PLACES_MAX];
 };
 
-int	places_init(struct places *places);
+int	upload_slots_init(struct places *places);
 /*
  * Acquire or renew a slot for a receiver.  If full is set, grant it even above
  * the limit.
  */
-bool	places_take(struct places *places, const char *receiver,
+bool	upload_slots_acquire(struct places *places, const char *receiver,
 	    const char *model, bool full, int64_t now_ms);
 
 #endif

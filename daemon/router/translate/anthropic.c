@@ -33,10 +33,10 @@ struct message_answer {
 	struct chat_answer	 answer;
 	json_t			*about; /* the message's fixed members */
 	json_t			*content; /* of a non-streaming response */
-	struct json_text	 said;		/* current output */
+	struct json_writer	 said;		/* current output */
 	enum block		 block;		/* the open block */
 	json_t			*call; /* that block, for a tool call */
-	struct json_text	 text;		/* of the open block */
+	struct json_writer	 text;		/* of the open block */
 	json_int_t		 count;		/* finished blocks */
 	json_int_t		 estimate;	/* of the prompt tokens */
 	bool			 streams;
@@ -64,7 +64,7 @@ begin_events(struct message_answer *messages)
 static json_t *
 value_of(const struct message_answer *messages)
 {
-	const struct json_text *text = &messages->text;
+	const struct json_writer *text = &messages->text;
 	json_t *value;
 
 	if (messages->block != BLOCK_CALL)
@@ -125,7 +125,7 @@ static void
 add_text(struct message_answer *messages, const json_t *text)
 {
 	if (!messages->streams) {
-		text_add(&messages->text, json_string_value(text),
+		json_writer_add(&messages->text, json_string_value(text),
 		    json_string_length(text));
 		return;
 	}
@@ -173,8 +173,8 @@ on_call(void *context, const char *id, const char *name)
 		sse_id(own, "toolu_");
 		id = own;
 	}
-	messages->call = json_pack("{s:o, s:s}", "id", text_json(id), "name",
-	    name);
+	messages->call = json_pack("{s:o, s:s}", "id", json_string_lossy(id),
+	    "name", name);
 	begin_block(messages, BLOCK_CALL);
 }
 
@@ -208,9 +208,9 @@ about_of(const char *model)
 static void
 reset_response(struct message_answer *messages)
 {
-	chat_answer_free(&messages->answer);
-	text_free(&messages->said);
-	text_free(&messages->text);
+	chat_response_free(&messages->answer);
+	json_writer_free(&messages->said);
+	json_writer_free(&messages->text);
 	json_decref(messages->content);
 	json_decref(messages->call);
 	messages->content = messages->call = NULL;
@@ -239,7 +239,7 @@ messages_make(void **state, const struct translator_request *request,
 	*why = messages == NULL ? "no memory" :
 	    "the request is not a JSON object";
 	if (json_is_object(from) && messages != NULL)
-		text = messages_request(from, request->model, request->ollama,
+		text = anthropic_request(from, request->model, request->ollama,
 		    counts, why);
 	if (text != NULL) {
 		messages->answer.events = &chat_events;
@@ -263,7 +263,7 @@ messages_begin(void *state, int status)
 	struct message_answer *messages = state;
 
 	reset_response(messages);
-	chat_answer_begin(&messages->answer, status);
+	chat_response_begin(&messages->answer, status);
 	messages->content = json_array();
 	messages->block = BLOCK_NONE;
 	messages->count = 0;
@@ -286,7 +286,7 @@ messages_part(void *state, const char *bytes, size_t length,
 	struct message_answer *messages = state;
 
 	messages->said.length = 0;
-	if (!chat_answer_part(&messages->answer, bytes, length))
+	if (!chat_response_part(&messages->answer, bytes, length))
 		return NULL;
 	return get_output(messages, said_bytes);
 }
@@ -370,10 +370,10 @@ messages_end(void *state, size_t *length)
 	struct chat_answer *answer = &messages->answer;
 
 	messages->said.length = 0;
-	chat_answer_end(answer);
+	chat_response_end(answer);
 	if (messages->counts && answer->error[0] == '\0' &&
 	    answer->prompt_tokens == 0)
-		chat_answer_fail(answer, 501,
+		chat_response_fail(answer, 501,
 		    "the server for this model does not count tokens");
 	if (answer->error[0] != '\0')
 		emit_error(messages);

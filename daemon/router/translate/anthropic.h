@@ -25,7 +25,7 @@ extern const struct translator_api messages_api;
  * in *why.  For ollama, see struct chat_request.  counts is set for
  * count_tokens.
  */
-char	*messages_request(const json_t *from, const char *model, bool ollama,
+char	*anthropic_request(const json_t *from, const char *model, bool ollama,
 	    bool counts, const char **why);
 
 #endif

@@ -257,7 +257,7 @@ convert_max_tokens(struct chat_request *request, const json_t *from,
 }
 
 char *
-messages_request(const json_t *from, const char *model, bool ollama,
+anthropic_request(const json_t *from, const char *model, bool ollama,
     bool counts, const char **why)
 {
 	static const struct chat_member members[] = {

@@ -65,10 +65,10 @@ chat_add_text(struct chat_content *content, const json_t *text)
 	if (!json_is_string(text))
 		return false;
 	if (content->ended && json_string_length(text) > 0) {
-		text_add(&content->text, "\n", 1);
+		json_writer_add(&content->text, "\n", 1);
 		content->ended = false;
 	}
-	text_add(&content->text, json_string_value(text),
+	json_writer_add(&content->text, json_string_value(text),
 	    json_string_length(text));
 	content->some = true;
 	return true;
@@ -81,7 +81,7 @@ detach_text(struct chat_content *content)
 	    content->text.length == 0 ? "" : content->text.bytes,
 	    content->text.length);
 
-	text_free(&content->text);
+	json_writer_free(&content->text);
 	return text;
 }
 
@@ -109,7 +109,7 @@ chat_add_picture(struct chat_content *content, json_t *url)
 void
 chat_free_content(struct chat_content *content)
 {
-	text_free(&content->text);
+	json_writer_free(&content->text);
 	json_decref(content->parts);
 	memset(content, 0, sizeof(*content));
 }

@@ -19,7 +19,7 @@
  * element as a separate message.
  */
 struct chat_content {
-	struct json_text	 text;	/* since the last image */
+	struct json_writer	 text;	/* since the last image */
 	json_t			*parts;	/* NULL if there was no image */
 	bool			 some;	/* has text, even if empty */
 	bool			 ended;	/* the next text starts a new line */

@@ -9,19 +9,19 @@
 #define FAILED	"the model server failed"
 
 void
-chat_answer_free(struct chat_answer *answer)
+chat_response_free(struct chat_answer *answer)
 {
-	text_free(&answer->held);
-	text_free(&answer->thought.held);
+	json_writer_free(&answer->held);
+	json_writer_free(&answer->thought.held);
 }
 
 void
-chat_answer_begin(struct chat_answer *answer, int status)
+chat_response_begin(struct chat_answer *answer, int status)
 {
 	const struct chat_events *events = answer->events;
 	void *context = answer->context;
 
-	chat_answer_free(answer);
+	chat_response_free(answer);
 	memset(answer, 0, sizeof(*answer));
 	answer->events = events;
 	answer->context = context;
@@ -29,7 +29,7 @@ chat_answer_begin(struct chat_answer *answer, int status)
 }
 
 void
-chat_answer_fail(struct chat_answer *answer, int status, const char *why)
+chat_response_fail(struct chat_answer *answer, int status, const char *why)
 {
 	answer->status = status;
 	str_copy(answer->error, sizeof(answer->error), why);
@@ -43,7 +43,7 @@ parse_error(struct chat_answer *answer, const json_t *error)
 	const char *message = json_string_value(json_is_string(error) ?
 	    error : json_object_get(error, "message"));
 
-	chat_answer_fail(answer, code >= 400 && code < 600 ? (int)code : 500,
+	chat_response_fail(answer, code >= 400 && code < 600 ? (int)code : 500,
 	    message != NULL && message[0] != '\0' ? message : FAILED);
 }
 
@@ -87,9 +87,9 @@ emit_text(struct chat_answer *answer, const json_t *text, bool last)
 		emit_string(answer, text, answer->events->text);
 		return;
 	}
-	thought_add(&answer->thought, json_string_value(text),
+	reasoning_add(&answer->thought, json_string_value(text),
 	    json_string_length(text));
-	while (thought_next(&answer->thought, last, &piece)) {
+	while (reasoning_next(&answer->thought, last, &piece)) {
 		copy = json_stringn(piece.bytes, piece.length);
 		emit_string(answer, copy, piece.thinks ?
 		    answer->events->thinking : answer->events->text);
@@ -191,17 +191,17 @@ parse_line(struct chat_answer *answer, const char *line, size_t length)
 }
 
 bool
-chat_answer_part(struct chat_answer *answer, const char *bytes,
+chat_response_part(struct chat_answer *answer, const char *bytes,
     size_t length)
 {
-	struct json_text *held = &answer->held;
+	struct json_writer *held = &answer->held;
 	/* The buffered bytes contain no newline. */
 	size_t at = held->length, used = 0;
 	const char *end;
 
 	if (answer->error[0] != '\0' || length == 0)
 		return true;
-	text_add(held, bytes, length);
+	json_writer_add(held, bytes, length);
 	if (held->failed || answer->thought.held.failed)
 		return false;
 	while (answer->status == 200 && (end = memchr(held->bytes + at, '\n',
@@ -216,9 +216,9 @@ chat_answer_part(struct chat_answer *answer, const char *bytes,
 }
 
 void
-chat_answer_end(struct chat_answer *answer)
+chat_response_end(struct chat_answer *answer)
 {
-	struct json_text *held = &answer->held;
+	struct json_writer *held = &answer->held;
 
 	if (answer->error[0] != '\0')
 		return;
@@ -230,8 +230,8 @@ chat_answer_end(struct chat_answer *answer)
 	if (answer->error[0] != '\0')
 		return;
 	if (answer->status != 200)
-		chat_answer_fail(answer, answer->status, FAILED);
+		chat_response_fail(answer, answer->status, FAILED);
 	else if (!answer->ended)
-		chat_answer_fail(answer, 502,
+		chat_response_fail(answer, 502,
 		    "the model's response was interrupted");
 }

@@ -34,7 +34,7 @@ struct chat_events {
 struct chat_answer {
 	const struct chat_events *events;
 	void		*context;
-	struct json_text held;		/* incomplete line or error body */
+	struct json_writer held;	/* incomplete line or error body */
 	struct thought	 thought;
 	size_t		 bytes;		/* text so far */
 	int		 status;	/* of the error, if any */
@@ -48,15 +48,15 @@ struct chat_answer {
 };
 
 /* Reset the parser for a new response, keeping events and context. */
-void	chat_answer_begin(struct chat_answer *answer, int status);
+void	chat_response_begin(struct chat_answer *answer, int status);
 /* Returns false if the response is too long or memory runs out. */
-bool	chat_answer_part(struct chat_answer *answer, const char *bytes,
+bool	chat_response_part(struct chat_answer *answer, const char *bytes,
 	    size_t length);
 /* Signal the end of input.  A truncated response sets the error. */
-void	chat_answer_end(struct chat_answer *answer);
+void	chat_response_end(struct chat_answer *answer);
 /* Mark the response as failed, regardless of its content. */
-void	chat_answer_fail(struct chat_answer *answer, int status,
+void	chat_response_fail(struct chat_answer *answer, int status,
 	    const char *why);
-void	chat_answer_free(struct chat_answer *answer);
+void	chat_response_free(struct chat_answer *answer);
 
 #endif

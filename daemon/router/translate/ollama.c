@@ -35,10 +35,10 @@ struct translation {
 	int		 status;	/* error status, or 0 */
 	bool		 spoke;		/* output has been produced */
 	bool		 ends;		/* the server signalled the end */
-	struct json_text held; /* incomplete line, or the whole body */
-	struct json_text	 said;		/* current output */
+	struct json_writer held; /* incomplete line, or the whole body */
+	struct json_writer	 said;		/* current output */
 	/* Accumulated text for a non-streaming client. */
-	struct json_text	 text, thinking;
+	struct json_writer	 text, thinking;
 	json_t		*calls;		/* tool calls */
 	json_t		*likely;	/* logprobs not yet sent */
 	char		 reason[16];	/* finish reason */
@@ -140,10 +140,10 @@ translation_make(struct translation **made, const char *path,
 static void
 reset_response(struct translation *translation)
 {
-	text_free(&translation->held);
-	text_free(&translation->said);
-	text_free(&translation->text);
-	text_free(&translation->thinking);
+	json_writer_free(&translation->held);
+	json_writer_free(&translation->said);
+	json_writer_free(&translation->text);
+	json_writer_free(&translation->thinking);
 	json_decref(translation->calls);
 	json_decref(translation->likely);
 	translation->calls = translation->likely = NULL;
@@ -205,9 +205,9 @@ emit_object(struct translation *translation, json_t *object)
 		translation->said.failed = true;
 		return;
 	}
-	text_add_word(&translation->said, text);
+	json_writer_text(&translation->said, text);
 	if (!is_object(translation))
-		text_add(&translation->said, "\n", 1);
+		json_writer_add(&translation->said, "\n", 1);
 	free(text);
 }
 
@@ -283,9 +283,9 @@ handle_text(struct translation *translation, json_t *text, json_t *thinking)
 		emit_object(translation, object);
 		return;
 	}
-	text_add(&translation->text, json_string_value(text),
+	json_writer_add(&translation->text, json_string_value(text),
 	    json_string_length(text));
-	text_add(&translation->thinking, json_string_value(thinking),
+	json_writer_add(&translation->thinking, json_string_value(thinking),
 	    json_string_length(thinking));
 }
 
@@ -358,7 +358,7 @@ handle_line(struct translation *translation, const char *line, size_t length)
 	else if (event != NULL && !translation->empty)
 		handle_choice(translation, json_array_get(json_object_get(event,
 		    "choices"), 0));
-	translate_take_figures(&translation->figures, event);
+	translate_record_stats(&translation->figures, event);
 	json_decref(event);
 }
 
@@ -376,14 +376,14 @@ const char *
 translation_part(struct translation *translation, const char *bytes,
     size_t length, size_t *said_bytes)
 {
-	struct json_text *held = &translation->held;
+	struct json_writer *held = &translation->held;
 	const char *line, *end;
 	size_t used = 0;
 
 	translation->said.length = 0;
 	if (held->length + length > TRANSLATION_BYTES_MAX)
 		return NULL;
-	text_add(held, bytes, length);
+	json_writer_add(held, bytes, length);
 	if (translation->whole || held->failed || held->length == 0)
 		return get_output(translation, said_bytes);
 	line = held->bytes;
@@ -410,8 +410,8 @@ static void
 finish_text(struct translation *translation)
 {
 	json_t *calls = translate_calls(translation->calls), *object;
-	const struct json_text *text = &translation->text;
-	const struct json_text *thinking = &translation->thinking;
+	const struct json_writer *text = &translation->text;
+	const struct json_writer *thinking = &translation->thinking;
 
 	if (calls != NULL && translation->streams) {
 		object = object_of(translation);
@@ -433,7 +433,7 @@ finish_text(struct translation *translation)
 static void
 end_stream(struct translation *translation)
 {
-	const struct json_text *held = &translation->held;
+	const struct json_writer *held = &translation->held;
 
 	if (held->length > 0)
 		handle_line(translation, held->bytes, held->length);
@@ -451,7 +451,7 @@ end_stream(struct translation *translation)
 static void
 end_whole(struct translation *translation)
 {
-	const struct json_text *held = &translation->held;
+	const struct json_writer *held = &translation->held;
 	const struct json_part answer = { held->bytes != NULL ? held->bytes :
 	    "", held->length };
 	const struct vectors_wanted wanted = {

@@ -23,7 +23,8 @@ next_number(struct json_scan *scan, double *number)
 
 /* Truncate a vector and normalize it to length 1 again. */
 static void
-add_truncated(struct json_text *to, struct json_part vector, size_t dimensions)
+add_truncated(struct json_writer *to, struct json_part vector,
+    size_t dimensions)
 {
 	struct json_scan scan;
 	double number, sum = 0;
@@ -33,15 +34,15 @@ add_truncated(struct json_text *to, struct json_part vector, size_t dimensions)
 	if (json_scan_begin(&scan, vector, '[') == 0)
 		for (i = 0; i < dimensions && next_number(&scan, &number); i++)
 			sum += number * number;
-	text_add_word(to, "[");
+	json_writer_text(to, "[");
 	if (json_scan_begin(&scan, vector, '[') == 0)
 		for (i = 0; i < dimensions && next_number(&scan, &number);
 		    i++) {
 			snprintf(text, sizeof(text), "%s%.9g",
 			    i > 0 ? "," : "", sum > 0 ? number / sqrt(sum) : 0);
-			text_add_word(to, text);
+			json_writer_text(to, text);
 		}
-	text_add_word(to, "]");
+	json_writer_text(to, "]");
 }
 
 static bool
@@ -64,22 +65,22 @@ is_longer(struct json_part vector, size_t dimensions)
  * million numbers would block the loop.
  */
 static void
-add_vector(struct json_text *to, struct json_part row, size_t dimensions)
+add_vector(struct json_writer *to, struct json_part row, size_t dimensions)
 {
 	static const char *const names[] = { "embedding" };
 	struct json_part vector = { NULL, 0 };
 
 	if (json_members(row, names, &vector, 1, NULL) != 0 ||
 	    vector.at == NULL)
-		text_add_word(to, "null");
+		json_writer_text(to, "null");
 	else if (dimensions > 0 && is_longer(vector, dimensions))
 		add_truncated(to, vector, dimensions);
 	else
-		text_add(to, vector.at, vector.length);
+		json_writer_add(to, vector.at, vector.length);
 }
 
 static void
-add_vectors(struct json_text *to, struct json_part data,
+add_vectors(struct json_writer *to, struct json_part data,
     const struct vectors_wanted *wanted)
 {
 	struct json_part none, row;
@@ -91,7 +92,7 @@ add_vectors(struct json_text *to, struct json_part data,
 	while ((count == 0 || !wanted->one) &&
 	    json_scan_next(&scan, &none, &row) == 1) {
 		if (count++ > 0)
-			text_add_word(to, ",");
+			json_writer_text(to, ",");
 		add_vector(to, row, wanted->dimensions);
 	}
 }
@@ -109,7 +110,7 @@ prompt_tokens(struct json_part usage)
 }
 
 bool
-translate_vectors(struct json_text *to, struct json_part answer,
+translate_vectors(struct json_writer *to, struct json_part answer,
     const struct vectors_wanted *wanted)
 {
 	static const char *const names[] = { "data", "usage" };
@@ -119,26 +120,26 @@ translate_vectors(struct json_text *to, struct json_part answer,
 	    parts[0].at == NULL || json_part_empty(parts[0], '['))
 		return false;
 	if (wanted->one) {
-		text_add_word(to, "{\"embedding\":");
+		json_writer_text(to, "{\"embedding\":");
 		if (wanted->none)
-			text_add_word(to, "[]");
+			json_writer_text(to, "[]");
 		else
 			add_vectors(to, parts[0], wanted);
-		text_add_word(to, "}");
+		json_writer_text(to, "}");
 		return true;
 	}
-	text_add_word(to, "{\"model\":");
-	text_add_string(to, wanted->model);
-	text_add_word(to, ",\"embeddings\":[");
+	json_writer_text(to, "{\"model\":");
+	json_writer_string(to, wanted->model);
+	json_writer_text(to, ",\"embeddings\":[");
 	if (!wanted->none)
 		add_vectors(to, parts[0], wanted);
-	text_add_word(to, "]");
+	json_writer_text(to, "]");
 	if (!wanted->none) {
-		text_add_word(to, ",\"total_duration\":");
-		text_add_integer(to, wanted->took_ns);
-		text_add_word(to, ",\"prompt_eval_count\":");
-		text_add_integer(to, prompt_tokens(parts[1]));
+		json_writer_text(to, ",\"total_duration\":");
+		json_writer_integer(to, wanted->took_ns);
+		json_writer_text(to, ",\"prompt_eval_count\":");
+		json_writer_integer(to, prompt_tokens(parts[1]));
 	}
-	text_add_word(to, "}");
+	json_writer_text(to, "}");
 	return true;
 }

@@ -83,7 +83,7 @@ translate_odds(json_t *odds, const json_t *tokens, size_t others)
 }
 
 void
-translate_take_figures(struct answer_figures *figures, const json_t *event)
+translate_record_stats(struct answer_figures *figures, const json_t *event)
 {
 	const json_t *usage = json_object_get(event, "usage");
 	const json_t *timings = json_object_get(event, "timings");

@@ -23,7 +23,7 @@ struct answer_figures {
 };
 
 /* Record the statistics in an event, if it has any. */
-void	translate_take_figures(struct answer_figures *figures,
+void	translate_record_stats(struct answer_figures *figures,
 	    const json_t *event);
 void	translate_add_figures(json_t *object,
 	    const struct answer_figures *figures);

@@ -6,15 +6,15 @@
 #define CLOSE	"</think>"
 
 void
-thought_add(struct thought *thought, const char *bytes, size_t length)
+reasoning_add(struct thought *thought, const char *bytes, size_t length)
 {
-	text_add(&thought->held, bytes, length);
+	json_writer_add(&thought->held, bytes, length);
 }
 
 static void
 drop_used(struct thought *thought)
 {
-	struct json_text *held = &thought->held;
+	struct json_writer *held = &thought->held;
 
 	if (thought->used == 0)
 		return;
@@ -24,7 +24,7 @@ drop_used(struct thought *thought)
 }
 
 static size_t
-count_blanks(const struct json_text *held)
+count_blanks(const struct json_writer *held)
 {
 	size_t i = 0;
 
@@ -36,7 +36,7 @@ count_blanks(const struct json_text *held)
 
 /* Return the length of the suffix that may be the start of the closing tag. */
 static size_t
-count_partial_tag(const struct json_text *held)
+count_partial_tag(const struct json_writer *held)
 {
 	size_t length = sizeof(CLOSE) - 2;
 
@@ -52,7 +52,7 @@ count_partial_tag(const struct json_text *held)
 static bool
 find_open(struct thought *thought, bool last)
 {
-	const struct json_text *held = &thought->held;
+	const struct json_writer *held = &thought->held;
 	size_t blanks = count_blanks(held), left = held->length - blanks;
 	size_t length = left < sizeof(OPEN) - 1 ? left : sizeof(OPEN) - 1;
 
@@ -69,7 +69,7 @@ find_open(struct thought *thought, bool last)
 static struct thought_piece
 next_reasoning(struct thought *thought, bool last)
 {
-	const struct json_text *held = &thought->held;
+	const struct json_writer *held = &thought->held;
 	const char *end = memmem(held->bytes, held->length, CLOSE,
 	    sizeof(CLOSE) - 1);
 	struct thought_piece piece = { .bytes = held->bytes, .thinks = true };
@@ -85,9 +85,9 @@ next_reasoning(struct thought *thought, bool last)
 }
 
 bool
-thought_next(struct thought *thought, bool last, struct thought_piece *piece)
+reasoning_next(struct thought *thought, bool last, struct thought_piece *piece)
 {
-	const struct json_text *held = &thought->held;
+	const struct json_writer *held = &thought->held;
 
 	for (drop_used(thought); held->length > 0; drop_used(thought))
 		switch (thought->phase) {

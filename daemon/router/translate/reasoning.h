@@ -22,7 +22,7 @@ enum thought_phase {
 /* The state of one response.  Zero it before use, and free held afterwards. */
 struct thought {
 	enum thought_phase	phase;
-	struct json_text	held;
+	struct json_writer	held;
 	size_t			used;	/* bytes of held already consumed */
 };
 
@@ -32,13 +32,13 @@ struct thought_piece {
 	bool		 thinks;
 };
 
-void	thought_add(struct thought *thought, const char *bytes,
+void	reasoning_add(struct thought *thought, const char *bytes,
 	    size_t length);
 /*
  * Get the next piece.  Returns false if more input is needed.  Set last at the
  * end of input.
  */
-bool	thought_next(struct thought *thought, bool last,
+bool	reasoning_next(struct thought *thought, bool last,
 	    struct thought_piece *piece);
 
 #endif

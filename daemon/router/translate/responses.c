@@ -23,11 +23,11 @@ struct responses {
 	struct chat_answer	 answer;
 	json_t			*about; /* the response's fixed members */
 	json_t			*output;	/* finished items */
-	struct json_text	 said;		/* current output */
+	struct json_writer	 said;		/* current output */
 	enum item		 item;
 	char			 id[SSE_ID_BYTES];	/* of the open item */
 	json_t			*call;		/* that item, for a tool call */
-	struct json_text	 text;		/* of the open item */
+	struct json_writer	 text;		/* of the open item */
 	bool			 streams;
 	bool			 begun;		/* an event has been sent */
 	json_int_t		 events;
@@ -103,7 +103,7 @@ begin_events(struct responses *responses)
 static json_t *
 text_of(const struct responses *responses)
 {
-	const struct json_text *text = &responses->text;
+	const struct json_writer *text = &responses->text;
 
 	return json_stringn(text->length == 0 ? "" : text->bytes,
 	    text->length);
@@ -208,7 +208,7 @@ begin_item(struct responses *responses, enum item item)
 static void
 add_text(struct responses *responses, const json_t *text)
 {
-	text_add(&responses->text, json_string_value(text),
+	json_writer_add(&responses->text, json_string_value(text),
 	    json_string_length(text));
 }
 
@@ -256,7 +256,7 @@ on_call(void *context, const char *id, const char *name)
 		id = own;
 	}
 	responses->call = json_pack("{s:s, s:o, s:s}", "type",
-	    "function_call", "call_id", text_json(id), "name", name);
+	    "function_call", "call_id", json_string_lossy(id), "name", name);
 	begin_item(responses, ITEM_CALL);
 }
 
@@ -334,9 +334,9 @@ about_of(const json_t *from, const char *model)
 static void
 reset_response(struct responses *responses)
 {
-	chat_answer_free(&responses->answer);
-	text_free(&responses->said);
-	text_free(&responses->text);
+	chat_response_free(&responses->answer);
+	json_writer_free(&responses->said);
+	json_writer_free(&responses->text);
 	json_decref(responses->output);
 	json_decref(responses->call);
 	responses->output = responses->call = NULL;
@@ -386,7 +386,7 @@ responses_begin(void *state, int status)
 	struct responses *responses = state;
 
 	reset_response(responses);
-	chat_answer_begin(&responses->answer, status);
+	chat_response_begin(&responses->answer, status);
 	responses->output = json_array();
 	responses->item = ITEM_NONE;
 	responses->begun = false;
@@ -409,7 +409,7 @@ responses_part(void *state, const char *bytes, size_t length,
 	struct responses *responses = state;
 
 	responses->said.length = 0;
-	if (!chat_answer_part(&responses->answer, bytes, length))
+	if (!chat_response_part(&responses->answer, bytes, length))
 		return NULL;
 	return get_output(responses, said_bytes);
 }
@@ -446,7 +446,7 @@ responses_end(void *state, size_t *length)
 	struct responses *responses = state;
 
 	responses->said.length = 0;
-	chat_answer_end(&responses->answer);
+	chat_response_end(&responses->answer);
 	if (responses->answer.error[0] != '\0') {
 		emit_error(responses);
 		return get_output(responses, length);

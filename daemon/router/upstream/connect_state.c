@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "router/engine/worker.h"
 #include "schedule/name.h"
 
@@ -19,31 +19,32 @@ find_key(struct worker *worker, const struct upstream *upstream,
 }
 
 static void
-add_key(struct lines *lines, const char *key)
+add_key(struct buf *lines, const char *key)
 {
 	if (key[0] == '\0')
 		return;
-	lines_text(lines, "Authorization: Bearer ");
-	lines_text(lines, key);
-	lines_add(lines, "\r\n", 2);
+	buf_text(lines, "Authorization: Bearer ");
+	buf_text(lines, key);
+	buf_add(lines, "\r\n", 2);
 }
 
-struct errand *
-errand_make(struct worker *worker, const struct upstream_options *options)
+struct connect_state *
+connect_state_make(struct worker *worker,
+    const struct upstream_options *options)
 {
 	const struct upstream *upstream = options->upstream;
-	struct lines lines = { .room = options->head_bytes +
+	struct buf lines = { .room = options->head_bytes +
 		strlen(upstream->authority) + 16 };
 	char key[KEY_FILE_BYTES];
-	struct errand *errand;
+	struct connect_state *errand;
 	unsigned int i;
 	size_t bytes;
 
 	find_key(worker, upstream, key);
 	if (key[0] != '\0')
 		lines.room += strlen(key) + 32;
-	bytes = sizeof(struct errand) + lines.room;
-	errand = worker_take(worker, bytes);
+	bytes = sizeof(struct connect_state) + lines.room;
+	errand = worker_alloc(worker, bytes);
 	if (errand == NULL)
 		return NULL;
 	errand->bytes = bytes;
@@ -66,16 +67,16 @@ errand_make(struct worker *worker, const struct upstream_options *options)
 		memcpy(errand->node, upstream->backend, sizeof(errand->node));
 	}
 	lines.text = errand->head;
-	lines_add(&lines, options->head, options->head_bytes);
-	lines_header(&lines, "Host", options->upstream->authority);
+	buf_add(&lines, options->head, options->head_bytes);
+	buf_header(&lines, "Host", options->upstream->authority);
 	add_key(&lines, key);
-	lines_add(&lines, "\r\n", 2);
+	buf_add(&lines, "\r\n", 2);
 	errand->head_bytes = lines.length;
 	return errand;
 }
 
 void
-errand_free(struct worker *worker, struct errand *errand)
+connect_state_free(struct worker *worker, struct connect_state *errand)
 {
 	worker_give(worker, errand, errand->bytes);
 }

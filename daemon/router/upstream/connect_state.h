@@ -23,7 +23,7 @@ union address {
 };
 
 /* Freed when the response starts, since thousands of streams may be open. */
-struct errand {
+struct connect_state {
 	size_t		bytes;		/* allocated size */
 	char		node[SCHEDULE_NAME_BYTES];
 	union address	addresses[HOP_ADDRESSES_MAX];
@@ -37,8 +37,8 @@ struct errand {
 };
 
 /* Returns NULL if out of memory. */
-struct errand *errand_make(struct worker *worker,
+struct connect_state *connect_state_make(struct worker *worker,
 	    const struct upstream_options *options);
-void	errand_free(struct worker *worker, struct errand *errand);
+void	connect_state_free(struct worker *worker, struct connect_state *errand);
 
 #endif

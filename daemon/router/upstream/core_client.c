@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "api/api.h"
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/auth/origin.h"
@@ -201,7 +201,7 @@ upstream_to_core(const struct router *router, struct upstream *upstream)
 
 /* Forward no header that identifies the client, except for its token. */
 static void
-add_headers(struct request *request, struct lines *lines)
+add_headers(struct request *request, struct buf *lines)
 {
 	static const char *const kept[][2] = {
 		{ "authorization", "Authorization" },
@@ -211,27 +211,27 @@ add_headers(struct request *request, struct lines *lines)
 
 	for (i = 0; i < ARRAY_SIZE(kept); i++)
 		if (request_header(request, kept[i][0])[0] != '\0')
-			lines_header(lines, kept[i][1],
+			buf_header(lines, kept[i][1],
 			    request_header(request, kept[i][0]));
 	if (request->body_bytes > 0 || strcmp(request->method, "GET") != 0) {
-		lines_text(lines, "Content-Length: ");
-		lines_number(lines, request->body_bytes);
-		lines_add(lines, "\r\n", 2);
+		buf_text(lines, "Content-Length: ");
+		buf_number(lines, request->body_bytes);
+		buf_add(lines, "\r\n", 2);
 	}
 }
 
 static void
-begin_head(struct request *request, struct lines *lines,
+begin_head(struct request *request, struct buf *lines,
     const char *method, const char *target)
 {
 	char from[INET6_ADDRSTRLEN];
 
 	origin_text(request->caller.address, from, sizeof(from));
-	lines_text(lines, method);
-	lines_add(lines, " ", 1);
-	lines_text(lines, target);
-	lines_text(lines, " HTTP/1.1\r\nConnection: close\r\n");
-	lines_header(lines, "Drover-From", from);
+	buf_text(lines, method);
+	buf_add(lines, " ", 1);
+	buf_text(lines, target);
+	buf_text(lines, " HTTP/1.1\r\nConnection: close\r\n");
+	buf_header(lines, "Drover-From", from);
 }
 
 /*
@@ -239,7 +239,7 @@ begin_head(struct request *request, struct lines *lines,
  * request.
  */
 static void
-send_request(struct request *request, const struct lines *lines,
+send_request(struct request *request, const struct buf *lines,
     core_answer *answer)
 {
 	struct worker *worker = request->worker;
@@ -261,19 +261,19 @@ send_request(struct request *request, const struct lines *lines,
 	uv_timer_init(&worker->loop, &passing->timer);
 	uv_timer_start(&passing->timer, on_timeout, PATIENCE_MS, 0);
 	upstream_to_core(worker->router, &upstream);
-	passing->outgoing = lines->cut ? NULL : upstream_start(worker,
+	passing->outgoing = lines->failed ? NULL : upstream_start(worker,
 	    &options, &events, passing);
 	if (passing->outgoing == NULL)
-		fail_request(passing, lines->cut ? 431 : 503, lines->cut ?
+		fail_request(passing, lines->failed ? 431 : 503, lines->failed ?
 		    "the request head is too large" :
 		    "the core on this node is not running");
 }
 
 void
-answer_core(struct request *request)
+core_client_forward(struct request *request)
 {
 	struct worker *worker = request->worker;
-	struct lines lines = { .text = worker->head,
+	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
 	/* The HTTP server omits the body for a HEAD request. */
@@ -288,13 +288,13 @@ core_ask(struct request *request, const char *path, const char *token,
     core_answer *answer)
 {
 	struct worker *worker = request->worker;
-	struct lines lines = { .text = worker->head,
+	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
 	begin_head(request, &lines, "GET", path);
-	lines_text(&lines, "Authorization: Bearer ");
-	lines_text(&lines, token);
-	lines_add(&lines, "\r\n", 2);
+	buf_text(&lines, "Authorization: Bearer ");
+	buf_text(&lines, token);
+	buf_add(&lines, "\r\n", 2);
 	send_request(request, &lines, answer);
 }
 

@@ -35,6 +35,6 @@ int	core_caller(int status, const char *body, size_t length,
 	    char name[CALLER_NAME_BYTES]);
 
 /* The handler for the management API. */
-void	answer_core(struct request *request);
+void	core_client_forward(struct request *request);
 
 #endif

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "api/limits.h"
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/worker.h"
 
@@ -16,7 +16,7 @@ is_session(const char *value)
 }
 
 void
-credentials_forward(const struct request *request, struct lines *lines,
+credentials_forward(const struct request *request, struct buf *lines,
     struct upstream *upstream)
 {
 	static const char *const kept[][2] = {
@@ -39,6 +39,6 @@ credentials_forward(const struct request *request, struct lines *lines,
 	for (i = 0; i < ARRAY_SIZE(kept); i++) {
 		value = request_header(request, kept[i][0]);
 		if (value[0] != '\0' && !is_session(value))
-			lines_header(lines, kept[i][1], value);
+			buf_header(lines, kept[i][1], value);
 	}
 }

@@ -4,7 +4,7 @@
 #ifndef DROVER_ROUTER_UPSTREAM_CREDENTIALS_H
 #define DROVER_ROUTER_UPSTREAM_CREDENTIALS_H
 
-struct lines;
+struct buf;
 struct request;
 struct upstream;
 
@@ -15,6 +15,6 @@ struct upstream;
  * the key and passes the request on.
  */
 void	credentials_forward(const struct request *request,
-	    struct lines *lines, struct upstream *upstream);
+	    struct buf *lines, struct upstream *upstream);
 
 #endif

@@ -6,29 +6,29 @@
 #include <string.h>
 
 struct spread_part {
-	struct spread	*spread;
-	struct ask	*ask;		/* NULL once finished */
+	struct fanout	*spread;
+	struct subrequest	*ask;		/* NULL once finished */
 	size_t		 place;
 };
 
-struct spread {
+struct fanout {
 	void			(*done)(void *context,
-				    const struct spread_answer *answers,
+				    const struct fanout_response *answers,
 				    size_t count);
 	void			*context;
 	struct spread_part		*parts;
-	struct spread_answer	*answers;
+	struct fanout_response	*answers;
 	size_t			 count, left;
 };
 
 void
-spread_stop(struct spread *spread)
+fanout_stop(struct fanout *spread)
 {
 	size_t i;
 
 	for (i = 0; i < spread->count; i++) {
 		if (spread->parts[i].ask != NULL)
-			ask_stop(spread->parts[i].ask);
+			subrequest_stop(spread->parts[i].ask);
 		free(spread->answers[i].body);
 	}
 	free(spread->parts);
@@ -37,11 +37,11 @@ spread_stop(struct spread *spread)
 }
 
 static void
-on_done(void *context, const struct ask_answer *answer)
+on_done(void *context, const struct subrequest_response *answer)
 {
 	struct spread_part *part = context;
-	struct spread *spread = part->spread;
-	struct spread_answer *own = &spread->answers[part->place];
+	struct fanout *spread = part->spread;
+	struct fanout_response *own = &spread->answers[part->place];
 
 	part->ask = NULL;
 	own->error = answer->error;
@@ -58,34 +58,34 @@ on_done(void *context, const struct ask_answer *answer)
 	if (--spread->left > 0)
 		return;
 	spread->done(spread->context, spread->answers, spread->count);
-	spread_stop(spread);
+	fanout_stop(spread);
 }
 
-static struct spread *
+static struct fanout *
 create_fanout(size_t count)
 {
-	struct spread *spread = calloc(1, sizeof(*spread));
+	struct fanout *spread = calloc(1, sizeof(*spread));
 
 	if (spread == NULL)
 		return NULL;
 	spread->parts = calloc(count, sizeof(spread->parts[0]));
 	spread->answers = calloc(count, sizeof(spread->answers[0]));
 	if (spread->parts == NULL || spread->answers == NULL) {
-		spread_stop(spread);
+		fanout_stop(spread);
 		return NULL;
 	}
 	spread->count = count;
 	return spread;
 }
 
-struct spread *
-spread_start(struct worker *worker, const struct ask_question *questions,
+struct fanout *
+fanout_start(struct worker *worker, const struct subrequest_options *questions,
     size_t count, uint64_t patience_ms, void (*done)(void *context,
-    const struct spread_answer *answers, size_t count), void *context)
+    const struct fanout_response *answers, size_t count), void *context)
 {
-	struct spread *spread = count == 0 ? NULL : create_fanout(count);
-	const struct ask_question *question;
-	struct ask_events events = { .done = on_done };
+	struct fanout *spread = count == 0 ? NULL : create_fanout(count);
+	const struct subrequest_options *question;
+	struct subrequest_events events = { .done = on_done };
 	struct spread_part *part;
 	size_t i;
 
@@ -97,15 +97,16 @@ spread_start(struct worker *worker, const struct ask_question *questions,
 		question = &questions[i];
 		part = &spread->parts[i];
 		*part = (struct spread_part){ .spread = spread, .place = i };
-		spread->answers[i] = (struct spread_answer){
+		spread->answers[i] = (struct fanout_response){
 			.target = question->target, .kind = question->kind,
 			.error = -ENOMEM };
 		events.context = part;
-		part->ask = ask_start(worker, question, patience_ms, &events);
+		part->ask = subrequest_start(worker, question, patience_ms,
+		    &events);
 		spread->left += part->ask != NULL;
 	}
 	if (spread->left > 0)
 		return spread;
-	spread_stop(spread);
+	fanout_stop(spread);
 	return NULL;
 }

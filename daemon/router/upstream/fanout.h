@@ -11,7 +11,7 @@
 #include "router/upstream/subrequest.h"
 
 /* The result of one subrequest.  body is NULL if there was no response. */
-struct spread_answer {
+struct fanout_response {
 	struct ask_target	 target;
 	unsigned int		 kind;
 	int			 error;
@@ -20,19 +20,19 @@ struct spread_answer {
 	size_t			 body_bytes;
 };
 
-struct spread;
+struct fanout;
 
 /*
  * done is called once, from the loop, when all backends have responded or
  * patience_ms has passed.  The responses are in request order and are valid
  * only during the call.  Returns NULL if out of memory or if count is 0.
  */
-struct spread *spread_start(struct worker *worker,
-	    const struct ask_question *questions, size_t count,
+struct fanout *fanout_start(struct worker *worker,
+	    const struct subrequest_options *questions, size_t count,
 	    uint64_t patience_ms, void (*done)(void *context,
-	    const struct spread_answer *answers, size_t count),
+	    const struct fanout_response *answers, size_t count),
 	    void *context);
 /* Cancel all subrequests; done is not called. */
-void	spread_stop(struct spread *spread);
+void	fanout_stop(struct fanout *spread);
 
 #endif

@@ -275,7 +275,7 @@ store_models(struct clusters *clusters, struct member *member,
 
 static void
 handle_response(struct clusters *clusters, struct member *member,
-    const struct ask_answer *answer)
+    const struct subrequest_response *answer)
 {
 	struct model_list list = { 0 };
 	char message[96];
@@ -306,7 +306,7 @@ handle_response(struct clusters *clusters, struct member *member,
 }
 
 static void
-on_answer(void *context, const struct ask_answer *answer)
+on_answer(void *context, const struct subrequest_response *answer)
 {
 	struct inquiry *inquiry = context;
 	struct clusters *clusters = inquiry->clusters;
@@ -354,9 +354,9 @@ void
 clusters_ask(struct worker *worker)
 {
 	struct clusters *clusters = worker->router->clusters;
-	struct ask_question question = { .method = "GET",
+	struct subrequest_options question = { .method = "GET",
 		.path = "/api/tags" };
-	struct ask_events events = { .done = on_answer };
+	struct subrequest_events events = { .done = on_answer };
 	struct inquiry *inquiry;
 
 	for (;;) {
@@ -370,9 +370,9 @@ clusters_ask(struct worker *worker)
 		memcpy(question.target.backend, inquiry->name,
 		    sizeof(question.target.backend));
 		events.context = inquiry;
-		if (ask_start(worker, &question, PATIENCE_MS, &events) ==
+		if (subrequest_start(worker, &question, PATIENCE_MS, &events) ==
 		    NULL)
-			on_answer(inquiry, &(struct ask_answer){
+			on_answer(inquiry, &(struct subrequest_response){
 			    .error = -ENOENT });
 	}
 }

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/upstream/credentials.h"
@@ -16,11 +16,11 @@
 /* The limit for a buffered response. */
 #define BODY_BYTES_MAX	((size_t)64 << 20)
 
-struct ask {
+struct subrequest {
 	uv_timer_t		 timer;		/* timeout */
 	struct worker		*worker;
 	struct upstream_request		*outgoing; /* NULL if not running */
-	struct ask_events	 events;
+	struct subrequest_events	 events;
 	char			*request;	/* request body */
 	char			*body;
 	size_t			 body_bytes, room;
@@ -32,7 +32,7 @@ struct ask {
 static void
 on_closed(uv_handle_t *handle)
 {
-	struct ask *ask = (struct ask *)handle;
+	struct subrequest *ask = (struct subrequest *)handle;
 
 	free(ask->request);
 	free(ask->body);
@@ -40,7 +40,7 @@ on_closed(uv_handle_t *handle)
 }
 
 void
-ask_stop(struct ask *ask)
+subrequest_stop(struct subrequest *ask)
 {
 	if (ask->outgoing != NULL)
 		upstream_stop(ask->outgoing);
@@ -50,26 +50,26 @@ ask_stop(struct ask *ask)
 }
 
 static void
-finish_subrequest(struct ask *ask, int error)
+finish_subrequest(struct subrequest *ask, int error)
 {
-	const struct ask_answer answer = {
+	const struct subrequest_response answer = {
 		.error = error,
 		.status = ask->status,
 		.type = ask->type,
 		.body = ask->body != NULL ? ask->body : "",
 		.body_bytes = ask->body_bytes,
 	};
-	const struct ask_events events = ask->events;
+	const struct subrequest_events events = ask->events;
 
 	/* The memory is freed later by the loop, after done() has returned. */
-	ask_stop(ask);
+	subrequest_stop(ask);
 	events.done(events.context, &answer);
 }
 
 static void
 on_head(void *context, const struct reader_head *head)
 {
-	struct ask *ask = context;
+	struct subrequest *ask = context;
 
 	ask->status = head->status;
 	str_copy(ask->type, sizeof(ask->type), head->type);
@@ -78,7 +78,7 @@ on_head(void *context, const struct reader_head *head)
 }
 
 static int
-append_body(struct ask *ask, const char *bytes, size_t length)
+append_body(struct subrequest *ask, const char *bytes, size_t length)
 {
 	size_t room = ask->room == 0 ? 4096 : ask->room;
 	char *grown;
@@ -101,7 +101,7 @@ append_body(struct ask *ask, const char *bytes, size_t length)
 static void
 on_part(void *context, const char *bytes, size_t length)
 {
-	struct ask *ask = context;
+	struct subrequest *ask = context;
 	int error;
 
 	/* Discard data that arrives after the subrequest was stopped. */
@@ -119,7 +119,7 @@ on_part(void *context, const char *bytes, size_t length)
 static void
 on_done(void *context)
 {
-	struct ask *ask = context;
+	struct subrequest *ask = context;
 
 	ask->outgoing = NULL;
 	finish_subrequest(ask, 0);
@@ -128,7 +128,7 @@ on_done(void *context)
 static void
 on_failed(void *context, bool unreached, const char *why)
 {
-	struct ask *ask = context;
+	struct subrequest *ask = context;
 
 	(void)why;
 	ask->outgoing = NULL;
@@ -144,17 +144,18 @@ static const struct upstream_events upstream_events = {
 static void
 on_timeout(uv_timer_t *timer)
 {
-	struct ask *ask = (struct ask *)timer;
+	struct subrequest *ask = (struct subrequest *)timer;
 
 	finish_subrequest(ask, ask->error != 0 ? ask->error : -ETIMEDOUT);
 }
 
 static int
-send_subrequest(struct ask *ask, const struct ask_question *question)
+send_subrequest(struct subrequest *ask,
+    const struct subrequest_options *question)
 {
 	const struct ask_target *target = &question->target;
 	struct worker *worker = ask->worker;
-	struct lines lines = { .text = worker->head,
+	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 	struct upstream upstream;
 	struct upstream_options options = {
@@ -167,36 +168,37 @@ send_subrequest(struct ask *ask, const struct ask_question *question)
 	if (!dispatch_upstream(&worker->router->dispatch, target->node,
 	    target->backend, &upstream))
 		return -ENOENT;
-	lines_text(&lines, question->method);
-	lines_add(&lines, " ", 1);
-	lines_text(&lines, question->path);
-	lines_text(&lines, " HTTP/1.1\r\n");
+	buf_text(&lines, question->method);
+	buf_add(&lines, " ", 1);
+	buf_text(&lines, question->path);
+	buf_text(&lines, " HTTP/1.1\r\n");
 	if (question->length > 0 || strcmp(question->method, "GET") != 0) {
-		lines_text(&lines, "Content-Type: application/json\r\n"
+		buf_text(&lines, "Content-Type: application/json\r\n"
 		    "Content-Length: ");
-		lines_number(&lines, question->length);
-		lines_add(&lines, "\r\n", 2);
+		buf_number(&lines, question->length);
+		buf_add(&lines, "\r\n", 2);
 	}
 	if (upstream.abroad)
-		lines_header(&lines, CLUSTERS_HOPS, "1");
+		buf_header(&lines, CLUSTERS_HOPS, "1");
 	if (!upstream.here) {
-		lines_header(&lines, "Drover-Node", upstream.node);
-		lines_header(&lines, "Drover-Backend", upstream.backend);
+		buf_header(&lines, "Drover-Node", upstream.node);
+		buf_header(&lines, "Drover-Backend", upstream.backend);
 		if (question->request != NULL)
 			credentials_forward(question->request, &lines,
 			    &upstream);
 	}
 	options.head_bytes = lines.length;
-	ask->outgoing = lines.cut ? NULL : upstream_start(worker, &options,
+	ask->outgoing = lines.failed ? NULL : upstream_start(worker, &options,
 	    &upstream_events, ask);
 	return ask->outgoing == NULL ? -ECONNREFUSED : 0;
 }
 
-struct ask *
-ask_start(struct worker *worker, const struct ask_question *question,
-    uint64_t patience_ms, const struct ask_events *events)
+struct subrequest *
+subrequest_start(struct worker *worker,
+    const struct subrequest_options *question, uint64_t patience_ms,
+    const struct subrequest_events *events)
 {
-	struct ask *ask = calloc(1, sizeof(*ask));
+	struct subrequest *ask = calloc(1, sizeof(*ask));
 
 	if (ask == NULL)
 		return NULL;

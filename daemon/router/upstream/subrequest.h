@@ -17,23 +17,24 @@ struct worker;
  * done is called once, with error set to 0 or a negative errno; the response
  * is valid only during that call.  The optional head callback receives the
  * status and content type.  If part is set, it receives the body incrementally
- * and done gets none.  ask_stop() cancels all callbacks, and may be called
- * from within them.
+ * and done gets none.  subrequest_stop() cancels all callbacks, and may be
+ * called from within them.
  */
-struct ask_answer {
+struct subrequest_response {
 	int		 error;
 	int		 status;
 	const char	*type;
 	const char	*body;		/* NUL-terminated */
 	size_t		 body_bytes;
 };
-struct ask_events {
-	void	(*done)(void *context, const struct ask_answer *answer);
+struct subrequest_events {
+	void	(*done)(void *context,
+	    const struct subrequest_response *answer);
 	void	(*head)(void *context, int status, const char *type);
 	void	(*part)(void *context, const char *bytes, size_t length);
 	void	*context;
 };
-struct ask_question {
+struct subrequest_options {
 	struct ask_target	 target;
 	unsigned int		 kind;		/* for the sender's use */
 	const char		*method;
@@ -43,10 +44,10 @@ struct ask_question {
 	/* The client request on whose behalf models are managed, or NULL. */
 	const struct request	*request;
 };
-struct ask;
-struct ask *ask_start(struct worker *worker,
-	    const struct ask_question *question, uint64_t patience_ms,
-	    const struct ask_events *events);
-void	ask_stop(struct ask *ask);
+struct subrequest;
+struct subrequest *subrequest_start(struct worker *worker,
+	    const struct subrequest_options *question, uint64_t patience_ms,
+	    const struct subrequest_events *events);
+void	subrequest_stop(struct subrequest *ask);
 
 #endif

@@ -10,7 +10,7 @@
 
 #include <openssl/ssl.h>
 
-#include "http/lines.h"
+#include "lib/buf.h"
 #include "router/engine/peer_socket.h"
 #include "router/engine/worker.h"
 #include "router/upstream/connect_state.h"
@@ -28,7 +28,7 @@ struct connection {
 	bool			 connected;
 	bool			 used;		/* has carried a request */
 	bool			 secure;
-	uint64_t		 cluster;	/* see struct errand */
+	uint64_t		 cluster;	/* see struct connect_state */
 };
 
 struct upstream_request {
@@ -37,7 +37,7 @@ struct upstream_request {
 	void				*context;
 	struct connection			*connection;
 	/* NULL once the response starts. */
-	struct errand			*errand;
+	struct connect_state			*errand;
 	uint64_t			 heard_ms;	/* last activity */
 	const char			*body;
 	size_t				 body_bytes;
@@ -54,7 +54,7 @@ static void
 forget_errand(struct upstream_request *outgoing)
 {
 	if (outgoing->errand != NULL)
-		errand_free(outgoing->worker, outgoing->errand);
+		connect_state_free(outgoing->worker, outgoing->errand);
 	outgoing->errand = NULL;
 }
 
@@ -148,7 +148,7 @@ connection_keep(struct connection *connection)
 		connection_close(connection);
 		return;
 	}
-	reader_free(&connection->reader);
+	response_parser_free(&connection->reader);
 	connection->used = true;
 	connection->kept_ms = uv_now(&worker->loop);
 	connection->next = *shelf;
@@ -225,7 +225,7 @@ connection_send(struct connection *connection)
 	unsigned int count = make_parts(outgoing, parts);
 	int sent;
 
-	reader_reset(&connection->reader, outgoing->context);
+	response_parser_reset(&connection->reader, outgoing->context);
 	connection->reader.bare = strncmp(outgoing->errand->head, "HEAD ", 5) ==
 	    0;
 	sent = stream_pass(&connection->stream, parts, count);
@@ -292,7 +292,7 @@ static bool
 try_again(struct upstream_request *outgoing,
     const struct connection *connection)
 {
-	struct errand *errand = outgoing->errand;
+	struct connect_state *errand = outgoing->errand;
 	struct connection *fresh;
 
 	if (errand == NULL)
@@ -351,7 +351,7 @@ on_ended(struct stream *stream)
 	struct connection *connection = (struct connection *)stream;
 
 	if (connection->outgoing != NULL && connection->reader.begun &&
-	    reader_finish(&connection->reader) == 1)
+	    response_parser_finish(&connection->reader) == 1)
 		complete_request(connection->outgoing);
 	else
 		on_failed(stream, "the server closed the connection");
@@ -373,7 +373,7 @@ on_data(struct stream *stream, const char *bytes, size_t count)
 		outgoing->events->near(outgoing->context);
 	outgoing->heard_ms = uv_now(&connection->worker->loop);
 	forget_errand(outgoing);
-	result = reader_feed(&connection->reader, bytes, count);
+	result = response_parser_feed(&connection->reader, bytes, count);
 	/* A callback may have stopped the request. */
 	if (connection->outgoing != outgoing)
 		return;
@@ -399,7 +399,7 @@ on_closed(struct stream *stream)
 {
 	struct connection *connection = (struct connection *)stream;
 
-	reader_free(&connection->reader);
+	response_parser_free(&connection->reader);
 	free(connection);
 }
 
@@ -417,7 +417,7 @@ static struct tls *
 make_session(const struct connection *connection)
 {
 	struct router *router = connection->worker->router;
-	const struct errand *errand = connection->outgoing->errand;
+	const struct connect_state *errand = connection->outgoing->errand;
 	SSL_CTX *context;
 	struct tls *tls;
 
@@ -475,14 +475,14 @@ connection_new(struct upstream_request *outgoing)
 	connection->cluster = outgoing->errand->cluster;
 	connection->secure = !outgoing->errand->here ||
 	    connection->cluster != 0;
-	reader_init(&connection->reader, &outgoing->events->answer);
+	response_parser_init(&connection->reader, &outgoing->events->answer);
 	return connection;
 }
 
 static struct connection *
 find_kept(struct upstream_request *outgoing)
 {
-	const struct errand *errand = outgoing->errand;
+	const struct connect_state *errand = outgoing->errand;
 	const void *address = &errand->addresses[errand->address];
 	struct connection **link = idle_bucket(outgoing->worker, address),
 			  *connection;
@@ -571,7 +571,7 @@ upstream_start(struct worker *worker, const struct upstream_options *options,
 		.heard_ms = uv_now(&worker->loop),
 	};
 	outgoing->errand = options->upstream->address_count == 0 ? NULL :
-	    errand_make(worker, options);
+	    connect_state_make(worker, options);
 	if (outgoing->errand == NULL) {
 		free(outgoing);
 		return NULL;

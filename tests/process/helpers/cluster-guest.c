@@ -171,7 +171,7 @@ came(void *context, const char *node, uint16_t type, const void *bytes,
 
 	(void)context;
 	(void)node;
-	if (type != MESSAGE_ANSWER || length < 8 || passed_answer_decode(
+	if (type != MESSAGE_ANSWER || length < 8 || passed_reply_decode(
 	    number + 8, length - 8, &answer) != 0)
 		return;
 	printf("%d: %d\n", number[0], answer.reply);

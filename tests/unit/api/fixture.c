@@ -101,7 +101,7 @@ answer_as_older(const struct fixture *fixture, api_passed *done,
 	size_t length;
 	void *bytes;
 
-	CU_ASSERT_EQUAL_FATAL(passed_answer_encode(&answer, &bytes, &length),
+	CU_ASSERT_EQUAL_FATAL(passed_reply_encode(&answer, &bytes, &length),
 	    0);
 	done(done_context, REPLY_OK, bytes, length);
 	free(bytes);
@@ -252,7 +252,7 @@ on_answer(void *context, const void *bytes, size_t length)
 {
 	struct passed_answer answer;
 
-	CU_ASSERT_EQUAL_FATAL(passed_answer_decode(bytes, length, &answer),
+	CU_ASSERT_EQUAL_FATAL(passed_reply_decode(bytes, length, &answer),
 	    0);
 	*(int *)context = answer.reply;
 }

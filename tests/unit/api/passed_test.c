@@ -104,9 +104,9 @@ response_round_trip(void)
 	size_t length, i;
 	void *bytes;
 
-	CU_ASSERT_EQUAL_FATAL(passed_answer_encode(&sent, &bytes, &length),
+	CU_ASSERT_EQUAL_FATAL(passed_reply_encode(&sent, &bytes, &length),
 	    0);
-	CU_ASSERT_EQUAL_FATAL(passed_answer_decode(bytes, length, &answer),
+	CU_ASSERT_EQUAL_FATAL(passed_reply_decode(bytes, length, &answer),
 	    0);
 	/* A reply code that this version does not know is preserved. */
 	CU_ASSERT_EQUAL(answer.reply, 3999);
@@ -115,7 +115,7 @@ response_round_trip(void)
 	CU_ASSERT_EQUAL(answer.body_bytes, 3);
 	CU_ASSERT_EQUAL(memcmp(answer.body, "a\0b", 3), 0);
 	for (i = 0; i < length - 3; i++)
-		CU_ASSERT_EQUAL(passed_answer_decode(bytes, i, &answer),
+		CU_ASSERT_EQUAL(passed_reply_decode(bytes, i, &answer),
 		    -EPROTO);
 	free(bytes);
 }

@@ -207,7 +207,7 @@ heartbeats_start_promptly_after_transfer(void)
 static bool
 is_equal_when_told(void)
 {
-	consensus_tell_commit(group[0].consensus);
+	consensus_send_commit(group[0].consensus);
 	return group_is_equal();
 }
 

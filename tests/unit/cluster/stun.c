@@ -62,10 +62,10 @@ rfc_5769_responses_parsed(void)
 	struct sockaddr_storage outer;
 	int code;
 
-	CU_ASSERT_EQUAL(stun_answer_read(test_ipv4, sizeof(test_ipv4),
+	CU_ASSERT_EQUAL(stun_response_read(test_ipv4, sizeof(test_ipv4),
 	    test_id, &outer, &code), 0);
 	check_outer(&outer, "192.0.2.1", 32853);
-	CU_ASSERT_EQUAL(stun_answer_read(test_ipv6, sizeof(test_ipv6),
+	CU_ASSERT_EQUAL(stun_response_read(test_ipv6, sizeof(test_ipv6),
 	    test_id, &outer, &code), 0);
 	check_outer(&outer, "2001:db8:1234:5678:11:2233:4455:6677", 32853);
 }
@@ -79,7 +79,7 @@ damaged_response_rejected(void)
 	int code;
 
 	for (i = 0; i < sizeof(answer); i++)
-		CU_ASSERT_EQUAL(stun_answer_read(test_ipv6, i, test_id,
+		CU_ASSERT_EQUAL(stun_response_read(test_ipv6, i, test_id,
 		    &outer, &code), -EBADMSG);
 	for (i = 0; i < sizeof(answer) * 8; i++) {
 		memcpy(answer, test_ipv6, sizeof(answer));
@@ -87,7 +87,7 @@ damaged_response_rejected(void)
 		/*
 		 * If the fingerprint's type is hit, the address is still valid.
 		 */
-		if (stun_answer_read(answer, sizeof(answer), test_id, &outer,
+		if (stun_response_read(answer, sizeof(answer), test_id, &outer,
 		    &code) == 0)
 			check_outer(&outer,
 			    "2001:db8:1234:5678:11:2233:4455:6677", 32853);

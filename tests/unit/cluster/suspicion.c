@@ -63,7 +63,7 @@ look(void)
 	struct suspicions *suspicions = &world.suspicions;
 	struct suspicion_decision decision;
 
-	while (suspicion_look(suspicions, world.now_ms, &decision)) {
+	while (suspicion_poll(suspicions, world.now_ms, &decision)) {
 		CU_ASSERT_FATAL(decision.node >= 0 &&
 		    decision.node < world.nodes);
 		if (decision.witness < 0) {

@@ -213,7 +213,7 @@ look(struct suspicions *suspicions, int64_t now_ms)
 	struct suspicion_decision decision;
 	struct sender *sender;
 
-	while (suspicion_look(suspicions, now_ms, &decision)) {
+	while (suspicion_poll(suspicions, now_ms, &decision)) {
 		sender = &senders[decision.node];
 		if (decision.witness >= 0) {
 			suspicion_answered(suspicions, decision.node,

@@ -203,7 +203,7 @@ sample(struct work *work, struct work_question question)
 	question.round = &round;
 	question.in_doubt = true;
 	question.now_ns = work->at_ns + WORK_LIST_NS;
-	work_look(work, &question, &report);
+	work_sample(work, &question, &report);
 	work_round_end(&round);
 	return report;
 }

@@ -104,7 +104,7 @@ look_in(struct work_round *round, struct work *work, uint64_t inode, uid_t uid)
 		.has_runners = true, .in_doubt = true, .now_ns = now_ns() };
 	struct work_report report;
 
-	work_look(work, &question, &report);
+	work_sample(work, &question, &report);
 	return report;
 }
 

@@ -331,12 +331,12 @@ author_marks_follow_live_parameters(void)
 	char *text;
 
 	CU_ASSERT_EQUAL(override(other, &setting, 1, ""), 0);
-	config_take_live(config, other);
+	config_swap_live(config, other);
 	text = normal_form(config);
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "by alice"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "name: a\n"));
 	free(text);
-	config_take_live(config, other);
+	config_swap_live(config, other);
 	text = normal_form(config);
 	CU_ASSERT_PTR_NULL(strstr(text, "by alice"));
 	free(text);

@@ -282,7 +282,7 @@ differences_give_path_values_and_effect_time(void)
 	    "backends[0].spread > restart\n"
 	    "backends[0].tune > restart\n");
 	free(text);
-	config_take_live(from, to);
+	config_swap_live(from, to);
 	CU_ASSERT_EQUAL(from->collect.interval_ms, 60000);
 	CU_ASSERT_EQUAL(from->collect.gpu, CONFIG_GPU_OFF);
 	CU_ASSERT_EQUAL(from->fault_tolerance.redundancy.max_factor, 7);

@@ -138,12 +138,12 @@ only_complete_and_better_baselines_loaded(void)
 	bytes = baselines_save(&unusual.baselines, &length);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(bytes);
 	for (cut = 1; cut < length / 2; cut = cut * 3 / 2 + 1)
-		CU_ASSERT_EQUAL(baselines_take(&other, bytes, cut), -EBADMSG);
+		CU_ASSERT_EQUAL(baselines_adopt(&other, bytes, cut), -EBADMSG);
 	CU_ASSERT_FALSE(baselines_know(&other));
-	CU_ASSERT_EQUAL(baselines_take(&other, bytes, length), 2);
+	CU_ASSERT_EQUAL(baselines_adopt(&other, bytes, length), 2);
 	CU_ASSERT_TRUE(baselines_know(&other));
 	run(HOUR, 1, 1);
-	CU_ASSERT_EQUAL(baselines_take(&unusual.baselines, bytes, length), 0);
+	CU_ASSERT_EQUAL(baselines_adopt(&unusual.baselines, bytes, length), 0);
 	baselines_free(&other);
 	free(bytes);
 	end();

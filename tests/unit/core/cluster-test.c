@@ -141,7 +141,7 @@ on_performed(void *context, const void *bytes, size_t length)
 	struct passed_answer passed;
 
 	(void)context;
-	CU_ASSERT_EQUAL_FATAL(passed_answer_decode(bytes, length, &passed),
+	CU_ASSERT_EQUAL_FATAL(passed_reply_decode(bytes, length, &passed),
 	    0);
 	answer = json_loadb(passed.body, passed.body_bytes, 0, NULL);
 }

@@ -279,9 +279,9 @@ static void
 replicas_checked_at_configured_interval(void)
 {
 	begin();
-	CU_ASSERT_EQUAL(copies_look_ms(&config), 5000);
+	CU_ASSERT_EQUAL(copies_poll_ms(&config), 5000);
 	config.fault_tolerance.redundancy.update_interval_ms = 60000;
-	CU_ASSERT_EQUAL(copies_look_ms(&config), 60000);
+	CU_ASSERT_EQUAL(copies_poll_ms(&config), 60000);
 	end();
 }
 

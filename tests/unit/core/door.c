@@ -69,7 +69,7 @@ shared_applied(const struct shared *shared)
 }
 
 void
-shared_mended_told(struct shared *shared)
+shared_repair_logged(struct shared *shared)
 {
 	shared->mended[0] = '\0';
 }

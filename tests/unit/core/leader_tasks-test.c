@@ -233,7 +233,7 @@ static struct row_node draining;
 static enum node_drain
 look(double in_flight, int64_t now_ms)
 {
-	return drain_watch_look(&watch, &draining, in_flight, now_ms, 100,
+	return drain_watch_update(&watch, &draining, in_flight, now_ms, 100,
 	    INTERVAL_MS);
 }
 

@@ -239,7 +239,7 @@ recall(void *context, const char *name, struct notices_told *told)
 	const char *const *texts = context;
 
 	for (; *texts != NULL; texts++)
-		notices_take(told, name, *texts, 50000);
+		notices_replay(told, name, *texts, 50000);
 }
 
 /* The audit texts are listed newest first, in the order they are read. */

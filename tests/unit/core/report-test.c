@@ -59,11 +59,11 @@ take_step(void)
 	struct flight_record *record;
 	int error;
 
-	CU_ASSERT_EQUAL_FATAL(report_take(&report, tables, 1), 0);
+	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
 	record = report_step(&report);
 	if (record == NULL)
 		return 1;
-	error = reported_take(&reported, record, record->bytes);
+	error = reported_apply(&reported, record, record->bytes);
 	free(record);
 	return error;
 }
@@ -78,7 +78,7 @@ take_key(void)
 	for (part = 0; part < parts && error == 0; part++) {
 		record = report_part(&report, part);
 		CU_ASSERT_PTR_NOT_NULL_FATAL(record);
-		error = reported_take(&reported, record, record->bytes);
+		error = reported_apply(&reported, record, record->bytes);
 		free(record);
 	}
 	return error;
@@ -149,7 +149,7 @@ reports_of_several_nodes_merged(void)
 		table_image_init(&publisher.tables[table], table,
 		    &segment_core_schema.tables[table]);
 	name_node("n1", 3);
-	CU_ASSERT_EQUAL(report_take(&report, tables, 1), 0);
+	CU_ASSERT_EQUAL(report_capture(&report, tables, 1), 0);
 	merge_begin(&publisher);
 	CU_ASSERT_EQUAL(merge_add(&publisher, "n1", &report.now, NULL, NULL),
 	    0);
@@ -258,7 +258,7 @@ take_other(struct flight_image *image, enum flight_kind kind)
 	    image->schema_bytes) : flight_record_key(image, 7, &bits);
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(record);
-	CU_ASSERT_EQUAL(reported_take(&reported, record, record->bytes), 0);
+	CU_ASSERT_EQUAL(reported_apply(&reported, record, record->bytes), 0);
 	free(record);
 	free(bits.bytes);
 }
@@ -323,7 +323,7 @@ take_farewell(void)
 	struct flight_record *record = report_farewell();
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(record);
-	CU_ASSERT_EQUAL(reported_take(&reported, record, record->bytes),
+	CU_ASSERT_EQUAL(reported_apply(&reported, record, record->bytes),
 	    -EBADMSG);
 	CU_ASSERT_STRING_EQUAL(node()->name, "n9");
 	free(record);

@@ -35,7 +35,7 @@ links_send(struct links *links, const char *node, uint16_t type,
 	(void)type;
 	frames++;
 	waiting = LINKS_WAITING_BYTES_MAX / 2;
-	CU_ASSERT_EQUAL(reported_take(&reported, bytes, length), 0);
+	CU_ASSERT_EQUAL(reported_apply(&reported, bytes, length), 0);
 	return 0;
 }
 
@@ -85,7 +85,7 @@ name_rows(double in_flight)
 		    name, DROVER_MODEL_STATE_STORED);
 	}
 	table_image_end(&tables[DROVER_TABLE_MODEL], NULL, NULL);
-	CU_ASSERT_EQUAL_FATAL(report_take(&report, tables, 1), 0);
+	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
 }
 
 static unsigned int

@@ -27,7 +27,7 @@ parsed(struct ctl_options *options, char **argv)
 
 	while (argv[argc] != NULL)
 		argc++;
-	return options_parse(options, argc, argv);
+	return ctl_options_parse(options, argc, argv);
 }
 
 static void

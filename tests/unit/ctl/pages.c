@@ -97,7 +97,7 @@ check_page(const char *name)
 			CU_FAIL("no words");
 			continue;
 		}
-		if (options_parse(&options, (int)words.we_wordc,
+		if (ctl_options_parse(&options, (int)words.we_wordc,
 		    words.we_wordv) != 0 || !has_id(&options.call)) {
 			fprintf(stderr, "%s: %s\n", name, call);
 			CU_FAIL("droverctl does not take it");

@@ -20,7 +20,7 @@
 static const struct telemetry_source source = { .node = "n1",
 	.host = "vm \"a\"", .address = "10.0.0.1", .port = 11435,
 	.scheme = "http" };
-static struct json_text text;
+static struct json_writer text;
 
 /*
  * Encode an access log line and parse the span.  On failure, sets *error and

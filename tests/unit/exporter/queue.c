@@ -13,17 +13,17 @@ static void
 put(unsigned int number, int64_t time_ns)
 {
 	struct queue_place place = { 1, number };
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 
-	text_add_integer(&text, number);
-	queue_put(&queue, &text, time_ns, &place, NOW_NS);
-	text_free(&text);
+	json_writer_integer(&text, number);
+	queue_add(&queue, &text, time_ns, &place, NOW_NS);
+	json_writer_free(&text);
 }
 
 static void
 records_sent_in_order_in_batches(void)
 {
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	unsigned int i;
 
 	for (i = 0; i < QUEUE_BATCH_MAX + 2; i++)
@@ -41,7 +41,7 @@ records_sent_in_order_in_batches(void)
 	queue_remove(&queue, 2);
 	CU_ASSERT_PTR_NULL(queue_place(&queue));
 	CU_ASSERT_EQUAL(queue.lost, 0);
-	text_free(&text);
+	json_writer_free(&text);
 }
 
 static void

@@ -75,22 +75,22 @@ reading_continues_in_next_log(void)
 	begin();
 	CU_ASSERT_EQUAL_FATAL(tail_open(&tail, directory, NULL), 0);
 	add(path, "one\n");
-	tail_look(&tail);
+	tail_poll(&tail);
 	CU_ASSERT_STRING_EQUAL(next(), "one");
 	CU_ASSERT_EQUAL(rename(path, former), 0);
 	add(path, "three\n");
 	/* A router may still write to the old file after the rotation. */
-	tail_look(&tail);
+	tail_poll(&tail);
 	add(former, "two\n");
 	CU_ASSERT_STRING_EQUAL(next(), "two");
 	for (i = 0; i < 3; i++) {
 		CU_ASSERT_STRING_EQUAL(next(), "");
-		tail_look(&tail);
+		tail_poll(&tail);
 	}
 	CU_ASSERT_STRING_EQUAL(next(), "three");
 	/* The log is truncated. */
 	CU_ASSERT_EQUAL(truncate(path, 0), 0);
-	tail_look(&tail);
+	tail_poll(&tail);
 	add(path, "four\n");
 	CU_ASSERT_STRING_EQUAL(next(), "four");
 	end();
@@ -104,7 +104,7 @@ new_reader_resumes_at_last_position(void)
 	begin();
 	CU_ASSERT_EQUAL_FATAL(tail_open(&tail, directory, NULL), 0);
 	add(path, "one\ntwo\n");
-	tail_look(&tail);
+	tail_poll(&tail);
 	CU_ASSERT_STRING_EQUAL(next(), "one");
 	place = tail.place;
 	tail_close(&tail);
@@ -129,7 +129,7 @@ unterminated_line_skipped(void)
 	for (i = 0; i < TAIL_LINE_BYTES_MAX / 16 + 10; i++)
 		add(path, "0123456789abcdef");
 	add(path, "\nnext\n");
-	tail_look(&tail);
+	tail_poll(&tail);
 	/*
 	 * The tail of the overlong line is returned first, as an invalid line.
 	 */

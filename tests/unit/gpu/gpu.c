@@ -68,7 +68,7 @@ every_gpu_metric_read_in_unit(void)
 	script("");
 	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
 	    0, why), 0);
-	CU_ASSERT_EQUAL(sampler_take(&sampler, devices), 2);
+	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT_STRING_EQUAL(devices[1].name, "gpu/1");
 	CU_ASSERT_STRING_EQUAL(devices[1].label, "Fake Tesla F1");
 	CU_ASSERT_EQUAL(devices[1].kind, DROVER_DEVICE_KIND_GPU);
@@ -103,7 +103,7 @@ unsupported_metrics_nan(void)
 	    "result nvmlDeviceGetUtilizationRates/1 3\n");
 	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
 	    0, why), 0);
-	sampler_take(&sampler, devices);
+	sampler_read(&sampler, devices);
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_ecc_corrected)));
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_busy), 40);
 	CU_ASSERT(isnan(value(1, DEVICE_METRIC_busy)));
@@ -120,7 +120,7 @@ old_driver_reports_metrics_it_has(void)
 	script("");
 	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_OLD,
 	    0, why), 0);
-	CU_ASSERT_EQUAL(sampler_take(&sampler, devices), 2);
+	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_busy), 40);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_clock_reasons), 4);
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_power_limit)));
@@ -173,14 +173,14 @@ lost_gpu_nan_and_others_still_work(void)
 	script("");
 	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
 	    0, why), 0);
-	sampler_take(&sampler, devices);
+	sampler_read(&sampler, devices);
 	CU_ASSERT_FALSE(sampler_lost_any(&sampler));
 	/*
 	 * Utilization is read before the loss is noticed, and must be
 	 * discarded.
 	 */
 	script("result nvmlDeviceGetTemperature/1 15\nxid 1 79\n");
-	sampler_take(&sampler, devices);
+	sampler_read(&sampler, devices);
 	CU_ASSERT(sampler_lost_any(&sampler));
 	CU_ASSERT(isnan(value(1, DEVICE_METRIC_busy)));
 	CU_ASSERT(isnan(value(1, DEVICE_METRIC_temperature)));
@@ -201,7 +201,7 @@ gpu_without_handle_keeps_index(void)
 	script("result nvmlDeviceGetHandleByIndex_v2/0 15\n");
 	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
 	    0, why), 0);
-	CU_ASSERT_EQUAL(sampler_take(&sampler, devices), 2);
+	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_busy)));
 	CU_ASSERT_STRING_EQUAL(devices[1].name, "gpu/1");
 	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_busy), 41);
@@ -218,7 +218,7 @@ excluded_gpu_not_queried(void)
 	    "hang nvmlDeviceGetPowerUsage/0\n");
 	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
 	    1, why), 0);
-	CU_ASSERT_EQUAL(sampler_take(&sampler, devices), 2);
+	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_busy)));
 	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].label, "not sampled"));
 	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_busy), 41);
@@ -257,7 +257,7 @@ await_report(struct gpu_worker *worker, struct worker_report *report)
 {
 	struct pollfd slot = { .fd = worker->news, .events = POLLIN };
 
-	return poll(&slot, 1, 10000) == 1 && worker_take(worker, report);
+	return poll(&slot, 1, 10000) == 1 && gpu_worker_poll(worker, report);
 }
 
 static void
@@ -269,7 +269,7 @@ hung_call_detected_and_named(void)
 	int i;
 
 	script("");
-	CU_ASSERT_EQUAL_FATAL(worker_start(&worker, FAKE_NVML_NEW, &none,
+	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(&worker, FAKE_NVML_NEW, &none,
 	    20000000), 0);
 	CU_ASSERT_FATAL(await_report(&worker, &report));
 	CU_ASSERT_EQUAL(report.state, WORKER_SAMPLING);
@@ -277,7 +277,7 @@ hung_call_detected_and_named(void)
 	script("hang nvmlDeviceGetPowerUsage/1\n");
 	/* A descheduled worker may appear stuck in an earlier call first. */
 	for (i = 0; i < 1000; i++) {
-		if (worker_stuck(&worker, 100000000, text, sizeof(text)) &&
+		if (gpu_worker_stuck(&worker, 100000000, text, sizeof(text)) &&
 		    strncmp(text, "nvmlDeviceGetPowerUsage on gpu/1 has not",
 		    40) == 0)
 			break;
@@ -285,7 +285,7 @@ hung_call_detected_and_named(void)
 	}
 	CU_ASSERT(i < 1000);
 	/* The last report must still be available. */
-	(void)worker_take(&worker, &report);
+	(void)gpu_worker_poll(&worker, &report);
 	CU_ASSERT_EQUAL(report.devices[0].value[DEVICE_METRIC_busy], 40);
 }
 
@@ -295,7 +295,7 @@ worker_reports_missing_library(void)
 	static struct gpu_worker worker;
 	static struct worker_report report;
 
-	CU_ASSERT_EQUAL_FATAL(worker_start(&worker, "libno-nvml.so", &none,
+	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(&worker, "libno-nvml.so", &none,
 	    1), 0);
 	CU_ASSERT_FATAL(await_report(&worker, &report));
 	CU_ASSERT_EQUAL(report.state, WORKER_ABSENT);
@@ -367,9 +367,9 @@ segment_shows_every_gpu_and_events(void)
 
 	CU_ASSERT_FATAL(mkdtemp(directory) != NULL);
 	snprintf(path, sizeof(path), "%s/gpu.seg", directory);
-	CU_ASSERT_EQUAL_FATAL(publisher_open(&publisher, path, "n1"), 0);
+	CU_ASSERT_EQUAL_FATAL(gpu_publisher_open(&publisher, path, "n1"), 0);
 	report_make(&report, 2);
-	CU_ASSERT_EQUAL(publisher_show(&publisher, &report), 0);
+	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
 	row_read(path, 1, &row);
 	CU_ASSERT_STRING_EQUAL(row.name, "gpu/1");
 	CU_ASSERT_STRING_EQUAL(row.node, "n1");
@@ -378,19 +378,19 @@ segment_shows_every_gpu_and_events(void)
 	report.devices[1].value[DEVICE_METRIC_xid_errors] = 1;
 	report.devices[1].value[DEVICE_METRIC_xid_last] = 79;
 	report.lost[1] = true;
-	CU_ASSERT_EQUAL(publisher_show(&publisher, &report), 0);
-	CU_ASSERT_EQUAL(publisher_show(&publisher, &report), 0);
+	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
+	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
 	CU_ASSERT_EQUAL(events_of(path, "gpu.xid"), 1);
 	CU_ASSERT_EQUAL(events_of(path, "gpu.lost"), 1);
 	report.count = 1;
-	CU_ASSERT_EQUAL(publisher_show(&publisher, &report), 0);
+	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
 	row_read(path, 1, &row);
 	CU_ASSERT_EQUAL(row.name[0], '\0');
-	CU_ASSERT_EQUAL(publisher_hung(&publisher, "stuck"), 0);
+	CU_ASSERT_EQUAL(gpu_publisher_hung(&publisher, "stuck"), 0);
 	row_read(path, 0, &row);
 	CU_ASSERT(isnan(row.power));
 	CU_ASSERT_EQUAL(events_of(path, "process.hung"), 1);
-	publisher_close(&publisher);
+	gpu_publisher_close(&publisher);
 	unlink(path);
 	rmdir(directory);
 }

@@ -37,16 +37,16 @@ static void
 on_head(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	static char body[ANSWER_BYTES];
-	const struct httpd_answer whole = { .status = 200,
+	const struct httpd_reply whole = { .status = 200,
 		.length = sizeof(body), .part = body,
 		.part_bytes = sizeof(body) };
 	char text[512];
-	struct lines head = { .text = text, .room = sizeof(text) };
+	struct buf head = { .text = text, .room = sizeof(text) };
 
 	(void)bytes;
 	(void)length;
 	httpd_begin_head(&head, &whole);
-	(void)httpd_answer(http, &head, &whole);
+	(void)httpd_respond(http, &head, &whole);
 	httpd_next(http);
 	server.answered++;
 }

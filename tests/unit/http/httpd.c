@@ -42,13 +42,13 @@ static void
 answer(struct httpd_connection *http, int status, const char *text,
     int64_t length)
 {
-	struct httpd_answer whole = { .status = status, .type = "text/plain",
+	struct httpd_reply whole = { .status = status, .type = "text/plain",
 		.length = length, .part = text, .part_bytes = strlen(text) };
 	char bytes[512];
-	struct lines head = { .text = bytes, .room = sizeof(bytes) };
+	struct buf head = { .text = bytes, .room = sizeof(bytes) };
 
 	httpd_begin_head(&head, &whole);
-	CU_ASSERT_EQUAL(httpd_answer(http, &head, &whole), 0);
+	CU_ASSERT_EQUAL(httpd_respond(http, &head, &whole), 0);
 }
 
 static void

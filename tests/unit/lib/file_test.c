@@ -43,16 +43,16 @@ holds(const char *wanted)
 static void
 pieces_become_one_file(void)
 {
-	const struct durable_piece pieces[] = { { "a line\n", 7 }, { "", 0 },
+	const struct file_piece pieces[] = { { "a line\n", 7 }, { "", 0 },
 		{ "and more", 8 } };
 	struct stat status;
 
 	begin();
-	CU_ASSERT_EQUAL(durable_write(path, 0600, pieces, 3), 0);
+	CU_ASSERT_EQUAL(file_save(path, 0600, pieces, 3), 0);
 	holds("a line\nand more");
 	CU_ASSERT_EQUAL(stat(path, &status), 0);
 	CU_ASSERT_EQUAL(status.st_mode & 0777, 0600);
-	CU_ASSERT_EQUAL(durable_write(path, 0600, pieces, 1), 0);
+	CU_ASSERT_EQUAL(file_save(path, 0600, pieces, 1), 0);
 	holds("a line\n");
 	CU_ASSERT_NOT_EQUAL(access(new, F_OK), 0);
 	end();
@@ -61,16 +61,16 @@ pieces_become_one_file(void)
 static void
 failed_write_keeps_old_file(void)
 {
-	const struct durable_piece first = { "first", 5 };
-	const struct durable_piece second = { "second", 6 };
+	const struct file_piece first = { "first", 5 };
+	const struct file_piece second = { "second", 6 };
 
 	begin();
-	CU_ASSERT_EQUAL(durable_write(path, 0600, &first, 1), 0);
+	CU_ASSERT_EQUAL(file_save(path, 0600, &first, 1), 0);
 	CU_ASSERT_EQUAL(mkdir(new, 0700), 0);
-	CU_ASSERT_EQUAL(durable_write(path, 0600, &second, 1), -EISDIR);
+	CU_ASSERT_EQUAL(file_save(path, 0600, &second, 1), -EISDIR);
 	holds("first");
 	rmdir(new);
-	CU_ASSERT_EQUAL(durable_write("/nonexistent/file", 0600, &second, 1),
+	CU_ASSERT_EQUAL(file_save("/nonexistent/file", 0600, &second, 1),
 	    -ENOENT);
 	end();
 }
@@ -81,7 +81,7 @@ mode_with(unsigned int flags)
 	struct stat status = { .st_mode = 0 };
 	mode_t mask = umask(077);
 
-	CU_ASSERT_EQUAL(durable_replace(path, 0644, NULL, 0, flags), 0);
+	CU_ASSERT_EQUAL(file_replace(path, 0644, NULL, 0, flags), 0);
 	umask(mask);
 	CU_ASSERT_EQUAL(stat(path, &status), 0);
 	return status.st_mode & 0777;
@@ -91,19 +91,19 @@ static void
 only_shared_files_override_umask(void)
 {
 	begin();
-	CU_ASSERT_EQUAL(mode_with(DURABLE_SHARED), 0644);
-	CU_ASSERT_EQUAL(mode_with(DURABLE_UNSYNCED), 0600);
+	CU_ASSERT_EQUAL(mode_with(FILE_SHARED), 0644);
+	CU_ASSERT_EQUAL(mode_with(FILE_UNSYNCED), 0600);
 	end();
 }
 
 static void
 leftover_symlink_not_followed(void)
 {
-	const struct durable_piece piece = { "first", 5 };
+	const struct file_piece piece = { "first", 5 };
 
 	begin();
 	CU_ASSERT_EQUAL(symlink("other", new), 0);
-	CU_ASSERT_EQUAL(durable_write(path, 0600, &piece, 1), 0);
+	CU_ASSERT_EQUAL(file_save(path, 0600, &piece, 1), 0);
 	holds("first");
 	/* The rmdir() in end() fails if the link's target was created. */
 	end();

@@ -69,7 +69,7 @@ look(int64_t ms)
 	memcpy(before, nodes, sizeof(before));
 	do {
 		now_ms += 1000;
-		count = placement_look(&(struct placement_case){ sites, SITES,
+		count = placement_plan(&(struct placement_case){ sites, SITES,
 		    models, MODELS, now_ms }, moves, 8);
 		memcpy(nodes, before, sizeof(before));
 		for (i = 0; i < MODELS * SITES; i++)
@@ -344,7 +344,7 @@ unplaceable_models_do_not_block_others(void)
 		many[i].labels = i < MANY - 1 ? "none" : "";
 		many[i].history = &their[i];
 	}
-	CU_ASSERT_EQUAL_FATAL(placement_look(&(struct placement_case){ sites,
+	CU_ASSERT_EQUAL_FATAL(placement_plan(&(struct placement_case){ sites,
 	    SITES, many, MANY, now_ms }, all, ROOM), PLACEMENT_UNMET_MAX + 1);
 	CU_ASSERT_EQUAL(all[PLACEMENT_UNMET_MAX].kind, PLACEMENT_ADD);
 }

@@ -17,7 +17,7 @@ say(const char *line, const char *token, int count)
 	snprintf(text, sizeof(text), "%.*s%s%s", before, line, token,
 	    line + before + 1);
 	while (count-- > 0)
-		alike_in_lines(&alike, text, strlen(text));
+		token_repeat_in_lines(&alike, text, strlen(text));
 	return alike.count;
 }
 
@@ -83,10 +83,10 @@ split_token_skipped(void)
 
 	for (cut = 0; cut <= strlen(line); cut++) {
 		memset(&alike, 0, sizeof(alike));
-		alike_in_lines(&alike, line, strlen(line));
-		alike_in_lines(&alike, line, cut);
-		alike_in_lines(&alike, line + cut, strlen(line) - cut);
-		alike_in_lines(&alike, line, strlen(line));
+		token_repeat_in_lines(&alike, line, strlen(line));
+		token_repeat_in_lines(&alike, line, cut);
+		token_repeat_in_lines(&alike, line + cut, strlen(line) - cut);
+		token_repeat_in_lines(&alike, line, strlen(line));
 		CU_ASSERT(alike.count == 2 || alike.count == 3);
 	}
 }
@@ -108,7 +108,7 @@ only_tokens_are_counted(void)
 	    "data: [DONE]\n\n";
 
 	memset(&alike, 0, sizeof(alike));
-	alike_in_lines(&alike, answer, strlen(answer));
+	token_repeat_in_lines(&alike, answer, strlen(answer));
 	CU_ASSERT_EQUAL(alike.tokens, 3);
 	CU_ASSERT_EQUAL(alike.count, 1);
 	CU_ASSERT_EQUAL(alike.ends, 1);
@@ -126,7 +126,7 @@ tool_calls_are_counted_with_any_spacing(void)
 	    "data: {\"finish_reason\": \"tool_calls\"}\n\n";
 
 	memset(&alike, 0, sizeof(alike));
-	alike_in_lines(&alike, answer, strlen(answer));
+	token_repeat_in_lines(&alike, answer, strlen(answer));
 	CU_ASSERT_EQUAL(alike.tokens, 3);
 	CU_ASSERT_EQUAL(alike.count, 0);
 	CU_ASSERT_EQUAL(alike.ends, 1);
@@ -135,7 +135,7 @@ tool_calls_are_counted_with_any_spacing(void)
 static uint32_t
 tail(const char *text)
 {
-	return alike_in_tail(text, strlen(text));
+	return token_repeat_in_tail(text, strlen(text));
 }
 
 static void
@@ -159,7 +159,7 @@ non_streaming_response_judged_by_end(void)
 	    "31,31,31,31,31],\"total_duration\":5}"), 20);
 	CU_ASSERT_EQUAL(tail("0.1,0.25,0.125,0.5,0.1,0.75],\"usage\":{}}"),
 	    0);
-	CU_ASSERT_EQUAL(alike_in_tail("", 0), 0);
+	CU_ASSERT_EQUAL(token_repeat_in_tail("", 0), 0);
 }
 
 static const struct suite_test tests[] = {

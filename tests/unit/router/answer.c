@@ -50,17 +50,17 @@ hear(const char *text, size_t piece, bool end, struct heard *heard)
 	int result = 0;
 
 	memset(heard, 0, sizeof(*heard));
-	reader_init(&reader, &events);
-	reader_reset(&reader, heard);
+	response_parser_init(&reader, &events);
+	response_parser_reset(&reader, heard);
 	for (at = 0; result == 0 && at < length; at += count) {
 		count = length - at < piece ? length - at : piece;
-		result = reader_feed(&reader, text + at, count);
+		result = response_parser_feed(&reader, text + at, count);
 	}
 	if (result == 0 && end)
-		result = reader_finish(&reader);
+		result = response_parser_finish(&reader);
 	if (result == 1 && reader.keep)
 		result = 2;
-	reader_free(&reader);
+	response_parser_free(&reader);
 	return result;
 }
 
@@ -144,23 +144,23 @@ token_counts_parsed(void)
 	    "\"output_tokens\":11}},\"type\":\"response.completed\"}\n\n",
 	    messages[] = "{\"usage\":{\"cache_read_input_tokens\":16,"
 	    "\"input_tokens\":1,\"output_tokens\":4}}";
-	struct tokens said = tokens_said(ollama, strlen(ollama));
+	struct tokens said = token_count_reported(ollama, strlen(ollama));
 
 	CU_ASSERT_EQUAL(said.prompt, 26);
 	CU_ASSERT_EQUAL(said.generated, 298);
-	said = tokens_said(openai, strlen(openai));
+	said = token_count_reported(openai, strlen(openai));
 	CU_ASSERT_EQUAL(said.prompt, 7);
 	CU_ASSERT_EQUAL(said.generated, 11);
-	said = tokens_said(llama, strlen(llama));
+	said = token_count_reported(llama, strlen(llama));
 	CU_ASSERT_EQUAL(said.prompt, 907);
 	CU_ASSERT_EQUAL(said.generated, 4);
-	said = tokens_said(responses, strlen(responses));
+	said = token_count_reported(responses, strlen(responses));
 	CU_ASSERT_EQUAL(said.prompt, 7);
 	CU_ASSERT_EQUAL(said.generated, 11);
-	said = tokens_said(messages, strlen(messages));
+	said = token_count_reported(messages, strlen(messages));
 	CU_ASSERT_EQUAL(said.prompt, 17);
 	CU_ASSERT_EQUAL(said.generated, 4);
-	said = tokens_said("{}", 2);
+	said = token_count_reported("{}", 2);
 	CU_ASSERT_EQUAL(said.prompt + said.generated, 0);
 }
 
@@ -175,11 +175,13 @@ prompt_speed_parsed(void)
 	    cached[] = "{\"timings\":{\"cache_n\":900,\"prompt_n\":1,"
 	    "\"prompt_ms\":25.1,\"prompt_per_second\":39.8}}";
 
-	CU_ASSERT_DOUBLE_EQUAL(tokens_said(ollama,
+	CU_ASSERT_DOUBLE_EQUAL(token_count_reported(ollama,
 	    strlen(ollama)).prompt_speed, 250, 0.1);
-	CU_ASSERT_EQUAL(tokens_said(llama, strlen(llama)).prompt_speed, 255);
-	CU_ASSERT_EQUAL(tokens_said(cached, strlen(cached)).prompt_speed, 0);
-	CU_ASSERT_EQUAL(tokens_said("{}", 2).prompt_speed, 0);
+	CU_ASSERT_EQUAL(token_count_reported(llama, strlen(llama)).prompt_speed,
+	    255);
+	CU_ASSERT_EQUAL(token_count_reported(cached,
+	    strlen(cached)).prompt_speed, 0);
+	CU_ASSERT_EQUAL(token_count_reported("{}", 2).prompt_speed, 0);
 }
 
 /* Content-Length describes a body that is not sent. */
@@ -192,13 +194,13 @@ response_to_head_has_no_body(void)
 	struct reader reader;
 	struct heard heard = { 0 };
 
-	reader_init(&reader, &events);
-	reader_reset(&reader, &heard);
+	response_parser_init(&reader, &events);
+	response_parser_reset(&reader, &heard);
 	reader.bare = true;
-	CU_ASSERT_EQUAL(reader_feed(&reader, text, strlen(text)), 1);
+	CU_ASSERT_EQUAL(response_parser_feed(&reader, text, strlen(text)), 1);
 	CU_ASSERT_EQUAL(heard.status, 404);
 	CU_ASSERT(reader.keep);
-	reader_free(&reader);
+	response_parser_free(&reader);
 }
 
 static const struct suite_test tests[] = {

@@ -190,14 +190,14 @@ deterministic_requests_recognized(void)
 static void
 complete_responses_recognized(void)
 {
-	CU_ASSERT(cache_answer_is_whole(json("{\"done\":true}\n")));
-	CU_ASSERT(cache_answer_is_whole(json("{\"error\":null}")));
-	CU_ASSERT(cache_answer_is_whole(json("[{\"index\":0}]")));
-	CU_ASSERT_FALSE(cache_answer_is_whole(json("")));
-	CU_ASSERT_FALSE(cache_answer_is_whole(json("{\"done\":false}")));
-	CU_ASSERT_FALSE(cache_answer_is_whole(json("{\"error\":\"no\"}")));
-	CU_ASSERT_FALSE(cache_answer_is_whole(json("{\"data\":[1,2")));
-	CU_ASSERT_FALSE(cache_answer_is_whole(json("[{\"index\":0},")));
+	CU_ASSERT(cache_response_is_whole(json("{\"done\":true}\n")));
+	CU_ASSERT(cache_response_is_whole(json("{\"error\":null}")));
+	CU_ASSERT(cache_response_is_whole(json("[{\"index\":0}]")));
+	CU_ASSERT_FALSE(cache_response_is_whole(json("")));
+	CU_ASSERT_FALSE(cache_response_is_whole(json("{\"done\":false}")));
+	CU_ASSERT_FALSE(cache_response_is_whole(json("{\"error\":\"no\"}")));
+	CU_ASSERT_FALSE(cache_response_is_whole(json("{\"data\":[1,2")));
+	CU_ASSERT_FALSE(cache_response_is_whole(json("[{\"index\":0},")));
 }
 
 static void
@@ -239,15 +239,15 @@ edition_with(struct editions *editions, const char *digests)
 	struct edition *copies = calloc(count + 1, sizeof(*copies));
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(copies);
-	copies[count] = edition_of(&row);
+	copies[count] = generation_of(&row);
 	strcpy(row.name, "m:latest");
 	for (i = 0; i < count; i++) {
 		row.digest[0] = (char)(digests[i] == '-' ? '\0' : digests[i]);
 		row.node[0] = (char)('a' + i);
-		copies[i] = edition_of(&row);
+		copies[i] = generation_of(&row);
 	}
-	editions_take(editions, copies, count + 1);
-	return editions_number(editions, "m");
+	generations_set(editions, copies, count + 1);
+	return generations_number(editions, "m");
 }
 
 static void
@@ -256,9 +256,9 @@ changed_model_gets_new_edition(void)
 	struct editions editions;
 	uint64_t first, both, other;
 
-	CU_ASSERT_EQUAL_FATAL(editions_init(&editions), 0);
+	CU_ASSERT_EQUAL_FATAL(generations_init(&editions), 0);
 	first = edition_with(&editions, "a");
-	other = editions_number(&editions, "other");
+	other = generations_number(&editions, "other");
 	CU_ASSERT(first != 0 && other != 0 && first != other);
 	CU_ASSERT_EQUAL(edition_with(&editions, "aaa"), first);
 	both = edition_with(&editions, "ab");
@@ -266,14 +266,14 @@ changed_model_gets_new_edition(void)
 	CU_ASSERT_EQUAL(edition_with(&editions, "bbaa"), both);
 	first = edition_with(&editions, "a");
 	CU_ASSERT(first > both);
-	editions_renew(&editions, "M:latest");
+	generations_renew(&editions, "M:latest");
 	CU_ASSERT(edition_with(&editions, "a") > first);
 	first = edition_with(&editions, "-");
 	CU_ASSERT(edition_with(&editions, "--") > first);
 	CU_ASSERT_EQUAL(edition_with(&editions, ""), 0);
-	CU_ASSERT_EQUAL(editions_number(&editions, "other"), other);
-	editions_take(&editions, NULL, 0);
-	CU_ASSERT_EQUAL(editions_number(&editions, "other"), 0);
+	CU_ASSERT_EQUAL(generations_number(&editions, "other"), other);
+	generations_set(&editions, NULL, 0);
+	CU_ASSERT_EQUAL(generations_number(&editions, "other"), 0);
 	uv_mutex_destroy(&editions.mutex);
 }
 

@@ -67,7 +67,7 @@ take_keys(void)
 	snprintf(rows[2].name, sizeof(rows[2].name), "eve");
 	rows[2].expires = (NOW_S - 60) * 1000000000;
 	rows[0].share = rows[1].share = rows[2].share = 100;
-	CU_ASSERT_EQUAL_FATAL(callers_take(callers, rows, 3, 0), 0);
+	CU_ASSERT_EQUAL_FATAL(callers_load(callers, rows, 3, 0), 0);
 }
 
 static void
@@ -281,12 +281,12 @@ token_subjects_treated_as_callers(void)
 	CU_ASSERT_EQUAL(admit_token("ann", 60, 1), 401);
 	/* Replace the secret in the file, then make the file invalid. */
 	write_secret(path, "AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
-	CU_ASSERT_EQUAL(callers_look(callers, why), 0);
+	CU_ASSERT_EQUAL(callers_poll(callers, why), 0);
 	CU_ASSERT_EQUAL(admit_token("ann", 60, 1), 0);
 	release();
 	write_secret(path, "short");
-	CU_ASSERT_NOT_EQUAL(callers_look(callers, why), 0);
-	CU_ASSERT_EQUAL(callers_look(callers, why), 0);
+	CU_ASSERT_NOT_EQUAL(callers_poll(callers, why), 0);
+	CU_ASSERT_EQUAL(callers_poll(callers, why), 0);
 	CU_ASSERT_EQUAL(admit_token("ann", 60, 1), 0);
 	release();
 	(void)remove(path);
@@ -315,7 +315,7 @@ no_key_accepted_until_keys_loaded(void)
 	/* Clients that need no key are not affected. */
 	ask_from("127.0.0.1");
 	CU_ASSERT_EQUAL(admit(0), 0);
-	CU_ASSERT_EQUAL(callers_take(callers, NULL, 0, 0), 0);
+	CU_ASSERT_EQUAL(callers_load(callers, NULL, 0, 0), 0);
 	CU_ASSERT_EQUAL(admit_token("bo", 60, 0), 0);
 	(void)remove(path);
 	callers_free(callers);
@@ -363,7 +363,7 @@ keys_can_change_during_admission(void)
 		CU_ASSERT_EQUAL_FATAL(pthread_create(&threads[i], NULL,
 		    ask_much, NULL), 0);
 	for (i = 0; i < 200; i++) {
-		CU_ASSERT_EQUAL(callers_take(callers, NULL, 0, 0), 0);
+		CU_ASSERT_EQUAL(callers_load(callers, NULL, 0, 0), 0);
 		take_keys();
 		CU_ASSERT_EQUAL(callers_change(callers, config, why), 0);
 	}

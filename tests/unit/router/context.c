@@ -13,7 +13,7 @@ asked_of(const char *body, struct context context)
 	struct json_part whole = { body, strlen(body) };
 	struct json_patch patch = { .text = NULL };
 	char number[CONTEXT_TEXT_BYTES];
-	bool changed = context_set(&context, whole, number, &patch);
+	bool changed = num_ctx_set(&context, whole, number, &patch);
 
 	return patched(body, changed, &patch);
 }

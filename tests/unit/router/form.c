@@ -20,7 +20,7 @@ static int
 read_form(struct request_fields *fields, const char *type, const char *body)
 {
 	const char *why = NULL;
-	int status = form_read(fields, type, body, strlen(body), &why);
+	int status = multipart_read(fields, type, body, strlen(body), &why);
 
 	CU_ASSERT_PTR_NOT_NULL(why);
 	return status;
@@ -37,10 +37,11 @@ refusal(const char *body)
 static void
 multipart_form_recognized(void)
 {
-	CU_ASSERT_TRUE(form_is(TYPE));
-	CU_ASSERT_TRUE(form_is("Multipart/Form-Data; boundary=\"a\""));
-	CU_ASSERT_FALSE(form_is("application/json"));
-	CU_ASSERT_FALSE(form_is(""));
+	CU_ASSERT_TRUE(multipart_is_form(TYPE));
+	CU_ASSERT_TRUE(
+	    multipart_is_form("Multipart/Form-Data; boundary=\"a\""));
+	CU_ASSERT_FALSE(multipart_is_form("application/json"));
+	CU_ASSERT_FALSE(multipart_is_form(""));
 }
 
 static void

@@ -17,14 +17,14 @@ static int64_t now_ms;
 static void
 take(size_t count)
 {
-	CU_ASSERT_EQUAL_FATAL(grants_take(&grants, rows, count, now_ms), 0);
+	CU_ASSERT_EQUAL_FATAL(quota_load_keys(&grants, rows, count, now_ms), 0);
 }
 
 /* Install key "shop" with these limits, and key "bo" without limits. */
 static void
 begin(double requests, double tokens, double at_once)
 {
-	grants_free(&grants);
+	quota_free(&grants);
 	memset(rows, 0, sizeof(rows));
 	now_ms = 1000;
 	snprintf(rows[0].name, sizeof(rows[0].name), "shop");
@@ -40,7 +40,7 @@ begin(double requests, double tokens, double at_once)
 static struct grant *
 shop(void)
 {
-	return grants_of_name(&grants, "shop");
+	return quota_of_name(&grants, "shop");
 }
 
 static bool
@@ -68,12 +68,12 @@ keys_are_found_by_their_digest_alone(void)
 
 	begin(0, 0, 0);
 	memset(digest, 0xaa, sizeof(digest));
-	CU_ASSERT_PTR_EQUAL(grants_of_secret(&grants, digest), shop());
+	CU_ASSERT_PTR_EQUAL(quota_of_secret(&grants, digest), shop());
 	digest[31] = 0xab;
-	CU_ASSERT_PTR_NULL(grants_of_secret(&grants, digest));
+	CU_ASSERT_PTR_NULL(quota_of_secret(&grants, digest));
 	memset(digest, 0, sizeof(digest));
-	CU_ASSERT_PTR_NULL(grants_of_secret(&grants, digest));
-	CU_ASSERT_PTR_NULL(grants_of_name(&grants, "other"));
+	CU_ASSERT_PTR_NULL(quota_of_secret(&grants, digest));
+	CU_ASSERT_PTR_NULL(quota_of_name(&grants, "other"));
 	CU_ASSERT_EQUAL(admitted(), 1000);
 }
 
@@ -175,11 +175,11 @@ running_requests_finish_after_revocation(void)
 	held = shop();
 	CU_ASSERT_TRUE(admit());
 	CU_ASSERT_EQUAL(grants.used_count, 1);
-	CU_ASSERT_EQUAL(grants_take(&grants, &rows[1], 1, now_ms), 0);
+	CU_ASSERT_EQUAL(quota_load_keys(&grants, &rows[1], 1, now_ms), 0);
 	CU_ASSERT_PTR_NULL(shop());
 	CU_ASSERT_EQUAL(grants.used_count, 0);
 	grant_release(held, 7, now_ms);
-	CU_ASSERT_EQUAL(grants_take(&grants, NULL, 0, now_ms), 0);
+	CU_ASSERT_EQUAL(quota_load_keys(&grants, NULL, 0, now_ms), 0);
 	CU_ASSERT_EQUAL(grants.count, 0);
 }
 
@@ -193,7 +193,7 @@ an_expired_key_is_refused(void)
 	now_ms++;
 	CU_ASSERT_FALSE(admit());
 	CU_ASSERT_EQUAL(refusal.status, 401);
-	grants_free(&grants);
+	quota_free(&grants);
 }
 
 static const struct suite_test tests[] = {

@@ -18,7 +18,7 @@
 static json_t *
 read_list(enum merge_list list, unsigned int kind, const char *body)
 {
-	json_t *entries = merge_read(list, kind, body, strlen(body));
+	json_t *entries = model_list_parse(list, kind, body, strlen(body));
 
 	CU_ASSERT_PTR_NOT_NULL(entries);
 	return entries;
@@ -28,9 +28,9 @@ read_list(enum merge_list list, unsigned int kind, const char *body)
 static char *
 merge(enum merge_list list, json_t **given, size_t count)
 {
-	json_t *entries = merge_entries(list, given, count);
+	json_t *entries = model_list_entries(list, given, count);
 	size_t i, length;
-	char *text = merge_text(list, entries, &length);
+	char *text = model_list_text(list, entries, &length);
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(text);
 	CU_ASSERT_EQUAL(length, strlen(text));
@@ -119,10 +119,10 @@ lists_models_as_openai_does(void)
 	    "\"created\":5}]}");
 	given[1] = read_list(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    LLAMA("tiny"));
-	entries = merge_entries(MERGE_MODELS, given, 2);
-	CU_ASSERT_PTR_EQUAL(merge_find(MERGE_MODELS, entries, "tiny"),
+	entries = model_list_entries(MERGE_MODELS, given, 2);
+	CU_ASSERT_PTR_EQUAL(model_list_find(MERGE_MODELS, entries, "tiny"),
 	    json_array_get(given[0], 0));
-	CU_ASSERT_PTR_NULL(merge_find(MERGE_MODELS, entries, "tin"));
+	CU_ASSERT_PTR_NULL(model_list_find(MERGE_MODELS, entries, "tin"));
 	json_decref(entries);
 	text = merge(MERGE_MODELS, given, 2);
 	CU_ASSERT_STRING_EQUAL(text, "{\"object\":\"list\",\"data\":["
@@ -144,18 +144,18 @@ model_dated_by_when_it_was_first_seen(void)
 	json_t *entries = read_list(MERGE_TAGS, SCHEDULE_LLAMA_SERVER,
 	    LLAMA("Tiny"));
 
-	merge_date(MERGE_TAGS, entries, last_year, "tiny");
+	model_list_date(MERGE_TAGS, entries, last_year, "tiny");
 	CU_ASSERT_STRING_EQUAL(json_string_value(json_object_get(
 	    json_array_get(entries, 0), "modified_at")),
 	    "2022-11-14T22:13:20Z");
 	json_decref(entries);
 	entries = read_list(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    LLAMA("Tiny"));
-	merge_date(MERGE_MODELS, entries, last_year, "tiny");
+	model_list_date(MERGE_MODELS, entries, last_year, "tiny");
 	CU_ASSERT_EQUAL(json_integer_value(json_object_get(json_array_get(
 	    entries, 0), "created")), 1700000000 - 365 * 86400);
 	json_decref(entries);
-	merge_date(MERGE_TAGS, NULL, last_year, "tiny");
+	model_list_date(MERGE_TAGS, NULL, last_year, "tiny");
 }
 
 static void
@@ -166,9 +166,9 @@ invalid_responses_rejected(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
-		CU_ASSERT_PTR_NULL(merge_read(MERGE_TAGS, SCHEDULE_OLLAMA,
+		CU_ASSERT_PTR_NULL(model_list_parse(MERGE_TAGS, SCHEDULE_OLLAMA,
 		    bodies[i], strlen(bodies[i])));
-		CU_ASSERT_PTR_NULL(merge_read(MERGE_TAGS,
+		CU_ASSERT_PTR_NULL(model_list_parse(MERGE_TAGS,
 		    SCHEDULE_LLAMA_SERVER, bodies[i], strlen(bodies[i])));
 	}
 }

@@ -178,7 +178,7 @@ server_message_reduced_to_one_line(void)
 static uint64_t
 shape(const char *body)
 {
-	return shape_of("/api/chat", body, strlen(body));
+	return fingerprint_of("/api/chat", body, strlen(body));
 }
 
 static void

@@ -100,23 +100,29 @@ another_source_tried_after_failure(void)
 	struct givers givers = { .count = 2 };
 	struct holders holders = { .whole_count = 1 };
 
-	CU_ASSERT(givers_choose(&givers, &holders, 1, 0) == &givers.all[0]);
-	CU_ASSERT(givers_choose(&givers, &holders, 1, 0) == &givers.all[1]);
-	CU_ASSERT(givers_choose(&givers, &holders, 1, 4) == holders.whole);
-	CU_ASSERT_PTR_NULL(givers_choose(&givers, &holders, 1, 5));
+	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 0) ==
+	    &givers.all[0]);
+	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 0) ==
+	    &givers.all[1]);
+	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 4) == holders.whole);
+	CU_ASSERT_PTR_NULL(peer_select_choose(&givers, &holders, 1, 5));
 	givers = (struct givers){ .count = 1, .coming = true };
-	CU_ASSERT(givers_choose(&givers, &holders, LARGE, 0) == givers.all);
-	CU_ASSERT(givers_choose(&givers, &holders, LARGE, 2) == holders.whole);
-	CU_ASSERT(givers_choose(&givers, &holders, 1, 0) == holders.whole);
-	CU_ASSERT(givers_choose(&givers, &holders, 1, 1) == givers.all);
-	givers_look(&givers, &catalog);
-	CU_ASSERT(givers_choose(&givers, &holders, LARGE, 0) == givers.all);
+	CU_ASSERT(peer_select_choose(&givers, &holders, LARGE, 0) ==
+	    givers.all);
+	CU_ASSERT(peer_select_choose(&givers, &holders, LARGE, 2) ==
+	    holders.whole);
+	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 0) == holders.whole);
+	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 1) == givers.all);
+	peer_select_mark(&givers, &catalog);
+	CU_ASSERT(peer_select_choose(&givers, &holders, LARGE, 0) ==
+	    givers.all);
 	backend.answers = false;
-	givers_look(&givers, &catalog);
-	CU_ASSERT(givers_choose(&givers, &holders, LARGE, 0) == holders.whole);
+	peer_select_mark(&givers, &catalog);
+	CU_ASSERT(peer_select_choose(&givers, &holders, LARGE, 0) ==
+	    holders.whole);
 	givers.alone = true;
-	CU_ASSERT(givers_choose(&givers, &holders, 1, 0) == givers.all);
-	CU_ASSERT_PTR_NULL(givers_choose(&givers, &holders, 1, 2));
+	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 0) == givers.all);
+	CU_ASSERT_PTR_NULL(peer_select_choose(&givers, &holders, 1, 2));
 }
 
 static void

@@ -18,7 +18,7 @@ static void
 on_roused(uv_async_t *async)
 {
 	looks++;
-	rest_end(async->data);
+	idle_end(async->data);
 }
 
 /* Make the router idle: both workers, and then the main thread. */
@@ -27,11 +27,11 @@ begin(void)
 {
 	looks = seen = 0;
 	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
-	rest_init(&rest, &loop, on_roused, &rest);
-	rest_lie_down(&rest);
-	CU_ASSERT_FALSE(rest_begin(&rest, 2));
-	rest_lie_down(&rest);
-	CU_ASSERT_TRUE(rest_begin(&rest, 2));
+	idle_init(&rest, &loop, on_roused, &rest);
+	idle_sleep(&rest);
+	CU_ASSERT_FALSE(idle_begin(&rest, 2));
+	idle_sleep(&rest);
+	CU_ASSERT_TRUE(idle_begin(&rest, 2));
 }
 
 static void
@@ -46,7 +46,7 @@ static void
 get_up(void *unused)
 {
 	(void)unused;
-	rest_get_up(&rest, HOUR_MS);
+	idle_wake(&rest, HOUR_MS);
 	seen = looks;
 }
 
@@ -61,8 +61,8 @@ only_first_worker_waits_for_refresh(void)
 		(void)uv_run(&loop, UV_RUN_ONCE);
 	(void)uv_thread_join(&worker);
 	CU_ASSERT_EQUAL(seen, 1);
-	CU_ASSERT_FALSE(rest_begin(&rest, 2));
-	rest_get_up(&rest, HOUR_MS);
+	CU_ASSERT_FALSE(idle_begin(&rest, 2));
+	idle_wake(&rest, HOUR_MS);
 	(void)uv_run(&loop, UV_RUN_NOWAIT);
 	CU_ASSERT_EQUAL(looks, 1);
 	end();
@@ -72,7 +72,7 @@ static void
 stuck_main_thread_does_not_block_workers(void)
 {
 	begin();
-	rest_get_up(&rest, 1);
+	idle_wake(&rest, 1);
 	CU_ASSERT_EQUAL(looks, 0);
 	(void)uv_run(&loop, UV_RUN_NOWAIT);
 	CU_ASSERT_EQUAL(looks, 1);

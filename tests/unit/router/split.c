@@ -13,12 +13,12 @@ json(const char *text)
 
 /* Assert the contents of text, and free it. */
 static void
-assert_text(struct json_text *text, const char *wanted)
+assert_text(struct json_writer *text, const char *wanted)
 {
-	text_add(text, "", 1);
+	json_writer_add(text, "", 1);
 	CU_ASSERT_STRING_EQUAL(text->bytes, wanted);
-	text_free(text);
-	*text = (struct json_text){ 0 };
+	json_writer_free(text);
+	*text = (struct json_writer){ 0 };
 }
 
 static void
@@ -58,7 +58,7 @@ each_input_is_in_one_request(void)
 	const struct json_part body = json("{\"input\": [ \"a\" , [1,2],\n"
 	    "\"c\",\"d\",\"e\" ], \"dimensions\": 8}");
 	struct split_share shares[3];
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	struct json_part inputs;
 	size_t i;
 
@@ -80,9 +80,9 @@ openai_responses_joined(void)
 	    "{\"embedding\":[1e-9],\"index\":0}],\"model\":\"m\"}");
 	const struct split_share share = { .first = 99, .count = 2 };
 	struct split_sums sums = { .prompt_tokens = 3, .total_tokens = 4 };
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 
-	CU_ASSERT_EQUAL(split_take(&text, &sums, answer, &share), 0);
+	CU_ASSERT_EQUAL(split_append(&text, &sums, answer, &share), 0);
 	assert_text(&text, "{\"embedding\":[1e-9],\"index\":99},"
 	    "{\"index\":100,\"embedding\":\"AA==\"}");
 	CU_ASSERT_EQUAL(split_frame(&text, answer, &sums), 56);
@@ -99,9 +99,9 @@ ollama_responses_joined(void)
 	const struct split_share share = { .first = 4, .count = 2 };
 	struct split_sums sums = { .prompt_tokens = 4, .load_ns = 3,
 		.took_ns = 70 };
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 
-	CU_ASSERT_EQUAL(split_take(&text, &sums, answer, &share), 0);
+	CU_ASSERT_EQUAL(split_append(&text, &sums, answer, &share), 0);
 	assert_text(&text, "[1],[2,3]");
 	CU_ASSERT_EQUAL(split_frame(&text, answer, &sums), 15);
 	assert_text(&text, "{\"embeddings\":[],\"total_duration\":70,"
@@ -122,11 +122,11 @@ invalid_responses_rejected(void)
 	};
 	const struct split_share share = { .count = 2 };
 	struct split_sums sums = { 0 };
-	struct json_text text = { 0 };
+	struct json_writer text = { 0 };
 	size_t i;
 
 	for (i = 0; i < sizeof(answers) / sizeof(answers[0]); i++)
-		CU_ASSERT_EQUAL(split_take(&text, &sums, json(answers[i]),
+		CU_ASSERT_EQUAL(split_append(&text, &sums, json(answers[i]),
 		    &share), -EBADMSG);
 	CU_ASSERT_EQUAL(text.length, 0);
 }

@@ -94,17 +94,21 @@ model_sent_to_at_most_two_nodes_at_time(void)
 	static struct places places;
 	int64_t later = 1 + PLACES_KEPT_MS;
 
-	CU_ASSERT_EQUAL_FATAL(places_init(&places), 0);
-	CU_ASSERT_TRUE(places_take(&places, "n2", "tiny", false, 1));
-	CU_ASSERT_TRUE(places_take(&places, "n3", "tiny:latest", false, 1));
-	CU_ASSERT_FALSE(places_take(&places, "n4", "tiny", false, 1));
+	CU_ASSERT_EQUAL_FATAL(upload_slots_init(&places), 0);
+	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n2", "tiny", false, 1));
+	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n3", "tiny:latest", false,
+	    1));
+	CU_ASSERT_FALSE(upload_slots_acquire(&places, "n4", "tiny", false, 1));
 	/* A node keeps its own place, and each model has separate places. */
-	CU_ASSERT_TRUE(places_take(&places, "n2", "tiny", false, 2));
-	CU_ASSERT_TRUE(places_take(&places, "n4", "large", false, 2));
+	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n2", "tiny", false, 2));
+	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n4", "large", false, 2));
 	/* n4 takes the place of n3, which has been inactive for too long. */
-	CU_ASSERT_TRUE(places_take(&places, "n4", "tiny", false, later));
-	CU_ASSERT_FALSE(places_take(&places, "n3", "tiny", false, later));
-	CU_ASSERT_TRUE(places_take(&places, "n3", "tiny", true, later));
+	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n4", "tiny", false,
+	    later));
+	CU_ASSERT_FALSE(upload_slots_acquire(&places, "n3", "tiny", false,
+	    later));
+	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n3", "tiny", true,
+	    later));
 	uv_mutex_destroy(&places.mutex);
 }
 
@@ -119,7 +123,8 @@ sent_within(struct bandwidth *bandwidth, const struct bandwidth_limits *limits,
 	while (now_us < from_us + seconds * 1000000) {
 		sent = bandwidth->given + others *
 		    (uint64_t)(now_us - from_us) / 1000000;
-		now_us += bandwidth_take(bandwidth, limits, 100, sent, now_us);
+		now_us += bandwidth_charge(bandwidth, limits, 100, sent,
+		    now_us);
 	}
 	return bandwidth->given - begin;
 }
@@ -132,7 +137,7 @@ model_transfers_respect_bandwidth_limit(void)
 	struct bandwidth bandwidth;
 
 	CU_ASSERT_EQUAL_FATAL(bandwidth_init(&bandwidth), 0);
-	CU_ASSERT_EQUAL(bandwidth_take(&bandwidth, &none, 1 << 30, 0, 1), 0);
+	CU_ASSERT_EQUAL(bandwidth_charge(&bandwidth, &none, 1 << 30, 0, 1), 0);
 	CU_ASSERT_EQUAL(sent_within(&bandwidth, &models, 10, 0), 10000);
 	CU_ASSERT_EQUAL(sent_within(&bandwidth, &all, 10, 0), 10000);
 	CU_ASSERT_EQUAL(sent_within(&bandwidth, &both, 10, 0), 5000);

@@ -16,14 +16,14 @@ split(const char *text, size_t size, char thoughts[64], char answer[64])
 	thoughts[0] = answer[0] = '\0';
 	for (at = 0; at < length; at += more) {
 		more = length - at < size ? length - at : size;
-		thought_add(&thought, text + at, more);
-		while (thought_next(&thought, at + more == length, &piece)) {
+		reasoning_add(&thought, text + at, more);
+		while (reasoning_next(&thought, at + more == length, &piece)) {
 			CU_ASSERT_TRUE(piece.length > 0);
 			strncat(piece.thinks ? thoughts : answer, piece.bytes,
 			    piece.length);
 		}
 	}
-	text_free(&thought.held);
+	json_writer_free(&thought.held);
 }
 
 static void
@@ -62,15 +62,15 @@ reasoning_emitted_as_early_as_possible(void)
 	struct thought thought = { .phase = THOUGHT_NONE };
 	struct thought_piece piece;
 
-	thought_add(&thought, "<think>a", 8);
-	CU_ASSERT_TRUE(thought_next(&thought, false, &piece));
+	reasoning_add(&thought, "<think>a", 8);
+	CU_ASSERT_TRUE(reasoning_next(&thought, false, &piece));
 	CU_ASSERT_TRUE(piece.thinks && piece.length == 1);
-	CU_ASSERT_FALSE(thought_next(&thought, false, &piece));
-	thought_add(&thought, "b<", 2);
-	CU_ASSERT_TRUE(thought_next(&thought, false, &piece));
+	CU_ASSERT_FALSE(reasoning_next(&thought, false, &piece));
+	reasoning_add(&thought, "b<", 2);
+	CU_ASSERT_TRUE(reasoning_next(&thought, false, &piece));
 	CU_ASSERT_TRUE(piece.length == 1 && piece.bytes[0] == 'b');
-	CU_ASSERT_FALSE(thought_next(&thought, false, &piece));
-	text_free(&thought.held);
+	CU_ASSERT_FALSE(reasoning_next(&thought, false, &piece));
+	json_writer_free(&thought.held);
 }
 
 static const struct suite_test tests[] = {

@@ -21,7 +21,7 @@ valid_header_kept(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(sound) / sizeof(sound[0]); i++) {
-		CU_ASSERT_TRUE(traceparent_take(sound[i][0], trace));
+		CU_ASSERT_TRUE(traceparent_parse(sound[i][0], trace));
 		CU_ASSERT_STRING_EQUAL(trace, sound[i][1]);
 	}
 }
@@ -41,7 +41,7 @@ invalid_header_ignored(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
-		CU_ASSERT_FALSE(traceparent_take(wrong[i], trace));
+		CU_ASSERT_FALSE(traceparent_parse(wrong[i], trace));
 	CU_ASSERT_STRING_EQUAL(trace, "as it was");
 }
 

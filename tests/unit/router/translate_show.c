@@ -18,9 +18,9 @@ show(const char *models, const char *props, bool embeds)
 {
 	const struct show_told told = { models, props, strlen(models),
 		strlen(props), embeds };
-	json_t *entries = merge_read(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
+	json_t *entries = model_list_parse(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    models, strlen(models));
-	char *text = translate_show(merge_find(MERGE_MODELS, entries,
+	char *text = translate_show(model_list_find(MERGE_MODELS, entries,
 	    "tiny.gguf"), &told);
 	json_t *answer = json_loads(text, 0, NULL);
 

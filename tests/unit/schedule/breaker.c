@@ -102,7 +102,7 @@ half_open_breaker_lends_and_reclaims_trials(void)
 	    DROVER_BREAKER_HALF_OPEN);
 	for (i = 0; i < 3; i++) {
 		CU_ASSERT_TRUE(breaker_allows(&breaker, &rules, 0, 2400));
-		CU_ASSERT_TRUE(breaker_take(&breaker));
+		CU_ASSERT_TRUE(breaker_admit(&breaker));
 	}
 	CU_ASSERT_FALSE(breaker_allows(&breaker, &rules, 0, 2400));
 	breaker_record(&breaker, &rules, BREAKER_NEUTRAL, true, 8, 2500, 0);
@@ -121,7 +121,7 @@ open_time_doubles_up_to_maximum(void)
 		CU_ASSERT_TRUE(open_ms >= expected_ms * 8 / 10);
 		CU_ASSERT_TRUE(open_ms <= expected_ms * 12 / 10);
 		now_ms = breaker.until_ms;
-		breaker_take(&breaker);
+		breaker_admit(&breaker);
 		breaker_record(&breaker, &rules, BREAKER_BAD, true, 8, now_ms,
 		    (uint64_t)i * 200);
 		expected_ms *= 2;
@@ -136,7 +136,7 @@ good_trial_closes_breaker_and_starts_ramp(void)
 	unsigned int width, i;
 
 	open_at(0);
-	CU_ASSERT_TRUE(breaker_take(&breaker));
+	CU_ASSERT_TRUE(breaker_admit(&breaker));
 	breaker_record(&breaker, &rules, BREAKER_GOOD, true, 8, 2400, 0);
 	for (width = 1; width < 8; width *= 2) {
 		CU_ASSERT_TRUE(breaker_allows(&breaker, &rules, width - 1,
@@ -181,7 +181,7 @@ trials_conserved_for_any_input(void)
 			now_ms += (int64_t)(random_draw(&state) % 900);
 			if (running < 16 && random_draw(&state) % 2 == 0 &&
 			    breaker_allows(&breaker, &rules, running, now_ms))
-				trial[running++] = breaker_take(&breaker);
+				trial[running++] = breaker_admit(&breaker);
 			else if (running > 0) {
 				k = (unsigned int)(random_draw(&state) %
 				    running);

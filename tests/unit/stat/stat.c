@@ -118,7 +118,7 @@ parsed(struct stat_options *options, char **argv)
 
 	while (argv[argc] != NULL)
 		argc++;
-	return options_parse(options, argc, argv);
+	return stat_options_parse(options, argc, argv);
 }
 
 static void

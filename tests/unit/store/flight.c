@@ -152,7 +152,7 @@ equal_images_give_equal_bytes_and_valid_segment(void)
 	    length), 0);
 	CU_ASSERT_EQUAL_FATAL(flight_image_init(&copy, moments.now.schema,
 	    moments.now.schema_bytes), 0);
-	CU_ASSERT_EQUAL(flight_image_take(&copy, segment,
+	CU_ASSERT_EQUAL(flight_image_capture(&copy, segment,
 	    moments.now.moment.wall_ns), 0);
 	CU_ASSERT_TRUE(same_rows(&copy, &moments.now));
 	while (drover_event_next(segment, &cursor, &event) == 1) {

@@ -65,7 +65,7 @@ record(void)
 	moments.mild = true;
 	while (moments.step < STEPS) {
 		CU_ASSERT_EQUAL(moments_append(&moments, log), 0);
-		series_take(set, flight_log_image(log));
+		series_add_image(set, flight_log_image(log));
 		device = (const void *)flight_row(
 		    &moments.now.tables[DROVER_TABLE_DEVICE], 0);
 		busy[moments.step] = device->busy;

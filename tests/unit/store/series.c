@@ -208,7 +208,7 @@ every_row_matches_input(void)
 	while (moments.step < 3000) {
 		free(moments_next(&moments));
 		expect(&moments);
-		series_take(set, &moments.now);
+		series_add_image(set, &moments.now);
 	}
 	series_close(set);
 	CU_ASSERT_EQUAL(compare(0, 6, 300), 0);
@@ -224,7 +224,7 @@ take_rows(struct series_set *set, struct moments *moments)
 
 	for (i = 0; i < 100; i++) {
 		free(moments_next(moments));
-		series_take(set, &moments->now);
+		series_add_image(set, &moments->now);
 	}
 	CU_ASSERT_EQUAL(series_flush(set, NULL), 0);
 }
@@ -276,7 +276,7 @@ rrdtool_reads_the_files(void)
 	begin_moments(&moments);
 	while (moments.step < 700) {
 		free(moments_next(&moments));
-		series_take(set, &moments.now);
+		series_add_image(set, &moments.now);
 	}
 	series_close(set);
 	snprintf(path, sizeof(path), "%s/rrd/n00/node.rrd", directory);
@@ -311,7 +311,7 @@ gap_unknown_but_later_rows_known(void)
 		else if (moments.step < 200 || moments.step > 201)
 			expect(&moments);
 		if (moments.step != 200 && moments.step != 201)
-			series_take(set, &moments.now);
+			series_add_image(set, &moments.now);
 	}
 	series_close(set);
 	CU_ASSERT_EQUAL(compare(0, 6, 121), 0);
@@ -336,7 +336,7 @@ a_new_metric_keeps_the_history_of_the_others(void)
 		row = (void *)flight_row(
 		    &moments.now.tables[DROVER_TABLE_DEVICE], 0);
 		row->queue = moments.step > 600 ? 42 : NAN;
-		series_take(set, &moments.now);
+		series_add_image(set, &moments.now);
 	}
 	series_close(set);
 	snprintf(command, sizeof(command), "[ $(%s/tests/check/rrdrows "
@@ -381,7 +381,7 @@ clock_that_ran_ahead_corrupts_nothing(void)
 		    moments.now.moment.wall_ns;
 		if (moments.step < 300 || moments.step >= 320)
 			expect(&moments);
-		series_take(set, &moments.now);
+		series_add_image(set, &moments.now);
 		if (moments.step >= 300 && moments.step < 320)
 			moments.now.moment.wall_ns -= 86400 * SECOND_NS;
 	}
@@ -436,7 +436,7 @@ record_until_killed(uint64_t from, uint64_t steps,
 		if (flight_reader_seek(reader, series_since(set)) != 0)
 			(void)flight_reader_seek(reader, 0);
 		while (flight_reader_next(reader) == 1)
-			series_take(set, flight_reader_image(reader));
+			series_add_image(set, flight_reader_image(reader));
 		flight_reader_close(reader);
 	}
 	from = flight_log_step(log) > from ? flight_log_step(log) : from;
@@ -452,7 +452,7 @@ record_until_killed(uint64_t from, uint64_t steps,
 			if (flight_log_append(log, record) != 0 ||
 			    flight_log_sync(log) != 0)
 				_exit(3);
-			series_take(set, &moments.now);
+			series_add_image(set, &moments.now);
 			/*
 			 * Save a copy of the file as it is before the next
 			 * batch.
@@ -599,7 +599,7 @@ steps_that_write(unsigned int along)
 	while (moments.step < 6 * 120) {
 		free(moments_next(&moments));
 		expect(&moments);
-		series_take(set, &moments.now);
+		series_add_image(set, &moments.now);
 		steps += series_rows(set) != rows;
 		rows = series_rows(set);
 	}

@@ -137,7 +137,7 @@ record(char rows[ROWS_BYTES])
 		row = (void *)flight_row(
 		    &moments.now.tables[DROVER_TABLE_DEVICE], 0);
 		row->queue = moments.step > STEPS / 2 ? 42 : NAN;
-		series_take(set, &moments.now);
+		series_add_image(set, &moments.now);
 	}
 	CU_ASSERT_EQUAL(series_flush(set, NULL), 0);
 	series_close(set);

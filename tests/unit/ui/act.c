@@ -571,7 +571,7 @@ preferences_persist_across_sessions(void)
 	CU_ASSERT_EQUAL(settings_save(&stage.ui), 0);
 	ui_release(&stage.ui);
 	view_init(&stage.ui);
-	settings_load(&stage.ui);
+	ui_settings_load(&stage.ui);
 	CU_ASSERT_EQUAL(stage.ui.order[SCREEN_NODES].column,
 	    NODE_COLUMN_METRIC + NODE_METRIC_memory_used);
 	CU_ASSERT_EQUAL(stage.ui.column_count, 3);
@@ -583,7 +583,7 @@ preferences_persist_across_sessions(void)
 	CU_ASSERT_EQUAL(settings_save(&stage.ui), 0);
 	ui_release(&stage.ui);
 	view_init(&stage.ui);
-	settings_load(&stage.ui);
+	ui_settings_load(&stage.ui);
 	CU_ASSERT_EQUAL(stage.ui.theme, THEME_SAFE);
 	CU_ASSERT_EQUAL(stage.ui.glyphs, GLYPH_MODE_BLOCK);
 	stage_close(&stage);

@@ -32,7 +32,7 @@ take(void)
 	stage.ui.want = 0;
 	json_decref(body);
 	body = NULL;
-	if (!asked || !flow_take(&stage.ui, &request))
+	if (!asked || !flow_next_request(&stage.ui, &request))
 		return false;
 	if (request.body != NULL)
 		body = json_loads(request.body, 0, NULL);

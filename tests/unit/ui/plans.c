@@ -123,11 +123,11 @@ result_of_approved_plan_reported(void)
 	CU_ASSERT(stage_shows(&stage, "approval of P500 recorded"));
 	stage.ui.message[0] = '\0';
 	plan->state = DROVER_PLAN_STATE_RUNNING;
-	begun_look(&stage.ui, &stage.model);
+	begun_poll(&stage.ui, &stage.model);
 	CU_ASSERT_EQUAL(stage.ui.message[0], '\0');
 	plan->state = DROVER_PLAN_STATE_SUCCEEDED;
 	strcpy(plan->end_reason, "it answers again");
-	begun_look(&stage.ui, &stage.model);
+	begun_poll(&stage.ui, &stage.model);
 	CU_ASSERT_STRING_EQUAL(stage.ui.message, "P500 backend.restart of "
 	    "n02/ollama succeeded: it answers again");
 	stage_draw(&stage);
@@ -136,7 +136,7 @@ result_of_approved_plan_reported(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "? help"));
 	/* The outcome is reported only once. */
 	stage.ui.message[0] = '\0';
-	begun_look(&stage.ui, &stage.model);
+	begun_poll(&stage.ui, &stage.model);
 	CU_ASSERT_EQUAL(stage.ui.message[0], '\0');
 	stage_close(&stage);
 }

@@ -41,15 +41,15 @@ custom_colours_accepted(void)
 			CU_ASSERT_PTR_NOT_NULL(strstr(complaint,
 			    lines[i].complaint));
 	}
-	look = theme_look(THEME_OWN, ROLE_TREND);
+	look = theme_style(THEME_OWN, ROLE_TREND);
 	CU_ASSERT(look->fg == 2 && look->bg == -1);
-	look = theme_look(THEME_OWN, ROLE_CRITICAL);
+	look = theme_style(THEME_OWN, ROLE_CRITICAL);
 	CU_ASSERT(look->fg == 7 && look->bg == 1);
 	CU_ASSERT_EQUAL(look->attributes, LOOK_BOLD);
-	look = theme_look(THEME_OWN, ROLE_MAJOR);
+	look = theme_style(THEME_OWN, ROLE_MAJOR);
 	CU_ASSERT(look->fg == 208 && look->attributes == LOOK_UNDERLINE);
-	CU_ASSERT_EQUAL(theme_look(THEME_OWN, ROLE_HEAD)->fg,
-	    theme_look(THEME_DEFAULT, ROLE_HEAD)->fg);
+	CU_ASSERT_EQUAL(theme_style(THEME_OWN, ROLE_HEAD)->fg,
+	    theme_style(THEME_DEFAULT, ROLE_HEAD)->fg);
 }
 
 static void

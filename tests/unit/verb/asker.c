@@ -55,7 +55,7 @@ await(struct asker *asker)
 	memset(&answer, 0, sizeof(answer));
 	for (;;) {
 		CU_ASSERT_EQUAL_FATAL(poll(&wait, 1, 2 * TIMEOUT_MS), 1);
-		if (asker_take(asker, &answer))
+		if (asker_receive(asker, &answer))
 			return answer;
 	}
 }
@@ -87,7 +87,7 @@ responses_arrive_in_request_order(void)
 
 	CU_ASSERT_TRUE_FATAL(tls_server_start(&server, &usual));
 	asker = open_asker(server.port, server.ca, NULL, TIMEOUT_MS);
-	CU_ASSERT_FALSE(asker_take(asker, &answer));
+	CU_ASSERT_FALSE(asker_receive(asker, &answer));
 	for (i = 1; i <= 3; i++)
 		CU_ASSERT_EQUAL(ask(asker, i), 0);
 	for (i = 1; i <= 3; i++) {
@@ -98,7 +98,7 @@ responses_arrive_in_request_order(void)
 		CU_ASSERT_STRING_EQUAL(answer.answer.body, "{}");
 		answer_release(&answer.answer);
 	}
-	CU_ASSERT_FALSE(asker_take(asker, &answer));
+	CU_ASSERT_FALSE(asker_receive(asker, &answer));
 	asker_close(asker);
 	tls_server_stop(&server);
 }
@@ -202,7 +202,7 @@ dropped_request_not_awaited(void)
 	answer = await(asker);
 	CU_ASSERT_EQUAL(answer.number, 4);
 	answer_release(&answer.answer);
-	CU_ASSERT_FALSE(asker_take(asker, &answer));
+	CU_ASSERT_FALSE(asker_receive(asker, &answer));
 	asker_close(asker);
 	close(listener);
 	tls_server_stop(&server);
