@@ -1,5 +1,4 @@
 drover_unit_test(api-request SOURCES request_test.c LIBS drover-api)
-drover_unit_test(api-text SOURCES text_test.c LIBS drover-api)
 drover_unit_test(api-server SOURCES server_test.c fixture.c
 	LIBS drover-core-parts)
 drover_unit_test(api-passed SOURCES passed_test.c LIBS drover-api)

@@ -2,28 +2,29 @@ foreach(subject authority backends conditions copies feed findings names notices
 		healer_clean policies processes
 		reload replicas roster router scrub share silence summary table_image
 		traffic)
-	drover_unit_test(core-${subject} SOURCES ${subject}-test.c
+	drover_unit_test(core-${subject} SOURCES ${subject}_test.c
 		LIBS drover-core-parts)
 endforeach()
-drover_unit_test(core-about SOURCES hello-test.c LIBS drover-core-parts)
-drover_unit_test(core-unusual SOURCES anomalies-test.c LIBS drover-core-parts)
-drover_unit_test(core-waste SOURCES reclaimable-test.c LIBS drover-core-parts)
+drover_unit_test(core-hello SOURCES hello_test.c LIBS drover-core-parts)
+drover_unit_test(core-anomalies SOURCES anomalies_test.c LIBS drover-core-parts)
+drover_unit_test(core-reclaimable SOURCES reclaimable_test.c
+	LIBS drover-core-parts)
 
 # These tests keep the shared state in real files.
 add_library(core-node STATIC node.c damage.c rows.c)
 target_link_libraries(core-node PUBLIC drover-core-parts PkgConfig::CUNIT)
 foreach(subject cluster leader_tasks members provider publish report serving shared_open shared_rows
 	shared_together)
-	drover_unit_test(core-${subject} SOURCES ${subject}-test.c
+	drover_unit_test(core-${subject} SOURCES ${subject}_test.c
 		LIBS core-node)
 endforeach()
 
-drover_unit_test(core-shared_several SOURCES shared_several-test.c
+drover_unit_test(core-shared_several SOURCES shared_several_test.c
 	LIBS core-node group-test)
 
 # The normal run tries a few kill points per scenario.  The nightly runs try 30
 # points and all points.
-drover_unit_test(core-shared_killed SOURCES shared_killed-test.c
+drover_unit_test(core-shared_killed SOURCES shared_killed_test.c
 	LIBS core-node killing rules-generate)
 add_test(NAME core-shared_killed-long COMMAND test-core-shared_killed)
 set_tests_properties(core-shared_killed-long PROPERTIES TIMEOUT 1200
@@ -32,28 +33,28 @@ add_test(NAME core-shared_killed-nightly COMMAND test-core-shared_killed)
 set_tests_properties(core-shared_killed-nightly PROPERTIES TIMEOUT 2400
 	LABELS nightly ENVIRONMENT "DROVER_KILLS=all")
 
-drover_unit_test(core-telling SOURCES report_stream-test.c rows.c
+drover_unit_test(core-report_stream SOURCES report_stream_test.c rows.c
 	LIBS drover-core-parts)
-drover_unit_test(core-inputs SOURCES planner_inputs-test.c
+drover_unit_test(core-planner_inputs SOURCES planner_inputs_test.c
 	LIBS drover-core-parts)
-drover_unit_test(core-faults SOURCES faults-test.c
+drover_unit_test(core-faults SOURCES faults_test.c
 	LIBS drover-core-parts rules-generate)
-drover_unit_test(core-foresight SOURCES foresight-test.c
+drover_unit_test(core-foresight SOURCES foresight_test.c
 	LIBS drover-core-parts detect-virtual)
-drover_unit_test(core-watch SOURCES reconcile-test.c
+drover_unit_test(core-reconcile SOURCES reconcile_test.c
 	LIBS drover-core-parts rules-generate)
-drover_unit_test(core-availability SOURCES availability-test.c rows.c
+drover_unit_test(core-availability SOURCES availability_test.c rows.c
 	LIBS drover-core-parts)
-drover_unit_test(core-service SOURCES service-test.c rows.c
+drover_unit_test(core-service SOURCES service_test.c rows.c
 	LIBS drover-core-parts)
 # These tests run in virtual time, with door.c replacing shared.c.
 foreach(subject leader_tasks_nodes healer healer_ask tuner)
-	drover_unit_test(core-${subject} SOURCES ${subject}-test.c door.c rows.c
+	drover_unit_test(core-${subject} SOURCES ${subject}_test.c door.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()
 foreach(subject healer_plans healer_outcome healer_withdraw)
 	drover_unit_test(core-${subject}
-		SOURCES ${subject}-test.c door.c plan_fixture.c rows.c
+		SOURCES ${subject}_test.c door.c plan_fixture.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()
 target_link_options(test-core-healer_withdraw PRIVATE

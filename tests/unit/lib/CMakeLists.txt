@@ -14,3 +14,5 @@ set_tests_properties(lib-time_scale-invalid PROPERTIES LABELS unit
 	ENVIRONMENT DROVER_TEST_TIME_SCALE=0
 	PASS_REGULAR_EXPRESSION "invalid DROVER_TEST_TIME_SCALE \"0\"")
 drover_unit_test(lib-file SOURCES file_test.c LIBS drover-lib)
+drover_unit_test(lib-json_scan SOURCES json_scan_test.c LIBS drover-lib)
+drover_unit_test(lib-json_writer SOURCES json_writer_test.c LIBS drover-json)

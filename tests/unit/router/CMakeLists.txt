@@ -1,19 +1,19 @@
-# router_tests(MODULE NAME...): one test for each NAME.c, linked with the
+# router_tests(MODULE NAME...): one test for each NAME_test.c, linked with the
 # module that it tests.
 function(router_tests module)
 	foreach(name ${ARGN})
-		drover_unit_test(router-${name} SOURCES ${name}.c
+		drover_unit_test(router-${name} SOURCES ${name}_test.c
 			LIBS drover-router-${module})
 	endforeach()
 endfunction()
 
-router_tests(protocol activity alike answer context fields form json_scan
-	load_error outcome resume traceparent usage)
-router_tests(translate thought translate translate_messages translate_request
-	translate_responses translate_show)
-router_tests(catalog catalog merge)
-router_tests(auth grants)
-router_tests(engine handlers phase rest)
+router_tests(protocol activity token_repeat response_parser num_ctx
+	request_fields multipart load_error outcome resume traceparent usage_filter)
+router_tests(translate reasoning ollama anthropic ollama_request
+	responses ollama_show)
+router_tests(catalog catalog model_list)
+router_tests(auth quota)
+router_tests(engine shared_state phase idle)
 router_tests(proxy forward)
 router_tests(cache cache)
 router_tests(batch split)
@@ -22,11 +22,11 @@ router_tests(handlers endpoint)
 router_tests(main hang)
 # A router with a sanitizer installs no seccomp filter.
 if(NOT DROVER_SANITIZE)
-	router_tests(main confine)
+	router_tests(main seccomp)
 endif()
-drover_unit_test(router-caller SOURCES caller.c ../jwt/sign.c
+drover_unit_test(router-caller SOURCES caller_test.c ../jwt/sign.c
 	LIBS drover-router-auth)
 
-target_link_libraries(test-router-translate_show PRIVATE drover-router-catalog)
+target_link_libraries(test-router-ollama_show PRIVATE drover-router-catalog)
 target_link_options(test-router-forward PRIVATE -Wl,--wrap=response_error)
-set_property(TEST router-caller router-rest APPEND PROPERTY LABELS tsan)
+set_property(TEST router-caller router-idle APPEND PROPERTY LABELS tsan)

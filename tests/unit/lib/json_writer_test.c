@@ -120,4 +120,4 @@ static const struct suite_test tests[] = {
 	    each_character_reads_back_at_any_position },
 };
 
-SUITE_MAIN("api-text", tests)
+SUITE_MAIN("lib-json_writer", tests)

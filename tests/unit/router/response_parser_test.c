@@ -214,4 +214,4 @@ static const struct suite_test tests[] = {
 	{ "prompt speed is parsed", prompt_speed_parsed },
 };
 
-SUITE_MAIN("router-answer", tests)
+SUITE_MAIN("router-response_parser", tests)

@@ -174,4 +174,4 @@ static const struct suite_test tests[] = {
 	    non_streaming_response_judged_by_end },
 };
 
-SUITE_MAIN("router-alike", tests)
+SUITE_MAIN("router-token_repeat", tests)

@@ -72,4 +72,4 @@ static const struct suite_test tests[] = {
 	    no_program_is_run_and_no_process_traced },
 };
 
-SUITE_MAIN("router-confine", tests)
+SUITE_MAIN("router-seccomp", tests)

@@ -33,7 +33,7 @@ saved_inputs_found_by_name(void)
 {
 	json_t *value = json_pack("{s:i}", "number", 7), *read;
 
-	scratch_make(place, "core-inputs");
+	scratch_make(place, "core-planner_inputs");
 	CU_ASSERT_PTR_NULL(planner_inputs_load(place, "41"));
 	CU_ASSERT_EQUAL(planner_inputs_save(place, "41", value), 0);
 	CU_ASSERT_EQUAL(planner_inputs_save(place, "f4", value), 0);
@@ -70,7 +70,7 @@ oldest_files_pruned(void)
 	char name[16];
 	int i;
 
-	scratch_make(place, "core-inputs");
+	scratch_make(place, "core-planner_inputs");
 	for (i = 0; i < PLANNER_INPUTS_MAX + 200; i++) {
 		snprintf(name, sizeof(name), "%d", i);
 		CU_ASSERT_EQUAL_FATAL(planner_inputs_save(place, name, value),
@@ -92,4 +92,4 @@ static const struct suite_test tests[] = {
 	{ "the oldest files are pruned", oldest_files_pruned },
 };
 
-SUITE_MAIN("core-inputs", tests)
+SUITE_MAIN("core-planner_inputs", tests)

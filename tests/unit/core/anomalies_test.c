@@ -179,4 +179,4 @@ static const struct suite_test tests[] = {
 	    maximum_number_of_backends_fits_in_frame },
 };
 
-SUITE_MAIN("core-unusual", tests)
+SUITE_MAIN("core-anomalies", tests)

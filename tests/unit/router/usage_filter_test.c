@@ -166,4 +166,4 @@ static const struct suite_test tests[] = {
 	    unterminated_line_not_buffered },
 };
 
-SUITE_MAIN("router-usage", tests)
+SUITE_MAIN("router-usage_filter", tests)

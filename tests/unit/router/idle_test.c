@@ -86,4 +86,4 @@ static const struct suite_test tests[] = {
 	    stuck_main_thread_does_not_block_workers },
 };
 
-SUITE_MAIN("router-rest", tests)
+SUITE_MAIN("router-idle", tests)

@@ -537,4 +537,4 @@ static const struct suite_test tests[] = {
 	    reports_of_many_nodes_all_processed },
 };
 
-SUITE_MAIN("core-watch", tests)
+SUITE_MAIN("core-reconcile", tests)

@@ -213,4 +213,4 @@ static const struct suite_test tests[] = {
 	{ "an expired key is refused", an_expired_key_is_refused },
 };
 
-SUITE_MAIN("router-grants", tests)
+SUITE_MAIN("router-quota", tests)

@@ -93,4 +93,4 @@ static const struct suite_test tests[] = {
 	{ "a route can fix the context size", route_can_fix_context_size },
 };
 
-SUITE_MAIN("router-context", tests)
+SUITE_MAIN("router-num_ctx", tests)
