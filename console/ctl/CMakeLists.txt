@@ -6,7 +6,7 @@ add_library(drover-ctl STATIC act.c api.c audit.c backup.c begin.c copy.c events
 target_include_directories(drover-ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 	drover-verb PkgConfig::JANSSON PRIVATE drover-cluster
-	drover-recorder-client drover-schedule drover-store)
+	drover-backend-kind drover-recorder-client drover-schedule drover-store)
 
 add_executable(droverctl main.c)
 target_link_libraries(droverctl PRIVATE drover-ctl)

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "act.h"
+#include "config/backend_kind.h"
 #include "lib/clock.h"
 #include "perform.h"
 #include "request.h"
@@ -98,7 +99,8 @@ keep_ollama_models(json_t *models, const json_t *backends)
 	json_array_foreach(backends, i, row) {
 		snprintf(name, sizeof(name), "%s/%s", get_text(row, "node"),
 		    get_text(row, "name"));
-		if (strcmp(get_text(row, "kind"), "ollama") != 0)
+		if (!backend_traits(backend_kind_of_name(get_text(row,
+		    "kind")))->manages_models)
 			(void)json_object_set_new(others, name, json_true());
 	}
 	for (i = json_array_size(models); i-- > 0;) {

@@ -41,8 +41,11 @@ target_sources(drover-collect PRIVATE
 	backend_round.c
 	backend_values.c
 	canary.c
+	driver_koboldcpp.c
+	driver_lemonade.c
 	driver_llama.c
 	driver_llama_swap.c
+	driver_lm_studio.c
 	driver_ollama.c
 	driver_openai.c
 	driver_sglang.c

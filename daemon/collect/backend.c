@@ -14,6 +14,7 @@
 #include "collect/backend_round.h"
 #include "collect/backend_watch.h"
 #include "collect/canary.h"
+#include "config/backend_kind.h"
 #include "lib/str.h"
 
 /*
@@ -133,6 +134,11 @@ on_tick(uv_timer_t *timer)
 	if (is_unusable(watch) &&
 	    passed_ms + watch->interval_ms / 2 < BACKEND_REST_MS)
 		return;
+	/* Most default ports never have a server, so halve their cost. */
+	if (watch->looked_for && watch->status.refuses &&
+	    watch->status.kind == DROVER_BACKEND_KIND_UNKNOWN &&
+	    passed_ms < watch->interval_ms * 3 / 2)
+		return;
 	if (!is_idle(watch)) {
 		/* backend_watch_use() normally polls a busy backend. */
 		if (!watch->in_use || passed_ms > 2 * watch->interval_ms ||
@@ -172,6 +178,7 @@ watch_create(uv_loop_t *loop, const struct backend_options *options)
 	watch->canary_timeout_ms = options->canary_timeout_ms;
 	watch->find_kind = options->kind == DROVER_BACKEND_KIND_UNKNOWN;
 	watch->kind_sure = !watch->find_kind;
+	watch->kind_exact = backend_traits(options->kind)->owner != NULL;
 	watch->looked_for = options->looked_for;
 	watch->good_ns = uv_hrtime();
 	status = &watch->status;

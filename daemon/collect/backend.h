@@ -52,13 +52,6 @@ struct backend_status {
 	bool			wants_key;
 	/* The in_flight metric is only an upper bound. */
 	bool			in_flight_is_bound;
-	/* The server forwards some models to other machines. */
-	bool			passes_on;
-	/*
-	 * The server starts engines on demand, so a request may wait for
-	 * another model.
-	 */
-	bool			proxy;
 	/* The backend is up, but its models are not known yet. */
 	bool			first_round;
 	enum canary_outcome	canary; /* outcome of the latest canary */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backend/backend_json.h"
 #include "backend/backend_ollama.h"
 #include "collect/backend_message.h"
 #include "collect/backend_openai.h"
@@ -25,7 +26,6 @@ find_by_version(struct backend_watch *watch, const struct http_result *result)
 	if (result->status == 503 &&
 	    llama_is_loading(result->body, result->body_bytes)) {
 		watch->status.kind = DROVER_BACKEND_KIND_LLAMA_SERVER;
-		watch->status.proxy = false;
 		return VERDICT_LOADING;
 	}
 	watch->maybe_ollama = result->status == 200 &&
@@ -46,10 +46,24 @@ set_detected_kind(struct backend_watch *watch, enum drover_backend_kind kind)
 	if (kind != DROVER_BACKEND_KIND_OLLAMA &&
 	    (watch->status.kind != kind || watch->maybe_ollama))
 		watch->status.version[0] = '\0';
-	if (kind != DROVER_BACKEND_KIND_OPENAI)
-		watch->status.proxy = false;
+	if (watch->status.kind != kind)
+		model_list_clear(&watch->stored);
 	watch->status.kind = kind;
 	watch->kind_sure = true;
+	return VERDICT_NEXT;
+}
+
+/* Lemonade's model lists cannot be told from Ollama's while they are empty. */
+static enum verdict
+exclude_lemonade(struct backend_watch *watch, const struct http_result *result)
+{
+	json_t *root = backend_json_parse(result->body, result->body_bytes);
+
+	if (json_object_get(root, "model_loaded") != NULL) {
+		watch->maybe_ollama = false;
+		watch->status.version[0] = '\0';
+	}
+	json_decref(root);
 	return VERDICT_NEXT;
 }
 
@@ -93,7 +107,7 @@ find_by_models(struct backend_watch *watch, const struct http_result *result)
 	if (set_detected_kind(watch, kind) != VERDICT_NEXT)
 		return VERDICT_FAILED;
 	/* The round skips the first endpoint of the new driver. */
-	if (backend_driver(kind) == &openai_driver)
+	if (backend_traits(kind)->generic)
 		return openai_handle_listing(watch, result);
 	if (backend_driver(kind) == &sglang_driver)
 		return openai_handle_models(watch, result);
@@ -132,6 +146,8 @@ may_be_ollama(const struct backend_watch *watch)
 static const struct backend_endpoint unknown_endpoints[] = {
 	{ .path = "/api/version", .probe = true, .essential = true,
 	    .take = find_by_version },
+	{ .path = "/api/v1/health", .essential = true, .wanted = may_be_ollama,
+	    .take = exclude_lemonade },
 	{ .path = "/api/ps", .essential = true, .wanted = may_be_ollama,
 	    .take = confirm_ollama },
 	{ .path = "/api/tags", .essential = true, .wanted = may_be_ollama,
@@ -154,29 +170,24 @@ static const struct backend_driver unknown_driver = {
 	.conclude = conclude_nothing,
 };
 
-static const struct backend_driver *const drivers[] = {
-	&ollama_driver, &llama_driver, &vllm_driver, &sglang_driver,
-	&openai_driver
+#define DRIVER(context, NAME, value, word, driver, ...)			\
+	[value] = &driver##_driver,
+static const struct backend_driver *const drivers[BACKEND_KINDS] = {
+	[DROVER_BACKEND_KIND_UNKNOWN] = &unknown_driver,
+	DROVER_BACKEND_KINDS(DRIVER, )
 };
 
 const struct backend_driver *
 backend_driver(enum drover_backend_kind kind)
 {
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(drivers); i++)
-		if (drivers[i]->kind == kind)
-			return drivers[i];
-	return &unknown_driver;
+	return (size_t)kind < BACKEND_KINDS ? drivers[kind] : &unknown_driver;
 }
 
 const struct backend_driver *
 backend_driver_of(const struct backend_watch *watch)
 {
-	if (!watch->kind_sure)
-		return &unknown_driver;
-	return watch->status.proxy ? &llama_swap_driver :
-	    backend_driver(watch->status.kind);
+	return watch->kind_sure ? backend_driver(watch->status.kind) :
+	    &unknown_driver;
 }
 
 enum verdict

@@ -1,8 +1,7 @@
 /*
  * Drivers for the kinds of model server.  A driver defines which endpoints are
  * polled and how the responses are interpreted.  Each has a file driver_*.c
- * and an entry in backend_driver.c.  Properties that other modules need are in
- * config/backend_kind.c.
+ * and a row in backend_kinds.def.
  */
 #ifndef DROVER_COLLECT_BACKEND_DRIVER_H
 #define DROVER_COLLECT_BACKEND_DRIVER_H
@@ -18,7 +17,6 @@ struct backend_watch;
 struct backend_endpoint;
 
 struct backend_driver {
-	enum drover_backend_kind kind;
 	/* Requested in order in each round, starting with the probe. */
 	const struct backend_endpoint	*endpoints;
 	size_t			 endpoint_count;
@@ -41,8 +39,10 @@ struct backend_driver {
 		    json_t **body);
 };
 
-extern const struct backend_driver ollama_driver, llama_driver, vllm_driver,
-    sglang_driver, openai_driver, llama_swap_driver;
+#define BACKEND_DRIVER(context, NAME, value, word, driver, ...)		\
+	extern const struct backend_driver driver##_driver;
+DROVER_BACKEND_KINDS(BACKEND_DRIVER, )
+#undef BACKEND_DRIVER
 
 /*
  * Return the driver for a kind.  The driver for UNKNOWN detects the kind and

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "backend/backend_json.h"
 #include "config/backend_kind.h"
@@ -47,24 +48,38 @@ openai_handle_models(struct backend_watch *watch,
 	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
+/* Switch drivers if the owner of the models shows another generic kind. */
+static void
+follow_owner(struct backend_watch *watch, const struct http_result *result)
+{
+	enum drover_backend_kind kind;
+	char owner[64];
+
+	openai_parse_owner(result->body, result->body_bytes, owner,
+	    sizeof(owner));
+	kind = backend_kind_of_owner(owner);
+	if (!backend_traits(kind)->generic)
+		kind = backend_kind_published(watch->status.kind);
+	if (owner[0] == '\0' || kind == watch->status.kind)
+		return;
+	watch->status.kind = kind;
+	watch->status.version[0] = '\0';
+	watch->loaded_known = false;
+	watch->absent = 0;
+	watch->slow_round = true;
+	watch->rest_round = false;
+	model_list_clear(&watch->loaded);
+}
+
 enum verdict
 openai_handle_listing(struct backend_watch *watch,
     const struct http_result *result)
 {
-	char owner[64];
 	size_t i;
 
-	openai_parse_owner(result->body, result->body_bytes, owner,
-	    sizeof(owner));
-	if (owner[0] != '\0' &&
-	    watch->status.proxy != backend_owner_is_proxy(owner)) {
-		watch->status.proxy = !watch->status.proxy;
-		watch->status.version[0] = '\0';
-		watch->loaded_known = false;
-		watch->absent = 0;
-		model_list_clear(&watch->loaded);
-	}
-	if (!watch->status.proxy) {
+	if (!watch->kind_exact)
+		follow_owner(watch, result);
+	if (!backend_traits(watch->status.kind)->swaps_models) {
 		model_list_clear(&watch->stored);
 		return openai_handle_models(watch, result);
 	}
@@ -76,8 +91,43 @@ openai_handle_listing(struct backend_watch *watch,
 	return watch->stored_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
-double
-openai_count_loaded(const struct model_list *models)
+/* A model that is not loaded may be missing from the listing on purpose. */
+static void
+drop_unlisted(struct model_list *states, const struct model_list *listed)
+{
+	const struct backend_model *model;
+	size_t i, at = 0, kept = 0;
+
+	for (i = 0; i < states->count; i++) {
+		model = &states->models[i];
+		while (at < listed->count &&
+		    strcmp(listed->models[at].name, model->name) < 0)
+			at++;
+		if (model->state != DROVER_MODEL_STATE_STORED ||
+		    (at < listed->count &&
+		    strcmp(listed->models[at].name, model->name) == 0))
+			states->models[kept++] = *model;
+	}
+	states->seen -= states->count - kept;
+	states->count = kept;
+}
+
+enum verdict
+openai_handle_states(struct backend_watch *watch,
+    const struct http_result *result, const char *key,
+    void (*parse)(struct backend_model *, const json_t *))
+{
+	json_t *root = backend_json_parse(result->body, result->body_bytes);
+
+	watch->loaded_known = model_list_read(&watch->loaded,
+	    json_object_get(root, key), parse) == 0;
+	json_decref(root);
+	drop_unlisted(&watch->loaded, &watch->stored);
+	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
+}
+
+static double
+count_loaded(const struct model_list *models)
 {
 	size_t count = models->seen, i;
 
@@ -100,7 +150,7 @@ conclude_models(struct backend_watch *watch)
 	    sleeps ? &none : &watch->loaded);
 	value[BACKEND_METRIC_models_stored] = (double)watch->loaded.seen;
 	value[BACKEND_METRIC_models_loaded] = sleeps ? 0 :
-	    openai_count_loaded(&watch->loaded);
+	    count_loaded(&watch->loaded);
 	if (sleeps)
 		snprintf(watch->status.message, sizeof(watch->status.message),
 		    "is asleep and gets no requests until it is woken");
@@ -160,6 +210,20 @@ openai_conclude(struct backend_watch *watch)
 	conclude_requests(watch);
 	conclude_rates(watch);
 	backend_leave_canary_out(watch);
+}
+
+void
+openai_conclude_swapping(struct backend_watch *watch)
+{
+	double *value = watch->status.value;
+
+	model_list_merge(&watch->models, &watch->stored, &watch->loaded);
+	value[BACKEND_METRIC_models_stored] = (double)watch->stored.seen;
+	if (watch->loaded_known)
+		value[BACKEND_METRIC_models_loaded] =
+		    count_loaded(&watch->loaded);
+	if (watch->slots_given > 0)
+		value[BACKEND_METRIC_slots_total] = watch->slots_given;
 }
 
 int

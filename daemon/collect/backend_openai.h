@@ -26,14 +26,17 @@ int	sglang_parse_metrics(const char *body, size_t length,
 enum verdict openai_handle_models(struct backend_watch *watch,
 	    const struct http_result *result);
 /*
- * Parse the /v1/models response of an "openai" backend.  Use the llama-swap
- * driver if the models' owner field names llama-swap, and the generic driver
- * otherwise.
+ * Parse the /v1/models response of a generic kind, and switch to the driver
+ * that the models' owner indicates.
  */
 enum verdict openai_handle_listing(struct backend_watch *watch,
 	    const struct http_result *result);
-/* Return how many models of the list are loaded. */
-double	openai_count_loaded(const struct model_list *models);
+/* Read the states of the listed models from the array named key. */
+enum verdict openai_handle_states(struct backend_watch *watch,
+	    const struct http_result *result, const char *key,
+	    void (*parse)(struct backend_model *, const json_t *));
+/* Conclude a round of a server that has the trait swaps_models. */
+void	openai_conclude_swapping(struct backend_watch *watch);
 void	openai_conclude(struct backend_watch *watch);
 int	openai_question(const struct canary_question *question,
 	    json_t **value);

@@ -71,6 +71,8 @@ struct backend_watch {
 	int			 key_error; /* error from reading the API key */
 	/* The kind is not configured and must be detected. */
 	bool			 find_kind;
+	/* The configured kind is neither "auto" nor "openai". */
+	bool			 kind_exact;
 	/* The kind has been confirmed since the server last came up. */
 	bool			 kind_sure;
 	/*

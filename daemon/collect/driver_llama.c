@@ -313,7 +313,6 @@ llama_question(const struct canary_question *question, json_t **value)
 }
 
 const struct backend_driver llama_driver = {
-	.kind = DROVER_BACKEND_KIND_LLAMA_SERVER,
 	.endpoints = llama_endpoints,
 	.endpoint_count = ARRAY_SIZE(llama_endpoints),
 	.has_slots = true,

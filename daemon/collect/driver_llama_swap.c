@@ -1,8 +1,8 @@
 /*
  * The driver for llama-swap, a proxy that starts and stops a server for each
- * model on demand.  Its kind is "openai".  /v1/models lists every model that it
- * can serve, but the status there is missing in older versions and is already
- * "loaded" while a server starts, so the states are read from /running.
+ * model on demand.  /v1/models lists every model that it can serve, but the
+ * status there is missing in older versions and is already "loaded" while a
+ * server starts, so the states are read from /running.
  */
 #include <string.h>
 
@@ -27,12 +27,8 @@ parse_running_model(struct backend_model *model, const json_t *entry)
 static enum verdict
 take_running(struct backend_watch *watch, const struct http_result *result)
 {
-	json_t *root = backend_json_parse(result->body, result->body_bytes);
-
-	watch->loaded_known = model_list_read(&watch->loaded,
-	    json_object_get(root, "running"), parse_running_model) == 0;
-	json_decref(root);
-	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
+	return openai_handle_states(watch, result, "running",
+	    parse_running_model);
 }
 
 /* None of these endpoints starts a model or keeps one running. */
@@ -45,24 +41,10 @@ static const struct backend_endpoint swap_endpoints[] = {
 	    .take = backend_parse_version },
 };
 
-static void
-conclude_swap(struct backend_watch *watch)
-{
-	double *value = watch->status.value;
-
-	model_list_merge(&watch->models, &watch->stored, &watch->loaded);
-	value[BACKEND_METRIC_models_stored] = (double)watch->stored.seen;
-	if (watch->loaded_known)
-		value[BACKEND_METRIC_models_loaded] =
-		    openai_count_loaded(&watch->loaded);
-	if (watch->slots_given > 0)
-		value[BACKEND_METRIC_slots_total] = watch->slots_given;
-}
-
-/* Canaries are built by openai_driver, the main driver for this kind. */
 const struct backend_driver llama_swap_driver = {
-	.kind = DROVER_BACKEND_KIND_OPENAI,
 	.endpoints = swap_endpoints,
 	.endpoint_count = ARRAY_SIZE(swap_endpoints),
-	.conclude = conclude_swap,
+	.conclude = openai_conclude_swapping,
+	.canary_path = "/v1/completions",
+	.canary = openai_question,
 };

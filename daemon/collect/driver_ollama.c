@@ -47,9 +47,6 @@ conclude_ollama(struct backend_watch *watch)
 	if (watch->stored_known)
 		value[BACKEND_METRIC_models_stored] =
 		    (double)watch->stored.seen;
-	watch->status.passes_on = false;
-	for (i = 0; i < watch->stored.count; i++)
-		watch->status.passes_on |= watch->stored.models[i].elsewhere;
 	if (!watch->loaded_known) {
 		model_list_forget_state(&watch->models);
 		return;
@@ -91,7 +88,6 @@ ollama_question(const struct canary_question *question, json_t **value)
 }
 
 const struct backend_driver ollama_driver = {
-	.kind = DROVER_BACKEND_KIND_OLLAMA,
 	.endpoints = ollama_endpoints,
 	.endpoint_count = ARRAY_SIZE(ollama_endpoints),
 	.conclude = conclude_ollama,

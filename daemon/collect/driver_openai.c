@@ -21,7 +21,6 @@ static const struct backend_endpoint openai_endpoints[] = {
 };
 
 const struct backend_driver openai_driver = {
-	.kind = DROVER_BACKEND_KIND_OPENAI,
 	.endpoints = openai_endpoints,
 	.endpoint_count = ARRAY_SIZE(openai_endpoints),
 	.conclude = openai_conclude,

@@ -110,7 +110,6 @@ sglang_parse_metrics(const char *body, size_t length,
 }
 
 const struct backend_driver sglang_driver = {
-	.kind = DROVER_BACKEND_KIND_SGLANG,
 	.endpoints = sglang_endpoints,
 	.endpoint_count = ARRAY_SIZE(sglang_endpoints),
 	.has_slots = true,

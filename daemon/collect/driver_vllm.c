@@ -110,7 +110,6 @@ vllm_parse_metrics(const char *body, size_t length,
 }
 
 const struct backend_driver vllm_driver = {
-	.kind = DROVER_BACKEND_KIND_VLLM,
 	.endpoints = vllm_endpoints,
 	.endpoint_count = ARRAY_SIZE(vllm_endpoints),
 	.has_slots = true,

@@ -9,14 +9,10 @@
 #include <unistd.h>
 
 #include "collect/process_table.h"
+#include "config/backend_kind.h"
 
-#define KIND(name)	DROVER_BACKEND_KIND_##name
-
-/*
- * Known programs.  The name is a pattern for an executable, a Python script or
- * a Python module.  If a verb (subcommand) is given, it must be the first
- * argument.
- */
+#define PROGRAM(KIND, ROLE, pattern, verb, port)			\
+	{ pattern, verb, PROGRAM_##ROLE, DROVER_BACKEND_KIND_##KIND, port },
 static const struct known_program {
 	const char			*name;
 	const char			*verb;
@@ -24,21 +20,7 @@ static const struct known_program {
 	enum drover_backend_kind	 kind;
 	uint16_t			 default_port;
 } known_programs[] = {
-	{ "ollama", "serve", PROGRAM_SERVER, KIND(OLLAMA), 11434 },
-	{ "ollama", "start", PROGRAM_SERVER, KIND(OLLAMA), 11434 },
-	{ "ollama", "runner", PROGRAM_RUNNER, KIND(OLLAMA), 0 },
-	{ "ollama-linux-*", "serve", PROGRAM_SERVER, KIND(OLLAMA), 11434 },
-	{ "ollama-linux-*", "runner", PROGRAM_RUNNER, KIND(OLLAMA), 0 },
-	{ "llama-server", NULL, PROGRAM_SERVER, KIND(LLAMA_SERVER), 8080 },
-	{ "vllm", "serve", PROGRAM_SERVER, KIND(VLLM), 8000 },
-	{ "vllm.entrypoints.*api_server", NULL, PROGRAM_SERVER, KIND(VLLM),
-	    8000 },
-	{ "vllm.entrypoints.cli.main", "serve", PROGRAM_SERVER, KIND(VLLM),
-	    8000 },
-	{ "sglang", "serve", PROGRAM_SERVER, KIND(SGLANG), 30000 },
-	{ "sglang.launch_server", NULL, PROGRAM_SERVER, KIND(SGLANG), 30000 },
-	{ "mlx_lm.server", NULL, PROGRAM_SERVER, KIND(OPENAI), 8080 },
-	{ "mlx_lm", "server", PROGRAM_SERVER, KIND(OPENAI), 8080 },
+	DROVER_BACKEND_PROGRAMS(PROGRAM)
 };
 
 /* Strings that identify a Python helper process by its first argument. */
@@ -184,6 +166,8 @@ program_classify(const struct program_line *line, const char *executable)
 	program.role = known->role;
 	program.kind = known->kind;
 	program.default_port = known->default_port;
+	if (known->default_port == 0 && known->role == PROGRAM_SERVER)
+		program.default_port = backend_traits(known->kind)->port;
 	program.distributed = is_distributed(line);
 	program.port = program_parse_port(program_line_option(line, "--port"));
 	return program;
@@ -215,8 +199,9 @@ program_of_process(int pid)
 	struct program_info program = classify_process(pid);
 	struct process_stat process;
 
-	if (program.kind == KIND(LLAMA_SERVER) && process_read(pid, &process) &&
-	    classify_process(process.parent).kind == KIND(OLLAMA))
+	if (backend_traits(program.kind)->llama_options &&
+	    process_read(pid, &process) &&
+	    backend_traits(classify_process(process.parent).kind)->has_engines)
 		program.role = PROGRAM_RUNNER;
 	return program;
 }
@@ -227,5 +212,6 @@ program_serves(const struct program_info *program,
 {
 	/* Every known server also has the OpenAI API. */
 	return program->role == PROGRAM_SERVER && (kind == program->kind ||
-	    kind == KIND(UNKNOWN) || kind == KIND(OPENAI));
+	    kind == DROVER_BACKEND_KIND_UNKNOWN ||
+	    backend_traits(kind)->generic);
 }

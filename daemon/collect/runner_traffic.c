@@ -9,6 +9,7 @@
 #include "collect/netns.h"
 #include "collect/process_table.h"
 #include "collect/socket_diag.h"
+#include "config/backend_kind.h"
 
 /* Go's HTTP client closes a connection that has been idle for 90 s. */
 #define IDLE_LIMIT_MS		95000
@@ -120,7 +121,7 @@ runner_traffic_sample(struct runner_traffic *traffic,
 {
 	struct traffic_sample sample = { .previous = traffic,
 		.next.output_bytes = traffic->output_bytes };
-	bool pooled = runner->kind == DROVER_BACKEND_KIND_OLLAMA, counted;
+	bool pooled = backend_traits(runner->kind)->has_engines, counted;
 
 	if (runner->port == 0)
 		return;

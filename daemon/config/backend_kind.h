@@ -1,6 +1,6 @@
 /*
- * Static properties of each kind of model server.  The code that monitors each
- * kind is in collect/driver_*.c.  Safe to call from any thread.
+ * Static properties of each kind of model server, from backend_kinds.def.  Code
+ * tests these traits instead of the kind.  Safe to call from any thread.
  */
 #ifndef DROVER_CONFIG_BACKEND_KIND_H
 #define DROVER_CONFIG_BACKEND_KIND_H
@@ -11,20 +11,25 @@
 
 #include "config/config.h"
 
+/* The number of kinds, including UNKNOWN. */
+#define BACKEND_KIND_COUNT(...)	1 +
+#define BACKEND_KINDS		(DROVER_BACKEND_KINDS(BACKEND_KIND_COUNT, ) 1)
+
 struct backend_traits {
-	enum drover_backend_kind	kind;
-	enum config_backends_kind	setting;	/* backends[].kind */
-	/*
-	 * Process name in ps(1), also used to name a discovered backend.  The
-	 * kind "openai" has no program and uses it only as a backend name.
-	 */
-	const char			*program;
+	const char			*name;
 	/*
 	 * The owner that this server reports in /v1/models, or NULL if the
 	 * owner does not identify the server.
 	 */
 	const char			*owner;
 	bool				ollama_api;	/* has the Ollama API */
+	/* The server has llama.cpp's own API, and can continue any response. */
+	bool				llama_api;
+	/*
+	 * Only the server's own node tells it apart from the kind "openai";
+	 * see backend_kind_published().
+	 */
+	bool				generic;
 	/*
 	 * The server can pull, create, delete, load and unload models on
 	 * request.  Other servers have only the models that they were started
@@ -45,18 +50,37 @@ struct backend_traits {
 	 * separately.
 	 */
 	bool				has_engines;
+	/*
+	 * The server loads models on demand, so a request may wait for another
+	 * model.  The driver reads which of the listed models are loaded.
+	 */
+	bool				swaps_models;
+	/* The server may list models that are not loaded, without saying so. */
+	bool				hides_states;
+	/* Its progress counters advance while it processes a prompt. */
+	bool				steps_in_prompt;
+	/* It accepts the options of llama-server, including --rpc. */
+	bool				llama_options;
+	/* It is tuned through the environment variables in knobs.def. */
+	bool				tuned_by_variables;
+	uint16_t			port;		/* default, or 0 */
 };
 
 /* Return the traits of a kind, never NULL.  UNKNOWN has no traits set. */
 const struct backend_traits *backend_traits(enum drover_backend_kind kind);
 /* Return the kind of server that reports this model owner, or UNKNOWN. */
 enum drover_backend_kind backend_kind_of_owner(const char *owner);
+/* Return the kind with this name, or UNKNOWN. */
+enum drover_backend_kind backend_kind_of_name(const char *name);
 /*
- * Return true if this model owner identifies a proxy that starts engines on
- * demand.
+ * Return the value for the backend table's kind column, which nodes of every
+ * release must understand.  The version column then names the exact kind.
  */
-bool	backend_owner_is_proxy(const char *owner);
+enum drover_backend_kind backend_kind_published(enum drover_backend_kind kind);
 /* Convert a backends[].kind setting.  Returns UNKNOWN for "auto". */
 enum drover_backend_kind backend_kind(enum config_backends_kind setting);
+/* Return the traits of the configured kind.  "auto" has none set. */
+const struct backend_traits *backend_traits_configured(
+	    const struct config_backend_entry *backend);
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "config/group.h"
 
 #define BETWEEN_WORDS	" \t'\""
@@ -52,8 +53,8 @@ knob_is_of(enum knob_number knob, const struct config_backend_entry *backend)
 		return true;
 	if (backend->command[0] == '\0' || backend->spread[0] != '\0')
 		return false;
-	return backend->kind == CONFIG_BACKEND_LLAMA_SERVER ||
-	    (backend->kind == CONFIG_BACKEND_OLLAMA &&
+	return backend_traits_configured(backend)->llama_options ||
+	    (backend_traits_configured(backend)->tuned_by_variables &&
 	    knobs[knob].variable[0] != '\0');
 }
 
@@ -172,7 +173,8 @@ static bool
 read_given(const struct config_backend_entry *backend, enum knob_number knob,
     char value[KNOB_VALUE_BYTES])
 {
-	const char *at = backend->kind == CONFIG_BACKEND_OLLAMA ?
+	const char *at =
+	    backend_traits_configured(backend)->tuned_by_variables ?
 	    find_value(backend->command, knobs[knob].variable) :
 	    find_option_value(backend->command, knobs[knob].option,
 	    knobs[knob].brief);
@@ -279,21 +281,21 @@ void
 knob_command(const struct config_backend_entry *backend,
     const struct knob_values *values, char command[KNOB_COMMAND_BYTES])
 {
-	bool ollama = backend->kind == CONFIG_BACKEND_OLLAMA;
+	bool variables = backend_traits_configured(backend)->tuned_by_variables;
 	enum knob_number knob;
 
 	str_copy(command, KNOB_COMMAND_BYTES, backend->command);
 	for (knob = 0; knob < KNOBS; knob++) {
 		if (values->of[knob][0] == '\0' || knob_is_of_router(knob))
 			continue;
-		if (ollama)
+		if (variables)
 			set_variable(command, knobs[knob].variable,
 			    values->of[knob]);
 		else if (knob != KNOB_CONTEXT)
 			append(command, " %s %s", knobs[knob].option,
 			    values->of[knob]);
 	}
-	if (ollama)
+	if (variables)
 		add_flash_attention(values, command);
 	else
 		add_context(backend, values, command);

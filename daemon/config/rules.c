@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config/backend_kind.h"
 #include "config/defaults.h"
 #include "config/form.h"
 #include "config/group.h"
@@ -356,7 +357,7 @@ check_spread(const struct config *config, const struct origin *origin,
 		    "allowed: at most %d", i, count, GROUP_MEMBERS_MAX);
 	if (count > 0 && (backend->command[0] == '\0' ||
 	    (backend->kind != CONFIG_BACKEND_AUTO &&
-	    backend->kind != CONFIG_BACKEND_LLAMA_SERVER)))
+	    !backend_traits_configured(backend)->llama_options)))
 		complain(complaints, mark, "backends[%zu].spread: drover does "
 		    "not start a llama-server here; allowed: only with a "
 		    "llama-server command", i);

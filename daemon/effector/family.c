@@ -14,6 +14,7 @@
 #include "backend/manifests.h"
 #include "collect/netns.h"
 #include "collect/program.h"
+#include "config/backend_kind.h"
 #include "process/child.h"
 #include "schedule/model_name.h"
 
@@ -236,7 +237,7 @@ is_bundled_runner(pid_t pid)
 	struct program_line line;
 	const char *model;
 
-	if (program_of_process(pid).kind != DROVER_BACKEND_KIND_LLAMA_SERVER ||
+	if (!backend_traits(program_of_process(pid).kind)->llama_options ||
 	    !program_line_read(&line, pid))
 		return false;
 	model = program_line_option(&line, "--model");
@@ -270,7 +271,7 @@ family_orphans(struct family *family, pid_t server)
 
 	family->count = 0;
 	/* Ollama's runners are unrelated to a server of another kind. */
-	if (server > 0 && (kind == DROVER_BACKEND_KIND_OLLAMA ||
+	if (server > 0 && (backend_traits(kind)->has_engines ||
 	    kind == DROVER_BACKEND_KIND_UNKNOWN) &&
 	    read_program(server, &program))
 		find_processes(family, is_orphan, &program);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "config/backend_kind.h"
 #include "effector/ask.h"
 #include "lib/clock.h"
 #include "rules/plan.h"
@@ -55,7 +56,7 @@ static bool
 may_be_ollama(const struct config_backend_entry *backend)
 {
 	return backend->kind == CONFIG_BACKEND_AUTO ||
-	    backend->kind == CONFIG_BACKEND_OLLAMA;
+	    backend_traits_configured(backend)->ollama_api;
 }
 
 static enum server
@@ -65,7 +66,8 @@ probe_server(const struct config_backend_entry *backend)
 
 	if (may_be_ollama(backend))
 		server = probe_ollama(backend);
-	if (server == SERVER_NONE && backend->kind != CONFIG_BACKEND_OLLAMA)
+	if (server == SERVER_NONE &&
+	    !backend_traits_configured(backend)->ollama_api)
 		server = probe_other(backend);
 	return server;
 }

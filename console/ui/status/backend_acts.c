@@ -1,3 +1,4 @@
+#include "config/backend_kind.h"
 #include "status/backend_acts.h"
 
 #include <stddef.h>
@@ -34,7 +35,7 @@ bool
 backend_loads(const struct drover_backend_row *backend)
 {
 	return backend_is_up(backend) &&
-	    backend->kind == DROVER_BACKEND_KIND_OLLAMA &&
+	    backend_traits(backend->kind)->manages_models &&
 	    backend->repair != DROVER_REPAIR_UNLISTED;
 }
 

@@ -9,6 +9,7 @@
 
 #include <drover/rows.h>
 
+#include "config/backend_kind.h"
 #include "core/optimize/tuner_parts.h"
 #include "effector/tuned.h"
 #include "plan/tuning.h"
@@ -192,7 +193,7 @@ read_knobs(const struct tuner *tuner,
     const struct drover_backend_row *row, const struct drover_model_row *copy,
     struct tuning_case *asked)
 {
-	bool ollama = entry->kind == CONFIG_BACKEND_OLLAMA;
+	bool ollama = backend_traits_configured(entry)->tuned_by_variables;
 	enum knob_number knob;
 	struct tuned tuned;
 

@@ -16,16 +16,7 @@
 #include "process/log.h"
 
 #define USUAL_OLLAMA		"http://127.0.0.1:11434"
-/* The default addresses of the other kinds of server. */
-static const struct usual_place {
-	enum drover_backend_kind	 kind;
-	const char			*url;
-} usual_places[] = {
-	{ DROVER_BACKEND_KIND_LLAMA_SERVER, "http://127.0.0.1:8080" },
-	{ DROVER_BACKEND_KIND_VLLM, "http://127.0.0.1:8000" },
-	{ DROVER_BACKEND_KIND_SGLANG, "http://127.0.0.1:30000" },
-};
-#define USUAL_PLACES	ARRAY_SIZE(usual_places)
+#define USUAL_URL_BYTES		sizeof(USUAL_OLLAMA)
 
 /*
  * Number of samples before a stopped process is reported.  A short stop may be
@@ -129,24 +120,40 @@ is_same_address(const char *ollama, const char *usual)
 	    strcmp(strrchr(ollama, ':'), strrchr(usual, ':')) == 0);
 }
 
+/*
+ * Get the default URL of a kind.  Returns false if it has none, shares it with
+ * an earlier kind, or is Ollama, whose address comes from OLLAMA_HOST.
+ */
+static bool
+default_url(enum drover_backend_kind kind, char url[USUAL_URL_BYTES])
+{
+	const struct backend_traits *traits = backend_traits(kind);
+	enum drover_backend_kind earlier;
+
+	for (earlier = 0; earlier < kind; earlier++)
+		if (backend_traits(earlier)->port == traits->port)
+			return false;
+	snprintf(url, USUAL_URL_BYTES, "http://127.0.0.1:%u", traits->port);
+	return traits->port != 0 && !traits->ollama_api;
+}
+
 static int
 discover_backends(struct backends *backends, uv_loop_t *loop,
     const struct config *config)
 {
-	char url[128];
+	char url[128], usual[USUAL_URL_BYTES];
+	enum drover_backend_kind i;
 	int error;
-	size_t i;
 
 	ollama_url(url, sizeof(url));
 	error = start_candidate(backends, loop, config, "ollama", url);
 	if (error == -EINVAL)
 		error = start_candidate(backends, loop, config, "ollama",
 		    USUAL_OLLAMA);
-	for (i = 0; i < USUAL_PLACES && (error == 0 || error == -EINVAL); i++)
-		if (!is_same_address(url, usual_places[i].url))
+	for (i = 0; i < BACKEND_KINDS && (error == 0 || error == -EINVAL); i++)
+		if (default_url(i, usual) && !is_same_address(url, usual))
 			error = start_candidate(backends, loop, config,
-			    backend_traits(usual_places[i].kind)->program,
-			    usual_places[i].url);
+			    backend_traits(i)->name, usual);
 	return error == -EINVAL ? 0 : error;
 }
 
@@ -158,17 +165,20 @@ static void
 name_discovered(struct backend_entry *entry,
     const struct backend_status *status)
 {
-	const char *port = strrchr(status->url, ':');
-	char name[sizeof(status->name)];
-	size_t i;
+	const struct backend_traits *traits = backend_traits(status->kind);
+	char name[sizeof(status->name)], usual[USUAL_URL_BYTES];
+	enum drover_backend_kind kind;
+	uint16_t port;
 
-	for (i = 0; i < USUAL_PLACES; i++)
-		if (strcmp(usual_places[i].url, status->url) == 0 &&
-		    usual_places[i].kind != status->kind) {
-			snprintf(name, sizeof(name), "%s-%s",
-			    backend_traits(status->kind)->program, port + 1);
-			backend_watch_name(entry->watch, name);
-		}
+	for (kind = 0; kind < BACKEND_KINDS; kind++) {
+		if (!default_url(kind, usual) ||
+		    strcmp(usual, status->url) != 0)
+			continue;
+		port = backend_traits(kind)->port;
+		snprintf(name, sizeof(name), "%s-%u", traits->name, port);
+		backend_watch_name(entry->watch,
+		    port == traits->port ? traits->name : name);
+	}
 }
 
 /* Configured backends have the same index here as in the configuration. */
@@ -196,8 +206,7 @@ backends_start(struct backends *backends, uv_loop_t *loop,
 	int error;
 
 	memset(backends, 0, sizeof(*backends));
-	room = config->backend_count > USUAL_PLACES + 1 ?
-	    config->backend_count : USUAL_PLACES + 1;
+	room = MAX(config->backend_count, (size_t)BACKEND_KINDS);
 	backends->entries = calloc(room, sizeof(*backends->entries));
 	backends->statuses = calloc(room, sizeof(*backends->statuses));
 	backends->counts = calloc(room, sizeof(*backends->counts));

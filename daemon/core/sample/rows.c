@@ -3,7 +3,9 @@
 
 #include <drover/rows.h>
 
+#include "config/backend_kind.h"
 #include "core/sample/rows.h"
+#include "lib/str.h"
 
 #define COPY(to, from)	snprintf(to, sizeof(to), "%.*s",		\
 	(int)sizeof(to) - 1, from)
@@ -48,13 +50,21 @@ void
 row_of_backend(struct drover_backend_row *row,
     const struct backend_status *status, const char *node)
 {
+	char version[64];
+
 	memset(row, 0, sizeof(*row));
 	COPY(row->name, status->name);
 	COPY(row->node, node);
 	COPY(row->url, status->url);
 	COPY(row->version, status->version);
 	COPY(row->message, status->message);
-	row->kind = (uint8_t)status->kind;
+	row->kind = (uint8_t)backend_kind_published(status->kind);
+	if (row->kind != status->kind) {
+		snprintf(version, sizeof(version), "%s%s%s",
+		    backend_traits(status->kind)->name,
+		    status->version[0] != '\0' ? " " : "", status->version);
+		str_copy(row->version, sizeof(row->version), version);
+	}
 	row->state = (uint8_t)status->state;
 	row->canary = (uint8_t)(status->canaries ? canaries[status->canary] :
 	    DROVER_CANARY_OFF);

@@ -333,6 +333,7 @@ waiting_sample(struct backend_waiting *waiting,
     const struct waiting_input *input, struct hang_row *row)
 {
 	const struct backend_status *status = input->status;
+	const struct backend_traits *traits = backend_traits(status->kind);
 	const struct work_report *report = input->processes;
 	double gpu_bytes = status->value[BACKEND_METRIC_memory_gpu];
 
@@ -340,8 +341,7 @@ waiting_sample(struct backend_waiting *waiting,
 		.stopped = report->stopped,
 		.stopped_pids = report->stopped_pids,
 		.silent = status->state == DROVER_BACKEND_STATE_SILENT,
-		.engine_per_model = status->proxy ||
-		    backend_traits(status->kind)->has_engines,
+		.engine_per_model = traits->swaps_models || traits->has_engines,
 		.several_loaded =
 		    status->value[BACKEND_METRIC_models_loaded] > 1,
 		.direct_output = input->clients->answered > 0,
@@ -351,8 +351,7 @@ waiting_sample(struct backend_waiting *waiting,
 			.on_gpu = isnan(gpu_bytes) ? report->may_use_gpu :
 			    gpu_bytes > 0 },
 		.steps = status->steps,
-		.steps_in_prompt =
-		    status->kind == DROVER_BACKEND_KIND_LLAMA_SERVER,
+		.steps_in_prompt = traits->steps_in_prompt,
 		.prompt_speed = NAN, .context_tokens = NAN };
 	describe_requests(waiting, input, row);
 	row->probe = describe_probe(status, row);

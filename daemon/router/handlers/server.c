@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "http/request.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -38,7 +39,7 @@ handle_accepts_only(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 static bool
 supports_path(const struct catalog_backend *backend, const char *path)
 {
-	return backend->server == DROVER_BACKEND_KIND_LLAMA_SERVER ||
+	return backend_traits(backend->server)->llama_api ||
 	    (backend->kind == SCHEDULE_LLAMA_SERVER &&
 	    (strcmp(path, "/tokenize") == 0 ||
 	    strcmp(path, "/detokenize") == 0));

@@ -5,5 +5,6 @@ add_library(drover-router-protocol STATIC activity.c api_error.c
 	response_parser.c resume.c resume_request.c sse.c token_count.c
 	token_repeat.c traceparent.c usage_filter.c)
 target_link_libraries(drover-router-protocol PUBLIC drover-head
+	drover-backend-kind
 	drover-json drover-rules drover-schedule drover-static drover-text
 	llhttp PkgConfig::JANSSON m)

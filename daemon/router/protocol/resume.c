@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "router/protocol/json_edit.h"
 #include "router/protocol/json_member.h"
 #include "router/protocol/outcome.h"
@@ -58,9 +59,9 @@ resume_suits(const struct resume *resume, enum drover_backend_kind server)
 {
 	const struct resume_api *api = resume->api;
 
-	return server == DROVER_BACKEND_KIND_LLAMA_SERVER ||
+	return backend_traits(server)->llama_api ||
 	    resume->text.length == 0 || (!api->servers && (!api->chat ||
-	    server == DROVER_BACKEND_KIND_OLLAMA));
+	    backend_traits(server)->ollama_api));
 }
 
 static bool

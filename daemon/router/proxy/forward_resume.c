@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "config/backend_kind.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "router/engine/request.h"
@@ -85,7 +86,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	/* Only backends of the same kind are candidates. */
 	if (resume == NULL || !request->begun ||
 	    (forward->kind == SCHEDULE_OLLAMA &&
-	    !resume_suits(resume, DROVER_BACKEND_KIND_OLLAMA)))
+	    !resume_suits(resume, request->server)))
 		return false;
 	text = resume_request(resume, body, (int64_t)(uv_now(
 	    &forward->worker->loop) - request->first_ms), &length);
@@ -155,7 +156,7 @@ forward_asks(struct forward *forward, const struct upstream *upstream,
 	if (forward->unable)
 		return false;
 	if (resume->text.length == 0 || forward->open || !resume->api->chat ||
-	    upstream->server == DROVER_BACKEND_KIND_LLAMA_SERVER)
+	    backend_traits(upstream->server)->llama_api)
 		return true;
 	forward->question = resume_question(resume, request,
 	    &options->body_bytes);

@@ -396,9 +396,8 @@ test_llama_swap_is_found_with_the_states_of_its_models(void)
 	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&bench.watch, &bench.loop,
 	    &options), 0);
 	await_polls(&bench, "/running");
-	CU_ASSERT_EQUAL(status(&bench)->kind, DROVER_BACKEND_KIND_OPENAI);
+	CU_ASSERT_EQUAL(status(&bench)->kind, DROVER_BACKEND_KIND_LLAMA_SWAP);
 	CU_ASSERT_EQUAL(bench.status.state, DROVER_BACKEND_STATE_UP);
-	CU_ASSERT_TRUE(bench.status.proxy);
 	CU_ASSERT_STRING_EQUAL(bench.status.version, "v250");
 	CU_ASSERT_EQUAL(VALUE(&bench, models_loaded), 0);
 	CU_ASSERT_EQUAL_FATAL(bench.status.model_count, 2);
@@ -421,7 +420,7 @@ test_llama_swap_is_found_with_the_states_of_its_models(void)
 
 	/* Another server takes the port. */
 	mock_json(bench.mock, "/v1/models", 200, OTHER_MODELS);
-	AWAIT(&bench.loop, !status(&bench)->proxy);
+	AWAIT(&bench.loop, status(&bench)->kind == DROVER_BACKEND_KIND_OPENAI);
 	AWAIT(&bench.loop, status(&bench)->model_count == 1);
 	bench_close(&bench);
 }
@@ -443,7 +442,6 @@ kind_with_lists(const char *ps, const char *tags)
 	bench_watch(&bench, false);
 	AWAIT(&bench.loop, status(&bench)->state == DROVER_BACKEND_STATE_UP);
 	kind = bench.status.kind;
-	CU_ASSERT_FALSE(bench.status.proxy);
 	CU_ASSERT_STRING_EQUAL(bench.status.version,
 	    kind == DROVER_BACKEND_KIND_OLLAMA ? "0.7.0" : "");
 	bench_close(&bench);

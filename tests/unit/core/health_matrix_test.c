@@ -29,7 +29,8 @@ static const struct server_profile servers[] = {
 	{ "SGLang", SGLANG, .slots = 1, .reports_slots = true,
 	    .counts_tokens = true, .counts_prompt = true },
 	{ "SGLang without metrics", SGLANG, .slots = 256 },
-	{ "llama-swap", DROVER_BACKEND_KIND_OPENAI, .slots = 1, .proxy = true },
+	{ "llama-swap", DROVER_BACKEND_KIND_LLAMA_SWAP, .slots = 1,
+	    .proxy = true },
 	{ "generic", DROVER_BACKEND_KIND_OPENAI, .slots = 1,
 	    .one_process = true, .lists_loading = true },
 };

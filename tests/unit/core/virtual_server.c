@@ -429,7 +429,7 @@ set_up(const struct scenario *scenario)
 	world.loaded = scenario->state == SLOW_LOAD ? -1 : 0;
 	world.engine.pid = 100;
 	world.status = (struct backend_status){ .kind = server->kind,
-		.proxy = server->proxy, .batches = server->batches,
+		.batches = server->batches,
 		.models = world.models, .model_count = swaps ||
 		    scenario->state == SLOW_LOAD ? 2 : 1 };
 	for (i = 0; i < 2; i++) {
