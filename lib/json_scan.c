@@ -1,3 +1,4 @@
+#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
@@ -9,6 +10,7 @@
 /* Strings of at least this length are sampled for base64 image data. */
 #define IMAGE_BYTES_MIN		4096
 #define IMAGE_LOOK_BYTES	256
+#define IMAGE_LOOK_LINES	5
 /* An image costs about 1000 tokens, the same as this much text. */
 #define IMAGE_TEXT_BYTES	4096
 /* An escaped character in a name takes six bytes. */
@@ -22,22 +24,28 @@ skip_space(struct json_scan *scan)
 		scan->at++;
 }
 
-/* Detect base64 data, with or without a "data:image/png;base64," prefix. */
+/*
+ * Detect base64 data, with or without a "data:image/png;base64," prefix.  Some
+ * encoders break it into long lines, and some escape "/", "+" or "=".
+ */
 static bool
 is_image(const char *text, size_t length)
 {
-	size_t i;
+	const char *at = text + length / 2, *end;
+	int lines = 0;
 
 	if (length < IMAGE_BYTES_MIN)
 		return false;
-	for (i = length / 2; i < length / 2 + IMAGE_LOOK_BYTES; i++)
-		if (!((text[i] >= '0' && text[i] <= '9') ||
-		    (text[i] >= 'A' && text[i] <= 'Z') ||
-		    (text[i] >= 'a' && text[i] <= 'z') || text[i] == '+' ||
-		    text[i] == '/' || text[i] == '-' || text[i] == '_' ||
-		    text[i] == '='))
+	for (end = at + IMAGE_LOOK_BYTES; at < end; at++) {
+		if (*at == '\\' && at[1] == 'n')
+			lines++;
+		else if (*at == '\\' ? at[1] != '/' && at[1] != 'r' &&
+		    at[1] != '\\' && strncmp(at, "\\u002", 5) != 0 :
+		    !isalnum((unsigned char)*at) && *at != '+' && *at != '/' &&
+		    *at != '-' && *at != '_' && *at != '=')
 			return false;
-	return true;
+	}
+	return lines <= IMAGE_LOOK_LINES;
 }
 
 /*

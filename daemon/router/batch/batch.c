@@ -454,8 +454,7 @@ batch_begin(struct request *request)
 	    (strcmp(request->path, "/api/embed") != 0 &&
 	    strcmp(request->path, "/v1/embeddings") != 0))
 		return PHASE_NEXT;
-	count = split_count((struct json_part){ request->body,
-	    request->body_bytes }, &inputs);
+	count = split_count(&request->fields.index, &inputs);
 	backends = count > each && count <= INPUTS_MAX ?
 	    count_backends(request, &kinds) : 0;
 	if (backends < 2)

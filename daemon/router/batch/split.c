@@ -35,7 +35,7 @@ struct row {
 };
 
 size_t
-split_count(struct json_part body, struct json_part *inputs)
+split_count(const struct json_index *body, struct json_part *inputs)
 {
 	static const char *const names[] = { "input" };
 	struct json_part none, input;
@@ -43,7 +43,7 @@ split_count(struct json_part body, struct json_part *inputs)
 	size_t count = 0;
 	int result;
 
-	if (json_members(body, names, inputs, 1, NULL) != 0 ||
+	if (json_index_members(body, names, inputs, 1) != 0 ||
 	    inputs->at == NULL || json_scan_begin(&scan, *inputs, '[') != 0)
 		return 0;
 	/* A list of numbers is the tokens of a single input. */

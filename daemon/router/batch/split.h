@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/json_scan.h"
 #include "lib/json_writer.h"
+#include "router/protocol/json_index.h"
 
 /* A run of consecutive inputs in the request body. */
 struct split_share {
@@ -30,7 +30,7 @@ struct split_sums {
  * Find the input list and count its strings or token lists.  Returns 0 if it
  * is not such a list.
  */
-size_t	split_count(struct json_part body, struct json_part *inputs);
+size_t	split_count(const struct json_index *body, struct json_part *inputs);
 /* Divide the inputs evenly.  share_count must not exceed count. */
 void	split_shares(struct json_part inputs, size_t count,
 	    struct split_share *shares, size_t share_count);

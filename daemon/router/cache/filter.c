@@ -102,8 +102,7 @@ is_repeatable(const struct request *request)
 	    (request->fields.empty && request->dialect == DIALECT_OLLAMA))
 		return false;
 	return request->kind == KIND_EMBED ||
-	    cache_request_is_fixed(request->path,
-	    (struct json_part){ request->body, request->body_bytes });
+	    cache_request_is_fixed(request->path, &request->fields.index);
 }
 
 /*

@@ -62,18 +62,20 @@ read_number(struct json_part part, double *number)
 }
 
 bool
-cache_request_is_fixed(const char *path, struct json_part body)
+cache_request_is_fixed(const char *path, const struct json_index *body)
 {
 	static const char *const options[] = { "options" };
 	static const char *const names[] = { "temperature", "seed" };
-	struct json_part settings = body, values[2];
+	struct json_part settings, values[2];
+	struct json_index nested;
 	double number;
 
-	if (strncmp(path, "/api/", 5) == 0 &&
-	    (json_members(body, options, &settings, 1, NULL) != 0 ||
-	    settings.at == NULL))
-		return false;
-	if (json_members(settings, names, values, 2, NULL) != 0)
+	if (strncmp(path, "/api/", 5) == 0) {
+		if (json_index_members(body, options, &settings, 1) != 0)
+			return false;
+		body = json_index_build(&nested, settings);
+	}
+	if (json_index_members(body, names, values, 2) != 0)
 		return false;
 	if (read_number(values[0], &number) && number == 0)
 		return true;

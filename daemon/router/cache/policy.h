@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/json_scan.h"
+#include "router/protocol/json_index.h"
 
 /* The cache directives of a request (RFC 9111, 5.2.1). */
 struct cache_control {
@@ -21,7 +21,7 @@ void	cache_control_add(struct cache_control *control, const char *value);
  * Check whether a generation request is deterministic: it sets a seed or a
  * temperature of 0, in the place where the API of path reads them.
  */
-bool	cache_request_is_fixed(const char *path, struct json_part body);
+bool	cache_request_is_fixed(const char *path, const struct json_index *body);
 /* Check that a non-streaming response is complete and reports no error. */
 bool	cache_response_is_whole(struct json_part body);
 

@@ -306,6 +306,7 @@ request_free_body(struct request *request)
 		return;
 	atomic_fetch_sub(&router->held_bytes, request->body_room);
 	free((char *)request->body);
+	(void)json_index_build(&request->fields.index, (struct json_part){ 0 });
 	request->body = "";
 	request->body_bytes = request->body_room = 0;
 }

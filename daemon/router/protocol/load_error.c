@@ -47,7 +47,7 @@ static const struct {
 };
 
 struct load_options
-load_options_parse(const char *body, size_t length)
+load_options_parse(const struct json_index *body)
 {
 	static const char *const outer[] = { "options" };
 	static const char *const names[] = { "num_ctx", "num_batch", "num_gpu",
@@ -58,10 +58,9 @@ load_options_parse(const char *body, size_t length)
 	size_t i;
 	int error;
 
-	if (length == 0)
+	if (body->json.length == 0)
 		return parsed;
-	error = json_members((struct json_part){ body, length }, outer,
-	    &options, 1, NULL);
+	error = json_index_members(body, outer, &options, 1);
 	if (error == 0 && json_part_none(options))
 		return parsed;
 	if (error == 0)

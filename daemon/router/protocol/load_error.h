@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "router/protocol/json_index.h"
 #include "schedule/schedule.h"
 
 /* The options of a request that change how Ollama loads a model. */
@@ -17,7 +18,7 @@ struct load_options {
 	bool		demanding;	/* they alone could make a load fail */
 };
 
-struct load_options load_options_parse(const char *body, size_t length);
+struct load_options load_options_parse(const struct json_index *body);
 /*
  * Describe an error response, whose body may be JSON, a stream or plain text.
  * The message is one valid line, and is never empty.

@@ -58,7 +58,7 @@ choose_size(const struct context *context, long tokens)
 }
 
 bool
-num_ctx_set(struct context *context, struct json_part body,
+num_ctx_set(struct context *context, const struct json_index *body,
     char text[CONTEXT_TEXT_BYTES], struct json_patch *patch)
 {
 	static const char *const names[] = { "options" };
@@ -66,7 +66,7 @@ num_ctx_set(struct context *context, struct json_part body,
 	unsigned int tokens;
 	long wanted;
 
-	if (json_members(body, names, &options, 1, NULL) != 0)
+	if (json_index_members(body, names, &options, 1) != 0)
 		return false;
 	wanted = parse_num_ctx(options);
 	context->says_none = wanted == 0;
@@ -76,7 +76,8 @@ num_ctx_set(struct context *context, struct json_part body,
 	if (options.at == NULL) {
 		snprintf(text, CONTEXT_TEXT_BYTES,
 		    "\"options\":{\"num_ctx\":%u},", tokens);
-		*patch = (struct json_patch){ json_part_inside(body), text };
+		*patch = (struct json_patch){ json_part_inside(body->json),
+		    text };
 		return true;
 	}
 	if (!json_part_none(options))

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "lib/json_scan.h"
+#include "router/protocol/json_index.h"
 
 #define CONTEXT_TEXT_BYTES	48
 
@@ -25,7 +25,7 @@ struct context {
  * context size.  text must stay valid while the patch is in use.  Returns
  * false if no change is needed.
  */
-bool	num_ctx_set(struct context *context, struct json_part body,
+bool	num_ctx_set(struct context *context, const struct json_index *body,
 	    char text[CONTEXT_TEXT_BYTES], struct json_patch *patch);
 
 #endif

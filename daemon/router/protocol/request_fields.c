@@ -3,7 +3,8 @@
 #include <string.h>
 
 #include "lib/hash.h"
-#include "lib/json_scan.h"
+#include "router/protocol/json_member.h"
+#include "router/protocol/json_syntax.h"
 #include "router/protocol/request_fields.h"
 #include "rules/line.h"
 #include "schedule/name.h"
@@ -59,13 +60,7 @@ prefix_add(struct prefix *prefix, struct json_part part)
 static bool
 is_from_user(struct json_part message)
 {
-	static const char *const names[] = { "role" };
-	struct json_part role;
-	char text[16];
-
-	return json_members(message, names, &role, 1, NULL) == 0 &&
-	    json_part_text(role, text, sizeof(text)) >= 0 &&
-	    strcmp(text, "user") == 0;
+	return json_part_is(json_part_get(message, "role"), "user");
 }
 
 /*
@@ -107,6 +102,33 @@ scan_messages(struct request_fields *fields, struct prefix *prefix,
 	}
 }
 
+/*
+ * Search a list of messages or content parts for an image.  The deepest one is
+ * in a tool result in a message.
+ */
+static bool
+contains_image(struct json_part list, int depth)
+{
+	struct json_part element, type;
+	struct json_index item;
+
+	if (depth > 2 || !json_part_starts(list, '[') ||
+	    memmem(list.at, list.length, "image", 5) == NULL)
+		return false;
+	JSON_EACH(element, list) {
+		type = json_index_get(json_index_build(&item, element), "type");
+		if (json_part_is(type, "image") ||
+		    json_part_is(type, "image_url") ||
+		    json_part_is(type, "input_image") ||
+		    json_part_has_elements(json_index_get(&item, "images")) ||
+		    contains_image(json_index_get(&item, "content"),
+		    depth + 1) ||
+		    contains_image(json_index_get(&item, "output"), depth + 1))
+			return true;
+	}
+	return false;
+}
+
 static bool
 names_nothing(struct json_part part)
 {
@@ -135,6 +157,14 @@ are_several(struct json_part prompts)
 	    json_scan_next(&scan, &none, &second) > 0;
 }
 
+/* The input of an embedding request is a list of strings or tokens. */
+static bool
+is_conversation(struct json_part input)
+{
+	return json_part_starts(input, '[') && *member_skip_space(input.at + 1,
+	    input.at + input.length) == '{';
+}
+
 /* Check for 0, "0", "0s" or "0m". */
 static bool
 is_zero(struct json_part part)
@@ -160,12 +190,16 @@ session_hash(const struct json_part *values)
 
 /* Convert the result of json_members() to 0 or an HTTP status and message. */
 static int
-refuse_members(int error, size_t length, const char **why)
+refuse_members(int error, struct json_part body, const char **why)
 {
-	*why = length == 0 ? "missing request body" :
+	if (error == 0)
+		return 0;
+	*why = body.length == 0 ? "missing request body" :
 	    error == -EEXIST ? "the request has a duplicate member" :
-	    "the request is not a JSON object";
-	return error == 0 ? 0 : 400;
+	    json_syntax_error(body);
+	if (*why == NULL)
+		*why = "the request is not a JSON object";
+	return 400;
 }
 
 static int
@@ -191,21 +225,33 @@ int
 fields_read(struct request_fields *fields, const char *body, size_t length,
     const char **why)
 {
-	struct json_part values[MEMBERS];
+	const struct json_part json = { body, length };
+	const struct json_index *index = &fields->index;
+	struct json_part values[MEMBERS], key;
 	struct prefix prefix = { .left = FIELDS_PREFIX_BYTES };
 	uint64_t text_bytes;
 	int status;
 
 	memset(fields, 0, sizeof(*fields));
-	status = refuse_members(json_members((struct json_part){ body,
-	    length }, member_names, values, MEMBERS, &text_bytes), length,
-	    why);
+	text_bytes = json_index_build(&fields->index, json)->text_bytes;
+	status = refuse_members(json_index_members(index, member_names, values,
+	    MEMBERS), json, why);
 	if (status == 0 && !names_nothing(values[MODEL]))
 		status = parse_model(fields->model, values[MODEL], why);
 	if (status != 0)
 		return status;
 	prefix_add(&prefix, values[SYSTEM]);
 	scan_messages(fields, &prefix, values[MESSAGES]);
+	/* The Responses API has its own names for the same two members. */
+	if (values[INPUT].at != NULL)
+		prefix_add(&prefix, json_index_get(index, "instructions"));
+	if (is_conversation(values[INPUT]))
+		scan_messages(fields, &prefix, values[INPUT]);
+	/* Codex starts all conversations in a directory with the same text. */
+	key = values[PROMPT_CACHE_KEY];
+	if (fields->chat != 0 && !is_empty(key))
+		fields->chat = hash_mix(fields->chat ^
+		    name_hash(key.at, key.length)) | 1;
 	prefix_add(&prefix, values[PROMPT]);
 	fields->prefix = prefix.hash;
 	fields->session = session_hash(values);
@@ -215,6 +261,13 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 	fields->streams = fields->says_streams &&
 	    values[STREAM].at[0] == 't';
 	fields->has_tools = !is_empty(values[TOOLS]);
+	fields->has_images =
+	    json_part_has_elements(json_index_get(index, "images")) ||
+	    contains_image(values[MESSAGES], 0) ||
+	    (is_conversation(values[INPUT]) &&
+	    contains_image(values[INPUT], 0));
+	fields->has_dimensions = values[INPUT].at != NULL &&
+	    !json_part_none(json_index_get(index, "dimensions"));
 	fields->several = are_several(values[PROMPT]);
 	/*
 	 * A list as the prompt or a string as the messages is invalid, not
@@ -233,11 +286,12 @@ fields_model(char model[SCHEDULE_MODEL_BYTES], const char *body,
     size_t length, const char **why)
 {
 	static const char *const names[] = { "model", "name" };
+	const struct json_part json = { body, length };
 	struct json_part values[2];
 	int status;
 
-	status = refuse_members(json_members((struct json_part){ body,
-	    length }, names, values, 2, NULL), length, why);
+	status = refuse_members(json_members(json, names, values, 2, NULL),
+	    json, why);
 	if (status != 0)
 		return status;
 	return parse_model(model, values[is_empty(values[0])], why);

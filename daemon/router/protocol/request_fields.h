@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "router/protocol/json_index.h"
 #include "schedule/schedule.h"
 
 /* The length of the prompt prefix that determines affinity. */
@@ -36,14 +37,19 @@ struct request_fields {
 	 */
 	bool		streams, says_streams;
 	bool		has_tools;	/* the model may call tools */
+	bool		has_images;
+	bool		has_dimensions;	/* limits the length of vectors */
 	bool		several;	/* has several prompts */
 	/* The prompt is empty and keep_alive is 0, which unloads the model. */
 	bool		unloads;
+	/* The members of a JSON body, which are valid until it is freed. */
+	struct json_index index;
 };
 
 /*
- * Parse a JSON body.  Returns 0, or an HTTP status with a static message in
- * *why.  A model name that is too long yields 404.
+ * Parse a JSON body.  Returns 0, or an HTTP status with a message in *why that
+ * is valid until the thread's next call.
+ * A model name that is too long yields 404.
  */
 int	fields_read(struct request_fields *fields, const char *body,
 	    size_t length, const char **why);

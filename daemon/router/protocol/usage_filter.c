@@ -5,19 +5,13 @@
 #define ASKED	"\"include_usage\":true"
 
 static bool
-starts_with(struct json_part part, char first)
-{
-	return part.at != NULL && part.at[0] == first;
-}
-
-static bool
 change_options(struct json_part options, struct json_patch *patch)
 {
 	static const char *const names[] = { "include_usage" };
 	struct json_part asked;
 
 	if (json_members(options, names, &asked, 1, NULL) != 0 ||
-	    !(json_part_none(asked) || starts_with(asked, 'f')))
+	    !(json_part_none(asked) || json_part_starts(asked, 'f')))
 		return false;
 	if (asked.at == NULL)
 		*patch = (struct json_patch){ json_part_inside(options),
@@ -28,20 +22,20 @@ change_options(struct json_part options, struct json_patch *patch)
 }
 
 bool
-usage_ask(struct json_part body, struct json_patch *patch)
+usage_ask(const struct json_index *body, struct json_patch *patch)
 {
 	static const char *const names[] = { "stream", "stream_options" };
 	struct json_part values[2];
 
-	if (json_members(body, names, values, 2, NULL) != 0 ||
-	    !starts_with(values[0], 't'))
+	if (json_index_members(body, names, values, 2) != 0 ||
+	    !json_part_starts(values[0], 't'))
 		return false;
-	if (starts_with(values[1], '{'))
+	if (json_part_starts(values[1], '{'))
 		return change_options(values[1], patch);
 	if (!json_part_none(values[1]))
 		return false;
 	if (values[1].at == NULL)
-		*patch = (struct json_patch){ json_part_inside(body),
+		*patch = (struct json_patch){ json_part_inside(body->json),
 		    "\"stream_options\":{" ASKED "}," };
 	else
 		*patch = (struct json_patch){ values[1], "{" ASKED "}" };

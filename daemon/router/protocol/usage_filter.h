@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "lib/json_scan.h"
 #include "lib/json_writer.h"
+#include "router/protocol/json_index.h"
 
 /* Longer lines pass through unchanged. */
 #define USAGE_LINE_BYTES_MAX	((size_t)64 << 10)
@@ -29,7 +29,7 @@ struct usage_filter {
  * unchanged, if the request does not stream, already asks for usage, or is
  * invalid.
  */
-bool	usage_ask(struct json_part body, struct json_patch *patch);
+bool	usage_ask(const struct json_index *body, struct json_patch *patch);
 
 /*
  * Filter response data and return the output for the client, which is valid

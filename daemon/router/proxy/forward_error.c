@@ -18,8 +18,11 @@ static struct load_options
 options_of(const struct forward *forward)
 {
 	const struct request *request = forward->request;
+	const struct json_part body = { request->body, request->body_bytes };
+	struct json_index spare;
 
-	return load_options_parse(request->body, request->body_bytes);
+	return load_options_parse(json_index_reuse(&request->fields.index, body,
+	    &spare));
 }
 
 /* Scanning the body delays the request, so avoid it while all models load. */

@@ -125,10 +125,13 @@ request_usage(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
 {
 	const struct json_part body = { options->body, options->body_bytes };
+	struct json_index spare;
 
 	if (forward->direct || (upstream->kind & SCHEDULE_OLLAMA) == 0 ||
 	    forward->request->dialect != DIALECT_OPENAI ||
-	    !usage_ask(body, &options->patch))
+	    forward->request->kind != KIND_GENERATE ||
+	    !usage_ask(json_index_reuse(&forward->request->fields.index, body,
+	    &spare), &options->patch))
 		return;
 	forward->usage = calloc(1, sizeof(*forward->usage));
 	if (forward->usage == NULL)
@@ -147,6 +150,7 @@ set_context(struct forward *forward, const struct upstream *upstream,
 		.loaded = forward->ticket->loaded_context,
 		.plain = forward->ticket->plain_context,
 	};
+	struct json_index spare;
 	char text[CONTEXT_TEXT_BYTES];
 
 	/* The OpenAI API cannot set a context size. */
@@ -158,7 +162,8 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	entry = request_route(forward->request);
 	if (entry != NULL)
 		context.fixed = (unsigned int)entry->context;
-	if (!num_ctx_set(&context, body, text, &options->patch)) {
+	if (!num_ctx_set(&context, json_index_reuse(&request->fields.index,
+	    body, &spare), text, &options->patch)) {
 		forward->ticket->plain = context.says_none;
 		return;
 	}

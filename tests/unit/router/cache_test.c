@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "indexed.h"
 #include "router/cache/model_generation.h"
 #include "router/cache/policy.h"
 #include "router/cache/store.h"
@@ -184,7 +185,7 @@ deterministic_requests_recognized(void)
 
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		CU_ASSERT_EQUAL(cache_request_is_fixed(rows[i].path,
-		    json(rows[i].body)), rows[i].fixed);
+		    indexed(rows[i].body)), rows[i].fixed);
 }
 
 static void

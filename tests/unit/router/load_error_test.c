@@ -1,6 +1,7 @@
 /* Test the classification of error responses and of request options. */
 #include <string.h>
 
+#include "indexed.h"
 #include "router/protocol/load_error.h"
 #include "rules/line.h"
 #include "tests/unit/suite.h"
@@ -17,7 +18,7 @@ parse(const char *body, bool demanding)
 static struct load_options
 options(const char *body)
 {
-	return load_options_parse(body, strlen(body));
+	return load_options_parse(indexed(body));
 }
 
 static void

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "indexed.h"
 #include "patched.h"
 #include "router/protocol/num_ctx.h"
 
@@ -10,10 +11,9 @@
 static const char *
 asked_of(const char *body, struct context context)
 {
-	struct json_part whole = { body, strlen(body) };
 	struct json_patch patch = { .text = NULL };
 	char number[CONTEXT_TEXT_BYTES];
-	bool changed = num_ctx_set(&context, whole, number, &patch);
+	bool changed = num_ctx_set(&context, indexed(body), number, &patch);
 
 	return patched(body, changed, &patch);
 }

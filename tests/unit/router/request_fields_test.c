@@ -6,7 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <jansson.h>
+
 #include "../suite.h"
+#include "router/protocol/json_syntax.h"
 #include "router/protocol/request_fields.h"
 
 static struct request_fields
@@ -213,7 +216,146 @@ empty_and_malformed_requests_distinguished(void)
 	    "{\"model\":\"a\",\"messages\":\"\"}").empty);
 }
 
+#define INPUT(key, rest)						\
+	"{\"instructions\":\"Be brief.\",\"prompt_cache_key\":" key	\
+	",\"input\":[" rest "]}"
+
+static void
+responses_conversation_identified(void)
+{
+	const struct request_fields first = read_fields(INPUT("null",
+	    ASKS("Why?"))), next = read_fields(INPUT("null", ASKS("Why?")
+	    ",{\"type\":\"function_call\"}," ASKS("And?")));
+
+	CU_ASSERT(first.chat != 0 && !first.goes_on);
+	CU_ASSERT(next.chat == first.chat && next.goes_on);
+	CU_ASSERT(next.prefix != 0 && next.prefix == first.prefix);
+	CU_ASSERT_NOT_EQUAL(read_fields(INPUT("null", ASKS("How?"))).chat,
+	    first.chat);
+	CU_ASSERT_NOT_EQUAL(read_fields(INPUT("\"a\"", ASKS("Why?"))).chat,
+	    read_fields(INPUT("\"b\"", ASKS("Why?"))).chat);
+	CU_ASSERT_EQUAL(read_fields("{\"input\":[\"a\",\"b\"]}").prefix, 0);
+}
+
+static void
+requirements_recognized(void)
+{
+#define PARTS(parts)	"{\"role\":\"user\",\"content\":[" parts "]}"
+	static const char *const with[] = {
+		"{\"images\":[\"AAAA\"]}",
+		CHAT("{\"images\":[ \"AAAA\"]}"),
+		CHAT(PARTS("{\"type\":\"image_url\"}")),
+		CHAT(PARTS("{\"content\":[{\"type\":\"image\"}]}")),
+		INPUT("null", PARTS("{\"type\":\"input_image\"}")),
+		INPUT("null", "{\"output\":[{\"type\":\"input_image\"}]}"),
+	}, *const without[] = {
+		"{\"images\":[ ]}", CHAT("{\"images\":null}"),
+		CHAT(ASKS("image")),
+		CHAT(PARTS("{\"input\":{\"type\":\"image\"}}")),
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(with) / sizeof(with[0]); i++)
+		CU_ASSERT(read_fields(with[i]).has_images);
+	for (i = 0; i < sizeof(without) / sizeof(without[0]); i++)
+		CU_ASSERT_FALSE(read_fields(without[i]).has_images);
+	CU_ASSERT(read_fields("{\"input\":\"a\",\"dimensions\":8}")
+	    .has_dimensions);
+	CU_ASSERT_FALSE(read_fields("{\"input\":\"a\",\"dimensions\":null}")
+	    .has_dimensions);
+}
+
+static void
+members_beyond_the_index_found(void)
+{
+	char body[512] = "{\"user\":\"a\",";
+	int i;
+
+	for (i = 0; i < 2 * JSON_INDEX_MEMBERS; i++)
+		strcat(body, "\"x\":1,");
+	strcat(body, "\"model\":\"m\"}");
+	CU_ASSERT_STRING_EQUAL(read_fields(body).model, "m");
+	strcpy(strrchr(body, '}'), ",\"USER\":\"b\"}");
+	CU_ASSERT_EQUAL(refusal(body), 400);
+}
+
+static void
+syntax_errors_have_a_position(void)
+{
+	static const char body[] = "{\"model\":\"\xc3\xa9\",\n \"\xc3\xa9\" 1}";
+	struct request_fields fields;
+	const char *why = "";
+
+	CU_ASSERT_EQUAL(fields_read(&fields, body, strlen(body), &why), 400);
+	CU_ASSERT_STRING_EQUAL(why,
+	    "invalid JSON at line 2, column 6 (offset 21): expected ':'");
+}
+
+/* Change bytes of a valid text at random, and compare with jansson. */
+static void
+syntax_check_agrees_with_a_parser(void)
+{
+	static const char valid[] = "{\"a\":[1,-0.5e+1,true,null,{}],\"b\":"
+	    "\"\\n\\u1234\xe2\x82\xac\xf0\x9f\x98\x80\",\"c\":[[],false]}",
+	    bytes[] = "{}[]\",:\\ 01-.eu\n\x80\xa0\xc0\xe0\xed\xf4";
+	char text[sizeof(valid)];
+	unsigned int seed = 1, i, k;
+	json_error_t error;
+	json_t *value;
+	size_t length;
+
+	for (i = 0; i < 20000; i++) {
+		memcpy(text, valid, sizeof(valid));
+		length = sizeof(valid) - 1;
+		for (k = 0; k < i % 3; k++)
+			text[(size_t)rand_r(&seed) % length] =
+			    bytes[(size_t)rand_r(&seed) % (sizeof(bytes) - 1)];
+		if (i % 7 == 0)
+			length = (size_t)rand_r(&seed) % length;
+		value = json_loadb(text, length, JSON_DECODE_ANY, &error);
+		if (value != NULL ||
+		    json_error_code(&error) != json_error_numeric_overflow)
+			CU_ASSERT_EQUAL_FATAL(value != NULL, json_syntax_error(
+			    (struct json_part){ text, length }) == NULL);
+		json_decref(value);
+	}
+}
+
+/* Return the estimate for a string that repeats a pattern. */
+static uint32_t
+tokens_of_repeated(const char *pattern)
+{
+	static char body[200000];
+	char *at = stpcpy(body, "{\"prompt\":\"");
+
+	while (at < body + sizeof(body) - 200)
+		at = stpcpy(at, pattern);
+	strcpy(at, "\"}");
+	return read_fields(body).prompt_tokens;
+}
+
+static void
+escaped_base64_is_not_text(void)
+{
+#define LINE "QUJDREVGR0hJSktMTU5PUFFSU1RVVldYWVowMTIzNDU2Nzg5YWJjZGVmZ2hp"
+	CU_ASSERT(tokens_of_repeated("QUJD\\/REVG") < 1100);
+	CU_ASSERT(tokens_of_repeated("QUJD\\u002BREVG\\u002f") < 1100);
+	CU_ASSERT(tokens_of_repeated(LINE "\\n") < 1100);
+	CU_ASSERT(tokens_of_repeated(LINE "\\r\\n") < 1100);
+	CU_ASSERT(tokens_of_repeated("word\\n") > 40000);
+	CU_ASSERT(tokens_of_repeated("\\u5929\\u6c14") > 10000);
+}
+
 static const struct suite_test tests[] = {
+	{ "a Responses conversation is identified",
+	    responses_conversation_identified },
+	{ "requirements are recognized", requirements_recognized },
+	{ "members beyond the index are found",
+	    members_beyond_the_index_found },
+	{ "syntax errors have a position", syntax_errors_have_a_position },
+	{ "the syntax check agrees with a parser",
+	    syntax_check_agrees_with_a_parser },
+	{ "escaped base64 is not text", escaped_base64_is_not_text },
 	{ "reads the model", reads_the_model },
 	{ "a request without a model is accepted",
 	    request_without_model_accepted },

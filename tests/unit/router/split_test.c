@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "indexed.h"
 #include "router/batch/split.h"
 
 static struct json_part
@@ -43,7 +44,7 @@ counts_inputs(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		CU_ASSERT_EQUAL(split_count(json(rows[i].body), &inputs),
+		CU_ASSERT_EQUAL(split_count(indexed(rows[i].body), &inputs),
 		    rows[i].count);
 }
 
@@ -62,7 +63,7 @@ each_input_is_in_one_request(void)
 	struct json_part inputs;
 	size_t i;
 
-	CU_ASSERT_EQUAL_FATAL(split_count(body, &inputs), 5);
+	CU_ASSERT_EQUAL_FATAL(split_count(indexed(body.at), &inputs), 5);
 	split_shares(inputs, 5, shares, 3);
 	for (i = 0; i < 3; i++) {
 		CU_ASSERT_EQUAL(shares[i].first, 2 * i);

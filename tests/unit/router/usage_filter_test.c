@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "indexed.h"
 #include "patched.h"
 #include "router/protocol/usage_filter.h"
 
@@ -22,9 +23,8 @@
 static const char *
 asked(const char *body)
 {
-	struct json_part whole = { body, strlen(body) };
 	struct json_patch patch = { .text = NULL };
-	bool changed = usage_ask(whole, &patch);
+	bool changed = usage_ask(indexed(body), &patch);
 
 	return patched(body, changed, &patch);
 }

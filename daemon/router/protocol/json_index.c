@@ -1,0 +1,118 @@
+#include "router/protocol/json_index.h"
+
+#include <errno.h>
+#include <string.h>
+#include <strings.h>
+
+#define WORD_BYTES	32
+
+const struct json_index *
+json_index_build(struct json_index *index, struct json_part json)
+{
+	struct json_part key, value;
+	struct json_scan scan;
+	int more;
+
+	index->json = json;
+	index->valid = false;
+	index->count = index->text_bytes = 0;
+	if (json.at == NULL || json_scan_begin(&scan, json, '{') != 0)
+		return index;
+	while ((more = json_scan_next(&scan, &key, &value)) > 0) {
+		if (index->count == JSON_INDEX_MEMBERS)
+			continue;
+		index->keys[index->count] = key;
+		index->values[index->count++] = value;
+		index->rest = scan;
+	}
+	index->text_bytes = scan.text_bytes;
+	index->valid = more == 0 && json_scan_alone(&scan);
+	return index;
+}
+
+const struct json_index *
+json_index_reuse(const struct json_index *known, struct json_part json,
+    struct json_index *spare)
+{
+	return known != NULL && known->json.at == json.at &&
+	    known->json.length == json.length ? known :
+	    json_index_build(spare, json);
+}
+
+/* Store a member if it has one of the names.  Returns true for a duplicate. */
+static bool
+match_member(struct json_part key, struct json_part value,
+    const char *const *names, struct json_part *values, size_t count)
+{
+	char name[WORD_BYTES];
+	bool duplicate;
+	size_t i;
+
+	if (json_part_text(key, name, sizeof(name)) < 0)
+		return false;
+	for (i = 0; i < count; i++)
+		if ((name[0] | ' ') == names[i][0] &&
+		    strcasecmp(name, names[i]) == 0) {
+			duplicate = values[i].at != NULL;
+			values[i] = value;
+			return duplicate;
+		}
+	return false;
+}
+
+int
+json_index_members(const struct json_index *index, const char *const *names,
+    struct json_part *values, size_t count)
+{
+	struct json_part key, value;
+	struct json_scan scan;
+	bool duplicate = false;
+	size_t i;
+
+	memset(values, 0, count * sizeof(*values));
+	if (!index->valid)
+		return -EBADMSG;
+	for (i = 0; i < index->count; i++)
+		duplicate |= match_member(index->keys[i], index->values[i],
+		    names, values, count);
+	if (index->count == JSON_INDEX_MEMBERS)
+		for (scan = index->rest;
+		    json_scan_next(&scan, &key, &value) > 0;)
+			duplicate |= match_member(key, value, names, values,
+			    count);
+	return duplicate ? -EEXIST : 0;
+}
+
+struct json_part
+json_index_get(const struct json_index *index, const char *name)
+{
+	struct json_part value;
+
+	(void)json_index_members(index, &name, &value, 1);
+	return value;
+}
+
+struct json_part
+json_part_get(struct json_part object, const char *name)
+{
+	struct json_index index;
+
+	return json_index_get(json_index_build(&index, object), name);
+}
+
+bool
+json_part_is(struct json_part part, const char *word)
+{
+	char text[WORD_BYTES];
+
+	return json_part_text(part, text, sizeof(text)) >= 0 &&
+	    strcmp(text, word) == 0;
+}
+
+bool
+json_scan_element(struct json_scan *scan, struct json_part *element)
+{
+	struct json_part none;
+
+	return scan->at != NULL && json_scan_next(scan, &none, element) > 0;
+}

@@ -1,0 +1,85 @@
+/*
+ * Records the members of a JSON object in one scan, so that later lookups do
+ * not read its values again.  An index points into the text, and is valid only
+ * as long as that text.  Does no I/O and allocates nothing.
+ */
+#ifndef DROVER_ROUTER_PROTOCOL_JSON_INDEX_H
+#define DROVER_ROUTER_PROTOCOL_JSON_INDEX_H
+
+#include "lib/json_scan.h"
+
+/* Any further members are scanned again for each lookup. */
+#define JSON_INDEX_MEMBERS	16
+
+struct json_index {
+	struct json_part json;
+	bool		 valid;		/* the text is a single object */
+	uint64_t	 text_bytes;	/* see struct json_scan */
+	size_t		 count;
+	struct json_scan rest;		/* follows the recorded members */
+	struct json_part keys[JSON_INDEX_MEMBERS], values[JSON_INDEX_MEMBERS];
+};
+
+/* Scan json, which may be absent, and return index. */
+const struct json_index *json_index_build(struct json_index *index,
+	    struct json_part json);
+/* Return known if it describes json.  Otherwise build and return spare. */
+const struct json_index *json_index_reuse(const struct json_index *known,
+	    struct json_part json, struct json_index *spare);
+/* Like json_members().  A duplicate member yields its last value. */
+int	json_index_members(const struct json_index *index,
+	    const char *const *names, struct json_part *values, size_t count);
+/* Return the last member with this name in any case, or an absent value. */
+struct json_part json_index_get(const struct json_index *index,
+	    const char *name);
+/* Like json_index_get(), for a single lookup in an object. */
+struct json_part json_part_get(struct json_part object, const char *name);
+
+/* Check whether a value is the given string, which is shorter than 32 bytes. */
+bool	json_part_is(struct json_part part, const char *word);
+/* Get the next element of an array; see JSON_EACH(). */
+bool	json_scan_element(struct json_scan *scan, struct json_part *element);
+
+/* Check the type of a value by its first character, such as '[' or 't'. */
+static inline bool
+json_part_starts(struct json_part part, char first)
+{
+	return part.at != NULL && part.at[0] == first;
+}
+
+/* Check for a string that is not empty. */
+static inline bool
+json_part_has_text(struct json_part part)
+{
+	return json_part_starts(part, '"') && part.length > 2;
+}
+
+/* Check for an array that is not empty. */
+static inline bool
+json_part_has_elements(struct json_part part)
+{
+	const char *at = part.at;
+
+	if (!json_part_starts(part, '['))
+		return false;
+	while ((unsigned char)*++at <= ' ')
+		;
+	return *at != ']';
+}
+
+/* Iterate over an array.  Any other value has no elements. */
+#define JSON_EACH(element, list)					\
+	for (struct json_scan element##_scan = json_scan_array(list);	\
+	    json_scan_element(&element##_scan, &(element));)
+
+static inline struct json_scan
+json_scan_array(struct json_part list)
+{
+	struct json_scan scan = { 0 };
+
+	if (json_part_starts(list, '['))
+		(void)json_scan_begin(&scan, list, '[');
+	return scan;
+}
+
+#endif
