@@ -40,9 +40,10 @@ connect_message(char *text, size_t size,
 
 static void
 answer_message(char *text, size_t size,
-    const struct backend_question *question, int error)
+    const struct backend_question *question, const struct http_result *result)
 {
 	const char *path = question->path;
+	int error = result->error;
 
 	if (error == -ETIMEDOUT)
 		snprintf(text, size, "accepts connections, but no response to "
@@ -55,7 +56,8 @@ answer_message(char *text, size_t size,
 	else if (error == -EMSGSIZE)
 		snprintf(text, size, "the response to %s is too large", path);
 	else
-		snprintf(text, size, "%s: %s", path, uv_strerror(error));
+		snprintf(text, size, "%s: %s", path, error == -ECONNRESET &&
+		    result->why != NULL ? result->why : uv_strerror(error));
 }
 
 bool
@@ -118,7 +120,7 @@ backend_message(char *message, size_t size,
 	else if (result->phase == HTTP_PHASE_CONNECT)
 		connect_message(text, sizeof(text), question, result->error);
 	else
-		answer_message(text, sizeof(text), question, result->error);
+		answer_message(text, sizeof(text), question, result);
 	backend_text_clean(message, size, text, strlen(text));
 }
 

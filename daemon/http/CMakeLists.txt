@@ -10,7 +10,8 @@ target_link_libraries(drover-httpd PUBLIC drover-head drover-stream
 add_library(drover-http2 STATIC http2.c http2_head.c http2_stream.c)
 target_link_libraries(drover-http2 PUBLIC drover-httpd PkgConfig::NGHTTP2)
 
-# The HTTP/1.1 client.
-add_library(drover-http-client STATIC http_client.c http_response.c http_url.c)
-target_link_libraries(drover-http-client PUBLIC llhttp PkgConfig::LIBUV
-	Threads::Threads)
+# The HTTP/1.1 client on libuv.
+add_library(drover-http-client STATIC http_client.c http_connection.c
+	http_response.c http_url.c)
+target_link_libraries(drover-http-client PUBLIC drover-head drover-lib
+	drover-stream llhttp Threads::Threads)

@@ -1,4 +1,3 @@
-#include <assert.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -6,31 +5,25 @@
 #include <string.h>
 
 #include "http/http_client.h"
-#include "http/http_response.h"
+#include "http/http_connection.h"
 #include "lib/str.h"
+#include "lib/util.h"
 
 #define ADDRESSES_MAX	8
-#define READ_BYTES	((size_t)16 << 10)
+#define JSON_TYPE	"Content-Type: application/json\r\n"
 
 /*
- * A lookup or a connection can outlive its client.  Its client pointer is then
- * NULL, and it is freed in the final libuv callback.
+ * A lookup can outlive its client.  Its client pointer is then NULL, and it is
+ * freed in the final libuv callback.
  */
 struct http_lookup {
 	uv_getaddrinfo_t	 request;
 	struct http_client	*client;
 };
 
-struct http_connection {
-	uv_tcp_t		 tcp;
-	uv_connect_t		 connect;
-	uv_write_t		 write;
+struct client_connection {
+	struct http_connection	 http;		/* must be first */
 	struct http_client	*client;
-	/* A response has been received on this connection. */
-	bool			 used;
-	/* Must stay valid until libuv has written it. */
-	char			 request[2048 + HTTP_KEY_BYTES];
-	char			 buffer[READ_BYTES];
 };
 
 struct http_client {
@@ -39,8 +32,7 @@ struct http_client {
 	struct http_url		 url;
 	struct http_events	 events;
 	struct http_lookup	*lookup;
-	struct http_connection	*connection;
-	struct http_response	 response;
+	struct client_connection *connection;
 	struct sockaddr_storage	 addresses[ADDRESSES_MAX];
 	size_t			 address_count;
 	size_t			 address_next;
@@ -55,63 +47,49 @@ struct http_client {
 	uint64_t		 patience_until_ms;
 	enum http_phase		 phase;
 	int			 start_error;
+	char			 why[96];
 	bool			 busy;
 	bool			 late_told;
 	bool			 grace;
 };
 
+/* All clients run in one thread, so they can share their buffers. */
+static struct stream_scratch scratch;
+
 static void	connect_next(struct http_client *client, int error);
 static void	client_begin(struct http_client *client);
 
 static void
-on_connection_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
-static void
 connection_drop(struct http_client *client)
 {
-	struct http_connection *connection = client->connection;
-
-	if (connection == NULL)
-		return;
+	if (client->connection != NULL)
+		stream_close(&client->connection->http.stream);
 	client->connection = NULL;
-	connection->client = NULL;
-	uv_close((uv_handle_t *)&connection->tcp, on_connection_closed);
 }
 
 static void
 client_end(struct http_client *client, int error)
 {
-	struct http_response *response = &client->response;
-	struct http_result result;
+	const struct http_response *response = error != 0 ? NULL :
+	    &client->connection->http.response;
+	struct http_result result = { .error = error, .phase = client->phase,
+		.why = client->why, .body = "", .location = "",
+		.elapsed_ns = uv_hrtime() - client->started_ns };
 
 	uv_timer_stop(&client->timer);
 	client->busy = false;
 	client->start_error = 0;
-	if (error != 0 || !response->keep)
-		connection_drop(client);
-	memset(&result, 0, sizeof(result));
-	result.error = error;
-	result.phase = client->phase;
-	result.body = "";
-	result.location = "";
-	result.elapsed_ns = uv_hrtime() - client->started_ns;
-	if (error == 0) {
+	if (response != NULL) {
+		client->connection->http.used = true;
 		result.status = response->status;
-		result.body_bytes = response->body_bytes;
-		if (response->body_bytes > 0)
-			result.body = response->body;
+		result.body = http_buffer_text(&response->body);
+		result.body_bytes = response->body.length;
 		result.location = response->location;
 	}
+	/* The loop frees the connection only after done() has returned. */
+	if (response == NULL || !response->keep)
+		connection_drop(client);
 	client->events.done(client->events.context, &result);
-}
-
-static uint64_t
-earlier(uint64_t one, uint64_t other)
-{
-	return one < other ? one : other;
 }
 
 static void	on_timer(uv_timer_t *timer);
@@ -122,9 +100,9 @@ client_arm(struct http_client *client)
 	uint64_t at = client->patience_until_ms, now = uv_now(client->loop);
 
 	if (!client->late_told)
-		at = earlier(at, client->late_at_ms);
+		at = MIN(at, client->late_at_ms);
 	if (client->phase == HTTP_PHASE_CONNECT)
-		at = earlier(at, client->attempt_until_ms);
+		at = MIN(at, client->attempt_until_ms);
 	uv_timer_start(&client->timer, on_timer, at > now ? at - now : 0, 0);
 }
 
@@ -180,28 +158,57 @@ client_fail_later(struct http_client *client, int error)
 }
 
 static void
-on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+send_request(struct http_client *client)
 {
-	struct http_connection *connection = handle->data;
+	static const char headers[] = "User-Agent: drover/" DROVER_VERSION
+	    "\r\nAccept: */*\r\n" JSON_TYPE;
+	size_t length = strlen(client->body);
+	char text[2048 + HTTP_KEY_BYTES + sizeof(client->url)];
+	struct buf lines = { .text = text, .room = sizeof(text) };
+	uv_buf_t part;
+	int sent;
 
-	(void)suggested;
-	*buffer = uv_buf_init(connection->buffer, sizeof(connection->buffer));
+	client->phase = HTTP_PHASE_ANSWER;
+	http_connection_head(&lines, &(struct http_request_head){
+	    .url = &client->url, .method = length > 0 ? "POST" : "GET",
+	    .target = client->path, .headers = headers, .headers_bytes =
+	    strlen(headers) - (length > 0 ? 0 : strlen(JSON_TYPE)),
+	    .length = (int64_t)length, .key = client->key });
+	buf_add(&lines, client->body, length);
+	part = uv_buf_init(text, (unsigned int)lines.length);
+	sent = http_connection_send(&client->connection->http, &part, 1, NULL);
+	/* If the server has closed, read whatever it sent before that. */
+	if (sent < 0 && sent != -EPIPE && sent != -ECONNRESET)
+		client_fail_later(client, sent);
+	else
+		client_arm(client);
 }
 
-/*
- * Check whether the server closed a reused connection before responding.  It
- * may do so at any time, so the request is retried once.
- */
-static bool
-was_stale(const struct http_client *client)
+static struct http_client *
+client_of(struct stream *stream)
 {
-	return client->connection->used && client->response.received == 0;
+	return ((struct client_connection *)stream)->client;
 }
 
 static void
-handle_broken_response(struct http_client *client, int error)
+on_ready(struct stream *stream)
 {
-	if (was_stale(client)) {
+	client_of(stream)->grace = false;
+	send_request(client_of(stream));
+}
+
+/*
+ * The server may close a reused connection at any time.  If it does so before
+ * it responds, the request is retried once.
+ */
+static void
+handle_broken_connection(struct http_client *client, int error)
+{
+	const struct http_connection *http = &client->connection->http;
+
+	if (!client->busy)
+		connection_drop(client);
+	else if (http->used && http->response.received == 0) {
 		connection_drop(client);
 		client_begin(client);
 	} else
@@ -209,123 +216,76 @@ handle_broken_response(struct http_client *client, int error)
 }
 
 static void
-on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
+on_data(struct stream *stream, const char *bytes, size_t count)
 {
-	struct http_connection *connection = stream->data;
-	struct http_client *client = connection->client;
+	struct http_client *client = client_of(stream);
 	int result;
 
-	if (client == NULL || count == 0)
-		return;
 	if (!client->busy) {
-		/* The server closed the connection or sent unsolicited data. */
+		/* Data on an idle connection is unsolicited. */
 		connection_drop(client);
 		return;
 	}
-	if (count > 0)
-		result = http_response_feed(&client->response, buffer->base,
-		    (size_t)count);
-	else if (count == UV_EOF)
-		result = http_response_finish(&client->response);
-	else
-		result = (int)count;
-	if (result > 0) {
-		connection->used = true;
+	result = http_response_feed(&client->connection->http.response, bytes,
+	    count);
+	if (result != 0)
+		client_end(client, MIN(result, 0));
+}
+
+static void
+on_ended(struct stream *stream)
+{
+	struct http_client *client = client_of(stream);
+	struct http_response *response = &client->connection->http.response;
+
+	if (client->busy && response->received > 0 &&
+	    http_response_finish(response) == 1)
 		client_end(client, 0);
-	} else if (result < 0 && count < 0)
-		handle_broken_response(client, result);
-	else if (result < 0)
-		client_end(client, result);
-}
-
-static void
-on_written(uv_write_t *write, int status)
-{
-	struct http_connection *connection = write->data;
-	struct http_client *client = connection->client;
-
-	if (client == NULL || status == 0 || !client->busy)
-		return;
-	/* Read whatever the server sent before it closed. */
-	if (status == -EPIPE || status == -ECONNRESET)
-		return;
-	handle_broken_response(client, status);
-}
-
-static void
-send_request(struct http_client *client)
-{
-	struct http_connection *connection = client->connection;
-	uv_buf_t buffer;
-	const char *key = client->key;
-	char content[80] = "";
-	int error, length;
-
-	client->phase = HTTP_PHASE_ANSWER;
-	http_response_reset(&client->response);
-	if (client->body[0] != '\0')
-		snprintf(content, sizeof(content), "Content-Type: "
-		    "application/json\r\nContent-Length: %zu\r\n",
-		    strlen(client->body));
-	length = snprintf(connection->request, sizeof(connection->request),
-	    "%s %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: drover/"
-	    DROVER_VERSION "\r\nAccept: */*\r\n%s%s%s%s\r\n%s",
-	    client->body[0] == '\0' ? "GET" : "POST", client->path,
-	    client->url.authority,
-	    key[0] == '\0' ? "" : "Authorization: Bearer ", key,
-	    key[0] == '\0' ? "" : "\r\n", content, client->body);
-	assert(length > 0 && (size_t)length < sizeof(connection->request));
-	buffer = uv_buf_init(connection->request, (unsigned int)length);
-	connection->write.data = connection;
-	error = uv_write(&connection->write,
-	    (uv_stream_t *)&connection->tcp, &buffer, 1, on_written);
-	if (error != 0)
-		client_fail_later(client, error);
 	else
-		client_arm(client);
+		handle_broken_connection(client, -EPIPE);
 }
 
 static void
-on_connected(uv_connect_t *request, int status)
+on_failed(struct stream *stream, const char *why)
 {
-	struct http_connection *connection = request->data;
-	struct http_client *client = connection->client;
-	int error = status;
+	struct http_client *client = client_of(stream);
 
-	if (client == NULL)
-		return;
-	if (error == 0)
-		error = uv_read_start((uv_stream_t *)&connection->tcp,
-		    on_alloc, on_read);
-	if (error != 0) {
-		connect_next(client, error);
-		return;
-	}
-	client->grace = false;
-	uv_tcp_nodelay(&connection->tcp, 1);
-	send_request(client);
+	str_copy(client->why, sizeof(client->why), why);
+	if (client->connection->http.error != 0)
+		connect_next(client, client->connection->http.error);
+	else
+		handle_broken_connection(client, -ECONNRESET);
+}
+
+static void
+on_sent(struct stream *stream)
+{
+	(void)stream;
+}
+
+static void
+on_closed(struct stream *stream)
+{
+	http_response_free(&((struct http_connection *)stream)->response);
+	free(stream);
 }
 
 static int
 connect_to(struct http_client *client, const struct sockaddr *address)
 {
-	struct http_connection *connection = malloc(sizeof(*connection));
+	static const struct stream_events events = { .ready = on_ready,
+		.came = on_data, .ended = on_ended, .sent = on_sent,
+		.failed = on_failed, .closed = on_closed };
+	struct client_connection *connection = calloc(1, sizeof(*connection));
 	int error;
 
 	if (connection == NULL)
 		return -ENOMEM;
+	stream_init(&connection->http.stream, client->loop, UV_TCP, &events,
+	    &scratch);
 	connection->client = client;
-	connection->used = false;
-	connection->tcp.data = connection;
-	connection->connect.data = connection;
-	error = uv_tcp_init(client->loop, &connection->tcp);
-	if (error != 0) {
-		free(connection);
-		return error;
-	}
 	client->connection = connection;
-	error = uv_tcp_connect(&connection->connect, &connection->tcp,
-	    address, on_connected);
+	error = http_connection_start(&connection->http, address);
 	if (error != 0)
 		connection_drop(client);
 	return error;
@@ -487,6 +447,7 @@ http_client_post(struct http_client *client, const char *path,
 	client->late_told = late_ms >= patience_ms;
 	client->grace = false;
 	client->start_error = 0;
+	client->why[0] = '\0';
 	client->started_ns = uv_hrtime();
 	client->late_at_ms = uv_now(client->loop) + late_ms;
 	client->patience_until_ms = uv_now(client->loop) + patience_ms;
@@ -520,7 +481,6 @@ http_client_open(struct http_client **client, uv_loop_t *loop,
 	made->timer.data = made;
 	made->url = *url;
 	made->events = *events;
-	http_response_init(&made->response);
 	*client = made;
 	return 0;
 }
@@ -528,10 +488,7 @@ http_client_open(struct http_client **client, uv_loop_t *loop,
 static void
 on_client_closed(uv_handle_t *handle)
 {
-	struct http_client *client = handle->data;
-
-	http_response_free(&client->response);
-	free(client);
+	free(handle->data);
 }
 
 void
@@ -567,7 +524,7 @@ http_client_socket(const struct http_client *client)
 	uv_os_fd_t fd;
 
 	if (client->connection == NULL || uv_fileno(
-	    (const uv_handle_t *)&client->connection->tcp, &fd) != 0)
+	    &client->connection->http.stream.uv.handle, &fd) != 0)
 		return -1;
 	return fd;
 }

@@ -4,7 +4,7 @@
  * persistent connection and reconnects as needed.  Names are resolved on
  * libuv's thread pool, one at a time.
  *
- * All functions must be called from the loop's thread.  Timeouts use the
+ * All clients of a process must run in the same thread.  Timeouts use the
  * loop's monotonic clock.  The process must ignore SIGPIPE, because libuv
  * writes without MSG_NOSIGNAL.
  */
@@ -38,6 +38,7 @@ enum http_phase {
 struct http_result {
 	int		 error;
 	enum http_phase	 phase;		/* phase in which the request ended */
+	const char	*why;		/* cause of a broken connection */
 	int		 status;
 	const char	*body;		/* NUL-terminated, never NULL */
 	size_t		 body_bytes;

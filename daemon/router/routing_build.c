@@ -41,7 +41,6 @@ make_upstream(struct table *table, struct upstream *upstream,
     const struct drover_node_row *node)
 {
 	struct router *router = table->router;
-	struct http_url url;
 
 	memset(upstream, 0, sizeof(*upstream));
 	str_copy(upstream->node, sizeof(upstream->node), backend->node);
@@ -49,16 +48,15 @@ make_upstream(struct table *table, struct upstream *upstream,
 	upstream->here = strcmp(backend->node, router->node) == 0;
 	upstream->kind = catalog_kind(backend->kind);
 	upstream->server = (enum drover_backend_kind)backend->kind;
-	if (upstream->here && http_url_parse(&url, backend->url) == 0) {
-		str_copy(upstream->authority, sizeof(upstream->authority),
-		    url.authority);
-		resolve_upstream(&router->dispatch, upstream, &url,
+	if (upstream->here &&
+	    http_url_parse(&upstream->url, backend->url) == 0) {
+		resolve_upstream(&router->dispatch, upstream,
 		    is_reached(backend), &table->names_ms);
 	} else if (!upstream->here && node != NULL && listener_address(
 	    node->router, &upstream->addresses[0]) == 0) {
 		upstream->address_count = 1;
-		str_copy(upstream->authority, sizeof(upstream->authority),
-		    node->router);
+		str_copy(upstream->url.authority,
+		    sizeof(upstream->url.authority), node->router);
 	}
 }
 
@@ -383,13 +381,11 @@ make_cluster(struct table *table, struct table_made *made,
 
 	memcpy(upstream->node, router->node, sizeof(upstream->node));
 	memcpy(upstream->backend, cluster->name, sizeof(upstream->backend));
-	str_copy(upstream->authority, sizeof(upstream->authority),
-	    cluster->address.authority);
+	upstream->url = cluster->address;
 	upstream->here = upstream->abroad = true;
 	upstream->secure = cluster->secure;
 	upstream->kind = SCHEDULE_ANY;
-	resolve_upstream(&router->dispatch, upstream, &cluster->address, true,
-	    &table->names_ms);
+	resolve_upstream(&router->dispatch, upstream, true, &table->names_ms);
 	memcpy(backend->node, upstream->node, sizeof(backend->node));
 	memcpy(backend->name, upstream->backend, sizeof(backend->name));
 	backend->kind = upstream->kind;

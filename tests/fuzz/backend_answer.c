@@ -148,8 +148,8 @@ tell(const struct http_response *response, int error)
 		.error = error,
 		.phase = HTTP_PHASE_ANSWER,
 		.status = response->status,
-		.body = response->body_bytes > 0 ? response->body : "",
-		.body_bytes = response->body_bytes,
+		.body = http_buffer_text(&response->body),
+		.body_bytes = response->body.length,
 		.location = response->location,
 	};
 	char message[96];
@@ -181,20 +181,20 @@ receive(struct http_response *response, const uint8_t *data, size_t size,
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct http_response response;
+	struct http_response response = { 0 };
 	const char *body = (const char *)data + 1;
 	size_t length = size - 1;
 	int result;
 
 	if (size == 0)
 		return 0;
-	http_response_init(&response);
+	http_response_reset(&response, NULL);
 	result = receive(&response, data + 1, length, (size_t)data[0] + 1);
-	require(response.body_bytes <= HTTP_BODY_BYTES_MAX);
+	require(response.body.length <= HTTP_BODY_BYTES_MAX);
 	tell(&response, result == 1 ? 0 : result);
-	if (result == 1 && response.body_bytes > 0) {
-		body = response.body;
-		length = response.body_bytes;
+	if (result == 1 && response.body.length > 0) {
+		body = response.body.text;
+		length = response.body.length;
 	}
 	parse_ollama(body, length);
 	parse_llama(body, length);

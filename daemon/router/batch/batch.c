@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "http/http_response.h"
 #include "router/batch/split.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/protocol/response_parser.h"
 
 /* The default of routes[].batch, for a model without a route. */
 #define INPUTS_DEFAULT	32
@@ -32,7 +32,7 @@ struct batch_part {
 	struct json_writer	 answer;	/* raw response */
 	struct json_writer	 vectors;	/* extracted from answer */
 	int			 status;
-	char			 type[READER_TYPE_BYTES];
+	char			 type[HTTP_TYPE_BYTES];
 };
 
 struct batch {

@@ -306,8 +306,8 @@ dispatch_member(struct dispatch *dispatch, struct upstream *upstream)
 			continue;
 		member.address_count = 1;
 		memcpy(member.node, node->name, sizeof(member.node));
-		memcpy(member.authority, node->router,
-		    sizeof(member.authority));
+		memcpy(member.url.authority, node->router,
+		    sizeof(member.url.authority));
 	}
 	uv_mutex_unlock(&dispatch->mutex);
 	if (member.address_count > 0)

@@ -15,6 +15,7 @@
 
 #include <drover/enums.h>
 
+#include "http/http_url.h"
 #include "schedule/schedule.h"
 #include "tls/identity.h"
 
@@ -28,7 +29,7 @@ struct worker;
 struct upstream {
 	char			node[SCHEDULE_NAME_BYTES];
 	char			backend[SCHEDULE_NAME_BYTES];
-	char			authority[HOP_AUTHORITY_BYTES];
+	struct http_url		url;
 	struct sockaddr_storage	addresses[HOP_ADDRESSES_MAX];
 	unsigned int		address_count;
 	int64_t			resolved_ms;	/* when the name was resolved */

@@ -85,16 +85,12 @@ add_pins(const struct request *request, struct buf *lines,
 }
 
 static void
-add_head(const struct forward *forward, struct buf *lines,
-    struct upstream *upstream, size_t body_bytes)
+add_headers(const struct forward *forward, struct buf *lines,
+    struct upstream *upstream)
 {
 	const struct request *request = forward->request;
 	size_t i;
 
-	buf_text(lines, request->method);
-	buf_add(lines, " ", 1);
-	buf_text(lines, forward->asks ? RESUME_QUESTION : request->target);
-	buf_text(lines, " HTTP/1.1\r\n");
 	for (i = 0; i < request->header_count; i++)
 		if (is_for_backend(request->headers[i].name) &&
 		    (!request->names ||
@@ -109,11 +105,6 @@ add_head(const struct forward *forward, struct buf *lines,
 		buf_header(lines, CLUSTERS_HOPS, "1");
 	if (request->uploads)
 		upload_add_framing(request, lines);
-	else if (body_bytes > 0 || strcmp(request->method, "GET") != 0) {
-		buf_text(lines, "Content-Length: ");
-		buf_number(lines, body_bytes);
-		buf_add(lines, "\r\n", 2);
-	}
 }
 
 /*
@@ -172,15 +163,6 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	options->patch.text = forward->context;
 }
 
-static size_t
-sent_bytes(const struct upstream_options *options)
-{
-	const struct json_patch *patch = &options->patch;
-
-	return patch->text == NULL ? options->body_bytes :
-	    options->body_bytes - patch->old.length + strlen(patch->text);
-}
-
 bool
 forward_shows_key(const struct forward *forward)
 {
@@ -210,7 +192,8 @@ forward_send(struct forward *forward)
 		    request->body,
 		.body_bytes = forward->body != NULL ? forward->body_bytes :
 		    request->body_bytes,
-		.head = lines.text,
+		.method = request->method,
+		.headers = &lines,
 		.more = forward->request->uploads ? upload_more : NULL,
 	};
 	struct upstream upstream;
@@ -229,8 +212,8 @@ forward_send(struct forward *forward)
 	}
 	request_usage(forward, &upstream, &options);
 	set_context(forward, &upstream, &options);
-	add_head(forward, &lines, &upstream, sent_bytes(&options));
-	options.head_bytes = lines.length;
+	add_headers(forward, &lines, &upstream);
+	options.target = forward->asks ? RESUME_QUESTION : request->target;
 	options.upstream = &upstream;
 	forward->request->server = upstream.server;
 	forward->abroad = upstream.abroad;

@@ -81,7 +81,7 @@ on_near(void *context)
 
 /* Hold the head until there is body data to send with it. */
 static void
-on_head(void *context, const struct reader_head *head)
+on_head(void *context, const struct http_response_head *head)
 {
 	struct forward *forward = context;
 	const char *json = strstr(head->type, "json");

@@ -37,7 +37,7 @@ free_load(struct load *load)
 
 /* A response means that the model is loaded. */
 static void
-on_head(void *context, const struct reader_head *head)
+on_head(void *context, const struct http_response_head *head)
 {
 	(void)head;
 	free_load(context);

@@ -112,7 +112,7 @@ try_next(struct puller *puller)
 }
 
 static void
-on_head(void *context, const struct reader_head *head)
+on_head(void *context, const struct http_response_head *head)
 {
 	struct puller *puller = context;
 
@@ -234,11 +234,12 @@ fetch_range(struct puller *puller)
 	struct registry *registry = puller->registry;
 	const struct giver *source;
 	struct holders holders;
-	char text[ANSWER_HEAD_BYTES];
+	char path[ANSWER_HEAD_BYTES] = "", text[ANSWER_HEAD_BYTES];
+	struct buf target = { .text = path, .room = sizeof(path) - 1 };
 	struct buf head = { .text = text, .room = sizeof(text) };
 	struct upstream upstream;
 	struct upstream_options options = { .upstream = &upstream,
-		.head = text };
+		.method = "GET", .target = path, .headers = &head };
 
 	puller->comes = false;
 	find_holders(registry, puller->seed, &holders);
@@ -248,17 +249,15 @@ fetch_range(struct puller *puller)
 		abort_puller(&puller->http);
 		return;
 	}
-	buf_text(&head, "GET /api/v1/store/blobs/");
-	buf_text(&head, puller->digest);
-	registry_add_model(&head, source);
-	buf_text(&head, "&from=");
-	buf_number(&head, puller->at);
-	buf_text(&head, "&to=");
-	buf_number(&head, puller->end);
-	buf_text(&head, " HTTP/1.1\r\n");
+	buf_text(&target, "/api/v1/store/blobs/");
+	buf_text(&target, puller->digest);
+	registry_add_model(&target, source);
+	buf_text(&target, "&from=");
+	buf_number(&target, puller->at);
+	buf_text(&target, "&to=");
+	buf_number(&target, puller->end);
 	buf_header(&head, "Drover-Node", source->target.node);
 	buf_header(&head, "Drover-Backend", source->target.backend);
-	options.head_bytes = head.length;
 	if (dispatch_upstream(&registry->worker->router->dispatch,
 	    source->target.node, source->target.backend, &upstream))
 		puller->outgoing = upstream_start(registry->worker, &options,

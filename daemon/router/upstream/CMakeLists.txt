@@ -3,4 +3,4 @@ add_library(drover-router-upstream STATIC connect_state.c
 	core_client.c credentials.c fanout.c module.c remote_clusters.c
 	resolve.c subrequest.c upstream.c)
 target_link_libraries(drover-router-upstream PUBLIC
-	drover-router-engine)
+	drover-http-client drover-router-engine)

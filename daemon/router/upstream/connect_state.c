@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "lib/buf.h"
 #include "router/engine/worker.h"
 #include "schedule/name.h"
 
@@ -18,14 +17,15 @@ find_key(struct worker *worker, const struct upstream *upstream,
 		    upstream->backend, key);
 }
 
-static void
-add_key(struct buf *lines, const char *key)
+static int64_t
+body_length(const struct upstream_options *options)
 {
-	if (key[0] == '\0')
-		return;
-	buf_text(lines, "Authorization: Bearer ");
-	buf_text(lines, key);
-	buf_add(lines, "\r\n", 2);
+	const struct json_patch *patch = &options->patch;
+
+	if (options->more != NULL)
+		return -1;
+	return (int64_t)(patch->text == NULL ? options->body_bytes :
+	    options->body_bytes - patch->old.length + strlen(patch->text));
 }
 
 struct connect_state *
@@ -33,16 +33,21 @@ connect_state_make(struct worker *worker,
     const struct upstream_options *options)
 {
 	const struct upstream *upstream = options->upstream;
-	struct buf lines = { .room = options->head_bytes +
-		strlen(upstream->authority) + 16 };
 	char key[KEY_FILE_BYTES];
+	const struct http_request_head head = { .url = &upstream->url,
+		.method = options->method, .target = options->target,
+		.headers = options->headers->text,
+		.headers_bytes = options->headers->length,
+		.length = body_length(options), .key = key };
+	struct buf lines = { 0 };
 	struct connect_state *errand;
 	unsigned int i;
 	size_t bytes;
 
 	find_key(worker, upstream, key);
-	if (key[0] != '\0')
-		lines.room += strlen(key) + 32;
+	lines.room = strlen(head.method) + strlen(head.target) +
+	    strlen(head.url->authority) + head.headers_bytes + strlen(key) +
+	    HTTP_HEAD_EXTRA_BYTES;
 	bytes = sizeof(struct connect_state) + lines.room;
 	errand = worker_alloc(worker, bytes);
 	if (errand == NULL)
@@ -63,14 +68,11 @@ connect_state_make(struct worker *worker,
 		 */
 		errand->cluster = hash_mix(name_hash(upstream->backend,
 		    strlen(upstream->backend)) ^ name_hash(
-		    upstream->authority, strlen(upstream->authority))) | 1;
+		    head.url->authority, strlen(head.url->authority))) | 1;
 		memcpy(errand->node, upstream->backend, sizeof(errand->node));
 	}
 	lines.text = errand->head;
-	buf_add(&lines, options->head, options->head_bytes);
-	buf_header(&lines, "Host", options->upstream->authority);
-	add_key(&lines, key);
-	buf_add(&lines, "\r\n", 2);
+	http_connection_head(&lines, &head);
 	errand->head_bytes = lines.length;
 	return errand;
 }

@@ -32,10 +32,9 @@ struct passing {
 	uv_timer_t	 timer;		/* must be first */
 	struct request	*request;
 	struct upstream_request	*outgoing;	/* NULL if not running */
-	char		*body;
-	size_t		 bytes, room;
+	struct buf	 body;
 	int		 status;
-	char		 type[READER_TYPE_BYTES];
+	char		 type[HTTP_TYPE_BYTES];
 	core_answer	*answer;	/* NULL to relay to the client */
 };
 
@@ -44,7 +43,7 @@ on_closed(uv_handle_t *handle)
 {
 	struct passing *passing = (struct passing *)handle;
 
-	free(passing->body);
+	free(passing->body.text);
 	free(passing);
 }
 
@@ -102,7 +101,7 @@ add_line(struct request *request, const char *line, size_t length)
 }
 
 static void
-on_head(void *context, const struct reader_head *head)
+on_head(void *context, const struct http_response_head *head)
 {
 	struct passing *passing = context;
 	const char *line = head->lines, *end = line + head->lines_bytes, *next;
@@ -124,25 +123,12 @@ static void
 on_part(void *context, const char *bytes, size_t length)
 {
 	struct passing *passing = context;
-	size_t room = passing->room == 0 ? 16384 : passing->room;
-	char *grown;
 
 	/* Discard data that arrives after the request was stopped. */
-	if (passing->outgoing == NULL)
-		return;
-	while (room < passing->bytes + length)
-		room *= 2;
-	grown = room == passing->room ? passing->body :
-	    room > ANSWER_BYTES_MAX ? NULL : realloc(passing->body, room);
-	if (grown == NULL) {
+	if (passing->outgoing != NULL && http_buffer_add(&passing->body, bytes,
+	    length, ANSWER_BYTES_MAX) != 0)
 		fail_request(passing, 503,
 		    "not enough buffer space for the response");
-		return;
-	}
-	passing->body = grown;
-	passing->room = room;
-	memcpy(passing->body + passing->bytes, bytes, length);
-	passing->bytes += length;
 }
 
 static void
@@ -150,19 +136,19 @@ on_done(void *context)
 {
 	struct passing *passing = context;
 	struct request *request = passing->request;
-	char *body = passing->body;
+	char *body = passing->body.text;
 
 	passing->outgoing = NULL;
 	/* The memory is freed later by the loop. */
 	stop_request(passing);
 	if (passing->answer != NULL) {
 		passing->answer(request, passing->status, body,
-		    passing->bytes);
+		    passing->body.length);
 		return;
 	}
-	passing->body = NULL;
+	passing->body.text = NULL;
 	response_send(request, passing->status, passing->type, body,
-	    passing->bytes);
+	    passing->body.length);
 }
 
 static void
@@ -194,7 +180,7 @@ upstream_to_core(const struct router *router, struct upstream *upstream)
 	address->sun_family = AF_UNIX;
 	snprintf(address->sun_path, sizeof(address->sun_path), "%s/%s",
 	    router->options.runtime_directory, API_INNER_NAME);
-	strcpy(upstream->authority, "drover");
+	strcpy(upstream->url.authority, "drover");
 	upstream->address_count = 1;
 	upstream->here = true;
 }
@@ -213,47 +199,32 @@ add_headers(struct request *request, struct buf *lines)
 		if (request_header(request, kept[i][0])[0] != '\0')
 			buf_header(lines, kept[i][1],
 			    request_header(request, kept[i][0]));
-	if (request->body_bytes > 0 || strcmp(request->method, "GET") != 0) {
-		buf_text(lines, "Content-Length: ");
-		buf_number(lines, request->body_bytes);
-		buf_add(lines, "\r\n", 2);
-	}
-}
-
-static void
-begin_head(struct request *request, struct buf *lines,
-    const char *method, const char *target)
-{
-	char from[INET6_ADDRSTRLEN];
-
-	origin_text(request->caller.address, from, sizeof(from));
-	buf_text(lines, method);
-	buf_add(lines, " ", 1);
-	buf_text(lines, target);
-	buf_text(lines, " HTTP/1.1\r\nConnection: close\r\n");
-	buf_header(lines, "Drover-From", from);
 }
 
 /*
- * Send the head in lines.  The body is included when proxying the client's own
- * request.
+ * Send a request with the headers in lines.  The body is included when proxying
+ * the client's own request.
  */
 static void
-send_request(struct request *request, const struct buf *lines,
-    core_answer *answer)
+send_request(struct request *request, const char *method, const char *target,
+    struct buf *lines, core_answer *answer)
 {
 	struct worker *worker = request->worker;
 	struct passing *passing = calloc(1, sizeof(*passing));
 	struct upstream upstream;
 	struct upstream_options options = { .upstream = &upstream,
-		.head = lines->text, .head_bytes = lines->length,
+		.method = method, .target = target, .headers = lines,
 		.body = request->body,
 		.body_bytes = answer == NULL ? request->body_bytes : 0 };
+	char from[INET6_ADDRSTRLEN];
 
 	if (passing == NULL) {
 		response_error(request, 503, "no memory");
 		return;
 	}
+	origin_text(request->caller.address, from, sizeof(from));
+	buf_header(lines, "Drover-From", from);
+	buf_header(lines, "Connection", "close");
 	passing->request = request;
 	passing->answer = answer;
 	request->context = passing;
@@ -276,11 +247,10 @@ core_client_forward(struct request *request)
 	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
-	/* The HTTP server omits the body for a HEAD request. */
-	begin_head(request, &lines, strcmp(request->method, "HEAD") == 0 ?
-	    "GET" : request->method, request->target);
 	add_headers(request, &lines);
-	send_request(request, &lines, NULL);
+	/* The HTTP server omits the body for a HEAD request. */
+	send_request(request, strcmp(request->method, "HEAD") == 0 ? "GET" :
+	    request->method, request->target, &lines, NULL);
 }
 
 void
@@ -291,11 +261,10 @@ core_ask(struct request *request, const char *path, const char *token,
 	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
-	begin_head(request, &lines, "GET", path);
 	buf_text(&lines, "Authorization: Bearer ");
 	buf_text(&lines, token);
 	buf_add(&lines, "\r\n", 2);
-	send_request(request, &lines, answer);
+	send_request(request, "GET", path, &lines, answer);
 }
 
 void

@@ -3,7 +3,6 @@
 #include <netdb.h>
 #include <string.h>
 
-#include "http/http_url.h"
 #include "lib/clock.h"
 
 /* How long a resolved address is cached. */
@@ -25,8 +24,9 @@ add_address(struct upstream *upstream, const struct addrinfo *found,
 
 /* Returns false and leaves upstream unchanged on failure. */
 static bool
-resolve_url(struct upstream *upstream, const struct http_url *url, int flags)
+resolve_url(struct upstream *upstream, int flags)
 {
+	const struct http_url *url = &upstream->url;
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
 		.ai_flags = flags };
 	struct addrinfo *found;
@@ -44,16 +44,16 @@ resolve_url(struct upstream *upstream, const struct http_url *url, int flags)
 
 void
 resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
-    const struct http_url *url, bool reached, int64_t *names_ms)
+    bool reached, int64_t *names_ms)
 {
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC), took_ms;
 	struct upstream former;
 
-	if (resolve_url(upstream, url, AI_NUMERICHOST))
+	if (resolve_url(upstream, AI_NUMERICHOST))
 		return;
 	if (dispatch_upstream(
 		dispatch, upstream->node, upstream->backend, &former) &&
-	    strcmp(former.authority, upstream->authority) == 0) {
+	    strcmp(former.url.authority, upstream->url.authority) == 0) {
 		memcpy(upstream->addresses, former.addresses,
 		    sizeof(upstream->addresses));
 		upstream->address_count = former.address_count;
@@ -66,7 +66,7 @@ resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
 	    (upstream->address_count > 0 &&
 	    now_ms < upstream->resolved_ms + RESOLVED_MS))
 		return;
-	(void)resolve_url(upstream, url, 0);
+	(void)resolve_url(upstream, 0);
 	upstream->resolved_ms = clock_ms(CLOCK_MONOTONIC);
 	took_ms = upstream->resolved_ms - now_ms;
 	if (took_ms > NAMES_SLOW_MS)

@@ -14,13 +14,11 @@
 
 #include "router/engine/dispatch.h"
 
-struct http_url;
-
 /*
  * reached is true if the core reaches the backend.  No lookup is made before
  * *names_ms.
  */
 void	resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
-	    const struct http_url *url, bool reached, int64_t *names_ms);
+	    bool reached, int64_t *names_ms);
 
 #endif

@@ -22,11 +22,10 @@ struct subrequest {
 	struct upstream_request		*outgoing; /* NULL if not running */
 	struct subrequest_events	 events;
 	char			*request;	/* request body */
-	char			*body;
-	size_t			 body_bytes, room;
+	struct buf		 body;
 	int			 status;
 	int			 error;		/* detected before sending */
-	char			 type[READER_TYPE_BYTES];
+	char			 type[HTTP_TYPE_BYTES];
 };
 
 static void
@@ -35,7 +34,7 @@ on_closed(uv_handle_t *handle)
 	struct subrequest *ask = (struct subrequest *)handle;
 
 	free(ask->request);
-	free(ask->body);
+	free(ask->body.text);
 	free(ask);
 }
 
@@ -56,8 +55,8 @@ finish_subrequest(struct subrequest *ask, int error)
 		.error = error,
 		.status = ask->status,
 		.type = ask->type,
-		.body = ask->body != NULL ? ask->body : "",
-		.body_bytes = ask->body_bytes,
+		.body = http_buffer_text(&ask->body),
+		.body_bytes = ask->body.length,
 	};
 	const struct subrequest_events events = ask->events;
 
@@ -67,7 +66,7 @@ finish_subrequest(struct subrequest *ask, int error)
 }
 
 static void
-on_head(void *context, const struct reader_head *head)
+on_head(void *context, const struct http_response_head *head)
 {
 	struct subrequest *ask = context;
 
@@ -75,27 +74,6 @@ on_head(void *context, const struct reader_head *head)
 	str_copy(ask->type, sizeof(ask->type), head->type);
 	if (ask->events.head != NULL)
 		ask->events.head(ask->events.context, head->status, head->type);
-}
-
-static int
-append_body(struct subrequest *ask, const char *bytes, size_t length)
-{
-	size_t room = ask->room == 0 ? 4096 : ask->room;
-	char *grown;
-
-	if (ask->body_bytes + length >= BODY_BYTES_MAX)
-		return -EMSGSIZE;
-	while (room < ask->body_bytes + length + 1)
-		room *= 2;
-	grown = room == ask->room ? ask->body : realloc(ask->body, room);
-	if (grown == NULL)
-		return -ENOMEM;
-	ask->body = grown;
-	ask->room = room;
-	memcpy(ask->body + ask->body_bytes, bytes, length);
-	ask->body_bytes += length;
-	ask->body[ask->body_bytes] = '\0';
-	return 0;
 }
 
 static void
@@ -111,7 +89,7 @@ on_part(void *context, const char *bytes, size_t length)
 		ask->events.part(ask->events.context, bytes, length);
 		return;
 	}
-	error = append_body(ask, bytes, length);
+	error = http_buffer_add(&ask->body, bytes, length, BODY_BYTES_MAX);
 	if (error != 0)
 		finish_subrequest(ask, error);
 }
@@ -160,7 +138,9 @@ send_subrequest(struct subrequest *ask,
 	struct upstream upstream;
 	struct upstream_options options = {
 		.upstream = &upstream,
-		.head = lines.text,
+		.method = question->method,
+		.target = question->path,
+		.headers = &lines,
 		.body = ask->request,
 		.body_bytes = question->length,
 	};
@@ -168,16 +148,8 @@ send_subrequest(struct subrequest *ask,
 	if (!dispatch_upstream(&worker->router->dispatch, target->node,
 	    target->backend, &upstream))
 		return -ENOENT;
-	buf_text(&lines, question->method);
-	buf_add(&lines, " ", 1);
-	buf_text(&lines, question->path);
-	buf_text(&lines, " HTTP/1.1\r\n");
-	if (question->length > 0 || strcmp(question->method, "GET") != 0) {
-		buf_text(&lines, "Content-Type: application/json\r\n"
-		    "Content-Length: ");
-		buf_number(&lines, question->length);
-		buf_add(&lines, "\r\n", 2);
-	}
+	if (question->length > 0 || strcmp(question->method, "GET") != 0)
+		buf_header(&lines, "Content-Type", "application/json");
 	if (upstream.abroad)
 		buf_header(&lines, CLUSTERS_HOPS, "1");
 	if (!upstream.here) {
@@ -187,7 +159,6 @@ send_subrequest(struct subrequest *ask,
 			credentials_forward(question->request, &lines,
 			    &upstream);
 	}
-	options.head_bytes = lines.length;
 	ask->outgoing = lines.failed ? NULL : upstream_start(worker, &options,
 	    &upstream_events, ask);
 	return ask->outgoing == NULL ? -ECONNREFUSED : 0;

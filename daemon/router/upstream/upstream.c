@@ -2,7 +2,6 @@
 #include "lib/str.h"
 #include "router/upstream/upstream.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +9,6 @@
 
 #include <openssl/ssl.h>
 
-#include "lib/buf.h"
 #include "router/engine/peer_socket.h"
 #include "router/engine/worker.h"
 #include "router/upstream/connect_state.h"
@@ -18,16 +16,12 @@
 
 /* A connection, either in use or idle. */
 struct connection {
-	struct stream		 stream;	/* must be first */
+	struct http_connection	 http;		/* must be first */
 	struct worker		*worker;
 	struct upstream_request *outgoing; /* NULL if idle or closed */
-	struct connection		*next;		/* in the idle list */
-	struct reader		 reader;
+	struct connection	*next;		/* in the idle list */
 	union address		 address;
 	uint64_t		 kept_ms;
-	bool			 connected;
-	bool			 used;		/* has carried a request */
-	bool			 secure;
 	uint64_t		 cluster;	/* see struct connect_state */
 };
 
@@ -35,7 +29,7 @@ struct upstream_request {
 	struct worker			*worker;
 	const struct upstream_events	*events;
 	void				*context;
-	struct connection			*connection;
+	struct connection		*connection;
 	/* NULL once the response starts. */
 	struct connect_state			*errand;
 	uint64_t			 heard_ms;	/* last activity */
@@ -73,7 +67,7 @@ detach_connection(struct upstream_request *outgoing)
 	outgoing->connection = NULL;
 	if (connection != NULL) {
 		connection->outgoing = NULL;
-		connection->reader.context = NULL;
+		connection->http.response.context = NULL;
 	}
 	return connection;
 }
@@ -81,8 +75,9 @@ detach_connection(struct upstream_request *outgoing)
 static void
 connection_close(struct connection *connection)
 {
-	if (connection != NULL && !uv_is_closing(&connection->stream.uv.handle))
-		stream_close(&connection->stream);
+	if (connection != NULL &&
+	    !uv_is_closing(&connection->http.stream.uv.handle))
+		stream_close(&connection->http.stream);
 }
 
 void
@@ -98,13 +93,13 @@ upstream_hand_over(struct upstream_request *outgoing,
 {
 	struct connection *connection = outgoing->connection;
 
-	if (connection == NULL || !connection->connected)
+	if (connection == NULL || !connection->http.connected)
 		return false;
 	outgoing->events = events;
 	outgoing->context = context;
 	forget_errand(outgoing);
-	connection->reader.events = &events->answer;
-	connection->reader.context = context;
+	connection->http.response.events = &events->answer;
+	connection->http.response.context = context;
 	return true;
 }
 
@@ -143,13 +138,13 @@ connection_keep(struct connection *connection)
 	    &connection->address);
 	struct worker *worker = connection->worker;
 
-	if (!connection->reader.keep || worker->left ||
+	if (!connection->http.response.keep || worker->left ||
 	    worker->kept_count >= UPSTREAM_KEPT_MAX) {
 		connection_close(connection);
 		return;
 	}
-	response_parser_free(&connection->reader);
-	connection->used = true;
+	http_response_free(&connection->http.response);
+	connection->http.used = true;
 	connection->kept_ms = uv_now(&worker->loop);
 	connection->next = *shelf;
 	*shelf = connection;
@@ -161,7 +156,7 @@ connection_keep(struct connection *connection)
 	if (atomic_load(&worker->rests))
 		worker_wake(worker);
 	/* Keep reading, to notice when the server closes it. */
-	(void)stream_watch(&connection->stream, STREAM_READ_BYTES);
+	(void)stream_watch(&connection->http.stream, STREAM_READ_BYTES);
 }
 
 static void
@@ -186,7 +181,7 @@ complete_request(struct upstream_request *outgoing)
 
 	/* The server may still be waiting for the rest of the body. */
 	if (outgoing->more != NULL)
-		outgoing->connection->reader.keep = false;
+		outgoing->connection->http.response.keep = false;
 	connection_keep(detach_connection(outgoing));
 	upstream_free(outgoing);
 	events->done(context);
@@ -222,16 +217,11 @@ connection_send(struct connection *connection)
 {
 	struct upstream_request *outgoing = connection->outgoing;
 	uv_buf_t parts[4];
-	unsigned int count = make_parts(outgoing, parts);
-	int sent;
+	int sent = http_connection_send(&connection->http, parts,
+	    make_parts(outgoing, parts), outgoing->context);
 
-	response_parser_reset(&connection->reader, outgoing->context);
-	connection->reader.bare = strncmp(outgoing->errand->head, "HEAD ", 5) ==
-	    0;
-	sent = stream_pass(&connection->stream, parts, count);
-	if (sent < 0 ||
-	    stream_watch(&connection->stream, STREAM_READ_BYTES) != 0)
-		connection->stream.events->failed(&connection->stream,
+	if (sent < 0)
+		connection_events.failed(&connection->http.stream,
 		    "cannot send the request");
 	else if (sent == 1 && outgoing->more != NULL)
 		outgoing->more(outgoing->context);
@@ -243,8 +233,8 @@ is_expected_peer(const struct upstream_request *outgoing,
 {
 	struct tls_peer peer;
 
-	/* The handshake has already verified the host name. */
-	if (outgoing->errand->cluster != 0)
+	/* The handshake has already verified any host name. */
+	if (outgoing->errand->here)
 		return true;
 	return tls_peer(tls, &peer) == 0 &&
 	    strcmp(peer.identity.node, outgoing->errand->node) == 0 &&
@@ -266,7 +256,6 @@ on_ready(struct stream *stream)
 		    "a different node responded at that address");
 		return;
 	}
-	connection->connected = true;
 	connection_send(connection);
 }
 
@@ -283,7 +272,7 @@ static bool
 was_stale(const struct upstream_request *outgoing,
     const struct connection *connection)
 {
-	return connection->used && uv_now(&outgoing->worker->loop) <
+	return connection->http.used && uv_now(&outgoing->worker->loop) <
 	    outgoing->heard_ms + UPSTREAM_CROSSED_MS;
 }
 
@@ -299,7 +288,7 @@ try_again(struct upstream_request *outgoing,
 		return false;
 	if (was_stale(outgoing, connection))
 		outgoing->resent = true;
-	else if (connection->connected ||
+	else if (connection->http.connected ||
 	    ++errand->address >= errand->address_count)
 		return false;
 	fresh = connection_new(outgoing);
@@ -314,7 +303,7 @@ try_again(struct upstream_request *outgoing,
 static bool
 is_to_peer(const struct connection *connection)
 {
-	return connection->secure && connection->cluster == 0;
+	return connection->http.session != NULL && connection->cluster == 0;
 }
 
 /*
@@ -325,7 +314,7 @@ static bool
 is_rejected(const struct upstream_request *outgoing,
     const struct connection *connection)
 {
-	return is_to_peer(connection) && !connection->used &&
+	return is_to_peer(connection) && !connection->http.used &&
 	    outgoing->errand != NULL && uv_now(&outgoing->worker->loop) <
 	    outgoing->heard_ms + UPSTREAM_REJECTED_MS;
 }
@@ -341,7 +330,7 @@ on_failed(struct stream *stream, const char *why)
 		connection_close(connection);
 	} else if (!try_again(outgoing, connection))
 		fail_request(outgoing, !outgoing->resent &&
-		    (!connection->connected ||
+		    (!connection->http.connected ||
 		    is_rejected(outgoing, connection)), why);
 }
 
@@ -350,8 +339,9 @@ on_ended(struct stream *stream)
 {
 	struct connection *connection = (struct connection *)stream;
 
-	if (connection->outgoing != NULL && connection->reader.begun &&
-	    response_parser_finish(&connection->reader) == 1)
+	if (connection->outgoing != NULL &&
+	    connection->http.response.received > 0 &&
+	    http_response_finish(&connection->http.response) == 1)
 		complete_request(connection->outgoing);
 	else
 		on_failed(stream, "the server closed the connection");
@@ -373,7 +363,7 @@ on_data(struct stream *stream, const char *bytes, size_t count)
 		outgoing->events->near(outgoing->context);
 	outgoing->heard_ms = uv_now(&connection->worker->loop);
 	forget_errand(outgoing);
-	result = response_parser_feed(&connection->reader, bytes, count);
+	result = http_response_feed(&connection->http.response, bytes, count);
 	/* A callback may have stopped the request. */
 	if (connection->outgoing != outgoing)
 		return;
@@ -399,7 +389,7 @@ on_closed(struct stream *stream)
 {
 	struct connection *connection = (struct connection *)stream;
 
-	response_parser_free(&connection->reader);
+	http_response_free(&connection->http.response);
 	free(connection);
 }
 
@@ -414,8 +404,9 @@ static const struct stream_events connection_events = {
 
 /* Returns NULL on failure, or if there is no certificate. */
 static struct tls *
-make_session(const struct connection *connection)
+make_session(struct http_connection *http)
 {
+	const struct connection *connection = (struct connection *)http;
 	struct router *router = connection->worker->router;
 	const struct connect_state *errand = connection->outgoing->errand;
 	SSL_CTX *context;
@@ -423,38 +414,11 @@ make_session(const struct connection *connection)
 
 	if (connection->cluster != 0)
 		return clusters_session(router->clusters, errand->node);
+	peer_socket_watch(&http->stream.uv.tcp);
 	context = contexts_take(&router->contexts, &router->contexts.peers);
 	tls = context == NULL ? NULL : tls_new_client(context);
 	SSL_CTX_free(context);
 	return tls;
-}
-
-static void
-on_connected(uv_connect_t *connect, int status)
-{
-	struct connection *connection = connect->data;
-	struct tls *tls;
-	int error = status;
-
-	free(connect);
-	if (connection->outgoing == NULL ||
-	    uv_is_closing(&connection->stream.uv.handle))
-		return;
-	if (error == 0 && is_to_peer(connection))
-		peer_socket_watch(&connection->stream.uv.tcp);
-	if (error == 0 && connection->secure) {
-		tls = make_session(connection);
-		error = tls == NULL ? UV_ENOTCONN :
-		    stream_secure(&connection->stream, tls);
-		if (error == 0)
-			error = stream_watch(&connection->stream,
-			    STREAM_READ_BYTES);
-	} else if (error == 0) {
-		connection->connected = true;
-		connection_send(connection);
-	}
-	if (error != 0)
-		on_failed(&connection->stream, uv_strerror(error));
 }
 
 static struct connection *
@@ -467,15 +431,15 @@ connection_new(struct upstream_request *outgoing)
 		return NULL;
 	connection->address = outgoing->errand->addresses[
 	    outgoing->errand->address];
-	stream_init(&connection->stream, &worker->loop,
+	stream_init(&connection->http.stream, &worker->loop,
 	    connection->address.any.sa_family == AF_UNIX ? UV_NAMED_PIPE :
 							   UV_TCP,
 	    &connection_events, &worker->scratch);
 	connection->worker = worker;
 	connection->cluster = outgoing->errand->cluster;
-	connection->secure = !outgoing->errand->here ||
-	    connection->cluster != 0;
-	response_parser_init(&connection->reader, &outgoing->events->answer);
+	if (!outgoing->errand->here || connection->cluster != 0)
+		connection->http.session = make_session;
+	connection->http.response.events = &outgoing->events->answer;
 	return connection;
 }
 
@@ -489,47 +453,17 @@ find_kept(struct upstream_request *outgoing)
 
 	for (; *link != NULL; link = &(*link)->next) {
 		connection = *link;
-		if (connection->secure != (!errand->here ||
-		    errand->cluster != 0) ||
+		if (is_to_peer(connection) == errand->here ||
 		    connection->cluster != errand->cluster || memcmp(
 		    (const void *)&connection->address, address,
 		    sizeof(connection->address)) != 0)
 			continue;
 		*link = connection->next;
 		outgoing->worker->kept_count--;
-		connection->reader.events = &outgoing->events->answer;
+		connection->http.response.events = &outgoing->events->answer;
 		return connection;
 	}
 	return NULL;
-}
-
-static int
-connection_connect(struct connection *connection)
-{
-	uv_tcp_t *tcp = &connection->stream.uv.tcp;
-	uv_connect_t *connect = malloc(sizeof(*connect));
-	int error;
-
-	if (connect == NULL)
-		return UV_ENOMEM;
-	/*
-	 * The loop's cached time may be stale by as much as the connect
-	 * timeout.
-	 */
-	uv_update_time(&connection->worker->loop);
-	connection->outgoing->heard_ms = uv_now(&connection->worker->loop);
-	connect->data = connection;
-	if (connection->address.any.sa_family == AF_UNIX) {
-		uv_pipe_connect(connect, &connection->stream.uv.pipe,
-		    connection->address.path.sun_path, on_connected);
-		return 0;
-	}
-	(void)uv_tcp_nodelay(tcp, 1);
-	error = uv_tcp_connect(connect, tcp, &connection->address.any,
-	    on_connected);
-	if (error != 0)
-		free(connect);
-	return error;
 }
 
 /* Start the request on a new or reused connection. */
@@ -541,13 +475,17 @@ connection_begin(struct upstream_request *outgoing,
 
 	outgoing->connection = connection;
 	connection->outgoing = outgoing;
-	if (connection->used) {
+	if (connection->http.used) {
 		connection_send(connection);
 		return;
 	}
-	error = connection_connect(connection);
+	/* The loop's time may be stale by as much as the connect timeout. */
+	uv_update_time(&connection->worker->loop);
+	outgoing->heard_ms = uv_now(&connection->worker->loop);
+	error = http_connection_start(&connection->http,
+	    &connection->address.any);
 	if (error != 0)
-		on_failed(&connection->stream, uv_strerror(error));
+		on_failed(&connection->http.stream, uv_strerror(error));
 }
 
 struct upstream_request *
@@ -601,10 +539,10 @@ upstream_part(struct upstream_request *outgoing, const uv_buf_t *parts,
 	struct connection *connection = outgoing->connection;
 	int result;
 
-	if (uv_is_closing(&connection->stream.uv.handle))
+	if (uv_is_closing(&connection->http.stream.uv.handle))
 		return -EPIPE;
 	outgoing->heard_ms = uv_now(&outgoing->worker->loop);
-	result = stream_pass(&connection->stream, parts, count);
+	result = stream_pass(&connection->http.stream, parts, count);
 	return result == 0 ? -EAGAIN : result == 1 ? 0 : result;
 }
 
@@ -619,8 +557,9 @@ upstream_pause(struct upstream_request *outgoing, bool paused)
 {
 	struct connection *connection = outgoing->connection;
 
-	if (connection != NULL && !uv_is_closing(&connection->stream.uv.handle))
-		(void)stream_watch(&connection->stream, paused ? 0 :
+	if (connection != NULL &&
+	    !uv_is_closing(&connection->http.stream.uv.handle))
+		(void)stream_watch(&connection->http.stream, paused ? 0 :
 		    STREAM_READ_BYTES);
 	outgoing->heard_ms = uv_now(&outgoing->worker->loop);
 }
@@ -633,7 +572,8 @@ upstream_silent_ms(const struct upstream_request *outgoing, bool *connected)
 	 * memory.
 	 */
 	*connected = outgoing->errand == NULL ||
-	    (outgoing->connection != NULL && outgoing->connection->connected);
+	    (outgoing->connection != NULL &&
+	    outgoing->connection->http.connected);
 	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms;
 }
 
@@ -645,7 +585,7 @@ upstream_is_dead(const struct upstream_request *outgoing)
 	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms >=
 	    PEER_SOCKET_DEAD_MS && connection != NULL &&
 	    is_to_peer(connection) &&
-	    peer_socket_is_dead(&connection->stream.uv.tcp);
+	    peer_socket_is_dead(&connection->http.stream.uv.tcp);
 }
 
 static void
@@ -655,8 +595,9 @@ sweep_bucket(struct worker *worker, struct connection **link, bool all)
 	struct connection *connection;
 
 	while ((connection = *link) != NULL) {
-		if (!all && now_ms - connection->kept_ms < (connection->secure ?
-		    UPSTREAM_KEEP_PEER_MS : UPSTREAM_KEEP_MS)) {
+		if (!all && now_ms - connection->kept_ms <
+		    (connection->http.stream.secure ? UPSTREAM_KEEP_PEER_MS :
+		    UPSTREAM_KEEP_MS)) {
 			link = &connection->next;
 			continue;
 		}

@@ -14,9 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "http/http_connection.h"
 #include "lib/json_scan.h"
 #include "router/engine/dispatch.h"
-#include "router/protocol/response_parser.h"
 
 /* The timeout for connecting and for the TLS handshake. */
 #define UPSTREAM_CONNECT_MS	3000
@@ -42,7 +42,7 @@ struct worker;
 struct upstream_events {
 	/* Optional; called just before the first bytes are parsed. */
 	void	(*near)(void *context);
-	struct reader_events	answer;
+	struct http_response_events	answer;
 	void	(*done)(void *context);
 	/*
 	 * unreached is true if the server cannot have seen any of the request.
@@ -52,12 +52,9 @@ struct upstream_events {
 
 struct upstream_options {
 	const struct upstream	*upstream;
-	/*
-	 * The request line and headers, without Host or the final empty line.
-	 * Copied.
-	 */
-	const char		*head;
-	size_t			 head_bytes;
+	/* Copied.  The headers do not include Host or Content-Length. */
+	const char		*method, *target;
+	const struct buf	*headers;
 	/* Must remain valid until the request ends. */
 	const char		*body;
 	size_t			 body_bytes;

@@ -85,18 +85,18 @@ feed(struct http_response *response, const char *text, size_t length,
 static void
 check_body(const char *text, const char *body, int status)
 {
-	struct http_response response;
+	struct http_response response = { 0 };
 	size_t piece;
 
-	http_response_init(&response);
+	http_response_reset(&response, NULL);
 	for (piece = 1; piece <= strlen(text); piece++) {
-		http_response_reset(&response);
+		http_response_reset(&response, NULL);
 		CU_ASSERT_EQUAL(feed(&response, text, strlen(text), piece),
 		    1);
 		CU_ASSERT_EQUAL(response.status, status);
-		CU_ASSERT_EQUAL(response.body_bytes, strlen(body));
-		if (response.body_bytes > 0)
-			CU_ASSERT_STRING_EQUAL(response.body, body);
+		CU_ASSERT_EQUAL(response.body.length, strlen(body));
+		if (response.body.length > 0)
+			CU_ASSERT_STRING_EQUAL(response.body.text, body);
 		CU_ASSERT_TRUE(response.keep);
 	}
 	http_response_free(&response);
@@ -119,10 +119,10 @@ test_response_may_arrive_in_pieces_of_any_size(void)
 static int
 feed_whole(const char *text, size_t length)
 {
-	struct http_response response;
+	struct http_response response = { 0 };
 	int result;
 
-	http_response_init(&response);
+	http_response_reset(&response, NULL);
 	result = feed(&response, text, length, length);
 	if (result == 0)
 		result = http_response_finish(&response);
@@ -133,13 +133,13 @@ feed_whole(const char *text, size_t length)
 static void
 test_response_without_length_ends_at_close(void)
 {
-	struct http_response response;
+	struct http_response response = { 0 };
 	const char *text = "HTTP/1.0 200 OK\r\n\r\nhello";
 
-	http_response_init(&response);
+	http_response_reset(&response, NULL);
 	CU_ASSERT_EQUAL(feed(&response, text, strlen(text), 4), 0);
 	CU_ASSERT_EQUAL(http_response_finish(&response), 1);
-	CU_ASSERT_STRING_EQUAL(response.body, "hello");
+	CU_ASSERT_STRING_EQUAL(response.body.text, "hello");
 	CU_ASSERT_FALSE(response.keep);
 	http_response_free(&response);
 }
@@ -178,30 +178,30 @@ test_headers_and_bodies_are_bounded(void)
 	const char *header = "X-Fill: 0123456789\r\n", *interim =
 	    "HTTP/1.1 100 Continue and so on\r\n\r\n";
 	const char *close = "HTTP/1.1 200 OK\r\n\r\n";
-	struct http_response response;
+	struct http_response response = { 0 };
 	size_t i;
 	int result;
 
-	http_response_init(&response);
+	http_response_reset(&response, NULL);
 	result = http_response_feed(&response, "HTTP/1.1 200 OK\r\n", 17);
 	for (i = 0; result == 0 && i < HTTP_HEADER_BYTES_MAX; i++)
 		result = http_response_feed(&response, header,
 		    strlen(header));
 	CU_ASSERT_EQUAL(result, -EMSGSIZE);
-	http_response_reset(&response);
+	http_response_reset(&response, NULL);
 	for (i = 0, result = 0; result == 0 && i < HTTP_HEADER_BYTES_MAX; i++)
 		result = http_response_feed(&response, interim,
 		    strlen(interim));
 	CU_ASSERT_EQUAL(result, -EMSGSIZE);
-	http_response_reset(&response);
+	http_response_reset(&response, NULL);
 	result = http_response_feed(&response, close, strlen(close));
 	for (i = 0; result == 0 && i < HTTP_BODY_BYTES_MAX; i++)
 		result = http_response_feed(&response, header,
 		    strlen(header));
 	CU_ASSERT_EQUAL(result, -EMSGSIZE);
-	CU_ASSERT_TRUE(response.body_room <= 2 * HTTP_BODY_BYTES_MAX);
-	http_response_reset(&response);
-	CU_ASSERT_EQUAL(response.body_room, 0);
+	CU_ASSERT_TRUE(response.body.room <= 2 * HTTP_BODY_BYTES_MAX);
+	http_response_reset(&response, NULL);
+	CU_ASSERT_EQUAL(response.body.room, 0);
 	http_response_free(&response);
 }
 
@@ -209,11 +209,11 @@ static void
 test_unsolicited_bytes_close_connection(void)
 {
 	const char *text = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nokHTTP";
-	struct http_response response;
+	struct http_response response = { 0 };
 
-	http_response_init(&response);
+	http_response_reset(&response, NULL);
 	CU_ASSERT_EQUAL(feed(&response, text, strlen(text), strlen(text)), 1);
-	CU_ASSERT_STRING_EQUAL(response.body, "ok");
+	CU_ASSERT_STRING_EQUAL(response.body.text, "ok");
 	CU_ASSERT_FALSE(response.keep);
 	http_response_free(&response);
 }

@@ -123,7 +123,7 @@ ask(struct worker *worker, int status)
 {
 	static struct request request;
 	static struct forward forward;
-	const struct reader_head head = { .status = status, .lines = "",
+	const struct http_response_head head = { .status = status, .lines = "",
 		.type = "application/json", .length = -1 };
 
 	request = (struct request){ .target = "/v1/chat/completions",

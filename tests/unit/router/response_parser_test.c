@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/protocol/response_parser.h"
+#include "http/http_response.h"
 #include "router/protocol/token_count.h"
 #include "tests/unit/suite.h"
 
@@ -17,7 +17,7 @@ struct heard {
 };
 
 static void
-on_head(void *context, const struct reader_head *head)
+on_head(void *context, const struct http_response_head *head)
 {
 	struct heard *heard = context;
 
@@ -44,23 +44,23 @@ on_part(void *context, const char *bytes, size_t length)
 static int
 hear(const char *text, size_t piece, bool end, struct heard *heard)
 {
-	static const struct reader_events events = { on_head, on_part };
+	static const struct http_response_events events = { on_head, on_part };
 	size_t at, count, length = strlen(text);
-	struct reader reader;
+	struct http_response reader;
 	int result = 0;
 
 	memset(heard, 0, sizeof(*heard));
-	response_parser_init(&reader, &events);
-	response_parser_reset(&reader, heard);
+	reader = (struct http_response){ .events = &events };
+	http_response_reset(&reader, heard);
 	for (at = 0; result == 0 && at < length; at += count) {
 		count = length - at < piece ? length - at : piece;
-		result = response_parser_feed(&reader, text + at, count);
+		result = http_response_feed(&reader, text + at, count);
 	}
 	if (result == 0 && end)
-		result = response_parser_finish(&reader);
+		result = http_response_finish(&reader);
 	if (result == 1 && reader.keep)
 		result = 2;
-	response_parser_free(&reader);
+	http_response_free(&reader);
 	return result;
 }
 
@@ -190,17 +190,17 @@ response_to_head_has_no_body(void)
 {
 	static const char text[] = "HTTP/1.1 404 Not Found\r\n"
 	    "Content-Length: 9\r\n\r\n";
-	static const struct reader_events events = { on_head, on_part };
-	struct reader reader;
+	static const struct http_response_events events = { on_head, on_part };
+	struct http_response reader;
 	struct heard heard = { 0 };
 
-	response_parser_init(&reader, &events);
-	response_parser_reset(&reader, &heard);
+	reader = (struct http_response){ .events = &events };
+	http_response_reset(&reader, &heard);
 	reader.bare = true;
-	CU_ASSERT_EQUAL(response_parser_feed(&reader, text, strlen(text)), 1);
+	CU_ASSERT_EQUAL(http_response_feed(&reader, text, strlen(text)), 1);
 	CU_ASSERT_EQUAL(heard.status, 404);
 	CU_ASSERT(reader.keep);
-	response_parser_free(&reader);
+	http_response_free(&reader);
 }
 
 static const struct suite_test tests[] = {

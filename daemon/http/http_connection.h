@@ -1,0 +1,60 @@
+/*
+ * The client side of one HTTP/1.1 connection on a libuv loop, plain or with
+ * TLS.  The collector (http_client.h) and the router's pool are built on it.
+ *
+ * The owner receives the events of the stream directly, which keeps the relay
+ * of a streamed response short.  It sends its request in ready(), passes
+ * received data to http_response_feed(), and calls http_response_free() in
+ * closed().  A failure to connect is reported through failed().
+ */
+#ifndef DROVER_HTTP_HTTP_CONNECTION_H
+#define DROVER_HTTP_HTTP_CONNECTION_H
+
+#include "http/http_response.h"
+#include "http/http_url.h"
+#include "tls/stream.h"
+
+/* Enough for what a request head contains besides the strings given for it. */
+#define HTTP_HEAD_EXTRA_BYTES	96
+
+struct http_connection {
+	struct stream		 stream;	/* must be first */
+	struct http_response	 response;
+	/*
+	 * Create the TLS session once the socket is connected, or return NULL
+	 * on failure.  The pointer is NULL for a plain connection.
+	 */
+	struct tls		*(*session)(struct http_connection *connection);
+	int			 error;		/* why it could not connect */
+	bool			 connected;	/* a request has been sent */
+	bool			 used;		/* a response has completed */
+};
+
+struct http_request_head {
+	const struct http_url	*url;
+	const char		*method;
+	const char		*target;
+	const char		*headers;	/* complete lines */
+	size_t			 headers_bytes;
+	/* Of the body, or -1 if the headers describe its framing. */
+	int64_t			 length;
+	const char		*key;		/* bearer token, or "" */
+};
+
+/* Append the head of a request, including its final empty line. */
+void	http_connection_head(struct buf *lines,
+	    const struct http_request_head *head);
+/*
+ * Connect the initialized stream to a TCP or UNIX socket address.  Returns 0
+ * or a libuv error.  No event is reported from within this call.
+ */
+int	http_connection_start(struct http_connection *connection,
+	    const struct sockaddr *address);
+/*
+ * Send a request, whose first part is its head, and await the response.
+ * context is for the events of the response.  Returns as stream_pass() does.
+ */
+int	http_connection_send(struct http_connection *connection,
+	    const uv_buf_t *parts, unsigned int count, void *context);
+
+#endif
