@@ -7,4 +7,5 @@ target_link_libraries(drover-verb PUBLIC drover-text PkgConfig::JANSSON
 
 add_library(drover-client STATIC asker.c client.c place.c)
 target_link_libraries(drover-client PUBLIC drover-verb drover-static
-	PkgConfig::CURL PRIVATE PkgConfig::CRYPTO Threads::Threads)
+	drover-http-curl PkgConfig::CURL PRIVATE PkgConfig::CRYPTO
+	Threads::Threads)

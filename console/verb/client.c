@@ -65,6 +65,8 @@ client_open(struct api_client *client, const struct client_place *place,
 	    open_socket(client, place);
 	if (fault != CLIENT_OK)
 		return fault;
+	if (http_curl_load() != NULL)
+		return set_error(client, CLIENT_FAILED, http_curl_load());
 	client->handle = curl_easy_init();
 	client->multi = curl_multi_init();
 	if (client->handle == NULL || client->multi == NULL)
@@ -93,28 +95,6 @@ answer_release(struct answer *answer)
 }
 
 static size_t
-append_body(struct api_client *client, const char *bytes, size_t length)
-{
-	struct answer *answer = client->answer;
-	char *more;
-
-	if (length > CLIENT_BODY_BYTES_MAX - answer->length) {
-		client->error = -EMSGSIZE;
-		return 0;
-	}
-	more = realloc(answer->body, answer->length + length + 1);
-	if (more == NULL) {
-		client->error = -ENOMEM;
-		return 0;
-	}
-	answer->body = more;
-	memcpy(more + answer->length, bytes, length);
-	answer->length += length;
-	more[answer->length] = '\0';
-	return length;
-}
-
-static size_t
 receive_body(char *bytes, size_t size, size_t count, void *context)
 {
 	struct api_client *client = context;
@@ -122,12 +102,11 @@ receive_body(char *bytes, size_t size, size_t count, void *context)
 
 	curl_easy_getinfo(client->handle, CURLINFO_RESPONSE_CODE, &status);
 	if (client->sink == NULL || status != 200)
-		return append_body(client, bytes, size * count);
-	if (fwrite(bytes, size, count, client->sink) != count) {
+		client->error = http_buffer_add(&client->request.response,
+		    bytes, size * count, CLIENT_BODY_BYTES_MAX);
+	else if (fwrite(bytes, size, count, client->sink) != count)
 		client->error = errno != 0 ? -errno : -EIO;
-		return 0;
-	}
-	return size * count;
+	return client->error == 0 ? size * count : 0;
 }
 
 /* Describe an error from connect(2) on the Unix socket. */
@@ -303,107 +282,53 @@ set_transfer_error(struct api_client *client, CURLcode code)
 }
 
 static void
-set_trust(struct api_client *client)
+set_options(struct api_client *client, const struct client_request *request)
 {
 	CURL *handle = client->handle;
 
-	curl_easy_setopt(handle, CURLOPT_SSL_VERIFYPEER, 1L);
-	curl_easy_setopt(handle, CURLOPT_SSL_VERIFYHOST, 2L);
-	curl_easy_setopt(handle, CURLOPT_SSLVERSION,
-	    (long)CURL_SSLVERSION_TLSv1_2);
-	if (client->ca[0] == '\0')
-		return;
-	curl_easy_setopt(handle, CURLOPT_CAINFO, client->ca);
-	curl_easy_setopt(handle, CURLOPT_CAPATH, NULL);
-}
-
-/* Ignore proxy variables and .netrc, so that they cannot affect a request. */
-static void
-set_common_options(struct api_client *client)
-{
-	CURL *handle = client->handle;
-
-	curl_easy_reset(handle);
 	if (client->base[0] == '\0')
 		curl_easy_setopt(handle, CURLOPT_UNIX_SOCKET_PATH,
 		    client->name);
-	else
-		set_trust(client);
-	curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR,
-	    client->base[0] == '\0' ? "http" : "https");
-	curl_easy_setopt(handle, CURLOPT_PROXY, "");
-	curl_easy_setopt(handle, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
-	curl_easy_setopt(handle, CURLOPT_FOLLOWLOCATION, 0L);
+	curl_easy_setopt(handle, CURLOPT_SSLVERSION,
+	    (long)CURL_SSLVERSION_TLSv1_2);
 	curl_easy_setopt(handle, CURLOPT_HTTP_VERSION,
 	    (long)CURL_HTTP_VERSION_1_1);
-	curl_easy_setopt(handle, CURLOPT_HTTP09_ALLOWED, 0L);
 	curl_easy_setopt(handle, CURLOPT_PATH_AS_IS, 1L);
-	curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(handle, CURLOPT_USERAGENT,
 	    "droverctl/" DROVER_VERSION);
 	curl_easy_setopt(handle, CURLOPT_ERRORBUFFER, client->detail);
 	curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, receive_body);
 	curl_easy_setopt(handle, CURLOPT_WRITEDATA, client);
-}
-
-static int
-add_header(struct api_client *client, const char *name, const char *value)
-{
-	char line[CLIENT_TOKEN_BYTES + 64];
-	struct curl_slist *more;
-
-	snprintf(line, sizeof(line), "%s: %s", name, value);
-	more = curl_slist_append(client->headers, line);
-	explicit_bzero(line, sizeof(line));
-	if (more == NULL)
-		return -ENOMEM;
-	client->headers = more;
-	return 0;
-}
-
-static int
-set_headers(struct api_client *client, const struct client_request *request)
-{
-	char bearer[CLIENT_TOKEN_BYTES + 16];
-	int error = 0;
-
 	if (request->body != NULL)
-		error = add_header(client, "Content-Type",
-		    "application/json");
-	/* Have droverd reject unknown names, since users may mistype them. */
-	if (error == 0 && request->body != NULL)
-		error = add_header(client, "Drover-Names", "known");
-	if (error == 0 && client->token[0] != '\0') {
-		snprintf(bearer, sizeof(bearer), "Bearer %s", client->token);
-		error = add_header(client, "Authorization", bearer);
-		explicit_bzero(bearer, sizeof(bearer));
-	}
-	if (error == 0 && client->headers != NULL)
-		curl_easy_setopt(client->handle, CURLOPT_HTTPHEADER,
-		    client->headers);
-	return error;
+		curl_easy_setopt(handle, CURLOPT_COPYPOSTFIELDS,
+		    request->body);
+	if (strcmp(request->method, "HEAD") == 0)
+		curl_easy_setopt(handle, CURLOPT_NOBODY, 1L);
 }
 
 static int
 set_request(struct api_client *client, const struct client_request *request)
 {
 	char url[VERB_TARGET_BYTES + sizeof(client->base)];
-	CURL *handle = client->handle;
+	struct http_curl *http = &client->request;
 
 	snprintf(url, sizeof(url), "%s%s", client->base[0] != '\0' ?
 	    client->base : "http://localhost", request->target);
-	curl_easy_setopt(handle, CURLOPT_URL, url);
-	curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS,
-	    (long)client->timeout_ms + (long)request->wait_ms);
-	if (request->body != NULL)
-		curl_easy_setopt(handle, CURLOPT_COPYPOSTFIELDS,
-		    request->body);
-	if (strcmp(request->method, "HEAD") == 0)
-		curl_easy_setopt(handle, CURLOPT_NOBODY, 1L);
-	else
-		curl_easy_setopt(handle, CURLOPT_CUSTOMREQUEST,
-		    request->method);
-	return set_headers(client, request);
+	*http = (struct http_curl){ .url = url, .method = request->method,
+		.ca = client->ca, .timeout_ms = (long)client->timeout_ms +
+		(long)request->wait_ms };
+	if (request->body != NULL) {
+		http_curl_header(http, "Content-Type: application/json");
+		/* Have droverd reject unknown names, which may be mistyped. */
+		http_curl_header(http, "Drover-Names: known");
+	}
+	if (client->token[0] != '\0')
+		http_curl_header(http, "Authorization: Bearer %s",
+		    client->token);
+	http_curl_prepare(http, client->handle);
+	http->url = NULL;
+	set_options(client, request);
+	return http->no_memory ? -ENOMEM : 0;
 }
 
 enum client_fault
@@ -422,7 +347,6 @@ client_begin(struct api_client *client, const struct client_request *request,
 	 */
 	client->again = request->wait_ms > 0;
 	client->detail[0] = client->complaint[0] = '\0';
-	set_common_options(client);
 	if (set_request(client, request) != 0 ||
 	    curl_multi_add_handle(client->multi, client->handle) !=
 	    CURLM_OK) {
@@ -446,6 +370,7 @@ note_sent(struct api_client *client)
 static enum client_fault
 finish_request(struct api_client *client, CURLcode code)
 {
+	struct buf *body = &client->request.response;
 	struct answer *answer = client->answer;
 	const char *type = NULL;
 
@@ -463,8 +388,9 @@ finish_request(struct api_client *client, CURLcode code)
 	snprintf(answer->type, sizeof(answer->type), "%.*s",
 	    type == NULL ? 0 : (int)strcspn(type, "; "),
 	    type == NULL ? "" : type);
-	if (answer->body == NULL)
-		answer->body = calloc(1, 1);
+	answer->length = body->length;
+	answer->body = body->text != NULL ? body->text : calloc(1, 1);
+	body->text = NULL;
 	return answer->body != NULL ? CLIENT_OK :
 	    set_error(client, CLIENT_FAILED, "out of memory");
 }
@@ -543,8 +469,7 @@ client_cancel(struct api_client *client)
 	if (client->busy)
 		curl_multi_remove_handle(client->multi, client->handle);
 	client->busy = false;
-	curl_slist_free_all(client->headers);
-	client->headers = NULL;
+	http_curl_free(&client->request);
 }
 
 enum client_fault

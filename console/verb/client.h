@@ -18,7 +18,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include <curl/curl.h>
+#include "http/http_curl.h"
 
 #define CLIENT_PATH_BYTES	4096
 #define CLIENT_COMPLAINT_BYTES	(CLIENT_PATH_BYTES + 512)
@@ -70,7 +70,7 @@ struct client_request {
 struct api_client {
 	CURL			*handle;
 	CURLM			*multi;
-	struct curl_slist	*headers;
+	struct http_curl	 request;
 	/* response to the current request */
 	struct answer		*answer;
 	FILE			*sink;

@@ -12,12 +12,8 @@ add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
 	supervised.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
-	drover-rules drover-schedule
+	drover-http-curl drover-rules drover-schedule
 	drover-static drover-text PkgConfig::LIBUV ${CMAKE_DL_LIBS})
-# libcurl is loaded on demand by the operations that need it.  Packages depend
-# on it through droverctl.
-target_include_directories(drover-effector-room SYSTEM PRIVATE
-	${CURL_INCLUDE_DIRS})
 add_executable(drover-effector main.c sha.c)
 target_link_libraries(drover-effector PRIVATE drover-child-configuration
 	drover-effector-room)

@@ -2,8 +2,9 @@
 add_library(drover-exporter-room STATIC encode.c events.c exporter.c post.c
 	queue.c tail.c)
 target_link_libraries(drover-exporter-room PUBLIC drover-child-configuration
-	drover-child-loop drover-config drover-json drover-static
-	drover-text PkgConfig::CURL PkgConfig::JANSSON PkgConfig::LIBUV)
+	drover-child-loop drover-config drover-http-curl drover-json
+	drover-static drover-text PkgConfig::CURL PkgConfig::JANSSON
+	PkgConfig::LIBUV)
 add_executable(drover-exporter main.c)
 target_link_libraries(drover-exporter PRIVATE drover-exporter-room)
 install(TARGETS drover-exporter DESTINATION ${DROVER_LIBEXEC_DIR})

@@ -6,18 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <curl/curl.h>
 #include <jansson.h>
+
+#include "http/http_curl.h"
 
 #define ANSWER_BYTES	4096
 #define HEADER_BYTES	8192
 #define HEADERS_MAX	32
 #define WAIT_MAX_S	300
-
-struct post_answer {
-	char	bytes[ANSWER_BYTES];	/* truncated to fit */
-	size_t	length;
-};
 
 void
 post_address(struct post *post, const char *endpoint, const char *signal)
@@ -33,18 +29,6 @@ post_address(struct post *post, const char *endpoint, const char *signal)
 	}
 	snprintf(post->url, sizeof(post->url), "%.*s/v1/%s", (int)length,
 	    endpoint, signal);
-}
-
-static size_t
-save_response(char *bytes, size_t one, size_t count, void *context)
-{
-	struct post_answer *answer = context;
-	size_t room = sizeof(answer->bytes) - 1 - answer->length;
-	size_t length = one * count < room ? one * count : room;
-
-	memcpy(answer->bytes + answer->length, bytes, length);
-	answer->length += length;
-	return one * count;
 }
 
 /* The protobuf JSON mapping allows a number or a numeric string. */
@@ -96,10 +80,9 @@ post_judge(struct post *post, long status, const char *body)
 
 /* Reread the file for each request, since a token in it may have changed. */
 static int
-read_headers(const char *path, struct curl_slist **list)
+read_headers(const char *path, struct http_curl *request)
 {
 	FILE *file = path[0] == '\0' ? NULL : fopen(path, "re");
-	struct curl_slist *more;
 	char line[HEADER_BYTES];
 	int left = HEADERS_MAX;
 
@@ -107,10 +90,8 @@ read_headers(const char *path, struct curl_slist **list)
 		return path[0] == '\0' ? 0 : -errno;
 	while (left-- > 0 && fgets(line, sizeof(line), file) != NULL) {
 		line[strcspn(line, "\r\n")] = '\0';
-		if (line[0] == '#' || strchr(line, ':') == NULL)
-			continue;
-		more = curl_slist_append(*list, line);
-		*list = more != NULL ? more : *list;
+		if (line[0] != '#' && strchr(line, ':') != NULL)
+			http_curl_header(request, "%s", line);
 	}
 	explicit_bzero(line, sizeof(line));
 	fclose(file);
@@ -118,58 +99,36 @@ read_headers(const char *path, struct curl_slist **list)
 }
 
 static void
-set_options(CURL *curl, const struct post *post, struct curl_slist *headers,
-    struct post_answer *answer)
+perform_request(struct post *post, struct http_curl *request)
 {
-	curl_easy_reset(curl);
-	curl_easy_setopt(curl, CURLOPT_URL, post->url);
-	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-	curl_easy_setopt(curl, CURLOPT_PROXY, "");
-	curl_easy_setopt(curl, CURLOPT_USERAGENT, "drover/" DROVER_VERSION);
-	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-	curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
-	    (curl_off_t)post->length);
-	curl_easy_setopt(curl, CURLOPT_POSTFIELDS, post->body);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, save_response);
-	curl_easy_setopt(curl, CURLOPT_WRITEDATA, answer);
-	curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)POST_MS);
-	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	if (post->certificate[0] != '\0')
-		curl_easy_setopt(curl, CURLOPT_CAINFO, post->certificate);
-}
-
-static void
-perform_request(CURL *curl, struct post *post, struct curl_slist *headers)
-{
-	struct post_answer answer = { .length = 0 };
+	const char *why = http_curl_perform(request);
 	curl_off_t wait_s = 0;
-	long status = 0;
-	CURLcode code;
 
-	set_options(curl, post, headers, &answer);
-	code = curl_easy_perform(curl);
-	if (code == CURLE_OK) {
-		(void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-		(void)curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &wait_s);
-	} else {
-		snprintf(post->why, sizeof(post->why), "%.90s",
-		    curl_easy_strerror(code));
-	}
-	answer.bytes[answer.length] = '\0';
-	post_judge(post, status, answer.bytes);
+	if (why != NULL)
+		snprintf(post->why, sizeof(post->why), "%.90s", why);
+	else
+		(void)curl_easy_getinfo(request->handle, CURLINFO_RETRY_AFTER,
+		    &wait_s);
+	post_judge(post, request->status, http_buffer_text(&request->response));
 	post->wait_s = wait_s < WAIT_MAX_S ? (unsigned int)wait_s : WAIT_MAX_S;
 }
 
 void
 post_send(struct post *post)
 {
-	/* The empty Expect header stops curl from waiting for 100 Continue. */
-	struct curl_slist *headers = curl_slist_append(curl_slist_append(NULL,
-	    "Content-Type: application/json"), "Expect:");
-	int error = read_headers(post->headers, &headers);
+	struct http_curl request = { .url = post->url, .body = post->body,
+		.body_bytes = post->length, .timeout_ms = POST_MS,
+		.ca = post->certificate, .trust = HTTP_CURL_TRUST_SYSTEM_TOO,
+		.limit = ANSWER_BYTES, .truncate = true };
+	int error;
 
+	http_curl_header(&request, "Content-Type: application/json");
+	/* The empty Expect header stops curl from waiting for 100 Continue. */
+	http_curl_header(&request, "Expect:");
+	error = read_headers(post->headers, &request);
 	if (post->connection == NULL)
 		post->connection = curl_easy_init();
+	request.handle = post->connection;
 	post->outcome = POST_LATER;
 	post->lost = 0;
 	post->wait_s = 0;
@@ -177,11 +136,9 @@ post_send(struct post *post)
 	if (error != 0)
 		snprintf(post->why, sizeof(post->why), "%.50s: %.40s",
 		    post->headers, strerror(-error));
-	else if (post->connection == NULL || headers == NULL)
-		snprintf(post->why, sizeof(post->why), "out of memory");
 	else
-		perform_request(post->connection, post, headers);
-	curl_slist_free_all(headers);
+		perform_request(post, &request);
+	http_curl_free(&request);
 }
 
 void

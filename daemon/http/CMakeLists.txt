@@ -15,3 +15,10 @@ add_library(drover-http-client STATIC http_client.c http_connection.c
 	http_response.c http_url.c)
 target_link_libraries(drover-http-client PUBLIC drover-head drover-lib
 	drover-stream llhttp Threads::Threads)
+
+# The client on libcurl, which it loads unless the program is linked with it.
+# Packages depend on libcurl through droverctl.
+add_library(drover-http-curl STATIC http_curl.c)
+target_include_directories(drover-http-curl SYSTEM PUBLIC ${CURL_INCLUDE_DIRS})
+target_link_libraries(drover-http-curl PUBLIC drover-lib Threads::Threads
+	${CMAKE_DL_LIBS})

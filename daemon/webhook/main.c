@@ -6,88 +6,40 @@
  * secret.
  */
 #include <err.h>
-#include <stdbool.h>
 #include <stdio.h>
-#include <string.h>
 
-#include <curl/curl.h>
 #include <jansson.h>
 
-#define LIMIT_S		20L	/* shorter than the core's timeout */
-#define SAID_BYTES	161
+#include "http/http_curl.h"
 
-struct said {
-	char	text[SAID_BYTES];
-	size_t	length;
-};
-
-static size_t
-save_response(char *bytes, size_t one, size_t count, void *context)
-{
-	struct said *said = context;
-	size_t room = sizeof(said->text) - 1 - said->length;
-
-	(void)one;
-	if (room > count)
-		room = count;
-	memcpy(said->text + said->length, bytes, room);
-	said->length += room;
-	return count;
-}
-
-static struct curl_slist *
-headers_of(const json_t *list)
-{
-	struct curl_slist *headers = NULL, *longer;
-	const json_t *line;
-	size_t i;
-
-	json_array_foreach(list, i, line) {
-		longer = curl_slist_append(headers, json_string_value(line));
-		if (longer == NULL)
-			errx(1, "out of memory");
-		headers = longer;
-	}
-	return headers;
-}
-
-static void
-configure_request(CURL *curl, const json_t *request, struct said *said)
-{
-	curl_easy_setopt(curl, CURLOPT_URL, json_string_value(
-	    json_object_get(request, "url")));
-	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers_of(
-	    json_object_get(request, "headers")));
-	curl_easy_setopt(curl, CURLOPT_POSTFIELDS, json_string_value(
-	    json_object_get(request, "body")));
-	curl_easy_setopt(curl, CURLOPT_USERAGENT, "drover/" DROVER_VERSION);
-	curl_easy_setopt(curl, CURLOPT_TIMEOUT, LIMIT_S);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, save_response);
-	curl_easy_setopt(curl, CURLOPT_WRITEDATA, said);
-}
+#define TIMEOUT_MS	20000	/* shorter than the core's timeout */
+#define QUOTED_BYTES	160	/* of the response, in an error message */
 
 int
 main(void)
 {
-	json_t *request = json_loadf(stdin, 0, NULL);
-	struct said said = { .length = 0 };
-	CURL *curl = curl_easy_init();
-	long status = 0;
-	CURLcode code;
+	json_t *input = json_loadf(stdin, 0, NULL), *line;
+	struct http_curl request = {
+		.url = json_string_value(json_object_get(input, "url")),
+		.body = json_string_value(json_object_get(input, "body")),
+		.timeout_ms = TIMEOUT_MS, .proxy = true,
+		.limit = QUOTED_BYTES, .truncate = true };
+	const char *why;
+	size_t i;
 
-	if (json_string_value(json_object_get(request, "url")) == NULL ||
-	    json_string_value(json_object_get(request, "body")) == NULL)
+	if (request.url == NULL || request.body == NULL)
 		errx(64, "no valid request on standard input");
-	if (curl == NULL)
-		errx(1, "out of memory");
-	configure_request(curl, request, &said);
-	code = curl_easy_perform(curl);
-	if (code != CURLE_OK)
-		errx(1, "%s", curl_easy_strerror(code));
-	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-	if (status < 200 || status > 299)
-		errx(1, "receiver returned HTTP status %ld%s%s", status,
-		    said.length > 0 ? ": " : "", said.text);
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+		errx(1, "cannot initialize libcurl");
+	json_array_foreach(json_object_get(input, "headers"), i, line)
+		http_curl_header(&request, "%s", json_string_value(line));
+	if ((why = http_curl_perform(&request)) != NULL)
+		errx(1, "%s", why);
+	if (request.status < 200 || request.status > 299)
+		errx(1, "receiver returned HTTP status %ld%s%s", request.status,
+		    request.response.length > 0 ? ": " : "",
+		    http_buffer_text(&request.response));
+	http_curl_free(&request);
+	json_decref(input);
 	return 0;
 }
