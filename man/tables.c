@@ -192,6 +192,8 @@ columns(void)
 #include <drover/tables/latency.def>
 	puts(".El\n.Ss Columns of the table peer\n.Bl -tag -width Ds");
 #include <drover/tables/peer.def>
+	puts(".El\n.Ss Columns of the table alias\n.Bl -tag -width Ds");
+#include <drover/tables/alias.def>
 	puts(".El");
 }
 

@@ -184,6 +184,12 @@ static const struct segment_column peer_columns[] = {
 #undef ROW
 };
 
+static const struct segment_column alias_columns[] = {
+#define ROW	drover_alias_row
+#include <drover/tables/alias.def>
+#undef ROW
+};
+
 enum rows_max {
 #define TABLE(name, NAME, rows_max, help)	NAME##_ROWS = (rows_max),
 #include <drover/tables/tables.def>

@@ -31,6 +31,9 @@ static const unsigned char schema_5[] = {
 static const unsigned char schema_meta[] = {
 #include "schema-meta.inc"
 };
+static const unsigned char schema_alias[] = {
+#include "schema-alias.inc"
+};
 static const unsigned char schema_bar[] = {
 #include "schema-bar.inc"
 };
@@ -184,11 +187,17 @@ add_seat(sqlite3 *db)
 	return sql_run(db, (const char *)schema_seat);
 }
 
+static int
+add_aliases(sqlite3 *db)
+{
+	return sql_run(db, (const char *)schema_alias);
+}
+
 /* Apply schema changes that older releases tolerate, without a new version. */
 static int
 add_compatible(sqlite3 *db, int64_t version)
 {
-	int64_t old = 0;
+	int64_t old = 0, columns = 0;
 	int error = sql_run(db, (const char *)schema_pin);
 
 	if (error == 0)
@@ -197,6 +206,11 @@ add_compatible(sqlite3 *db, int64_t version)
 		error = sql_run(db, (const char *)schema_bar);
 	if (error == 0)
 		error = sql_run(db, (const char *)schema_meta);
+	if (error == 0)
+		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
+		    "WHERE name = 'key' AND sql LIKE '%old_hash%'", &columns);
+	if (error == 0 && columns == 0)
+		error = run_migration(db, add_aliases, version);
 	if (error == 0)
 		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
 		    "WHERE name = 'node' AND "
@@ -396,13 +410,33 @@ store_change(struct state *state, const struct row_change *change)
 	return error == 0 ? sql_finish(state->db, statement) : error;
 }
 
-/* Raise the version to the first one that supports this table's rows. */
-static int
-raise_version(sqlite3 *db, enum row_table table)
+/* Return the version that a row needs, or 0 if every version supports it. */
+static int64_t
+version_of_row(const struct row_change *change)
 {
-	int64_t needed = table == ROW_TABLE_PIN ? STATE_VERSION_PINS :
-	    table == ROW_TABLE_PLACEMENT ? STATE_VERSION_PLACEMENTS :
-	    table == ROW_TABLE_BAR ? STATE_VERSION_BARS : 0;
+	const struct row_key *key = change->row;
+
+	switch (change->table) {
+	case ROW_TABLE_PIN:
+		return STATE_VERSION_PINS;
+	case ROW_TABLE_PLACEMENT:
+		return STATE_VERSION_PLACEMENTS;
+	case ROW_TABLE_BAR:
+		return STATE_VERSION_BARS;
+	case ROW_TABLE_ALIAS:
+		return STATE_VERSION_ALIASES;
+	case ROW_TABLE_KEY:
+		return key->tokens_per_day != 0 || key->tokens_per_month != 0 ||
+		    key->hosted != 0 || key->old_expires_ms != 0 ?
+		    STATE_VERSION_ALIASES : 0;
+	default:
+		return 0;
+	}
+}
+
+static int
+raise_version(sqlite3 *db, int64_t needed)
+{
 	int64_t version = 0;
 	int error;
 
@@ -422,7 +456,7 @@ store_in_transaction(struct state *state, const struct changes *changes)
 		error = store_change(state, &changes->list[i]);
 		if (error == 0)
 			error = raise_version(state->db,
-			    changes->list[i].table);
+			    version_of_row(&changes->list[i]));
 	}
 	state->last = changes->meta;
 	state->has_last = true;

@@ -16,5 +16,11 @@ const char *utc_text(char text[UTC_BYTES], int64_t second);
  * Returns 0 if text is NULL or invalid.
  */
 int64_t	utc_read(const char *text);
+/*
+ * Return the start of the next UTC day or month.  The argument and the result
+ * are Unix nanoseconds.
+ */
+int64_t	utc_day_end(int64_t time_ns);
+int64_t	utc_month_end(int64_t time_ns);
 
 #endif

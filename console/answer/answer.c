@@ -62,6 +62,8 @@ static const struct {
 	{ VERB_PLACEMENTS, list_placements },
 	{ VERB_ACCOUNTS, list_accounts },
 	{ VERB_KEYS, list_keys },
+	{ VERB_ALIASES, list_aliases },
+	{ VERB_ALIAS_LIST, list_aliases },
 	{ VERB_CLUSTER, list_cluster },
 	{ VERB_CLUSTER_TOKENS, list_invitations },
 };

@@ -252,6 +252,52 @@ list_accounts(FILE *stream, const json_t *answer)
 }
 
 void
+list_aliases(FILE *stream, const json_t *answer)
+{
+	static const struct list_column columns[] = {
+		{ "ALIAS", "name", "" }, { "models", "models", "" },
+		{ "queue limit", "queue_limit", "" },
+		{ "missing", "missing", "" }, { "who", "who", "" },
+		{ "when", "wall_ms", "ms" },
+	};
+
+	LIST(stream, columns, json_object_get(answer, "aliases"),
+	    list_none(answer, "no aliases"));
+}
+
+/* Print the keys that have a token budget, with their totals. */
+static void
+list_budgets(FILE *stream, const json_t *answer)
+{
+	static const struct list_column columns[] = {
+		{ "KEY", "name", "" }, { "tokens today", "day_tokens", "" },
+		{ "daily budget", "tokens_per_day", "" },
+		{ "tokens this month", "month_tokens", "" },
+		{ "monthly budget", "tokens_per_month", "" },
+	};
+	json_t *totals = json_object(), *rows = json_array(), *row;
+	char name[LIST_WORD_BYTES];
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "totals"), i, row)
+		json_object_set(totals, list_word(row, "name", name), row);
+	json_array_foreach(json_object_get(answer, "keys"), i, row) {
+		if (list_number(row, "tokens_per_day") == 0 &&
+		    list_number(row, "tokens_per_month") == 0)
+			continue;
+		json_object_update(row, json_object_get(totals,
+		    list_word(row, "name", name)));
+		json_array_append(rows, row);
+	}
+	if (json_array_size(rows) > 0) {
+		fputc('\n', stream);
+		LIST(stream, columns, rows, "");
+	}
+	json_decref(rows);
+	json_decref(totals);
+}
+
+void
 list_keys(FILE *stream, const json_t *answer)
 {
 	static const struct list_column keys[] = {
@@ -261,7 +307,8 @@ list_keys(FILE *stream, const json_t *answer)
 		{ "at once", "concurrency", "" },
 		{ "models", "models", "" }, { "manages", "manage", "flag" },
 		{ "who", "who", "" },
-		{ "expires", "expires", "ns" },
+		{ "expires", "expires", "ns" }, { "hosted", "hosted", "flag" },
+		{ "old secret until", "old_expires", "ns" },
 	};
 	static const struct list_column usage[] = {
 		{ "KEY", "key", "" }, { "node", "node", "" },
@@ -273,6 +320,7 @@ list_keys(FILE *stream, const json_t *answer)
 
 	LIST(stream, keys, json_object_get(answer, "keys"),
 	    list_none(answer, "no keys"));
+	list_budgets(stream, answer);
 	if (json_array_size(json_object_get(answer, "usage")) == 0)
 		return;
 	fputc('\n', stream);

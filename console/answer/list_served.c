@@ -215,6 +215,12 @@ list_request(FILE *stream, const json_t *answer)
 	fprintf(stream, "\n  request   %s for %s\n",
 	    format_value(row, "endpoint", endpoint), format_value(row, "model",
 	    model));
+	if (has_value(row, "alias"))
+		fprintf(stream, "  alias     %s\n",
+		    format_value(row, "alias", model));
+	if (has_value(row, "passed_over"))
+		fprintf(stream, "  not used  %s\n",
+		    format_value(row, "passed_over", model));
 	print_caller(stream, row);
 	if (json_is_number(json_object_get(row, "ahead")))
 		fprintf(stream, "  waiting   for a slot, behind %s others\n",

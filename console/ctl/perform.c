@@ -235,6 +235,7 @@ print_result(const struct verb_act *performing, const json_t *document)
 		report_invitation(document);
 		return;
 	case VERB_KEY_PUT:
+	case VERB_KEY_ROTATE:
 		if (report_key(&performing->options, document))
 			return;
 		break;

@@ -117,6 +117,9 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 		{ VERB_MODEL_UNWANT, "the replicas of ",
 		    " are no longer managed and stay in place" },
 		{ VERB_KEY_REVOKE, "key ", " revoked" },
+		{ VERB_KEY_ROTATE, "key ", " rotated" },
+		{ VERB_ALIAS_SET, "alias ", " set" },
+		{ VERB_ALIAS_REMOVE, "alias ", " removed" },
 		{ VERB_ACCOUNT_REVOKE, "token ", " revoked" },
 	};
 	size_t i;
@@ -217,6 +220,8 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 	if (options->call.verb->id == VERB_DRAIN &&
 	    list_word(answer, "subject", model)[0] != '\0')
 		fprintf(stream, " once %s is ready on another node", model);
+	if (list_word(answer, "missing", model)[0] != '\0')
+		fprintf(stream, ", but no backend has %s yet", model);
 	print_reason(stream, body);
 	if (json_integer_value(json_object_get(reply, "number")) == 1001)
 		fputs(", unchanged", stream);
@@ -264,15 +269,15 @@ report_key(const struct ctl_options *options, const json_t *answer)
 {
 	const char *token = json_string_value(json_object_get(answer,
 	    "token"));
+	const char *overlap = options->call.options[VERB_OPTION_OVERLAP];
 	char name[WORD_BYTES], secret[512];
 
 	get_argument(options, 0, name);
 	if (token == NULL && json_is_true(json_object_get(answer,
 	    "repeated")))
-		fprintf(stderr, "droverctl: a key created by an earlier "
+		fprintf(stderr, "droverctl: a secret created by an earlier "
 		    "request with this ID cannot be shown again; if it is "
-		    "lost, run droverctl key revoke %s and create another\n",
-		    name);
+		    "lost, run droverctl key rotate %s\n", name);
 	if (token == NULL)
 		return false;
 	text_clean(secret, sizeof(secret), token);
@@ -282,5 +287,10 @@ report_key(const struct ctl_options *options, const json_t *answer)
 	    "Clients send it as their API key: curl -H 'Authorization: Bearer "
 	    "KEY'\n"
 	    "To revoke it, run droverctl key revoke %s\n", name, name);
+	if (overlap != NULL && strspn(overlap, "0s") < strlen(overlap))
+		fprintf(stderr, "The old secret stays valid for %s.\n",
+		    overlap);
+	else if (options->call.verb->id == VERB_KEY_ROTATE)
+		fputs("The old secret is no longer valid.\n", stderr);
 	return true;
 }

@@ -171,6 +171,10 @@ static const char *const columns_peer[] = {
 #include <drover/tables/peer.def>
 	NULL
 };
+static const char *const columns_alias[] = {
+#include <drover/tables/alias.def>
+	NULL
+};
 #undef COLUMN
 
 static void

@@ -78,7 +78,9 @@ verb_option_check(enum verb_option option, const char *value,
 			why = "is not a whole number";
 		break;
 	case VERB_TYPE_SPAN:
-		why = verb_span(value, &span_ms);
+		if (option != VERB_OPTION_OVERLAP ||
+		    (strcmp(value, "0") != 0 && strcmp(value, "0s") != 0))
+			why = verb_span(value, &span_ms);
 		break;
 	case VERB_TYPE_MOMENT:
 		if (when_parse(value, clock_ns(CLOCK_REALTIME),

@@ -84,6 +84,8 @@ outcome_body(struct act *act, const struct api_outcome *outcome)
 		return body;
 	if (act->entry.kind == ENTRY_CLUSTER_INIT)
 		act_open_cluster(act, body);
+	if (act->entry.kind == ENTRY_ALIAS_PUT)
+		act_report_alias(act, body);
 	if (act->secret[0] == '\0')
 		return body;
 	json_object_set_new(body, "id", json_string(act->id));
@@ -231,6 +233,9 @@ prepare(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		{ ENTRY_TOKEN_PUT, act_make_token },
 		{ ENTRY_INVITATION_PUT, act_make_invitation },
 		{ ENTRY_KEY_PUT, act_make_key },
+		{ ENTRY_KEY_ROTATE, act_rotate_key },
+		{ ENTRY_ALIAS_PUT, act_check_alias },
+		{ ENTRY_ALIAS_REMOVE, act_check_alias },
 		{ ENTRY_CLUSTER_INIT, act_make_authority },
 		{ ENTRY_CLUSTER_REKEY, act_check_rekey },
 		{ ENTRY_NODE_SEAT, act_check_seat },

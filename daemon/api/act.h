@@ -15,6 +15,7 @@
 #include "api/fields.h"
 #include "rules/apply.h"
 #include "rules/digest.h"
+#include "schedule/alias_list.h"
 #include "tls/token.h"
 
 #define ACT_ID_BYTES	6		/* size of a secret's ID */
@@ -33,6 +34,7 @@ struct act {
 	int		 reply;
 	char		 detail[FIELDS_DETAIL_BYTES];
 	char		 value[64];	/* canonical setting value */
+	char		 models[ALIAS_LIST_BYTES]; /* canonical alias list */
 	json_t		*answer;
 	/* Storage for the canonical names of the targets. */
 	char		 names[ENTRY_TARGETS_MAX][ENTRY_NAME_MAX + 1];
@@ -46,19 +48,27 @@ enum reply act_settle_names(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 
 /*
  * Prepare an entry before it is proposed or previewed.  Each returns REPLY_OK,
- * or a refusal with one line in detail.  The first three are in act_secret.c,
+ * or a refusal with one line in detail.  The first four are in act_secret.c,
  * and the rest in act_cluster.c.
  */
 enum reply act_make_token(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_make_invitation(struct act *act,
 	    char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
+enum reply act_rotate_key(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_make_authority(struct act *act,
 	    char detail[FIELDS_DETAIL_BYTES]);
 /* Check that every voter supports the requested Raft role. */
 enum reply act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 /* Check that the certificate authority can be replaced. */
 enum reply act_check_rekey(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
+/*
+ * Validate an alias, and give its name and its models their canonical form
+ * (aliases.c).
+ */
+enum reply act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
+/* Add "missing" to body: the models of the new alias that no backend has. */
+void	act_report_alias(const struct act *act, json_t *body);
 /*
  * Replace the certificate authority after the request has been logged.  For a
  * repeated request this may already be done.  Sets detail on failure.

@@ -112,6 +112,13 @@ act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	if (model_key(model, act->exchange->match.name) != NULL ||
 	    entry_number(&act->entry, ARGUMENT_SUBJECT, 0) != 0)
 		return REPLY_OK;
+	return act_rotate_key(act, detail);
+}
+
+enum reply
+act_rotate_key(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+{
+	(void)detail;
 	if (make_secret(act, "drover-key-") != 0)
 		return REPLY_INTERNAL;
 	(void)entry_add_text(&act->entry, ARGUMENT_HASH, act->hash);

@@ -132,6 +132,10 @@ read_span(struct fields_reading *reading, const struct field *field,
 {
 	double seconds = json_number_value(value);
 
+	/* An overlap of zero is the same as none. */
+	if (field->entry == ENTRY_KEY_ROTATE && json_is_number(value) &&
+	    seconds == 0)
+		return REPLY_OK;
 	if (!json_is_number(value) ||
 	    !(seconds > 0 && seconds <= (double)FIELDS_SPAN_SECONDS_MAX))
 		return refuse(reading, REPLY_BAD_FIELD, field->name,

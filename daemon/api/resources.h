@@ -44,5 +44,8 @@ void	resource_rows(struct api_exchange *exchange, json_t *body,
 	    struct json_writer *rows, int error);
 /* Return the shared state, or NULL after refusing the request (shared.c). */
 const struct cluster_state *resource_model(struct api_exchange *exchange);
+/* Return a new array that describes all aliases (aliases.c). */
+json_t	*resource_alias_rows(struct api_exchange *exchange,
+	    const struct cluster_state *model);
 
 #endif

@@ -389,22 +389,55 @@ resource_accounts(struct api_exchange *exchange)
 	answer(exchange, json_object(), &text);
 }
 
+static bool
+is_total(const struct drover_column *column)
+{
+	return strcmp(column->name, "name") == 0 ||
+	    strcmp(column->name, "day_tokens") == 0 ||
+	    strcmp(column->name, "month_tokens") == 0;
+}
+
+static void
+add_totals(void *context, uint32_t slot, uint32_t generation,
+    const struct json_writer *row)
+{
+	(void)slot;
+	(void)generation;
+	json_array_append_new(context, json_loadb(row->bytes, row->length, 0,
+	    NULL));
+}
+
 /* Usage counters come from the routers through the segment. */
 void
 resource_keys(struct api_exchange *exchange)
 {
 	const struct cluster_state *model = resource_model(exchange);
 	struct json_writer text = { 0 };
+	json_t *totals;
 
 	if (model == NULL)
 		return;
+	totals = json_array();
 	shared_add_table(exchange, &text, model, "keys", ROW_TABLE_KEY, NULL);
 	json_writer_text(&text, ",\"usage\":[");
 	if (view_refresh(&exchange->api->view) == 0 &&
-	    view_rows(&exchange->api->view, "usage", NULL, &text) < 0)
+	    (view_rows(&exchange->api->view, "usage", NULL, &text) < 0 ||
+	    view_each(&exchange->api->view, "key", is_total, add_totals,
+	    totals) < 0))
 		text.failed = true;
 	json_writer_text(&text, "]");
-	answer(exchange, json_object(), &text);
+	answer(exchange, json_pack("{s:o}", "totals", totals), &text);
+}
+
+void
+resource_aliases(struct api_exchange *exchange)
+{
+	const struct cluster_state *model = resource_model(exchange);
+	struct json_writer text = { 0 };
+
+	if (model != NULL)
+		answer(exchange, json_pack("{s:o}", "aliases",
+		    resource_alias_rows(exchange, model)), &text);
 }
 
 /* Hide spent invitations, which remain until the next one is created. */

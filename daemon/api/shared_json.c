@@ -9,6 +9,7 @@
 
 #include "api/server.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
@@ -113,7 +114,7 @@ shared_add_row(struct json_writer *text, enum row_table table, const void *row)
 	for (i = 0; i < kind->count; i++) {
 		if ((table == ROW_TABLE_TOKEN || table == ROW_TABLE_KEY ||
 		    table == ROW_TABLE_INVITATION) &&
-		    strcmp(kind->fields[i].name, "hash") == 0)
+		    str_has_suffix(kind->fields[i].name, "hash"))
 			continue;
 		json_writer_text(text, count++ == 0 ? "{" : ",");
 		json_writer_string(text, kind->fields[i].name);
@@ -174,6 +175,12 @@ add_end(const struct api_exchange *exchange, struct json_writer *text,
 	else
 		shared_add_wall(text, "expires", wall_of(exchange,
 		    key->expires_ms));
+	if (key->old_hash[0] == '\0' || wall_of(exchange,
+	    key->old_expires_ms) <= clock_ms(CLOCK_REALTIME))
+		json_writer_text(text, ",\"old_expires\":null");
+	else
+		shared_add_wall(text, "old_expires", wall_of(exchange,
+		    key->old_expires_ms));
 }
 
 static void

@@ -213,6 +213,8 @@ needs_effects(const struct entry *entry)
 	case ENTRY_CONFIG_UNSET:
 	case ENTRY_PLACEMENT_PUT:
 	case ENTRY_PLACEMENT_REMOVE:
+	case ENTRY_ALIAS_PUT:
+	case ENTRY_ALIAS_REMOVE:
 		return true;
 	default:
 		return false;

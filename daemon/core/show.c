@@ -11,6 +11,7 @@
 #include "core/core.h"
 #include "core/heal/fault_rows.h"
 #include "core/heal/plan_rows.h"
+#include "core/state/key_totals.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
 #include "process/log.h"
@@ -36,6 +37,7 @@ reach_of(enum row_table table)
 {
 	switch (table) {
 	case ROW_TABLE_ACCOUNT:
+	case ROW_TABLE_ALIAS:
 	case ROW_TABLE_AUDIT:
 	case ROW_TABLE_INVITATION:
 	case ROW_TABLE_KEY:
@@ -156,8 +158,11 @@ publish_rows(struct core *core, enum show_reach how_far, int error)
 	    DROVER_TABLE_KEY);
 
 	shared_commit(&core->shared);
-	if (keys->touched_to > 0)
+	if (keys->touched_to > 0) {
 		shares_fill_keys(&core->shares, keys);
+		key_totals_fill(keys, publisher_table(publisher,
+		    DROVER_TABLE_USAGE), clock_ns(CLOCK_REALTIME));
+	}
 	if (error == 0 && how_far >= SHOW_HEALING)
 		error = set_healing_rows(core);
 	if (error == 0)

@@ -1,8 +1,8 @@
 # The replicated state machine.  It must not use I/O, clocks, floating point or
 # random numbers.
-add_library(drover-rules STATIC apply.c apply_account.c apply_cluster.c
-	apply_drain.c apply_fault.c apply_hold.c apply_key.c apply_learn.c
-	apply_member.c apply_node.c apply_placement.c apply_bar.c bar.c
+add_library(drover-rules STATIC apply.c apply_account.c apply_alias.c
+	apply_cluster.c apply_drain.c apply_fault.c apply_hold.c apply_key.c
+	apply_learn.c apply_member.c apply_node.c apply_placement.c apply_bar.c bar.c
 	apply_plan.c apply_prediction.c apply_setting.c apply_step.c check.c
 	correlate.c digest.c drains.c entry.c entry_make.c fault.c forget.c guard.c
 	kind.c learn.c line.c model.c model_find.c rate_limit.c plan.c plan_rate.c

@@ -77,6 +77,9 @@ static int (*const rules[])(struct applying *) = {
 	[ENTRY_PLACEMENT_REMOVE] = apply_placement_remove,
 	[ENTRY_FAULT_WRONG] = apply_fault_wrong,
 	[ENTRY_FAULT_RIGHT] = apply_fault_right,
+	[ENTRY_ALIAS_PUT] = apply_alias_put,
+	[ENTRY_ALIAS_REMOVE] = apply_alias_remove,
+	[ENTRY_KEY_ROTATE] = apply_key_rotate,
 };
 
 static void
@@ -276,9 +279,9 @@ run_rule(struct applying *applying)
 	enum role role = applying_role(applying);
 	int reply;
 
-	if (kind->since > level)
+	if (rules_level(applying->entry) > level)
 		return refuse(applying, REPLY_LEVEL_TOO_LOW, kind->name,
-		    level, kind->since);
+		    level, rules_level(applying->entry));
 	if (role < kind->role)
 		return refuse(applying, REPLY_ROLE, role_name(kind->role),
 		    role, kind->role);
@@ -342,6 +345,9 @@ refused_object(const struct applying *applying, char object[129])
 		[ENTRY_CLUSTER_TRANSFER] = "node/",
 		[ENTRY_PLACEMENT_PUT] = "model/",
 		[ENTRY_PLACEMENT_REMOVE] = "model/",
+		[ENTRY_ALIAS_PUT] = "alias/",
+		[ENTRY_ALIAS_REMOVE] = "alias/",
+		[ENTRY_KEY_ROTATE] = "key/",
 	};
 	const struct entry *entry = applying->entry;
 	const char *prefix = entry->kind < ARRAY_SIZE(prefixes) ?

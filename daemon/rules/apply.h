@@ -38,6 +38,7 @@
 #define RULES_KEYS_MAX		2048
 #define RULES_PLACEMENTS_MAX	1024
 #define RULES_BARS_MAX		1024
+#define RULES_ALIASES_MAX	256
 /*
  * The result of a request is remembered until either of these limits on count
  * and age is reached.
@@ -101,5 +102,10 @@ int	rules_apply(const struct cluster_state *model, int64_t index,
  */
 int	rules_commit(struct cluster_state *model, struct changes *changes);
 void	changes_free(struct changes *changes);
+/*
+ * Return the feature level that an entry needs for its kind and its arguments.
+ * The kind must be known.
+ */
+int64_t	rules_level(const struct entry *entry);
 
 #endif

@@ -19,18 +19,27 @@ class_word(int64_t class)
 
 /*
  * Format the audit text, e.g. "normal, 60 requests and 0 tokens a minute, 4 at
- * once, for llama*, manages models".
+ * once, for llama*, manages models".  The text is hashed, so it must not change
+ * for a key that uses no fields of later feature levels.
  */
 static void
 describe_key(const struct row_key *key, char text[1025])
 {
+	char budgets[96] = "";
+
+	if (key->tokens_per_day != 0 || key->tokens_per_month != 0)
+		snprintf(budgets, sizeof(budgets),
+		    ", %lld tokens a day and %lld a month",
+		    (long long)key->tokens_per_day,
+		    (long long)key->tokens_per_month);
 	snprintf(text, 1025, "%s%s, %lld requests and %lld tokens a minute, "
-	    "%lld at once%s%s%s", class_word(key->class),
+	    "%lld at once%s%s%s%s%s", class_word(key->class),
 	    key->hash[0] == '\0' ? ", of JSON Web Tokens" : "",
 	    (long long)key->requests_per_minute,
 	    (long long)key->tokens_per_minute, (long long)key->concurrency,
 	    key->models[0] != '\0' ? ", for " : "", key->models,
-	    key->manage != 0 ? ", manages models" : "");
+	    key->manage != 0 ? ", manages models" : "", budgets,
+	    key->hosted != 0 ? ", uses hosted backends" : "");
 }
 
 /* Copy the entry's arguments into the key.  Omitted fields are unchanged. */
@@ -47,12 +56,17 @@ fill_key(struct row_key *key, const struct entry *entry)
 	key->manage = entry_number(entry, ARGUMENT_MANAGE, key->manage);
 	key->expires_ms = entry_number(entry, ARGUMENT_EXPIRES_MS,
 	    key->expires_ms);
+	key->tokens_per_day = entry_number(entry, ARGUMENT_DAY_TOKENS,
+	    key->tokens_per_day);
+	key->tokens_per_month = entry_number(entry, ARGUMENT_MONTH_TOKENS,
+	    key->tokens_per_month);
+	key->hosted = entry_number(entry, ARGUMENT_HOSTED, key->hosted);
 	if (entry_argument(entry, ARGUMENT_MODELS) != NULL)
 		put_text(key->models, entry_text(entry, ARGUMENT_MODELS));
 	if (entry_argument(entry, ARGUMENT_HASH) != NULL)
 		put_text(key->hash, entry_text(entry, ARGUMENT_HASH));
 	if (entry_number(entry, ARGUMENT_SUBJECT, 0) != 0)
-		key->hash[0] = '\0';
+		key->hash[0] = key->old_hash[0] = '\0';
 }
 
 /*
@@ -127,5 +141,42 @@ apply_key_revoke(struct applying *applying)
 	describe_key(key, old);
 	applying_delete(applying, ROW_TABLE_KEY, key);
 	applying_audit(applying, object, old, "");
+	return REPLY_OK;
+}
+
+/*
+ * A key has at most two secrets, so a rotation ends the overlap of the previous
+ * one.
+ */
+int
+apply_key_rotate(struct applying *applying)
+{
+	const struct entry *entry = applying->entry;
+	const char *name = entry->targets[0];
+	const struct row_key *before = model_key(applying->model, name);
+	int64_t overlap_ms = entry_number(entry, ARGUMENT_WAIT_MS, 0);
+	char object[129], new[96];
+	struct row_key key;
+
+	if (before == NULL)
+		return refuse(applying, REPLY_NO_KEY, name, 0, 0);
+	if (before->hash[0] == '\0')
+		return refuse(applying, REPLY_NOT_ABLE, "the key applies to "
+		    "JSON Web Tokens and has no secret", 0, 0);
+	if (!digest_text_is_valid(entry_text(entry, ARGUMENT_HASH)))
+		return refuse(applying, REPLY_BAD_FIELD, "hash", 0, 0);
+	if (overlap_ms > RULES_SPAN_MS)
+		return refuse(applying, REPLY_BAD_FIELD,
+		    "overlap: at most 30 days", 0, 0);
+	key = *before;
+	put_text(key.hash, entry_text(entry, ARGUMENT_HASH));
+	put_text(key.old_hash, overlap_ms > 0 ? before->hash : "");
+	key.old_expires_ms = overlap_ms > 0 ? applying->now_ms + overlap_ms : 0;
+	put_text(key.who, entry->caller.name);
+	snprintf(object, sizeof(object), "key/%s", name);
+	snprintf(new, sizeof(new), "new secret; the old one expires in %lld s",
+	    (long long)overlap_ms / 1000);
+	applying_put(applying, ROW_TABLE_KEY, &key);
+	applying_audit(applying, object, "", new);
 	return REPLY_OK;
 }

@@ -109,6 +109,23 @@ static const struct entry_use uses[] = {
 	    BIT(TEXT) | BIT(WAIT_MS) | BIT(REASON) },
 	[ENTRY_PLACEMENT_REMOVE] = { 1, 1, 0, BIT(REASON) },
 	[ENTRY_NODE_SEAT] = { 1, MANY, BIT(SEAT), BIT(REASON) },
+	[ENTRY_ALIAS_PUT] = { 1, 1, BIT(TEXT), BIT(REQUESTS) | BIT(REASON) },
+	[ENTRY_ALIAS_REMOVE] = { 1, 1, 0, BIT(REASON) },
+	[ENTRY_KEY_ROTATE] = { 1, 1, BIT(HASH), BIT(WAIT_MS) | BIT(REASON) },
+};
+
+/*
+ * Optional arguments that were added to an existing kind of entry.  Members
+ * below the level cannot decode them.  All arguments that are beyond the bit
+ * mask must be listed here.
+ */
+static const struct added_argument {
+	uint16_t	kind, number;
+	int64_t		level;
+} added_arguments[] = {
+	{ ENTRY_KEY_PUT, ARGUMENT_DAY_TOKENS, MODEL_FEATURE_TEAMS },
+	{ ENTRY_KEY_PUT, ARGUMENT_MONTH_TOKENS, MODEL_FEATURE_TEAMS },
+	{ ENTRY_KEY_PUT, ARGUMENT_HOSTED, MODEL_FEATURE_TEAMS },
 };
 
 static const char *const argument_names[] = {
@@ -116,8 +133,31 @@ static const char *const argument_names[] = {
 #include <drover/tables/arguments.def>
 #undef ARGUMENT
 };
-_Static_assert(ARRAY_SIZE(argument_names) <= 64 + 1,
-    "too many arguments for the bit mask");
+
+/* Return the level that added the argument to this kind of entry, or 0. */
+static int64_t
+added_level(const struct entry *entry, unsigned int number)
+{
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(added_arguments); i++)
+		if (added_arguments[i].kind == entry->kind &&
+		    added_arguments[i].number == number)
+			return added_arguments[i].level;
+	return 0;
+}
+
+int64_t
+rules_level(const struct entry *entry)
+{
+	int64_t level = kind_find(entry->kind)->since;
+	size_t i;
+
+	for (i = 0; i < entry->argument_count; i++)
+		if (level < added_level(entry, entry->arguments[i].number))
+			level = added_level(entry, entry->arguments[i].number);
+	return level;
+}
 
 static int
 check_targets(struct applying *applying, const struct entry_use *use)
@@ -149,10 +189,17 @@ check_arguments(struct applying *applying, const struct entry_use *use)
 {
 	const struct entry *entry = applying->entry;
 	uint64_t given = 0, missing, odd;
+	unsigned int number;
 	size_t i;
 
-	for (i = 0; i < entry->argument_count; i++)
-		given |= BIT_OF(entry->arguments[i].number);
+	for (i = 0; i < entry->argument_count; i++) {
+		number = entry->arguments[i].number;
+		if (number <= 64)
+			given |= BIT_OF(number);
+		else if (added_level(entry, number) == 0)
+			return refuse(applying, REPLY_UNKNOWN_FIELD,
+			    argument_names[number], 0, 0);
+	}
 	missing = use->needed & ~given;
 	odd = given & ~(use->needed | use->allowed);
 	if (missing & BIT(REASON))

@@ -128,6 +128,11 @@ static const struct row_field bar_fields[] = {
 	ROW_BAR(FIELD_TEXT, FIELD_NUMBER)
 };
 #undef HERE
+#define HERE	row_alias
+static const struct row_field alias_fields[] = {
+	ROW_ALIAS(FIELD_TEXT, FIELD_NUMBER)
+};
+#undef HERE
 #define HERE	row_audit
 static const struct row_field audit_fields[] = {
 	ROW_AUDIT(FIELD_TEXT, FIELD_NUMBER)

@@ -155,6 +155,11 @@ struct drover_peer_row {
 #include <drover/tables/peer.def>
 };
 
+struct drover_alias_row {
+	struct drover_row_header	header;
+#include <drover/tables/alias.def>
+};
+
 #ifdef __cplusplus
 #undef class
 #endif

@@ -341,14 +341,12 @@ proposal_done(void *context, const struct consensus_outcome *outcome)
 	free(proposal);
 }
 
-/* A voter that does not know the entry kind could not apply the log further. */
+/* A voter that cannot decode the entry could not apply the log further. */
 static bool
 is_too_new(const struct shared *shared, const struct entry *entry)
 {
-	const struct kind *kind = kind_find(entry->kind);
-
-	return kind != NULL &&
-	    kind->since > model_meta(shared->model)->feature_level;
+	return kind_find(entry->kind) != NULL &&
+	    rules_level(entry) > model_meta(shared->model)->feature_level;
 }
 
 void

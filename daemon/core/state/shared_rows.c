@@ -341,6 +341,29 @@ set_key_row(struct table_image *image, const char *name,
 	row.share = 100;
 	if (key->expires_ms != 0)
 		row.expires = shared_wall_ns(shared, key->expires_ms);
+	row.hosted = (uint8_t)key->hosted;
+	row.day_limit = (double)key->tokens_per_day;
+	row.month_limit = (double)key->tokens_per_month;
+	if (key->old_expires_ms > shared_time_ms(shared)) {
+		COPY(row.old_digest, key->old_hash);
+		row.old_expires = shared_wall_ns(shared, key->old_expires_ms);
+	}
+	return table_image_name(image, name, &row, NULL);
+}
+
+static int
+set_alias_row(struct table_image *image, const char *name,
+    const struct shared *shared, const void *kept)
+{
+	const struct row_alias *alias = kept;
+	struct drover_alias_row row;
+
+	(void)shared;
+	memset(&row, 0, sizeof(row));
+	COPY(row.name, alias->name);
+	COPY(row.models, alias->models);
+	row.queue_limit = alias->queue_limit < 0 ? NAN :
+	    (double)alias->queue_limit;
 	return table_image_name(image, name, &row, NULL);
 }
 
@@ -383,6 +406,7 @@ static const struct mirror {
 	{ ROW_TABLE_PREDICTION, DROVER_TABLE_PREDICTION, set_prediction_row },
 	{ ROW_TABLE_ACCURACY, DROVER_TABLE_ACCURACY, set_accuracy_row },
 	{ ROW_TABLE_KEY, DROVER_TABLE_KEY, set_key_row },
+	{ ROW_TABLE_ALIAS, DROVER_TABLE_ALIAS, set_alias_row },
 	{ ROW_TABLE_AUDIT, DROVER_TABLE_AUDIT, set_audit_row },
 };
 #define MIRRORS	ARRAY_SIZE(mirrors)
@@ -394,9 +418,8 @@ format_key(enum row_table table, const void *row,
 {
 	const struct row_audit *act = row;
 
-	if (table == ROW_TABLE_KEY)
-		str_copy(key, TABLE_IMAGE_KEY_BYTES,
-		    ((const struct row_key *)row)->name);
+	if (row_kind(table)->fields[0].room > 0)
+		str_copy(key, TABLE_IMAGE_KEY_BYTES, row);
 	else if (table == ROW_TABLE_AUDIT)
 		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64 ".%" PRId64,
 		    act->id, act->n);

@@ -506,6 +506,24 @@ make_placement(struct log_maker *log, struct texts *texts, struct entry *entry)
 }
 
 static void
+make_alias(struct log_maker *log, struct texts *texts, struct entry *entry)
+{
+	entry_add_target(entry, name_of(log, texts, 0, "a", 4));
+	if (entry->kind == ENTRY_ALIAS_PUT)
+		entry_add_text(entry, ARGUMENT_TEXT,
+		    name_of(log, texts, 1, "m", 4));
+}
+
+static void
+make_rotation(struct log_maker *log, struct texts *texts, struct entry *entry)
+{
+	entry_add_target(entry, name_of(log, texts, 0, "k", 6));
+	add_hash(texts, entry, random_below(&log->random, 16));
+	entry_add_number(entry, ARGUMENT_WAIT_MS,
+	    (int64_t)random_below(&log->random, 3) * 1000);
+}
+
+static void
 make_key(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
 	entry_add_target(entry, name_of(log, texts, 0, "k", 6));
@@ -695,6 +713,9 @@ static void (*const makers[])(struct log_maker *log, struct texts *texts,
 	[ENTRY_KEY_REVOKE] = make_key,
 	[ENTRY_PLACEMENT_PUT] = make_placement,
 	[ENTRY_PLACEMENT_REMOVE] = make_placement,
+	[ENTRY_ALIAS_PUT] = make_alias,
+	[ENTRY_ALIAS_REMOVE] = make_alias,
+	[ENTRY_KEY_ROTATE] = make_rotation,
 	[ENTRY_STATE_MENDED] = make_word,
 	[ENTRY_CONFIG_RELOAD] = make_word,
 	[ENTRY_BACKUP_TAKEN] = make_word,

@@ -151,6 +151,79 @@ keys_require_support_from_all_voters(void)
 	CU_ASSERT_EQUAL(put_key("shop"), REPLY_OK);
 }
 
+static int
+rotate(const char *name, char digit, int64_t overlap_ms)
+{
+	static char hash[65];
+
+	memset(hash, digit, 64);
+	new_entry(&entry, ENTRY_KEY_ROTATE);
+	entry_add_target(&entry, name);
+	entry_add_text(&entry, ARGUMENT_HASH, hash);
+	entry_add_number(&entry, ARGUMENT_WAIT_MS, overlap_ms);
+	return apply(&entry);
+}
+
+static void
+rotation_keeps_limits_and_one_old_secret(void)
+{
+	begin();
+	CU_ASSERT_EQUAL(rotate("shop", 'b', 0), REPLY_NO_KEY);
+	new_key("shop");
+	entry_add_text(&entry, ARGUMENT_HASH, HASH);
+	entry_add_number(&entry, ARGUMENT_DAY_TOKENS, 500);
+	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+	CU_ASSERT_EQUAL(rotate("shop", 'b', RULES_SPAN_MS + 1),
+	    REPLY_BAD_FIELD);
+	CU_ASSERT_EQUAL(rotate("shop", 'b', 60000), REPLY_OK);
+	CU_ASSERT_EQUAL(model_key(model, "shop")->hash[0], 'b');
+	CU_ASSERT_STRING_EQUAL(model_key(model, "shop")->old_hash, HASH);
+	CU_ASSERT_EQUAL(model_key(model, "shop")->old_expires_ms,
+	    model_meta(model)->cluster_ms + 60000);
+	CU_ASSERT_EQUAL(model_key(model, "shop")->tokens_per_day, 500);
+	CU_ASSERT_EQUAL(rotate("shop", 'c', 0), REPLY_OK);
+	CU_ASSERT_STRING_EQUAL(model_key(model, "shop")->old_hash, "");
+	CU_ASSERT_EQUAL(rotate("shop", 'd', 60000), REPLY_OK);
+	new_key("shop");
+	entry_add_number(&entry, ARGUMENT_SUBJECT, 1);
+	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+	CU_ASSERT_STRING_EQUAL(model_key(model, "shop")->old_hash, "");
+	CU_ASSERT_EQUAL(rotate("shop", 'e', 0), REPLY_NOT_ABLE);
+}
+
+/* Release 0.4.2 hashes twelve fields, and cannot decode the new arguments. */
+static void
+level_16_matches_the_previous_release(void)
+{
+	struct row_bytes all = { 0 }, released = { 0 };
+	unsigned int number;
+
+	model_free(model);
+	model = model_new();
+	new_system_entry(&entry, ENTRY_FEATURE_LEVEL);
+	entry_add_number(&entry, ARGUMENT_LEVEL, 16);
+	entry_add_fact(&entry, FACT_VOTERS_LEVEL, "", 16);
+	CU_ASSERT_EQUAL_FATAL(apply(&entry), REPLY_OK);
+	CU_ASSERT_EQUAL_FATAL(put_key("shop"), REPLY_OK);
+	row_bytes_row(&all, ROW_TABLE_KEY, model_key(model, "shop"), SIZE_MAX);
+	row_bytes_row(&released, ROW_TABLE_KEY, model_key(model, "shop"), 12);
+	CU_ASSERT_EQUAL(all.length, released.length);
+	row_bytes_free(&all);
+	row_bytes_free(&released);
+	for (number = ARGUMENT_DAY_TOKENS; number <= ARGUMENT_HOSTED;
+	    number++) {
+		new_key("shop");
+		entry_add_number(&entry, number, 1);
+		CU_ASSERT_EQUAL(rules_level(&entry), 17);
+		CU_ASSERT_EQUAL(apply(&entry), REPLY_LEVEL_TOO_LOW);
+	}
+	CU_ASSERT_EQUAL(rotate("shop", 'b', 0), REPLY_LEVEL_TOO_LOW);
+	new_entry(&entry, ENTRY_KEY_REVOKE);
+	entry_add_target(&entry, "shop");
+	entry_add_number(&entry, ARGUMENT_DAY_TOKENS, 1);
+	CU_ASSERT_EQUAL(apply(&entry), REPLY_UNKNOWN_FIELD);
+}
+
 static const struct suite_test tests[] = {
 	{ "a key has only the limits it is given", key_has_only_given_limits },
 	{ "an update keeps the secret and other fields",
@@ -161,6 +234,10 @@ static const struct suite_test tests[] = {
 	{ "invalid key entries are rejected", invalid_key_entries_rejected },
 	{ "keys require support from all voters",
 	    keys_require_support_from_all_voters },
+	{ "a rotation keeps the limits and one old secret",
+	    rotation_keeps_limits_and_one_old_secret },
+	{ "level 16 matches the previous release",
+	    level_16_matches_the_previous_release },
 };
 
 SUITE_MAIN("rules-keys", tests)

@@ -255,6 +255,67 @@ fault_threshold_upgrades_version_6_to_9(void)
 	model_free(model);
 }
 
+static void
+reopen_and_compare(void)
+{
+	struct cluster_state *model = model_new();
+
+	state_close(run.state);
+	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
+	    &report), 0);
+	CU_ASSERT_EQUAL(state_load(run.state, model), 0);
+	CU_ASSERT_TRUE(model_equal(model, run.model));
+	model_free(model);
+}
+
+/* Open a state of release 0.4.2 that has a key, and then store an entry. */
+static void
+upgrade_with(struct entry *entry)
+{
+	struct entry key;
+	char hash[65] = "";
+
+	begin(55);
+	raise_level();
+	begin_entry(&key, ENTRY_KEY_PUT, "key");
+	entry_add_target(&key, "shop");
+	entry_add_text(&key, ARGUMENT_HASH, memset(hash, 'a', 64));
+	apply_entry(&key);
+	CU_ASSERT_EQUAL(sql_run(run.state->db, "DROP TABLE alias;"
+	    "ALTER TABLE key DROP COLUMN tokens_per_day;"
+	    "ALTER TABLE key DROP COLUMN tokens_per_month;"
+	    "ALTER TABLE key DROP COLUMN hosted;"
+	    "ALTER TABLE key DROP COLUMN old_hash;"
+	    "ALTER TABLE key DROP COLUMN old_expires_ms"), 0);
+	reopen_and_compare();
+	CU_ASSERT_PTR_NOT_NULL(model_key(run.model, "shop"));
+	CU_ASSERT_EQUAL(version_of_state(), 6);
+	entry_add_target(entry, "shop");
+	apply_entry(entry);
+	CU_ASSERT_EQUAL(run.changes.result.reply, REPLY_OK);
+	CU_ASSERT_EQUAL(version_of_state(), 10);
+	reopen_and_compare();
+	run_end(&run);
+}
+
+static void
+alias_budget_or_overlap_upgrades_to_version_10(void)
+{
+	struct entry entry;
+	char hash[65] = "";
+
+	begin_entry(&entry, ENTRY_ALIAS_PUT, "new");
+	entry_add_text(&entry, ARGUMENT_TEXT, "a=b c");
+	upgrade_with(&entry);
+	begin_entry(&entry, ENTRY_KEY_PUT, "new");
+	entry_add_number(&entry, ARGUMENT_MONTH_TOKENS, 1000);
+	upgrade_with(&entry);
+	begin_entry(&entry, ENTRY_KEY_ROTATE, "new");
+	entry_add_text(&entry, ARGUMENT_HASH, memset(hash, 'b', 64));
+	entry_add_number(&entry, ARGUMENT_WAIT_MS, 1000);
+	upgrade_with(&entry);
+}
+
 /* Restore the earlier constraint, which allowed only seat values 0 and 1. */
 static void
 make_seats_old(void)
@@ -306,6 +367,8 @@ static const struct suite_test tests[] = {
 	    placement_upgrades_version_7_to_8 },
 	{ "a fault threshold upgrades version 6 to 9",
 	    fault_threshold_upgrades_version_6_to_9 },
+	{ "an alias, a budget or an overlap upgrades to version 10",
+	    alias_budget_or_overlap_upgrades_to_version_10 },
 	{ "a migrated node can be designated a member",
 	    migrated_node_can_be_designated_member },
 };

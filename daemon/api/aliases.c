@@ -1,0 +1,180 @@
+/* Validates and lists model aliases; see drover-aliases(7). */
+#include <stdio.h>
+#include <string.h>
+
+#include "api/act.h"
+#include "api/resources.h"
+#include "api/server.h"
+#include "lib/str.h"
+#include "rules/kind.h"
+#include "schedule/model_name.h"
+#include "schedule/name.h"
+
+/* Find an alias by any spelling of its name. */
+static const struct row_alias *
+find_alias(const struct cluster_state *model, const char *name)
+{
+	const struct row_alias *alias;
+	size_t i;
+
+	for (i = 0; i < model_count(model, ROW_TABLE_ALIAS); i++) {
+		alias = model_at(model, ROW_TABLE_ALIAS, i);
+		if (model_name_same(alias->name, name))
+			return alias;
+	}
+	return NULL;
+}
+
+/* An alias that lists its own name only adds fallbacks to a real model. */
+static bool
+is_only_alias(const struct cluster_state *model, const char *name)
+{
+	const struct row_alias *alias = find_alias(model, name);
+	struct alias_list list;
+
+	return alias != NULL &&
+	    alias_list_parse(&list, alias->models) == NULL &&
+	    !alias_list_has(&list, name);
+}
+
+enum reply
+act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+{
+	const struct api_provider *provider = &act->exchange->api->provider;
+	const struct cluster_state *model = provider->model(provider->context,
+	    NULL, NULL);
+	struct entry *entry = &act->entry;
+	const struct row_alias *alias = find_alias(model, entry->targets[0]);
+	struct alias_list list;
+	const char *why, *name;
+	size_t i;
+
+	if (alias != NULL) {
+		str_copy(act->names[0], sizeof(act->names[0]), alias->name);
+		entry->targets[0] = act->names[0];
+	}
+	if (entry->kind == ENTRY_ALIAS_REMOVE)
+		return REPLY_OK;
+	why = alias_hosted_part(entry->targets[0]) != NULL ?
+	    "the name of an alias cannot start with hosted:" :
+	    alias_list_parse(&list, entry_text(entry, ARGUMENT_TEXT));
+	if (why != NULL) {
+		str_copy(detail, FIELDS_DETAIL_BYTES, why);
+		return REPLY_BAD_FIELD;
+	}
+	for (i = 0; i < list.count; i++) {
+		name = alias_list_name(&list, i);
+		if (model_name_same(name, entry->targets[0]) ||
+		    !is_only_alias(model, name))
+			continue;
+		snprintf(detail, FIELDS_DETAIL_BYTES, "%.64s is an alias; "
+		    "list its models instead", name);
+		return REPLY_BAD_FIELD;
+	}
+	alias_list_format(&list, act->models);
+	for (i = 0; i < entry->argument_count; i++)
+		if (entry->arguments[i].number == ARGUMENT_TEXT)
+			entry->arguments[i].text = act->models;
+	return REPLY_OK;
+}
+
+/* Format the key of a model, or of a hosted backend, in a set of names. */
+static const char *
+format_key(char key[20], const char *name, bool hosted)
+{
+	snprintf(key, 20, "%d%llx", hosted, (unsigned long long)(hosted ?
+	    name_hash(name, strcspn(name, "/")) : name_hash_model(name)));
+	return key;
+}
+
+static bool
+is_needed_column(const struct drover_column *column)
+{
+	return strcmp(column->name, "name") == 0 ||
+	    strcmp(column->name, "hosted") == 0;
+}
+
+/* Only the rows of backends have the column "hosted". */
+static void
+add_name(void *names, uint32_t slot, uint32_t generation,
+    const struct json_writer *text)
+{
+	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
+	const char *name = json_string_value(json_object_get(row, "name"));
+	const char *hosted = json_string_value(json_object_get(row, "hosted"));
+	char key[20];
+
+	(void)slot;
+	(void)generation;
+	if (name != NULL && (hosted == NULL || strcmp(hosted, "yes") == 0))
+		json_object_set_new(names,
+		    format_key(key, name, hosted != NULL), json_true());
+	json_decref(row);
+}
+
+/* Return the set of all models and hosted backends. */
+static json_t *
+load_names(struct api_view *view)
+{
+	json_t *names = json_object();
+
+	if (view_refresh(view) == 0 &&
+	    view_each(view, "model", is_needed_column, add_name, names) == 0)
+		(void)view_each(view, "backend", is_needed_column, add_name,
+		    names);
+	return names;
+}
+
+/* Return the models of a list that are not in the set, separated by spaces. */
+static json_t *
+find_missing(const json_t *names, const char *models)
+{
+	char missing[ALIAS_LIST_BYTES + 1] = "", key[20];
+	const char *name, *hosted;
+	struct alias_list list;
+	size_t i, length = 0;
+
+	(void)alias_list_parse(&list, models);
+	for (i = 0; i < list.count; i++) {
+		name = alias_list_name(&list, i);
+		hosted = alias_hosted_part(name);
+		if (json_object_get(names, format_key(key,
+		    hosted != NULL ? hosted : name, hosted != NULL)) == NULL)
+			length += (size_t)snprintf(missing + length,
+			    sizeof(missing) - length, "%s%s",
+			    length > 0 ? " " : "", name);
+	}
+	return json_string(missing);
+}
+
+void
+act_report_alias(const struct act *act, json_t *body)
+{
+	json_t *names = load_names(&act->exchange->api->view);
+
+	json_object_set_new(body, "missing", find_missing(names, act->models));
+	json_decref(names);
+}
+
+json_t *
+resource_alias_rows(struct api_exchange *exchange,
+    const struct cluster_state *model)
+{
+	json_t *names = load_names(&exchange->api->view), *rows = json_array();
+	const struct row_alias *alias;
+	size_t i;
+
+	for (i = 0; i < model_count(model, ROW_TABLE_ALIAS); i++) {
+		alias = model_at(model, ROW_TABLE_ALIAS, i);
+		json_array_append_new(rows, json_pack(
+		    "{s:s, s:s, s:o, s:o, s:s, s:s, s:I}", "name", alias->name,
+		    "models", alias->models, "queue_limit",
+		    alias->queue_limit < 0 ? json_null() :
+		    json_integer(alias->queue_limit),
+		    "missing", find_missing(names, alias->models),
+		    "who", alias->who, "reason", alias->reason,
+		    "wall_ms", (json_int_t)alias->wall_ms));
+	}
+	json_decref(names);
+	return rows;
+}
