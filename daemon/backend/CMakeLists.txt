@@ -11,4 +11,4 @@ add_library(drover-backend STATIC
 	manifests.c
 	temporary_name.c)
 target_link_libraries(drover-backend PUBLIC drover-backend-kind drover-rules
-	drover-text PkgConfig::JANSSON m)
+	drover-schedule drover-text PkgConfig::JANSSON m)

@@ -7,7 +7,7 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
-#include "backend/backend_text.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 int
@@ -166,20 +166,20 @@ static void
 parse_model_name(struct backend_model *model, const json_t *entry)
 {
 	char id[1024], owner[16];
-	const char *name = id;
 
+	backend_model_set_name(model, entry, "id");
 	backend_json_text(entry, "id", id, sizeof(id));
 	backend_json_text(entry, "owned_by", owner, sizeof(owner));
 	if (id[0] == '/' && strrchr(id, '/')[1] != '\0' &&
 	    (strcmp(owner, "llamacpp") == 0 ||
-	    (owner[0] == '\0' && json_object_get(entry, "meta") != NULL)))
-		name = strrchr(id, '/') + 1;
-	backend_text_clean(model->name, sizeof(model->name), name,
-	    strlen(name));
+	    (owner[0] == '\0' && json_object_get(entry, "meta") != NULL))) {
+		str_copy(model->id, sizeof(model->id), strrchr(id, '/') + 1);
+		model_name_shorten(model->name, model->id);
+	}
 }
 
-static void
-take_model(struct backend_model *model, const json_t *entry)
+void
+llama_parse_model(struct backend_model *model, const json_t *entry)
 {
 	const json_t *meta = json_object_get(entry, "meta");
 
@@ -199,7 +199,7 @@ llama_parse_models(const char *body, size_t length, struct model_list *models)
 {
 	json_t *root = backend_json_parse(body, length);
 	int error = model_list_read(models, json_object_get(root, "data"),
-	    take_model);
+	    llama_parse_model);
 
 	json_decref(root);
 	return error;

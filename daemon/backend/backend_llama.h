@@ -51,6 +51,8 @@ int	llama_parse_slots(const char *body, size_t length,
 	    struct llama_slots *slots);
 /* Return the state of an entry of /v1/models, according to its "status". */
 enum drover_model_state llama_model_state(const json_t *entry);
+/* Parse one entry of /v1/models. */
+void	llama_parse_model(struct backend_model *model, const json_t *entry);
 /* Replace the list with the models, sorted.  It is empty on error. */
 int	llama_parse_models(const char *body, size_t length,
 	    struct model_list *models);

@@ -3,7 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backend/backend_json.h"
 #include "backend/backend_models.h"
+#include "backend/backend_text.h"
+#include "lib/str.h"
 
 void
 backend_model_init(struct backend_model *model,
@@ -15,6 +18,70 @@ backend_model_init(struct backend_model *model,
 	model->memory_bytes = NAN;
 	model->memory_gpu_bytes = NAN;
 	model->context_tokens = NAN;
+	model->context_last = model->context_limit = NAN;
+}
+
+void
+backend_model_set_name(struct backend_model *model, const json_t *entry,
+    const char *member)
+{
+	const json_t *alias;
+	const char *text;
+	size_t i, used = 0;
+
+	backend_json_text(entry, member, model->id, sizeof(model->id));
+	model_name_shorten(model->name, model->id);
+	json_array_foreach(json_object_get(entry, "aliases"), i, alias) {
+		text = json_string_value(alias);
+		if (text == NULL || text[0] == '\0' ||
+		    strchr(text, ',') != NULL ||
+		    model_name_same(text, model->name) ||
+		    used + strlen(text) + 1 >= sizeof(model->aliases))
+			continue;
+		if (used > 0)
+			model->aliases[used++] = ',';
+		used += backend_text_clean(model->aliases + used,
+		    sizeof(model->aliases) - used, text, strlen(text));
+	}
+}
+
+void
+backend_model_set_capability(struct backend_model *model,
+    unsigned int capability, bool supported)
+{
+	model->supports &= ~capability;
+	model->lacks &= ~capability;
+	*(supported ? &model->supports : &model->lacks) |= capability;
+}
+
+const char *
+backend_model_id(const struct backend_model *model)
+{
+	return model->id[0] != '\0' ? model->id : model->name;
+}
+
+bool
+backend_model_next_alias(const char **cursor, char alias[MODEL_ID_BYTES])
+{
+	size_t length = strcspn(*cursor, ",");
+
+	str_copy(alias, length + 1, *cursor);
+	*cursor += length + ((*cursor)[length] == ',');
+	return length > 0;
+}
+
+static int
+compare_to_name(const void *name, const void *model)
+{
+	return strcmp(name, ((const struct backend_model *)model)->name);
+}
+
+struct backend_model *
+backend_model_find(const struct backend_model *models, size_t count,
+    const char *name)
+{
+	return count == 0 ? NULL : bsearch(name, models, count,
+	    sizeof(*models), compare_to_name);
 }
 
 int
@@ -86,16 +153,38 @@ merge_loaded(struct backend_model *model, const struct backend_model *loaded)
 	    sizeof(model->parameters));
 }
 
+static void
+keep_learned(struct backend_model *model, const struct model_list *previous)
+{
+	const struct backend_model *old = backend_model_find(previous->models,
+	    previous->count, model->name);
+
+	if (model->context_tokens > 0)
+		model->context_last = model->context_tokens;
+	if (old == NULL || strcmp(old->digest, model->digest) != 0)
+		return;
+	if (isnan(model->context_last))
+		model->context_last = old->context_last;
+	if (!old->described)
+		return;
+	model->described = true;
+	model->context_limit = old->context_limit;
+	model->supports = old->supports;
+	model->lacks = old->lacks;
+	memcpy(model->weights, old->weights, sizeof(model->weights));
+}
+
 int
 model_list_merge(struct model_list *merged, const struct model_list *stored,
     const struct model_list *loaded)
 {
+	struct model_list previous = *merged;
 	struct backend_model model;
 	size_t i = 0, j = 0;
-	int order;
+	int order, error = 0;
 
-	model_list_clear(merged);
-	while (i < stored->count || j < loaded->count) {
+	*merged = (struct model_list){ 0 };
+	while (error == 0 && (i < stored->count || j < loaded->count)) {
 		if (i == stored->count)
 			order = 1;
 		else if (j == loaded->count)
@@ -108,12 +197,13 @@ model_list_merge(struct model_list *merged, const struct model_list *stored,
 			merge_loaded(&model, &loaded->models[j]);
 		i += order <= 0;
 		j += order >= 0;
-		if (model_list_add(merged, &model) != 0) {
-			model_list_clear(merged);
-			return -ENOMEM;
-		}
+		keep_learned(&model, &previous);
+		error = model_list_add(merged, &model);
 	}
-	return 0;
+	if (error != 0)
+		model_list_clear(merged);
+	model_list_free(&previous);
+	return error;
 }
 
 void
@@ -127,7 +217,8 @@ model_list_forget_state(struct model_list *list)
 		model->state = DROVER_MODEL_STATE_UNKNOWN;
 		model->memory_bytes = NAN;
 		model->memory_gpu_bytes = NAN;
-		model->context_tokens = NAN;
+		/* The server may return with other settings. */
+		model->context_tokens = model->context_last = NAN;
 		model->expires_ns = 0;
 	}
 }

@@ -10,6 +10,9 @@
 
 #include <drover/enums.h>
 
+#include "schedule/capability.h"
+#include "schedule/model_name.h"
+
 /*
  * Maximum number of models listed per backend; any others are only counted.  A
  * list of this size takes a few tens of milliseconds to parse.
@@ -17,15 +20,25 @@
 #define BACKEND_MODELS_MAX	8192
 
 struct backend_model {
-	char			name[96];
+	char			name[MODEL_NAME_BYTES];
+	/* The name to use in requests, or "" if that is "name". */
+	char			id[MODEL_ID_BYTES];
+	char			aliases[256];	/* separated by commas */
 	char			digest[24];
+	char			weights[8];	/* see model.def */
 	char			quantization[16];
 	char			parameters[16];
 	enum drover_model_state	state;
 	double			size_bytes;
 	double			memory_bytes;
 	double			memory_gpu_bytes;
-	double			context_tokens;
+	double			context_tokens;	/* while loaded */
+	double			context_last;	/* when it was last loaded */
+	double			context_limit;	/* as configured or trained */
+	/* Masks of enum model_capability.  A bit in neither is unknown. */
+	unsigned int		supports, lacks;
+	/* The details have been requested; see collect/model_details.h. */
+	bool			described;
 	/* When the model will be unloaded, in UNIX time; 0 if never. */
 	int64_t			expires_ns;
 	/* The model runs on another machine. */
@@ -43,6 +56,20 @@ struct model_list {
 /* Initialize a model with the given state and all other fields unknown. */
 void	backend_model_init(struct backend_model *model,
 	    enum drover_model_state state);
+/* Set the name from the given member of a list entry, and read the aliases. */
+void	backend_model_set_name(struct backend_model *model,
+	    const json_t *entry, const char *member);
+void	backend_model_set_capability(struct backend_model *model,
+	    unsigned int capability, bool supported);
+/* Return the name to use in requests to the backend. */
+const char *backend_model_id(const struct backend_model *model);
+/* Copy the alias at *cursor and advance.  Returns false at the end. */
+bool	backend_model_next_alias(const char **cursor,
+	    char alias[MODEL_ID_BYTES]);
+
+/* Return the model with exactly this name in a sorted array, or NULL. */
+struct backend_model *backend_model_find(const struct backend_model *models,
+	    size_t count, const char *name);
 
 /* Append a model.  If the list is full, only count the model and return 0. */
 int	model_list_add(struct model_list *list,
@@ -57,7 +84,9 @@ int	model_list_read(struct model_list *list, const json_t *entries,
 	    void (*take)(struct backend_model *model, const json_t *entry));
 /*
  * Merge two sorted lists.  A model that is in both takes its runtime fields
- * from the list "loaded".  On -ENOMEM, "merged" is left empty.
+ * from the list "loaded".  An unchanged model keeps its last context size and
+ * its details from the previous contents of "merged", which is left empty on
+ * -ENOMEM.
  */
 int	model_list_merge(struct model_list *merged,
 	    const struct model_list *stored, const struct model_list *loaded);

@@ -128,10 +128,9 @@ parse_common_fields(struct backend_model *model, const json_t *entry)
 {
 	const json_t *details = json_object_get(entry, "details");
 
-	backend_json_text(entry, "name", model->name, sizeof(model->name));
+	backend_model_set_name(model, entry, "name");
 	if (model->name[0] == '\0')
-		backend_json_text(entry, "model", model->name,
-		    sizeof(model->name));
+		backend_model_set_name(model, entry, "model");
 	/* Hide temporary models. */
 	if (temporary_name_is(model->name))
 		model->name[0] = '\0';

@@ -359,22 +359,18 @@ bool
 backend_status_serves(const struct backend_status *status,
     const char *model)
 {
-	size_t low = 0, high = status->model_count, middle;
-	int order;
+	const struct backend_model *found = backend_model_find(status->models,
+	    status->model_count, model);
+	char alias[MODEL_ID_BYTES];
+	const char *cursor;
+	size_t i;
 
-	/* Use a binary search, because this is called for every route. */
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		order = strcmp(status->models[middle].name, model);
-		if (order == 0)
-			return status->models[middle].state ==
-			    DROVER_MODEL_STATE_LOADED;
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return false;
+	for (i = 0; found == NULL && i < status->model_count; i++)
+		for (cursor = status->models[i].aliases;
+		    backend_model_next_alias(&cursor, alias);)
+			if (model_name_same(alias, model))
+				found = &status->models[i];
+	return found != NULL && found->state == DROVER_MODEL_STATE_LOADED;
 }
 
 void

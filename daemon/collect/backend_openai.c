@@ -13,7 +13,7 @@ static void
 take_model(struct backend_model *model, const json_t *entry)
 {
 	backend_model_init(model, llama_model_state(entry));
-	backend_json_text(entry, "id", model->name, sizeof(model->name));
+	backend_model_set_name(model, entry, "id");
 	model->context_tokens = backend_json_amount(entry, "max_model_len");
 }
 
@@ -230,7 +230,7 @@ int
 openai_question(const struct canary_question *question, json_t **value)
 {
 	*value = json_pack("{s:s, s:s, s:b, s:i, s:i}", "model",
-	    question->model, "prompt", CANARY_PROMPT, "stream", 0,
+	    question->id, "prompt", CANARY_PROMPT, "stream", 0,
 	    "max_tokens", CANARY_TOKENS, "temperature", 0);
 	return *value == NULL ? -ENOMEM : 0;
 }

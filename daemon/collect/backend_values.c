@@ -88,6 +88,7 @@ backend_canary_question(struct backend_watch *watch)
 	if (model == NULL)
 		return;
 	str_copy(question->model, sizeof(question->model), model->name);
+	str_copy(question->id, sizeof(question->id), backend_model_id(model));
 	/*
 	 * If the server rejected canaries, that applied only to the previous
 	 * model.

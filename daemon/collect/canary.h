@@ -37,6 +37,7 @@ enum canary_outcome {
 /* The model to send a canary to, and its current settings. */
 struct canary_question {
 	char				model[96];
+	char				id[256];	/* for the request */
 	double				context_tokens;	/* NaN if unknown */
 	/* When the model will be unloaded, in UNIX time, or 0. */
 	int64_t				expires_ns;

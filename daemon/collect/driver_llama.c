@@ -86,7 +86,7 @@ ask_each(const struct backend_watch *watch, const char *about, size_t nth,
 	}
 	for (i = 0; i < watch->loaded.count; i++, model++)
 		if (model->state == DROVER_MODEL_STATE_LOADED && nth-- == 0) {
-			format_model_path(path, about, model->name);
+			format_model_path(path, about, backend_model_id(model));
 			return true;
 		}
 	return false;
@@ -307,7 +307,7 @@ static int
 llama_question(const struct canary_question *question, json_t **value)
 {
 	*value = json_pack("{s:s, s:s, s:b, s:i, s:i, s:b}",
-	    "model", question->model, "prompt", CANARY_PROMPT, "stream", 0,
+	    "model", question->id, "prompt", CANARY_PROMPT, "stream", 0,
 	    "max_tokens", CANARY_TOKENS, "temperature", 0, "cache_prompt", 0);
 	return *value == NULL ? -ENOMEM : 0;
 }

@@ -21,7 +21,7 @@ parse_running_model(struct backend_model *model, const json_t *entry)
 		model->state = DROVER_MODEL_STATE_LOADED;
 	else if (strcmp(state, "starting") == 0)
 		model->state = DROVER_MODEL_STATE_LOADING;
-	backend_json_text(entry, "model", model->name, sizeof(model->name));
+	backend_model_set_name(model, entry, "model");
 }
 
 static enum verdict

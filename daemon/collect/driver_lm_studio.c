@@ -19,7 +19,7 @@ parse_model(struct backend_model *model, const json_t *entry)
 	backend_model_init(model, strcmp(state, "loaded") == 0 ?
 	    DROVER_MODEL_STATE_LOADED : strcmp(state, "loading") == 0 ?
 	    DROVER_MODEL_STATE_LOADING : DROVER_MODEL_STATE_STORED);
-	backend_json_text(entry, "id", model->name, sizeof(model->name));
+	backend_model_set_name(model, entry, "id");
 	backend_json_text(entry, "quantization", model->quantization,
 	    sizeof(model->quantization));
 	/* max_context_length is the model's limit, not the size in use. */

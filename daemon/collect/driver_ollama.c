@@ -81,7 +81,7 @@ ollama_question(const struct canary_question *question, json_t **value)
 		(void)json_object_set_new(options, "num_ctx",
 		    json_integer((json_int_t)question->context_tokens));
 	*value = json_pack("{s:s, s:s, s:b, s:b, s:I, s:o}",
-	    "model", question->model, "prompt", CANARY_PROMPT, "stream", 0,
+	    "model", question->id, "prompt", CANARY_PROMPT, "stream", 0,
 	    "raw", 1, "keep_alive", stays ? (json_int_t)-1 :
 	    (json_int_t)question->stay_s, "options", options);
 	return *value == NULL ? -ENOMEM : 0;

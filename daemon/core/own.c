@@ -192,7 +192,8 @@ set_model_rows(struct core *core, const struct backend_status *status,
 	struct drover_model_row row;
 	const struct drover_model_row *before;
 	const struct backend_model *model;
-	char key[TABLE_IMAGE_KEY_BYTES], object[48];
+	char key[TABLE_IMAGE_KEY_BYTES], object[48], alias[MODEL_ID_BYTES];
+	const char *aliases;
 	size_t i;
 	int error;
 
@@ -208,6 +209,13 @@ set_model_rows(struct core *core, const struct backend_status *status,
 		row_of_model(&row, model, status, core->name);
 		keep_stored(&row, before);
 		error = table_image_name(image, key, &row, NULL);
+		for (aliases = model->aliases; error == 0 &&
+		    backend_model_next_alias(&aliases, alias);) {
+			row_of_alias(&row, alias);
+			snprintf(key, sizeof(key), "%s/%s", status->name,
+			    row.name);
+			error = table_image_name(image, key, &row, NULL);
+		}
 	}
 	return error;
 }

@@ -410,8 +410,7 @@ make_clusters(struct table *table, struct table_made *made,
 	for (i = 0; i < view->count; i++) {
 		for (n = 0; n < view->clusters[i].model_count; n++) {
 			model = &made->models[made->model_count++];
-			memcpy(model->name, view->models[next++],
-			    sizeof(model->name));
+			model_name_shorten(model->name, view->models[next++]);
 			model->backend = (uint32_t)made->backend_count;
 			model->size = NAN;
 			model->in_flight =

@@ -15,9 +15,12 @@ bool
 name_matches(const char *pattern, const char *model)
 {
 	const char *end, *last, *star = NULL, *from;
+	char first[MODEL_NAME_BYTES], second[MODEL_NAME_BYTES];
+	size_t length = model_name_key(&pattern, first);
 
-	end = pattern + model_name_core(&pattern);
-	last = model + model_name_core(&model);
+	end = pattern + length;
+	length = model_name_key(&model, second);
+	last = model + length;
 	from = model;
 	while (model < last) {
 		if (pattern < end && *pattern == '*') {
@@ -52,7 +55,8 @@ name_hash(const char *text, size_t length)
 uint64_t
 name_hash_model(const char *model)
 {
-	size_t length = model_name_core(&model);
+	char buffer[MODEL_NAME_BYTES];
+	size_t length = model_name_key(&model, buffer);
 
 	return name_hash(model, length);
 }

@@ -132,7 +132,7 @@ routes_add_model(struct routes *routes, const char *name)
 	    name_hash_model(name), sizeof(*model));
 	if (model == NULL)
 		return NULL;
-	str_copy(model->name, sizeof(model->name), name);
+	model_name_shorten(model->name, name);
 	queue_init(&model->queue);
 	model->at = routes->models.count - 1;
 	return model;

@@ -59,7 +59,7 @@ struct backend {
 
 struct sched_model {
 	/* The name as spelled in the cluster table. */
-	char		name[SCHEDULE_MODEL_BYTES];
+	char		name[MODEL_NAME_BYTES];
 	const struct schedule_rule *rule;
 	struct queue	queue;
 	struct retry	retry;

@@ -27,9 +27,10 @@
 
 #include "schedule/histogram.h"
 #include "schedule/limit.h"
+#include "schedule/model_name.h"
 
 #define SCHEDULE_NAME_BYTES	64	/* node or backend name, with NUL */
-#define SCHEDULE_MODEL_BYTES	97
+#define SCHEDULE_MODEL_BYTES	MODEL_ID_BYTES
 #define SCHEDULE_WHY_BYTES	128
 #define SCHEDULE_ERROR_BYTES	256
 
@@ -134,7 +135,7 @@ struct schedule_backend {
 
 /* A model on a backend. */
 struct schedule_model {
-	char		name[SCHEDULE_MODEL_BYTES];
+	char		name[MODEL_NAME_BYTES];
 	uint32_t	backend;	/* index into the backends array */
 	bool		loaded;
 	/* Do not load the model on this backend again. */
@@ -447,7 +448,7 @@ bool	schedule_abroad(const struct schedule *schedule, const char *node,
 
 /* Statistics of a model on a local backend, for the route table. */
 struct schedule_route {
-	char		model[SCHEDULE_MODEL_BYTES];
+	char		model[MODEL_NAME_BYTES];
 	char		node[SCHEDULE_NAME_BYTES];
 	char		backend[SCHEDULE_NAME_BYTES];
 	int		breaker;	/* DROVER_BREAKER_* */
@@ -477,7 +478,7 @@ struct schedule_route {
  * table.
  */
 struct schedule_queue {
-	char		model[SCHEDULE_MODEL_BYTES];
+	char		model[MODEL_NAME_BYTES];
 	unsigned int	waiting, in_flight;
 	int64_t		longest_ms;
 	uint64_t	requests, refused, failures, retries, tokens;
@@ -486,7 +487,7 @@ struct schedule_queue {
 
 /* Latencies since the scheduler was created, for the latency table. */
 struct schedule_latency {
-	char		model[SCHEDULE_MODEL_BYTES];
+	char		model[MODEL_NAME_BYTES];
 	char		backend[SCHEDULE_NAME_BYTES];	/* "" for the queue */
 	const char	*measure;	/* ttft, tpot or wait */
 	struct histogram histogram;	/* .all is 0 without samples */

@@ -1,3 +1,4 @@
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -93,6 +94,28 @@ row_of_model(struct drover_model_row *row, const struct backend_model *model,
 	row->memory_gpu = model->memory_gpu_bytes;
 	row->context = model->context_tokens;
 	row->expires = model->expires_ns;
+	row->context_limit = model->context_tokens > 0 ? model->context_tokens :
+	    model->context_last > 0 ? model->context_last :
+	    model->context_limit;
+#define CAPABILITY(NAME, name, bit)					\
+	row->name = (model->supports & (bit)) != 0 ? DROVER_SUPPORT_YES : \
+	    (model->lacks & (bit)) != 0 ? DROVER_SUPPORT_NO :		\
+	    DROVER_SUPPORT_UNKNOWN;
+	MODEL_CAPABILITIES(CAPABILITY)
+#undef CAPABILITY
+	row->cloud = model->elsewhere;
+	COPY(row->weights, model->weights);
+	model_name_split(row->id_part, sizeof(row->id_part), model->name,
+	    model->id);
+}
+
+void
+row_of_alias(struct drover_model_row *row, const char *alias)
+{
+	model_name_shorten(row->name, alias);
+	model_name_split(row->id_part, sizeof(row->id_part), row->name, alias);
+	row->alias = true;
+	row->memory = row->memory_gpu = NAN;
 }
 
 void

@@ -24,6 +24,8 @@ void	row_of_backend(struct drover_backend_row *row,
 void	row_of_model(struct drover_model_row *row,
 	    const struct backend_model *model,
 	    const struct backend_status *status, const char *node);
+/* Turn the row of a model into the row of one of its aliases. */
+void	row_of_alias(struct drover_model_row *row, const char *alias);
 void	row_of_process(struct drover_process_row *row,
 	    const struct process_cost *process, const char *node);
 /* Fill in the metrics of a node row.  The caller sets the other fields. */

@@ -335,7 +335,7 @@ catalog_only(const struct catalog *catalog, unsigned int kinds)
 
 	for (i = 0; i < catalog->model_count; i++) {
 		one = &catalog->models[i];
-		if (one->transfer[0] != '\0' ||
+		if (one->transfer[0] != '\0' || one->alias ||
 		    (catalog->backends[one->backend].kind & kinds) == 0)
 			continue;
 		if (only != NULL && only->number != one->number)

@@ -32,7 +32,7 @@ struct catalog_backend {
 };
 
 struct catalog_model {
-	char		name[SCHEDULE_MODEL_BYTES];
+	char		name[MODEL_NAME_BYTES];
 	uint32_t	backend;
 	uint32_t	number;		/* equal for equivalent names */
 	/* The transfer's ID, if the model is still being pulled. */
@@ -40,6 +40,7 @@ struct catalog_model {
 	bool		flows;		/* the transfer has found a source */
 	/* The model was deleted, but Ollama still has it in memory. */
 	bool		lingers;
+	bool		alias;		/* another name of a listed model */
 };
 
 struct catalog {

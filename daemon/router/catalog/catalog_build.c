@@ -143,7 +143,7 @@ static int
 add_model_row(struct catalog *catalog, const struct drover_model_row *row)
 {
 	struct catalog_model model = { .lingers = isnan(row->size) &&
-	    row->state == DROVER_MODEL_STATE_LOADED };
+	    row->state == DROVER_MODEL_STATE_LOADED, .alias = row->alias };
 
 	return add_model(catalog, &model, row->name, row->node,
 	    row->backend);

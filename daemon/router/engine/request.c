@@ -394,7 +394,7 @@ request_row(const struct request *request, struct drover_request_row *row)
 		str_copy(row->passed_by, sizeof(row->passed_by),
 		    request->client->node->node);
 	str_copy(row->endpoint, sizeof(row->endpoint), request->path);
-	str_copy(row->model, sizeof(row->model), request->model);
+	model_name_shorten(row->model, request->model);
 	str_copy(row->key, sizeof(row->key), request->caller.name);
 	str_copy(row->backend, sizeof(row->backend), ticket->backend);
 	str_copy(row->backend_node, sizeof(row->backend_node), ticket->node);

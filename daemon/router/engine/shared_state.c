@@ -100,7 +100,7 @@ shared_state_set_catalog(struct handlers *handlers, struct catalog *catalog)
 	former = handlers->catalog;
 	handlers->catalog = *catalog;
 	atomic_store_explicit(&handlers->any_name, catalog->backend_count ==
-	    1 && catalog->model_count == 1 &&
+	    1 && catalog_only(catalog, SCHEDULE_ANY) != NULL &&
 	    catalog->backends[0].kind == SCHEDULE_LLAMA_SERVER,
 	    memory_order_relaxed);
 	uv_mutex_unlock(&handlers->mutex);
@@ -131,7 +131,7 @@ shared_state_add_model(struct handlers *handlers,
 	struct catalog_model added = { 0 };
 	struct catalog *catalog = &handlers->catalog;
 
-	str_copy(added.name, sizeof(added.name), model);
+	model_name_shorten(added.name, model);
 	uv_mutex_lock(&handlers->mutex);
 	for (; added.backend < catalog->backend_count; added.backend++) {
 		backend = &catalog->backends[added.backend];
@@ -170,7 +170,7 @@ shared_state_only_model(struct handlers *handlers, unsigned int kinds,
 	uv_mutex_lock(&handlers->mutex);
 	only = catalog_only(&handlers->catalog, kinds);
 	if (only != NULL)
-		memcpy(model, only, SCHEDULE_MODEL_BYTES);
+		str_copy(model, SCHEDULE_MODEL_BYTES, only);
 	uv_mutex_unlock(&handlers->mutex);
 	return only != NULL;
 }
@@ -192,7 +192,7 @@ shared_state_served_name(struct handlers *handlers, const char *model,
 			continue;
 		/* Of several spellings, prefer the one that the client used. */
 		if (!found || strcmp(one->name, model) == 0)
-			memcpy(name, one->name, SCHEDULE_MODEL_BYTES);
+			str_copy(name, SCHEDULE_MODEL_BYTES, one->name);
 		found = true;
 	}
 	uv_mutex_unlock(&handlers->mutex);

@@ -293,8 +293,7 @@ create_pull(struct worker *worker, const struct ask_target *target,
 	str_copy(pull->row.id, sizeof(pull->row.id), id);
 	str_copy(pull->row.node, sizeof(pull->row.node), target->node);
 	str_copy(pull->row.backend, sizeof(pull->row.backend), target->backend);
-	snprintf(pull->row.model, sizeof(pull->row.model), "%.*s",
-	    (int)sizeof(pull->row.model) - 1, model);
+	model_name_shorten(pull->row.model, model);
 	uv_async_init(worker_loop(pull->worker), &pull->cancel, on_cancel);
 	return pull;
 }

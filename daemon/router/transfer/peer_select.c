@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/backend_kind.h"
+#include "lib/str.h"
 #include "schedule/model_name.h"
 
 static bool
@@ -94,7 +95,8 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 		holders->here |= copy->transfer[0] == '\0' &&
 		    !copy->lingers && is_same(&backend->target, target);
 		giver.target = backend->target;
-		memcpy(giver.model, copy->name, sizeof(giver.model));
+		str_copy(giver.model, sizeof(giver.model),
+		    model_name_is_shortened(copy->name) ? model : copy->name);
 		if (copy->transfer[0] != '\0' && is_other(backend, target)) {
 			holders->flows |= copy->flows;
 			add_to_sample(holders->coming, &holders->receivers,

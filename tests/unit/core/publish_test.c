@@ -16,7 +16,7 @@
 
 #define NODES	2000
 #define FAULTS	300
-#define MODELS_MOST	147456	/* limit in drover-models(7) */
+#define MODELS_MOST	122880	/* limit in drover-models(7) */
 
 static char path[64];
 static struct publisher publisher;
@@ -199,7 +199,7 @@ full_disk_still_publishes_rows_that_fit(void)
 	signal(SIGXFSZ, SIG_IGN);
 	getrlimit(RLIMIT_FSIZE, &limit);
 	small = limit;
-	small.rlim_cur = 4 << 20;
+	small.rlim_cur = 5 << 20;
 	setrlimit(RLIMIT_FSIZE, &small);
 	name_models(20000);
 	CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);

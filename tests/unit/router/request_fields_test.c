@@ -54,7 +54,7 @@ request_without_model_accepted(void)
 static void
 invalid_model_field_rejected(void)
 {
-	char body[256];
+	char body[512];
 
 	CU_ASSERT_EQUAL(refusal(""), 400);
 	CU_ASSERT_EQUAL(refusal("nonsense"), 400);
@@ -63,7 +63,7 @@ invalid_model_field_rejected(void)
 	CU_ASSERT_EQUAL(refusal("{\"model\":\"a\\nb\"}"), 400);
 	CU_ASSERT_EQUAL(refusal("{\"model\":\"\xff\"}"), 400);
 	CU_ASSERT_EQUAL(refusal("{\"model\":\"a\",\"model\":\"b\"}"), 400);
-	snprintf(body, sizeof(body), "{\"model\":\"%0*d\"}", 100, 0);
+	snprintf(body, sizeof(body), "{\"model\":\"%0*d\"}", 256, 0);
 	CU_ASSERT_EQUAL(refusal(body), 404);
 }
 
