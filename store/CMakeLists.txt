@@ -17,8 +17,8 @@ endforeach()
 add_library(drover-flight STATIC flight_check.c flight_codec.c flight_files.c
 	flight_image.c flight_log.c flight_map.c flight_number.c
 	flight_reader.c flight_record.c replay.c
-	series_header.c series_hours.c series_path.c)
-target_link_libraries(drover-flight PUBLIC drover-static
+	series_header.c series_hours.c series_path.c series_traffic.c)
+target_link_libraries(drover-flight PUBLIC drover-schedule drover-static
 	PkgConfig::ZLIB m)
 
 # Metric history for graphs.  librrd is loaded on first use.

@@ -5,7 +5,7 @@ add_library(drover-ui STATIC
 	draw/scale.c draw/sign.c draw/term.c draw/theme.c
 
 	data/fault_metric.c data/forecast.c data/foreseen.c data/lookup.c
-	data/manual.c
+	data/manual.c data/recent.c
 	data/metrics.c data/model.c data/page_file.c data/rates.c data/serving.c
 	data/source.c data/source_api.c data/trend.c
 

@@ -21,6 +21,7 @@
 
 #define MILLISECOND_NS	INT64_C(1000000)
 #define REQUESTS_MAX	2000
+#define UNLISTED_MS	60000
 #define TABLE_PROGRESS	DROVER_TABLES
 
 /* Table capacities.  Rows beyond them are not published. */
@@ -123,6 +124,9 @@ publish_close(struct show *show)
 	free(show->standings);
 	show->standings = NULL;
 	show->standings_room = 0;
+	free(show->tally.models);
+	show->tally.models = NULL;
+	show->tally.count = show->tally.capacity = 0;
 }
 
 void
@@ -243,6 +247,7 @@ put_queue(struct show *show, uint32_t *count,
 	row.retries = (double)queue->retries;
 	row.tokens = (double)queue->tokens;
 	row.wait_p90 = queue->wait_p90;
+	tally_fill(&show->tally, &row);
 	put_row(show, DROVER_TABLE_QUEUE, count, &row);
 }
 
@@ -370,6 +375,16 @@ put_schedule(struct show *show)
 		if (found)
 			put_queue(show, &queues, &queue);
 	}
+	/* The scheduler does not list a model that has lost all backends. */
+	for (i = 0; i < show->tally.count; i++) {
+		const struct tally_model *model = &show->tally.models[i];
+
+		if (model->filled || now_ms - model->used_ms > UNLISTED_MS)
+			continue;
+		queue = (struct schedule_queue){ .wait_p90 = NAN };
+		str_copy(queue.model, sizeof(queue.model), model->name);
+		put_queue(show, &queues, &queue);
+	}
 	remove_stale_rows(show, DROVER_TABLE_QUEUE, queues);
 }
 
@@ -378,15 +393,19 @@ put_requests(struct show *show)
 {
 	struct router *router = show->router;
 	struct access_journal *journal;
+	int64_t now_ms = dispatch_now_ms();
 	uint32_t count = 0;
 	size_t i, worker;
 
 	for (worker = 0; worker < router->worker_count; worker++) {
 		journal = &router->workers[worker].journal;
 		uv_mutex_lock(&journal->mutex);
-		for (i = 0; i < journal->running.count; i++)
+		for (i = 0; i < journal->running.count; i++) {
 			put_row(show, DROVER_TABLE_REQUEST, &count,
 			    &journal->running.rows[i]);
+			tally_running(&show->tally, &journal->running.rows[i],
+			    now_ms);
+		}
 		uv_mutex_unlock(&journal->mutex);
 		if (atomic_load(&router->workers[worker].rests))
 			continue;
@@ -509,8 +528,14 @@ put_process(struct show *show)
 void
 publish_ended(struct show *show, const struct journal_ended *ended)
 {
-	size_t i = ended->count > SHOW_ENDED ? ended->count - SHOW_ENDED : 0;
+	int64_t now_ms = dispatch_now_ms();
+	size_t i;
 
+	for (i = 0; i < ended->count; i++)
+		if (ended->entries[i].inference)
+			tally_ended(&show->tally, &ended->entries[i].row,
+			    now_ms);
+	i = ended->count > SHOW_ENDED ? ended->count - SHOW_ENDED : 0;
 	for (; i < ended->count; i++) {
 		show->ended[show->ended_next] = ended->entries[i].row;
 		show->ended_next = (show->ended_next + 1) % SHOW_ENDED;
@@ -526,11 +551,12 @@ publish_now(struct show *show)
 		return;
 	put_process(show);
 	put_workers(show);
+	put_requests(show);
+	tally_step(&show->tally, dispatch_now_ms());
 	put_schedule(show);
 	put_latencies(show);
 	put_clusters(show);
 	put_usage(show);
-	put_requests(show);
 	error = segment_publish(show->writer);
 	if (error != 0)
 		segment_abandon(show->writer);

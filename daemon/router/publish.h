@@ -12,6 +12,7 @@
 
 #include "router/engine/request_log.h"
 #include "router/engine/router.h"
+#include "router/tally.h"
 #include "shm/writer.h"
 
 /* The number of recently finished requests that are published. */
@@ -29,6 +30,7 @@ struct show {
 	unsigned char			*standings;	/* of each route */
 	size_t				 standings_room;
 	int				 error;		/* last error logged */
+	struct tally			 tally;
 };
 
 /*

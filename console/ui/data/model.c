@@ -117,6 +117,7 @@ model_note(struct model *model)
 	if (news || !others)
 		model->others_ns = others ? model->now_ns : 0;
 	serving_note(&model->serving, model);
+	recent_note(model);
 }
 
 const void *

@@ -12,6 +12,7 @@
 #include <drover/rows.h>
 #include <drover/segment.h>
 
+#include "data/recent.h"
 #include "data/serving.h"
 #include "data/trend.h"
 
@@ -36,6 +37,7 @@ struct model {
 	struct model_event	*events;	/* ring buffer */
 	uint64_t		 event_count;	/* total number ever added */
 	struct trends		 trends;
+	struct recent		 recent;
 	struct ui_serving		 serving;
 
 	bool			 attached;

@@ -273,6 +273,7 @@ log_request(const struct request *request)
 		entry->resumed = request->ticket.resumed;
 		entry->streams = request->ticket.streams &&
 		    request->kind != KIND_EMBED;
+		entry->inference = request->kind != KIND_OTHER;
 		entry->cache = request->cache;
 		entry->http2 = request->client->http2;
 		origin_text(&request->client->address.any, entry->address,

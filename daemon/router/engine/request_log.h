@@ -36,6 +36,7 @@ struct journal_entry {
 	enum drover_backend_kind	server;	/* UNKNOWN if none */
 	bool				streams; /* the response was streamed */
 	bool				http2;
+	bool				inference; /* it runs a model */
 	enum cache_result		cache;
 	/* Times the response was resumed. */
 	unsigned int			resumed;

@@ -1,0 +1,51 @@
+#include "data/recent.h"
+
+#include <math.h>
+
+#include "data/model.h"
+#include "lib/util.h"
+
+static struct flight_table
+wrap_table(const struct model_table *table)
+{
+	return (struct flight_table){ .rows = table->rows,
+		.row_bytes = table->row_bytes, .used = table->slots };
+}
+
+/* The last snapshot of a droverd that no longer publishes is not current. */
+void
+recent_traffic(const struct model *model, const char *name,
+    double values[TRAFFIC_METRICS])
+{
+	struct flight_table queues =
+	    wrap_table(&model->table[DROVER_TABLE_QUEUE]);
+	struct flight_table workers =
+	    wrap_table(&model->table[DROVER_TABLE_WORKER]);
+	bool stale = model->attached && (model->lost ||
+	    (model->liveness != DROVER_WRITER_ALIVE &&
+	    model->liveness != DROVER_WRITER_IMAGE));
+
+	series_traffic_sum(stale ? NULL : &queues, &workers, name, values);
+}
+
+void
+recent_note(struct model *model)
+{
+	struct recent *recent = &model->recent;
+	int64_t step = model->now_ns / NS_PER_S / RECENT_STEP_S;
+	int64_t shift = step - recent->step, i;
+	int metric;
+
+	recent_traffic(model, TRAFFIC_TOTAL, recent->now);
+	if (shift < 0 || shift > 1)
+		recent->loaded = false;
+	recent->step = step;
+	for (metric = 0; metric < TRAFFIC_METRICS; metric++) {
+		double *value = recent->value[metric];
+
+		for (i = 0; shift != 0 && i < RECENT_STEPS; i++)
+			value[i] = shift > 0 && i + shift < RECENT_STEPS ?
+			    value[i + shift] : NAN;
+		value[RECENT_STEPS - 1] = recent->now[metric];
+	}
+}

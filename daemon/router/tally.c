@@ -1,0 +1,164 @@
+#include "router/tally.h"
+
+#include <math.h>
+
+#include "lib/hash.h"
+#include "lib/str.h"
+#include "lib/vec.h"
+#include "schedule/name.h"
+
+#define MODELS_MAX	500
+/* The tokens of a shorter request are counted only when it finishes. */
+#define LONG_MS		1000
+/* A faster clock shortens the histogram's window to between 15 and 30 s. */
+#define TTFT_PACE	4
+
+static struct tally_model *
+find_model(const struct tally *tally, const char *name)
+{
+	uint64_t key = name_hash_model(name);
+	size_t i;
+
+	for (i = 0; i < tally->count; i++)
+		if (tally->models[i].key == key)
+			return &tally->models[i];
+	return NULL;
+}
+
+/* If the table is full, replace the model that was used least recently. */
+static struct tally_model *
+add_model(struct tally *tally, const char *name)
+{
+	struct tally_model *model = tally->models;
+	size_t i;
+
+	if (tally->count < MODELS_MAX) {
+		if (vec_reserve(&tally->models, &tally->capacity,
+		    tally->count + 1) != 0)
+			return NULL;
+		model = &tally->models[tally->count++];
+	} else {
+		for (i = 1; i < tally->count; i++)
+			if (tally->models[i].used_ms < model->used_ms)
+				model = &tally->models[i];
+	}
+	*model = (struct tally_model){ .key = name_hash_model(name) };
+	str_copy(model->name, sizeof(model->name), name);
+	return model;
+}
+
+/* Status 501 means that the client used an endpoint that the model lacks. */
+static bool
+is_error(const struct drover_request_row *request)
+{
+	return request->state == DROVER_REQUEST_STATE_FAILED ||
+	    (request->status >= 500 && request->status != 501);
+}
+
+/* A client's mistake adds no model, because the name may be arbitrary. */
+static struct tally_model *
+model_of(struct tally *tally, const struct drover_request_row *request,
+    int64_t now_ms)
+{
+	struct tally_model *model;
+
+	if (request->passed_by[0] != '\0' || request->model[0] == '\0')
+		return NULL;
+	model = find_model(tally, request->model);
+	if (model == NULL && (request->status < 400 || is_error(request)))
+		model = add_model(tally, request->model);
+	if (model != NULL)
+		model->used_ms = now_ms;
+	return model;
+}
+
+static int64_t *
+ended_slot(struct tally *tally, const struct drover_request_row *request)
+{
+	return &tally->ended[hash_mix((uint64_t)request->started) %
+	    TALLY_ENDED];
+}
+
+void
+tally_ended(struct tally *tally, const struct drover_request_row *request,
+    int64_t now_ms)
+{
+	struct tally_model *model = model_of(tally, request, now_ms);
+
+	if (model == NULL)
+		return;
+	model->ended.requests++;
+	model->ended.errors += is_error(request);
+	model->ended.tokens += request->tokens;
+	if (request->status == 200 && !isnan(request->ttft))
+		histogram_add(&model->ttft, request->ttft, now_ms * TTFT_PACE);
+	if (request->duration >= LONG_MS)
+		*ended_slot(tally, request) = request->started;
+}
+
+/* The row may be a second old, so the request may have been counted since. */
+void
+tally_running(struct tally *tally, const struct drover_request_row *request,
+    int64_t now_ms)
+{
+	struct tally_model *model;
+
+	if (request->tokens > 0 && request->duration >= LONG_MS &&
+	    *ended_slot(tally, request) != request->started &&
+	    (model = model_of(tally, request, now_ms)) != NULL)
+		model->running += request->tokens;
+}
+
+void
+tally_step(struct tally *tally, int64_t now_ms)
+{
+	size_t last = tally->step, i;
+	struct tally_model *model;
+
+	for (i = 0; i <= TALLY_STEPS; i++)
+		if (tally->past_ms[i] == 0)
+			tally->past_ms[i] = now_ms - 1000;
+	tally->step = (last + 1) % (TALLY_STEPS + 1);
+	tally->past_ms[tally->step] = now_ms;
+	for (i = 0; i < tally->count; i++) {
+		model = &tally->models[i];
+		model->past[tally->step] = model->ended;
+		model->past[tally->step].tokens = fmax(model->past[last].tokens,
+		    model->ended.tokens + model->running);
+		model->running = 0;
+		model->filled = false;
+	}
+}
+
+void
+tally_fill(struct tally *tally, struct drover_queue_row *row)
+{
+	size_t first = (tally->step + 1) % (TALLY_STEPS + 1);
+	int64_t now_ms = tally->past_ms[tally->step];
+	int64_t paced_ms = now_ms * TTFT_PACE;
+	double seconds = fmax((double)(now_ms - tally->past_ms[first]) / 1e3, 1);
+	struct tally_model *model = find_model(tally, row->model);
+	const struct tally_counts *now, *then;
+
+	row->ttft_min = row->ttft_p50 = row->ttft_p75 = row->ttft_p95 =
+	    row->ttft_max = NAN;
+	if (model == NULL)
+		return;
+	model->filled = true;
+	now = &model->past[tally->step];
+	then = &model->past[first];
+	row->errors = now->errors;
+	row->request_rate = (now->requests - then->requests) / seconds;
+	row->token_rate = (now->tokens - then->tokens) / seconds;
+	row->error_rate = (now->errors - then->errors) / seconds;
+	row->ttft_min = histogram_quantile(&model->ttft, 0, paced_ms);
+	if (isnan(row->ttft_min))
+		return;
+	row->ttft_p50 = histogram_quantile(&model->ttft, 0.5, paced_ms);
+	row->ttft_p75 = histogram_quantile(&model->ttft, 0.75, paced_ms);
+	row->ttft_p95 = histogram_quantile(&model->ttft, 0.95, paced_ms);
+	row->ttft_max = histogram_quantile(&model->ttft, 1, paced_ms);
+	row->ttft_samples = model->ttft.total[0];
+	if (paced_ms - model->ttft.turned_ms < HISTOGRAM_TURN_MS)
+		row->ttft_samples += model->ttft.total[1];
+}

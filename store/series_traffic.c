@@ -1,0 +1,134 @@
+#include "store/series_traffic.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "lib/util.h"
+#include "lib/vec.h"
+#include "schedule/model_name.h"
+
+/* A router's latencies: a sample count, and the latency at each share. */
+static const double shares[] = { 0, 0.5, 0.75, 0.95, 1 };
+struct spread {
+	double	samples;
+	double	ms[ARRAY_SIZE(shares)];
+};
+
+const char *const series_traffic_names[TRAFFIC_METRICS] = {
+#define METRIC(name, unit, semantics, key, title, help)	#name,
+#include <drover/tables/metrics_model.def>
+#undef METRIC
+};
+
+const char *
+series_traffic_model(const char *object)
+{
+	return strncmp(object, "model/", 6) == 0 ? object + 6 : NULL;
+}
+
+/* Estimate the share of a router's samples that took at most this long. */
+static double
+share_within(const struct spread *spread, double ms)
+{
+	size_t i = 0;
+
+	while (i < ARRAY_SIZE(shares) && spread->ms[i] <= ms)
+		i++;
+	if (i == 0 || i == ARRAY_SIZE(shares))
+		return i > 0;
+	return shares[i - 1] + (shares[i] - shares[i - 1]) *
+	    (ms - spread->ms[i - 1]) / (spread->ms[i] - spread->ms[i - 1]);
+}
+
+/* Percentiles cannot be averaged, so search the combined distribution. */
+static double
+find_quantile(const struct spread *spreads, size_t count, double share)
+{
+	double low = 0, high = NAN, middle, excess;
+	size_t i, round;
+
+	for (i = 0; i < count; i++)
+		high = fmax(high, spreads[i].ms[ARRAY_SIZE(shares) - 1]);
+	for (round = 0; round < 24; round++) {
+		middle = (low + high) / 2;
+		for (i = 0, excess = 0; i < count; i++)
+			excess += spreads[i].samples *
+			    (share_within(&spreads[i], middle) - share);
+		*(excess < 0 ? &low : &high) = middle;
+	}
+	return rint(high * 10) / 10;
+}
+
+static bool
+has_router(const struct flight_table *workers)
+{
+	const struct drover_worker_row *row;
+	uint32_t slot;
+
+	for (slot = 0; workers != NULL && slot < workers->used; slot++) {
+		row = (const void *)flight_row(workers, slot);
+		if (row->header.generation != 0 && !isnan(row->in_flight))
+			return true;
+	}
+	return false;
+}
+
+void
+series_traffic_sum(const struct flight_table *queues,
+    const struct flight_table *workers, const char *model,
+    double values[TRAFFIC_METRICS])
+{
+	bool all = strcmp(model, TRAFFIC_TOTAL) == 0;
+	bool known = queues != NULL && has_router(workers);
+	const struct drover_queue_row *row;
+	struct spread *spreads = NULL;
+	size_t count = 0, capacity = 0;
+	uint32_t i;
+
+	for (i = 0; i < TRAFFIC_METRICS; i++)
+		values[i] = known ? 0 : NAN;
+	for (i = 0; known && i < queues->used; i++) {
+		row = (const void *)flight_row(queues, i);
+		if (row->header.generation == 0 ||
+		    !(all || model_name_same(row->model, model)))
+			continue;
+		/* fmax() turns the NaN of a dead or older router into 0. */
+		values[TRAFFIC_requests] += fmax(row->request_rate, 0);
+		values[TRAFFIC_tokens] += fmax(row->token_rate, 0);
+		values[TRAFFIC_errors] += fmax(row->error_rate, 0);
+		values[TRAFFIC_waiting] += fmax(row->waiting, 0);
+		if (row->ttft_samples > 0 &&
+		    vec_reserve(&spreads, &capacity, count + 1) == 0)
+			spreads[count++] = (struct spread){ row->ttft_samples,
+			    { row->ttft_min, row->ttft_p50, row->ttft_p75,
+			    row->ttft_p95, row->ttft_max } };
+	}
+	values[TRAFFIC_ttft_p50] = find_quantile(spreads, count, 0.5);
+	values[TRAFFIC_ttft_p95] = find_quantile(spreads, count, 0.95);
+	free(spreads);
+}
+
+const struct flight_table *
+series_traffic_table(const struct flight_image *image, const char *name,
+    size_t bytes)
+{
+	int number = flight_table_find(image, name);
+
+	return number < 0 || image->tables[number].row_bytes < bytes ? NULL :
+	    &image->tables[number];
+}
+
+/* Columns never move, so a row of any version will do if it is long enough. */
+void
+series_traffic_read(const struct flight_image *image, const char *model,
+    double values[TRAFFIC_METRICS])
+{
+	series_traffic_sum(series_traffic_table(image, "queue",
+	    offsetof(struct drover_queue_row, ttft_max) + sizeof(double)),
+	    series_traffic_table(image, "worker",
+	    offsetof(struct drover_worker_row, in_flight) + sizeof(double)),
+	    model, values);
+}

@@ -1,0 +1,40 @@
+/*
+ * Computes the metrics of a model, or of all models, for the whole cluster.
+ * The input is the queue rows of all routers.  Does no I/O.
+ */
+#ifndef DROVER_STORE_SERIES_TRAFFIC_H
+#define DROVER_STORE_SERIES_TRAFFIC_H
+
+#include "store/flight_image.h"
+
+/* The name that stands for all models. */
+#define TRAFFIC_TOTAL	"*"
+/* The directory of the model series.  No node can have this name. */
+#define TRAFFIC_NODE	"@cluster"
+
+enum traffic_metric {
+#define METRIC(name, unit, semantics, key, title, help)	TRAFFIC_##name,
+#include <drover/tables/metrics_model.def>
+#undef METRIC
+	TRAFFIC_METRICS
+};
+
+extern const char *const series_traffic_names[TRAFFIC_METRICS];
+
+/* Return the model of an object "model/NAME", or NULL for other objects. */
+const char *series_traffic_model(const char *object);
+/*
+ * Compute the metrics from the queue and worker tables, either of which may be
+ * NULL.  All metrics are NaN unless a router is running.
+ */
+void	series_traffic_sum(const struct flight_table *queues,
+	    const struct flight_table *workers, const char *model,
+	    double values[TRAFFIC_METRICS]);
+/* Return the table, or NULL if it is absent or its rows are too short. */
+const struct flight_table *series_traffic_table(
+	    const struct flight_image *image, const char *name, size_t bytes);
+/* Like series_traffic_sum(), for the tables of an image. */
+void	series_traffic_read(const struct flight_image *image, const char *model,
+	    double values[TRAFFIC_METRICS]);
+
+#endif
