@@ -94,7 +94,7 @@ copy(char **arguments, int count, const char *id)
 
 	asked = 0;
 	looks = 0;
-	return perform(&session, &options);
+	return perform_verb(&session, &options);
 }
 
 static void
