@@ -16,6 +16,28 @@ const struct verb verbs[VERBS] = {
 #undef VERB
 };
 
+/* Every name that is accepted, the current ones first. */
+static const struct spelling {
+	const char	*name;
+	enum verb_id	 verb;
+} spellings[] = {
+#define VERB(NAME, name, ...)		{ name, VERB_##NAME },
+#include <drover/tables/verbs.def>
+#undef VERB
+#define VERB(...)
+#define VERB_SINCE(NAME, version)
+#define VERB_FORMERLY(NAME, name)	{ name, VERB_##NAME },
+#include <drover/tables/verbs.def>
+};
+
+/* The version that introduced each spelling, or 0 for the oldest ones. */
+static const int since[ARRAY_SIZE(spellings)] = {
+#define VERB_SINCE(NAME, version)	[VERB_##NAME] = (version),
+#define VERB_FORMERLY(NAME, name)
+#include <drover/tables/verbs.def>
+#undef VERB
+};
+
 /* Abbreviations that became ambiguous but are kept for compatibility. */
 static const struct {
 	const char	*word;
@@ -31,9 +53,9 @@ static const struct {
 enum fit { FIT_NONE, FIT_SHORT, FIT_WHOLE };
 
 static int
-count_words(const struct verb *verb)
+count_words(const char *name)
 {
-	return strchr(verb->name, ' ') != NULL ? 2 : 1;
+	return strchr(name, ' ') != NULL ? 2 : 1;
 }
 
 static enum fit
@@ -49,40 +71,44 @@ match_word(const char *word, const char *part)
 
 /* Score the match of all words; the first counts double. 0 means no match. */
 static int
-match_verb(const struct verb *verb, char *const *words)
+match_verb(const char *name, char *const *words)
 {
-	int first = (int)match_word(words[0], verb->name), second;
+	int first = (int)match_word(words[0], name), second;
 
-	if (first == FIT_NONE || count_words(verb) == 1)
+	if (first == FIT_NONE || count_words(name) == 1)
 		return 2 * first;
-	second = (int)match_word(words[1], strchr(verb->name, ' ') + 1);
+	second = (int)match_word(words[1], strchr(name, ' ') + 1);
 	return second == FIT_NONE ? 0 : 2 * first + second;
 }
 
 /*
- * Find the best-matching verbs that have count words. List them in names, as in
- * "node, nodes", and return their number.
+ * Find the oldest of the best-matching verbs that have count words.  List them
+ * in names, as in "node, nodes", and return their number.
  */
 static int
 find_candidates(int count, char *const *words, const struct verb **found,
     char *names, size_t size)
 {
-	int best = 0, several = 0, fit;
+	int best = 0, oldest = 0, several = 0, fit;
 	size_t i, length = 0;
 
-	for (i = 0; i < VERBS; i++) {
-		fit = count_words(&verbs[i]) == count ?
-		    match_verb(&verbs[i], words) : 0;
-		if (fit == 0 || fit < best)
+	for (i = 0; i < ARRAY_SIZE(spellings); i++) {
+		const struct spelling *spelling = &spellings[i];
+
+		fit = count_words(spelling->name) == count ?
+		    match_verb(spelling->name, words) : 0;
+		if (fit == 0 || fit < best ||
+		    (fit == best && since[i] > oldest))
 			continue;
-		if (fit > best) {
+		if (fit > best || since[i] < oldest) {
 			best = fit;
+			oldest = since[i];
 			several = 0;
 			length = 0;
 		}
-		*found = &verbs[i];
+		*found = &verbs[spelling->verb];
 		length += (size_t)snprintf(names + length, size - length,
-		    "%s%s", several++ > 0 ? ", " : "", verbs[i].name);
+		    "%s%s", several++ > 0 ? ", " : "", spelling->name);
 	}
 	return several;
 }
@@ -105,7 +131,7 @@ starts_two_word_verb(const char *word)
 	size_t i;
 
 	for (i = 0; i < VERBS; i++)
-		if (count_words(&verbs[i]) > 1 &&
+		if (count_words(verbs[i].name) > 1 &&
 		    match_word(word, verbs[i].name) != FIT_NONE)
 			return true;
 	return false;

@@ -496,7 +496,7 @@ role_lacks_names(const struct cluster_state *model, size_t seats,
 	}
 	if (other == NULL || filled >= seats || !role_is_closed(model))
 		return false;
-	snprintf(advice, ROLE_ADVICE_BYTES, "droverctl cluster seat %s "
+	snprintf(advice, ROLE_ADVICE_BYTES, "droverctl cluster role %s "
 	    "member # %zu of %zu seats can be filled", other->name, filled,
 	    seats);
 	return true;

@@ -346,7 +346,7 @@ advise_zone(const struct cluster *cluster, const char *name, const char *why)
 	node->zone_told = true;
 	snprintf(object, sizeof(object), "node/%.64s", name);
 	event_emit(cluster->sink, EVENT_SEAT_ZONE, object,
-	    "droverctl cluster seat %s member # %s", name, why);
+	    "droverctl cluster role %s member # %s", name, why);
 }
 
 /* Advise nominating more members, once each time that becomes necessary. */

@@ -41,7 +41,7 @@ done
 run_node n4
 await 30 "n4 believes n3" is_up n4 n3
 # If n4 accepted the log of n3, it would be bound to that cluster.
-ctl n3 cluster seat n4 auto >/dev/null || fail "n3 knows no n4"
+ctl n3 cluster role n4 auto >/dev/null || fail "n3 knows no n4"
 await 40 "n3 offers its log" grep -q 'too few members' "$work/n3.log"
 
 run_node n1
@@ -54,7 +54,7 @@ await 10 "the members have it" has n1 notes \
     'any(.notes[]; .text == "back again")'
 
 # n4 must not announce the epoch of n3 when it becomes a member.
-ctl n1 cluster seat n4 auto >/dev/null || fail "n4 gets no seat"
+ctl n1 cluster role n4 auto >/dev/null || fail "n4 gets no seat"
 await 60 "n4 votes" members n1 voter 3
 await 20 "n4 has the log" members n4 voter 3
 ! grep 'abandoning the local\|recovered cluster' "$work"/n[12].log ||

@@ -26,25 +26,25 @@ node_lines='  zone: b'
 join_node n3 "${few[@]}"
 await 40 "the zone of n3 is told" has n1 events 'any(.events[];
     .kind == "seat.zone" and .object == "node/n3" and
-    (.text | startswith("droverctl cluster seat n3 member # ")))'
+    (.text | startswith("droverctl cluster role n3 member # ")))'
 [ "$(kind_of n3)" = plain ] || fail "n3 has the seat of another"
 is_refused n3 || fail "root on n3 is admin: $(cat "$work/out")"
 
 # Naming the first member also names all current members.
-ctl n3 cluster seat n1 member >"$work/out" 2>&1 && fail "n3 names n1"
-ctl n1 cluster seat n1 member >"$work/out" ||
+ctl n3 cluster role n1 member >"$work/out" 2>&1 && fail "n3 names n1"
+ctl n1 cluster role n1 member >"$work/out" ||
     fail "n1 is not named: $(cat "$work/out")"
 has n1 cluster/status '.state.named == "n1 n2"' ||
     fail "not told who was named: $(ctl n1 cluster)"
 stop_node n2
 ctl n1 cluster remove n2 --force n2 >"$work/out" || fail "n2 stays"
-free='droverctl cluster seat n3 member # 1 of 2 seats can be filled'
+free='droverctl cluster role n3 member # 1 of 2 seats can be filled'
 await 20 "the free seat is told" has n1 events \
     "any(.events[]; .kind == \"seat.free\" and .text == \"$free\")"
 ctl n1 cluster | grep -qF "$free" || fail "not shown: $(ctl n1 cluster)"
 join_node n4 "${few[@]}"
 is_refused n4 || fail "root on n4 is admin: $(cat "$work/out")"
-ctl n1 cluster seat n4 member >"$work/out" || fail "n4 is not named"
+ctl n1 cluster role n4 member >"$work/out" || fail "n4 is not named"
 # n3 has been up longer, but was not named.
 await 60 "n4 stands by" members n1 standby 1
 [ "$(kind_of n4) $(kind_of n3)" = 'standby plain' ] ||

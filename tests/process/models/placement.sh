@@ -98,5 +98,5 @@ holds n2 Own || fail 'n2 does not hold it'
 ctl n1 model want own 0 >/dev/null
 approve idle n2 model.unload model.load
 lacks n2 Own || fail 'n2 holds it still'
-ctl n1 model unwant Own:latest >/dev/null
+ctl n1 model unmanage Own:latest >/dev/null
 has n1 placements '.placements == []' || fail "$(ctl n1 placements)"

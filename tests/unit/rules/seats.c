@@ -275,7 +275,7 @@ undesignated_nodes_reported(void)
 	CU_ASSERT_FALSE(role_lacks_names(model, 3, ROLE_UP_MS - 1, advice));
 	CU_ASSERT_FALSE(role_lacks_names(model, 2, ROLE_UP_MS, advice));
 	CU_ASSERT_TRUE(role_lacks_names(model, 3, ROLE_UP_MS, advice));
-	CU_ASSERT_STRING_EQUAL(advice, "droverctl cluster seat n4 member # "
+	CU_ASSERT_STRING_EQUAL(advice, "droverctl cluster role n4 member # "
 	    "2 of 3 seats can be filled");
 	/* A designated node that stays down leaves a vacancy. */
 	n2->state = NODE_DOWN;
