@@ -7,13 +7,13 @@
 #include "api/act.h"
 #include "api/body.h"
 #include "api/pass.h"
+#include "api/reply_detail.h"
 #include "api/resources.h"
 #include "api/rights.h"
 #include "api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/kind.h"
-#include "text/guard_text.h"
 
 static void
 act_free(struct act *act)
@@ -31,34 +31,13 @@ refuse(struct act *act, enum reply reply, const char *detail)
 	act_free(act);
 }
 
-/* Format the detail of a result, such as "node n1: have 0, need 1". */
-static void
-describe(const struct rules_result *result, char *text, size_t size)
-{
-	char reason[GUARD_TEXT_BYTES];
-
-	if (result->reply == REPLY_GUARDED)
-		snprintf(text, size, "%s: %s", result->subject,
-		    guard_text(result->subject, result->have, result->need,
-		    reason));
-	else if (result->reply == REPLY_NO_REASON)
-		str_copy(text, size, result->have == 0 ?
-		    "none was given" : "the one given is too short");
-	else if (result->have == 0 && result->need == 0)
-		str_copy(text, size, result->subject);
-	else
-		snprintf(text, size, "%s%shave %lld, need %lld",
-		    result->subject, result->subject[0] != '\0' ? ": " : "",
-		    (long long)result->have, (long long)result->need);
-}
-
 static json_t *
 result_object(const struct rules_result *result)
 {
 	char detail[FIELDS_DETAIL_BYTES];
 	const struct reply_row *row = reply_find(result->reply);
 
-	describe(result, detail, sizeof(detail));
+	reply_detail(result, detail, sizeof(detail));
 	return json_pack("{s:i, s:s, s:s, s:s, s:s, s:I, s:I}",
 	    "number", row->number, "name", row->name, "text", row->text,
 	    "detail", detail, "subject", result->subject,
@@ -127,7 +106,7 @@ done(void *context, const struct api_outcome *outcome)
 		pass_on(exchange);
 		return;
 	}
-	describe(&outcome->result, act->detail, sizeof(act->detail));
+	reply_detail(&outcome->result, act->detail, sizeof(act->detail));
 	if (act->entry.kind == ENTRY_CLUSTER_REKEY && reply_is_done(reply))
 		reply = (int)act_rekey(act, outcome->result.repeated,
 		    act->detail);

@@ -1,0 +1,85 @@
+#include <stdio.h>
+#include <string.h>
+
+#include "api/reply_detail.h"
+#include "lib/str.h"
+#include "text/guard_text.h"
+
+static void
+describe_field(const char *field, long long have, long long need, char *text,
+    size_t size)
+{
+	if (have > need && (str_has_suffix(field, ", bytes") ||
+	    strcmp(field, "text") == 0))
+		snprintf(text, size, "%.*s is %lld bytes long (limit %lld)",
+		    (int)strcspn(field, ","), field, have, need);
+	else if (strcmp(field, "copies") == 0 && have < need)
+		snprintf(text, size, "copies: the maximum of %lld is below the "
+		    "minimum of %lld", have, need);
+}
+
+void
+reply_detail(const struct rules_result *result, char *text, size_t size)
+{
+	const char *subject = result->subject;
+	long long have = result->have, need = result->need;
+	char reason[GUARD_TEXT_BYTES];
+
+	/* For most replies, the two numbers would mean nothing to a person. */
+	str_copy(text, size, subject);
+	if (result->reply == REPLY_NO_REASON)
+		str_copy(text, size, have == 0 ? "none was given" :
+		    "the one given is too short");
+	else if (result->reply == REPLY_GUARDED)
+		snprintf(text, size, "%s: %s", subject,
+		    guard_text(subject, have, need, reason));
+	if (have == 0 && need == 0)
+		return;
+	switch (result->reply) {
+	case REPLY_OK:
+		if (strcmp(subject, "approvals") == 0)
+			snprintf(text, size, "%lld of %lld approvals", have,
+			    need);
+		break;
+	case REPLY_BAD_FIELD:
+		describe_field(subject, have, need, text, size);
+		break;
+	case REPLY_LIMIT:
+		snprintf(text, size, "%s: %lld exist, and the limit is %lld",
+		    subject, have, need);
+		break;
+	case REPLY_LEVEL_TOO_LOW:
+		snprintf(text, size, "%s needs level %lld, but the cluster has "
+		    "level %lld", subject, need, have);
+		break;
+	case REPLY_LEVEL_DOWN:
+		snprintf(text, size, "the cluster has level %lld", need);
+		break;
+	case REPLY_LEVEL_UNSUPPORTED:
+		snprintf(text, size, "it supports only level %lld", have);
+		break;
+	case REPLY_IN_FLIGHT:
+		snprintf(text, size, "%lld on %s", have, subject);
+		break;
+	case REPLY_PLANNED:
+		snprintf(text, size, "%s%splan %lld", subject,
+		    subject[0] != '\0' ? ": " : "", have);
+		break;
+	case REPLY_VOTER_NEEDED:
+		snprintf(text, size, "a quorum needs %lld voters, and %lld "
+		    "would remain", need, have);
+		break;
+	case REPLY_STALE_FACTS:
+		str_copy(text, size, "try again");
+		break;
+	case REPLY_NO_FAULT:
+	case REPLY_NO_HOLD:
+	case REPLY_NO_NOTE:
+	case REPLY_NO_PLAN:
+	case REPLY_NO_PREDICTION:
+		snprintf(text, size, "%lld", have);
+		break;
+	default:
+		break;
+	}
+}
