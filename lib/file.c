@@ -4,6 +4,8 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,34 +31,87 @@ file_sync_name(const char *path)
 	return error;
 }
 
-static int
-write_piece(int file, const struct file_piece *piece)
+ssize_t
+file_read_all(int file, void *bytes, size_t size)
 {
-	const char *bytes = piece->bytes;
-	size_t left = piece->length;
+	size_t length = 0;
+	ssize_t got = 1;
+
+	while (length < size && got != 0) {
+		got = read(file, (char *)bytes + length, size - length);
+		if (got > 0)
+			length += (size_t)got;
+		else if (got == -1 && errno != EINTR)
+			return -errno;
+	}
+	return (ssize_t)length;
+}
+
+int
+file_write_all(int file, const void *bytes, size_t length)
+{
+	size_t done = 0;
 	ssize_t written;
 
-	while (left > 0) {
-		written = write(file, bytes, left);
-		if (written == -1 && errno == EINTR)
-			continue;
-		if (written <= 0)
+	while (done < length) {
+		written = write(file, (const char *)bytes + done,
+		    length - done);
+		if (written > 0)
+			done += (size_t)written;
+		else if (written == 0 || errno != EINTR)
 			return written == 0 ? -ENOSPC : -errno;
-		bytes += written;
-		left -= (size_t)written;
 	}
 	return 0;
 }
 
-static int
-write_all(int file, const struct file_piece *pieces, size_t count)
+int
+file_copy(int from, int to)
 {
+	char bytes[16384];
+	ssize_t length = 0;
 	int error = 0;
-	size_t i;
 
-	for (i = 0; error == 0 && i < count; i++)
-		error = write_piece(file, &pieces[i]);
-	return error;
+	while (error == 0 && (length = read(from, bytes, sizeof(bytes))) > 0)
+		error = file_write_all(to, bytes, (size_t)length);
+	return length < 0 ? -errno : error;
+}
+
+ssize_t
+file_read_text(const char *path, int flags, char *text, size_t size)
+{
+	int file = open(path, O_RDONLY | O_CLOEXEC | flags);
+	ssize_t length = file == -1 ? -1 : read(file, text, size - 1);
+
+	text[length > 0 ? length : 0] = '\0';
+	if (length == -1)
+		length = -errno;
+	if (file != -1)
+		close(file);
+	return length;
+}
+
+int
+file_read_line(const char *path, char *line, size_t size)
+{
+	ssize_t length = file_read_text(path, 0, line, size);
+
+	line[strcspn(line, "\n")] = '\0';
+	return length < 0 ? (int)length : 0;
+}
+
+ssize_t
+file_load(int file, size_t limit, void **bytes)
+{
+	struct stat status;
+
+	*bytes = NULL;
+	if (fstat(file, &status) != 0)
+		return -errno;
+	if ((size_t)status.st_size > limit)
+		return -EFBIG;
+	if ((*bytes = malloc((size_t)status.st_size + 1)) == NULL)
+		return -ENOMEM;
+	return file_read_all(file, *bytes, (size_t)status.st_size);
 }
 
 int
@@ -66,6 +121,7 @@ file_replace(const char *path, mode_t mode,
 	bool syncs = (flags & FILE_UNSYNCED) == 0;
 	char new[PATH_MAX];
 	int file, error;
+	size_t i;
 
 	if ((size_t)snprintf(new, sizeof(new), "%s+new", path) >= sizeof(new))
 		return -ENAMETOOLONG;
@@ -75,7 +131,9 @@ file_replace(const char *path, mode_t mode,
 	if (file == -1)
 		return -errno;
 	error = (flags & FILE_SHARED) != 0 && fchmod(file, mode) != 0 ?
-	    -errno : write_all(file, pieces, count);
+	    -errno : 0;
+	for (i = 0; error == 0 && i < count; i++)
+		error = file_write_all(file, pieces[i].bytes, pieces[i].length);
 	if (error == 0 && syncs && fsync(file) != 0)
 		error = -errno;
 	if (close(file) != 0 && error == 0)

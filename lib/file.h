@@ -1,6 +1,7 @@
 /*
- * Atomic replacement of small files.  After a crash, a file has either its old
- * or its new content.  All functions return 0 or a negative errno.
+ * Reading and writing whole files, and atomic replacement of small ones.
+ * Functions return a negative errno on failure.  Those of type int return 0 on
+ * success.
  */
 #ifndef DROVER_LIB_FILE_H
 #define DROVER_LIB_FILE_H
@@ -25,10 +26,30 @@ enum file_flag {
 	FILE_SHARED = 2
 };
 
+/* Read until the buffer is full or the file ends, and return the length. */
+ssize_t	file_read_all(int file, void *bytes, size_t size);
+int	file_write_all(int file, const void *bytes, size_t length);
+/* Copy the rest of one open file to another. */
+int	file_copy(int from, int to);
 /*
- * Replace the file at path with the concatenated pieces.  The temporary file
- * is path with the suffix "+new", which cannot collide with a node or backend
- * name.  A symbolic link of that name is not followed.
+ * Read the start of a small file, such as one in /proc, with a single read(),
+ * and return the length.  The text is NUL-terminated, and empty on failure.
+ * flags are additional flags for open().
+ */
+ssize_t	file_read_text(const char *path, int flags, char *text, size_t size);
+/* Like file_read_text(), but keep only the first line, without its newline. */
+int	file_read_line(const char *path, char *line, size_t size);
+/*
+ * Read a regular file into memory, and return the length or -EFBIG.  The
+ * caller frees *bytes, even on failure.
+ */
+ssize_t	file_load(int file, size_t limit, void **bytes);
+
+/*
+ * Replace the file at path with the concatenated pieces.  After a crash, it has
+ * either its old or its new content.  The temporary file is path with the
+ * suffix "+new", which cannot collide with a node or backend name.  A symbolic
+ * link of that name is not followed.
  */
 int	file_replace(const char *path, mode_t mode,
 	    const struct file_piece *pieces, size_t count,

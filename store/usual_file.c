@@ -1,6 +1,7 @@
 #include "store/usual_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,24 +44,17 @@ usual_file_read(const char *state, const char *node, const char *ending,
     void **bytes, size_t *length)
 {
 	char path[PATH_MAX];
-	struct stat status;
-	FILE *stream;
-	int error = 0;
+	ssize_t got;
+	int file;
 
 	*bytes = NULL;
 	path_of(path, state, node, ending);
-	stream = fopen(path, "re");
-	if (stream == NULL)
+	if ((file = open(path, O_RDONLY | O_CLOEXEC)) == -1)
 		return -errno;
-	if (fstat(fileno(stream), &status) != 0 ||
-	    status.st_size > (off_t)BASELINES_BYTES_MAX)
-		error = -EFBIG;
-	else if ((*bytes = malloc((size_t)status.st_size + 1)) == NULL)
-		error = -ENOMEM;
-	else
-		*length = fread(*bytes, 1, (size_t)status.st_size, stream);
-	fclose(stream);
-	return error;
+	got = file_load(file, BASELINES_BYTES_MAX, bytes);
+	close(file);
+	*length = got < 0 ? 0 : (size_t)got;
+	return got < 0 ? (int)got : 0;
 }
 
 void

@@ -139,15 +139,9 @@ offline_read(const struct offline *offline, const char *name, char *line,
     size_t size)
 {
 	char path[PATH_MAX];
-	FILE *file;
 
 	snprintf(path, sizeof(path), "%s/%s", offline->directory, name);
-	file = fopen(path, "re");
-	if (file == NULL || fgets(line, (int)size, file) == NULL)
-		line[0] = '\0';
-	if (file != NULL)
-		fclose(file);
-	line[strcspn(line, "\n")] = '\0';
+	(void)file_read_line(path, line, size);
 }
 
 int

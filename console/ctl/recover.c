@@ -13,6 +13,7 @@
 #include "act.h"
 #include "cluster/recovery.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/str.h"
 #include "offline.h"
 #include "person.h"
@@ -54,16 +55,13 @@ report_error(int error, const struct consensus_text *complaint)
 static int
 read_id(struct recovering *recovering)
 {
-	char path[PATH_MAX + 4], text[32] = "";
-	FILE *file;
+	char path[PATH_MAX + 4], text[32];
+	int error;
 
 	snprintf(path, sizeof(path), "%s/id", recovering->directory);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return offline_complain(path, errno);
-	if (fgets(text, sizeof(text), file) != NULL)
-		recovering->id = strtoull(text, NULL, 16);
-	fclose(file);
+	if ((error = file_read_line(path, text, sizeof(text))) != 0)
+		return offline_complain(path, -error);
+	recovering->id = strtoull(text, NULL, 16);
 	return recovering->id != 0 ? 0 : offline_complain(path, EILSEQ);
 }
 

@@ -8,24 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/file.h"
 #include "options.h"
-
-static int
-write_all(int descriptor, const char *bytes, size_t length)
-{
-	ssize_t done;
-
-	while (length > 0) {
-		done = write(descriptor, bytes, length);
-		if (done == -1 && errno != EINTR)
-			return -errno;
-		if (done > 0) {
-			bytes += done;
-			length -= (size_t)done;
-		}
-	}
-	return 0;
-}
 
 /* Write a temporary file in the same directory, then rename it to path. */
 static int
@@ -41,7 +25,7 @@ replace_file(const char *path, const void *bytes, size_t length, mode_t mode)
 	    mode);
 	if (descriptor == -1)
 		return -errno;
-	error = write_all(descriptor, bytes, length);
+	error = file_write_all(descriptor, bytes, length);
 	if (close(descriptor) != 0 && error == 0)
 		error = -errno;
 	if (error == 0 && rename(temporary, path) != 0)
@@ -58,7 +42,7 @@ save_whole(const char *path, const void *bytes, size_t length, mode_t mode)
 	int error;
 
 	if (strcmp(path, "-") == 0)
-		error = write_all(STDOUT_FILENO, bytes, length);
+		error = file_write_all(STDOUT_FILENO, bytes, length);
 	else if (stat(path, &status) == 0 && !S_ISREG(status.st_mode))
 		error = -EEXIST;
 	else

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "collect/process_table.h"
+#include "lib/file.h"
 
 int
 holder_holds(int pid, uint64_t inode)
@@ -79,16 +80,9 @@ void
 holder_name(int pid, char name[HOLDER_NAME_BYTES])
 {
 	char path[64];
-	FILE *stream;
 
-	name[0] = '\0';
 	snprintf(path, sizeof(path), "/proc/%d/comm", pid);
-	stream = pid > 0 ? fopen(path, "re") : NULL;
-	if (stream == NULL)
-		return;
-	if (fgets(name, HOLDER_NAME_BYTES, stream) != NULL)
-		name[strcspn(name, "\n")] = '\0';
-	fclose(stream);
+	(void)file_read_line(path, name, HOLDER_NAME_BYTES);
 }
 
 bool

@@ -11,24 +11,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/file.h"
+
 size_t
 process_read_file(int pid, const char *name, char *text, size_t size)
 {
 	ssize_t length;
 	char path[96];
-	int fd;
 
-	text[0] = '\0';
 	snprintf(path, sizeof(path), "/proc/%d/%s", pid, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	length = read(fd, text, size - 1);
-	close(fd);
-	if (length <= 0)
-		return 0;
-	text[length] = '\0';
-	return (size_t)length;
+	length = file_read_text(path, 0, text, size);
+	return length < 0 ? 0 : (size_t)length;
 }
 
 bool

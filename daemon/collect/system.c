@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "collect/host.h"
+#include "lib/file.h"
 
 /* Copy the value of KEY="value" up to the closing quote or line end. */
 static bool
@@ -48,21 +49,10 @@ static bool
 read_os_release(const char *root, const char *file, char *text, size_t size)
 {
 	char path[PATH_MAX];
-	ssize_t length;
-	int fd;
 
-	if (snprintf(path, sizeof(path), "%s%s", root, file) >=
-	    (int)sizeof(path))
-		return false;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	if (fd < 0)
-		return false;
-	length = read(fd, text, size - 1);
-	close(fd);
-	if (length <= 0)
-		return false;
-	text[length] = '\0';
-	return true;
+	return snprintf(path, sizeof(path), "%s%s", root, file) <
+	    (int)sizeof(path) &&
+	    file_read_text(path, O_NONBLOCK, text, size) > 0;
 }
 
 static void

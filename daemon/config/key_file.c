@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/file.h"
+
 #define BLANKS	" \t\r\n"
 
 /* Keep the first word.  It must be printable ASCII to be valid in a header. */
@@ -30,22 +32,14 @@ int
 key_file_read(const char *path, char key[KEY_FILE_BYTES])
 {
 	ssize_t length;
-	int fd, error;
+	int error;
 
 	key[0] = '\0';
 	if (path[0] == '\0')
 		return 0;
 	/* O_NONBLOCK avoids blocking on a FIFO that has no writer. */
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (fd == -1)
-		return -errno;
-	length = read(fd, key, KEY_FILE_BYTES - 1);
-	error = length < 0 ? -errno : 0;
-	close(fd);
-	if (error == 0) {
-		key[length] = '\0';
-		error = keep_first_word(key);
-	}
+	length = file_read_text(path, O_NONBLOCK, key, KEY_FILE_BYTES);
+	error = length < 0 ? (int)length : keep_first_word(key);
 	if (error != 0)
 		explicit_bzero(key, KEY_FILE_BYTES);
 	return error;

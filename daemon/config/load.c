@@ -9,6 +9,7 @@
 #include "config/document.h"
 #include "config/rules.h"
 #include "config/value.h"
+#include "lib/file.h"
 
 #define BYTE_ORDER_MARK	"\xef\xbb\xbf"
 
@@ -61,21 +62,13 @@ read_file(int fd, size_t *length)
 
 	if (text == NULL)
 		return NULL;
-	*length = 0;
-	do {
-		count = read(fd, text + *length,
-		    CONFIG_FILE_BYTES_MAX + 1 - *length);
-		if (count > 0)
-			*length += (size_t)count;
-		if (*length > CONFIG_FILE_BYTES_MAX) {
-			errno = EFBIG;
-			count = -1;
-		}
-	} while (count > 0 || (count < 0 && errno == EINTR));
-	if (count != 0) {
+	count = file_read_all(fd, text, CONFIG_FILE_BYTES_MAX + 1);
+	if (count < 0 || count > CONFIG_FILE_BYTES_MAX) {
 		free(text);
+		errno = count < 0 ? (int)-count : EFBIG;
 		return NULL;
 	}
+	*length = (size_t)count;
 	/*
 	 * Freeing the full-size buffer would raise malloc's mmap threshold.
 	 * Smaller tables would then come from the heap, where clearing them

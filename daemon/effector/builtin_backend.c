@@ -21,6 +21,7 @@
 #include "effector/spread_status.h"
 #include "effector/supervised.h"
 #include "http/http_url.h"
+#include "lib/spawn.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "rules/plan.h"
@@ -335,50 +336,27 @@ restart_command(const struct builtin_case *asked,
 }
 
 static pid_t
-run(char *const words[])
+run(char *const words[], int output)
 {
-	pid_t pid = fork();
-
-	if (pid == 0) {
-		execvp(words[0], words);
-		_exit(127);
-	}
-	return pid;
-}
-
-/* Wait for a child.  Returns its exit status, or -1 if it was signalled. */
-static int
-wait_for(pid_t pid)
-{
-	int status;
-
-	if (pid <= 0 || waitpid(pid, &status, 0) != pid)
-		return -1;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+	return spawn_program(&(struct spawn_options){ .argv = words },
+	    SPAWN_INHERIT, output, SPAWN_INHERIT);
 }
 
 /* Read the start of a program's output, or "" if it cannot be run. */
 static void
 read_output(char *const words[], char *text, size_t size)
 {
-	int ends[2], status;
-	ssize_t got = 0;
+	int ends[2];
+	ssize_t got;
 	pid_t pid;
 
 	text[0] = '\0';
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return;
-	pid = fork();
-	if (pid == 0) {
-		if (dup2(ends[1], STDOUT_FILENO) != -1)
-			execvp(words[0], words);
-		_exit(127);
-	}
+	pid = run(words, ends[1]);
 	close(ends[1]);
-	if (pid != -1) {
-		got = read(ends[0], text, size - 1);
-		(void)waitpid(pid, &status, 0);
-	}
+	got = read(ends[0], text, size - 1);
+	(void)spawn_wait(pid);
 	close(ends[0]);
 	text[got > 0 ? got : 0] = '\0';
 }
@@ -396,7 +374,7 @@ kill_hung_unit(char *scope, char *unit)
 
 	read_output(show, state, sizeof(state));
 	if (strncmp(state, "deactivating", 12) == 0)
-		(void)wait_for(run(end));
+		(void)spawn_wait(run(end, SPAWN_INHERIT));
 }
 
 /* Restart a unit, and return the exit status of systemctl. */
@@ -406,12 +384,12 @@ restart_by_systemd(char *scope, char *unit)
 	char *words[] = { (char *)"systemctl", scope, (char *)"restart",
 		(char *)"--", unit, NULL };
 	struct supervised_child child;
-	pid_t pid = run(words);
+	pid_t pid = run(words, SPAWN_INHERIT);
 
 	if (pid > 0 && supervised_of_pid(&child, pid) == 0 &&
 	    !supervised_ends(&child, UNIT_GRACE_MS))
 		kill_hung_unit(scope, unit);
-	return wait_for(pid);
+	return spawn_wait(pid);
 }
 
 static int

@@ -179,26 +179,12 @@ replay(struct journal *journal, const char *bytes, size_t length)
 static int
 read_all(int fd, char **bytes, size_t *length)
 {
-	struct stat status;
-	ssize_t got;
+	void *loaded;
+	ssize_t got = file_load(fd, JOURNAL_BYTES_MAX, &loaded);
 
-	*bytes = NULL;
-	*length = 0;
-	if (fstat(fd, &status) != 0)
-		return -errno;
-	if (status.st_size > JOURNAL_BYTES_MAX)
-		return -EFBIG;
-	*bytes = malloc((size_t)status.st_size + 1);
-	if (*bytes == NULL)
-		return -ENOMEM;
-	while (*length < (size_t)status.st_size) {
-		got = read(fd, *bytes + *length,
-		    (size_t)status.st_size - *length);
-		if (got <= 0)
-			return got < 0 ? -errno : -EIO;
-		*length += (size_t)got;
-	}
-	return 0;
+	*bytes = loaded;
+	*length = got < 0 ? 0 : (size_t)got;
+	return got < 0 ? (int)got : 0;
 }
 
 static int

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "lib/spawn.h"
 #include "text.h"
 
 #define CURSOR_LINE	"-- cursor: "
@@ -168,9 +169,9 @@ select_unit(const struct log_source *source, char *words[], char terms[3][600])
 	words[3] = terms[1];
 }
 
-/* Exec journalctl, which is killed if this process exits. */
-static void
-become_journalctl(const struct log_source *source, size_t limit,
+/* Start journalctl, which is killed if this process exits. */
+static pid_t
+start_journalctl(const struct log_source *source, size_t limit,
     const char *after, int output)
 {
 	char terms[3][600], lines[32], cursor[LOG_CURSOR_BYTES + 32];
@@ -178,19 +179,14 @@ become_journalctl(const struct log_source *source, size_t limit,
 		(char *)"--no-pager", (char *)"--no-hostname",
 		(char *)"--output=short-iso", (char *)"--show-cursor", lines };
 	size_t count = 7;
-	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
 	snprintf(lines, sizeof(lines), "--lines=%zu", limit);
 	snprintf(cursor, sizeof(cursor), "--after-cursor=%s", after);
 	if (after[0] != '\0')
 		words[count++] = cursor;
 	select_unit(source, words + count, terms);
-	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (null != -1 && dup2(null, STDIN_FILENO) != -1 &&
-	    dup2(output, STDOUT_FILENO) != -1 &&
-	    dup2(null, STDERR_FILENO) != -1)
-		execvp(words[0], words);
-	_exit(127);
+	return spawn_program(&(struct spawn_options){ .argv = words,
+	    .dies_with_parent = true }, SPAWN_NULL, output, SPAWN_NULL);
 }
 
 /*
@@ -232,7 +228,7 @@ static int
 run_journalctl(struct log_tail *tail, const struct log_source *source,
     size_t limit, const char *after, bool *dropped)
 {
-	int ends[2], status = -1;
+	int ends[2];
 	FILE *stream;
 	pid_t pid;
 
@@ -241,14 +237,11 @@ run_journalctl(struct log_tail *tail, const struct log_source *source,
 	if (pipe2(ends, O_CLOEXEC) != 0 ||
 	    (stream = fdopen(ends[0], "r")) == NULL)
 		return -1;
-	pid = fork();
-	if (pid == 0)
-		become_journalctl(source, limit, after, ends[1]);
+	pid = start_journalctl(source, limit, after, ends[1]);
 	close(ends[1]);
 	*dropped = parse_journal(tail, stream);
 	fclose(stream);
-	return pid > 0 && waitpid(pid, &status, 0) == pid &&
-	    WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+	return spawn_wait(pid);
 }
 
 static bool

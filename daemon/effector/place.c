@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "effector/journal.h"
+#include "lib/file.h"
 #include "process/log.h"
 
 #define FORMERS_MAX	100
@@ -59,19 +60,16 @@ static void
 keep_journal(int former, int place)
 {
 	int from = open_journal(former), to;
-	char bytes[16384];
-	ssize_t length;
 
 	if (from == -1)
 		return;
 	to = openat(place, "journal", O_WRONLY | O_CREAT | O_EXCL |
 	    O_CLOEXEC, 0600);
-	while (to != -1 && (length = read(from, bytes, sizeof(bytes))) > 0)
-		if (write(to, bytes, (size_t)length) != length)
-			break;
-	close(from);
-	if (to != -1)
+	if (to != -1) {
+		(void)file_copy(from, to);
 		close(to);
+	}
+	close(from);
 }
 
 /* Rename the directory to NAME.former.N.  Returns 0 or a negative errno. */

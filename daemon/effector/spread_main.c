@@ -26,6 +26,7 @@
 #include "effector/spread_status.h"
 #include "effector/spread_tunnel.h"
 #include "lib/clock.h"
+#include "lib/spawn.h"
 #include "lib/str.h"
 #include "process/child_configuration.h"
 #include "process/command_line.h"
@@ -96,36 +97,40 @@ set_status(struct keeper *keeper, const char *prefix, const char *text)
 	(void)spread_status_write(keeper->runtime, keeper->name, status);
 }
 
+static int
+become_runner(const void *runner)
+{
+	return runner_become(runner);
+}
+
 /*
  * Run the command with extra arguments.  Its stdout is redirected to "output"
- * unless that is -1.
+ * unless that is SPAWN_INHERIT.  Returns -1 on failure.
  */
 static pid_t
 spawn(const struct keeper *keeper, const char *command,
     const char *const *more, int output)
 {
 	char *words[COMMAND_WORDS_MAX + 1 + MORE_WORDS_MAX];
-	pid_t parent = getpid(), pid = fork();
-	sigset_t none;
-	int count;
+	const struct spawn_options options = { .argv = words,
+		.unblock_signals = true, .default_sigpipe = true,
+		.dies_with_parent = true, .prepare = become_runner,
+		.context = &keeper->runner };
+	int count = command_split(command, words);
+	pid_t pid;
 
-	if (pid != 0)
-		return pid;
-	count = command_split(command, words);
-	if (count < 0)
-		fatal(127, "its command cannot be read");
+	if (count < 0) {
+		log_warnx("cannot parse the backend's command");
+		return -1;
+	}
 	do
 		words[count++] = (char *)*more;
 	while (*more++ != NULL);
-	sigemptyset(&none);
-	if (sigprocmask(SIG_SETMASK, &none, NULL) == 0 &&
-	    signal(SIGPIPE, SIG_DFL) != SIG_ERR &&
-	    (errno = -runner_become(&keeper->runner)) == 0 &&
-	    prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
-	    (output == -1 || dup2(output, STDOUT_FILENO) != -1))
-		execvp(words[0], words);
-	log_warn("cannot run %s", words[0]);
-	_exit(127);
+	pid = spawn_program(&options, SPAWN_INHERIT, output, SPAWN_INHERIT);
+	if (pid < 0)
+		log_warnx("cannot run %s: %s", words[0], strerror(-pid));
+	free(words[0]);
+	return pid < 0 ? -1 : pid;
 }
 
 static void
@@ -237,7 +242,8 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 		set_status(keeper, "", "");
 		log_info("all members answer: %s", backend->spread);
 		server = spawn(keeper, backend->command,
-		    (const char *[]){ "--rpc", report.text, NULL }, -1);
+		    (const char *[]){ "--rpc", report.text, NULL },
+		    SPAWN_INHERIT);
 		ended = server == -1;
 	}
 	if (report.what != TUNNEL_READY)

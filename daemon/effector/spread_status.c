@@ -35,14 +35,10 @@ spread_status_read(const char *runtime, const char *backend,
 {
 	char path[PATH_MAX], bytes[SPREAD_STATUS_BYTES] = "";
 	ssize_t length, i;
-	int fd;
 
 	path_of(path, runtime, backend);
-	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	if (fd == -1)
-		return false;
-	length = read(fd, bytes, sizeof(bytes) - 1);
-	close(fd);
+	length = file_read_text(path, O_NOFOLLOW | O_NONBLOCK, bytes,
+	    sizeof(bytes));
 	if (length <= 0)
 		return false;
 	for (i = 0; i < length; i++)

@@ -16,6 +16,7 @@
 #include "effector/runner.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/spawn.h"
 #include "process/child.h"
 #include "process/command_line.h"
 #include "process/log.h"
@@ -40,17 +41,10 @@ read_boot(char boot[40])
 const char *
 supervised_stat(pid_t pid, char text[SUPERVISED_STAT_BYTES])
 {
-	size_t length;
-	FILE *stream;
-	char *at;
+	char path[32], *at;
 
-	snprintf(text, SUPERVISED_STAT_BYTES, "/proc/%d/stat", (int)pid);
-	stream = fopen(text, "re");
-	if (stream == NULL)
-		return NULL;
-	length = fread(text, 1, SUPERVISED_STAT_BYTES - 1, stream);
-	fclose(stream);
-	text[length] = '\0';
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
+	(void)file_read_text(path, 0, text, SUPERVISED_STAT_BYTES);
 	/* The command name in parentheses may contain any character. */
 	at = strrchr(text, ')');
 	return at == NULL ? NULL : at + 1;
@@ -233,53 +227,30 @@ open_log(const char *log)
 	    O_CLOEXEC, 0600);
 }
 
-/* Exec the server.  On failure, send errno through the close-on-exec pipe. */
-static void
-exec_server(const char *name, char *const words[], const struct runner *runner,
-    int log, int failed)
-{
-	int null = open("/dev/null", O_RDONLY | O_CLOEXEC), error;
-	sigset_t none;
-
-	sigemptyset(&none);
-	if (setsid() != -1 && null != -1 && dup2(null, 0) != -1 &&
-	    dup2(log, 1) != -1 && dup2(log, 2) != -1 &&
-	    sigprocmask(SIG_SETMASK, &none, NULL) == 0 &&
-	    setenv(CHILD_BACKEND_ENVIRONMENT, name, 1) == 0 &&
-	    (errno = -runner_become(runner)) == 0)
-		execvp(words[0], words);
-	error = errno;
-	if (write(failed, &error, sizeof(error)) != sizeof(error))
-		_exit(126);
-	_exit(127);
-}
+struct server_identity {
+	const char		*name;
+	const struct runner	*runner;
+};
 
 static int
-spawn(const char *name, char *const words[], const struct runner *runner,
-    int log, pid_t *pid)
+become_server(const void *context)
 {
-	int failed[2], error = 0;
+	const struct server_identity *server = context;
 
-	if (pipe2(failed, O_CLOEXEC) != 0)
-		return -errno;
-	*pid = fork();
-	if (*pid == 0)
-		exec_server(name, words, runner, log, failed[1]);
-	close(failed[1]);
-	if (*pid == -1)
-		error = errno;
-	else if (read(failed[0], &error, sizeof(error)) != sizeof(error))
-		error = 0;
-	close(failed[0]);
-	return -error;
+	return setenv(CHILD_BACKEND_ENVIRONMENT, server->name, 1) != 0 ?
+	    -errno : runner_become(server->runner);
 }
 
 int
 supervised_run(const char *directory, const char *name, char *const words[],
     const char *log, const struct runner *runner)
 {
-	int fd = open_log(log), error;
-	pid_t pid = 0;
+	const struct server_identity server = { name, runner };
+	const struct spawn_options options = { .argv = words,
+		.new_session = true, .unblock_signals = true,
+		.prepare = become_server, .context = &server };
+	int fd = open_log(log);
+	pid_t pid;
 
 	if (fd == -1)
 		return -errno;
@@ -287,9 +258,9 @@ supervised_run(const char *directory, const char *name, char *const words[],
 	if (runner->changes && fchown(fd, runner->identity.uid,
 	    runner->identity.gid) != 0)
 		log_warn("cannot change the owner of %s", log);
-	error = spawn(name, words, runner, fd, &pid);
+	pid = spawn_program(&options, SPAWN_NULL, fd, fd);
 	close(fd);
-	return error != 0 ? error : write_record(directory, name, pid);
+	return pid < 0 ? pid : write_record(directory, name, pid);
 }
 
 int

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "lib/file.h"
 #include "process/child.h"
 #include "process/grant.h"
 #include "process/log.h"
@@ -187,18 +188,6 @@ install_file(const struct lend *lend, const char *new, const char *path,
 }
 
 static int
-copy_bytes(int from, int to)
-{
-	char bytes[16384];
-	ssize_t length;
-
-	while ((length = read(from, bytes, sizeof(bytes))) > 0)
-		if (write(to, bytes, (size_t)length) != length)
-			return -ENOSPC;
-	return length < 0 ? -errno : 0;
-}
-
-static int
 copy_file(const struct lend *lend, const struct lent *lent, const char *path)
 {
 	int from, to, error;
@@ -210,7 +199,7 @@ copy_file(const struct lend *lend, const struct lent *lent, const char *path)
 	snprintf(new, sizeof(new), "%s.new", path);
 	to = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 	    0600);
-	error = to == -1 ? -errno : copy_bytes(from, to);
+	error = to == -1 ? -errno : file_copy(from, to);
 	close(from);
 	if (to != -1 && close(to) != 0 && error == 0)
 		error = -errno;

@@ -1,7 +1,6 @@
 #include "recorder/rrd_process.h"
 
 #include <errno.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/spawn.h"
 #include "parent/program.h"
 #include "store/series_rrd.h"
 
@@ -28,37 +28,23 @@ static struct {
 
 /* Start the helper.  Returns 0 or a positive errno. */
 static int
-spawn_helper(int input)
-{
-	char path[PROGRAM_PATH_BYTES], *words[] = { path, NULL };
-	posix_spawn_file_actions_t actions;
-	int error = posix_spawn_file_actions_init(&actions);
-
-	if (error != 0)
-		return error;
-	program_path(NULL, RRD_PROGRAM, path);
-	error = posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-	if (error == 0)
-		error = posix_spawn(&process.pid, path, &actions, NULL, words,
-		    environ);
-	posix_spawn_file_actions_destroy(&actions);
-	return error;
-}
-
-static int
 start_helper(void)
 {
-	int ends[2], error;
+	char path[PROGRAM_PATH_BYTES], *words[] = { path, NULL };
+	int ends[2];
+	pid_t pid;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
 		return errno;
-	error = spawn_helper(ends[1]);
+	program_path(NULL, RRD_PROGRAM, path);
+	pid = spawn_program(&(struct spawn_options){ .argv = words }, ends[1],
+	    SPAWN_INHERIT, SPAWN_INHERIT);
 	close(ends[1]);
-	if (error != 0) {
+	if (pid < 0) {
 		close(ends[0]);
-		process.pid = 0;
-		return error;
+		return -pid;
 	}
+	process.pid = pid;
 	process.socket = ends[0];
 	process.stays = process.used_ms != 0 &&
 	    clock_ms(CLOCK_MONOTONIC) - process.used_ms < OFTEN_MS;

@@ -12,22 +12,18 @@
 int
 pem_read(const char *path, char text[PEM_BYTES])
 {
-	int file = open(path, O_RDONLY | O_CLOEXEC), error = 0;
-	size_t length = 0;
-	ssize_t got = 0;
+	int file = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t length;
 
 	text[0] = '\0';
 	if (file == -1)
 		return -errno;
-	do {
-		length += (size_t)got;
-		got = read(file, text + length, PEM_BYTES - length);
-	} while (got > 0 && length + (size_t)got < PEM_BYTES);
-	if (got != 0)
-		error = got < 0 ? -errno : -EFBIG;
+	length = file_read_all(file, text, PEM_BYTES);
 	close(file);
-	text[error == 0 ? length : 0] = '\0';
-	return error;
+	if (length == PEM_BYTES)
+		length = -EFBIG;
+	text[length < 0 ? 0 : length] = '\0';
+	return length < 0 ? (int)length : 0;
 }
 
 int

@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +15,7 @@
 #include <unistd.h>
 
 #include "data/page_file.h"
+#include "lib/spawn.h"
 #include "text.h"
 
 #define PAGE_BYTES_MAX	(4 << 20)
@@ -89,56 +89,28 @@ read_all(int fd, int *length)
 	return text;
 }
 
-static int
-spawn_formatter(char *const *arguments, char *const *environment, int *fd,
-    pid_t *pid)
-{
-	posix_spawn_file_actions_t actions;
-	posix_spawnattr_t attributes;
-	sigset_t none;
-	int ends[2], error;
-
-	if (pipe2(ends, O_CLOEXEC) != 0)
-		return -errno;
-	sigemptyset(&none);
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY,
-	    0);
-	posix_spawn_file_actions_adddup2(&actions, ends[1], 1);
-	posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY,
-	    0);
-	posix_spawnattr_init(&attributes);
-	posix_spawnattr_setsigmask(&attributes, &none);
-	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-	error = posix_spawnp(pid, arguments[0], &actions, &attributes,
-	    arguments, environment);
-	posix_spawnattr_destroy(&attributes);
-	posix_spawn_file_actions_destroy(&actions);
-	close(ends[1]);
-	if (error != 0)
-		close(ends[0]);
-	else
-		*fd = ends[0];
-	return -error;
-}
-
 /* Run a command and return its output, or NULL if there is none. */
 static char *
 capture_output(char *const *arguments, char *const *environment, int *length)
 {
-	int fd = -1, status = 0;
+	const struct spawn_options options = { .argv = arguments,
+		.environment = environment, .unblock_signals = true };
 	char *text;
+	int ends[2];
 	pid_t pid;
 
-	if (spawn_formatter(arguments, environment, &fd, &pid) != 0 || fd < 0)
+	if (pipe2(ends, O_CLOEXEC) != 0)
 		return NULL;
-	text = read_all(fd, length);
-	close(fd);
+	pid = spawn_program(&options, SPAWN_NULL, ends[1], SPAWN_NULL);
+	close(ends[1]);
+	text = pid < 0 ? NULL : read_all(ends[0], length);
+	close(ends[0]);
+	if (pid < 0)
+		return NULL;
 	/* The child has closed its output or timed out, so terminate it. */
-	if (waitpid(pid, &status, WNOHANG) == 0) {
+	if (waitpid(pid, NULL, WNOHANG) == 0) {
 		kill(pid, SIGTERM);
-		while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-			;
+		(void)spawn_wait(pid);
 	}
 	if (*length == 0) {
 		free(text);

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -15,38 +14,10 @@
 #include "draw/term.h"
 #include "input/loop_parts.h"
 #include "input/settings.h"
+#include "lib/spawn.h"
 #include "view/peer_rows.h"
 
 #define SELF	"/proc/self/exe"
-
-extern char **environ;
-
-/* Spawn the console with default signal handling and stderr sent to "said". */
-static int
-spawn_console(pid_t *pid, char *const *arguments, int said)
-{
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attributes;
-	sigset_t none, usual;
-	int error;
-
-	sigemptyset(&none);
-	sigemptyset(&usual);
-	sigaddset(&usual, SIGPIPE);
-	posix_spawnattr_init(&attributes);
-	posix_spawn_file_actions_init(&files);
-	posix_spawnattr_setsigmask(&attributes, &none);
-	posix_spawnattr_setsigdefault(&attributes, &usual);
-	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK |
-	    POSIX_SPAWN_SETSIGDEF);
-	error = posix_spawn_file_actions_adddup2(&files, said, STDERR_FILENO);
-	if (error == 0)
-		error = posix_spawn(pid, SELF, &files, &attributes, arguments,
-		    environ);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attributes);
-	return error;
-}
 
 /* If the child is stopped, stop too, so that the shell regains control. */
 static void
@@ -66,9 +37,11 @@ wait_for_child(pid_t pid)
 static void
 run_console(struct loop *loop, char *const *arguments)
 {
+	const struct spawn_options options = { .file = SELF, .argv = arguments,
+		.unblock_signals = true, .default_sigpipe = true };
 	char said[UI_LINE_BYTES];
 	ssize_t length = 0;
-	int pipes[2], error;
+	int pipes[2];
 	pid_t pid;
 
 	if (pipe2(pipes, O_CLOEXEC | O_NONBLOCK) != 0) {
@@ -76,16 +49,16 @@ run_console(struct loop *loop, char *const *arguments)
 		return;
 	}
 	term_suspend(loop->term);
-	error = spawn_console(&pid, arguments, pipes[1]);
-	if (error == 0) {
+	pid = spawn_program(&options, SPAWN_INHERIT, SPAWN_INHERIT, pipes[1]);
+	if (pid > 0) {
 		wait_for_child(pid);
 		length = read(pipes[0], said, sizeof(said) - 1);
 	}
 	term_resume(loop->term);
 	close(pipes[0]);
 	close(pipes[1]);
-	if (error != 0)
-		ui_say(loop->ui, true, "%s: %s", SELF, strerror(error));
+	if (pid < 0)
+		ui_say(loop->ui, true, "%s: %s", SELF, strerror(-pid));
 	else if (length > 0) {
 		said[length] = '\0';
 		said[strcspn(said, "\n")] = '\0';

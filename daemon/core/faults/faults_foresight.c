@@ -59,17 +59,12 @@ faults_read_round_trips(struct faults *faults,
 static int
 load_state(struct faults *faults)
 {
-	unsigned char bytes[sizeof(struct foresight_image) + 1];
-	int descriptor = open(faults->file, O_RDONLY | O_CLOEXEC), error;
-	ssize_t length;
+	/* One extra byte reveals a file that is too long. */
+	char bytes[sizeof(struct foresight_image) + 2];
+	ssize_t length = file_read_text(faults->file, 0, bytes, sizeof(bytes));
 
-	if (descriptor < 0)
-		return -errno;
-	length = read(descriptor, bytes, sizeof(bytes));
-	error = length < 0 ? -errno : foresight_load(&faults->foresight, bytes,
-	    (size_t)length);
-	close(descriptor);
-	return error;
+	return length < 0 ? (int)length :
+	    foresight_load(&faults->foresight, bytes, (size_t)length);
 }
 
 void

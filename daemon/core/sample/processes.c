@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "core/sample/processes.h"
+#include "lib/file.h"
 #include "process/memory.h"
 
 /* Fields of /proc/PID/stat, counted from the one after the process name. */
@@ -85,19 +86,9 @@ static int
 read_stat(int32_t pid, char *text, size_t size)
 {
 	char path[32];
-	ssize_t length;
-	int fd;
 
 	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd == -1)
-		return -errno;
-	length = read(fd, text, size - 1);
-	close(fd);
-	if (length <= 0)
-		return -ENOENT;
-	text[length] = '\0';
-	return 0;
+	return file_read_text(path, 0, text, size) > 0 ? 0 : -ENOENT;
 }
 
 static void

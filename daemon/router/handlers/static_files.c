@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/engine/response.h"
@@ -80,18 +81,13 @@ open_below(const char *directory, char *path)
 static int
 read_file(struct thread_job *job, int file, size_t length)
 {
-	size_t done = 0;
-	ssize_t count = 1;
+	ssize_t count;
 
 	job->body = malloc(length + 1);
 	if (job->body == NULL)
 		return 503;
-	while (done < length && count > 0) {
-		count = read(file, job->body + done, length - done);
-		if (count > 0)
-			done += (size_t)count;
-	}
-	job->length = done;
+	count = file_read_all(file, job->body, length);
+	job->length = count < 0 ? 0 : (size_t)count;
 	return count < 0 ? 500 : 200;
 }
 

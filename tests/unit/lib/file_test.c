@@ -1,8 +1,11 @@
-/* Check that small files are replaced atomically. */
+/* Test reading, copying and atomically replacing files. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -109,7 +112,77 @@ leftover_symlink_not_followed(void)
 	end();
 }
 
+static void
+small_files_are_read(void)
+{
+	char text[8] = "stale";
+
+	begin();
+	CU_ASSERT_EQUAL(file_read_text(path, 0, text, sizeof(text)), -ENOENT);
+	CU_ASSERT_STRING_EQUAL(text, "");
+	CU_ASSERT_EQUAL(file_read_line(directory, text, sizeof(text)), -EISDIR);
+	CU_ASSERT_EQUAL(file_save(path, 0600,
+	    &(struct file_piece){ "one\ntwo\nthree", 13 }, 1), 0);
+	CU_ASSERT_EQUAL(file_read_text(path, 0, text, sizeof(text)), 7);
+	CU_ASSERT_STRING_EQUAL(text, "one\ntwo");
+	CU_ASSERT_EQUAL(file_read_line(path, text, sizeof(text)), 0);
+	CU_ASSERT_STRING_EQUAL(text, "one");
+	CU_ASSERT_EQUAL(symlink(path, new), 0);
+	CU_ASSERT_EQUAL(file_read_text(new, O_NOFOLLOW, text, sizeof(text)),
+	    -ELOOP);
+	unlink(new);
+	end();
+}
+
+static void
+large_files_are_copied_and_loaded(void)
+{
+	static char bytes[40000];
+	int from = memfd_create("from", 0), to = memfd_create("to", 0);
+	int full = open("/dev/full", O_WRONLY);
+	void *loaded;
+	size_t i;
+
+	for (i = 0; i < sizeof(bytes); i++)
+		bytes[i] = (char)(i % 251);
+	CU_ASSERT_EQUAL(file_write_all(from, bytes, sizeof(bytes)), 0);
+	lseek(from, 0, SEEK_SET);
+	CU_ASSERT_EQUAL(file_copy(from, to), 0);
+	lseek(to, 0, SEEK_SET);
+	CU_ASSERT_EQUAL(file_load(to, sizeof(bytes) - 1, &loaded), -EFBIG);
+	CU_ASSERT_PTR_NULL(loaded);
+	CU_ASSERT_FATAL(file_load(to, sizeof(bytes), &loaded) == sizeof(bytes));
+	CU_ASSERT_EQUAL(memcmp(loaded, bytes, sizeof(bytes)), 0);
+	free(loaded);
+	lseek(from, 0, SEEK_SET);
+	CU_ASSERT_EQUAL(file_copy(from, full), -ENOSPC);
+	CU_ASSERT_EQUAL(file_copy(full, to), -EBADF);
+	close(from);
+	close(to);
+	close(full);
+}
+
+static void
+short_reads_are_joined(void)
+{
+	char text[8] = "";
+	int ends[2];
+
+	/* A read from a packet socket returns one packet at most. */
+	CU_ASSERT_FATAL(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) == 0);
+	CU_ASSERT_EQUAL(file_write_all(ends[1], "ab", 2), 0);
+	CU_ASSERT_EQUAL(file_write_all(ends[1], "cd", 2), 0);
+	close(ends[1]);
+	CU_ASSERT_EQUAL(file_read_all(ends[0], text, sizeof(text)), 4);
+	CU_ASSERT_STRING_EQUAL(text, "abcd");
+	close(ends[0]);
+}
+
 static const struct suite_test tests[] = {
+	{ "small files are read", small_files_are_read },
+	{ "large files are copied and loaded",
+	    large_files_are_copied_and_loaded },
+	{ "short reads are joined", short_reads_are_joined },
 	{ "only shared files override the umask",
 	    only_shared_files_override_umask },
 	{ "a leftover symlink is not followed", leftover_symlink_not_followed },
@@ -117,4 +190,4 @@ static const struct suite_test tests[] = {
 	{ "a failed write keeps the old file", failed_write_keeps_old_file },
 };
 
-SUITE_MAIN("store-durable", tests)
+SUITE_MAIN("lib-file", tests)
