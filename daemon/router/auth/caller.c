@@ -19,10 +19,12 @@
 #include <uv.h>
 
 #include "jwt/jwt.h"
+#include "lib/clock.h"
 #include "router/auth/origin.h"
 #include "router/auth/quota.h"
 #include "router/protocol/header.h"
 #include "rules/digest.h"
+#include "schedule/alias_list.h"
 #include "schedule/name.h"
 
 /* Tolerated clock skew between a token's issuer and this machine. */
@@ -336,6 +338,7 @@ admit_grant(struct callers *callers, const struct caller_claim *claim,
 		return refusal->status;
 	caller->key = grant;
 	caller->manages = grant->row.manage != 0;
+	caller->hosted = grant->row.hosted != 0;
 	caller->class = grant->row.class < SCHEDULE_CLASSES ?
 	    (enum schedule_class)grant->row.class : SCHEDULE_NORMAL;
 	return 0;
@@ -359,7 +362,8 @@ admit_key(struct callers *callers, const struct caller_claim *claim,
 	grant = quota_of_secret(&callers->grants, found);
 	if (!callers->informed)
 		*refusal = uninformed;
-	else if (grant != NULL) {
+	else if (grant != NULL &&
+	    !grant_is_replaced(grant, found, claim->came_ns)) {
 		str_copy(claim->caller->name, CALLER_NAME_BYTES,
 		    grant->row.name);
 		refusal->status = admit_grant(callers, claim, grant, now_ms,
@@ -472,7 +476,7 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 		return 0;
 	caller->class = SCHEDULE_NORMAL;
 	caller->key = NULL;
-	caller->manages = caller->local = false;
+	caller->manages = caller->local = caller->hosted = false;
 	origin_text(caller->address, caller->name, sizeof(caller->name));
 	terms = acquire_terms(callers, caller->address, &here);
 	if (credential.length > sizeof(CALLER_KEY_PREFIX) - 1 &&
@@ -511,6 +515,8 @@ callers_allow(struct callers *callers, const struct caller *caller,
 	char models[sizeof(grant->row.models)], *at = models, *pattern;
 	bool allowed;
 
+	if (!caller->hosted && alias_hosted_part(model) != NULL)
+		return false;
 	if (grant == NULL)
 		return true;
 	uv_mutex_lock(&callers->mutex);
@@ -522,6 +528,20 @@ callers_allow(struct callers *callers, const struct caller *caller,
 	return allowed;
 }
 
+unsigned int
+callers_check_budgets(struct callers *callers, const struct caller *caller,
+    int64_t now_ns, char why[128])
+{
+	unsigned int seconds;
+
+	if (caller->key == NULL)
+		return 0;
+	uv_mutex_lock(&callers->mutex);
+	seconds = grant_check_budgets(caller->key, now_ns, why);
+	uv_mutex_unlock(&callers->mutex);
+	return seconds;
+}
+
 void
 callers_release(struct callers *callers, struct caller *caller,
     unsigned int tokens, int64_t now_ms)
@@ -529,6 +549,7 @@ callers_release(struct callers *callers, struct caller *caller,
 	if (caller->key == NULL)
 		return;
 	uv_mutex_lock(&callers->mutex);
+	grant_charge(caller->key, tokens, clock_ns(CLOCK_REALTIME));
 	grant_release(caller->key, tokens, now_ms);
 	uv_mutex_unlock(&callers->mutex);
 	caller->key = NULL;

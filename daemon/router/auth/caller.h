@@ -29,6 +29,7 @@ struct caller {
 	bool			 peer;		/* another node's router */
 	bool			 manages;	/* may manage models */
 	bool			 local;		/* but only on this node */
+	bool			 hosted;	/* may use hosted backends */
 	/* The peer has charged the request; the key is only verified. */
 	bool			 counted;
 	const struct sockaddr	*address;	/* of the client */
@@ -81,9 +82,12 @@ int	callers_admit(struct callers *callers, const struct caller_claim *claim,
 /* Check whether an address belongs to this machine. */
 bool	callers_are_here(struct callers *callers,
 	    const struct sockaddr *address);
-/* Check whether the caller's key allows a model. */
+/* Check whether the caller's key allows a model, which may be a hosted one. */
 bool	callers_allow(struct callers *callers, const struct caller *caller,
 	    const char *model);
+/* As grant_check_budgets(), for an admitted caller. */
+unsigned int callers_check_budgets(struct callers *callers,
+	    const struct caller *caller, int64_t now_ns, char why[128]);
 void	callers_release(struct callers *callers, struct caller *caller,
 	    unsigned int tokens, int64_t now_ms);
 

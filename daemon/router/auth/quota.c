@@ -9,6 +9,9 @@
 
 #include <openssl/crypto.h>
 
+#include "lib/util.h"
+#include "text/utc.h"
+
 #define MINUTE_MS	60000.0
 
 /* Return this node's share of a limit. */
@@ -48,9 +51,9 @@ compare_names(const void *left, const void *right)
 static int
 compare_digests(const void *left, const void *right)
 {
-	const struct grant *const *one = left, *const *other = right;
+	const struct grant_secret *one = left, *other = right;
 
-	return memcmp((*one)->digest, (*other)->digest, DIGEST_BYTES);
+	return memcmp(one->digest, other->digest, DIGEST_BYTES);
 }
 
 static unsigned int
@@ -118,7 +121,8 @@ update_limits(struct grant *grant, const struct drover_key_row *row,
 }
 
 struct taking {
-	struct grant	**list, **secrets, **used;
+	struct grant		**list, **used;
+	struct grant_secret	 *secrets;
 };
 
 static void
@@ -143,7 +147,7 @@ build_table(const struct grants *grants, struct taking *made,
 	size_t i;
 
 	made->list = calloc(count + 1, sizeof(struct grant *));
-	made->secrets = calloc(count + 1, sizeof(struct grant *));
+	made->secrets = calloc(2 * count + 1, sizeof(*made->secrets));
 	made->used = calloc(count + 1, sizeof(struct grant *));
 	if (made->list == NULL || made->secrets == NULL || made->used == NULL)
 		return -ENOMEM;
@@ -175,6 +179,15 @@ revoke_missing(struct grants *grants, const struct taking *made, size_t count)
 }
 
 static void
+add_secret(struct grants *grants, struct grant *grant, const char *digest)
+{
+	struct grant_secret *secret = &grants->secrets[grants->secret_count];
+
+	secret->grant = grant;
+	grants->secret_count += read_digest(digest, secret->digest);
+}
+
+static void
 install_table(struct grants *grants, struct taking *made, size_t count)
 {
 	size_t i, used = 0;
@@ -194,12 +207,12 @@ install_table(struct grants *grants, struct taking *made, size_t count)
 	grants->count = count;
 	grants->used_count = used;
 	grants->secret_count = 0;
-	for (i = 0; i < count; i++)
-		if (read_digest(made->list[i]->row.digest,
-		    made->list[i]->digest))
-			grants->secrets[grants->secret_count++] =
-			    made->list[i];
-	qsort(grants->secrets, grants->secret_count, sizeof(struct grant *),
+	for (i = 0; i < count; i++) {
+		add_secret(grants, made->list[i], made->list[i]->row.digest);
+		add_secret(grants, made->list[i],
+		    made->list[i]->row.old_digest);
+	}
+	qsort(grants->secrets, grants->secret_count, sizeof(*grants->secrets),
 	    compare_digests);
 }
 
@@ -243,14 +256,26 @@ struct grant *
 quota_of_secret(const struct grants *grants,
     const unsigned char digest[DIGEST_BYTES])
 {
-	struct grant key, *wanted = &key, **found;
+	struct grant_secret wanted, *found;
 
-	memcpy(key.digest, digest, DIGEST_BYTES);
+	memcpy(wanted.digest, digest, DIGEST_BYTES);
 	found = grants->secret_count == 0 ? NULL : bsearch(&wanted,
 	    grants->secrets, grants->secret_count, sizeof(wanted),
 	    compare_digests);
-	return found != NULL && CRYPTO_memcmp((*found)->digest, digest,
-	    DIGEST_BYTES) == 0 ? *found : NULL;
+	return found != NULL && CRYPTO_memcmp(found->digest, digest,
+	    DIGEST_BYTES) == 0 ? found->grant : NULL;
+}
+
+/* The core removes an expired secret too, but it may not be running. */
+bool
+grant_is_replaced(const struct grant *grant,
+    const unsigned char digest[DIGEST_BYTES], int64_t now_ns)
+{
+	unsigned char old[DIGEST_BYTES];
+
+	return grant->row.old_expires <= now_ns &&
+	    read_digest(grant->row.old_digest, old) &&
+	    memcmp(old, digest, DIGEST_BYTES) == 0;
 }
 
 struct grant *
@@ -349,4 +374,71 @@ grant_release(struct grant *grant, unsigned int tokens, int64_t now_ms)
 	grant->usage.in_flight--;
 	if (grant->gone && grant->usage.in_flight == 0)
 		free(grant);
+}
+
+static int64_t
+period_end(enum budget_period period, int64_t time_ns)
+{
+	return period == BUDGET_DAY ? utc_day_end(time_ns) :
+	    utc_month_end(time_ns);
+}
+
+/* Reset the counts of the periods that have ended. */
+static void
+advance_periods(struct grant *grant, int64_t now_ns)
+{
+	double *own[] = { &grant->usage.day_tokens,
+		&grant->usage.month_tokens };
+	enum budget_period period;
+
+	for (period = 0; period < BUDGET_PERIODS; period++) {
+		if (now_ns < grant->spent[period].end_ns)
+			continue;
+		grant->spent[period] = (struct budget_use){ 0,
+			period_end(period, now_ns) };
+		*own[period] = 0;
+	}
+}
+
+/* The month is checked last, because its reset is the one to wait for. */
+unsigned int
+grant_check_budgets(struct grant *grant, int64_t now_ns, char why[128])
+{
+	const struct drover_key_row *row = &grant->row;
+	const double limits[] = { row->day_limit, row->month_limit };
+	const double totals[] = { row->day_tokens, row->month_tokens };
+	enum budget_period period;
+	struct budget_use *spent;
+	unsigned int seconds = 0;
+	char when[UTC_BYTES];
+
+	advance_periods(grant, now_ns);
+	for (period = 0; period < BUDGET_PERIODS; period++) {
+		spent = &grant->spent[period];
+		if (!(limits[period] > 0))
+			continue;
+		if (period_end(period, row->counted) == spent->end_ns)
+			spent->tokens = fmax(spent->tokens, totals[period]);
+		if (spent->tokens < limits[period])
+			continue;
+		snprintf(why, 128, "your key has used its %s budget of %.0f "
+		    "tokens, which resets at %s",
+		    period == BUDGET_DAY ? "daily" : "monthly", limits[period],
+		    utc_text(when, spent->end_ns / NS_PER_S));
+		seconds = (unsigned int)((spent->end_ns - now_ns - 1) /
+		    NS_PER_S + 1);
+	}
+	grant->usage.refused += seconds > 0;
+	return seconds;
+}
+
+void
+grant_charge(struct grant *grant, unsigned int tokens, int64_t now_ns)
+{
+	advance_periods(grant, now_ns);
+	grant->spent[BUDGET_DAY].tokens += tokens;
+	grant->spent[BUDGET_MONTH].tokens += tokens;
+	grant->usage.day_tokens += tokens;
+	grant->usage.month_tokens += tokens;
+	grant->usage.charged = now_ns;
 }

@@ -23,18 +23,35 @@ struct bucket {
 	int64_t	at_ms;
 };
 
+enum budget_period { BUDGET_DAY, BUDGET_MONTH, BUDGET_PERIODS };
+
+/*
+ * The tokens that the cluster is known to have used in the current period.  It
+ * is the core's total, plus what this router has counted since.
+ */
+struct budget_use {
+	double	tokens;
+	int64_t	end_ns;
+};
+
 struct grant {
 	struct drover_key_row	 row;
-	unsigned char		 digest[DIGEST_BYTES];
 	struct bucket		 requests, tokens;
+	struct budget_use	 spent[BUDGET_PERIODS];
 	struct drover_usage_row	 usage;
 	bool			 used;		/* at least once */
 	bool			 gone; /* revoked; the last holder frees it */
 };
 
+/* A key's current secret, or its old one during the overlap of a rotation. */
+struct grant_secret {
+	unsigned char	 digest[DIGEST_BYTES];
+	struct grant	*grant;
+};
+
 struct grants {
 	struct grant	**list;		/* sorted by name */
-	struct grant	**secrets; /* keys with a secret, sorted by digest */
+	struct grant_secret *secrets;	/* sorted by digest */
 	struct grant	**used;		/* in order of first use */
 	size_t		  count, secret_count, used_count;
 };
@@ -67,5 +84,17 @@ bool	grant_hold(struct grant *grant, int64_t now_ns,
 	    struct grant_refusal *refusal);
 void	grant_release(struct grant *grant, unsigned int tokens,
 	    int64_t now_ms);
+
+/* Check whether a digest is that of an old secret whose overlap has ended. */
+bool	grant_is_replaced(const struct grant *grant,
+	    const unsigned char digest[DIGEST_BYTES], int64_t now_ns);
+/*
+ * If an admitted request finds a budget used up, count it as refused, write a
+ * message to why and return the seconds until the reset.  Otherwise return 0.
+ */
+unsigned int grant_check_budgets(struct grant *grant, int64_t now_ns,
+	    char why[128]);
+/* Count tokens against the budgets. */
+void	grant_charge(struct grant *grant, unsigned int tokens, int64_t now_ns);
 
 #endif

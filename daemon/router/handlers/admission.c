@@ -23,6 +23,13 @@ admit(struct request *request)
 	int status = callers_admit(request->worker->router->callers, &claim,
 	    dispatch_now_ms(), why, &retry_after_s);
 
+	/* Clients list the models first, and must then get to see the error. */
+	if (status == 0 && request->kind != KIND_OTHER) {
+		retry_after_s = callers_check_budgets(
+		    request->worker->router->callers, &request->caller,
+		    request->came_ns, why);
+		status = retry_after_s > 0 ? 429 : 0;
+	}
 	if (status == 0)
 		return true;
 	if (status == 401)

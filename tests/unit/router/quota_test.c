@@ -5,6 +5,7 @@
 
 #include "router/auth/quota.h"
 #include "tests/unit/suite.h"
+#include "text/utc.h"
 
 #define HASH_A	"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" \
 	"aaaa"
@@ -196,7 +197,65 @@ an_expired_key_is_refused(void)
 	quota_free(&grants);
 }
 
+static void
+old_secret_is_accepted_until_the_overlap_ends(void)
+{
+	unsigned char old[DIGEST_BYTES], current[DIGEST_BYTES];
+
+	begin(0, 0, 0);
+	memset(old, 0xaa, sizeof(old));
+	memset(current, 0x11, sizeof(current));
+	memcpy(rows[0].old_digest, HASH_A, sizeof(HASH_A));
+	memset(rows[0].digest, '1', 64);
+	rows[0].old_expires = 5000;
+	take(2);
+	CU_ASSERT_PTR_EQUAL(quota_of_secret(&grants, old), shop());
+	CU_ASSERT_PTR_EQUAL(quota_of_secret(&grants, current), shop());
+	CU_ASSERT_FALSE(grant_is_replaced(shop(), old, 4999));
+	CU_ASSERT_TRUE(grant_is_replaced(shop(), old, 5000));
+	CU_ASSERT_FALSE(grant_is_replaced(shop(), current, 5000));
+}
+
+static void
+budgets_reset_with_utc_days_and_months(void)
+{
+	const int64_t first = utc_read("2027-12-30T23:59:00Z");
+	const int64_t second = utc_read("2027-12-31T00:00:00Z");
+	char why[128];
+
+	begin(0, 0, 0);
+	rows[0].day_limit = 100;
+	rows[0].month_limit = 250;
+	rows[0].day_tokens = 60;
+	rows[0].month_tokens = 110;
+	rows[0].counted = first;
+	take(2);
+	CU_ASSERT_EQUAL(grant_check_budgets(shop(), first, why), 0);
+	/* Local tokens count before the core has seen them. */
+	grant_charge(shop(), 40, first);
+	CU_ASSERT_EQUAL(grant_check_budgets(shop(), first, why), 60);
+	CU_ASSERT_STRING_EQUAL(why, "your key has used its daily budget of "
+	    "100 tokens, which resets at 2027-12-31T00:00:00Z");
+	/* Yesterday's total does not count, even if the core still shows it. */
+	rows[0].day_tokens = 100;
+	take(2);
+	CU_ASSERT_EQUAL(grant_check_budgets(shop(), second, why), 0);
+	grant_charge(shop(), 100, second);
+	CU_ASSERT_EQUAL(shop()->usage.day_tokens, 100);
+	CU_ASSERT_EQUAL(shop()->usage.month_tokens, 140);
+	CU_ASSERT_EQUAL(grant_check_budgets(shop(), second, why), 86400);
+	CU_ASSERT_STRING_EQUAL(why, "your key has used its monthly budget of "
+	    "250 tokens, which resets at 2028-01-01T00:00:00Z");
+	CU_ASSERT_EQUAL(grant_check_budgets(shop(),
+	    utc_read("2028-01-01T00:00:00Z"), why), 0);
+	CU_ASSERT_EQUAL(shop()->usage.refused, 2);
+}
+
 static const struct suite_test tests[] = {
+	{ "an old secret is accepted until the overlap ends",
+	    old_secret_is_accepted_until_the_overlap_ends },
+	{ "budgets reset with UTC days and months",
+	    budgets_reset_with_utc_days_and_months },
 	{ "keys are found by their digest alone",
 	    keys_are_found_by_their_digest_alone },
 	{ "the request allowance refills evenly",
