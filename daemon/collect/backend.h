@@ -50,6 +50,8 @@ struct backend_status {
 	bool			refuses;
 	/* The server reported that the API key is missing or wrong. */
 	bool			wants_key;
+	/* The backend is a hosted API; see drover-aliases(7). */
+	bool			hosted;
 	/* The in_flight metric is only an upper bound. */
 	bool			in_flight_is_bound;
 	/* The backend is up, but its models are not known yet. */

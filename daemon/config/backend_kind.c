@@ -54,8 +54,15 @@ backend_kind(enum config_backends_kind setting)
 	return (enum drover_backend_kind)setting;
 }
 
+enum drover_backend_kind
+backend_kind_configured(const struct config_backend_entry *backend)
+{
+	return backend->hosted ? DROVER_BACKEND_KIND_OPENAI :
+	    backend_kind(backend->kind);
+}
+
 const struct backend_traits *
 backend_traits_configured(const struct config_backend_entry *backend)
 {
-	return backend_traits(backend_kind(backend->kind));
+	return backend_traits(backend_kind_configured(backend));
 }

@@ -79,6 +79,9 @@ enum drover_backend_kind backend_kind_of_name(const char *name);
 enum drover_backend_kind backend_kind_published(enum drover_backend_kind kind);
 /* Convert a backends[].kind setting.  Returns UNKNOWN for "auto". */
 enum drover_backend_kind backend_kind(enum config_backends_kind setting);
+/* Likewise, but a hosted API is always a plain OpenAI-compatible server. */
+enum drover_backend_kind backend_kind_configured(
+	    const struct config_backend_entry *backend);
 /* Return the traits of the configured kind.  "auto" has none set. */
 const struct backend_traits *backend_traits_configured(
 	    const struct config_backend_entry *backend);

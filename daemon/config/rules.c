@@ -363,6 +363,22 @@ check_spread(const struct config *config, const struct origin *origin,
 		    "llama-server command", i);
 }
 
+static void
+check_hosted(const struct config *config, const struct origin *origin,
+    struct complaints *complaints, size_t i)
+{
+	const struct config_backend_entry *backend = &config->backends[i];
+	size_t list = list_find("backends");
+
+	if (backend->hosted && (backend->unit[0] != '\0' ||
+	    backend->command[0] != '\0' || backend->models[0] != '\0' ||
+	    backend->tune[0] != '\0'))
+		complain(complaints, origin_member(origin, list, i,
+		    member_find(list, "hosted")), "backends[%zu].hosted: "
+		    "drover does not manage a hosted API; allowed: only "
+		    "without unit, command, models and tune", i);
+}
+
 /* List the knobs that apply to the backend, as "slots, kv, context". */
 static void
 list_knobs(const struct config_backend_entry *backend, char *text, size_t size)
@@ -529,6 +545,7 @@ rules_check(const struct config *config, const struct origin *origin,
 	check_users(config, origin, complaints);
 	for (i = 0; i < config->backend_count; i++) {
 		check_spread(config, origin, complaints, i);
+		check_hosted(config, origin, complaints, i);
 		check_tune(config, origin, complaints, i);
 	}
 	rules_check_notify(config, origin, complaints);

@@ -593,6 +593,8 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	(void)step_object(faults, &node, sample->node, NAN);
 	step_devices(faults, sample, seen);
 	for (i = 0; i < seen->backend_count; i++) {
+		if (seen->backends[i].hosted)
+			continue;
 		step_backend(faults, seen, i);
 		faults_check_gpus(faults, &seen->backends[i]);
 	}

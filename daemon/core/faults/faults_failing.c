@@ -5,6 +5,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/publish/row_text.h"
 #include "rules/line.h"
+#include "schedule/alias_list.h"
 
 /* The server itself has reported the error, several times. */
 #define CONFIDENCE_PPM	990000
@@ -85,5 +86,6 @@ faults_check_failing(struct faults *faults, const struct progress_row *rows,
 		findings->revision++;
 	}
 	for (i = 0; i < count; i++)
-		raise_finding(faults, &rows[i]);
+		if (alias_hosted_part(rows[i].model) == NULL)
+			raise_finding(faults, &rows[i]);
 }

@@ -181,6 +181,18 @@ name_discovered(struct backend_entry *entry,
 	}
 }
 
+/* A hosted API bills for canaries, and may limit the rate of other requests. */
+static void
+set_hosted(struct backend_entry *entry)
+{
+	const struct backend_options options = {
+		.interval_ms = BACKEND_REST_MS, .timeout_ms = BACKEND_REST_MS };
+
+	entry->hosted = true;
+	backend_watch_pace(entry->watch, &options);
+	backend_watch_refresh(entry->watch);
+}
+
 /* Configured backends have the same index here as in the configuration. */
 static void
 read_key(struct backends *backends, const struct config *config, size_t which)
@@ -222,7 +234,9 @@ backends_start(struct backends *backends, uv_loop_t *loop,
 	for (i = 0, error = 0; error == 0 && i < config->backend_count; i++) {
 		error = start_backend(backends, loop, config,
 		    config->backends[i].name, config->backends[i].url,
-		    backend_kind(config->backends[i].kind), true);
+		    backend_kind_configured(&config->backends[i]), true);
+		if (error == 0 && config->backends[i].hosted)
+			set_hosted(&backends->entries[i]);
 		if (error == 0)
 			read_key(backends, config, i);
 		if (error == 0 && config->backends[i].slots > 0)
@@ -253,7 +267,9 @@ backends_pace(struct backends *backends, const struct config *config)
 	size_t i;
 
 	for (i = 0; i < backends->count; i++)
-		backend_watch_pace(backends->entries[i].watch, &options);
+		if (!backends->entries[i].hosted)
+			backend_watch_pace(backends->entries[i].watch,
+			    &options);
 	for (i = 0; i < backends->count && i < config->backend_count; i++)
 		read_key(backends, config, i);
 }
@@ -542,6 +558,10 @@ backends_update(struct backends *backends,
 		entry = &backends->entries[i];
 		status = &backends->statuses[backends->shown];
 		backend_watch_status(entry->watch, status);
+		/* Without model rows, nothing but an alias can lead to it. */
+		status->hosted = entry->hosted;
+		if (entry->hosted)
+			status->model_count = status->models_seen = 0;
 		if (status->state == DROVER_BACKEND_STATE_UNKNOWN ||
 		    status->first_round)
 			backends->known = false;

@@ -281,7 +281,8 @@ backends_severity(const struct backend_status *backends, size_t count,
 	for (i = 0; i < count; i++) {
 		severity = backend_severity(backends[i].state);
 		target_of_backend(target, node, backends[i].name);
-		if (severity > worst && !is_silenced(holds, node, target))
+		if (severity > worst && !backends[i].hosted &&
+		    !is_silenced(holds, node, target))
 			worst = severity;
 	}
 	return worst;

@@ -71,6 +71,7 @@ row_of_backend(struct drover_backend_row *row,
 	    DROVER_CANARY_OFF);
 	row->canary_ended = status->canary_wall_ns;
 	row->allowed = 100;
+	row->hosted = status->hosted;
 #define METRIC(name, unit, semantics, key, title, help)			\
 	row->name = status->value[BACKEND_METRIC_##name];
 #include <drover/tables/metrics_backend.def>
