@@ -94,6 +94,15 @@ outcome_of_start(bool json, const char *bytes, size_t length)
 	    TICKET_FAILED : TICKET_DONE;
 }
 
+bool
+outcome_is_unknown_path(const char *bytes, size_t length)
+{
+	static const char text[] = "\"Unexpected endpoint or method";
+
+	return is_error_line(bytes, length) &&
+	    memmem(bytes, length, text, sizeof(text) - 1) != NULL;
+}
+
 /* Return the last non-empty line of the first length bytes. */
 static struct json_part
 last_line(const char *tail, size_t length)

@@ -43,5 +43,7 @@ void	outcome_message(const char *body, size_t length, char *message,
 /* Like outcome_message(), for the last bytes of a stream. */
 void	outcome_last_message(const char *tail, size_t length, char *message,
 	    size_t size);
+/* Recognize the error that LM Studio sends with status 200 instead of 404. */
+bool	outcome_is_unknown_path(const char *bytes, size_t length);
 
 #endif

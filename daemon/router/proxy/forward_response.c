@@ -273,6 +273,11 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 {
 	enum ticket_outcome outcome;
 
+	if (forward->tail_bytes == 0 && forward->status == 200 &&
+	    outcome_is_unknown_path(bytes, length)) {
+		forward->status = 404;
+		forward->fails = true;
+	}
 	if (forward->tail_bytes > 0 || forward->fails || forward->direct ||
 	    forward->status != 200)
 		return true;
