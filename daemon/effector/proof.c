@@ -202,38 +202,59 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 	    failure);
 }
 
-/* Request one token from the server's first model. */
-static long
-ask_token(const struct config_backend_entry *backend, json_t **object)
+/*
+ * Return true if a prompt could make the server load a model that nobody has
+ * requested.  An unknown server may list models that are not loaded.
+ */
+static bool
+may_load_on_demand(const json_t *models)
 {
-	json_t *list, *body;
-	const char *model;
+	const char *owner = json_string_value(json_object_get(
+	    json_array_get(models, 0), "owned_by"));
+	enum drover_backend_kind kind = backend_kind_of_owner(
+	    owner != NULL ? owner : "");
 
-	(void)ask(backend, "/v1/models", NULL, ANSWER_MS, &list);
-	model = json_string_value(json_object_get(json_array_get(
-	    json_object_get(list, "data"), 0), "id"));
-	body = json_pack("{s:s, s:s, s:i}", "model",
-	    model == NULL ? "" : model, "prompt", "a", "max_tokens", 1);
-	json_decref(list);
-	return ask_with(backend, "/v1/completions", body, 0, object);
+	return kind == DROVER_BACKEND_KIND_UNKNOWN ?
+	    json_array_size(models) > 1 : backend_traits(kind)->swaps_models;
+}
+
+/* Request one token.  Some servers report errors with status 200. */
+static long
+ask_token(const struct config_backend_entry *backend, const json_t *models,
+    json_t **object)
+{
+	const char *model = json_string_value(json_object_get(
+	    json_array_get(models, 0), "id"));
+	long status = ask_with(backend, "/completion", json_pack(
+	    "{s:s, s:i, s:b}", "prompt", "a", "n_predict", 1, "cache_prompt",
+	    0), 0, object);
+
+	if (status != 404 && (status != 200 || ask_error(*object)[0] == '\0'))
+		return status;
+	/* The server is not llama-server. */
+	json_decref(*object);
+	return ask_with(backend, "/v1/completions", json_pack(
+	    "{s:s, s:s, s:i}", "model", model == NULL ? "" : model, "prompt",
+	    "a", "max_tokens", 1), 0, object);
 }
 
 /* Test generation.  A server that only computes embeddings passes too. */
 static int
 prove_other(const struct config_backend_entry *backend)
 {
-	json_t *object;
-	long status = ask_with(backend, "/completion", json_pack(
-	    "{s:s, s:i, s:b}", "prompt", "a", "n_predict", 1, "cache_prompt",
-	    0), 0, &object);
+	json_t *list, *object;
+	long status;
 	int code;
 
-	/* The server is not llama-server. */
-	if (status == 404) {
-		json_decref(object);
-		status = ask_token(backend, &object);
+	(void)ask(backend, "/v1/models", NULL, ANSWER_MS, &list);
+	if (may_load_on_demand(json_object_get(list, "data"))) {
+		json_decref(list);
+		return builtin_say(STEP_CODE_DONE,
+		    "the backend responds; it loads its models on demand");
 	}
-	if (status == 200)
+	status = ask_token(backend, json_object_get(list, "data"), &object);
+	json_decref(list);
+	if (status == 200 && ask_error(object)[0] == '\0')
 		code = builtin_say(STEP_CODE_DONE, "the backend generates");
 	else if (status == 501 || (status >= 400 && status < 500))
 		code = builtin_say(STEP_CODE_DONE,

@@ -87,6 +87,14 @@ effect 0 "the backend generates" backend.restart
 has_exited "$server" || fail "the server was not restarted"
 expect_running "$forwarder"
 
+# LM Studio responds to any path with status 200, and loads models on demand.
+printf '%s\n' 'backends:' '  - name: one' '    url: http://127.0.0.1:11009' \
+    "    command: python3 $tests/helpers/desktop-server.py lm-studio 11009 a" \
+    >"$work/drover.conf"
+effect 0 "loads its models on demand" backend.restart
+read -r server _ <"$work/state/effector/children/one"
+kill "$server"
+
 # Two containers use the same port, and docker-proxy leads to the second.
 has_own_network() {
 	[ "$(readlink "/proc/$1/ns/net")" != "$(readlink /proc/$$/ns/net)" ]
