@@ -143,6 +143,8 @@ merge_loaded(struct backend_model *model, const struct backend_model *loaded)
 	model->memory_gpu_bytes = loaded->memory_gpu_bytes;
 	model->context_tokens = loaded->context_tokens;
 	model->expires_ns = loaded->expires_ns;
+	model->supports |= loaded->supports;
+	model->lacks |= loaded->lacks;
 	/* After a model is replaced, the runner still has the old digest. */
 	if (model->digest[0] == '\0')
 		copy_if_set(model->digest, loaded->digest,

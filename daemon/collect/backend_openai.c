@@ -7,6 +7,28 @@
 
 #include "backend/backend_json.h"
 #include "config/backend_kind.h"
+#include "lib/util.h"
+
+void
+openai_parse_labels(struct backend_model *model, const json_t *labels)
+{
+	static const struct {
+		const char	*label;
+		unsigned int	 capability;
+	} known[] = {
+		{ "tool_use", MODEL_TOOLS }, { "tool-calling", MODEL_TOOLS },
+		{ "vision", MODEL_VISION }, { "reasoning", MODEL_THINKING },
+		{ "embeddings", MODEL_EMBEDDING },
+	};
+	const json_t *label;
+	size_t i, k;
+
+	json_array_foreach(labels, i, label)
+		for (k = 0; json_is_string(label) && k < ARRAY_SIZE(known); k++)
+			if (strcmp(json_string_value(label),
+			    known[k].label) == 0)
+				model->supports |= known[k].capability;
+}
 
 /* The id is kept whole, because requests must name the model by it. */
 static void
@@ -15,6 +37,8 @@ take_model(struct backend_model *model, const json_t *entry)
 	backend_model_init(model, llama_model_state(entry));
 	backend_model_set_name(model, entry, "id");
 	model->context_tokens = backend_json_amount(entry, "max_model_len");
+	model->context_limit = backend_json_amount(entry, "context_length");
+	openai_parse_labels(model, json_object_get(entry, "labels"));
 }
 
 int

@@ -12,6 +12,8 @@
 /* Parse the body of GET /v1/models.  The list is replaced and sorted. */
 int	openai_parse_models(const char *body, size_t length,
 	    struct model_list *models);
+/* Add the capabilities that labels name.  A missing label proves nothing. */
+void	openai_parse_labels(struct backend_model *model, const json_t *labels);
 /* Get the owner of the first model, which identifies the server, or "". */
 void	openai_parse_owner(const char *body, size_t length, char *owner,
 	    size_t size);

@@ -7,6 +7,7 @@
 #include "collect/backend_driver.h"
 #include "collect/backend_message.h"
 #include "collect/canary.h"
+#include "config/backend_kind.h"
 
 /*
  * An unanswered probe makes the server SILENT after one timeout, but the
@@ -291,6 +292,9 @@ round_end_with_warning(struct backend_watch *watch,
 	backend_message(watch->status.message,
 	    sizeof(watch->status.message), &asked, result);
 	backend_conclude(watch);
+	/* The model of the last round may have been swapped out. */
+	if (backend_traits(watch->status.kind)->swaps_models)
+		watch->canary_question.model[0] = '\0';
 	round_end(watch);
 }
 

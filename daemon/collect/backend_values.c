@@ -9,6 +9,7 @@
 
 #include "collect/backend_driver.h"
 #include "collect/backend_watch.h"
+#include "config/backend_kind.h"
 #include "lib/str.h"
 
 static void
@@ -56,23 +57,30 @@ estimate_keep_alive_s(const struct canary_question *before,
 	    before->stay_s > left_s ? before->stay_s : left_s;
 }
 
-/* Return the suspect model if it is loaded, else the first loaded, or NULL. */
+/*
+ * Return the suspect model if it is loaded, else the first loaded, or NULL.
+ * Never choose a model that the server might have to swap in.
+ */
 static const struct backend_model *
 select_canary_model(const struct backend_watch *watch)
 {
-	const struct backend_model *model, *first = NULL;
+	const struct backend_traits *traits =
+	    backend_traits(watch->status.kind);
+	const struct backend_model *model, *chosen = NULL;
+	bool any = !traits->hides_states || watch->models.count == 1;
 	size_t i;
 
 	for (i = 0; i < watch->models.count; i++) {
 		model = &watch->models.models[i];
-		if (model->state != DROVER_MODEL_STATE_LOADED)
-			continue;
-		if (strcmp(model->name, watch->canary_model) == 0)
-			return model;
-		if (first == NULL)
-			first = model;
+		if (model->state == DROVER_MODEL_STATE_LOADING &&
+		    traits->swaps_models)
+			return NULL;
+		if (model->state == DROVER_MODEL_STATE_LOADED &&
+		    ((any && chosen == NULL) ||
+		    strcmp(model->name, watch->canary_model) == 0))
+			chosen = model;
 	}
-	return first;
+	return chosen;
 }
 
 void

@@ -136,6 +136,7 @@ struct backend_watch {
 	/* State kept between rounds. */
 	bool			 stored_known;
 	bool			 loaded_known;
+	bool			 has_vision;	/* KoboldCpp accepts images */
 	uint64_t		 slow_next_ms;
 	/* Bit mask of the endpoints that the server lacks. */
 	unsigned int		 absent;

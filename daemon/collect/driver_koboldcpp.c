@@ -22,11 +22,21 @@ take_context(struct backend_watch *watch, const struct http_result *result)
 	return VERDICT_NEXT;
 }
 
+static enum verdict
+take_version(struct backend_watch *watch, const struct http_result *result)
+{
+	json_t *root = backend_json_parse(result->body, result->body_bytes);
+
+	watch->has_vision = json_is_true(json_object_get(root, "vision"));
+	json_decref(root);
+	return backend_parse_version(watch, result);
+}
+
 static const struct backend_endpoint koboldcpp_endpoints[] = {
 	{ .path = "/v1/models", .probe = true, .essential = true,
 	    .take = openai_handle_listing, .rest_turns = 1 },
 	{ .path = "/api/extra/version", .wanted = backend_now_and_then,
-	    .take = backend_parse_version },
+	    .take = take_version },
 	{ .path = "/api/extra/true_max_context_length", .take = take_context,
 	    .rest_turns = 3 },
 };
@@ -44,10 +54,12 @@ conclude_koboldcpp(struct backend_watch *watch)
 	for (i = 0; i < watch->loaded.count; i++) {
 		model = &watch->loaded.models[i];
 		if (strncmp(model->name, LOADED_PREFIX,
-		    strlen(LOADED_PREFIX)) == 0)
-			model->context_tokens = watch->props.context_tokens;
-		else
+		    strlen(LOADED_PREFIX)) != 0) {
 			model->state = DROVER_MODEL_STATE_STORED;
+			continue;
+		}
+		model->context_tokens = watch->props.context_tokens;
+		model->supports = watch->has_vision ? MODEL_VISION : 0;
 	}
 	openai_conclude(watch);
 }

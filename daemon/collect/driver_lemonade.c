@@ -3,6 +3,8 @@
  * imitation of Ollama's API reports a fixed version and no context sizes, so
  * drover uses its OpenAI API.
  */
+#include <math.h>
+
 #include "backend/backend_json.h"
 #include "collect/backend_openai.h"
 #include "lib/util.h"
@@ -11,10 +13,12 @@ static void
 parse_loaded_model(struct backend_model *model, const json_t *entry)
 {
 	backend_model_init(model, DROVER_MODEL_STATE_LOADED);
-	backend_json_text(entry, "model_name", model->name,
-	    sizeof(model->name));
+	backend_model_set_name(model, entry, "model_name");
 	model->context_tokens = backend_json_amount(json_object_get(entry,
 	    "recipe_options"), "ctx_size");
+	/* Zero lets the engine choose. */
+	if (model->context_tokens == 0)
+		model->context_tokens = NAN;
 }
 
 static enum verdict

@@ -13,7 +13,7 @@
 static void
 parse_model(struct backend_model *model, const json_t *entry)
 {
-	char state[16];
+	char state[16], type[16];
 
 	backend_json_text(entry, "state", state, sizeof(state));
 	backend_model_init(model, strcmp(state, "loaded") == 0 ?
@@ -25,6 +25,13 @@ parse_model(struct backend_model *model, const json_t *entry)
 	/* max_context_length is the model's limit, not the size in use. */
 	model->context_tokens = backend_json_amount(entry,
 	    "loaded_context_length");
+	openai_parse_labels(model, json_object_get(entry, "capabilities"));
+	backend_json_text(entry, "type", type, sizeof(type));
+	if (strcmp(type, "embeddings") == 0)
+		backend_model_set_capability(model, MODEL_EMBEDDING, true);
+	else if (strcmp(type, "vlm") == 0 || strcmp(type, "llm") == 0)
+		backend_model_set_capability(model, MODEL_VISION,
+		    strcmp(type, "vlm") == 0);
 }
 
 static enum verdict

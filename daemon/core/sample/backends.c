@@ -311,14 +311,20 @@ request_canary_if_suspect(struct backends *backends, size_t which,
     const struct router_reader *router)
 {
 	struct backend_entry *entry = shown_entry(backends, which);
-	const char *ejected = find_ejected_model(router,
-	    backends->statuses[which].name);
+	const struct backend_status *status = &backends->statuses[which];
+	const char *ejected = find_ejected_model(router, status->name);
 	const char *suspect = waiting_model_name(&entry->waiting,
 	    entry->probe_model);
 
 	/* A canary for another model would prove nothing. */
-	backend_watch_doubt(entry->watch, suspect[0] != '\0' ? suspect :
-	    ejected != NULL ? ejected : entry->traffic.nonsense_model);
+	if (suspect[0] == '\0')
+		suspect = ejected != NULL ? ejected :
+		    entry->traffic.nonsense_model;
+	/* Only the model of the latest request is sure to be loaded. */
+	if (backend_traits(status->kind)->hides_states &&
+	    status->model_count > 1)
+		suspect = waiting_latest_model(&entry->waiting);
+	backend_watch_doubt(entry->watch, suspect);
 	entry->probe_model = HANG_ANY_MODEL;
 	if (entry->traffic.open || ejected != NULL)
 		backend_watch_want_canary(entry->watch);

@@ -9,6 +9,7 @@
 
 #include "config/backend_kind.h"
 #include "core/sample/router_progress.h"
+#include "lib/util.h"
 #include "schedule/model_name.h"
 
 /*
@@ -366,4 +367,18 @@ waiting_model_name(const struct backend_waiting *waiting, uint64_t model)
 		if (hang_model_id(waiting->models[i].name) == model)
 			return waiting->models[i].name;
 	return "";
+}
+
+const char *
+waiting_latest_model(const struct backend_waiting *waiting)
+{
+	const struct waiting_model *latest = waiting->models;
+	size_t i;
+
+	for (i = 1; i < waiting->count; i++)
+		if (MAX(waiting->models[i].asked_ns,
+		    waiting->models[i].output_ns) >
+		    MAX(latest->asked_ns, latest->output_ns))
+			latest = &waiting->models[i];
+	return latest->name;
 }

@@ -63,5 +63,7 @@ void	waiting_sample(struct backend_waiting *waiting,
 /* Return the name of the model with that hang_model_id(), or "". */
 const char *waiting_model_name(const struct backend_waiting *waiting,
 	    uint64_t model);
+/* Return the model that was last seen with a request, or "". */
+const char *waiting_latest_model(const struct backend_waiting *waiting);
 
 #endif

@@ -27,6 +27,10 @@ has_names() {
 
 stand_in one vllm 8000 mistral
 stand_in two vllm 8080 llama sesame
+for server in 'lm-studio 1234' 'lemonade 13305' 'koboldcpp 5001'; do
+	start "${server% *}" python3 "$tests/helpers/desktop-server.py" \
+	    "${server% *}" "${server#* }" model
+done
 printf '%s\n' 'node:' '  name: n1' 'cluster:' '  listen: ""' 'router:' \
     '  listen: ""' '  peers: ""' >"$work/drover.conf"
 # Start an unrelated web server.
@@ -37,8 +41,8 @@ began=$(date +%s)
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 
-await 30 "two servers, one of which wants a key" has_names \
-    'vllm up, vllm-8080 error'
+await 30 "five servers, one of which wants a key" has_names \
+    'koboldcpp up, lemonade up, lm-studio up, vllm up, vllm-8080 error'
 "$bin/droverstat" -1 -d "$work/run" -j -t backend |
     grep -q 'requires a key (401)' || fail "what is missing is not said"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
-# Clients use mocks of vLLM, SGLang and llama-swap through the router: model
-# names, reasoning, errors, context lengths and the states of swapped models.
+# Clients use mocks of the servers other than Ollama and llama-server through
+# the router: model names, reasoning, errors, context lengths, the states of
+# swapped models, and each API that drover-servers(7) marks as tested.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not installed"
@@ -8,8 +9,13 @@ command -v jq >/dev/null || skip "jq is not installed"
 backends=()
 # mock KIND MODEL [OPTION...]: start a backend that is named after its kind.
 mock() {
-	start "$1" python3 "$tests/helpers/openai-server.py" "$1" 0 "${@:2}" \
-	    --cpu 0
+	case $1 in
+	vllm|sglang|llama-swap)
+		start "$1" python3 "$tests/helpers/openai-server.py" "$1" 0 \
+		    "${@:2}" --cpu 0 ;;
+	*)	start "$1" python3 "$tests/helpers/desktop-server.py" "$1" 0 \
+		    "${@:2}" ;;
+	esac
 	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
 	backends+=("  - name: $1"
 	    "    url: http://127.0.0.1:$(head -n 1 "$work/$1.log")")
@@ -19,7 +25,7 @@ mock() {
 expect() {
 	curl -sS --noproxy '*' --max-time 60 "$router$2" ${3:+-d "$3"} \
 	    >"$work/response"
-	jq -e "$1" "$work/response" | grep -q true ||
+	jq "$1" "$work/response" | grep -q true ||
 	    fail "$2: expected $1: $(head -c 500 "$work/response")"
 }
 
@@ -29,22 +35,32 @@ chat() {
 	    \"messages\": [{\"role\": \"user\", \"content\": \"$3\"}]}"
 }
 
+# row_has TABLE NAME FILTER
+row_has() {
+	"$bin/droverstat" -1 -d "$work/run" -j -t "$1" |
+	    jq -e ".tables.$1[] | select(.name == \"$2\") | $3" | grep -q true
+}
+
 model_is() {
-	"$bin/droverstat" -1 -d "$work/run" -j -t model | jq -e \
-	    ".tables.model[] | select(.name == \"$1\") | .state == \"$2\"" |
-	    grep -q true
+	row_has model "$1" ".state == \"$2\""
 }
 
 mock vllm /models/Llama-3
 mock sglang Qwen/Qwen3
 mock llama-swap a,b --load 3
+mock lm-studio studio/idle,studio/used
+mock lemonade Lemon-idle,Lemon-used
+mock koboldcpp koboldcpp/used,idle.kcpps
+mock mlx-lm mlx/idle,mlx/used
+mock tabbyapi tabby-idle,tabby-used
+used=(studio/used Lemon-used koboldcpp/used mlx/used tabby-used)
 router_run 'backends:' "${backends[@]}"
-for model in /models/Llama-3 Qwen/Qwen3 a b; do
+for model in /models/Llama-3 Qwen/Qwen3 a b "${used[@]}"; do
 	await 30 "the router to list $model" output_has "\"$model:latest\"" \
 	    curl -sS --noproxy '*' "$router/api/tags"
 done
-expect '[.data[].id] | sort == ["/models/Llama-3", "Qwen/Qwen3", "a", "b"]' \
-    /v1/models
+expect '[.data[].id] | length == 14 and
+    (["/models/Llama-3", "Qwen/Qwen3", "a", "b"] - . == [])' /v1/models
 expect '.version | startswith("0.")' /api/version
 
 long=$(printf '%020000d' 0)
@@ -65,3 +81,37 @@ wait "$request" || fail "the request for b failed"
 await 30 "b to be loaded" model_is b loaded
 [ "$(grep -c '^engine' "$work/llama-swap.log")" = 1 ] ||
     fail "llama-swap swapped models: $(grep '^engine' "$work/llama-swap.log")"
+
+# Nodes of earlier releases must see a kind that they know.
+for pair in 'llama-swap v250' lm-studio 'lemonade 10.3.0' 'koboldcpp 1.110'; do
+	await 30 "$pair" row_has backend "${pair% *}" \
+	    ".kind == \"openai\" and .version == \"$pair\" and .message == \"\""
+done
+for model in studio/used Lemon-used idle.kcpps; do
+	await 30 "$model to be stored" model_is "$model" stored
+done
+
+said='"messages": [{"role": "user", "content": "hello"}], "max_tokens": 4'
+for model in Qwen/Qwen3 b "${used[@]}"; do
+	name="\"model\": \"$model\""
+	expect '.choices[0].message.content | length > 0' \
+	    /v1/chat/completions "{$name, $said}"
+	expect '.message.content | length > 0' /api/chat "{$name, $said}"
+	expect '.content[0].text | length > 0' /v1/messages "{$name, $said}"
+	expect '.output[0].content[0].text | length > 0' /v1/responses \
+	    "{$name, \"input\": \"hello\"}"
+	[ "$model" = mlx/used ] || expect '.embeddings[0] | length == 2' \
+	    /api/embed "{$name, \"input\": \"hello\"}"
+done
+[ "$(curl -sS --noproxy '*' -o /dev/null -w '%{http_code}' "$router/tokenize" \
+    -d '{"model": "studio/used"}')" = 404 ] ||
+    fail "LM Studio's error for an unknown path passed for a success"
+for model in studio/used Lemon-used koboldcpp/used; do
+	await 30 "the context of $model" row_has model "$model" \
+	    '.state == "loaded" and .context == 8192 and .vision == "yes"'
+done
+for model in studio/idle Lemon-idle; do
+	row_has model "$model" '.state == "stored" and .tools == "yes"' ||
+	    fail "$model is not a stored model that accepts tools"
+done
+! grep '^load .*idle' "$work"/*.log || fail "an unrequested model was loaded"

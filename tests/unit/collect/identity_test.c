@@ -227,6 +227,7 @@ command_lines_are_classified(void)
 		{ "python /v/mlx_lm.server", PROGRAM_SERVER, KIND(OPENAI) },
 		{ "python -c from\tmultiprocessing.resource_tracker\timport",
 		    PROGRAM_HELPER, KIND(UNKNOWN) },
+		{ "python3 koboldcpp.py m", PROGRAM_SERVER, KIND(KOBOLDCPP) },
 		{ "ollama run tiny", PROGRAM_UNKNOWN, KIND(UNKNOWN) },
 		{ "ollama-proxy serve", PROGRAM_UNKNOWN, KIND(UNKNOWN) },
 		{ "llama-swap --config a", PROGRAM_UNKNOWN, KIND(UNKNOWN) },

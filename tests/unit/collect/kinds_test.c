@@ -425,6 +425,103 @@ test_llama_swap_is_found_with_the_states_of_its_models(void)
 	bench_close(&bench);
 }
 
+static void
+watch_with_canaries(struct bench *bench, enum drover_backend_kind kind)
+{
+	const struct backend_options options = { .name = "tested",
+		.url = mock_url(bench->mock), .kind = kind, .interval_ms = 10,
+		.timeout_ms = 5000, .canary_interval_ms = 10,
+		.canary_timeout_ms = 5000 };
+
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&bench->watch, &bench->loop,
+	    &options), 0);
+}
+
+static void
+await_canary(struct bench *bench, const char *model)
+{
+	AWAIT(&bench->loop, mock_posted(bench->mock)[0] != '\0');
+	CU_ASSERT_PTR_NOT_NULL(strstr(mock_posted(bench->mock), model));
+}
+
+#define TWO_MODELS(owner)						\
+	"{\"data\":[{\"id\":\"a\",\"owned_by\":\"" owner "\"},{\"id\":\"b\"}]}"
+#define STUDIO_STATES(state)						\
+	"{\"data\":[{\"id\":\"a\",\"state\":\"not-loaded\"},"		\
+	"{\"id\":\"b\",\"state\":\"" state "\",\"type\":\"llm\","	\
+	"\"max_context_length\":131072,\"loaded_context_length\":4096},"\
+	"{\"id\":\"unlisted\",\"state\":\"not-loaded\"}]}"
+
+static void
+test_lm_studio_is_recognized_when_configured_as_openai(void)
+{
+	struct bench bench;
+
+	bench_open(&bench);
+	mock_json(bench.mock, "/v1/models", 200,
+	    TWO_MODELS("organization_owner"));
+	mock_json(bench.mock, "/api/v0/models", 200,
+	    STUDIO_STATES("not-loaded"));
+	watch_with_canaries(&bench, DROVER_BACKEND_KIND_OPENAI);
+	backend_watch_doubt(bench.watch, "a");
+	await_polls(&bench, "/api/v0/models");
+	CU_ASSERT_EQUAL(status(&bench)->kind, DROVER_BACKEND_KIND_LM_STUDIO);
+	CU_ASSERT_EQUAL(VALUE(&bench, models_loaded), 0);
+	CU_ASSERT_EQUAL_FATAL(bench.status.model_count, 2);
+	CU_ASSERT_STRING_EQUAL(mock_posted(bench.mock), "");
+	mock_json(bench.mock, "/api/v0/models", 200, STUDIO_STATES("loaded"));
+	await_canary(&bench, "\"b\"");
+	CU_ASSERT_EQUAL(status(&bench)->models[1].context_tokens, 4096);
+	/* Without the states, no model is known to be safe for a canary. */
+	mock_json(bench.mock, "/api/v0/models", 500, "");
+	AWAIT(&bench.loop, status(&bench)->message[0] != '\0');
+	CU_ASSERT_EQUAL(bench.status.state, DROVER_BACKEND_STATE_UP);
+	CU_ASSERT_FALSE(bench.status.canaries);
+	bench_close(&bench);
+}
+
+static void
+test_lemonade_is_not_taken_for_ollama(void)
+{
+	struct bench bench;
+
+	bench_open(&bench);
+	mock_json(bench.mock, "/api/version", 200, "{\"version\":\"0.16.1\"}");
+	mock_json(bench.mock, "/api/ps", 200, "{\"models\":[]}");
+	mock_json(bench.mock, "/v1/models", 200, "{\"data\":[]}");
+	mock_json(bench.mock, "/api/v1/health", 200, "{\"version\":\"10.3.0\","
+	    "\"model_loaded\":\"b\",\"all_models_loaded\":["
+	    "{\"model_name\":\"b\",\"recipe_options\":{\"ctx_size\":0}}]}");
+	watch_with_canaries(&bench, DROVER_BACKEND_KIND_UNKNOWN);
+	AWAIT(&bench.loop, status(&bench)->state == DROVER_BACKEND_STATE_UP);
+	CU_ASSERT_EQUAL(bench.status.kind, DROVER_BACKEND_KIND_OPENAI);
+	CU_ASSERT_STRING_EQUAL(bench.status.version, "");
+	mock_json(bench.mock, "/v1/models", 200, TWO_MODELS("lemonade"));
+	await_canary(&bench, "\"b\"");
+	CU_ASSERT_EQUAL(status(&bench)->kind, DROVER_BACKEND_KIND_LEMONADE);
+	CU_ASSERT_STRING_EQUAL(bench.status.version, "10.3.0");
+	CU_ASSERT_TRUE(isnan(bench.status.models[1].context_tokens));
+	bench_close(&bench);
+}
+
+/* mlx-lm and TabbyAPI list models that are not loaded, without saying so. */
+static void
+test_generic_server_gets_no_canary_for_an_arbitrary_model(void)
+{
+	struct bench bench;
+
+	bench_open(&bench);
+	mock_json(bench.mock, "/v1/models", 200, TWO_MODELS("tabbyAPI"));
+	watch_with_canaries(&bench, DROVER_BACKEND_KIND_UNKNOWN);
+	backend_watch_want_canary(bench.watch);
+	await_polls(&bench, "/v1/models");
+	await_polls(&bench, "/v1/models");
+	CU_ASSERT_STRING_EQUAL(mock_posted(bench.mock), "");
+	backend_watch_doubt(bench.watch, "b");
+	await_canary(&bench, "\"b\"");
+	bench_close(&bench);
+}
+
 /* Return the kind of a server that has /api/version and these lists. */
 static enum drover_backend_kind
 kind_with_lists(const char *ps, const char *tags)
@@ -478,6 +575,12 @@ static const struct suite_test tests[] = {
 	    test_a_response_of_an_old_llama_server_is_progress },
 	{ "llama-swap is found, with the states of its models",
 	    test_llama_swap_is_found_with_the_states_of_its_models },
+	{ "LM Studio is recognized when configured as openai",
+	    test_lm_studio_is_recognized_when_configured_as_openai },
+	{ "Lemonade is not taken for Ollama",
+	    test_lemonade_is_not_taken_for_ollama },
+	{ "a generic server gets no canary for an arbitrary model",
+	    test_generic_server_gets_no_canary_for_an_arbitrary_model },
 	{ "a version alone does not identify Ollama",
 	    test_version_alone_does_not_identify_ollama },
 	{ "vLLM is detected and polled", test_vllm_detected_and_polled },

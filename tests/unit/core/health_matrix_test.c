@@ -31,6 +31,11 @@ static const struct server_profile servers[] = {
 	{ "SGLang without metrics", SGLANG, .slots = 256 },
 	{ "llama-swap", DROVER_BACKEND_KIND_LLAMA_SWAP, .slots = 1,
 	    .proxy = true },
+	{ "LM Studio", DROVER_BACKEND_KIND_LM_STUDIO, .slots = 1,
+	    .proxy = true },
+	{ "Lemonade", DROVER_BACKEND_KIND_LEMONADE, .slots = 1, .proxy = true },
+	{ "KoboldCpp", DROVER_BACKEND_KIND_KOBOLDCPP, .slots = 1,
+	    .one_process = true, .recognized = true },
 	{ "generic", DROVER_BACKEND_KIND_OPENAI, .slots = 1,
 	    .one_process = true, .lists_loading = true },
 };
@@ -103,7 +108,8 @@ looks_like_reasoning(const struct scenario *scenario)
 	const struct server_profile *server = scenario->server;
 
 	return scenario->client == NON_STREAMING && !server->batches &&
-	    (!server->recognized || scenario->visibility > CONTAINER);
+	    (server->kind != DROVER_BACKEND_KIND_OLLAMA ||
+	    scenario->visibility > CONTAINER);
 }
 
 static void
