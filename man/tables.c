@@ -377,6 +377,38 @@ roles(void)
 	puts(".El");
 }
 
+static void
+backend_kinds(void)
+{
+	puts(".Bl -column llama-server 30000 -offset indent");
+	puts(".It Sy Kind Ta Sy Port Ta Sy Server");
+#define KIND(context, NAME, value, word, driver, title, port, ...)	\
+	printf(".It Cm %s Ta %s Ta %s\n", word, (port) == 0 ? "none" : #port, \
+	    title);
+	DROVER_BACKEND_KINDS(KIND, )
+#undef KIND
+	puts(".El");
+}
+
+static void
+print_program(const char *role, const char *pattern, const char *verb)
+{
+	if (strcmp(role, "SERVER") == 0)
+		printf(".It\n.Li %s%s%s\n", pattern, verb != NULL ? " " : "",
+		    verb != NULL ? verb : "");
+}
+
+static void
+backend_programs(void)
+{
+	puts(".Pp\n.Bl -item -compact -offset indent");
+#define PROGRAM(KIND, ROLE, pattern, verb, port)			\
+	print_program(#ROLE, pattern, verb);
+	DROVER_BACKEND_PROGRAMS(PROGRAM)
+#undef PROGRAM
+	puts(".El");
+}
+
 /* The fragments that a page can include with @TABLE. */
 static const struct fragment fragments[] = {
 	{ "acts", acts_print },
@@ -385,6 +417,8 @@ static const struct fragment fragments[] = {
 	{ "acts-rows", acts_print_rows },
 	{ "api-limits", api_limits },
 	{ "attributes", table_attributes },
+	{ "backend-kinds", backend_kinds },
+	{ "backend-programs", backend_programs },
 	{ "columns", columns },
 	{ "columns-member", columns_member },
 	{ "columns-model", columns_model },
