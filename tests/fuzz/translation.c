@@ -12,6 +12,8 @@
 #include <jansson.h>
 
 #include "fuzz.h"
+#include "router/protocol/json_index.h"
+#include "router/protocol/json_syntax.h"
 #include "router/translate/ollama.h"
 
 static void
@@ -94,6 +96,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const char *bytes = (const char *)data + 1, *end, *target = NULL;
 	const char *why = NULL;
 	struct translation *translation = NULL;
+	struct json_index index;
+	struct json_part body;
 	bool vectors = size > 0 && data[0] % 4 > 1;
 	char *text;
 
@@ -102,10 +106,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	end = memchr(bytes, '\n', size - 1);
 	if (end == NULL)
 		end = bytes + size - 1;
-	text = translation_make(&translation, paths[data[0] % 4], bytes,
-	    (size_t)(end - bytes), "tiny", &target, &why);
+	body = (struct json_part){ bytes, (size_t)(end - bytes) };
+	if (json_syntax_error(body) != NULL)
+		return 0;
+	text = translation_make(&translation, paths[data[0] % 4],
+	    json_index_build(&index, body), "tiny", &target, &why);
 	require((text == NULL) == (why != NULL));
 	if (text != NULL) {
+		require(json_syntax_error((struct json_part){ text,
+		    strlen(text) }) == NULL);
 		size -= (size_t)(end - (const char *)data);
 		answer(translation, 200, end, size, SIZE_MAX, vectors);
 		answer(translation, 200, end, size, 7, vectors);

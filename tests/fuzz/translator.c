@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "fuzz.h"
+#include "router/protocol/json_syntax.h"
 #include "router/translate/translator.h"
 
 static void
@@ -37,7 +38,8 @@ static void
 check_events(const char *said, size_t length)
 {
 	static const char *const last[] = { "message_stop", "error",
-		"response.completed", "response.failed" };
+		"response.completed", "response.incomplete",
+		"response.failed" };
 	const char *end = said + length, *line, *type = "";
 	json_t *event = NULL;
 	size_t i;
@@ -133,6 +135,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		require(why != NULL);
 		return 0;
 	}
+	require(json_syntax_error((struct json_part){ made,
+	    strlen(made) }) == NULL);
 	free(made);
 	length = size - (size_t)(rest + 1 - text);
 	size = answer(translator, 200, rest + 1, length, length + 1);

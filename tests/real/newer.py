@@ -11,7 +11,7 @@ import urllib.error
 import urllib.request
 
 PASSING = {"id", "item_id", "call_id", "request_id", "created_at",
-           "completed_at", "sequence_number"}
+           "completed_at", "sequence_number", "incomplete_details"}
 WORDS = {"text", "delta", "message"}
 TOKENS = {"input_tokens", "output_tokens", "total_tokens"}
 direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -84,6 +84,9 @@ def plain(value, name=None):
         return [plain(part, name) for part in value]
     if name in WORDS and isinstance(value, str):
         return "words"
+    # Unlike OpenAI and drover, Ollama calls a truncated response completed.
+    if name in ("status", "type") and isinstance(value, str):
+        return value.replace("incomplete", "completed")
     return "tokens" if name in TOKENS else value
 
 
@@ -94,6 +97,9 @@ def events_of(text):
         name, data = block.split("\n")
         event = json.loads(data.removeprefix("data: "))
         numbers.append(event.get("sequence_number"))
+        # Ollama omits this member, which OpenAI's SDK declares.
+        event.pop("name", None)
+        name = name.replace("incomplete", "completed")
         yield name + " " + json.dumps(plain(event))
     if numbers[0] is not None and numbers != list(range(len(numbers))):
         yield f"numbered {numbers}"

@@ -15,6 +15,7 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
+#include "router/protocol/json_syntax.h"
 #include "router/proxy/forward_phases.h"
 #include "router/translate/ollama_show.h"
 #include "router/translate/ollama_validate.h"
@@ -153,18 +154,17 @@ show(struct request *request, const struct catalog *catalog,
 {
 	const struct catalog_backend *ollama = handle_first(catalog, chosen,
 	    SCHEDULE_OLLAMA);
+	const struct json_part body = { request->body, request->body_bytes };
 	const char *wrong;
-	json_t *body;
 
 	(void)count;
 	if (ollama != NULL) {
 		forward_direct(request, &ollama->target);
 		return;
 	}
-	body = json_loadb(request->body, request->body_bytes, 0, NULL);
-	wrong = body == NULL ? "the request is not a JSON object" :
-	    translate_form(FORM_SHOW, body);
-	json_decref(body);
+	wrong = json_syntax_error(body);
+	if (wrong == NULL)
+		wrong = translate_form(FORM_SHOW, body);
 	if (wrong != NULL)
 		response_error(request, 400, wrong);
 	else

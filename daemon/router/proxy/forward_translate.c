@@ -9,15 +9,18 @@
 #include <uv.h>
 
 #include "lib/json_scan.h"
+#include "process/memory.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/protocol/json_syntax.h"
 #include "router/proxy/forward.h"
 #include "router/translate/translator.h"
 
 /* Bodies up to this size take only milliseconds to translate on the loop. */
 #define SHORT_BYTES	((size_t)64 << 10)
+#define LARGE_BYTES	((size_t)1 << 20)
 
 struct translated {
 	uv_work_t		 work;		/* must be first */
@@ -29,6 +32,7 @@ struct translated {
 	size_t			 room;		/* its accounted size */
 	char			 path[32];
 	char			 model[SCHEDULE_MODEL_BYTES];
+	struct json_index	 index;
 	struct translator_request input;	/* points to the above */
 	/* The result. */
 	struct translator	*translation;
@@ -78,8 +82,12 @@ use_served_name(const struct request *request, char *text)
 static enum request_phase
 attach_forward(struct request *request, char *text, const char *why)
 {
+	const char *syntax;
+
 	if (text == NULL) {
-		response_error(request, 400, why);
+		syntax = json_syntax_error((struct json_part){ request->body,
+		    request->body_bytes });
+		response_error(request, 400, syntax != NULL ? syntax : why);
 		return PHASE_DONE;
 	}
 	text = use_served_name(request, text);
@@ -93,6 +101,9 @@ on_work(uv_work_t *work)
 {
 	struct translated *translated = (struct translated *)work;
 
+	/* The allocator keeps what the body left behind while it grew. */
+	if (translated->body_bytes > LARGE_BYTES)
+		memory_give_back();
 	translated->text = translator_make(&translated->translation,
 	    &translated->input, &translated->target, &translated->why);
 }
@@ -163,6 +174,7 @@ request_for(const struct request *request)
 		.path = request->path,
 		.body = request->body,
 		.length = request->body_bytes,
+		.index = &request->fields.index,
 		.model = request->model,
 		.tokens = request->ticket.prompt_tokens,
 		.ollama = (dispatch_kinds(dispatch, request->model) &
@@ -184,6 +196,8 @@ start_job(struct request *request)
 	str_copy(translated->path, sizeof(translated->path), request->path);
 	str_copy(translated->model, sizeof(translated->model), request->model);
 	translated->input = request_for(request);
+	translated->index = request->fields.index;
+	translated->input.index = &translated->index;
 	translated->input.path = translated->path;
 	translated->input.model = translated->model;
 	move_body(translated, request);

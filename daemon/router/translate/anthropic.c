@@ -5,6 +5,7 @@
 
 #include "router/protocol/api_error.h"
 #include "router/protocol/sse.h"
+#include "router/translate/chat_request.h"
 #include "router/translate/chat_response.h"
 #include "router/translate/translator.h"
 
@@ -89,6 +90,9 @@ block_of(const struct message_answer *messages)
 	    json_string(blocks[messages->block].type));
 	json_object_set_new(block, blocks[messages->block].text,
 	    value_of(messages));
+	/* Clients require this member, but only Anthropic can sign a block. */
+	if (messages->block == BLOCK_THINKING)
+		json_object_set_new(block, "signature", json_string(""));
 	return block;
 }
 
@@ -230,30 +234,29 @@ static char *
 messages_make(void **state, const struct translator_request *request,
     const char **target, const char **why)
 {
-	json_t *from = json_loadb(request->body, request->length,
-	    JSON_ALLOW_NUL, NULL);
+	struct chat_request chat = { .from = request->index,
+		.ollama = request->ollama };
 	struct message_answer *messages = calloc(1, sizeof(*messages));
 	bool counts = strstr(request->path, "/count_tokens") != NULL;
-	char *text = NULL;
+	char *text;
 
-	*why = messages == NULL ? "no memory" :
-	    "the request is not a JSON object";
-	if (json_is_object(from) && messages != NULL)
-		text = anthropic_request(from, request->model, request->ollama,
-		    counts, why);
-	if (text != NULL) {
-		messages->answer.events = &chat_events;
-		messages->answer.context = messages;
-		messages->about = about_of(request->model);
-		messages->counts = counts;
-		messages->streams = !counts && json_is_true(json_object_get(
-		    from, "stream"));
-		messages->estimate = request->tokens;
-		*target = "/v1/chat/completions";
-		*state = messages;
-	} else
+	if (messages == NULL)
+		return NULL;
+	text = anthropic_request(&chat, request->model, counts);
+	*why = chat.why;
+	if (text == NULL) {
 		free(messages);
-	json_decref(from);
+		return NULL;
+	}
+	messages->answer.events = &chat_events;
+	messages->answer.context = messages;
+	messages->about = about_of(request->model);
+	messages->counts = counts;
+	messages->streams = !counts &&
+	    json_part_starts(chat_get(&chat, "stream"), 't');
+	messages->estimate = request->tokens;
+	*target = "/v1/chat/completions";
+	*state = messages;
 	return text;
 }
 

@@ -14,18 +14,13 @@
 
 #include <stdbool.h>
 
-#include <jansson.h>
-
+struct chat_request;
 struct translator_api;
 
 extern const struct translator_api messages_api;
 
-/*
- * Return the translated body, which the caller frees, or NULL with a message
- * in *why.  For ollama, see struct chat_request.  counts is set for
- * count_tokens.
- */
-char	*anthropic_request(const json_t *from, const char *model, bool ollama,
-	    bool counts, const char **why);
+/* Returns as chat_end() does.  counts is set for count_tokens. */
+char	*anthropic_request(struct chat_request *request, const char *model,
+	    bool counts);
 
 #endif

@@ -5,260 +5,286 @@
 #include "lib/util.h"
 #include "router/translate/anthropic.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "router/translate/chat_request.h"
 
 static void
-convert_image(struct chat_request *request, const json_t *source,
+convert_image(struct chat_request *request, const struct json_index *source,
     struct chat_content *content)
 {
-	const char *type = chat_word(source, "type");
-	const json_t *data = json_object_get(source, "data");
-	json_t *url = json_object_get(source, "url");
+	const struct json_part type = json_index_get(source, "type"),
+	    data = json_index_get(source, "data"),
+	    url = json_index_get(source, "url");
 
-	if (strcmp(type, "base64") == 0 && json_is_string(data))
-		url = json_sprintf("data:%s;base64,%s", chat_word(source,
-		    "media_type"), json_string_value(data));
+	if (json_part_is(type, "base64") && json_part_starts(data, '"'))
+		chat_add_image(content, "'data:%c;base64,%c'",
+		    json_index_get(source, "media_type"), data);
+	else if (json_part_is(type, "url") && json_part_starts(url, '"'))
+		chat_add_image(content, "%v", url);
 	else
-		url = strcmp(type, "url") == 0 && json_is_string(url) ?
-		    json_incref(url) : NULL;
-	if (!chat_add_picture(content, url))
 		chat_wrong(request,
 		    "messages.content.source must be base64 with data, or url");
 }
 
 /* A plain text document becomes part of the message text. */
 static void
-convert_document(struct chat_request *request, const json_t *source,
+convert_document(struct chat_request *request, const struct json_index *source,
     struct chat_content *content)
 {
-	if (strcmp(chat_word(source, "type"), "text") != 0 ||
-	    !chat_add_text(content, json_object_get(source, "data")))
+	if (!json_part_is(json_index_get(source, "type"), "text") ||
+	    !chat_add_text(content, json_index_get(source, "data")))
 		chat_wrong(request, "messages.content.source: "
 		    "the servers for this model support only text documents");
 }
 
 /* Returns false for any other type of block. */
 static bool
-convert_content(struct chat_request *request, const json_t *block,
+convert_content(struct chat_request *request, const struct json_index *block,
     struct chat_content *content)
 {
-	const char *type = chat_word(block, "type");
-	const json_t *source = json_object_get(block, "source");
+	const struct json_part type = json_index_get(block, "type");
+	struct json_index source;
 
-	if (strcmp(type, "text") == 0) {
-		if (!chat_add_text(content, json_object_get(block, "text")))
+	(void)json_index_build(&source, json_index_get(block, "source"));
+	if (json_part_is(type, "text")) {
+		if (!chat_add_text(content, json_index_get(block, "text")))
 			chat_wrong(request,
 			    "messages.content.text must be a string");
-	} else if (strcmp(type, "image") == 0)
-		convert_image(request, source, content);
-	else if (strcmp(type, "document") == 0)
-		convert_document(request, source, content);
-	else
+	} else if (json_part_is(type, "image"))
+		convert_image(request, &source, content);
+	else if (json_part_is(type, "document"))
+		convert_document(request, &source, content);
+	else if (json_part_is(type, "tool_reference")) {
+		/* The model is given all tools, so the name is enough. */
+		chat_end_line(content);
+		(void)chat_add_text(content,
+		    json_index_get(block, "tool_name"));
+		chat_end_line(content);
+	} else
 		return false;
 	return true;
 }
 
 static void
-convert_tool_use(struct chat_request *request, const json_t *block,
+convert_tool_use(struct chat_request *request, const struct json_index *block,
     struct chat_turn *turn)
 {
-	json_t *id = json_object_get(block, "id");
-	json_t *name = json_object_get(block, "name");
-	const json_t *input = json_object_get(block, "input");
-	char *arguments;
+	const struct json_part id = json_index_get(block, "id"),
+	    name = json_index_get(block, "name"),
+	    input = json_index_get(block, "input");
 
-	if (!json_is_string(id) || !json_is_string(name)) {
+	if (!json_part_starts(id, '"') || !json_part_starts(name, '"'))
 		chat_wrong(request, "messages.content: tool_use needs id and "
 		    "name");
-		return;
-	}
-	arguments = json_dumps(input, JSON_COMPACT);
-	if (turn->calls == NULL)
-		turn->calls = json_array();
-	chat_add_call(turn->calls, id, name, json_string(arguments != NULL ?
-	    arguments : "{}"));
-	free(arguments);
+	chat_begin_call(request, turn, id);
+	chat_put(request, json_part_starts(input, '{') ?
+	    "{'name':%v,'arguments':'%q'}}" : "{'name':%v,'arguments':'{}'}}",
+	    name, input);
 }
 
 static void
-convert_tool_result(struct chat_request *request, const json_t *block)
+convert_tool_result(struct chat_request *request,
+    const struct json_index *block, const struct chat_turn *turn)
 {
-	json_t *id = json_object_get(block, "tool_use_id");
-	const json_t *from = json_object_get(block, "content"), *part;
+	const struct json_part id = json_index_get(block, "tool_use_id"),
+	    from = json_index_get(block, "content");
 	struct chat_content content = { .some = false };
-	size_t i;
+	struct json_part element;
+	struct json_index part;
 
-	if (!json_is_string(id)) {
+	if (!json_part_starts(id, '"'))
 		chat_wrong(request, "messages.content: tool_result needs "
 		    "tool_use_id");
-		return;
-	}
-	if (!chat_add_text(&content, from))
-		json_array_foreach(from, i, part)
-			if (!convert_content(request, part, &content))
-				chat_wrong(request, "messages.content: "
-				    "the servers for this model support only "
-				    "text and images in a tool_result");
+	if (turn->calls)
+		chat_wrong(request, "messages.content: "
+		    "tool_result is allowed only in user messages");
+	(void)chat_add_text(&content, from);
+	JSON_EACH(element, from)
+		if (!convert_content(request, json_index_build(&part, element),
+		    &content))
+			chat_wrong(request, "messages.content: "
+			    "the servers for this model support only "
+			    "text and images in a tool_result");
 	chat_add_result(request, id, &content);
 }
 
 static void
-convert_block(struct chat_request *request, const json_t *block,
+convert_block(struct chat_request *request, const struct json_index *block,
     struct chat_turn *turn)
 {
-	const char *type = chat_word(block, "type");
+	const struct json_part type = json_index_get(block, "type");
 
 	if (convert_content(request, block, &turn->content))
 		return;
-	if (strcmp(type, "tool_use") == 0)
+	if (json_part_is(type, "tool_use"))
 		convert_tool_use(request, block, turn);
-	else if (strcmp(type, "tool_result") == 0)
-		convert_tool_result(request, block);
+	else if (json_part_is(type, "tool_result"))
+		convert_tool_result(request, block, turn);
 	/* Earlier reasoning is dropped, since the model does not need it. */
-	else if (strcmp(type, "thinking") != 0 &&
-	    strcmp(type, "redacted_thinking") != 0)
+	else if (!json_part_is(type, "thinking") &&
+	    !json_part_is(type, "redacted_thinking"))
 		chat_wrong(request,
 		    "messages.content.type: the servers for this model support "
 		    "only text, image, tool_use and tool_result");
 }
 
 static void
-convert_blocks(struct chat_request *request, const json_t *from,
+convert_blocks(struct chat_request *request, struct json_part from,
     struct chat_turn *turn)
 {
-	const json_t *block;
-	size_t i;
+	struct json_part element;
+	struct json_index block;
 
-	if (chat_add_text(&turn->content, from))
-		return;
-	if (!json_is_array(from))
+	if (!chat_add_text(&turn->content, from) &&
+	    !json_part_starts(from, '['))
 		chat_wrong(request,
 		    "messages.content must be a string or a list");
-	json_array_foreach(from, i, block)
-		convert_block(request, block, turn);
+	JSON_EACH(element, from)
+		convert_block(request, json_index_build(&block, element), turn);
 }
 
 /* turn collects consecutive assistant messages. */
 static void
-convert_message(struct chat_request *request, const json_t *message,
+convert_message(struct chat_request *request, const struct json_index *message,
     struct chat_turn *turn)
 {
-	const char *role = chat_word(message, "role");
-	const json_t *from = json_object_get(message, "content");
-	struct chat_turn other = { .calls = NULL };
+	const struct json_part role = json_index_get(message, "role"),
+	    from = json_index_get(message, "content");
+	const bool user = json_part_is(role, "user");
+	struct chat_turn other = { .calls = false };
 
-	if (strcmp(role, "assistant") == 0) {
-		chat_go_on(turn);
+	if (json_part_is(role, "assistant")) {
+		chat_end_line(&turn->content);
 		convert_blocks(request, from, turn);
 		return;
 	}
 	chat_add_turn(request, turn);
 	convert_blocks(request, from, &other);
-	if (other.calls != NULL)
+	if (other.calls)
 		chat_wrong(request, "messages.content: "
 		    "tool_use is allowed only in assistant messages");
-	json_decref(other.calls);
-	if (strcmp(role, "user") != 0 && strcmp(role, "system") != 0)
+	if (!user && !json_part_is(role, "system"))
 		chat_wrong(request, "messages.role must be user or assistant");
-	if (other.content.some || other.content.parts != NULL)
-		chat_add_message(request, role, &other.content);
+	if (other.content.some || other.content.parts.length > 0)
+		chat_add_message(request, user ? "user" : "system",
+		    &other.content);
 }
 
 static void
-convert_system(struct chat_request *request, const json_t *system)
+convert_system(struct chat_request *request, struct json_part system)
 {
 	struct chat_content content = { .some = false };
-	const json_t *block;
-	size_t i;
+	struct json_part block;
 
-	if (system == NULL || json_is_null(system))
-		return;
-	if (!chat_add_text(&content, system))
-		json_array_foreach(system, i, block)
-			if (!chat_add_text(&content, json_object_get(block,
-			    "text")))
-				chat_wrong(request,
-				    "system must contain only text");
+	(void)chat_add_text(&content, system);
+	JSON_EACH(block, system) {
+		chat_end_line(&content);
+		if (!chat_add_text(&content, json_part_get(block, "text")))
+			chat_wrong(request, "system must contain only text");
+	}
 	if (content.text.length > 0)
 		chat_add_message(request, "system", &content);
 }
 
 static void
-convert_messages(struct chat_request *request, const json_t *from)
+convert_messages(struct chat_request *request)
 {
-	const json_t *messages = json_object_get(from, "messages"), *message;
-	struct chat_turn turn = { .calls = NULL };
-	size_t i;
+	const struct json_part messages = chat_get(request, "messages");
+	struct chat_turn turn = { .calls = false };
+	struct json_part element;
+	struct json_index message;
 
-	convert_system(request, json_object_get(from, "system"));
-	if (json_array_size(messages) == 0)
+	convert_system(request, chat_get(request, "system"));
+	if (!json_part_has_elements(messages))
 		chat_wrong(request, "messages is required");
-	json_array_foreach(messages, i, message)
-		convert_message(request, message, &turn);
+	JSON_EACH(element, messages)
+		convert_message(request, json_index_build(&message, element),
+		    &turn);
 	chat_add_turn(request, &turn);
+	chat_put(request, "]");
 }
 
 static void
-convert_tool_choice(struct chat_request *request, const json_t *choice)
+convert_tool(struct chat_request *request, const struct json_index *tool)
 {
-	const char *type = chat_word(choice, "type");
+	const struct json_part type = json_index_get(tool, "type");
 
-	if (json_is_true(json_object_get(choice,
-	    "disable_parallel_tool_use")))
-		json_object_set_new(request->to, "parallel_tool_calls",
-		    json_false());
-	if (strcmp(type, "tool") == 0)
-		chat_choose_tool(request, chat_word(choice, "name"));
-	else if (strcmp(type, "any") == 0)
-		chat_choose(request, "required");
-	else if (strcmp(type, "auto") == 0 || strcmp(type, "none") == 0)
-		chat_choose(request, type);
-	else if (choice != NULL && !json_is_null(choice))
-		chat_wrong(request,
-		    "tool_choice.type must be auto, any, tool or none");
+	if (!json_part_has_text(type) || json_part_is(type, "custom"))
+		chat_add_tool(request, tool, (struct json_part){ 0 },
+		    "input_schema");
+	/*
+	 * Clients offer web search to every model, so ignore it.  A tool search
+	 * is not needed, because the model is given all tools.
+	 */
+	else if (strncmp(type.at, "\"web_search", 11) != 0 &&
+	    strncmp(type.at, "\"tool_search_tool", 17) != 0)
+		chat_wrong(request, "tools.type: the servers for this "
+		    "model support only tools with an input_schema");
 }
 
 static void
-convert_tools(struct chat_request *request, const json_t *from)
+convert_tools(struct chat_request *request)
 {
-	const json_t *tool;
-	const char *type;
-	size_t i;
+	const struct json_part choice = chat_get(request, "tool_choice"),
+	    type = json_part_get(choice, "type");
+	const char *word = json_part_is(type, "any") ? "required" :
+	    json_part_is(type, "auto") ? "auto" :
+	    json_part_is(type, "none") ? "none" : NULL;
+	struct json_part element;
+	struct json_index tool;
 
-	json_array_foreach(json_object_get(from, "tools"), i, tool) {
-		type = chat_word(tool, "type");
-		if (type[0] == '\0' || strcmp(type, "custom") == 0)
-			chat_add_tool(request, tool, "input_schema");
-		/* Clients offer web search to every model, so ignore it. */
-		else if (strncmp(type, "web_search", 10) != 0)
-			chat_wrong(request, "tools.type: the servers for this "
-			    "model support only tools with an input_schema");
-	}
-	convert_tool_choice(request, json_object_get(from, "tool_choice"));
+	if (json_part_is(type, "tool"))
+		request->chosen = json_part_get(choice, "name");
+	if (word == NULL && request->chosen.at == NULL &&
+	    !json_part_none(choice))
+		chat_wrong(request, "tool_choice.type must be auto, any, none, "
+		    "or tool with a name");
+	JSON_EACH(element, chat_get(request, "tools"))
+		convert_tool(request, json_index_build(&tool, element));
+	chat_end_tools(request, word);
+	if (json_part_starts(json_part_get(choice, "disable_parallel_tool_use"),
+	    't'))
+		chat_put(request, ",'parallel_tool_calls':false");
 }
 
 static void
-convert_max_tokens(struct chat_request *request, const json_t *from,
-    bool counts)
+convert_max_tokens(struct chat_request *request, bool counts)
 {
-	json_t *limit = json_object_get(from, "max_tokens");
+	const struct json_part limit = chat_get(request, "max_tokens");
 
 	if (counts)
-		json_object_set_new(request->to, "max_tokens",
-		    json_integer(1));
-	else if (json_is_integer(limit) && json_integer_value(limit) > 0)
-		json_object_set(request->to, "max_tokens", limit);
+		chat_put(request, ",'max_tokens':1");
+	else if (limit.at != NULL && limit.at[0] != '0' &&
+	    strspn(limit.at, "0123456789") == limit.length)
+		chat_put(request, ",'max_tokens':%v", limit);
 	else
 		chat_wrong(request, "max_tokens is required and must be "
 		    "positive");
 }
 
+/* output_format is the name that output_config.format had during its beta. */
+static void
+convert_output(struct chat_request *request)
+{
+	const struct json_part config = chat_get(request, "output_config");
+	struct json_part format = json_part_get(config, "format"), schema;
+
+	chat_set_effort(request, json_part_get(config, "effort"));
+	if (json_part_none(format))
+		format = chat_get(request, "output_format");
+	schema = json_part_get(format, "schema");
+	if (json_part_starts(schema, '{'))
+		chat_put(request, ",'response_format':{'type':'json_schema',"
+		    "'json_schema':{'name':'answer','strict':true,"
+		    "'schema':%v}}", schema);
+	else if (!json_part_none(format))
+		chat_wrong(request, "output_config.format must be json_schema "
+		    "with a schema");
+}
+
 char *
-anthropic_request(const json_t *from, const char *model, bool ollama,
-    bool counts, const char **why)
+anthropic_request(struct chat_request *request, const char *model, bool counts)
 {
 	static const struct chat_member members[] = {
 		{ "temperature", "temperature" },
@@ -266,23 +292,19 @@ anthropic_request(const json_t *from, const char *model, bool ollama,
 		{ "top_k", "top_k" },
 		{ "stop_sequences", "stop" },
 	};
-	struct chat_request request = { .ollama = ollama };
-	const char *thinks = chat_word(json_object_get(from, "thinking"),
-	    "type");
-	char *text;
+	const struct json_part thinks = json_part_get(chat_get(request,
+	    "thinking"), "type");
 
-	chat_begin(&request, model);
-	convert_messages(&request, from);
-	convert_max_tokens(&request, from, counts);
-	chat_copy(request.to, from, members,
-	    ARRAY_SIZE(members));
-	convert_tools(&request, from);
-	if (thinks[0] != '\0')
-		chat_think(&request, strcmp(thinks, "disabled") != 0);
-	if (json_array_size(json_object_get(from, "mcp_servers")) > 0)
-		chat_wrong(&request, "mcp_servers: "
+	chat_begin(request, model);
+	convert_messages(request);
+	convert_max_tokens(request, counts);
+	chat_copy(request, request->from, members, ARRAY_SIZE(members));
+	convert_tools(request);
+	convert_output(request);
+	if (json_part_has_text(thinks))
+		chat_think(request, !json_part_is(thinks, "disabled"));
+	if (json_part_has_elements(chat_get(request, "mcp_servers")))
+		chat_wrong(request, "mcp_servers: "
 		    "the servers for this model do not support MCP");
-	text = chat_end(&request);
-	*why = request.why;
-	return text;
+	return chat_end(request);
 }

@@ -4,21 +4,48 @@
 #include <stdlib.h>
 #include <string.h>
 
-const char *
-chat_word(const json_t *object, const char *name)
-{
-	const char *word = json_string_value(json_object_get(object, name));
+#include "router/translate/json_template.h"
 
-	return word != NULL ? word : "";
+/*
+ * A translation may be this much larger than the request.  Only a long list of
+ * nearly empty messages, images or tools grows more.
+ */
+#define GROWTH_FACTOR	2
+#define GROWTH_BYTES	((size_t)1 << 20)
+
+void
+chat_put(struct chat_request *request, const char *template, ...)
+{
+	const size_t room = GROWTH_FACTOR * request->from->json.length + 1024;
+	va_list arguments;
+
+	if (request->why != NULL)
+		return;
+	/* Growing a large buffer would leave copies of it in the heap. */
+	if (request->to.room == 0 && (request->to.bytes = malloc(room)) != NULL)
+		request->to.room = room;
+	va_start(arguments, template);
+	json_template_list(&request->to, template, arguments);
+	va_end(arguments);
+	if (request->to.failed || request->special.failed)
+		request->why = "no memory";
+	else if (request->to.length + request->special.length >
+	    GROWTH_FACTOR * request->from->json.length + GROWTH_BYTES)
+		request->why = "the request has too many nearly empty "
+		    "messages, images or tools to be translated";
+}
+
+struct json_part
+chat_get(const struct chat_request *request, const char *name)
+{
+	return json_index_get(request->from, name);
 }
 
 void
 chat_begin(struct chat_request *request, const char *model)
 {
-	request->messages = json_array();
-	request->to = json_pack("{s:s, s:b, s:{s:b}, s:O}", "model", model,
-	    "stream", 1, "stream_options", "include_usage", 1, "messages",
-	    request->messages);
+	chat_put(request, "{'model':%s,'stream':true,"
+	    "'stream_options':{'include_usage':true},'messages':[", model);
 }
 
 /* Only the first error is reported. */
@@ -32,212 +59,230 @@ chat_wrong(struct chat_request *request, const char *why)
 char *
 chat_end(struct chat_request *request)
 {
-	char *text = NULL;
-
-	if (request->why == NULL) {
-		text = request->to == NULL ? NULL :
-		    json_dumps(request->to, JSON_COMPACT);
-		request->why = text == NULL ? "no memory" : NULL;
+	json_writer_add(&request->to, "}", sizeof("}"));
+	if (request->to.failed)
+		chat_wrong(request, "no memory");
+	if (request->why != NULL) {
+		json_writer_free(&request->to);
+		json_writer_free(&request->special);
 	}
-	json_decref(request->messages);
-	json_decref(request->to);
-	request->messages = request->to = NULL;
-	return text;
+	return request->to.bytes;
 }
 
 void
-chat_copy(json_t *to, const json_t *from, const struct chat_member *members,
-    size_t count)
+chat_copy(struct chat_request *request, const struct json_index *from,
+    const struct chat_member *members, size_t count)
 {
-	json_t *value;
+	struct json_part value;
 	size_t i;
 
 	for (i = 0; i < count; i++) {
-		value = json_object_get(from, members[i].from);
-		if (value != NULL && !json_is_null(value))
-			json_object_set(to, members[i].to, value);
+		value = json_index_get(from, members[i].from);
+		if (!json_part_none(value))
+			chat_put(request, "%,%s:%v", members[i].to, value);
 	}
 }
 
 bool
-chat_add_text(struct chat_content *content, const json_t *text)
+chat_add_text(struct chat_content *content, struct json_part text)
 {
-	if (!json_is_string(text))
+	if (!json_part_starts(text, '"'))
 		return false;
-	if (content->ended && json_string_length(text) > 0) {
-		json_writer_add(&content->text, "\n", 1);
+	if (json_part_has_text(text)) {
+		json_template(&content->text, content->ended ? "\\n%c" : "%c",
+		    text);
 		content->ended = false;
 	}
-	json_writer_add(&content->text, json_string_value(text),
-	    json_string_length(text));
 	content->some = true;
 	return true;
 }
 
-static json_t *
-detach_text(struct chat_content *content)
+void
+chat_end_line(struct chat_content *content)
 {
-	json_t *text = content->text.failed ? NULL : json_stringn(
-	    content->text.length == 0 ? "" : content->text.bytes,
-	    content->text.length);
-
-	json_writer_free(&content->text);
-	return text;
+	content->ended = content->text.length > 0;
 }
 
-static void
-end_text(struct chat_content *content)
+void
+chat_add_image(struct chat_content *content, const char *url, ...)
 {
+	va_list arguments;
+
 	if (content->text.length > 0)
-		json_array_append_new(content->parts, json_pack("{s:s, s:o}",
-		    "type", "text", "text", detach_text(content)));
-}
-
-bool
-chat_add_picture(struct chat_content *content, json_t *url)
-{
-	if (url == NULL)
-		return false;
-	if (content->parts == NULL)
-		content->parts = json_array();
-	end_text(content);
-	json_array_append_new(content->parts, json_pack("{s:s, s:{s:o}}",
-	    "type", "image_url", "image_url", "url", url));
-	return true;
+		json_template(&content->parts, "%,{'type':'text','text':'%t'}",
+		    &content->text);
+	json_writer_free(&content->text);
+	json_template(&content->parts,
+	    "%,{'type':'image_url','image_url':{'url':");
+	va_start(arguments, url);
+	json_template_list(&content->parts, url, arguments);
+	va_end(arguments);
+	json_template(&content->parts, "}}");
 }
 
 void
 chat_free_content(struct chat_content *content)
 {
 	json_writer_free(&content->text);
-	json_decref(content->parts);
+	json_writer_free(&content->parts);
 	memset(content, 0, sizeof(*content));
 }
 
-/* Returns a string, or a list if there are images. */
-static json_t *
-detach_content(struct chat_content *content)
+/* End a message with a string, or with a list if there are images. */
+static void
+end_message(struct chat_request *request, struct chat_content *content)
 {
-	json_t *parts = content->parts;
-
-	if (parts == NULL)
-		parts = detach_text(content);
+	if (content->parts.length == 0 && !content->parts.failed)
+		chat_put(request, ",'content':'%t'}", &content->text);
+	else if (content->text.length == 0 && !content->text.failed)
+		chat_put(request, ",'content':[%t]}", &content->parts);
 	else
-		end_text(content);
-	memset(content, 0, sizeof(*content));
-	return parts;
+		chat_put(request,
+		    ",'content':[%t,{'type':'text','text':'%t'}]}",
+		    &content->parts, &content->text);
+	chat_free_content(content);
 }
 
 void
 chat_add_message(struct chat_request *request, const char *role,
     struct chat_content *content)
 {
-	json_array_append_new(request->messages, json_pack("{s:s, s:o}",
-	    "role", role, "content", detach_content(content)));
+	chat_put(request, "%,{'role':%s", role);
+	end_message(request, content);
 }
 
 void
-chat_add_result(struct chat_request *request, json_t *id,
+chat_add_result(struct chat_request *request, struct json_part id,
     struct chat_content *content)
 {
-	json_array_append_new(request->messages, json_pack("{s:s, s:O, s:o}",
-	    "role", "tool", "tool_call_id", id, "content",
-	    detach_content(content)));
-}
-
-void
-chat_go_on(struct chat_turn *turn)
-{
-	turn->content.ended = turn->content.text.length > 0;
+	chat_put(request, "%,{'role':'tool','tool_call_id':%v", id);
+	end_message(request, content);
 }
 
 void
 chat_add_turn(struct chat_request *request, struct chat_turn *turn)
 {
 	struct chat_content *content = &turn->content;
-	bool some = content->text.length > 0 || content->parts != NULL;
-	json_t *message;
+	const bool some = content->text.length > 0 || content->parts.length > 0;
 
-	if (turn->calls != NULL) {
-		message = json_pack("{s:s, s:o}", "role", "assistant",
-		    "tool_calls", turn->calls);
-		json_object_set_new(message, "content",
-		    some && !request->ollama ? detach_content(content) :
-		    json_null());
-		json_array_append_new(request->messages, message);
-		some = some && request->ollama;
-	} else
-		some = some || content->some;
-	if (some)
-		chat_add_message(request, "assistant", content);
+	if (turn->calls && some && !request->ollama) {
+		chat_put(request, "]");
+		end_message(request, content);
+	} else {
+		if (turn->calls)
+			chat_put(request, "],'content':null}");
+		if (some || (content->some && !turn->calls))
+			chat_add_message(request, "assistant", content);
+	}
 	chat_free_content(content);
-	turn->calls = NULL;
+	turn->calls = false;
 }
 
 void
-chat_add_call(json_t *calls, json_t *id, json_t *name, json_t *arguments)
+chat_begin_call(struct chat_request *request, struct chat_turn *turn,
+    struct json_part id)
 {
-	json_array_append_new(calls, json_pack("{s:O, s:s, s:{s:O, s:o}}",
-	    "id", id, "type", "function", "function", "name", name,
-	    "arguments", arguments));
+	if (!turn->calls)
+		chat_put(request, "%,{'role':'assistant','tool_calls':[");
+	turn->calls = true;
+	chat_put(request, "%,{'id':%v,'type':'function','function':", id);
+}
+
+struct json_part
+chat_separator(struct json_part group)
+{
+	return (struct json_part){ "__", json_part_has_text(group) ? 2 : 0 };
 }
 
 void
-chat_add_tool(struct chat_request *request, const json_t *from,
-    const char *schema)
+chat_begin_tool(struct chat_request *request, const struct json_index *from,
+    struct json_part group)
+{
+	static const struct chat_member text = { "description", "description" };
+	const struct json_part name = json_index_get(from, "name");
+	size_t at;
+
+	if (!json_part_has_text(name)) {
+		chat_wrong(request, "tools: each tool needs a name");
+		return;
+	}
+	if (request->tools_at == 0) {
+		request->tools_at = request->to.length;
+		chat_put(request, ",'tools':[");
+	}
+	chat_put(request, "%,{'type':'function','function':{'name':");
+	at = request->to.length;
+	chat_put(request, "'%c%v%c'", group, chat_separator(group), name);
+	/* A tool outside any group takes precedence. */
+	if (name.length == request->chosen.length &&
+	    memcmp(name.at, request->chosen.at, name.length) == 0 &&
+	    (request->chosen_at == 0 || group.at == NULL)) {
+		request->chosen_at = at;
+		request->chosen_bytes = request->to.length - at;
+	}
+	chat_copy(request, from, &text, 1);
+}
+
+void
+chat_add_tool(struct chat_request *request, const struct json_index *from,
+    struct json_part group, const char *schema)
 {
 	const struct chat_member members[] = {
-		{ "name", "name" }, { "description", "description" },
 		{ schema, "parameters" }, { "strict", "strict" },
 	};
-	json_t *tools = json_object_get(request->to, "tools");
-	json_t *function = json_object();
 
-	if (chat_word(from, "name")[0] == '\0')
-		chat_wrong(request, "tools: each tool needs a name");
-	chat_copy(function, from, members,
-	    ARRAY_SIZE(members));
-	if (tools == NULL) {
-		tools = json_array();
-		json_object_set_new(request->to, "tools", tools);
-	}
-	json_array_append_new(tools, json_pack("{s:s, s:o}", "type",
-	    "function", "function", function));
+	chat_begin_tool(request, from, group);
+	chat_copy(request, from, members, ARRAY_SIZE(members));
+	chat_put(request, "}}");
 }
 
 void
-chat_choose_tool(struct chat_request *request, const char *name)
+chat_end_tools(struct chat_request *request, const char *word)
 {
-	const json_t *tool;
-	size_t i;
+	struct json_writer name = { 0 };
 
-	json_array_foreach(json_object_get(request->to, "tools"), i, tool)
-		if (strcmp(chat_word(json_object_get(tool, "function"),
-		    "name"), name) == 0) {
-			json_object_set_new(request->to, "tool_choice",
-			    json_pack("{s:s, s:{s:s}}", "type", "function",
-			    "function", "name", name));
-			return;
-		}
-	chat_wrong(request, "tool_choice: tools has no such function");
-}
-
-/* For "none", remove the tools, since some servers ignore tool_choice. */
-void
-chat_choose(struct chat_request *request, const char *word)
-{
-	if (strcmp(word, "none") == 0)
-		json_object_del(request->to, "tools");
-	else if (json_object_get(request->to, "tools") != NULL)
-		json_object_set_new(request->to, "tool_choice",
-		    json_string(word));
-	else if (strcmp(word, "required") == 0)
-		chat_wrong(request, "tool_choice: tools has no function");
+	if (request->tools_at != 0)
+		chat_put(request, "]");
+	if (request->chosen_at != 0) {
+		/* The output may move while the name is appended to it. */
+		json_writer_add(&name, request->to.bytes + request->chosen_at,
+		    request->chosen_bytes);
+		chat_put(request, ",'tool_choice':{'type':'function',"
+		    "'function':{'name':%t}}", &name);
+		json_writer_free(&name);
+	} else if (request->chosen.at != NULL)
+		chat_wrong(request, "tool_choice: tools has no such function");
+	else if (word == NULL)
+		return;
+	else if (request->tools_at == 0) {
+		if (strcmp(word, "required") == 0)
+			chat_wrong(request,
+			    "tool_choice: tools has no function");
+	} else if (strcmp(word, "none") == 0)
+		/* Remove the tools, since some servers ignore tool_choice. */
+		request->to.length = request->tools_at;
+	else
+		chat_put(request, ",'tool_choice':%s", word);
 }
 
 void
 chat_think(struct chat_request *request, bool thinks)
 {
-	json_object_set_new(request->to, "chat_template_kwargs",
-	    json_pack("{s:b}", "enable_thinking", thinks));
+	chat_put(request, ",'chat_template_kwargs':{'enable_thinking':");
+	chat_put(request, thinks ? "true}" : "false}");
+}
+
+void
+chat_set_effort(struct chat_request *request, struct json_part effort)
+{
+	static const struct chat_member levels[] = {
+		{ "minimal", "low" }, { "low", "low" }, { "medium", "medium" },
+		{ "high", "high" }, { "xhigh", "high" }, { "max", "high" },
+	};
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(levels); i++)
+		if (json_part_is(effort, levels[i].from))
+			chat_put(request, ",'reasoning_effort':%s",
+			    levels[i].to);
 }

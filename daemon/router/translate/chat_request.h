@@ -1,7 +1,7 @@
 /*
- * Builds a request for POST /v1/chat/completions from a request in another
- * API.  Shared by responses_request.c and
- * anthropic_request.c.  Does no I/O.
+ * Writes a request in the OpenAI API from a request in another API, whose
+ * syntax has been checked.  The output is written in order: first the
+ * messages, then the other members.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_TRANSLATE_CHAT_REQUEST_H
 #define DROVER_ROUTER_TRANSLATE_CHAT_REQUEST_H
@@ -9,9 +9,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include <jansson.h>
-
 #include "lib/json_writer.h"
+#include "router/protocol/json_index.h"
 
 /*
  * The content of one message; zero it before use.  Without images, all text is
@@ -19,8 +18,8 @@
  * element as a separate message.
  */
 struct chat_content {
-	struct json_writer	 text;	/* since the last image */
-	json_t			*parts;	/* NULL if there was no image */
+	struct json_writer	 text;	/* escaped; since the last image */
+	struct json_writer	 parts;	/* empty if there was no image */
 	bool			 some;	/* has text, even if empty */
 	bool			 ended;	/* the next text starts a new line */
 };
@@ -28,18 +27,25 @@ struct chat_content {
 /* Consecutive assistant output and tool calls, which form one message. */
 struct chat_turn {
 	struct chat_content	 content;
-	json_t			*calls;		/* NULL if none */
+	bool			 calls;	/* its list of calls is open */
 };
 
+/* Set from and ollama, and zero the rest. */
 struct chat_request {
-	json_t		*to;		/* the translated request */
-	json_t		*messages;	/* its messages */
+	const struct json_index *from;	/* the client's request */
+	struct json_writer to;		/* the translated request */
 	const char	*why;		/* static error message, or NULL */
 	/*
 	 * Ollama versions from 2025 drop the tool calls of a message that also
 	 * has text or that follows another assistant message.
 	 */
 	bool		 ollama;
+	size_t		 tools_at;	/* offset of "tools" in to, or 0 */
+	/* The name in tool_choice, and the place of that tool's name in to. */
+	struct json_part chosen;
+	size_t		 chosen_at, chosen_bytes;
+	/* See responses_request(). */
+	struct json_writer special;
 };
 
 /* Maps a member to its equivalent in the other API. */
@@ -47,50 +53,59 @@ struct chat_member {
 	const char	*from, *to;
 };
 
-/* Start a streaming request that asks for usage figures. */
+/* Append to the request, as json_template() does, unless it has an error. */
+void	chat_put(struct chat_request *request, const char *template, ...);
+/* Start a streaming request that asks for usage, and open its messages. */
 void	chat_begin(struct chat_request *request, const char *model);
 /* Return the body to send, or NULL with the error in request->why. */
 char	*chat_end(struct chat_request *request);
 void	chat_wrong(struct chat_request *request, const char *why);
+/* Return a top-level member of the client's request. */
+struct json_part chat_get(const struct chat_request *request, const char *name);
 /* Copy the members that are present and not null. */
-void	chat_copy(json_t *to, const json_t *from,
+void	chat_copy(struct chat_request *request, const struct json_index *from,
 	    const struct chat_member *members, size_t count);
 
 /* Append text.  Returns false if it is not a string. */
-bool	chat_add_text(struct chat_content *content, const json_t *text);
-/* Append an image, taking ownership of url.  Returns false if url is NULL. */
-bool	chat_add_picture(struct chat_content *content, json_t *url);
+bool	chat_add_text(struct chat_content *content, struct json_part text);
+/* Append an image, whose URL is given as a template for a JSON string. */
+void	chat_add_image(struct chat_content *content, const char *url, ...);
+/* Make the next text start on a new line. */
+void	chat_end_line(struct chat_content *content);
 void	chat_free_content(struct chat_content *content);
 
 /* Add a message, consuming content. */
 void	chat_add_message(struct chat_request *request, const char *role,
 	    struct chat_content *content);
 /* Add the result of the tool call with the given id, which is a string. */
-void	chat_add_result(struct chat_request *request, json_t *id,
+void	chat_add_result(struct chat_request *request, struct json_part id,
 	    struct chat_content *content);
-/* Start another text block in the same turn. */
-void	chat_go_on(struct chat_turn *turn);
 /* Add a turn, which may be empty, and consume it. */
 void	chat_add_turn(struct chat_request *request, struct chat_turn *turn);
-/*
- * Any argument may be NULL.  Takes ownership of arguments, which is a string.
- */
-void	chat_add_call(json_t *calls, json_t *id, json_t *name,
-	    json_t *arguments);
+/* Start a tool call.  The caller writes the value of "function" and "}". */
+void	chat_begin_call(struct chat_request *request, struct chat_turn *turn,
+	    struct json_part id);
 
 /*
- * Add a tool.  from has "name", "description" and the member named by schema.
+ * Start a tool with the name and description in from.  The name is prefixed
+ * with group, which may be absent.  The caller adds its parameters and "}}".
  */
-void	chat_add_tool(struct chat_request *request, const json_t *from,
+void	chat_begin_tool(struct chat_request *request,
+	    const struct json_index *from, struct json_part group);
+/* Add a whole tool, whose parameters are in the member named by schema. */
+void	chat_add_tool(struct chat_request *request,
+	    const struct json_index *from, struct json_part group,
 	    const char *schema);
-/* Force a call to the named tool.  It is an error if there is no such tool. */
-void	chat_choose_tool(struct chat_request *request, const char *name);
-/* Set tool_choice to "auto", "none" or "required". */
-void	chat_choose(struct chat_request *request, const char *word);
+/*
+ * Close the tools, and set tool_choice to request->chosen or else to word,
+ * which is "auto", "none", "required" or NULL.
+ */
+void	chat_end_tools(struct chat_request *request, const char *word);
+/* Return the text between a group and the name of a tool in it. */
+struct json_part chat_separator(struct json_part group);
 /* Enable or disable reasoning, if the model's template supports that. */
 void	chat_think(struct chat_request *request, bool thinks);
-
-/* Return a string member, or "" if it is absent or not a string. */
-const char *chat_word(const json_t *object, const char *name);
+/* Set the nearest of the three levels of reasoning effort that servers know. */
+void	chat_set_effort(struct chat_request *request, struct json_part effort);
 
 #endif

@@ -138,8 +138,8 @@ thinking_of(const json_t *delta)
 {
 	const json_t *thinking = json_object_get(delta, "reasoning_content");
 
-	return thinking != NULL ? thinking : json_object_get(delta,
-	    "reasoning");
+	return json_string_length(thinking) > 0 ? thinking :
+	    json_object_get(delta, "reasoning");
 }
 
 static void

@@ -15,6 +15,7 @@
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"
 #include "router/translate/ollama_embed.h"
+#include "router/translate/ollama_options.h"
 #include "router/translate/ollama_parts.h"
 #include "router/translate/ollama_request.h"
 #include "router/translate/ollama_validate.h"
@@ -71,16 +72,17 @@ find_path(const char *path, bool raw)
 }
 
 static size_t
-count_of(const json_t *from, const char *name)
+count_of(const struct json_index *from, const char *name)
 {
-	double number = json_number_value(json_object_get(from, name));
+	int number = translate_integer(json_index_get(from, name));
 
-	return number > 0 && number < INT32_MAX ? (size_t)number : 0;
+	return number > 0 ? (size_t)number : 0;
 }
 
 /* Record the request options that affect the response. */
 static struct translation *
-new_translation(enum translated kind, const json_t *from, const char *model)
+new_translation(enum translated kind, const struct json_index *from,
+    const char *model)
 {
 	struct translation *translation = calloc(1, sizeof(*translation));
 
@@ -90,8 +92,9 @@ new_translation(enum translated kind, const json_t *from, const char *model)
 	translation->empty = translate_is_empty(kind, from);
 	translation->streams = kind <= TRANSLATED_TEXT &&
 	    !translation->empty &&
-	    !json_is_false(json_object_get(from, "stream"));
-	translation->odds = json_is_true(json_object_get(from, "logprobs"));
+	    !json_part_starts(json_index_get(from, "stream"), 'f');
+	translation->odds = json_part_starts(json_index_get(from, "logprobs"),
+	    't');
 	translation->others = count_of(from, "top_logprobs");
 	translation->dimensions = count_of(from, "dimensions");
 	translation->made_ns = clock_ns(CLOCK_MONOTONIC);
@@ -101,39 +104,32 @@ new_translation(enum translated kind, const json_t *from, const char *model)
 
 char *
 translation_make(struct translation **made, const char *path,
-    const char *body, size_t length, const char *model, const char **target,
+    const struct json_index *from, const char *model, const char **target,
     const char **why)
 {
-	json_t *from = json_loadb(body, length, JSON_ALLOW_NUL, NULL);
-	size_t row = find_path(path, false);
-	struct translation *translation = NULL;
-	json_t *to = NULL;
-	char *text = NULL;
+	size_t row = find_path(path,
+	    json_part_starts(json_index_get(from, "raw"), 't'));
+	struct chat_request request = { .from = from };
+	char *text;
 
-	*why = json_is_object(from) ? translate_form(paths[row].form, from) :
+	*why = from->valid ? translate_form(paths[row].form, from->json) :
 	    "the request is not a JSON object";
-	if (*why == NULL) {
-		row = find_path(path, json_is_true(json_object_get(from,
-		    "raw")));
-		to = translate_request(paths[row].kind, from, model, why);
-		translation = new_translation(paths[row].kind, from, model);
+	if (*why != NULL)
+		return NULL;
+	text = translate_request(&request, paths[row].kind, model);
+	*why = request.why;
+	if (text == NULL)
+		return NULL;
+	*made = new_translation(paths[row].kind, from, model);
+	if (*made == NULL) {
+		*why = "no memory";
+		free(text);
+		return NULL;
 	}
-	if (to != NULL && translation != NULL && translation->empty) {
-		json_decref(to);
-		to = translate_empty(paths[row].kind, model);
-		/* Use raw mode, in which no template can fail. */
-		if (paths[row].kind <= TRANSLATED_TEXT)
-			row = find_path("/api/generate", true);
-	}
-	if (to != NULL && translation != NULL)
-		text = json_dumps(to, JSON_COMPACT);
-	if (text != NULL) {
-		*target = paths[row].target;
-		*made = translation;
-	} else
-		free(translation);
-	json_decref(to);
-	json_decref(from);
+	/* Load a model in raw mode, in which no template can fail. */
+	if ((*made)->empty && paths[row].kind <= TRANSLATED_TEXT)
+		row = find_path("/api/generate", true);
+	*target = paths[row].target;
 	return text;
 }
 

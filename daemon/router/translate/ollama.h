@@ -23,15 +23,15 @@
  */
 #define TRANSLATION_VERSION	"0.24.0"
 
+struct json_index;
 struct translation;
 
 /*
- * Translate a POST to /api/generate, chat, embed or embeddings.  Returns the
- * new body, which the caller frees, and stores its path in *target.  On an
- * invalid request, returns NULL with a static message for status 400 in *why.
+ * Translate a POST to /api/generate, chat, embed or embeddings, whose syntax
+ * has been checked.  Returns as translator_make() does.
  */
 char	*translation_make(struct translation **translation, const char *path,
-	    const char *body, size_t length, const char *model,
+	    const struct json_index *from, const char *model,
 	    const char **target, const char **why);
 void	translation_free(struct translation *translation);
 

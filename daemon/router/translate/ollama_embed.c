@@ -137,6 +137,7 @@ translate_vectors(struct json_writer *to, struct json_part answer,
 	if (!wanted->none) {
 		json_writer_text(to, ",\"total_duration\":");
 		json_writer_integer(to, wanted->took_ns);
+		json_writer_text(to, ",\"load_duration\":0");
 		json_writer_text(to, ",\"prompt_eval_count\":");
 		json_writer_integer(to, prompt_tokens(parts[1]));
 	}

@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* llama-server uses 32-bit integers. */
@@ -53,93 +54,80 @@ static const struct {
 };
 
 static bool
-is_words(const json_t *value)
+has_type(struct json_part value, enum type type)
 {
-	const json_t *word;
-	size_t i;
+	struct json_part word;
 
-	json_array_foreach(value, i, word)
-		if (!json_is_string(word))
-			return false;
-	return json_is_array(value);
-}
-
-static bool
-has_type(const json_t *value, enum type type)
-{
 	switch (type) {
 	case SWITCH:
-		return json_is_boolean(value);
+		return value.at[0] == 't' || value.at[0] == 'f';
 	case WORDS:
-		return is_words(value);
+		JSON_EACH(word, value)
+			if (word.at[0] != '"')
+				return false;
+		return value.at[0] == '[';
 	default:
-		return json_is_number(value);
+		return strchr("-0123456789", value.at[0]) != NULL;
 	}
 }
 
-/* Truncate the fraction, as Ollama does. */
-static json_int_t
-whole_number(const json_t *value)
+int
+translate_integer(struct json_part value)
 {
-	double number = json_number_value(value);
+	double number = json_part_none(value) ? 0 : strtod(value.at, NULL);
 
-	return number > MOST ? MOST : number < -MOST ? -MOST :
-	    (json_int_t)number;
+	return number > MOST ? MOST : number < -MOST ? -MOST : (int)number;
 }
 
 static void
-add_option(json_t *to, const char *name, enum type type, json_t *value)
+add_option(struct chat_request *request, const char *name, enum type type,
+    struct json_part value)
 {
-	json_int_t number = whole_number(value);
-
 	if (type != INTEGER)
-		json_object_set(to, name, value);
+		chat_put(request, ",%s:%v", name, value);
 	/* Both 0 and -1 mean no token limit. */
-	else if (number > 0 || strcmp(name, "max_tokens") != 0)
-		json_object_set_new(to, name, json_integer(number));
+	else if (translate_integer(value) > 0 ||
+	    strcmp(name, "max_tokens") != 0)
+		chat_put(request, ",%s:%d", name, translate_integer(value));
 }
 
-const char *
-translate_options(json_t *to, const json_t *from)
+void
+translate_options(struct chat_request *request, bool copy)
 {
-	json_t *value;
+	struct json_part value;
+	struct json_index from;
 	size_t i;
 
+	(void)json_index_build(&from, chat_get(request, "options"));
 	for (i = 0; i < ARRAY_SIZE(options); i++) {
-		value = json_object_get(from, options[i].from);
-		if (value == NULL || json_is_null(value))
+		value = json_index_get(&from, options[i].from);
+		if (json_part_none(value))
 			continue;
-		if (has_type(value, options[i].type)) {
-			if (options[i].to != NULL)
-				add_option(to, options[i].to, options[i].type,
-				    value);
-		} else if (options[i].wrong != NULL)
-			return options[i].wrong;
+		if (!has_type(value, options[i].type))
+			chat_wrong(request, options[i].wrong);
+		else if (copy && options[i].to != NULL)
+			add_option(request, options[i].to, options[i].type,
+			    value);
 	}
-	return NULL;
 }
 
 /*
  * format is "json" or a schema.  llama-server treats json_object without a
  * schema as free text.
  */
-const char *
-translate_format(json_t *to, json_t *format)
+void
+translate_format(struct chat_request *request)
 {
-	const char *word = json_string_value(format);
+	const struct json_part format = chat_get(request, "format");
 
-	if (json_is_object(format))
-		json_object_set_new(to, "response_format", json_pack(
-		    "{s:s, s:{s:s, s:b, s:O}}", "type", "json_schema",
-		    "json_schema", "name", "answer", "strict", 1, "schema",
-		    format));
-	else if (word != NULL && strcmp(word, "json") == 0)
-		json_object_set_new(to, "response_format", json_pack(
-		    "{s:s, s:{s:s}}", "type", "json_object", "schema",
-		    "type", "object"));
-	else if (format != NULL && !json_is_null(format) &&
-	    (word == NULL || word[0] != '\0'))
-		return "invalid format; expected \"json\" or a valid JSON "
-		    "Schema object";
-	return NULL;
+	if (json_part_starts(format, '{'))
+		chat_put(request, ",'response_format':{'type':'json_schema',"
+		    "'json_schema':{'name':'answer','strict':true,"
+		    "'schema':%v}}", format);
+	else if (json_part_is(format, "json"))
+		chat_put(request, ",'response_format':{'type':'json_object',"
+		    "'schema':{'type':'object'}}");
+	else if (!json_part_none(format) && !json_part_is(format, ""))
+		chat_wrong(request, "invalid format; expected \"json\" or a "
+		    "valid JSON Schema object");
 }

@@ -2,13 +2,12 @@
 #ifndef DROVER_ROUTER_TRANSLATE_OLLAMA_OPTIONS_H
 #define DROVER_ROUTER_TRANSLATE_OLLAMA_OPTIONS_H
 
-#include <jansson.h>
+#include "router/translate/chat_request.h"
 
-/*
- * Both add members to the request to, and return NULL or a static error
- * message.
- */
-const char *translate_options(json_t *to, const json_t *options);
-const char *translate_format(json_t *to, json_t *format);
+/* Check the types of the options.  If copy is set, add them to the request. */
+void	translate_options(struct chat_request *request, bool copy);
+void	translate_format(struct chat_request *request);
+/* Truncate a number as Ollama does, to 32 bits.  Other values yield 0. */
+int	translate_integer(struct json_part value);
 
 #endif

@@ -6,174 +6,192 @@
 
 #include "router/translate/ollama_options.h"
 
-/* Ollama's images are plain base64, and OpenAI's are URLs. */
-static json_t *
-image_part(const json_t *image)
-{
-	const char *data = json_string_value(image), *type = "png";
+/* Results for any further calls in one message need a tool_call_id. */
+#define OPEN_CALLS_MAX	256
 
-	if (data == NULL)
-		return NULL;
-	if (strncmp(data, "/9j/", 4) == 0)
-		type = "jpeg";
-	else if (strncmp(data, "UklG", 4) == 0)
-		type = "webp";
-	return json_pack("{s:s, s:{s:o}}", "type", "image_url", "image_url",
-	    "url", json_sprintf("data:image/%s;base64,%s", type, data));
+/* The tool calls that await a result.  One without an id has a number. */
+struct open_calls {
+	struct open_call {
+		struct json_part	id, name;
+		int			number;
+	}	all[OPEN_CALLS_MAX];
+	size_t	count;
+};
+
+/* Ollama's images are plain base64, and OpenAI's are URLs. */
+static void
+add_image(struct chat_request *request, struct json_part image)
+{
+	chat_put(request, ",{'type':'image_url','image_url':{'url':'data:");
+	if (strncmp(image.at, "\"/9j", 4) == 0 ||
+	    strncmp(image.at, "\"\\/9j", 5) == 0)
+		chat_put(request, "image/jpeg");
+	else
+		chat_put(request, strncmp(image.at, "\"UklG", 5) == 0 ?
+		    "image/webp" : "image/png");
+	chat_put(request, ";base64,%c'}}", image);
 }
 
-/* Return the named text, or a list of that text and the images. */
-static json_t *
-content_of(const json_t *from, const char *name)
+/* Add the named text, or a list of that text and the images. */
+static void
+add_content(struct chat_request *request, const struct json_index *from,
+    const char *name)
 {
-	json_t *text = json_object_get(from, name), *parts, *image;
-	json_t *images = json_object_get(from, "images");
-	size_t i;
+	const struct json_part text = json_index_get(from, name),
+	    images = json_index_get(from, "images");
+	struct json_part image;
 
-	text = json_is_string(text) ? json_incref(text) : json_string("");
-	if (json_array_size(images) == 0)
-		return text;
-	parts = json_pack("[{s:s, s:o}]", "type", "text", "text", text);
-	json_array_foreach(images, i, image)
-		if (json_is_string(image))
-			json_array_append_new(parts, image_part(image));
-	return parts;
+	if (!json_part_has_elements(images)) {
+		chat_put(request, ",'content':'%c'", text);
+		return;
+	}
+	chat_put(request, ",'content':[{'type':'text','text':'%c'}", text);
+	JSON_EACH(image, images)
+		if (json_part_starts(image, '"'))
+			add_image(request, image);
+	chat_put(request, "]");
+}
+
+static void
+add_call_id(struct chat_request *request, const struct open_call *call)
+{
+	if (json_part_has_text(call->id))
+		chat_put(request, "%v", call->id);
+	else
+		chat_put(request, "'call_%d'", call->number);
 }
 
 /*
  * Tool arguments are an object for Ollama but a string for OpenAI, which also
- * identifies calls by id.  open receives the calls that await a result.
+ * identifies calls by id.
  */
-static json_t *
-calls_of(const json_t *calls, json_t *open)
+static void
+add_calls(struct chat_request *request, struct json_part calls,
+    struct open_calls *open)
 {
-	json_t *list = json_array(), *call, *function, *id;
-	char *arguments;
-	size_t i;
+	struct open_call call = { .number = 0 };
+	struct json_part element, function, arguments;
 
-	json_array_clear(open);
-	json_array_foreach(calls, i, call) {
-		function = json_object_get(call, "function");
-		id = json_object_get(call, "id");
-		id = json_string_length(id) > 0 ? json_incref(id) :
-		    json_sprintf("call_%zu", i);
-		arguments = json_dumps(json_object_get(function, "arguments"),
-		    JSON_COMPACT);
-		json_array_append_new(list, json_pack(
-		    "{s:O, s:s, s:{s:s?, s:s}}", "id", id, "type", "function",
-		    "function", "name", json_string_value(json_object_get(
-		    function, "name")), "arguments", arguments != NULL ?
-		    arguments : "{}"));
-		json_array_append_new(open, json_pack("{s:o, s:O*}", "id", id,
-		    "name", json_object_get(function, "name")));
-		free(arguments);
+	open->count = 0;
+	chat_put(request, ",'tool_calls':[");
+	JSON_EACH(element, calls) {
+		function = json_part_get(element, "function");
+		arguments = json_part_get(function, "arguments");
+		call.id = json_part_get(element, "id");
+		call.name = json_part_get(function, "name");
+		chat_put(request, "%,{'id':");
+		add_call_id(request, &call);
+		chat_put(request, ",'type':'function','function':{'name':'%c',"
+		    "'arguments':'%q'}}", call.name, json_part_none(arguments) ?
+		    (struct json_part){ "{}", 2 } : arguments);
+		if (open->count < OPEN_CALLS_MAX)
+			open->all[open->count++] = call;
+		call.number++;
 	}
-	return list;
+	chat_put(request, "]");
+}
+
+static bool
+is_same(struct json_part one, struct json_part other)
+{
+	return json_part_has_text(one) && one.length == other.length &&
+	    memcmp(one.at, other.at, one.length) == 0;
 }
 
 /*
  * Match a tool result to a call by id, or else take the first open call with
  * the same name, or else the first open call.
  */
-static json_t *
-answered_call(const json_t *from, json_t *open)
+static void
+add_result(struct chat_request *request, const struct json_index *from,
+    struct open_calls *open)
 {
-	const json_t *given = json_object_get(from, "tool_call_id");
-	const json_t *name = json_object_get(from, "tool_name"), *call;
-	size_t i, found = 0;
-	json_t *id;
+	struct open_call call = { json_index_get(from, "tool_call_id"),
+		json_index_get(from, "tool_name"), 0 };
+	const bool has_id = json_part_has_text(call.id);
+	size_t i;
 
-	json_array_foreach(open, i, call)
-		if (json_string_length(given) > 0 ?
-		    json_equal(json_object_get(call, "id"), given) :
-		    json_string_length(name) > 0 &&
-		    json_equal(json_object_get(call, "name"), name)) {
-			found = i;
+	for (i = 0; i < open->count; i++)
+		if (has_id ? is_same(call.id, open->all[i].id) :
+		    is_same(call.name, open->all[i].name))
 			break;
-		}
-	id = json_string_length(given) > 0 ? json_copy((json_t *)given) :
-	    json_incref(json_object_get(json_array_get(open, found), "id"));
-	json_array_remove(open, found);
-	return id != NULL ? id : json_string("call_0");
+	if (i == open->count)
+		i = 0;
+	chat_put(request, ",'tool_call_id':");
+	add_call_id(request, has_id || open->count == 0 ? &call :
+	    &open->all[i]);
+	if (open->count > 0)
+		memmove(&open->all[i], &open->all[i + 1],
+		    (--open->count - i) * sizeof(call));
+	if (json_part_has_text(call.name))
+		chat_put(request, ",'name':%v", call.name);
 }
 
-/* Ollama ignores the case of a role. */
-static json_t *
-role_of(const json_t *from)
+static void
+add_message(struct chat_request *request, const struct json_index *from,
+    struct open_calls *open)
 {
-	const char *role = json_string_value(json_object_get(from, "role"));
-	char word[16];
-	size_t i;
+	const struct json_part role = json_index_get(from, "role"),
+	    calls = json_index_get(from, "tool_calls"),
+	    thinking = json_index_get(from, "thinking");
+	char word[16], *at;
 
-	if (role == NULL || strlen(role) >= sizeof(word))
-		return json_string(role == NULL ? "" : role);
-	for (i = 0; role[i] != '\0'; i++)
-		word[i] = (char)tolower((unsigned char)role[i]);
-	word[i] = '\0';
-	return json_string(word);
+	/* Ollama ignores the case of a role. */
+	if (json_part_text(role, word, sizeof(word)) < 0) {
+		word[0] = '\0';
+		chat_put(request, "%,{'role':'%c'", role);
+	} else {
+		for (at = word; *at != '\0'; at++)
+			*at = (char)tolower((unsigned char)*at);
+		chat_put(request, "%,{'role':%s", word);
+	}
+	add_content(request, from, "content");
+	if (json_part_has_text(thinking))
+		chat_put(request, ",'reasoning_content':%v", thinking);
+	if (json_part_has_elements(calls))
+		add_calls(request, calls, open);
+	if (strcmp(word, "tool") == 0)
+		add_result(request, from, open);
+	chat_put(request, "}");
 }
 
-static json_t *
-message_of(const json_t *from, json_t *open)
+static void
+add_messages(struct chat_request *request)
 {
-	const json_t *calls = json_object_get(from, "tool_calls");
-	json_t *thinking = json_object_get(from, "thinking");
-	json_t *name = json_object_get(from, "tool_name");
-	json_t *to = json_pack("{s:o, s:o}", "role", role_of(from), "content",
-	    content_of(from, "content"));
+	struct open_calls open = { .count = 0 };
+	struct json_part element;
+	struct json_index message;
 
-	if (json_string_length(thinking) > 0)
-		json_object_set(to, "reasoning_content", thinking);
-	if (json_array_size(calls) > 0)
-		json_object_set_new(to, "tool_calls", calls_of(calls, open));
-	if (strcmp(json_string_value(json_object_get(to, "role")),
-	    "tool") != 0)
-		return to;
-	json_object_set_new(to, "tool_call_id", answered_call(from, open));
-	if (json_string_length(name) > 0)
-		json_object_set(to, "name", name);
-	return to;
+	chat_put(request, ",'messages':[");
+	JSON_EACH(element, chat_get(request, "messages"))
+		add_message(request, json_index_build(&message, element),
+		    &open);
+	chat_put(request, "]");
 }
 
-static json_t *
-messages_of(const json_t *from)
+/* Add the system message, if any, and the user message. */
+static void
+add_prompt_messages(struct chat_request *request)
 {
-	json_t *messages = json_array(), *open = json_array(), *message;
-	size_t i;
+	const struct json_part system = chat_get(request, "system");
 
-	json_array_foreach(json_object_get(from, "messages"), i, message)
-		json_array_append_new(messages, message_of(message, open));
-	json_decref(open);
-	return messages;
-}
-
-/* Build the system message, if any, and the user message. */
-static json_t *
-prompt_messages(const json_t *from)
-{
-	json_t *system = json_object_get(from, "system");
-	json_t *messages = json_array();
-
-	if (json_string_length(system) > 0)
-		json_array_append_new(messages, json_pack("{s:s, s:O}",
-		    "role", "system", "content", system));
-	json_array_append_new(messages, json_pack("{s:s, s:o}", "role",
-	    "user", "content", content_of(from, "prompt")));
-	return messages;
+	chat_put(request, ",'messages':[");
+	if (json_part_has_text(system))
+		chat_put(request, "{'role':'system','content':%v},", system);
+	chat_put(request, "{'role':'user'");
+	add_content(request, request->from, "prompt");
+	chat_put(request, "}]");
 }
 
 /* A template uses one of the two options and ignores the other. */
 static void
-add_thinking(json_t *to, const json_t *think)
+add_thinking(struct chat_request *request, struct json_part think)
 {
-	if (json_is_boolean(think))
-		json_object_set_new(to, "chat_template_kwargs",
-		    json_pack("{s:b}", "enable_thinking",
-		    json_is_true(think)));
-	else if (json_is_string(think))
-		json_object_set_new(to, "chat_template_kwargs",
-		    json_pack("{s:b, s:s}", "enable_thinking", 1,
-		    "reasoning_effort", json_string_value(think)));
+	if (json_part_starts(think, '"'))
+		chat_put(request, ",'chat_template_kwargs':"
+		    "{'enable_thinking':true,'reasoning_effort':%v}", think);
+	else if (json_part_starts(think, 't') || json_part_starts(think, 'f'))
+		chat_think(request, think.at[0] == 't');
 }
 
 /*
@@ -181,75 +199,71 @@ add_thinking(json_t *to, const json_t *think)
  * disables it.
  */
 static void
-add_logprobs(json_t *to, enum translated kind, const json_t *from)
+add_logprobs(struct chat_request *request, enum translated kind)
 {
-	json_int_t others = (json_int_t)json_number_value(json_object_get(from,
-	    "top_logprobs"));
+	int others = translate_integer(chat_get(request, "top_logprobs"));
 
-	if (!json_is_true(json_object_get(from, "logprobs")))
-		return;
-	others = others > 0 ? others : 1;
-	json_object_set_new(to, "logprobs", kind == TRANSLATED_TEXT ?
-	    json_integer(others) : json_true());
-	if (kind != TRANSLATED_TEXT)
-		json_object_set_new(to, "top_logprobs", json_integer(others));
+	if (json_part_starts(chat_get(request, "logprobs"), 't'))
+		chat_put(request, kind == TRANSLATED_TEXT ? ",'logprobs':%d" :
+		    ",'logprobs':true,'top_logprobs':%d",
+		    others > 0 ? others : 1);
 }
 
 /* Ollama does not require a tool type, since there is only one. */
-static json_t *
-tools_of(const json_t *tools)
+static void
+add_tools(struct chat_request *request, struct json_part tools)
 {
-	json_t *list = json_array(), *tool, *typed;
-	size_t i;
+	static const struct chat_member function = { "function", "function" };
+	struct json_part element, type;
+	struct json_index tool;
 
-	json_array_foreach(tools, i, tool) {
-		typed = json_copy(tool);
-		if (json_string_length(json_object_get(tool, "type")) == 0)
-			json_object_set_new(typed, "type",
-			    json_string("function"));
-		json_array_append_new(list, typed);
+	chat_put(request, ",'tools':[");
+	JSON_EACH(element, tools) {
+		if (json_part_none(element))
+			continue;
+		type = json_index_get(json_index_build(&tool, element), "type");
+		chat_put(request, json_part_has_text(type) ? "%,{'type':%v" :
+		    "%,{'type':'function'", type);
+		chat_copy(request, &tool, &function, 1);
+		chat_put(request, "}");
 	}
-	return list;
+	chat_put(request, "]");
 }
 
-static const char *
-add_generation(json_t *to, enum translated kind, const json_t *from)
+static void
+add_generation(struct chat_request *request, enum translated kind)
 {
-	const json_t *tools = json_object_get(from, "tools");
-	const char *wrong = translate_options(to, json_object_get(from,
-	    "options"));
+	const struct json_part tools = chat_get(request, "tools");
 
-	if (wrong == NULL)
-		wrong = translate_format(to, json_object_get(from, "format"));
+	translate_options(request, true);
+	translate_format(request);
 	/* llama-server does not support logprobs in a stream with tools. */
-	if (json_array_size(tools) > 0)
-		json_object_set_new(to, "tools", tools_of(tools));
+	if (json_part_has_elements(tools))
+		add_tools(request, tools);
 	else
-		add_logprobs(to, kind, from);
-	add_thinking(to, json_object_get(from, "think"));
+		add_logprobs(request, kind);
+	add_thinking(request, chat_get(request, "think"));
 	/* Always stream, so that the response is translated incrementally. */
-	json_object_set_new(to, "stream", json_true());
-	json_object_set_new(to, "stream_options", json_pack("{s:b}",
-	    "include_usage", 1));
-	return wrong;
+	chat_put(request,
+	    ",'stream':true,'stream_options':{'include_usage':true}");
 }
 
 static bool
-has_text(const json_t *from, const char *name)
+has_text(const struct json_index *from, const char *name)
 {
-	return json_string_length(json_object_get(from, name)) > 0;
+	return json_part_has_text(json_index_get(from, name));
 }
 
 static const char *
-find_unsupported(enum translated kind, const json_t *from)
+find_unsupported(enum translated kind, const struct json_index *from)
 {
 	if (kind == TRANSLATED_TEXT && (has_text(from, "template") ||
 	    has_text(from, "system") ||
-	    json_array_size(json_object_get(from, "context")) > 0))
+	    json_part_has_elements(json_index_get(from, "context"))))
 		return "raw mode does not support template, system, or "
 		    "context";
 	if (kind == TRANSLATED_TEXT &&
-	    json_array_size(json_object_get(from, "images")) > 0)
+	    json_part_has_elements(json_index_get(from, "images")))
 		return "this model is served by a llama-server, which does not "
 		    "support images in raw mode";
 	if (kind != TRANSLATED_CHAT && (has_text(from, "suffix") ||
@@ -259,61 +273,48 @@ find_unsupported(enum translated kind, const json_t *from)
 	return NULL;
 }
 
-static const char *
-add_vectors(json_t *to, enum translated kind, const json_t *from)
+static struct json_part
+input_of(enum translated kind, const struct json_index *from)
 {
-	json_t *none = json_object();
-	const char *wrong = translate_options(none, json_object_get(from,
-	    "options"));
-
-	json_decref(none);
-	/* The older endpoint returns vectors that are not normalized. */
-	if (kind == TRANSLATED_VECTOR)
-		json_object_set_new(to, "embd_normalize", json_integer(-1));
-	json_object_set(to, "input", json_object_get(from,
-	    kind == TRANSLATED_VECTORS ? "input" : "prompt"));
-	return wrong;
+	return json_index_get(from, kind == TRANSLATED_CHAT ? "messages" :
+	    kind == TRANSLATED_VECTORS ? "input" : "prompt");
 }
 
 bool
-translate_is_empty(enum translated kind, const json_t *from)
+translate_is_empty(enum translated kind, const struct json_index *from)
 {
-	const json_t *input = json_object_get(from,
-	    kind == TRANSLATED_CHAT ? "messages" :
-	    kind == TRANSLATED_VECTORS ? "input" : "prompt");
+	const struct json_part input = input_of(kind, from);
 
-	return json_string_length(input) == 0 && json_array_size(input) == 0;
+	return !json_part_has_text(input) && !json_part_has_elements(input);
 }
 
-json_t *
-translate_empty(enum translated kind, const char *model)
+char *
+translate_request(struct chat_request *request, enum translated kind,
+    const char *model)
 {
-	return kind >= TRANSLATED_VECTORS ?
-	    json_pack("{s:s, s:s}", "model", model, "input", " ") :
-	    json_pack("{s:s, s:s, s:i, s:b}", "model", model, "prompt", "",
-	    "max_tokens", 0, "stream", 1);
-}
+	size_t after_model;
 
-json_t *
-translate_request(enum translated kind, const json_t *from, const char *model,
-    const char **why)
-{
-	json_t *to = json_pack("{s:s}", "model", model);
-
-	*why = find_unsupported(kind, from);
-	if (*why == NULL)
-		*why = kind <= TRANSLATED_TEXT ?
-		    add_generation(to, kind, from) :
-		    add_vectors(to, kind, from);
+	request->why = find_unsupported(kind, request->from);
+	chat_put(request, "{'model':%s", model);
+	after_model = request->to.length;
+	if (kind <= TRANSLATED_TEXT)
+		add_generation(request, kind);
+	else
+		translate_options(request, false);
 	/* Put the long members last, for readers that see only the start. */
-	if (kind == TRANSLATED_CHAT)
-		json_object_set_new(to, "messages", messages_of(from));
+	if (translate_is_empty(kind, request->from)) {
+		request->to.length = after_model;
+		chat_put(request, kind >= TRANSLATED_VECTORS ? ",'input':' '" :
+		    ",'prompt':'','max_tokens':0,'stream':true");
+	} else if (kind == TRANSLATED_CHAT)
+		add_messages(request);
 	else if (kind == TRANSLATED_ANSWER)
-		json_object_set_new(to, "messages", prompt_messages(from));
-	else if (kind == TRANSLATED_TEXT)
-		json_object_set(to, "prompt", json_object_get(from, "prompt"));
-	if (*why == NULL && to != NULL)
-		return to;
-	json_decref(to);
-	return NULL;
+		add_prompt_messages(request);
+	else
+		/* The older endpoint's vectors are not normalized. */
+		chat_put(request, kind == TRANSLATED_TEXT ? ",'prompt':%v" :
+		    kind == TRANSLATED_VECTORS ? ",'input':%v" :
+		    ",'embd_normalize':-1,'input':%v",
+		    input_of(kind, request->from));
+	return chat_end(request);
 }

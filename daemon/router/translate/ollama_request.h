@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include <jansson.h>
+#include "router/translate/chat_request.h"
 
 /* The kind of request. */
 enum translated {
@@ -16,15 +16,14 @@ enum translated {
 };
 
 /*
- * Translate a request that translate_form() has validated.  Returns NULL with
- * a message in *why, or if out of memory.
+ * Translate a request that translate_form() has validated.  An empty request
+ * becomes the smallest one that makes a server load its model.  Returns as
+ * chat_end() does.
  */
-json_t	*translate_request(enum translated kind, const json_t *from,
-	    const char *model, const char **why);
+char	*translate_request(struct chat_request *request, enum translated kind,
+	    const char *model);
 
 /* Check for a request without input, for which Ollama only loads the model. */
-bool	translate_is_empty(enum translated kind, const json_t *from);
-/* Build the smallest request that makes a server load its model. */
-json_t	*translate_empty(enum translated kind, const char *model);
+bool	translate_is_empty(enum translated kind, const struct json_index *from);
 
 #endif

@@ -2,6 +2,7 @@
 #include "router/translate/ollama_validate.h"
 
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -33,7 +34,7 @@ struct form_field {
 	 * array, the type of its elements.
 	 */
 	const struct form_field	*inside;
-	const char		*(*check)(const json_t *value);
+	const char		*(*check)(struct json_part value);
 };
 
 #define WRONG(kind, place, type)					\
@@ -56,21 +57,30 @@ struct form_field {
 
 /* Validate base64, ignoring line breaks. */
 static const char *
-check_image(const json_t *image)
+check_image(struct json_part image)
 {
 	static const char wrong[] = "illegal base64 data";
-	const char *at = json_string_value(image);
-	size_t count = 0, ends = 0;
+	const char *at, *end = image.at + image.length - 1;
+	size_t count = 0, ends = 0, length;
+	char c[5], escape[8] = "\"";
 
-	for (; *at != '\0'; at++) {
-		if (*at == '\r' || *at == '\n')
+	for (at = image.at + 1; at < end; at += length) {
+		length = *at != '\\' ? 1 : at[1] == 'u' ? 6 : 2;
+		c[0] = *at;
+		if (length > 1) {
+			memcpy(escape + 1, at, length);
+			if (json_part_text((struct json_part){ escape,
+			    length + 2 }, c, sizeof(c)) != 1)
+				return wrong;
+		}
+		if (*c == '\r' || *c == '\n')
 			continue;
 		count++;
-		if (*at == '=')
+		if (*c == '=')
 			ends++;
-		else if (ends > 0 || !((*at >= 'a' && *at <= 'z') ||
-		    (*at >= 'A' && *at <= 'Z') || (*at >= '0' && *at <= '9') ||
-		    *at == '+' || *at == '/'))
+		else if (ends > 0 || !((*c >= 'a' && *c <= 'z') ||
+		    (*c >= 'A' && *c <= 'Z') || (*c >= '0' && *c <= '9') ||
+		    *c == '+' || *c == '/'))
 			return wrong;
 	}
 	return count % 4 != 0 || ends > 2 ? wrong : NULL;
@@ -105,46 +115,48 @@ is_duration(const char *text)
 }
 
 static const char *
-check_keep_alive(const json_t *value)
+check_keep_alive(struct json_part value)
 {
-	return json_is_string(value) && !is_duration(json_string_value(value)) ?
+	char text[64];
+
+	return value.at[0] == '"' && (json_part_text(value, text,
+	    sizeof(text)) < 0 || !is_duration(text)) ?
 	    "time: invalid duration of keep_alive" : NULL;
 }
 
 #define THINK	"(\"high\", \"medium\", \"low\", \"max\", true, or false)"
 
 static const char *
-check_think(const json_t *value)
+check_think(struct json_part value)
 {
 	static const char *const levels[] = { "high", "medium", "low",
 		"max" };
 	size_t i;
 
-	if (!json_is_string(value))
+	if (value.at[0] != '"')
 		return NULL;
 	for (i = 0; i < ARRAY_SIZE(levels); i++)
-		if (strcmp(json_string_value(value), levels[i]) == 0)
+		if (json_part_is(value, levels[i]))
 			return NULL;
 	return "invalid think value (must be \"high\", \"medium\", \"low\", "
 	    "\"max\", true, or false)";
 }
 
 static const char *
-check_input(const json_t *value)
+check_input(struct json_part value)
 {
-	const json_t *text;
-	size_t i;
+	struct json_part text;
 
-	json_array_foreach(value, i, text)
-		if (!json_is_string(text))
+	JSON_EACH(text, value)
+		if (text.at[0] != '"')
 			return "invalid input type";
 	return NULL;
 }
 
 static const char *
-check_top_logprobs(const json_t *value)
+check_top_logprobs(struct json_part value)
 {
-	return json_number_value(value) < 0 || json_number_value(value) > 20 ?
+	return strtod(value.at, NULL) < 0 || strtod(value.at, NULL) > 20 ?
 	    "top_logprobs must be between 0 and 20" : NULL;
 }
 
@@ -285,76 +297,54 @@ static const struct form_field *const forms[] = {
 };
 
 static enum kind
-kind_of(const json_t *value)
+kind_of(struct json_part value)
 {
-	switch (json_typeof(value)) {
-	case JSON_OBJECT:
+	switch (value.at[0]) {
+	case '{':
 		return KIND_OBJECT;
-	case JSON_ARRAY:
+	case '[':
 		return KIND_ARRAY;
-	case JSON_STRING:
+	case '"':
 		return KIND_STRING;
-	case JSON_INTEGER:
-	case JSON_REAL:
-		return KIND_NUMBER;
-	default:
+	case 't':
+	case 'f':
 		return KIND_BOOL;
+	default:
+		return KIND_NUMBER;
 	}
 }
 
-/* Rename members that differ from the table's names only in case. */
-static void
-rename_members(const struct form_field *fields, json_t *object)
-{
-	const char *key;
-	json_t *value;
-	void *next;
-
-	for (; fields->takes != 0; fields++)
-		json_object_foreach_safe(object, next, key, value)
-			if (strcasecmp(key, fields->name) == 0 &&
-			    strcmp(key, fields->name) != 0) {
-				json_object_set(object, fields->name, value);
-				json_object_del(object, key);
-				break;
-			}
-}
-
-static const char *check(const struct form_field *field, json_t *value);
+static const char *check(const struct form_field *field,
+	    struct json_part value);
 
 static const char *
-check_members(const struct form_field *fields, json_t *object)
+check_members(const struct form_field *fields, struct json_part object)
 {
 	const struct form_field *field;
-	const char *key, *wrong;
-	bool renamed = false;
-	json_t *value;
+	struct json_part key, value;
+	struct json_scan scan;
+	const char *wrong = NULL;
+	char name[32];
 
-	json_object_foreach(object, key, value) {
-		for (field = fields; field->takes != 0; field++)
-			if (strcasecmp(key, field->name) == 0)
-				break;
-		if (field->takes == 0)
+	(void)json_scan_begin(&scan, object, '{');
+	while (wrong == NULL && json_scan_next(&scan, &key, &value) > 0) {
+		if (json_part_text(key, name, sizeof(name)) < 0)
 			continue;
-		renamed = renamed || strcmp(key, field->name) != 0;
-		wrong = check(field, value);
-		if (wrong != NULL)
-			return wrong;
+		for (field = fields; field->takes != 0; field++)
+			if (strcasecmp(name, field->name) == 0)
+				wrong = check(field, value);
 	}
-	if (renamed)
-		rename_members(fields, object);
-	return NULL;
+	return wrong;
 }
 
 /* The depth of the tables bounds the recursion. */
 static const char *
-check(const struct form_field *field, json_t *value)
+check(const struct form_field *field, struct json_part value)
 {
 	const char *wrong = NULL;
-	json_t *element;
-	size_t i;
+	struct json_part element;
 
-	if (json_is_null(value))
+	if (json_part_none(value))
 		return NULL;
 	if ((field->takes & 1U << kind_of(value)) == 0)
 		return field->wrong[kind_of(value)];
@@ -362,9 +352,9 @@ check(const struct form_field *field, json_t *value)
 		return field->check(value);
 	if (field->inside == NULL)
 		return NULL;
-	if (json_is_object(value))
+	if (value.at[0] == '{')
 		return check_members(field->inside, value);
-	json_array_foreach(value, i, element) {
+	JSON_EACH(element, value) {
 		wrong = check(field->inside, element);
 		if (wrong != NULL)
 			break;
@@ -373,7 +363,7 @@ check(const struct form_field *field, json_t *value)
 }
 
 const char *
-translate_form(enum form_of form, json_t *request)
+translate_form(enum form_of form, struct json_part request)
 {
 	return check_members(forms[form], request);
 }

@@ -7,7 +7,7 @@
 #ifndef DROVER_ROUTER_TRANSLATE_OLLAMA_VALIDATE_H
 #define DROVER_ROUTER_TRANSLATE_OLLAMA_VALIDATE_H
 
-#include <jansson.h>
+#include "router/protocol/json_index.h"
 
 enum form_of {
 	FORM_GENERATE,
@@ -18,9 +18,9 @@ enum form_of {
 };
 
 /*
- * Returns NULL if the request is valid, or else a static message.  Also
- * normalizes the case of member names, which Ollama ignores.
+ * Check an object whose syntax is valid.  Returns NULL if the request is valid,
+ * or else a static message.
  */
-const char *translate_form(enum form_of form, json_t *request);
+const char *translate_form(enum form_of form, struct json_part request);
 
 #endif

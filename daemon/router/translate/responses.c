@@ -11,12 +11,16 @@
 #include "router/translate/chat_response.h"
 #include "router/translate/translator.h"
 
+/* The limit for the request members that are repeated in a response. */
+#define ECHO_BYTES_MAX	((size_t)128 << 10)
+
 /* A response is a list of items, of which the last may still be open. */
 enum item {
 	ITEM_NONE,
 	ITEM_THINKING,
 	ITEM_TEXT,
-	ITEM_CALL
+	ITEM_CALL,
+	ITEM_CUSTOM_CALL
 };
 
 struct responses {
@@ -28,6 +32,8 @@ struct responses {
 	char			 id[SSE_ID_BYTES];	/* of the open item */
 	json_t			*call;		/* that item, for a tool call */
 	struct json_writer	 text;		/* of the open item */
+	struct json_writer	 special;	/* see responses_request() */
+	bool			 cut;		/* the output is truncated */
 	bool			 streams;
 	bool			 begun;		/* an event has been sent */
 	json_int_t		 events;
@@ -74,10 +80,16 @@ response_of(const struct responses *responses, const char *status)
 
 	json_object_set_new(response, "status", json_string(status));
 	json_object_set(response, "output", responses->output);
-	if (strcmp(status, "completed") != 0)
+	if (strcmp(status, "completed") == 0)
+		json_object_set_new(response, "completed_at",
+		    json_integer((json_int_t)time(NULL)));
+	else if (strcmp(status, "incomplete") == 0)
+		json_object_set_new(response, "incomplete_details",
+		    json_pack("{s:s}", "reason",
+		    strcmp(responses->answer.reason, "length") == 0 ?
+		    "max_output_tokens" : "content_filter"));
+	else
 		return response;
-	json_object_set_new(response, "completed_at",
-	    json_integer((json_int_t)time(NULL)));
 	json_object_set_new(response, "usage", usage_of(&responses->answer));
 	return response;
 }
@@ -109,6 +121,28 @@ text_of(const struct responses *responses)
 	    text->length);
 }
 
+/* A model may also give a custom tool's input without the object around it. */
+static json_t *
+custom_input_of(const struct responses *responses)
+{
+	const struct json_writer *text = &responses->text;
+	json_t *arguments = text->length == 0 ? NULL : json_loadb(text->bytes,
+	    text->length, JSON_ALLOW_NUL, NULL);
+	json_t *input = json_object_get(arguments, "input");
+
+	input = json_is_string(input) ? json_incref(input) : text_of(responses);
+	json_decref(arguments);
+	return input;
+}
+
+static void
+emit_summary_part(struct responses *responses, const char *type)
+{
+	emit_item_event(responses, type, json_pack("{s:i, s:{s:s, s:o}}",
+	    "summary_index", 0, "part", "type", "summary_text", "text",
+	    text_of(responses)));
+}
+
 /* Build a message part, taking ownership of text. */
 static json_t *
 part_of(json_t *text)
@@ -120,12 +154,16 @@ part_of(json_t *text)
 static json_t *
 item_of(const struct responses *responses, bool whole)
 {
-	const char *status = whole ? "completed" : "in_progress";
+	const char *status = !whole ? "in_progress" :
+	    responses->cut ? "incomplete" : "completed";
 	json_t *item;
 
 	if (responses->item == ITEM_CALL) {
 		item = json_copy(responses->call);
 		json_object_set_new(item, "arguments", text_of(responses));
+	} else if (responses->item == ITEM_CUSTOM_CALL) {
+		item = json_copy(responses->call);
+		json_object_set_new(item, "input", custom_input_of(responses));
 	} else if (responses->item == ITEM_TEXT)
 		item = json_pack("{s:s, s:s, s:o}", "type", "message", "role",
 		    "assistant", "content", whole ? json_pack("[o]",
@@ -146,15 +184,27 @@ item_of(const struct responses *responses, bool whole)
 static void
 emit_item_end(struct responses *responses, json_t *item)
 {
-	if (responses->item == ITEM_THINKING)
+	json_t *input = json_object_get(item, "input");
+
+	if (responses->item == ITEM_THINKING) {
 		emit_item_event(responses,
 		    "response.reasoning_summary_text.done",
 		    json_pack("{s:i, s:o}", "summary_index", 0, "text",
 		    text_of(responses)));
-	else if (responses->item == ITEM_CALL)
+		emit_summary_part(responses,
+		    "response.reasoning_summary_part.done");
+	} else if (responses->item == ITEM_CUSTOM_CALL) {
+		emit_item_event(responses,
+		    "response.custom_tool_call_input.delta",
+		    json_pack("{s:O}", "delta", input));
+		emit_item_event(responses,
+		    "response.custom_tool_call_input.done",
+		    json_pack("{s:O}", "input", input));
+	} else if (responses->item == ITEM_CALL)
 		emit_item_event(responses,
 		    "response.function_call_arguments.done",
-		    json_pack("{s:o}", "arguments", text_of(responses)));
+		    json_pack("{s:O, s:o}", "name", json_object_get(item,
+		    "name"), "arguments", text_of(responses)));
 	else {
 		emit_item_event(responses, "response.output_text.done",
 		    json_pack("{s:i, s:o, s:[]}", "content_index", 0, "text",
@@ -189,7 +239,7 @@ begin_item(struct responses *responses, enum item item)
 {
 	static const char *const prefixes[] = {
 		[ITEM_THINKING] = "rs_", [ITEM_TEXT] = "msg_",
-		[ITEM_CALL] = "fc_"
+		[ITEM_CALL] = "fc_", [ITEM_CUSTOM_CALL] = "ctc_"
 	};
 
 	responses->item = item;
@@ -203,6 +253,9 @@ begin_item(struct responses *responses, enum item item)
 		emit_item_event(responses, "response.content_part.added",
 		    json_pack("{s:i, s:o}", "content_index", 0, "part",
 		    part_of(json_string(""))));
+	else if (item == ITEM_THINKING)
+		emit_summary_part(responses,
+		    "response.reasoning_summary_part.added");
 }
 
 static void
@@ -244,20 +297,43 @@ on_thinking(void *context, const json_t *text)
 		    json_pack("{s:i, s:O}", "summary_index", 0, "delta", text));
 }
 
+/* Return the members that identify a call to the tool with this name. */
+static json_t *
+describe_call(const struct responses *responses, const char *name)
+{
+	const struct json_part tools = { responses->special.bytes,
+		responses->special.length };
+	struct json_part tool, part;
+	struct json_scan scan;
+	char text[256];
+
+	JSON_EACH(tool, tools) {
+		scan = json_scan_array(tool);
+		if (json_scan_element(&scan, &part) &&
+		    json_part_text(part, text, sizeof(text)) > 0 &&
+		    strcmp(text, name) == 0 && json_scan_element(&scan, &part))
+			return json_loadb(part.at, part.length, 0, NULL);
+	}
+	return json_pack("{s:s, s:s}", "type", "function_call", "name", name);
+}
+
 static void
 on_call(void *context, const char *id, const char *name)
 {
 	struct responses *responses = context;
 	char own[SSE_ID_BYTES];
+	const char *type;
 
 	end_item(responses);
 	if (id[0] == '\0') {
 		sse_id(own, "call_");
 		id = own;
 	}
-	responses->call = json_pack("{s:s, s:o, s:s}", "type",
-	    "function_call", "call_id", json_string_lossy(id), "name", name);
-	begin_item(responses, ITEM_CALL);
+	responses->call = describe_call(responses, name);
+	json_object_set_new(responses->call, "call_id", json_string_lossy(id));
+	type = json_string_value(json_object_get(responses->call, "type"));
+	begin_item(responses, type != NULL && strcmp(type, "function_call") !=
+	    0 ? ITEM_CUSTOM_CALL : ITEM_CALL);
 }
 
 static void
@@ -265,10 +341,10 @@ on_arguments(void *context, const json_t *text)
 {
 	struct responses *responses = context;
 
-	if (responses->item != ITEM_CALL)
+	if (responses->call == NULL)
 		return;
 	add_text(responses, text);
-	if (responses->streams)
+	if (responses->streams && responses->item == ITEM_CALL)
 		emit_item_event(responses,
 		    "response.function_call_arguments.delta",
 		    json_pack("{s:O}", "delta", text));
@@ -281,33 +357,38 @@ static const struct chat_events chat_events = {
 	.arguments = on_arguments,
 };
 
-/* Copy the request members that a response echoes. */
-static void
-echo_request(json_t *about, const json_t *from)
+/* Return a copy of a value if it fits in the remaining room, or else NULL. */
+static json_t *
+echo_value(struct json_part value, size_t *room)
 {
-	static const struct chat_member members[] = {
-		{ "instructions", "instructions" },
-		{ "max_output_tokens", "max_output_tokens" },
-		{ "metadata", "metadata" },
-		{ "parallel_tool_calls", "parallel_tool_calls" },
-		{ "reasoning", "reasoning" },
-		{ "temperature", "temperature" },
-		{ "tool_choice", "tool_choice" },
-		{ "tools", "tools" },
-		{ "top_p", "top_p" },
-		{ "truncation", "truncation" },
-	};
-	json_t *format = json_object_get(json_object_get(from, "text"),
-	    "format");
+	if (json_part_none(value) || value.length > *room)
+		return NULL;
+	*room -= value.length;
+	return json_loadb(value.at, value.length,
+	    JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+}
 
-	chat_copy(about, from, members, ARRAY_SIZE(members));
-	if (json_is_object(format))
-		json_object_set_new(about, "text", json_pack("{s:O}",
-		    "format", format));
+/* Copy the request members that a response echoes, the small ones first. */
+static void
+echo_request(json_t *about, const struct json_index *from)
+{
+	static const char *const names[] = { "max_output_tokens",
+		"parallel_tool_calls", "temperature", "top_p", "truncation",
+		"reasoning", "tool_choice", "metadata", "tools",
+		"instructions" };
+	size_t i, room = ECHO_BYTES_MAX;
+
+	/* Setting a member to NULL fails, which leaves its default. */
+	json_object_set_new(json_object_get(about, "text"), "format",
+	    echo_value(json_part_get(json_index_get(from, "text"), "format"),
+	    &room));
+	for (i = 0; i < ARRAY_SIZE(names); i++)
+		json_object_set_new(about, names[i],
+		    echo_value(json_index_get(from, names[i]), &room));
 }
 
 static json_t *
-about_of(const json_t *from, const char *model)
+about_of(const struct json_index *from, const char *model)
 {
 	char id[SSE_ID_BYTES];
 	json_t *about;
@@ -349,6 +430,7 @@ responses_free(void *state)
 
 	reset_response(responses);
 	json_decref(responses->about);
+	json_writer_free(&responses->special);
 	free(responses);
 }
 
@@ -356,27 +438,26 @@ static char *
 responses_make(void **state, const struct translator_request *request,
     const char **target, const char **why)
 {
-	json_t *from = json_loadb(request->body, request->length,
-	    JSON_ALLOW_NUL, NULL);
+	struct chat_request chat = { .from = request->index,
+		.ollama = request->ollama };
 	struct responses *responses = calloc(1, sizeof(*responses));
-	char *text = NULL;
+	char *text;
 
-	*why = responses == NULL ? "no memory" :
-	    "the request is not a JSON object";
-	if (json_is_object(from) && responses != NULL)
-		text = responses_request(from, request->model,
-		    request->ollama, why);
-	if (text != NULL) {
-		responses->answer.events = &chat_events;
-		responses->answer.context = responses;
-		responses->about = about_of(from, request->model);
-		responses->streams = json_is_true(json_object_get(from,
-		    "stream"));
-		*target = "/v1/chat/completions";
-		*state = responses;
-	} else
+	if (responses == NULL)
+		return NULL;
+	text = responses_request(&chat, request->model);
+	*why = chat.why;
+	if (text == NULL) {
 		free(responses);
-	json_decref(from);
+		return NULL;
+	}
+	responses->answer.events = &chat_events;
+	responses->answer.context = responses;
+	responses->about = about_of(chat.from, request->model);
+	responses->special = chat.special;
+	responses->streams = json_part_starts(chat_get(&chat, "stream"), 't');
+	*target = "/v1/chat/completions";
+	*state = responses;
 	return text;
 }
 
@@ -389,7 +470,7 @@ responses_begin(void *state, int status)
 	chat_response_begin(&responses->answer, status);
 	responses->output = json_array();
 	responses->item = ITEM_NONE;
-	responses->begun = false;
+	responses->begun = responses->cut = false;
 	responses->events = 0;
 }
 
@@ -444,6 +525,7 @@ static const char *
 responses_end(void *state, size_t *length)
 {
 	struct responses *responses = state;
+	const char *reason = responses->answer.reason, *status;
 
 	responses->said.length = 0;
 	chat_response_end(&responses->answer);
@@ -451,17 +533,21 @@ responses_end(void *state, size_t *length)
 		emit_error(responses);
 		return get_output(responses, length);
 	}
+	responses->cut = strcmp(reason, "length") == 0 ||
+	    strcmp(reason, "content_filter") == 0;
+	status = responses->cut ? "incomplete" : "completed";
 	begin_events(responses);
 	end_item(responses);
 	if (responses->streams) {
-		emit_response(responses, "response.completed", "completed");
+		emit_response(responses, responses->cut ?
+		    "response.incomplete" : "response.completed", status);
 		return get_output(responses, length);
 	}
 	if (json_array_size(responses->output) == 0) {
 		begin_item(responses, ITEM_TEXT);
 		end_item(responses);
 	}
-	sse_add_whole(&responses->said, response_of(responses, "completed"));
+	sse_add_whole(&responses->said, response_of(responses, status));
 	return get_output(responses, length);
 }
 

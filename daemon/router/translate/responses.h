@@ -9,19 +9,17 @@
 #ifndef DROVER_ROUTER_TRANSLATE_RESPONSES_H
 #define DROVER_ROUTER_TRANSLATE_RESPONSES_H
 
-#include <stdbool.h>
-
-#include <jansson.h>
-
+struct chat_request;
 struct translator_api;
 
 extern const struct translator_api responses_api;
 
 /*
- * Return the translated body, which the caller frees, or NULL with a message
- * in *why.  For ollama, see struct chat_request.
+ * Returns as chat_end() does.  On success the caller also frees
+ * request->special, a JSON list of the tools that are not plain functions.
+ * Each element holds the name that the server sees, and an object with the
+ * members that identify a call to the tool for the client.
  */
-char	*responses_request(const json_t *from, const char *model, bool ollama,
-	    const char **why);
+char	*responses_request(struct chat_request *request, const char *model);
 
 #endif

@@ -2,6 +2,9 @@
  * Translates a POST /v1/responses request to POST /v1/chat/completions.  The
  * assistant's text and its tool calls are separate items in the former, and
  * one message in the latter.
+ *
+ * A chat has only functions.  A tool in a namespace becomes NAMESPACE__NAME,
+ * and a custom tool becomes a function with the one string argument "input".
  */
 #include "lib/util.h"
 #include "router/translate/responses.h"
@@ -9,238 +12,260 @@
 #include <string.h>
 
 #include "router/translate/chat_request.h"
+#include "router/translate/json_template.h"
 
 static void
-convert_part(struct chat_request *request, const json_t *part,
+convert_part(struct chat_request *request, const struct json_index *part,
     struct chat_content *content)
 {
-	const char *type = chat_word(part, "type");
-	json_t *url = json_object_get(part, "image_url");
+	const struct json_part type = json_index_get(part, "type"),
+	    url = json_index_get(part, "image_url");
 
-	if (strcmp(type, "input_text") == 0 || strcmp(type, "text") == 0 ||
-	    strcmp(type, "output_text") == 0) {
-		if (!chat_add_text(content, json_object_get(part, "text")))
+	if (json_part_is(type, "input_text") || json_part_is(type, "text") ||
+	    json_part_is(type, "output_text")) {
+		if (!chat_add_text(content, json_index_get(part, "text")))
 			chat_wrong(request,
 			    "input.content.text must be a string");
-	} else if (strcmp(type, "refusal") == 0)
-		(void)chat_add_text(content, json_object_get(part, "refusal"));
-	else if (strcmp(type, "input_image") != 0)
+	} else if (json_part_is(type, "refusal"))
+		(void)chat_add_text(content, json_index_get(part, "refusal"));
+	else if (!json_part_is(type, "input_image"))
 		chat_wrong(request, "input.content.type: "
 		    "the servers for this model support only text and images");
-	else if (!json_is_string(url) ||
-	    !chat_add_picture(content, json_incref(url)))
+	else if (json_part_starts(url, '"'))
+		chat_add_image(content, "%v", url);
+	else
 		chat_wrong(request, "input.content.image_url is missing: "
 		    "drover does not store files");
 }
 
 static void
-convert_content(struct chat_request *request, const json_t *from,
+convert_content(struct chat_request *request, struct json_part from,
     struct chat_content *content)
 {
-	const json_t *part;
-	size_t i;
+	struct json_part element;
+	struct json_index part;
 
-	if (chat_add_text(content, from))
-		return;
-	if (!json_is_array(from))
+	if (!chat_add_text(content, from) && !json_part_starts(from, '['))
 		chat_wrong(request, "input.content must be a string or a list");
-	json_array_foreach(from, i, part)
-		convert_part(request, part, content);
+	JSON_EACH(element, from)
+		convert_part(request, json_index_build(&part, element),
+		    content);
 }
 
 static void
-convert_message(struct chat_request *request, const json_t *item,
+convert_message(struct chat_request *request, const struct json_index *item,
     struct chat_turn *turn)
 {
-	const char *role = chat_word(item, "role");
-	const json_t *from = json_object_get(item, "content");
+	const struct json_part role = json_index_get(item, "role"),
+	    from = json_index_get(item, "content");
+	const bool user = json_part_is(role, "user");
 	struct chat_content content = { .some = false };
 
-	if (strcmp(role, "assistant") == 0) {
-		chat_go_on(turn);
+	if (json_part_is(role, "assistant")) {
+		chat_end_line(&turn->content);
 		convert_content(request, from, &turn->content);
 		return;
 	}
 	chat_add_turn(request, turn);
-	/* Few templates know this role. */
-	if (strcmp(role, "developer") == 0)
-		role = "system";
-	if (strcmp(role, "user") != 0 && strcmp(role, "system") != 0)
+	if (!user && !json_part_is(role, "system") &&
+	    !json_part_is(role, "developer"))
 		chat_wrong(request,
 		    "input.role must be user, assistant, system or developer");
 	convert_content(request, from, &content);
-	chat_add_message(request, role, &content);
+	/* Few templates know the developer role. */
+	chat_add_message(request, user ? "user" : "system", &content);
 }
 
 static void
-convert_call(struct chat_request *request, const json_t *item,
-    struct chat_turn *turn)
+convert_call(struct chat_request *request, const struct json_index *item,
+    struct chat_turn *turn, bool custom)
 {
-	json_t *id = json_object_get(item, "call_id");
-	json_t *name = json_object_get(item, "name");
-	json_t *arguments = json_object_get(item, "arguments");
+	const struct json_part id = json_index_get(item, "call_id"),
+	    name = json_index_get(item, "name"),
+	    group = json_index_get(item, "namespace"),
+	    input = json_index_get(item, custom ? "input" : "arguments");
 
-	if (!json_is_string(id) || !json_is_string(name) ||
-	    !json_is_string(arguments)) {
-		chat_wrong(request, "input: a function_call needs call_id, "
-		    "name and arguments");
-		return;
-	}
-	if (turn->calls == NULL)
-		turn->calls = json_array();
-	chat_add_call(turn->calls, id, name, json_incref(arguments));
+	if (!json_part_starts(id, '"') || !json_part_starts(name, '"') ||
+	    !json_part_starts(input, '"'))
+		chat_wrong(request, custom ?
+		    "input: a custom_tool_call needs call_id, name and input" :
+		    "input: a function_call needs call_id, name and arguments");
+	chat_begin_call(request, turn, id);
+	chat_put(request, "{'name':'%c%v%c','arguments':", group,
+	    chat_separator(group), name);
+	chat_put(request, custom ? "'{\\'input\\':%q}'}}" : "%v}}", input);
 }
 
 static void
-convert_result(struct chat_request *request, const json_t *item,
+convert_result(struct chat_request *request, const struct json_index *item,
     struct chat_turn *turn)
 {
-	json_t *id = json_object_get(item, "call_id");
+	const struct json_part id = json_index_get(item, "call_id");
 	struct chat_content content = { .some = false };
 
 	chat_add_turn(request, turn);
-	if (!json_is_string(id)) {
-		chat_wrong(request, "input: a function_call_output needs "
+	if (!json_part_starts(id, '"'))
+		chat_wrong(request, "input: the output of a call needs "
 		    "call_id");
-		return;
-	}
-	convert_content(request, json_object_get(item, "output"), &content);
+	convert_content(request, json_index_get(item, "output"), &content);
 	chat_add_result(request, id, &content);
 }
 
 static void
-convert_item(struct chat_request *request, const json_t *item,
+convert_item(struct chat_request *request, const struct json_index *item,
     struct chat_turn *turn)
 {
-	const char *type = chat_word(item, "type");
+	const struct json_part type = json_index_get(item, "type");
+	const bool custom = json_part_is(type, "custom_tool_call");
 
-	if (type[0] == '\0' || strcmp(type, "message") == 0)
+	if (!json_part_has_text(type) || json_part_is(type, "message"))
 		convert_message(request, item, turn);
-	else if (strcmp(type, "function_call") == 0)
-		convert_call(request, item, turn);
-	else if (strcmp(type, "function_call_output") == 0)
+	else if (custom || json_part_is(type, "function_call"))
+		convert_call(request, item, turn, custom);
+	else if (json_part_is(type, "function_call_output") ||
+	    json_part_is(type, "custom_tool_call_output"))
 		convert_result(request, item, turn);
 	/*
 	 * Earlier reasoning and searches are dropped, since the model does not
 	 * need them.
 	 */
-	else if (strcmp(type, "reasoning") != 0 &&
-	    strcmp(type, "web_search_call") != 0)
+	else if (!json_part_is(type, "reasoning") &&
+	    !json_part_is(type, "web_search_call"))
 		chat_wrong(request, "input.type: the servers for this model "
-		    "support only messages and function calls");
+		    "support only messages and tool calls");
 }
 
 static void
-convert_input(struct chat_request *request, const json_t *from)
+convert_input(struct chat_request *request)
 {
-	const json_t *input = json_object_get(from, "input"), *item;
-	struct chat_content content = { .some = false };
-	struct chat_turn turn = { .calls = NULL };
-	size_t i;
+	const struct json_part input = chat_get(request, "input"),
+	    instructions = chat_get(request, "instructions");
+	struct chat_turn turn = { .calls = false };
+	struct json_part element;
+	struct json_index item;
 
-	if (json_string_length(json_object_get(from, "instructions")) > 0) {
-		(void)chat_add_text(&content, json_object_get(from,
-		    "instructions"));
-		chat_add_message(request, "system", &content);
-	}
-	if (chat_add_text(&content, input))
-		chat_add_message(request, "user", &content);
-	else if (input != NULL && !json_is_null(input) &&
-	    !json_is_array(input))
+	if (json_part_has_text(instructions))
+		chat_put(request, "{'role':'system','content':%v}",
+		    instructions);
+	if (json_part_starts(input, '"'))
+		chat_put(request, "%,{'role':'user','content':%v}", input);
+	else if (!json_part_none(input) && !json_part_starts(input, '['))
 		chat_wrong(request, "input must be a string or a list");
-	else if (json_array_size(input) == 0 &&
-	    json_array_size(request->messages) == 0)
+	else if (!json_part_has_elements(input) &&
+	    !json_part_has_text(instructions))
 		chat_wrong(request, "input is missing");
-	json_array_foreach(input, i, item)
-		convert_item(request, item, &turn);
+	JSON_EACH(element, input)
+		convert_item(request, json_index_build(&item, element), &turn);
 	chat_add_turn(request, &turn);
+	chat_put(request, "]");
 }
 
+/* The server cannot enforce the tool's grammar, but the model can read it. */
 static void
-convert_tools(struct chat_request *request, const json_t *from)
+add_custom_tool(struct chat_request *request, const struct json_index *tool,
+    struct json_part group)
 {
-	const json_t *tool, *choice = json_object_get(from, "tool_choice");
-	const char *type;
-	size_t i;
+	const struct json_part grammar = json_part_get(json_index_get(tool,
+	    "format"), "definition");
 
-	json_array_foreach(json_object_get(from, "tools"), i, tool) {
-		type = chat_word(tool, "type");
-		if (strcmp(type, "function") == 0)
-			chat_add_tool(request, tool, "parameters");
-		/* Clients offer web search to every model, so ignore it. */
-		else if (strncmp(type, "web_search", 10) != 0)
-			chat_wrong(request, "tools.type: the servers for this "
-			    "model support only functions");
-	}
-	if (json_is_string(choice))
-		chat_choose(request, json_string_value(choice));
-	else if (strcmp(chat_word(choice, "type"), "function") == 0)
-		chat_choose_tool(request, chat_word(choice, "name"));
-	else if (choice != NULL && !json_is_null(choice))
-		chat_wrong(request,
-		    "tool_choice must be auto, none, required or a function");
+	chat_begin_tool(request, tool, group);
+	chat_put(request, ",'parameters':{'type':'object','required':['input'],"
+	    "'properties':{'input':{'type':'string'");
+	if (json_part_has_text(grammar))
+		chat_put(request, ",'description':'Text in this grammar:\\n%c'",
+		    grammar);
+	chat_put(request, "}}}}}");
 }
 
 static void
-convert_format(struct chat_request *request, const json_t *from)
+convert_tool(struct chat_request *request, struct json_part from,
+    struct json_part group)
+{
+	struct json_index tool;
+	struct json_part inner;
+	const struct json_part type = json_index_get(json_index_build(&tool,
+	    from), "type"), name = json_index_get(&tool, "name");
+	const bool custom = json_part_is(type, "custom");
+
+	if (json_part_is(type, "namespace") && group.at == NULL) {
+		if (!json_part_has_text(name))
+			chat_wrong(request, "tools: a namespace needs a name");
+		JSON_EACH(inner, json_index_get(&tool, "tools"))
+			if (request->why == NULL)
+				convert_tool(request, inner, name);
+		return;
+	}
+	if (custom)
+		add_custom_tool(request, &tool, group);
+	else if (json_part_is(type, "function"))
+		chat_add_tool(request, &tool, group, "parameters");
+	/* Clients offer web search to every model, so ignore it. */
+	else if (type.at != NULL && strncmp(type.at, "\"web_search", 11) == 0)
+		return;
+	else
+		chat_wrong(request, "tools.type: the servers for this model "
+		    "support only function, custom and namespace");
+	if (request->why == NULL && (custom || group.at != NULL))
+		json_template(&request->special, group.at == NULL ?
+		    "%,['%c%v%c',{'type':%s,'name':%v}]" :
+		    "%,['%c%v%c',{'type':%s,'name':%v,'namespace':%v}]", group,
+		    chat_separator(group), name,
+		    custom ? "custom_tool_call" : "function_call", name, group);
+}
+
+static void
+convert_tools(struct chat_request *request)
+{
+	const struct json_part choice = chat_get(request, "tool_choice"),
+	    type = json_part_get(choice, "type");
+	const char *word = json_part_is(choice, "required") ? "required" :
+	    json_part_is(choice, "auto") ? "auto" :
+	    json_part_is(choice, "none") ? "none" : NULL;
+	struct json_part tool;
+
+	if (json_part_is(type, "function") || json_part_is(type, "custom"))
+		request->chosen = json_part_get(choice, "name");
+	if (word == NULL && request->chosen.at == NULL &&
+	    !json_part_none(choice))
+		chat_wrong(request,
+		    "tool_choice must be auto, none, required or a tool");
+	json_template(&request->special, "[");
+	JSON_EACH(tool, chat_get(request, "tools"))
+		convert_tool(request, tool, (struct json_part){ 0 });
+	json_template(&request->special, "]");
+	chat_end_tools(request, word);
+}
+
+static void
+convert_format(struct chat_request *request)
 {
 	static const struct chat_member members[] = {
 		{ "name", "name" }, { "description", "description" },
 		{ "schema", "schema" }, { "strict", "strict" },
 	};
-	const json_t *format = json_object_get(json_object_get(from, "text"),
-	    "format");
-	const char *type = chat_word(format, "type");
-	json_t *schema;
+	struct json_index format;
+	const struct json_part type = json_index_get(json_index_build(&format,
+	    json_part_get(chat_get(request, "text"), "format")), "type");
 
-	if (format == NULL || json_is_null(format) ||
-	    strcmp(type, "text") == 0)
+	if (json_part_none(format.json) || json_part_is(type, "text"))
 		return;
-	if (strcmp(type, "json_object") == 0) {
-		json_object_set_new(request->to, "response_format", json_pack(
-		    "{s:s}", "type", type));
+	if (json_part_is(type, "json_object")) {
+		chat_put(request, ",'response_format':{'type':'json_object'}");
 		return;
 	}
-	if (strcmp(type, "json_schema") != 0 ||
-	    !json_is_object(json_object_get(format, "schema"))) {
+	if (!json_part_is(type, "json_schema") ||
+	    !json_part_starts(json_index_get(&format, "schema"), '{'))
 		chat_wrong(request, "text.format must be text, json_object, or "
 		    "json_schema with a schema");
-		return;
-	}
-	schema = json_object();
-	chat_copy(schema, format, members, ARRAY_SIZE(members));
-	json_object_set_new(request->to, "response_format", json_pack(
-	    "{s:s, s:o}", "type", type, "json_schema", schema));
-}
-
-/*
- * Servers know three effort levels.  Reasoning is disabled through the
- * template.
- */
-static void
-convert_effort(struct chat_request *request, const json_t *from)
-{
-	static const struct {
-		const char	*from, *to;
-	} words[] = {
-		{ "minimal", "low" }, { "low", "low" }, { "medium", "medium" },
-		{ "high", "high" }, { "xhigh", "high" },
-	};
-	const char *effort = chat_word(json_object_get(from, "reasoning"),
-	    "effort");
-	size_t i;
-
-	if (strcmp(effort, "none") == 0)
-		chat_think(request, false);
-	for (i = 0; i < ARRAY_SIZE(words); i++)
-		if (strcmp(effort, words[i].from) == 0)
-			json_object_set_new(request->to, "reasoning_effort",
-			    json_string(words[i].to));
+	chat_put(request,
+	    ",'response_format':{'type':'json_schema','json_schema':{");
+	chat_copy(request, &format, members, ARRAY_SIZE(members));
+	chat_put(request, "}}");
 }
 
 /* Reject features that need stored state or background processing. */
 static void
-reject_stateful(struct chat_request *request, const json_t *from)
+reject_stateful(struct chat_request *request)
 {
 	static const struct {
 		const char	*name, *why;
@@ -254,20 +279,18 @@ reject_stateful(struct chat_request *request, const json_t *from)
 		    "send instructions and input" },
 		{ "background", "background: drover does not store responses" },
 	};
-	const json_t *value;
+	struct json_part value;
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(kept); i++) {
-		value = json_object_get(from, kept[i].name);
-		if (value != NULL && !json_is_null(value) &&
-		    !json_is_false(value))
+		value = chat_get(request, kept[i].name);
+		if (!json_part_none(value) && !json_part_starts(value, 'f'))
 			chat_wrong(request, kept[i].why);
 	}
 }
 
 char *
-responses_request(const json_t *from, const char *model, bool ollama,
-    const char **why)
+responses_request(struct chat_request *request, const char *model)
 {
 	static const struct chat_member members[] = {
 		{ "max_output_tokens", "max_tokens" },
@@ -275,17 +298,17 @@ responses_request(const json_t *from, const char *model, bool ollama,
 		{ "top_p", "top_p" },
 		{ "parallel_tool_calls", "parallel_tool_calls" },
 	};
-	struct chat_request request = { .ollama = ollama };
-	char *text;
+	const struct json_part effort = json_part_get(chat_get(request,
+	    "reasoning"), "effort");
 
-	chat_begin(&request, model);
-	reject_stateful(&request, from);
-	convert_input(&request, from);
-	chat_copy(request.to, from, members, ARRAY_SIZE(members));
-	convert_tools(&request, from);
-	convert_format(&request, from);
-	convert_effort(&request, from);
-	text = chat_end(&request);
-	*why = request.why;
-	return text;
+	chat_begin(request, model);
+	reject_stateful(request);
+	convert_input(request);
+	chat_copy(request, request->from, members, ARRAY_SIZE(members));
+	convert_tools(request);
+	convert_format(request);
+	chat_set_effort(request, effort);
+	if (json_part_is(effort, "none"))
+		chat_think(request, false);
+	return chat_end(request);
 }

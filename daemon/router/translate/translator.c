@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "router/protocol/json_index.h"
+#include "router/protocol/json_syntax.h"
 #include "router/translate/anthropic.h"
 #include "router/translate/ollama.h"
 #include "router/translate/responses.h"
@@ -20,7 +22,7 @@ ollama_make(void **state, const struct translator_request *request,
 {
 	struct translation *translation = NULL;
 	char *text = translation_make(&translation, request->path,
-	    request->body, request->length, request->model, target, why);
+	    request->index, request->model, target, why);
 
 	*state = translation;
 	return text;
@@ -98,15 +100,22 @@ translator_make(struct translator **made,
     const struct translator_request *request, const char **target,
     const char **why)
 {
-	struct translator *translator = calloc(1, sizeof(*translator));
+	const struct json_part body = { request->body, request->length };
+	struct translator_request checked = *request;
+	struct translator *translator;
+	struct json_index spare;
 	char *text;
 
+	checked.index = json_index_reuse(request->index, body, &spare);
+	*why = "the request is not a JSON object";
+	if (!checked.index->valid || json_syntax_error(body) != NULL)
+		return NULL;
 	*why = "no memory";
+	translator = calloc(1, sizeof(*translator));
 	if (translator == NULL)
 		return NULL;
 	translator->api = find_api(request->path);
-	text = translator->api->make(&translator->state, request, target,
-	    why);
+	text = translator->api->make(&translator->state, &checked, target, why);
 	if (text == NULL)
 		free(translator);
 	else

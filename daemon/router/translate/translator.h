@@ -15,12 +15,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct json_index;
 struct translator;
 
 struct translator_request {
 	const char	*path;		/* as the client sent it */
 	const char	*body;
 	size_t		 length;
+	const struct json_index *index;	/* of the body, or NULL */
 	const char	*model;
 	uint32_t	 tokens;	/* estimated prompt size */
 	bool		 ollama;	/* an Ollama may serve it */
@@ -28,7 +30,7 @@ struct translator_request {
 
 /*
  * The operations of one API, called by translator_make() and the functions
- * below.
+ * below.  make() gets an object with valid syntax in request->index.
  */
 struct translator_api {
 	char		*(*make)(void **state,

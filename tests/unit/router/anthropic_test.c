@@ -200,7 +200,8 @@ non_streaming_client_gets_one_response(void)
 	said = answer(200, several, 11);
 	message = json_loads(said, 0, NULL);
 	CU_ASSERT_TRUE(is(GET(message, "content"), "[{\"type\":\"thinking\","
-	    "\"thinking\":\"hm\"},{\"type\":\"text\",\"text\":\"ab\"},"
+	    "\"thinking\":\"hm\",\"signature\":\"\"},"
+	    "{\"type\":\"text\",\"text\":\"ab\"},"
 	    "{\"type\":\"tool_use\",\"id\":\"c1\",\"name\":\"sum\","
 	    "\"input\":{\"a\":2}}]"));
 	CU_ASSERT_TRUE(is(GET(message, "stop_reason"), "\"tool_use\""));
@@ -209,7 +210,7 @@ non_streaming_client_gets_one_response(void)
 	said = answer(200, DELTA("{\"content\":\"<think>hm</think>a\"}")
 	    END("length"), 100);
 	CU_ASSERT_PTR_NOT_NULL(strstr(said, "\"content\":["
-	    "{\"type\":\"thinking\",\"thinking\":\"hm\"},"
+	    "{\"type\":\"thinking\",\"thinking\":\"hm\",\"signature\":\"\"},"
 	    "{\"type\":\"text\",\"text\":\"a\"}]"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(said, "\"stop_reason\":\"max_tokens\""));
 	free(said);
@@ -276,7 +277,30 @@ tokens_counted_by_processing_prompt(void)
 	estimate = 7;
 }
 
+static void
+newer_members_translated(void)
+{
+	json_t *request = request_of("{\"max_tokens\":9,\"system\":["
+	    "{\"text\":\"One.\"},{\"text\":\"Two.\"}],\"output_config\":"
+	    "{\"effort\":\"max\",\"format\":{\"type\":\"json_schema\","
+	    "\"schema\":{\"type\":\"object\"}}},\"messages\":["
+	    "{\"role\":\"user\",\"content\":[{\"type\":\"tool_result\","
+	    "\"tool_use_id\":\"t\",\"content\":["
+	    "{\"type\":\"tool_reference\",\"tool_name\":\"a\"},"
+	    "{\"type\":\"tool_reference\",\"tool_name\":\"b\"}]}]}]}", false);
+
+	CU_ASSERT(is(GET(request, "messages", "0", "content"),
+	    "\"One.\\nTwo.\""));
+	CU_ASSERT(is(GET(request, "messages", "1", "content"), "\"a\\nb\""));
+	CU_ASSERT(is(GET(request, "reasoning_effort"), "\"high\""));
+	CU_ASSERT(is(GET(request, "response_format", "json_schema", "schema"),
+	    "{\"type\":\"object\"}"));
+	json_decref(request);
+	translator_free(translator);
+}
+
 static const struct suite_test tests[] = {
+	{ "newer members are translated", newer_members_translated },
 	{ "blocks become messages", blocks_become_messages },
 	{ "members are renamed", members_renamed },
 	{ "errors name the rejected input", errors_name_rejected_input },

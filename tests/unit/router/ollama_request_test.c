@@ -102,7 +102,7 @@ refuses_wrong_types(void)
 	for (i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
 		why = "";
 		CU_ASSERT_PTR_NULL(translation_make(&translation,
-		    wrong[i].path, wrong[i].body, strlen(wrong[i].body),
+		    wrong[i].path, indexed(wrong[i].body),
 		    "tiny", &target, &why));
 		CU_ASSERT_STRING_EQUAL(why, wrong[i].why);
 	}
@@ -119,6 +119,7 @@ requests_that_ollama_accepts_accepted(void)
 		"{\"prompt\":\"a\",\"nonsense\":{},\"suffix\":\"\"}",
 		"{\"prompt\":\"a\",\"options\":{\"top_k\":null,\"x\":[]}}",
 		"{\"Prompt\":\"a\",\"images\":[\"aGVs\\nbG8=\"]}",
+		"{\"prompt\":\"a\",\"images\":[\"a\\/\\u002Bb\"]}",
 	};
 	json_t *request;
 	size_t i;

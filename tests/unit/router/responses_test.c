@@ -185,8 +185,10 @@ events_are_in_order(void)
 		events = events_of(said);
 		CU_ASSERT_TRUE(are(events, "response.created "
 		    "response.in_progress response.output_item.added "
+		    "response.reasoning_summary_part.added "
 		    "response.reasoning_summary_text.delta "
 		    "response.reasoning_summary_text.done "
+		    "response.reasoning_summary_part.done "
 		    "response.output_item.done response.output_item.added "
 		    "response.content_part.added response.output_text.delta "
 		    "response.output_text.delta response.output_text.done "
@@ -202,19 +204,19 @@ events_are_in_order(void)
 		json_array_foreach(events, i, event)
 			CU_ASSERT_EQUAL(json_integer_value(json_object_get(
 			    event, "sequence_number")), (json_int_t)i);
-		CU_ASSERT_EQUAL(json_string_length(GET(events, "10",
+		CU_ASSERT_EQUAL(json_string_length(GET(events, "12",
 		    "text")), 4);
-		CU_ASSERT_TRUE(is(GET(events, "16", "arguments"),
+		CU_ASSERT_TRUE(is(GET(events, "18", "arguments"),
 		    "\"{\\\"a\\\":2}\""));
-		CU_ASSERT_TRUE(is(GET(events, "18", "output_index"), "3"));
-		CU_ASSERT_TRUE(is(GET(events, "18", "item", "call_id"),
+		CU_ASSERT_TRUE(is(GET(events, "20", "output_index"), "3"));
+		CU_ASSERT_TRUE(is(GET(events, "20", "item", "call_id"),
 		    "\"c2\""));
 		/* The last event contains all completed items. */
-		CU_ASSERT_TRUE(json_equal(GET(events, "22", "response",
-		    "output", "1"), GET(events, "12", "item")));
-		CU_ASSERT_TRUE(json_equal(GET(events, "22", "response",
-		    "output", "2"), GET(events, "17", "item")));
-		CU_ASSERT_TRUE(is(GET(events, "22", "response", "usage",
+		CU_ASSERT_TRUE(json_equal(GET(events, "24", "response",
+		    "output", "1"), GET(events, "14", "item")));
+		CU_ASSERT_TRUE(json_equal(GET(events, "24", "response",
+		    "output", "2"), GET(events, "19", "item")));
+		CU_ASSERT_TRUE(is(GET(events, "24", "response", "usage",
 		    "total_tokens"), "7"));
 		json_decref(events);
 		free(said);
@@ -306,7 +308,72 @@ errors_translated(void)
 	translator_free(translator);
 }
 
+static void
+namespace_and_custom_tools_translated(void)
+{
+	json_t *value = request_of("{\"tools\":[{\"type\":\"namespace\","
+	    "\"name\":\"ns\",\"tools\":[{\"type\":\"function\","
+	    "\"name\":\"f\"}]},{\"type\":\"custom\",\"name\":\"patch\"}],"
+	    "\"tool_choice\":{\"type\":\"function\",\"name\":\"f\"},"
+	    "\"input\":[{\"type\":\"function_call\",\"call_id\":\"a\","
+	    "\"namespace\":\"ns\",\"name\":\"f\",\"arguments\":\"{}\"},"
+	    "{\"type\":\"custom_tool_call\",\"call_id\":\"b\","
+	    "\"name\":\"patch\",\"input\":\"x \\\" y\\n\"},"
+	    "{\"type\":\"custom_tool_call_output\",\"call_id\":\"b\","
+	    "\"output\":\"ok\"}]}", false);
+	const json_t *calls = GET(value, "messages", "0", "tool_calls");
+	char *said;
+
+	CU_ASSERT(is(GET(value, "tools", "0", "function", "name"),
+	    "\"ns__f\""));
+	CU_ASSERT(is(GET(value, "tool_choice", "function", "name"),
+	    "\"ns__f\""));
+	CU_ASSERT(is(GET(value, "tools", "1", "function", "parameters",
+	    "required"), "[\"input\"]"));
+	CU_ASSERT(is(GET(calls, "0", "function", "name"), "\"ns__f\""));
+	CU_ASSERT_STRING_EQUAL(json_string_value(GET(calls, "1", "function",
+	    "arguments")), "{\"input\":\"x \\\" y\\n\"}");
+	CU_ASSERT(is(GET(value, "messages", "1", "content"), "\"ok\""));
+	json_decref(value);
+	said = answer(200, DELTA("{\"tool_calls\":[{\"index\":0,\"function\":"
+	    "{\"name\":\"ns__f\",\"arguments\":\"{}\"}},{\"index\":1,"
+	    "\"function\":{\"name\":\"patch\",\"arguments\":"
+	    "\"{\\\"input\\\":\\\"z\\\"}\"}}]}") END("tool_calls"), 9);
+	value = json_loads(said, 0, NULL);
+	CU_ASSERT(is(GET(value, "output", "0", "name"), "\"f\""));
+	CU_ASSERT(is(GET(value, "output", "0", "namespace"), "\"ns\""));
+	CU_ASSERT(is(GET(value, "output", "1", "type"),
+	    "\"custom_tool_call\""));
+	CU_ASSERT(is(GET(value, "output", "1", "input"), "\"z\""));
+	json_decref(value);
+	free(said);
+	translator_free(translator);
+}
+
+static void
+truncated_response_is_incomplete(void)
+{
+	json_t *events;
+	char *said;
+
+	json_decref(request_of("{\"input\":\"a\",\"stream\":true}", false));
+	said = answer(200, DELTA("{\"content\":\"a\"}") END("length"), 9);
+	events = events_of(said);
+	CU_ASSERT(is(GET(events, "8", "type"), "\"response.incomplete\""));
+	CU_ASSERT(is(GET(events, "8", "response", "incomplete_details"),
+	    "{\"reason\":\"max_output_tokens\"}"));
+	CU_ASSERT(is(GET(events, "8", "response", "usage", "total_tokens"),
+	    "7"));
+	json_decref(events);
+	free(said);
+	translator_free(translator);
+}
+
 static const struct suite_test tests[] = {
+	{ "namespace and custom tools are translated",
+	    namespace_and_custom_tools_translated },
+	{ "a truncated response is incomplete",
+	    truncated_response_is_incomplete },
 	{ "items become messages", items_become_messages },
 	{ "members are renamed", members_renamed },
 	{ "errors name the rejected input", errors_name_rejected_input },

@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "../suite.h"
+#include "indexed.h"
 #include "router/translate/ollama.h"
 
 static struct translation *translation;
@@ -18,7 +19,7 @@ static json_t *
 ask(const char *path, const char *body, const char *wanted_target)
 {
 	const char *target = "", *why = NULL;
-	char *text = translation_make(&translation, path, body, strlen(body),
+	char *text = translation_make(&translation, path, indexed(body),
 	    "tiny", &target, &why);
 	json_t *request = text == NULL ? NULL : json_loads(text, 0, NULL);
 
