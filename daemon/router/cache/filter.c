@@ -99,6 +99,7 @@ is_repeatable(const struct request *request)
 {
 	/* A request without a prompt tells Ollama to load the model. */
 	if (multipart_is_form(request_header(request, "content-type")) ||
+	    request->kind == KIND_PASS ||
 	    (request->fields.empty && request->dialect == DIALECT_OLLAMA))
 		return false;
 	return request->kind == KIND_EMBED ||

@@ -48,12 +48,29 @@ client_is_member(const struct client *client)
 	    &client->worker->router->dispatch, client->node);
 }
 
+/* Unauthenticated clients may send no more than the core would accept. */
+static bool
+has_small_limit(const struct client *client)
+{
+	return !client->peer &&
+	    client->request->endpoint->access <= ACCESS_TOKEN;
+}
+
+static size_t
+body_bytes_max(const struct client *client)
+{
+	return has_small_limit(client) ? API_BODY_BYTES_MAX :
+	    client->worker->config->router.request_size_bytes;
+}
+
 static void
 on_refuse(struct httpd_connection *http,
     const struct http_refusal *refusal)
 {
 	struct client *client = (struct client *)http;
 	struct request *request = client->request;
+	const char *why = refusal->why;
+	char limit[160];
 
 	if (request == NULL)
 		request = client->request = request_new(client, "", 0, 0);
@@ -62,7 +79,16 @@ on_refuse(struct httpd_connection *http,
 		return;
 	}
 	request->dialect = endpoint_dialect(request->path);
-	response_error(request, refusal->status, refusal->why);
+	if (refusal->status == 413 && request->endpoint != NULL) {
+		snprintf(limit, sizeof(limit), "the request is too large: "
+		    "the limit is %zu bytes (%.4g MiB), %s",
+		    body_bytes_max(client),
+		    (double)body_bytes_max(client) / (1 << 20),
+		    has_small_limit(client) ? "which is fixed for this path" :
+		    "set by router.request_size");
+		why = limit;
+	}
+	response_error(request, refusal->status, why);
 }
 
 static void
@@ -74,17 +100,6 @@ on_request(struct httpd_connection *http)
 		client->request->forward_ops->body_end(client->request);
 	else
 		phase_run(client->request, PHASE_CONTENT);
-}
-
-/* Unauthenticated clients may send no more than the core would accept. */
-static size_t
-body_bytes_max(const struct client *client)
-{
-	const struct endpoint *endpoint = client->request->endpoint;
-
-	return !client->peer && endpoint->access <= ACCESS_TOKEN ?
-	    API_BODY_BYTES_MAX :
-	    client->worker->config->router.request_size_bytes;
 }
 
 void

@@ -22,24 +22,27 @@ path_matches(const char *pattern, const char *path)
 	return *path == '\0';
 }
 
+bool
+endpoint_is_default(const struct endpoint *endpoint)
+{
+	return strcmp(endpoint->path, "/*") == 0;
+}
+
 static const struct endpoint *
 search_table(const struct endpoint *endpoints, const char *method,
     const char *path, char others[ENDPOINT_METHODS_BYTES])
 {
 	size_t i, length = 0;
-	bool is_file;
+	bool is_default;
 
 	for (i = 0; endpoints[i].path != NULL; i++) {
 		if (!path_matches(endpoints[i].path, path))
 			continue;
-		/*
-		 * The static file pattern matches everything, but must not hide
-		 * an API path.
-		 */
-		is_file = strcmp(endpoints[i].path, "/*") == 0;
+		/* A default row must not hide the 405 for a listed path. */
+		is_default = endpoint_is_default(&endpoints[i]);
 		if (strcmp(endpoints[i].method, method) == 0)
-			return is_file && length > 0 ? NULL : &endpoints[i];
-		if (!is_file && strstr(others, endpoints[i].method) == NULL)
+			return is_default && length > 0 ? NULL : &endpoints[i];
+		if (!is_default && strstr(others, endpoints[i].method) == NULL)
 			length += (size_t)snprintf(others + length,
 			    ENDPOINT_METHODS_BYTES - length, "%s%s",
 			    length == 0 ? "" : ", ", endpoints[i].method);

@@ -40,6 +40,8 @@ struct endpoint {
 const struct endpoint *endpoint_find(const struct endpoint *endpoints,
 	    const char *method, const char *path,
 	    char others[ENDPOINT_METHODS_BYTES]);
+/* Check for a row that matches every path that no other row lists. */
+bool	endpoint_is_default(const struct endpoint *endpoint);
 /* Return the error format for a path that has no endpoint. */
 enum dialect endpoint_dialect(const char *path);
 /*

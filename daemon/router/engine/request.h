@@ -102,7 +102,8 @@ enum request_kind {
 	KIND_OTHER,
 	KIND_GENERATE,
 	KIND_EMBED,
-	KIND_AGENT	/* translated for servers that respond with 404 */
+	KIND_AGENT,	/* translated for servers that respond with 404 */
+	KIND_PASS	/* only the model is understood */
 };
 
 struct request {
@@ -153,6 +154,9 @@ struct request {
 	/* Inference. */
 	char			 model[SCHEDULE_MODEL_BYTES];
 	struct ticket		 ticket;
+	/* The backend that holds the previous response, if it is pinned. */
+	char			 pin_node[SCHEDULE_NAME_BYTES];
+	char			 pin_backend[SCHEDULE_NAME_BYTES];
 	struct dispatch_waiter	 waiter;
 	int64_t			 ahead;		/* queue position sent, or -1 */
 	int64_t			 search_ms;	/* spent locating the model */

@@ -9,6 +9,7 @@
 
 #include "lib/hash.h"
 #include "router/engine/dispatch.h"
+#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
@@ -19,6 +20,7 @@
 #include "router/protocol/request_fields.h"
 #include "router/proxy/forward_translate.h"
 #include "router/proxy/refusal.h"
+#include "router/proxy/stored_response.h"
 #include "router/translate/ollama.h"
 #include "schedule/name.h"
 
@@ -161,6 +163,24 @@ refuse_request(struct request *request, int status, const char *why)
 	return PHASE_DONE;
 }
 
+/*
+ * A path that is not listed may be administrative, such as one that loads an
+ * adapter, so only a caller that may manage models can reach it.
+ */
+static enum request_phase
+check_unlisted(struct request *request)
+{
+	if (request->fields.model[0] == '\0') {
+		request->dialect = endpoint_dialect(request->path);
+		request->endpoint = NULL;
+		response_no_endpoint(request, "");
+		return PHASE_DONE;
+	}
+	return request->caller.manages ? PHASE_NEXT : refuse_request(request,
+	    403, "this path is not a known inference endpoint, and your key "
+	    "does not allow managing models; see drover-keys(7)");
+}
+
 enum request_phase
 inference_parse(struct request *request)
 {
@@ -173,6 +193,11 @@ inference_parse(struct request *request)
 	else
 		status = fields_read(&request->fields, request->body,
 		    request->body_bytes, &why);
+	/* Neither the prompt nor the progress of such a request is known. */
+	if (request->kind == KIND_PASS)
+		request->fields.empty = request->fields.streams = false;
+	if (endpoint_is_default(request->endpoint))
+		return check_unlisted(request);
 	return status == 0 ? PHASE_NEXT : refuse_request(request, status, why);
 }
 
@@ -222,6 +247,7 @@ inference_fill_ticket(struct request *request)
 	ticket->model = request->model;
 	ticket->kinds = native_kinds(request);
 	set_affinity(request, fields, ticket);
+	stored_response_pin(request);
 	ticket->prompt_tokens = fields->empty ? 0 : fields->prompt_tokens;
 	ticket->whole = is_buffered(request, fields);
 	ticket->streams = wants_stream(request, fields);

@@ -38,7 +38,8 @@ is_offered(const struct endpoint *endpoint, bool peer)
 {
 	if (endpoint == NULL)
 		return false;
-	return peer ? endpoint->access >= ACCESS_KEY :
+	return peer ? endpoint->access >= ACCESS_KEY &&
+	    !endpoint_is_default(endpoint) :
 	    endpoint->access != ACCESS_MEMBER;
 }
 

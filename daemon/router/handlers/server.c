@@ -20,6 +20,7 @@
 #include "router/protocol/request_fields.h"
 #include "router/proxy/forward_phases.h"
 #include "router/proxy/refusal.h"
+#include "router/proxy/stored_response.h"
 
 bool
 handle_accepts_only(struct request *request, char model[SCHEDULE_MODEL_BYTES])
@@ -139,6 +140,15 @@ void
 handle_count(struct request *request)
 {
 	answer_with(request, count_tokens);
+}
+
+void
+handle_stored(struct request *request)
+{
+	size_t length;
+	const char *id = endpoint_part(request, 0, &length);
+
+	stored_response_forward(request, id, length);
 }
 
 /* Respond in llama-server's format, for load balancers and startup scripts. */

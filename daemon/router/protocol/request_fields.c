@@ -212,11 +212,13 @@ parse_model(char model[SCHEDULE_MODEL_BYTES], struct json_part part,
 	if (!json_part_none(part))
 		length = json_part_text(part, model, SCHEDULE_MODEL_BYTES);
 	if (length == -ENAMETOOLONG) {
+		model[0] = '\0';
 		*why = "the model name is too long";
 		return 404;
 	}
 	if (length > 0 && line_is_valid(model, (size_t)length))
 		return 0;
+	model[0] = '\0';
 	*why = length == 0 ? "model is required" : "invalid model name";
 	return 400;
 }

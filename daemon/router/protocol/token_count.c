@@ -14,7 +14,8 @@ enum number {
 	ANSWER_OLLAMA,
 	ANSWER_OPENAI,
 	ANSWER_AGENT,
-	PROMPT_AGENT_CACHED,	/* not included in PROMPT_AGENT */
+	PROMPT_AGENT_CACHED,	/* these two are not in PROMPT_AGENT */
+	PROMPT_AGENT_STORED,
 	/* llama-server's timings, since its streamed chats have no usage. */
 	PROMPT_CACHED,
 	PROMPT_READ,
@@ -36,6 +37,7 @@ static const struct token_name {
 	[ANSWER_OPENAI] = NAME("\"completion_tokens\""),
 	[ANSWER_AGENT] = NAME("\"output_tokens\""),
 	[PROMPT_AGENT_CACHED] = NAME("\"cache_read_input_tokens\""),
+	[PROMPT_AGENT_STORED] = NAME("\"cache_creation_input_tokens\""),
 	[PROMPT_CACHED] = NAME("\"cache_n\""),
 	[PROMPT_READ] = NAME("\"prompt_n\""),
 	[ANSWER_LLAMA] = NAME("\"predicted_n\""),
@@ -128,7 +130,8 @@ token_count_reported(const char *tail, size_t length)
 	struct tokens said;
 
 	read_numbers(tail, length, numbers);
-	numbers[PROMPT_AGENT] += numbers[PROMPT_AGENT_CACHED];
+	numbers[PROMPT_AGENT] += numbers[PROMPT_AGENT_CACHED] +
+	    numbers[PROMPT_AGENT_STORED];
 	said.prompt_speed = prompt_speed(numbers);
 	said.prompt = first_of(numbers, PROMPT_OLLAMA, PROMPT_AGENT);
 	said.generated = first_of(numbers, ANSWER_OLLAMA, ANSWER_AGENT);

@@ -1,5 +1,5 @@
 /*
- * Obtains token counts for streams from Ollama's OpenAI API, which reports
+ * Obtains token counts for streams from Ollama, vLLM and SGLang, which report
  * them only if "stream_options" asks for it.  The router adds that option if
  * the client did not, and removes the extra data from the response.
  * llama-server always sends "timings" and needs no option.  Does no I/O.

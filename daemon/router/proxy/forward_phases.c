@@ -110,7 +110,7 @@ handle_no_backend(struct forward *forward)
 	} else if (forward->keyless) {
 		forward_refuse_key(forward);
 	} else if (unsupported && request->kind == KIND_AGENT &&
-	    !request->translates) {
+	    !request->translates && request->ticket.pin_backend == NULL) {
 		/* Only newer servers implement these endpoints. */
 		request->translates = true;
 		drop_forward(request);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "http/head.h"
 #include "lib/buf.h"
 #include "lib/util.h"
@@ -108,6 +109,20 @@ add_headers(const struct forward *forward, struct buf *lines,
 }
 
 /*
+ * llama-server always reports its counts, also from behind a proxy that swaps
+ * models.  An unidentified server might reject the option.
+ */
+static bool
+reports_usage_on_request(const struct upstream *upstream)
+{
+	const struct backend_traits *traits = backend_traits(upstream->server);
+
+	return (upstream->kind & SCHEDULE_OLLAMA) != 0 ||
+	    (traits->owner != NULL && !traits->llama_api &&
+	    !traits->swaps_models);
+}
+
+/*
  * Ask for usage figures, because only the backend knows how many tokens to
  * charge for the prompt.
  */
@@ -118,7 +133,7 @@ request_usage(struct forward *forward, const struct upstream *upstream,
 	const struct json_part body = { options->body, options->body_bytes };
 	struct json_index spare;
 
-	if (forward->direct || (upstream->kind & SCHEDULE_OLLAMA) == 0 ||
+	if (forward->direct || !reports_usage_on_request(upstream) ||
 	    forward->request->dialect != DIALECT_OPENAI ||
 	    forward->request->kind != KIND_GENERATE ||
 	    !usage_ask(json_index_reuse(&forward->request->fields.index, body,

@@ -13,15 +13,18 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/fingerprint.h"
+#include "router/protocol/json_member.h"
+#include "router/protocol/json_syntax.h"
+#include "router/protocol/multipart.h"
 #include "router/protocol/outcome.h"
 #include "router/protocol/resume.h"
 #include "router/protocol/token_count.h"
 #include "router/protocol/usage_filter.h"
 #include "router/proxy/dispatch_ticket.h"
+#include "router/proxy/stored_response.h"
 #include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
 
-#define HEAD_BYTES	256
 #define CACHE_LINE_BYTES	64
 
 static void
@@ -291,23 +294,36 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 }
 
 /*
- * Estimate the prompt tokens now, in case the client leaves before the final
- * count.  llama-server reports them before the vectors of an embedding; Ollama
- * does not always.
+ * Some responses report their usage only near their start, such as streams in
+ * Anthropic's API and llama-server's embeddings and rankings.  Read it before
+ * the tail overwrites it.
  */
 static void
 count_prompt(struct forward *forward, const char *bytes, size_t length)
 {
 	struct request *request = forward->request;
-	uint32_t prompt = 0;
+	const size_t kept = forward->tail_bytes;
+	char head[2 * FORWARD_TAIL_BYTES];
+	struct tokens counts;
 
 	if (forward->direct || forward->status != 200)
 		return;
-	if (forward->request->kind == KIND_EMBED)
-		prompt = token_count_reported(bytes, length < HEAD_BYTES ?
-		    length : HEAD_BYTES).prompt;
-	request->prompt_tokens = prompt > 0 ? prompt :
-	    forward->ticket->prompt_tokens;
+	/* The estimate applies if the client leaves before the real count. */
+	if (kept == 0)
+		request->prompt_tokens = forward->ticket->prompt_tokens;
+	if (kept + length < FORWARD_TAIL_BYTES ||
+	    (forward->streams && request->dialect != DIALECT_ANTHROPIC))
+		return;
+	if (length > sizeof(head) - kept)
+		length = sizeof(head) - kept;
+	memcpy(head, forward->tail, kept);
+	memcpy(head + kept, bytes, length);
+	counts = token_count_reported(head, kept + length);
+	if (counts.prompt >
+	    (request->fields.several ? request->prompt_tokens : 0))
+		request->prompt_tokens = counts.prompt;
+	if (!forward->streams)
+		request->tokens = counts.generated;
 }
 
 /* Record the progress of a stream, and count its tokens. */
@@ -342,8 +358,10 @@ on_part(void *context, const char *bytes, size_t length)
 	}
 	if (forward->tail_bytes == 0) {
 		forward_keep(forward);
-		count_prompt(forward, bytes, length);
+		stored_response_record(forward, bytes, length);
 	}
+	if (forward->tail_bytes < FORWARD_TAIL_BYTES)
+		count_prompt(forward, bytes, length);
 	if (forward->streams)
 		scan_stream(forward, bytes, length);
 	keep_tail(forward, bytes, length);
@@ -398,9 +416,16 @@ static void
 parse_usage(struct forward *forward)
 {
 	struct request *request = forward->request;
-	const struct tokens said = token_count_reported(forward->tail,
-	    forward->tail_bytes);
+	const char *end = forward->tail + forward->tail_bytes, *at = NULL;
+	struct tokens said;
 
+	/* A full tail may hold only part of the usage in message_start. */
+	if (forward->tail_bytes == FORWARD_TAIL_BYTES &&
+	    request->dialect == DIALECT_ANTHROPIC)
+		at = member_find(forward->tail, end, "\"message_delta\"", "");
+	if (at == NULL)
+		at = forward->tail;
+	said = token_count_reported(at, (size_t)(end - at));
 	if (said.prompt > forward->earlier && (!request->fields.several ||
 	    said.prompt > request->prompt_tokens))
 		request->prompt_tokens = said.prompt - forward->earlier;
@@ -513,7 +538,7 @@ end_passed(struct forward *forward)
 
 	if (forward->status >= 400)
 		outcome = TICKET_NEUTRAL;
-	else if (forward->marked)
+	else if (forward->marked && request->kind != KIND_PASS)
 		outcome = outcome_of_stream(forward->tail,
 		    forward->tail_bytes);
 	(void)dispatch_end(forward, outcome, false);
@@ -529,6 +554,46 @@ end_passed(struct forward *forward)
 	request->state = DROVER_REQUEST_STATE_FAILED;
 }
 
+/*
+ * The router's own scan accepts some invalid JSON.  Servers do not say where
+ * the error is, and llama-server reports it as its own failure.  Returns true
+ * if the request was rejected.
+ */
+static bool
+refuse_invalid_json(struct forward *forward)
+{
+	struct request *request = forward->request;
+	const char *why;
+
+	if ((forward->status != 400 && forward->status != 500) ||
+	    request->begun || request->translation != NULL ||
+	    multipart_is_form(request_header(request, "content-type")))
+		return false;
+	why = json_syntax_error((struct json_part){ request->body,
+	    request->body_bytes });
+	if (why == NULL)
+		return false;
+	(void)dispatch_end(forward, TICKET_NEUTRAL, false);
+	response_error(request, 400, why);
+	return true;
+}
+
+/*
+ * A server that lacks a path has done no work, so the retry is free.  The
+ * number of tries is limited, so skip further Ollamas if there is another kind.
+ */
+static void
+prepare_other_kind(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	struct ticket *ticket = forward->ticket;
+
+	ticket->free_retry = true;
+	if (forward->kind == SCHEDULE_OLLAMA &&
+	    (dispatch_kinds(dispatch, ticket->model) & ~forward->kind) != 0)
+		ticket->kinds &= ~forward->kind;
+}
+
 static void
 on_done(void *context)
 {
@@ -537,6 +602,11 @@ on_done(void *context)
 
 	forward->outgoing = NULL;
 	if (forward->fails && !forward->direct) {
+		if (refuse_invalid_json(forward))
+			return;
+		if (request->kind == KIND_PASS && (forward->status == 404 ||
+		    forward->status == 501))
+			prepare_other_kind(forward);
 		record_fingerprint(forward);
 		forward_give_up(forward, outcome_held(forward));
 		return;

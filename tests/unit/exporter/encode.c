@@ -182,6 +182,8 @@ other_records_produce_no_span(void)
 static void
 each_inference_path_has_operation(void)
 {
+	/* The conventions have no operation for an unknown kind of request. */
+	enum { KIND_GENERATE, KIND_EMBED, KIND_AGENT, KIND_PASS };
 	static const struct {
 		const char	*path;
 		bool		 inference;
@@ -189,7 +191,7 @@ each_inference_path_has_operation(void)
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 		{ path, false },
 #define INFERENCE(path, DIALECT, KIND, canonical, help)			\
-		{ path, true },
+		{ path, KIND_##KIND != KIND_PASS },
 #include "router/engine/endpoints.def"
 #undef INFERENCE
 #undef ENDPOINT

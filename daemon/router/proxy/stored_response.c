@@ -1,0 +1,109 @@
+#include "router/proxy/stored_response.h"
+
+#include <pthread.h>
+#include <string.h>
+
+#include "lib/hash.h"
+#include "lib/str.h"
+#include "router/catalog/target.h"
+#include "router/engine/request.h"
+#include "router/engine/response.h"
+#include "router/protocol/json_member.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
+#include "schedule/name.h"
+
+#define RESPONSES_MAX	4096
+
+/* A ring buffer that all workers share. */
+static struct stored {
+	uint64_t		key, model;
+	struct ask_target	target;
+} responses[RESPONSES_MAX];
+static size_t recorded;
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static uint64_t
+key_of(const struct request *request, const char *id, size_t length)
+{
+	const char *caller = request->caller.name;
+
+	return hash_mix(name_hash(caller, strlen(caller))) ^
+	    name_hash(id, length);
+}
+
+static bool
+find_response(uint64_t key, struct stored *found)
+{
+	size_t i;
+
+	pthread_mutex_lock(&mutex);
+	i = recorded < RESPONSES_MAX ? recorded : RESPONSES_MAX;
+	while (i > 0 && responses[i - 1].key != key)
+		i--;
+	if (i > 0)
+		*found = responses[i - 1];
+	pthread_mutex_unlock(&mutex);
+	return i > 0;
+}
+
+void
+stored_response_record(const struct forward *forward, const char *bytes,
+    size_t length)
+{
+	const struct request *request = forward->request;
+	const char *end = bytes + length, *id, *quote;
+	struct stored stored;
+
+	if (request->kind != KIND_AGENT || request->translation != NULL ||
+	    request->caller.peer || forward->abroad ||
+	    json_part_starts(json_index_get(&request->fields.index, "store"),
+	    'f'))
+		return;
+	id = member_string(member_find(bytes, end, "\"id\"", ":\"resp_"), end);
+	quote = id == NULL ? NULL : memchr(id, '"', (size_t)(end - id));
+	if (quote == NULL)
+		return;
+	stored.key = key_of(request, id, (size_t)(quote - id));
+	stored.model = name_hash_model(request->model);
+	str_copy(stored.target.node, SCHEDULE_NAME_BYTES,
+	    forward->ticket->node);
+	str_copy(stored.target.backend, SCHEDULE_NAME_BYTES,
+	    forward->ticket->backend);
+	pthread_mutex_lock(&mutex);
+	responses[recorded++ % RESPONSES_MAX] = stored;
+	pthread_mutex_unlock(&mutex);
+}
+
+void
+stored_response_pin(struct request *request)
+{
+	struct json_part id;
+	struct stored stored;
+
+	if (request->kind != KIND_AGENT && request->kind != KIND_PASS)
+		return;
+	request->ticket.pin_node = request->ticket.pin_backend = NULL;
+	id = json_index_get(&request->fields.index, "previous_response_id");
+	if (!json_part_has_text(id) ||
+	    !find_response(key_of(request, id.at + 1, id.length - 2),
+	    &stored) || stored.model != name_hash_model(request->model))
+		return;
+	str_copy(request->pin_node, SCHEDULE_NAME_BYTES, stored.target.node);
+	str_copy(request->pin_backend, SCHEDULE_NAME_BYTES,
+	    stored.target.backend);
+	request->ticket.pin_node = request->pin_node;
+	request->ticket.pin_backend = request->pin_backend;
+}
+
+void
+stored_response_forward(struct request *request, const char *id, size_t length)
+{
+	struct stored stored;
+
+	if (find_response(key_of(request, id, length), &stored))
+		forward_direct(request, &stored.target);
+	else
+		response_error(request, 404, "response not found: this router "
+		    "has no recent stored response with that ID for your key");
+}

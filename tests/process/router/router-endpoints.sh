@@ -1,0 +1,117 @@
+#!/bin/bash
+# Endpoints that only some servers have, stored responses, token counts, invalid
+# and oversized bodies, and the memory that translation takes, against mocks.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not installed"
+
+backends=()
+# mock NAME MODEL [full]
+mock() {
+	start "$1" python3 "$tests/helpers/endpoint-server.py" "${@:2}"
+	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
+	backends+=("  - name: $1"
+	    "    url: http://127.0.0.1:$(head -n 1 "$work/$1.log")")
+}
+
+# gives STATUS PATH [CURL OPTION...]
+gives() {
+	[ "$(curl -sS --noproxy '*' --max-time 60 -o "$work/response" \
+	    -w '%{http_code}' "$router$2" "${@:3}")" = "$1" ]
+}
+
+must_give() {
+	gives "$@" || fail "$2: expected $1: $(head -c 300 "$work/response")"
+}
+
+must_say() {
+	grep -qF "$1" "$work/response" ||
+	    fail "expected '$1': $(head -c 300 "$work/response")"
+}
+
+is_counted() {
+	jq -e -s --arg id "$1" 'any(.id == $id and .prompt_tokens == 321 and
+	    .tokens == 7)' "$work/state/access.log" | grep -q true
+}
+
+all_are_loaded() {
+	[ "$("$bin/droverstat" -1 -d "$work/run" -j -t model |
+	    jq '.tables.model | length')" = 6 ]
+}
+
+mock bare1 m
+mock bare2 m
+mock full m full
+mock one s full
+mock two s full
+mock plain p
+router_run '  request_size: 16MiB' 'backends:' "${backends[@]}"
+await 30 'the models' all_are_loaded
+await 30 'the router' gives 200 /score -d '{"model": "m"}'
+ann=(-H "Authorization: Bearer $("$bin/droverctl" -d "$work/run" key put ann \
+    --models 'm s' 2>/dev/null)")
+await 30 'the key' gives 403 /score "${ann[@]}" -d '{"model": "p"}'
+
+# Servers without the path are skipped every time, and stay in service.
+python3 -c 'import sys; sys.stdout.buffer.write(bytes(range(256)) * 1024)' \
+    >"$work/speech"
+for i in $(seq 12); do
+	must_give 200 /v1/audio/speech "${ann[@]}" \
+	    -d '{"model": "m", "input": "'"$i"'"}'
+	cmp -s "$work/speech" "$work/response" || fail 'the audio is damaged'
+done
+must_give 200 /v1/audio/translations "${ann[@]}" -F model=m \
+    -F "file=@$work/speech"
+must_give 404 /classify -d '{"model": "m"}'
+! "$bin/droverstat" -1 -d "$work/run" -j -t queue |
+    jq -e 'any(.tables.queue[]; .failures > 0)' | grep -q true ||
+    fail 'a missing path counts as a failure'
+
+for path in v1/load_lora_adapter sleep slots/0 v1/score/ api/delete/; do
+	must_give 403 "/$path" "${ann[@]}" -d '{"model": "m"}'
+done
+must_give 404 /v1/load_lora_adapter -d '{"lora_name": "m"}'
+! grep -E 'lora|sleep|slots|delete' "$work"/{bare1,bare2,full}.log ||
+    fail 'an administrative request reached a backend'
+must_give 200 /v1/load_lora_adapter -d '{"model": "m"}'
+
+# Each request differs, so that only the ID can lead to the right backend.
+must_give 200 /v1/responses "${ann[@]}" -d '{"model": "s", "input": "a"}'
+for i in $(seq 8); do
+	id=$(jq -r .id "$work/response")
+	must_give 404 "/v1/responses/$id"
+	must_give 200 "/v1/responses/$id" "${ann[@]}"
+	must_give 200 /v1/responses "${ann[@]}" -d '{"model": "s", "input": "b",
+	    "instructions": "'"$i"'", "previous_response_id": "'"$id"'"}'
+done
+[ "$(grep -l /v1/responses "$work"/{one,two}.log | wc -l)" = 1 ] ||
+    fail 'a conversation left the backend that stores it'
+
+# With some of these lengths, the router's tail cuts the first event in two.
+for length in 1 {540..680..20} 5000; do
+	must_give 200 /v1/messages -H "X-Request-Id: m$length" \
+	    -d '{"model": "s", "stream": true, "max_tokens": '"$length"'}'
+done
+must_give 200 /score -H 'X-Request-Id: score' -d '{"model": "m"}'
+must_give 200 /v1/chat/completions -H 'X-Request-Id: chat' \
+    -d '{"model": "p", "stream": true, "messages": [{"role": "user"}]}'
+! grep -q usage "$work/response" || fail 'the client did not ask for usage'
+for id in m1 m{540..680..20} m5000 score chat; do
+	await 10 "the tokens of $id" is_counted "$id"
+done
+
+for path in /v1/chat/completions /api/chat; do
+	must_give 400 $path -d '{"model": "p", "messages": [{"role": "a",}]}'
+	must_say 'invalid JSON at line 1, column 42'
+done
+must_give 413 /api/chat -H 'Content-Length: 17000000' -d ''
+must_say '16777216 bytes (16 MiB), set by router.request_size'
+must_give 200 /api/embed -d '{"model": "p", "input": "a"}'
+must_say '"load_duration":0'
+
+# A sanitizer keeps freed memory.
+if [ -z "${DROVER_SANITIZE:-}" ]; then
+	python3 "$tests/helpers/large-requests.py" "$router" p \
+	    "$(pid_of router)" "${DROVER_BODY_BYTES:-2000000}" ||
+	    fail 'translation takes too much memory'
+fi
