@@ -184,7 +184,7 @@ printed_configuration_loads_unchanged(void)
 	char *text, *printed, *reprinted;
 	unsigned int valid = 0, seed;
 
-	for (seed = 0; seed < 4000; seed++) {
+	for (seed = 0; seed < 6000; seed++) {
 		random_state = seed;
 		text = random_file();
 		config = load(text);
