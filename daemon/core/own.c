@@ -7,6 +7,7 @@
 #include "core/heal/repair.h"
 #include "core/sample/router_rows.h"
 #include "core/sample/rows.h"
+#include "core/serving/wanted.h"
 #include "core/state/shared_rows.h"
 #include "core/publish/summary.h"
 #include "core/sample/reclaimable.h"
@@ -87,6 +88,8 @@ set_node_row(struct core *core)
 	    sizeof(row.model_store))
 		strcpy(row.model_store, core->config->collect.model_store);
 	describe_cleanup(core, &row);
+	repair_list_launchers(core->config, row.launchers,
+	    sizeof(row.launchers));
 	if (cluster_is_joined(&core->cluster))
 		router_rows_address(core->cluster.about.address,
 		    core->config->router.peers, row.router,
@@ -299,6 +302,25 @@ set_process_rows(struct core *core)
 }
 
 static void
+fill_route_wanted(struct core *core)
+{
+	struct table_image *routes = &core->own[DROVER_TABLE_ROUTE];
+	const struct cluster_state *state = shared_model(&core->shared, NULL,
+	    NULL);
+	const struct row_placement *placement;
+	struct drover_route_row *row;
+	size_t slot;
+
+	for (slot = 0; state != NULL && slot < routes->slots; slot++) {
+		row = (void *)routes->rows[slot].row;
+		if (row == NULL)
+			continue;
+		placement = wanted_find(state, row->model);
+		row->wanted = placement != NULL ? (double)placement->least : 0;
+	}
+}
+
+static void
 fill_route_health(struct core *core)
 {
 	struct table_image *routes = &core->own[DROVER_TABLE_ROUTE];
@@ -330,6 +352,7 @@ own_name(struct core *core)
 		    core->cluster.known.count + 1, core->publisher.tables);
 	tuner_apply_routing(core->tuner, &core->own[DROVER_TABLE_ROUTE]);
 	fill_route_health(core);
+	fill_route_wanted(core);
 	shares_fill_usage(&core->shares, &core->own[DROVER_TABLE_USAGE]);
 	if (error == 0)
 		error = shared_member_name(&core->own[DROVER_TABLE_MEMBER],

@@ -50,3 +50,28 @@ repair_get_method(const struct config *config, const char *backend)
 	    repair_has_hook(config, "model.pull") ? DROVER_REPAIR_NONE :
 	    DROVER_REPAIR_UNLISTED;
 }
+
+void
+repair_list_launchers(const struct config *config, char *text, size_t size)
+{
+	const struct config_backend_entry *entry = config->backends;
+	size_t i, length, used = 0;
+	const char *name, *slash;
+
+	for (i = 0; i < config->backend_count; i++, entry++) {
+		name = entry->command[0] != '\0' ? entry->command : entry->unit;
+		length = strcspn(name, " \t");
+		/* A quoted word or an assignment is not a plain program. */
+		if (length == 0 || strcspn(name, "=\"'\\") < length)
+			continue;
+		slash = memrchr(name, '/', length);
+		if (slash != NULL) {
+			length -= (size_t)(slash + 1 - name);
+			name = slash + 1;
+		}
+		if (used + strlen(entry->name) + length + 2 < size)
+			used += (size_t)snprintf(text + used, size - used,
+			    "%s%s=%.*s", used > 0 ? " " : "", entry->name,
+			    (int)length, name);
+	}
+}

@@ -16,5 +16,12 @@
 enum drover_repair repair_get_method(const struct config *config,
 	    const char *backend);
 bool	repair_has_hook(const struct config *config, const char *operation);
+/*
+ * List the unit or program of each backend, as in "a=a.service b=ollama".
+ * Arguments are omitted because they may hold secrets, and so are entries that
+ * do not fit.
+ */
+void	repair_list_launchers(const struct config *config, char *text,
+	    size_t size);
 
 #endif
