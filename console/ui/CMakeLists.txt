@@ -1,11 +1,12 @@
 # drover, the full-screen console. The views do no I/O, so they can be tested
 # as plain text.
 add_library(drover-ui STATIC
-	draw/canvas.c draw/format.c draw/graph.c draw/grid.c draw/plain.c
-	draw/scale.c draw/sign.c draw/term.c draw/theme.c
+	draw/canvas.c draw/format.c draw/graph.c draw/grid.c draw/panel.c
+	draw/plain.c draw/scale.c draw/sign.c draw/term.c draw/theme.c
 
 	data/fault_metric.c data/forecast.c data/foreseen.c data/lookup.c
 	data/manual.c data/recent.c
+	data/gaps.c
 	data/metrics.c data/model.c data/page_file.c data/rates.c data/serving.c
 	data/source.c data/source_api.c data/trend.c
 
@@ -30,6 +31,8 @@ add_library(drover-ui STATIC
 	view/view_node.c view/view_nodes.c view/view_plan.c view/view_plans.c
 	view/view_predictions.c view/view_request.c view/view_requests.c
 	view/view_waiting.c
+	view/view_overview.c view/overview_attention.c view/overview_charts.c
+	view/overview_gpus.c view/overview_models.c
 
 	input/act.c input/chooser.c input/command.c input/complete.c
 	input/loop.c input/loop_outlook.c input/loop_past.c input/loop_visit.c

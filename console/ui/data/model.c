@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "data/gaps.h"
 #include "text.h"
 
 const uint32_t model_row_bytes[DROVER_TABLES] = {
@@ -118,6 +119,7 @@ model_note(struct model *model)
 		model->others_ns = others ? model->now_ns : 0;
 	serving_note(&model->serving, model);
 	recent_note(model);
+	gaps_apply(model);
 }
 
 const void *

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP_NS		(5 * NS_PER_S)
+/* A rate covers between one and two steps. */
+#define STEP_NS		(7 * NS_PER_S)
 
 static struct ui_rate *
 get_rate(struct rates *rates, uint32_t slot)
@@ -29,10 +30,12 @@ get_rate(struct rates *rates, uint32_t slot)
 }
 
 static void
-start_interval(struct ui_rate *rate, int64_t now_ns, const double count[RATES])
+push_sample(struct ui_rate *rate, int64_t now_ns, const double count[RATES])
 {
-	rate->since_ns = now_ns;
-	memcpy(rate->count, count, sizeof(rate->count));
+	rate->since_ns[0] = rate->since_ns[1];
+	rate->since_ns[1] = now_ns;
+	memcpy(rate->count[0], rate->count[1], sizeof(rate->count[0]));
+	memcpy(rate->count[1], count, sizeof(rate->count[1]));
 }
 
 const struct ui_rate *
@@ -46,27 +49,22 @@ rates_note(struct rates *rates, uint32_t slot, uint64_t key, int64_t now_ns,
 
 	if (rate == NULL)
 		return NULL;
-	elapsed_ns = now_ns - rate->since_ns;
-	anew = rate->key != key || elapsed_ns < 0;
+	anew = rate->key != key || now_ns < rate->since_ns[1];
 	/* A counter that decreased was reset, so its rate is unknown. */
 	for (i = 0; i < RATES; i++)
-		anew = anew || count[i] < rate->count[i];
+		anew = anew || count[i] < rate->count[1][i];
 	if (anew) {
 		rate->key = key;
 		for (i = 0; i < RATES; i++)
 			rate->per_s[i] = NAN;
-		start_interval(rate, now_ns, count);
-		return rate;
+		push_sample(rate, now_ns, count);
 	}
-	/*
-	 * Produce the first rate after one second instead of a full interval.
-	 */
-	if (elapsed_ns < (isnan(rate->per_s[0]) ? NS_PER_S : STEP_NS))
-		return rate;
-	for (i = 0; i < RATES; i++)
-		rate->per_s[i] = (count[i] - rate->count[i]) * 1e9 /
+	if (anew || now_ns - rate->since_ns[1] >= STEP_NS)
+		push_sample(rate, now_ns, count);
+	elapsed_ns = now_ns - rate->since_ns[0];
+	for (i = 0; i < RATES && elapsed_ns >= NS_PER_S; i++)
+		rate->per_s[i] = (count[i] - rate->count[0][i]) * 1e9 /
 		    (double)elapsed_ns;
-	start_interval(rate, now_ns, count);
 	return rate;
 }
 

@@ -1,18 +1,19 @@
 /*
- * Convert per-row counters to rates over five-second intervals. The console
- * must do this itself, because a segment holds only cumulative totals.
+ * Convert per-row counters to rates averaged over about ten seconds, for
+ * tables that hold only cumulative totals.
  */
 #ifndef DROVER_UI_RATES_H
 #define DROVER_UI_RATES_H
 
 #include <stdint.h>
 
-#define RATES	3	/* counters per row */
+#define RATES	4	/* counters per row */
 
 struct ui_rate {
 	uint64_t	key;		/* identity of the row */
-	int64_t		since_ns;
-	double		count[RATES];	/* values at since_ns */
+	/* Two earlier samples, older first.  Rates start at the older one. */
+	int64_t		since_ns[2];
+	double		count[2][RATES];
 	double		per_s[RATES];	/* NaN until known */
 };
 

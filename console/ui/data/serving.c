@@ -11,6 +11,16 @@
 #include "text.h"
 
 #define MINUTE_S	60.0
+/* The share of failed requests, in percent, that raises each severity. */
+#define ERRORS_WARNING	1
+#define ERRORS_MAJOR	25
+
+static const struct served unknown = {.wanted = NAN, .in_flight = NAN,
+	.limit = NAN, .waiting = NAN, .longest = NAN, .requests = NAN,
+	.tokens = NAN, .errors = NAN, .failing = NAN, .refusing = NAN,
+	.failed = NAN, .refused = NAN, .ttft_p50 = NAN, .tpot_p50 = NAN,
+	.ttft_p90 = NAN, .tpot_p90 = NAN, .ttft_p95 = NAN,
+	.broken = LOOKUP_NONE};
 
 /* Grow an array to hold one more item. On failure, return NULL and keep it. */
 static void *
@@ -48,14 +58,9 @@ get_model(struct ui_serving *serving, const char *name)
 		return NULL;
 	serving->models = models;
 	model = &models[serving->count];
-	memset(model, 0, sizeof(*model));
+	*model = unknown;
 	str_copy(model->name, sizeof(model->name), name);
 	model->key = key;
-	model->in_flight = model->limit = model->waiting = NAN;
-	model->requests = model->tokens = model->failing = NAN;
-	model->refusing = model->failed = model->refused = NAN;
-	model->longest = model->ttft_p90 = model->tpot_p90 = NAN;
-	model->ttft_p50 = model->tpot_p50 = NAN;
 	lookup_put(&serving->by_name, model->key, serving->count++);
 	return model;
 }
@@ -73,12 +78,19 @@ note_nodes(struct ui_serving *serving, const struct model *model)
 	const struct drover_node_row *node;
 	uint32_t slot;
 
-	if (lookup_begin(&serving->away, nodes->slots) != 0)
+	if (lookup_begin(&serving->away, nodes->slots) != 0 ||
+	    lookup_begin(&serving->drained, nodes->slots) != 0)
 		return;
 	for (slot = 0; slot < nodes->slots; slot++) {
 		node = model_row(model, DROVER_TABLE_NODE, slot);
 		if (node != NULL && node->state == DROVER_NODE_STATE_DOWN)
 			lookup_put(&serving->away, name_key(node->name),
+			    slot);
+		if (node != NULL && (node->state == DROVER_NODE_STATE_DRAIN ||
+		    node->state == DROVER_NODE_STATE_QUARANTINE ||
+		    (node->drain != DROVER_NODE_DRAIN_NONE &&
+		    node->drain != DROVER_NODE_DRAIN_WAITING)))
+			lookup_put(&serving->drained, name_key(node->name),
 			    slot);
 	}
 }
@@ -97,33 +109,139 @@ note_backends(struct ui_serving *serving, const struct model *model)
 	const struct drover_backend_row *row;
 	uint32_t slot;
 
-	if (lookup_begin(&serving->mute, backends->slots) != 0)
+	if (lookup_begin(&serving->backends, backends->slots) != 0)
 		return;
 	for (slot = 0; slot < backends->slots; slot++) {
 		row = model_row(model, DROVER_TABLE_BACKEND, slot);
-		if (row != NULL && (row->state == DROVER_BACKEND_STATE_SILENT ||
-		    row->state == DROVER_BACKEND_STATE_DOWN))
-			lookup_put(&serving->mute,
+		if (row != NULL)
+			lookup_put(&serving->backends,
 			    backend_key(row->node, row->name), slot);
 	}
+}
+
+static uint64_t
+replica_key(const char *model, const char *node, const char *backend)
+{
+	return text_hash(text_hash(name_hash_model(model), backend), node);
+}
+
+static const struct drover_backend_row *
+find_backend(const struct model *model, const struct drover_model_row *replica)
+{
+	return model_row(model, DROVER_TABLE_BACKEND, lookup_find(
+	    &model->serving.backends, backend_key(replica->node,
+	    replica->backend)));
+}
+
+static bool
+is_mute(const struct drover_backend_row *backend)
+{
+	return backend != NULL && (backend->state ==
+	    DROVER_BACKEND_STATE_SILENT ||
+	    backend->state == DROVER_BACKEND_STATE_DOWN);
+}
+
+/* Return why a replica is unusable, or NULL, and store its state. */
+static const char *
+classify_replica(const struct model *model, const struct drover_model_row *row,
+    enum replica_state *state, bool *whole_node)
+{
+	const struct ui_serving *serving = &model->serving;
+	const struct drover_backend_row *backend = find_backend(model, row);
+	const struct drover_route_row *route = model_row(model,
+	    DROVER_TABLE_ROUTE, lookup_find(&serving->blocked,
+	    replica_key(row->name, row->node, row->backend)));
+
+	*whole_node = true;
+	*state = REPLICA_DRAINED;
+	if (lookup_find(&serving->drained, name_key(row->node)) != LOOKUP_NONE)
+		return "is drained";
+	*state = REPLICA_FAILING;
+	if (serving_is_away(serving, row->node))
+		return "is down";
+	*whole_node = false;
+	if (is_mute(backend))
+		return backend->state == DROVER_BACKEND_STATE_DOWN ? "is down" :
+		    "is not responding";
+	if (route != NULL && route->health == DROVER_HEALTH_HUNG)
+		return "is hung";
+	if (route != NULL || (backend != NULL &&
+	    backend->state == DROVER_BACKEND_STATE_ERROR))
+		return "keeps failing";
+	*state = REPLICA_DRAINED;
+	if (backend != NULL && backend->quarantined)
+		return "is quarantined";
+	*state = row->state == DROVER_MODEL_STATE_LOADED ? REPLICA_LOADED :
+	    row->state == DROVER_MODEL_STATE_LOADING ? REPLICA_LOADING :
+	    REPLICA_STORED;
+	return NULL;
+}
+
+enum replica_state
+serving_replica(const struct model *model,
+    const struct drover_model_row *replica)
+{
+	enum replica_state state;
+	bool whole_node;
+
+	(void)classify_replica(model, replica, &state, &whole_node);
+	return state;
+}
+
+void
+serving_explain(const struct model *model,
+    const struct drover_model_row *replica, char *text, size_t size)
+{
+	enum replica_state state;
+	bool node;
+	const char *why = classify_replica(model, replica, &state, &node);
+
+	snprintf(text, size, "%s%s%s %s", replica->node, node ? "" : "/",
+	    node ? "" : replica->backend, why != NULL ? why : "is ready");
+}
+
+bool
+serving_is_pulling(const struct ui_serving *serving,
+    const struct drover_transfer_row *transfer)
+{
+	return transfer->state == DROVER_TRANSFER_STATE_RUNNING &&
+	    !serving_is_away(serving, transfer->node);
 }
 
 static void
 note_copies(struct ui_serving *serving, const struct model *model)
 {
+	const struct drover_transfer_row *transfer = NULL;
 	const struct drover_model_row *row = NULL;
+	enum replica_state state;
 	struct served *served;
 
 	while ((row = model_next(model, DROVER_TABLE_MODEL, row)) != NULL) {
 		served = get_model(serving, row->name);
-		if (served == NULL || serving_is_away(serving, row->node))
+		if (served == NULL)
+			continue;
+		state = serving_replica(model, row);
+		served->replicas[state]++;
+		served->expected++;
+		served->used |= row->state != DROVER_MODEL_STATE_STORED;
+		/* Prefer a failing replica to one that was drained. */
+		if (state < REPLICA_PULLING)
+			served->ready++;
+		else if (state == REPLICA_FAILING ||
+		    served->broken == LOOKUP_NONE)
+			served->broken = model_slot(model, DROVER_TABLE_MODEL,
+			    row);
+		if (serving_is_away(serving, row->node))
 			continue;
 		served->copies++;
 		served->copy = model_slot(model, DROVER_TABLE_MODEL, row);
-		served->loaded += row->state == DROVER_MODEL_STATE_LOADED;
-		served->mute += lookup_find(&serving->mute,
-		    backend_key(row->node, row->backend)) != LOOKUP_NONE;
+		served->mute += is_mute(find_backend(model, row));
 	}
+	while ((transfer = model_next(model, DROVER_TABLE_TRANSFER,
+	    transfer)) != NULL)
+		if (serving_is_pulling(serving, transfer) &&
+		    (served = get_model(serving, transfer->model)) != NULL)
+			served->replicas[REPLICA_PULLING]++;
 }
 
 /* Add a value to a mean of medians that is weighted by request count. */
@@ -137,21 +255,19 @@ add_to_mean(double mean, double weight, double value, double more)
 }
 
 static void
-add_route(struct served *served, const struct drover_route_row *row,
-    const struct ui_rate *rate)
+add_route(struct served *served, const struct drover_route_row *row)
 {
 	double more = row->requests + 1;
 
 	served->routes++;
+	if (row->wanted > 0)
+		served->wanted = row->wanted;
 	served->open += row->breaker != DROVER_BREAKER_CLOSED;
 	served->ejected += row->ejected;
 	served->in_flight = metric_plus(served->in_flight, row->in_flight);
 	served->limit = metric_plus(served->limit, row->limit);
-	if (rate != NULL) {
-		served->requests = metric_plus(served->requests,
-		    rate->per_s[0]);
-		served->tokens = metric_plus(served->tokens, rate->per_s[2]);
-	}
+	served->peered |= row->backend[0] == '@' &&
+	    row->breaker == DROVER_BREAKER_CLOSED;
 	served->ttft_p50 = add_to_mean(served->ttft_p50, served->weight,
 	    row->ttft_p50, more);
 	served->tpot_p50 = add_to_mean(served->tpot_p50, served->weight,
@@ -168,17 +284,23 @@ note_routes(struct ui_serving *serving, const struct model *model)
 	struct served *served;
 	uint64_t key;
 
+	(void)lookup_begin(&serving->blocked,
+	    model->table[DROVER_TABLE_ROUTE].slots);
 	while ((row = model_next(model, DROVER_TABLE_ROUTE, row)) != NULL) {
 		served = serving_is_away(serving, row->node) ? NULL :
 		    get_model(serving, row->model);
 		if (served == NULL)
 			continue;
-		key = text_hash(text_hash(served->key, row->backend),
-		    row->node);
-		add_route(served, row, rates_note(&serving->routes,
+		key = replica_key(row->model, row->node, row->backend);
+		if (row->breaker == DROVER_BREAKER_OPEN ||
+		    row->health == DROVER_HEALTH_HUNG)
+			lookup_put(&serving->blocked, key, model_slot(model,
+			    DROVER_TABLE_ROUTE, row));
+		add_route(served, row);
+		(void)rates_note(&serving->routes,
 		    model_slot(model, DROVER_TABLE_ROUTE, row), key,
 		    model->now_ns, (const double[RATES]){row->requests,
-		    row->failures, row->tokens}));
+		    row->failures, row->tokens});
 	}
 }
 
@@ -191,8 +313,21 @@ add_queue(struct served *served, const struct drover_queue_row *row,
 		served->longest = fmax(served->longest, row->longest);
 	served->failed = metric_plus(served->failed, row->failures);
 	served->refused = metric_plus(served->refused, row->refused);
+	served->used |= row->requests > 0;
+	served->ttft_p95 = fmax(served->ttft_p95, row->ttft_p95);
+	served->requests = metric_plus(served->requests, row->request_rate);
+	served->tokens = metric_plus(served->tokens, row->token_rate);
+	served->errors = metric_plus(served->errors, row->error_rate);
 	if (rate == NULL)
 		return;
+	/* The routers of older releases publish only counters. */
+	if (isnan(row->errors)) {
+		served->requests = metric_plus(served->requests,
+		    rate->per_s[0]);
+		served->tokens = metric_plus(served->tokens, rate->per_s[3]);
+		served->errors = metric_plus(served->errors,
+		    rate->per_s[1] + rate->per_s[2]);
+	}
 	served->failing = metric_plus(served->failing, rate->per_s[1]);
 	served->refusing = metric_plus(served->refusing, rate->per_s[2]);
 }
@@ -208,13 +343,36 @@ note_queues(struct ui_serving *serving, const struct model *model)
 		    get_model(serving, row->model);
 		if (served == NULL)
 			continue;
-		serving->waiting = metric_plus(serving->waiting,
-		    row->waiting);
 		add_queue(served, row, rates_note(&serving->queues,
 		    model_slot(model, DROVER_TABLE_QUEUE, row),
 		    text_hash(served->key, row->node), model->now_ns,
 		    (const double[RATES]){row->requests, row->failures,
-		    row->refused}));
+		    row->refused, row->tokens}));
+	}
+}
+
+static void
+note_totals(struct ui_serving *serving)
+{
+	struct served *served, *total = &serving->total;
+	uint32_t i, state;
+
+	for (i = 0; i < serving->count; i++) {
+		served = &serving->models[i];
+		total->requests = metric_plus(total->requests,
+		    served->requests);
+		total->tokens = metric_plus(total->tokens, served->tokens);
+		total->errors = metric_plus(total->errors, served->errors);
+		total->waiting = metric_plus(total->waiting, served->waiting);
+		total->wanted = metric_plus(total->wanted, served->wanted);
+		for (state = 0; state < REPLICA_STATES; state++)
+			total->replicas[state] += served->replicas[state];
+		if (served_severity(served) == DROVER_SEVERITY_INFO)
+			continue;
+		serving->outages++;
+		if (serving->worst == NULL ||
+		    served_severity(served) > served_severity(serving->worst))
+			serving->worst = served;
 	}
 }
 
@@ -283,17 +441,21 @@ void
 serving_note(struct ui_serving *serving, const struct model *model)
 {
 	serving->count = 0;
-	serving->waiting = NAN;
+	serving->total = unknown;
+	serving->outages = 0;
+	serving->worst = NULL;
 	if (lookup_begin(&serving->by_name,
 	    model->table[DROVER_TABLE_MODEL].slots +
 	    model->table[DROVER_TABLE_ROUTE].slots +
+	    model->table[DROVER_TABLE_TRANSFER].slots +
 	    model->table[DROVER_TABLE_QUEUE].slots) != 0)
 		return;
 	note_nodes(serving, model);
 	note_backends(serving, model);
-	note_copies(serving, model);
 	note_routes(serving, model);
+	note_copies(serving, model);
 	note_queues(serving, model);
+	note_totals(serving);
 	note_keys(serving, model);
 	note_usage(serving, model);
 }
@@ -306,7 +468,9 @@ serving_release(struct ui_serving *serving)
 	lookup_release(&serving->by_name);
 	lookup_release(&serving->by_key);
 	lookup_release(&serving->away);
-	lookup_release(&serving->mute);
+	lookup_release(&serving->drained);
+	lookup_release(&serving->backends);
+	lookup_release(&serving->blocked);
 	rates_release(&serving->routes);
 	rates_release(&serving->queues);
 	rates_release(&serving->usage);
@@ -331,7 +495,48 @@ served_copy(const struct served *served, const struct model *model)
 bool
 served_is_missing(const struct served *served)
 {
-	return served->copies == 0 && served->routes == 0;
+	return served->expected == 0 && served->routes == 0 &&
+	    served->replicas[REPLICA_PULLING] == 0;
+}
+
+const struct drover_model_row *
+served_broken(const struct served *served, const struct model *model)
+{
+	return model_row(model, DROVER_TABLE_MODEL, served->broken);
+}
+
+bool
+served_is_unavailable(const struct served *served)
+{
+	return served->ready == 0 && !served->peered && (served->expected > 0 ||
+	    (served->routes == 0 && served->errors > 0));
+}
+
+double
+error_percent(double errors, double requests)
+{
+	/* A request can fail long after it arrived, so errors may be more. */
+	return errors > 0 ? 100 * errors / fmax(errors, requests) : errors;
+}
+
+double
+served_error_percent(const struct served *served)
+{
+	return error_percent(served->errors, served->requests);
+}
+
+unsigned int
+served_severity(const struct served *served)
+{
+	bool unavailable = served_is_unavailable(served);
+	double share = served_error_percent(served);
+
+	if (unavailable && (served->errors > 0 || served->waiting > 0))
+		return DROVER_SEVERITY_CRITICAL;
+	if (share >= ERRORS_MAJOR)
+		return DROVER_SEVERITY_MAJOR;
+	return share >= ERRORS_WARNING || (unavailable && served->used) ?
+	    DROVER_SEVERITY_WARNING : DROVER_SEVERITY_INFO;
 }
 
 bool

@@ -7,6 +7,7 @@
 #define DROVER_UI_SERVING_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <drover/rows.h>
@@ -16,13 +17,30 @@
 
 struct model;
 
+/* The states before REPLICA_PULLING can accept requests. */
+enum replica_state {
+	REPLICA_STORED,
+	REPLICA_LOADING,
+	REPLICA_LOADED,
+	REPLICA_PULLING,	/* a transfer that will create a replica */
+	REPLICA_DRAINED,	/* deliberately out of service */
+	REPLICA_FAILING,	/* includes replicas on nodes that are down */
+	REPLICA_STATES
+};
+
 /* Unknown values are NaN. */
 struct served {
 	char		name[96];
 	uint64_t	key;		/* hash of the normalized name */
 	/* replicas on nodes that are not down */
 	int		copies;
-	int		loaded;		/* replicas that are loaded */
+	int		replicas[REPLICA_STATES];
+	int		expected;	/* all replicas, on any node */
+	int		ready;		/* replicas that accept requests */
+	double		wanted;		/* set by "model want" */
+	bool		used;		/* it is loaded or has been requested */
+	bool		peered;		/* a peer cluster can serve it */
+	uint32_t	broken;		/* slot of an unusable replica */
 	int		mute;		/* replicas on unresponsive backends */
 	uint32_t	copy;		/* slot of one replica */
 	int		routes;		/* backends known to a router */
@@ -32,8 +50,9 @@ struct served {
 	double		limit;
 	double		waiting;
 	double		longest;	/* longest wait in ms */
-	double		requests;	/* per second, like the next three */
+	double		requests;	/* per second, like the next four */
 	double		tokens;
+	double		errors;		/* excluding client errors */
 	double		failing;
 	double		refusing;
 	double		failed;		/* total since the routers started */
@@ -43,6 +62,7 @@ struct served {
 	double		tpot_p50;
 	double		ttft_p90;	/* ms; maximum over the backends */
 	double		tpot_p90;
+	double		ttft_p95;	/* ms; maximum over the routers */
 	double		weight;		/* total weight of the means */
 };
 
@@ -62,14 +82,19 @@ struct ui_serving {
 	struct key_use	*keys;
 	uint32_t	 key_count;
 	uint32_t	 key_capacity;
-	/* total queued; NaN if there is no router */
-	double		 waiting;
+	/* The sums of the rates, queues and replicas of all models. */
+	struct served	 total;
+	int		 outages;	/* number of models with a problem */
+	/* The model with the most severe problem, or NULL. */
+	const struct served *worst;
 	struct lookup	 by_name;	/* index into models */
 	struct lookup	 by_key;	/* index into keys */
 	struct lookup	 away;		/* nodes that are down */
-	struct lookup	 mute;		/* unresponsive backends */
+	struct lookup	 drained;	/* nodes that are out of service */
+	struct lookup	 backends;	/* slots in the backend table */
+	struct lookup	 blocked;	/* slots of routes that are failing */
 	struct rates	 routes;	/* requests, failures, tokens */
-	struct rates	 queues;	/* requests, failures, refused */
+	struct rates	 queues;	/* see note_queues() */
 	struct rates	 usage;		/* requests, refused, tokens */
 };
 
@@ -81,6 +106,24 @@ const struct served *serving_find(const struct ui_serving *serving,
 /* Return one replica on a node that is not down, or NULL. */
 const struct drover_model_row *served_copy(const struct served *served,
 	    const struct model *model);
+/* Return one replica that cannot accept requests, or NULL. */
+const struct drover_model_row *served_broken(const struct served *served,
+	    const struct model *model);
+/* Return true if the model has or needs replicas, but none can serve it. */
+bool	served_is_unavailable(const struct served *served);
+/* Return the enum drover_severity of what the model's clients experience. */
+unsigned int served_severity(const struct served *served);
+/* Return the percentage of requests that fail, or NaN if it is unknown. */
+double	served_error_percent(const struct served *served);
+double	error_percent(double errors, double requests);
+enum replica_state serving_replica(const struct model *model,
+	    const struct drover_model_row *replica);
+/* Say why a replica is not usable, as in "n1 is drained". */
+void	serving_explain(const struct model *model,
+	    const struct drover_model_row *replica, char *text, size_t size);
+/* Return true if the transfer is running on a node that is not down. */
+bool	serving_is_pulling(const struct ui_serving *serving,
+	    const struct drover_transfer_row *transfer);
 /* Return true if the model was requested but no backend has it. */
 bool	served_is_missing(const struct served *served);
 /* Return true if all backends that have the model are unresponsive. */

@@ -41,6 +41,7 @@ struct term {
 	short		 pairs[ROLES];
 	/* pairs for the selected row, or 0 */
 	short		 selected[ROLES];
+	struct grid	 drawn;		/* the cells that curses already has */
 };
 
 /*
@@ -253,6 +254,7 @@ term_close(struct term *term)
 	if (term->own_fd)
 		close(term->fd);
 	free(term->pending);
+	grid_release(&term->drawn);
 	free(term);
 }
 
@@ -295,16 +297,38 @@ map_attributes(unsigned int look)
 	return attributes;
 }
 
+static bool
+is_grey(short colour)
+{
+	return colour == 8 || (colour >= 236 && colour < 250);
+}
+
 /* Map a colour to one that the terminal supports. */
 static short
 map_colour(short wanted)
 {
-	static const short basic[] = {0, 1, 2, 3, 4, 5, 6, 7, 0, 1, 2, 3, 4,
-		5, 6, 7};
+	int cube = wanted - 16, red = cube / 36, green = cube / 6 % 6;
+	int blue = cube % 6, least = (2 * MAX(red, MAX(green, blue)) + 4) / 5;
 
 	if (wanted < COLORS)
 		return wanted;
-	return wanted < 16 ? basic[wanted] : 3;
+	if (wanted < 16)
+		return (short)(wanted % 8);
+	if (wanted == 16 || wanted >= 232)
+		return wanted < 244 ? COLOR_BLACK : COLOR_WHITE;
+	/* Keep the components that have at least 40% of the strongest. */
+	return (short)((red >= least) + 2 * (green >= least) +
+	    4 * (blue >= least));
+}
+
+/* Return a lighter shade of a colour in the 6x6x6 cube. */
+static short
+brighten(short colour)
+{
+	int cube = colour - 16;
+
+	return (short)(16 + 36 * MIN(cube / 36 + 2, 5) +
+	    6 * MIN(cube / 6 % 6 + 2, 5) + MIN(cube % 6 + 2, 5));
 }
 
 /*
@@ -320,8 +344,10 @@ make_selected_pair(const struct look *look, int role)
 		return 0;
 	if (fg < 0)
 		fg = 15;
-	else if (fg == 8)
+	else if (is_grey(fg))
 		fg = 250;
+	else if (fg > 16 && fg < 232 && look->bg < 0)
+		fg = brighten(fg);
 	else if (fg > 0 && fg < 8)
 		fg = (short)(fg + 8);
 	return init_pair(pair, fg, look->bg < 0 ? SELECTED_GREY :
@@ -338,6 +364,7 @@ term_set_theme(struct term *term, enum theme theme)
 	if (!has_colors())
 		theme = THEME_MONO;
 	term->theme = theme;
+	grid_release(&term->drawn);
 	for (role = 0; role < ROLES; role++) {
 		look = theme_style(theme, (enum role)role);
 		term->attributes[role] = map_attributes(look->attributes);
@@ -346,7 +373,7 @@ term_set_theme(struct term *term, enum theme theme)
 		    make_selected_pair(look, role);
 		if (look->fg < 0 && look->bg < 0)
 			continue;
-		if (look->fg == 8 && COLORS <= 8) {
+		if (is_grey(look->fg) && look->fg >= COLORS) {
 			term->attributes[role] |= A_DIM;
 			continue;
 		}
@@ -410,6 +437,7 @@ term_redraw(struct term *term)
 {
 	set_term(term->screen);
 	clearok(curscr, TRUE);
+	grid_release(&term->drawn);
 }
 
 static void
@@ -428,20 +456,39 @@ blit_cell(const struct term *term, const struct cell *cell, int y, int x)
 	mvadd_wch(y, x, &out);
 }
 
-static void
-blit(const struct term *term, const struct grid *grid)
+static bool
+is_same_row(const struct cell *a, const struct cell *b, int width)
 {
+	for (; width > 0; width--, a++, b++)
+		if (a->code != b->code || a->role != b->role ||
+		    a->selected != b->selected)
+			return false;
+	return true;
+}
+
+/* Skip unchanged rows, because passing cells to curses dominates the cost. */
+static void
+blit(struct term *term, const struct grid *grid)
+{
+	struct grid *drawn = &term->drawn;
+	bool known = drawn->width == grid->width &&
+	    drawn->height == grid->height;
 	int x, y;
 
 	for (y = 0; y < grid->height; y++) {
-		for (x = 0; x < grid->width; x++) {
-			const struct cell *cell =
-			    &grid->cells[y * grid->width + x];
+		size_t first = (size_t)y * (size_t)grid->width;
+		const struct cell *row = grid->cells + first;
 
-			if (cell->code != 0)
-				blit_cell(term, cell, y, x);
-		}
+		if (known && is_same_row(row, drawn->cells + first,
+		    grid->width))
+			continue;
+		for (x = 0; x < grid->width; x++)
+			if (row[x].code != 0)
+				blit_cell(term, &row[x], y, x);
 	}
+	if (grid_resize(drawn, grid->width, grid->height) == 0)
+		memcpy(drawn->cells, grid->cells, (size_t)grid->width *
+		    (size_t)grid->height * sizeof(*grid->cells));
 }
 
 long

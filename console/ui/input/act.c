@@ -160,8 +160,11 @@ handle_click(struct ui *ui, const struct model *model, int y, int x)
 		return;
 	}
 	line = list->top + y - first;
-	if (y < first || line >= list->count ||
-	    line >= list->top + list->page)
+	if (view->item_at != NULL)
+		line = view->item_at(ui, y, x);
+	else if (y < first || line >= list->top + list->page)
+		return;
+	if (line < 0 || line >= list->count)
 		return;
 	if (view->click != NULL) {
 		view->click(ui, line);
@@ -369,7 +372,9 @@ act_key(struct ui *ui, const struct model *model, uint32_t code, int y,
 		return;
 	}
 	ui->message[0] = '\0';
-	if (ui->flow.state != FLOW_NONE && code != REDRAW_CODE)
+	if (code == 'x' && flow_is_approval(&ui->flow))
+		verb_line_reject(ui);
+	else if (ui->flow.state != FLOW_NONE && code != REDRAW_CODE)
 		flow_key(ui, code);
 	else if (ui->chooser != CHOOSER_NONE)
 		chooser_key(ui, model, code);

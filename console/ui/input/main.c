@@ -13,6 +13,7 @@
 #include "input/command.h"
 #include "input/loop.h"
 #include "input/settings.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "view/view.h"
 
@@ -273,7 +274,18 @@ has_utf8(void)
 	return strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
 }
 
-/* Apply the locale, NO_COLOR, COLUMNS and LINES. */
+/* The fonts of the Linux console and of hardware terminals lack braille. */
+static bool
+has_braille(void)
+{
+	const char *type = getenv("TERM");
+
+	return type != NULL && !str_has_prefix(type, "vt1") &&
+	    !str_has_prefix(type, "vt2") && !str_has_suffix(type, "linux") &&
+	    !str_has_prefix(type, "linux");
+}
+
+/* Apply the locale, TERM, NO_COLOR, COLUMNS and LINES. */
 static void
 read_environment(struct ui *ui)
 {
@@ -282,6 +294,8 @@ read_environment(struct ui *ui)
 
 	if (!has_utf8())
 		ui->glyphs = GLYPH_MODE_ASCII;
+	else if (ui->kept_glyphs < 0 && has_braille())
+		ui->glyphs = GLYPH_MODE_BRAILLE;
 	if (no_color != NULL && *no_color != '\0')
 		ui->theme = THEME_MONO;
 	if (columns != NULL && atoi(columns) >= UI_LEAST_WIDTH)

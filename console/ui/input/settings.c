@@ -102,7 +102,7 @@ ui_settings_load(struct ui *ui)
 	 * The file holds only display settings, so discard any other effects.
 	 */
 	ui->want = 0;
-	ui->screen = SCREEN_NODES;
+	ui->screen = SCREEN_OVERVIEW;
 	ui->back_count = 0;
 }
 

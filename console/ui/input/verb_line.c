@@ -318,6 +318,17 @@ act_on_plan(struct ui *ui, const struct model *model, enum verb_id verb)
 	flow_begin_verb(ui, &call);
 }
 
+void
+verb_line_reject(struct ui *ui)
+{
+	char id[FLOW_NAME_BYTES], *arguments[] = {id};
+	struct verb_call call = {.verb = &verbs[VERB_REJECT],
+		.arguments = arguments, .count = 1};
+
+	str_copy(id, sizeof(id), ui->flow.act.name);
+	flow_begin_verb(ui, &call);
+}
+
 /* Open the ':' line with a command filled in, for the user to edit and run. */
 static void
 open_line(struct ui *ui, const char *verb, const char *name,

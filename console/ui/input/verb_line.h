@@ -28,5 +28,7 @@ int	verb_line_run(struct ui *ui, int count, char **words);
 void	verb_line_log(struct ui *ui, const struct model *model);
 /* Handle the action keys. Returns true if key was one of them. */
 bool	verb_line_key(struct ui *ui, const struct model *model, enum key key);
+/* Replace the approval dialog with one that rejects the same plan. */
+void	verb_line_reject(struct ui *ui);
 
 #endif

@@ -34,6 +34,12 @@ flow_is_idle(const struct flow *flow)
 }
 
 bool
+flow_is_approval(const struct flow *flow)
+{
+	return flow->state == FLOW_PREVIEW && flow->act.verb == VERB_APPROVE;
+}
+
+bool
 flow_is_waiting(const struct flow *flow)
 {
 	return flow->state == FLOW_PREVIEW_WAIT || flow->state == FLOW_SUBMIT;

@@ -183,6 +183,8 @@ bool	flow_next_request(struct ui *ui, struct flow_request *request);
 void	flow_tick(struct ui *ui);
 
 bool	flow_is_waiting(const struct flow *flow);
+/* Return true if a plan is being shown for approval. */
+bool	flow_is_approval(const struct flow *flow);
 bool	flow_has_reason(const struct flow *flow);
 /* Return the deadline in seconds, or 0 if there is none. */
 int64_t	flow_deadline_s(const struct flow *flow);

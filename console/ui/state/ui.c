@@ -167,7 +167,7 @@ void
 ui_back(struct ui *ui)
 {
 	if (ui->back_count == 0) {
-		ui->screen = SCREEN_NODES;
+		ui->screen = SCREEN_OVERVIEW;
 		return;
 	}
 	ui->screen = ui->back[--ui->back_count];

@@ -1,7 +1,10 @@
 #include "config/backend_kind.h"
 #include "status/backend_acts.h"
 
-#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/str.h"
 
 bool
 backend_is_up(const struct drover_backend_row *backend)
@@ -16,19 +19,33 @@ backend_restarts(const struct drover_backend_row *backend)
 	    backend->repair != DROVER_REPAIR_UNLISTED;
 }
 
-const char *
-backend_repair(const struct drover_backend_row *backend)
+void
+backend_method(const struct model *model,
+    const struct drover_backend_row *backend, char text[BACKEND_METHOD_BYTES])
 {
-	switch (backend->repair) {
-	case DROVER_REPAIR_COMMAND:
-		return "its process is stopped and its command is run";
-	case DROVER_REPAIR_UNIT:
-		return "systemd restarts its unit";
-	case DROVER_REPAIR_HOOK:
-		return "the node's backend.restart hook is run";
-	default:
-		return "the method configured on its node";
-	}
+	const struct drover_node_row *node = backend == NULL ? NULL :
+	    model_node(model, backend->node);
+	unsigned int repair = backend == NULL ? DROVER_REPAIR_UNKNOWN :
+	    backend->repair;
+	char pairs[sizeof(node->launchers)], *rest = pairs, *pair;
+	const char *name = NULL;
+
+	str_copy(pairs, sizeof(pairs), node == NULL ? "" : node->launchers);
+	while (node != NULL && (pair = strsep(&rest, " ")) != NULL)
+		if (strcmp(strsep(&pair, "="), backend->name) == 0)
+			name = pair;
+	if (repair == DROVER_REPAIR_COMMAND)
+		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
+		    "its process is stopped and its command is run" :
+		    "stop its process and run \"%s ...\"", name);
+	else if (repair == DROVER_REPAIR_UNIT)
+		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
+		    "systemd restarts its unit" : "systemctl restart %s", name);
+	else
+		str_copy(text, BACKEND_METHOD_BYTES,
+		    repair == DROVER_REPAIR_HOOK ?
+		    "the node's backend.restart hook is run" :
+		    "the method configured on its node");
 }
 
 bool

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include <drover/rows.h>
+#include "data/model.h"
 
 /*
  * The predicates accept NULL, meaning that nothing is selected, and return
@@ -13,8 +13,11 @@
 bool	backend_is_up(const struct drover_backend_row *backend);
 /* Return true if drover knows how to restart the backend. */
 bool	backend_restarts(const struct drover_backend_row *backend);
-/* Describe how the backend is restarted, as in "systemd restarts its unit". */
-const char *backend_repair(const struct drover_backend_row *backend);
+/* Say how the backend is restarted, as in "systemctl restart ollama". */
+#define BACKEND_METHOD_BYTES	128
+void	backend_method(const struct model *model,
+	    const struct drover_backend_row *backend,
+	    char text[BACKEND_METHOD_BYTES]);
 /* Return true if the backend can load and unload models on request. */
 bool	backend_loads(const struct drover_backend_row *backend);
 bool	copy_is_loaded(const struct drover_model_row *copy);

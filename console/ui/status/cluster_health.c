@@ -3,15 +3,19 @@
 #include "status/node_health.h"
 #include "status/plans.h"
 
-/*
- * Count confirmed faults, including those under repair, but not silenced ones.
- */
-static bool
-is_confirmed(const struct drover_fault_row *fault)
+bool
+fault_is_confirmed(const struct drover_fault_row *fault)
 {
 	return fault->state == DROVER_FAULT_STATE_ESCALATED ||
 	    (fault->state >= DROVER_FAULT_STATE_OPEN &&
 	    fault->state <= DROVER_FAULT_STATE_VERIFYING);
+}
+
+bool
+cluster_is_stale(const struct model *model)
+{
+	return model->lost || model->liveness == DROVER_WRITER_DEAD ||
+	    model->liveness == DROVER_WRITER_HUNG;
 }
 
 bool
@@ -50,17 +54,24 @@ cluster_health_of(const struct model *model)
 	const struct drover_process_row *process = NULL;
 	const struct drover_fault_row *fault = NULL;
 	const struct drover_node_row *node = NULL;
+	const struct drover_plan_row *plan = NULL;
 
 	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
 		raise_severity(&health.severity, node_health_severity(node));
 	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL)
-		if (is_confirmed(fault))
+		if (fault_is_confirmed(fault))
 			raise_severity(&health.severity, fault->severity);
 	while ((process = model_next(model, DROVER_TABLE_PROCESS,
 	    process)) != NULL)
 		if (process_is_ill(model, process) && (health.process == NULL ||
 		    process->state == DROVER_PROCESS_STATE_HUNG))
 			health.process = process;
+	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
+		health.proposed += plan->state == DROVER_PLAN_STATE_PROPOSED &&
+		    plan->veto_until == 0;
+	if (model->serving.worst != NULL)
+		raise_severity(&health.severity,
+		    served_severity(model->serving.worst));
 	health.hidden = health.process != NULL &&
 	    health.severity == DROVER_SEVERITY_INFO;
 	if (health.process != NULL)

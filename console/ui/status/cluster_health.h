@@ -7,10 +7,12 @@
 #include "data/model.h"
 
 struct cluster_health {
-	/* The worst enum drover_severity of all nodes, faults and processes. */
+	/* The worst severity of all nodes, faults, processes and models. */
 	unsigned int			 severity;
 	/* plans waiting for an operator */
 	int				 plans;
+	/* how many of them await approval rather than a review */
+	int				 proposed;
 	/* A drover process that is hung or keeps exiting, or NULL. */
 	const struct drover_process_row	*process;
 	/* that process is the only problem */
@@ -18,6 +20,10 @@ struct cluster_health {
 };
 
 struct cluster_health cluster_health_of(const struct model *model);
+/* Return true for a fault that is open or under repair, and not silenced. */
+bool	fault_is_confirmed(const struct drover_fault_row *fault);
+/* Return true if droverd has unexpectedly stopped updating the data. */
+bool	cluster_is_stale(const struct model *model);
 /* Return true if the process is hung or in backoff, and its node is up. */
 bool	process_is_ill(const struct model *model,
 	    const struct drover_process_row *process);

@@ -16,6 +16,24 @@ sign_width(const struct section *section)
 	return section->table == DROVER_TABLE_MEMBER ? 18 : 11;
 }
 
+static int
+spaced_width(const struct section_field *field)
+{
+	return field->width + ((int)strlen(field->title) >= field->width);
+}
+
+/* Keep headings two spaces apart, unless that would cost a column. */
+static int
+field_width(const struct section *section, int field, const struct grid *grid)
+{
+	int i, x = 2 + SECTION_NAME_WIDTH + sign_width(section);
+
+	for (i = 0; i < section->field_count; i++)
+		x += spaced_width(&section->fields[i]) + 1;
+	return x > grid->width ? section->fields[field].width :
+	    spaced_width(&section->fields[field]);
+}
+
 void
 section_draw_title(const struct section *section, bool folded,
     struct grid *grid, int y)
@@ -29,11 +47,11 @@ section_draw_title(const struct section *section, bool folded,
 		return;
 	x = 3 + SECTION_NAME_WIDTH + sign_width(section);
 	for (i = 0; i < section->field_count; i++) {
-		if (x + section->fields[i].width > grid->width)
+		if (x + field_width(section, i, grid) > grid->width)
 			return;
-		grid_right(grid, y, x, section->fields[i].width, ROLE_DIM,
-		    section->fields[i].title);
-		x += section->fields[i].width + 1;
+		grid_right(grid, y, x, field_width(section, i, grid),
+		    ROLE_DIM, section->fields[i].title);
+		x += field_width(section, i, grid) + 1;
 	}
 	grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM,
 	    section->note_title);
@@ -41,7 +59,7 @@ section_draw_title(const struct section *section, bool folded,
 
 static int
 draw_field(const struct section_field *field, const struct model *model,
-    const void *row, struct grid *grid, int y, int x)
+    const void *row, int width, struct grid *grid, int y, int x)
 {
 	char text[FORMAT_BYTES] = "-";
 	enum role role = ROLE_TEXT;
@@ -51,9 +69,9 @@ draw_field(const struct section_field *field, const struct model *model,
 	else
 		format_short(text, field_value(field, row, model->now_ns),
 		    field->unit);
-	grid_right(grid, y, x, field->width, strcmp(text, "-") == 0 ?
+	grid_right(grid, y, x, width, strcmp(text, "-") == 0 ?
 	    ROLE_DIM : role, text);
-	return field->width + 1;
+	return width + 1;
 }
 
 void
@@ -71,9 +89,9 @@ section_draw_noted(const struct section *section, const struct model *model,
 		    sign_width(section) - 1);
 	x += sign_width(section);
 	for (field = 0; field < section->field_count &&
-	    x + section->fields[field].width <= grid->width; field++)
-		x += draw_field(&section->fields[field], model, row, grid, y,
-		    x);
+	    x + field_width(section, field, grid) <= grid->width; field++)
+		x += draw_field(&section->fields[field], model, row,
+		    field_width(section, field, grid), grid, y, x);
 	if (grid->width - x >= NOTE_LEAST)
 		grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM,
 		    note);

@@ -108,7 +108,7 @@ static const struct section_field gpu_fields[] = {
 	DEVICE("size", size, bytes, 6),
 	DEVICE("temp", temperature, celsius, 5),
 	DEVICE("power", power, watts, 5),
-	DEVICE("limit", power_limit, watts, 5),
+	DEVICE("cap", power_limit, watts, 5),
 	DEVICE("MHz", clock, mhz, 5),
 	DEVICE("reasons", clock_reasons, bits, 7),
 	DEVICE("ECC", ecc_uncorrected, count, 4),

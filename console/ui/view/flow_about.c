@@ -7,11 +7,18 @@
 
 #include "draw/format.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "status/backend_acts.h"
 #include "status/drain.h"
+#include "status/guards.h"
 #include "status/plans.h"
 #include "status/quorum.h"
 #include "view/view.h"
+
+#define STEP_BYTES	256
+/* The lowest risks, in points, that are called medium and high. */
+#define RISK_MEDIUM	25
+#define RISK_HIGH	50
 
 static const struct drover_hold_row *
 find_hold(const struct model *model, const char *id)
@@ -86,25 +93,88 @@ add_line(struct flow *flow, enum role role, const char *label,
 	va_end(arguments);
 }
 
-/* Add the forward steps, or the undo steps if undo is true. */
+/* Replace the first occurrence of a phrase.  Returns false if there is none. */
+static bool
+replace_phrase(char text[STEP_BYTES], const char *phrase, const char *name)
+{
+	char *at = strstr(text, phrase), rest[STEP_BYTES];
+
+	if (at == NULL || *name == '\0')
+		return false;
+	str_copy(rest, sizeof(rest), at + strlen(phrase));
+	snprintf(at, STEP_BYTES - (size_t)(at - text), "%.128s%.100s", name,
+	    rest);
+	return true;
+}
+
+/* Describe a step by putting its objects into the help of its operation. */
 static void
-add_steps(struct flow *flow, const char *label,
+describe_step(const struct model *model, const struct drover_step_row *step,
+    char text[STEP_BYTES])
+{
+	static const char *const operations[][2] = {
+#define OPERATION(NAME, number, name, BY, idempotence, DISRUPTIVE, ms, help) \
+		{name, help},
+#include <drover/tables/operations.def>
+#undef OPERATION
+	};
+	const char *name = strchr(step->target, '/');
+	char node[sizeof(step->target)], method[BACKEND_METHOD_BYTES] = "";
+	bool target, argument;
+	size_t i, length;
+
+	str_copy(text, STEP_BYTES, step->operation);
+	for (i = 0; i < ARRAY_SIZE(operations); i++)
+		if (strcmp(operations[i][0], step->operation) == 0)
+			str_copy(text, STEP_BYTES, operations[i][1]);
+	target = replace_phrase(text, "a backend", step->target) ||
+	    replace_phrase(text, "a quarantined backend", step->target) ||
+	    replace_phrase(text, "a node", step->target) ||
+	    replace_phrase(text, "a machine", step->target);
+	argument = replace_phrase(text, "a model", step->argument);
+	str_copy(node, strcspn(step->target, "/") + 1, step->target);
+	if (name != NULL && strcmp(step->operation, "backend.restart") == 0)
+		backend_method(model, model_backend(model, node, name + 1),
+		    method);
+	else if (!argument)
+		str_copy(method, sizeof(method), step->argument);
+	length = strlen(text);
+	snprintf(text + length, STEP_BYTES - length, "%s%s%s%s",
+	    target ? "" : " on ", target ? "" : step->target,
+	    method[0] != '\0' ? ": " : "", method);
+}
+
+/* Add the forward steps, or the undo steps.  Returns their number. */
+static int
+add_steps(struct flow *flow, const struct model *model,
     const struct drover_step_row *const *steps, int count, bool undo)
 {
-	char text[256];
-	int i;
+	char text[STEP_BYTES];
+	int added = 0, i;
 
 	for (i = 0; i < count; i++) {
 		if ((steps[i]->undo_of > 0) != undo)
 			continue;
-		step_text(steps[i], text, sizeof(text));
-		add_line(flow, ROLE_TEXT, label, "%lld %s",
-		    (long long)steps[i]->n, text);
-		label = "";
+		describe_step(model, steps[i], text);
+		if (undo)
+			add_line(flow, ROLE_TEXT, added++ == 0 ? "undo" : "",
+			    "R will %s", text);
+		else
+			add_line(flow, ROLE_TEXT, added++ == 0 ? "action" : "",
+			    "%lld. %s", (long long)steps[i]->n + 1, text);
 	}
-	if (undo && *label != '\0')
-		add_line(flow, ROLE_WARNING, label,
-		    "cannot be undone");
+	return added;
+}
+
+static bool
+is_reversible(const struct drover_plan_row *plan)
+{
+#define STRATEGY(NAME, number, name, risk, duration_ms, cost, undo, ...) \
+	(undo && strcmp(plan->strategy, name) == 0) ||
+	return
+#include <drover/tables/strategies.def>
+	    false;
+#undef STRATEGY
 }
 
 static const struct drover_arm_row *
@@ -119,35 +189,59 @@ find_statistics(const struct model *model, const struct drover_plan_row *plan)
 	return arm;
 }
 
-/* Add the expected effect of an approval, and the strategy's track record. */
+/* Add the effect on models and running requests. */
 static void
-add_outlook(struct flow *flow, const struct model *model,
+add_impact(struct flow *flow, const struct model *model,
     const struct drover_plan_row *plan,
     const struct drover_step_row *const *steps, int count)
 {
-	const struct drover_arm_row *arm = find_statistics(model, plan);
 	char text[PLAN_CUTS_BYTES];
 
+	add_line(flow, plan_has_impact(plan) ? ROLE_WARNING : ROLE_TEXT,
+	    "impact", "%s", plan->impact[0] != '\0' ? plan->impact :
+	    "no effect on models is known");
 	if (plan_cuts(model, steps, count, text))
-		add_line(flow, ROLE_WARNING, "requests", "%s", text);
-	if (plan->impact[0] != '\0')
-		add_line(flow, plan_has_impact(plan) ? ROLE_WARNING : ROLE_TEXT,
-		    "impact", "%s", plan->impact);
+		add_line(flow, ROLE_TEXT, "", "%s", text);
 	if (plan->slots_before >= 0)
 		add_line(flow, plan->slots_while < plan->slots_needed ?
-		    ROLE_WARNING : ROLE_TEXT, "slots",
-		    "%lld ready now, %lld during the plan; %lld required",
-		    (long long)plan->slots_before,
+		    ROLE_WARNING : ROLE_TEXT, "",
+		    "slots: %lld ready now, %lld during the plan; %lld "
+		    "required", (long long)plan->slots_before,
 		    (long long)plan->slots_while,
 		    (long long)plan->slots_needed);
-	if (arm == NULL || arm->tried == 0)
+}
+
+/* Add the risk, the past results, and the guards that would delay the plan. */
+static void
+add_risk(struct flow *flow, const struct model *model,
+    const struct drover_plan_row *plan)
+{
+	const struct drover_arm_row *arm = find_statistics(model, plan);
+	const char *guards = plan->guards, *label = "blocked";
+	char guard[GUARD_PHRASE_BYTES], last[FORMAT_BYTES], took[FORMAT_BYTES];
+
+	add_line(flow, plan->risk < RISK_MEDIUM ? ROLE_TEXT : ROLE_WARNING,
+	    "risk", "%s (%lld of 100)%s", plan->risk < RISK_MEDIUM ? "low" :
+	    plan->risk < RISK_HIGH ? "medium" : "high", (long long)plan->risk,
+	    plan->approvals_needed > 1 ? "; two operators must approve" : "");
+	if (arm == NULL || arm->tried == 0) {
 		add_line(flow, ROLE_TEXT, "history", "never tried for %s",
 		    plan->class);
-	else
-		add_line(flow, ROLE_TEXT, "history", "tried %lld times for %s: "
-		    "helped %lld, made it worse %lld", (long long)arm->tried,
-		    plan->class, (long long)arm->helped,
-		    (long long)arm->worse);
+	} else {
+		format_moment(last, arm->last, model->now_ns);
+		format_age(took, arm->duration);
+		add_line(flow, ROLE_TEXT, "history", arm->last == 0 ?
+		    "worked %lld of %lld times, did harm %lld" :
+		    "worked %lld of %lld times, did harm %lld; last %s; "
+		    "takes %s", (long long)arm->helped, (long long)arm->tried,
+		    (long long)arm->worse, last, took);
+	}
+	if (*guards == '\0' || strcmp(guards, "all pass") == 0)
+		return;
+	for (; guards != NULL; label = "") {
+		guards = guard_next(guards, guard);
+		add_line(flow, ROLE_WARNING, label, "waits while %s", guard);
+	}
 }
 
 /* Describe the plan, so that the user does not decide on a bare ID. */
@@ -156,18 +250,30 @@ add_plan(struct flow *flow, const struct model *model)
 {
 	const struct drover_plan_row *plan = find_plan(flow, model);
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
+	const struct drover_fault_row *fault;
 	int count;
 
 	if (plan == NULL)
 		return;
 	count = plan_steps(model, plan, steps);
-	add_line(flow, ROLE_TEXT, "plan", "%s of %s", plan->strategy,
-	    plan->target);
-	add_line(flow, ROLE_TEXT, "why", "%s", plan->reason);
-	if (flow->act.verb == VERB_APPROVE)
-		add_outlook(flow, model, plan, steps, count);
-	add_steps(flow, "steps", steps, count, false);
-	add_steps(flow, "rollback", steps, count, true);
+	fault = plan_fault(model, plan);
+	if (fault != NULL)
+		add_line(flow, ROLE_STRONG, "problem", "%s%s%s %s: %s",
+		    fault->target, fault->device[0] != '\0' ? " " : "",
+		    fault->device, fault->class, fault->text);
+	else
+		add_line(flow, ROLE_STRONG, "reason", "%s", plan->reason);
+	if (add_steps(flow, model, steps, count, false) == 0)
+		add_line(flow, ROLE_TEXT, "action", "%s of %s", plan->strategy,
+		    plan->target);
+	if (flow->act.verb == VERB_APPROVE) {
+		add_impact(flow, model, plan, steps, count);
+		add_risk(flow, model, plan);
+	}
+	count = add_steps(flow, model, steps, count, true);
+	if (count == 0 || !is_reversible(plan))
+		add_line(flow, ROLE_WARNING, count == 0 ? "undo" : "",
+		    "%s cannot be undone", plan->strategy);
 }
 
 /* Show how removing the node changes the number of voters. */
@@ -222,7 +328,8 @@ add_backend(struct flow *flow, const struct model *model)
 	backend = model_backend(model, node, name + 1);
 	if (backend == NULL)
 		return;
-	add_line(flow, ROLE_TEXT, "method", "%s", backend_repair(backend));
+	backend_method(model, backend, text);
+	add_line(flow, ROLE_TEXT, "method", "%s", text);
 	snprintf(step.operation, sizeof(step.operation), "backend.restart");
 	snprintf(step.target, sizeof(step.target), "%.63s", flow->act.name);
 	if (plan_cuts(model, &(const struct drover_step_row *){&step}, 1,

@@ -3,11 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "status/backend_acts.h"
 #include "status/plans.h"
 #include "text.h"
 #include "view/keys.h"
 #include "view/view.h"
+
+#define FIRST_TABS_WIDTH	65	/* of the upper row, if there are two */
 
 /* Count the unseen events of severity minor or higher. */
 static int
@@ -59,7 +62,8 @@ filter_text(const struct ui *ui, char *text, size_t size)
 		return 0;
 	snprintf(text, size, "filter \\%s", ui->filter[ui->screen]);
 	width = text_columns(text, ui->glyphs == GLYPH_MODE_ASCII);
-	return width < ui->width / 2 ? width : ui->width / 2;
+	return MIN(width, frame_top(ui) - frame_tabs(ui) > 1 ?
+	    ui->width - FIRST_TABS_WIDTH : ui->width / 2);
 }
 
 /* Return the first tab that must drop its title for all tabs to fit. */
@@ -83,28 +87,36 @@ first_untitled(const struct ui *ui, const char *fresh)
 }
 
 /*
- * Lay out the tabs. Draw them if grid is set, and return the one at column at.
+ * Lay out the tabs. Draw them if grid is set, and return the one at (row, at).
  */
 static int
 walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
-    int at)
+    int row, int at)
 {
-	int i, length, untitled, y = frame_top(ui) - 1, x = 0;
+	int i, length, untitled, y = frame_tabs(ui), x = 0;
+	bool wraps = frame_top(ui) - y > 1;
 	int count = ui->plain ? 0 : count_unseen(ui, model);
 	char label[48], fresh[24] = "";
 
 	if (count > 0)
 		snprintf(fresh, sizeof(fresh), "!%d ", count);
-	untitled = first_untitled(ui, fresh);
+	untitled = wraps ? SCREENS : first_untitled(ui, fresh);
 	for (i = 0; i < SCREENS; i++) {
 		if (!has_tab(ui, i))
 			continue;
 		length = tab_label(ui, i, untitled, label, sizeof(label));
+		/* Break at a fixed tab, so that tabs never change rows. */
+		if (wraps && i == SCREEN_EVENTS) {
+			y++;
+			x = 0;
+		}
 		if (grid != NULL)
 			grid_text(grid, y, x, grid->width - x,
 			    i == (int)ui->screen ? ROLE_TAB_HERE : ROLE_TAB,
 			    label);
-		if (at >= x && at < x + length)
+		if (grid != NULL && i != (int)ui->screen)
+			grid_put(grid, y, x + 1, ROLE_KEY, (uint32_t)label[1]);
+		if (row == y && at >= x && at < x + length)
 			return i;
 		x += length;
 		if (i != SCREEN_EVENTS)
@@ -120,9 +132,7 @@ walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
 int
 frame_tab_at(const struct ui *ui, const struct model *model, int y, int x)
 {
-	if (y != frame_top(ui) - 1)
-		return -1;
-	return walk_tabs(ui, model, NULL, x);
+	return walk_tabs(ui, model, NULL, y, x);
 }
 
 /* Return true if the key bar should show this key for the current selection. */
@@ -155,6 +165,9 @@ is_offered(const struct ui *ui, const struct model *model, enum key key,
 		return here->plan != NULL && plan_takes(here->plan, "REJECT");
 	case KEY_ROLLBACK:
 		return here->plan != NULL && plan_goes_back(model, here->plan);
+	case KEY_DRAIN:
+		return ui->screen != SCREEN_OVERVIEW || (here->node != NULL &&
+		    here->node->drain == DROVER_NODE_DRAIN_NONE);
 	case KEY_CAPACITY:
 		return ui->screen == SCREEN_PREDICTIONS;
 	case KEY_QUIT:
@@ -304,7 +317,7 @@ draw_filter(const struct ui *ui, struct grid *grid)
 	int width = filter_text(ui, text, sizeof(text));
 
 	if (width > 0)
-		grid_text(grid, frame_top(ui) - 1, grid->width - width, width,
+		grid_text(grid, frame_tabs(ui), grid->width - width, width,
 		    ROLE_NOTICE, text);
 }
 
@@ -313,7 +326,7 @@ frame_draw(const struct ui *ui, const struct model *model,
     struct grid *grid)
 {
 	head_draw(ui, model, grid);
-	walk_tabs(ui, model, grid, -1);
+	walk_tabs(ui, model, grid, -1, -1);
 	draw_filter(ui, grid);
 	draw_foot(ui, model, grid);
 }

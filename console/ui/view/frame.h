@@ -6,11 +6,23 @@
 #include "draw/grid.h"
 #include "state/ui.h"
 
-/* Return the first row of the body. A short screen has no totals line. */
+/* The widths that the names of all tabs need on two rows and on one. */
+#define FRAME_TABS_WRAP		80
+#define FRAME_TABS_WIDTH	160
+
+/* Return the row of the tabs.  A short screen has no totals line above them. */
+static inline int
+frame_tabs(const struct ui *ui)
+{
+	return ui->height < 12 ? 1 : 2;
+}
+
+/* Return the first row of the body.  The tabs may take two rows. */
 static inline int
 frame_top(const struct ui *ui)
 {
-	return ui->height < 12 ? 2 : 3;
+	return frame_tabs(ui) + 1 + (ui->height >= 20 &&
+	    ui->width >= FRAME_TABS_WRAP && ui->width < FRAME_TABS_WIDTH);
 }
 
 /* Return the number of rows in the body. */

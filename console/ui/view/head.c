@@ -18,13 +18,15 @@
 /* Warn when the data from other nodes is older than this. */
 #define OLD_NS		(INT64_C(10) * NS_PER_S)
 #define STATES		6
+#define STATES_LEAST	8	/* columns needed for "1 down" and more */
 #define CLUSTER_WIDTH	16
 
 struct totals {
 	int	nodes;
 	int	by_state[STATES];
-	double	requests, tokens, ttft, waiting;
-	double	backends, backends_up;
+	double	requests, tokens, ttft, waiting, errors;
+	int	backends, backends_up;
+	bool	unseen;		/* a node has never reported */
 	double	cpu, memory;
 };
 
@@ -32,9 +34,11 @@ static struct totals
 compute_totals(const struct model *model)
 {
 	const struct drover_node_row *node = NULL;
+	const struct drover_backend_row *backend = NULL;
+	const struct served *routed = &model->serving.total;
 	struct totals sum = {.requests = NAN, .tokens = NAN, .ttft = NAN,
-	    .waiting = model->serving.waiting, .backends = NAN,
-	    .backends_up = NAN, .cpu = NAN, .memory = NAN};
+	    .waiting = routed->waiting, .errors = served_error_percent(routed),
+	    .cpu = NAN, .memory = NAN};
 	unsigned int state;
 
 	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
@@ -46,12 +50,24 @@ compute_totals(const struct model *model)
 		sum.ttft = fmax(sum.ttft, node->ttft);
 		sum.waiting = metric_plus(sum.waiting,
 		    node->requests_deferred);
-		sum.backends = metric_plus(sum.backends, node->backends);
-		sum.backends_up = metric_plus(sum.backends_up,
-		    node->backends_up);
+		sum.unseen |= node->sampled == 0;
 		sum.cpu = fmax(sum.cpu, node->cpu_busy);
 		sum.memory = fmax(sum.memory, node->memory_used);
 	}
+	/* Count the rows, because a node that is down reports no totals. */
+	while ((backend = model_next(model, DROVER_TABLE_BACKEND,
+	    backend)) != NULL) {
+		sum.backends++;
+		sum.backends_up += backend->state == DROVER_BACKEND_STATE_UP &&
+		    !serving_is_away(&model->serving, backend->node);
+	}
+	/* The backends' own figures are for clients that bypass the routers. */
+	if (routed->requests > 0 || routed->tokens > 0) {
+		sum.requests = routed->requests;
+		sum.tokens = routed->tokens;
+	}
+	if (!isnan(model->recent.now[TRAFFIC_ttft_p50]))
+		sum.ttft = model->recent.now[TRAFFIC_ttft_p50];
 	return sum;
 }
 
@@ -69,7 +85,7 @@ put_writer(struct grid *grid, enum role role, const char *text)
 
 /* Draw the writer's state and the displayed time at the right. */
 static int
-draw_writer(const struct ui *ui, const struct model *model,
+draw_writer(const struct ui *ui, const struct model *model, bool crowded,
     struct grid *grid)
 {
 	char text[64], when[FORMAT_BYTES] = "";
@@ -93,7 +109,7 @@ draw_writer(const struct ui *ui, const struct model *model,
 	switch (model->attached ? model->liveness : DROVER_WRITER_CLOSED) {
 	case DROVER_WRITER_ALIVE:
 	case DROVER_WRITER_SUPERSEDED:
-		if (!ui->plain && grid->width >= NARROW)
+		if (!ui->plain && grid->width >= (crowded ? WIDE : NARROW))
 			format_date(when, model->now_ns);
 		else if (!ui->plain)
 			format_clock(when, model->now_ns);
@@ -157,23 +173,44 @@ draw_states(const struct totals *sum, struct grid *grid, int x, int end)
 	if ((int)strlen(text) > end - x && sum->nodes > 1)
 		memmove(text, strchr(text, ':') + 2,
 		    strlen(strchr(text, ':') + 2) + 1);
-	grid_text(grid, 0, x, end - x, ROLE_TEXT, text);
+	if (end - x >= MIN(STATES_LEAST, (int)strlen(text)))
+		grid_text(grid, 0, x, end - x, ROLE_TEXT, text);
 }
 
-/* Draw "?2 plans: 4", where 4 is the key for the Plans screen. */
 static int
 draw_plans(const struct cluster_health *health, struct grid *grid, int x,
     int end)
 {
+	int count = health->proposed > 0 ? health->proposed : health->plans;
 	char text[48];
 
-	if (health->plans == 0)
+	if (count == 0)
 		return x;
-	snprintf(text, sizeof(text), "?%d%s%s%s: %c", health->plans,
-	    grid->width < NARROW ? "" : " plan", grid->width < NARROW ||
-	    health->plans == 1 ? "" : "s", grid->width < WIDE ? "" :
-	    " waiting", screen_keys[SCREEN_PLANS]);
+	snprintf(text, sizeof(text), "%d plan%s %s", count, count == 1 ?
+	    " needs" : "s need", health->proposed > 0 ? "approval" : "review");
+	if ((int)strlen(text) > end - x)
+		*strstr(text, " need") = '\0';
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
+}
+
+/* Say which models fail their clients, if that fits. */
+static int
+draw_outage(const struct ui_serving *serving, struct grid *grid, int x, int end)
+{
+	char text[160];
+
+	if (serving->worst == NULL)
+		return x;
+	if (serving->outages > 1)
+		snprintf(text, sizeof(text), "%d models affected",
+		    serving->outages);
+	else
+		snprintf(text, sizeof(text), "%s %s", serving->worst->name,
+		    served_is_unavailable(serving->worst) ? "is unavailable" :
+		    "has errors");
+	if (text_columns(text, false) > end - x)
+		return x;
+	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_MAJOR, text);
 }
 
 /* Report a failing drover process if it is hung or is the only problem. */
@@ -258,7 +295,8 @@ draw_first_line(const struct ui *ui, const struct model *model,
     const struct totals *sum, const struct quorum *quorum,
     const struct cluster_health *health, struct grid *grid)
 {
-	int end = draw_writer(ui, model, grid), x = -2;
+	int end = draw_writer(ui, model, health->plans > 0 ||
+	    model->serving.worst != NULL, grid), x = -2;
 
 	/* Omit the program name on a narrow screen. */
 	if (grid->width >= NARROW || sum->nodes < 2)
@@ -287,6 +325,7 @@ draw_first_line(const struct ui *ui, const struct model *model,
 	    quorum->leader[0] == '\0')))
 		x += 2 + grid_text(grid, 0, x, end - x, ROLE_MAJOR,
 		    quorum->removed ? "removed" : "no leader");
+	x = draw_outage(&model->serving, grid, x, end);
 	draw_states(sum, grid, x, end);
 }
 
@@ -323,13 +362,13 @@ draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 /* Draw one total. If it does not fit, skip it and all following ones. */
 static int
 draw_total(struct grid *grid, int x, int end, const char *before,
-    const char *value, const char *after)
+    const char *value, enum role role, const char *after)
 {
 	if (x + (int)(strlen(before) + strlen(value) + strlen(after)) > end)
 		return end;
 	x += grid_print(grid, 1, x, ROLE_DIM, "%s", before);
 	x += grid_print(grid, 1, x, strcmp(value, "-") == 0 ? ROLE_DIM :
-	    ROLE_TEXT, "%s", value);
+	    role, "%s", value);
 	return x + 2 + grid_print(grid, 1, x, ROLE_DIM, "%s", after);
 }
 
@@ -340,25 +379,30 @@ draw_value(struct grid *grid, int x, int end, const char *before,
 	char text[FORMAT_BYTES];
 
 	format_short(text, value, unit);
-	return draw_total(grid, x, end, before, text, after);
+	return draw_total(grid, x, end, before, text, ROLE_TEXT, after);
 }
 
 static int
 draw_serving(const struct totals *sum, struct grid *grid, int end)
 {
-	char up[FORMAT_BYTES], all[FORMAT_BYTES], text[2 * FORMAT_BYTES + 1];
+	char text[2 * FORMAT_BYTES];
 	int x = 0;
 
-	if (!(sum->backends > 0))
-		return draw_total(grid, x, end, "no model server", "", "");
+	if (sum->backends == 0)
+		return draw_total(grid, x, end, "no model server", "",
+		    ROLE_TEXT, "");
 	x = draw_value(grid, x, end, "", sum->requests, UNIT_per_s, " req/s");
 	x = draw_value(grid, x, end, "", sum->tokens, UNIT_per_s, " tok/s");
+	format_short(text, sum->errors, UNIT_percent);
+	x = draw_total(grid, x, end, "errors ", text, sum->errors > 0 ?
+	    ROLE_MAJOR : ROLE_TEXT, "");
+	snprintf(text, sizeof(text), "%d/%d%s", sum->backends_up, sum->backends,
+	    sum->unseen ? "+?" : "");
+	x = draw_total(grid, x, end, "backends ", text, sum->unseen ||
+	    sum->backends_up < sum->backends ? ROLE_WARNING : ROLE_TEXT, " up");
 	x = draw_value(grid, x, end, "TTFT ", sum->ttft, UNIT_ms, "");
-	x = draw_value(grid, x, end, "wait ", sum->waiting, UNIT_count, "");
-	format_short(up, sum->backends_up, UNIT_count);
-	format_short(all, sum->backends, UNIT_count);
-	snprintf(text, sizeof(text), "%s/%s", up, all);
-	return draw_total(grid, x, end, "backends ", text, " up");
+	return draw_value(grid, x, end, "queued ", sum->waiting, UNIT_count,
+	    "");
 }
 
 static void
@@ -385,15 +429,6 @@ draw_lost(const struct model *model, struct grid *grid)
 	grid_text(grid, 1, 2, grid->width - 2, ROLE_MAJOR, model->problem);
 }
 
-/* Return true if droverd is not updating the data. */
-static bool
-is_silent(const struct ui *ui, const struct model *model)
-{
-	return !ui->past && (model->lost ||
-	    model->liveness == DROVER_WRITER_DEAD ||
-	    model->liveness == DROVER_WRITER_HUNG);
-}
-
 void
 head_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 {
@@ -406,7 +441,7 @@ head_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 	/* Raise the severity if there is no leader or the data is stale. */
 	if (quorum_is_lost(&quorum))
 		least = DROVER_SEVERITY_CRITICAL;
-	else if (quorum.removed || is_silent(ui, model) ||
+	else if (quorum.removed || (!ui->past && cluster_is_stale(model)) ||
 	    (quorum.voters > 1 && !quorum_decides(&quorum)))
 		least = DROVER_SEVERITY_MAJOR;
 	else if (old)

@@ -184,7 +184,8 @@ node_column_width(const struct model *model, const struct ui *ui, int column)
 	title = (int)strlen(node_column_title(column));
 	if (title > TITLE_MOST)
 		title = TITLE_MOST;
-	return title > NUMBER_WIDTH ? title : NUMBER_WIDTH;
+	/* Keep headings, which may contain spaces, two spaces apart. */
+	return title >= NUMBER_WIDTH ? title + 1 : NUMBER_WIDTH;
 }
 
 static enum role

@@ -123,6 +123,17 @@ find_least_needed(const int *ranks, int count)
 	return worst;
 }
 
+/* Return the gap after column i.  Text keeps its distance from numbers. */
+static int
+gap_after(const struct placed *placed, int count, int i)
+{
+	if (i + 1 == count)
+		return 0;
+	return node_column_is_text(placed[i + 1].column) &&
+	    (!node_column_is_text(placed[i].column) || placed[i].width <=
+	    (int)strlen(node_column_title(placed[i].column))) ? 2 : 1;
+}
+
 static int
 drop_columns(struct placed *placed, int *ranks, int count, int room)
 {
@@ -130,7 +141,7 @@ drop_columns(struct placed *placed, int *ranks, int count, int room)
 
 	for (;;) {
 		for (i = 0, used = 0; i < count; i++)
-			used += placed[i].width + (i > 0);
+			used += placed[i].width + gap_after(placed, count, i);
 		if (used <= room || count <= 1)
 			return count;
 		worst = find_least_needed(ranks, count);
@@ -149,7 +160,7 @@ assign_positions(struct placed *placed, int count, int room)
 
 	for (i = 0; i < count; i++) {
 		placed[i].x = x;
-		x += placed[i].width + 1;
+		x += placed[i].width + gap_after(placed, count, i);
 	}
 	/* A sparkline in the last column takes the remaining width. */
 	i = count - 1;

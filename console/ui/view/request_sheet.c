@@ -75,7 +75,7 @@ request_speed(const struct drover_request_row *row)
 const char *
 requests_page_of(const struct model *model)
 {
-	return model->serving.waiting > 0 ? "drover-overload" :
+	return model->serving.total.waiting > 0 ? "drover-overload" :
 	    "drover-router";
 }
 

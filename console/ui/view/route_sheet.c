@@ -27,13 +27,13 @@ static const struct column columns[ROUTE_COLUMNS] = {
 	    false},
 	[ROUTE_TTFT] = {"ttft", "TTFT", "time to first token, median", 6,
 	    0, 6, false},
-	[ROUTE_TTFT_90] = {"ttft90", "90%", "time to first token, p90", 6, 0, 8,
+	[ROUTE_TTFT_90] = {"ttft90", "P90", "time to first token, p90", 6, 0, 8,
 	    false},
 	[ROUTE_TPOT] = {"tpot", "TPOT",
 	    "time per output token, median", 6, 0, 9, false},
-	[ROUTE_TPOT_90] = {"tpot90", "90%", "time per output token, p90",
+	[ROUTE_TPOT_90] = {"tpot90", "P90", "time per output token, p90",
 	    6, 0, 10, false},
-	[ROUTE_GIVEN] = {"given", "GIVEN",
+	[ROUTE_GIVEN] = {"given", "SENT",
 	    "requests since the router started", 6, 0, 11,
 	    false},
 	[ROUTE_FAILED] = {"failed", "FAILED",
@@ -57,11 +57,25 @@ cell_share(struct table_cell *cell, double part, double whole)
 		cell->role = ROLE_NOTICE;
 }
 
+void
+cell_ready(struct table_cell *cell, const struct served *served)
+{
+	cell_share(cell, served->ready, served->expected);
+	cell->role = served_is_unavailable(served) ? ROLE_MAJOR :
+	    served->ready < served->expected ? ROLE_WARNING : ROLE_TEXT;
+}
+
 /* The more urgent the state, the lower its sort value. */
 void
 served_state(const struct served *served, struct table_cell *cell)
 {
-	if (served->open > 0) {
+	if (served_is_unavailable(served) && !served_is_missing(served) &&
+	    !served_is_mute(served) && served->open == 0) {
+		cell_sign(cell, (struct sign){served->replicas[
+		    REPLICA_FAILING] > 0 ? "down" : "drained", GLYPH_BAD,
+		    served->used ? ROLE_CRITICAL : ROLE_WARNING},
+		    served->used ? -7 : -1);
+	} else if (served->open > 0) {
 		cell_sign(cell, sign_breaker(DROVER_BREAKER_OPEN),
 		    served->open == served->routes ? -6 : -5);
 		if (served->open == served->routes)
@@ -76,13 +90,23 @@ served_state(const struct served *served, struct table_cell *cell)
 		cell_sign(cell, (struct sign){"missing", GLYPH_BAD,
 		    served->waiting > 0 ? ROLE_MAJOR : ROLE_WARNING},
 		    served->waiting > 0 ? -4 : -1);
+	} else if (served_severity(served) > DROVER_SEVERITY_INFO) {
+		cell_sign(cell, (struct sign){"errors", GLYPH_BAD, ROLE_MAJOR},
+		    -4);
 	} else if (served->waiting > 0) {
 		cell_sign(cell, (struct sign){"queue", GLYPH_BUSY,
 		    ROLE_WARNING}, -3);
 	} else if (served->ejected > 0) {
 		cell_sign(cell, (struct sign){"ejected", GLYPH_AWAY,
 		    ROLE_WARNING}, -2);
-	} else if (served->loaded > 0 || served->in_flight > 0) {
+	} else if (served->replicas[REPLICA_FAILING] > 0) {
+		cell_sign(cell, (struct sign){"partial", GLYPH_WARNING,
+		    ROLE_WARNING}, -2);
+	} else if (served->expected == 0 && served->routes == 0) {
+		cell_sign(cell, (struct sign){"pulling", GLYPH_DOWNLOAD,
+		    ROLE_NOTICE}, 0);
+	} else if (served->replicas[REPLICA_LOADED] > 0 ||
+	    served->in_flight > 0) {
 		cell_sign(cell, (struct sign){"ok", GLYPH_GOOD, ROLE_GOOD},
 		    0);
 	} else {
@@ -98,6 +122,8 @@ served_page(const struct served *served)
 		return "drover-model-missing";
 	if (served != NULL && served->open > 0)
 		return "drover-backend-stuck";
+	if (served != NULL && served_is_unavailable(served))
+		return "drover-model-unavailable";
 	return served != NULL && served->waiting > 0 ? "drover-overload" :
 	    "drover-models";
 }
@@ -109,7 +135,8 @@ get_rate(const struct model *model, const struct drover_route_row *row,
 {
 	uint32_t slot = model_slot(model, DROVER_TABLE_ROUTE, row);
 
-	return slot < model->serving.routes.count ?
+	return slot < model->serving.routes.count &&
+	    !serving_is_away(&model->serving, row->node) ?
 	    model->serving.routes.rate[slot].per_s[counter] : NAN;
 }
 

@@ -24,5 +24,7 @@ void	served_state(const struct served *served, struct table_cell *cell);
 const char *served_page(const struct served *served);
 /* Fill a cell with a fraction such as "7/8". */
 void	cell_share(struct table_cell *cell, double part, double whole);
+/* Fill a cell with the usable and the total number of replicas. */
+void	cell_ready(struct table_cell *cell, const struct served *served);
 
 #endif

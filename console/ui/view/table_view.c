@@ -6,17 +6,34 @@
 #include "state/ui.h"
 #include "text.h"
 
-#define GAP		1
 #define ROWS_MEASURED	200
+
+/* Return the gap before a column.  Headings are at least two spaces apart. */
+static int
+gap_before(const struct table_view *sheet, const bool *gone, int i)
+{
+	const struct column *column = &sheet->columns[i], *left;
+	int before = i - 1, blank;
+
+	while (before >= 0 && gone[before])
+		before--;
+	if (before < 0)
+		return 0;
+	left = &sheet->columns[before];
+	blank = (left->text ? left->width - (int)strlen(left->title) : 0) +
+	    (column->text ? 0 : column->width - (int)strlen(column->title));
+	return blank > 0 ? 1 : 2;
+}
 
 static int
 total_width(const struct table_view *sheet, const bool *gone)
 {
-	int i, width = TABLE_VIEW_FIRST - GAP;
+	int i, width = TABLE_VIEW_FIRST;
 
 	for (i = 0; i < sheet->count; i++)
 		if (!gone[i])
-			width += GAP + sheet->columns[i].width;
+			width += gap_before(sheet, gone, i) +
+			    sheet->columns[i].width;
 	return width;
 }
 
@@ -78,9 +95,10 @@ table_view_place(const struct table_view *sheet, const struct model *model,
 		more = more < spare ? more : spare;
 		more = more > 0 ? more : 0;
 		spare -= more;
+		x += gap_before(sheet, gone, i);
 		placed[places++] = (struct placed){i, x,
 			column->width + more};
-		x += column->width + more + GAP;
+		x += column->width + more;
 	}
 	return places;
 }

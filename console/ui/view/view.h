@@ -73,6 +73,11 @@ struct view {
 	bool	(*key)(struct ui *, enum key);
 	/* Handle a click on a screen that has no cursor. May be NULL. */
 	void	(*click)(struct ui *, int line);
+	/*
+	 * Return the item at a position, or -1.  NULL if the items are drawn
+	 * one per row.
+	 */
+	int	(*item_at)(const struct ui *, int y, int x);
 };
 
 #define SCREEN(NAME, name, title, key, help)				\

@@ -1,9 +1,12 @@
 /* Draw the action dialog over the current screen. */
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "draw/format.h"
+#include "draw/panel.h"
+#include "lib/util.h"
 #include "text.h"
 #include "view/frame.h"
 #include "view/view.h"
@@ -11,6 +14,23 @@
 #define LABEL_WIDTH	11
 #define NARROW		60	/* below this width, labels are inline */
 #define ROW_BYTES	1024
+#define WIDTH_MOST	104
+
+/* Return the dialog's width.  Logs and other output use the whole screen. */
+static int
+box_width(const struct ui *ui)
+{
+	if (ui->flow.act.reads || ui->width < NARROW)
+		return ui->width;
+	return MIN(ui->width - 2, WIDTH_MOST);
+}
+
+/* Return the column of the frame's left side. */
+static int
+box_left(const struct ui *ui)
+{
+	return (ui->width - box_width(ui)) / 2;
+}
 
 static void
 format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
@@ -18,6 +38,11 @@ format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 	const struct flow *flow = &ui->flow;
 	const char *what = "";
 
+	if (flow->act.verb == VERB_APPROVE && flow->state != FLOW_RESULT) {
+		snprintf(title, FLOW_TITLE_BYTES + 32, "Approve plan P%s?",
+		    flow->act.name);
+		return;
+	}
 	if (!flow->act.reads && flow->state != FLOW_RESULT)
 		what = flow->act.previews ? ": preview" : "";
 	snprintf(title, FLOW_TITLE_BYTES + 32, "%s%s", flow->act.title, what);
@@ -104,8 +129,14 @@ static int
 get_indent(const struct ui *ui)
 {
 	if (!ui->flow.labelled)
-		return 1;
-	return ui->width < NARROW ? 2 : 1 + LABEL_WIDTH;
+		return 2;
+	return ui->width < NARROW ? 2 : 2 + LABEL_WIDTH;
+}
+
+static int
+text_width(const struct ui *ui)
+{
+	return box_width(ui) - get_indent(ui) - 2;
 }
 
 /* Get the text of a line, prefixed with its label on a narrow screen. */
@@ -122,7 +153,7 @@ format_line(const struct ui *ui, const struct flow_line *line,
 static int
 count_rows(const struct ui *ui, const struct flow_line *line)
 {
-	int width = ui->width - get_indent(ui), rows = 0;
+	int width = text_width(ui), rows = 0;
 	char text[ROW_BYTES], row[ROW_BYTES];
 	const char *rest = text;
 
@@ -145,6 +176,14 @@ box_rows(const struct ui *ui)
 	int rows = ui->flow.rows + rows_around(ui);
 
 	return rows < frame_body(ui) ? rows : frame_body(ui);
+}
+
+/* Return the row of the frame's top.  The dialog sits above the centre. */
+static int
+box_top(const struct ui *ui)
+{
+	return frame_top(ui) + (ui->flow.act.reads ? 0 :
+	    (frame_body(ui) - box_rows(ui)) / 3);
 }
 
 /* On a very short screen, the status line replaces the content. */
@@ -184,36 +223,44 @@ static int
 draw_line(const struct ui *ui, const struct flow_line *line,
     struct grid *grid, int y)
 {
-	int first = frame_top(ui) + 1, end = first + ui->flow.page;
-	int indent = get_indent(ui);
+	int first = box_top(ui) + 1, end = first + ui->flow.page;
+	int left = box_left(ui);
 	char text[ROW_BYTES], row[ROW_BYTES];
 	const char *rest = text;
 	bool any = false;
 
 	format_line(ui, line, text);
+	snprintf(row, sizeof(row), "%s", line->label);
+	if (ui->flow.act.thing == FLOW_PLAN)
+		row[0] = (char)toupper((unsigned char)row[0]);
 	if (y >= first && y < end && ui->width >= NARROW)
-		grid_text(grid, y, 1, LABEL_WIDTH - 1, ROLE_HEAD,
-		    line->label);
-	while (next_row(&rest, ui->width - indent,
+		grid_text(grid, y, left + 2, LABEL_WIDTH - 1, ROLE_HEAD, row);
+	while (next_row(&rest, text_width(ui),
 	    ui->glyphs == GLYPH_MODE_ASCII, row)) {
 		if (y >= first && y < end)
-			grid_text(grid, y, indent, grid->width - indent,
-			    line->role, row);
+			grid_text(grid, y, left + get_indent(ui),
+			    text_width(ui), line->role, row);
 		y++;
 		any = true;
 	}
 	return any ? y : y + 1;
 }
 
+/* Dim the screen behind the dialog, and blank the margins beside it. */
 static void
-clear_rows(struct grid *grid, int y, int rows)
+dim_screen(const struct ui *ui, struct grid *grid)
 {
-	int i, x;
+	int top = box_top(ui), left = box_left(ui), x, y;
+	struct cell *cell;
 
-	for (i = y; i < y + rows && i < grid->height; i++)
+	for (y = frame_top(ui); y < grid->height; y++)
 		for (x = 0; x < grid->width; x++) {
-			grid_put(grid, i, x, ROLE_TEXT, ' ');
-			grid->cells[i * grid->width + x].selected = false;
+			cell = &grid->cells[y * grid->width + x];
+			cell->role = ROLE_DIM;
+			cell->selected = false;
+			if (y >= top && y < top + box_rows(ui) &&
+			    x >= left - 2 && x < left + box_width(ui) + 2)
+				grid_put(grid, y, x, ROLE_DIM, ' ');
 		}
 }
 
@@ -221,7 +268,8 @@ static void
 draw_status(const struct ui *ui, struct grid *grid, int y)
 {
 	const struct flow *flow = &ui->flow;
-	int hidden = flow->rows - flow->top - flow->page, x;
+	int hidden = flow->rows - flow->top - flow->page;
+	int x = box_left(ui) + 2, end = x + box_width(ui) - 4, i;
 	char text[256], span[FORMAT_BYTES];
 
 	format_status(ui, text);
@@ -232,17 +280,14 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 	}
 	if (is_shared(ui) && text[0] == '\0' && flow->note[0] == '\0')
 		return;
-	clear_rows(grid, y, 1);
+	for (i = x; i < end; i++)
+		grid_put(grid, y, i, ROLE_TEXT, ' ');
 	if (hidden > 0 && text[0] == '\0')
 		snprintf(text, sizeof(text), "%d more lines: j", hidden);
 	/* Put the error first, in case both do not fit. */
-	if (flow->note[0] != '\0') {
-		x = 3 + grid_text(grid, y, 1, grid->width - 1, ROLE_MAJOR,
-		    flow->note);
-		grid_text(grid, y, x, grid->width - x, ROLE_STRONG, text);
-	} else {
-		grid_text(grid, y, 1, grid->width - 1, ROLE_STRONG, text);
-	}
+	if (flow->note[0] != '\0')
+		x += 2 + grid_text(grid, y, x, end - x, ROLE_MAJOR, flow->note);
+	grid_text(grid, y, x, end - x, ROLE_STRONG, text);
 }
 
 void
@@ -250,12 +295,15 @@ flow_draw(const struct ui *ui, struct grid *grid)
 {
 	const struct flow *flow = &ui->flow;
 	char title[FLOW_TITLE_BYTES + 32];
-	int i, rows = box_rows(ui), top = frame_top(ui);
+	int i, rows = box_rows(ui), top = box_top(ui);
 	int y = top + 1 - flow->top;
+	/* On a very short screen, the bottom line covers the frame's bottom. */
+	struct panel box = {top, box_left(ui), rows + 3 - rows_around(ui),
+		box_width(ui)};
 
-	clear_rows(grid, top, rows);
+	dim_screen(ui, grid);
 	format_title(ui, title);
-	grid_rule(grid, top, title);
+	panel_frame(grid, box, ROLE_KEY, title);
 	if (flow->now.text[0] != '\0')
 		y = draw_line(ui, &flow->now, grid, y);
 	for (i = 0; i < flow->line_count; i++)
@@ -263,8 +311,8 @@ flow_draw(const struct ui *ui, struct grid *grid)
 	for (i = 0; i < flow->about_count; i++)
 		y = draw_line(ui, &flow->about[i], grid, y);
 	draw_status(ui, grid, top + rows - rows_around(ui) + 1);
-	if (rows_around(ui) > 2)
-		grid_rule(grid, top + rows - 1, "");
+	if (ui->prompt.mode == PROMPT_NONE)
+		panel_footer(grid, box, ROLE_KEY, flow_hint(ui));
 }
 
 static const char *
@@ -272,6 +320,8 @@ preview_hint(const struct flow *flow)
 {
 	if (flow_is_barred(flow) || flow_is_idle(flow))
 		return "Esc close";
+	if (flow_is_approval(flow))
+		return "Enter approve  x reject  Esc back";
 	if (flow->act.reason == FLOW_NO || flow_has_reason(flow))
 		return flow->act.deadline ?
 		    "Enter confirm  t deadline  Esc cancel" :

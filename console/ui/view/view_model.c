@@ -392,8 +392,8 @@ draw_head(const struct served *served, struct grid *grid, int y)
 	served_state(served, &state);
 	x = 2 + sign_draw((struct sign){state.text, state.glyph, state.role},
 	    grid, y + 1, 0, grid->width);
-	x = put_share(grid, y + 1, x, served->loaded, served->copies,
-	    " replicas loaded");
+	x = put_share(grid, y + 1, x, served->ready, served->expected,
+	    " replicas ready");
 	x = put_share(grid, y + 1, x, served->in_flight, served->limit,
 	    " slots busy");
 	put_value(grid, y + 1, x, "", served->waiting, UNIT_count, " queued");

@@ -25,7 +25,7 @@
 enum model_column { MODEL_NAME, MODEL_STATE, MODEL_COPIES, MODEL_SLOTS,
 	MODEL_WAITING, MODEL_LONGEST, MODEL_REQUESTS, MODEL_TOKENS,
 	MODEL_TTFT, MODEL_TTFT_90, MODEL_TPOT, MODEL_TPOT_90, MODEL_REFUSED,
-	MODEL_FAILED, MODEL_COLUMNS };
+	MODEL_FAILED, MODEL_ERRORS, MODEL_COLUMNS };
 
 static const struct column columns[MODEL_COLUMNS] = {
 	[MODEL_NAME] = {"name", "MODEL", "name of the model", 17, 48, 0,
@@ -33,9 +33,8 @@ static const struct column columns[MODEL_COLUMNS] = {
 	[MODEL_STATE] = {"state", "STATE",
 	    "state; problems sort first", 9,
 	    0, 1, true},
-	[MODEL_COPIES] = {"copies", "COPIES",
-	    "loaded replicas / all replicas", 6, 0, 6,
-	    false},
+	[MODEL_COPIES] = {"copies", "READY",
+	    "replicas that accept requests / all replicas", 5, 0, 2, false},
 	[MODEL_SLOTS] = {"slots", "SLOTS",
 	    "requests in flight / limit",
 	    7, 0, 3, false},
@@ -49,17 +48,20 @@ static const struct column columns[MODEL_COLUMNS] = {
 	    false},
 	[MODEL_TTFT] = {"ttft", "TTFT",
 	    "time to first token, median", 6, 0, 7, false},
-	[MODEL_TTFT_90] = {"ttft90", "90%",
+	[MODEL_TTFT_90] = {"ttft90", "P90",
 	    "TTFT p90 of the slowest backend", 6, 0, 11, false},
 	[MODEL_TPOT] = {"tpot", "TPOT",
 	    "time per output token, median", 6, 0, 10, false},
-	[MODEL_TPOT_90] = {"tpot90", "90%",
+	[MODEL_TPOT_90] = {"tpot90", "P90",
 	    "TPOT p90 of the slowest backend", 6, 0, 12, false},
 	[MODEL_REFUSED] = {"refused", "REFUSED",
 	    "refused since the routers started", 7, 0, 13, false},
 	[MODEL_FAILED] = {"failed", "FAILED",
 	    "requests failed by a backend", 6, 0, 9,
 	    false},
+	[MODEL_ERRORS] = {"errors", "ERRORS",
+	    "share of recent requests that failed or found no backend", 6, 0,
+	    2, false},
 };
 
 static bool
@@ -216,9 +218,12 @@ fill_cell(const struct model *model, const void *of, int column,
 		served_state(row, cell);
 		break;
 	case MODEL_COPIES:
-		cell_share(cell, row->loaded, row->copies);
-		cell->role = served_is_missing(row) ? ROLE_MAJOR :
-		    ROLE_TEXT;
+		cell_ready(cell, row);
+		break;
+	case MODEL_ERRORS:
+		cell_value(cell, served_error_percent(row), UNIT_percent);
+		if (row->errors > 0)
+			cell->role = ROLE_MAJOR;
 		break;
 	case MODEL_SLOTS:
 		cell_share(cell, row->in_flight, row->limit);
@@ -387,6 +392,8 @@ models_about(const struct model *model, const struct ui *ui,
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, model);
 	selection->wrong = served != NULL && (served_is_missing(served) ||
+	    served_severity(served) > DROVER_SEVERITY_INFO ||
+	    served->replicas[REPLICA_FAILING] > 0 ||
 	    served->open > 0 || served->ejected > 0 || served->waiting > 0);
 }
 

@@ -40,7 +40,7 @@ see '^n2 is the leader; 3/3 voters'
 await 20 "the answer to the transfer" is_answered
 keys 1 Home
 keys '/n1' Enter d
-see '^── drain n1: preview'
+see '┌ drain n1: preview'
 see 'Enter give a reason'
 keys Enter
 see '^reason:'
@@ -48,7 +48,7 @@ keys "new fans" Enter
 see '^▸ n1 .*▽ drained'
 await 20 "the answer to the drain" is_answered
 keys u
-see '^── undrain n1'
+see '┌ undrain n1'
 see 'Enter give a reason'
 keys Enter Enter
 see '^▸ n1 .*● up'

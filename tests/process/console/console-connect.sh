@@ -132,12 +132,12 @@ see 'LOST seen [0-9]*s ago$'
 see '^! connection refused'
 see '^▸ far '
 keys u
-see '^ error  *! localhost:.*connection refused'
+see '│ error  *! localhost:.*connection refused'
 see 'Nothing was done'
 start_droverd again
 see 'LIVE [0-9-]* [0-9:]*Z$'
 keys Enter
-see '^ now  *drained by alice'
+see '│ now  *drained by alice'
 keys Escape
 keys 6
 see 'core.start\|process/core'

@@ -49,10 +49,10 @@ see '^▸ n1 .*● up'
 
 # The preview lists the violated limits, and cancelling it changes nothing.
 keys d
-see '^── drain n1: preview'
-see '^ nodes  *n1  up, in service, 0 in flight'
-see '^ in service nodes: 1 -> 0'
-see '^ violates  *! last node in service: 0 available, 1 required'
+see '┌ drain n1: preview'
+see '│ nodes  *n1  up, in service, 0 in flight'
+see '│ in service nodes: 1 -> 0'
+see '│ violates  *! last node in service: 0 available, 1 required'
 see 'Enter give a reason'
 keys Escape
 see '^── events'
@@ -66,7 +66,7 @@ see '^reason:'
 keys Enter
 see 'the reason must have at least 3 characters'
 mux resize-window -x 100 -y 30
-see '^── drain n1: preview'
+see '┌ drain n1: preview'
 see 'the reason must have at least 3 characters'
 keys 'new kernel' Enter
 see 'To proceed anyway, type n1'
@@ -87,7 +87,7 @@ audit_has node.drain "new kernel" >/dev/null || fail "not in the audit"
 keys Enter
 see '\[Node\]'
 keys u
-see '^ now  *drained by .*: new kernel'
+see '│ now  *drained by .*: new kernel'
 see 'would be  *done'
 keys Enter
 see 'characters, or none'
@@ -98,7 +98,7 @@ keys Escape
 
 # Drain from the command line, with a deadline.
 keys ':drain n1 --deadline 30m -r "two words"' Enter
-see '^ deadline 30m'
+see '│ deadline 30m'
 see 'Enter confirm'
 keys Enter
 see 'type n1'
@@ -127,7 +127,7 @@ keys 1
 
 # An unknown node is rejected at the preview.
 keys ':drain n9' Enter
-see '^ would be  *! refused: 4021 there is no such node: n9'
+see '│ would be  *! refused: 4021 there is no such node: n9'
 keys Enter
 see '^! this would be refused: 4021'
 keys Escape
@@ -144,7 +144,7 @@ see '\[6 Events\]'
 keys 1
 kill -CONT "$core"
 keys d
-see '^ violates  *! last node in service'
+see '│ violates  *! last node in service'
 
 # A command that was already sent cannot be cancelled, and its result is shown
 # when it arrives.
@@ -184,7 +184,7 @@ kill -TERM "$droverd"
 kill -CONT "$droverd"
 await 10 "the end of droverd" gone "$droverd"
 keys n1 Enter
-see '^ error  *!'
+see '│ error  *!'
 see 'nothing was done'
 see 'Enter retry'
 start_droverd again

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Ollama crashes, Ollama hangs, and a disk fills up.  The first screen shows
+# Ollama crashes, Ollama hangs, and the disk is filling up.  The first screen shows
 # each fault with its plan, and the keys that it names approve the plan.  Needs
 # root to mount a small file system.
 
@@ -68,12 +68,12 @@ approve() {
 	await 90 "$1 is proposed for" output_has "^?P.* $2 of .*awaits approval" \
 	    screen
 	see "^!F.* $1 of n1"
-	see '^drover  !.*  ?1 plan waiting: 4  '
+	see '^drover  !.*  1 plan needs approval  '
 	see '  a approve  '
 	keys a
-	see '^ would be  *done'
+	see '│ Would be  *done'
 	see "^ plan  *$2 of n1"
-	[ "$2" != disk.clean ] || see '^ impact  *removes 1 file, .*: sha256-'
+	[ "$2" != disk.clean ] || see '│ Impact  *removes 1 file, .*: sha256-'
 	see '^Enter give a reason  Esc cancel'
 	keys Enter
 	see '^reason:'

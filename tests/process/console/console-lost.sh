@@ -30,8 +30,8 @@ see '^\[1 Nodes\]'
 
 # The preview of a removal shows its effect on the voters.
 keys X
-see '^── cluster remove n2'
-see '^ voters  *3 -> 2: no standby is available'
+see '┌ cluster remove n2'
+see '│ voters  *3 -> 2: no standby is available'
 keys Escape
 
 kill_node n1

@@ -19,11 +19,11 @@ grep -q "core.seg: no segment found" "$work/err" || fail "no reason"
 
 start_writer
 ends 0 "$drover" -d "$segments" --once --wait 30
-grep -q '^\[1 Nodes\]' "$work/out" || fail "no screen"
+grep -q '^\[O Overview\]' "$work/out" || fail "no screen"
 grep -q '● up' "$work/out" || fail "no UTF-8"
 # Without a terminal, it behaves as with --once.
 ends 0 "$drover" -d "$segments"
-grep -q '^\[1 Nodes\]' "$work/out" || fail "no screen without a terminal"
+grep -q '^\[O Overview\]' "$work/out" || fail "no screen without a terminal"
 # The output respects COLUMNS and has no control characters.
 COLUMNS=60 ends 0 "$drover" -d "$segments" --once
 [ "$(wc -L <"$work/out")" -le 60 ] || fail "too wide"

@@ -29,14 +29,14 @@ start_writer() {
 
 # open_console WIDTH HEIGHT [ARGUMENT...]: start the console from a shell that
 # prints its exit status afterwards.  $place holds the options that select the
-# data source.
+# data source.  It opens on the Nodes screen, unless an ARGUMENT selects another.
 open_console() {
 	local size="-x $1 -y $2"
 	shift 2
 	# shellcheck disable=SC2086
 	mux new-session -d $size "env PS1='shell> ' bash --norc --noprofile"
 	await 30 "a shell" output_has '^shell>' screen
-	keys "$drover $place $*; echo ended: \$?" Enter
+	keys "$drover $place -s nodes $*; echo ended: \$?" Enter
 }
 
 screen() {

@@ -40,3 +40,5 @@ drover_unit_test(ui-served SOURCES served.c stage.c fixture.c
 drover_unit_test(ui-glance SOURCES glance.c cluster.c stage.c fixture.c
 	fixture_served.c
 	LIBS drover-ui)
+drover_unit_test(ui-overview SOURCES overview.c asked.c stage.c fixture.c
+	fixture_served.c LIBS drover-ui)

@@ -12,7 +12,7 @@
 	"\"nodes\":{\"before\":5,\"after\":4}"
 #define ANSWER_PREVIEWED						\
 	"{\"reply\":{\"number\":1003,\"name\":\"PREVIEW\","		\
-	"\"text\":\"this is what it would do; nothing was done\","	\
+	"\"text\":\"preview only; nothing was changed\","		\
 	"\"detail\":\"\"},\"version\":12,"
 
 /* The drain would succeed. */
@@ -26,8 +26,9 @@
 /* The drain would remove the last replica of a model. */
 #define ANSWER_LAST_COPY						\
 	ANSWER_PREVIEWED "\"would\":{\"number\":3001,"			\
-	"\"name\":\"LAST_COPY\",\"text\":\"the last ready copy of a "	\
-	"model would go\",\"detail\":\"llama3:70b\"},\"preview\":{"	\
+	"\"name\":\"LAST_COPY\",\"text\":\"a model would lose its "	\
+	"last ready replica\",\"detail\":\"llama3:70b\"},"		\
+	"\"preview\":{"							\
 	ANSWER_TARGET ",\"models\":[{\"name\":\"llama3:70b\","		\
 	"\"here\":1,\"loaded\":1,\"elsewhere\":0,\"last\":true}],"	\
 	ANSWER_CAPACITY ",\"limits\":[{\"limit\":\"last copy\","	\

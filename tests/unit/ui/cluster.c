@@ -68,12 +68,12 @@ fill_trouble(struct drover_node_row *row, int64_t now_ns)
 	if (row->state == DROVER_NODE_STATE_SUSPECT) {
 		row->state_since = now_ns - 4 * NS_PER_S;
 		row->sampled = now_ns - 7 * NS_PER_S;
-		TEXT(row->state_reason, "not heard for 2.6 s");
+		TEXT(row->state_reason, "no contact for 2.6 s");
 	} else if (row->state == DROVER_NODE_STATE_DOWN) {
 		row->state_since = now_ns - 7 * MINUTE_NS;
 		row->sampled = now_ns - 7 * MINUTE_NS - 5 * NS_PER_S;
 		TEXT(row->state_reason,
-		    "not heard for 5.0 s, nor by n2, n3");
+		    "no contact for 5.0 s, also from n2, n3");
 	} else if (row->state == DROVER_NODE_STATE_DRAIN) {
 		row->drain = DROVER_NODE_DRAIN_DONE;
 		row->drain_since = now_ns - 40 * MINUTE_NS;
@@ -261,8 +261,8 @@ add_plan(struct model *model, int64_t now_ns)
 	TEXT(plan.class, "cap.kvpressure");
 	TEXT(plan.target, "n2/ollama");
 	TEXT(plan.node, "n2");
-	TEXT(plan.reason, "cap.kvpressure of n2/ollama: stop the backend and "
-	    "start it again; it heals about 70 of 100");
+	TEXT(plan.reason, "cap.kvpressure of n2/ollama: restart the backend; "
+	    "expected success 70%%");
 	model_add(model, DROVER_TABLE_PLAN, &plan);
 	fixture_prediction(&prediction, 0, now_ns);
 	prediction.id = 77;
@@ -278,15 +278,15 @@ add_events(struct model *model, int64_t now_ns)
 		const char	*node, *kind, *object, *text;
 		int		 severity, seconds;
 	} events[] = {
-		{"n1", "node.drained", "node/n5", "nothing is in flight",
+		{"n1", "node.drained", "node/n5", "no requests in flight",
 		    DROVER_SEVERITY_INFO, 38 * 60},
 		{"n1", "node.down", "node/n4",
-		    "not heard for 5.0 s, nor by n2, n3",
+		    "no contact for 5.0 s, also from n2, n3",
 		    DROVER_SEVERITY_MAJOR, 7 * 60},
 		{"n2", "fault.open", "backend/ollama",
 		    "cap.kvpressure: the KV cache is nearly full",
 		    DROVER_SEVERITY_MAJOR, 95},
-		{"n1", "node.suspect", "node/n3", "not heard for 2.6 s",
+		{"n1", "node.suspect", "node/n3", "no contact for 2.6 s",
 		    DROVER_SEVERITY_WARNING, 4},
 	};
 	struct drover_event event;
@@ -328,6 +328,7 @@ open_empty(struct stage *stage, int width, int height, enum glyph_mode mode)
 	memset(stage, 0, sizeof(*stage));
 	model_init(&stage->model);
 	view_init(&stage->ui);
+	stage->ui.screen = SCREEN_NODES;
 	stage->ui.width = width;
 	stage->ui.height = height;
 	stage->ui.glyphs = mode;
@@ -348,10 +349,11 @@ cluster_open(struct stage *stage, int width, int height,
 		add_node(model, i, nodes[i].name, FIXTURE_NOW_NS);
 	add_members(model, FIXTURE_NOW_NS);
 	add_fault(model, 309, "node.down", "n4", "drover-node-down",
-	    "not heard for 5.0 s, nor by n2, n3",
+	    "no contact for 5.0 s, also from n2, n3",
 	    FIXTURE_NOW_NS - 7 * MINUTE_NS);
 	add_fault(model, 312, "cap.kvpressure", "n2/ollama",
-	    "drover-saturated", "97 % of the KV cache is used, 14 wait",
+	    "drover-saturated",
+	    "97 % of the KV cache is used, 14 requests waiting",
 	    FIXTURE_NOW_NS - 95 * NS_PER_S);
 	add_plan(model, FIXTURE_NOW_NS);
 	add_events(model, FIXTURE_NOW_NS);

@@ -131,7 +131,7 @@ fixture_backend(struct drover_backend_row *row, int i)
 		    "connection refused");
 	if (states[i] == DROVER_BACKEND_STATE_SILENT)
 		snprintf(row->message, sizeof(row->message),
-		    "no answer for 12 s");
+		    "no response for 12 s");
 	if (states[i] == DROVER_BACKEND_STATE_LOADING)
 		snprintf(row->message, sizeof(row->message),
 		    "loading model");
@@ -255,7 +255,7 @@ fixture_fault(struct drover_fault_row *row, int i, int64_t now_ns)
 		int		 state, severity;
 	} faults[FIXTURE_FAULTS] = {
 		{"backend.crash", "n02/ollama", "", "drover-backend-down",
-		    "nobody listens", "alice", DROVER_FAULT_STATE_OPEN,
+		    "connection refused", "alice", DROVER_FAULT_STATE_OPEN,
 		    DROVER_SEVERITY_MAJOR},
 		{"predicted.disk.full", "n03", "filesystem/models",
 		    "drover-disk-full", "94 % likely full in 40 min", "",
@@ -347,17 +347,17 @@ fixture_plan(struct drover_plan_row *row, int i, int64_t now_ns)
 		int		 state, mode, risk;
 	} plans[FIXTURE_PLANS] = {
 		{"backend.restart", "n02/ollama", "backend.crash of "
-		    "n02/ollama: stop the backend and start it again; it "
-		    "heals about 70 of 100 and costs 20 slot-seconds", "", "",
+		    "n02/ollama: restart the backend; expected success 70%, "
+		    "cost 20 slot-seconds", "", "",
 		    DROVER_PLAN_STATE_PROPOSED, DROVER_PLAN_MODE_MANUAL, 16},
-		{"disk.clean", "n03", "a disk fills up", "", "",
+		{"disk.clean", "n03", "the disk is filling up", "", "",
 		    DROVER_PLAN_STATE_PROPOSED, DROVER_PLAN_MODE_VETO, 6},
-		{"drain", "n04", "it is hot", "", "G3 pace",
+		{"drain", "n04", "the GPU is too hot", "", "G3 pace",
 		    DROVER_PLAN_STATE_APPROVED, DROVER_PLAN_MODE_TWO, 64},
-		{"backend.restart", "n05/llama", "it was stuck",
-		    "it is as it was", "", DROVER_PLAN_STATE_ROLLED_BACK,
+		{"backend.restart", "n05/llama", "the backend hung",
+		    "all steps were undone", "", DROVER_PLAN_STATE_ROLLED_BACK,
 		    DROVER_PLAN_MODE_AUTO, 16},
-		{"gpu.reset", "n\033[2J", "a\nb", "what it did could not be "
+		{"gpu.reset", "n\033[2J", "a\nb", "its steps could not be "
 		    "undone", "", DROVER_PLAN_STATE_FAILED,
 		    DROVER_PLAN_MODE_TWO, 60},
 	};
@@ -534,12 +534,12 @@ fixture_event(struct drover_event *event, int i, int64_t now_ns)
 		const char	*node, *kind, *object, *text;
 		int		 severity;
 	} events[] = {
-		{"n02", "core.start", "core", "began to publish",
+		{"n02", "core.start", "core", "started publishing",
 		    DROVER_SEVERITY_INFO},
-		{"n02", "backend.up", "backend/ollama", "answers, 0.5.4",
+		{"n02", "backend.up", "backend/ollama", "responding, 0.5.4",
 		    DROVER_SEVERITY_INFO},
 		{"n03", "memory.pressure", "memory",
-		    "tasks wait for memory 23 % of the time",
+		    "tasks stalled on memory 23 % of the time",
 		    DROVER_SEVERITY_MINOR},
 		{"n10", "backend.down", "backend/ollama",
 		    "connection refused", DROVER_SEVERITY_MAJOR},

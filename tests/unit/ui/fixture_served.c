@@ -28,12 +28,12 @@ make_route(struct drover_route_row *row, int i, int64_t now_ns)
 		    4, 4, 2, 412, 31},
 		{"llama3:70b", "ollama", "n03", "3 connections were refused",
 		    DROVER_BREAKER_OPEN, 0, 1, 0, 41, 2410, 88},
-		{"llama3:70b", "ollama", "n05", "it is tried again",
+		{"llama3:70b", "ollama", "n05", "sending a trial request",
 		    DROVER_BREAKER_HALF_OPEN, 0, 1, 1, 9, 510, 36},
 		{"nomic-embed-text:latest", "llama", "n02", "",
 		    DROVER_BREAKER_CLOSED, 0, 8, 0, 0, 12, NAN},
 		{"mistral:7b", "ollama", "\346\235\261\344\272\254-1",
-		    "its tokens take 3.4 times as long as those of others",
+		    "3.4 times slower per token than other replicas",
 		    DROVER_BREAKER_CLOSED, 1, 2, 1, 0, 1420, 140},
 	};
 
@@ -82,6 +82,9 @@ make_queue(struct drover_queue_row *row, int i, int64_t now_ns)
 	row->retries = i == 0 ? 7 : 0;
 	row->tokens = 210000;
 	row->wait_p90 = 640;
+	row->request_rate = i == 0 ? 6.6 : i == 2 ? 1.8 : 0;
+	row->token_rate = i == 0 ? 480 : i == 2 ? 120 : 0;
+	row->error_rate = i == 0 ? 0.2 : 0;
 }
 
 static void
@@ -103,22 +106,22 @@ make_request(struct drover_request_row *row, int i, int64_t now_ns)
 		int		 state, status;
 	} requests[REQUESTS] = {
 		{"/api/chat", "llama3:70b", "research", "", "",
-		    "every slot is taken", DROVER_REQUEST_STATE_WAITING, 0},
+		    "all slots are busy", DROVER_REQUEST_STATE_WAITING, 0},
 		{"/api/chat", "llama3:70b", "research", "ollama", "n02",
-		    "loaded there, 1 of 4 slots free",
+		    "model loaded, 1 of 4 slots free",
 		    DROVER_REQUEST_STATE_RUNNING, 200},
 		{"/v1/chat/completions", "mistral:7b", "shop", "ollama",
-		    "\346\235\261\344\272\254-1", "the first was not reached",
+		    "\346\235\261\344\272\254-1", "first backend unreachable",
 		    DROVER_REQUEST_STATE_RUNNING, 200},
 		{"/api/generate", "llama3:70b", "10.0.0.7", "ollama", "n02",
-		    "it knows the prompt", DROVER_REQUEST_STATE_DONE, 200},
+		    "prompt is cached", DROVER_REQUEST_STATE_DONE, 200},
 		{"/api/chat", "llama3:70b", "research", "ollama", "n05",
-		    "the caller went away", DROVER_REQUEST_STATE_CANCELLED,
+		    "client disconnected", DROVER_REQUEST_STATE_CANCELLED,
 		    200},
 		{"/api/chat", "llama3:70b", "shop", "ollama", "n03",
-		    "it broke off", DROVER_REQUEST_STATE_FAILED, 502},
+		    "response truncated", DROVER_REQUEST_STATE_FAILED, 502},
 		{"/api/embed", "nomic-embed-text", "research", "", "",
-		    "it waited for 30s", DROVER_REQUEST_STATE_REFUSED, 503},
+		    "queue timeout of 30s", DROVER_REQUEST_STATE_REFUSED, 503},
 		{"/api/\033[2J", "a\nb", "x\xffy", "", "", "\a",
 		    DROVER_REQUEST_STATE_REFUSED, 404},
 	};

@@ -96,9 +96,9 @@ exceeding_limit_requires_typing_name(void)
 	answer(ANSWER_LAST_COPY);
 	CU_ASSERT_TRUE(stage_shows(&stage, "! last copy of llama3:70b: 0 "
 	    "available, 1 required"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "! refused: 3001 the last ready "
-	    "copy"));
-	stage_type(&stage, "\rit burns\r");
+	CU_ASSERT_TRUE(stage_shows(&stage,
+	    "! refused: 3001 a model would lose"));
+	stage_type(&stage, "\roverheating\r");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_TYPED);
 	CU_ASSERT_FALSE(take());
 	stage_type(&stage, "n02\r");
@@ -384,7 +384,7 @@ unsent_command_reported_as_not_done(void)
 {
 	open_stage(80, 24);
 	send();
-	no_answer("n1:8443: nobody listens there", false);
+	no_answer("n1:8443: connection refused there", false);
 	CU_ASSERT_TRUE(stage_shows(&stage, "nothing was done"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "unknown"));
 	close_stage();

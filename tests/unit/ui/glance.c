@@ -244,7 +244,7 @@ the_plan_screen_and_the_approval_name_the_models(void)
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage, "impact: unavailable: big"));
 	stage_type(&stage, "a");
-	CU_ASSERT(stage_shows(&stage, "impact     unavailable: big"));
+	CU_ASSERT(stage_shows(&stage, "Impact     unavailable: big"));
 	stage_close(&stage);
 }
 
@@ -257,7 +257,7 @@ second_operator_sees_who_acted_first(void)
 	set_plan(500, DROVER_PLAN_STATE_RUNNING);
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage,
-	    "now        running; approved by alice 5s ago"));
+	    "Now        running; approved by alice 5s ago"));
 	stage_type(&stage, "\033a");
 	CU_ASSERT(stage_shows(&stage, "cannot approve P500: it is running; "
 	    "approved by alice 5s ago"));
@@ -315,7 +315,7 @@ keys_without_effect_not_offered(void)
 	CU_ASSERT(stage_shows(&stage, "a approve"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "\\ filter"));
 	/* No actions are offered while viewing the past. */
-	stage.ui.no_acts = "this is the past";
+	stage.ui.no_acts = "not available during replay";
 	stage_draw(&stage);
 	CU_ASSERT_FALSE(stage_shows(&stage, "a approve"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "d drain"));
@@ -346,6 +346,8 @@ status_line_shows_worst_problem(void)
 		fault->severity = DROVER_SEVERITY_CRITICAL;
 	}
 	set_plan(0, DROVER_PLAN_STATE_SUCCEEDED);
+	stage.model.table[DROVER_TABLE_QUEUE].slots = 0;
+	serving_note(&stage.model.serving, &stage.model);
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage,
 	    "!minor  gpu on n02 keeps exiting"));
@@ -369,7 +371,7 @@ status_line_shows_worst_problem(void)
 	set_plan(500, DROVER_PLAN_STATE_PROPOSED);
 	stage_draw(&stage);
 	CU_ASSERT_EQUAL(stage_row_of(&stage,
-	    "!critical  ?1 plan waiting: 4"), 0);
+	    "!critical  1 plan needs approval"), 0);
 	stage_close(&stage);
 }
 
@@ -481,7 +483,8 @@ a_filter_hides_no_tab(void)
 {
 	begin(80, 24);
 	stage_type(&stage, "\\n0\r");
-	CU_ASSERT(stage_shows(&stage, " M  ? "));
+	CU_ASSERT(stage_shows(&stage, "5 Graphs "));
+	CU_ASSERT(stage_shows(&stage, "? Help"));
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "filter \\n0"), 2);
 	stage_close(&stage);
 }
@@ -497,7 +500,7 @@ worst_fault_listed_first(void)
 	    DROVER_TABLE_FAULT, 1);
 	fault->severity = DROVER_SEVERITY_CRITICAL;
 	stage_type(&stage, "2");
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "F401"), 4);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "F401"), 5);
 	stage_close(&stage);
 }
 

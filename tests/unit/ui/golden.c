@@ -169,6 +169,13 @@ to_nodes(struct stage *stage)
 }
 
 static void
+to_overview(struct stage *stage)
+{
+	stage->ui.no_acts = NULL;
+	stage_type(stage, "O");
+}
+
+static void
 to_tree(struct stage *stage)
 {
 	stage_type(stage, "jjt jt");
@@ -357,7 +364,7 @@ to_past(struct stage *stage)
 {
 	stage->ui.past = true;
 	stage->ui.past_ns = FIXTURE_NOW_NS - 3600 * 1000000000LL;
-	stage->ui.no_acts = "this is the past";
+	stage->ui.no_acts = "not available during replay";
 	stage_type(stage, "d");
 }
 
@@ -399,8 +406,8 @@ to_waiting_for_a_host(struct stage *stage)
 	snprintf(stage->model.path, sizeof(stage->model.path),
 	    "c1.example:8443");
 	snprintf(stage->model.problem, sizeof(stage->model.problem),
-	    "nobody listens there; is api.listen set, and does droverd "
-	    "run?");
+	    "connection refused; check that droverd is running and that "
+	    "api.listen is set");
 }
 
 static void
@@ -427,7 +434,7 @@ static void
 to_typed(struct stage *stage)
 {
 	to_preview(stage);
-	stage_type(stage, "\rit burns\rn02\r");
+	stage_type(stage, "\roverheating\rn02\r");
 }
 
 static void
@@ -441,6 +448,7 @@ to_dead(struct stage *stage)
 static void
 nodes_golden(void)
 {
+	check("overview", to_overview);
 	check("nodes", to_nodes);
 	check("nodes-drained", to_nodes_drained);
 	check("tree", to_tree);

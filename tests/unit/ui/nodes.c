@@ -28,13 +28,13 @@ static void
 nodes_that_need_attention_listed_first(void)
 {
 	begin();
-	CU_ASSERT_EQUAL(stage_row_of(&stage, " n4 "), 4);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n2 "), 5);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n3 "), 6);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n5 "), 7);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n1 "), 8);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, " n4 "), 5);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n2 "), 6);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n3 "), 7);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n5 "), 8);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n1 "), 9);
 	/* The reason and the runbook are shown without a key press. */
-	CU_ASSERT(stage_shows(&stage, "down since 00:05, 7m00s: not heard"));
+	CU_ASSERT(stage_shows(&stage, "down since 00:05, 7m00s: no contact"));
 	CU_ASSERT(stage_shows(&stage, "m drover-node-down"));
 	stage_type(&stage, "m");
 	CU_ASSERT_STRING_EQUAL(stage.ui.want_page, "drover-node-down(7)");
@@ -142,6 +142,8 @@ values_that_stop_updating_marked_stale(void)
 	cluster_node(&stage, "n4")->severity = DROVER_SEVERITY_INFO;
 	cluster_node(&stage, "n2")->severity = DROVER_SEVERITY_INFO;
 	cluster_node(&stage, "n3")->state = DROVER_NODE_STATE_UP;
+	stage.model.table[DROVER_TABLE_MODEL].slots = 0;
+	serving_note(&stage.model.serving, &stage.model);
 	/* An open fault would take precedence over stale data. */
 	CU_ASSERT_FALSE(stage_shows(&stage, "\342\227\217 ok"));
 	clear_trouble();
@@ -184,7 +186,7 @@ an_event_leads_to_the_node_that_it_is_about(void)
 {
 	begin();
 	stage_type(&stage, "6jj");
-	CU_ASSERT(stage_shows(&stage, "!major    n4 node.down not heard"));
+	CU_ASSERT(stage_shows(&stage, "!major    n4 node.down no contact"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_STRING_EQUAL(stage.ui.node, "n4");
 	stage_close(&stage);

@@ -81,21 +81,21 @@ plan_visible_during_approval(void)
 	stage_type(&stage, "a");
 	for (i = 0; i < 2; i++) {
 		CU_ASSERT(stage_shows(&stage,
-		    "plan       backend.restart of n02/ollama"));
+		    "Problem    n02/ollama backend.crash: connection"));
 		CU_ASSERT(stage_shows(&stage,
-		    "why        backend.crash of n02/ollama: stop the"));
+		    "Risk       low (16 of 100)"));
 		CU_ASSERT(stage_shows(&stage,
-		    "steps      0 quarantine n02/ollama"));
+		    "Action     1. stop sending requests to n02/ollama"));
 		CU_ASSERT(stage_shows(&stage,
-		    "           1 backend.restart n02/ollama"));
+		    "           2. restart n02/ollama"));
 		CU_ASSERT(stage_shows(&stage,
-		    "rollback   3 release n02/ollama"));
+		    "Undo       R will resume sending requests to n02"));
 		flow_answered(&stage.ui, &(struct flow_answer){
 		    .number = stage.ui.flow.number, .body = WOULD_BE_DONE,
 		    .length = strlen(WOULD_BE_DONE) });
 		stage_draw(&stage);
 	}
-	CU_ASSERT(stage_shows(&stage, "would be   done"));
+	CU_ASSERT(stage_shows(&stage, "Would be   done"));
 	stage_close(&stage);
 }
 
@@ -153,7 +153,7 @@ short_screen_shows_result_first(void)
 	    .length = strlen(WOULD_BE_DONE) });
 	stage_draw(&stage);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "would be: done"), 3);
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "plan: backend.restart"), 4);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "problem: n02/ollama"), 4);
 	CU_ASSERT(stage_shows(&stage, "more lines: j"));
 	stage_close(&stage);
 }
@@ -247,7 +247,7 @@ powering_off_shows_interrupted_requests(void)
 	ui_show_plan(&stage.ui, 501);
 	stage_type(&stage, "a");
 	CU_ASSERT(stage_shows(&stage,
-	    "requests   requests running on n02 will be interrupted: 5 now"));
+	    "requests running on n02 will be interrupted: 5 now"));
 	stage_close(&stage);
 }
 

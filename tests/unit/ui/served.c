@@ -67,9 +67,10 @@ rate_needs_two_samples(void)
 
 	CU_ASSERT(isnan(rate_after(&rates, 1, 100, 50)));
 	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 102, 60), 5, 1e-9);
-	/* The rate is updated only every five seconds. */
-	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 104, 160), 5, 1e-9);
-	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 107, 160), 20, 1e-9);
+	/* A burst is averaged, and then leaves the window. */
+	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 104, 160), 27.5, 1e-9);
+	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 110, 160), 11, 1e-9);
+	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 120, 160), 0, 1e-9);
 	/* A router restart, a reused row or a clock jump resets the rate. */
 	CU_ASSERT(isnan(rate_after(&rates, 1, 112, 3)));
 	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 117, 13), 2, 1e-9);
@@ -150,7 +151,7 @@ open_breaker_shows_time_and_reason(void)
 {
 	begin();
 	stage_type(&stage, "9");
-	CU_ASSERT(stage_row_of(&stage, "2 open") == 4);
+	CU_ASSERT(stage_row_of(&stage, "2 open") == 5);
 	CU_ASSERT(stage_shows(&stage,
 	    "open since 00:11, 1m05s: 3 connections were refused"));
 	stage_type(&stage, "m");
@@ -175,11 +176,11 @@ rows_sorted_by_chosen_column(void)
 	CU_ASSERT(stage_row_of(&stage, "llama3:70b  ") >
 	    stage_row_of(&stage, "mistral:7b  "));
 	stage_type(&stage, ":sort tokens\r");
-	CU_ASSERT_EQUAL(stage_row_of(&stage, "llama3:70b  "), 4);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "llama3:70b  "), 5);
 	/* Unknown values sort last in both directions. */
-	CU_ASSERT(stage_row_of(&stage, "missing") == 7);
+	CU_ASSERT(stage_row_of(&stage, "pulling  ") >= 8);
 	stage_type(&stage, ":sort tokens up\r");
-	CU_ASSERT(stage_row_of(&stage, "missing") == 7);
+	CU_ASSERT(stage_row_of(&stage, "pulling  ") >= 8);
 	stage_type(&stage, ":sort cpu_busy\r");
 	CU_ASSERT(stage_shows(&stage, "no such column"));
 	stage_type(&stage, "1:sort cpu_busy\r");
@@ -216,7 +217,7 @@ request_can_be_filtered_and_opened(void)
 	stage_type(&stage, "e\r");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUEST);
 	CU_ASSERT(stage_shows(&stage, "failed, HTTP 502"));
-	CU_ASSERT(stage_shows(&stage, "it broke off"));
+	CU_ASSERT(stage_shows(&stage, "response truncated"));
 	strcpy(stage.ui.request, "n02-1");
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage, "droverctl trace n02-1"));

@@ -152,6 +152,7 @@ stage_open(struct stage *stage, int width, int height, enum glyph_mode mode)
 	memset(stage, 0, sizeof(*stage));
 	model_init(&stage->model);
 	view_init(&stage->ui);
+	stage->ui.screen = SCREEN_NODES;
 	stage->ui.width = width;
 	stage->ui.height = height;
 	stage->ui.glyphs = mode;

@@ -298,7 +298,8 @@ has_colour(const char *bytes, ssize_t length)
 
 	for (i = 0; i + 4 < length; i++)
 		if (memcmp(bytes + i, "\033[3", 3) == 0 &&
-		    bytes[i + 3] != '9' && bytes[i + 4] == 'm')
+		    (bytes[i + 3] == '8' ? bytes[i + 4] == ';' :
+		    bytes[i + 3] != '9' && bytes[i + 4] == 'm'))
 			return true;
 	return false;
 }

@@ -1,0 +1,62 @@
+/* The parts of the Overview screen. */
+#ifndef DROVER_UI_OVERVIEW_H
+#define DROVER_UI_OVERVIEW_H
+
+#include "draw/panel.h"
+#include "view/view.h"
+
+/* The kinds of rows.  The comments say what the index of an item refers to. */
+enum overview_kind {
+	OVERVIEW_STALE,		/* droverd is not updating the data */
+	OVERVIEW_QUORUM,	/* the quorum is lost */
+	OVERVIEW_OUTAGE,	/* a failing model in serving.models */
+	OVERVIEW_FAULT,		/* fault table */
+	OVERVIEW_NODE,		/* node table; down, but without a fault */
+	OVERVIEW_PROCESS,	/* process table */
+	OVERVIEW_PLAN,		/* plan table; its fault is not listed */
+	OVERVIEW_MODEL,		/* serving.models */
+	OVERVIEW_GPU,		/* device table */
+	OVERVIEW_HOST		/* node table; a node without a GPU */
+};
+
+/* A panel with selectable rows. */
+struct overview_list {
+	struct panel		 panel;
+	const struct item	*items;
+	int			 count;
+	int			 top;	/* first visible item */
+	int			 shown;	/* number of visible items */
+	int			 y;	/* row of the first visible item */
+	int			 lines;	/* rows per item */
+};
+
+/*
+ * The *_items() functions append their rows to the list in display order, and
+ * the *_draw() functions draw a panel with its frame.
+ */
+void	overview_attention_items(const struct model *model, const struct ui *ui,
+	    struct ui_list *list);
+void	overview_attention_draw(const struct model *model, const struct ui *ui,
+	    const struct overview_list *list, struct grid *grid);
+/* Describe a problem in one line. */
+void	overview_attention_text(const struct model *model,
+	    const struct item *item, char *text, size_t size);
+void	overview_attention_about(const struct model *model,
+	    const struct item *item, struct selection *selection);
+
+void	overview_models_items(const struct model *model, struct ui_list *list);
+void	overview_models_draw(const struct model *model,
+	    const struct overview_list *list, struct grid *grid);
+
+/* If there are more than "many" rows, the busiest are listed first. */
+void	overview_gpus_items(const struct model *model, int many,
+	    struct ui_list *list);
+/* Draw a heat map in the rows between the frame and list->y, if any. */
+void	overview_gpus_draw(const struct model *model,
+	    const struct overview_list *list, struct grid *grid);
+
+/* Draw the charts side by side in an area. */
+void	overview_charts_draw(const struct model *model, struct panel area,
+	    struct grid *grid);
+
+#endif

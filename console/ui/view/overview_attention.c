@@ -1,0 +1,439 @@
+/*
+ * The "Needs attention" panel of the Overview screen.  Each entry says what is
+ * wrong, which models are affected, and which key addresses it.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/str.h"
+#include "lib/util.h"
+#include "state/list.h"
+#include "status/backend_acts.h"
+#include "status/cluster_health.h"
+#include "status/drain.h"
+#include "status/faults.h"
+#include "status/node_health.h"
+#include "status/plans.h"
+#include "status/quorum.h"
+#include "text.h"
+#include "view/overview.h"
+
+#define TEXT_BYTES	512
+#define SEVERITY_WIDTH	11
+#define MODELS_NAMED	3	/* affected models that are listed by name */
+
+static const void *
+get_row(const struct model *model, const struct item *item)
+{
+	switch (item->kind) {
+	case OVERVIEW_OUTAGE:
+		return &model->serving.models[item->index];
+	case OVERVIEW_FAULT:
+		return model_row(model, DROVER_TABLE_FAULT, item->index);
+	case OVERVIEW_NODE:
+		return model_row(model, DROVER_TABLE_NODE, item->index);
+	case OVERVIEW_PROCESS:
+		return model_row(model, DROVER_TABLE_PROCESS, item->index);
+	default:
+		return model_row(model, DROVER_TABLE_PLAN, item->index);
+	}
+}
+
+static unsigned int
+get_severity(const struct model *model, const struct item *item)
+{
+	const void *row = get_row(model, item);
+
+	switch (item->kind) {
+	case OVERVIEW_STALE:
+	case OVERVIEW_QUORUM:
+		return DROVER_SEVERITY_CRITICAL;
+	case OVERVIEW_OUTAGE:
+		return served_severity(row);
+	case OVERVIEW_FAULT:
+		return ((const struct drover_fault_row *)row)->severity;
+	case OVERVIEW_NODE:
+		return node_health_severity(row);
+	case OVERVIEW_PROCESS:
+		return DROVER_SEVERITY_MINOR;
+	default:
+		return DROVER_SEVERITY_INFO;
+	}
+}
+
+static int
+compare_items(const void *one, const void *other, void *model)
+{
+	const struct item *a = one, *b = other;
+	int order = (int)get_severity(model, b) - (int)get_severity(model, a);
+
+	if (order == 0)
+		order = (int)a->kind - (int)b->kind;
+	if (order == 0 && a->kind == OVERVIEW_FAULT)
+		order = fault_compare(get_row(model, a), get_row(model, b));
+	return order != 0 ? order : (a->key > b->key) - (a->key < b->key);
+}
+
+/* Return true if the fault gets an entry of its own. */
+static bool
+is_listed(const struct model *model, const struct drover_fault_row *fault,
+    bool lost)
+{
+	if (fault == NULL || !fault_is_trouble(fault) ||
+	    !fault_is_confirmed(fault))
+		return false;
+	/* The entries for the quorum and for failing models say the same. */
+	if (strcmp(fault->class, "quorum.lost") == 0)
+		return !lost;
+	return strcmp(fault->class, "model.unavailable") != 0 ||
+	    model->serving.outages == 0;
+}
+
+static void
+add_item(struct ui_list *list, enum overview_kind kind, uint32_t index,
+    uint64_t identity)
+{
+	list_add(list, kind, index, identity * 16 + kind + 1);
+}
+
+static void
+add_faults(const struct model *model, bool lost, struct ui_list *list)
+{
+	const struct drover_fault_row *fault = NULL;
+	const struct drover_node_row *node = NULL;
+	struct lookup reported = {0};
+
+	(void)lookup_begin(&reported, model->table[DROVER_TABLE_FAULT].slots);
+	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
+		if (!fault_is_over(fault) &&
+		    fault->state != DROVER_FAULT_STATE_SUSPECTED &&
+		    strcmp(fault->class, "node.down") == 0)
+			lookup_put(&reported, model_node_hash(fault->node), 0);
+		if (is_listed(model, fault, lost))
+			add_item(list, OVERVIEW_FAULT, model_slot(model,
+			    DROVER_TABLE_FAULT, fault), (uint64_t)fault->id);
+	}
+	/* Without a leader, no fault is opened for a node that goes down. */
+	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
+		if (!node_health_is_up(node) &&
+		    node_health_severity(node) > DROVER_SEVERITY_INFO &&
+		    lookup_find(&reported, model_node_hash(node->name)) ==
+		    LOOKUP_NONE)
+			add_item(list, OVERVIEW_NODE, model_slot(model,
+			    DROVER_TABLE_NODE, node),
+			    model_node_hash(node->name));
+	lookup_release(&reported);
+}
+
+void
+overview_attention_items(const struct model *model, const struct ui *ui,
+    struct ui_list *list)
+{
+	const struct drover_process_row *process = NULL;
+	const struct drover_plan_row *plan = NULL;
+	const struct drover_fault_row *fault;
+	struct quorum quorum = quorum_of(model);
+	bool lost = quorum_is_lost(&quorum);
+	uint32_t i;
+
+	if (!ui->past && (cluster_is_stale(model) ||
+	    model->liveness == DROVER_WRITER_CLOSED))
+		add_item(list, OVERVIEW_STALE, 0, 0);
+	if (lost)
+		add_item(list, OVERVIEW_QUORUM, 0, 0);
+	for (i = 0; i < model->serving.count; i++)
+		if (served_severity(&model->serving.models[i]) >
+		    DROVER_SEVERITY_INFO)
+			add_item(list, OVERVIEW_OUTAGE, i,
+			    model->serving.models[i].key);
+	add_faults(model, lost, list);
+	while ((process = model_next(model, DROVER_TABLE_PROCESS,
+	    process)) != NULL)
+		if (process_is_ill(model, process))
+			add_item(list, OVERVIEW_PROCESS, model_slot(model,
+			    DROVER_TABLE_PROCESS, process), text_hash(
+			    model_node_hash(process->node), process->name));
+	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL) {
+		if (!plan_waits(plan) && plan->state !=
+		    DROVER_PLAN_STATE_APPROVED)
+			continue;
+		fault = plan_fault(model, plan);
+		if (!is_listed(model, fault, lost) ||
+		    plan_of_fault(model, fault->id) != plan)
+			add_item(list, OVERVIEW_PLAN, model_slot(model,
+			    DROVER_TABLE_PLAN, plan), (uint64_t)plan->id);
+	}
+	if (list->count > 1)
+		qsort_r(list->items, (size_t)list->count, sizeof(*list->items),
+		    compare_items, (void *)model);
+}
+
+static void
+describe_outage(const struct model *model, const struct served *served,
+    char *text, size_t size)
+{
+	const struct drover_model_row *replica = served_broken(served, model);
+	char share[FORMAT_BYTES], cause[TEXT_BYTES / 2] = "";
+
+	if (replica != NULL)
+		serving_explain(model, replica, cause, sizeof(cause));
+	format_short(share, served_error_percent(served), UNIT_percent);
+	if (served_is_unavailable(served))
+		snprintf(text, size, "%s is unavailable: %s", served->name,
+		    replica != NULL ? cause : "no backend has it");
+	else
+		snprintf(text, size, "%s fails %s of its requests%s%s",
+		    served->name, share, replica != NULL ? ": " : "", cause);
+}
+
+void
+overview_attention_text(const struct model *model, const struct item *item,
+    char *text, size_t size)
+{
+	const struct drover_process_row *process = get_row(model, item);
+	const struct drover_fault_row *fault = get_row(model, item);
+	const struct drover_node_row *node = get_row(model, item);
+	const struct drover_plan_row *plan = get_row(model, item);
+	char line[STANDING_LINE_BYTES];
+	struct quorum quorum;
+
+	switch (item->kind) {
+	case OVERVIEW_STALE:
+		str_copy(text, size,
+		    "droverd is not responding; these are its last values");
+		break;
+	case OVERVIEW_QUORUM:
+		quorum = quorum_of(model);
+		snprintf(text, size, "quorum is lost: %d of %d voters "
+		    "reachable, %d needed", quorum.reachable, quorum.voters,
+		    quorum.needed);
+		break;
+	case OVERVIEW_OUTAGE:
+		describe_outage(model, get_row(model, item), text, size);
+		break;
+	case OVERVIEW_FAULT:
+		snprintf(text, size, "%s%s%s %s: %s", fault->target,
+		    fault->device[0] != '\0' ? " " : "", fault->device,
+		    fault->class, fault->text);
+		break;
+	case OVERVIEW_NODE:
+		node_health_line(node, model->now_ns, line);
+		snprintf(text, size, "%s: %s", node->name, line);
+		break;
+	case OVERVIEW_PROCESS:
+		snprintf(text, size, "drover's %s process on %s %s",
+		    process->name, process->node, process_trouble(process));
+		break;
+	default:
+		snprintf(text, size, "%s of %s: %s", plan->strategy,
+		    plan->target, plan->reason);
+	}
+}
+
+/* Select the replica that causes an outage, so that keys act on the cause. */
+static void
+select_cause(const struct model *model, const struct served *served,
+    struct selection *selection)
+{
+	const struct drover_model_row *replica = served_broken(served, model);
+	const struct drover_plan_row *plan = NULL;
+	char target[2 * sizeof(replica->node)];
+
+	selection->page = "drover-model-unavailable";
+	snprintf(selection->graph, sizeof(selection->graph), "model/%s",
+	    served->name);
+	if (replica == NULL)
+		return;
+	selection->copy = replica;
+	selection->node = model_node(model, replica->node);
+	if (!serving_is_away(&model->serving, replica->node))
+		selection->backend = model_backend(model, replica->node,
+		    replica->backend);
+	snprintf(target, sizeof(target), "%s/%s", replica->node,
+	    replica->backend);
+	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
+		if (plan_goes_on(plan) && (strcmp(plan->target, target) == 0 ||
+		    (selection->backend == NULL &&
+		    strcmp(plan->target, replica->node) == 0)))
+			selection->waits = plan;
+}
+
+void
+overview_attention_about(const struct model *model, const struct item *item,
+    struct selection *selection)
+{
+	const struct drover_process_row *process = get_row(model, item);
+	const void *row = get_row(model, item);
+
+	selection->wrong = true;
+	if (item->kind == OVERVIEW_STALE) {
+		selection->page = "droverd(8)";
+	} else if (item->kind == OVERVIEW_QUORUM) {
+		selection->page = event_page("leader.none");
+	} else if (item->kind == OVERVIEW_OUTAGE) {
+		select_cause(model, row, selection);
+	} else if (item->kind == OVERVIEW_FAULT) {
+		view_fault_about(model, row, selection);
+	} else if (item->kind == OVERVIEW_NODE) {
+		selection->node = row;
+		selection->page = event_page("node.down");
+	} else if (item->kind == OVERVIEW_PROCESS) {
+		selection->node = model_node(model, process->node);
+	} else {
+		selection->plan = row;
+	}
+}
+
+/* Name the models on the selected node or backend, unavailable ones first. */
+static void
+describe_affected(const struct model *model, const struct selection *about,
+    char text[TEXT_BYTES])
+{
+	const struct drover_model_row *row = NULL;
+	const struct served *served, *named[MODELS_NAMED];
+	int count = 0, length = 0, pass, i;
+
+	for (pass = 0; pass < 2; pass++)
+		while ((row = model_next(model, DROVER_TABLE_MODEL,
+		    row)) != NULL) {
+			if (strcmp(row->node, about->node->name) != 0 ||
+			    (about->backend != NULL &&
+			    strcmp(row->backend, about->backend->name) != 0))
+				continue;
+			served = serving_find(&model->serving, row->name);
+			for (i = 0; i < MIN(count, MODELS_NAMED) &&
+			    named[i] != served; i++)
+				;
+			if (served == NULL || i < MIN(count, MODELS_NAMED) ||
+			    served_is_unavailable(served) != (pass == 0))
+				continue;
+			if (count++ < MODELS_NAMED)
+				named[i] = served;
+		}
+	for (i = 0; i < MIN(count, MODELS_NAMED); i++)
+		length += snprintf(text + length, TEXT_BYTES - (size_t)length,
+		    "%s %s (%d/%d ready)", i == 0 ? "affects" : ",",
+		    named[i]->name, named[i]->ready, named[i]->expected);
+	if (count > MODELS_NAMED)
+		snprintf(text + length, TEXT_BYTES - (size_t)length,
+		    " and %d more", count - MODELS_NAMED);
+}
+
+static void
+describe_impact(const struct model *model, const struct item *item,
+    const struct selection *about, char text[TEXT_BYTES])
+{
+	const struct served *served = get_row(model, item);
+	char share[FORMAT_BYTES], rate[FORMAT_BYTES];
+
+	text[0] = '\0';
+	if (item->kind == OVERVIEW_QUORUM) {
+		str_copy(text, TEXT_BYTES,
+		    "no repairs or drains until a majority is back");
+	} else if (item->kind == OVERVIEW_OUTAGE) {
+		format_short(share, served_error_percent(served), UNIT_percent);
+		format_short(rate, served->requests, UNIT_per_s);
+		if (served->errors > 0)
+			snprintf(text, TEXT_BYTES, "%s of %s req/s fail", share,
+			    rate);
+		else if (served->waiting > 0)
+			snprintf(text, TEXT_BYTES, "queued requests: %.0f",
+			    served->waiting);
+		else
+			str_copy(text, TEXT_BYTES, "no request has failed in "
+			    "the last 10 s");
+	} else if (about->node != NULL && item->kind != OVERVIEW_PROCESS) {
+		describe_affected(model, about, text);
+	}
+}
+
+/*
+ * Return the key that addresses a problem, and describe what it does.  During
+ * replay, only keys that do not change the cluster are offered.
+ */
+static enum key
+choose_key(const struct model *model, const struct ui *ui,
+    const struct selection *about, char text[TEXT_BYTES])
+{
+	const struct drover_plan_row *plan = about->plan != NULL ? about->plan :
+	    about->waits;
+	bool acts = ui->no_acts == NULL || ui->plain;
+	char phrase[TEXT_BYTES / 2];
+
+	if (acts && plan != NULL && plan_takes(plan, "APPROVE")) {
+		snprintf(text, TEXT_BYTES, "approve P%lld %s",
+		    (long long)plan->id, plan->strategy);
+		return KEY_APPROVE;
+	}
+	if (plan != NULL && (plan_goes_on(plan) || plan->kept)) {
+		plan_phrase(plan, model->now_ns, phrase, sizeof(phrase));
+		snprintf(text, TEXT_BYTES, "P%lld %s", (long long)plan->id,
+		    phrase);
+		return KEY_ENTER;
+	}
+	if (acts && about->copy != NULL && about->node != NULL &&
+	    drain_state(about->node) == DROVER_NODE_STATE_DRAIN) {
+		snprintf(text, TEXT_BYTES, "undrain %s", about->node->name);
+		return KEY_UNDRAIN;
+	}
+	if (acts && backend_restarts(about->backend) &&
+	    about->backend->state == DROVER_BACKEND_STATE_DOWN) {
+		snprintf(text, TEXT_BYTES, "start %s", about->backend->name);
+		return KEY_START;
+	}
+	str_copy(text, TEXT_BYTES, about->page[0] != '\0' ? "runbook" : "show");
+	return about->page[0] != '\0' ? KEY_MANUAL : KEY_ENTER;
+}
+
+static void
+draw_entry(const struct model *model, const struct ui *ui,
+    const struct overview_list *list, const struct item *item,
+    struct grid *grid, int y)
+{
+	char problem[TEXT_BYTES], impact[TEXT_BYTES], action[TEXT_BYTES];
+	struct sign sign = sign_severity(get_severity(model, item));
+	int end = list->panel.width - 2, last = y + list->lines - 1;
+	int x = 2 + SEVERITY_WIDTH, width, key_x;
+	struct selection about = {.page = ""};
+	const char *key;
+
+	overview_attention_text(model, item, problem, sizeof(problem));
+	overview_attention_about(model, item, &about);
+	describe_impact(model, item, &about, impact);
+	key = keys[choose_key(model, ui, &about, action)].keys;
+	width = MIN(text_columns(action, false), impact[0] == '\0' &&
+	    last > y ? end - x - 6 : end * 2 / 5);
+	key_x = end - width - 1 - (int)strlen(key);
+	if (item->kind == OVERVIEW_PLAN)
+		sign = (struct sign){"plan", GLYPH_UNKNOWN, ROLE_NOTICE};
+	sign_draw(sign, grid, y, 2, SEVERITY_WIDTH);
+	grid_text(grid, last, key_x, end - key_x,
+	    item == list_here(&ui->list[SCREEN_OVERVIEW]) ? ROLE_KEY : ROLE_DIM,
+	    key);
+	grid_text(grid, last, end - width, width, ROLE_TEXT, action);
+	width = grid_text(grid, y, x, (last > y ? end : key_x - 2) - x,
+	    ROLE_STRONG, problem);
+	if (last == y)
+		x += width + 2;
+	grid_text(grid, last, x, key_x - 2 - x, ROLE_TEXT, impact);
+}
+
+void
+overview_attention_draw(const struct model *model, const struct ui *ui,
+    const struct overview_list *list, struct grid *grid)
+{
+	int i;
+
+	panel_frame(grid, list->panel, list->count == 0 ? ROLE_RULE :
+	    get_severity(model, list->items) >= DROVER_SEVERITY_MAJOR ?
+	    ROLE_MAJOR : ROLE_NOTICE, "Needs attention");
+	if (list->count == 0)
+		sign_draw((struct sign){ui->filter[ui->screen][0] != '\0' ?
+		    "no matches; Esc clears the filter" :
+		    quorum_none(model, "nothing"), GLYPH_GOOD, ROLE_GOOD}, grid,
+		    list->y, 2, list->panel.width - 4);
+	for (i = 0; i < list->shown; i++)
+		draw_entry(model, ui, list, &list->items[list->top + i], grid,
+		    list->y + i * list->lines);
+}

@@ -1,0 +1,135 @@
+/* The charts of the Overview screen, which show how clients are served. */
+#include <math.h>
+#include <stdio.h>
+
+#include "lib/util.h"
+#include "view/overview.h"
+
+#define MINUTE_STEPS	6
+#define TWO_ROWS_LEAST	16	/* height needed for a second row of charts */
+
+struct chart {
+	const char	*title;
+	const double	*values;
+	/* Smaller values to fill instead, making "values" a line, or NULL. */
+	const double	*front;
+	enum unit	 unit;
+	enum role	 role;
+	/* Lowest top of the scale, so that noise does not look dramatic. */
+	double		 least;
+	char		 now[2][2 * FORMAT_BYTES];
+};
+
+/* Return the number of steps in the shortest window that holds all the data. */
+static int
+fit_window(const double *requests)
+{
+	int steps = RECENT_STEPS;
+
+	while (steps > 0 && isnan(requests[RECENT_STEPS - steps]))
+		steps--;
+	if (steps > 5 * MINUTE_STEPS)
+		return steps > 10 * MINUTE_STEPS ? RECENT_STEPS :
+		    10 * MINUTE_STEPS;
+	return (steps > 2 * MINUTE_STEPS ? 5 : 2) * MINUTE_STEPS;
+}
+
+/* Round the peak up to a round number. */
+static double
+find_top(const double *values, int steps, double least)
+{
+	double power, top = least;
+	int i;
+
+	for (i = 0; i < steps; i++)
+		top = fmax(top, values[i]);
+	power = pow(10, floor(log10(top)));
+	return ceil(top / power) * power;
+}
+
+static void
+draw_chart(const struct chart *chart, int steps, struct panel panel,
+    struct grid *grid)
+{
+	const double *values = chart->values + RECENT_STEPS - steps;
+	double top = find_top(values, steps, chart->least);
+	int x = panel_frame(grid, panel, chart->role, chart->title);
+	char text[2 * FORMAT_BYTES], number[FORMAT_BYTES];
+
+	x = panel_label(grid, panel, panel.y, x, chart->role, chart->now[0]);
+	panel_label(grid, panel, panel.y, x - 1, chart->front != NULL ?
+	    ROLE_CURVE_1 : ROLE_TEXT, chart->now[1]);
+	panel_chart(grid, panel, values, steps, top, chart->front == NULL,
+	    chart->role);
+	if (chart->front != NULL)
+		panel_chart(grid, panel, chart->front + RECENT_STEPS - steps,
+		    steps, top, true, ROLE_CURVE_1);
+	snprintf(text, sizeof(text), "%d min", steps / MINUTE_STEPS);
+	panel_label(grid, panel, panel.y + panel.height - 1, panel.x + 1,
+	    ROLE_DIM, text);
+	format_short(number, top, chart->unit);
+	snprintf(text, sizeof(text), "0 to %s", number);
+	panel_footer(grid, panel, ROLE_DIM, text);
+}
+
+static void
+set_now(struct chart *chart, int i, const char *before, double value,
+    enum unit unit, const char *after)
+{
+	char number[FORMAT_BYTES];
+
+	format_short(number, value, unit);
+	snprintf(chart->now[i], sizeof(chart->now[i]), "%s%s%s", before, number,
+	    after);
+}
+
+void
+overview_charts_draw(const struct model *model, struct panel area,
+    struct grid *grid)
+{
+	const struct served *total = &model->serving.total;
+	const double (*recent)[RECENT_STEPS] = model->recent.value;
+	double share[RECENT_STEPS];
+	struct chart charts[] = {
+		{"Throughput", recent[TRAFFIC_tokens], NULL, UNIT_count,
+		    ROLE_CURVE_4, 10, {""}},
+		{"First token", recent[TRAFFIC_ttft_p95],
+		    recent[TRAFFIC_ttft_p50], UNIT_ms, ROLE_CURVE_3, 100, {""}},
+		{"Errors", share, NULL, UNIT_percent, total->errors > 0 ?
+		    ROLE_MAJOR : ROLE_DIM, 10, {""}},
+		{"Requests", recent[TRAFFIC_requests], NULL, UNIT_count,
+		    ROLE_TREND, 1, {""}},
+		{"Queued", recent[TRAFFIC_waiting], NULL, UNIT_count,
+		    ROLE_NOTICE, 5, {""}},
+	};
+	int steps = fit_window(recent[TRAFFIC_requests]), i, across, column;
+	int upper = area.height < TWO_ROWS_LEAST ? area.height :
+	    area.height * 5 / 8;
+	struct panel panel;
+
+	for (i = 0; i < RECENT_STEPS; i++) {
+		share[i] = error_percent(recent[TRAFFIC_errors][i],
+		    recent[TRAFFIC_requests][i]);
+		if (share[i] > 0)
+			charts[2].role = ROLE_MAJOR;
+	}
+	set_now(&charts[0], 0, "", total->tokens, UNIT_per_s, " tok/s");
+	set_now(&charts[1], 0, "p95 ", model->recent.now[TRAFFIC_ttft_p95],
+	    UNIT_ms, "");
+	set_now(&charts[1], 1, " p50 ", model->recent.now[TRAFFIC_ttft_p50],
+	    UNIT_ms, "");
+	set_now(&charts[2], 0, "", served_error_percent(total), UNIT_percent,
+	    "");
+	set_now(&charts[2], 1, " queued ", total->waiting, UNIT_count, "");
+	set_now(&charts[3], 0, "", total->requests, UNIT_per_s, " req/s");
+	set_now(&charts[4], 0, "", total->waiting, UNIT_count, "");
+	for (i = 0; i < (upper < area.height ? 5 : 3); i++) {
+		across = i < 3 ? 3 : 2;
+		column = i % 3;
+		panel.x = area.width * column / across;
+		panel.width = area.width * (column + 1) / across - panel.x;
+		panel.y = area.y + (i < 3 ? 0 : upper);
+		panel.height = i < 3 ? upper : area.height - upper;
+		draw_chart(&charts[i], steps, panel, grid);
+	}
+}

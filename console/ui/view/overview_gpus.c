@@ -1,0 +1,223 @@
+/*
+ * The GPU panel of the Overview screen.  A node without a GPU shows its CPU and
+ * main memory instead.
+ */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/util.h"
+#include "state/list.h"
+#include "text.h"
+#include "view/overview.h"
+
+#define NAME_MOST	18
+#define LABEL_WIDTH	17
+#define SIZES_WIDTH	13
+#define FULL_PERCENT	95
+#define HOT_CELSIUS	83	/* where most GPUs start to throttle */
+
+/* The figures of a GPU, or of a node that has none. */
+struct meters {
+	const char	*node;
+	const char	*device;	/* "/0", or "" for a node */
+	const char	*label;
+	double		 busy, share, used, size, temperature;
+	bool		 lost;
+};
+
+static struct meters
+get_meters(const struct model *model, const struct item *item)
+{
+	const struct drover_device_row *gpu;
+	const struct drover_node_row *node;
+
+	if (item->kind == OVERVIEW_GPU) {
+		gpu = model_row(model, DROVER_TABLE_DEVICE, item->index);
+		return (struct meters){gpu->node, strchrnul(gpu->name, '/'),
+		    gpu->label, gpu->busy, gpu->used_share, gpu->used,
+		    gpu->size, gpu->temperature, gpu->lost > 0 ||
+		    serving_is_away(&model->serving, gpu->node)};
+	}
+	node = model_row(model, DROVER_TABLE_NODE, item->index);
+	return (struct meters){node->name, "", "CPU", node->cpu_busy,
+	    node->memory_used, node->memory_total - node->memory_available,
+	    node->memory_total, node->temperature_max,
+	    node->state == DROVER_NODE_STATE_DOWN};
+}
+
+struct sorting {
+	const struct model	*model;
+	bool			 by_load;
+};
+
+/* Rank coarsely, so that rows do not swap places with every sample. */
+static int
+rank_meters(const struct meters *meters, bool by_load)
+{
+	if (meters->lost || !by_load)
+		return 100 * meters->lost;
+	return 20 * (meters->temperature >= HOT_CELSIUS) +
+	    (meters->busy > 0 ? (int)fmin(meters->busy, 100) / 10 : 0);
+}
+
+static int
+compare_meters(const void *one, const void *other, void *context)
+{
+	const struct sorting *by = context;
+	struct meters a = get_meters(by->model, one);
+	struct meters b = get_meters(by->model, other);
+	int order = rank_meters(&b, by->by_load) - rank_meters(&a, by->by_load);
+
+	if (order == 0)
+		order = strverscmp(a.node, b.node);
+	return order != 0 ? order : strverscmp(a.device, b.device);
+}
+
+void
+overview_gpus_items(const struct model *model, int many, struct ui_list *list)
+{
+	const struct drover_device_row *gpu = NULL;
+	const struct drover_node_row *node = NULL;
+	struct lookup equipped = {0};
+	int first = list->count;
+	uint64_t key;
+
+	(void)lookup_begin(&equipped, model->table[DROVER_TABLE_DEVICE].slots);
+	while ((gpu = model_next(model, DROVER_TABLE_DEVICE, gpu)) != NULL) {
+		if (gpu->kind != DROVER_DEVICE_KIND_GPU)
+			continue;
+		key = model_node_hash(gpu->node);
+		lookup_put(&equipped, key, 0);
+		list_add(list, OVERVIEW_GPU, model_slot(model,
+		    DROVER_TABLE_DEVICE, gpu), text_hash(key, gpu->name));
+	}
+	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+		key = model_node_hash(node->name);
+		if (lookup_find(&equipped, key) == LOOKUP_NONE)
+			list_add(list, OVERVIEW_HOST, model_slot(model,
+			    DROVER_TABLE_NODE, node), text_hash(key, "/cpu"));
+	}
+	lookup_release(&equipped);
+	if (list->count > first)
+		qsort_r(list->items + first, (size_t)(list->count - first),
+		    sizeof(*list->items), compare_meters,
+		    &(struct sorting){model, list->count - first > many});
+}
+
+/*
+ * Draw one cell for each GPU, in list order.  If there are too many, a cell
+ * shows the first, and thus the worst, of a group.
+ */
+static void
+draw_heat_map(const struct model *model, const struct overview_list *list,
+    int rows, struct grid *grid)
+{
+	static const struct sign levels[] = {{"", GLYPH_PART_LEFT, ROLE_DIM},
+		{"", GLYPH_PART_UNDER_WAY, ROLE_CURVE_4},
+		{"", GLYPH_PART_DONE, ROLE_CURVE_4},
+		{"", GLYPH_ALARM, ROLE_WARNING}, {"", GLYPH_BAD, ROLE_MAJOR}};
+	int width = list->panel.width - 4, i, level;
+	int group = (list->count - 1) / (rows * width) + 1;
+	struct meters meters;
+
+	for (i = 0; i * group < list->count; i++) {
+		meters = get_meters(model, &list->items[(size_t)i * group]);
+		level = meters.lost ? 4 : meters.temperature >= HOT_CELSIUS ?
+		    3 : (meters.busy >= 10) + (meters.busy >= 70);
+		grid_glyph(grid, list->panel.y + 1 + i / width,
+		    list->panel.x + 2 + i % width, levels[level].role,
+		    levels[level].glyph);
+	}
+}
+
+static int
+draw_value(struct grid *grid, int y, int x, double value, enum unit unit,
+    enum role role)
+{
+	char text[FORMAT_BYTES];
+
+	format_short(text, round(value), unit);
+	if (unit == UNIT_percent && value >= 0 && value < 10)
+		snprintf(text, sizeof(text), "%.0f%%", value);
+	grid_right(grid, y, x, 4, isnan(value) ? ROLE_DIM : role, text);
+	return x + 5;
+}
+
+/* The widths of the columns.  Optional ones are 0 if they do not fit. */
+struct meter_widths {
+	int	name, label, bar, sizes, temperature;
+};
+
+static void
+draw_row(const struct meters *meters, struct meter_widths width,
+    struct grid *grid, int y, int x)
+{
+	char text[160], used[FORMAT_BYTES], size[FORMAT_BYTES];
+
+	snprintf(text, sizeof(text), "%s%s", meters->node, meters->device);
+	grid_text(grid, y, x, width.name - 1, meters->lost ? ROLE_MAJOR :
+	    ROLE_NAME, text);
+	x += width.name;
+	grid_text(grid, y, x, width.label - 1, ROLE_DIM, meters->label);
+	x += width.label;
+	if (meters->lost) {
+		sign_draw((struct sign){"no data", GLYPH_BAD, ROLE_MAJOR}, grid,
+		    y, x, 10);
+		return;
+	}
+	panel_meter(grid, y, x, width.bar, meters->busy, ROLE_CURVE_4);
+	x = draw_value(grid, y, x + width.bar, meters->busy, UNIT_percent,
+	    ROLE_TEXT);
+	panel_meter(grid, y, x, width.bar, meters->share,
+	    meters->share >= FULL_PERCENT ? ROLE_NOTICE : ROLE_TREND);
+	x = draw_value(grid, y, x + width.bar, meters->share, UNIT_percent,
+	    ROLE_TEXT);
+	format_short(used, meters->used, UNIT_bytes);
+	format_short(size, meters->size, UNIT_bytes);
+	snprintf(text, sizeof(text), "%s/%s", used, size);
+	if (width.sizes > 0 && meters->size > 0)
+		grid_right(grid, y, x, width.sizes - 1, ROLE_DIM, text);
+	if (width.temperature > 0)
+		draw_value(grid, y, x + width.sizes, meters->temperature,
+		    UNIT_celsius, meters->temperature >= HOT_CELSIUS ?
+		    ROLE_WARNING : ROLE_TEXT);
+}
+
+void
+overview_gpus_draw(const struct model *model, const struct overview_list *list,
+    struct grid *grid)
+{
+	int room = list->panel.width - 3, x = list->panel.x + 2, i, gpus = 0;
+	struct meter_widths width = {0};
+	struct meters meters;
+
+	for (i = 0; i < list->count; i++) {
+		meters = get_meters(model, &list->items[i]);
+		gpus += list->items[i].kind == OVERVIEW_GPU;
+		width.name = MAX(width.name, 1 + text_columns(meters.node,
+		    false) + (int)strlen(meters.device));
+		if (!isnan(meters.temperature))
+			width.temperature = 5;
+	}
+	panel_frame(grid, list->panel, ROLE_RULE, gpus > 0 ? "GPUs" : "Nodes");
+	if (list->y > list->panel.y + 2)
+		draw_heat_map(model, list, list->y - list->panel.y - 2, grid);
+	width.name = MIN(width.name, MIN(NAME_MOST, room / 3));
+	room -= width.name + width.temperature + 10;
+	width.label = gpus > 0 && room >= LABEL_WIDTH + 16 ? LABEL_WIDTH : 0;
+	room -= width.label;
+	width.sizes = room >= SIZES_WIDTH + 20 ? SIZES_WIDTH : 0;
+	width.bar = MAX(room - width.sizes, 0) / 2;
+	i = x + width.name + width.label;
+	grid_text(grid, list->y - 1, i, 4, ROLE_HEAD, gpus > 0 ? "BUSY" :
+	    "CPU");
+	grid_text(grid, list->y - 1, i + width.bar + 5, 6, ROLE_HEAD, "MEMORY");
+	grid_text(grid, list->y - 1, i + 2 * width.bar + 10 + width.sizes,
+	    width.temperature, ROLE_HEAD, "TEMP");
+	for (i = 0; i < list->shown; i++) {
+		meters = get_meters(model, &list->items[list->top + i]);
+		draw_row(&meters, width, grid, list->y + i, x);
+	}
+}

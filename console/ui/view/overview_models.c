@@ -1,0 +1,288 @@
+/* The Models panel of the Overview screen: a grid of models by nodes. */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/str.h"
+#include "lib/util.h"
+#include "state/list.h"
+#include "status/node_health.h"
+#include "text.h"
+#include "view/overview.h"
+#include "view/route_sheet.h"
+
+#define NODES_MOST	48	/* with more nodes, replicas are counted */
+#define NODE_LEAST	3	/* limits of the width of a node's column */
+#define NODE_MOST	14
+#define NAME_LEAST	13
+#define NAME_MOST	36
+#define FIGURE_WIDTH	7
+
+static const struct sign signs[REPLICA_STATES] = {
+	[REPLICA_LOADED] = {"loaded", GLYPH_GOOD, ROLE_GOOD},
+	[REPLICA_STORED] = {"on disk", GLYPH_IDLE, ROLE_TEXT},
+	[REPLICA_LOADING] = {"loading", GLYPH_BUSY, ROLE_NOTICE},
+	[REPLICA_PULLING] = {"pulling", GLYPH_DOWNLOAD, ROLE_TREND},
+	[REPLICA_DRAINED] = {"drained", GLYPH_AWAY, ROLE_NOTICE},
+	[REPLICA_FAILING] = {"failing", GLYPH_BAD, ROLE_MAJOR},
+};
+
+/* The figures to the right of the grid, most important first. */
+enum figure { FIGURE_READY, FIGURE_WANTED, FIGURE_TOKENS, FIGURE_ERRORS,
+	FIGURE_REQUESTS, FIGURE_WAITING, FIGURE_TTFT, FIGURES };
+static const char *const figure_titles[FIGURES] = {"READY", "WANT", "TOK/S",
+	"FAIL", "REQ/S", "QUEUE", "P95"};
+
+struct model_grid {
+	const struct drover_node_row	*nodes[NODES_MOST];
+	int				 count;	/* 0 if they do not fit */
+	int				 x;
+	int				 step;	/* width of a column */
+	int				 end;
+};
+
+static int
+compare_models(const void *one, const void *other, void *models)
+{
+	const struct served *a = (struct served *)models +
+	    ((const struct item *)one)->index;
+	const struct served *b = (struct served *)models +
+	    ((const struct item *)other)->index;
+	int order = (int)served_severity(b) - (int)served_severity(a);
+
+	if (order == 0)
+		order = b->used - a->used;
+	return order != 0 ? order : strcmp(a->name, b->name);
+}
+
+void
+overview_models_items(const struct model *model, struct ui_list *list)
+{
+	const struct served *served = model->serving.models;
+	int first = list->count;
+	uint32_t i;
+
+	for (i = 0; i < model->serving.count; i++, served++)
+		if (!served_is_missing(served) ||
+		    served_severity(served) > DROVER_SEVERITY_INFO)
+			list_add(list, OVERVIEW_MODEL, i, served->key);
+	if (list->count > first)
+		qsort_r(list->items + first, (size_t)(list->count - first),
+		    sizeof(*list->items), compare_models,
+		    model->serving.models);
+}
+
+/* Return a model's name without the default tag. */
+static const char *
+shorten_name(const struct served *served, char text[sizeof(served->name)])
+{
+	str_copy(text, strlen(served->name) + 1 - (str_has_suffix(served->name,
+	    ":latest") ? strlen(":latest") : 0), served->name);
+	return text;
+}
+
+/* Sort the nodes into columns, and return the width of the longest name. */
+static int
+collect_nodes(const struct model *model, struct model_grid *columns)
+{
+	const struct drover_node_row *node = NULL;
+	int i, longest = 0;
+
+	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+		if (columns->count == NODES_MOST)
+			return columns->count = 0;
+		for (i = columns->count++; i > 0 && strverscmp(node->name,
+		    columns->nodes[i - 1]->name) < 0; i--)
+			columns->nodes[i] = columns->nodes[i - 1];
+		columns->nodes[i] = node;
+		longest = MAX(longest, text_columns(node->name, false));
+	}
+	return longest;
+}
+
+/* Draw the end of a name that is too long, because that is what differs. */
+static void
+draw_node_name(const struct drover_node_row *node, int width,
+    struct grid *grid, int y, int x)
+{
+	const char *name = node->name;
+
+	while (text_columns(name, false) > width)
+		(void)text_next(&name);
+	grid_text(grid, y, x, width, node_health_is_up(node) ? ROLE_HEAD :
+	    ROLE_MAJOR, name);
+}
+
+/* Return the position of a model on a node, or false if it is not visible. */
+static bool
+locate_cell(const struct model *model, const struct overview_list *list,
+    const struct model_grid *columns, const char *name, const char *node,
+    int *y, int *x)
+{
+	const struct served *served = serving_find(&model->serving, name);
+	int row = 0, column = 0;
+
+	while (row < list->shown && served !=
+	    &model->serving.models[list->items[list->top + row].index])
+		row++;
+	while (row < list->shown && column < columns->count &&
+	    strcmp(columns->nodes[column]->name, node) != 0)
+		column++;
+	*y = list->y + row;
+	*x = columns->x + column * columns->step;
+	return row < list->shown && column < columns->count;
+}
+
+static void
+draw_replicas(const struct model *model, const struct overview_list *list,
+    const struct model_grid *columns, struct grid *grid)
+{
+	const struct drover_transfer_row *transfer = NULL;
+	const struct drover_model_row *row;
+	int state, x, y;
+
+	/* Draw worse states last, for nodes with several replicas. */
+	for (state = 0; state < REPLICA_STATES; state++)
+		for (row = NULL; (row = model_next(model, DROVER_TABLE_MODEL,
+		    row)) != NULL;)
+			if ((int)serving_replica(model, row) == state &&
+			    locate_cell(model, list, columns, row->name,
+			    row->node, &y, &x))
+				grid_glyph(grid, y, x, signs[state].role,
+				    signs[state].glyph);
+	while ((transfer = model_next(model, DROVER_TABLE_TRANSFER,
+	    transfer)) != NULL) {
+		if (!serving_is_pulling(&model->serving, transfer) ||
+		    !locate_cell(model, list, columns, transfer->model,
+		    transfer->node, &y, &x))
+			continue;
+		grid_glyph(grid, y, x, ROLE_TREND, GLYPH_DOWNLOAD);
+		if (columns->step > 4 && transfer->size > 0)
+			grid_print(grid, y, x + 1, ROLE_TREND, "%.0f%%",
+			    fmin(99, 100 * transfer->done / transfer->size));
+	}
+}
+
+/* Count the replicas in each state, worst first, instead of listing them. */
+static void
+draw_counts(const struct served *served, const struct model_grid *columns,
+    struct grid *grid, int y)
+{
+	int state, x = columns->x;
+	char text[16];
+
+	for (state = REPLICA_STATES - 1; state >= 0; state--) {
+		if (served->replicas[state] == 0 || x + 1 + snprintf(text,
+		    sizeof(text), "%d", served->replicas[state]) > columns->end)
+			continue;
+		x += grid_glyph(grid, y, x, signs[state].role,
+		    signs[state].glyph);
+		x += 1 + grid_print(grid, y, x, signs[state].role, "%s", text);
+	}
+}
+
+static void
+draw_figure(const struct served *served, enum figure figure, struct grid *grid,
+    int y, int x)
+{
+	static const enum unit units[FIGURES] = {
+		[FIGURE_ERRORS] = UNIT_percent, [FIGURE_TTFT] = UNIT_ms};
+	const double values[FIGURES] = {0, served->wanted, served->tokens,
+		served_error_percent(served), served->requests, served->waiting,
+		served->ttft_p95};
+	struct table_cell cell = {.role = ROLE_TEXT};
+
+	cell_value(&cell, values[figure], units[figure]);
+	if (figure == FIGURE_READY)
+		cell_ready(&cell, served);
+	else if (figure == FIGURE_ERRORS && served->errors > 0)
+		cell.role = ROLE_MAJOR;
+	else if ((figure == FIGURE_WAITING && served->waiting > 0) ||
+	    (figure == FIGURE_WANTED &&
+	    served->replicas[REPLICA_LOADED] < served->wanted))
+		cell.role = ROLE_WARNING;
+	grid_right(grid, y, x, FIGURE_WIDTH, cell.role, cell.made);
+}
+
+/* Explain the symbols that are in use, worst first. */
+static void
+draw_legend(const struct model *model, struct panel panel, struct grid *grid)
+{
+	int state, x = panel.x + 1, y = panel.y + panel.height - 1;
+
+	for (state = REPLICA_STATES - 1; state >= 0; state--) {
+		if (model->serving.total.replicas[state] == 0 ||
+		    x + 12 > panel.x + panel.width)
+			continue;
+		grid_print(grid, y, x, ROLE_DIM, "   %s ", signs[state].word);
+		grid_glyph(grid, y, x + 1, signs[state].role,
+		    signs[state].glyph);
+		x += 4 + (int)strlen(signs[state].word);
+	}
+}
+
+void
+overview_models_draw(const struct model *model,
+    const struct overview_list *list, struct grid *grid)
+{
+	const struct served *served, *models = model->serving.models;
+	struct model_grid columns = {.count = 0};
+	int longest = collect_nodes(model, &columns), left = list->panel.x + 2;
+	int room = list->panel.width - 4, name = NAME_LEAST, count = 0, i, j, y;
+	int least = columns.count * NODE_LEAST;
+	enum figure figures[FIGURES];
+	char text[sizeof(served->name)];
+
+	panel_frame(grid, list->panel, ROLE_RULE, "Models");
+	if (list->count == 0) {
+		grid_text(grid, list->y - 1, left, room, ROLE_DIM,
+		    "no backend has a model yet");
+		return;
+	}
+	for (i = 0; i < list->count; i++)
+		name = MAX(name, 1 + text_columns(shorten_name(
+		    &models[list->items[i].index], text), false));
+	name = MIN(name, MAX(NAME_LEAST, MIN(NAME_MOST, room / 3)));
+	if (least == 0 || name + least + FIGURE_WIDTH > room) {
+		columns.count = 0;
+		least = MIN(room / 4, 20);
+	}
+	room -= name;
+	for (i = 0; i < FIGURES && room - FIGURE_WIDTH >= least; i++) {
+		if (i == FIGURE_WANTED && !(model->serving.total.wanted > 0))
+			continue;
+		figures[count++] = (enum figure)i;
+		room -= FIGURE_WIDTH;
+	}
+	columns.x = left + name;
+	columns.end = columns.x + room;
+	columns.step = MIN(room / MAX(columns.count, 1),
+	    MIN(MAX(longest + 2, 6), NODE_MOST));
+	for (j = 0; j < columns.count; j++)
+		draw_node_name(columns.nodes[j], columns.step - 1, grid,
+		    list->y - 1, columns.x + j * columns.step);
+	if (columns.count == 0)
+		grid_text(grid, list->y - 1, columns.x, room, ROLE_HEAD,
+		    "REPLICAS");
+	for (j = 0; j < count; j++)
+		grid_right(grid, list->y - 1, columns.end + j * FIGURE_WIDTH,
+		    FIGURE_WIDTH, ROLE_HEAD, figure_titles[figures[j]]);
+	for (i = 0, y = list->y; i < list->shown; i++, y++) {
+		served = &models[list->items[list->top + i].index];
+		grid_text(grid, y, left, name - 1, served_severity(served) >=
+		    DROVER_SEVERITY_MAJOR ? ROLE_MAJOR : ROLE_NAME,
+		    shorten_name(served, text));
+		for (j = 0; j < columns.count; j++)
+			grid_glyph(grid, y, columns.x + j * columns.step,
+			    ROLE_DIM, GLYPH_INFO);
+		if (columns.count == 0)
+			draw_counts(served, &columns, grid, y);
+		for (j = 0; j < count; j++)
+			draw_figure(served, figures[j], grid, y,
+			    columns.end + j * FIGURE_WIDTH);
+	}
+	if (columns.count > 0)
+		draw_replicas(model, list, &columns, grid);
+	draw_legend(model, list->panel, grid);
+}

@@ -1,0 +1,478 @@
+/*
+ * Check that the first screen alone says what is wrong, who is affected and
+ * which key to press, at both 80x24 and 200x50.
+ */
+#include <locale.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "asked.h"
+#include "draw/plain.h"
+#include "fixture.h"
+#include "input/act.h"
+#include "lib/util.h"
+#include "tests/unit/suite.h"
+
+#define TEXT(field, ...)	snprintf(field, sizeof(field), __VA_ARGS__)
+#define SEE(text)		CU_ASSERT(is_shown(text))
+#define ROW(table, TABLE, slot)	((struct drover_##table##_row *)	\
+	model_row(&stage.model, DROVER_TABLE_##TABLE, slot))
+/* mistral:7b is only on n3.  This is the slot of its replica and its route. */
+#define MISTRAL			3
+#define N3			2
+
+static bool
+is_shown(const char *text)
+{
+	if (stage_shows(&stage, text))
+		return true;
+	fprintf(stderr, "missing: %s\n", text);
+	plain_write(&stage.grid, stderr);
+	return false;
+}
+
+static void
+add_replica(const char *name, int node)
+{
+	struct drover_model_row replica = {.backend = "ollama",
+		.state = DROVER_MODEL_STATE_LOADED};
+	struct drover_route_row route = {.backend = "ollama", .limit = 4,
+		.health = DROVER_HEALTH_OK};
+
+	TEXT(replica.name, "%s", name);
+	TEXT(replica.node, "n%d", node);
+	TEXT(route.model, "%s", name);
+	TEXT(route.node, "n%d", node);
+	model_add(&stage.model, DROVER_TABLE_MODEL, &replica);
+	model_add(&stage.model, DROVER_TABLE_ROUTE, &route);
+}
+
+static void
+add_node(int number, int voters)
+{
+	struct drover_node_row node;
+	struct drover_backend_row backend;
+	struct drover_device_row gpu;
+	struct drover_member_row member;
+
+	fixture_node(&node, 0, FIXTURE_NOW_NS);
+	fixture_backend(&backend, 0);
+	fixture_device(&gpu, 0);
+	fixture_member(&member);
+	TEXT(node.name, "n%d", number);
+	TEXT(node.launchers, "other=x ollama=ollama.service");
+	TEXT(backend.node, "n%d", number);
+	TEXT(gpu.node, "n%d", number);
+	TEXT(member.name, "n%d", number);
+	TEXT(member.leader, "n1");
+	node.here = number == 1;
+	backend.repair = DROVER_REPAIR_UNIT;
+	gpu.busy = number * 37 % 100;
+	member.voters = voters;
+	member.role = number == 1 ? DROVER_MEMBER_ROLE_LEADER :
+	    DROVER_MEMBER_ROLE_FOLLOWS;
+	model_add(&stage.model, DROVER_TABLE_NODE, &node);
+	model_add(&stage.model, DROVER_TABLE_BACKEND, &backend);
+	model_add(&stage.model, DROVER_TABLE_DEVICE, &gpu);
+	if (number <= voters)
+		model_add(&stage.model, DROVER_TABLE_MEMBER, &member);
+	add_replica("llama3:70b", number);
+}
+
+static void
+add_queue(const char *name, double requests, double tokens)
+{
+	struct drover_queue_row queue = {.node = "n1", .requests = 1000,
+		.request_rate = requests, .token_rate = tokens,
+		.ttft_samples = 20, .ttft_min = 100, .ttft_p50 = 240,
+		.ttft_p75 = 400, .ttft_p95 = 900, .ttft_max = 1000};
+
+	TEXT(queue.model, "%s", name);
+	model_add(&stage.model, DROVER_TABLE_QUEUE, &queue);
+}
+
+static void
+refresh(void)
+{
+	model_note(&stage.model);
+	/* The user has seen the new rows before pressing a key. */
+	stage.ui.list[stage.ui.screen].chosen = true;
+	stage_draw(&stage);
+}
+
+static void
+open_cluster(int nodes, bool large)
+{
+	int i;
+
+	setlocale(LC_CTYPE, "C.UTF-8");
+	memset(&stage, 0, sizeof(stage));
+	body = NULL;
+	model_init(&stage.model);
+	view_init(&stage.ui);
+	stage.ui.width = large ? 200 : 80;
+	stage.ui.height = large ? 50 : 24;
+	stage.ui.glyphs = GLYPH_MODE_BRAILLE;
+	stage.ui.no_acts = NULL;
+	stage.model.attached = true;
+	stage.model.liveness = DROVER_WRITER_ALIVE;
+	stage.model.now_ns = stage.model.heartbeat_ns = FIXTURE_NOW_NS;
+	for (i = 1; i <= nodes; i++)
+		add_node(i, MIN(nodes, 3));
+	add_replica("mistral:7b", MIN(nodes, 3));
+	add_queue("llama3:70b", 6, 410);
+	add_queue("mistral:7b", 2, 70);
+	refresh();
+}
+
+/* Run a check on a healthy cluster at both sizes. */
+static void
+at_both_sizes(int nodes, void (*check)(void))
+{
+	int large;
+
+	for (large = 0; large < 2; large++) {
+		open_cluster(nodes, large);
+		check();
+		close_stage();
+	}
+}
+
+#define CASE(name, nodes)						\
+	static void name##_check(void);					\
+	static void name(void) { at_both_sizes(nodes, name##_check); }	\
+	static void name##_check(void)
+
+static void
+fail_mistral(void)
+{
+	ROW(queue, QUEUE, 1)->error_rate = 2;
+	ROW(queue, QUEUE, 1)->token_rate = 0;
+}
+
+/* Open a fault on n3, and propose a plan for it if strategy is not NULL. */
+static void
+add_fault(const char *class, const char *target, const char *text,
+    const char *strategy)
+{
+	struct drover_fault_row fault = {.id = 11, .node = "n3",
+		.state = DROVER_FAULT_STATE_OPEN, .page = "drover-runbook",
+		.severity = DROVER_SEVERITY_MAJOR};
+	struct drover_plan_row plan = {.id = 12, .fault = 11, .node = "n3",
+		.state = DROVER_PLAN_STATE_PROPOSED, .risk = 16,
+		.approvals_needed = 1, .slots_before = -1, .hash = "abc",
+		.guards = "all pass", .impact = "unavailable: mistral:7b"};
+	struct drover_step_row step = {.plan = 12};
+
+	TEXT(fault.class, "%s", class);
+	TEXT(fault.target, "%s", target);
+	TEXT(fault.text, "%s", text);
+	model_add(&stage.model, DROVER_TABLE_FAULT, &fault);
+	if (strategy == NULL)
+		return;
+	TEXT(plan.class, "%s", class);
+	TEXT(plan.target, "%s", target);
+	TEXT(plan.strategy, "%s", strategy);
+	TEXT(step.operation, "%s", strategy);
+	TEXT(step.target, "%s", target);
+	model_add(&stage.model, DROVER_TABLE_PLAN, &plan);
+	model_add(&stage.model, DROVER_TABLE_STEP, &step);
+}
+
+static void
+check_healthy(void)
+{
+	SEE("● ok");
+	SEE("Throughput 480 tok/s");
+	SEE("errors 0%");
+	SEE("● nothing");
+	SEE("mistral:7b");
+	SEE("O Overview");
+	SEE("3 Predictions");
+	SEE("8 Consensus");
+	SEE("? Help");
+}
+
+CASE(one_node, 1)
+{
+	check_healthy();
+	SEE("backends 1/1 up");
+	SEE("n1/0");
+	SEE("37%");
+}
+
+CASE(many_nodes, 500)
+{
+	check_healthy();
+	SEE("●500");
+	SEE("of 500");
+	SEE("██████████");
+	ROW(node, NODE, 416)->state = DROVER_NODE_STATE_DOWN;
+	ROW(device, DEVICE, 299)->temperature = 91;
+	refresh();
+	SEE("n417: down");
+	SEE("499/500");
+	SEE("✗1 ●499");
+	SEE(stage.ui.width > 80 ? "✗!██" : "✗███");
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "n417/0") + 1,
+	    stage_row_of(&stage, "n300/0"));
+	stage_key(&stage, KEY_CODE_END);
+	SEE("-500 of 500");
+}
+
+CASE(killed_server, 3)
+{
+	ROW(backend, BACKEND, N3)->state = DROVER_BACKEND_STATE_DOWN;
+	fail_mistral();
+	refresh();
+	SEE("r start ollama");
+	add_fault("backend.crash", "n3/ollama", "connection refused",
+	    "backend.restart");
+	refresh();
+	SEE("!critical  1 plan needs approval");
+	SEE("errors 25%  backends 2/3 up");
+	SEE("mistral:7b is unavailable: n3/ollama is down");
+	SEE("100% of 2 req/s fail");
+	SEE("connection refused");
+	SEE("a approve P12 backend.restart");
+	stage_type(&stage, "a");
+	SEE("Approve plan P12?");
+}
+
+CASE(hung_server, 3)
+{
+	ROW(route, ROUTE, MISTRAL)->health = DROVER_HEALTH_HUNG;
+	ROW(queue, QUEUE, 1)->waiting = 14;
+	add_fault("backend.stuck", "n3/ollama", "no output for 31 s",
+	    "backend.restart");
+	refresh();
+	SEE("!critical");
+	SEE("mistral:7b is unavailable: n3/ollama is hung");
+	SEE("queued requests: 14");
+	SEE("no output for 31 s");
+	SEE("affects mistral:7b (0/1 ready)");
+	SEE("a approve P12");
+}
+
+CASE(drained_last_replica, 3)
+{
+	ROW(node, NODE, N3)->drain = DROVER_NODE_DRAIN_DONE;
+	refresh();
+	SEE("△warning  mistral:7b is unavailable");
+	fail_mistral();
+	refresh();
+	SEE("!critical  mistral:7b is unavailable");
+	SEE("mistral:7b is unavailable: n3 is drained");
+	SEE("u undrain n3");
+	stage_type(&stage, "9");
+	SEE("✗ drained");
+	SEE(" 0/1 ");
+	stage_type(&stage, "Ou");
+	SEE("undrain n3");
+	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_UNDRAIN);
+}
+
+CASE(full_disk, 3)
+{
+	add_fault("disk.full", "n3", "/models has 0.4% free", "disk.clean");
+	refresh();
+	SEE("!major");
+	SEE("n3 disk.full: /models has 0.4% free");
+	SEE("affects llama3:70b (3/3 ready)");
+	SEE("a approve P12 disk.clean");
+	SEE("errors 0%");
+}
+
+CASE(lost_node, 3)
+{
+	ROW(node, NODE, N3)->state = DROVER_NODE_STATE_DOWN;
+	add_fault("node.down", "n3", "no contact for 65 s", NULL);
+	fail_mistral();
+	refresh();
+	SEE("backends 2/3 up");
+	SEE("mistral:7b is unavailable: n3 is down");
+	SEE("no contact for 65 s");
+	SEE("affects mistral:7b (0/1 ready)");
+	SEE("m runbook");
+	SEE("✗ no data");
+	CU_ASSERT_FALSE(stage_shows(&stage, "n3: down"));
+	/* No screen can show the node's last values. */
+	CU_ASSERT(isnan(ROW(device, DEVICE, N3)->busy));
+	CU_ASSERT(isnan(ROW(backend, BACKEND, N3)->tokens));
+	CU_ASSERT(isnan(ROW(route, ROUTE, N3)->limit));
+	CU_ASSERT_FALSE(isnan(ROW(device, DEVICE, 0)->busy));
+}
+
+CASE(lost_quorum, 3)
+{
+	ROW(node, NODE, 1)->state = DROVER_NODE_STATE_DOWN;
+	ROW(node, NODE, N3)->state = DROVER_NODE_STATE_DOWN;
+	ROW(member, MEMBER, 0)->role = DROVER_MEMBER_ROLE_CANDIDATE;
+	ROW(member, MEMBER, 0)->leader[0] = '\0';
+	fail_mistral();
+	refresh();
+	SEE("!critical");
+	SEE("backends 1/3 up");
+	SEE("quorum is lost: 1 of 3 voters reachable, 2 needed");
+	SEE("no repairs or drains");
+	SEE("mistral:7b is unavailable: n3 is down");
+	SEE("m runbook");
+	stage_type(&stage, "m");
+	CU_ASSERT_STRING_EQUAL(stage.ui.want_page, "drover-quorum-lost(7)");
+}
+
+CASE(client_mistakes_are_not_errors, 3)
+{
+	add_queue("lama3", 5, 0);
+	ROW(queue, QUEUE, 2)->refused = 50;
+	refresh();
+	check_healthy();
+	CU_ASSERT_FALSE(stage_shows(&stage, " lama3"));
+}
+
+CASE(older_router_has_an_error_rate, 3)
+{
+	struct drover_queue_row *queue = ROW(queue, QUEUE, 0);
+
+	queue->errors = queue->request_rate = queue->error_rate = NAN;
+	queue->requests += 60;
+	queue->refused += 30;
+	stage.model.now_ns += 10 * NS_PER_S;
+	refresh();
+	SEE("llama3:70b fails 50% of its requests");
+}
+
+CASE(silent_daemon, 3)
+{
+	stage.model.liveness = DROVER_WRITER_DEAD;
+	refresh();
+	SEE("droverd is not responding");
+}
+
+CASE(wanted_replicas_and_transfers, 3)
+{
+	struct drover_transfer_row transfer = {.node = "n1", .size = 100,
+		.model = "mistral:7b", .done = 63};
+
+	ROW(route, ROUTE, MISTRAL)->wanted = 2;
+	model_add(&stage.model, DROVER_TABLE_TRANSFER, &transfer);
+	refresh();
+	SEE("WANT");
+	SEE("1/1      2");
+	SEE(stage.ui.width > 80 ? "mistral:7b   ↓63%" : "mistral:7b   ↓");
+}
+
+CASE(keys_and_clicks_act_on_the_row, 3)
+{
+	struct selection here;
+
+	stage_type(&stage, "j");
+	view_selection(&stage.ui, &stage.model, &here);
+	CU_ASSERT_STRING_EQUAL(here.graph, "model/mistral:7b");
+	stage_type(&stage, "\r");
+	CU_ASSERT_STRING_EQUAL(stage.ui.served, "mistral:7b");
+	stage_type(&stage, "\033");
+	act_key(&stage.ui, &stage.model, KEY_CODE_CLICK,
+	    stage_row_of(&stage, "n2/0"), stage.ui.width - 5);
+	stage_draw(&stage);
+	view_selection(&stage.ui, &stage.model, &here);
+	CU_ASSERT_STRING_EQUAL(here.graph, "gpu/0");
+	stage_type(&stage, "d");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.title, "drain n2");
+	stage_type(&stage, "\033");
+	act_key(&stage.ui, &stage.model, KEY_CODE_CLICK,
+	    stage_row_of(&stage, "6 Events"), 3);
+	CU_ASSERT_EQUAL(stage.ui.screen, stage.ui.width > 80 ? SCREEN_OVERVIEW :
+	    SCREEN_EVENTS);
+}
+
+CASE(charts_leave_gaps, 3)
+{
+	int i, y, width = stage.ui.width / 3;
+
+	for (i = 0; i < RECENT_STEPS; i++) {
+		stage.model.recent.value[TRAFFIC_requests][i] = 8;
+		stage.model.recent.value[TRAFFIC_tokens][i] =
+		    i > 30 && i < 60 ? NAN : 480;
+	}
+	stage_draw(&stage);
+	y = stage_row_of(&stage, "15 min") - 1;
+	CU_ASSERT_FATAL(y > 0);
+	CU_ASSERT_EQUAL(stage.grid.cells[y * stage.ui.width + 2].code, 0x28ff);
+	CU_ASSERT_EQUAL(stage.grid.cells[y * stage.ui.width + width / 2].code,
+	    ' ');
+}
+
+CASE(approval_dialog, 3)
+{
+	struct drover_arm_row arm = {.class = "backend.stuck", .tried = 4,
+		.strategy = "backend.restart", .helped = 3, .duration = 6,
+		.last = FIXTURE_NOW_NS - 600 * NS_PER_S};
+
+	add_fault("backend.stuck", "n3/ollama", "no output for 31 s",
+	    "backend.restart");
+	TEXT(ROW(plan, PLAN, 0)->guards, "G11 fresh: have 31000, need 30000");
+	model_add(&stage.model, DROVER_TABLE_ARM, &arm);
+	refresh();
+	stage_type(&stage, "a");
+	CU_ASSERT_FATAL(take());
+	answer("{\"reply\": {\"number\": 1003}}");
+	SEE("┌ Approve plan P12? ─");
+	SEE("│ Problem    n3/ollama backend.stuck: no output for 31 s");
+	SEE("1. restart n3/ollama: systemctl restart ollama.service");
+	SEE("Impact     unavailable: mistral:7b");
+	SEE("Risk       low (16 of 100)");
+	SEE("worked 3 of 4 times, did harm 0; last 00:02; takes 6s");
+	SEE("Blocked    waits while the evidence is 31 s old");
+	SEE("Undo       backend.restart cannot be undone");
+	SEE("Enter approve  x reject  Esc back ┘");
+	stage_type(&stage, "x");
+	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_REJECT);
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "12");
+}
+
+/* The selected row must be visible, and nothing may be drawn out of bounds. */
+static void
+every_size_shows_the_cursor(void)
+{
+	int width, height, i;
+
+	open_cluster(20, false);
+	ROW(node, NODE, N3)->state = DROVER_NODE_STATE_DOWN;
+	fail_mistral();
+	refresh();
+	for (width = UI_LEAST_WIDTH; width < 210; width += 13)
+		for (height = 7; height < 60; height += height < 24 ? 1 : 7)
+			for (i = 0; i < 3; i++) {
+				stage.ui.width = width;
+				stage.ui.height = height;
+				stage_draw(&stage);
+				stage_key(&stage, i == 0 ? KEY_CODE_HOME :
+				    i == 1 ? KEY_CODE_PAGE_DOWN : KEY_CODE_END);
+				CU_ASSERT_FATAL(is_shown("│▸"));
+			}
+	close_stage();
+}
+
+static const struct suite_test tests[] = {
+	{"one node", one_node},
+	{"500 nodes", many_nodes},
+	{"a killed server", killed_server},
+	{"a hung server", hung_server},
+	{"a drained last replica", drained_last_replica},
+	{"a full disk", full_disk},
+	{"a lost node", lost_node},
+	{"lost quorum", lost_quorum},
+	{"client mistakes are not errors", client_mistakes_are_not_errors},
+	{"an older router has an error rate", older_router_has_an_error_rate},
+	{"a silent daemon needs attention", silent_daemon},
+	{"wanted replicas and transfers", wanted_replicas_and_transfers},
+	{"keys and clicks act on the row", keys_and_clicks_act_on_the_row},
+	{"charts leave gaps", charts_leave_gaps},
+	{"the approval dialog", approval_dialog},
+	{"every size shows the cursor", every_size_shows_the_cursor},
+};
+
+SUITE_MAIN("ui-overview", tests)
