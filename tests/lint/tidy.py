@@ -141,6 +141,7 @@ def main(scope: str) -> int:
         print("SKIP: clang-tidy is not here")
         return 77
     options = [f"--extra-arg={word}" for word in (
+        "-Wno-unknown-warning-option",
         "-Xclang", "-analyzer-config", "-Xclang",
         f"max-nodes={ANALYZER_NODES[scope]}")]
     version = output_of("clang-tidy", "--version") + options[-1]
