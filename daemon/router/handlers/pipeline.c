@@ -62,6 +62,7 @@ pipeline_route(struct request *request)
 	if (!peer && !cors_pass(request, worker->config->router.origins))
 		return PHASE_DONE;
 	if (!is_offered(endpoint, peer)) {
+		request->endpoint = NULL;
 		response_no_endpoint(request, others);
 		return PHASE_DONE;
 	}

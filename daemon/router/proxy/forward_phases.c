@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "process/log.h"
+#include "router/engine/endpoint.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/protocol/priority.h"
@@ -152,7 +153,8 @@ submit_ticket(struct forward *forward)
 		ticket->kinds = SCHEDULE_ANY;
 	if (ticket->deadline_ms == 0)
 		ticket->deadline_ms = INT64_MAX;
-	ticket->stays = ticket->spreads ||
+	ticket->stays = ticket->spreads || (request->kind == KIND_PASS &&
+	    endpoint_is_default(request->endpoint)) ||
 	    request_header(request, CLUSTERS_HOPS_LOWER)[0] != '\0';
 	return dispatch_ask(forward);
 }
