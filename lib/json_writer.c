@@ -7,6 +7,8 @@
 #include <jansson.h>
 
 #include "lib/json_writer.h"
+#include "lib/util.h"
+#include "lib/vec.h"
 
 /* Start small, because thousands of streams each keep a buffer. */
 #define FIRST_BYTES	256
@@ -25,22 +27,12 @@ json_writer_free(struct json_writer *text)
 static bool
 grow(struct json_writer *text, size_t length)
 {
-	size_t room = text->room == 0 ? FIRST_BYTES : text->room;
-	char *more;
-
-	if (text->failed)
-		return false;
-	while (room - text->length < length)
-		room *= 2;
-	more = realloc(text->bytes, room);
-	if (more == NULL) {
+	if (!text->failed && vec_reserve(&text->bytes, &text->room,
+	    MAX(text->length + length, FIRST_BYTES)) != 0) {
 		text->failed = true;
 		text->room = text->length;
-		return false;
 	}
-	text->bytes = more;
-	text->room = room;
-	return true;
+	return !text->failed;
 }
 
 static inline bool

@@ -39,6 +39,20 @@ str_has_suffix(const char *text, const char *suffix)
 	return length >= tail && strcmp(text + length - tail, suffix) == 0;
 }
 
+/* Check whether a list of words, separated by spaces, contains a word. */
+static inline bool
+str_lists_word(const char *list, const char *word, size_t length)
+{
+	size_t own;
+
+	for (; *(list += strspn(list, " ")) != '\0'; list += own) {
+		own = strcspn(list, " ");
+		if (own == length && memcmp(list, word, length) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* Return the digit's value, or -1 if it is not a hexadecimal digit. */
 static inline int
 hex_digit(char c)

@@ -26,3 +26,14 @@ vec_grow(void *array, size_t *capacity, size_t needed, size_t size)
 	*capacity = wanted;
 	return 0;
 }
+
+void *
+vec_push(void *array, size_t *count, size_t *capacity, size_t size)
+{
+	char *elements;
+
+	if (vec_grow(array, capacity, *count + 1, size) != 0)
+		return NULL;
+	memcpy(&elements, array, sizeof(elements));
+	return memset(elements + (*count)++ * size, 0, size);
+}

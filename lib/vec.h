@@ -12,6 +12,15 @@
  */
 int	vec_grow(void *array, size_t *capacity, size_t needed, size_t size);
 
+/*
+ * Append a zeroed element and return it.  Returns NULL if out of memory, with
+ * the array unchanged.
+ */
+void	*vec_push(void *array, size_t *count, size_t *capacity, size_t size);
+
+#define vec_append(array, count, capacity) \
+	vec_push((array), (count), (capacity), sizeof((*(array))[0]))
+
 /* Call vec_grow() with the size of the array's elements. */
 #define vec_reserve(array, capacity, needed) \
 	vec_grow((array), (capacity), (needed), sizeof((*(array))[0]))

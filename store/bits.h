@@ -12,6 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
+#include "lib/vec.h"
+
 struct bits_writer {
 	unsigned char	*bytes;
 	size_t		 used;		/* complete bytes written */
@@ -33,21 +36,11 @@ struct bits_reader {
 static inline bool
 bits_room(struct bits_writer *bits, size_t more)
 {
-	unsigned char *grown;
-	size_t room = bits->room == 0 ? 4096 : bits->room;
-
-	if (bits->used + more <= bits->room)
+	if (bits->used + more <= bits->room || vec_reserve(&bits->bytes,
+	    &bits->room, MAX(bits->used + more, 4096)) == 0)
 		return true;
-	while (room < bits->used + more)
-		room *= 2;
-	grown = realloc(bits->bytes, room);
-	if (grown == NULL) {
-		bits->failed = true;
-		return false;
-	}
-	bits->bytes = grown;
-	bits->room = room;
-	return true;
+	bits->failed = true;
+	return false;
 }
 
 /* Append the low bits of value.  The width must be at most 56. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "utc.h"
 
 void
@@ -60,7 +61,7 @@ figure_short(char text[FIGURE_BYTES], const char *unit, bool counter,
 {
 	if (!isfinite(value))
 		strcpy(text, "-");
-	else if (strncmp(unit, "bytes", 5) == 0)
+	else if (str_has_prefix(unit, "bytes"))
 		format_scaled(text, value, 1024);
 	else if (strcmp(unit, "bits_per_s") == 0)
 		format_scaled(text, value, 1000);

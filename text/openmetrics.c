@@ -397,8 +397,8 @@ print_info_family(const struct table_samples *samples)
 static double
 bucket_bound(const struct drover_column *column)
 {
-	return strncmp(column->name, "le_", 3) == 0 ?
-	    strtod(column->name + 3, NULL) : INFINITY;
+	return str_has_prefix(column->name, "le_") ? strtod(column->name + 3,
+	    NULL) : INFINITY;
 }
 
 static const struct drover_column *

@@ -3,6 +3,8 @@
 #include <string.h>
 #include <wchar.h>
 
+#include "lib/hash.h"
+
 /* Return true if the character could control a terminal or disguise text. */
 static bool
 is_unsafe(uint32_t code)
@@ -142,7 +144,5 @@ text_contains(const char *text, const char *needle)
 uint64_t
 text_hash(uint64_t hash, const char *text)
 {
-	for (; *text != '\0'; text++)
-		hash = hash_add(hash, (unsigned char)*text);
-	return hash_add(hash, 0xff);
+	return hash_add(hash_string(hash, text), 0xff);
 }

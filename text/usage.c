@@ -42,7 +42,7 @@ usage_option(FILE *stream, char letter, const char *name,
 	usage_item(stream, head, help);
 }
 
-void
+static void
 usage_letters(const char *prefix, const struct option *options,
     char *letters)
 {
@@ -57,10 +57,20 @@ usage_letters(const char *prefix, const struct option *options,
 	*letters = '\0';
 }
 
-void
-usage_refuse(const char *program, int code, const char *word)
+int
+usage_getopt(const char *program, const char *prefix, int argc, char **argv,
+    const struct option *options)
 {
+	char letters[128];
+	int code;
+
+	usage_letters(prefix, options, letters);
+	opterr = 0;
+	code = getopt_long(argc, argv, letters, options, NULL);
+	if (code != '?' && code != ':')
+		return code;
 	fprintf(stderr, "%s: %s: %s; %s -h lists the options\n", program,
-	    word, code == '?' ? "no such option" :
+	    argv[optind - 1], code == '?' ? "no such option" :
 	    "option requires an argument", program);
+	return '?';
 }

@@ -11,15 +11,11 @@ void	usage_item(FILE *stream, const char *head, const char *help);
 void	usage_option(FILE *stream, char letter, const char *name,
 	    const char *argument, const char *help);
 /*
- * Build the option string for getopt_long(3): the prefix (such as "+"), then
- * ":", then the letter of each option whose val is a character.
+ * Return the next option, or -1, as getopt_long(3) does.  The option string is
+ * the prefix (such as "+") and the letter of each option whose val is a
+ * character.  An invalid option is reported, and returned as '?'.
  */
-void	usage_letters(const char *prefix, const struct option *options,
-	    char *letters);
-/*
- * Report an option that getopt_long(3) rejected. code is its return value, ':'
- * or '?', and word is the offending argument.
- */
-void	usage_refuse(const char *program, int code, const char *word);
+int	usage_getopt(const char *program, const char *prefix, int argc,
+	    char **argv, const struct option *options);
 
 #endif

@@ -3,6 +3,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "list_rows.h"
 #include "text.h"
 
@@ -15,14 +16,6 @@
 
 const char *const capacity_headings[CAPACITY_CELLS] = { "RESOURCE", "WHERE",
 	"NOW", "PEAK", "BAND", "LIMIT", "REACHED" };
-
-double
-capacity_number(const json_t *object, const char *member)
-{
-	const json_t *value = json_object_get(object, member);
-
-	return json_is_number(value) ? json_number_value(value) : NAN;
-}
 
 const char *
 capacity_span(char text[CAPACITY_CELL_BYTES], double seconds)
@@ -42,7 +35,7 @@ capacity_span(char text[CAPACITY_CELL_BYTES], double seconds)
 static bool
 member_equals(const json_t *row, const char *member, const char *word)
 {
-	const char *text = json_string_value(json_object_get(row, member));
+	const char *text = json_get_string(row, member);
 
 	return text != NULL && strcmp(text, word) == 0;
 }
@@ -51,7 +44,7 @@ static const char *
 get_text(const json_t *row, const char *member, const char *none,
     char text[CAPACITY_CELL_BYTES])
 {
-	const char *word = json_string_value(json_object_get(row, member));
+	const char *word = json_get_string(row, member);
 
 	text_clean(text, CAPACITY_CELL_BYTES, word == NULL ? none : word);
 	return text;
@@ -102,8 +95,8 @@ static const char *
 format_when(const json_t *answer, const json_t *row, const char *member,
     char text[CAPACITY_CELL_BYTES])
 {
-	double ahead_s = (capacity_number(row, member) -
-	    capacity_number(answer, "time_ns")) / 1e9;
+	double ahead_s = (json_get_number(row, member) - json_get_number(answer,
+	    "time_ns")) / 1e9;
 	char span[CAPACITY_CELL_BYTES];
 
 	if (isnan(ahead_s))
@@ -120,16 +113,16 @@ static void
 format_reached(const json_t *answer, const json_t *row,
     char text[CAPACITY_CELL_BYTES])
 {
-	double ahead_s = capacity_number(row, "ahead_seconds");
+	double ahead_s = json_get_number(row, "ahead_seconds");
 	char when[CAPACITY_CELL_BYTES];
 
 	if (format_when(answer, row, "reached", text) != NULL)
 		return;
 	if (format_when(answer, row, "earliest", when) != NULL)
 		snprintf(text, CAPACITY_CELL_BYTES, "maybe %.40s", when);
-	else if (!(ahead_s > 0) || isnan(capacity_number(row, "limit")))
+	else if (!(ahead_s > 0) || isnan(json_get_number(row, "limit")))
 		snprintf(text, CAPACITY_CELL_BYTES, "unknown");
-	else if (ahead_s < capacity_number(answer, "in_seconds"))
+	else if (ahead_s < json_get_number(answer, "in_seconds"))
 		snprintf(text, CAPACITY_CELL_BYTES, "not in %.40s",
 		    capacity_span(when, ahead_s));
 	else
@@ -144,7 +137,7 @@ capacity_is_listed(const json_t *answer, size_t index)
 	const json_t *before = index == 0 ? NULL : json_array_get(rows,
 	    index - 1);
 
-	return !isnan(capacity_number(row, "earliest")) ||
+	return !isnan(json_get_number(row, "earliest")) ||
 	    !json_is_string(json_object_get(before, "node")) ||
 	    !json_equal(json_object_get(before, "resource"),
 	    json_object_get(row, "resource"));
@@ -154,21 +147,21 @@ void
 capacity_cells(const json_t *answer, const json_t *row,
     char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES])
 {
-	double size = capacity_number(row, "size");
+	double size = json_get_number(row, "size");
 	char low[AMOUNT_BYTES], high[AMOUNT_BYTES];
 
 	format_resource(row, cells[CAPACITY_RESOURCE]);
 	get_text(row, "node", "all", cells[CAPACITY_WHERE]);
-	format_amount(row, capacity_number(row, "now"), size, true,
+	format_amount(row, json_get_number(row, "now"), size, true,
 	    cells[CAPACITY_NOW]);
-	format_amount(row, capacity_number(row, "peak"), size, true,
+	format_amount(row, json_get_number(row, "peak"), size, true,
 	    cells[CAPACITY_PEAK]);
-	format_amount(row, capacity_number(row, "limit"), size, true,
+	format_amount(row, json_get_number(row, "limit"), size, true,
 	    cells[CAPACITY_LIMIT]);
-	format_amount(row, capacity_number(row, "peak_low"), size, false, low);
-	format_amount(row, capacity_number(row, "peak_high"), size, false,
+	format_amount(row, json_get_number(row, "peak_low"), size, false, low);
+	format_amount(row, json_get_number(row, "peak_high"), size, false,
 	    high);
-	if (isnan(capacity_number(row, "peak")))
+	if (isnan(json_get_number(row, "peak")))
 		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "-");
 	else
 		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "%s-%s",
@@ -179,8 +172,8 @@ capacity_cells(const json_t *answer, const json_t *row,
 bool
 capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 {
-	double need = capacity_number(row, "need");
-	double high = fmax(need, capacity_number(row, "need_high"));
+	double need = json_get_number(row, "need");
+	double high = fmax(need, json_get_number(row, "need_high"));
 	char resource[CAPACITY_CELL_BYTES], node[CAPACITY_CELL_BYTES];
 	char some[AMOUNT_BYTES], most[AMOUNT_BYTES], more[80] = "";
 	bool one = (need > 0 ? need : high) == 1 &&
@@ -211,7 +204,7 @@ find_maximum(const json_t *answer, const char *member)
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "resources"), i, row)
-		most = fmax(most, capacity_number(row, member));
+		most = fmax(most, json_get_number(row, member));
 	return most;
 }
 
@@ -255,7 +248,7 @@ format_nodes(const json_t *answer, const char *member, char text[NAMES_BYTES])
 {
 	const json_t *names = json_object_get(json_object_get(answer, "names"),
 	    member);
-	long long count = list_number(answer, member);
+	long long count = json_get_integer(answer, member);
 	const char *name;
 	char clean[64];
 	int length = 0, i;
@@ -280,8 +273,8 @@ format_nodes(const json_t *answer, const char *member, char text[NAMES_BYTES])
 static bool
 note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 {
-	double in_s = capacity_number(answer, "in_seconds");
-	double least_s = capacity_number(answer, "least_history_seconds");
+	double in_s = json_get_number(answer, "in_seconds");
+	double least_s = json_get_number(answer, "least_history_seconds");
 	double ahead_s = find_maximum(answer, "ahead_seconds");
 	double history_s = find_maximum(answer, "history_seconds");
 	char spans[4][CAPACITY_CELL_BYTES], nodes[NAMES_BYTES];
@@ -322,9 +315,9 @@ count_unlisted(const json_t *answer)
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "resources"), i, row) {
-		count += (int)list_number(row, "nodes_reaching");
+		count += (int)json_get_integer(row, "nodes_reaching");
 		if (count > 0 && json_is_string(json_object_get(row, "node")) &&
-		    !isnan(capacity_number(row, "reached")))
+		    !isnan(json_get_number(row, "reached")))
 			count--;
 	}
 	return count;

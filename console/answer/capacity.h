@@ -19,8 +19,6 @@ enum capacity_cell { CAPACITY_RESOURCE, CAPACITY_WHERE, CAPACITY_NOW,
 	CAPACITY_CELLS };
 extern const char *const capacity_headings[CAPACITY_CELLS];
 
-/* Return a numeric member, or NaN if it is missing or not a number. */
-double	capacity_number(const json_t *object, const char *member);
 /* Format a duration as "5 h" or "3 d 4 h". Returns text. */
 const char *capacity_span(char text[CAPACITY_CELL_BYTES], double seconds);
 

@@ -6,6 +6,7 @@
 
 #include "aligned.h"
 #include "field.h"
+#include "lib/json_get.h"
 #include "list_rows.h"
 #include "show.h"
 #include "text.h"
@@ -47,17 +48,8 @@ const char *
 list_word(const json_t *object, const char *member,
     char text[LIST_WORD_BYTES])
 {
-	const char *value = json_string_value(json_object_get(object,
-	    member));
-
-	text_clean(text, LIST_WORD_BYTES, value == NULL ? "" : value);
+	text_clean(text, LIST_WORD_BYTES, json_get_text(object, member));
 	return text;
-}
-
-json_int_t
-list_number(const json_t *object, const char *member)
-{
-	return json_integer_value(json_object_get(object, member));
 }
 
 static void
@@ -119,6 +111,10 @@ list_none(const json_t *answer, const char *none)
 	    none;
 }
 
+#define LIST_MEMBER(stream, columns, answer, member, none)		\
+	LIST(stream, columns, json_object_get(answer, member),		\
+	    list_none(answer, none))
+
 void
 list_holds(FILE *stream, const json_t *answer)
 {
@@ -128,8 +124,7 @@ list_holds(FILE *stream, const json_t *answer)
 		{ "until", "until", "ns" }, { "reason", "reason", "" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "holds"),
-	    list_none(answer, "no holds"));
+	LIST_MEMBER(stream, columns, answer, "holds", "no holds");
 }
 
 void
@@ -143,8 +138,7 @@ list_predictions(FILE *stream, const json_t *answer)
 		{ "what", "text", "" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "predictions"),
-	    list_none(answer, "no predictions"));
+	LIST_MEMBER(stream, columns, answer, "predictions", "no predictions");
 }
 
 void
@@ -159,8 +153,8 @@ list_accuracy(FILE *stream, const json_t *answer)
 		{ "recall", "recall_ppm", "ppm" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "accuracy"),
-	    list_none(answer, "no prediction has an outcome yet"));
+	LIST_MEMBER(stream, columns, answer, "accuracy",
+	    "no prediction has an outcome yet");
 }
 
 void
@@ -174,8 +168,7 @@ list_plans(FILE *stream, const json_t *answer)
 		{ "why", "reason", "" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "plans"),
-	    list_none(answer, "no plans"));
+	LIST_MEMBER(stream, columns, answer, "plans", "no plans");
 }
 
 void
@@ -187,8 +180,8 @@ list_arms(FILE *stream, const json_t *answer)
 		{ "worse", "worse", "" }, { "cost", "cost_slot_s", "" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "arms"),
-	    list_none(answer, "no strategy statistics yet"));
+	LIST_MEMBER(stream, columns, answer, "arms",
+	    "no strategy statistics yet");
 }
 
 void
@@ -200,8 +193,7 @@ list_notes(FILE *stream, const json_t *answer)
 		{ "text", "text", "" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "notes"),
-	    list_none(answer, "no notes"));
+	LIST_MEMBER(stream, columns, answer, "notes", "no notes");
 }
 
 void
@@ -213,8 +205,8 @@ list_settings(FILE *stream, const json_t *answer)
 		{ "reason", "reason", "" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "settings"),
-	    list_none(answer, "no cluster-wide settings"));
+	LIST_MEMBER(stream, columns, answer, "settings",
+	    "no cluster-wide settings");
 }
 
 void
@@ -226,8 +218,8 @@ list_bars(FILE *stream, const json_t *answer)
 		{ "reason", "reason", "" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "bars"),
-	    list_none(answer, "no faults have been marked as wrong"));
+	LIST_MEMBER(stream, columns, answer, "bars",
+	    "no faults have been marked as wrong");
 }
 
 void
@@ -244,11 +236,9 @@ list_accounts(FILE *stream, const json_t *answer)
 		{ "expires", "expires_wall_ms", "ms" },
 	};
 
-	LIST(stream, accounts, json_object_get(answer, "accounts"),
-	    list_none(answer, "no accounts"));
+	LIST_MEMBER(stream, accounts, answer, "accounts", "no accounts");
 	fputc('\n', stream);
-	LIST(stream, tokens, json_object_get(answer, "tokens"),
-	    list_none(answer, "no tokens"));
+	LIST_MEMBER(stream, tokens, answer, "tokens", "no tokens");
 }
 
 void
@@ -261,8 +251,7 @@ list_aliases(FILE *stream, const json_t *answer)
 		{ "when", "wall_ms", "ms" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "aliases"),
-	    list_none(answer, "no aliases"));
+	LIST_MEMBER(stream, columns, answer, "aliases", "no aliases");
 }
 
 /* Print the keys that have a token budget, with their totals. */
@@ -282,8 +271,8 @@ list_budgets(FILE *stream, const json_t *answer)
 	json_array_foreach(json_object_get(answer, "totals"), i, row)
 		json_object_set(totals, list_word(row, "name", name), row);
 	json_array_foreach(json_object_get(answer, "keys"), i, row) {
-		if (list_number(row, "tokens_per_day") == 0 &&
-		    list_number(row, "tokens_per_month") == 0)
+		if (json_get_integer(row, "tokens_per_day") == 0 &&
+		    json_get_integer(row, "tokens_per_month") == 0)
 			continue;
 		json_object_update(row, json_object_get(totals,
 		    list_word(row, "name", name)));
@@ -318,8 +307,7 @@ list_keys(FILE *stream, const json_t *answer)
 		{ "last", "last", "ns" },
 	};
 
-	LIST(stream, keys, json_object_get(answer, "keys"),
-	    list_none(answer, "no keys"));
+	LIST_MEMBER(stream, keys, answer, "keys", "no keys");
 	list_budgets(stream, answer);
 	if (json_array_size(json_object_get(answer, "usage")) == 0)
 		return;
@@ -357,8 +345,7 @@ list_invitations(FILE *stream, const json_t *answer)
 		{ "expires", "expires_wall_ms", "ms" },
 	};
 
-	LIST(stream, columns, json_object_get(answer, "invitations"),
-	    list_none(answer, "no invitations"));
+	LIST_MEMBER(stream, columns, answer, "invitations", "no invitations");
 }
 
 void
@@ -387,9 +374,7 @@ list_moved(FILE *stream, const json_t *rows)
 static const char *
 get_text(const json_t *row, const char *member, char text[TEXT_BYTES])
 {
-	text_clean(text, TEXT_BYTES, json_string_value(json_object_get(row,
-	    member)) == NULL ? "" : json_string_value(json_object_get(row,
-	    member)));
+	text_clean(text, TEXT_BYTES, json_get_text(row, member));
 	return text;
 }
 
@@ -406,21 +391,11 @@ print_change(FILE *stream, const json_t *row)
 		    "-> ", new[0] != '\0' ? new : "none");
 }
 
-/* Used to avoid repeating a reason that already ends the new value. */
-static bool
-ends_with(const char *text, const char *end)
-{
-	size_t length = strlen(text), end_length = strlen(end);
-
-	return length >= end_length &&
-	    strcmp(text + length - end_length, end) == 0;
-}
-
 void
 list_act(FILE *stream, const json_t *row)
 {
 	static const struct list_column when = { "", "wall_ms", "ms" };
-	json_int_t reply = json_integer_value(json_object_get(row, "reply"));
+	json_int_t reply = json_get_integer(row, "reply");
 	char time[TEXT_BYTES], actor[TEXT_BYTES], verb[TEXT_BYTES];
 	char object[TEXT_BYTES], note[TEXT_BYTES], origin[TEXT_BYTES];
 	char new[TEXT_BYTES];
@@ -429,14 +404,13 @@ list_act(FILE *stream, const json_t *row)
 	get_text(row, "note", note);
 	get_text(row, "origin", origin);
 	fprintf(stream, "%" JSON_INTEGER_FORMAT " %s  %s%s%s%s %s %s",
-	    json_integer_value(json_object_get(row, "id")), time,
-	    get_text(row, "actor", actor), origin[0] != '\0' ? " (" : "",
-	    origin, origin[0] != '\0' ? ")" : "", get_text(row, "verb", verb),
-	    get_text(row, "object", object));
+	    json_get_integer(row, "id"), time, get_text(row, "actor", actor),
+	    origin[0] != '\0' ? " (" : "", origin, origin[0] != '\0' ? ")" : "",
+	    get_text(row, "verb", verb), get_text(row, "object", object));
 	print_change(stream, row);
 	if (reply >= 2000)
 		fprintf(stream, "  refused: %" JSON_INTEGER_FORMAT, reply);
-	if (note[0] != '\0' && !ends_with(get_text(row, "new", new), note))
+	if (note[0] != '\0' && !str_has_suffix(get_text(row, "new", new), note))
 		fprintf(stream, "  '%s'", note);
 	fputc('\n', stream);
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "lib/util.h"
 #include "list.h"
 #include "list_rows.h"
@@ -25,7 +26,7 @@ struct answered {
 static uint8_t
 parse_word(const json_t *fault, const char *member, const struct word *word)
 {
-	const char *text = json_string_value(json_object_get(fault, member));
+	const char *text = json_get_string(fault, member);
 
 	for (; text != NULL && word->text != NULL; word++)
 		if (strcmp(word->text, text) == 0)
@@ -43,8 +44,8 @@ read_row(struct drover_fault_row *row, const json_t *fault)
 	};
 	const json_t *priority = json_object_get(fault, "priority");
 
-	row->id = list_number(fault, "id");
-	row->cause = list_number(fault, "cause");
+	row->id = json_get_integer(fault, "id");
+	row->cause = json_get_integer(fault, "cause");
 	row->state = parse_word(fault, "state", states);
 	row->severity = parse_word(fault, "severity", severities);
 	row->priority = json_is_number(priority) ?

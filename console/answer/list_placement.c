@@ -1,6 +1,7 @@
 /* Print the desired and actual replicas of each model. */
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "list.h"
 #include "list_rows.h"
 
@@ -10,8 +11,8 @@
 static json_t *
 format_wanted(const json_t *row)
 {
-	json_int_t least = list_number(row, "least");
-	json_int_t most = list_number(row, "most");
+	json_int_t least = json_get_integer(row, "least");
+	json_int_t most = json_get_integer(row, "most");
 
 	return json_sprintf(least == most ? "%lld" : "%lld-%lld",
 	    (long long)least, (long long)most);
@@ -39,8 +40,8 @@ format_ready(const json_t *row)
 static bool
 has_too_few(const json_t *row)
 {
-	return (json_int_t)json_array_size(json_object_get(row, "ready")) <
-	    list_number(row, "least");
+	return (json_int_t)json_array_size(json_object_get(row,
+	    "ready")) < json_get_integer(row, "least");
 }
 
 static void
@@ -57,9 +58,9 @@ print_move(FILE *stream, const char *model, const json_t *move)
 		fprintf(stream, "%s will be removed from %s", model, target);
 	else
 		fprintf(stream, "%s cannot be placed", model);
-	if (list_number(move, "plan") != 0)
+	if (json_get_integer(move, "plan") != 0)
 		fprintf(stream, ", by plan %" JSON_INTEGER_FORMAT,
-		    list_number(move, "plan"));
+		    json_get_integer(move, "plan"));
 	fprintf(stream, "; %s\n", list_word(move, "text", text));
 }
 
@@ -81,7 +82,7 @@ list_placements(FILE *stream, const json_t *answer)
 		(void)json_object_set_new(row, "wanted", format_wanted(row));
 		(void)json_object_set_new(row, "ready", format_ready(row));
 		(void)json_object_set_new(row, "idle", json_integer(
-		    list_number(row, "idle_ms") / 1000));
+		    json_get_integer(row, "idle_ms") / 1000));
 	}
 	LIST(stream, columns, rows,
 	    "no placement rules; see drover-placement(7)");

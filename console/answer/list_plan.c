@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "guard_text.h"
+#include "lib/json_get.h"
 #include "list_rows.h"
 #include "text.h"
 
@@ -13,8 +14,8 @@ print_guard(FILE *stream, const json_t *plan)
 
 	if (list_word(plan, "blocked_by", guard)[0] != '\0')
 		fprintf(stream, "blocked by guard %s: %s\n", guard,
-		    guard_text(guard, list_number(plan, "blocked_have"),
-		    list_number(plan, "blocked_need"), reason));
+		    guard_text(guard, json_get_integer(plan, "blocked_have"),
+		    json_get_integer(plan, "blocked_need"), reason));
 }
 
 /* Print the risk and its factors: "risk 16 of 100 = 10 x 1.00 scope ...". */
@@ -27,12 +28,12 @@ print_risk(FILE *stream, const json_t *plan, const json_t *why)
 	size_t i;
 
 	fprintf(stream, "risk %" JSON_INTEGER_FORMAT " of 100",
-	    list_number(plan, "risk"));
+	    json_get_integer(plan, "risk"));
 	if (json_is_object(risk))
 		fprintf(stream, " = %" JSON_INTEGER_FORMAT,
-		    list_number(risk, "base"));
+		    json_get_integer(risk, "base"));
 	for (i = 0; json_is_object(risk) && i < 4; i++)
-		fprintf(stream, " x %.2f %s", (double)list_number(risk,
+		fprintf(stream, " x %.2f %s", (double)json_get_integer(risk,
 		    factors[i]) / 1000, factors[i]);
 	fputc('\n', stream);
 }
@@ -58,25 +59,27 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 
 	fprintf(stream, "%s\n\n", list_word(plan, "reason", a));
 	fprintf(stream, "plan %" JSON_INTEGER_FORMAT ": %s of %s, %s",
-	    list_number(plan, "id"), list_word(plan, "strategy", a),
+	    json_get_integer(plan, "id"), list_word(plan, "strategy", a),
 	    list_word(plan, "target", b), list_word(plan, "state", c));
 	if (list_word(plan, "end_reason", a)[0] != '\0')
 		fprintf(stream, ": %s", a);
 	/* A plan requested by an operator has its own ID as its fault ID. */
-	if (list_number(plan, "fault") == list_number(plan, "id"))
+	if (json_get_integer(plan, "fault") == json_get_integer(plan, "id"))
 		fputs("\nno associated fault; requested by ", stream);
 	else
 		fprintf(stream, "\nfor fault %" JSON_INTEGER_FORMAT ", %s; "
 		    "mode %s, policy %s; proposed by ",
-		    list_number(plan, "fault"), list_word(plan, "class", a),
-		    list_word(plan, "mode", b), list_word(plan, "policy", c));
+		    json_get_integer(plan, "fault"), list_word(plan, "class",
+		    a), list_word(plan, "mode", b), list_word(plan, "policy",
+		    c));
 	fprintf(stream, "%s\n", list_word(plan, "proposer", a));
 	print_risk(stream, plan, why);
 	fprintf(stream, "estimated cost: %" JSON_INTEGER_FORMAT
 	    " slot-seconds (request slots out of service x seconds)\n"
 	    "estimated benefit: %" JSON_INTEGER_FORMAT
 	    " slot-seconds, if it prevents a 10-minute outage\n",
-	    list_number(plan, "cost_slot_s"), list_number(plan, "gain_slot_s"));
+	    json_get_integer(plan, "cost_slot_s"), json_get_integer(plan,
+	    "gain_slot_s"));
 	list_impact(stream, answer);
 	print_guard(stream, plan);
 	fprintf(stream, "hash %s\n\n", list_word(plan, "hash", a));
@@ -108,10 +111,10 @@ add_undo_numbers(const json_t *steps)
 	size_t i;
 
 	json_array_foreach((json_t *)steps, i, step) {
-		if (list_number(step, "undo_of") <= 0)
+		if (json_get_integer(step, "undo_of") <= 0)
 			continue;
 		json_object_set_new(step, "undo",
-		    json_integer(list_number(step, "undo_of") - 1));
+		    json_integer(json_get_integer(step, "undo_of") - 1));
 		if (json_object_get(step, "state") == NULL ||
 		    strcmp(list_word(step, "state", state), "waiting") == 0)
 			json_object_set_new(step, "result",
@@ -154,7 +157,7 @@ list_plan(FILE *stream, const json_t *answer)
 		{ "note", "note", "" },
 	};
 	json_t *plan = json_array_get(json_object_get(answer, "plans"), 0);
-	const char *text = json_string_value(json_object_get(plan, "why"));
+	const char *text = json_get_string(plan, "why");
 	json_t *why = text == NULL ? NULL : json_loads(text, 0, NULL);
 
 	print_head(stream, answer, plan, why);
@@ -178,10 +181,9 @@ print_act(FILE *stream, const json_t *act)
 
 	list_word(act, "old", old);
 	fprintf(stream, "%7.1f s  %-15s %-10s %s%s%s\n",
-	    (double)list_number(act, "after_ms") / 1000,
-	    list_word(act, "verb", verb),
-	    list_word(act, "object", object), old, old[0] != '\0' ? " -> " : "",
-	    list_word(act, "new", new));
+	    (double)json_get_integer(act, "after_ms") / 1000, list_word(act,
+	    "verb", verb), list_word(act, "object", object), old,
+	    old[0] != '\0' ? " -> " : "", list_word(act, "new", new));
 }
 
 void
@@ -207,7 +209,7 @@ list_simulation(FILE *stream, const json_t *answer)
 		if (json_object_get(plan, "impact") == NULL)
 			continue;
 		fprintf(stream, "plan %" JSON_INTEGER_FORMAT " ",
-		    list_number(plan, "id"));
+		    json_get_integer(plan, "id"));
 		list_impact(stream, plan);
 	}
 	fputc('\n', stream);

@@ -32,7 +32,5 @@ const char *list_none(const json_t *answer, const char *none);
 #define LIST_WORD_BYTES		1024
 const char *list_word(const json_t *object, const char *member,
 	    char text[LIST_WORD_BYTES]);
-/* Return an integer member, or 0 if it is missing. */
-json_int_t list_number(const json_t *object, const char *member);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "field.h"
+#include "lib/json_get.h"
 #include "list_rows.h"
 #include "show.h"
 
@@ -54,7 +55,7 @@ find_newest_before(const json_t *requests, json_int_t before)
 	size_t i;
 
 	json_array_foreach(requests, i, row) {
-		started = list_number(row, "started");
+		started = json_get_integer(row, "started");
 		if (!has_value(row, "backend") || started >= before ||
 		    started <= last)
 			continue;
@@ -82,7 +83,8 @@ print_recent(FILE *stream, const json_t *requests)
 		    format_value(row, "backend", backend),
 		    format_value(row, "state", state), format_value(row, "why",
 		    why));
-		row = find_newest_before(requests, list_number(row, "started"));
+		row = find_newest_before(requests, json_get_integer(row,
+		    "started"));
 	}
 }
 
@@ -114,8 +116,8 @@ list_route(FILE *stream, const json_t *answer)
 static int
 compare_start_times(const void *one, const void *other)
 {
-	json_int_t a = list_number(*(json_t *const *)one, "started");
-	json_int_t b = list_number(*(json_t *const *)other, "started");
+	json_int_t a = json_get_integer(*(json_t *const *)one, "started");
+	json_int_t b = json_get_integer(*(json_t *const *)other, "started");
 
 	return (a > b) - (a < b);
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "list_plan.h"
 #include "list_rows.h"
 #include "text.h"
@@ -17,21 +18,21 @@ print_input(FILE *stream, const json_t *input)
 	char text[LIST_WORD_BYTES];
 
 	fprintf(stream, "fault %" JSON_INTEGER_FORMAT " of ",
-	    list_number(fault, "id"));
+	    json_get_integer(fault, "id"));
 	fprintf(stream, "%s", list_word(fault, "target", text));
 	if (list_word(fault, "device", text)[0] != '\0')
 		fprintf(stream, " %s", text);
 	fprintf(stream, ": %s\n", list_word(fault, "text", text));
 	fprintf(stream, "severity %" JSON_INTEGER_FORMAT
 	    ", confidence %.0f %%, recurred %" JSON_INTEGER_FORMAT " time%s\n",
-	    list_number(fault, "severity"),
-	    (double)list_number(fault, "confidence_ppm") / 10000,
-	    list_number(fault, "flaps"),
-	    list_number(fault, "flaps") == 1 ? "" : "s");
+	    json_get_integer(fault, "severity"),
+	    (double)json_get_integer(fault, "confidence_ppm") / 10000,
+	    json_get_integer(fault, "flaps"),
+	    json_get_integer(fault, "flaps") == 1 ? "" : "s");
 	fprintf(stream, "slots: %" JSON_INTEGER_FORMAT " on the target, %"
 	    JSON_INTEGER_FORMAT " ready, %" JSON_INTEGER_FORMAT " needed\n",
-	    list_number(slots, "target"), list_number(slots, "ready"),
-	    list_number(slots, "needed"));
+	    json_get_integer(slots, "target"), json_get_integer(slots, "ready"),
+	    json_get_integer(slots, "needed"));
 	fprintf(stream, "policy %s; earlier plans: %zu\n",
 	    list_word(policy, "name", text),
 	    json_array_size(json_object_get(rows, "plan")));
@@ -57,7 +58,7 @@ list_why(FILE *stream, const json_t *answer)
 		fputc('\n', stream);
 		list_plan_arms(stream, list);
 	}
-	if (json_is_true(json_object_get(now, "same")))
+	if (json_get_flag(now, "same"))
 		fputs("\nwith the same input, drover would now make the same "
 		    "decision\n", stream);
 	else
@@ -131,12 +132,12 @@ list_notify(FILE *stream, const json_t *answer)
 		fputs("No notification receivers are configured; see "
 		    "drover-notify(7)\n", stream);
 	json_array_foreach(list, i, row) {
-		problem = json_string_value(json_object_get(row, "problem"));
+		problem = json_get_string(row, "problem");
 		json_object_set_new(row, "state", json_string(
-		    json_is_true(json_object_get(row, "sending")) ?
+		    json_get_flag(row, "sending") ?
 		    "on its way" : problem != NULL && *problem != '\0' ?
-		    problem : json_integer_value(json_object_get(row,
-		    "last_ms")) != 0 ? "arrived" : "-"));
+		    problem : json_get_integer(row,
+		    "last_ms") != 0 ? "arrived" : "-"));
 	}
 	LIST(stream, columns, list, "");
 }

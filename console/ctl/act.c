@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "answer.h"
+#include "lib/json_get.h"
 #include "list.h"
 #include "perform.h"
 #include "refusal.h"
@@ -130,8 +131,8 @@ print_body(const struct answer *answer)
 static void
 print_config(const json_t *answer)
 {
-	const char *text = json_string_value(json_object_get(answer, "text"));
-	const char *path = json_string_value(json_object_get(answer, "path"));
+	const char *text = json_get_string(answer, "text");
+	const char *path = json_get_string(answer, "path");
 
 	fputs("# ", stdout);
 	show_text(stdout, path != NULL ? path :
@@ -142,7 +143,7 @@ print_config(const json_t *answer)
 static int
 print_setting(const struct ctl_options *options, const json_t *answer)
 {
-	const char *text = json_string_value(json_object_get(answer, "text"));
+	const char *text = json_get_string(answer, "text");
 	const char *name = options->call.arguments[0];
 	char clean[128];
 

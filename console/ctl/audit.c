@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "lib/json_get.h"
 #include "list.h"
 #include "request.h"
 
@@ -42,8 +43,8 @@ print_page(const struct ctl_options *options, const json_t *document,
 		print_entry(options, row);
 		(*left)--;
 	}
-	*before = json_integer_value(json_object_get(document,
-	    "next_before"));
+	*before = json_get_integer(document,
+	    "next_before");
 	/* next_before is 0 on the last page. */
 	if (*before <= 0 || ferror(stdout))
 		*left = 0;

@@ -3,6 +3,7 @@
 
 #include "act.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "perform.h"
 #include "request.h"
 
@@ -18,8 +19,7 @@ is_cluster_ready(const json_t *document)
 	if (!json_is_object(json_object_get(document, "state")))
 		return false;
 	json_array_foreach(json_object_get(document, "members"), i, member)
-		if (json_integer_value(json_object_get(member,
-		    "certificate")) > 0)
+		if (json_get_integer(member, "certificate") > 0)
 			return true;
 	return false;
 }

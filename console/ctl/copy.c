@@ -10,6 +10,7 @@
 #include "act.h"
 #include "config/backend_kind.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "perform.h"
 #include "request.h"
 #include "schedule/model_name.h"
@@ -57,14 +58,6 @@ fetch_rows(struct session *session, const char *target, const char *list)
 	return rows;
 }
 
-static const char *
-get_text(const json_t *row, const char *column)
-{
-	const char *text = json_string_value(json_object_get(row, column));
-
-	return text == NULL ? "" : text;
-}
-
 /*
  * Return the receiver's last row for the model. device names the column that
  * holds the model name.
@@ -77,9 +70,9 @@ find_row(const json_t *rows, const char *device, const char *model,
 	size_t i;
 
 	json_array_foreach(rows, i, row)
-		if (model_name_same(get_text(row, device), model) &&
-		    perform_names(receiver->name, get_text(row, "node"),
-		    get_text(row, "backend")))
+		if (model_name_same(json_get_text(row, device), model) &&
+		    perform_names(receiver->name, json_get_text(row, "node"),
+		    json_get_text(row, "backend")))
 			found = row;
 	return found;
 }
@@ -97,16 +90,16 @@ keep_ollama_models(json_t *models, const json_t *backends)
 	size_t i;
 
 	json_array_foreach(backends, i, row) {
-		snprintf(name, sizeof(name), "%s/%s", get_text(row, "node"),
-		    get_text(row, "name"));
-		if (!backend_traits(backend_kind_of_name(get_text(row,
+		snprintf(name, sizeof(name), "%s/%s", json_get_text(row,
+		    "node"), json_get_text(row, "name"));
+		if (!backend_traits(backend_kind_of_name(json_get_text(row,
 		    "kind")))->manages_models)
 			(void)json_object_set_new(others, name, json_true());
 	}
 	for (i = json_array_size(models); i-- > 0;) {
 		row = json_array_get(models, i);
-		snprintf(name, sizeof(name), "%s/%s", get_text(row, "node"),
-		    get_text(row, "backend"));
+		snprintf(name, sizeof(name), "%s/%s", json_get_text(row,
+		    "node"), json_get_text(row, "backend"));
 		if (json_object_get(others, name) != NULL)
 			(void)json_array_set_new(models, i, json_null());
 	}
@@ -123,9 +116,9 @@ has_plan(const json_t *plans, const char *model,
 	size_t i;
 
 	json_array_foreach(plans, i, plan) {
-		slash = strchr(get_text(plan, "target"), '/');
-		if (model_name_same(get_text(plan, "device"), model) &&
-		    perform_names(receiver->name, get_text(plan, "node"),
+		slash = strchr(json_get_text(plan, "target"), '/');
+		if (model_name_same(json_get_text(plan, "device"), model) &&
+		    perform_names(receiver->name, json_get_text(plan, "node"),
 		    slash == NULL ? NULL : slash + 1))
 			return true;
 	}
@@ -141,7 +134,8 @@ report_progress(struct copy_receiver *receiver, const json_t *transfer)
 	char text[SEEN_BYTES], name[96], message[96];
 
 	text_clean(name, sizeof(name), receiver->name);
-	text_clean(message, sizeof(message), get_text(transfer, "message"));
+	text_clean(message, sizeof(message), json_get_text(transfer,
+	    "message"));
 	if (size > 0)
 		snprintf(text, sizeof(text), "%s: %.0f%% of %.1f GB, %s", name,
 		    100 * done / size, size / 1e9, message);

@@ -4,6 +4,7 @@
 
 #include "act.h"
 #include "follow.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "request.h"
 #include "show.h"
@@ -37,8 +38,8 @@ print_lost(const struct ctl_options *options, json_int_t lost)
 static bool
 segment_changed(struct place *place, const json_t *answer)
 {
-	const char *instance = json_string_value(json_object_get(
-	    json_object_get(answer, "segment"), "instance"));
+	const char *instance = json_get_string(json_object_get(answer,
+	    "segment"), "instance");
 	bool other = instance != NULL && place->instance[0] != '\0' &&
 	    strcmp(instance, place->instance) != 0;
 
@@ -67,8 +68,7 @@ print_page(const struct ctl_options *options, const json_t *answer,
 	}
 	*count = json_array_size(events);
 	place->since = json_integer_value(next);
-	print_lost(options, json_integer_value(json_object_get(answer,
-	    "lost")));
+	print_lost(options, json_get_integer(answer, "lost"));
 	for (i = 0; i < *count; i++) {
 		if (options->json)
 			follow_print(json_array_get(events, i));

@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "lib/json_get.h"
 #include "text.h"
 
 #define WORD_BYTES	80
@@ -53,13 +54,10 @@ left_report(struct session *session, const struct ctl_options *options)
 		document = session_read(session, kinds[i].target);
 		json_array_foreach(json_object_get(document, kinds[i].list),
 		    j, row) {
-			name = json_string_value(json_object_get(row,
-			    kinds[i].name));
+			name = json_get_string(row, kinds[i].name);
 			if (name == NULL || (!is_from(name, call) &&
-			    !is_from(json_string_value(json_object_get(row,
-			    "account")), call) &&
-			    !is_from(json_string_value(json_object_get(row,
-			    "who")), call)))
+			    !is_from(json_get_string(row, "account"), call) &&
+			    !is_from(json_get_string(row, "who"), call)))
 				continue;
 			if (!told)
 				fputs("Credentials created by users of the "

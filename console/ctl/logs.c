@@ -5,6 +5,7 @@
 
 #include "act.h"
 #include "follow.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "refusal.h"
 #include "request.h"
@@ -61,8 +62,7 @@ static int
 handle_page(const struct ctl_options *options, const json_t *answer,
     struct log_place *place, size_t *count)
 {
-	const char *cursor = json_string_value(json_object_get(answer,
-	    "cursor"));
+	const char *cursor = json_get_string(answer, "cursor");
 
 	if (cursor == NULL || !json_is_array(json_object_get(answer,
 	    "lines"))) {
@@ -95,7 +95,7 @@ is_removed(struct session *session, const struct ctl_options *options,
 	char clean[80];
 
 	json_array_foreach(nodes, i, node) {
-		name = json_string_value(json_object_get(node, "name"));
+		name = json_get_string(node, "name");
 		known |= name != NULL && strlen(name) == length &&
 		    strncmp(name, asked, length) == 0;
 	}

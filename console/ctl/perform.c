@@ -10,6 +10,7 @@
 #include "answer.h"
 #include "left.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "list_plan.h"
 #include "person.h"
 #include "refusal.h"
@@ -156,8 +157,7 @@ static int
 report_unknown(const struct verb_act *performing, int status)
 {
 	const char *id = performing->whole != NULL ? performing->whole :
-	    json_string_value(json_object_get(performing->request.body,
-	    "request"));
+	    json_get_string(performing->request.body, "request");
 
 	fprintf(stderr, "droverctl: the outcome is unknown; to retry safely, "
 	    "repeat the command with --request %s\n",
@@ -289,9 +289,9 @@ find_revoke_verb(const struct verb_act *performing, const json_t *document)
 {
 	enum verb_id verb = performing->options.call.verb->id;
 
-	if (performing->id[0] == '\0' || !json_is_true(json_object_get(
-	    document, "repeated")) || !json_is_string(json_object_get(document,
-	    "id")) || json_object_get(document, "token") != NULL)
+	if (performing->id[0] == '\0' || !json_get_flag(document, "repeated") ||
+	    !json_is_string(json_object_get(document, "id")) ||
+	    json_object_get(document, "token") != NULL)
 		return VERBS;
 	return verb == VERB_CLUSTER_TOKEN ? VERB_CLUSTER_REVOKE :
 	    verb == VERB_ACCOUNT_TOKEN ? VERB_ACCOUNT_REVOKE : VERBS;
@@ -301,7 +301,7 @@ static int
 revoke_secret(const struct verb_act *performing, enum verb_id verb,
     const json_t *document)
 {
-	char *id = (char *)json_string_value(json_object_get(document, "id"));
+	char *id = (char *)json_get_string(document, "id");
 	struct verb_act revoking = { .session = performing->session,
 		.options = performing->options };
 	struct answer answer = { 0 };
@@ -401,8 +401,7 @@ static int
 confirm_preview(struct verb_act *performing, const json_t *document)
 {
 	const json_t *would = json_object_get(document, "would");
-	json_int_t number = json_integer_value(json_object_get(would,
-	    "number"));
+	json_int_t number = json_get_integer(would, "number");
 	int status = 0;
 
 	report_moves(stderr, document);
@@ -462,7 +461,7 @@ confirm_plan(struct verb_act *performing, json_t *document)
 {
 	const json_t *plan = json_array_get(json_object_get(document,
 	    "plans"), 0);
-	const char *hash = json_string_value(json_object_get(plan, "hash"));
+	const char *hash = json_get_string(plan, "hash");
 	bool shows = performing->asks && !is_preview(performing) &&
 	    !has_option(performing, VERB_OPTION_YES);
 

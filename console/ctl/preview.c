@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "effect.h"
+#include "lib/json_get.h"
 #include "list.h"
 #include "list_plan.h"
 #include "refusal.h"
@@ -16,10 +17,7 @@
 static const char *
 get_text(const json_t *object, const char *member, char text[NAME_BYTES])
 {
-	const char *value = json_string_value(json_object_get(object,
-	    member));
-
-	text_clean(text, NAME_BYTES, value == NULL ? "" : value);
+	text_clean(text, NAME_BYTES, json_get_text(object, member));
 	return text;
 }
 
@@ -37,9 +35,9 @@ format_in_flight(const json_t *target)
 	char text[48] = "unknown";
 
 	if (json_is_number(flight))
-		snprintf(text, sizeof(text), "%s%g", json_is_true(
-		    json_object_get(target, "in_flight_bound")) ?
-		    "at most " : "", json_number_value(flight));
+		snprintf(text, sizeof(text), "%s%g", json_get_flag(target,
+		    "in_flight_bound") ? "at most " : "",
+		    json_number_value(flight));
 	return json_string(text);
 }
 
@@ -48,9 +46,9 @@ format_ready(const json_t *model)
 {
 	char text[32] = "none (last replica)";
 
-	if (json_is_true(json_object_get(model, "moves")))
+	if (json_get_flag(model, "moves"))
 		snprintf(text, sizeof(text), "none (will be moved first)");
-	else if (!json_is_true(json_object_get(model, "last")))
+	else if (!json_get_flag(model, "last"))
 		snprintf(text, sizeof(text), "%g", get_number(model,
 		    "elsewhere"));
 	return json_string(text);
@@ -193,8 +191,7 @@ report_would(FILE *stream, const struct ctl_options *options,
     const json_t *answer)
 {
 	const json_t *would = json_object_get(answer, "would");
-	json_int_t number = json_integer_value(json_object_get(would,
-	    "number"));
+	json_int_t number = json_get_integer(would, "number");
 	char line[REFUSAL_BYTES];
 
 	if (refusal_status(number) == CTL_EXIT_DONE)

@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "request.h"
 #include "text.h"
 
@@ -49,8 +50,7 @@ static const struct {
 json_int_t
 refusal_number(const json_t *document)
 {
-	return json_integer_value(json_object_get(json_object_get(document,
-	    "reply"), "number"));
+	return json_get_integer(json_object_get(document, "reply"), "number");
 }
 
 int
@@ -68,9 +68,7 @@ refusal_status(json_int_t number)
 static const char *
 get_text(const json_t *object, const char *name, char text[PART_BYTES])
 {
-	const char *value = json_string_value(json_object_get(object, name));
-
-	text_clean(text, PART_BYTES, value == NULL ? "" : value);
+	text_clean(text, PART_BYTES, json_get_text(object, name));
 	return text;
 }
 
@@ -149,8 +147,7 @@ const char *
 refusal_line(const struct ctl_options *options, const json_t *reply,
     const json_t *leader, char line[REFUSAL_BYTES])
 {
-	json_int_t number = json_integer_value(json_object_get(reply,
-	    "number"));
+	json_int_t number = json_get_integer(reply, "number");
 	char name[PART_BYTES], text[PART_BYTES], detail[PART_BYTES];
 	char advice[PART_BYTES];
 

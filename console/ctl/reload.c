@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "config/idle.h"
+#include "lib/json_get.h"
 #include "report.h"
 #include "text.h"
 
@@ -11,9 +12,7 @@
 static const char *
 get_text(const json_t *object, const char *name, char text[TEXT_BYTES])
 {
-	const char *value = json_string_value(json_object_get(object, name));
-
-	text_clean(text, TEXT_BYTES, value == NULL ? "" : value);
+	text_clean(text, TEXT_BYTES, json_get_text(object, name));
 	if (text[0] == '\0')
 		strcpy(text, "''");
 	return text;
@@ -36,8 +35,7 @@ void
 report_reload(FILE *stream, const json_t *answer)
 {
 	const json_t *reply = json_object_get(answer, "reply");
-	json_int_t number = json_integer_value(json_object_get(reply,
-	    "number"));
+	json_int_t number = json_get_integer(reply, "number");
 	const json_t *changes = json_object_get(answer, "changes"), *change;
 	const json_t *confirm_by = json_object_get(answer, "confirm_by");
 	char path[TEXT_BYTES], old[TEXT_BYTES], new[TEXT_BYTES];
@@ -45,11 +43,11 @@ report_reload(FILE *stream, const json_t *answer)
 
 	json_array_foreach(changes, i, change) {
 		get_text(change, "path", path);
-		fprintf(stream, "%s: %s -> %s%s\n", path,
-		    get_text(change, "old", old), get_text(change, "new", new),
+		fprintf(stream, "%s: %s -> %s%s\n", path, get_text(change,
+		    "old", old), get_text(change, "new", new),
 		    idle_parameter(path) ? "  (" IDLE_WORDS ")" :
-		    json_is_true(json_object_get(change, "live")) ? "" :
-		    "  (requires a restart of droverd)");
+		    json_get_flag(change,
+		    "live") ? "" : "  (requires a restart of droverd)");
 	}
 	if (json_array_size(changes) == 0)
 		fputs("the file matches the active configuration\n", stream);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config/idle.h"
+#include "lib/json_get.h"
 #include "option.h"
 #include "text.h"
 
@@ -38,8 +39,7 @@ join_arguments(const struct ctl_options *options, char text[NAMES_BYTES])
 static void
 print_reason(FILE *stream, const json_t *body)
 {
-	const char *reason = json_string_value(json_object_get(body,
-	    "reason"));
+	const char *reason = json_get_string(body, "reason");
 	char text[NAMES_BYTES];
 
 	if (reason == NULL)
@@ -212,8 +212,7 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
     const json_t *answer)
 {
 	const json_t *reply = json_object_get(answer, "reply");
-	json_int_t index = json_integer_value(json_object_get(answer,
-	    "index"));
+	json_int_t index = json_get_integer(answer, "index");
 	char model[LIST_WORD_BYTES];
 
 	print_action(stream, options, index);
@@ -223,7 +222,7 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 	if (list_word(answer, "missing", model)[0] != '\0')
 		fprintf(stream, ", but no backend has %s yet", model);
 	print_reason(stream, body);
-	if (json_integer_value(json_object_get(reply, "number")) == 1001)
+	if (json_get_integer(reply, "number") == 1001)
 		fputs(", unchanged", stream);
 	/* The backend's state is only as recent as its last probe. */
 	if (index == 0 && options->call.verb->id == VERB_START)
@@ -231,7 +230,7 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 		    "shows it as down", stream);
 	if (index > 0)
 		fprintf(stream, " (entry %" JSON_INTEGER_FORMAT "%s)", index,
-		    json_is_true(json_object_get(answer, "repeated")) ?
+		    json_get_flag(answer, "repeated") ?
 		    ", already applied by an earlier request" : "");
 	fputc('\n', stream);
 }
@@ -239,13 +238,11 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 void
 report_token(const struct ctl_options *options, const json_t *answer)
 {
-	const char *token = json_string_value(json_object_get(answer,
-	    "token"));
-	const char *id = json_string_value(json_object_get(answer, "id"));
+	const char *token = json_get_string(answer, "token");
 	char name[WORD_BYTES], clean[WORD_BYTES], secret[512];
 
 	get_argument(options, 0, name);
-	text_clean(clean, sizeof(clean), id == NULL ? "" : id);
+	text_clean(clean, sizeof(clean), json_get_text(answer, "id"));
 	if (token == NULL) {
 		fprintf(stderr, "droverctl: token %s of account %s was created "
 		    "by an earlier request with this ID and cannot be shown "
@@ -267,14 +264,12 @@ report_token(const struct ctl_options *options, const json_t *answer)
 bool
 report_key(const struct ctl_options *options, const json_t *answer)
 {
-	const char *token = json_string_value(json_object_get(answer,
-	    "token"));
+	const char *token = json_get_string(answer, "token");
 	const char *overlap = options->call.options[VERB_OPTION_OVERLAP];
 	char name[WORD_BYTES], secret[512];
 
 	get_argument(options, 0, name);
-	if (token == NULL && json_is_true(json_object_get(answer,
-	    "repeated")))
+	if (token == NULL && json_get_flag(answer, "repeated"))
 		fprintf(stderr, "droverctl: a secret created by an earlier "
 		    "request with this ID cannot be shown again; if it is "
 		    "lost, run droverctl key rotate %s\n", name);

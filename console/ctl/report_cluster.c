@@ -1,6 +1,7 @@
 /* Print the results of the cluster verbs init, token and transfer. */
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "list_rows.h"
 #include "report.h"
 #include "text.h"
@@ -10,8 +11,7 @@
 void
 report_invitation(const json_t *answer)
 {
-	const char *token = json_string_value(json_object_get(answer,
-	    "token"));
+	const char *token = json_get_string(answer, "token");
 	char id[LIST_WORD_BYTES], clean[TOKEN_BYTES];
 
 	list_word(answer, "id", id);

@@ -9,6 +9,7 @@
 
 #include "act.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "perform.h"
 #include "request.h"
 #include "text.h"
@@ -77,7 +78,7 @@ state_is_known(const struct waiting *waiting)
 static bool
 column_equals(const json_t *row, const char *column, const char *word)
 {
-	const char *value = json_string_value(json_object_get(row, column));
+	const char *value = json_get_string(row, column);
 
 	return value != NULL && strcmp(value, word) == 0;
 }
@@ -102,8 +103,8 @@ add_backends(const struct waiting *waiting, const char *node, char *text,
 		length = strlen(text);
 		if (!column_equals(backend, "node", node) || !(flight > 0))
 			continue;
-		text_clean(name, sizeof(name), json_string_value(
-		    json_object_get(backend, "name")));
+		text_clean(name, sizeof(name), json_get_string(backend,
+		    "name"));
 		snprintf(text + length, size - length, "%s%s %g", before,
 		    name, flight);
 		before = ", ";
@@ -125,8 +126,8 @@ report_progress(const struct waiting *waiting, struct watched *watched,
 	length = (size_t)snprintf(text, sizeof(text), "%s: %s", clean, word);
 	if (json_is_number(flight))
 		snprintf(text + length, sizeof(text) - length,
-		    ", %s%g in flight", json_is_true(json_object_get(node,
-		    "in_flight_bound")) ? "at most " : "",
+		    ", %s%g in flight", json_get_flag(node,
+		    "in_flight_bound") ? "at most " : "",
 		    json_number_value(flight));
 	if (json_number_value(flight) > 0)
 		add_backends(waiting, watched->name, text, sizeof(text));
@@ -140,10 +141,9 @@ report_progress(const struct waiting *waiting, struct watched *watched,
 static void
 print_column(const json_t *row, const char *column, const char *before)
 {
-	const char *value = json_string_value(json_object_get(row, column));
 	char clean[NAME_BYTES];
 
-	text_clean(clean, sizeof(clean), value == NULL ? "" : value);
+	text_clean(clean, sizeof(clean), json_get_text(row, column));
 	fprintf(stderr, "%s%s", before, clean);
 }
 
@@ -172,8 +172,7 @@ static void
 update_node(const struct waiting *waiting, struct watched *watched,
     const json_t *node)
 {
-	const char *drain = json_string_value(json_object_get(node,
-	    "drain"));
+	const char *drain = json_get_string(node, "drain");
 
 	/* A droverd that has just started may not know the node yet. */
 	if (node == NULL || drain == NULL)
@@ -226,7 +225,7 @@ find_node(const json_t *nodes, const char *name)
 	size_t i;
 
 	json_array_foreach(nodes, i, node) {
-		other = json_string_value(json_object_get(node, "name"));
+		other = json_get_string(node, "name");
 		if (other != NULL && strcmp(name, other) == 0)
 			return node;
 		if (other != NULL && perform_names(name, other, NULL))

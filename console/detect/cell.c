@@ -1,4 +1,5 @@
 #include "cell.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #include <ctype.h>
@@ -174,7 +175,7 @@ parse_time_of_day(const char *text, double *seconds)
 		    (tolower((unsigned char)*text) == 'p' ? 12 : 0);
 		text += 2 + strspn(text + 2, " ");
 	}
-	if (strncmp(text, "UTC", 3) == 0 || strncmp(text, "GMT", 3) == 0)
+	if (str_has_prefix(text, "UTC") || str_has_prefix(text, "GMT"))
 		text += 3;
 	if (*text != '\0' && ((text = strptime(text, "%z", &tm)) == NULL ||
 	    *text != '\0'))

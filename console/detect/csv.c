@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
+#include "lib/vec.h"
+
 #define MARK		"\xef\xbb\xbf"
 #define CHUNK_BYTES	65536
 
@@ -42,15 +45,11 @@ char *
 csv_read(FILE *stream)
 {
 	size_t length = 0, size = 0, got;
-	char *text = NULL, *grown;
+	char *text = NULL;
 
 	do {
-		if (size - length <= CHUNK_BYTES) {
-			size = 2 * size + CHUNK_BYTES + 1;
-			if ((grown = realloc(text, size)) == NULL)
-				goto failed;
-			text = grown;
-		}
+		if (vec_reserve(&text, &size, length + CHUNK_BYTES + 1) != 0)
+			goto failed;
 		got = fread(text + length, 1, CHUNK_BYTES, stream);
 		if (ferror(stream))
 			goto failed;
@@ -64,7 +63,7 @@ csv_read(FILE *stream)
 	if (is_utf16(text, length))
 		return convert_utf16(text, length);
 	text[length] = '\0';
-	if (strncmp(text, MARK, strlen(MARK)) == 0)
+	if (str_has_prefix(text, MARK))
 		memmove(text, text + strlen(MARK), length + 1 - strlen(MARK));
 	return text;
 failed:

@@ -103,21 +103,13 @@ apply_option(struct detect_options *options, int code, const char *value)
 int
 detect_options_parse(struct detect_options *options, int argc, char **argv)
 {
-	char letters[64];
 	int code;
 
 	*options = (struct detect_options){ .bar = 1 };
-	usage_letters("", long_options, letters);
-	opterr = 0;
-	while ((code = getopt_long(argc, argv, letters, long_options,
-	    NULL)) != -1) {
-		if (code == '?' || code == ':') {
-			usage_refuse("drover-detect", code, argv[optind - 1]);
+	while ((code = usage_getopt("drover-detect", "", argc, argv,
+	    long_options)) != -1)
+		if (code == '?' || apply_option(options, code, optarg) != 0)
 			return -EINVAL;
-		}
-		if (apply_option(options, code, optarg) != 0)
-			return -EINVAL;
-	}
 	options->first = optind;
 	return 0;
 }

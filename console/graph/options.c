@@ -134,21 +134,13 @@ check_options(struct graph_options *options)
 int
 graph_options_parse(struct graph_options *options, int argc, char **argv)
 {
-	char letters[64];
 	int code;
 
 	memset(options, 0, sizeof(*options));
-	usage_letters("", long_options, letters);
-	opterr = 0;
-	while ((code = getopt_long(argc, argv, letters, long_options,
-	    NULL)) != -1) {
-		if (code == '?' || code == ':') {
-			usage_refuse("drovergraph", code, argv[optind - 1]);
+	while ((code = usage_getopt("drovergraph", "", argc, argv,
+	    long_options)) != -1)
+		if (code == '?' || apply_option(options, code, optarg) != 0)
 			return -EINVAL;
-		}
-		if (apply_option(options, code, optarg) != 0)
-			return -EINVAL;
-	}
 	options->count = argc - optind;
 	options->metrics = argv + optind;
 	return check_options(options);

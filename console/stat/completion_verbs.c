@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "completion.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 static const struct completed_verb {
@@ -196,21 +197,6 @@ verbs_find(const struct option *options)
 	    "\t\t*)\targuments+=(\"$word\") ;;\n\t\tesac\n\tdone");
 }
 
-/* Return true if name is a whole word in the space-separated list. */
-static bool
-has_word(const char *list, const char *name)
-{
-	size_t length = strlen(name);
-
-	for (; *list != '\0'; list += strspn(list, " ")) {
-		if (strcspn(list, " ") == length &&
-		    strncmp(list, name, length) == 0)
-			return true;
-		list += strcspn(list, " ");
-	}
-	return false;
-}
-
 static void
 print_option(char letter, const char *name)
 {
@@ -226,7 +212,8 @@ print_verb_options(const struct completed_verb *verb)
 
 	fputs("\t\toptions=\"$own ", stdout);
 	for (i = 0; i < VERB_OPTIONS; i++)
-		if (has_word(verb->options, verb_options[i].name))
+		if (str_lists_word(verb->options, verb_options[i].name,
+		    strlen(verb_options[i].name)))
 			print_option(verb_options[i].letter,
 			    verb_options[i].name);
 	puts("\"");
@@ -239,9 +226,9 @@ find_listing_verb(const struct completed_verb *verb)
 	const char *end = strstr(verb->pattern, "/:name");
 	size_t i, length;
 
-	if (strncmp(verb->arguments, "scope", 5) == 0 ||
-	    strncmp(verb->arguments, "object", 6) == 0 ||
-	    strcmp(verb->arguments, "[node]") == 0)
+	if (str_has_prefix(verb->arguments, "scope") ||
+	    str_has_prefix(verb->arguments, "object") || strcmp(verb->arguments,
+	    "[node]") == 0)
 		return "nodes";
 	if (end == NULL)
 		return NULL;
@@ -298,7 +285,7 @@ print_verb_arguments(const char *program, const struct completed_verb *verb)
 		    "\t\t\tcompopt -o filenames 2>/dev/null\n"
 		    "\t\t\tCOMPREPLY=($(compgen -f -- \"$cur\"))\n"
 		    "\t\t\treturn\n\t\tfi");
-	else if (strncmp(verb->arguments, "[verb", 5) == 0)
+	else if (str_has_prefix(verb->arguments, "[verb"))
 		printf("\t\t[ ${#arguments[@]} -ne 0 ] || words=$verbs\n"
 		    "\t\t[ ${#arguments[@]} -ne 1 ] || "
 		    "_%s_second \"${arguments[0]}\"\n", program);

@@ -170,22 +170,14 @@ check_options(const struct stat_options *options)
 int
 stat_options_parse(struct stat_options *options, int argc, char **argv)
 {
-	char letters[128];
 	int code;
 
 	*options = (struct stat_options){ .interval_ms = 1000 };
-	usage_letters("+", long_options, letters);
-	opterr = 0;
 	optind = 1;
-	while ((code = getopt_long(argc, argv, letters, long_options,
-	    NULL)) != -1) {
-		if (code == '?' || code == ':') {
-			usage_refuse("droverstat", code, argv[optind - 1]);
+	while ((code = usage_getopt("droverstat", "+", argc, argv,
+	    long_options)) != -1)
+		if (code == '?' || apply_option(options, code, optarg) != 0)
 			return -EINVAL;
-		}
-		if (apply_option(options, code, optarg) != 0)
-			return -EINVAL;
-	}
 	if (parse_operands(options, argc - optind, argv + optind) != 0)
 		return -EINVAL;
 	return check_options(options);

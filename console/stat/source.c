@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/vec.h"
 #include "shm/place.h"
 #include "store/replay.h"
 #include "utc.h"
@@ -58,21 +59,6 @@ report_error(const char *path, int error)
 	return STAT_EXIT_NONE;
 }
 
-static int
-grow_buffer(struct stat_source *source, size_t bytes)
-{
-	void *more;
-
-	if (bytes <= source->room)
-		return 0;
-	more = realloc(source->bytes, bytes);
-	if (more == NULL)
-		return -ENOMEM;
-	source->bytes = more;
-	source->room = bytes;
-	return 0;
-}
-
 /*
  * Read until end of file. The size is unknown, since the input may be a pipe.
  */
@@ -86,8 +72,8 @@ read_all(struct stat_source *source, int descriptor)
 	for (;;) {
 		if (source->length > IMAGE_BYTES_MAX)
 			return -EFBIG;
-		error = source->room - source->length >= READ_BYTES ? 0 :
-		    grow_buffer(source, source->room * 2 + READ_BYTES);
+		error = vec_grow(&source->bytes, &source->room,
+		    source->length + READ_BYTES, 1);
 		if (error != 0)
 			return error;
 		got = read(descriptor, (char *)source->bytes +
@@ -244,7 +230,8 @@ copy_live(struct stat_source *source)
 		length = drover_segment_image(source->live, NULL, 0);
 		if (length < 0)
 			return (int)length;
-		error = grow_buffer(source, (size_t)length);
+		error = vec_grow(&source->bytes, &source->room, (size_t)length,
+		    1);
 		if (error != 0)
 			return error;
 		length = drover_segment_image(source->live, source->bytes,

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "text.h"
 
 const struct verb verbs[VERBS] = {
@@ -197,7 +198,7 @@ count_arguments(const char *arguments, int *least, int *most)
 {
 	*least = *most = 0;
 	while (*arguments != '\0') {
-		if (strncmp(arguments, "...", 3) == 0)
+		if (str_has_prefix(arguments, "..."))
 			*most = INT_MAX;
 		else if (*arguments != '[')
 			++*least;
@@ -235,7 +236,7 @@ verb_argument(const struct verb *verb, int i, char name[32])
 
 	while (i >= 0 && *at != '\0') {
 		at += strspn(at, "[");
-		more = strncmp(at, "...", 3) == 0;
+		more = str_has_prefix(at, "...");
 		if (more)
 			break;
 		last = at;

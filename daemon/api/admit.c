@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/server.h"
+#include "lib/vec.h"
 
 static struct api_origin *
 find_origin(struct api *api, const struct peer *peer)
@@ -66,20 +67,12 @@ prune_origins(struct api *api)
 static struct api_origin *
 add_origin(struct api *api, const struct peer *peer)
 {
-	struct api_origin *more, *made;
-	size_t room;
+	struct api_origin *made;
 
 	prune_origins(api);
-	if (api->origin_count == api->origin_room) {
-		room = api->origin_room * 2 + 4;
-		more = realloc(api->origins, room * sizeof(*more));
-		if (more == NULL)
-			return NULL;
-		api->origins = more;
-		api->origin_room = room;
-	}
-	made = &api->origins[api->origin_count++];
-	memset(made, 0, sizeof(*made));
+	made = vec_append(&api->origins, &api->origin_count, &api->origin_room);
+	if (made == NULL)
+		return NULL;
 	made->uid = peer->uid;
 	memcpy(made->address, peer->address, PEER_ADDRESS_BYTES);
 	return made;

@@ -5,6 +5,7 @@
 #include "api/act.h"
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/kind.h"
 #include "schedule/model_name.h"
@@ -100,8 +101,8 @@ add_name(void *names, uint32_t slot, uint32_t generation,
     const struct json_writer *text)
 {
 	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
-	const char *name = json_string_value(json_object_get(row, "name"));
-	const char *hosted = json_string_value(json_object_get(row, "hosted"));
+	const char *name = json_get_string(row, "name");
+	const char *hosted = json_get_string(row, "hosted");
 	char key[20];
 
 	(void)slot;

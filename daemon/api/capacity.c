@@ -12,6 +12,7 @@
 #include "api/server.h"
 #include "capacity/outlook.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "store/series_hours.h"
 
@@ -33,22 +34,6 @@ struct capacity_job {
 	int			 error;
 };
 
-static double
-real_of(const json_t *row, const char *name)
-{
-	const json_t *value = json_object_get(row, name);
-
-	return json_is_number(value) ? json_number_value(value) : NAN;
-}
-
-static const char *
-word_of(const json_t *row, const char *name)
-{
-	const char *word = json_string_value(json_object_get(row, name));
-
-	return word == NULL ? "" : word;
-}
-
 static bool
 is_of_gpu(const struct drover_column *column)
 {
@@ -63,15 +48,16 @@ add_device(void *context, uint32_t slot, uint32_t generation,
 {
 	struct capacity_job *job = context;
 	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
-	const char *node = word_of(row, "node");
+	const char *node = json_get_text(row, "node");
 
 	(void)slot;
 	(void)generation;
-	if (strcmp(word_of(row, "kind"), "gpu") == 0 &&
-	    real_of(row, "size") > 0)
+	if (strcmp(json_get_text(row, "kind"), "gpu") == 0 &&
+	    json_get_number(row, "size") > 0)
 		(void)json_object_set_new(job->gpus, node, json_real(
-		    real_of(row, "size") + json_number_value(json_object_get(
-		    job->gpus, node))));
+		    json_get_number(row,
+		    "size") + json_number_value(json_object_get( job->gpus,
+		    node))));
 	json_decref(row);
 }
 
@@ -79,25 +65,26 @@ add_device(void *context, uint32_t slot, uint32_t generation,
 static void
 fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 {
-	const char *state = word_of(row, "state");
-	double free_share = real_of(row, "store_free_share");
+	const char *state = json_get_text(row, "state");
+	double free_share = json_get_number(row, "store_free_share");
 	bool down = strcmp(state, "down") == 0;
 	size_t i;
 
-	str_copy(node->name, sizeof(node->name), word_of(row, "name"));
+	str_copy(node->name, sizeof(node->name), json_get_text(row, "name"));
 	node->serving = !down && strcmp(state, "quarantine") != 0 &&
-	    real_of(row, "drain_since") == 0 && real_of(row, "backends_up") > 0;
+	    json_get_number(row, "drain_since") == 0 && json_get_number(row,
+	    "backends_up") > 0;
 	for (i = 0; i < OUTLOOK_RESOURCES; i++) {
-		node->now[i] = down ? NAN : real_of(row,
+		node->now[i] = down ? NAN : json_get_number(row,
 		    outlook_kinds[i].metric);
 		node->size[i] = NAN;
 	}
-	node->size[OUTLOOK_SLOTS] = real_of(row, "slots_total");
-	node->size[OUTLOOK_MEMORY] = real_of(row, "memory_total");
-	node->size[OUTLOOK_GPU_MEMORY] = real_of(gpus, node->name);
+	node->size[OUTLOOK_SLOTS] = json_get_number(row, "slots_total");
+	node->size[OUTLOOK_MEMORY] = json_get_number(row, "memory_total");
+	node->size[OUTLOOK_GPU_MEMORY] = json_get_number(gpus, node->name);
 	if (free_share > 0)
-		node->size[OUTLOOK_DISK] = real_of(row, "store_free") * 100 /
-		    free_share;
+		node->size[OUTLOOK_DISK] = json_get_number(row,
+		    "store_free") * 100 / free_share;
 }
 
 static void
@@ -111,7 +98,8 @@ add_node(void *context, uint32_t slot, uint32_t generation,
 
 	(void)slot;
 	(void)generation;
-	if (query->whole || strcmp(word_of(row, "name"), job->node) == 0) {
+	if (query->whole || strcmp(json_get_text(row, "name"),
+	    job->node) == 0) {
 		nodes = row == NULL ? NULL : reallocarray(query->nodes,
 		    query->count + 1, sizeof(*nodes));
 		if (nodes == NULL) {

@@ -8,6 +8,7 @@
 
 #include <drover/enums.h>
 
+#include "lib/str.h"
 #include "rules/kind.h"
 #include "rules/line.h"
 #include "rules/row.h"
@@ -159,7 +160,7 @@ parse_range(const char *text, int64_t *least, int64_t *most)
 	*least = *most = strtoll(text, &end, 10);
 	end += strspn(end, " ");
 	for (i = 0; i < ARRAY_SIZE(betweens); i++) {
-		if (strncmp(end, betweens[i], strlen(betweens[i])) != 0)
+		if (!str_has_prefix(end, betweens[i]))
 			continue;
 		text = end + strlen(betweens[i]);
 		text += strspn(text, " ");

@@ -7,6 +7,7 @@
 #include "api/resources.h"
 #include "api/server.h"
 #include "api/trace.h"
+#include "lib/json_get.h"
 
 #define CURSOR_BYTES	512
 
@@ -31,8 +32,7 @@ on_log(void *context, const char *json)
 	struct api_exchange *exchange = context;
 	struct api *api = exchange->api;
 	json_t *body = json == NULL ? NULL : json_loads(json, 0, NULL);
-	const char *problem = json_string_value(json_object_get(body,
-	    "problem"));
+	const char *problem = json_get_string(body, "problem");
 	struct log_name name;
 
 	parse_name(exchange->match.name, &name);

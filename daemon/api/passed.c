@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/passed.h"
+#include "lib/json_get.h"
 #include "lib/json_writer.h"
 #include "rules/line.h"
 
@@ -135,11 +136,9 @@ static int
 parse_caller(const json_t *head, struct peer *caller)
 {
 	const json_t *object = json_object_get(head, "caller");
-	json_int_t role = json_integer_value(json_object_get(object,
-	    "role"));
-	json_int_t via = json_integer_value(json_object_get(object, "via"));
-	json_int_t home_role = json_integer_value(json_object_get(object,
-	    "home_role"));
+	json_int_t role = json_get_integer(object, "role");
+	json_int_t via = json_get_integer(object, "via");
+	json_int_t home_role = json_get_integer(object, "home_role");
 
 	*caller = (struct peer){ .uid = (uid_t)-1, .gid = (gid_t)-1,
 		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
@@ -166,8 +165,7 @@ parse_caller(const json_t *head, struct peer *caller)
 static int
 parse_method(const json_t *head, enum request_method *method)
 {
-	const char *name = json_string_value(json_object_get(head,
-	    "method"));
+	const char *name = json_get_string(head, "method");
 
 	for (*method = REQUEST_GET; name != NULL &&
 	    *method <= REQUEST_DELETE; (*method)++)
@@ -205,9 +203,8 @@ passed_request_decode(const void *bytes, size_t length,
 
 	memset(request, 0, sizeof(*request));
 	request->json = true;
-	request->parts = json_is_true(json_object_get(head, "parts"));
-	request->known_names = json_is_true(json_object_get(head,
-	    "known_names"));
+	request->parts = json_get_flag(head, "parts");
+	request->known_names = json_get_flag(head, "known_names");
 	if (json_is_string(target) &&
 	    request_set_target(request, json_string_value(target),
 	    json_string_length(target), &why) == 0 &&
@@ -236,9 +233,8 @@ passed_reply_decode(const void *bytes, size_t length,
 {
 	json_t *head = decode(bytes, length, &answer->body,
 	    &answer->body_bytes);
-	json_int_t reply = json_integer_value(json_object_get(head,
-	    "reply"));
-	json_int_t http = json_integer_value(json_object_get(head, "http"));
+	json_int_t reply = json_get_integer(head, "reply");
+	json_int_t http = json_get_integer(head, "http");
 	int error = -EPROTO;
 
 	if (reply >= 1000 && reply <= 9999 && http >= 200 && http <= 599 &&

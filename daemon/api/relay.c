@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/server.h"
+#include "lib/json_get.h"
 
 /* A response that is held until its log entry is applied locally. */
 struct relaying {
@@ -35,7 +36,7 @@ index_of(const struct passed_answer *answer)
 {
 	json_t *body = reply_is_done(answer->reply) ? json_loadb(answer->body,
 	    answer->body_bytes, 0, NULL) : NULL;
-	int64_t index = json_integer_value(json_object_get(body, "index"));
+	int64_t index = json_get_integer(body, "index");
 
 	json_decref(body);
 	return index;

@@ -11,6 +11,7 @@
 #include "api/body.h"
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/json_get.h"
 #include "rules/digest.h"
 
 #define SECRET_BYTES	32
@@ -84,7 +85,7 @@ parse_login(struct api_exchange *exchange)
 	json_object_foreach(body, key, value)
 		known = known && json_is_string(value) &&
 		    (strcmp(key, "token") == 0 || strcmp(key, "account") == 0);
-	token = json_string_value(json_object_get(body, "token"));
+	token = json_get_string(body, "token");
 	known = known && (token == NULL ||
 	    strlen(token) < sizeof(exchange->request.token));
 	if (known && token != NULL)
@@ -162,8 +163,7 @@ is_named(struct api_exchange *exchange)
 	json_t *body = json_loadb(exchange->request.body == NULL ? "{}" :
 	    exchange->request.body, exchange->request.body == NULL ? 2 :
 	    exchange->request.body_bytes, 0, NULL);
-	const char *account = json_string_value(json_object_get(body,
-	    "account"));
+	const char *account = json_get_string(body, "account");
 	bool named = account == NULL ||
 	    strcmp(account, exchange->peer.name) == 0;
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "api/server.h"
+#include "lib/json_get.h"
 #include "shm/sigbus.h"
 #include "text/utc.h"
 
@@ -115,7 +116,7 @@ row_of(json_t *entry, const char *node)
 		json_object_del(entry, names[i][0]);
 	}
 	json_object_set_new(entry, "started", json_integer(utc_read(
-	    json_string_value(json_object_get(entry, "time")))));
+	    json_get_string(entry, "time"))));
 	json_object_del(entry, "time");
 	json_object_set_new(entry, "node", json_string(node));
 	return entry;

@@ -14,6 +14,7 @@
 #include <jansson.h>
 
 #include "backend/manifests.h"
+#include "lib/str.h"
 #include "text/figure.h"
 
 #define PARTIAL_S	86400
@@ -53,7 +54,7 @@ is_garbage(const struct clean *clean, const char *name,
 	if (digits != BLOB_DIGITS || clean->now - status->st_mtime < PARTIAL_S)
 		return false;
 	name += prefix + digits;
-	if (strncmp(name, "-partial", 8) == 0)
+	if (str_has_prefix(name, "-partial"))
 		return true;
 	return name[0] == '\0' && json_object_get(clean->referred,
 	    name - prefix - digits) == NULL;

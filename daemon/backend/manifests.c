@@ -12,6 +12,9 @@
 
 #include <jansson.h>
 
+#include "lib/json_get.h"
+#include "lib/str.h"
+
 #define DEPTH_MAX	8
 #define ALGORITHM	"sha256:"
 #define OPEN_DIRECTORY	(O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW)
@@ -34,14 +37,12 @@ pass_over(struct manifest_walk *walk, int error)
 static int
 visit_layer(struct manifest_walk *walk, const json_t *layer)
 {
-	const char *digest = json_string_value(json_object_get(layer,
-	    "digest"));
+	const char *digest = json_get_string(layer, "digest");
 	const json_t *size = json_object_get(layer, "size");
 	struct manifest_blob blob = { .model = walk->model,
 		.size = json_is_integer(size) ? json_integer_value(size) : -1 };
 
-	if (digest == NULL ||
-	    strncmp(digest, ALGORITHM, strlen(ALGORITHM)) != 0)
+	if (digest == NULL || !str_has_prefix(digest, ALGORITHM))
 		return pass_over(walk, -EBADMSG);
 	digest += strlen(ALGORITHM);
 	if (strspn(digest, "0123456789abcdef") != BLOB_DIGITS ||

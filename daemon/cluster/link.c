@@ -10,6 +10,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "lib/util.h"
+#include "lib/vec.h"
+
 /* Initial size of the output buffer.  A buffer of this size is reused. */
 #define OUTPUT_BYTES	STREAM_HEAD_BYTES
 /* Limit unsent data in the kernel, since it delays later frames. */
@@ -24,25 +27,6 @@ schedule_link(struct link *link)
 	TAILQ_INSERT_TAIL(&link->common->due, link, of_due);
 }
 
-/* Make space for count more bytes of output. */
-static int
-reserve_output(struct link *link, size_t count)
-{
-	size_t room = link->output_room;
-	unsigned char *grown;
-
-	while (room < link->output_bytes + count)
-		room = room == 0 ? OUTPUT_BYTES : 2 * room;
-	if (room == link->output_room)
-		return 0;
-	grown = realloc(link->output, room);
-	if (grown == NULL)
-		return -ENOMEM;
-	link->output = grown;
-	link->output_room = room;
-	return 0;
-}
-
 int
 link_write(struct link *link, uint16_t type, const void *first,
     size_t first_bytes, const void *rest, size_t rest_bytes)
@@ -52,7 +36,8 @@ link_write(struct link *link, uint16_t type, const void *first,
 
 	if (link->state == LINK_OVER)
 		return 0;
-	if (reserve_output(link, LINK_HEAD_BYTES + payload) != 0)
+	if (vec_reserve(&link->output, &link->output_room, MAX(OUTPUT_BYTES,
+	    link->output_bytes + LINK_HEAD_BYTES + payload)) != 0)
 		return -ENOMEM;
 	at = link->output + link->output_bytes;
 	link_head_write(at, type, payload);

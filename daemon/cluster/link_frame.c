@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
+#include "lib/vec.h"
+
 #define KEPT_BYTES	1024	/* initial buffer size */
 
 struct link_head {
@@ -35,22 +38,14 @@ static int
 buffer_input(struct link_frames *frames, const void *bytes, size_t count)
 {
 	size_t held = frames->kept_end - frames->kept_begin;
-	size_t room = frames->kept_room;
-	unsigned char *grown;
 
 	if (frames->kept_begin > 0)
 		memmove(frames->kept, frames->kept + frames->kept_begin, held);
 	frames->kept_begin = 0;
 	frames->kept_end = held;
-	while (room < held + count)
-		room = room == 0 ? KEPT_BYTES : 2 * room;
-	if (room != frames->kept_room) {
-		grown = realloc(frames->kept, room);
-		if (grown == NULL)
-			return -ENOMEM;
-		frames->kept = grown;
-		frames->kept_room = room;
-	}
+	if (vec_reserve(&frames->kept, &frames->kept_room,
+	    MAX(held + count, KEPT_BYTES)) != 0)
+		return -ENOMEM;
 	memcpy(frames->kept + held, bytes, count);
 	frames->kept_end += count;
 	return 0;

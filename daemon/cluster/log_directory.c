@@ -16,6 +16,7 @@
 
 #include "cluster/log_files.h"
 #include "lib/file.h"
+#include "lib/str.h"
 
 /* The largest segment plus the largest header that the engine accepts. */
 #define LENGTHENED_BYTES	((16 + 8) * 1024 * 1024)
@@ -201,7 +202,7 @@ log_directory_lengthen_segments(const struct log_directory *directory)
 	if (files == NULL)
 		return;
 	while ((entry = readdir(files)) != NULL)
-		if (strncmp(entry->d_name, "open-", 5) == 0)
+		if (str_has_prefix(entry->d_name, "open-"))
 			extend_segment(dirfd(files), entry->d_name);
 	closedir(files);
 }
@@ -252,7 +253,7 @@ log_directory_finish_taking(const struct log_directory *directory)
 	/* Closed segments are named FIRST-LAST, and open ones open-N. */
 	while ((entry = readdir(files)) != NULL)
 		if ((entry->d_name[0] >= '0' && entry->d_name[0] <= '9') ||
-		    strncmp(entry->d_name, "open-", 5) == 0)
+		    str_has_prefix(entry->d_name, "open-"))
 			unlinkat(dirfd(files), entry->d_name, 0);
 	closedir(files);
 	return true;
@@ -289,7 +290,7 @@ log_directory_corrupt_files(const struct log_directory *directory)
 	if (files == NULL)
 		return -1;
 	while ((entry = readdir(files)) != NULL)
-		if (strncmp(entry->d_name, "corrupt-", 8) == 0)
+		if (str_has_prefix(entry->d_name, "corrupt-"))
 			count++;
 	closedir(files);
 	return count;

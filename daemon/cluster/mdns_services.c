@@ -78,7 +78,7 @@ write_address(const struct mdns_part parts[FIELDS], char address[ADDRESS_BYTES])
 	if (memchr(bare->begin, ':', (size_t)bare->length) == NULL)
 		snprintf(address, ADDRESS_BYTES, "%.*s:%.*s", bare->length,
 		    bare->begin, port->length, port->begin);
-	else if (strncmp(bare->begin, "fe80:", 5) == 0)
+	else if (str_has_prefix(bare->begin, "fe80:"))
 		snprintf(address, ADDRESS_BYTES, "[%.*s%%%.*s]:%.*s",
 		    bare->length, bare->begin, zone->length, zone->begin,
 		    port->length, port->begin);

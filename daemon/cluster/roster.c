@@ -2,13 +2,7 @@
 
 #include <string.h>
 
-static const char *
-text_of(const json_t *object, const char *name)
-{
-	const char *text = json_string_value(json_object_get(object, name));
-
-	return text == NULL ? "" : text;
-}
+#include "lib/json_get.h"
 
 static const json_t *
 members_of(const json_t *roster)
@@ -36,13 +30,13 @@ roster_count(const json_t *roster)
 int64_t
 roster_index(const json_t *roster)
 {
-	return json_integer_value(json_object_get(roster, "index"));
+	return json_get_integer(roster, "index");
 }
 
 const char *
 roster_leader(const json_t *roster)
 {
-	return text_of(roster, "leader");
+	return json_get_text(roster, "leader");
 }
 
 static const json_t *
@@ -52,7 +46,7 @@ find_member(const json_t *roster, const char *name)
 	size_t i;
 
 	json_array_foreach(members_of(roster), i, member)
-		if (strcmp(text_of(member, "name"), name) == 0)
+		if (strcmp(json_get_text(member, "name"), name) == 0)
 			return member;
 	return NULL;
 }
@@ -62,13 +56,13 @@ roster_address(const json_t *roster, const char *name)
 {
 	const json_t *member = find_member(roster, name);
 
-	return member == NULL ? NULL : text_of(member, "address");
+	return member == NULL ? NULL : json_get_text(member, "address");
 }
 
 static json_int_t
 number_of(const json_t *member)
 {
-	return json_integer_value(json_object_get(member, "number"));
+	return json_get_integer(member, "number");
 }
 
 bool
@@ -76,7 +70,7 @@ roster_has(const json_t *roster, const struct identity *identity, bool by_key)
 {
 	const json_t *member = find_member(roster, identity->node);
 	json_int_t number = number_of(member);
-	const char *key = text_of(member, "key");
+	const char *key = json_get_text(member, "key");
 
 	return member != NULL &&
 	    (number == 0 || number == (json_int_t)identity->number) &&
@@ -90,7 +84,7 @@ roster_agrees(const json_t *a, const json_t *b)
 	size_t i;
 
 	json_array_foreach(members_of(a), i, member) {
-		other = find_member(b, text_of(member, "name"));
+		other = find_member(b, json_get_text(member, "name"));
 		if (other == NULL || number_of(other) != number_of(member))
 			return false;
 	}

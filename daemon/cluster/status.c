@@ -99,7 +99,7 @@ consensus_status(struct consensus *consensus,
 	status->snapshot_applied = consensus->replica.snapshot_applied;
 	status->leader_id = leader;
 	str_copy(status->leader_address, sizeof(status->leader_address),
-	    address != NULL ? address : "");
+	    address);
 	status->contact_ms = contact_ms(consensus);
 	status->time_ms = consensus->replica.time_ms;
 	status->outstanding = consensus->outstanding;

@@ -7,6 +7,7 @@
 
 #include "cluster/suspicion_parts.h"
 #include "lib/str.h"
+#include "lib/vec.h"
 
 /*
  * Time that a node is given to connect after it was added or we became the
@@ -55,22 +56,6 @@ suspicions_free(struct suspicions *suspicions)
 	memset(suspicions, 0, sizeof(*suspicions));
 }
 
-static int
-grow_nodes(struct suspicions *suspicions)
-{
-	size_t room = suspicions->room > 0 ? 2 * suspicions->room : 16;
-	struct suspicion *nodes;
-
-	nodes = realloc(suspicions->nodes, room * sizeof(*nodes));
-	if (nodes == NULL)
-		return -ENOMEM;
-	memset(&nodes[suspicions->room], 0,
-	    (room - suspicions->room) * sizeof(*nodes));
-	suspicions->nodes = nodes;
-	suspicions->room = room;
-	return 0;
-}
-
 int
 suspicion_add(struct suspicions *suspicions, const char *name,
     int64_t now_ms)
@@ -80,8 +65,11 @@ suspicion_add(struct suspicions *suspicions, const char *name,
 
 	if (suspicions->count == suspicions->room) {
 		i = suspicions->room;
-		if (grow_nodes(suspicions) != 0)
+		if (vec_reserve(&suspicions->nodes, &suspicions->room,
+		    i + 1) != 0)
 			return -ENOMEM;
+		memset(&suspicions->nodes[i], 0,
+		    (suspicions->room - i) * sizeof(*node));
 	}
 	while (suspicions->nodes[i].used)
 		i++;

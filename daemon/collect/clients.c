@@ -9,6 +9,7 @@
 
 #include "collect/held.h"
 #include "collect/socket_diag.h"
+#include "lib/vec.h"
 
 /* Maximum addresses per server; http_client resolves no more than this. */
 #define ADDRESSES_MAX	8
@@ -122,17 +123,10 @@ static int
 prepare(struct clients *clients, const struct client_count *counts,
     size_t count)
 {
-	struct counted_server *servers;
 	size_t i;
 
-	if (count > clients->server_room) {
-		servers = realloc(clients->servers,
-		    count * sizeof(*servers));
-		if (servers == NULL)
-			return -ENOMEM;
-		clients->servers = servers;
-		clients->server_room = count;
-	}
+	if (vec_reserve(&clients->servers, &clients->server_room, count) != 0)
+		return -ENOMEM;
 	for (i = 0; i < count; i++)
 		server_prepare(&clients->servers[i], &clients->diag,
 		    &counts[i]);
@@ -177,21 +171,12 @@ static void
 take_listener(void *context, const struct socket_seen *seen)
 {
 	struct clients *clients = context;
-	struct socket_seen *listeners;
-	size_t room;
 
-	if (clients->listener_count == clients->listener_room) {
-		room = clients->listener_room * 2 + 16;
-		listeners = realloc(clients->listeners,
-		    room * sizeof(*listeners));
-		if (listeners == NULL) {
-			clients->error = -ENOMEM;
-			return;
-		}
-		clients->listeners = listeners;
-		clients->listener_room = room;
-	}
-	clients->listeners[clients->listener_count++] = *seen;
+	if (vec_reserve(&clients->listeners, &clients->listener_room,
+	    clients->listener_count + 1) != 0)
+		clients->error = -ENOMEM;
+	else
+		clients->listeners[clients->listener_count++] = *seen;
 }
 
 /* Find the listener that best matches an address.  The first wins a tie. */

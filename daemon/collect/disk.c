@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "collect/directory.h"
+#include "lib/str.h"
 
 #define SECTOR_BYTES	512
 #define PREFIX		"disk/"
@@ -47,9 +48,9 @@ disks_close(struct disks *disks)
 static bool
 is_other_drive(const char *name)
 {
-	return strncmp(name, "sr", 2) == 0 || strncmp(name, "fd", 2) == 0 ||
-	    (strncmp(name, "mmcblk", 6) == 0 &&
-	    (strstr(name, "boot") != NULL || strstr(name, "rpmb") != NULL));
+	return str_has_prefix(name, "sr") || str_has_prefix(name, "fd") ||
+	    (str_has_prefix(name, "mmcblk") && (strstr(name, "boot") != NULL ||
+	    strstr(name, "rpmb") != NULL));
 }
 
 static bool

@@ -11,6 +11,8 @@
 #include "collect/sensor.h"
 #include "collect/throttle.h"
 #include "lib/clock.h"
+#include "lib/str.h"
+#include "lib/vec.h"
 
 #define PACE_NS		(INT64_C(2) * 1000000000)
 #define STALE_NS	(INT64_C(10) * 1000000000)
@@ -53,20 +55,7 @@ struct hardware_context {
 static struct sensor_reading *
 report_add(struct hardware_report *report)
 {
-	struct sensor_reading *readings;
-	size_t room;
-
-	if (report->count == report->room) {
-		room = report->room * 2 + 16;
-		readings = realloc(report->readings,
-		    room * sizeof(*readings));
-		if (readings == NULL)
-			return NULL;
-		report->readings = readings;
-		report->room = room;
-	}
-	return memset(&report->readings[report->count++], 0,
-	    sizeof(struct sensor_reading));
+	return vec_append(&report->readings, &report->count, &report->room);
 }
 
 static void
@@ -222,7 +211,7 @@ is_disk(const char *device, const char *disk)
 {
 	size_t length = strlen(disk);
 
-	if (strncmp(device, "disk/", 5) != 0 || length == 0 ||
+	if (!str_has_prefix(device, "disk/") || length == 0 ||
 	    strncmp(device + 5, disk, length) != 0)
 		return false;
 	for (device += 5 + length; *device != '\0'; device++) {

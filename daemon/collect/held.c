@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/vec.h"
+
 void
 held_free(struct held *held)
 {
@@ -19,49 +21,25 @@ held_free(struct held *held)
 	memset(held, 0, sizeof(*held));
 }
 
-/*
- * Grow the array by one element.  On failure, returns NULL and leaves "rows"
- * valid.
- */
-static void *
-grow(void *rows, size_t count, size_t *room, size_t bytes)
-{
-	size_t wanted = *room * 2 + 64;
-	void *more;
-
-	if (count < *room)
-		return rows;
-	more = realloc(rows, wanted * bytes);
-	if (more != NULL)
-		*room = wanted;
-	return more;
-}
-
 static void
 take_client(void *context, const struct socket_seen *seen)
 {
 	struct held *held = context;
-	struct socket_seen *more = grow(held->seen, held->count, &held->room,
-	    sizeof(*more));
 
-	if (more == NULL) {
+	if (vec_reserve(&held->seen, &held->room, held->count + 1) != 0) {
 		held->error = -ENOMEM;
 		return;
 	}
-	held->seen = more;
-	more[held->count++] = *seen;
+	held->seen[held->count++] = *seen;
 }
 
 static int
 add_inode(struct held *held, uint64_t inode)
 {
-	uint64_t *more = grow(held->inodes, held->inode_count,
-	    &held->inode_room, sizeof(*more));
-
-	if (more == NULL)
+	if (vec_reserve(&held->inodes, &held->inode_room,
+	    held->inode_count + 1) != 0)
 		return -ENOMEM;
-	held->inodes = more;
-	more[held->inode_count++] = inode;
+	held->inodes[held->inode_count++] = inode;
 	return 0;
 }
 

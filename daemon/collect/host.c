@@ -18,6 +18,8 @@
 #include "collect/round.h"
 #include "collect/source.h"
 #include "lib/clock.h"
+#include "lib/str.h"
+#include "lib/vec.h"
 
 /* Interval between scans for added or removed files and devices. */
 #define RESCAN_NS	(INT64_C(10) * 1000000000)
@@ -186,23 +188,15 @@ round_device(struct collect_round *round, enum drover_device_kind kind,
     const char *name, const char *label)
 {
 	struct sample *sample = round->sample;
-	struct sample_device *device, *devices;
-	size_t i, room;
+	struct sample_device *device = vec_append(&sample->devices,
+	    &sample->device_count, &sample->device_room);
+	size_t i;
 
-	if (sample->device_count == sample->device_room) {
-		room = sample->device_room * 2 + 8;
-		devices = realloc(sample->devices, room * sizeof(*devices));
-		if (devices == NULL)
-			return NULL;
-		sample->devices = devices;
-		sample->device_room = room;
-	}
-	device = &sample->devices[sample->device_count++];
+	if (device == NULL)
+		return NULL;
 	device->kind = kind;
-	strncpy(device->name, name, sizeof(device->name) - 1);
-	device->name[sizeof(device->name) - 1] = '\0';
-	strncpy(device->label, label, sizeof(device->label) - 1);
-	device->label[sizeof(device->label) - 1] = '\0';
+	str_copy(device->name, sizeof(device->name), name);
+	str_copy(device->label, sizeof(device->label), label);
 	for (i = 0; i < DEVICE_METRICS; i++)
 		device->value[i] = NAN;
 	return device;

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/vec.h"
 
 size_t
 process_read_file(int pid, const char *name, char *text, size_t size)
@@ -91,17 +92,8 @@ process_has_open(int pid, const char *const prefixes[])
 static bool
 add_entry(struct process_table *table, const struct process_stat *process)
 {
-	struct process_stat *larger;
-	size_t capacity;
-
-	if (table->count == table->capacity) {
-		capacity = table->capacity * 2 + 256;
-		larger = realloc(table->list, capacity * sizeof(*larger));
-		if (larger == NULL)
-			return false;
-		table->list = larger;
-		table->capacity = capacity;
-	}
+	if (vec_reserve(&table->list, &table->capacity, table->count + 1) != 0)
+		return false;
 	table->list[table->count++] = *process;
 	return true;
 }

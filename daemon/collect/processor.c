@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "collect/directory.h"
+#include "lib/str.h"
 
 /*
  * The kernel's idle and iowait times can decrease slightly (proc(5)).  A
@@ -146,7 +147,7 @@ processor_sample(struct processor *processor, struct collect_round *round)
 bool
 processor_is_cpu(const char *name)
 {
-	return strncmp(name, "cpu", 3) == 0 && text_is_digit(name[3]);
+	return str_has_prefix(name, "cpu") && text_is_digit(name[3]);
 }
 
 /* Check whether a list such as "0,8" or "0-1" starts with the number. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "collect/directory.h"
+#include "lib/vec.h"
 
 #define WORD_SIZE	32
 
@@ -90,18 +91,10 @@ make_unique(const struct sensors *sensors, struct sensor *sensor)
 static void
 add(struct sensors *sensors, struct sensor *sensor)
 {
-	struct sensor *grown;
-	size_t room;
-
-	if (sensors->count == sensors->room) {
-		room = sensors->room * 2 + 16;
-		grown = realloc(sensors->sensors, room * sizeof(*grown));
-		if (grown == NULL) {
-			source_file_close(&sensor->input);
-			return;
-		}
-		sensors->sensors = grown;
-		sensors->room = room;
+	if (vec_reserve(&sensors->sensors, &sensors->room,
+	    sensors->count + 1) != 0) {
+		source_file_close(&sensor->input);
+		return;
 	}
 	make_unique(sensors, sensor);
 	sensors->sensors[sensors->count++] = *sensor;
@@ -145,8 +138,8 @@ read_chips(const char *root, const struct directory *directory,
 		    "%s/sys/class/hwmon/%s/name", root, chip->directory),
 		    chip->name, sizeof(chip->name));
 		read_device(chip, root);
-		if (chip->name[0] == '\0' ||
-		    strncmp(chip->device, "thermal_zone", 12) == 0)
+		if (chip->name[0] == '\0' || str_has_prefix(chip->device,
+		    "thermal_zone"))
 			continue;
 		for (j = 0; j < count; j++) {
 			if (strcmp(chips[j].name, chip->name) == 0)
@@ -270,7 +263,7 @@ scan_zones(struct sensors *sensors, const char *root,
 	directory_read(&directory, "%s/sys/class/thermal", root);
 	for (i = 0; i < directory.count; i++) {
 		zone = directory.entries[i]->d_name;
-		if (strncmp(zone, "thermal_zone", 12) != 0)
+		if (!str_has_prefix(zone, "thermal_zone"))
 			continue;
 		memset(&sensor, 0, sizeof(sensor));
 		copy_name(source_read_once(buffer,

@@ -16,6 +16,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "lib/vec.h"
+
 #define BUFFER_BYTES	(64 * 1024)
 #define RECORD_BYTES	512	/* longest kernel record */
 
@@ -40,16 +42,8 @@ source_buffer_close(struct source_buffer *buffer)
 static bool
 buffer_grow(struct source_buffer *buffer)
 {
-	char *bytes;
-
-	if (buffer->size >= SOURCE_BYTES_MAX)
-		return false;
-	bytes = realloc(buffer->bytes, buffer->size * 2);
-	if (bytes == NULL)
-		return false;
-	buffer->bytes = bytes;
-	buffer->size *= 2;
-	return true;
+	return buffer->size < SOURCE_BYTES_MAX &&
+	    vec_reserve(&buffer->bytes, &buffer->size, buffer->size + 1) == 0;
 }
 
 /* Open only regular files, because a pipe or a device could block. */

@@ -267,8 +267,7 @@ name_runner(struct work_runner *runner, const struct work_question *question)
 	runner->named_ns = question->now_ns;
 	text = runner_model_find(runner->pid, runner->blob, question->models,
 	    question->model_count);
-	str_copy(runner->model, sizeof(runner->model),
-	    text != NULL ? text : "");
+	str_copy(runner->model, sizeof(runner->model), text);
 }
 
 static void

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config/complain.h"
+#include "lib/vec.h"
 
 #define FILE_CHARACTERS_MAX	160
 
@@ -12,21 +13,11 @@ static struct config_error *
 error_new(struct complaints *complaints)
 {
 	struct config_errors *errors = complaints->errors;
-	struct config_error *grown;
-	size_t room;
+	struct config_error *error = vec_append(&errors->errors,
+	    &errors->count, &errors->room);
 
-	complaints->error = -EINVAL;
-	if (errors->count == errors->room) {
-		room = errors->room == 0 ? 8 : errors->room * 2;
-		grown = reallocarray(errors->errors, room, sizeof(*grown));
-		if (grown == NULL) {
-			complaints->error = -ENOMEM;
-			return NULL;
-		}
-		errors->errors = grown;
-		errors->room = room;
-	}
-	return &errors->errors[errors->count++];
+	complaints->error = error == NULL ? -ENOMEM : -EINVAL;
+	return error;
 }
 
 /* Write "FILE:LINE:COLUMN: ".  A long path is shortened from the left. */

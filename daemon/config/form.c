@@ -6,6 +6,7 @@
 #include "config/config.h"
 #include "config/form.h"
 #include "config/value.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #define LOCALHOST	"localhost:"
@@ -115,8 +116,8 @@ host_of(const char *text, char host[96])
 static bool
 is_loopback(const char *host)
 {
-	return strcasecmp(host, "localhost") == 0 ||
-	    strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0;
+	return strcasecmp(host, "localhost") == 0 || str_has_prefix(host,
+	    "127.") || strcmp(host, "::1") == 0;
 }
 
 bool
@@ -127,7 +128,7 @@ config_is_own_router(const struct config *config, const char *url)
 	char own[96], host[96];
 
 	if (port == NULL || asked == NULL || strcmp(port, asked) != 0 ||
-	    strncmp(url, "http://", 7) != 0)
+	    !str_has_prefix(url, "http://"))
 		return false;
 	host_of(listen, own);
 	host_of(url + 7, host);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config/value.h"
+#include "lib/str.h"
 
 #define MILLION		UINT64_C(1000000)
 #define DIGITS_MAX	15	/* digits before the point */
@@ -101,28 +102,12 @@ scale(const struct decimal *decimal, uint64_t factor, uint64_t *amount)
 	return part % MILLION != 0 ? "is too precise" : NULL;
 }
 
-static bool
-is_among(const char *words, const char *text, size_t length)
-{
-	const char *word = words;
-	size_t letters;
-
-	for (; *word != '\0'; word += letters) {
-		word += strspn(word, " ");
-		letters = strcspn(word, " ");
-		if (letters == length && length > 0 &&
-		    memcmp(word, text, length) == 0)
-			return true;
-	}
-	return false;
-}
-
 static const struct unit *
 read_unit(const struct unit *units, const char *text, size_t length)
 {
 	for (; units->name != NULL; units++)
-		if (is_among(units->name, text, length) ||
-		    is_among(units->others, text, length))
+		if (str_lists_word(units->name, text, length) ||
+		    str_lists_word(units->others, text, length))
 			return units;
 	return NULL;
 }

@@ -4,6 +4,7 @@
 
 #include "config/hours.h"
 #include "config/rules.h"
+#include "lib/str.h"
 
 /* Return the position of a member of a notify entry. */
 static const struct mark *
@@ -30,9 +31,8 @@ check_method(const struct config_notify_entry *entry, size_t i,
 		complain(complaints, mark_of(origin, i, "name"), "notify[%zu]: "
 		    "%s of webhook, mail and command must be given", i,
 		    ways == 0 ? "one" : "only one");
-	else if (entry->webhook[0] != '\0' &&
-	    strncmp(entry->webhook, "http://", 7) != 0 &&
-	    strncmp(entry->webhook, "https://", 8) != 0)
+	else if (entry->webhook[0] != '\0' && !str_has_prefix(entry->webhook,
+	    "http://") && !str_has_prefix(entry->webhook, "https://"))
 		complain(complaints, mark_of(origin, i, "webhook"),
 		    "notify[%zu].webhook: it must begin with https:// or "
 		    "http://", i);

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "config/text.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #define QUOTE_CHARACTERS	40
@@ -138,8 +139,8 @@ const char *
 text_check_endpoint(const char *text, size_t length)
 {
 	static const char path[] = LETTERS DIGITS "/._~-+%:,=";
-	size_t scheme = length >= 7 && strncmp(text, "http://", 7) == 0 ? 7 :
-	    length >= 8 && strncmp(text, "https://", 8) == 0 ? 8 : 0;
+	size_t scheme = length >= 7 && str_has_prefix(text, "http://") ? 7 :
+	    length >= 8 && str_has_prefix(text, "https://") ? 8 : 0;
 	size_t host, port;
 
 	if (scheme == 0)

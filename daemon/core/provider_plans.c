@@ -10,6 +10,7 @@
 #include "core/heal/policies.h"
 #include "core/provider.h"
 #include "detect/fault.h"
+#include "lib/json_get.h"
 #include "plan/draw.h"
 #include "plan/snapshot.h"
 #include "rules/plan_work.h"
@@ -37,8 +38,7 @@ static enum reply
 replay_plan(const json_t *kept, json_t **body)
 {
 	struct planner_plan *made = malloc(sizeof(*made));
-	const char *steps = json_string_value(json_object_get(kept,
-	    "steps"));
+	const char *steps = json_get_string(kept, "steps");
 	enum reply reply = REPLY_INTERNAL;
 	struct snapshot *snapshot;
 	int error = -EINVAL;

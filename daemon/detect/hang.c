@@ -3,6 +3,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "lib/hash.h"
+
 _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 
 /*
@@ -46,11 +48,7 @@ struct sample_signs {
 uint64_t
 hang_model_id(const char *name)
 {
-	uint64_t hash = UINT64_C(14695981039346656037);
-
-	for (; *name != '\0'; name++)
-		hash = (hash ^ (unsigned char)*name) * UINT64_C(1099511628211);
-	return hash | 1;
+	return hash_string(HASH_START, name) | 1;
 }
 
 static bool

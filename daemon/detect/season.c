@@ -9,7 +9,6 @@
 #include "detect/season_fit.h"
 
 #define TRIALS		21	/* backtest origins per day ahead */
-#define AHEAD_DAYS	(SEASON_AHEAD_MAX / SEASON_DAY)
 #define TAIL		0.1	/* error quantile on each side of a band */
 /* A small number of backtests underestimates the spread; see widening(). */
 #define WIDEN_VALUE	1.0

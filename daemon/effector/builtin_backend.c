@@ -373,7 +373,7 @@ kill_hung_unit(char *scope, char *unit)
 	char state[64];
 
 	read_output(show, state, sizeof(state));
-	if (strncmp(state, "deactivating", 12) == 0)
+	if (str_has_prefix(state, "deactivating"))
 		(void)spawn_wait(run(end, SPAWN_INHERIT));
 }
 

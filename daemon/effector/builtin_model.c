@@ -17,6 +17,7 @@
 #include "effector/llama.h"
 #include "effector/occupant.h"
 #include "effector/proof.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/plan.h"
 #include "schedule/model_name.h"
@@ -62,10 +63,10 @@ query_loaded(const struct config_backend_entry *backend, const char *model,
 		return status == 404 ? -ENOTSUP : -EIO;
 	}
 	json_array_foreach(json_object_get(object, "models"), i, one) {
-		name = json_string_value(json_object_get(one, "name"));
+		name = json_get_string(one, "name");
 		if (name != NULL && model_name_same(name, model))
 			*listed = true;
-		bytes += json_integer_value(json_object_get(one, "size"));
+		bytes += json_get_integer(one, "size");
 	}
 	json_decref(object);
 	return bytes;
@@ -172,7 +173,7 @@ has_model(const struct config_backend_entry *backend, const char *model)
 		return -1;
 	}
 	json_array_foreach(json_object_get(object, "models"), i, one) {
-		name = json_string_value(json_object_get(one, "name"));
+		name = json_get_string(one, "name");
 		if (name != NULL && model_name_same(name, model))
 			found = 1;
 	}
@@ -204,8 +205,8 @@ builtin_pull(const struct builtin_case *asked,
 {
 	const char *listen = asked->config->router.listen;
 	const char *port = strrchr(listen, ':');
-	bool all = strncmp(listen, "0.0.0.0:", 8) == 0 ||
-	    strncmp(listen, "[::]:", 5) == 0;
+	bool all = str_has_prefix(listen, "0.0.0.0:") || str_has_prefix(listen,
+	    "[::]:");
 	json_t *body = json_pack("{s:s, s:b, s:b}", "model", asked->argument,
 	    "stream", 0, "repair", again);
 	char base[160], header[192];
@@ -284,7 +285,7 @@ find_blob(const struct config_backend_entry *backend, const char *model,
 	blob[0] = '\0';
 	(void)ask_with(backend, "/api/show", json_pack("{s:s}", "model",
 	    model), LIST_MS, &object);
-	text = json_string_value(json_object_get(object, "modelfile"));
+	text = json_get_string(object, "modelfile");
 	at = text == NULL ? NULL : strstr(text, "\nFROM /");
 	if (at != NULL)
 		snprintf(blob, 1024, "%.*s", (int)strcspn(at + 6, "\n"),

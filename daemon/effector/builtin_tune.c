@@ -12,6 +12,7 @@
 #include "effector/place.h"
 #include "effector/supervised.h"
 #include "effector/tuned.h"
+#include "lib/json_get.h"
 #include "process/log.h"
 #include "rules/plan.h"
 
@@ -124,8 +125,8 @@ context_of(const struct config_backend_entry *backend)
 	json_int_t tokens;
 
 	(void)ask(backend, "/props", NULL, ANSWER_MS, &object);
-	tokens = json_integer_value(json_object_get(json_object_get(object,
-	    "default_generation_settings"), "n_ctx"));
+	tokens = json_get_integer(json_object_get(object,
+	    "default_generation_settings"), "n_ctx");
 	json_decref(object);
 	return tokens;
 }

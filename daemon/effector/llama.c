@@ -7,6 +7,7 @@
 
 #include "effector/ask.h"
 #include "effector/builtin.h"
+#include "lib/json_get.h"
 #include "rules/plan.h"
 #include "schedule/model_name.h"
 
@@ -14,14 +15,6 @@
 /* Polling interval.  No deadline is needed, because the step has a timeout. */
 #define LOOK_MS		200
 #define NAME_BYTES	257
-
-static const char *
-text_of(const json_t *object, const char *name)
-{
-	const char *text = json_string_value(json_object_get(object, name));
-
-	return text == NULL ? "" : text;
-}
 
 /* A sleeping model has released its memory, so it counts as not loaded. */
 static enum llama_state
@@ -48,10 +41,10 @@ query_state(const struct config_backend_entry *backend, const char *model,
 		if (!json_is_object(status))
 			continue;
 		state = LLAMA_MISSING;
-		if (!model_name_same(text_of(one, "id"), model))
+		if (!model_name_same(json_get_text(one, "id"), model))
 			continue;
-		str_copy(name, NAME_BYTES, text_of(one, "id"));
-		state = state_of(text_of(status, "value"));
+		str_copy(name, NAME_BYTES, json_get_text(one, "id"));
+		state = state_of(json_get_text(status, "value"));
 		break;
 	}
 	json_decref(object);

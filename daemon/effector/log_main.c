@@ -12,19 +12,11 @@
 #include "effector/log_source.h"
 #include "effector/log_tail.h"
 #include "effector/place.h"
+#include "lib/json_get.h"
 #include "process/child.h"
 #include "text.h"
 
 enum { LOG_STATE = 2, LOG_CONFIGURATION, LOG_ARGUMENTS };
-
-static const char *
-word(const json_t *request, const char *member)
-{
-	const char *text = json_string_value(json_object_get(request,
-	    member));
-
-	return text == NULL ? "" : text;
-}
 
 /* Read the request from standard input.  Returns NULL if it is invalid. */
 static json_t *
@@ -46,8 +38,8 @@ find(struct log_source *source, const json_t *request, char **argv,
 {
 	char logs[PLACE_BYTES] = "";
 	const struct log_backend backend = {
-		.name = word(request, "backend"),
-		.url = word(request, "url"), .logs = logs,
+		.name = json_get_text(request, "backend"),
+		.url = json_get_text(request, "url"), .logs = logs,
 		.state_directory = argv[LOG_STATE] };
 	struct config *config;
 	bool found;
@@ -68,8 +60,7 @@ find(struct log_source *source, const json_t *request, char **argv,
 static size_t
 limit_of(const json_t *request)
 {
-	json_int_t limit = json_integer_value(json_object_get(request,
-	    "limit"));
+	json_int_t limit = json_get_integer(request, "limit");
 
 	return limit < 1 || limit > LOG_LINES_MAX ? LOG_LINES_MAX :
 	    (size_t)limit;
@@ -91,7 +82,8 @@ log_main(int argc, char **argv)
 	if (request == NULL)
 		exit(CHILD_EXIT_USAGE);
 	if (find(&source, request, argv, problem) && log_tail_read(&tail,
-	    &source, limit_of(request), word(request, "after"), problem)) {
+	    &source, limit_of(request), json_get_text(request, "after"),
+	    problem)) {
 		text_valid(name, sizeof(name), source.name);
 		answer = json_pack("{s:s, s:O, s:s}", "source", name, "lines",
 		    tail.lines, "cursor", tail.cursor);

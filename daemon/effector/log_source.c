@@ -132,8 +132,8 @@ find_unit(struct log_source *source, int pid)
 	stream = fopen(path, "re");
 	while (stream != NULL && !found &&
 	    fgets(line, sizeof(line), stream) != NULL) {
-		if (strncmp(line, "0::", 3) != 0 &&
-		    strstr(line, ":name=systemd:") == NULL)
+		if (!str_has_prefix(line, "0::") && strstr(line,
+		    ":name=systemd:") == NULL)
 			continue;
 		line[strcspn(line, "\n")] = '\0';
 		found = log_source_unit(source, line + strcspn(line, "/"));

@@ -205,7 +205,7 @@ parse_journal(struct log_tail *tail, FILE *stream)
 	while ((length = getline(&line, &room, stream)) > 0) {
 		if (line[length - 1] == '\n')
 			line[--length] = '\0';
-		if (strncmp(line, CURSOR_LINE, strlen(CURSOR_LINE)) == 0) {
+		if (str_has_prefix(line, CURSOR_LINE)) {
 			str_copy(tail->cursor, sizeof(tail->cursor),
 			    line + strlen(CURSOR_LINE));
 			continue;
@@ -251,7 +251,7 @@ read_journal(struct log_tail *tail, const struct log_source *source,
 	bool dropped = false;
 	int status;
 
-	if (strncmp(after, "file-", 5) == 0)
+	if (str_has_prefix(after, "file-"))
 		after = "";
 	status = run_journalctl(tail, source, limit, after, &dropped);
 	/* When following the log, read fewer lines so that none are lost. */

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "lib/file.h"
+#include "lib/hash.h"
 
 #define MARK_BYTES	17
 
@@ -16,12 +17,8 @@
 static void
 mark_of(const char *command, char mark[MARK_BYTES])
 {
-	uint64_t hash = UINT64_C(14695981039346656037);
-
-	for (; *command != '\0'; command++)
-		hash = (hash ^ (unsigned char)*command) *
-		    UINT64_C(1099511628211);
-	snprintf(mark, MARK_BYTES, "%016" PRIx64, hash);
+	snprintf(mark, MARK_BYTES, "%016" PRIx64,
+	    hash_string(HASH_START, command));
 }
 
 void

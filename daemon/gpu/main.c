@@ -17,11 +17,11 @@
 #include "gpu/publish.h"
 #include "gpu/worker.h"
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "process/child.h"
 #include "process/child_configuration.h"
 #include "process/log.h"
 
-#define MILLISECOND_NS	INT64_C(1000000)
 /* Interval of segment heartbeats when samples are less frequent than this. */
 #define HEARTBEAT_MS	1000
 
@@ -167,7 +167,7 @@ handle_signal(struct gpu_process *process)
 	if (read_configuration(process) == 0)
 		atomic_store(&process->worker.interval_ns,
 		    (int64_t)process->config->collect.interval_ms *
-		    MILLISECOND_NS);
+		    NS_PER_MS);
 }
 
 static void
@@ -203,7 +203,7 @@ run_loop(struct gpu_process *process)
 			handle_report(process);
 		if (gpu_worker_stuck(&process->worker,
 		    (int64_t)process->config->collect.gpu_timeout_ms *
-		    MILLISECOND_NS, text, sizeof(text)))
+		    NS_PER_MS, text, sizeof(text)))
 			exit_hung(process, text);
 		if (count == 0 && process->publisher.writer != NULL)
 			gpu_publisher_heartbeat(&process->publisher);
@@ -230,7 +230,7 @@ main(int argc, char **argv)
 		    (unsigned int)hung.gpus);
 	error = gpu_worker_start(&process.worker,
 	    process.config->collect.nvml_library, &hung,
-	    (int64_t)process.config->collect.interval_ms * MILLISECOND_NS);
+	    (int64_t)process.config->collect.interval_ms * NS_PER_MS);
 	if (error != 0)
 		fatal(1, "cannot start the sampling thread: %s",
 		    strerror(-error));

@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/util.h"
 
-#define SECOND_NS	INT64_C(1000000000)
 /* Reopen NVML at this interval, or it would not notice a reset GPU. */
-#define REOPEN_NS	(60 * SECOND_NS)
+#define REOPEN_NS	(60 * NS_PER_S)
 
 static int64_t
 now_ns(void)
@@ -95,8 +95,8 @@ wait_until(int64_t due_ns)
 {
 	struct timespec due;
 
-	due.tv_sec = due_ns / SECOND_NS;
-	due.tv_nsec = due_ns % SECOND_NS;
+	due.tv_sec = due_ns / NS_PER_S;
+	due.tv_nsec = due_ns % NS_PER_S;
 	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &due,
 	    NULL) == EINTR)
 		continue;
@@ -181,10 +181,10 @@ gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
 		return false;
 	if (gpu >= 0)
 		snprintf(text, size, "%s on gpu/%d has not returned for %.1f s",
-		    symbol, gpu, (double)age_ns / SECOND_NS);
+		    symbol, gpu, (double)age_ns / NS_PER_S);
 	else
 		snprintf(text, size, "%s has not returned for %.1f s",
-		    symbol, (double)age_ns / SECOND_NS);
+		    symbol, (double)age_ns / NS_PER_S);
 	return true;
 }
 

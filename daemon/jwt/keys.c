@@ -13,6 +13,7 @@
 #include <openssl/crypto.h>
 #include <openssl/param_build.h>
 
+#include "lib/json_get.h"
 #include "tls/base64url.h"
 
 #define NUMBER_BYTES_MAX	1024	/* enough for 8192-bit RSA */
@@ -36,20 +37,12 @@ algorithm_find(const char *name)
 	return -EINVAL;
 }
 
-static const char *
-text_of(const json_t *object, const char *member)
-{
-	const char *text = json_string_value(json_object_get(object, member));
-
-	return text == NULL ? "" : text;
-}
-
 /* Decode a base64url member.  Returns -EINVAL if it is missing or invalid. */
 static ssize_t
 decode_member(const json_t *object, const char *member, unsigned char *bytes,
     size_t room)
 {
-	const char *text = text_of(object, member);
+	const char *text = json_get_text(object, member);
 	ssize_t count = base64url_read(text, strlen(text), bytes, room);
 
 	return count == 0 ? -EINVAL : count;
@@ -157,22 +150,21 @@ read_secret(struct jwt_key *key, const json_t *object)
 static int
 algorithm_of(const json_t *object)
 {
-	const char *type = text_of(object, "kty");
+	const char *type = json_get_text(object, "kty");
 
 	if (strcmp(type, "oct") == 0)
 		return JWT_HS256;
 	if (strcmp(type, "RSA") == 0)
 		return JWT_RS256;
-	return strcmp(type, "EC") == 0 &&
-	    strcmp(text_of(object, "crv"), "P-256") == 0 ? JWT_ES256 :
-	    -EINVAL;
+	return strcmp(type, "EC") == 0 && strcmp(json_get_text(object, "crv"),
+	    "P-256") == 0 ? JWT_ES256 : -EINVAL;
 }
 
 static bool
 is_usable(const json_t *object, int algorithm)
 {
-	const char *use = text_of(object, "use");
-	const char *named = text_of(object, "alg");
+	const char *use = json_get_text(object, "use");
+	const char *named = json_get_text(object, "alg");
 
 	return algorithm >= 0 &&
 	    (use[0] == '\0' || strcmp(use, "sig") == 0) &&
@@ -182,7 +174,7 @@ is_usable(const json_t *object, int algorithm)
 static int
 read_key(struct jwt_key *key, const json_t *object, int algorithm)
 {
-	const char *id = text_of(object, "kid");
+	const char *id = json_get_text(object, "kid");
 
 	if (strlen(id) >= sizeof(key->id))
 		return -EINVAL;

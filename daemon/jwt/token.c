@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "jwt/keys.h"
+#include "lib/json_get.h"
 #include "tls/base64url.h"
 
 #define SIGNATURE_BYTES_MAX	1024
@@ -90,8 +91,7 @@ check_signature(const struct jwt_keys *keys, const struct token_parts *parts)
 		json_decref(head);
 		return -EINVAL;
 	}
-	algorithm = algorithm_find(json_string_value(json_object_get(head,
-	    "alg")));
+	algorithm = algorithm_find(json_get_string(head, "alg"));
 	for (i = 0; algorithm >= 0 && error != 0 && i < keys->count; i++)
 		if (key_matches(&keys->list[i], algorithm, id) &&
 		    signature_is_good(&keys->list[i], parts->head,
@@ -161,8 +161,7 @@ static int
 check_claims(const json_t *object, const struct jwt_wanted *wanted,
     struct jwt_claims *claims)
 {
-	const char *issuer = json_string_value(json_object_get(object,
-	    "iss"));
+	const char *issuer = json_get_string(object, "iss");
 	const json_t *begin = json_object_get(object, "nbf");
 	int64_t begins_s = time_of(object, "nbf");
 

@@ -228,8 +228,8 @@ refresh_copy(const struct lend *lend, struct lent *lent)
 	else if (error == -ENOENT)
 		(void)unlink(path);
 	/* Missing cluster files are normal on a standalone node. */
-	if (error != 0 && error != seen->error &&
-	    !(error == -ENOENT && strncmp(lent->name, "cluster/", 8) == 0))
+	if (error != 0 && error != seen->error && !(error == -ENOENT &&
+	    str_has_prefix(lent->name, "cluster/")))
 		log_warnx("router: %s: %s", lent->source, strerror(-error));
 	seen->error = error;
 	seen->inode = error == 0 ? status.st_ino : 0;

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "parent/options.h"
 #include "parent/program.h"
 #include "parent/run.h"
@@ -101,7 +102,7 @@ peer_address(const char *listen)
 	static char address[32];
 	int fd;
 
-	if (strncmp(listen, any, strlen(any)) != 0)
+	if (!str_has_prefix(listen, any))
 		return listen;
 	fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd == -1)

@@ -14,15 +14,14 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "parent/orphans.h"
 #include "parent/replace.h"
 #include "process/log.h"
 
-#define SECOND_NS	INT64_C(1000000000)
-#define MILLISECOND_NS	INT64_C(1000000)
 /* Shutdown timeout.  A process that survives SIGKILL is stuck in the kernel. */
 #define GIVE_UP_NS	INT64_C(1900000000)
-_Static_assert(CHILD_STOP_MS * MILLISECOND_NS < GIVE_UP_NS,
+_Static_assert(CHILD_STOP_MS * NS_PER_MS < GIVE_UP_NS,
     "a child must be killed before droverd gives up on it");
 /*
  * Extra time to wait, counted from when the shutdown timeout is noticed.  On a
@@ -33,7 +32,7 @@ _Static_assert(CHILD_STOP_MS * MILLISECOND_NS < GIVE_UP_NS,
 #define NEXT_SLOT	(PROCESSES + 1)
 #define SLOTS		(PROCESSES + 2)
 /* Interval for retrying a port that is in use or was not needed before. */
-#define PORTS_NS	(2 * SECOND_NS)
+#define PORTS_NS	(2 * NS_PER_S)
 
 struct parent {
 	const struct run_plan	*plan;
@@ -145,7 +144,7 @@ stop_router(struct parent *parent, int64_t now_ns)
 {
 	struct process *router = &parent->processes[PROCESS_router];
 	int64_t stop_ns = parent->plan->stop_ms(parent->plan->argument) *
-	    MILLISECOND_NS;
+	    NS_PER_MS;
 	char text[96];
 
 	process_act(router, supervise_stop(&router->supervised, now_ns +
@@ -154,7 +153,7 @@ stop_router(struct parent *parent, int64_t now_ns)
 	ports_close(&parent->ports);
 	snprintf(text, sizeof(text), "STOPPING=1\nSTATUS=ending\n"
 	    "EXTEND_TIMEOUT_USEC=%lld\n",
-	    (long long)(GIVE_UP_NS + SECOND_NS + stop_ns) / 1000);
+	    (long long)(GIVE_UP_NS + NS_PER_S + stop_ns) / 1000);
 	notify_send(parent->plan->notify, text);
 }
 
@@ -443,8 +442,8 @@ wait_for_events(struct parent *parent, bool core_listens)
 	    wake_ns - clock_ns(CLOCK_MONOTONIC);
 	if (wait_ns < 0)
 		wait_ns = 0;
-	timeout.tv_sec = wait_ns / SECOND_NS;
-	timeout.tv_nsec = wait_ns % SECOND_NS;
+	timeout.tv_sec = wait_ns / NS_PER_S;
+	timeout.tv_nsec = wait_ns % NS_PER_S;
 	(void)ppoll(slots, SLOTS,
 	    wake_ns == SUPERVISE_NEVER ? NULL : &timeout, NULL);
 }

@@ -6,30 +6,28 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "lib/util.h"
 #include "process/child.h"
 
-#define SECOND_NS	INT64_C(1000000000)
-#define MILLISECOND_NS	INT64_C(1000000)
-
 const struct supervise_rules supervise_rules_default = {
-	.first_ns = 250 * MILLISECOND_NS,
-	.last_ns = 30 * SECOND_NS,
-	.stable_ns = 60 * SECOND_NS,
-	.absent_ns = 600 * SECOND_NS,
-	.stop_ns = CHILD_STOP_MS * MILLISECOND_NS,
-	.life_ns = CHILD_LIFE_MS * MILLISECOND_NS,
-	.late_ns = 2 * SECOND_NS,
+	.first_ns = 250 * NS_PER_MS,
+	.last_ns = 30 * NS_PER_S,
+	.stable_ns = 60 * NS_PER_S,
+	.absent_ns = 600 * NS_PER_S,
+	.stop_ns = CHILD_STOP_MS * NS_PER_MS,
+	.life_ns = CHILD_LIFE_MS * NS_PER_MS,
+	.late_ns = 2 * NS_PER_S,
 	.jitter = 0.2,
 };
 
 const struct supervise_rules supervise_rules_prompt = {
-	.first_ns = 10 * MILLISECOND_NS,
-	.last_ns = 30 * SECOND_NS,
-	.stable_ns = 10 * SECOND_NS,
-	.absent_ns = 600 * SECOND_NS,
-	.stop_ns = CHILD_STOP_MS * MILLISECOND_NS,
-	.life_ns = CHILD_LIFE_MS * MILLISECOND_NS,
-	.late_ns = 2 * SECOND_NS,
+	.first_ns = 10 * NS_PER_MS,
+	.last_ns = 30 * NS_PER_S,
+	.stable_ns = 10 * NS_PER_S,
+	.absent_ns = 600 * NS_PER_S,
+	.stop_ns = CHILD_STOP_MS * NS_PER_MS,
+	.life_ns = CHILD_LIFE_MS * NS_PER_MS,
+	.late_ns = 2 * NS_PER_S,
 	.jitter = 0.2,
 };
 
@@ -261,7 +259,7 @@ handle_missed_heartbeat(struct supervised *process, int64_t late_ns,
 	process->state = DROVER_PROCESS_STATE_HUNG;
 	snprintf(process->said, sizeof(process->said),
 	    "no heartbeat for %d s, killed",
-	    (int)(process->rules->life_ns / SECOND_NS));
+	    (int)(process->rules->life_ns / NS_PER_S));
 	return SUPERVISE_KILL | SUPERVISE_TELL;
 }
 

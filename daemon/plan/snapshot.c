@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "plan/planner_parts.h"
 
 #define SNAPSHOT_VERSION	1
@@ -239,30 +240,16 @@ rows_read(struct cluster_state *model, const json_t *rows)
 	return error;
 }
 
-static int64_t
-number(const json_t *object, const char *name)
-{
-	return json_integer_value(json_object_get(object, name));
-}
-
-static const char *
-text(const json_t *object, const char *name)
-{
-	const char *value = json_string_value(json_object_get(object, name));
-
-	return value == NULL ? "" : value;
-}
-
 static struct policy
 policy_read(const json_t *value)
 {
-	return (struct policy){ .name = text(value, "name"),
-		.stage = (enum policy_stage)number(value, "stage"),
-		.auto_below = number(value, "auto_below"),
-		.veto_below = number(value, "veto_below"),
-		.two_from = number(value, "two_from"),
-		.veto_wait_ms = number(value, "veto_wait_ms"),
-		.allow = text(value, "allow") };
+	return (struct policy){ .name = json_get_text(value, "name"),
+		.stage = (enum policy_stage)json_get_integer(value, "stage"),
+		.auto_below = json_get_integer(value, "auto_below"),
+		.veto_below = json_get_integer(value, "veto_below"),
+		.two_from = json_get_integer(value, "two_from"),
+		.veto_wait_ms = json_get_integer(value, "veto_wait_ms"),
+		.allow = json_get_text(value, "allow") };
 }
 
 /* Older snapshots have no offers. */
@@ -276,12 +263,11 @@ offers_read(struct planner_case *asked, const json_t *offers)
 	    i < PLANNER_OFFERS_MAX; i++) {
 		offer = json_array_get(offers, i);
 		asked->offers[asked->offer_count++] = (struct planner_offer){
-			.node = text(offer, "node"),
-			.target = text(offer, "target"),
-			.model = text(offer, "model"),
-			.ready = json_is_true(json_object_get(offer,
-			    "ready")),
-			.free_slots = number(offer, "free_slots") };
+			.node = json_get_text(offer, "node"),
+			.target = json_get_text(offer, "target"),
+			.model = json_get_text(offer, "model"),
+			.ready = json_get_flag(offer, "ready"),
+			.free_slots = json_get_integer(offer, "free_slots") };
 	}
 }
 
@@ -290,11 +276,13 @@ static struct planner_backend
 backend_read(const json_t *value)
 {
 	return (struct planner_backend){
-		.kind = (enum drover_backend_kind)number(value, "kind"),
-		.state = (enum drover_backend_state)number(value, "state"),
-		.repair = (enum drover_repair)number(value, "repair"),
-		.bytes = number(value, "bytes"),
-		.lacks_model = number(value, "lacks_model") != 0 };
+		.kind = (enum drover_backend_kind)json_get_integer(value,
+		    "kind"),
+		.state = (enum drover_backend_state)json_get_integer(value,
+		    "state"),
+		.repair = (enum drover_repair)json_get_integer(value, "repair"),
+		.bytes = json_get_integer(value, "bytes"),
+		.lacks_model = json_get_integer(value, "lacks_model") != 0 };
 }
 
 static void
@@ -305,20 +293,19 @@ case_read(struct planner_case *asked, const json_t *value)
 	const char *name;
 	size_t i;
 
-	asked->now_ms = number(value, "now_ms");
-	asked->seed = text(value, "seed");
-	asked->store = text(value, "store");
+	asked->now_ms = json_get_integer(value, "now_ms");
+	asked->seed = json_get_text(value, "seed");
+	asked->store = json_get_text(value, "store");
 	asked->policy = policy_read(json_object_get(value, "policy"));
-	asked->voter = json_is_true(json_object_get(value, "voter"));
-	asked->leads = json_is_true(json_object_get(value, "leads"));
-	asked->store_clean = json_is_true(json_object_get(value,
-	    "store_clean"));
-	asked->steady = json_is_true(json_object_get(value, "steady"));
-	asked->tries = number(value, "tries");
-	asked->wanted = (enum strategy_number)number(value, "wanted");
-	asked->target_slots = number(slots, "target");
-	asked->ready_slots = number(slots, "ready");
-	asked->needed_slots = number(slots, "needed");
+	asked->voter = json_get_flag(value, "voter");
+	asked->leads = json_get_flag(value, "leads");
+	asked->store_clean = json_get_flag(value, "store_clean");
+	asked->steady = json_get_flag(value, "steady");
+	asked->tries = json_get_integer(value, "tries");
+	asked->wanted = (enum strategy_number)json_get_integer(value, "wanted");
+	asked->target_slots = json_get_integer(slots, "target");
+	asked->ready_slots = json_get_integer(slots, "ready");
+	asked->needed_slots = json_get_integer(slots, "needed");
 	asked->backend = backend_read(json_object_get(value, "backend"));
 	offers_read(asked, json_object_get(value, "offers"));
 	for (i = 0; i < json_array_size(models) &&
@@ -338,8 +325,7 @@ bars_read(struct planner_case *asked, const json_t *bars)
 
 	for (i = 0; i < PLANNER_ARMS_MAX && (strategy = strategy_for(
 	    (unsigned int)asked->fault->class, i)) != NULL; i++)
-		asked->bars[i] = json_string_value(json_object_get(bars,
-		    strategy->name));
+		asked->bars[i] = json_get_string(bars, strategy->name);
 }
 
 /*
@@ -367,7 +353,7 @@ snapshot_read(struct snapshot **snapshot, const json_t *value)
 	    (made->model = model_new()) == NULL)
 		goto out;
 	error = -EINVAL;
-	if (number(value, "version") != SNAPSHOT_VERSION)
+	if (json_get_integer(value, "version") != SNAPSHOT_VERSION)
 		goto out;
 	error = rows_read(made->model, json_object_get(value, "rows"));
 	if (error != 0)
@@ -375,7 +361,8 @@ snapshot_read(struct snapshot **snapshot, const json_t *value)
 	level_read(made->model, value);
 	case_read(&made->asked, made->value);
 	made->asked.model = made->model;
-	made->asked.fault = model_fault(made->model, number(value, "fault"));
+	made->asked.fault = model_fault(made->model, json_get_integer(value,
+	    "fault"));
 	if (made->asked.fault == NULL) {
 		error = -EINVAL;
 		goto out;

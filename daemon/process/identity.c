@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/str.h"
+
 /* Initial size of the group list, which is enough for most users. */
 #define GROUPS_FIRST	16
 
@@ -85,7 +87,7 @@ identity_of_process(struct process_identity *identity, pid_t pid)
 			has_user = true;
 		else if (sscanf(line, "Gid: %u", &identity->gid) == 1)
 			has_group = true;
-		else if (strncmp(line, "Groups:", 7) == 0)
+		else if (str_has_prefix(line, "Groups:"))
 			error = join_groups(identity, line + 7);
 	}
 	free(line);

@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/vec.h"
+
 #define READ_BYTES	65536u
 
 struct answering {
@@ -36,21 +38,14 @@ static void
 allocate_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
 	struct recorder_connection *connection = handle->data;
-	unsigned char *grown;
 
 	(void)suggested;
-	if (connection->room - connection->used < READ_BYTES) {
-		grown = realloc(connection->bytes,
-		    connection->used * 2 + READ_BYTES);
-		if (grown == NULL) {
-			*buffer = uv_buf_init(NULL, 0);
-			return;
-		}
-		connection->bytes = grown;
-		connection->room = connection->used * 2 + READ_BYTES;
-	}
-	*buffer = uv_buf_init((char *)connection->bytes + connection->used,
-	    READ_BYTES);
+	if (vec_reserve(&connection->bytes, &connection->room,
+	    connection->used + READ_BYTES) != 0)
+		*buffer = uv_buf_init(NULL, 0);
+	else
+		*buffer = uv_buf_init((char *)connection->bytes +
+		    connection->used, READ_BYTES);
 }
 
 /* Deliver complete records.  Sizes are multiples of 8, so they stay aligned. */

@@ -156,7 +156,7 @@ old_processes_poll(struct formers *formers, const char *runtime_directory,
 	directory = opendir(path);
 	name[-1] = '/';
 	while (directory != NULL && (entry = readdir(directory)) != NULL) {
-		if (strncmp(entry->d_name, first, strlen(first)) != 0 ||
+		if (!str_has_prefix(entry->d_name, first) ||
 		    strspn(entry->d_name + strlen(first), "0123456789") == 0)
 			continue;
 		str_copy(name, sizeof(path) - (size_t)(name - path),

@@ -7,6 +7,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include "lib/str.h"
 #include "tls/identity.h"
 #include "tls/issue.h"
 
@@ -82,9 +83,8 @@ read_address(const X509 *certificate, struct identity *identity)
 		found = name;
 		count++;
 	}
-	valid = count == 1 && text_of(found->d.uniformResourceIdentifier,
-	    text, sizeof(text)) &&
-	    strncmp(text, SCHEME, strlen(SCHEME)) == 0 &&
+	valid = count == 1 && text_of(found->d.uniformResourceIdentifier, text,
+	    sizeof(text)) && str_has_prefix(text, SCHEME) &&
 	    read_names(text + strlen(SCHEME), identity);
 	GENERAL_NAMES_free(names);
 	return valid;

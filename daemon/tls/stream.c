@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "lib/vec.h"
 #include "tls/stream.h"
 
 /* Writes up to this size are coalesced into one buffer. */
@@ -484,18 +485,12 @@ static int
 queue_parts(struct stream *stream, const uv_buf_t *parts, unsigned int count,
     size_t length)
 {
-	size_t room = stream->behind_room == 0 ? length : stream->behind_room;
-	char *grown = stream->behind;
-
-	while (room < stream->behind_bytes + length)
-		room *= 2;
-	if (room != stream->behind_room)
-		grown = realloc(stream->behind, room);
-	if (grown == NULL)
-		return length == 0 ? 0 : -ENOMEM;
-	stream->behind = grown;
-	stream->behind_room = room;
-	gather_parts(grown + stream->behind_bytes, parts, count, 0);
+	if (length == 0)
+		return 0;
+	if (vec_reserve(&stream->behind, &stream->behind_room,
+	    stream->behind_bytes + length) != 0)
+		return -ENOMEM;
+	gather_parts(stream->behind + stream->behind_bytes, parts, count, 0);
 	stream->behind_bytes += length;
 	return 0;
 }

@@ -11,6 +11,8 @@
 #include <openssl/ssl.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
+#include "lib/vec.h"
 #include "tls/tls.h"
 
 /* Initial size of the output buffer.  Larger sizes are slower to allocate. */
@@ -52,19 +54,12 @@ static int
 on_write(BIO *bio, const char *bytes, size_t count, size_t *written)
 {
 	struct tls *tls = BIO_get_data(bio);
-	size_t needed = tls->output_end + count, room = tls->output_room;
-	char *grown;
+	size_t needed = tls->output_end + count;
 
 	BIO_clear_retry_flags(bio);
-	while (room < needed)
-		room = room == 0 ? OUTPUT_BYTES : 2 * room;
-	if (room != tls->output_room) {
-		grown = realloc(tls->output, room);
-		if (grown == NULL)
-			return 0;
-		tls->output = grown;
-		tls->output_room = room;
-	}
+	if (vec_reserve(&tls->output, &tls->output_room,
+	    MAX(needed, OUTPUT_BYTES)) != 0)
+		return 0;
 	memcpy(tls->output + tls->output_end, bytes, count);
 	tls->output_end = needed;
 	*written = count;

@@ -7,6 +7,7 @@
 
 #include <openssl/evp.h>
 
+#include "lib/str.h"
 #include "tls/base64url.h"
 #include "tls/token.h"
 
@@ -185,10 +186,9 @@ token_decode(const char *word, struct token *token)
 	ssize_t length;
 
 	memset(token, 0, sizeof(*token));
-	if (strncmp(word, PREFIX, strlen(PREFIX)) != 0)
-		return strncmp(word, NAME, strlen(NAME)) == 0 &&
-		    strspn(word + strlen(NAME), "0123456789") > 0 ?
-		    -ENOTSUP : -EINVAL;
+	if (!str_has_prefix(word, PREFIX))
+		return str_has_prefix(word, NAME) && strspn(word + strlen(NAME),
+		    "0123456789") > 0 ? -ENOTSUP : -EINVAL;
 	length = base64url_read(word + strlen(PREFIX),
 	    strlen(word + strlen(PREFIX)), raw.bytes, sizeof(raw.bytes));
 	if (length < SUM_BYTES)

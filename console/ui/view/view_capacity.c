@@ -10,6 +10,7 @@
 #include "capacity.h"
 #include "draw/canvas.h"
 #include "draw/scale.h"
+#include "lib/json_get.h"
 #include "state/list.h"
 #include "text.h"
 #include "view/frame.h"
@@ -108,8 +109,8 @@ capacity_items(const struct model *model, const struct ui *ui,
 static enum role
 get_role(const json_t *row)
 {
-	return !isnan(capacity_number(row, "reached")) ? ROLE_WARNING :
-	    !isnan(capacity_number(row, "earliest")) ? ROLE_NOTICE : ROLE_TEXT;
+	return !isnan(json_get_number(row, "reached")) ? ROLE_WARNING :
+	    !isnan(json_get_number(row, "earliest")) ? ROLE_NOTICE : ROLE_TEXT;
 }
 
 /* A narrow screen keeps only the resource, the location and the time. */
@@ -226,7 +227,7 @@ draw_points(const struct capacity_plot *plot, struct canvas *canvas)
 static enum unit
 get_unit(const json_t *row)
 {
-	const char *unit = json_string_value(json_object_get(row, "unit"));
+	const char *unit = json_get_string(row, "unit");
 
 	return unit == NULL ? UNIT_none : strcmp(unit, "bytes") == 0 ?
 	    UNIT_bytes : strcmp(unit, "percent") == 0 ? UNIT_percent :
@@ -238,7 +239,7 @@ static void
 draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
     int y, int rows)
 {
-	double limit = capacity_number(row, "limit"), most;
+	double limit = json_get_number(row, "limit"), most;
 	char text[FORMAT_BYTES];
 	struct canvas canvas;
 	int x, line;
@@ -284,7 +285,7 @@ draw_curve(const struct ui *ui, const json_t *row, struct grid *grid)
 	if (plot.now == 0 || plot.now > HISTORY_COLUMNS_MAX)
 		return;
 	draw_plot(row, &plot, grid, y + 1, rows - 2);
-	capacity_span(span, plot.now * capacity_number(plot.curve,
+	capacity_span(span, plot.now * json_get_number(plot.curve,
 	    "step_seconds"));
 	y += rows - 1;
 	grid_print(grid, y, GRAPH_AXIS, ROLE_DIM, "%s ago", span);
@@ -330,7 +331,7 @@ capacity_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
 	const json_t *row = item == NULL ? NULL : get_row(ui, item);
-	const char *node = json_string_value(json_object_get(row, "node"));
+	const char *node = json_get_string(row, "node");
 
 	selection->page = "drover-capacity";
 	selection->wrong = get_role(row) != ROLE_TEXT;
@@ -342,8 +343,7 @@ static void
 capacity_enter(struct ui *ui, const struct model *model,
     const struct item *item)
 {
-	const char *node = json_string_value(json_object_get(get_row(ui, item),
-	    "node"));
+	const char *node = json_get_string(get_row(ui, item), "node");
 
 	if (node != NULL)
 		view_enter_node(ui, model, node);

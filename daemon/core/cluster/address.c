@@ -13,6 +13,7 @@
 #include "cluster/roster.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "tls/listener_address.h"
 
@@ -45,9 +46,8 @@ find_route_to_members(const json_t *members, const char *self,
 
 	host[0] = '\0';
 	json_array_foreach(members, i, member) {
-		name = json_string_value(json_object_get(member, "name"));
-		address = json_string_value(json_object_get(member,
-		    "address"));
+		name = json_get_string(member, "name");
+		address = json_get_string(member, "address");
 		if (name == NULL || address == NULL)
 			continue;
 		if (strcmp(name, self) == 0 && before[0] == '\0')
@@ -89,8 +89,8 @@ find_address(const struct cluster *cluster, const char *port, char *address,
 static bool
 is_wildcard(const char *listen)
 {
-	return strncmp(listen, ANY_IPV4, strlen(ANY_IPV4)) == 0 ||
-	    strncmp(listen, ANY_IPV6, strlen(ANY_IPV6)) == 0;
+	return str_has_prefix(listen, ANY_IPV4) || str_has_prefix(listen,
+	    ANY_IPV6);
 }
 
 /* Return true for addresses like "192.0.2.1:7433" and "[2001:db8::1]:7433". */
@@ -130,7 +130,7 @@ cluster_listen(const struct cluster *cluster, char *address, size_t size)
 	const char *listen = cluster->config->cluster.listen;
 
 	/* The IPv6 wildcard address also accepts IPv4 connections. */
-	if (strncmp(listen, ANY_IPV4, strlen(ANY_IPV4)) == 0 &&
+	if (str_has_prefix(listen, ANY_IPV4) &&
 	    cluster->about.address[0] == '[')
 		snprintf(address, size, ANY_IPV6 "%s",
 		    listen + strlen(ANY_IPV4));

@@ -66,7 +66,7 @@ cluster_authority_send_all(const struct cluster *cluster)
 bool
 cluster_authority_hear(struct peers_node *node, const char *word)
 {
-	if (strncmp(word, AUTHORITY, strlen(AUTHORITY)) != 0)
+	if (!str_has_prefix(word, AUTHORITY))
 		return false;
 	node->authority_s = strtoll(word + strlen(AUTHORITY), NULL, 10);
 	return true;

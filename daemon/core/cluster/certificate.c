@@ -17,6 +17,7 @@
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "process/log.h"
 #include "tls/authority.h"
 
@@ -65,7 +66,7 @@ get_response_string(const void *bytes, size_t length, const char *name)
 	    reply_is_done(answer.reply))
 		body = json_loadb(answer.body, answer.body_bytes,
 		    JSON_REJECT_DUPLICATES, NULL);
-	text = json_string_value(json_object_get(body, name));
+	text = json_get_string(body, name);
 	if (text != NULL)
 		taken = strdup(text);
 	json_decref(body);

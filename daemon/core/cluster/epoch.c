@@ -23,6 +23,8 @@
 
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 /* How long a starting member waits for others, which may have a later epoch. */
@@ -241,7 +243,7 @@ cluster_epoch_hear(struct cluster *cluster, struct peers_node *node,
 {
 	int order = compare_epochs(cluster, node);
 
-	if (strncmp(word, EPOCH, strlen(EPOCH)) == 0) {
+	if (str_has_prefix(word, EPOCH)) {
 		if (order > 0 && save_epoch(cluster, &node->about))
 			cluster_begin_anew(cluster,
 			    "adopting the epoch of the recovered cluster");
@@ -327,7 +329,7 @@ has_met_all(const struct cluster *cluster)
 
 	json_array_foreach(json_object_get(cluster->roster, "members"), i,
 	    member) {
-		name = json_string_value(json_object_get(member, "name"));
+		name = json_get_string(member, "name");
 		if (name == NULL || strcmp(name, cluster->name) == 0)
 			continue;
 		node = peers_find(&cluster->known, name);

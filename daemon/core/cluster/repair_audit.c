@@ -54,7 +54,7 @@ repair_audit_receive(struct cluster *cluster, const struct peers_node *node,
 	char text[sizeof(cluster->shared->mended)];
 	char request[ENTRY_NAME_MAX + 1];
 
-	if (strncmp(word, MENDED, strlen(MENDED)) != 0)
+	if (!str_has_prefix(word, MENDED))
 		return false;
 	if (!shared_leads(cluster->shared))
 		return true;

@@ -10,6 +10,7 @@
 #include "core/cluster/cluster.h"
 #include "core/faults/faults.h"
 #include "core/publish/publish.h"
+#include "lib/json_get.h"
 
 /* Minimum interval between requests to resend all rows. */
 #define ANEW_MS		5000
@@ -192,7 +193,7 @@ cluster_report_event(struct cluster *cluster, const struct drover_event *event,
 static bool
 parse_string(const json_t *object, const char *name, char *text, size_t room)
 {
-	const char *value = json_string_value(json_object_get(object, name));
+	const char *value = json_get_string(object, name);
 
 	if (value == NULL || strlen(value) >= room)
 		return false;

@@ -19,6 +19,7 @@
 #include "cluster/roster.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
+#include "lib/json_get.h"
 #include "process/log.h"
 
 #define ROSTER		"cluster/roster.json"
@@ -96,7 +97,7 @@ dial_members(struct cluster *cluster, const json_t *roster)
 	size_t i;
 
 	json_array_foreach(json_object_get(roster, "members"), i, member) {
-		name = json_string_value(json_object_get(member, "name"));
+		name = json_get_string(member, "name");
 		if (name != NULL)
 			dial_member(cluster, name);
 	}

@@ -170,8 +170,8 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	return more;
 }
 
-static struct faults_object *
-find_looked(const struct faults *faults, const char *object,
+struct faults_object *
+faults_find_object(const struct faults *faults, const char *object,
     const char *device)
 {
 	size_t i;
@@ -187,8 +187,8 @@ find_looked(const struct faults *faults, const char *object,
 static struct faults_object *
 get_object(struct faults *faults, const struct detect_subject *subject)
 {
-	struct faults_object *looked = find_looked(faults, subject->object,
-	    subject->device);
+	struct faults_object *looked = faults_find_object(faults,
+	    subject->object, subject->device);
 
 	if (looked == NULL)
 		looked = add_looked(faults, subject);
@@ -409,7 +409,7 @@ faults_keep_model(struct faults *faults, const char *backend,
 	struct faults_object *looked;
 
 	target_of_backend(object, faults->node, backend);
-	looked = find_looked(faults, object, model);
+	looked = faults_find_object(faults, object, model);
 	if (looked == NULL || !(looked->gpu_share > 0))
 		return NULL;
 	looked->seen = true;

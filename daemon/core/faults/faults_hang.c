@@ -7,16 +7,12 @@
 static const struct faults_object *
 find_backend(const struct faults *faults, const char *backend)
 {
+	const struct faults_object *looked;
 	char object[TARGET_BYTES];
-	size_t i;
 
 	target_of_backend(object, faults->node, backend);
-	for (i = 0; i < faults->looked_count; i++)
-		if (faults->looked[i].detect != NULL &&
-		    faults->looked[i].device[0] == '\0' &&
-		    strcmp(faults->looked[i].object, object) == 0)
-			return &faults->looked[i];
-	return NULL;
+	looked = faults_find_object(faults, object, "");
+	return looked != NULL && looked->detect != NULL ? looked : NULL;
 }
 
 static const struct judge *

@@ -74,6 +74,9 @@ struct faults_object *faults_track_model(struct faults *faults,
  */
 struct faults_object *faults_keep_model(struct faults *faults,
 	    const char *backend, const char *model);
+/* Find a tracked object or one of its devices.  Returns NULL if absent. */
+struct faults_object *faults_find_object(const struct faults *faults,
+	    const char *object, const char *device);
 /* Report the verdict on one condition of an object.  "looked" may be NULL. */
 void	faults_set_condition(struct faults *faults,
 	    struct faults_object *looked,

@@ -6,6 +6,7 @@
 
 #include "core/faults/escalation.h"
 #include "core/faults/reconcile_parts.h"
+#include "lib/vec.h"
 #include "rules/priority.h"
 
 struct reconciler *
@@ -78,17 +79,11 @@ reconcile_find_node(const struct reconciler *watch, const char *node)
 static struct reconcile_node *
 add_node(struct reconciler *watch, const char *node)
 {
-	size_t room = watch->room == 0 ? 8 : 2 * watch->room;
 	size_t at = find_index(watch, node);
 	struct reconcile_node *one;
 
-	if (watch->count == watch->room) {
-		one = realloc(watch->nodes, room * sizeof(*one));
-		if (one == NULL)
-			return NULL;
-		watch->nodes = one;
-		watch->room = room;
-	}
+	if (vec_reserve(&watch->nodes, &watch->room, watch->count + 1) != 0)
+		return NULL;
 	one = &watch->nodes[at];
 	memmove(one + 1, one, (watch->count++ - at) * sizeof(*one));
 	memset(one, 0, sizeof(*one));

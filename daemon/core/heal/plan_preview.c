@@ -10,15 +10,10 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
+#include "lib/json_get.h"
 #include "plan/obstacle.h"
 #include "rules/kind.h"
 #include "rules/strategy.h"
-
-static int64_t
-get_integer(const json_t *object, const char *name)
-{
-	return json_integer_value(json_object_get(object, name));
-}
 
 /* Format the risk as in "10 x 1.62 novelty", omitting factors of 1. */
 static void
@@ -32,9 +27,9 @@ describe_risk(struct drover_plan_row *row, const json_t *risk)
 	if (!json_is_object(risk))
 		return;
 	length = (size_t)snprintf(row->risk_parts, sizeof(row->risk_parts),
-	    "%" PRId64, get_integer(risk, "base"));
+	    "%" PRId64, (int64_t)json_get_integer(risk, "base"));
 	for (i = 0; i < 4; i++) {
-		milli = get_integer(risk, factors[i]);
+		milli = json_get_integer(risk, factors[i]);
 		if (milli != 1000 && length < sizeof(row->risk_parts))
 			length += (size_t)snprintf(row->risk_parts + length,
 			    sizeof(row->risk_parts) - length, " x %.2f %s",
@@ -49,11 +44,12 @@ describe_slots(struct drover_plan_row *row, const json_t *slots)
 	 * Most node-level faults have no slot counts, so there is nothing to
 	 * show.
 	 */
-	if (get_integer(slots, "needed") == 0)
+	if (json_get_integer(slots, "needed") == 0)
 		return;
-	row->slots_before = get_integer(slots, "ready");
-	row->slots_while = row->slots_before - get_integer(slots, "target");
-	row->slots_needed = get_integer(slots, "needed");
+	row->slots_before = json_get_integer(slots, "ready");
+	row->slots_while = row->slots_before - json_get_integer(slots,
+	    "target");
+	row->slots_needed = json_get_integer(slots, "needed");
 }
 
 static void

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/vec.h"
 
 /*
  * Prune once per this many saves, to avoid scanning the directory for each
@@ -48,7 +49,8 @@ static struct aged *
 list_files(int directory, size_t *count)
 {
 	DIR *stream = fdopendir(dup(directory));
-	struct aged *all = NULL, *more;
+	struct aged *all = NULL;
+	size_t room = 0;
 	struct dirent *entry;
 	struct stat status;
 
@@ -58,10 +60,8 @@ list_files(int directory, size_t *count)
 		    strlen(entry->d_name) >= sizeof(all->name) ||
 		    fstatat(directory, entry->d_name, &status, 0) != 0)
 			continue;
-		more = realloc(all, (*count + 1) * sizeof(*all));
-		if (more == NULL)
+		if (vec_reserve(&all, &room, *count + 1) != 0)
 			break;
-		all = more;
 		memcpy(all[*count].name, entry->d_name,
 		    strlen(entry->d_name) + 1);
 		all[(*count)++].at = status.st_mtim;

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "rules/plan.h"
 
 static void
@@ -32,9 +33,8 @@ refresh_target(struct step_route *route,
 	if (strcmp(message->op, "model.unload") == 0)
 		route->calls.changed(route->calls.context, message->target);
 	else if (strcmp(message->op, "backend.restart") == 0 ||
-	    strcmp(message->op, "tune.try") == 0 ||
-	    strcmp(message->op, "tune.undo") == 0 ||
-	    strncmp(message->op, "model.", strlen("model.")) == 0)
+	    strcmp(message->op, "tune.try") == 0 || strcmp(message->op,
+	    "tune.undo") == 0 || str_has_prefix(message->op, "model."))
 		route->calls.canary(route->calls.context, message->target);
 }
 

@@ -10,7 +10,9 @@
 
 #include "config/hours.h"
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "lib/time_scale.h"
+#include "lib/vec.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
@@ -38,18 +40,12 @@ static struct notices_told *
 add_record(struct notices *notices, const struct notices_now *now,
     int64_t fault)
 {
-	size_t capacity = notices->capacity == 0 ? 16 : 2 * notices->capacity;
-	struct notices_told *told;
+	struct notices_told *told = vec_append(&notices->told, &notices->count,
+	    &notices->capacity);
 
-	if (notices->count == notices->capacity) {
-		told = realloc(notices->told, capacity * sizeof(*told));
-		if (told == NULL)
-			return NULL;
-		notices->told = told;
-		notices->capacity = capacity;
-	}
-	told = &notices->told[notices->count++];
-	*told = (struct notices_told){ .fault = fault };
+	if (told == NULL)
+		return NULL;
+	told->fault = fault;
 	if (now->recall != NULL)
 		now->recall(now->context, now->entry->name, told);
 	return told;
@@ -241,7 +237,7 @@ notices_replay(struct notices_told *told, const char *name, const char *text,
 	text += length + 2;
 	if (told->told_ms == 0) {
 		told->told_ms = at_ms;
-		told->over = strncmp(text, "over", 4) == 0;
+		told->over = str_has_prefix(text, "over");
 	}
 	text = strstr(text, " P");
 	if (told->plan == 0 && text != NULL &&

@@ -6,10 +6,10 @@
 
 #include "core/sample/conditions.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "rules/target.h"
 
 #define MIB			(1024.0 * 1024.0)
-#define SECOND_NS		INT64_C(1000000000)
 
 /*
  * The thresholds for a full disk; see drover-disk-full(7).  Recovery needs 1.5
@@ -25,7 +25,7 @@
 #define PRESSURE_OVER_PERCENT	5.0
 #define PRESSURE_MEAN_S		10.0
 
-#define CLOCK_JUMP_NS		(2 * SECOND_NS)
+#define CLOCK_JUMP_NS		(2 * NS_PER_S)
 
 int
 condition_update(struct condition *condition, bool bad, bool good,
@@ -67,7 +67,7 @@ mean_pressure(struct machine_conditions *conditions,
 
 	waiting = sample->node[NODE_METRIC_psi_memory_some];
 	seconds = (double)(sample->boottime_ns - conditions->pressure_ns) /
-	    SECOND_NS;
+	    NS_PER_S;
 	if (isnan(waiting))
 		return NAN;
 	share = 1 - exp(-fmax(seconds, 0) / PRESSURE_MEAN_S);
@@ -162,7 +162,7 @@ clock_update(struct machine_conditions *conditions,
 	    (jump_ns > CLOCK_JUMP_NS || jump_ns < -CLOCK_JUMP_NS))
 		event_emit(sink, EVENT_CLOCK_JUMP, "node/clock",
 		    "the wall clock moved by %+.1f s",
-		    (double)jump_ns / SECOND_NS);
+		    (double)jump_ns / NS_PER_S);
 	conditions->wall_offset_ns = offset_ns;
 }
 

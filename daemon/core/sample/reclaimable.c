@@ -44,7 +44,7 @@ start_scan(const char *store, const char *state, int64_t now_ms)
 	waste.began = true;
 	waste.began_ms = now_ms;
 	str_copy(waste.store, sizeof(waste.store), store);
-	str_copy(waste.state, sizeof(waste.state), state != NULL ? state : "");
+	str_copy(waste.state, sizeof(waste.state), state);
 	atomic_store(&waste.busy, true);
 	if (pthread_create(&thread, NULL, scan_store, NULL) == 0)
 		(void)pthread_detach(thread);

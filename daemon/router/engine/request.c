@@ -245,7 +245,7 @@ request_reply_type(const struct httpd_reply *answer, char *type, size_t size)
 	const char *line, *end;
 	size_t at, length;
 
-	str_copy(type, size, answer->type != NULL ? answer->type : "");
+	str_copy(type, size, answer->type);
 	for (at = 0; at < answer->lines_bytes; at += length + 2) {
 		line = answer->lines + at;
 		end = memchr(line, '\r', answer->lines_bytes - at);

@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
+#include "lib/vec.h"
+
 #define ENTRIES_FIRST	64
 
 void
@@ -15,19 +18,9 @@ request_log_init(struct access_journal *journal)
 static bool
 has_room(struct journal_ended *ended)
 {
-	size_t room = ended->room == 0 ? ENTRIES_FIRST : 2 * ended->room;
-	struct journal_entry *grown;
-
-	if (ended->count < ended->room)
-		return true;
-	if (ended->count >= JOURNAL_ENDED_MAX)
-		return false;
-	grown = realloc(ended->entries, room * sizeof(grown[0]));
-	if (grown == NULL)
-		return false;
-	ended->entries = grown;
-	ended->room = room;
-	return true;
+	return ended->count < ended->room ||
+	    (ended->count < JOURNAL_ENDED_MAX && vec_reserve(&ended->entries,
+	    &ended->room, MAX(ended->count + 1, ENTRIES_FIRST)) == 0);
 }
 
 struct journal_entry *

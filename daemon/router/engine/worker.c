@@ -9,12 +9,13 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/hash.h"
+#include "lib/util.h"
 #include "router/engine/client.h"
 #include "router/engine/module.h"
 #include "router/engine/request.h"
 
 #define BACKLOG		4096
-#define MILLISECOND_NS	1000000L
 /* A worker becomes idle after this many sweeps without work. */
 #define IDLE_SWEEPS	8
 /* The first worker still runs non-urgent housekeeping while idle. */
@@ -48,18 +49,10 @@ worker_handlers(struct worker *worker)
 	return worker->router->handlers;
 }
 
-/*
- * splitmix64, from Steele, Lea and Flood, "Fast splittable pseudorandom number
- * generators" (2014).
- */
 uint64_t
 worker_random(struct worker *worker)
 {
-	uint64_t z = worker->random += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return z ^ (z >> 31);
+	return random_draw(&worker->random);
 }
 
 void *
@@ -103,7 +96,7 @@ static void
 sweep_every(struct worker *worker, uint64_t ms)
 {
 	const struct timespec period = { (time_t)(ms / 1000),
-		(long)(ms % 1000) * MILLISECOND_NS };
+		(long)(ms % 1000) * NS_PER_MS };
 	const struct itimerspec times = { period, period };
 	int timer;
 

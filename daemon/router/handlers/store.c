@@ -17,6 +17,7 @@
 
 #include "config/backend_kind.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
@@ -384,8 +385,7 @@ on_shown(void *context, const struct subrequest_response *answer)
 	struct store_reading *reading = context;
 	json_t *shown = answer->error != 0 || answer->status != 200 ? NULL :
 	    json_loadb(answer->body, answer->body_bytes, 0, NULL);
-	const char *file = json_string_value(json_object_get(shown,
-	    "modelfile"));
+	const char *file = json_get_string(shown, "modelfile");
 	int error = file == NULL ? -ENOENT : store_path(reading->path, file,
 	    reading->model, reading->digest);
 

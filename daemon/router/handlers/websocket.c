@@ -10,6 +10,7 @@
 #include <wslay/wslay.h>
 
 #include "api/limits.h"
+#include "lib/json_get.h"
 #include "router/engine/module.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
@@ -121,8 +122,8 @@ static void
 subscribe(struct websocket *socket, const json_t *message, bool wanted)
 {
 	const json_t *data = json_object_get(message, "data");
-	const char *name = json_string_value(json_object_get(
-	    json_is_object(data) ? data : message, "topic"));
+	const char *name = json_get_string(json_is_object(data) ? data :
+	    message, "topic");
 	int topic = name == NULL ? -1 : topic_find(name);
 
 	if (topic < 0) {
@@ -142,8 +143,7 @@ handle_message(struct websocket *socket, const uint8_t *bytes, size_t length)
 {
 	json_t *message = json_loadb((const char *)bytes, length,
 	    JSON_REJECT_DUPLICATES, NULL);
-	const char *type = json_string_value(json_object_get(message,
-	    "type"));
+	const char *type = json_get_string(message, "type");
 
 	if (type == NULL)
 		send_message(socket, "error", json_pack("{s:s}", "message",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backend/backend_json.h"
+#include "lib/json_get.h"
 #include "schedule/name.h"
 
 static struct progress_layer *
@@ -27,8 +28,7 @@ find_layer(struct progress *progress, uint64_t digest)
 static void
 update_layer(struct progress *progress, const json_t *line)
 {
-	const char *digest = json_string_value(json_object_get(line,
-	    "digest"));
+	const char *digest = json_get_string(line, "digest");
 	double size = backend_json_amount(line, "total");
 	double done = backend_json_amount(line, "completed");
 	struct progress_layer *layer;
@@ -48,7 +48,7 @@ parse_line(struct progress *progress)
 {
 	json_t *line = backend_json_parse(progress->line,
 	    progress->line_bytes);
-	const char *error = json_string_value(json_object_get(line, "error"));
+	const char *error = json_get_string(line, "error");
 
 	progress->complete = true;
 	if (error != NULL) {

@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "backend/backend_llama.h"
+#include "lib/json_get.h"
 #include "router/engine/worker.h"
 #include "router/transfer/gguf.h"
 #include "router/transfer/progress.h"
@@ -349,7 +350,7 @@ static bool
 is_repair(const struct subrequest_options *question)
 {
 	json_t *body = json_loadb(question->body, question->length, 0, NULL);
-	bool repair = json_is_true(json_object_get(body, "repair"));
+	bool repair = json_get_flag(body, "repair");
 
 	json_decref(body);
 	return repair;

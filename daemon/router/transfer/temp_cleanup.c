@@ -8,6 +8,7 @@
 #include "backend/backend_ollama.h"
 #include "backend/temporary_name.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
@@ -53,8 +54,7 @@ remove_name(const struct remains *look, const char *name)
 static bool
 is_old(const json_t *model)
 {
-	const char *since = json_string_value(json_object_get(model,
-	    "modified_at"));
+	const char *since = json_get_string(model, "modified_at");
 
 	return since != NULL && clock_ns(CLOCK_REALTIME) -
 	    ollama_parse_time(since) > OLD_NS;
@@ -71,7 +71,7 @@ on_listed(void *context, const struct subrequest_response *answer)
 	size_t i;
 
 	json_array_foreach(json_object_get(list, "models"), i, model) {
-		name = json_string_value(json_object_get(model, "name"));
+		name = json_get_string(model, "name");
 		if (name != NULL && temporary_name_is(name) && is_old(model))
 			remove_name(look, name);
 	}
