@@ -2,7 +2,6 @@
 #include "store/flight_image.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

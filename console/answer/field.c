@@ -1,7 +1,6 @@
 #include "field.h"
 #include "lib/util.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 #include "guard_text.h"
 #include "lib/json_get.h"
 #include "list_rows.h"
-#include "text.h"
 
 static void
 print_guard(FILE *stream, const json_t *plan)

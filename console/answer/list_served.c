@@ -5,7 +5,6 @@
 
 #include "field.h"
 #include "lib/json_get.h"
-#include "list_rows.h"
 #include "show.h"
 
 #define LAST	5	/* number of recent requests shown */

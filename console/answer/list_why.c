@@ -1,7 +1,5 @@
 #include "list_why.h"
 
-#include <string.h>
-
 #include "lib/json_get.h"
 #include "list_plan.h"
 #include "list_rows.h"

@@ -1,7 +1,6 @@
 /* Wait until a newly created cluster is ready for the next command. */
 #include <time.h>
 
-#include "act.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "perform.h"

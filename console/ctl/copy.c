@@ -7,7 +7,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "act.h"
 #include "config/backend_kind.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"

@@ -1,5 +1,4 @@
 /* droverctl logs: print the end of a log and optionally follow it. */
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

@@ -1,7 +1,6 @@
 #include "lib/str.h"
 #include "perform.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -2,7 +2,6 @@
  * Print the preview of an action: the affected models, remaining capacity and
  * violated limits of a drain, or the steps of a requested plan.
  */
-#include <string.h>
 
 #include "effect.h"
 #include "lib/json_get.h"

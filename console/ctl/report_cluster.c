@@ -1,5 +1,4 @@
 /* Print the results of the cluster verbs init, token and transfer. */
-#include <string.h>
 
 #include "lib/json_get.h"
 #include "list_rows.h"

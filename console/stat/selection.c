@@ -2,7 +2,6 @@
 #include "lib/util.h"
 #include "selection.h"
 
-#include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,4 @@
 /* Turns an operator action from an API request into a replicated log entry. */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 /*
  * Resolves the targets of an action to canonical node, backend or model names.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "api/act.h"

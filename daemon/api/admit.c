@@ -1,6 +1,5 @@
 /* Connection limits and throttling of token guessing, per user or address. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "api/server.h"

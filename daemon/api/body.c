@@ -1,7 +1,6 @@
 #include "api/body.h"
 
 #include <stdio.h>
-#include <string.h>
 
 json_t *
 body_object(struct api_exchange *exchange)

@@ -1,7 +1,6 @@
 #include "api/pass.h"
 #include "lib/str.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 /* The TLS listener of the management API. */
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <openssl/ssl.h>

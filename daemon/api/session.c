@@ -1,6 +1,5 @@
 #include "api/session.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 /* Resources served from the locally applied shared state. */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

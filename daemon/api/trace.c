@@ -2,7 +2,6 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
  * member for the role that its users have on other nodes.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "api/caller.h"
 #include "api/pass.h"

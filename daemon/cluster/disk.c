@@ -1,7 +1,6 @@
 /* Fail-stop wrappers for the engine's I/O functions. */
 #include "cluster/disk_internal.h"
 
-#include <inttypes.h>
 #include <limits.h>
 #include <stddef.h>
 #include <stdio.h>

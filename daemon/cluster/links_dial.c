@@ -1,6 +1,5 @@
 /* Decide which nodes to dial, at which address, and when. */
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 

@@ -1,5 +1,4 @@
 /* Submit entries and barriers to the replicated log. */
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

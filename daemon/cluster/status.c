@@ -1,5 +1,4 @@
 /* Report the status of the replicated log. */
-#include <stdio.h>
 
 #include "cluster/consensus_internal.h"
 #include "lib/str.h"

@@ -3,7 +3,6 @@
 #include <netinet/tcp.h>
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "collect/netns.h"

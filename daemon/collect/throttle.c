@@ -2,7 +2,6 @@
 #include "collect/throttle.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "collect/directory.h"
 #include "collect/processor.h"

@@ -1,5 +1,4 @@
 /* Validates that each receiver has exactly one complete delivery method. */
-#include <stdio.h>
 #include <string.h>
 
 #include "config/hours.h"

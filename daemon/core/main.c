@@ -2,7 +2,6 @@
  * drover-core is started by droverd; see process/child.h.
  */
 #include <signal.h>
-#include <stdio.h>
 
 #include "core/core.h"
 #include "process/log.h"

@@ -1,6 +1,5 @@
 /* API callback that simulates healing; see provider.h. */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

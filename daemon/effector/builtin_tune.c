@@ -4,7 +4,6 @@
  * the backend omits it.  A router setting is only recorded; the core reads the
  * file and publishes the value to the routers.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "effector/ask.h"

@@ -2,7 +2,6 @@
 #include "lib/str.h"
 
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "effector/ask.h"

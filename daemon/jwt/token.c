@@ -2,8 +2,6 @@
  * Verify a token of the form HEADER.CLAIMS.SIGNATURE, each part in base64url.
  */
 #include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <jansson.h>

@@ -2,7 +2,6 @@
 #include "parent/ports.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <netinet/in.h>
 #include <unistd.h>

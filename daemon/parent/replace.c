@@ -1,7 +1,6 @@
 #include "parent/replace.h"
 
 #include <signal.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "process/log.h"

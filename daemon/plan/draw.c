@@ -1,5 +1,4 @@
 #include <math.h>
-#include <string.h>
 
 #include "rules/digest.h"
 #include "plan/draw.h"

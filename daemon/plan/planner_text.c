@@ -1,7 +1,6 @@
 /* Explain a plan, as one sentence for operators and in full as JSON. */
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "detect/fault.h"
 #include "plan/draw.h"

@@ -1,6 +1,5 @@
 #include "recorder/history.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,6 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -13,7 +12,6 @@
 
 #include <uv.h>
 
-#include "lib/clock.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"

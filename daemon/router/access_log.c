@@ -13,7 +13,6 @@
 #include "process/child.h"
 #include "process/log.h"
 #include "router/upstream/remote_clusters.h"
-#include "schedule/schedule.h"
 
 static void
 open_file(struct access_log *log)

@@ -2,7 +2,6 @@
 #include "router/old_process.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -5,7 +5,6 @@
  * down, the node keeps its previous address.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <jansson.h>

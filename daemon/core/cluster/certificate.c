@@ -5,7 +5,6 @@
  * the loss of any other member.
  */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -2,7 +2,6 @@
  * Forwards API requests to another node.  Each request carries a number, which
  * is returned with the response.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

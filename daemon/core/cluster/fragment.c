@@ -4,7 +4,6 @@
  * delayed.  The requester has indicated that it can reassemble them.
  */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

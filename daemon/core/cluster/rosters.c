@@ -10,7 +10,6 @@
  * used, and it is saved once a majority of them report it.  Until then, the
  * saved members are dialed and accepted too.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 #include "core/faults/faults.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/faults/faults_parts.h"
 

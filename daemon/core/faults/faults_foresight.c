@@ -2,7 +2,6 @@
  * The inputs of this node's predictors, and the file with their learned state.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

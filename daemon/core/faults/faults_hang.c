@@ -1,6 +1,5 @@
 /* Answer questions about the hang detector's verdict on a local backend. */
 #include <stdio.h>
-#include <string.h>
 
 #include "core/faults/faults_parts.h"
 

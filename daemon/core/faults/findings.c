@@ -1,7 +1,6 @@
 #include "core/faults/findings.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

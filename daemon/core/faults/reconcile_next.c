@@ -1,7 +1,6 @@
 /* Compares the nodes' findings with the shared state. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "core/faults/predictions.h"
 #include "core/publish/row_text.h"

@@ -1,6 +1,5 @@
 #include "core/heal/fault_rows.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>

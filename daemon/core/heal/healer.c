@@ -20,7 +20,6 @@
 #include "rules/absence.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
-#include "rules/guard.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
 

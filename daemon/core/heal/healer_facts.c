@@ -1,6 +1,5 @@
 /* The healer's measurements for the planner, the guards and the verdict. */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>

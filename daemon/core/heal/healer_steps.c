@@ -8,7 +8,6 @@
 #include "plan/obstacle.h"
 #include "plan/precondition.h"
 #include "rules/kind.h"
-#include "rules/plan_work.h"
 
 #define STRANGE_MS	2000
 

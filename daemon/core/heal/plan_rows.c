@@ -1,6 +1,5 @@
 #include "core/heal/plan_rows.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,5 @@
 #include "core/optimize/placer.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 #include "core/sample/router_rows.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

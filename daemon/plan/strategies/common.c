@@ -6,7 +6,6 @@
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "plan/strategies/common.h"
-#include "rules/plan_work.h"
 
 #define TRIES	2
 

@@ -1,5 +1,4 @@
 /* The strategy failover: load the target's models on other nodes. */
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"

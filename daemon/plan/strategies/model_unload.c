@@ -3,7 +3,6 @@
 
 #include "detect/fault.h"
 #include "plan/strategies/common.h"
-#include "rules/plan_work.h"
 
 static const char *
 check_unload(const struct planner_case *asked)

@@ -2,15 +2,12 @@
 #include "router/engine/dispatch.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/config.h"
 #include "lib/clock.h"
-#include "process/log.h"
 #include "router/engine/worker.h"
-#include "schedule/name.h"
 #include "tls/listener_address.h"
 
 int64_t

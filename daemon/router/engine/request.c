@@ -1,7 +1,6 @@
 #include "lib/str.h"
 #include "router/engine/request.h"
 
-#include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,8 +2,6 @@
 #include "router/engine/response.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,7 +12,6 @@
 #include "router/engine/client.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
-#include "router/engine/worker.h"
 #include "router/protocol/api_error.h"
 #include "rules/reply.h"
 

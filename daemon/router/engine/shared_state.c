@@ -10,7 +10,6 @@
 #include <jansson.h>
 #include <uv.h>
 
-#include "lib/clock.h"
 #include "router/catalog/catalog.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"

@@ -3,7 +3,6 @@
  * relative to the previous one without following symbolic links, so a request
  * cannot escape the directory.  Names that start with a dot are hidden.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>

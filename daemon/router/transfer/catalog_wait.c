@@ -1,7 +1,6 @@
 #include "lib/str.h"
 #include "router/transfer/catalog_wait.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "router/transfer/progress.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "backend/backend_json.h"

@@ -1,7 +1,6 @@
 #include "lib/str.h"
 #include "router/transfer/upload_slots.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "schedule/name.h"
