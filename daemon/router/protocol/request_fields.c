@@ -133,7 +133,7 @@ static bool
 names_nothing(struct json_part part)
 {
 	return json_part_none(part) || (part.length == 2 &&
-	    part.at[0] == '"');
+	    json_part_starts(part, '"'));
 }
 
 /* Check for an absent value, "" or []. */
