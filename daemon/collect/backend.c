@@ -210,6 +210,7 @@ backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 	made = watch_create(loop, options);
 	if (made == NULL)
 		return -ENOMEM;
+	str_copy(url.ca, sizeof(url.ca), options->ca);
 	made->url = url;
 	events.context = made;
 	error = http_client_open(&made->client, loop, &url, &events);
@@ -268,6 +269,7 @@ void
 backend_watch_key(struct backend_watch *watch, const char *key, int error)
 {
 	watch->has_key = key[0] != '\0';
+	watch->has_password = strchr(key, ' ') != NULL;
 	watch->key_error = error;
 	watch->round_ms = 0;
 	http_client_key(watch->client, key);

@@ -25,7 +25,8 @@
 
 struct backend_options {
 	const char		*name;
-	const char		*url;	/* http://HOST:PORT */
+	const char		*url;	/* see http_url_parse() */
+	const char		*ca;	/* CA file for https, or NULL */
 	/* The kind of server, or UNKNOWN to detect it. */
 	enum drover_backend_kind kind;
 	/*
@@ -101,7 +102,7 @@ struct backend_watch;
 
 /*
  * Start polling a backend.  The options, including the URL, are copied.
- * Returns -EINVAL if the URL is not of the form http://HOST:PORT.
+ * Returns -EINVAL if the URL is invalid.
  */
 int	backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 	    const struct backend_options *options);
@@ -113,7 +114,7 @@ void	backend_watch_name(struct backend_watch *watch, const char *name);
 void	backend_watch_pace(struct backend_watch *watch,
 	    const struct backend_options *options);
 /*
- * Set the bearer token, or "" for none.  error is a negative errno if a key is
+ * Set the key as for http_client_key().  error is a negative errno if a key is
  * configured but could not be read.
  */
 void	backend_watch_key(struct backend_watch *watch, const char *key,

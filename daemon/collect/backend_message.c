@@ -51,6 +51,9 @@ answer_message(char *text, size_t size,
 	else if (error == -EPIPE)
 		snprintf(text, size, "closed the connection before responding "
 		    "to %s", path);
+	else if (error == -EPROTO)
+		snprintf(text, size, "TLS handshake failed: %s; check url and "
+		    "ca", result->why);
 	else if (error == -EBADMSG)
 		snprintf(text, size, "the response to %s is not HTTP", path);
 	else if (error == -EMSGSIZE)
@@ -74,12 +77,15 @@ key_message(char *text, size_t size, const struct backend_question *question,
 	if (question->key_error != 0)
 		snprintf(text, size, "requires a key (%d), but key_file is "
 		    "unreadable: %s", status, strerror(-question->key_error));
+	else if (question->has_password)
+		snprintf(text, size, "refuses the user name or password in its "
+		    "url (%d)", status);
 	else if (question->has_key)
 		snprintf(text, size, "refuses the key in its key_file (%d)",
 		    status);
 	else
-		snprintf(text, size, "requires a key (%d): see backends[]."
-		    "key_file in drover.conf(5)", status);
+		snprintf(text, size, "requires a key (%d) or a password: see "
+		    "backends[].key_file in drover.conf(5)", status);
 }
 
 static void
@@ -132,7 +138,7 @@ backend_failure_state(const struct http_result *result)
 	    result->error == -ENOMEM || result->error == -ENOBUFS)
 		return DROVER_BACKEND_STATE_UNKNOWN;
 	if (result->error == 0 || result->error == -EBADMSG ||
-	    result->error == -EMSGSIZE)
+	    result->error == -EMSGSIZE || result->error == -EPROTO)
 		return DROVER_BACKEND_STATE_ERROR;
 	if (result->phase == HTTP_PHASE_ANSWER &&
 	    result->error == -ETIMEDOUT)

@@ -12,6 +12,7 @@ struct backend_question {
 	const char	*authority;	/* HOST:PORT */
 	uint64_t	 timeout_ms;
 	bool		 has_key;	/* a key was sent */
+	bool		 has_password;	/* as basic authentication */
 	int		 key_error;	/* error from reading the key */
 };
 

@@ -31,6 +31,7 @@ describe_request(const struct backend_watch *watch,
 	asked->authority = watch->url.authority;
 	asked->timeout_ms = watch->timeout_ms;
 	asked->has_key = watch->has_key;
+	asked->has_password = watch->has_password;
 	asked->key_error = watch->key_error;
 }
 
@@ -64,7 +65,9 @@ round_fail(struct backend_watch *watch, const struct http_result *result)
 	backend_forget(watch);
 	watch->status.refuses = result->error == -ECONNREFUSED &&
 	    result->phase == HTTP_PHASE_CONNECT;
-	watch->status.wants_key = backend_wants_key(result);
+	/* Like a wrong key, a wrong certificate is not cured by a restart. */
+	watch->status.wants_key = backend_wants_key(result) ||
+	    result->error == -EPROTO;
 	round_end(watch);
 }
 

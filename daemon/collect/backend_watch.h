@@ -68,6 +68,7 @@ struct backend_watch {
 	/* Configured number of slots, or 0. */
 	unsigned int		 slots_given;
 	bool			 has_key;	/* an API key is sent */
+	bool			 has_password;	/* as basic authentication */
 	int			 key_error; /* error from reading the API key */
 	/* The kind is not configured and must be detected. */
 	bool			 find_kind;

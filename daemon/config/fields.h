@@ -7,6 +7,8 @@
  *	SHARE        double NAME, 0 to 1
  *	FLAG         bool NAME
  *	WORD         enum config_SECTION_NAME NAME
+ *	URL          char *NAME, without credentials and safe to show, and
+ *	             char *NAME_secret, the whole URL if it has any, or NULL
  *	other types  char *NAME, never NULL
  *
  * A list is an array of struct config_ITEM and a count. set_by marks
@@ -45,7 +47,7 @@
 #define CONFIG_FIELD_COMMAND(section, name)	char *name;
 #define CONFIG_FIELD_NAME(section, name)	char *name;
 #define CONFIG_FIELD_PATH(section, name)	char *name;
-#define CONFIG_FIELD_URL(section, name)		char *name;
+#define CONFIG_FIELD_URL(section, name)		char *name, *name##_secret;
 #define CONFIG_FIELD_ENDPOINT(section, name)	char *name;
 
 /* The enum for a WORD.  Each value is the index of its choice. */

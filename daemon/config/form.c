@@ -123,14 +123,15 @@ bool
 config_is_own_router(const struct config *config, const char *url)
 {
 	const char *listen = config->router.listen;
-	const char *port = strrchr(listen, ':'), *asked = strrchr(url, ':');
-	char own[96], host[96];
+	const char *port = strrchr(listen, ':'), *asked;
+	char own[96], host[96], authority[128];
 
-	if (port == NULL || asked == NULL || strcmp(port, asked) != 0 ||
-	    !str_has_prefix(url, "http://"))
+	if (sscanf(url, "%*[htps]://%127[^/]", authority) != 1 ||
+	    (asked = strrchr(authority, ':')) == NULL || port == NULL ||
+	    strcmp(port, asked) != 0)
 		return false;
 	host_of(listen, own);
-	host_of(url + 7, host);
+	host_of(authority, host);
 	return strcasecmp(own, host) == 0 || (is_loopback(host) &&
 	    (is_loopback(own) || strcmp(own, "0.0.0.0") == 0 ||
 	    strcmp(own, "::") == 0));

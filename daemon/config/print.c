@@ -73,6 +73,8 @@ print_value(const struct config_parameter *parameter, const void *field,
 	if (who != NULL)
 		fprintf(stream, "  # set for all nodes%s%s\n",
 		    who[0] != '\0' ? " by " : "", who);
+	else if (value_secret(parameter, field)[0] != '\0')
+		fputs("  # the credentials are not shown\n", stream);
 	else if (defaults_equal(parameter, field))
 		fputs("  # default\n", stream);
 	else

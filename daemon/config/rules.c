@@ -282,17 +282,25 @@ check_telemetry(const struct config *config, const struct origin *origin,
 }
 
 static void
-check_key_files(const struct config *config, const struct origin *origin,
+check_backend_access(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
 {
 	size_t list = list_find("backends");
 	size_t member = member_find(list, "key_file"), i;
+	const struct config_backend_entry *entry = config->backends;
 	char path[48];
 
-	for (i = 0; i < config->backend_count; i++) {
+	for (i = 0; i < config->backend_count; i++, entry++) {
 		snprintf(path, sizeof(path), "backends[%zu].key_file", i);
 		check_file(complaints, origin_member(origin, list, i, member),
-		    path, config->backends[i].key_file);
+		    path, entry->key_file);
+		if (entry->url_secret != NULL && entry->key_file[0] != '\0')
+			complain(complaints, origin_member(origin, list, i,
+			    member), "%s: the url has credentials too; "
+			    "allowed: only one of them", path);
+		snprintf(path, sizeof(path), "backends[%zu].ca", i);
+		check_file(complaints, origin_member(origin, list, i,
+		    member_find(list, "ca")), path, entry->ca);
 	}
 }
 
@@ -541,7 +549,7 @@ rules_check(const struct config *config, const struct origin *origin,
 	check_listen(config, origin, complaints);
 	check_certificate(config, origin, complaints);
 	check_telemetry(config, origin, complaints);
-	check_key_files(config, origin, complaints);
+	check_backend_access(config, origin, complaints);
 	check_users(config, origin, complaints);
 	for (i = 0; i < config->backend_count; i++) {
 		check_spread(config, origin, complaints, i);

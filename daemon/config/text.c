@@ -102,37 +102,6 @@ span_ipv6(const char *text, size_t length)
 	return inet_pton(AF_INET6, bare, address) == 1 ? inside + 2 : 0;
 }
 
-const char *
-text_check_url(const char *text, size_t length)
-{
-	static const char scheme[] = "http://";
-	size_t host;
-
-	if (length > 8 && strncasecmp(text, "https://", 8) == 0)
-		return "uses TLS, which is not supported for backends";
-	if (length < sizeof(scheme) - 1 ||
-	    strncmp(text, scheme, sizeof(scheme) - 1) != 0)
-		return "does not begin with http://";
-	text += sizeof(scheme) - 1;
-	length -= sizeof(scheme) - 1;
-	if (length > 0 && text[length - 1] == '/')
-		length--;
-	if (length > 0 && text[0] == '[') {
-		host = span_ipv6(text, length);
-		if (host == 0)
-			return "has no IPv6 address in its brackets";
-	} else {
-		host = span(text, length, NAME_CHARACTERS);
-		if (host == 0)
-			return "has no host";
-	}
-	if (host == length)
-		return "has no port";
-	if (text[host] != ':')
-		return "contains more than a host and a port";
-	return check_port(text + host + 1, length - host - 1);
-}
-
 /* User info, queries and fragments are rejected, as they may hold secrets. */
 const char *
 text_check_endpoint(const char *text, size_t length)

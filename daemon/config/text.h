@@ -10,7 +10,6 @@ bool	text_has_control(const char *text, size_t length);
 
 /* Each check returns NULL if valid, or a reason such as "has no port". */
 const char *text_check_name(const char *text, size_t length);
-const char *text_check_url(const char *text, size_t length);
 const char *text_check_endpoint(const char *text, size_t length);
 /* Check a numeric listen address and port. */
 const char *text_check_listen(const char *text, size_t length);

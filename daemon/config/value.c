@@ -12,6 +12,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
+#define CREDENTIALS_BYTES_MAX	255
 #define QUOTED_BYTES	192
 
 /* The text to parse. */
@@ -143,7 +144,6 @@ check_text(const struct config_parameter *parameter,
 		return source->text[0] != '/' ? "is not an absolute path" :
 		    NULL;
 	case CONFIG_URL:
-		return text_check_url(source->text, source->length);
 	case CONFIG_ENDPOINT:
 		return text_check_endpoint(source->text, source->length);
 	default:
@@ -193,8 +193,8 @@ has_hard_blank(const struct config_parameter *parameter,
 	    memmem(source->text, source->length, "\xc2\xa0", 2) != NULL;
 }
 
-int
-value_read(const struct config_parameter *parameter, const char *text,
+static int
+read_value(const struct config_parameter *parameter, const char *text,
     size_t length, void *field, char message[VALUE_MESSAGE_BYTES])
 {
 	struct value_source source = { text, length };
@@ -218,6 +218,46 @@ value_read(const struct config_parameter *parameter, const char *text,
 		return -EINVAL;
 	}
 	return error;
+}
+
+/* Remove the credentials from a URL first, so that no message quotes them. */
+int
+value_read(const struct config_parameter *parameter, const char *text,
+    size_t length, void *field, char message[VALUE_MESSAGE_BYTES])
+{
+	const char *end = memrchr(text, '@', length), *user;
+	char **secret = (char **)field + 1, *shown;
+	int error;
+
+	if (parameter->type != CONFIG_URL || end == NULL)
+		return read_value(parameter, text, length, field, message);
+	user = memmem(text, (size_t)(end - text), "://", 3);
+	user = user != NULL && user - text <= 5 ? user + 3 : text;
+	if (end - user > CREDENTIALS_BYTES_MAX ||
+	    memchr(user, '/', (size_t)(end - user)) != NULL ||
+	    text_has_control(text, length)) {
+		snprintf(message, VALUE_MESSAGE_BYTES, "the text before \"@\" "
+		    "has a \"/\" (write %%2F), a control character or over %d "
+		    "bytes", CREDENTIALS_BYTES_MAX);
+		return -EINVAL;
+	}
+	if (asprintf(&shown, "%.*s%.*s", (int)(user - text), text,
+	    (int)(text + length - end - 1), end + 1) < 0)
+		return -ENOMEM;
+	error = read_value(parameter, shown, strlen(shown), field, message);
+	free(shown);
+	if (error != 0)
+		return error;
+	free(*secret);
+	return (*secret = strndup(text, length)) == NULL ? -ENOMEM : 0;
+}
+
+const char *
+value_secret(const struct config_parameter *parameter, const void *field)
+{
+	const char *const *url = field;
+
+	return parameter->type == CONFIG_URL && url[1] != NULL ? url[1] : "";
 }
 
 static void
@@ -263,6 +303,8 @@ value_free(const struct config_parameter *parameter, void *field)
 		return;
 	memcpy(&string, field, sizeof(string));
 	free(string);
+	if (parameter->type == CONFIG_URL)
+		free(((char **)field)[1]);
 }
 
 static size_t
@@ -292,7 +334,8 @@ value_equal(const struct config_parameter *parameter, const void *left,
 		return memcmp(left, right, value_bytes(parameter->type)) == 0;
 	memcpy(&a, left, sizeof(a));
 	memcpy(&b, right, sizeof(b));
-	return strcmp(a, b) == 0;
+	return strcmp(a, b) == 0 && strcmp(value_secret(parameter, left),
+	    value_secret(parameter, right)) == 0;
 }
 
 void
@@ -327,7 +370,7 @@ kind_of(enum config_type type)
 	case CONFIG_PATH:
 		return "an absolute path";
 	case CONFIG_URL:
-		return "http://HOST:PORT";
+		return "http[s]://[USER:PASSWORD@]HOST[:PORT][/PATH]";
 	case CONFIG_ENDPOINT:
 		return "http[s]://HOST[:PORT][/PATH]";
 	default:

@@ -48,5 +48,8 @@ void	value_number_write(enum config_type type, uint64_t number, char *text,
 /* Parse a number.  Returns NULL, or a reason such as "has no unit". */
 const char *value_number_read(enum config_type type, const char *text,
 	    size_t length, uint64_t *number);
+/* Return a URL with its credentials, or "" if the value has none. */
+const char *value_secret(const struct config_parameter *parameter,
+	    const void *field);
 
 #endif

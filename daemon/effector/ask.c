@@ -4,6 +4,7 @@
 
 #include "config/key_file.h"
 #include "http/http_curl.h"
+#include "http/http_url.h"
 #include "process/log.h"
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)
@@ -34,12 +35,20 @@ ask_backend(const struct config_backend_entry *backend, const char *method,
 {
 	char url[512], key[KEY_FILE_BYTES];
 	struct http_curl request = { .url = url, .method = method, .body = body,
-		.timeout_ms = wait_ms };
+		.timeout_ms = wait_ms, .ca = backend->ca };
+	struct http_url base;
 
-	snprintf(url, sizeof(url), "%.200s%s", backend->url, path);
+	(void)http_url_parse(&base, backend->url);
+	/* The authority omits the zone of an IPv6 address, so copy the URL. */
+	snprintf(url, sizeof(url), "%.*s%s%s", (int)(strchrnul(backend->url +
+	    strlen("https://"), '/') - backend->url), backend->url, base.prefix,
+	    http_url_target(&base, path));
 	/* If the key cannot be read, the server reports the error. */
-	if (key_file_read(backend->key_file, key) == 0 && key[0] != '\0')
-		http_curl_header(&request, "Authorization: Bearer %s", key);
+	(void)key_file_read(backend->key_file, key);
+	http_url_credentials(backend->url_secret, key, sizeof(key));
+	if (key[0] != '\0')
+		http_curl_header(&request, "Authorization: %s%s",
+		    backend->url_secret != NULL ? "" : "Bearer ", key);
 	explicit_bzero(key, sizeof(key));
 	return perform(&request, object);
 }

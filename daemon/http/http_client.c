@@ -47,7 +47,7 @@ struct http_client {
 	uint64_t		 patience_until_ms;
 	enum http_phase		 phase;
 	int			 start_error;
-	char			 why[96];
+	char			 why[TLS_DETAIL_BYTES];
 	bool			 busy;
 	bool			 late_told;
 	bool			 grace;
@@ -248,13 +248,29 @@ on_ended(struct stream *stream)
 static void
 on_failed(struct stream *stream, const char *why)
 {
+	const struct http_connection *http = (struct http_connection *)stream;
 	struct http_client *client = client_of(stream);
 
-	str_copy(client->why, sizeof(client->why), why);
-	if (client->connection->http.error != 0)
-		connect_next(client, client->connection->http.error);
-	else
-		handle_broken_connection(client, -ECONNRESET);
+	if (client->phase == HTTP_PHASE_CONNECT) {
+		connect_next(client, http->error);
+		return;
+	}
+	/* If there is no session, start_tls() has stored the reason. */
+	if (http->connected || stream->tls != NULL)
+		str_copy(client->why, sizeof(client->why), why);
+	handle_broken_connection(client, !http->connected &&
+	    (stream->tls == NULL || tls_why(stream->tls)[0] != '\0') ? -EPROTO :
+	    -ECONNRESET);
+}
+
+/* A hung server still accepts connections, so the handshake is a response. */
+static struct tls *
+start_tls(struct http_connection *http)
+{
+	struct http_client *client = client_of(&http->stream);
+
+	client->phase = HTTP_PHASE_ANSWER;
+	return http_connection_session(&client->url, client->why);
 }
 
 static void
@@ -283,6 +299,7 @@ connect_to(struct http_client *client, const struct sockaddr *address)
 		return -ENOMEM;
 	stream_init(&connection->http.stream, client->loop, UV_TCP, &events,
 	    &scratch);
+	connection->http.session = client->url.secure ? start_tls : NULL;
 	connection->client = client;
 	client->connection = connection;
 	error = http_connection_start(&connection->http, address);

@@ -30,10 +30,10 @@ enum http_phase {
 /*
  * The result of a request.  error is 0 or a libuv error (a negative errno or
  * UV_EAI_*), including -ETIMEDOUT, -EPIPE if the connection closed before the
- * response was complete, -EBADMSG if the response is not HTTP, and -EMSGSIZE
- * if it exceeds the limits in http_response.h.  The response is set only if
- * error is 0, and is valid until the callback returns or sends another
- * request.
+ * response was complete, -EBADMSG if the response is not HTTP, -EMSGSIZE if it
+ * exceeds the limits in http_response.h, and -EPROTO if the TLS handshake
+ * failed.  The response is set only if error is 0, and is valid until the
+ * callback returns or sends another request.
  */
 struct http_result {
 	int		 error;
@@ -68,7 +68,7 @@ void	http_client_close(struct http_client *client);
 /* End a request that is waiting for its response, with -ECANCELED. */
 void	http_client_cancel(struct http_client *client);
 
-/* Set the bearer token for all later requests, or "" for none. */
+/* Set the key for all later requests; see struct http_request_head. */
 void	http_client_key(struct http_client *client, const char *key);
 
 /*

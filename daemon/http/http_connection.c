@@ -1,15 +1,35 @@
+#include <pthread.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 
+#include <openssl/ssl.h>
+
 #include "http/http_connection.h"
+#include "lib/str.h"
+#include "tls/context.h"
+
+/* The context for a CA file, shared because the system's CAs take megabytes. */
+struct trust_store {
+	struct trust_store	*next;
+	SSL_CTX			*context;	/* NULL if loading failed */
+	struct timespec		 changed;	/* of the file when loaded */
+	char			 ca[];
+};
 
 void
 http_connection_head(struct buf *lines, const struct http_request_head *head)
 {
+	const struct http_url *url = head->url;
+
 	buf_text(lines, head->method);
 	buf_add(lines, " ", 1);
-	buf_text(lines, head->target);
-	buf_text(lines, " HTTP/1.1\r\n");
-	buf_header(lines, "Host", head->url->authority);
+	buf_text(lines, url->prefix);
+	buf_text(lines, http_url_target(url, head->target));
+	buf_text(lines, " HTTP/1.1\r\nHost: ");
+	/* Some virtual hosts do not match a name with the default port. */
+	buf_add(lines, url->authority, strlen(url->authority) -
+	    (url->secure && strcmp(url->port, "443") == 0 ? 4 : 0));
+	buf_add(lines, "\r\n", 2);
 	buf_add(lines, head->headers, head->headers_bytes);
 	if (head->length > 0 ||
 	    (head->length == 0 && strcmp(head->method, "GET") != 0)) {
@@ -18,11 +38,58 @@ http_connection_head(struct buf *lines, const struct http_request_head *head)
 		buf_add(lines, "\r\n", 2);
 	}
 	if (head->key[0] != '\0') {
-		buf_text(lines, "Authorization: Bearer ");
+		buf_text(lines, strchr(head->key, ' ') != NULL ?
+		    "Authorization: " : "Authorization: Bearer ");
 		buf_text(lines, head->key);
 		buf_add(lines, "\r\n", 2);
 	}
 	buf_add(lines, "\r\n", 2);
+}
+
+/* Return the context for a CA file, loading the file if it has changed. */
+static SSL_CTX *
+find_context(const char *ca, char why[TLS_DETAIL_BYTES])
+{
+	static struct trust_store *stores;
+	struct trust_store *store = stores;
+	struct stat status = { 0 };
+
+	while (store != NULL && strcmp(store->ca, ca) != 0)
+		store = store->next;
+	if (store == NULL) {
+		store = calloc(1, sizeof(*store) + strlen(ca) + 1);
+		if (store == NULL)
+			return NULL;
+		memcpy(store->ca, ca, strlen(ca) + 1);
+		store->next = stores;
+		stores = store;
+	}
+	(void)stat(ca, &status);
+	if (store->context == NULL ||
+	    store->changed.tv_sec != status.st_ctim.tv_sec ||
+	    store->changed.tv_nsec != status.st_ctim.tv_nsec) {
+		SSL_CTX_free(store->context);
+		store->changed = status.st_ctim;
+		store->context = tls_public_context(ca, why);
+		if (store->context != NULL)
+			(void)tls_context_allow_1_2(store->context);
+	}
+	return store->context;
+}
+
+struct tls *
+http_connection_session(const struct http_url *url, char why[TLS_DETAIL_BYTES])
+{
+	static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+	SSL_CTX *context;
+	struct tls *tls;
+
+	str_copy(why, TLS_DETAIL_BYTES, "out of memory");
+	pthread_mutex_lock(&mutex);
+	context = find_context(url->ca, why);
+	tls = context == NULL ? NULL : tls_new_client_of(context, url->host);
+	pthread_mutex_unlock(&mutex);
+	return tls;
 }
 
 static void

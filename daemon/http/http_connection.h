@@ -38,12 +38,19 @@ struct http_request_head {
 	size_t			 headers_bytes;
 	/* Of the body, or -1 if the headers describe its framing. */
 	int64_t			 length;
-	const char		*key;		/* bearer token, or "" */
+	/* A bearer token, a scheme and credentials after a space, or "". */
+	const char		*key;
 };
 
 /* Append the head of a request, including its final empty line. */
 void	http_connection_head(struct buf *lines,
 	    const struct http_request_head *head);
+/*
+ * Create a TLS session that verifies the URL's host against its CAs.  Returns
+ * NULL on failure, with the reason in why.  Any thread may call this.
+ */
+struct tls *http_connection_session(const struct http_url *url,
+	    char why[TLS_DETAIL_BYTES]);
 /*
  * Connect the initialized stream to a TCP or UNIX socket address.  Returns 0
  * or a libuv error.  No event is reported from within this call.

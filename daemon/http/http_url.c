@@ -1,3 +1,4 @@
+#include <ctype.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -8,10 +9,12 @@
 
 #include "http/http_url.h"
 #include "lib/str.h"
+#include "tls/base64url.h"
 
 #define NAME_CHARACTERS							\
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"		\
 	"0123456789.-_"
+#define BLANKS_AND_QUOTES	" \t\r\n\"'"
 
 /* Copy the host, decoding the %25 before a zone to %. */
 static int
@@ -80,7 +83,7 @@ parse_port(struct http_url *url, const char **text)
 	size_t digits;
 	long port;
 
-	snprintf(url->port, sizeof(url->port), "80");
+	str_copy(url->port, sizeof(url->port), url->secure ? "443" : "80");
 	if (**text != ':')
 		return 0;
 	(*text)++;
@@ -95,22 +98,119 @@ parse_port(struct http_url *url, const char **text)
 	return 0;
 }
 
+/*
+ * The base URL of an OpenAI-compatible API includes its version.  That is
+ * usually a final "/v1", but some have a path like "/v1beta/openai".
+ */
+static int
+parse_path(struct http_url *url, const char *path)
+{
+	size_t length = strspn(path, NAME_CHARACTERS "/~+%:,=");
+	const char *at;
+
+	if (path[length] != '\0' || length >= sizeof(url->prefix) ||
+	    (length > 0 && path[0] != '/'))
+		return -EINVAL;
+	while (length > 0 && path[length - 1] == '/')
+		length--;
+	memcpy(url->prefix, path, length);
+	if (str_has_suffix(url->prefix, "/v1"))
+		url->prefix[length - 3] = '\0';
+	else
+		for (at = path; (at = strstr(at, "/v")) != NULL; at++)
+			url->versioned |= isdigit((unsigned char)at[2]) != 0;
+	return 0;
+}
+
 int
 http_url_parse(struct http_url *url, const char *text)
 {
-	static const char scheme[] = "http://";
 	size_t length;
 
 	memset(url, 0, sizeof(*url));
-	if (strncasecmp(text, scheme, sizeof(scheme) - 1) != 0)
+	url->secure = strncasecmp(text, "https://", 8) == 0;
+	if (!url->secure && strncasecmp(text, "http://", 7) != 0)
 		return -EINVAL;
-	text += sizeof(scheme) - 1;
+	text += url->secure ? 8 : 7;
 	if (parse_host(url, &text) != 0 || parse_port(url, &text) != 0)
-		return -EINVAL;
-	if (strcmp(text, "") != 0 && strcmp(text, "/") != 0)
 		return -EINVAL;
 	length = strlen(url->authority);
 	snprintf(url->authority + length, sizeof(url->authority) - length,
 	    ":%s", url->port);
-	return 0;
+	return parse_path(url, text);
+}
+
+const char *
+http_url_target(const struct http_url *url, const char *target)
+{
+	return url->versioned && str_has_prefix(target, "/v1/") ? target + 3 :
+	    target;
+}
+
+void
+http_url_credentials(const char *text, char *key, size_t size)
+{
+	const char *end = text == NULL ? NULL : strrchr(text, '@');
+	char plain[512], encoded[BASE64URL_TEXT(sizeof(plain))], *at;
+	size_t length = 0;
+
+	if (end == NULL || (text = strstr(text, "://")) == NULL)
+		return;
+	for (text += 3; text < end && length < sizeof(plain) - 1; text++) {
+		plain[length++] = *text;
+		if (*text == '%' && hex_digit(text[1]) >= 0 &&
+		    hex_digit(text[2]) >= 0) {
+			plain[length - 1] = (char)(hex_digit(text[1]) * 16 +
+			    hex_digit(text[2]));
+			text += 2;
+		}
+	}
+	if (memchr(plain, ':', length) == NULL)
+		plain[length++] = ':';
+	base64url_write((unsigned char *)plain, length, encoded);
+	/* The header uses the standard alphabet, with padding. */
+	for (at = encoded; (at = strpbrk(at, "-_")) != NULL; at++)
+		*at = *at == '-' ? '+' : '/';
+	snprintf(key, size, "Basic %s%.*s", encoded,
+	    (int)((3 - length % 3) % 3), "==");
+	explicit_bzero(plain, sizeof(plain));
+	explicit_bzero(encoded, sizeof(encoded));
+}
+
+void
+http_url_of_ollama_host(const char *value, char *url, size_t size)
+{
+	char text[256], path[256], *host, *colon, *end;
+	long port, given;
+	bool secure;
+
+	str_copy(text, sizeof(text), value == NULL ? "" :
+	    value + strspn(value, BLANKS_AND_QUOTES));
+	for (end = strchr(text, '\0'); end > text &&
+	    strchr(BLANKS_AND_QUOTES "/", end[-1]) != NULL && (end - text < 3 ||
+	    strncmp(end - 3, "://", 3) != 0); end--)
+		end[-1] = '\0';
+	secure = str_has_prefix(text, "https://") ||
+	    strcmp(text, "ollama.com") == 0;
+	port = secure ? 443 : str_has_prefix(text, "http://") ? 80 : 11434;
+	host = strstr(text, "://") != NULL ? strstr(text, "://") + 3 : text;
+	end = strchrnul(host, '/');
+	str_copy(path, sizeof(path), end);
+	*end = '\0';
+	/* An IPv6 address without brackets has no port. */
+	colon = strrchr(host, ':');
+	if (colon != NULL && (colon == strchr(host, ':') || colon[-1] == ']')) {
+		given = strtol(colon + 1, &end, 10);
+		if (end > colon + 1 && *end == '\0' && given >= 0 &&
+		    given <= 65535)
+			port = given;
+		*colon = '\0';
+	}
+	host += *host == '[';
+	host[strcspn(host, "]")] = '\0';
+	if (*host == '\0' || strcmp(host, "0.0.0.0") == 0 ||
+	    strcmp(host, "::") == 0)
+		host = strcpy(text, "127.0.0.1");
+	snprintf(url, size, strchr(host, ':') != NULL ? "%s://[%s]:%ld%s" :
+	    "%s://%s:%ld%s", secure ? "https" : "http", host, port, path);
 }

@@ -1,20 +1,41 @@
 /*
- * Parsing of server URLs of the form http://HOST[:PORT].  An IPv6 address is
- * written in brackets (RFC 3986, 3.2.2) and may have a zone (RFC 6874).
+ * Parsing of server URLs of the form http[s]://HOST[:PORT][/PATH].  An IPv6
+ * address is written in brackets (RFC 3986, 3.2.2) and may have a zone (RFC
+ * 6874).
  */
 #ifndef DROVER_HTTP_HTTP_URL_H
 #define DROVER_HTTP_HTTP_URL_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
 struct http_url {
 	char	host[128];	/* without brackets, ready for a resolver */
 	char	port[6];
-	char	authority[144];	/* HOST:PORT for the Host header */
+	char	authority[144];	/* HOST:PORT */
+	char	prefix[128];	/* the path, without a final "/" or "/v1" */
+	bool	versioned;	/* the prefix replaces "/v1" in a request */
+	bool	secure;		/* https */
+	/* Set by the caller: a CA file, or "" for the system's CAs. */
+	char	ca[256];
 };
 
 /*
- * Parse a URL.  Returns 0, or -EINVAL if it has another scheme, a user, a
- * path, a query or an invalid host name.
+ * Parse a URL.  Returns 0, or -EINVAL if it has another scheme, a user, a query
+ * or an invalid host name.
  */
 int	http_url_parse(struct http_url *url, const char *text);
+/* Return the part of a request target that follows the URL's prefix. */
+const char *http_url_target(const struct http_url *url, const char *target);
+/*
+ * If text is a URL with a user, store "Basic" and the encoded credentials (RFC
+ * 7617) in key.  Otherwise, or if text is NULL, leave key unchanged.
+ */
+void	http_url_credentials(const char *text, char *key, size_t size);
+/*
+ * Write the URL that Ollama's client derives from a value of OLLAMA_HOST, which
+ * may be NULL.  A wildcard address becomes the loopback address.
+ */
+void	http_url_of_ollama_host(const char *value, char *url, size_t size);
 
 #endif

@@ -400,7 +400,7 @@ redirect_settings(struct lend *lend, struct config *config,
     struct told_copy told[LEND_FILES_MAX])
 {
 	size_t i, count = 0, keys = 0;
-	char name[32];
+	char name[32], **file;
 
 	redirect_setting(lend, &told[count++], &config->router.certificate,
 	    "router.crt");
@@ -417,12 +417,15 @@ redirect_settings(struct lend *lend, struct config *config,
 		redirect_setting(lend, &told[count++],
 		    &config->certificates[i].key, name);
 	}
-	for (i = 0; i < config->backend_count && keys < LEND_KEYS_MAX; i++) {
-		if (config->backends[i].key_file[0] == '\0')
+	for (i = 0; i < 2 * config->backend_count &&
+	    keys < LEND_KEYS_MAX; i++) {
+		file = i % 2 == 0 ? &config->backends[i / 2].key_file :
+		    &config->backends[i / 2].ca;
+		if ((*file)[0] == '\0')
 			continue;
-		snprintf(name, sizeof(name), "backend-%zu.key", keys++);
-		redirect_setting(lend, &told[count++],
-		    &config->backends[i].key_file, name);
+		snprintf(name, sizeof(name), "backend-%zu.%s", keys++,
+		    i % 2 == 0 ? "key" : "crt");
+		redirect_setting(lend, &told[count++], file, name);
 	}
 	for (i = 0; i < config->peer_count && i < LEND_PEERS_MAX; i++) {
 		snprintf(name, sizeof(name), "peer-%zu.key", i);
@@ -451,6 +454,10 @@ print_router_config(const struct config *config, FILE *stream)
 	for (i = 0; i < config->backend_count; i++) {
 		told.backends[i] = config->backends[i];
 		told.backends[i].command = none;
+		/* The router needs the credentials, which are not printed. */
+		if (told.backends[i].url_secret != NULL)
+			told.backends[i].url = told.backends[i].url_secret;
+		told.backends[i].url_secret = NULL;
 	}
 	error = config_print(&told, stream);
 	free(told.backends);

@@ -5,7 +5,7 @@
  *
  *	drover.conf		the configuration, pointing to the copies
  *	router.crt, ...		server certificates, keys and router.jwks
- *	backend-0.key, ...	API keys for backends
+ *	backend-0.key, ...	API keys and CA files (.crt) for backends
  *	peer-0.key, ...		API keys for other clusters
  *	cluster/ca.crt		the cluster's CA certificate
  *	cluster/node.pem	this node's certificate and key
@@ -31,7 +31,8 @@
 /* Maximum number of entries in the certificates list that are copied. */
 #define LEND_CERTIFICATES_MAX	16
 /*
- * Maximum number of backend keys.  The status of all files must fit in a pipe.
+ * Maximum number of key and CA files of backends.  The status of all files must
+ * fit in a pipe.
  */
 #define LEND_KEYS_MAX		64
 /* Equal to the maximum number of peers in the configuration. */

@@ -41,6 +41,8 @@ make_upstream(struct table *table, struct upstream *upstream,
     const struct drover_node_row *node)
 {
 	struct router *router = table->router;
+	const struct config *config = router->config;
+	size_t i;
 
 	memset(upstream, 0, sizeof(*upstream));
 	str_copy(upstream->node, sizeof(upstream->node), backend->node);
@@ -50,6 +52,12 @@ make_upstream(struct table *table, struct upstream *upstream,
 	upstream->server = (enum drover_backend_kind)backend->kind;
 	if (upstream->here &&
 	    http_url_parse(&upstream->url, backend->url) == 0) {
+		for (i = 0; i < config->backend_count; i++)
+			if (strcmp(config->backends[i].name,
+			    backend->name) == 0)
+				str_copy(upstream->url.ca,
+				    sizeof(upstream->url.ca),
+				    config->backends[i].ca);
 		resolve_upstream(&router->dispatch, upstream,
 		    is_reached(backend), &table->names_ms);
 	} else if (!upstream->here && node != NULL && listener_address(
@@ -383,7 +391,6 @@ make_cluster(struct table *table, struct table_made *made,
 	memcpy(upstream->backend, cluster->name, sizeof(upstream->backend));
 	upstream->url = cluster->address;
 	upstream->here = upstream->abroad = true;
-	upstream->secure = cluster->secure;
 	upstream->kind = SCHEDULE_ANY;
 	resolve_upstream(&router->dispatch, upstream, true, &table->names_ms);
 	memcpy(backend->node, upstream->node, sizeof(backend->node));

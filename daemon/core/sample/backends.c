@@ -11,6 +11,7 @@
 #include "core/sample/conditions.h"
 #include "core/sample/router_progress.h"
 #include "detect/judge.h"
+#include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/util.h"
 #include "process/log.h"
@@ -46,6 +47,7 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 
 	options.name = name;
 	options.url = url;
+	options.ca = shown ? config->backends[backends->count].ca : NULL;
 	options.kind = kind;
 	options.looked_for = !shown;
 	error = backend_watch_start(&entry->watch, loop, &options);
@@ -60,37 +62,6 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
 	backends->count++;
 	return 0;
-}
-
-/*
- * Derive Ollama's URL from OLLAMA_HOST, which is HOST, HOST:PORT, :PORT or a
- * URL.  A server that listens on all addresses is probed on the loopback
- * address.
- */
-static void
-ollama_url(char *url, size_t size)
-{
-	const char *given, *port;
-	char host[96], *colon;
-
-	given = getenv("OLLAMA_HOST");
-	if (given == NULL)
-		given = "";
-	if (strncmp(given, "http://", 7) == 0)
-		given += 7;
-	snprintf(host, sizeof(host), "%.*s", (int)strcspn(given, "/"),
-	    given);
-	port = "11434";
-	colon = strrchr(host, ':');
-	if (colon != NULL && strchr(colon, ']') == NULL) {
-		*colon = '\0';
-		port = colon + 1;
-	}
-	if (*host == '\0' || strcmp(host, "0.0.0.0") == 0 ||
-	    strcmp(host, "[::]") == 0)
-		snprintf(url, size, "http://127.0.0.1:%s", port);
-	else
-		snprintf(url, size, "http://%s:%s", host, port);
 }
 
 /*
@@ -145,7 +116,7 @@ discover_backends(struct backends *backends, uv_loop_t *loop,
 	enum drover_backend_kind i;
 	int error;
 
-	ollama_url(url, sizeof(url));
+	http_url_of_ollama_host(getenv("OLLAMA_HOST"), url, sizeof(url));
 	error = start_candidate(backends, loop, config, "ollama", url);
 	if (error == -EINVAL)
 		error = start_candidate(backends, loop, config, "ollama",
@@ -206,6 +177,7 @@ read_key(struct backends *backends, const struct config *config, size_t which)
 		log_warnx("backends[%zu].key_file: cannot read %s: %s", which,
 		    entry->key_file, strerror(-error));
 	backend->key_error = error;
+	http_url_credentials(entry->url_secret, key, sizeof(key));
 	backend_watch_key(backend->watch, key, error);
 	explicit_bzero(key, sizeof(key));
 }

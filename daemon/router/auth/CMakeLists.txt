@@ -2,5 +2,6 @@
 add_library(drover-router-auth STATIC backend_keys.c caller.c origin.c
 	quota.c tls_contexts.c)
 target_link_libraries(drover-router-auth PUBLIC drover-router-catalog
-	drover-collect drover-config drover-jwt drover-process drover-tls
+	drover-collect drover-config drover-http-client
+	drover-jwt drover-process drover-tls
 	PkgConfig::LIBUV)

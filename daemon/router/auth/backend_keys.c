@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "http/http_url.h"
 #include "process/log.h"
 #include "router/catalog/target.h"
 #include "schedule/schedule.h"
@@ -89,14 +90,14 @@ free_keys(struct backend_key *keys, size_t count)
 	free(keys);
 }
 
-/* Add a key unless path is empty.  Returns 0 or -ENOMEM. */
+/* Add the key in a file or in a URL, if any.  Returns 0 or -ENOMEM. */
 static int
 add_key(struct backend_key *keys, size_t *count, const char *backend,
-    const char *path)
+    const char *path, const char *url)
 {
 	struct backend_key *key = &keys[*count];
 
-	if (path[0] == '\0')
+	if (path[0] == '\0' && url == NULL)
 		return 0;
 	str_copy(key->backend, sizeof(key->backend), backend);
 	key->path = strdup(path);
@@ -105,6 +106,7 @@ add_key(struct backend_key *keys, size_t *count, const char *backend,
 	(*count)++;
 	(void)has_changed(key);
 	read_key(key, key->key);
+	http_url_credentials(url, key->key, sizeof(key->key));
 	return 0;
 }
 
@@ -123,11 +125,13 @@ load_keys(const struct config *config, struct backend_key **made, size_t *count)
 		return -ENOMEM;
 	for (i = 0; error == 0 && i < config->backend_count; i++)
 		error = add_key(*made, count, config->backends[i].name,
-		    config->backends[i].key_file);
+		    config->backends[i].key_file,
+		    config->backends[i].url_secret);
 	for (i = 0; error == 0 && i < config->peer_count; i++) {
 		snprintf(name, sizeof(name), "%c%s", CLUSTERS_MARK,
 		    config->peers[i].name);
-		error = add_key(*made, count, name, config->peers[i].key_file);
+		error = add_key(*made, count, name, config->peers[i].key_file,
+		    NULL);
 	}
 	if (error != 0)
 		free_keys(*made, *count);

@@ -35,7 +35,6 @@ struct upstream {
 	int64_t			resolved_ms;	/* when the name was resolved */
 	bool			here;
 	bool			abroad;		/* in a remote cluster */
-	bool			secure;		/* remote cluster uses TLS */
 	unsigned int		kind;		/* SCHEDULE_OLLAMA ... */
 	enum drover_backend_kind server;	/* the exact kind */
 	int64_t			moved_ms; /* when it last produced tokens */

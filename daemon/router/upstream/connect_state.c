@@ -46,8 +46,8 @@ connect_state_make(struct worker *worker,
 
 	find_key(worker, upstream, key);
 	lines.room = strlen(head.method) + strlen(head.target) +
-	    strlen(head.url->authority) + head.headers_bytes + strlen(key) +
-	    HTTP_HEAD_EXTRA_BYTES;
+	    strlen(head.url->authority) + strlen(head.url->prefix) +
+	    head.headers_bytes + strlen(key) + HTTP_HEAD_EXTRA_BYTES;
 	bytes = sizeof(struct connect_state) + lines.room;
 	errand = worker_alloc(worker, bytes);
 	if (errand == NULL)
@@ -61,7 +61,7 @@ connect_state_make(struct worker *worker,
 	errand->address = 0;
 	errand->here = upstream->here;
 	errand->cluster = 0;
-	if (upstream->secure) {
+	if (upstream->url.secure) {
 		/*
 		 * A connection verified for one name must not be reused for
 		 * another.

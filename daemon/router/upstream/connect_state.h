@@ -30,7 +30,7 @@ struct connect_state {
 	unsigned int	address_count;
 	unsigned int	address;	/* the current one */
 	bool		here;
-	/* Nonzero for TLS to a remote cluster, whose name is then in node. */
+	/* Nonzero for an https URL; node then holds the backend's name. */
 	uint64_t	cluster;
 	size_t		head_bytes;
 	char		head[];

@@ -71,20 +71,6 @@ find_cluster(const struct clusters *clusters, const char *name, const char *url)
 	return NULL;
 }
 
-/* http_url_parse() does not know the default port for HTTPS. */
-static int
-parse_url(struct other_cluster *cluster)
-{
-	const char *rest = strstr(cluster->url, "://") + 3;
-	const char *port = strrchr(rest, ':');
-	char text[160];
-
-	cluster->secure = strncmp(cluster->url, "https", 5) == 0;
-	snprintf(text, sizeof(text), "http://%s%s", rest, !cluster->secure ||
-	    (port != NULL && strchr(port, ']') == NULL) ? "" : ":443");
-	return http_url_parse(&cluster->address, text);
-}
-
 static void
 init_cluster(struct member *member, const struct config_peer_entry *entry)
 {
@@ -96,15 +82,15 @@ init_cluster(struct member *member, const struct config_peer_entry *entry)
 	str_copy(cluster->url, sizeof(cluster->url), entry->url);
 	cluster->limit = (unsigned int)entry->limit;
 	cluster->since_ns = clock_ns(CLOCK_REALTIME);
-	if (parse_url(cluster) != 0)
+	if (http_url_parse(&cluster->address, cluster->url) != 0)
 		log_warnx("cluster %s: invalid router address \"%s\"",
 		    entry->name, entry->url);
 	/* A router also serves the management API. */
 	snprintf(cluster->api, sizeof(cluster->api), "%.127s",
-	    entry->api[0] != '\0' || !cluster->secure ? entry->api :
-	    cluster->address.authority);
+	    entry->api[0] != '\0' || !cluster->address.secure ?
+	    entry->api : cluster->address.authority);
 	str_copy(cluster->ca, sizeof(cluster->ca), entry->ca);
-	if (!cluster->secure)
+	if (!cluster->address.secure)
 		return;
 	member->context = tls_public_context(entry->ca, detail);
 	if (member->context == NULL)

@@ -37,7 +37,6 @@ struct other_cluster {
 	char			api[128];	/* HOST:PORT, or empty */
 	char			ca[256];
 	struct http_url		address;
-	bool			secure;
 	unsigned int		limit;
 	enum drover_backend_state state;
 	char			message[96];

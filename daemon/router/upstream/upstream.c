@@ -402,6 +402,18 @@ static const struct stream_events connection_events = {
 	.closed = on_closed,
 };
 
+static struct tls *
+make_public_session(struct router *router, const char *backend)
+{
+	char why[TLS_DETAIL_BYTES];
+	struct upstream upstream;
+
+	if (backend[0] == CLUSTERS_MARK)
+		return clusters_session(router->clusters, backend);
+	return dispatch_upstream(&router->dispatch, router->node, backend,
+	    &upstream) ? http_connection_session(&upstream.url, why) : NULL;
+}
+
 /* Returns NULL on failure, or if there is no certificate. */
 static struct tls *
 make_session(struct http_connection *http)
@@ -413,7 +425,7 @@ make_session(struct http_connection *http)
 	struct tls *tls;
 
 	if (connection->cluster != 0)
-		return clusters_session(router->clusters, errand->node);
+		return make_public_session(router, errand->node);
 	peer_socket_watch(&http->stream.uv.tcp);
 	context = contexts_take(&router->contexts, &router->contexts.peers);
 	tls = context == NULL ? NULL : tls_new_client(context);

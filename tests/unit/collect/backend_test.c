@@ -253,7 +253,7 @@ test_server_that_requires_key_reported(void)
 	CU_ASSERT_TRUE(bench.status.wants_key);
 	CU_ASSERT_EQUAL(bench.status.kind, DROVER_BACKEND_KIND_LLAMA_SERVER);
 	CU_ASSERT_STRING_EQUAL(bench.status.message,
-	    "requires a key (401): see "
+	    "requires a key (401) or a password: see "
 	    "backends[].key_file in drover.conf(5)");
 	/* A new key is tried immediately. */
 	backend_watch_key(bench.watch, "wrong", 0);
@@ -636,7 +636,7 @@ static void
 test_a_bad_address_is_refused_at_once(void)
 {
 	struct backend_options options = { .name = "x",
-	    .url = "https://h:1", .interval_ms = 10, .timeout_ms = 10 };
+	    .url = "ftp://h:1", .interval_ms = 10, .timeout_ms = 10 };
 	struct backend_watch *watch;
 	uv_loop_t loop;
 

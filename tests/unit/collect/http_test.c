@@ -7,7 +7,8 @@
 #include "../loop_clock.h"
 #include "../suite.h"
 #include "http/http_client.h"
-#include "http/http_response.h"
+#include "http/http_connection.h"
+#include "lib/hash.h"
 #include "loop_await.h"
 #include "mock_server.h"
 
@@ -37,16 +38,16 @@ test_host_names_and_numeric_addresses_accepted(void)
 }
 
 static void
-test_anything_but_host_and_port_is_refused(void)
+test_invalid_urls_refused(void)
 {
 	static const char *const bad[] = {
-		"", "http://", "http:///", "https://h:1", "ftp://h", "h:80",
+		"", "http://", "http:///", "ftp://h", "h:80",
 		"http://h:", "http://h:0", "http://h:65536", "http://h:1a",
-		"http://h:99999999999", "http://h:1/path", "http://h:1?q",
+		"http://h:99999999999", "http://h:1/a b", "http://h:1?q",
 		"http://u@h:1", "http://h h:1", "http://h\r\nX: y:1",
 		"http://[::1:80", "http://[h]:80", "http://[::1]x:80",
 		"http://[fe80::1%25]:80", "http://[fe80::1%25e\r]:80",
-		"http://h\xc3\xa9:80",
+		"http://h\xc3\xa9:80", "https://h/a\r\nX: y", "https://h/a#b",
 	};
 	struct http_url url;
 	char text[512];
@@ -58,6 +59,134 @@ test_anything_but_host_and_port_is_refused(void)
 	memcpy(text, "http://", 7);
 	text[sizeof(text) - 1] = '\0';
 	CU_ASSERT_EQUAL(http_url_parse(&url, text), -EINVAL);
+}
+
+/* Return the head of a GET request. */
+static const char *
+head_of(const char *text, const char *target, const char *key)
+{
+	static char head[1024];
+	struct buf buf = { .text = head, .room = sizeof(head) - 1 };
+	struct http_url url;
+
+	CU_ASSERT_EQUAL(http_url_parse(&url, text), 0);
+	http_connection_head(&buf, &(struct http_request_head){ .url = &url,
+	    .method = "GET", .target = target, .key = key });
+	head[buf.length] = '\0';
+	return head;
+}
+
+static void
+test_prefix_and_version_applied(void)
+{
+	static const char *const cases[][3] = {
+		{ "http://h:1/", "/api/ps", "/api/ps" },
+		{ "http://h:1/v1", "/v1/models", "/v1/models" },
+		{ "http://h:1/v1/", "/health", "/health" },
+		{ "http://h/vllm/", "/v1/models", "/vllm/v1/models" },
+		{ "http://h/openai/v1", "/v1/models", "/openai/v1/models" },
+		{ "http://h/v1beta/ai", "/v1/models", "/v1beta/ai/models" },
+		{ "http://h/api/v4/", "/v1/models", "/api/v4/models" },
+		{ "http://h/v2/x", "/api/ps", "/v2/x/api/ps" },
+		{ "http://h/v2/x/v1", "/v1/models", "/v2/x/v1/models" },
+	};
+	char line[128];
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		snprintf(line, sizeof(line), "GET %s HTTP/1.1", cases[i][2]);
+		CU_ASSERT_NSTRING_EQUAL(head_of(cases[i][0], cases[i][1], ""),
+		    line, strlen(line));
+	}
+	CU_ASSERT_STRING_EQUAL(head_of("https://h", "/", "k"), "GET / HTTP/1.1"
+	    "\r\nHost: h\r\nAuthorization: Bearer k\r\n\r\n");
+	CU_ASSERT_STRING_EQUAL(head_of("https://h:1", "/", "Basic dTo="), "GET "
+	    "/ HTTP/1.1\r\nHost: h:1\r\nAuthorization: Basic dTo=\r\n\r\n");
+}
+
+static void
+test_credentials_encoded(void)
+{
+	static const char *const cases[][2] = {
+		{ "http://u@h", "Basic dTo=" },
+		{ "http://u:p@h/a", "Basic dTpw" },
+		{ "https://u:p@w@h", "Basic dTpwQHc=" },
+		{ "http://u:%2f%@h", "Basic dTovJQ==" },
+		{ "http://u:?\?\?>>>>@h", "Basic dTo/Pz8+Pj4+" },
+		{ "http://h", "unchanged" },
+		{ NULL, "unchanged" },
+	};
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		char key[64] = "unchanged";
+
+		http_url_credentials(cases[i][0], key, sizeof(key));
+		CU_ASSERT_STRING_EQUAL(key, cases[i][1]);
+	}
+}
+
+static void
+test_ollama_host_forms_accepted(void)
+{
+	static const char *const cases[][2] = {
+		{ NULL, "http://127.0.0.1:11434" },
+		{ ":9", "http://127.0.0.1:9" },
+		{ "0.0.0.0", "http://127.0.0.1:11434" },
+		{ "[::]:9", "http://127.0.0.1:9" },
+		{ "gpu", "http://gpu:11434" },
+		{ "gpu:", "http://gpu:11434" },
+		{ "gpu:70000", "http://gpu:11434" },
+		{ "gpu:-2", "http://gpu:11434" },
+		{ "gpu:9/a/b/", "http://gpu:9/a/b" },
+		{ "fd00::7", "http://[fd00::7]:11434" },
+		{ "[fd00::7]", "http://[fd00::7]:11434" },
+		{ "[fd00::7]:9", "http://[fd00::7]:9" },
+		{ " ' gpu:9 ' ", "http://gpu:9" },
+		{ "\"gpu\"\n", "http://gpu:11434" },
+		{ "http://", "http://127.0.0.1:80" },
+		{ "http://gpu/", "http://gpu:80" },
+		{ "https://gpu/ollama", "https://gpu:443/ollama" },
+		{ "https://gpu:9", "https://gpu:9" },
+		{ "ollama.com", "https://ollama.com:443" },
+	};
+	char url[128];
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		http_url_of_ollama_host(cases[i][0], url, sizeof(url));
+		CU_ASSERT_STRING_EQUAL(url, cases[i][1]);
+	}
+}
+
+/* Whatever is accepted must not add a line or a word to a request. */
+static void
+test_random_urls_cannot_break_request(void)
+{
+	static const char *const pieces[] = { "http://", "https://", "h", ":",
+		"/", "[", "]", "::", "1", "/v1", "@", "%", "%0a", " ", "\r\n",
+		"'", "?" };
+	char text[128], derived[128], key[512];
+	size_t accepted = 0, i, n, used;
+	struct http_url url;
+	uint64_t state = 1;
+
+	for (i = 0; i < 20000; i++) {
+		for (n = used = 0; n <= i % 9; n++)
+			used += (size_t)snprintf(text + used, sizeof(text) -
+			    used, "%s", pieces[hash_mix(state++) %
+			    ARRAY_SIZE(pieces)]);
+		key[0] = '\0';
+		http_url_credentials(text, key, sizeof(key));
+		CU_ASSERT_PTR_NULL(strpbrk(key, "\r\n"));
+		http_url_of_ollama_host(text, derived, sizeof(derived));
+		if (http_url_parse(&url, derived) != 0)
+			continue;
+		accepted++;
+		CU_ASSERT_PTR_NULL(strpbrk(url.authority, " \r\n@/?"));
+		CU_ASSERT_PTR_NULL(strpbrk(url.prefix, " \r\n@?"));
+	}
+	CU_ASSERT(accepted > 1000);
 }
 
 /* Feed text in pieces of the given size, and return the last result. */
@@ -540,7 +669,7 @@ static const struct suite_test tests[] = {
 	{ "host names and numeric addresses are accepted",
 	    test_host_names_and_numeric_addresses_accepted },
 	{ "anything but host and port is refused",
-	    test_anything_but_host_and_port_is_refused },
+	    test_invalid_urls_refused },
 	{ "a response may arrive in pieces of any size",
 	    test_response_may_arrive_in_pieces_of_any_size },
 	{ "a response without a length ends at close",
@@ -568,6 +697,13 @@ static const struct suite_test tests[] = {
 	{ "names are looked up and each address tried",
 	    test_names_are_looked_up_and_each_address_tried },
 	{ "an unresolvable name is reported", test_unresolvable_name_reported },
+	{ "the prefix and the version are applied",
+	    test_prefix_and_version_applied },
+	{ "credentials are encoded", test_credentials_encoded },
+	{ "all forms of OLLAMA_HOST are accepted",
+	    test_ollama_host_forms_accepted },
+	{ "random URLs cannot break a request",
+	    test_random_urls_cannot_break_request },
 	{ "IPv6 works", test_ipv6_works },
 	{ "a client can be closed at any point",
 	    test_client_can_be_closed_at_any_point },

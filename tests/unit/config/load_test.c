@@ -9,6 +9,9 @@
 #include "tests/unit/suite.h"
 #include "tests/unit/config/text_of.h"
 
+#define URL_ALLOWED \
+	"http[s]://[USER:PASSWORD@]HOST[:PORT][/PATH], at most 127 bytes\n"
+
 static void
 expect_of(const char *text, bool strict, const char *lines)
 {
@@ -301,25 +304,19 @@ backends_must_be_complete_and_unique(void)
 	    "a unique value\ntest:6:5: backends[2] has no name; it is "
 	    "required: a name of letters, digits, \".\", \"_\", \"-\", at most "
 	    "63 bytes\ntest:6:5: backends[2] has no url; it is required: "
-	    "http://HOST:PORT, at most 127 bytes\n");
+	    URL_ALLOWED);
 }
 
 static void
-addresses_are_a_host_and_a_port(void)
+backend_urls_are_checked(void)
 {
 	static const struct { const char *url, *why; } cases[] = {
-		{ "https://h:1", "uses TLS, which is not supported for "
-		    "backends" },
-		{ "h:1", "does not begin with http://" },
+		{ "h:1", "does not begin with http:// or https://" },
 		{ "http://:1", "has no host" },
-		{ "http://h", "has no port" },
-		{ "http://h:", "has no port" },
-		{ "http://h:0", "has no port from 1 to 65535" },
+		{ "http://h:", "has no port from 1 to 65535" },
 		{ "http://h:65536", "has no port from 1 to 65535" },
-		{ "http://h:1/v1",
-		    "has something other than a port at its end" },
-		{ "http://h/v1", "contains more than a host and a port" },
-		{ "http://u@h:1", "contains more than a host and a port" },
+		{ "http://h/a?b", "contains more than a host, a port and a "
+		    "path" },
 		{ "http://[::1:1", "has no IPv6 address in its brackets" },
 		{ "http://[::g]:1", "has no IPv6 address in its brackets" },
 		{ "http://[", "has no IPv6 address in its brackets" },
@@ -332,12 +329,28 @@ addresses_are_a_host_and_a_port(void)
 		snprintf(text, sizeof(text), "backends: [{name: a, url: "
 		    "\"%s\"}]\n", cases[i].url);
 		snprintf(lines, sizeof(lines), "test:1:27: backends[0].url: "
-		    "\"%s\" %s; allowed: http://HOST:PORT, at most 127 bytes\n",
+		    "\"%s\" %s; allowed: " URL_ALLOWED,
 		    cases[i].url, cases[i].why);
 		expect(text, lines);
 	}
 	expect("backends: [{name: a, url: \"http://[fe80::1%eth0]:1\"}]\n",
 	    "");
+	expect("backends: [{name: a, url: \"https://u:p@h/a/v1/\"}]\n", "");
+	/* No message quotes the credentials. */
+	expect("backends: [{name: a, url: \"u:p@h\"}]\n", "test:1:27: "
+	    "backends[0].url: \"h\" does not begin with http:// or https://; "
+	    "allowed: " URL_ALLOWED);
+	expect("backends: [{name: a, url: \"http://u:p/w@h\"}]\n", "test:1:27: "
+	    "backends[0].url: the text before \"@\" has a \"/\" (write %2F), a "
+	    "control character or over 255 bytes; allowed: " URL_ALLOWED);
+	expect("backends: [{name: a, url: \"http://u:p@h\", key_file: /k}]\n",
+	    "test:1:53: backends[0].key_file: the url has credentials too; "
+	    "allowed: only one of them\n");
+	expect_warning("backends: [{name: a, url: "
+	    "\"http://u:p@localhost:11435/v1\"}]\n",
+	    "test:1:27: backends[0].url: \"http://localhost:11435/v1\" is "
+	    "where drover's own router listens; allowed: another port, or "
+	    "another router.listen\n");
 }
 
 static void
@@ -627,7 +640,7 @@ static const struct suite_test tests[] = {
 	{ "errors are limited", errors_are_limited },
 	{ "backends must be complete and unique",
 	    backends_must_be_complete_and_unique },
-	{ "addresses are a host and a port", addresses_are_a_host_and_a_port },
+	{ "backend URLs are checked", backend_urls_are_checked },
 	{ "a collector must be an HTTP URL", collector_must_be_http_url },
 	{ "a listener needs an address and a port",
 	    listener_needs_address_and_port },

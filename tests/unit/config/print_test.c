@@ -114,6 +114,9 @@ write_random_value(const struct config_parameter *parameter, FILE *stream)
 	fprintf(stream, "%s: ", parameter->name);
 	if (value_is_text(parameter->type)) {
 		write_random_text(parameter, stream);
+	} else if (strcmp(parameter->name, "hosted") == 0) {
+		/* A hosted backend cannot have a unit or a command. */
+		fputs("false", stream);
 	} else if (parameter->type == CONFIG_FLAG) {
 		fputs(random_below(2) ? "yes" : "false", stream);
 	} else if (parameter->type == CONFIG_WORD) {
@@ -263,7 +266,7 @@ differences_give_path_values_and_effect_time(void)
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(to);
 	CU_ASSERT_EQUAL(config_difference(from, to, write_change, stream),
-	    15);
+	    17);
 	fclose(stream);
 	CU_ASSERT_STRING_EQUAL(text,
 	    "collect.interval 2s>1m live\n"
@@ -279,6 +282,8 @@ differences_give_path_values_and_effect_time(void)
 	    "backends[0].models > restart\n"
 	    "backends[0].slots 0> restart\n"
 	    "backends[0].key_file > restart\n"
+	    "backends[0].hosted false> restart\n"
+	    "backends[0].ca > restart\n"
 	    "backends[0].spread > restart\n"
 	    "backends[0].tune > restart\n");
 	free(text);

@@ -41,8 +41,9 @@ router_gets_copies_of_server_keys(void)
 	fclose(file);
 	snprintf(text, sizeof(text), "backends:\n  - name: big\n"
 	    "    url: http://127.0.0.1:1\n    key_file: %s\n"
+	    "  - {name: far, url: 'https://u:p@h/a', ca: %s}\n"
 	    "peers:\n  - name: europe\n    url: https://eu.example.org\n"
-	    "    key_file: %s\n", path, path);
+	    "    key_file: %s\n", path, path, path);
 	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
 	    strlen(text), &errors), 0);
 
@@ -57,6 +58,10 @@ router_gets_copies_of_server_keys(void)
 	    strlen(path)), 0);
 	CU_ASSERT_EQUAL(key_file_read(config->backends[0].key_file, key), 0);
 	CU_ASSERT_STRING_EQUAL(key, "sesame");
+	CU_ASSERT_STRING_EQUAL(config->backends[1].url_secret,
+	    "https://u:p@h/a");
+	CU_ASSERT_EQUAL(strncmp(config->backends[1].ca, path, strlen(path)), 0);
+	CU_ASSERT_EQUAL(key_file_read(config->backends[1].ca, key), 0);
 	CU_ASSERT_EQUAL(strncmp(config->peers[0].key_file, path,
 	    strlen(path)), 0);
 	CU_ASSERT_EQUAL(key_file_read(config->peers[0].key_file, key), 0);
