@@ -181,6 +181,9 @@ print_backend(FILE *stream, const json_t *row)
 	if (has_value(row, "why"))
 		fprintf(stream, "  why       %s\n", format_value(row, "why",
 		    why));
+	if (has_value(row, "excluded"))
+		fprintf(stream, "  excluded  %s\n",
+		    format_value(row, "excluded", why));
 }
 
 static void

@@ -205,6 +205,16 @@ llama_parse_models(const char *body, size_t length, struct model_list *models)
 	return error;
 }
 
+static void
+parse_capability(struct llama_props *props, const json_t *object,
+    const char *member, unsigned int capability)
+{
+	const json_t *value = json_object_get(object, member);
+
+	props->supports |= json_is_true(value) ? capability : 0;
+	props->lacks |= json_is_false(value) ? capability : 0;
+}
+
 int
 llama_parse_props(const char *body, size_t length, struct llama_props *props)
 {
@@ -218,6 +228,12 @@ llama_parse_props(const char *body, size_t length, struct llama_props *props)
 	    sizeof(props->version));
 	props->slots_total = backend_json_amount(root, "total_slots");
 	props->context_tokens = backend_json_amount(settings, "n_ctx");
+	props->supports = 0;
+	props->lacks = MODEL_DIMENSIONS;
+	parse_capability(props, json_object_get(root, "modalities"), "vision",
+	    MODEL_VISION);
+	parse_capability(props, json_object_get(root, "chat_template_caps"),
+	    "supports_tool_calls", MODEL_TOOLS);
 	backend_json_text(root, "role", role, sizeof(role));
 	props->several = strcmp(role, "router") == 0;
 	props->can_sleep = json_is_boolean(json_object_get(root,

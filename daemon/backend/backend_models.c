@@ -1,5 +1,6 @@
 #include <errno.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +20,25 @@ backend_model_init(struct backend_model *model,
 	model->memory_gpu_bytes = NAN;
 	model->context_tokens = NAN;
 	model->context_last = model->context_limit = NAN;
+}
+
+/*
+ * SGLang lists a LoRA adapter by its own name, but applies it only to requests
+ * for "BASE:ADAPTER".  It ignores the base, which is cut to fit the table.
+ */
+static void
+name_adapter(struct backend_model *model, const json_t *entry)
+{
+	char owner[8], base[MODEL_ID_BYTES / 2];
+
+	backend_json_text(entry, "owned_by", owner, sizeof(owner));
+	backend_json_text(entry, "parent", base, sizeof(base));
+	if (strcmp(owner, "sglang") != 0 || base[0] == '\0' ||
+	    strcmp(model->id, model->name) != 0)
+		return;
+	snprintf(model->id, sizeof(model->id), "%.47s:%s", base, model->name);
+	snprintf(model->aliases, sizeof(model->aliases), "%s:%s", base,
+	    model->name);
 }
 
 void
@@ -43,6 +63,7 @@ backend_model_set_name(struct backend_model *model, const json_t *entry,
 		used += backend_text_clean(model->aliases + used,
 		    sizeof(model->aliases) - used, text, strlen(text));
 	}
+	name_adapter(model, entry);
 }
 
 void

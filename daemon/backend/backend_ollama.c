@@ -1,6 +1,8 @@
 #include <ctype.h>
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -8,6 +10,7 @@
 #include "backend/backend_ollama.h"
 #include "backend/backend_text.h"
 #include "backend/temporary_name.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 int
@@ -208,4 +211,74 @@ ollama_is_genuine_list(const char *body, size_t length)
 	    strcmp(family, "koboldcpp") != 0;
 	json_decref(root);
 	return genuine;
+}
+
+/* Add up the digests of the files that a Modelfile names, in any order. */
+static uint64_t
+sum_blobs(const char *line)
+{
+	const char *end, *blob;
+	uint64_t sum = 0;
+	char digits[8];
+
+	for (; line != NULL && !str_has_prefix(line, "TEMPLATE ");
+	    line = *end == '\0' ? NULL : end + 1) {
+		end = strchrnul(line, '\n');
+		blob = memmem(line, (size_t)(end - line), "sha256-", 7);
+		if (blob == NULL || (!str_has_prefix(line, "FROM ") &&
+		    !str_has_prefix(line, "ADAPTER ")))
+			continue;
+		str_copy(digits, sizeof(digits), blob + 7);
+		sum += strtoul(digits, NULL, 16);
+	}
+	return sum;
+}
+
+static void
+parse_capabilities(struct backend_model *model, const json_t *list)
+{
+	const json_t *entry;
+	const char *word;
+	size_t i;
+
+	if (json_array_size(list) > 0)
+		model->lacks |= MODEL_TOOLS | MODEL_VISION | MODEL_EMBEDDING |
+		    MODEL_THINKING;
+	json_array_foreach(list, i, entry) {
+		word = json_is_string(entry) ? json_string_value(entry) : "";
+#define CAPABILITY(NAME, name, bit)					\
+		if (strcmp(word, #name) == 0)				\
+			backend_model_set_capability(model, bit, true);
+		MODEL_CAPABILITIES(CAPABILITY)
+#undef CAPABILITY
+	}
+}
+
+void
+ollama_parse_show(const char *body, size_t length, struct backend_model *model)
+{
+	json_t *root = backend_json_parse(body, length);
+	const json_t *info = json_object_get(root, "model_info");
+	const char *set = json_string_value(json_object_get(root,
+	    "parameters"));
+	uint64_t sum = sum_blobs(json_string_value(json_object_get(root,
+	    "modelfile")));
+	char architecture[48], key[64];
+	double tokens;
+
+	if (sum != 0)
+		snprintf(model->weights, sizeof(model->weights), "%07x",
+		    (unsigned int)(sum & 0xfffffff));
+	else
+		str_copy(model->weights, sizeof(model->weights), model->digest);
+	parse_capabilities(model, json_object_get(root, "capabilities"));
+	backend_json_text(info, "general.architecture", architecture,
+	    sizeof(architecture));
+	snprintf(key, sizeof(key), "%s.context_length", architecture);
+	model->context_limit = backend_json_amount(info, key);
+	set = set != NULL ? strstr(set, "num_ctx ") : NULL;
+	tokens = set != NULL ? strtod(set + strlen("num_ctx "), NULL) : 0;
+	if (tokens >= 1 && tokens < INT32_MAX)
+		model->context_limit = fmin(model->context_limit, tokens);
+	json_decref(root);
 }

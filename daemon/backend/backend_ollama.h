@@ -15,6 +15,12 @@ int	ollama_parse_tags(const char *body, size_t length,
 	    struct model_list *stored);
 int	ollama_parse_ps(const char *body, size_t length,
 	    struct model_list *loaded);
+/*
+ * Set a model's weights, capabilities and context limit from POST /api/show.
+ * If that names no files, the digest stands for the weights.
+ */
+void	ollama_parse_show(const char *body, size_t length,
+	    struct backend_model *model);
 
 /*
  * Convert an RFC 3339 time to UNIX time in nanoseconds.  Returns 0 if it is

@@ -49,5 +49,6 @@ target_sources(drover-collect PRIVATE
 	driver_ollama.c
 	driver_openai.c
 	driver_sglang.c
-	driver_vllm.c)
+	driver_vllm.c
+	model_details.c)
 target_link_libraries(drover-collect PUBLIC drover-backend drover-http-client)

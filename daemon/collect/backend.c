@@ -97,6 +97,8 @@ on_done(void *context, const struct http_result *result)
 	 */
 	if (watch->endpoint == NULL && watch->canary_wanted)
 		send_canary_if_due(watch);
+	if (watch->endpoint == NULL)
+		model_details_poll(watch);
 }
 
 /* A backend that is not up never counts as idle: it may return at any time. */
@@ -125,6 +127,7 @@ on_tick(uv_timer_t *timer)
 	struct backend_watch *watch = timer->data;
 	uint64_t passed_ms = uv_now(watch->loop) - watch->round_ms;
 
+	model_details_poll(watch);
 	watch->canary_counted = canary_is_out(watch->canary);
 	if (!watch->canary_counted)
 		send_canary_if_due(watch);
@@ -180,6 +183,7 @@ watch_create(uv_loop_t *loop, const struct backend_options *options)
 	watch->kind_sure = !watch->find_kind;
 	watch->kind_exact = backend_traits(options->kind)->owner != NULL;
 	watch->looked_for = options->looked_for;
+	watch->details.next_ms = options->describes ? 0 : UINT64_MAX;
 	watch->good_ns = uv_hrtime();
 	status = &watch->status;
 	backend_text_clean(status->name, sizeof(status->name),
@@ -250,6 +254,7 @@ backend_watch_stop(struct backend_watch *watch)
 {
 	http_client_close(watch->client);
 	canary_close(watch->canary);
+	model_details_stop(&watch->details);
 	uv_close((uv_handle_t *)&watch->timer, on_watch_closed);
 }
 
@@ -274,6 +279,7 @@ backend_watch_key(struct backend_watch *watch, const char *key, int error)
 	watch->round_ms = 0;
 	http_client_key(watch->client, key);
 	canary_key(watch->canary, key);
+	str_copy(watch->details.key, sizeof(watch->details.key), key);
 }
 
 void
@@ -383,6 +389,8 @@ backend_watch_clients(const struct backend_watch *watch,
 	    &count->addresses);
 	count->own[0] = http_client_socket(watch->client);
 	count->own[1] = canary_socket(watch->canary);
+	count->own[2] = watch->details.client == NULL ? -1 :
+	    http_client_socket(watch->details.client);
 	count->idle_ms = IDLE_MS;
 	count->connections = NAN;
 }

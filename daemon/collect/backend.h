@@ -34,6 +34,7 @@ struct backend_options {
 	 * another program.
 	 */
 	bool			looked_for;
+	bool			describes;	/* see model_details.h */
 	uint64_t		interval_ms;	/* time between polls */
 	uint64_t		timeout_ms;	/* timeout for each response */
 	uint64_t		canary_interval_ms; /* 0 disables canaries */

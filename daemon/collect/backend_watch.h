@@ -14,6 +14,7 @@
 #include "backend/backend_models.h"
 #include "collect/backend.h"
 #include "collect/backend_progress.h"
+#include "collect/model_details.h"
 #include "http/http_client.h"
 
 /* The effect of a response on the round. */
@@ -146,6 +147,7 @@ struct backend_watch {
 	struct model_list	 stored;
 	struct model_list	 loaded;
 	struct model_list	 models;
+	struct model_details	 details;
 	struct server_metrics	 metrics;
 	struct llama_slots	 slots;
 	struct llama_props	 props;

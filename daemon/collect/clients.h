@@ -18,7 +18,7 @@
 #include <sys/socket.h>
 
 /* One connection for polling and one for canaries. */
-#define CLIENTS_OWN	2
+#define CLIENTS_OWN	3
 
 struct client_count {
 	/* All addresses that the server's URL resolves to, or none. */

@@ -215,6 +215,8 @@ conclude_llama_models(struct backend_watch *watch)
 	model_list_merge(&watch->models, &none, &watch->loaded);
 	for (i = 0; i < watch->models.count; i++) {
 		model = &watch->models.models[i];
+		model->supports = watch->props.supports;
+		model->lacks = watch->props.lacks;
 		if (watch->props.sleeping)
 			model->state = DROVER_MODEL_STATE_STORED;
 		if (model->state != DROVER_MODEL_STATE_LOADED)

@@ -38,12 +38,18 @@ static void
 conclude_ollama(struct backend_watch *watch)
 {
 	double *value = watch->status.value;
+	const char *version = watch->status.version;
 	const struct backend_model *model;
 	size_t i;
 
 	if (watch->slots_given > 0)
 		value[BACKEND_METRIC_slots_total] = watch->slots_given;
 	model_list_merge(&watch->models, &watch->stored, &watch->loaded);
+	/* Older versions ignore "dimensions".  Source builds report 0.0.0. */
+	for (i = 0; strverscmp(version, "0.0.0") > 0 &&
+	    i < watch->models.count; i++)
+		backend_model_set_capability(&watch->models.models[i],
+		    MODEL_DIMENSIONS, strverscmp(version, "0.11.11") >= 0);
 	if (watch->stored_known)
 		value[BACKEND_METRIC_models_stored] =
 		    (double)watch->stored.seen;

@@ -57,6 +57,8 @@ struct backend_traits {
 	bool				swaps_models;
 	/* The server may list models that are not loaded, without saying so. */
 	bool				hides_states;
+	/* It may serve models that it does not list, and rejects others. */
+	bool				hides_models;
 	/* Its progress counters advance while it processes a prompt. */
 	bool				steps_in_prompt;
 	/* It accepts the options of llama-server, including --rpc. */

@@ -226,6 +226,8 @@ start_healer(struct core *core)
 		    DROVER_TABLE_BACKEND),
 		.models = publisher_table(publisher, DROVER_TABLE_MODEL),
 		.routes = publisher_table(publisher, DROVER_TABLE_ROUTE) };
+	core->availability.transfers = publisher_table(publisher,
+	    DROVER_TABLE_TRANSFER);
 	healer->queues = publisher_table(publisher, DROVER_TABLE_QUEUE);
 	healer->config = core->config;
 	healer->node = core->name;

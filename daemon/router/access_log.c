@@ -169,6 +169,7 @@ add_entry(struct access_log *log, struct json_writer *text,
 	add_text(text, MEMBER("server"), row->backend[0] == CLUSTERS_MARK ?
 	    "drover" : server_word(entry->server));
 	add_text(text, MEMBER("why"), row->why);
+	add_text(text, MEMBER("excluded"), row->excluded);
 	add_text(text, MEMBER("cache"), cache_words[entry->cache]);
 	add_number(text, MEMBER("attempts"), row->attempts);
 	if (entry->resumed > 0)

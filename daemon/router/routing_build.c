@@ -9,12 +9,12 @@
 #include "config/group.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
+#include "lib/hash.h"
 #include "lib/str.h"
 #include "router/catalog/catalog.h"
 #include "router/routing_build.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/resolve.h"
-#include "schedule/name.h"
 #include "tls/listener_address.h"
 
 /* The default for a backend that does not report its slots. */
@@ -276,6 +276,39 @@ add_route(struct schedule_model *made, const struct drover_route_row *route)
 		made->draws = SCHEDULE_DRAWS_CHATS;
 }
 
+static uint32_t
+hash_text(const char *text, uint64_t seed)
+{
+	return (uint32_t)hash_mix(hash_string(HASH_START + seed, text)) | 1;
+}
+
+/* For a server that reports no digest, the size tells models apart. */
+static void
+add_properties(struct schedule_model *made, const struct drover_model_row *row,
+    const struct drover_backend_row *backend)
+{
+	uint64_t size = row->size > 0 && row->size < 0x1p63 ?
+	    (uint64_t)row->size : 0;
+
+	if (row->digest[0] != '\0' || size > 0)
+		made->identity.digest = hash_text(row->digest,
+		    row->digest[0] != '\0' ? 0 : size);
+	if (row->weights[0] != '\0')
+		made->identity.weights = hash_text(row->weights, size);
+	made->identity.server = hash_text(backend->version, backend->kind);
+	made->id_part = row->id_part;
+	made->cloud = row->cloud;
+	if (row->context_limit > 0 && row->context_limit < INT32_MAX)
+		made->context_limit = (uint32_t)row->context_limit;
+	else
+		made->context_limit = made->context;
+#define CAPABILITY(NAME, name, bit)					\
+	made->supports |= row->name == DROVER_SUPPORT_YES ? (bit) : 0;	\
+	made->lacks |= row->name == DROVER_SUPPORT_NO ? (bit) : 0;
+	MODEL_CAPABILITIES(CAPABILITY)
+#undef CAPABILITY
+}
+
 static void
 make_model(const struct table *table, struct schedule_model *made,
     const struct core_image *image, const struct drover_model_row *row)
@@ -285,9 +318,6 @@ make_model(const struct table *table, struct schedule_model *made,
 	memset(made, 0, sizeof(*made));
 	str_copy(made->name, sizeof(made->name), row->name);
 	made->loaded = row->state == DROVER_MODEL_STATE_LOADED;
-	if (row->digest[0] != '\0')
-		made->digest = (uint32_t)name_hash(row->digest,
-		    strlen(row->digest));
 	made->size = row->memory > 0 ? row->memory : row->size;
 	made->context = row->context > 0 ? (unsigned int)row->context : 0;
 	if (route != NULL)
@@ -312,6 +342,7 @@ make_models(const struct table *table, struct schedule_model *made,
 		if (backend == NULL)
 			continue;
 		make_model(table, &made[count], image, row);
+		add_properties(&made[count], row, backend);
 		made[count++].backend = (uint32_t)(backend - backends);
 	}
 	return count;

@@ -5,5 +5,6 @@ add_library(drover-schedule STATIC alias_list.c
 	failure.c
 	hang.c histogram.c learn.c limit.c map.c model_name.c name.c offer.c
 	outlier.c routes.c routes_take.c prompt_speed.c queue.c retry.c
+	replica.c
 	schedule.c sense.c show.c silence.c ticket.c turns.c waiting.c)
 target_link_libraries(drover-schedule PUBLIC drover-lib m)

@@ -101,7 +101,7 @@ failure_record(const struct schedule *schedule, struct ticket *ticket,
 		if (route->failure == NULL)
 			return;
 		*route->failure = (struct failure){ .first_ms = now_ms,
-			.digest = route->digest };
+			.digest = route->identity.digest };
 	}
 	record_error(schedule, ticket, outcome, now_ms);
 }
@@ -118,8 +118,8 @@ failure_review(struct sched_route *route, int64_t now_ms)
 		failure->loaded_ms = 0;
 	else if (failure->loaded_ms == 0)
 		failure->loaded_ms = now_ms;
-	if ((route->digest != 0 && failure->digest != 0 &&
-	    route->digest != failure->digest) ||
+	if ((route->identity.digest != 0 && failure->digest != 0 &&
+	    route->identity.digest != failure->digest) ||
 	    (failure->cold && failure->key_count > 0 &&
 	    failure->loaded_ms != 0 &&
 	    now_ms - failure->loaded_ms >= FAILURE_LOADED_MS))

@@ -61,6 +61,8 @@ ticket_hedge(struct schedule *schedule, const struct ticket *first,
 		return false;
 	*second = *first;
 	second->tried[second->tries++] = route->id;
+	second->needs.like = route->identity;
+	second->needs.like.server = 0;
 	second->trial = false;
 	second->queued_ms = now_ms;
 	offer = schedule_offer(schedule, model, second, now_ms);

@@ -3,6 +3,7 @@
 #define DROVER_SCHEDULE_PARTS_H
 
 #include "schedule/balance.h"
+#include "schedule/replica.h"
 #include "schedule/routes.h"
 #include "schedule/turns.h"
 
@@ -57,6 +58,7 @@ struct offer {
 	bool		 hopeful;
 	/* A backend that may accept the request is healthy. */
 	bool		 well;
+	bool		 selective;	/* a backend does not meet the needs */
 };
 
 /* Find a route for the request.  Changes nothing except the random seed. */

@@ -211,6 +211,9 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	    route_is_hung(route))
 		route->tried_ms = now_ms;
 	ticket->route = route;
+	replica_explain(ticket, now_ms);
+	stpcpy(ticket->id, route_model_id(route));
+	ticket->cloud = route->cloud;
 	ticket->here = route->here;
 	ticket->loaded_context = route->context;
 	ticket->plain_context = route->plain_context;

@@ -28,6 +28,7 @@ struct scan {
 	size_t			 count;
 	struct offer		*offer;
 	const struct ticket	*ticket;
+	struct replica_needs	 needs;		/* relaxed */
 	const struct breaker_rules *breaker;
 	int64_t			 now_ms;
 	/* Accept routes that were ejected as outliers, as a last resort. */
@@ -46,43 +47,18 @@ ticket_is_pinned(const struct ticket *ticket)
 	return ticket->pin_node != NULL || ticket->pin_backend != NULL;
 }
 
-static bool
-is_eligible(const struct ticket *ticket, const struct sched_route *route)
-{
-	const struct backend *backend = route->backend;
-	unsigned int i;
-
-	if ((route->kind & ticket->kinds) == 0 ||
-	    (route->abroad && (ticket->stays || ticket_is_pinned(ticket))))
-		return false;
-	for (i = 0; i < ticket->tries; i++)
-		if (ticket->tried[i] == route->id)
-			return false;
-	return (ticket->pin_node == NULL ||
-	    strcmp(ticket->pin_node, backend->node) == 0) &&
-	    (ticket->pin_backend == NULL ||
-	    strcmp(ticket->pin_backend, backend->name) == 0);
-}
-
-/* A backend that is being drained accepts only pinned requests. */
-static bool
-is_open_to(const struct sched_route *route, const struct ticket *ticket)
-{
-	return route->in_service &&
-	    (!route->leaves || ticket_is_pinned(ticket));
-}
-
 bool
 ticket_meets_only(const struct sched_model *model,
     const struct ticket *ticket, route_test *test, int64_t now_ms)
 {
+	struct replica_needs needs = replica_relax(model, ticket, now_ms);
 	const struct sched_route *route;
 	bool any = false;
 	uint32_t i;
 
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
-		if (!is_eligible(ticket, route) || !is_open_to(route, ticket))
+		if (replica_check(route, ticket, &needs) != REPLICA_SUITS)
 			continue;
 		if (!test(route, ticket, now_ms))
 			return false;
@@ -160,12 +136,16 @@ consider_route(struct scan *scan, struct sched_route *route)
 	bool loading = !route->loaded &&
 	    (load > 0 || route->loads_ms > scan->now_ms);
 	struct offer *offer = scan->offer;
+	enum replica_verdict verdict;
 
-	if (route->abroad != scan->abroad || !is_eligible(scan->ticket, route))
+	if (route->abroad != scan->abroad)
 		return;
-	offer->exists = true;
-	if (!is_open_to(route, scan->ticket))
+	verdict = replica_check(route, scan->ticket, &scan->needs);
+	offer->exists |= verdict > REPLICA_TRIED;
+	if (verdict != REPLICA_SUITS) {
+		offer->selective |= verdict >= REPLICA_UNLIKE;
 		return;
+	}
 	offer->in_service = true;
 	if (route->guarded && failure_holds(route, scan->ticket,
 	    scan->now_ms)) {
@@ -405,6 +385,7 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 	scan.count = 0;
 	scan.offer = &offer;
 	scan.ticket = ticket;
+	scan.needs = replica_relax(model, ticket, now_ms);
 	scan.breaker = &schedule->breaker;
 	scan.now_ms = now_ms;
 	scan.loading = scan.soon = scan.abroad = false;

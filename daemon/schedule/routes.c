@@ -198,6 +198,7 @@ free_route(struct sched_route *route)
 {
 	route->backend->used--;
 	route->model->used--;
+	free(route->model_id);
 	free(route->blame);
 	free(route->failure);
 	free(route->ttft);

@@ -83,6 +83,9 @@ struct sched_model {
 	uint8_t		kinds, kinds_in_service;
 	/* Mask of the kinds of in-service backends in other clusters. */
 	uint8_t		kinds_abroad;
+	/* Capabilities that any route lacks, and the smallest known context. */
+	uint8_t		lacks;
+	uint32_t	context_least;
 	uint32_t	in_flight[SCHEDULE_CLASSES];
 	/* Next model in the list of models with queued requests. */
 	struct sched_model	*next_waiting;
@@ -172,7 +175,15 @@ struct sched_route {
 	int64_t		shared_ms;	/* last time with concurrent requests */
 	uint64_t	requests, failures, tokens;
 	struct histogram *ttft, *tpot;	/* NULL until the first sample */
-	uint32_t	digest;		/* as in struct schedule_model */
+	/* The backend's own name for the model, or NULL if it is the same. */
+	char		*model_id;
+	/* These are as in struct schedule_model. */
+	struct replica_identity identity;
+	uint32_t	context_limit;
+	uint8_t		supports, lacks;
+	bool		cloud;
+	/* Capabilities that the server's errors have shown to be missing. */
+	uint8_t		rejected;
 };
 
 struct sched_list {
@@ -236,6 +247,12 @@ route_limit(const struct sched_route *route)
 			left = part;
 	}
 	return left < route->limit ? left : route->limit;
+}
+
+static inline const char *
+route_model_id(const struct sched_route *route)
+{
+	return route->model_id != NULL ? route->model_id : route->model->name;
 }
 
 /* Update the cached fields after a change of the limit or the breaker. */

@@ -11,6 +11,8 @@
 #define REPORT_MS		3000
 /* Time allowed for the core to discover a new model on a backend. */
 #define ADMITTED_MS	10000
+/* Limit on such routes, since clients choose their names. */
+#define ADMITTED_MAX	256
 /* A model is omitted from the statistics after this long without a request. */
 #define ASKED_MS	3600000
 
@@ -171,6 +173,31 @@ update_verdict(struct sched_route *route, bool hung, int64_t now_ms)
 }
 
 static void
+update_properties(struct sched_route *route, const struct schedule_model *given)
+{
+	const char *id = given->name;
+	char joined[MODEL_ID_BYTES];
+
+	/* What was learned may not apply to a new model or a new process. */
+	if (route->backend->returns ||
+	    route->identity.digest != given->identity.digest)
+		route->plain_context = route->rejected = 0;
+	route->identity = given->identity;
+	route->context_limit = given->context_limit;
+	route->supports = (uint8_t)given->supports;
+	route->lacks = (uint8_t)given->lacks | route->rejected;
+	route->cloud = given->cloud;
+	if (given->id_part != NULL && given->id_part[0] != '\0') {
+		model_name_join(joined, given->name, given->id_part);
+		id = joined;
+	}
+	if (id[0] == '\0' || strcmp(id, route_model_id(route)) == 0)
+		return;
+	free(route->model_id);
+	route->model_id = strdup(id);
+}
+
+static void
 update_route(struct sched_route *route, const struct schedule_model *given,
     int64_t now_ms)
 {
@@ -187,10 +214,10 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	route->abroad = backend->abroad;
 	route->near = backend->near;
 	route->loaded = given->loaded;
+	update_properties(route, given);
 	route->context = given->loaded ? given->context : 0;
 	if (route->plain && route->context > 0)
 		route->plain_context = route->context;
-	route->digest = given->digest;
 	route->draws = (uint8_t)given->draws;
 	route->fits = !given->leaving && backend->memory_free >= given->size;
 	route->crowded = !given->loaded && backend->memory_free < given->size;
@@ -245,7 +272,8 @@ reset_order(struct routes *routes)
 		model->limit = model->limit_alone = 0;
 		model->hangs = false;
 		model->kinds = model->kinds_in_service = 0;
-		model->kinds_abroad = 0;
+		model->kinds_abroad = model->lacks = 0;
+		model->context_least = UINT32_MAX;
 	}
 }
 
@@ -276,6 +304,13 @@ unlist_all(struct routes *routes)
 	}
 }
 
+static void
+note_context(struct sched_model *model, uint32_t context)
+{
+	if (context > 0 && context < model->context_least)
+		model->context_least = context;
+}
+
 /* Count each model's routes, assign it a slice of order, and fill the slice. */
 static void
 arrange_routes(struct routes *routes, struct sched_route **order)
@@ -291,6 +326,9 @@ arrange_routes(struct routes *routes, struct sched_route **order)
 			continue;
 		model = route->model;
 		model->count++;
+		model->lacks |= route->lacks;
+		note_context(model, route->context_limit);
+		note_context(model, route->plain_context);
 		model->hangs |= route->backend->hang != SCHEDULE_HANGS_NOT ||
 		    route->hung_ms != 0;
 		if (!route->abroad)
@@ -424,7 +462,10 @@ resolve_rows(struct routes *routes, const struct schedule_backend *backends,
 
 static const struct schedule_model admitted = { .size = NAN };
 
-/* Keep admitted routes, because the table may not include them yet. */
+/*
+ * Keep admitted routes, because the table may not include them yet.  A model
+ * that its server never lists is kept for as long as it is in use.
+ */
 static void
 keep_admitted(struct routes *routes, int64_t now_ms)
 {
@@ -433,8 +474,9 @@ keep_admitted(struct routes *routes, int64_t now_ms)
 
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
-		if (!route->listed && route->admitted_ms > now_ms &&
-		    route->backend->listed)
+		if (!route->listed && route->backend->listed &&
+		    (route->admitted_ms > now_ms || (route->admitted_ms != 0 &&
+		    route->in_flight + route->model->queue.count > 0)))
 			update_route(route, &admitted, now_ms);
 	}
 }
@@ -450,6 +492,8 @@ routes_admit(struct routes *routes, const struct schedule_options *options,
 
 	if (backend == NULL || !backend->listed)
 		return -ENOENT;
+	if (routes->routes.count > routes->row_count + ADMITTED_MAX)
+		return -ENOMEM;
 	order = malloc((routes->routes.count + 1) *
 	    sizeof(struct sched_route *));
 	model = routes_add_model(routes, model_name);

@@ -206,18 +206,23 @@ is_hung(const struct sched_route *route, int64_t now_ms)
 
 unsigned int
 schedule_usable_kinds(const struct schedule *schedule, const char *name,
-    int64_t now_ms)
+    const struct replica_needs *needs, int64_t now_ms)
 {
 	const struct sched_model *model = routes_model(&schedule->routes, name);
 	const struct sched_route *route;
+	struct ticket ticket;
 	unsigned int kinds = 0;
 	uint32_t i;
 
 	if (model == NULL || model->kinds_in_service != SCHEDULE_ANY)
 		return schedule_kinds(schedule, name);
+	ticket = (struct ticket){ .kinds = SCHEDULE_ANY, .stays = true,
+		.needs = *needs };
+	ticket.needs = replica_relax(model, &ticket, now_ms);
 	for (i = 0; i < model->count && kinds != SCHEDULE_ANY; i++) {
 		route = model->routes[i];
-		if (route->in_service && !route->leaves && !route->abroad &&
+		if (replica_check(route, &ticket, &ticket.needs) ==
+		    REPLICA_SUITS &&
 		    !failure_backs_off(route, now_ms) &&
 		    !is_hung(route, now_ms))
 			kinds |= route->kind;
@@ -225,27 +230,48 @@ schedule_usable_kinds(const struct schedule *schedule, const char *name,
 	return kinds != 0 ? kinds : SCHEDULE_ANY;
 }
 
+bool
+schedule_replica(const struct schedule *schedule, const char *node,
+    const char *backend_name, const char *name,
+    struct schedule_replica *replica)
+{
+	const struct routes *routes = &schedule->routes;
+	const struct backend *backend = routes_backend(routes, node,
+	    backend_name);
+	const struct sched_route *route = backend == NULL ? NULL :
+	    routes_find(routes, backend, routes_model(routes, name));
+
+	if (route == NULL)
+		return false;
+	str_copy(replica->id, sizeof(replica->id), route_model_id(route));
+	replica->supports = route->supports;
+	replica->lacks = route->lacks;
+	return true;
+}
+
 size_t
 schedule_takers(const struct schedule *schedule, const char *name,
-    unsigned int kinds)
+    unsigned int kinds, struct replica_needs *needs, int64_t now_ms)
 {
 	const struct sched_model *model = routes_model(&schedule->routes, name);
+	struct ticket ticket = { .kinds = kinds, .stays = true,
+		.needs = *needs };
 	const struct sched_route *route;
 	size_t i, count = 0;
-	uint32_t digest = 0;
 
-	for (i = 0; model != NULL && i < model->count; i++) {
+	if (model == NULL)
+		return 0;
+	ticket.needs = replica_relax(model, &ticket, now_ms);
+	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
-		if ((route->kind & kinds) == 0 || !route->in_service ||
-		    route->abroad)
+		if (replica_check(route, &ticket, &ticket.needs) !=
+		    REPLICA_SUITS || route->open || route->ill ||
+		    route->ejected || route_is_abandoned(route) ||
+		    !(route->loaded || route->fits))
 			continue;
-		if (digest != 0 && route->digest != 0 &&
-		    route->digest != digest)
-			return 0;
-		digest |= route->digest;
-		count += !route->leaves && !route->open && !route->ill &&
-		    !route->ejected && !route_is_abandoned(route) &&
-		    (route->loaded || route->fits);
+		if (ticket.needs.like.digest == 0)
+			needs->like = ticket.needs.like = route->identity;
+		count++;
 	}
 	return count;
 }

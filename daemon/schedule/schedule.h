@@ -25,6 +25,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "schedule/capability.h"
 #include "schedule/histogram.h"
 #include "schedule/limit.h"
 #include "schedule/model_name.h"
@@ -133,6 +134,27 @@ struct schedule_backend {
 	int64_t		doubt_ms;	/* when the failed canary was sent */
 };
 
+/* Hashes that show whether two replicas are equivalent; 0 if unknown. */
+struct replica_identity {
+	uint32_t	digest;		/* of the manifest, or of the size */
+	uint32_t	weights;
+	uint32_t	server;		/* of its kind and version */
+};
+
+/* What a request requires of a replica; see replica.h. */
+struct replica_needs {
+	/* These two are relaxed if no available replica meets them. */
+	unsigned int	capabilities;	/* mask of enum model_capability */
+	uint32_t	context;	/* tokens */
+	/* These two are certain, because a server has rejected the request. */
+	unsigned int	proven_capabilities;
+	uint32_t	proven_context;
+	/* The replica that produces the other parts of the response. */
+	struct replica_identity like;
+	bool		ollama_api;	/* the request uses Ollama's API */
+	bool		sets_context;	/* and chooses the context size */
+};
+
 /* A model on a backend. */
 struct schedule_model {
 	char		name[MODEL_NAME_BYTES];
@@ -143,7 +165,11 @@ struct schedule_model {
 	/* The backend's node has judged the model hung. */
 	bool		hung;
 	enum schedule_affinity draws;
-	uint32_t	digest;		/* hash of the model, or 0 */
+	struct replica_identity identity;
+	const char	*id_part;	/* see model_name_join(), or NULL */
+	unsigned int	supports, lacks; /* masks of enum model_capability */
+	bool		cloud;		/* a remote service runs the model */
+	uint32_t	context_limit;	/* see model.def; 0 if unknown */
 	double		size;		/* bytes of memory, or NaN */
 	/* Context size of the loaded model in tokens, or 0. */
 	unsigned int	context;
@@ -196,6 +222,14 @@ enum ticket_outcome {
 	TICKET_FAILED		/* invalid, truncated or no response */
 };
 
+/* Why a backend rejected a request without doing any work. */
+enum ticket_declined {
+	TICKET_DECLINED_NONE,
+	TICKET_DECLINED_QUOTA,
+	TICKET_DECLINED_CONTEXT,
+	TICKET_DECLINED_CAPABILITY
+};
+
 /* An error response of a backend. */
 struct ticket_error {
 	enum ticket_error_kind {
@@ -219,6 +253,7 @@ struct ticket {
 	const char		*pin_backend;
 	/* Kinds of backends that can serve the request. */
 	unsigned int		 kinds;
+	struct replica_needs	 needs;
 	bool			 stays;		/* must stay in this cluster */
 	bool			 spreads;	/* part of a split request */
 	enum schedule_class	 class;
@@ -239,6 +274,10 @@ struct ticket {
 	uint64_t		 load_key;	/* hash of the load options */
 	/* Must be valid only during ticket_end(). */
 	const struct ticket_error *error;
+	enum ticket_declined	 declined;
+	/* The tokens or the capability that the request turned out to need. */
+	uint32_t		 demanded;
+	unsigned int		 limited;	/* number of 429 responses */
 	/* Prompt length and tokens per second, as reported by the backend. */
 	uint32_t		 prompt_counted;
 	float			 prompt_speed;
@@ -258,6 +297,10 @@ struct ticket {
 	char			 backend[SCHEDULE_NAME_BYTES];
 	bool			 here;		/* the backend is local */
 	char			 why[SCHEDULE_WHY_BYTES];
+	/* The backend's own name for the model. */
+	char			 id[MODEL_ID_BYTES];
+	char			 excluded[72];	/* see request.def */
+	bool			 cloud;		/* see struct schedule_model */
 	unsigned int		 attempts;
 	/*
 	 * Number of times that the response was resumed; see
@@ -288,6 +331,8 @@ struct ticket {
 	uint64_t		 refused_by;	/* backend that sent an error */
 	struct limit_mark	 mark;
 	bool			 began, trial, cold, retried;
+	/* The request waits although an unsuitable replica may be free. */
+	bool			 selective;
 	/* The next retry is not charged to the retry budget. */
 	bool			 free_retry;
 	/* The value of silence.begun when the request was sent. */
@@ -323,7 +368,7 @@ int	schedule_table(struct schedule *schedule,
 /*
  * Add a model that a listed backend has reported directly.  The route is kept
  * for a few seconds, or until the table includes it.  Returns 0, -ENOENT if
- * the backend is unknown, or -ENOMEM.
+ * the backend is unknown, or -ENOMEM, also if too many are pending.
  */
 int	schedule_admit(struct schedule *schedule, const char *node,
 	    const char *backend, const char *model, int64_t now_ms);
@@ -336,18 +381,34 @@ int	schedule_admit(struct schedule *schedule, const char *node,
 unsigned int schedule_kinds(const struct schedule *schedule,
 	    const char *model);
 
-/* As schedule_kinds(), but without the backends that are known to hang, unless
-   that leaves none. */
+/*
+ * Like schedule_kinds(), but without the backends that are known to hang or
+ * that do not meet the needs, unless that leaves none.
+ */
 unsigned int schedule_usable_kinds(const struct schedule *schedule,
-	    const char *model, int64_t now_ms);
+	    const char *model, const struct replica_needs *needs,
+	    int64_t now_ms);
 
 /*
  * Count the local-cluster backends of these kinds that could serve parts of a
- * split request.  They must be healthy, and have the model loaded or enough
- * memory for it.  Returns 0 if the model's digests differ between them.
+ * split request.  They must be healthy, meet the needs, have the model loaded
+ * or enough memory for it, and be equivalent to one replica, whose identity is
+ * stored in needs->like.
  */
 size_t	schedule_takers(const struct schedule *schedule, const char *model,
-	    unsigned int kinds);
+	    unsigned int kinds, struct replica_needs *needs, int64_t now_ms);
+
+/*
+ * Get a replica's own name for a model and its known capabilities.  Returns
+ * false if there is no such replica.
+ */
+struct schedule_replica {
+	char		id[MODEL_ID_BYTES];
+	unsigned int	supports, lacks;
+};
+bool	schedule_replica(const struct schedule *schedule, const char *node,
+	    const char *backend, const char *model,
+	    struct schedule_replica *replica);
 
 /*
  * Submit a request.  Returns TICKET_RUNS, TICKET_WAITS or TICKET_REFUSED.  The

@@ -108,6 +108,7 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 	struct offer offer = schedule_offer(schedule, model, ticket, now_ms);
 
 	*later_ms = offer.later_ms;
+	ticket->selective = offer.selective;
 	if (offer.route != NULL) {
 		schedule_measure(&model->waits,
 		    (double)(now_ms - ticket->queued_ms), now_ms);
@@ -207,7 +208,8 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	assert(ticket->class < SCHEDULE_CLASSES);
 	ticket->next = ticket->previous = NULL;
 	ticket->route = NULL;
-	ticket->tries = ticket->attempts = 0;
+	ticket->tries = ticket->attempts = ticket->limited = 0;
+	ticket->declined = TICKET_DECLINED_NONE;
 	ticket->refused_by = 0;
 	ticket->began = ticket->trial = ticket->retried = false;
 	ticket->free_retry = ticket->resumes = false;
@@ -270,6 +272,10 @@ may_resume(const struct schedule *schedule, struct ticket *ticket,
 	if (ticket_is_pinned(ticket) || schedule->options.once ||
 	    ticket->resumed == TICKET_RESUMED_MAX)
 		return false;
+	/* Another version may continue a response; other weights may not. */
+	if (failed->identity.digest != 0)
+		ticket->needs.like = failed->identity;
+	ticket->needs.like.server = 0;
 	ticket->tried[0] = failed->id;
 	ticket->tries = 1;
 	ticket->refused_by = 0;
@@ -300,6 +306,8 @@ may_retry(struct schedule *schedule, struct sched_model *model,
 	if (outcome == TICKET_UNREACHED || outcome == TICKET_MOVED ||
 	    ticket->free_retry)
 		return true;
+	if (ticket->declined > TICKET_DECLINED_QUOTA)
+		return !schedule->options.once;
 	if (ticket->retried || schedule->options.once)
 		return false;
 	if (!was_refused_at_once(ticket, failed, outcome, now_ms) &&
@@ -376,12 +384,14 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 	bool failed = outcome == TICKET_UNREACHED ||
 	    outcome == TICKET_MOVED || outcome == TICKET_FAILED;
 
+	replica_learn(ticket);
 	ticket_release(schedule, ticket, outcome, tokens, now_ms);
 	if (outcome == TICKET_HUNG && again)
 		return ticket_refuse_hung(model, ticket, now_ms);
 	if (outcome == TICKET_DONE)
 		learn_mean(model, (float)(now_ms - ticket->given_ms));
-	if (again && outcome == TICKET_BUSY) {
+	if (again && outcome == TICKET_BUSY &&
+	    ticket->declined == TICKET_DECLINED_NONE) {
 		ticket->attempts--;
 		begin_wait(schedule, ticket, now_ms);
 		return serve_or_wait(schedule, model, ticket, now_ms);

@@ -31,7 +31,7 @@ scan_class(struct schedule *schedule, struct sched_model *model,
 		if (ticket_serve(schedule, model, ticket, now_ms, &later_ms) !=
 		    TICKET_WAITS)
 			break;
-		if (!restricted)
+		if (!restricted && !ticket->selective)
 			found->full |= ticket->kinds;
 		if (found->wake_ms > later_ms)
 			found->wake_ms = later_ms;

@@ -191,6 +191,7 @@ bool
 reconcile_is_replica_class(int64_t class)
 {
 	return class == FAULT_MODEL_UNAVAILABLE ||
+	    class == FAULT_MODEL_MISMATCH ||
 	    fault_kind_is_placement(class);
 }
 
@@ -199,8 +200,8 @@ reconcile_get_findings(const struct reconciler *watch, int64_t class,
     size_t *count)
 {
 	const struct reconcile_finding *(*get)(void *, size_t *) =
-	    class == FAULT_MODEL_UNAVAILABLE ? watch->calls.unavailable :
-	    watch->calls.placed;
+	    fault_kind_is_placement(class) ? watch->calls.placed :
+	    watch->calls.unavailable;
 
 	*count = 0;
 	return get == NULL ? NULL : get(watch->calls.context, count);
@@ -219,6 +220,7 @@ reconcile_get_severity(const struct reconciler *watch,
 	 */
 	if (watch->calls.room_milli != NULL &&
 	    standing->class != FAULT_MODEL_FAILING &&
+	    standing->class != FAULT_MODEL_MISMATCH &&
 	    standing->class != FAULT_MODEL_UNAVAILABLE)
 		room_milli = watch->calls.room_milli(watch->calls.context,
 		    standing->class, standing->place.object);

@@ -313,9 +313,10 @@ remove_served(struct replica_search *search)
 	search->count = kept;
 }
 
-static void
-add_finding(struct availability *availability, const char *node,
-    const char *target, const char *text, int64_t now_ms)
+void
+availability_add(struct availability *availability, enum fault_class class,
+    const char *node, const char *target, const char *device, const char *text,
+    int64_t now_ms)
 {
 	struct reconcile_finding *finding;
 
@@ -323,11 +324,11 @@ add_finding(struct availability *availability, const char *node,
 		return;
 	finding = &availability->findings[availability->count++];
 	finding->standing = (struct finding_standing){
-		.class = FAULT_MODEL_UNAVAILABLE, .since_ms = now_ms,
+		.class = class, .since_ms = now_ms,
 		.confidence_ppm = CONFIDENCE_PPM,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
-	findings_set_place(&finding->standing.place, target, "");
+	findings_set_place(&finding->standing.place, target, device);
 	COPY(finding->node, node);
 	escalation_copy(finding->standing.text, sizeof(finding->standing.text),
 	    text);
@@ -373,7 +374,8 @@ report_models(struct availability *availability, const struct lost_model *lost,
 		    "service: %s, %s%s", names, more, first,
 		    describe_outage(&lost[i].second, second),
 		    lost[i].more ? ", and others" : "");
-	add_finding(availability, outage->node, outage->target, text, now_ms);
+	availability_add(availability, FAULT_MODEL_UNAVAILABLE, outage->node,
+	    outage->target, "", text, now_ms);
 }
 
 static void
@@ -418,8 +420,8 @@ keep_unverifiable(struct availability *availability,
 		    "") != NULL)
 			continue;
 		escalation_get_symptom(text, fault->text);
-		add_finding(availability, fault->node, fault->target, text,
-		    now_ms);
+		availability_add(availability, FAULT_MODEL_UNAVAILABLE,
+		    fault->node, fault->target, "", text, now_ms);
 	}
 }
 
@@ -446,7 +448,8 @@ availability_find(struct availability *availability,
 		report_lost(availability, &search, now_ms);
 	}
 	keep_unverifiable(availability, &search, now_ms);
-	availability->valid = true;
+	availability->valid = availability_find_mismatches(availability,
+	    service, replicas, now_ms) == 0;
 out:
 	free(search.backends);
 	free(search.lost);

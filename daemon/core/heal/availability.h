@@ -18,12 +18,13 @@
 #define AVAILABILITY_FINDINGS_MAX	64
 
 /*
- * The leader's model.unavailable findings.  Zero the structure before its
- * first use.
+ * The leader's model.unavailable and model.mismatch findings.  Zero the
+ * structure before its first use.
  */
 struct availability {
 	struct reconcile_finding	findings[AVAILABILITY_FINDINGS_MAX];
 	size_t			count;
+	const struct table_image *transfers;	/* may be NULL */
 	bool			valid;		/* the findings are current */
 	int64_t			started_ms;	/* time of the first update */
 	int64_t			updated_ms;
@@ -35,6 +36,17 @@ struct availability {
 void	availability_find(struct availability *availability,
 	    const struct service *service, const struct table_image *replicas,
 	    const struct cluster_state *state, int64_t now_ms);
+/* Add a finding, if there is room.  device is a model name or "". */
+void	availability_add(struct availability *availability,
+	    enum fault_class class, const char *node, const char *target,
+	    const char *device, const char *text, int64_t now_ms);
+/*
+ * Add a finding for each name that has different weights on two backends.
+ * Returns 0 or -ENOMEM.  Defined in mismatch.c.
+ */
+int	availability_find_mismatches(struct availability *availability,
+	    const struct service *service, const struct table_image *replicas,
+	    int64_t now_ms);
 /*
  * Call availability_find() if this node is the leader and the findings may
  * have changed.

@@ -50,6 +50,7 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	options.ca = shown ? config->backends[backends->count].ca : NULL;
 	options.kind = kind;
 	options.looked_for = !shown;
+	options.describes = true;
 	error = backend_watch_start(&entry->watch, loop, &options);
 	if (error != 0)
 		return error;

@@ -42,6 +42,7 @@ struct batch {
 	struct json_part	 inputs;
 	struct split_sums	 sums;
 	unsigned int		 kinds;
+	struct replica_needs	 needs;		/* of every part */
 	size_t			 begun, running, running_max, count;
 	/* Counted against ROUTER_HELD_BYTES. */
 	size_t			 held_bytes;
@@ -184,6 +185,7 @@ copy_to_parent(struct batch_part *part)
 
 	memcpy(told->node, ticket->node, sizeof(told->node));
 	memcpy(told->backend, ticket->backend, sizeof(told->backend));
+	memcpy(told->excluded, ticket->excluded, sizeof(told->excluded));
 	memcpy(told->why, ticket->why, sizeof(told->why));
 	told->retry_after_ms = ticket->retry_after_ms;
 	told->waited_ms = ticket->waited_ms;
@@ -282,6 +284,7 @@ begin_part(struct batch *batch)
 	atomic_fetch_add(&whole->worker->router->held_bytes, body.length);
 	request->ticket.spreads = true;
 	request->ticket.kinds = batch->kinds;
+	request->ticket.needs = batch->needs;
 	part->request = request;
 	batch->running++;
 	phase_run(request, PHASE_PARSE);
@@ -394,19 +397,20 @@ on_timer(uv_timer_t *timer)
 }
 
 /*
- * Count the backends of a single kind, which is stored in *kinds.  Different
+ * Count equivalent backends, whose kind and identity are stored.  Different
  * servers compute slightly different vectors, and the vectors of one response
  * must be comparable.  Ollama is preferred because it supports embeddings for
  * any capable model, while another server may have been started without them.
  */
 static size_t
-count_backends(struct request *request, unsigned int *kinds)
+count_backends(struct request *request, unsigned int *kinds,
+    struct replica_needs *needs)
 {
 	struct dispatch *dispatch = &request->worker->router->dispatch;
 
-	*kinds = dispatch_usable_kinds(dispatch, request->model) ==
+	*kinds = dispatch_usable_kinds(dispatch, request->model, needs) ==
 	    SCHEDULE_LLAMA_SERVER ? SCHEDULE_LLAMA_SERVER : SCHEDULE_OLLAMA;
-	return dispatch_takers(dispatch, request->model, *kinds);
+	return dispatch_takers(dispatch, request->model, *kinds, needs);
 }
 
 static struct batch *
@@ -440,6 +444,7 @@ create_batch(struct json_part inputs, size_t count, size_t each,
 enum request_phase
 batch_begin(struct request *request)
 {
+	struct replica_needs needs = request->ticket.needs;
 	const struct config_route_entry *entry;
 	size_t each, count, backends;
 	struct json_part inputs;
@@ -456,7 +461,7 @@ batch_begin(struct request *request)
 		return PHASE_NEXT;
 	count = split_count(&request->fields.index, &inputs);
 	backends = count > each && count <= INPUTS_MAX ?
-	    count_backends(request, &kinds) : 0;
+	    count_backends(request, &kinds, &needs) : 0;
 	if (backends < 2)
 		return PHASE_NEXT;
 	request->batch = create_batch(inputs, count, each, backends);
@@ -465,6 +470,7 @@ batch_begin(struct request *request)
 	request->batch_ops = &batch_ops;
 	request->batch->request = request;
 	request->batch->kinds = kinds;
+	request->batch->needs = needs;
 	request->state = DROVER_REQUEST_STATE_RUNNING;
 	add_header(request, "Drover-Parts", (long long)request->batch->count);
 	uv_timer_init(worker_loop(request->worker), &request->batch->timer);

@@ -72,7 +72,8 @@ cache_set_models(struct router *router, const struct core_image *image)
 	for (i = 0; copies != NULL &&
 	    (row = table_rows_at(&image->models, i)) != NULL; i++)
 		if (is_served(image, row))
-			copies[count++] = generation_of(row);
+			copies[count++] = generation_of(row, core_image_backend(
+			    image, row->node, row->backend)->version);
 	generations_set(router->editions, copies, count);
 }
 

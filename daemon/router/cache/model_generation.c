@@ -24,15 +24,18 @@ add_text(uint64_t hash, const char *text)
  * server starts a new generation.
  */
 struct edition
-generation_of(const struct drover_model_row *row)
+generation_of(const struct drover_model_row *row, const char *version)
 {
 	uint64_t hash = row->size > 0 && row->size < 0x1p63 ?
 	    (uint64_t)row->size : 0;
+	uint64_t identity = add_text(add_text(hash, version),
+	    row->weights[0] != '\0' ? row->weights : row->digest) | 1;
 
-	hash = add_text(hash, row->digest);
+	hash = add_text(identity, row->digest);
 	if (row->digest[0] == '\0')
 		hash = add_text(add_text(hash, row->node), row->backend);
-	return (struct edition){ name_hash_model(row->name), hash, 0 };
+	return (struct edition){ name_hash_model(row->name), hash, identity,
+	    0 };
 }
 
 static int
@@ -69,6 +72,8 @@ merge_replicas(struct edition *copies, size_t count)
 		else if (i > 0 && copies[i].content != content)
 			copies[last].content = hash_mix(copies[last].content) ^
 			    copies[i].content;
+		if (copies[i].identity != copies[last].identity)
+			copies[last].identity = 0;
 		content = copies[i].content;
 	}
 	return last + 1;
@@ -126,7 +131,7 @@ generations_number(struct editions *editions, const char *model)
 
 	uv_mutex_lock(&editions->mutex);
 	edition = find_edition(editions, name);
-	number = edition == NULL ? 0 : edition->number;
+	number = edition == NULL || edition->identity == 0 ? 0 : edition->number;
 	uv_mutex_unlock(&editions->mutex);
 	return number;
 }

@@ -16,6 +16,7 @@
 struct edition {
 	uint64_t	name;		/* name_hash_model() */
 	uint64_t	content;	/* hash of its metadata */
+	uint64_t	identity;	/* equal for equivalent replicas */
 	uint64_t	number;
 };
 
@@ -28,7 +29,8 @@ struct editions {
 
 int	generations_init(struct editions *editions);
 /* Describe one replica, for generations_set(). */
-struct edition generation_of(const struct drover_model_row *row);
+struct edition generation_of(const struct drover_model_row *row,
+	    const char *version);
 /*
  * Replace the set of replicas.  Takes ownership of copies, which may be
  * unsorted or NULL.
@@ -40,7 +42,7 @@ void	generations_set(struct editions *editions, struct edition *copies,
  * noticed.
  */
 void	generations_renew(struct editions *editions, const char *model);
-/* Returns 0 if the model is unknown. */
+/* Returns 0 if the model is unknown or its replicas are not equivalent. */
 uint64_t generations_number(struct editions *editions, const char *model);
 
 #endif

@@ -27,6 +27,7 @@ struct catalog_backend {
 	/* Hung or loading; it still has its models. */
 	bool			 silent;
 	bool			 leaves;	/* drained or quarantined */
+	bool			 hides_models;	/* see struct backend_traits */
 	/* Space for models; NaN if unknown. */
 	double			 free_bytes;
 };

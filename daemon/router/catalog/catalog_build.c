@@ -31,7 +31,12 @@ add_backend_row(struct catalog *catalog,
 		    source->state == DROVER_BACKEND_STATE_LOADING,
 		.free_bytes = NAN,
 	};
+	char kind[sizeof(source->version)];
 
+	/* The version of a generic server starts with its exact kind. */
+	str_copy(kind, strcspn(source->version, " ") + 1, source->version);
+	backend.hides_models =
+	    backend_traits(backend_kind_of_name(kind))->hides_models;
 	str_copy(backend.target.node, sizeof(backend.target.node),
 	    source->node);
 	str_copy(backend.target.backend, sizeof(backend.target.backend),

@@ -61,12 +61,13 @@ format_name(char *to, size_t size, const char *name)
 }
 
 static json_t *
-ollama_entry(const struct backend_model *model, const json_t *source)
+ollama_entry(const char *listed, const struct backend_model *model,
+    const json_t *source)
 {
 	char name[SCHEDULE_MODEL_BYTES + 8], when[UTC_BYTES];
 	double created = backend_json_amount(source, "created");
 
-	format_name(name, sizeof(name), model->name);
+	format_name(name, sizeof(name), listed);
 	utc_text(when, created < TIME_MAX_S ? (int64_t)created : 0);
 	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:{s:s, s:s, s:s, s:[],"
 	    " s:s, s:s}}", "name", name, "model", name, "modified_at", when,
@@ -82,9 +83,10 @@ ollama_entry(const struct backend_model *model, const json_t *source)
  * not report its GPU memory use.
  */
 static json_t *
-loaded_entry(const struct backend_model *model, const json_t *source)
+loaded_entry(const char *listed, const struct backend_model *model,
+    const json_t *source)
 {
-	json_t *entry = ollama_entry(model, source);
+	json_t *entry = ollama_entry(listed, model, source);
 
 	json_object_del(entry, "modified_at");
 	json_object_set_new(entry, "expires_at", json_string(STAYS));
@@ -95,72 +97,40 @@ loaded_entry(const struct backend_model *model, const json_t *source)
 	return entry;
 }
 
-/* A model without an alias gets the name that core.seg has for it. */
-static json_t *
-openai_entry(const struct backend_model *model, const json_t *source)
-{
-	json_t *entry = json_copy((json_t *)source);
-
-	if (entry != NULL)
-		json_object_set_new(entry, "id", json_string(model->name));
-	return entry;
-}
-
-static int
-compare_names(const void *name, const void *model)
-{
-	return strcmp(name, ((const struct backend_model *)model)->name);
-}
-
-/*
- * Find each model's entry.  A model's name is a path suffix of the entry's id.
- */
 static void
-find_sources(const json_t *data, const struct model_list *models,
-    const json_t **sources)
+add_entry(json_t *entries, enum merge_list list, const char *name,
+    const struct backend_model *model, json_t *source)
 {
-	const struct backend_model *model;
-	const char *name, *slash;
-	json_t *entry;
-	size_t i;
+	json_t *entry = list == MERGE_TAGS ? ollama_entry(name, model, source) :
+	    list == MERGE_PS ? loaded_entry(name, model, source) :
+	    json_copy(source);
 
-	json_array_foreach(data, i, entry) {
-		name = json_string_value(json_object_get(entry, "id"));
-		while (name != NULL && models->count > 0) {
-			model = bsearch(name, models->models, models->count,
-			    sizeof(*model), compare_names);
-			if (model != NULL &&
-			    sources[model - models->models] == NULL)
-				sources[model - models->models] = entry;
-			slash = strchr(name, '/');
-			name = slash == NULL ? NULL : slash + 1;
-		}
-	}
+	if (list == MERGE_MODELS)
+		json_object_set_new(entry, "id", json_string(name));
+	json_array_append_new(entries, entry);
 }
 
+/* List each model under its full name and under each of its aliases. */
 static json_t *
-read_llama(enum merge_list list, const json_t *data, const char *body,
-    size_t length)
+read_llama(enum merge_list list, const json_t *data)
 {
-	struct model_list models = { 0 };
-	json_t *entries = json_array();
-	json_t *(*entry_of)(const struct backend_model *model,
-	    const json_t *source) = list == MERGE_TAGS ? ollama_entry :
-	    list == MERGE_PS ? loaded_entry : openai_entry;
-	const json_t **sources;
+	json_t *entries = json_array(), *source;
+	struct backend_model model;
+	char alias[MODEL_ID_BYTES];
+	const char *aliases;
 	size_t i;
 
-	(void)llama_parse_models(body, length, &models);
-	sources = calloc(models.count + 1, sizeof(*sources));
-	if (sources != NULL)
-		find_sources(data, &models, sources);
-	for (i = 0; sources != NULL && i < models.count; i++)
-		if (sources[i] != NULL && (list != MERGE_PS ||
-		    models.models[i].state == DROVER_MODEL_STATE_LOADED))
-			json_array_append_new(entries, entry_of(
-			    &models.models[i], sources[i]));
-	free(sources);
-	model_list_free(&models);
+	json_array_foreach(data, i, source) {
+		llama_parse_model(&model, source);
+		if (model.name[0] == '\0' || (list == MERGE_PS &&
+		    model.state != DROVER_MODEL_STATE_LOADED))
+			continue;
+		add_entry(entries, list, model_name_is_shortened(model.name) ?
+		    model.id : model.name, &model, source);
+		for (aliases = model.aliases; list != MERGE_PS &&
+		    backend_model_next_alias(&aliases, alias);)
+			add_entry(entries, list, alias, &model, source);
+	}
 	return entries;
 }
 
@@ -177,7 +147,7 @@ model_list_parse(enum merge_list list, unsigned int kind, const char *body,
 	else if (kind == SCHEDULE_OLLAMA)
 		json_incref(entries);
 	else
-		entries = read_llama(list, entries, body, length);
+		entries = read_llama(list, entries);
 	json_decref(root);
 	return entries;
 }

@@ -372,25 +372,40 @@ dispatch_kinds(struct dispatch *dispatch, const char *model)
 }
 
 unsigned int
-dispatch_usable_kinds(struct dispatch *dispatch, const char *model)
+dispatch_usable_kinds(struct dispatch *dispatch, const char *model,
+    const struct replica_needs *needs)
 {
 	unsigned int kinds;
 
 	uv_mutex_lock(&dispatch->mutex);
-	kinds = schedule_usable_kinds(dispatch->schedule, model,
+	kinds = schedule_usable_kinds(dispatch->schedule, model, needs,
 	    dispatch_now_ms());
 	uv_mutex_unlock(&dispatch->mutex);
 	return kinds;
 }
 
+bool
+dispatch_replica(struct dispatch *dispatch, const char *node,
+    const char *backend, const char *model, struct schedule_replica *replica)
+{
+	bool found;
+
+	uv_mutex_lock(&dispatch->mutex);
+	found = schedule_replica(dispatch->schedule, node, backend, model,
+	    replica);
+	uv_mutex_unlock(&dispatch->mutex);
+	return found;
+}
+
 size_t
 dispatch_takers(struct dispatch *dispatch, const char *model,
-    unsigned int kinds)
+    unsigned int kinds, struct replica_needs *needs)
 {
 	size_t count;
 
 	uv_mutex_lock(&dispatch->mutex);
-	count = schedule_takers(dispatch->schedule, model, kinds);
+	count = schedule_takers(dispatch->schedule, model, kinds, needs,
+	    dispatch_now_ms());
 	uv_mutex_unlock(&dispatch->mutex);
 	return count;
 }

@@ -142,10 +142,14 @@ int	dispatch_admit(struct dispatch *dispatch, const char *node,
 unsigned int dispatch_kinds(struct dispatch *dispatch, const char *model);
 /* As schedule_usable_kinds(). */
 unsigned int dispatch_usable_kinds(struct dispatch *dispatch,
-	    const char *model);
+	    const char *model, const struct replica_needs *needs);
+/* As schedule_replica(). */
+bool	dispatch_replica(struct dispatch *dispatch, const char *node,
+	    const char *backend, const char *model,
+	    struct schedule_replica *replica);
 /* As schedule_takers(). */
 size_t	dispatch_takers(struct dispatch *dispatch, const char *model,
-	    unsigned int kinds);
+	    unsigned int kinds, struct replica_needs *needs);
 
 /* Return the worker's next request that has left the queue, or NULL. */
 struct dispatch_waiter *dispatch_woken(struct worker *worker);

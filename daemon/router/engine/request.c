@@ -399,6 +399,7 @@ request_row(const struct request *request, struct drover_request_row *row)
 	str_copy(row->backend, sizeof(row->backend), ticket->backend);
 	str_copy(row->backend_node, sizeof(row->backend_node), ticket->node);
 	str_copy(row->why, sizeof(row->why), ticket->why);
+	str_copy(row->excluded, sizeof(row->excluded), ticket->excluded);
 	row->state = (uint8_t)request->state;
 	row->status = request->status;
 	row->started = request->came_ns;

@@ -153,6 +153,7 @@ struct request {
 
 	/* Inference. */
 	char			 model[SCHEDULE_MODEL_BYTES];
+	bool			 model_replaced; /* the body names another */
 	struct ticket		 ticket;
 	/* The backend that holds the previous response, if it is pinned. */
 	char			 pin_node[SCHEDULE_NAME_BYTES];

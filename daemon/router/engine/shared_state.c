@@ -175,30 +175,6 @@ shared_state_only_model(struct handlers *handlers, unsigned int kinds,
 }
 
 bool
-shared_state_served_name(struct handlers *handlers, const char *model,
-    char name[SCHEDULE_MODEL_BYTES])
-{
-	const struct catalog *catalog = &handlers->catalog;
-	const struct catalog_model *one;
-	bool found = false;
-	size_t i;
-
-	uv_mutex_lock(&handlers->mutex);
-	for (i = 0; i < catalog->model_count; i++) {
-		one = &catalog->models[i];
-		if (catalog->backends[one->backend].kind == SCHEDULE_OLLAMA ||
-		    !model_name_same(one->name, model))
-			continue;
-		/* Of several spellings, prefer the one that the client used. */
-		if (!found || strcmp(one->name, model) == 0)
-			str_copy(name, SCHEDULE_MODEL_BYTES, one->name);
-		found = true;
-	}
-	uv_mutex_unlock(&handlers->mutex);
-	return found;
-}
-
-bool
 shared_state_accepts_any_name(const struct handlers *handlers)
 {
 	return atomic_load_explicit(&handlers->any_name,

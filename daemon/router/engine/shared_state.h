@@ -39,12 +39,6 @@ enum drover_backend_kind shared_state_server(struct handlers *handlers,
 /* Check whether any backend is responding. */
 bool	shared_state_serve(struct handlers *handlers);
 /*
- * Copy the exact name under which a server other than Ollama lists the model.
- * Returns false if there is no such server.
- */
-bool	shared_state_served_name(struct handlers *handlers, const char *model,
-	    char name[SCHEDULE_MODEL_BYTES]);
-/*
  * Like catalog_only().  Returns false and leaves model unchanged if there is
  * no single model.
  */

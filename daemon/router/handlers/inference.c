@@ -18,6 +18,7 @@
 #include "router/protocol/multipart.h"
 #include "router/protocol/priority.h"
 #include "router/protocol/request_fields.h"
+#include "router/proxy/forward_phases.h"
 #include "router/proxy/forward_translate.h"
 #include "router/proxy/refusal.h"
 #include "router/proxy/stored_response.h"
@@ -120,7 +121,7 @@ available_kinds(const struct request *request, const char *model)
 	if (ticket->kinds == SCHEDULE_ANY || ticket->spreads)
 		return ticket->kinds;
 	return request->dialect == DIALECT_OLLAMA ?
-	    dispatch_usable_kinds(dispatch, model) :
+	    dispatch_usable_kinds(dispatch, model, &ticket->needs) :
 	    dispatch_kinds(dispatch, model);
 }
 
@@ -246,6 +247,8 @@ inference_fill_ticket(struct request *request)
 
 	ticket->model = request->model;
 	ticket->kinds = native_kinds(request);
+	if (request->part == NULL)
+		forward_set_needs(request, &ticket->needs);
 	set_affinity(request, fields, ticket);
 	stored_response_pin(request);
 	ticket->prompt_tokens = fields->empty ? 0 : fields->prompt_tokens;

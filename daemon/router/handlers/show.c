@@ -29,6 +29,7 @@ struct shown_model {
 	struct request		*request;
 	struct fanout		*spread;
 	struct ask_target	 target;
+	struct schedule_replica	 replica;
 	char			*models, *props;	/* raw responses */
 };
 
@@ -54,14 +55,14 @@ finish_show(struct shown_model *show, bool embeds)
 {
 	struct request *request = show->request;
 	const struct show_told told = {
-		.models = show->models,
-		.models_bytes = strlen(show->models),
 		.props = show->props,
 		.props_bytes = strlen(show->props),
 		.embeds = embeds,
+		.supports = show->replica.supports,
+		.lacks = show->replica.lacks,
 	};
 	json_t *entries = model_list_parse(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
-	    told.models, told.models_bytes);
+	    show->models, strlen(show->models));
 	char *text = translate_show(model_list_find(MERGE_MODELS, entries,
 	    request->model), &told);
 
@@ -136,6 +137,9 @@ query_server(struct request *request, const struct ask_target *target)
 	if (show != NULL) {
 		show->request = request;
 		show->target = *target;
+		(void)dispatch_replica(&request->worker->router->dispatch,
+		    target->node, target->backend, request->model,
+		    &show->replica);
 		show->spread = fanout_start(request->worker, questions, 2,
 		    PATIENCE_MS, on_properties, show);
 	}

@@ -42,6 +42,7 @@ struct request_fields {
 	bool		several;	/* has several prompts */
 	/* The prompt is empty and keep_alive is 0, which unloads the model. */
 	bool		unloads;
+	struct json_part form_model;	/* the model in a multipart body */
 	/* The members of a JSON body, which are valid until it is freed. */
 	struct json_index index;
 };

@@ -83,14 +83,14 @@ struct forward {
 	int		 status;
 	uint32_t	 earlier;	/* tokens from earlier backends */
 	unsigned int	 kind;		/* SCHEDULE_OLLAMA ... */
-	char		*question;
+	char		*question;	/* the body for this attempt only */
 	char		*body;		/* replaces the client's body */
 	size_t		 body_bytes;
 	/* The response head, held until the first part of the body arrives. */
 	char		*lines;
 	size_t		 lines_bytes;
 	int64_t		 length;
-	char		*context;	/* patch text from num_ctx_set() */
+	char		*context;	/* text of the body's patch */
 	char		*error;		/* error body */
 	size_t		 error_bytes;
 	/*
@@ -183,6 +183,9 @@ struct upstream;
 struct upstream_options;
 bool	forward_asks(struct forward *forward, const struct upstream *upstream,
 	    struct upstream_options *options);
+/* forward_model.c: give the backend its own name for the model. */
+void	forward_name_model(struct forward *forward,
+	    const struct upstream *upstream, struct upstream_options *options);
 /*
  * Check more of the probe's response.  Returns false, after ending the
  * forward, if it is not a response to the probe.

@@ -7,12 +7,15 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
+#include "router/protocol/decline.h"
 #include "router/protocol/load_error.h"
 #include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
 
 /* The upper limit of circuit_breaker.reset_timeout. */
 #define BACKOFF_MAX_MS	3600000
+/* How often a request is queued again after a 429 that may mean "busy". */
+#define LIMITED_MAX	2
 
 static struct load_options
 options_of(const struct forward *forward)
@@ -38,12 +41,55 @@ dispatch_prepare_key(struct forward *forward)
 	    options_of(forward).key : 0;
 }
 
+/*
+ * A local server responds with 429 until one of its slots is free, whereas a
+ * quota outlasts the queue.  The key limits of a remote cluster are like slots.
+ */
+static bool
+is_quota(struct forward *forward)
+{
+	struct ticket *ticket = forward->ticket;
+
+	if (ticket->cloud || model_name_is_cloud(ticket->model))
+		return true;
+	return !forward->abroad && (ticket->declined == TICKET_DECLINED_QUOTA ||
+	    ticket->retry_after_ms > 1000 || ++ticket->limited > LIMITED_MAX);
+}
+
+/* Set ticket->declined.  Returns true if another replica should be tried. */
+static bool
+is_declined(struct forward *forward)
+{
+	struct ticket *ticket = forward->ticket;
+	bool declined;
+
+	ticket->declined = decline_parse(forward->status,
+	    forward->error != NULL ? forward->error : "", forward->error_bytes,
+	    &ticket->demanded);
+	if (forward->status == 429) {
+		declined = is_quota(forward);
+		/* The router that received the request counts the attempts. */
+		ticket->declined = declined || forward->request->caller.peer ?
+		    TICKET_DECLINED_QUOTA : TICKET_DECLINED_NONE;
+		return declined;
+	}
+	/* Every Ollama would use the context size that the request sets. */
+	if (ticket->declined == TICKET_DECLINED_CONTEXT ?
+	    ticket->needs.sets_context && forward->kind == SCHEDULE_OLLAMA :
+	    (ticket->demanded & ticket->needs.capabilities) == 0)
+		ticket->declined = TICKET_DECLINED_NONE;
+	return ticket->declined != TICKET_DECLINED_NONE;
+}
+
 enum ticket_outcome
 dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
     struct ticket_error *error)
 {
 	struct load_options options;
 
+	forward->ticket->declined = TICKET_DECLINED_NONE;
+	if (forward->fails && outcome != TICKET_LEFT && is_declined(forward))
+		return TICKET_UNABLE;
 	if ((outcome != TICKET_ERROR && outcome != TICKET_FAILED) ||
 	    (forward->status >= 400 && forward->status < 500))
 		return outcome;

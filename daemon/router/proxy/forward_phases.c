@@ -18,6 +18,46 @@
 #include "router/proxy/refusal.h"
 #include "router/upstream/remote_clusters.h"
 
+/* Each input or prompt of a list gets a context of its own. */
+static uint64_t
+longest_prompt_tokens(const struct request *request)
+{
+	const struct request_fields *fields = &request->fields;
+	struct json_part one;
+	size_t longest = 0;
+
+	if (request->kind == KIND_EMBED || fields->several)
+		JSON_EACH(one, json_index_get(&fields->index,
+		    fields->several ? "prompt" : "input"))
+			longest = one.length > longest ? one.length : longest;
+	if (longest > 0)
+		return longest / 4;
+	return fields->empty ? 0 : fields->prompt_tokens;
+}
+
+void
+forward_set_needs(const struct request *request, struct replica_needs *needs)
+{
+	const struct request_fields *fields = &request->fields;
+	const struct config_route_entry *entry = request_route(request);
+	/* Code and most languages take more tokens than the estimate. */
+	uint64_t tokens = longest_prompt_tokens(request) * 4 / 3;
+	bool ollama_api = request->dialect == DIALECT_OLLAMA;
+
+	*needs = (struct replica_needs){
+		.capabilities = (fields->has_tools ? MODEL_TOOLS : 0) |
+		    (fields->has_images ? MODEL_VISION : 0) |
+		    (fields->has_dimensions ? MODEL_DIMENSIONS : 0) |
+		    (request->kind == KIND_EMBED ? MODEL_EMBEDDING : 0),
+		.context = tokens < UINT32_MAX ? (uint32_t)tokens : UINT32_MAX,
+		.ollama_api = ollama_api,
+		.sets_context = ollama_api &&
+		    ((entry != NULL && entry->context > 0) || !json_part_none(
+		    json_part_get(json_index_get(&fields->index, "options"),
+		    "num_ctx"))),
+	};
+}
+
 static void
 drop_forward(struct request *request)
 {
@@ -45,21 +85,53 @@ refuse_peer(struct request *request)
 	response_error(request, 503, "no backend has the model");
 }
 
+static void
+refuse_missing(struct request *request)
+{
+	if (request->caller.peer)
+		refuse_peer(request);
+	else
+		refuse_unserved(request);
+}
+
+static void
+on_missing(struct request *request)
+{
+	if (model_lookup_assume(request))
+		on_found(request);
+	else
+		refuse_missing(request);
+}
+
 enum request_phase
 forward_lookup_phase(struct request *request)
 {
-	void (*missing)(struct request *request) =
-	    request->caller.peer ? refuse_peer : refuse_unserved;
 	bool searched = request->searched;
 
 	request->searched = true;
 	drop_forward(request);
 	request->state = DROVER_REQUEST_STATE_WAITING;
-	if (!searched && request->translation == NULL &&
-	    model_lookup_start(request, on_found, missing))
+	if (searched || request->translation != NULL) {
+		refuse_missing(request);
+		return PHASE_DONE;
+	}
+	if (model_lookup_start(request, on_found, on_missing))
 		return PHASE_AGAIN;
-	missing(request);
+	if (model_lookup_assume(request))
+		return request->caller.peer ? PHASE_CONTENT : PHASE_RESOLVE;
+	refuse_missing(request);
 	return PHASE_DONE;
+}
+
+static void
+add_retry_after(struct request *request)
+{
+	char seconds[24];
+
+	snprintf(seconds, sizeof(seconds), "%lld",
+	    (long long)(request->ticket.retry_after_ms + 999) / 1000);
+	if (request->ticket.retry_after_ms > 0)
+		response_add_header(request, "Retry-After", seconds);
 }
 
 /* Respond to a request for which the scheduler has no backend. */
@@ -68,7 +140,7 @@ refuse_request(struct forward *forward)
 {
 	struct request *request = forward->request;
 	const struct ticket *ticket = &request->ticket;
-	char seconds[24], why[SCHEDULE_WHY_BYTES];
+	char why[SCHEDULE_WHY_BYTES];
 
 	/* A peer may learn of a new local model before this router does. */
 	if (ticket->state == TICKET_REFUSED &&
@@ -81,10 +153,7 @@ refuse_request(struct forward *forward)
 		    "the router is starting and knows no models yet");
 		return PHASE_DONE;
 	}
-	snprintf(seconds, sizeof(seconds), "%lld",
-	    (long long)(ticket->retry_after_ms + 999) / 1000);
-	if (ticket->retry_after_ms > 0)
-		response_add_header(request, "Retry-After", seconds);
+	add_retry_after(request);
 	if (ticket->state == TICKET_REFUSED &&
 	    ticket->refusal == TICKET_FAILING) {
 		dispatch_repeat_error(forward);
@@ -96,6 +165,20 @@ refuse_request(struct forward *forward)
 	    ticket->why : "no backend is responding");
 	response_error(request, 503, why);
 	return PHASE_DONE;
+}
+
+/* Check whether only a server with another API meets the proven needs. */
+static bool
+needs_translation(const struct forward *forward)
+{
+	struct request *request = forward->request;
+
+	return forward->ticket->declined > TICKET_DECLINED_QUOTA &&
+	    request->dialect == DIALECT_OLLAMA && !request->caller.peer &&
+	    request->translation == NULL && request->part == NULL &&
+	    forward->worker->config->fault_tolerance.retry_attempts != 1 &&
+	    dispatch_usable_kinds(&forward->worker->router->dispatch,
+	    request->model, &forward->ticket->needs) == SCHEDULE_LLAMA_SERVER;
 }
 
 /* Decide what becomes of a request when no backend is left to try. */
@@ -110,9 +193,10 @@ handle_no_backend(struct forward *forward)
 		forward_break_off(forward, forward->resume->why);
 	} else if (forward->keyless) {
 		forward_refuse_key(forward);
-	} else if (unsupported && request->kind == KIND_AGENT &&
-	    !request->translates && request->ticket.pin_backend == NULL) {
-		/* Only newer servers implement these endpoints. */
+	} else if (request->ticket.pin_backend == NULL &&
+	    ((unsupported && request->kind == KIND_AGENT &&
+	    !request->translates) || needs_translation(forward))) {
+		/* Only newer servers implement the endpoints for agents. */
 		request->translates = true;
 		drop_forward(request);
 		return PHASE_TRANSLATE;
@@ -120,6 +204,9 @@ handle_no_backend(struct forward *forward)
 		drop_forward(request);
 		refuse_unable(request);
 	} else if (forward->fails) {
+		/* A translated response has none of the backend's headers. */
+		if (forward->status == 429 && request->translation != NULL)
+			add_retry_after(request);
 		forward_reply_error(forward);
 	} else {
 		return refuse_request(forward);
@@ -202,10 +289,14 @@ static enum request_phase
 pin_backend(struct request *request, const struct ask_target *target)
 {
 	struct forward *forward = forward_create(request, NULL, 0);
+	struct schedule_replica replica;
 
 	if (forward == NULL)
 		return PHASE_DONE;
 	forward->direct = true;
+	if (dispatch_replica(&request->worker->router->dispatch, target->node,
+	    target->backend, request->model, &replica))
+		memcpy(request->ticket.id, replica.id, sizeof(replica.id));
 	memcpy(request->ticket.node, target->node, sizeof(target->node));
 	memcpy(request->ticket.backend, target->backend,
 	    sizeof(target->backend));

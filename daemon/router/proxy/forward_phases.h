@@ -7,6 +7,7 @@
 #include "router/engine/phase.h"
 
 struct ask_target;
+struct replica_needs;
 
 enum request_phase forward_schedule_phase(struct request *request);
 enum request_phase forward_send_phase(struct request *request);
@@ -20,5 +21,9 @@ enum request_phase forward_peer(struct request *request);
  */
 void	forward_direct(struct request *request,
 	    const struct ask_target *target);
+
+/* Derive what a parsed request requires of a replica of request->model. */
+void	forward_set_needs(const struct request *request,
+	    struct replica_needs *needs);
 
 #endif

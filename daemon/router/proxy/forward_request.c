@@ -225,6 +225,7 @@ forward_send(struct forward *forward)
 		if (!forward_asks(forward, &upstream, &options))
 			return false;
 	}
+	forward_name_model(forward, &upstream, &options);
 	request_usage(forward, &upstream, &options);
 	set_context(forward, &upstream, &options);
 	add_headers(forward, &lines, &upstream);

@@ -12,6 +12,7 @@
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/protocol/decline.h"
 #include "router/protocol/fingerprint.h"
 #include "router/protocol/json_member.h"
 #include "router/protocol/json_syntax.h"
@@ -97,6 +98,9 @@ on_head(void *context, const struct http_response_head *head)
 		memcpy(forward->lines, head->lines, head->lines_bytes);
 		forward->lines_bytes = head->lines_bytes;
 	}
+	if (head->status == 429)
+		forward->ticket->retry_after_ms = decline_retry_after_ms(
+		    head->lines, head->lines_bytes);
 	forward->status = head->status;
 	forward->length = head->length;
 	forward->busy = head->busy || head->status == 429;

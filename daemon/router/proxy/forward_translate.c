@@ -48,36 +48,6 @@ kinds_of(const struct request *request)
 	    SCHEDULE_ANY;
 }
 
-/*
- * Ollama clients add ":latest" to a name and ignore its case.  vLLM compares
- * names exactly, and SGLang takes a tag for a LoRA adapter.  Return the request
- * with the name that the server lists, in place of text.
- */
-static char *
-use_served_name(const struct request *request, char *text)
-{
-	static const char *const names[] = { "model" };
-	const struct json_part body = { text, strlen(text) };
-	char name[SCHEDULE_MODEL_BYTES], *quoted, *renamed;
-	struct json_part old;
-	json_t *string;
-
-	if (!shared_state_served_name(worker_handlers(request->worker),
-	    request->model, name) || strcmp(name, request->model) == 0 ||
-	    json_members(body, names, &old, 1, NULL) != 0 || old.at == NULL)
-		return text;
-	string = json_string(name);
-	quoted = json_dumps(string, JSON_ENCODE_ANY);
-	if (quoted != NULL && asprintf(&renamed, "%.*s%s%s",
-	    (int)(old.at - text), text, quoted, old.at + old.length) >= 0) {
-		free(text);
-		text = renamed;
-	}
-	free(quoted);
-	json_decref(string);
-	return text;
-}
-
 /* Takes ownership of text.  If it is NULL, why holds the error. */
 static enum request_phase
 attach_forward(struct request *request, char *text, const char *why)
@@ -90,7 +60,6 @@ attach_forward(struct request *request, char *text, const char *why)
 		response_error(request, 400, syntax != NULL ? syntax : why);
 		return PHASE_DONE;
 	}
-	text = use_served_name(request, text);
 	request->ticket.kinds = kinds_of(request);
 	return forward_create(request, text, strlen(text)) == NULL ?
 	    PHASE_DONE : PHASE_SCHEDULE;

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "config/backend_kind.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/request.h"
@@ -59,19 +60,34 @@ finish_lookup(struct newcomer *newcomer,
 	next(request);
 }
 
+/*
+ * Ollama forwards the query for a cloud model to the remote service.  If that
+ * is slow or refuses, the client should get the service's own response.
+ */
+static bool
+may_be_in_cloud(const char *model, const struct fanout_response *answer)
+{
+	return model_name_is_cloud(model) && (answer->error != 0 ||
+	    answer->status == 401 || answer->status >= 429);
+}
+
 static void
 on_answers(void *context, const struct fanout_response *answers, size_t count)
 {
 	struct newcomer *newcomer = context;
 	struct router *router = newcomer->request->worker->router;
 	const struct ask_target *target;
-	bool found = false;
+	bool found = false, confirmed = false;
 	size_t i;
 
 	newcomer->spread = NULL;
+	for (i = 0; i < count; i++)
+		confirmed |= answers[i].error == 0 && answers[i].status == 200;
 	for (i = 0; i < count; i++) {
 		target = &answers[i].target;
-		if (answers[i].error != 0 || answers[i].status != 200 ||
+		if (!(confirmed ? answers[i].error == 0 &&
+		    answers[i].status == 200 :
+		    may_be_in_cloud(newcomer->request->model, &answers[i])) ||
 		    dispatch_admit(&router->dispatch, target->node,
 		    target->backend, newcomer->request->model) != 0)
 			continue;
@@ -177,4 +193,27 @@ model_lookup_start(struct request *request,
 	request->context = newcomer;
 	request->gone = on_gone;
 	return true;
+}
+
+bool
+model_lookup_assume(const struct request *request)
+{
+	struct router *router = request->worker->router;
+	const struct catalog_backend *backend;
+	struct catalog catalog = { 0 };
+	bool assumed = false;
+	size_t i;
+
+	(void)shared_state_catalog(router->handlers, &catalog);
+	for (i = 0; i < catalog.backend_count; i++) {
+		backend = &catalog.backends[i];
+		if (backend->answers && (backend->hides_models ||
+		    (catalog.backend_count == 1 &&
+		    backend_traits(backend->server)->generic)))
+			assumed |= dispatch_admit(&router->dispatch,
+			    backend->target.node, backend->target.backend,
+			    request->model) == 0;
+	}
+	catalog_free(&catalog);
+	return assumed;
 }

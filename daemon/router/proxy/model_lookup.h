@@ -20,5 +20,10 @@ struct request;
 bool	model_lookup_start(struct request *request,
 	    void (*found)(struct request *request),
 	    void (*missing)(struct request *request));
+/*
+ * Let the scheduler try the model on the servers that may accept it without
+ * listing it.  Returns false if there are none.
+ */
+bool	model_lookup_assume(const struct request *request);
 
 #endif

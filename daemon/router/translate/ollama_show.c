@@ -88,20 +88,28 @@ supports_tools(const json_t *props, const char *template)
 	    json_is_true(json_object_get(able, "supports_tool_calls"));
 }
 
+/*
+ * Clients send no tools unless they are listed, so list them for a server that
+ * does not say.  It rejects them itself if necessary.
+ */
 static json_t *
-abilities_of(const json_t *props, const char *template, bool embeds)
+abilities_of(const json_t *props, const char *template,
+    const struct show_told *told)
 {
 	json_t *abilities = json_pack("[s]", "completion");
 
-	if (embeds)
+	if (told->embeds || (told->supports & MODEL_EMBEDDING) != 0)
 		json_array_append_new(abilities, json_string("embedding"));
-	if (supports_tools(props, template))
+	if (template != NULL || json_object_get(props, "chat_template_caps") !=
+	    NULL ? supports_tools(props, template) :
+	    (told->lacks & MODEL_TOOLS) == 0)
 		json_array_append_new(abilities, json_string("tools"));
-	if (json_is_true(json_object_get(json_object_get(props, "modalities"),
-	    "vision")))
+	if ((told->supports & MODEL_VISION) != 0 || json_is_true(
+	    json_object_get(json_object_get(props, "modalities"), "vision")))
 		json_array_append_new(abilities, json_string("vision"));
 	/* These are the options that "think" is translated to. */
-	if (template_mentions(template, "enable_thinking") ||
+	if ((told->supports & MODEL_THINKING) != 0 ||
+	    template_mentions(template, "enable_thinking") ||
 	    template_mentions(template, "reasoning_effort"))
 		json_array_append_new(abilities, json_string("thinking"));
 	return abilities;
@@ -116,22 +124,14 @@ parameters_of(json_int_t context)
 }
 
 static json_t *
-details_of(const char *model, const struct show_told *told)
+details_of(const json_t *entry)
 {
-	struct model_list models = { 0 };
-	const char *parameters = "";
-	json_t *details;
-	size_t i;
+	struct backend_model model;
 
-	(void)llama_parse_models(told->models, told->models_bytes, &models);
-	for (i = 0; i < models.count; i++)
-		if (strcmp(models.models[i].name, model) == 0)
-			parameters = models.models[i].parameters;
-	details = json_pack("{s:s, s:s, s:s, s:[], s:s, s:s}", "parent_model",
+	llama_parse_model(&model, entry);
+	return json_pack("{s:s, s:s, s:s, s:[], s:s, s:s}", "parent_model",
 	    "", "format", "gguf", "family", "", "families", "parameter_size",
-	    parameters, "quantization_level", "unknown");
-	model_list_free(&models);
-	return details;
+	    model.parameters, "quantization_level", "unknown");
 }
 
 char *
@@ -140,13 +140,12 @@ translate_show(const json_t *entry, const struct show_told *told)
 	json_t *props = backend_json_parse(told->props, told->props_bytes);
 	const char *template = json_string_value(json_object_get(props,
 	    "chat_template"));
-	const char *name = json_string_value(json_object_get(entry, "id"));
 	json_t *answer = json_pack("{s:o, s:s, s:o, s:o, s:o}", "parameters",
 	    parameters_of(context_of(entry, props)), "template",
 	    template != NULL ? template : "", "details",
-	    details_of(name != NULL ? name : "", told), "model_info",
+	    details_of(entry), "model_info",
 	    info_of(entry, props), "capabilities", abilities_of(props,
-	    template, told->embeds));
+	    template, told));
 	char *text = answer == NULL ? NULL : json_dumps(answer, JSON_COMPACT);
 
 	json_decref(answer);

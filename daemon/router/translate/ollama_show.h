@@ -10,15 +10,17 @@
 
 #include <jansson.h>
 
-/* The server's responses to GET /v1/models and /props, or "" if missing. */
+/* The server's response to GET /props, or "", and what else is known. */
 struct show_told {
-	const char	*models, *props;
-	size_t		 models_bytes, props_bytes;
+	const char	*props;
+	size_t		 props_bytes;
 	bool		 embeds;	/* it supports embeddings */
+	/* Masks of enum model_capability, from the model table. */
+	unsigned int	 supports, lacks;
 };
 
 /*
- * entry is the model's element of told->models, or NULL.  Returns a string
+ * entry is the model's element of /v1/models, or NULL.  Returns a string
  * that the caller frees, or NULL if out of memory.
  */
 char	*translate_show(const json_t *entry, const struct show_told *told);

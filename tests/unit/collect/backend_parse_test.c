@@ -441,7 +441,31 @@ model_has_digest_of_stored_copy(void)
 	model_list_free(&merged);
 }
 
+static void
+test_model_details_parsed(void)
+{
+	static const char show[] = "{\"modelfile\":\"# FROM a\\n"
+	    "FROM /m/sha256-00000a1ff\\nADAPTER /m/sha256-0000100ff\\n"
+	    "TEMPLATE x\\nFROM sha256-1\",\"parameters\":\"num_ctx   512\","
+	    "\"capabilities\":[\"completion\",\"tools\"],\"model_info\":"
+	    "{\"general.architecture\":\"x\",\"x.context_length\":8192}}";
+	struct backend_model model;
+	size_t length;
+
+	/* A truncated response says nothing. */
+	for (length = 0; length < sizeof(show); length++) {
+		backend_model_init(&model, DROVER_MODEL_STATE_STORED);
+		ollama_parse_show(show, length, &model);
+		CU_ASSERT_EQUAL(model.lacks != 0, length == sizeof(show) - 1);
+	}
+	CU_ASSERT_STRING_EQUAL(model.weights, "00001a1");
+	CU_ASSERT_EQUAL(model.supports, MODEL_TOOLS);
+	CU_ASSERT(model.lacks & MODEL_VISION);
+	CU_ASSERT_EQUAL(model.context_limit, 512);
+}
+
 static const struct suite_test tests[] = {
+	{ "the details of a model are parsed", test_model_details_parsed },
 	{ "control characters are removed from text",
 	    test_control_characters_removed_from_text },
 	{ "text is truncated at a character boundary",

@@ -133,7 +133,7 @@ counted(const char *text, int port, int own)
 {
 	struct sockaddr_storage address = address_of(text, port);
 	struct client_count count = { .addresses = &address,
-		.address_count = 1, .own = { own, -1 } };
+		.address_count = 1, .own = { own, -1, -1 } };
 
 	clients_count(clients, &count, 1, 0);
 	return count.connections;
@@ -346,7 +346,7 @@ the_connections_of_the_router_do_not_count(void)
 {
 	struct sockaddr_storage address;
 	struct client_count count = { .addresses = &address,
-		.address_count = 1, .own = { -1, -1 } };
+		.address_count = 1, .own = { -1, -1, -1 } };
 	int server, port, pair[2];
 	pid_t router;
 
@@ -375,7 +375,7 @@ router_under_own_user_does_not_count(void)
 {
 	struct sockaddr_storage address;
 	struct client_count count = { .addresses = &address,
-		.address_count = 1, .own = { -1, -1 } };
+		.address_count = 1, .own = { -1, -1, -1 } };
 	int server, port, client;
 	pid_t router;
 
@@ -414,9 +414,9 @@ connections_of_other_watches_do_not_count(void)
 	pair_of(server, "127.0.0.1", port_of(server), own[0]);
 	pair_of(server, "127.0.0.1", port_of(server), own[1]);
 	counts[0] = (struct client_count){ &address, 1,
-	    { own[0][0], -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { own[0][0], -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	counts[1] = (struct client_count){ &address, 1,
-	    { own[1][0], -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { own[1][0], -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	clients_count(clients, counts, 2, 0);
 	CU_ASSERT_EQUAL(counts[0].connections, 0);
 	CU_ASSERT_EQUAL(counts[1].connections, 0);
@@ -444,9 +444,9 @@ a_client_with_the_port_of_our_own_connection_counts(void)
 	addresses[0] = address_of("127.0.0.1", port_of(server));
 	addresses[1] = address_of("127.0.0.1", port_of(other));
 	counts[0] = (struct client_count){ &addresses[0], 1,
-	    { own, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { own, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	counts[1] = (struct client_count){ &addresses[1], 1,
-	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	clients_count(clients, counts, 2, 0);
 	CU_ASSERT_EQUAL(counts[0].connections, 0);
 	CU_ASSERT_EQUAL(counts[1].connections, 1);
@@ -484,7 +484,7 @@ static void
 count_unknown_for_remote_server(void)
 {
 	struct sockaddr_storage addresses[2];
-	struct client_count count = { addresses, 2, { -1, -1 }, 0, 0,
+	struct client_count count = { addresses, 2, { -1, -1, -1 }, 0, 0,
 	    0, 0, 0, 0, 0, 0 };
 
 	open_clients();
@@ -529,7 +529,7 @@ many_servers_counted_separately(void)
 		servers[i] = server_at("127.0.0.1", 0);
 		addresses[i] = address_of("127.0.0.1", port_of(servers[i]));
 		counts[i] = (struct client_count){ &addresses[i], 1,
-	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 		for (j = 0; j < i % 4; j++)
 			pair_of(servers[i], "127.0.0.1", port_of(servers[i]),
 			    pairs[i][j]);
@@ -556,7 +556,7 @@ servers_beyond_query_limit_unknown(void)
 	for (i = 0; i <= SOCKET_DIAG_PORTS_MAX; i++) {
 		addresses[i] = address_of("127.0.0.1", 20000 + i);
 		counts[i] = (struct client_count){ &addresses[i], 1,
-	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	}
 	clients_count(clients, counts, SOCKET_DIAG_PORTS_MAX + 1, 0);
 	for (i = 0; i < SOCKET_DIAG_PORTS_MAX; i++)
@@ -613,7 +613,7 @@ static size_t
 idle(const struct sockaddr_storage *address, uint32_t idle_ms)
 {
 	struct client_count count = { .addresses = address,
-		.address_count = 1, .own = { -1, -1 }, .idle_ms = idle_ms };
+		.address_count = 1, .own = { -1, -1, -1 }, .idle_ms = idle_ms };
 
 	clients_count(clients, &count, 1, 0);
 	return count.idle;

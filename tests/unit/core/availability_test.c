@@ -233,6 +233,51 @@ test_causes(void)
 	end();
 }
 
+static void
+set_weights(const char *node, const char *digest, const char *weights)
+{
+	struct drover_model_row row = { .name = "a:latest", .backend = "b",
+		.state = DROVER_MODEL_STATE_STORED };
+
+	rows_name_node(&nodes, node, DROVER_NODE_STATE_UP, 0);
+	rows_name_backend(&backends, node, "b", DROVER_BACKEND_STATE_UP, 4, 0,
+	    0);
+	snprintf(row.node, sizeof(row.node), "%s", node);
+	snprintf(row.digest, sizeof(row.digest), "%s", digest);
+	snprintf(row.weights, sizeof(row.weights), "%s", weights);
+	CU_ASSERT_EQUAL(table_image_name(&models, node, &row, NULL), 0);
+}
+
+static void
+test_mismatch(void)
+{
+	struct drover_transfer_row pull = { .model = "A",
+		.state = DROVER_TRANSFER_STATE_RUNNING };
+	struct table_image transfers;
+
+	begin();
+	set_weights("n1", "d1", "aaa");
+	/* Neither another manifest nor unknown weights are a mismatch. */
+	set_weights("n2", "d2", "aaa");
+	set_weights("n3", "d3", "");
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	set_weights("n3", "d3", "aaa");
+	set_weights("n1", "d4", "bbb");
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "a:latest has the weights bbb here, but aaa on n2/b");
+	CU_ASSERT_STRING_EQUAL(availability.findings[0].node, "n1");
+	init_image(&transfers, DROVER_TABLE_TRANSFER);
+	availability.transfers = &transfers;
+	CU_ASSERT_EQUAL(table_image_name(&transfers, "1", &pull, NULL), 0);
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	pull.state = DROVER_TRANSFER_STATE_DONE;
+	CU_ASSERT_EQUAL(table_image_name(&transfers, "1", &pull, NULL), 0);
+	CU_ASSERT_STRING_NOT_EQUAL(finding(), "");
+	availability.transfers = NULL;
+	table_image_free(&transfers);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "each reason is named", test_reasons },
 	{ "one usable replica is enough", test_other_replicas },
@@ -240,6 +285,7 @@ static const struct suite_test tests[] = {
 	{ "thousands of models make one finding", test_many_models },
 	{ "a restarted leader keeps the fault", test_restarted_leader },
 	{ "only the cause is notified", test_causes },
+	{ "different weights are a fault", test_mismatch },
 };
 
 SUITE_MAIN("availability", tests)

@@ -103,6 +103,7 @@ every_class_has_a_detector(void)
 		    kind->number == FAULT_MODEL_DAMAGED ||
 		    kind->number == FAULT_MODEL_FAILING ||
 		    kind->number == FAULT_MODEL_UNAVAILABLE ||
+		    kind->number == FAULT_MODEL_MISMATCH ||
 		    kind->number == FAULT_QUORUM_LOST ||
 		    kind->number == FAULT_GPU_VRAMLEAK ||
 		    kind->number == FAULT_UNUSUAL ||

@@ -7,7 +7,7 @@ function(router_tests module)
 	endforeach()
 endfunction()
 
-router_tests(protocol activity token_repeat response_parser num_ctx
+router_tests(protocol activity decline token_repeat response_parser num_ctx
 	request_fields multipart load_error outcome resume traceparent usage_filter)
 target_link_libraries(test-router-response_parser PRIVATE drover-http-client)
 router_tests(translate reasoning ollama anthropic ollama_request

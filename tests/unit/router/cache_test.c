@@ -240,12 +240,12 @@ edition_with(struct editions *editions, const char *digests)
 	struct edition *copies = calloc(count + 1, sizeof(*copies));
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(copies);
-	copies[count] = generation_of(&row);
+	copies[count] = generation_of(&row, "1.0");
 	strcpy(row.name, "m:latest");
 	for (i = 0; i < count; i++) {
 		row.digest[0] = (char)(digests[i] == '-' ? '\0' : digests[i]);
 		row.node[0] = (char)('a' + i);
-		copies[i] = generation_of(&row);
+		copies[i] = generation_of(&row, "1.0");
 	}
 	generations_set(editions, copies, count + 1);
 	return generations_number(editions, "m");
@@ -262,9 +262,11 @@ changed_model_gets_new_edition(void)
 	other = generations_number(&editions, "other");
 	CU_ASSERT(first != 0 && other != 0 && first != other);
 	CU_ASSERT_EQUAL(edition_with(&editions, "aaa"), first);
-	both = edition_with(&editions, "ab");
+	/* Nothing is cached while the replicas differ. */
+	CU_ASSERT_EQUAL(edition_with(&editions, "ab"), 0);
+	CU_ASSERT_EQUAL(edition_with(&editions, "bbaa"), 0);
+	both = edition_with(&editions, "b");
 	CU_ASSERT(both > first);
-	CU_ASSERT_EQUAL(edition_with(&editions, "bbaa"), both);
 	first = edition_with(&editions, "a");
 	CU_ASSERT(first > both);
 	generations_renew(&editions, "M:latest");

@@ -16,8 +16,8 @@
 static json_t *
 show(const char *models, const char *props, bool embeds)
 {
-	const struct show_told told = { models, props, strlen(models),
-		strlen(props), embeds };
+	const struct show_told told = { .props = props,
+		.props_bytes = strlen(props), .embeds = embeds };
 	json_t *entries = model_list_parse(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    models, strlen(models));
 	char *text = translate_show(model_list_find(MERGE_MODELS, entries,
@@ -64,7 +64,7 @@ missing_properties_get_defaults(void)
 {
 	json_t *answer = show("", "", false);
 
-	check(answer, "capabilities", "[\"completion\"]");
+	check(answer, "capabilities", "[\"completion\",\"tools\"]");
 	check(answer, "model_info",
 	    "{\"general.architecture\":\"unknown\"}");
 	check(answer, "parameters", "\"\"");

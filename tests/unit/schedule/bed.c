@@ -82,3 +82,21 @@ bed_end(struct bed *bed, struct ticket *ticket, enum ticket_outcome outcome,
 	return ticket_end(bed->schedule, ticket, outcome, again, 20,
 	    bed->now_ms);
 }
+
+size_t
+bed_takers(struct bed *bed, const char *model, unsigned int kinds)
+{
+	struct replica_needs needs = { 0 };
+
+	return schedule_takers(bed->schedule, model, kinds, &needs,
+	    bed->now_ms);
+}
+
+unsigned int
+bed_usable_kinds(struct bed *bed)
+{
+	const struct replica_needs needs = { 0 };
+
+	return schedule_usable_kinds(bed->schedule, "tiny", &needs,
+	    bed->now_ms);
+}

@@ -24,7 +24,7 @@ begin(size_t backends)
 {
 	bed_make(&bed, backends);
 	bed.models[0].loaded = false;
-	bed.models[0].digest = 1;
+	bed.models[0].identity.digest = 1;
 	bed_take(&bed);
 }
 
@@ -249,7 +249,7 @@ test_repair_without_requests(void)
 {
 	begin(1);
 	fail_loads();
-	bed.models[0].digest = 2;
+	bed.models[0].identity.digest = 2;
 	bed_take(&bed);
 	fail_loads();
 	bed.models[0].loaded = true;

@@ -53,6 +53,22 @@ late_request_gets_second_backend(void)
 }
 
 static void
+other_weights_get_no_hedge(void)
+{
+	struct ticket first = bed_ticket(), second;
+	uint32_t i;
+
+	begin(100, 100);
+	for (i = 0; i < 3; i++)
+		bed.models[i].identity.digest = i + 1;
+	bed_take(&bed);
+	bed_ask(&bed, &first);
+	bed.now_ms += 120;
+	CU_ASSERT_FALSE(hedge(&first, &second));
+	bed_free(&bed);
+}
+
+static void
 at_most_one_request_in_fifty_hedged(void)
 {
 	struct ticket first, second;
@@ -110,6 +126,7 @@ hedging_used_only_when_enabled(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "other weights get no hedge", other_weights_get_no_hedge },
 	{ "a late request gets a second backend",
 	    late_request_gets_second_backend },
 	{ "at most one request in fifty is hedged",

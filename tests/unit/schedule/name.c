@@ -1,3 +1,7 @@
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/hash.h"
 #include <string.h>
 
 #include "schedule/model_name.h"
@@ -51,7 +55,49 @@ asterisk_matches_anything(void)
 		    cases[i].model), cases[i].matches);
 }
 
+/* Names of every length, with characters of one to three bytes. */
+static void
+long_names_survive_tables(void)
+{
+	static const char *const pieces[] = { "a", "B", "/", "~", "\xc3\xa9",
+		"\xe2\x82\xac" };
+	char id[MODEL_ID_BYTES], other[MODEL_ID_BYTES + 8], *end;
+	char name[MODEL_NAME_BYTES], part[49];
+	uint64_t seed = 1;
+	size_t round, length;
+
+	for (round = 0; round < 2400; round++) {
+		for (end = id; end <= id + round % 240;)
+			end = stpcpy(end, pieces[random_draw(&seed) % 6]);
+		length = (size_t)(end - id);
+		model_name_shorten(name, id);
+		CU_ASSERT_EQUAL(strcmp(name, id) == 0,
+		    length < MODEL_NAME_BYTES);
+		snprintf(other, sizeof(other), "%s:latest", id);
+		CU_ASSERT(model_name_same(other, name));
+		CU_ASSERT(name_matches(id, name));
+		CU_ASSERT_EQUAL(name_hash_model(other), name_hash_model(name));
+		other[length / 2] = 'x';
+		CU_ASSERT_FALSE(model_name_same(other, name));
+		model_name_split(part, sizeof(part), name, id);
+		model_name_join(other, name, part);
+		if (length < 130 || part[0] != '\0')
+			CU_ASSERT_STRING_EQUAL(other, id);
+	}
+}
+
+static void
+cloud_tags_are_recognized(void)
+{
+	CU_ASSERT(model_name_is_cloud("glm:Cloud"));
+	CU_ASSERT(model_name_is_cloud("gpt-oss:120b-cloud"));
+	CU_ASSERT_FALSE(model_name_is_cloud("word-cloud"));
+	CU_ASSERT_FALSE(model_name_is_cloud("word-cloud:7b"));
+}
+
 static const struct suite_test tests[] = {
+	{ "long names survive the tables", long_names_survive_tables },
+	{ "cloud tags are recognized", cloud_tags_are_recognized },
 	{ "one model has several names", one_model_has_several_names },
 	{ "an asterisk matches anything", asterisk_matches_anything },
 };

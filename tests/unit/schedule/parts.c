@@ -26,22 +26,22 @@ eligible_backends_counted(void)
 	struct bed bed;
 
 	make(&bed);
-	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_ANY), 4);
-	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "none", SCHEDULE_ANY), 0);
-	bed.models[0].digest = bed.models[1].digest = 1;
-	bed.models[2].digest = 2;
+	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 4);
+	CU_ASSERT_EQUAL(bed_takers(&bed, "none", SCHEDULE_ANY), 0);
+	bed.models[0].identity.digest = bed.models[1].identity.digest = 1;
+	bed.models[2].identity.digest = 2;
 	bed_take(&bed);
-	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_ANY), 0);
-	bed.models[2].digest = 1;
+	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 3);
+	bed.models[2].identity.digest = 1;
 	bed.models[3].leaving = true;
 	bed_take(&bed);
-	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_ANY), 3);
+	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 3);
 	bed.models[3].leaving = false;
 	bed.backends[0].leaves = true;
 	bed.backends[1].in_service = false;
 	bed.backends[2].kind = SCHEDULE_LLAMA_SERVER;
 	bed_take(&bed);
-	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_OLLAMA),
+	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_OLLAMA),
 	    1);
 	bed_free(&bed);
 }

@@ -33,6 +33,30 @@ response_resumed_limited_number_of_times(void)
 	bed_free(&bed);
 }
 
+/* Only "c" has the weights of "a", although under another manifest. */
+static void
+only_same_weights_continue(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	bed_make(&bed, 3);
+	bed.models[0].identity = (struct replica_identity){ 1, 7, 1 };
+	bed.models[1].identity = (struct replica_identity){ 2, 8, 1 };
+	bed.models[2].identity = (struct replica_identity){ 3, 7, 2 };
+	bed.backends[1].in_service = bed.backends[2].in_service = false;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	bed.backends[1].in_service = bed.backends[2].in_service = true;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_RUNS);
+	CU_ASSERT_STRING_EQUAL(ticket.backend, "c");
+	bed.backends[0].in_service = false;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_ENDED);
+	bed_free(&bed);
+}
+
 /* Resumptions are not limited by the retry budget. */
 static void
 all_responses_of_failed_backend_resumed(void)
@@ -87,6 +111,7 @@ nothing_resumed_when_retries_disabled(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "only the same weights continue", only_same_weights_continue },
 	{ "a response is resumed a limited number of times",
 	    response_resumed_limited_number_of_times },
 	{ "all responses of a failed backend are resumed",

@@ -535,7 +535,7 @@ static unsigned int
 usable_kinds(void)
 {
 	bed_take(&bed);
-	return schedule_usable_kinds(bed.schedule, "tiny", bed.now_ms);
+	return bed_usable_kinds(&bed);
 }
 
 static void
@@ -553,7 +553,7 @@ a_hung_backend_is_not_a_usable_replica(void)
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
 	abandon_three(100, 4000);
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_LLAMA_SERVER);
-	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_ANY), 1);
+	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 1);
 	/* Its trial is due. */
 	bed.now_ms += 30000;
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);

@@ -67,8 +67,8 @@ only_the_hung_model_is_affected(void)
 	CU_ASSERT_TRUE(ticket_hangs(bed.schedule, &hung, bed.now_ms));
 	CU_ASSERT_FALSE(ticket_hangs(bed.schedule, &healthy, bed.now_ms));
 	CU_ASSERT_FALSE(ticket_is_stalled(bed.schedule, &healthy, bed.now_ms));
-	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_ANY), 0);
-	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "vectors", SCHEDULE_ANY),
+	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 0);
+	CU_ASSERT_EQUAL(bed_takers(&bed, "vectors", SCHEDULE_ANY),
 	    1);
 	CU_ASSERT_EQUAL(bed_end(&bed, &hung, TICKET_HUNG, true),
 	    TICKET_REFUSED);
@@ -160,8 +160,7 @@ any_other_replica_is_preferred(void)
 	bed.model_count--;
 	bed.backends[1].kind = SCHEDULE_LLAMA_SERVER;
 	judge(0, true);
-	CU_ASSERT_EQUAL(schedule_usable_kinds(bed.schedule, "tiny", bed.now_ms),
-	    SCHEDULE_LLAMA_SERVER);
+	CU_ASSERT_EQUAL(bed_usable_kinds(&bed), SCHEDULE_LLAMA_SERVER);
 	bed.backends[1].doubtful = true;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(count_sent_to_a(), 0);

@@ -1,0 +1,225 @@
+#include <stdio.h>
+#include <string.h>
+
+#include "schedule/internal.h"
+
+/* Examine only this many routes for the trace, which has room for a few. */
+#define EXPLAINED_MAX	32
+
+/*
+ * Return the context size that the request would get, or 0 if unknown.  Ollama
+ * reloads a model with its default size, unless the request sets another or
+ * the router raises it to the loaded size.
+ */
+static uint32_t
+context_for(const struct sched_route *route, const struct replica_needs *needs)
+{
+	if (route->kind != SCHEDULE_OLLAMA)
+		return route->context_limit;
+	if (needs->sets_context)
+		return 0;
+	return route->plain_context == 0 ||
+	    (needs->ollama_api && route->context > route->plain_context) ?
+	    route->context_limit : route->plain_context;
+}
+
+static unsigned int
+missing_for(const struct sched_route *route, const struct replica_needs *needs)
+{
+	unsigned int missing = route->lacks &
+	    (needs->capabilities | needs->proven_capabilities);
+
+	/* The router shortens the vectors of a translated response itself. */
+	if (needs->ollama_api && route->kind != SCHEDULE_OLLAMA)
+		missing &= ~(unsigned int)MODEL_DIMENSIONS;
+	return missing;
+}
+
+/* Manifests that were created separately can differ for the same weights. */
+static bool
+is_like(const struct replica_identity *one, const struct replica_identity *like)
+{
+	return (like->server == 0 || one->server == like->server) &&
+	    (like->digest == 0 || one->digest == 0 ||
+	    one->digest == like->digest ||
+	    (like->weights != 0 && one->weights == like->weights));
+}
+
+enum replica_verdict
+replica_check(const struct sched_route *route, const struct ticket *ticket,
+    const struct replica_needs *needs)
+{
+	bool pinned = ticket_is_pinned(ticket);
+	uint32_t context;
+	unsigned int i;
+
+	if ((route->abroad && (ticket->stays || pinned)) ||
+	    (ticket->pin_node != NULL &&
+	    strcmp(ticket->pin_node, route->backend->node) != 0) ||
+	    (ticket->pin_backend != NULL &&
+	    strcmp(ticket->pin_backend, route->backend->name) != 0))
+		return REPLICA_NOT_REQUESTED;
+	if ((route->kind & ticket->kinds) == 0)
+		return REPLICA_OTHER_API;
+	for (i = 0; i < ticket->tries; i++)
+		if (ticket->tried[i] == route->id)
+			return REPLICA_TRIED;
+	if (!route->in_service)
+		return REPLICA_OUT_OF_SERVICE;
+	/* The router that pinned the request has made the other checks. */
+	if (pinned)
+		return REPLICA_SUITS;
+	if (route->leaves)
+		return REPLICA_DRAINING;
+	if (!is_like(&route->identity, &needs->like))
+		return REPLICA_UNLIKE;
+	if (missing_for(route, needs) != 0)
+		return REPLICA_INCAPABLE;
+	context = context_for(route, needs);
+	return context > 0 && (context < needs->context ||
+	    context < needs->proven_context) ? REPLICA_TOO_SMALL :
+	    REPLICA_SUITS;
+}
+
+/* A busy replica is worth waiting for, but a failing one is not. */
+static bool
+is_available(const struct sched_route *route, int64_t now_ms)
+{
+	return !route->ill && !route->open &&
+	    breaker_state(&route->breaker, now_ms) != DROVER_BREAKER_OPEN &&
+	    !failure_backs_off(route, now_ms) &&
+	    !route_is_silent(route, now_ms);
+}
+
+struct replica_needs
+replica_relax(const struct sched_model *model, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	struct replica_needs least = ticket->needs, best;
+	const struct sched_route *route;
+	unsigned int met;
+	uint32_t i, context;
+
+	if ((least.capabilities & model->lacks) == 0 &&
+	    least.context <= model->context_least)
+		return least;
+	least.capabilities = least.context = 0;
+	best = least;
+	for (i = 0; i < model->count; i++) {
+		route = model->routes[i];
+		if (route->abroad || !is_available(route, now_ms) ||
+		    replica_check(route, ticket, &least) != REPLICA_SUITS)
+			continue;
+		met = ticket->needs.capabilities &
+		    ~missing_for(route, &ticket->needs);
+		context = context_for(route, &least);
+		if (context == 0 || context > ticket->needs.context)
+			context = ticket->needs.context;
+		if (met > best.capabilities ||
+		    (met == best.capabilities && context > best.context)) {
+			best.capabilities = met;
+			best.context = context;
+		}
+	}
+	return best;
+}
+
+bool
+replica_any_suits(const struct sched_model *model, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	uint32_t i;
+
+	for (i = 0; i < model->count; i++)
+		if (replica_check(model->routes[i], ticket, &ticket->needs) ==
+		    REPLICA_SUITS && is_available(model->routes[i], now_ms))
+			return true;
+	return false;
+}
+
+static const char *
+describe_missing(unsigned int missing)
+{
+#define CAPABILITY(NAME, name, bit)					\
+	if ((missing & (bit)) != 0)					\
+		return "no " #name;
+	MODEL_CAPABILITIES(CAPABILITY)
+#undef CAPABILITY
+	return "";
+}
+
+/* Return why the route is not used, or NULL if it is only not preferred. */
+static const char *
+describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
+    const struct replica_needs *needs, char text[32], int64_t now_ms)
+{
+	static const char *const reasons[] = {
+		[REPLICA_OTHER_API] = "other API",
+		[REPLICA_TRIED] = "already tried",
+		[REPLICA_OUT_OF_SERVICE] = "out of service",
+		[REPLICA_DRAINING] = "draining",
+		[REPLICA_UNLIKE] = "not equivalent",
+	};
+	enum replica_verdict verdict = replica_check(route, ticket, needs);
+
+	if (verdict == REPLICA_TRIED || verdict == REPLICA_OTHER_API) {
+		/* An unmet requirement explains more. */
+		struct ticket any = { .kinds = SCHEDULE_ANY };
+		enum replica_verdict other = replica_check(route, &any, needs);
+
+		verdict = other != REPLICA_SUITS ? other : verdict;
+	}
+	if (verdict == REPLICA_SUITS)
+		return is_available(route, now_ms) ? NULL : "failing";
+	if (verdict == REPLICA_INCAPABLE)
+		return describe_missing(missing_for(route, needs));
+	if (verdict != REPLICA_TOO_SMALL)
+		return reasons[verdict];
+	snprintf(text, 32, "context %u", context_for(route, needs));
+	return text;
+}
+
+void
+replica_explain(struct ticket *ticket, int64_t now_ms)
+{
+	const struct sched_route *chosen = ticket->route, *route;
+	const struct sched_model *model = chosen->model;
+	struct replica_needs needs = replica_relax(model, ticket, now_ms);
+	size_t used = 0, size = sizeof(ticket->excluded);
+	const char *reason;
+	char text[32];
+	uint32_t i;
+
+	ticket->excluded[0] = '\0';
+	for (i = 0; i < model->count && i < EXPLAINED_MAX && used < size; i++) {
+		route = model->routes[i];
+		reason = route == chosen ? NULL :
+		    describe_exclusion(route, ticket, &needs, text, now_ms);
+		if (reason != NULL)
+			used += (size_t)snprintf(ticket->excluded + used,
+			    size - used, "%s%s/%s: %s", used > 0 ? "; " : "",
+			    route->backend->node, route->backend->name, reason);
+	}
+	if (used >= size)
+		memcpy(ticket->excluded + size - sizeof("..."), "...", 3);
+}
+
+void
+replica_learn(struct ticket *ticket)
+{
+	struct sched_route *route = ticket->route;
+	struct replica_needs *needs = &ticket->needs;
+	uint32_t context = context_for(route, needs) + 1;
+
+	if (ticket->declined == TICKET_DECLINED_CAPABILITY) {
+		route->rejected |= (uint8_t)ticket->demanded;
+		route->lacks |= route->rejected;
+		route->model->lacks |= route->lacks;
+		needs->proven_capabilities |= ticket->demanded;
+	} else if (ticket->declined == TICKET_DECLINED_CONTEXT) {
+		if (context < ticket->demanded)
+			context = ticket->demanded;
+		if (needs->proven_context < context)
+			needs->proven_context = context;
+	}
+}

@@ -1,0 +1,39 @@
+/*
+ * Decide which replicas of a model can serve a request.  An unknown property
+ * never excludes a replica.  Requirements that are only inferred from the
+ * request are relaxed if no available replica meets them, so that the server
+ * has the last word.
+ */
+#ifndef DROVER_SCHEDULE_REPLICA_H
+#define DROVER_SCHEDULE_REPLICA_H
+
+#include "schedule/routes.h"
+
+/* The reasons to exclude a replica, from the most to the least fundamental. */
+enum replica_verdict {
+	REPLICA_NOT_REQUESTED,	/* the request is pinned to another backend */
+	REPLICA_OTHER_API,
+	REPLICA_TRIED,
+	REPLICA_OUT_OF_SERVICE,
+	REPLICA_DRAINING,
+	REPLICA_UNLIKE,		/* see struct replica_needs */
+	REPLICA_INCAPABLE,
+	REPLICA_TOO_SMALL,
+	REPLICA_SUITS
+};
+
+/* Check a replica against needs, which are the ticket's or relaxed ones. */
+enum replica_verdict replica_check(const struct sched_route *route,
+	    const struct ticket *ticket, const struct replica_needs *needs);
+/* Return as much of the ticket's needs as the best available replica meets. */
+struct replica_needs replica_relax(const struct sched_model *model,
+	    const struct ticket *ticket, int64_t now_ms);
+/* Return true if an available replica meets all of the ticket's needs. */
+bool	replica_any_suits(const struct sched_model *model,
+	    const struct ticket *ticket, int64_t now_ms);
+/* Fill in ticket->excluded for a ticket that has just got its route. */
+void	replica_explain(struct ticket *ticket, int64_t now_ms);
+/* Learn from the reason for which the ticket's route has declined it. */
+void	replica_learn(struct ticket *ticket);
+
+#endif

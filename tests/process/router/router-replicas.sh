@@ -1,0 +1,116 @@
+#!/bin/bash
+# Requests reach a replica that suits them, under the backend's own name for the
+# model.  Ollama and llama-server are real; the other servers are mocks.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not installed"
+
+backends=()
+add() {
+	backends+=("  - name: $1" "    url: $2")
+}
+# mock OWNER MODEL...
+mock() {
+	start "$1" python3 "$tests/helpers/naming-server.py" "$@"
+	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
+	add "$1" "http://127.0.0.1:$(head -n 1 "$work/$1.log")"
+}
+# chat STATUS PATH MODEL [TEXT [MEMBERS]]: sets id to the ID of the request.
+id=0
+chat() {
+	local status
+	id=$((id + 1))
+	status=$(curl -sS --noproxy '*' --max-time 60 -D "$work/head" \
+	    -o "$work/response" -w '%{http_code}' -H "X-Request-Id: r$id" \
+	    "$router$2" -d "{\"model\": \"$3\", \"stream\": false, ${5:-}
+	    \"max_tokens\": 1, \"options\": {\"num_predict\": 1},
+	    \"messages\": [{\"role\": \"user\", \"content\": \"${4:-hi}\"}]}")
+	[ "$status" = "$1" ] || fail "$2 $3: $status: $(<"$work/response")"
+}
+traced() {
+	await 20 "the trace to show $1" output_has "$1" \
+	    "$bin/droverctl" -d "$work/run" trace "r$id"
+}
+received() {
+	[ "$(tail -n 1 "$work/$1.log")" = "$2" ] ||
+	    fail "$1 received $(tail -n 1 "$work/$1.log"), not $2"
+}
+replicas() {
+	"$bin/droverstat" -1 -d "$work/run" -j -t model |
+	    jq -e ".tables.model | $1"
+}
+lists() {
+	output_has "\"$1" curl -sS --noproxy '*' "$router/api/tags"
+}
+
+real_install
+long=hf.co/Example/$(printf 'Long-Name-%.0s' 1 2 3 4 5 6 7)GGUF:Model-27B-Q4_0.gguf
+path=/models/$(printf 'Very-Deep/%.0s' $(seq 20))Llama
+real_start ollama 0 OLLAMA_CONTEXT_LENGTH=256
+real_post /api/copy "{\"source\": \"tiny\", \"destination\": \"$long\"}"
+real_post /api/generate '{"model": "tiny"}' >/dev/null
+real_post /api/generate "{\"model\": \"$long\"}" >/dev/null
+ollama=$real_url
+add ollama "$ollama"
+real_start llama-server 0 --alias coder,both -c 512
+add small "$real_url"
+real_start llama-server 0 --alias both,tiny
+add large "$real_url"
+mock vllm Qwen/Qwen3 "$path" quota busy
+mock sglang base sql=base
+mock llama-swap listed
+router_run 'backends:' "${backends[@]}"
+for model in coder tiny "$long" "$path" sql listed; do
+	await 30 "the router to list $model" lists "$model"
+done
+
+# The context of an Ollama is remembered after it has unloaded the model.
+is_small() {
+	replicas "any(.backend == \"ollama\" and .name == \"tiny:latest\" and
+	    .state == \"$1\" and .context_limit == 256 and .tools == \"no\" and
+	    .dimensions == \"yes\" and .weights != \"\")"
+}
+await 30 'the details of the model' is_small loaded
+curl -sS --noproxy '*' "$router/api/generate" \
+    -d '{"model": "tiny", "keep_alive": 0}' >/dev/null
+await 30 'the model to be unloaded' is_small stored
+chat 200 /api/chat tiny "$(printf 'some words %.0s' $(seq 120))"
+traced 'n1/ollama: context 256'
+
+# This text has more tokens than the router expects.
+dense=$(printf '%0600d' 0)
+overflows() {
+	chat 200 /v1/chat/completions both "$id $dense"
+	grep -q '"attempts":2' "$work/state/access.log"
+}
+await 60 'an overflow to be retried' overflows
+chat 400 /v1/chat/completions coder "$dense"
+
+short=$(replicas '.[].name | select(startswith("hf.co"))' | tr -d '"')
+for api in /api/chat /v1/chat/completions; do
+	for model in coder Coder:latest "$long" "$short"; do
+		chat 200 $api "$model"
+	done
+	chat 200 $api qwen/qwen3:latest
+	received vllm Qwen/Qwen3
+	chat 200 $api "$path:latest"
+	received vllm "$path"
+	chat 200 $api sql
+	received sglang base:sql
+	chat 200 $api "unlisted$id"
+	received llama-swap "unlisted$((id - 1))"
+	chat 429 $api quota
+	grep -qi '^retry-after: 30' "$work/head" || fail "$(<"$work/head")"
+	chat 429 $api busy
+done
+[ "$(grep -c quota "$work/vllm.log") $(grep -c busy "$work/vllm.log")" = \
+    '2 6' ] || fail "429 is repeated: $(sort "$work/vllm.log" | uniq -c)"
+curl -fsS --noproxy '*' "$router/tokenize" \
+    -d '{"model": "qwen/qwen3:latest"}' >/dev/null
+received vllm Qwen/Qwen3
+curl -fsS --noproxy '*' "$router/v1/audio/transcriptions" -F file=x \
+    -F model=sql:latest >/dev/null
+received sglang base:sql
+output_has '"tools"' curl -sS --noproxy '*' "$router/api/show" \
+    -d '{"model": "Qwen/Qwen3"}' || fail 'vLLM is shown without tools'

@@ -1,0 +1,221 @@
+/* Tests of the choice among replicas that differ. */
+#include <string.h>
+
+#include "tests/unit/schedule/bed.h"
+#include "tests/unit/suite.h"
+
+static struct bed bed;
+
+/* Set up one backend for each context size. */
+static void
+begin(uint32_t a, uint32_t b, uint32_t c)
+{
+	bed_make(&bed, 3);
+	bed.models[0].context_limit = a;
+	bed.models[1].context_limit = b;
+	bed.models[2].context_limit = c;
+	bed_take(&bed);
+}
+
+static struct ticket
+ticket_for(uint32_t context, unsigned int capabilities)
+{
+	struct ticket ticket = bed_ticket();
+
+	ticket.needs.context = context;
+	ticket.needs.capabilities = capabilities;
+	return ticket;
+}
+
+/* Check the names of the backends that get any of many such requests. */
+static bool
+goes_to(struct ticket like, const char *expected)
+{
+	struct ticket ticket;
+	unsigned int used = 0;
+	int i;
+
+	for (i = 0; i < 40; i++) {
+		ticket = like;
+		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+		used |= 1u << (ticket.backend[0] - 'a');
+		bed_end(&bed, &ticket, TICKET_NEUTRAL, false);
+	}
+	for (; *expected != '\0'; expected++)
+		used ^= 1u << (*expected - 'a');
+	return used == 0;
+}
+
+static enum ticket_state
+decline(struct ticket *ticket, enum ticket_declined why, uint32_t demanded)
+{
+	ticket->declined = why;
+	ticket->demanded = demanded;
+	return bed_end(&bed, ticket, TICKET_UNABLE, true);
+}
+
+static void
+context_decides(void)
+{
+	struct ticket ticket = ticket_for(9000, 0);
+
+	begin(256, 1024, 4096);
+	CU_ASSERT(goes_to(ticket_for(100, 0), "abc"));
+	CU_ASSERT(goes_to(ticket_for(500, 0), "bc"));
+	CU_ASSERT(goes_to(ticket, "c"));
+	bed.models[2].loaded = false;
+	bed_take(&bed);
+	CU_ASSERT(goes_to(ticket, "c"));
+	ticket.needs.sets_context = true;
+	CU_ASSERT(goes_to(ticket, "ab"));
+	bed_free(&bed);
+}
+
+static void
+unknown_properties_exclude_nothing(void)
+{
+	begin(256, 0, 4096);
+	CU_ASSERT(goes_to(ticket_for(500, 0), "bc"));
+	bed.models[0].lacks = bed.models[2].supports = MODEL_VISION;
+	bed_take(&bed);
+	CU_ASSERT(goes_to(ticket_for(0, MODEL_VISION), "bc"));
+	CU_ASSERT(goes_to(ticket_for(0, MODEL_TOOLS), "abc"));
+	bed_free(&bed);
+}
+
+static void
+last_server_decides_itself(void)
+{
+	struct ticket ticket = ticket_for(500, MODEL_TOOLS);
+
+	begin(256, 4096, 4096);
+	bed.models[0].lacks = MODEL_TOOLS;
+	bed.backends[1].in_service = false;
+	bed.backends[2].ill = true;
+	bed_take(&bed);
+	CU_ASSERT(goes_to(ticket, "a"));
+	bed_ask(&bed, &ticket);
+	CU_ASSERT_STRING_EQUAL(ticket.excluded,
+	    "here/b: out of service; here/c: failing");
+	bed_free(&bed);
+}
+
+static void
+waiting_long_prompt_blocks_no_short_one(void)
+{
+	struct ticket large[3], small[5];
+	int i;
+
+	begin(256, 256, 4096);
+	for (i = 0; i < 3; i++) {
+		large[i] = ticket_for(500, 0);
+		CU_ASSERT_EQUAL(bed_ask(&bed, &large[i]),
+		    i < 2 ? TICKET_RUNS : TICKET_WAITS);
+	}
+	CU_ASSERT_STRING_EQUAL(large[0].excluded,
+	    "here/a: context 256; here/b: context 256");
+	for (i = 0; i < 5; i++) {
+		CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+		small[i] = ticket_for(100, 0);
+		CU_ASSERT_EQUAL(bed_ask(&bed, &small[i]),
+		    i < 4 ? TICKET_RUNS : TICKET_WAITS);
+	}
+	bed_end(&bed, &small[0], TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &small[4]);
+	bed_end(&bed, &large[0], TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &large[2]);
+	bed_free(&bed);
+}
+
+static void
+overflow_moves_to_larger_context_only(void)
+{
+	struct ticket ticket = ticket_for(100, 0);
+
+	begin(256, 1024, 4096);
+	bed.models[1].loaded = bed.models[2].loaded = false;
+	bed_take(&bed);
+	bed_ask(&bed, &ticket);
+	CU_ASSERT_STRING_EQUAL(ticket.backend, "a");
+	CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CONTEXT, 2000),
+	    TICKET_RUNS);
+	CU_ASSERT_STRING_EQUAL(ticket.backend, "c");
+	CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CONTEXT, 0),
+	    TICKET_ENDED);
+	bed_free(&bed);
+}
+
+static void
+missing_capability_is_learned(void)
+{
+	struct ticket ticket = ticket_for(0, MODEL_EMBEDDING);
+	char able[2] = "";
+	int i;
+
+	begin(0, 0, 0);
+	bed_ask(&bed, &ticket);
+	for (i = 0; i < 2; i++)
+		CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CAPABILITY,
+		    MODEL_EMBEDDING), TICKET_RUNS);
+	able[0] = ticket.backend[0];
+	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.excluded, ": no embedding"));
+	ticket.declined = TICKET_DECLINED_NONE;
+	bed_end(&bed, &ticket, TICKET_NEUTRAL, false);
+	bed_take(&bed);
+	CU_ASSERT(goes_to(ticket_for(0, MODEL_EMBEDDING), able));
+	for (i = 0; i < 3; i++)
+		bed.models[i].identity.digest = 1;
+	bed_take(&bed);
+	CU_ASSERT(goes_to(ticket_for(0, MODEL_EMBEDDING), "abc"));
+	bed_free(&bed);
+}
+
+static void
+parts_stay_with_one_server_version(void)
+{
+	struct ticket part = ticket_for(0, MODEL_DIMENSIONS);
+	int i;
+
+	begin(0, 0, 0);
+	for (i = 0; i < 3; i++)
+		bed.models[i].identity =
+		    (struct replica_identity){ 1, 1, i == 1 ? 9 : 24 };
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_ANY,
+	    &part.needs, bed.now_ms), 2);
+	part.spreads = true;
+	CU_ASSERT(goes_to(part, "ac"));
+	bed_free(&bed);
+}
+
+static void
+larger_server_of_other_kind_is_preferred(void)
+{
+	struct replica_needs needs = { .context = 500, .ollama_api = true };
+
+	begin(256, 256, 4096);
+	bed.backends[2].kind = SCHEDULE_LLAMA_SERVER;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(bed_usable_kinds(&bed), SCHEDULE_ANY);
+	CU_ASSERT_EQUAL(schedule_usable_kinds(bed.schedule, "tiny", &needs,
+	    bed.now_ms), SCHEDULE_LLAMA_SERVER);
+	bed_free(&bed);
+}
+
+static const struct suite_test tests[] = {
+	{ "the context decides", context_decides },
+	{ "unknown properties exclude nothing",
+	    unknown_properties_exclude_nothing },
+	{ "the last server decides itself", last_server_decides_itself },
+	{ "a waiting long prompt blocks no short one",
+	    waiting_long_prompt_blocks_no_short_one },
+	{ "an overflow moves to a larger context only",
+	    overflow_moves_to_larger_context_only },
+	{ "a missing capability is learned", missing_capability_is_learned },
+	{ "parts stay with one server version",
+	    parts_stay_with_one_server_version },
+	{ "a larger server of another kind is preferred",
+	    larger_server_of_other_kind_is_preferred },
+};
+
+SUITE_MAIN("replica", tests)
