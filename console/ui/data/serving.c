@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "data/model.h"
+#include "lib/vec.h"
 #include "schedule/name.h"
 #include "text.h"
 
@@ -22,21 +23,6 @@ static const struct served unknown = {.wanted = NAN, .in_flight = NAN,
 	.ttft_p90 = NAN, .tpot_p90 = NAN, .ttft_p95 = NAN,
 	.broken = LOOKUP_NONE};
 
-/* Grow an array to hold one more item. On failure, return NULL and keep it. */
-static void *
-grow_array(void *array, uint32_t *capacity, uint32_t count, size_t bytes)
-{
-	uint32_t wider = *capacity > 0 ? *capacity * 2 : 64;
-	void *grown;
-
-	if (count < *capacity)
-		return array;
-	grown = realloc(array, wider * bytes);
-	if (grown != NULL)
-		*capacity = wider;
-	return grown;
-}
-
 static uint64_t
 name_key(const char *name)
 {
@@ -48,16 +34,14 @@ get_model(struct ui_serving *serving, const char *name)
 {
 	uint64_t key = name_hash_model(name);
 	uint32_t found = lookup_find(&serving->by_name, key);
-	struct served *models, *model;
+	struct served *model;
 
 	if (found != LOOKUP_NONE)
 		return &serving->models[found];
-	models = grow_array(serving->models, &serving->capacity,
-	    serving->count, sizeof(*model));
-	if (models == NULL)
+	if (vec_reserve(&serving->models, &serving->capacity,
+	    serving->count + 1) != 0)
 		return NULL;
-	serving->models = models;
-	model = &models[serving->count];
+	model = &serving->models[serving->count];
 	*model = unknown;
 	str_copy(model->name, sizeof(model->name), name);
 	model->key = key;
@@ -381,7 +365,6 @@ note_keys(struct ui_serving *serving, const struct model *model)
 {
 	const struct model_table *keys = &model->table[DROVER_TABLE_KEY];
 	const struct drover_key_row *row;
-	struct key_use *uses;
 	uint32_t slot;
 
 	serving->key_count = 0;
@@ -389,13 +372,10 @@ note_keys(struct ui_serving *serving, const struct model *model)
 		return;
 	for (slot = 0; slot < keys->slots; slot++) {
 		row = model_row(model, DROVER_TABLE_KEY, slot);
-		uses = row == NULL ? NULL : grow_array(serving->keys,
-		    &serving->key_capacity, serving->key_count,
-		    sizeof(*uses));
-		if (uses == NULL)
+		if (row == NULL || vec_reserve(&serving->keys,
+		    &serving->key_capacity, serving->key_count + 1) != 0)
 			continue;
-		serving->keys = uses;
-		uses[serving->key_count] = (struct key_use){
+		serving->keys[serving->key_count] = (struct key_use){
 			.slot = slot, .requests_minute = NAN,
 			.refused_minute = NAN, .tokens_minute = NAN};
 		lookup_put(&serving->by_key, name_key(row->name),

@@ -78,10 +78,10 @@ struct key_use {
 struct ui_serving {
 	struct served	*models;
 	uint32_t	 count;
-	uint32_t	 capacity;
+	size_t		 capacity;
 	struct key_use	*keys;
 	uint32_t	 key_count;
-	uint32_t	 key_capacity;
+	size_t		 key_capacity;
 	/* The sums of the rates, queues and replicas of all models. */
 	struct served	 total;
 	int		 outages;	/* number of models with a problem */

@@ -368,8 +368,8 @@ handle_keys(struct loop *loop)
 		act_key(loop->ui, shown(loop), key.code, key.y, key.x);
 		handle_wants(loop);
 		/*
-		 * Settle now, so that later cursor changes are not put down to
-		 * this key.
+		 * Update the lists now, so that a row that later moves under
+		 * the cursor is not attributed to this key.
 		 */
 		view_settle(loop->ui, shown(loop));
 		loop->stale = true;
@@ -493,7 +493,7 @@ loop_plain(struct ui *ui, struct ui_source *source,
 
 	if (loop_open(&loop, ui, source, options) != 0)
 		return 1;
-	ui->plain = true;
+	ui->plain = ui->streamed = true;
 	source_ask(source);
 	source_refresh(source, &loop.model);
 	handle_wants(&loop);

@@ -20,20 +20,20 @@ struct loop {
 	struct ui_source	*source;
 	struct model	 model;
 	struct past	 past;
-	const struct client_place *place;	/* from struct loop_options */
+	const struct client_place *place;	/* droverd's API, or NULL */
 	const char	*no_acts;	/* ui->no_acts, saved during replay */
 	struct grid	 grid;
 	struct term	*term;
 	struct plain	 plain;
 	struct asker	*asker;		/* for actions; NULL if unavailable */
-	struct asker	*outlook_asker;	/* NULL until first needed */
+	struct asker	*outlook_asker;	/* for forecasts; opened on demand */
 	int		 signals;
 	int		 timer;
 	bool		 stop;
 	bool		 stale;		/* the grid must be redrawn */
 	bool		 dropped;	/* the last frame was dropped */
-	int		 status;
-	char		 clock[FORMAT_BYTES];
+	int		 status;	/* exit status */
+	char		 clock[FORMAT_BYTES];	/* the time last drawn */
 };
 
 /* Return the model being displayed: the live one or the replayed one. */
@@ -43,14 +43,20 @@ shown(struct loop *loop)
 	return loop->ui->past ? &loop->past.model : &loop->model;
 }
 
-/* Handle the replay requests in want (loop_past.c). */
+/*
+ * Start, move or end the replay, as the WANT_* flags in "want" request
+ * (loop_past.c).
+ */
 void	loop_travel(struct loop *loop, unsigned int want);
-/* Handle a past image received from a remote host. */
+/* Display the replay image that a remote droverd has returned. */
 void	loop_apply_past(struct loop *loop);
-/* Advance one step if playback is running. */
+/* Advance the replay by one time step, unless it is paused. */
 void	loop_play(struct loop *loop);
 
-/* Request the forecast if it is shown and missing or stale (loop_outlook.c). */
+/*
+ * Request the capacity forecast if the Capacity screen is displayed and has no
+ * current one (loop_outlook.c).
+ */
 void	loop_ask_outlook(struct loop *loop);
 /* Return a descriptor that is readable when the forecast arrives, or -1. */
 int	loop_outlook_descriptor(const struct loop *loop);

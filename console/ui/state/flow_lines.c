@@ -240,6 +240,9 @@ add_verdict(struct ui *ui, const json_t *would)
 	const char *detail = get_text(would, "detail");
 
 	flow->would = get_int(would, "number");
+	/* For an approval, "done" could be mistaken for the plan's result. */
+	if (flow->would == FLOW_DONE && flow->act.verb == VERB_APPROVE)
+		return;
 	if (flow->would < FLOW_REFUSED) {
 		flow_add(ui, ROLE_GOOD, "would be", "%s",
 		    flow->would == FLOW_ACCEPTED ? "done by a plan" :

@@ -119,6 +119,7 @@ struct ui {
 	int		 kept_local;
 	/* omit the clock, sparklines and key bar */
 	bool		 plain;
+	bool		 streamed;	/* --plain: also omit charts */
 	bool		 frozen;	/* updates are paused with p */
 	bool		 past;		/* replaying the time past_ns */
 	bool		 playing;	/* the replay advances automatically */

@@ -119,8 +119,8 @@ describe_step(const struct model *model, const struct drover_step_row *step,
 #undef OPERATION
 	};
 	const char *name = strchr(step->target, '/');
-	char node[sizeof(step->target)], method[BACKEND_METHOD_BYTES] = "";
-	bool target, argument;
+	char node[sizeof(step->target)], method[BACKEND_METHOD_BYTES];
+	bool target;
 	size_t i, length;
 
 	str_copy(text, STEP_BYTES, step->operation);
@@ -131,13 +131,17 @@ describe_step(const struct model *model, const struct drover_step_row *step,
 	    replace_phrase(text, "a quarantined backend", step->target) ||
 	    replace_phrase(text, "a node", step->target) ||
 	    replace_phrase(text, "a machine", step->target);
-	argument = replace_phrase(text, "a model", step->argument);
+	/* A model name may be followed by an option, such as "by-force". */
+	length = strcspn(step->argument, " ");
+	str_copy(method, MIN(length + 1, sizeof(method)), step->argument);
+	if (!replace_phrase(text, "a model", method))
+		length = 0;
+	str_copy(method, sizeof(method), step->argument + length +
+	    (length > 0 && step->argument[length] == ' '));
 	str_copy(node, strcspn(step->target, "/") + 1, step->target);
 	if (name != NULL && strcmp(step->operation, "backend.restart") == 0)
 		backend_method(model, model_backend(model, node, name + 1),
 		    method);
-	else if (!argument)
-		str_copy(method, sizeof(method), step->argument);
 	length = strlen(text);
 	snprintf(text + length, STEP_BYTES - length, "%s%s%s%s",
 	    target ? "" : " on ", target ? "" : step->target,

@@ -292,6 +292,9 @@ describe_affected(const struct model *model, const struct selection *about,
 {
 	const struct drover_model_row *row = NULL;
 	const struct served *served, *named[MODELS_NAMED];
+	/* The device of a fault may be a model. */
+	const struct served *only = about->fault == NULL ? NULL :
+	    serving_find(&model->serving, about->fault->device);
 	int count = 0, length = 0, pass, i;
 
 	for (pass = 0; pass < 2; pass++)
@@ -302,6 +305,8 @@ describe_affected(const struct model *model, const struct selection *about,
 			    strcmp(row->backend, about->backend->name) != 0))
 				continue;
 			served = serving_find(&model->serving, row->name);
+			if (only != NULL && served != only)
+				continue;
 			for (i = 0; i < MIN(count, MODELS_NAMED) &&
 			    named[i] != served; i++)
 				;

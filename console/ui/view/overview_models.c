@@ -14,6 +14,7 @@
 
 #define NODES_MOST	48	/* with more nodes, replicas are counted */
 #define NODE_LEAST	3	/* limits of the width of a node's column */
+#define NODE_USUAL	8
 #define NODE_MOST	14
 #define NAME_LEAST	13
 #define NAME_MOST	36
@@ -258,7 +259,7 @@ overview_models_draw(const struct model *model,
 	columns.x = left + name;
 	columns.end = columns.x + room;
 	columns.step = MIN(room / MAX(columns.count, 1),
-	    MIN(MAX(longest + 2, 6), NODE_MOST));
+	    MIN(MAX(longest + 2, NODE_USUAL), NODE_MOST));
 	for (j = 0; j < columns.count; j++)
 		draw_node_name(columns.nodes[j], columns.step - 1, grid,
 		    list->y - 1, columns.x + j * columns.step);

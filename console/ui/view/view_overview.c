@@ -89,7 +89,8 @@ compute_layout(const struct ui *ui)
 	    MIN(lists[ATTENTION].count, most / lists[ATTENTION].lines)));
 	lower = MAX(LISTS_LEAST, 3 + MAX(lists[MODELS].count,
 	    lists[GPUS].count));
-	if (width >= NARROW && body - attention >= LISTS_LEAST + 3)
+	if (!ui->streamed && width >= NARROW &&
+	    body - attention >= LISTS_LEAST + 3)
 		charts = MIN(body * 9 / 20, MAX(body / 5 + 1,
 		    body - attention - lower));
 	charts = MAX(0, MIN(charts, body - attention - LISTS_LEAST));

@@ -58,6 +58,8 @@ rm "$work/config/drover/europe.token"
 keys Enter
 see '^drover europe .*1 node: 1 up .*LIVE'
 see 'q back'
+see '\[O Overview\]'
+keys 1
 see '^▸ far .*● up'
 keys d
 see 'Enter give a reason'

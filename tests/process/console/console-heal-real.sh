@@ -71,10 +71,9 @@ approve() {
 	see '^drover  !.*  1 plan needs approval  '
 	see '  a approve  '
 	keys a
-	see '│ Would be  *done'
-	see "^ plan  *$2 of n1"
+	see 'Enter approve  x reject'
+	see "│ Problem  *n1.* $1: "
 	[ "$2" != disk.clean ] || see '│ Impact  *removes 1 file, .*: sha256-'
-	see '^Enter give a reason  Esc cancel'
 	keys Enter
 	see '^reason:'
 	keys 'seen it' Enter

@@ -26,7 +26,7 @@ see '^down since .*no contact for'
 keys m
 see '^ DROVER-NODE-DOWN(7)'
 keys q
-see '^\[1 Nodes\]'
+see '\[1 Nodes\]'
 
 # The preview of a removal shows its effect on the voters.
 keys X

@@ -20,7 +20,7 @@ grep -q "core.seg: no segment found" "$work/err" || fail "no reason"
 start_writer
 ends 0 "$drover" -d "$segments" --once --wait 30
 grep -q '^\[O Overview\]' "$work/out" || fail "no screen"
-grep -q '● up' "$work/out" || fail "no UTF-8"
+grep -q '● loaded' "$work/out" || fail "no UTF-8"
 # Without a terminal, it behaves as with --once.
 ends 0 "$drover" -d "$segments"
 grep -q '^\[O Overview\]' "$work/out" || fail "no screen without a terminal"

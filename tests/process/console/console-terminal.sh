@@ -5,7 +5,7 @@
 
 start_writer
 open_console 80 24
-see '^\[1 Nodes\]'
+see '\[1 Nodes\]'
 
 mux resize-window -x 200 -y 50
 see 'LIVE [0-9-]* [0-9:]*Z$'
@@ -13,7 +13,7 @@ see 'REQ/S'
 mux resize-window -x 10 -y 3
 see '^too small$'
 mux resize-window -x 40 -y 10
-see '^\[1 Nodes\]'
+see '\[1 Nodes\]'
 mux resize-window -x 80 -y 24
 see '^── events'
 
@@ -26,7 +26,7 @@ see 'Stopped'
 keys 'stty -a | grep -o " echo "' Enter
 see '^ echo'
 keys fg Enter
-see '^\[1 Nodes\]'
+see '\[1 Nodes\]'
 keys 6
 see '\[6 Events\]'
 
@@ -37,7 +37,7 @@ kill -CONT "$pid"
 keys fg Enter
 see '\[6 Events\]'
 keys 1
-see '^\[1 Nodes\]'
+see '\[1 Nodes\]'
 
 # When the terminal is lost, the console exits instead of spinning.
 mux kill-server

@@ -5,9 +5,9 @@
 
 start_writer
 open_console 80 24
-see '^drover  !critical  6 nodes: 3 up 1 down 1 suspect 1 drain'
-see 'LIVE [0-9-]* [0-9:]*Z$'
-see '^\[1 Nodes\]'
+see '^drover  !critical  llama3:70b has errors .*1 down'
+see 'LIVE [0-9:]*$'
+see '\[1 Nodes\]'
 
 # Nodes with problems are listed first.
 see '^▸ n10 .*✗ down'
@@ -19,7 +19,7 @@ keys Enter
 see ' n03  ● up  ! major'
 see 'llama .*● up'
 keys Escape
-see '^\[1 Nodes\]'
+see '\[1 Nodes\]'
 
 # Filter the rows.
 keys '\' qwen Enter
@@ -39,7 +39,7 @@ see '^▸ n03'
 keys C
 see 'columns: Space toggles'
 keys Down Down Down Space Escape
-see '^\[1 Nodes\]'
+see '\[1 Nodes\]'
 
 # Show the events and open the runbook of one.
 keys 6
@@ -90,7 +90,7 @@ await 10 "a new event is pointed out" pointed_out
 keys 1
 keys ":dump $work/kept" Enter
 see 'saved to'
-grep -q '^\[1 Nodes\]' "$work/kept" || fail "the dump is no screen"
+grep -q ' \[1 Nodes\]' "$work/kept" || fail "the dump is no screen"
 
 # An unknown command is reported and has no effect.
 keys :frobnicate Enter
