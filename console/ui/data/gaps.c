@@ -25,6 +25,12 @@ gaps_apply(struct model *model)
 	FOR_EACH_LOST(backend, BACKEND) {
 #include <drover/tables/backend.def>
 	}
+	FOR_EACH_LOST(model, MODEL) {
+		row->memory = row->memory_gpu = NAN;
+		row->expires = 0;
+		if (row->state != DROVER_MODEL_STATE_STORED)
+			row->state = DROVER_MODEL_STATE_UNKNOWN;
+	}
 	FOR_EACH_LOST(route, ROUTE) {
 #include <drover/tables/route.def>
 	}

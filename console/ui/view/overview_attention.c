@@ -83,6 +83,9 @@ is_listed(const struct model *model, const struct drover_fault_row *fault,
 	if (fault == NULL || !fault_is_trouble(fault) ||
 	    !fault_is_confirmed(fault))
 		return false;
+	/* The other faults of a node that is down are out of date. */
+	if (serving_is_away(&model->serving, fault->node))
+		return strcmp(fault->class, "node.down") == 0;
 	/* The entries for the quorum and for failing models say the same. */
 	if (strcmp(fault->class, "quorum.lost") == 0)
 		return !lost;
@@ -239,6 +242,7 @@ select_cause(const struct model *model, const struct served *served,
 	const struct drover_model_row *replica = served_broken(served, model);
 	const struct drover_plan_row *plan = NULL;
 	char target[2 * sizeof(replica->node)];
+	bool down;
 
 	selection->page = "drover-model-unavailable";
 	snprintf(selection->graph, sizeof(selection->graph), "model/%s",
@@ -247,15 +251,23 @@ select_cause(const struct model *model, const struct served *served,
 		return;
 	selection->copy = replica;
 	selection->node = model_node(model, replica->node);
-	if (!serving_is_away(&model->serving, replica->node))
+	if (selection->node == NULL ||
+	    drain_state(selection->node) == DROVER_NODE_STATE_DRAIN)
+		return;
+	down = selection->node->state == DROVER_NODE_STATE_DOWN;
+	if (down)
+		selection->page = event_page("node.down");
+	else
 		selection->backend = model_backend(model, replica->node,
 		    replica->backend);
 	snprintf(target, sizeof(target), "%s/%s", replica->node,
 	    replica->backend);
 	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
-		if (plan_goes_on(plan) && (strcmp(plan->target, target) == 0 ||
-		    (selection->backend == NULL &&
-		    strcmp(plan->target, replica->node) == 0)))
+		if (plan_goes_on(plan) && (down ?
+		    strcmp(plan->class, "node.down") == 0 &&
+		    plan_fault(model, plan) != NULL &&
+		    strcmp(plan_fault(model, plan)->node, replica->node) == 0 :
+		    strcmp(plan->target, target) == 0))
 			selection->waits = plan;
 }
 
@@ -355,7 +367,7 @@ describe_impact(const struct model *model, const struct item *item,
 
 /*
  * Return the key that addresses a problem, and describe what it does.  During
- * replay, only keys that do not change the cluster are offered.
+ * replay or without a quorum, only keys that change nothing are offered.
  */
 static enum key
 choose_key(const struct model *model, const struct ui *ui,
@@ -363,7 +375,9 @@ choose_key(const struct model *model, const struct ui *ui,
 {
 	const struct drover_plan_row *plan = about->plan != NULL ? about->plan :
 	    about->waits;
-	bool acts = ui->no_acts == NULL || ui->plain;
+	struct quorum quorum = quorum_of(model);
+	bool acts = (ui->no_acts == NULL || ui->plain) &&
+	    !quorum_is_lost(&quorum);
 	char phrase[TEXT_BYTES / 2];
 
 	if (acts && plan != NULL && plan_takes(plan, "APPROVE")) {

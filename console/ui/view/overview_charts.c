@@ -20,6 +20,35 @@ struct chart {
 	char		 now[2][2 * FORMAT_BYTES];
 };
 
+/*
+ * Copy a rate of the routers.  Where they were idle, use the total that the
+ * backends reported, because clients may connect to them directly.
+ */
+static void
+merge_direct(const struct model *model, const double *routed,
+    enum node_metric metric, double values[RECENT_STEPS])
+{
+	const struct drover_node_row *node = NULL;
+	const struct ui_trend *trend;
+	int64_t step;
+	int i;
+
+	for (i = 0; i < RECENT_STEPS; i++)
+		values[i] = routed[i];
+	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+		trend = trend_of(&model->trends, model_node_hash(node->name));
+		for (i = 0; trend != NULL && i < RECENT_STEPS; i++) {
+			step = (model->recent.step - (RECENT_STEPS - 1 - i)) *
+			    RECENT_STEP_S / TREND_STEP_S;
+			if (!(routed[i] > 0) && step >= 0 &&
+			    step <= trend->step &&
+			    step > trend->step - TREND_STEPS)
+				values[i] = metric_plus(values[i],
+				    trend->value[metric][step % TREND_STEPS]);
+		}
+	}
+}
+
 /* Return the number of steps in the shortest window that holds all the data. */
 static int
 fit_window(const double *requests)
@@ -89,31 +118,36 @@ overview_charts_draw(const struct model *model, struct panel area,
 {
 	const struct served *total = &model->serving.total;
 	const double (*recent)[RECENT_STEPS] = model->recent.value;
-	double share[RECENT_STEPS];
+	double share[RECENT_STEPS], tokens[RECENT_STEPS];
+	double requests[RECENT_STEPS];
 	struct chart charts[] = {
-		{"Throughput", recent[TRAFFIC_tokens], NULL, UNIT_count,
+		{"Throughput", tokens, NULL, UNIT_count,
 		    ROLE_CURVE_4, 10, {""}},
 		{"First token", recent[TRAFFIC_ttft_p95],
 		    recent[TRAFFIC_ttft_p50], UNIT_ms, ROLE_CURVE_3, 100, {""}},
 		{"Errors", share, NULL, UNIT_percent, total->errors > 0 ?
 		    ROLE_MAJOR : ROLE_DIM, 10, {""}},
-		{"Requests", recent[TRAFFIC_requests], NULL, UNIT_count,
-		    ROLE_TREND, 1, {""}},
+		{"Requests", requests, NULL, UNIT_count, ROLE_TREND, 1, {""}},
 		{"Queued", recent[TRAFFIC_waiting], NULL, UNIT_count,
 		    ROLE_NOTICE, 5, {""}},
 	};
-	int steps = fit_window(recent[TRAFFIC_requests]), i, across, column;
+	int steps, i, across, column;
 	int upper = area.height < TWO_ROWS_LEAST ? area.height :
 	    area.height * 5 / 8;
 	struct panel panel;
 
+	merge_direct(model, recent[TRAFFIC_tokens], NODE_METRIC_tokens, tokens);
+	merge_direct(model, recent[TRAFFIC_requests], NODE_METRIC_requests,
+	    requests);
+	steps = fit_window(requests);
 	for (i = 0; i < RECENT_STEPS; i++) {
 		share[i] = error_percent(recent[TRAFFIC_errors][i],
 		    recent[TRAFFIC_requests][i]);
 		if (share[i] > 0)
 			charts[2].role = ROLE_MAJOR;
 	}
-	set_now(&charts[0], 0, "", total->tokens, UNIT_per_s, " tok/s");
+	set_now(&charts[0], 0, "", total->tokens > 0 ? total->tokens :
+	    tokens[RECENT_STEPS - 1], UNIT_per_s, " tok/s");
 	set_now(&charts[1], 0, "p95 ", model->recent.now[TRAFFIC_ttft_p95],
 	    UNIT_ms, "");
 	set_now(&charts[1], 1, " p50 ", model->recent.now[TRAFFIC_ttft_p50],
@@ -121,7 +155,8 @@ overview_charts_draw(const struct model *model, struct panel area,
 	set_now(&charts[2], 0, "", served_error_percent(total), UNIT_percent,
 	    "");
 	set_now(&charts[2], 1, " queued ", total->waiting, UNIT_count, "");
-	set_now(&charts[3], 0, "", total->requests, UNIT_per_s, " req/s");
+	set_now(&charts[3], 0, "", total->requests > 0 ? total->requests :
+	    requests[RECENT_STEPS - 1], UNIT_per_s, " req/s");
 	set_now(&charts[4], 0, "", total->waiting, UNIT_count, "");
 	for (i = 0; i < (upper < area.height ? 5 : 3); i++) {
 		across = i < 3 ? 3 : 2;

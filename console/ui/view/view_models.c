@@ -344,6 +344,7 @@ draw_backends(const struct model *model, const struct served *served,
 	if (routes.count == 0)
 		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
 		    served_is_missing(served) ? "no backend has it" :
+		    served->copies < served->expected ? "its node is down" :
 		    "no router has sent a request to it yet");
 	list_release(&routes);
 }

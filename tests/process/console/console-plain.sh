@@ -41,10 +41,10 @@ plain=$last
 await 10 "the screen" grep -q '\[6 Events\]' "$work/plain.log"
 # An identical event in the same second adds no new line, so keep sending
 # events.
-before=$(grep -c 'core began' "$work/plain.log")
+before=$(grep -c 'core started' "$work/plain.log")
 says_more() {
 	kill -USR1 "$writer"
-	[ "$(grep -c 'core began' "$work/plain.log")" -gt "$before" ]
+	[ "$(grep -c 'core started' "$work/plain.log")" -gt "$before" ]
 }
 await 20 "a new line" says_more
 [ "$(grep -c '\[6 Events\]' "$work/plain.log")" -eq 1 ] ||

@@ -57,7 +57,7 @@ add_node(int number, int voters)
 	struct drover_device_row gpu;
 	struct drover_member_row member;
 
-	fixture_node(&node, 0, FIXTURE_NOW_NS);
+	fixture_node(&node, 0, FIXTURE_NOW_NS - 5 * NS_PER_S);
 	fixture_backend(&backend, 0);
 	fixture_device(&gpu, 0);
 	fixture_member(&member);
@@ -288,6 +288,8 @@ CASE(full_disk, 3)
 CASE(lost_node, 3)
 {
 	ROW(node, NODE, N3)->state = DROVER_NODE_STATE_DOWN;
+	add_fault("backend.stuck", "n3/ollama", "no output", "backend.restart");
+	ROW(fault, FAULT, 0)->id = ROW(plan, PLAN, 0)->fault = 10;
 	add_fault("node.down", "n3", "no contact for 65 s", NULL);
 	fail_mistral();
 	refresh();
@@ -298,6 +300,10 @@ CASE(lost_node, 3)
 	SEE("m runbook");
 	SEE("✗ no data");
 	CU_ASSERT_FALSE(stage_shows(&stage, "n3: down"));
+	/* Restarting a backend on that node would not help. */
+	CU_ASSERT_FALSE(stage_shows(&stage, "no output"));
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "m runbook"),
+	    stage_row_of(&stage, "100% of 2 req/s fail"));
 	/* No screen can show the node's last values. */
 	CU_ASSERT(isnan(ROW(device, DEVICE, N3)->busy));
 	CU_ASSERT(isnan(ROW(backend, BACKEND, N3)->tokens));
@@ -342,6 +348,14 @@ CASE(older_router_has_an_error_rate, 3)
 	stage.model.now_ns += 10 * NS_PER_S;
 	refresh();
 	SEE("llama3:70b fails 50% of its requests");
+}
+
+CASE(direct_traffic_is_shown, 3)
+{
+	stage.model.table[DROVER_TABLE_QUEUE].slots = 0;
+	refresh();
+	SEE("16 req/s  660 tok/s");
+	SEE("Throughput 660 tok/s");
 }
 
 CASE(silent_daemon, 3)
@@ -467,6 +481,7 @@ static const struct suite_test tests[] = {
 	{"lost quorum", lost_quorum},
 	{"client mistakes are not errors", client_mistakes_are_not_errors},
 	{"an older router has an error rate", older_router_has_an_error_rate},
+	{"traffic that bypasses the routers", direct_traffic_is_shown},
 	{"a silent daemon needs attention", silent_daemon},
 	{"wanted replicas and transfers", wanted_replicas_and_transfers},
 	{"keys and clicks act on the row", keys_and_clicks_act_on_the_row},
