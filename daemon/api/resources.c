@@ -8,6 +8,7 @@
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "store/replay.h"
 #include "text/utc.h"
@@ -114,55 +115,26 @@ resource_asked_node(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])
 	return resource_have_view(exchange);
 }
 
+/*
+ * Respond with the rows of a segment table, filtered by the query's node
+ * parameter.  The resource and its member are named by the table's plural.
+ */
 void
-resource_table(struct api_exchange *exchange, const char *member,
-    const char *table)
+resource_table(struct api_exchange *exchange)
 {
-	char node[ROUTE_NAME_BYTES];
+	const char *member = strrchr(exchange->match.route->pattern, '/') + 1;
+	int ending = str_has_suffix(member, "sses") ? 2 : 1;
+	char node[ROUTE_NAME_BYTES], table[ROUTE_NAME_BYTES];
 	struct json_writer rows = { 0 };
 	int error;
 
 	if (!resource_asked_node(exchange, node))
 		return;
+	snprintf(table, sizeof(table), "%.*s", (int)strlen(member) - ending,
+	    member);
 	error = add_table(exchange, &rows, ",", member, table,
 	    node[0] != '\0' ? node : NULL);
 	resource_rows(exchange, json_object(), &rows, error);
-}
-
-void
-resource_nodes(struct api_exchange *exchange)
-{
-	resource_table(exchange, "nodes", "node");
-}
-
-void
-resource_devices(struct api_exchange *exchange)
-{
-	resource_table(exchange, "devices", "device");
-}
-
-void
-resource_backends(struct api_exchange *exchange)
-{
-	resource_table(exchange, "backends", "backend");
-}
-
-void
-resource_peers(struct api_exchange *exchange)
-{
-	resource_table(exchange, "peers", "peer");
-}
-
-void
-resource_models(struct api_exchange *exchange)
-{
-	resource_table(exchange, "models", "model");
-}
-
-void
-resource_processes(struct api_exchange *exchange)
-{
-	resource_table(exchange, "processes", "process");
 }
 
 void

@@ -33,9 +33,6 @@ bool	resource_have_view(struct api_exchange *exchange);
  */
 bool	resource_asked_node(struct api_exchange *exchange,
 	    char node[ROUTE_NAME_BYTES]);
-/* Respond with a table's rows, filtered by the query's node parameter. */
-void	resource_table(struct api_exchange *exchange, const char *member,
-	    const char *table);
 /*
  * Respond with the rows and the segment's metadata (see view_frame()), or with
  * a refusal if error is negative.  Frees rows and takes ownership of body.

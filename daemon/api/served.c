@@ -9,12 +9,6 @@
 #include "lib/util.h"
 #include "schedule/model_name.h"
 
-void
-resource_routes(struct api_exchange *exchange)
-{
-	resource_table(exchange, "routes", "route");
-}
-
 static bool
 is_same(const char *one, const char *other)
 {
@@ -53,18 +47,6 @@ resource_queues(struct api_exchange *exchange)
 	if (count >= 0)
 		count = add_waiting(exchange, node, &rows);
 	resource_rows(exchange, json_object(), &rows, count);
-}
-
-void
-resource_requests(struct api_exchange *exchange)
-{
-	resource_table(exchange, "requests", "request");
-}
-
-void
-resource_transfers(struct api_exchange *exchange)
-{
-	resource_table(exchange, "transfers", "transfer");
 }
 
 /*

@@ -176,28 +176,17 @@ replay(struct journal *journal, const char *bytes, size_t length)
 }
 
 static int
-read_all(int fd, char **bytes, size_t *length)
-{
-	void *loaded;
-	ssize_t got = file_load(fd, JOURNAL_BYTES_MAX, &loaded);
-
-	*bytes = loaded;
-	*length = got < 0 ? 0 : (size_t)got;
-	return got < 0 ? (int)got : 0;
-}
-
-static int
 load(struct journal *journal)
 {
-	char *bytes = NULL;
-	size_t length;
+	void *bytes;
+	ssize_t length;
 	int fd = open(journal->path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC), error;
 
 	if (fd == -1)
 		return errno == ENOENT ? 0 : -errno;
-	error = read_all(fd, &bytes, &length);
-	if (error == 0)
-		error = replay(journal, bytes, length);
+	length = file_load(fd, JOURNAL_BYTES_MAX, &bytes);
+	error = length < 0 ? (int)length :
+	    replay(journal, bytes, (size_t)length);
 	free(bytes);
 	close(fd);
 	return error;

@@ -28,14 +28,9 @@
 static int
 read_boot(char boot[40])
 {
-	FILE *stream = fopen(BOOT_ID, "re");
-	bool got;
+	int error = file_read_line(BOOT_ID, boot, 40);
 
-	if (stream == NULL)
-		return -errno;
-	got = fscanf(stream, "%39s", boot) == 1;
-	fclose(stream);
-	return got ? 0 : -EIO;
+	return error == 0 && boot[0] == '\0' ? -EIO : error;
 }
 
 const char *
