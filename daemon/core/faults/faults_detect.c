@@ -1,4 +1,5 @@
 /* Runs each sample through the detectors and stores their findings. */
+#include <assert.h>
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -176,6 +177,7 @@ faults_find_object(const struct faults *faults, const char *object,
 {
 	size_t i;
 
+	assert(object != NULL && device != NULL);
 	for (i = 0; i < faults->looked_count; i++)
 		if (strcmp(faults->looked[i].object, object) == 0 &&
 		    strcmp(faults->looked[i].device, device) == 0)
