@@ -27,6 +27,13 @@ reserve_rows(struct table_rows *rows, size_t more)
 	return 0;
 }
 
+void *
+table_rows_append(struct table_rows *rows)
+{
+	return reserve_rows(rows, 1) != 0 ? NULL :
+	    rows->rows + rows->count++ * rows->binding.row_bytes;
+}
+
 static int
 add_part(struct table_rows *rows, const struct drover_snapshot *snapshot,
     uint32_t table, uint32_t most)

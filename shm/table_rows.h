@@ -27,6 +27,8 @@ int	table_rows_bind(struct table_rows *rows,
  */
 int	table_rows_add(struct table_rows *rows,
 	    const struct drover_snapshot *snapshot, uint32_t most);
+/* Append an uninitialized row and return it, or NULL if out of memory. */
+void	*table_rows_append(struct table_rows *rows);
 /* Return row i, or NULL if i is out of range. */
 void	*table_rows_at(const struct table_rows *rows, size_t i);
 /* Free the rows.  The struct can be reused afterwards. */

@@ -162,6 +162,8 @@ add_entry(struct access_log *log, struct json_writer *text,
 	add_text(text, MEMBER("method"), entry->method);
 	add_text(text, MEMBER("path"), row->endpoint);
 	add_text(text, MEMBER("model"), row->model);
+	add_text(text, MEMBER("alias"), row->alias);
+	add_text(text, MEMBER("passed_over"), row->passed_over);
 	add_number(text, MEMBER("status"), (double)row->status);
 	add_text(text, MEMBER("state"), state_word(row->state));
 	add_text(text, MEMBER("node"), row->backend_node);

@@ -376,6 +376,8 @@ init_router(struct main_thread *thread)
 	if (error == 0)
 		error = dispatch_make(&router->dispatch, router->node, config);
 	if (error == 0)
+		error = alias_table_init(&router->aliases);
+	if (error == 0)
 		error = callers_make(&router->callers, config, why);
 	if (why[0] != '\0')
 		log_warnx("%s", why);

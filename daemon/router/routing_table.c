@@ -158,11 +158,18 @@ has_valid_keys(const struct core_image *image, const char *node)
 }
 
 static int
-apply_image(struct table *table, const struct core_image *image)
+apply_image(struct table *table, struct core_image *image)
 {
 	struct router *router = table->router;
-	int error = update_dispatch(table, image);
+	size_t published = image->models.count;
+	int error = has_valid_keys(image, router->node) ?
+	    alias_table_load(&router->aliases, image) : 0;
 
+	if (error == 0)
+		error = alias_table_add_hosted(&router->aliases, image);
+	if (error == 0)
+		error = update_dispatch(table, image);
+	image->models.count = published;
 	/*
 	 * Do this even if the table was rejected, since a model may have
 	 * changed.

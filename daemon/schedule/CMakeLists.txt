@@ -1,6 +1,6 @@
 # Request scheduling.  It does no I/O, reads no clock, and derives random
 # numbers from a seed.
-add_library(drover-schedule STATIC alias_list.c
+add_library(drover-schedule STATIC alias_list.c prospect.c
 	balance.c blame.c breaker.c hedge.c
 	failure.c
 	hang.c histogram.c learn.c limit.c map.c model_name.c name.c offer.c

@@ -1,5 +1,6 @@
 # Which backends have which models.
-add_library(drover-router-catalog STATIC catalog.c catalog_build.c
+add_library(drover-router-catalog STATIC alias_table.c
+	catalog.c catalog_build.c
 	core_snapshot.c model_list.c)
 target_link_libraries(drover-router-catalog PUBLIC
 	drover-router-protocol drover-backend-kind drover-collect drover-view)

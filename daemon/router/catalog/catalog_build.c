@@ -182,7 +182,8 @@ catalog_build(struct catalog *catalog, const struct catalog_rows *rows)
 	int error = 0;
 
 	for (i = 0; error == 0 && i < rows->backend_count; i++)
-		error = add_backend_row(catalog, &rows->backends[i]);
+		if (!rows->backends[i].hosted)
+			error = add_backend_row(catalog, &rows->backends[i]);
 	if (catalog->backend_count > 0)
 		qsort(catalog->backends, catalog->backend_count,
 		    sizeof(catalog->backends[0]), compare_backends);

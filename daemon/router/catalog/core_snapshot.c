@@ -22,6 +22,7 @@ static const struct {
 	{ DROVER_TABLE_TRANSFER, offsetof(struct core_image, transfers) },
 	{ DROVER_TABLE_FAULT, offsetof(struct core_image, faults) },
 	{ DROVER_TABLE_MEMBER, offsetof(struct core_image, members) },
+	{ DROVER_TABLE_ALIAS, offsetof(struct core_image, aliases) },
 };
 #define WANTED	ARRAY_SIZE(wanted)
 

@@ -16,7 +16,7 @@
 /* Zero it before use. */
 struct core_image {
 	struct table_rows	nodes, backends, models, routes, keys,
-				devices, transfers, faults, members;
+				devices, transfers, faults, members, aliases;
 	struct map		by_node, by_backend, by_route;
 	uint64_t		version;
 };

@@ -206,6 +206,8 @@ add_head(struct request *request, struct buf *lines,
 		buf_text(lines, ticket->backend);
 		buf_add(lines, "\r\n", 2);
 	}
+	if (request->alias != NULL && request->model[0] != '\0')
+		buf_header(lines, "Drover-Model", request->model);
 	buf_header(lines, "X-Request-Id", request->id);
 	/* The Anthropic SDK reads this header. */
 	if (request->dialect == DIALECT_ANTHROPIC)
@@ -321,6 +323,7 @@ free_request(struct request *request)
 	request_free_body(request);
 	translator_free(request->translation);
 	free(request->added);
+	free(request->alias);
 	recycle_request(worker, request);
 }
 
@@ -400,6 +403,12 @@ request_row(const struct request *request, struct drover_request_row *row)
 	str_copy(row->backend_node, sizeof(row->backend_node), ticket->node);
 	str_copy(row->why, sizeof(row->why), ticket->why);
 	str_copy(row->excluded, sizeof(row->excluded), ticket->excluded);
+	if (request->alias != NULL) {
+		str_copy(row->alias, sizeof(row->alias),
+		    request->alias->alias.name);
+		str_copy(row->passed_over, sizeof(row->passed_over),
+		    request->alias->passed_over);
+	}
 	row->state = (uint8_t)request->state;
 	row->status = request->status;
 	row->started = request->came_ns;

@@ -19,6 +19,7 @@
 
 #include "http/request.h"
 #include "router/auth/caller.h"
+#include "router/catalog/alias_table.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/phase.h"
 #include "router/protocol/cache_result.h"
@@ -106,6 +107,16 @@ enum request_kind {
 	KIND_PASS	/* only the model is understood */
 };
 
+/* The state of a request that names an alias; see proxy/alias.h. */
+struct request_alias {
+	struct alias	 alias;
+	const char	*target;	/* before any translation */
+	size_t		 chosen;	/* index of the current model */
+	/* Why each model has failed the request, or NULL. */
+	const char	*failures[ALIAS_NAMES_MAX];
+	char		 passed_over[160];	/* for the request table */
+};
+
 struct request {
 	/*
 	 * The fields used for every token and sweep are kept together, because
@@ -154,6 +165,7 @@ struct request {
 	/* Inference. */
 	char			 model[SCHEDULE_MODEL_BYTES];
 	bool			 model_replaced; /* the body names another */
+	struct request_alias	*alias;		/* NULL if none was named */
 	struct ticket		 ticket;
 	/* The backend that holds the previous response, if it is pinned. */
 	char			 pin_node[SCHEDULE_NAME_BYTES];

@@ -20,6 +20,7 @@
 #include "router/auth/backend_keys.h"
 #include "router/auth/caller.h"
 #include "router/auth/tls_contexts.h"
+#include "router/catalog/alias_table.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/idle.h"
 #include "router/engine/phase.h"
@@ -49,6 +50,7 @@ struct router {
 	struct backend_keys	 backend_keys;
 	struct clusters		*clusters;	/* remote clusters */
 	struct callers		*callers;
+	struct alias_table	 aliases;
 	struct handlers		*handlers;
 	const struct endpoint	*endpoints;	/* see endpoint.h */
 	const struct phase_handler *phases;	/* indexed by phase */

@@ -1,5 +1,6 @@
 # The handlers of the endpoints.
-add_library(drover-router-handlers STATIC admission.c cors.c
+add_library(drover-router-handlers STATIC admission.c alias_lists.c
+	cors.c
 	endpoints.c inference.c lists.c metrics.c metrics_scope.c models.c
 	pipeline.c pull.c rpc.c server.c show.c static_files.c store.c
 	websocket.c websocket_feed.c)

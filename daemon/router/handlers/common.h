@@ -8,8 +8,8 @@
 #include "router/engine/request.h"
 
 /*
- * Set the request's model.  If the caller's key does not allow it, reject the
- * request and return false.
+ * Set the request's model, resolving an alias.  If the caller's key does not
+ * allow it, reject the request and return false.
  */
 bool	handle_allowed(struct request *request, const char *model);
 /*

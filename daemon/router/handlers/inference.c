@@ -18,6 +18,7 @@
 #include "router/protocol/multipart.h"
 #include "router/protocol/priority.h"
 #include "router/protocol/request_fields.h"
+#include "router/proxy/alias.h"
 #include "router/proxy/forward_phases.h"
 #include "router/proxy/forward_translate.h"
 #include "router/proxy/refusal.h"
@@ -216,7 +217,8 @@ inference_resolve(struct request *request)
 		    "expected a number of milliseconds");
 	/* Work on a copy, since this phase can run again with a new catalog. */
 	memcpy(model, request->fields.model, sizeof(model));
-	handle_accepts_any(request, model);
+	if (!alias_attach(request, model))
+		handle_accepts_any(request, model);
 	if (model[0] == '\0')
 		(void)handle_accepts_only(request, model);
 	if (!handle_allowed(request, model))
@@ -254,7 +256,9 @@ inference_fill_ticket(struct request *request)
 	ticket->prompt_tokens = fields->empty ? 0 : fields->prompt_tokens;
 	ticket->whole = is_buffered(request, fields);
 	ticket->streams = wants_stream(request, fields);
-	return PHASE_NEXT;
+	/* A part has no alias, so it could not use a hosted model. */
+	return alias_hosted_part(request->model) != NULL ? PHASE_TRANSLATE :
+	    PHASE_NEXT;
 }
 
 /* Handle a request for a model whose backends speak a different API. */

@@ -17,6 +17,7 @@
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/handlers/alias_lists.h"
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
 #include "router/translate/ollama.h"
@@ -134,9 +135,10 @@ answer_list(struct request *request, enum merge_list list, char *text)
 	const char *name = list == MERGE_MODELS ?
 	    endpoint_part(request, 0, &length) : "";
 
+	text = alias_lists_complete(request, list,
+	    select_models(request, list, text));
 	if (text == NULL || length == 0) {
-		answer_text(request, JSON_TYPE,
-		    select_models(request, list, text));
+		answer_text(request, JSON_TYPE, text);
 		return;
 	}
 	answer_one(request, text, name);

@@ -21,6 +21,7 @@
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
 #include "router/protocol/request_fields.h"
+#include "router/proxy/alias.h"
 #include "router/proxy/forward_phases.h"
 #include "router/proxy/model_lookup.h"
 #include "router/transfer/catalog_wait.h"
@@ -68,7 +69,14 @@ handle_allowed(struct request *request, const char *model)
 {
 	char why[SCHEDULE_MODEL_BYTES + 32];
 
+	if (alias_attach(request, model))
+		return alias_select(request);
 	str_copy(request->model, sizeof(request->model), model);
+	if (alias_hosted_part(model) != NULL) {
+		response_error(request, 403, "a hosted model can only be used "
+		    "through an alias; see drover-aliases(7)");
+		return false;
+	}
 	if (callers_allow(request->worker->router->callers,
 	    &request->caller, model))
 		return true;

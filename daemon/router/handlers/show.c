@@ -179,6 +179,16 @@ show(struct request *request, const struct catalog *catalog,
 void
 handle_show(struct request *request)
 {
-	if (handle_accepts_model(request))
+	const struct show_told unknown = { .props = "" };
+	char *text;
+
+	if (!handle_accepts_model(request))
+		return;
+	if (alias_hosted_part(request->model) == NULL) {
 		handle_owners(request, SCHEDULE_ANY, show);
+		return;
+	}
+	text = translate_show(NULL, &unknown);
+	response_send(request, text == NULL ? 503 : 200, "application/json",
+	    text, text == NULL ? 0 : strlen(text));
 }

@@ -12,6 +12,7 @@
 #include "router/engine/worker.h"
 #include "router/protocol/priority.h"
 #include "router/protocol/resume.h"
+#include "router/proxy/alias.h"
 #include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/model_lookup.h"
@@ -191,8 +192,6 @@ handle_no_backend(struct forward *forward)
 
 	if (request->begun) {
 		forward_break_off(forward, forward->resume->why);
-	} else if (forward->keyless) {
-		forward_refuse_key(forward);
 	} else if (request->ticket.pin_backend == NULL &&
 	    ((unsupported && request->kind == KIND_AGENT &&
 	    !request->translates) || needs_translation(forward))) {
@@ -200,6 +199,10 @@ handle_no_backend(struct forward *forward)
 		request->translates = true;
 		drop_forward(request);
 		return PHASE_TRANSLATE;
+	} else if (alias_fall_back(request)) {
+		return PHASE_RESOLVE;
+	} else if (forward->keyless) {
+		forward_refuse_key(forward);
 	} else if (unsupported && request->dialect == DIALECT_SERVER) {
 		drop_forward(request);
 		refuse_unable(request);

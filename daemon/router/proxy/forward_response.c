@@ -21,6 +21,7 @@
 #include "router/protocol/resume.h"
 #include "router/protocol/token_count.h"
 #include "router/protocol/usage_filter.h"
+#include "router/proxy/alias.h"
 #include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/stored_response.h"
 #include "router/translate/translator.h"
@@ -107,7 +108,8 @@ on_head(void *context, const struct http_response_head *head)
 	forward->keyless = (head->status == 401 || head->status == 403) &&
 	    forward_shows_key(forward);
 	forward->fails = forward->busy || forward->keyless ||
-	    outcome_is_held(head->status);
+	    outcome_is_held(head->status) ||
+	    (head->status > 400 && alias_has_fallback(forward->request));
 	forward->json = json != NULL;
 	/* "application/x-ndjson" */
 	forward->marked = json == NULL ?

@@ -75,19 +75,35 @@ stored_response_record(const struct forward *forward, const char *bytes,
 	pthread_mutex_unlock(&mutex);
 }
 
+static bool
+find_previous(const struct request *request, struct stored *stored)
+{
+	struct json_part id = json_index_get(&request->fields.index,
+	    "previous_response_id");
+
+	return json_part_has_text(id) &&
+	    find_response(key_of(request, id.at + 1, id.length - 2), stored);
+}
+
+bool
+stored_response_continues(const struct request *request, const char *model)
+{
+	struct stored stored;
+
+	return request->kind == KIND_AGENT && find_previous(request, &stored) &&
+	    stored.model == name_hash_model(model);
+}
+
 void
 stored_response_pin(struct request *request)
 {
-	struct json_part id;
 	struct stored stored;
 
 	if (request->kind != KIND_AGENT && request->kind != KIND_PASS)
 		return;
 	request->ticket.pin_node = request->ticket.pin_backend = NULL;
-	id = json_index_get(&request->fields.index, "previous_response_id");
-	if (!json_part_has_text(id) ||
-	    !find_response(key_of(request, id.at + 1, id.length - 2),
-	    &stored) || stored.model != name_hash_model(request->model))
+	if (!find_previous(request, &stored) ||
+	    stored.model != name_hash_model(request->model))
 		return;
 	str_copy(request->pin_node, SCHEDULE_NAME_BYTES, stored.target.node);
 	str_copy(request->pin_backend, SCHEDULE_NAME_BYTES,

@@ -6,6 +6,7 @@
 #ifndef DROVER_ROUTER_PROXY_STORED_RESPONSE_H
 #define DROVER_ROUTER_PROXY_STORED_RESPONSE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct forward;
@@ -14,6 +15,9 @@ struct request;
 /* Record the backend, if these first bytes of a response have an ID. */
 void	stored_response_record(const struct forward *forward, const char *bytes,
 	    size_t length);
+/* Check whether this model generated the request's previous_response_id. */
+bool	stored_response_continues(const struct request *request,
+	    const char *model);
 /* Pin the request's ticket to the backend that has its previous_response_id. */
 void	stored_response_pin(struct request *request);
 /* Forward a request for the response with this ID, or respond with 404. */

@@ -1,0 +1,136 @@
+#include "router/catalog/alias_table.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "lib/str.h"
+#include "router/catalog/core_snapshot.h"
+#include "schedule/model_name.h"
+#include "schedule/name.h"
+
+int
+alias_table_init(struct alias_table *table)
+{
+	return uv_mutex_init(&table->mutex);
+}
+
+int
+alias_table_load(struct alias_table *table, const struct core_image *image)
+{
+	struct alias *aliases = calloc(image->aliases.count + 1,
+	    sizeof(*aliases)), *alias = aliases;
+	const struct drover_alias_row *row;
+	size_t i;
+
+	if (aliases == NULL)
+		return -ENOMEM;
+	for (i = 0; (row = table_rows_at(&image->aliases, i)) != NULL; i++) {
+		str_copy(alias->name, sizeof(alias->name), row->name);
+		alias->hash = name_hash_model(row->name);
+		alias->queue_limit = row->queue_limit;
+		if (alias_list_parse(&alias->models, row->models) == NULL)
+			alias++;
+	}
+	uv_mutex_lock(&table->mutex);
+	free(table->aliases);
+	table->aliases = aliases;
+	atomic_store(&table->count, (size_t)(alias - aliases));
+	uv_mutex_unlock(&table->mutex);
+	return 0;
+}
+
+/* Append a row, unless another alias has added it at or after index first. */
+static int
+add_row(struct table_rows *models, size_t first,
+    const struct drover_backend_row *backend, const char *name)
+{
+	struct drover_model_row *row;
+
+	for (; (row = table_rows_at(models, first)) != NULL; first++)
+		if (model_name_same(row->name, name))
+			return 0;
+	row = table_rows_append(models);
+	if (row == NULL)
+		return -ENOMEM;
+	*row = (struct drover_model_row){ .state = DROVER_MODEL_STATE_LOADED,
+		.cloud = DROVER_FLAG_YES, .size = NAN, .memory = NAN };
+	str_copy(row->name, sizeof(row->name), name);
+	str_copy(row->node, sizeof(row->node), backend->node);
+	str_copy(row->backend, sizeof(row->backend), backend->name);
+	return 0;
+}
+
+static int
+add_backend(const struct alias_table *table, struct table_rows *models,
+    const struct drover_backend_row *backend)
+{
+	size_t i, length = strlen(backend->name), first = models->count;
+	const struct alias_list *list;
+	const char *name, *hosted;
+	int error = 0;
+
+	for (i = 0; error == 0 && i < atomic_load(&table->count); i++) {
+		list = &table->aliases[i].models;
+		name = alias_list_name(list, list->count - 1);
+		hosted = alias_hosted_part(name);
+		if (hosted != NULL &&
+		    strncasecmp(hosted, backend->name, length) == 0 &&
+		    hosted[length] == '/')
+			error = add_row(models, first, backend, name);
+	}
+	return error;
+}
+
+int
+alias_table_add_hosted(const struct alias_table *table,
+    struct core_image *image)
+{
+	const struct drover_backend_row *backend;
+	int error = 0;
+	size_t i;
+
+	for (i = 0; error == 0 &&
+	    (backend = table_rows_at(&image->backends, i)) != NULL; i++)
+		if (backend->hosted)
+			error = add_backend(table, &image->models, backend);
+	return error;
+}
+
+bool
+alias_table_find(struct alias_table *table, const char *name,
+    struct alias *alias)
+{
+	bool found = false;
+	uint64_t hash;
+	size_t i;
+
+	/* Every request comes here, so avoid the lock if possible. */
+	if (atomic_load(&table->count) == 0)
+		return false;
+	hash = name_hash_model(name);
+	uv_mutex_lock(&table->mutex);
+	for (i = 0; !found && i < atomic_load(&table->count); i++) {
+		found = table->aliases[i].hash == hash &&
+		    model_name_same(table->aliases[i].name, name);
+		if (found)
+			*alias = table->aliases[i];
+	}
+	uv_mutex_unlock(&table->mutex);
+	return found;
+}
+
+bool
+alias_table_at(struct alias_table *table, size_t index, struct alias *alias)
+{
+	bool found;
+
+	uv_mutex_lock(&table->mutex);
+	found = index < atomic_load(&table->count);
+	if (found)
+		*alias = table->aliases[index];
+	uv_mutex_unlock(&table->mutex);
+	return found;
+}

@@ -1,0 +1,352 @@
+#include "router/proxy/alias.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/hash.h"
+#include "lib/json_writer.h"
+#include "lib/str.h"
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/engine/response.h"
+#include "router/engine/worker.h"
+#include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
+#include "router/proxy/stored_response.h"
+#include "router/translate/translator.h"
+#include "schedule/name.h"
+#include "schedule/prospect.h"
+
+/* How well a model would serve the request, from best to worst. */
+enum fitness {
+	FIT_READY,
+	FIT_QUEUED,
+	FIT_UNSUITED,
+	FIT_UNHEALTHY,
+	/* From here on, a request is certain to be refused. */
+	FIT_UNAVAILABLE,
+	FIT_MISSING,
+	/* These models are never selected. */
+	FIT_FORBIDDEN,
+	FIT_EXCLUDED
+};
+
+static const char *const reasons[] = {
+	[FIT_QUEUED] = "queue limit reached",
+	[FIT_UNSUITED] = "context too small or capability missing",
+	[FIT_UNHEALTHY] = "unhealthy",
+	[FIT_UNAVAILABLE] = "unavailable",
+	[FIT_MISSING] = "not found",
+	[FIT_FORBIDDEN] = "not allowed for the key",
+	[FIT_EXCLUDED] = NULL,
+};
+
+struct rating {
+	enum fitness	fitness;
+	double		score;	/* among equals, the highest wins */
+};
+
+bool
+alias_attach(struct request *request, const char *name)
+{
+	struct alias alias;
+
+	/* A part or a peer's request has a real name, even if it is shadowed. */
+	if (request->alias != NULL || request->part != NULL ||
+	    request->caller.peer ||
+	    !alias_table_find(&request->worker->router->aliases, name, &alias))
+		return request->alias != NULL;
+	/* Management applies to the real model behind such an alias. */
+	if (request->endpoint->access > ACCESS_KEY &&
+	    alias_list_has(&alias.models, name))
+		return false;
+	request->alias = calloc(1, sizeof(*request->alias));
+	if (request->alias == NULL)
+		return false;
+	request->alias->alias = alias;
+	request->alias->target = request->target;
+	return true;
+}
+
+static bool
+is_generating(const struct request *request)
+{
+	return request->kind != KIND_OTHER &&
+	    !(request->fields.empty && request->dialect == DIALECT_OLLAMA);
+}
+
+/* Check the conditions that do not depend on the state of the backends. */
+static enum fitness
+check_permission(const struct request *request, size_t index)
+{
+	const struct alias_list *list = &request->alias->alias.models;
+	const char *model = alias_list_name(list, index);
+
+	/*
+	 * Vectors and scores from different models cannot be compared, and an
+	 * endpoint that drover only passes on may return them.
+	 */
+	if (request->alias->failures[index] != NULL || (list->rank[index] > 0 &&
+	    (request->kind == KIND_EMBED || request->kind == KIND_PASS)))
+		return FIT_EXCLUDED;
+	/* An unknown path of a hosted API may act on drover's account. */
+	if (alias_hosted_part(model) != NULL &&
+	    endpoint_is_default(request->endpoint))
+		return FIT_FORBIDDEN;
+	return callers_allow(request->worker->router->callers, &request->caller,
+	    model) ? FIT_READY : FIT_FORBIDDEN;
+}
+
+static struct prospect
+query_scheduler(struct request *request, const char *model)
+{
+	struct dispatch *dispatch = &request->worker->router->dispatch;
+	struct ticket ticket = { .model = model, .class = request->ticket.class,
+		.kinds = request->dialect == DIALECT_SERVER ?
+		    SCHEDULE_LLAMA_SERVER : SCHEDULE_ANY,
+		.prompt_tokens = request->fields.prompt_tokens,
+		.queued_ms = dispatch_now_ms() };
+	char current[sizeof(request->model)];
+	struct prospect prospect;
+
+	/* The needs depend on the entry in "routes" that matches the model. */
+	str_copy(current, sizeof(current), request->model);
+	str_copy(request->model, sizeof(request->model), model);
+	forward_set_needs(request, &ticket.needs);
+	str_copy(request->model, sizeof(request->model), current);
+	uv_mutex_lock(&dispatch->mutex);
+	prospect = prospect_of(dispatch->schedule, &ticket, ticket.queued_ms);
+	uv_mutex_unlock(&dispatch->mutex);
+	return prospect;
+}
+
+/*
+ * Names with a free slot share requests in proportion to their slots, by
+ * weighted rendezvous hashing, which keeps a chat with its prompt cache.  The
+ * others have negative scores, and the shortest queue per slot wins.
+ */
+static double
+score_of(const struct prospect *prospect, const char *model, uint64_t seed)
+{
+	uint64_t hash = hash_mix(seed ^ name_hash_model(model));
+
+	if (!prospect->free)
+		return -(prospect->waiting + 1.0) / prospect->slots;
+	return prospect->slots / -log(((double)(hash >> 12) + 0.5) / 0x1p52);
+}
+
+static struct rating
+rate_model(struct request *request, size_t index, uint64_t seed)
+{
+	const struct alias *alias = &request->alias->alias;
+	const char *model = alias_list_name(&alias->models, index);
+	struct rating rating = { check_permission(request, index), 0 };
+	struct prospect prospect;
+
+	if (rating.fitness != FIT_READY)
+		return rating;
+	prospect = query_scheduler(request, model);
+	if (!prospect.available)
+		rating.fitness = prospect.known ? FIT_UNAVAILABLE : FIT_MISSING;
+	else if (!is_generating(request))
+		/* Only a local model can be described, loaded or unloaded. */
+		rating.fitness = alias_hosted_part(model) != NULL ?
+		    FIT_UNHEALTHY : FIT_READY;
+	else if (!prospect.healthy)
+		rating.fitness = FIT_UNHEALTHY;
+	else if (!prospect.suits)
+		rating.fitness = FIT_UNSUITED;
+	else if (!prospect.free && prospect.waiting >= alias->queue_limit)
+		rating.fitness = FIT_QUEUED;
+	if (is_generating(request))
+		rating.score = score_of(&prospect, model, seed);
+	return rating;
+}
+
+/* Rate the models up to the first ready one, and return the best index. */
+static size_t
+find_best(struct request *request, struct rating ratings[ALIAS_NAMES_MAX])
+{
+	const struct alias_list *list = &request->alias->alias.models;
+	uint64_t seed = request->fields.chat != 0 ? request->fields.chat :
+	    worker_random(request->worker);
+	size_t i, best = 0;
+
+	/* Only its own server has the stored state of a conversation. */
+	for (i = 0; i < list->count; i++)
+		if (stored_response_continues(request,
+		    alias_list_name(list, i)) &&
+		    check_permission(request, i) == FIT_READY) {
+			ratings[i].fitness = FIT_READY;
+			return i;
+		}
+	ratings[0] = rate_model(request, 0, seed);
+	for (i = 1; i < list->count && (ratings[best].fitness != FIT_READY ||
+	    list->rank[i] == list->rank[best]); i++) {
+		ratings[i] = rate_model(request, i, seed);
+		/* If all queues are too long, the order no longer matters. */
+		if (ratings[i].fitness < ratings[best].fitness ||
+		    (ratings[i].fitness == ratings[best].fitness &&
+		    ratings[i].score > ratings[best].score &&
+		    (list->rank[i] == list->rank[best] ||
+		    ratings[i].fitness == FIT_QUEUED)))
+			best = i;
+	}
+	return best;
+}
+
+static void
+describe_choice(struct request_alias *state, const struct rating *ratings)
+{
+	const struct alias_list *list = &state->alias.models;
+	size_t i, length = 0, size = sizeof(state->passed_over);
+	const char *why;
+
+	state->passed_over[0] = '\0';
+	for (i = 0; i < list->count && length < size; i++) {
+		why = state->failures[i] != NULL ? state->failures[i] :
+		    reasons[ratings[i].fitness];
+		if (why != NULL && i != state->chosen)
+			length += (size_t)snprintf(state->passed_over + length,
+			    size - length, "%s%s: %s", length > 0 ? "; " : "",
+			    alias_list_name(list, i), why);
+	}
+}
+
+/*
+ * Replace the model in a JSON body, which is also parsed again for the parts of
+ * a batch and hashed for the cache.  Returns false if out of memory.
+ */
+static bool
+rewrite_body(struct request *request)
+{
+	static const char *const names[] = { "model", "name" };
+	struct json_part values[2], old, whole = { request->body,
+		request->body_bytes };
+	struct json_writer body = { 0 };
+
+	if (strcmp(request->fields.model, request->model) == 0 ||
+	    json_members(whole, names, values, 2, NULL) != 0)
+		return true;
+	old = values[json_part_has_text(values[0]) ? 0 : 1];
+	if (old.at == NULL)
+		return true;
+	json_writer_add(&body, whole.at, (size_t)(old.at - whole.at));
+	json_writer_string(&body, request->model);
+	old.at += old.length;
+	/* This includes the final NUL. */
+	json_writer_add(&body, old.at,
+	    (size_t)(whole.at + whole.length + 1 - old.at));
+	if (body.failed) {
+		json_writer_free(&body);
+		return false;
+	}
+	request_free_body(request);
+	request->body = body.bytes;
+	request->body_bytes = body.length - 1;
+	request->body_room = body.length;
+	atomic_fetch_add(&request->worker->router->held_bytes, body.length);
+	str_copy(request->fields.model, sizeof(request->fields.model),
+	    request->model);
+	(void)json_index_build(&request->fields.index,
+	    (struct json_part){ request->body, request->body_bytes });
+	return true;
+}
+
+static bool
+refuse_request(struct request *request, int status, const char *reason)
+{
+	char why[256];
+
+	snprintf(why, sizeof(why), "'%s' is an alias, %s",
+	    request->alias->alias.name, reason);
+	request->model[0] = '\0';
+	response_error(request, status, why);
+	return false;
+}
+
+bool
+alias_select(struct request *request)
+{
+	struct request_alias *state = request->alias;
+	struct rating ratings[ALIAS_NAMES_MAX] = { 0 };
+
+	if (request->endpoint->access > ACCESS_KEY)
+		return refuse_request(request, 400, "not a model; name one of "
+		    "its models, which droverctl aliases lists");
+	state->chosen = find_best(request, ratings);
+	if (ratings[state->chosen].fitness >= FIT_FORBIDDEN)
+		return refuse_request(request, 403, "and no model that could "
+		    "serve this request is allowed for your key; see "
+		    "drover-aliases(7)");
+	describe_choice(state, ratings);
+	str_copy(request->model, sizeof(request->model),
+	    alias_list_name(&state->alias.models, state->chosen));
+	request->model_replaced = true;
+	if (rewrite_body(request))
+		return true;
+	response_error(request, 503, "no memory");
+	return false;
+}
+
+bool
+alias_has_fallback(const struct request *request)
+{
+	const struct request_alias *state = request->alias;
+	size_t i;
+
+	for (i = 0; state != NULL && i < state->alias.models.count; i++)
+		if (i != state->chosen &&
+		    check_permission(request, i) == FIT_READY)
+			return true;
+	return false;
+}
+
+/* Return why the model failed, or NULL if the request itself is invalid. */
+static const char *
+describe_failure(const struct request *request)
+{
+	const struct forward *forward = request->forward;
+
+	if (request->ticket.declined == TICKET_DECLINED_CONTEXT)
+		return "context too small";
+	if (request->ticket.declined == TICKET_DECLINED_QUOTA)
+		return "quota exceeded";
+	if (request->ticket.declined == TICKET_DECLINED_CAPABILITY)
+		return "capability missing";
+	if (forward->fails && forward->status == 400)
+		return NULL;
+	return request->ticket.attempts > 0 ? "failed" : "unavailable";
+}
+
+bool
+alias_fall_back(struct request *request)
+{
+	struct request_alias *state = request->alias;
+	struct rating ratings[ALIAS_NAMES_MAX];
+	struct forward *forward = request->forward;
+
+	if (state == NULL || request->begun || !is_generating(request))
+		return false;
+	state->failures[state->chosen] = describe_failure(request);
+	/* If nothing else can work, this model's own error is most useful. */
+	if (state->failures[state->chosen] == NULL ||
+	    ratings[find_best(request, ratings)].fitness >= FIT_UNAVAILABLE) {
+		state->failures[state->chosen] = NULL;
+		return false;
+	}
+	request->forward = NULL;
+	forward_free(forward);
+	/* The cache must not store the response under the first model. */
+	if (request->filter != NULL)
+		request->filter->end(request);
+	translator_free(request->translation);
+	request->translation = NULL;
+	request->translates = false;
+	request->target = state->target;
+	request->search_ms += request->ticket.waited_ms;
+	request->ticket = (struct ticket){ 0 };
+	return true;
+}

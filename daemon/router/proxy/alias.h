@@ -1,0 +1,31 @@
+/*
+ * Selects the model for a request that names an alias; see drover-aliases(7).
+ * The name is replaced in the body, so later phases and other nodes see only
+ * real models.
+ */
+#ifndef DROVER_ROUTER_PROXY_ALIAS_H
+#define DROVER_ROUTER_PROXY_ALIAS_H
+
+#include <stdbool.h>
+
+struct request;
+
+/*
+ * Set request->alias if the name is an alias, and return whether it is set.
+ * Once it is, the name is ignored.
+ */
+bool	alias_attach(struct request *request, const char *name);
+/*
+ * Select the best model of request->alias, and make it the request's model.
+ * Returns false after responding to the request.
+ */
+bool	alias_select(struct request *request);
+/*
+ * Handle a request that no backend of its model can serve.  If its alias has
+ * another model to try, return true; the caller then restarts at PHASE_RESOLVE.
+ */
+bool	alias_fall_back(struct request *request);
+/* Check whether the alias has another model that the request may use. */
+bool	alias_has_fallback(const struct request *request);
+
+#endif
