@@ -38,8 +38,10 @@ records() {
 		succeed old "$1" -j $verb
 		printf '["%s", %s]\n' $verb "$(<"$work/out")"
 	done >"$work/responses"
-	# "until" is computed anew for each response.
-	jq -cS '.[1][.[0]][] | del(.until)' "$work/responses"
+	# "until" is computed anew for each response.  Later releases add fields
+	# to keys.
+	jq -cS '.[1][.[0]][] | del(.until, .tokens_per_day, .tokens_per_month,
+	    .hosted, .old_expires, .old_expires_ms)' "$work/responses"
 	succeed old "$1" -j audit --limit 1000
 	jq -cS . "$work/out"
 }
