@@ -6,7 +6,7 @@ set -u
 look_at rules
 
 allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|snprintf'
-allowed="$allowed|str(r?chr|cmp|cspn|len|ncmp|nlen|sep|spn)|__.*"
+allowed="$allowed|str(r?chr|cmp|cpy|cspn|len|ncmp|nlen|sep|spn)|__.*"
 allowed="$allowed|SHA256_(Init|Update|Final)"
 # These functions belong to the detect module, which is also pure.
 allowed="$allowed|fault_kind_(find|is_predicted|is_placement)"

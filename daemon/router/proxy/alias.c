@@ -53,7 +53,7 @@ alias_attach(struct request *request, const char *name)
 {
 	struct alias alias;
 
-	/* A part or a peer's request has a real name, even if it is shadowed. */
+	/* Parts and peers give real names, even if an alias shadows them. */
 	if (request->alias != NULL || request->part != NULL ||
 	    request->caller.peer ||
 	    !alias_table_find(&request->worker->router->aliases, name, &alias))

@@ -44,7 +44,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             super().handle()
 
     def reply(self, status, value, media="application/json"):
-        body = (value if isinstance(value, str) else json.dumps(value)).encode()
+        text = value if isinstance(value, str) else json.dumps(value)
+        body = text.encode()
         self.send_response(status)
         self.send_header("Content-Type", media)
         self.send_header("Content-Length", str(len(body)))

@@ -494,7 +494,9 @@ static void
 make_placement(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
 	entry_add_target(entry, name_of(log, texts, 0, "m", 4));
-	if (entry->kind == ENTRY_PLACEMENT_REMOVE)
+	if (entry->kind == ENTRY_ALIAS_PUT)
+		entry_add_text(entry, ARGUMENT_TEXT, "a=b c");
+	if (entry->kind != ENTRY_PLACEMENT_PUT)
 		return;
 	entry_add_number(entry, ARGUMENT_LEAST,
 	    (int64_t)random_below(&log->random, 3));
@@ -506,28 +508,12 @@ make_placement(struct log_maker *log, struct texts *texts, struct entry *entry)
 }
 
 static void
-make_alias(struct log_maker *log, struct texts *texts, struct entry *entry)
-{
-	entry_add_target(entry, name_of(log, texts, 0, "a", 4));
-	if (entry->kind == ENTRY_ALIAS_PUT)
-		entry_add_text(entry, ARGUMENT_TEXT,
-		    name_of(log, texts, 1, "m", 4));
-}
-
-static void
-make_rotation(struct log_maker *log, struct texts *texts, struct entry *entry)
-{
-	entry_add_target(entry, name_of(log, texts, 0, "k", 6));
-	add_hash(texts, entry, random_below(&log->random, 16));
-	entry_add_number(entry, ARGUMENT_WAIT_MS,
-	    (int64_t)random_below(&log->random, 3) * 1000);
-}
-
-static void
 make_key(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
 	entry_add_target(entry, name_of(log, texts, 0, "k", 6));
-	if (entry->kind == ENTRY_KEY_REVOKE)
+	if (entry->kind == ENTRY_KEY_ROTATE)
+		add_hash(texts, entry, random_below(&log->random, 16));
+	if (entry->kind != ENTRY_KEY_PUT)
 		return;
 	if (one_in(log, 2))
 		add_hash(texts, entry, random_below(&log->random, 16));
@@ -713,9 +699,9 @@ static void (*const makers[])(struct log_maker *log, struct texts *texts,
 	[ENTRY_KEY_REVOKE] = make_key,
 	[ENTRY_PLACEMENT_PUT] = make_placement,
 	[ENTRY_PLACEMENT_REMOVE] = make_placement,
-	[ENTRY_ALIAS_PUT] = make_alias,
-	[ENTRY_ALIAS_REMOVE] = make_alias,
-	[ENTRY_KEY_ROTATE] = make_rotation,
+	[ENTRY_ALIAS_PUT] = make_placement,
+	[ENTRY_ALIAS_REMOVE] = make_placement,
+	[ENTRY_KEY_ROTATE] = make_key,
 	[ENTRY_STATE_MENDED] = make_word,
 	[ENTRY_CONFIG_RELOAD] = make_word,
 	[ENTRY_BACKUP_TAKEN] = make_word,
@@ -756,7 +742,9 @@ some_member_kind(struct log_maker *log)
 		ENTRY_STEP_BEGIN, ENTRY_CLUSTER_INIT, ENTRY_INVITATION_PUT,
 		ENTRY_NODE_JOIN, ENTRY_NODE_JOIN, ENTRY_NODE_REMOVE,
 		ENTRY_NODE_SEAT, ENTRY_NODE_PIN, ENTRY_PLACEMENT_PUT,
-		ENTRY_PLACEMENT_REMOVE, ENTRY_FAULT_WRONG, ENTRY_FAULT_RIGHT
+		ENTRY_PLACEMENT_REMOVE, ENTRY_FAULT_WRONG, ENTRY_FAULT_RIGHT,
+		ENTRY_ALIAS_PUT, ENTRY_ALIAS_REMOVE, ENTRY_KEY_PUT,
+		ENTRY_KEY_ROTATE
 	};
 
 	return often[random_below(&log->random,
