@@ -3,7 +3,7 @@ add_library(drover-core-parts STATIC
 	publish/dropped_rows.c publish/events.c publish/feed.c publish/hello.c
 	publish/merge.c publish/peers.c publish/pipe_link.c publish/publish.c
 	publish/report.c publish/report_stream.c publish/schema_compat.c
-	publish/summary.c publish/table_image.c
+	publish/gaps.c publish/summary.c publish/table_image.c
 
 	sample/backends.c sample/conditions.c sample/gpu_reader.c
 	sample/interrupted.c sample/log_reader.c sample/processes.c

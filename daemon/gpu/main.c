@@ -205,7 +205,10 @@ run_loop(struct gpu_process *process)
 		    (int64_t)process->config->collect.gpu_timeout_ms *
 		    NS_PER_MS, text, sizeof(text)))
 			exit_hung(process, text);
-		if (count == 0 && process->publisher.writer != NULL)
+		/* A heartbeat would vouch for the values of a stuck sampler. */
+		if (count == 0 && process->publisher.writer != NULL &&
+		    !gpu_worker_stuck(&process->worker, HEARTBEAT_MS *
+		    NS_PER_MS, text, sizeof(text)))
 			gpu_publisher_heartbeat(&process->publisher);
 	}
 }

@@ -8,6 +8,7 @@
 
 #include "collect/sample.h"
 #include "core/cluster/cluster.h"
+#include "core/publish/gaps.h"
 #include "core/publish/merge.h"
 #include "core/publish/publish.h"
 #include "core/state/replicas.h"
@@ -33,16 +34,6 @@ uses_remote_view(const struct cluster *cluster)
 {
 	return cluster_is_joined(cluster) && shared_model(
 	    cluster->shared, NULL, NULL) == NULL;
-}
-
-/* Clear the metrics, which are stale. */
-static void
-clear_metrics(struct drover_node_row *row)
-{
-#define METRIC(name, unit, semantics, key, title, help)			\
-	row->name = NAN;
-#include <drover/tables/metrics_node.def>
-#undef METRIC
 }
 
 /*
@@ -84,7 +75,7 @@ adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 
 	row->state = (uint8_t)state;
 	if (state != DROVER_NODE_STATE_UP)
-		clear_metrics(row);
+		gaps_clear(DROVER_TABLE_NODE, row, true);
 	row_of_drain(row, cluster->shared);
 	if (here == NULL || state == DROVER_NODE_STATE_UP)
 		return;
@@ -168,50 +159,34 @@ is_router_table(enum drover_core_table table)
 	}
 }
 
-static void
-adjust_backend(const struct cluster *cluster,
-    struct drover_backend_row *row)
-{
-	row_of_curb(row, cluster->shared);
-	if (get_node_state(cluster, row->node) == DROVER_NODE_STATE_DOWN)
-		row->state = DROVER_BACKEND_STATE_UNKNOWN;
-}
-
-/* Keep the backends and models of a down node, to show what it served. */
-static bool
-filter_row(void *context, enum drover_core_table table, void *row)
-{
-	const struct cluster *cluster = context;
-
-	switch (table) {
-	case DROVER_TABLE_NODE:
-		adjust_node(cluster, row);
-		return true;
-	case DROVER_TABLE_MEMBER:
-		return adjust_member(cluster, row);
-	case DROVER_TABLE_BACKEND:
-		adjust_backend(cluster, row);
-		return true;
-	default:
-		return !is_router_table(table) || get_node_state(cluster,
-		    node_of(table, row)) != DROVER_NODE_STATE_DOWN;
-	}
-}
-
 /* The context for filtering the rows that a node has sent. */
 struct reported_rows {
 	const struct cluster	*cluster;
 	const char		*node;
+	enum drover_node_state	 state;
 };
 
-/* Drop rows about other nodes, which would let the sender redirect requests. */
+/*
+ * Drop rows about other nodes, which would let the sender redirect requests.
+ * Keep the backends and models of a down node, to show what it served.
+ */
 static bool
 filter_reported_row(void *context, enum drover_core_table table, void *row)
 {
 	const struct reported_rows *reported = context;
+	bool down = reported->state == DROVER_NODE_STATE_DOWN;
 
-	return strcmp(node_of(table, row), reported->node) == 0 &&
-	    filter_row((void *)(uintptr_t)reported->cluster, table, row);
+	if (strcmp(node_of(table, row), reported->node) != 0)
+		return false;
+	if (table == DROVER_TABLE_MEMBER)
+		return adjust_member(reported->cluster, row);
+	if (table == DROVER_TABLE_NODE)
+		adjust_node(reported->cluster, row);
+	if (table == DROVER_TABLE_BACKEND)
+		row_of_curb(row, reported->cluster->shared);
+	if (reported->state != DROVER_NODE_STATE_UP)
+		gaps_silence(table, row, down);
+	return !down || !is_router_table(table);
 }
 
 /* Add a row for a node that has not reported since this core started. */
@@ -227,7 +202,7 @@ add_silent_node(struct cluster *cluster, const struct row_node *node)
 	snprintf(row.address, sizeof(row.address), "%.63s", node->address);
 	snprintf(row.version, sizeof(row.version), "%.23s", node->version);
 	adjust_node(cluster, &row);
-	clear_metrics(&row);
+	gaps_clear(DROVER_TABLE_NODE, &row, true);
 	return table_image_name(image, row.name, &row, NULL);
 }
 
@@ -241,6 +216,23 @@ has_reported(const struct cluster *cluster, const char *name)
 	    0);
 }
 
+/* Return true if a node has been failing since before this core started. */
+static bool
+is_missing(const struct cluster *cluster, const char *name)
+{
+	enum drover_node_state state = get_node_state(cluster, name);
+
+	return (state == DROVER_NODE_STATE_SUSPECT ||
+	    state == DROVER_NODE_STATE_DOWN) && !has_reported(cluster, name);
+}
+
+static bool
+filter_recalled_row(void *context, enum drover_core_table table, void *row)
+{
+	gaps_silence(table, row, true);
+	return is_missing(context, node_of(table, row));
+}
+
 static int
 merge_reported(struct cluster *cluster)
 {
@@ -248,13 +240,15 @@ merge_reported(struct cluster *cluster)
 	    NULL, NULL);
 	const struct row_node *row;
 	const struct peers_node *node;
+	const struct flight_image *recalled = NULL;
 	struct reported_rows reported;
 	size_t i;
 	int error = 0;
 
 	for (i = 0; error == 0 && i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
-		reported = (struct reported_rows){ cluster, node->name };
+		reported = (struct reported_rows){ cluster, node->name,
+			get_node_state(cluster, node->name) };
 		error = merge_add(cluster->publisher, node->name,
 		    &node->rows.rows, filter_reported_row, &reported);
 	}
@@ -263,7 +257,13 @@ merge_reported(struct cluster *cluster)
 		row = model_at(model, ROW_TABLE_NODE, i);
 		if (!has_reported(cluster, row->name))
 			error = add_silent_node(cluster, row);
+		if (recalled == NULL && is_missing(cluster, row->name))
+			recalled = gaps_recall(cluster->publisher,
+			    &cluster->report->now);
 	}
+	if (error == 0 && recalled != NULL)
+		error = merge_add(cluster->publisher, "", recalled,
+		    filter_recalled_row, cluster);
 	return error;
 }
 
@@ -274,14 +274,12 @@ static void
 mark_stale(enum drover_core_table table, void *row)
 {
 	struct drover_node_row *node = row;
-	struct drover_backend_row *backend = row;
 	struct drover_member_row *member = row;
 
+	gaps_silence(table, row, true);
 	if (table == DROVER_TABLE_NODE) {
 		node->state = DROVER_NODE_STATE_UNKNOWN;
-		clear_metrics(node);
-	} else if (table == DROVER_TABLE_BACKEND) {
-		backend->state = DROVER_BACKEND_STATE_UNKNOWN;
+		gaps_clear(table, row, true);
 	} else if (table == DROVER_TABLE_MEMBER) {
 		member->role = DROVER_MEMBER_ROLE_STOPPED;
 		member->leader[0] = '\0';

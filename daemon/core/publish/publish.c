@@ -7,6 +7,7 @@
 #include <drover/segment.h>
 
 #include "core/publish/publish.h"
+#include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "process/grant.h"
@@ -197,6 +198,7 @@ publisher_open(struct publisher *publisher, const char *path,
 
 	memset(publisher, 0, sizeof(*publisher));
 	publisher->most = UINT32_MAX;
+	publisher->opened_ns = clock_ns(CLOCK_REALTIME);
 	str_copy(publisher->path, sizeof(publisher->path), path);
 	str_copy(publisher->node, sizeof(publisher->node), node);
 	for (table = 0; table < DROVER_TABLES; table++)
@@ -217,6 +219,7 @@ publisher_close(struct publisher *publisher)
 
 	segment_close(publisher->writer);
 	publisher->writer = NULL;
+	flight_image_free(&publisher->recalled);
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_free(&publisher->tables[table]);
 }

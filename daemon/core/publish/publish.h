@@ -13,6 +13,7 @@
 #include "core/publish/events.h"
 #include "core/publish/table_image.h"
 #include "shm/writer.h"
+#include "store/flight_image.h"
 
 struct publisher {
 	struct segment_writer	*writer;
@@ -26,6 +27,8 @@ struct publisher {
 						   lifted */
 	/* Time of the newest event copied from the previous segment. */
 	int64_t			 carried_ns;
+	int64_t			 opened_ns;	/* UNIX time */
+	struct flight_image	 recalled;	/* see gaps_recall() */
 };
 
 /*

@@ -1,9 +1,9 @@
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
 
+#include "core/publish/gaps.h"
 #include "core/sample/router_reader.h"
 #include "lib/str.h"
 #include "shm/sigbus.h"
@@ -105,24 +105,14 @@ router_reader_row(const struct router_reader *reader,
 }
 
 static void
-clear_gauges(struct table_rows *rows, const struct segment_table *schema)
+clear_gauges(struct router_reader *reader, size_t table)
 {
-	const struct segment_column *column;
-	const double unknown = NAN;
-	unsigned char *row;
-	size_t i, n;
+	void *row;
+	size_t i;
 
-	for (i = 0; i < schema->column_count; i++) {
-		column = &schema->columns[i];
-		/* Keep the learned limits, which the next router reuses. */
-		if (column->type != DROVER_TYPE_F64 ||
-		    column->semantics != DROVER_SEMANTICS_GAUGE ||
-		    strcmp(column->name, "limit") == 0)
-			continue;
-		for (n = 0; (row = table_rows_at(rows, n)) != NULL; n++)
-			memcpy(row + column->offset, &unknown,
-			    sizeof(unknown));
-	}
+	for (i = 0; (row = table_rows_at(&reader->tables[table], i)) != NULL;
+	    i++)
+		gaps_clear(core_table[table], row, false);
 }
 
 /* Mark unfinished requests as failed; their clients have been disconnected. */
@@ -158,8 +148,7 @@ handle_router_exit(struct router_reader *reader, uint32_t restarts)
 	(void)read_all(reader);
 	for (i = 0; i < ROUTER_TABLES; i++)
 		if (i != ROUTER_TABLE_REQUEST && i != ROUTER_TABLE_TRANSFER)
-			clear_gauges(&reader->tables[i],
-			    &segment_core_schema.tables[core_table[i]]);
+			clear_gauges(reader, i);
 	if (restarts != reader->restarts || drover_segment_liveness(
 	    reader->segment, 0) == DROVER_WRITER_DEAD)
 		return fail_requests(requests);
@@ -180,6 +169,11 @@ sample_router(struct router_reader *reader, uint32_t restarts)
 		return count;
 	reader->restarts = restarts;
 	reader->lives = read_all(reader);
+	/* Routes keep their gauges, because a drain waits for in_flight. */
+	if (drover_segment_liveness(reader->segment, 0) == DROVER_WRITER_HUNG) {
+		clear_gauges(reader, ROUTER_TABLE_QUEUE);
+		clear_gauges(reader, ROUTER_TABLE_WORKER);
+	}
 	return count;
 }
 

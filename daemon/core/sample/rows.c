@@ -1,4 +1,5 @@
 #include <math.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -76,6 +77,9 @@ row_of_backend(struct drover_backend_row *row,
 	row->name = status->value[BACKEND_METRIC_##name];
 #include <drover/tables/metrics_backend.def>
 #undef METRIC
+	/* The router's view of a backend that is down measures nothing. */
+	if (status->state == DROVER_BACKEND_STATE_DOWN)
+		row->requests = row->tokens = row->ttft = row->tpot = NAN;
 }
 
 void
