@@ -88,6 +88,14 @@ metrics_backend(void)
 #include <drover/tables/metrics_backend.def>
 	puts(".El");
 }
+
+static void
+metrics_model(void)
+{
+	puts(".Bl -tag -width Ds");
+#include <drover/tables/metrics_model.def>
+	puts(".El");
+}
 #undef METRIC
 
 /* Segment tables, their columns and their dictionaries. */
@@ -438,6 +446,7 @@ static const struct fragment fragments[] = {
 	{ "knobs", table_knobs },
 	{ "metrics-backend", metrics_backend },
 	{ "metrics-device", metrics_device },
+	{ "metrics-model", metrics_model },
 	{ "metrics-node", metrics_node },
 	{ "operations", table_operations },
 	{ "outcomes", table_outcomes },

@@ -21,14 +21,13 @@ add_library(drover-flight STATIC flight_check.c flight_codec.c flight_files.c
 target_link_libraries(drover-flight PUBLIC drover-schedule drover-static
 	PkgConfig::ZLIB m)
 
-# Metric history for graphs.  librrd is loaded on first use.
+# Metric history for graphs.
 add_library(drover-history STATIC history.c history_flight.c history_rrd.c)
-target_include_directories(drover-history SYSTEM PRIVATE ${RRD_INCLUDE_DIRS})
-target_link_libraries(drover-history PUBLIC drover-flight ${CMAKE_DL_LIBS})
+target_link_libraries(drover-history PUBLIC drover-flight)
 
 # The time series, for programs that supply their own series_rrd().
 add_library(drover-series-files STATIC series.c series_bin.c series_file.c
-	series_metrics.c series_since.c series_write.c)
+	series_metrics.c series_models.c series_since.c series_write.c)
 target_link_libraries(drover-series-files PUBLIC drover-flight)
 
 # The only library that links against librrd, and the time series that use it.

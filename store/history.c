@@ -4,6 +4,9 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+
+#define RECENT_S	7200	/* longer than any write batch is delayed */
 
 void
 history_free(struct history_curve *curve)
@@ -76,8 +79,8 @@ history_finish(struct history_curve *curve, const struct history_sum *sums)
 			    sums[i].weight;
 }
 
-static int
-init_curve(const struct history_query *query, struct history_curve *curve)
+int
+history_init(const struct history_query *query, struct history_curve *curve)
 {
 	int i;
 
@@ -98,22 +101,47 @@ init_curve(const struct history_query *query, struct history_curve *curve)
 	return 0;
 }
 
+bool
+history_needs_flush(const struct history_query *query)
+{
+	int64_t span_s = query->columns * query->column_s;
+
+	return query->start_s + span_s + RECENT_S > time(NULL) &&
+	    span_s > HISTORY_FLIGHT_S;
+}
+
+/* Return the seconds before the first known value of a curve. */
+static int64_t
+leading_gap_s(const struct history_curve *curve)
+{
+	int i = 0;
+
+	while (i < curve->count && isnan(curve->columns[i].mean))
+		i++;
+	return i * curve->column_s;
+}
+
 int
 history_read(const struct history_query *query, struct history_curve *curve)
 {
 	int64_t span_s = query->columns * query->column_s;
-	int error = init_curve(query, curve);
+	struct history_curve flight = { .count = 0 };
+	int error = history_init(query, curve);
 
-	if (error == 0 && span_s <= HISTORY_FLIGHT_S) {
-		error = history_read_flight(query, curve, true);
-		/* The range starts before the flight log does. */
-		if (error == -ENOENT)
-			error = history_read_rrd(query, curve);
-		if (error == -ENOENT)
-			error = history_read_flight(query, curve, false);
-	} else if (error == 0) {
-		error = history_read_rrd(query, curve);
+	if (error != 0 || (span_s <= HISTORY_FLIGHT_S &&
+	    history_read_flight(query, curve, true) == 0))
+		return error;
+	error = history_read_rrd(query, curve);
+	/* The flight log is finer, and has all metrics of all nodes. */
+	if ((span_s <= HISTORY_FLIGHT_S || leading_gap_s(curve) == span_s) &&
+	    history_init(query, &flight) == 0 &&
+	    history_read_flight(query, &flight, false) == 0 &&
+	    leading_gap_s(&flight) <= leading_gap_s(curve) + curve->step_s) {
+		history_free(curve);
+		*curve = flight;
+		return 0;
 	}
+	history_free(&flight);
 	if (error != 0)
 		history_free(curve);
 	return error;

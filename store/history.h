@@ -13,11 +13,13 @@
 #define HISTORY_COLUMNS_MAX	4096
 /* Longest range that is read from the flight log. */
 #define HISTORY_FLIGHT_S	1200
+#define HISTORY_FLUSH_MS	500
 
 struct history_query {
 	const char	*directory;	/* contains flight/ and rrd/ */
 	const char	*node;
-	const char	*object; /* "node", a device name, or "backend/NAME". */
+	/* "node", a device name, "backend/NAME" or "model/NAME". */
+	const char	*object;
 	const char	*metric;
 	int64_t		 start_s;	/* UNIX time of the first column */
 	int64_t		 column_s;
@@ -42,16 +44,21 @@ struct history_curve {
 
 /*
  * Fill in a curve, which the caller must free with history_free().  Returns 0,
- * -ENOENT if there is no data in the range, -EINVAL for an unknown metric or
- * invalid query, or -ELIBACC if librrd cannot be loaded.
+ * -ENOENT if there is no data in the range, or -EINVAL for an unknown metric or
+ * invalid query.
  */
 int	history_read(const struct history_query *query,
 	    struct history_curve *curve);
+/* Like history_read(), but leave all values unknown. */
+int	history_init(const struct history_query *query,
+	    struct history_curve *curve);
+/* Return true if the range may include rows that the recorder still holds. */
+bool	history_needs_flush(const struct history_query *query);
 void	history_free(struct history_curve *curve);
 
 /*
  * Read a curve from the flight log.  If "whole" is set, return -ENOENT unless
- * the log covers the first column.
+ * the log covers the first column.  At most the last hour of the range is read.
  */
 int	history_read_flight(const struct history_query *query,
 	    struct history_curve *curve, bool whole);

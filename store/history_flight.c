@@ -7,9 +7,15 @@
 
 #include <drover/enums.h>
 
+#include "lib/clock.h"
 #include "lib/util.h"
 #include "store/flight_reader.h"
 #include "store/history.h"
+#include "store/series_traffic.h"
+
+#define SCAN_S		3600
+/* A counter has no rate across a longer interval without samples. */
+#define GAP_NS		(5 * NS_PER_S)
 
 /* The location of a metric in the rows of an image. */
 struct metric_place {
@@ -75,6 +81,23 @@ locate_metric(const struct history_query *query,
 		place->table = -1;
 }
 
+static double
+read_traffic(const struct history_query *query,
+    const struct flight_image *image, bool *there)
+{
+	const char *model = series_traffic_model(query->object);
+	double values[TRAFFIC_METRICS];
+	size_t i;
+
+	series_traffic_read(image, model, values);
+	for (i = 0; i < TRAFFIC_METRICS; i++)
+		if (strcmp(series_traffic_names[i], query->metric) == 0) {
+			*there |= !isnan(values[TRAFFIC_requests]);
+			return values[i];
+		}
+	return NAN;
+}
+
 /* Return the metric's value.  Set *there if the object exists at all. */
 static double
 read_metric(const struct history_query *query, const struct flight_image *image,
@@ -86,6 +109,8 @@ read_metric(const struct history_query *query, const struct flight_image *image,
 	double value = NAN;
 	uint32_t slot;
 
+	if (series_traffic_model(query->object) != NULL)
+		return read_traffic(query, image, there);
 	if (place->table < 0)
 		return NAN;
 	table = &image->tables[place->table];
@@ -113,7 +138,7 @@ rate_of(struct counting *counting, double value, int64_t wall_ns)
 	if (isnan(value))
 		return NAN;
 	if (counting->last_ns != 0 && wall_ns > counting->last_ns &&
-	    value >= counting->last)
+	    wall_ns - counting->last_ns < GAP_NS && value >= counting->last)
 		rate = (value - counting->last) * (double)NS_PER_S /
 		    (double)(wall_ns - counting->last_ns);
 	counting->last = value;
@@ -134,6 +159,7 @@ history_read_flight(const struct history_query *query,
 	struct flight_reader *reader;
 	char path[PATH_MAX];
 	int64_t wall_s, last_s = 0;
+	int64_t from_s = clock_ns(CLOCK_REALTIME) / NS_PER_S;
 	bool there = false;
 	double value;
 	int error;
@@ -146,7 +172,10 @@ history_read_flight(const struct history_query *query,
 		free(sums);
 		return error;
 	}
-	error = flight_reader_seek(reader, query->start_s * NS_PER_S);
+	from_s = (from_s < end_s && from_s > query->start_s ? from_s : end_s) -
+	    SCAN_S;
+	error = flight_reader_seek(reader, NS_PER_S *
+	    (from_s > query->start_s ? from_s : query->start_s));
 	if (error == -ENOENT && !whole)
 		error = flight_reader_next(reader) == 1 ? 0 : -ENOENT;
 	while (error == 0 || error == 1) {
@@ -163,9 +192,11 @@ history_read_flight(const struct history_query *query,
 			    image->moment.wall_ns);
 		else if (place.counter)
 			value = NAN;
-		last_s = wall_s;
-		history_add(curve, sums, wall_s, wall_s + 1,
+		/* A second that a late sample skipped is not a gap. */
+		history_add(curve, sums, wall_s - (wall_s == last_s + 2),
+		    wall_s + 1,
 		    &(struct history_column){ value, value, value });
+		last_s = wall_s;
 		error = flight_reader_next(reader);
 		if (error == 0)
 			break;

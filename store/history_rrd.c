@@ -1,169 +1,136 @@
 /*
- * Read metric history from the RRD files.  librrd has many large dependencies,
- * so it is loaded on first use rather than at program start.
+ * Read metric history from the RRD files.  This does not use librrd, whose
+ * dependencies would take more memory than the core itself.
  */
-#include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <rrd.h>
-
+#include "lib/util.h"
 #include "store/history.h"
+#include "store/series_header.h"
 #include "store/series_path.h"
 
-#define LIBRARY	"librrd.so.8"
-
-typedef int	fetch_call(const char *, const char *, time_t *, time_t *,
-		    unsigned long *, unsigned long *, char ***,
-		    rrd_value_t **);
-
-static struct {
-	void		*handle;
-	fetch_call	*fetch;
-	void		(*clear_error)(void);
-} librrd;
-
-static int
-load_librrd(void)
-{
-	if (librrd.handle != NULL)
-		return 0;
-	librrd.handle = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
-	if (librrd.handle == NULL)
-		return -ELIBACC;
-	*(void **)&librrd.fetch = dlsym(librrd.handle, "rrd_fetch_r");
-	*(void **)&librrd.clear_error = dlsym(librrd.handle,
-	    "rrd_clear_error");
-	return librrd.fetch != NULL && librrd.clear_error != NULL ? 0 :
-	    -ELIBACC;
-}
-
-/* The rows of one data source for one consolidation function. */
-struct rrd_rows {
-	double		*values;
-	size_t		 count;
-	time_t		 start;		/* start of the first row */
-	unsigned long	 step;
+struct rrd_source {
+	struct series_header	header;
+	int			file;
+	size_t			index;		/* of the data source */
+	int64_t			step_s;		/* of the chosen archives */
 };
 
-static int
-extract_source(struct rrd_rows *rows, const char *metric, char **names,
-    unsigned long sources, const rrd_value_t *data, time_t end)
+/*
+ * Among the archives that reach back far enough, choose the coarsest that still
+ * fills every column.  Returns its step, or 0 if there is no archive.
+ */
+static int64_t
+choose_step(const struct series_header *header,
+    const struct history_query *query)
 {
-	unsigned long at, i;
-
-	for (at = 0; at < sources; at++)
-		if (strcmp(names[at], metric) == 0)
-			break;
-	if (at == sources)
-		return -EINVAL;
-	rows->count = (size_t)(end - rows->start) / rows->step;
-	rows->values = calloc(rows->count + 1, sizeof(double));
-	if (rows->values == NULL)
-		return -ENOMEM;
-	for (i = 0; i < rows->count; i++)
-		rows->values[i] = data[i * sources + at];
-	return 0;
-}
-
-static int
-fetch_rows(const char *path, const char *consolidation,
-    const struct history_query *query, struct rrd_rows *rows)
-{
-	time_t end = (time_t)(query->start_s +
-	    query->columns * query->column_s);
-	unsigned long sources, i;
-	rrd_value_t *data;
-	char **names;
-	int error;
-
-	rows->start = (time_t)query->start_s;
-	rows->step = (unsigned long)query->column_s;
-	if (librrd.fetch(path, consolidation, &rows->start, &end,
-	    &rows->step, &sources, &names, &data) != 0) {
-		librrd.clear_error();
-		return -EIO;
-	}
-	error = extract_source(rows, query->metric, names, sources, data, end);
-	for (i = 0; i < sources; i++)
-		free(names[i]);
-	free(names);
-	free(data);
-	return error;
-}
-
-/* Return the value of the row that covers the given time, or NaN. */
-static double
-row_at(const struct rrd_rows *rows, time_t end)
-{
-	time_t offset = end - rows->start;
-
-	if (rows->values == NULL || offset <= 0 ||
-	    (size_t)(offset - 1) / rows->step >= rows->count)
-		return NAN;
-	return rows->values[(size_t)(offset - 1) / rows->step];
-}
-
-static void
-add_rows(struct history_curve *curve, struct history_sum *sums,
-    const struct rrd_rows *mean, const struct rrd_rows *lows,
-    const struct rrd_rows *highs)
-{
-	struct history_column what;
-	time_t end;
+	static const int64_t steps[] = { 10, 60, 600, 3600 };
+	struct series_archive archive;
+	bool reaches = false;
+	int64_t step_s = 0;
 	size_t i;
 
-	for (i = 0; i < mean->count; i++) {
-		end = mean->start + (time_t)((i + 1) * mean->step);
-		what.mean = mean->values[i];
-		what.least = lows->step == mean->step ? row_at(lows, end) :
-		    NAN;
-		what.most = highs->step == mean->step ?
-		    row_at(highs, end) : NAN;
-		history_add(curve, sums, end - (time_t)mean->step, end,
-		    &what);
+	for (i = 0; i < ARRAY_SIZE(steps); i++) {
+		if ((reaches && steps[i] > query->column_s) ||
+		    series_header_archive(header, "AVERAGE",
+		    (uint64_t)steps[i], &archive) != 0)
+			continue;
+		step_s = steps[i];
+		reaches = header->last - (int64_t)archive.rows * step_s <=
+		    query->start_s;
 	}
+	return step_s;
+}
+
+/* Return the value that many rows before the newest one, or NaN. */
+static double
+read_value(const struct rrd_source *source, const char *consolidation,
+    size_t age)
+{
+	struct series_archive archive;
+	double value;
+	size_t row;
+
+	if (series_header_archive(&source->header, consolidation,
+	    (uint64_t)source->step_s, &archive) != 0 || age >= archive.rows)
+		return NAN;
+	row = (archive.newest + archive.rows - age) % archive.rows;
+	return pread(source->file, &value, sizeof(value),
+	    (off_t)(archive.offset + (row * source->header.source_count +
+	    source->index) * sizeof(value))) == sizeof(value) ? value : NAN;
+}
+
+static int
+read_source(struct rrd_source *source, const struct history_query *query,
+    struct history_curve *curve)
+{
+	int64_t step_s = source->step_s = choose_step(&source->header, query);
+	int64_t end_s = query->start_s + query->columns * query->column_s;
+	struct series_archive archive;
+	struct history_sum *sums;
+	int64_t to_s;
+	size_t age;
+
+	if (series_header_archive(&source->header, "AVERAGE", (uint64_t)step_s,
+	    &archive) != 0 || step_s == 0)
+		return -EUCLEAN;
+	sums = calloc((size_t)query->columns, sizeof(*sums));
+	if (sums == NULL)
+		return -ENOMEM;
+	to_s = source->header.last / step_s * step_s;
+	for (age = 0; age < archive.rows && to_s > query->start_s;
+	    age++, to_s -= step_s)
+		if (to_s - step_s < end_s)
+			history_add(curve, sums, to_s - step_s, to_s,
+			    &(struct history_column){
+			    read_value(source, "MIN", age),
+			    read_value(source, "AVERAGE", age),
+			    read_value(source, "MAX", age) });
+	history_finish(curve, sums);
+	free(sums);
+	curve->step_s = step_s;
+	curve->flight = false;
+	return 0;
 }
 
 int
 history_read_rrd(const struct history_query *query,
     struct history_curve *curve)
 {
-	struct rrd_rows mean = { 0 }, lows = { 0 }, highs = { 0 };
+	char names[SERIES_SOURCES_MAX][SERIES_NAME_BYTES];
 	char directory[PATH_MAX], path[PATH_MAX];
-	struct history_sum *sums = NULL;
-	int error = load_librrd();
+	struct rrd_source source = { .index = 0 };
+	size_t count = 0;
+	int error;
 
-	if (error != 0)
-		return error;
 	snprintf(directory, sizeof(directory), "%.3800s/rrd",
 	    query->directory);
 	error = series_path(directory, query->node, query->object, path,
 	    sizeof(path));
-	if (error == 0 && access(path, R_OK) != 0)
-		error = errno == ENOENT ? -ENOENT : -errno;
-	if (error == 0)
-		error = fetch_rows(path, "AVERAGE", query, &mean);
-	if (error == 0)
-		(void)fetch_rows(path, "MIN", query, &lows);
-	if (error == 0)
-		(void)fetch_rows(path, "MAX", query, &highs);
-	if (error == 0 && (sums = calloc((size_t)query->columns,
-	    sizeof(*sums))) == NULL)
-		error = -ENOMEM;
-	if (error == 0) {
-		add_rows(curve, sums, &mean, &lows, &highs);
-		history_finish(curve, sums);
-		curve->step_s = (int64_t)mean.step;
-		curve->flight = false;
+	if (error != 0 ||
+	    (error = series_header_read(path, &source.header)) != 0)
+		return error;
+	if (source.header.source_count <= SERIES_SOURCES_MAX) {
+		count = source.header.source_count;
+		series_header_names(&source.header, names);
 	}
-	free(sums);
-	free(mean.values);
-	free(lows.values);
-	free(highs.values);
+	while (source.index < count &&
+	    strcmp(names[source.index], query->metric) != 0)
+		source.index++;
+	if (source.index == count) {
+		error = -EINVAL;
+	} else if ((source.file = open(path, O_RDONLY | O_CLOEXEC)) == -1) {
+		error = -errno;
+	} else {
+		error = read_source(&source, query, curve);
+		close(source.file);
+	}
+	series_header_free(&source.header);
 	return error;
 }

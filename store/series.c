@@ -115,6 +115,7 @@ free_all_series(struct series_set *set)
 	free(set->series);
 	set->series = NULL;
 	set->count = set->next = 0;
+	memset(set->models, 0, sizeof(set->models));
 	free_metrics(set);
 }
 
@@ -137,7 +138,7 @@ static int
 adopt_schema(struct series_set *set, const struct flight_image *image)
 {
 	static const char *const names[OF_TABLES] = { "node", "device",
-		"backend" };
+		"backend", "queue" };
 	int error = 0;
 	size_t i;
 
@@ -257,8 +258,8 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 	return series;
 }
 
-static struct series *
-find_series(struct series_set *set, const char *key, enum series_kind kind,
+struct series *
+series_find(struct series_set *set, const char *key, enum series_kind kind,
     const struct series_metrics *metrics)
 {
 	size_t i, at;
@@ -300,8 +301,8 @@ buffer_row(struct series *series, int64_t ended, const double *values,
 	series->waiting_count++;
 }
 
-static void
-add_row_samples(struct series_set *set, struct series *series,
+void
+series_add_row(struct series_set *set, struct series *series,
     const struct series_metrics *metrics, const unsigned char *row,
     int64_t wall_ns)
 {
@@ -348,9 +349,9 @@ add_object_samples(struct series_set *set, const struct flight_image *image,
 			continue;
 		snprintf(key, sizeof(key), "%.63s/%s%.60s", node, prefix,
 		    (const char *)row + metrics->name_offset);
-		series = find_series(set, key, SERIES_DEVICE, metrics);
+		series = series_find(set, key, SERIES_DEVICE, metrics);
 		if (series != NULL)
-			add_row_samples(set, series, metrics, row, wall_ns);
+			series_add_row(set, series, metrics, row, wall_ns);
 	}
 }
 
@@ -373,7 +374,7 @@ add_node_samples(struct series_set *set, const struct flight_image *image,
 	if (!own && !set->options.devices)
 		return;
 	snprintf(key, sizeof(key), "%s/node", node);
-	series = find_series(set, key, own ? SERIES_NODE : SERIES_OTHER,
+	series = series_find(set, key, own ? SERIES_NODE : SERIES_OTHER,
 	    metrics);
 	/*
 	 * Skip a sample that was published again without being measured again.
@@ -381,13 +382,14 @@ add_node_samples(struct series_set *set, const struct flight_image *image,
 	if (series == NULL || wall_ns == 0 || wall_ns == series->sampled_ns)
 		return;
 	series->sampled_ns = wall_ns;
-	add_row_samples(set, series, metrics, row, wall_ns);
+	series_add_row(set, series, metrics, row, wall_ns);
 	if (!own)
 		return;
 	if (!set->options.devices)
 		return;
 	add_object_samples(set, image, OF_DEVICE, "", node, wall_ns);
 	add_object_samples(set, image, OF_BACKEND, "backend/", node, wall_ns);
+	series_models_add(set, image, wall_ns);
 }
 
 static void

@@ -4,6 +4,7 @@
  *
  *	DIRECTORY/NODE/node.rrd
  *	DIRECTORY/NODE/disk-sda.rrd, backend-ollama.rrd ...
+ *	DIRECTORY/@cluster/model-NAME-HASH.rrd, for the traffic of each model
  *
  * The input is the images that are written to or read from the flight log.
  * Rows are written in batches, which are staggered so that the files are not

@@ -69,6 +69,11 @@ series_metrics_list(struct series_metrics *metrics,
 	if (metrics->columns == NULL || metrics->counters == NULL ||
 	    metrics->keys == NULL)
 		return -ENOMEM;
+	if (strcmp(name, "queue") == 0) {
+		if (table->column_count >= TRAFFIC_METRICS)
+			series_models_list(metrics);
+		return 0;
+	}
 	for (i = 0; i < table->column_count; i++) {
 		if (table->columns[i].type != DROVER_TYPE_F64 ||
 		    metrics->count == SERIES_SOURCES_MAX / 2)
@@ -98,6 +103,8 @@ series_metrics_of(const struct series_set *set, const struct series *series)
 
 	if (series->kind != SERIES_DEVICE)
 		return &set->metrics[OF_NODE];
+	if (series_traffic_model(object) != NULL)
+		return &set->metrics[OF_MODEL];
 	return strncmp(object, "backend/", 8) == 0 ?
 	    &set->metrics[OF_BACKEND] : &set->metrics[OF_DEVICE];
 }

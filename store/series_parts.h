@@ -10,9 +10,12 @@
 #include "store/series.h"
 #include "store/series_bin.h"
 #include "store/series_file.h"
+#include "store/series_traffic.h"
 
 #define SERIES_FUTURE_S	120
 #define SERIES_KEY_BYTES	136
+/* Limit on the number of model series and files, including the total. */
+#define SERIES_MODELS_MAX	64
 
 /* A series: the metrics of one object, and their RRD file. */
 struct series {
@@ -48,7 +51,12 @@ struct series_metrics {
 	uint32_t		 sampled_offset; /* UINT32_MAX if absent */
 };
 
-enum { OF_NODE, OF_DEVICE, OF_BACKEND, OF_TABLES };
+enum { OF_NODE, OF_DEVICE, OF_BACKEND, OF_MODEL, OF_TABLES };
+
+struct series_model {
+	struct series	*series;	/* NULL if the slot is free */
+	int64_t		 used_ns;	/* when the model last had requests */
+};
 
 struct series_set {
 	struct series_options	 options;
@@ -58,6 +66,7 @@ struct series_set {
 	uint64_t		 schema_hash;
 	bool			 ready;
 	struct series_metrics		 metrics[OF_TABLES];
+	struct series_model	 models[SERIES_MODELS_MAX];
 	struct series		**series;
 	size_t			 count;
 	size_t			 next;	/* where the next lookup starts */
@@ -86,6 +95,20 @@ const struct series_metrics *series_metrics_of(const struct series_set *set,
 /* Map each metric to its data source in the series' file, if any. */
 void	series_metrics_place(struct series *series,
 	    const struct series_metrics *metrics);
+
+/* Find or create a series.  Returns NULL if out of memory. */
+struct series *series_find(struct series_set *set, const char *key,
+	    enum series_kind kind, const struct series_metrics *metrics);
+void	series_add_row(struct series_set *set, struct series *series,
+	    const struct series_metrics *metrics, const unsigned char *row,
+	    int64_t wall_ns);
+
+/* Replace the metrics of the queue table with those of a model. */
+void	series_models_list(struct series_metrics *metrics);
+void	series_models_add(struct series_set *set,
+	    const struct flight_image *image, int64_t wall_ns);
+/* If no more model files are allowed, delete the least recently written. */
+void	series_models_prune(const char *directory);
 
 /* Write all buffered rows of a series. */
 int	series_write(struct series_set *set, struct series *series);

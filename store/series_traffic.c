@@ -111,24 +111,22 @@ series_traffic_sum(const struct flight_table *queues,
 	free(spreads);
 }
 
+/* Columns never move, so a row of any version will do if it is long enough. */
 const struct flight_table *
-series_traffic_table(const struct flight_image *image, const char *name,
-    size_t bytes)
+series_traffic_queues(const struct flight_image *image)
 {
-	int number = flight_table_find(image, name);
+	int number = flight_table_find(image, "queue");
 
-	return number < 0 || image->tables[number].row_bytes < bytes ? NULL :
-	    &image->tables[number];
+	return number < 0 || image->tables[number].row_bytes <= offsetof(
+	    struct drover_queue_row, ttft_max) ? NULL : &image->tables[number];
 }
 
-/* Columns never move, so a row of any version will do if it is long enough. */
 void
 series_traffic_read(const struct flight_image *image, const char *model,
     double values[TRAFFIC_METRICS])
 {
-	series_traffic_sum(series_traffic_table(image, "queue",
-	    offsetof(struct drover_queue_row, ttft_max) + sizeof(double)),
-	    series_traffic_table(image, "worker",
-	    offsetof(struct drover_worker_row, in_flight) + sizeof(double)),
-	    model, values);
+	int workers = flight_table_find(image, "worker");
+
+	series_traffic_sum(series_traffic_queues(image), workers < 0 ? NULL :
+	    &image->tables[workers], model, values);
 }

@@ -30,9 +30,9 @@ const char *series_traffic_model(const char *object);
 void	series_traffic_sum(const struct flight_table *queues,
 	    const struct flight_table *workers, const char *model,
 	    double values[TRAFFIC_METRICS]);
-/* Return the table, or NULL if it is absent or its rows are too short. */
-const struct flight_table *series_traffic_table(
-	    const struct flight_image *image, const char *name, size_t bytes);
+/* Return the queue table, or NULL if it lacks the traffic columns. */
+const struct flight_table *series_traffic_queues(
+	    const struct flight_image *image);
 /* Like series_traffic_sum(), for the tables of an image. */
 void	series_traffic_read(const struct flight_image *image, const char *model,
 	    double values[TRAFFIC_METRICS]);

@@ -28,6 +28,8 @@ create_file(struct series_set *set, struct series *series,
 	    (int)(strrchr(path, '/') - path), path);
 	if (mkdir(parent, 0750) != 0 && errno != EEXIST)
 		return -errno;
+	if (metrics == &set->metrics[OF_MODEL])
+		series_models_prune(parent);
 	for (i = 0; i < metrics->count; i++)
 		if (series->seen[i])
 			names[count++] = metrics->columns[i].name;

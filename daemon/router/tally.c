@@ -136,7 +136,8 @@ tally_fill(struct tally *tally, struct drover_queue_row *row)
 	size_t first = (tally->step + 1) % (TALLY_STEPS + 1);
 	int64_t now_ms = tally->past_ms[tally->step];
 	int64_t paced_ms = now_ms * TTFT_PACE;
-	double seconds = fmax((double)(now_ms - tally->past_ms[first]) / 1e3, 1);
+	double seconds = fmax(1e-3 * (double)(now_ms - tally->past_ms[first]),
+	    1);
 	struct tally_model *model = find_model(tally, row->model);
 	const struct tally_counts *now, *then;
 

@@ -23,3 +23,5 @@ target_compile_definitions(test-store-series_lost PRIVATE
 	DROVER_BIN="$<TARGET_FILE_DIR:drover-rrd>")
 target_link_options(test-store-series_lost PRIVATE -Wl,--wrap=send)
 add_dependencies(test-store-series_lost drover-rrd)
+drover_unit_test(store-series_models SOURCES series_models.c LIBS store-moments
+	drover-history drover-series)

@@ -1,0 +1,89 @@
+/* Check which requests a router counts for a model, and at what rates. */
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "router/tally.h"
+#include "tests/unit/suite.h"
+
+static struct tally tally;
+static int64_t now_ms;
+
+static void
+reset(void)
+{
+	free(tally.models);
+	memset(&tally, 0, sizeof(tally));
+	now_ms = 1000000;
+}
+
+static struct drover_queue_row
+step(void)
+{
+	struct drover_queue_row row = { .model = "m:latest" };
+
+	tally_step(&tally, now_ms += 1000);
+	tally_fill(&tally, &row);
+	return row;
+}
+
+static void
+errors_exclude_client_mistakes(void)
+{
+	static const struct drover_request_row requests[] = {
+		{ .model = "m", .status = 200, .ttft = 240, .tokens = 7 },
+		{ .model = "m", .status = 503 },
+		{ .model = "m", .status = 200, .ttft = 240,
+		    .state = DROVER_REQUEST_STATE_FAILED },
+		{ .model = "m", .status = 400 },
+		{ .model = "m", .status = 501 },
+		{ .model = "m", .status = 503, .passed_by = "n2" },
+		{ .model = "typo", .status = 404 },
+	};
+	struct drover_queue_row row;
+	size_t i, second;
+
+	reset();
+	for (second = 0; second < 20; second++) {
+		for (i = 0; i < sizeof(requests) / sizeof(requests[0]); i++)
+			tally_ended(&tally, &requests[i], now_ms);
+		row = step();
+	}
+	CU_ASSERT_EQUAL(tally.count, 1);
+	CU_ASSERT_EQUAL(row.request_rate, 5);
+	CU_ASSERT_EQUAL(row.error_rate, 2);
+	CU_ASSERT_EQUAL(row.token_rate, 7);
+	CU_ASSERT_EQUAL(row.errors, 40);
+	CU_ASSERT_DOUBLE_EQUAL(row.ttft_p95, 240, 15);
+	for (second = 0; second < 31; second++)
+		row = step();
+	CU_ASSERT_EQUAL(row.request_rate, 0);
+	CU_ASSERT(isnan(row.ttft_p50));
+}
+
+static void
+long_response_counts_steadily(void)
+{
+	struct drover_request_row request = { .model = "m", .status = 200,
+		.started = 1 };
+	int second;
+
+	reset();
+	for (second = 1; second <= 60; second++) {
+		request.tokens = 50 * second;
+		request.duration = 1000 * second;
+		/* The last running row is seen after the request has ended. */
+		if (second == 60)
+			tally_ended(&tally, &request, now_ms);
+		tally_running(&tally, &request, now_ms);
+		CU_ASSERT_EQUAL(step().token_rate, 50);
+	}
+}
+
+static const struct suite_test tests[] = {
+	{ "errors exclude the mistakes of clients",
+	    errors_exclude_client_mistakes },
+	{ "a long response counts steadily", long_response_counts_steadily },
+};
+
+SUITE_MAIN("router-tally", tests)

@@ -1,0 +1,129 @@
+/* Check the cluster-wide series of models. */
+#include <glob.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <utime.h>
+
+#include <drover/rows.h>
+
+#include "lib/util.h"
+#include "store/history.h"
+#include "store/series.h"
+#include "store/series_traffic.h"
+#include "tests/unit/scratch.h"
+#include "tests/unit/store/moments.h"
+#include "tests/unit/suite.h"
+
+#define FIRST_S	(MOMENTS_START_NS / NS_PER_S)
+
+static struct drover_worker_row worker = { .header.generation = 1 };
+static struct drover_queue_row queues[] = {
+	{ .header.generation = 1, .model = "../a:b", .request_rate = 9,
+	    .ttft_samples = 90, .ttft_min = 90, .ttft_p50 = 100,
+	    .ttft_p75 = 105, .ttft_p95 = 110, .ttft_max = 120 },
+	{ .header.generation = 1, .model = "../A:b", .request_rate = 1,
+	    .ttft_samples = 10, .ttft_min = 4000, .ttft_p50 = 5000,
+	    .ttft_p75 = 5500, .ttft_p95 = 6000, .ttft_max = 7000 },
+	{ .header.generation = 1, .model = "../a/b", .request_rate = 5 },
+	{ .header.generation = 1, .model = "dead", .request_rate = NAN },
+};
+#define TABLE_OF(array, count)	(struct flight_table){ .used = (count),	\
+	.rows = (unsigned char *)(array), .row_bytes = sizeof(*(array)) }
+
+static void
+routers_are_combined(void)
+{
+	struct flight_table rows = TABLE_OF(queues, ARRAY_SIZE(queues));
+	struct flight_table workers = TABLE_OF(&worker, 1);
+	double values[TRAFFIC_METRICS];
+
+	series_traffic_sum(&rows, &workers, TRAFFIC_TOTAL, values);
+	CU_ASSERT_EQUAL(values[TRAFFIC_requests], 15);
+	series_traffic_sum(&rows, &workers, "../a:b", values);
+	CU_ASSERT_EQUAL(values[TRAFFIC_requests], 10);
+	CU_ASSERT_DOUBLE_EQUAL(values[TRAFFIC_ttft_p50], 101, 1);
+	CU_ASSERT_DOUBLE_EQUAL(values[TRAFFIC_ttft_p95], 5000, 1);
+	series_traffic_sum(&rows, &workers, "dead", values);
+	CU_ASSERT(isnan(values[TRAFFIC_ttft_p50]));
+	series_traffic_sum(&rows, NULL, TRAFFIC_TOTAL, values);
+	CU_ASSERT(isnan(values[TRAFFIC_requests]));
+}
+
+static void
+set_rows(struct flight_table *table, const void *rows, uint32_t count)
+{
+	CU_ASSERT_EQUAL_FATAL(flight_table_reserve(table, count), 0);
+	memcpy(table->rows, rows, (size_t)count * table->row_bytes);
+	table->used = count;
+}
+
+static double
+read_requests(const char *directory, const char *object, int64_t from_s)
+{
+	const struct history_query query = { directory, "n00", object,
+		"requests", FIRST_S + from_s, 60, 1 };
+	struct history_curve curve;
+	double mean;
+
+	CU_ASSERT_EQUAL_FATAL(history_read(&query, &curve), 0);
+	mean = curve.columns[0].mean;
+	history_free(&curve);
+	return mean;
+}
+
+static void
+files_are_separate_and_bounded(void)
+{
+	char directory[SCRATCH_BYTES], rrd[SCRATCH_BYTES + 8], path[PATH_MAX];
+	struct series_options options = { .directory = rrd, .node = "n00",
+		.devices = true };
+	struct series_set *set;
+	struct moments moments;
+	glob_t files;
+	int i;
+
+	scratch_make(directory, "models");
+	snprintf(rrd, sizeof(rrd), "%s/rrd", directory);
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &options), 0);
+	snprintf(path, sizeof(path), "%s/" TRAFFIC_NODE, rrd);
+	CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
+	for (i = 0; i < 64; i++) {
+		snprintf(path, sizeof(path), "%s/" TRAFFIC_NODE "/model-%d.rrd",
+		    rrd, i);
+		CU_ASSERT_EQUAL(mknod(path, S_IFREG | 0600, 0), 0);
+		CU_ASSERT_EQUAL(utime(path, &(struct utimbuf){ i, i }), 0);
+	}
+	moments_begin(&moments, 9, 1, NS_PER_S);
+	moments.mild = true;
+	while (moments.step < 400) {
+		free(moments_next(&moments));
+		set_rows(&moments.now.tables[DROVER_TABLE_QUEUE], queues,
+		    ARRAY_SIZE(queues));
+		/* The router dies after three minutes. */
+		set_rows(&moments.now.tables[DROVER_TABLE_WORKER], &worker,
+		    moments.step <= 180);
+		series_add_image(set, &moments.now);
+	}
+	CU_ASSERT_EQUAL(series_flush(set, NULL), 0);
+	series_close(set);
+	moments_end(&moments);
+	CU_ASSERT_EQUAL(read_requests(directory, "model/../a:b", 60), 10);
+	CU_ASSERT_EQUAL(read_requests(directory, "model/../a/b:latest", 60), 5);
+	CU_ASSERT_EQUAL(read_requests(directory, "model/*", 60), 15);
+	CU_ASSERT(isnan(read_requests(directory, "model/*", 240)));
+	snprintf(path, sizeof(path), "%s/" TRAFFIC_NODE "/*", rrd);
+	CU_ASSERT_EQUAL_FATAL(glob(path, 0, NULL, &files), 0);
+	CU_ASSERT_EQUAL(files.gl_pathc, 64);
+	globfree(&files);
+	scratch_remove(directory);
+}
+
+static const struct suite_test tests[] = {
+	{ "the routers are combined", routers_are_combined },
+	{ "files are separate and bounded", files_are_separate_and_bounded },
+};
+
+SUITE_MAIN("series_models", tests)
