@@ -6,19 +6,19 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "data/foreseen.h"
 #include "lib/clock.h"
 #include "lib/util.h"
 #include "options.h"
 #include "page.h"
 #include "picture.h"
 #include "place.h"
-#include "recorder/client.h"
 #include "values.h"
 
 #define VALUES		600	/* values per curve, unless --step is given */
-#define PICTURE_COLUMNS	400	/* data points used to forecast in an image */
-#define FLUSH_MS	2000
+#define PICTURE_COLUMNS	400	/* values per curve in an image */
 
 static int
 add_curves(struct graph *graph, const struct graph_options *options,
@@ -54,7 +54,7 @@ count_columns(const struct graph_options *options, int64_t span_s)
 
 /* Report each curve that failed to load. Fail only if all of them did. */
 static int
-check_loaded(const struct graph *graph)
+check_loaded(const struct graph_options *options, const struct graph *graph)
 {
 	char spec[GRAPH_SPEC_BYTES];
 	int i, good = 0;
@@ -71,6 +71,10 @@ check_loaded(const struct graph *graph)
 		    -EINVAL ? "this metric is not recorded for this object" :
 		    strerror(-graph->curves[i].error));
 	}
+	/* A text graph includes the warning. */
+	if ((good == 0 || options->output != OUTPUT_TERMINAL) &&
+	    graph_warning(graph, spec))
+		fprintf(stderr, "drovergraph: %s\n", spec);
 	return good > 0 ? 0 : GRAPH_EXIT_NONE;
 }
 
@@ -84,6 +88,37 @@ print_values(const struct graph_options *options, const struct graph *graph)
 	return 0;
 }
 
+static void
+load_span(const struct graph_options *options, const struct graph_place *place,
+    struct graph *graph, int64_t start_s, int64_t end_s)
+{
+	graph_span(graph, options->output == OUTPUT_TERMINAL ?
+	    page_columns(options, graph) : count_columns(options,
+	    end_s - start_s), start_s, end_s,
+	    clock_ns(CLOCK_REALTIME) / NS_PER_S);
+	place_load(place, graph);
+}
+
+/* Start at the first sample, and end after a predicted limit is reached. */
+static void
+fit_span(const struct graph_options *options, const struct graph_place *place,
+    struct graph *graph, int64_t start_s, int64_t end_s)
+{
+	int64_t until_s = foreseen_until(&place->model, graph);
+	/* A text graph fills its width if each column is whole seconds. */
+	int64_t unit_s = options->output == OUTPUT_TERMINAL ?
+	    MAX(page_columns(options, graph), 1) : 60;
+	int64_t known_s = (graph_history_s(graph) / unit_s + 1) * unit_s;
+
+	if (known_s < end_s - start_s)
+		start_s = end_s - known_s;
+	else if (until_s == 0)
+		return;
+	graph->until_s = until_s;
+	load_span(options, place, graph, start_s, until_s == 0 ? end_s :
+	    until_s + (until_s - start_s) / 8);
+}
+
 static int
 output_graph(const struct graph_options *options,
     const struct graph_place *place,
@@ -93,24 +128,17 @@ output_graph(const struct graph_options *options,
 	int status = add_curves(&graph, options, place);
 
 	if (status == 0) {
-		graph_span(&graph, options->output == OUTPUT_TERMINAL ?
-		    page_columns(options, &graph) : count_columns(options,
-		    end_s - start_s), start_s, end_s,
-		    clock_ns(CLOCK_REALTIME) / NS_PER_S);
-		/*
-		 * librrd reads the RRD files directly, so flush recent samples
-		 * to them first.
-		 */
-		if (options->output == OUTPUT_PICTURE)
-			(void)recorder_flush(place->directory, FLUSH_MS);
-		graph_load(&graph, place->directory);
-		status = check_loaded(&graph);
+		load_span(options, place, &graph, start_s, end_s);
+		if (options->start == NULL && options->end == NULL &&
+		    (options->output == OUTPUT_TERMINAL ||
+		    options->output == OUTPUT_PICTURE))
+			fit_span(options, place, &graph, start_s, end_s);
+		status = check_loaded(options, &graph);
 	}
 	if (status == 0 && options->output == OUTPUT_TERMINAL)
 		status = page_graph(options, place, &graph);
 	else if (status == 0 && options->output == OUTPUT_PICTURE)
-		status = picture_make(options, place, &graph, start_s,
-		    end_s);
+		status = picture_make(options, place, &graph);
 	else if (status == 0)
 		status = print_values(options, &graph);
 	graph_release(&graph);

@@ -163,7 +163,7 @@ report_graph(const struct graph_options *options,
 		    sizeof(complaint));
 	graph_span(&graph, page_columns(options, &graph), start_s, end_s,
 	    clock_ns(CLOCK_REALTIME) / NS_PER_S);
-	graph_load(&graph, place->directory);
+	place_load(place, &graph);
 	if (has_data(&graph.curves[0]) || (graph.count > 1 &&
 	    has_data(&graph.curves[1]))) {
 		puts("");

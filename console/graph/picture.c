@@ -12,8 +12,7 @@
 
 #include <rrd.h>
 
-#include "data/forecast.h"
-#include "store/series_path.h"
+#include "data/foreseen.h"
 
 #define ARGUMENTS_MAX	512
 #define WIDTH		800
@@ -75,45 +74,41 @@ escape_field(char *to, size_t size, const char *from)
 	to[used] = '\0';
 }
 
-static void
-add_sources(struct rrd_arguments *arguments, const struct graph_place *place,
-    const struct graph_curve *curve, int number)
+/* librrd exports this function, but not every rrd.h declares it. */
+int	rrd_fetch_cb_register(int (*)(const char *, int, time_t *, time_t *,
+	    unsigned long *, unsigned long *, char ***, rrd_value_t **));
+
+/* The picture being drawn. librrd passes no context to its callback. */
+static const struct graph *drawn;
+static struct scale scales[GRAPH_CURVES];
+
+/* Hand librrd the loaded curve N as the file "cb//N". librrd frees it. */
+static int
+supply_curve(const char *file, int function, time_t *start, time_t *end,
+    unsigned long *step, unsigned long *count, char ***names,
+    rrd_value_t **values)
 {
-	static const char *const kinds[3] = { "AVERAGE", "MIN", "MAX" };
-	char directory[PATH_MAX + 8], path[PATH_MAX], escaped[PATH_MAX];
-	int i;
+	const struct history_curve *data = &drawn->curves[file[4] - '0'].data;
+	size_t rows = (size_t)drawn->columns + 1, i;
 
-	snprintf(directory, sizeof(directory), "%s/rrd", place->directory);
-	if (series_path(directory, curve->node, curve->object, path,
-	    sizeof(path)) != 0)
-		return;
-	escape_field(escaped, sizeof(escaped), path);
-	for (i = 0; i < 3; i++)
-		add_argument(arguments, "DEF:%c%d=%s:%s:%s", "alh"[i], number,
-		    escaped, curve->metric, kinds[i]);
-}
-
-/*
- * Fetch data from before_s seconds earlier and shift it into the graph's range.
- */
-static void
-add_shifted(struct rrd_arguments *arguments, const struct graph_place *place,
-    const struct graph_curve *curve, int number, int64_t start_s,
-    int64_t end_s)
-{
-	char directory[PATH_MAX + 8], path[PATH_MAX], escaped[PATH_MAX];
-
-	snprintf(directory, sizeof(directory), "%s/rrd", place->directory);
-	if (series_path(directory, curve->node, curve->object, path,
-	    sizeof(path)) != 0)
-		return;
-	escape_field(escaped, sizeof(escaped), path);
-	add_argument(arguments, "DEF:a%d=%s:%s:AVERAGE:start=%lld:end=%lld",
-	    number,
-	    escaped, curve->metric, (long long)(start_s - curve->before_s),
-	    (long long)(end_s - curve->before_s));
-	add_argument(arguments, "SHIFT:a%d:%lld", number,
-	    (long long)curve->before_s);
+	(void)function;
+	*start = drawn->start_s;
+	*end = drawn->start_s + drawn->columns * drawn->column_s;
+	*step = (unsigned long)drawn->column_s;
+	*count = 3;
+	*names = calloc(3, sizeof(**names));
+	*values = calloc(rows, sizeof(data->columns[0]));
+	for (i = 0; *names != NULL && i < 3; i++)
+		if (((*names)[i] = strndup(&"lah"[i], 1)) == NULL)
+			return -1;
+	if (*names == NULL || *values == NULL)
+		return -1;
+	for (i = 0; i < 3 * rows; i++)
+		(*values)[i] = NAN;
+	if (data->count > 0)
+		memcpy(*values, data->columns, (size_t)data->count *
+		    sizeof(data->columns[0]));
+	return 0;
 }
 
 /* The divisor of an axis (a power of 1000 or 1024) and its prefixed unit. */
@@ -135,7 +130,7 @@ compute_axis(const struct graph *graph, int curve)
 {
 	static const char *const signs[] = { "", "k", "M", "G", "T" };
 	enum unit unit = graph_unit(&graph->curves[curve]);
-	struct scale scale = graph_scale(graph, curve);
+	struct scale scale = scales[curve];
 	double most = fmax(fabs(scale.low), fabs(scale.high));
 	bool bytes = in_bytes(graph, curve);
 	char text[GRAPH_UNIT_BYTES];
@@ -165,8 +160,7 @@ struct fit {
 static struct fit
 compute_fit(const struct graph *graph, int number)
 {
-	struct scale left = graph_scale(graph, 0);
-	struct scale own = graph_scale(graph, number);
+	struct scale left = scales[0], own = scales[number];
 	double power = compute_axis(graph, 0).power;
 	struct fit fit = { (own.high - own.low) / (left.high - left.low) *
 		power, 0 };
@@ -206,22 +200,22 @@ add_figures(struct rrd_arguments *arguments, const struct graph *graph,
 }
 
 static void
-add_curve(struct rrd_arguments *arguments, const struct graph_place *place,
-    const struct graph *graph, int number, int64_t start_s, int64_t end_s)
+add_curve(struct rrd_arguments *arguments, const struct graph *graph,
+    int number)
 {
 	const struct graph_curve *curve = &graph->curves[number];
 	char spec[GRAPH_SPEC_BYTES], legend[2 * GRAPH_SPEC_BYTES + 16];
+	int i;
 
 	graph_spec(curve, spec);
 	escape_field(legend, 2 * GRAPH_SPEC_BYTES, spec);
 	if (!graph_has_axis(graph, number))
 		strcat(legend, " (own scale)");
-	if (curve->before_s != 0) {
-		add_shifted(arguments, place, curve, number, start_s, end_s);
-		add_fitted(arguments, graph, number, "a");
-	} else {
-		add_sources(arguments, place, curve, number);
-		add_fitted(arguments, graph, number, "alh");
+	for (i = 0; i < 3; i++)
+		add_argument(arguments, "DEF:%c%d=cb//%d:%c:AVERAGE", "alh"[i],
+		    number, number, "alh"[i]);
+	add_fitted(arguments, graph, number, "alh");
+	if (curve->before_s == 0) {
 		add_argument(arguments, "CDEF:r%d=H%d,L%d,-", number, number,
 		    number);
 		add_argument(arguments, "AREA:L%d", number);
@@ -251,16 +245,13 @@ add_line(struct rrd_arguments *arguments, const char *name, int number,
 
 static void
 add_forecast(struct rrd_arguments *arguments, const struct graph *graph,
-    int number)
+    int number, struct forecast forecast)
 {
 	double width = (double)graph->column_s;
 	double now_s = (double)(graph->start_s +
 	    graph->now * graph->column_s);
 	struct history_column at;
-	struct forecast forecast;
 
-	forecast_make(&graph->curves[number].data, graph->now,
-	    graph_ceiling(&graph->curves[number]), &forecast);
 	if (!forecast.known || graph->now >= graph->columns)
 		return;
 	at = forecast_at(&forecast, graph->now - 1);
@@ -277,6 +268,27 @@ add_forecast(struct rrd_arguments *arguments, const struct graph *graph,
 	    colours[number]);
 	add_argument(arguments, "LINE1:F%d#%s::dashes=4,4", number,
 	    colours[number]);
+}
+
+/* Draw a prediction's limit, and the time at which it will be reached. */
+static void
+add_limit(struct rrd_arguments *arguments, const struct graph *graph,
+    int number, const struct foreseen *foreseen)
+{
+	struct fit fit = compute_fit(graph, number);
+	char text[FORMAT_BYTES];
+
+	if (isnan(foreseen->limit))
+		return;
+	format_short(text, foreseen->limit, graph_unit(&graph->curves[number]));
+	add_argument(arguments, "HRULE:%.12g#d00000:limit %s:dashes=6,3",
+	    (foreseen->limit - fit.shift) / fit.factor, text);
+	format_date(text, foreseen->expected_s * NS_PER_S);
+	if (foreseen->expected_s != 0)
+		add_argument(arguments, "VRULE:%" PRId64
+		    "#e69f00:expected at %.8s\\:%.2s UTC", foreseen->expected_s,
+		    text, text + 9);
+	add_argument(arguments, "COMMENT:\\l");
 }
 
 static void
@@ -320,11 +332,32 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 		    graph->start_s + graph->now * graph->column_s);
 }
 
-/* Use the same scales as the text graph. */
+/*
+ * Use the scales of the text graph. Both axes share the grid lines, so stretch
+ * the other scales until their ticks are round too.
+ */
+static void
+choose_scales(const struct model *model, const struct graph *graph)
+{
+	double ticks = 1, step;
+	enum unit unit;
+	int i;
+
+	for (i = 0; i < graph->count; i++) {
+		unit = graph_unit(&graph->curves[i]);
+		scales[i] = foreseen_scale(model, graph, i);
+		step = scale_step(&scales[i], unit);
+		if (i == 0)
+			ticks = (scales[0].high - scales[0].low) / step;
+		scales[i].high = scales[i].low + ticks * scale_round(
+		    (scales[i].high - scales[i].low) / ticks, unit);
+	}
+}
+
 static void
 add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 {
-	struct scale scale = graph_scale(graph, 0);
+	struct scale scale = scales[0];
 	struct axis left = compute_axis(graph, 0), right;
 	int other = graph_right(graph);
 	struct fit fit = compute_fit(graph, other);
@@ -332,6 +365,8 @@ add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 	add_argument(arguments, "--lower-limit=%.12g", scale.low / left.power);
 	add_argument(arguments, "--upper-limit=%.12g", scale.high / left.power);
 	add_argument(arguments, "--rigid");
+	add_argument(arguments, "--y-grid=%.12g:1", scale_step(&scale,
+	    graph_unit(&graph->curves[0])) / left.power);
 	/*
 	 * Otherwise librrd would rescale the values without changing the unit
 	 * label.
@@ -353,9 +388,9 @@ static void
 add_frame(struct rrd_arguments *arguments, const struct graph_options *options,
     const struct graph *graph, int64_t start_s, int64_t end_s)
 {
-	const struct graph_metric *metric = graph_metric_find(
-	    graph->curves[0].object, graph->curves[0].metric);
+	char title[GRAPH_SPEC_BYTES];
 
+	graph_title(graph, title);
 	add_argument(arguments, "graph");
 	add_argument(arguments, "-");
 	add_argument(arguments, "--imgformat");
@@ -372,7 +407,7 @@ add_frame(struct rrd_arguments *arguments, const struct graph_options *options,
 	    HEIGHT);
 	add_argument(arguments, "--title");
 	add_argument(arguments, "%s", options->title != NULL ? options->title :
-	    metric != NULL ? metric->help : "");
+	    title);
 	add_argument(arguments, "--slope-mode");
 	add_axes(arguments, graph);
 }
@@ -407,19 +442,30 @@ write_image(const struct graph_options *options, const rrd_info_t *info)
 
 int
 picture_make(const struct graph_options *options,
-    const struct graph_place *place, const struct graph *graph, int64_t start_s,
-    int64_t end_s)
+    const struct graph_place *place, const struct graph *graph)
 {
+	int64_t start_s = graph->start_s;
+	int64_t end_s = start_s + graph->columns * graph->column_s;
 	struct rrd_arguments arguments = { .count = 0 };
+	char warning[GRAPH_SPEC_BYTES];
+	struct foreseen foreseen;
 	rrd_info_t *info = NULL;
 	int status, i;
 
+	drawn = graph;
+	rrd_fetch_cb_register(supply_curve);
+	choose_scales(&place->model, graph);
 	add_frame(&arguments, options, graph, start_s, end_s);
 	for (i = 0; i < graph->count; i++)
-		add_curve(&arguments, place, graph, i, start_s, end_s);
-	for (i = 0; i < graph->count; i++)
+		add_curve(&arguments, graph, i);
+	for (i = 0; i < graph->count; i++) {
+		foreseen = foreseen_curve(&place->model, graph, i);
 		if (graph->curves[i].before_s == 0)
-			add_forecast(&arguments, graph, i);
+			add_forecast(&arguments, graph, i, foreseen.forecast);
+		add_limit(&arguments, graph, i, &foreseen);
+	}
+	if (graph_warning(graph, warning))
+		add_argument(&arguments, "COMMENT:%s\\l", warning);
 	add_marks(&arguments, place, graph, start_s, end_s);
 	if (!arguments.failed)
 		info = rrd_graph_v(arguments.count, arguments.text);

@@ -11,7 +11,6 @@
  * Returns 0, or prints an error and returns an exit status.
  */
 int	picture_make(const struct graph_options *options,
-	    const struct graph_place *place, const struct graph *graph,
-	    int64_t start_s, int64_t end_s);
+	    const struct graph_place *place, const struct graph *graph);
 
 #endif

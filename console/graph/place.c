@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "data/fetch.h"
 #include "data/source.h"
 #include "options.h"
 #include "shm/place.h"
@@ -57,7 +58,8 @@ find_node(struct graph_place *place)
 	snprintf(path, sizeof(path), "%s/rrd", place->directory);
 	count = scandir(path, &entries, is_visible, compare_names);
 	for (i = 0; i < count; i++) {
-		if (place->node[0] == '\0')
+		if (place->node[0] == '\0' &&
+		    strcmp(entries[i]->d_name, TRAFFIC_NODE) != 0)
 			snprintf(place->node, sizeof(place->node), "%.63s",
 			    entries[i]->d_name);
 		free(entries[i]);
@@ -115,6 +117,18 @@ graph_place_open(struct graph_place *place, const char *wanted,
 	    "drovergraph: no running droverd and no history found in \"%s\"\n",
 	    place->directory);
 	return GRAPH_EXIT_NONE;
+}
+
+void
+place_load(const struct graph_place *place, struct graph *graph)
+{
+	const struct client_place socket = { .directory = place->directory };
+	struct fetch fetch = { .asker = NULL };
+
+	str_copy(fetch.directory, sizeof(fetch.directory), place->directory);
+	fetch_start(&fetch, graph, &place->model, &socket);
+	fetch_apply(&fetch, graph, true);
+	fetch_close(&fetch);
 }
 
 void

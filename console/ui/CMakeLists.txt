@@ -5,8 +5,8 @@ add_library(drover-ui STATIC
 	draw/plain.c draw/scale.c draw/sign.c draw/term.c draw/theme.c
 
 	data/fault_metric.c data/forecast.c data/foreseen.c data/lookup.c
-	data/manual.c data/recent.c
 	data/gaps.c
+	data/manual.c data/fetch.c data/recent.c
 	data/metrics.c data/model.c data/page_file.c data/rates.c data/serving.c
 	data/source.c data/source_api.c data/trend.c
 
@@ -36,7 +36,7 @@ add_library(drover-ui STATIC
 
 	input/act.c input/chooser.c input/command.c input/complete.c
 	input/loop.c input/loop_outlook.c input/loop_past.c input/loop_visit.c
-	input/prompt.c input/settings.c input/verb_line.c input/words.c)
+	input/loop_graph.c input/prompt.c input/settings.c input/verb_line.c input/words.c)
 target_include_directories(drover-ui PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ui PUBLIC drover-answer drover-client
 	drover-detect drover-flight drover-history drover-recorder-client

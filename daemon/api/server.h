@@ -65,6 +65,7 @@ struct api {
 	struct api_exchange		*waiters;
 	/* Queued forecasts; only the first is running. */
 	struct capacity_job	*capacity_jobs;
+	struct history_job	*history_jobs;	/* queued likewise */
 	struct api_origin	*origins;
 	size_t			 origin_count;
 	size_t			 origin_room;

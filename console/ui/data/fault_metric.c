@@ -1,6 +1,7 @@
 #include "data/fault_metric.h"
 #include "lib/str.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,6 +10,7 @@
 #include "detect/metric.h"
 #include "detect/threshold.h"
 #include "draw/graph.h"
+#include "store/series_traffic.h"
 
 bool
 fault_class_is_unusual(const char *class)
@@ -64,11 +66,28 @@ fault_metric(const char *class, const char *target, const char *device,
 		return;
 	if (fault_class_is_unusual(class))
 		name = find_metric_in_text(text, backend != NULL);
-	if (kind->scope == DROVER_METRIC_SCOPE_BACKEND && backend != NULL)
-		snprintf(spec, size, "backend/%s:%s", backend + 1,
-		    name != NULL ? name : "probe_time");
-	else if (name != NULL && device[0] != '\0')
+	if (name == NULL)
+		name = "";
+	if (kind->scope == DROVER_METRIC_SCOPE_MODEL)
+		snprintf(spec, size, "model/%s", *device != '\0' ? device :
+		    TRAFFIC_TOTAL);
+	else if (kind->scope == DROVER_METRIC_SCOPE_BACKEND && backend != NULL)
+		snprintf(spec, size, "backend/%s:%s", backend + 1, name);
+	else if (kind->scope == DROVER_METRIC_SCOPE_DEVICE && *device != '\0')
 		snprintf(spec, size, "%s:%s", device, name);
-	else if (name != NULL)
+	else
 		str_copy(spec, size, name);
+}
+
+double
+fault_metric_limit(const char *class)
+{
+	const struct fault_kind *kind = fault_kind_by_name(class);
+	size_t i;
+
+	for (i = 0; kind != NULL && i < PREDICTORS; i++)
+		if (predictor_rule(i)->number == kind->number &&
+		    predictor_rule(i)->limit > 0)
+			return predictor_rule(i)->limit;
+	return NAN;
 }

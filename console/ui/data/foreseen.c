@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "data/fault_metric.h"
-#include "data/forecast.h"
+#include "lib/util.h"
 
-static bool
-has_prediction(const struct model *model, const struct graph_curve *curve)
+static const struct drover_prediction_row *
+find_prediction(const struct model *model, const struct graph_curve *curve)
 {
 	const struct drover_prediction_row *row = NULL;
 	char own[GRAPH_SPEC_BYTES], spec[GRAPH_SPEC_BYTES];
@@ -26,10 +26,63 @@ has_prediction(const struct model *model, const struct graph_curve *curve)
 			continue;
 		fault_metric(row->class, row->target, row->device, row->text,
 		    spec, sizeof(spec));
-		if (strcmp(spec, own) == 0)
-			return true;
+		if (strcmp(spec, own) == 0 && curve->before_s == 0)
+			break;
 	}
-	return false;
+	return row;
+}
+
+/* Return the slope at which the forecast reaches the limit at that time. */
+static double
+slope_to(const struct foreseen *foreseen, const struct graph *graph,
+    int64_t time_ns)
+{
+	int64_t left_s = time_ns / NS_PER_S - graph->now_s;
+
+	return (foreseen->limit - foreseen->forecast.level) /
+	    fmax(1, (double)left_s / (double)graph->column_s);
+}
+
+struct foreseen
+foreseen_curve(const struct model *model, const struct graph *graph, int curve)
+{
+	const struct graph_curve *one = &graph->curves[curve];
+	const struct drover_prediction_row *row = find_prediction(model, one);
+	struct foreseen made = { .limit = row == NULL ? NAN :
+		fault_metric_limit(row->class) };
+	struct forecast *line = &made.forecast;
+	int i = graph->now < one->data.count ? graph->now : one->data.count;
+
+	forecast_make(&one->data, graph->now, graph_ceiling(one), line);
+	while (i > 0 && isnan(one->data.columns[i - 1].mean))
+		i--;
+	if (row == NULL || isnan(made.limit) || i == 0 ||
+	    row->expected / NS_PER_S <= graph->now_s)
+		return made;
+	made.expected_s = row->expected / NS_PER_S;
+	*line = (struct forecast){ .known = true, .now = graph->now,
+		.level = one->data.columns[i - 1].mean,
+		.ceiling = graph_ceiling(one) };
+	line->slope = slope_to(&made, graph, row->expected);
+	line->slope_high = row->band_begin == 0 ? line->slope :
+	    slope_to(&made, graph, row->band_begin);
+	line->slope_low = row->band_end == 0 ? line->slope :
+	    slope_to(&made, graph, row->band_end);
+	return made;
+}
+
+int64_t
+foreseen_until(const struct model *model, const struct graph *graph)
+{
+	const struct drover_prediction_row *row;
+	int64_t until_ns = model->now_ns;
+	int i;
+
+	for (i = 0; i < graph->count; i++)
+		if ((row = find_prediction(model, &graph->curves[i])) != NULL &&
+		    row->expected > until_ns)
+			until_ns = row->expected;
+	return until_ns > model->now_ns ? until_ns / NS_PER_S : 0;
 }
 
 struct scale
@@ -37,20 +90,19 @@ foreseen_scale(const struct model *model, const struct graph *graph, int curve)
 {
 	enum unit unit = graph_unit(&graph->curves[curve]);
 	struct scale scale = graph_scale(graph, curve);
-	const struct graph_curve *one;
-	struct forecast forecast;
+	struct foreseen foreseen;
 	double most = scale.high;
 	int i;
 
-	for (i = 0; i < graph->count && graph->now < graph->columns; i++) {
-		one = &graph->curves[i];
-		if (graph_unit(one) != unit || one->before_s != 0 ||
-		    !has_prediction(model, one))
+	for (i = 0; i < graph->count; i++) {
+		if (graph_unit(&graph->curves[i]) != unit ||
+		    find_prediction(model, &graph->curves[i]) == NULL)
 			continue;
-		forecast_make(&one->data, graph->now, graph_ceiling(one),
-		    &forecast);
-		if (forecast.known)
-			most = fmax(most, forecast_at(&forecast,
+		foreseen = foreseen_curve(model, graph, i);
+		if (!isnan(foreseen.limit))
+			most = fmax(most, foreseen.limit);
+		else if (foreseen.forecast.known && graph->now < graph->columns)
+			most = fmax(most, forecast_at(&foreseen.forecast,
 			    graph->columns - 1).most);
 	}
 	return most > scale.high ? scale_make(scale.low, most, unit) : scale;

@@ -22,6 +22,12 @@ canvas_across(enum glyph_mode mode)
 }
 
 int
+canvas_down(enum glyph_mode mode)
+{
+	return shape[mode].down;
+}
+
+int
 canvas_init(struct canvas *canvas, enum glyph_mode mode, int width,
     int height)
 {

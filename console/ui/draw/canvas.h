@@ -33,6 +33,8 @@ int	canvas_init(struct canvas *canvas, enum glyph_mode mode, int width,
 void	canvas_release(struct canvas *canvas);
 /* Return the number of dots across one cell. */
 int	canvas_across(enum glyph_mode mode);
+/* Return the number of dots down one cell. */
+int	canvas_down(enum glyph_mode mode);
 
 /*
  * Set a dot. The origin is the top left; dots outside the canvas are ignored.

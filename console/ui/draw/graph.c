@@ -12,17 +12,17 @@
 
 #include "detect/metric.h"
 #include "draw/canvas.h"
-#include "recorder/client.h"
+#include "store/series_traffic.h"
 #include "when.h"
 
-#define FLUSH_MS	500	/* the screen is blocked while flushing */
-#define RECENT_S	7200	/* longer than any write batch is delayed */
 #define DAY_S		INT64_C(86400)
 /* When the graph ends now, one in this many columns shows the future. */
 #define AHEAD		8
+#define TITLE_MAX	88
 
 const struct graph_window graph_windows[] = {
-	{ "10 min", 600 }, { "30 min", 1800 }, { "1 h", 3600 },
+	{ "5 min", 300 }, { "10 min", 600 },
+	{ "30 min", 1800 }, { "1 h", 3600 },
 	{ "3 h", 10800 }, { "12 h", 43200 }, { "1 day", DAY_S },
 	{ "3 days", 3 * DAY_S }, { "1 week", 7 * DAY_S },
 	{ "1 month", 30 * DAY_S }, { "3 months", 91 * DAY_S },
@@ -40,7 +40,23 @@ static const struct graph_metric of_node[] = {
 #include <drover/tables/metrics_device.def>
 }, of_backend[] = {
 #include <drover/tables/metrics_backend.def>
+}, of_model[] = {
+#include <drover/tables/metrics_model.def>
 #undef METRIC
+};
+
+/* The curves of an object that is named without a metric. */
+static const struct {
+	const char	*prefix;
+	const char	*metrics[5];
+} usual_curves[] = {
+	{ "backend/", { "tokens", "probe_time" } },
+	{ "disk/", { "busy" } },
+	{ "filesystem/", { "used_share" } },
+	{ "gpu/", { "busy", "used_share" } },
+	{ "model/", { "tokens", "requests", "errors", "ttft_p95" } },
+	{ "nic/", { "in", "out" } },
+	{ "sensor/", { "temperature" } },
 };
 
 static const struct graph_metric *
@@ -53,6 +69,10 @@ get_metric_table(const char *object, int *count)
 	if (strncmp(object, "backend/", 8) == 0) {
 		*count = ARRAY_SIZE(of_backend);
 		return of_backend;
+	}
+	if (series_traffic_model(object) != NULL) {
+		*count = ARRAY_SIZE(of_model);
+		return of_model;
 	}
 	*count = ARRAY_SIZE(of_device);
 	return of_device;
@@ -70,7 +90,33 @@ graph_metric_find(const char *object, const char *metric)
 	return NULL;
 }
 
-/* Return the metric that is step entries further on, wrapping around. */
+bool
+graph_is_model(const struct graph_curve *curve)
+{
+	return series_traffic_model(curve->object) != NULL;
+}
+
+/*
+ * The help of a device metric has the form "disk: ...; gpu: ...". Return the
+ * rest of it from the object's clause on, or NULL if there is no such clause.
+ */
+static const char *
+find_clause(const char *object, const char *help)
+{
+	size_t length = strcspn(object, "/");
+	const char *at = help;
+
+	if (help[strcspn(help, ": ")] != ':')
+		return help;
+	for (; at != NULL; at = strchr(at, ';')) {
+		at += strspn(at, "; ");
+		if (strncmp(at, object, length) == 0 && at[length] == ':')
+			return at + length + 2;
+	}
+	return NULL;
+}
+
+/* Return the next or previous metric that applies to the object. */
 static const struct graph_metric *
 step_metric(const char *object, const char *metric, int step)
 {
@@ -79,7 +125,73 @@ step_metric(const char *object, const char *metric, int step)
 	const struct graph_metric *here = graph_metric_find(object, metric);
 	int at = here == NULL ? 0 : (int)(here - table);
 
-	return &table[((at + step) % count + count) % count];
+	do
+		at = (at + step % count + count) % count;
+	while (find_clause(object, table[at].help) == NULL);
+	return &table[at];
+}
+
+/* A counter is plotted as a rate, so the start of its count is left out. */
+static void
+describe_curve(const struct graph_curve *curve, char *text, size_t size)
+{
+	const struct graph_metric *metric =
+	    graph_metric_find(curve->object, curve->metric);
+	const char *help = find_clause(curve->object, metric->help), *end;
+	enum unit unit = graph_unit(curve);
+
+	if (help == NULL)
+		help = metric->title;
+	if (!metric->counter || ((end = strstr(help, " since ")) == NULL &&
+	    (end = strstr(help, " over the ")) == NULL))
+		end = help + strcspn(help, ";");
+	snprintf(text, size, "%.*s%s", (int)(end - help), help,
+	    unit != UNIT_per_s && unit != UNIT_bytes_per_s ? "" :
+	    strchr(help, ',') != NULL ? " (per second)" : " per second");
+}
+
+void
+graph_title(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
+{
+	const struct graph_curve *curves = graph->curves;
+	const char *object = curves[0].object;
+	char part[GRAPH_SPEC_BYTES];
+	size_t used = 0;
+	int i;
+
+	for (i = 1; i < graph->count; i++)
+		if (strcmp(curves[i].object, curves[0].object) != 0)
+			object = "node";
+	text[0] = '\0';
+	if (strcmp(object, "node") != 0)
+		snprintf(text, GRAPH_SPEC_BYTES, "%s: ", strcmp(object,
+		    "model/" TRAFFIC_TOTAL) == 0 ? "all models" : object);
+	for (i = 0; i < graph->count; i++) {
+		describe_curve(&curves[i], part, sizeof(part));
+		used = strlen(text);
+		/* The legend names the remaining curves. */
+		if (i > 0 && used + strlen(part) > TITLE_MAX) {
+			str_copy(text + used, GRAPH_SPEC_BYTES - used, "; ...");
+			break;
+		}
+		if (i == 0 || strstr(text, part) == NULL)
+			snprintf(text + used, GRAPH_SPEC_BYTES - used,
+			    "%s%.140s", i > 0 ? "; " : "", part);
+	}
+}
+
+bool
+graph_warning(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
+{
+	int i = 0;
+
+	while (i < graph->count && graph->curves[i].partial == NULL)
+		i++;
+	if (i < graph->count)
+		snprintf(text, GRAPH_SPEC_BYTES,
+		    "%s %s; showing only what this node has recorded",
+		    graph->curves[i].node, graph->curves[i].partial);
+	return i < graph->count;
 }
 
 enum unit
@@ -106,7 +218,10 @@ graph_unit_text(const struct graph_curve *curve, char text[GRAPH_UNIT_BYTES])
 	    DROVER_METRIC_SCOPE_BACKEND : DROVER_METRIC_SCOPE_DEVICE;
 
 	text[0] = '\0';
-	if (metric != NULL)
+	if (metric != NULL && table == of_model)
+		str_copy(text, GRAPH_UNIT_BYTES, metric->unit == UNIT_ms ?
+		    "ms" : metric->unit == UNIT_per_s ? "/s" : "");
+	else if (metric != NULL)
 		snprintf(text, GRAPH_UNIT_BYTES, "%s%s", detect_metric(scope,
 		    (size_t)(metric - table))->unit, metric->counter ? "/s" :
 		    "");
@@ -131,66 +246,93 @@ parse_before(const char *text, int64_t *before_s)
 	return 0;
 }
 
-/* Split a spec in place. Parts that are absent keep their defaults. */
+/*
+ * Split a spec in place. Parts that are absent keep their defaults. Object
+ * names contain a slash, which node names do not, and may contain colons.
+ */
 static void
 split_spec(char *text, const char **node, const char **object,
     const char **metric)
 {
-	char *first = strchr(text, ':'), *last = strrchr(text, ':');
+	size_t length = strcspn(text, ":/");
+	char *last;
 
-	*metric = text;
-	if (first == NULL)
-		return;
-	*first = *last = '\0';
-	*metric = last + 1;
-	/* Object names contain a slash; node names do not. */
-	if (strchr(text, '/') != NULL)
-		*object = text;
-	else
+	if (text[length] == ':') {
+		text[length] = '\0';
 		*node = text;
-	if (last != first)
-		*object = first + 1;
+		text += length + 1;
+	}
+	last = strrchr(text, ':');
+	*metric = strchr(text, '/') != NULL ? "" : text;
+	if (last != NULL) {
+		*last = '\0';
+		*metric = last + 1;
+	}
+	if (*metric != text)
+		*object = text;
+	/* In "model/llama3:8b", the last part is the model's tag. */
+	if (last != NULL && series_traffic_model(text) != NULL &&
+	    graph_metric_find(text, *metric) == NULL) {
+		*last = ':';
+		*metric = "";
+	}
+}
+
+static int
+add_curve(struct graph *graph, const struct graph_curve *like,
+    const char *metric, char *complaint, size_t size)
+{
+	if (graph->count == GRAPH_CURVES) {
+		snprintf(complaint, size, "a graph has at most %d curves",
+		    GRAPH_CURVES);
+		return -E2BIG;
+	}
+	if (graph_metric_find(like->object, metric) == NULL) {
+		snprintf(complaint, size,
+		    "unknown metric %.40s for %.40s; see drover-metrics(7)",
+		    metric, like->object);
+		return -EINVAL;
+	}
+	graph->curves[graph->count] = *like;
+	str_copy(graph->curves[graph->count++].metric, sizeof(like->metric),
+	    metric);
+	graph->stale = true;
+	return 0;
 }
 
 int
 graph_add(struct graph *graph, const char *spec, const char *node,
     char *complaint, size_t size)
 {
-	const char *object = "node", *metric;
-	struct graph_curve *curve;
+	const char *object = "node", *metric, *const *usual = NULL;
+	struct graph_curve curve = { .before_s = 0 };
 	char text[GRAPH_SPEC_BYTES], *at;
-	int64_t before_s = 0;
+	int error = 0;
+	size_t i;
 
-	if (graph->count == GRAPH_CURVES) {
-		snprintf(complaint, size, "a graph has at most %d curves",
-		    GRAPH_CURVES);
-		return -E2BIG;
-	}
 	str_copy(text, sizeof(text), spec);
-	at = strchr(text, '@');
-	if (at != NULL) {
-		*at++ = '\0';
-		if (parse_before(at, &before_s) != 0) {
-			snprintf(complaint, size, "%.40s: expected a duration "
-			    "after @, such as 90s, 10m, 2h, 1d or 1w", spec);
-			return -EINVAL;
-		}
-	}
-	split_spec(text, &node, &object, &metric);
-	if (graph_metric_find(object, metric) == NULL) {
-		snprintf(complaint, size,
-		    "unknown metric %.40s for %.40s; see drover-metrics(7)",
-		    metric, object);
+	at = strrchr(text, '@');
+	/* The name of a model may contain "@" too. */
+	if (at != NULL && parse_before(at + 1, &curve.before_s) == 0) {
+		*at = '\0';
+	} else if (at != NULL && strstr(text, "model/") == NULL) {
+		snprintf(complaint, size, "%.40s: expected a duration "
+		    "after @, such as 90s, 10m, 2h, 1d or 1w", spec);
 		return -EINVAL;
 	}
-	curve = &graph->curves[graph->count++];
-	memset(curve, 0, sizeof(*curve));
-	snprintf(curve->node, sizeof(curve->node), "%.63s", node);
-	snprintf(curve->object, sizeof(curve->object), "%.71s", object);
-	snprintf(curve->metric, sizeof(curve->metric), "%.31s", metric);
-	curve->before_s = before_s;
-	graph->stale = true;
-	return 0;
+	split_spec(text, &node, &object, &metric);
+	str_copy(curve.object, sizeof(curve.object), object);
+	str_copy(curve.node, sizeof(curve.node), graph_is_model(&curve) ?
+	    TRAFFIC_NODE : node);
+	for (i = 0; i < ARRAY_SIZE(usual_curves); i++)
+		if (*metric == '\0' && strncmp(object, usual_curves[i].prefix,
+		    strlen(usual_curves[i].prefix)) == 0)
+			usual = usual_curves[i].metrics;
+	if (usual == NULL)
+		return add_curve(graph, &curve, metric, complaint, size);
+	for (; error == 0 && *usual != NULL; usual++)
+		error = add_curve(graph, &curve, *usual, complaint, size);
+	return error;
 }
 
 void
@@ -240,11 +382,13 @@ void
 graph_spec(const struct graph_curve *curve, char text[GRAPH_SPEC_BYTES])
 {
 	bool whole = strcmp(curve->object, "node") == 0;
+	bool model = graph_is_model(curve);
 	char before[24] = "";
 
 	if (curve->before_s != 0)
 		format_span(curve->before_s, before, sizeof(before));
-	snprintf(text, GRAPH_SPEC_BYTES, "%s:%s%s%s%s", curve->node,
+	snprintf(text, GRAPH_SPEC_BYTES, "%s%s%s%s%s%s",
+	    model ? "" : curve->node, model ? "" : ":",
 	    whole ? "" : curve->object, whole ? "" : ":", curve->metric,
 	    before);
 }
@@ -322,10 +466,16 @@ graph_settle(struct graph *graph, int columns, int64_t now_s)
 {
 	int64_t window_s = graph_windows[graph->window].seconds;
 	int ahead = graph->end_s == 0 ? columns / AHEAD : 0;
+	int64_t lead_s = (graph->until_s - now_s) * 9 / 8;
 	int64_t column_s, end_s, start_s;
 
 	if (columns <= ahead)
 		return false;
+	/* Give the way to a predicted limit up to 3/4 of the width. */
+	if (lead_s * AHEAD > window_s && !graph->chosen) {
+		window_s = window_s < lead_s / 3 ? lead_s / 3 : window_s;
+		ahead = (int)(columns * lead_s / (window_s + lead_s));
+	}
 	column_s = round_width((window_s + columns - ahead - 1) /
 	    (columns - ahead));
 	end_s = graph->end_s == 0 ? now_s : graph->end_s;
@@ -336,6 +486,7 @@ graph_settle(struct graph *graph, int columns, int64_t now_s)
 	if (!graph->stale && graph->columns == columns &&
 	    graph->column_s == column_s && graph->start_s == start_s)
 		return false;
+	graph->stale |= graph->column_s != column_s;
 	graph->columns = columns;
 	graph->column_s = column_s;
 	graph->start_s = start_s;
@@ -375,38 +526,8 @@ graph_column(const struct graph *graph, int64_t second)
 	    (int)((second - graph->start_s) / graph->column_s);
 }
 
-void
-graph_load(struct graph *graph, const char *directory)
-{
-	struct history_query query = { .directory = directory,
-		.column_s = graph->column_s, .columns = graph->columns };
-	struct graph_curve *curve;
-	int i;
-
-	/*
-	 * Flush recent samples first. If that fails, they are just not shown.
-	 */
-	if (graph->columns * graph->column_s > HISTORY_FLIGHT_S &&
-	    graph->start_s + graph->columns * graph->column_s + RECENT_S >
-	    graph->now_s)
-		(void)recorder_flush(directory, FLUSH_MS);
-	for (i = 0; i < graph->count; i++) {
-		curve = &graph->curves[i];
-		history_free(&curve->data);
-		query.node = curve->node;
-		query.object = curve->object;
-		query.metric = curve->metric;
-		query.start_s = graph->start_s - curve->before_s;
-		curve->error = history_read(&query, &curve->data);
-	}
-	graph->stale = false;
-}
-
-/*
- * Return how far back the loaded data reaches, in seconds, or 0 if it is empty.
- */
-static int64_t
-history_length_s(const struct graph *graph)
+int64_t
+graph_history_s(const struct graph *graph)
 {
 	const struct history_curve *data;
 	int first = graph->now, i, j;
@@ -424,7 +545,7 @@ history_length_s(const struct graph *graph)
 bool
 graph_fit(struct graph *graph)
 {
-	int64_t known = history_length_s(graph);
+	int64_t known = graph_history_s(graph);
 	int window = graph->window;
 
 	if (graph->chosen || graph->end_s != 0 || known == 0 || window < 0)
@@ -442,13 +563,14 @@ graph_fit(struct graph *graph)
 	if (window == graph->window)
 		return false;
 	graph->window = window;
+	graph->stale = true;
 	return true;
 }
 
 void
 graph_zoom(struct graph *graph, int wider)
 {
-	graph->chosen = true;
+	graph->chosen = graph->stale = true;
 	graph->window += wider;
 	if (graph->window < 0)
 		graph->window = 0;
@@ -462,7 +584,7 @@ graph_pan(struct graph *graph, int windows_by_quarters)
 	int64_t step_s = graph_windows[graph->window].seconds / 4;
 	int64_t end_s = graph->end_s == 0 ? graph->now_s : graph->end_s;
 
-	graph->chosen = true;
+	graph->chosen = graph->stale = true;
 	end_s += windows_by_quarters * step_s;
 	graph->end_s = end_s >= graph->now_s ? 0 : end_s;
 }

@@ -1,6 +1,6 @@
 /*
  * The state of a graph: its curves and time range. Keys and commands change it,
- * graph_load() reads the data, and the view draws it.
+ * data/fetch.h loads the data, and the view draws it.
  */
 #ifndef DROVER_UI_GRAPH_H
 #define DROVER_UI_GRAPH_H
@@ -14,18 +14,20 @@
 #include "store/history.h"
 
 #define GRAPH_CURVES	6
-#define GRAPH_SPEC_BYTES	192
+#define GRAPH_SPEC_BYTES	256
 #define GRAPH_AXIS	8	/* width of an axis in columns */
 
 struct graph_curve {
 	char			 node[64];
 	/* "node", "disk/sda" and so on */
-	char			 object[72];
+	char			 object[104];
 	char			 metric[32];
 	/* show data from this long ago */
 	int64_t			 before_s;
 	struct history_curve	 data;
 	int			 error;		/* result of the last read */
+	/* Why the data is not from the curve's node, or NULL. */
+	const char		*partial;
 };
 
 struct graph {
@@ -35,6 +37,7 @@ struct graph {
 	int			 window;
 	bool			 chosen;	/* the user chose the window */
 	int64_t			 end_s;		/* 0 means now */
+	int64_t			 until_s;	/* future time to show, or 0 */
 	bool			 cursor;
 	int			 at;		/* column of the cursor */
 	/* also show an earlier period */
@@ -66,10 +69,16 @@ struct graph_metric {
 	bool		 counter;	/* shown as a rate */
 };
 /*
- * Look up a metric of "node", a device or "backend/...". Returns NULL if none.
+ * Look up a metric of "node", a device, a backend or a model. Returns NULL if
+ * there is none.
  */
 const struct graph_metric *graph_metric_find(const char *object,
 	    const char *metric);
+bool	graph_is_model(const struct graph_curve *curve);
+/* Describe what the curves measure. */
+void	graph_title(const struct graph *graph, char text[GRAPH_SPEC_BYTES]);
+/* Explain why some history is missing. Returns false if none is. */
+bool	graph_warning(const struct graph *graph, char text[GRAPH_SPEC_BYTES]);
 /* Return the unit of the plotted values. Counters are plotted as rates. */
 enum unit graph_unit(const struct graph_curve *curve);
 /* Write the unit's symbol, such as "%" or "B/s", or "" if there is none. */
@@ -82,8 +91,9 @@ double	graph_ceiling(const struct graph_curve *curve);
 /*
  * Add a curve. spec is "METRIC", "OBJECT:METRIC", "NODE:METRIC" or
  * "NODE:OBJECT:METRIC", optionally followed by "@SPAN" (such as 1d or 2h30m) to
- * show earlier data. node is the default node. Returns 0, or -EINVAL or -E2BIG
- * (too many curves) with a message in complaint.
+ * show earlier data. An object without a metric adds its usual curves. node is
+ * the default node. Returns 0, or -EINVAL or -E2BIG (too many curves) with a
+ * message in complaint.
  */
 int	graph_add(struct graph *graph, const char *spec, const char *node,
 	    char *complaint, size_t size);
@@ -119,14 +129,14 @@ void	graph_span(struct graph *graph, int columns, int64_t start_s,
 	    int64_t end_s, int64_t now_s);
 /* Return the column of a Unix time. It may be outside the graph. */
 int	graph_column(const struct graph *graph, int64_t second);
-/* Read all curves. directory is the one that holds the segments. */
-void	graph_load(struct graph *graph, const char *directory);
+/* Return how many seconds before now the loaded data starts, or 0. */
+int64_t	graph_history_s(const struct graph *graph);
 
 /*
  * Unless the user chose the window, fit it to the available history, up to
- * GRAPH_WINDOW. If this returns true, call graph_settle() and graph_load().
+ * GRAPH_WINDOW. If this returns true, call graph_settle() and load the curves.
  */
-#define GRAPH_WINDOW	2
+#define GRAPH_WINDOW	3
 bool	graph_fit(struct graph *graph);
 
 /* Key actions. */

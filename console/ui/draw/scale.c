@@ -2,15 +2,46 @@
 
 #include <math.h>
 
-/* Round up to 1, 2, 2.5 or 5 times a power of ten. */
+/* Round up to 1, 2 or 5 times a power of ten. */
 static double
 round_up(double value)
 {
 	double power = pow(10, floor(log10(value)));
-	double part = value / power;
+	double part = value / power - 1e-9;
 
-	return power * (part <= 1 ? 1 : part <= 2 ? 2 : part <= 2.5 ? 2.5 :
-	    part <= 5 ? 5 : 10);
+	return power * (part <= 1 ? 1 : part <= 2 ? 2 : part <= 5 ? 5 : 10);
+}
+
+double
+scale_round(double value, enum unit unit)
+{
+	double base = 1;
+
+	if (unit == UNIT_bytes || unit == UNIT_bytes_per_s)
+		while (value / base > 500)
+			base *= 1024;
+	if (unit == UNIT_seconds)
+		base = value > 36000 ? 86400 : value > 1200 ? 3600 :
+		    value > 20 ? 60 : 1;
+	/* Only these units are shown with decimals. */
+	if (unit == UNIT_percent || unit == UNIT_per_s || unit == UNIT_ms ||
+	    unit == UNIT_tasks || unit == UNIT_count)
+		return round_up(fmax(value, 0.1));
+	return base * round_up(fmax(value / base, 1));
+}
+
+double
+scale_step(const struct scale *scale, enum unit unit)
+{
+	double range = scale->high - scale->low;
+	double step = scale_round(range / 5, unit);
+
+	/* Prefer fewer ticks to a scale that does not end in one. */
+	if (fabs(remainder(scale->high / step, 1)) > 1e-6 &&
+	    fabs(remainder(scale->high / scale_round(step * 1.1, unit), 1)) <
+	    1e-6)
+		step = scale_round(step * 1.1, unit);
+	return step;
 }
 
 struct scale
@@ -33,9 +64,13 @@ scale_make(double least, double most, enum unit unit)
 	/* Include zero, unless that would flatten a small variation. */
 	if (least >= 0 && least < most / 2)
 		least = 0;
-	step = round_up((most - least) / 4);
-	scale.low = floor(least / step) * step;
-	scale.high = ceil(most / step) * step;
+	/* Rounding outwards can make the range need a larger step. */
+	scale = (struct scale){ least, most };
+	do {
+		step = scale_round((scale.high - scale.low) / 5, unit);
+		scale.low = floor(least / step) * step;
+		scale.high = ceil(most / step) * step;
+	} while (scale_round((scale.high - scale.low) / 5, unit) > step);
 	return scale;
 }
 

@@ -93,6 +93,9 @@ loop_close(struct loop *loop)
 {
 	asker_close(loop->asker);
 	asker_close(loop->outlook_asker);
+	fetch_close(&loop->curves);
+	fetch_close(&loop->totals);
+	graph_release(&loop->recent);
 	close(loop->timer);
 	close(loop->signals);
 	grid_release(&loop->grid);
@@ -101,47 +104,12 @@ loop_close(struct loop *loop)
 	model_release(&loop->model);
 }
 
-/* Load the curves if the Graphs screen is shown. */
-static void
-load_graph(struct loop *loop)
-{
-	struct ui *ui = loop->ui;
-	struct graph *graph = &ui->graph;
-	const struct ui_source *source = loop->source;
-	const struct drover_node_row *node;
-	char directory[sizeof(source->path)];
-
-	if (ui->screen != SCREEN_GRAPH)
-		return;
-	if (source->image || source->asker != NULL) {
-		ui_say(ui, true,
-		    "graphs are only available locally, from the live segment");
-		return;
-	}
-	if (graph->count == 0)
-		view_graph_selection(ui, shown(loop));
-	/* Curves without a node default to the current one. */
-	node = ui_node(ui, shown(loop));
-	if (node != NULL)
-		graph_default_node(graph, node->name);
-	if (!graph_settle(graph, graph_columns(graph, ui->width, ui->glyphs),
-	    shown(loop)->now_ns / 1000000000))
-		return;
-	str_copy(directory, sizeof(directory), source->path);
-	directory[strrchr(directory, '/') == NULL ? 0 :
-	    (size_t)(strrchr(directory, '/') - directory)] = '\0';
-	graph_load(graph, directory);
-	if (graph_fit(graph) && graph_settle(graph, graph_columns(graph,
-	    ui->width, ui->glyphs), shown(loop)->now_ns / 1000000000))
-		graph_load(graph, directory);
-}
-
 static void
 make_grid(struct loop *loop)
 {
 	struct ui *ui = loop->ui;
 
-	load_graph(loop);
+	loop_load_history(loop, false);
 	loop_ask_outlook(loop);
 	if (grid_resize(&loop->grid, ui->width, ui->height) != 0)
 		return;
@@ -422,7 +390,9 @@ wait_for_work(struct loop *loop, int tty)
 		{loop->ui->frozen ? -1 : source_descriptor(loop->source),
 		    POLLIN, 0},
 		{past_descriptor(&loop->past), POLLIN, 0},
-		{loop_outlook_descriptor(loop), POLLIN, 0}};
+		{loop_outlook_descriptor(loop), POLLIN, 0},
+		{fetch_descriptor(&loop->curves), POLLIN, 0},
+		{fetch_descriptor(&loop->totals), POLLIN, 0}};
 
 	if (poll(wait, ARRAY_SIZE(wait), -1) < 0)
 		return;
@@ -445,6 +415,8 @@ wait_for_work(struct loop *loop, int tty)
 		loop_apply_past(loop);
 	if (wait[6].revents != 0)
 		loop_apply_outlook(loop);
+	if (wait[7].revents != 0 || wait[8].revents != 0)
+		loop_apply_history(loop);
 }
 
 int
@@ -546,6 +518,7 @@ loop_once(struct ui *ui, struct ui_source *source,
 		status = 1;
 	} else {
 		loop_await_outlook(&loop);
+		loop_load_history(&loop, true);
 		make_grid(&loop);
 		status = plain_write(&loop.grid, stdout) == 0 ? 0 : 1;
 	}

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 #include "asker.h"
+#include "data/fetch.h"
 #include "data/model.h"
 #include "data/source.h"
 #include "draw/format.h"
@@ -27,6 +28,9 @@ struct loop {
 	struct plain	 plain;
 	struct asker	*asker;		/* for actions; NULL if unavailable */
 	struct asker	*outlook_asker;	/* for forecasts; opened on demand */
+	struct fetch	 curves;	/* loads ui->graph */
+	struct fetch	 totals;	/* loads "recent" */
+	struct graph	 recent;	/* the history for model->recent */
 	int		 signals;
 	int		 timer;
 	bool		 stop;
@@ -52,6 +56,11 @@ void	loop_travel(struct loop *loop, unsigned int want);
 void	loop_apply_past(struct loop *loop);
 /* Advance the replay by one time step, unless it is paused. */
 void	loop_play(struct loop *loop);
+
+/* Load the history that the screen shows, or start to (loop_graph.c). */
+void	loop_load_history(struct loop *loop, bool wait);
+/* Handle the responses that have arrived for it. */
+void	loop_apply_history(struct loop *loop);
 
 /*
  * Request the capacity forecast if the Capacity screen is displayed and has no

@@ -155,9 +155,15 @@ view_graph_selection(struct ui *ui, const struct model *model)
 		ui_say(ui, true, "no node to graph");
 		return;
 	}
-	snprintf(spec, sizeof(spec), "%.63s:%.120s", node->name,
-	    selection.graph[0] != '\0' ? selection.graph :
-	    node_metrics[ui->trend].name);
+	if (selection.graph[0] != '\0')
+		str_copy(spec, sizeof(spec), selection.graph);
+	else if (selection.copy != NULL)
+		snprintf(spec, sizeof(spec), "model/%s", selection.copy->name);
+	else if (selection.backend != NULL)
+		snprintf(spec, sizeof(spec), "backend/%s",
+		    selection.backend->name);
+	else
+		str_copy(spec, sizeof(spec), node_metrics[ui->trend].name);
 	graph_clear(&ui->graph);
 	if (graph_add(&ui->graph, spec, node->name, complaint,
 	    sizeof(complaint)) != 0)

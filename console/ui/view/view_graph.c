@@ -35,11 +35,13 @@ struct graph_layout {
 	int	legend;
 	int	legend_rows;
 	int	signs;		/* row of the marker legend, or 0 */
+	int	warning;	/* row of the warning, or 0 */
 	struct scale	scales[GRAPH_CURVES];
+	struct foreseen	foreseen[GRAPH_CURVES];
 };
 
 static struct graph_layout
-compute_layout(const struct ui *ui, bool signs)
+compute_layout(const struct ui *ui, bool signs, bool warning)
 {
 	struct graph_layout layout = { .top = frame_top(ui) };
 	int body = frame_body(ui), legend = ui->graph.count;
@@ -47,6 +49,8 @@ compute_layout(const struct ui *ui, bool signs)
 	layout.width = ui->width - GRAPH_AXIS - 1;
 	if (graph_right(&ui->graph) > 0)
 		layout.width -= GRAPH_AXIS;
+	if (warning)
+		layout.warning = layout.top + --body;
 	if (signs && body > 12 + legend)
 		layout.signs = layout.top + --body;
 	if (legend > body - 7)
@@ -107,16 +111,13 @@ draw_line(struct canvas *canvas, const struct history_curve *data, int x,
 /* Draw the forecast as a dashed line inside its band. */
 static void
 draw_forecast(struct canvas *canvas, const struct graph *graph, int curve,
-    const struct scale *scale)
+    const struct scale *scale, const struct forecast *forecast)
 {
 	int rows = canvas->height * canvas->down, x, y;
 	struct history_column at;
-	struct forecast forecast;
 
-	forecast_make(&graph->curves[curve].data, graph->now,
-	    graph_ceiling(&graph->curves[curve]), &forecast);
-	for (x = graph->now; forecast.known && x < graph->columns; x++) {
-		at = forecast_at(&forecast, x);
+	for (x = graph->now; forecast->known && x < graph->columns; x++) {
+		at = forecast_at(forecast, x);
 		for (y = scale_row(scale, fmin(at.most, scale->high), rows);
 		    y <= scale_row(scale, fmax(at.least, scale->low), rows);
 		    y++)
@@ -145,12 +146,24 @@ draw_curves(const struct graph *graph, struct grid *grid,
 		for (x = 0; x < data->count; x++)
 			draw_band(&canvas, data, x, &scale);
 		if (graph->curves[curve].before_s == 0)
-			draw_forecast(&canvas, graph, curve, &scale);
+			draw_forecast(&canvas, graph, curve, &scale,
+			    &layout->foreseen[curve].forecast);
 		for (x = 0; x < data->count; x++)
 			draw_line(&canvas, data, x, &scale, curve);
 	}
 	canvas_draw(&canvas, grid, layout->plot, GRAPH_AXIS);
 	canvas_release(&canvas);
+}
+
+/* Return the screen row in which the canvas shows a value. */
+static int
+row_of(const struct graph_layout *layout, const struct grid *grid, int curve,
+    double value)
+{
+	int down = canvas_down(grid->mode);
+
+	return layout->plot + scale_row(&layout->scales[curve], value,
+	    layout->rows * down) / down;
 }
 
 /*
@@ -163,21 +176,23 @@ draw_axis(const struct graph *graph, struct grid *grid,
 {
 	struct scale scale = layout->scales[curve];
 	enum unit unit = graph_unit(&graph->curves[curve]);
-	int marks = layout->rows > 12 ? 4 : 2, i, y;
+	double step = scale_step(&scale, unit), value;
+	int64_t i = (int64_t)floor(scale.high / step + 1e-6);
+	int y, last = -1;
 	int x = curve == 0 ? 0 : GRAPH_AXIS + layout->width;
 	enum role role = graph_right(graph) == 0 ? ROLE_DIM : curve_role(curve);
 	char text[FORMAT_BYTES];
 
-	for (i = 0; i <= marks; i++) {
-		y = i * (layout->rows - 1) / marks;
-		format_short(text, scale.high - (scale.high - scale.low) *
-		    i / marks, unit);
+	for (; (value = (double)i * step) > scale.low - step / 2; i--) {
+		y = row_of(layout, grid, curve, value);
+		if (y <= last || y >= layout->marks)
+			continue;
+		last = y;
+		format_short(text, value, unit);
 		if (curve == 0)
-			grid_right(grid, layout->plot + y, x, GRAPH_AXIS - 1,
-			    role, text);
+			grid_right(grid, y, x, GRAPH_AXIS - 1, role, text);
 		else
-			grid_text(grid, layout->plot + y, x + 1,
-			    GRAPH_AXIS - 1, role, text);
+			grid_text(grid, y, x + 1, GRAPH_AXIS - 1, role, text);
 	}
 	if (role != ROLE_DIM)
 		grid_put(grid, layout->plot, curve == 0 ? 0 :
@@ -242,6 +257,31 @@ draw_times(const struct graph *graph, struct grid *grid,
 	}
 }
 
+/* Draw a prediction's limit, and the point at which it will be reached. */
+static void
+draw_limit(const struct graph *graph, struct grid *grid,
+    const struct graph_layout *layout, int curve)
+{
+	const struct foreseen *foreseen = &layout->foreseen[curve];
+	char limit[FORMAT_BYTES], when[FORMAT_BYTES] = "";
+	int x, y;
+
+	if (isnan(foreseen->limit))
+		return;
+	y = row_of(layout, grid, curve, foreseen->limit);
+	for (x = GRAPH_AXIS; x < GRAPH_AXIS + layout->width; x++)
+		if (grid->cells[y * grid->width + x].code == ' ')
+			grid_put(grid, y, x, ROLE_WARNING, '-');
+	if (foreseen->expected_s != 0)
+		format_moment(when, foreseen->expected_s * NS_PER_S,
+		    graph->now_s * NS_PER_S);
+	format_short(limit, foreseen->limit, graph_unit(&graph->curves[curve]));
+	grid_print(grid, y, GRAPH_AXIS, ROLE_WARNING, "limit %s%s%s ", limit,
+	    when[0] != '\0' ? ", expected at " : "", when);
+	if ((x = cell_at(graph, grid, foreseen->expected_s)) >= 0)
+		grid_put(grid, y, x, ROLE_CRITICAL, 'X');
+}
+
 static void
 draw_now(const struct graph *graph, struct grid *grid,
     const struct graph_layout *layout)
@@ -293,9 +333,7 @@ draw_title(const struct graph *graph, struct grid *grid, int y)
 	/* Leave room for the cursor's timestamp. */
 	int width = graph->cursor ? grid->width - MOMENT : grid->width;
 	const struct graph_curve *first = &graph->curves[0];
-	const struct graph_metric *metric =
-	    graph_metric_find(first->object, first->metric);
-	char step[24], column[24];
+	char step[24], column[24], title[GRAPH_SPEC_BYTES], source[96];
 	int x;
 
 	format_width(graph->span_s, column);
@@ -303,13 +341,12 @@ draw_title(const struct graph *graph, struct grid *grid, int y)
 	    graph->window < 0 ? column : graph_windows[graph->window].name);
 	format_width(first->data.step_s, step);
 	format_width(graph->column_s, column);
-	if (first->error == 0)
-		x += 2 + grid_print(grid, y, x, ROLE_DIM,
-		    "%s, step %s; %s per column",
-		    first->data.flight ? "flight log" :
-		    "archive", step, column);
-	if (metric != NULL)
-		grid_text(grid, y, x, width - x, ROLE_TEXT, metric->help);
+	graph_title(graph, title);
+	x += 2 + grid_text(grid, y, x, width - x, ROLE_TEXT, title);
+	snprintf(source, sizeof(source), "%s, step %s; %s per column",
+	    first->data.flight ? "flight log" : "archive", step, column);
+	if (first->error == 0 && x + (int)strlen(source) <= width)
+		grid_text(grid, y, x, width - x, ROLE_DIM, source);
 }
 
 struct figures {
@@ -360,8 +397,10 @@ describe_error(int error, char *text, size_t size)
 		return "no history recorded";
 	case -EINVAL:
 		return "not recorded in this file yet";
-	case -ELIBACC:
-		return "librrd8 is not installed";
+	case -EINPROGRESS:
+		return "loading ...";
+	case -ENOTCONN:
+		return "droverd did not provide the history";
 	default:
 		str_copy(text, size, strerror(-error));
 		return text;
@@ -377,11 +416,15 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 	    graph->at : -1);
 	enum unit unit = graph_unit(shown);
 	char spec[GRAPH_SPEC_BYTES], why[64];
-	int name = grid->width < 90 ? 24 : 30, x;
+	int name = grid->width < 90 ? 24 : grid->width < 120 ? 30 : 50, x;
 
 	grid_put(grid, y, 0, curve_role(curve), (uint32_t)LETTERS[curve]);
 	graph_spec(shown, spec);
-	grid_text(grid, y, 2, name, curve_role(curve), spec);
+	/* The title names the object, so keep the end of a long name. */
+	x = (int)strlen(spec) - name;
+	while (x > 0 && (spec[x] & 0xc0) == 0x80)
+		x++;
+	grid_text(grid, y, 2, name, curve_role(curve), spec + (x > 0 ? x : 0));
 	if (shown->error != 0) {
 		grid_text(grid, y, name + 3, grid->width - name - 3,
 		    ROLE_WARNING,
@@ -417,24 +460,33 @@ graph_draw(const struct model *model, const struct ui *ui,
 	const struct graph *graph = &ui->graph;
 	struct mark_row marks = { .graph = graph };
 	struct graph_layout layout;
+	char warning[GRAPH_SPEC_BYTES];
 	int i;
 
 	if (graph->columns > 0)
 		mark_row_fill(&marks, model);
-	layout = compute_layout(ui, !mark_row_is_empty(&marks));
+	layout = compute_layout(ui, !mark_row_is_empty(&marks),
+	    graph_warning(graph, warning));
 	if (graph->count == 0 || graph->columns == 0 || layout.rows < 3) {
 		grid_text(grid, layout.top + 1, 0, grid->width, ROLE_DIM,
 		    layout.rows < 3 ? "too small for a graph" :
 		    "choose curves with :graph [node:][object:]metric ...");
 		return;
 	}
-	for (i = 0; i < graph->count; i++)
+	for (i = 0; i < graph->count; i++) {
 		layout.scales[i] = foreseen_scale(model, graph, i);
+		layout.foreseen[i] = foreseen_curve(model, graph, i);
+	}
+	if (layout.warning > 0)
+		grid_text(grid, layout.warning, 0, grid->width, ROLE_WARNING,
+		    warning);
 	draw_title(graph, grid, layout.top);
 	draw_axis(graph, grid, &layout, 0);
 	if (graph_right(graph) > 0)
 		draw_axis(graph, grid, &layout, graph_right(graph));
 	draw_curves(graph, grid, &layout);
+	for (i = 0; i < graph->count; i++)
+		draw_limit(graph, grid, &layout, i);
 	draw_now(graph, grid, &layout);
 	draw_cursor(graph, grid, &layout);
 	marks.grid = grid;

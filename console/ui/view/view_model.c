@@ -458,6 +458,9 @@ model_about(const struct model *model, const struct ui *ui,
 
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, model);
+	snprintf(selection->graph, sizeof(selection->graph), "%s/%s",
+	    backend != NULL && *backend != '\0' ? "backend" : "model",
+	    backend != NULL && *backend != '\0' ? backend : ui->served);
 	if (node == NULL)
 		return;
 	selection->node = model_node(model, node);

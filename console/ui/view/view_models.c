@@ -392,6 +392,8 @@ models_about(const struct model *model, const struct ui *ui,
 	(void)ui;
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, model);
+	snprintf(selection->graph, sizeof(selection->graph), "model/%s",
+	    served != NULL ? served->name : TRAFFIC_TOTAL);
 	selection->wrong = served != NULL && (served_is_missing(served) ||
 	    served_severity(served) > DROVER_SEVERITY_INFO ||
 	    served->replicas[REPLICA_FAILING] > 0 ||

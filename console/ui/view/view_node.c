@@ -344,24 +344,6 @@ node_draw(const struct model *model, const struct ui *ui,
 	view_list_nothing(ui, grid, y, "");
 }
 
-/* Return the most informative metric of a device. */
-static const char *
-device_metric(const struct drover_device_row *device)
-{
-	const struct {
-		double		 value;
-		const char	*name;
-	} known[] = { { device->busy, "busy" },
-		{ device->used_share, "used_share" }, { device->in, "in" },
-		{ device->temperature, "temperature" } };
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(known) - 1; i++)
-		if (!isnan(known[i].value))
-			break;
-	return known[i].name;
-}
-
 /* Build the graph spec for a metric, device or backend row. */
 static void
 name_graph(const struct section *part, const struct model *model,
@@ -374,12 +356,10 @@ name_graph(const struct section *part, const struct model *model,
 		str_copy(graph, size, node_metrics[index].name);
 	} else if (part->table == DROVER_TABLE_DEVICE) {
 		device = model_row(model, part->table, index);
-		snprintf(graph, size, "%s:%s", device->name,
-		    device_metric(device));
+		str_copy(graph, size, device->name);
 	} else if (part->table == DROVER_TABLE_BACKEND) {
 		backend = model_row(model, part->table, index);
-		snprintf(graph, size, "backend/%s:probe_time",
-		    backend->name);
+		snprintf(graph, size, "backend/%s", backend->name);
 	}
 }
 

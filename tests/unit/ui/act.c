@@ -77,6 +77,8 @@ graph_shows_selected_row_metric(void)
 	CU_ASSERT_STRING_EQUAL(stage.ui.graph.curves[0].object,
 	    "backend/ollama");
 	CU_ASSERT_STRING_EQUAL(stage.ui.graph.curves[0].metric, "failing");
+	stage_type(&stage, "9g");
+	CU_ASSERT_TRUE(graph_is_model(&stage.ui.graph.curves[0]));
 	stage_close(&stage);
 }
 

@@ -9,6 +9,7 @@
 #include "draw/canvas.h"
 #include "draw/graph.h"
 #include "draw/scale.h"
+#include "lib/hash.h"
 #include "tests/unit/suite.h"
 
 #define NOW_S	INT64_C(1795219927)
@@ -36,6 +37,9 @@ spec_names_node_object_metric_and_offset(void)
 		    "n2:gpu/0:power@1d", 86400 },
 		{ "backend/llama:ttft@90m", "n1", "backend/llama", "ttft",
 		    "n1:backend/llama:ttft@90m", 5400 },
+		{ "n2:model/hf.co/a@b:Q4:errors@1d", "@cluster",
+		    "model/hf.co/a@b:Q4", "errors",
+		    "model/hf.co/a@b:Q4:errors@1d", 86400 },
 	};
 	struct graph graph = { .count = 0 };
 	char spec[GRAPH_SPEC_BYTES];
@@ -80,7 +84,7 @@ unknown_names_in_spec_rejected(void)
 static void
 columns_aligned_to_clock(void)
 {
-	struct graph graph = { .window = 2 };
+	struct graph graph = { .window = GRAPH_WINDOW };
 	int64_t start_s;
 	int i, moves = 0;
 
@@ -128,9 +132,10 @@ window_fits_data_by_default(void)
 	CU_ASSERT_EQUAL(add(&graph, "load1"), 0);
 	CU_ASSERT_FALSE(fit(&graph, 0));
 	CU_ASSERT_TRUE(fit(&graph, 180));
-	CU_ASSERT_EQUAL(graph_windows[graph.window].seconds, 600);
-	CU_ASSERT_FALSE(fit(&graph, 300));
+	CU_ASSERT_EQUAL(graph_windows[graph.window].seconds, 300);
+	CU_ASSERT_FALSE(fit(&graph, 200));
 	/* The window grows with the data and does not shrink back at once. */
+	CU_ASSERT_TRUE(fit(&graph, 400));
 	CU_ASSERT_TRUE(fit(&graph, 700));
 	CU_ASSERT_EQUAL(graph_windows[graph.window].seconds, 1800);
 	CU_ASSERT_FALSE(fit(&graph, 700));
@@ -145,10 +150,10 @@ window_fits_data_by_default(void)
 static void
 zoom_and_pan_stop_at_limits(void)
 {
-	struct graph graph = { .window = 2, .now_s = NOW_S };
+	struct graph graph = { .window = GRAPH_WINDOW, .now_s = NOW_S };
 
 	graph_zoom(&graph, -5);
-	CU_ASSERT_EQUAL(graph_windows[graph.window].seconds, 600);
+	CU_ASSERT_EQUAL(graph_windows[graph.window].seconds, 300);
 	graph_zoom(&graph, 50);
 	CU_ASSERT_EQUAL(graph.window, graph_window_count - 1);
 	graph_pan(&graph, 1);
@@ -163,7 +168,7 @@ zoom_and_pan_stop_at_limits(void)
 static void
 comparison_toggles_overlay_of_previous_day(void)
 {
-	struct graph graph = { .window = 2 };
+	struct graph graph = { .window = GRAPH_WINDOW };
 
 	CU_ASSERT_EQUAL(add(&graph, "load1"), 0);
 	CU_ASSERT_EQUAL(add(&graph, "cpu_busy"), 0);
@@ -176,7 +181,7 @@ comparison_toggles_overlay_of_previous_day(void)
 	CU_ASSERT_STRING_EQUAL(graph.curves[2].metric, "load5");
 	graph_compare(&graph);
 	CU_ASSERT_EQUAL(graph.count, 2);
-	graph.window = 7;
+	graph.window = 8;
 	graph_compare(&graph);
 	CU_ASSERT_EQUAL(graph.curves[2].before_s, 7 * 86400);
 	graph_release(&graph);
@@ -272,7 +277,74 @@ forecast_extends_line_up_to_limit(void)
 	CU_ASSERT_FALSE(forecast.known);
 }
 
+static void
+check_title(const char *spec, const char *wanted)
+{
+	struct graph graph = { .count = 0 };
+	char title[GRAPH_SPEC_BYTES];
+
+	CU_ASSERT_EQUAL_FATAL(add(&graph, spec), 0);
+	graph_title(&graph, title);
+	CU_ASSERT_STRING_EQUAL(title, wanted);
+}
+
+static void
+title_describes_kind_of_object(void)
+{
+	static const char *const objects[] = { "disk/sda", "nic/eth0", "gpu/0",
+		"filesystem/models", "sensor/a/b", "backend/b", "model/m:1" };
+	struct graph graph = { .count = 0 };
+	char title[GRAPH_SPEC_BYTES];
+	size_t i, step;
+
+	check_title("gpu/0", "gpu/0: utilisation; share of memory in use");
+	check_title("nic/eth0:in", "nic/eth0: bytes received per second");
+	check_title("disk/sda:in", "disk/sda: bytes read per second");
+	check_title("forks", "tasks created per second");
+	check_title("model/*:ttft_p50",
+	    "all models: median time to first token");
+	/* No metric that the keys reach mentions another kind of device. */
+	for (i = 0; i < sizeof(objects) / sizeof(objects[0]); i++) {
+		CU_ASSERT_EQUAL_FATAL(add(&graph, objects[i]), 0);
+		CU_ASSERT_STRING_EQUAL(graph.curves[0].object, objects[i]);
+		for (step = 0; step < 40; step++) {
+			graph_step_metric(&graph, 1);
+			graph_title(&graph, title);
+			CU_ASSERT_PTR_NULL(strchr(title + strlen(objects[i]) +
+			    1, ':'));
+		}
+		graph_clear(&graph);
+	}
+}
+
+static void
+scale_ends_are_ticks(void)
+{
+	static const enum unit units[] = { UNIT_percent, UNIT_bytes, UNIT_ms,
+		UNIT_per_s, UNIT_seconds, UNIT_celsius };
+	uint64_t seed = 1;
+	struct scale scale;
+	double least, most, step;
+	int i;
+
+	for (i = 0; i < 6000; i++) {
+		most = pow(10, (double)(random_draw(&seed) % 1200) / 100 - 2);
+		least = most * (double)(random_draw(&seed) % 101) / 100;
+		scale = scale_make(least, most, units[i % 6]);
+		step = scale_step(&scale, units[i % 6]);
+		CU_ASSERT(scale.low <= least * 1.000001 &&
+		    scale.high >= most * 0.999999);
+		CU_ASSERT((scale.high - scale.low) / step < 5.001);
+		CU_ASSERT(fabs(remainder(scale.high / step, 1)) < 1e-6);
+	}
+	scale = scale_make(0, 23.3 * (1 << 30), UNIT_bytes);
+	CU_ASSERT_EQUAL(scale_step(&scale, UNIT_bytes), 5.0 * (1 << 30));
+}
+
 static const struct suite_test tests[] = {
+	{ "a title describes the kind of object",
+	    title_describes_kind_of_object },
+	{ "the ends of a scale are ticks", scale_ends_are_ticks },
 	{ "a spec names node, object, metric and offset",
 	    spec_names_node_object_metric_and_offset },
 	{ "unknown names in a spec are rejected",

@@ -183,6 +183,37 @@ each_prediction_class_has_curve(void)
 }
 
 static void
+graph_shows_limit_and_crossing(void)
+{
+	const int64_t now_s = FIXTURE_NOW_NS / 1000000000;
+	struct graph *graph = &stage.ui.graph;
+	struct history_curve *data = &graph->curves[0].data;
+	struct drover_prediction_row *row;
+	struct foreseen foreseen;
+	int i, columns;
+
+	open_stage();
+	predict("predicted.disk.full", "n03", "filesystem/state");
+	row = row_at(DROVER_TABLE_PREDICTION, 1);
+	row->expected = (now_s + 7000) * 1000000000;
+	graph->until_s = foreseen_until(&stage.model, graph);
+	columns = graph_columns(graph, stage.ui.width, stage.ui.glyphs);
+	graph_settle(graph, columns, now_s);
+	*data = (struct history_curve){ .count = graph->now,
+	    .columns = calloc((size_t)columns, sizeof(*data->columns)) };
+	for (i = 0; i < data->count; i++)
+		data->columns[i] = (struct history_column){ 30, 30, 30 };
+	i = graph_column(graph, now_s + 7000);
+	CU_ASSERT(i < columns);
+	foreseen = foreseen_curve(&stage.model, graph, 0);
+	CU_ASSERT_DOUBLE_EQUAL(forecast_at(&foreseen.forecast, i).mean, 95, 4);
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "limit 95%, expected at "));
+	CU_ASSERT_TRUE(stage_shows(&stage, "X"));
+	stage_close(&stage);
+}
+
+static void
 graph_leaves_space_for_prediction(void)
 {
 	struct graph *graph = &stage.ui.graph;
@@ -260,6 +291,8 @@ the_band_of_a_prediction_is_drawn(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a graph shows the limit and the expected crossing",
+	    graph_shows_limit_and_crossing },
 	{"the forecast is requested once per time range",
 	    forecast_requested_once_per_time_range},
 	{"rows lead to their node, and a filter finds the rest",

@@ -1,0 +1,202 @@
+#include "data/fetch.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <math.h>
+#include <string.h>
+
+#include "lib/json_get.h"
+#include "recorder/client.h"
+#include "request.h"
+
+#define TIMEOUT_MS	15000
+
+enum {
+#define REPLY(number, NAME, http, text)	REPLY_##NAME = (number),
+#include <drover/tables/replies.def>
+#undef REPLY
+};
+
+/* Leave out the future of a prediction, so that short ranges stay short. */
+static struct history_query
+make_query(const struct fetch *fetch, const struct graph *graph, int i)
+{
+	const struct graph_curve *curve = &graph->curves[i];
+
+	return (struct history_query){ fetch->directory, curve->node,
+		curve->object, curve->metric, graph->start_s - curve->before_s,
+		graph->column_s, graph->until_s != 0 && graph->now > 0 ?
+		graph->now : graph->columns };
+}
+
+static void
+read_files(const struct fetch *fetch, struct graph *graph, int i, bool flush)
+{
+	struct history_query query = make_query(fetch, graph, i);
+	struct graph_curve *curve = &graph->curves[i];
+
+	history_free(&curve->data);
+	curve->error = -ENOTCONN;
+	if (fetch->directory[0] == '\0')
+		return;
+	/* If the flush fails, recent samples are just not shown. */
+	if (flush && history_needs_flush(&query))
+		(void)recorder_flush(fetch->directory, HISTORY_FLUSH_MS);
+	curve->error = history_read(&query, &curve->data);
+}
+
+static bool
+send_request(struct fetch *fetch, const struct graph *graph, int i, bool local)
+{
+	struct history_query query = make_query(fetch, graph, i);
+	char target[VERB_TARGET_BYTES];
+
+	snprintf(target, sizeof(target), "/api/v1/history?start=%" PRId64
+	    "&step=%" PRId64 "&columns=%d%s", query.start_s, query.column_s,
+	    query.columns, local ? "&local=yes" : "");
+	if (fetch->asker == NULL ||
+	    verb_query(target, "node", query.node) != 0 ||
+	    verb_query(target, "object", query.object) != 0 ||
+	    verb_query(target, "metric", query.metric) != 0 ||
+	    asker_ask(fetch->asker, &(struct asker_request){
+	    .number = ++fetch->number, .method = "GET",
+	    .target = target }) != 0)
+		return false;
+	fetch->pending[i] = fetch->number;
+	fetch->local[i] = local;
+	return true;
+}
+
+void
+fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
+    const struct client_place *place)
+{
+	const struct drover_node_row *node;
+	struct graph_curve *curve;
+	bool flush = true;
+	int i;
+
+	for (i = 0; i < GRAPH_CURVES; i++)
+		if (fetch->pending[i] != 0)
+			asker_drop(fetch->asker, fetch->pending[i]);
+	memset(fetch->pending, 0, sizeof(fetch->pending));
+	for (i = 0; i < graph->count; i++) {
+		curve = &graph->curves[i];
+		node = model_node(model, curve->node);
+		/* When the graph only advances, keep the old data meanwhile. */
+		if (graph->stale) {
+			history_free(&curve->data);
+			curve->error = -EINPROGRESS;
+			curve->partial = NULL;
+		}
+		if (fetch->directory[0] == '\0' || (node != NULL ? !node->here :
+		    model->attached && graph_is_model(curve))) {
+			if (fetch->asker == NULL && place != NULL)
+				(void)asker_open(&fetch->asker, place,
+				    TIMEOUT_MS);
+			if (send_request(fetch, graph, i, false))
+				continue;
+		}
+		read_files(fetch, graph, i, flush);
+		flush = false;
+	}
+	graph->stale = false;
+}
+
+bool
+fetch_is_pending(const struct fetch *fetch)
+{
+	static const uint32_t none[GRAPH_CURVES];
+
+	return memcmp(fetch->pending, none, sizeof(none)) != 0;
+}
+
+int
+fetch_descriptor(const struct fetch *fetch)
+{
+	return fetch->asker == NULL ? -1 : asker_descriptor(fetch->asker);
+}
+
+static double
+value_at(const json_t *body, int column, size_t i)
+{
+	const json_t *value = json_array_get(json_array_get(json_object_get(
+	    body, "values"), (size_t)column), i);
+
+	return json_is_number(value) ? json_number_value(value) : NAN;
+}
+
+static int
+decode_curve(const struct history_query *query, const json_t *body,
+    struct history_curve *data)
+{
+	int error, i;
+
+	history_free(data);
+	error = history_init(query, data);
+	data->step_s = json_get_integer(body, "source_step_s");
+	data->flight = strcmp(json_get_text(body, "source"), "flight") == 0;
+	for (i = 0; i < data->count; i++)
+		data->columns[i] = (struct history_column){
+			value_at(body, i, 1), value_at(body, i, 0),
+			value_at(body, i, 2) };
+	return error;
+}
+
+static void
+apply_response(struct fetch *fetch, struct graph *graph, int i,
+    const struct asker_answer *answer)
+{
+	struct history_query query = make_query(fetch, graph, i);
+	struct graph_curve *curve = &graph->curves[i];
+	json_t *body = answer->fault != CLIENT_OK ? NULL :
+	    json_loadb(answer->answer.body, answer->answer.length, 0, NULL);
+	json_int_t reply = json_get_integer(json_object_get(body, "reply"),
+	    "number");
+
+	if (!fetch->local[i])
+		curve->partial = reply == REPLY_OK ||
+		    reply == REPLY_NO_MOMENT || graph_is_model(curve) ? NULL :
+		    reply == REPLY_NO_RESOURCE ? "runs an older release" :
+		    "cannot be reached";
+	if (reply == REPLY_OK) {
+		curve->error = decode_curve(&query, body, &curve->data);
+	} else if (reply == REPLY_NO_MOMENT && fetch->local[i]) {
+		history_free(&curve->data);
+		curve->error = -ENOENT;
+	} else if (fetch->local[i] || body == NULL ||
+	    !send_request(fetch, graph, i, true)) {
+		read_files(fetch, graph, i, false);
+	}
+	json_decref(body);
+}
+
+void
+fetch_apply(struct fetch *fetch, struct graph *graph, bool wait)
+{
+	struct pollfd ready = { fetch_descriptor(fetch), POLLIN, 0 };
+	struct asker_answer answer;
+	int i;
+
+	do {
+		while (ready.fd != -1 && asker_receive(fetch->asker, &answer)) {
+			for (i = 0; i < GRAPH_CURVES; i++) {
+				if (fetch->pending[i] != answer.number)
+					continue;
+				fetch->pending[i] = 0;
+				/* A stale graph has other curves by now. */
+				if (!graph->stale)
+					apply_response(fetch, graph, i,
+					    &answer);
+			}
+			answer_release(&answer.answer);
+		}
+	} while (wait && fetch_is_pending(fetch) &&
+	    (poll(&ready, 1, -1) >= 0 || errno == EINTR));
+}
+
+void
+fetch_close(struct fetch *fetch)
+{
+	asker_close(fetch->asker);
+}

@@ -1,0 +1,123 @@
+/* Load the history for the Graphs and Overview screens. */
+#include <math.h>
+#include <string.h>
+
+#include "data/foreseen.h"
+#include "input/loop_parts.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "view/view.h"
+
+static void
+start_fetch(struct loop *loop, struct fetch *fetch, struct graph *graph)
+{
+	char *slash;
+
+	if (loop->source->asker == NULL)
+		str_copy(fetch->directory, sizeof(fetch->directory),
+		    loop->source->path);
+	if ((slash = strrchr(fetch->directory, '/')) != NULL)
+		*slash = '\0';
+	fetch_start(fetch, graph, shown(loop), loop->place);
+}
+
+static void
+load_graph(struct loop *loop, bool wait)
+{
+	struct ui *ui = loop->ui;
+	struct graph *graph = &ui->graph;
+	const struct model *model = shown(loop);
+	const struct drover_node_row *node = ui_node(ui, model);
+	int columns, round;
+
+	if (graph->count == 0)
+		view_graph_selection(ui, model);
+	/* Curves without a node default to the current one. */
+	if (node != NULL)
+		graph_default_node(graph, node->name);
+	columns = graph_columns(graph, ui->width, ui->glyphs);
+	graph->stale |= columns != graph->columns;
+	/* The second round follows if the window is fitted to the data. */
+	for (round = 0; round < 2; round++) {
+		if (!graph->stale && fetch_is_pending(&loop->curves))
+			return;
+		graph->until_s = foreseen_until(model, graph);
+		if (graph_settle(graph, columns, model->now_ns / NS_PER_S))
+			start_fetch(loop, &loop->curves, graph);
+		fetch_apply(&loop->curves, graph, wait);
+		if (fetch_is_pending(&loop->curves) || !graph_fit(graph))
+			return;
+	}
+}
+
+static void
+request_recent(struct loop *loop, int64_t start_s)
+{
+	struct graph *graph = &loop->recent;
+	char spec[GRAPH_SPEC_BYTES];
+
+	while (graph->count < TRAFFIC_METRICS) {
+		snprintf(spec, sizeof(spec), "model/" TRAFFIC_TOTAL ":%s",
+		    series_traffic_names[graph->count]);
+		if (graph_add(graph, spec, "", NULL, 0) != 0)
+			return;
+	}
+	graph_span(graph, RECENT_STEPS, start_s, start_s +
+	    (int64_t)RECENT_STEPS * RECENT_STEP_S, shown(loop)->now_ns /
+	    NS_PER_S);
+	start_fetch(loop, &loop->totals, graph);
+}
+
+/* Replay makes a new model at every step, so the loaded curves are kept. */
+static void
+load_recent(struct loop *loop, bool wait)
+{
+	struct recent *recent = &shown(loop)->recent;
+	const struct history_curve *data;
+	int64_t first, at;
+	int metric, i;
+
+	recent_note(shown(loop));
+	first = recent->step - RECENT_STEPS + 1;
+	if (recent->loaded)
+		return;
+	if (loop->recent.start_s != first * RECENT_STEP_S &&
+	    !fetch_is_pending(&loop->totals))
+		request_recent(loop, first * RECENT_STEP_S);
+	fetch_apply(&loop->totals, &loop->recent, wait);
+	for (metric = 0; metric < TRAFFIC_METRICS; metric++) {
+		data = &loop->recent.curves[metric].data;
+		for (i = 0; i < data->count; i++) {
+			at = data->start_s / RECENT_STEP_S + i - first;
+			if (at >= 0 && at < RECENT_STEPS - 1 &&
+			    !isnan(data->columns[i].mean))
+				recent->value[metric][at] =
+				    data->columns[i].mean;
+		}
+	}
+	recent->loaded = !fetch_is_pending(&loop->totals) &&
+	    first - loop->recent.start_s / RECENT_STEP_S <= 1 &&
+	    first >= loop->recent.start_s / RECENT_STEP_S;
+}
+
+void
+loop_load_history(struct loop *loop, bool wait)
+{
+	struct ui *ui = loop->ui;
+
+	if (ui->screen == SCREEN_GRAPH && loop->source->image)
+		ui_say(ui, true, "an image has no history to graph");
+	else if (ui->screen == SCREEN_GRAPH)
+		load_graph(loop, wait);
+	else if (ui->screen == SCREEN_OVERVIEW && shown(loop)->attached &&
+	    !loop->source->image)
+		load_recent(loop, wait);
+}
+
+void
+loop_apply_history(struct loop *loop)
+{
+	fetch_apply(&loop->curves, &loop->ui->graph, false);
+	fetch_apply(&loop->totals, &loop->recent, false);
+	loop->stale = true;
+}
