@@ -186,13 +186,15 @@ static void
 add_figures(struct rrd_arguments *arguments, const struct graph *graph,
     int number)
 {
-	static const char *const figures[][2] = { { "LAST", "last" },
-		{ "MIN", "min" }, { "AVERAGE", "mean" }, { "MAX", "max" } };
+	static const char *const figures[][2] = { { "MIN", "min" },
+		{ "AVERAGE", "mean" }, { "MAX", "max" } };
 	struct axis axis = compute_axis(graph, number);
 	size_t i;
 
 	add_argument(arguments, "CDEF:u%d=a%d,%.12g,/", number, number,
 	    axis.power);
+	add_argument(arguments, "COMMENT:last %8.2f", graph_last(graph,
+	    number) / axis.power);
 	for (i = 0; i < ARRAY_SIZE(figures); i++)
 		add_argument(arguments, "GPRINT:u%d:%s:%s %%8.2lf", number,
 		    figures[i][0], figures[i][1]);

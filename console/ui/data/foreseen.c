@@ -51,18 +51,17 @@ foreseen_curve(const struct model *model, const struct graph *graph, int curve)
 	struct foreseen made = { .limit = row == NULL ? NAN :
 		fault_metric_limit(row->class) };
 	struct forecast *line = &made.forecast;
-	int i = graph->now < one->data.count ? graph->now : one->data.count;
+	double last = graph_last(graph, curve);
 
+	if (isnan(last))
+		return made;
 	forecast_make(&one->data, graph->now, graph_ceiling(one), line);
-	while (i > 0 && isnan(one->data.columns[i - 1].mean))
-		i--;
-	if (row == NULL || isnan(made.limit) || i == 0 ||
+	if (row == NULL || isnan(made.limit) ||
 	    row->expected / NS_PER_S <= graph->now_s)
 		return made;
 	made.expected_s = row->expected / NS_PER_S;
 	*line = (struct forecast){ .known = true, .now = graph->now,
-		.level = one->data.columns[i - 1].mean,
-		.ceiling = graph_ceiling(one) };
+		.level = last, .ceiling = graph_ceiling(one) };
 	line->slope = slope_to(&made, graph, row->expected);
 	line->slope_high = row->band_begin == 0 ? line->slope :
 	    slope_to(&made, graph, row->band_begin);

@@ -526,6 +526,19 @@ graph_column(const struct graph *graph, int64_t second)
 	    (int)((second - graph->start_s) / graph->column_s);
 }
 
+/* The newest samples take a few seconds and up to two steps to be stored. */
+double
+graph_last(const struct graph *graph, int curve)
+{
+	const struct history_curve *data = &graph->curves[curve].data;
+	int i = graph->now < data->count ? graph->now : data->count;
+
+	while (i > 0 && isnan(data->columns[i - 1].mean))
+		i--;
+	return i == 0 || (graph->now - i - 1) * graph->column_s >
+	    2 * data->step_s + 3 ? NAN : data->columns[i - 1].mean;
+}
+
 int64_t
 graph_history_s(const struct graph *graph)
 {

@@ -129,6 +129,8 @@ void	graph_span(struct graph *graph, int columns, int64_t start_s,
 	    int64_t end_s, int64_t now_s);
 /* Return the column of a Unix time. It may be outside the graph. */
 int	graph_column(const struct graph *graph, int64_t second);
+/* Return the latest value of a curve, or NaN if the curve ends in a gap. */
+double	graph_last(const struct graph *graph, int curve);
 /* Return how many seconds before now the loaded data starts, or 0. */
 int64_t	graph_history_s(const struct graph *graph);
 

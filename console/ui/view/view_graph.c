@@ -367,8 +367,6 @@ compute_figures(const struct history_curve *data, int at)
 			continue;
 		sum += data->columns[i].mean;
 		count++;
-		if (at < 0)
-			figures.last = data->columns[i].mean;
 	}
 	if (at >= 0 && at < data->count)
 		figures.last = data->columns[at].mean;
@@ -432,7 +430,7 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 		return;
 	}
 	x = draw_figure(grid, y, name + 3, graph->cursor ? "here" : "last",
-	    figures.last, unit);
+	    graph->cursor ? figures.last : graph_last(graph, curve), unit);
 	x = draw_figure(grid, y, x, "min", figures.least, unit);
 	x = draw_figure(grid, y, x, "mean", figures.mean, unit);
 	x = draw_figure(grid, y, x, "max", figures.most, unit);

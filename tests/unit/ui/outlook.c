@@ -210,6 +210,11 @@ graph_shows_limit_and_crossing(void)
 	stage_draw(&stage);
 	CU_ASSERT_TRUE(stage_shows(&stage, "limit 95%, expected at "));
 	CU_ASSERT_TRUE(stage_shows(&stage, "X"));
+	/* A curve that ends in a gap has no last value and no forecast. */
+	for (i = data->count - 3; i < data->count; i++)
+		data->columns[i].mean = NAN;
+	CU_ASSERT(isnan(graph_last(graph, 0)));
+	CU_ASSERT_FALSE(foreseen_curve(&stage.model, graph, 0).forecast.known);
 	stage_close(&stage);
 }
 
