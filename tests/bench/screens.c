@@ -32,6 +32,7 @@ int
 main(int argc, char **argv)
 {
 	static const char *const screens[][2] = {
+		{"overview", "overview"},
 		{"as it opens", "nodes"}, {"by tokens", "sort tokens down"},
 		{"filtered", "filter node19"}, {"a node", "node node1234"},
 		{"members", "consensus"}, {"models", "models"},

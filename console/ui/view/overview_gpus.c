@@ -148,6 +148,7 @@ draw_value(struct grid *grid, int y, int x, double value, enum unit unit,
 /* The widths of the columns.  Optional ones are 0 if they do not fit. */
 struct meter_widths {
 	int	name, label, bar, sizes, temperature;
+	bool	single;		/* the only node is named in the title */
 };
 
 static void
@@ -156,7 +157,8 @@ draw_row(const struct meters *meters, struct meter_widths width,
 {
 	char text[160], used[FORMAT_BYTES], size[FORMAT_BYTES];
 
-	snprintf(text, sizeof(text), "%s%s", meters->node, meters->device);
+	snprintf(text, sizeof(text), "%s%s", width.single ? "" : meters->node,
+	    meters->device + (width.single && meters->device[0] != '\0'));
 	grid_text(grid, y, x, width.name - 1, meters->lost ? ROLE_MAJOR :
 	    ROLE_NAME, text);
 	x += width.name;
@@ -190,18 +192,22 @@ overview_gpus_draw(const struct model *model, const struct overview_list *list,
     struct grid *grid)
 {
 	int room = list->panel.width - 3, x = list->panel.x + 2, i, gpus = 0;
-	struct meter_widths width = {0};
-	struct meters meters;
+	struct meter_widths width = {.single = !model_has_others(model)};
+	struct meters meters = {.node = ""};
+	char title[80];
 
 	for (i = 0; i < list->count; i++) {
 		meters = get_meters(model, &list->items[i]);
 		gpus += list->items[i].kind == OVERVIEW_GPU;
-		width.name = MAX(width.name, 1 + text_columns(meters.node,
-		    false) + (int)strlen(meters.device));
+		width.name = MAX(width.name, (int)strlen(meters.device) +
+		    (width.single ? 0 : 1 + text_columns(meters.node, false)));
 		if (!isnan(meters.temperature))
 			width.temperature = 5;
 	}
-	panel_frame(grid, list->panel, ROLE_RULE, gpus > 0 ? "GPUs" : "Nodes");
+	snprintf(title, sizeof(title), "%s%s", gpus == 0 ? "" : "GPUs of ",
+	    meters.node);
+	panel_frame(grid, list->panel, ROLE_RULE, width.single ? title :
+	    gpus > 0 ? "GPUs" : "Nodes");
 	if (list->y > list->panel.y + 2)
 		draw_heat_map(model, list, list->y - list->panel.y - 2, grid);
 	width.name = MIN(width.name, MIN(NAME_MOST, room / 3));

@@ -199,7 +199,7 @@ CASE(one_node, 1)
 {
 	check_healthy();
 	SEE("backends 1/1 up");
-	SEE("n1/0");
+	SEE("GPUs of n1");
 	SEE("37%");
 }
 
