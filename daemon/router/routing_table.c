@@ -184,12 +184,14 @@ apply_image(struct table *table, struct core_image *image)
 
 /*
  * If the router and the core start together, no models are known at first.  An
- * empty table is believed only after the core has had time to poll.
+ * empty table is believed only after the core has had time to poll.  Until the
+ * aliases have arrived, an unknown name may also be one of them.
  */
 static void
 update_informed(const struct table *table)
 {
-	if (table->usable > 0 || (table->taken &&
+	if ((table->usable > 0 && table->router->aliases.aliases != NULL) ||
+	    (table->taken &&
 	    clock_ms(CLOCK_MONOTONIC) >= table->began_ms + SETTLE_MS))
 		atomic_store(&table->router->informed, true);
 }

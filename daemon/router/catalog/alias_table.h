@@ -22,7 +22,7 @@ struct alias {
 
 struct alias_table {
 	uv_mutex_t	 mutex;
-	struct alias	*aliases;
+	struct alias	*aliases;	/* NULL until first loaded */
 	atomic_size_t	 count;
 };
 
