@@ -26,8 +26,8 @@ context_for(const struct sched_route *route, const struct replica_needs *needs)
 static unsigned int
 missing_for(const struct sched_route *route, const struct replica_needs *needs)
 {
-	unsigned int missing = route->lacks &
-	    (needs->capabilities | needs->proven_capabilities);
+	unsigned int missing = (route->lacks & needs->capabilities) |
+	    (route->rejected & needs->proven_capabilities);
 
 	/* The router shortens the vectors of a translated response itself. */
 	if (needs->ollama_api && route->kind != SCHEDULE_OLLAMA)

@@ -10,7 +10,7 @@
 #include "schedule/model_name.h"
 #include "schedule/name.h"
 
-struct replica {
+struct named_replica {
 	uint64_t			 name;	/* name_hash_model() */
 	const struct service_backend	*backend;
 	const struct drover_model_row	*row;
@@ -20,7 +20,7 @@ struct replica {
 static int
 compare_replicas(const void *left, const void *right)
 {
-	const struct replica *a = left, *b = right;
+	const struct named_replica *a = left, *b = right;
 
 	if (a->name != b->name)
 		return a->name < b->name ? -1 : 1;
@@ -28,7 +28,7 @@ compare_replicas(const void *left, const void *right)
 }
 
 static bool
-differ(const struct replica *a, const struct replica *b)
+differ(const struct named_replica *a, const struct named_replica *b)
 {
 	return strcmp(a->row->digest, b->row->digest) != 0 &&
 	    strcmp(a->row->weights, b->row->weights) != 0;
@@ -51,10 +51,10 @@ is_being_pulled(const struct table_image *transfers, const char *model)
 
 /* Blame the first replica only if most of the others differ from it. */
 static void
-check_model(struct availability *availability, const struct replica *replicas,
-    size_t count, int64_t now_ms)
+check_model(struct availability *availability,
+    const struct named_replica *replicas, size_t count, int64_t now_ms)
 {
-	const struct replica *odd = NULL, *usual = replicas;
+	const struct named_replica *odd = NULL, *usual = replicas;
 	size_t i, differing = 0;
 	char text[320];
 
@@ -80,7 +80,8 @@ availability_find_mismatches(struct availability *availability,
     const struct service *service, const struct table_image *models,
     int64_t now_ms)
 {
-	struct replica *replicas = calloc(models->slots + 1, sizeof(*replicas));
+	struct named_replica *replicas = calloc(models->slots + 1,
+	    sizeof(*replicas));
 	const struct service_backend *backend;
 	const struct drover_model_row *row;
 	char target[TARGET_BYTES];
@@ -96,7 +97,7 @@ availability_find_mismatches(struct availability *availability,
 		backend = service_backend(service, target);
 		if (backend != NULL &&
 		    backend->row->state == DROVER_BACKEND_STATE_UP)
-			replicas[count++] = (struct replica){
+			replicas[count++] = (struct named_replica){
 			    name_hash_model(row->name), backend, row };
 	}
 	qsort(replicas, count, sizeof(*replicas), compare_replicas);

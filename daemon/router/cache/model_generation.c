@@ -131,7 +131,8 @@ generations_number(struct editions *editions, const char *model)
 
 	uv_mutex_lock(&editions->mutex);
 	edition = find_edition(editions, name);
-	number = edition == NULL || edition->identity == 0 ? 0 : edition->number;
+	number = edition == NULL || edition->identity == 0 ? 0 :
+	    edition->number;
 	uv_mutex_unlock(&editions->mutex);
 	return number;
 }

@@ -204,6 +204,9 @@ model_lookup_assume(const struct request *request)
 	bool assumed = false;
 	size_t i;
 
+	/* The router would confirm such a request to load a model by itself. */
+	if (request->fields.empty && request->dialect == DIALECT_OLLAMA)
+		return false;
 	(void)shared_state_catalog(router->handlers, &catalog);
 	for (i = 0; i < catalog.backend_count; i++) {
 		backend = &catalog.backends[i];

@@ -170,6 +170,22 @@ missing_capability_is_learned(void)
 	bed_free(&bed);
 }
 
+/* Some versions of Ollama embed with models that lack the capability. */
+static void
+only_rejection_rules_server_out(void)
+{
+	struct ticket ticket = ticket_for(0, MODEL_EMBEDDING);
+
+	bed_make(&bed, 2);
+	bed.models[0].lacks = MODEL_EMBEDDING;
+	bed_take(&bed);
+	bed_ask(&bed, &ticket);
+	CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CAPABILITY,
+	    MODEL_EMBEDDING), TICKET_RUNS);
+	CU_ASSERT_STRING_EQUAL(ticket.backend, "a");
+	bed_free(&bed);
+}
+
 static void
 parts_stay_with_one_server_version(void)
 {
@@ -212,6 +228,8 @@ static const struct suite_test tests[] = {
 	{ "an overflow moves to a larger context only",
 	    overflow_moves_to_larger_context_only },
 	{ "a missing capability is learned", missing_capability_is_learned },
+	{ "only a rejection rules a server out",
+	    only_rejection_rules_server_out },
 	{ "parts stay with one server version",
 	    parts_stay_with_one_server_version },
 	{ "a larger server of another kind is preferred",
