@@ -246,6 +246,7 @@ on_watch_closed(uv_handle_t *handle)
 	model_list_free(&watch->stored);
 	model_list_free(&watch->loaded);
 	model_list_free(&watch->models);
+	model_list_free(&watch->reported);
 	free(watch);
 }
 
@@ -336,14 +337,19 @@ backend_watch_doubt(struct backend_watch *watch, const char *model)
 }
 
 void
-backend_watch_status(const struct backend_watch *watch,
-    struct backend_status *status)
+backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 {
 	double silent = 0;
+	size_t i;
 
 	*status = watch->status;
-	status->models = watch->models.models;
-	status->model_count = watch->models.count;
+	/* Each round replaces the list, but the caller keeps the status. */
+	model_list_clear(&watch->reported);
+	for (i = 0; i < watch->models.count; i++)
+		(void)model_list_add(&watch->reported,
+		    &watch->models.models[i]);
+	status->models = watch->reported.models;
+	status->model_count = watch->reported.count;
 	status->models_seen = watch->models.seen +
 	    watch->stored.seen - watch->stored.count +
 	    watch->loaded.seen - watch->loaded.count;

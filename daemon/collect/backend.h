@@ -54,8 +54,6 @@ struct backend_status {
 	bool			wants_key;
 	/* The backend is a hosted API; see drover-aliases(7). */
 	bool			hosted;
-	/* The in_flight metric is only an upper bound. */
-	bool			in_flight_is_bound;
 	/* The backend is up, but its models are not known yet. */
 	bool			first_round;
 	enum canary_outcome	canary; /* outcome of the latest canary */
@@ -92,7 +90,7 @@ struct backend_status {
 	 */
 	const struct hang_row	*hang;
 	double			value[BACKEND_METRICS];
-	/* The models, sorted by name.  Valid until the loop runs again. */
+	/* The models, sorted by name.  Valid until the next status is read. */
 	const struct backend_model *models;
 	size_t			model_count;
 	/* Number of models, including those that did not fit in the list. */
@@ -156,7 +154,7 @@ void	backend_watch_refresh(struct backend_watch *watch);
  * Get the status.  connections and in_flight are left as NaN; see
  * backend_status_conclude().
  */
-void	backend_watch_status(const struct backend_watch *watch,
+void	backend_watch_status(struct backend_watch *watch,
 	    struct backend_status *status);
 
 /*

@@ -118,7 +118,6 @@ backend_status_conclude(struct backend_status *status, double connections,
 	bool told = !isnan(busy);
 
 	value[BACKEND_METRIC_connections] = connections;
-	status->in_flight_is_bound = !told && connections > idle;
 	/* The server does not yet report requests that are in transit. */
 	if (told)
 		value[BACKEND_METRIC_in_flight] = fmax(routed,

@@ -147,6 +147,7 @@ struct backend_watch {
 	struct model_list	 stored;
 	struct model_list	 loaded;
 	struct model_list	 models;
+	struct model_list	 reported;	/* in the last status */
 	struct model_details	 details;
 	struct server_metrics	 metrics;
 	struct llama_slots	 slots;

@@ -25,6 +25,8 @@ drover_unit_test(backend SOURCES backend_test.c mock_server.c
 	LIBS drover-collect)
 drover_unit_test(backend-kinds SOURCES kinds_test.c mock_server.c
 	LIBS drover-collect)
+drover_unit_test(backend-status SOURCES status_test.c mock_server.c
+	LIBS drover-collect)
 drover_unit_test(canary SOURCES canary_test.c mock_server.c
 	LIBS drover-collect)
 drover_unit_test(work SOURCES work_test.c LIBS drover-collect)
