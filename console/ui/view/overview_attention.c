@@ -234,6 +234,27 @@ overview_attention_text(const struct model *model, const struct item *item,
 	}
 }
 
+/* Return false if the plan's steps act on other models only. */
+static bool
+is_plan_for(const struct model *model, const struct drover_plan_row *plan,
+    const struct served *served)
+{
+	const struct drover_step_row *steps[PLAN_STEPS_MOST];
+	int i, count = plan_steps(model, plan, steps);
+	char name[sizeof(steps[0]->argument)];
+	bool others = false;
+
+	for (i = 0; i < count; i++) {
+		str_copy(name, strcspn(steps[i]->argument, " ") + 1,
+		    steps[i]->argument);
+		if (serving_find(&model->serving, name) == served ||
+		    strcmp(steps[i]->operation, "backend.restart") == 0)
+			return true;
+		others |= str_has_prefix(steps[i]->operation, "model.");
+	}
+	return !others;
+}
+
 /* Select the replica that causes an outage, so that keys act on the cause. */
 static void
 select_cause(const struct model *model, const struct served *served,
@@ -267,7 +288,8 @@ select_cause(const struct model *model, const struct served *served,
 		    strcmp(plan->class, "node.down") == 0 &&
 		    plan_fault(model, plan) != NULL &&
 		    strcmp(plan_fault(model, plan)->node, replica->node) == 0 :
-		    strcmp(plan->target, target) == 0))
+		    strcmp(plan->target, target) == 0) &&
+		    is_plan_for(model, plan, served))
 			selection->waits = plan;
 }
 
@@ -396,7 +418,8 @@ choose_key(const struct model *model, const struct ui *ui,
 		snprintf(text, TEXT_BYTES, "undrain %s", about->node->name);
 		return KEY_UNDRAIN;
 	}
-	if (acts && backend_restarts(about->backend) &&
+	if (acts && about->backend != NULL &&
+	    backend_restarts(about->backend) &&
 	    about->backend->state == DROVER_BACKEND_STATE_DOWN) {
 		snprintf(text, TEXT_BYTES, "start %s", about->backend->name);
 		return KEY_START;

@@ -239,6 +239,11 @@ CASE(killed_server, 3)
 	SEE("a approve P12 backend.restart");
 	stage_type(&stage, "a");
 	SEE("Approve plan P12?");
+	/* A failover of another model does not help this one. */
+	TEXT(ROW(step, STEP, 0)->operation, "model.load");
+	TEXT(ROW(step, STEP, 0)->argument, "llama3:70b");
+	stage_type(&stage, "\033");
+	SEE("r start ollama");
 }
 
 CASE(hung_server, 3)
