@@ -69,6 +69,9 @@ keys 1 b "$before" Enter
 see '3 nodes: \(3 up\|2 up 1 drain\) .*REPLAY'
 keys .
 see '3 nodes: 2 up 1 down .*LIVE'
+keys O
+see '^│▸! .* n1.*down'
+see ' n1 .*✗ no data'
 keys q
 see '^ended: 0'
 
