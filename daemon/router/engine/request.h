@@ -114,7 +114,7 @@ struct request_alias {
 	size_t		 chosen;	/* index of the current model */
 	/* Why each model has failed the request, or NULL. */
 	const char	*failures[ALIAS_NAMES_MAX];
-	char		 passed_over[160];	/* for the request table */
+	char		 passed_over[136];	/* for the request table */
 };
 
 struct request {
