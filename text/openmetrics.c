@@ -521,6 +521,12 @@ openmetrics_end(FILE *stream, enum openmetrics_format format)
 }
 
 bool
+openmetrics_is_current(enum drover_liveness state)
+{
+	return state == DROVER_WRITER_ALIVE || state == DROVER_WRITER_IMAGE;
+}
+
+bool
 openmetrics_lasts(const char *table)
 {
 	return strcmp(table, "metric") != 0 &&

@@ -52,6 +52,11 @@ void	openmetrics_writer(FILE *stream, enum openmetrics_format format,
 	    double silent_seconds);
 /* Print the end marker, if the format has one. */
 void	openmetrics_end(FILE *stream, enum openmetrics_format format);
+/*
+ * Return true if a writer's tables may be printed.  A scraper would record the
+ * last values of a stopped writer as new samples.
+ */
+bool	openmetrics_is_current(enum drover_liveness state);
 
 /*
  * Return false for tables that should not be exported: those that never change,

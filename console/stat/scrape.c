@@ -28,7 +28,8 @@ output_metrics(FILE *stream, enum openmetrics_format format,
 		return;
 	openmetrics_writer(stream, format, source->liveness,
 	    source->info.version, source->silent_seconds);
-	for (i = 0; i < selection->count; i++)
+	for (i = 0; openmetrics_is_current(source->liveness) &&
+	    i < selection->count; i++)
 		print_table(stream, format, &snapshot, &selection->tables[i]);
 	openmetrics_end(stream, format);
 }

@@ -106,6 +106,8 @@ print_segment(FILE *stream, struct drover_segment *segment,
 		openmetrics_writer(stream, scrape->format,
 		    drover_segment_liveness(segment, 0), info.version,
 		    clock_silence(info.heartbeat_ns));
+	if (!openmetrics_is_current(drover_segment_liveness(segment, 0)))
+		info.tables = 0;
 	for (i = 0; error == 0 && i < info.tables; i++)
 		error = print_table(stream, &snapshot, scrape, &scope, i);
 	free(scope.down);
