@@ -5,10 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <drover/enums.h>
+#include <drover/rows.h>
 
 #include "lib/clock.h"
 #include "lib/util.h"
+#include "schedule/model_name.h"
 #include "store/flight_reader.h"
 #include "store/history.h"
 #include "store/series_traffic.h"
@@ -81,6 +82,25 @@ locate_metric(const struct history_query *query,
 		place->table = -1;
 }
 
+/* Both the model table and the queue table start with a model's name. */
+static bool
+lists_model(const struct flight_image *image, const char *table_name,
+    const char *model)
+{
+	int number = flight_table_find(image, table_name);
+	const struct drover_model_row *row;
+	uint32_t slot;
+
+	for (slot = 0; number >= 0 && slot < image->tables[number].used;
+	    slot++) {
+		row = (const void *)flight_row(&image->tables[number], slot);
+		if (row->header.generation != 0 &&
+		    model_name_same(row->name, model))
+			return true;
+	}
+	return false;
+}
+
 static double
 read_traffic(const struct history_query *query,
     const struct flight_image *image, bool *there)
@@ -92,7 +112,9 @@ read_traffic(const struct history_query *query,
 	series_traffic_read(image, model, values);
 	for (i = 0; i < TRAFFIC_METRICS; i++)
 		if (strcmp(series_traffic_names[i], query->metric) == 0) {
-			*there |= !isnan(values[TRAFFIC_requests]);
+			*there = *there || strcmp(model, TRAFFIC_TOTAL) == 0 ||
+			    lists_model(image, "queue", model) ||
+			    lists_model(image, "model", model);
 			return values[i];
 		}
 	return NAN;

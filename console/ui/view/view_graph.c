@@ -22,6 +22,7 @@
 #include "view/view_list.h"
 
 #define LETTERS		"*ox+#@"
+#define LEGEND_HEAD	10	/* bytes kept from the start of a long name */
 #define MOMENT		18	/* width of the cursor's timestamp */
 
 /* The rows of the parts of the screen. */
@@ -413,16 +414,20 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 	struct figures figures = compute_figures(&shown->data, graph->cursor ?
 	    graph->at : -1);
 	enum unit unit = graph_unit(shown);
-	char spec[GRAPH_SPEC_BYTES], why[64];
+	char spec[GRAPH_SPEC_BYTES], why[64], *tail;
 	int name = grid->width < 90 ? 24 : grid->width < 120 ? 30 : 50, x;
 
 	grid_put(grid, y, 0, curve_role(curve), (uint32_t)LETTERS[curve]);
 	graph_spec(shown, spec);
-	/* The title names the object, so keep the end of a long name. */
-	x = (int)strlen(spec) - name;
-	while (x > 0 && (spec[x] & 0xc0) == 0x80)
-		x++;
-	grid_text(grid, y, 2, name, curve_role(curve), spec + (x > 0 ? x : 0));
+	/* Keep the node and the metric of a long name, and cut its middle. */
+	if (strlen(spec) > (size_t)name) {
+		tail = spec + strlen(spec) - (name - LEGEND_HEAD - 2);
+		while ((*tail & 0xc0) == 0x80)
+			tail++;
+		memmove(spec + LEGEND_HEAD + 2, tail, strlen(tail) + 1);
+		spec[LEGEND_HEAD] = spec[LEGEND_HEAD + 1] = '.';
+	}
+	grid_text(grid, y, 2, name, curve_role(curve), spec);
 	if (shown->error != 0) {
 		grid_text(grid, y, name + 3, grid->width - name - 3,
 		    ROLE_WARNING,

@@ -26,6 +26,7 @@ load first -c 8 -n 48 "$((port_base + 5))"
 await 20 "the model's requests" graph_has 'max > 0' -s -60s model/mock:requests
 has n1 queues '[.queues[] | select(.request_rate > 0) | .node] == ["n1"]' ||
     fail "requests are counted twice: $(ask n1 queues)"
+! graph model/typo >/dev/null || fail "a graph of an unknown model"
 
 # Without the local flight log, only the owner has the history of a device.
 mv "$work/n1/run/flight" "$work/n1/run/hidden"
