@@ -97,7 +97,7 @@ supply_curve(const char *file, int function, time_t *start, time_t *end,
 	*step = (unsigned long)drawn->column_s;
 	*count = 3;
 	*names = calloc(3, sizeof(**names));
-	*values = calloc(rows, sizeof(data->columns[0]));
+	*values = calloc(3 * rows, sizeof(**values));
 	for (i = 0; *names != NULL && i < 3; i++)
 		if (((*names)[i] = strndup(&"lah"[i], 1)) == NULL)
 			return -1;

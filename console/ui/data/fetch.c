@@ -10,6 +10,7 @@
 #include "request.h"
 
 #define TIMEOUT_MS	15000
+#define UNREACHABLE	"cannot be reached"
 
 enum {
 #define REPLY(number, NAME, http, text)	REPLY_##NAME = (number),
@@ -73,7 +74,7 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 {
 	const struct drover_node_row *node;
 	struct graph_curve *curve;
-	bool flush = true;
+	bool flush = true, hung, lost;
 	int i;
 
 	for (i = 0; i < GRAPH_CURVES; i++)
@@ -94,7 +95,14 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 			if (fetch->asker == NULL && place != NULL)
 				(void)asker_open(&fetch->asker, place,
 				    TIMEOUT_MS);
-			if (send_request(fetch, graph, i, false))
+			/* Do not let each request to a silent node time out. */
+			hung = model->liveness == DROVER_WRITER_HUNG;
+			lost = node != NULL && (hung ||
+			    node->state == DROVER_NODE_STATE_SUSPECT ||
+			    node->state == DROVER_NODE_STATE_DOWN);
+			if (lost)
+				curve->partial = UNREACHABLE;
+			if (!hung && send_request(fetch, graph, i, lost))
 				continue;
 		}
 		read_files(fetch, graph, i, flush);
@@ -158,7 +166,7 @@ apply_response(struct fetch *fetch, struct graph *graph, int i,
 		curve->partial = reply == REPLY_OK ||
 		    reply == REPLY_NO_MOMENT || graph_is_model(curve) ? NULL :
 		    reply == REPLY_NO_RESOURCE ? "runs an older release" :
-		    "cannot be reached";
+		    UNREACHABLE;
 	if (reply == REPLY_OK) {
 		curve->error = decode_curve(&query, body, &curve->data);
 	} else if (reply == REPLY_NO_MOMENT && fetch->local[i]) {

@@ -68,9 +68,10 @@ every_resource_responds(void)
 			continue;
 		/*
 		 * Skip routes that need something the fixture lacks, such as a
-		 * fault, plan, request, planner, log reader or notifier.
+		 * fault, plan, request, planner, log, history or notifier.
 		 */
 		if (strstr(route->pattern, "/simulate") != NULL ||
+		    strstr(route->pattern, "/history") != NULL ||
 		    strstr(route->pattern, "/logs/") != NULL ||
 		    strstr(route->pattern, "/notify") != NULL ||
 		    strstr(route->pattern, "/policies") != NULL ||
