@@ -270,7 +270,8 @@ ollama_parse_show(const char *body, size_t length, struct backend_model *model)
 		snprintf(model->weights, sizeof(model->weights), "%07x",
 		    (unsigned int)(sum & 0xfffffff));
 	else
-		str_copy(model->weights, sizeof(model->weights), model->digest);
+		snprintf(model->weights, sizeof(model->weights), "%.7s",
+		    model->digest);
 	parse_capabilities(model, json_object_get(root, "capabilities"));
 	backend_json_text(info, "general.architecture", architecture,
 	    sizeof(architecture));
