@@ -224,10 +224,8 @@ backends_stop(struct backends *backends)
 {
 	size_t i;
 
-	for (i = 0; i < backends->count; i++) {
+	for (i = 0; i < backends->count; i++)
 		backend_watch_stop(backends->entries[i].watch);
-		model_list_free(&backends->entries[i].models);
-	}
 	free(backends->entries);
 	free(backends->statuses);
 	free(backends->counts);
@@ -525,23 +523,6 @@ is_found(const struct backend_status *status)
 	    status->wants_key) && status->kind != DROVER_BACKEND_KIND_UNKNOWN;
 }
 
-/*
- * The watch frees its list whenever it polls the models, but the status is also
- * read between samples.  Point it to a copy.
- */
-static void
-retain_models(struct backend_entry *entry, struct backend_status *status)
-{
-	size_t i;
-
-	model_list_clear(&entry->models);
-	for (i = 0; i < status->model_count; i++)
-		if (model_list_add(&entry->models, &status->models[i]) != 0)
-			break;
-	status->models = entry->models.models;
-	status->model_count = entry->models.count;
-}
-
 void
 backends_update(struct backends *backends,
     const struct backends_requests *requests, const struct event_sink *sink)
@@ -570,7 +551,6 @@ backends_update(struct backends *backends,
 			name_discovered(entry, status);
 			backend_watch_status(entry->watch, status);
 		}
-		retain_models(entry, status);
 		backends->shown++;
 	}
 	if (backends->shown > 0)

@@ -22,7 +22,6 @@
 struct backend_entry {
 	struct backend_watch		*watch;
 	enum drover_backend_state	 state;	/* state at the last sample */
-	struct model_list		 models; /* at the last sample */
 	bool				 shown;
 	bool				 hosted;
 	int				 key_error;	/* last logged key
