@@ -135,7 +135,8 @@ expect '200 tiny' second fail:second /api/chat
 expect '200 second' second
 says 'alias roomy set (' alias set roomy tiny second
 await 20 "a short prompt to fit" gives '200 tiny' roomy
-expect '200 second' roomy "$(printf 'word %.0s' {1..6000})" /api/chat
+# Exceed the trained context, since the loaded one may not be known yet.
+expect '200 second' roomy "$(printf 'word %.0s' {1..12000})" /api/chat
 traced 'tiny: context too small'
 says 'alias roomy removed' alias remove roomy
 expect '200 org/First' chain hold:org/First &
