@@ -38,10 +38,10 @@ target_link_libraries(drover-series INTERFACE drover-series-files
 	drover-series-rrd)
 
 add_library(drover-store STATIC state.c state_audit.c state_backup.c
-	state_check.c state_checkpoint.c state_sql.c)
+	state_check.c state_checkpoint.c state_sql.c usage_db.c)
 target_include_directories(drover-store PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::SQLITE
-	Threads::Threads)
+	PkgConfig::JANSSON Threads::Threads)
 
 add_library(drover-usual-file STATIC usual_file.c)
 target_link_libraries(drover-usual-file PUBLIC drover-flight)

@@ -5,6 +5,10 @@
 #include <stdint.h>
 
 #define UTC_BYTES	32
+#define UTC_DAY_NS	INT64_C(86400000000000)
+
+/* Convert Unix nanoseconds to days since 1970. */
+#define utc_day(time_ns)	((time_ns) / UTC_DAY_NS)
 
 /*
  * Format a Unix time as "2026-11-21T00:12:07Z", or as "" if it is out of range.

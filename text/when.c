@@ -4,9 +4,13 @@
 #include <ctype.h>
 #include <errno.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
+
+#include "utc.h"
 
 #define DAY_S		86400
 #define SECONDS_MAX	INT64_C(9000000000)
@@ -139,5 +143,64 @@ when_parse(const char *text, int64_t now_ns, int64_t *time_ns)
 	if (seconds > SECONDS_MAX)
 		return -EINVAL;
 	*time_ns = seconds * NS_PER_S;
+	return 0;
+}
+
+/* Move a time back by a span such as "3 months ago", "2wk" or "1y". */
+static bool
+parse_words_ago(const char *text, struct tm *time)
+{
+	static const struct {
+		const char	*names;
+		int		 hours, months;
+	} units[] = {
+		{ " h hr hrs hour hours ", 1, 0 }, { " d day days ", 24, 0 },
+		{ " w wk week weeks ", 7 * 24, 0 },
+		{ " mo month months ", 0, 1 }, { " y yr year years ", 0, 12 },
+	};
+	char *end, word[16];
+	long count = strtol(text, &end, 10);
+	size_t length, i;
+
+	end += strspn(end, " ");
+	length = strcspn(end, " ");
+	if (!isdigit((unsigned char)*text) || count > 100000 || length > 8 ||
+	    (end[length] != '\0' && strcasecmp(end + length, " ago") != 0))
+		return false;
+	snprintf(word, sizeof(word), " %.*s ", (int)length, end);
+	for (i = 0; strcasestr(units[i].names, word) == NULL;)
+		if (++i == ARRAY_SIZE(units))
+			return false;
+	time->tm_hour -= (int)count * units[i].hours;
+	time->tm_mon -= (int)count * units[i].months;
+	return true;
+}
+
+int
+when_parse_day(const char *text, int64_t now_ns, bool last, int64_t *day)
+{
+	static const char *const dates[] = { "%Y-%m-%d", "%Y/%m/%d", NULL };
+	time_t now = (time_t)(now_ns / NS_PER_S);
+	struct tm time, date = { 0 }, first = { .tm_mday = 1 };
+	bool has_year = strspn(text, "0123456789") == 4;
+	int64_t time_ns;
+
+	gmtime_r(&now, &time);
+	if (strcasecmp(text, "yesterday") == 0) {
+		time.tm_mday--;
+	} else if (has_year && parse_forms(text, dates, &first, &date)) {
+		time = date;
+	} else if (has_year && parse_form(text, "%Y-%m", &first)) {
+		time = first;
+		time.tm_mon += last;
+		time.tm_mday -= last;
+	} else if (strcasecmp(text, "today") != 0 &&
+	    !parse_words_ago(text, &time)) {
+		if (when_parse(text, now_ns, &time_ns) != 0)
+			return -EINVAL;
+		*day = utc_day(time_ns);
+		return 0;
+	}
+	*day = (int64_t)timegm(&time) / DAY_S;
 	return 0;
 }

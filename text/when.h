@@ -11,6 +11,7 @@
 #ifndef DROVER_TEXT_WHEN_H
 #define DROVER_TEXT_WHEN_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* A summary of the accepted formats, for error messages. */
@@ -19,5 +20,15 @@
 
 /* Parse text into Unix nanoseconds. Returns 0 or -EINVAL. */
 int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
+
+#define WHEN_DAY_ALLOWED	"30d, 2 weeks, 3 months, today, yesterday, " \
+	"2026-11 or 2026-11-21"
+
+/*
+ * Parse any of the above, or a form that WHEN_DAY_ALLOWED lists, into days
+ * since 1970.  A month means its first day, or its last day if last is set.
+ */
+int	when_parse_day(const char *text, int64_t now_ns, bool last,
+	    int64_t *day);
 
 #endif

@@ -5,6 +5,7 @@
 #include "list.h"
 #include "list_plan.h"
 #include "list_served.h"
+#include "list_usage.h"
 #include "list_why.h"
 #include "show.h"
 
@@ -62,6 +63,7 @@ static const struct {
 	{ VERB_PLACEMENTS, list_placements },
 	{ VERB_ACCOUNTS, list_accounts },
 	{ VERB_KEYS, list_keys },
+	{ VERB_USAGE, list_usage },
 	{ VERB_ALIASES, list_aliases },
 	{ VERB_ALIAS_LIST, list_aliases },
 	{ VERB_CLUSTER, list_cluster },

@@ -7,6 +7,7 @@
 #include "answer.h"
 #include "lib/json_get.h"
 #include "list.h"
+#include "list_usage.h"
 #include "perform.h"
 #include "refusal.h"
 #include "request.h"
@@ -174,6 +175,11 @@ print_answer(const struct ctl_options *options, json_t *answer)
 {
 	enum verb_id verb = options->call.verb->id;
 
+	if (options->call.options[VERB_OPTION_CSV] != NULL) {
+		list_usage_missing(stderr, answer);
+		list_usage_csv(stdout, answer);
+		return act_flush();
+	}
 	if (answer_print(verb, stdout, answer))
 		return act_flush();
 	if (verb == VERB_CONFIG_GET)

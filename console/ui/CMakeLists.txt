@@ -30,7 +30,7 @@ add_library(drover-ui STATIC
 	view/view_manual.c view/view_model.c view/view_models.c
 	view/view_node.c view/view_nodes.c view/view_plan.c view/view_plans.c
 	view/view_predictions.c view/view_request.c view/view_requests.c
-	view/view_waiting.c
+	view/view_usage.c view/view_waiting.c
 	view/view_overview.c view/overview_attention.c view/overview_charts.c
 	view/overview_gpus.c view/overview_models.c
 

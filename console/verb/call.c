@@ -8,7 +8,7 @@
 #include "text.h"
 
 #define FIRST_CODE	512	/* getopt code of the first verb option */
-#define OPTIONS_MAX	64
+#define OPTIONS_MAX	128
 
 struct getting {
 	struct option	options[OPTIONS_MAX];
@@ -117,8 +117,8 @@ check_options(const struct verb_call *call,
 	for (option = 0; error == 0 && option < VERB_OPTIONS; option++) {
 		if (call->options[option] == NULL)
 			continue;
-		error = verb_option_check(option, call->options[option],
-		    complaint);
+		error = verb_option_check(call->verb, option,
+		    call->options[option], complaint);
 		if (error != 0 || verb_takes(call->verb, option))
 			continue;
 		snprintf(complaint, VERB_COMPLAINT_BYTES,

@@ -63,15 +63,16 @@ verb_span(const char *text, int64_t *span_ms)
 }
 
 int
-verb_option_check(enum verb_option option, const char *value,
-    char complaint[VERB_COMPLAINT_BYTES])
+verb_option_check(const struct verb *verb, enum verb_option option,
+    const char *value, char complaint[VERB_COMPLAINT_BYTES])
 {
 	size_t digits = strspn(value, "0123456789");
 	char clean[64], text[32];
 	const char *why = NULL;
 	int64_t span_ms;
 
-	switch (verb_options[option].type) {
+	switch (option == VERB_OPTION_SINCE && verb->id == VERB_EVENTS ?
+	    VERB_TYPE_COUNT : verb_options[option].type) {
 	case VERB_TYPE_COUNT:
 		if (digits == 0 || digits > COUNT_DIGITS_MAX ||
 		    value[digits] != '\0')

@@ -44,8 +44,8 @@ const char *verb_option_text(enum verb_option option, char text[32]);
  * Validate the value of an option. Returns 0, or -EINVAL with a message in
  * complaint.
  */
-int	verb_option_check(enum verb_option option, const char *value,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+int	verb_option_check(const struct verb *verb, enum verb_option option,
+	    const char *value, char complaint[VERB_COMPLAINT_BYTES]);
 
 /*
  * Parse a duration such as "1h30m" into milliseconds. Returns NULL on success,

@@ -244,6 +244,8 @@ struct api_provider {
 	void			(*log)(void *context,
 				    const struct api_log *asked,
 				    api_joined *done, void *done_context);
+	/* Say why a node's usage counters are incomplete, or return NULL. */
+	const char		*(*usage_gap)(void *context, const char *node);
 	/* List the receivers and their status, or NULL if out of memory. */
 	json_t			*(*notify)(void *context);
 	/*

@@ -44,5 +44,10 @@ const struct cluster_state *resource_model(struct api_exchange *exchange);
 /* Return a new array that describes all aliases (aliases.c). */
 json_t	*resource_alias_rows(struct api_exchange *exchange,
 	    const struct cluster_state *model);
+/*
+ * Raise the rows in "usage" to the stored totals of the last 30 days, and
+ * respond.  Takes ownership of body (usage.c).
+ */
+void	resource_keys_reply(struct api_exchange *exchange, json_t *body);
 
 #endif

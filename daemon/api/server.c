@@ -9,6 +9,7 @@
 #include <openssl/ssl.h>
 
 #include "api/server.h"
+#include "lib/str.h"
 #include "api/session.h"
 
 #define BACKLOG			1024
@@ -216,6 +217,8 @@ api_start(struct api **api, const struct api_options *options)
 		snprintf(made->access_log, sizeof(made->access_log),
 		    "%.*s/access.log", API_PATH_BYTES,
 		    options->state_directory);
+	str_copy(made->state_directory, sizeof(made->state_directory),
+	    options->state_directory);
 	raise_files(&made->limits);
 	error = api_view_init(&made->view, options->directory,
 	    API_SEGMENT_NAME);

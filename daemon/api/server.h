@@ -85,6 +85,7 @@ struct api {
 	char			 inner_path[API_SUN_BYTES];
 	/* Path of the access log, or "". */
 	char			 access_log[API_PATH_BYTES + 16];
+	char			 state_directory[API_PATH_BYTES];
 	struct stream_scratch	 scratch;
 };
 

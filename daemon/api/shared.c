@@ -412,11 +412,12 @@ resource_keys(struct api_exchange *exchange)
 {
 	const struct cluster_state *model = resource_model(exchange);
 	struct json_writer text = { 0 };
-	json_t *totals;
+	json_t *totals, *body;
 
 	if (model == NULL)
 		return;
 	totals = json_array();
+	json_writer_text(&text, "{\"totals\":null");
 	shared_add_table(exchange, &text, model, "keys", ROW_TABLE_KEY, NULL);
 	json_writer_text(&text, ",\"usage\":[");
 	if (view_refresh(&exchange->api->view) == 0 &&
@@ -424,8 +425,15 @@ resource_keys(struct api_exchange *exchange)
 	    view_each(&exchange->api->view, "key", is_total, add_totals,
 	    totals) < 0))
 		text.failed = true;
-	json_writer_text(&text, "]");
-	answer(exchange, json_pack("{s:o}", "totals", totals), &text);
+	json_writer_text(&text, "]}");
+	body = text.failed ? NULL : json_loadb(text.bytes, text.length, 0,
+	    NULL);
+	json_writer_free(&text);
+	add_age(exchange, body);
+	if (json_object_set_new(body, "totals", totals) != 0)
+		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+	else
+		resource_keys_reply(exchange, body);
 }
 
 void

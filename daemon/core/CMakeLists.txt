@@ -46,7 +46,7 @@ add_library(drover-core-parts STATIC
 	cluster/join.c cluster/leader.c cluster/liveness.c cluster/members.c
 	cluster/quorum_fault.c cluster/repair_audit.c cluster/report.c
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
-	cluster/view.c
+	cluster/usage_sync.c cluster/view.c
 
 	audit.c core.c drain_next.c endpoint.c healing.c own.c provider.c
 	provider_cluster.c provider_config.c provider_log.c provider_notify.c provider_plans.c

@@ -424,6 +424,7 @@ start_cluster(struct core *core)
 	cluster->applied_sink = &core->applied_sink;
 	cluster->end = schedule_stop;
 	cluster->context = core;
+	usage_sync_start(cluster, core->options.state_directory);
 	cluster_start(cluster);
 }
 
@@ -611,6 +612,7 @@ shut_down_core(struct core *core)
 	shared_stop(&core->shared);
 	backends_stop(&core->backends);
 	log_reader_stop(&core->logs);
+	usage_sync_stop(core->cluster.usage);
 	api_stop(core->api);
 	cluster_say_goodbye(&core->cluster);
 	/* Keep the links up until the log is closed. */
@@ -620,6 +622,7 @@ shut_down_core(struct core *core)
 	uv_run(&core->loop, UV_RUN_DEFAULT);
 	uv_loop_close(&core->loop);
 	audit_free(core);
+	usage_sync_free(core->cluster.usage);
 	cluster_free(&core->cluster);
 	shared_free(&core->shared);
 	healing_free(core);

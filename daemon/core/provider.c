@@ -398,6 +398,12 @@ list_placements(void *context, json_t **body)
 	return *body == NULL ? REPLY_STARTING : REPLY_OK;
 }
 
+static const char *
+find_usage_gap(void *context, const char *node)
+{
+	return usage_sync_gap(((struct core *)context)->cluster.usage, node);
+}
+
 static void
 report_invalid_tokens(void *context, const struct peer *peer,
     unsigned int count)
@@ -450,6 +456,7 @@ provider_of(struct core *core)
 		.policies = provide_policies,
 		.placements = list_placements,
 		.log = provide_log,
+		.usage_gap = find_usage_gap,
 	};
 
 	provide_config(&provider);

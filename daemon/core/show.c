@@ -11,7 +11,6 @@
 #include "core/core.h"
 #include "core/heal/fault_rows.h"
 #include "core/heal/plan_rows.h"
-#include "core/state/key_totals.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
 #include "process/log.h"
@@ -158,11 +157,10 @@ publish_rows(struct core *core, enum show_reach how_far, int error)
 	    DROVER_TABLE_KEY);
 
 	shared_commit(&core->shared);
-	if (keys->touched_to > 0) {
+	if (keys->touched_to > 0)
 		shares_fill_keys(&core->shares, keys);
-		key_totals_fill(keys, publisher_table(publisher,
-		    DROVER_TABLE_USAGE), clock_ns(CLOCK_REALTIME));
-	}
+	if (keys->touched_to > 0 || how_far == SHOW_ALL)
+		usage_sync_fill_keys(core->cluster.usage, keys);
 	if (error == 0 && how_far >= SHOW_HEALING)
 		error = set_healing_rows(core);
 	if (error == 0)

@@ -71,6 +71,21 @@ link_to_state(const struct lend *lend, const char *name)
 	return symlink(target, path) == 0 ? 0 : -errno;
 }
 
+/* Create a directory in STATE in which the router may create files. */
+static int
+share_directory(const struct lend *lend, const char *name)
+{
+	char path[PATH_ROOM];
+	int error;
+
+	snprintf(path, sizeof(path), "%s/%s", lend->state, name);
+	error = make_directory(path, 0700);
+	if (error == 0)
+		error = grant(path, lend->router->uid, GRANT_READ |
+		    GRANT_WRITE | GRANT_SEARCH);
+	return error == 0 ? link_to_state(lend, name) : error;
+}
+
 /*
  * Create the router's directories, with the permissions of the service's user.
  */
@@ -99,14 +114,10 @@ make_directories(struct lend *lend, const char *runtime)
 		error = grant(runtime, router, GRANT_SEARCH);
 	if (error == 0)
 		error = grant(lend->state, router, GRANT_SEARCH);
-	snprintf(path, sizeof(path), "%s/" GRANT_DOWNLOADS, lend->state);
 	if (error == 0)
-		error = make_directory(path, 0700);
+		error = share_directory(lend, GRANT_DOWNLOADS);
 	if (error == 0)
-		error = grant(path, router, GRANT_READ | GRANT_WRITE |
-		    GRANT_SEARCH);
-	if (error == 0)
-		error = link_to_state(lend, GRANT_DOWNLOADS);
+		error = share_directory(lend, GRANT_USAGE);
 	return error == 0 ? link_to_state(lend, "access.log") : error;
 }
 

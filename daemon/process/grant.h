@@ -12,8 +12,9 @@
 /* Exists in the runtime directory if the router has its own user. */
 #define GRANT_DIRECTORY	"router"
 
-/* The only place in the state directory where the router can create files. */
+/* The only places in the state directory where the router can create files. */
 #define GRANT_DOWNLOADS	"downloads"
+#define GRANT_USAGE	"usage-spool"
 
 /* Permission bits.  GRANT_SEARCH allows traversing a directory. */
 #define GRANT_SEARCH	1u

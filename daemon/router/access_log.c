@@ -150,13 +150,16 @@ add_entry(struct access_log *log, struct json_writer *text,
     const struct journal_entry *entry)
 {
 	const struct drover_request_row *row = &entry->row;
+	/* The node that received a request logs its caller and tokens. */
+	bool forwarded = row->passed_by[0] != '\0';
 
 	add_time(log, text, row->started);
 	add_text(text, MEMBER("id"), row->id);
 	add_text(text, MEMBER("trace"), entry->trace);
 	add_text(text, MEMBER("parent"), entry->parent);
 	add_text(text, MEMBER("address"), entry->address);
-	add_text(text, MEMBER("key"), row->key);
+	add_text(text, MEMBER("key"), forwarded ? "" : row->key);
+	add_text(text, MEMBER("passed_by"), row->passed_by);
 	if (entry->http2)
 		json_writer_text(text, ",\"http\":\"2\"");
 	add_text(text, MEMBER("method"), entry->method);
@@ -182,8 +185,10 @@ add_entry(struct access_log *log, struct json_writer *text,
 	if (row->ttft >= 0)
 		add_number(text, MEMBER("ttft_ms"), row->ttft);
 	add_number(text, MEMBER("duration_ms"), row->duration);
-	add_number(text, MEMBER("prompt_tokens"), row->prompt_tokens);
-	add_number(text, MEMBER("tokens"), row->tokens);
+	if (!forwarded) {
+		add_number(text, MEMBER("prompt_tokens"), row->prompt_tokens);
+		add_number(text, MEMBER("tokens"), row->tokens);
+	}
 	add_number(text, MEMBER("received_bytes"), (double)entry->received);
 	add_number(text, MEMBER("sent_bytes"), (double)entry->sent);
 	json_writer_text(text, "}\n");

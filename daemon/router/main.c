@@ -37,6 +37,7 @@
 #include "router/upstream/module.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
+#include "router/usage_spool.h"
 #include "tls/memory.h"
 
 /* The polling interval for core.seg, unless the router is idle. */
@@ -61,6 +62,7 @@ struct main_thread {
 	struct show		 show;
 	struct former		 former;	/* used once replaced */
 	struct access_log	 access;
+	struct usage_spool	 usage;
 	struct journal_ended	 ended;		/* last batch */
 	struct child_loop	 child;
 	uv_loop_t		 loop;
@@ -173,6 +175,7 @@ on_show(uv_timer_t *timer)
 	if (!uv_is_active((uv_handle_t *)&thread->look))
 		poll_state(thread);
 	access_log_poll(&thread->access);
+	usage_spool_flush(&thread->usage, &thread->router, &thread->loop);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
 	tls_contexts_poll(&thread->router.contexts,
 	    atomic_load(&thread->router.config));
@@ -439,6 +442,7 @@ main(int argc, char **argv)
 	for (i = 0; i < router->worker_count; i++)
 		worker_stop(&router->workers[i]);
 	drain_journal(&thread);
+	usage_spool_finish(&thread.usage, router);
 	publish_close(&thread.show);
 	old_process_end(&thread.former);
 	access_close(&thread.access);

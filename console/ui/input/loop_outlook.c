@@ -1,4 +1,4 @@
-/* Fetch the forecast for the Capacity screen. */
+/* Fetch the reports for the Capacity and Usage screens. */
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -11,18 +11,28 @@
  */
 #define TIMEOUT_MS	60000
 
+/* Return the report that is being fetched, or else that of the screen. */
+static struct outlook_state *
+get_report(struct ui *ui)
+{
+	return ui->usage.waiting || (!ui->outlook.waiting &&
+	    ui->screen == SCREEN_USAGE) ? &ui->usage : &ui->outlook;
+}
+
 void
 loop_ask_outlook(struct loop *loop)
 {
-	struct outlook_state *outlook = &loop->ui->outlook;
+	struct outlook_state *outlook = get_report(loop->ui);
 	char target[OUTLOOK_TARGET_BYTES];
 	int error = 0;
 
-	if (loop->ui->screen != SCREEN_CAPACITY || loop->ui->past ||
+	if ((loop->ui->screen != SCREEN_CAPACITY &&
+	    loop->ui->screen != SCREEN_USAGE) || loop->ui->past ||
 	    !outlook_ask(outlook, target))
 		return;
 	if (loop->place == NULL) {
 		outlook_answered(outlook,
+		    outlook->grouping > 0 ? "an image has no usage report" :
 		    "an image has no history to forecast from", NULL, 0);
 		return;
 	}
@@ -49,9 +59,9 @@ loop_apply_outlook(struct loop *loop)
 	struct asker_answer answer;
 
 	while (asker_receive(loop->outlook_asker, &answer)) {
-		outlook_answered(&loop->ui->outlook, answer.fault == CLIENT_OK ?
-		    NULL : answer.problem, answer.answer.body,
-		    answer.answer.length);
+		outlook_answered(get_report(loop->ui),
+		    answer.fault == CLIENT_OK ? NULL : answer.problem,
+		    answer.answer.body, answer.answer.length);
 		answer_release(&answer.answer);
 		loop->stale = true;
 	}
@@ -64,7 +74,7 @@ loop_await_outlook(struct loop *loop)
 
 	loop_ask_outlook(loop);
 	wait.fd = loop_outlook_descriptor(loop);
-	while (loop->ui->outlook.waiting &&
+	while (get_report(loop->ui)->waiting &&
 	    (poll(&wait, 1, -1) >= 0 || errno == EINTR))
 		loop_apply_outlook(loop);
 }

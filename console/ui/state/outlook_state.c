@@ -2,13 +2,19 @@
 #include "state/outlook_state.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "detect/season.h"
 #include "list_rows.h"
+#include "list_usage.h"
 
 /* The underlying series gain only one row per hour. */
 #define AGAIN_TICKS	300
 #define RETRY_TICKS	10
+
+static const char *const groupings[] = { "key", "model", "key,model", "day",
+	"node" };
 
 void
 outlook_release(struct outlook_state *outlook)
@@ -20,15 +26,24 @@ outlook_release(struct outlook_state *outlook)
 void
 outlook_step(struct outlook_state *outlook, int longer)
 {
-	static const int64_t days[] = { 1, 3, 7, 14, 28,
-		SEASON_AHEAD_MAX / SEASON_DAY };
-	int count = ARRAY_SIZE(days), i;
+	static const int64_t periods[][6] = {
+		{ 1, 3, 7, 14, 28, SEASON_AHEAD_MAX / SEASON_DAY },
+		{ 0, 1, 7, 30, 90, 365 } };
+	const int64_t *days = periods[outlook->grouping > 0];
+	int count = ARRAY_SIZE(periods[0]), i;
 
 	for (i = longer > 0 ? 0 : count - 1; i >= 0 && i < count; i += longer)
 		if ((days[i] * 86400 - outlook->in_s) * longer > 0) {
 			outlook->in_s = days[i] * 86400;
 			return;
 		}
+}
+
+void
+outlook_regroup(struct outlook_state *outlook)
+{
+	outlook->grouping = outlook->grouping % (int)ARRAY_SIZE(groupings) + 1;
+	outlook->asked_s = -1;
 }
 
 bool
@@ -39,9 +54,34 @@ outlook_ask(struct outlook_state *outlook, char target[OUTLOOK_TARGET_BYTES])
 		return false;
 	outlook->asked_s = outlook->in_s;
 	outlook->waiting = true;
-	snprintf(target, OUTLOOK_TARGET_BYTES,
-	    "/api/v1/capacity?in=%lld&curves=yes", (long long)outlook->in_s);
+	if (outlook->grouping > 0)
+		snprintf(target, OUTLOOK_TARGET_BYTES,
+		    "/api/v1/usage?since=%llds&by=%s", (long long)outlook->in_s,
+		    groupings[outlook->grouping - 1]);
+	else
+		snprintf(target, OUTLOOK_TARGET_BYTES, "/api/v1/capacity?in="
+		    "%lld&curves=yes", (long long)outlook->in_s);
 	return true;
+}
+
+/* Return the lines of the usage report as an array, and free the response. */
+static json_t *
+format_usage(json_t *answer)
+{
+	json_t *lines = json_array();
+	char *text = NULL, *rest;
+	size_t length;
+	FILE *stream = open_memstream(&text, &length);
+
+	if (stream != NULL) {
+		list_usage(stream, answer);
+		fclose(stream);
+	}
+	for (rest = text; rest != NULL && *rest != '\0';)
+		json_array_append_new(lines, json_string(strsep(&rest, "\n")));
+	free(text);
+	json_decref(answer);
+	return lines;
 }
 
 void
@@ -62,9 +102,13 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 		return;
 	}
 	outlook->ticks = RETRY_TICKS;
+	if (json_is_array(json_object_get(answer, "usage"))) {
+		outlook->answer = format_usage(answer);
+		return;
+	}
 	list_word(reply, "detail", detail);
 	if (problem == NULL)
-		problem = reply == NULL ? "the response contains no forecast" :
+		problem = reply == NULL ? "the response contains no report" :
 		    list_word(reply, "text", text);
 	snprintf(outlook->problem, sizeof(outlook->problem), "%.160s%s%.90s",
 	    problem, detail[0] != '\0' ? ": " : "", detail);

@@ -1,4 +1,4 @@
-/* The state of the Capacity screen: the forecast that the loop has fetched. */
+/* The reports that the loop fetches for the Capacity and Usage screens. */
 #ifndef DROVER_UI_OUTLOOK_STATE_H
 #define DROVER_UI_OUTLOOK_STATE_H
 
@@ -9,20 +9,24 @@
 #include <jansson.h>
 
 #define OUTLOOK_USUAL_S		(INT64_C(7) * 86400)
+#define OUTLOOK_USAGE_S		(INT64_C(30) * 86400)
 #define OUTLOOK_TARGET_BYTES	80
 
 struct outlook_state {
-	int64_t	 in_s;		/* forecast horizon */
+	int64_t	 in_s;		/* forecast horizon, or period of usage */
+	int	 grouping;	/* of usage, from 1; 0 for the forecast */
 	int64_t	 asked_s;	/* horizon of the last request, or 0 */
 	int	 ticks;		/* ticks until the next refresh */
 	bool	 waiting;	/* a request is in progress */
-	json_t	*answer;	/* the response, or NULL */
+	json_t	*answer;	/* the forecast, lines of usage, or NULL */
 	char	 problem[256];	/* error message, or "" */
 };
 
 void	outlook_release(struct outlook_state *outlook);
 /* Switch to the next shorter (-1) or longer (1) standard horizon. */
 void	outlook_step(struct outlook_state *outlook, int longer);
+/* Switch to the next grouping of the usage report. */
+void	outlook_regroup(struct outlook_state *outlook);
 /* If a request is due, fill in target, mark it as pending and return true. */
 bool	outlook_ask(struct outlook_state *outlook,
 	    char target[OUTLOOK_TARGET_BYTES]);

@@ -39,6 +39,8 @@ ui_init(struct ui *ui)
 	ui->pace = 1;
 	ui->graph.window = GRAPH_WINDOW;
 	ui->outlook.in_s = OUTLOOK_USUAL_S;
+	ui->usage.in_s = OUTLOOK_USAGE_S;
+	outlook_regroup(&ui->usage);
 	ui->kept_theme = ui->kept_glyphs = -1;
 	ui->kept_mouse = ui->kept_local = -1;
 	ui->trend = NODE_METRIC_cpu_busy;
@@ -58,6 +60,7 @@ ui_release(struct ui *ui)
 	flow_release(ui);
 	graph_release(&ui->graph);
 	outlook_release(&ui->outlook);
+	outlook_release(&ui->usage);
 }
 
 void
@@ -240,4 +243,6 @@ ui_tick(struct ui *ui)
 	flow_tick(ui);
 	if (ui->outlook.ticks > 0)
 		ui->outlook.ticks--;
+	if (ui->usage.ticks > 0)
+		ui->usage.ticks--;
 }

@@ -151,6 +151,7 @@ struct ui {
 	char		 request[64];		/* on the Request screen */
 	struct graph	 graph;			/* on the Graphs screen */
 	struct outlook_state outlook;		/* on the Capacity screen */
+	struct outlook_state usage;		/* on the Usage screen */
 	/* number of events already viewed */
 	uint64_t	 seen;
 

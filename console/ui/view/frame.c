@@ -42,7 +42,7 @@ tab_label(const struct ui *ui, int screen, int untitled, char *label,
 		return snprintf(label, size, " %c ", key[0]);
 	return snprintf(label, size, "%s%s%s%s", here ? "[" : " ",
 	    key[0] != '\0' ? key : "", screen_titles[screen],
-	    here ? "]" : " ");
+	    here ? "]" : screen == SCREEN_HELP ? "" : " ");
 }
 
 /* A screen without a key has a tab only while it is shown. */
@@ -101,10 +101,17 @@ walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
 	if (count > 0)
 		snprintf(fresh, sizeof(fresh), "!%d ", count);
 	untitled = wraps ? SCREENS : first_untitled(ui, fresh);
+	/* The usual tabs of the lower row fill 80 columns exactly. */
+	if (wraps && ui->width < 96 && (count > 0 || ui->screen == SCREEN_HELP))
+		untitled = SCREEN_MANUAL;
+	if (wraps && ui->width < 96 && ui->screen > SCREEN_EVENTS &&
+	    screen_keys[ui->screen] == 0)
+		untitled = SCREEN_USAGE;
 	for (i = 0; i < SCREENS; i++) {
 		if (!has_tab(ui, i))
 			continue;
-		length = tab_label(ui, i, untitled, label, sizeof(label));
+		length = tab_label(ui, i, wraps && i == SCREEN_HELP ? SCREENS :
+		    untitled, label, sizeof(label));
 		/* Break at a fixed tab, so that tabs never change rows. */
 		if (wraps && i == SCREEN_EVENTS) {
 			y++;

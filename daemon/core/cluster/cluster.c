@@ -128,6 +128,7 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	cluster_authority_send(cluster, name);
 	external_address_send(cluster, name);
 	baseline_sync_request(cluster, node);
+	usage_sync_meet(cluster->usage, name);
 }
 
 /* A reason sent by the peer is prefixed with the peer's name. */
@@ -296,6 +297,10 @@ handle_frame(void *context, const char *name, uint16_t type, const void *bytes,
 	case MESSAGE_USUAL_WANT:
 	case MESSAGE_USUAL:
 		baseline_sync_receive(cluster, node, type, bytes, length);
+		break;
+	case MESSAGE_USAGE_WANT:
+	case MESSAGE_USAGE:
+		usage_sync_receive(cluster->usage, node, type, bytes, length);
 		break;
 	default:
 		handle_text(cluster, node, type, bytes, length);

@@ -23,6 +23,7 @@
  *   epoch.c             log epochs after a recovery
  *   repair_audit.c      audit records for local repairs
  *   baseline_sync.c     copies of each node's baselines on the members
+ *   usage_sync.c        usage counters, and their copies on the members
  *
  * Whether a node has the log is fixed when its core starts.  To change that,
  * the core exits cleanly and the parent process starts a new one.
@@ -95,7 +96,9 @@ enum cluster_message {
 				   detect/baselines.h */
 	MESSAGE_USUAL_WANT,	/* empty; requests the sender's stored
 				   baselines */
-	MESSAGE_USUAL		/* the response to MESSAGE_USUAL_WANT */
+	MESSAGE_USUAL,		/* the response to MESSAGE_USUAL_WANT */
+	MESSAGE_USAGE_WANT,	/* JSON with "after" and "wait" */
+	MESSAGE_USAGE		/* the response; see usage_db_changes() */
 };
 
 /* A forwarded request that is awaiting its response. */
@@ -187,6 +190,8 @@ struct cluster {
 	uint64_t			 request_count;
 	/* Total size of the responses queued by fragment.c. */
 	size_t				 parts_bytes;
+
+	struct usage_sync		*usage;		/* NULL until started */
 
 	/* State of repair_audit.c. */
 	uint64_t			 mended_ms; /* time of the next
@@ -439,6 +444,20 @@ void	baseline_sync_send(struct cluster *cluster);
 void	baseline_sync_receive(struct cluster *cluster,
 	    const struct peers_node *node, enum cluster_message type,
 	    const void *bytes, size_t length);
+
+/* Functions in usage_sync.c.  Run the loop between stopping and freeing. */
+void	usage_sync_start(struct cluster *cluster, const char *state_directory);
+void	usage_sync_stop(struct usage_sync *sync);
+void	usage_sync_free(struct usage_sync *sync);
+/* Start copying the counters of a node that has just linked. */
+void	usage_sync_meet(struct usage_sync *sync, const char *node);
+void	usage_sync_receive(struct usage_sync *sync,
+	    const struct peers_node *node, enum cluster_message type,
+	    const void *bytes, size_t length);
+/* Fill in the totals of keys that have a budget.  Call at each tick. */
+void	usage_sync_fill_keys(struct usage_sync *sync, struct table_image *keys);
+/* Say why a node's counters are incomplete here, or return NULL. */
+const char *usage_sync_gap(const struct usage_sync *sync, const char *name);
 
 /* tasks.c: run the leader's tasks.  Call once per tick. */
 void	cluster_tasks(struct cluster *cluster);

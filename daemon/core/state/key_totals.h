@@ -4,13 +4,15 @@
 
 #include <stdint.h>
 
+#include <jansson.h>
+
 #include "core/publish/table_image.h"
 
 /*
  * Set day_tokens, month_tokens and counted in the row of each key that has a
- * budget, for the UTC day and month of the UNIX time now_ns.
+ * budget.  totals is the result of usage_db_totals() for that day.
  */
-void	key_totals_fill(struct table_image *keys,
-	    const struct table_image *usage, int64_t now_ns);
+void	key_totals_fill(struct table_image *keys, const json_t *totals,
+	    int64_t day);
 
 #endif

@@ -387,8 +387,6 @@ period_end(enum budget_period period, int64_t time_ns)
 static void
 advance_periods(struct grant *grant, int64_t now_ns)
 {
-	double *own[] = { &grant->usage.day_tokens,
-		&grant->usage.month_tokens };
 	enum budget_period period;
 
 	for (period = 0; period < BUDGET_PERIODS; period++) {
@@ -396,7 +394,6 @@ advance_periods(struct grant *grant, int64_t now_ns)
 			continue;
 		grant->spent[period] = (struct budget_use){ 0,
 			period_end(period, now_ns) };
-		*own[period] = 0;
 	}
 }
 
@@ -438,7 +435,4 @@ grant_charge(struct grant *grant, unsigned int tokens, int64_t now_ns)
 	advance_periods(grant, now_ns);
 	grant->spent[BUDGET_DAY].tokens += tokens;
 	grant->spent[BUDGET_MONTH].tokens += tokens;
-	grant->usage.day_tokens += tokens;
-	grant->usage.month_tokens += tokens;
-	grant->usage.charged = now_ns;
 }

@@ -8,12 +8,14 @@
 #include <strings.h>
 
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "router/auth/origin.h"
 #include "router/engine/client.h"
 #include "router/engine/worker.h"
 #include "router/protocol/header.h"
 #include "router/translate/translator.h"
 #include "schedule/name.h"
+#include "text/utc.h"
 
 const char *
 request_header(const struct request *request, const char *name)
@@ -259,6 +261,43 @@ request_reply_type(const struct httpd_reply *answer, char *type, size_t size)
 	}
 }
 
+/*
+ * Count a client's request in the usage report.  A name that was rejected is
+ * arbitrary, so it is not recorded.  The journal must be locked.
+ */
+static void
+count_request(const struct request *request)
+{
+	struct worker *worker = request->client->worker;
+	int64_t duration_ms = (int64_t)uv_now(&worker->loop) - request->came_ms;
+	struct usage_record record = {
+		.day = utc_day(request->came_ns + duration_ms * 1000000),
+		.keyed = request->caller.key != NULL,
+		.requests = 1,
+		.errors = request->status >= 400 ||
+		    request->state == DROVER_REQUEST_STATE_FAILED,
+		.limited = request->status == 429,
+		.cached = request->cache == CACHE_HIT,
+		.prompt_tokens = request->prompt_tokens,
+		.output_tokens = request->tokens,
+	};
+	char shortened[MODEL_NAME_BYTES];
+	const char *model = request->status == 404 ||
+	    request->model[0] == '\0' ? "(unknown)" : request->model;
+	size_t length = model_name_key(&model, shortened);
+
+	str_copy(record.model, MIN(sizeof(record.model), length + 1), model);
+	str_copy(record.key, sizeof(record.key), request->status == 401 &&
+	    !record.keyed ? "(invalid)" : request->caller.name);
+	if (request->state == DROVER_REQUEST_STATE_DONE && request->begun) {
+		record.completed = 1;
+		record.ttft_sum_ms = (int64_t)request->first_ms -
+		    request->came_ms;
+		record.duration_sum_ms = duration_ms;
+	}
+	request_log_count(&worker->journal, &record);
+}
+
 static void
 log_request(const struct request *request)
 {
@@ -282,6 +321,8 @@ log_request(const struct request *request)
 		entry->received = request->client->http.received;
 		entry->sent = request->client->http.sent;
 	}
+	if (request->kind != KIND_OTHER && !request->caller.peer)
+		count_request(request);
 	if (request_log_end(&worker->journal))
 		(void)uv_async_send(&worker->router->many_ended);
 }

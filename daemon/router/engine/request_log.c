@@ -6,7 +6,12 @@
 #include "lib/util.h"
 #include "lib/vec.h"
 
+#include "lib/hash.h"
+#include "lib/str.h"
+
 #define ENTRIES_FIRST	64
+/* Beyond this, new names that clients can choose share one record. */
+#define RECORDS_MAX	4096
 
 void
 request_log_init(struct access_journal *journal)
@@ -58,4 +63,59 @@ request_log_drain(struct access_journal *journal, struct journal_ended *ended)
 	*ended = journal->ended;
 	journal->ended = next;
 	uv_mutex_unlock(&journal->mutex);
+}
+
+static struct usage_record *
+find_record(const struct map *usage, const struct usage_record *wanted,
+    uint64_t *hash)
+{
+	struct usage_record *record;
+	size_t cursor = 0;
+
+	*hash = hash_mix(hash_string(hash_string(HASH_START, wanted->key),
+	    wanted->model));
+	while ((record = map_next(usage, *hash, &cursor)) != NULL)
+		if (record->day == wanted->day &&
+		    record->keyed == wanted->keyed &&
+		    strcmp(record->key, wanted->key) == 0 &&
+		    strcmp(record->model, wanted->model) == 0)
+			break;
+	return record;
+}
+
+void
+request_log_count(struct access_journal *journal, struct usage_record *record)
+{
+	uint64_t hash;
+	struct usage_record *sum = find_record(&journal->usage, record, &hash);
+
+	if (sum == NULL && journal->usage.used >= RECORDS_MAX) {
+		str_copy(record->model, sizeof(record->model), "(other)");
+		if (!record->keyed)
+			str_copy(record->key, sizeof(record->key), "(other)");
+		sum = find_record(&journal->usage, record, &hash);
+	}
+	if (sum != NULL) {
+#define COUNTER(name)	sum->name += record->name;
+#include "store/usage_counters.def"
+#undef COUNTER
+		return;
+	}
+	sum = malloc(sizeof(*sum));
+	if (sum != NULL && map_add(&journal->usage, hash, sum) == 0)
+		*sum = *record;
+	else
+		free(sum);
+}
+
+struct map
+request_log_take_usage(struct access_journal *journal)
+{
+	struct map usage;
+
+	uv_mutex_lock(&journal->mutex);
+	usage = journal->usage;
+	journal->usage = (struct map){ 0 };
+	uv_mutex_unlock(&journal->mutex);
+	return usage;
 }

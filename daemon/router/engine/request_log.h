@@ -16,6 +16,7 @@
 
 #include "router/protocol/cache_result.h"
 #include "router/protocol/traceparent.h"
+#include "schedule/map.h"
 
 /* The limit for queued entries.  Further entries are counted and dropped. */
 #define JOURNAL_ENDED_MAX	16384
@@ -54,10 +55,22 @@ struct journal_running {
 	size_t				 count, room;
 };
 
+/* Counters for one UTC day, caller and model. */
+struct usage_record {
+	int64_t	day;
+	bool	keyed;		/* key is an API key, not an address */
+	char	key[64];
+	char	model[96];
+#define COUNTER(name)	int64_t name;
+#include "store/usage_counters.def"
+#undef COUNTER
+};
+
 struct access_journal {
 	uv_mutex_t		 mutex;
 	struct journal_ended	 ended;
 	struct journal_running	 running;
+	struct map		 usage;		/* of struct usage_record */
 };
 
 void	request_log_init(struct access_journal *journal);
@@ -77,5 +90,13 @@ bool	request_log_end(struct access_journal *journal);
  */
 void	request_log_drain(struct access_journal *journal,
 	    struct journal_ended *ended);
+/*
+ * Add to the usage counters.  Unlike an entry, a record is never dropped.  The
+ * journal must be locked, and the record's names may be changed.
+ */
+void	request_log_count(struct access_journal *journal,
+	    struct usage_record *record);
+/* Remove and return the counters.  The caller frees the map and its items. */
+struct map request_log_take_usage(struct access_journal *journal);
 
 #endif

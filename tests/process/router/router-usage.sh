@@ -64,6 +64,7 @@ long=$(printf 'well %.0s' {1..60})
 chat="\"messages\": [{\"role\": \"user\", \"content\": \"$long\"}]"
 text="\"prompt\": \"$long\""
 asked='"stream_options": {"include_usage": true}'
+prompts=0 outputs=0
 for row in "llama $llama chat/completions $chat" \
     "llama $llama completions $text" \
     "tiny $ollama chat/completions $chat" "tiny $ollama completions $text"; do
@@ -77,7 +78,10 @@ for row in "llama $llama chat/completions $chat" \
 	grep -q '^data: \[DONE\]' "$work/answer" || fail "$(<"$work/answer")"
 	await 10 "$model $path to be counted as $wanted" \
 	    is_counted "$model-$path" "$wanted"
+	prompts=$((prompts + ${wanted% *})) outputs=$((outputs + ${wanted#* }))
 done
+await 10 "the usage report to show $prompts and $outputs tokens" output_has \
+    "^\"free\",4,0,$prompts,$outputs," ctl usage --by key --csv
 
 # One long prompt exceeds the key's limit per minute, even if the server reports
 # only one of several prompts, or nothing.

@@ -73,6 +73,7 @@ every_resource_responds(void)
 		if (strstr(route->pattern, "/simulate") != NULL ||
 		    strstr(route->pattern, "/history") != NULL ||
 		    strstr(route->pattern, "/logs/") != NULL ||
+		    strstr(route->pattern, "/usage") != NULL ||
 		    strstr(route->pattern, "/notify") != NULL ||
 		    strstr(route->pattern, "/policies") != NULL ||
 		    strstr(route->pattern, "/placements") != NULL ||

@@ -241,8 +241,6 @@ budgets_reset_with_utc_days_and_months(void)
 	take(2);
 	CU_ASSERT_EQUAL(grant_check_budgets(shop(), second, why), 0);
 	grant_charge(shop(), 100, second);
-	CU_ASSERT_EQUAL(shop()->usage.day_tokens, 100);
-	CU_ASSERT_EQUAL(shop()->usage.month_tokens, 140);
 	CU_ASSERT_EQUAL(grant_check_budgets(shop(), second, why), 86400);
 	CU_ASSERT_STRING_EQUAL(why, "your key has used its monthly budget of "
 	    "250 tokens, which resets at 2028-01-01T00:00:00Z");

@@ -5,6 +5,7 @@ drover_unit_test(store-state SOURCES state.c LIBS store-place)
 drover_unit_test(store-checkpoint SOURCES checkpoint.c LIBS store-place)
 drover_unit_test(store-versions SOURCES versions.c LIBS store-place)
 drover_unit_test(store-killed SOURCES killed.c LIBS store-place)
+drover_unit_test(store-usage SOURCES usage.c LIBS drover-store)
 
 add_library(store-moments STATIC moments.c)
 target_link_libraries(store-moments PUBLIC drover-flight)

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "lib/hash.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
 #include "when.h"
@@ -68,7 +69,50 @@ anything_else_is_refused(void)
 		    &wall_ns), -EINVAL);
 }
 
+static void
+days_are_parsed(void)
+{
+	/* 2026-12-26T23:00:00Z, which is day 20813. */
+	const int64_t now_ns = INT64_C(1798326000000000000);
+	static const struct {
+		const char	*text;
+		int64_t		 first, last;	/* 0 if invalid */
+	} cases[] = {
+		{ "today", 20813, 20813 }, { "Yesterday", 20812, 20812 },
+		{ "30d", 20783, 20783 }, { "2 weeks ago", 20799, 20799 },
+		{ "1mo", 20783, 20783 }, { "1y", 20448, 20448 },
+		{ "2026-12", 20788, 20818 }, { "2026/12/02", 20789, 20789 },
+		{ "2026-12-02", 20789, 20789 }, { "90m", 20813, 20813 },
+		{ "2026-12-02T10:00:00Z", 20789, 20789 },
+		{ "2026-02-30", 0, 0 }, { "2026-13", 0, 0 }, { "30", 0, 0 },
+		{ "12/02/2026", 0, 0 }, { "3 days ahead", 0, 0 }, { "", 0, 0 },
+	};
+	int64_t first, last;
+	uint64_t seed = 1;
+	char text[64];
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		first = last = 0;
+		(void)when_parse_day(cases[i].text, now_ns, false, &first);
+		(void)when_parse_day(cases[i].text, now_ns, true, &last);
+		CU_ASSERT_EQUAL(first, cases[i].first);
+		CU_ASSERT_EQUAL(last, cases[i].last);
+	}
+	/* Whatever a mutated text means, it spans at most one month. */
+	for (i = 0; i < 20000; i++) {
+		snprintf(text, sizeof(text), "%s", cases[i % 16].text);
+		text[random_draw(&seed) % strlen(text)] =
+		    "0129-/ dy\0"[random_draw(&seed) % 10];
+		if (when_parse_day(text, now_ns, false, &first) != 0)
+			continue;
+		CU_ASSERT_EQUAL(when_parse_day(text, now_ns, true, &last), 0);
+		CU_ASSERT(last >= first && last - first < 31);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "days are parsed", days_are_parsed },
 	{ "a duration means that long ago", duration_means_that_long_ago },
 	{ "a time of day means its latest occurrence",
 	    time_of_day_means_latest_occurrence },

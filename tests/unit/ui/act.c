@@ -85,7 +85,7 @@ graph_shows_selected_row_metric(void)
 static void
 screen_keys_stay_same(void)
 {
-	static const char known[] = "O1234567890M?";
+	static const char known[] = "O1234567890UM?";
 	size_t screens = 0;
 	int screen;
 
@@ -104,7 +104,7 @@ screen_keys_stay_same(void)
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUESTS);
 	stage_type(&stage, "2");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_FAULTS);
-	CU_ASSERT(strstr(keys[KEY_SCREEN].keys, "1 2 3 4 5 6 7 8 9 0 M") !=
+	CU_ASSERT(strstr(keys[KEY_SCREEN].keys, "1 2 3 4 5 6 7 8 9 0 U M") !=
 	    NULL);
 	stage_close(&stage);
 }

@@ -87,7 +87,7 @@ missing_forecast_explained(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "not found: there"));
 	answer("[");
 	CU_ASSERT_TRUE(stage_shows(&stage,
-	    "the response contains no forecast"));
+	    "the response contains no report"));
 	answer("{\"resources\":[1,{\"now\":1e300,\"curve\":{\"past\":[[]]}}]}");
 	stage_type(&stage, "j");
 	CU_ASSERT_TRUE(stage_shows(&stage, "no forecast: not enough history"));
@@ -295,7 +295,32 @@ the_band_of_a_prediction_is_drawn(void)
 	stage_close(&stage);
 }
 
+static void
+usage_is_shown_and_regrouped(void)
+{
+	static const char body[] = "{\"by\":[\"key\"],\"complete\":false,"
+	    "\"missing\":[{\"node\":\"n2\",\"reason\":\"is unreachable\"}],"
+	    "\"usage\":[{\"key\":\"ann\",\"requests\":31},{\"key\":\"bob\","
+	    "\"requests\":42}],\"total\":{\"requests\":73}}";
+
+	open_stage();
+	stage_type(&stage, "U");
+	CU_ASSERT_TRUE(outlook_ask(&stage.ui.usage, target));
+	CU_ASSERT_STRING_EQUAL(target, "/api/v1/usage?since=2592000s&by=key");
+	outlook_answered(&stage.ui.usage, NULL, body, strlen(body));
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "bob      42"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "PARTIAL  73"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "incomplete: n2 is unreachable"));
+	CU_ASSERT_FALSE(outlook_ask(&stage.ui.usage, target));
+	stage_type(&stage, "v+");
+	CU_ASSERT_TRUE(outlook_ask(&stage.ui.usage, target));
+	CU_ASSERT_STRING_EQUAL(target, "/api/v1/usage?since=604800s&by=model");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"usage is shown and regrouped", usage_is_shown_and_regrouped},
 	{ "a graph shows the limit and the expected crossing",
 	    graph_shows_limit_and_crossing },
 	{"the forecast is requested once per time range",

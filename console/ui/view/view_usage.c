@@ -1,0 +1,109 @@
+/* The Usage screen shows the table that "droverctl usage" prints. */
+#include "lib/str.h"
+#include "state/list.h"
+#include "text.h"
+#include "view/frame.h"
+#include "view/view.h"
+#include "view/view_list.h"
+
+/* The period and the headings precede the rows, and do not scroll. */
+#define HEAD_LINES	2
+
+static const char *
+get_line(const struct ui *ui, size_t index)
+{
+	return ui->past ? NULL : json_string_value(json_array_get(
+	    ui->usage.answer, index));
+}
+
+static int
+usage_first(const struct model *model, const struct ui *ui)
+{
+	(void)model;
+	return frame_top(ui) + HEAD_LINES;
+}
+
+static int
+usage_page(const struct model *model, const struct ui *ui)
+{
+	(void)model;
+	return frame_body(ui) - HEAD_LINES;
+}
+
+static void
+usage_text(const struct model *model, const struct ui *ui,
+    const struct item *item, char *text, size_t size)
+{
+	(void)model;
+	str_copy(text, size, get_line(ui, item->index));
+}
+
+static void
+usage_items(const struct model *model, const struct ui *ui,
+    struct ui_list *list)
+{
+	const char *line;
+	uint32_t i;
+
+	(void)model;
+	list_clear(list);
+	for (i = HEAD_LINES; (line = get_line(ui, i)) != NULL; i++)
+		if (text_contains(line, ui->filter[SCREEN_USAGE]))
+			list_add(list, 0, i, i);
+}
+
+static void
+usage_draw(const struct model *model, const struct ui *ui, struct grid *grid)
+{
+	const struct ui_list *list = &ui->list[SCREEN_USAGE];
+	int y = frame_top(ui), i;
+
+	(void)model;
+	if (get_line(ui, 1) == NULL) {
+		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->past ?
+		    "usage is not available during replay; press . to return "
+		    "to live view" : ui->usage.problem[0] != '\0' ?
+		    ui->usage.problem : "waiting for droverd ...");
+		return;
+	}
+	grid_text(grid, y++, 0, grid->width, ROLE_STRONG, get_line(ui, 0));
+	grid_text(grid, y++, 2, grid->width - 2, ROLE_HEAD, get_line(ui, 1));
+	for (i = 0; i < list->page && list->top + i < list->count; i++) {
+		grid_text(grid, y + i, 2, grid->width - 2, ROLE_TEXT,
+		    get_line(ui, list->items[list->top + i].index));
+		view_list_mark(ui, list->top + i, grid, y + i);
+	}
+}
+
+static void
+usage_about(const struct model *model, const struct ui *ui,
+    const struct item *item, struct selection *selection)
+{
+	(void)model;
+	(void)ui;
+	(void)item;
+	selection->page = "drover-usage";
+}
+
+static bool
+usage_key(struct ui *ui, enum key key)
+{
+	if (key == KEY_GROUP)
+		outlook_regroup(&ui->usage);
+	else if (key == KEY_ZOOM_IN || key == KEY_ZOOM_OUT)
+		outlook_step(&ui->usage, key == KEY_ZOOM_OUT ? 1 : -1);
+	else
+		return false;
+	return true;
+}
+
+const struct view view_USAGE = {
+	.letter = 'U',
+	.items = usage_items,
+	.page = usage_page,
+	.first = usage_first,
+	.text = usage_text,
+	.draw = usage_draw,
+	.about = usage_about,
+	.key = usage_key,
+};

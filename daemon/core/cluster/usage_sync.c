@@ -1,0 +1,344 @@
+/*
+ * Maintains the usage database on a thread: adds the routers' spool files, and
+ * exchanges rows with other nodes.  A member asks each linked node for the rows
+ * that changed after a sequence number.  The node responds as soon as it has
+ * any, and the member asks again once it has stored them.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/cluster/cluster.h"
+#include "core/state/key_totals.h"
+#include "lib/clock.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "process/grant.h"
+#include "process/log.h"
+#include "store/usage_db.h"
+#include "text/utc.h"
+
+#define BATCH_MS	200	/* collect changes into one transaction */
+#define RETRY_MS	2000
+#define USAGE_FEATURE_LEVEL 17	/* the first that records usage */
+
+/* Each JSON member is an object whose keys are names of nodes. */
+struct usage_job {
+	json_t	*received;	/* [trusted, changes to merge] */
+	json_t	*wanted;	/* requests; replaced by their responses */
+	json_t	*asks;		/* result: sequence number to ask for */
+	json_t	*totals;	/* result: see usage_db_totals() */
+	int64_t	 day;
+	bool	 failed;
+};
+
+struct usage_sync {
+	struct cluster		*cluster;
+	struct usage_db		 db;		/* the job's, while busy */
+	struct usage_job	 job;
+	uv_work_t		 work;
+	uv_timer_t		 timer;
+	uv_fs_event_t		 watch;
+	char			 spool[PATH_MAX];
+	json_t			*received, *wanted, *totals;
+	json_t			*current;	/* nodes with no backlog */
+	int64_t			 day;		/* of totals */
+	bool			 busy, due, failed, stopped;
+};
+
+static void	schedule_job(struct usage_sync *sync);
+
+static int
+is_spool_file(const struct dirent *entry)
+{
+	return str_has_suffix(entry->d_name, ".json");
+}
+
+static void
+spool_path(const struct usage_sync *sync, const struct dirent *file,
+    char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%.3800s/%s", sync->spool, file->d_name);
+}
+
+/* The router may be another user, so links are not followed. */
+static void
+add_file(struct usage_sync *sync, const struct dirent *file)
+{
+	char path[PATH_MAX];
+	json_t *records;
+	FILE *stream;
+	int fd;
+
+	spool_path(sync, file, path);
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	stream = fd == -1 ? NULL : fdopen(fd, "r");
+	records = stream == NULL ? NULL : json_loadf(stream, 0, NULL);
+	if (records == NULL)
+		log_warnx("discarding unreadable usage counters in %s", path);
+	usage_db_add(&sync->db, file->d_name, records);
+	json_decref(records);
+	if (stream != NULL)
+		fclose(stream);
+}
+
+static void
+run_job(uv_work_t *work)
+{
+	struct usage_sync *sync = work->data;
+	struct usage_job *job = &sync->job;
+	struct dirent **files = NULL;
+	int i, count = scandir(sync->spool, &files, is_spool_file, alphasort);
+	char path[PATH_MAX];
+	const char *node;
+	json_t *value;
+
+	usage_db_begin(&sync->db, job->day);
+	if (count == 0)
+		usage_db_forget_files(&sync->db);
+	for (i = 0; i < count && sync->db.status == 0; i++)
+		add_file(sync, files[i]);
+	json_object_foreach(job->received, node, value)
+		json_object_set_new(job->asks, node, json_integer(
+		    usage_db_merge(&sync->db, node, json_is_true(
+		    json_array_get(value, 0)), json_array_get(value, 1))));
+	json_object_foreach(job->wanted, node, value)
+		json_object_set_new(value, "changes", usage_db_changes(
+		    &sync->db, json_integer_value(json_object_get(value,
+		    "after"))));
+	job->totals = usage_db_totals(&sync->db, job->day);
+	job->failed = !usage_db_commit(&sync->db);
+	for (i = 0; i < count; i++) {
+		spool_path(sync, files[i], path);
+		if (!job->failed)
+			(void)unlink(path);
+		free(files[i]);
+	}
+	free(files);
+}
+
+static void
+send_json(struct usage_sync *sync, const char *node, enum cluster_message type,
+    json_t *value)
+{
+	char *text = json_dumps(value, JSON_COMPACT);
+
+	if (text != NULL && cluster_is_joined(sync->cluster))
+		(void)links_send(sync->cluster->links, node, (uint16_t)type,
+		    text, strlen(text));
+	free(text);
+	json_decref(value);
+}
+
+/*
+ * A node that is not current must respond even without changes.  A response
+ * without "more" says that the node cannot read its database.
+ */
+static void
+send_results(struct usage_sync *sync, const struct usage_job *job)
+{
+	json_t *value, *changes;
+	const char *node;
+
+	json_object_foreach(job->received, node, value) {
+		changes = json_object_get(json_array_get(value, 1), "more");
+		json_object_set_new(sync->current, node, json_boolean(
+		    json_is_integer(changes) &&
+		    json_integer_value(changes) == 0 && !job->failed));
+		if (job->failed)
+			json_object_set_new(sync->received, node, json_array());
+		else
+			send_json(sync, node, MESSAGE_USAGE_WANT, json_pack(
+			    "{s:O, s:O}", "after", json_object_get(job->asks,
+			    node), "wait", json_object_get(sync->current,
+			    node)));
+	}
+	json_object_foreach(job->wanted, node, value) {
+		changes = json_object_get(value, "changes");
+		if (job->failed)
+			send_json(sync, node, MESSAGE_USAGE, json_object());
+		else if (json_array_size(json_object_get(changes, "rows")) >
+		    0 || !json_is_true(json_object_get(value, "wait")))
+			send_json(sync, node, MESSAGE_USAGE,
+			    json_incref(changes));
+		else if (json_object_get(sync->wanted, node) == NULL)
+			json_object_set(sync->wanted, node, value);
+	}
+}
+
+static void
+finish_job(uv_work_t *work, int status)
+{
+	struct usage_sync *sync = work->data;
+	struct usage_job *job = &sync->job;
+
+	(void)status;
+	if (job->failed && !sync->failed)
+		log_warnx("cannot update %s/usage.db: %s", sync->db.directory,
+		    sync->db.error);
+	sync->failed = job->failed;
+	if (!job->failed) {
+		json_decref(sync->totals);
+		sync->totals = json_incref(job->totals);
+		sync->day = job->day;
+	}
+	send_results(sync, job);
+	json_decref(job->received);
+	json_decref(job->wanted);
+	json_decref(job->asks);
+	json_decref(job->totals);
+	sync->busy = false;
+	if (sync->due || sync->failed)
+		schedule_job(sync);
+}
+
+static void
+prepare_job(struct usage_sync *sync)
+{
+	sync->job = (struct usage_job){ .received = sync->received,
+		.wanted = sync->wanted, .asks = json_object(),
+		.day = utc_day(clock_ns(CLOCK_REALTIME)) };
+	sync->received = json_object();
+	sync->wanted = json_object();
+	sync->busy = true;
+	sync->due = false;
+}
+
+static void
+on_timer(uv_timer_t *timer)
+{
+	struct usage_sync *sync = timer->data;
+
+	prepare_job(sync);
+	(void)uv_queue_work(timer->loop, &sync->work, run_job, finish_job);
+}
+
+static void
+schedule_job(struct usage_sync *sync)
+{
+	sync->due = true;
+	if (!sync->busy && !sync->stopped &&
+	    !uv_is_active((uv_handle_t *)&sync->timer))
+		uv_timer_start(&sync->timer, on_timer, sync->failed ? RETRY_MS :
+		    BATCH_MS, 0);
+}
+
+static void
+on_spool_change(uv_fs_event_t *watch, const char *name, int events, int status)
+{
+	(void)name;
+	(void)events;
+	(void)status;
+	schedule_job(watch->data);
+}
+
+void
+usage_sync_start(struct cluster *cluster, const char *state_directory)
+{
+	struct usage_sync *sync = calloc(1, sizeof(*sync));
+
+	if (sync == NULL)
+		fatal(1, "cannot start: %s", strerror(ENOMEM));
+	cluster->usage = sync;
+	sync->cluster = cluster;
+	sync->db.directory = state_directory;
+	sync->db.node = cluster->name;
+	sync->current = json_object();
+	snprintf(sync->spool, sizeof(sync->spool), "%s/" GRANT_USAGE,
+	    state_directory);
+	(void)mkdir(sync->spool, 0700);
+	uv_timer_init(cluster->loop, &sync->timer);
+	uv_fs_event_init(cluster->loop, &sync->watch);
+	sync->work.data = sync->timer.data = sync->watch.data = sync;
+	(void)uv_fs_event_start(&sync->watch, on_spool_change, sync->spool, 0);
+	/* Budgets must apply from the first request after a restart. */
+	prepare_job(sync);
+	run_job(&sync->work);
+	finish_job(&sync->work, 0);
+}
+
+void
+usage_sync_stop(struct usage_sync *sync)
+{
+	if (sync == NULL)
+		return;
+	sync->stopped = true;
+	uv_close((uv_handle_t *)&sync->timer, NULL);
+	uv_close((uv_handle_t *)&sync->watch, NULL);
+}
+
+void
+usage_sync_free(struct usage_sync *sync)
+{
+	if (sync == NULL)
+		return;
+	usage_db_close(&sync->db);
+	json_decref(sync->received);
+	json_decref(sync->wanted);
+	json_decref(sync->totals);
+	json_decref(sync->current);
+	free(sync);
+}
+
+void
+usage_sync_meet(struct usage_sync *sync, const char *node)
+{
+	if (sync == NULL || !cluster_has_log(sync->cluster))
+		return;
+	json_object_del(sync->current, node);
+	json_object_set_new(sync->received, node, json_array());
+	schedule_job(sync);
+}
+
+void
+usage_sync_receive(struct usage_sync *sync, const struct peers_node *node,
+    enum cluster_message type, const void *bytes, size_t length)
+{
+	json_t *value = sync == NULL ? NULL : json_loadb(bytes, length, 0,
+	    NULL);
+
+	if (value == NULL)
+		return;
+	if (type == MESSAGE_USAGE_WANT)
+		json_object_set(sync->wanted, node->name, value);
+	else if (cluster_has_log(sync->cluster))
+		json_object_set_new(sync->received, node->name, json_pack(
+		    "[b, O]", cluster_is_member(sync->cluster, node), value));
+	json_decref(value);
+	schedule_job(sync);
+}
+
+void
+usage_sync_fill_keys(struct usage_sync *sync, struct table_image *keys)
+{
+	if (sync == NULL)
+		return;
+	/* Poll the spool if inotify is not available. */
+	if (sync->day != utc_day(clock_ns(CLOCK_REALTIME)) ||
+	    !uv_is_active((uv_handle_t *)&sync->watch))
+		schedule_job(sync);
+	key_totals_fill(keys, sync->totals, sync->day);
+}
+
+const char *
+usage_sync_gap(const struct usage_sync *sync, const char *name)
+{
+	const struct peers_node *node = peers_find(&sync->cluster->known, name);
+	const json_t *current = json_object_get(sync->current, name);
+
+	if (strcmp(name, sync->cluster->name) == 0)
+		return sync->failed ? "cannot update its usage database" : NULL;
+	if (node == NULL || !node->linked ||
+	    node->found == DROVER_NODE_STATE_SUSPECT ||
+	    node->found == DROVER_NODE_STATE_DOWN)
+		return "is unreachable; what it last reported is included";
+	if (node->about.level < USAGE_FEATURE_LEVEL)
+		return "runs an older version, which does not record usage";
+	return json_is_true(current) ? NULL :
+	    "has not delivered all of its counters yet";
+}
