@@ -1,4 +1,3 @@
-/* Tracking of cluster time between log entries. */
 #include "cluster/cluster_time.h"
 
 int64_t

@@ -233,7 +233,6 @@ check_options(const struct consensus_options *options,
 	return 0;
 }
 
-/* Check that a log exists, creating one if the options allow that. */
 static int
 ensure_log(struct consensus *consensus,
     const struct consensus_options *options,
@@ -311,7 +310,6 @@ errno_of(int raft_error)
 	}
 }
 
-/* Initialize the engine's I/O backend on the log directory. */
 static int
 open_disk(struct consensus *consensus, struct uv_loop_s *loop,
     const struct consensus_options *options,

@@ -75,8 +75,7 @@ struct consensus_clock {
 };
 
 struct consensus_options {
-	/* Must exist, and is used only by this log. */
-	const char	*directory;
+	const char	*directory;	/* must exist; not shared */
 	uint64_t	 id; /* server ID; nonzero and never reused */
 	const char	*address;	/* our address, as peers know it */
 	bool		 bootstrap;	/* create a log if there is none */
@@ -127,9 +126,7 @@ struct consensus_machine {
 	void	*context;
 	/* Return the last applied index, or 0 if the state is empty. */
 	uint64_t (*applied)(void *context);
-	/*
-	 * Apply an entry above applied(), and advance applied() to its index.
-	 */
+	/* Apply an entry above applied(), which then returns its index. */
 	int	(*apply)(void *context, const struct consensus_entry *entry,
 		    struct consensus_result *result);
 	/* Serialize the state.  The buffer must stay valid until release(). */
@@ -186,10 +183,7 @@ struct consensus_status {
 	uint64_t	last_index;
 	uint64_t	first_index;	/* oldest entry still in the log */
 	uint64_t	snapshot_index;
-	/*
-	 * The state machine's applied index in the latest snapshot; 0 means an
-	 * empty state.
-	 */
+	/* The applied index in the latest snapshot; 0 for an empty state. */
 	uint64_t	snapshot_applied;
 	uint64_t	leader_id;	/* 0 if unknown */
 	char		leader_address[CONSENSUS_ADDRESS_BYTES];
@@ -207,8 +201,7 @@ struct consensus_status {
 	/* Count and latency of local log writes. */
 	uint64_t	appends;
 	uint32_t	append_last_us;
-	/* Mean latency of about the last 16 writes. */
-	uint32_t	append_mean_us;
+	uint32_t	append_mean_us;	/* over about the last 16 writes */
 	uint32_t	append_longest_us;
 };
 

@@ -42,24 +42,17 @@ struct consensus {
 	struct cluster_time	 time;
 	struct raft_apply	 time_entry;
 	bool			 telling_time;
-	/*
-	 * When we last tried to append an entry that records the cluster time.
-	 */
-	int64_t			 told_boot_ms;
+	int64_t			 told_boot_ms;	/* last try of time_entry */
 	struct contact		 contact;
 	struct proposal_list	 proposals;	/* in log order */
 	uint32_t		 outstanding;
 	bool			 transferring;
-	/* Membership change in progress, or NULL. */
-	struct member_change	*change;
-	/* Compaction in progress, or NULL. */
-	struct compaction	*compaction;
+	struct member_change	*change;	/* in progress, or NULL */
+	struct compaction	*compaction;	/* in progress, or NULL */
 	/* This server may not have been added to a cluster yet. */
 	bool			 joins;
-	/* Snapshot threshold from the options. */
-	uint32_t		 snapshot_threshold;
-	/* Snapshot threshold now in effect. */
-	uint32_t		 snapshot_now;
+	uint32_t		 snapshot_threshold;	/* from the options */
+	uint32_t		 snapshot_now;	/* threshold in effect */
 	uint32_t		 snapshot_trailing;
 	/* Minimum reserved disk space for accepting proposals. */
 	uint16_t		 threshold_kib;
@@ -93,7 +86,6 @@ int	consensus_make_engine(struct consensus *consensus,
 /* Apply the normal snapshot settings, for example after a compaction. */
 void	consensus_set_snapshots(struct consensus *consensus);
 
-/* Functions in status.c. */
 uint32_t consensus_voters(const struct consensus *consensus);
 enum consensus_seat consensus_seat_of(int raft_role);
 
@@ -104,10 +96,7 @@ struct consensus_result *consensus_slot(void *context, uint64_t index,
 int	consensus_refusal(struct consensus *consensus);
 /* Convert an error from raft_apply() or raft_barrier() to a negative errno. */
 int	consensus_not_taken(struct consensus *consensus, int raft_error);
-/*
- * If the log is idle, append an entry that records the cluster time.  Called
- * on every tick.
- */
+/* Record the cluster time if the log is idle.  Called on every tick. */
 void	consensus_record_time(struct consensus *consensus);
 /* Convert the final status of an accepted request to 0 or a negative errno. */
 int	consensus_ended(struct consensus *consensus, int raft_status);

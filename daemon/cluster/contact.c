@@ -1,4 +1,3 @@
-/* Track the last contact with other servers. */
 #include "cluster/contact.h"
 
 #include <stddef.h>

@@ -18,13 +18,9 @@ struct contact {
 	struct {
 		uint64_t	id;		/* 0 if the slot is free */
 		int64_t		answered_ms;
-		/*
-		 * When the server first reported a log shorter than it had
-		 * acknowledged, or -1.
-		 */
+		/* Since when it has lacked acknowledged entries, or -1. */
 		int64_t		short_ms;
-		/* Disk space that the server has reserved for entries. */
-		uint16_t	room_kib;
+		uint16_t	room_kib;	/* its reserved disk space */
 	} servers[CONSENSUS_SERVERS_MAX];
 	bool	heard;
 	int64_t	heard_ms;	/* last contact with leader or majority */
@@ -38,14 +34,10 @@ int64_t	contact_age_ms(const struct contact *contact, int64_t now_ms);
 /* Return the time since a server last responded to us, or INT64_MAX. */
 int64_t	contact_reply_age_ms(const struct contact *contact, uint64_t id,
 	    int64_t now_ms);
-/*
- * Check that a server has reserved room_kib.  Unknown servers are assumed to.
- */
+/* Check that a server has reserved room_kib.  True for an unknown server. */
 bool	contact_has_room(const struct contact *contact, uint64_t id,
 	    uint16_t room_kib);
-/*
- * Check that a majority has reserved room_kib, assuming that this server has.
- */
+/* Check that a majority has reserved room_kib.  This server counts as one. */
 bool	contact_majority_has_room(const struct contact *contact,
 	    const struct raft *raft, uint16_t room_kib);
 /*

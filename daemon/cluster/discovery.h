@@ -20,8 +20,7 @@ struct discovery;
 struct discovery_options {
 	struct finder_options	 finder;
 	bool			 lan;		/* use multicast DNS */
-	/* Cluster name; other clusters are ignored. */
-	const char		*cluster;
+	const char		*cluster;	/* others are ignored */
 	const char		*node;
 	unsigned int		 port;	/* port to advertise, or 0 for none */
 };

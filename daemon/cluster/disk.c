@@ -1,4 +1,3 @@
-/* Fail-stop wrappers for the engine's I/O functions. */
 #include "cluster/disk_internal.h"
 
 #include <limits.h>
@@ -9,7 +8,6 @@
 
 #include "lib/clock.h"
 
-/* An append whose latency is being measured. */
 struct append {
 	struct raft_io_append	 inner;
 	struct raft_io_append	*outer;

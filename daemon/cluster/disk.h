@@ -46,9 +46,7 @@ struct log_disk {
 	void		(*heard)(void *context,
 			    const struct raft_message *message);
 	/* Internal state. */
-
-	/* The engine's original I/O functions. */
-	struct raft_io		 engine;
+	struct raft_io		 engine;	/* the original functions */
 	raft_io_tick_cb		 engine_tick;
 	uv_timer_t		*ticker;	/* exists from start to close */
 	struct outbox		*outbox;	/* exists from start to close */

@@ -15,12 +15,10 @@ disk_of(struct raft_io *io)
 	return (struct log_disk *)io;
 }
 
-/* disk_load.c: the implementation of raft_io.load. */
 int	disk_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 	    struct raft_snapshot **snapshot, raft_index *start_index,
 	    struct raft_entry *entries[], size_t *count);
 
-/* Free the data returned by raft_io.load. */
 void	disk_release_loaded(struct raft_snapshot *snapshot,
 	    struct raft_entry *entries, size_t count);
 /*
@@ -39,7 +37,6 @@ int	disk_snapshot_put(struct raft_io *io, unsigned int trailing,
 int	disk_snapshot_get(struct raft_io *io,
 	    struct raft_io_snapshot_get *request,
 	    raft_io_snapshot_get_cb done);
-/* Free a snapshot that the engine has read. */
 void	disk_free_snapshot(struct raft_snapshot *snapshot);
 /* Copy into an initialized configuration.  Returns 0 or a RAFT_ error. */
 int	disk_copy_configuration(const struct raft_configuration *from,

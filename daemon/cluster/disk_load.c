@@ -1,4 +1,3 @@
-/* Load and check the log before any entry is applied. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

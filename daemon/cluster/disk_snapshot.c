@@ -29,17 +29,13 @@ disk_copy_configuration(const struct raft_configuration *from,
 	return error;
 }
 
-/* A snapshot being written. */
 struct put {
 	struct raft_io_snapshot_put	 inner;
 	struct raft_io_snapshot_put	*outer;
 	struct raft_snapshot		 snapshot;
 	/* Corrected server configuration, or empty. */
 	struct raft_configuration	 all;
-	/*
-	 * Directory with the marker for a leader's snapshot; NULL for our own
-	 * snapshot.
-	 */
+	/* Set only while a leader's snapshot is being installed. */
 	const struct log_directory	*taking;
 };
 
@@ -112,7 +108,6 @@ disk_snapshot_put(struct raft_io *io, unsigned int trailing,
 	return error;
 }
 
-/* A snapshot being read, to be sent to another server. */
 struct fetch {
 	struct raft_io_snapshot_get	 inner;
 	struct raft_io_snapshot_get	*outer;

@@ -29,10 +29,8 @@ struct finding_out {
 	bool			 has_name_server;
 	int64_t			 names_due_s;
 	int64_t			 stun_due_s;
-	/* Results being collected; private to the thread. */
-	struct finder_found	 next;
-	/* Published results; protected by the lock. */
-	struct finder_found	 found;
+	struct finder_found	 next;		/* private to the thread */
+	struct finder_found	 found;		/* protected by the lock */
 };
 
 struct finder {

@@ -1,4 +1,3 @@
-/* Encode and decode the headers of log entries and snapshots. */
 #include "cluster/frame.h"
 
 #include <endian.h>

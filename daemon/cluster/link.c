@@ -1,4 +1,3 @@
-/* A single connection between two nodes. */
 #include "cluster/link.h"
 
 #include <ctype.h>
@@ -94,9 +93,7 @@ on_timer_closed(uv_handle_t *timer)
 	on_handle_closed(timer->data);
 }
 
-/*
- * Send the output.  A small buffer is copied, and a large one is handed over.
- */
+/* Send the output, copying a small buffer and handing over a large one. */
 static int
 send_output(struct link *link)
 {
@@ -384,7 +381,6 @@ set_socket_options(struct link *link)
 	    sizeof(unsent));
 }
 
-/* Start TLS on a connected socket. */
 static void
 start_tls(struct link *link, struct tls *tls)
 {

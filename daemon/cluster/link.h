@@ -37,9 +37,7 @@ struct link_common;
 TAILQ_HEAD(link_list, link);
 
 struct link_events {
-	/*
-	 * TLS is established.  link->peer is set, unless the peer is joining.
-	 */
+	/* TLS is up.  link->peer is set, unless the peer is joining. */
 	void	(*ready)(struct link *link);
 	/* The greeting has arrived, in link->hello and link->greeting. */
 	void	(*greeted)(struct link *link);
@@ -48,9 +46,7 @@ struct link_events {
 	void	(*heard)(struct link *link);
 	/* Some queued output has been sent. */
 	void	(*sent)(struct link *link);
-	/*
-	 * The link has ended in the given state.  The reason is in link->why.
-	 */
+	/* The link has ended in this state.  link->why has the reason. */
 	void	(*over)(struct link *link, enum link_state state);
 	/* A link has been freed. */
 	void	(*closed)(struct link_common *common);
@@ -61,10 +57,8 @@ struct link_common {
 	uv_loop_t			*loop;
 	const struct link_events	*events;
 	void				*owner; /* private data of links.c */
-	/* TLS context for new links. */
-	SSL_CTX				*context;
-	/* Generation of the TLS context. */
-	unsigned int			 generation;
+	SSL_CTX				*context;	/* for new links */
+	unsigned int			 generation;	/* of context */
 	uint32_t			 heartbeat_ms;
 	uint32_t			 greeting_ms;
 	uv_prepare_t			 turn;
@@ -108,14 +102,12 @@ struct link {
 
 	unsigned int		 silent; /* heartbeat intervals without input */
 	unsigned int		 silent_most;
-	/* Last timestamp received from the peer. */
-	uint64_t		 echo_us;
+	uint64_t		 echo_us;	/* peer's last timestamp */
 	uint64_t		 echo_at_us;
 	uint32_t		 round_trip_us;
 	/* When the link was created or selected. */
 	uint64_t		 since_ms;
-	/* Earliest time of the next renewal. */
-	uint64_t		 renew_ms;
+	uint64_t		 renew_ms;	/* earliest next renewal */
 	uint64_t		 heard_ms;
 	uint64_t		 sent_bytes;
 	uint64_t		 came_bytes;
@@ -145,9 +137,7 @@ bool	link_is_young(const struct link *link);
 void	link_wait(struct link *link, uint64_t wait_ms);
 /* Pause or resume the reading of frames. */
 void	link_hold(struct link *link, bool held);
-/*
- * End the link with a reason.  If "told" is set, send the reason to the peer.
- */
+/* End the link with a reason, which is sent to the peer if told is set. */
 void	link_end(struct link *link, bool told, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
 /*

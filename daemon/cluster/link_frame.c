@@ -1,4 +1,3 @@
-/* Encode and decode link frames. */
 #include "cluster/link_frame.h"
 
 #include <endian.h>
@@ -33,7 +32,6 @@ link_head_write(unsigned char bytes[LINK_HEAD_BYTES], uint16_t type,
 	memcpy(bytes, &head, sizeof(head));
 }
 
-/* Append bytes to the internal buffer. */
 static int
 buffer_input(struct link_frames *frames, const void *bytes, size_t count)
 {

@@ -32,9 +32,7 @@ enum link_frame_type {
 	 * received from the peer (or 0), and the time since its arrival.
 	 */
 	LINK_BEAT,
-	/*
-	 * The last frame on this link.  Traffic continues on the selected link.
-	 */
+	/* The last frame; traffic continues on the selected link. */
 	LINK_MOVED,
 	/* Asks the dialer for a new link, because our certificate changed. */
 	LINK_AGAIN,
@@ -98,9 +96,7 @@ void	link_frames_free(struct link_frames *frames);
 
 void	link_hello_write(const struct link_hello *hello,
 	    unsigned char bytes[LINK_HELLO_BYTES]);
-/*
- * Decode a greeting.  Returns -EPROTO if it is invalid or of another version.
- */
+/* Decode a greeting.  Returns -EPROTO if invalid or of another version. */
 int	link_hello_read(const struct link_frame *frame,
 	    struct link_hello *hello);
 void	link_numbers_write(const uint64_t *numbers, size_t count,

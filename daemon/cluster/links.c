@@ -1,4 +1,3 @@
-/* The public interface of the links, as used by the core. */
 #include "cluster/links.h"
 #include "lib/str.h"
 
@@ -23,7 +22,6 @@ links_free(struct links *links)
 	free(links);
 }
 
-/* Account for a closed handle, and free the links after the last one. */
 void
 links_handle_gone(struct links *links)
 {

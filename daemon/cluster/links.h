@@ -37,10 +37,7 @@
 #define LINKS_SILENCE		6
 #define LINKS_PATIENCE		10
 #define LINKS_GREETING_MS	3000
-/*
- * Limits on accepted connections that are not links yet, in total and per
- * address.
- */
+/* Limits on connections that are not links yet: in total, and per address. */
 #define LINKS_GREETINGS		512
 #define LINKS_GREETINGS_ADDRESS	256
 #define LINKS_JOINING_MS	30000
@@ -119,10 +116,7 @@ struct link_status {
 
 int	links_start(struct links **links, const struct links_options *options,
 	    char detail[LINKS_DETAIL_BYTES]);
-/*
- * Listen on "ADDRESS:PORT" or "[ADDRESS]:PORT", replacing any previous
- * address.
- */
+/* Listen on "ADDRESS:PORT" or "[ADDRESS]:PORT" instead of the old address. */
 int	links_listen(struct links *links, const char *address,
 	    char detail[LINKS_DETAIL_BYTES]);
 /* Set the core's JSON greeting for future links.  Returns 0 or -ENOMEM. */

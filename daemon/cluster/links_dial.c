@@ -1,4 +1,3 @@
-/* Decide which nodes to dial, at which address, and when. */
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>

@@ -17,8 +17,7 @@ struct link_peer {
 	struct link		*link;		/* the active link */
 	struct link		*former;	/* old link being drained */
 	struct link		*dialing;
-	/* Number of links that refer to this peer. */
-	unsigned int		 uses;
+	unsigned int		 uses;		/* links that refer to it */
 	bool			 full; /* reading is paused by links_hold() */
 	bool			 awaited; /* links_await() has been called */
 	uint64_t		 server;	/* Raft server ID, or 0 */
@@ -47,7 +46,6 @@ struct links_carrier {
 struct links {
 	struct link_common	 common;
 	struct links_events	 events;
-	/* The events.knows callback, wrapped for TLS. */
 	struct tls_known	 known;
 	struct links_carrier	 carrier;	/* zeroed if there is none */
 	char			 directory[LINKS_PATH_BYTES];
@@ -64,16 +62,14 @@ struct links {
 	uint64_t		 joiners; /* last ID given to a joining node */
 	uv_timer_t		 dialer;
 	uv_timer_t		 heartbeat;
-	/* Earliest time of the next renewal. */
-	uint64_t		 renew_ms;
+	uint64_t		 renew_ms;	/* earliest next renewal */
 	unsigned int		 handles;	/* open libuv handles */
 };
 
-/* Functions in links.c. */
+/* Account for a closed handle, and free the links after the last one. */
 void	links_handle_gone(struct links *links);
 bool	links_is_up(const struct links *links, const char *node);
 
-/* Defined in links_peers.c. */
 extern const struct link_events links_peer_events;
 
 struct link_peer *peer_find(const struct links *links, const char *node);
@@ -92,14 +88,12 @@ void	links_carry(struct links *links, const struct links_carrier *carrier);
 void	links_hold(struct links *links, const char *node, bool held);
 void	links_await(struct links *links, const char *node);
 
-/* Functions in links_guests.c. */
 void	guest_comes(uv_stream_t *listener, int status);
 /* Remove a link from the guests, if it is one. */
 void	guest_leaves(struct links *links, struct link *link);
 void	guest_asks(struct link *link, const struct link_frame *frame);
 void	guest_refused(struct links *links, const struct link *link);
 
-/* Functions in links_dial.c. */
 /* Start the timers for dialing and for the heartbeats of all links. */
 void	dialer_start(struct links *links);
 /* Schedule a redial after a lost link or a failed attempt. */

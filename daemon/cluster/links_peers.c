@@ -139,7 +139,6 @@ report_down(struct link_peer *peer, const char *why)
 	links->events.down(links->events.context, peer->name, why);
 }
 
-/* Handle the loss of the peer's active link. */
 static void
 lose_link(struct link_peer *peer, struct link *held, const char *why)
 {
@@ -152,10 +151,7 @@ lose_link(struct link_peer *peer, struct link *held, const char *why)
 	report_down(peer, held->why);
 }
 
-/*
- * Make this the active link.  "after" is the ID of the link it continues, or
- * 0.
- */
+/* Make this the active link.  It continues the link "after", unless 0. */
 static void
 activate_link(struct link *link, uint64_t after)
 {
@@ -210,7 +206,6 @@ select_link(struct link *link)
 	activate_link(link, after);
 }
 
-/* Accept the peer's selection of this link. */
 static void
 accept_selection(struct link *link, const struct link_frame *frame)
 {

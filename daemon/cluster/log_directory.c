@@ -1,4 +1,3 @@
-/* Manage the directory of a replicated log. */
 #include "cluster/log_directory.h"
 
 #include <sys/file.h>
@@ -83,10 +82,7 @@ log_directory_has_log(const struct log_directory *directory)
 {
 	struct stat status;
 
-	/*
-	 * If in doubt, assume that the log exists, so that it is never
-	 * overwritten.
-	 */
+	/* If in doubt, assume that the log exists, to avoid overwriting it. */
 	return lstat(directory->path, &status) == 0 || errno != ENOENT;
 }
 
@@ -104,7 +100,6 @@ sync_directory(const char *path)
 	return error;
 }
 
-/* Write the first entry, a configuration with only this server. */
 static int
 write_first(struct raft_io *io, void *context)
 {

@@ -38,10 +38,7 @@ int	log_directory_bootstrap(const struct log_directory *directory,
 /* Create an empty log, for a server that will join a cluster. */
 int	log_directory_make_empty(const struct log_directory *directory,
 	    struct consensus_text *complaint);
-/*
- * Replace the log with the directory "new".  The old one becomes
- * PATH.ENDING.N.
- */
+/* Replace the log with directory "new", keeping it as PATH.ENDING.N. */
 int	log_directory_replace(const struct log_directory *directory,
 	    const char *new, const char *ending);
 /*
@@ -67,7 +64,6 @@ int	log_directory_begin_taking(const struct log_directory *directory);
 void	log_directory_end_taking(const struct log_directory *directory);
 /* If the marker exists, delete the entries and return true. */
 bool	log_directory_finish_taking(const struct log_directory *directory);
-/* Compute the disk usage of the log. */
 int	log_directory_bytes(const struct log_directory *directory,
 	    uint64_t *bytes);
 /* Count the files that the engine set aside as corrupt, or return -1. */

@@ -1,4 +1,3 @@
-/* Open, copy and remove a log's files while Raft is not running. */
 #include "cluster/log_files.h"
 
 #include <sys/stat.h>

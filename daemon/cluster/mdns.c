@@ -83,10 +83,7 @@ on_helper_exit(uv_process_t *process, int64_t status, int number)
 {
 	struct helper *helper = process->data;
 
-	/*
-	 * Discard the results of avahi-browse when it exits, because they would
-	 * go stale.
-	 */
+	/* The results of avahi-browse would go stale without it. */
 	if (helper == &helper->mdns->browser)
 		helper->mdns->services.count = 0;
 	helper->absent = status == STATUS_ABSENT;
@@ -211,10 +208,7 @@ static void
 helper_stop(struct helper *helper)
 {
 	if (uv_is_active((uv_handle_t *)&helper->process)) {
-		/*
-		 * The loop waits for the helper to exit, so use SIGKILL.  Avahi
-		 * tolerates that.
-		 */
+		/* The loop waits for the exit, and Avahi tolerates SIGKILL. */
 		uv_ref((uv_handle_t *)&helper->process);
 		uv_process_kill(&helper->process, SIGKILL);
 	}

@@ -25,13 +25,8 @@ struct consensus_server {
 	uint64_t	 id;
 	char		 address[CONSENSUS_ADDRESS_BYTES];
 	enum consensus_seat seat;
-	/*
-	 * The fields below are known only on the leader.  Elsewhere they are 0,
-	 * INT64_MAX or false.
-	 */
-
-	/* Last index stored on the server's disk. */
-	uint64_t	 match_index;
+	/* Except on the leader, the rest are 0, INT64_MAX or false. */
+	uint64_t	 match_index;	/* last index on its disk */
 	int64_t		 answered_ms;	/* age of last response, or INT64_MAX */
 	bool		 current; /* the server has all committed entries */
 	/* The server has lost acknowledged entries. */

@@ -1,4 +1,3 @@
-/* Workarounds for C-Raft's message handling; see messages.h. */
 #include "cluster/messages.h"
 
 #include <stdbool.h>

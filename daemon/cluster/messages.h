@@ -64,12 +64,10 @@ struct messages {
 	struct held_answer	 held[CONSENSUS_SERVERS_MAX];
 	/* The message being processed is stale. */
 	bool			 refuses;
-	/* Commit index last sent by the leader. */
-	uint64_t		 leader_commit;
+	uint64_t		 leader_commit;	/* as last received */
 	/* The commit index after this server's last absence. */
 	uint64_t		 missed_index;
-	/* Time of the last message from the leader, or 0. */
-	int64_t			 heard_ms;
+	int64_t			 heard_ms; /* last leader message, or 0 */
 	int64_t			 back_ms; /* when the last absence ended */
 	/* When the commit index was last advanced, on the engine's clock. */
 	raft_time		 applied_ms;

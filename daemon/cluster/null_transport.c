@@ -1,4 +1,3 @@
-/* The transport for a server without peers. */
 #include "cluster/null_transport.h"
 
 static int

@@ -15,7 +15,7 @@ struct outbox;
 typedef int	outbox_way(struct raft_io *io, struct raft_io_send *request,
 		    const struct raft_message *message, raft_io_send_cb done);
 
-/* Create an outbox.  Returns NULL if memory is exhausted. */
+/* Returns NULL if out of memory. */
 struct outbox *outbox_new(uv_loop_t *loop, struct raft_io *io, outbox_way *way);
 /* Queue a message.  As with raft_io.send, done is not called after an error. */
 int	outbox_send(struct outbox *outbox, struct raft_io_send *request,

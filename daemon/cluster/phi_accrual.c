@@ -5,10 +5,7 @@
 #define SHARE		(1.0f / 128)
 /* Upper quantile of the normal distribution for a tail of 10^-8. */
 #define PHI_8		5.612f
-/*
- * Minimum deviation, so that regular arrivals do not make the timeout too
- * tight.
- */
+/* A minimum, so that regular arrivals do not make the timeout too tight. */
 #define DEVIATION_MS	100.0f
 /* Longer intervals are outages, so cap their effect on the statistics. */
 #define INTERVAL_MAX_MS	5000

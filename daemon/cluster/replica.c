@@ -1,4 +1,3 @@
-/* The adapter between the engine and the state machine. */
 #include "cluster/replica.h"
 
 #include <assert.h>
@@ -98,9 +97,7 @@ snapshot_finalize(struct raft_fsm *fsm, struct raft_buffer *buffers[],
 
 	replica->machine.release(replica->machine.context,
 	    replica->buffers[1].base);
-	/*
-	 * The engine retries until it succeeds, so the snapshot is on disk now.
-	 */
+	/* The engine retries until it succeeds, so the snapshot is on disk. */
 	replica->snapshot_applied = replica->taken_applied;
 	*buffers = NULL;
 	*count = 0;

@@ -22,7 +22,7 @@ struct replica {
 	/* Returns the proposer's result buffer for an entry, or NULL. */
 	struct consensus_result	*(*slot)(void *context, uint64_t index,
 				    uint64_t term);
-	/* Reports a fatal state machine error. */
+	/* fail() reports a fatal error of the state machine. */
 	void			(*fail)(void *context, const char *text);
 	void			(*notice)(void *context, const char *text);
 	/* Internal state. */
@@ -33,8 +33,7 @@ struct replica {
 	uint64_t		 snapshot_applied;
 	/* Applied index of the snapshot being written. */
 	uint64_t		 taken_applied;
-	/* Result of the last snapshot. */
-	int			 snapshot_error;
+	int			 snapshot_error;	/* of the last one */
 	/* The failure was due to corruption. */
 	bool			 damaged;
 	unsigned char		 head[FRAME_BYTES];

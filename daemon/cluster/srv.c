@@ -35,10 +35,7 @@ read_target(const ns_msg *message, const ns_rr *record,
 	    strcmp(target->host.name, ".") != 0;
 }
 
-/*
- * Weights are meant for load sharing.  We try all targets, so weights only
- * affect the order.
- */
+/* All targets are tried, so weights affect only the order. */
 static int
 compare_targets(const void *left, const void *right)
 {

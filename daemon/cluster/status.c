@@ -1,5 +1,3 @@
-/* Report the status of the replicated log. */
-
 #include "cluster/consensus_internal.h"
 #include "lib/str.h"
 

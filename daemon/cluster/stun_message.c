@@ -63,9 +63,7 @@ next_attribute(const unsigned char *answer, size_t length, size_t *at,
 	return true;
 }
 
-/*
- * Check that the attributes fill the message and that any fingerprint matches.
- */
+/* Check that the attributes fill the message, and verify any fingerprint. */
 static bool
 has_valid_attributes(const unsigned char *answer, size_t length)
 {

@@ -1,6 +1,4 @@
-/*
- * Encode STUN binding requests and parse responses (RFC 8489).  Does no I/O.
- */
+/* Encode STUN binding requests and parse responses (RFC 8489); no I/O. */
 #ifndef DROVER_CLUSTER_STUN_MESSAGE_H
 #define DROVER_CLUSTER_STUN_MESSAGE_H
 

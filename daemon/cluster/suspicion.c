@@ -8,10 +8,7 @@
 #include "lib/str.h"
 #include "lib/vec.h"
 
-/*
- * Time that a node is given to connect after it was added or we became the
- * leader.
- */
+/* Time for a node to connect after it was added or we became the leader. */
 #define FIRST_PATIENCE_MS	10000
 /* Maximum wait for witnesses, and minimum wait for other evidence of life. */
 #define CONFIRM_MS		4000
@@ -27,14 +24,9 @@
 #define STANDSTILL_MS		30000
 /* Grace period after a clean shutdown, which may be just a restart. */
 #define STOPPED_MS		4000
-/*
- * Half-life of the extra timeout that is allowed when our own timer runs late.
- */
+/* Half-life of the extra timeout after our own timer has run late. */
 #define LATE_HALF_MS		5000
-/*
- * Time window and share of nodes for detecting a mass failure; see struct
- * suspicions.
- */
+/* The window and the share of nodes that make a mass failure. */
 #define VANISHED_MS		60000
 #define VANISHED_SHARE		5
 
@@ -121,19 +113,13 @@ suspicion_heard(struct suspicions *suspicions, int number, int64_t now_ms)
 	int64_t interval_ms = now_ms - node->heard_ms;
 
 	if (!node->seen || node->ended) {
-		/*
-		 * A new link may take a different route, so reset the arrival
-		 * statistics.
-		 */
+		/* A new link may take another route, so start afresh. */
 		node->arrivals = phi_accrual_new();
 		node->steady_ms = now_ms;
 	} else {
 		if (interval_ms >= node->patience_ms)
 			node->steady_ms = now_ms;
-		/*
-		 * Ignore intervals that were distorted because our own timer
-		 * ran late.
-		 */
+		/* Our own timer distorts intervals if it runs late. */
 		if (suspicions->doubt_ms < PHI_ACCRUAL_BEAT_MS)
 			phi_accrual_add(&node->arrivals, interval_ms);
 	}
@@ -414,7 +400,6 @@ count_vanished(struct suspicions *suspicions, const struct suspicion *node,
 	suspicions->since += node->state_ms >= suspicions->many_ms;
 }
 
-/* Update the count of vanished nodes at the end of a round. */
 static void
 finish_round(struct suspicions *suspicions, int64_t now_ms)
 {

@@ -92,10 +92,8 @@ struct suspicions {
 	struct suspicion	*nodes;
 	size_t			 room;
 	size_t			 count;		/* slots in use */
-	/* Next node for suspicion_poll() to check. */
-	size_t			 cursor;
-	/* Nodes that vanished in the last minute. */
-	size_t			 recent;
+	size_t			 cursor;	/* for suspicion_poll() */
+	size_t			 recent; /* nodes vanished in the last minute */
 	size_t			 since; /* nodes that vanished since many_ms */
 	int64_t			 many_ms;
 	int64_t			 late_ms;	/* how late our own timer ran */
@@ -142,9 +140,7 @@ void	suspicion_machine_answers(struct suspicions *suspicions, int node,
 /* Add a device's counters to the totals, if it is a network interface. */
 void	suspicion_count_device(struct suspicion_counters *counters,
 	    const struct drover_device_row *row);
-/*
- * Record a node's latest interface counters.  This can be called at any rate.
- */
+/* Record a node's latest interface counters.  Any call rate will do. */
 void	suspicion_counted(struct suspicions *suspicions, int node,
 	    const struct suspicion_counters *counters);
 /* Record the end of a link.  in_order means that the node announced it. */

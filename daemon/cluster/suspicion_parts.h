@@ -1,6 +1,4 @@
-/*
- * Per-node state, shared by the suspicion*.c files.
- */
+/* Per-node state, shared by the suspicion*.c files. */
 #ifndef DROVER_CLUSTER_SUSPICION_PARTS_H
 #define DROVER_CLUSTER_SUSPICION_PARTS_H
 
@@ -40,13 +38,10 @@ struct suspicion {
 	int64_t		steady_ms;
 	int64_t		state_ms; /* time of the last change to or from "up" */
 	int64_t		ended_ms;	/* when the node's link ended */
-	/* When the current round of witness queries began. */
-	int64_t		asked_ms;
-	/* Time of the last response from the node's kernel. */
-	int64_t		machine_ms;
+	int64_t		asked_ms;	/* start of the witness queries */
+	int64_t		machine_ms;	/* last response from its kernel */
 	int32_t		patience_ms;
-	/* Time since a witness last heard the node. */
-	int32_t		heard_ago_ms;
+	int32_t		heard_ago_ms;	/* as reported by a witness */
 	int32_t		witness[SUSPICION_WITNESSES_MAX];
 	uint8_t		answer[SUSPICION_WITNESSES_MAX];
 	uint8_t		witnesses;

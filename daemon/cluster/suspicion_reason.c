@@ -1,4 +1,3 @@
-/* Format the reason why a node is up, suspect or down. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -64,10 +63,7 @@ explain_heard(const struct suspicion *node, int64_t now_ms,
 		    (double)(now_ms - node->state_ms) / 1000);
 }
 
-/*
- * Return true if the peer closed the link, which is assumed if the link ended
- * soon after its last data.
- */
+/* The peer probably closed the link if it ended soon after its last data. */
 static bool
 has_hung_up(const struct suspicion *node)
 {

@@ -1,4 +1,3 @@
-/* Transfer leadership to another voter. */
 #include <errno.h>
 #include <stdlib.h>
 

@@ -1,4 +1,3 @@
-/* Carry the engine's streams over the links between nodes. */
 #include "cluster/transport.h"
 
 #include <stdlib.h>
@@ -134,7 +133,6 @@ on_down(void *context, const char *node)
 		channel_close(server->out);
 }
 
-/* Handle a stream that the peer's engine has opened. */
 static void
 handle_open(struct transport *transport, const char *node,
     const struct link_frame *frame)

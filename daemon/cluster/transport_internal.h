@@ -42,8 +42,7 @@ struct transport {
 	raft_uv_accept_cb	 accept;	/* NULL if not listening */
 	raft_uv_transport_close_cb closed;
 	SLIST_HEAD(, server)	 servers;
-	/* Number of channels not yet freed. */
-	unsigned int		 channels;
+	unsigned int		 channels;	/* not yet freed */
 	char			 read[CHANNEL_READ_BYTES];
 };
 
