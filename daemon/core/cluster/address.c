@@ -29,7 +29,7 @@ is_host_of(const char *host, const char *address)
 
 /*
  * Store in host the local address of a route to another member, or "" if there
- * is no route. before is the current address; if it is empty, it is set to
+ * is no route.  "before" is the current address; if it is empty, it is set to
  * this node's address in the roster.  Returns false if there are no other
  * members.
  */

@@ -16,15 +16,9 @@
 #include "process/log.h"
 #include "rules/kind.h"
 
-/*
- * Prefix of the MESSAGE_SEAT message that announces a certificate authority.
- * Older versions ignore it.
- */
+/* The MESSAGE_SEAT prefix that announces a CA.  Older versions ignore it. */
 #define AUTHORITY	"authority "
-/*
- * Time allowed for a requested certificate authority to appear before the
- * leader creates it itself.
- */
+/* How long the leader waits for a requested CA before creating it. */
 #define DUE_MS		5000
 #define DUE_AGAIN_MS	30000
 
@@ -110,10 +104,7 @@ choose_signer(const struct cluster *cluster, bool later)
 const struct peers_node *
 cluster_authority_later(const struct cluster *cluster)
 {
-	/*
-	 * A lone node may have been removed and have created its own
-	 * authority.
-	 */
+	/* A lone node may have been removed and have created its own CA. */
 	return cluster_roster_is_sure(cluster) ? choose_signer(cluster, true) :
 	    NULL;
 }
@@ -233,10 +224,7 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 	return REPLY_OK;
 }
 
-/*
- * Return true for a usable invitation that was issued under a former
- * authority.
- */
+/* Return true for a usable invitation that was issued under a former CA. */
 static bool
 is_stale_invitation(const struct shared *shared,
     const struct row_invitation *row)

@@ -25,19 +25,11 @@
 /* Delay before retrying after a failure. */
 #define RETRY_MS	600000
 #define BEGIN_MS	60000
-/*
- * Smallest clock change that counts as a jump.  Such a change may soon be
- * reverted.
- */
+/* The smallest clock change that counts as a jump, which may be reverted. */
 #define JUMP_S		3600
-/*
- * If a certificate's remaining lifetime exceeds the maximum by this much, the
- * clocks disagree.
- */
+/* The clocks disagree if the lifetime exceeds the maximum by this much. */
 #define AHEAD_S		86400
-/*
- * Renewal starts a month before expiry.  Report refusals after half that time.
- */
+/* Renewal starts a month before expiry.  Report refusals after 15 days. */
 #define URGENT_S	(15 * 86400)
 
 static void

@@ -58,10 +58,7 @@ admit_peer(void *context, const struct identity *identity,
 	    identity->node, cluster->identity.cluster);
 	if (!is_cluster_peer(cluster, identity))
 		return false;
-	/*
-	 * An empty log lists no nodes, but we must accept links in order to
-	 * receive entries.
-	 */
+	/* An empty log lists no nodes, but its entries arrive over links. */
 	if (model == NULL || model_count(model, ROW_TABLE_NODE) == 0)
 		return cluster_roster_has(cluster, identity);
 	row = model_node(model, identity->node);
@@ -187,9 +184,7 @@ handle_link_refused(void *context, const char *address, const char *why)
 	log_debug("connection from %s refused: %s", address, why);
 }
 
-/*
- * Connection attempts repeat, so log a failure only if its reason has changed.
- */
+/* Dialing is retried, so log a failure only if its reason has changed. */
 static void
 handle_link_failed(void *context, const char *name, const char *why)
 {
@@ -414,7 +409,6 @@ may_send_to(void *context, const char *node)
 	return cluster_epoch_shares(context, node);
 }
 
-/* Give the log the transport and settings that it needs to reach its peers. */
 static void
 attach_transport(struct cluster *cluster)
 {
@@ -465,8 +459,7 @@ cluster_start(struct cluster *cluster)
 	int error;
 
 	/*
-	 * Start at a random number, because responses to a previous core's
-	 * requests may still arrive.
+	 * Start at random, since a previous core's responses may still arrive.
 	 */
 	if (getrandom(&cluster->request_count,
 	    sizeof(cluster->request_count), GRND_NONBLOCK) < 0)
@@ -480,10 +473,7 @@ cluster_start(struct cluster *cluster)
 		log_warnx("%s", detail);
 	cluster_authority_load(cluster);
 	error = authority_node(path, &self, detail);
-	/*
-	 * Abandon the log first, because the description that this node sends
-	 * to its peers depends on it.
-	 */
+	/* Abandon the log first, because our hello says whether we have one. */
 	if (error == 0 && mark_is_there(cluster->shared, MARK_DISMISSED)) {
 		if (!mark_is_there(cluster->shared, MARK_YIELDED))
 			mark_clear(cluster->shared, MARK_AUTHORITY);

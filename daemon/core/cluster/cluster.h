@@ -61,9 +61,7 @@ struct raft_uv_transport;
 #define CLUSTER_REMOVAL_BYTES	128
 /* A leader is considered alive if it was heard from within this time. */
 #define CLUSTER_LED_MS		5000
-/*
- * The reason sent when a link is closed on shutdown.  Peers compare this text.
- */
+/* The reason for closing a link at shutdown.  Peers compare this text. */
 #define CLUSTER_GOODBYE		"droverd stops"
 /* Sent to a node that has been removed.  Peers search for this text. */
 #define CLUSTER_REMOVED		"was removed from the cluster"
@@ -75,27 +73,19 @@ enum cluster_message {
 	MESSAGE_EVENT,		/* JSON */
 	MESSAGE_FINDINGS,	/* see core/faults/findings.h */
 	MESSAGE_EFFECT,		/* a line; see effector/message.h */
-	MESSAGE_REQUEST,	/* request number and request; see
-				   api/passed.h */
+	MESSAGE_REQUEST,	/* number and request; see api/passed.h */
 	MESSAGE_ANSWER,		/* request number and response */
-	MESSAGE_ASK,		/* name of a node; asks when it was last
-				   heard */
+	MESSAGE_ASK,		/* a node name; asks when it was last heard */
 	MESSAGE_HEARD,		/* age in ms or -1, and the node name */
 	MESSAGE_ROSTER,		/* JSON list of members */
-	/*
-	 * "log": open a log; "none": abandon it; other texts are prefixed with
-	 * a keyword.
-	 */
+	/* "log" opens a log, "none" abandons it; other texts have a prefix. */
 	MESSAGE_SEAT,
-	MESSAGE_VIEW_WANT,	/* "1" subscribes to the cluster view; "0"
-				   unsubscribes */
+	MESSAGE_VIEW_WANT,	/* "1" subscribes to the view, "0" cancels */
 	MESSAGE_VIEW,		/* a record; see report.h */
 	MESSAGE_ADDRESS,	/* the sender's current address */
 	MESSAGE_ANSWER_PART,	/* request number and a non-final part */
-	MESSAGE_USUAL_KEEP,	/* the sender's baselines; see
-				   detect/baselines.h */
-	MESSAGE_USUAL_WANT,	/* empty; requests the sender's stored
-				   baselines */
+	MESSAGE_USUAL_KEEP,	/* our baselines; see detect/baselines.h */
+	MESSAGE_USUAL_WANT,	/* empty; requests our stored baselines */
 	MESSAGE_USUAL,		/* the response to MESSAGE_USUAL_WANT */
 	MESSAGE_USAGE_WANT,	/* JSON with "after" and "wait" */
 	MESSAGE_USAGE		/* the response; see usage_db_changes() */
@@ -116,24 +106,18 @@ struct cluster {
 	struct replicas			*replicas;
 	struct leader_tasks		*tasks;
 	struct step_route		*route;
-	struct faults			*faults;	/* NULL if out of
-							   memory */
-	struct reconciler		*watch;		/* NULL if out of
-							   memory */
+	struct faults			*faults;	/* may be NULL */
+	struct reconciler		*watch;		/* may be NULL */
 	struct anomalies		*unusual;	/* may be NULL */
 	struct event_sink		*sink;
 	/* Receives the events of applied entries. */
 	struct event_sink		*applied_sink;
-	/* NULL if the API is not being served. */
-	struct api			*api;
+	struct api			*api;		/* may be NULL */
 	/* core.seg has been published. */
 	bool				 shown;
 	/* The local backends are known. */
 	bool				 knows;
-	/*
-	 * Callback that stops the core once pending responses are sent, or at
-	 * ends_ms.
-	 */
+	/* Stops the core once pending responses are sent, or at ends_ms. */
 	void				(*end)(void *context);
 	void				*context;
 
@@ -145,44 +129,33 @@ struct cluster {
 	struct peers			 known;
 	struct suspicions		 suspicions;
 	uv_timer_t			 timer;
-	uint64_t			 due_ms;	/* when the timer is
-							   due */
+	uint64_t			 due_ms;	/* of the timer */
 	char				 leader[65];	/* "" if unknown */
 	/* A restart of the core is pending. */
 	bool				 anew;
-	uint64_t			 ends_ms;	/* deadline for the
-							   restart */
+	uint64_t			 ends_ms;	/* restart deadline */
 
 	/* State of external_address.c. */
-	uint64_t			 moved_ms;	/* time of the last
-							   check */
+	uint64_t			 moved_ms;	/* last check */
 	/* Consecutive checks that saw the new address. */
 	unsigned int			 moved;
 	char				 moving[CLUSTER_ADDRESS_BYTES];
 	char				 listening[CLUSTER_ADDRESS_BYTES];
 
 	/* State of certificate.c. */
-
-	/* A certificate request is pending. */
-	bool				 certifying;
-	int64_t				 certified_ms;	/* time of the last
-							   check */
-	int64_t				 jumped_ms;	/* last clock jump,
-							   or 0 */
-	int64_t				 clock_offset_s; /* wall time minus
-							    uptime */
-	int64_t				 authority_s;	/* start of CA
-							   validity */
+	bool				 certifying;	/* request pending */
+	int64_t				 certified_ms;	/* last check */
+	int64_t				 jumped_ms; /* last clock jump, or 0 */
+	int64_t				 clock_offset_s; /* wall minus uptime */
+	int64_t				 authority_s;	/* CA is valid since */
 	/* Our certificate is signed by the current CA. */
 	bool				 signed_anew;
-	/* Consecutive refused requests. */
-	unsigned int			 refusals;
+	unsigned int			 refusals;	/* consecutive */
 	/* When to create the requested CA, or 0. */
 	uint64_t			 owed_ms;
 
 	/* State of epoch.c. */
-	uint64_t			 begun_ms; /* time of first check, or
-						      0 */
+	uint64_t			 begun_ms;	/* first check, or 0 */
 	/* Every known member has linked or failed to respond. */
 	bool				 settled;
 
@@ -194,13 +167,10 @@ struct cluster {
 	struct usage_sync		*usage;		/* NULL until started */
 
 	/* State of repair_audit.c. */
-	uint64_t			 mended_ms; /* time of the next
-						       resend */
+	uint64_t			 mended_ms;	/* next resend */
 
 	/* State of roles.c. */
-
-	/* A Raft role change is in progress. */
-	bool				 seating;
+	bool				 seating; /* a role change is running */
 	bool				 compacted;
 	/* Last logged reason for a role change. */
 	char				 seating_why[192];
@@ -209,15 +179,12 @@ struct cluster {
 	int64_t				 seated_ms;
 	struct cluster_silence {
 		uint64_t	server;
-		/* How long the server has been silent, or 0. */
-		int64_t		ms;
+		int64_t		ms;		/* 0 if it responds */
 	}				 silences[CONSENSUS_SERVERS_MAX];
 
 	/* State of leader.c. */
-	char				 led[65];	/* last reported
-							   leader */
-	/* When there was last a leader. */
-	int64_t				 led_ms;
+	char				 led[65]; /* last reported leader */
+	int64_t				 led_ms; /* when there last was one */
 	int64_t				 leaderless_wall_ms;
 	/* The lack of a leader has been reported. */
 	bool				 leaderless;
@@ -229,8 +196,7 @@ struct cluster {
 	/* The wait for a trusted roster has been logged. */
 	bool				 waits;
 	uint64_t			 discovered_ms;
-	char				*told;		/* the roster as JSON
-							   text */
+	char				*told;		/* roster as text */
 	/* The roster was derived from the local log. */
 	bool				 tells;
 	struct json_t			*roster;	/* NULL until known */
@@ -241,11 +207,9 @@ struct cluster {
 	uint64_t			 new_until_ms;
 
 	/* State of view.c. */
-
 	/* The view that this node sends as a member. */
 	struct report			 view;
-	/* Number of view versions so far. */
-	unsigned int			 views;
+	unsigned int			 views;	/* versions so far */
 	/* The view received from a member. */
 	struct reported			 whole;
 	/* The member that supplies the view. */
@@ -386,9 +350,7 @@ void	cluster_members_doubt(struct cluster *cluster);
 /* Return true if the node is a Raft member, as far as this node knows. */
 bool	cluster_is_member(const struct cluster *cluster,
 	    const struct peers_node *node);
-/*
- * Return true if the node may send this frame type.  Other frames are dropped.
- */
+/* Return true if the node may send this frame type; others are dropped. */
 bool	cluster_may_say(const struct cluster *cluster,
 	    const struct peers_node *node, enum cluster_message type);
 /*
@@ -410,8 +372,8 @@ void	cluster_count_voters(const struct cluster *cluster, int *reachable,
 void	cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,
 	    char text[257]);
 /*
- * Return true if most responding members say that this node was removed. line
- * then receives a message with the remedy.
+ * Return true if most responding members say that this node was removed, and
+ * store a message with the remedy in line.
  */
 bool	cluster_is_removed(struct cluster *cluster,
 	    char line[CLUSTER_REMOVAL_BYTES]);
@@ -427,9 +389,7 @@ void	roles_note_event(struct cluster *cluster,
 void	roles_dismiss_node(struct cluster *cluster, const char *node);
 void	roles_handle_command(struct cluster *cluster,
 	    const struct peers_node *node, const char *word);
-/*
- * Abandon the log and restart.  Returns false if the marker cannot be written.
- */
+/* Abandon the log and restart.  Returns false if that cannot be recorded. */
 bool	roles_abandon_log(struct cluster *cluster);
 
 /* steps.c: run a plan step on behalf of the healer.  Leader only. */
@@ -477,9 +437,7 @@ void	cluster_certificate_use(struct cluster *cluster);
 int	cluster_certify_self(struct shared *shared,
 	    char detail[TLS_DETAIL_BYTES]);
 void	cluster_authority_load(struct cluster *cluster);
-/*
- * Announce the start time of this node's authority to one or all linked nodes.
- */
+/* Announce the start time of this node's CA to one or all linked nodes. */
 void	cluster_authority_send(const struct cluster *cluster,
 	    const char *node);
 void	cluster_authority_send_all(const struct cluster *cluster);
@@ -494,10 +452,7 @@ const struct peers_node *cluster_authority_holder(
 /* Return a node with a newer authority than this node's, or NULL. */
 const struct peers_node *cluster_authority_later(
 	    const struct cluster *cluster);
-/*
- * Replace the certificate authority.  This is the struct api_provider
- * callback.
- */
+/* Replace the CA.  This is the struct api_provider callback. */
 enum reply cluster_authority_renew(struct cluster *cluster,
 	    enum api_rekey how, char text[API_OPEN_BYTES]);
 /*
@@ -508,37 +463,24 @@ void	cluster_authority_poll(struct cluster *cluster);
 
 /* Functions in epoch.c. */
 void	cluster_epoch_load(struct cluster *cluster);
-/*
- * Adopt the epoch of the node that supplies the log.  Returns false if the
- * epoch cannot be saved.
- */
+/* Adopt the epoch of the log's sender.  Returns false if saving it fails. */
 bool	cluster_epoch_follow(struct cluster *cluster,
 	    const struct peers_node *node);
 /* Tell the nodes of an earlier epoch whether to keep or abandon their log. */
 void	cluster_epoch_poll(struct cluster *cluster);
-/*
- * Handle a MESSAGE_SEAT text.  Returns true if it was handled or must be
- * ignored.
- */
+/* Handle a MESSAGE_SEAT text.  Returns false if the caller should do so. */
 bool	cluster_epoch_hear(struct cluster *cluster,
 	    struct peers_node *node, const char *word);
 /* Append this node's epoch to the refusal that is sent to a removed node. */
 void	cluster_epoch_say(const struct cluster *cluster, char *text,
 	    size_t size);
-/*
- * Return true if the node has a log of a later epoch, and so will not accept
- * this node's log.
- */
+/* Return true if the node's log has a later epoch, so it will refuse ours. */
 bool	cluster_epoch_is_later(const struct cluster *cluster,
 	    const char *name);
-/*
- * Return true if the node is in the epoch for which this node gave up its log.
- */
+/* Return true if the node is in the epoch for which we gave up our log. */
 bool	cluster_epoch_is_awaited(const struct cluster *cluster,
 	    const struct peers_node *node);
-/*
- * Return true once every known member has either linked or failed to respond.
- */
+/* Return true once every known member has linked or failed to respond. */
 bool	cluster_is_settled(struct cluster *cluster);
 /*
  * Return true if the node's log has the same history as this node's.  Within
@@ -546,10 +488,7 @@ bool	cluster_is_settled(struct cluster *cluster);
  */
 bool	cluster_epoch_shares(struct cluster *cluster, const char *name);
 
-/*
- * repair_audit.c: send the repair text to the leader.  Call at each periodic
- * check.
- */
+/* repair_audit.c: send any repair to the leader.  Call periodically. */
 void	repair_audit_send(struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns true if it described a repair. */
 bool	repair_audit_receive(struct cluster *cluster,

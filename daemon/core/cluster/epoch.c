@@ -39,14 +39,11 @@
  * link sends no hello.
  */
 #define IN_EPOCH	" in epoch "
-/*
- * Prefix of the MESSAGE_SEAT message that announces an epoch.  Older versions
- * ignore it.
- */
+/* The MESSAGE_SEAT prefix that announces an epoch; older versions skip it. */
 #define EPOCH		"epoch "
 #define EPOCH_BYTES	(HELLO_RECOVERIES_BYTES + 24)
 
-/* Parse "EPOCH NUMBER ...". droverctl writes the same format. */
+/* Parse "EPOCH NUMBER ...", which droverctl also writes. */
 static void
 read_epoch(const char *text, struct hello *about)
 {
@@ -75,7 +72,6 @@ cluster_epoch_load(struct cluster *cluster)
 		read_epoch(text, &cluster->about);
 }
 
-/* Save the epoch for the next start. */
 static bool
 save_epoch(const struct cluster *cluster, const struct hello *about)
 {
@@ -145,7 +141,6 @@ yield_to_epoch(struct cluster *cluster, const char *name,
 		(void)save_epoch(cluster, later);
 }
 
-/* Return true if the node is in the local Raft configuration. */
 static bool
 is_in_configuration(const struct cluster *cluster,
     const struct peers_node *node)
@@ -349,9 +344,7 @@ cluster_is_settled(struct cluster *cluster)
 	return cluster->settled;
 }
 
-/*
- * Return true if a linked node of a later epoch may order us to drop the log.
- */
+/* Return true if a linked node of a later epoch may make us drop the log. */
 static bool
 is_in_doubt(const struct cluster *cluster)
 {

@@ -13,10 +13,7 @@
 #include "process/log.h"
 
 #define LOOK_MS		2000
-/*
- * Consecutive checks needed to accept a new address.  An address may vanish
- * briefly while it is renewed.
- */
+/* Checks needed to accept a new address, as one can vanish during renewal. */
 #define LOOKS		3
 
 /* Returns false if the external address is unknown or the node has no port. */
@@ -75,9 +72,7 @@ listen_again(struct cluster *cluster)
 		log_warnx("cannot listen for cluster links: %s", detail);
 }
 
-/*
- * Return true once the new address has been seen in LOOKS consecutive checks.
- */
+/* Return true once LOOKS consecutive checks have seen the new address. */
 static bool
 has_moved(struct cluster *cluster, const char *address)
 {

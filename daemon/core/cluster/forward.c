@@ -41,11 +41,7 @@ struct passed_act {
 bool
 cluster_forward_is_local(const struct cluster *cluster, enum api_scope scope)
 {
-
-	/*
-	 * A restarting core accepts no commands; they are resent to its
-	 * successor.
-	 */
+	/* A restarting core leaves commands to its successor. */
 	if (cluster->anew && scope == API_SCOPE_LEADER)
 		return false;
 	if (!cluster_is_joined(cluster))
@@ -248,9 +244,7 @@ leader_was_replaced(const struct cluster *cluster,
 	    request->until_ms + FORMER_MS <= now_ms + ANSWER_MS;
 }
 
-/*
- * Find a request that timed out or whose node is gone.  Returns NULL if none.
- */
+/* Return a request that timed out or whose node is gone, or NULL. */
 static struct cluster_request **
 find_failed_request(struct cluster *cluster, const char *node, uint64_t now_ms)
 {

@@ -13,9 +13,7 @@
 #define PART_BYTES	((size_t)64 << 10)
 #define WAITING_BYTES	(2 * PART_BYTES)
 #define AGAIN_MS	2
-/*
- * Limit on the total size of the responses that are waiting for slow readers.
- */
+/* Limit on the total size of the responses that wait for slow readers. */
 #define BYTES_MAX	((size_t)512 << 20)
 
 struct parts {

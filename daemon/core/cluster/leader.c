@@ -14,7 +14,6 @@
 /* An election takes a second or two, and may fail once. */
 #define NOBODY_MS	10000
 
-/* Count all voters and those that are reachable, including this node. */
 static void
 count_voters(const struct cluster *cluster, int *heard, int *voters)
 {
@@ -160,9 +159,7 @@ report_cut_off(struct cluster *cluster)
 		    why[0] != '\0' ? ": " : "", why);
 }
 
-/*
- * A node without the log is cut off when no member supplies the cluster view.
- */
+/* A node without the log is cut off if no member supplies the view. */
 static void
 check_member_contact(struct cluster *cluster, int64_t now_ms)
 {

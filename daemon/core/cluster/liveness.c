@@ -71,7 +71,6 @@ linked_before_removal(const struct cluster *cluster,
 	    (int64_t)status.number <= shared_applied(cluster->shared);
 }
 
-/* Stop watching removed nodes and delete their entries. */
 static void
 forget_removed(struct cluster *cluster, const struct cluster_state *model)
 {

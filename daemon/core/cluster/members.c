@@ -81,10 +81,7 @@ get_servers(const struct cluster *cluster,
 	    CONSENSUS_SERVERS_MAX);
 }
 
-/*
- * Return true if all entries missed before contact with the leader are
- * applied.
- */
+/* Return true if we have a leader and have applied the entries we missed. */
 static bool
 has_whole_log(const struct cluster *cluster)
 {

@@ -14,10 +14,7 @@
 #include "rules/kind.h"
 #include "rules/line.h"
 
-/*
- * Prefix of the MESSAGE_SEAT message that reports a repair.  Older versions
- * ignore it.
- */
+/* The MESSAGE_SEAT prefix that reports a repair; older versions ignore it. */
 #define MENDED		"mended "
 #define AGAIN_MS	10000
 

@@ -14,9 +14,7 @@
 
 /* Minimum interval between requests to resend all rows. */
 #define ANEW_MS		5000
-/*
- * After this long, report without waiting for the inventory of slow backends.
- */
+/* After this long, report without the inventory of slow backends. */
 #define NEWS_MS		5000
 
 static void
@@ -222,10 +220,7 @@ cluster_report_receive_event(struct cluster *cluster, struct peers_node *node,
 	    parse_string(object, "text", event.text, sizeof(event.text))) {
 		event.time_ns = time_ns;
 		event.severity = (enum drover_severity)severity;
-		/*
-		 * Only non-member nodes accept events relayed for another
-		 * node.
-		 */
+		/* Only non-members accept events relayed for another node. */
 		if (cluster->about.has_log)
 			snprintf(event.node, sizeof(event.node), "%.63s",
 			    node->name);

@@ -188,9 +188,7 @@ only_dials(const struct cluster *cluster, const struct row_node *row)
 	    node->about.address[0] == '\0' : row->address[0] == '\0';
 }
 
-/*
- * A current or incoming member keeps its role when other nodes are nominated.
- */
+/* A current or incoming member keeps its role when others are nominated. */
 static bool
 is_barred(struct cluster *cluster, const struct seats *seats,
     const struct row_node *row, const struct consensus_server *server)
@@ -229,10 +227,7 @@ update_silences(struct cluster *cluster, const struct seats *seats,
 	for (i = 0; i < seats->server_count; i++) {
 		server = &seats->servers[i];
 		now[i].server = server->id;
-		/*
-		 * A spare receives no Raft messages, so its silence means
-		 * nothing.
-		 */
+		/* A spare receives no Raft messages, so it is always silent. */
 		if (server->seat != CONSENSUS_SEAT_SPARE &&
 		    server->answered_ms > REACHABLE_MS)
 			now[i].ms = silence_ms(cluster, server) + passed_ms;

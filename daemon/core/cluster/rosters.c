@@ -31,10 +31,7 @@
  * saved after none of them has disputed it for this long.
  */
 #define UNOPPOSED_MS	3600000
-/*
- * For this long, an unconfirmed roster is displayed but its leader is not
- * obeyed.
- */
+/* For this long, an unconfirmed roster is shown, but its leader is ignored. */
 #define UNSURE_MS	600000
 
 void
@@ -173,10 +170,7 @@ cluster_roster_load(struct cluster *cluster)
 		return;
 	use_roster(cluster, strdup(text));
 	cluster->kept = json_incref(cluster->roster);
-	/*
-	 * Index 0 marks the roster received on joining, which cannot conflict
-	 * with a saved one.
-	 */
+	/* Index 0 marks the roster received on joining, which is trusted. */
 	if (roster_index(cluster->roster) == 0)
 		cluster->new_until_ms = uv_now(cluster->loop) +
 		    UNSURE_MS;
@@ -191,10 +185,7 @@ cluster_roster_free(struct cluster *cluster)
 	json_decref(cluster->kept);
 }
 
-/*
- * Return true if the node is a saved member, and not a different node with the
- * same name.
- */
+/* Return true for a saved member, but not for another node of its name. */
 static bool
 is_saved_member(const struct cluster *cluster, const struct peers_node *node)
 {
@@ -398,7 +389,6 @@ broadcast_roster(struct cluster *cluster)
 			    cluster->known.nodes[i]->name);
 }
 
-/* Dial members at newly discovered addresses too. */
 static void
 refresh_discovery(struct cluster *cluster)
 {

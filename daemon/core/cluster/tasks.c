@@ -45,10 +45,7 @@ reported_row(const struct peers_node *node)
 	    (const void *)flight_row(table, 0);
 }
 
-/*
- * The state of a node that has rejoined under an existing name is not known
- * yet.
- */
+/* The state of a node that has rejoined under its name is not known yet. */
 static enum node_found
 get_observed_state(const struct peers_node *node, const struct row_node *row)
 {

@@ -26,9 +26,7 @@
  */
 #define VIEW_NODES	100
 
-/*
- * Return true if the view comes from a member, as it does without a local log.
- */
+/* Return true if a member supplies the view, because we have no log. */
 static bool
 uses_remote_view(const struct cluster *cluster)
 {
@@ -122,7 +120,6 @@ adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 	return true;
 }
 
-/* Return the name of the node that a row belongs to. */
 static const char *
 node_of(enum drover_core_table table, const void *row)
 {
@@ -159,7 +156,6 @@ is_router_table(enum drover_core_table table)
 	}
 }
 
-/* The context for filtering the rows that a node has sent. */
 struct reported_rows {
 	const struct cluster	*cluster;
 	const char		*node;
@@ -267,9 +263,7 @@ merge_reported(struct cluster *cluster)
 	return error;
 }
 
-/*
- * Mark a row's state as unknown, because no member supplies the view any more.
- */
+/* Mark a row's state as unknown, after the loss of the view's source. */
 static void
 mark_stale(enum drover_core_table table, void *row)
 {
@@ -288,10 +282,7 @@ mark_stale(enum drover_core_table table, void *row)
 	}
 }
 
-/*
- * Filter a member's view.  Rows about this node are dropped, because the local
- * ones are newer.
- */
+/* Drop a member's rows about this node, because the local ones are newer. */
 static bool
 filter_view_row(void *context, enum drover_core_table table, void *row)
 {
@@ -399,9 +390,7 @@ filter_own_row(void *context, enum drover_core_table table, void *row)
 	return true;
 }
 
-/*
- * Return true if a full view is partly received and the rest is expected soon.
- */
+/* Return true if part of a full view has arrived and more is expected. */
 static bool
 is_view_partial(const struct cluster *cluster)
 {
