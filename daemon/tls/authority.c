@@ -91,10 +91,7 @@ authority_make(const char *directory, const char *cluster,
 	if (error == 0) {
 		error = check_cluster(directory, authority, cluster, detail);
 	} else if (error == -ENOENT) {
-		/*
-		 * Save the key first.  An existing certificate is never
-		 * replaced.
-		 */
+		/* Save the key first, so the certificate never lacks one. */
 		error = files_have_key(directory, CA_KEY, &key, detail);
 		if (error == 0)
 			authority = create_authority(cluster, key, PAST_S);
@@ -176,9 +173,7 @@ remove_file(const char *directory, const char *name,
 	    files_complain(directory, name, -errno, NULL, detail);
 }
 
-/*
- * Install the key and certificate in ca.next, unless the current CA is newer.
- */
+/* Install the key and certificate in ca.next, unless ca.crt is newer. */
 static int
 install_next(const char *directory, X509 *next, char detail[TLS_DETAIL_BYTES])
 {

@@ -102,10 +102,7 @@ int	authority_certificate(const char *directory,
 /* Read ca.key.  Send it only to Raft members, then OPENSSL_cleanse() it. */
 int	authority_key(const char *directory, char key[PEM_BYTES],
 	    char detail[TLS_DETAIL_BYTES]);
-/*
- * Store a CA key from a member.  Returns -EKEYREJECTED if it does not match
- * ca.crt.
- */
+/* Store a member's CA key.  Returns -EKEYREJECTED unless it fits ca.crt. */
 int	authority_install_key(const char *directory, const char *key,
 	    char detail[TLS_DETAIL_BYTES]);
 

@@ -1,6 +1,4 @@
-/*
- * Internal helpers that read and write the CA's files; see authority.h.
- */
+/* Internal helpers that read and write the CA's files; see authority.h. */
 #ifndef DROVER_TLS_AUTHORITY_FILES_H
 #define DROVER_TLS_AUTHORITY_FILES_H
 
@@ -14,8 +12,8 @@
 #define NODE_KEY_NEW	"node.key.new"
 
 /*
- * Format "DIRECTORY/NAME: why" into detail and return error.  If why is NULL,
- * use strerror().
+ * Write "DIRECTORY/NAME: why" to detail and return error.  If why is NULL, use
+ * strerror().
  */
 int	files_complain(const char *directory, const char *name, int error,
 	    const char *why, char detail[TLS_DETAIL_BYTES]);

@@ -1,4 +1,3 @@
-/* Request and install this node's certificate. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 
-/* Each digit encodes six bits, most significant first. */
 void
 base64url_write(const unsigned char *bytes, size_t count, char *text)
 {

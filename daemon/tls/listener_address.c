@@ -14,9 +14,7 @@
 /* Documentation addresses (RFC 5737, RFC 3849), which use the default route. */
 #define WORLD_IPV4	"192.0.2.1:9"
 #define WORLD_IPV6	"[2001:db8::1]:9"
-/*
- * IPV6_PREFER_SRC_PUBLIC, from linux/in6.h, which conflicts with netinet/in.h.
- */
+/* IPV6_PREFER_SRC_PUBLIC; linux/in6.h conflicts with netinet/in.h. */
 #define PREFER_PUBLIC	0x0002
 #define AUTOMATIC	0xa9fe0000	/* 169.254.0.0/16 */
 
@@ -118,7 +116,6 @@ listener_own(const char *other, char host[LISTENER_HOST_BYTES])
 	return found;
 }
 
-/* Find a usable address of the family on the first interface that has one. */
 static bool
 find_first(const struct ifaddrs *list, sa_family_t family,
     char host[LISTENER_HOST_BYTES])

@@ -264,7 +264,6 @@ write_cipher(struct stream *stream)
 	return 0;
 }
 
-/* Write any pending ciphertext. */
 static int
 flush_cipher(struct stream *stream)
 {

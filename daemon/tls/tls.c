@@ -28,10 +28,7 @@ struct tls {
 	char		 why[96];
 };
 
-/*
- * A custom BIO that uses our own buffers, so that an idle session holds no
- * buffer memory.
- */
+/* A BIO that uses our buffers, so that an idle session holds none. */
 static int
 on_read(BIO *bio, char *bytes, size_t room, size_t *count)
 {
@@ -107,7 +104,6 @@ tls_reason(void)
 	return text != NULL ? text : "connection aborted";
 }
 
-/* Allocate a session that is not yet a client or a server. */
 static struct tls *
 create_session(SSL_CTX *context)
 {
@@ -141,10 +137,7 @@ tls_new(SSL_CTX *context)
 	return tls;
 }
 
-/*
- * Set the expected host.  An IP address must not be sent as SNI (RFC 6066,
- * section 3).
- */
+/* An IP address must not be sent as SNI (RFC 6066, section 3). */
 static bool
 expect_host(SSL *ssl, const char *host)
 {
