@@ -20,9 +20,7 @@
 
 #define NAME_CONFIGURATION	"drover.conf"
 #define PATH_ROOM		(CONFIG_PATH_BYTES + 80)
-/*
- * How long to wait for the copying process.  It takes longer only if it hangs.
- */
+/* How long to wait for the copying process, which may hang. */
 #define COPY_MS			2000
 
 /*
@@ -40,10 +38,7 @@ give_directory(const char *runtime, uid_t uid, gid_t gid)
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd == -1)
 		return -errno;
-	/*
-	 * If another user owns router.seg, remove it, because the router would
-	 * be unable to replace it.
-	 */
+	/* The router could not replace a router.seg of another user. */
 	if (fstatat(fd, "router.seg", &status, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    status.st_uid != uid)
 		(void)unlinkat(fd, "router.seg", 0);
@@ -86,9 +81,7 @@ share_directory(const struct lend *lend, const char *name)
 	return error == 0 ? link_to_state(lend, name) : error;
 }
 
-/*
- * Create the router's directories, with the permissions of the service's user.
- */
+/* Create the router's directories.  Call this as the service's user. */
 static int
 make_directories(struct lend *lend, const char *runtime)
 {
@@ -121,10 +114,7 @@ make_directories(struct lend *lend, const char *runtime)
 	return error == 0 ? link_to_state(lend, "access.log") : error;
 }
 
-/*
- * Test access as the router's user, which may lack permission for a parent
- * directory.
- */
+/* Test access as the router's user, whom a parent directory may exclude. */
 static int
 try_as_router(const struct lend *lend, const char *runtime)
 {
@@ -446,9 +436,7 @@ redirect_settings(struct lend *lend, struct config *config,
 	return count;
 }
 
-/*
- * Omit commands, which the router does not need and which may contain secrets.
- */
+/* Omit commands, which the router does not need and which may hold secrets. */
 static int
 print_router_config(const struct config *config, FILE *stream)
 {

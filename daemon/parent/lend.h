@@ -23,10 +23,7 @@
 #include "config/config.h"
 #include "process/identity.h"
 
-/*
- * The first two files are the cluster's CA certificate and the node's
- * certificate, which come from the state directory.
- */
+/* The first files are ca.crt and node.pem, from the state directory. */
 #define LEND_OWN		2
 /* Maximum number of entries in the certificates list that are copied. */
 #define LEND_CERTIFICATES_MAX	16
@@ -60,9 +57,7 @@ struct lend {
 	char			 directory[CONFIG_PATH_BYTES + 16];
 	char			 configuration[CONFIG_PATH_BYTES + 32];
 	char			 log[CONFIG_PATH_BYTES + 32];
-	/*
-	 * Inode of the access log that the router was last granted access to.
-	 */
+	/* The inode of the access log that the router may write to. */
 	ino_t			 log_inode;
 	struct lent		 files[LEND_FILES_MAX];
 	size_t			 count;

@@ -1,6 +1,4 @@
-/*
- * droverd, the parent of a node's processes; see droverd(8).
- */
+/* droverd, the parent of a node's processes; see droverd(8). */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -51,10 +49,7 @@ acquire_directory(struct locked_directory *place,
 		    "%s", complaint->text);
 }
 
-/*
- * Lock the state directory, unless it is also the runtime directory, which is
- * already locked.
- */
+/* Lock the state directory, unless it is the locked runtime directory. */
 static void
 acquire_state_directory(struct locked_directory *state, const char *runtime,
     const struct droverd_options *options, const struct settings *settings,
@@ -287,10 +282,7 @@ exec_join(const struct droverd_options *options,
 	struct stat service;
 	int error = 0;
 
-	/*
-	 * Without --service, the join would use root's state directory instead
-	 * of the service's.
-	 */
+	/* Without --service, the join would use root's state directory. */
 	if (identity == NULL && geteuid() == 0 &&
 	    options->state_directory == NULL &&
 	    settings->config->node.state_directory[0] == '\0' &&

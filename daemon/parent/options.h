@@ -1,6 +1,4 @@
-/*
- * droverd's options and exit codes, generated from include/drover/tables/.
- */
+/* droverd's options and exit codes, from include/drover/tables/. */
 #ifndef DROVER_PARENT_OPTIONS_H
 #define DROVER_PARENT_OPTIONS_H
 

@@ -74,10 +74,7 @@ port_close(struct port *port)
 	port->address[0] = '\0';
 }
 
-/*
- * Open sockets until the port has "count" of them.  Returns 0 or a negative
- * errno.
- */
+/* Open sockets until the port has "count".  Returns 0 or a negative errno. */
 static int
 port_fill(struct port *port, size_t count, bool alone)
 {
@@ -113,10 +110,7 @@ port_move(struct port *port, const char *address, size_t count)
 	int error;
 
 	str_copy(made.address, sizeof(made.address), address);
-	/*
-	 * If the port number is unchanged, the new sockets must share it with
-	 * the old ones.
-	 */
+	/* The new sockets must share an unchanged port with the old ones. */
 	error = port_fill(&made, count, port->count == 0 ||
 	    port_number(address) != port_number(port->address));
 	if (error != 0) {
@@ -155,10 +149,7 @@ ports_apply(struct ports *ports, const struct ports_wanted *wanted,
 {
 	size_t count = wanted->sockets < PORT_SOCKETS_MAX ?
 	    wanted->sockets : PORT_SOCKETS_MAX;
-	/*
-	 * If the thread count falls, the sockets can stay, but the router must
-	 * still be replaced.
-	 */
+	/* With fewer threads, the sockets stay but the router is replaced. */
 	bool changed = wanted->sockets != ports->sockets;
 	int i;
 

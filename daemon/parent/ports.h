@@ -42,8 +42,7 @@ struct port {
 
 struct ports {
 	struct port	ports[PORTS];
-	/* Number of sockets per port that was last requested. */
-	size_t		sockets;
+	size_t		sockets;	/* per port, as last requested */
 };
 
 /*

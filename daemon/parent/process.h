@@ -29,8 +29,7 @@ struct process_setup {
 	const char		*directory;	/* program directory, or NULL */
 	const char		*runtime_directory;
 	const char		*state_directory;
-	/* Configuration file, or NULL. */
-	const char		*configuration;
+	const char		*configuration;	/* file, or NULL */
 	/* A NULL entry means the user who runs droverd. */
 	const struct process_identity	*identities[PROCESS_USERS];
 	/* The router's paths if it has its own user; otherwise NULL. */

@@ -21,8 +21,7 @@ struct replace {
 	/* The new router; valid while under_way is set. */
 	struct process	 next;
 	bool		 under_way;
-	/* Another replacement is pending. */
-	bool		 again;
+	bool		 again;		/* another one is pending */
 	struct {
 		pid_t	pid;
 		int	control;

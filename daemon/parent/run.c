@@ -326,9 +326,7 @@ update_core(struct parent *parent)
 	return true;
 }
 
-/*
- * Set the systemctl status line, e.g. "core up, gpu absent (no NVML library)".
- */
+/* Set the systemctl status, e.g. "core up, gpu absent (no NVML library)". */
 static void
 notify_status(const struct parent *parent)
 {
@@ -354,7 +352,6 @@ notify_status(const struct parent *parent)
 	notify_send(parent->plan->notify, text);
 }
 
-/* Handle the state changes since the last loop iteration. */
 static void
 handle_changes(struct parent *parent)
 {

@@ -16,23 +16,17 @@ struct run_plan {
 	struct notify			*notify;
 	/* The reason why each process is disabled, or NULL if it is enabled. */
 	const char			*unwanted[PROCESSES];
-	/*
-	 * Returns the router sockets that the current configuration requires.
-	 */
+	/* Returns the router sockets that the configuration requires. */
 	void				(*ports)(void *argument,
 					    struct ports_wanted *wanted);
-	/*
-	 * Returns how long the router may take to finish requests at shutdown.
-	 */
+	/* Returns the time that the router has to finish its requests. */
 	int64_t				(*stop_ms)(void *argument);
 	/* Reloads the configuration.  Returns false if it was rejected. */
 	bool				(*reload)(void *argument);
 	void				*argument;
 };
 
-/*
- * Run until SIGTERM or SIGINT, stop all children, and return the exit status.
- */
+/* Run until SIGTERM or SIGINT, stop all children and return an exit status. */
 int	run(const struct run_plan *plan);
 
 #endif

@@ -42,8 +42,7 @@ struct supervise_rules {
 	int64_t	last_ns;	/* maximum backoff */
 	int64_t	stable_ns;	/* run time that resets the backoff */
 	int64_t	absent_ns;	/* retry interval when ABSENT */
-	/* Delay between SIGTERM and SIGKILL. */
-	int64_t	stop_ns;
+	int64_t	stop_ns;	/* delay from SIGTERM to SIGKILL */
 	int64_t	life_ns;	/* heartbeat timeout */
 	/* How late the parent's own timer may fire; see supervise_lives(). */
 	int64_t	late_ns;
