@@ -11,8 +11,7 @@ struct building {
 	const struct segment_parts		*parts;
 	const struct segment_schema_table	*tables;
 	uint32_t				 table_count;
-	/* Next free unit for small blocks. */
-	uint32_t				 small;
+	uint32_t			 small;	/* next unit for small blocks */
 	uint32_t				 leaf;
 	uint32_t				 ring_slots;
 	uint64_t				 pool_offset;

@@ -9,12 +9,10 @@
 #include "shm/access.h"
 #include "shm/reader.h"
 
-
 struct packing {
 	const struct drover_segment	*segment;
 	unsigned char			*pool;	/* NULL when only counting */
-	/* Next free unit for small blocks. */
-	uint32_t			 small;
+	uint32_t			 small;	/* next unit for small blocks */
 	uint32_t			 leaf;
 	uint32_t			 small_end;
 	uint32_t			 leaf_end;

@@ -99,10 +99,7 @@ static_assert(offsetof(struct segment_header, state) % 128 == 0 &&
 static_assert(sizeof(struct segment_header) <= SEGMENT_PAGE_BYTES,
     "the header must fit in one page");
 
-/*
- * The schema starts with this header.  Four arrays follow, in the same order
- * as their counts.
- */
+/* The schema's header.  Four arrays follow, in the order of their counts. */
 struct segment_schema_head {
 	uint32_t	tables;
 	uint32_t	columns;

@@ -1,4 +1,3 @@
-/* Creation and shutdown of a segment writer. */
 #include <sys/random.h>
 
 #include <errno.h>

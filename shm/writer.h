@@ -117,7 +117,6 @@ void	segment_close(struct segment_writer *writer);
  */
 int	segment_put(struct segment_writer *writer, uint32_t table,
 	    uint32_t slot, const void *row);
-/* Empty the slot. */
 int	segment_remove(struct segment_writer *writer, uint32_t table,
 	    uint32_t slot);
 /* Publish all changes since the last call, and update the heartbeat. */

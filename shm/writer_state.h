@@ -49,8 +49,7 @@ struct segment_writer {
 	int			 error; /* first error in the transaction */
 	struct writer_change	*leaf_changes;
 	struct writer_change	*small_changes;
-	/* Undo copy for changed leaves. */
-	uint32_t		*slots_before;
+	uint32_t		*slots_before;	/* undo copy of changed slots */
 	uint32_t		 leaf_change_count;
 	uint32_t		 small_change_count;
 	uint32_t		 slots_before_count;
