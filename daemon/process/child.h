@@ -117,9 +117,7 @@ int	child_report(enum drover_process_state state, const char *message);
  * processes, as SIGHUP would.  The caller has already reloaded it.
  */
 int	child_ask_reload(void);
-/*
- * Returns 1 with a status, 0 if none is pending, or -EPIPE if the parent died.
- */
+/* Returns 1 with a status, 0 without one, or -EPIPE if the parent died. */
 int	child_status_receive(struct child_status *status);
 
 #endif

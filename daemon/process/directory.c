@@ -48,9 +48,7 @@ path_set(char *path, struct directory_complaint *complaint,
 	return 0;
 }
 
-/*
- * Return a variable only if it is an absolute path, as the XDG rules require.
- */
+/* Return a variable only if it is an absolute path, as XDG requires. */
 static const char *
 environment_path(const char *name)
 {
@@ -142,7 +140,7 @@ make_parents(const char *path, struct directory_complaint *complaint)
 	return 0;
 }
 
-/* Whether someone else could have put a symbolic link at path. */
+/* Return true if another user could have put a symbolic link at path. */
 static bool
 parent_is_shared(const char *path, uid_t uid)
 {

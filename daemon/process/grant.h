@@ -28,9 +28,7 @@
 int	grant(const char *path, uid_t uid, unsigned int permissions);
 /* Grant access to a runtime file to the router's user, if it has its own. */
 int	grant_router(const char *path, unsigned int permissions);
-/*
- * Format the path of router.seg.  Returns true if the router has its own user.
- */
+/* Format the path of router.seg.  Returns true if the router has a user. */
 bool	grant_segment(const char *runtime_directory, char *path, size_t size);
 
 #endif

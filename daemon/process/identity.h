@@ -1,6 +1,4 @@
-/*
- * The user and groups that a service's processes run as.
- */
+/* The user and groups that a service's processes run as. */
 #ifndef DROVER_PROCESS_IDENTITY_H
 #define DROVER_PROCESS_IDENTITY_H
 
@@ -13,9 +11,7 @@ struct process_identity {
 	gid_t	*groups;	/* includes gid */
 };
 
-/*
- * Look up a user.  Returns -ENOENT if unknown.  Release with identity_free().
- */
+/* Look up a user, or return -ENOENT.  Release it with identity_free(). */
 int	identity_find(struct process_identity *identity, const char *user);
 /* Read the real user and the groups of a running process. */
 int	identity_of_process(struct process_identity *identity, pid_t pid);
