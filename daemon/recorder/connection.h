@@ -33,8 +33,7 @@ struct recorder_connection {
 	unsigned char			*bytes;
 	size_t				 used;
 	size_t				 room;
-	/* Peer may send log records. */
-	bool				 may_feed;
+	bool				 may_feed; /* may send log records */
 	bool				 closing;
 };
 

@@ -1,4 +1,3 @@
-/* drover-recorder's entry point; see recorder/recorder.h. */
 #include "process/child_configuration.h"
 #include "process/memory.h"
 #include "recorder/recorder.h"
@@ -11,8 +10,7 @@ main(int argc, char **argv)
 	bool attended;
 
 	/*
-	 * Never call memory_settle(): large buffers are rare and can be
-	 * unmapped.
+	 * Skip memory_settle(): large buffers are rare, so mmap() suits them.
 	 */
 	memory_begin();
 	config = child_begin("recorder", "parent", argc, argv, &options,

@@ -43,7 +43,7 @@ struct recorder {
 	int				 told;	/* last error reported */
 	/* TOLD and TELEMETRY reports that are waiting for a core. */
 	struct recorder_answer		 news, telemetry;
-	uint64_t			 missed; /* records lost since then */
+	uint64_t			 missed; /* records lost to the error */
 };
 
 static void
