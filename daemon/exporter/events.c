@@ -42,9 +42,7 @@ events_next(struct events *events, struct drover_event *event)
 
 	while (events->segment != NULL && drover_event_next(events->segment,
 	    &events->cursor, event) == 1) {
-		/*
-		 * Do not count events that were dropped before our first one.
-		 */
+		/* Events dropped before our first one are not counted. */
 		if (!events->anew)
 			events->lost += events->cursor.lost - lost;
 		lost = events->cursor.lost;

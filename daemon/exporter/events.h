@@ -1,6 +1,4 @@
-/*
- * Read this node's events from core.seg, following restarts of the core.
- */
+/* Read this node's events from core.seg, following restarts of the core. */
 #ifndef DROVER_EXPORTER_EVENTS_H
 #define DROVER_EXPORTER_EVENTS_H
 
@@ -18,8 +16,7 @@ struct events {
 	int64_t				 last_ns; /* time of the last event */
 	/* Just attached, so skip events that were already returned. */
 	bool				 anew;
-	/* Overwritten before being read. */
-	uint64_t			 lost;
+	uint64_t			 lost; /* overwritten before reading */
 };
 
 /* Start reading with the first event after last_ns. */

@@ -66,10 +66,7 @@ struct exporter {
 	bool				 ends;
 };
 
-/*
- * Log a report and send it via the recorder to the core, which raises an
- * event.
- */
+/* Log a report, and send it through the recorder to become an event. */
 static void
 send_report(const struct exporter *exporter, const struct telemetry_flow *flow,
     int error, const char *what)
@@ -294,7 +291,6 @@ on_tick(uv_timer_t *timer)
 	save_position(exporter);
 }
 
-/* The time for the final flush has run out. */
 static void
 on_flush_timeout(uv_timer_t *timer)
 {

@@ -49,9 +49,7 @@ void	queue_add(struct telemetry_queue *queue,
 	    const struct json_writer *record, int64_t time_ns,
 	    const struct queue_place *place, int64_t now_ns);
 void	queue_drop_late(struct telemetry_queue *queue, int64_t now_ns);
-/*
- * Append up to QUEUE_BATCH_MAX records, comma-separated.  Returns their count.
- */
+/* Append up to QUEUE_BATCH_MAX records, with commas.  Returns the count. */
 size_t	queue_batch(const struct telemetry_queue *queue,
 	    struct json_writer *text);
 /* Remove the oldest records, after they were sent or rejected. */
