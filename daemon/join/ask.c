@@ -18,8 +18,7 @@
 struct conversation {
 	int		 socket;
 	struct tls	*tls;
-	/* Deadline, on CLOCK_MONOTONIC. */
-	int64_t		 until_ns;
+	int64_t		 until_ns;	/* deadline on CLOCK_MONOTONIC */
 	struct link_frames heard;
 };
 
@@ -49,9 +48,7 @@ connect_to(struct conversation *with, const struct addrinfo *to)
 	    SOCK_CLOEXEC, 0);
 	if (with->socket == -1)
 		return -errno;
-	/*
-	 * Without TCP_NODELAY, Nagle's algorithm delays the request by 40 ms.
-	 */
+	/* Nagle's algorithm would delay the request by 40 ms. */
 	(void)setsockopt(with->socket, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 },
 	    sizeof(int));
 	if (connect(with->socket, to->ai_addr, to->ai_addrlen) == 0)
@@ -94,7 +91,6 @@ connect_to_host(struct conversation *with, const char *address,
 	return error;
 }
 
-/* Send all pending TLS output. */
 static int
 send_output(const struct conversation *with)
 {

@@ -282,10 +282,7 @@ main(int argc, char **argv)
 	const char *token;
 	int status;
 
-	/*
-	 * The token is passed in the environment to keep it out of process
-	 * listings.
-	 */
+	/* The environment keeps the token out of process listings. */
 	token = getenv("DROVER_JOIN_TOKEN");
 	if (argc != 4) {
 		(void)report_error("drover-join is run by \"droverd join\"");

@@ -8,10 +8,7 @@
 #include "lib/util.h"
 
 #define JOINING	"cluster/joining"
-/*
- * Suffixes for files that are set aside: ALONE when a standalone node joins a
- * cluster, and FORMER when a node leaves one.
- */
+/* Suffixes of the files that are set aside on joining and on leaving. */
 #define ALONE	"alone"
 #define FORMER	"former"
 

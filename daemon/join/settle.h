@@ -19,10 +19,8 @@
 
 struct settled {
 	bool	joined;			/* a committed join was found */
-	/* Path to which the old state was moved, or "". */
-	char	state[PATH_MAX];
-	/* Path to which the old Raft log was moved, or "". */
-	char	log[PATH_MAX];
+	char	state[PATH_MAX];	/* new path of the old state, or "" */
+	char	log[PATH_MAX];		/* new path of the old log, or "" */
 };
 
 /*
