@@ -24,9 +24,7 @@ struct jwt_keys {
 	size_t		count;
 };
 
-/*
- * Look up an algorithm by name, such as "HS256".  Returns -EINVAL if unknown.
- */
+/* Look up an algorithm such as "HS256".  Returns -EINVAL if it is unknown. */
 int	algorithm_find(const char *name);
 
 /* Verify the signature of text with the given key. */

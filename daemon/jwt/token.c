@@ -1,6 +1,4 @@
-/*
- * Verify a token of the form HEADER.CLAIMS.SIGNATURE, each part in base64url.
- */
+/* Verify a token of the form HEADER.CLAIMS.SIGNATURE, all in base64url. */
 #include <errno.h>
 #include <string.h>
 
