@@ -16,9 +16,7 @@ struct demand {
 	double		sum[SEASON_HISTORY];
 	unsigned int	present[SEASON_HISTORY];
 	unsigned int	expected[SEASON_HISTORY];
-	/*
-	 * Number of recent hours for which some node has not yet written data.
-	 */
+	/* The number of recent hours that some node has not yet written. */
 	size_t		unwritten;
 };
 

@@ -23,10 +23,7 @@ struct outlook_work {
 	/* Hourly history of the node that was read last. */
 	double		 hours[OUTLOOK_RESOURCES][SEASON_HISTORY];
 	struct demand	 demand[OUTLOOK_RESOURCES];
-	/*
-	 * For each past hour, the total capacity of the nodes that have data
-	 * for it.
-	 */
+	/* The total capacity of the nodes that have data, for each hour. */
 	double		 sizes[OUTLOOK_RESOURCES][SEASON_HISTORY];
 };
 
@@ -132,9 +129,7 @@ keep_fullest(struct outlook_part *part, struct outlook_row *row)
 		free(row);
 }
 
-/*
- * Beyond the end of its forecast, a node's usage is assumed to stay constant.
- */
+/* A node's usage is assumed to stay constant after its forecast ends. */
 static void
 add_band(struct season_band *sum, const struct outlook_row *row,
     const struct season_band *bands, size_t hour)
@@ -175,10 +170,7 @@ add_to_cluster(struct outlook_work *work, const struct outlook_row *row)
 		}
 }
 
-/*
- * Convert a percentage to the amount used.  For disks, the recorded percentage
- * is the free space.
- */
+/* Convert a percentage to the amount used.  Disks record their free space. */
 static double
 used_of(const struct outlook_row *row, double percent)
 {

@@ -40,15 +40,12 @@ struct outlook_node {
 	/* The node's slots count towards the capacity. */
 	bool	serving;
 	double	now[OUTLOOK_RESOURCES];		/* current metric values */
-	/* Capacity in bytes or slots. */
-	double	size[OUTLOOK_RESOURCES];
+	double	size[OUTLOOK_RESOURCES];	/* in bytes or slots */
 };
 
 struct outlook_query {
-	/* Directory that contains the time series. */
-	const char		*directory;
-	/* The nodes to forecast.  The array is sorted in place. */
-	struct outlook_node	*nodes;
+	const char		*directory;	/* of the time series */
+	struct outlook_node	*nodes;		/* sorted in place */
 	size_t			 count;
 	/* True if nodes[] lists every node of the cluster. */
 	bool			 whole;
@@ -97,8 +94,7 @@ struct outlook {
 	size_t			nodes;
 	struct outlook_lack	unrecorded;	/* nodes without series */
 	struct outlook_lack	young; /* nodes with too little history */
-	/* Nodes whose slot count is unknown. */
-	struct outlook_lack	untold;
+	struct outlook_lack	untold;		/* nodes with unknown slots */
 	struct outlook_part	parts[OUTLOOK_RESOURCES];
 };
 
