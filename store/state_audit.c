@@ -13,6 +13,7 @@ prepare_query(sqlite3 *db, const struct state_audit_query *query,
 	int error = sql_prepare_select(db, ROW_TABLE_AUDIT,
 	    "WHERE (?1 = 0 OR id < ?1) AND id > ?2 AND "
 	    "(?3 IS NULL OR actor = ?3) AND (?4 IS NULL OR object = ?4) "
+	    "AND (?6 = 0 OR actor NOT GLOB 'drover/*') "
 	    "ORDER BY id DESC, n DESC LIMIT ?5", statement);
 	int result;
 
@@ -21,6 +22,8 @@ prepare_query(sqlite3 *db, const struct state_audit_query *query,
 	result = sqlite3_bind_int64(*statement, 1, query->before);
 	if (result == SQLITE_OK)
 		result = sqlite3_bind_int64(*statement, 2, query->after);
+	if (result == SQLITE_OK)
+		result = sqlite3_bind_int(*statement, 6, query->people);
 	if (result == SQLITE_OK && query->actor != NULL)
 		result = sqlite3_bind_text(*statement, 3, query->actor, -1,
 		    SQLITE_STATIC);

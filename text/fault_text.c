@@ -12,7 +12,7 @@ fault_text_format(char shown[FAULT_TEXT_BYTES], const char *text)
 	if (separator == NULL)
 		str_copy(shown, FAULT_TEXT_BYTES, text);
 	else
-		snprintf(shown, FAULT_TEXT_BYTES, "%.*s; not repaired: %s",
+		snprintf(shown, FAULT_TEXT_BYTES, "%.*s" FAULT_TEXT_SHOWN "%s",
 		    (int)(separator - text), text,
 		    separator + strlen(FAULT_TEXT_SEPARATOR));
 	return shown;

@@ -8,7 +8,8 @@
  * it must not change.
  */
 #define FAULT_TEXT_SEPARATOR	"; not mended: "
-#define FAULT_TEXT_BYTES	272
+#define FAULT_TEXT_SHOWN	"; not repaired: "
+#define FAULT_TEXT_BYTES	720
 
 /*
  * Copy a fault's text to "shown", replacing the separator with its wording for

@@ -8,6 +8,7 @@
 #include "field.h"
 #include "lib/json_get.h"
 #include "list_rows.h"
+#include "reply_detail.h"
 #include "show.h"
 #include "text.h"
 
@@ -409,8 +410,9 @@ list_act(FILE *stream, const json_t *row)
 	    get_text(row, "verb", verb), get_text(row, "object", object));
 	print_change(stream, row);
 	if (reply >= 2000)
-		fprintf(stream, "  refused: %" JSON_INTEGER_FORMAT, reply);
-	if (note[0] != '\0' && !str_has_suffix(get_text(row, "new", new), note))
+		fprintf(stream, "  refused: %" JSON_INTEGER_FORMAT " %s%s%s",
+		    reply, reply_text(reply), *note != '\0' ? ": " : "", note);
+	else if (!str_has_suffix(get_text(row, "new", new), note))
 		fprintf(stream, "  '%s'", note);
 	fputc('\n', stream);
 }

@@ -5,7 +5,6 @@ target_link_libraries(drover-view PUBLIC drover-json drover-segment-json
 
 # The management API, linked into the core process.
 add_library(drover-api STATIC act.c act_cluster.c act_names.c act_revoke.c
-	reply_detail.c
 	act_secret.c admit.c aliases.c
 	audit.c body.c caller.c capacity.c cluster.c connection.c events.c exchange.c fields.c join.c
 	history.c log.c notice.c notify.c pass.c passed.c peer.c perform.c relay.c reload.c remote.c request.c

@@ -6,13 +6,13 @@
 #include "api/act.h"
 #include "api/body.h"
 #include "api/pass.h"
-#include "api/reply_detail.h"
 #include "api/resources.h"
 #include "api/rights.h"
 #include "api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/kind.h"
+#include "text/reply_detail.h"
 
 static void
 act_free(struct act *act)
@@ -36,7 +36,8 @@ result_object(const struct rules_result *result)
 	char detail[FIELDS_DETAIL_BYTES];
 	const struct reply_row *row = reply_find(result->reply);
 
-	reply_detail(result, detail, sizeof(detail));
+	reply_detail(result->reply, result->subject, result->have, result->need,
+	    detail, sizeof(detail));
 	return json_pack("{s:i, s:s, s:s, s:s, s:s, s:I, s:I}",
 	    "number", row->number, "name", row->name, "text", row->text,
 	    "detail", detail, "subject", result->subject,
@@ -105,7 +106,9 @@ done(void *context, const struct api_outcome *outcome)
 		pass_on(exchange);
 		return;
 	}
-	reply_detail(&outcome->result, act->detail, sizeof(act->detail));
+	reply_detail(outcome->result.reply, outcome->result.subject,
+	    outcome->result.have, outcome->result.need, act->detail,
+	    sizeof(act->detail));
 	if (act->entry.kind == ENTRY_CLUSTER_REKEY && reply_is_done(reply))
 		reply = (int)act_rekey(act, outcome->result.repeated,
 		    act->detail);

@@ -143,6 +143,9 @@ struct api_provider {
 	   state, if there is one.  May be NULL. */
 	bool			(*local_fault)(void *context,
 				    struct row_fault *fault);
+	/* Update the text in a copy of a row, if it is stale.  May be NULL. */
+	void			(*update_text)(void *context,
+				    enum row_table table, void *row);
 	/*
 	 * Return true if this node serves the scope.  For API_SCOPE_MEMBER it
 	 * must replicate the shared state, even if that is still loading.  For

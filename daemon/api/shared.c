@@ -518,6 +518,7 @@ read_audit_query(struct api_exchange *exchange,
 {
 	const struct api_request *request = &exchange->request;
 	unsigned long long before, after, limit;
+	char people[8];
 	int by_actor = route_query(request, "actor", actor,
 	    ROUTE_NAME_BYTES);
 	int by_object = route_query(request, "object", object,
@@ -537,6 +538,8 @@ read_audit_query(struct api_exchange *exchange,
 	}
 	*query = (struct state_audit_query){ .before = (int64_t)before,
 		.after = (int64_t)after, .limit = limit,
+		.people = route_query(request, "people", people,
+		    sizeof(people)) == 0 && strcmp(people, "yes") == 0,
 		.actor = by_actor == 0 ? actor : NULL,
 		.object = by_object == 0 ? object : NULL };
 	return true;

@@ -214,6 +214,25 @@ shared_local_fault(const struct api_exchange *exchange, struct row_fault *fault)
 	    provider->local_fault(provider->context, fault);
 }
 
+/* Append a row, with the current text if it is a fault or a prediction. */
+static void
+add_current_row(const struct api_exchange *exchange, struct json_writer *text,
+    enum row_table table, const void *row)
+{
+	const struct api_provider *provider = &exchange->api->provider;
+	union {
+		struct row_fault	fault;
+		struct row_prediction	prediction;
+	} copy;
+
+	if (provider->update_text != NULL &&
+	    (table == ROW_TABLE_FAULT || table == ROW_TABLE_PREDICTION)) {
+		row = memcpy(&copy, row, row_kind(table)->bytes);
+		provider->update_text(provider->context, table, &copy);
+	}
+	shared_add_row(text, table, row);
+}
+
 void
 shared_add_table(struct api_exchange *exchange, struct json_writer *text,
     const struct cluster_state *model, const char *member, enum row_table table,
@@ -246,7 +265,7 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
 			continue;
 		if (count++ > 0)
 			json_writer_text(text, ",");
-		shared_add_row(text, table, row);
+		add_current_row(exchange, text, table, row);
 		if (table == ROW_TABLE_HOLD)
 			shared_add_wall(text, "until", wall_of(exchange,
 			    ((const struct row_hold *)row)->until_ms));

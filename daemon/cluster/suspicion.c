@@ -199,7 +199,6 @@ suspicion_answered(struct suspicions *suspicions, int number, int witness,
 		if (heard_ago_ms < 0 || heard_ago_ms >= HEARS_MS)
 			continue;
 		node->answer[i] = WITNESS_HEARS;
-		node->heard_ago_ms = (int32_t)heard_ago_ms;
 	}
 }
 

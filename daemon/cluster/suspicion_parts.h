@@ -41,7 +41,6 @@ struct suspicion {
 	int64_t		asked_ms;	/* start of the witness queries */
 	int64_t		machine_ms;	/* last response from its kernel */
 	int32_t		patience_ms;
-	int32_t		heard_ago_ms;	/* as reported by a witness */
 	int32_t		witness[SUSPICION_WITNESSES_MAX];
 	uint8_t		answer[SUSPICION_WITNESSES_MAX];
 	uint8_t		witnesses;

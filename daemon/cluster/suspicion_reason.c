@@ -111,8 +111,6 @@ suspicion_explain(const struct suspicions *suspicions,
 		    suspicions->name);
 		append_witnesses(suspicions, node, WITNESS_HEARS,
 		    "; seen by ", decision);
-		append_reason(decision, " %.1f s ago",
-		    (double)node->heard_ago_ms / 1000);
 		break;
 	case SUSPICION_STOPPED:
 		append_reason(decision, "droverd was stopped");

@@ -20,12 +20,12 @@ add_library(drover-core-parts STATIC
 	serving/copies.c serving/names.c serving/service.c serving/serving.c
 	serving/share.c serving/shares.c serving/survey.c serving/wanted.c
 
-	faults/anomalies.c faults/escalation.c faults/faults.c
+	faults/anomalies.c faults/faults.c
 	faults/faults_damage.c faults/faults_detect.c faults/faults_failing.c
 	faults/faults_foresight.c faults/faults_gpu.c faults/faults_hang.c
 	faults/faults_why.c faults/findings.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_next.c faults/reconcile_propose.c
-	faults/spawn.c
+	faults/spawn.c faults/wording.c
 
 	heal/mismatch.c
 	heal/availability.c heal/client_view.c heal/effector_link.c

@@ -459,6 +459,8 @@ prepare_shared(struct core *core)
 	log_reader_start(&core->logs, &core->loop,
 	    core->options.runtime_directory);
 	error = shared_start(&core->shared, &options);
+	core->shared.shown = publisher_table(&core->publisher,
+	    DROVER_TABLE_FAULT);
 	if (error != 0)
 		log_warnx("cannot initialize the shared state: %s",
 		    strerror(-error));

@@ -154,7 +154,8 @@ start_faults(struct core *core)
 		.soon = core_poll_soon, .diverged = has_diverged,
 		.unavailable = get_availability_findings,
 		.placed = get_placement_findings, .disproves = is_disproved,
-		    .context = core };
+		.shown = publisher_table(&core->publisher, DROVER_TABLE_FAULT),
+		.context = core };
 	struct publisher *publisher = &core->publisher;
 
 	core->placer = placer_new(&(struct placer_tables){

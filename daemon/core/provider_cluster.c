@@ -11,6 +11,8 @@
 #include "cluster/membership.h"
 #include "core/cluster/quorum_fault.h"
 #include "core/core.h"
+#include "core/faults/wording.h"
+#include "core/publish/row_text.h"
 #include "core/provider.h"
 #include "core/state/shared_own.h"
 #include "lib/str.h"
@@ -243,6 +245,27 @@ local_fault(void *context, struct row_fault *fault)
 	return quorum_fault_get(&core->cluster, fault);
 }
 
+static void
+update_text(void *context, enum row_table table, void *row)
+{
+	struct core *core = context;
+	const struct drover_prediction_row *shown;
+	struct row_prediction *prediction = row;
+	struct row_fault *fault = row;
+	char text[FAULT_TEXT_BYTES];
+
+	if (table == ROW_TABLE_FAULT) {
+		COPY(fault->text, wording_of_fault(text,
+		    core->shared.shown, fault));
+		return;
+	}
+	snprintf(text, sizeof(text), "%lld", (long long)prediction->id);
+	shown = table_image_row(publisher_table(&core->publisher,
+	    DROVER_TABLE_PREDICTION), text);
+	if (shown != NULL && !str_has_prefix(prediction->text, shown->text))
+		COPY(prediction->text, shown->text);
+}
+
 static bool
 handles_scope(void *context, enum api_scope scope)
 {
@@ -297,6 +320,7 @@ provide_cluster(struct core *core, struct api_provider *provider)
 	provider->address = address;
 	provider->age_ms = get_age_ms;
 	provider->local_fault = local_fault;
+	provider->update_text = update_text;
 	provider->answers = handles_scope;
 	provider->pass = forward_request;
 	provider->pass_to = forward_to_node;

@@ -135,9 +135,10 @@ finish(struct effector *effector, struct job *job, int64_t code,
 
 	if (error != 0)
 		log_journal_error("cannot write step result", error);
-	log_info("%s of %s, plan %" PRId64 ".%" PRId64 ": %" PRId64 " %s",
+	log_info("%s of %s, plan %" PRId64 " step %" PRId64 ": %s: %s",
 	    job->message.op, job->message.target, job->message.plan,
-	    job->message.step, code, text);
+	    job->message.step, code == STEP_CODE_DONE ? "done" : "not done",
+	    text);
 	send_message(effector, &job->message, EFFECTOR_RESULT);
 }
 

@@ -196,8 +196,8 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 	if (good == 0)
 		return builtin_say(STEP_CODE_DONE,
 		    "the backend responds; it had no model in memory");
-	return builtin_say(STEP_CODE_DONE, "the backend generates with %d "
-	    "model%s%s%s",
+	return builtin_say(STEP_CODE_DONE, "the backend generates text with "
+	    "%d model%s%s%s",
 	    good, good == 1 ? "" : "s", failure[0] == '\0' ? "" : "; ",
 	    failure);
 }
@@ -255,7 +255,8 @@ prove_other(const struct config_backend_entry *backend)
 	status = ask_token(backend, json_object_get(list, "data"), &object);
 	json_decref(list);
 	if (status == 200 && ask_error(object)[0] == '\0')
-		code = builtin_say(STEP_CODE_DONE, "the backend generates");
+		code = builtin_say(STEP_CODE_DONE,
+		    "the backend generates text");
 	else if (status == 501 || (status >= 400 && status < 500))
 		code = builtin_say(STEP_CODE_DONE,
 		    "the backend responds but accepts no prompts (HTTP %ld)",

@@ -24,15 +24,16 @@ apply_cluster_init(struct applying *applying)
 	if (other != NULL)
 		return refuse(applying, REPLY_EXISTS, other->name, 0, 0);
 	if (before == NULL)
-		return refuse(applying, REPLY_NOT_MEASURED, "who leads", 0,
-		    0);
+		return refuse(applying, REPLY_NOT_MEASURED,
+		    applying_words(applying, "who leads", "leader"), 0, 0);
 	put_text(cluster.name, entry->targets[0]);
 	put_text(cluster.who, entry->caller.name);
 	node = *before;
 	node.number = applying->index;
 	snprintf(object, sizeof(object), "cluster/%s", cluster.name);
-	snprintf(new, sizeof(new), "begun with %s, number %" PRId64,
-	    node.name, node.number);
+	snprintf(new, sizeof(new), applying_words(applying,
+	    "begun with %s, number %" PRId64,
+	    "created with %s as node number %" PRId64), node.name, node.number);
 	applying_put(applying, ROW_TABLE_CLUSTER, &cluster);
 	applying_put(applying, ROW_TABLE_NODE, &node);
 	applying_audit(applying, object, "", new);
@@ -49,7 +50,9 @@ apply_cluster_rekey(struct applying *applying)
 	if (cluster == NULL)
 		return refuse(applying, REPLY_NO_CLUSTER, "", 0, 0);
 	snprintf(object, sizeof(object), "cluster/%s", cluster->name);
-	applying_audit(applying, object, "", "another authority was asked for");
+	applying_audit(applying, object, "", applying_words(applying,
+	    "another authority was asked for",
+	    "a new certificate authority was requested"));
 	return REPLY_OK;
 }
 
@@ -66,7 +69,9 @@ apply_cluster_transfer(struct applying *applying)
 	if (entry->target_count > 0)
 		(void)object_of_node(applying, 0, object);
 	applying_audit(applying, object, "", entry->target_count > 0 ?
-	    "it was asked to lead" : "another node was asked to lead");
+	    applying_words(applying, "it was asked to lead",
+	    "leadership transfer to this node was requested") :
+	    "another node was asked to lead");
 	return REPLY_OK;
 }
 

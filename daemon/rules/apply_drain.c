@@ -29,7 +29,8 @@ check_last_replica(struct applying *applying)
 		return refuse(applying, REPLY_STALE_FACTS, "index",
 		    entry->measured_index, serving);
 	if (age_ms > RULES_FACT_AGE_MS)
-		return refuse(applying, REPLY_STALE_FACTS, "age, ms", age_ms,
+		return refuse(applying, REPLY_STALE_FACTS, applying_words(
+		    applying, "age, ms", "age in milliseconds"), age_ms,
 		    RULES_FACT_AGE_MS);
 	for (i = 0; i < entry->fact_count; i++) {
 		fact = &entry->facts[i];

@@ -11,6 +11,13 @@
 /* Maximum number of closed faults removed to make space for a new one. */
 #define CLOSED_MAX	16
 
+size_t
+model_fault_text_bytes(const struct cluster_state *model)
+{
+	return model_meta(model)->feature_level < MODEL_FEATURE_TEAMS ? 257 :
+	    sizeof(((struct row_fault *)NULL)->text);
+}
+
 static const char *
 object_of(const struct row_fault *fault, char object[129])
 {
@@ -164,14 +171,15 @@ apply_fault_seen(struct applying *applying)
 	struct row_fault fault = { .id = applying->index, .class = class,
 		.first_ms = applying->now_ms,
 		.first_wall_ms = entry->wall_ms };
+	size_t limit = model_fault_text_bytes(applying->model);
 	int reply;
 
 	if (fault_kind_find((unsigned int)class) == NULL)
 		return refuse(applying, REPLY_BAD_FIELD, "class", class, 0);
-	if (strlen(entry_text(entry, ARGUMENT_TEXT)) >= sizeof(fault.text))
+	if (strlen(entry_text(entry, ARGUMENT_TEXT)) >= limit)
 		return refuse(applying, REPLY_BAD_FIELD, "text",
 		    (int64_t)strlen(entry_text(entry, ARGUMENT_TEXT)),
-		    (int64_t)sizeof(fault.text) - 1);
+		    (int64_t)limit - 1);
 	if (before != NULL) {
 		fault = *before;
 	} else {
@@ -230,7 +238,8 @@ apply_event(struct applying *applying, enum fault_event event,
 	if (!advance_fault(&fault, event))
 		return refuse(applying, REPLY_FAULT_STATE,
 		    fault_state_word(before->state), 0, 0);
-	if (text[0] != '\0' && strlen(text) < sizeof(fault.text))
+	if (text[0] != '\0' &&
+	    strlen(text) < model_fault_text_bytes(applying->model))
 		put_text(fault.text, text);
 	if (event == FAULT_EVENT_CLEAR) {
 		fault.end_ms = applying->now_ms;

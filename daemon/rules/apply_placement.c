@@ -5,11 +5,14 @@
 
 #define IDLE_MS	600000
 
-/* Format the audit text, e.g. "2 to 5 copies, on gpu,a100, idle for 600 s". */
+/* Format the audit text, e.g. "2 to 5 replicas, on gpu, idle timeout 600 s". */
 static void
-describe_placement(const struct row_placement *placement, char text[1025])
+describe_placement(const struct applying *applying,
+    const struct row_placement *placement, char text[1025])
 {
-	snprintf(text, 1025, "%lld to %lld copies%s%s, idle for %lld s",
+	snprintf(text, 1025, applying_words(applying,
+	    "%lld to %lld copies%s%s, idle for %lld s",
+	    "%lld to %lld replicas%s%s, idle timeout %lld s"),
 	    (long long)placement->least, (long long)placement->most,
 	    placement->labels[0] != '\0' ? ", on " : "", placement->labels,
 	    (long long)placement->idle_ms / 1000);
@@ -62,8 +65,8 @@ apply_placement_put(struct applying *applying)
 	placement.wall_ms = entry->wall_ms;
 	snprintf(object, sizeof(object), "model/%s", placement.model);
 	if (before != NULL)
-		describe_placement(before, old);
-	describe_placement(&placement, new);
+		describe_placement(applying, before, old);
+	describe_placement(applying, &placement, new);
 	applying_put(applying, ROW_TABLE_PLACEMENT, &placement);
 	applying_audit(applying, object, old, new);
 	return REPLY_OK;
@@ -80,7 +83,7 @@ apply_placement_remove(struct applying *applying)
 	if (placement == NULL)
 		return refuse(applying, REPLY_NO_PLACEMENT, name, 0, 0);
 	snprintf(object, sizeof(object), "model/%s", name);
-	describe_placement(placement, old);
+	describe_placement(applying, placement, old);
 	applying_delete(applying, ROW_TABLE_PLACEMENT, placement);
 	applying_audit(applying, object, old, "");
 	return REPLY_OK;

@@ -336,11 +336,13 @@ check_approval(struct plan_work *work)
 		return refuse(applying, REPLY_APPROVED_ALREADY, who, 1, 2);
 	if (work->plan.mode == PLAN_MODE_TWO &&
 	    strcmp(work->plan.proposer, who) == 0)
-		return refuse(applying, REPLY_ROLE,
-		    "who proposed it does not approve it", 0, 0);
+		return refuse(applying, REPLY_ROLE, applying_words(applying,
+		    "who proposed it does not approve it",
+		    "the proposer cannot approve this plan"), 0, 0);
 	if (!may_revert_setting(work))
-		return refuse(applying, REPLY_ROLE,
-		    "admin, for it takes back a setting", 0, 0);
+		return refuse(applying, REPLY_ROLE, applying_words(applying,
+		    "admin, for it takes back a setting",
+		    "only an administrator can revert a setting"), 0, 0);
 	return REPLY_OK;
 }
 

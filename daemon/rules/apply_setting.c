@@ -88,8 +88,8 @@ apply_feature_level(struct applying *applying)
 		return refuse(applying, REPLY_LEVEL_DOWN, "", level,
 		    meta->feature_level);
 	if (voters == NULL)
-		return refuse(applying, REPLY_NOT_MEASURED, "voters' level",
-		    0, 0);
+		return refuse(applying, REPLY_NOT_MEASURED, applying_words(
+		    applying, "voters' level", "voters' feature level"), 0, 0);
 	if (level > voters->value)
 		return refuse(applying, REPLY_LEVEL_UNSUPPORTED, "",
 		    voters->value, level);

@@ -44,6 +44,12 @@ void	applying_audit(struct applying *applying, const char *object,
  */
 int	refuse(struct applying *applying, enum reply reply,
 	    const char *subject, int64_t have, int64_t need);
+/*
+ * Choose the wording of a stored text.  Below feature level 17 it must be the
+ * legacy one, which older nodes store too.
+ */
+const char *applying_words(const struct applying *applying, const char *legacy,
+	    const char *current) __attribute__((format_arg(2), format_arg(3)));
 /* Return the caller's current role. */
 enum role applying_role(const struct applying *applying);
 /* Refuse with REPLY_LIMIT if the table already has limit rows. */

@@ -2,7 +2,8 @@
 #include "rules/plan_work.h"
 #include "rules/target.h"
 
-#define WHY	"its node is no longer there"
+#define WHY(work)	applying_words((work)->applying,		\
+	"its node is no longer there", "the node was removed from the cluster")
 
 bool
 is_forgotten(const struct applying *applying, const char *name)
@@ -28,7 +29,7 @@ end_steps(struct plan_work *work)
 		if (step->state != STEP_STATE_RUNNING &&
 		    step->state != STEP_STATE_UNKNOWN)
 			continue;
-		put_text(step->result, WHY);
+		put_text(step->result, WHY(work));
 		step->deadline_ms = 0;
 		(void)plan_step_go(work, step, STEP_EVENT_FAIL);
 	}
@@ -38,7 +39,7 @@ end_steps(struct plan_work *work)
 static void
 end_live(struct plan_work *work)
 {
-	plan_work_reason(work, WHY);
+	plan_work_reason(work, WHY(work));
 	end_steps(work);
 	if ((plan_work_has_begun(work) ||
 	    !plan_work_go(work, PLAN_EVENT_SUPERSEDE)) &&

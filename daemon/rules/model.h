@@ -48,7 +48,7 @@
 #define MODEL_FEATURE_ATTEMPTS	15
 /* From this level on, failing and unavailable models are faults. */
 #define MODEL_FEATURE_AVAILABILITY 16
-/* This level adds model aliases, key rotation and token budgets. */
+/* This level adds aliases, key rotation, token budgets and longer texts. */
 #define MODEL_FEATURE_TEAMS	17
 
 /* State that belongs to no table. */
@@ -199,5 +199,7 @@ int	model_sum_subtract(uint64_t sum[4], enum row_table table,
 /* Return whether two states have equal rows and metadata. */
 bool	model_equal(const struct cluster_state *left,
 	    const struct cluster_state *right);
+/* Return the size, with the NUL, of the longest text that a fault may have. */
+size_t	model_fault_text_bytes(const struct cluster_state *model);
 
 #endif

@@ -42,6 +42,14 @@ plan_message(const struct applying *applying, enum plan_message message)
 	    messages[message].current : messages[message].legacy;
 }
 
+const char *
+applying_words(const struct applying *applying, const char *legacy,
+    const char *current)
+{
+	return model_meta(applying->model)->feature_level <
+	    MODEL_FEATURE_TEAMS ? legacy : current;
+}
+
 /* Format a step for the audit log, e.g. "backend.restart of n1/llama". */
 static void
 describe_step(const struct row_step *step, char text[513])

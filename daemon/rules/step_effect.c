@@ -39,6 +39,14 @@ put_curb(struct plan_work *work, struct row_curb *curb)
 }
 
 static int
+finish(const struct plan_work *work, char result[257], const char *legacy,
+    const char *current)
+{
+	str_copy(result, 257, applying_words(work->applying, legacy, current));
+	return STEP_CODE_DONE;
+}
+
+static int
 lower_limit(struct plan_work *work, const struct row_step *step,
     char result[257])
 {
@@ -46,7 +54,9 @@ lower_limit(struct plan_work *work, const struct row_step *step,
 
 	curb.limit_ppm = curb.limit_ppm * LIMIT_LOWER_NUM / LIMIT_LOWER_DEN;
 	put_curb(work, &curb);
-	snprintf(result, 257, "limit is %" PRId64 " %% of the usual one",
+	snprintf(result, 257, applying_words(work->applying,
+	    "limit is %" PRId64 " %% of the usual one",
+	    "the limit is now %" PRId64 " %% of normal"),
 	    curb.limit_ppm / 10000);
 	return STEP_CODE_DONE;
 }
@@ -59,8 +69,8 @@ restore_limit(struct plan_work *work, const struct row_step *step,
 
 	curb.limit_ppm = LIMIT_ALL_PPM;
 	put_curb(work, &curb);
-	snprintf(result, 257, "limit is the usual one");
-	return STEP_CODE_DONE;
+	return finish(work, result, "limit is the usual one",
+	    "the normal limit was restored");
 }
 
 static int
@@ -113,14 +123,15 @@ release_target(struct plan_work *work, const struct row_step *step,
 	const struct row_plan *holder = holder_of(work, &curb);
 
 	if (holder != NULL) {
-		snprintf(result, 257, "plan %" PRId64 " goes on holding it "
-		    "back", holder->id);
+		snprintf(result, 257, applying_words(work->applying,
+		    "plan %" PRId64 " goes on holding it back",
+		    "still quarantined by plan %" PRId64), holder->id);
 		return STEP_CODE_DONE;
 	}
 	curb.quarantined = 0;
 	put_curb(work, &curb);
-	snprintf(result, 257, "it takes requests again");
-	return STEP_CODE_DONE;
+	return finish(work, result, "it takes requests again",
+	    "the backend accepts requests again");
 }
 
 static int
@@ -134,7 +145,8 @@ drain_node(struct plan_work *work, const struct row_step *step,
 
 	if (before == NULL || before->drain != DRAIN_NONE) {
 		str_copy(result, 257, before == NULL ?
-		    "there is no such node" : "it is drained by another");
+		    "there is no such node" : applying_words(applying,
+		    "it is drained by another", "the node is already drained"));
 		return STEP_CODE_REFUSED;
 	}
 	snprintf(who, sizeof(who), "plan/%" PRId64, work->plan.id);
@@ -155,12 +167,12 @@ undrain_node(struct plan_work *work, const struct row_step *step,
 	/* Leave the drain in place if an operator has taken it over. */
 	if (before == NULL || before->drain == DRAIN_NONE ||
 	    strcmp(before->drain_who, who) != 0) {
-		snprintf(result, 257, "it is not drained by this plan");
-		return STEP_CODE_DONE;
+		return finish(work, result, "it is not drained by this plan",
+		    "the node was not drained by this plan");
 	}
 	node_undrain_by(work->applying, before);
-	snprintf(result, 257, "it is in service");
-	return STEP_CODE_DONE;
+	return finish(work, result, "it is in service",
+	    "the node is back in service");
 }
 
 static int
@@ -175,8 +187,9 @@ roll_back_setting(struct plan_work *work, const struct row_step *step,
 		return STEP_CODE_REFUSED;
 	}
 	applying_delete(work->applying, ROW_TABLE_SETTING, setting);
-	snprintf(result, 257, "%.60s is %.150s no more", setting->name,
-	    setting->value);
+	snprintf(result, 257, applying_words(work->applying,
+	    "%.60s is %.150s no more", "%.60s was reset from %.150s"),
+	    setting->name, setting->value);
 	return STEP_CODE_DONE;
 }
 
@@ -186,8 +199,8 @@ step_effect(struct plan_work *work, const struct row_step *step,
 {
 	switch (step->operation) {
 	case OPERATION_WATCH:
-		snprintf(result, 257, "it is watched");
-		return STEP_CODE_DONE;
+		return finish(work, result, "it is watched",
+		    "monitoring the fault");
 	case OPERATION_LIMIT_LOWER:
 		return lower_limit(work, step, result);
 	case OPERATION_LIMIT_RESTORE:
@@ -203,7 +216,8 @@ step_effect(struct plan_work *work, const struct row_step *step,
 	case OPERATION_CONF_ROLLBACK:
 		return roll_back_setting(work, step, result);
 	default:
-		snprintf(result, 257, "the rules cannot do it");
+		(void)finish(work, result, "the rules cannot do it",
+		    "unsupported operation");
 		return STEP_CODE_REFUSED;
 	}
 }

@@ -168,8 +168,10 @@ show_audit(struct ui *ui, json_t *answer)
 		show_record(ui, act);
 	if (i > 0 && json_is_integer(before))
 		flow_add(ui, ROLE_DIM, "",
-		    "older records: :audit --before %lld",
-		    (long long)json_integer_value(before));
+		    "older records: :audit --before %lld%s",
+		    (long long)json_integer_value(before),
+		    strstr(ui->flow.act.target, "people=") != NULL ?
+		    " --people" : "");
 }
 
 int
@@ -227,5 +229,6 @@ flow_ask_audit(struct ui *ui, int64_t before)
 	snprintf(id, sizeof(id), "%lld", (long long)before);
 	call.options[VERB_OPTION_BEFORE] = id;
 	call.options[VERB_OPTION_LIMIT] = AUDIT_LIMIT;
+	call.options[VERB_OPTION_PEOPLE] = ui->audit_all ? NULL : "";
 	flow_begin_verb(ui, &call);
 }

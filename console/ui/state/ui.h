@@ -152,6 +152,7 @@ struct ui {
 	struct graph	 graph;			/* on the Graphs screen */
 	struct outlook_state outlook;		/* on the Capacity screen */
 	struct outlook_state usage;		/* on the Usage screen */
+	bool		 audit_all;	/* list drover's own actions too */
 	/* number of events already viewed */
 	uint64_t	 seen;
 

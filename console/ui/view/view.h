@@ -113,6 +113,9 @@ bool	view_is_of_row(const struct ui *ui, const struct model *model,
 void	view_next_wrong(struct ui *ui, const struct model *model);
 /* Graph the selected metric, or the selected node's sparkline metric. */
 void	view_graph_selection(struct ui *ui, const struct model *model);
+/* Open the screen of an object such as "fault/5", "plan/6" or "node/n1". */
+void	view_enter_object(struct ui *ui, const struct model *model,
+	    const char *object);
 /* Open the Node screen, or show a message if the node is unknown. */
 void	view_enter_node(struct ui *ui, const struct model *model,
 	    const char *name);

@@ -1,4 +1,4 @@
-/* The Audit screen lists operator and system actions, newest first. */
+/* The Audit screen lists people's actions, and on request drover's own. */
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +7,7 @@
 #include "draw/sign.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "reply_detail.h"
 #include "state/flow_verb.h"
 #include "state/list.h"
 #include "status/sections.h"
@@ -14,7 +15,6 @@
 #include "view/frame.h"
 #include "view/view.h"
 #include "view/view_list.h"
-#include "status/guards.h"
 
 /* An item is an audit record or the trailing "older records" line. */
 enum kind { KIND_ROW, KIND_OLDER };
@@ -23,26 +23,11 @@ enum kind { KIND_ROW, KIND_OLDER };
 static const char older[] =
     "older records: press Enter, or use droverctl audit";
 
-/* The text of each reply code. */
-static const struct {
-	int64_t		 number;
-	const char	*text;
-} replies[] = {
-#define REPLY(number, NAME, http, text)	{number, text},
-#include <drover/tables/replies.def>
-#undef REPLY
-};
-#define REPLIES	ARRAY_SIZE(replies)
-
-static const char *
-reply_text(int64_t number)
+/* drover's own records have an actor such as "drover/n1". */
+static bool
+is_automatic(const struct drover_audit_row *row)
 {
-	size_t i;
-
-	for (i = 0; i < REPLIES; i++)
-		if (replies[i].number == number)
-			return replies[i].text;
-	return "";
+	return str_has_prefix(row->actor, "drover/");
 }
 
 static const struct drover_audit_row *
@@ -82,7 +67,8 @@ audit_items(const struct model *model, const struct ui *ui,
 	while ((row = model_next(model, DROVER_TABLE_AUDIT, row)) != NULL) {
 		row_text(row, text, sizeof(text));
 		/* Avoid the key 0, which means "the first row". */
-		if (text_contains(text, ui->filter[SCREEN_AUDIT]))
+		if ((ui->audit_all || !is_automatic(row)) &&
+		    text_contains(text, ui->filter[SCREEN_AUDIT]))
 			list_add(list, KIND_ROW, model_slot(model,
 			    DROVER_TABLE_AUDIT, row), ((uint64_t)row->id <<
 			    8 | (uint8_t)row->n) + 1);
@@ -112,13 +98,17 @@ static void
 draw_change(const struct drover_audit_row *row, struct grid *grid, int y,
     int x)
 {
+	char detail[256];
+
 	if (row->reply >= 3000) {
+		reply_detail(row->reply, row->note, row->have, row->need,
+		    detail, sizeof(detail));
 		x += 1 + grid_print(grid, y, x, ROLE_MINOR, "%lld",
 		    (long long)row->reply);
 		x += grid_text(grid, y, x, grid->width - x, ROLE_MINOR,
 		    reply_text(row->reply));
-		if (row->note[0] != '\0')
-			grid_print(grid, y, x, ROLE_TEXT, ": %s", row->note);
+		if (detail[0] != '\0')
+			grid_print(grid, y, x, ROLE_TEXT, ": %s", detail);
 		return;
 	}
 	if (row->before[0] == '\0' && row->after[0] == '\0') {
@@ -181,23 +171,17 @@ draw_outcome(const struct drover_audit_row *row, struct grid *grid, int y)
 	struct sign sign = sign_reply(row->reply);
 	int x = sign_draw(sign, grid, y, 0, grid->width) + 1;
 
-	if (row->reply < 3000) {
-		grid_print(grid, y, x, ROLE_DIM, "%s",
-		    row->reply == 1000 ? "" : reply_text(row->reply));
-		return;
-	}
-	x += grid_print(grid, y, x, sign.role, "%lld %s",
-	    (long long)row->reply, reply_text(row->reply));
-	if (row->reply != GUARD_REPLY && (row->have != 0 || row->need != 0))
-		grid_print(grid, y, x, ROLE_TEXT,
-		    ": %lld available, %lld required",
-		    (long long)row->have, (long long)row->need);
+	if (row->reply >= 3000)
+		grid_print(grid, y, x, sign.role, "%lld %s",
+		    (long long)row->reply, reply_text(row->reply));
+	else if (row->reply != 1000)
+		grid_print(grid, y, x, ROLE_DIM, "%s", reply_text(row->reply));
 }
 
 static void
 draw_detail(const struct drover_audit_row *row, struct grid *grid, int y)
 {
-	char title[128], when[FORMAT_BYTES];
+	char title[128], when[FORMAT_BYTES], detail[256];
 
 	snprintf(title, sizeof(title), "%s %s", row->verb, row->object);
 	grid_rule(grid, y, title);
@@ -207,8 +191,9 @@ draw_detail(const struct drover_audit_row *row, struct grid *grid, int y)
 	    row->origin, (long long)row->id);
 	draw_outcome(row, grid, y + 2);
 	if (row->reply >= 3000) {
-		grid_text(grid, y + 3, 0, grid->width, ROLE_STRONG,
-		    row->note);
+		reply_detail(row->reply, row->note, row->have, row->need,
+		    detail, sizeof(detail));
+		grid_text(grid, y + 3, 0, grid->width, ROLE_STRONG, detail);
 		return;
 	}
 	grid_print(grid, y + 3, 0, ROLE_DIM, "before: %s",
@@ -239,7 +224,8 @@ audit_draw(const struct model *model, const struct ui *ui,
 
 	draw_titles(ui, grid, frame_top(ui));
 	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_item,
-	    "no audit records yet");
+	    ui->audit_all ? "no audit records yet" :
+	    "no actions by people yet; press i to include drover's own");
 	if (detail >= 0 && here->kind == KIND_ROW)
 		draw_detail(audit_row(model, here), grid, detail);
 }
@@ -275,15 +261,6 @@ static const struct {
 	    offsetof(struct drover_note_row, id), CONSENSUS_NOTES},
 };
 #define NUMBERED	ARRAY_SIZE(numbered)
-
-/* Return the rest of object if it starts with kind, or else NULL. */
-static const char *
-strip_prefix(const char *object, const char *kind)
-{
-	size_t length = strlen(kind);
-
-	return strncmp(object, kind, length) == 0 ? object + length : NULL;
-}
 
 /* Unfold a section and return the list key of one of its rows. */
 static uint64_t
@@ -324,32 +301,51 @@ show_numbered(struct ui *ui, const struct model *model, size_t place,
 	    row);
 }
 
+void
+view_enter_object(struct ui *ui, const struct model *model, const char *object)
+{
+	const char *slash = strchr(object, '/');
+	size_t i;
+
+	for (i = 0; i < NUMBERED; i++)
+		if (str_has_prefix(object, numbered[i].kind)) {
+			show_numbered(ui, model, i, object);
+			return;
+		}
+	if (str_has_prefix(object, "plan/"))
+		ui_show_plan(ui, strtoll(slash + 1, NULL, 10));
+	else if (str_has_prefix(object, "node/"))
+		view_enter_node(ui, model, slash + 1);
+	else if (slash != NULL)
+		ui_say(ui, false, "there is no screen for %s", object);
+	else if (*object != '\0')
+		view_enter_node(ui, model, object);
+}
+
 static void
 audit_enter(struct ui *ui, const struct model *model,
     const struct item *item)
 {
-	const char *object, *name;
-	size_t i;
-
-	/* Fetch the records that precede the last one shown. */
-	if (item->kind == KIND_OLDER) {
-		flow_ask_audit(ui, audit_row(model, item - 1)->id);
+	if (item->kind != KIND_OLDER) {
+		view_enter_object(ui, model, audit_row(model, item)->object);
 		return;
 	}
-	object = audit_row(model, item)->object;
-	for (i = 0; i < NUMBERED; i++)
-		if (strip_prefix(object, numbered[i].kind) != NULL) {
-			show_numbered(ui, model, i, object);
-			return;
-		}
-	if ((name = strip_prefix(object, "plan/")) != NULL)
-		ui_show_plan(ui, strtoll(name, NULL, 10));
-	else if ((name = strip_prefix(object, "node/")) != NULL)
-		view_enter_node(ui, model, name);
-	else if (strchr(object, '/') != NULL)
-		ui_say(ui, false, "there is no screen for %s", object);
-	else if (*object != '\0')
-		view_enter_node(ui, model, object);
+	/* drover's own records are dropped first, so continue after them. */
+	while (--item > ui->list[SCREEN_AUDIT].items && ui->audit_all &&
+	    !is_automatic(audit_row(model, item)))
+		continue;
+	flow_ask_audit(ui, audit_row(model, item)->id);
+}
+
+static bool
+audit_key(struct ui *ui, enum key key)
+{
+	if (key != KEY_AUDIT_ALL)
+		return false;
+	ui->audit_all = !ui->audit_all;
+	ui_say(ui, false, "showing %s", ui->audit_all ?
+	    "people's actions and drover's own" : "only people's actions");
+	return true;
 }
 
 const struct view view_AUDIT = {
@@ -362,4 +358,5 @@ const struct view view_AUDIT = {
 	.draw = audit_draw,
 	.about = audit_about,
 	.enter = audit_enter,
+	.key = audit_key,
 };

@@ -13,8 +13,6 @@
 #include "view/view.h"
 #include "view/view_list.h"
 
-#define DETAIL_ROWS	5
-
 static const struct {
 	const char	*kind;
 	const char	*page;
@@ -23,29 +21,24 @@ static const struct {
 #define EVENT(NAME, kind, severity, page, help)	{kind, page, help},
 #include <drover/tables/events.def>
 #undef EVENT
+	{"", "", ""}
 };
-#define KINDS	ARRAY_SIZE(kinds)
+
+/* An unknown kind, from a newer version, gets the empty last entry. */
+static size_t
+find_kind(const char *kind)
+{
+	size_t i = 0;
+
+	while (i + 1 < ARRAY_SIZE(kinds) && strcmp(kinds[i].kind, kind) != 0)
+		i++;
+	return i;
+}
 
 const char *
 event_page(const char *kind)
 {
-	size_t i;
-
-	for (i = 0; i < KINDS; i++)
-		if (strcmp(kinds[i].kind, kind) == 0)
-			return kinds[i].page;
-	return "";
-}
-
-static const char *
-event_help(const char *kind)
-{
-	size_t i;
-
-	for (i = 0; i < KINDS; i++)
-		if (strcmp(kinds[i].kind, kind) == 0)
-			return kinds[i].help;
-	return "";
+	return kinds[find_kind(kind)].page;
 }
 
 /* Return the node name if the event's object is a node, or else NULL. */
@@ -58,13 +51,22 @@ whole_node(const struct drover_event *event)
 	    event->object + strlen(node) : NULL;
 }
 
+/* Every member reports these events, so their sender means nothing. */
+static bool
+is_healing(const struct drover_event *event)
+{
+	return str_has_prefix(event->object, "fault/") ||
+	    str_has_prefix(event->object, "plan/");
+}
+
 /* Return the node that the event is about, which may not be its sender. */
 static const char *
 event_node(const struct drover_event *event)
 {
 	const char *node = whole_node(event);
 
-	return node != NULL ? node : event->node;
+	return node != NULL ? node : is_healing(event) ? "cluster" :
+	    event->node;
 }
 
 void
@@ -116,19 +118,6 @@ events_items(const struct model *model, const struct ui *ui,
 	}
 }
 
-static int
-detail_rows(const struct ui *ui)
-{
-	return frame_body(ui) >= 14 ? DETAIL_ROWS : 0;
-}
-
-static int
-events_page(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_body(ui) - 1 - detail_rows(ui);
-}
-
 static void
 events_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
@@ -145,16 +134,14 @@ static void
 draw_detail(const struct drover_event *event, struct grid *grid, int y)
 {
 	const char *page = event_page(event->kind);
-	char title[128];
 	int x;
 
-	str_copy(title, sizeof(title), event->kind);
-	grid_rule(grid, y, title);
+	grid_rule(grid, y, event->kind);
 	grid_print(grid, y + 1, 0, ROLE_STRONG, "%s", event->text);
 	grid_print(grid, y + 2, 0, ROLE_TEXT, "%s%s%s: %s",
 	    whole_node(event) != NULL ? "" : event->object,
 	    whole_node(event) != NULL ? "" : " on ", event_node(event),
-	    event_help(event->kind));
+	    kinds[find_kind(event->kind)].help);
 	if (*page == '\0') {
 		grid_text(grid, y + 3, 0, grid->width, ROLE_DIM,
 		    "no action needed");
@@ -204,9 +191,9 @@ events_draw(const struct model *model, const struct ui *ui,
 		view_list_mark(ui, line, grid, y + i);
 	}
 	view_list_nothing(ui, grid, y, "no events yet");
-	if (here != NULL && detail_rows(ui) > 0)
+	if (view_list_detail(ui) >= 0)
 		draw_detail(&model_event(model, here->index)->event, grid,
-		    frame_top(ui) + frame_body(ui) - DETAIL_ROWS);
+		    view_list_detail(ui));
 }
 
 static void
@@ -228,14 +215,20 @@ static void
 events_enter(struct ui *ui, const struct model *model,
     const struct item *item)
 {
-	ui_show_node(ui, event_node(&model_event(model, item->index)->event));
+	const struct drover_event *event =
+	    &model_event(model, item->index)->event;
+
+	if (is_healing(event))
+		view_enter_object(ui, model, event->object);
+	else
+		ui_show_node(ui, event_node(event));
 }
 
 const struct view view_EVENTS = {
 	.letter = 'E',
 	.follows = true,
 	.items = events_items,
-	.page = events_page,
+	.page = view_list_page,
 	.first = view_list_first,
 	.text = events_text,
 	.draw = events_draw,

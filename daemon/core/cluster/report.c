@@ -11,6 +11,8 @@
 #include "core/faults/faults.h"
 #include "core/publish/publish.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
+#include "process/log.h"
 
 /* Minimum interval between requests to resend all rows. */
 #define ANEW_MS		5000
@@ -224,6 +226,10 @@ cluster_report_receive_event(struct cluster *cluster, struct peers_node *node,
 		if (cluster->about.has_log)
 			snprintf(event.node, sizeof(event.node), "%.63s",
 			    node->name);
+		else if (str_has_prefix(event.kind, "fault.") ||
+		    str_has_prefix(event.kind, "plan."))
+			log_info("%s %s: %s", event.kind, event.object,
+			    event.text);
 		publisher_foreign(cluster->publisher, &event);
 		if (cluster_is_member(cluster, node))
 			roles_note_event(cluster, &event);

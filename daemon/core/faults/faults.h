@@ -24,6 +24,8 @@
 /* Intervals between keepalive reports, and between full reports. */
 #define FAULTS_REPORT_MS	5000
 #define FAULTS_WHOLE_MS		60000
+/* Interval at which the figures in the findings' texts are updated. */
+#define FAULTS_TEXT_MS		10000
 /*
  * The file with the predictors' learned state, and its minimum save interval.
  */

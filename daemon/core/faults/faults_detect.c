@@ -9,7 +9,9 @@
 #include "config/config.h"
 #include "core/faults/faults_parts.h"
 #include "lib/str.h"
+#include "lib/time_scale.h"
 #include "process/log.h"
+#include "rules/model.h"
 
 /* Maximum number of peers with the same model to compare a backend with. */
 #define PEERS_MAX	16
@@ -32,30 +34,22 @@ grow_array(struct faults *faults, void *rows, size_t count, size_t bytes)
 	return more;
 }
 
-static struct finding_standing *
-add_standing(struct faults *faults)
-{
-	struct findings *findings = &faults->findings;
-	struct finding_standing *more = grow_array(faults, findings->standing,
-	    findings->standing_count, sizeof(*more));
-
-	if (more == NULL)
-		return NULL;
-	findings->standing = more;
-	return &more[findings->standing_count++];
-}
-
 static void
 store_finding(struct faults *faults, const struct finding *finding,
     const struct finding_place *place)
 {
-	struct finding_standing *standing = findings_find(&faults->findings,
+	struct findings *findings = &faults->findings;
+	struct finding_standing *standing = findings_find(findings,
 	    finding->number, place->object, place->device);
 
-	if (standing == NULL)
-		standing = add_standing(faults);
-	if (standing == NULL)
-		return;
+	if (standing == NULL) {
+		standing = grow_array(faults, findings->standing,
+		    findings->standing_count, sizeof(*standing));
+		if (standing == NULL)
+			return;
+		findings->standing = standing;
+		standing += findings->standing_count++;
+	}
 	*standing = (struct finding_standing){ .place = *place,
 		.class = finding->number, .since_ms = finding->since_ms,
 		.confidence_ppm = finding->confidence_ppm,
@@ -143,11 +137,52 @@ faults_add_finding(void *context, const struct finding *finding)
 		*standing = findings->standing[--findings->standing_count];
 }
 
+/*
+ * Take the new figures of an active finding.  A text that starts differently
+ * comes from another detector of the same class.  A finding that is about to
+ * clear keeps the figures with which its condition was last seen.
+ */
+static void
+update_text(void *context, const struct finding *finding)
+{
+	struct faults *faults = context;
+	struct findings *findings = &faults->findings;
+	struct finding_standing *standing = findings_find(findings,
+	    finding->number, finding->object, finding->device);
+
+	if (standing == NULL || finding->at_ms != faults->looked_ms ||
+	    strcmp(standing->text, finding->text) == 0 ||
+	    strncmp(standing->text, finding->text,
+	    strcspn(standing->text, "0123456789")) != 0)
+		return;
+	memcpy(standing->text, finding->text, sizeof(standing->text));
+	if (standing->probability_ppm > 0 && finding->probability_ppm > 0)
+		standing->probability_ppm = finding->probability_ppm;
+	findings->revision++;
+}
+
+/* A leader below feature level 17 would write a log entry for each update. */
+static void
+update_texts(struct faults *faults)
+{
+	const struct finding_sink sink = { update_text, faults };
+	int64_t level = faults->findings.level;
+	size_t i;
+
+	if (faults->looked_ms - faults->text_ms < policy_time(FAULTS_TEXT_MS) ||
+	    (level > 0 && level < MODEL_FEATURE_TEAMS))
+		return;
+	faults->text_ms = faults->looked_ms;
+	for (i = 0; i < faults->looked_count; i++)
+		if (faults->looked[i].detect != NULL)
+			detect_standing(faults->looked[i].detect, &sink);
+}
+
 static struct faults_object *
 add_looked(struct faults *faults, const struct detect_subject *subject)
 {
-	struct faults_object *more = realloc(faults->looked,
-	    (faults->looked_count + 1) * sizeof(*more));
+	struct faults_object *more = grow_array(faults, faults->looked,
+	    faults->looked_count, sizeof(*more));
 	struct detect_subject paced = *subject;
 
 	if (more == NULL)
@@ -155,7 +190,6 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	paced.gap_ms = faults->gap_ms;
 	faults->looked = more;
 	more = &faults->looked[faults->looked_count];
-	memset(more, 0, sizeof(*more));
 	str_copy(more->object, sizeof(more->object), subject->object);
 	str_copy(more->device, sizeof(more->device), subject->device);
 	/* Keep an entry even if no detector applies to the object. */
@@ -423,10 +457,17 @@ faults_set_condition(struct faults *faults, struct faults_object *looked,
     enum fault_class class, enum verdict verdict, const char *text)
 {
 	const struct finding_sink sink = { faults_add_finding, faults };
+	struct finding now = { .number = class, .at_ms = faults->looked_ms };
 
-	if (looked != NULL && looked->detect != NULL)
-		(void)detect_condition(looked->detect, class, verdict,
-		    faults->looked_ms, text, &sink);
+	if (looked == NULL || looked->detect == NULL)
+		return;
+	(void)detect_condition(looked->detect, class, verdict,
+	    faults->looked_ms, text, &sink);
+	now.object = looked->object;
+	now.device = looked->device;
+	str_copy(now.text, sizeof(now.text), text);
+	if (verdict == VERDICT_BAD)
+		update_text(faults, &now);
 }
 
 static void
@@ -607,6 +648,7 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	clear_unwanted(faults);
 	faults_check_files(faults, seen);
 	forget_gone(faults, faults->looked_ms);
+	update_texts(faults);
 	if (faults->others)
 		list_predictable(faults);
 	faults->foresight.node = NULL;

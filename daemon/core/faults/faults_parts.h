@@ -43,6 +43,7 @@ struct faults {
 	int64_t		 revision;	/* revision of the last full report */
 	int64_t		 whole_ms;	/* time of the last full report */
 	int64_t		 report_ms;
+	int64_t		 text_ms;	/* time of the last text update */
 	bool		 failed; /* an allocation failure has been logged */
 	/* Configuration that lists the models to keep loaded, or NULL. */
 	const struct config *wanted;

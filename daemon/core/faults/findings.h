@@ -29,6 +29,7 @@
 #define FINDINGS_STANDING_MAX	256
 #define FINDINGS_REACHED_MAX	16
 #define FINDINGS_AHEAD_MAX	256
+#define FINDINGS_TEXT_BYTES	160
 #define FINDINGS_KEEP_MS	600000
 
 /* The subject of a finding: "n1" or "n1/ollama", and a device of it or "". */
@@ -50,7 +51,7 @@ struct finding_standing {
 	/* Set for predictions; otherwise 0. */
 	int64_t			probability_ppm;
 	int64_t			horizon_ms;
-	char			text[160];
+	char			text[FINDINGS_TEXT_BYTES];
 };
 
 /*

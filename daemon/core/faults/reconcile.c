@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/faults/escalation.h"
+#include "core/faults/wording.h"
 #include "core/faults/reconcile_parts.h"
 #include "lib/vec.h"
 #include "rules/priority.h"
@@ -165,18 +165,37 @@ reconcile_is_reporting(const struct reconcile_node *one, int64_t now_ms)
 	    now_ms - one->taken_ms <= one->findings.gap_ms;
 }
 
+const char *
+reconcile_get_text(const struct reconciler *watch,
+    const struct row_fault *fault)
+{
+	const struct reconcile_node *one = reconcile_find_node(watch,
+	    fault->node);
+	const struct finding_standing *standing = one == NULL ? NULL :
+	    findings_find(&one->findings, fault->class, fault->target,
+	    fault->device);
+
+	return standing == NULL ? NULL : standing->text;
+}
+
 /*
- * The texts of minor classes, such as predictions, contain figures that change
- * all the time, so they wait for the periodic refresh.
+ * Minor classes wait for the periodic refresh.  So does a change of figures,
+ * which every member can see without the log, unless only the leader finds it.
  */
 bool
 reconcile_text_is_stale(const struct finding_standing *standing,
     const struct row_fault *fault, int64_t cluster_ms)
 {
-	return fault_kind_find(standing->class)->severity >=
-	    DROVER_SEVERITY_MAJOR &&
-	    cluster_ms - fault->last_ms >= RECONCILE_TEXT_MS &&
-	    !escalation_starts_with(fault->text, standing->text);
+	char stored[FAULT_TEXT_BYTES];
+
+	if (fault_kind_find(standing->class)->severity <
+	    DROVER_SEVERITY_MAJOR || standing->text[0] == '\0' ||
+	    cluster_ms - fault->last_ms < RECONCILE_TEXT_MS)
+		return false;
+	wording_get_symptom(stored, NULL, fault);
+	return reconcile_is_replica_class(standing->class) ?
+	    strcmp(stored, standing->text) != 0 :
+	    !wording_is_same(stored, standing->text);
 }
 
 bool

@@ -26,7 +26,7 @@
 
 /* Interval at which the evidence for an active fault is refreshed. */
 #define RECONCILE_REFRESH_MS	60000
-/* The minimum interval between entries for a finding whose text changes. */
+/* The minimum interval between entries for a finding whose wording changes. */
 #define RECONCILE_TEXT_MS		3000
 /* Time allowed for restarted detectors to find earlier faults again. */
 #define RECONCILE_GRACE_MS	policy_time(120000)
@@ -78,6 +78,8 @@ struct reconcile_calls {
 	/* Like placed(), for models that have no usable replica. */
 	const struct reconcile_finding *(*unavailable)(void *context,
 		    size_t *count);
+	/* The published fault table, or NULL; see wording.h. */
+	struct table_image *shown;
 };
 
 /*
@@ -119,6 +121,11 @@ bool	reconcile_is_detected(const struct reconciler *watch,
 bool	reconcile_is_cleared(const struct reconciler *watch,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
+/* Check whether the leader finds this class by examining all replicas. */
+bool	reconcile_is_replica_class(int64_t class);
+/* Return the text that the fault's node now reports for it, or NULL. */
+const char *reconcile_get_text(const struct reconciler *watch,
+	    const struct row_fault *fault);
 /* Return when the node was last checked for this class, or -1 if never. */
 int64_t	reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
 	    const char *node, int64_t now_ms);

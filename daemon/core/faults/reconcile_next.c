@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "core/faults/predictions.h"
-#include "core/publish/row_text.h"
 #include "core/faults/reconcile_parts.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
@@ -215,12 +214,13 @@ build_text(const struct watch_look *look,
 	if (fault == NULL)
 		return standing->text;
 	why = fault->state == FAULT_STATE_ESCALATED ?
-	    escalation_get_reason(fault->text) : "";
+	    wording_get_reason(fault->text) : "";
 	if (why[0] == '\0')
 		why = plan_refusal(look->model, fault);
 	if (why[0] == '\0')
 		return standing->text;
-	escalation_join(look->watch->text, standing->text, why);
+	wording_join(look->watch->text, model_fault_text_bytes(look->model),
+	    standing->text, why);
 	return look->watch->text;
 }
 
@@ -231,8 +231,8 @@ lacks_refusal(const struct watch_look *look,
 {
 	return (fault->state == FAULT_STATE_OPEN ||
 	    fault->state == FAULT_STATE_ESCALATED) &&
-	    escalation_get_reason(fault->text)[0] == '\0' &&
-	    escalation_get_reason(build_text(look, standing))[0] != '\0';
+	    wording_get_reason(fault->text)[0] == '\0' &&
+	    wording_get_reason(build_text(look, standing))[0] != '\0';
 }
 
 /* Return true if the shared state does not yet reflect the finding. */
@@ -333,8 +333,8 @@ describe_node_finding(struct watch_look *look, enum fault_class class,
 	findings_set_place(&found->place, row->name, "");
 	if (absence_is_class(class)) {
 		found->since_ms -= ago_ms;
-		copy_line(found->text, sizeof(found->text),
-		    row->state_reason);
+		wording_of_node(found->text, sizeof(found->text), row,
+		    look->cluster_ms);
 	}
 }
 
@@ -474,6 +474,11 @@ next_ending(struct watch_look *look)
 			continue;
 		*look->entry = (struct entry){ .kind = (uint16_t)kind };
 		(void)entry_add_number(look->entry, ARGUMENT_ID, fault->id);
+		/* Store the last figures, for nodes that did not see them. */
+		if (kind == ENTRY_FAULT_CLEAR && fault->text[0] != '\0')
+			(void)entry_add_text(look->entry, ARGUMENT_TEXT,
+			    wording_of_fault(look->watch->text,
+			    look->watch->calls.shown, fault));
 		begin_entry(look, fault->node, finder_of(look, fault));
 		return true;
 	}

@@ -6,7 +6,7 @@
 #ifndef DROVER_CORE_RECONCILE_PARTS_H
 #define DROVER_CORE_RECONCILE_PARTS_H
 
-#include "core/faults/escalation.h"
+#include "core/faults/wording.h"
 #include "core/faults/findings.h"
 #include "core/faults/reconcile.h"
 
@@ -44,7 +44,7 @@ struct reconciler {
 	char			 asked[65];
 	char			 caller[ENTRY_NAME_MAX + 1];
 	char			 request[ENTRY_NAME_MAX + 1];
-	char			 text[ESCALATION_TEXT_BYTES];
+	char			 text[FAULT_TEXT_BYTES];
 	/* Sequence number of the entry's limit-reached event, or 0. */
 	int64_t			 number;
 	/* Time of the outage that the entry records, or 0. */
@@ -69,9 +69,7 @@ struct reconcile_node *reconcile_find_node(const struct reconciler *watch,
  */
 bool	reconcile_is_reporting(const struct reconcile_node *one,
 	    int64_t now_ms);
-/* Check whether the leader finds this class by examining all replicas. */
-bool	reconcile_is_replica_class(int64_t class);
-/* Return the leader's findings for such a class, or NULL if unknown. */
+/* Return the leader's findings for a replica class, or NULL if unknown. */
 const struct reconcile_finding *reconcile_get_findings(
 	    const struct reconciler *watch, int64_t class, size_t *count);
 /* Return the severity of a finding, given the capacity that remains. */

@@ -7,7 +7,7 @@
 #include <drover/rows.h>
 
 #include "config/group.h"
-#include "core/faults/escalation.h"
+#include "core/faults/wording.h"
 #include "core/publish/row_text.h"
 #include "lib/time_scale.h"
 #include "rules/fault.h"
@@ -330,7 +330,7 @@ availability_add(struct availability *availability, enum fault_class class,
 		.threshold_milli = FINDING_NO_VALUE };
 	findings_set_place(&finding->standing.place, target, device);
 	COPY(finding->node, node);
-	escalation_copy(finding->standing.text, sizeof(finding->standing.text),
+	wording_copy(finding->standing.text, sizeof(finding->standing.text),
 	    text);
 	line_make(finding->standing.text);
 }
@@ -405,7 +405,7 @@ keep_unverifiable(struct availability *availability,
 {
 	const struct service_node *node;
 	const struct row_fault *fault;
-	char text[ESCALATION_TEXT_BYTES];
+	char text[FAULT_TEXT_BYTES];
 	size_t i;
 
 	for (i = 0; i < model_count(search->state, ROW_TABLE_FAULT); i++) {
@@ -419,7 +419,7 @@ keep_unverifiable(struct availability *availability,
 		    availability->count, fault->class, fault->target,
 		    "") != NULL)
 			continue;
-		escalation_get_symptom(text, fault->text);
+		wording_get_symptom(text, NULL, fault);
 		availability_add(availability, FAULT_MODEL_UNAVAILABLE,
 		    fault->node, fault->target, "", text, now_ms);
 	}

@@ -7,14 +7,14 @@
 
 #include <drover/rows.h>
 
-#include "core/faults/escalation.h"
+#include "core/faults/wording.h"
 #include "core/publish/row_text.h"
 #include "core/publish/table_image.h"
 #include "detect/fault.h"
 #include "plan/cover.h"
+#include "rules/absence.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
-#include "text/fault_text.h"
 
 /* Fill in the fault's cause and the plan that handles it. */
 static void
@@ -49,6 +49,39 @@ fill_weight(struct drover_fault_row *row, const struct healer *healer,
 	row->priority = (double)planner_priority(&asked) / 1000;
 }
 
+/*
+ * Fill in the text with current figures.  Without new evidence, the published
+ * figures stay, because the stored ones are usually older.
+ */
+static void
+fill_text(struct drover_fault_row *row, struct table_image *image,
+    const struct healer *healer, const struct cluster_state *model,
+    const struct row_fault *fault)
+{
+	char text[FAULT_TEXT_BYTES], symptom[FAULT_TEXT_BYTES];
+	const struct row_node *node = model == NULL ? NULL :
+	    model_node(model, fault->node);
+	const char *found = healer == NULL || healer->watch == NULL ? NULL :
+	    reconcile_get_text(healer->watch, fault);
+
+	if (healer != NULL && absence_is_class(fault->class) &&
+	    absence_stands(node, fault->class)) {
+		wording_of_node(symptom, FINDINGS_TEXT_BYTES, node,
+		    shared_time_ms(healer->shared));
+		found = symptom;
+	}
+	if (found != NULL && fault->end_ms == 0)
+		wording_join(text, sizeof(fault->text), found,
+		    wording_get_reason(fault->text));
+	else if (model == NULL || fault->state == FAULT_STATE_CLEARED ||
+	    reconcile_is_replica_class(fault->class) ||
+	    !wording_is_same(wording_of_fault(text, image,
+	    fault), fault->text))
+		copy_line(text, sizeof(text), fault->text);
+	wording_copy(row->text, sizeof(row->text),
+	    fault_text_format(symptom, text));
+}
+
 static int
 set_fault_row(struct table_image *image, const struct healer *healer,
     const struct cluster_state *model, const struct row_fault *fault)
@@ -56,7 +89,7 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)fault->class);
 	struct drover_fault_row row;
-	char key[24], text[FAULT_TEXT_BYTES];
+	char key[24];
 
 	memset(&row, 0, sizeof(row));
 	row.id = fault->id;
@@ -68,8 +101,7 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 	COPY(row.device, fault->device);
 	COPY(row.node, fault->node);
 	COPY(row.acknowledged_by, fault->acknowledged_by);
-	escalation_copy(row.text, sizeof(row.text),
-	    fault_text_format(text, fault->text));
+	fill_text(&row, image, healer, model, fault);
 	row.state = (uint8_t)fault->state;
 	row.severity = (uint8_t)fault->severity;
 	row.confidence = (double)fault->confidence_ppm / 10000;

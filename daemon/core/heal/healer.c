@@ -9,7 +9,7 @@
 
 #include <drover/rows.h>
 
-#include "core/faults/escalation.h"
+#include "core/faults/wording.h"
 #include "core/heal/healer_parts.h"
 #include "core/heal/policies.h"
 #include "core/state/shared_own.h"
@@ -531,13 +531,16 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 }
 
 static void
-escalate_fault(struct healer *healer, const struct row_fault *fault)
+escalate_fault(struct healer *healer, const struct cluster_state *model,
+    const struct row_fault *fault)
 {
 	struct entry entry = { .kind = ENTRY_FAULT_ESCALATE };
+	char text[FAULT_TEXT_BYTES], now[FAULT_TEXT_BYTES];
 
-	escalation_join(healer->text, fault->text, healer->planned.reason);
+	wording_join(text, model_fault_text_bytes(model), wording_of_fault(now,
+	    healer->shared->shown, fault), healer->planned.reason);
 	(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
-	(void)entry_add_text(&entry, ARGUMENT_TEXT, healer->text);
+	(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
 	healer_propose(healer, &entry);
 }
 
@@ -578,7 +581,7 @@ plan_next_fault(struct healer *healer, const struct cluster_state *model)
 	healer->proposes = error == 0;
 	log_debug("fault %" PRId64 ": %s", fault->id, healer->planned.reason);
 	if (error == -ENOENT)
-		escalate_fault(healer, fault);
+		escalate_fault(healer, model, fault);
 	else if (asked.policy.stage == POLICY_OBSERVE)
 		log_observed(healer, fault);
 	else if (planner_entry(&asked, &healer->planned, &entry) == 0)
@@ -596,7 +599,7 @@ can_be_healed(struct healer *healer, const struct cluster_state *model,
 {
 	struct planner_case asked;
 
-	if (escalation_get_reason(fault->text)[0] == '\0' ||
+	if (wording_get_reason(fault->text)[0] == '\0' ||
 	    policies_ignore(healer->config, fault) ||
 	    is_overtaken(healer, model, fault->class, fault->target) ||
 	    !planner_wants_again(model, fault,
@@ -619,6 +622,7 @@ static void
 reopen_escalated(struct healer *healer, const struct cluster_state *model)
 {
 	struct entry entry = { .kind = ENTRY_FAULT_REOPEN };
+	char text[FAULT_TEXT_BYTES];
 	const struct row_fault *fault;
 	size_t i;
 
@@ -629,9 +633,9 @@ reopen_escalated(struct healer *healer, const struct cluster_state *model)
 		fault = model_at(model, ROW_TABLE_FAULT, i);
 		if (!can_be_healed(healer, model, fault))
 			continue;
-		escalation_get_symptom(healer->text, fault->text);
+		wording_get_symptom(text, NULL, fault);
 		(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
-		(void)entry_add_text(&entry, ARGUMENT_TEXT, healer->text);
+		(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
 		healer_propose(healer, &entry);
 		return;
 	}

@@ -241,13 +241,6 @@ set_arm_rows(struct table_image *image, const struct shared *shared,
 	return error;
 }
 
-static int
-end_table(struct table_image *image, int error)
-{
-	table_image_end(image, NULL, NULL);
-	return error;
-}
-
 int
 plan_rows_publish(struct publisher *publisher, const struct shared *shared,
     const struct healer *healer, const struct cluster_state *model)
@@ -268,8 +261,10 @@ plan_rows_publish(struct publisher *publisher, const struct shared *shared,
 	    i < count; i++)
 		error = set_plan_row(plans, steps, shared, healer, model,
 		    model_at(model, ROW_TABLE_PLAN, i));
-	error = end_table(plans, error);
-	error = end_table(steps, error);
-	return error == 0 ? end_table(arms, set_arm_rows(arms, shared, model)) :
-	    error;
+	table_image_end(plans, NULL, NULL);
+	table_image_end(steps, NULL, NULL);
+	if (error == 0)
+		error = set_arm_rows(arms, shared, model);
+	table_image_end(arms, NULL, NULL);
+	return error;
 }

@@ -9,6 +9,7 @@
 #include <drover/enums.h>
 
 #include "config/hours.h"
+#include "core/faults/wording.h"
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
@@ -17,7 +18,6 @@
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
-#include "text/fault_text.h"
 
 /*
  * Time allowed for a fault to get a plan or be escalated, so that the first
@@ -157,6 +157,7 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
 	const struct row_cluster *cluster = model_cluster(now->model);
+	char current[FAULT_TEXT_BYTES];
 
 	notice->cluster = cluster == NULL ? "" : cluster->name;
 	notice->fault = fault->id;
@@ -166,7 +167,8 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	notice->target = fault->target;
 	notice->device = fault->device;
 	notice->text = fault->text[0] == '\0' ? kind->help :
-	    fault_text_format(text, fault->text);
+	    fault_text_format(text, wording_of_fault(current, now->shown,
+	    fault));
 	notice->page = kind->page;
 	notice->since_ms = fault->first_wall_ms;
 	notice->end_ms = notice->kind == NOTICE_OVER ? fault->end_wall_ms : 0;

@@ -37,6 +37,7 @@ struct notices {
 struct notices_now {
 	const struct config_notify_entry *entry;
 	const struct cluster_state	*model;
+	struct table_image		*shown;	/* published faults, or NULL */
 	int64_t				 now_ms;	/* cluster time */
 	int				 minute;	/* minute of the day,
 							   in local time */

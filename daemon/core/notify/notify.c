@@ -384,7 +384,7 @@ send_due_notice(struct receiver *receiver,
 	const struct notices_now now = { .entry = entry, .model = model,
 		.now_ms = shared_time_ms(notify->options.shared),
 		.minute = minute_of_day(), .recall = load_history,
-		.context = notify };
+		.shown = notify->options.shared->shown, .context = notify };
 	struct fault_notice notice;
 
 	if (uv_now(notify->options.loop) >= receiver->next_ms &&

@@ -7,6 +7,7 @@
 #include <drover/segment.h>
 
 #include "core/publish/publish.h"
+#include "core/publish/row_text.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -344,7 +345,7 @@ publisher_event(struct publisher *publisher, enum event_id id,
 	str_copy(event->node, sizeof(event->node), publisher->node);
 	str_copy(event->kind, sizeof(event->kind), kind->kind);
 	str_copy(event->object, sizeof(event->object), object);
-	str_copy(event->text, sizeof(event->text), text);
+	COPY(event->text, text);
 	publisher_foreign(publisher, event);
 }
 

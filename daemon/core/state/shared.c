@@ -143,10 +143,9 @@ shared_applied(const struct shared *shared)
 const struct row_audit *
 shared_audit(const struct shared *shared, uint64_t i)
 {
-	if (i >= shared->audit_count || i >= SHARED_AUDIT_ROWS)
+	if (i >= shared->audit_count)
 		return NULL;
-	return &shared->audit[(shared->audit_count - 1 - i) %
-	    SHARED_AUDIT_ROWS];
+	return &shared->audit[shared->audit_order[shared->audit_count - 1 - i]];
 }
 
 static void

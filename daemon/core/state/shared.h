@@ -134,10 +134,14 @@ struct shared {
 	 * The log was restarted and has no snapshot yet, so it is incomplete.
 	 */
 	bool			 incomplete;
-	/*
-	 * Ring buffer of recent audit rows. audit_count counts all insertions.
-	 */
+	/* The published faults, with current figures, or NULL. */
+	struct table_image	*shown;
+	/* The period in which fault and plan events are being counted. */
+	int64_t			 window_end_ms;
+	int64_t			 window_events;
+	/* Recent audit rows, and their indexes from oldest to newest. */
 	struct row_audit	*audit;
+	uint8_t			 audit_order[SHARED_AUDIT_ROWS];
 	uint64_t		 audit_count;
 	/*
 	 * Time of the last request for a new certificate authority, by the

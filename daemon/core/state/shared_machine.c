@@ -11,9 +11,19 @@
 #include <time.h>
 
 #include "core/state/shared.h"
+#include "detect/fault.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
+#include "rules/fault.h"
 #include "rules/kind.h"
+#include "rules/plan.h"
+#include "rules/strategy.h"
+#include "text/fault_text.h"
+
+/* Limit on automatic events, so that a storm cannot flush the event ring. */
+#define WINDOW_MS	60000
+#define WINDOW_EVENTS	60
 
 _Static_assert(sizeof(struct rules_result) <= CONSENSUS_RESULT_BYTES,
     "a rules result must fit in a consensus result");
@@ -77,17 +87,43 @@ shared_all_changed(struct shared *shared)
 	shared->changed(shared->context);
 }
 
+/*
+ * Return the position of the audit row to drop: the oldest of drover's own if
+ * they fill more than half of the rows, and otherwise the oldest of all.
+ */
+static size_t
+find_surplus_audit(const struct shared *shared, bool *automatic)
+{
+	size_t oldest[2] = { 0, 0 }, count = 0, i;
+
+	for (i = SHARED_AUDIT_ROWS; i-- > 0;) {
+		*automatic = str_has_prefix(
+		    shared->audit[shared->audit_order[i]].actor, "drover/");
+		oldest[*automatic] = i;
+		count += *automatic;
+	}
+	*automatic |= count > SHARED_AUDIT_ROWS / 2;
+	return oldest[*automatic];
+}
+
 static void
 keep_audit(struct shared *shared, const struct row_audit *row)
 {
-	struct row_audit *kept = &shared->audit[shared->audit_count %
-	    SHARED_AUDIT_ROWS];
+	uint8_t *order = shared->audit_order;
+	uint8_t slot = (uint8_t)shared->audit_count;
+	bool automatic;
+	size_t at;
 
 	note_rekey(shared, row);
-	if (shared->audit_count++ >= SHARED_AUDIT_ROWS)
+	if (shared->audit_count == SHARED_AUDIT_ROWS) {
+		at = find_surplus_audit(shared, &automatic);
+		slot = order[at];
 		notify_row_change(shared, &(struct row_change){ .put = false,
-		    .table = ROW_TABLE_AUDIT, .row = kept });
-	*kept = *row;
+		    .table = ROW_TABLE_AUDIT, .row = &shared->audit[slot] });
+		memmove(order + at, order + at + 1, --shared->audit_count - at);
+	}
+	order[shared->audit_count++] = slot;
+	shared->audit[slot] = *row;
 }
 
 static void
@@ -214,6 +250,108 @@ report_action(struct shared *shared, const struct entry *entry,
 	}
 }
 
+/* The actions of people are never omitted.  The log gets the whole text. */
+static void
+emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
+    const char *object, const char *text)
+{
+	const struct event_sink *sink = shared->applied_sink;
+	int64_t now_ms = shared->changes.meta.cluster_ms;
+
+	if (now_ms >= shared->window_end_ms) {
+		shared->window_end_ms = now_ms + WINDOW_MS;
+		shared->window_events = 0;
+	}
+	if (entry->caller.via != VIA_SYSTEM ||
+	    ++shared->window_events <= WINDOW_EVENTS)
+		sink->emit(sink->context, id, object, text);
+	else if (shared->window_events == WINDOW_EVENTS + 1)
+		event_emit(sink, EVENT_FAULT_STORM, "faults", "too many fault "
+		    "and plan events; omitting them for up to a minute");
+}
+
+/* Return true if this occurrence of the fault is confirmed and not over. */
+static bool
+is_open(const struct row_fault *fault)
+{
+	return fault != NULL && fault->end_ms == 0 &&
+	    fault->state != FAULT_STATE_SUSPECTED &&
+	    fault->open_ms >= fault->since_ms;
+}
+
+static void
+report_fault(struct shared *shared, const struct entry *entry,
+    const struct row_fault *fault)
+{
+	const struct row_fault *before = model_fault(shared->model, fault->id);
+	char object[32], text[1024], shown[FAULT_TEXT_BYTES];
+	enum event_id id;
+
+	if (is_open(before) != is_open(fault))
+		id = is_open(fault) ? EVENT_FAULT_OPENED : EVENT_FAULT_RESOLVED;
+	else if (fault->state == FAULT_STATE_ESCALATED && before != NULL &&
+	    before->state != fault->state)
+		id = EVENT_FAULT_ESCALATED;
+	else
+		return;
+	snprintf(object, sizeof(object), "fault/%" PRId64, fault->id);
+	snprintf(text, sizeof(text), "%s: %s on %s%s%s%s%s",
+	    strchr(event_kind(id)->kind, '.') + 1,
+	    fault_kind_find((unsigned int)fault->class)->name, fault->target,
+	    fault->device[0] != '\0' ? " " : "", fault->device,
+	    is_open(fault) ? ": " : "",
+	    is_open(fault) ? fault_text_format(shown, fault->text) : "");
+	emit_limited(shared, entry, id, object, text);
+}
+
+/* "who" is the person or policy that decided, or "". */
+static void
+emit_plan(struct shared *shared, const struct entry *entry,
+    const struct row_plan *plan, enum event_id id, const char *who)
+{
+	const char *why = plan_is_live(plan->state) ? "" : plan->end_reason;
+	char object[32], text[1024];
+
+	if (str_has_prefix(why, PLAN_WITHDRAWN)) {
+		why += strlen(PLAN_WITHDRAWN);
+		id = id == EVENT_PLAN_FAILED ? id : EVENT_PLAN_WITHDRAWN;
+	}
+	snprintf(object, sizeof(object), "plan/%" PRId64, plan->id);
+	snprintf(text, sizeof(text), "%s%s%s: %s of %s%s%s",
+	    id == EVENT_PLAN_ROLLED_BACK ? "rolled back" :
+	    strchr(event_kind(id)->kind, '.') + 1, *who != '\0' ? " by " : "",
+	    who, strategy_find((unsigned int)plan->strategy)->name,
+	    plan->target, *why != '\0' ? ": " : "", why);
+	emit_limited(shared, entry, id, object, text);
+}
+
+static void
+report_plan(struct shared *shared, const struct entry *entry,
+    const struct row_plan *plan)
+{
+	const struct row_plan *before = model_plan(shared->model, plan->id);
+	int64_t state = plan->state;
+
+	if (before != NULL && before->state == state)
+		return;
+	if (before == NULL)
+		emit_plan(shared, entry, plan, EVENT_PLAN_PROPOSED, "");
+	if (state == PLAN_STATE_APPROVED)
+		emit_plan(shared, entry, plan, EVENT_PLAN_APPROVED,
+		    plan->decided_by);
+	/* A plan whose steps need no effector starts and acts in one entry. */
+	if (plan->start_ms != 0 && (before == NULL || before->start_ms == 0))
+		emit_plan(shared, entry, plan, EVENT_PLAN_STARTED, "");
+	if (!plan_is_live(state))
+		emit_plan(shared, entry, plan,
+		    state == PLAN_STATE_SUCCEEDED ? EVENT_PLAN_DONE :
+		    state == PLAN_STATE_FAILED ? EVENT_PLAN_FAILED :
+		    state == PLAN_STATE_ROLLED_BACK ? EVENT_PLAN_ROLLED_BACK :
+		    state == PLAN_STATE_REJECTED ? EVENT_PLAN_REJECTED :
+		    EVENT_PLAN_WITHDRAWN,
+		    state == PLAN_STATE_REJECTED ? plan->decided_by : "");
+}
+
 /*
  * Return true if the entry should emit events.  Replayed entries emitted
  * theirs when first applied.  Missed entries are reported after a short
@@ -255,6 +393,12 @@ report_entry(struct shared *shared, const struct entry *entry, uint64_t index)
 		notify_row_change(shared, &changes->list[i]);
 		if (row != NULL && news && reply_is_done((int)row->reply))
 			report_action(shared, entry, row);
+		if (!news || !changes->list[i].put)
+			continue;
+		if (changes->list[i].table == ROW_TABLE_FAULT)
+			report_fault(shared, entry, changes->list[i].row);
+		if (changes->list[i].table == ROW_TABLE_PLAN)
+			report_plan(shared, entry, changes->list[i].row);
 	}
 	check_repair_logged(shared, entry);
 }
@@ -351,31 +495,45 @@ free_snapshot(void *context, const void *bytes)
 	free((void *)bytes);
 }
 
+/* The rows arrive newest first.  Returns 1 when no more rows fit. */
 static int
 load_audit_row(void *context, const struct row_audit *row)
 {
 	struct shared *shared = context;
+	size_t at = (size_t)shared->audit_count;
+	uint8_t slot = (uint8_t)at;
+	bool automatic;
 
+	if (at == SHARED_AUDIT_ROWS) {
+		at = find_surplus_audit(shared, &automatic);
+		if (!automatic)
+			return 1;
+		slot = shared->audit_order[at];
+	} else {
+		shared->audit_count++;
+	}
 	note_rekey(shared, row);
-	/* The rows arrive newest first. */
-	shared->audit[SHARED_AUDIT_ROWS - ++shared->audit_count] = *row;
+	memmove(shared->audit_order + 1, shared->audit_order, at);
+	shared->audit_order[0] = slot;
+	shared->audit[slot] = *row;
 	return 0;
 }
 
+/* Load the newest rows, and then the older ones of people. */
 static int
 load_audit(struct shared *shared)
 {
-	const struct state_audit_query query = { .limit = SHARED_AUDIT_ROWS };
-	uint64_t empty;
+	struct state_audit_query query = { .limit = SHARED_AUDIT_ROWS };
 	int error;
 
 	shared->audit_count = 0;
-	error = state_audit_read(shared->state, &query, load_audit_row,
-	    shared);
-	empty = SHARED_AUDIT_ROWS - shared->audit_count;
-	memmove(shared->audit, shared->audit + empty,
-	    (size_t)shared->audit_count * sizeof(*shared->audit));
-	return error;
+	error = state_audit_read(shared->state, &query, load_audit_row, shared);
+	if (error != 0 || shared->audit_count < SHARED_AUDIT_ROWS)
+		return error;
+	query.before = shared->audit[shared->audit_order[0]].id;
+	query.people = true;
+	error = state_audit_read(shared->state, &query, load_audit_row, shared);
+	return error < 0 ? error : 0;
 }
 
 int

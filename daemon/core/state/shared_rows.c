@@ -10,6 +10,7 @@
 
 #include <drover/rows.h>
 
+#include "core/faults/wording.h"
 #include "core/publish/row_text.h"
 #include "detect/finding.h"
 #include "rules/drains.h"
@@ -77,7 +78,8 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 	 */
 	COPY(row->key, pin == NULL ? "" : pin->key);
 	row->state_since = shared_wall_ns(shared, node->state_ms);
-	COPY(row->state_reason, node->state_reason);
+	wording_of_node(row->state_reason, sizeof(row->state_reason), node,
+	    shared_time_ms(shared));
 	COPY(row->zone, node->zone);
 	fill_severity(row, node, model);
 	if (node->drain == DRAIN_NONE)
@@ -236,18 +238,20 @@ set_note_row(struct table_image *image, const char *key,
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* Fill in the predicted time range.  An open range ends with the prediction. */
+/* The text's times count from at_ns.  An open range ends with the horizon. */
 static void
-fill_time_band(struct drover_prediction_row *row, const char *text)
+fill_forecast(struct drover_prediction_row *row, const char *text,
+    int64_t at_ns)
 {
 	struct trend_span span;
 
+	COPY(row->text, text);
 	if (!finding_span_of(text, &span))
 		return;
-	row->expected = row->made + (int64_t)(1e9 * span.expected_s);
-	row->band_begin = row->made + (int64_t)(1e9 * span.soonest_s);
+	row->expected = at_ns + (int64_t)(1e9 * span.expected_s);
+	row->band_begin = at_ns + (int64_t)(1e9 * span.soonest_s);
 	if (isfinite(span.latest_s))
-		row->band_end = row->made + (int64_t)(1e9 * span.latest_s);
+		row->band_end = at_ns + (int64_t)(1e9 * span.latest_s);
 	else
 		row->band_end = row->due > row->expected ? row->due :
 		    row->expected;
@@ -260,10 +264,15 @@ set_prediction_row(struct table_image *image, const char *key,
 	const struct row_prediction *prediction = kept;
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)prediction->class);
+	const struct drover_prediction_row *shown = table_image_row(image, key);
+	const struct row_fault *fault = model_fault_of(shared->model,
+	    prediction->class, prediction->target, prediction->device);
 	struct drover_prediction_row row;
+	char text[FAULT_TEXT_BYTES];
 
-	(void)shared;
 	memset(&row, 0, sizeof(row));
+	if (shown != NULL)
+		row = *shown;
 	row.id = prediction->id;
 	if (kind != NULL) {
 		COPY(row.class, kind->name);
@@ -272,7 +281,6 @@ set_prediction_row(struct table_image *image, const char *key,
 	COPY(row.target, prediction->target);
 	COPY(row.device, prediction->device);
 	COPY(row.node, prediction->node);
-	COPY(row.text, prediction->text);
 	row.outcome = (uint8_t)prediction->outcome;
 	row.probability = (double)prediction->probability_ppm / 10000;
 	row.latest = (double)prediction->latest_ppm / 10000;
@@ -280,7 +288,15 @@ set_prediction_row(struct table_image *image, const char *key,
 	row.due = MS_TO_NS(prediction->made_wall_ms +
 	    prediction->horizon_ms);
 	row.settled = MS_TO_NS(prediction->settled_wall_ms);
-	fill_time_band(&row, prediction->text);
+	if (shown == NULL)
+		fill_forecast(&row, prediction->text, row.made);
+	/* An open prediction follows its fault.  Its last text stays. */
+	if (fault != NULL && prediction->outcome == OUTCOME_OPEN) {
+		wording_get_symptom(text, shared->shown, fault);
+		if (text[0] != '\0' && !str_has_prefix(text, row.text))
+			fill_forecast(&row, text, shared_wall_ns(shared,
+			    shared_time_ms(shared)));
+	}
 	return table_image_name(image, key, &row, NULL);
 }
 
@@ -433,9 +449,7 @@ static const void *
 row_at(const struct shared *shared, enum row_table table, size_t i)
 {
 	size_t count = table != ROW_TABLE_AUDIT ?
-	    model_count(shared->model, table) :
-	    shared->audit_count < SHARED_AUDIT_ROWS ?
-	    (size_t)shared->audit_count : SHARED_AUDIT_ROWS;
+	    model_count(shared->model, table) : (size_t)shared->audit_count;
 
 	if (i >= count)
 		return NULL;

@@ -81,7 +81,7 @@ describe_trial(const struct planner_case *asked, char *text, size_t size)
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
 
-	snprintf(text, size, "%s of %s %s: %s; "
+	snprintf(text, size, "%s of %s %s: %.256s; "
 	    "%s, and the value is kept only if performance improves",
 	    kind == NULL ? "?" : kind->name, fault->target, fault->device,
 	    fault->text, is_router_knob(asked) ?

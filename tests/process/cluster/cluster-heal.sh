@@ -68,3 +68,16 @@ await 30 "that node is a fault" has n3 faults \
     fail "not done once: $(cat "$work/ledger")"
 ctl n2 audit --object "plan/$id" | grep -q 'at n3.*plan.approve' ||
     fail "who approved it: $(ctl n2 audit --object "plan/$id")"
+
+# Each member reports each stage once, across the change of leader.
+for node in n2 n3; do
+	await 30 "$node reports the plan" has "$node" 'events?limit=1000' \
+	    "[.events[] | select(.object == \"plan/$id\") | .kind] | sort ==
+	    [\"plan.approved\", \"plan.done\", \"plan.proposed\",
+	    \"plan.started\"]"
+	await 30 "$node shows how long n1 has been silent" has "$node" faults \
+	    '.faults[] | select(.class == "node.down") | .text |
+	    test("for [0-9]+ s")'
+done
+ctl n2 -j audit --people | jq -e '[.audit[].actor] | length > 0 and
+    all(startswith("drover/") | not)' >/dev/null || fail "audit --people"

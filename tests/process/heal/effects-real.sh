@@ -108,7 +108,7 @@ for name in ollama old-ollama; do
 	kill_server "$one_port"
 	real_port=$one_port real_url=$one_url
 	configure "command: $work/ollama-$one_port"
-	effect 0 "1 leftover process killed; the backend generates with 1 model" \
+	effect 0 "1 leftover process killed; the backend generates text with 1 model" \
 	    backend.restart tiny:latest
 	await 20 "what it left is gone" gone "$left"
 	kill -0 "$others" || fail "the runner of another server was ended"
@@ -126,7 +126,7 @@ for name in ollama old-ollama; do
 	# A hung server cannot list its models, so they are passed as an
 	# argument.
 	kill -STOP "$(serves_at "$one_port")" "$(runner tiny:latest)"
-	effect 0 "the backend generates with 1 model" backend.restart tiny:latest
+	effect 0 "the backend generates text with 1 model" backend.restart tiny:latest
 	kill -KILL "$(runner tiny:latest)" "$others" "$(serves_at "$one_port")"
 done
 

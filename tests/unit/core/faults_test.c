@@ -409,6 +409,49 @@ disk_that_stops_filling_counts_as_miss(void)
 }
 
 static void
+figures_change_without_log_entries(void)
+{
+	int i;
+
+	begin();
+	disk.value[DEVICE_METRIC_used_share] = 97;
+	run(20);
+	for (i = 0; i < 2; i++) {
+		disk.value[DEVICE_METRIC_used_share]++;
+		run(15);
+	}
+	CU_ASSERT_PTR_NOT_NULL(strstr(reconcile_get_text(watch, only()),
+	    " 99 %"));
+	CU_ASSERT_EQUAL(entries, 1);
+	/* The figure with which the fault ends is the last bad one. */
+	disk.value[DEVICE_METRIC_used_share] = 50;
+	for (i = 0; i < 40 && reconcile_get_text(watch, only()) != NULL; i++) {
+		CU_ASSERT_PTR_NOT_NULL(strstr(reconcile_get_text(watch, only()),
+		    " 99 %"));
+		run(1);
+	}
+	CU_ASSERT_EQUAL(only()->revision, 1);
+	end();
+}
+
+static void
+prediction_counts_down(void)
+{
+	struct trend_span before, after;
+
+	begin();
+	disk.value[DEVICE_METRIC_used_share] = 60;
+	fill(30);
+	CU_ASSERT_FATAL(finding_span_of(reconcile_get_text(watch, only()),
+	    &before));
+	fill(5);
+	CU_ASSERT_FATAL(finding_span_of(reconcile_get_text(watch, only()),
+	    &after));
+	CU_ASSERT_DOUBLE_EQUAL(before.expected_s - after.expected_s, 300, 61);
+	end();
+}
+
+static void
 prediction_survives_restart(void)
 {
 	begin();
@@ -564,6 +607,9 @@ unattributed_gpu_memory_growth_leak(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "figures change without log entries",
+	    figures_change_without_log_entries },
+	{ "a prediction counts down", prediction_counts_down },
 	{ "CPU fallback is reported once all nodes support it",
 	    cpu_fallback_reported_once_all_nodes_support_it },
 	{ "a class unknown to a voter is not reported",

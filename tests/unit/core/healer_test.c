@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/faults/escalation.h"
+#include "core/faults/wording.h"
 #include "core/faults/findings.h"
 #include "core/heal/healer.h"
 #include "rules/fault.h"
@@ -16,7 +16,6 @@
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
-#include "text/fault_text.h"
 
 #define JOBS_MAX	8
 #define STEP_MS		500
@@ -751,18 +750,18 @@ step_retries_follow_configured_count_and_delay(void)
 static void
 long_text_truncated_at_word_boundary(void)
 {
-	char text[ESCALATION_TEXT_BYTES], row[24], shown[FAULT_TEXT_BYTES];
+	char text[FAULT_TEXT_BYTES], row[24], shown[FAULT_TEXT_BYTES];
 
-	escalation_join(text, "it hangs", "no way");
+	wording_join(text, sizeof(text), "it hangs", "no way");
 	CU_ASSERT_STRING_EQUAL(text, "it hangs; not mended: no way");
-	CU_ASSERT_STRING_EQUAL(escalation_get_reason(text), "no way");
+	CU_ASSERT_STRING_EQUAL(wording_get_reason(text), "no way");
 	fault_text_format(shown, text);
 	CU_ASSERT_STRING_EQUAL(shown, "it hangs; not repaired: no way");
-	escalation_copy(row, sizeof(row), text);
+	wording_copy(row, sizeof(row), text);
 	CU_ASSERT_STRING_EQUAL(row, "it hangs; not ...");
-	escalation_copy(row, sizeof(row), "it hangs");
+	wording_copy(row, sizeof(row), "it hangs");
 	CU_ASSERT_STRING_EQUAL(row, "it hangs");
-	CU_ASSERT_STRING_EQUAL(escalation_get_reason(row), "");
+	CU_ASSERT_STRING_EQUAL(wording_get_reason(row), "");
 }
 
 static const struct suite_test tests[] = {

@@ -11,6 +11,7 @@
 
 #include <drover/rows.h>
 
+#include "core/faults/wording.h"
 #include "core/heal/plan_rows.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
@@ -334,6 +335,104 @@ new_audit_rows_replace_oldest(void)
 	end();
 }
 
+/* Report a fault as drover itself, which also writes an audit record. */
+static void
+see_fault(int number, const char *text)
+{
+	char device[24];
+	struct entry entry;
+
+	snprintf(device, sizeof(device), "gpu%d", number);
+	node_begin(&entry, ENTRY_FAULT_SEEN, device);
+	entry.caller = (struct entry_caller){ .name = "drover/n1", .origin = "",
+		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
+	(void)entry_add_target(&entry, "n1");
+	(void)entry_add_number(&entry, ARGUMENT_CLASS, FAULT_GPU_XID);
+	(void)entry_add_text(&entry, ARGUMENT_DEVICE, device);
+	(void)entry_add_text(&entry, ARGUMENT_NODE, "n1");
+	(void)entry_add_number(&entry, ARGUMENT_SEVERITY, 3);
+	(void)entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM, 990000);
+	(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
+	(void)node_do(&node, &entry);
+}
+
+static void
+fault_storm_keeps_peoples_records_and_limits_events(void)
+{
+	int64_t note;
+	int i;
+
+	begin();
+	CU_ASSERT_EQUAL(node_note(&node, "note", "note"), REPLY_OK);
+	note = node.result.index;
+	node.event_count = 0;
+	for (i = 0; i < SHARED_AUDIT_ROWS + 10; i++)
+		see_fault(i, "Xid 79");
+	CU_ASSERT_EQUAL_FATAL(node.event_count, 61);
+	CU_ASSERT_STRING_EQUAL(node.events[0].text,
+	    "opened: gpu.xid on n1 gpu0: Xid 79");
+	CU_ASSERT_EQUAL(node.events[60].id, EVENT_FAULT_STORM);
+	for (i = 0; i < 2; i++) {
+		name_rows();
+		CU_ASSERT_EQUAL(rows(DROVER_TABLE_AUDIT), SHARED_AUDIT_ROWS);
+		CU_ASSERT_PTR_NOT_NULL(act_of(note));
+		CU_ASSERT_PTR_NULL(act_of(note + 1));
+		CU_ASSERT_PTR_NOT_NULL(act_of(note + SHARED_AUDIT_ROWS + 10));
+		node_stop(&node);
+		node_start(&node);
+		CU_ASSERT_FALSE(node_saw(&node, EVENT_FAULT_OPENED));
+	}
+	end();
+}
+
+static void
+long_fault_text_is_stored_whole(void)
+{
+	char text[700] = "";
+
+	memset(text, 'x', sizeof(text) - 1);
+	begin();
+	see_fault(0, text);
+	node_stop(&node);
+	node_start(&node);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(model_fault(node.shared->model,
+	    node.result.index));
+	CU_ASSERT_STRING_EQUAL(model_fault(node.shared->model,
+	    node.result.index)->text, text);
+	end();
+}
+
+static void
+silence_of_a_node_is_counted_until_now(void)
+{
+	static const struct {
+		const char	*stored;
+		int64_t		 seconds;
+		const char	*shown;
+	} cases[] = {
+		{ "no contact for 4.8 s", 1, "no contact for 4.8 s" },
+		{ "no contact for 4.8 s, confirmed by n2", 63,
+		    "no contact for 65 s, confirmed by n2" },
+		{ "not heard for 4.8 s", 600, "not heard for 10 min" },
+		{ "no contact for 4.8 s", 86400, "no contact for 24 h" },
+		{ "stopped; must stay reachable for 60 s", 600,
+		    "stopped; must stay reachable for 60 s" },
+	};
+	struct row_node down = { .state = NODE_DOWN };
+	char text[128];
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		snprintf(down.state_reason, sizeof(down.state_reason), "%s",
+		    cases[i].stored);
+		wording_of_node(text, sizeof(text), &down,
+		    cases[i].seconds * 1000);
+		CU_ASSERT_STRING_EQUAL(text, cases[i].shown);
+		CU_ASSERT_TRUE(wording_is_same(text, cases[i].stored));
+	}
+	CU_ASSERT_FALSE(wording_is_same(cases[0].stored, cases[1].stored));
+}
+
 static void
 show_node(struct drover_node_row *shown, enum drover_node_state state)
 {
@@ -426,6 +525,8 @@ show_prediction(const char *text)
 	snprintf(one->text, sizeof(one->text), "%s", text);
 	CU_ASSERT_EQUAL_FATAL(model_put(node.shared->model,
 	    ROW_TABLE_PREDICTION, one), 0);
+	table_image_forget(publisher_table(&publisher, DROVER_TABLE_PREDICTION),
+	    "7");
 	name_rows();
 	return row(DROVER_TABLE_PREDICTION, 0);
 }
@@ -523,6 +624,12 @@ drain_times_stable_across_pause(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a fault storm keeps people's records and limits events",
+	    fault_storm_keeps_peoples_records_and_limits_events },
+	{ "a long fault text is stored whole",
+	    long_fault_text_is_stored_whole },
+	{ "the silence of a node is counted until now",
+	    silence_of_a_node_is_counted_until_now },
 	{ "plan times are stable across a pause",
 	    plan_times_stable_across_pause },
 	{ "drain times are stable across a pause",

@@ -234,7 +234,7 @@ command_prints_reason_once(void)
 	    "\"object\":\"hold/7\",\"reply\":4022,\"old\":\"\","
 	    "\"new\":\"\",\"note\":\"done\"}"),
 	    "9 2026-11-26T19:02:28Z  ann hold.release hold/7  refused: 4022"
-	    "  'done'\n");
+	    " there is no such hold: done\n");
 }
 
 static void

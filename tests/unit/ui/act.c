@@ -560,6 +560,21 @@ enter_on_audit_row_opens_object(void)
 }
 
 static void
+audit_hides_automatic_actions_until_asked(void)
+{
+	struct drover_audit_row act = {.id = 90, .reply = 1000,
+		.actor = "drover/n1", .verb = "fault.seen"};
+
+	open_stage();
+	model_add(&stage.model, DROVER_TABLE_AUDIT, &act);
+	stage_type(&stage, "7");
+	CU_ASSERT_FALSE(stage_shows(&stage, "fault.seen"));
+	stage_type(&stage, "i");
+	CU_ASSERT_TRUE(stage_shows(&stage, "fault.seen"));
+	stage_close(&stage);
+}
+
+static void
 preferences_persist_across_sessions(void)
 {
 	char directory[] = "/tmp/drover-ui-XXXXXX", command[64];
@@ -655,6 +670,8 @@ static const struct suite_test tests[] = {
 	    nothing_shows_through_the_key_bar},
 	{"marked events do not prevent a drain",
 	    marked_events_do_not_prevent_drain},
+	{"Audit hides automatic actions until asked",
+	    audit_hides_automatic_actions_until_asked},
 	{"Enter on an audit row opens its object",
 	    enter_on_audit_row_opens_object},
 };

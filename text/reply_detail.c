@@ -1,9 +1,25 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/reply_detail.h"
+#include "guard_text.h"
 #include "lib/str.h"
-#include "text/guard_text.h"
+#include "reply_detail.h"
+
+enum {
+#define REPLY(number, NAME, http, text)	REPLY_##NAME = (number),
+#include <drover/tables/replies.def>
+#undef REPLY
+};
+
+const char *
+reply_text(long long reply)
+{
+#define REPLY(number, NAME, http, text)	reply == (number) ? (text) :
+	return
+#include <drover/tables/replies.def>
+	    "";
+#undef REPLY
+}
 
 static void
 describe_field(const char *field, long long have, long long need, char *text,
@@ -19,23 +35,22 @@ describe_field(const char *field, long long have, long long need, char *text,
 }
 
 void
-reply_detail(const struct rules_result *result, char *text, size_t size)
+reply_detail(long long reply, const char *subject, long long have,
+    long long need, char *text, size_t size)
 {
-	const char *subject = result->subject;
-	long long have = result->have, need = result->need;
 	char reason[GUARD_TEXT_BYTES];
 
 	/* For most replies, the two numbers would mean nothing to a person. */
 	str_copy(text, size, subject);
-	if (result->reply == REPLY_NO_REASON)
+	if (reply == REPLY_NO_REASON)
 		str_copy(text, size, have == 0 ? "none was given" :
 		    "the one given is too short");
-	else if (result->reply == REPLY_GUARDED)
+	else if (reply == REPLY_GUARDED)
 		snprintf(text, size, "%s: %s", subject,
 		    guard_text(subject, have, need, reason));
 	if (have == 0 && need == 0)
 		return;
-	switch (result->reply) {
+	switch (reply) {
 	case REPLY_OK:
 		if (strcmp(subject, "approvals") == 0)
 			snprintf(text, size, "%lld of %lld approvals", have,
