@@ -19,7 +19,7 @@ router_gets_copies_of_server_keys(void)
 	static const struct process_identity root = { .uid = 0 };
 	static struct lend lend;
 	char directory[SCRATCH_BYTES], run[96], state[96], path[128];
-	char text[512], key[KEY_FILE_BYTES];
+	char text[1024], key[KEY_FILE_BYTES];
 	struct config_errors errors = { 0 };
 	struct config *config;
 	FILE *file;
