@@ -149,11 +149,12 @@ update_text(void *context, const struct finding *finding)
 	struct findings *findings = &faults->findings;
 	struct finding_standing *standing = findings_find(findings,
 	    finding->number, finding->object, finding->device);
+	size_t start = strcspn(finding->text, "0123456789");
 
 	if (standing == NULL || finding->at_ms != faults->looked_ms ||
 	    strcmp(standing->text, finding->text) == 0 ||
-	    strncmp(standing->text, finding->text,
-	    strcspn(standing->text, "0123456789")) != 0)
+	    strcspn(standing->text, "0123456789") != start ||
+	    strncmp(standing->text, finding->text, start) != 0)
 		return;
 	memcpy(standing->text, finding->text, sizeof(standing->text));
 	if (standing->probability_ppm > 0 && finding->probability_ppm > 0)

@@ -265,8 +265,9 @@ set_prediction_row(struct table_image *image, const char *key,
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)prediction->class);
 	const struct drover_prediction_row *shown = table_image_row(image, key);
-	const struct row_fault *fault = model_fault_of(shared->model,
-	    prediction->class, prediction->target, prediction->device);
+	const struct row_fault *fault = prediction->outcome != OUTCOME_OPEN ?
+	    NULL : model_fault_of(shared->model, prediction->class,
+	    prediction->target, prediction->device);
 	struct drover_prediction_row row;
 	char text[FAULT_TEXT_BYTES];
 
@@ -291,7 +292,7 @@ set_prediction_row(struct table_image *image, const char *key,
 	if (shown == NULL)
 		fill_forecast(&row, prediction->text, row.made);
 	/* An open prediction follows its fault.  Its last text stays. */
-	if (fault != NULL && prediction->outcome == OUTCOME_OPEN) {
+	if (fault != NULL) {
 		wording_get_symptom(text, shared->shown, fault);
 		if (text[0] != '\0' && !str_has_prefix(text, row.text))
 			fill_forecast(&row, text, shared_wall_ns(shared,

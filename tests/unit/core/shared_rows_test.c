@@ -17,6 +17,7 @@
 #include "lib/clock.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
+#include "rules/prediction.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
@@ -548,6 +549,34 @@ a_prediction_shows_its_band(void)
 	end();
 }
 
+static void
+an_open_prediction_follows_its_fault(void)
+{
+	struct drover_fault_row fault = { .id = 7,
+		.text = "it fails in 2 min: 90 % likely" };
+	struct row_prediction *one;
+	const struct drover_prediction_row *shown;
+
+	begin();
+	node.shared->shown = publisher_table(&publisher, DROVER_TABLE_FAULT);
+	(void)show_prediction("it fails in 6 min: 71 % likely");
+	one = (void *)(uintptr_t)model_at(node.shared->model,
+	    ROW_TABLE_PREDICTION, 0);
+	one->outcome = OUTCOME_OPEN;
+	put_fault("n1", FAULT_STATE_OPEN);
+	(void)table_image_name(node.shared->shown, "7", &fault, NULL);
+	name_rows();
+	shown = row(DROVER_TABLE_PREDICTION, 0);
+	CU_ASSERT_STRING_EQUAL(shown->text, fault.text);
+	CU_ASSERT_TRUE(is_now(shown->expected - 120 * SECOND_NS));
+	one->outcome = OUTCOME_HIT;
+	table_image_forget(node.shared->shown, "7");
+	name_rows();
+	shown = row(DROVER_TABLE_PREDICTION, 0);
+	CU_ASSERT_STRING_EQUAL(shown->text, fault.text);
+	end();
+}
+
 /* Return the wall time of an hour ago.  Cluster time stood still meanwhile. */
 static int64_t
 an_hour_ago_ms(void)
@@ -626,6 +655,8 @@ drain_times_stable_across_pause(void)
 static const struct suite_test tests[] = {
 	{ "a fault storm keeps people's records and limits events",
 	    fault_storm_keeps_peoples_records_and_limits_events },
+	{ "an open prediction follows its fault",
+	    an_open_prediction_follows_its_fault },
 	{ "a long fault text is stored whole",
 	    long_fault_text_is_stored_whole },
 	{ "the silence of a node is counted until now",
