@@ -79,5 +79,5 @@ for node in n2 n3; do
 	    '.faults[] | select(.class == "node.down") | .text |
 	    test("for [0-9]+ s")'
 done
-ctl n2 -j audit --people | jq -e '[.audit[].actor] | length > 0 and
+ctl n2 -j audit --people | jq -se 'map(.actor) | length > 0 and
     all(startswith("drover/") | not)' >/dev/null || fail "audit --people"
