@@ -489,8 +489,9 @@ clear_verdict(struct hang *hang)
 {
 	size_t i;
 
+	/* Time spent stopped is no evidence against any one model. */
 	for (i = 0; i < hang->task_count; i++)
-		if (hang->task[i].suspect) {
+		if (hang->task[i].suspect || hang->found.kind == HANG_STOPPED) {
 			reset_lateness(&hang->task[i], hang->at_ms);
 			hang->task[i].idle_ms = 0;
 			hang->task[i].suspect = false;

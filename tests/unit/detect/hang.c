@@ -100,6 +100,23 @@ a_stopped_process_is_found_without_a_request(void)
 }
 
 static void
+a_restarted_server_is_not_blamed_for_having_been_stopped(void)
+{
+	int i;
+
+	start(0, 1);
+	row.processes.identified = false;
+	row.stopped = true;
+	tasks[0].requests = 1;
+	for (i = 0; i < 60; i++)
+		(void)second();
+	CU_ASSERT_EQUAL(verdict.kind, HANG_STOPPED);
+	row.stopped = false;
+	CU_ASSERT_EQUAL(until_found(20), 20);
+	CU_ASSERT_TRUE(until_found(60) < 60);
+}
+
+static void
 an_idle_engine_stays_hung_until_it_works(void)
 {
 	start(1, 1);
@@ -376,6 +393,7 @@ static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(a_server_without_requests_is_left_alone),
 	TEST(a_stopped_process_is_found_without_a_request),
+	TEST(a_restarted_server_is_not_blamed_for_having_been_stopped),
 	TEST(an_idle_engine_stays_hung_until_it_works),
 	TEST(an_idle_process_that_only_holds_the_port_proves_nothing),
 	TEST(an_engine_that_waits_for_a_cpu_is_not_idle),
