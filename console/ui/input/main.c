@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <getopt.h>
 #include <langinfo.h>
+#include <limits.h>
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -192,6 +193,15 @@ set_man_path(struct arguments *arguments, struct ui *ui)
 }
 
 static int
+set_banner(struct arguments *arguments, struct ui *ui)
+{
+	(void)arguments;
+	ui_say(ui, false, "%s", optarg);
+	ui->message_ticks = INT_MAX;
+	return 0;
+}
+
+static int
 print_version(struct arguments *arguments, struct ui *ui)
 {
 	(void)arguments;
@@ -229,7 +239,7 @@ static const struct {
 	{"plain", set_plain}, {"theme", set_theme},
 	{"glyphs", set_glyphs}, {"no-mouse", disable_mouse},
 	{"man-path", set_man_path}, {"version", print_version},
-	{"help", print_help},
+	{"help", print_help}, {"banner", set_banner},
 };
 _Static_assert(ARRAY_SIZE(takers) ==
     ARRAY_SIZE(table), "every option needs a handler");
