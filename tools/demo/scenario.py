@@ -1,0 +1,64 @@
+"""The models, servers and GPUs that the demo simulates."""
+import os
+from pathlib import Path
+from typing import NamedTuple
+
+
+class Model(NamedTuple):
+    family: str
+    parameters: str
+    gib: float
+    speed: float  # tokens a second for one request; 0 for embeddings
+    demand: float  # mean requests a second
+
+
+class Server(NamedTuple):
+    """One Ollama, which has one GPU to itself."""
+    node: str
+    gpu: int
+    card: str
+    gib: int
+    watts: int
+    loaded: tuple[str, ...]
+    stored: tuple[str, ...] = ()
+
+    @property
+    def name(self) -> str:
+        return f"ollama{self.gpu}"
+
+
+LLAMA, QWEN, GEMMA = "llama3.1:8b", "qwen3:32b", "gemma3:latest"
+MISTRAL, NOMIC = "mistral:7b", "nomic-embed-text:latest"
+MODELS = {
+    LLAMA: Model("llama", "8.0B", 6.1, 105, 1.6),
+    QWEN: Model("qwen3", "32.8B", 21.4, 42, 0.7),
+    GEMMA: Model("gemma3", "4.3B", 4.2, 140, 1.2),
+    MISTRAL: Model("llama", "7.2B", 5.4, 115, 0.2),
+    NOMIC: Model("nomic-bert", "137M", 0.6, 0, 1.0),
+}
+# The servers hang in this order.  The first has the only replica of a model,
+# so that its hang affects clients.
+SERVERS = (
+    Server("n3", 0, "RTX 4090", 24, 450, (LLAMA, MISTRAL, GEMMA)),
+    Server("n2", 1, "RTX 4090", 24, 450, (GEMMA, NOMIC), (LLAMA,)),
+    Server("n1", 0, "L40S", 48, 350, (QWEN, LLAMA)),
+    Server("n2", 0, "RTX 4090", 24, 450, (LLAMA, GEMMA)),
+    Server("n1", 1, "L40S", 48, 350, (QWEN, NOMIC), (GEMMA,)),
+)
+NODES = sorted({server.node for server in SERVERS})
+SLOTS = 8
+GPU_STEP_S = 0.5
+
+
+def publish_gpu(directory: Path, server: Server, busy: float,
+                gib: float) -> None:
+    """Write the readings of a GPU for nvml.c.  Call it every GPU_STEP_S."""
+    path = directory / server.node / f"gpu{server.gpu}"
+    celsius = float(path.read_text().split()[3]) if path.exists() else 41
+    celsius += (41 + 40 * busy - celsius) * 0.06
+    watts = server.watts * (0.08 + 0.85 * busy)
+    draft = path.with_suffix(f".{os.getpid()}")
+    draft.write_text(f"{busy * 100:.0f} {gib * 1024:.0f} {server.gib * 1024} "
+                     f"{celsius:.2f} {watts:.0f} {server.watts} "
+                     f"{server.card}\n")
+    draft.replace(path)
