@@ -125,7 +125,7 @@ take_table(struct cluster *cluster)
 			backends[i].slots = scene->slots;
 	}
 	for (i = 0; i < each * scene->backends; i++) {
-		snprintf(models[i].name, SCHEDULE_MODEL_BYTES, "%s",
+		snprintf(models[i].name, sizeof(models[i].name), "%s",
 		    i % each == 0 ? "chat" : "code");
 		models[i].backend = i / each;
 		models[i].loaded = true;
