@@ -60,15 +60,15 @@ struct main_thread {
 	struct router		 router;
 	struct table		 table;
 	struct show		 show;
-	struct former		 former;	/* used once replaced */
+	struct former		 former;	/* used after a replacement */
 	struct access_log	 access;
 	struct usage_spool	 usage;
-	struct journal_ended	 ended;		/* last batch */
+	struct journal_ended	 ended;	/* the last batch of log entries */
 	struct child_loop	 child;
 	uv_loop_t		 loop;
 	uv_timer_t		 look, shown, left;
 	uv_signal_t		 leave;
-	const char		*limit; /* name of the setting behind left */
+	const char		*limit; /* the setting that limits draining */
 	int			 show_error;	/* last error logged */
 	bool			 attended;
 	bool			 ends;		/* droverd is stopping */
@@ -109,7 +109,6 @@ open_show(struct main_thread *thread)
 	thread->show_error = error;
 }
 
-/* Check whether all workers have finished their last client. */
 static bool
 workers_are_done(const struct router *router)
 {
@@ -246,7 +245,7 @@ on_terminate(void *context)
 	thread->ends = true;
 }
 
-/* Each worker switches to the newest configuration when it wakes up. */
+/* Check whether any worker still uses this configuration. */
 static bool
 is_held(const struct router *router, const struct config *config)
 {
@@ -417,7 +416,7 @@ main(int argc, char **argv)
 		    "[-f configuration] [-l sockets] [-p sockets]");
 	if (child_attach(&thread.attended) != 0)
 		fatal(1, "cannot attach to the parent: %s", strerror(errno));
-	/* The router also works without the filter. */
+	/* The router also works without the seccomp filter. */
 	(void)confine();
 	if (child_configuration(&config, router->options.configuration) != 0)
 		return CHILD_EXIT_CONFIGURATION;

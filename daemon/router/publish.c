@@ -109,8 +109,8 @@ publish_open(struct show *show, struct router *router)
 	own = grant_segment(router->options.runtime_directory, path,
 	    sizeof(path));
 	/*
-	 * The core then runs as another user, and the directory restricts
-	 * access.
+	 * If the router has its own account, the core needs read access, and
+	 * the directory keeps other users out.
 	 */
 	return publish_create(&show->writer, path, own ? 0644 : 0, rows_max);
 }
@@ -295,8 +295,9 @@ put_latencies(struct show *show)
 }
 
 /*
- * Record each route's standing once, since it can change while rows are
- * written.  Lock per row, so that requests never wait long for the mutex.
+ * Record the standing of each route, which orders the rows, since it can change
+ * while they are written.  Lock per row, so that requests never wait long for
+ * the mutex.
  */
 static size_t
 record_standings(struct show *show, int64_t now_ms)
@@ -325,7 +326,6 @@ record_standings(struct show *show, int64_t now_ms)
 	}
 }
 
-/* Publish the routes that have the wanted standing. */
 static void
 put_routes(struct show *show, uint32_t *count, uint32_t *progress_count,
     size_t places, enum schedule_standing wanted, int64_t now_ms)

@@ -27,7 +27,8 @@ struct show {
 	uint32_t			 shown[DROVER_TABLES + 1];
 	struct drover_request_row	 ended[SHOW_ENDED];
 	size_t				 ended_next;
-	unsigned char			*standings;	/* of each route */
+	/* Enum schedule_standing, per route. */
+	unsigned char			*standings;
 	size_t				 standings_room;
 	int				 error;		/* last error logged */
 	struct tally			 tally;
@@ -39,12 +40,10 @@ struct show {
  */
 int	publish_create(struct segment_writer **writer, const char *path,
 	    mode_t mode, const uint32_t rows[DROVER_TABLES]);
-/* show must be zeroed, or left from a failed call. */
+/* Create router.seg.  The struct must be zeroed, or left from a failed call. */
 int	publish_open(struct show *show, struct router *router);
 void	publish_close(struct show *show);
-/*
- * Emit an event that makes the core poll a backend whose models have changed.
- */
+/* Emit an event that makes the core poll a backend for changed models. */
 void	publish_changed(struct show *show, const char *backend);
 /* Record finished requests for the next publish_now(). */
 void	publish_ended(struct show *show, const struct journal_ended *ended);

@@ -1,4 +1,3 @@
-/* Builds the dispatcher's tables from the rows of core.seg. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -20,9 +19,7 @@
 /* The default for a backend that does not report its slots. */
 #define SLOTS_USUAL	4
 #define CANARY_MS	120000	/* how long a failed canary counts */
-/*
- * The confidence, in percent, of a fault whose server was observed to be idle.
- */
+/* The confidence, in percent, of a hang in which the server was seen idle. */
 #define SURE		95
 #define MILLISECOND_NS	INT64_C(1000000)
 
@@ -68,10 +65,7 @@ make_upstream(struct table *table, struct upstream *upstream,
 	}
 }
 
-/*
- * Return when the backend last processed tokens, which can be long before it
- * responds.
- */
+/* Return when the backend last processed tokens, even without responding. */
 static int64_t
 moved_ms(const struct router *router, const struct drover_backend_row *row)
 {
@@ -129,10 +123,7 @@ slots_of(const struct drover_backend_row *row)
 	return slots < 1 ? 1 : (unsigned int)slots;
 }
 
-/*
- * An old failure is ignored, because real requests have since replaced the
- * canary.
- */
+/* Ignore an old failure, since real requests have tested the backend since. */
 static bool
 failed_canary(const struct drover_backend_row *backend)
 {
@@ -218,7 +209,7 @@ backend_of(const struct core_image *image, const struct drover_fault_row *fault)
 	return core_image_backend(image, node, name);
 }
 
-/* Check whether a model of the backend has that health in its route. */
+/* Check whether any route of the backend has the given health. */
 static bool
 has_route(const struct core_image *image,
     const struct drover_backend_row *backend, enum drover_health health)
@@ -235,9 +226,10 @@ has_route(const struct core_image *image,
 }
 
 /*
- * The routes say which models are hung, and they follow a repair sooner than
- * the fault does.  The fault applies to the whole backend only if no route is
- * healthy, which includes nodes that are too old to report it.
+ * Mark the backends that have a hang or bad output.  The routes show which
+ * models are hung, and reflect a repair sooner than the fault does.  A hang
+ * therefore applies to the whole backend only if no route is healthy, which
+ * includes nodes that are too old to report route health.
  */
 static void
 mark_ill(struct schedule_backend *backends, const struct core_image *image)
@@ -367,7 +359,7 @@ apply_tuned_limits(struct table_made *made, const struct core_image *image)
 	}
 }
 
-/* A plan is unloading the replica, and the next request would reload it. */
+/* Check for a fault whose plan is unloading an idle replica. */
 static bool
 is_leaving(const struct drover_fault_row *fault)
 {
@@ -376,7 +368,7 @@ is_leaving(const struct drover_fault_row *fault)
 	    strcmp(fault->class, "placement.idle") == 0;
 }
 
-/* Such a replica is used only if no other is loaded. */
+/* A request would reload such a replica, so use it only as a last resort. */
 static void
 mark_leaving(struct table_made *made, const struct core_image *image)
 {

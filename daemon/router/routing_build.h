@@ -8,8 +8,8 @@
 #include "router/routing_table.h"
 
 /*
- * upstreams and backends are parallel arrays, with one entry per backend row
- * followed by one per remote cluster.  nodes has one entry per node row.
+ * "upstreams" and "backends" are parallel arrays, with one entry per backend
+ * row followed by one per remote cluster.  "nodes" has one entry per node row.
  */
 struct table_made {
 	struct upstream		*upstreams;

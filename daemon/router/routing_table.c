@@ -85,9 +85,7 @@ check_settled(struct table *table, const struct table_made *made,
 	return 0;
 }
 
-/*
- * The dispatcher takes ownership of upstreams and nodes, and copies the rest.
- */
+/* The dispatcher takes ownership of two arrays, and copies the others. */
 static int
 update_dispatch(struct table *table, const struct core_image *image)
 {
@@ -183,9 +181,9 @@ apply_image(struct table *table, struct core_image *image)
 }
 
 /*
- * If the router and the core start together, no models are known at first.  An
- * empty table is believed only after the core has had time to poll.  Until the
- * aliases have arrived, an unknown name may also be one of them.
+ * Set router->informed once an unknown model can be reported as missing.  If
+ * the router and the core start together, the tables of models and aliases are
+ * empty at first, so they are trusted only after the core has had time to poll.
  */
 static void
 update_informed(const struct table *table)

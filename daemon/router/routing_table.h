@@ -35,9 +35,9 @@ struct table {
 	char			 path[PATH_MAX];
 };
 
-/* table must be zeroed already, since most of its pages are never touched. */
+/* The table must already be zeroed; most of its pages are never touched. */
 void	table_init(struct table *table, struct router *router);
-/* Apply any changes.  begins is passed to old_processes_poll(). */
+/* Apply any changes.  The flag is passed to old_processes_poll(). */
 void	routing_table_poll(struct table *table, bool begins);
 
 #endif

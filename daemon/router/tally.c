@@ -55,7 +55,7 @@ is_error(const struct drover_request_row *request)
 	    (request->status >= 500 && request->status != 501);
 }
 
-/* A client's mistake adds no model, because the name may be arbitrary. */
+/* A 4xx response adds no model, because the name may be arbitrary. */
 static struct tally_model *
 model_of(struct tally *tally, const struct drover_request_row *request,
     int64_t now_ms)

@@ -28,7 +28,7 @@ struct tally_model {
 	double			running;	/* tokens of running requests */
 	struct tally_counts	past[TALLY_STEPS + 1];
 	struct histogram	ttft;
-	bool			filled;		/* since the last step */
+	bool			filled;	/* published since the last step */
 };
 
 /* Must be zeroed before first use.  The owner frees "models". */
@@ -37,13 +37,16 @@ struct tally {
 	size_t			 count, capacity;
 	size_t			 step;		/* newest entry of past_ms */
 	int64_t			 past_ms[TALLY_STEPS + 1];
-	/* Arrival times of long requests that have finished, by hash. */
+	/*
+	 * Arrival times of finished long requests, to avoid counting them
+	 * twice.
+	 */
 	int64_t			 ended[TALLY_ENDED];
 };
 
 void	tally_ended(struct tally *tally,
 	    const struct drover_request_row *request, int64_t now_ms);
-/* Count the tokens so far.  Call this for each request before every step. */
+/* Count a running request's tokens.  Call this before every tally_step(). */
 void	tally_running(struct tally *tally,
 	    const struct drover_request_row *request, int64_t now_ms);
 /* Advance the rates.  Call this once a second. */

@@ -290,9 +290,10 @@ find_credential(const struct caller_claim *claim)
 }
 
 /*
- * A local reverse proxy forwards requests from other machines.  It normally
- * adds a header that says so; if it does not, router.keys must be "always".
- * Returns NULL if the request is local, or else the reason for doubt.
+ * Return NULL if a request from a local address really is local, or else the
+ * reason why it needs a key.  A local reverse proxy forwards requests from
+ * other machines, and normally adds a header that says so.  If it does not,
+ * router.keys must be "always".
  */
 static const char *
 why_not_direct(const struct caller_claim *claim)

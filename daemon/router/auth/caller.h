@@ -28,9 +28,9 @@ struct caller {
 	enum schedule_class	 class;
 	bool			 peer;		/* another node's router */
 	bool			 manages;	/* may manage models */
-	bool			 local;		/* but only on this node */
+	bool			 local;	/* but only those on this node */
 	bool			 hosted;	/* may use hosted backends */
-	/* The peer has charged the request; the key is only verified. */
+	/* A peer has already charged the request, so only verify the key. */
 	bool			 counted;
 	const struct sockaddr	*address;	/* of the client */
 	void			*key; /* private; NULL without a key */
@@ -45,7 +45,7 @@ struct caller_claim {
 };
 
 /*
- * Returns 0 or -ENOMEM.  On success, why is empty or explains why tokens will
+ * Returns 0 or -ENOMEM.  On success, "why" is empty or explains why tokens will
  * be rejected.
  */
 int	callers_make(struct callers **callers, const struct config *config,
@@ -53,14 +53,14 @@ int	callers_make(struct callers **callers, const struct config *config,
 void	callers_free(struct callers *callers);
 /* The next three functions are for the main thread only. */
 /*
- * Apply a new configuration.  On error, why holds a one-line message; the
+ * Apply a new configuration.  On error, "why" holds a one-line message; the
  * configuration still applies, but tokens are rejected.
  */
 int	callers_change(struct callers *callers, const struct config *config,
 	    char why[256]);
 /*
- * Reload router.jwks if it has changed.  On error, why holds a message and the
- * previous keys remain.
+ * Reload router.jwks if it has changed.  On error, "why" holds a message and
+ * the previous keys remain.
  */
 int	callers_poll(struct callers *callers, char why[256]);
 /*
@@ -72,9 +72,9 @@ int	callers_load(struct callers *callers,
 
 /*
  * Authenticate a request and apply its limits.  Returns 0, or an HTTP status
- * (401, 429 or 503) with a message in why and, if waiting helps, a delay in
- * *retry_after_s.  claim->caller must have its address set, and for a peer
- * all of its fields.  An admitted request counts against the limits until
+ * (401, 429 or 503) with a message in "why" and, if waiting helps, a delay in
+ * *retry_after_s.  claim->caller must have its address set, and for a peer all
+ * of its fields.  An admitted request counts against the limits until
  * callers_release(), which receives the total of prompt and response tokens.
  */
 int	callers_admit(struct callers *callers, const struct caller_claim *claim,

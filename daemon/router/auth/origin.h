@@ -50,7 +50,7 @@ enum origin_page {
 	ORIGIN_NAMED,		/* listed exactly in router.origins */
 	ORIGIN_OWN		/* served by this router */
 };
-/* list is router.origins, and host is the request's Host header. */
+/* Classify an Origin header, given router.origins and the Host header. */
 enum origin_page origin_page(const char *list, const char *origin,
 	    const char *host);
 

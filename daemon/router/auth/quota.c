@@ -397,7 +397,7 @@ advance_periods(struct grant *grant, int64_t now_ns)
 	}
 }
 
-/* The month is checked last, because its reset is the one to wait for. */
+/* If both budgets are exhausted, report the monthly one, which resets later. */
 unsigned int
 grant_check_budgets(struct grant *grant, int64_t now_ns, char why[128])
 {

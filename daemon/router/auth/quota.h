@@ -26,8 +26,8 @@ struct bucket {
 enum budget_period { BUDGET_DAY, BUDGET_MONTH, BUDGET_PERIODS };
 
 /*
- * The tokens that the cluster is known to have used in the current period.  It
- * is the core's total, plus what this router has counted since.
+ * The tokens that the cluster is known to have used in the current period: the
+ * core's total, plus what this router has counted since.
  */
 struct budget_use {
 	double	tokens;
@@ -39,7 +39,7 @@ struct grant {
 	struct bucket		 requests, tokens;
 	struct budget_use	 spent[BUDGET_PERIODS];
 	struct drover_usage_row	 usage;
-	bool			 used;		/* at least once */
+	bool			 used;		/* listed in grants->used */
 	bool			 gone; /* revoked; the last holder frees it */
 };
 
@@ -74,7 +74,7 @@ struct grant *quota_of_secret(const struct grants *grants,
 struct grant *quota_of_name(const struct grants *grants, const char *name);
 
 /*
- * Admit and charge a request, or fill in refusal.  now_ns is UNIX time.  An
+ * Admit and charge a request, or fill in *refusal.  now_ns is UNIX time.  An
  * admitted request holds the grant until grant_release().
  */
 bool	grant_admit(struct grants *grants, struct grant *grant,
@@ -89,8 +89,8 @@ void	grant_release(struct grant *grant, unsigned int tokens,
 bool	grant_is_replaced(const struct grant *grant,
 	    const unsigned char digest[DIGEST_BYTES], int64_t now_ns);
 /*
- * If an admitted request finds a budget used up, count it as refused, write a
- * message to why and return the seconds until the reset.  Otherwise return 0.
+ * If a token budget is exhausted, count the request as refused, write a message
+ * to "why" and return the seconds until the reset.  Otherwise return 0.
  */
 unsigned int grant_check_budgets(struct grant *grant, int64_t now_ns,
 	    char why[128]);

@@ -13,10 +13,7 @@
 #include "config/config.h"
 
 #define MISSING	0
-/*
- * Differs from the fingerprint of any files, present or missing, and so forces
- * a reload.
- */
+/* An impossible fingerprint, which forces a reload. */
 #define UNSEEN	UINT64_MAX
 
 static uint64_t

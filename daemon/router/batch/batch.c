@@ -17,10 +17,7 @@
 /* Larger requests are not split, so that their responses need no buffering. */
 #define INPUTS_MAX	4096
 #define RUNNING_MAX	16
-/*
- * Enough parts to balance the backends.  More would add queueing and chances
- * of rejection.
- */
+/* Parts per backend.  More would add queueing without improving the balance. */
 #define PARTS_EACH	4
 #define PARTS_MAX	(RUNNING_MAX * PARTS_EACH)
 #define PLACES_BYTES	96
@@ -30,31 +27,32 @@ struct batch_part {
 	struct request		*request;	/* NULL if not running */
 	struct split_share	 share;
 	struct json_writer	 answer;	/* raw response */
-	struct json_writer	 vectors;	/* extracted from answer */
+	struct json_writer	 vectors; /* extracted from the response */
 	int			 status;
 	char			 type[HTTP_TYPE_BYTES];
 };
 
 struct batch {
-	/* Must be first; fires when a part ends. */
+	/* The timer fires when a part ends.  It must be the first field. */
 	uv_timer_t		 timer;
 	struct request		*request;	/* NULL once it has ended */
 	struct json_part	 inputs;
 	struct split_sums	 sums;
 	unsigned int		 kinds;
-	struct replica_needs	 needs;		/* of every part */
+	struct replica_needs	 needs;		/* what each part requires */
 	size_t			 begun, running, running_max, count;
 	/* Counted against ROUTER_HELD_BYTES. */
 	size_t			 held_bytes;
 	uint64_t		 begun_ns;
 	bool			 sound;		/* all parts are cacheable */
 	/*
-	 * The first part that failed.  why is NULL if its response holds the
-	 * error.
+	 * The first part that failed, and the error, or NULL to relay the
+	 * part's response.
 	 */
 	struct batch_part	*failed;
 	const char		*why;
-	char			 places[PLACES_BYTES];	/* "n1/a n2/b " */
+	/* Backends used: "n1/a n2/b". */
+	char			 places[PLACES_BYTES];
 	struct batch_part	 parts[];
 };
 
@@ -290,7 +288,7 @@ begin_part(struct batch *batch)
 	phase_run(request, PHASE_PARSE);
 }
 
-/* Takes ownership of text.  Ends the request and frees the batch. */
+/* Send the response, taking ownership of the text.  This frees the batch. */
 static void
 send_response(struct batch *batch, int status, const char *type,
     struct json_writer *text)
@@ -397,10 +395,11 @@ on_timer(uv_timer_t *timer)
 }
 
 /*
- * Count equivalent backends, whose kind and identity are stored.  Different
- * servers compute slightly different vectors, and the vectors of one response
- * must be comparable.  Ollama is preferred because it supports embeddings for
- * any capable model, while another server may have been started without them.
+ * Count the backends with equivalent replicas, and store their kind and
+ * identity in *kinds and *needs.  Different servers compute slightly different
+ * vectors, and the vectors of one response must be comparable.  Ollama is
+ * preferred because it supports embeddings for any capable model, while another
+ * server may have been started without them.
  */
 static size_t
 count_backends(struct request *request, unsigned int *kinds,

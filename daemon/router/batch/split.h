@@ -22,8 +22,8 @@ struct split_share {
 /* Totals over the responses of all shares; zero it before use. */
 struct split_sums {
 	int64_t	prompt_tokens, total_tokens;
-	int64_t	load_ns;	/* the maximum */
-	int64_t	took_ns;	/* set by the caller */
+	int64_t	load_ns;	/* the longest load time */
+	int64_t	took_ns;	/* total time, set by the caller */
 };
 
 /*

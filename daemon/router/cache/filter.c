@@ -45,9 +45,7 @@ cache_configure(struct router *router)
 		generations_set(router->editions, NULL, 0);
 }
 
-/*
- * A server that is down or loading may come back with a different model file.
- */
+/* A server that is down or loading may return with another model file. */
 static bool
 is_served(const struct core_image *image, const struct drover_model_row *row)
 {
@@ -168,8 +166,8 @@ next_piece(struct request *request, const char **piece)
 }
 
 /*
- * result is that of the last write.  The event loop detects a closed
- * connection.
+ * Send pieces until a write fails or blocks, given the result of the last one.
+ * The event loop detects a closed connection.
  */
 static void
 send_rest(struct request *request, int result)

@@ -15,7 +15,7 @@
 
 struct edition {
 	uint64_t	name;		/* name_hash_model() */
-	uint64_t	content;	/* hash of its metadata */
+	uint64_t	content;	/* hash of the replica's metadata */
 	uint64_t	identity;	/* equal for equivalent replicas */
 	uint64_t	number;
 };
@@ -32,7 +32,7 @@ int	generations_init(struct editions *editions);
 struct edition generation_of(const struct drover_model_row *row,
 	    const char *version);
 /*
- * Replace the set of replicas.  Takes ownership of copies, which may be
+ * Replace the set of replicas.  Takes ownership of the array, which may be
  * unsorted or NULL.
  */
 void	generations_set(struct editions *editions, struct edition *copies,

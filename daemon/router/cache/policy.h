@@ -18,8 +18,8 @@ struct cache_control {
 void	cache_control_add(struct cache_control *control, const char *value);
 
 /*
- * Check whether a generation request is deterministic: it sets a seed or a
- * temperature of 0, in the place where the API of path reads them.
+ * Check whether a generation request is deterministic, because it sets a seed
+ * or a temperature of 0.  The path determines where those fields are.
  */
 bool	cache_request_is_fixed(const char *path, const struct json_index *body);
 /* Check that a non-streaming response is complete and reports no error. */

@@ -107,9 +107,7 @@ evict_entry(struct cache *cache, struct cache_entry *entry)
 	release_entry(cache, entry);
 }
 
-/*
- * Reserve memory by evicting entries.  Fails if entries in use hold too much.
- */
+/* Reserve memory by evicting entries.  Fails if too much is still in use. */
 static bool
 reserve_bytes(struct cache *cache, size_t bytes)
 {

@@ -22,7 +22,7 @@
  * afterwards.
  */
 struct cache_entry {
-	/* Uniformly distributed. */
+	/* A digest, so any of its bytes can serve as a hash. */
 	unsigned char		 key[CACHE_KEY_BYTES];
 	char			 type[CACHE_TYPE_BYTES];
 	char			*body;

@@ -42,7 +42,7 @@ alias_table_load(struct alias_table *table, const struct core_image *image)
 	return 0;
 }
 
-/* Append a row, unless another alias has added it at or after index first. */
+/* Append a row, unless the rows from index "first" on have the model. */
 static int
 add_row(struct table_rows *models, size_t first,
     const struct drover_backend_row *backend, const char *name)
@@ -107,7 +107,10 @@ alias_table_find(struct alias_table *table, const char *name,
 	uint64_t hash;
 	size_t i;
 
-	/* Every request comes here, so avoid the lock if possible. */
+	/*
+	 * Every request is checked, so avoid the lock when there are no
+	 * aliases.
+	 */
 	if (atomic_load(&table->count) == 0)
 		return false;
 	hash = name_hash_model(name);

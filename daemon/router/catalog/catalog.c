@@ -114,8 +114,8 @@ number_names(struct catalog *catalog, uint32_t *count)
 }
 
 /*
- * Stable counting sort of model indexes by name or backend number, which must
- * be less than keys.  next needs keys + 1 elements.
+ * Stable counting sort of model indexes by name number or backend number.  The
+ * numbers must be less than "keys", and "next" needs keys + 1 elements.
  */
 static void
 sort_indexes(const struct catalog *catalog, bool by_name, uint32_t keys,
@@ -187,12 +187,12 @@ is_candidate(const struct catalog *catalog, const struct catalog_model *model,
 
 struct cover {
 	const struct catalog	*catalog;
-	unsigned int		 kinds;		/* of the current pass */
+	unsigned int		 kinds;		/* kinds in the current pass */
 	bool			*covered;	/* by model number */
 	uint32_t		*added;		/* new models per backend */
 	/*
-	 * A bucket queue of backends, keyed by their last known value of added.
-	 * Links hold an index plus 1.  most is the highest bucket in use.
+	 * A bucket queue of backends, keyed by their last known "added" count.
+	 * Links hold an index plus 1, and "most" is the highest bucket in use.
 	 */
 	uint32_t		*heads, *next;
 	uint32_t		 most;

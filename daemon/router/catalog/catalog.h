@@ -21,14 +21,14 @@
 struct catalog_backend {
 	struct ask_target	 target;
 	char			 version[CATALOG_VERSION_BYTES];
-	unsigned int		 kind;		/* SCHEDULE_OLLAMA ... */
-	enum drover_backend_kind server;	/* the exact kind */
-	bool			 answers;	/* it and its node respond */
-	/* Hung or loading; it still has its models. */
+	unsigned int		 kind;	/* the API, such as SCHEDULE_OLLAMA */
+	enum drover_backend_kind server;	/* the server program */
+	bool			 answers; /* the backend and its node are up */
+	/* The backend is hung or loading, but still has its models. */
 	bool			 silent;
 	bool			 leaves;	/* drained or quarantined */
 	bool			 hides_models;	/* see struct backend_traits */
-	/* Space for models; NaN if unknown. */
+	/* Free disk space for models; NaN if unknown. */
 	double			 free_bytes;
 };
 
@@ -63,9 +63,7 @@ struct catalog_rows {
 		transfer_count;
 };
 
-/*
- * Return the API of a backend kind: SCHEDULE_OLLAMA or SCHEDULE_LLAMA_SERVER.
- */
+/* Return the API of a server: SCHEDULE_OLLAMA or SCHEDULE_LLAMA_SERVER. */
 unsigned int catalog_kind(enum drover_backend_kind kind);
 /* Fill a zeroed catalog.  On -ENOMEM the catalog is left empty. */
 int	catalog_build(struct catalog *catalog,
@@ -93,7 +91,7 @@ const char *catalog_only(const struct catalog *catalog, unsigned int kinds);
 /*
  * Select a small set of backends of these kinds that together have all their
  * models (greedy set cover, Chvatal 1979).  Ollama is preferred because it
- * reports more detail.  chosen has one element per backend.  Returns the
+ * reports more detail.  The array has one element per backend.  Returns the
  * number selected.
  */
 size_t	catalog_cover(const struct catalog *catalog, unsigned int kinds,
@@ -102,8 +100,8 @@ size_t	catalog_cover(const struct catalog *catalog, unsigned int kinds,
 size_t	catalog_owners(const struct catalog *catalog, const char *model,
 	    unsigned int kinds, bool *chosen);
 /*
- * Check whether an unresponsive backend of these kinds has the model.  If
- * backend is not NULL, only that one counts.
+ * Check whether an unresponsive backend of these kinds has the model.  A
+ * non-NULL "backend" restricts the check to that backend.
  */
 bool	catalog_is_silent(const struct catalog *catalog, const char *model,
 	    unsigned int kinds, const struct catalog_backend *backend);
@@ -131,8 +129,8 @@ const struct catalog_backend *catalog_roomiest(
  */
 const struct catalog_backend *catalog_builder(const struct catalog *catalog);
 /*
- * Select the Ollama that creates a model from the model from, or from blobs if
- * from is empty.  Returns NULL if there is none.
+ * Select the Ollama that creates a model from the base model "from", or from
+ * blobs if that is empty.  Returns NULL if there is none.
  */
 const struct catalog_backend *catalog_maker(const struct catalog *catalog,
 	    const char *from);

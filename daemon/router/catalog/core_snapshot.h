@@ -25,12 +25,12 @@ struct core_image {
 int	core_image_bind(struct core_image *image,
 	    const struct drover_segment *segment);
 /*
- * Returns 1 after reading a new version, 0 if version is still current,
- * -EAGAIN if concurrent writes prevented a consistent read, or -ENOMEM.
+ * Returns 1 after reading a new version, 0 if the given version is still
+ * current, -EAGAIN if concurrent writes prevented a consistent read, or
+ * -ENOMEM.
  */
 int	core_image_read(struct core_image *image,
 	    const struct drover_segment *segment, uint64_t version);
-/* Free the rows and indexes. */
 void	core_image_clear(struct core_image *image);
 
 /* Each lookup returns NULL if there is no such row. */

@@ -36,14 +36,12 @@ void	model_list_date(enum merge_list list, json_t *entries,
 	    int64_t seconds), void *context);
 /*
  * Merge arrays of entries, remove duplicates and sort as Ollama does.  The
- * caller still owns given, whose elements may be NULL.  Returns NULL if out of
+ * caller still owns the arrays, which may be NULL.  Returns NULL if out of
  * memory.
  */
 json_t	*model_list_entries(enum merge_list list, json_t *const *given,
 	    size_t count);
-/*
- * Format the response, which the caller frees.  Returns NULL if out of memory.
- */
+/* Return the response, which the caller frees, or NULL if out of memory. */
 char	*model_list_text(enum merge_list list, json_t *entries, size_t *length);
 /*
  * Like model_list_text(), but keep only the wanted models of an existing

@@ -1,6 +1,4 @@
-/*
- * The name of a backend within the cluster.
- */
+/* The name of a backend within the cluster. */
 #ifndef DROVER_ROUTER_CATALOG_TARGET_H
 #define DROVER_ROUTER_CATALOG_TARGET_H
 

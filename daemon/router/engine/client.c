@@ -197,7 +197,7 @@ on_ready(struct httpd_connection *http)
 		client_cut(client);
 }
 
-/* Peers would gain nothing from HTTP/2. */
+/* HTTP/2 is offered only to clients, because peer routers would not benefit. */
 static bool
 on_preface(struct httpd_connection *http, const char *bytes, size_t length)
 {
@@ -324,9 +324,7 @@ client_accept(struct listener *listener)
 		return;
 	client->worker = worker;
 	client->peer = listener->peers;
-	/*
-	 * Running out of descriptors would make every backend appear to fail.
-	 */
+	/* If descriptors ran out, every backend would appear to fail. */
 	if (httpd_accept(&worker->http, &client->http,
 	    (uv_stream_t *)&listener->handle) != 0 ||
 	    worker->http.counters.connections > worker->router->clients_max ||
@@ -375,7 +373,7 @@ can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
 static void
 poll_request(struct request *request)
 {
-	/* In this phase a request waits only for the first routing table. */
+	/* Only the wait for the first routing table ends up here. */
 	if (request->phase == PHASE_RESOLVE) {
 		request->search_ms = (int64_t)uv_now(&request->worker->loop) -
 		    request->came_ms;

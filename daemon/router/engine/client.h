@@ -33,7 +33,6 @@ struct client {
 
 /* Set up the worker's HTTP server.  Call this before accepting connections. */
 void	clients_init(struct worker *worker);
-/* Accept a pending connection. */
 void	client_accept(struct listener *listener);
 /* Buffer the request body, then continue at PHASE_CONTENT. */
 void	client_read_body(struct client *client);
@@ -46,7 +45,7 @@ void	client_cut(struct client *client);
 bool	client_is_member(const struct client *client);
 /* Abort all requests when the worker stops, and log them as failed. */
 void	client_cut_all(struct worker *worker);
-/* Enforce timeouts.  If leaving is set, also close idle connections. */
+/* Enforce timeouts.  If "leaving" is set, also close idle connections. */
 void	client_sweep(struct worker *worker, bool leaving);
 
 #endif

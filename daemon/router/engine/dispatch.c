@@ -119,10 +119,7 @@ on_due(uv_timer_t *timer)
 	dispatch_due(timer->data);
 }
 
-/*
- * The worker that last called the scheduler sets the timer for its next
- * deadline.
- */
+/* The worker that last called the scheduler sets the timer for it. */
 static void
 arm_timer(struct worker *worker, int64_t wake_ms, int64_t now_ms)
 {

@@ -32,17 +32,16 @@ struct upstream {
 	struct http_url		url;
 	struct sockaddr_storage	addresses[HOP_ADDRESSES_MAX];
 	unsigned int		address_count;
-	int64_t			resolved_ms;	/* when the name was resolved */
+	/* When the host name was resolved. */
+	int64_t			resolved_ms;
 	bool			here;
 	bool			abroad;		/* in a remote cluster */
-	unsigned int		kind;		/* SCHEDULE_OLLAMA ... */
-	enum drover_backend_kind server;	/* the exact kind */
+	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
+	enum drover_backend_kind server;	/* the server program */
 	int64_t			moved_ms; /* when it last produced tokens */
 };
 
-/*
- * A cluster node and the identity in its certificate.  0 and "" mean unknown.
- */
+/* A cluster node.  "number" and "key" are 0 and "" while unknown. */
 struct router_node {
 	char	name[SCHEDULE_NAME_BYTES];
 	int64_t	number;
@@ -53,14 +52,14 @@ struct router_node {
 	bool	down;		/* a suspect node is neither up nor down */
 };
 
-/* The context of every ticket: tells a queued request that it can proceed. */
+/* The "context" of a ticket, through which a queued request is woken up. */
 struct dispatch_waiter {
 	struct worker		*worker;
 	/* Called on the worker's thread, once the ticket has left the queue. */
 	void			(*wake)(struct dispatch_waiter *waiter);
 	/* Protected by the mutex. */
 	struct dispatch_waiter	*next;
-	bool			 woken;		/* is in worker->woken */
+	bool			 woken;		/* listed in worker->woken */
 };
 
 struct dispatch {
@@ -70,12 +69,13 @@ struct dispatch {
 	size_t		 upstream_count;
 	struct router_node *nodes;
 	size_t		 node_count;
-	_Atomic int64_t	 load_error_ms;	/* of the latest load error; 0 */
+	/* When a model last failed to load, or 0 if none has. */
+	_Atomic int64_t	 load_error_ms;
 };
 
 /*
- * The input for schedule_table().  dispatch_table() takes ownership of
- * upstreams and nodes.
+ * The input for schedule_table().  dispatch_table() takes ownership of the
+ * "upstreams" and "nodes" arrays.
  */
 struct dispatch_table {
 	struct upstream			*upstreams;
@@ -88,7 +88,7 @@ struct dispatch_table {
 	size_t				 model_count;
 };
 
-/* node is the local node's name.  Returns 0 or -ENOMEM. */
+/* Create the scheduler for the named local node.  Returns 0 or -ENOMEM. */
 int	dispatch_make(struct dispatch *dispatch, const char *node,
 	    const struct config *config);
 /*
@@ -125,8 +125,8 @@ bool	dispatch_is_plain(struct dispatch *dispatch, const char *node);
 /* Check whether the cluster has marked a node down. */
 bool	dispatch_is_down(struct dispatch *dispatch, const char *node);
 /*
- * Point upstream at the router of a Raft member.  Returns false, leaving
- * upstream unchanged, if none is known.
+ * Set *upstream to the router of a Raft member.  Returns false, and leaves it
+ * unchanged, if no member is known.
  */
 bool	dispatch_member(struct dispatch *dispatch, struct upstream *upstream);
 /*
@@ -135,25 +135,20 @@ bool	dispatch_member(struct dispatch *dispatch, struct upstream *upstream);
  */
 void	dispatch_tick(struct dispatch *dispatch);
 
-/* As schedule_admit(). */
+/* These call the schedule_*() function of the same name under the mutex. */
 int	dispatch_admit(struct dispatch *dispatch, const char *node,
 	    const char *backend, const char *model);
-/* As schedule_kinds(). */
 unsigned int dispatch_kinds(struct dispatch *dispatch, const char *model);
-/* As schedule_usable_kinds(). */
 unsigned int dispatch_usable_kinds(struct dispatch *dispatch,
 	    const char *model, const struct replica_needs *needs);
-/* As schedule_replica(). */
 bool	dispatch_replica(struct dispatch *dispatch, const char *node,
 	    const char *backend, const char *model,
 	    struct schedule_replica *replica);
-/* As schedule_takers(). */
 size_t	dispatch_takers(struct dispatch *dispatch, const char *model,
 	    unsigned int kinds, struct replica_needs *needs);
 
 /* Return the worker's next request that has left the queue, or NULL. */
 struct dispatch_waiter *dispatch_woken(struct worker *worker);
-/* Handle the expiry of the worker's scheduler timer. */
 void	dispatch_due(struct worker *worker);
 /* Return the time on the scheduler's clock, in ms. */
 int64_t	dispatch_now_ms(void);

@@ -38,7 +38,7 @@ search_table(const struct endpoint *endpoints, const char *method,
 	for (i = 0; endpoints[i].path != NULL; i++) {
 		if (!path_matches(endpoints[i].path, path))
 			continue;
-		/* A default row must not hide the 405 for a listed path. */
+		/* A catch-all row must not hide the 405 for a listed path. */
 		is_default = endpoint_is_default(&endpoints[i]);
 		if (strcmp(endpoints[i].method, method) == 0)
 			return is_default && length > 0 ? NULL : &endpoints[i];
@@ -50,7 +50,7 @@ search_table(const struct endpoint *endpoints, const char *method,
 	return NULL;
 }
 
-/* Most requests are for the same endpoint as the previous one. */
+/* Cache the last result, since most requests are for the same endpoint. */
 const struct endpoint *
 endpoint_find(const struct endpoint *endpoints, const char *method,
     const char *path, char others[ENDPOINT_METHODS_BYTES])

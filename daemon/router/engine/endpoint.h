@@ -16,31 +16,32 @@ struct endpoint {
 	enum dialect	 dialect;
 	enum {
 		ACCESS_OPEN,	/* no authentication */
-		ACCESS_TOKEN,	/* the core authenticates */
+		ACCESS_TOKEN,	/* authenticated by the core */
 		ACCESS_KEY,
-		ACCESS_MODELS,	/* a key must allow model management */
-		ACCESS_NODE,	/* likewise, and peers run the handler */
+		ACCESS_MODELS,	/* needs a key that may manage models */
+		/* Like ACCESS_MODELS, but the handler also runs for peers. */
+		ACCESS_NODE,
 		ACCESS_MEMBER	/* peers only */
 	}		 access;
 	/* NULL for inference, which runs through the remaining phases. */
 	void		(*handler)(struct request *request);
 	const char	*help;
 	enum request_kind kind;
-	/* The path to use in place of an alias, or NULL. */
+	/* The canonical path if "path" is an alias, or else NULL. */
 	const char	*canonical;
 };
 
-/* "GET, HEAD, POST, PUT, DELETE" */
+/* Enough for "GET, HEAD, POST, PUT, DELETE". */
 #define ENDPOINT_METHODS_BYTES	32
 
 /*
- * Find an endpoint.  If there is none, return NULL and list the methods that
- * the path does support, if any, in others.
+ * Find an endpoint.  If there is none, return NULL, and list in "others" any
+ * methods that the path does support.
  */
 const struct endpoint *endpoint_find(const struct endpoint *endpoints,
 	    const char *method, const char *path,
 	    char others[ENDPOINT_METHODS_BYTES]);
-/* Check for a row that matches every path that no other row lists. */
+/* Check whether this is a catch-all row, which matches unlisted paths. */
 bool	endpoint_is_default(const struct endpoint *endpoint);
 /* Return the error format for a path that has no endpoint. */
 enum dialect endpoint_dialect(const char *path);

@@ -1,6 +1,4 @@
-/*
- * The phases of a request (phases.def), and the function that runs them.
- */
+/* The phases of a request (phases.def), and the code that runs them. */
 #ifndef DROVER_ROUTER_ENGINE_PHASE_H
 #define DROVER_ROUTER_ENGINE_PHASE_H
 

@@ -262,8 +262,9 @@ request_reply_type(const struct httpd_reply *answer, char *type, size_t size)
 }
 
 /*
- * Count a client's request in the usage report.  A name that was rejected is
- * arbitrary, so it is not recorded.  The journal must be locked.
+ * Count a client's request in the usage report.  A model name or key that was
+ * rejected is arbitrary text, so it is not recorded.  The journal must be
+ * locked.
  */
 static void
 count_request(const struct request *request)

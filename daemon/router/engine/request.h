@@ -81,7 +81,7 @@ struct forward_ops {
 struct batch_ops {
 	/* Iterate over the running parts from *index 0, until NULL. */
 	struct request *(*next)(const struct batch *batch, size_t *index);
-	/* The request is ending, so abort its parts and free the batch. */
+	/* Abort the parts and free the batch, when the request ends. */
 	void	(*free)(struct batch *batch);
 };
 
@@ -103,18 +103,18 @@ enum request_kind {
 	KIND_OTHER,
 	KIND_GENERATE,
 	KIND_EMBED,
-	KIND_AGENT,	/* translated for servers that respond with 404 */
-	KIND_PASS	/* only the model is understood */
+	KIND_AGENT,	/* translated if the servers respond with 404 */
+	KIND_PASS	/* forwarded by model name, without further parsing */
 };
 
 /* The state of a request that names an alias; see proxy/alias.h. */
 struct request_alias {
 	struct alias	 alias;
-	const char	*target;	/* before any translation */
+	const char	*target; /* the request target before any translation */
 	size_t		 chosen;	/* index of the current model */
 	/* Why each model has failed the request, or NULL. */
 	const char	*failures[ALIAS_NAMES_MAX];
-	char		 passed_over[136];	/* for the request table */
+	char		 passed_over[136];	/* why models were skipped */
 };
 
 struct request {
@@ -133,7 +133,7 @@ struct request {
 	bool			 begun;		/* the response has started */
 	bool			 hedges;	/* may be hedged */
 
-	/* The head. */
+	/* The request head. */
 	struct worker		*worker;
 	const char		*method;	/* "POST" */
 	const char		*target;	/* as sent to a backend */
@@ -141,13 +141,14 @@ struct request {
 	const char		*query;		/* raw; empty if none */
 	const struct header	*headers;
 	size_t			 header_count;
-	bool			 names;		/* Connection lists headers */
+	/* The Connection header lists other headers. */
+	bool			 names;
 	char			 id[REQUEST_ID_BYTES]; /* X-Request-Id */
 	char			 trace[64];	/* outgoing traceparent */
-	/* The client's span, if replaced. */
+	/* The client's span ID, if the router inserted its own span. */
 	char			 parent[TRACEPARENT_SPAN_BYTES];
-	int64_t			 came_ns;	/* UNIX time */
-	int64_t			 came_ms;	/* loop time */
+	int64_t			 came_ns;	/* arrival, in UNIX time */
+	int64_t			 came_ms;	/* arrival, in loop time */
 
 	/* The results of PHASE_ROUTE and PHASE_ACCESS. */
 	const struct endpoint	*endpoint;
@@ -164,19 +165,22 @@ struct request {
 
 	/* Inference. */
 	char			 model[SCHEDULE_MODEL_BYTES];
-	bool			 model_replaced; /* the body names another */
+	/* The body names a different model. */
+	bool			 model_replaced;
 	struct request_alias	*alias;		/* NULL if none was named */
 	struct ticket		 ticket;
-	/* The backend that holds the previous response, if it is pinned. */
+	/* The backend that stores previous_response_id, if there is one. */
 	char			 pin_node[SCHEDULE_NAME_BYTES];
 	char			 pin_backend[SCHEDULE_NAME_BYTES];
 	struct dispatch_waiter	 waiter;
-	int64_t			 ahead;		/* queue position sent, or -1 */
-	int64_t			 search_ms;	/* spent locating the model */
+	/* Queue position last reported, or -1. */
+	int64_t			 ahead;
+	int64_t			 search_ms; /* time spent locating the model */
 	bool			 searched;	/* a model lookup has run */
-	bool			 translates;	/* no server has the API */
+	/* No server supports the client's API. */
+	bool			 translates;
 	enum drover_backend_kind server;	/* kind of the backend */
-	uint32_t		 prompt_tokens;	/* as the response reports */
+	uint32_t		 prompt_tokens;	/* as reported by the backend */
 	struct batch_part	*part;		/* NULL unless this is a part */
 	const struct batch_ops	*batch_ops;
 
@@ -184,7 +188,10 @@ struct request {
 	enum cache_result	 cache;
 	struct cache_entry	*cached;	/* being read or written */
 	size_t			 cached_sent;	/* bytes of a hit sent so far */
-	/* One backend in this cluster gave a complete, successful response. */
+	/*
+	 * A single backend in this cluster sent a complete, successful
+	 * response.
+	 */
 	bool			 sound;
 
 	/* The response. */
@@ -194,7 +201,7 @@ struct request {
 	char			*added;		/* from response_add_header() */
 	size_t			 added_bytes;
 
-	/* Set by the handler; see response.h for drained and came. */
+	/* Set by the handler; response.h describes the last two. */
 	void			*context;
 	void			(*gone)(struct request *request);
 	void			(*drained)(struct request *request);
@@ -204,19 +211,17 @@ struct request {
 	/* The allocation. */
 	struct request		*next_spare;
 	char			*text;		/* the head, as strings */
-	size_t			 room;		/* for header_space and text */
+	size_t			 room;	/* bytes for header_space and text */
 	struct header		 header_space[];
 };
 
-/*
- * Return a request header, or "" if it is absent.  name must be in lower case.
- */
+/* Return a request header, or "" if it is absent.  Use a lower-case name. */
 const char *request_header(const struct request *request,
 	    const char *name);
 
 /*
- * Create a request, copying head to request->text for http_request_read().
- * headers is an upper bound on the number of headers.  Returns NULL if out of
+ * Create a request, and copy its head to request->text for http_request_read().
+ * "headers" is an upper bound on the number of headers.  Returns NULL if out of
  * memory.
  */
 struct request *request_new(struct client *client, const char *head,
@@ -240,7 +245,7 @@ void	request_end(struct request *request);
 void	request_leave(struct request *request);
 
 /*
- * Like httpd_respond().  answer->lines holds a backend's headers, or is NULL.
+ * Like httpd_respond().  reply->lines is NULL unless a backend sent the head.
  */
 int	request_reply(struct request *request,
 	    const struct httpd_reply *answer);

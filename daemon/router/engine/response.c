@@ -64,7 +64,7 @@ refusal_of_openai(const struct request *request, int status, const char *why)
 	return error;
 }
 
-/* Use the numbered reply that best matches the HTTP status. */
+/* Build a management API error, with the reply code for the HTTP status. */
 static json_t *
 drover_error(int status, const char *why)
 {

@@ -9,17 +9,14 @@
 
 #include "router/engine/request.h"
 
-/*
- * Send a complete response.  Takes ownership of body, which is freed with
- * free().
- */
+/* Send a complete response.  Takes ownership of the malloc()ed body. */
 void	response_send(struct request *request, int status,
 	    const char *type, char *body, size_t length);
-/* Send an error in the format of the request's API.  why is a single line. */
+/* Send a one-line error message in the format of the request's API. */
 void	response_error(struct request *request, int status,
 	    const char *why);
 
-/* Send 404, or 405 if methods lists the methods that the path supports. */
+/* Send 404, or 405 if the list of supported methods is not empty. */
 void	response_no_endpoint(struct request *request, const char *methods);
 
 /*
@@ -42,7 +39,7 @@ void	response_end(struct request *request);
 
 /*
  * Switch to another protocol, such as "websocket".  Sends 101 with the headers
- * from response_add_header(), and passes all further input to came().
+ * from response_add_header(), and passes all further input to on_input().
  * response_write() and response_end() then write raw bytes.
  */
 int	response_upgrade(struct request *request, const char *protocol,

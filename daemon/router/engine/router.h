@@ -42,9 +42,9 @@ struct worker;
 struct router {
 	struct child_options	 options;
 	char			 node[ROUTER_NODE_BYTES];
-	/* Each worker switches to it by itself; see worker.h. */
+	/* Each worker adopts a new configuration when it wakes up. */
 	_Atomic(const struct config *) config;
-	struct config		*former;	/* the previous one */
+	struct config		*former;	/* the previous configuration */
 	struct dispatch		 dispatch;
 	struct router_contexts	 contexts;
 	struct backend_keys	 backend_keys;
@@ -70,7 +70,7 @@ struct router {
 	size_t			 clients_max;	/* per worker */
 	atomic_size_t		 held_bytes;	/* up to ROUTER_HELD_BYTES */
 	atomic_bool		 leaving;	/* replaced or stopping */
-	atomic_bool		 informed;	/* the models are known */
+	atomic_bool		 informed; /* a routing table has been loaded */
 };
 
 #endif

@@ -15,10 +15,7 @@
 #include "schedule/name.h"
 
 #define LISTS		(MERGE_MODELS + 1)
-/*
- * More backends than a node has.  A change that does not fit is noticed by the
- * next poll.
- */
+/* More than a node has.  The next poll notices any change that does not fit. */
 #define CHANGED_MAX	16
 #define SEEN_MAX	10000
 
@@ -30,7 +27,7 @@ struct handlers {
 	char			 changed[CHANGED_MAX][SCHEDULE_NAME_BYTES];
 	size_t			 changed_count;
 	struct catalog		 catalog;
-	json_t			*seen;		/* first seen time by model */
+	json_t			*seen;	/* maps model to time first seen */
 };
 
 int

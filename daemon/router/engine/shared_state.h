@@ -60,7 +60,7 @@ char	*shared_state_list(struct handlers *handlers, enum merge_list list,
 void	shared_state_keep_list(struct handlers *handlers, enum merge_list list,
 	    const char *text, int64_t now_ms);
 /*
- * Return the earliest time recorded for a model, recording seconds if that is
+ * Return when a model was first seen, after recording "seconds" if it is
  * earlier.
  */
 int64_t	shared_state_first_seen(struct handlers *handlers, const char *model,
@@ -70,7 +70,7 @@ void	shared_state_forget_lists(struct handlers *handlers);
 /* Ask the core to poll a local backend whose models have changed. */
 void	shared_state_changed(struct handlers *handlers, const char *backend);
 /*
- * Call shared_state_changed() if a peer's request to path has modified models.
+ * Call shared_state_changed() if the peer's request copied or deleted a model.
  */
 void	shared_state_passed(struct handlers *handlers, const char *path,
 	    const char *backend);

@@ -20,8 +20,8 @@
 /* The first worker still runs non-urgent housekeeping while idle. */
 #define CHORES_MS	5000
 /*
- * How long to wait for a fresh routing table before using the one from a
- * second ago.
+ * How long to wait for a fresh routing table after idle mode.  The existing
+ * table, which is at most a second old, is used after that.
  */
 #define LOOKED_MS	150
 
@@ -205,8 +205,8 @@ on_sweep(uv_poll_t *poll, int status, int events)
 }
 
 /*
- * With a libuv timer, the kernel would arm and cancel a timer each time the
- * loop waits, which is once per token.
+ * Use a timerfd.  With a libuv timer, the kernel would arm and cancel a timer
+ * each time the loop waits, which is once per token.
  */
 static int
 start_sweeps(struct worker *worker)
@@ -225,7 +225,7 @@ start_sweeps(struct worker *worker)
 	return uv_poll_start(&worker->sweep, UV_READABLE, on_sweep);
 }
 
-/* A queued ticket belongs to the scheduler, which any thread may call. */
+/* The ticket of a queued request is protected by the dispatch mutex. */
 static void
 show_request(struct worker *worker, const struct request *request,
     struct drover_request_row *row)
@@ -240,10 +240,7 @@ show_request(struct worker *worker, const struct request *request,
 		uv_mutex_unlock(mutex);
 }
 
-/*
- * Publish the parts, since they are what the backends run and the core
- * monitors.
- */
+/* Publish the parts of a split request, since the backends run those. */
 static void
 show_parts(struct worker *worker, const struct request *whole)
 {
@@ -256,7 +253,6 @@ show_parts(struct worker *worker, const struct request *whole)
 		show_request(worker, part, &running->rows[running->count++]);
 }
 
-/* Publish the rows of the running requests. */
 static void
 show_running(struct worker *worker)
 {
@@ -290,7 +286,10 @@ on_wake(uv_async_t *async)
 	struct dispatch_waiter *waiter;
 
 	atomic_store(&worker->config, atomic_load(&router->config));
-	/* HTTP/2 connections can last for days. */
+	/*
+	 * HTTP/2 connections can last for days, so ask their clients to
+	 * reconnect.
+	 */
 	if (worker->config != former)
 		http2_renew(&worker->http2);
 	worker->http.limits.idle_ms = worker->config->router.idle_time_ms;

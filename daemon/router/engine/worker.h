@@ -46,7 +46,7 @@ struct listener {
 
 /* Totals since startup, which the main thread reads. */
 struct worker_counters {
-	atomic_ullong	in_flight;		/* current value */
+	atomic_ullong	in_flight;		/* a gauge, not a total */
 	atomic_ullong	requests;
 };
 
@@ -75,7 +75,7 @@ struct worker {
 	size_t			 block_count;
 	struct websocket	*websockets;
 	struct load		*loads;		/* see proxy/load_keeper.h */
-	uint64_t		 news;		/* last bulletin sent */
+	uint64_t		 news;		/* last WebSocket update sent */
 	/* Shared; protected by the dispatch mutex. */
 	struct dispatch_waiter	*woken;
 	struct access_journal		 journal;
@@ -86,12 +86,13 @@ struct worker {
 	char			 head[WORKER_HEAD_BYTES];
 	uint64_t		 ids;		/* next request ID */
 	uint64_t		 random;
-	unsigned int		 idle_sweeps;	/* consecutive */
-	atomic_bool		 rests; /* idle, with no rows; see idle.h */
+	/* Consecutive sweeps without work. */
+	unsigned int		 idle_sweeps;
+	atomic_bool		 rests; /* in idle mode; see idle.h */
 	atomic_bool		 rows_wanted; /* publish the running requests */
 	atomic_bool		 stopping;
 	bool			 left;		/* no longer accepting */
-	atomic_bool		 done;		/* and has no clients left */
+	atomic_bool		 done;		/* the last client has left */
 };
 
 /* Start the thread of a worker in router->workers. */
@@ -117,9 +118,7 @@ uint64_t worker_random(struct worker *worker);
 /* Return the current time in the format of the Date header. */
 const char *worker_date(struct worker *worker);
 
-/* Return the worker's event loop, for a handler's timers. */
 struct uv_loop_s *worker_loop(struct worker *worker);
-/* Return the state that the handlers share; see shared_state.h. */
 struct handlers *worker_handlers(struct worker *worker);
 
 #endif

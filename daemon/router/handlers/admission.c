@@ -23,7 +23,10 @@ admit(struct request *request)
 	int status = callers_admit(request->worker->router->callers, &claim,
 	    dispatch_now_ms(), why, &retry_after_s);
 
-	/* Clients list the models first, and must then get to see the error. */
+	/*
+	 * Budgets apply only to inference, so that a client can still list the
+	 * models.
+	 */
 	if (status == 0 && request->kind != KIND_OTHER) {
 		retry_after_s = callers_check_budgets(
 		    request->worker->router->callers, &request->caller,

@@ -1,6 +1,4 @@
-/*
- * Access control: decides whether a client may use an endpoint.
- */
+/* Access control: decides whether a client may use an endpoint. */
 #ifndef DROVER_ROUTER_HANDLERS_ADMISSION_H
 #define DROVER_ROUTER_HANDLERS_ADMISSION_H
 

@@ -84,7 +84,7 @@ add_aliases(struct request *request, enum merge_list list, const json_t *models)
 	return entries;
 }
 
-/* The Anthropic API uses the same path, with other members and with pages. */
+/* Add the members that the Anthropic API has in its response to /v1/models. */
 static void
 add_anthropic_members(json_t *root)
 {

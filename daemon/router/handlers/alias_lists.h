@@ -7,7 +7,7 @@
 struct request;
 
 /*
- * Complete a list of the models that the caller may use.  Takes ownership of
+ * Extend a list of the models that the caller may use.  Takes ownership of the
  * text, which may be NULL.  Returns the new text, or NULL if out of memory.
  */
 char	*alias_lists_complete(struct request *request, enum merge_list list,

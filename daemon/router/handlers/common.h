@@ -12,14 +12,11 @@
  * allow it, reject the request and return false.
  */
 bool	handle_allowed(struct request *request, const char *model);
-/*
- * Like handle_allowed(), for the model that fields_model() finds in the body.
- */
+/* Like handle_allowed(), for the model that is named in the body. */
 bool	handle_accepts_model(struct request *request);
 /*
- * Respond with Ollama's 404.  Respond with 503 instead if an unresponsive
- * backend of one of these kinds has the model; if named is not NULL, only that
- * backend counts.
+ * Respond with Ollama's 404, or with 503 if an unresponsive backend of one of
+ * these kinds has the model.  If "named" is not NULL, only that backend counts.
  */
 void	handle_no_model(struct request *request,
 	    const struct catalog *catalog,
@@ -33,13 +30,13 @@ void	handle_no_model(struct request *request,
 bool	handle_accepts_only(struct request *request,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
- * If the cluster consists of one server with one model, replace model with
- * that model's name.  Otherwise leave it unchanged.
+ * If the cluster consists of one llama-server with one model, replace the
+ * requested name with the name of that model.
  */
 void	handle_accepts_any(struct request *request,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
- * Call go_on with the backends of these kinds that have the request's model.
+ * Call next() with the backends of these kinds that have the request's model.
  * If there are none, respond with an error.
  */
 void	handle_owners(struct request *request, unsigned int kinds,

@@ -6,7 +6,7 @@
 #include "router/engine/response.h"
 #include "router/handlers/endpoints.h"
 
-/* The same as Ollama's. */
+/* The allowed methods and headers match Ollama's. */
 #define METHODS	"GET,POST,PUT,PATCH,DELETE,HEAD,OPTIONS"
 #define HEADERS	"Authorization,Content-Type,User-Agent,Accept,"		\
 	"X-Requested-With"
@@ -50,8 +50,8 @@ answer_preflight(struct request *request)
 }
 
 /*
- * Ollama's default origins do not extend to drover's management API.  asked is
- * the request's method, or the one that a preflight asks about.
+ * Check whether Ollama's default origins may use the path with this method.
+ * They may not use drover's management API.
  */
 static bool
 is_for_local(const struct request *request, const char *asked)

@@ -1,6 +1,4 @@
-/*
- * Cross-origin resource sharing (CORS, https://fetch.spec.whatwg.org).
- */
+/* Cross-origin resource sharing (CORS, https://fetch.spec.whatwg.org). */
 #ifndef DROVER_ROUTER_HANDLERS_CORS_H
 #define DROVER_ROUTER_HANDLERS_CORS_H
 

@@ -1,6 +1,4 @@
-/*
- * The endpoint table and its handlers, generated from engine/endpoints.def.
- */
+/* The endpoint table and its handlers, generated from endpoints.def. */
 #ifndef DROVER_ROUTER_HANDLERS_ENDPOINTS_H
 #define DROVER_ROUTER_HANDLERS_ENDPOINTS_H
 
@@ -9,7 +7,6 @@
 /* Ends with an entry whose path is NULL. */
 extern const struct endpoint router_endpoints[];
 
-/* Declare the handlers. */
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
 	void	handler(struct request *request);
 #define INFERENCE(path, DIALECT, KIND, canonical, help)

@@ -256,7 +256,7 @@ inference_fill_ticket(struct request *request)
 	ticket->prompt_tokens = fields->empty ? 0 : fields->prompt_tokens;
 	ticket->whole = is_buffered(request, fields);
 	ticket->streams = wants_stream(request, fields);
-	/* A part has no alias, so it could not use a hosted model. */
+	/* Skip splitting for a hosted model, which batch parts cannot name. */
 	return alias_hosted_part(request->model) != NULL ? PHASE_TRANSLATE :
 	    PHASE_NEXT;
 }
@@ -290,7 +290,7 @@ inference_translate(struct request *request)
 		refuse_unable(request);
 		return PHASE_DONE;
 	}
-	/* Only in a stream is a late first token noticed early. */
+	/* Hedge only streams, in which a late first token can be detected. */
 	request->hedges = !request->ticket.whole &&
 	    request->worker->config->router.hedging;
 	return PHASE_NEXT;

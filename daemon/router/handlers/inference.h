@@ -1,6 +1,4 @@
-/*
- * The phases that prepare an inference request; see engine/phases.def.
- */
+/* The phases that prepare an inference request; see engine/phases.def. */
 #ifndef DROVER_ROUTER_HANDLERS_INFERENCE_H
 #define DROVER_ROUTER_HANDLERS_INFERENCE_H
 

@@ -29,9 +29,7 @@
 
 #define JSON_TYPE	RESPONSE_JSON
 
-/*
- * Responses up to this size take only milliseconds to merge on the event loop.
- */
+/* Responses up to this size are quick enough to merge on the event loop. */
 #define SHORT_BYTES	((size_t)64 << 10)
 
 struct gather {
@@ -40,9 +38,7 @@ struct gather {
 	struct fanout	*spread;
 	struct handlers	*handlers;
 	enum merge_list	 list;
-	/*
-	 * Large responses, copied for the thread pool, and the merged result.
-	 */
+	/* Copies of large responses for the thread pool, and the result. */
 	struct fanout_response *answers;
 	size_t		 count;
 	char		*text;
@@ -111,9 +107,7 @@ is_for_caller(void *context, const char *model)
 	    &request->caller, model);
 }
 
-/*
- * Keep only the models that the caller's key allows.  Takes ownership of text.
- */
+/* Keep only the models that the caller's key allows.  Consumes the text. */
 static char *
 select_models(struct request *request, enum merge_list list, char *text)
 {
@@ -127,7 +121,7 @@ select_models(struct request *request, enum merge_list list, char *text)
 	return selected;
 }
 
-/* Takes ownership of text. */
+/* Send a list, or one entry of it.  Takes ownership of the text. */
 static void
 answer_list(struct request *request, enum merge_list list, char *text)
 {
@@ -189,7 +183,7 @@ merge_answers(struct handlers *handlers, enum merge_list list,
 	return text;
 }
 
-/* Takes ownership of text. */
+/* Cache and send a merged list.  Takes ownership of the text. */
 static void
 finish_list(struct request *request, enum merge_list list, char *text)
 {

@@ -50,7 +50,7 @@ rows_of(const struct drover_snapshot *snapshot, const char *table)
 		drover_table_find(snapshot->segment, table), 0 };
 }
 
-/* Check whether a column of a row equals word. */
+/* Check whether the named column of a row has the given text. */
 static bool
 is_word(const struct drover_segment *segment, int table, const char *name,
     const void *row, const char *word)
@@ -115,7 +115,7 @@ find_node(const struct drover_segment *segment,
 	    drover_column_find(segment, table->index, "name", column) == 0);
 }
 
-/* Other tables hold only what the node last reported about itself. */
+/* Check for a table that stays meaningful for a node that is down. */
 static bool
 is_of_cluster(const char *table)
 {

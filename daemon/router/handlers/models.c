@@ -211,7 +211,7 @@ rerun_handler(struct request *request)
 
 /*
  * Look for a model that is not in the catalog.  Returns false if no lookup was
- * started.  Requests to an alias get no lookup.
+ * started, as for an endpoint that is an alias of another.
  */
 static bool
 start_lookup(struct request *request)

@@ -1,6 +1,4 @@
-/*
- * The handlers of all request phases, for router->phases.
- */
+/* The handlers of all request phases, for router->phases. */
 #ifndef DROVER_ROUTER_HANDLERS_PIPELINE_H
 #define DROVER_ROUTER_HANDLERS_PIPELINE_H
 

@@ -1,6 +1,4 @@
-/*
- * Resumes the background pulls that no router is running.
- */
+/* Resumes the background pulls that no router is running. */
 #ifndef DROVER_ROUTER_HANDLERS_PULL_H
 #define DROVER_ROUTER_HANDLERS_PULL_H
 

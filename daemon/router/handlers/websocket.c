@@ -21,7 +21,7 @@
 #include "text/utc.h"
 
 #define MESSAGE_BYTES_MAX	4096	/* from a client */
-/* Send a ping after this many bulletins, which come once a second. */
+/* Send a ping after this many updates, which come once a second. */
 #define PING_EVERY		30
 /*
  * Limit a socket's lifetime to that of a session, so that revoking a token
@@ -35,7 +35,7 @@ struct websocket {
 	wslay_event_context_ptr	 frames;
 	const char		*input;		/* valid while parsing */
 	size_t			 input_bytes;
-	uint64_t		 told[TOPICS];	/* last bulletin sent, or 0 */
+	uint64_t		 told[TOPICS];	/* last update sent, or 0 */
 	bool			 wanted[TOPICS];
 	unsigned int		 bulletins;
 	bool			 slow;		/* wait for drained() */
@@ -88,7 +88,7 @@ queue_text(struct websocket *socket, const char *text, size_t length)
 	(void)wslay_event_queue_msg(socket->frames, &message);
 }
 
-/* Takes ownership of data. */
+/* Queue a message, taking ownership of its data. */
 static void
 send_message(struct websocket *socket, const char *type, json_t *data)
 {
@@ -213,9 +213,7 @@ static const struct wslay_event_callbacks callbacks = {
 	.on_msg_recv_callback = on_message,
 };
 
-/*
- * A slow client gets the current state instead of every update that it missed.
- */
+/* A slow client gets the current state instead of the updates it missed. */
 static void
 send_bulletin(struct websocket *socket, const struct bulletin *news)
 {
@@ -245,7 +243,7 @@ count_bulletin(struct websocket *socket)
 		    WSLAY_CODE_POLICY_VIOLATION, NULL, 0);
 }
 
-/* Send any new bulletin, or close the sockets if the worker is leaving. */
+/* Send any new update, or close the sockets if the worker is leaving. */
 static void
 on_wake(struct worker *worker)
 {

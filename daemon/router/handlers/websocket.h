@@ -5,7 +5,7 @@
 #ifndef DROVER_ROUTER_HANDLERS_WEBSOCKET_H
 #define DROVER_ROUTER_HANDLERS_WEBSOCKET_H
 
-/* Creates the feed and sends its bulletins to subscribers. */
+/* Creates the feed and sends its updates to subscribers. */
 extern const struct router_module websocket_module;
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * The updates for WebSocket subscribers (topics.def).  While there are
- * subscribers, the main thread reads core.seg once a second and builds a
- * bulletin of the changes.  Workers take a reference to the latest bulletin
- * and send its messages unchanged.
+ * subscribers, the main thread reads core.seg once a second and builds an
+ * update.  Workers take a reference to the latest update and send its messages
+ * unchanged.
  */
 #ifndef DROVER_ROUTER_HANDLERS_WEBSOCKET_FEED_H
 #define DROVER_ROUTER_HANDLERS_WEBSOCKET_FEED_H
@@ -31,14 +31,15 @@ struct bulletin {
 	atomic_uint	holders;
 	uint64_t	number;		/* sequence number */
 	/*
-	 * Complete messages with all rows, and with only the new or changed
-	 * rows.  The latter is empty if nothing changed.
+	 * Two messages per topic, ready to send: "all" has every row, and
+	 * "changed" has the new and changed rows, or is empty if there are
+	 * none.
 	 */
 	struct json_writer	all[TOPICS];
 	struct json_writer	changed[TOPICS];
 };
 
-/* A row as last published.  generation is 0 if the slot was empty. */
+/* A row as last published.  The generation of an empty slot is 0. */
 struct feed_row {
 	uint64_t	hash;
 	uint32_t	generation;
@@ -58,9 +59,9 @@ struct router_feed {
 };
 
 void	feed_init(struct router_feed *feed, const char *directory);
-/* Check for changes.  Returns true if a new bulletin was published. */
+/* Check for changes.  Returns true if a new update was published. */
 bool	feed_poll(struct router_feed *feed);
-/* Return the latest bulletin, or NULL.  Release it with feed_drop(). */
+/* Return the latest update, or NULL.  Release it with feed_drop(). */
 struct bulletin *feed_hold(struct router_feed *feed);
 void	feed_drop(struct bulletin *bulletin);
 

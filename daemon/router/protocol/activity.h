@@ -15,7 +15,7 @@ struct activity {
 	uint32_t	events;		/* lines with a payload */
 	bool		seen;		/* there has been progress */
 	bool		in_line;	/* the last line is incomplete */
-	bool		in_comment;	/* and it is a comment */
+	bool		in_comment;	/* that line is a comment */
 };
 
 /* Scan the next bytes of the stream.  Returns true if they are progress. */

@@ -10,7 +10,7 @@ struct status_type {
 	const char	*type;
 };
 
-/* Look up a status in a list that ends with status 0.  The default is usual. */
+/* Look up a status in a list that ends with status 0. */
 static const char *
 type_of(const struct status_type *types, int status, const char *usual)
 {

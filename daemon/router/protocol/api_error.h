@@ -1,6 +1,6 @@
 /*
- * Build the error objects of three APIs from an HTTP status.  why is a single
- * line and may be truncated in the middle of a character.  Does no I/O.
+ * Build the error objects of three APIs from an HTTP status.  The message is a
+ * single line and may be truncated in the middle of a character.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_PROTOCOL_API_ERROR_H
 #define DROVER_ROUTER_PROTOCOL_API_ERROR_H

@@ -1,10 +1,7 @@
-/*
- * The values of the Drover-Cache response header.
- */
+/* How the cache handled a request; the values of the Drover-Cache header. */
 #ifndef DROVER_ROUTER_PROTOCOL_CACHE_RESULT_H
 #define DROVER_ROUTER_PROTOCOL_CACHE_RESULT_H
 
-/* How the cache handled a request. */
 enum cache_result {
 	CACHE_OFF,
 	CACHE_HIT,

@@ -10,7 +10,7 @@
 #include "router/protocol/outcome.h"
 
 #define QUOTA		429, 429, TICKET_DECLINED_QUOTA, 0
-/* With status 500, it is the cache shared by all slots that is full. */
+/* Status 500 is excluded: it means that the KV cache of all slots is full. */
 #define OVERFLOW	200, 400, TICKET_DECLINED_CONTEXT, 0
 #define LACKS(what)	200, 501, TICKET_DECLINED_CAPABILITY, MODEL_##what
 

@@ -29,12 +29,12 @@ struct edits {
 	size_t		count;
 };
 
-/* text must remain valid until json_edit_write(). */
+/* The text must remain valid until json_edit_write(). */
 void	json_edit_add(struct edits *edits, struct json_part old,
 	    struct json_part text);
 void	json_edit_number(struct edits *edits, struct json_part old,
 	    int64_t number);
-/* Append json to to, with the edits applied. */
+/* Append the JSON text to the writer, with the edits applied. */
 void	json_edit_write(const struct edits *edits, struct json_part json,
 	    struct json_writer *to);
 

@@ -16,14 +16,14 @@ struct json_index {
 	bool		 valid;		/* the text is a single object */
 	uint64_t	 text_bytes;	/* see struct json_scan */
 	size_t		 count;
-	struct json_scan rest;		/* follows the recorded members */
+	struct json_scan rest;	/* position after the recorded members */
 	struct json_part keys[JSON_INDEX_MEMBERS], values[JSON_INDEX_MEMBERS];
 };
 
-/* Scan json, which may be absent, and return index. */
+/* Index a JSON text, which may be absent.  Returns its first argument. */
 const struct json_index *json_index_build(struct json_index *index,
 	    struct json_part json);
-/* Return known if it describes json.  Otherwise build and return spare. */
+/* Return "known" if it indexes this text, or else build and return "spare". */
 const struct json_index *json_index_reuse(const struct json_index *known,
 	    struct json_part json, struct json_index *spare);
 /* Like json_members().  A duplicate member yields its last value. */

@@ -19,7 +19,7 @@ member_skip_space(const char *at, const char *end)
 }
 
 /*
- * Match the characters of pattern, with optional whitespace before each one.
+ * Match the characters of a pattern, with optional whitespace before each one.
  * Returns the position after the match, or NULL.
  */
 static inline const char *
@@ -35,7 +35,7 @@ member_match(const char *at, const char *end, const char *pattern)
 }
 
 /*
- * Find the first occurrence of name that is followed by pattern, such as
+ * Find the first occurrence of a name that is followed by a pattern, such as
  * "\"done\"" and ":true".  Returns the position after the name, or NULL.
  */
 static inline const char *

@@ -12,7 +12,7 @@
 #include "rules/line.h"
 #include "schedule/name.h"
 
-/* A context up to this size is not the reason why a model does not fit. */
+/* A context up to this size is assumed not to cause a load failure. */
 #define MODEST_CONTEXT		8192
 
 /*

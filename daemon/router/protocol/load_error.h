@@ -14,8 +14,8 @@
 
 /* The options of a request that change how Ollama loads a model. */
 struct load_options {
-	uint64_t	key;		/* their hash; 0 if there are none */
-	bool		demanding;	/* they alone could make a load fail */
+	uint64_t	key;		/* hash of the options, or 0 */
+	bool		demanding;	/* the options could make a load fail */
 };
 
 struct load_options load_options_parse(const struct json_index *body);

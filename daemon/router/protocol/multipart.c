@@ -32,8 +32,8 @@ span_is(struct span span, const char *word)
 }
 
 /*
- * Split rest at mark, storing the text before it.  Returns false if mark is
- * not found.
+ * Split *rest at a delimiter, and store the text before it.  Returns false if
+ * the delimiter is not found.
  */
 static bool
 split_at(struct span *rest, const char *mark, size_t mark_bytes,
@@ -129,7 +129,7 @@ parse_part_head(struct part *part, struct span head)
 	part->plain = true;
 	while (split_at(&head, LINE_END, 2, &line)) {
 		/*
-		 * Some parsers treat these as a line ending or a continuation.
+		 * Some parsers treat these as a line ending or a folded line.
 		 */
 		if (memchr(line.at, '\n', line.length) != NULL ||
 		    !split_at(&line, ":", 1, &name) ||
@@ -147,7 +147,7 @@ parse_part_head(struct part *part, struct span head)
 	return head.length == 0 && part->name.at != NULL ? 0 : -EINVAL;
 }
 
-/* mark is CRLF, "--" and the boundary. */
+/* Parse the next part.  The delimiter is CRLF, "--" and the boundary. */
 static int
 parse_part(struct span *rest, const char *mark, struct part *part)
 {

@@ -21,8 +21,8 @@ struct context {
 };
 
 /*
- * Build the smallest patch that gives a native Ollama request the right
- * context size.  text must stay valid while the patch is in use.  Returns
+ * Build the smallest patch that gives a native Ollama request the right context
+ * size.  The text buffer must stay valid while the patch is in use.  Returns
  * false if no change is needed.
  */
 bool	num_ctx_set(struct context *context, const struct json_index *body,

@@ -37,7 +37,9 @@ outcome_is_held(int status)
 	return status >= 500 || status == 400 || status == 404;
 }
 
-/* Ollama blames the request when a model's file is missing. */
+/*
+ * Classify a 4xx response.  Ollama also sends one if a model's file is missing.
+ */
 static enum ticket_outcome
 outcome_of_refusal(int status, const char *body, size_t length)
 {
@@ -103,7 +105,7 @@ outcome_is_unknown_path(const char *bytes, size_t length)
 	    memmem(bytes, length, text, sizeof(text) - 1) != NULL;
 }
 
-/* Return the last non-empty line of the first length bytes. */
+/* Return the last line that is not empty. */
 static struct json_part
 last_line(const char *tail, size_t length)
 {
@@ -201,10 +203,7 @@ is_last(struct json_part line)
 	return false;
 }
 
-/*
- * Return the last line before "[DONE]", and set *ends if that marker is
- * present.
- */
+/* Return the last line before any "[DONE]"; *ends says if there is one. */
 static struct json_part
 last_event(const char *tail, size_t length, bool *ends)
 {

@@ -244,7 +244,7 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 		return status;
 	prefix_add(&prefix, values[SYSTEM]);
 	scan_messages(fields, &prefix, values[MESSAGES]);
-	/* The Responses API has its own names for the same two members. */
+	/* The Responses API has other names for "system" and "messages". */
 	if (values[INPUT].at != NULL)
 		prefix_add(&prefix, json_index_get(index, "instructions"));
 	if (is_conversation(values[INPUT]))

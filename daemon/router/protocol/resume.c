@@ -177,7 +177,7 @@ adjust_figure(const struct resume *resume, enum figure_kind kind,
 		number += resume->earlier;
 		/* FALLTHROUGH */
 	case FIGURE_ALL:
-		/* The one extra token was not sent to the client. */
+		/* A token beyond the client's limit was discarded. */
 		number -= resume->mute;
 		break;
 	default:
@@ -206,9 +206,7 @@ add_figures(const struct resume *resume, struct json_part object,
 	}
 }
 
-/*
- * Append a line, with its id and counts adjusted if the response was resumed.
- */
+/* Append a line, adjusting its id and counts if the response was resumed. */
 static void
 put_line(const struct resume *resume, struct json_part line,
     struct json_writer *to)

@@ -35,7 +35,7 @@
 /* The properties of an API, selected by path. */
 struct resume_api {
 	const char	*path;
-	const char	*member;	/* that holds a token */
+	const char	*member;	/* the member that holds a token */
 	size_t		 member_length;
 	bool		 chat;		/* has messages, not a prompt */
 	bool		 servers;	/* only llama-server can resume */
@@ -45,23 +45,24 @@ struct resume {
 	/* The fields used for every token come first. */
 	const struct resume_api	*api;
 	struct json_writer	 text;		/* sent to the client so far */
-	uint32_t		 tokens;	/* in text */
+	uint32_t		 tokens; /* number of tokens in the text */
 	uint32_t		 at; /* offset of the last token in its line */
 	bool			 over; /* resuming is no longer possible */
 	bool			 failed; /* discard this backend's output */
-	bool			 ends;		/* last holds closing lines */
+	bool			 ends;	/* the closing lines have begun */
 	bool			 again; /* another backend has taken over */
 	bool			 mute; /* the token limit was already reached */
 	bool			 dropped; /* drop the next empty line too */
 	bool			 open; /* an event lacks its empty line */
-	/* Add it before the next backend's output. */
+	/* Send that empty line before the next backend's output. */
 	bool			 torn;
 	struct json_writer	 held;		/* incomplete line */
 	struct json_writer	 last;		/* closing lines so far */
 	struct json_writer	 error; /* the last error from a backend */
 	struct json_writer	 said;		/* current output */
 	uint32_t		 earlier; /* tokens from earlier backends */
-	int64_t			 earlier_ms;	/* time that they took */
+	/* Time spent on earlier backends. */
+	int64_t			 earlier_ms;
 	char			 id[RESUME_ID_BYTES];	/* including quotes */
 	/* Failure reason, set by the caller. */
 	char			 why[RESUME_WHY_BYTES];
@@ -93,17 +94,17 @@ bool	resume_is_whole(const struct resume *resume);
 const char *resume_rest(struct resume *resume, size_t *length);
 
 /*
- * Build the continuation request from the original body.  ms is the time that
- * earlier backends spent on the text.  Returns *length bytes, which the caller
- * frees, or NULL if the request is invalid or not for plain text.
+ * Build the continuation request from the original body, given the time in ms
+ * that earlier backends spent on the text.  Returns *length bytes, which the
+ * caller frees, or NULL if the request is invalid or not for plain text.
  */
 char	*resume_request(struct resume *resume, struct json_part body,
 	    int64_t ms, size_t *length);
 /*
- * Build a probe for RESUME_QUESTION from a continuation request; the caller
- * frees it.  Depending on the model's template, Ollama closes the last message
- * and starts a new one.  The probe makes it return the prompt that it would
- * use.
+ * Build a probe for RESUME_PROBE_PATH from a continuation request; the caller
+ * frees it.  Depending on the model's template, Ollama may close the last
+ * message and start a new one.  The probe makes it return the prompt that it
+ * would use.
  */
 char	*resume_question(const struct resume *resume,
 	    struct json_part request, size_t *length);

@@ -80,7 +80,6 @@ read_numbers(const char *text, size_t length, uint64_t numbers[NUMBERS])
 		at = colon + 1;
 		while (at < end && *at == ' ')
 			at++;
-		/* Most values are not numbers. */
 		if (at == end || *at < '0' || *at > '9')
 			continue;
 		which = number_at(text, colon);
@@ -115,9 +114,7 @@ prompt_speed(const uint64_t numbers[NUMBERS])
 	if (numbers[PROMPT_OLLAMA] > 0 && numbers[PROMPT_NS] > 0)
 		return (float)numbers[PROMPT_OLLAMA] * 1e9f /
 		    (float)numbers[PROMPT_NS];
-	/*
-	 * llama-server's speed is meaningless if most of the prompt was cached.
-	 */
+	/* llama-server's speed is meaningless for a mostly cached prompt. */
 	if (numbers[PROMPT_READ] < PROMPT_SPEED_TOKENS_MIN)
 		return 0;
 	return (float)numbers[PROMPT_PER_SECOND];

@@ -1,6 +1,4 @@
-/*
- * Extracts the token counts that a response reports.  Does no I/O.
- */
+/* Extracts the token counts that a response reports.  Does no I/O. */
 #ifndef DROVER_ROUTER_PROTOCOL_TOKEN_COUNT_H
 #define DROVER_ROUTER_PROTOCOL_TOKEN_COUNT_H
 

@@ -131,7 +131,7 @@ token_repeat_in_lines(struct alike *alike, const char *bytes, size_t length)
 	}
 }
 
-/* Count how often the last period bytes repeat at the end of the text. */
+/* Count how often the last "period" bytes repeat at the end of the text. */
 static uint32_t
 count_repeats(const char *text, size_t length, size_t period)
 {

@@ -9,7 +9,7 @@
 #define SPAN_AT		36
 #define FLAGS_AT	53
 
-/* Check for hexadecimal digits, which may all be 0 only if none is set. */
+/* Check for hexadecimal digits, which must not all be 0 unless allowed. */
 static bool
 is_number(const char *text, size_t digits, bool none)
 {

@@ -20,7 +20,7 @@
  * invalid.
  */
 bool	traceparent_parse(const char *header, char trace[TRACEPARENT_BYTES]);
-/* Replace the span ID in trace, and store the old one in parent. */
+/* Replace the span ID in a traceparent, and store the old one in "parent". */
 void	traceparent_enter(char trace[TRACEPARENT_BYTES], uint64_t span,
 	    char parent[TRACEPARENT_SPAN_BYTES]);
 

@@ -109,7 +109,7 @@ filter_line(struct usage_filter *filter, const char *line, size_t length)
 	json_writer_add(&filter->said, rest, (size_t)(line + length - rest));
 }
 
-/* Handle all or part of a line.  whole is true if the line ends here. */
+/* Handle all or part of a line.  "whole" is true if the line ends here. */
 static void
 filter_part(struct usage_filter *filter, const char *part, size_t length,
     bool whole)

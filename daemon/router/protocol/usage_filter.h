@@ -25,7 +25,7 @@ struct usage_filter {
 };
 
 /*
- * Build the smallest patch that requests usage.  Returns false, leaving patch
+ * Build the smallest patch that requests usage.  Returns false, leaving *patch
  * unchanged, if the request does not stream, already asks for usage, or is
  * invalid.
  */

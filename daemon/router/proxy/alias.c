@@ -25,7 +25,7 @@ enum fitness {
 	FIT_QUEUED,
 	FIT_UNSUITED,
 	FIT_UNHEALTHY,
-	/* From here on, a request is certain to be refused. */
+	/* With this rating or a worse one, the request will be refused. */
 	FIT_UNAVAILABLE,
 	FIT_MISSING,
 	/* These models are never selected. */
@@ -45,7 +45,7 @@ static const char *const reasons[] = {
 
 struct rating {
 	enum fitness	fitness;
-	double		score;	/* among equals, the highest wins */
+	double		score;	/* breaks ties; the highest wins */
 };
 
 bool
@@ -53,12 +53,15 @@ alias_attach(struct request *request, const char *name)
 {
 	struct alias alias;
 
-	/* Parts and peers give real names, even if an alias shadows them. */
+	/* Batch parts and peers always use real model names. */
 	if (request->alias != NULL || request->part != NULL ||
 	    request->caller.peer ||
 	    !alias_table_find(&request->worker->router->aliases, name, &alias))
 		return request->alias != NULL;
-	/* Management applies to the real model behind such an alias. */
+	/*
+	 * If an alias shadows a real model, management requests apply to the
+	 * model.
+	 */
 	if (request->endpoint->access > ACCESS_KEY &&
 	    alias_list_has(&alias.models, name))
 		return false;
@@ -85,13 +88,13 @@ check_permission(const struct request *request, size_t index)
 	const char *model = alias_list_name(list, index);
 
 	/*
-	 * Vectors and scores from different models cannot be compared, and an
-	 * endpoint that drover only passes on may return them.
+	 * Vectors and scores from different models cannot be compared, so never
+	 * fall back for embeddings or for endpoints that may return them.
 	 */
 	if (request->alias->failures[index] != NULL || (list->rank[index] > 0 &&
 	    (request->kind == KIND_EMBED || request->kind == KIND_PASS)))
 		return FIT_EXCLUDED;
-	/* An unknown path of a hosted API may act on drover's account. */
+	/* An unlisted path could manage the account at a hosted provider. */
 	if (alias_hosted_part(model) != NULL &&
 	    endpoint_is_default(request->endpoint))
 		return FIT_FORBIDDEN;
@@ -111,7 +114,7 @@ query_scheduler(struct request *request, const char *model)
 	char current[sizeof(request->model)];
 	struct prospect prospect;
 
-	/* The needs depend on the entry in "routes" that matches the model. */
+	/* forward_set_needs() looks up request->model in "routes". */
 	str_copy(current, sizeof(current), request->model);
 	str_copy(request->model, sizeof(request->model), model);
 	forward_set_needs(request, &ticket.needs);
@@ -123,9 +126,10 @@ query_scheduler(struct request *request, const char *model)
 }
 
 /*
- * Names with a free slot share requests in proportion to their slots, by
- * weighted rendezvous hashing, which keeps a chat with its prompt cache.  The
- * others have negative scores, and the shortest queue per slot wins.
+ * Models with a free slot share requests in proportion to their slots.
+ * Weighted rendezvous hashing keeps a chat on the model that has its prompt
+ * cached.  Busy models have negative scores, and the shortest queue per slot
+ * wins.
  */
 static double
 score_of(const struct prospect *prospect, const char *model, uint64_t seed)
@@ -174,7 +178,9 @@ find_best(struct request *request, struct rating ratings[ALIAS_NAMES_MAX])
 	    worker_random(request->worker);
 	size_t i, best = 0;
 
-	/* Only its own server has the stored state of a conversation. */
+	/*
+	 * A stored conversation can continue only on the model that stored it.
+	 */
 	for (i = 0; i < list->count; i++)
 		if (stored_response_continues(request,
 		    alias_list_name(list, i)) &&
@@ -186,7 +192,9 @@ find_best(struct request *request, struct rating ratings[ALIAS_NAMES_MAX])
 	for (i = 1; i < list->count && (ratings[best].fitness != FIT_READY ||
 	    list->rank[i] == list->rank[best]); i++) {
 		ratings[i] = rate_model(request, i, seed);
-		/* If all queues are too long, the order no longer matters. */
+		/*
+		 * If all queues are too long, choose the shortest at any rank.
+		 */
 		if (ratings[i].fitness < ratings[best].fitness ||
 		    (ratings[i].fitness == ratings[best].fitness &&
 		    ratings[i].score > ratings[best].score &&
@@ -216,8 +224,9 @@ describe_choice(struct request_alias *state, const struct rating *ratings)
 }
 
 /*
- * Replace the model in a JSON body, which is also parsed again for the parts of
- * a batch and hashed for the cache.  Returns false if out of memory.
+ * Replace the model name in a JSON body.  The body itself must change, because
+ * it is copied into batch parts and hashed for the cache.  Returns false if out
+ * of memory.
  */
 static bool
 rewrite_body(struct request *request)
@@ -331,7 +340,9 @@ alias_fall_back(struct request *request)
 	if (state == NULL || request->begun || !is_generating(request))
 		return false;
 	state->failures[state->chosen] = describe_failure(request);
-	/* If nothing else can work, this model's own error is most useful. */
+	/*
+	 * If no other model can serve the request, report this model's error.
+	 */
 	if (state->failures[state->chosen] == NULL ||
 	    ratings[find_best(request, ratings)].fitness >= FIT_UNAVAILABLE) {
 		state->failures[state->chosen] = NULL;

@@ -11,8 +11,8 @@
 struct request;
 
 /*
- * Set request->alias if the name is an alias, and return whether it is set.
- * Once it is, the name is ignored.
+ * Set request->alias if the name is an alias.  Returns whether the request has
+ * an alias; the name is ignored if it already has one.
  */
 bool	alias_attach(struct request *request, const char *name);
 /*

@@ -152,9 +152,7 @@ dispatch_hedge(struct forward *first, struct forward *second)
 	return runs;
 }
 
-/*
- * Log why a backend was abandoned.  The client sees the other outcomes itself.
- */
+/* Log why a backend was abandoned, which the client does not see. */
 static void
 log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 {

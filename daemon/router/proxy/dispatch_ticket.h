@@ -1,6 +1,4 @@
-/*
- * The scheduler calls for a forward's ticket, which take the dispatch mutex.
- */
+/* Thread-safe wrappers for the scheduler calls on a forward's ticket. */
 #ifndef DROVER_ROUTER_PROXY_DISPATCH_TICKET_H
 #define DROVER_ROUTER_PROXY_DISPATCH_TICKET_H
 
@@ -16,13 +14,13 @@ struct forward;
  * queued.
  */
 int64_t	dispatch_ahead(struct forward *forward);
-/* As ticket_ask(). */
+/* Each of these calls the ticket_*() function of the same name. */
 enum ticket_state dispatch_ask(struct forward *forward);
-/* As ticket_began(). */
 void	dispatch_began(struct forward *forward);
 /*
- * Apply ticket_is_lost() and ticket_hangs(), and store the outcome to report.
- * If began is set, call ticket_goes_on() instead and return false.
+ * Check whether to abandon the backend, using ticket_is_lost() and
+ * ticket_hangs(), and store the outcome to report.  If the response has begun,
+ * only report its progress with ticket_goes_on(), and return false.
  */
 bool	dispatch_is_lost(struct forward *forward, bool began,
 	    enum ticket_outcome *outcome);
@@ -40,13 +38,16 @@ bool	dispatch_hedge(struct forward *first, struct forward *second);
 enum ticket_state dispatch_end(struct forward *forward,
 	    enum ticket_outcome outcome, bool again);
 
-/* Answer a request that was refused as TICKET_FAILING with the server's own
-   error.  Defined in forward_error.c, like the next two. */
+/*
+ * Respond to a request that was refused as TICKET_FAILING with the error that
+ * the backend last returned.  This function and the next two are in
+ * forward_error.c.
+ */
 void	dispatch_repeat_error(struct forward *forward);
-/* Set the ticket's load key, if any route may be backing off. */
+/* Set ticket->load_key, if a model has recently failed to load. */
 void	dispatch_prepare_key(struct forward *forward);
 /*
- * Attach the backend's error, if any, to the ticket, using the given storage.
+ * Parse any error from the backend into *error, and attach it to the ticket.
  * Returns the outcome to report to the scheduler.
  */
 enum ticket_outcome dispatch_attach_error(struct forward *forward,

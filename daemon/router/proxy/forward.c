@@ -43,7 +43,10 @@ forward_refuse_key(struct forward *forward)
 	snprintf(why, sizeof(why),
 	    "%.38s on %.38s refuses the key that drover sends", ticket->backend,
 	    ticket->node);
-	/* A peer would interpret 503 as a lack of slots and keep retrying. */
+	/*
+	 * A peer would take 503 to mean "no free slot", and would keep
+	 * retrying.
+	 */
 	response_error(request, request->caller.peer && !forward->direct ?
 	    502 : 503, why);
 }
@@ -70,9 +73,7 @@ forward_create(struct request *request, char *body, size_t length)
 	return forward;
 }
 
-/*
- * End the hedge by freeing one forward and attaching the other to the request.
- */
+/* End hedging: keep one forward for the request, and free the other. */
 static void
 end_hedge(struct forward *stays, struct forward *goes)
 {
@@ -174,7 +175,6 @@ start_hedge(struct forward *forward)
 		free(second);
 		return;
 	}
-	/* Hedge only once. */
 	request->hedges = false;
 	if (!forward_send(&second->forward)) {
 		(void)dispatch_end(&second->forward, TICKET_UNREACHED, false);
@@ -196,10 +196,7 @@ on_drained(struct forward *forward)
 		upstream_pause(forward->outgoing, false);
 }
 
-/*
- * Check whether the backend is making progress, since a long prompt can take
- * very long.
- */
+/* Check whether the backend itself makes progress, as on a long prompt. */
 static bool
 is_progressing(struct forward *forward, uint64_t silence_ms)
 {
@@ -226,8 +223,8 @@ time_stalled_ms(const struct forward *forward, uint64_t silent_ms)
 
 /*
  * Report progress to the scheduler, which considers a backend hung when no
- * response advances.  A request without any output yet may be better off on
- * another backend.
+ * response advances.  Returns true if the request has no output yet and should
+ * move to another backend.
  */
 static bool
 is_lost(struct forward *forward, uint64_t silent_ms,
@@ -270,7 +267,7 @@ send_queue_position(struct forward *forward)
 	(void)stream_say(&http->stream, text, (size_t)length);
 }
 
-/* A request that bypasses the scheduler has no other backend to try. */
+/* A request that bypasses the scheduler fails if its backend hangs. */
 static bool
 is_hung(struct forward *forward, uint64_t silent_ms)
 {
@@ -396,7 +393,7 @@ on_describe(const struct forward *forward, struct drover_request_row *row)
 {
 	const struct request *request = forward->request;
 
-	/* After only keep-alive comments, the prompt is still being read. */
+	/* Keep-alive comments do not count as the first token. */
 	if (forward->streams && forward->tail_bytes > 0 &&
 	    !forward->activity.seen)
 		row->ttft = NAN;

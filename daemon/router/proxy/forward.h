@@ -39,7 +39,7 @@ struct worker;
 
 /* How an error can be added to a response that has stalled. */
 enum forward_stall {
-	FORWARD_STALL_NONE,	/* it has not stalled, or must be cut */
+	FORWARD_STALL_NONE, /* not stalled, or the connection must be aborted */
 	FORWARD_STALL_LINES,	/* as a line of JSON */
 	FORWARD_STALL_EVENTS	/* as a server-sent event */
 };
@@ -52,16 +52,16 @@ struct forward {
 	struct request	*request;
 	struct usage_filter *usage;	/* NULL if nothing is filtered */
 	struct resume	*resume;	/* NULL if not resumable */
-	uint64_t	 progress_ms;	/* of a stream, in loop time */
-	struct activity	 activity;	/* of a stream */
-	struct alike	 alike;		/* of a stream */
+	uint64_t	 progress_ms;	/* last stream progress, in loop time */
+	struct activity	 activity;	/* detects stream progress */
+	struct alike	 alike;		/* counts tokens and repeats */
 	uint16_t	 tail_at;	/* next write position */
 	uint16_t	 tail_bytes;
 	bool		 direct;	/* bypasses the scheduler */
 	bool		 abroad;	/* goes to a remote cluster */
 	bool		 fails;		/* the response is a backend error */
-	bool		 streams;	/* lines or events */
-	bool		 began;		/* reported to the scheduler */
+	bool		 streams;	/* the response is a stream */
+	bool		 began;		/* the first token was reported */
 	bool		 paused;
 	bool		 held;		/* paused since the last sweep */
 	struct upstream_request	*outgoing;	/* NULL while queued */
@@ -70,39 +70,39 @@ struct forward {
 	struct forward	*rival;		/* the other hedged forward, or NULL */
 	/* The ticket's state as last returned under the dispatch mutex. */
 	enum ticket_state decision;
-	bool		 over;		/* the ticket has been returned */
-	bool		 second;	/* is the hedge */
+	bool		 over;		/* the ticket has ended */
+	bool		 second;	/* this is the hedged copy */
 	bool		 busy;
-	bool		 marked; /* the stream has a recognizable last line */
+	bool		 marked; /* the stream is NDJSON or SSE */
 	bool		 json;
 	bool		 unable;	/* the backend cannot resume */
-	bool		 asks;		/* resume_question() is in flight */
-	bool		 open;		/* and showed that it can resume */
+	bool		 asks;		/* the resume probe is in flight */
+	bool		 open;		/* the resume probe succeeded */
 	bool		 keyless;	/* the backend rejects drover's key */
 	uint8_t		 stall;		/* enum forward_stall */
 	int		 status;
 	uint32_t	 earlier;	/* tokens from earlier backends */
-	unsigned int	 kind;		/* SCHEDULE_OLLAMA ... */
-	char		*question;	/* the body for this attempt only */
+	unsigned int	 kind;		/* the API, such as SCHEDULE_OLLAMA */
+	char		*question;	/* request body for this attempt only */
 	char		*body;		/* replaces the client's body */
 	size_t		 body_bytes;
 	/* The response head, held until the first part of the body arrives. */
 	char		*lines;
 	size_t		 lines_bytes;
 	int64_t		 length;
-	char		*context;	/* text of the body's patch */
+	char		*context; /* replacement text for the body patch */
 	char		*error;		/* error body */
 	size_t		 error_bytes;
 	/*
-	 * A ring buffer until the response ends.  Must be last, since it is not
-	 * cleared.
+	 * The last bytes of the response, in a ring buffer.  It must be the
+	 * last field, because forward_create() does not clear it.
 	 */
 	char		 tail[FORWARD_TAIL_BYTES];
 };
 
 /*
- * Attach a forward to a request.  If body is not NULL, it replaces the client's
- * body and the forward takes ownership of it.  If memory runs out, rejects the
+ * Attach a forward to a request.  A non-NULL body replaces the client's body,
+ * and the forward takes ownership of it.  If memory runs out, rejects the
  * request and returns NULL.
  */
 struct forward *forward_create(struct request *request, char *body,
@@ -136,7 +136,7 @@ void	forward_refuse_key(struct forward *forward);
 void	forward_break(struct forward *forward);
 /* forward.c: the response has started, so cancel the other hedged forward. */
 void	forward_begins(struct forward *forward);
-/* Try another backend.  The upstream request must already be gone. */
+/* Try another backend.  The upstream request must already have ended. */
 void	forward_give_up(struct forward *forward, enum ticket_outcome outcome);
 /* Handle a failure of the upstream request. */
 void	forward_failed(struct forward *forward, bool unreached,
@@ -151,18 +151,15 @@ bool	forward_report_stall(struct forward *forward);
 /* Return the number of tokens that the current backend has generated. */
 uint32_t forward_made(const struct forward *forward);
 
-/*
- * forward_resume.c: at the start of a response, prepare to resume it if
- * possible.
- */
+/* forward_resume.c: start recording a new response, if it can be resumed. */
 void	forward_keep(struct forward *forward);
 /*
- * Record stream data and return the part for the client.  Returns NULL on
- * failure, when the forward may have been freed.
+ * Record stream data, and return the bytes to send to the client.  Returns NULL
+ * on failure, in which case the forward may have been freed.
  */
 const char *forward_resume_record(struct forward *forward, const char *bytes,
 	    size_t *length);
-/* Return the data that remains at the end of the stream. */
+/* Return the data that is still held back at the end of the stream. */
 const char *forward_rest(struct forward *forward, size_t *length);
 /*
  * Resume an interrupted response on another backend.  Returns false if that is
@@ -176,19 +173,20 @@ bool	forward_resume(struct forward *forward, enum ticket_outcome outcome,
  */
 bool	forward_goes_on(struct forward *forward);
 /*
- * If necessary, replace the request with a probe for whether the new backend
- * can resume.  Returns false if it is known that it cannot.
+ * Replace the request with a probe, if it is unknown whether the new backend
+ * can resume the response.  Returns false if the backend cannot.
  */
 struct upstream;
 struct upstream_options;
 bool	forward_asks(struct forward *forward, const struct upstream *upstream,
 	    struct upstream_options *options);
-/* forward_model.c: give the backend its own name for the model. */
+/* forward_model.c: put the backend's name for the model into the request. */
 void	forward_name_model(struct forward *forward,
 	    const struct upstream *upstream, struct upstream_options *options);
 /*
- * Check more of the probe's response.  Returns false, after ending the
- * forward, if it is not a response to the probe.
+ * forward_resume.c: handle part of the response to the probe, and its end.  A
+ * valid response is a single line.  If there is more, the request is aborted
+ * and forward_probe_part() returns false.
  */
 bool	forward_hears(struct forward *forward);
 void	forward_heard(struct forward *forward);

@@ -28,7 +28,9 @@ options_of(const struct forward *forward)
 	    &spare));
 }
 
-/* Scanning the body delays the request, so avoid it while all models load. */
+/*
+ * The key requires a scan of the body, so compute it only after a load error.
+ */
 void
 dispatch_prepare_key(struct forward *forward)
 {
@@ -42,8 +44,9 @@ dispatch_prepare_key(struct forward *forward)
 }
 
 /*
- * A local server responds with 429 until one of its slots is free, whereas a
- * quota outlasts the queue.  The key limits of a remote cluster are like slots.
+ * Check whether a 429 means that a quota is exhausted.  A local server that is
+ * merely busy also sends 429, but only until a slot is free.  The key limits of
+ * a remote cluster are treated as "busy" too.
  */
 static bool
 is_quota(struct forward *forward)
@@ -68,12 +71,15 @@ is_declined(struct forward *forward)
 	    &ticket->demanded);
 	if (forward->status == 429) {
 		declined = is_quota(forward);
-		/* The router that received the request counts the attempts. */
+		/*
+		 * A peer's request is not retried here; the peer counts the
+		 * attempts.
+		 */
 		ticket->declined = declined || forward->request->caller.peer ?
 		    TICKET_DECLINED_QUOTA : TICKET_DECLINED_NONE;
 		return declined;
 	}
-	/* Every Ollama would use the context size that the request sets. */
+	/* Ignore a refusal that any other replica would repeat. */
 	if (ticket->declined == TICKET_DECLINED_CONTEXT ?
 	    ticket->needs.sets_context && forward->kind == SCHEDULE_OLLAMA :
 	    (ticket->demanded & ticket->needs.capabilities) == 0)

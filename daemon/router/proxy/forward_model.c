@@ -10,8 +10,8 @@
 #include "schedule/alias_list.h"
 
 /*
- * Store the name to send.  Ollama accepts every spelling of a full name, and
- * must get the client's because it repeats it in the response.
+ * Store the model name to send.  Ollama accepts every spelling of a name and
+ * repeats it in the response, so it gets the client's spelling.
  */
 static void
 choose_name(char name[MODEL_ID_BYTES], const char *requested, const char *id,
@@ -30,7 +30,10 @@ choose_name(char name[MODEL_ID_BYTES], const char *requested, const char *id,
 	str_copy(name, MODEL_ID_BYTES, id);
 }
 
-/* Ollama may need the only patch for other purposes, so copy the body. */
+/*
+ * Edit a copy of the body, because a request can have only one patch, and an
+ * Ollama request may need it for num_ctx or stream_options.
+ */
 static void
 replace_in_copy(struct forward *forward, struct upstream_options *options,
     struct json_part old, const char *text)
@@ -77,7 +80,9 @@ forward_name_model(struct forward *forward, const struct upstream *upstream,
 		old = json_index_get(json_index_reuse(&request->fields.index,
 		    (struct json_part){ options->body, options->body_bytes },
 		    &spare), "model");
-	/* A single server gets any other name as it is, and may accept it. */
+	/*
+	 * Leave an unrelated name alone; a single server may accept any name.
+	 */
 	if (old.at == NULL ||
 	    (!form && json_part_text(old, given, sizeof(given)) <= 0) ||
 	    strcmp(given, name) == 0 || (!request->model_replaced &&

@@ -19,7 +19,9 @@
 #include "router/proxy/refusal.h"
 #include "router/upstream/remote_clusters.h"
 
-/* Each input or prompt of a list gets a context of its own. */
+/*
+ * Estimate the longest prompt, since each element of a list is run separately.
+ */
 static uint64_t
 longest_prompt_tokens(const struct request *request)
 {
@@ -41,7 +43,10 @@ forward_set_needs(const struct request *request, struct replica_needs *needs)
 {
 	const struct request_fields *fields = &request->fields;
 	const struct config_route_entry *entry = request_route(request);
-	/* Code and most languages take more tokens than the estimate. */
+	/*
+	 * Add a third, since code and most languages need more tokens than
+	 * English.
+	 */
 	uint64_t tokens = longest_prompt_tokens(request) * 4 / 3;
 	bool ollama_api = request->dialect == DIALECT_OLLAMA;
 
@@ -168,7 +173,10 @@ refuse_request(struct forward *forward)
 	return PHASE_DONE;
 }
 
-/* Check whether only a server with another API meets the proven needs. */
+/*
+ * Check whether a replica has declined the request, and only servers with
+ * another API can serve it.
+ */
 static bool
 needs_translation(const struct forward *forward)
 {
@@ -182,7 +190,7 @@ needs_translation(const struct forward *forward)
 	    request->model, &forward->ticket->needs) == SCHEDULE_LLAMA_SERVER;
 }
 
-/* Decide what becomes of a request when no backend is left to try. */
+/* Fall back or report an error, when no backend is left to try. */
 static enum request_phase
 handle_no_backend(struct forward *forward)
 {
@@ -195,7 +203,9 @@ handle_no_backend(struct forward *forward)
 	} else if (request->ticket.pin_backend == NULL &&
 	    ((unsupported && request->kind == KIND_AGENT &&
 	    !request->translates) || needs_translation(forward))) {
-		/* Only newer servers implement the endpoints for agents. */
+		/*
+		 * Only newer servers implement the Responses and Messages APIs.
+		 */
 		request->translates = true;
 		drop_forward(request);
 		return PHASE_TRANSLATE;
@@ -258,7 +268,7 @@ forward_schedule_phase(struct request *request)
 		forward = forward_create(request, NULL, 0);
 	if (forward == NULL)
 		return PHASE_DONE;
-	/* A retry or a wake-up has already received the next decision. */
+	/* After a retry or a wake-up, the scheduler has already decided. */
 	if (forward->decision == TICKET_NEW)
 		forward->decision = submit_ticket(forward);
 	if (forward->decision == TICKET_RUNS)

@@ -1,6 +1,4 @@
-/*
- * The phases that get a request to a backend; see engine/phases.def.
- */
+/* The phases that send a request to a backend; see engine/phases.def. */
 #ifndef DROVER_ROUTER_PROXY_FORWARD_PHASES_H
 #define DROVER_ROUTER_PROXY_FORWARD_PHASES_H
 

@@ -1,6 +1,4 @@
-/*
- * Builds the request for a backend: the head, and any patches to the body.
- */
+/* Builds the request for a backend: its head, and patches to its body. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -109,8 +107,9 @@ add_headers(const struct forward *forward, struct buf *lines,
 }
 
 /*
- * llama-server always reports its counts, also from behind a proxy that swaps
- * models.  An unidentified server might reject the option.
+ * Check whether the server accepts stream_options.include_usage and needs it.
+ * llama-server always reports usage, even behind a proxy that swaps models, and
+ * an unidentified server might reject the option.
  */
 static bool
 reports_usage_on_request(const struct upstream *upstream)
@@ -144,7 +143,7 @@ request_usage(struct forward *forward, const struct upstream *upstream,
 		options->patch.text = NULL;
 }
 
-/* A different context size would make Ollama reload the model. */
+/* Set num_ctx, since a different context size makes Ollama reload the model. */
 static void
 set_context(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)

@@ -177,9 +177,7 @@ report_first_token(struct forward *forward)
 	forward->began = true;
 }
 
-/*
- * Fingerprint the request after it has been sent and before its body is freed.
- */
+/* Fingerprint the request body, which must happen before it is freed. */
 static void
 record_fingerprint(struct forward *forward)
 {
@@ -314,7 +312,10 @@ count_prompt(struct forward *forward, const char *bytes, size_t length)
 
 	if (forward->direct || forward->status != 200)
 		return;
-	/* The estimate applies if the client leaves before the real count. */
+	/*
+	 * Use the estimate if the client leaves before the backend reports a
+	 * count.
+	 */
 	if (kept == 0)
 		request->prompt_tokens = forward->ticket->prompt_tokens;
 	if (kept + length < FORWARD_TAIL_BYTES ||
@@ -417,7 +418,10 @@ flush_resume(struct forward *forward)
 		relay_last(forward, rest, length);
 }
 
-/* With several prompts or choices, llama-server reports usage for only one. */
+/*
+ * Read the token counts from the end of the response.  With several prompts or
+ * choices, llama-server reports the usage of only one.
+ */
 static void
 parse_usage(struct forward *forward)
 {
@@ -445,7 +449,7 @@ parse_usage(struct forward *forward)
 		    forward->tail_bytes);
 }
 
-/* Log the server's own error message, which is more informative. */
+/* Record the backend's error message as the reason in the request log. */
 static void
 record_error(struct forward *forward)
 {
@@ -561,8 +565,9 @@ end_passed(struct forward *forward)
 }
 
 /*
- * The router's own scan accepts some invalid JSON.  Servers do not say where
- * the error is, and llama-server reports it as its own failure.  Returns true
+ * Reject the request if the backend failed because its body is invalid JSON,
+ * which the router's fast scan does not always detect.  Servers do not say
+ * where the error is, and llama-server reports it as status 500.  Returns true
  * if the request was rejected.
  */
 static bool
@@ -585,8 +590,9 @@ refuse_invalid_json(struct forward *forward)
 }
 
 /*
- * A server that lacks a path has done no work, so the retry is free.  The
- * number of tries is limited, so skip further Ollamas if there is another kind.
+ * Prepare to retry on a server that supports the path.  The failed server did
+ * no work, so the retry is free.  Attempts are limited, so skip the other
+ * Ollama backends if there is a server of another kind.
  */
 static void
 prepare_other_kind(struct forward *forward)

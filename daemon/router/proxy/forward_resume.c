@@ -15,8 +15,8 @@
 #include "router/upstream/upstream.h"
 
 /*
- * Only the cheap conditions are checked here.  The response may still rule out
- * resuming, and the request is parsed only after a failure.
+ * Only cheap conditions are checked here.  The request is parsed only after a
+ * failure, and the response itself may still rule out resuming.
  */
 void
 forward_keep(struct forward *forward)
@@ -49,8 +49,7 @@ forward_resume_record(struct forward *forward, const char *bytes,
 	const char *why = "the response is too long";
 
 	/*
-	 * Free the state one part late, since the previous output may still be
-	 * in use.
+	 * Free the state only now, because the previous output pointed into it.
 	 */
 	if (resume->over && !resume->again) {
 		resume_free(resume);
@@ -165,7 +164,6 @@ forward_asks(struct forward *forward, const struct upstream *upstream,
 	return forward->question != NULL;
 }
 
-/* Give up on resuming, and abort the response. */
 static void
 abandon_resume(struct forward *forward)
 {
@@ -173,7 +171,7 @@ abandon_resume(struct forward *forward)
 	forward_break_off(forward, forward->resume->why);
 }
 
-/* A server that does not understand the probe streams a normal response. */
+/* A server that does not understand the probe streams several lines. */
 bool
 forward_hears(struct forward *forward)
 {

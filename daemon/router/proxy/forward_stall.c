@@ -25,7 +25,7 @@ stall_format(const struct forward *forward)
 void
 forward_stalled(struct forward *forward)
 {
-	/* The head of a backend that never sent a body describes nothing. */
+	/* The format is unknown if this backend has not sent any body data. */
 	if (forward->tail_bytes > 0 && !forward->asks)
 		forward->stall = (uint8_t)stall_format(forward);
 	upstream_stop(forward->outgoing);

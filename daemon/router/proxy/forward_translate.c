@@ -24,23 +24,23 @@
 
 struct translated {
 	uv_work_t		 work;		/* must be first */
-	/* Loop only; NULL if the client left. */
+	/* NULL if the client left; for the loop's thread only. */
 	struct request		*request;
 	struct router		*router;
 	char			*body;		/* the original body */
 	size_t			 body_bytes;
-	size_t			 room;		/* its accounted size */
+	size_t			 room;	/* counted in router->held_bytes */
 	char			 path[32];
 	char			 model[SCHEDULE_MODEL_BYTES];
 	struct json_index	 index;
-	struct translator_request input;	/* points to the above */
+	struct translator_request input;	/* points to the fields above */
 	/* The result. */
 	struct translator	*translation;
 	char			*text;
 	const char		*target, *why;	/* both are static strings */
 };
 
-/* A server with the Ollama API also has the OpenAI API. */
+/* Return the backend kinds that can serve the translated request. */
 static unsigned int
 kinds_of(const struct request *request)
 {
@@ -48,7 +48,10 @@ kinds_of(const struct request *request)
 	    SCHEDULE_ANY;
 }
 
-/* Takes ownership of text.  If it is NULL, why holds the error. */
+/*
+ * Forward the translated text, taking ownership of it.  If it is NULL, reject
+ * the request with the message in "why".
+ */
 static enum request_phase
 attach_forward(struct request *request, char *text, const char *why)
 {
@@ -70,7 +73,7 @@ on_work(uv_work_t *work)
 {
 	struct translated *translated = (struct translated *)work;
 
-	/* The allocator keeps what the body left behind while it grew. */
+	/* Release the memory that was freed as the body buffer grew. */
 	if (translated->body_bytes > LARGE_BYTES)
 		memory_give_back();
 	translated->text = translator_make(&translated->translation,

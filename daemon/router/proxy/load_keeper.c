@@ -15,7 +15,7 @@ struct load {
 	struct worker	*worker;
 	struct upstream_request	*outgoing;
 	struct load	*next;
-	bool		 whole; /* no head signals the end of the load */
+	bool		 whole; /* the response is not streamed */
 	int64_t		 until_ms;	/* deadline in loop time */
 	char		 node[SCHEDULE_NAME_BYTES];
 	char		 backend[SCHEDULE_NAME_BYTES];

@@ -204,7 +204,9 @@ model_lookup_assume(const struct request *request)
 	bool assumed = false;
 	size_t i;
 
-	/* The router would confirm such a request to load a model by itself. */
+	/*
+	 * The router responds to a load request itself, so it must not guess.
+	 */
 	if (request->fields.empty && request->dialect == DIALECT_OLLAMA)
 		return false;
 	(void)shared_state_catalog(router->handlers, &catalog);

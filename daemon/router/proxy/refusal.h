@@ -1,6 +1,4 @@
-/*
- * Responses for a request that no backend can serve.
- */
+/* Responses for a request that no backend can serve. */
 #ifndef DROVER_ROUTER_PROXY_REFUSAL_H
 #define DROVER_ROUTER_PROXY_REFUSAL_H
 

@@ -12,7 +12,7 @@
 struct forward;
 struct request;
 
-/* Record the backend, if these first bytes of a response have an ID. */
+/* Record the backend, if the first bytes of its response contain an ID. */
 void	stored_response_record(const struct forward *forward, const char *bytes,
 	    size_t length);
 /* Check whether this model generated the request's previous_response_id. */

@@ -356,7 +356,7 @@ end_whole(struct message_answer *messages)
 	sse_add_whole(&messages->said, message);
 }
 
-/* Ollama truncates a prompt to its context size. */
+/* Use the estimate if Ollama has truncated the prompt to its context size. */
 static json_int_t
 tokens_of(const struct message_answer *messages)
 {

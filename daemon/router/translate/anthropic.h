@@ -19,7 +19,7 @@ struct translator_api;
 
 extern const struct translator_api messages_api;
 
-/* Returns as chat_end() does.  counts is set for count_tokens. */
+/* Returns as chat_end() does.  The flag is set for count_tokens. */
 char	*anthropic_request(struct chat_request *request, const char *model,
 	    bool counts);
 

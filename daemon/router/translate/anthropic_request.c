@@ -144,7 +144,7 @@ convert_blocks(struct chat_request *request, struct json_part from,
 		convert_block(request, json_index_build(&block, element), turn);
 }
 
-/* turn collects consecutive assistant messages. */
+/* Consecutive assistant messages are collected in *turn. */
 static void
 convert_message(struct chat_request *request, const struct json_index *message,
     struct chat_turn *turn)

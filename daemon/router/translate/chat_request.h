@@ -30,7 +30,7 @@ struct chat_turn {
 	bool			 calls;	/* its list of calls is open */
 };
 
-/* Set from and ollama, and zero the rest. */
+/* The caller sets "from" and "ollama", and zeroes the rest. */
 struct chat_request {
 	const struct json_index *from;	/* the client's request */
 	struct json_writer to;		/* the translated request */
@@ -40,8 +40,10 @@ struct chat_request {
 	 * has text or that follows another assistant message.
 	 */
 	bool		 ollama;
-	size_t		 tools_at;	/* offset of "tools" in to, or 0 */
-	/* The name in tool_choice, and the place of that tool's name in to. */
+	size_t		 tools_at; /* offset of "tools" in the output, or 0 */
+	/*
+	 * The name in tool_choice, and where that tool's name is in the output.
+	 */
 	struct json_part chosen;
 	size_t		 chosen_at, chosen_bytes;
 	/* See responses_request(). */
@@ -74,7 +76,7 @@ void	chat_add_image(struct chat_content *content, const char *url, ...);
 void	chat_end_line(struct chat_content *content);
 void	chat_free_content(struct chat_content *content);
 
-/* Add a message, consuming content. */
+/* Add a message, and free its content. */
 void	chat_add_message(struct chat_request *request, const char *role,
 	    struct chat_content *content);
 /* Add the result of the tool call with the given id, which is a string. */
@@ -87,18 +89,18 @@ void	chat_begin_call(struct chat_request *request, struct chat_turn *turn,
 	    struct json_part id);
 
 /*
- * Start a tool with the name and description in from.  The name is prefixed
- * with group, which may be absent.  The caller adds its parameters and "}}".
+ * Start a tool, copying its name and description.  The name is prefixed with
+ * the group, which may be absent.  The caller adds its parameters and "}}".
  */
 void	chat_begin_tool(struct chat_request *request,
 	    const struct json_index *from, struct json_part group);
-/* Add a whole tool, whose parameters are in the member named by schema. */
+/* Add a whole tool.  "schema" names the member that holds its parameters. */
 void	chat_add_tool(struct chat_request *request,
 	    const struct json_index *from, struct json_part group,
 	    const char *schema);
 /*
- * Close the tools, and set tool_choice to request->chosen or else to word,
- * which is "auto", "none", "required" or NULL.
+ * Close the tools, and set tool_choice to request->chosen, or else to the given
+ * word, which is "auto", "none", "required" or NULL.
  */
 void	chat_end_tools(struct chat_request *request, const char *word);
 /* Return the text between a group and the name of a tool in it. */

@@ -74,9 +74,7 @@ emit_string(struct chat_answer *answer, const json_t *text,
 		event(answer->context, text);
 }
 
-/*
- * The text may contain inline reasoning.  last is true at the end of the text.
- */
+/* Separate any inline reasoning.  "last" is set at the end of the text. */
 static void
 emit_text(struct chat_answer *answer, const json_t *text, bool last)
 {

@@ -24,8 +24,8 @@ struct chat_events {
 	void	(*text)(void *context, const json_t *text);
 	void	(*thinking)(void *context, const json_t *text);
 	/*
-	 * Start of a tool call.  Its arguments follow until any other event.
-	 * id may be empty.
+	 * Start of a tool call, whose ID may be empty.  Its arguments follow
+	 * until any other event.
 	 */
 	void	(*call)(void *context, const char *id, const char *name);
 	void	(*arguments)(void *context, const json_t *text);

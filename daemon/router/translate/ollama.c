@@ -231,8 +231,8 @@ object_of(const struct translation *translation)
 }
 
 /*
- * Takes ownership of the JSON arguments, which may be NULL.  reason is set
- * only at the end.
+ * Takes ownership of the JSON arguments, which may be NULL.  The reason is NULL
+ * until the end.
  */
 static void
 add_output(const struct translation *translation, json_t *object,

@@ -46,7 +46,7 @@ int	translation_status(const struct translation *translation, int status);
 /* Start or restart translating a response that has the given status. */
 void	translation_begin(struct translation *translation, int status);
 /*
- * Translate part of the response.  Returns *said bytes for the client,
+ * Translate part of the response.  Returns *output_bytes bytes for the client,
  * possibly 0, which are valid until the next call.  Returns NULL if the
  * response is too long or memory runs out.
  */

@@ -17,8 +17,9 @@ enum type {
 };
 
 /*
- * to is llama-server's name for the option, or NULL if it is fixed at startup.
- * wrong is Ollama's type error, or NULL if Ollama has dropped the option.
+ * "to" is llama-server's name for the option, or NULL if it is fixed at
+ * startup.  "wrong" is Ollama's type error, or NULL if Ollama has dropped the
+ * option.
  */
 #define OPTION(from, to, type, name)					\
 	{ from, to, type, "option \"" from "\" must be of type " name }
@@ -112,7 +113,7 @@ translate_options(struct chat_request *request, bool copy)
 }
 
 /*
- * format is "json" or a schema.  llama-server treats json_object without a
+ * The format is "json" or a schema.  llama-server treats json_object without a
  * schema as free text.
  */
 void

@@ -4,7 +4,7 @@
 
 #include "router/translate/chat_request.h"
 
-/* Check the types of the options.  If copy is set, add them to the request. */
+/* Check the types of the options, and optionally copy them to the request. */
 void	translate_options(struct chat_request *request, bool copy);
 void	translate_format(struct chat_request *request);
 /* Truncate a number as Ollama does, to 32 bits.  Other values yield 0. */

@@ -14,7 +14,9 @@ void	translate_call_part(json_t *calls, const json_t *part);
 /* Return the calls in Ollama's format, or NULL if there are none. */
 json_t	*translate_calls(const json_t *calls);
 
-/* Append each token's log probability, with at most others alternatives. */
+/*
+ * Append each token's log probability, with a limited number of alternatives.
+ */
 void	translate_odds(json_t *odds, const json_t *tokens, size_t others);
 
 struct answer_figures {

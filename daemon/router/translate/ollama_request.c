@@ -6,7 +6,7 @@
 
 #include "router/translate/ollama_options.h"
 
-/* Results for any further calls in one message need a tool_call_id. */
+/* Results for calls beyond this many in one message need a tool_call_id. */
 #define OPEN_CALLS_MAX	256
 
 /* The tool calls that await a result.  One without an id has a number. */
@@ -183,7 +183,7 @@ add_prompt_messages(struct chat_request *request)
 	chat_put(request, "}]");
 }
 
-/* A template uses one of the two options and ignores the other. */
+/* Each chat template uses one of these two options and ignores the other. */
 static void
 add_thinking(struct chat_request *request, struct json_part think)
 {

@@ -6,7 +6,6 @@
 
 #include "router/translate/chat_request.h"
 
-/* The kind of request. */
 enum translated {
 	TRANSLATED_CHAT,	/* messages */
 	TRANSLATED_ANSWER,	/* a prompt, sent as a chat */

@@ -20,7 +20,7 @@ struct show_told {
 };
 
 /*
- * entry is the model's element of /v1/models, or NULL.  Returns a string
+ * The entry is the model's element of /v1/models, or NULL.  Returns a string
  * that the caller frees, or NULL if out of memory.
  */
 char	*translate_show(const json_t *entry, const struct show_told *told);

@@ -19,11 +19,13 @@ enum thought_phase {
 	THOUGHT_OVER		/* the rest is response text */
 };
 
-/* The state of one response.  Zero it before use, and free held afterwards. */
+/*
+ * The state of one response.  Zero it before use, and free "held" afterwards.
+ */
 struct thought {
 	enum thought_phase	phase;
 	struct json_writer	held;
-	size_t			used;	/* bytes of held already consumed */
+	size_t			used;	/* consumed bytes of the held text */
 };
 
 struct thought_piece {
@@ -35,8 +37,8 @@ struct thought_piece {
 void	reasoning_add(struct thought *thought, const char *bytes,
 	    size_t length);
 /*
- * Get the next piece.  Returns false if more input is needed.  Set last at the
- * end of input.
+ * Get the next piece.  Returns false if more input is needed.  Set "last" at
+ * the end of input.
  */
 bool	reasoning_next(struct thought *thought, bool last,
 	    struct thought_piece *piece);

@@ -143,7 +143,7 @@ emit_summary_part(struct responses *responses, const char *type)
 	    text_of(responses)));
 }
 
-/* Build a message part, taking ownership of text. */
+/* Build a message part, taking ownership of the text. */
 static json_t *
 part_of(json_t *text)
 {
@@ -495,9 +495,7 @@ responses_part(void *state, const char *bytes, size_t length,
 	return get_output(responses, said_bytes);
 }
 
-/*
- * After the first event, an error is sent as an event that ends the response.
- */
+/* After the first event, an error is an event that ends the response. */
 static void
 emit_error(struct responses *responses)
 {
@@ -558,7 +556,6 @@ responses_type(const void *state)
 	    "text/event-stream" : "application/json";
 }
 
-/* An error after the first event is sent as an event. */
 static int
 responses_status(const void *state, int status)
 {

@@ -59,15 +59,13 @@ void	translator_free(struct translator *translator);
 /* Start or restart translating a response that has the given status. */
 void	translator_begin(struct translator *translator, int status);
 /*
- * Translate part of the response.  Returns *said bytes for the client,
+ * Translate part of the response.  Returns *output_bytes bytes for the client,
  * possibly 0, which are valid until the next call.  Returns NULL if the
  * response is too long or memory runs out.
  */
 const char *translator_part(struct translator *translator,
 	    const char *bytes, size_t length, size_t *said);
-/*
- * Return the remaining output once the response has ended or was interrupted.
- */
+/* Return the remaining output after the response has ended or broken off. */
 const char *translator_end(struct translator *translator, size_t *said);
 
 /* Check whether translator_end() reports an interruption to the client. */

@@ -28,9 +28,12 @@ struct connect_state {
 	char		node[SCHEDULE_NAME_BYTES];
 	union address	addresses[HOP_ADDRESSES_MAX];
 	unsigned int	address_count;
-	unsigned int	address;	/* the current one */
+	unsigned int	address;	/* index of the current address */
 	bool		here;
-	/* Nonzero for an https URL; node then holds the backend's name. */
+	/*
+	 * For an https URL, a nonzero hash of the server's name.  "node" then
+	 * holds the name of the backend.
+	 */
 	uint64_t	cluster;
 	size_t		head_bytes;
 	char		head[];

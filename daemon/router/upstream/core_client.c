@@ -202,8 +202,8 @@ add_headers(struct request *request, struct buf *lines)
 }
 
 /*
- * Send a request with the headers in lines.  The body is included when proxying
- * the client's own request.
+ * Send a request with the given headers.  The client's body is included only if
+ * there is no callback, which means that the request is being proxied.
  */
 static void
 send_request(struct request *request, const char *method, const char *target,

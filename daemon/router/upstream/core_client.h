@@ -9,22 +9,19 @@
 
 struct request;
 
-/* body is not NUL-terminated, and is valid only during the call. */
+/* The body is not NUL-terminated, and is valid only during the call. */
 typedef void	core_answer(struct request *request, int status,
 		    const char *body, size_t length);
 
 /*
- * Send GET path with the given token, which must not need escaping.  answer is
- * called once unless the client leaves.  If the core is unreachable, the
- * request is rejected instead.
+ * Send a GET request with the given token, which must not need escaping.  The
+ * callback is called once, unless the client leaves.  If the core is
+ * unreachable, the client's request is rejected instead.
  */
 void	core_ask(struct request *request, const char *path,
 	    const char *token, core_answer *answer);
 
-/*
- * Extract the token from the Authorization header, or else from the start of
- * other.
- */
+/* Extract the token from the Authorization header, or else from "other". */
 void	core_token(const struct request *request, const char *other,
 	    char token[API_TOKEN_BYTES_MAX]);
 /*

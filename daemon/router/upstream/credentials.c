@@ -30,9 +30,7 @@ credentials_forward(const struct request *request, struct buf *lines,
 	if (request->endpoint->access < ACCESS_MODELS ||
 	    !dispatch_is_plain(&router->dispatch, router->node))
 		return;
-	/*
-	 * Never reveal the key to another non-member, which may be compromised.
-	 */
+	/* Never reveal the key to another non-member; it may be compromised. */
 	if (dispatch_is_plain(&router->dispatch, upstream->node) &&
 	    !dispatch_member(&router->dispatch, upstream))
 		return;

@@ -10,7 +10,7 @@
 
 #include "router/upstream/subrequest.h"
 
-/* The result of one subrequest.  body is NULL if there was no response. */
+/* The result of one subrequest.  The body is NULL without a response. */
 struct fanout_response {
 	struct ask_target	 target;
 	unsigned int		 kind;
@@ -23,16 +23,17 @@ struct fanout_response {
 struct fanout;
 
 /*
- * done is called once, from the loop, when all backends have responded or
- * patience_ms has passed.  The responses are in request order and are valid
- * only during the call.  Returns NULL if out of memory or if count is 0.
+ * Start the subrequests.  done() is called once, from the loop, when all
+ * backends have responded or timeout_ms has passed.  The responses are in
+ * request order and are valid only during the call.  Returns NULL if out of
+ * memory or if the count is 0.
  */
 struct fanout *fanout_start(struct worker *worker,
 	    const struct subrequest_options *questions, size_t count,
 	    uint64_t patience_ms, void (*done)(void *context,
 	    const struct fanout_response *answers, size_t count),
 	    void *context);
-/* Cancel all subrequests; done is not called. */
+/* Cancel all subrequests, without calling done(). */
 void	fanout_stop(struct fanout *spread);
 
 #endif

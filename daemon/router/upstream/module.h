@@ -1,6 +1,4 @@
-/*
- * Closes idle connections and polls remote clusters.
- */
+/* Closes idle connections and polls remote clusters. */
 #ifndef DROVER_ROUTER_UPSTREAM_MODULE_H
 #define DROVER_ROUTER_UPSTREAM_MODULE_H
 

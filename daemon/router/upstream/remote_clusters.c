@@ -57,7 +57,7 @@ clusters_make(struct clusters **clusters)
 	return 0;
 }
 
-/* Returns NULL if not found.  url may be NULL.  The mutex must be held. */
+/* Return the cluster, or NULL.  A NULL URL matches any.  Hold the mutex. */
 static struct member *
 find_cluster(const struct clusters *clusters, const char *name, const char *url)
 {
@@ -302,7 +302,10 @@ on_answer(void *context, const struct subrequest_response *answer)
 	member = find_cluster(clusters, inquiry->name, inquiry->url);
 	if (member != NULL) {
 		member->asked = false;
-		/* The routing table does not have the cluster yet. */
+		/*
+		 * -ENOENT means that the routing table lacks the cluster so
+		 * far.
+		 */
 		if (answer->error != -ENOENT)
 			handle_response(clusters, member, answer);
 	}

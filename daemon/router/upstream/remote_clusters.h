@@ -44,10 +44,7 @@ struct other_cluster {
 	size_t			model_count;
 };
 
-/*
- * A snapshot of the remote clusters.  models holds their models in the same
- * order.
- */
+/* A snapshot of the remote clusters, and of their models in the same order. */
 struct clusters_view {
 	struct other_cluster	clusters[CLUSTERS_MAX];
 	size_t		count, model_count;
@@ -64,9 +61,7 @@ int	clusters_change(struct clusters *clusters,
 	    const struct config *config);
 /* Check whether anything has changed since the last call. */
 bool	clusters_changed(struct clusters *clusters);
-/*
- * Take a snapshot; free it with clusters_view_free().  On -ENOMEM it is empty.
- */
+/* Take a snapshot, for clusters_view_free().  On -ENOMEM it is empty. */
 int	clusters_view(struct clusters *clusters, struct clusters_view *view);
 void	clusters_view_free(struct clusters_view *view);
 

@@ -22,7 +22,7 @@ add_address(struct upstream *upstream, const struct addrinfo *found,
 		    found->ai_addr, found->ai_addrlen);
 }
 
-/* Returns false and leaves upstream unchanged on failure. */
+/* Returns false and leaves *upstream unchanged on failure. */
 static bool
 resolve_url(struct upstream *upstream, int flags)
 {

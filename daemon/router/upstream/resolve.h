@@ -15,8 +15,9 @@
 #include "router/engine/dispatch.h"
 
 /*
- * reached is true if the core reaches the backend.  No lookup is made before
- * *names_ms.
+ * Fill in upstream->addresses.  "reached" says whether the core can reach the
+ * backend.  No lookup is made before the time in *names_ms, which a slow lookup
+ * advances.
  */
 void	resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
 	    bool reached, int64_t *names_ms);

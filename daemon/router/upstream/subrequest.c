@@ -24,7 +24,7 @@ struct subrequest {
 	char			*request;	/* request body */
 	struct buf		 body;
 	int			 status;
-	int			 error;		/* detected before sending */
+	int			 error;		/* failure before sending */
 	char			 type[HTTP_TYPE_BYTES];
 };
 

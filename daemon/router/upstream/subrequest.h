@@ -1,6 +1,4 @@
-/*
- * Requests that the router itself sends to a backend.
- */
+/* Requests that the router itself sends to a backend. */
 #ifndef DROVER_ROUTER_UPSTREAM_SUBREQUEST_H
 #define DROVER_ROUTER_UPSTREAM_SUBREQUEST_H
 
@@ -14,11 +12,11 @@ struct worker;
 
 /*
  * Send a subrequest to a backend, through its node's router if it is remote.
- * done is called once, with error set to 0 or a negative errno; the response
- * is valid only during that call.  The optional head callback receives the
- * status and content type.  If part is set, it receives the body incrementally
- * and done gets none.  subrequest_stop() cancels all callbacks, and may be
- * called from within them.
+ * done() is called once, with "error" set to 0 or a negative errno; the
+ * response is valid only during that call.  The optional head() receives the
+ * status and content type.  If part() is set, it receives the body
+ * incrementally and done() gets none.  subrequest_stop() cancels all callbacks,
+ * and may be called from within them.
  */
 struct subrequest_response {
 	int		 error;

@@ -115,7 +115,7 @@ fail_request(struct upstream_request *outgoing, bool unreached, const char *why)
 		connection_close(detach_connection(outgoing));
 		return;
 	}
-	/* why may point into the connection. */
+	/* Copy the message, which may point into the connection. */
 	str_copy(text, sizeof(text), why);
 	upstream_stop(outgoing);
 	events->failed(context, unreached, text);
@@ -299,7 +299,7 @@ try_again(struct upstream_request *outgoing,
 	return true;
 }
 
-/* Check whether it leads to the router of another node of this cluster. */
+/* Check whether a connection is to another node of this cluster. */
 static bool
 is_to_peer(const struct connection *connection)
 {
@@ -478,7 +478,6 @@ find_kept(struct upstream_request *outgoing)
 	return NULL;
 }
 
-/* Start the request on a new or reused connection. */
 static void
 connection_begin(struct upstream_request *outgoing,
     struct connection *connection)

@@ -44,18 +44,19 @@ struct upstream_events {
 	void	(*near)(void *context);
 	struct http_response_events	answer;
 	void	(*done)(void *context);
-	/*
-	 * unreached is true if the server cannot have seen any of the request.
-	 */
+	/* "unreached" means that the server cannot have seen the request. */
 	void	(*failed)(void *context, bool unreached, const char *why);
 };
 
 struct upstream_options {
 	const struct upstream	*upstream;
-	/* Copied.  The headers do not include Host or Content-Length. */
+	/*
+	 * These are copied.  The headers must not include Host or
+	 * Content-Length.
+	 */
 	const char		*method, *target;
 	const struct buf	*headers;
-	/* Must remain valid until the request ends. */
+	/* The body must remain valid until the request ends. */
 	const char		*body;
 	size_t			 body_bytes;
 	struct json_patch	 patch;		/* applied to the body */
