@@ -37,13 +37,14 @@ MODELS = {
     NOMIC: Model("nomic-bert", "137M", 0.6, 0, 1.0),
 }
 # The servers hang in this order.  The first has the only replica of a model,
-# so that its hang affects clients.
+# so that its hang affects clients.  It is on n1, because the cores of the other
+# nodes restart during the first half minute, when they become Raft members.
 SERVERS = (
-    Server("n3", 0, "RTX 4090", 24, 450, (LLAMA, MISTRAL, GEMMA)),
+    Server("n1", 0, "RTX 4090", 24, 450, (LLAMA, MISTRAL, GEMMA)),
     Server("n2", 1, "RTX 4090", 24, 450, (GEMMA, NOMIC), (LLAMA,)),
-    Server("n1", 0, "L40S", 48, 350, (QWEN, LLAMA)),
+    Server("n3", 0, "L40S", 48, 350, (QWEN, LLAMA)),
     Server("n2", 0, "RTX 4090", 24, 450, (LLAMA, GEMMA)),
-    Server("n1", 1, "L40S", 48, 350, (QWEN, NOMIC), (GEMMA,)),
+    Server("n3", 1, "L40S", 48, 350, (QWEN, NOMIC), (GEMMA,)),
 )
 NODES = sorted({server.node for server in SERVERS})
 SLOTS = 8
