@@ -46,9 +46,7 @@ chunk_begin(struct chunks *chunks)
 	chunks->state = chunks->left > 0 ? CHUNK_BYTES : CHUNK_LAST;
 }
 
-/*
- * Parse a trailer name.  Reject fields that would make the framing ambiguous.
- */
+/* Parse a trailer name, and reject fields that affect the framing. */
 static bool
 trailer_name(struct chunks *chunks, char byte)
 {

@@ -1,6 +1,4 @@
-/*
- * Incremental decoder for chunked bodies (RFC 9112, 7.1).  Does no I/O.
- */
+/* Incremental decoder for chunked bodies (RFC 9112, 7.1).  Does no I/O. */
 #ifndef DROVER_HTTP_CHUNKS_H
 #define DROVER_HTTP_CHUNKS_H
 
@@ -39,9 +37,9 @@ struct chunks {
 };
 
 /*
- * Decode chunked data into place, which must hold length bytes and may be the
- * input buffer.  *held receives the decoded length.  Returns the number of
- * input bytes consumed, or -EBADMSG.  Extensions and trailers are discarded.
+ * Decode chunked data into "place", which must be as long as the input and may
+ * be the input buffer.  *held receives the decoded length.  Returns the number
+ * of input bytes consumed, or -EBADMSG.  Extensions and trailers are discarded.
  */
 ssize_t	chunks_read(struct chunks *chunks, const char *bytes, size_t length,
 	    char *place, size_t *held);

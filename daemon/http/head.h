@@ -63,7 +63,7 @@ http_refuse(struct http_refusal *refusal, int status, const char *why)
  */
 long	head_scan(struct head_scan *scan, const struct head_limits *limits,
 	    const char *bytes, size_t length, struct http_refusal *refusal);
-/* Check whether a comma-separated list, such as Connection, contains name. */
+/* Check whether a comma-separated list, such as Connection, has a name. */
 bool	head_lists(const char *list, size_t length, const char *name,
 	    size_t name_length);
 

@@ -213,7 +213,7 @@ write_record(struct http2_session *session, size_t length)
 	return result < 0 ? result : 0;
 }
 
-/* Send all that flow control allows, as fits() has promised the streams. */
+/* Send all that flow control allows, which fits() relies on. */
 static int
 send_frames(struct http2_session *session)
 {

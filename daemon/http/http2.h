@@ -59,7 +59,7 @@ bool	http2_begin(struct http2 *http2, struct httpd_connection *connection,
 /* Gracefully close all current connections once their requests finish. */
 void	http2_renew(struct http2 *http2);
 /*
- * Periodic check of an HTTPD_SESSION connection.  If leaving is set, start a
+ * Check an HTTPD_SESSION connection periodically.  If "leaving" is set, start a
  * graceful shutdown.
  */
 void	http2_poll(struct httpd_connection *connection, bool leaving);

@@ -44,7 +44,7 @@ int	http2_head_end(struct http2_head *head, size_t max, bool body);
 size_t	http2_head_read(const struct http2_text *answer,
 	    struct http2_text *status, struct http2_text *lines);
 /*
- * Remove the next header from lines, skipping HTTP/1.1 connection headers.
+ * Remove the next header from *lines, skipping HTTP/1.1 connection headers.
  * Returns false if none is left.
  */
 bool	http2_head_next(struct http2_text *lines, struct http2_text *name,

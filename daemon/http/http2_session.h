@@ -37,7 +37,8 @@ struct http2_session {
 	struct http2_session		*next;		/* in http2->changed */
 	struct http2_head		 head;		/* being received */
 	size_t				 unsent; /* total of all streams */
-	unsigned int			 waiting; /* streams with waits set */
+	/* Streams that wait for sent(). */
+	unsigned int			 waiting;
 	unsigned int			 broken;
 	unsigned int			 generation;
 	uint64_t			 used_ms, noticed_ms;

@@ -1,6 +1,4 @@
-/*
- * HTTP/2 streams: pass requests to their connections and send responses.
- */
+/* HTTP/2 streams: pass requests to their connections and send responses. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

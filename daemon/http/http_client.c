@@ -263,7 +263,10 @@ on_failed(struct stream *stream, const char *why)
 	    -ECONNRESET);
 }
 
-/* A hung server still accepts connections, so the handshake is a response. */
+/*
+ * A hung server still accepts connections, so a TLS handshake counts as waiting
+ * for the response.
+ */
 static struct tls *
 start_tls(struct http_connection *http)
 {

@@ -79,9 +79,7 @@ void	http_client_key(struct http_client *client, const char *key);
 int	http_client_get(struct http_client *client, const char *path,
 	    uint64_t late_ms, uint64_t patience_ms);
 
-/*
- * Like http_client_get(), for POST.  Returns -EINVAL if the body is too long.
- */
+/* Like http_client_get(), for POST.  Returns -EINVAL for too long a body. */
 int	http_client_post(struct http_client *client, const char *path,
 	    const char *body, uint64_t late_ms, uint64_t patience_ms);
 

@@ -12,7 +12,7 @@
 struct trust_store {
 	struct trust_store	*next;
 	SSL_CTX			*context;	/* NULL if loading failed */
-	struct timespec		 changed;	/* of the file when loaded */
+	struct timespec		 changed; /* the file's ctime when loaded */
 	char			 ca[];
 };
 

@@ -36,9 +36,9 @@ struct http_request_head {
 	const char		*target;
 	const char		*headers;	/* complete lines */
 	size_t			 headers_bytes;
-	/* Of the body, or -1 if the headers describe its framing. */
+	/* The length of the body, or -1 if the headers describe its framing. */
 	int64_t			 length;
-	/* A bearer token, a scheme and credentials after a space, or "". */
+	/* A bearer token, "SCHEME CREDENTIALS", or "" for no authentication. */
 	const char		*key;
 };
 
@@ -47,7 +47,7 @@ void	http_connection_head(struct buf *lines,
 	    const struct http_request_head *head);
 /*
  * Create a TLS session that verifies the URL's host against its CAs.  Returns
- * NULL on failure, with the reason in why.  Any thread may call this.
+ * NULL on failure, with the reason in "why".  Any thread may call this.
  */
 struct tls *http_connection_session(const struct http_url *url,
 	    char why[TLS_DETAIL_BYTES]);
@@ -58,8 +58,8 @@ struct tls *http_connection_session(const struct http_url *url,
 int	http_connection_start(struct http_connection *connection,
 	    const struct sockaddr *address);
 /*
- * Send a request, whose first part is its head, and await the response.
- * context is for the events of the response.  Returns as stream_pass() does.
+ * Send a request, whose first part is its head, and await the response.  The
+ * context is passed to the response events.  Returns as stream_pass() does.
  */
 int	http_connection_send(struct http_connection *connection,
 	    const uv_buf_t *parts, unsigned int count, void *context);

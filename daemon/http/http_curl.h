@@ -27,7 +27,8 @@ struct http_curl {
 	}			 trust;
 	bool			 proxy;		/* obey the proxy variables */
 	size_t			 limit;		/* of the response body */
-	bool			 truncate;	/* instead of failing */
+	/* Truncate a longer response instead of failing. */
+	bool			 truncate;
 	CURL			*handle;	/* NULL for a temporary one */
 
 	struct curl_slist	*headers;

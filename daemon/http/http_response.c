@@ -34,7 +34,7 @@ on_field_complete(llhttp_t *parser)
 	return error;
 }
 
-/* Case-insensitive prefix test.  with must be in lower case. */
+/* Case-insensitive prefix test.  The prefix must be in lower case. */
 static bool
 has_prefix(const char *name, size_t length, const char *with,
     size_t with_length)
@@ -99,7 +99,7 @@ is_connection(const char *name, size_t length)
 	return is_name(name, length, "connection", 10);
 }
 
-/* Connection rarely lists any header. */
+/* Check whether a Connection value may list headers, which is rare. */
 static bool
 names_headers(const char *value, size_t length)
 {

@@ -28,8 +28,9 @@ int	http_url_parse(struct http_url *url, const char *text);
 /* Return the part of a request target that follows the URL's prefix. */
 const char *http_url_target(const struct http_url *url, const char *target);
 /*
- * If text is a URL with a user, store "Basic" and the encoded credentials (RFC
- * 7617) in key.  Otherwise, or if text is NULL, leave key unchanged.
+ * If the text is a URL with a user, store "Basic" and the encoded credentials
+ * (RFC 7617) as the key.  Otherwise, or if the text is NULL, leave the key
+ * unchanged.
  */
 void	http_url_credentials(const char *text, char *key, size_t size);
 /*

@@ -49,9 +49,7 @@ httpd_set_due_at(struct httpd_connection *connection, uint64_t due_ms)
 	    (server->timer_ms != 0 && server->timer_ms <= due_ms))
 		return;
 	server->timer_ms = due_ms;
-	/*
-	 * With a timeout of 0, libuv would run the timer again before polling.
-	 */
+	/* With a timeout of 0, libuv would rerun the timer before polling. */
 	uv_timer_start(&server->timer, on_timer, due_ms > now_ms ?
 	    due_ms - now_ms : 1, 0);
 }
@@ -164,7 +162,6 @@ httpd_next(struct httpd_connection *connection)
 	if (httpd_is_closing(connection))
 		return;
 	connection->phase = connection->framing.keep ? HTTPD_IDLE : HTTPD_LAST;
-	/* Reset the per-request state. */
 	connection->framing = (struct http_framing){ 0 };
 	connection->body_begun = connection->held = false;
 	connection->received = connection->sent = 0;
@@ -319,9 +316,7 @@ void
 httpd_carry(struct httpd *server, struct httpd_connection *connection,
     const struct stream_carrier *carrier, void *carried)
 {
-	/*
-	 * The handle is never opened.  It lets the loop run the close callback.
-	 */
+	/* The handle is never opened; it only provides the close callback. */
 	add_connection(server, connection, UV_TCP);
 	connection->stream.carrier = carrier;
 	connection->stream.carried = carried;

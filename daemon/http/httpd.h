@@ -150,9 +150,9 @@ struct httpd_counters {
 /* The user zeroes this struct and then fills in the configuration. */
 struct httpd {
 	/*
-	 * Must be first.  If timed is set, this timer enforces the deadlines;
-	 * its data pointer is not used.  Otherwise the user must call
-	 * httpd_expire() periodically.
+	 * If "timed" is set, this timer enforces the deadlines; its data
+	 * pointer is not used.  Otherwise the user must call httpd_expire()
+	 * periodically.  It must be the first field.
 	 */
 	uv_timer_t			 timer;
 	bool				 timed;
@@ -178,7 +178,9 @@ int	httpd_accept(struct httpd *server,
  */
 void	httpd_carry(struct httpd *server, struct httpd_connection *connection,
 	    const struct stream_carrier *carrier, void *carried);
-/* Start reading.  Takes ownership of tls, which is NULL for plain HTTP. */
+/*
+ * Start reading.  Takes ownership of the TLS session, or NULL for plain HTTP.
+ */
 int	httpd_start(struct httpd_connection *connection, struct tls *tls);
 void	httpd_close(struct httpd_connection *connection);
 /* Abort a response in such a way that the client sees it as incomplete. */
@@ -218,7 +220,7 @@ struct httpd_reply {
 /* Write the status line, extra headers and content type.  More may be added. */
 void	httpd_begin_head(struct buf *head, const struct httpd_reply *answer);
 /*
- * Add the framing headers to head and send the response.  Returns 0 on
+ * Add the framing headers to the head and send the response.  Returns 0 on
  * success, or -EAGAIN if output was queued and the caller should wait for
  * drained().  Any other error means that the client has disconnected.
  */
@@ -227,7 +229,6 @@ int	httpd_respond(struct httpd_connection *connection, struct buf *head,
 /* Send more of the body, or data of an upgraded protocol. */
 int	httpd_part(struct httpd_connection *connection, const char *bytes,
 	    size_t length);
-/* End the response body. */
 void	httpd_end(struct httpd_connection *connection);
 /* Finish the current request, and go on to the next one or close. */
 void	httpd_next(struct httpd_connection *connection);

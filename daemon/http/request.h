@@ -55,9 +55,9 @@ http_has_body(const struct http_framing *framing)
 int	http_request_read(struct http_request *request, char *head,
 	    size_t length, struct http_refusal *refusal);
 /*
- * Split a request target into its decoded path and its query.  path must be as
- * large as the target, including the NUL.  Returns -EINVAL if the path is
- * invalid or ambiguous.
+ * Split a request target into its decoded path and its query.  The path buffer
+ * must be as large as the target, including the NUL.  Returns -EINVAL if the
+ * path is invalid or ambiguous.
  */
 int	http_request_path(const char *target, char *path, const char **query);
 /*
