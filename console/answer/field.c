@@ -62,6 +62,9 @@ static const struct ctl_field fields[] = {
 #define FIELD_TABLE	"key"
 #include <drover/tables/key.def>
 #undef FIELD_TABLE
+#define FIELD_TABLE	"alias"
+#include <drover/tables/alias.def>
+#undef FIELD_TABLE
 #define FIELD_TABLE	"usage"
 #include <drover/tables/usage.def>
 #undef FIELD_TABLE
