@@ -203,44 +203,57 @@ usage_db_commit(struct usage_db *db)
 	return false;
 }
 
-/* The tokens of an API key always stay with that key, for its budgets. */
-static void
-add_record(struct usage_db *db, const json_t *record)
-{
-	char *text = json_dumps(record, JSON_COMPACT);
-
-	(void)run_sql(db, NULL, "WITH r AS (SELECT value, " NUMBER(day)
-	    " AS d, " TEXT(key) " AS k, " NUMBER(keyed) " AS a, " TEXT(model)
-	    " AS m, CASE WHEN " NUMBER(errors) " < " NUMBER(requests) " THEN 1 "
-	    "ELSE 4 END AS cost FROM (SELECT %Q AS value)), "
-	    "own AS (SELECT key, model FROM usage WHERE day = %lld AND "
-	    "node = %Q AND run = %lld), "
-	    "checked AS (SELECT *, CASE WHEN EXISTS (SELECT 1 FROM usage WHERE "
-	    "(day, node, run, key, keyed) = (d, %Q, %lld, k, a) AND model = m) "
-	    "THEN 0 WHEN cost * (SELECT count(*) FROM own) >= %d THEN 2 ELSE "
-	    "cost * (SELECT count(*) FROM own WHERE key = k) >= %d END AS "
-	    "excess FROM r) INSERT INTO usage (" IDENTITY ", sequence%s) "
-	    "SELECT d, %Q, %lld, CASE WHEN excess = 2 AND NOT a THEN '(other)' "
-	    "ELSE k END, a, CASE WHEN excess THEN '(other)' ELSE m END, %lld%s "
-	    "FROM checked WHERE 1 ON CONFLICT (" IDENTITY ") DO UPDATE SET "
-	    "sequence = excluded.sequence%s", text == NULL ? "" : text,
-	    json_integer_value(json_object_get(record, "day")), db->node,
-	    (long long)db->run, db->node, (long long)db->run, ROWS_PER_DAY,
-	    MODELS_PER_KEY, names, db->node, (long long)db->run,
-	    (long long)++db->sequence, values, additions);
-	free(text);
-}
+/*
+ * Add the record ?1 of day ?2 to the rows of node ?3 and run ?4, with sequence
+ * number ?5.  "excess" is 1 if the key has too many models, and 2 if the day
+ * has too many rows.  An API key always keeps its tokens, for its budgets.
+ */
+#define ADD_RECORD							\
+	"WITH r AS (SELECT value, " TEXT(key) " AS k, " NUMBER(keyed)	\
+	" AS a, " TEXT(model) " AS m, CASE WHEN " NUMBER(errors) " < "	\
+	NUMBER(requests) " THEN 1 ELSE 4 END AS cost "			\
+	"FROM (SELECT ?1 AS value)), "					\
+	"checked AS (SELECT *, CASE "					\
+	"WHEN EXISTS (SELECT 1 " OWN " AND key = k AND keyed = a AND "	\
+	"model = m) THEN 0 "						\
+	"WHEN cost * (SELECT count(*) " OWN ") >= %d THEN 2 "		\
+	"ELSE cost * (SELECT count(*) " OWN " AND key = k) >= %d "	\
+	"END AS excess FROM r) "					\
+	"INSERT INTO usage (" IDENTITY ", sequence%s) SELECT ?2, ?3, "	\
+	"?4, CASE WHEN excess = 2 AND NOT a THEN '(other)' ELSE k END, "\
+	"a, CASE WHEN excess THEN '(other)' ELSE m END, ?5%s "		\
+	"FROM checked WHERE 1 "						\
+	"ON CONFLICT (" IDENTITY ") DO UPDATE SET sequence = ?5%s"
+#define OWN	"FROM usage WHERE day = ?2 AND node = ?3 AND run = ?4"
 
 void
 usage_db_add(struct usage_db *db, const char *file, const json_t *records)
 {
+	sqlite3_stmt *add = NULL;
+	json_t *record;
+	char *sql;
 	size_t i;
 
 	if (run_sql(db, NULL, "INSERT OR IGNORE INTO files VALUES (%Q); "
 	    "SELECT changes()", file) == 0)
 		return;
-	for (i = 0; i < json_array_size(records); i++)
-		add_record(db, json_array_get(records, i));
+	sql = sqlite3_mprintf(ADD_RECORD, ROWS_PER_DAY, MODELS_PER_KEY, names,
+	    values, additions);
+	db->status = sqlite3_prepare_v2(db->handle, sql, -1, &add, NULL);
+	sqlite3_free(sql);
+	for (i = 0; db->status == SQLITE_OK &&
+	    (record = json_array_get(records, i)) != NULL; i++) {
+		sqlite3_bind_text(add, 1, json_dumps(record, 0), -1, free);
+		sqlite3_bind_int64(add, 2, json_integer_value(json_object_get(
+		    record, "day")));
+		sqlite3_bind_text(add, 3, db->node, -1, SQLITE_STATIC);
+		sqlite3_bind_int64(add, 4, db->run);
+		sqlite3_bind_int64(add, 5, ++db->sequence);
+		(void)sqlite3_step(add);
+		db->status = sqlite3_reset(add);
+	}
+	(void)sqlite3_finalize(add);
+	str_copy(db->error, sizeof(db->error), sqlite3_errstr(db->status));
 }
 
 void

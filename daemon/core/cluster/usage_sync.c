@@ -25,6 +25,9 @@
 
 #define BATCH_MS	200	/* collect changes into one transaction */
 #define RETRY_MS	2000
+/* Spool files per job.  The first job blocks the start of the core. */
+#define FILES_MAX	32
+#define FILES_FIRST	2
 #define USAGE_FEATURE_LEVEL 17	/* the first that records usage */
 
 /* Each JSON member is an object whose keys are names of nodes. */
@@ -34,7 +37,8 @@ struct usage_job {
 	json_t	*asks;		/* result: sequence number to ask for */
 	json_t	*totals;	/* result: see usage_db_totals() */
 	int64_t	 day;
-	bool	 failed;
+	int	 files;		/* how many to read at most */
+	bool	 failed, behind;
 };
 
 struct usage_sync {
@@ -48,7 +52,7 @@ struct usage_sync {
 	json_t			*received, *wanted, *totals;
 	json_t			*current;	/* nodes with no backlog */
 	int64_t			 day;		/* of totals */
-	bool			 busy, due, failed, stopped;
+	bool			 busy, due, failed, behind, stopped;
 };
 
 static void	schedule_job(struct usage_sync *sync);
@@ -101,7 +105,8 @@ run_job(uv_work_t *work)
 	usage_db_begin(&sync->db, job->day);
 	if (count == 0)
 		usage_db_forget_files(&sync->db);
-	for (i = 0; i < count && sync->db.status == 0; i++)
+	job->behind = count > job->files;
+	for (i = 0; i < MIN(count, job->files) && sync->db.status == 0; i++)
 		add_file(sync, files[i]);
 	json_object_foreach(job->received, node, value)
 		json_object_set_new(job->asks, node, json_integer(
@@ -115,7 +120,7 @@ run_job(uv_work_t *work)
 	job->failed = !usage_db_commit(&sync->db);
 	for (i = 0; i < count; i++) {
 		spool_path(sync, files[i], path);
-		if (!job->failed)
+		if (!job->failed && i < job->files)
 			(void)unlink(path);
 		free(files[i]);
 	}
@@ -182,6 +187,7 @@ finish_job(uv_work_t *work, int status)
 		log_warnx("cannot update %s/usage.db: %s", sync->db.directory,
 		    sync->db.error);
 	sync->failed = job->failed;
+	sync->behind = job->behind;
 	if (!job->failed) {
 		json_decref(sync->totals);
 		sync->totals = json_incref(job->totals);
@@ -193,15 +199,15 @@ finish_job(uv_work_t *work, int status)
 	json_decref(job->asks);
 	json_decref(job->totals);
 	sync->busy = false;
-	if (sync->due || sync->failed)
+	if (sync->due || sync->failed || sync->behind)
 		schedule_job(sync);
 }
 
 static void
-prepare_job(struct usage_sync *sync)
+prepare_job(struct usage_sync *sync, int files)
 {
 	sync->job = (struct usage_job){ .received = sync->received,
-		.wanted = sync->wanted, .asks = json_object(),
+		.wanted = sync->wanted, .asks = json_object(), .files = files,
 		.day = utc_day(clock_ns(CLOCK_REALTIME)) };
 	sync->received = json_object();
 	sync->wanted = json_object();
@@ -214,7 +220,7 @@ on_timer(uv_timer_t *timer)
 {
 	struct usage_sync *sync = timer->data;
 
-	prepare_job(sync);
+	prepare_job(sync, FILES_MAX);
 	(void)uv_queue_work(timer->loop, &sync->work, run_job, finish_job);
 }
 
@@ -257,7 +263,7 @@ usage_sync_start(struct cluster *cluster, const char *state_directory)
 	sync->work.data = sync->timer.data = sync->watch.data = sync;
 	(void)uv_fs_event_start(&sync->watch, on_spool_change, sync->spool, 0);
 	/* Budgets must apply from the first request after a restart. */
-	prepare_job(sync);
+	prepare_job(sync, FILES_FIRST);
 	run_job(&sync->work);
 	finish_job(&sync->work, 0);
 }
@@ -332,7 +338,8 @@ usage_sync_gap(const struct usage_sync *sync, const char *name)
 	const json_t *current = json_object_get(sync->current, name);
 
 	if (strcmp(name, sync->cluster->name) == 0)
-		return sync->failed ? "cannot update its usage database" : NULL;
+		return sync->failed ? "cannot update its usage database" :
+		    sync->behind ? "is still reading its counters" : NULL;
 	if (node == NULL || !node->linked ||
 	    node->found == DROVER_NODE_STATE_SUSPECT ||
 	    node->found == DROVER_NODE_STATE_DOWN)

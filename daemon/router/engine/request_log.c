@@ -10,8 +10,12 @@
 #include "lib/str.h"
 
 #define ENTRIES_FIRST	64
-/* Beyond this, new names that clients can choose share one record. */
+/*
+ * Beyond these limits, new names that clients can choose share one record.
+ * Failing requests are cheap to send, and could outpace the core.
+ */
 #define RECORDS_MAX	4096
+#define FAILURES_MAX	100
 
 void
 request_log_init(struct access_journal *journal)
@@ -89,7 +93,8 @@ request_log_count(struct access_journal *journal, struct usage_record *record)
 	uint64_t hash;
 	struct usage_record *sum = find_record(&journal->usage, record, &hash);
 
-	if (sum == NULL && journal->usage.used >= RECORDS_MAX) {
+	if (sum == NULL && (journal->usage.used >= RECORDS_MAX ||
+	    (!record->completed && ++journal->failures > FAILURES_MAX))) {
 		str_copy(record->model, sizeof(record->model), "(other)");
 		if (!record->keyed)
 			str_copy(record->key, sizeof(record->key), "(other)");
@@ -116,6 +121,7 @@ request_log_take_usage(struct access_journal *journal)
 	uv_mutex_lock(&journal->mutex);
 	usage = journal->usage;
 	journal->usage = (struct map){ 0 };
+	journal->failures = 0;
 	uv_mutex_unlock(&journal->mutex);
 	return usage;
 }

@@ -71,6 +71,7 @@ struct access_journal {
 	struct journal_ended	 ended;
 	struct journal_running	 running;
 	struct map		 usage;		/* of struct usage_record */
+	size_t			 failures;	/* that needed a new record */
 };
 
 void	request_log_init(struct access_journal *journal);

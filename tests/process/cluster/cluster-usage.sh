@@ -68,6 +68,16 @@ await 20 'the limit on models' output_has 403 send n1 '=1+1,\"x\"'
 await 20 'the name in the CSV' output_has "^\"'=1+1,\"\"x\"\"\",[0-9]" \
     ctl n1 usage --by model --csv
 
+# A flood of invented names is counted in full, in a bounded number of rows.
+curl -sS -K <(for i in {1..300}; do
+	[ "$i" = 1 ] || echo next
+	printf '%s\n' "url = http://$at_n1/api/generate" \
+	    "header = X-Api-Key:$secret" "data = {\"model\":\"flood$i\"}"
+done) >"$work/flood"
+await 20 'the flood to be counted' has n1 'usage?by=model' '(.usage | length <
+    60) and ([.usage[] | select(.model | test("flood|other")).requests] |
+    add == 300)'
+
 # The budget covers both nodes, even if one is down and the other restarted.
 await 20 'n2 to accept one more request' output_has 200 send n2 mock
 await 20 'n1 to enforce the budget' output_has 429 send n1 other

@@ -174,3 +174,10 @@ is_alone() {
 	grep -q '^HTTP/1.1 200' "$work/head" && [ -z "$(header drover-parts)" ]
 }
 await 60 'one backend to get it whole' is_alone
+
+# A request that was split counts once in the usage report.
+counts_once() {
+	[ "$("$bin/droverctl" -d "$work/run" -j usage | jq .total.requests)" = \
+	    "$(grep -c '"method":"POST"' "$work/state/access.log")" ]
+}
+await 20 'usage to match the access log' counts_once
