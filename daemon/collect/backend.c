@@ -92,9 +92,7 @@ on_done(void *context, const struct http_result *result)
 	struct backend_watch *watch = context;
 
 	backend_round_handle(watch, result);
-	/*
-	 * Send the canary now: the model list may be invalid by the next tick.
-	 */
+	/* Send it now: the model list may be invalid by the next tick. */
 	if (watch->endpoint == NULL && watch->canary_wanted)
 		send_canary_if_due(watch);
 	if (watch->endpoint == NULL)

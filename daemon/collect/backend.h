@@ -29,10 +29,7 @@ struct backend_options {
 	const char		*ca;	/* CA file for https, or NULL */
 	/* The kind of server, or UNKNOWN to detect it. */
 	enum drover_backend_kind kind;
-	/*
-	 * The backend was discovered, not configured, so its port may belong to
-	 * another program.
-	 */
+	/* The backend was discovered, so another program may own its port. */
 	bool			looked_for;
 	bool			describes;	/* see model_details.h */
 	uint64_t		interval_ms;	/* time between polls */
@@ -58,10 +55,7 @@ struct backend_status {
 	bool			first_round;
 	enum canary_outcome	canary; /* outcome of the latest canary */
 	bool			canaries;	/* canaries are enabled */
-	/*
-	 * The latest sample found a local socket listening on the backend's
-	 * port.
-	 */
+	/* The latest sample found a local listener on the backend's port. */
 	bool			listens;
 	bool			canary_late;	/* see canary_is_late() */
 	char			canary_model[96]; /* see canary_model() */
@@ -79,15 +73,9 @@ struct backend_status {
 	int64_t			nonsense_ms;
 	/* Time of a good response after nonsense_ms. */
 	int64_t			sense_ms;
-	/*
-	 * A value that changes whenever the engine makes progress, or NaN if
-	 * the server reports none.
-	 */
+	/* Changes whenever the engine makes progress; NaN if not reported. */
 	double			steps;
-	/*
-	 * Request and process data for the hang detector, or NULL if the
-	 * backend is not monitored.
-	 */
+	/* Input for the hang detector, or NULL if it is not monitored. */
 	const struct hang_row	*hang;
 	double			value[BACKEND_METRICS];
 	/* The models, sorted by name.  Valid until the next status is read. */
@@ -150,10 +138,7 @@ void	backend_watch_use(struct backend_watch *watch, enum backend_use use);
  * sent until the new list is known.
  */
 void	backend_watch_refresh(struct backend_watch *watch);
-/*
- * Get the status.  connections and in_flight are left as NaN; see
- * backend_status_conclude().
- */
+/* Get the status.  backend_status_conclude() adds the connection counts. */
 void	backend_watch_status(struct backend_watch *watch,
 	    struct backend_status *status);
 

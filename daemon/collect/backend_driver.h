@@ -20,9 +20,7 @@ struct backend_driver {
 	/* Requested in order in each round, starting with the probe. */
 	const struct backend_endpoint	*endpoints;
 	size_t			 endpoint_count;
-	/*
-	 * True if an extra request does not delay others while a slot is free.
-	 */
+	/* An extra request does not delay others while a slot is free. */
 	bool			 has_slots;
 	/* Return true if this 503 body means "loading".  May be NULL. */
 	bool	(*is_loading)(const char *body, size_t length);

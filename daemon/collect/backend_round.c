@@ -16,10 +16,7 @@
  */
 #define PATIENCE_TIMEOUTS	20
 
-/*
- * Number of rounds between "slow rounds", which also poll the expensive or
- * rarely changing endpoints.
- */
+/* Only every nth round polls expensive or rarely changing endpoints. */
 #define SLOW_ROUNDS		30
 #define SLOW_MS_MAX		UINT64_C(60000)
 
@@ -262,9 +259,7 @@ is_absent(const struct http_result *result)
 	}
 }
 
-/*
- * Return true if the response only shows that this is another kind of server.
- */
+/* Return true if the response only shows that this is another server. */
 static bool
 is_foreign_response(const struct http_result *result)
 {
@@ -275,9 +270,7 @@ is_foreign_response(const struct http_result *result)
 static void
 note_absent(struct backend_watch *watch, int status)
 {
-	/*
-	 * On a multi-model server, 400 means that the model was just unloaded.
-	 */
+	/* On a multi-model server, 400 means the model was just unloaded. */
 	if (watch->props.several && status == 400)
 		return;
 	watch->absent |= 1U <<

@@ -1,7 +1,4 @@
-/*
- * Conversion of poll results and connection counts into the values of
- * metrics_backend.def.
- */
+/* Conversion of poll results into the values of metrics_backend.def. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -97,10 +94,7 @@ backend_canary_question(struct backend_watch *watch)
 		return;
 	str_copy(question->model, sizeof(question->model), model->name);
 	str_copy(question->id, sizeof(question->id), backend_model_id(model));
-	/*
-	 * If the server rejected canaries, that applied only to the previous
-	 * model.
-	 */
+	/* A rejection of canaries applied only to the previous model. */
 	if (strcmp(before.model, question->model) != 0)
 		canary_forget(watch->canary);
 	question->context_tokens = model->context_tokens;

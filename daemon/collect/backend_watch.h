@@ -36,10 +36,7 @@ struct backend_endpoint {
 	bool		 probe;
 	/* The backend is UP only if this endpoint responds. */
 	bool		 essential;
-	/*
-	 * Return true to poll the endpoint in this round.  If NULL, it is
-	 * polled in every round.
-	 */
+	/* Return true to poll the endpoint in this round; NULL means always. */
 	bool		(*wanted)(const struct backend_watch *);
 	enum verdict	(*take)(struct backend_watch *,
 			    const struct http_result *);
@@ -77,9 +74,7 @@ struct backend_watch {
 	bool			 kind_exact;
 	/* The kind has been confirmed since the server last came up. */
 	bool			 kind_sure;
-	/*
-	 * The server has /api/version, but is not yet confirmed to be Ollama.
-	 */
+	/* The server has /api/version, but may not be Ollama. */
 	bool			 maybe_ollama;
 	/* The backend was discovered, not configured. */
 	bool			 looked_for;
@@ -91,19 +86,14 @@ struct backend_watch {
 	/* Index of the current request to this endpoint. */
 	size_t			 asked;
 	bool			 late_told;
-	/*
-	 * The status, 401 or 403, if the server denied access while its kind
-	 * was being detected; otherwise 0.
-	 */
+	/* The status 401 or 403 if received while detecting the kind, or 0. */
 	int			 refused;
 	bool			 slow_round;
 	/* The server is idle, so this round has only one request. */
 	bool			 rest_round;
 	bool			 metrics_known;
 	bool			 slots_known;
-	/*
-	 * Number of responses to /metrics and /slots; see backend_progress.h.
-	 */
+	/* Responses to /metrics and /slots so far; see backend_progress.h. */
 	double			 answers;
 
 	/* State that determines the polling rate. */
@@ -129,10 +119,7 @@ struct backend_watch {
 	uint64_t		 canary_needed_ms;
 	bool			 canary_wanted;
 	enum backend_models_known models_known;
-	/*
-	 * A canary was sent before this round began, so the server's load
-	 * figures include it.
-	 */
+	/* A canary predates this round, so the server's load includes it. */
 	bool			 canary_counted;
 
 	/* State kept between rounds. */
@@ -161,9 +148,7 @@ enum verdict backend_verdict(int error);
 enum verdict backend_parse_version(struct backend_watch *watch,
 	    const struct http_result *result);
 bool	backend_now_and_then(const struct backend_watch *watch);
-/* Convert the results of a round into metric values and models. */
 void	backend_conclude(struct backend_watch *watch);
-/* Exclude our own canary from the load metrics. */
 void	backend_leave_canary_out(struct backend_watch *watch);
 /* Prepare the next canary request.  Its model is "" if none is loaded. */
 void	backend_canary_question(struct backend_watch *watch);

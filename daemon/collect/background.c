@@ -1,4 +1,3 @@
-/* A thread for work that may block forever. */
 #include "collect/background.h"
 
 #include <errno.h>

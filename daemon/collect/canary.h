@@ -74,10 +74,7 @@ bool	canary_is_late(const struct canary *canary);
 const char *canary_model(const struct canary *canary);
 /* Check whether the server has rejected a canary since canary_forget(). */
 bool	canary_is_refused(const struct canary *canary);
-/*
- * Return true if one response was garbled and a second canary must confirm the
- * result.
- */
+/* Return true if a second canary must confirm a garbled response. */
 bool	canary_is_in_doubt(const struct canary *canary);
 /*
  * Return the last outcome.  *at_ms is set to the start of a failed canary or

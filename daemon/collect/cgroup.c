@@ -1,4 +1,3 @@
-/* Metrics of this process's control group. */
 #include "collect/cgroup.h"
 
 #include <stdio.h>

@@ -23,7 +23,7 @@ struct cgroup {
 	struct collect_source		 usage;
 	/* memory.events, or memory.oom_control in v1. */
 	struct collect_source		 events;
-	/* Failcnt (cgroup v1 only). */
+	/* memory.failcnt, which exists only in v1. */
 	struct collect_source		 failures;
 	struct pressure_file	 cpu_pressure;
 	struct pressure_file	 memory_pressure;

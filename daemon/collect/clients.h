@@ -17,7 +17,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-/* One connection for polling and one for canaries. */
+/* One connection each for polling, canaries and model details. */
 #define CLIENTS_OWN	3
 
 struct client_count {
@@ -43,9 +43,7 @@ struct client_count {
 	size_t	 idle;
 	/* Output: connections on which a response is being sent. */
 	size_t	 answered;
-	/*
-	 * Output: the inode of the listening socket, or 0 if it was not found.
-	 */
+	/* Output: the listening socket.  The inode is 0 if none was found. */
 	uint64_t listener_inode;
 	uint32_t listener_uid;
 	uint16_t listener_port;

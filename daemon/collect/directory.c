@@ -1,4 +1,3 @@
-/* The entries of a directory, in natural order. */
 #include "collect/directory.h"
 
 #include <stdarg.h>

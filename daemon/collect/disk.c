@@ -1,4 +1,3 @@
-/* Metrics of whole disks. */
 #include "collect/disk.h"
 
 #include <stdio.h>

@@ -35,7 +35,6 @@ struct disks {
 
 void	disks_open(struct disks *disks, const char *root);
 void	disks_close(struct disks *disks);
-/* Detect added and removed disks. */
 void	disks_rescan(struct disks *disks, struct source_buffer *buffer);
 void	disks_sample(struct disks *disks, struct collect_round *round);
 

@@ -9,7 +9,6 @@
 #include "collect/backend_openai.h"
 #include "lib/util.h"
 
-/* The prefix of the loaded model's name. */
 #define LOADED_PREFIX	"koboldcpp/"
 
 static enum verdict

@@ -98,10 +98,7 @@ sglang_parse_metrics(const char *body, size_t length,
 	if (isnan(metrics->live_predicted_total) &&
 	    isnan(metrics->live_prompt_total))
 		return error;
-	/*
-	 * The server exports a series only after its first token.  fmax() maps
-	 * NaN to 0.
-	 */
+	/* A series appears only after its first token; fmax() maps NaN to 0. */
 	metrics->live_predicted_total = fmax(metrics->live_predicted_total, 0);
 	metrics->live_prompt_total = fmax(metrics->live_prompt_total, 0);
 	metrics->steps = metrics->live_predicted_total +

@@ -1,4 +1,3 @@
-/* Free space and inodes of the file system that holds a directory. */
 #include "collect/filesystem.h"
 
 #include <sys/stat.h>
@@ -19,10 +18,7 @@
 #define STALE_NS	(INT64_C(5) * 1000000000)
 
 struct filesystem_space {
-	/*
-	 * Time of the statvfs call, in CLOCK_BOOTTIME; 0 if there is no result
-	 * yet.
-	 */
+	/* Time of the statvfs call in CLOCK_BOOTTIME, or 0 before the first. */
 	int64_t	asked_ns;
 	bool	known;
 	char	directory[64];	/* path for display, truncated on the left */
@@ -30,10 +26,7 @@ struct filesystem_space {
 	double	inodes, inodes_free;
 };
 
-/*
- * Maximum number of candidate paths.  The first one that is a directory is
- * monitored.
- */
+/* Of these candidate paths, the first existing directory is monitored. */
 #define PLACES_MAX	3
 
 struct filesystem_context {

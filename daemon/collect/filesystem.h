@@ -25,9 +25,7 @@ struct filesystem {
  */
 void	filesystem_open_store(struct filesystem *filesystem,
 	    const char *root, const char *directory);
-/*
- * Open the model store.  May block.  Returns a descriptor or a negative errno.
- */
+/* Open the model store, which may block.  Returns an fd or -errno. */
 int	filesystem_open_models(const char *directory);
 void	filesystem_open_state(struct filesystem *filesystem,
 	    const char *directory);

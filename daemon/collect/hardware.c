@@ -1,4 +1,3 @@
-/* Hardware readings that are taken in the background. */
 #include "collect/hardware.h"
 
 #include <stdio.h>
@@ -37,10 +36,7 @@ struct hardware_report {
 	int64_t		 taken_ns; /* start of the reading, in CLOCK_BOOTTIME */
 };
 
-/*
- * The lock protects the "published" field.  All other fields belong to the
- * background thread.
- */
+/* The lock protects "published"; the other fields belong to the thread. */
 struct hardware_context {
 	struct hardware_report	 published;
 	struct hardware_report	 next;

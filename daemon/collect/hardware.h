@@ -14,9 +14,7 @@ struct hardware {
 	struct hardware_context	*context;
 };
 
-/*
- * Start reading.  If memory or a thread is unavailable, the metrics stay NaN.
- */
+/* Start reading.  Without memory or a thread, the metrics stay NaN. */
 void	hardware_open(struct hardware *hardware, const char *root);
 void	hardware_close(struct hardware *hardware);
 /* Wait up to timeout_ns for the first result. */

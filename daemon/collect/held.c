@@ -95,10 +95,7 @@ is_inode_held(const struct held *held, uint64_t inode)
 	    held->inode_count, sizeof(*held->inodes), compare_inodes) != NULL;
 }
 
-/*
- * Keep only the connections of the process or, if "user" is not 0, those of
- * that user.
- */
+/* Keep the connections of "user" or, if that is 0, those of the process. */
 static void
 keep_held(struct held *held, uid_t user)
 {

@@ -1,4 +1,3 @@
-/* The host collector, which samples each of its parts in turn. */
 #include "collect/host.h"
 
 #include <errno.h>
@@ -22,10 +21,7 @@
 
 /* Interval between scans for added or removed files and devices. */
 #define RESCAN_NS	(INT64_C(10) * 1000000000)
-/*
- * The shorter interval used once a device is known to have been added or
- * removed.
- */
+/* The interval after a device has been added or removed. */
 #define RESCAN_CHANGED_NS (INT64_C(1) * 1000000000)
 /* How long to wait at startup for each background reader. */
 #define FIRST_WAIT_NS	(INT64_C(50) * 1000000)
@@ -63,10 +59,7 @@ rescan(struct host_collector *collector, int64_t now_ns)
 	nics_rescan(&collector->nics, &collector->buffer);
 }
 
-/*
- * Start the background readers first, so that they run while the other sources
- * are opened.
- */
+/* Start the threads first, so that they run while the files are opened. */
 static void
 open_all(struct host_collector *collector,
     const struct host_options *options)

@@ -193,10 +193,7 @@ is_in_named_netns(int pid, const char *path)
 	return named.st_ino == actual.st_ino;
 }
 
-/*
- * Return true if the forwarder may forward to the network namespace of the
- * process.
- */
+/* Return true if the forwarder may lead to the process's namespace. */
 static bool
 may_forward_to(const struct forwarder *forwarder, int pid)
 {
@@ -308,10 +305,7 @@ find_forwarded_server(const struct process_table *table,
 	return found == 0 && forwarder.port != 0 ? AMBIGUOUS : found;
 }
 
-/*
- * The socket's holder is not visible, so try every forwarder that could be the
- * holder.
- */
+/* Try every forwarder that could be the socket's invisible holder. */
 static int
 find_behind_hidden_holder(const struct process_table *table,
     const struct locate_query *query, const struct listen_socket *listener)

@@ -1,4 +1,3 @@
-/* Memory and reclaim metrics. */
 #include "collect/memory.h"
 #include "lib/util.h"
 
@@ -98,9 +97,7 @@ vmstat_line(struct collect_text line, double *node)
 		node[NODE_METRIC_swap_outs] = text_number(&line);
 }
 
-/*
- * Filter on the first letters of the names above to skip other lines quickly.
- */
+/* Most lines can be skipped by their first letter. */
 void
 vmstat_parse(struct collect_text text, double *node)
 {

@@ -15,9 +15,7 @@ void	memory_close(struct memory *memory);
 void	memory_retry(struct memory *memory);
 void	memory_sample(struct memory *memory, struct collect_round *round);
 
-/*
- * Parse into node metrics.  Metrics missing from the text are left unchanged.
- */
+/* Parse into node metrics.  Missing metrics are left unchanged. */
 void	meminfo_parse(struct collect_text text, double *node);
 void	vmstat_parse(struct collect_text text, double *node);
 

@@ -1,4 +1,3 @@
-/* Network interfaces. */
 #include "collect/nic.h"
 
 #include <stdio.h>
@@ -248,10 +247,7 @@ nics_rescan(struct nics *nics, struct source_buffer *buffer)
 	nics->count = count;
 }
 
-/*
- * Find the interface for a line of /proc/net/dev.  Try the one that was on
- * that line last time first.
- */
+/* Find the interface for a line of /proc/net/dev, trying the cache first. */
 static struct nic *
 find_by_line(struct nics *nics, size_t line, const char *name)
 {

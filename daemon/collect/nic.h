@@ -38,16 +38,12 @@ struct nics {
 	struct collect_source	 dev;
 	struct nic	*nics;		/* sorted by name */
 	size_t		 count;
-	/*
-	 * For each line of /proc/net/dev, the index of the interface last seen
-	 * there.
-	 */
+	/* For each line of /proc/net/dev, the interface last seen there. */
 	size_t		*order;
 };
 
 void	nics_open(struct nics *nics, const char *root);
 void	nics_close(struct nics *nics);
-/* Detect added and removed interfaces. */
 void	nics_rescan(struct nics *nics, struct source_buffer *buffer);
 void	nics_sample(struct nics *nics, struct collect_round *round);
 

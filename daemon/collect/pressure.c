@@ -1,4 +1,3 @@
-/* Pressure stall information. */
 #include "collect/pressure.h"
 
 static void

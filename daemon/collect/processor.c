@@ -1,4 +1,3 @@
-/* CPU time, tasks and load. */
 #include "collect/processor.h"
 
 #include <string.h>

@@ -29,9 +29,7 @@ void	processor_sample(struct processor *processor,
 
 /* Return true for a directory name such as "cpu7", but not "cpuidle". */
 bool	processor_is_cpu(const char *name);
-/*
- * Return the number of online physical cores, or 0 if /sys does not list them.
- */
+/* Return the number of online physical cores, or 0 if unknown. */
 long	processor_cores(const char *root);
 
 /* Parse /proc/stat.  Missing fields are NaN. */

@@ -29,9 +29,7 @@ struct program_info {
 	enum drover_backend_kind kind;
 	uint16_t		 port;		/* from --port, or 0 */
 	uint16_t		 default_port;
-	/*
-	 * Part of the server's work is done by processes that it did not start.
-	 */
+	/* Processes that the server did not start do part of its work. */
 	bool			 distributed;
 };
 

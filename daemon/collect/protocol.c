@@ -1,4 +1,3 @@
-/* TCP counters. */
 #include "collect/protocol.h"
 
 #include <stdlib.h>

@@ -13,7 +13,7 @@ struct collect_round {
 	struct sample		*sample;
 	/* Time since the last sample, or NaN. */
 	double			 seconds;
-	/* output: a device was added or removed. */
+	/* Output: a device was added or removed. */
 	bool			 changed;
 };
 

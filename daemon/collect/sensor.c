@@ -1,4 +1,3 @@
-/* Temperatures. */
 #include "collect/sensor.h"
 #include "lib/str.h"
 

@@ -1,4 +1,3 @@
-/* Thermal throttle events. */
 #include "collect/throttle.h"
 
 #include <stdlib.h>

@@ -61,9 +61,7 @@ struct work {
 	uint64_t	children;
 	int64_t		listed_ns;
 	double		cpu_s;
-	/*
-	 * CPU time and bytes written by the server itself, without its runners.
-	 */
+	/* CPU time and bytes written by the server, excluding its runners. */
 	double		own_cpu_s, own_written;
 	int64_t		at_ns;
 };
@@ -91,10 +89,7 @@ struct work_question {
 struct work_report {
 	/* At least one of the server's processes was found. */
 	bool			seen;
-	/*
-	 * The processes are known to be the server, and not merely to hold its
-	 * port.
-	 */
+	/* The processes are the server, and do not merely hold its port. */
 	bool			identified;
 	/* False only if none of the processes can be using a GPU. */
 	bool			may_use_gpu;
