@@ -40,7 +40,7 @@ has_free_slot(const struct backend_watch *watch)
 static bool
 is_time_for_canary(const struct backend_watch *watch)
 {
-	if (watch->use_told && (!watch->in_use ||
+	if (watch->use_reported && (!watch->in_use ||
 	    !backend_driver(watch->status.kind)->has_slots))
 		return false;
 	return watch->status.state == DROVER_BACKEND_STATE_UP &&
@@ -103,7 +103,7 @@ on_done(void *context, const struct http_result *result)
 static bool
 is_idle(const struct backend_watch *watch)
 {
-	return watch->use_told && !watch->in_use && watch->kind_sure &&
+	return watch->use_reported && !watch->in_use && watch->kind_sure &&
 	    watch->status.state == DROVER_BACKEND_STATE_UP &&
 	    watch->slow_next_ms != 0;
 }
@@ -126,7 +126,7 @@ on_tick(uv_timer_t *timer)
 	uint64_t passed_ms = uv_now(watch->loop) - watch->round_ms;
 
 	model_details_poll(watch);
-	watch->canary_counted = canary_is_out(watch->canary);
+	watch->canary_counted = canary_is_pending(watch->canary);
 	if (!watch->canary_counted)
 		send_canary_if_due(watch);
 	if (watch->endpoint != NULL)
@@ -155,7 +155,7 @@ backend_watch_use(struct backend_watch *watch, enum backend_use use)
 	bool is_due = uv_now(watch->loop) - watch->round_ms >=
 	    watch->interval_ms * 9 / 10;
 
-	watch->use_told = true;
+	watch->use_reported = true;
 	watch->in_use = use == BACKEND_USED;
 	watch->rests = use == BACKEND_RESTS;
 	if (watch->in_use && is_due && watch->endpoint == NULL &&

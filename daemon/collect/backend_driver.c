@@ -206,7 +206,7 @@ backend_parse_version(struct backend_watch *watch,
 }
 
 bool
-backend_now_and_then(const struct backend_watch *watch)
+backend_in_slow_round(const struct backend_watch *watch)
 {
 	return watch->slow_round;
 }

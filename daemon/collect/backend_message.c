@@ -13,10 +13,10 @@ resolve_message(char *text, size_t size,
 {
 	if (error == -ETIMEDOUT)
 		snprintf(text, size,
-		    "could not resolve %s within %" PRIu64 " ms",
+		    "cannot resolve %s within %" PRIu64 " ms",
 		    question->authority, question->timeout_ms);
 	else
-		snprintf(text, size, "could not resolve %s: %s",
+		snprintf(text, size, "cannot resolve %s: %s",
 		    question->authority, uv_strerror(error));
 }
 
@@ -25,21 +25,20 @@ connect_message(char *text, size_t size,
     const struct backend_question *question, int error)
 {
 	if (error == -EMFILE || error == -ENFILE)
-		snprintf(text, size, "not polled: this process has too many "
-		    "open files");
+		snprintf(text, size, "cannot poll: too many open files");
 	else if (error == -ETIMEDOUT)
 		snprintf(text, size, "no connection to %s within %" PRIu64
 		    " ms", question->authority, question->timeout_ms);
 	else if (error == -ECONNREFUSED)
-		snprintf(text, size, "%s refuses connections: nothing "
-		    "listens there", question->authority);
+		snprintf(text, size, "connection to %s refused",
+		    question->authority);
 	else
 		snprintf(text, size, "cannot connect to %s: %s",
 		    question->authority, uv_strerror(error));
 }
 
 static void
-answer_message(char *text, size_t size,
+response_message(char *text, size_t size,
     const struct backend_question *question, const struct http_result *result)
 {
 	const char *path = question->path;
@@ -92,10 +91,10 @@ static void
 status_message(char *text, size_t size,
     const struct backend_question *question, const struct http_result *result)
 {
-	char said[96];
+	char detail[96];
 
-	llama_parse_error(result->body, result->body_bytes, said,
-	    sizeof(said));
+	llama_parse_error(result->body, result->body_bytes, detail,
+	    sizeof(detail));
 	if (backend_wants_key(result))
 		key_message(text, size, question, result->status);
 	else if (result->status == 200)
@@ -105,9 +104,9 @@ status_message(char *text, size_t size,
 	    result->location[0] != '\0')
 		snprintf(text, size, "%s redirects to %s", question->path,
 		    result->location);
-	else if (said[0] != '\0')
+	else if (detail[0] != '\0')
 		snprintf(text, size, "%s: %d: %s", question->path,
-		    result->status, said);
+		    result->status, detail);
 	else
 		snprintf(text, size, "%s: HTTP status %d", question->path,
 		    result->status);
@@ -126,7 +125,7 @@ backend_message(char *message, size_t size,
 	else if (result->phase == HTTP_PHASE_CONNECT)
 		connect_message(text, sizeof(text), question, result->error);
 	else
-		answer_message(text, sizeof(text), question, result);
+		response_message(text, sizeof(text), question, result);
 	backend_text_clean(message, size, text, strlen(text));
 }
 

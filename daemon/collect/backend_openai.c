@@ -233,7 +233,7 @@ openai_conclude(struct backend_watch *watch)
 		return;
 	conclude_requests(watch);
 	conclude_rates(watch);
-	backend_leave_canary_out(watch);
+	backend_exclude_canary(watch);
 }
 
 void

@@ -14,7 +14,7 @@
  * connection is kept open for this many timeouts.  Otherwise new connections
  * would fill the listen queue of a hung server.
  */
-#define PATIENCE_TIMEOUTS	20
+#define ABANDON_TIMEOUTS	20
 
 /* Only every nth round polls expensive or rarely changing endpoints. */
 #define SLOW_ROUNDS		30
@@ -44,7 +44,7 @@ round_end(struct backend_watch *watch)
 static void
 count_failure(struct backend_watch *watch)
 {
-	if (!watch->late_told)
+	if (!watch->late_counted)
 		watch->status.value[BACKEND_METRIC_probe_failures]++;
 }
 
@@ -174,7 +174,7 @@ send_request(struct backend_watch *watch,
 	watch->asked = nth;
 	if (endpoint->probe) {
 		watch->status.value[BACKEND_METRIC_probes]++;
-		patience *= PATIENCE_TIMEOUTS;
+		patience *= ABANDON_TIMEOUTS;
 	}
 	if (http_client_get(watch->client, path, watch->timeout_ms,
 	    patience) != 0)
@@ -355,7 +355,7 @@ backend_round_late(void *context)
 	const struct backend_endpoint *endpoint = watch->endpoint;
 
 	round_fail(watch, &result);
-	watch->late_told = true;
+	watch->late_counted = true;
 	watch->endpoint = endpoint;
 }
 
@@ -363,7 +363,7 @@ void
 backend_round_begin(struct backend_watch *watch,
     const struct backend_endpoint *endpoint)
 {
-	watch->late_told = false;
+	watch->late_counted = false;
 	watch->refused = 0;
 	watch->round_ms = uv_now(watch->loop);
 	watch->rest_round = endpoint != NULL;

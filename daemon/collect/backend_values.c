@@ -109,11 +109,11 @@ backend_status_conclude(struct backend_status *status, double connections,
 	double *value = status->value;
 	double busy = value[BACKEND_METRIC_slots_busy];
 	double deferred = value[BACKEND_METRIC_requests_deferred];
-	bool told = !isnan(busy);
+	bool known = !isnan(busy);
 
 	value[BACKEND_METRIC_connections] = connections;
 	/* The server does not yet report requests that are in transit. */
-	if (told)
+	if (known)
 		value[BACKEND_METRIC_in_flight] = fmax(routed,
 		    busy + (isnan(deferred) ? 0 : deferred));
 	else if (isnan(connections) && status->refuses)
@@ -128,11 +128,11 @@ backend_status_conclude(struct backend_status *status, double connections,
  * busy, it is among the deferred requests.
  */
 void
-backend_leave_canary_out(struct backend_watch *watch)
+backend_exclude_canary(struct backend_watch *watch)
 {
 	double *value = watch->status.value;
 
-	if (!watch->canary_counted || !canary_is_out(watch->canary))
+	if (!watch->canary_counted || !canary_is_pending(watch->canary))
 		return;
 	if (value[BACKEND_METRIC_requests_deferred] >= 1)
 		value[BACKEND_METRIC_requests_deferred]--;

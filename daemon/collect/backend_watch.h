@@ -85,7 +85,7 @@ struct backend_watch {
 	const struct backend_endpoint	*endpoint;
 	/* Index of the current request to this endpoint. */
 	size_t			 asked;
-	bool			 late_told;
+	bool			 late_counted;
 	/* The status 401 or 403 if received while detecting the kind, or 0. */
 	int			 refused;
 	bool			 slow_round;
@@ -99,7 +99,7 @@ struct backend_watch {
 	/* State that determines the polling rate. */
 
 	/* backend_watch_use() has been called. */
-	bool			 use_told;
+	bool			 use_reported;
 	bool			 in_use;
 	/* The backend is idle and is known to have no other clients. */
 	bool			 rests;
@@ -147,9 +147,9 @@ enum verdict backend_verdict(int error);
 /* Parse {"version": "0.24.0"}, as sent by Ollama and vLLM. */
 enum verdict backend_parse_version(struct backend_watch *watch,
 	    const struct http_result *result);
-bool	backend_now_and_then(const struct backend_watch *watch);
+bool	backend_in_slow_round(const struct backend_watch *watch);
 void	backend_conclude(struct backend_watch *watch);
-void	backend_leave_canary_out(struct backend_watch *watch);
+void	backend_exclude_canary(struct backend_watch *watch);
 /* Prepare the next canary request.  Its model is "" if none is loaded. */
 void	backend_canary_question(struct backend_watch *watch);
 /* Discard everything but the model names, because the server is not up. */

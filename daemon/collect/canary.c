@@ -12,12 +12,12 @@
 #include "lib/clock.h"
 
 /* A late canary is abandoned after this many timeouts. */
-#define PATIENCE_TIMEOUTS	20
+#define ABANDON_TIMEOUTS	20
 /*
  * The same limit for a server without slots.  It is lower because Ollama
  * cannot unload or replace a runner while a canary waits for that runner.
  */
-#define PATIENCE_NO_SLOTS	2
+#define ABANDON_NO_SLOTS	2
 /* A character repeated at least this often is considered garbage. */
 #define SAME_MIN		8
 
@@ -235,8 +235,8 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 	if (error == 0)
 		error = send_request(canary, question->several ?
 		    driver->canary_path_several : driver->canary_path, value,
-		    timeout_ms, driver->has_slots ? PATIENCE_TIMEOUTS :
-		    PATIENCE_NO_SLOTS);
+		    timeout_ms, driver->has_slots ? ABANDON_TIMEOUTS :
+		    ABANDON_NO_SLOTS);
 	json_decref(value);
 	if (error != 0)
 		return error;
@@ -259,7 +259,7 @@ canary_forget(struct canary *canary)
 }
 
 bool
-canary_is_out(const struct canary *canary)
+canary_is_pending(const struct canary *canary)
 {
 	return canary->out;
 }

@@ -67,7 +67,7 @@ void	canary_cancel(struct canary *canary);
 /* Forget that the server rejected canaries, for example after a restart. */
 void	canary_forget(struct canary *canary);
 
-bool	canary_is_out(const struct canary *canary);
+bool	canary_is_pending(const struct canary *canary);
 /* Check whether a canary is past its timeout and still unanswered. */
 bool	canary_is_late(const struct canary *canary);
 /* Return the model that canary_outcome() is about, or "". */

@@ -34,7 +34,7 @@ take_version(struct backend_watch *watch, const struct http_result *result)
 static const struct backend_endpoint koboldcpp_endpoints[] = {
 	{ .path = "/v1/models", .probe = true, .essential = true,
 	    .take = openai_handle_listing, .rest_turns = 1 },
-	{ .path = "/api/extra/version", .wanted = backend_now_and_then,
+	{ .path = "/api/extra/version", .wanted = backend_in_slow_round,
 	    .take = take_version },
 	{ .path = "/api/extra/true_max_context_length", .take = take_context,
 	    .rest_turns = 3 },

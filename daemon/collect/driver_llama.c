@@ -114,7 +114,7 @@ static bool
 metrics_wanted(const struct backend_watch *watch)
 {
 	return !watch->props.sleeping &&
-	    (!watch->use_told || watch->in_use);
+	    (!watch->use_reported || watch->in_use);
 }
 
 static bool
@@ -302,7 +302,7 @@ conclude_llama(struct backend_watch *watch)
 	conclude_llama_models(watch);
 	conclude_llama_slots(watch);
 	conclude_llama_rates(watch);
-	backend_leave_canary_out(watch);
+	backend_exclude_canary(watch);
 }
 
 static int

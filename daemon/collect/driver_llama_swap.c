@@ -37,7 +37,7 @@ static const struct backend_endpoint swap_endpoints[] = {
 	    .take = openai_handle_listing, .rest_turns = 3 },
 	{ .path = "/running", .essential = true, .take = take_running,
 	    .rest_turns = 1 },
-	{ .path = "/api/version", .wanted = backend_now_and_then,
+	{ .path = "/api/version", .wanted = backend_in_slow_round,
 	    .take = backend_parse_version },
 };
 

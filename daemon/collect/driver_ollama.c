@@ -30,7 +30,7 @@ static const struct backend_endpoint ollama_endpoints[] = {
 	    .take = backend_parse_version },
 	{ .path = "/api/ps", .essential = true, .take = take_ps,
 	    .rest_turns = 1 },
-	{ .path = "/api/tags", .wanted = backend_now_and_then,
+	{ .path = "/api/tags", .wanted = backend_in_slow_round,
 	    .take = take_tags, .rest_turns = 3 },
 };
 

@@ -37,13 +37,13 @@ static enum verdict
 take_info(struct backend_watch *watch, const struct http_result *result)
 {
 	json_t *info = backend_json_parse(result->body, result->body_bytes);
-	bool told = json_is_string(json_object_get(info, "version"));
+	bool known = json_is_string(json_object_get(info, "version"));
 
 	backend_json_text(info, "version", watch->status.version,
 	    sizeof(watch->status.version));
 	watch->props.slots_total = count_slots(info);
 	json_decref(info);
-	return told ? VERDICT_NEXT : VERDICT_FAILED;
+	return known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
 /*
@@ -60,7 +60,7 @@ old_info_wanted(const struct backend_watch *watch)
 static const struct backend_endpoint sglang_endpoints[] = {
 	{ .path = "/v1/models", .probe = true, .essential = true,
 	    .take = openai_handle_models, .rest_turns = 1 },
-	{ .path = "/server_info", .wanted = backend_now_and_then,
+	{ .path = "/server_info", .wanted = backend_in_slow_round,
 	    .take = take_info },
 	{ .path = "/get_server_info", .wanted = old_info_wanted,
 	    .take = take_info },

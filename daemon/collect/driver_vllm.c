@@ -50,20 +50,20 @@ take_sleep(struct backend_watch *watch, const struct http_result *result)
 {
 	json_t *root = backend_json_parse(result->body, result->body_bytes);
 	const json_t *sleeps = json_object_get(root, "is_sleeping");
-	bool told = json_is_boolean(sleeps);
+	bool known = json_is_boolean(sleeps);
 
 	watch->props.sleeping = json_is_true(sleeps);
 	json_decref(root);
-	return told ? VERDICT_NEXT : VERDICT_FAILED;
+	return known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
 static const struct backend_endpoint vllm_endpoints[] = {
 	{ .path = "/health", .probe = true, .essential = true,
 	    .take = take_health, .rest_turns = 1 },
 	{ .path = "/v1/models", .essential = true,
-	    .wanted = backend_now_and_then, .take = openai_handle_models,
+	    .wanted = backend_in_slow_round, .take = openai_handle_models,
 	    .rest_turns = 5 },
-	{ .path = "/version", .wanted = backend_now_and_then,
+	{ .path = "/version", .wanted = backend_in_slow_round,
 	    .take = backend_parse_version },
 	{ .path = "/metrics", .take = take_metrics, .rest_turns = 2 },
 	{ .path = "/is_sleeping", .wanted = sleep_wanted,

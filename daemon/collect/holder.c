@@ -86,7 +86,7 @@ holder_name(int pid, char name[HOLDER_NAME_BYTES])
 }
 
 bool
-holder_passes_on(int pid)
+holder_is_proxy(int pid)
 {
 	static const char *const names[] = { "docker-proxy", "haproxy",
 		"nginx", "rootlessport", "socat", "ssh", "sshd",

@@ -30,6 +30,6 @@ void	holder_name(int pid, char name[HOLDER_NAME_BYTES]);
  * Check whether the process is a general-purpose proxy such as ssh or nginx,
  * whose CPU use, children and log have nothing to do with the backend.
  */
-bool	holder_passes_on(int pid);
+bool	holder_is_proxy(int pid);
 
 #endif

@@ -168,7 +168,7 @@ list_processes(struct work *work, const struct work_question *question)
 		update_server(work, question);
 	}
 	root = work->server != 0 ? work->server :
-	    holder_passes_on(work->holder) ? 0 : work->holder;
+	    holder_is_proxy(work->holder) ? 0 : work->holder;
 	if (work->inode != question->inode || work->root != root)
 		work->at_ns = 0;
 	work->inode = question->inode;

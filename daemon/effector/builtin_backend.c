@@ -300,7 +300,7 @@ may_restart(const struct builtin_case *asked,
 	}
 	/* A proxy such as nginx keeps its port while the server is down. */
 	if (occupant.holder <= 1 ||
-	    (!occupant.forwards && holder_passes_on(occupant.holder)))
+	    (!occupant.forwards && holder_is_proxy(occupant.holder)))
 		return true;
 	holder_name(occupant.holder, name);
 	(void)builtin_say(0, "%s (pid %d) has its port, %s, and is not known "

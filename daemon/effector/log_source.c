@@ -182,7 +182,7 @@ find_holder_log(struct log_source *source, const char *url)
 	struct config_backend_entry served = { .url = (char *)url };
 	int pid = url[0] == '\0' ? 0 : builtin_holder(&served);
 
-	return pid > 1 && !holder_passes_on(pid) && find_process_log(source,
+	return pid > 1 && !holder_is_proxy(pid) && find_process_log(source,
 	    pid);
 }
 

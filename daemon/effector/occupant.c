@@ -105,7 +105,7 @@ occupant_find(const struct config_backend_entry *backend)
 	if (located > 1 && program_serves(&program, kind))
 		occupant.server = located;
 	else if (occupant.holder > 1 && !occupant.forwards &&
-	    !holder_passes_on(occupant.holder) &&
+	    !holder_is_proxy(occupant.holder) &&
 	    is_configured(backend, occupant.holder))
 		occupant.server = occupant.holder;
 	return occupant;

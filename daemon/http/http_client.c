@@ -49,7 +49,7 @@ struct http_client {
 	int			 start_error;
 	char			 why[TLS_DETAIL_BYTES];
 	bool			 busy;
-	bool			 late_told;
+	bool			 late_counted;
 	bool			 grace;
 };
 
@@ -99,7 +99,7 @@ client_arm(struct http_client *client)
 {
 	uint64_t at = client->patience_until_ms, now = uv_now(client->loop);
 
-	if (!client->late_told)
+	if (!client->late_counted)
 		at = MIN(at, client->late_at_ms);
 	if (client->phase == HTTP_PHASE_CONNECT)
 		at = MIN(at, client->attempt_until_ms);
@@ -139,8 +139,8 @@ on_timer(uv_timer_t *timer)
 		client_end(client, -ETIMEDOUT);
 		return;
 	}
-	if (!client->late_told && now >= client->late_at_ms) {
-		client->late_told = true;
+	if (!client->late_counted && now >= client->late_at_ms) {
+		client->late_counted = true;
 		client_arm(client);
 		if (client->events.late != NULL)
 			client->events.late(client->events.context);
@@ -464,7 +464,7 @@ http_client_post(struct http_client *client, const char *path,
 	str_copy(client->body, sizeof(client->body), body);
 	uv_update_time(client->loop);
 	client->busy = true;
-	client->late_told = late_ms >= patience_ms;
+	client->late_counted = late_ms >= patience_ms;
 	client->grace = false;
 	client->start_error = 0;
 	client->why[0] = '\0';

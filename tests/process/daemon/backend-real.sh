@@ -49,7 +49,7 @@ kill_and_restart() {
 	kill -KILL "$real_pid"
 	await 20 "a killed server to be down" shows "state=down"
 	# The first probe after the kill may still get a reset.
-	await 20 "the reason" shows "refuses connections"
+	await 20 "the reason" shows " refused"
 	real_start "$1" "$real_port"
 	await 60 "the new server to be up" shows "state=up kind=$1"
 	kill -KILL "$real_pid" "$watch_pid"

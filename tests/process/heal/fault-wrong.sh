@@ -12,7 +12,7 @@ found_cluster 'backends:' '  - name: gone' \
     "    url: http://127.0.0.1:$((port_base + 2))"
 await 60 'the fault' stands 1
 has n1 faults '.faults | any(.target == "n1/gone" and .cause == 0 and
-    (.text | test("nothing listens there")))' ||
+    (.text | test("connection to .* refused")))' ||
     fail "it does not say why: $(ctl n1 faults)"
 await 60 'its priority' has n1 faults \
     'any(.faults[]; .target == "n1/gone" and .priority > 0)'

@@ -419,7 +419,7 @@ test_messages_are_one_clean_line(void)
 	result.error = UV_EAI_NONAME;
 	result.phase = HTTP_PHASE_RESOLVE;
 	backend_message(message, sizeof(message), &asked, &result);
-	CU_ASSERT_STRING_EQUAL(message, "could not resolve h:1: "
+	CU_ASSERT_STRING_EQUAL(message, "cannot resolve h:1: "
 	    "unknown node or service");
 	CU_ASSERT_EQUAL(backend_failure_state(&result),
 	    DROVER_BACKEND_STATE_DOWN);

@@ -283,7 +283,7 @@ test_server_down_while_it_refuses_connections(void)
 	bench_watch_url(&bench, DROVER_BACKEND_KIND_UNKNOWN, url, 5000);
 	AWAIT_STATE(&bench, DOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(bench.status.message,
-	    "refuses connections"));
+	    " refused"));
 	CU_ASSERT_TRUE(value(&bench, BACKEND_METRIC_silent_time) > 0);
 	CU_ASSERT_TRUE(isnan(value(&bench, BACKEND_METRIC_probe_time)));
 	bench.mock = mock_open(&bench.loop, "127.0.0.1", port);
@@ -682,7 +682,7 @@ test_descriptor_exhaustion_not_server_fault(void)
 	AWAIT_VALUE(&bench, probe_failures, 1);
 	CU_ASSERT_EQUAL(state(&bench), DROVER_BACKEND_STATE_UNKNOWN);
 	CU_ASSERT_STRING_EQUAL(bench.status.message,
-	    "not polled: this process has too many open files");
+	    "cannot poll: too many open files");
 	setrlimit(RLIMIT_NOFILE, &before);
 	AWAIT_STATE(&bench, UP);
 	bench_close(&bench);
@@ -723,7 +723,7 @@ test_hung_name_server_blocks_nothing(void)
 	AWAIT_VALUE(&bench, probe_failures, 3);
 	CU_ASSERT_EQUAL(state(&bench), DROVER_BACKEND_STATE_DOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(bench.status.message,
-	    "could not resolve hanging.test:"));
+	    "cannot resolve hanging.test:"));
 	/* The resolver thread may not have been scheduled yet. */
 	AWAIT(&bench.loop, atomic_load(&lookups) > 0);
 	/* All probes have waited for the same lookup. */
