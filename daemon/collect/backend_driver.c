@@ -205,6 +205,15 @@ backend_parse_version(struct backend_watch *watch,
 	    sizeof(watch->status.version)));
 }
 
+enum verdict
+backend_ignore_body(struct backend_watch *watch,
+    const struct http_result *result)
+{
+	(void)watch;
+	(void)result;
+	return VERDICT_NEXT;
+}
+
 bool
 backend_in_slow_round(const struct backend_watch *watch)
 {

@@ -8,6 +8,7 @@
 #include "collect/backend_message.h"
 #include "collect/canary.h"
 #include "config/backend_kind.h"
+#include "lib/util.h"
 
 /*
  * An unanswered probe makes the server SILENT after one timeout, but the
@@ -21,15 +22,19 @@
 #define SLOW_MS_MAX		UINT64_C(60000)
 
 static void
-describe_request(const struct backend_watch *watch,
-    struct backend_question *asked)
+set_message(struct backend_watch *watch, const struct http_result *result)
 {
-	asked->path = watch->endpoint->path;
-	asked->authority = watch->url.authority;
-	asked->timeout_ms = watch->timeout_ms;
-	asked->has_key = watch->has_key;
-	asked->has_password = watch->has_password;
-	asked->key_error = watch->key_error;
+	const struct backend_question asked = {
+		.path = watch->endpoint->path,
+		.authority = watch->url.authority,
+		.timeout_ms = watch->timeout_ms,
+		.has_key = watch->has_key,
+		.has_password = watch->has_password,
+		.key_error = watch->key_error
+	};
+
+	backend_message(watch->status.message, sizeof(watch->status.message),
+	    &asked, result);
 }
 
 static void
@@ -51,13 +56,9 @@ count_failure(struct backend_watch *watch)
 static void
 round_fail(struct backend_watch *watch, const struct http_result *result)
 {
-	struct backend_question asked;
-
-	describe_request(watch, &asked);
 	count_failure(watch);
 	watch->status.state = backend_failure_state(result);
-	backend_message(watch->status.message,
-	    sizeof(watch->status.message), &asked, result);
+	set_message(watch, result);
 	watch->kind_sure = !watch->find_kind;
 	backend_forget(watch);
 	watch->status.refuses = result->error == -ECONNREFUSED &&
@@ -128,11 +129,9 @@ mark_up(struct backend_watch *watch)
 static uint64_t
 slow_ms(const struct backend_watch *watch)
 {
-	uint64_t pace = watch->interval_ms * SLOW_ROUNDS;
+	uint64_t pace = MIN(watch->interval_ms * SLOW_ROUNDS, SLOW_MS_MAX);
 
-	if (pace > SLOW_MS_MAX)
-		pace = SLOW_MS_MAX;
-	return pace > watch->interval_ms ? pace : watch->interval_ms;
+	return MAX(pace, watch->interval_ms);
 }
 
 static void
@@ -162,7 +161,7 @@ send_request(struct backend_watch *watch,
     const struct backend_endpoint *endpoint,
     size_t nth)
 {
-	uint64_t patience = watch->timeout_ms;
+	uint64_t abandon_ms = watch->timeout_ms;
 	char path[HTTP_PATH_BYTES];
 
 	if (endpoint->question == NULL)
@@ -174,10 +173,10 @@ send_request(struct backend_watch *watch,
 	watch->asked = nth;
 	if (endpoint->probe) {
 		watch->status.value[BACKEND_METRIC_probes]++;
-		patience *= ABANDON_TIMEOUTS;
+		abandon_ms *= ABANDON_TIMEOUTS;
 	}
 	if (http_client_get(watch->client, path, watch->timeout_ms,
-	    patience) != 0)
+	    abandon_ms) != 0)
 		round_end(watch);
 	return true;
 }
@@ -245,18 +244,10 @@ send_next_request(struct backend_watch *watch)
 static bool
 is_absent(const struct http_result *result)
 {
-	switch (result->status) {
-	case 400:
-	case 401:
-	case 403:
-	case 404:
-	case 405:
-	case 410:
-	case 501:
-		return true;
-	default:
-		return false;
-	}
+	int status = result->status;
+
+	return status == 400 || status == 401 || status == 403 ||
+	    status == 404 || status == 405 || status == 410 || status == 501;
 }
 
 /* Return true if the response only shows that this is another server. */
@@ -282,11 +273,7 @@ static void
 round_end_with_warning(struct backend_watch *watch,
     const struct http_result *result)
 {
-	struct backend_question asked;
-
-	describe_request(watch, &asked);
-	backend_message(watch->status.message,
-	    sizeof(watch->status.message), &asked, result);
+	set_message(watch, result);
 	backend_conclude(watch);
 	/* The model of the last round may have been swapped out. */
 	if (backend_traits(watch->status.kind)->swaps_models)

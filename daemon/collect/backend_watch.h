@@ -147,6 +147,9 @@ enum verdict backend_verdict(int error);
 /* Parse {"version": "0.24.0"}, as sent by Ollama and vLLM. */
 enum verdict backend_parse_version(struct backend_watch *watch,
 	    const struct http_result *result);
+/* Accept any body, for an endpoint of which only the status matters. */
+enum verdict backend_ignore_body(struct backend_watch *watch,
+	    const struct http_result *result);
 bool	backend_in_slow_round(const struct backend_watch *watch);
 void	backend_conclude(struct backend_watch *watch);
 void	backend_exclude_canary(struct backend_watch *watch);

@@ -1,4 +1,6 @@
 #include "collect/background.h"
+#include "lib/clock.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -7,7 +9,7 @@
 #include <time.h>
 
 #define STACK_BYTES	(128 * 1024)
-#define STOP_WAIT_NS	(INT64_C(100) * 1000 * 1000)
+#define STOP_WAIT_NS	(100 * NS_PER_MS)
 
 /*
  * State shared by the thread and its owner.  The owner frees it if the thread
@@ -26,22 +28,16 @@ struct background {
 	bool			 abandoned;
 };
 
-static void
-deadline_after(struct timespec *deadline, int64_t ns)
+static struct timespec
+deadline_after(int64_t ns)
 {
-	clock_gettime(CLOCK_MONOTONIC, deadline);
-	deadline->tv_sec += ns / 1000000000;
-	deadline->tv_nsec += ns % 1000000000;
-	if (deadline->tv_nsec >= 1000000000) {
-		deadline->tv_sec++;
-		deadline->tv_nsec -= 1000000000;
-	}
+	ns += clock_ns(CLOCK_MONOTONIC);
+	return (struct timespec){ ns / NS_PER_S, ns % NS_PER_S };
 }
 
 static void
 background_free(struct background *background)
 {
-	background->work.release(background->context);
 	pthread_cond_destroy(&background->changed);
 	pthread_mutex_destroy(&background->state_lock);
 	pthread_mutex_destroy(&background->lock);
@@ -52,11 +48,10 @@ background_free(struct background *background)
 static bool
 next_round(struct background *background)
 {
-	struct timespec deadline;
+	struct timespec deadline = deadline_after(background->work.pace_ns);
 	int error = 0;
 	bool stop;
 
-	deadline_after(&deadline, background->work.pace_ns);
 	pthread_mutex_lock(&background->state_lock);
 	background->rounds++;
 	pthread_cond_broadcast(&background->changed);
@@ -83,8 +78,10 @@ background_run(void *argument)
 	abandoned = background->abandoned;
 	pthread_cond_broadcast(&background->changed);
 	pthread_mutex_unlock(&background->state_lock);
-	if (abandoned)
+	if (abandoned) {
+		background->work.release(background->context);
 		background_free(background);
+	}
 	return NULL;
 }
 
@@ -133,10 +130,7 @@ background_start(struct background **background_out,
 	pthread_condattr_destroy(&attributes);
 	error = start_thread(background);
 	if (error != 0) {
-		pthread_cond_destroy(&background->changed);
-		pthread_mutex_destroy(&background->state_lock);
-		pthread_mutex_destroy(&background->lock);
-		free(background);
+		background_free(background);
 		return error;
 	}
 	*background_out = background;
@@ -146,13 +140,12 @@ background_start(struct background **background_out,
 void
 background_stop(struct background *background)
 {
-	struct timespec deadline;
+	struct timespec deadline = deadline_after(STOP_WAIT_NS);
 	int error = 0;
 	bool ended;
 
 	if (background == NULL)
 		return;
-	deadline_after(&deadline, STOP_WAIT_NS);
 	pthread_mutex_lock(&background->state_lock);
 	background->stop = true;
 	pthread_cond_broadcast(&background->changed);
@@ -162,18 +155,21 @@ background_stop(struct background *background)
 	ended = background->ended;
 	background->abandoned = !ended;
 	pthread_mutex_unlock(&background->state_lock);
-	if (ended)
+	if (ended) {
+		background->work.release(background->context);
 		background_free(background);
+	}
 }
 
 bool
 background_wait_first(struct background *background, int64_t timeout_ns)
 {
-	struct timespec deadline;
+	struct timespec deadline = deadline_after(timeout_ns);
 	int error = 0;
 	bool done;
 
-	deadline_after(&deadline, timeout_ns);
+	if (background == NULL)
+		return false;
 	pthread_mutex_lock(&background->state_lock);
 	while (background->rounds == 0 && error == 0)
 		error = pthread_cond_timedwait(&background->changed,

@@ -34,7 +34,7 @@ int	background_start(struct background **background,
  */
 void	background_stop(struct background *background);
 
-/* Wait for the first round to end.  Returns false on timeout. */
+/* Wait for the first round to end.  Returns false on timeout or NULL. */
 bool	background_wait_first(struct background *background,
 	    int64_t timeout_ns);
 

@@ -39,12 +39,6 @@ struct canary {
 	bool			 refused;
 };
 
-static int64_t
-boottime_ms(void)
-{
-	return clock_ms(CLOCK_BOOTTIME);
-}
-
 /* Return the text of an Ollama or OpenAI completion, or NULL. */
 static const json_t *
 answer_text(const json_t *answer)
@@ -136,9 +130,9 @@ record_outcome(struct canary *canary, enum canary_outcome outcome)
 	canary->outcome = outcome;
 	memcpy(canary->model, canary->asked, sizeof(canary->model));
 	canary->outcome_ms = outcome == CANARY_OUTCOME_FAILED ?
-	    canary->begun_ms : boottime_ms();
+	    canary->begun_ms : clock_ms(CLOCK_BOOTTIME);
 	canary->outcome_wall_ns = clock_ns(CLOCK_REALTIME) -
-	    (boottime_ms() - canary->outcome_ms) * 1000000;
+	    (clock_ms(CLOCK_BOOTTIME) - canary->outcome_ms) * 1000000;
 }
 
 static void
@@ -209,13 +203,6 @@ send_request(struct canary *canary, const char *path, const json_t *value,
 	return error;
 }
 
-static bool
-is_too_soon(const struct canary *canary)
-{
-	return canary->ended_ms != 0 &&
-	    uv_now(canary->loop) - canary->ended_ms < CANARY_PAUSE_MS;
-}
-
 int
 canary_ask(struct canary *canary, const struct canary_question *question,
     uint64_t timeout_ms)
@@ -224,7 +211,8 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 	json_t *value = NULL;
 	int error;
 
-	if (canary->out || is_too_soon(canary))
+	if (canary->out || (canary->ended_ms != 0 &&
+	    uv_now(canary->loop) - canary->ended_ms < CANARY_PAUSE_MS))
 		return -EBUSY;
 	if (canary->refused)
 		return -ENOTSUP;
@@ -242,7 +230,7 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 		return error;
 	memcpy(canary->asked, question->model, sizeof(canary->asked));
 	canary->out = true;
-	canary->begun_ms = boottime_ms();
+	canary->begun_ms = clock_ms(CLOCK_BOOTTIME);
 	return 0;
 }
 

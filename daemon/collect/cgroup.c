@@ -22,10 +22,10 @@ cgroup_open(struct cgroup *cgroup, const char *root)
 	memset(cgroup, 0, sizeof(*cgroup));
 	cgroup->root = strdup(root);
 	cgroup->usage = cgroup->events = cgroup->failures = closed;
-	pressure_set(&cgroup->cpu_pressure, NODE_METRIC_cgroup_psi_cpu);
-	pressure_set(&cgroup->memory_pressure,
+	pressure_set(&cgroup->pressure.cpu, NODE_METRIC_cgroup_psi_cpu);
+	pressure_set(&cgroup->pressure.memory,
 	    NODE_METRIC_cgroup_psi_memory);
-	pressure_set(&cgroup->io_pressure, NODE_METRIC_cgroup_psi_io);
+	pressure_set(&cgroup->pressure.io, NODE_METRIC_cgroup_psi_io);
 }
 
 static void
@@ -34,9 +34,7 @@ close_sources(struct cgroup *cgroup)
 	source_file_close(&cgroup->usage);
 	source_file_close(&cgroup->events);
 	source_file_close(&cgroup->failures);
-	source_file_close(&cgroup->cpu_pressure.source);
-	source_file_close(&cgroup->memory_pressure.source);
-	source_file_close(&cgroup->io_pressure.source);
+	pressure_close(&cgroup->pressure);
 }
 
 void
@@ -119,11 +117,11 @@ static void
 open_pressure(struct cgroup *cgroup, const char *mount,
     struct collect_text path)
 {
-	open_file(&cgroup->cpu_pressure.source, cgroup->root, mount, path,
+	open_file(&cgroup->pressure.cpu.source, cgroup->root, mount, path,
 	    "cpu.pressure");
-	open_file(&cgroup->memory_pressure.source, cgroup->root, mount, path,
+	open_file(&cgroup->pressure.memory.source, cgroup->root, mount, path,
 	    "memory.pressure");
-	open_file(&cgroup->io_pressure.source, cgroup->root, mount, path,
+	open_file(&cgroup->pressure.io.source, cgroup->root, mount, path,
 	    "io.pressure");
 }
 
@@ -182,17 +180,6 @@ open_sources(struct cgroup *cgroup, struct collect_text membership)
 		open_version_1(cgroup, memory);
 }
 
-static void
-retry_sources(struct cgroup *cgroup)
-{
-	source_retry(&cgroup->usage);
-	source_retry(&cgroup->events);
-	source_retry(&cgroup->failures);
-	source_retry(&cgroup->cpu_pressure.source);
-	source_retry(&cgroup->memory_pressure.source);
-	source_retry(&cgroup->io_pressure.source);
-}
-
 void
 cgroup_rescan(struct cgroup *cgroup, struct source_buffer *buffer)
 {
@@ -204,7 +191,10 @@ cgroup_rescan(struct cgroup *cgroup, struct source_buffer *buffer)
 	text = source_read_once(buffer, "%s/proc/self/cgroup", cgroup->root);
 	if (cgroup->membership != NULL &&
 	    text_is(text, cgroup->membership, cgroup->membership_length)) {
-		retry_sources(cgroup);
+		source_retry(&cgroup->usage);
+		source_retry(&cgroup->events);
+		source_retry(&cgroup->failures);
+		pressure_retry(&cgroup->pressure);
 		return;
 	}
 	copy = malloc(text_length(text) + 1);
@@ -255,7 +245,5 @@ cgroup_sample(struct cgroup *cgroup, struct collect_round *round)
 	node[NODE_METRIC_cgroup_memory_max] = events.max;
 	node[NODE_METRIC_cgroup_oom] = events.oom;
 	node[NODE_METRIC_cgroup_oom_kill] = events.oom_kill;
-	pressure_file_sample(&cgroup->cpu_pressure, round);
-	pressure_file_sample(&cgroup->memory_pressure, round);
-	pressure_file_sample(&cgroup->io_pressure, round);
+	pressure_sample(&cgroup->pressure, round);
 }

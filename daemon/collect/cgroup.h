@@ -25,9 +25,7 @@ struct cgroup {
 	struct collect_source		 events;
 	/* memory.failcnt, which exists only in v1. */
 	struct collect_source		 failures;
-	struct pressure_file	 cpu_pressure;
-	struct pressure_file	 memory_pressure;
-	struct pressure_file	 io_pressure;
+	struct pressure		 pressure;
 };
 
 void	cgroup_open(struct cgroup *cgroup, const char *root);

@@ -13,7 +13,7 @@
 
 /* Maximum addresses per server; http_client resolves no more than this. */
 #define ADDRESSES_MAX	8
-#define NOBODY		SIZE_MAX
+#define NO_LISTENER		SIZE_MAX
 #define STATE(name)	(1U << TCP_##name)
 
 /* One of drover's own connections. */
@@ -114,7 +114,7 @@ server_prepare(struct counted_server *server, struct socket_diag *diag,
 		server->here = socket_end_of(&server->address[i],
 		    &count->addresses[i]) &&
 		    socket_diag_is_here(diag, &count->addresses[i]);
-		server->listener[i] = NOBODY;
+		server->listener[i] = NO_LISTENER;
 		server->address_count++;
 	}
 }
@@ -168,7 +168,7 @@ find_ports(struct clients *clients, uint16_t *ports)
 }
 
 static void
-take_listener(void *context, const struct socket_seen *seen)
+add_listener(void *context, const struct socket_seen *seen)
 {
 	struct clients *clients = context;
 
@@ -183,7 +183,7 @@ take_listener(void *context, const struct socket_seen *seen)
 static size_t
 find_listener(const struct clients *clients, const struct socket_end *end)
 {
-	size_t i, found = NOBODY;
+	size_t i, found = NO_LISTENER;
 	int fits, best = 0;
 
 	for (i = 0; i < clients->listener_count; i++) {
@@ -244,7 +244,7 @@ belongs_to_server(const struct counted_server *server,
 }
 
 static void
-take_connection(void *context, const struct socket_seen *seen)
+count_connection(void *context, const struct socket_seen *seen)
 {
 	struct clients *clients = context;
 	struct counted_server *server;
@@ -281,7 +281,7 @@ dump(struct clients *clients, int router)
 	if (count == 0)
 		return 0;
 	error = socket_diag_dump(&clients->diag, STATE(LISTEN),
-	    SOCKET_DIAG_LOCAL, ports, count, take_listener, clients);
+	    SOCKET_DIAG_LOCAL, ports, count, add_listener, clients);
 	if (error == 0)
 		error = clients->error;
 	if (error != 0)
@@ -294,7 +294,7 @@ dump(struct clients *clients, int router)
 		    ports, count);
 	return socket_diag_dump(&clients->diag,
 	    STATE(ESTABLISHED) | STATE(SYN_RECV), SOCKET_DIAG_LOCAL, ports,
-	    count, take_connection, clients);
+	    count, count_connection, clients);
 }
 
 static bool
@@ -336,7 +336,7 @@ store_counts(const struct clients *clients, const struct counted_server *server,
 	count->idle = server->idle;
 	count->answered = server->answered;
 	for (i = 0; i < server->address_count; i++) {
-		if (server->listener[i] == NOBODY)
+		if (server->listener[i] == NO_LISTENER)
 			continue;
 		listener = &clients->listeners[server->listener[i]];
 		count->listener_inode = listener->inode;

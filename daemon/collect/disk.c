@@ -119,7 +119,7 @@ disk_open(struct disk *disk, const char *root, const char *name,
  * has been removed from the system.
  */
 static bool
-disk_take(struct disk *disk, const char *name, struct disks *from)
+disk_reuse(struct disk *disk, const char *name, struct disks *from)
 {
 	size_t i;
 
@@ -151,7 +151,7 @@ disks_rescan(struct disks *disks, struct source_buffer *buffer)
 	found = calloc(directory.count + 1, sizeof(*found));
 	for (i = 0; found != NULL && i < directory.count; i++) {
 		name = directory.entries[i]->d_name;
-		if (disk_take(&found[count], name, disks) ||
+		if (disk_reuse(&found[count], name, disks) ||
 		    disk_open(&found[count], disks->root, name, buffer))
 			count++;
 	}
@@ -180,7 +180,7 @@ disk_parse(struct collect_text text, struct disk_counts *counts)
 }
 
 static void
-fill(const struct disk_counts *before, const struct disk_counts *now,
+compute_rates(const struct disk_counts *before, const struct disk_counts *now,
     double seconds, double *value)
 {
 	double operations, busy;
@@ -227,7 +227,7 @@ disks_sample(struct disks *disks, struct collect_round *round)
 		if (device == NULL)
 			continue;
 		device->value[DEVICE_METRIC_size] = disk->size;
-		fill(&disk->before, &now, round->seconds, device->value);
+		compute_rates(&disk->before, &now, round->seconds, device->value);
 		disk->before = now;
 		round_add(&node[NODE_METRIC_disk_read],
 		    device->value[DEVICE_METRIC_in]);

@@ -7,9 +7,8 @@
 
 #include "backend/backend_json.h"
 #include "collect/backend_openai.h"
+#include "lib/str.h"
 #include "lib/util.h"
-
-#define LOADED_PREFIX	"koboldcpp/"
 
 static enum verdict
 take_context(struct backend_watch *watch, const struct http_result *result)
@@ -52,8 +51,7 @@ conclude_koboldcpp(struct backend_watch *watch)
 
 	for (i = 0; i < watch->loaded.count; i++) {
 		model = &watch->loaded.models[i];
-		if (strncmp(model->name, LOADED_PREFIX,
-		    strlen(LOADED_PREFIX)) != 0) {
+		if (!str_has_prefix(model->name, "koboldcpp/")) {
 			model->state = DROVER_MODEL_STATE_STORED;
 			continue;
 		}

@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "backend/backend_llama.h"
-#include "collect/backend_driver.h"
-#include "collect/backend_watch.h"
+#include "collect/backend_openai.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -74,7 +73,7 @@ format_model_path(char path[HTTP_PATH_BYTES], const char *about,
 }
 
 static bool
-ask_each(const struct backend_watch *watch, const char *about, size_t nth,
+nth_model_path(const struct backend_watch *watch, const char *about, size_t nth,
     char path[HTTP_PATH_BYTES])
 {
 	const struct backend_model *model = watch->loaded.models;
@@ -93,17 +92,17 @@ ask_each(const struct backend_watch *watch, const char *about, size_t nth,
 }
 
 static bool
-ask_metrics(const struct backend_watch *watch, size_t nth,
+metrics_path(const struct backend_watch *watch, size_t nth,
     char path[HTTP_PATH_BYTES])
 {
-	return ask_each(watch, "/metrics", nth, path);
+	return nth_model_path(watch, "/metrics", nth, path);
 }
 
 static bool
-ask_slots(const struct backend_watch *watch, size_t nth,
+slots_path(const struct backend_watch *watch, size_t nth,
     char path[HTTP_PATH_BYTES])
 {
-	return ask_each(watch, "/slots", nth, path);
+	return nth_model_path(watch, "/slots", nth, path);
 }
 
 /*
@@ -196,9 +195,9 @@ static const struct backend_endpoint llama_endpoints[] = {
 	{ .path = "/v1/models", .wanted = models_wanted,
 	    .take = take_models },
 	/* The order matters; see backend_progress.h. */
-	{ .path = "/metrics", .question = ask_metrics,
+	{ .path = "/metrics", .question = metrics_path,
 	    .wanted = metrics_wanted, .take = take_metrics },
-	{ .path = "/slots", .question = ask_slots, .wanted = slots_wanted,
+	{ .path = "/slots", .question = slots_path, .wanted = slots_wanted,
 	    .take = take_slots },
 };
 
@@ -308,10 +307,10 @@ conclude_llama(struct backend_watch *watch)
 static int
 llama_question(const struct canary_question *question, json_t **value)
 {
-	*value = json_pack("{s:s, s:s, s:b, s:i, s:i, s:b}",
-	    "model", question->id, "prompt", CANARY_PROMPT, "stream", 0,
-	    "max_tokens", CANARY_TOKENS, "temperature", 0, "cache_prompt", 0);
-	return *value == NULL ? -ENOMEM : 0;
+	if (openai_question(question, value) != 0 ||
+	    json_object_set_new(*value, "cache_prompt", json_false()) != 0)
+		return -ENOMEM;
+	return 0;
 }
 
 const struct backend_driver llama_driver = {

@@ -5,19 +5,10 @@
 #include "collect/backend_openai.h"
 #include "lib/util.h"
 
-/* Ignore the body, which is empty or server-specific. */
-static enum verdict
-take_health(struct backend_watch *watch, const struct http_result *result)
-{
-	(void)watch;
-	(void)result;
-	return VERDICT_NEXT;
-}
-
 static const struct backend_endpoint openai_endpoints[] = {
 	{ .path = "/v1/models", .probe = true, .essential = true,
 	    .take = openai_handle_listing, .rest_turns = 1 },
-	{ .path = "/health", .take = take_health },
+	{ .path = "/health", .take = backend_ignore_body },
 };
 
 const struct backend_driver openai_driver = {

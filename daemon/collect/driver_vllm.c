@@ -15,15 +15,6 @@
  */
 #define KV_USAGE_SCALE	1e6
 
-/* The body is empty.  The status is 503 once the engine has died. */
-static enum verdict
-take_health(struct backend_watch *watch, const struct http_result *result)
-{
-	(void)watch;
-	(void)result;
-	return VERDICT_NEXT;
-}
-
 static enum verdict
 take_metrics(struct backend_watch *watch, const struct http_result *result)
 {
@@ -58,8 +49,9 @@ take_sleep(struct backend_watch *watch, const struct http_result *result)
 }
 
 static const struct backend_endpoint vllm_endpoints[] = {
+	/* The status is 503 once the engine has died. */
 	{ .path = "/health", .probe = true, .essential = true,
-	    .take = take_health, .rest_turns = 1 },
+	    .take = backend_ignore_body, .rest_turns = 1 },
 	{ .path = "/v1/models", .essential = true,
 	    .wanted = backend_in_slow_round, .take = openai_handle_models,
 	    .rest_turns = 5 },

@@ -35,14 +35,6 @@ struct filesystem_context {
 	struct filesystem_space	 space;
 };
 
-static bool
-is_directory(const char *path)
-{
-	struct stat status;
-
-	return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
-}
-
 /* Truncate a path on the left, because its end is more informative. */
 static void
 shorten(char *label, size_t size, const char *path)
@@ -56,7 +48,7 @@ shorten(char *label, size_t size, const char *path)
 }
 
 static void
-space_of(const struct statvfs *status, struct filesystem_space *space)
+convert_statvfs(const struct statvfs *status, struct filesystem_space *space)
 {
 	double unit = (double)status->f_frsize;
 
@@ -73,11 +65,13 @@ space_of(const struct statvfs *status, struct filesystem_space *space)
 static const char *
 first_directory(const struct filesystem_context *context)
 {
+	struct stat status;
 	size_t i;
 
 	for (i = 0; i < PLACES_MAX; i++) {
 		if (context->places[i] != NULL &&
-		    is_directory(context->places[i]))
+		    stat(context->places[i], &status) == 0 &&
+		    S_ISDIR(status.st_mode))
 			return context->places[i];
 	}
 	return NULL;
@@ -94,7 +88,7 @@ filesystem_round(struct background *background, void *argument)
 	space.asked_ns = clock_ns(CLOCK_BOOTTIME);
 	path = first_directory(context);
 	if (path != NULL && statvfs(path, &status) == 0) {
-		space_of(&status, &space);
+		convert_statvfs(&status, &space);
 		shorten(space.directory, sizeof(space.directory), path);
 	}
 	background_lock(background);
@@ -130,7 +124,7 @@ start(struct filesystem *filesystem, struct filesystem_context *context)
 }
 
 static char *
-place(const char *root, const char *directory, const char *below)
+join_path(const char *root, const char *directory, const char *below)
 {
 	char *path;
 
@@ -152,9 +146,9 @@ store_places(struct filesystem_context *context, const char *root,
 		context->places[0] = strdup(directory);
 		return;
 	}
-	context->places[0] = place(root, getenv("OLLAMA_MODELS"), "");
-	context->places[1] = place(root, getenv("HOME"), "/.ollama/models");
-	context->places[2] = place(root, "/usr/share/ollama",
+	context->places[0] = join_path(root, getenv("OLLAMA_MODELS"), "");
+	context->places[1] = join_path(root, getenv("HOME"), "/.ollama/models");
+	context->places[2] = join_path(root, "/usr/share/ollama",
 	    "/.ollama/models");
 }
 
@@ -218,13 +212,6 @@ filesystem_close(struct filesystem *filesystem)
 {
 	background_stop(filesystem->background);
 	filesystem->background = NULL;
-}
-
-void
-filesystem_wait_first(struct filesystem *filesystem, int64_t timeout_ns)
-{
-	if (filesystem->background != NULL)
-		background_wait_first(filesystem->background, timeout_ns);
 }
 
 /* As in df(1), the used share excludes the space that is reserved for root. */

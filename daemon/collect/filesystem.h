@@ -32,8 +32,5 @@ void	filesystem_open_state(struct filesystem *filesystem,
 void	filesystem_close(struct filesystem *filesystem);
 void	filesystem_sample(struct filesystem *filesystem,
 	    struct collect_round *round);
-/* Wait up to timeout_ns for the first result. */
-void	filesystem_wait_first(struct filesystem *filesystem,
-	    int64_t timeout_ns);
 
 #endif

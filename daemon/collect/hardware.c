@@ -118,14 +118,6 @@ add_speeds(struct hardware_context *context)
 }
 
 static void
-scan(struct hardware_context *context)
-{
-	sensors_scan(&context->sensors, context->root, &context->buffer);
-	throttle_scan(&context->throttle, context->root, &context->buffer);
-	scan_speeds(context);
-}
-
-static void
 hardware_round(struct background *background, void *argument)
 {
 	struct hardware_context *context = argument;
@@ -133,8 +125,13 @@ hardware_round(struct background *background, void *argument)
 
 	context->next.taken_ns = clock_ns(CLOCK_BOOTTIME);
 	context->next.count = 0;
-	if (context->rounds++ % ROUNDS_PER_SCAN == 0)
-		scan(context);
+	if (context->rounds++ % ROUNDS_PER_SCAN == 0) {
+		sensors_scan(&context->sensors, context->root,
+		    &context->buffer);
+		throttle_scan(&context->throttle, context->root,
+		    &context->buffer);
+		scan_speeds(context);
+	}
 	read_sensors(context);
 	add_speeds(context);
 	throttle_read(&context->throttle, &context->buffer,
@@ -192,13 +189,6 @@ hardware_close(struct hardware *hardware)
 {
 	background_stop(hardware->background);
 	hardware->background = NULL;
-}
-
-void
-hardware_wait_first(struct hardware *hardware, int64_t timeout_ns)
-{
-	if (hardware->background != NULL)
-		background_wait_first(hardware->background, timeout_ns);
 }
 
 /* "nvme0n" matches disk/nvme0n1, and "sda" matches only disk/sda. */

@@ -17,8 +17,6 @@ struct hardware {
 /* Start reading.  Without memory or a thread, the metrics stay NaN. */
 void	hardware_open(struct hardware *hardware, const char *root);
 void	hardware_close(struct hardware *hardware);
-/* Wait up to timeout_ns for the first result. */
-void	hardware_wait_first(struct hardware *hardware, int64_t timeout_ns);
 /* Add the sensors to the sample, and complete the devices already in it. */
 void	hardware_sample(struct hardware *hardware,
 	    struct collect_round *round);

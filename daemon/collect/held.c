@@ -26,11 +26,10 @@ take_client(void *context, const struct socket_seen *seen)
 {
 	struct held *held = context;
 
-	if (vec_reserve(&held->seen, &held->room, held->count + 1) != 0) {
+	if (vec_reserve(&held->seen, &held->room, held->count + 1) != 0)
 		held->error = -ENOMEM;
-		return;
-	}
-	held->seen[held->count++] = *seen;
+	else
+		held->seen[held->count++] = *seen;
 }
 
 static int

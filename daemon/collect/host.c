@@ -78,9 +78,9 @@ open_all(struct host_collector *collector,
 	disks_open(&collector->disks, root);
 	nics_open(&collector->nics, root);
 	rescan(collector, clock_ns(CLOCK_BOOTTIME));
-	hardware_wait_first(&collector->hardware, FIRST_WAIT_NS);
-	filesystem_wait_first(&collector->store, FIRST_WAIT_NS);
-	filesystem_wait_first(&collector->state, FIRST_WAIT_NS);
+	background_wait_first(collector->hardware.background, FIRST_WAIT_NS);
+	background_wait_first(collector->store.background, FIRST_WAIT_NS);
+	background_wait_first(collector->state.background, FIRST_WAIT_NS);
 }
 
 int
@@ -123,13 +123,6 @@ host_collector_close(struct host_collector *collector)
 	free(collector);
 }
 
-static bool
-is_rescan_due(const struct host_collector *collector, int64_t now_ns)
-{
-	return now_ns - collector->rescanned_ns >=
-	    (collector->changed ? RESCAN_CHANGED_NS : RESCAN_NS);
-}
-
 static void
 sample_clear(struct sample *sample)
 {
@@ -155,7 +148,8 @@ host_collector_sample(struct host_collector *collector,
 		round.seconds = (double)growth_ns / 1e9;
 	collector->sampled_ns = sample->boottime_ns;
 
-	if (is_rescan_due(collector, sample->boottime_ns))
+	if (sample->boottime_ns - collector->rescanned_ns >=
+	    (collector->changed ? RESCAN_CHANGED_NS : RESCAN_NS))
 		rescan(collector, sample->boottime_ns);
 	processor_sample(&collector->processor, &round);
 	memory_sample(&collector->memory, &round);

@@ -1,25 +1,19 @@
 #include "collect/memory.h"
 #include "lib/util.h"
 
-struct meminfo_name {
+static const struct {
 	const char		*name;
-	size_t			 length;
 	enum node_metric	 metric;
+} meminfo_names[] = {
+	{ "MemTotal:", NODE_METRIC_memory_total },
+	{ "MemFree:", NODE_METRIC_memory_free },
+	{ "MemAvailable:", NODE_METRIC_memory_available },
+	{ "Cached:", NODE_METRIC_memory_cached },
+	{ "SwapTotal:", NODE_METRIC_swap_total },
+	{ "SwapFree:", NODE_METRIC_swap_free },
+	{ "Dirty:", NODE_METRIC_memory_dirty },
+	{ "SUnreclaim:", NODE_METRIC_memory_slab_fixed },
 };
-
-#define NAME(text, metric)						\
-	{text, sizeof(text) - 1, NODE_METRIC_##metric}
-static const struct meminfo_name meminfo_names[] = {
-	NAME("MemTotal:", memory_total),
-	NAME("MemFree:", memory_free),
-	NAME("MemAvailable:", memory_available),
-	NAME("Cached:", memory_cached),
-	NAME("SwapTotal:", swap_total),
-	NAME("SwapFree:", swap_free),
-	NAME("Dirty:", memory_dirty),
-	NAME("SUnreclaim:", memory_slab_fixed),
-};
-#undef NAME
 
 void
 memory_open(struct memory *memory, const char *root)
@@ -45,15 +39,14 @@ memory_retry(struct memory *memory)
 static void
 meminfo_line(struct collect_text line, double *node)
 {
-	const struct meminfo_name *name = meminfo_names;
-	const struct meminfo_name *last = name +
-	    ARRAY_SIZE(meminfo_names);
+	size_t i, length;
 
-	for (; name < last; name++) {
-		if (!text_starts(line, name->name, name->length))
+	for (i = 0; i < ARRAY_SIZE(meminfo_names); i++) {
+		length = strlen(meminfo_names[i].name);
+		if (!text_starts(line, meminfo_names[i].name, length))
 			continue;
-		line.at += name->length;
-		node[name->metric] = text_number(&line) * 1024;
+		line.at += length;
+		node[meminfo_names[i].metric] = text_number(&line) * 1024;
 		return;
 	}
 }

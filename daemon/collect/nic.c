@@ -157,7 +157,7 @@ find(const struct nics *nics, const char *name)
 
 /* Reuse an old entry, unless read errors show that it has been replaced. */
 static bool
-nic_take(struct nic *nic, const char *name, const struct nics *from)
+nic_reuse(struct nic *nic, const char *name, const struct nics *from)
 {
 	struct nic *old = find(from, name);
 
@@ -233,7 +233,7 @@ nics_rescan(struct nics *nics, struct source_buffer *buffer)
 		return;
 	}
 	for (i = 0; i < count; i++) {
-		if (!nic_take(&found[i], names + i * NAME_SIZE, nics))
+		if (!nic_reuse(&found[i], names + i * NAME_SIZE, nics))
 			nic_open(&found[i], nics->root,
 			    names + i * NAME_SIZE, buffer);
 	}

@@ -60,24 +60,24 @@ pressure_parse(struct collect_text text, struct pressure_totals *totals)
 }
 
 static double
-share(double before, double now, double seconds)
+stalled_percent(double before, double now, double seconds)
 {
 	double percent = counter_growth(before, now) / (seconds * 1e6) * 100;
 
 	return percent > 100 ? 100 : percent;
 }
 
-void
-pressure_file_sample(struct pressure_file *file, struct collect_round *round)
+static void
+sample_file(struct pressure_file *file, struct collect_round *round)
 {
 	struct pressure_totals now;
 	double *node = round->sample->node;
 
 	pressure_parse(source_read(&file->source, round->buffer), &now);
-	node[file->some] = share(file->before.some, now.some,
+	node[file->some] = stalled_percent(file->before.some, now.some,
 	    round->seconds);
 	if (file->full != NODE_METRICS)
-		node[file->full] = share(file->before.full, now.full,
+		node[file->full] = stalled_percent(file->before.full, now.full,
 		    round->seconds);
 	file->before = now;
 }
@@ -85,7 +85,7 @@ pressure_file_sample(struct pressure_file *file, struct collect_round *round)
 void
 pressure_sample(struct pressure *pressure, struct collect_round *round)
 {
-	pressure_file_sample(&pressure->cpu, round);
-	pressure_file_sample(&pressure->memory, round);
-	pressure_file_sample(&pressure->io, round);
+	sample_file(&pressure->cpu, round);
+	sample_file(&pressure->memory, round);
+	sample_file(&pressure->io, round);
 }

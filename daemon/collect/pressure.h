@@ -35,9 +35,6 @@ void	pressure_retry(struct pressure *pressure);
 void	pressure_sample(struct pressure *pressure,
 	    struct collect_round *round);
 
-/* Sample one system-wide or cgroup pressure file. */
-void	pressure_file_sample(struct pressure_file *file,
-	    struct collect_round *round);
 /* Parse a pressure file.  Missing fields are NaN. */
 void	pressure_parse(struct collect_text text,
 	    struct pressure_totals *totals);

@@ -38,13 +38,6 @@ protocol_close(struct protocol *protocol)
 	protocol->names_length = 0;
 }
 
-static bool
-is_same_names(const struct protocol *protocol, struct collect_text line)
-{
-	return protocol->names != NULL &&
-	    text_is(line, protocol->names, protocol->names_length);
-}
-
 static void
 find_columns(struct protocol *protocol, struct collect_text line)
 {
@@ -106,7 +99,8 @@ protocol_parse(struct protocol *protocol, struct collect_text text,
 	while (text_line(&text, &line)) {
 		if (!text_starts(line, protocol->label, label_length))
 			continue;
-		if (!is_same_names(protocol, line))
+		if (protocol->names == NULL ||
+		    !text_is(line, protocol->names, protocol->names_length))
 			find_columns(protocol, line);
 		if (text_line(&text, &line) &&
 		    text_starts(line, protocol->label, label_length))

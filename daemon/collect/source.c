@@ -137,23 +137,16 @@ source_read(struct collect_source *source, struct source_buffer *buffer)
 struct collect_text
 source_read_once(struct source_buffer *buffer, const char *format, ...)
 {
-	struct collect_text text = {buffer->bytes, buffer->bytes};
+	struct collect_source source = { .fd = -1 };
+	struct collect_text text;
 	va_list arguments;
-	ssize_t length;
-	char *path;
-	int fd;
 
 	va_start(arguments, format);
-	if (vasprintf(&path, format, arguments) < 0)
-		path = NULL;
+	if (vasprintf(&source.path, format, arguments) < 0)
+		source.path = NULL;
 	va_end(arguments);
-	fd = path != NULL ? open_regular(path) : -1;
-	free(path);
-	if (fd < 0)
-		return text;
-	length = read_whole(fd, buffer);
-	close(fd);
-	text.at = buffer->bytes;
-	text.end = buffer->bytes + (length > 0 ? length : 0);
+	source_retry(&source);
+	text = source_read(&source, buffer);
+	source_file_close(&source);
 	return text;
 }

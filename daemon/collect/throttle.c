@@ -18,7 +18,7 @@ throttle_close(struct throttle *throttle)
 }
 
 static double
-topology(const char *root, const char *cpu, const char *file,
+read_topology(const char *root, const char *cpu, const char *file,
     struct source_buffer *buffer)
 {
 	struct collect_text text;
@@ -97,8 +97,8 @@ throttle_scan(struct throttle *throttle, const char *root,
 		cpu = directory.entries[i]->d_name;
 		if (!processor_is_cpu(cpu))
 			continue;
-		package = topology(root, cpu, "physical_package_id", buffer);
-		core = topology(root, cpu, "core_id", buffer);
+		package = read_topology(root, cpu, "physical_package_id", buffer);
+		core = read_topology(root, cpu, "core_id", buffer);
 		if (isnan(package) || isnan(core))
 			continue;
 		add(throttle, root, cpu, package, core);
