@@ -1,7 +1,4 @@
-/*
- * Parsing of JSON from an untrusted server, with bounded memory use and no
- * assumptions about types.
- */
+/* Parsing of JSON from an untrusted server, with bounded memory use. */
 #ifndef DROVER_BACKEND_BACKEND_JSON_H
 #define DROVER_BACKEND_BACKEND_JSON_H
 

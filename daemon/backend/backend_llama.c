@@ -16,10 +16,7 @@ llama_parse_health(const char *body, size_t length)
 	json_t *root = backend_json_parse(body, length);
 	int error = -EBADMSG;
 
-	/*
-	 * The status is "ok"; old versions also send "no slot available" or
-	 * "error".
-	 */
+	/* Old versions send "no slot available" or "error" besides "ok". */
 	if (json_is_string(json_object_get(root, "status")))
 		error = 0;
 	json_decref(root);

@@ -134,7 +134,6 @@ parse_common_fields(struct backend_model *model, const json_t *entry)
 	backend_model_set_name(model, entry, "name");
 	if (model->name[0] == '\0')
 		backend_model_set_name(model, entry, "model");
-	/* Hide temporary models. */
 	if (temporary_name_is(model->name))
 		model->name[0] = '\0';
 	parse_digest(model, entry);

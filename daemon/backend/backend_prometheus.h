@@ -29,10 +29,7 @@ struct server_metrics {
 };
 
 struct metric_name {
-	/*
-	 * The metric name.  A ':' also matches '_', because the separator
-	 * differs between server versions.
-	 */
+	/* A ':' also matches '_', which some server versions use instead. */
 	const char	*name;
 	const char	*label;		/* required label, or NULL */
 	/* Offset of the field in struct server_metrics. */

@@ -17,10 +17,7 @@ enum blob_verdict {
 
 struct blob_check;
 
-/*
- * Start checking a blob in the directory whose descriptor is "blobs".  Returns
- * NULL if out of memory.
- */
+/* Start checking a blob in the directory "blobs".  Returns NULL on ENOMEM. */
 struct blob_check *blob_check_begin(int blobs, const char *name);
 /* Read about *budget more bytes, and subtract the amount read from *budget. */
 enum blob_verdict blob_check_read(struct blob_check *check, int64_t *budget);

@@ -58,10 +58,7 @@ struct accuracy {
 	int32_t	tenth_came[PREDICTION_TENTHS];
 };
 
-/*
- * Return the outcome if the limit was reached at reached_ms. acted is true if
- * there was an intervention.
- */
+/* Return the outcome of reaching the limit.  "acted" means an intervention. */
 enum outcome outcome_when_reached(int64_t made_ms, int64_t horizon_ms,
 	    bool acted, int64_t reached_ms);
 /*
@@ -72,7 +69,7 @@ enum outcome outcome_when_due(bool acted, bool looked);
 /* Return the name of an outcome, such as "hit", or "none" if it is invalid. */
 const char *outcome_word(int64_t outcome);
 
-/* Record a settled prediction. lead_ms is used only for a hit. */
+/* Record a settled prediction.  lead_ms is used only for a hit. */
 void	accuracy_settle(struct accuracy *accuracy, enum outcome outcome,
 	    int32_t probability_ppm, int64_t lead_ms);
 /* Record a fault that was not predicted. */

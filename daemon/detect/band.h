@@ -1,16 +1,11 @@
 /*
  * A robust baseline for a metric: the running median and median absolute
  * deviation (MAD) of the last BAND_VALUES values.  It tolerates up to 50 %
- * outliers.  Does no I/O and uses at most BAND_BYTES_MAX.
- *
- * Values are stored both in arrival order and sorted, as in the standard
- * median filter of Juhola, Katajainen and Raita (IEEE Trans.  Signal
- * Processing 39, 1991).  The score is the Hampel identifier (Davies and
- * Gather, J.  Amer.  Statist.  Assoc. 88, 1993): the distance from the median
- * in units of 1.4826 MAD, which equals one standard deviation for normal data.
- *
- * The caller chooses which values to learn, and should skip those that belong
- * to an active finding.
+ * outliers.  Values are stored both in arrival order and sorted (Juhola,
+ * Katajainen and Raita 1991).  The score is the Hampel identifier (Davies and
+ * Gather 1993): the distance from the median in units of 1.4826 MAD, which
+ * equals one standard deviation for normal data.  The caller should not add
+ * values that belong to an active finding.
  */
 #ifndef DROVER_DETECT_BAND_H
 #define DROVER_DETECT_BAND_H

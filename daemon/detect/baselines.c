@@ -9,10 +9,7 @@
 #include "detect/metric.h"
 
 #define GONE_MS		86400000
-/*
- * Each saved baseline is its name, a 32-bit little-endian length, and the
- * output of usual_save().
- */
+/* A saved baseline is a name, a 32-bit little-endian length and its data. */
 #define HEAD_BYTES	(BASELINE_NAME_BYTES + 4)
 
 #define COUNTS_GAUGE	false

@@ -23,10 +23,7 @@ struct watched_trend {
 	struct latch			 latch;
 	struct foresee			 foresee;
 	const struct trend_rule		*rule;
-	/*
-	 * True for the first trend of a fault class.  Only that trend reports
-	 * that the limit was reached.
-	 */
+	/* Only the first trend of a class reports reaching the limit. */
 	bool				 first;
 };
 
@@ -589,10 +586,7 @@ detect_wants_canary(const struct detect *detect, const struct judge_row *row)
 {
 	const struct latch *latch = detect->backend->latch;
 
-	/*
-	 * If a backend has no requests, only a canary (a test request) can show
-	 * that its fault has cleared.
-	 */
+	/* Without requests, only a canary can show that a fault has cleared. */
 	return detect->backend->judge.verdict.wants_probe ||
 	    ((latch[JUDGE_STUCK].dwell.active ||
 	    latch[JUDGE_BADOUTPUT].dwell.active) &&

@@ -1,4 +1,3 @@
-/* The table of fault classes. */
 #include <fnmatch.h>
 #include <string.h>
 

@@ -1,7 +1,4 @@
-/*
- * The fault classes of include/drover/tables/faults.def.  Safe to call from
- * any thread.
- */
+/* The fault classes of faults.def.  Safe to call from any thread. */
 #ifndef DROVER_DETECT_FAULT_H
 #define DROVER_DETECT_FAULT_H
 
@@ -20,7 +17,7 @@ enum fault_class {
 #undef FAULT
 };
 
-/* Counts the classes. */
+/* FAULT_CLASSES is the number of classes. */
 enum {
 #define FAULT(NAME, number, name, TYPE, SCOPE, SEVERITY, confirm_ms,	\
     clear_ms, watch, page, help)					\

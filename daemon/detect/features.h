@@ -41,15 +41,10 @@ enum feature_number {
 /* The failure that a predictor predicts. */
 enum predictor_failure {
 	FAILURE_LIMIT,		/* the first signal is at the limit */
-	/*
-	 * The first signal is at the limit, or the device is thermally
-	 * throttled.
-	 */
+	/* As above, or the device is thermally throttled. */
 	FAILURE_HEAT,
 	FAILURE_LOST,		/* the driver has lost the GPU */
-	/*
-	 * Requests are queued, and the time to first token is high or unknown.
-	 */
+	/* Requests are queued, and the first token is late or unknown. */
 	FAILURE_SLOW,
 	FAILURE_CARRIER,	/* the link is down */
 	FAILURE_SILENCE		/* no sample for longer than a gap */
@@ -74,16 +69,10 @@ enum feature_shape {
 	SHAPE_EASES,
 	/* How far the steepest slope exceeds the flattest slope. */
 	SHAPE_JUMPS,
-	/*
-	 * The share of the distance from the baseline to the limit that is
-	 * covered.
-	 */
+	/* The share covered of the distance from baseline to limit. */
 	SHAPE_RISEN,
 	SHAPE_NEAR,
-	/*
-	 * Like CLIMB, but uses the slope between two means and a limit of
-	 * 100 %.
-	 */
+	/* Like CLIMB, with the slope between two means and a 100 % limit. */
 	SHAPE_HEADS,
 	/* The logarithm of the ratio of a mean to the baseline. */
 	SHAPE_ABOVE,

@@ -21,10 +21,7 @@ enum finding_edge {
 	FINDING_RAISED,
 	FINDING_STANDS,		/* still present, with newer evidence */
 	FINDING_CLEAR,
-	/*
-	 * The limit that a predictor watches was reached, whether or not that
-	 * had been predicted.
-	 */
+	/* A predictor's limit was reached, whether predicted or not. */
 	FINDING_REACHED
 };
 

@@ -31,10 +31,7 @@
 #define FORESEE_RECORD_MS	INT64_C(86400000)
 /* Minimum unadjusted probability at which a claim is opened. */
 #define FORESEE_CLAIM		0.9
-/*
- * A claim fails early if the value falls by this share of its distance to the
- * limit.
- */
+/* A claim fails if the value falls by this share of its distance to go. */
 #define FORESEE_FELL		0.1
 
 struct trend_rule {
@@ -74,7 +71,6 @@ struct foresee {
 #define FORESEE_LEFT_MS		60000
 #define FORESEE_LEFT_SHARE	0.02
 
-/* Return rule i in table order, or NULL past the end. */
 const struct trend_rule *trend_rule_at(size_t i);
 
 void	foresee_init(struct foresee *foresee, const struct trend_rule *rule);

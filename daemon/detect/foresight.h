@@ -11,26 +11,17 @@
 #include "detect/foresee.h"
 #include "detect/learner.h"
 
-/*
- * The windows in trends.def apply unscaled at this value of the window
- * setting.
- */
+/* At this "window" setting, the windows in trends.def apply unscaled. */
 #define FORESIGHT_WINDOW_MS	300000
 /* A model predicts only once it has this many windows of history. */
 #define FORESIGHT_WINDOWS	3
-/*
- * The probabilities in trends.def apply unscaled at this value of the
- * threshold setting.
- */
+/* At this "threshold" setting, its probabilities apply unscaled. */
 #define FORESIGHT_THRESHOLD	0.7
 
 /* The settings may change between rows. */
 struct foresight_settings {
 	bool	trends;
-	/*
-	 * Enable the learned models of FAMILY_LEVELS and FAMILY_EVENTS,
-	 * respectively.
-	 */
+	/* Enable the learned models of FAMILY_LEVELS and FAMILY_EVENTS. */
 	bool	levels;
 	bool	events;
 	double	threshold;	/* probability needed to predict */

@@ -7,26 +7,18 @@
 
 _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 
-/*
- * Forget the accumulated waiting time once no request has waited for this
- * long.
- */
+/* Forget the accumulated wait once no request has waited for this long. */
 #define FORGET_MS		120000
 /* A failed probe counts as proof of a hang for this long. */
 #define PROOF_MS		60000
-/*
- * Minimum delay before probing an idle server again after a successful probe.
- */
+/* Minimum delay after a successful probe of an idle server. */
 #define PROBE_REST_MS		120000
 /*
  * Minimum age of a request whose output may be held back.  The client of a
  * younger request may still give up, which frees the slot for a probe.
  */
 #define HELD_MIN_S		8.0
-/*
- * The largest prompt batch that common servers process without visible
- * progress.
- */
+/* The largest prompt batch that servers process without visible progress. */
 #define BATCH_TOKENS		2048
 #define BATCH_MIN_MS		95000
 /* The prompt length that is assumed if not even the context size is known. */

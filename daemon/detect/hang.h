@@ -23,20 +23,12 @@
 
 #define HANG_STOPPED_MS		5000
 #define HANG_SILENT_MS		15000
-/*
- * Replaces HANG_SILENT_MS if the server is busy or its processes are unknown.
- */
+/* The limit instead if the server is busy or its processes are unknown. */
 #define HANG_SILENT_BUSY_MS	45000
 #define HANG_IDLE_MS		15000
-/*
- * How long a server may make no progress after the time allowed for processing
- * prompts has run out.
- */
+/* Time allowed without progress after the time for prompts has run out. */
 #define HANG_LATE_MS		25000
-/*
- * Request a probe once an engine has been idle, or a request overdue, for this
- * long.
- */
+/* Request a probe after an engine is idle or a request overdue this long. */
 #define HANG_PROBE_MS		10000
 /* Time allowed for work that drover cannot observe. */
 #define HANG_HIDDEN_MS		900000
@@ -73,10 +65,7 @@ struct hang_task {
 	/* Number of unfinished requests in the server. */
 	unsigned int	 requests;
 	double		 output;	/* changes when clients receive bytes */
-	/*
-	 * Estimated time to process the longest pending prompt, or NaN if
-	 * unknown.
-	 */
+	/* Estimated time for the longest pending prompt, or NaN. */
 	double		 prompt_s;
 	/*
 	 * The age of the oldest request whose output the server may hold back,

@@ -40,10 +40,7 @@ struct hang_engine {
 struct hang_processes {
 	const struct hang_engine	*engines;
 	size_t				 count;
-	/*
-	 * The processes are known to be the server itself, and not merely a
-	 * process that holds its port.
-	 */
+	/* The processes are the server, and do not merely hold its port. */
 	bool				 identified;
 	/* The server runs on a GPU, or may do so. */
 	bool				 on_gpu;
@@ -83,21 +80,13 @@ struct hang_activity {
 	int64_t	blocked_ms;
 	bool	output;		/* an engine produced output in this sample */
 	bool	loading;	/* an engine started, exited or loaded data */
-	/*
-	 * There is at least one engine, and the traffic of every engine is
-	 * measured.
-	 */
+	/* There are engines, and the traffic of each is measured. */
 	bool	traffic_known;
-	/*
-	 * There is at least one engine, and the request count of every engine
-	 * is measured.
-	 */
+	/* There are engines, and the request count of each is known. */
 	bool	requests_known;
 	bool	suspect_gone;
 	bool	suspect_works;
-	/*
-	 * The CPU time that the engines received, as a share of their demand.
-	 */
+	/* The engines' CPU time as a share of their demand. */
 	double	cpu_share;
 };
 

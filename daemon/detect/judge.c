@@ -11,10 +11,7 @@ _Static_assert(sizeof(struct judge) <= JUDGE_BYTES_MAX, "grew");
 #define LEARN_MS		10000
 /* A deviation within this share of the median is never slow. */
 #define FLOOR_SHARE		0.05
-/*
- * Power saving is assumed not to slow a GPU below this share of its full
- * speed.
- */
+/* Assume that power saving leaves a GPU at least this share of its speed. */
 #define RESTING_SHARE_MIN	0.25
 /* The failure rate of backend.crash in thresholds.def. */
 #define JAMMED_PERCENT		60.0
@@ -99,10 +96,7 @@ is_running(const struct judge_row *row)
 	    row->state == DROVER_BACKEND_STATE_ERROR);
 }
 
-/*
- * Return true if the token counter has grown.  A decrease means that the
- * server restarted.
- */
+/* Return true if the token counter has grown.  It drops on a restart. */
 static bool
 tokens_moved(struct judge *judge, const struct judge_row *row)
 {

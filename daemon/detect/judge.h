@@ -57,10 +57,7 @@ struct judge_row {
 	/* The time per token of other backends that serve the same model. */
 	const double			*peer_tpot_ms;
 	size_t				 peer_count;
-	/*
-	 * Input for the hang detector.  NULL for recorded telemetry, which is
-	 * judged by its metrics alone.
-	 */
+	/* NULL for recorded telemetry, which is judged by metrics alone. */
 	const struct hang_row		*hang;
 	/*
 	 * When several clients last received invalid output, and when one
@@ -72,9 +69,7 @@ struct judge_row {
 	bool				 wants_key;
 	/* The highest clock rate among the backend's GPUs, or 0. */
 	double				 gpu_mhz;
-	/*
-	 * All of the backend's GPUs are lightly loaded, and none is throttled.
-	 */
+	/* All of its GPUs are lightly loaded, and none is throttled. */
 	bool				 gpu_rests;
 };
 
@@ -87,10 +82,7 @@ enum judge_finding {
 	JUDGE_FINDINGS
 };
 
-/*
- * The result for one fault class.  The strings are constants or are owned by
- * struct judge.
- */
+/* The result for one class.  Strings are constant or owned by the judge. */
 struct judgement {
 	enum verdict	verdict;
 	double		value;		/* measured value, or NaN */

@@ -1,7 +1,4 @@
-/*
- * Indexes, names and units of the metrics in
- * include/drover/tables/metrics_*.def.
- */
+/* Indexes, names and units of the metrics in metrics_*.def. */
 #ifndef DROVER_DETECT_METRIC_H
 #define DROVER_DETECT_METRIC_H
 

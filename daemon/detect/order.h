@@ -5,8 +5,8 @@
 #include <stddef.h>
 
 /*
- * Return the value of the given rank, from 0, among count finite values, using
- * Hoare's FIND (1961).  Reorders the array. rank must be less than count.
+ * Return the value of the given rank (0 to count - 1) among finite values,
+ * using Hoare's FIND (1961).  Reorders the array.
  */
 double	order_select(double *values, size_t count, size_t rank);
 /* Return the median of count > 0 values.  Reorders the array. */

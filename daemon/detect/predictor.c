@@ -5,9 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/*
- * Minimum contribution to the log odds for a feature to be named as a reason.
- */
+/* Minimum share of the log odds for a feature to be named as a reason. */
 #define REASON_LEAST	0.3
 #define REASONS_MAX	3
 /* Below this probability, the predictor contradicts a trend. */

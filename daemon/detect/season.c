@@ -12,10 +12,7 @@
 /* A small number of backtests underestimates the spread; see widening(). */
 #define WIDEN_VALUE	1.0
 #define WIDEN_PEAK	2.0
-/*
- * Backtest values are clamped using this multiple of the range of the models'
- * forecasts.
- */
+/* Clamp backtest values to this multiple of the range of the forecasts. */
 #define OUTLIER		2.0
 #define HALVINGS	20	/* bisection steps for the peak */
 #define SHARP		8	/* a weight is 1 / error^SHARP */
@@ -173,9 +170,7 @@ keep_excess(struct season_work *work, const double *peaks, size_t count)
 	work->excesses = count;
 }
 
-/*
- * Return the probability that a daily peak exceeds its forecast by <= excess.
- */
+/* Return the probability that a daily peak is at most "excess" too high. */
 static double
 likely_within(const struct season_work *work, double excess)
 {

@@ -48,7 +48,6 @@ struct threshold {
 	int64_t		at_ms;		/* when value was updated */
 };
 
-/* Return rule i in table order, or NULL past the end. */
 const struct threshold_rule *threshold_rule_at(size_t i);
 
 void	threshold_init(struct threshold *threshold,
@@ -61,7 +60,6 @@ enum verdict threshold_step(struct threshold *threshold,
 struct dwell_times threshold_times(const struct threshold_rule *rule,
 	    int64_t gap_ms);
 
-/* Compare a value with a limit. */
 enum verdict threshold_verdict(const struct threshold_limit *limit,
 	    double value);
 

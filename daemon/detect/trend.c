@@ -21,7 +21,7 @@ trend_init(struct trend *trend, int32_t window_ms)
 	    window_ms;
 }
 
-/* The points in time order. x is in seconds relative to the last point. */
+/* The points in time order.  x is in seconds relative to the last point. */
 struct points {
 	double	x[TREND_POINTS];
 	double	y[TREND_POINTS];
@@ -151,9 +151,7 @@ fit(struct trend *trend, int64_t at_ms)
 	fit_interval(slopes, count, points.count, residuals(&points, line),
 	    line);
 	fit_later_half(&points, slopes, line);
-	/*
-	 * The last point lies in the middle of its bucket, so project to now.
-	 */
+	/* The last point is the middle of its bucket, so project to now. */
 	line->level += line->slope_late *
 	    (double)(at_ms - last_point_ms(trend)) / 1000;
 	line->at_ms = at_ms;
@@ -193,9 +191,7 @@ trend_step(struct trend *trend, double value, int64_t at_ms)
 		trend->start_ms = at_ms;
 		trend->sum = 0;
 	}
-	/*
-	 * If time stands still the bucket never completes, so avoid overflow.
-	 */
+	/* Avoid overflow if time stands still and the bucket never ends. */
 	if (trend->part_count < UINT16_MAX) {
 		trend->sum += value;
 		trend->part_count++;

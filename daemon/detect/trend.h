@@ -42,7 +42,7 @@ struct trend_line {
 struct trend {
 	double			value[TREND_POINTS];
 	int64_t			at_ms[TREND_POINTS];
-	/* start of the current bucket */
+	/* Start of the current bucket. */
 	int64_t			start_ms;
 	double			sum;
 	int32_t			window_ms;
@@ -53,9 +53,7 @@ struct trend {
 };
 
 void	trend_init(struct trend *trend, int32_t window_ms);
-/*
- * Add a value, ignoring non-finite ones.  Returns true if the line was refit.
- */
+/* Add a value unless it is non-finite.  Returns true if the line was refit. */
 bool	trend_step(struct trend *trend, double value, int64_t at_ms);
 
 /* Seconds after line->at_ms.  INFINITY means never. */

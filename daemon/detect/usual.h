@@ -39,15 +39,10 @@ struct usual_metric {
 
 enum usual_alarm {
 	USUAL_QUIET,
-	/*
-	 * The alarm was raised in this period, or raised again because the
-	 * anomaly became much worse.
-	 */
+	/* Raised in this period, or raised again as it became much worse. */
 	USUAL_RAISED,
 	USUAL_STANDS,
-	/*
-	 * The alarm ended in this period.  The next verdict is QUIET or RAISED.
-	 */
+	/* The alarm ended.  The next verdict is QUIET or RAISED. */
 	USUAL_OVER
 };
 
@@ -64,10 +59,7 @@ struct usual_verdict {
 	int64_t			time_ms;
 	/* Anomaly score, 0 or more.  A score of 1 is rare. */
 	double			score;
-	/*
-	 * Alarm threshold: at least 1, multiplied by the factor from
-	 * usual_set_bar().
-	 */
+	/* Alarm threshold: at least 1, times usual_set_bar()'s factor. */
 	double			threshold;
 	enum usual_alarm	alarm;
 	/* The baseline is still being learned, so no alarm can be raised. */
@@ -109,7 +101,6 @@ bool	usual_step(struct usual *usual, int64_t time_ms, const double *row,
 void	usual_set_bar(struct usual *usual, double bar);
 
 struct usual_learned	usual_learned(const struct usual *usual);
-/* Return the memory in use. */
 size_t	usual_bytes(const struct usual *usual);
 
 /*

@@ -11,17 +11,11 @@
 #define GAP_INTERVALS	4
 /* Adopt a new sampling interval after this many consecutive periods. */
 #define ODD_PERIODS	12
-/*
- * A period is too noisy to trust if its row count is below the typical count
- * by this factor.
- */
+/* Distrust a period that has this many times fewer rows than is typical. */
 #define FEWER_ROWS	4
 #define HALF_LIFE_MS	(28 * DAY_MS)
 #define AGE_MS		HOUR_MS
-/*
- * The margin by which the rival slot must fit better, so that noise does not
- * select it.
- */
+/* The rival slot must fit better by this margin, to exclude noise. */
 #define LEAD_MIN	2
 /* 1970 began on a Thursday. */
 #define MONDAY_MS	(3 * DAY_MS)

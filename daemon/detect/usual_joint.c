@@ -13,22 +13,13 @@
 #define LEAK		0.2f
 /* Added to LEAK after division by the number of metrics. */
 #define LEAK_SINGLE	0.25f
-/*
- * The minimum level by which the evidence is divided.  It grows with the
- * number of metrics.
- */
+/* The minimum divisor of the evidence grows with the number of metrics. */
 #define FLOOR		0.65f
 #define FLOOR_POWER	0.45f
-/*
- * Each recent alarm raises that level by this amount, divided by the number of
- * metrics.
- */
+/* Each recent alarm raises the divisor by HABIT / number of metrics. */
 #define HABIT		0.12f
 #define HABIT_MS	(10 * DAY_MS)
-/*
- * The level also includes this share of the peak that is exceeded once in
- * OFTEN_HOURS.
- */
+/* The divisor includes this share of the peak exceeded once in OFTEN_HOURS. */
 #define PEAK_SHARE	0.5f
 #define OFTEN_HOURS	6
 /*
@@ -36,10 +27,7 @@
  * gives about one alarm a day, including repeated alarms.
  */
 #define SELDOM_HOURS	30
-/*
- * An alarm ends when the score has been low for at least CALM_MS and
- * CALM_PERIODS.
- */
+/* An alarm ends after a low score for both CALM_MS and CALM_PERIODS. */
 #define CALM_MS		HOUR_MS
 #define CALM_PERIODS	24
 /* An active alarm is raised again at this multiple of its worst evidence. */

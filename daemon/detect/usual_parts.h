@@ -22,10 +22,7 @@
 #define DAY_SLOTS	96
 #define FACTORS		3
 #define PEAK_HOURS	168
-/*
- * A metric has a gap if it is missing for more than this many consecutive
- * periods.
- */
+/* A metric has a gap if it is missing for more periods than this in a row. */
 #define MISSED_MAX	3
 
 /*
@@ -45,15 +42,9 @@ enum usual_channel {
 	CHANNEL_UNREST,
 	/* Deviation from the forecast. */
 	CHANNEL_STEP,
-	/*
-	 * Deviation from the short-term mean, relative to the size of recent
-	 * changes.
-	 */
+	/* Deviation from the short-term mean, relative to recent changes. */
 	CHANNEL_JOLT,
-	/*
-	 * Deviation from the forecast, after removing the movement that the
-	 * metrics have in common.
-	 */
+	/* Deviation from the forecast, less the metrics' common movement. */
 	CHANNEL_ALONE,
 	CHANNELS
 };
@@ -64,9 +55,7 @@ struct usual_rank {
 	float	record;
 	/* Values below this are common and are not ranked. */
 	float	gate;
-	/*
-	 * The bins, in descending order from the highest value seen (record).
-	 */
+	/* The bins, in descending order from the highest value (record). */
 	float	bins[RANK_BINS];
 };
 
@@ -82,10 +71,7 @@ struct usual_baseline {
 	float	moves12, moves512;	/* means of |x - last| */
 	float	misses;			/* mean of |x - profile| */
 	float	loadings[FACTORS];
-	/*
-	 * Expected value by time of day, first for weekdays and then for the
-	 * weekend.
-	 */
+	/* Expected value by time of day, for weekdays and then weekends. */
 	float	profile[2 * DAY_SLOTS];
 	uint8_t	visits[2 * DAY_SLOTS];
 	struct usual_rank ranks[CHANNELS];
@@ -155,10 +141,7 @@ struct usual_judge {
 	float	alarms;
 	/* Highest evidence during the active alarm. */
 	float	worst;
-	/*
-	 * Time since the alarm was raised, and time for which the score has
-	 * been low.
-	 */
+	/* Time since the alarm was raised, and since the score became low. */
 	int64_t	raised_ms, calm_ms;
 	bool	stands;
 };

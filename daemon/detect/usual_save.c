@@ -121,9 +121,7 @@ fields_put(uint8_t *at, const struct saved_field *field, const void *from)
 	return at;
 }
 
-/*
- * Read fields, or only validate if to is NULL.  Returns false if out of range.
- */
+/* Read fields, or only validate if "to" is NULL.  Fails if out of range. */
 static bool
 fields_get(const uint8_t *at, const struct saved_field *field, void *to)
 {

@@ -86,9 +86,7 @@ nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
 
 	memset(nvml, 0, sizeof(*nvml));
 	nvml->call = call;
-	/*
-	 * dlopen() reads files and runs the library's code, so it can hang too.
-	 */
+	/* dlopen() runs the library's code, so it can hang too. */
 	nvml_call_begin(call, "dlopen", -1);
 	nvml->library = dlopen(library, RTLD_NOW | RTLD_LOCAL);
 	nvml_call_end(call);

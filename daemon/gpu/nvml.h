@@ -31,7 +31,7 @@ enum nvml_result {
 #define NVML_ECC_AGGREGATE		1	/* nvmlEccCounterType_t */
 #define NVML_EVENT_XID			UINT64_C(8)
 
-struct nvml_device;		/* opaque NVML types */
+struct nvml_device;
 struct nvml_event_set;
 
 struct nvml_utilization {	/* nvmlUtilization_t */
@@ -100,7 +100,6 @@ int64_t	nvml_call_age_ns(struct nvml_call *call);
 	nvml_call_result((nvml)->call, (nvml)->function(__VA_ARGS__))))
 int	nvml_call_result(struct nvml_call *call, int result);
 
-/* Return a description of an NVML result code. */
 const char *nvml_result_text(int result);
 
 #endif

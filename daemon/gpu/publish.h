@@ -1,6 +1,4 @@
-/*
- * Publish gpu.seg, which has a row for each GPU and one for this process.
- */
+/* Publish gpu.seg, with a row for each GPU and one for this process. */
 #ifndef DROVER_GPU_PUBLISH_H
 #define DROVER_GPU_PUBLISH_H
 
@@ -26,7 +24,6 @@ int	gpu_publisher_show(struct gpu_publisher *publisher,
 /* Publish a hang: all values become NaN, and the process state is HUNG. */
 int	gpu_publisher_hung(struct gpu_publisher *publisher,
 	    const char *message);
-/* Update the heartbeat without publishing changes. */
 void	gpu_publisher_heartbeat(struct gpu_publisher *publisher);
 
 #endif

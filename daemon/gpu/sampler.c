@@ -124,10 +124,7 @@ sampler_lost_any(const struct sampler *sampler)
 	return false;
 }
 
-/*
- * Call an NVML function for a GPU, unless it is lost or skipped.  Yields true
- * if the call succeeded.
- */
+/* Call an NVML function for a usable GPU.  Yields true on success. */
 #define ASK(sampler, index, function, ...)				\
 	(!(sampler)->gpus[index].lost &&				\
 	!(sampler)->gpus[index].left &&					\
@@ -222,10 +219,7 @@ read_xids(struct sampler *sampler)
 	int i;
 
 	for (i = 0; sampler->watched && i < EVENTS_MAX; i++) {
-		/*
-		 * The older nvmlEventSetWait() does not set the instance
-		 * fields, but we do not use them.
-		 */
+		/* The older nvmlEventSetWait() leaves some fields unset. */
 		memset(&event, 0, sizeof(event));
 		if (NVML_CALL(&sampler->nvml, -1, event_wait, sampler->events,
 		    &event, 0) != NVML_SUCCESS)

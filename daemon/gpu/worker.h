@@ -23,10 +23,9 @@ enum worker_state {
 	WORKER_FAILED
 };
 
-/* A report from the worker to its owner. */
 struct worker_report {
 	enum worker_state	state;
-	/* If ABSENT or FAILED. */
+	/* The reason for ABSENT or FAILED. */
 	char			why[SAMPLER_WHY_BYTES];
 	char			driver[32];
 	struct sample_device	devices[SAMPLER_GPUS_MAX];
