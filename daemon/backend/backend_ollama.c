@@ -144,7 +144,7 @@ parse_common_fields(struct backend_model *model, const json_t *entry)
 }
 
 static void
-take_stored(struct backend_model *model, const json_t *entry)
+parse_stored(struct backend_model *model, const json_t *entry)
 {
 	backend_model_init(model, DROVER_MODEL_STATE_STORED);
 	parse_common_fields(model, entry);
@@ -154,7 +154,7 @@ take_stored(struct backend_model *model, const json_t *entry)
 }
 
 static void
-take_loaded(struct backend_model *model, const json_t *entry)
+parse_loaded(struct backend_model *model, const json_t *entry)
 {
 	char expires[64];
 
@@ -187,13 +187,13 @@ parse_models(const char *body, size_t length, struct model_list *list,
 int
 ollama_parse_tags(const char *body, size_t length, struct model_list *stored)
 {
-	return parse_models(body, length, stored, take_stored);
+	return parse_models(body, length, stored, parse_stored);
 }
 
 int
 ollama_parse_ps(const char *body, size_t length, struct model_list *loaded)
 {
-	return parse_models(body, length, loaded, take_loaded);
+	return parse_models(body, length, loaded, parse_loaded);
 }
 
 bool

@@ -26,7 +26,7 @@ struct clean {
 	json_t		*referred;	/* set of referenced digests */
 	struct garbage	*found;
 	time_t		 now;
-	bool		 take_away;
+	bool		 remove;
 };
 
 static int
@@ -119,7 +119,7 @@ scan_blobs(struct clean *clean, int store)
 		if (fstatat(fd, found->d_name, &status,
 		    AT_SYMLINK_NOFOLLOW) != 0 ||
 		    !is_garbage(clean, found->d_name, &status) ||
-		    (clean->take_away &&
+		    (clean->remove &&
 		    !remove_file(fd, found->d_name, &status)))
 			continue;
 		add_file(clean->found, found->d_name,
@@ -131,10 +131,10 @@ scan_blobs(struct clean *clean, int store)
 }
 
 int
-garbage_find(const char *store, bool take_away, struct garbage *found)
+garbage_find(const char *store, bool remove, struct garbage *found)
 {
 	struct clean clean = { .referred = json_object(), .found = found,
-		.now = time(NULL), .take_away = take_away };
+		.now = time(NULL), .remove = remove };
 	int fd = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int error = fd == -1 ? -errno : clean.referred == NULL ? -ENOMEM : 0;
 

@@ -23,11 +23,11 @@ struct garbage {
 };
 
 /*
- * Find the garbage of a store, and remove it if take_away is true.  Returns 0
+ * Find the garbage of a store, and remove it if remove is true.  Returns 0
  * or a negative errno.  If a manifest cannot be read, nothing is removed,
  * because it may refer to any blob.
  */
-int	garbage_find(const char *store, bool take_away,
+int	garbage_find(const char *store, bool remove,
 	    struct garbage *found);
 /*
  * Write one line that starts with the verb, gives the totals and names as many

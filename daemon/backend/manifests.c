@@ -28,7 +28,7 @@ struct manifest_walk {
 };
 
 static int
-pass_over(struct manifest_walk *walk, int error)
+skip_entry(struct manifest_walk *walk, int error)
 {
 	walk->unread = error;
 	return 0;
@@ -43,11 +43,11 @@ visit_layer(struct manifest_walk *walk, const json_t *layer)
 		.size = json_is_integer(size) ? json_integer_value(size) : -1 };
 
 	if (digest == NULL || !str_has_prefix(digest, ALGORITHM))
-		return pass_over(walk, -EBADMSG);
+		return skip_entry(walk, -EBADMSG);
 	digest += strlen(ALGORITHM);
 	if (strspn(digest, "0123456789abcdef") != BLOB_DIGITS ||
 	    digest[BLOB_DIGITS] != '\0')
-		return pass_over(walk, -EBADMSG);
+		return skip_entry(walk, -EBADMSG);
 	snprintf(blob.name, sizeof(blob.name), BLOB_PREFIX "%.64s", digest);
 	return walk->visit(walk->context, &blob);
 }
@@ -65,7 +65,7 @@ read_manifest(struct manifest_walk *walk, int directory, const char *name)
 		error = -errno;
 		if (fd != -1)
 			close(fd);
-		return pass_over(walk, error);
+		return skip_entry(walk, error);
 	}
 	manifest = json_loadf(file, 0, NULL);
 	(void)fclose(file);
@@ -73,7 +73,7 @@ read_manifest(struct manifest_walk *walk, int directory, const char *name)
 	/* A remote model has no layers. */
 	error = json_is_array(layers) || json_is_null(layers) ? visit_layer(
 	    walk, json_object_get(manifest, "config")) :
-	    pass_over(walk, -EBADMSG);
+	    skip_entry(walk, -EBADMSG);
 	json_array_foreach(layers, i, layer)
 		if (error == 0)
 			error = visit_layer(walk, layer);
@@ -93,14 +93,14 @@ read_entry(struct manifest_walk *walk, int directory, const char *name,
 	int error;
 
 	if (fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0)
-		return pass_over(walk, -errno);
+		return skip_entry(walk, -errno);
 	snprintf(walk->model + length, sizeof(walk->model) - length, "%s%s",
 	    length == 0 ? "" : S_ISDIR(status.st_mode) ? "/" : ":", name);
 	if (S_ISDIR(status.st_mode))
 		error = read_directory(walk, directory, name, depth + 1);
 	else
 		error = S_ISREG(status.st_mode) ? read_manifest(walk, directory,
-		    name) : pass_over(walk, -EBADMSG);
+		    name) : skip_entry(walk, -EBADMSG);
 	walk->model[length] = '\0';
 	return error;
 }
@@ -114,10 +114,10 @@ read_directory(struct manifest_walk *walk, int parent, const char *name,
 	int fd, error = 0;
 
 	if (depth > DEPTH_MAX)
-		return pass_over(walk, -ELOOP);
+		return skip_entry(walk, -ELOOP);
 	fd = openat(parent, name, OPEN_DIRECTORY);
 	if (fd == -1)
-		return pass_over(walk, -errno);
+		return skip_entry(walk, -errno);
 	stream = fdopendir(fd);
 	if (stream == NULL) {
 		close(fd);
@@ -127,7 +127,7 @@ read_directory(struct manifest_walk *walk, int parent, const char *name,
 		if (found->d_name[0] != '.')
 			error = read_entry(walk, fd, found->d_name, depth);
 	if (error == 0 && errno != 0)
-		error = pass_over(walk, -errno);
+		error = skip_entry(walk, -errno);
 	closedir(stream);
 	return error;
 }

@@ -83,9 +83,9 @@ band_learn(struct band *band, double value)
 	if (!isfinite(kept))
 		return;
 	if (band->count == BAND_VALUES)
-		remove_value(band, band->came[band->next]);
+		remove_value(band, band->ring[band->next]);
 	insert_value(band, kept);
-	band->came[band->next] = kept;
+	band->ring[band->next] = kept;
 	band->next = (uint16_t)((band->next + 1) % BAND_VALUES);
 	half = band->count / 2;
 	band->median = band->count % 2 == 1 ? band->sorted[half] :

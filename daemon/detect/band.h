@@ -19,12 +19,12 @@
 #define BAND_BYTES_MAX	512
 
 struct band {
-	float		came[BAND_VALUES];
+	float		ring[BAND_VALUES];
 	float		sorted[BAND_VALUES];
 	float		median;
 	float		spread;		/* 1.4826 MAD */
 	uint16_t	count;
-	/* Index in came[] at which the next value is stored. */
+	/* Index in ring[] at which the next value is stored. */
 	uint16_t	next;
 };
 

@@ -90,7 +90,7 @@ make_thresholds(struct detect *detect)
 		    metric->unit);
 		one->latch.threshold = (double)rule->limit.raise_milli / 1000;
 		if (rule->limit.comparison == COMPARISON_RISES)
-			one->latch.did = "grew by ";
+			one->latch.verb = "grew by ";
 		threshold_init(&one->threshold, rule);
 	}
 	return 0;
@@ -166,7 +166,7 @@ make_conditions(struct detect *detect)
 }
 
 static int
-make_special(struct detect *detect)
+make_scope_detectors(struct detect *detect)
 {
 	if (detect->scope == DROVER_METRIC_SCOPE_BACKEND)
 		return make_backend(detect);
@@ -180,7 +180,7 @@ make_special(struct detect *detect)
 		return -ENOMEM;
 	latch_init(&detect->leak->latch, FAULT_GPU_VRAMLEAK, "unclaimed",
 	    "B");
-	detect->leak->latch.did = "grew by ";
+	detect->leak->latch.verb = "grew by ";
 	detect->leak->latch.threshold = LEAK_BYTES;
 	leak_init(&detect->leak->leak);
 	return 0;
@@ -199,7 +199,7 @@ detect_new(struct detect **detect, const struct detect_subject *subject)
 	str_copy(made->object, sizeof(made->object), subject->object);
 	str_copy(made->device, sizeof(made->device), subject->device);
 	if (make_thresholds(made) != 0 || make_trends(made) != 0 ||
-	    make_special(made) != 0) {
+	    make_scope_detectors(made) != 0) {
 		detect_free(made);
 		return -ENOMEM;
 	}
@@ -312,7 +312,7 @@ struct detect_relay {
 };
 
 static void
-name_and_pass(void *user, const struct finding *finding)
+relay_finding(void *user, const struct finding *finding)
 {
 	const struct detect_relay *relay = user;
 	struct finding named = *finding;
@@ -333,7 +333,7 @@ emit(const struct detect *detect, const struct latch *latch,
 	latch_describe(latch, edge, &finding);
 	if (text != NULL && text[0] != '\0')
 		str_copy(finding.text, sizeof(finding.text), text);
-	name_and_pass(&relay, &finding);
+	relay_finding(&relay, &finding);
 }
 
 static void
@@ -392,7 +392,7 @@ threshold_confidence(const struct threshold_rule *rule, double value)
 }
 
 static bool
-is_out(const struct detect *detect)
+has_outage(const struct detect *detect)
 {
 	return count_active(detect, FAULT_BACKEND_CRASH) > 0 ||
 	    count_active(detect, FAULT_BACKEND_STUCK) > 0;
@@ -413,7 +413,7 @@ end_backlog(struct detect *detect, int64_t at_ms,
 
 	for (i = 0; i < detect->threshold_count; i++) {
 		one = &detect->thresholds[i];
-		if (one->backlog && one->latch.dwell.leaving && !is_out(detect))
+		if (one->backlog && one->latch.dwell.leaving && !has_outage(detect))
 			clear(detect, &one->latch, at_ms, sink);
 	}
 }
@@ -434,7 +434,7 @@ threshold_row(const struct detect *detect, struct watched_threshold *one,
 	}
 	if (one->rule->number == FAULT_CAP_SATURATED &&
 	    one->latch.dwell.pending)
-		one->backlog = is_out(detect);
+		one->backlog = has_outage(detect);
 	latch_step(detect, &one->latch, &step, sink);
 }
 
@@ -529,7 +529,7 @@ detect_step(struct detect *detect, const struct detect_row *row,
     const struct finding_sink *sink)
 {
 	struct detect_relay relay = { detect, sink };
-	const struct finding_sink named = { name_and_pass, &relay };
+	const struct finding_sink named = { relay_finding, &relay };
 	size_t i;
 
 	if (detect->seen && row->at_ms < detect->at_ms)
@@ -567,7 +567,7 @@ detect_judge(struct detect *detect, const struct judge_row *row,
 		latch->unit = one->unit;
 		latch->metric = one->metric != NULL ? one->metric :
 		    judge_metric(i);
-		latch->did = one->metric != NULL ? "for " : "";
+		latch->verb = one->metric != NULL ? "for " : "";
 		latch->confidence_ppm = one->confidence_ppm;
 		latch->remedy = one->remedy;
 		step = (struct step){ one->verdict, row->at_ms, one->since_ms,
@@ -637,7 +637,7 @@ void
 detect_standing(const struct detect *detect, const struct finding_sink *sink)
 {
 	struct detect_relay relay = { detect, sink };
-	const struct finding_sink named = { name_and_pass, &relay };
+	const struct finding_sink named = { relay_finding, &relay };
 	const struct latch *latch;
 	size_t i;
 
@@ -654,7 +654,7 @@ detect_clear(struct detect *detect, int64_t at_ms,
     const struct finding_sink *sink)
 {
 	struct detect_relay relay = { detect, sink };
-	const struct finding_sink named = { name_and_pass, &relay };
+	const struct finding_sink named = { relay_finding, &relay };
 	struct latch *latch;
 	size_t i;
 

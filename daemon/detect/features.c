@@ -468,7 +468,7 @@ headroom(const struct features *features)
  * A slope of 1 covers the remaining distance to the limit in one horizon.
  */
 static void
-paces(const struct features *features, int scale, double pace[PARTS - 1])
+history_slopes(const struct features *features, int scale, double pace[PARTS - 1])
 {
 	const float *point = features->history[scale].point;
 	int i, k;
@@ -483,11 +483,11 @@ paces(const struct features *features, int scale, double pace[PARTS - 1])
 }
 
 static double
-of_history(const struct features *features, int shape, int scale)
+history_feature(const struct features *features, int shape, int scale)
 {
 	double pace[PARTS - 1], least, most;
 
-	paces(features, scale, pace);
+	history_slopes(features, scale, pace);
 	least = fmin(pace[0], fmin(pace[1], pace[2]));
 	most = fmax(pace[0], fmax(pace[1], pace[2]));
 	if (shape == SHAPE_CLIMB)
@@ -530,7 +530,7 @@ log_over(double value, double reference)
 }
 
 static double
-of_levels(const struct feature_rule *rule, const struct features_level *one,
+level_feature(const struct feature_rule *rule, const struct features_level *one,
     const struct features_level *other, double limit)
 {
 	double mean = one->mean[rule->scale];
@@ -583,12 +583,12 @@ feature(const struct features *features, const struct feature_rule *rule,
 	if (isnan(one.usual))
 		return 0;
 	if (rule->shape == SHAPE_GOES_ON)
-		return fmin(of_history(features, SHAPE_CLIMB, rule->scale),
-		    of_history(features, SHAPE_CLIMB, rule->scale + 1));
+		return fmin(history_feature(features, SHAPE_CLIMB, rule->scale),
+		    history_feature(features, SHAPE_CLIMB, rule->scale + 1));
 	if (rule->shape <= SHAPE_JUMPS)
-		return of_history(features, rule->shape, rule->scale);
+		return history_feature(features, rule->shape, rule->scale);
 	other = level_of(features, first_signal, rule->other);
-	return of_levels(rule, &one, &other, limit > 0 ? limit : 100);
+	return level_feature(rule, &one, &other, limit > 0 ? limit : 100);
 }
 
 bool

@@ -27,7 +27,7 @@ static const struct {
 } findings[JUDGE_FINDINGS] = {
 	[JUDGE_CRASH] = { FAULT_BACKEND_CRASH, "state" },
 	[JUDGE_STUCK] = { FAULT_BACKEND_STUCK, "no progress" },
-	[JUDGE_SLOW] = { FAULT_BACKEND_SLOW, "time for a token" },
+	[JUDGE_SLOW] = { FAULT_BACKEND_SLOW, "time per token" },
 	[JUDGE_BADOUTPUT] = { FAULT_BACKEND_BADOUTPUT, "answers" },
 	[JUDGE_KEY] = { FAULT_BACKEND_KEY, "key" },
 };

@@ -1,5 +1,6 @@
 #include "detect/latch.h"
 #include "lib/str.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -13,7 +14,7 @@ latch_init(struct latch *latch, enum fault_class number, const char *metric,
 	latch->kind = fault_kind_find(number);
 	latch->metric = metric;
 	latch->unit = unit;
-	latch->did = "";
+	latch->verb = "";
 	latch->value = NAN;
 	latch->threshold = NAN;
 }
@@ -28,20 +29,38 @@ prediction_text(const struct latch *latch, struct finding *finding)
 	finding_foresee(finding, what, &latch->span);
 }
 
+/* Describe a metric that is a flag or a bit mask, or else return NULL. */
+static const char *
+flag_text(const char *metric)
+{
+	static const char *const texts[][2] = {
+		{ "clock_reasons", "the GPU is throttled because it is hot" },
+		{ "lost", "the GPU is no longer accessible" },
+		{ "remap_failed", "the GPU cannot remap a faulty memory row" },
+	};
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(texts); i++)
+		if (strcmp(metric, texts[i][0]) == 0)
+			return texts[i][1];
+	return NULL;
+}
+
 static void
 evidence_text(const struct latch *latch, struct finding *finding)
 {
+	const char *text = flag_text(latch->metric);
 	char value[32], limit[32];
 
-	if (isnan(latch->value)) {
+	if (text != NULL || isnan(latch->value)) {
 		str_copy(finding->text, sizeof(finding->text),
-		    latch->kind->help);
+		    text != NULL ? text : latch->kind->help);
 		return;
 	}
 	finding_text(value, sizeof(value), latch->value, latch->unit);
 	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
 	snprintf(finding->text, sizeof(finding->text), "%s %s%s, limit %s%s%s",
-	    latch->metric, latch->did, value, limit,
+	    latch->metric, latch->verb, value, limit,
 	    latch->remedy != NULL ? "; " : "",
 	    latch->remedy != NULL ? latch->remedy : "");
 }

@@ -12,7 +12,7 @@ struct latch {
 	const char		*metric;
 	const char		*unit;
 	/* Words that precede the value in the text: "" or "grew by ". */
-	const char		*did;
+	const char		*verb;
 	const char		*remedy;	/* short advice, or NULL */
 	double			 value;		/* NaN if none */
 	double			 threshold;

@@ -259,9 +259,9 @@ evaluate_tick(struct learned_predictor *predictor, struct foresight *foresight,
 		foresight_clean_stop(foresight);
 	}
 	if (edge == 0 && (!predictor->dwell.active ||
-	    at_ms - predictor->told_ms < foresight->settings.interval_ms))
+	    at_ms - predictor->reported_ms < foresight->settings.interval_ms))
 		return;
-	predictor->told_ms = at_ms;
+	predictor->reported_ms = at_ms;
 	report_finding(predictor, foresight, edge > 0 ? FINDING_RAISED :
 	    edge < 0 ? FINDING_CLEAR : FINDING_STANDS, sink);
 }

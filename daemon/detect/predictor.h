@@ -31,7 +31,7 @@ struct learned_predictor {
 	double			probability;
 	/* When probability was computed. */
 	int64_t			at_ms;
-	int64_t			told_ms;
+	int64_t			reported_ms;
 	struct predictor_moment	kept[PREDICTOR_KEPT];	/* oldest first */
 	size_t			kept_count;
 };

@@ -54,7 +54,7 @@ trials_end(const struct season_work *work, int day)
 
 /* Clamp an outlier, which would otherwise make all models look equally bad. */
 static double
-within_reach(double value, const double said[SEASON_MODELS])
+clamp_outlier(double value, const double said[SEASON_MODELS])
 {
 	double low = said[0], high = said[0], reach;
 	int i;
@@ -87,7 +87,7 @@ weigh_models(const struct season_work *work, int day,
 				continue;
 			season_fit_at(&work->fits[origin], day * SEASON_DAY +
 			    hour, said);
-			value = within_reach(value, said);
+			value = clamp_outlier(value, said);
 			for (i = 0; i < SEASON_MODELS; i++)
 				error[i] += share * fabs(value - said[i]);
 			known++;
@@ -172,7 +172,7 @@ keep_excess(struct season_work *work, const double *peaks, size_t count)
 
 /* Return the probability that a daily peak is at most "excess" too high. */
 static double
-likely_within(const struct season_work *work, double excess)
+excess_cdf(const struct season_work *work, double excess)
 {
 	const double *known = work->excess;
 	size_t last = work->excesses - 1, i = 0;
@@ -191,7 +191,7 @@ likely_within(const struct season_work *work, double excess)
  * overlap, so that a single burst would affect most of them.
  */
 static double
-usual_excess(const struct season_work *work)
+median_excess(const struct season_work *work)
 {
 	double low = work->excess[0], high = work->excess[work->excesses - 1];
 	double top = -INFINITY, middle, likely;
@@ -203,7 +203,7 @@ usual_excess(const struct season_work *work)
 	for (i = 0; i < HALVINGS; i++) {
 		middle = (low + high) / 2;
 		for (likely = 1, day = 0; day < work->top_count; day++)
-			likely *= likely_within(work, top + middle -
+			likely *= excess_cdf(work, top + middle -
 			    work->tops[day]);
 		*(likely < 0.5 ? &low : &high) = middle;
 	}
@@ -223,7 +223,7 @@ peak_errors(struct season_work *work, int hour, const struct season_lead *lead)
 	work->tops[work->top_count++] = top;
 	if (work->excesses > 0)
 		errors.expected = fmin(errors.high, fmax(fmax(0, errors.low),
-		    usual_excess(work)));
+		    median_excess(work)));
 	return errors;
 }
 

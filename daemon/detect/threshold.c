@@ -46,7 +46,7 @@ threshold_init(struct threshold *threshold, const struct threshold_rule *rule)
 }
 
 static enum verdict
-three_ways(bool bad, bool good)
+make_verdict(bool bad, bool good)
 {
 	if (bad)
 		return VERDICT_BAD;
@@ -63,14 +63,14 @@ threshold_verdict(const struct threshold_limit *limit, double value)
 		return VERDICT_UNKNOWN;
 	switch (limit->comparison) {
 	case COMPARISON_BELOW:
-		return three_ways(value <= raise, value >= clear);
+		return make_verdict(value <= raise, value >= clear);
 	case COMPARISON_BITS:
 		if (!(value >= 0 && value < 0x1p63))
 			return VERDICT_UNKNOWN;
-		return three_ways(((uint64_t)value &
+		return make_verdict(((uint64_t)value &
 		    (uint64_t)(limit->raise_milli / 1000)) != 0, true);
 	default:
-		return three_ways(value >= raise, value <= clear);
+		return make_verdict(value >= raise, value <= clear);
 	}
 }
 

@@ -228,9 +228,9 @@ main(int argc, char **argv)
 	if (process.signals == -1)
 		fatal(1, "cannot set up signal handling: %s", strerror(errno));
 	hung_read(&hung, options.runtime_directory, clock_ns(CLOCK_BOOTTIME));
-	if (hung.gpus != 0)
-		log_warnx("skipping GPUs that hung recently (bit mask 0x%x)",
-		    (unsigned int)hung.gpus);
+	for (int gpu = 0; gpu < SAMPLER_GPUS_MAX; gpu++)
+		if ((hung.gpus >> gpu & 1) != 0)
+			log_warnx("skipping gpu/%d, which hung recently", gpu);
 	error = gpu_worker_start(&process.worker,
 	    process.config->collect.nvml_library, &hung,
 	    (int64_t)process.config->collect.interval_ms * NS_PER_MS);
