@@ -3,6 +3,7 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_text.h"
+#include "lib/json_get.h"
 
 /*
  * Return an upper bound on the number of values in text, without allocating.
@@ -21,11 +22,9 @@ values_at_most(const char *text, size_t length)
 static json_t *
 parse(const char *text, size_t length, size_t flags)
 {
-	json_error_t error;
-
 	if (values_at_most(text, length) > BACKEND_JSON_VALUES_MAX)
 		return NULL;
-	return json_loadb(text, length, flags, &error);
+	return json_loadb(text, length, flags, NULL);
 }
 
 json_t *
@@ -43,12 +42,8 @@ backend_json_parse_tokens(const char *text, size_t length)
 double
 backend_json_amount(const json_t *object, const char *key)
 {
-	const json_t *value = json_object_get(object, key);
-	double number;
+	double number = json_get_number(object, key);
 
-	if (!json_is_number(value))
-		return NAN;
-	number = json_number_value(value);
 	return isfinite(number) && number >= 0 ? number : NAN;
 }
 

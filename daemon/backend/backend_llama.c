@@ -7,6 +7,7 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -14,11 +15,9 @@ int
 llama_parse_health(const char *body, size_t length)
 {
 	json_t *root = backend_json_parse(body, length);
-	int error = -EBADMSG;
-
 	/* Old versions send "no slot available" or "error" besides "ok". */
-	if (json_is_string(json_object_get(root, "status")))
-		error = 0;
+	int error = json_get_string(root, "status") != NULL ? 0 : -EBADMSG;
+
 	json_decref(root);
 	return error;
 }
@@ -144,8 +143,8 @@ format_parameters(char *text, size_t size, double count)
 enum drover_model_state
 llama_model_state(const json_t *entry)
 {
-	const char *value = json_string_value(json_object_get(
-	    json_object_get(entry, "status"), "value"));
+	const char *value = json_get_string(json_object_get(entry, "status"),
+	    "value");
 
 	/* A server that reports no status has loaded the models it lists. */
 	if (value == NULL || strcmp(value, "loaded") == 0)
@@ -235,7 +234,7 @@ llama_parse_props(const char *body, size_t length, struct llama_props *props)
 	props->several = strcmp(role, "router") == 0;
 	props->can_sleep = json_is_boolean(json_object_get(root,
 	    "is_sleeping"));
-	props->sleeping = json_is_true(json_object_get(root, "is_sleeping"));
+	props->sleeping = json_get_flag(root, "is_sleeping");
 	json_decref(root);
 	return error;
 }

@@ -8,6 +8,7 @@
 #include "backend/backend_models.h"
 #include "backend/backend_text.h"
 #include "lib/str.h"
+#include "lib/vec.h"
 
 void
 backend_model_init(struct backend_model *model,
@@ -108,20 +109,11 @@ backend_model_find(const struct backend_model *models, size_t count,
 int
 model_list_add(struct model_list *list, const struct backend_model *model)
 {
-	struct backend_model *models;
-	size_t room;
-
 	list->seen++;
 	if (list->count == BACKEND_MODELS_MAX)
 		return 0;
-	if (list->count == list->room) {
-		room = list->room == 0 ? 8 : list->room * 2;
-		models = reallocarray(list->models, room, sizeof(*models));
-		if (models == NULL)
-			return -ENOMEM;
-		list->models = models;
-		list->room = room;
-	}
+	if (vec_reserve(&list->models, &list->room, list->count + 1) != 0)
+		return -ENOMEM;
 	list->models[list->count++] = *model;
 	return 0;
 }

@@ -10,6 +10,7 @@
 #include "backend/backend_ollama.h"
 #include "backend/backend_text.h"
 #include "backend/temporary_name.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -84,10 +85,9 @@ int64_t
 ollama_parse_time(const char *text)
 {
 	int64_t ns, seconds;
-	struct tm tm;
+	struct tm tm = { 0 };
 	int offset;
 
-	memset(&tm, 0, sizeof(tm));
 	if (strlen(text) < sizeof("2000-01-01T00:00:00Z") - 1 ||
 	    text[4] != '-' || text[7] != '-' ||
 	    (text[10] != 'T' && text[10] != 't' && text[10] != ' ') ||
@@ -258,10 +258,8 @@ ollama_parse_show(const char *body, size_t length, struct backend_model *model)
 {
 	json_t *root = backend_json_parse(body, length);
 	const json_t *info = json_object_get(root, "model_info");
-	const char *set = json_string_value(json_object_get(root,
-	    "parameters"));
-	uint64_t sum = sum_blobs(json_string_value(json_object_get(root,
-	    "modelfile")));
+	const char *set = json_get_string(root, "parameters");
+	uint64_t sum = sum_blobs(json_get_string(root, "modelfile"));
 	char architecture[48], key[64];
 	double tokens;
 

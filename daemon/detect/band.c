@@ -4,8 +4,6 @@
 #include "detect/band.h"
 #include "detect/order.h"
 
-_Static_assert(sizeof(struct band) <= BAND_BYTES_MAX, "grew");
-
 /* Scales a MAD to the standard deviation of a normal distribution. */
 #define NORMAL		1.4826
 #define PEERS_MAX	64

@@ -2,8 +2,6 @@
 
 #include "lib/time_scale.h"
 
-_Static_assert(sizeof(struct dwell) <= DWELL_BYTES_MAX, "grew");
-
 static int
 wait_to_raise(struct dwell *dwell, enum verdict verdict, int64_t at_ms,
     int64_t raise_ms)

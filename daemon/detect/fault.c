@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "lib/str.h"
 
 enum {
 #define FAULT(...)
@@ -55,11 +56,9 @@ fault_kind_at(size_t i)
 bool
 fault_kind_is_predicted(unsigned int number)
 {
-	static const char before[] = "predicted.";
 	const struct fault_kind *kind = fault_kind_find(number);
 
-	return kind != NULL &&
-	    strncmp(kind->name, before, sizeof(before) - 1) == 0;
+	return kind != NULL && str_has_prefix(kind->name, "predicted.");
 }
 
 bool

@@ -5,8 +5,6 @@
 #include "detect/metric.h"
 #include "lib/util.h"
 
-_Static_assert(sizeof(struct foresee) <= FORESEE_BYTES_MAX, "grew");
-
 static const struct trend_rule rules[] = {
 #define TREND(FAULT, OF, SCOPE, KIND, metric, limit_milli, window_ms,	\
     horizon_ms, raise_ppm, clear_ppm)					\
@@ -161,9 +159,7 @@ foresee_reached(struct foresee *foresee, const struct trend_rule *rule,
 static int64_t
 longest_gap_ms(int64_t window_ms, int64_t gap_ms)
 {
-	int64_t parts_ms = 3 * window_ms / TREND_POINTS;
-
-	return gap_ms > parts_ms ? gap_ms : parts_ms;
+	return MAX(gap_ms, 3 * window_ms / TREND_POINTS);
 }
 
 struct dwell_times

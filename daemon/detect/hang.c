@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "lib/util.h"
 
 _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 
@@ -76,8 +77,7 @@ match_histories(struct hang *hang, const struct hang_row *row)
 	size_t i, k, count = hang->task_count;
 
 	memcpy(before, hang->task, sizeof(before));
-	hang->task_count = row->task_count < HANG_TASKS_MAX ? row->task_count :
-	    HANG_TASKS_MAX;
+	hang->task_count = MIN(row->task_count, HANG_TASKS_MAX);
 	for (i = 0; i < hang->task_count; i++) {
 		hang->task[i] = (struct hang_history){
 			.model = row->tasks[i].model,

@@ -5,8 +5,6 @@
 #include "detect/judge.h"
 #include "detect/metric.h"
 
-_Static_assert(sizeof(struct judge) <= JUDGE_BYTES_MAX, "grew");
-
 /* Consecutive samples are correlated, so learn at most one per interval. */
 #define LEARN_MS		10000
 /* A deviation within this share of the median is never slow. */
@@ -139,14 +137,15 @@ is_empty(const struct judge *judge, const struct judge_row *row)
 	    row->value[DETECT_BACKEND_models_loaded] < 1;
 }
 
+/* Give a verdict that follows from the backend's state alone. */
 static void
-judge_crash(const struct judge_row *row, struct judgement *crash)
+judge_state(const struct judge_row *row, bool bad, struct judgement *result)
 {
-	if (row->state == DROVER_BACKEND_STATE_DOWN)
-		crash->verdict = VERDICT_BAD;
+	if (bad)
+		result->verdict = VERDICT_BAD;
 	else if (row->state != DROVER_BACKEND_STATE_UNKNOWN)
-		crash->verdict = VERDICT_GOOD;
-	crash->confidence_ppm = SURE_PPM;
+		result->verdict = VERDICT_GOOD;
+	result->confidence_ppm = SURE_PPM;
 }
 
 /*
@@ -391,20 +390,6 @@ judge_badoutput(const struct judge_row *row, struct judgement *bad)
 	bad->confidence_ppm = SURE_PPM;
 }
 
-/*
- * Check whether the backend rejects its API key.  Such a backend works, but
- * gets no requests until the key is corrected.
- */
-static void
-judge_key(const struct judge_row *row, struct judgement *key)
-{
-	if (row->wants_key)
-		key->verdict = VERDICT_BAD;
-	else if (row->state != DROVER_BACKEND_STATE_UNKNOWN)
-		key->verdict = VERDICT_GOOD;
-	key->confidence_ppm = SURE_PPM;
-}
-
 void
 judge_step(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
     struct judgement result[JUDGE_FINDINGS])
@@ -422,9 +407,10 @@ judge_step(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
 	judge->has_work = has_work(judge, row);
 	judge->at_ms = row->at_ms;
 	judge->seen = true;
-	judge_crash(row, &result[JUDGE_CRASH]);
+	judge_state(row, row->state == DROVER_BACKEND_STATE_DOWN,
+	    &result[JUDGE_CRASH]);
 	judge_stuck(judge, row, gap_ms, &result[JUDGE_STUCK]);
 	judge_slow(judge, row, &result[JUDGE_SLOW]);
 	judge_badoutput(row, &result[JUDGE_BADOUTPUT]);
-	judge_key(row, &result[JUDGE_KEY]);
+	judge_state(row, row->wants_key, &result[JUDGE_KEY]);
 }

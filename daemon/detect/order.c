@@ -2,20 +2,11 @@
 
 #include "detect/order.h"
 
-static void
-swap(double *values, size_t i, size_t j)
-{
-	double kept = values[i];
-
-	values[i] = values[j];
-	values[j] = kept;
-}
-
 double
 order_select(double *values, size_t count, size_t rank)
 {
 	size_t low = 0, high, i, j;
-	double pivot;
+	double pivot, kept;
 
 	assert(rank < count);
 	high = count - 1;
@@ -30,9 +21,9 @@ order_select(double *values, size_t count, size_t rank)
 				j--;
 			if (i >= j)
 				break;
-			swap(values, i, j);
-			i++;
-			j--;
+			kept = values[i];
+			values[i++] = values[j];
+			values[j--] = kept;
 		}
 		/*
 		 * Now low..j <= pivot <= j+1..high. j < high, because the

@@ -3,8 +3,6 @@
 
 #include "detect/rate.h"
 
-_Static_assert(sizeof(struct rate) <= RATE_BYTES_MAX, "grew");
-
 void
 rate_init(struct rate *rate, int32_t over_ms)
 {

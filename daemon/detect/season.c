@@ -6,6 +6,7 @@
 
 #include "detect/order.h"
 #include "detect/season_fit.h"
+#include "lib/util.h"
 
 #define TRIALS		21	/* backtest origins per day ahead */
 #define TAIL		0.1	/* error quantile on each side of a band */
@@ -48,8 +49,7 @@ struct season_lead {
 static int
 trials_end(const struct season_work *work, int day)
 {
-	return day + 1 + TRIALS < work->past.days ? day + 1 + TRIALS :
-	    work->past.days;
+	return MIN(day + 1 + TRIALS, work->past.days);
 }
 
 /* Clamp an outlier, which would otherwise make all models look equally bad. */
@@ -370,8 +370,8 @@ season_forecast(const double *values, size_t count, size_t ahead,
 		work->highest[origin] = work->highest_said[origin] = -INFINITY;
 	}
 	if (work->fits[0].known)
-		look_ahead(work, gap, end < reach_of(&work->past) ? end :
-		    reach_of(&work->past), forecast);
+		look_ahead(work, gap, MIN(end, reach_of(&work->past)),
+		    forecast);
 	free(work);
 	return 0;
 }

@@ -5,8 +5,6 @@
 #include "detect/threshold.h"
 #include "lib/util.h"
 
-_Static_assert(sizeof(struct threshold) <= THRESHOLD_BYTES_MAX, "grew");
-
 #define RULE(FAULT, SCOPE, KIND, metric, COMPARISON, raise_milli,	\
     clear_milli, over_ms, dwell_ms, with...)				\
 	{ FAULT_##FAULT, DROVER_METRIC_SCOPE_##SCOPE,			\

@@ -4,8 +4,6 @@
 #include "detect/order.h"
 #include "detect/trend.h"
 
-_Static_assert(sizeof(struct trend) <= TREND_BYTES_MAX, "grew");
-
 #define PAIRS		(TREND_POINTS * (TREND_POINTS - 1) / 2)
 #define NORMAL		1.4826
 /* The z-score of a two-sided 90 % interval. */
@@ -105,13 +103,11 @@ fit_later_half(const struct points *points, double *slopes,
     struct trend_line *line)
 {
 	struct points half;
-	size_t i, from = points->count / 2;
+	size_t from = points->count / 2;
 
 	half.count = points->count - from;
-	for (i = 0; i < half.count; i++) {
-		half.x[i] = points->x[from + i];
-		half.y[i] = points->y[from + i];
-	}
+	memcpy(half.x, points->x + from, half.count * sizeof(half.x[0]));
+	memcpy(half.y, points->y + from, half.count * sizeof(half.y[0]));
 	line->slope_late = order_median(slopes, slopes_of(&half, slopes));
 	line->level = level_of(&half, line->slope_late);
 }

@@ -7,6 +7,7 @@
  * from the last period.  The better fit is kept.
  */
 #include "detect/usual_parts.h"
+#include "lib/util.h"
 
 #define GAP_INTERVALS	4
 /* Adopt a new sampling interval after this many consecutive periods. */
@@ -58,7 +59,7 @@ measure(struct usual_clock *clock, int64_t passed_ms,
 	} else if (passed_ms > 0 &&
 	    (rule_ms == 0 || ++clock->odd_periods >= ODD_PERIODS)) {
 		period->changed = rule_ms != 0;
-		rule_ms = passed_ms < DAY_MS ? passed_ms : DAY_MS;
+		rule_ms = MIN(passed_ms, DAY_MS);
 		clock->interval_ms = rule_ms;
 		clock->rows = clock->open_rows;
 		clock->odd_periods = 0;
@@ -89,8 +90,7 @@ choose_slots(struct usual_clock *clock, int64_t time_ms,
 	period->slot = period->rival = slot(time_ms + clock->phase_ms);
 	if (clock->doubt_ms > 0)
 		period->rival = slot(time_ms + clock->rival_ms);
-	clock->doubt_ms -= clock->doubt_ms < period->length_ms ?
-	    clock->doubt_ms : period->length_ms;
+	clock->doubt_ms -= MIN(clock->doubt_ms, period->length_ms);
 }
 
 /*
@@ -106,8 +106,7 @@ trusted_seconds(struct usual_clock *clock, int64_t step_ms)
 		return 0;
 	if (before == 0)
 		before = step_ms;
-	clock->step_ms = (before + 1 +
-	    (step_ms < 2 * before ? step_ms : 2 * before)) / 2;
+	clock->step_ms = (before + 1 + MIN(step_ms, 2 * before)) / 2;
 	return alike(step_ms, before) ? (double)step_ms / 1000 : 0;
 }
 

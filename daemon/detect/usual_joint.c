@@ -8,6 +8,7 @@
  * that is higher.
  */
 #include "detect/usual_parts.h"
+#include "lib/util.h"
 
 /* Share of the previous period's evidence that carries over. */
 #define LEAK		0.2f
@@ -101,8 +102,7 @@ static float
 peak_passed(const struct usual_judge *judge, int64_t every)
 {
 	float top[PEAK_HOURS / OFTEN_HOURS + 1] = { 0 };
-	size_t last = (size_t)((judge->hours < PEAK_HOURS ? judge->hours :
-	    PEAK_HOURS) / every);
+	size_t last = (size_t)(MIN(judge->hours, PEAK_HOURS) / every);
 
 	for (size_t hour = 0; hour < PEAK_HOURS; hour++) {
 		float peak = judge->peaks[hour];

@@ -69,10 +69,7 @@ signals_open(void)
  * Use _exit(), because the worker may be stuck inside NVML.  We cannot wait
  * for it or for the library's destructors.
  */
-static void exit_process(struct gpu_process *process, int status)
-    __attribute__((noreturn));
-
-static void
+static void __attribute__((noreturn))
 exit_process(struct gpu_process *process, int status)
 {
 	gpu_publisher_close(&process->publisher);
@@ -87,7 +84,7 @@ exit_hung(struct gpu_process *process, const char *message)
 	(void)child_report(DROVER_PROCESS_STATE_HUNG, message);
 	if (!process->attended)
 		log_warnx("%s", message);
-	gpu = worker_gpu(&process->worker);
+	gpu = atomic_load(&process->worker.call.gpu);
 	error = gpu < 0 ? 0 : hung_add(process->options->runtime_directory,
 	    gpu, clock_ns(CLOCK_BOOTTIME));
 	if (error != 0)
@@ -126,10 +123,9 @@ begin_publishing(struct gpu_process *process)
 static void
 handle_report(struct gpu_process *process)
 {
-	struct worker_report *report;
+	struct worker_report *report = &process->report;
 	int error;
 
-	report = &process->report;
 	if (!gpu_worker_poll(&process->worker, report))
 		return;
 	if (report->state == WORKER_ABSENT ||
@@ -209,7 +205,7 @@ run_loop(struct gpu_process *process)
 		if (count == 0 && process->publisher.writer != NULL &&
 		    !gpu_worker_stuck(&process->worker, HEARTBEAT_MS *
 		    NS_PER_MS, text, sizeof(text)))
-			gpu_publisher_heartbeat(&process->publisher);
+			segment_heartbeat(process->publisher.writer);
 	}
 }
 

@@ -26,25 +26,18 @@ nvml_call_begin(struct nvml_call *call, const char *symbol, int gpu)
 	atomic_store(&call->symbol, symbol);
 }
 
-void
-nvml_call_end(struct nvml_call *call)
+int
+nvml_call_end(struct nvml_call *call, int result)
 {
 	atomic_store(&call->symbol, NULL);
-}
-
-int
-nvml_call_result(struct nvml_call *call, int result)
-{
-	nvml_call_end(call);
 	return result;
 }
 
 int64_t
 nvml_call_age_ns(struct nvml_call *call)
 {
-	int64_t since_ns;
+	int64_t since_ns = atomic_load(&call->since_ns);
 
-	since_ns = atomic_load(&call->since_ns);
 	if (atomic_load(&call->symbol) == NULL)
 		return 0;
 	return clock_ns(CLOCK_MONOTONIC) - since_ns;
@@ -55,9 +48,8 @@ static void
 resolve_symbol(void *library, const char *symbol, const char *former,
     void *function)
 {
-	void *address;
+	void *address = dlsym(library, symbol);
 
-	address = dlsym(library, symbol);
 	if (address == NULL && former != NULL)
 		address = dlsym(library, former);
 	memcpy(function, &address, sizeof(address));
@@ -66,9 +58,8 @@ resolve_symbol(void *library, const char *symbol, const char *former,
 static const char *
 resolve_all(struct nvml *nvml)
 {
-	const char *missing;
+	const char *missing = NULL;
 
-	missing = NULL;
 #define NVML_FUNCTION(member, need, symbol, former, arguments)		\
 	resolve_symbol(nvml->library, symbol, former, &nvml->member);	\
 	if (need == REQUIRED && nvml->member == NULL)			\
@@ -89,7 +80,7 @@ nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
 	/* dlopen() runs the library's code, so it can hang too. */
 	nvml_call_begin(call, "dlopen", -1);
 	nvml->library = dlopen(library, RTLD_NOW | RTLD_LOCAL);
-	nvml_call_end(call);
+	(void)nvml_call_end(call, 0);
 	if (nvml->library == NULL) {
 		snprintf(why, size, "no NVML library: %s", dlerror());
 		return -ENOENT;

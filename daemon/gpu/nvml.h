@@ -86,7 +86,8 @@ int	nvml_open(struct nvml *nvml, struct nvml_call *call,
 void	nvml_close(struct nvml *nvml);
 
 void	nvml_call_begin(struct nvml_call *call, const char *symbol, int gpu);
-void	nvml_call_end(struct nvml_call *call);
+/* Returns result, so that NVML_CALL() can be an expression. */
+int	nvml_call_end(struct nvml_call *call, int result);
 /* Return how long the current call has been running, or 0 if there is none. */
 int64_t	nvml_call_age_ns(struct nvml_call *call);
 
@@ -97,8 +98,7 @@ int64_t	nvml_call_age_ns(struct nvml_call *call);
 #define NVML_CALL(nvml, gpu, function, ...)				\
 	((nvml)->function == NULL ? NVML_FUNCTION_NOT_FOUND :		\
 	(nvml_call_begin((nvml)->call, nvml_symbol_##function, (gpu)),	\
-	nvml_call_result((nvml)->call, (nvml)->function(__VA_ARGS__))))
-int	nvml_call_result(struct nvml_call *call, int result);
+	nvml_call_end((nvml)->call, (nvml)->function(__VA_ARGS__))))
 
 const char *nvml_result_text(int result);
 

@@ -16,11 +16,6 @@
 
 #define PROCESS_SLOT	0
 
-struct event_entry {
-	const char		*kind;
-	enum drover_severity	 severity;
-};
-
 enum event_index {
 #define EVENT(NAME, kind, severity, page, help)	EVENT_##NAME,
 #include <drover/tables/events.def>
@@ -28,18 +23,17 @@ enum event_index {
 	EVENTS
 };
 
-static const struct event_entry event_entries[EVENTS] = {
+static const struct {
+	const char		*kind;
+	enum drover_severity	 severity;
+} event_entries[EVENTS] = {
 #define EVENT(NAME, kind, severity, page, help)				\
 	{ kind, DROVER_SEVERITY_##severity },
 #include <drover/tables/events.def>
 #undef EVENT
 };
 
-static void raise_event(struct gpu_publisher *publisher, enum event_index index,
-    const char *object, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-
-static void
+static void __attribute__((format(printf, 4, 5)))
 raise_event(struct gpu_publisher *publisher, enum event_index index,
     const char *object, const char *format, ...)
 {
@@ -84,7 +78,7 @@ put_process(struct gpu_publisher *publisher, enum drover_process_state state,
 	struct drover_process_row row;
 
 	memset(&row, 0, sizeof(row));
-	memcpy(row.name, publisher->process, sizeof(row.name));
+	str_copy(row.name, sizeof(row.name), "gpu");
 	memcpy(row.node, publisher->node, sizeof(row.node));
 	str_copy(row.message, sizeof(row.message), message);
 	row.state = (uint8_t)state;
@@ -101,9 +95,8 @@ put_devices(struct gpu_publisher *publisher, const struct worker_report *report)
 {
 	struct drover_device_row row;
 	uint32_t slot;
-	int error;
+	int error = 0;
 
-	error = 0;
 	for (slot = 0; error == 0 && slot < report->count; slot++) {
 		row_of_device(&row, &report->devices[slot],
 		    publisher->node);
@@ -121,9 +114,8 @@ publish_report(struct gpu_publisher *publisher,
     const struct worker_report *report,
     enum drover_process_state state, const char *message)
 {
-	int error;
+	int error = put_devices(publisher, report);
 
-	error = put_devices(publisher, report);
 	if (error == 0)
 		error = put_process(publisher, state, message);
 	if (error == 0)
@@ -144,7 +136,6 @@ gpu_publisher_open(struct gpu_publisher *publisher, const char *path,
 
 	memset(publisher, 0, sizeof(*publisher));
 	str_copy(publisher->node, sizeof(publisher->node), node);
-	memcpy(publisher->process, "gpu", sizeof("gpu"));
 	publisher->started_ns = clock_ns(CLOCK_REALTIME);
 	rows[DROVER_TABLE_DEVICE] = SAMPLER_GPUS_MAX;
 	rows[DROVER_TABLE_PROCESS] = 1;
@@ -224,10 +215,4 @@ gpu_publisher_hung(struct gpu_publisher *publisher, const char *message)
 	    message);
 	return publish_report(publisher, &report, DROVER_PROCESS_STATE_HUNG,
 	    message);
-}
-
-void
-gpu_publisher_heartbeat(struct gpu_publisher *publisher)
-{
-	segment_heartbeat(publisher->writer);
 }

@@ -8,7 +8,6 @@
 struct gpu_publisher {
 	struct segment_writer	*writer;
 	char			 node[64];
-	char			 process[24];
 	int64_t			 started_ns;	/* UNIX time */
 	struct worker_report	 shown;		/* last published */
 };
@@ -24,6 +23,5 @@ int	gpu_publisher_show(struct gpu_publisher *publisher,
 /* Publish a hang: all values become NaN, and the process state is HUNG. */
 int	gpu_publisher_hung(struct gpu_publisher *publisher,
 	    const char *message);
-void	gpu_publisher_heartbeat(struct gpu_publisher *publisher);
 
 #endif

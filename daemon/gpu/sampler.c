@@ -33,9 +33,8 @@ count_gpus(struct sampler *sampler, char *why)
 static void
 find_gpu(struct sampler *sampler, int index, bool leave)
 {
-	struct sampler_gpu *gpu;
+	struct sampler_gpu *gpu = &sampler->gpus[index];
 
-	gpu = &sampler->gpus[index];
 	gpu->xid_last = NAN;
 	snprintf(gpu->label, sizeof(gpu->label), "NVIDIA GPU");
 	gpu->left = leave;
@@ -78,7 +77,6 @@ sampler_open(struct sampler *sampler, struct nvml_call *call,
 	int error, result;
 
 	memset(sampler, 0, sizeof(*sampler));
-	sampler->call = call;
 	error = nvml_open(&sampler->nvml, call, library, why,
 	    SAMPLER_WHY_BYTES);
 	if (error != 0)
@@ -232,10 +230,9 @@ read_xids(struct sampler *sampler)
 static void
 sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 {
-	struct sampler_gpu *gpu;
+	struct sampler_gpu *gpu = &sampler->gpus[index];
 	size_t i;
 
-	gpu = &sampler->gpus[index];
 	memset(device, 0, sizeof(*device));
 	snprintf(device->name, sizeof(device->name), "gpu/%zu", index);
 	str_copy(device->label, sizeof(device->label), gpu->label);

@@ -26,7 +26,6 @@ struct sampler_gpu {
 
 struct sampler {
 	struct nvml		 nvml;
-	struct nvml_call	*call;
 	struct nvml_event_set	*events;	/* NULL if unsupported */
 	struct sampler_gpu	 gpus[SAMPLER_GPUS_MAX];
 	size_t			 count;

@@ -187,9 +187,3 @@ gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
 		    symbol, (double)age_ns / NS_PER_S);
 	return true;
 }
-
-int
-worker_gpu(const struct gpu_worker *worker)
-{
-	return atomic_load(&worker->call.gpu);
-}

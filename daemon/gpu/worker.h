@@ -62,7 +62,5 @@ bool	gpu_worker_poll(struct gpu_worker *worker,
  */
 bool	gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns,
 	    char *text, size_t size);
-/* Return the GPU index of the current call, or -1 if it has none. */
-int	worker_gpu(const struct gpu_worker *worker);
 
 #endif
