@@ -8,8 +8,7 @@
 #include "store/flight_map.h"
 
 /*
- * Return the next file to check, or NULL if none is complete.  The newest file
- * is skipped, because it is still being written.
+ * Return the next file to check, or NULL.  The newest is still being written.
  */
 static const struct flight_file *
 choose_file(const struct flight_check *check, const struct flight_files *files)

@@ -16,9 +16,7 @@ struct flight_check {
 	/* Sequence number of the last file checked. */
 	uint64_t	next;
 	uint64_t	found[FLIGHT_CHECK_FOUND];
-	/*
-	 * Total number of corrupt files found.  found[] keeps only the newest.
-	 */
+	/* Number of corrupt files found.  found[] keeps only the newest. */
 	uint64_t	found_count;
 };
 

@@ -211,10 +211,7 @@ write_at(struct flight_log *log, const void *bytes, size_t length)
 		if (wrote <= 0) {
 			int error = wrote == 0 ? -ENOSPC : -errno;
 
-			/*
-			 * Remove the partial record.  If that fails, the next
-			 * record overwrites it.
-			 */
+			/* Remove the partial record, or overwrite it later. */
 			if (ftruncate(log->file,
 			    (off_t)log->self.bytes) != 0)
 				log->gap = true;

@@ -28,10 +28,7 @@ struct flight_map {
 int	flight_map_open(struct flight_map *map, const char *path,
 	    const struct flight_map *other);
 void	flight_map_close(struct flight_map *map);
-/*
- * Reload the file from the given offset.  This invalidates all pointers into
- * the map.
- */
+/* Reload the file from an offset.  This invalidates pointers into the map. */
 int	flight_map_refresh(struct flight_map *map, size_t from);
 
 static inline const void *
@@ -42,10 +39,7 @@ flight_map_schema(const struct flight_map *map)
 /* Return the record at offset, or NULL if it is not valid. */
 const struct flight_record *flight_map_record(const struct flight_map *map,
 	    size_t offset);
-/*
- * Return the offset of the first valid KEY at or after offset, or the file's
- * length if there is none.
- */
+/* Return the offset of the first valid KEY from offset on, or the length. */
 size_t	flight_map_resume(const struct flight_map *map, size_t offset);
 /*
  * Return the offset of the last KEY at or before wall_ns, or 0 if there is

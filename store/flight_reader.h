@@ -27,10 +27,7 @@ void	flight_reader_close(struct flight_reader *reader);
 
 /* Return the UNIX time of the first record in ns, or 0 if there is none. */
 int64_t	flight_reader_first(const struct flight_reader *reader);
-/*
- * Load the image as of the last record at or before wall_ns.  Returns -ENOENT
- * if the log starts later.
- */
+/* Load the image as of the last record at or before wall_ns. */
 int	flight_reader_seek(struct flight_reader *reader, int64_t wall_ns);
 /*
  * Apply the next record.  Returns 1, or 0 at the end of the log.  A later call

@@ -50,10 +50,7 @@ struct flight_record {
 	uint32_t	check;		/* CRC-32 of the rest of the record */
 	uint32_t	kind;
 	uint32_t	payload_bytes;
-	/*
-	 * On a network link, the number of records still to come for the same
-	 * moment.  Otherwise 0.
-	 */
+	/* On a link, the records still to come for this moment; otherwise 0. */
 	uint32_t	left;
 	/* Consecutive record number, assigned by the sender. */
 	uint64_t	step;

@@ -1,6 +1,4 @@
-/*
- * Reconstruct a past moment as a segment image, for any segment reader.
- */
+/* Reconstruct a past moment as a segment image, for any segment reader. */
 #ifndef DROVER_STORE_REPLAY_H
 #define DROVER_STORE_REPLAY_H
 

@@ -376,9 +376,7 @@ add_node_samples(struct series_set *set, const struct flight_image *image,
 	snprintf(key, sizeof(key), "%s/node", node);
 	series = series_find(set, key, own ? SERIES_NODE : SERIES_OTHER,
 	    metrics);
-	/*
-	 * Skip a sample that was published again without being measured again.
-	 */
+	/* Skip a sample that was only published again. */
 	if (series == NULL || wall_ns == 0 || wall_ns == series->sampled_ns)
 		return;
 	series->sampled_ns = wall_ns;

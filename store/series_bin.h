@@ -12,10 +12,7 @@
 struct series_cell {
 	double		sum;
 	uint32_t	samples;
-	/*
-	 * The latest counter value and its time.  The time is 0 if there is no
-	 * value yet.
-	 */
+	/* The latest counter value, and its time or 0. */
 	double		last;
 	int64_t		last_ns;
 	/* The same values at the end of the previous step. */

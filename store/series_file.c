@@ -105,10 +105,7 @@ create_rrd(const char *path, enum series_kind kind, const char *const *names,
 
 	for (i = 0; i < count; i++)
 		source_argument(text[n++], names[i], kind);
-	/*
-	 * Device files get no spare data sources, because they are cheap to
-	 * rewrite.
-	 */
+	/* Device files are cheap to rewrite, so they get no spares. */
 	for (i = 0; kind != SERIES_DEVICE && i < SPARES; i++) {
 		snprintf(spare, sizeof(spare), "spare%zu", i);
 		source_argument(text[n++], spare, kind);

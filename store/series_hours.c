@@ -54,9 +54,7 @@ read_rows(int file, const struct series_header *header, size_t hours,
 	    archive.offset);
 }
 
-/*
- * Extract one metric.  The newest row ends "late" hours before the range does.
- */
+/* Extract one metric.  The newest row ends "late" hours before the range. */
 static void
 extract_metric(const struct series_header *header, const struct hour_rows *rows,
     int64_t late, size_t hours, const struct series_hours *wanted)

@@ -89,7 +89,6 @@ void	series_set_aside(const struct series_set *set, struct series *series,
 int	series_metrics_list(struct series_metrics *metrics,
 	    const struct flight_image *image, const char *name);
 void	series_metrics_free(struct series_metrics *metrics);
-/* Return the metrics of a series. */
 const struct series_metrics *series_metrics_of(const struct series_set *set,
 	    const struct series *series);
 /* Map each metric to its data source in the series' file, if any. */

@@ -1,4 +1,3 @@
-/* File names of time series. */
 #ifndef DROVER_STORE_SERIES_PATH_H
 #define DROVER_STORE_SERIES_PATH_H
 

@@ -34,10 +34,7 @@ oldest_end(const char *directory, int64_t now, int64_t oldest)
 		if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory,
 		    entry->d_name) >= sizeof(path))
 			continue;
-		/*
-		 * Roll back any unfinished batch first, because that changes
-		 * the time of the last update.
-		 */
+		/* A rollback changes the time of the last update. */
 		if (ends_with(path, ".undo"))
 			path[strlen(path) - strlen(".undo")] = '\0';
 		(void)series_header_undo(path);

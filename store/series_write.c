@@ -160,10 +160,7 @@ drop_future(const struct series_set *set, struct series *series)
 	return count;
 }
 
-/*
- * If the file was removed or corrupted, forget it and return true, so that a
- * new one can be created.
- */
+/* Forget a removed or corrupt file and return true, so that it is recreated. */
 static bool
 forget_lost_file(struct series_set *set, struct series *series)
 {

@@ -29,7 +29,6 @@ copy_database(sqlite3 *to, sqlite3 *from)
 	return error == 0 ? sql_error(to, result) : error;
 }
 
-/* Open an existing database read-only. */
 static int
 open_copy(const char *path, sqlite3 **db)
 {

@@ -29,10 +29,7 @@ sql_error(sqlite3 *db, int result)
 	case SQLITE_LOCKED:
 		return -EBUSY;
 	default:
-		/*
-		 * SQLite reports a full disk under the -shm file as an I/O
-		 * error.
-		 */
+		/* A full disk under the -shm file is reported as I/O error. */
 		return sqlite3_system_errno(db) == ENOSPC ? -ENOSPC : -EIO;
 	}
 }
@@ -78,10 +75,7 @@ sql_number(sqlite3 *db, const char *sql, int64_t *number)
 	return error;
 }
 
-/*
- * Write the list of the fields from index "first" to count - 1, each in the
- * given form.
- */
+/* Write the fields from "first" to count - 1, each in the given form. */
 static void
 write_fields(FILE *stream, const struct row_kind *kind, size_t first,
     size_t count, const char *between, const char *form)
@@ -102,10 +96,7 @@ write_fields(FILE *stream, const struct row_kind *kind, size_t first,
 	}
 }
 
-/*
- * OR ROLLBACK avoids a statement journal.  Any failure aborts the transaction
- * anyway.
- */
+/* OR ROLLBACK avoids a statement journal; any failure aborts anyway. */
 static void
 write_put(FILE *stream, const struct row_kind *kind)
 {
@@ -187,10 +178,7 @@ sql_prepare_meta(sqlite3 *db, sqlite3_stmt **statement)
 	    "audit_hash = ?, sum = ? WHERE one = 1", statement);
 }
 
-/*
- * Strings are not copied, so the row must stay valid until the statement is
- * reset.
- */
+/* Strings are not copied, so the row must be valid until the reset. */
 int
 sql_bind_row(sqlite3_stmt *statement, enum row_table table, const void *row,
     size_t count)

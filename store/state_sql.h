@@ -45,10 +45,7 @@ int	sql_prepare_select(sqlite3 *db, enum row_table table,
 	    const char *rest, sqlite3_stmt **statement);
 int	sql_prepare_meta(sqlite3 *db, sqlite3_stmt **statement);
 
-/*
- * Bind the first "count" columns, or all of them for SIZE_MAX, starting at
- * parameter 1.
- */
+/* Bind the first "count" columns (all for SIZE_MAX) from parameter 1 on. */
 int	sql_bind_row(sqlite3_stmt *statement, enum row_table table,
 	    const void *row, size_t count);
 /* Read a row.  Returns -EUCLEAN if a text value is invalid or too long. */

@@ -10,15 +10,11 @@
 
 #include "rules/model.h"
 
-/*
- * Return whether a plan for another device of the fault's class and target
- * does the same as a plan for this fault would.
- */
+/* Return whether a plan for another device of this target covers the fault. */
 bool	cover_is_shared(const struct row_plan *plan,
 	    const struct row_fault *fault);
 /*
- * Return the plan of another fault that makes any plan for this one
- * unnecessary, or NULL.
+ * Return another fault's plan that makes one for this fault needless, or NULL.
  */
 const struct row_plan *cover_find(const struct cluster_state *model,
 	    const struct row_fault *fault);

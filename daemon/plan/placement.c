@@ -353,10 +353,7 @@ count_zone_replicas(const struct placement_work *work, size_t which,
 	return count;
 }
 
-/*
- * Return whether the node has a move already.  Plans on a node run in
- * sequence.
- */
+/* Plans on a node run in sequence, so prefer a node without a move. */
 static bool
 has_move(const struct placement_work *work, const struct placement_node *node)
 {
@@ -386,9 +383,7 @@ is_better(const struct rank *one, const struct rank *other)
 	return false;
 }
 
-/*
- * Spread the minimum replicas over zones.  For extra ones, prefer a fast load.
- */
+/* Spread the minimum replicas over zones; for more, prefer a fast load. */
 static struct rank
 rank_for_copy(const struct placement_work *work, size_t which,
     const struct placement_copy *copy, bool lacks)

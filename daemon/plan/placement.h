@@ -80,9 +80,7 @@ struct placement_history {
 	size_t		loaded;
 	double		requests;
 	double		demand;		/* smoothed concurrent requests */
-	/*
-	 * For each i, the last time at which more than i replicas were needed.
-	 */
+	/* For each i, when more than i replicas were last needed. */
 	int64_t		needed_ms[PLACEMENT_COPIES_MAX];
 };
 

@@ -115,9 +115,7 @@ check_history(const struct planner_case *asked, enum strategy_number strategy)
 		if (!belongs_to_fault(asked, plan) ||
 		    plan->strategy != (int64_t)strategy)
 			continue;
-		/*
-		 * The goal remains, and may have no other strategy, so retry.
-		 */
+		/* The goal remains and may have no other strategy. */
 		if ((fault_kind_is_placement(plan->class) ||
 		    plan->class == FAULT_TUNE_TRIAL) &&
 		    asked->now_ms - plan->end_ms >= PLANNER_REJECTED_MS)
@@ -147,10 +145,7 @@ is_supported(const struct planner_case *asked,
 	    model_meta(asked->model)->feature_level;
 }
 
-/*
- * Return why the strategy, which is remedy i of the fault, is excluded, or
- * NULL.
- */
+/* Return why the strategy, the fault's remedy i, is excluded, or NULL. */
 static const char *
 find_exclusion(const struct planner_case *asked,
     const struct strategy *strategy, size_t i, int64_t floor)
@@ -220,9 +215,7 @@ score_strategy(struct planner_arm *arm, struct draw *draw, bool steady)
 	double b = (double)arm->arm.b_milli / 1000;
 	double cost = fmax(1, (double)arm->arm.cost_slot_s);
 
-	/*
-	 * Always sample, so that one strategy does not affect another's sample.
-	 */
+	/* Always sample, so that the other strategies' samples are stable. */
 	arm->success = draw_beta(draw, a, b);
 	if (steady || arm->risk.points > DRAW_RISK_MAX)
 		arm->success = a / (a + b);
@@ -263,9 +256,7 @@ planner_interrupts(const struct planner_case *asked,
 	    strategy_effect(strategy)->needs == STRATEGY_NEEDS_RESTART;
 }
 
-/*
- * Explore only low-risk strategies that need no approval and cut no requests.
- */
+/* Explore only low-risk strategies that need no approval and cut nothing. */
 static bool
 may_explore(const struct planner_case *asked, const struct planner_arm *arm)
 {

@@ -41,10 +41,7 @@
 #define PLANNER_HOLDOUT_PERCENT	5
 /* Attempts per hour, after which the fault is escalated to an operator. */
 #define PLANNER_TRIES_MAX	3
-/*
- * Time allowed for loading models of unknown size, and the slowest assumed
- * disk speed in bytes per second.
- */
+/* Load time for a model of unknown size, and the slowest disk in bytes/s. */
 #define PLANNER_LOAD_MS		300000
 #define PLANNER_LOAD_BYTES	50000000
 
@@ -74,10 +71,7 @@ struct planner_case {
 	int64_t			 now_ms;	/* cluster time */
 	const char		*seed;		/* the cluster's seed */
 	struct policy		 policy;
-	/*
-	 * Why the configuration forbids each remedy, or NULL.  The order is
-	 * that of strategy_for().
-	 */
+	/* Why the configuration forbids each strategy_for(), or NULL. */
 	const char		*bars[PLANNER_ARMS_MAX];
 	/*
 	 * Models that the target has loaded, or had loaded before the fault.
@@ -96,10 +90,7 @@ struct planner_case {
 	int64_t			 needed_slots;
 	bool			 voter;
 	bool			 leads;		/* leads a multi-node cluster */
-	/*
-	 * The fault was escalated, so its failed and rejected plans count
-	 * however old they are.
-	 */
+	/* The fault was escalated, so its old plans still count. */
 	bool			 again;
 	int64_t			 tries;	/* per step; 0 for the default */
 	/*

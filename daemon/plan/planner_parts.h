@@ -1,4 +1,3 @@
-/* Private declarations of the planner. */
 #ifndef DROVER_PLAN_PLANNER_PARTS_H
 #define DROVER_PLAN_PLANNER_PARTS_H
 

@@ -1,7 +1,4 @@
-/*
- * Checks whether a strategy applies and builds its steps.  The code that is
- * specific to a strategy is in strategies/.
- */
+/* Checks whether a strategy applies and builds its steps; see strategies/. */
 #include "plan/planner_parts.h"
 #include "plan/strategies/ops.h"
 
@@ -41,9 +38,7 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 	return why == NULL && ops->check != NULL ? ops->check(asked) : why;
 }
 
-/*
- * Extend the timeouts, since a load that keeps timing out would never finish.
- */
+/* Extend the timeouts, or a slow load would never finish. */
 static void
 extend_timeouts(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -61,9 +56,7 @@ extend_timeouts(const struct planner_case *asked, struct planner_plan *plan)
 			    PLANNER_LOAD_MS;
 }
 
-/*
- * Apply the configured tries, except to operations that must not be repeated.
- */
+/* Apply the configured tries, except to operations that cannot be repeated. */
 static void
 set_tries(const struct planner_case *asked, struct planner_plan *plan)
 {

@@ -316,7 +316,7 @@ case_read(struct planner_case *asked, const json_t *value)
 	}
 }
 
-/* Read the bars for the remedies of the fault's class, if there are any. */
+/* Read the reasons for which the configuration forbids each remedy. */
 static void
 bars_read(struct planner_case *asked, const json_t *bars)
 {
@@ -328,9 +328,7 @@ bars_read(struct planner_case *asked, const json_t *bars)
 		asked->bars[i] = json_get_string(bars, strategy->name);
 }
 
-/*
- * Older snapshots have no level, and no strategy was excluded because of one.
- */
+/* Older snapshots have no feature level, so it excluded no strategy. */
 static void
 level_read(struct cluster_state *model, const json_t *value)
 {

@@ -20,9 +20,7 @@ struct snapshot;
 /* Returns a new reference, or NULL if out of memory. */
 json_t	*snapshot_write(const struct planner_case *asked);
 
-/*
- * Returns 0, -ENOMEM, or -EINVAL if value is malformed or of another version.
- */
+/* Returns 0, -ENOMEM, or -EINVAL if malformed or of another version. */
 int	snapshot_read(struct snapshot **snapshot, const json_t *value);
 void	snapshot_free(struct snapshot *snapshot);
 /* Return the planner's input, which is valid until the snapshot is freed. */

@@ -82,10 +82,7 @@ log_ratio(const struct trial_window *window, double capacity)
 	    window->queued ? 0 : capacity * window->seconds));
 }
 
-/*
- * Return the log of the generation speed of the backend and its peers
- * together.
- */
+/* Return the log of the generation speed of the whole pool. */
 static double
 log_speed(const struct trial_window *window, double capacity)
 {
@@ -124,10 +121,7 @@ boundary_of(double freedom)
 	    (5 * pow(z, 5) + 16 * pow(z, 3) + 3 * z) / (96 * freedom * freedom);
 }
 
-/*
- * Return the half-width of the confidence interval for the difference of
- * means.
- */
+/* Return half the confidence interval of the difference of the means. */
 static double
 margin_of(const struct trial_moments *one, const struct trial_moments *other)
 {
@@ -226,9 +220,7 @@ trial_judge_pool(const struct trial_windows *before,
 
 	if (own.outcome != TRIAL_BETTER)
 		return own;
-	/*
-	 * A slower pool may only reflect the load, so do not count it as harm.
-	 */
+	/* A slower pool may only reflect the load, so it is not harm. */
 	if (all.outcome == TRIAL_SLOWER)
 		all.outcome = TRIAL_NO_BETTER;
 	all.queued = false;

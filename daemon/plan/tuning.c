@@ -40,9 +40,7 @@ may_try(const struct tuning_case *asked, const struct knob_setting *setting)
 	if (knob == KNOB_LIMIT &&
 	    strtol(setting->value, NULL, 10) > asked->slots)
 		return false;
-	/*
-	 * With more threads than processors, waiting threads stall the others.
-	 */
+	/* Threads beyond the number of processors stall the others. */
 	if (knob == KNOB_THREADS && order > 0 &&
 	    strtol(setting->value, NULL, 10) > asked->processors)
 		return false;

@@ -1,4 +1,3 @@
-/* Checks and step builders that several strategies use. */
 #include <stdio.h>
 #include <string.h>
 

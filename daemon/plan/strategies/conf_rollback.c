@@ -3,9 +3,7 @@
 
 #define SETTING_MS	INT64_C(86400000)
 
-/*
- * Return the cluster-wide setting changed most recently within a day, or NULL.
- */
+/* Return the setting that was changed last within a day, or NULL. */
 static const struct row_setting *
 find_newest_setting(const struct planner_case *asked)
 {
