@@ -27,7 +27,7 @@ struct flight_log {
 					    FLIGHT_NAME_BYTES - 1];
 	struct flight_limits		 limits;
 	struct flight_image		 image;
-	bool				 whole;	/* the image is valid */
+	bool				 valid;	/* the image is valid */
 	bool				 gap; /* the file is missing a record */
 	uint64_t			 step;
 	int				 file;	/* -1 if no file is open */
@@ -158,7 +158,7 @@ load_image(struct flight_log *log)
 		    image->schema_bytes);
 		key = error != 0 ? NULL :
 		    flight_record_key(image, log->step, &log->bits);
-		log->whole = key != NULL &&
+		log->valid = key != NULL &&
 		    flight_record_apply(&log->image, key) == 0;
 		free(key);
 	}
@@ -404,7 +404,7 @@ static bool
 follows_last_record(const struct flight_log *log,
     const struct flight_record *record)
 {
-	return log->whole && record->step == log->step + 1 &&
+	return log->valid && record->step == log->step + 1 &&
 	    record->moment.instance == log->image.moment.instance;
 }
 
@@ -419,7 +419,7 @@ flight_log_append(struct flight_log *log,
 	    !follows_last_record(log, record)))
 		return -ESTALE;
 	error = flight_record_apply(&log->image, record);
-	log->whole = error == 0;
+	log->valid = error == 0;
 	if (error != 0)
 		return error;
 	log->step = record->step;
@@ -453,7 +453,7 @@ flight_log_schema(struct flight_log *log, const void *schema,
 		return error;
 	flight_image_free(&log->image);
 	log->image = fresh;
-	log->whole = false;
+	log->valid = false;
 	close_file(log);
 	return 0;
 }
@@ -467,11 +467,11 @@ flight_log_sync(struct flight_log *log)
 const struct flight_image *
 flight_log_image(const struct flight_log *log)
 {
-	return log->whole ? &log->image : NULL;
+	return log->valid ? &log->image : NULL;
 }
 
 uint64_t
 flight_log_step(const struct flight_log *log)
 {
-	return log->whole ? log->step : 0;
+	return log->valid ? log->step : 0;
 }

@@ -21,7 +21,7 @@ struct flight_reader {
 	size_t			 offset;	/* offset of the next record */
 	struct flight_image	 image;
 	/* The image is valid, so a STEP record can be applied to it. */
-	bool			 sound;
+	bool			 valid;
 	uint64_t		 step;
 	uint64_t		 damaged;
 };
@@ -126,7 +126,7 @@ open_file(struct flight_reader *reader, const struct flight_file *file)
 {
 	int error;
 
-	reader->sound = false;
+	reader->valid = false;
 	if (reader->sequence != file->sequence) {
 		flight_map_close(&reader->map);
 		reader->sequence = 0;
@@ -158,12 +158,12 @@ apply_record(struct flight_reader *reader, const struct flight_record *record)
 {
 	int error;
 
-	if (record->kind == FLIGHT_STEP && !reader->sound)
+	if (record->kind == FLIGHT_STEP && !reader->valid)
 		return 0;
 	if (record->kind != FLIGHT_KEY && record->kind != FLIGHT_STEP)
 		return 0;
 	error = flight_record_apply(&reader->image, record);
-	reader->sound = error == 0;
+	reader->valid = error == 0;
 	if (error == -EBADMSG) {
 		reader->damaged++;
 		return 0;
@@ -193,7 +193,7 @@ next_in_file(struct flight_reader *reader)
 		if (resume == reader->map.length)
 			return 0;
 		reader->damaged++;
-		reader->sound = false;
+		reader->valid = false;
 		reader->offset = resume;
 	}
 	return 0;
@@ -280,7 +280,7 @@ seek_in_file(struct flight_reader *reader, const struct flight_file *file,
 		record = flight_map_record(&reader->map, reader->offset);
 		if (record == NULL || record->kind == FLIGHT_INDEX ||
 		    record->moment.wall_ns > wall_ns)
-			return reader->sound ? 0 : -ENOENT;
+			return reader->valid ? 0 : -ENOENT;
 		reader->offset += record->bytes;
 		error = apply_record(reader, record);
 		if (error < 0)

@@ -146,18 +146,18 @@ series_file_open(struct series_file *file, const char *path,
     enum series_kind kind, const char *const *names, size_t count,
     time_t start, bool *undone)
 {
-	int error, took;
+	int error, found;
 
 	if (count + SPARES > SERIES_SOURCES_MAX ||
 	    strlen(path) >= sizeof(file->path))
 		return -EINVAL;
 	strcpy(file->path, path);
 	file->kind = kind;
-	took = series_header_undo(path);
-	if (took < 0)
-		return took;
+	found = series_header_undo(path);
+	if (found < 0)
+		return found;
 	if (undone != NULL)
-		*undone = took > 0;
+		*undone = found > 0;
 	if (access(path, F_OK) != 0) {
 		error = create_rrd(path, kind, names, count, start);
 		if (error != 0)

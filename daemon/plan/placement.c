@@ -16,7 +16,7 @@
  * A replica that was needed within this time is not unloaded merely to shorten
  * another model's queue, because the two models would then alternate.
  */
-#define LATELY_MS	60000
+#define RECENT_MS	60000
 /* Required free disk space, as a multiple of the model's size. */
 #define DISK_FACTOR	1.25
 #define NO_SITE		SIZE_MAX
@@ -49,7 +49,7 @@ struct tally {
 	size_t	proposed;	/* proposed in the previous pass */
 	size_t	least;		/* minimum; at least 1 if recently used */
 	size_t	needed;		/* needed now */
-	size_t	lately;		/* needed within LATELY_MS */
+	size_t	recent;		/* needed within RECENT_MS */
 	size_t	kept;		/* needed within the idle time */
 	bool	waits;
 };
@@ -277,10 +277,10 @@ count_replicas(const struct placement_case *asked,
 		    asked->now_ms - history->needed_ms[i] >= model->idle_ms)
 			break;
 		tally->kept = i + 1;
-		if (asked->now_ms - history->needed_ms[i] < LATELY_MS)
-			tally->lately = i + 1;
+		if (asked->now_ms - history->needed_ms[i] < RECENT_MS)
+			tally->recent = i + 1;
 	}
-	tally->least = model->least == 0 && tally->lately > 0 ? 1 :
+	tally->least = model->least == 0 && tally->recent > 0 ? 1 :
 	    model->least;
 }
 
@@ -326,7 +326,7 @@ obstacle_of(const struct placement_case *asked,
 }
 
 static bool
-fail_together(const struct placement_node *one,
+is_same_zone(const struct placement_node *one,
     const struct placement_node *other)
 {
 	return one == other ||
@@ -344,11 +344,11 @@ count_zone_replicas(const struct placement_work *work, size_t which,
 
 	for (i = 0; i < model->copy_count; i++)
 		count += placement_is_ready(asked, model, &model->copies[i]) &&
-		    fail_together(asked->sites[model->copies[i].site].node,
+		    is_same_zone(asked->sites[model->copies[i].site].node,
 		    node);
 	for (i = 0; i < work->count; i++)
 		count += work->moves[i].model == which &&
-		    work->moves[i].kind == PLACEMENT_ADD && fail_together(
+		    work->moves[i].kind == PLACEMENT_ADD && is_same_zone(
 		    asked->sites[work->moves[i].site].node, node);
 	return count;
 }
@@ -472,7 +472,7 @@ can_spare(const struct placement_work *work, size_t which,
 	if (move >= 0)
 		return !work->claimed[move];
 	return tally->ready >= tally->least + own &&
-	    (lacks || tally->ready >= tally->lately + own);
+	    (lacks || tally->ready >= tally->recent + own);
 }
 
 /* Return whether removing the replica would let the model load at its site. */
@@ -491,7 +491,7 @@ is_in_the_way(const struct placement_case *asked,
 }
 
 static struct rank
-rank_for_room(const struct placement_work *work,
+rank_for_unload(const struct placement_work *work,
     const struct placement_model *model, const struct placement_copy *copy)
 {
 	const struct placement_site *site = &work->asked->sites[copy->site];
@@ -520,7 +520,7 @@ free_memory_for(struct placement_work *work, size_t which, bool lacks)
 			    !is_in_the_way(asked, model, copy, lacks) ||
 			    !can_spare(work, other, copy, lacks))
 				continue;
-			rank = rank_for_room(work, model, copy);
+			rank = rank_for_unload(work, model, copy);
 			if (best == NULL || is_better(&rank, &best_rank)) {
 				best = copy;
 				best_rank = rank;

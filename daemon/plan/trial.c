@@ -6,7 +6,7 @@
 /* Pocock boundary for a one-sided error of 2.5% over 15 interim tests. */
 #define BOUNDARY	2.5
 /* Cap on the autocorrelation, which a few windows can overestimate. */
-#define LIKENESS_MAX	0.7
+#define CORRELATION_MAX	0.7
 /* Standard deviations above which a failure count is significant. */
 #define FAILURES_SIGMAS	2
 
@@ -127,18 +127,18 @@ margin_of(const struct trial_moments *one, const struct trial_moments *other)
 {
 	double a = one->squares / (one->count - 1) / one->count;
 	double b = other->squares / (other->count - 1) / other->count;
-	double likeness, freedom;
+	double rho, freedom;
 
 	if (a + b == 0)
 		return 0;
 	freedom = (a + b) * (a + b) /
 	    (a * a / (one->count - 1) + b * b / (other->count - 1));
 	/* Correct for the bias from subtracting each of the two means. */
-	likeness = (one->products + other->products) /
+	rho = (one->products + other->products) /
 	    (one->squares + other->squares) + 2 / (one->count + other->count);
-	likeness = fmin(fmax(likeness, 0), LIKENESS_MAX);
+	rho = fmin(fmax(rho, 0), CORRELATION_MAX);
 	return boundary_of(freedom) *
-	    sqrt((a + b) * (1 + likeness) / (1 - likeness));
+	    sqrt((a + b) * (1 + rho) / (1 - rho));
 }
 
 static struct trial_side
