@@ -101,11 +101,9 @@ static void
 put_group(struct bits_writer *bits, const struct flight_table *table,
     uint32_t first, const unsigned char *before, const unsigned char *after)
 {
-	uint32_t end = first + GROUP, i;
+	uint32_t end = MIN(first + GROUP, table->column_count), i;
 	uint64_t different = 0;
 
-	if (end > table->column_count)
-		end = table->column_count;
 	for (i = first; i < end; i++)
 		if (column_differs(&table->columns[i], before, after))
 			different |= UINT64_C(1) << (i - first);
@@ -122,13 +120,11 @@ static void
 get_group(struct bits_reader *bits, const struct flight_table *table,
     uint32_t first, unsigned char *row)
 {
-	uint32_t end = first + GROUP, i;
+	uint32_t end = MIN(first + GROUP, table->column_count), i;
 	uint64_t different;
 
 	if (bits_get(bits, 1) == 0)
 		return;
-	if (end > table->column_count)
-		end = table->column_count;
 	different = bits_get(bits, end - first);
 	for (i = first; i < end && !bits->failed; i++)
 		if ((different >> (i - first) & 1) != 0)
@@ -194,12 +190,10 @@ static bool
 put_table(struct bits_writer *bits, uint32_t number,
     const struct flight_table *before, const struct flight_table *after)
 {
-	uint32_t end = after->used, slot, last = 0;
 	uint32_t used = before == NULL ? 0 : before->used;
+	uint32_t end = MAX(used, after->used), slot, last = 0;
 	bool any = used != after->used;
 
-	if (used > end)
-		end = used;
 	for (slot = 0; !any && slot < end; slot++)
 		any = row_differs(before, after, slot);
 	if (!any)

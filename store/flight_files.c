@@ -1,4 +1,5 @@
 #include "store/flight_files.h"
+#include "lib/vec.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -37,19 +38,6 @@ by_sequence(const void *left, const void *right)
 	return (a->sequence > b->sequence) - (a->sequence < b->sequence);
 }
 
-static int
-append_file(struct flight_files *files, const struct flight_file *file)
-{
-	struct flight_file *grown;
-
-	grown = reallocarray(files->files, files->count + 1, sizeof(*grown));
-	if (grown == NULL)
-		return -ENOMEM;
-	files->files = grown;
-	files->files[files->count++] = *file;
-	return 0;
-}
-
 int
 flight_files_list(struct flight_files *files, const char *directory)
 {
@@ -57,6 +45,7 @@ flight_files_list(struct flight_files *files, const char *directory)
 	struct dirent *entry;
 	struct stat status;
 	DIR *opened = opendir(directory);
+	size_t capacity = 0;
 	int error = 0;
 
 	memset(files, 0, sizeof(*files));
@@ -68,7 +57,9 @@ flight_files_list(struct flight_files *files, const char *directory)
 		    !S_ISREG(status.st_mode))
 			continue;
 		file.bytes = (uint64_t)status.st_size;
-		error = append_file(files, &file);
+		error = vec_reserve(&files->files, &capacity, files->count + 1);
+		if (error == 0)
+			files->files[files->count++] = file;
 	}
 	closedir(opened);
 	if (error != 0)

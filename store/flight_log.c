@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/vec.h"
 #include "store/flight_files.h"
 #include "store/flight_map.h"
 #include "store/flight_reader.h"
@@ -37,7 +38,7 @@ struct flight_log {
 	uint64_t			 key_bytes;
 	int64_t				 last_ns;
 	struct flight_index_entry	*index;
-	size_t				 index_count;
+	size_t				 index_count, index_capacity;
 	struct bits_writer		 bits;
 };
 
@@ -349,21 +350,6 @@ open_file(struct flight_log *log, int64_t first_ns)
 	return 0;
 }
 
-static int
-add_index_entry(struct flight_log *log, const struct flight_record *record)
-{
-	struct flight_index_entry *grown;
-
-	grown = reallocarray(log->index, log->index_count + 1,
-	    sizeof(*grown));
-	if (grown == NULL)
-		return -ENOMEM;
-	log->index = grown;
-	grown[log->index_count].wall_ns = record->moment.wall_ns;
-	grown[log->index_count].offset = log->self.bytes;
-	return 0;
-}
-
 static bool
 file_due(const struct flight_log *log, int64_t wall_ns)
 {
@@ -382,17 +368,21 @@ key_due(const struct flight_log *log, int64_t wall_ns)
 static int
 write_key(struct flight_log *log)
 {
+	uint64_t offset = log->self.bytes;
 	struct flight_record *key;
 	int error;
 
 	key = flight_record_key(&log->image, log->step, &log->bits);
 	if (key == NULL)
 		return -ENOMEM;
-	error = add_index_entry(log, key);
+	error = vec_reserve(&log->index, &log->index_capacity,
+	    log->index_count + 1);
 	if (error == 0)
 		error = write_at(log, key, key->bytes);
 	if (error == 0) {
-		log->key_offset = log->index[log->index_count++].offset;
+		log->index[log->index_count++] =
+		    (struct flight_index_entry){ key->moment.wall_ns, offset };
+		log->key_offset = offset;
 		log->key_ns = key->moment.wall_ns;
 		log->key_bytes = key->bytes;
 	}

@@ -158,9 +158,8 @@ apply_record(struct flight_reader *reader, const struct flight_record *record)
 {
 	int error;
 
-	if (record->kind == FLIGHT_STEP && !reader->valid)
-		return 0;
-	if (record->kind != FLIGHT_KEY && record->kind != FLIGHT_STEP)
+	if (record->kind != FLIGHT_KEY &&
+	    (record->kind != FLIGHT_STEP || !reader->valid))
 		return 0;
 	error = flight_record_apply(&reader->image, record);
 	reader->valid = error == 0;

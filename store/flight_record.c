@@ -71,12 +71,9 @@ static size_t
 newest_events(const struct flight_image *image, struct drover_event *events,
     size_t room)
 {
-	uint64_t count = image->event_count < FLIGHT_EVENTS ?
-	    image->event_count : FLIGHT_EVENTS;
+	uint64_t count = MIN(MIN(image->event_count, FLIGHT_EVENTS), room);
 	size_t i;
 
-	if (count > room)
-		count = room;
 	for (i = 0; i < count; i++)
 		events[i] = image->events[(image->event_count - count + i) %
 		    FLIGHT_EVENTS];

@@ -1,4 +1,5 @@
 #include "store/history.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <math.h>
@@ -15,30 +16,15 @@ history_free(struct history_curve *curve)
 	memset(curve, 0, sizeof(*curve));
 }
 
-static double
-min_known(double a, double b)
-{
-	return isnan(a) || b < a ? b : a;
-}
-
-static double
-max_known(double a, double b)
-{
-	return isnan(a) || b > a ? b : a;
-}
-
 /* Return how many seconds of a column lie between from_s and to_s. */
 static double
 overlap_seconds(const struct history_curve *curve, int64_t column,
     int64_t from_s, int64_t to_s)
 {
 	int64_t start = curve->start_s + column * curve->column_s;
-	int64_t end = start + curve->column_s;
+	int64_t end = MIN(start + curve->column_s, to_s);
 
-	if (from_s > start)
-		start = from_s;
-	if (to_s < end)
-		end = to_s;
+	start = MAX(start, from_s);
 	return end > start ? (double)(end - start) : 0;
 }
 
@@ -61,9 +47,9 @@ history_add(struct history_curve *curve, struct history_sum *sums,
 		column = &curve->columns[i];
 		sums[i].sum += what->mean * weight;
 		sums[i].weight += weight;
-		column->least = min_known(column->least, isnan(what->least) ?
+		column->least = fmin(column->least, isnan(what->least) ?
 		    what->mean : what->least);
-		column->most = max_known(column->most, isnan(what->most) ?
+		column->most = fmax(column->most, isnan(what->most) ?
 		    what->mean : what->most);
 	}
 }

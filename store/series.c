@@ -191,9 +191,7 @@ open_existing(struct series_set *set, struct series *series,
 	bool undone = false;
 	int error;
 
-	if (series_path_of(set, series, path) != 0)
-		return;
-	if (access(path, F_OK) != 0)
+	if (series_path_of(set, series, path) != 0 || access(path, F_OK) != 0)
 		return;
 	series->file = calloc(1, sizeof(*series->file));
 	if (series->file == NULL)
@@ -321,7 +319,7 @@ series_add_row(struct series_set *set, struct series *series,
 		    sizeof(value));
 		if (isnan(value))
 			continue;
-		if (!series->seen[i] && series->kind == SERIES_DEVICE)
+		if (series->kind == SERIES_DEVICE)
 			series->seen[i] = true;
 		series_bin_add(&series->bin, i, value, wall_ns);
 	}
@@ -381,9 +379,7 @@ add_node_samples(struct series_set *set, const struct flight_image *image,
 		return;
 	series->sampled_ns = wall_ns;
 	series_add_row(set, series, metrics, row, wall_ns);
-	if (!own)
-		return;
-	if (!set->options.devices)
+	if (!own || !set->options.devices)
 		return;
 	add_object_samples(set, image, OF_DEVICE, "", node, wall_ns);
 	add_object_samples(set, image, OF_BACKEND, "backend/", node, wall_ns);

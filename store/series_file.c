@@ -20,14 +20,12 @@
 #define ARCHIVES_MAX	16
 #define VALUE_BYTES	24
 
-struct archive {
+static const struct {
 	enum series_kind kind;
 	const char	*consolidation;
 	unsigned int	 seconds;
 	unsigned int	 rows;
-};
-
-static const struct archive archives[] = {
+} archives[] = {
 #define ARCHIVE(KIND, CF, seconds, rows)				\
 	{ SERIES_##KIND, #CF, seconds, rows },
 #include "store/series_archives.def"

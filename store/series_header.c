@@ -12,6 +12,7 @@
 #include <zlib.h>
 
 #include "lib/file.h"
+#include "lib/util.h"
 
 /* Sizes of the header's sections on platforms with 8-byte longs. */
 #define HEAD_BYTES	128u
@@ -49,35 +50,27 @@ read_file_start(const char *path, size_t limit, unsigned char **bytes,
 {
 	int file = open(path, O_RDONLY | O_CLOEXEC);
 	struct stat status;
-	ssize_t got = 0;
-	int error = 0;
+	ssize_t got;
 
+	*bytes = NULL;
 	if (file == -1)
 		return -errno;
-	if (fstat(file, &status) != 0)
-		error = -errno;
-	*file_bytes = (uint64_t)status.st_size;
-	*length = 0;
-	if (error == 0 && (uint64_t)status.st_size < limit)
-		limit = (size_t)status.st_size;
-	*bytes = error != 0 ? NULL : malloc(limit + 1);
-	if (error == 0 && *bytes == NULL)
-		error = -ENOMEM;
-	while (error == 0 && *length < limit) {
-		got = pread(file, *bytes + *length, limit - *length,
-		    (off_t)*length);
-		if (got <= 0)
-			break;
-		*length += (size_t)got;
+	if (fstat(file, &status) != 0) {
+		got = -errno;
+	} else {
+		*file_bytes = (uint64_t)status.st_size;
+		limit = MIN(limit, (size_t)status.st_size);
+		*bytes = malloc(limit + 1);
+		got = *bytes == NULL ? -ENOMEM :
+		    file_read_all(file, *bytes, limit);
 	}
-	if (error == 0 && got < 0)
-		error = -errno;
 	close(file);
-	if (error != 0) {
-		free(*bytes);
-		*bytes = NULL;
-	}
-	return error;
+	*length = got < 0 ? 0 : (size_t)got;
+	if (got >= 0)
+		return 0;
+	free(*bytes);
+	*bytes = NULL;
+	return (int)got;
 }
 
 /* Return the total number of rows in all archives. */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/util.h"
 #include "store/series_header.h"
 
 /* The newest rows of one archive, oldest first. */
@@ -45,8 +46,7 @@ read_rows(int file, const struct series_header *header, size_t hours,
 		return -ENOMEM;
 	first = (archive.newest + 1 + archive.rows - rows->count) %
 	    archive.rows;
-	part = archive.rows - first < rows->count ? archive.rows - first :
-	    rows->count;
+	part = MIN(archive.rows - first, rows->count);
 	error = read_at(file, rows->values, part * row_bytes, archive.offset +
 	    first * row_bytes);
 	return error != 0 ? error : read_at(file, rows->values + part *

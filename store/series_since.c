@@ -4,19 +4,11 @@
 #include <string.h>
 
 #include "store/series_header.h"
+#include "lib/str.h"
 #include "store/series_parts.h"
 
 /* A file that is more out of date than this belongs to a removed device. */
 #define STALE_S		86400
-
-static bool
-ends_with(const char *text, const char *end)
-{
-	size_t length = strlen(text), wanted = strlen(end);
-
-	return length > wanted &&
-	    strcmp(text + length - wanted, end) == 0;
-}
 
 /* Return the oldest last-update time in a directory, ignoring stale files. */
 static int64_t
@@ -28,14 +20,14 @@ oldest_end(const char *directory, int64_t now, int64_t oldest)
 	DIR *opened = opendir(directory);
 
 	while (opened != NULL && (entry = readdir(opened)) != NULL) {
-		if (!ends_with(entry->d_name, ".rrd") &&
-		    !ends_with(entry->d_name, ".rrd.undo"))
+		if (!str_has_suffix(entry->d_name, ".rrd") &&
+		    !str_has_suffix(entry->d_name, ".rrd.undo"))
 			continue;
 		if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory,
 		    entry->d_name) >= sizeof(path))
 			continue;
 		/* A rollback changes the time of the last update. */
-		if (ends_with(path, ".undo"))
+		if (str_has_suffix(path, ".undo"))
 			path[strlen(path) - strlen(".undo")] = '\0';
 		(void)series_header_undo(path);
 		if (series_header_read(path, &header) != 0)

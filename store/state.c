@@ -105,44 +105,6 @@ insert_meta(sqlite3 *db)
 }
 
 static int
-make_schema(sqlite3 *db)
-{
-	int error = sql_run(db, (const char *)schema);
-
-	return error == 0 ? insert_meta(db) : error;
-}
-
-static int
-add_faults(sqlite3 *db)
-{
-	return sql_run(db, (const char *)schema_2);
-}
-
-static int
-add_predictions(sqlite3 *db)
-{
-	return sql_run(db, (const char *)schema_3);
-}
-
-static int
-add_plans(sqlite3 *db)
-{
-	return sql_run(db, (const char *)schema_4);
-}
-
-static int
-add_clusters(sqlite3 *db)
-{
-	return sql_run(db, (const char *)schema_5);
-}
-
-static int
-add_keys(sqlite3 *db)
-{
-	return sql_run(db, (const char *)schema_6);
-}
-
-static int
 set_version(sqlite3 *db, int64_t version)
 {
 	char sql[64];
@@ -155,23 +117,20 @@ set_version(sqlite3 *db, int64_t version)
  * Each migration upgrades the file by one version, in its own transaction.
  * Never change a migration that has been released.
  */
-static int (*const migrations[STATE_VERSION])(sqlite3 *) = {
-	make_schema,
-	add_faults,
-	add_predictions,
-	add_plans,
-	add_clusters,
-	add_keys,
+static const unsigned char *const migrations[STATE_VERSION] = {
+	schema, schema_2, schema_3, schema_4, schema_5, schema_6,
 };
 
 /* Run a migration and set the file's version, in one transaction. */
 static int
-run_migration(sqlite3 *db, int (*step)(sqlite3 *), int64_t version)
+run_migration(sqlite3 *db, const unsigned char *sql, int64_t version)
 {
 	int error = sql_run(db, "BEGIN IMMEDIATE");
 
 	if (error == 0)
-		error = step(db);
+		error = sql_run(db, (const char *)sql);
+	if (error == 0 && sql == schema)
+		error = insert_meta(db);
 	if (error == 0)
 		error = set_version(db, version);
 	if (error == 0)
@@ -179,18 +138,6 @@ run_migration(sqlite3 *db, int (*step)(sqlite3 *), int64_t version)
 	if (error != 0)
 		sql_run(db, "ROLLBACK");
 	return error;
-}
-
-static int
-add_seat(sqlite3 *db)
-{
-	return sql_run(db, (const char *)schema_seat);
-}
-
-static int
-add_aliases(sqlite3 *db)
-{
-	return sql_run(db, (const char *)schema_alias);
 }
 
 /* Apply schema changes that older releases tolerate, without a new version. */
@@ -210,12 +157,12 @@ add_compatible(sqlite3 *db, int64_t version)
 		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
 		    "WHERE name = 'key' AND sql LIKE '%old_hash%'", &columns);
 	if (error == 0 && columns == 0)
-		error = run_migration(db, add_aliases, version);
+		error = run_migration(db, schema_alias, version);
 	if (error == 0)
 		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
 		    "WHERE name = 'node' AND "
 		    "sql LIKE '%seat BETWEEN 0 AND 1)%'", &old);
-	return error == 0 && old != 0 ? run_migration(db, add_seat, version) :
+	return error == 0 && old != 0 ? run_migration(db, schema_seat, version) :
 	    error;
 }
 
@@ -298,11 +245,9 @@ close_file(struct state *state)
 static void
 close_damaged(struct state *state)
 {
-	int on = 1;
-
 	if (state->db != NULL)
 		sqlite3_db_config(state->db,
-		    SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, on, NULL);
+		    SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
 	close_file(state);
 }
 
@@ -463,14 +408,6 @@ store_in_transaction(struct state *state, const struct changes *changes)
 	return error;
 }
 
-static int
-store_meta(struct state *state)
-{
-	int error = sql_bind_meta(state->meta, &state->last);
-
-	return error == 0 ? sql_finish(state->db, state->meta) : error;
-}
-
 /* Some errors roll back automatically, so check for an open transaction. */
 static void
 roll_back(struct state *state)
@@ -493,8 +430,11 @@ state_begin(struct state *state)
 int
 state_end(struct state *state)
 {
-	int error = state->has_last ? store_meta(state) : 0;
+	int error = state->has_last ?
+	    sql_bind_meta(state->meta, &state->last) : 0;
 
+	if (error == 0 && state->has_last)
+		error = sql_finish(state->db, state->meta);
 	if (error == 0)
 		error = sql_finish(state->db, state->commit);
 	if (error != 0)

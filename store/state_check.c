@@ -45,27 +45,16 @@ check_pages(sqlite3 *db, char *why, size_t size)
 	return error;
 }
 
+/* Report corruption if the query counts any rows. */
 static int
-check_keys(sqlite3 *db, char *why, size_t size)
+check_none(sqlite3 *db, const char *sql, const char *what, char *why,
+    size_t size)
 {
 	int64_t count;
-	int error = sql_number(db,
-	    "SELECT count(*) FROM pragma_foreign_key_check", &count);
+	int error = sql_number(db, sql, &count);
 
-	return error == 0 && count > 0 ?
-	    report_corruption(why, size,
-	    "a token refers to a missing account") : error;
-}
-
-static int
-check_meta(sqlite3 *db, char *why, size_t size)
-{
-	int64_t count;
-	int error = sql_number(db, "SELECT count(*) FROM "
-	    "(SELECT * FROM meta EXCEPT SELECT * FROM meta_copy)", &count);
-
-	return error == 0 && count > 0 ? report_corruption(why, size,
-	    "metadata row does not match its copy") : error;
+	return error == 0 && count > 0 ? report_corruption(why, size, what) :
+	    error;
 }
 
 static int
@@ -124,9 +113,13 @@ state_check(sqlite3 *db, char *why, size_t size)
 	if (error == 0)
 		error = check_pages(db, why, size);
 	if (error == 0)
-		error = check_keys(db, why, size);
+		error = check_none(db,
+		    "SELECT count(*) FROM pragma_foreign_key_check",
+		    "a token refers to a missing account", why, size);
 	if (error == 0)
-		error = check_meta(db, why, size);
+		error = check_none(db, "SELECT count(*) FROM "
+		    "(SELECT * FROM meta EXCEPT SELECT * FROM meta_copy)",
+		    "metadata row does not match its copy", why, size);
 	if (error == 0)
 		error = check_rows(db, why, size);
 	if (error == 0)

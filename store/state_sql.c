@@ -50,8 +50,7 @@ sql_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **statement)
 int
 sql_finish(sqlite3 *db, sqlite3_stmt *statement)
 {
-	int result = sqlite3_step(statement);
-	int error = sql_error(db, result);
+	int error = sql_error(db, sqlite3_step(statement));
 
 	sqlite3_reset(statement);
 	return error;

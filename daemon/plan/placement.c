@@ -1,4 +1,5 @@
 #include "plan/placement.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <math.h>
@@ -565,12 +566,9 @@ grow_replicas(struct placement_work *work, size_t which, size_t goal,
 static size_t
 goal_of(const struct tally *tally)
 {
-	size_t proposed = tally->ready + tally->proposed;
+	size_t proposed = MIN(tally->ready + tally->proposed, tally->kept);
 
-	if (proposed > tally->kept)
-		proposed = tally->kept;
-	return tally->waits && tally->needed > proposed ? tally->needed :
-	    proposed;
+	return tally->waits ? MAX(tally->needed, proposed) : proposed;
 }
 
 /* Remove one surplus replica, preferring one on an unsuitable node. */
@@ -581,7 +579,7 @@ shrink_replicas(struct placement_work *work, size_t which)
 	const struct placement_model *model = &asked->models[which];
 	const struct placement_copy *copy = model->copies, *best = NULL;
 	const struct tally *tally = &work->tallies[which];
-	size_t kept = tally->kept > model->least ? tally->kept : model->least;
+	size_t kept = MAX(tally->kept, model->least);
 	struct rank rank, best_rank;
 	size_t i;
 	bool ready;

@@ -8,6 +8,7 @@
 #include <drover/enums.h>
 
 #include "detect/fault.h"
+#include "lib/util.h"
 #include "plan/cover.h"
 #include "plan/draw.h"
 #include "plan/planner_parts.h"
@@ -56,8 +57,7 @@ is_backing_off(const struct planner_case *asked, enum strategy_number strategy)
 		wait_ms = PLANNER_WITHDRAWN_MS;
 		if (plan->strategy == (int64_t)strategy) {
 			wait_ms = backoff_ms;
-			backoff_ms = 2 * backoff_ms < PLANNER_REJECTED_MS ?
-			    2 * backoff_ms : PLANNER_REJECTED_MS;
+			backoff_ms = MIN(2 * backoff_ms, PLANNER_REJECTED_MS);
 		}
 		if (asked->now_ms - plan->end_ms < wait_ms)
 			return true;
@@ -400,8 +400,7 @@ write_plan(const struct planner_case *asked, struct planner_plan *plan)
 		plan->mode = PLAN_MODE_MANUAL;
 	plan->cost_slot_s = arm->arm.cost_slot_s;
 	/* Assume that an operator would need ten minutes to respond. */
-	plan->gain_slot_s = 600 * (asked->needed_slots > 0 ?
-	    asked->needed_slots : 1);
+	plan->gain_slot_s = 600 * MAX(asked->needed_slots, 1);
 	plan->priority_milli = planner_priority(asked);
 	planner_explain(asked, plan);
 	return plan_text_write(plan->steps, plan->step_count, plan->text,
@@ -533,7 +532,7 @@ planner_entry(const struct planner_case *asked,
 	error |= entry_add_number(entry, ARGUMENT_GAIN_SLOT_S,
 	    plan->gain_slot_s);
 	error |= entry_add_number(entry, ARGUMENT_PRIORITY_MILLI,
-	    plan->priority_milli > 0 ? plan->priority_milli : 0);
+	    MAX(plan->priority_milli, 0));
 	error |= entry_add_text(entry, ARGUMENT_POLICY, asked->policy.name);
 	error |= entry_add_number(entry, ARGUMENT_WAIT_MS,
 	    asked->policy.veto_wait_ms);

@@ -2,25 +2,18 @@
 #include "plan/planner_parts.h"
 #include "plan/strategies/ops.h"
 
-static bool
-avoids_restart(const struct planner_case *asked, enum strategy_number strategy)
-{
-	const struct strategy_ops *ops = strategy_get_ops(strategy);
-
-	return ops->avoids_restart != NULL && ops->avoids_restart(asked);
-}
-
 const char *
 planner_lacks_setting(const struct planner_case *asked,
     enum strategy_number strategy)
 {
 	const struct strategy_effect *effect = strategy_effect(strategy);
+	const struct strategy_ops *ops = strategy_get_ops(strategy);
 	enum drover_repair repair = asked->backend.repair;
 
 	if (effect == NULL || effect->needs == STRATEGY_NEEDS_NOTHING)
 		return NULL;
 	if (effect->needs == STRATEGY_NEEDS_RESTART &&
-	    !avoids_restart(asked, strategy) &&
+	    (ops->avoids_restart == NULL || !ops->avoids_restart(asked)) &&
 	    (repair == DROVER_REPAIR_NONE ||
 	    repair == DROVER_REPAIR_UNLISTED))
 		return "it needs a command or a unit for the backend in "

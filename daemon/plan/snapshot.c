@@ -361,10 +361,9 @@ snapshot_read(struct snapshot **snapshot, const json_t *value)
 	made->asked.model = made->model;
 	made->asked.fault = model_fault(made->model, json_get_integer(value,
 	    "fault"));
-	if (made->asked.fault == NULL) {
-		error = -EINVAL;
+	error = -EINVAL;
+	if (made->asked.fault == NULL)
 		goto out;
-	}
 	bars_read(&made->asked, json_object_get(made->value, "bars"));
 	*snapshot = made;
 	return 0;

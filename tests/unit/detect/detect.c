@@ -226,6 +226,22 @@ an_out_of_order_row_is_ignored(void)
 }
 
 static void
+a_throttled_gpu_is_described_in_words(void)
+{
+	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
+	    DROVER_DEVICE_KIND_GPU);
+	int64_t second;
+
+	values[DETECT_DEVICE_clock_reasons] = 68;
+	for (second = 0; second <= 40; second++)
+		row(detect, 1000 * second, NAN);
+	CU_ASSERT_EQUAL_FATAL(found.count, 1);
+	CU_ASSERT_STRING_EQUAL(found.list[0].text,
+	    "the GPU is throttled because it is hot");
+	detect_free(detect);
+}
+
+static void
 a_gpu_memory_leak_lasts_until_memory_is_freed(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
@@ -533,6 +549,7 @@ static const struct suite_test tests[] = {
 	TEST(a_prediction_needs_two_consecutive_trend_fits),
 	TEST(oscillation_at_the_limit_counts_once),
 	TEST(an_out_of_order_row_is_ignored),
+	TEST(a_throttled_gpu_is_described_in_words),
 	TEST(a_gpu_memory_leak_lasts_until_memory_is_freed),
 	TEST(external_conditions_have_a_dwell_time),
 	TEST(a_hung_backend_is_probed_and_then_reported),
