@@ -1,5 +1,4 @@
 #include "store/flight_files.h"
-#include "lib/vec.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -10,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#include "lib/vec.h"
 
 static bool
 parse_name(const char *name, struct flight_file *file)

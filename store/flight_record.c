@@ -1,4 +1,3 @@
-#include "lib/util.h"
 #include "store/flight_record.h"
 
 #include <errno.h>
@@ -7,6 +6,7 @@
 
 #include <zlib.h>
 
+#include "lib/util.h"
 #include "store/flight_codec.h"
 
 #define CHECKED_FROM	offsetof(struct flight_record, kind)

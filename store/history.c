@@ -1,11 +1,12 @@
 #include "store/history.h"
-#include "lib/util.h"
 
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#include "lib/util.h"
 
 #define RECENT_S	7200	/* longer than any write batch is delayed */
 

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "store/series.h"
 
 #include <dirent.h>
@@ -15,6 +14,7 @@
 
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/str.h"
 #include "store/series_parts.h"
 #include "store/series_path.h"
 

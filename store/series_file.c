@@ -1,4 +1,3 @@
-#include "lib/util.h"
 #include "store/series_file.h"
 
 #include <errno.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/util.h"
 #include "store/series_header.h"
 #include "store/series_rrd.h"
 

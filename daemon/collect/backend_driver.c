@@ -1,5 +1,4 @@
 #include "collect/backend_driver.h"
-#include "lib/util.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -11,6 +10,7 @@
 #include "collect/backend_openai.h"
 #include "collect/backend_watch.h"
 #include "config/backend_kind.h"
+#include "lib/util.h"
 
 /*
  * Find out the kind of a server.  /health says little, because many web

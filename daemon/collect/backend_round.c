@@ -1,5 +1,4 @@
 #include "collect/backend_round.h"
-#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,6 +7,7 @@
 #include "collect/backend_message.h"
 #include "collect/canary.h"
 #include "config/backend_kind.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 /*

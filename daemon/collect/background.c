@@ -1,12 +1,13 @@
 #include "collect/background.h"
-#include "lib/clock.h"
-#include "lib/util.h"
 
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <time.h>
+
+#include "lib/clock.h"
+#include "lib/util.h"
 
 #define STACK_BYTES	(128 * 1024)
 #define STOP_WAIT_NS	(100 * NS_PER_MS)

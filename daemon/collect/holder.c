@@ -1,5 +1,4 @@
 #include "collect/holder.h"
-#include "lib/util.h"
 
 #include <netinet/tcp.h>
 
@@ -13,6 +12,7 @@
 
 #include "collect/process_table.h"
 #include "lib/file.h"
+#include "lib/util.h"
 
 int
 holder_holds(int pid, uint64_t inode)

@@ -1,5 +1,4 @@
 #include "collect/sensor.h"
-#include "lib/str.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +6,7 @@
 #include <unistd.h>
 
 #include "collect/directory.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 
 #define WORD_SIZE	32

@@ -1,5 +1,4 @@
 #include "collect/work.h"
-#include "lib/str.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -14,6 +13,7 @@
 #include "collect/locate.h"
 #include "collect/netns.h"
 #include "collect/runner_model.h"
+#include "lib/str.h"
 
 /*
  * Upper bounds on the load that our own polling causes in a server, in CPUs

@@ -1,5 +1,4 @@
 #include "detect/baselines.h"
-#include "lib/str.h"
 
 #include <errno.h>
 #include <math.h>
@@ -7,6 +6,7 @@
 #include <string.h>
 
 #include "detect/metric.h"
+#include "lib/str.h"
 
 #define GONE_MS		86400000
 /* A saved baseline is a name, a 32-bit little-endian length and its data. */

@@ -1,10 +1,11 @@
 #include "detect/latch.h"
-#include "lib/str.h"
-#include "lib/util.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "lib/str.h"
+#include "lib/util.h"
 
 void
 latch_init(struct latch *latch, enum fault_class number, const char *metric,

@@ -1,9 +1,10 @@
 #include "detect/predictor.h"
-#include "lib/str.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "lib/str.h"
 
 /* Minimum share of the log odds for a feature to be named as a reason. */
 #define REASON_LEAST	0.3

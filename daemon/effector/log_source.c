@@ -1,5 +1,4 @@
 #include "effector/log_source.h"
-#include "lib/str.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,6 +10,7 @@
 
 #include "collect/holder.h"
 #include "effector/builtin.h"
+#include "lib/str.h"
 #include "process/identity.h"
 
 /*

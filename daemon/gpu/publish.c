@@ -1,5 +1,4 @@
 #include "gpu/publish.h"
-#include "lib/str.h"
 
 #include <errno.h>
 #include <math.h>
@@ -12,6 +11,7 @@
 #include <drover/rows.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 #define PROCESS_SLOT	0

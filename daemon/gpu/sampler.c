@@ -1,10 +1,11 @@
 #include "gpu/sampler.h"
-#include "lib/str.h"
 
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "lib/str.h"
 
 /* Maximum Xid events per sample.  The rest are read with the next one. */
 #define EVENTS_MAX	64

@@ -1,5 +1,4 @@
 #include "gpu/worker.h"
-#include "lib/str.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 /* Reopen NVML at this interval, or it would not notice a reset GPU. */

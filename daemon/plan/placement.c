@@ -1,5 +1,4 @@
 #include "plan/placement.h"
-#include "lib/util.h"
 
 #include <errno.h>
 #include <math.h>
@@ -8,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#include "lib/util.h"
 
 #define LABEL_ENDS	", \t"
 /* Target utilization of a model's slots, which leaves headroom for bursts. */
