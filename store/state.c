@@ -162,8 +162,8 @@ add_compatible(sqlite3 *db, int64_t version)
 		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
 		    "WHERE name = 'node' AND "
 		    "sql LIKE '%seat BETWEEN 0 AND 1)%'", &old);
-	return error == 0 && old != 0 ? run_migration(db, schema_seat, version) :
-	    error;
+	return error == 0 && old != 0 ?
+	    run_migration(db, schema_seat, version) : error;
 }
 
 int

@@ -227,7 +227,8 @@ disks_sample(struct disks *disks, struct collect_round *round)
 		if (device == NULL)
 			continue;
 		device->value[DEVICE_METRIC_size] = disk->size;
-		compute_rates(&disk->before, &now, round->seconds, device->value);
+		compute_rates(&disk->before, &now, round->seconds,
+		    device->value);
 		disk->before = now;
 		round_add(&node[NODE_METRIC_disk_read],
 		    device->value[DEVICE_METRIC_in]);

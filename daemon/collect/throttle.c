@@ -97,7 +97,8 @@ throttle_scan(struct throttle *throttle, const char *root,
 		cpu = directory.entries[i]->d_name;
 		if (!processor_is_cpu(cpu))
 			continue;
-		package = read_topology(root, cpu, "physical_package_id", buffer);
+		package = read_topology(root, cpu, "physical_package_id",
+		    buffer);
 		core = read_topology(root, cpu, "core_id", buffer);
 		if (isnan(package) || isnan(core))
 			continue;

@@ -413,7 +413,8 @@ end_backlog(struct detect *detect, int64_t at_ms,
 
 	for (i = 0; i < detect->threshold_count; i++) {
 		one = &detect->thresholds[i];
-		if (one->backlog && one->latch.dwell.leaving && !has_outage(detect))
+		if (one->backlog && one->latch.dwell.leaving &&
+		    !has_outage(detect))
 			clear(detect, &one->latch, at_ms, sink);
 	}
 }

@@ -468,7 +468,8 @@ headroom(const struct features *features)
  * A slope of 1 covers the remaining distance to the limit in one horizon.
  */
 static void
-history_slopes(const struct features *features, int scale, double pace[PARTS - 1])
+history_slopes(const struct features *features, int scale,
+    double pace[PARTS - 1])
 {
 	const float *point = features->history[scale].point;
 	int i, k;
