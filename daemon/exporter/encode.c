@@ -1,4 +1,5 @@
 #include "exporter/encode.h"
+#include "lib/json_get.h"
 #include "lib/util.h"
 
 #include <errno.h>
@@ -9,7 +10,6 @@
 
 #include "text/utc.h"
 
-#define MILLISECOND_NS	INT64_C(1000000)
 #define KIND_SERVER	"2"
 #define STATUS_ERROR	"2"
 #define DIGITS_HEX	"0123456789abcdef"
@@ -109,20 +109,6 @@ add_number(struct json_writer *text, const char *name, int64_t value)
 	json_writer_add(text, "}}", 2);
 }
 
-static const char *
-member_text(const json_t *entry, const char *name)
-{
-	const char *value = json_string_value(json_object_get(entry, name));
-
-	return value == NULL ? "" : value;
-}
-
-static int64_t
-member_number(const json_t *entry, const char *name)
-{
-	return json_integer_value(json_object_get(entry, name));
-}
-
 static void
 add_attribute(struct json_writer *text, const struct span_attribute *attribute,
     const json_t *value)
@@ -155,13 +141,13 @@ add_attribute(struct json_writer *text, const struct span_attribute *attribute,
 static const char *
 error_type(const json_t *entry, char number[24])
 {
-	int64_t status = member_number(entry, "status");
+	int64_t status = json_get_integer(entry, "status");
 
 	if (status >= 500) {
 		snprintf(number, 24, "%lld", (long long)status);
 		return number;
 	}
-	return strcmp(member_text(entry, "state"), "failed") == 0 ?
+	return strcmp(json_get_text(entry, "state"), "failed") == 0 ?
 	    "broken_off" : "";
 }
 
@@ -170,7 +156,7 @@ add_attributes(struct json_writer *text, const json_t *entry,
     const char *operation, const struct telemetry_source *source)
 {
 	enum attribute_scope scope = operation == NULL ? ANY :
-	    json_is_true(json_object_get(entry, "stream")) ? STREAM : MODEL;
+	    json_get_flag(entry, "stream") ? STREAM : MODEL;
 	char number[24];
 	size_t i;
 
@@ -193,25 +179,25 @@ add_attributes(struct json_writer *text, const json_t *entry,
 static void
 add_name(struct json_writer *text, const json_t *entry, const char *operation)
 {
-	const char *path = member_text(entry, "path");
-	const char *model = member_text(entry, "model");
+	const char *path = json_get_text(entry, "path");
+	const char *model = json_get_text(entry, "model");
 	size_t words;
 	char name[160];
 
 	if (operation != NULL) {
 		snprintf(name, sizeof(name), "%s%s%.100s", operation,
 		    model[0] != '\0' ? " " : "", model);
-	} else if (member_number(entry, "status") != 404 &&
+	} else if (json_get_integer(entry, "status") != 404 &&
 	    (strncmp(path, "/api/", 5) == 0 ||
 	    strncmp(path, "/v1/", 4) == 0)) {
 		words = (size_t)(strchr(path + 1, '/') - path) + 1;
 		words += strcspn(path + words, "/");
 		snprintf(name, sizeof(name), "%.15s %.*s",
-		    member_text(entry, "method"), words < 32 ? (int)words :
+		    json_get_text(entry, "method"), words < 32 ? (int)words :
 		    32, path);
 	} else {
 		snprintf(name, sizeof(name), "%.15s",
-		    member_text(entry, "method"));
+		    json_get_text(entry, "method"));
 	}
 	json_writer_string(text, name);
 }
@@ -229,9 +215,9 @@ static void
 add_span(struct json_writer *text, const json_t *entry, int64_t started_ns,
     const struct telemetry_source *source)
 {
-	const char *trace = member_text(entry, "trace");
-	const char *parent = member_text(entry, "parent");
-	const char *operation = encode_operation(member_text(entry, "path"));
+	const char *trace = json_get_text(entry, "trace");
+	const char *parent = json_get_text(entry, "parent");
+	const char *operation = encode_operation(json_get_text(entry, "path"));
 	char number[24];
 
 	add_id(text, "{\"traceId\":\"", trace + 3, 32);
@@ -244,8 +230,8 @@ add_span(struct json_writer *text, const json_t *entry, int64_t started_ns,
 	    ",\"kind\":" KIND_SERVER ",\"startTimeUnixNano\":");
 	add_integer(text, started_ns);
 	json_writer_text(text, ",\"endTimeUnixNano\":");
-	add_integer(text, started_ns + member_number(entry, "duration_ms") *
-	    MILLISECOND_NS);
+	add_integer(text, started_ns + json_get_integer(entry, "duration_ms") *
+	    NS_PER_MS);
 	json_writer_text(text, ",\"attributes\":[");
 	add_attributes(text, entry, operation, source);
 	json_writer_text(text, "],\"status\":{");
@@ -269,8 +255,8 @@ encode_request(struct json_writer *text, const char *line, size_t length,
     const struct telemetry_source *source, int64_t *ended_ns)
 {
 	json_t *entry = json_loadb(line, length, 0, NULL);
-	const char *trace = member_text(entry, "trace");
-	int64_t started_ns = utc_read(member_text(entry, "time"));
+	const char *trace = json_get_text(entry, "trace");
+	int64_t started_ns = utc_read(json_get_text(entry, "time"));
 	int error = 0;
 
 	if (!is_trace(trace) || started_ns <= 0)
@@ -279,8 +265,8 @@ encode_request(struct json_writer *text, const char *line, size_t length,
 		error = -ECANCELED;
 	else
 		add_span(text, entry, started_ns, source);
-	*ended_ns = started_ns + member_number(entry, "duration_ms") *
-	    MILLISECOND_NS;
+	*ended_ns = started_ns + json_get_integer(entry, "duration_ms") *
+	    NS_PER_MS;
 	json_decref(entry);
 	return error;
 }

@@ -16,23 +16,16 @@ events_open(struct events *events, const char *runtime_directory,
 }
 
 void
-events_close(struct events *events)
-{
-	drover_segment_detach(events->segment);
-	events->segment = NULL;
-}
-
-void
 events_poll(struct events *events)
 {
 	if (events->segment != NULL && drover_segment_liveness(events->segment,
 	    0) != DROVER_WRITER_SUPERSEDED)
 		return;
-	events_close(events);
+	drover_segment_detach(events->segment);
 	events->cursor = (struct drover_event_cursor){ 0 };
 	events->anew = true;
-	if (drover_segment_attach(&events->segment, events->path) != 0)
-		events->segment = NULL;
+	/* A failure leaves the pointer NULL. */
+	(void)drover_segment_attach(&events->segment, events->path);
 }
 
 bool

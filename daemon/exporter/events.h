@@ -22,7 +22,6 @@ struct events {
 /* Start reading with the first event after last_ns. */
 void	events_open(struct events *events, const char *runtime_directory,
 	    const char *node, int64_t last_ns);
-void	events_close(struct events *events);
 /* Reattach if the core has restarted.  Call this once a second. */
 void	events_poll(struct events *events);
 /* Read the next event.  Returns false if none is available. */

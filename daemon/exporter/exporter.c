@@ -1,6 +1,14 @@
-#include "exporter/exporter.h"
-#include "lib/str.h"
-
+/*
+ * drover-exporter sends this node's requests and events to an OpenTelemetry
+ * collector.  While a collector is configured, the recorder runs it under the
+ * contract of process/child.h.  It is a separate process so that the others
+ * need not load libcurl.
+ *
+ * The access log serves as its buffer, so the exporter never blocks anyone.
+ * After a restart it resumes from the log, skipping records older than
+ * QUEUE_LATE_NS.  It reports errors and recoveries to the recorder by sending a
+ * struct recorder_answer on CHILD_CONTROL_FD.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -12,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <curl/curl.h>
 #include <uv.h>
 
 #include "exporter/encode.h"
@@ -20,6 +29,8 @@
 #include "exporter/queue.h"
 #include "exporter/tail.h"
 #include "lib/clock.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
@@ -186,14 +197,9 @@ static void	send_next(struct exporter *exporter);
 static void
 back_off(struct exporter *exporter, struct telemetry_flow *flow)
 {
-	uint64_t wait_ms = flow->wait_ms;
-
-	if (exporter->post.wait_s * UINT64_C(1000) > wait_ms)
-		wait_ms = exporter->post.wait_s * UINT64_C(1000);
-	flow->next_ms = uv_now(&exporter->loop) + wait_ms;
-	flow->wait_ms *= 2;
-	if (flow->wait_ms > RETRY_MAX_MS)
-		flow->wait_ms = RETRY_MAX_MS;
+	flow->next_ms = uv_now(&exporter->loop) +
+	    MAX(flow->wait_ms, exporter->post.wait_s * UINT64_C(1000));
+	flow->wait_ms = MIN(2 * flow->wait_ms, RETRY_MAX_MS);
 	flow->failures++;
 }
 
@@ -382,14 +388,16 @@ restore_position(struct exporter *exporter)
 }
 
 int
-exporter_run(const struct child_options *options, struct config *config,
-    bool attended)
+main(int argc, char **argv)
 {
+	static struct child_options options;
 	static struct exporter exporter;
 
-	exporter.options = options;
-	exporter.config = config;
-	exporter.attended = attended;
+	exporter.options = &options;
+	exporter.config = child_begin("exporter", "recorder", argc, argv,
+	    &options, &exporter.attended);
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != 0)
+		fatal(1, "cannot initialize libcurl");
 	exporter.flows[TELEMETRY_TRACES].word = "traces";
 	exporter.flows[TELEMETRY_LOGS].word = "logs";
 	exporter.flows[TELEMETRY_TRACES].wait_ms = RETRY_FIRST_MS;
@@ -404,9 +412,9 @@ exporter_run(const struct child_options *options, struct config *config,
 	uv_timer_init(&exporter.loop, &exporter.last);
 	exporter.look.data = &exporter;
 	uv_timer_start(&exporter.look, on_tick, 0, TOGETHER_MS);
-	child_loop_start(&exporter.child, &exporter.loop, attended,
+	child_loop_start(&exporter.child, &exporter.loop, exporter.attended,
 	    reload_configuration, &exporter);
-	child_loop_on_terminate(&exporter.child, on_terminate);
+	exporter.child.terminated = on_terminate;
 	uv_run(&exporter.loop, UV_RUN_DEFAULT);
 	/* Force a write, to update the file's modification time. */
 	exporter.placed[0] = '\0';

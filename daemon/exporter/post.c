@@ -1,4 +1,5 @@
 #include "exporter/post.h"
+#include "lib/json_get.h"
 #include "lib/util.h"
 
 #include <errno.h>
@@ -45,8 +46,6 @@ check_partial_success(struct post *post, const char *body)
 {
 	json_t *answer = json_loads(body, 0, NULL);
 	const json_t *part = json_object_get(answer, "partialSuccess");
-	const char *why = json_string_value(json_object_get(part,
-	    "errorMessage"));
 	uint64_t lost = count_of(json_object_get(part, "rejectedSpans")) +
 	    count_of(json_object_get(part, "rejectedLogRecords"));
 
@@ -54,7 +53,8 @@ check_partial_success(struct post *post, const char *body)
 		post->outcome = POST_REFUSED;
 		post->lost = lost < post->records ? lost : post->records;
 		snprintf(post->why, sizeof(post->why), "%llu rejected: %.60s",
-		    (unsigned long long)lost, why == NULL ? "" : why);
+		    (unsigned long long)lost,
+		    json_get_text(part, "errorMessage"));
 	}
 	json_decref(answer);
 }
@@ -139,10 +139,4 @@ post_send(struct post *post)
 	else
 		perform_request(post, &request);
 	http_curl_free(&request);
-}
-
-void
-post_end(void *connection)
-{
-	curl_easy_cleanup(connection);
 }

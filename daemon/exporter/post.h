@@ -42,7 +42,6 @@ struct post {
 void	post_address(struct post *post, const char *endpoint,
 	    const char *signal);
 void	post_send(struct post *post);
-void	post_end(void *connection);
 
 /*
  * Set the outcome from the collector's response.  Status 0 means that there

@@ -9,6 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/str.h"
+
 static bool attached;
 
 int
@@ -93,24 +95,18 @@ send_status(const struct child_status *status)
 int
 child_report(enum drover_process_state state, const char *message)
 {
-	struct child_status status;
-	size_t length;
+	struct child_status status = { .state = (uint8_t)state };
 
-	memset(&status, 0, sizeof(status));
-	status.state = (uint8_t)state;
-	length = strnlen(message, sizeof(status.message) - 1);
-	memcpy(status.message, message, length);
+	str_copy(status.message, sizeof(status.message), message);
 	return send_status(&status);
 }
 
 int
 child_ask_reload(void)
 {
-	struct child_status status;
+	const struct child_status status = { .state = DROVER_PROCESS_STATE_UP,
+		.reload = 1 };
 
-	memset(&status, 0, sizeof(status));
-	status.state = DROVER_PROCESS_STATE_UP;
-	status.reload = 1;
 	return send_status(&status);
 }
 

@@ -74,10 +74,3 @@ child_loop_start(struct child_loop *child, uv_loop_t *loop, bool attended,
 	uv_poll_start(&child->control, UV_READABLE | UV_DISCONNECT,
 	    control_readable);
 }
-
-void
-child_loop_on_terminate(struct child_loop *child,
-    void (*terminated)(void *context))
-{
-	child->terminated = terminated;
-}

@@ -15,6 +15,7 @@ struct child_loop {
 	uv_signal_t	 terminate;
 	uv_signal_t	 hangup;
 	void		(*hung_up)(void *context);
+	/* May be set after the start to handle SIGTERM; must stop the loop. */
 	void		(*terminated)(void *context);
 	void		*context;
 	bool		 is_up;		/* readiness was reported */
@@ -26,8 +27,5 @@ struct child_loop {
  */
 void	child_loop_start(struct child_loop *child, uv_loop_t *loop,
 	    bool attended, void (*hung_up)(void *context), void *context);
-/* Set a SIGTERM handler, which must stop the loop after its own cleanup. */
-void	child_loop_on_terminate(struct child_loop *child,
-	    void (*terminated)(void *context));
 
 #endif

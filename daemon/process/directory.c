@@ -10,10 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static int set_error(struct directory_complaint *complaint, int error,
-    const char *format, ...) __attribute__((format(printf, 3, 4)));
-
-static int
+static int __attribute__((format(printf, 3, 4)))
 set_error(struct directory_complaint *complaint, int error,
     const char *format, ...)
 {
@@ -25,10 +22,7 @@ set_error(struct directory_complaint *complaint, int error,
 	return -error;
 }
 
-static int path_set(char *path, struct directory_complaint *complaint,
-    const char *format, ...) __attribute__((format(printf, 3, 4)));
-
-static int
+static int __attribute__((format(printf, 3, 4)))
 path_set(char *path, struct directory_complaint *complaint,
     const char *format, ...)
 {
@@ -253,11 +247,8 @@ static int
 report_lock_holder(int fd, const char *path,
     struct directory_complaint *complaint)
 {
-	struct flock lock;
+	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 
-	memset(&lock, 0, sizeof(lock));
-	lock.l_type = F_WRLCK;
-	lock.l_whence = SEEK_SET;
 	if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
 	    lock.l_pid > 0)
 		return set_error(complaint, EBUSY,
@@ -292,16 +283,13 @@ directory_lock(const char *path, int *lock,
     struct directory_complaint *complaint)
 {
 	char file[DIRECTORY_PATH_BYTES + 16];
-	struct flock request;
+	struct flock request = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 	int error, fd;
 
 	snprintf(file, sizeof(file), "%s/droverd.pid", path);
 	error = lock_open(file, &fd, complaint);
 	if (error != 0)
 		return error;
-	memset(&request, 0, sizeof(request));
-	request.l_type = F_WRLCK;
-	request.l_whence = SEEK_SET;
 	if (fcntl(fd, F_SETLK, &request) == -1) {
 		if (errno == EACCES || errno == EAGAIN)
 			error = report_lock_holder(fd, path, complaint);

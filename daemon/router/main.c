@@ -436,7 +436,7 @@ main(int argc, char **argv)
 	start_timers(&thread);
 	child_loop_start(&thread.child, &thread.loop, thread.attended,
 	    on_hangup, &thread);
-	child_loop_on_terminate(&thread.child, on_terminate);
+	thread.child.terminated = on_terminate;
 	(void)uv_run(&thread.loop, UV_RUN_DEFAULT);
 	for (i = 0; i < router->worker_count; i++)
 		worker_stop(&router->workers[i]);
