@@ -15,7 +15,7 @@
 #include "cluster/disk.h"
 #include "cluster/log_directory.h"
 #include "cluster/replica.h"
-#include "cluster/null_transport.h"
+#include "cluster/transport.h"
 
 enum phase {
 	PHASE_OPEN,

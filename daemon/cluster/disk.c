@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "lib/util.h"
 
 struct append {
 	struct raft_io_append	 inner;
@@ -54,9 +55,9 @@ set_vote(struct raft_io *io, raft_id id)
 static void
 record_latency(struct log_disk *disk, int64_t us)
 {
-	disk->append_last_us = us > UINT32_MAX ? UINT32_MAX : (uint32_t)us;
-	if (disk->append_last_us > disk->append_longest_us)
-		disk->append_longest_us = disk->append_last_us;
+	disk->append_last_us = (uint32_t)MIN(us, (int64_t)UINT32_MAX);
+	disk->append_longest_us = MAX(disk->append_longest_us,
+	    disk->append_last_us);
 	if (disk->appends++ == 0)
 		disk->append_mean_us = disk->append_last_us;
 	else

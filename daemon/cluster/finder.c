@@ -10,6 +10,7 @@
 #include "cluster/stun.h"
 #include "collect/background.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 
 #define PACE_NS		(INT64_C(5) * 1000000000)
 /* Refresh intervals for names, for names after a failure, and for STUN. */
@@ -190,7 +191,7 @@ run_lookups(struct background *background, void *context)
 static int
 read_seed(struct address_host *seed, const char *text, const char *port)
 {
-	if (strncmp(text, SRV, sizeof(SRV) - 1) != 0)
+	if (!str_has_prefix(text, SRV))
 		return address_host_read(seed, text, port);
 	text += sizeof(SRV) - 1;
 	if (text[0] == '\0' || strlen(text) >= sizeof(seed->name))

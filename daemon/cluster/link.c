@@ -119,7 +119,6 @@ flush_output(struct link *link)
 	    link->stream.failed)
 		return;
 	sent = send_output(link);
-	link->sent_bytes += count;
 	if (sent == 0)
 		link->sending = count;
 	else if (sent < 0)
@@ -224,7 +223,6 @@ on_received(struct stream *stream, const char *bytes, size_t count)
 		return;
 	link->silent = 0;
 	link->heard_ms = uv_now(link->common->loop);
-	link->came_bytes += count;
 	link->common->events->heard(link);
 	if (link_frames_feed(&link->frames, bytes, count) != 0)
 		link_end(link, true, "out of memory");

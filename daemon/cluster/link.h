@@ -109,8 +109,6 @@ struct link {
 	uint64_t		 since_ms;
 	uint64_t		 renew_ms;	/* earliest next renewal */
 	uint64_t		 heard_ms;
-	uint64_t		 sent_bytes;
-	uint64_t		 came_bytes;
 };
 
 void	link_common_start(struct link_common *common);

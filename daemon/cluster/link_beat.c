@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "cluster/link.h"
+#include "lib/util.h"
 
 #define HEARTBEAT_MS_MAX	60000
 /*
@@ -62,8 +63,7 @@ link_begin_beats(struct link *link)
 	uint32_t ours = link->common->heartbeat_ms;
 	uint32_t theirs = link->hello.heartbeat_ms;
 
-	if (theirs > HEARTBEAT_MS_MAX)
-		theirs = HEARTBEAT_MS_MAX;
+	theirs = MIN(theirs, HEARTBEAT_MS_MAX);
 	link->silent_most = theirs <= ours ? LINKS_SILENCE :
 	    LINKS_SILENCE * theirs / ours;
 	if (link->dialed)

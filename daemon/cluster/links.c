@@ -43,9 +43,8 @@ on_turn_closed(uv_handle_t *handle)
 	links_handle_gone(common->owner);
 }
 
-/* Load this node's identity and the TLS context for new links. */
-static int
-read_certificate(struct links *links, char detail[LINKS_DETAIL_BYTES])
+int
+links_renew(struct links *links, char detail[LINKS_DETAIL_BYTES])
 {
 	struct tls_peer node;
 	SSL_CTX *context;
@@ -107,7 +106,7 @@ links_start(struct links **made, const struct links_options *options,
 		str_copy(detail, LINKS_DETAIL_BYTES, strerror(ENOMEM));
 		return -ENOMEM;
 	}
-	error = read_certificate(links, detail);
+	error = links_renew(links, detail);
 	if (error != 0) {
 		links_free(links);
 		return error;
@@ -228,12 +227,6 @@ links_greet(struct links *links, const char *hello)
 	return 0;
 }
 
-int
-links_renew(struct links *links, char detail[LINKS_DETAIL_BYTES])
-{
-	return read_certificate(links, detail);
-}
-
 static void
 describe_link(const struct link *link, struct link_status *status)
 {
@@ -246,8 +239,6 @@ describe_link(const struct link *link, struct link_status *status)
 	status->heard_ms = now - link->heard_ms;
 	status->stands_still = link_stands_still(link);
 	status->round_trip_us = link->round_trip_us;
-	status->sent_bytes = link->sent_bytes;
-	status->came_bytes = link->came_bytes;
 	status->expires_s = link->peer.expires_s;
 	status->number = link->peer.identity.number;
 	memcpy(status->key, link->peer.identity.key, sizeof(status->key));

@@ -105,8 +105,6 @@ struct link_status {
 	/* The peer is silent, but its kernel responds. */
 	bool		stands_still;
 	uint32_t	round_trip_us;	/* 0 if not known yet */
-	uint64_t	sent_bytes;	/* bytes of frames sent */
-	uint64_t	came_bytes;
 	int64_t		expires_s;	/* certificate expiry, UNIX time */
 	uint64_t	number;		/* node number; see tls/identity.h */
 	char		key[65];	/* hash of the peer's public key */

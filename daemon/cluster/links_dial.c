@@ -152,30 +152,19 @@ on_heartbeat(uv_timer_t *timer)
 	}
 }
 
-static int
-parse_all(const char *const *texts, size_t count,
-    struct sockaddr_storage *addresses)
-{
-	size_t i;
-
-	if (count == 0 || count > LINKS_ADDRESSES_MAX)
-		return -EINVAL;
-	for (i = 0; i < count; i++)
-		if (listener_address(texts[i], &addresses[i]) != 0)
-			return -EINVAL;
-	return 0;
-}
-
 int
 links_want(struct links *links, const char *node,
     const char *const *addresses, size_t count)
 {
 	struct sockaddr_storage parsed[LINKS_ADDRESSES_MAX] = { 0 };
-	int error = parse_all(addresses, count, parsed);
 	struct link_peer *peer;
+	size_t i;
 
-	if (error != 0)
-		return error;
+	if (count == 0 || count > LINKS_ADDRESSES_MAX)
+		return -EINVAL;
+	for (i = 0; i < count; i++)
+		if (listener_address(addresses[i], &parsed[i]) != 0)
+			return -EINVAL;
 	peer = peer_get(links, node);
 	if (peer == NULL)
 		return -ENOMEM;

@@ -80,7 +80,6 @@ void	peer_forget(struct link_peer *peer);
 /* Register a link.  peer is NULL if it is not known yet. */
 void	links_add(struct links *links, struct link *link,
 	    struct link_peer *peer);
-void	links_carry(struct links *links, const struct links_carrier *carrier);
 /*
  * Pause or resume reading from a node.  Heartbeats are not read either, so
  * keep the pause short.

@@ -91,12 +91,6 @@ update_hold(struct link_peer *peer)
 }
 
 void
-links_carry(struct links *links, const struct links_carrier *carrier)
-{
-	links->carrier = *carrier;
-}
-
-void
 links_hold(struct links *links, const char *node, bool held)
 {
 	struct link_peer *peer = peer_find(links, node);

@@ -21,12 +21,13 @@
 #define LENGTHENED_BYTES	((16 + 8) * 1024 * 1024)
 #define RESERVE_BYTES		(64 * 1024)
 
+/* If why is NULL, the error number is described. */
 static int
 set_error(struct consensus_text *complaint, const char *path,
     const char *why, int error)
 {
 	snprintf(complaint->text, sizeof(complaint->text), "%.200s: %.300s",
-	    path, why);
+	    path, why != NULL ? why : strerror(-error));
 	return error;
 }
 
@@ -37,17 +38,14 @@ acquire_lock(const char *path, struct log_directory *directory,
 	int error;
 
 	directory->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (directory->lock == -1) {
-		error = -errno;
-		return set_error(complaint, path, strerror(-error), error);
-	}
+	if (directory->lock == -1)
+		return set_error(complaint, path, NULL, -errno);
 	if (flock(directory->lock, LOCK_EX | LOCK_NB) == 0)
 		return 0;
 	error = errno == EWOULDBLOCK ? -EBUSY : -errno;
-	close(directory->lock);
-	directory->lock = -1;
+	log_directory_close(directory);
 	return set_error(complaint, path, error == -EBUSY ?
-	    "another process has this log open" : strerror(-error), error);
+	    "another process has this log open" : NULL, error);
 }
 
 int
@@ -121,18 +119,6 @@ make_log(const char *path, uint64_t id, const char *address,
 	return error;
 }
 
-/* Sync the directory before renaming it into place. */
-static int
-move_into_place(const char *new, const char *path)
-{
-	int error;
-
-	error = sync_directory(new);
-	if (error != 0)
-		return error;
-	return rename(new, path) == 0 ? file_sync_name(path) : -errno;
-}
-
 int
 log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
     const char *address, struct consensus_text *complaint)
@@ -143,16 +129,17 @@ log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
 	snprintf(new, sizeof(new), "%s.new", directory->path);
 	/* Remove the remains of an interrupted attempt. */
 	log_files_remove(new);
-	if (mkdir(new, 0700) != 0) {
-		error = -errno;
-		return set_error(complaint, new, strerror(-error), error);
-	}
+	if (mkdir(new, 0700) != 0)
+		return set_error(complaint, new, NULL, -errno);
 	error = make_log(new, id, address, complaint);
 	if (error != 0)
 		return error;
-	error = move_into_place(new, directory->path);
+	error = sync_directory(new);
+	if (error == 0)
+		error = rename(new, directory->path) == 0 ?
+		    file_sync_name(directory->path) : -errno;
 	if (error != 0)
-		set_error(complaint, directory->path, strerror(-error), 0);
+		set_error(complaint, directory->path, NULL, error);
 	return error;
 }
 
@@ -165,7 +152,7 @@ log_directory_make_empty(const struct log_directory *directory,
 	error = mkdir(directory->path, 0700) == 0 ?
 	    file_sync_name(directory->path) : -errno;
 	if (error != 0)
-		set_error(complaint, directory->path, strerror(-error), 0);
+		set_error(complaint, directory->path, NULL, error);
 	return error;
 }
 
@@ -327,7 +314,7 @@ consensus_set_aside(const char *directory, const char *ending,
 	if (error == 0)
 		error = sync_directory(directory);
 	if (error != 0) {
-		set_error(complaint, log.path, strerror(-error), 0);
+		set_error(complaint, log.path, NULL, error);
 		aside[0] = '\0';
 	}
 	log_directory_close(&log);

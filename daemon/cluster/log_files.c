@@ -12,7 +12,7 @@
 
 #include <raft/uv.h>
 
-#include "cluster/null_transport.h"
+#include "cluster/transport.h"
 
 #define BLOCK_BYTES	65536
 
@@ -39,36 +39,11 @@ errno_of(int raft_error)
 }
 
 static void
-io_closed(struct raft_io *io)
-{
-	raft_uv_close(io);
-}
-
-static void
 discard_trace(struct raft_tracer *tracer, int type, const void *info)
 {
 	(void)tracer;
 	(void)type;
 	(void)info;
-}
-
-static void
-set_error(const char *path, const struct raft_io *io,
-    struct consensus_text *complaint)
-{
-	snprintf(complaint->text, sizeof(complaint->text), "%.200s: %.300s",
-	    path, io->errmsg);
-}
-
-static int
-run_and_close(struct raft_io *io, uv_loop_t *loop, log_files_work *work,
-    void *context)
-{
-	int error = work(io, context);
-
-	io->close(io, io_closed);
-	uv_run(loop, UV_RUN_DEFAULT);
-	return error;
 }
 
 int
@@ -88,13 +63,17 @@ log_files_open(const char *path, uint64_t id, const char *address,
 	if (error == 0) {
 		raft_uv_set_tracer(&io, &tracer);
 		error = io.init(&io, id, address);
-		if (error == 0)
-			error = run_and_close(&io, &loop, work, context);
-		else
+		if (error == 0) {
+			error = work(&io, context);
+			io.close(&io, raft_uv_close);
+			uv_run(&loop, UV_RUN_DEFAULT);
+		} else {
 			raft_uv_close(&io);
+		}
 	}
 	if (error != 0)
-		set_error(path, &io, complaint);
+		snprintf(complaint->text, sizeof(complaint->text),
+		    "%.200s: %.300s", path, io.errmsg);
 	uv_loop_close(&loop);
 	return errno_of(error);
 }

@@ -42,24 +42,6 @@ struct mdns {
 static void	helper_start(struct helper *helper);
 
 static void
-free_if_stopped(struct mdns *mdns)
-{
-	const struct helper *one = &mdns->browser, *other = &mdns->publisher;
-
-	if (mdns->stopping && one->open == 0 && other->open == 0)
-		free(mdns);
-}
-
-static void
-timer_closed(uv_handle_t *handle)
-{
-	struct helper *helper = handle->data;
-
-	helper->open--;
-	free_if_stopped(helper->mdns);
-}
-
-static void
 try_again(uv_timer_t *timer)
 {
 	helper_start(timer->data);
@@ -70,12 +52,13 @@ static void
 handle_closed(uv_handle_t *handle)
 {
 	struct helper *helper = handle->data;
+	struct mdns *mdns = helper->mdns;
 
 	helper->open--;
-	if (helper->mdns->stopping)
-		free_if_stopped(helper->mdns);
-	else if (helper->open == 1 && !helper->absent)
+	if (!mdns->stopping && helper->open == 1 && !helper->absent)
 		uv_timer_start(&helper->again, try_again, AGAIN_MS, 0);
+	if (mdns->stopping && mdns->browser.open + mdns->publisher.open == 0)
+		free(mdns);
 }
 
 static void
@@ -175,10 +158,7 @@ mdns_start(struct mdns **mdns, uv_loop_t *loop, const char *cluster,
     const char *node, unsigned int port)
 {
 	struct mdns *made = calloc(1, sizeof(*made));
-	const char *browse[] = { "avahi-browse", "-rpkf", SERVICE_TYPE,
-		NULL };
-	const char *publish[] = { "avahi-publish-service", "-f", NULL,
-		SERVICE_TYPE, NULL, NULL, NULL, NULL };
+	const char *browse[] = { "avahi-browse", "-rpkf", SERVICE_TYPE, NULL };
 
 	*mdns = made;
 	if (made == NULL)
@@ -192,12 +172,10 @@ mdns_start(struct mdns **mdns, uv_loop_t *loop, const char *cluster,
 	    made->node);
 	snprintf(made->cluster_text, sizeof(made->cluster_text),
 	    "cluster=%s", made->services.cluster);
-	publish[2] = made->node;
-	publish[4] = made->port;
-	publish[5] = made->node_text;
-	publish[6] = made->cluster_text;
 	helper_init(made, &made->browser, browse);
-	helper_init(made, &made->publisher, publish);
+	helper_init(made, &made->publisher, (const char *[]){
+	    "avahi-publish-service", "-f", made->node, SERVICE_TYPE, made->port,
+	    made->node_text, made->cluster_text, NULL });
 	helper_start(&made->browser);
 	if (port != 0)
 		helper_start(&made->publisher);
@@ -212,7 +190,7 @@ helper_stop(struct helper *helper)
 		uv_ref((uv_handle_t *)&helper->process);
 		uv_process_kill(&helper->process, SIGKILL);
 	}
-	uv_close((uv_handle_t *)&helper->again, timer_closed);
+	uv_close((uv_handle_t *)&helper->again, handle_closed);
 }
 
 void

@@ -89,15 +89,6 @@ consensus_servers(struct consensus *consensus,
 	return all->n;
 }
 
-static int
-check_add(const struct member_change *change, const struct raft_server *server)
-{
-	if (server != NULL)
-		return -EEXIST;
-	return change->consensus->raft.configuration.n >=
-	    CONSENSUS_SERVERS_MAX ? -E2BIG : 0;
-}
-
 /* Validate a change against the current configuration. */
 static int
 check_change(const struct member_change *change)
@@ -106,8 +97,11 @@ check_change(const struct member_change *change)
 	const struct raft_server *server = find_server(consensus, change->id,
 	    change->kind == CHANGE_ADD ? change->address : NULL);
 
+	if (change->kind == CHANGE_ADD && server != NULL)
+		return -EEXIST;
 	if (change->kind == CHANGE_ADD)
-		return check_add(change, server);
+		return consensus->raft.configuration.n >=
+		    CONSENSUS_SERVERS_MAX ? -E2BIG : 0;
 	if (server == NULL)
 		return -ENOENT;
 	if (change->kind == CHANGE_ASSIGN &&

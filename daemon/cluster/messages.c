@@ -168,21 +168,17 @@ receive_entries(struct messages *messages, struct raft_message *message)
 static void
 hold_response(struct messages *messages, const struct raft_message *message)
 {
-	struct held_answer *held = messages->held, *free_one = NULL;
+	struct held_answer *held = messages->held, *slot = NULL;
 	size_t i;
 
-	for (i = 0; i < CONSENSUS_SERVERS_MAX; i++) {
-		if (held[i].id == message->server_id)
-			break;
-		if (held[i].id == 0 && free_one == NULL)
-			free_one = &held[i];
-	}
-	if (i < CONSENSUS_SERVERS_MAX)
-		free_one = &held[i];
-	if (free_one == NULL)
+	for (i = 0; i < CONSENSUS_SERVERS_MAX; i++)
+		if (held[i].id == message->server_id ||
+		    (held[i].id == 0 && slot == NULL))
+			slot = &held[i];
+	if (slot == NULL)
 		return;
-	free_one->id = message->server_id;
-	free_one->result = message->append_entries_result;
+	slot->id = message->server_id;
+	slot->result = message->append_entries_result;
 }
 
 static void

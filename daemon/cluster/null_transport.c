@@ -1,4 +1,6 @@
-#include "cluster/null_transport.h"
+#include <raft/uv.h>
+
+#include "cluster/transport.h"
 
 static int
 init_nothing(struct raft_uv_transport *transport, raft_id id,

@@ -1,6 +1,7 @@
 #include <math.h>
 
 #include "cluster/phi_accrual.h"
+#include "lib/util.h"
 
 #define SHARE		(1.0f / 128)
 /* Upper quantile of the normal distribution for a tail of 10^-8. */
@@ -25,10 +26,8 @@ phi_accrual_add(struct phi_accrual *arrivals, int64_t interval_ms)
 	 * Extra traffic between heartbeats, or a burst after a delay, must not
 	 * shorten the expected interval.
 	 */
-	if (interval_ms < PHI_ACCRUAL_BEAT_MS)
-		interval_ms = PHI_ACCRUAL_BEAT_MS;
-	if (interval_ms > INTERVAL_MAX_MS)
-		interval_ms = INTERVAL_MAX_MS;
+	interval_ms = MIN(MAX(interval_ms, PHI_ACCRUAL_BEAT_MS),
+	    INTERVAL_MAX_MS);
 	away = (float)interval_ms - arrivals->mean_ms;
 	arrivals->mean_ms += SHARE * away;
 	arrivals->variance = (1 - SHARE) *

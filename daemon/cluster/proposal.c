@@ -35,8 +35,7 @@ consensus_slot(void *context, uint64_t index, uint64_t term)
 	TAILQ_FOREACH(proposal, &consensus->proposals, next) {
 		if (proposal->request.index < index)
 			continue;
-		if (proposal->request.index == index &&
-		    proposal->term == term)
+		if (proposal->request.index == index && proposal->term == term)
 			return &proposal->result;
 		return NULL;
 	}

@@ -1,6 +1,7 @@
 /* Inspect and recover a log whose majority is lost. */
 #include "cluster/recovery.h"
 #include "lib/str.h"
+#include "lib/util.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -30,9 +31,7 @@ describe_servers(const struct raft_configuration *all,
 	struct consensus_server *server;
 	size_t i;
 
-	report->count = all->n;
-	if (report->count > CONSENSUS_SERVERS_MAX)
-		report->count = CONSENSUS_SERVERS_MAX;
+	report->count = MIN(all->n, CONSENSUS_SERVERS_MAX);
 	for (i = 0; i < report->count; i++) {
 		server = &report->servers[i];
 		server->id = all->servers[i].id;

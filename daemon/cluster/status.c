@@ -57,21 +57,11 @@ contact_ms(struct consensus *consensus)
 	    age_ms <= raft->election_timeout ? 0 : age_ms;
 }
 
-static void
-disk_status(const struct log_disk *disk, struct consensus_status *status)
-{
-	status->reserved_kib = disk->io.capacity;
-	status->starved = disk->starved;
-	status->appends = disk->appends;
-	status->append_last_us = disk->append_last_us;
-	status->append_mean_us = disk->append_mean_us;
-	status->append_longest_us = disk->append_longest_us;
-}
-
 void
 consensus_status(struct consensus *consensus,
     struct consensus_status *status)
 {
+	const struct log_disk *disk = &consensus->disk;
 	struct raft *raft = &consensus->raft;
 	const char *address = NULL;
 	raft_id leader = 0;
@@ -87,8 +77,8 @@ consensus_status(struct consensus *consensus,
 	status->term = raft_current_term(raft);
 	status->commit_index = raft_commit_index(raft);
 	status->leader_commit = consensus_leads(consensus) ?
-	    status->commit_index : consensus->disk.messages.leader_commit;
-	status->missed_index = consensus->disk.messages.missed_index;
+	    status->commit_index : disk->messages.leader_commit;
+	status->missed_index = disk->messages.missed_index;
 	status->applied_index = raft_last_applied(raft);
 	status->last_index = raft_last_index(raft);
 	status->first_index = raft->trail.offset + 1;
@@ -100,7 +90,12 @@ consensus_status(struct consensus *consensus,
 	status->contact_ms = contact_ms(consensus);
 	status->time_ms = consensus->replica.time_ms;
 	status->outstanding = consensus->outstanding;
-	disk_status(&consensus->disk, status);
+	status->reserved_kib = disk->io.capacity;
+	status->starved = disk->starved;
+	status->appends = disk->appends;
+	status->append_last_us = disk->append_last_us;
+	status->append_mean_us = disk->append_mean_us;
+	status->append_longest_us = disk->append_longest_us;
 }
 
 int64_t

@@ -6,6 +6,7 @@
 
 #include "cluster/suspicion_parts.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "lib/vec.h"
 
 /* Time for a node to connect after it was added or we became the leader. */
@@ -207,13 +208,11 @@ suspicion_heard_ago_ms(const struct suspicions *suspicions, int number,
     int64_t now_ms)
 {
 	const struct suspicion *node = get_node(suspicions, number);
-	int64_t ago_ms;
 
 	if (!node->seen)
 		return -1;
 	/* Data that arrived while we were late may still be unread. */
-	ago_ms = now_ms - node->heard_ms - doubt_ms(suspicions, now_ms);
-	return ago_ms > 0 ? ago_ms : 0;
+	return MAX(now_ms - node->heard_ms - doubt_ms(suspicions, now_ms), 0);
 }
 
 static bool
@@ -403,10 +402,8 @@ static void
 finish_round(struct suspicions *suspicions, int64_t now_ms)
 {
 	/* Add one for the local node. */
-	size_t allowed = (suspicions->count + 1) / VANISHED_SHARE;
+	size_t allowed = MAX((suspicions->count + 1) / VANISHED_SHARE, 1);
 
-	if (allowed < 1)
-		allowed = 1;
 	if (!suspicions->many && suspicions->recent > allowed) {
 		suspicions->many = true;
 		suspicions->many_ms = now_ms - VANISHED_MS;

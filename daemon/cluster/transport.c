@@ -124,12 +124,14 @@ on_down(void *context, const char *node)
 	struct transport *transport = context;
 	struct server *server = find_server(transport, node);
 
+	if (server == NULL)
+		return;
 	/* Reconnect quickly, before a live leader is deposed by a timeout. */
-	if (server != NULL && (server->in != NULL || server->out != NULL))
+	if (server->in != NULL || server->out != NULL)
 		links_hurry(transport->links, node);
-	if (server != NULL && server->in != NULL)
+	if (server->in != NULL)
 		channel_close(server->in);
-	if (server != NULL && server->out != NULL)
+	if (server->out != NULL)
 		channel_close(server->out);
 }
 
@@ -212,7 +214,7 @@ transport_new(struct links *links, const struct transport_options *options)
 		.connect = transport_connect,
 		.close = transport_close,
 	};
-	links_carry(links, &carrier);
+	links->carrier = carrier;
 	return &transport->raft;
 }
 
@@ -221,6 +223,6 @@ transport_free(struct raft_uv_transport *raft)
 {
 	struct transport *transport = raft->impl;
 
-	links_carry(transport->links, &(struct links_carrier) { 0 });
+	transport->links->carrier = (struct links_carrier) { 0 };
 	free(transport);
 }

@@ -36,5 +36,10 @@ struct raft_uv_transport *transport_new(struct links *links,
 	    const struct transport_options *options);
 /* Free the transport, after the log was closed or if it was never opened. */
 void	transport_free(struct raft_uv_transport *transport);
+/*
+ * Initialize the transport of a server without peers, which opens no port.  The
+ * engine does not try to connect while it is the only server.
+ */
+void	null_transport_init(struct raft_uv_transport *transport);
 
 #endif
