@@ -85,13 +85,6 @@ find_address(const struct cluster *cluster, const char *port, char *address,
 		snprintf(address, size, "127.0.0.1%s", port);
 }
 
-static bool
-is_wildcard(const char *listen)
-{
-	return str_has_prefix(listen, ANY_IPV4) || str_has_prefix(listen,
-	    ANY_IPV6);
-}
-
 /* Return true for addresses like "192.0.2.1:7433" and "[2001:db8::1]:7433". */
 static bool
 has_port(const char *given)
@@ -116,7 +109,8 @@ cluster_address(struct cluster *cluster, char *address, size_t size)
 	else if (given[0] != '\0')
 		snprintf(found, sizeof(found), strchr(given, ':') != NULL &&
 		    given[0] != '[' ? "[%s]%s" : "%s%s", given, port);
-	else if (!is_wildcard(listen))
+	else if (!str_has_prefix(listen, ANY_IPV4) &&
+	    !str_has_prefix(listen, ANY_IPV6))
 		str_copy(found, sizeof(found), listen);
 	else
 		find_address(cluster, port, found, sizeof(found));

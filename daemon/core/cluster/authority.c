@@ -46,17 +46,6 @@ cluster_authority_send(const struct cluster *cluster, const char *node)
 		    strlen(text));
 }
 
-void
-cluster_authority_send_all(const struct cluster *cluster)
-{
-	size_t i;
-
-	for (i = 0; i < cluster->known.count; i++)
-		if (cluster->known.nodes[i]->linked)
-			cluster_authority_send(cluster,
-			    cluster->known.nodes[i]->name);
-}
-
 bool
 cluster_authority_hear(struct peers_node *node, const char *word)
 {

@@ -106,7 +106,7 @@ cluster_certificate_use(struct cluster *cluster)
 	cluster->certified_ms = 0;
 	cluster_members_doubt(cluster);
 	cluster_members_prove(cluster);
-	cluster_authority_send_all(cluster);
+	cluster_broadcast(cluster, cluster_authority_send);
 }
 
 static void
@@ -234,17 +234,10 @@ handle_key(void *context, enum reply reply, const void *bytes, size_t length)
 		    "cannot install the certificate authority key", detail);
 	if (error == 0) {
 		cluster_members_prove(cluster);
-		cluster_authority_send_all(cluster);
+		cluster_broadcast(cluster, cluster_authority_send);
 	}
 	OPENSSL_cleanse(key, strlen(key));
 	free(key);
-}
-
-static void
-request_key(struct cluster *cluster)
-{
-	send_request(cluster, cluster_authority_holder(cluster), REQUEST_GET,
-	    "/api/v1/cluster/authority", NULL, handle_key);
 }
 
 /* Return true if the clock was set recently and so cannot be trusted. */
@@ -276,7 +269,7 @@ renew_certificate(struct cluster *cluster)
 	if (has_clock_mismatch(cluster) ||
 	    cluster_authority_later(cluster) != NULL ||
 	    !mark_is_there(cluster->shared, MARK_AUTHORITY) ||
-	    shared_model(cluster->shared, NULL, NULL) == NULL)
+	    cluster_model(cluster) == NULL)
 		request_certificate(cluster);
 	else if (cluster_certify_self(cluster->shared, detail) != 0)
 		report_failure(cluster, "cannot sign a new certificate",
@@ -288,10 +281,7 @@ renew_certificate(struct cluster *cluster)
 void
 cluster_certificate_poll(struct cluster *cluster)
 {
-	const struct cluster_state *model = shared_model(cluster->shared,
-	    NULL, NULL);
-	const struct row_node *row = model == NULL ? NULL :
-	    model_node(model, cluster->name);
+	const struct row_node *row = cluster_node_row(cluster, cluster->name);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	bool is_reissued = cluster_authority_later(cluster) != NULL;
 
@@ -303,10 +293,10 @@ cluster_certificate_poll(struct cluster *cluster)
 	if (clock_has_jumped(cluster, now_ms) && seconds_left(cluster) > 0)
 		return;
 	if (seconds_left(cluster) < API_CERTIFICATE_S / 3 || is_reissued ||
-	    !cluster->signed_anew ||
-	    has_clock_mismatch(cluster))
+	    !cluster->signed_anew || has_clock_mismatch(cluster))
 		renew_certificate(cluster);
 	else if (row != NULL && row->member != MEMBER_PLAIN &&
 	    !mark_is_there(cluster->shared, MARK_AUTHORITY))
-		request_key(cluster);
+		send_request(cluster, cluster_authority_holder(cluster),
+		    REQUEST_GET, "/api/v1/cluster/authority", NULL, handle_key);
 }

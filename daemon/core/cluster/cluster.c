@@ -83,8 +83,7 @@ static bool
 is_pinned_peer(void *context, const struct identity *identity)
 {
 	struct cluster *cluster = context;
-	const struct cluster_state *model = shared_model(cluster->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = cluster_model(cluster);
 	const struct row_node *row;
 	const struct row_pin *pin;
 
@@ -390,10 +389,8 @@ static bool
 may_speak_for(void *context, const char *node, uint64_t server)
 {
 	struct cluster *cluster = context;
-	struct consensus *consensus = cluster->shared->consensus;
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
-	size_t i, count = consensus == NULL ? 0 : consensus_servers(consensus,
-	    servers, CONSENSUS_SERVERS_MAX);
+	size_t i, count = cluster_servers(cluster, servers);
 
 	if (!cluster_epoch_shares(cluster, node))
 		return false;
@@ -433,7 +430,6 @@ start_networking(struct cluster *cluster, const char *directory)
 
 	cluster_address(cluster, cluster->about.address,
 	    sizeof(cluster->about.address));
-
 	snprintf(detail, sizeof(detail), "cannot get the Raft server id: %s",
 	    strerror(-error));
 	if (error == 0)
@@ -501,6 +497,17 @@ bool
 cluster_has_log(const struct cluster *cluster)
 {
 	return !cluster_is_joined(cluster) || cluster->about.has_log;
+}
+
+void
+cluster_broadcast(const struct cluster *cluster,
+    void (*send)(const struct cluster *cluster, const char *node))
+{
+	size_t i;
+
+	for (i = 0; i < cluster->known.count; i++)
+		if (cluster->known.nodes[i]->linked)
+			send(cluster, cluster->known.nodes[i]->name);
 }
 
 /* Close the links explicitly, so that peers do not wait for a timeout. */

@@ -227,6 +227,9 @@ void	cluster_start(struct cluster *cluster);
 void	cluster_stop(struct cluster *cluster);
 void	cluster_free(struct cluster *cluster);
 void	cluster_say_goodbye(struct cluster *cluster);
+/* Call send for each linked node. */
+void	cluster_broadcast(const struct cluster *cluster,
+	    void (*send)(const struct cluster *cluster, const char *node));
 /* Return true if this node has the shared state or is about to receive it. */
 bool	cluster_has_log(const struct cluster *cluster);
 
@@ -310,7 +313,7 @@ void	liveness_handle_response(struct cluster *cluster,
 void	cluster_discover(struct cluster *cluster);
 void	cluster_roster_load(struct cluster *cluster);
 void	cluster_roster_free(struct cluster *cluster);
-void	cluster_roster_send(struct cluster *cluster, const char *node);
+void	cluster_roster_send(const struct cluster *cluster, const char *node);
 void	cluster_roster_poll(struct cluster *cluster);
 void	cluster_hear_roster(struct cluster *cluster,
 	    struct peers_node *node, const char *text);
@@ -340,6 +343,13 @@ void	external_address_send(const struct cluster *cluster,
 void	external_address_receive(struct peers_node *node, const char *text);
 
 /* Functions in members.c. */
+/* Return the shared state or a node's row in it, or NULL if there is none. */
+const struct cluster_state *cluster_model(const struct cluster *cluster);
+const struct row_node *cluster_node_row(const struct cluster *cluster,
+	    const char *name);
+/* List the Raft configuration.  Returns 0 if the log is not running. */
+size_t	cluster_servers(const struct cluster *cluster,
+	    struct consensus_server servers[CONSENSUS_SERVERS_MAX]);
 /* Add the proof of membership to the hello, if this node has the CA key. */
 void	cluster_members_prove(struct cluster *cluster);
 /* Verify the proof of membership of a node that has just linked. */
@@ -437,10 +447,8 @@ void	cluster_certificate_use(struct cluster *cluster);
 int	cluster_certify_self(struct shared *shared,
 	    char detail[TLS_DETAIL_BYTES]);
 void	cluster_authority_load(struct cluster *cluster);
-/* Announce the start time of this node's CA to one or all linked nodes. */
-void	cluster_authority_send(const struct cluster *cluster,
-	    const char *node);
-void	cluster_authority_send_all(const struct cluster *cluster);
+/* Announce the start time of this node's CA to a linked node. */
+void	cluster_authority_send(const struct cluster *cluster, const char *node);
 /* Handle a MESSAGE_SEAT text.  Returns true if it announced an authority. */
 bool	cluster_authority_hear(struct peers_node *node, const char *word);
 /*

@@ -145,10 +145,8 @@ static bool
 is_in_configuration(const struct cluster *cluster,
     const struct peers_node *node)
 {
-	struct consensus *consensus = cluster->shared->consensus;
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
-	size_t i, count = consensus == NULL ? 0 : consensus_servers(consensus,
-	    servers, CONSENSUS_SERVERS_MAX);
+	size_t i, count = cluster_servers(cluster, servers);
 
 	for (i = 0; i < count; i++)
 		if (servers[i].id == node->about.server)

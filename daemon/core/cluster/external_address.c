@@ -24,14 +24,14 @@ find_external_address(const struct cluster *cluster,
 	const char *port = strrchr(cluster->config->cluster.listen, ':');
 	char ipv4[ADDRESS_BYTES], ipv6[ADDRESS_BYTES];
 
+	if (port == NULL)
+		return false;
 	discovery_outer(cluster->discovery, ipv4, ipv6);
 	if (ipv4[0] != '\0')
-		snprintf(address, ADDRESS_BYTES, "%s%s", ipv4,
-		    port == NULL ? "" : port);
+		snprintf(address, ADDRESS_BYTES, "%s%s", ipv4, port);
 	else
-		snprintf(address, ADDRESS_BYTES, "[%.45s]%s", ipv6,
-		    port == NULL ? "" : port);
-	return port != NULL && (ipv4[0] != '\0' || ipv6[0] != '\0');
+		snprintf(address, ADDRESS_BYTES, "[%.45s]%s", ipv6, port);
+	return ipv4[0] != '\0' || ipv6[0] != '\0';
 }
 
 void
@@ -47,15 +47,11 @@ static void
 announce_address(struct cluster *cluster)
 {
 	char *hello = hello_encode(&cluster->about);
-	size_t i;
 
 	if (hello != NULL)
 		(void)links_greet(cluster->links, hello);
 	free(hello);
-	for (i = 0; i < cluster->known.count; i++)
-		if (cluster->known.nodes[i]->linked)
-			external_address_send(cluster,
-			    cluster->known.nodes[i]->name);
+	cluster_broadcast(cluster, external_address_send);
 }
 
 /* Switch to IPv6 after IPv4 is lost.  An IPv6 socket accepts both families. */

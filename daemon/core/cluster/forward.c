@@ -80,13 +80,11 @@ cluster_forward_send_frame(struct cluster *cluster, const char *node,
     size_t length)
 {
 	unsigned char *message = malloc(NUMBER_BYTES + length);
-	size_t i;
 	int error;
 
 	if (message == NULL)
 		return -ENOMEM;
-	for (i = 0; i < NUMBER_BYTES; i++)
-		message[i] = (unsigned char)(number >> (8 * i));
+	link_numbers_write(&number, 1, message);
 	memcpy(message + NUMBER_BYTES, bytes, length);
 	error = links_send(cluster->links, node, (uint16_t)type, message,
 	    NUMBER_BYTES + length);
@@ -144,8 +142,7 @@ has_new_leader(const struct cluster *cluster)
 {
 	struct consensus_status status;
 
-	if (cluster->links == NULL ||
-	    shared_model(cluster->shared, NULL, NULL) == NULL)
+	if (cluster->links == NULL || cluster_model(cluster) == NULL)
 		return false;
 	consensus_status(cluster->shared->consensus, &status);
 	return status.leader_id != 0 &&
@@ -169,8 +166,7 @@ void
 cluster_forward_to_node(struct cluster *cluster, const char *name,
     const void *bytes, size_t length, api_passed *done, void *done_context)
 {
-	const struct peers_node *node = peers_find(&cluster->known,
-	    name);
+	const struct peers_node *node = peers_find(&cluster->known, name);
 
 	send_request(cluster, node != NULL && node->linked ? node : NULL, false,
 	    bytes, length, done, done_context);

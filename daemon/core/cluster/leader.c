@@ -17,11 +17,9 @@
 static void
 count_voters(const struct cluster *cluster, int *heard, int *voters)
 {
-	struct consensus *consensus = cluster->shared->consensus;
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
+	size_t i, count = cluster_servers(cluster, servers);
 	const struct peers_node *node;
-	size_t i, count = consensus == NULL ? 0 : consensus_servers(consensus,
-	    servers, CONSENSUS_SERVERS_MAX);
 
 	*heard = *voters = 0;
 	for (i = 0; i < count; i++) {
@@ -210,8 +208,7 @@ check_removal(struct cluster *cluster)
 void
 cluster_leader_poll(struct cluster *cluster)
 {
-	const struct cluster_state *model = shared_model(cluster->shared,
-	    NULL, NULL);
+	const struct cluster_state *model = cluster_model(cluster);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
 	check_removal(cluster);

@@ -206,8 +206,7 @@ liveness_get_timeout_ms(const struct config *config)
 void
 liveness_check_nodes(struct cluster *cluster, int64_t late_ms)
 {
-	const struct cluster_state *model = shared_model(cluster->shared,
-	    NULL, NULL);
+	const struct cluster_state *model = cluster_model(cluster);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	struct suspicion_decision decision;
 	size_t i;

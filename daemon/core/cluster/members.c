@@ -71,8 +71,22 @@ cluster_members_doubt(struct cluster *cluster)
 		cluster_members_meet(cluster, cluster->known.nodes[i]);
 }
 
-static size_t
-get_servers(const struct cluster *cluster,
+const struct cluster_state *
+cluster_model(const struct cluster *cluster)
+{
+	return shared_model(cluster->shared, NULL, NULL);
+}
+
+const struct row_node *
+cluster_node_row(const struct cluster *cluster, const char *name)
+{
+	const struct cluster_state *model = cluster_model(cluster);
+
+	return model == NULL ? NULL : model_node(model, name);
+}
+
+size_t
+cluster_servers(const struct cluster *cluster,
     struct consensus_server servers[CONSENSUS_SERVERS_MAX])
 {
 	struct consensus *consensus = cluster->shared->consensus;
@@ -115,11 +129,10 @@ bool
 cluster_is_member(const struct cluster *cluster,
     const struct peers_node *node)
 {
-	const struct cluster_state *model = shared_model(cluster->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = cluster_model(cluster);
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
+	size_t i, count = cluster_servers(cluster, servers);
 	const struct row_node *row;
-	size_t i, count = get_servers(cluster, servers);
 
 	if (model == NULL)
 		return cluster->roster == NULL ||
@@ -153,17 +166,14 @@ cluster_may_say(const struct cluster *cluster, const struct peers_node *node,
 bool
 cluster_trusts(struct cluster *cluster, const char *name)
 {
-	const struct cluster_state *model = shared_model(cluster->shared, NULL,
-	    NULL);
-	const struct peers_node *known = peers_find(&cluster->known,
-	    name);
-	const struct row_node *node;
+	const struct cluster_state *model = cluster_model(cluster);
+	const struct peers_node *known = peers_find(&cluster->known, name);
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
-	size_t i, count = get_servers(cluster, servers);
+	size_t i, count = cluster_servers(cluster, servers);
+	const struct row_node *node;
 
 	if (model == NULL)
-		return known != NULL && cluster_is_member(cluster,
-		    known);
+		return known != NULL && cluster_is_member(cluster, known);
 	node = model_node(model, name);
 	if (node == NULL || node->seat == SEAT_PLAIN)
 		return false;

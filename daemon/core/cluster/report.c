@@ -140,7 +140,6 @@ void
 cluster_report_receive_findings(struct cluster *cluster,
     struct peers_node *node, const void *bytes, size_t length)
 {
-
 	if (cluster->watch != NULL &&
 	    reconcile_store_report(cluster->watch, node->name, bytes, length,
 		cluster->sample->boottime_ns / 1000000) == -ESTALE)

@@ -325,7 +325,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 		    find_server(seats, node->name) == NULL && (full ||
 		    (row != NULL && (!role_is_open_to(model, row) ||
 		    only_dials(cluster, row)))))
-			send_seat(cluster, node->name, "none");
+			roles_dismiss_node(cluster, node->name);
 	}
 }
 
@@ -426,8 +426,7 @@ roles_assign(struct cluster *cluster)
 	if (passed_ms < LOOK_MS)
 		return;
 	cluster->seated_ms = now_ms;
-	seats.server_count = consensus_servers(shared->consensus,
-	    seats.servers, CONSENSUS_SERVERS_MAX);
+	seats.server_count = cluster_servers(cluster, seats.servers);
 	update_silences(cluster, &seats, passed_ms < 2 * LOOK_MS ? passed_ms :
 	    2 * LOOK_MS);
 	if (!cluster->seating && !remove_stale(cluster, &seats, model))
@@ -441,8 +440,7 @@ roles_get_quorum(const struct cluster *cluster, const char *node,
 {
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
 	const struct consensus_server *server;
-	size_t i, count = consensus_servers(cluster->shared->consensus, servers,
-	    CONSENSUS_SERVERS_MAX);
+	size_t i, count = cluster_servers(cluster, servers);
 	int64_t voters = 0;
 	bool here;
 

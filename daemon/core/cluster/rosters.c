@@ -249,8 +249,7 @@ cluster_hear_roster(struct cluster *cluster, struct peers_node *node,
 	json_t *roster = roster_read(text);
 
 	/* A member derives the roster from its own log. */
-	if (roster == NULL || shared_model(cluster->shared, NULL,
-	    NULL) != NULL) {
+	if (roster == NULL || cluster_model(cluster) != NULL) {
 		json_decref(roster);
 		return;
 	}
@@ -305,7 +304,7 @@ review_roster(struct cluster *cluster)
 bool
 cluster_roster_is_sure(const struct cluster *cluster)
 {
-	return shared_model(cluster->shared, NULL, NULL) != NULL ||
+	return cluster_model(cluster) != NULL ||
 	    uv_now(cluster->loop) < cluster->new_until_ms ||
 	    is_majority(cluster, count_supporters(cluster, cluster->roster)) ||
 	    is_unopposed(cluster, UNSURE_MS);
@@ -371,22 +370,11 @@ cluster_roster_knows(const struct cluster *cluster,
 
 /* Send only a roster derived from the log; any other may be outdated. */
 void
-cluster_roster_send(struct cluster *cluster, const char *node)
+cluster_roster_send(const struct cluster *cluster, const char *node)
 {
 	if (cluster->tells)
 		(void)links_send(cluster->links, node, MESSAGE_ROSTER,
 		    cluster->told, strlen(cluster->told));
-}
-
-static void
-broadcast_roster(struct cluster *cluster)
-{
-	size_t i;
-
-	for (i = 0; i < cluster->known.count; i++)
-		if (cluster->known.nodes[i]->linked)
-			cluster_roster_send(cluster,
-			    cluster->known.nodes[i]->name);
 }
 
 static void
@@ -438,5 +426,5 @@ cluster_roster_poll(struct cluster *cluster)
 	save_roster(cluster);
 	update_links(cluster);
 	cluster->tells = true;
-	broadcast_roster(cluster);
+	cluster_broadcast(cluster, cluster_roster_send);
 }

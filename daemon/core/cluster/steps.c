@@ -91,7 +91,6 @@ int
 cluster_carry_out(struct cluster *cluster, const struct row_step *step,
     char text[257])
 {
-
 	switch (step->operation) {
 	case OPERATION_LEADER_TRANSFER:
 		return transfer_leadership(cluster, step, text);

@@ -86,10 +86,7 @@ get_key_to_pin(const struct cluster *cluster, struct peers_node *node,
 static double
 group_requests(const struct cluster *cluster, const char *name)
 {
-	const struct cluster_state *model = shared_model(cluster->shared, NULL,
-	    NULL);
-	const struct row_node *row = model == NULL ? NULL :
-	    model_node(model, name);
+	const struct row_node *row = cluster_node_row(cluster, name);
 
 	return row == NULL || row->drain == DRAIN_NONE ? 0 :
 	    service_group_requests(publisher_table(cluster->publisher,
@@ -99,10 +96,7 @@ group_requests(const struct cluster *cluster, const char *name)
 static struct leader_tasks_node
 describe_node(const struct cluster *cluster, struct peers_node *node)
 {
-	const struct cluster_state *model = shared_model(cluster->shared, NULL,
-	    NULL);
-	const struct row_node *row = model == NULL ? NULL :
-	    model_node(model, node->name);
+	const struct row_node *row = cluster_node_row(cluster, node->name);
 	const struct drover_node_row *said = reported_row(node);
 	struct leader_tasks_node described = node_from_about(node->name,
 	    &node->about);
@@ -143,8 +137,7 @@ cluster_tasks(struct cluster *cluster)
 	nodes = calloc(count, sizeof(*nodes));
 	if (nodes == NULL)
 		return;
-	server_count = consensus_servers(cluster->shared->consensus, servers,
-	    CONSENSUS_SERVERS_MAX);
+	server_count = cluster_servers(cluster, servers);
 	nodes[0] = describe_self(cluster);
 	for (i = 1; i < count; i++)
 		nodes[i] = describe_node(cluster, cluster->known.nodes[i - 1]);

@@ -30,8 +30,7 @@
 static bool
 uses_remote_view(const struct cluster *cluster)
 {
-	return cluster_is_joined(cluster) && shared_model(
-	    cluster->shared, NULL, NULL) == NULL;
+	return cluster_is_joined(cluster) && cluster_model(cluster) == NULL;
 }
 
 /*
@@ -50,11 +49,8 @@ local_verdict(const struct cluster *cluster, const char *name)
 static enum drover_node_state
 get_node_state(const struct cluster *cluster, const char *name)
 {
-	const struct cluster_state *model = shared_model(cluster->shared,
-	    NULL, NULL);
 	const struct peers_node *here = local_verdict(cluster, name);
-	const struct row_node *row = model == NULL ? NULL :
-	    model_node(model, name);
+	const struct row_node *row = cluster_node_row(cluster, name);
 
 	if (here != NULL)
 		return here->found;
@@ -89,12 +85,8 @@ adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 static bool
 adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 {
-	const struct peers_node *node = peers_find(&cluster->known,
-	    row->name);
-	const struct cluster_state *model = shared_model(cluster->shared,
-	    NULL, NULL);
-	const struct row_node *shared = model == NULL ? NULL :
-	    model_node(model, row->name);
+	const struct peers_node *node = peers_find(&cluster->known, row->name);
+	const struct row_node *shared = cluster_node_row(cluster, row->name);
 	struct link_status status;
 
 	if (node != NULL && !node->about.has_log)
@@ -232,8 +224,7 @@ filter_recalled_row(void *context, enum drover_core_table table, void *row)
 static int
 merge_reported(struct cluster *cluster)
 {
-	const struct cluster_state *model = shared_model(cluster->shared,
-	    NULL, NULL);
+	const struct cluster_state *model = cluster_model(cluster);
 	const struct row_node *row;
 	const struct peers_node *node;
 	const struct flight_image *recalled = NULL;
