@@ -51,27 +51,18 @@ fail_context(SSL_CTX *context, const char *what, char detail[TLS_DETAIL_BYTES])
 
 /* Select the first of our ALPN protocols that the peer offers. */
 static int
-select_protocol(const char *ours, const unsigned char **chosen,
-    unsigned char *length,
-    const unsigned char *offered, unsigned int offered_bytes)
+select_protocol(SSL *ssl, const unsigned char **chosen, unsigned char *length,
+    const unsigned char *offered, unsigned int offered_bytes, void *ours)
 {
 	unsigned char *found;
 
-	if (SSL_select_next_proto(&found, length, (const unsigned char *)ours,
+	(void)ssl;
+	if (SSL_select_next_proto(&found, length, ours,
 	    (unsigned int)strlen(ours), offered, offered_bytes) !=
 	    OPENSSL_NPN_NEGOTIATED)
 		return SSL_TLSEXT_ERR_ALERT_FATAL;
 	*chosen = found;
 	return SSL_TLSEXT_ERR_OK;
-}
-
-static int
-on_http_offered(SSL *ssl, const unsigned char **chosen,
-    unsigned char *length, const unsigned char *offered,
-    unsigned int offered_bytes, void *ours)
-{
-	(void)ssl;
-	return select_protocol(ours, chosen, length, offered, offered_bytes);
 }
 
 SSL_CTX *
@@ -82,7 +73,7 @@ tls_context(const char *certificate, const char *key,
 
 	if (context == NULL)
 		return fail_context(context, "TLS", detail);
-	SSL_CTX_set_alpn_select_cb(context, on_http_offered, HTTP);
+	SSL_CTX_set_alpn_select_cb(context, select_protocol, HTTP);
 	if (SSL_CTX_use_certificate_chain_file(context, certificate) != 1)
 		return fail_context(context, certificate, detail);
 	if (SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1 ||
@@ -102,7 +93,7 @@ tls_context_allow_1_2(SSL_CTX *context)
 void
 tls_context_offer_http2(SSL_CTX *context)
 {
-	SSL_CTX_set_alpn_select_cb(context, on_http_offered, HTTP2 HTTP);
+	SSL_CTX_set_alpn_select_cb(context, select_protocol, HTTP2 HTTP);
 }
 
 SSL_CTX *
@@ -195,12 +186,11 @@ tls_context_add(SSL_CTX *context, SSL_CTX *other)
 static int
 on_link_offered(SSL *ssl, const unsigned char **chosen,
     unsigned char *length, const unsigned char *offered,
-    unsigned int offered_bytes, void *context)
+    unsigned int offered_bytes, void *ours)
 {
-	int result = select_protocol(LINK JOIN, chosen, length, offered,
-	    offered_bytes);
+	int result = select_protocol(ssl, chosen, length, offered,
+	    offered_bytes, ours);
 
-	(void)context;
 	if (result == SSL_TLSEXT_ERR_OK && *length == JOIN[0])
 		SSL_set_verify(ssl, SSL_VERIFY_NONE, NULL);
 	return result;
@@ -302,7 +292,7 @@ tls_link_context(const char *directory, char detail[TLS_DETAIL_BYTES])
 		context = fail_context(context, node, detail);
 		goto out;
 	}
-	SSL_CTX_set_alpn_select_cb(context, on_link_offered, NULL);
+	SSL_CTX_set_alpn_select_cb(context, on_link_offered, LINK JOIN);
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER |
 	    SSL_VERIFY_FAIL_IF_NO_PEER_CERT, on_link_verified);
 out:

@@ -1,5 +1,3 @@
-#include <string.h>
-
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 
@@ -11,12 +9,10 @@
 static int
 set_serial_number(X509 *certificate)
 {
-	unsigned char bytes[8];
 	uint64_t serial;
 
-	if (RAND_bytes(bytes, sizeof(bytes)) != 1)
+	if (RAND_bytes((unsigned char *)&serial, sizeof(serial)) != 1)
 		return 0;
-	memcpy(&serial, bytes, sizeof(serial));
 	return ASN1_INTEGER_set_uint64(X509_get_serialNumber(certificate),
 	    serial >> 1);
 }

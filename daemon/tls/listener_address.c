@@ -21,7 +21,7 @@
 static int
 read_ip6(char *host, in_port_t port, struct sockaddr_in6 *address)
 {
-	char *zone = strchr(host, '%'), *end;
+	char *zone = strchr(host, '%');
 
 	address->sin6_family = AF_INET6;
 	address->sin6_port = port;
@@ -29,7 +29,7 @@ read_ip6(char *host, in_port_t port, struct sockaddr_in6 *address)
 		*zone++ = '\0';
 		address->sin6_scope_id = if_nametoindex(zone);
 		if (address->sin6_scope_id == 0)
-			address->sin6_scope_id = (uint32_t)strtoul(zone, &end,
+			address->sin6_scope_id = (uint32_t)strtoul(zone, NULL,
 			    10);
 	}
 	return inet_pton(AF_INET6, host, &address->sin6_addr) == 1 ? 0 :

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "tls/stream.h"
 
@@ -102,8 +103,7 @@ static void
 on_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
 	struct stream *stream = handle->data;
-	size_t room = stream->room < STREAM_READ_BYTES ? stream->room :
-	    STREAM_READ_BYTES;
+	size_t room = MIN(stream->room, STREAM_READ_BYTES);
 
 	(void)suggested;
 	*buffer = uv_buf_init(stream->scratch->read, (unsigned int)room);
@@ -303,9 +303,7 @@ encrypt_record(struct stream *stream)
 		memcpy(plain, output->head + output->done, head);
 	}
 	at = output->done + head - output->head_bytes;
-	body = output->body_bytes - at;
-	if (body > TLS_RECORD_BYTES - head)
-		body = TLS_RECORD_BYTES - head;
+	body = MIN(output->body_bytes - at, TLS_RECORD_BYTES - head);
 	if (head > 0 && body > 0)
 		memcpy(plain + head, output->body + at, body);
 	else if (head == 0)
@@ -391,10 +389,8 @@ on_written(uv_write_t *write, int status)
 static int
 write_rest(struct stream *stream, struct stream_output *output, size_t done)
 {
-	size_t over = done > output->head_bytes ? done - output->head_bytes :
-	    0;
-	size_t left = done < output->head_bytes ? output->head_bytes - done :
-	    0;
+	size_t left = output->head_bytes - MIN(done, output->head_bytes);
+	size_t over = done - MIN(done, output->head_bytes);
 	uv_buf_t buffers[2];
 	int error;
 
@@ -524,15 +520,6 @@ pass_record(struct stream *stream, const uv_buf_t *parts,
 	return stream->output == NULL ? -ENOMEM : 0;
 }
 
-static int
-pass_to_carrier(struct stream *stream, const uv_buf_t *parts,
-    unsigned int count, size_t length)
-{
-	int error = queue_parts(stream, parts, count, length);
-
-	return error != 0 ? error : stream->carrier->pass(stream, length);
-}
-
 int
 stream_pass(struct stream *stream, const uv_buf_t *parts, unsigned int count)
 {
@@ -543,8 +530,10 @@ stream_pass(struct stream *stream, const uv_buf_t *parts, unsigned int count)
 		return queue_parts(stream, parts, count, length);
 	if (length == 0)
 		return 1;
-	if (stream->carrier != NULL)
-		return pass_to_carrier(stream, parts, count, length);
+	if (stream->carrier != NULL) {
+		done = queue_parts(stream, parts, count, length);
+		return done != 0 ? done : stream->carrier->pass(stream, length);
+	}
 	if (stream->tls != NULL)
 		return length <= TLS_RECORD_BYTES && !stream->writing ?
 		    pass_record(stream, parts, count, length) :

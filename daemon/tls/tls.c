@@ -71,13 +71,6 @@ on_control(BIO *bio, int command, long number, void *pointer)
 	return command == BIO_CTRL_FLUSH;
 }
 
-static int
-on_create(BIO *bio)
-{
-	BIO_set_init(bio, 1);
-	return 1;
-}
-
 /* NULL if the allocation failed. */
 static BIO_METHOD *ends;
 
@@ -91,7 +84,6 @@ make_bio_method(void)
 	BIO_meth_set_read_ex(ends, on_read);
 	BIO_meth_set_write_ex(ends, on_write);
 	BIO_meth_set_ctrl(ends, on_control);
-	BIO_meth_set_create(ends, on_create);
 }
 
 const char *
@@ -119,6 +111,7 @@ create_session(SSL_CTX *context)
 	if (bio == NULL)
 		goto fail;
 	BIO_set_data(bio, tls);
+	BIO_set_init(bio, 1);
 	SSL_set_bio(tls->ssl, bio, bio);
 	return tls;
 fail:
