@@ -1,10 +1,10 @@
 # droverd: the parent process, which supervises all others.
 add_library(drover-parent STATIC launch.c notify.c options.c orphans.c
-	ports.c process.c program.c replace.c run.c supervise.c)
+	ports.c process.c program.c replace.c supervise.c)
 target_compile_definitions(drover-parent PRIVATE
 	DROVER_LIBEXEC="${CMAKE_INSTALL_FULL_LIBEXECDIR}/drover"
 	DROVER_LIBEXEC_DIR="${DROVER_LIBEXEC_DIR}")
 target_link_libraries(drover-parent PUBLIC drover-address drover-process)
-add_executable(droverd lend.c main.c settings.c)
+add_executable(droverd lend.c main.c run.c settings.c)
 target_link_libraries(droverd PRIVATE drover-parent drover-config)
 install(TARGETS droverd DESTINATION ${CMAKE_INSTALL_SBINDIR})

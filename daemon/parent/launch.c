@@ -122,10 +122,7 @@ child_prepare(const struct launch_plan *plan, pid_t parent, int control,
 	return 0;
 }
 
-static void child_run(const struct launch_plan *plan, pid_t parent,
-    int control) __attribute__((noreturn));
-
-static void
+static _Noreturn void
 child_run(const struct launch_plan *plan, pid_t parent, int control)
 {
 	char message[256];

@@ -237,11 +237,8 @@ refresh_copy(const struct lend *lend, struct lent *lent)
 	seen->changed = status.st_mtim;
 }
 
-static void run_copier(struct lend *lend, pid_t parent, int answer)
-    __attribute__((noreturn));
-
 /* The copier may hang, so it must not hold the parent's locks or sockets. */
-static void
+static _Noreturn void
 run_copier(struct lend *lend, pid_t parent, int answer)
 {
 	struct lent_seen seen[LEND_FILES_MAX];

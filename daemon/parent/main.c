@@ -112,9 +112,8 @@ peer_address(const char *listen)
  * node has a certificate, because peer connections require mutual TLS.
  */
 static void
-get_wanted_ports(void *argument, struct ports_wanted *wanted)
+get_wanted_ports(const struct settings *settings, struct ports_wanted *wanted)
 {
-	const struct settings *settings = argument;
 	const struct config *config = settings->config;
 
 	wanted->told = false;
@@ -128,20 +127,6 @@ get_wanted_ports(void *argument, struct ports_wanted *wanted)
 	wanted->addresses[PORT_PEERS] = access(settings->certificate,
 	    F_OK) == 0 ? peer_address(config->router.peers) : "";
 	wanted->sockets = config->router.workers;
-}
-
-static int64_t
-stop_ms(void *argument)
-{
-	const struct settings *settings = argument;
-
-	return (int64_t)settings->config->router.stop_time_ms;
-}
-
-static bool
-reload_settings(void *argument)
-{
-	return settings_load(argument) == 0;
 }
 
 /* Look up the router's user.  Returns false if it has no separate user. */
@@ -222,9 +207,7 @@ run_daemon(const struct droverd_options *options, struct settings *settings,
 	snprintf(settings->certificate, sizeof(settings->certificate),
 	    "%s/cluster/node.pem", state.path);
 	plan.ports = get_wanted_ports;
-	plan.stop_ms = stop_ms;
-	plan.reload = reload_settings;
-	plan.argument = settings;
+	plan.settings = settings;
 	if (settings->config->collect.gpu == CONFIG_GPU_OFF)
 		plan.unwanted[PROCESS_gpu] = "switched off (collect.gpu)";
 	log_info("droverd %s on %s", DROVER_VERSION, runtime.path);
@@ -262,15 +245,11 @@ export_token(const struct droverd_options *options)
 		(void)unsetenv("DROVER_JOIN_TOKEN");
 }
 
-static void exec_join(const struct droverd_options *options,
-    const struct settings *settings, const struct process_identity *identity)
-    __attribute__((noreturn));
-
 /*
  * Execute drover-join as the service's user, keeping the lock.  Without a
  * token, drover-join leaves the cluster.
  */
-static void
+static _Noreturn void
 exec_join(const struct droverd_options *options,
     const struct settings *settings, const struct process_identity *identity)
 {

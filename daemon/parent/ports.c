@@ -1,4 +1,5 @@
 #include "lib/str.h"
+#include "lib/util.h"
 #include "parent/ports.h"
 
 #include <errno.h>
@@ -144,22 +145,17 @@ update_port(struct port *port, enum port_index index, const char *address,
 }
 
 bool
-ports_apply(struct ports *ports, const struct ports_wanted *wanted,
-    bool *missing)
+ports_apply(struct ports *ports, const struct ports_wanted *wanted)
 {
-	size_t count = wanted->sockets < PORT_SOCKETS_MAX ?
-	    wanted->sockets : PORT_SOCKETS_MAX;
+	size_t count = MIN(wanted->sockets, PORT_SOCKETS_MAX);
 	/* With fewer threads, the sockets stay but the router is replaced. */
 	bool changed = wanted->sockets != ports->sockets;
 	int i;
 
 	ports->sockets = wanted->sockets;
-	*missing = false;
-	for (i = 0; i < PORTS; i++) {
+	for (i = 0; i < PORTS; i++)
 		changed |= update_port(&ports->ports[i], i,
 		    wanted->addresses[i], count);
-		*missing |= ports->ports[i].error != 0;
-	}
 	return changed;
 }
 

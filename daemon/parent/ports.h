@@ -48,11 +48,9 @@ struct ports {
 /*
  * Open and close sockets to match wanted.  Returns true if the router must be
  * restarted with a new set.  If an address cannot be bound, the error is
- * logged once, the old sockets are kept, and *missing is set so that the
- * caller can retry.
+ * logged once and the old sockets are kept; the next call tries again.
  */
-bool	ports_apply(struct ports *ports, const struct ports_wanted *wanted,
-	    bool *missing);
+bool	ports_apply(struct ports *ports, const struct ports_wanted *wanted);
 void	ports_close(struct ports *ports);
 
 #endif

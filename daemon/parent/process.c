@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "lib/clock.h"
@@ -153,7 +152,6 @@ static void
 process_start(struct process *process, int64_t now_ns)
 {
 	char path[PROGRAM_PATH_BYTES], why[SUPERVISE_MESSAGE_BYTES];
-	struct timespec wall;
 	int error;
 
 	error = process_launch(process, path);
@@ -164,25 +162,11 @@ process_start(struct process *process, int64_t now_ns)
 		    now_ns, why), now_ns);
 		return;
 	}
-	clock_gettime(CLOCK_REALTIME, &wall);
-	process->started_wall_ns = (int64_t)wall.tv_sec * 1000000000 +
-	    wall.tv_nsec;
+	process->started_wall_ns = clock_ns(CLOCK_REALTIME);
 	log_debug("%s: started %s, process %ld", process->name, path,
 	    (long)process->pid);
 	process_act(process, supervise_started(&process->supervised, now_ns),
 	    now_ns);
-}
-
-static void
-log_wait(struct process *process, int64_t now_ns)
-{
-	const struct supervised *supervised;
-	double wait_s;
-
-	supervised = &process->supervised;
-	wait_s = (double)(supervised->wake_ns - now_ns) / 1e9;
-	log_warnx("%s: %s; starting it again in %.1f s", process->name,
-	    supervised->message, wait_s);
 }
 
 static void
@@ -201,7 +185,9 @@ log_change(struct process *process, int64_t now_ns)
 		log_warnx("%s: hung: %s", process->name, supervised->said);
 		break;
 	case DROVER_PROCESS_STATE_BACKOFF:
-		log_wait(process, now_ns);
+		log_warnx("%s: %s; starting it again in %.1f s", process->name,
+		    supervised->message,
+		    (double)(supervised->wake_ns - now_ns) / 1e9);
 		break;
 	case DROVER_PROCESS_STATE_ABSENT:
 		if (strcmp(process->logged, supervised->message) != 0)

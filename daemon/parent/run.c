@@ -68,16 +68,6 @@ signals_open(void)
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-static void
-own_status(struct child_status *own)
-{
-	memset(own, 0, sizeof(*own));
-	memcpy(own->name, "parent", sizeof("parent"));
-	own->pid = getpid();
-	own->started_ns = clock_ns(CLOCK_REALTIME);
-	own->state = DROVER_PROCESS_STATE_UP;
-}
-
 static int
 parent_open(struct parent *parent, const struct run_plan *plan)
 {
@@ -94,7 +84,9 @@ parent_open(struct parent *parent, const struct run_plan *plan)
 	/* Orphans of our children are reparented to us instead of to init. */
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) == -1)
 		return -errno;
-	own_status(&parent->own);
+	parent->own = (struct child_status){ .name = "parent", .pid = getpid(),
+		.started_ns = clock_ns(CLOCK_REALTIME),
+		.state = DROVER_PROCESS_STATE_UP };
 	for (i = 0; i < PROCESSES; i++)
 		process_init(&parent->processes[i], i, plan->setup);
 	parent->processes[PROCESS_router].ports = &parent->ports;
@@ -107,13 +99,12 @@ update_ports(struct parent *parent, int64_t now_ns)
 {
 	struct process *router = &parent->processes[PROCESS_router];
 	struct ports_wanted wanted;
-	bool missing;
 
-	parent->plan->ports(parent->plan->argument, &wanted);
+	parent->plan->ports(parent->plan->settings, &wanted);
 	if (wanted.told)
 		process_act(router, supervise_reload(&router->supervised), 0);
 	parent->ports_ns = now_ns + PORTS_NS;
-	return ports_apply(&parent->ports, &wanted, &missing);
+	return ports_apply(&parent->ports, &wanted);
 }
 
 static void
@@ -142,8 +133,8 @@ static void
 stop_router(struct parent *parent, int64_t now_ns)
 {
 	struct process *router = &parent->processes[PROCESS_router];
-	int64_t stop_ns = parent->plan->stop_ms(parent->plan->argument) *
-	    NS_PER_MS;
+	int64_t stop_ns = NS_PER_MS *
+	    (int64_t)parent->plan->settings->config->router.stop_time_ms;
 	char text[96];
 
 	process_act(router, supervise_stop(&router->supervised, now_ns +
@@ -200,7 +191,7 @@ reload_all(struct parent *parent, const struct process *who)
 	snprintf(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%lld\n",
 	    (long long)(clock_ns(CLOCK_MONOTONIC) / 1000));
 	notify_send(parent->plan->notify, text);
-	taken = parent->plan->reload(parent->plan->argument);
+	taken = settings_load(parent->plan->settings) == 0;
 	if (taken)
 		log_info("%s: configuration reloaded", by);
 	else
@@ -415,13 +406,10 @@ wait_for_events(struct parent *parent, bool core_listens)
 	int64_t wake_ns, wait_ns;
 	int i;
 
-	wake_ns = parent->watchdog_ns < parent->give_up_ns ?
-	    parent->watchdog_ns : parent->give_up_ns;
+	wake_ns = MIN(parent->watchdog_ns, parent->give_up_ns);
 	for (i = 0; i < PROCESSES; i++) {
-		if (supervise_wake(&parent->processes[i].supervised) <
-		    wake_ns)
-			wake_ns = supervise_wake(
-			    &parent->processes[i].supervised);
+		wake_ns = MIN(wake_ns,
+		    supervise_wake(&parent->processes[i].supervised));
 		slots[i].fd = parent->processes[i].control;
 		slots[i].events = POLLIN;
 	}

@@ -10,20 +10,17 @@
 
 #include "parent/notify.h"
 #include "parent/process.h"
+#include "parent/settings.h"
 
 struct run_plan {
 	const struct process_setup	*setup;
 	struct notify			*notify;
 	/* The reason why each process is disabled, or NULL if it is enabled. */
 	const char			*unwanted[PROCESSES];
-	/* Returns the router sockets that the configuration requires. */
-	void				(*ports)(void *argument,
-					    struct ports_wanted *wanted);
-	/* Returns the time that the router has to finish its requests. */
-	int64_t				(*stop_ms)(void *argument);
-	/* Reloads the configuration.  Returns false if it was rejected. */
-	bool				(*reload)(void *argument);
-	void				*argument;
+	struct settings			*settings;
+	/* Returns the router sockets that the settings require. */
+	void				(*ports)(const struct settings *,
+					    struct ports_wanted *);
 };
 
 /* Run until SIGTERM or SIGINT, stop all children and return an exit status. */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "lib/hash.h"
 #include "lib/util.h"
 #include "process/child.h"
 
@@ -37,27 +38,13 @@ message_set(char *message, const char *text)
 	str_copy(message, SUPERVISE_MESSAGE_BYTES, text);
 }
 
-/*
- * The xorshift64* generator from Vigna, "An experimental exploration of
- * Marsaglia's xorshift generators, scrambled" (2016).
- */
-static uint64_t
-random_next(uint64_t *state)
-{
-	*state ^= *state >> 12;
-	*state ^= *state << 25;
-	*state ^= *state >> 27;
-	return *state * UINT64_C(2685821657736338717);
-}
-
 static int64_t
 jittered(struct supervised *process, int64_t delay_ns)
 {
 	double share;
 
 	/* 53 random bits as a number from 0 to 1. */
-	share = (double)(random_next(&process->random) >> 11) /
-	    9007199254740992.0;
+	share = (double)(random_draw(&process->random) >> 11) / 0x1p53;
 	return (int64_t)((double)delay_ns *
 	    (1.0 + process->rules->jitter * (2.0 * share - 1.0)));
 }
@@ -71,7 +58,7 @@ supervise_init(struct supervised *process,
 	process->state = DROVER_PROCESS_STATE_STOPPED;
 	process->wake_ns = SUPERVISE_NEVER;
 	process->backoff_ns = rules->first_ns;
-	process->random = seed != 0 ? seed : 1;
+	process->random = seed;
 }
 
 unsigned int
@@ -104,9 +91,7 @@ back_off(struct supervised *process, int64_t now_ns, bool hopeless)
 		process->backoff_ns = rules->last_ns;
 	process->state = DROVER_PROCESS_STATE_BACKOFF;
 	process->wake_ns = now_ns + jittered(process, process->backoff_ns);
-	process->backoff_ns *= 2;
-	if (process->backoff_ns > rules->last_ns)
-		process->backoff_ns = rules->last_ns;
+	process->backoff_ns = MIN(2 * process->backoff_ns, rules->last_ns);
 }
 
 unsigned int
