@@ -71,8 +71,6 @@ copy_table(const struct segment_schema_table *stored, uint32_t columns,
 	    table->first_column > columns ||
 	    table->columns > columns - table->first_column)
 		return -EBADMSG;
-	table->leaf_count = (table->rows_max + table->rows_per_leaf - 1) /
-	    table->rows_per_leaf;
 	return 0;
 }
 
@@ -149,7 +147,6 @@ read_schema(struct drover_segment *segment,
 	dictionaries =
 	    (const void *)(segment->schema_columns + head->columns);
 	segment->table_count = head->tables;
-	segment->column_count = head->columns;
 	segment->dictionary_count = head->dictionaries;
 	for (i = 0; error == 0 && i < head->tables; i++)
 		error = copy_table(&segment->schema_tables[i], head->columns,

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "shm/layout.h"
 #include "shm/reader.h"
 #include "shm/schema.h"
@@ -142,13 +143,6 @@ fill_ring(const struct building *building)
 	}
 }
 
-static void *
-unit_address(const struct building *building, uint32_t unit)
-{
-	return building->bytes + building->pool_offset +
-	    (size_t)unit * SEGMENT_UNIT_BYTES;
-}
-
 static uint64_t
 allocate_block(const struct building *building, uint32_t *next, uint32_t units)
 {
@@ -161,7 +155,8 @@ allocate_block(const struct building *building, uint32_t *next, uint32_t units)
 static void *
 block_address(const struct building *building, uint64_t reference)
 {
-	return unit_address(building, segment_reference_unit(reference));
+	return building->bytes + building->pool_offset +
+	    (size_t)segment_reference_unit(reference) * SEGMENT_UNIT_BYTES;
 }
 
 static void
@@ -171,10 +166,9 @@ fill_leaf(const struct building *building, uint32_t table, uint32_t leaf,
 	const struct segment_rows *rows = &building->parts->tables[table];
 	const uint32_t row_bytes = building->tables[table].row_bytes;
 	const uint32_t per_leaf = segment_rows_per_leaf(row_bytes);
-	uint32_t first = leaf * per_leaf, count = rows->used - first;
+	uint32_t first = leaf * per_leaf;
+	uint32_t count = MIN(rows->used - first, per_leaf);
 
-	if (count > per_leaf)
-		count = per_leaf;
 	memcpy(block_address(building, reference),
 	    (const char *)rows->rows + (size_t)first * row_bytes,
 	    (size_t)count * row_bytes);

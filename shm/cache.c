@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "shm/access.h"
 #include "shm/reader.h"
 
@@ -45,8 +46,7 @@ drover_cache_bytes(const struct drover_segment *segment, uint32_t table,
 {
 	if (table >= segment->table_count)
 		return 0;
-	if (capacity > segment->tables[table].rows_max)
-		capacity = segment->tables[table].rows_max;
+	capacity = MIN(capacity, segment->tables[table].rows_max);
 	return (AT_LEAVES + (size_t)count_leaves(segment, table, capacity)) *
 	    sizeof(uint64_t) +
 	    (size_t)capacity * segment->tables[table].row_bytes;
@@ -64,8 +64,7 @@ drover_cache_init(struct drover_cache *cache,
 	needed = drover_cache_bytes(segment, table, capacity);
 	if (memory_bytes < needed || (uintptr_t)memory % 8 != 0)
 		return -EINVAL;
-	if (capacity > segment->tables[table].rows_max)
-		capacity = segment->tables[table].rows_max;
+	capacity = MIN(capacity, segment->tables[table].rows_max);
 	references = AT_LEAVES + count_leaves(segment, table, capacity);
 	memset(memory, 0, needed);
 	cache->segment = segment;
@@ -88,8 +87,7 @@ copy_leaf(struct refresh *refresh, uint32_t leaf, uint64_t reference)
 	const unsigned char *from;
 	unsigned char *to;
 
-	if (slots > cache->capacity - leaf * slots)
-		slots = cache->capacity - leaf * slots;
+	slots = MIN(slots, cache->capacity - leaf * slots);
 	to = cache->rows + (size_t)leaf * refresh->rows_per_leaf *
 	    cache->row_bytes;
 	from = reader_leaf(refresh->segment, reference);
@@ -183,14 +181,11 @@ int64_t
 drover_cache_refresh(struct drover_cache *cache)
 {
 	struct drover_snapshot snapshot;
-	struct refresh refresh;
+	struct refresh refresh = { .cache = cache, .segment = cache->segment };
 	unsigned int attempt = 0;
 	bool valid;
 	int error;
 
-	memset(&refresh, 0, sizeof(refresh));
-	refresh.cache = cache;
-	refresh.segment = cache->segment;
 	if (cache->instance != cache->segment->instance)
 		return -ESTALE;
 	refresh.rows_per_leaf =

@@ -8,13 +8,6 @@
 
 #include "shm/reader.h"
 
-static void
-copy_text(char *to, const char *from, size_t bytes)
-{
-	memcpy(to, from, bytes);
-	to[bytes - 1] = '\0';
-}
-
 int
 drover_table_describe(const struct drover_segment *segment, uint32_t table,
     struct drover_table *description)

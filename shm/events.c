@@ -11,13 +11,6 @@
 #include "shm/reader.h"
 #include "shm/writer_state.h"
 
-static void
-copy_text(char *to, const char *from, size_t bytes)
-{
-	memcpy(to, from, bytes);
-	to[bytes - 1] = '\0';
-}
-
 void
 segment_event(struct segment_writer *writer, struct drover_event *event)
 {

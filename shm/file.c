@@ -19,22 +19,12 @@
 
 #include "shm/layout.h"
 
-static void
-init_lock(struct flock *lock, short type)
-{
-	memset(lock, 0, sizeof(*lock));
-	lock->l_type = type;
-	lock->l_whence = SEEK_SET;
-	lock->l_start = 0;
-	lock->l_len = 1;
-}
-
 static int
 acquire_lock(int descriptor)
 {
-	struct flock lock;
+	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET,
+		.l_len = 1 };
 
-	init_lock(&lock, F_WRLCK);
 	if (fcntl(descriptor, F_OFD_SETLK, &lock) == 0)
 		return 0;
 	return errno == EACCES || errno == EAGAIN ? -EBUSY : -errno;
@@ -47,9 +37,9 @@ acquire_lock(int descriptor)
 int
 segment_file_locked(int descriptor)
 {
-	struct flock lock;
+	struct flock lock = { .l_type = F_RDLCK, .l_whence = SEEK_SET,
+		.l_len = 1 };
 
-	init_lock(&lock, F_RDLCK);
 	if (fcntl(descriptor, F_OFD_GETLK, &lock) != 0)
 		return -errno;
 	return lock.l_type != F_UNLCK;

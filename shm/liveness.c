@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "shm/access.h"
 #include "shm/file.h"
 #include "shm/place.h"
@@ -35,7 +35,6 @@ drover_segment_liveness(const struct drover_segment *segment,
     uint64_t stale_ns)
 {
 	enum drover_liveness said;
-	struct timespec now;
 	uint64_t heartbeat_ns, now_ns;
 
 	if (segment->descriptor == -1)
@@ -50,8 +49,7 @@ drover_segment_liveness(const struct drover_segment *segment,
 		    said;
 	}
 	heartbeat_ns = segment_load(&segment->header->heartbeat_ns);
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	now_ns = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+	now_ns = (uint64_t)clock_ns(CLOCK_BOOTTIME);
 	if (now_ns > heartbeat_ns && now_ns - heartbeat_ns >=
 	    (stale_ns == 0 ? STALE_NS_DEFAULT : stale_ns))
 		return DROVER_WRITER_HUNG;

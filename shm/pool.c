@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "shm/access.h"
 #include "shm/mutant.h"
 #include "shm/pool.h"
@@ -19,11 +20,9 @@ uint32_t
 pool_small_units(uint32_t pool_units, uint32_t tables)
 {
 	uint32_t least = 2 * (1 + 2 * tables);
-	uint32_t units = pool_units / 8;
 
-	if (units < least)
-		units = least;
-	return (units + SEGMENT_LEAF_UNITS - 1) & ~(SEGMENT_LEAF_UNITS - 1);
+	return (uint32_t)segment_whole(MAX(pool_units / 8, least),
+	    SEGMENT_LEAF_UNITS);
 }
 
 static int

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <drover/segment.h>
 
@@ -17,7 +18,6 @@ struct reader_table {
 	uint32_t	row_bytes;
 	uint32_t	rows_max;
 	uint32_t	rows_per_leaf;
-	uint32_t	leaf_count;
 	uint32_t	first_column;
 	uint32_t	columns;
 };
@@ -39,7 +39,6 @@ struct drover_segment {
 	size_t				 schema_bytes;
 	const struct segment_schema_table *schema_tables;
 	const struct segment_schema_column *schema_columns;
-	uint32_t			 column_count;
 	uint32_t			 table_count;
 	uint32_t			 dictionary_count;
 	int				 descriptor;	/* -1 for an image */
@@ -49,6 +48,14 @@ struct drover_segment {
 	struct segment_schema_word	*words;
 	struct reader_table		 tables[SEGMENT_TABLES_MAX];
 };
+
+/* Copy a text field, which the segment may not have terminated. */
+static inline void
+copy_text(char *to, const char *from, size_t bytes)
+{
+	memcpy(to, from, bytes);
+	to[bytes - 1] = '\0';
+}
 
 /* Resolve a reference to a one-unit block.  Returns NULL if it is invalid. */
 static inline const void *

@@ -3,7 +3,6 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdint.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -25,12 +24,10 @@ on_sigbus(int number, siginfo_t *info, void *context)
 static void
 install_handler(void)
 {
-	struct sigaction action;
+	struct sigaction action = { .sa_sigaction = on_sigbus,
+		.sa_flags = SA_SIGINFO };
 
 	page_bytes = (uintptr_t)sysconf(_SC_PAGESIZE);
-	memset(&action, 0, sizeof(action));
-	action.sa_sigaction = on_sigbus;
-	action.sa_flags = SA_SIGINFO;
 	(void)sigaction(SIGBUS, &action, NULL);
 }
 

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "shm/access.h"
 #include "shm/mutant.h"
 #include "shm/writer_state.h"
@@ -202,9 +203,7 @@ store_directories(struct segment_writer *writer, struct writer_table *state)
 		if (replace_small(writer, &state->directories[i]) == NULL)
 			return -ENOSPC;
 		first = i * SEGMENT_FANOUT;
-		count = state->leaf_count - first;
-		if (count > SEGMENT_FANOUT)
-			count = SEGMENT_FANOUT;
+		count = MIN(state->leaf_count - first, SEGMENT_FANOUT);
 		block = block_of(writer, state->directories[i]);
 		segment_copy_in(block, &state->leaves[first],
 		    count * sizeof(uint64_t));

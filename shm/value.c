@@ -42,8 +42,6 @@ drover_get_i64(const struct drover_column *column, const void *row)
 	case DROVER_TYPE_ENUM8:
 		return (int64_t)load_word(column, row);
 	case DROVER_TYPE_F64:
-		if (column->width == 0)
-			return 0;
 		value = as_double(load_word(column, row));
 		if (isnan(value))
 			return 0;

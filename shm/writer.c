@@ -18,8 +18,7 @@
 static size_t
 round_to_pages(size_t bytes)
 {
-	return (bytes + SEGMENT_PAGE_BYTES - 1) &
-	    ~(size_t)(SEGMENT_PAGE_BYTES - 1);
+	return segment_whole(bytes, SEGMENT_PAGE_BYTES);
 }
 
 /*
