@@ -4,12 +4,12 @@ add_library(drover-recorder-client STATIC client.c)
 target_link_libraries(drover-recorder-client PUBLIC drover-flight)
 
 add_library(drover-recorder-room STATIC connection.c exporter_process.c
-	history.c recorder.c rrd_process.c)
+	history.c rrd_process.c)
 target_link_libraries(drover-recorder-room PUBLIC
 	drover-child-configuration drover-config drover-flight
 	drover-child-loop drover-parent drover-process drover-series-files
 	drover-static drover-text PkgConfig::LIBUV)
-add_executable(drover-recorder main.c)
+add_executable(drover-recorder recorder.c)
 target_link_libraries(drover-recorder PRIVATE drover-recorder-room)
 
 # drover-rrd: calls librrd on behalf of the recorder.

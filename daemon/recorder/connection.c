@@ -25,7 +25,7 @@ pipe_closed(uv_handle_t *handle)
 	free(connection);
 }
 
-void
+static void
 recorder_conn_close(struct recorder_connection *connection)
 {
 	if (connection->closing)

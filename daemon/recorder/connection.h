@@ -42,6 +42,5 @@ struct recorder_connection *recorder_conn_accept(uv_stream_t *server,
 	    const struct connection_calls *calls, void *context);
 void	recorder_conn_reply(struct recorder_connection *connection,
 	    const struct recorder_answer *answer);
-void	recorder_conn_close(struct recorder_connection *connection);
 
 #endif

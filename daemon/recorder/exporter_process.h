@@ -1,5 +1,5 @@
 /*
- * Supervise the exporter (exporter/exporter.h), a child of the recorder.  It
+ * Supervise the exporter (exporter/exporter.c), a child of the recorder.  It
  * runs while a collector is configured, and is restarted if it exits.  Only
  * exporter_process_await() waits for it.
  */

@@ -1,5 +1,7 @@
-#include "recorder/recorder.h"
-
+/*
+ * The recorder process, the only writer of the flight log and the series.  If
+ * it stalls or dies because of a disk problem, the core keeps running.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -12,6 +14,7 @@
 
 #include <uv.h>
 
+#include "lib/util.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
@@ -54,9 +57,7 @@ limits_of(const struct recorder *recorder, struct flight_limits *limits)
 	limits->age_ns = (int64_t)recorder->config->store.flight_age_ms *
 	    1000000;
 	/* Keep files small, so that deleting one drops little of the log. */
-	limits->file_bytes = limits->bytes / 16;
-	if (limits->file_bytes > UINT64_C(16) << 20)
-		limits->file_bytes = UINT64_C(16) << 20;
+	limits->file_bytes = MIN(limits->bytes / 16, UINT64_C(16) << 20);
 }
 
 static void
@@ -70,28 +71,29 @@ send_report(struct recorder *recorder, struct recorder_answer *news)
 
 /* Report to the core, which raises an event.  Queue it if none is connected. */
 static void
-report_to_core(struct recorder *recorder, int error, const char *text)
+queue_report(struct recorder *recorder, struct recorder_answer *news,
+    enum recorder_answer_kind kind, int error, const char *text)
 {
-	struct recorder_answer *news = &recorder->news;
-
-	memset(news, 0, sizeof(*news));
-	news->kind = RECORDER_TOLD;
-	news->error = error;
+	*news = (struct recorder_answer){ .kind = kind, .error = error };
 	snprintf(news->text, sizeof(news->text), "%.95s", text);
 	send_report(recorder, news);
+}
+
+static void
+report_to_core(void *context, int error, const char *text)
+{
+	struct recorder *recorder = context;
+
+	queue_report(recorder, &recorder->news, RECORDER_TOLD, error, text);
 }
 
 static void
 on_telemetry_report(void *context, int error, const char *text)
 {
 	struct recorder *recorder = context;
-	struct recorder_answer *news = &recorder->telemetry;
 
-	memset(news, 0, sizeof(*news));
-	news->kind = RECORDER_TELEMETRY;
-	news->error = error;
-	snprintf(news->text, sizeof(news->text), "%.95s", text);
-	send_report(recorder, news);
+	queue_report(recorder, &recorder->telemetry, RECORDER_TELEMETRY, error,
+	    text);
 }
 
 static void
@@ -324,27 +326,25 @@ open_server(struct recorder *recorder)
 	return error;
 }
 
-static void
-on_series_report(void *context, int error, const char *text)
-{
-	report_to_core(context, error, text);
-}
-
 int
-recorder_run(const struct child_options *options, struct config *config,
-    bool attended)
+main(int argc, char **argv)
 {
+	static struct child_options options;
 	static struct recorder recorder;
+	bool attended;
 
-	recorder.options = options;
-	recorder.config = config;
+	/* Skip memory_settle(): large buffers are rare and can be mapped. */
+	memory_begin();
+	recorder.options = &options;
+	recorder.config = child_begin("recorder", "parent", argc, argv,
+	    &options, &attended);
 	if (uv_loop_init(&recorder.loop) != 0)
 		return CHILD_EXIT_OUTPUT;
 	(void)signal(SIGPIPE, SIG_IGN);
 	if (open_flight(&recorder) != 0)
 		return CHILD_EXIT_OUTPUT;
-	recorder.history = history_open(config, options->state_directory,
-	    on_series_report, &recorder);
+	recorder.history = history_open(recorder.config,
+	    options.state_directory, report_to_core, &recorder);
 	if (open_server(&recorder) != 0)
 		return CHILD_EXIT_OUTPUT;
 	link_beside_segments(&recorder, "flight");
@@ -355,9 +355,9 @@ recorder_run(const struct child_options *options, struct config *config,
 	    CHECK_MS);
 	child_loop_start(&recorder.child, &recorder.loop, attended,
 	    reload_configuration, &recorder);
-	exporter_process_init(&recorder.exporter, &recorder.loop, options,
+	exporter_process_init(&recorder.exporter, &recorder.loop, &options,
 	    on_telemetry_report, &recorder);
-	exporter_process_configure(&recorder.exporter, config);
+	exporter_process_configure(&recorder.exporter, recorder.config);
 	uv_run(&recorder.loop, UV_RUN_DEFAULT);
 	exporter_process_end(&recorder.exporter);
 	history_close(recorder.history);
