@@ -50,24 +50,20 @@ static int
 read_token(struct join *join, const char *text)
 {
 	char word[TOKEN_BYTES];
+	int error;
 
 	token_find(text, word);
-	switch (token_decode(word, &join->token)) {
-	case 0:
-		return 0;
-	case -ENOTSUP:
+	error = token_decode(word, &join->token);
+	if (error == -ENOTSUP)
 		(void)report_error("the token was created by a newer version "
 		    "of drover");
-		break;
-	case -EBADMSG:
+	else if (error == -EBADMSG)
 		(void)report_error("the token is incomplete or corrupt; "
 		    "copy it again");
-		break;
-	default:
+	else if (error != 0)
 		(void)report_error("invalid token; create one with \"droverctl "
 		    "cluster token\" on a node of the cluster");
-	}
-	return JOIN_EXIT_USAGE;
+	return error == 0 ? 0 : JOIN_EXIT_USAGE;
 }
 
 static int
