@@ -121,27 +121,20 @@ read_curve(const json_t *object)
 }
 
 static int
-set_secret(struct jwt_key *key, const unsigned char *secret, size_t length)
-{
-	if (length < JWT_SECRET_BYTES)
-		return -EINVAL;
-	key->algorithm = JWT_HS256;
-	key->secret = malloc(length);
-	if (key->secret == NULL)
-		return -ENOMEM;
-	memcpy(key->secret, secret, length);
-	key->secret_bytes = length;
-	return 0;
-}
-
-static int
 read_secret(struct jwt_key *key, const json_t *object)
 {
 	unsigned char secret[NUMBER_BYTES_MAX];
 	ssize_t length = decode_member(object, "k", secret, sizeof(secret));
-	int error = length < 0 ? -EINVAL :
-	    set_secret(key, secret, (size_t)length);
+	int error = 0;
 
+	if (length < JWT_SECRET_BYTES)
+		error = -EINVAL;
+	else if ((key->secret = malloc((size_t)length)) == NULL)
+		error = -ENOMEM;
+	if (error == 0) {
+		key->secret_bytes = (size_t)length;
+		memcpy(key->secret, secret, key->secret_bytes);
+	}
 	OPENSSL_cleanse(secret, sizeof(secret));
 	return error;
 }
@@ -180,9 +173,9 @@ read_key(struct jwt_key *key, const json_t *object, int algorithm)
 		return -EINVAL;
 	memset(key, 0, sizeof(*key));
 	strcpy(key->id, id);
+	key->algorithm = (enum jwt_algorithm)algorithm;
 	if (algorithm == JWT_HS256)
 		return read_secret(key, object);
-	key->algorithm = (enum jwt_algorithm)algorithm;
 	key->public = algorithm == JWT_RS256 ? read_rsa(object) :
 	    read_curve(object);
 	return key->public == NULL ? -EINVAL : 0;
@@ -196,8 +189,7 @@ read_list(struct jwt_keys *keys, const json_t *list,
 	int algorithm, error;
 	size_t i;
 
-	for (i = 0; i < json_array_size(list); i++) {
-		object = json_array_get(list, i);
+	json_array_foreach(list, i, object) {
 		algorithm = algorithm_of(object);
 		if (!is_usable(object, algorithm))
 			continue;

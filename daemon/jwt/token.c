@@ -100,16 +100,15 @@ check_signature(const struct jwt_keys *keys, const struct token_parts *parts)
 static bool
 has_audience(const json_t *audience, const char *wanted)
 {
+	const json_t *one;
 	size_t i;
 
-	if (json_is_string(audience))
-		return strcmp(json_string_value(audience), wanted) == 0;
-	for (i = 0; i < json_array_size(audience); i++)
-		if (json_is_string(json_array_get(audience, i)) &&
-		    strcmp(json_string_value(json_array_get(audience, i)),
-		    wanted) == 0)
+	json_array_foreach(audience, i, one)
+		if (json_is_string(one) &&
+		    strcmp(json_string_value(one), wanted) == 0)
 			return true;
-	return false;
+	return json_is_string(audience) &&
+	    strcmp(json_string_value(audience), wanted) == 0;
 }
 
 /* Claims are copied into logs and into requests to other nodes. */
@@ -147,17 +146,15 @@ copy_claim(const json_t *object, const char *member,
 static int64_t
 time_of(const json_t *object, const char *member)
 {
-	double seconds = json_number_value(json_object_get(object, member));
+	double seconds = json_get_number(object, member);
 
-	return json_is_number(json_object_get(object, member)) &&
-	    seconds >= 0 && seconds < 1e15 ? (int64_t)seconds : -1;
+	return seconds >= 0 && seconds < 1e15 ? (int64_t)seconds : -1;
 }
 
 static int
 check_claims(const json_t *object, const struct jwt_wanted *wanted,
     struct jwt_claims *claims)
 {
-	const char *issuer = json_get_string(object, "iss");
 	const json_t *begin = json_object_get(object, "nbf");
 	int64_t begins_s = time_of(object, "nbf");
 
@@ -171,11 +168,10 @@ check_claims(const json_t *object, const struct jwt_wanted *wanted,
 	if (begin != NULL && begins_s - wanted->leeway_s > wanted->now_s)
 		return -EACCES;
 	if (wanted->issuer[0] != '\0' &&
-	    (issuer == NULL || strcmp(issuer, wanted->issuer) != 0))
+	    strcmp(json_get_text(object, "iss"), wanted->issuer) != 0)
 		return -EACCES;
 	return has_audience(json_object_get(object, "aud"), wanted->audience) ?
-	    0 :
-	    -EACCES;
+	    0 : -EACCES;
 }
 
 /* The claims are not parsed until the signature has been verified. */
