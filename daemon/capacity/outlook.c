@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "capacity/demand.h"
+#include "lib/util.h"
 #include "store/series_hours.h"
 #include "store/series_path.h"
 
@@ -153,10 +154,8 @@ add_to_cluster(struct outlook_work *work, const struct outlook_row *row)
 	all->now = add_known(all->now, row->now);
 	all->limit = add_known(all->limit, row->limit);
 	all->size = add_known(all->size, row->size);
-	if (row->forecast.hours > all->forecast.hours)
-		all->forecast.hours = row->forecast.hours;
-	if (row->forecast.known > all->forecast.known)
-		all->forecast.known = row->forecast.known;
+	all->forecast.hours = MAX(all->forecast.hours, row->forecast.hours);
+	all->forecast.known = MAX(all->forecast.known, row->forecast.known);
 	for (hour = 0; hour < SEASON_AHEAD_MAX; hour++) {
 		add_band(&all->forecast.value[hour], row, row->forecast.value,
 		    hour);

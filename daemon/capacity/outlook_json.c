@@ -62,9 +62,7 @@ add_point(json_t *curve, const char *name, double value)
 static json_t *
 curve_of(const struct outlook *outlook, const struct outlook_row *row)
 {
-	size_t span = outlook->hours < SEASON_DAY ? SEASON_DAY :
-	    outlook->hours < SEASON_AHEAD_MAX ? outlook->hours :
-	    SEASON_AHEAD_MAX;
+	size_t span = MIN(MAX(outlook->hours, SEASON_DAY), SEASON_AHEAD_MAX);
 	size_t step = (span + CURVE_POINTS - 1) / CURVE_POINTS, at, i;
 	json_t *curve = json_pack("{s:I, s:o, s:[], s:[], s:[], s:[]}",
 	    "start", (json_int_t)outlook->start_s * NS_PER_S, "step_seconds",
