@@ -47,7 +47,7 @@ address_host_read(struct address_host *host, const char *text,
 }
 
 bool
-address_is_sound(const char *text)
+address_is_valid(const char *text)
 {
 	unsigned char address[16];
 	struct address_host host;

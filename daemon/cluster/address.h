@@ -24,7 +24,7 @@ struct address_host {
 int	address_host_read(struct address_host *host, const char *text,
 	    const char *port);
 /* Check that text is a numeric address with a port. */
-bool	address_is_sound(const char *text);
+bool	address_is_valid(const char *text);
 /* Format an IPv4 or IPv6 address with its port.  Other families yield "". */
 void	address_write(const struct sockaddr *address,
 	    char text[ADDRESS_BYTES]);

@@ -4,7 +4,7 @@
 
 /* Responses arrive in order, so a lower index means that entries were lost. */
 static bool
-is_short(const struct raft *raft, const struct raft_message *message)
+lacks_entries(const struct raft *raft, const struct raft_message *message)
 {
 	raft_index match;
 
@@ -13,7 +13,7 @@ is_short(const struct raft *raft, const struct raft_message *message)
 }
 
 static void
-note_answer(struct contact *contact, const struct raft *raft,
+note_response(struct contact *contact, const struct raft *raft,
     const struct raft_message *message, int64_t now_ms)
 {
 	uint64_t id = message->server_id;
@@ -29,7 +29,7 @@ note_answer(struct contact *contact, const struct raft *raft,
 	}
 	if (i == CONSENSUS_SERVERS_MAX)
 		i = oldest;
-	if (contact->servers[i].id != id || !is_short(raft, message))
+	if (contact->servers[i].id != id || !lacks_entries(raft, message))
 		contact->servers[i].short_ms = -1;
 	else if (contact->servers[i].short_ms < 0)
 		contact->servers[i].short_ms = now_ms;
@@ -145,7 +145,7 @@ contact_note(struct contact *contact, struct raft *raft,
 		if (message->type != RAFT_APPEND_ENTRIES_RESULT ||
 		    message->append_entries_result.term != raft->current_term)
 			return;
-		note_answer(contact, raft, message, now_ms);
+		note_response(contact, raft, message, now_ms);
 		note_majority(contact, raft, now_ms);
 		return;
 	}

@@ -21,7 +21,7 @@
 /* Name resolution can run arbitrary nsswitch.conf(5) modules. */
 #define STACK_BYTES	(1024 * 1024)
 
-struct finding_out {
+struct finder_work {
 	/* A seed without a port is an SRV name. */
 	struct address_host	 seeds[FINDER_SEEDS_MAX];
 	size_t			 seed_count;
@@ -36,7 +36,7 @@ struct finding_out {
 
 struct finder {
 	struct background	*background;
-	struct finding_out	*work;
+	struct finder_work	*work;
 };
 
 static int64_t
@@ -88,7 +88,7 @@ find_host(struct finder_found *found, const struct address_host *host)
 }
 
 static void
-find_seed(struct finding_out *work, const struct address_host *seed)
+find_seed(struct finder_work *work, const struct address_host *seed)
 {
 	struct srv_target targets[SRV_TARGETS_MAX];
 	const char *why;
@@ -108,7 +108,7 @@ find_seed(struct finding_out *work, const struct address_host *seed)
 }
 
 static void
-publish_results(struct background *background, struct finding_out *work)
+publish_results(struct background *background, struct finder_work *work)
 {
 	background_lock(background);
 	work->found = work->next;
@@ -148,7 +148,7 @@ ask_stun(const struct addrinfo *list, int family,
 }
 
 static void
-find_outer(struct finding_out *work)
+find_outer(struct finder_work *work)
 {
 	struct finder_found *next = &work->next;
 	struct addrinfo *list;
@@ -168,7 +168,7 @@ find_outer(struct finding_out *work)
 static void
 run_lookups(struct background *background, void *context)
 {
-	struct finding_out *work = context;
+	struct finder_work *work = context;
 	size_t i;
 
 	if (now_s() >= work->names_due_s) {
@@ -202,7 +202,7 @@ read_seed(struct address_host *seed, const char *text, const char *port)
 }
 
 static int
-read_seeds(struct finding_out *work, const char *seeds, const char *port)
+read_seeds(struct finder_work *work, const char *seeds, const char *port)
 {
 	char word[ADDRESS_HOST_BYTES + 8];
 	int error = 0;
@@ -224,7 +224,7 @@ read_seeds(struct finding_out *work, const char *seeds, const char *port)
 }
 
 static int
-parse_options(struct finding_out *work, const struct finder_options *options)
+parse_options(struct finder_work *work, const struct finder_options *options)
 {
 	int error = read_seeds(work, options->seeds, options->port);
 

@@ -100,7 +100,7 @@ add_service(struct mdns_services *services,
 	    sizeof(found.node));
 	write_address(parts, found.address);
 	if (strcmp(cluster, services->cluster) != 0 ||
-	    found.node[0] == '\0' || !address_is_sound(found.address))
+	    found.node[0] == '\0' || !address_is_valid(found.address))
 		return;
 	if (known == NULL) {
 		if (services->count == MDNS_SERVICES_MAX)

@@ -6,7 +6,7 @@
 #include "cluster/consensus_internal.h"
 #include "cluster/frame.h"
 
-#define TELL_TIME_MS	60000
+#define LOG_TIME_MS	60000
 
 struct proposal {
 	struct raft_apply	 request;
@@ -201,8 +201,8 @@ consensus_record_time(struct consensus *consensus)
 	struct raft_buffer buffer;
 
 	if (consensus_time_ms(consensus) - consensus->replica.time_ms <
-	    TELL_TIME_MS || consensus->telling_time ||
-	    boot_ms - consensus->told_boot_ms < TELL_TIME_MS ||
+	    LOG_TIME_MS || consensus->telling_time ||
+	    boot_ms - consensus->told_boot_ms < LOG_TIME_MS ||
 	    consensus_refusal(consensus) != 0 ||
 	    check_disk_space(consensus) != 0)
 		return;

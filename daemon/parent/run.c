@@ -141,7 +141,7 @@ stop_router(struct parent *parent, int64_t now_ns)
 	    stop_ns, ""), now_ns);
 	parent->give_up_ns = now_ns + GIVE_UP_NS + stop_ns;
 	ports_close(&parent->ports);
-	snprintf(text, sizeof(text), "STOPPING=1\nSTATUS=ending\n"
+	snprintf(text, sizeof(text), "STOPPING=1\nSTATUS=stopping\n"
 	    "EXTEND_TIMEOUT_USEC=%lld\n",
 	    (long long)(GIVE_UP_NS + NS_PER_S + stop_ns) / 1000);
 	notify_send(parent->plan->notify, text);
@@ -488,6 +488,6 @@ run(const struct run_plan *plan)
 		handle_signals(&parent);
 		tick_all(&parent);
 	}
-	log_info("ended");
+	log_info("stopped");
 	return finish_shutdown(&parent);
 }

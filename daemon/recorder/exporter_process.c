@@ -60,8 +60,10 @@ reap_exporter(struct exporter_process *process)
 	while (waitpid(process->pid, &status, 0) == -1 && errno == EINTR)
 		continue;
 	if (process->wanted)
-		log_warnx("the exporter exited with wait status %d; "
-		    "starting it again in %d s", status, AGAIN_MS / 1000);
+		log_warnx("the exporter %s %d; starting it again in %d s",
+		    WIFSIGNALED(status) ? "was killed by signal" :
+		    "exited with status", WIFSIGNALED(status) ?
+		    WTERMSIG(status) : WEXITSTATUS(status), AGAIN_MS / 1000);
 	uv_close((uv_handle_t *)&process->control, on_closed);
 }
 

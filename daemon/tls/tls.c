@@ -72,18 +72,18 @@ on_control(BIO *bio, int command, long number, void *pointer)
 }
 
 /* NULL if the allocation failed. */
-static BIO_METHOD *ends;
+static BIO_METHOD *bio_method;
 
 static void
 make_bio_method(void)
 {
-	ends = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK,
+	bio_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK,
 	    "drover");
-	if (ends == NULL)
+	if (bio_method == NULL)
 		return;
-	BIO_meth_set_read_ex(ends, on_read);
-	BIO_meth_set_write_ex(ends, on_write);
-	BIO_meth_set_ctrl(ends, on_control);
+	BIO_meth_set_read_ex(bio_method, on_read);
+	BIO_meth_set_write_ex(bio_method, on_write);
+	BIO_meth_set_ctrl(bio_method, on_control);
 }
 
 const char *
@@ -104,10 +104,10 @@ create_session(SSL_CTX *context)
 	BIO *bio;
 
 	(void)pthread_once(&once, make_bio_method);
-	if (tls == NULL || ends == NULL)
+	if (tls == NULL || bio_method == NULL)
 		goto fail;
 	tls->ssl = SSL_new(context);
-	bio = tls->ssl == NULL ? NULL : BIO_new(ends);
+	bio = tls->ssl == NULL ? NULL : BIO_new(bio_method);
 	if (bio == NULL)
 		goto fail;
 	BIO_set_data(bio, tls);

@@ -106,7 +106,7 @@ cluster_authority_holder(const struct cluster *cluster)
 
 /* Return true for droverd versions that trust only a single authority. */
 static bool
-is_older(const char *version)
+lacks_pinning(const char *version)
 {
 	unsigned int major = 0, minor = 0;
 
@@ -129,7 +129,7 @@ find_incompatible_node(const struct cluster *cluster)
 		node = model_at(model, ROW_TABLE_NODE, i);
 		if (strcmp(node->name, cluster->name) != 0 &&
 		    (model_pin(model, node->name) == NULL ||
-		    is_older(node->version)))
+		    lacks_pinning(node->version)))
 			return node;
 	}
 	return NULL;

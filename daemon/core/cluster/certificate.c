@@ -20,7 +20,7 @@
 #include "process/log.h"
 #include "tls/authority.h"
 
-#define LOOK_MS		10000
+#define POLL_MS		10000
 #define REISSUE_MS	1000
 /* Delay before retrying after a failure. */
 #define RETRY_MS	600000
@@ -123,7 +123,7 @@ handle_refusal(struct cluster *cluster, enum reply reply, const void *bytes,
 	 * members that are starting may not have the state or the key yet.
 	 */
 	if (uv_now(cluster->loop) < cluster->begun_ms + BEGIN_MS) {
-		cluster->certified_ms -= LOOK_MS - REISSUE_MS;
+		cluster->certified_ms -= POLL_MS - REISSUE_MS;
 		return;
 	}
 	if (reply == REPLY_OK &&
@@ -286,7 +286,7 @@ cluster_certificate_poll(struct cluster *cluster)
 	bool is_reissued = cluster_authority_later(cluster) != NULL;
 
 	if (cluster->certifying || now_ms - cluster->certified_ms <
-	    (is_reissued ? REISSUE_MS : LOOK_MS))
+	    (is_reissued ? REISSUE_MS : POLL_MS))
 		return;
 	cluster->certified_ms = now_ms;
 	/* Wait for the clock to settle, unless the certificate has expired. */

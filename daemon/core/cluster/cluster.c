@@ -16,7 +16,7 @@
 #include "process/log.h"
 #include "tls/authority.h"
 
-#define LOOK_MS		500
+#define POLL_MS		500
 #define ANSWERED_MS_MAX	2000
 
 /* Pending responses are sent before the core exits. */
@@ -308,7 +308,7 @@ run_periodic_checks(uv_timer_t *timer)
 	uint64_t now_ms = uv_now(timer->loop);
 	int64_t late_ms = (int64_t)(now_ms - cluster->due_ms);
 
-	cluster->due_ms = now_ms + LOOK_MS;
+	cluster->due_ms = now_ms + POLL_MS;
 	liveness_check_nodes(cluster, late_ms);
 	cluster_forward_fail_requests(cluster, NULL);
 	external_address_check(cluster);
@@ -376,9 +376,9 @@ start_timer(struct cluster *cluster)
 {
 	uv_timer_init(cluster->loop, &cluster->timer);
 	cluster->timer.data = cluster;
-	cluster->due_ms = uv_now(cluster->loop) + LOOK_MS;
+	cluster->due_ms = uv_now(cluster->loop) + POLL_MS;
 	cluster->led_ms = (int64_t)uv_now(cluster->loop);
-	uv_timer_start(&cluster->timer, run_periodic_checks, LOOK_MS, LOOK_MS);
+	uv_timer_start(&cluster->timer, run_periodic_checks, POLL_MS, POLL_MS);
 }
 
 /*

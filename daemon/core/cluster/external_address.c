@@ -12,9 +12,9 @@
 #include "lib/str.h"
 #include "process/log.h"
 
-#define LOOK_MS		2000
+#define POLL_MS		2000
 /* Checks needed to accept a new address, as one can vanish during renewal. */
-#define LOOKS		3
+#define POLLS		3
 
 /* Returns false if the external address is unknown or the node has no port. */
 static bool
@@ -68,7 +68,7 @@ listen_again(struct cluster *cluster)
 		log_warnx("cannot listen for cluster links: %s", detail);
 }
 
-/* Return true once LOOKS consecutive checks have seen the new address. */
+/* Return true once POLLS consecutive checks have seen the new address. */
 static bool
 has_moved(struct cluster *cluster, const char *address)
 {
@@ -76,7 +76,7 @@ has_moved(struct cluster *cluster, const char *address)
 		cluster->moved = 0;
 	str_copy(cluster->moving, sizeof(cluster->moving), address);
 	return strcmp(address, cluster->about.address) != 0 &&
-	    ++cluster->moved >= LOOKS;
+	    ++cluster->moved >= POLLS;
 }
 
 void
@@ -85,7 +85,7 @@ external_address_check(struct cluster *cluster)
 	uint64_t now_ms = uv_now(cluster->loop);
 	char address[CLUSTER_ADDRESS_BYTES];
 
-	if (now_ms - cluster->moved_ms < LOOK_MS)
+	if (now_ms - cluster->moved_ms < POLL_MS)
 		return;
 	cluster->moved_ms = now_ms;
 	if (cluster->discovery == NULL ||
@@ -104,7 +104,7 @@ external_address_check(struct cluster *cluster)
 void
 external_address_receive(struct peers_node *node, const char *text)
 {
-	if (address_is_sound(text))
+	if (address_is_valid(text))
 		str_copy(node->about.address, sizeof(node->about.address),
 		    text);
 }

@@ -31,7 +31,7 @@ struct cluster_request {
 };
 
 /* The origin of a request from another node, kept for the response. */
-struct passed_act {
+struct request_origin {
 	struct cluster	*cluster;
 	char		 node[65];
 	uint64_t	 number;
@@ -267,38 +267,38 @@ cluster_forward_fail_requests(struct cluster *cluster, const char *node)
 static void
 send_response(void *context, const void *bytes, size_t length)
 {
-	struct passed_act *performing = context;
-	struct cluster *cluster = performing->cluster;
+	struct request_origin *origin = context;
+	struct cluster *cluster = origin->cluster;
 
 	if (cluster->links != NULL && length > PASSED_ANSWER_BYTES_MAX + 1024)
-		fragment_send_response(cluster, performing->node,
-		    performing->number, bytes, length);
+		fragment_send_response(cluster, origin->node,
+		    origin->number, bytes, length);
 	else if (cluster->links != NULL)
-		(void)cluster_forward_send_frame(cluster, performing->node,
-		    MESSAGE_ANSWER, performing->number, bytes, length);
+		(void)cluster_forward_send_frame(cluster, origin->node,
+		    MESSAGE_ANSWER, origin->number, bytes, length);
 	/* The requesting node replies only after it has applied the entry. */
-	if (shared_applied(cluster->shared) > performing->applied)
+	if (shared_applied(cluster->shared) > origin->applied)
 		consensus_send_commit(cluster->shared->consensus);
-	free(performing);
+	free(origin);
 }
 
 void
 cluster_forward_receive_request(struct cluster *cluster,
     struct peers_node *node, const void *bytes, size_t length)
 {
-	struct passed_act *performing = calloc(1, sizeof(*performing));
+	struct request_origin *origin = calloc(1, sizeof(*origin));
 
-	if (performing == NULL || cluster->api == NULL ||
-	    !parse_number(&bytes, &length, &performing->number)) {
-		free(performing);
+	if (origin == NULL || cluster->api == NULL ||
+	    !parse_number(&bytes, &length, &origin->number)) {
+		free(origin);
 		return;
 	}
-	performing->cluster = cluster;
-	performing->applied = shared_applied(cluster->shared);
-	memcpy(performing->node, node->name, sizeof(performing->node));
+	origin->cluster = cluster;
+	origin->applied = shared_applied(cluster->shared);
+	memcpy(origin->node, node->name, sizeof(origin->node));
 	if (api_perform(cluster->api, node->name, bytes, length,
-	    send_response, performing) != 0)
-		free(performing);
+	    send_response, origin) != 0)
+		free(origin);
 }
 
 void

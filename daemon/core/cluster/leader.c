@@ -12,7 +12,7 @@
 #include "core/publish/publish.h"
 
 /* An election takes a second or two, and may fail once. */
-#define NOBODY_MS	10000
+#define NO_LEADER_MS	10000
 
 static void
 count_voters(const struct cluster *cluster, int *heard, int *voters)
@@ -165,7 +165,7 @@ check_member_contact(struct cluster *cluster, int64_t now_ms)
 		cluster->led_ms = now_ms;
 		cluster->leaderless = false;
 	} else if (!cluster->leaderless &&
-	    now_ms - cluster->led_ms >= NOBODY_MS) {
+	    now_ms - cluster->led_ms >= NO_LEADER_MS) {
 		report_cut_off(cluster);
 	}
 }
@@ -189,7 +189,7 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 	if (refused <= linked || !cluster_is_settled(cluster))
 		return false;
 	snprintf(line, CLUSTER_REMOVAL_BYTES, "%.64s " CLUSTER_REMOVED
-	    "; \"droverd join\" brings it back", cluster->name);
+	    "; run \"droverd join\" to rejoin", cluster->name);
 	return true;
 }
 
@@ -224,7 +224,7 @@ cluster_leader_poll(struct cluster *cluster)
 		if (strcmp(cluster->leader, cluster->led) != 0)
 			report_leader(cluster);
 	} else if (!cluster->leaderless &&
-	    now_ms - cluster->led_ms >= NOBODY_MS) {
+	    now_ms - cluster->led_ms >= NO_LEADER_MS) {
 		report_no_leader(cluster);
 	}
 }

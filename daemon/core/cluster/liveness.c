@@ -170,7 +170,7 @@ check_machines(struct cluster *cluster, int64_t now_ms)
 }
 
 static void
-count_links(struct cluster *cluster, const struct peers_node *node)
+count_interfaces(struct cluster *cluster, const struct peers_node *node)
 {
 	const struct flight_table *devices =
 	    &node->rows.rows.tables[DROVER_TABLE_DEVICE];
@@ -216,7 +216,7 @@ liveness_check_nodes(struct cluster *cluster, int64_t late_ms)
 	watch_all(cluster, model);
 	check_machines(cluster, now_ms);
 	for (i = 0; i < cluster->known.count; i++)
-		count_links(cluster, cluster->known.nodes[i]);
+		count_interfaces(cluster, cluster->known.nodes[i]);
 	cluster->suspicions.tells_cut_off =
 	    model_meta(model)->feature_level >= MODEL_FEATURE_LEARNING;
 	cluster->suspicions.silence_ms =

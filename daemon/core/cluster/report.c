@@ -15,9 +15,9 @@
 #include "process/log.h"
 
 /* Minimum interval between requests to resend all rows. */
-#define ANEW_MS		5000
+#define RESEND_MS	5000
 /* After this long, report without the inventory of slow backends. */
-#define NEWS_MS		5000
+#define INVENTORY_MS	5000
 
 static void
 send_findings(struct cluster *cluster, const struct peers_node *node,
@@ -76,7 +76,7 @@ static bool
 is_report_ready(const struct cluster *cluster)
 {
 	return cluster->knows || (cluster->begun_ms != 0 &&
-	    uv_now(cluster->loop) >= cluster->begun_ms + NEWS_MS);
+	    uv_now(cluster->loop) >= cluster->begun_ms + INVENTORY_MS);
 }
 
 void
@@ -129,7 +129,7 @@ request_resend(struct cluster *cluster, struct peers_node *node)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
-	if (node->asked_ms != 0 && now_ms - node->asked_ms < ANEW_MS)
+	if (node->asked_ms != 0 && now_ms - node->asked_ms < RESEND_MS)
 		return;
 	node->asked_ms = now_ms;
 	(void)links_offer(cluster->links, node->name, MESSAGE_ROWS_ANEW, "",

@@ -15,7 +15,7 @@
 #include "rules/drains.h"
 #include "rules/raft_role.h"
 
-#define LOOK_MS		1000
+#define POLL_MS		1000
 #define REACHABLE_MS	3000
 
 struct seats {
@@ -423,12 +423,12 @@ roles_assign(struct cluster *cluster)
 		memset(cluster->silences, 0, sizeof(cluster->silences));
 		return;
 	}
-	if (passed_ms < LOOK_MS)
+	if (passed_ms < POLL_MS)
 		return;
 	cluster->seated_ms = now_ms;
 	seats.server_count = cluster_servers(cluster, seats.servers);
-	update_silences(cluster, &seats, passed_ms < 2 * LOOK_MS ? passed_ms :
-	    2 * LOOK_MS);
+	update_silences(cluster, &seats, passed_ms < 2 * POLL_MS ? passed_ms :
+	    2 * POLL_MS);
 	if (!cluster->seating && !remove_stale(cluster, &seats, model))
 		review_roles(cluster, &seats, model);
 }

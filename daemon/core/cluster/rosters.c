@@ -23,7 +23,7 @@
 
 #define ROSTER		"cluster/roster.json"
 #define ROSTER_BYTES	16384
-#define USUAL_PORT	"7433"
+#define DEFAULT_PORT	"7433"
 /* Interval at which discovered addresses are refreshed. */
 #define DISCOVER_MS	5000
 /*
@@ -40,7 +40,7 @@ cluster_discover(struct cluster *cluster)
 	const char *port = strrchr(cluster->config->cluster.listen, ':');
 	struct discovery_options options = {
 		.finder = { .seeds = cluster->config->cluster.seeds,
-		    .port = port == NULL ? USUAL_PORT : port + 1,
+		    .port = port == NULL ? DEFAULT_PORT : port + 1,
 		    .stun = cluster->config->cluster.stun },
 		.lan = cluster->config->cluster.lan,
 		.cluster = cluster->identity.cluster, .node = cluster->name,
@@ -71,7 +71,7 @@ dial_member(struct cluster *cluster, const char *name)
 		return;
 	for (i = 0; i < 2; i++) {
 		address = roster_address(rosters[i], name);
-		if (address != NULL && address_is_sound(address) &&
+		if (address != NULL && address_is_valid(address) &&
 		    (count == 0 || strcmp(address, addresses[0]) != 0))
 			addresses[count++] = address;
 	}

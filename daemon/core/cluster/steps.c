@@ -12,7 +12,7 @@
 #include "rules/plan.h"
 
 /* Return value for a step that has not finished. */
-#define GOES_ON	(-1)
+#define RUNNING	(-1)
 
 static void
 transfer_done(void *context, int status)
@@ -35,7 +35,7 @@ transfer_leadership(struct cluster *cluster, const struct row_step *step,
 	error = consensus_transfer(cluster->shared->consensus, 0, transfer_done,
 	    NULL);
 	if (error == 0 || error == -EALREADY || error == -EBUSY)
-		return GOES_ON;
+		return RUNNING;
 	snprintf(text, 257, "cannot transfer leadership: %s", strerror(-error));
 	return STEP_CODE_NOT_NOW;
 }
@@ -75,10 +75,10 @@ repair_replica(struct cluster *cluster, const struct row_step *step,
 		return STEP_CODE_REFUSED;
 	}
 	if (node == NULL || !node->linked)
-		return GOES_ON;
+		return RUNNING;
 	if (node->about.has_log && (row == NULL || row->diverged)) {
 		roles_dismiss_node(cluster, step->target);
-		return GOES_ON;
+		return RUNNING;
 	}
 	snprintf(text, 257, node->about.has_log ?
 	    "its state matches the other members" :

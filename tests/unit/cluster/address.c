@@ -60,14 +60,14 @@ addresses_formatted_for_links(void)
 	/* Interface 1 is always the loopback interface. */
 	address_write((struct sockaddr *)&six, text);
 	CU_ASSERT_STRING_EQUAL(text, "[fe80::1%lo]:65535");
-	CU_ASSERT_TRUE(address_is_sound(text));
+	CU_ASSERT_TRUE(address_is_valid(text));
 	address_write(&none, text);
 	CU_ASSERT_STRING_EQUAL(text, "");
-	CU_ASSERT_FALSE(address_is_sound(text));
-	CU_ASSERT_TRUE(address_is_sound("192.0.2.1:8440"));
-	CU_ASSERT_FALSE(address_is_sound("192.0.2.1"));
-	CU_ASSERT_FALSE(address_is_sound("n1:8440"));
-	CU_ASSERT_FALSE(address_is_sound("::1:8440"));
+	CU_ASSERT_FALSE(address_is_valid(text));
+	CU_ASSERT_TRUE(address_is_valid("192.0.2.1:8440"));
+	CU_ASSERT_FALSE(address_is_valid("192.0.2.1"));
+	CU_ASSERT_FALSE(address_is_valid("n1:8440"));
+	CU_ASSERT_FALSE(address_is_valid("::1:8440"));
 }
 
 static const struct suite_test tests[] = {

@@ -294,7 +294,7 @@ discovery_works_with_real_avahi(void)
 	CU_ASSERT_EQUAL_FATAL(discovery_start(&discovery, &loop, &options),
 	    0);
 	AWAIT(&loop, discovery_addresses(discovery, "n1", addresses, 8) > 0);
-	CU_ASSERT_TRUE(address_is_sound(addresses[0]));
+	CU_ASSERT_TRUE(address_is_valid(addresses[0]));
 	discovery_stop(discovery);
 	loop_end(&loop, &beat);
 }
