@@ -228,9 +228,8 @@ send_frames(struct http2_session *session)
 		if (length < 0)
 			return -EPIPE;
 		for (; error == 0 && length > 0; length -= (ssize_t)part) {
-			part = sizeof(session->http2->record) - held;
-			if (part > (size_t)length)
-				part = (size_t)length;
+			part = MIN(sizeof(session->http2->record) - held,
+			    (size_t)length);
 			memcpy(record + held, frame, part);
 			frame += part;
 			held += part;
@@ -424,8 +423,7 @@ http2_poll(struct httpd_connection *connection, bool leaving)
 	struct http2_session *session = session_of(&connection->stream);
 	uint64_t now = now_ms(session);
 
-	session->broken -= session->broken < HTTP2_BROKEN_FORGOTTEN ?
-	    session->broken : HTTP2_BROKEN_FORGOTTEN;
+	session->broken -= MIN(session->broken, HTTP2_BROKEN_FORGOTTEN);
 	if (session->last)
 		return;
 	if (!session->leaving && (leaving ||

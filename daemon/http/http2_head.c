@@ -29,8 +29,7 @@ grow_buffer(struct http2_head *head, size_t needed, size_t max)
 
 	while (room < needed)
 		room *= 2;
-	if (room > max)
-		room = max;
+	room = MIN(room, max);
 	if (room == head->room)
 		return 0;
 	grown = realloc(head->text, room);
@@ -52,11 +51,8 @@ insert_text(struct http2_head *head, size_t max, size_t at, const char *bytes,
 		return -ENOMEM;
 	if (at >= head->room)
 		return 0;
-	if (length > head->room - at)
-		length = head->room - at;
-	behind = head->length - at;
-	if (behind > head->room - at - length)
-		behind = head->room - at - length;
+	length = MIN(length, head->room - at);
+	behind = MIN(head->length - at, head->room - at - length);
 	memmove(head->text + at + length, head->text + at, behind);
 	memcpy(head->text + at, bytes, length);
 	head->length = at + length + behind;

@@ -381,7 +381,7 @@ on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
 static int
 resolve(struct http_client *client)
 {
-	struct addrinfo hints;
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	int error;
 
 	/*
@@ -395,8 +395,6 @@ resolve(struct http_client *client)
 		return -ENOMEM;
 	client->lookup->client = client;
 	client->lookup->request.data = client->lookup;
-	memset(&hints, 0, sizeof(hints));
-	hints.ai_socktype = SOCK_STREAM;
 	error = uv_getaddrinfo(client->loop, &client->lookup->request,
 	    on_resolved, client->url.host, client->url.port, &hints);
 	if (error != 0) {

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "http/httpd_parts.h"
+#include "lib/util.h"
+#include "lib/vec.h"
 
 #define INPUT_FIRST	((size_t)2 << 10)
 
@@ -34,8 +36,7 @@ drop_input(struct httpd_connection *connection, size_t count)
 static void
 drop_unwanted(struct httpd_connection *connection)
 {
-	size_t count = connection->unwanted < connection->input_bytes ?
-	    (size_t)connection->unwanted : connection->input_bytes;
+	size_t count = MIN(connection->unwanted, connection->input_bytes);
 
 	connection->unwanted -= count;
 	drop_input(connection, count);
@@ -104,8 +105,7 @@ extend_body_deadline(struct httpd_connection *connection, uint64_t bytes)
 	uint64_t latest_ms = uv_now(server->loop) + server->limits.body_ms;
 
 	connection->due_ms += 1000 * bytes / HTTPD_BODY_BYTES_A_S;
-	if (connection->due_ms > latest_ms)
-		connection->due_ms = latest_ms;
+	connection->due_ms = MIN(connection->due_ms, latest_ms);
 }
 
 static bool
@@ -124,8 +124,7 @@ read_body(struct httpd_connection *connection)
 		used = chunks_read(&connection->chunks, bytes, held, bytes,
 		    &held);
 	else {
-		if (held > framing->body_bytes - connection->body_bytes)
-			held = framing->body_bytes - connection->body_bytes;
+		held = MIN(held, framing->body_bytes - connection->body_bytes);
 		used = (ssize_t)held;
 	}
 	if (used < 0)
@@ -154,9 +153,7 @@ read_body(struct httpd_connection *connection)
 static int
 save_input(struct httpd_connection *connection, size_t needed)
 {
-	size_t room = connection->kept_room == 0 ? INPUT_FIRST :
-	    connection->kept_room;
-	char *grown;
+	bool saved = connection->input == connection->kept;
 
 	if (needed == 0) {
 		free(connection->kept);
@@ -164,18 +161,10 @@ save_input(struct httpd_connection *connection, size_t needed)
 		connection->kept_room = 0;
 		return 0;
 	}
-	while (room < needed)
-		room *= 2;
-	if (room != connection->kept_room) {
-		grown = realloc(connection->kept, room);
-		if (grown == NULL)
-			return -ENOMEM;
-		if (connection->input == connection->kept)
-			connection->input = grown;
-		connection->kept = grown;
-		connection->kept_room = room;
-	}
-	if (connection->input != connection->kept)
+	if (vec_reserve(&connection->kept, &connection->kept_room,
+	    MAX(needed, INPUT_FIRST)) != 0)
+		return -ENOMEM;
+	if (!saved)
 		memmove(connection->kept, connection->input,
 		    connection->input_bytes);
 	connection->input = connection->kept;

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "http/head.h"
 
@@ -41,6 +42,19 @@ struct http_request {
 	bool		 upgrade;	/* Connection includes "upgrade" */
 	bool		 names;		/* Connection lists other headers */
 };
+
+/* Return a header's value, or "" if it is absent.  Use a lower-case name. */
+static inline const char *
+header_value(const struct header *headers, size_t count, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < count; i++)
+		if (headers[i].name[0] == name[0] &&
+		    strcmp(headers[i].name, name) == 0)
+			return headers[i].value;
+	return "";
+}
 
 static inline bool
 http_has_body(const struct http_framing *framing)

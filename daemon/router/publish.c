@@ -19,7 +19,6 @@
 #include "router/upstream/remote_clusters.h"
 #include "shm/progress_table.h"
 
-#define MILLISECOND_NS	INT64_C(1000000)
 #define REQUESTS_MAX	2000
 #define UNLISTED_MS	60000
 #define TABLE_PROGRESS	DROVER_TABLES
@@ -175,11 +174,11 @@ static int64_t
 wall_ns(struct show *show, int64_t then_ms, int64_t now_ms)
 {
 	int64_t offset_ns = clock_ns(CLOCK_REALTIME) -
-	    now_ms * MILLISECOND_NS;
+	    now_ms * NS_PER_MS;
 
-	if (llabs(offset_ns - show->offset_ns) > 1000 * MILLISECOND_NS)
+	if (llabs(offset_ns - show->offset_ns) > 1000 * NS_PER_MS)
 		show->offset_ns = offset_ns;
-	return then_ms == 0 ? 0 : show->offset_ns + then_ms * MILLISECOND_NS;
+	return then_ms == 0 ? 0 : show->offset_ns + then_ms * NS_PER_MS;
 }
 
 static void
@@ -271,6 +270,8 @@ put_latency(struct show *show, uint32_t *count,
 	row.le_##milliseconds =						\
 	    (double)histogram->within[HISTOGRAM_LE_##milliseconds];
 #include <drover/tables/bounds.def>
+
+#include "lib/vec.h"
 #undef BOUND
 	put_row(show, DROVER_TABLE_LATENCY, count, &row);
 }
@@ -304,7 +305,6 @@ record_standings(struct show *show, int64_t now_ms)
 {
 	struct dispatch *dispatch = &show->router->dispatch;
 	enum schedule_standing standing;
-	unsigned char *grown;
 	bool found;
 	size_t i;
 
@@ -313,15 +313,9 @@ record_standings(struct show *show, int64_t now_ms)
 		found = schedule_route_standing(dispatch->schedule, i,
 		    &standing, now_ms);
 		uv_mutex_unlock(&dispatch->mutex);
-		if (!found)
+		if (!found || vec_reserve(&show->standings,
+		    &show->standings_room, i + 1) != 0)
 			return i;
-		if (i == show->standings_room) {
-			grown = realloc(show->standings, 2 * i + 64);
-			if (grown == NULL)
-				return i;
-			show->standings = grown;
-			show->standings_room = 2 * i + 64;
-		}
 		show->standings[i] = (unsigned char)standing;
 	}
 }

@@ -10,6 +10,7 @@
 #include "lib/clock.h"
 #include "lib/hash.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "router/catalog/catalog.h"
 #include "router/routing_build.h"
 #include "router/upstream/remote_clusters.h"
@@ -21,7 +22,6 @@
 #define CANARY_MS	120000	/* how long a failed canary counts */
 /* The confidence, in percent, of a hang in which the server was seen idle. */
 #define SURE		95
-#define MILLISECOND_NS	INT64_C(1000000)
 
 /* Check whether the backend responds to the core. */
 static bool
@@ -83,7 +83,7 @@ monotonic_ms(int64_t unix_ns)
 	if (unix_ns == 0)
 		return INT64_MIN;
 	return clock_ms(CLOCK_MONOTONIC) -
-	    (clock_ns(CLOCK_REALTIME) - unix_ns) / MILLISECOND_NS;
+	    (clock_ns(CLOCK_REALTIME) - unix_ns) / NS_PER_MS;
 }
 
 /* A node that is waiting for its turn to drain keeps serving. */
@@ -130,7 +130,7 @@ failed_canary(const struct drover_backend_row *backend)
 	return (backend->canary == DROVER_CANARY_FAILED ||
 	    backend->canary == DROVER_CANARY_WRONG) &&
 	    clock_ns(CLOCK_REALTIME) - backend->canary_ended <
-	    CANARY_MS * MILLISECOND_NS;
+	    CANARY_MS * NS_PER_MS;
 }
 
 static void

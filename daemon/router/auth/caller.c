@@ -3,6 +3,7 @@
  * grants.  Tokens are verified outside it, against a reference-counted
  * snapshot of the settings.
  */
+#include "http/request.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/auth/caller.h"
@@ -22,14 +23,12 @@
 #include "lib/clock.h"
 #include "router/auth/origin.h"
 #include "router/auth/quota.h"
-#include "router/protocol/header.h"
 #include "rules/digest.h"
 #include "schedule/alias_list.h"
 #include "schedule/name.h"
 
 /* Tolerated clock skew between a token's issuer and this machine. */
 #define LEEWAY_S	30
-#define SECOND_NS	INT64_C(1000000000)
 #define KEY_NEEDED	"a key is needed"
 #define KEY_PAGE	", see drover-keys(7)"
 
@@ -318,13 +317,6 @@ why_not_direct(const struct caller_claim *claim)
 	    "machine" KEY_PAGE;
 }
 
-static int
-refuse(char why[128], int status, const char *text)
-{
-	str_copy(why, 128, text);
-	return status;
-}
-
 /* The mutex must be held. */
 static int
 admit_grant(struct callers *callers, const struct caller_claim *claim,
@@ -409,7 +401,7 @@ admit_token(struct callers *callers, const struct terms *terms,
 {
 	const struct jwt_wanted wanted = { .issuer = terms->issuer,
 		.audience = terms->audience,
-		.now_s = claim->came_ns / SECOND_NS,
+		.now_s = claim->came_ns / NS_PER_S,
 		.leeway_s = LEEWAY_S };
 	struct jwt_claims claims;
 	int error = jwt_check(terms->tokens, credential->text,
@@ -493,8 +485,9 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 		    credential.length > 0);
 	release_terms(terms);
 	*retry_after_s = refusal.retry_after_s;
-	return refusal.status == 0 ? 0 :
-	    refuse(why, refusal.status, refusal.why);
+	if (refusal.status != 0)
+		str_copy(why, 128, refusal.why);
+	return refusal.status;
 }
 
 bool

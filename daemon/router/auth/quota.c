@@ -56,12 +56,6 @@ compare_digests(const void *left, const void *right)
 	return memcmp(one->digest, other->digest, DIGEST_BYTES);
 }
 
-static unsigned int
-value_of(char digit)
-{
-	return (unsigned int)(digit <= '9' ? digit - '0' : digit - 'a' + 10);
-}
-
 static bool
 read_digest(const char *text, unsigned char digest[DIGEST_BYTES])
 {
@@ -70,8 +64,8 @@ read_digest(const char *text, unsigned char digest[DIGEST_BYTES])
 	if (!digest_text_is_valid(text))
 		return false;
 	for (i = 0; i < DIGEST_BYTES; i++)
-		digest[i] = (unsigned char)(value_of(text[2 * i]) << 4 |
-		    value_of(text[2 * i + 1]));
+		digest[i] = (unsigned char)(hex_digit(text[2 * i]) << 4 |
+		    hex_digit(text[2 * i + 1]));
 	return true;
 }
 

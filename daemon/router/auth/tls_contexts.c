@@ -178,12 +178,12 @@ reload_peer_context(struct router_contexts *contexts)
 	if (!update_fingerprint(&contexts->peers_made, now) || now == MISSING)
 		return;
 	context = tls_link_context(directory, detail);
-	if (context != NULL)
-		(void)tls_context_know(context, &contexts->known);
-	if (context != NULL)
-		install_context(contexts, &contexts->peers, context);
-	else
+	if (context == NULL) {
 		log_warnx("%s", detail);
+		return;
+	}
+	(void)tls_context_know(context, &contexts->known);
+	install_context(contexts, &contexts->peers, context);
 }
 
 void

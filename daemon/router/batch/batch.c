@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "http/http_response.h"
+#include "lib/util.h"
 #include "router/batch/split.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
@@ -276,10 +277,7 @@ begin_part(struct batch *batch)
 	copy_head(request, batch->request, batch->begun);
 	request->part = part;
 	request->filter = &part_filter;
-	request->body = body.bytes;
-	request->body_bytes = body.length - 1;
-	request->body_room = body.length;
-	atomic_fetch_add(&whole->worker->router->held_bytes, body.length);
+	request_set_body(request, body.bytes, body.length);
 	request->ticket.spreads = true;
 	request->ticket.kinds = batch->kinds;
 	request->ticket.needs = batch->needs;
@@ -293,28 +291,10 @@ static void
 send_response(struct batch *batch, int status, const char *type,
     struct json_writer *text)
 {
-	struct request *request = batch->request;
-	const struct httpd_reply whole = {
-		.status = status,
-		.type = type,
-		.length = (int64_t)text->length,
-		.part = text->bytes,
-		.part_bytes = text->length,
-		.taken = true,
-	};
+	const struct json_writer body = *text;
 
 	*text = (struct json_writer){ 0 };
-	(void)request_reply(request, &whole);
-	request_end(request);
-}
-
-static void
-add_header(struct request *request, const char *name, long long number)
-{
-	char text[24];
-
-	snprintf(text, sizeof(text), "%lld", number);
-	response_add_header(request, name, text);
+	response_send(batch->request, status, type, body.bytes, body.length);
 }
 
 static void
@@ -323,9 +303,7 @@ answer_failure(struct batch *batch)
 	struct request *request = batch->request;
 	struct batch_part *part = batch->failed;
 
-	if (request->ticket.retry_after_ms > 0)
-		add_header(request, "Retry-After",
-		    (request->ticket.retry_after_ms + 999) / 1000);
+	response_retry_after(request, request->ticket.retry_after_ms);
 	if (batch->why != NULL)
 		response_error(request, part->status, batch->why);
 	else
@@ -416,13 +394,11 @@ static struct batch *
 create_batch(struct json_part inputs, size_t count, size_t each,
     size_t backends)
 {
-	size_t i, running = backends < RUNNING_MAX ? backends : RUNNING_MAX;
-	size_t parts = (count + each - 1) / each;
+	size_t i, running = MIN(backends, RUNNING_MAX);
+	size_t parts = MIN((count + each - 1) / each, running * PARTS_EACH);
 	struct split_share shares[PARTS_MAX];
 	struct batch *batch;
 
-	if (parts > running * PARTS_EACH)
-		parts = running * PARTS_EACH;
 	batch = calloc(1, sizeof(*batch) + parts * sizeof(batch->parts[0]));
 	if (batch == NULL)
 		return NULL;
@@ -471,7 +447,8 @@ batch_begin(struct request *request)
 	request->batch->kinds = kinds;
 	request->batch->needs = needs;
 	request->state = DROVER_REQUEST_STATE_RUNNING;
-	add_header(request, "Drover-Parts", (long long)request->batch->count);
+	response_add_number(request, "Drover-Parts",
+	    (int64_t)request->batch->count);
 	uv_timer_init(worker_loop(request->worker), &request->batch->timer);
 	uv_timer_start(&request->batch->timer, on_timer, 0, 0);
 	return PHASE_AGAIN;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "router/protocol/json_edit.h"
 
 enum member {
@@ -216,8 +217,7 @@ split_append(struct json_writer *vectors, struct split_sums *sums,
 	add_count(&sums->prompt_tokens, values[values[DATA].at != NULL ?
 	    PROMPT_TOKENS : PROMPT_COUNT]);
 	add_count(&sums->total_tokens, values[TOTAL_TOKENS]);
-	if (sums->load_ns < parse_count(values[LOAD]))
-		sums->load_ns = parse_count(values[LOAD]);
+	sums->load_ns = MAX(sums->load_ns, parse_count(values[LOAD]));
 	return vectors->failed ? -ENOMEM : 0;
 }
 

@@ -156,10 +156,8 @@ static size_t
 next_piece(struct request *request, const char **piece)
 {
 	const struct cache_entry *entry = request->cached;
-	size_t length = entry->length - request->cached_sent;
+	size_t length = MIN(entry->length - request->cached_sent, PIECE_BYTES);
 
-	if (length > PIECE_BYTES)
-		length = PIECE_BYTES;
 	*piece = entry->body + request->cached_sent;
 	request->cached_sent += length;
 	return length;
@@ -196,12 +194,9 @@ answer_hit(struct request *request, int64_t now_ms)
 	const struct cache_entry *entry = request->cached;
 	struct httpd_reply answer = { .status = 200, .type = entry->type,
 		.length = (int64_t)entry->length };
-	char age[24];
 
 	set_result(request, CACHE_HIT);
-	snprintf(age, sizeof(age), "%lld",
-	    (long long)(now_ms - entry->kept_ms) / 1000);
-	response_add_header(request, "Age", age);
+	response_add_number(request, "Age", (now_ms - entry->kept_ms) / 1000);
 	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES, "from the cache");
 	request->state = DROVER_REQUEST_STATE_RUNNING;
 	request->drained = on_drained;

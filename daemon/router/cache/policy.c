@@ -4,6 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/util.h"
+
 /*
  * From this value up, llama.cpp picks a random seed or truncates it to 32
  * bits.
@@ -43,8 +45,7 @@ cache_control_add(struct cache_control *control, const char *value)
 			age_ms = 0;
 		else if (is_word(value, length, "max-age"))
 			age_ms = read_age_ms(value + length);
-		if (age_ms < control->age_ms)
-			control->age_ms = age_ms;
+		control->age_ms = MIN(control->age_ms, age_ms);
 	}
 }
 

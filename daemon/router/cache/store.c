@@ -6,6 +6,8 @@
 
 #include <uv.h>
 
+#include "lib/util.h"
+
 #define BUCKETS_FIRST	64
 /* Includes malloc() overhead for two blocks and a share of the hash table. */
 #define ENTRY_BYTES	(sizeof(struct cache_entry) + 48)
@@ -150,8 +152,7 @@ cache_find(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES],
 	struct cache_entry *entry;
 
 	uv_mutex_lock(&cache->mutex);
-	if (age_ms > cache->time_ms)
-		age_ms = cache->time_ms;
+	age_ms = MIN(age_ms, cache->time_ms);
 	entry = *find_link(cache, key);
 	if (entry != NULL && now_ms - entry->kept_ms >= age_ms)
 		entry = NULL;
@@ -187,14 +188,12 @@ cache_begin(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES])
 static bool
 grow_entry(struct cache *cache, struct cache_entry *entry, size_t needed)
 {
-	size_t room = needed > 2 * entry->room ? needed : 2 * entry->room, most;
+	size_t room = MAX(needed, 2 * entry->room);
 	char *body;
 	bool fits;
 
 	uv_mutex_lock(&cache->mutex);
-	most = cache->counts.size / CACHE_LARGEST_PART;
-	if (room > most)
-		room = most;
+	room = MIN(room, cache->counts.size / CACHE_LARGEST_PART);
 	fits = needed <= room && reserve_bytes(cache, room - entry->room);
 	uv_mutex_unlock(&cache->mutex);
 	if (!fits)

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
+#include "lib/vec.h"
 #include "router/catalog/catalog.h"
 #include "schedule/map.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"
-
-#define ROOM_FIRST	16
 
 void
 catalog_free(struct catalog *catalog)
@@ -44,33 +44,13 @@ catalog_copy(struct catalog *catalog, const struct catalog *from)
 	return -ENOMEM;
 }
 
-/* Make room for one more element.  Returns false if out of memory. */
-static bool
-make_room(void **elements, size_t count, size_t *room, size_t size)
-{
-	size_t wanted = *room == 0 ? ROOM_FIRST : *room * 2;
-	void *grown;
-
-	if (count < *room)
-		return true;
-	grown = reallocarray(*elements, wanted, size);
-	if (grown == NULL)
-		return false;
-	*elements = grown;
-	*room = wanted;
-	return true;
-}
-
 int
 catalog_add_backend(struct catalog *catalog,
     const struct catalog_backend *backend)
 {
-	void *elements = catalog->backends;
-
-	if (!make_room(&elements, catalog->backend_count,
-	    &catalog->backend_room, sizeof(*backend)))
+	if (vec_reserve(&catalog->backends, &catalog->backend_room,
+	    catalog->backend_count + 1) != 0)
 		return -ENOMEM;
-	catalog->backends = elements;
 	catalog->backends[catalog->backend_count++] = *backend;
 	return 0;
 }
@@ -78,12 +58,9 @@ catalog_add_backend(struct catalog *catalog,
 int
 catalog_add_model(struct catalog *catalog, const struct catalog_model *model)
 {
-	void *elements = catalog->models;
-
-	if (!make_room(&elements, catalog->model_count, &catalog->model_room,
-	    sizeof(*model)))
+	if (vec_reserve(&catalog->models, &catalog->model_room,
+	    catalog->model_count + 1) != 0)
 		return -ENOMEM;
-	catalog->models = elements;
 	catalog->models[catalog->model_count++] = *model;
 	return 0;
 }
@@ -265,8 +242,7 @@ count_added(struct cover *cover)
 	cover->most = 0;
 	for (i = cover->catalog->backend_count; i > 0; i--) {
 		enqueue_backend(cover, (uint32_t)i - 1);
-		if (cover->added[i - 1] > cover->most)
-			cover->most = cover->added[i - 1];
+		cover->most = MAX(cover->most, cover->added[i - 1]);
 	}
 }
 

@@ -1,6 +1,6 @@
 #include "router/engine/idle.h"
 
-#define MILLISECOND_NS	UINT64_C(1000000)
+#include "lib/util.h"
 
 void
 idle_init(struct router_rest *rest, uv_loop_t *loop, uv_async_cb roused,
@@ -50,7 +50,7 @@ idle_wake(struct router_rest *rest, uint64_t patience_ms)
 	if (rest->all)
 		(void)uv_async_send(&rest->roused);
 	while (rest->all && patience_ms > 0 && uv_cond_timedwait(&rest->looked,
-	    &rest->mutex, patience_ms * MILLISECOND_NS) == 0)
+	    &rest->mutex, patience_ms * (uint64_t)NS_PER_MS) == 0)
 		continue;
 	uv_mutex_unlock(&rest->mutex);
 }

@@ -12,7 +12,6 @@
 #include "router/auth/origin.h"
 #include "router/engine/client.h"
 #include "router/engine/worker.h"
-#include "router/protocol/header.h"
 #include "router/translate/translator.h"
 #include "schedule/name.h"
 #include "text/utc.h"
@@ -200,7 +199,7 @@ add_head(struct request *request, struct buf *lines,
 
 	httpd_begin_head(lines, answer);
 	if (answer->lines == NULL)
-		buf_header(lines, "Date", worker_date(worker));
+		buf_header(lines, "Date", worker->date);
 	else {
 		buf_text(lines, "Drover-Backend: ");
 		buf_text(lines, ticket->node);
@@ -353,6 +352,16 @@ request_free_body(struct request *request)
 	(void)json_index_build(&request->fields.index, (struct json_part){ 0 });
 	request->body = "";
 	request->body_bytes = request->body_room = 0;
+}
+
+void
+request_set_body(struct request *request, char *body, size_t size)
+{
+	request_free_body(request);
+	request->body = body;
+	request->body_bytes = size - 1;
+	request->body_room = size;
+	atomic_fetch_add(&request->worker->router->held_bytes, size);
 }
 
 static void

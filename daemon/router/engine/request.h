@@ -236,6 +236,8 @@ int	request_fill(struct request *request, const struct http_request *head,
 const struct config_route_entry *request_route(const struct request *request);
 /* Free the request body once it is no longer needed. */
 void	request_free_body(struct request *request);
+/* Replace the body, taking ownership of it.  The size includes its NUL. */
+void	request_set_body(struct request *request, char *body, size_t size);
 /*
  * Finish a request whose response has been sent or never will be: release the
  * caller, log the request and free it.

@@ -2,6 +2,7 @@
 #include "router/engine/response.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,6 +33,32 @@ response_add_header(struct request *request, const char *name,
 	request->added = lines.text;
 	buf_header(&lines, name, value);
 	request->added_bytes = lines.length;
+}
+
+void
+response_add_number(struct request *request, const char *name, int64_t number)
+{
+	char text[24];
+
+	snprintf(text, sizeof(text), "%lld", (long long)number);
+	response_add_header(request, name, text);
+}
+
+void
+response_retry_after(struct request *request, int64_t delay_ms)
+{
+	if (delay_ms > 0)
+		response_add_number(request, "Retry-After",
+		    (delay_ms + 999) / 1000);
+}
+
+void
+response_text(struct request *request, const char *type, char *text)
+{
+	if (text == NULL)
+		response_error(request, 503, "no memory");
+	else
+		response_send(request, 200, type, text, strlen(text));
 }
 
 void
@@ -81,25 +108,32 @@ drover_error(int status, const char *why)
 	    json_string_lossy(why));
 }
 
+json_t *
+response_error_object(const struct request *request, int status,
+    const char *why)
+{
+	switch (request->dialect) {
+	case DIALECT_OPENAI:
+		return refusal_of_openai(request, status, why);
+	case DIALECT_ANTHROPIC:
+		return anthropic_error(status, why);
+	case DIALECT_SERVER:
+		return server_error(status, why);
+	case DIALECT_DROVER:
+		return drover_error(status, why);
+	default:
+		return json_pack("{s:o}", "error", json_string_lossy(why));
+	}
+}
+
 void
 response_error(struct request *request, int status, const char *why)
 {
-	json_t *error;
-	char *body;
+	json_t *error = response_error_object(request, status, why);
+	char *body = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
 
-	str_copy(request->ticket.why, sizeof(request->ticket.why), why);
-	if (request->dialect == DIALECT_OPENAI)
-		error = refusal_of_openai(request, status, why);
-	else if (request->dialect == DIALECT_ANTHROPIC)
-		error = anthropic_error(status, why);
-	else if (request->dialect == DIALECT_SERVER)
-		error = server_error(status, why);
-	else if (request->dialect == DIALECT_DROVER)
-		error = drover_error(status, why);
-	else
-		error = json_pack("{s:o}", "error", json_string_lossy(why));
-	body = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
 	json_decref(error);
+	str_copy(request->ticket.why, sizeof(request->ticket.why), why);
 	/*
 	 * The OpenAI and Anthropic SDKs retry any 5xx status, but a 501 would
 	 * fail again.

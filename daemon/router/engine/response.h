@@ -6,12 +6,20 @@
 #define DROVER_ROUTER_ENGINE_RESPONSE_H
 
 #include <stddef.h>
+#include <stdint.h>
+
+#include <jansson.h>
 
 #include "router/engine/request.h"
 
 /* Send a complete response.  Takes ownership of the malloc()ed body. */
 void	response_send(struct request *request, int status,
 	    const char *type, char *body, size_t length);
+/* Send a malloc()ed string with status 200, or 503 if it is NULL. */
+void	response_text(struct request *request, const char *type, char *text);
+/* Build an error object in the format of the request's API. */
+json_t	*response_error_object(const struct request *request, int status,
+	    const char *why);
 /* Send a one-line error message in the format of the request's API. */
 void	response_error(struct request *request, int status,
 	    const char *why);
@@ -25,6 +33,10 @@ void	response_no_endpoint(struct request *request, const char *methods);
  */
 void	response_add_header(struct request *request, const char *name,
 	    const char *value);
+void	response_add_number(struct request *request, const char *name,
+	    int64_t number);
+/* Add Retry-After, rounded up to whole seconds, if the delay is positive. */
+void	response_retry_after(struct request *request, int64_t delay_ms);
 
 /*
  * Send a streamed response: the head, any number of parts, then the end.

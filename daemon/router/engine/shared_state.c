@@ -33,20 +33,10 @@ struct handlers {
 int
 shared_state_make(struct handlers **handlers)
 {
-	int error = -ENOMEM;
-
 	*handlers = calloc(1, sizeof(**handlers));
-	if (*handlers != NULL)
-		(*handlers)->seen = json_object();
-	if (*handlers != NULL && (*handlers)->seen != NULL)
-		error = uv_mutex_init(&(*handlers)->mutex);
-	if (error == 0)
-		return 0;
-	if (*handlers != NULL)
-		json_decref((*handlers)->seen);
-	free(*handlers);
-	*handlers = NULL;
-	return error;
+	if (*handlers == NULL || ((*handlers)->seen = json_object()) == NULL)
+		return -ENOMEM;
+	return uv_mutex_init(&(*handlers)->mutex);
 }
 
 static void

@@ -73,12 +73,6 @@ worker_give(struct worker *worker, void *memory, size_t bytes)
 		worker->blocks[worker->block_count++] = memory;
 }
 
-const char *
-worker_date(struct worker *worker)
-{
-	return worker->date;
-}
-
 static void
 update_date(struct worker *worker)
 {

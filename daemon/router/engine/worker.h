@@ -115,8 +115,6 @@ void	worker_stop(struct worker *worker);
 void	*worker_alloc(struct worker *worker, size_t bytes);
 void	worker_give(struct worker *worker, void *memory, size_t bytes);
 uint64_t worker_random(struct worker *worker);
-/* Return the current time in the format of the Date header. */
-const char *worker_date(struct worker *worker);
 
 struct uv_loop_s *worker_loop(struct worker *worker);
 struct handlers *worker_handlers(struct worker *worker);

@@ -1,9 +1,9 @@
 #include "router/handlers/admission.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/buf.h"
+#include "lib/str.h"
 #include "router/engine/client.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/endpoint.h"
@@ -18,7 +18,7 @@ admit(struct request *request)
 {
 	const struct caller_claim claim = { &request->caller,
 		request->headers, request->header_count, request->came_ns };
-	char why[128] = "", seconds[16];
+	char why[128] = "";
 	unsigned int retry_after_s = 0;
 	int status = callers_admit(request->worker->router->callers, &claim,
 	    dispatch_now_ms(), why, &retry_after_s);
@@ -37,9 +37,7 @@ admit(struct request *request)
 		return true;
 	if (status == 401)
 		response_add_header(request, "WWW-Authenticate", "Bearer");
-	snprintf(seconds, sizeof(seconds), "%u", retry_after_s);
-	if (retry_after_s > 0)
-		response_add_header(request, "Retry-After", seconds);
+	response_retry_after(request, retry_after_s * INT64_C(1000));
 	response_error(request, status, why);
 	return false;
 }
@@ -66,9 +64,8 @@ on_account(struct request *request, int status, const char *body,
 static bool
 has_account(const char *token)
 {
-	return strncmp(token, "drover-", 7) == 0 &&
-	    strncmp(token, CALLER_KEY_PREFIX,
-	    sizeof(CALLER_KEY_PREFIX) - 1) != 0;
+	return str_has_prefix(token, "drover-") &&
+	    !str_has_prefix(token, CALLER_KEY_PREFIX);
 }
 
 /* An account token must not cross the network unencrypted. */

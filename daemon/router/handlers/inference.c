@@ -265,16 +265,13 @@ inference_fill_ticket(struct request *request)
 static enum request_phase
 start_translation(struct request *request)
 {
-	char *body;
-
 	/* A translator handles only one response. */
 	request->hedges = false;
 	if (request->dialect != DIALECT_OLLAMA || !request->fields.empty ||
 	    request->kind == KIND_EMBED)
 		return forward_translated(request);
-	body = translation_loaded(request->path, request->model);
-	response_send(request, 200, "application/json", body,
-	    body == NULL ? 0 : strlen(body));
+	response_text(request, "application/json",
+	    translation_loaded(request->path, request->model));
 	return PHASE_DONE;
 }
 

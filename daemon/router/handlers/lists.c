@@ -27,8 +27,6 @@
 /* Backends serve these lists from memory. */
 #define PATIENCE_MS	2000
 
-#define JSON_TYPE	RESPONSE_JSON
-
 /* Responses up to this size are quick enough to merge on the event loop. */
 #define SHORT_BYTES	((size_t)64 << 10)
 
@@ -44,19 +42,10 @@ struct gather {
 	char		*text;
 };
 
-static void
-answer_text(struct request *request, const char *type, char *text)
-{
-	if (text == NULL)
-		response_error(request, 503, "no memory");
-	else
-		response_send(request, 200, type, text, strlen(text));
-}
-
 void
 handle_root(struct request *request)
 {
-	answer_text(request, "text/plain; charset=utf-8",
+	response_text(request, "text/plain; charset=utf-8",
 	    strdup("Ollama is running"));
 }
 
@@ -72,7 +61,7 @@ handle_version(struct request *request)
 	snprintf(text, sizeof(text), "{\"version\":\"%s\"}",
 	    version[0] != '\0' ? version : TRANSLATION_VERSION);
 	catalog_free(&catalog);
-	answer_text(request, JSON_TYPE, strdup(text));
+	response_text(request, RESPONSE_JSON, strdup(text));
 }
 
 /* GET /v1/models/NAME: return one entry, under the requested name. */
@@ -81,14 +70,13 @@ answer_one(struct request *request, const char *text, const char *name)
 {
 	json_t *root = json_loads(text, 0, NULL), *entry;
 	struct catalog catalog = { 0 };
-	char *one = NULL;
 
 	entry = model_list_find(MERGE_MODELS, json_object_get(root, "data"),
 	    name);
 	if (entry != NULL) {
 		json_object_set_new(entry, "id", json_string(name));
-		one = json_dumps(entry, JSON_COMPACT);
-		answer_text(request, JSON_TYPE, one);
+		response_text(request, RESPONSE_JSON,
+		    json_dumps(entry, JSON_COMPACT));
 	} else {
 		(void)shared_state_catalog(worker_handlers(request->worker),
 		    &catalog);
@@ -132,7 +120,7 @@ answer_list(struct request *request, enum merge_list list, char *text)
 	text = alias_lists_complete(request, list,
 	    select_models(request, list, text));
 	if (text == NULL || length == 0) {
-		answer_text(request, JSON_TYPE, text);
+		response_text(request, RESPONSE_JSON, text);
 		return;
 	}
 	answer_one(request, text, name);
@@ -325,21 +313,18 @@ query_backends(struct gather *gather, const struct catalog *catalog)
 	size_t i, count = 0;
 	int error = -ENOMEM;
 
-	if (questions != NULL && chosen != NULL) {
+	if (questions != NULL && chosen != NULL)
 		error = select_backends(gather, catalog, chosen) == 0 ?
 		    -ENOENT : 0;
-		for (i = 0; i < catalog->backend_count; i++) {
-			if (!chosen[i])
-				continue;
-			backend = &catalog->backends[i];
+	for (i = 0; error == 0 && i < catalog->backend_count; i++) {
+		backend = &catalog->backends[i];
+		if (chosen[i])
 			questions[count++] = (struct subrequest_options){
 				.target = backend->target,
-				.kind = backend->kind,
-				.method = "GET",
+				.kind = backend->kind, .method = "GET",
 				.path = model_list_path(gather->list,
 				    backend->kind),
 			};
-		}
 	}
 	if (error == 0) {
 		gather->spread = fanout_start(gather->request->worker,

@@ -29,16 +29,10 @@ struct rpc {
 	uint64_t	 moved_ms;
 };
 
-static struct client *
-client_of(struct request *request)
-{
-	return request->client;
-}
-
 static bool
 is_head(struct request *request)
 {
-	const struct client *client = client_of(request);
+	const struct client *client = request->client;
 
 	return client_is_member(client) && strcmp(client->node->node,
 	    request->worker->config->rpc.head) == 0;
@@ -119,7 +113,7 @@ on_head_data(struct request *request, const char *bytes, size_t length)
 
 	rpc->moved_ms = uv_now(&request->worker->loop);
 	if (sent == 0)
-		httpd_hold_body(&client_of(request)->http, true);
+		httpd_hold_body(&request->client->http, true);
 	else if (sent < 0)
 		on_ended(&rpc->server);
 }
@@ -127,7 +121,7 @@ on_head_data(struct request *request, const char *bytes, size_t length)
 static void
 on_server_sent(struct stream *server)
 {
-	httpd_hold_body(&client_of(((struct rpc *)server)->request)->http,
+	httpd_hold_body(&((struct rpc *)server)->request->client->http,
 	    false);
 }
 
@@ -162,7 +156,7 @@ on_connected(uv_connect_t *connect, int status)
 		    "no rpc-server is listening on rpc.port");
 		return;
 	}
-	stream_keep_alive(&client_of(rpc->request)->http.stream);
+	stream_keep_alive(&rpc->request->client->http.stream);
 	uv_timer_start(&rpc->look, on_check, LOOK_MS, LOOK_MS);
 	(void)response_upgrade(rpc->request, "ggml-rpc", on_head_data,
 	    on_head_drained);
@@ -181,7 +175,7 @@ handle_rpc(struct request *request)
 
 	if (!is_head(request)) {
 		snprintf(why, sizeof(why), "its rpc.head is not %s",
-		    client_of(request)->node->node);
+		    request->client->node->node);
 		response_error(request, 403, why);
 		return;
 	}

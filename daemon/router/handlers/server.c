@@ -155,11 +155,9 @@ handle_stored(struct request *request)
 void
 handle_health(struct request *request)
 {
-	static const char well[] = "{\"status\":\"ok\"}";
-
 	if (shared_state_serve(worker_handlers(request->worker)))
-		response_send(request, 200, "application/json",
-		    strdup(well), sizeof(well) - 1);
+		response_text(request, "application/json",
+		    strdup("{\"status\":\"ok\"}"));
 	else
 		response_error(request, 503, "no model server is responding");
 }

@@ -69,11 +69,7 @@ finish_show(struct shown_model *show, bool embeds)
 	json_decref(entries);
 	request->gone = NULL;
 	free_show(show);
-	if (text == NULL)
-		response_error(request, 503, "no memory");
-	else
-		response_send(request, 200, "application/json", text,
-		    strlen(text));
+	response_text(request, "application/json", text);
 }
 
 /* A server that supports embeddings rejects the empty request with 400. */
@@ -180,15 +176,12 @@ void
 handle_show(struct request *request)
 {
 	const struct show_told unknown = { .props = "" };
-	char *text;
 
 	if (!handle_accepts_model(request))
 		return;
-	if (alias_hosted_part(request->model) == NULL) {
+	if (alias_hosted_part(request->model) == NULL)
 		handle_owners(request, SCHEDULE_ANY, show);
-		return;
-	}
-	text = translate_show(NULL, &unknown);
-	response_send(request, text == NULL ? 503 : 200, "application/json",
-	    text, text == NULL ? 0 : strlen(text));
+	else
+		response_text(request, "application/json",
+		    translate_show(NULL, &unknown));
 }

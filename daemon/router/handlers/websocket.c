@@ -11,6 +11,7 @@
 
 #include "api/limits.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "router/engine/module.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
@@ -368,10 +369,8 @@ on_caller(struct request *request, int status, const char *body,
 static const char *
 token_in_query(const struct request *request)
 {
-	static const char member[] = "token=";
-
-	return strncmp(request->query, member, sizeof(member) - 1) == 0 ?
-	    request->query + sizeof(member) - 1 : "";
+	return str_has_prefix(request->query, "token=") ?
+	    request->query + strlen("token=") : "";
 }
 
 static bool

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/json_scan.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/json_member.h"
 
 /* The number of equal tokens to look for.  Ollama stops a model after 30. */
@@ -18,15 +19,12 @@ find_error(const char *body, size_t length, struct json_part *error)
 	static const char *const names[] = { "error", "object" };
 	const struct json_part whole = { body, length };
 	struct json_part values[2];
-	char object[8];
 
 	if (json_members(whole, names, values, 2, NULL) != 0)
 		return false;
 	*error = values[0];
 	/* In a response of SGLang the whole object is the error. */
-	if (json_part_none(*error) && !json_part_none(values[1]) &&
-	    json_part_text(values[1], object, sizeof(object)) > 0 &&
-	    strcmp(object, "error") == 0)
+	if (json_part_none(*error) && json_part_is(values[1], "error"))
 		*error = whole;
 	return !json_part_none(*error);
 }

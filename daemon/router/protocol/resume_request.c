@@ -204,14 +204,11 @@ char *
 resume_question(const struct resume *resume, struct json_part request,
     size_t *length)
 {
-	static const char show[] = "\"_debug_render_only\":true,",
-	    model[] = "\"model\":", messages[] = ",\"messages\":";
 	static const char *const names[] = { "model", "messages" };
 	struct json_part values[2];
 	struct json_writer question = { 0 };
 
-	json_writer_add(&question, "{", 1);
-	json_writer_add(&question, show, sizeof(show) - 1);
+	json_writer_text(&question, "{\"_debug_render_only\":true,");
 	/*
 	 * Keep all of a native request, since its options determine the context
 	 * size.
@@ -221,9 +218,9 @@ resume_question(const struct resume *resume, struct json_part request,
 		    request.length - (size_t)(json_part_inside(request).at -
 		    request.at));
 	} else if (json_members(request, names, values, 2, NULL) == 0) {
-		json_writer_add(&question, model, sizeof(model) - 1);
+		json_writer_text(&question, "\"model\":");
 		json_writer_add(&question, values[0].at, values[0].length);
-		json_writer_add(&question, messages, sizeof(messages) - 1);
+		json_writer_text(&question, ",\"messages\":");
 		json_writer_add(&question, values[1].at, values[1].length);
 		json_writer_add(&question, "}", 1);
 	} else

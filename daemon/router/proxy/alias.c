@@ -252,11 +252,7 @@ rewrite_body(struct request *request)
 		json_writer_free(&body);
 		return false;
 	}
-	request_free_body(request);
-	request->body = body.bytes;
-	request->body_bytes = body.length - 1;
-	request->body_room = body.length;
-	atomic_fetch_add(&request->worker->router->held_bytes, body.length);
+	request_set_body(request, body.bytes, body.length);
 	str_copy(request->fields.model, sizeof(request->fields.model),
 	    request->model);
 	(void)json_index_build(&request->fields.index,

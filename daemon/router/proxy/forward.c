@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/buf.h"
+#include "lib/util.h"
 #include "process/log.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
@@ -20,7 +21,6 @@
 #include "router/upstream/upstream.h"
 
 #define LOST_MS	2000	/* minimum silence before checking for a hang */
-#define MILLISECOND_NS	INT64_C(1000000)
 
 _Static_assert(sizeof(struct forward) <= WORKER_BLOCK_BYTES,
     "a forward must fit in a worker's block");
@@ -153,6 +153,13 @@ forward_failed(struct forward *forward, bool unreached, const char *why)
 	if (!forward->direct)
 		(void)dispatch_end(forward, TICKET_FAILED, false);
 	forward_break_off(forward, why);
+}
+
+void
+forward_abort(struct forward *forward, const char *why)
+{
+	upstream_stop(forward->outgoing);
+	forward_failed(forward, false, why);
 }
 
 /* Hedge a request whose backend is unusually slow to start (router.hedging). */
@@ -306,11 +313,25 @@ is_stalled(struct forward *forward, uint64_t stalled_ms)
 	    dispatch_is_stalled(forward);
 }
 
+static void
+check_silence(struct forward *forward, uint64_t stalled_ms, bool connected)
+{
+	uint64_t limit_ms = connected ?
+	    forward->worker->config->router.silence_time_ms :
+	    UPSTREAM_CONNECT_MS;
+
+	if (stalled_ms < limit_ms ||
+	    (connected && is_progressing(forward, limit_ms)))
+		return;
+	upstream_stop(forward->outgoing);
+	forward_failed(forward, !connected, connected ? "the backend was "
+	    "silent for too long" : "the backend is not responding");
+}
+
 /* Check timeouts, and whether another backend should be tried. */
 static void
 on_poll(struct forward *forward)
 {
-	const struct config *config = forward->worker->config;
 	struct upstream_request *outgoing = forward->outgoing;
 	enum ticket_outcome outcome;
 	uint64_t silent_ms, stalled_ms;
@@ -325,42 +346,23 @@ on_poll(struct forward *forward)
 	if (is_lost(forward, stalled_ms, &outcome)) {
 		upstream_stop(outgoing);
 		forward_give_up(forward, outcome);
-		return;
-	}
-	if (is_hung(forward, silent_ms)) {
+	} else if (is_hung(forward, silent_ms)) {
 		upstream_stop(outgoing);
 		forward->outgoing = NULL;
 		response_add_header(forward->request, "Retry-After", "10");
 		response_error(forward->request, 503,
 		    "the backend is not responding");
-		return;
-	}
-	if (is_cut_off(forward, silent_ms)) {
-		upstream_stop(outgoing);
-		forward_failed(forward, false,
-		    "the remote cluster is not responding");
-		return;
-	}
-	if (is_on_lost_node(forward, silent_ms) || upstream_is_dead(outgoing)) {
-		upstream_stop(outgoing);
-		forward_failed(forward, false,
-		    "the backend's node is unreachable");
-		return;
-	}
-	if (is_stalled(forward, stalled_ms)) {
+	} else if (is_cut_off(forward, silent_ms)) {
+		forward_abort(forward, "the remote cluster is not responding");
+	} else if (is_on_lost_node(forward, silent_ms) ||
+	    upstream_is_dead(outgoing)) {
+		forward_abort(forward, "the backend's node is unreachable");
+	} else if (is_stalled(forward, stalled_ms)) {
 		forward_stalled(forward);
-		return;
+	} else if (!forward->paused) {
+		start_hedge(forward);
+		check_silence(forward, stalled_ms, connected);
 	}
-	if (forward->paused)
-		return;
-	start_hedge(forward);
-	if (stalled_ms < (connected ? config->router.silence_time_ms :
-	    UPSTREAM_CONNECT_MS) || (connected &&
-	    is_progressing(forward, config->router.silence_time_ms)))
-		return;
-	upstream_stop(outgoing);
-	forward_failed(forward, !connected, connected ? "the backend was "
-	    "silent for too long" : "the backend is not responding");
 }
 
 void
@@ -398,7 +400,7 @@ on_describe(const struct forward *forward, struct drover_request_row *row)
 	    !forward->activity.seen)
 		row->ttft = NAN;
 	if (request->state == DROVER_REQUEST_STATE_RUNNING && !forward->direct)
-		row->given = request->came_ns + MILLISECOND_NS *
+		row->given = request->came_ns + NS_PER_MS *
 		    (request->ticket.given_ms - request->came_ms);
 }
 

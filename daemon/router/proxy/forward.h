@@ -141,6 +141,8 @@ void	forward_give_up(struct forward *forward, enum ticket_outcome outcome);
 /* Handle a failure of the upstream request. */
 void	forward_failed(struct forward *forward, bool unreached,
 	    const char *why);
+/* Stop the upstream request, and handle that as a failure. */
+void	forward_abort(struct forward *forward, const char *why);
 /* Abort a response that cannot be resumed. */
 void	forward_break_off(struct forward *forward, const char *why);
 /* forward_stall.c: give up on a response whose backend is hung. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "process/log.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/response.h"
@@ -32,7 +33,7 @@ longest_prompt_tokens(const struct request *request)
 	if (request->kind == KIND_EMBED || fields->several)
 		JSON_EACH(one, json_index_get(&fields->index,
 		    fields->several ? "prompt" : "input"))
-			longest = one.length > longest ? one.length : longest;
+			longest = MAX(longest, one.length);
 	if (longest > 0)
 		return longest / 4;
 	return fields->empty ? 0 : fields->prompt_tokens;
@@ -85,19 +86,14 @@ on_found(struct request *request)
 }
 
 static void
-refuse_peer(struct request *request)
-{
-	response_add_header(request, "Drover-Busy", "1");
-	response_error(request, 503, "no backend has the model");
-}
-
-static void
 refuse_missing(struct request *request)
 {
-	if (request->caller.peer)
-		refuse_peer(request);
-	else
+	if (!request->caller.peer) {
 		refuse_unserved(request);
+		return;
+	}
+	response_add_header(request, "Drover-Busy", "1");
+	response_error(request, 503, "no backend has the model");
 }
 
 static void
@@ -129,24 +125,12 @@ forward_lookup_phase(struct request *request)
 	return PHASE_DONE;
 }
 
-static void
-add_retry_after(struct request *request)
-{
-	char seconds[24];
-
-	snprintf(seconds, sizeof(seconds), "%lld",
-	    (long long)(request->ticket.retry_after_ms + 999) / 1000);
-	if (request->ticket.retry_after_ms > 0)
-		response_add_header(request, "Retry-After", seconds);
-}
-
 /* Respond to a request for which the scheduler has no backend. */
 static enum request_phase
 refuse_request(struct forward *forward)
 {
 	struct request *request = forward->request;
 	const struct ticket *ticket = &request->ticket;
-	char why[SCHEDULE_WHY_BYTES];
 
 	/* A peer may learn of a new local model before this router does. */
 	if (ticket->state == TICKET_REFUSED &&
@@ -159,7 +143,7 @@ refuse_request(struct forward *forward)
 		    "the router is starting and knows no models yet");
 		return PHASE_DONE;
 	}
-	add_retry_after(request);
+	response_retry_after(request, ticket->retry_after_ms);
 	if (ticket->state == TICKET_REFUSED &&
 	    ticket->refusal == TICKET_FAILING) {
 		dispatch_repeat_error(forward);
@@ -167,9 +151,8 @@ refuse_request(struct forward *forward)
 	}
 	if (request->caller.peer)
 		response_add_header(request, "Drover-Busy", "1");
-	str_copy(why, sizeof(why), ticket->why[0] != '\0' ?
-	    ticket->why : "no backend is responding");
-	response_error(request, 503, why);
+	response_error(request, 503, ticket->why[0] != '\0' ? ticket->why :
+	    "no backend is responding");
 	return PHASE_DONE;
 }
 
@@ -219,7 +202,8 @@ handle_no_backend(struct forward *forward)
 	} else if (forward->fails) {
 		/* A translated response has none of the backend's headers. */
 		if (forward->status == 429 && request->translation != NULL)
-			add_retry_after(request);
+			response_retry_after(request,
+			    request->ticket.retry_after_ms);
 		forward_reply_error(forward);
 	} else {
 		return refuse_request(forward);
@@ -231,8 +215,7 @@ handle_no_backend(struct forward *forward)
 static void
 on_woken(struct dispatch_waiter *waiter)
 {
-	struct request *request = (struct request *)(void *)
-	    ((char *)waiter - offsetof(struct request, waiter));
+	struct request *request = container_of(waiter, struct request, waiter);
 
 	request->forward->decision = request->forward->ticket->state;
 	phase_run(request, PHASE_SCHEDULE);

@@ -5,6 +5,7 @@
 #include "config/backend_kind.h"
 #include "http/head.h"
 #include "lib/buf.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "process/log.h"
 #include "router/engine/request.h"
@@ -18,12 +19,6 @@
 #include "router/upstream/credentials.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
-
-static bool
-has_prefix(const char *name, const char *with)
-{
-	return name[0] == with[0] && strncmp(name, with, strlen(with)) == 0;
-}
 
 /*
  * Drop hop-by-hop headers, drover's own headers and those that a backend
@@ -43,8 +38,8 @@ is_for_backend(const char *name)
 	for (i = 0; i < ARRAY_SIZE(dropped); i++)
 		if (name[0] == dropped[i][0] && strcmp(name, dropped[i]) == 0)
 			return false;
-	return !has_prefix(name, "drover-") && !has_prefix(name, "proxy-") &&
-	    !has_prefix(name, "access-control-");
+	return !str_has_prefix(name, "drover-") && !str_has_prefix(name,
+	    "proxy-") && !str_has_prefix(name, "access-control-");
 }
 
 /* Headers listed in Connection are hop-by-hop (RFC 9110, 7.6.1). */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -139,15 +140,12 @@ keep_tail(struct forward *forward, const char *bytes, size_t length)
 		bytes += length - FORWARD_TAIL_BYTES;
 		length = FORWARD_TAIL_BYTES;
 	}
-	first = length < FORWARD_TAIL_BYTES - at ? length :
-	    FORWARD_TAIL_BYTES - at;
+	first = MIN(length, FORWARD_TAIL_BYTES - at);
 	memcpy(forward->tail + at, bytes, first);
 	memcpy(forward->tail, bytes + first, length - first);
 	forward->tail_at = (uint16_t)((at + length) % FORWARD_TAIL_BYTES);
-	if (forward->tail_bytes + length < FORWARD_TAIL_BYTES)
-		forward->tail_bytes += (uint16_t)length;
-	else
-		forward->tail_bytes = FORWARD_TAIL_BYTES;
+	forward->tail_bytes = (uint16_t)MIN(forward->tail_bytes + length,
+	    FORWARD_TAIL_BYTES);
 }
 
 /* Rotate the ring buffer so that the tail can be read from its first byte. */
@@ -225,11 +223,9 @@ begin_answer(struct forward *forward, const char *part, size_t length)
 static void
 keep_error(struct forward *forward, const char *bytes, size_t length)
 {
-	size_t room = OUTCOME_BYTES_MAX - forward->error_bytes;
 	char *grown;
 
-	if (length > room)
-		length = room;
+	length = MIN(length, OUTCOME_BYTES_MAX - forward->error_bytes);
 	grown = realloc(forward->error, forward->error_bytes + length + 1);
 	if (grown == NULL)
 		return;
@@ -264,10 +260,9 @@ filter_part(struct forward *forward, const char *bytes, size_t length)
 	    usage_remove(forward->usage, bytes, &length) :
 	    translator_part(forward->request->translation, bytes, length,
 	    &length);
-	if (bytes == NULL) {
-		upstream_stop(forward->outgoing);
-		forward_failed(forward, false, "the response is too long");
-	} else if (length > 0)
+	if (bytes == NULL)
+		forward_abort(forward, "the response is too long");
+	else if (length > 0)
 		relay_part(forward, bytes, length);
 }
 
@@ -292,8 +287,7 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 	forward->fails = outcome == TICKET_ERROR;
 	if (outcome != TICKET_FAILED)
 		return true;
-	upstream_stop(forward->outgoing);
-	forward_failed(forward, false, "the response is not JSON");
+	forward_abort(forward, "the response is not JSON");
 	return false;
 }
 
@@ -321,8 +315,7 @@ count_prompt(struct forward *forward, const char *bytes, size_t length)
 	if (kept + length < FORWARD_TAIL_BYTES ||
 	    (forward->streams && request->dialect != DIALECT_ANTHROPIC))
 		return;
-	if (length > sizeof(head) - kept)
-		length = sizeof(head) - kept;
+	length = MIN(length, sizeof(head) - kept);
 	memcpy(head, forward->tail, kept);
 	memcpy(head + kept, bytes, length);
 	counts = token_count_reported(head, kept + length);
@@ -500,21 +493,14 @@ forward_break(struct forward *forward)
 		(void)response_write(request, resume->error.bytes,
 		    resume->error.length);
 		response_end(request);
-		return;
-	}
-	if (request->part != NULL) {
+	} else if (request->part != NULL) {
 		request_end(request);
-		return;
-	}
-	if (request->translation == NULL && forward_report_stall(forward))
-		return;
-	if (request->translation == NULL ||
-	    !translator_has_errors(request->translation)) {
+	} else if (request->translation != NULL) {
+		flush_filter(forward);
+		response_end(request);
+	} else if (!forward_report_stall(forward)) {
 		client_cut(request->client);
-		return;
 	}
-	flush_filter(forward);
-	response_end(request);
 }
 
 /* Classify a response that was not relayed to the client. */

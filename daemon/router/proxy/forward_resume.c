@@ -65,8 +65,7 @@ forward_resume_record(struct forward *forward, const char *bytes,
 	}
 	if (bytes == NULL) {
 		resume->over = true;
-		upstream_stop(forward->outgoing);
-		forward_failed(forward, false, why);
+		forward_abort(forward, why);
 	}
 	return bytes;
 }

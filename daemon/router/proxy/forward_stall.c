@@ -3,10 +3,8 @@
 
 #include "router/engine/request.h"
 #include "router/engine/response.h"
-#include "router/protocol/api_error.h"
 #include "router/protocol/sse.h"
 #include "router/proxy/forward.h"
-#include "router/upstream/upstream.h"
 
 #define STALL_STATUS	503
 #define STALL_MESSAGE	"the backend has stopped responding"
@@ -28,30 +26,13 @@ forward_stalled(struct forward *forward)
 	/* The format is unknown if this backend has not sent any body data. */
 	if (forward->tail_bytes > 0 && !forward->asks)
 		forward->stall = (uint8_t)stall_format(forward);
-	upstream_stop(forward->outgoing);
-	forward_failed(forward, false, STALL_MESSAGE);
-}
-
-static json_t *
-make_error(const struct request *request)
-{
-	switch (request->dialect) {
-	case DIALECT_OPENAI:
-		return openai_error(STALL_STATUS, STALL_MESSAGE);
-	case DIALECT_ANTHROPIC:
-		return anthropic_error(STALL_STATUS, STALL_MESSAGE);
-	case DIALECT_SERVER:
-		return server_error(STALL_STATUS, STALL_MESSAGE);
-	default:
-		return json_pack("{s:s}", "error", STALL_MESSAGE);
-	}
+	forward_abort(forward, STALL_MESSAGE);
 }
 
 static void
-add_event(struct json_writer *text, const struct request *request)
+add_event(struct json_writer *text, const struct request *request,
+    json_t *error)
 {
-	json_t *error = make_error(request);
-
 	/* The previous event may lack its closing empty line. */
 	json_writer_text(text, "\n");
 	if (strcmp(request->path, "/v1/responses") == 0)
@@ -72,14 +53,16 @@ forward_report_stall(struct forward *forward)
 {
 	struct request *request = forward->request;
 	struct json_writer text = { 0 };
+	json_t *error;
 	bool reported;
 
 	if (forward->stall == FORWARD_STALL_NONE)
 		return false;
+	error = response_error_object(request, STALL_STATUS, STALL_MESSAGE);
 	if (forward->stall == FORWARD_STALL_EVENTS) {
-		add_event(&text, request);
+		add_event(&text, request, error);
 	} else {
-		sse_add_whole(&text, make_error(request));
+		sse_add_whole(&text, error);
 		json_writer_text(&text, "\n");
 	}
 	reported = !text.failed;

@@ -40,14 +40,6 @@ struct translated {
 	const char		*target, *why;	/* both are static strings */
 };
 
-/* Return the backend kinds that can serve the translated request. */
-static unsigned int
-kinds_of(const struct request *request)
-{
-	return request->dialect == DIALECT_OLLAMA ? SCHEDULE_LLAMA_SERVER :
-	    SCHEDULE_ANY;
-}
-
 /*
  * Forward the translated text, taking ownership of it.  If it is NULL, reject
  * the request with the message in "why".
@@ -63,7 +55,9 @@ attach_forward(struct request *request, char *text, const char *why)
 		response_error(request, 400, syntax != NULL ? syntax : why);
 		return PHASE_DONE;
 	}
-	request->ticket.kinds = kinds_of(request);
+	/* An Ollama request is translated only for other kinds of server. */
+	request->ticket.kinds = request->dialect == DIALECT_OLLAMA ?
+	    SCHEDULE_LLAMA_SERVER : SCHEDULE_ANY;
 	return forward_create(request, text, strlen(text)) == NULL ?
 	    PHASE_DONE : PHASE_SCHEDULE;
 }
@@ -126,17 +120,6 @@ on_gone(struct request *request)
 	translated->request = NULL;
 }
 
-/* The job takes the body, because the client may leave while it runs. */
-static void
-move_body(struct translated *translated, struct request *request)
-{
-	translated->body = (char *)request->body;
-	translated->body_bytes = request->body_bytes;
-	translated->room = request->body_room;
-	request->body = "";
-	request->body_bytes = request->body_room = 0;
-}
-
 static struct translator_request
 request_for(const struct request *request)
 {
@@ -172,7 +155,12 @@ start_job(struct request *request)
 	translated->input.index = &translated->index;
 	translated->input.path = translated->path;
 	translated->input.model = translated->model;
-	move_body(translated, request);
+	/* The job takes the body, because the client may leave meanwhile. */
+	translated->body = (char *)request->body;
+	translated->body_bytes = request->body_bytes;
+	translated->room = request->body_room;
+	request->body = "";
+	request->body_bytes = request->body_room = 0;
 	request->context = translated;
 	request->gone = on_gone;
 	/* This fails only if the work callback is NULL. */

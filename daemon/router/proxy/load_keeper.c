@@ -92,16 +92,15 @@ is_already_kept(const struct worker *worker, const struct forward *forward)
 void
 load_take_over(struct forward *forward)
 {
-	struct worker *worker;
+	struct worker *worker = forward->worker;
 	struct load *load;
 	int64_t load_ms;
 
 	/* Once a response head has arrived, the model is loaded. */
 	if (forward->outgoing == NULL || forward->direct ||
 	    forward->rival != NULL || forward->status != 0 ||
-	    atomic_load(&forward->worker->stopping))
+	    atomic_load(&worker->stopping))
 		return;
-	worker = forward->worker;
 	load_ms = dispatch_load_ms(forward);
 	if (load_ms == 0 || is_already_kept(worker, forward))
 		return;

@@ -31,18 +31,15 @@ static const struct {
 };
 
 struct message_answer {
-	struct chat_answer	 answer;
+	struct chat_answer	 answer;	/* must be first */
 	json_t			*about; /* the message's fixed members */
 	json_t			*content; /* of a non-streaming response */
-	struct json_writer	 said;		/* current output */
 	enum block		 block;		/* the open block */
 	json_t			*call; /* that block, for a tool call */
-	struct json_writer	 text;		/* of the open block */
 	json_int_t		 count;		/* finished blocks */
 	json_int_t		 estimate;	/* of the prompt tokens */
 	bool			 streams;
 	bool			 counts;	/* only counts tokens */
-	bool			 begun;		/* an event has been sent */
 };
 
 static void
@@ -50,14 +47,14 @@ begin_events(struct message_answer *messages)
 {
 	json_t *message;
 
-	if (messages->begun)
+	if (messages->answer.begun)
 		return;
-	messages->begun = true;
+	messages->answer.begun = true;
 	message = json_copy(messages->about);
 	/* The server reports the real count only at the end. */
 	json_object_set_new(message, "usage", json_pack("{s:I, s:i}",
 	    "input_tokens", messages->estimate, "output_tokens", 0));
-	sse_add(&messages->said, json_pack("{s:s, s:o}", "type",
+	sse_add(&messages->answer.said, json_pack("{s:s, s:o}", "type",
 	    "message_start", "message", message));
 }
 
@@ -65,7 +62,7 @@ begin_events(struct message_answer *messages)
 static json_t *
 value_of(const struct message_answer *messages)
 {
-	const struct json_writer *text = &messages->text;
+	const struct json_writer *text = &messages->answer.text;
 	json_t *value;
 
 	if (messages->block != BLOCK_CALL)
@@ -102,14 +99,14 @@ end_block(struct message_answer *messages)
 	if (messages->block == BLOCK_NONE)
 		return;
 	if (messages->streams)
-		sse_add(&messages->said, json_pack("{s:s, s:I}", "type",
+		sse_add(&messages->answer.said, json_pack("{s:s, s:I}", "type",
 		    "content_block_stop", "index", messages->count));
 	else
 		json_array_append_new(messages->content, block_of(messages));
 	messages->count++;
 	json_decref(messages->call);
 	messages->call = NULL;
-	messages->text.length = 0;
+	messages->answer.text.length = 0;
 	messages->block = BLOCK_NONE;
 }
 
@@ -120,7 +117,7 @@ begin_block(struct message_answer *messages, enum block block)
 	if (!messages->streams)
 		return;
 	begin_events(messages);
-	sse_add(&messages->said, json_pack("{s:s, s:I, s:o}", "type",
+	sse_add(&messages->answer.said, json_pack("{s:s, s:I, s:o}", "type",
 	    "content_block_start", "index", messages->count, "content_block",
 	    block_of(messages)));
 }
@@ -129,11 +126,11 @@ static void
 add_text(struct message_answer *messages, const json_t *text)
 {
 	if (!messages->streams) {
-		json_writer_add(&messages->text, json_string_value(text),
+		json_writer_add(&messages->answer.text, json_string_value(text),
 		    json_string_length(text));
 		return;
 	}
-	sse_add(&messages->said, json_pack("{s:s, s:I, s:{s:s, s:O}}",
+	sse_add(&messages->answer.said, json_pack("{s:s, s:I, s:{s:s, s:O}}",
 	    "type", "content_block_delta", "index", messages->count, "delta",
 	    "type", blocks[messages->block].delta,
 	    blocks[messages->block].piece, text));
@@ -213,8 +210,6 @@ static void
 reset_response(struct message_answer *messages)
 {
 	chat_response_free(&messages->answer);
-	json_writer_free(&messages->said);
-	json_writer_free(&messages->text);
 	json_decref(messages->content);
 	json_decref(messages->call);
 	messages->content = messages->call = NULL;
@@ -270,28 +265,6 @@ messages_begin(void *state, int status)
 	messages->content = json_array();
 	messages->block = BLOCK_NONE;
 	messages->count = 0;
-	messages->begun = false;
-}
-
-static const char *
-get_output(struct message_answer *messages, size_t *length)
-{
-	*length = messages->said.length;
-	if (messages->said.failed || messages->text.failed)
-		return NULL;
-	return messages->said.bytes != NULL ? messages->said.bytes : "";
-}
-
-static const char *
-messages_part(void *state, const char *bytes, size_t length,
-    size_t *said_bytes)
-{
-	struct message_answer *messages = state;
-
-	messages->said.length = 0;
-	if (!chat_response_part(&messages->answer, bytes, length))
-		return NULL;
-	return get_output(messages, said_bytes);
 }
 
 static void
@@ -300,10 +273,10 @@ emit_error(struct message_answer *messages)
 	json_t *error = anthropic_error(messages->answer.status,
 	    messages->answer.error);
 
-	if (messages->begun)
-		sse_add(&messages->said, error);
+	if (messages->answer.begun)
+		sse_add(&messages->answer.said, error);
 	else
-		sse_add_whole(&messages->said, error);
+		sse_add_whole(&messages->answer.said, error);
 }
 
 /* In this API, input_tokens excludes cached tokens. */
@@ -336,11 +309,13 @@ end_events(struct message_answer *messages)
 {
 	begin_events(messages);
 	end_block(messages);
-	sse_add(&messages->said, json_pack("{s:s, s:{s:s, s:n}, s:o}", "type",
+	sse_add(&messages->answer.said, json_pack("{s:s, s:{s:s, s:n}, s:o}",
+	    "type",
 	    "message_delta", "delta", "stop_reason",
 	    stop_reason(&messages->answer), "stop_sequence", "usage",
 	    usage_of(&messages->answer)));
-	sse_add(&messages->said, json_pack("{s:s}", "type", "message_stop"));
+	sse_add(&messages->answer.said, json_pack("{s:s}", "type",
+	    "message_stop"));
 }
 
 static void
@@ -353,7 +328,7 @@ end_whole(struct message_answer *messages)
 	json_object_set_new(message, "stop_reason",
 	    json_string(stop_reason(&messages->answer)));
 	json_object_set_new(message, "usage", usage_of(&messages->answer));
-	sse_add_whole(&messages->said, message);
+	sse_add_whole(&messages->answer.said, message);
 }
 
 /* Use the estimate if Ollama has truncated the prompt to its context size. */
@@ -372,7 +347,7 @@ messages_end(void *state, size_t *length)
 	struct message_answer *messages = state;
 	struct chat_answer *answer = &messages->answer;
 
-	messages->said.length = 0;
+	messages->answer.said.length = 0;
 	chat_response_end(answer);
 	if (messages->counts && answer->error[0] == '\0' &&
 	    answer->prompt_tokens == 0)
@@ -381,39 +356,21 @@ messages_end(void *state, size_t *length)
 	if (answer->error[0] != '\0')
 		emit_error(messages);
 	else if (messages->counts)
-		sse_add_whole(&messages->said, json_pack("{s:I}",
+		sse_add_whole(&messages->answer.said, json_pack("{s:I}",
 		    "input_tokens", tokens_of(messages)));
 	else if (messages->streams)
 		end_events(messages);
 	else
 		end_whole(messages);
-	return get_output(messages, length);
-}
-
-static const char *
-messages_type(const void *state)
-{
-	return ((const struct message_answer *)state)->begun ?
-	    "text/event-stream" : "application/json";
-}
-
-/* An error after the first event is sent as an event. */
-static int
-messages_status(const void *state, int status)
-{
-	const struct message_answer *messages = state;
-
-	return messages->begun || messages->answer.error[0] == '\0' ?
-	    status : messages->answer.status;
+	return chat_response_output(&messages->answer, length);
 }
 
 const struct translator_api messages_api = {
 	.make = messages_make,
 	.begin = messages_begin,
-	.part = messages_part,
+	.part = chat_response_part,
 	.end = messages_end,
-	.type = messages_type,
-	.status = messages_status,
+	.type = chat_response_type,
+	.status = chat_response_status,
 	.free = messages_free,
-	.has_errors = true,
 };

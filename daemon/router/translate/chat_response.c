@@ -13,6 +13,8 @@ chat_response_free(struct chat_answer *answer)
 {
 	json_writer_free(&answer->held);
 	json_writer_free(&answer->thought.held);
+	json_writer_free(&answer->said);
+	json_writer_free(&answer->text);
 }
 
 void
@@ -188,9 +190,9 @@ parse_line(struct chat_answer *answer, const char *line, size_t length)
 	json_decref(event);
 }
 
-bool
-chat_response_part(struct chat_answer *answer, const char *bytes,
-    size_t length)
+/* Returns false if the response is too long or memory runs out. */
+static bool
+parse_part(struct chat_answer *answer, const char *bytes, size_t length)
 {
 	struct json_writer *held = &answer->held;
 	/* The buffered bytes contain no newline. */
@@ -211,6 +213,45 @@ chat_response_part(struct chat_answer *answer, const char *bytes,
 	held->length -= used;
 	memmove(held->bytes, held->bytes + used, held->length);
 	return held->length + answer->bytes <= CHAT_ANSWER_BYTES_MAX;
+}
+
+const char *
+chat_response_output(const struct chat_answer *answer, size_t *length)
+{
+	*length = answer->said.length;
+	if (answer->said.failed || answer->text.failed)
+		return NULL;
+	return answer->said.bytes != NULL ? answer->said.bytes : "";
+}
+
+const char *
+chat_response_part(void *state, const char *bytes, size_t length,
+    size_t *said_bytes)
+{
+	struct chat_answer *answer = state;
+
+	answer->said.length = 0;
+	if (!parse_part(answer, bytes, length))
+		return NULL;
+	return chat_response_output(answer, said_bytes);
+}
+
+const char *
+chat_response_type(const void *state)
+{
+	const struct chat_answer *answer = state;
+
+	return answer->begun ? "text/event-stream" : "application/json";
+}
+
+/* An error after the first event is sent as an event. */
+int
+chat_response_status(const void *state, int status)
+{
+	const struct chat_answer *answer = state;
+
+	return answer->begun || answer->error[0] == '\0' ? status :
+	    answer->status;
 }
 
 void

@@ -45,13 +45,26 @@ struct chat_answer {
 	char		 reason[24];	/* finish reason, such as "stop" */
 	json_int_t	 prompt_tokens, cached_tokens, tokens;
 	char		 error[512];	/* empty if none */
+
+	/* The state of the translator that receives the events. */
+	struct json_writer	 said;		/* current output */
+	struct json_writer	 text;		/* of the open block or item */
+	bool			 begun;		/* an event has been sent */
 };
 
 /* Reset the parser for a new response, keeping events and context. */
 void	chat_response_begin(struct chat_answer *answer, int status);
-/* Returns false if the response is too long or memory runs out. */
-bool	chat_response_part(struct chat_answer *answer, const char *bytes,
-	    size_t length);
+/*
+ * Operations for struct translator_api.  The translator's state must start
+ * with its parser.
+ */
+const char *chat_response_part(void *state, const char *bytes, size_t length,
+	    size_t *said_bytes);
+const char *chat_response_type(const void *state);
+int	chat_response_status(const void *state, int status);
+/* Return the translator's current output, or NULL if out of memory. */
+const char *chat_response_output(const struct chat_answer *answer,
+	    size_t *length);
 /* Signal the end of input.  A truncated response sets the error. */
 void	chat_response_end(struct chat_answer *answer);
 /* Mark the response as failed, regardless of its content. */

@@ -14,6 +14,7 @@
 #include "lib/clock.h"
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"
+#include "router/protocol/sse.h"
 #include "router/translate/ollama_embed.h"
 #include "router/translate/ollama_options.h"
 #include "router/translate/ollama_parts.h"
@@ -146,12 +147,11 @@ reset_response(struct translation *translation)
 }
 
 void
-translation_free(struct translation *translation)
+translation_free(void *state)
 {
-	if (translation == NULL)
-		return;
-	reset_response(translation);
-	free(translation);
+	if (state != NULL)
+		reset_response(state);
+	free(state);
 }
 
 /* An error before any output is a single object, even for a stream. */
@@ -163,22 +163,25 @@ is_object(const struct translation *translation)
 }
 
 const char *
-translation_type(const struct translation *translation)
+translation_type(const void *state)
 {
-	return is_object(translation) ? "application/json" :
-	    "application/x-ndjson";
+	return is_object(state) ? "application/json" : "application/x-ndjson";
 }
 
 int
-translation_status(const struct translation *translation, int status)
+translation_status(const void *state, int status)
 {
+	const struct translation *translation = state;
+
 	return translation->status != 0 && !translation->spoke ?
 	    translation->status : status;
 }
 
 void
-translation_begin(struct translation *translation, int status)
+translation_begin(void *state, int status)
 {
+	struct translation *translation = state;
+
 	reset_response(translation);
 	translation->reason[0] = '\0';
 	translation->figures = (struct answer_figures){ 0 };
@@ -194,17 +197,9 @@ translation_begin(struct translation *translation, int status)
 static void
 emit_object(struct translation *translation, json_t *object)
 {
-	char *text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
-
-	json_decref(object);
-	if (text == NULL) {
-		translation->said.failed = true;
-		return;
-	}
-	json_writer_text(&translation->said, text);
+	sse_add_whole(&translation->said, object);
 	if (!is_object(translation))
 		json_writer_add(&translation->said, "\n", 1);
-	free(text);
 }
 
 /* An error is the last output. */
@@ -369,9 +364,10 @@ get_output(struct translation *translation, size_t *length)
 }
 
 const char *
-translation_part(struct translation *translation, const char *bytes,
-    size_t length, size_t *said_bytes)
+translation_part(void *state, const char *bytes, size_t length,
+    size_t *said_bytes)
 {
+	struct translation *translation = state;
 	struct json_writer *held = &translation->held;
 	const char *line, *end;
 	size_t used = 0;
@@ -485,8 +481,10 @@ translation_loaded(const char *path, const char *model)
 }
 
 const char *
-translation_end(struct translation *translation, size_t *length)
+translation_end(void *state, size_t *length)
 {
+	struct translation *translation = state;
+
 	translation->said.length = 0;
 	if (translation->whole)
 		end_whole(translation);

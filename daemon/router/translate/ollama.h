@@ -33,27 +33,14 @@ struct translation;
 char	*translation_make(struct translation **translation, const char *path,
 	    const struct json_index *from, const char *model,
 	    const char **target, const char **why);
-void	translation_free(struct translation *translation);
-
-/* Return the content type for the client: NDJSON or a single object. */
-const char *translation_type(const struct translation *translation);
-/*
- * Return the status for the client, given the server's.  An error before any
- * output sets its own status.
- */
-int	translation_status(const struct translation *translation, int status);
-
-/* Start or restart translating a response that has the given status. */
-void	translation_begin(struct translation *translation, int status);
-/*
- * Translate part of the response.  Returns *output_bytes bytes for the client,
- * possibly 0, which are valid until the next call.  Returns NULL if the
- * response is too long or memory runs out.
- */
-const char *translation_part(struct translation *translation,
-	    const char *bytes, size_t length, size_t *said);
-/* Return the remaining output at the end of the response. */
-const char *translation_end(struct translation *translation, size_t *said);
+/* The other operations of struct translator_api, on a struct translation. */
+void	translation_free(void *state);
+const char *translation_type(const void *state);
+int	translation_status(const void *state, int status);
+void	translation_begin(void *state, int status);
+const char *translation_part(void *state, const char *bytes, size_t length,
+	    size_t *said);
+const char *translation_end(void *state, size_t *said);
 
 /*
  * Build Ollama's response to an empty request, which only loads the model.

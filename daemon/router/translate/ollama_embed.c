@@ -6,6 +6,8 @@
 
 #include <jansson.h>
 
+#include "router/protocol/json_index.h"
+
 /* Parse the next element as a number.  Returns false if there is none. */
 static bool
 next_number(struct json_scan *scan, double *number)
@@ -48,16 +50,13 @@ add_truncated(struct json_writer *to, struct json_part vector,
 static bool
 is_longer(struct json_part vector, size_t dimensions)
 {
-	struct json_part none, value;
-	struct json_scan scan;
-	size_t i;
+	struct json_part value;
+	size_t count = 0;
 
-	if (json_scan_begin(&scan, vector, '[') != 0)
-		return false;
-	for (i = 0; i <= dimensions; i++)
-		if (json_scan_next(&scan, &none, &value) != 1)
-			return false;
-	return true;
+	JSON_EACH(value, vector)
+		if (++count > dimensions)
+			return true;
+	return false;
 }
 
 /*
@@ -83,17 +82,15 @@ static void
 add_vectors(struct json_writer *to, struct json_part data,
     const struct vectors_wanted *wanted)
 {
-	struct json_part none, row;
-	struct json_scan scan;
+	struct json_part row;
 	size_t count = 0;
 
-	if (json_scan_begin(&scan, data, '[') != 0)
-		return;
-	while ((count == 0 || !wanted->one) &&
-	    json_scan_next(&scan, &none, &row) == 1) {
+	JSON_EACH(row, data) {
 		if (count++ > 0)
 			json_writer_text(to, ",");
 		add_vector(to, row, wanted->dimensions);
+		if (wanted->one)
+			break;
 	}
 }
 

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "lib/util.h"
+
 #define OPEN	"<think>"
 #define CLOSE	"</think>"
 
@@ -38,10 +40,8 @@ count_blanks(const struct json_writer *held)
 static size_t
 count_partial_tag(const struct json_writer *held)
 {
-	size_t length = sizeof(CLOSE) - 2;
+	size_t length = MIN(sizeof(CLOSE) - 2, held->length);
 
-	if (length > held->length)
-		length = held->length;
 	while (length > 0 && memcmp(held->bytes + held->length - length, CLOSE,
 	    length) != 0)
 		length--;

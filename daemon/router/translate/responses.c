@@ -24,18 +24,15 @@ enum item {
 };
 
 struct responses {
-	struct chat_answer	 answer;
+	struct chat_answer	 answer;	/* must be first */
 	json_t			*about; /* the response's fixed members */
 	json_t			*output;	/* finished items */
-	struct json_writer	 said;		/* current output */
 	enum item		 item;
 	char			 id[SSE_ID_BYTES];	/* of the open item */
 	json_t			*call;		/* that item, for a tool call */
-	struct json_writer	 text;		/* of the open item */
 	struct json_writer	 special;	/* see responses_request() */
 	bool			 cut;		/* the output is truncated */
 	bool			 streams;
-	bool			 begun;		/* an event has been sent */
 	json_int_t		 events;
 };
 
@@ -46,7 +43,7 @@ emit_event(struct responses *responses, const char *type, json_t *event)
 	json_object_set_new(event, "type", json_string(type));
 	json_object_set_new(event, "sequence_number",
 	    json_integer(responses->events++));
-	sse_add(&responses->said, event);
+	sse_add(&responses->answer.said, event);
 }
 
 /* Emit an event about the open item, taking ownership of it. */
@@ -105,9 +102,9 @@ emit_response(struct responses *responses, const char *type,
 static void
 begin_events(struct responses *responses)
 {
-	if (responses->begun || !responses->streams)
+	if (responses->answer.begun || !responses->streams)
 		return;
-	responses->begun = true;
+	responses->answer.begun = true;
 	emit_response(responses, "response.created", "in_progress");
 	emit_response(responses, "response.in_progress", "in_progress");
 }
@@ -115,7 +112,7 @@ begin_events(struct responses *responses)
 static json_t *
 text_of(const struct responses *responses)
 {
-	const struct json_writer *text = &responses->text;
+	const struct json_writer *text = &responses->answer.text;
 
 	return json_stringn(text->length == 0 ? "" : text->bytes,
 	    text->length);
@@ -125,7 +122,7 @@ text_of(const struct responses *responses)
 static json_t *
 custom_input_of(const struct responses *responses)
 {
-	const struct json_writer *text = &responses->text;
+	const struct json_writer *text = &responses->answer.text;
 	json_t *arguments = text->length == 0 ? NULL : json_loadb(text->bytes,
 	    text->length, JSON_ALLOW_NUL, NULL);
 	json_t *input = json_object_get(arguments, "input");
@@ -230,7 +227,7 @@ end_item(struct responses *responses)
 	json_array_append_new(responses->output, item);
 	json_decref(responses->call);
 	responses->call = NULL;
-	responses->text.length = 0;
+	responses->answer.text.length = 0;
 	responses->item = ITEM_NONE;
 }
 
@@ -261,7 +258,7 @@ begin_item(struct responses *responses, enum item item)
 static void
 add_text(struct responses *responses, const json_t *text)
 {
-	json_writer_add(&responses->text, json_string_value(text),
+	json_writer_add(&responses->answer.text, json_string_value(text),
 	    json_string_length(text));
 }
 
@@ -416,8 +413,6 @@ static void
 reset_response(struct responses *responses)
 {
 	chat_response_free(&responses->answer);
-	json_writer_free(&responses->said);
-	json_writer_free(&responses->text);
 	json_decref(responses->output);
 	json_decref(responses->call);
 	responses->output = responses->call = NULL;
@@ -470,29 +465,8 @@ responses_begin(void *state, int status)
 	chat_response_begin(&responses->answer, status);
 	responses->output = json_array();
 	responses->item = ITEM_NONE;
-	responses->begun = responses->cut = false;
+	responses->cut = false;
 	responses->events = 0;
-}
-
-static const char *
-get_output(struct responses *responses, size_t *length)
-{
-	*length = responses->said.length;
-	if (responses->said.failed || responses->text.failed)
-		return NULL;
-	return responses->said.bytes != NULL ? responses->said.bytes : "";
-}
-
-static const char *
-responses_part(void *state, const char *bytes, size_t length,
-    size_t *said_bytes)
-{
-	struct responses *responses = state;
-
-	responses->said.length = 0;
-	if (!chat_response_part(&responses->answer, bytes, length))
-		return NULL;
-	return get_output(responses, said_bytes);
 }
 
 /* After the first event, an error is an event that ends the response. */
@@ -505,8 +479,8 @@ emit_error(struct responses *responses)
 	json_t *type = json_object_get(error, "type");
 	json_t *message = json_object_get(error, "message"), *response;
 
-	if (!responses->begun) {
-		sse_add_whole(&responses->said, event);
+	if (!responses->answer.begun) {
+		sse_add_whole(&responses->answer.said, event);
 		return;
 	}
 	response = response_of(responses, "failed");
@@ -525,11 +499,11 @@ responses_end(void *state, size_t *length)
 	struct responses *responses = state;
 	const char *reason = responses->answer.reason, *status;
 
-	responses->said.length = 0;
+	responses->answer.said.length = 0;
 	chat_response_end(&responses->answer);
 	if (responses->answer.error[0] != '\0') {
 		emit_error(responses);
-		return get_output(responses, length);
+		return chat_response_output(&responses->answer, length);
 	}
 	responses->cut = strcmp(reason, "length") == 0 ||
 	    strcmp(reason, "content_filter") == 0;
@@ -539,39 +513,22 @@ responses_end(void *state, size_t *length)
 	if (responses->streams) {
 		emit_response(responses, responses->cut ?
 		    "response.incomplete" : "response.completed", status);
-		return get_output(responses, length);
+		return chat_response_output(&responses->answer, length);
 	}
 	if (json_array_size(responses->output) == 0) {
 		begin_item(responses, ITEM_TEXT);
 		end_item(responses);
 	}
-	sse_add_whole(&responses->said, response_of(responses, status));
-	return get_output(responses, length);
-}
-
-static const char *
-responses_type(const void *state)
-{
-	return ((const struct responses *)state)->begun ?
-	    "text/event-stream" : "application/json";
-}
-
-static int
-responses_status(const void *state, int status)
-{
-	const struct responses *responses = state;
-
-	return responses->begun || responses->answer.error[0] == '\0' ?
-	    status : responses->answer.status;
+	sse_add_whole(&responses->answer.said, response_of(responses, status));
+	return chat_response_output(&responses->answer, length);
 }
 
 const struct translator_api responses_api = {
 	.make = responses_make,
 	.begin = responses_begin,
-	.part = responses_part,
+	.part = chat_response_part,
 	.end = responses_end,
-	.type = responses_type,
-	.status = responses_status,
+	.type = chat_response_type,
+	.status = chat_response_status,
 	.free = responses_free,
-	.has_errors = true,
 };

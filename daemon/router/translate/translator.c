@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "router/protocol/json_index.h"
 #include "router/protocol/json_syntax.h"
 #include "router/translate/anthropic.h"
@@ -28,71 +29,24 @@ ollama_make(void **state, const struct translator_request *request,
 	return text;
 }
 
-static void
-ollama_begin(void *state, int status)
-{
-	translation_begin(state, status);
-}
-
-static const char *
-ollama_part(void *state, const char *bytes, size_t length, size_t *said)
-{
-	return translation_part(state, bytes, length, said);
-}
-
-static const char *
-ollama_end(void *state, size_t *said)
-{
-	return translation_end(state, said);
-}
-
-static const char *
-ollama_type(const void *state)
-{
-	return translation_type(state);
-}
-
-static int
-ollama_status(const void *state, int status)
-{
-	return translation_status(state, status);
-}
-
-static void
-ollama_free(void *state)
-{
-	translation_free(state);
-}
-
 static const struct translator_api ollama_api = {
 	.make = ollama_make,
-	.begin = ollama_begin,
-	.part = ollama_part,
-	.end = ollama_end,
-	.type = ollama_type,
-	.status = ollama_status,
-	.free = ollama_free,
-	.has_errors = true,
-};
-
-static const struct {
-	const char			*path;	/* prefix */
-	const struct translator_api	*api;
-} apis[] = {
-	{ "/v1/responses", &responses_api },
-	{ "/v1/messages", &messages_api },
-	{ "/", &ollama_api },
+	.begin = translation_begin,
+	.part = translation_part,
+	.end = translation_end,
+	.type = translation_type,
+	.status = translation_status,
+	.free = translation_free,
 };
 
 static const struct translator_api *
 find_api(const char *path)
 {
-	size_t i = 0;
-
-	while (i + 1 < ARRAY_SIZE(apis) &&
-	    strncmp(path, apis[i].path, strlen(apis[i].path)) != 0)
-		i++;
-	return apis[i].api;
+	if (str_has_prefix(path, "/v1/responses"))
+		return &responses_api;
+	if (str_has_prefix(path, "/v1/messages"))
+		return &messages_api;
+	return &ollama_api;
 }
 
 char *
@@ -150,12 +104,6 @@ const char *
 translator_end(struct translator *translator, size_t *said)
 {
 	return translator->api->end(translator->state, said);
-}
-
-bool
-translator_has_errors(const struct translator *translator)
-{
-	return translator->api->has_errors;
 }
 
 const char *

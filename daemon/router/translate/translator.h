@@ -43,7 +43,6 @@ struct translator_api {
 	const char	*(*type)(const void *state);
 	int		(*status)(const void *state, int status);
 	void		(*free)(void *state);
-	bool		 has_errors;	/* can report errors in a stream */
 };
 
 /*
@@ -67,9 +66,6 @@ const char *translator_part(struct translator *translator,
 	    const char *bytes, size_t length, size_t *said);
 /* Return the remaining output after the response has ended or broken off. */
 const char *translator_end(struct translator *translator, size_t *said);
-
-/* Check whether translator_end() reports an interruption to the client. */
-bool	translator_has_errors(const struct translator *translator);
 
 /*
  * Return the content type and status for the client, once there is output.

@@ -6,17 +6,6 @@
 #include "router/engine/worker.h"
 #include "schedule/name.h"
 
-/* Only local backends get a key here; a peer adds the key for its own. */
-static void
-find_key(struct worker *worker, const struct upstream *upstream,
-    char key[KEY_FILE_BYTES])
-{
-	key[0] = '\0';
-	if (upstream->here)
-		backend_keys_get(&worker->router->backend_keys,
-		    upstream->backend, key);
-}
-
 static int64_t
 body_length(const struct upstream_options *options)
 {
@@ -44,7 +33,11 @@ connect_state_make(struct worker *worker,
 	unsigned int i;
 	size_t bytes;
 
-	find_key(worker, upstream, key);
+	/* A peer adds the key for its own backends. */
+	key[0] = '\0';
+	if (upstream->here)
+		backend_keys_get(&worker->router->backend_keys,
+		    upstream->backend, key);
 	lines.room = strlen(head.method) + strlen(head.target) +
 	    strlen(head.url->authority) + strlen(head.url->prefix) +
 	    head.headers_bytes + strlen(key) + HTTP_HEAD_EXTRA_BYTES;

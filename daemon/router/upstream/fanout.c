@@ -61,29 +61,12 @@ on_done(void *context, const struct subrequest_response *answer)
 	fanout_stop(spread);
 }
 
-static struct fanout *
-create_fanout(size_t count)
-{
-	struct fanout *spread = calloc(1, sizeof(*spread));
-
-	if (spread == NULL)
-		return NULL;
-	spread->parts = calloc(count, sizeof(spread->parts[0]));
-	spread->answers = calloc(count, sizeof(spread->answers[0]));
-	if (spread->parts == NULL || spread->answers == NULL) {
-		fanout_stop(spread);
-		return NULL;
-	}
-	spread->count = count;
-	return spread;
-}
-
 struct fanout *
 fanout_start(struct worker *worker, const struct subrequest_options *questions,
     size_t count, uint64_t patience_ms, void (*done)(void *context,
     const struct fanout_response *answers, size_t count), void *context)
 {
-	struct fanout *spread = count == 0 ? NULL : create_fanout(count);
+	struct fanout *spread = calloc(1, sizeof(*spread));
 	const struct subrequest_options *question;
 	struct subrequest_events events = { .done = on_done };
 	struct spread_part *part;
@@ -91,9 +74,13 @@ fanout_start(struct worker *worker, const struct subrequest_options *questions,
 
 	if (spread == NULL)
 		return NULL;
+	spread->parts = calloc(count + 1, sizeof(spread->parts[0]));
+	spread->answers = calloc(count + 1, sizeof(spread->answers[0]));
+	if (spread->parts != NULL && spread->answers != NULL)
+		spread->count = count;
 	spread->done = done;
 	spread->context = context;
-	for (i = 0; i < count; i++) {
+	for (i = 0; i < spread->count; i++) {
 		question = &questions[i];
 		part = &spread->parts[i];
 		*part = (struct spread_part){ .spread = spread, .place = i };
