@@ -531,17 +531,6 @@ read_list(struct document *document, size_t list)
 static void	read_section(struct document *, const char *);
 
 static int
-find_section(const char *path)
-{
-	int i;
-
-	for (i = 0; i < CONFIG_SECTIONS; i++)
-		if (strcmp(config_sections[i].path, path) == 0)
-			return i;
-	return -1;
-}
-
-static int
 find_list(const char *path)
 {
 	int i;
@@ -568,7 +557,7 @@ read_named(struct document *document, const char *path,
 			read_parameter(document, path, parameter,
 			    config_field(document->config, parameter),
 			    &origin->parameters[index]);
-	} else if ((index = find_section(path)) >= 0) {
+	} else if ((index = config_section_find(path)) >= 0) {
 		if (!is_repeated(document, path, key,
 		    &origin->sections[index]))
 			read_section(document, path);
@@ -583,8 +572,8 @@ read_named(struct document *document, const char *path,
 static bool
 is_known(const char *path)
 {
-	return config_parameter_find(path) >= 0 || find_section(path) >= 0 ||
-	    find_list(path) >= 0;
+	return config_parameter_find(path) >= 0 ||
+	    config_section_find(path) >= 0 || find_list(path) >= 0;
 }
 
 /* Parse the section that starts at the current event. */

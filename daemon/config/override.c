@@ -66,17 +66,6 @@ refuse(struct overlay *overlay, size_t index, enum config_fit fit,
 	mark_skipped(overlay, index, fit, complaints.error);
 }
 
-static bool
-is_section(const char *path)
-{
-	size_t i;
-
-	for (i = 0; i < CONFIG_SECTIONS; i++)
-		if (strcmp(config_sections[i].path, path) == 0)
-			return true;
-	return false;
-}
-
 /* Return true if path names a list, a list item or a member of one. */
 static bool
 is_of_list(const char *path)
@@ -103,7 +92,7 @@ refuse_unknown(struct overlay *overlay, size_t index)
 	str_copy(path, sizeof(path), setting->path);
 	while ((end = strchr(word, '.')) != NULL) {
 		*end = '\0';
-		if (!is_section(path))
+		if (config_section_find(path) < 0)
 			break;
 		str_copy(section, sizeof(section), path);
 		*end = '.';
@@ -115,7 +104,7 @@ refuse_unknown(struct overlay *overlay, size_t index)
 	 */
 	if (end != NULL && config_parameter_find(path) >= 0)
 		*end = '.';
-	if (is_section(path))
+	if (config_section_find(path) >= 0)
 		complain(&complaints, NULL, "%s is a section; allowed: one "
 		    "of its parameters", path);
 	else

@@ -123,3 +123,14 @@ config_list_set(struct config *config, const struct config_list *list,
 	memcpy(base + list->items_offset, &items, sizeof(items));
 	memcpy(base + list->count_offset, &count, sizeof(count));
 }
+
+int
+config_section_find(const char *path)
+{
+	int i;
+
+	for (i = 0; i < CONFIG_SECTIONS; i++)
+		if (strcmp(config_sections[i].path, path) == 0)
+			return i;
+	return -1;
+}

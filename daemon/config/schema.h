@@ -116,5 +116,7 @@ char	*config_list_items(const struct config *config,
 	    const struct config_list *list, size_t *count);
 void	config_list_set(struct config *config, const struct config_list *list,
 	    void *items, size_t count);
+/* Return the index of the section at path, or -1. */
+int	config_section_find(const char *path);
 
 #endif

@@ -3,18 +3,16 @@
 #include <stdlib.h>
 
 #include "draw/sign.h"
+#include "lib/json_get.h"
 #include "state/ui.h"
 #include "status/plans.h"
 
 void
 begun_keep(struct ui *ui, const struct flow_act *act, const json_t *answer)
 {
-	json_int_t number = json_integer_value(json_object_get(json_object_get(
-	    answer, "reply"), "number"));
-
-	if (number == FLOW_ACCEPTED)
-		ui->begun = json_integer_value(json_object_get(answer,
-		    "index"));
+	if (json_get_integer(json_object_get(answer, "reply"), "number") ==
+	    FLOW_ACCEPTED)
+		ui->begun = json_get_integer(answer, "index");
 	else if (act->verb == VERB_APPROVE || act->verb == VERB_ROLLBACK)
 		ui->begun = strtoll(act->name, NULL, 10);
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/vec.h"
+
 void
 list_release(struct ui_list *list)
 {
@@ -21,16 +23,9 @@ list_clear(struct ui_list *list)
 void
 list_add(struct ui_list *list, uint32_t kind, uint32_t index, uint64_t key)
 {
-	if (list->count == list->capacity) {
-		int capacity = list->capacity == 0 ? 64 : list->capacity * 2;
-		struct item *items = realloc(list->items,
-		    (size_t)capacity * sizeof(*items));
-
-		if (items == NULL)
-			return;
-		list->items = items;
-		list->capacity = capacity;
-	}
+	if (vec_reserve(&list->items, &list->capacity,
+	    (size_t)list->count + 1) != 0)
+		return;
 	list->items[list->count++] = (struct item){kind, index, key};
 }
 
@@ -47,15 +42,9 @@ list_keep_order(struct ui_list *list)
 {
 	int i;
 
-	if (list->count > list->order_capacity) {
-		uint64_t *order = realloc(list->order,
-		    (size_t)list->count * sizeof(*order));
-
-		if (order == NULL)
-			return;
-		list->order = order;
-		list->order_capacity = list->count;
-	}
+	if (vec_reserve(&list->order, &list->order_capacity,
+	    (size_t)list->count) != 0)
+		return;
 	for (i = 0; i < list->count; i++)
 		list->order[i] = list->items[i].key;
 	list->order_count = list->count;

@@ -49,7 +49,7 @@ struct item {
 struct ui_list {
 	struct item	*items;
 	int		 count;
-	int		 capacity;
+	size_t		 capacity;
 	int		 cursor;
 	int		 top;
 	int		 page;		/* number of visible lines */
@@ -63,7 +63,7 @@ struct ui_list {
 	int		 frozen;	/* ticks until re-sorting resumes */
 	uint64_t	*order;		/* keys in their last sorted order */
 	int		 order_count;
-	int		 order_capacity;
+	size_t		 order_capacity;
 };
 
 /* The sort order of a list. */
