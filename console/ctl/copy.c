@@ -1,6 +1,6 @@
 /*
- * Wait for "model copy" to finish and report its progress. The wait survives a
- * restart of droverd, as the plans do.
+ * Wait for "model copy", "model pull" or "model remove" to finish and report
+ * the progress. The wait survives a restart of droverd, as the plans do.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -17,13 +17,14 @@
 
 #define LOOK_MS		1000
 #define SEEN_BYTES	256
-/* Give up after this many polls that find neither a plan nor the model. */
+/* Give up after this many polls that do not find the plan. */
 #define MISSING_MAX	10
 
 struct copy_receiver {
 	const char	*name;		/* "n2", or "n2/ollama" */
+	json_int_t	 plan;		/* 0 if none was needed */
 	char		 seen[SEEN_BYTES];	/* last progress line printed */
-	unsigned int	 missing;	/* consecutive polls without a plan */
+	unsigned int	 missing;	/* polls without the plan */
 	int		 status;
 	bool		 ended;
 };
@@ -57,71 +58,21 @@ fetch_rows(struct session *session, const char *target, const char *list)
 	return rows;
 }
 
-/*
- * Return the receiver's last row for the model. device names the column that
- * holds the model name.
- */
-static const json_t *
-find_row(const json_t *rows, const char *device, const char *model,
-    const struct copy_receiver *receiver)
+json_t *
+perform_all_backends(struct session *session)
 {
-	const json_t *row, *found = NULL;
+	json_t *backends = fetch_rows(session, "/api/v1/backends", "backends");
+	json_t *names = json_array(), *row;
 	size_t i;
 
-	json_array_foreach(rows, i, row)
-		if (model_name_same(json_get_text(row, device), model) &&
-		    perform_names(receiver->name, json_get_text(row, "node"),
-		    json_get_text(row, "backend")))
-			found = row;
-	return found;
-}
-
-/*
- * Ignore models on backends other than Ollama, since a llama-server on the same
- * node may already have a model with the same name.
- */
-static void
-keep_ollama_models(json_t *models, const json_t *backends)
-{
-	json_t *others = json_object();
-	const json_t *row;
-	char name[SEEN_BYTES];
-	size_t i;
-
-	json_array_foreach(backends, i, row) {
-		snprintf(name, sizeof(name), "%s/%s", json_get_text(row,
-		    "node"), json_get_text(row, "name"));
-		if (!backend_traits(backend_kind_of_name(json_get_text(row,
+	json_array_foreach(backends, i, row)
+		if (backend_traits(backend_kind_of_name(json_get_text(row,
 		    "kind")))->manages_models)
-			(void)json_object_set_new(others, name, json_true());
-	}
-	for (i = json_array_size(models); i-- > 0;) {
-		row = json_array_get(models, i);
-		snprintf(name, sizeof(name), "%s/%s", json_get_text(row,
-		    "node"), json_get_text(row, "backend"));
-		if (json_object_get(others, name) != NULL)
-			(void)json_array_set_new(models, i, json_null());
-	}
-	json_decref(others);
-}
-
-/* The target of a plan has the form "n2/ollama". */
-static bool
-has_plan(const json_t *plans, const char *model,
-    const struct copy_receiver *receiver)
-{
-	const json_t *plan;
-	const char *slash;
-	size_t i;
-
-	json_array_foreach(plans, i, plan) {
-		slash = strchr(json_get_text(plan, "target"), '/');
-		if (model_name_same(json_get_text(plan, "device"), model) &&
-		    perform_names(receiver->name, json_get_text(plan, "node"),
-		    slash == NULL ? NULL : slash + 1))
-			return true;
-	}
-	return false;
+			(void)json_array_append_new(names, json_sprintf("%s/%s",
+			    json_get_text(row, "node"),
+			    json_get_text(row, "name")));
+	json_decref(backends);
+	return names;
 }
 
 /* Print a line such as "n2: 41% of 4.1 GB, pulling 5c0c" if it has changed. */
@@ -146,26 +97,33 @@ report_progress(struct copy_receiver *receiver, const json_t *transfer)
 	fprintf(stderr, "%s\n", text);
 }
 
-/*
- * A plan may disappear shortly before the model appears, so allow a few polls.
- */
 static void
 update_receiver(struct copy_receiver *receiver, const char *model,
-    const json_t *models, const json_t *transfers, const json_t *plans)
+    const json_t *transfers, const json_t *plans)
 {
-	const json_t *transfer = find_row(transfers, "model", model, receiver);
+	const json_t *row, *plan = NULL;
+	char why[2 * SEEN_BYTES];
+	size_t i;
 
-	if (transfer != NULL)
-		report_progress(receiver, transfer);
-	if (find_row(models, "name", model, receiver) != NULL)
-		receiver->ended = true;
-	else if (has_plan(plans, model, receiver))
-		receiver->missing = 0;
-	else if (++receiver->missing > MISSING_MAX) {
-		receiver->ended = true;
+	json_array_foreach(transfers, i, row)
+		if (strcmp(json_get_text(row, "state"), "running") == 0 &&
+		    model_name_same(json_get_text(row, "model"), model) &&
+		    perform_names(receiver->name, json_get_text(row, "node"),
+		    json_get_text(row, "backend")))
+			report_progress(receiver, row);
+	json_array_foreach(plans, i, row)
+		if (json_get_integer(row, "id") == receiver->plan)
+			plan = row;
+	receiver->ended = plan != NULL ? json_get_integer(plan, "end_ms") != 0 :
+	    ++receiver->missing > MISSING_MAX;
+	if (strcmp(json_get_text(plan, "state"), "succeeded") == 0) {
+		fprintf(stderr, "%s: done\n", receiver->name);
+	} else if (receiver->ended) {
 		receiver->status = CTL_EXIT_REFUSED;
-		fprintf(stderr, "droverctl: cannot copy the model to %s; see "
-		    "droverctl plans --ended\n", receiver->name);
+		text_clean(why, sizeof(why), json_get_text(plan, "end_reason"));
+		fprintf(stderr, "droverctl: plan %" JSON_INTEGER_FORMAT " on "
+		    "%s did not succeed: %s\n", receiver->plan, receiver->name,
+		    why[0] != '\0' ? why : "see droverctl plans --ended");
 	}
 }
 
@@ -174,32 +132,26 @@ static bool
 poll_receivers(struct session *session, const char *model,
     struct copy_receiver *receivers, size_t count)
 {
-	json_t *models = fetch_rows(session, "/api/v1/models", "models");
-	json_t *plans = fetch_rows(session, "/api/v1/plans", "plans");
+	json_t *plans = fetch_rows(session, "/api/v1/plans?ended=yes", "plans");
 	json_t *transfers = fetch_rows(session, "/api/v1/transfers",
 	    "transfers");
-	json_t *backends = fetch_rows(session, "/api/v1/backends", "backends");
 	bool ended = true;
 	size_t i;
 
-	keep_ollama_models(models, backends);
 	for (i = 0; i < count; i++) {
 		/* The plans continue while droverd is unreachable. */
-		if (models != NULL && plans != NULL && backends != NULL &&
-		    !receivers[i].ended)
-			update_receiver(&receivers[i], model, models, transfers,
-			    plans);
+		if (plans != NULL && !receivers[i].ended)
+			update_receiver(&receivers[i], model, transfers, plans);
 		ended = ended && receivers[i].ended;
 	}
-	json_decref(models);
 	json_decref(plans);
-	json_decref(backends);
 	json_decref(transfers);
 	return ended;
 }
 
 int
-perform_wait_copies(struct session *session, const struct ctl_options *options)
+perform_wait_copies(struct session *session, const struct ctl_options *options,
+    const json_int_t *plans)
 {
 	const struct timespec pause = { .tv_sec = LOOK_MS / 1000 };
 	int64_t end_ms = options->timeout ?
@@ -212,7 +164,9 @@ perform_wait_copies(struct session *session, const struct ctl_options *options)
 	if (receivers == NULL)
 		return CTL_EXIT_FAILED;
 	for (i = 0; i < count; i++)
-		receivers[i].name = options->call.arguments[i + 1];
+		receivers[i] = (struct copy_receiver){ .plan = plans[i + 1],
+			.name = options->call.arguments[i + 1],
+			.ended = plans[i + 1] == 0 };
 	session->quiet = true;
 	while (status == 0 &&
 	    !poll_receivers(session, options->call.arguments[0],

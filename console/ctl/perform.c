@@ -37,6 +37,7 @@ struct verb_act {
 	/* hash of the plan to approve */
 	char			 hash[80];
 	bool			 asks;		/* prompting is possible */
+	json_int_t		 index;		/* of the last log entry */
 };
 
 static int
@@ -351,6 +352,7 @@ run_action(struct verb_act *performing)
 	if (status == 0 && performing->options.call.verb->id ==
 	    VERB_CLUSTER_INIT && json_object_get(document, "address") != NULL)
 		perform_begin(performing->session, &performing->options);
+	performing->index = json_get_integer(document, "index");
 	if (status == 0)
 		status = handle_response(performing, &answer, document);
 	json_decref(document);
@@ -383,7 +385,8 @@ confirm_by_name(struct verb_act *performing)
 		    "to override this check, name one node at a time");
 	snprintf(question, sizeof(question),
 	    "To %s it anyway, type its name (%.64s):",
-	    call->verb->id == VERB_CLUSTER_REMOVE ?
+	    call->verb->id == VERB_CLUSTER_REMOVE ||
+	    call->verb->id == VERB_MODEL_REMOVE ?
 	    "remove" : call->verb->id == VERB_UNLOAD ? "do" :
 	    call->verb->name, call->arguments[0]);
 	if (!person_line(question, performing->typed,
@@ -411,7 +414,9 @@ confirm_preview(struct verb_act *performing, const json_t *document)
 		status = confirm_by_name(performing);
 	else if (refusal_status(number) != CTL_EXIT_DONE)
 		status = refusal_status(number);
-	else if (!person_agrees(performing->options.call.verb->id ==
+	else if ((number != NUMBER_UNCHANGED ||
+	    !verb_is_per_node(performing->options.call.verb)) &&
+	    !person_agrees(performing->options.call.verb->id ==
 	    VERB_CLUSTER_REMOVE ? "Remove permanently from the cluster? [y/N]" :
 	    "Proceed? [y/N]"))
 		status = report_error(CTL_EXIT_REFUSED, "nothing was done");
@@ -517,10 +522,12 @@ perform_once(struct verb_act *performing)
 
 /*
  * Request one plan per node, asking for confirmation only until the first is
- * accepted. Append the accepted nodes to begun and update *count.
+ * accepted, unless it is a removal. Append the accepted nodes to begun and
+ * their plans to plans, and update *count.
  */
 static int
-perform_each(struct verb_act *performing, char **begun, int *count)
+perform_each(struct verb_act *performing, char **begun, json_int_t *plans,
+    int *count)
 {
 	struct verb_call *call = &performing->options.call;
 	const struct verb_call all = *call;
@@ -545,7 +552,10 @@ perform_each(struct verb_act *performing, char **begun, int *count)
 			first = status;
 		if (status != 0)
 			continue;
-		call->options[VERB_OPTION_YES] = "";
+		if (call->verb->id != VERB_MODEL_REMOVE &&
+		    performing->index != 0)
+			call->options[VERB_OPTION_YES] = "";
+		plans[*count] = performing->index;
 		begun[(*count)++] = all.arguments[i];
 	}
 	*call = all;
@@ -555,7 +565,10 @@ perform_each(struct verb_act *performing, char **begun, int *count)
 static bool
 should_wait(const struct verb_act *performing)
 {
-	return has_option(performing, VERB_OPTION_WAIT) &&
+	enum verb_id verb = performing->options.call.verb->id;
+
+	return (has_option(performing, VERB_OPTION_WAIT) || (performing->asks &&
+	    (verb == VERB_MODEL_PULL || verb == VERB_MODEL_REMOVE))) &&
 	    !is_preview(performing);
 }
 
@@ -564,19 +577,34 @@ static int
 perform_copies(struct verb_act *performing)
 {
 	struct verb_call *call = &performing->options.call;
-	char **begun = calloc((size_t)call->count, sizeof(*begun));
+	json_t *all = call->count == 2 && strcmp(call->arguments[1], "all") ==
+	    0 ? perform_all_backends(performing->session) : NULL;
+	size_t i, room = (size_t)call->count + json_array_size(all);
+	char **begun = calloc(room, sizeof(*begun));
+	json_int_t *plans = calloc(room, sizeof(*plans));
 	int status, waited = 0, count = 1;
 
-	if (begun == NULL)
-		return report_error(CTL_EXIT_FAILED, "out of memory");
+	if (begun == NULL || plans == NULL) {
+		status = report_error(CTL_EXIT_FAILED, "out of memory");
+		goto out;
+	}
 	begun[0] = call->arguments[0];
-	status = perform_each(performing, begun, &count);
+	for (i = 0; i < json_array_size(all); i++) {
+		begun[i + 1] = (char *)json_string_value(json_array_get(all,
+		    i));
+		call->arguments = begun;
+		call->count = (int)i + 2;
+	}
+	status = perform_each(performing, begun, plans, &count);
 	call->arguments = begun;
 	call->count = count;
 	if (count > 1 && should_wait(performing))
 		waited = perform_wait_copies(performing->session,
-		    &performing->options);
+		    &performing->options, plans);
+out:
+	json_decref(all);
 	free(begun);
+	free(plans);
 	return status != 0 ? status : waited;
 }
 
@@ -592,7 +620,7 @@ perform_verb(struct session *session, const struct ctl_options *options)
 	if (status == 0 && options->call.verb->id == VERB_APPROVE &&
 	    !has_option(&performing, VERB_OPTION_HASH))
 		status = fetch_plan(&performing);
-	if (status == 0 && options->call.verb->id == VERB_MODEL_COPY) {
+	if (status == 0 && verb_is_per_node(options->call.verb)) {
 		status = perform_copies(&performing);
 	} else if (status == 0) {
 		status = perform_once(&performing);

@@ -36,9 +36,11 @@ bool	perform_names(const char *given, const char *node,
  */
 void	perform_copy_id(const char *whole, const char *node,
 	    char id[PERFORM_ID_BYTES]);
-/* Wait until each named node has the model or its copy has failed (copy.c). */
+/* Wait for the named nodes; plans[i] belongs to argument i (copy.c). */
 int	perform_wait_copies(struct session *session,
-	    const struct ctl_options *options);
+	    const struct ctl_options *options, const json_int_t *plans);
+/* Return a new array of the backends that "all" stands for (copy.c). */
+json_t	*perform_all_backends(struct session *session);
 
 /*
  * The core restarts after "cluster init". Wait until it is back or the timeout

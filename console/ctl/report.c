@@ -164,12 +164,22 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 	case VERB_UNLOAD:
 		print_service(stream, options, index, first, second);
 		break;
+	case VERB_MODEL_REMOVE:
+		if (index == 0)
+			fprintf(stream, "%s is not on %s", first, second);
+		else
+			fprintf(stream, "plan %" JSON_INTEGER_FORMAT
+			    " removes %s from %s", index, first, second);
+		break;
+	case VERB_MODEL_PULL:
 	case VERB_MODEL_COPY:
 		if (index == 0)
 			fprintf(stream, "%s is on %s", first, second);
 		else
 			fprintf(stream, "plan %" JSON_INTEGER_FORMAT
-			    " copies %s to %s", index, first, second);
+			    " %s %s to %s", index, options->call.verb->id ==
+			    VERB_MODEL_PULL ? "pulls" : "copies", first,
+			    second);
 		break;
 	case VERB_MODEL_WANT:
 		fprintf(stream, "desired replicas of %s: %s", first,

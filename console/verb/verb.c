@@ -249,3 +249,10 @@ verb_argument(const struct verb *verb, int i, char name[32])
 	snprintf(name, 32, "%.*s", (int)strcspn(last, " ]"), last);
 	return name;
 }
+
+bool
+verb_is_per_node(const struct verb *verb)
+{
+	return verb->id == VERB_MODEL_COPY || verb->id == VERB_MODEL_PULL ||
+	    verb->id == VERB_MODEL_REMOVE;
+}

@@ -54,4 +54,7 @@ int	verb_check(const struct verb *verb, int count,
  */
 const char *verb_argument(const struct verb *verb, int i, char name[32]);
 
+/* Return true if the verb takes MODEL NODE..., and needs a request per node. */
+bool	verb_is_per_node(const struct verb *verb);
+
 #endif

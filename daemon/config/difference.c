@@ -1,5 +1,6 @@
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "config/config.h"
 #include "config/defaults.h"
@@ -48,33 +49,60 @@ compare(struct difference_report *report,
 		write_side(parameter, from, change.old_text);
 	if (to != NULL)
 		write_side(parameter, to, change.new_text);
+	/* An added or removed item has many empty members. */
+	if (change.old_text[0] == '\0' && change.new_text[0] == '\0')
+		return;
 	report->count++;
 	if (report->found != NULL)
 		report->found(&change, report->context);
 }
 
 static void
+compare_items(struct difference_report *report, const struct config_list *list,
+    size_t index, const char *from, const char *to)
+{
+	const struct config_parameter *member = &config_members[list->first];
+	char path[64];
+	size_t i;
+
+	snprintf(path, sizeof(path), "%s[%zu]", list->name, index);
+	for (i = 0; i < list->members; i++, member++)
+		compare(report, member, path,
+		    from == NULL ? NULL : from + member->offset,
+		    to == NULL ? NULL : to + member->offset);
+}
+
+/* Find the counterpart of an item: backends match by name, others by index. */
+static const char *
+find_item(const struct config *config, const struct config_list *list,
+    const char *item, size_t index)
+{
+	const struct config_parameter *name = &config_members[list->first];
+	size_t count, i;
+	const char *other = config_list_items(config, list, &count);
+
+	for (i = 0; i < count; i++, other += list->item_bytes)
+		if (strcmp(list->name, "backends") != 0 ? i == index :
+		    value_equal(name, item + name->offset,
+		    other + name->offset))
+			return other;
+	return NULL;
+}
+
+static void
 compare_list(struct difference_report *report, const struct config *from,
     const struct config *to, const struct config_list *list)
 {
-	const struct config_parameter *member;
-	size_t from_count, to_count, i, j;
-	char *from_items, *to_items;
-	char path[64];
+	size_t count, i;
+	const char *item = config_list_items(to, list, &count);
 
-	from_items = config_list_items(from, list, &from_count);
-	to_items = config_list_items(to, list, &to_count);
-	for (i = 0; i < from_count || i < to_count; i++) {
-		snprintf(path, sizeof(path), "%s[%zu]", list->name, i);
-		for (j = 0; j < list->members; j++) {
-			member = &config_members[list->first + j];
-			compare(report, member, path,
-			    i >= from_count ? NULL : from_items +
-			    i * list->item_bytes + member->offset,
-			    i >= to_count ? NULL : to_items +
-			    i * list->item_bytes + member->offset);
-		}
-	}
+	for (i = 0; i < count; i++, item += list->item_bytes)
+		compare_items(report, list, i, find_item(from, list, item, i),
+		    item);
+	item = config_list_items(from, list, &count);
+	for (i = 0; i < count; i++, item += list->item_bytes)
+		if (find_item(to, list, item, i) == NULL)
+			compare_items(report, list, i, item, NULL);
 }
 
 size_t

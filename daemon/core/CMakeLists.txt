@@ -27,7 +27,7 @@ add_library(drover-core-parts STATIC
 	faults/reconcile.c faults/reconcile_next.c faults/reconcile_propose.c
 	faults/spawn.c faults/wording.c
 
-	heal/mismatch.c
+	heal/mismatch.c heal/stored.c
 	heal/availability.c heal/client_view.c heal/effector_link.c
 	heal/evidence.c heal/fault_rows.c heal/healer.c heal/healer_ask.c
 	heal/healer_facts.c heal/healer_inputs.c heal/healer_offers.c

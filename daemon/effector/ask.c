@@ -60,6 +60,19 @@ ask(const struct config_backend_entry *backend, const char *path,
 	return ask_backend(backend, NULL, path, body, wait_ms, object);
 }
 
+long
+ask_unload(const struct config_backend_entry *backend, const char *model,
+    long wait_ms)
+{
+	json_t *object;
+	long status = ask_with(backend, "/api/generate", json_pack("{s:s, s:b, "
+	    "s:i}", "model", model, "stream", 0, "keep_alive", 0), wait_ms,
+	    &object);
+
+	json_decref(object);
+	return status;
+}
+
 void
 ask_delete(const struct config_backend_entry *backend, const char *model,
     long wait_ms)

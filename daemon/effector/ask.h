@@ -19,6 +19,9 @@ long	ask(const struct config_backend_entry *backend, const char *path,
  */
 long	ask_with(const struct config_backend_entry *backend,
 	    const char *path, json_t *body, long wait_ms, json_t **object);
+/* Ask Ollama to unload a model.  Returns the HTTP status. */
+long	ask_unload(const struct config_backend_entry *backend,
+	    const char *model, long wait_ms);
 /* Ask Ollama to delete a model name, ignoring errors. */
 void	ask_delete(const struct config_backend_entry *backend,
 	    const char *model, long wait_ms);

@@ -13,6 +13,7 @@
 
 #include "config/config.h"
 #include "config/knob.h"
+#include "effector/supervised.h"
 
 struct builtin_case {
 	const struct config	*config;
@@ -63,6 +64,12 @@ long	builtin_pull(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, bool again,
 	    json_t **object);
 
+/* Record the URL of a server that drover runs, for backend_reload(). */
+void	backend_record_url(const struct builtin_case *asked,
+	    const struct config_backend_entry *backend, bool replace);
+/* Stop a process and its family.  Returns the number of leftovers killed. */
+size_t	backend_stop_child(const struct supervised_child *child, int *error);
+
 /* Like supervised_start(), for a backend that is spread over several nodes. */
 int	spread_start_group(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, const char *log);
@@ -83,11 +90,14 @@ builtin_function	backend_restarted;
 builtin_function	backend_restart_probe;
 /* Start the backends that have a command and have not been started yet. */
 builtin_function	backend_start;
+/* Also stop the servers of backends that were removed or changed their URL. */
+builtin_function	backend_reload;
 builtin_function	model_load;
 builtin_function	model_keep;
 builtin_function	model_load_probe;
 builtin_function	model_pull;
 builtin_function	model_pull_probe;
+builtin_function	model_remove;
 builtin_function	model_repair;
 builtin_function	model_unload;
 builtin_function	model_unload_probe;

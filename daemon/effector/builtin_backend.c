@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -174,6 +175,7 @@ start_as(const struct builtin_case *asked,
 	if (error != 0)
 		return builtin_say(STEP_CODE_REFUSED, "cannot run \"%s\"%s: "
 		    "%s", backend->command, as, strerror(-error));
+	backend_record_url(asked, backend, true);
 	if (!waits)
 		return STEP_CODE_DONE;
 	if (wait_listening(asked, backend))
@@ -211,8 +213,8 @@ builtin_holder(const struct config_backend_entry *backend)
 }
 
 /* Also kill the server's runners, which may survive it and keep memory. */
-static size_t
-stop_one(const struct supervised_child *child, int *error)
+size_t
+backend_stop_child(const struct supervised_child *child, int *error)
 {
 	struct family family;
 
@@ -240,7 +242,7 @@ stop_running(const struct builtin_case *asked,
 	if (supervised_read(asked->directory, backend->name, &child) == 0) {
 		if (supervised_lives(&child)) {
 			runner_seen(asked, backend, child.pid);
-			left = stop_one(&child, error);
+			left = backend_stop_child(&child, error);
 		}
 		family_of_session(&family, &child, backend->name);
 		left += family_end(&family);
@@ -250,7 +252,7 @@ stop_running(const struct builtin_case *asked,
 	occupant = occupant_find(backend);
 	if (occupant.server != 0 && kill(occupant.server, 0) == 0 &&
 	    supervised_of_pid(&child, occupant.server) == 0)
-		left += stop_one(&child, error);
+		left += backend_stop_child(&child, error);
 	/*
 	 * A port forwarder releases the port shortly after its container exits.
 	 */
@@ -507,8 +509,10 @@ record_user(const struct builtin_case *asked,
 	struct runner runner;
 
 	if (supervised_read(asked->directory, backend->name, &child) == 0 &&
-	    supervised_lives(&child))
+	    supervised_lives(&child)) {
 		runner_seen(asked, backend, child.pid);
+		backend_record_url(asked, backend, false);
+	}
 	if (runner_find(&runner, asked, backend) == 0)
 		warn_guessed_user(backend, &runner);
 	runner_free(&runner);
@@ -520,8 +524,11 @@ backend_start(const struct builtin_case *asked)
 	const struct config_backend_entry *backend;
 	struct supervised_child child;
 	char why[SPREAD_STATUS_BYTES];
+	int lock = open(asked->directory, O_RDONLY | O_CLOEXEC);
 	size_t i;
 
+	/* Reloads in quick succession must not start a server twice. */
+	(void)flock(lock, LOCK_EX);
 	spread_start_member(asked);
 	for (i = 0; i < asked->config->backend_count; i++) {
 		backend = &asked->config->backends[i];
@@ -545,5 +552,6 @@ backend_start(const struct builtin_case *asked)
 		else
 			record_user(asked, backend);
 	}
+	close(lock);
 	return STEP_CODE_DONE;
 }

@@ -41,20 +41,21 @@
 #define LOOKS_BY_FORCE	20
 #define LOOK_MS		100
 #define NAME_BYTES	257
+#define ERROR_BYTES	160
 
 /*
- * Return the total size of the loaded models, and set *listed if the given
- * model is among them.  Returns -ENOTSUP if the server is not Ollama, or -EIO
- * on other errors.
+ * Return the total size of the models that path lists, and set *listed if the
+ * given model is among them.  Returns -ENOTSUP if the server is not Ollama, or
+ * -EIO on other errors.
  */
 static json_int_t
-query_loaded(const struct config_backend_entry *backend, const char *model,
-    bool *listed)
+query_models(const struct config_backend_entry *backend, const char *path,
+    const char *model, bool *listed)
 {
 	json_int_t bytes = 0;
 	json_t *object, *one;
 	const char *name;
-	long status = ask(backend, "/api/ps", NULL, LIST_MS, &object);
+	long status = ask(backend, path, NULL, LIST_MS, &object);
 	size_t i;
 
 	*listed = false;
@@ -92,7 +93,8 @@ probe_loaded(const struct builtin_case *asked, bool loaded)
 	bool listed = false;
 
 	(void)read_argument(asked, model);
-	bytes = backend == NULL ? -EIO : query_loaded(backend, model, &listed);
+	bytes = backend == NULL ? -EIO :
+	    query_models(backend, "/api/ps", model, &listed);
 	if (bytes == -ENOTSUP) {
 		state = llama_get_state(backend, model);
 		listed = state == LLAMA_LOADED;
@@ -162,23 +164,10 @@ model_keep(const struct builtin_case *asked)
 static int
 has_model(const struct config_backend_entry *backend, const char *model)
 {
-	json_t *object, *one;
-	const char *name;
-	int found = 0;
-	size_t i;
+	bool listed;
 
-	if (ask(backend, "/api/tags", NULL, LIST_MS, &object) != 200 ||
-	    object == NULL) {
-		json_decref(object);
-		return -1;
-	}
-	json_array_foreach(json_object_get(object, "models"), i, one) {
-		name = json_get_string(one, "name");
-		if (name != NULL && model_name_same(name, model))
-			found = 1;
-	}
-	json_decref(object);
-	return found;
+	return query_models(backend, "/api/tags", model, &listed) < 0 ? -1 :
+	    listed;
 }
 
 int
@@ -230,6 +219,25 @@ builtin_pull(const struct builtin_case *asked,
 	return ask_with(backend, "/api/pull", body, 0, object);
 }
 
+/* Ollama puts the cause at the end of its message, so keep that part. */
+static int
+report_pull_error(const char *model, long status, const char *error)
+{
+	size_t length = strlen(error);
+
+	if (strstr(error, "manifest: file does not exist") != NULL)
+		return builtin_say(STEP_CODE_REFUSED,
+		    "cannot pull %s: the registry has no such model", model);
+	if (length == 0)
+		return builtin_say(STEP_CODE_UNKNOWN, "cannot pull %s: no "
+		    "reason given (HTTP %ld)", model, status);
+	return builtin_say(status == 404 || status == 400 ||
+	    strstr(error, "no space left") != NULL ? STEP_CODE_REFUSED :
+	    STEP_CODE_UNKNOWN, "cannot pull %s: %s%s", model,
+	    length > ERROR_BYTES ? "..." : "",
+	    length > ERROR_BYTES ? error + length - ERROR_BYTES : error);
+}
+
 /* An interrupted pull keeps its data, so the next attempt resumes it. */
 int
 model_pull(const struct builtin_case *asked)
@@ -246,13 +254,30 @@ model_pull(const struct builtin_case *asked)
 		code = builtin_say(STEP_CODE_DONE, "the backend has %s",
 		    asked->argument);
 	else
-		code = builtin_say(status == 404 || status == 400 ?
-		    STEP_CODE_REFUSED : STEP_CODE_UNKNOWN,
-		    "HTTP %ld: the backend does not have %s: %.120s", status,
-		    asked->argument, ask_error(object)[0] != '\0' ?
-		    ask_error(object) : "no reason given");
+		code = report_pull_error(asked->argument, status,
+		    ask_error(object));
 	json_decref(object);
 	return code;
+}
+
+/*
+ * Ollama cannot unload a model after it is deleted, so unload it first.  Its
+ * runner exits when the running requests have finished.
+ */
+int
+model_remove(const struct builtin_case *asked)
+{
+	const struct config_backend_entry *backend = builtin_backend(asked);
+
+	if (backend == NULL)
+		return STEP_CODE_REFUSED;
+	(void)ask_unload(backend, asked->argument, UNLOAD_MS);
+	ask_delete(backend, asked->argument, LIST_MS);
+	if (has_model(backend, asked->argument) == 0)
+		return builtin_say(STEP_CODE_DONE, "%s was deleted",
+		    asked->argument);
+	return builtin_say(STEP_CODE_UNKNOWN, "the backend did not delete %s; "
+	    "see its log", asked->argument);
 }
 
 /* Wait until the model is no longer listed.  Returns false if it stays. */
@@ -265,7 +290,7 @@ wait_unloaded(const struct config_backend_entry *backend, const char *model,
 	int i;
 
 	for (i = 0; i < looks && listed; i++) {
-		*bytes = query_loaded(backend, model, &listed);
+		*bytes = query_models(backend, "/api/ps", model, &listed);
 		if (*bytes < 0)
 			return false;
 		if (listed)
@@ -336,14 +361,13 @@ model_unload(const struct builtin_case *asked)
 	json_int_t before, after = -1;
 	char model[NAME_BYTES];
 	bool by_force = read_argument(asked, model), listed;
-	json_t *object;
 	long status;
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
 	if (strcmp(asked->argument + strlen(model), PLAN_UNHURRIED) == 0)
 		(void)nanosleep(&(struct timespec){ UNHURRIED_S, 0 }, NULL);
-	before = query_loaded(backend, model, &listed);
+	before = query_models(backend, "/api/ps", model, &listed);
 	if (before == -ENOTSUP && llama_get_state(backend, model) !=
 	    LLAMA_UNKNOWN)
 		return llama_unload(backend, model);
@@ -353,10 +377,7 @@ model_unload(const struct builtin_case *asked)
 	if (!listed)
 		return builtin_say(STEP_CODE_DONE, "%s was not in memory",
 		    model);
-	status = ask_with(backend, "/api/generate", json_pack(
-	    "{s:s, s:b, s:i}", "model", model, "stream", 0, "keep_alive",
-	    0), by_force ? UNLOAD_MS : 0, &object);
-	json_decref(object);
+	status = ask_unload(backend, model, by_force ? UNLOAD_MS : 0);
 	if (wait_unloaded(backend, model, by_force ? LOOKS_BY_FORCE :
 	    LOOKS, &after))
 		return builtin_say(STEP_CODE_DONE, "unloading %s freed %lld "

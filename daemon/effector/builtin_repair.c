@@ -140,17 +140,6 @@ fetch(const struct builtin_case *asked,
 	restore(backend, repair);
 }
 
-/* Unload the model, because its runner still has the damaged file open. */
-static void
-unload_model(const struct config_backend_entry *backend, const char *model)
-{
-	json_t *object;
-
-	(void)ask_with(backend, "/api/generate", json_pack("{s:s, s:b, s:i}",
-	    "model", model, "stream", 0, "keep_alive", 0), UNLOAD_MS, &object);
-	json_decref(object);
-}
-
 static int
 repair_files(const struct builtin_case *asked,
     const struct config_backend_entry *backend, const struct repair *repair)
@@ -173,7 +162,8 @@ repair_files(const struct builtin_case *asked,
 	if (error != 0 || lacking > 0)
 		return builtin_say(STEP_CODE_REFUSED, "a file of %s is still "
 		    "damaged: %s", asked->argument, why);
-	unload_model(backend, asked->argument);
+	/* The runner still has the damaged file open. */
+	(void)ask_unload(backend, asked->argument, UNLOAD_MS);
 	return builtin_say(STEP_CODE_DONE, "files of %s downloaded again: %zu",
 	    asked->argument, repair->count);
 }

@@ -445,16 +445,25 @@ open_journal(struct effector *effector)
 	return error;
 }
 
+/* The timeout leaves room to wait for the requests of removed backends. */
+static void
+reload_backends(void *context)
+{
+	struct effector *effector = context;
+	struct effector_message message = { .timeout_ms = 3600000,
+		.op = "backend.reload", .node = "-", .target = "-" };
+
+	if (effect_begin(&effector->setup, &message, false, 0) != 0)
+		log_warnx("cannot start or stop the changed backends");
+}
+
 static void
 start_handles(struct effector *effector, bool attended)
 {
 	uv_timer_init(&effector->loop, &effector->repeat);
 	effector->repeat.data = effector;
-	/*
-	 * SIGHUP needs no handler, as each operation loads the configuration.
-	 */
-	child_loop_start(&effector->child, &effector->loop, attended, NULL,
-	    NULL);
+	child_loop_start(&effector->child, &effector->loop, attended,
+	    reload_backends, effector);
 }
 
 /* Start the backends that drover manages, once per boot or service start. */

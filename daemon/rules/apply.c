@@ -73,6 +73,8 @@ static int (*const rules[])(struct applying *) = {
 	[ENTRY_MODEL_LOAD] = apply_plan_ask,
 	[ENTRY_MODEL_UNLOAD] = apply_plan_ask,
 	[ENTRY_MODEL_COPY] = apply_plan_ask,
+	[ENTRY_MODEL_PULL] = apply_plan_ask,
+	[ENTRY_MODEL_REMOVE] = apply_plan_ask,
 	[ENTRY_PLACEMENT_PUT] = apply_placement_put,
 	[ENTRY_PLACEMENT_REMOVE] = apply_placement_remove,
 	[ENTRY_FAULT_WRONG] = apply_fault_wrong,
@@ -201,6 +203,8 @@ is_added_by_leader(const struct entry *entry, unsigned int argument)
 	    entry->kind != ENTRY_BACKEND_START &&
 	    entry->kind != ENTRY_MODEL_LOAD &&
 	    entry->kind != ENTRY_MODEL_UNLOAD &&
+	    entry->kind != ENTRY_MODEL_PULL &&
+	    entry->kind != ENTRY_MODEL_REMOVE &&
 	    entry->kind != ENTRY_MODEL_COPY)
 		return false;
 	return argument == ARGUMENT_NODE || argument == ARGUMENT_STRATEGY ||

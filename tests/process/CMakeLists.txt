@@ -18,7 +18,8 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 	router-host-lost router-progress)
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
-	hung-model-real reproducible-build router-campaign tuning-confined)
+	hung-model-real models-pull
+	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They only end a test that hangs.
 set(timeout_default 500)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "input/command.h"
+#include "input/verb_line.h"
 #include "state/past.h"
 #include "text.h"
 #include "when.h"
@@ -133,6 +134,7 @@ submit_prompt(struct ui *ui, const struct model *model)
 	if (mode == PROMPT_COMMAND) {
 		add_history(prompt);
 		command_run(ui, prompt->text);
+		verb_line_expand_all(ui, model);
 	} else if (mode >= PROMPT_REASON) {
 		/* Copy the text, because the flow may open another prompt. */
 		memcpy(line, prompt->text, sizeof(line));

@@ -1,4 +1,5 @@
 #include "input/verb_line.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -7,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "id.h"
 #include "state/command_table.h"
 #include "state/flow_verb.h"
@@ -149,6 +151,24 @@ show_plan(struct ui *ui, const struct verb_call *call)
 		    "enter a reason");
 	ui_show_plan(ui, strtoll(name, NULL, 10));
 	return 0;
+}
+
+void
+verb_line_expand_all(struct ui *ui, const struct model *model)
+{
+	const struct drover_backend_row *row = NULL;
+	struct flow_act *act = &ui->flow.act;
+
+	if (act->rest != NULL || !verb_is_per_node(&verbs[act->verb]) ||
+	    strcmp(json_get_text(act->body, "node"), "all") != 0)
+		return;
+	act->rest = json_array();
+	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL)
+		if (backend_traits(row->kind)->manages_models)
+			json_array_append_new(act->rest,
+			    json_sprintf("%s/%s", row->node, row->name));
+	if (json_array_size(act->rest) > 0)
+		flow_next(ui);
 }
 
 int
@@ -367,10 +387,12 @@ prefill_model(struct ui *ui, const struct model *model, const char *verb)
 	struct selection here;
 
 	view_selection(ui, model, &here);
-	if (here.copy == NULL)
-		ui_say(ui, true, "no model replica is selected");
-	else
+	if (here.copy != NULL)
 		open_line(ui, verb, here.copy->name, " ");
+	else if (strcmp(verb, "model pull") == 0)
+		open_line(ui, verb, "", "");
+	else
+		ui_say(ui, true, "no model replica is selected");
 }
 
 static void
@@ -523,6 +545,12 @@ verb_line_key(struct ui *ui, const struct model *model, enum key key)
 		break;
 	case KEY_COPY:
 		prefill_model(ui, model, "model copy");
+		break;
+	case KEY_PULL:
+		prefill_model(ui, model, "model pull");
+		break;
+	case KEY_DELETE:
+		prefill_model(ui, model, "model remove");
 		break;
 	case KEY_WANT:
 		prefill_model(ui, model, "model want");

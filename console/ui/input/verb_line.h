@@ -23,6 +23,8 @@ bool	verb_line_begins(const char *word, bool *whole);
  * after setting the status message.
  */
 int	verb_line_run(struct ui *ui, int count, char **words);
+/* Redirect an unsent action on the node "all" to every Ollama backend. */
+void	verb_line_expand_all(struct ui *ui, const struct model *model);
 
 /* Show the log of the selected node or backend. */
 void	verb_line_log(struct ui *ui, const struct model *model);

@@ -71,7 +71,8 @@ drop_act(struct flow *flow)
 {
 	json_decref(flow->act.body);
 	json_decref(flow->asks);
-	flow->act.body = flow->asks = NULL;
+	json_decref(flow->act.rest);
+	flow->act.body = flow->act.rest = flow->asks = NULL;
 	flow->state = FLOW_NONE;
 	flow->following = false;
 }
@@ -209,6 +210,28 @@ flow_begin(struct ui *ui, const struct flow_act *act)
 	start_action(ui);
 }
 
+void
+flow_next(struct ui *ui)
+{
+	struct flow_act *act = &ui->flow.act;
+	json_t *node = json_array_get(act->rest, 0);
+
+	if (node == NULL) {
+		flow_end(ui);
+		return;
+	}
+	snprintf(act->title, sizeof(act->title), "%s %s %.96s",
+	    verbs[act->verb].name, act->name, json_string_value(node));
+	str_copy(act->done, sizeof(act->done), act->title);
+	json_object_set(act->body, "node", node);
+	json_object_del(act->body, "request");
+	json_array_remove(act->rest, 0);
+	/* One confirmation covers all nodes, unless something is deleted. */
+	act->confirmed |= ui->flow.state == FLOW_SUBMIT;
+	act->unasked = act->confirmed && act->verb != VERB_MODEL_REMOVE;
+	start_action(ui);
+}
+
 static void
 open_prompt(struct ui *ui, enum flow_state state, enum prompt_mode mode)
 {
@@ -250,6 +273,9 @@ flow_previewed(struct ui *ui)
 		advance_flow(ui);
 	/* Any later preview of this action needs confirmation. */
 	flow->act.unasked = false;
+	if (flow->state == FLOW_PREVIEW && flow_is_idle(flow) &&
+	    json_array_size(flow->act.rest) > 0)
+		flow_next(ui);
 }
 
 /* Start over after a refusal. The name must be typed again. */
@@ -273,9 +299,11 @@ handle_enter(struct ui *ui)
 	    flow->again == FLOW_LOOK_AGAIN) {
 		repeat_preview(ui);
 	} else if (flow->state == FLOW_RESULT) {
-		flow_end(ui);
+		flow_next(ui);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_barred(flow)) {
 		ui_say(ui, true, "this would be refused: %s", flow->why);
+		if (json_array_size(flow->act.rest) > 0)
+			flow_next(ui);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_idle(flow)) {
 		ui_say(ui, false, "%.100s: no change needed; nothing was done",
 		    flow->act.title);

@@ -69,6 +69,7 @@ struct flow_act {
 	char		 method[8];
 	char		 target[FLOW_TARGET_BYTES];
 	json_t		*body;		/* NULL if there is no body */
+	json_t		*rest;		/* nodes to act on next, or NULL */
 	char		 id[FLOW_ID_BYTES];	/* request ID, or "" */
 	bool		 previews;
 	bool		 reads;		/* a read-only query */
@@ -82,6 +83,7 @@ struct flow_act {
 	bool		 marked;	/* the targets are the marked nodes */
 	bool		 rolls;		/* part of a rolling drain (roll.h) */
 	bool		 unasked;	/* proceed if the preview is clean */
+	bool		 confirmed;	/* an earlier node was confirmed */
 	bool		 follows;	/* poll for more lines (flow_log.c) */
 	/* Formats the response. If NULL, a default format is used. */
 	void		(*show)(struct ui *ui, json_t *answer);
@@ -102,7 +104,7 @@ struct flow {
 	int		 about_count;
 	struct flow_line *lines;
 	int		 line_count;
-	int		 line_capacity;
+	size_t		 line_capacity;
 	bool		 labelled;	/* some line has a label */
 	/* A line may wrap over several rows. */
 	int		 rows;
@@ -214,6 +216,8 @@ void	flow_make_room(struct ui *ui, int lines);
 size_t	flow_line_bytes(const char *text);
 void	flow_add(struct ui *ui, enum role role, const char *label,
 	    const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Repeat the action for the next node in act.rest, or else close the dialog. */
+void	flow_next(struct ui *ui);
 /* Show a preview, and set version, would, why and limited from it. */
 void	flow_add_preview(struct ui *ui, const json_t *answer);
 /* Show the changes made by a reload, or the errors in the file. */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "state/begun.h"
 #include "state/flow.h"
 #include "state/roll.h"
@@ -13,8 +14,7 @@
 static int64_t
 reply_code(const json_t *answer)
 {
-	return json_integer_value(json_object_get(json_object_get(answer,
-	    "reply"), "number"));
+	return json_get_integer(json_object_get(answer, "reply"), "number");
 }
 
 /* Format a reply as "NUMBER text: detail". */
@@ -22,25 +22,21 @@ static void
 format_reply(const json_t *answer, char text[TEXT_BYTES])
 {
 	const json_t *reply = json_object_get(answer, "reply");
-	const char *words = json_string_value(json_object_get(reply, "text"));
-	const char *detail = json_string_value(json_object_get(reply,
-	    "detail"));
+	const char *detail = json_get_text(reply, "detail");
 
 	if (reply_code(answer) == 0)
 		snprintf(text, TEXT_BYTES, "invalid response from droverd");
 	else
 		snprintf(text, TEXT_BYTES, "%lld %s%s%s",
-		    (long long)reply_code(answer), words != NULL ? words : "",
-		    detail != NULL && *detail != '\0' ? ": " : "",
-		    detail != NULL ? detail : "");
+		    (long long)reply_code(answer), json_get_text(reply, "text"),
+		    *detail != '\0' ? ": " : "", detail);
 }
 
 /* Format the log index as " (entry 41)", or as "" if there is none. */
 static void
 format_entry(const json_t *answer, char entry[64])
 {
-	long long index = json_integer_value(json_object_get(answer,
-	    "index"));
+	long long index = json_get_integer(answer, "index");
 
 	entry[0] = '\0';
 	if (index > 0)
@@ -61,8 +57,7 @@ report_result(struct ui *ui, const char *title, const char *done,
 	format_entry(answer, entry);
 	if (number == FLOW_ACCEPTED)
 		ui_say(ui, false, "%.160s: created plan P%lld", done,
-		    (long long)json_integer_value(json_object_get(answer,
-		    "index")));
+		    (long long)json_get_integer(answer, "index"));
 	else if (number == FLOW_DONE)
 		ui_say(ui, false, "%.160s%s", done, entry);
 	else
@@ -101,8 +96,7 @@ show_refusal(struct ui *ui, const json_t *answer)
 	    FLOW_LOOK_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "refused", "! %s", text);
 	if (json_is_integer(have) && json_is_integer(need) &&
-	    json_integer_value(json_object_get(json_object_get(answer, "reply"),
-	    "number")) != GUARD_REPLY)
+	    reply_code(answer) != GUARD_REPLY)
 		flow_add(ui, ROLE_TEXT, "", "%lld available, %lld required",
 		    (long long)json_integer_value(have),
 		    (long long)json_integer_value(need));
@@ -166,7 +160,7 @@ handle_result(struct ui *ui, json_t *answer)
 		begun_keep(ui, &flow->act, answer);
 		report_result(ui, flow->act.title, flow->act.done, answer);
 		if (!must_be_read(answer)) {
-			flow_end(ui);
+			flow_next(ui);
 			return;
 		}
 		enter_result(ui, FLOW_ONCE);

@@ -7,8 +7,10 @@
 #include "answer.h"
 #include "draw/format.h"
 #include "effect.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/vec.h"
 #include "state/flow.h"
 #include "state/ui.h"
 
@@ -47,19 +49,9 @@ flow_make_room(struct ui *ui, int lines)
 static struct flow_line *
 line_new(struct flow *flow)
 {
-	int capacity = flow->line_capacity == 0 ? 32 :
-	    flow->line_capacity * 2;
-	struct flow_line *lines;
-
-	if (flow->line_count < flow->line_capacity)
-		return &flow->lines[flow->line_count++];
-	if (flow->line_count >= LINES_MOST)
+	if (flow->line_count >= LINES_MOST || vec_reserve(&flow->lines,
+	    &flow->line_capacity, (size_t)flow->line_count + 1) != 0)
 		return NULL;
-	lines = realloc(flow->lines, (size_t)capacity * sizeof(*lines));
-	if (lines == NULL)
-		return NULL;
-	flow->lines = lines;
-	flow->line_capacity = capacity;
 	return &flow->lines[flow->line_count++];
 }
 
@@ -79,14 +71,6 @@ flow_add(struct ui *ui, enum role role, const char *label,
 	va_end(arguments);
 }
 
-static const char *
-get_text(const json_t *object, const char *member)
-{
-	const char *text = json_string_value(json_object_get(object, member));
-
-	return text != NULL ? text : "";
-}
-
 static long long
 get_int(const json_t *object, const char *member)
 {
@@ -94,12 +78,6 @@ get_int(const json_t *object, const char *member)
 
 	return json_is_real(value) ? (long long)json_real_value(value) :
 	    (long long)json_integer_value(value);
-}
-
-static bool
-get_flag(const json_t *object, const char *member)
-{
-	return json_is_true(json_object_get(object, member));
 }
 
 /* Only the first line of a group is labelled. */
@@ -120,15 +98,16 @@ add_targets(struct ui *ui, const json_t *targets)
 		in_flight = json_object_get(target, "in_flight");
 		if (json_is_number(in_flight))
 			snprintf(flight, sizeof(flight), "%s%lld in flight",
-			    get_flag(target,
+			    json_get_flag(target,
 			    "in_flight_bound") ? "at most " : "",
 			    get_int(target, "in_flight"));
 		else
 			snprintf(flight, sizeof(flight),
 			    "in flight: unknown");
 		flow_add(ui, ROLE_TEXT, label_at("nodes", i), "%s  %s, %s, "
-		    "%s", get_text(target, "name"), get_text(target, "state"),
-		    get_text(target, "drain"), flight);
+		    "%s", json_get_text(target, "name"),
+		    json_get_text(target, "state"),
+		    json_get_text(target, "drain"), flight);
 	}
 }
 
@@ -139,12 +118,12 @@ add_models(struct ui *ui, const json_t *models)
 	size_t i;
 
 	json_array_foreach(models, i, model) {
-		bool last = get_flag(model, "last");
+		bool last = json_get_flag(model, "last");
 
 		flow_add(ui, last ? ROLE_MAJOR : ROLE_TEXT,
 		    label_at("models", i), "%s%s  %lld here (%lld loaded), "
 		    "%lld ready elsewhere", last ? "! " : "",
-		    get_text(model, "name"), get_int(model, "here"),
+		    json_get_text(model, "name"), get_int(model, "here"),
 		    get_int(model, "loaded"), get_int(model, "elsewhere"));
 	}
 	if (json_array_size(models) == 0)
@@ -184,9 +163,9 @@ add_limits(struct ui *ui, const json_t *limits)
 		ui->flow.limited = true;
 		flow_add(ui, ROLE_MAJOR, label_at("violates", i),
 		    "! %s%s%s: %lld available, %lld required",
-		    get_text(limit, "limit"),
-		    get_text(limit, "subject")[0] != '\0' ? " of " : "",
-		    get_text(limit, "subject"), get_int(limit, "have"),
+		    json_get_text(limit, "limit"),
+		    json_get_text(limit, "subject")[0] != '\0' ? " of " : "",
+		    json_get_text(limit, "subject"), get_int(limit, "have"),
 		    get_int(limit, "need"));
 	}
 	if (json_array_size(limits) == 0)
@@ -201,13 +180,13 @@ flow_add_changes(struct ui *ui, const json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "changes"), i, item)
 		flow_add(ui, ROLE_TEXT, label_at("changes", i),
-		    "%s: %s -> %s%s", get_text(item, "path"), get_text(item,
-		    "old"), get_text(item, "new"), get_flag(item, "live") ? "" :
-		    " (requires a restart)");
+		    "%s: %s -> %s%s", json_get_text(item, "path"),
+		    json_get_text(item, "old"), json_get_text(item, "new"),
+		    json_get_flag(item, "live") ? "" : " (requires a restart)");
 	json_array_foreach(json_object_get(answer, "errors"), i, item)
 		flow_add(ui, ROLE_MAJOR, label_at("errors", i),
 		    "! line %lld, column %lld: %s", get_int(item, "line"),
-		    get_int(item, "column"), get_text(item, "text"));
+		    get_int(item, "column"), json_get_text(item, "text"));
 	if (json_is_array(json_object_get(answer, "changes")) &&
 	    json_array_size(json_object_get(answer, "changes")) == 0)
 		flow_add(ui, ROLE_DIM, "changes", "none");
@@ -237,7 +216,7 @@ static void
 add_verdict(struct ui *ui, const json_t *would)
 {
 	struct flow *flow = &ui->flow;
-	const char *detail = get_text(would, "detail");
+	const char *detail = json_get_text(would, "detail");
 
 	flow->would = get_int(would, "number");
 	/* For an approval, "done" could be mistaken for the plan's result. */
@@ -246,7 +225,7 @@ add_verdict(struct ui *ui, const json_t *would)
 	if (flow->would < FLOW_REFUSED) {
 		flow_add(ui, ROLE_GOOD, "would be", "%s",
 		    flow->would == FLOW_ACCEPTED ? "done by a plan" :
-		    get_text(would, "text"));
+		    json_get_text(would, "text"));
 		if (flow->act.verb == VERB_MODEL_WANT)
 			flow_add(ui, ROLE_TEXT, "then", "each replica is added "
 			    "or removed by a plan, which needs approval unless "
@@ -254,7 +233,7 @@ add_verdict(struct ui *ui, const json_t *would)
 		return;
 	}
 	snprintf(flow->why, sizeof(flow->why), "%lld %s%s%s",
-	    (long long)flow->would, get_text(would, "text"),
+	    (long long)flow->would, json_get_text(would, "text"),
 	    detail[0] != '\0' ? ": " : "", detail);
 	flow_add(ui, ROLE_MAJOR, "would be", "! refused: %s", flow->why);
 	add_advice(ui);
@@ -270,8 +249,9 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 		if ((get_int(step, "undo_of") > 0) != undo)
 			continue;
 		flow_add(ui, ROLE_TEXT, label, "%lld %s %s %s",
-		    get_int(step, "n"), get_text(step, "operation"),
-		    get_text(step, "target"), get_text(step, "argument"));
+		    get_int(step, "n"), json_get_text(step, "operation"),
+		    json_get_text(step, "target"),
+		    json_get_text(step, "argument"));
 		label = "";
 	}
 	if (undo && *label != '\0')
@@ -291,7 +271,7 @@ add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 	if (json_is_object(impact))
 		flow_add(ui, json_array_size(json_object_get(impact,
 		    "models")) > 0 ? ROLE_WARNING : ROLE_TEXT, "impact", "%s",
-		    get_text(impact, "text"));
+		    json_get_text(impact, "text"));
 	if (json_is_object(slots))
 		flow_add(ui, rest < get_int(slots, "needed") ? ROLE_WARNING :
 		    ROLE_TEXT, "slots",
@@ -338,6 +318,10 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 	/* Put the verdict first, since a small screen may cut off the rest. */
 	if (json_is_object(would))
 		add_verdict(ui, would);
+	if (json_array_size(ui->flow.act.rest) > 0)
+		flow_add(ui, ROLE_TEXT, "then", "%zu more, beginning with %s",
+		    json_array_size(ui->flow.act.rest),
+		    json_string_value(json_array_get(ui->flow.act.rest, 0)));
 	add_warnings(ui, json_object_get(answer, "warnings"));
 	add_effects(ui, json_object_get(answer, "effects"));
 	/*

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "draw/format.h"
+#include "lib/json_get.h"
 #include "request.h"
 #include "state/flow.h"
 
@@ -74,8 +75,7 @@ format_success(const struct verb_call *call, const char *title,
 		    title + name);
 	else if (call->verb->id == VERB_RESTART ||
 	    call->verb->id == VERB_START || call->verb->id == VERB_LOAD ||
-	    call->verb->id == VERB_UNLOAD ||
-	    call->verb->id == VERB_MODEL_COPY)
+	    call->verb->id == VERB_UNLOAD || verb_is_per_node(call->verb))
 		snprintf(done, FLOW_TITLE_BYTES, "%.160s", title);
 	else if (call->verb->id == VERB_REJECT)
 		snprintf(done, FLOW_TITLE_BYTES, "%.160s rejected",
@@ -124,22 +124,15 @@ show_config(struct ui *ui, json_t *answer)
 	}
 }
 
-static const char *
-get_text(const json_t *object, const char *member)
-{
-	const char *text = json_string_value(json_object_get(object, member));
-
-	return text != NULL ? text : "";
-}
-
 /* Show one audit record: time, actor, action, object, change and reason. */
 static void
 show_record(struct ui *ui, const json_t *act)
 {
 	long long reply = (long long)json_integer_value(json_object_get(act,
 	    "reply"));
-	const char *old = get_text(act, "old"), *new = get_text(act, "new");
-	const char *note = get_text(act, "note");
+	const char *old = json_get_text(act, "old");
+	const char *new = json_get_text(act, "new");
+	const char *note = json_get_text(act, "note");
 	char when[FORMAT_BYTES], what[256];
 	bool refused = reply >= FLOW_REFUSED;
 
@@ -151,8 +144,8 @@ show_record(struct ui *ui, const json_t *act)
 		snprintf(what, sizeof(what), "%.120s -> %.120s",
 		    *old != '\0' ? old : "-", *new != '\0' ? new : "-");
 	flow_add(ui, refused ? ROLE_MAJOR : ROLE_TEXT, "",
-	    "%s  %s  %s  %s  %s%s%s", when, get_text(act, "actor"),
-	    get_text(act, "verb"), get_text(act, "object"), what,
+	    "%s  %s  %s  %s  %s%s%s", when, json_get_text(act, "actor"),
+	    json_get_text(act, "verb"), json_get_text(act, "object"), what,
 	    *note != '\0' ? ": " : "", note);
 }
 
@@ -180,13 +173,13 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	struct verb_request request;
 	struct flow_act act = {.count = 1};
 	char complaint[VERB_COMPLAINT_BYTES], id[VERB_ID_BYTES];
+	int i, count = call->count;
 
 	if (ui->no_acts != NULL)
 		return report_error(ui, ui->no_acts);
-	/* Each node needs its own plan, and the dialog handles only one. */
-	if (call->verb->id == VERB_MODEL_COPY && call->count > 2)
-		return report_error(ui,
-		    "give one node at a time, or use droverctl(8) for several");
+	/* Each node needs its own plan; flow_next() requests the others. */
+	if (verb_is_per_node(call->verb) && count > 2)
+		call->count = 2;
 	act.reads = strcmp(call->verb->method, "GET") == 0;
 	act.previews = verb_takes(call->verb, VERB_OPTION_PREVIEW);
 	if (act.previews)
@@ -215,6 +208,10 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	else if (call->verb->id == VERB_LOGS)
 		act.show = flow_show_log;
 	act.follows = call->verb->id == VERB_LOGS;
+	act.rest = count > call->count ? json_array() : NULL;
+	for (i = call->count; i < count; i++)
+		json_array_append_new(act.rest,
+		    json_string(call->arguments[i]));
 	adopt_body(&act, call, request.body);
 	flow_begin(ui, &act);
 	return 0;

@@ -25,6 +25,7 @@ key_acts(enum key key)
 {
 	return key == KEY_RESTART || key == KEY_START || key == KEY_LOAD ||
 	    key == KEY_UNLOAD || key == KEY_COPY || key == KEY_WANT ||
+	    key == KEY_PULL || key == KEY_DELETE ||
 	    key == KEY_DRAIN || key == KEY_UNDRAIN || key == KEY_HOLD ||
 	    key == KEY_LEAD || key == KEY_REMOVE || key == KEY_APPROVE ||
 	    key == KEY_REJECT || key == KEY_ROLLBACK || key == KEY_WRONG;

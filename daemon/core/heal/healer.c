@@ -12,6 +12,7 @@
 #include "core/faults/wording.h"
 #include "core/heal/healer_parts.h"
 #include "core/heal/policies.h"
+#include "core/heal/stored.h"
 #include "core/state/shared_own.h"
 #include "lib/time_scale.h"
 #include "plan/cover.h"
@@ -410,6 +411,9 @@ advance_plan(struct healer *healer, const struct cluster_state *model,
 		return true;
 	}
 	if (!plan_is_acting(plan->state))
+		return false;
+	if (plan->state == PLAN_STATE_RUNNING &&
+	    stored_pull_waits(healer, model, plan))
 		return false;
 	if (healer_advance_steps(healer, model, plan))
 		return true;

@@ -8,6 +8,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "core/heal/stored.h"
 #include "plan/planner_parts.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
@@ -22,6 +23,8 @@ static const struct {
 	{ ENTRY_MODEL_LOAD, STRATEGY_MODEL_LOAD },
 	{ ENTRY_MODEL_UNLOAD, STRATEGY_MODEL_UNLOAD },
 	{ ENTRY_MODEL_COPY, STRATEGY_MODEL_PULL },
+	{ ENTRY_MODEL_PULL, STRATEGY_MODEL_PULL },
+	{ ENTRY_MODEL_REMOVE, STRATEGY_MODEL_REMOVE },
 };
 #define KINDS	ARRAY_SIZE(asked_kinds)
 
@@ -91,15 +94,40 @@ find_copy_source(const struct table_image *models,
 	return NULL;
 }
 
-/* Use the backend's name for the model, such as "tiny:latest" for "tiny". */
 static void
-set_model_name(struct entry *entry, const char *model)
+replace_text(struct entry *entry, unsigned int number, const char *text)
 {
 	size_t i;
 
 	for (i = 0; i < entry->argument_count; i++)
-		if (entry->arguments[i].number == ARGUMENT_DEVICE)
-			entry->arguments[i].text = model;
+		if (entry->arguments[i].number == number)
+			entry->arguments[i].text = text;
+}
+
+static enum reply
+refuse_request(struct healer_request *asked, const char *why)
+{
+	str_copy(asked->subject, sizeof(asked->subject), why);
+	return REPLY_NOT_ABLE;
+}
+
+/* Refuse a removal that drover would undo by copying the model again. */
+static enum reply
+check_removal(const struct healer *healer, const struct cluster_state *model,
+    struct entry *entry, struct healer_request *asked)
+{
+	struct stored_loss loss = stored_measure(healer, model, &asked->plan);
+
+	/* The operator types the model's name; the rule expects the target. */
+	if (model_name_same(entry_text(entry, ARGUMENT_TYPED),
+	    asked->plan.device))
+		replace_text(entry, ARGUMENT_TYPED, entry->targets[0]);
+	if (loss.remaining == 0 || loss.remaining >= loss.wanted)
+		return REPLY_OK;
+	snprintf(asked->subject, sizeof(asked->subject), "%u replicas are "
+	    "wanted and %u would remain; first lower the number with \"model "
+	    "want\" or routes[].copies", loss.wanted, loss.remaining);
+	return REPLY_NOT_ABLE;
 }
 
 /* Check that the request would change something, and that the model exists. */
@@ -118,7 +146,21 @@ check_request(const struct healer *healer, const struct service *service,
 	if (entry->kind == ENTRY_BACKEND_RESTART)
 		return REPLY_OK;
 	copy = find_replica(healer->rows.models, backend, model);
-	if (entry->kind == ENTRY_MODEL_COPY && copy != NULL)
+	if (strategy_of(entry) == STRATEGY_MODEL_PULL && copy != NULL)
+		return REPLY_UNCHANGED;
+	if (entry->kind != ENTRY_MODEL_LOAD &&
+	    entry->kind != ENTRY_MODEL_UNLOAD &&
+	    backend->kind != DROVER_BACKEND_KIND_UNKNOWN &&
+	    !backend_traits(backend->kind)->manages_models)
+		return refuse_request(asked,
+		    "only Ollama can pull and remove models");
+	if (entry->kind == ENTRY_MODEL_PULL) {
+		str_copy(asked->plan.device, sizeof(asked->plan.device), model);
+		return model[0] != '\0' && strchr(model, ' ') == NULL &&
+		    strlen(model) <= ENTRY_NAME_MAX ? REPLY_OK : refuse_request(
+		    asked, "a model name has 1 to 64 bytes and no spaces");
+	}
+	if (entry->kind == ENTRY_MODEL_REMOVE && copy == NULL)
 		return REPLY_UNCHANGED;
 	if (entry->kind == ENTRY_MODEL_COPY)
 		copy = find_copy_source(healer->rows.models, service, model,
@@ -135,8 +177,10 @@ check_request(const struct healer *healer, const struct service *service,
 	}
 	snprintf(asked->plan.device, sizeof(asked->plan.device), "%.64s",
 	    copy->name);
-	set_model_name(entry, copy->name);
-	if (entry->kind == ENTRY_MODEL_COPY)
+	/* Use the backend's name, such as "tiny:latest" for "tiny". */
+	replace_text(entry, ARGUMENT_DEVICE, copy->name);
+	if (entry->kind == ENTRY_MODEL_COPY ||
+	    entry->kind == ENTRY_MODEL_REMOVE)
 		return REPLY_OK;
 	loaded = copy->state == DROVER_MODEL_STATE_LOADED;
 	return loaded == (entry->kind == ENTRY_MODEL_LOAD) ?
@@ -164,10 +208,8 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 		planned.model_count = 1;
 	}
 	lacks = planner_lacks(&planned, strategy);
-	if (lacks != NULL) {
-		str_copy(asked->subject, sizeof(asked->subject), lacks);
-		return REPLY_NOT_ABLE;
-	}
+	if (lacks != NULL)
+		return refuse_request(asked, lacks);
 	planner_steps(&planned, strategy, made);
 	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)
@@ -177,6 +219,10 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	    (strategy_effect(strategy)->takes == STRATEGY_TAKES_NOTHING ? 0 :
 	    planned.target_slots), (long long)planned.ready_slots,
 	    (long long)planned.needed_slots);
+	/* These plans change what is stored, so slots would only mislead. */
+	if (strategy == STRATEGY_MODEL_PULL ||
+	    strategy == STRATEGY_MODEL_REMOVE)
+		str_copy(made->why, sizeof(made->why), "{}");
 	return plan_text_write(made->steps, made->step_count, made->text,
 	    sizeof(made->text)) == 0 ? REPLY_OK : REPLY_INTERNAL;
 }
@@ -216,16 +262,17 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 		return REPLY_NO_BACKEND;
 	str_copy(plan->node, sizeof(plan->node), backend->row->node);
 	/* The rows of a node that is down are only its last report. */
-	if (plan_is_lost(model, plan)) {
-		snprintf(asked->subject, sizeof(asked->subject), PLAN_LOST);
-		return REPLY_NOT_ABLE;
-	}
+	if (plan_is_lost(model, plan))
+		return refuse_request(asked, PLAN_LOST);
 	reply = check_request(healer, service, backend->row, entry, asked);
 	if (reply != REPLY_OK)
 		return reply;
 	plan->strategy = strategy_of(entry);
 	str_copy(plan->target, sizeof(plan->target), entry->targets[0]);
-	reply = make_steps(healer, model, asked);
+	if (entry->kind == ENTRY_MODEL_REMOVE)
+		reply = check_removal(healer, model, entry, asked);
+	if (reply == REPLY_OK)
+		reply = make_steps(healer, model, asked);
 	if (reply == REPLY_OK)
 		complete_entry(healer, model, asked, entry);
 	return reply;

@@ -538,8 +538,9 @@ healer_get_verify_facts(const struct healer *healer,
 	    strategy_effect(plan->strategy)->needs == STRATEGY_NEEDS_RESTART;
 	facts->loads = backend->row->state == DROVER_BACKEND_STATE_LOADING;
 	facts->told = generates(backend, now_ms - plan->acted_ms);
-	/* A canary would reload a model that was deliberately unloaded. */
-	if (unloads_one(plan))
+	/* A canary would load a model that the plan did not mean to load. */
+	if (unloads_one(plan) || plan->strategy == STRATEGY_MODEL_REMOVE ||
+	    (plan->strategy == STRATEGY_MODEL_PULL && plan_is_asked(plan)))
 		facts->told = true;
 	facts->canaries = facts->told || is_proven(backend, model, plan);
 }

@@ -11,6 +11,7 @@
 
 #include "config/knob.h"
 #include "core/heal/plan_preview.h"
+#include "core/heal/stored.h"
 #include "core/serving/serving.h"
 #include "detect/fault.h"
 #include "rules/line.h"
@@ -235,6 +236,32 @@ compare_harm(const void *left, const void *right)
 	return compare_names(left, right);
 }
 
+/* The last replica of a model is protected only if it is used or wanted. */
+static int
+measure_removal(struct impact *impact, struct stored_loss loss,
+    const char *name)
+{
+	if (loss.remaining > 0 || (!loss.used && loss.wanted == 0))
+		return 0;
+	impact->models = malloc(sizeof(*impact->models));
+	if (impact->models == NULL)
+		return -ENOMEM;
+	impact->models[impact->count++] = (struct impact_model){ .name = name,
+		.needed = 1, .unavailable = true };
+	return 0;
+}
+
+static void
+describe_removal(struct stored_loss loss, const struct row_plan *plan,
+    char text[TEXT_BYTES])
+{
+	snprintf(text, TEXT_BYTES, "deletes %.64s (%.0f MB) from %.64s; usable "
+	    "replicas left: %u%s", plan->device, ceil(loss.bytes / 1e6),
+	    plan->target, loss.remaining, loss.remaining > 0 ? "" :
+	    loss.used ? "; the model is in use" : loss.wanted > 0 ?
+	    "; the model is wanted" : "; this is the last one");
+}
+
 int
 impact_measure(struct impact *impact, const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
@@ -244,6 +271,9 @@ impact_measure(struct impact *impact, const struct healer *healer,
 	size_t i, kept = 0;
 
 	*impact = (struct impact){ .models = NULL };
+	if (plan->strategy == STRATEGY_MODEL_REMOVE)
+		return measure_removal(impact, stored_measure(healer, model,
+		    plan), plan->device);
 	for (i = 0; i < scope.service->backend_count; i++) {
 		backend = &scope.service->backends[i];
 		if (is_in_scope(&scope, backend) &&
@@ -389,6 +419,9 @@ impact_preview(const struct healer *healer, const struct cluster_state *model,
 	}
 	impact_format(&impact, text, sizeof(text));
 	plan_preview_describe_cleanup(healer, model, plan, text, sizeof(text));
+	if (plan->strategy == STRATEGY_MODEL_REMOVE)
+		describe_removal(stored_measure(healer, model, plan), plan,
+		    text);
 	impact_free(&impact);
 	return add_requests(json_pack("{s:s, s:o}", "text", text, "models",
 	    models), healer_get_service(healer, model), plan);

@@ -30,7 +30,8 @@ refresh_target(struct step_route *route,
 	    message->code != STEP_CODE_DONE)
 		return;
 	/* A canary would load the model again. */
-	if (strcmp(message->op, "model.unload") == 0)
+	if (strcmp(message->op, "model.unload") == 0 ||
+	    strcmp(message->op, "model.remove") == 0)
 		route->calls.changed(route->calls.context, message->target);
 	else if (strcmp(message->op, "backend.restart") == 0 ||
 	    strcmp(message->op, "tune.try") == 0 || strcmp(message->op,

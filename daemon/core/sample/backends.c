@@ -13,6 +13,7 @@
 #include "detect/judge.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
+#include "lib/hash.h"
 #include "lib/util.h"
 #include "process/log.h"
 
@@ -39,7 +40,7 @@ get_probe_options(const struct config *config)
 static int
 start_backend(struct backends *backends, uv_loop_t *loop,
     const struct config *config, const char *name, const char *url,
-    enum drover_backend_kind kind, bool shown)
+    const struct config_backend_entry *listed)
 {
 	struct backend_entry *entry = &backends->entries[backends->count];
 	struct backend_options options = get_probe_options(config);
@@ -47,9 +48,10 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 
 	options.name = name;
 	options.url = url;
-	options.ca = shown ? config->backends[backends->count].ca : NULL;
-	options.kind = kind;
-	options.looked_for = !shown;
+	options.ca = listed != NULL ? listed->ca : NULL;
+	options.kind = listed != NULL ? backend_kind_configured(listed) :
+	    DROVER_BACKEND_KIND_UNKNOWN;
+	options.looked_for = listed == NULL;
 	options.describes = true;
 	error = backend_watch_start(&entry->watch, loop, &options);
 	if (error != 0)
@@ -59,7 +61,7 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	 * wake it.
 	 */
 	backend_watch_use(entry->watch, BACKEND_RESTS_PERHAPS);
-	entry->shown = shown;
+	entry->shown = listed != NULL;
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
 	backends->count++;
 	return 0;
@@ -74,8 +76,7 @@ start_candidate(struct backends *backends, uv_loop_t *loop,
     const struct config *config, const char *name, const char *url)
 {
 	return config_is_own_router(config, url) ? -EINVAL :
-	    start_backend(backends, loop, config, name, url,
-	    DROVER_BACKEND_KIND_UNKNOWN, false);
+	    start_backend(backends, loop, config, name, url, NULL);
 }
 
 /*
@@ -183,40 +184,97 @@ read_key(struct backends *backends, const struct config *config, size_t which)
 	explicit_bzero(key, sizeof(key));
 }
 
+/* Hash the settings that a running watch cannot change.  Never returns 0. */
+static uint64_t
+hash_settings(const struct config_backend_entry *listed)
+{
+	return hash_string(hash_add(hash_string(hash_add(hash_string(HASH_START,
+	    listed->name), listed->kind), listed->url), listed->hosted),
+	    listed->ca) | 1;
+}
+
+/* Take over the first previous entry with these settings, if there is one. */
+static bool
+keep_entry(struct backends *backends, struct backends *previous,
+    uint64_t settings)
+{
+	struct backend_entry *entry = previous->entries;
+	size_t i;
+
+	for (i = 0; i < previous->count; i++, entry++)
+		if (entry->watch != NULL && entry->settings == settings) {
+			backends->entries[backends->count++] = *entry;
+			entry->watch = NULL;
+			return true;
+		}
+	return false;
+}
+
+static int
+fill_entries(struct backends *backends, struct backends *previous)
+{
+	const struct config *config = backends->config;
+	const struct config_backend_entry *listed = config->backends;
+	struct backend_entry *entry = backends->entries;
+	size_t i;
+	int error;
+
+	while (config->backend_count == 0 && keep_entry(backends, previous, 0))
+		continue;
+	if (config->backend_count + backends->count == 0 &&
+	    config->backend.discover)
+		return discover_backends(backends, backends->loop, config);
+	for (i = 0; i < config->backend_count; i++, listed++, entry++) {
+		if (!keep_entry(backends, previous, hash_settings(listed))) {
+			error = start_backend(backends, backends->loop, config,
+			    listed->name, listed->url, listed);
+			if (error != 0)
+				return error;
+			entry->settings = hash_settings(listed);
+			if (listed->hosted)
+				set_hosted(entry);
+		}
+		read_key(backends, config, i);
+		backend_watch_slots(entry->watch, (unsigned int)listed->slots);
+	}
+	return 0;
+}
+
+/* Match the entries to the configuration.  Unchanged ones keep their state. */
+static int
+follow_config(struct backends *backends)
+{
+	size_t i, room = MAX(backends->config->backend_count,
+	    (size_t)BACKEND_KINDS);
+	struct backends previous = *backends;
+	int error = -ENOMEM;
+
+	backends->entries = calloc(room, sizeof(*backends->entries));
+	backends->statuses = calloc(room, sizeof(*backends->statuses));
+	backends->counts = calloc(room, sizeof(*backends->counts));
+	backends->count = backends->shown = 0;
+	if (backends->entries != NULL && backends->statuses != NULL &&
+	    backends->counts != NULL)
+		error = fill_entries(backends, &previous);
+	for (i = 0; i < previous.count; i++)
+		if (previous.entries[i].watch != NULL)
+			backend_watch_stop(previous.entries[i].watch);
+	free(previous.entries);
+	free(previous.statuses);
+	free(previous.counts);
+	backends->reloaded = error != 0;
+	return error;
+}
+
 int
 backends_start(struct backends *backends, uv_loop_t *loop,
     const struct config *config)
 {
-	size_t i, room;
 	int error;
 
-	memset(backends, 0, sizeof(*backends));
-	room = MAX(config->backend_count, (size_t)BACKEND_KINDS);
-	backends->entries = calloc(room, sizeof(*backends->entries));
-	backends->statuses = calloc(room, sizeof(*backends->statuses));
-	backends->counts = calloc(room, sizeof(*backends->counts));
-	if (backends->entries == NULL || backends->statuses == NULL ||
-	    backends->counts == NULL)
-		return -ENOMEM;
+	*backends = (struct backends){ .loop = loop, .config = config };
 	error = clients_open(&backends->clients);
-	if (error != 0)
-		return error;
-	if (config->backend_count == 0)
-		return config->backend.discover ?
-		    discover_backends(backends, loop, config) : 0;
-	for (i = 0, error = 0; error == 0 && i < config->backend_count; i++) {
-		error = start_backend(backends, loop, config,
-		    config->backends[i].name, config->backends[i].url,
-		    backend_kind_configured(&config->backends[i]), true);
-		if (error == 0 && config->backends[i].hosted)
-			set_hosted(&backends->entries[i]);
-		if (error == 0)
-			read_key(backends, config, i);
-		if (error == 0 && config->backends[i].slots > 0)
-			backend_watch_slots(backends->entries[i].watch,
-			    (unsigned int)config->backends[i].slots);
-	}
-	return error;
+	return error != 0 ? error : follow_config(backends);
 }
 
 void
@@ -243,8 +301,8 @@ backends_pace(struct backends *backends, const struct config *config)
 		if (!backends->entries[i].hosted)
 			backend_watch_pace(backends->entries[i].watch,
 			    &options);
-	for (i = 0; i < backends->count && i < config->backend_count; i++)
-		read_key(backends, config, i);
+	backends->config = config;
+	backends->reloaded = true;
 }
 
 /* Return the entry for a published status. */
@@ -531,6 +589,9 @@ backends_update(struct backends *backends,
 	struct backend_entry *entry;
 	size_t i;
 
+	/* The statuses point into the entries, so replace both together. */
+	if (backends->reloaded && follow_config(backends) != 0)
+		log_warnx("cannot monitor all configured backends; retrying");
 	backends->shown = 0;
 	backends->known = true;
 	for (i = 0; i < backends->count; i++) {

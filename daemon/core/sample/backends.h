@@ -21,6 +21,7 @@
 
 struct backend_entry {
 	struct backend_watch		*watch;
+	uint64_t			 settings;	/* 0 if discovered */
 	enum drover_backend_state	 state;	/* state at the last sample */
 	bool				 shown;
 	bool				 hosted;
@@ -42,6 +43,9 @@ struct backend_entry {
 };
 
 struct backends {
+	uv_loop_t		*loop;
+	const struct config	*config;
+	bool			 reloaded; /* entries may be outdated */
 	struct backend_entry	*entries;
 	/* Statuses of the published backends. */
 	struct backend_status	*statuses;
@@ -57,9 +61,7 @@ struct backends {
 int	backends_start(struct backends *backends, uv_loop_t *loop,
 	    const struct config *config);
 void	backends_stop(struct backends *backends);
-/*
- * Apply the probe intervals of a reloaded configuration, and reread the keys.
- */
+/* Follow a reloaded configuration, which must remain valid. */
 void	backends_pace(struct backends *backends,
 	    const struct config *config);
 /* Refresh the model list of a backend.  The name may be truncated. */

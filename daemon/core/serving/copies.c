@@ -393,3 +393,12 @@ copies_wanted(const struct copies_tables *tables,
 	free(sites.list);
 	return count;
 }
+
+unsigned int
+copies_target(const struct config *config, const char *model)
+{
+	struct limits limits;
+
+	find_limits(config, &limits);
+	return get_aim(config, &limits, model).copies;
+}

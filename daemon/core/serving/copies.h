@@ -44,6 +44,8 @@ struct copy_wanted {
 
 /* Return the interval between two checks. */
 int64_t	copies_poll_ms(const struct config *config);
+/* Return the number of stored replicas that the configuration asks for. */
+unsigned int copies_target(const struct config *config, const char *model);
 /* Store the replicas that this node should create, and return their number. */
 size_t	copies_wanted(const struct copies_tables *tables,
 	    struct copy_wanted copies[COPIES_MAX]);

@@ -153,6 +153,15 @@ can_await_confirmation(const struct reload_text *text,
 				    "the previous configuration; reload "
 				    "without a timeout",
 				    found_by[j]);
+	/* The router reads the file only after the change is confirmed. */
+	for (i = 0; i < report->count; i++)
+		if (report->changes[i].new_text[0] != '\0' &&
+		    str_has_prefix(report->changes[i].path, "backends[") &&
+		    (str_has_suffix(report->changes[i].path, ".key_file") ||
+		    str_has_suffix(report->changes[i].path, ".ca")))
+			complain(&complaints, NULL, "cannot set %s with a "
+			    "confirmation timeout; reload without one",
+			    report->changes[i].path);
 	return complaints.error == 0;
 }
 

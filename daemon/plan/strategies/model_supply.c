@@ -1,6 +1,6 @@
 /*
- * The strategies that supply a backend with the model that the fault names:
- * model.load, model.pull, model.place and model.repair.
+ * The strategies that act on the model that the fault or the operator names:
+ * model.load, model.pull, model.place, model.repair and model.remove.
  */
 #include "plan/strategies/common.h"
 
@@ -41,6 +41,17 @@ build_repair(const struct planner_case *asked, struct planner_plan *plan)
 	(void)strategy_add_action(plan, OPERATION_MODEL_REPAIR, asked->fault,
 	    asked->fault->device);
 }
+
+static void
+build_remove(const struct planner_case *asked, struct planner_plan *plan)
+{
+	(void)strategy_add_action(plan, OPERATION_MODEL_REMOVE, asked->fault,
+	    asked->fault->device);
+}
+
+const struct strategy_ops strategy_ops_MODEL_REMOVE = {
+	.build_steps = build_remove,
+};
 
 const struct strategy_ops strategy_ops_MODEL_LOAD = {
 	.check = check_model,

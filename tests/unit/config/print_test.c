@@ -266,32 +266,23 @@ differences_give_path_values_and_effect_time(void)
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(to);
 	CU_ASSERT_EQUAL(config_difference(from, to, write_change, stream),
-	    17);
+	    8);
 	fclose(stream);
 	CU_ASSERT_STRING_EQUAL(text,
 	    "collect.interval 2s>1m live\n"
 	    "collect.gpu off>auto restart\n"
 	    "fault_tolerance.redundancy.max_factor 5>7 live\n"
-	    "backends[0].name a> restart\n"
-	    "backends[0].url http://h:1> restart\n"
-	    "backends[0].kind auto> restart\n"
-	    "backends[0].unit > restart\n"
-	    "backends[0].command > restart\n"
-	    "backends[0].user > restart\n"
-	    "backends[0].log > restart\n"
-	    "backends[0].models > restart\n"
-	    "backends[0].slots 0> restart\n"
-	    "backends[0].key_file > restart\n"
-	    "backends[0].hosted false> restart\n"
-	    "backends[0].ca > restart\n"
-	    "backends[0].spread > restart\n"
-	    "backends[0].tune > restart\n");
+	    "backends[0].name a> live\n"
+	    "backends[0].url http://h:1> live\n"
+	    "backends[0].kind auto> live\n"
+	    "backends[0].slots 0> live\n"
+	    "backends[0].hosted false> live\n");
 	free(text);
 	config_swap_live(from, to);
 	CU_ASSERT_EQUAL(from->collect.interval_ms, 60000);
 	CU_ASSERT_EQUAL(from->collect.gpu, CONFIG_GPU_OFF);
 	CU_ASSERT_EQUAL(from->fault_tolerance.redundancy.max_factor, 7);
-	CU_ASSERT_EQUAL(from->backend_count, 1);
+	CU_ASSERT_EQUAL(from->backend_count, 0);
 	CU_ASSERT_EQUAL(to->collect.interval_ms, 2000);
 	config_free(from);
 	config_free(to);

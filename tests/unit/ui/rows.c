@@ -229,15 +229,15 @@ a_model_is_copied_to_a_node_that_is_named(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "no model replica"));
 	stage_type(&stage, "jljjc");
 	CU_ASSERT_TRUE(stage_shows(&stage, ":model copy llama3:70b"));
-	/* The dialog handles only one plan. */
 	stage_type(&stage, "n01 n03\r");
-	CU_ASSERT_FALSE(take());
-	CU_ASSERT_TRUE(stage_shows(&stage, "one node at a time"));
-	stage_type(&stage, ":model copy llama3:70b n01\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(request.target, "/api/v1/copies");
 	CU_ASSERT_STRING_EQUAL(text_of("model"), "llama3:70b");
 	CU_ASSERT_STRING_EQUAL(text_of("node"), "n01");
+	/* A node that has the model is skipped. */
+	answer("{\"reply\":{\"number\":1003},\"would\":{\"number\":1001}}");
+	CU_ASSERT_TRUE_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(text_of("node"), "n03");
 	close_stage();
 }
 

@@ -1,0 +1,143 @@
+/*
+ * Makes the servers that drover runs follow a reloaded configuration.
+ * STATE/effector/urls/NAME holds the URL for which each one was started.
+ */
+#include <dirent.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <drover/rows.h>
+#include <drover/segment.h>
+
+#include "effector/act.h"
+#include "effector/builtin.h"
+#include "effector/supervised.h"
+#include "lib/file.h"
+#include "rules/plan.h"
+
+/* Time for the routers to learn of a change and to publish their requests. */
+#define SETTLE_S	3
+/* Maximum time for the requests on a removed backend to finish. */
+#define FINISH_S	600
+
+void
+backend_record_url(const struct builtin_case *asked,
+    const struct config_backend_entry *backend, bool replace)
+{
+	const struct file_piece url = { backend->url, strlen(backend->url) };
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/urls", asked->directory);
+	(void)mkdir(path, 0700);
+	snprintf(path, sizeof(path), "%s/urls/%s", asked->directory,
+	    backend->name);
+	if (replace || access(path, F_OK) != 0)
+		(void)file_save(path, 0600, &url, 1);
+}
+
+/* Return true if the router of this node has a request on the backend. */
+static bool
+is_busy(const struct builtin_case *asked, const char *name)
+{
+	struct drover_request_row *rows = NULL;
+	struct drover_segment *segment;
+	struct drover_table shape;
+	char path[PATH_MAX], node[64];
+	int64_t count = 0;
+	int table;
+
+	config_node_name(asked->config, node);
+	if (drover_segment_path(asked->runtime_directory, "core", path,
+	    sizeof(path)) != 0 || drover_segment_attach(&segment, path) != 0)
+		return false;
+	table = drover_table_find(segment, "request");
+	if (table >= 0 && drover_table_describe(segment, table, &shape) == 0 &&
+	    shape.row_bytes == sizeof(*rows))
+		rows = calloc(shape.rows_max, sizeof(*rows));
+	if (rows != NULL)
+		count = drover_table_copy(segment, table, rows, shape.rows_max,
+		    NULL);
+	while (count > 0 &&
+	    (rows[count - 1].state != DROVER_REQUEST_STATE_RUNNING ||
+	    strncmp(rows[count - 1].backend, name, sizeof(node)) != 0 ||
+	    strncmp(rows[count - 1].backend_node, node, sizeof(node)) != 0))
+		count--;
+	free(rows);
+	drover_segment_detach(segment);
+	return count != 0;
+}
+
+/* Read the configuration again, because a later reload may have changed it. */
+static bool
+is_obsolete(const struct builtin_case *asked, const char *name,
+    const char *path)
+{
+	struct config *config = act_configuration(asked->configuration);
+	char url[256];
+	bool obsolete = config != NULL &&
+	    file_read_line(path, url, sizeof(url)) == 0;
+	size_t i;
+
+	for (i = 0; obsolete && i < config->backend_count; i++)
+		obsolete = strcmp(config->backends[i].name, name) != 0 ||
+		    (config->backends[i].command[0] != '\0' &&
+		    strcmp(config->backends[i].url, url) != 0);
+	config_free(config);
+	return obsolete;
+}
+
+static void
+stop_if_obsolete(const struct builtin_case *asked, const char *name)
+{
+	struct supervised_child child;
+	char path[PATH_MAX];
+	int waited_s, error = 0;
+
+	snprintf(path, sizeof(path), "%s/urls/%s", asked->directory, name);
+	for (waited_s = 0; is_obsolete(asked, name, path); waited_s++) {
+		if (waited_s < SETTLE_S ||
+		    (waited_s < FINISH_S && is_busy(asked, name))) {
+			(void)sleep(1);
+			continue;
+		}
+		if (supervised_read(asked->directory, name, &child) == 0 &&
+		    supervised_lives(&child))
+			(void)backend_stop_child(&child, &error);
+		if (error == 0 && unlink(path) == 0) {
+			snprintf(path, sizeof(path), "%s/children/%s",
+			    asked->directory, name);
+			(void)unlink(path);
+		}
+		(void)builtin_say(0, "%s the server of %s",
+		    error == 0 ? "stopped" : "cannot stop", name);
+		return;
+	}
+}
+
+/* Start again at the end, because a new server may need an old one's port. */
+int
+backend_reload(const struct builtin_case *asked)
+{
+	struct builtin_case latest = *asked;
+	const struct dirent *entry;
+	char path[PATH_MAX];
+	DIR *urls;
+
+	(void)backend_start(asked);
+	snprintf(path, sizeof(path), "%s/urls", asked->directory);
+	urls = opendir(path);
+	if (urls == NULL)
+		return STEP_CODE_DONE;
+	while ((entry = readdir(urls)) != NULL)
+		stop_if_obsolete(asked, entry->d_name);
+	closedir(urls);
+	latest.config = act_configuration(asked->configuration);
+	if (latest.config != NULL)
+		(void)backend_start(&latest);
+	config_free((struct config *)latest.config);
+	return STEP_CODE_DONE;
+}

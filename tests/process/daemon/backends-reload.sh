@@ -1,0 +1,84 @@
+#!/bin/bash
+# Backends are added, changed and removed by a reload, while requests run.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+time_scale 4
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+mock=$DROVER_BUILD/tests/mock-backend
+cleanup_test() {
+	kill_marked "DROVER_TEST=$work"
+}
+export DROVER_TEST=$work
+
+# backend NAME PORT: print a backend that drover starts, with the model NAME.
+backend() {
+	printf '%s\n' "  - name: $1" "    url: http://127.0.0.1:$2" \
+	    "    command: $mock -k llama-server -m $1 $2"
+}
+backends() {
+	configure n1 'policies:' '  - name: none' '    class: "*"' \
+	    '    stage: observe' 'backends:' "$@"
+}
+listed() {
+	has n1 backends "[.backends[] | select(.state == \"up\") | .name] |
+	    sort | join(\" \") == \"$1\""
+}
+generate() {
+	curl -fsSN "http://$(router_of n1)/v1/completions" -d "{\"stream\": true,
+	    \"model\": \"$1\", \"prompt\": \"load 1 ${2:-1} 20\"}"
+}
+closed() {
+	! curl -s "http://127.0.0.1:$1/health" >/dev/null
+}
+reload() {
+	ctl n1 config reload "$@" >"$work/said" 2>&1 ||
+	    fail "$(cat "$work/said")"
+}
+
+a=$(free_port) b=$(free_port) c=$(free_port) dead=$(free_port)
+backends "$(backend a "$a")"
+run_node n1
+await 30 "a" listed a
+
+backends "$(backend b "$b")" "$(backend a "$a")" '  - name: dead' \
+    "    url: http://127.0.0.1:$dead"
+reload --preview
+! grep -q "restart\|:$a" "$work/said" || fail "$(cat "$work/said")"
+listed a || fail "the preview changed the backends"
+reload
+await 30 "b to be started" listed 'a b'
+await 30 "b to serve" generate b
+await 60 "a fault" has n1 faults 'any(.faults[]; .target == "n1/dead")'
+ctl n1 model pull x n1/a -r test 2>&1 | tee "$work/said" || true
+grep -q 'only Ollama' "$work/said" || fail "llama-server was not refused"
+
+# Both requests outlast the removal of a.
+generate a 250 >"$work/a.out" &
+first=$!
+generate b 250 >"$work/b.out" &
+second=$!
+await 30 "the requests" test -s "$work/a.out" -a -s "$work/b.out"
+backends "$(backend b "$b")"
+reload
+await 30 "a to be gone" listed b
+wait "$first" "$second"
+for name in a b; do
+	[ "$(grep -c '^data: {' "$work/$name.out")" -ge 250 ] ||
+	    fail "$name was cut: $(tail -n 3 "$work/$name.out")"
+done
+await 30 "the server of a to stop" closed "$a"
+await 30 "the fault to clear" has n1 faults \
+    'all(.faults[]; .state == "cleared")'
+
+# An unconfirmed change is undone, and leaves the server running.
+backends '  - name: other' "    url: http://127.0.0.1:$b"
+reload --confirm-within 1h
+await 30 "the other name" listed other
+ctl n1 config rollback >/dev/null
+await 30 "the rollback" listed b
+
+backends "$(backend b "$c")"
+reload
+await 30 "the old server of b to stop" closed "$b"
+await 30 "b to serve on its new port" generate b
