@@ -1,7 +1,10 @@
 #include "answer.h"
 #include "lib/util.h"
 
+#include <string.h>
+
 #include "capacity.h"
+#include "lib/json_get.h"
 #include "list.h"
 #include "list_plan.h"
 #include "list_served.h"
@@ -17,7 +20,6 @@ static const struct {
 } listed[] = {
 	{ VERB_NODES, "nodes", "node" },
 	{ VERB_DEVICES, "devices", "device" },
-	{ VERB_BACKENDS, "backends", "backend" },
 	{ VERB_PEERS, "peers", "peer" },
 	{ VERB_MODELS, "models", "model" },
 	{ VERB_PROCESSES, "processes", "process" },
@@ -32,12 +34,42 @@ print_fault(FILE *stream, const json_t *answer)
 	    "faults"), 0));
 }
 
+/* Prefix a version with "!" unless most backends of the kind run it. */
+static void
+print_backends(FILE *stream, const json_t *answer)
+{
+	const json_t *rows = json_object_get(answer, "backends"), *other;
+	json_t *marked = json_deep_copy(rows), *row;
+	const char *version, *kind;
+	size_t i, j;
+	int lead;
+
+	json_array_foreach(marked, i, row) {
+		version = json_get_text(row, "version");
+		kind = json_get_text(row, "kind");
+		lead = 0;
+		json_array_foreach(rows, j, other)
+			if (strcmp(json_get_text(other, "kind"), kind) == 0 &&
+			    json_get_text(other, "version")[0] != '\0')
+				lead += strcmp(json_get_text(other, "version"),
+				    version) == 0 ? 1 : -1;
+		/* The kind openai covers unrelated products. */
+		if (lead <= 0 && version[0] != '\0' &&
+		    strcmp(kind, "openai") != 0)
+			json_object_set_new(row, "version",
+			    json_sprintf("!%s", version));
+	}
+	show_table(stream, "backend", marked);
+	json_decref(marked);
+}
+
 /* Verbs that have their own print function. */
 static const struct {
 	enum verb_id	  verb;
 	void		(*print)(FILE *stream, const json_t *answer);
 } printed[] = {
 	{ VERB_STATUS, show_status },
+	{ VERB_BACKENDS, print_backends },
 	{ VERB_NODE, show_node },
 	{ VERB_ROUTE, list_route },
 	{ VERB_QUEUES, list_queues },

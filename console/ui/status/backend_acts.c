@@ -61,3 +61,18 @@ copy_is_loaded(const struct drover_model_row *copy)
 {
 	return copy->state == DROVER_MODEL_STATE_LOADED;
 }
+
+bool
+backend_version_differs(const struct model *model,
+    const struct drover_backend_row *backend)
+{
+	const struct drover_backend_row *row = NULL;
+	int lead = 0;
+
+	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL)
+		if (row->kind == backend->kind && row->version[0] != '\0')
+			lead += strcmp(row->version, backend->version) ? -1 : 1;
+	/* The kind openai covers unrelated products. */
+	return lead <= 0 && backend->version[0] != '\0' &&
+	    !backend_traits(backend->kind)->generic;
+}

@@ -21,5 +21,8 @@ void	backend_method(const struct model *model,
 /* Return true if the backend can load and unload models on request. */
 bool	backend_loads(const struct drover_backend_row *backend);
 bool	copy_is_loaded(const struct drover_model_row *copy);
+/* Return true unless most backends of its kind run this backend's version. */
+bool	backend_version_differs(const struct model *model,
+	    const struct drover_backend_row *backend);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "status/backend_acts.h"
 #include "status/cluster_health.h"
 #include "status/drain.h"
 #include "status/faults.h"
@@ -25,9 +26,10 @@ struct rows {
 };
 
 void
-node_backend_draw(const struct drover_backend_row *row, struct grid *grid,
-    int y, int x)
+node_backend_draw(const struct model *model,
+    const struct drover_backend_row *row, struct grid *grid, int y, int x)
 {
+	bool differs = backend_version_differs(model, row);
 	char text[FORMAT_BYTES];
 
 	x += 1 + grid_text(grid, y, x, 20, ROLE_TEXT, row->name);
@@ -38,6 +40,9 @@ node_backend_draw(const struct drover_backend_row *row, struct grid *grid,
 		    row->message);
 		return;
 	}
+	if (row->version[0] != '\0')
+		x += grid_print(grid, y, x, differs ? ROLE_WARNING : ROLE_TEXT,
+		    "%s%s  ", row->version, differs ? " (differs)" : "");
 	format_short(text, row->models_loaded, UNIT_count);
 	x += grid_print(grid, y, x, ROLE_TEXT, "%s loaded", text);
 	format_short(text, row->probe_time, UNIT_ms);
@@ -270,7 +275,7 @@ put_backends(const struct model *model, const struct drover_node_row *node,
 	    rows->y < rows->end; slot++) {
 		row = model_row(model, DROVER_TABLE_BACKEND, slot);
 		if (row != NULL && strcmp(row->node, node->name) == 0)
-			node_backend_draw(row, rows->grid, rows->y++, 0);
+			node_backend_draw(model, row, rows->grid, rows->y++, 0);
 	}
 	if (rows->y == first && node_health_is_up(node))
 		put_line(rows, ROLE_DIM,

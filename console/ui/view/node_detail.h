@@ -16,7 +16,8 @@ void	node_detail_draw(const struct model *model,
 const char *node_procedure(const struct model *model,
 	    const struct drover_node_row *node);
 /* Draw a one-row summary of a backend. */
-void	node_backend_draw(const struct drover_backend_row *row,
+void	node_backend_draw(const struct model *model,
+	    const struct drover_backend_row *row,
 	    struct grid *grid, int y, int x);
 
 #endif

@@ -6,12 +6,14 @@
 #include <string.h>
 
 #include "state/list.h"
+#include "status/backend_acts.h"
 #include "status/hurdles.h"
 #include "text.h"
 
 enum route_column { ROUTE_BACKEND, ROUTE_BREAKER, ROUTE_SLOTS,
 	ROUTE_REQUESTS, ROUTE_TOKENS, ROUTE_TTFT, ROUTE_TTFT_90, ROUTE_TPOT,
-	ROUTE_TPOT_90, ROUTE_GIVEN, ROUTE_FAILED, ROUTE_COLUMNS };
+	ROUTE_TPOT_90, ROUTE_GIVEN, ROUTE_FAILED, ROUTE_VERSION,
+	ROUTE_COLUMNS };
 
 static const struct column columns[ROUTE_COLUMNS] = {
 	[ROUTE_BACKEND] = {"backend", "BACKEND", "node and backend", 14, 32,
@@ -38,6 +40,9 @@ static const struct column columns[ROUTE_COLUMNS] = {
 	    false},
 	[ROUTE_FAILED] = {"failed", "FAILED",
 	    "failed requests", 6, 0, 4, false},
+	[ROUTE_VERSION] = {"version", "VERSION",
+	    "server version; ! unless most servers of its kind run it", 9, 0,
+	    10, true},
 };
 
 void
@@ -179,8 +184,17 @@ fill_cell(const struct model *model, const void *of, int column,
     struct table_cell *cell)
 {
 	const struct drover_route_row *row = of;
+	const struct drover_backend_row *backend;
 
 	switch ((enum route_column)column) {
+	case ROUTE_VERSION:
+		backend = model_backend(model, row->node, row->backend);
+		if (backend != NULL && backend_version_differs(model, backend))
+			cell->role = ROLE_WARNING;
+		snprintf(cell->made, sizeof(cell->made), "%s%s",
+		    cell->role == ROLE_WARNING ? "!" : "",
+		    backend != NULL ? backend->version : "");
+		break;
 	case ROUTE_BACKEND:
 		snprintf(cell->made, sizeof(cell->made), "%s/%s", row->node,
 		    row->backend);

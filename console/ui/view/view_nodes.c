@@ -301,7 +301,7 @@ draw_item(const struct model *model, const struct ui *ui,
 
 		grid_glyph(grid, y, x - 2, ROLE_DIM, GLYPH_BRANCH);
 		if (item->kind == KIND_BACKEND)
-			node_backend_draw(model_row(model,
+			node_backend_draw(model, model_row(model,
 			    DROVER_TABLE_BACKEND, item->index), grid, y, x);
 		else
 			draw_model(model_row(model, DROVER_TABLE_MODEL,

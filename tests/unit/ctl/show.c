@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "answer.h"
 #include "field.h"
 #include "tests/unit/suite.h"
 
@@ -35,6 +36,25 @@ static void
 models(FILE *stream, const json_t *rows)
 {
 	show_table(stream, "model", rows);
+}
+
+static void
+backends(FILE *stream, const json_t *answer)
+{
+	(void)answer_print(VERB_BACKENDS, stream, answer);
+}
+
+static void
+odd_server_version_is_marked(void)
+{
+	const char *text = printed(backends, "{\"backends\":["
+	    "{\"kind\":\"ollama\",\"version\":\"0.9.1\"},"
+	    "{\"kind\":\"ollama\",\"version\":\"0.8.0\"},"
+	    "{\"kind\":\"vllm\",\"version\":\"0.7.0\"},"
+	    "{\"kind\":\"ollama\",\"version\":\"0.9.1\"}]}");
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "!0.8.0"));
+	CU_ASSERT_PTR_EQUAL(strchr(text, '!'), strrchr(text, '!'));
 }
 
 static void
@@ -171,6 +191,7 @@ static const struct suite_test tests[] = {
 	{ "hostile text is sanitized", hostile_text_sanitized },
 	{ "unexpected responses are handled safely",
 	    unexpected_responses_handled_safely },
+	{ "an odd server version is marked", odd_server_version_is_marked },
 	{ "text keeps its lines", text_keeps_its_lines },
 	{ "every column that is shown is known",
 	    every_column_that_is_shown_is_known },
