@@ -165,7 +165,7 @@ is_conversation(struct json_part input)
 	    input.at + input.length) == '{';
 }
 
-/* Check for 0, "0", "0s" or "0m". */
+/* Check for a duration of zero, such as 0, 0.0, "0" or "0s". */
 static bool
 is_zero(struct json_part part)
 {
@@ -174,8 +174,8 @@ is_zero(struct json_part part)
 	if (part.at == NULL)
 		return false;
 	if (json_part_text(part, text, sizeof(text)) < 0)
-		return part.length == 1 && part.at[0] == '0';
-	return text[0] == '0' && strspn(text, "0hmsu") == strlen(text);
+		return part.at[0] == '0' && strtod(part.at, NULL) == 0;
+	return text[0] == '0' && strspn(text, "0.hmnsu") == strlen(text);
 }
 
 static uint64_t

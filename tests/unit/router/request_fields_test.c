@@ -185,6 +185,10 @@ unload_requests_recognized(void)
 	    "\"messages\":[]}").unloads);
 	CU_ASSERT_FALSE(read_fields("{\"model\":\"m\",\"keep_alive\":\"10m\"}")
 	    .unloads);
+	CU_ASSERT(read_fields("{\"keep_alive\":0.0}").unloads);
+	CU_ASSERT(read_fields("{\"keep_alive\":\"0.0s\"}").unloads);
+	CU_ASSERT_FALSE(read_fields("{\"keep_alive\":0.5}").unloads);
+	CU_ASSERT_FALSE(read_fields("{\"keep_alive\":null}").unloads);
 	CU_ASSERT_FALSE(read_fields("{\"model\":\"m\"}").unloads);
 	CU_ASSERT_FALSE(read_fields("{\"model\":\"m\",\"keep_alive\":0,"
 	    "\"prompt\":\"hi\"}").unloads);
