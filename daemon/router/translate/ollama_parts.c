@@ -1,5 +1,25 @@
 #include "router/translate/ollama_parts.h"
 
+/*
+ * Return the call that a fragment continues, or NULL if it starts a new one.
+ * Some servers give every call index 0, so a new name and ID also start one.
+ */
+static json_t *
+find_call(const json_t *calls, size_t index, const json_t *id,
+    const json_t *name)
+{
+	size_t count = json_array_size(calls);
+	json_t *call = json_array_get(calls, count - 1);
+	const json_t *known;
+
+	if (json_integer_value(json_object_get(call, "index")) !=
+	    (json_int_t)index)
+		call = json_array_get(calls, index);
+	known = json_object_get(call, "id");
+	return json_string_length(name) > 0 && json_string_length(id) > 0 &&
+	    known != NULL && !json_equal(known, id) ? NULL : call;
+}
+
 void
 translate_call_part(json_t *calls, const json_t *part)
 {
@@ -14,10 +34,12 @@ translate_call_part(json_t *calls, const json_t *part)
 
 	if (index > count)
 		return;
-	if (index == count)
-		json_array_append_new(calls, json_pack("{s:s, s:s}", "name",
-		    "", "arguments", ""));
-	call = json_array_get(calls, index);
+	call = find_call(calls, index, id, name);
+	if (call == NULL) {
+		json_array_append_new(calls, json_pack("{s:I, s:s, s:s}",
+		    "index", (json_int_t)index, "name", "", "arguments", ""));
+		call = json_array_get(calls, count);
+	}
 	if (json_string_length(id) > 0)
 		json_object_set(call, "id", id);
 	if (json_is_string(name))

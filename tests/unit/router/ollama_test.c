@@ -62,6 +62,37 @@ tool_calls_emitted_complete(void)
 	translation_free(translation);
 }
 
+/* Some servers give every call index 0, so only the ID tells them apart. */
+static void
+calls_with_equal_indexes_kept_apart(void)
+{
+	char *said;
+	json_t *whole;
+
+	begin("/api/chat", "{\"stream\":false,\"messages\":["
+	    "{\"role\":\"user\",\"content\":\"a\"}]}",
+	    "/v1/chat/completions");
+	said = answer(200,
+	    EVENT("{\"choices\":[{\"delta\":{\"tool_calls\":[{\"index\":0,"
+	    "\"id\":\"x\",\"function\":{\"name\":\"f\","
+	    "\"arguments\":\"{\\\"a\\\":1}\"}}]}}]}")
+	    EVENT("{\"choices\":[{\"delta\":{\"tool_calls\":[{\"index\":0,"
+	    "\"id\":\"y\",\"function\":{\"name\":\"g\","
+	    "\"arguments\":\"{\\\"b\\\"\"}}]}}]}")
+	    EVENT("{\"choices\":[{\"delta\":{\"tool_calls\":[{\"index\":0,"
+	    "\"function\":{\"arguments\":\":2}\"}}]}}]}")
+	    "data: [DONE]\n\n", 7);
+	whole = json_loads(said, 0, NULL);
+	CU_ASSERT_TRUE(is(json_object_get(json_object_get(whole, "message"),
+	    "tool_calls"), "[{\"id\":\"x\",\"function\":{\"index\":0,"
+	    "\"name\":\"f\",\"arguments\":{\"a\":1}}},"
+	    "{\"id\":\"y\",\"function\":{\"index\":1,"
+	    "\"name\":\"g\",\"arguments\":{\"b\":2}}}]"));
+	json_decref(whole);
+	free(said);
+	translation_free(translation);
+}
+
 /* The output must not depend on the piece size, and reasoning is separate. */
 static void
 each_part_becomes_one_line(void)
@@ -292,6 +323,8 @@ incomplete_response_error(void)
 
 static const struct suite_test tests[] = {
 	{ "tool calls are emitted complete", tool_calls_emitted_complete },
+	{ "calls with equal indexes are kept apart",
+	    calls_with_equal_indexes_kept_apart },
 	{ "each part becomes one line", each_part_becomes_one_line },
 	{ "log probabilities accompany their tokens",
 	    log_probabilities_accompany_tokens },
