@@ -53,6 +53,7 @@ read_file_start(const char *path, size_t limit, unsigned char **bytes,
 	ssize_t got;
 
 	*bytes = NULL;
+	*length = *file_bytes = 0;
 	if (file == -1)
 		return -errno;
 	if (fstat(file, &status) != 0) {
@@ -65,9 +66,10 @@ read_file_start(const char *path, size_t limit, unsigned char **bytes,
 		    file_read_all(file, *bytes, limit);
 	}
 	close(file);
-	*length = got < 0 ? 0 : (size_t)got;
-	if (got >= 0)
+	if (*bytes != NULL && got >= 0) {
+		*length = (size_t)got;
 		return 0;
+	}
 	free(*bytes);
 	*bytes = NULL;
 	return (int)got;
