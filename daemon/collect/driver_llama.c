@@ -181,8 +181,8 @@ take_props(struct backend_watch *watch, const struct http_result *result)
 	if (llama_parse_props(result->body, result->body_bytes,
 	    &watch->props) != 0)
 		return VERDICT_FAILED;
-	str_copy(watch->status.version, sizeof(watch->status.version),
-	    watch->props.version);
+	memcpy(watch->status.version, watch->props.version,
+	    sizeof(watch->status.version));
 	return VERDICT_NEXT;
 }
 
