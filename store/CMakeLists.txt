@@ -45,3 +45,7 @@ target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::
 
 add_library(drover-usual-file STATIC usual_file.c)
 target_link_libraries(drover-usual-file PUBLIC drover-flight)
+
+# Asks the recorder to flush the files that a program is about to read.
+add_library(drover-recorder-client STATIC recorder_client.c)
+target_link_libraries(drover-recorder-client PUBLIC drover-flight)

@@ -10,8 +10,8 @@
 
 #include "act.h"
 #include "option.h"
-#include "recorder/client.h"
 #include "shm/place.h"
+#include "store/recorder_client.h"
 
 #define DAY_MS		INT64_C(86400000)
 #define FLUSH_MS	30000

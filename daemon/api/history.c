@@ -14,8 +14,8 @@
 #include "api/trace.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "recorder/client.h"
 #include "store/history.h"
+#include "store/recorder_client.h"
 #include "store/series_traffic.h"
 
 #define JOBS_MAX	32

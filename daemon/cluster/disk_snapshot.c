@@ -108,7 +108,7 @@ disk_snapshot_put(struct raft_io *io, unsigned int trailing,
 	return error;
 }
 
-struct fetch {
+struct snapshot_fetch {
 	struct raft_io_snapshot_get	 inner;
 	struct raft_io_snapshot_get	*outer;
 	struct log_disk			*disk;
@@ -123,7 +123,7 @@ static void
 on_snapshot_read(struct raft_io_snapshot_get *inner,
     struct raft_snapshot *snapshot, int status)
 {
-	struct fetch *fetch = inner->data;
+	struct snapshot_fetch *fetch = inner->data;
 	struct raft_io_snapshot_get *outer = fetch->outer;
 	struct log_disk *disk = fetch->disk;
 
@@ -146,7 +146,7 @@ disk_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *outer,
     raft_io_snapshot_get_cb done)
 {
 	struct log_disk *disk = disk_of(io);
-	struct fetch *fetch = malloc(sizeof(*fetch));
+	struct snapshot_fetch *fetch = malloc(sizeof(*fetch));
 	int error;
 
 	if (fetch == NULL)

@@ -4,6 +4,7 @@ add_library(drover-core-parts STATIC
 	publish/merge.c publish/peers.c publish/pipe_link.c publish/publish.c
 	publish/report.c publish/report_stream.c publish/schema_compat.c
 	publish/gaps.c publish/summary.c publish/table_image.c
+	publish/wording.c
 
 	sample/backends.c sample/conditions.c sample/gpu_reader.c
 	sample/interrupted.c sample/log_reader.c sample/processes.c
@@ -25,7 +26,7 @@ add_library(drover-core-parts STATIC
 	faults/faults_foresight.c faults/faults_gpu.c faults/faults_hang.c
 	faults/faults_why.c faults/findings.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_next.c faults/reconcile_propose.c
-	faults/spawn.c faults/wording.c
+	faults/spawn.c
 
 	heal/mismatch.c heal/stored.c
 	heal/availability.c heal/client_view.c heal/effector_link.c

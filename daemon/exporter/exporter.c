@@ -34,7 +34,7 @@
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
-#include "recorder/message.h"
+#include "store/recorder_message.h"
 
 /* Interval at which records are collected into batches. */
 #define TOGETHER_MS	1000

@@ -45,7 +45,7 @@ static const char *const obstacles[] = {
 };
 
 /* Replica counts of one model during a pass. */
-struct tally {
+struct replica_count {
 	size_t	ready;		/* excluding those being removed */
 	size_t	coming;
 	size_t	proposed;	/* proposed in the previous pass */
@@ -58,7 +58,7 @@ struct tally {
 
 struct placement_work {
 	const struct placement_case	*asked;
-	struct tally			*tallies;
+	struct replica_count			*tallies;
 	struct placement_move		*moves;
 	/* Per move: its memory is claimed. */
 	bool				*claimed;
@@ -231,7 +231,8 @@ update_history(struct placement_history *history,
  * shortfall, so the number at most doubles in one step.
  */
 static size_t
-copies_needed(const struct placement_model *model, const struct tally *tally,
+copies_needed(const struct placement_model *model,
+    const struct replica_count *tally,
     double slots)
 {
 	const struct placement_history *history = model->history;
@@ -249,7 +250,7 @@ copies_needed(const struct placement_model *model, const struct tally *tally,
 
 static void
 count_replicas(const struct placement_case *asked,
-    const struct placement_model *model, struct tally *tally)
+    const struct placement_model *model, struct replica_count *tally)
 {
 	struct placement_history *history = model->history;
 	const struct placement_copy *copy = model->copies;
@@ -467,7 +468,7 @@ can_spare(const struct placement_work *work, size_t which,
     const struct placement_copy *copy, bool lacks)
 {
 	const struct placement_model *model = &work->asked->models[which];
-	const struct tally *tally = &work->tallies[which];
+	const struct replica_count *tally = &work->tallies[which];
 	size_t own = placement_is_ready(work->asked, model, copy);
 	int move = find_move(work, which, copy->site);
 
@@ -545,7 +546,7 @@ static void
 grow_replicas(struct placement_work *work, size_t which, size_t goal,
     bool lacks)
 {
-	struct tally *tally = &work->tallies[which];
+	struct replica_count *tally = &work->tallies[which];
 	enum obstacle obstacle;
 
 	for (; tally->ready + tally->coming < goal &&
@@ -565,7 +566,7 @@ grow_replicas(struct placement_work *work, size_t which, size_t goal,
 
 /* A replica proposed while requests waited stays proposed for the idle time. */
 static size_t
-goal_of(const struct tally *tally)
+goal_of(const struct replica_count *tally)
 {
 	size_t proposed = MIN(tally->ready + tally->proposed, tally->kept);
 
@@ -579,7 +580,7 @@ shrink_replicas(struct placement_work *work, size_t which)
 	const struct placement_case *asked = work->asked;
 	const struct placement_model *model = &asked->models[which];
 	const struct placement_copy *copy = model->copies, *best = NULL;
-	const struct tally *tally = &work->tallies[which];
+	const struct replica_count *tally = &work->tallies[which];
 	size_t kept = MAX(tally->kept, model->least);
 	struct rank rank, best_rank;
 	size_t i;

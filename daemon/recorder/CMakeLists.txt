@@ -1,8 +1,4 @@
-# drover-recorder: writes the core's state to disk.  Its client library is
-# first.
-add_library(drover-recorder-client STATIC client.c)
-target_link_libraries(drover-recorder-client PUBLIC drover-flight)
-
+# drover-recorder: writes the core's state to disk.
 add_library(drover-recorder-room STATIC connection.c exporter_process.c
 	history.c rrd_process.c)
 target_link_libraries(drover-recorder-room PUBLIC

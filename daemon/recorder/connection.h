@@ -10,8 +10,8 @@
 
 #include <uv.h>
 
-#include "recorder/message.h"
 #include "store/flight_record.h"
+#include "store/recorder_message.h"
 
 struct recorder_connection;
 

@@ -11,7 +11,7 @@
 #include "parent/launch.h"
 #include "parent/program.h"
 #include "process/log.h"
-#include "recorder/message.h"
+#include "store/recorder_message.h"
 
 #define PROGRAM		"drover-exporter"
 #define DESCRIPTORS	256

@@ -22,9 +22,9 @@
 #include "recorder/connection.h"
 #include "recorder/exporter_process.h"
 #include "recorder/history.h"
-#include "recorder/message.h"
 #include "store/flight_check.h"
 #include "store/flight_log.h"
+#include "store/recorder_message.h"
 #include "text/utc.h"
 
 /* Each corruption check reads one flight log file, of at most 16 MiB. */

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "lib/json_get.h"
-#include "recorder/client.h"
 #include "request.h"
+#include "store/recorder_client.h"
 
 #define TIMEOUT_MS	15000
 #define UNREACHABLE	"cannot be reached"

@@ -47,7 +47,7 @@ get_meters(const struct model *model, const struct item *item)
 	    node->state == DROVER_NODE_STATE_DOWN};
 }
 
-struct sorting {
+struct gpu_order {
 	const struct model	*model;
 	bool			 by_load;
 };
@@ -65,7 +65,7 @@ rank_meters(const struct meters *meters, bool by_load)
 static int
 compare_meters(const void *one, const void *other, void *context)
 {
-	const struct sorting *by = context;
+	const struct gpu_order *by = context;
 	struct meters a = get_meters(by->model, one);
 	struct meters b = get_meters(by->model, other);
 	int order = rank_meters(&b, by->by_load) - rank_meters(&a, by->by_load);
@@ -103,7 +103,7 @@ overview_gpus_items(const struct model *model, int many, struct ui_list *list)
 	if (list->count > first)
 		qsort_r(list->items + first, (size_t)(list->count - first),
 		    sizeof(*list->items), compare_meters,
-		    &(struct sorting){model, list->count - first > many});
+		    &(struct gpu_order){model, list->count - first > many});
 }
 
 /*

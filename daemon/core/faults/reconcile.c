@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/faults/wording.h"
 #include "core/faults/reconcile_parts.h"
+#include "core/publish/wording.h"
 #include "lib/vec.h"
 #include "rules/priority.h"
 

@@ -6,9 +6,9 @@
 #ifndef DROVER_CORE_RECONCILE_PARTS_H
 #define DROVER_CORE_RECONCILE_PARTS_H
 
-#include "core/faults/wording.h"
 #include "core/faults/findings.h"
 #include "core/faults/reconcile.h"
+#include "core/publish/wording.h"
 
 struct reconcile_node {
 	char		node[65];

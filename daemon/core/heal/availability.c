@@ -7,8 +7,8 @@
 #include <drover/rows.h>
 
 #include "config/group.h"
-#include "core/faults/wording.h"
 #include "core/publish/row_text.h"
+#include "core/publish/wording.h"
 #include "lib/time_scale.h"
 #include "rules/fault.h"
 #include "rules/line.h"

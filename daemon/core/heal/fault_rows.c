@@ -7,9 +7,9 @@
 
 #include <drover/rows.h>
 
-#include "core/faults/wording.h"
 #include "core/publish/row_text.h"
 #include "core/publish/table_image.h"
+#include "core/publish/wording.h"
 #include "detect/fault.h"
 #include "plan/cover.h"
 #include "rules/absence.h"

@@ -9,10 +9,10 @@
 
 #include <drover/rows.h>
 
-#include "core/faults/wording.h"
 #include "core/heal/healer_parts.h"
 #include "core/heal/policies.h"
 #include "core/heal/stored.h"
+#include "core/publish/wording.h"
 #include "core/state/shared_own.h"
 #include "lib/time_scale.h"
 #include "plan/cover.h"

@@ -9,7 +9,7 @@
 #include <drover/enums.h>
 
 #include "config/hours.h"
-#include "core/faults/wording.h"
+#include "core/publish/wording.h"
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"

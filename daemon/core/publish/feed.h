@@ -13,9 +13,9 @@
 #include <stdint.h>
 
 #include "core/publish/pipe_link.h"
-#include "recorder/message.h"
 #include "store/flight_image.h"
 #include "store/flight_record.h"
+#include "store/recorder_message.h"
 
 #define FEED_RECORDS_MAX	4096
 #define FEED_BYTES_MAX		(16u << 20)

@@ -10,8 +10,8 @@
 
 #include <drover/rows.h>
 
-#include "core/faults/wording.h"
 #include "core/publish/row_text.h"
+#include "core/publish/wording.h"
 #include "detect/finding.h"
 #include "rules/drains.h"
 #include "rules/fault.h"

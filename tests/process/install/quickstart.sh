@@ -138,7 +138,7 @@ await 30 "the first stops everything" nothing_left
     </dev/null || fail "quickstart --cluster 3: exit $?"
 grep -q '3 nodes: 3 up ' "$work/three" || fail "not three: $(cat "$work/three")"
 for node in n1 n2 n3; do
-	grep -q "[│|] $node[ /]" "$work/three" ||
+	grep -q "[│|] ${node}[ /]" "$work/three" ||
 	    fail "$node is not shown: $(cat "$work/three")"
 done
 nothing_left || fail "left behind by --cluster: $(ours)"

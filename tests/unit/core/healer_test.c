@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/faults/wording.h"
 #include "core/faults/findings.h"
 #include "core/heal/healer.h"
+#include "core/publish/wording.h"
 #include "rules/fault.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/rows.h"

@@ -11,8 +11,8 @@
 
 #include <drover/rows.h>
 
-#include "core/faults/wording.h"
 #include "core/heal/plan_rows.h"
+#include "core/publish/wording.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
 #include "rules/fault.h"

@@ -3,8 +3,8 @@
  * does not repair it.  The figures in the symptom change too often for the log,
  * so each member takes them from the nodes' reports and publishes them.
  */
-#ifndef DROVER_CORE_WORDING_H
-#define DROVER_CORE_WORDING_H
+#ifndef DROVER_CORE_PUBLISH_WORDING_H
+#define DROVER_CORE_PUBLISH_WORDING_H
 
 #include "core/publish/table_image.h"
 #include "rules/model.h"

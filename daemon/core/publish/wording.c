@@ -1,4 +1,4 @@
-#include "core/faults/wording.h"
+#include "core/publish/wording.h"
 
 #include <ctype.h>
 #include <inttypes.h>

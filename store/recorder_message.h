@@ -15,8 +15,8 @@
  * The core buffers a limited number of records until they are DONE, and
  * resends them if the recorder restarts.
  */
-#ifndef DROVER_RECORDER_MESSAGE_H
-#define DROVER_RECORDER_MESSAGE_H
+#ifndef DROVER_STORE_RECORDER_MESSAGE_H
+#define DROVER_STORE_RECORDER_MESSAGE_H
 
 #include <stdint.h>
 

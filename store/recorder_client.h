@@ -1,6 +1,6 @@
 /* Client interface to the recorder, for programs that read its files. */
-#ifndef DROVER_RECORDER_CLIENT_H
-#define DROVER_RECORDER_CLIENT_H
+#ifndef DROVER_STORE_RECORDER_CLIENT_H
+#define DROVER_STORE_RECORDER_CLIENT_H
 
 /*
  * Ask the recorder to write all buffered series rows, and wait at most

@@ -1,4 +1,4 @@
-#include "recorder/client.h"
+#include "store/recorder_client.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
-#include "recorder/message.h"
 #include "store/flight_record.h"
+#include "store/recorder_message.h"
 
 static int
 open_socket(const char *directory)
