@@ -41,8 +41,8 @@
 #include "tls/memory.h"
 
 /* The polling interval for core.seg, unless the router is idle. */
-#define LOOK_MS		150
-#define SHOW_MS		1000
+#define POLL_MS		150
+#define PUBLISH_MS	1000
 /* Descriptors reserved for other uses. */
 #define FILES_SPARE	256
 
@@ -59,17 +59,17 @@ static const struct router_module *const modules[] = {
 struct main_thread {
 	struct router		 router;
 	struct table		 table;
-	struct show		 show;
+	struct publisher	 publisher;
 	struct former		 former;	/* used after a replacement */
 	struct access_log	 access;
 	struct usage_spool	 usage;
 	struct journal_ended	 ended;	/* the last batch of log entries */
 	struct child_loop	 child;
 	uv_loop_t		 loop;
-	uv_timer_t		 look, shown, left;
+	uv_timer_t		 poll_timer, publish_timer, drain_timer;
 	uv_signal_t		 leave;
 	const char		*limit; /* the setting that limits draining */
-	int			 show_error;	/* last error logged */
+	int			 publish_error;	/* last error logged */
 	bool			 attended;
 	bool			 ends;		/* droverd is stopping */
 };
@@ -88,25 +88,25 @@ drain_journal(struct main_thread *thread)
 			    "the access log: too many finished at once",
 			    (unsigned long long)ended->lost);
 		access_write(&thread->access, ended);
-		publish_ended(&thread->show, ended);
+		publish_ended(&thread->publisher, ended);
 	}
 }
 
 static void
-on_many_ended(uv_async_t *async)
+on_drain_logs(uv_async_t *async)
 {
 	drain_journal(async->data);
 }
 
 /* A failure here does not prevent the router from serving requests. */
 static void
-open_show(struct main_thread *thread)
+open_publisher(struct main_thread *thread)
 {
-	int error = publish_open(&thread->show, &thread->router);
+	int error = publish_open(&thread->publisher, &thread->router);
 
-	if (error != 0 && error != -EBUSY && error != thread->show_error)
+	if (error != 0 && error != -EBUSY && error != thread->publish_error)
 		log_warnx("cannot create router.seg: %s", strerror(-error));
-	thread->show_error = error;
+	thread->publish_error = error;
 }
 
 static bool
@@ -130,15 +130,15 @@ poll_state(struct main_thread *thread)
 	 * The router that we replace releases the segment a moment after we
 	 * start.
 	 */
-	if (thread->show.writer == NULL && !leaving)
-		open_show(thread);
+	if (thread->publisher.writer == NULL && !leaving)
+		open_publisher(thread);
 	if (leaving)
 		old_process_report(&thread->former);
-	routing_table_poll(&thread->table, thread->show.writer == NULL);
+	routing_table_poll(&thread->table, thread->publisher.writer == NULL);
 	dispatch_tick(&thread->router.dispatch);
 	drain_journal(thread);
 	while (shared_state_pop_changed(thread->router.handlers, backend))
-		publish_changed(&thread->show, backend);
+		publish_changed(&thread->publisher, backend);
 	if (leaving && workers_are_done(&thread->router))
 		uv_stop(&thread->loop);
 }
@@ -150,8 +150,8 @@ on_poll(uv_timer_t *timer)
 	struct router *router = &thread->router;
 
 	poll_state(thread);
-	if (thread->show.writer != NULL &&
-	    idle_begin(&router->rest, router->worker_count))
+	if (thread->publisher.writer != NULL &&
+	    idle_begin(&router->idle, router->worker_count))
 		uv_timer_stop(timer);
 }
 
@@ -161,17 +161,17 @@ on_idle_end(uv_async_t *async)
 	struct main_thread *thread = async->data;
 
 	poll_state(thread);
-	idle_end(&thread->router.rest);
-	uv_timer_start(&thread->look, on_poll, LOOK_MS, LOOK_MS);
+	idle_end(&thread->router.idle);
+	uv_timer_start(&thread->poll_timer, on_poll, POLL_MS, POLL_MS);
 }
 
 static void
-on_show(uv_timer_t *timer)
+on_publish(uv_timer_t *timer)
 {
 	struct main_thread *thread = timer->data;
 	char why[256];
 
-	if (!uv_is_active((uv_handle_t *)&thread->look))
+	if (!uv_is_active((uv_handle_t *)&thread->poll_timer))
 		poll_state(thread);
 	access_log_poll(&thread->access);
 	usage_spool_flush(&thread->usage, &thread->router, &thread->loop);
@@ -183,7 +183,7 @@ on_show(uv_timer_t *timer)
 		log_warnx("%s", why);
 	/* This must precede publish_now(), which wakes the workers. */
 	(void)feed_poll(thread->router.feed);
-	publish_now(&thread->show);
+	publish_now(&thread->publisher);
 }
 
 static void
@@ -208,12 +208,12 @@ finish_requests(struct main_thread *thread, const char *limit,
 	size_t i;
 
 	thread->limit = limit;
-	uv_timer_start(&thread->left, on_drain_timeout, limit_ms, 0);
+	uv_timer_start(&thread->drain_timer, on_drain_timeout, limit_ms, 0);
 	if (atomic_exchange(&router->leaving, true))
 		return;
 	/* router.seg now belongs to the successor. */
 	old_process_begin(&thread->former, router);
-	publish_close(&thread->show);
+	publish_close(&thread->publisher);
 	for (i = 0; i < router->worker_count; i++)
 		worker_wake(&router->workers[i]);
 }
@@ -247,7 +247,7 @@ on_terminate(void *context)
 
 /* Check whether any worker still uses this configuration. */
 static bool
-is_held(const struct router *router, const struct config *config)
+is_in_use(const struct router *router, const struct config *config)
 {
 	size_t i;
 
@@ -286,21 +286,23 @@ on_hangup(void *context)
 	 * A worker may still be using the previous configuration, so it is
 	 * freed at the next reload, which may follow at once.
 	 */
-	while (router->former != NULL && is_held(router, router->former))
+	while (router->old_config != NULL && is_in_use(router,
+	    router->old_config))
 		uv_sleep(1);
-	config_free(router->former);
-	router->former = (struct config *)former;
+	config_free(router->old_config);
+	router->old_config = (struct config *)former;
 }
 
 static void
 start_timers(struct main_thread *thread)
 {
-	uv_timer_init(&thread->loop, &thread->look);
-	uv_timer_init(&thread->loop, &thread->shown);
-	uv_timer_init(&thread->loop, &thread->left);
-	thread->look.data = thread->shown.data = thread->left.data = thread;
-	uv_timer_start(&thread->look, on_poll, 0, LOOK_MS);
-	uv_timer_start(&thread->shown, on_show, 0, SHOW_MS);
+	uv_timer_init(&thread->loop, &thread->poll_timer);
+	uv_timer_init(&thread->loop, &thread->publish_timer);
+	uv_timer_init(&thread->loop, &thread->drain_timer);
+	thread->poll_timer.data = thread->publish_timer.data =
+	    thread->drain_timer.data = thread;
+	uv_timer_start(&thread->poll_timer, on_poll, 0, POLL_MS);
+	uv_timer_start(&thread->publish_timer, on_publish, 0, PUBLISH_MS);
 	uv_signal_init(&thread->loop, &thread->leave);
 	thread->leave.data = thread;
 	uv_signal_start(&thread->leave, on_leave, CHILD_LEAVE_SIGNAL);
@@ -391,9 +393,9 @@ init_router(struct main_thread *thread)
 	router->phases = pipeline_phases;
 	init_modules(router);
 	table_init(&thread->table, router);
-	uv_async_init(&thread->loop, &router->many_ended, on_many_ended);
-	router->many_ended.data = thread;
-	idle_init(&router->rest, &thread->loop, on_idle_end, thread);
+	uv_async_init(&thread->loop, &router->drain_logs, on_drain_logs);
+	router->drain_logs.data = thread;
+	idle_init(&router->idle, &thread->loop, on_idle_end, thread);
 	access_open(&thread->access, router->options.state_directory);
 	return 0;
 }
@@ -431,7 +433,7 @@ main(int argc, char **argv)
 	error = start_workers(router);
 	if (error != 0)
 		fatal(1, "cannot start: %s", strerror(-error));
-	open_show(&thread);
+	open_publisher(&thread);
 	memory_settle();
 	start_timers(&thread);
 	child_loop_start(&thread.child, &thread.loop, thread.attended,
@@ -442,7 +444,7 @@ main(int argc, char **argv)
 		worker_stop(&router->workers[i]);
 	drain_journal(&thread);
 	usage_spool_finish(&thread.usage, router);
-	publish_close(&thread.show);
+	publish_close(&thread.publisher);
 	old_process_end(&thread.former);
 	access_close(&thread.access);
 	_exit(CHILD_EXIT_ORDERLY);

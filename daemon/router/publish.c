@@ -98,38 +98,39 @@ publish_create(struct segment_writer **writer, const char *path, mode_t mode,
 }
 
 int
-publish_open(struct show *show, struct router *router)
+publish_open(struct publisher *publisher, struct router *router)
 {
 	char path[PATH_MAX];
 	bool own;
 
-	show->router = router;
-	show->started_ns = clock_ns(CLOCK_REALTIME);
+	publisher->router = router;
+	publisher->started_ns = clock_ns(CLOCK_REALTIME);
 	own = grant_segment(router->options.runtime_directory, path,
 	    sizeof(path));
 	/*
 	 * If the router has its own account, the core needs read access, and
 	 * the directory keeps other users out.
 	 */
-	return publish_create(&show->writer, path, own ? 0644 : 0, rows_max);
+	return publish_create(&publisher->writer, path, own ? 0644 : 0,
+	    rows_max);
 }
 
 void
-publish_close(struct show *show)
+publish_close(struct publisher *publisher)
 {
-	if (show->writer != NULL)
-		segment_close(show->writer);
-	show->writer = NULL;
-	free(show->standings);
-	show->standings = NULL;
-	show->standings_room = 0;
-	free(show->tally.models);
-	show->tally.models = NULL;
-	show->tally.count = show->tally.capacity = 0;
+	if (publisher->writer != NULL)
+		segment_close(publisher->writer);
+	publisher->writer = NULL;
+	free(publisher->standings);
+	publisher->standings = NULL;
+	publisher->standings_room = 0;
+	free(publisher->tally.models);
+	publisher->tally.models = NULL;
+	publisher->tally.count = publisher->tally.capacity = 0;
 }
 
 void
-publish_changed(struct show *show, const char *backend)
+publish_changed(struct publisher *publisher, const char *backend)
 {
 	struct drover_event event = {
 		.time_ns = clock_ns(CLOCK_REALTIME),
@@ -137,33 +138,33 @@ publish_changed(struct show *show, const char *backend)
 		.text = "models were added or removed",
 	};
 
-	if (show->writer == NULL)
+	if (publisher->writer == NULL)
 		return;
-	str_copy(event.node, sizeof(event.node), show->router->node);
+	str_copy(event.node, sizeof(event.node), publisher->router->node);
 	str_copy(event.kind, sizeof(event.kind),
 	    event_kinds[EVENT_MODELS_CHANGED]);
 	snprintf(event.object, sizeof(event.object), "backend/%.39s",
 	    backend);
-	segment_event(show->writer, &event);
+	segment_event(publisher->writer, &event);
 }
 
 static void
-put_row(struct show *show, enum drover_core_table table, uint32_t *count,
-    const void *row)
+put_row(struct publisher *publisher, enum drover_core_table table,
+    uint32_t *count, const void *row)
 {
 	if (*count < rows_max[table])
-		(void)segment_put(show->writer, table, (*count)++, row);
+		(void)segment_put(publisher->writer, table, (*count)++, row);
 }
 
 /* Remove the rows that are left over from the previous update. */
 static void
-remove_stale_rows(struct show *show, uint32_t table, uint32_t count)
+remove_stale_rows(struct publisher *publisher, uint32_t table, uint32_t count)
 {
 	uint32_t slot;
 
-	for (slot = count; slot < show->shown[table]; slot++)
-		(void)segment_remove(show->writer, table, slot);
-	show->shown[table] = count;
+	for (slot = count; slot < publisher->row_counts[table]; slot++)
+		(void)segment_remove(publisher->writer, table, slot);
+	publisher->row_counts[table] = count;
 }
 
 /*
@@ -171,18 +172,18 @@ remove_stale_rows(struct show *show, uint32_t table, uint32_t count)
  * only when the clock is set, because a changed row is sent to all nodes.
  */
 static int64_t
-wall_ns(struct show *show, int64_t then_ms, int64_t now_ms)
+wall_ns(struct publisher *publisher, int64_t then_ms, int64_t now_ms)
 {
 	int64_t offset_ns = clock_ns(CLOCK_REALTIME) -
 	    now_ms * NS_PER_MS;
 
-	if (llabs(offset_ns - show->offset_ns) > 1000 * NS_PER_MS)
-		show->offset_ns = offset_ns;
-	return then_ms == 0 ? 0 : show->offset_ns + then_ms * NS_PER_MS;
+	if (llabs(offset_ns - publisher->offset_ns) > 1000 * NS_PER_MS)
+		publisher->offset_ns = offset_ns;
+	return then_ms == 0 ? 0 : publisher->offset_ns + then_ms * NS_PER_MS;
 }
 
 static void
-put_route(struct show *show, uint32_t *count,
+put_route(struct publisher *publisher, uint32_t *count,
     const struct schedule_route *route, int64_t now_ms)
 {
 	struct drover_route_row row;
@@ -194,7 +195,7 @@ put_route(struct show *show, uint32_t *count,
 	str_copy(row.message, sizeof(row.message), route->message);
 	row.breaker = (uint8_t)route->breaker;
 	row.ejected = route->ejected;
-	row.since = wall_ns(show, route->since_ms, now_ms);
+	row.since = wall_ns(publisher, route->since_ms, now_ms);
 	row.limit = route->limit;
 	row.in_flight = route->in_flight + route->former;
 	row.requests = (double)route->requests;
@@ -205,12 +206,12 @@ put_route(struct show *show, uint32_t *count,
 	row.tpot_p50 = route->tpot_p50;
 	row.tpot_p90 = route->tpot_p90;
 	row.prompt_speed = route->prompt_speed;
-	row.nonsense = wall_ns(show, route->nonsense_ms, now_ms);
-	put_row(show, DROVER_TABLE_ROUTE, count, &row);
+	row.nonsense = wall_ns(publisher, route->nonsense_ms, now_ms);
+	put_row(publisher, DROVER_TABLE_ROUTE, count, &row);
 }
 
 static void
-put_progress(struct show *show, uint32_t *count,
+put_progress(struct publisher *publisher, uint32_t *count,
     const struct schedule_route *route, int64_t now_ms)
 {
 	struct progress_row row;
@@ -221,22 +222,22 @@ put_progress(struct show *show, uint32_t *count,
 	memset(&row, 0, sizeof(row));
 	snprintf(row.model, sizeof(row.model), "%.95s", route->model);
 	str_copy(row.backend, sizeof(row.backend), route->backend);
-	row.last = wall_ns(show, route->progress_ms, now_ms);
+	row.last = wall_ns(publisher, route->progress_ms, now_ms);
 	row.abandoned = route->abandoned;
 	if (!route->abroad)
 		memcpy(row.error, route->error, strlen(route->error));
-	(void)segment_put(show->writer, TABLE_PROGRESS, (*count)++, &row);
+	(void)segment_put(publisher->writer, TABLE_PROGRESS, (*count)++, &row);
 }
 
 static void
-put_queue(struct show *show, uint32_t *count,
+put_queue(struct publisher *publisher, uint32_t *count,
     const struct schedule_queue *queue)
 {
 	struct drover_queue_row row;
 
 	memset(&row, 0, sizeof(row));
 	snprintf(row.model, sizeof(row.model), "%.95s", queue->model);
-	str_copy(row.node, sizeof(row.node), show->router->node);
+	str_copy(row.node, sizeof(row.node), publisher->router->node);
 	row.waiting = queue->waiting;
 	row.longest = (double)queue->longest_ms;
 	row.in_flight = queue->in_flight;
@@ -246,12 +247,12 @@ put_queue(struct show *show, uint32_t *count,
 	row.retries = (double)queue->retries;
 	row.tokens = (double)queue->tokens;
 	row.wait_p90 = queue->wait_p90;
-	tally_fill(&show->tally, &row);
-	put_row(show, DROVER_TABLE_QUEUE, count, &row);
+	tally_fill(&publisher->tally, &row);
+	put_row(publisher, DROVER_TABLE_QUEUE, count, &row);
 }
 
 static void
-put_latency(struct show *show, uint32_t *count,
+put_latency(struct publisher *publisher, uint32_t *count,
     const struct schedule_latency *latency)
 {
 	const struct histogram *histogram = &latency->histogram;
@@ -263,7 +264,7 @@ put_latency(struct show *show, uint32_t *count,
 	str_copy(row.measure, sizeof(row.measure), latency->measure);
 	snprintf(row.model, sizeof(row.model), "%.95s", latency->model);
 	str_copy(row.backend, sizeof(row.backend), latency->backend);
-	str_copy(row.node, sizeof(row.node), show->router->node);
+	str_copy(row.node, sizeof(row.node), publisher->router->node);
 	row.count = (double)histogram->all;
 	row.sum = histogram->sum_ms;
 #define BOUND(milliseconds)						\
@@ -273,13 +274,13 @@ put_latency(struct show *show, uint32_t *count,
 
 #include "lib/vec.h"
 #undef BOUND
-	put_row(show, DROVER_TABLE_LATENCY, count, &row);
+	put_row(publisher, DROVER_TABLE_LATENCY, count, &row);
 }
 
 static void
-put_latencies(struct show *show)
+put_latencies(struct publisher *publisher)
 {
-	struct dispatch *dispatch = &show->router->dispatch;
+	struct dispatch *dispatch = &publisher->router->dispatch;
 	struct schedule_latency latency;
 	uint32_t count = 0;
 	bool found = true;
@@ -290,9 +291,9 @@ put_latencies(struct show *show)
 		found = schedule_latency(dispatch->schedule, i, &latency);
 		uv_mutex_unlock(&dispatch->mutex);
 		if (found)
-			put_latency(show, &count, &latency);
+			put_latency(publisher, &count, &latency);
 	}
-	remove_stale_rows(show, DROVER_TABLE_LATENCY, count);
+	remove_stale_rows(publisher, DROVER_TABLE_LATENCY, count);
 }
 
 /*
@@ -301,9 +302,9 @@ put_latencies(struct show *show)
  * the mutex.
  */
 static size_t
-record_standings(struct show *show, int64_t now_ms)
+record_standings(struct publisher *publisher, int64_t now_ms)
 {
-	struct dispatch *dispatch = &show->router->dispatch;
+	struct dispatch *dispatch = &publisher->router->dispatch;
 	enum schedule_standing standing;
 	bool found;
 	size_t i;
@@ -313,25 +314,26 @@ record_standings(struct show *show, int64_t now_ms)
 		found = schedule_route_standing(dispatch->schedule, i,
 		    &standing, now_ms);
 		uv_mutex_unlock(&dispatch->mutex);
-		if (!found || vec_reserve(&show->standings,
-		    &show->standings_room, i + 1) != 0)
+		if (!found || vec_reserve(&publisher->standings,
+		    &publisher->standings_room, i + 1) != 0)
 			return i;
-		show->standings[i] = (unsigned char)standing;
+		publisher->standings[i] = (unsigned char)standing;
 	}
 }
 
 static void
-put_routes(struct show *show, uint32_t *count, uint32_t *progress_count,
-    size_t places, enum schedule_standing wanted, int64_t now_ms)
+put_routes(struct publisher *publisher, uint32_t *count,
+    uint32_t *progress_count, size_t route_count, enum schedule_standing wanted,
+    int64_t now_ms)
 {
-	struct dispatch *dispatch = &show->router->dispatch;
+	struct dispatch *dispatch = &publisher->router->dispatch;
 	struct schedule_route route;
 	bool found;
 	size_t i;
 
-	for (i = 0; i < places && *count < rows_max[DROVER_TABLE_ROUTE];
+	for (i = 0; i < route_count && *count < rows_max[DROVER_TABLE_ROUTE];
 	    i++) {
-		if (show->standings[i] != wanted)
+		if (publisher->standings[i] != wanted)
 			continue;
 		uv_mutex_lock(&dispatch->mutex);
 		found = schedule_route(dispatch->schedule, i, &route,
@@ -339,53 +341,53 @@ put_routes(struct show *show, uint32_t *count, uint32_t *progress_count,
 		uv_mutex_unlock(&dispatch->mutex);
 		/* A remote cluster may have many unused models. */
 		if (found && (!route.abroad || wanted != SCHEDULE_UNUSED))
-			put_route(show, count, &route, now_ms);
+			put_route(publisher, count, &route, now_ms);
 		if (found)
-			put_progress(show, progress_count, &route, now_ms);
+			put_progress(publisher, progress_count, &route, now_ms);
 	}
 }
 
 static void
-put_schedule(struct show *show)
+put_schedule(struct publisher *publisher)
 {
-	struct dispatch *dispatch = &show->router->dispatch;
+	struct dispatch *dispatch = &publisher->router->dispatch;
 	uint32_t routes = 0, progress = 0, queues = 0;
 	struct schedule_queue queue;
 	int64_t now_ms = dispatch_now_ms();
-	size_t i, places = record_standings(show, now_ms);
+	size_t i, route_count = record_standings(publisher, now_ms);
 	bool found = true;
 	int standing;
 
 	for (standing = 0; standing < SCHEDULE_STANDINGS; standing++)
-		put_routes(show, &routes, &progress, places,
+		put_routes(publisher, &routes, &progress, route_count,
 		    (enum schedule_standing)standing, now_ms);
-	remove_stale_rows(show, DROVER_TABLE_ROUTE, routes);
-	remove_stale_rows(show, TABLE_PROGRESS, progress);
+	remove_stale_rows(publisher, DROVER_TABLE_ROUTE, routes);
+	remove_stale_rows(publisher, TABLE_PROGRESS, progress);
 	for (i = 0; found; i++) {
 		uv_mutex_lock(&dispatch->mutex);
 		found = schedule_queue(dispatch->schedule, i, &queue,
 		    dispatch_now_ms());
 		uv_mutex_unlock(&dispatch->mutex);
 		if (found)
-			put_queue(show, &queues, &queue);
+			put_queue(publisher, &queues, &queue);
 	}
 	/* The scheduler does not list a model that has lost all backends. */
-	for (i = 0; i < show->tally.count; i++) {
-		const struct tally_model *model = &show->tally.models[i];
+	for (i = 0; i < publisher->tally.count; i++) {
+		const struct tally_model *model = &publisher->tally.models[i];
 
 		if (model->filled || now_ms - model->used_ms > UNLISTED_MS)
 			continue;
 		queue = (struct schedule_queue){ .wait_p90 = NAN };
 		str_copy(queue.model, sizeof(queue.model), model->name);
-		put_queue(show, &queues, &queue);
+		put_queue(publisher, &queues, &queue);
 	}
-	remove_stale_rows(show, DROVER_TABLE_QUEUE, queues);
+	remove_stale_rows(publisher, DROVER_TABLE_QUEUE, queues);
 }
 
 static void
-put_requests(struct show *show)
+put_requests(struct publisher *publisher)
 {
-	struct router *router = show->router;
+	struct router *router = publisher->router;
 	struct access_journal *journal;
 	int64_t now_ms = dispatch_now_ms();
 	uint32_t count = 0;
@@ -395,29 +397,29 @@ put_requests(struct show *show)
 		journal = &router->workers[worker].journal;
 		uv_mutex_lock(&journal->mutex);
 		for (i = 0; i < journal->running.count; i++) {
-			put_row(show, DROVER_TABLE_REQUEST, &count,
+			put_row(publisher, DROVER_TABLE_REQUEST, &count,
 			    &journal->running.rows[i]);
-			tally_running(&show->tally, &journal->running.rows[i],
-			    now_ms);
+			tally_running(&publisher->tally,
+			    &journal->running.rows[i], now_ms);
 		}
 		uv_mutex_unlock(&journal->mutex);
-		if (atomic_load(&router->workers[worker].rests))
+		if (atomic_load(&router->workers[worker].idle))
 			continue;
 		/* Request the rows for the next update. */
 		atomic_store(&router->workers[worker].rows_wanted, true);
 		worker_wake(&router->workers[worker]);
 	}
-	for (i = 0; i < SHOW_ENDED; i++)
-		if (show->ended[i].started != 0)
-			put_row(show, DROVER_TABLE_REQUEST, &count,
-			    &show->ended[i]);
-	remove_stale_rows(show, DROVER_TABLE_REQUEST, count);
+	for (i = 0; i < PUBLISH_ENDED; i++)
+		if (publisher->ended[i].started != 0)
+			put_row(publisher, DROVER_TABLE_REQUEST, &count,
+			    &publisher->ended[i]);
+	remove_stale_rows(publisher, DROVER_TABLE_REQUEST, count);
 }
 
 static void
-put_workers(struct show *show)
+put_workers(struct publisher *publisher)
 {
-	const struct router *router = show->router;
+	const struct router *router = publisher->router;
 	const struct worker_counters *counters;
 	const struct httpd_counters *http;
 	struct drover_worker_row row;
@@ -437,53 +439,55 @@ put_workers(struct show *show)
 		row.malformed = (double)http->malformed;
 		row.received = (double)http->received;
 		row.sent = (double)http->sent;
-		put_row(show, DROVER_TABLE_WORKER, &count, &row);
+		put_row(publisher, DROVER_TABLE_WORKER, &count, &row);
 	}
-	remove_stale_rows(show, DROVER_TABLE_WORKER, count);
+	remove_stale_rows(publisher, DROVER_TABLE_WORKER, count);
 }
 
 static void
-put_usage(struct show *show)
+put_usage(struct publisher *publisher)
 {
 	struct drover_transfer_row transfer;
 	struct drover_usage_row usage;
 	uint32_t usages = 0, transfers = 0;
 	size_t i;
 
-	for (i = 0; callers_usage(show->router->callers, i, &usage); i++) {
-		str_copy(usage.node, sizeof(usage.node), show->router->node);
-		put_row(show, DROVER_TABLE_USAGE, &usages, &usage);
+	for (i = 0; callers_usage(publisher->router->callers, i, &usage); i++) {
+		str_copy(usage.node, sizeof(usage.node),
+		    publisher->router->node);
+		put_row(publisher, DROVER_TABLE_USAGE, &usages, &usage);
 	}
-	remove_stale_rows(show, DROVER_TABLE_USAGE, usages);
-	for (i = 0; transfers_row(show->router->transfer->transfers, i,
+	remove_stale_rows(publisher, DROVER_TABLE_USAGE, usages);
+	for (i = 0; transfers_row(publisher->router->transfer->transfers, i,
 	    &transfer, clock_ns(CLOCK_REALTIME)); i++)
-		put_row(show, DROVER_TABLE_TRANSFER, &transfers, &transfer);
-	remove_stale_rows(show, DROVER_TABLE_TRANSFER, transfers);
+		put_row(publisher, DROVER_TABLE_TRANSFER, &transfers,
+		    &transfer);
+	remove_stale_rows(publisher, DROVER_TABLE_TRANSFER, transfers);
 }
 
 static void
-put_clusters(struct show *show)
+put_clusters(struct publisher *publisher)
 {
-	struct dispatch *dispatch = &show->router->dispatch;
-	const struct other_cluster *cluster;
+	struct dispatch *dispatch = &publisher->router->dispatch;
+	const struct remote_cluster *cluster;
 	struct schedule_abroad counts;
 	struct clusters_view view;
 	struct drover_peer_row row;
 	uint32_t count = 0;
 	size_t i;
 
-	if (clusters_view(show->router->clusters, &view) != 0)
+	if (clusters_view(publisher->router->clusters, &view) != 0)
 		return;
 	for (i = 0; i < view.count; i++) {
 		cluster = &view.clusters[i];
 		memset(&row, 0, sizeof(row));
 		memset(&counts, 0, sizeof(counts));
 		uv_mutex_lock(&dispatch->mutex);
-		(void)schedule_abroad(dispatch->schedule, show->router->node,
-		    cluster->name, &counts);
+		(void)schedule_abroad(dispatch->schedule,
+		    publisher->router->node, cluster->name, &counts);
 		uv_mutex_unlock(&dispatch->mutex);
 		memcpy(row.name, cluster->name + 1, sizeof(row.name) - 1);
-		str_copy(row.node, sizeof(row.node), show->router->node);
+		str_copy(row.node, sizeof(row.node), publisher->router->node);
 		memcpy(row.url, cluster->url, sizeof(row.url));
 		memcpy(row.api, cluster->api, sizeof(row.api));
 		memcpy(row.ca, cluster->ca, sizeof(row.ca));
@@ -495,66 +499,67 @@ put_clusters(struct show *show)
 		row.in_flight = counts.in_flight;
 		row.requests = (double)counts.requests;
 		row.failures = (double)counts.failures;
-		put_row(show, DROVER_TABLE_PEER, &count, &row);
+		put_row(publisher, DROVER_TABLE_PEER, &count, &row);
 	}
-	remove_stale_rows(show, DROVER_TABLE_PEER, count);
+	remove_stale_rows(publisher, DROVER_TABLE_PEER, count);
 	clusters_view_free(&view);
 }
 
 static void
-put_process(struct show *show)
+put_process(struct publisher *publisher)
 {
 	struct drover_process_row row;
 	uint32_t count = 0;
 
 	memset(&row, 0, sizeof(row));
 	memcpy(row.name, "router", sizeof("router"));
-	str_copy(row.node, sizeof(row.node), show->router->node);
+	str_copy(row.node, sizeof(row.node), publisher->router->node);
 	row.state = DROVER_PROCESS_STATE_UP;
 	row.pid = getpid();
-	row.started = show->started_ns;
+	row.started = publisher->started_ns;
 	/* The core gets these from the parent and from /proc. */
 	row.restarts = row.cpu = row.memory = NAN;
-	put_row(show, DROVER_TABLE_PROCESS, &count, &row);
-	remove_stale_rows(show, DROVER_TABLE_PROCESS, count);
+	put_row(publisher, DROVER_TABLE_PROCESS, &count, &row);
+	remove_stale_rows(publisher, DROVER_TABLE_PROCESS, count);
 }
 
 void
-publish_ended(struct show *show, const struct journal_ended *ended)
+publish_ended(struct publisher *publisher, const struct journal_ended *ended)
 {
 	int64_t now_ms = dispatch_now_ms();
 	size_t i;
 
 	for (i = 0; i < ended->count; i++)
 		if (ended->entries[i].inference)
-			tally_ended(&show->tally, &ended->entries[i].row,
+			tally_ended(&publisher->tally, &ended->entries[i].row,
 			    now_ms);
-	i = ended->count > SHOW_ENDED ? ended->count - SHOW_ENDED : 0;
+	i = ended->count > PUBLISH_ENDED ? ended->count - PUBLISH_ENDED : 0;
 	for (; i < ended->count; i++) {
-		show->ended[show->ended_next] = ended->entries[i].row;
-		show->ended_next = (show->ended_next + 1) % SHOW_ENDED;
+		publisher->ended[publisher->ended_next] = ended->entries[i].row;
+		publisher->ended_next = (publisher->ended_next +
+		    1) % PUBLISH_ENDED;
 	}
 }
 
 void
-publish_now(struct show *show)
+publish_now(struct publisher *publisher)
 {
 	int error;
 
-	if (show->writer == NULL)
+	if (publisher->writer == NULL)
 		return;
-	put_process(show);
-	put_workers(show);
-	put_requests(show);
-	tally_step(&show->tally, dispatch_now_ms());
-	put_schedule(show);
-	put_latencies(show);
-	put_clusters(show);
-	put_usage(show);
-	error = segment_publish(show->writer);
+	put_process(publisher);
+	put_workers(publisher);
+	put_requests(publisher);
+	tally_step(&publisher->tally, dispatch_now_ms());
+	put_schedule(publisher);
+	put_latencies(publisher);
+	put_clusters(publisher);
+	put_usage(publisher);
+	error = segment_publish(publisher->writer);
 	if (error != 0)
-		segment_abandon(show->writer);
-	if (error != 0 && error != show->error)
+		segment_abandon(publisher->writer);
+	if (error != 0 && error != publisher->error)
 		log_warnx("cannot publish router.seg: %s", strerror(-error));
-	show->error = error;
+	publisher->error = error;
 }

@@ -16,16 +16,16 @@
 #include "shm/writer.h"
 
 /* The number of recently finished requests that are published. */
-#define SHOW_ENDED	256
+#define PUBLISH_ENDED	256
 
-struct show {
+struct publisher {
 	struct router			*router;
 	struct segment_writer		*writer;
 	int64_t				 started_ns;
 	int64_t				 offset_ns;	/* wall time at 0 ms */
 	/* Rows published per table.  The last entry is the "progress" table. */
-	uint32_t			 shown[DROVER_TABLES + 1];
-	struct drover_request_row	 ended[SHOW_ENDED];
+	uint32_t			 row_counts[DROVER_TABLES + 1];
+	struct drover_request_row	 ended[PUBLISH_ENDED];
 	size_t				 ended_next;
 	/* Enum schedule_standing, per route. */
 	unsigned char			*standings;
@@ -41,12 +41,13 @@ struct show {
 int	publish_create(struct segment_writer **writer, const char *path,
 	    mode_t mode, const uint32_t rows[DROVER_TABLES]);
 /* Create router.seg.  The struct must be zeroed, or left from a failed call. */
-int	publish_open(struct show *show, struct router *router);
-void	publish_close(struct show *show);
+int	publish_open(struct publisher *publisher, struct router *router);
+void	publish_close(struct publisher *publisher);
 /* Emit an event that makes the core poll a backend for changed models. */
-void	publish_changed(struct show *show, const char *backend);
+void	publish_changed(struct publisher *publisher, const char *backend);
 /* Record finished requests for the next publish_now(). */
-void	publish_ended(struct show *show, const struct journal_ended *ended);
-void	publish_now(struct show *show);
+void	publish_ended(struct publisher *publisher,
+	    const struct journal_ended *ended);
+void	publish_now(struct publisher *publisher);
 
 #endif

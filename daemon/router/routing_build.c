@@ -18,10 +18,10 @@
 #include "tls/listener_address.h"
 
 /* The default for a backend that does not report its slots. */
-#define SLOTS_USUAL	4
+#define SLOTS_DEFAULT	4
 #define CANARY_MS	120000	/* how long a failed canary counts */
 /* The confidence, in percent, of a hang in which the server was seen idle. */
-#define SURE		95
+#define CONFIDENCE_IDLE	95
 
 /* Check whether the backend responds to the core. */
 static bool
@@ -67,14 +67,14 @@ make_upstream(struct table *table, struct upstream *upstream,
 
 /* Return when the backend last processed tokens, even without responding. */
 static int64_t
-moved_ms(const struct router *router, const struct drover_backend_row *row)
+progress_ms(const struct router *router, const struct drover_backend_row *row)
 {
 	struct upstream former;
 
 	if (row->tokens > 0 || row->prompt_tokens > 0)
 		return dispatch_now_ms();
 	return dispatch_upstream((struct dispatch *)&router->dispatch,
-	    row->node, row->name, &former) ? former.moved_ms : 0;
+	    row->node, row->name, &former) ? former.progress_ms : 0;
 }
 
 static int64_t
@@ -119,7 +119,7 @@ slots_of(const struct drover_backend_row *row)
 
 	if (!(row->allowed < 100))
 		return (unsigned int)slots;
-	slots = (slots > 0 ? slots : SLOTS_USUAL) * row->allowed / 100;
+	slots = (slots > 0 ? slots : SLOTS_DEFAULT) * row->allowed / 100;
 	return slots < 1 ? 1 : (unsigned int)slots;
 }
 
@@ -134,31 +134,31 @@ failed_canary(const struct drover_backend_row *backend)
 }
 
 static void
-make_backend(struct schedule_backend *made,
+make_backend(struct schedule_backend *built,
     const struct drover_backend_row *row, const struct drover_node_row *node,
     const struct upstream *upstream)
 {
-	memset(made, 0, sizeof(*made));
-	str_copy(made->node, sizeof(made->node), row->node);
-	str_copy(made->name, sizeof(made->name), row->name);
-	made->kind = upstream->kind;
-	made->in_service = is_in_service(row, node, upstream);
-	made->slots = slots_of(row);
-	made->memory_free = node == NULL ? NAN : node->memory_available;
-	made->canary_ms = row->canary == DROVER_CANARY_GOOD ?
+	memset(built, 0, sizeof(*built));
+	str_copy(built->node, sizeof(built->node), row->node);
+	str_copy(built->name, sizeof(built->name), row->name);
+	built->kind = upstream->kind;
+	built->in_service = is_in_service(row, node, upstream);
+	built->slots = slots_of(row);
+	built->memory_free = node == NULL ? NAN : node->memory_available;
+	built->canary_ms = row->canary == DROVER_CANARY_GOOD ?
 	    monotonic_ms(row->canary_ended) : INT64_MIN;
-	made->doubtful = failed_canary(row);
-	made->doubt_ms = monotonic_ms(row->canary_ended);
-	made->silent = made->ill = row->state == DROVER_BACKEND_STATE_SILENT;
+	built->doubtful = failed_canary(row);
+	built->doubt_ms = monotonic_ms(row->canary_ended);
+	built->silent = built->ill = row->state == DROVER_BACKEND_STATE_SILENT;
 	if (node == NULL)
 		return;
-	str_copy(made->zone, sizeof(made->zone), node->zone);
-	made->leaves = is_drained(node);
+	str_copy(built->zone, sizeof(built->zone), node->zone);
+	built->leaves = is_drained(node);
 }
 
 /* A group is drained or out of service if any of its members is. */
 static void
-apply_group_members(struct schedule_backend *made, const char *members,
+apply_group_members(struct schedule_backend *built, const char *members,
     const struct core_image *image)
 {
 	const struct drover_node_row *node;
@@ -166,8 +166,8 @@ apply_group_members(struct schedule_backend *made, const char *members,
 
 	while (members[0] != '\0' && group_next(&members, name)) {
 		node = core_image_node(image, name);
-		made->leaves |= node != NULL && is_drained(node);
-		made->in_service &= node != NULL &&
+		built->leaves |= node != NULL && is_drained(node);
+		built->in_service &= node != NULL &&
 		    node->state != DROVER_NODE_STATE_DOWN &&
 		    node->state != DROVER_NODE_STATE_QUARANTINE;
 	}
@@ -175,7 +175,7 @@ apply_group_members(struct schedule_backend *made, const char *members,
 
 /* Check for an unresolved fault that reports a hang or bad output. */
 static bool
-is_illness(const struct drover_fault_row *fault)
+is_health_fault(const struct drover_fault_row *fault)
 {
 	if (strcmp(fault->class, "backend.stuck") != 0 &&
 	    strcmp(fault->class, "backend.badoutput") != 0)
@@ -190,7 +190,7 @@ enum schedule_hang
 routing_hang(const struct drover_fault_row *fault,
     const struct drover_backend_row *backend)
 {
-	return fault->confidence >= SURE &&
+	return fault->confidence >= CONFIDENCE_IDLE &&
 	    backend->state == DROVER_BACKEND_STATE_SILENT &&
 	    backend->silent_time > 0 ? SCHEDULE_HANGS : SCHEDULE_HANGS_PARTLY;
 }
@@ -232,7 +232,8 @@ has_route(const struct core_image *image,
  * includes nodes that are too old to report route health.
  */
 static void
-mark_ill(struct schedule_backend *backends, const struct core_image *image)
+mark_unhealthy(struct schedule_backend *backends,
+    const struct core_image *image)
 {
 	const struct drover_backend_row *rows =
 	    table_rows_at(&image->backends, 0), *row;
@@ -241,7 +242,7 @@ mark_ill(struct schedule_backend *backends, const struct core_image *image)
 	size_t i;
 
 	for (i = 0; (fault = table_rows_at(&image->faults, i)) != NULL; i++) {
-		row = is_illness(fault) ? backend_of(image, fault) : NULL;
+		row = is_health_fault(fault) ? backend_of(image, fault) : NULL;
 		stuck = strcmp(fault->class, "backend.stuck") == 0;
 		if (row == NULL ||
 		    (stuck && has_route(image, row, DROVER_HEALTH_OK)))
@@ -254,18 +255,18 @@ mark_ill(struct schedule_backend *backends, const struct core_image *image)
 
 /* Apply what the router on the model's own node reports about it. */
 static void
-add_route(struct schedule_model *made, const struct drover_route_row *route)
+add_route(struct schedule_model *built, const struct drover_route_row *route)
 {
-	made->limit = route->limit > 0 ? (unsigned int)route->limit : 0;
-	made->in_flight = route->in_flight > 0 ?
+	built->limit = route->limit > 0 ? (unsigned int)route->limit : 0;
+	built->in_flight = route->in_flight > 0 ?
 	    (unsigned int)route->in_flight : 0;
-	made->hung = route->health == DROVER_HEALTH_HUNG;
-	made->open = route->breaker == DROVER_BREAKER_OPEN;
-	made->half_open = route->breaker == DROVER_BREAKER_HALF_OPEN;
+	built->hung = route->health == DROVER_HEALTH_HUNG;
+	built->open = route->breaker == DROVER_BREAKER_OPEN;
+	built->half_open = route->breaker == DROVER_BREAKER_HALF_OPEN;
 	if (strcmp(route->tuned_affinity, "none") == 0)
-		made->draws = SCHEDULE_DRAWS_NONE;
+		built->draws = SCHEDULE_DRAWS_NONE;
 	else if (strcmp(route->tuned_affinity, "chats") == 0)
-		made->draws = SCHEDULE_DRAWS_CHATS;
+		built->draws = SCHEDULE_DRAWS_CHATS;
 }
 
 static uint32_t
@@ -276,52 +277,52 @@ hash_text(const char *text, uint64_t seed)
 
 /* For a server that reports no digest, the size tells models apart. */
 static void
-add_properties(struct schedule_model *made, const struct drover_model_row *row,
+add_properties(struct schedule_model *built, const struct drover_model_row *row,
     const struct drover_backend_row *backend)
 {
 	uint64_t size = row->size > 0 && row->size < 0x1p63 ?
 	    (uint64_t)row->size : 0;
 
 	if (row->digest[0] != '\0' || size > 0)
-		made->identity.digest = hash_text(row->digest,
+		built->identity.digest = hash_text(row->digest,
 		    row->digest[0] != '\0' ? 0 : size);
 	if (row->weights[0] != '\0')
-		made->identity.weights = hash_text(row->weights, size);
-	made->identity.server = hash_text(backend->version, backend->kind);
-	made->id_part = row->id_part;
-	made->cloud = row->cloud;
+		built->identity.weights = hash_text(row->weights, size);
+	built->identity.server = hash_text(backend->version, backend->kind);
+	built->id_part = row->id_part;
+	built->cloud = row->cloud;
 	if (row->context_limit > 0 && row->context_limit < INT32_MAX)
-		made->context_limit = (uint32_t)row->context_limit;
+		built->context_limit = (uint32_t)row->context_limit;
 	else
-		made->context_limit = made->context;
+		built->context_limit = built->context;
 #define CAPABILITY(NAME, name, bit)					\
-	made->supports |= row->name == DROVER_SUPPORT_YES ? (bit) : 0;	\
-	made->lacks |= row->name == DROVER_SUPPORT_NO ? (bit) : 0;
+	built->supports |= row->name == DROVER_SUPPORT_YES ? (bit) : 0;	\
+	built->lacks |= row->name == DROVER_SUPPORT_NO ? (bit) : 0;
 	MODEL_CAPABILITIES(CAPABILITY)
 #undef CAPABILITY
 }
 
 static void
-make_model(const struct table *table, struct schedule_model *made,
+make_model(const struct table *table, struct schedule_model *built,
     const struct core_image *image, const struct drover_model_row *row)
 {
 	const struct drover_route_row *route = core_image_route(image, row);
 
-	memset(made, 0, sizeof(*made));
-	str_copy(made->name, sizeof(made->name), row->name);
-	made->loaded = row->state == DROVER_MODEL_STATE_LOADED;
-	made->size = row->memory > 0 ? row->memory : row->size;
-	made->context = row->context > 0 ? (unsigned int)row->context : 0;
+	memset(built, 0, sizeof(*built));
+	str_copy(built->name, sizeof(built->name), row->name);
+	built->loaded = row->state == DROVER_MODEL_STATE_LOADED;
+	built->size = row->memory > 0 ? row->memory : row->size;
+	built->context = row->context > 0 ? (unsigned int)row->context : 0;
 	if (route != NULL)
-		add_route(made, route);
+		add_route(built, route);
 	/* This router counts its own requests for local backends. */
 	if (strcmp(row->node, table->router->node) == 0)
-		made->in_flight = old_processes_in_flight(&table->formers,
+		built->in_flight = old_processes_in_flight(&table->formers,
 		    row->backend, row->name);
 }
 
 static size_t
-make_models(const struct table *table, struct schedule_model *made,
+make_models(const struct table *table, struct schedule_model *built,
     const struct core_image *image)
 {
 	const struct drover_backend_row *backends =
@@ -333,16 +334,16 @@ make_models(const struct table *table, struct schedule_model *made,
 		backend = core_image_backend(image, row->node, row->backend);
 		if (backend == NULL)
 			continue;
-		make_model(table, &made[count], image, row);
-		add_properties(&made[count], row, backend);
-		made[count++].backend = (uint32_t)(backend - backends);
+		make_model(table, &built[count], image, row);
+		add_properties(&built[count], row, backend);
+		built[count++].backend = (uint32_t)(backend - backends);
 	}
 	return count;
 }
 
 /* Tuning may have found that a backend is faster below its slot count. */
 static void
-apply_tuned_limits(struct table_made *made, const struct core_image *image)
+apply_tuned_limits(struct built_table *built, const struct core_image *image)
 {
 	const struct drover_backend_row *rows =
 	    table_rows_at(&image->backends, 0), *row;
@@ -353,8 +354,8 @@ apply_tuned_limits(struct table_made *made, const struct core_image *image)
 		row = route->tuned_limit >= 1 ? core_image_backend(image,
 		    route->node, route->backend) : NULL;
 		if (row != NULL &&
-		    route->tuned_limit < made->backends[row - rows].slots)
-			made->backends[row - rows].slots =
+		    route->tuned_limit < built->backends[row - rows].slots)
+			built->backends[row - rows].slots =
 			    (unsigned int)route->tuned_limit;
 	}
 }
@@ -370,7 +371,7 @@ is_leaving(const struct drover_fault_row *fault)
 
 /* A request would reload such a replica, so use it only as a last resort. */
 static void
-mark_leaving(struct table_made *made, const struct core_image *image)
+mark_leaving(struct built_table *built, const struct core_image *image)
 {
 	const struct drover_backend_row *rows =
 	    table_rows_at(&image->backends, 0), *row;
@@ -379,35 +380,35 @@ mark_leaving(struct table_made *made, const struct core_image *image)
 
 	for (i = 0; (fault = table_rows_at(&image->faults, i)) != NULL; i++) {
 		row = is_leaving(fault) ? backend_of(image, fault) : NULL;
-		for (j = 0; row != NULL && j < made->model_count; j++)
-			if (&rows[made->models[j].backend] == row &&
-			    strcmp(made->models[j].name, fault->device) == 0) {
-				made->models[j].loaded = false;
-				made->models[j].leaving = true;
+		for (j = 0; row != NULL && j < built->model_count; j++)
+			if (&rows[built->models[j].backend] == row &&
+			    strcmp(built->models[j].name, fault->device) == 0) {
+				built->models[j].loaded = false;
+				built->models[j].leaving = true;
 			}
 	}
 }
 
 static void
-make_node(struct router_node *made, const struct drover_node_row *row)
+make_node(struct router_node *built, const struct drover_node_row *row)
 {
-	str_copy(made->name, sizeof(made->name), row->name);
-	made->number = row->joined;
-	snprintf(made->key, sizeof(made->key), "%.64s", row->key);
-	str_copy(made->router, sizeof(made->router), row->router);
-	made->up = row->state == DROVER_NODE_STATE_UP;
-	made->down = row->state == DROVER_NODE_STATE_DOWN;
-	made->plain = row->role == DROVER_MEMBER_KIND_PLAIN;
+	str_copy(built->name, sizeof(built->name), row->name);
+	built->number = row->joined;
+	snprintf(built->key, sizeof(built->key), "%.64s", row->key);
+	str_copy(built->router, sizeof(built->router), row->router);
+	built->up = row->state == DROVER_NODE_STATE_UP;
+	built->down = row->state == DROVER_NODE_STATE_DOWN;
+	built->plain = row->role == DROVER_MEMBER_KIND_PLAIN;
 }
 
 static void
-make_cluster(struct table *table, struct table_made *made,
-    const struct other_cluster *cluster)
+make_cluster(struct table *table, struct built_table *built,
+    const struct remote_cluster *cluster)
 {
 	struct router *router = table->router;
-	struct upstream *upstream = &made->upstreams[made->backend_count];
-	struct schedule_backend *backend = &made->backends[
-	    made->backend_count++];
+	struct upstream *upstream = &built->upstreams[built->backend_count];
+	struct schedule_backend *backend = &built->backends[
+	    built->backend_count++];
 	bool silent = cluster->state == DROVER_BACKEND_STATE_SILENT;
 
 	memcpy(upstream->node, router->node, sizeof(upstream->node));
@@ -431,7 +432,7 @@ make_cluster(struct table *table, struct table_made *made,
 
 /* Append the remote clusters as local backends. */
 static void
-make_clusters(struct table *table, struct table_made *made,
+make_clusters(struct table *table, struct built_table *built,
     const struct clusters_view *view)
 {
 	struct schedule_model *model;
@@ -439,77 +440,77 @@ make_clusters(struct table *table, struct table_made *made,
 
 	for (i = 0; i < view->count; i++) {
 		for (n = 0; n < view->clusters[i].model_count; n++) {
-			model = &made->models[made->model_count++];
+			model = &built->models[built->model_count++];
 			model_name_shorten(model->name, view->models[next++]);
-			model->backend = (uint32_t)made->backend_count;
+			model->backend = (uint32_t)built->backend_count;
 			model->size = NAN;
 			model->in_flight =
 			    old_processes_in_flight(&table->formers,
 			    view->clusters[i].name, model->name);
 		}
-		make_cluster(table, made, &view->clusters[i]);
+		make_cluster(table, built, &view->clusters[i]);
 	}
 }
 
 static int
 make_rows(struct table *table, const struct core_image *image,
-    const struct clusters_view *view, struct table_made *made)
+    const struct clusters_view *view, struct built_table *built)
 {
 	const struct drover_backend_row *row;
 	const struct drover_node_row *node;
 	struct upstream *upstream;
 	size_t i;
 
-	*made = (struct table_made){
+	*built = (struct built_table){
 		.upstreams = calloc(image->backends.count + view->count + 1,
-		    sizeof(*made->upstreams)),
-		.nodes = calloc(image->nodes.count + 1, sizeof(*made->nodes)),
+		    sizeof(*built->upstreams)),
+		.nodes = calloc(image->nodes.count + 1, sizeof(*built->nodes)),
 		.backends = calloc(image->backends.count + view->count + 1,
-		    sizeof(*made->backends)),
+		    sizeof(*built->backends)),
 		.backend_count = image->backends.count,
 		.models = calloc(image->models.count + view->model_count + 1,
-		    sizeof(*made->models)),
+		    sizeof(*built->models)),
 	};
-	if (made->upstreams == NULL || made->nodes == NULL ||
-	    made->backends == NULL || made->models == NULL)
+	if (built->upstreams == NULL || built->nodes == NULL ||
+	    built->backends == NULL || built->models == NULL)
 		return -ENOMEM;
 	for (i = 0; (row = table_rows_at(&image->backends, i)) != NULL; i++) {
 		node = core_image_node(image, row->node);
-		upstream = &made->upstreams[i];
+		upstream = &built->upstreams[i];
 		make_upstream(table, upstream, row, node);
-		upstream->moved_ms = moved_ms(table->router, row);
-		make_backend(&made->backends[i], row, node, upstream);
-		apply_group_members(&made->backends[i], row->spread, image);
+		upstream->progress_ms = progress_ms(table->router, row);
+		make_backend(&built->backends[i], row, node, upstream);
+		apply_group_members(&built->backends[i], row->spread, image);
 	}
-	mark_ill(made->backends, image);
+	mark_unhealthy(built->backends, image);
 	for (i = 0; (node = table_rows_at(&image->nodes, i)) != NULL; i++)
-		make_node(&made->nodes[i], node);
-	made->model_count = make_models(table, made->models, image);
-	mark_leaving(made, image);
-	apply_tuned_limits(made, image);
-	make_clusters(table, made, view);
+		make_node(&built->nodes[i], node);
+	built->model_count = make_models(table, built->models, image);
+	mark_leaving(built, image);
+	apply_tuned_limits(built, image);
+	make_clusters(table, built, view);
 	return 0;
 }
 
 int
 routing_build(struct table *table, const struct core_image *image,
-    struct table_made *made)
+    struct built_table *built)
 {
 	struct clusters_view view;
 	int error = clusters_view(table->router->clusters, &view);
 
-	*made = (struct table_made){ 0 };
+	*built = (struct built_table){ 0 };
 	if (error == 0)
-		error = make_rows(table, image, &view, made);
+		error = make_rows(table, image, &view, built);
 	clusters_view_free(&view);
 	return error;
 }
 
 void
-routing_build_free(struct table_made *made)
+routing_build_free(struct built_table *built)
 {
-	free(made->upstreams);
-	free(made->nodes);
-	free(made->backends);
-	free(made->models);
+	free(built->upstreams);
+	free(built->nodes);
+	free(built->backends);
+	free(built->models);
 }

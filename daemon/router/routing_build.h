@@ -11,7 +11,7 @@
  * "upstreams" and "backends" are parallel arrays, with one entry per backend
  * row followed by one per remote cluster.  "nodes" has one entry per node row.
  */
-struct table_made {
+struct built_table {
 	struct upstream		*upstreams;
 	struct router_node	*nodes;
 	struct schedule_backend	*backends;
@@ -22,8 +22,8 @@ struct table_made {
 
 /* Returns 0 or -ENOMEM.  The result must be freed in either case. */
 int	routing_build(struct table *table, const struct core_image *image,
-	    struct table_made *made);
-void	routing_build_free(struct table_made *made);
+	    struct built_table *built);
+void	routing_build_free(struct built_table *built);
 /*
  * Determine how much of a backend with a backend.stuck fault is hung.  Ollama
  * responds to probes while one of its runners hangs.  llama-server responds to

@@ -54,11 +54,11 @@ ensure_attached(struct table *table)
 	if (life == DROVER_WRITER_SUPERSEDED)
 		(void)attach(table);
 	else if (life != DROVER_WRITER_ALIVE && !table->dead) {
-		log_warnx("the core is gone (%s); continuing with its last "
+		log_warnx("the core is unavailable (%s); keeping its last "
 		    "routing table", drover_liveness_name(life));
 		table->dead = true;
 	} else if (life == DROVER_WRITER_ALIVE && table->dead) {
-		log_info("the core is back");
+		log_info("the core is available again");
 		table->dead = false;
 	}
 	return true;
@@ -66,15 +66,16 @@ ensure_attached(struct table *table)
 
 /* Returns -EAGAIN if a recently started core still reports less than before. */
 static int
-check_settled(struct table *table, const struct table_made *made,
+check_settled(struct table *table, const struct built_table *built,
     size_t node_count)
 {
 	size_t i, usable = 0;
 	bool less;
 
-	for (i = 0; i < made->model_count; i++)
-		usable += made->backends[made->models[i].backend].in_service &&
-		    !made->backends[made->models[i].backend].abroad;
+	for (i = 0; i < built->model_count; i++)
+		usable +=
+		    built->backends[built->models[i].backend].in_service &&
+		    !built->backends[built->models[i].backend].abroad;
 	less = usable < table->usable || node_count < table->nodes;
 	if (less && clock_ms(CLOCK_MONOTONIC) < table->settled_ms)
 		return -EAGAIN;
@@ -89,27 +90,27 @@ check_settled(struct table *table, const struct table_made *made,
 static int
 update_dispatch(struct table *table, const struct core_image *image)
 {
-	struct table_made made;
-	int error = routing_build(table, image, &made);
+	struct built_table built;
+	int error = routing_build(table, image, &built);
 	const struct dispatch_table given = {
-		.upstreams = made.upstreams,
-		.upstream_count = made.backend_count,
-		.nodes = made.nodes,
+		.upstreams = built.upstreams,
+		.upstream_count = built.backend_count,
+		.nodes = built.nodes,
 		.node_count = image->nodes.count,
-		.backends = made.backends,
-		.backend_count = made.backend_count,
-		.models = made.models,
-		.model_count = made.model_count,
+		.backends = built.backends,
+		.backend_count = built.backend_count,
+		.models = built.models,
+		.model_count = built.model_count,
 	};
 
 	if (error == 0)
-		error = check_settled(table, &made, image->nodes.count);
+		error = check_settled(table, &built, image->nodes.count);
 	if (error == 0) {
-		made.upstreams = NULL;
-		made.nodes = NULL;
+		built.upstreams = NULL;
+		built.nodes = NULL;
 		error = dispatch_table(&table->router->dispatch, &given);
 	}
-	routing_build_free(&made);
+	routing_build_free(&built);
 	return error;
 }
 
@@ -189,7 +190,7 @@ static void
 update_informed(const struct table *table)
 {
 	if ((table->usable > 0 && table->router->aliases.aliases != NULL) ||
-	    (table->taken &&
+	    (table->applied &&
 	    clock_ms(CLOCK_MONOTONIC) >= table->began_ms + SETTLE_MS))
 		atomic_store(&table->router->informed, true);
 }
@@ -219,12 +220,12 @@ routing_table_poll(struct table *table, bool begins)
 	if (!ensure_attached(table))
 		return;
 	result = core_image_read(image, table->segment,
-	    table->taken ? table->version : UINT64_MAX);
+	    table->applied ? table->version : UINT64_MAX);
 	if (result == 1)
 		result = apply_image(table, image);
 	if (result == 0) {
 		table->version = image->version;
-		table->taken = true;
+		table->applied = true;
 	} else if (result != -EAGAIN)
 		log_warnx("cannot update the routing table: %s",
 		    strerror(-result));

@@ -30,7 +30,7 @@ struct table {
 	int64_t			 began_ms;	/* when the router started */
 	int64_t			 names_ms;	/* no DNS lookups before this */
 	struct formers		 formers;
-	bool			 taken;		/* a table has been applied */
+	bool			 applied;	/* a table has been applied */
 	bool			 dead;		/* the core's exit was logged */
 	char			 path[PATH_MAX];
 };

@@ -112,48 +112,49 @@ add_key(struct backend_key *keys, size_t *count, const char *backend,
 
 /* Load the keys of backends and remote clusters.  Returns 0 or -ENOMEM. */
 static int
-load_keys(const struct config *config, struct backend_key **made, size_t *count)
+load_keys(const struct config *config, struct backend_key **loaded,
+    size_t *count)
 {
 	char name[SCHEDULE_NAME_BYTES];
 	int error = 0;
 	size_t i;
 
 	*count = 0;
-	*made = calloc(config->backend_count + config->peer_count + 1,
-	    sizeof(**made));
-	if (*made == NULL)
+	*loaded = calloc(config->backend_count + config->peer_count + 1,
+	    sizeof(**loaded));
+	if (*loaded == NULL)
 		return -ENOMEM;
 	for (i = 0; error == 0 && i < config->backend_count; i++)
-		error = add_key(*made, count, config->backends[i].name,
+		error = add_key(*loaded, count, config->backends[i].name,
 		    config->backends[i].key_file,
 		    config->backends[i].url_secret);
 	for (i = 0; error == 0 && i < config->peer_count; i++) {
 		snprintf(name, sizeof(name), "%c%s", CLUSTERS_MARK,
 		    config->peers[i].name);
-		error = add_key(*made, count, name, config->peers[i].key_file,
+		error = add_key(*loaded, count, name, config->peers[i].key_file,
 		    NULL);
 	}
 	if (error != 0)
-		free_keys(*made, *count);
+		free_keys(*loaded, *count);
 	return error;
 }
 
 int
 backend_keys_change(struct backend_keys *keys, const struct config *config)
 {
-	struct backend_key *made, *former;
-	size_t count, former_count;
-	int error = load_keys(config, &made, &count);
+	struct backend_key *loaded, *old;
+	size_t count, old_count;
+	int error = load_keys(config, &loaded, &count);
 
 	if (error != 0)
 		return error;
 	uv_mutex_lock(&keys->mutex);
-	former = keys->keys;
-	former_count = atomic_load(&keys->count);
-	keys->keys = made;
+	old = keys->keys;
+	old_count = atomic_load(&keys->count);
+	keys->keys = loaded;
 	atomic_store(&keys->count, count);
 	uv_mutex_unlock(&keys->mutex);
-	free_keys(former, former_count);
+	free_keys(old, old_count);
 	return 0;
 }
 

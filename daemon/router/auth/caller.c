@@ -36,8 +36,8 @@
  * The authentication settings.  They are immutable and are replaced as a
  * whole.
  */
-struct terms {
-	atomic_uint		 holders;
+struct settings {
+	atomic_uint		 references;
 	unsigned int		 keys;		/* CONFIG_KEYS_... */
 	struct jwt_keys		*tokens;	/* NULL if none are accepted */
 	char			 issuer[256];
@@ -47,8 +47,8 @@ struct terms {
 struct callers {
 	uv_mutex_t		 mutex;
 	struct grants		 grants;
-	bool			 informed;	/* the key table has arrived */
-	struct terms		*terms;
+	bool			 keys_loaded;	/* the key table has arrived */
+	struct settings		*settings;
 	struct origin_addresses	 here;
 	int			 watch;		/* reports address changes */
 	/* Main thread only: the current key rows and the key set file. */
@@ -64,42 +64,42 @@ struct credential {
 };
 
 static void
-release_terms(struct terms *terms)
+release_settings(struct settings *settings)
 {
-	if (terms == NULL || atomic_fetch_sub(&terms->holders, 1) > 1)
+	if (settings == NULL || atomic_fetch_sub(&settings->references, 1) > 1)
 		return;
-	jwt_keys_free(terms->tokens);
-	free(terms);
+	jwt_keys_free(settings->tokens);
+	free(settings);
 }
 
 /* Also sets *here if the address belongs to this machine. */
-static struct terms *
-acquire_terms(struct callers *callers, const struct sockaddr *address,
+static struct settings *
+acquire_settings(struct callers *callers, const struct sockaddr *address,
     bool *here)
 {
-	struct terms *terms;
+	struct settings *settings;
 
 	uv_mutex_lock(&callers->mutex);
-	terms = callers->terms;
-	atomic_fetch_add(&terms->holders, 1);
+	settings = callers->settings;
+	atomic_fetch_add(&settings->references, 1);
 	*here = origin_is_here(&callers->here, address);
 	uv_mutex_unlock(&callers->mutex);
-	return terms;
+	return settings;
 }
 
-static struct terms *
-new_terms(void)
+static struct settings *
+new_settings(void)
 {
-	struct terms *terms = calloc(1, sizeof(*terms));
+	struct settings *settings = calloc(1, sizeof(*settings));
 
-	if (terms != NULL)
-		atomic_store(&terms->holders, 1);
-	return terms;
+	if (settings != NULL)
+		atomic_store(&settings->references, 1);
+	return settings;
 }
 
 /* Load the key set, if a path is configured.  Returns 0 or a negative errno. */
 static int
-load_tokens(struct callers *callers, struct terms *terms, char why[256])
+load_tokens(struct callers *callers, struct settings *settings, char why[256])
 {
 	char detail[JWT_DETAIL_BYTES];
 	int error;
@@ -108,7 +108,7 @@ load_tokens(struct callers *callers, struct terms *terms, char why[256])
 	if (callers->path[0] == '\0')
 		return 0;
 	(void)stat(callers->path, &callers->file);
-	error = jwt_keys_load(callers->path, &terms->tokens, detail);
+	error = jwt_keys_load(callers->path, &settings->tokens, detail);
 	if (error != 0)
 		snprintf(why, 256, "router.jwks: %.80s: %s", callers->path,
 		    detail);
@@ -116,15 +116,15 @@ load_tokens(struct callers *callers, struct terms *terms, char why[256])
 }
 
 static void
-install_terms(struct callers *callers, struct terms *terms)
+install_settings(struct callers *callers, struct settings *settings)
 {
-	struct terms *former;
+	struct settings *old;
 
 	uv_mutex_lock(&callers->mutex);
-	former = callers->terms;
-	callers->terms = terms;
+	old = callers->settings;
+	callers->settings = settings;
 	uv_mutex_unlock(&callers->mutex);
-	release_terms(former);
+	release_settings(old);
 }
 
 /* If the key set file is invalid, all tokens are rejected. */
@@ -132,20 +132,21 @@ int
 callers_change(struct callers *callers, const struct config *config,
     char why[256])
 {
-	struct terms *terms = new_terms();
+	struct settings *settings = new_settings();
 	int error;
 
-	if (terms == NULL) {
+	if (settings == NULL) {
 		str_copy(why, 256, strerror(ENOMEM));
 		return -ENOMEM;
 	}
-	terms->keys = config->router.keys;
-	str_copy(terms->issuer, sizeof(terms->issuer), config->router.issuer);
-	str_copy(terms->audience, sizeof(terms->audience),
+	settings->keys = config->router.keys;
+	str_copy(settings->issuer, sizeof(settings->issuer),
+	    config->router.issuer);
+	str_copy(settings->audience, sizeof(settings->audience),
 	    config->router.audience);
 	str_copy(callers->path, sizeof(callers->path), config->router.jwks);
-	error = load_tokens(callers, terms, why);
-	install_terms(callers, terms);
+	error = load_tokens(callers, settings, why);
+	install_settings(callers, settings);
 	return error;
 }
 
@@ -177,26 +178,26 @@ refresh_addresses(struct callers *callers)
 int
 callers_poll(struct callers *callers, char why[256])
 {
-	const struct terms *former = callers->terms;
-	struct terms *terms;
+	const struct settings *old = callers->settings;
+	struct settings *settings;
 	int error;
 
 	/* An empty list means that the last query failed. */
-	if (origin_has_news(callers->watch) || callers->here.count == 0)
+	if (origin_has_changed(callers->watch) || callers->here.count == 0)
 		refresh_addresses(callers);
 	if (!has_changed(callers))
 		return 0;
-	terms = new_terms();
-	if (terms == NULL)
+	settings = new_settings();
+	if (settings == NULL)
 		return 0;
-	terms->keys = former->keys;
-	memcpy(terms->issuer, former->issuer, sizeof(terms->issuer));
-	memcpy(terms->audience, former->audience, sizeof(terms->audience));
-	error = load_tokens(callers, terms, why);
+	settings->keys = old->keys;
+	memcpy(settings->issuer, old->issuer, sizeof(settings->issuer));
+	memcpy(settings->audience, old->audience, sizeof(settings->audience));
+	error = load_tokens(callers, settings, why);
 	if (error == 0)
-		install_terms(callers, terms);
+		install_settings(callers, settings);
 	else
-		release_terms(terms);
+		release_settings(settings);
 	return error;
 }
 
@@ -228,7 +229,7 @@ callers_free(struct callers *callers)
 	if (callers == NULL)
 		return;
 	quota_free(&callers->grants);
-	release_terms(callers->terms);
+	release_settings(callers->settings);
 	free(callers->rows);
 	if (callers->watch != -1)
 		close(callers->watch);
@@ -255,7 +256,7 @@ callers_load(struct callers *callers, const struct drover_key_row *rows,
 		memcpy(copy, rows, bytes);
 	uv_mutex_lock(&callers->mutex);
 	error = quota_load_keys(&callers->grants, copy, count, now_ms);
-	callers->informed |= error == 0;
+	callers->keys_loaded |= error == 0;
 	uv_mutex_unlock(&callers->mutex);
 	if (error != 0) {
 		free(copy);
@@ -325,8 +326,8 @@ admit_grant(struct callers *callers, const struct caller_claim *claim,
 	struct caller *caller = claim->caller;
 
 	if (caller->counted ?
-	    !grant_hold(grant, claim->came_ns, refusal) :
-	    !grant_admit(&callers->grants, grant, now_ms, claim->came_ns,
+	    !grant_hold(grant, claim->arrived_ns, refusal) :
+	    !grant_admit(&callers->grants, grant, now_ms, claim->arrived_ns,
 	    refusal))
 		return refusal->status;
 	caller->key = grant;
@@ -337,7 +338,7 @@ admit_grant(struct callers *callers, const struct caller_claim *claim,
 	return 0;
 }
 
-static const struct grant_refusal uninformed = { 503,
+static const struct grant_refusal keys_not_loaded = { 503,
     "this node has not received the cluster's keys yet" KEY_PAGE, 1 };
 
 static int
@@ -353,10 +354,10 @@ admit_key(struct callers *callers, const struct caller_claim *claim,
 		return refusal->status;
 	uv_mutex_lock(&callers->mutex);
 	grant = quota_of_secret(&callers->grants, found);
-	if (!callers->informed)
-		*refusal = uninformed;
+	if (!callers->keys_loaded)
+		*refusal = keys_not_loaded;
 	else if (grant != NULL &&
-	    !grant_is_replaced(grant, found, claim->came_ns)) {
+	    !grant_is_replaced(grant, found, claim->arrived_ns)) {
 		str_copy(claim->caller->name, CALLER_NAME_BYTES,
 		    grant->row.name);
 		refusal->status = admit_grant(callers, claim, grant, now_ms,
@@ -381,8 +382,8 @@ admit_subject(struct callers *callers, const struct caller_claim *claim,
 	*refusal = (struct grant_refusal){ 0, "", 0 };
 	uv_mutex_lock(&callers->mutex);
 	grant = quota_of_name(&callers->grants, subject);
-	if (!callers->informed)
-		*refusal = uninformed;
+	if (!callers->keys_loaded)
+		*refusal = keys_not_loaded;
 	else if (grant != NULL && grant->row.digest[0] != '\0')
 		*refusal = (struct grant_refusal){ 401,
 			"the token's subject is the name of a key that has a "
@@ -395,16 +396,16 @@ admit_subject(struct callers *callers, const struct caller_claim *claim,
 }
 
 static int
-admit_token(struct callers *callers, const struct terms *terms,
+admit_token(struct callers *callers, const struct settings *settings,
     const struct caller_claim *claim, const struct credential *credential,
     int64_t now_ms, struct grant_refusal *refusal)
 {
-	const struct jwt_wanted wanted = { .issuer = terms->issuer,
-		.audience = terms->audience,
-		.now_s = claim->came_ns / NS_PER_S,
+	const struct jwt_wanted wanted = { .issuer = settings->issuer,
+		.audience = settings->audience,
+		.now_s = claim->arrived_ns / NS_PER_S,
 		.leeway_s = LEEWAY_S };
 	struct jwt_claims claims;
-	int error = jwt_check(terms->tokens, credential->text,
+	int error = jwt_check(settings->tokens, credential->text,
 	    credential->length, &wanted, &claims);
 
 	if (error == 0 && claims.subject[0] != '\0')
@@ -433,8 +434,8 @@ is_token(const struct credential *credential)
  * those of other nodes.
  */
 static struct grant_refusal
-admit_unknown(const struct terms *terms, const struct caller_claim *claim,
-    bool here, bool tried)
+admit_anonymous(const struct settings *settings,
+    const struct caller_claim *claim, bool here, bool tried)
 {
 	const char *why = claim->caller->counted ? KEY_NEEDED ": the request "
 	    "came through a node that is not a Raft member" KEY_PAGE :
@@ -442,8 +443,8 @@ admit_unknown(const struct terms *terms, const struct caller_claim *claim,
 
 	here = why == NULL;
 	claim->caller->manages = claim->caller->local = here;
-	if (terms->keys == CONFIG_KEYS_NEVER ||
-	    (terms->keys == CONFIG_KEYS_AUTO && here))
+	if (settings->keys == CONFIG_KEYS_NEVER ||
+	    (settings->keys == CONFIG_KEYS_AUTO && here))
 		return (struct grant_refusal){ 0, "", 0 };
 	return (struct grant_refusal){ 401, tried ? "the key is not valid" :
 		here ? KEY_NEEDED KEY_PAGE : why, 0 };
@@ -461,7 +462,7 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 	const struct credential credential = find_credential(claim);
 	struct caller *caller = claim->caller;
 	struct grant_refusal refusal = { 0, "", 0 };
-	struct terms *terms;
+	struct settings *settings;
 	bool here;
 
 	*retry_after_s = 0;
@@ -471,19 +472,19 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 	caller->key = NULL;
 	caller->manages = caller->local = caller->hosted = false;
 	origin_text(caller->address, caller->name, sizeof(caller->name));
-	terms = acquire_terms(callers, caller->address, &here);
+	settings = acquire_settings(callers, caller->address, &here);
 	if (credential.length > sizeof(CALLER_KEY_PREFIX) - 1 &&
 	    memcmp(credential.text, CALLER_KEY_PREFIX,
 	    sizeof(CALLER_KEY_PREFIX) - 1) == 0)
 		(void)admit_key(callers, claim, &credential, now_ms,
 		    &refusal);
-	else if (terms->tokens != NULL && is_token(&credential))
-		(void)admit_token(callers, terms, claim, &credential,
+	else if (settings->tokens != NULL && is_token(&credential))
+		(void)admit_token(callers, settings, claim, &credential,
 		    now_ms, &refusal);
 	else
-		refusal = admit_unknown(terms, claim, here,
+		refusal = admit_anonymous(settings, claim, here,
 		    credential.length > 0);
-	release_terms(terms);
+	release_settings(settings);
 	*retry_after_s = refusal.retry_after_s;
 	if (refusal.status != 0)
 		str_copy(why, 128, refusal.why);
@@ -491,7 +492,7 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 }
 
 bool
-callers_are_here(struct callers *callers, const struct sockaddr *address)
+callers_is_local(struct callers *callers, const struct sockaddr *address)
 {
 	bool here;
 

@@ -41,7 +41,7 @@ struct caller_claim {
 	struct caller		*caller;
 	const struct header	*headers;
 	size_t			 header_count;
-	int64_t			 came_ns;	/* UNIX time */
+	int64_t			 arrived_ns;	/* UNIX time */
 };
 
 /*
@@ -80,7 +80,7 @@ int	callers_load(struct callers *callers,
 int	callers_admit(struct callers *callers, const struct caller_claim *claim,
 	    int64_t now_ms, char why[128], unsigned int *retry_after_s);
 /* Check whether an address belongs to this machine. */
-bool	callers_are_here(struct callers *callers,
+bool	callers_is_local(struct callers *callers,
 	    const struct sockaddr *address);
 /* Check whether the caller's key allows a model, which may be a hosted one. */
 bool	callers_allow(struct callers *callers, const struct caller *caller,

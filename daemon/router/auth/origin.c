@@ -49,7 +49,7 @@ origin_watch(void)
 }
 
 bool
-origin_has_news(int watch)
+origin_has_changed(int watch)
 {
 	bool news = false;
 	char byte;
@@ -236,7 +236,7 @@ matches_pattern(const char *pattern, size_t length, const char *origin)
 static enum origin_page
 match_list(const char *list, const char *origin)
 {
-	enum origin_page found = ORIGIN_STRANGER;
+	enum origin_page found = ORIGIN_FOREIGN;
 	size_t length;
 
 	for (; *list != '\0'; list += length) {
@@ -265,6 +265,6 @@ origin_page(const char *list, const char *origin, const char *host)
 	if (is_same_origin(origin, host))
 		return ORIGIN_OWN;
 	found = match_list(list, origin);
-	return found != ORIGIN_STRANGER ||
-	    match_list(local, origin) == ORIGIN_STRANGER ? found : ORIGIN_LOCAL;
+	return found != ORIGIN_FOREIGN ||
+	    match_list(local, origin) == ORIGIN_FOREIGN ? found : ORIGIN_LOCAL;
 }

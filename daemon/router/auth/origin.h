@@ -20,7 +20,7 @@ struct origin_addresses {
 /* Open a socket that reports address changes.  Returns -1 on failure. */
 int	origin_watch(void);
 /* Check for changes since the last call.  Always true if watch is -1. */
-bool	origin_has_news(int watch);
+bool	origin_has_changed(int watch);
 void	origin_refresh(struct origin_addresses *addresses);
 bool	origin_is_here(const struct origin_addresses *addresses,
 	    const struct sockaddr *address);
@@ -40,7 +40,7 @@ bool	origin_host_is_own(const char *host, const char *hosts);
 
 /* Classifies the web page that made a request. */
 enum origin_page {
-	ORIGIN_STRANGER,
+	ORIGIN_FOREIGN,
 	/*
 	 * A page from the browser's own machine, or an app.  Ollama allows
 	 * these by default.

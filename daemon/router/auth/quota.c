@@ -95,7 +95,7 @@ update_limits(struct grant *grant, const struct drover_key_row *row,
 {
 	struct {
 		struct bucket	*bucket;
-		double		 former, limit;
+		double		 old_limit, limit;
 	} both[] = {
 		{ &grant->requests,
 		    local_share(&grant->row, grant->row.requests_limit),
@@ -107,66 +107,68 @@ update_limits(struct grant *grant, const struct drover_key_row *row,
 	size_t i;
 
 	for (i = 0; i < 2; i++) {
-		refill_bucket(both[i].bucket, both[i].former, now_ms);
-		both[i].bucket->level = both[i].former <= 0 ? both[i].limit :
-		    both[i].bucket->level * both[i].limit / both[i].former;
+		refill_bucket(both[i].bucket, both[i].old_limit, now_ms);
+		both[i].bucket->level = both[i].old_limit <= 0 ? both[i].limit :
+		    both[i].bucket->level * both[i].limit / both[i].old_limit;
 	}
 	grant->row = *row;
 }
 
-struct taking {
+struct key_table {
 	struct grant		**list, **used;
 	struct grant_secret	 *secrets;
 };
 
 static void
-discard_table(struct grants *grants, struct taking *made, size_t count)
+discard_table(struct grants *grants, struct key_table *table, size_t count)
 {
 	size_t i;
 
-	for (i = 0; made->list != NULL && i < count; i++)
-		if (made->list[i] != NULL && quota_of_name(grants,
-		    made->list[i]->row.name) != made->list[i])
-			free(made->list[i]);
-	free(made->list);
-	free(made->secrets);
-	free(made->used);
+	for (i = 0; table->list != NULL && i < count; i++)
+		if (table->list[i] != NULL && quota_of_name(grants,
+		    table->list[i]->row.name) != table->list[i])
+			free(table->list[i]);
+	free(table->list);
+	free(table->secrets);
+	free(table->used);
 }
 
 /* Build the new list, reusing existing grants. */
 static int
-build_table(const struct grants *grants, struct taking *made,
+build_table(const struct grants *grants, struct key_table *table,
     const struct drover_key_row *rows, size_t count, int64_t now_ms)
 {
 	size_t i;
 
-	made->list = calloc(count + 1, sizeof(struct grant *));
-	made->secrets = calloc(2 * count + 1, sizeof(*made->secrets));
-	made->used = calloc(count + 1, sizeof(struct grant *));
-	if (made->list == NULL || made->secrets == NULL || made->used == NULL)
+	table->list = calloc(count + 1, sizeof(struct grant *));
+	table->secrets = calloc(2 * count + 1, sizeof(*table->secrets));
+	table->used = calloc(count + 1, sizeof(struct grant *));
+	if (table->list == NULL || table->secrets == NULL ||
+	    table->used == NULL)
 		return -ENOMEM;
 	for (i = 0; i < count; i++) {
-		made->list[i] = quota_of_name(grants, rows[i].name);
-		if (made->list[i] == NULL)
-			made->list[i] = new_grant(&rows[i], now_ms);
-		if (made->list[i] == NULL)
+		table->list[i] = quota_of_name(grants, rows[i].name);
+		if (table->list[i] == NULL)
+			table->list[i] = new_grant(&rows[i], now_ms);
+		if (table->list[i] == NULL)
 			return -ENOMEM;
 	}
 	return 0;
 }
 
 static void
-revoke_missing(struct grants *grants, const struct taking *made, size_t count)
+revoke_missing(struct grants *grants, const struct key_table *table,
+    size_t count)
 {
 	struct grant *grant;
 	size_t i;
 
 	for (i = 0; i < grants->count; i++) {
 		grant = grants->list[i];
-		if (bsearch(&grant, made->list, count, sizeof(grant),
+		if (bsearch(&grant, table->list, count, sizeof(grant),
 		    compare_names) != NULL)
 			continue;
-		grant->gone = true;
+		grant->revoked = true;
 		if (grant->usage.in_flight == 0)
 			free(grant);
 	}
@@ -182,29 +184,29 @@ add_secret(struct grants *grants, struct grant *grant, const char *digest)
 }
 
 static void
-install_table(struct grants *grants, struct taking *made, size_t count)
+install_table(struct grants *grants, struct key_table *table, size_t count)
 {
 	size_t i, used = 0;
 
 	/* This must happen before any grant is freed. */
 	for (i = 0; i < grants->used_count; i++)
-		if (bsearch(&grants->used[i], made->list, count,
+		if (bsearch(&grants->used[i], table->list, count,
 		    sizeof(struct grant *), compare_names) != NULL)
-			made->used[used++] = grants->used[i];
-	revoke_missing(grants, made, count);
+			table->used[used++] = grants->used[i];
+	revoke_missing(grants, table, count);
 	free(grants->list);
 	free(grants->secrets);
 	free(grants->used);
-	grants->list = made->list;
-	grants->secrets = made->secrets;
-	grants->used = made->used;
+	grants->list = table->list;
+	grants->secrets = table->secrets;
+	grants->used = table->used;
 	grants->count = count;
 	grants->used_count = used;
 	grants->secret_count = 0;
 	for (i = 0; i < count; i++) {
-		add_secret(grants, made->list[i], made->list[i]->row.digest);
-		add_secret(grants, made->list[i],
-		    made->list[i]->row.old_digest);
+		add_secret(grants, table->list[i], table->list[i]->row.digest);
+		add_secret(grants, table->list[i],
+		    table->list[i]->row.old_digest);
 	}
 	qsort(grants->secrets, grants->secret_count, sizeof(*grants->secrets),
 	    compare_digests);
@@ -214,18 +216,18 @@ int
 quota_load_keys(struct grants *grants, const struct drover_key_row *rows,
     size_t count, int64_t now_ms)
 {
-	struct taking made = { NULL, NULL, NULL };
-	int error = build_table(grants, &made, rows, count, now_ms);
+	struct key_table table = { NULL, NULL, NULL };
+	int error = build_table(grants, &table, rows, count, now_ms);
 	size_t i;
 
 	if (error != 0) {
-		discard_table(grants, &made, count);
+		discard_table(grants, &table, count);
 		return error;
 	}
 	for (i = 0; i < count; i++)
-		update_limits(made.list[i], &rows[i], now_ms);
-	qsort(made.list, count, sizeof(struct grant *), compare_names);
-	install_table(grants, &made, count);
+		update_limits(table.list[i], &rows[i], now_ms);
+	qsort(table.list, count, sizeof(struct grant *), compare_names);
+	install_table(grants, &table, count);
 	return 0;
 }
 
@@ -366,7 +368,7 @@ grant_release(struct grant *grant, unsigned int tokens, int64_t now_ms)
 	grant->tokens.level -= tokens;
 	grant->usage.tokens += tokens;
 	grant->usage.in_flight--;
-	if (grant->gone && grant->usage.in_flight == 0)
+	if (grant->revoked && grant->usage.in_flight == 0)
 		free(grant);
 }
 

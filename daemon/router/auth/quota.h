@@ -40,7 +40,8 @@ struct grant {
 	struct budget_use	 spent[BUDGET_PERIODS];
 	struct drover_usage_row	 usage;
 	bool			 used;		/* listed in grants->used */
-	bool			 gone; /* revoked; the last holder frees it */
+	/* Revoked; the last holder frees it. */
+	bool			 revoked;
 };
 
 /* A key's current secret, or its old one during the overlap of a rotation. */

@@ -14,12 +14,12 @@
 
 #define MISSING	0
 /* An impossible fingerprint, which forces a reload. */
-#define UNSEEN	UINT64_MAX
+#define FORCE_RELOAD	UINT64_MAX
 
 static uint64_t
-mix(uint64_t mark, uint64_t more)
+mix(uint64_t hash, uint64_t more)
 {
-	return (mark ^ more) * UINT64_C(0x100000001b3) + 1;
+	return (hash ^ more) * UINT64_C(0x100000001b3) + 1;
 }
 
 /*
@@ -32,41 +32,41 @@ fingerprint_files(const char *one, const char *other)
 {
 	const char *paths[] = { one, other };
 	struct stat status;
-	uint64_t mark = 0;
+	uint64_t hash = 0;
 	size_t i;
 
 	for (i = 0; i < 2; i++) {
 		if (stat(paths[i], &status) != 0)
 			return MISSING;
-		mark = mix(mix(mix(mark, status.st_ino),
+		hash = mix(mix(mix(hash, status.st_ino),
 		    (uint64_t)status.st_ctim.tv_sec),
 		    (uint64_t)status.st_ctim.tv_nsec);
 	}
-	return mark;
+	return hash;
 }
 
 /* Return a combined fingerprint of all client-facing certificates. */
 static uint64_t
 fingerprint_certificates(const struct config *config)
 {
-	uint64_t mark = fingerprint_files(config->router.certificate,
+	uint64_t hash = fingerprint_files(config->router.certificate,
 	    config->router.key);
 	size_t i;
 
 	for (i = 0; i < config->certificate_count; i++)
-		mark = mix(mark,
+		hash = mix(hash,
 		    fingerprint_files(config->certificates[i].certificate,
 		    config->certificates[i].key));
-	return mark;
+	return hash;
 }
 
 /* Store the fingerprint, and return true if it has changed. */
 static bool
-update_fingerprint(uint64_t *made, uint64_t now)
+update_fingerprint(uint64_t *stored, uint64_t now)
 {
-	bool same = *made == now;
+	bool same = *stored == now;
 
-	*made = now;
+	*stored = now;
 	return !same;
 }
 
@@ -74,17 +74,17 @@ static void
 install_context(struct router_contexts *contexts, SSL_CTX *_Atomic *place,
     SSL_CTX *context)
 {
-	SSL_CTX *former;
+	SSL_CTX *old;
 
 	uv_mutex_lock(&contexts->mutex);
-	former = *place;
+	old = *place;
 	*place = context;
 	uv_mutex_unlock(&contexts->mutex);
-	SSL_CTX_free(former);
+	SSL_CTX_free(old);
 }
 
 SSL_CTX *
-contexts_take(struct router_contexts *contexts,
+contexts_acquire(struct router_contexts *contexts,
     SSL_CTX *_Atomic const *context)
 {
 	SSL_CTX *taken;
@@ -149,10 +149,10 @@ reload_client_context(struct router_contexts *contexts,
 	if (config->router.certificate[0] == '\0') {
 		if (contexts->clients != NULL)
 			install_context(contexts, &contexts->clients, NULL);
-		contexts->clients_made = UNSEEN;
+		contexts->clients_fingerprint = FORCE_RELOAD;
 		return;
 	}
-	if (!update_fingerprint(&contexts->clients_made,
+	if (!update_fingerprint(&contexts->clients_fingerprint,
 	    fingerprint_certificates(config)))
 		return;
 	context = make_for_clients(config, detail);
@@ -175,7 +175,8 @@ reload_peer_context(struct router_contexts *contexts)
 	snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
 	snprintf(authority, sizeof(authority), "%.4050s/ca.crt", directory);
 	now = fingerprint_files(node, authority);
-	if (!update_fingerprint(&contexts->peers_made, now) || now == MISSING)
+	if (!update_fingerprint(&contexts->peers_fingerprint, now) ||
+	    now == MISSING)
 		return;
 	context = tls_link_context(directory, detail);
 	if (context == NULL) {
@@ -196,7 +197,7 @@ tls_contexts_poll(struct router_contexts *contexts, const struct config *config)
 void
 contexts_change(struct router_contexts *contexts, const struct config *config)
 {
-	contexts->clients_made = UNSEEN;
+	contexts->clients_fingerprint = FORCE_RELOAD;
 	tls_contexts_poll(contexts, config);
 }
 

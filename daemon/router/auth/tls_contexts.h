@@ -20,7 +20,7 @@ struct router_contexts {
 	SSL_CTX *_Atomic clients;	/* NULL for plain HTTP */
 	SSL_CTX *_Atomic peers;		/* NULL if not in a cluster */
 	/* Fingerprints of the files from which the contexts were built. */
-	uint64_t	 clients_made, peers_made;
+	uint64_t	 clients_fingerprint, peers_fingerprint;
 	struct tls_known known;		/* recognizes peers */
 	const char	*state_directory;
 };
@@ -36,7 +36,7 @@ void	tls_contexts_poll(struct router_contexts *contexts,
 void	contexts_change(struct router_contexts *contexts,
 	    const struct config *config);
 /* Return a new reference to a context, or NULL if there is none. */
-SSL_CTX	*contexts_take(struct router_contexts *contexts,
+SSL_CTX	*contexts_acquire(struct router_contexts *contexts,
 	    SSL_CTX *_Atomic const *context);
 
 #endif

@@ -21,13 +21,13 @@
 /* Parts per backend.  More would add queueing without improving the balance. */
 #define PARTS_EACH	4
 #define PARTS_MAX	(RUNNING_MAX * PARTS_EACH)
-#define PLACES_BYTES	96
+#define BACKENDS_BYTES	96
 
 struct batch_part {
 	struct batch		*batch;
 	struct request		*request;	/* NULL if not running */
 	struct split_share	 share;
-	struct json_writer	 answer;	/* raw response */
+	struct json_writer	 response;	/* raw response */
 	struct json_writer	 vectors; /* extracted from the response */
 	int			 status;
 	char			 type[HTTP_TYPE_BYTES];
@@ -45,7 +45,7 @@ struct batch {
 	/* Counted against ROUTER_HELD_BYTES. */
 	size_t			 held_bytes;
 	uint64_t		 begun_ns;
-	bool			 sound;		/* all parts are cacheable */
+	bool			 cacheable;	/* all parts are cacheable */
 	/*
 	 * The first part that failed, and the error, or NULL to relay the
 	 * part's response.
@@ -53,7 +53,7 @@ struct batch {
 	struct batch_part	*failed;
 	const char		*why;
 	/* Backends used: "n1/a n2/b". */
-	char			 places[PLACES_BYTES];
+	char			 backends[BACKENDS_BYTES];
 	struct batch_part	 parts[];
 };
 
@@ -86,7 +86,7 @@ free_batch(struct batch *batch)
 	while ((request = next_part(batch, &i)) != NULL)
 		request_leave(request);
 	for (i = 0; i < batch->begun; i++) {
-		json_writer_free(&batch->parts[i].answer);
+		json_writer_free(&batch->parts[i].response);
 		json_writer_free(&batch->parts[i].vectors);
 	}
 	atomic_fetch_sub(&router->held_bytes, batch->held_bytes);
@@ -121,20 +121,20 @@ on_part_write(struct request *request, const char *bytes, size_t length)
 		fail_part(part, 503,
 		    "not enough buffer space for the response");
 	else
-		json_writer_add(&part->answer, bytes, length);
+		json_writer_add(&part->response, bytes, length);
 }
 
 static void
-on_part_begin(struct request *request, const struct httpd_reply *answer)
+on_part_begin(struct request *request, const struct httpd_reply *response)
 {
 	struct batch_part *part = request->part;
 
 	if (part->batch->failed == NULL)
-		part->status = answer->status;
-	request_reply_type(answer, part->type, sizeof(part->type));
-	on_part_write(request, answer->part, answer->part_bytes);
-	if (answer->taken)
-		free((char *)answer->part);
+		part->status = response->status;
+	request_reply_type(response, part->type, sizeof(part->type));
+	on_part_write(request, response->part, response->part_bytes);
+	if (response->taken)
+		free((char *)response->part);
 }
 
 static struct json_part
@@ -149,46 +149,47 @@ static void
 extract_vectors(struct batch_part *part)
 {
 	struct batch *batch = part->batch;
-	int error = part->answer.failed ? -ENOMEM : split_append(&part->vectors,
-	    &batch->sums, part_of(&part->answer), &part->share);
+	int error = part->response.failed ? -ENOMEM :
+	    split_append(&part->vectors, &batch->sums, part_of(&part->response),
+	    &part->share);
 
 	if (error == -ENOMEM)
-		fail_part(part, 503, "no memory");
+		fail_part(part, 503, "out of memory");
 	else if (error != 0)
 		fail_part(part, 502,
 		    "a backend did not return a vector for each input");
 	if (part != batch->parts)
-		json_writer_free(&part->answer);
+		json_writer_free(&part->response);
 }
 
 static void
 record_backend(struct batch *batch, const struct ticket *ticket)
 {
 	char place[2 * SCHEDULE_NAME_BYTES + 2];
-	size_t length = strlen(batch->places);
+	size_t length = strlen(batch->backends);
 
 	snprintf(place, sizeof(place), " %s/%s ", ticket->node,
 	    ticket->backend);
-	if (strstr(batch->places, place) == NULL &&
-	    length + strlen(place) < sizeof(batch->places))
-		memcpy(batch->places + length - 1, place, strlen(place) + 1);
+	if (strstr(batch->backends, place) == NULL &&
+	    length + strlen(place) < sizeof(batch->backends))
+		memcpy(batch->backends + length - 1, place, strlen(place) + 1);
 }
 
 /* Log the parent with the details of the first part, or of the failed one. */
 static void
 copy_to_parent(struct batch_part *part)
 {
-	struct request *whole = part->batch->request;
+	struct request *parent = part->batch->request;
 	const struct ticket *ticket = &part->request->ticket;
-	struct ticket *told = &whole->ticket;
+	struct ticket *logged = &parent->ticket;
 
-	memcpy(told->node, ticket->node, sizeof(told->node));
-	memcpy(told->backend, ticket->backend, sizeof(told->backend));
-	memcpy(told->excluded, ticket->excluded, sizeof(told->excluded));
-	memcpy(told->why, ticket->why, sizeof(told->why));
-	told->retry_after_ms = ticket->retry_after_ms;
-	told->waited_ms = ticket->waited_ms;
-	whole->server = part->request->server;
+	memcpy(logged->node, ticket->node, sizeof(logged->node));
+	memcpy(logged->backend, ticket->backend, sizeof(logged->backend));
+	memcpy(logged->excluded, ticket->excluded, sizeof(logged->excluded));
+	memcpy(logged->why, ticket->why, sizeof(logged->why));
+	logged->retry_after_ms = ticket->retry_after_ms;
+	logged->waited_ms = ticket->waited_ms;
+	parent->server = part->request->server;
 }
 
 static void
@@ -196,13 +197,13 @@ on_part_end(struct request *request)
 {
 	struct batch_part *part = request->part;
 	struct batch *batch = part->batch;
-	struct request *whole;
+	struct request *parent;
 
 	if (batch->request != NULL && batch->failed == NULL) {
-		whole = batch->request;
-		whole->prompt_tokens += request->prompt_tokens;
-		if (whole->ticket.attempts < request->ticket.attempts)
-			whole->ticket.attempts =
+		parent = batch->request;
+		parent->prompt_tokens += request->prompt_tokens;
+		if (parent->ticket.attempts < request->ticket.attempts)
+			parent->ticket.attempts =
 			    request->ticket.attempts;
 		if (part->status >= 400)
 			fail_part(part, part->status, NULL);
@@ -214,7 +215,7 @@ on_part_end(struct request *request)
 		if (part == batch->parts || part == batch->failed)
 			copy_to_parent(part);
 		record_backend(batch, &request->ticket);
-		batch->sound = batch->sound && request->sound;
+		batch->cacheable = batch->cacheable && request->cacheable;
 		uv_timer_start(&batch->timer, on_timer, 0, 0);
 	}
 	part->request = NULL;
@@ -234,44 +235,44 @@ static const struct batch_ops batch_ops = {
 
 /* A part shares the head of its parent, which outlives it. */
 static void
-copy_head(struct request *request, const struct request *whole, size_t number)
+copy_head(struct request *request, const struct request *parent, size_t number)
 {
 
-	request->endpoint = whole->endpoint;
-	request->dialect = whole->dialect;
-	request->method = whole->method;
-	request->path = whole->path;
-	request->query = whole->query;
-	request->headers = whole->headers;
-	request->header_count = whole->header_count;
-	request->caller = whole->caller;
+	request->endpoint = parent->endpoint;
+	request->dialect = parent->dialect;
+	request->method = parent->method;
+	request->path = parent->path;
+	request->query = parent->query;
+	request->headers = parent->headers;
+	request->header_count = parent->header_count;
+	request->caller = parent->caller;
 	/* The deadline is relative to the parent's arrival. */
-	request->came_ns = whole->came_ns;
-	request->came_ms = whole->came_ms;
-	snprintf(request->id, sizeof(request->id), "%.60s.%u", whole->id,
+	request->arrived_ns = parent->arrived_ns;
+	request->arrived_ms = parent->arrived_ms;
+	snprintf(request->id, sizeof(request->id), "%.60s.%u", parent->id,
 	    (unsigned int)(number % 100));
-	memcpy(request->trace, whole->trace, sizeof(request->trace));
-	request->target = whole->target;
-	request->names = whole->names;
-	request->kind = whole->kind;
+	memcpy(request->trace, parent->trace, sizeof(request->trace));
+	request->target = parent->target;
+	request->names = parent->names;
+	request->kind = parent->kind;
 }
 
 static void
 begin_part(struct batch *batch)
 {
 	struct batch_part *part = &batch->parts[batch->begun++];
-	const struct request *whole = batch->request;
+	const struct request *parent = batch->request;
 	struct json_writer body = { 0 };
 	struct request *request;
 
-	split_request(&body, (struct json_part){ whole->body,
-	    whole->body_bytes }, batch->inputs, &part->share);
+	split_request(&body, (struct json_part){ parent->body,
+	    parent->body_bytes }, batch->inputs, &part->share);
 	json_writer_add(&body, "", 1);
 	request = body.failed ? NULL : request_new(batch->request->client, "",
 	    0, 0);
 	if (request == NULL) {
 		json_writer_free(&body);
-		fail_part(part, 503, "no memory");
+		fail_part(part, 503, "out of memory");
 		return;
 	}
 	copy_head(request, batch->request, batch->begun);
@@ -298,7 +299,7 @@ send_response(struct batch *batch, int status, const char *type,
 }
 
 static void
-answer_failure(struct batch *batch)
+send_failure(struct batch *batch)
 {
 	struct request *request = batch->request;
 	struct batch_part *part = batch->failed;
@@ -307,7 +308,7 @@ answer_failure(struct batch *batch)
 	if (batch->why != NULL)
 		response_error(request, part->status, batch->why);
 	else
-		send_response(batch, part->status, part->type, &part->answer);
+		send_response(batch, part->status, part->type, &part->response);
 }
 
 static void
@@ -317,7 +318,7 @@ merge_parts(struct batch *batch, struct json_writer *to)
 	size_t i, place;
 
 	batch->sums.took_ns = (int64_t)(uv_hrtime() - batch->begun_ns);
-	place = split_frame(&frame, part_of(&batch->parts[0].answer),
+	place = split_frame(&frame, part_of(&batch->parts[0].response),
 	    &batch->sums);
 	to->failed = frame.failed;
 	if (!frame.failed) {
@@ -345,15 +346,15 @@ send_merged(struct batch *batch)
 	merge_parts(batch, &text);
 	if (text.failed) {
 		json_writer_free(&text);
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 		return;
 	}
 	snprintf(first, sizeof(first), "%s/%s", ticket->node, ticket->backend);
 	response_add_header(request, "Drover-Backend", first);
-	batch->places[strlen(batch->places) - 1] = '\0';
-	snprintf(ticket->why, sizeof(ticket->why), "%u parts, by%s",
-	    (unsigned int)batch->count, batch->places);
-	batch->request->sound = batch->sound;
+	batch->backends[strlen(batch->backends) - 1] = '\0';
+	snprintf(ticket->why, sizeof(ticket->why), "%u parts, served by%s",
+	    (unsigned int)batch->count, batch->backends);
+	batch->request->cacheable = batch->cacheable;
 	send_response(batch, 200, batch->parts[0].type, &text);
 }
 
@@ -367,7 +368,7 @@ on_timer(uv_timer_t *timer)
 	    batch->running < batch->running_max)
 		begin_part(batch);
 	if (batch->failed != NULL)
-		answer_failure(batch);
+		send_failure(batch);
 	else if (batch->running == 0)
 		send_merged(batch);
 }
@@ -387,7 +388,7 @@ count_backends(struct request *request, unsigned int *kinds,
 
 	*kinds = dispatch_usable_kinds(dispatch, request->model, needs) ==
 	    SCHEDULE_LLAMA_SERVER ? SCHEDULE_LLAMA_SERVER : SCHEDULE_OLLAMA;
-	return dispatch_takers(dispatch, request->model, *kinds, needs);
+	return dispatch_count_usable(dispatch, request->model, *kinds, needs);
 }
 
 static struct batch *
@@ -410,8 +411,8 @@ create_batch(struct json_part inputs, size_t count, size_t each,
 	batch->inputs = inputs;
 	batch->count = parts;
 	batch->running_max = running;
-	batch->sound = true;
-	batch->places[0] = ' ';
+	batch->cacheable = true;
+	batch->backends[0] = ' ';
 	batch->begun_ns = uv_hrtime();
 	return batch;
 }

@@ -113,9 +113,9 @@ parse_count(struct json_part part)
 }
 
 static bool
-read_answer(struct json_part answer, struct json_part values[MEMBERS])
+parse_response(struct json_part response, struct json_part values[MEMBERS])
 {
-	if (json_members(answer, member_names, values, PROMPT_TOKENS,
+	if (json_members(response, member_names, values, PROMPT_TOKENS,
 	    NULL) != 0)
 		return false;
 	if (values[USAGE].at == NULL || json_members(values[USAGE],
@@ -202,12 +202,12 @@ add_count(int64_t *sum, struct json_part part)
 
 int
 split_append(struct json_writer *vectors, struct split_sums *sums,
-    struct json_part answer, const struct split_share *share)
+    struct json_part response, const struct split_share *share)
 {
 	struct json_part values[MEMBERS];
 	int error;
 
-	if (!read_answer(answer, values))
+	if (!parse_response(response, values))
 		return -EBADMSG;
 	error = values[DATA].at != NULL ?
 	    copy_rows(vectors, values[DATA], share) :
@@ -235,13 +235,13 @@ list_of(const struct json_part values[MEMBERS])
 }
 
 size_t
-split_frame(struct json_writer *to, struct json_part answer,
+split_frame(struct json_writer *to, struct json_part response,
     const struct split_sums *sums)
 {
 	struct json_part values[MEMBERS];
 	struct edits edits = { .count = 0 };
 
-	if (!read_answer(answer, values)) {
+	if (!parse_response(response, values)) {
 		to->failed = true;
 		return 0;
 	}
@@ -251,8 +251,8 @@ split_frame(struct json_writer *to, struct json_part answer,
 	set_number(&edits, values[TOTAL_TOKENS], sums->total_tokens);
 	set_number(&edits, values[LOAD], sums->load_ns);
 	set_number(&edits, values[TOOK], sums->took_ns);
-	json_edit_write(&edits, answer, to);
-	if (to->failed || !read_answer((struct json_part){ to->bytes,
+	json_edit_write(&edits, response, to);
+	if (to->failed || !parse_response((struct json_part){ to->bytes,
 	    to->length }, values))
 		return 0;
 	return (size_t)(list_of(values).at + 1 - to->bytes);

@@ -44,12 +44,12 @@ void	split_request(struct json_writer *to, struct json_part body,
  * input.
  */
 int	split_append(struct json_writer *vectors, struct split_sums *sums,
-	    struct json_part answer, const struct split_share *share);
+	    struct json_part response, const struct split_share *share);
 /*
  * Write the merged response without its vectors, using one share's response as
  * the template.  Returns the offset at which the vectors belong.
  */
-size_t	split_frame(struct json_writer *to, struct json_part answer,
+size_t	split_frame(struct json_writer *to, struct json_part response,
 	    const struct split_sums *sums);
 
 #endif

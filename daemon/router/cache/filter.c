@@ -42,7 +42,7 @@ cache_configure(struct router *router)
 	cache_change(router->cache, on ? config->router.cache_size_bytes : 0,
 	    (int64_t)config->router.cache_time_ms);
 	if (!on)
-		generations_set(router->editions, NULL, 0);
+		generations_set(router->generations, NULL, 0);
 }
 
 /* A server that is down or loading may return with another model file. */
@@ -60,19 +60,20 @@ void
 cache_set_models(struct router *router, const struct core_image *image)
 {
 	const struct drover_model_row *row;
-	struct edition *copies;
+	struct generation *replicas;
 	size_t i, count = 0;
 
 	if (!is_enabled(atomic_load(&router->config)))
 		return;
 	/* If allocation fails, no model is known and every lookup misses. */
-	copies = calloc(image->models.count + 1, sizeof(*copies));
-	for (i = 0; copies != NULL &&
+	replicas = calloc(image->models.count + 1, sizeof(*replicas));
+	for (i = 0; replicas != NULL &&
 	    (row = table_rows_at(&image->models, i)) != NULL; i++)
 		if (is_served(image, row))
-			copies[count++] = generation_of(row, core_image_backend(
-			    image, row->node, row->backend)->version);
-	generations_set(router->editions, copies, count);
+			replicas[count++] = generation_of(row,
+			    core_image_backend(image, row->node,
+			    row->backend)->version);
+	generations_set(router->generations, replicas, count);
 }
 
 static struct cache *
@@ -102,7 +103,8 @@ is_repeatable(const struct request *request)
 	    (request->fields.empty && request->dialect == DIALECT_OLLAMA))
 		return false;
 	return request->kind == KIND_EMBED ||
-	    cache_request_is_fixed(request->path, &request->fields.index);
+	    cache_request_is_deterministic(request->path,
+	    &request->fields.index);
 }
 
 /*
@@ -120,15 +122,15 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 	struct worker *worker = request->worker;
 	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
-	uint64_t edition = generations_number(worker->router->editions,
+	uint64_t generation = generations_number(worker->router->generations,
 	    request->model);
 	size_t i;
 
-	if (edition == 0 ||
+	if (generation == 0 ||
 	    digest(request->body, request->body_bytes, key) != 0)
 		return false;
 	buf_add(&lines, (const char *)key, CACHE_KEY_BYTES);
-	buf_hex(&lines, edition, 16);
+	buf_hex(&lines, generation, 16);
 	buf_hex(&lines, entry->context, 16);
 	buf_header(&lines, request->path, request->query);
 	for (i = 0; i < ARRAY_SIZE(others); i++)
@@ -189,10 +191,10 @@ on_drained(struct request *request)
 }
 
 static void
-answer_hit(struct request *request, int64_t now_ms)
+send_hit(struct request *request, int64_t now_ms)
 {
 	const struct cache_entry *entry = request->cached;
-	struct httpd_reply answer = { .status = 200, .type = entry->type,
+	struct httpd_reply reply = { .status = 200, .type = entry->type,
 		.length = (int64_t)entry->length };
 
 	set_result(request, CACHE_HIT);
@@ -201,8 +203,8 @@ answer_hit(struct request *request, int64_t now_ms)
 	request->state = DROVER_REQUEST_STATE_RUNNING;
 	request->drained = on_drained;
 	request_free_body(request);
-	answer.part_bytes = next_piece(request, &answer.part);
-	send_rest(request, request_reply(request, &answer));
+	reply.part_bytes = next_piece(request, &reply.part);
+	send_rest(request, request_reply(request, &reply));
 }
 
 static void
@@ -222,16 +224,16 @@ on_write(struct request *request, const char *bytes, size_t length)
 }
 
 static void
-on_begin(struct request *request, const struct httpd_reply *answer)
+on_begin(struct request *request, const struct httpd_reply *reply)
 {
 	if (request->cache != CACHE_MISS)
 		return;
-	if (answer->status != 200) {
+	if (reply->status != 200) {
 		release_entry(request);
 		return;
 	}
-	request_reply_type(answer, request->cached->type, CACHE_TYPE_BYTES);
-	on_write(request, answer->part, answer->part_bytes);
+	request_reply_type(reply, request->cached->type, CACHE_TYPE_BYTES);
+	on_write(request, reply->part, reply->part_bytes);
 }
 
 /* The end of a stream was already checked as it was relayed. */
@@ -240,14 +242,14 @@ is_complete(const struct cache_entry *entry)
 {
 	return strstr(entry->type, "ndjson") != NULL ||
 	    strstr(entry->type, "event-stream") != NULL ||
-	    cache_response_is_whole((struct json_part){ entry->body,
+	    cache_response_is_complete((struct json_part){ entry->body,
 	    entry->length });
 }
 
 static void
 on_end(struct request *request)
 {
-	if (request->cache == CACHE_MISS && request->sound &&
+	if (request->cache == CACHE_MISS && request->cacheable &&
 	    is_complete(request->cached))
 		cache_keep(cache_of(request), request->cached,
 		    dispatch_now_ms());
@@ -284,7 +286,7 @@ cache_respond(struct request *request)
 		    control.age_ms, now_ms);
 	if (request->cached != NULL) {
 		request->filter = &cache_filter;
-		answer_hit(request, now_ms);
+		send_hit(request, now_ms);
 		return PHASE_DONE;
 	}
 	set_result(request, CACHE_MISS);
@@ -301,10 +303,10 @@ init_cache(struct router *router)
 
 	if (error != 0)
 		return error;
-	router->editions = malloc(sizeof(*router->editions));
-	if (router->editions == NULL)
+	router->generations = malloc(sizeof(*router->generations));
+	if (router->generations == NULL)
 		return -ENOMEM;
-	error = generations_init(router->editions);
+	error = generations_init(router->generations);
 	if (error == 0)
 		cache_configure(router);
 	return error;

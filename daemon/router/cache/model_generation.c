@@ -7,10 +7,10 @@
 #include "schedule/name.h"
 
 int
-generations_init(struct editions *editions)
+generations_init(struct generations *generations)
 {
-	memset(editions, 0, sizeof(*editions));
-	return uv_mutex_init(&editions->mutex);
+	memset(generations, 0, sizeof(*generations));
+	return uv_mutex_init(&generations->mutex);
 }
 
 static uint64_t
@@ -23,7 +23,7 @@ add_text(uint64_t hash, const char *text)
  * Without a digest, replicas cannot be assumed equal, so adding or removing a
  * server starts a new generation.
  */
-struct edition
+struct generation
 generation_of(const struct drover_model_row *row, const char *version)
 {
 	uint64_t hash = row->size > 0 && row->size < 0x1p63 ?
@@ -34,22 +34,22 @@ generation_of(const struct drover_model_row *row, const char *version)
 	hash = add_text(identity, row->digest);
 	if (row->digest[0] == '\0')
 		hash = add_text(add_text(hash, row->node), row->backend);
-	return (struct edition){ name_hash_model(row->name), hash, identity,
+	return (struct generation){ name_hash_model(row->name), hash, identity,
 	    0 };
 }
 
 static int
 compare_names(const void *one, const void *other)
 {
-	const struct edition *a = one, *b = other;
+	const struct generation *a = one, *b = other;
 
 	return (a->name > b->name) - (a->name < b->name);
 }
 
 static int
-compare_copies(const void *one, const void *other)
+compare_replicas(const void *one, const void *other)
 {
-	const struct edition *a = one, *b = other;
+	const struct generation *a = one, *b = other;
 
 	return a->name != b->name ? compare_names(a, b) :
 	    (a->content > b->content) - (a->content < b->content);
@@ -60,79 +60,82 @@ compare_copies(const void *one, const void *other)
  * hash.
  */
 static size_t
-merge_replicas(struct edition *copies, size_t count)
+merge_replicas(struct generation *replicas, size_t count)
 {
 	uint64_t content = 0;
 	size_t i, last = 0;
 
-	qsort(copies, count, sizeof(*copies), compare_copies);
+	qsort(replicas, count, sizeof(*replicas), compare_replicas);
 	for (i = 0; i < count; i++) {
-		if (copies[i].name != copies[last].name)
-			copies[++last] = copies[i];
-		else if (i > 0 && copies[i].content != content)
-			copies[last].content = hash_mix(copies[last].content) ^
-			    copies[i].content;
-		if (copies[i].identity != copies[last].identity)
-			copies[last].identity = 0;
-		content = copies[i].content;
+		if (replicas[i].name != replicas[last].name)
+			replicas[++last] = replicas[i];
+		else if (i > 0 && replicas[i].content != content)
+			replicas[last].content =
+			    hash_mix(
+			    replicas[last].content) ^ replicas[i].content;
+		if (replicas[i].identity != replicas[last].identity)
+			replicas[last].identity = 0;
+		content = replicas[i].content;
 	}
 	return last + 1;
 }
 
-static struct edition *
-find_edition(const struct editions *editions, uint64_t name)
+static struct generation *
+find_generation(const struct generations *generations, uint64_t name)
 {
-	const struct edition wanted = { .name = name };
+	const struct generation wanted = { .name = name };
 
-	return editions->count == 0 ? NULL : bsearch(&wanted, editions->all,
-	    editions->count, sizeof(wanted), compare_names);
+	return generations->count == 0 ? NULL : bsearch(&wanted,
+	    generations->all, generations->count, sizeof(wanted),
+	    compare_names);
 }
 
 void
-generations_set(struct editions *editions, struct edition *copies, size_t count)
+generations_set(struct generations *generations, struct generation *replicas,
+    size_t count)
 {
-	const struct edition *known;
-	struct edition *former;
+	const struct generation *known;
+	struct generation *former;
 	size_t i;
 
-	count = copies == NULL ||
-	    count == 0 ? 0 : merge_replicas(copies, count);
-	uv_mutex_lock(&editions->mutex);
+	count = replicas == NULL ||
+	    count == 0 ? 0 : merge_replicas(replicas, count);
+	uv_mutex_lock(&generations->mutex);
 	for (i = 0; i < count; i++) {
-		known = find_edition(editions, copies[i].name);
-		copies[i].number = known != NULL && known->content ==
-		    copies[i].content ? known->number : ++editions->last;
+		known = find_generation(generations, replicas[i].name);
+		replicas[i].number = known != NULL && known->content ==
+		    replicas[i].content ? known->number : ++generations->last;
 	}
-	former = editions->all;
-	editions->all = copies;
-	editions->count = count;
-	uv_mutex_unlock(&editions->mutex);
+	former = generations->all;
+	generations->all = replicas;
+	generations->count = count;
+	uv_mutex_unlock(&generations->mutex);
 	free(former);
 }
 
 void
-generations_renew(struct editions *editions, const char *model)
+generations_renew(struct generations *generations, const char *model)
 {
 	uint64_t name = name_hash_model(model);
-	struct edition *edition;
+	struct generation *generation;
 
-	uv_mutex_lock(&editions->mutex);
-	edition = find_edition(editions, name);
-	if (edition != NULL)
-		edition->number = ++editions->last;
-	uv_mutex_unlock(&editions->mutex);
+	uv_mutex_lock(&generations->mutex);
+	generation = find_generation(generations, name);
+	if (generation != NULL)
+		generation->number = ++generations->last;
+	uv_mutex_unlock(&generations->mutex);
 }
 
 uint64_t
-generations_number(struct editions *editions, const char *model)
+generations_number(struct generations *generations, const char *model)
 {
 	uint64_t name = name_hash_model(model), number;
-	const struct edition *edition;
+	const struct generation *generation;
 
-	uv_mutex_lock(&editions->mutex);
-	edition = find_edition(editions, name);
-	number = edition == NULL || edition->identity == 0 ? 0 :
-	    edition->number;
-	uv_mutex_unlock(&editions->mutex);
+	uv_mutex_lock(&generations->mutex);
+	generation = find_generation(generations, name);
+	number = generation == NULL || generation->identity == 0 ? 0 :
+	    generation->number;
+	uv_mutex_unlock(&generations->mutex);
 	return number;
 }

@@ -63,7 +63,7 @@ read_number(struct json_part part, double *number)
 }
 
 bool
-cache_request_is_fixed(const char *path, const struct json_index *body)
+cache_request_is_deterministic(const char *path, const struct json_index *body)
 {
 	static const char *const options[] = { "options" };
 	static const char *const names[] = { "temperature", "seed" };
@@ -105,7 +105,7 @@ is_whole_list(struct json_part body)
 
 /* Ollama stops a model that repeats itself, and reports "done": false. */
 bool
-cache_response_is_whole(struct json_part body)
+cache_response_is_complete(struct json_part body)
 {
 	static const char *const names[] = { "error", "done" };
 	struct json_part values[2];

@@ -21,8 +21,9 @@ void	cache_control_add(struct cache_control *control, const char *value);
  * Check whether a generation request is deterministic, because it sets a seed
  * or a temperature of 0.  The path determines where those fields are.
  */
-bool	cache_request_is_fixed(const char *path, const struct json_index *body);
+bool	cache_request_is_deterministic(const char *path,
+	    const struct json_index *body);
 /* Check that a non-streaming response is complete and reports no error. */
-bool	cache_response_is_whole(struct json_part body);
+bool	cache_response_is_complete(struct json_part body);
 
 #endif

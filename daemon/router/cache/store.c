@@ -105,7 +105,7 @@ evict_entry(struct cache *cache, struct cache_entry *entry)
 {
 	*find_link(cache, entry->key) = entry->next;
 	lru_remove(cache, entry);
-	cache->counts.answers--;
+	cache->counts.entries--;
 	release_entry(cache, entry);
 }
 
@@ -253,13 +253,13 @@ cache_keep(struct cache *cache, struct cache_entry *entry, int64_t now_ms)
 	former = *find_link(cache, entry->key);
 	if (former != NULL)
 		evict_entry(cache, former);
-	if (cache->counts.answers >= cache->bucket_count)
+	if (cache->counts.entries >= cache->bucket_count)
 		double_buckets(cache);
 	entry->kept_ms = now_ms;
 	entry->users++;
 	*find_link(cache, entry->key) = entry;
 	lru_push(cache, entry);
-	cache->counts.answers++;
+	cache->counts.entries++;
 	/* The limit may have been lowered since the entry was started. */
 	(void)reserve_bytes(cache, 0);
 	uv_mutex_unlock(&cache->mutex);

@@ -36,7 +36,7 @@ struct cache_entry {
 
 struct cache_counts {
 	uint64_t	results[CACHE_RESULTS];
-	size_t		answers, bytes;
+	size_t		entries, bytes;
 	size_t		size;		/* 0 if disabled */
 };
 

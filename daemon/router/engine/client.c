@@ -44,7 +44,7 @@ abort_connection(struct httpd_connection *http)
 bool
 client_is_member(const struct client *client)
 {
-	return client->node != NULL && dispatch_knows(
+	return client->node != NULL && dispatch_has_node(
 	    &client->worker->router->dispatch, client->node);
 }
 
@@ -233,7 +233,7 @@ on_raw(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	struct request *request = ((struct client *)http)->request;
 
-	request->came(request, bytes, length);
+	request->on_input(request, bytes, length);
 }
 
 static void
@@ -299,7 +299,7 @@ static int
 start_connection(struct client *client)
 {
 	struct router *router = client->worker->router;
-	SSL_CTX *context = contexts_take(&router->contexts, client->peer ?
+	SSL_CTX *context = contexts_acquire(&router->contexts, client->peer ?
 	    &router->contexts.peers : &router->contexts.clients);
 	struct tls *tls = context == NULL ? NULL : tls_new(context);
 
@@ -375,8 +375,8 @@ poll_request(struct request *request)
 {
 	/* Only the wait for the first routing table ends up here. */
 	if (request->phase == PHASE_RESOLVE) {
-		request->search_ms = (int64_t)uv_now(&request->worker->loop) -
-		    request->came_ms;
+		request->lookup_ms = (int64_t)uv_now(&request->worker->loop) -
+		    request->arrived_ms;
 		phase_run(request, PHASE_RESOLVE);
 	} else if (request->forward != NULL) {
 		request->forward_ops->poll(request->forward);

@@ -237,7 +237,7 @@ has_node(struct dispatch *dispatch, const struct identity *identity,
 }
 
 bool
-dispatch_knows(struct dispatch *dispatch, const struct identity *identity)
+dispatch_has_node(struct dispatch *dispatch, const struct identity *identity)
 {
 	return has_node(dispatch, identity, false);
 }
@@ -249,7 +249,7 @@ dispatch_is_known(void *dispatch, const struct identity *identity)
 }
 
 bool
-dispatch_is_plain(struct dispatch *dispatch, const char *name)
+dispatch_is_nonmember(struct dispatch *dispatch, const char *name)
 {
 	const struct router_node *node;
 	bool plain = false, keyed = false;
@@ -395,7 +395,7 @@ dispatch_replica(struct dispatch *dispatch, const char *node,
 }
 
 size_t
-dispatch_takers(struct dispatch *dispatch, const char *model,
+dispatch_count_usable(struct dispatch *dispatch, const char *model,
     unsigned int kinds, struct replica_needs *needs)
 {
 	size_t count;

@@ -38,7 +38,7 @@ struct upstream {
 	bool			abroad;		/* in a remote cluster */
 	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */
-	int64_t			moved_ms; /* when it last produced tokens */
+	int64_t			progress_ms; /* when it last produced tokens */
 };
 
 /* A cluster node.  "number" and "key" are 0 and "" while unknown. */
@@ -109,10 +109,10 @@ bool	dispatch_upstream(struct dispatch *dispatch, const char *node,
  * Check that an identity belongs to a current node, and that its key matches
  * if one is known.
  */
-bool	dispatch_knows(struct dispatch *dispatch,
+bool	dispatch_has_node(struct dispatch *dispatch,
 	    const struct identity *identity);
 /*
- * Like dispatch_knows(), but the key must be known.  A callback for struct
+ * Like dispatch_has_node(), but the key must be known.  A callback for struct
  * tls_known.
  */
 bool	dispatch_is_known(void *dispatch, const struct identity *identity);
@@ -121,7 +121,7 @@ bool	dispatch_is_known(void *dispatch, const struct identity *identity);
  * callers are not trusted; see drover-keys(7).  Also returns false while node
  * keys are unknown, as is the case until all nodes have been upgraded.
  */
-bool	dispatch_is_plain(struct dispatch *dispatch, const char *node);
+bool	dispatch_is_nonmember(struct dispatch *dispatch, const char *node);
 /* Check whether the cluster has marked a node down. */
 bool	dispatch_is_down(struct dispatch *dispatch, const char *node);
 /*
@@ -144,7 +144,7 @@ unsigned int dispatch_usable_kinds(struct dispatch *dispatch,
 bool	dispatch_replica(struct dispatch *dispatch, const char *node,
 	    const char *backend, const char *model,
 	    struct schedule_replica *replica);
-size_t	dispatch_takers(struct dispatch *dispatch, const char *model,
+size_t	dispatch_count_usable(struct dispatch *dispatch, const char *model,
 	    unsigned int kinds, struct replica_needs *needs);
 
 /* Return the worker's next request that has left the queue, or NULL. */

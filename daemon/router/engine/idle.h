@@ -12,30 +12,30 @@
 
 #include <uv.h>
 
-struct router_rest {
+struct router_idle {
 	uv_mutex_t	mutex;
-	uv_cond_t	looked;
-	uv_async_t	roused;		/* wakes the main thread */
-	size_t		resting;	/* number of idle workers */
-	bool		all;		/* the main thread is idle too */
+	uv_cond_t	refreshed;
+	uv_async_t	wakeup;		/* wakes the main thread */
+	size_t		idle_workers;
+	bool		main_idle;	/* the main thread is idle too */
 };
 
 /*
- * "on_wakeup" is called on the given loop, with "context" as the handle's data.
+ * The callback is run on the given loop, with "context" as the handle's data.
  * It must refresh the routing table and call idle_end().
  */
-void	idle_init(struct router_rest *rest, uv_loop_t *loop,
-	    uv_async_cb roused, void *context);
+void	idle_init(struct router_idle *idle, uv_loop_t *loop,
+	    uv_async_cb wakeup, void *context);
 
 /* Main thread: enter idle mode and return true if all workers are idle. */
-bool	idle_begin(struct router_rest *rest, size_t workers);
-void	idle_end(struct router_rest *rest);
+bool	idle_begin(struct router_idle *idle, size_t workers);
+void	idle_end(struct router_idle *idle);
 
 /*
  * Worker: enter and leave idle mode.  idle_wake() waits at most timeout_ms for
  * the main thread to refresh the routing table.
  */
-void	idle_sleep(struct router_rest *rest);
-void	idle_wake(struct router_rest *rest, uint64_t patience_ms);
+void	idle_sleep(struct router_idle *idle);
+void	idle_wake(struct router_idle *idle, uint64_t timeout_ms);
 
 #endif

@@ -146,8 +146,8 @@ request_new(struct client *client, const char *head, size_t length,
 	request->client = client;
 	request->state = DROVER_REQUEST_STATE_WAITING;
 	request->worker = client->worker;
-	request->came_ns = clock_ns(CLOCK_REALTIME);
-	request->came_ms = (int64_t)uv_now(&client->worker->loop);
+	request->arrived_ns = clock_ns(CLOCK_REALTIME);
+	request->arrived_ms = (int64_t)uv_now(&client->worker->loop);
 	request->caller.address = &client->address.any;
 	request->caller.peer = client->peer;
 	request->method = "";
@@ -228,7 +228,7 @@ request_reply(struct request *request, const struct httpd_reply *answer)
 
 	request->begun = true;
 	request->status = answer->status;
-	request->first_ms = uv_now(&worker->loop);
+	request->response_ms = uv_now(&worker->loop);
 	if (request->filter != NULL)
 		request->filter->begin(request, answer);
 	if (request->part != NULL)
@@ -269,9 +269,10 @@ static void
 count_request(const struct request *request)
 {
 	struct worker *worker = request->client->worker;
-	int64_t duration_ms = (int64_t)uv_now(&worker->loop) - request->came_ms;
+	int64_t duration_ms = (int64_t)uv_now(&worker->loop) -
+	    request->arrived_ms;
 	struct usage_record record = {
-		.day = utc_day(request->came_ns + duration_ms * 1000000),
+		.day = utc_day(request->arrived_ns + duration_ms * 1000000),
 		.keyed = request->caller.key != NULL,
 		.requests = 1,
 		.errors = request->status >= 400 ||
@@ -291,8 +292,8 @@ count_request(const struct request *request)
 	    !record.keyed ? "(invalid)" : request->caller.name);
 	if (request->state == DROVER_REQUEST_STATE_DONE && request->begun) {
 		record.completed = 1;
-		record.ttft_sum_ms = (int64_t)request->first_ms -
-		    request->came_ms;
+		record.ttft_sum_ms = (int64_t)request->response_ms -
+		    request->arrived_ms;
 		record.duration_sum_ms = duration_ms;
 	}
 	request_log_count(&worker->journal, &record);
@@ -324,7 +325,7 @@ log_request(const struct request *request)
 	if (request->kind != KIND_OTHER && !request->caller.peer)
 		count_request(request);
 	if (request_log_end(&worker->journal))
-		(void)uv_async_send(&worker->router->many_ended);
+		(void)uv_async_send(&worker->router->drain_logs);
 }
 
 /* Derive the final state, unless it was set explicitly. */
@@ -432,7 +433,7 @@ request_leave(struct request *request)
 static double
 elapsed_ms(const struct request *request, uint64_t then_ms)
 {
-	return (double)((int64_t)then_ms - request->came_ms);
+	return (double)((int64_t)then_ms - request->arrived_ms);
 }
 
 void
@@ -462,12 +463,12 @@ request_row(const struct request *request, struct drover_request_row *row)
 	}
 	row->state = (uint8_t)request->state;
 	row->status = request->status;
-	row->started = request->came_ns;
+	row->started = request->arrived_ns;
 	row->attempts = ticket->attempts;
-	row->wait = (double)(ticket->waited_ms + request->search_ms);
+	row->wait = (double)(ticket->waited_ms + request->lookup_ms);
 	row->ahead = NAN;
-	row->ttft = request->first_ms == 0 ? NAN :
-	    elapsed_ms(request, request->first_ms);
+	row->ttft = request->response_ms == 0 ? NAN :
+	    elapsed_ms(request, request->response_ms);
 	row->duration = elapsed_ms(request,
 	    uv_now(&((struct worker *)worker)->loop));
 	/* An embedding is ready as soon as its input has been evaluated. */

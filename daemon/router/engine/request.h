@@ -147,8 +147,8 @@ struct request {
 	char			 trace[64];	/* outgoing traceparent */
 	/* The client's span ID, if the router inserted its own span. */
 	char			 parent[TRACEPARENT_SPAN_BYTES];
-	int64_t			 came_ns;	/* arrival, in UNIX time */
-	int64_t			 came_ms;	/* arrival, in loop time */
+	int64_t			 arrived_ns;	/* arrival, in UNIX time */
+	int64_t			 arrived_ms;	/* arrival, in loop time */
 
 	/* The results of PHASE_ROUTE and PHASE_ACCESS. */
 	const struct endpoint	*endpoint;
@@ -175,7 +175,7 @@ struct request {
 	struct dispatch_waiter	 waiter;
 	/* Queue position last reported, or -1. */
 	int64_t			 ahead;
-	int64_t			 search_ms; /* time spent locating the model */
+	int64_t			 lookup_ms; /* time spent locating the model */
 	bool			 searched;	/* a model lookup has run */
 	/* No server supports the client's API. */
 	bool			 translates;
@@ -192,12 +192,12 @@ struct request {
 	 * A single backend in this cluster sent a complete, successful
 	 * response.
 	 */
-	bool			 sound;
+	bool			 cacheable;
 
 	/* The response. */
 	int			 status;	/* 0 until it starts */
 	int			 state;		/* DROVER_REQUEST_STATE_* */
-	uint64_t		 first_ms;	/* when it started, or 0 */
+	uint64_t		 response_ms;	/* when it started, or 0 */
 	char			*added;		/* from response_add_header() */
 	size_t			 added_bytes;
 
@@ -205,7 +205,7 @@ struct request {
 	void			*context;
 	void			(*gone)(struct request *request);
 	void			(*drained)(struct request *request);
-	void			(*came)(struct request *request,
+	void			(*on_input)(struct request *request,
 				    const char *bytes, size_t length);
 
 	/* The allocation. */

@@ -56,7 +56,7 @@ void
 response_text(struct request *request, const char *type, char *text)
 {
 	if (text == NULL)
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 	else
 		response_send(request, 200, type, text, strlen(text));
 }
@@ -80,7 +80,7 @@ response_send(struct request *request, int status, const char *type,
 
 /* An unsupported OpenAI path must not be reported as a missing model. */
 static json_t *
-refusal_of_openai(const struct request *request, int status, const char *why)
+make_openai_error(const struct request *request, int status, const char *why)
 {
 	json_t *error = openai_error(status, why);
 
@@ -114,7 +114,7 @@ response_error_object(const struct request *request, int status,
 {
 	switch (request->dialect) {
 	case DIALECT_OPENAI:
-		return refusal_of_openai(request, status, why);
+		return make_openai_error(request, status, why);
 	case DIALECT_ANTHROPIC:
 		return anthropic_error(status, why);
 	case DIALECT_SERVER:
@@ -201,7 +201,7 @@ response_end(struct request *request)
 
 int
 response_upgrade(struct request *request, const char *protocol,
-    void (*came)(struct request *request, const char *bytes, size_t length),
+    void (*on_input)(struct request *request, const char *bytes, size_t length),
     void (*drained)(struct request *request))
 {
 	const struct httpd_reply answer = {
@@ -210,7 +210,7 @@ response_upgrade(struct request *request, const char *protocol,
 
 	response_add_header(request, "Upgrade", protocol);
 	request->client->http.raw = true;
-	request->came = came;
+	request->on_input = on_input;
 	request->drained = drained;
 	return request_reply(request, &answer);
 }

@@ -55,7 +55,7 @@ void	response_end(struct request *request);
  * response_write() and response_end() then write raw bytes.
  */
 int	response_upgrade(struct request *request, const char *protocol,
-	    void (*came)(struct request *request, const char *bytes,
+	    void (*on_input)(struct request *request, const char *bytes,
 	    size_t length), void (*drained)(struct request *request));
 
 #endif

@@ -31,7 +31,7 @@
 
 struct cache;
 struct clusters;
-struct editions;
+struct generations;
 struct endpoint;
 struct handlers;
 struct router_feed;
@@ -44,7 +44,7 @@ struct router {
 	char			 node[ROUTER_NODE_BYTES];
 	/* Each worker adopts a new configuration when it wakes up. */
 	_Atomic(const struct config *) config;
-	struct config		*former;	/* the previous configuration */
+	struct config		*old_config;
 	struct dispatch		 dispatch;
 	struct router_contexts	 contexts;
 	struct backend_keys	 backend_keys;
@@ -59,12 +59,12 @@ struct router {
 
 	/* The private state of modules above the engine. */
 	struct cache		*cache;
-	struct editions		*editions;	/* model generations */
+	struct generations		*generations;
 	struct transfer_state	*transfer;
 	struct router_feed	*feed;
 
-	uv_async_t		 many_ended;	/* wakes the main thread */
-	struct router_rest	 rest;
+	uv_async_t		 drain_logs;	/* wakes the main thread */
+	struct router_idle	 idle;
 	struct worker		*workers;
 	size_t			 worker_count;
 	size_t			 clients_max;	/* per worker */

@@ -80,17 +80,17 @@ shared_state_server(struct handlers *handlers, const struct ask_target *target)
 void
 shared_state_set_catalog(struct handlers *handlers, struct catalog *catalog)
 {
-	struct catalog former;
+	struct catalog old;
 
 	uv_mutex_lock(&handlers->mutex);
-	former = handlers->catalog;
+	old = handlers->catalog;
 	handlers->catalog = *catalog;
 	atomic_store_explicit(&handlers->any_name, catalog->backend_count ==
 	    1 && catalog_only(catalog, SCHEDULE_ANY) != NULL &&
 	    catalog->backends[0].kind == SCHEDULE_LLAMA_SERVER,
 	    memory_order_relaxed);
 	uv_mutex_unlock(&handlers->mutex);
-	catalog_free(&former);
+	catalog_free(&old);
 }
 
 /* Two workers may have looked up the model at the same time. */
@@ -134,7 +134,7 @@ shared_state_add_model(struct handlers *handlers,
 }
 
 bool
-shared_state_serve(struct handlers *handlers)
+shared_state_is_serving(struct handlers *handlers)
 {
 	const struct catalog *catalog = &handlers->catalog;
 	bool answers = false;
@@ -183,7 +183,7 @@ shared_state_list(struct handlers *handlers, enum merge_list list,
 }
 
 void
-shared_state_keep_list(struct handlers *handlers, enum merge_list list,
+shared_state_cache_list(struct handlers *handlers, enum merge_list list,
     const char *text, int64_t now_ms)
 {
 	uv_mutex_lock(&handlers->mutex);
@@ -214,7 +214,7 @@ shared_state_first_seen(struct handlers *handlers, const char *model,
 }
 
 void
-shared_state_forget_lists(struct handlers *handlers)
+shared_state_clear_lists(struct handlers *handlers)
 {
 	uv_mutex_lock(&handlers->mutex);
 	forget_lists(handlers);
@@ -233,7 +233,7 @@ shared_state_changed(struct handlers *handlers, const char *backend)
 }
 
 void
-shared_state_passed(struct handlers *handlers, const char *path,
+shared_state_peer_done(struct handlers *handlers, const char *path,
     const char *backend)
 {
 	if (strcmp(path, "/api/copy") == 0 || strcmp(path, "/api/delete") == 0)

@@ -37,7 +37,7 @@ void	shared_state_add_model(struct handlers *handlers,
 enum drover_backend_kind shared_state_server(struct handlers *handlers,
 	    const struct ask_target *target);
 /* Check whether any backend is responding. */
-bool	shared_state_serve(struct handlers *handlers);
+bool	shared_state_is_serving(struct handlers *handlers);
 /*
  * Like catalog_only().  Returns false and leaves model unchanged if there is
  * no single model.
@@ -57,7 +57,7 @@ bool	shared_state_accepts_any_name(const struct handlers *handlers);
  */
 char	*shared_state_list(struct handlers *handlers, enum merge_list list,
 	    int64_t now_ms);
-void	shared_state_keep_list(struct handlers *handlers, enum merge_list list,
+void	shared_state_cache_list(struct handlers *handlers, enum merge_list list,
 	    const char *text, int64_t now_ms);
 /*
  * Return when a model was first seen, after recording "seconds" if it is
@@ -65,14 +65,14 @@ void	shared_state_keep_list(struct handlers *handlers, enum merge_list list,
  */
 int64_t	shared_state_first_seen(struct handlers *handlers, const char *model,
 	    int64_t seconds);
-void	shared_state_forget_lists(struct handlers *handlers);
+void	shared_state_clear_lists(struct handlers *handlers);
 
 /* Ask the core to poll a local backend whose models have changed. */
 void	shared_state_changed(struct handlers *handlers, const char *backend);
 /*
  * Call shared_state_changed() if the peer's request copied or deleted a model.
  */
-void	shared_state_passed(struct handlers *handlers, const char *path,
+void	shared_state_peer_done(struct handlers *handlers, const char *path,
 	    const char *backend);
 /* Pop a backend whose models have changed.  Main thread only. */
 bool	shared_state_pop_changed(struct handlers *handlers,

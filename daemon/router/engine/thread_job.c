@@ -64,5 +64,5 @@ thread_job_start(struct request *request, struct thread_job *job)
 		return;
 	request->gone = NULL;
 	free(job);
-	response_error(request, 503, "no memory");
+	response_error(request, 503, "out of memory");
 }

@@ -18,12 +18,12 @@
 /* A worker becomes idle after this many sweeps without work. */
 #define IDLE_SWEEPS	8
 /* The first worker still runs non-urgent housekeeping while idle. */
-#define CHORES_MS	5000
+#define HOUSEKEEPING_MS	5000
 /*
  * How long to wait for a fresh routing table after idle mode.  The existing
  * table, which is at most a second old, is used after that.
  */
-#define LOOKED_MS	150
+#define REFRESH_MS	150
 
 /* Call a hook in every module that has it. */
 #define CALL_MODULES(worker, hook) do {					\
@@ -34,7 +34,7 @@
 			(*module)->hook(worker);			\
 } while (0)
 
-static void	show_running(struct worker *worker);
+static void	publish_running(struct worker *worker);
 
 struct uv_loop_s *
 worker_loop(struct worker *worker)
@@ -64,7 +64,7 @@ worker_alloc(struct worker *worker, size_t bytes)
 }
 
 void
-worker_give(struct worker *worker, void *memory, size_t bytes)
+worker_release(struct worker *worker, void *memory, size_t bytes)
 {
 	if (memory == NULL || bytes > WORKER_BLOCK_BYTES ||
 	    worker->block_count >= WORKER_BLOCKS_MAX)
@@ -98,13 +98,13 @@ sweep_every(struct worker *worker, uint64_t ms)
 }
 
 static void
-leave_idle(struct worker *worker, uint64_t patience_ms)
+leave_idle(struct worker *worker, uint64_t timeout_ms)
 {
 	worker->idle_sweeps = 0;
-	if (!atomic_load(&worker->rests))
+	if (!atomic_load(&worker->idle))
 		return;
-	atomic_store(&worker->rests, false);
-	idle_wake(&worker->router->rest, patience_ms);
+	atomic_store(&worker->idle, false);
+	idle_wake(&worker->router->idle, timeout_ms);
 	uv_update_time(&worker->loop);
 	update_date(worker);
 	sweep_every(worker, WORKER_SWEEP_MS);
@@ -126,18 +126,18 @@ is_needed(const struct worker *worker)
 }
 
 static void
-rest_if_idle(struct worker *worker)
+sleep_if_idle(struct worker *worker)
 {
 	if (is_needed(worker)) {
 		leave_idle(worker, 0);
 		return;
 	}
-	if (atomic_load(&worker->rests) || ++worker->idle_sweeps < IDLE_SWEEPS)
+	if (atomic_load(&worker->idle) || ++worker->idle_sweeps < IDLE_SWEEPS)
 		return;
-	show_running(worker);
-	atomic_store(&worker->rests, true);
-	idle_sleep(&worker->router->rest);
-	sweep_every(worker, worker->number == 0 ? CHORES_MS : 0);
+	publish_running(worker);
+	atomic_store(&worker->idle, true);
+	idle_sleep(&worker->router->idle);
+	sweep_every(worker, worker->number == 0 ? HOUSEKEEPING_MS : 0);
 }
 
 static void
@@ -147,7 +147,7 @@ on_connection(uv_stream_t *handle, int status)
 
 	if (status != 0)
 		return;
-	leave_idle(listener->worker, LOOKED_MS);
+	leave_idle(listener->worker, REFRESH_MS);
 	client_accept(listener);
 }
 
@@ -179,7 +179,7 @@ on_read(uv_check_t *check)
 	CALL_MODULES(worker, worker_tick);
 	if (worker->left && worker->http.connections == NULL)
 		atomic_store(&worker->done, true);
-	rest_if_idle(worker);
+	sleep_if_idle(worker);
 }
 
 static void
@@ -221,7 +221,7 @@ start_sweeps(struct worker *worker)
 
 /* The ticket of a queued request is protected by the dispatch mutex. */
 static void
-show_request(struct worker *worker, const struct request *request,
+publish_request(struct worker *worker, const struct request *request,
     struct drover_request_row *row)
 {
 	uv_mutex_t *mutex = &worker->router->dispatch.mutex;
@@ -236,7 +236,7 @@ show_request(struct worker *worker, const struct request *request,
 
 /* Publish the parts of a split request, since the backends run those. */
 static void
-show_parts(struct worker *worker, const struct request *whole)
+publish_parts(struct worker *worker, const struct request *whole)
 {
 	struct journal_running *running = &worker->journal.running;
 	const struct request *part;
@@ -244,11 +244,11 @@ show_parts(struct worker *worker, const struct request *whole)
 
 	while (running->count < JOURNAL_RUNNING_MAX &&
 	    (part = whole->batch_ops->next(whole->batch, &i)) != NULL)
-		show_request(worker, part, &running->rows[running->count++]);
+		publish_request(worker, part, &running->rows[running->count++]);
 }
 
 static void
-show_running(struct worker *worker)
+publish_running(struct worker *worker)
 {
 	struct journal_running *running = &worker->journal.running;
 	const struct httpd_connection *http = worker->http.connections;
@@ -263,9 +263,9 @@ show_running(struct worker *worker)
 	    running->count < JOURNAL_RUNNING_MAX; http = http->next) {
 		request = ((const struct client *)http)->request;
 		if (request != NULL && request->batch != NULL)
-			show_parts(worker, request);
+			publish_parts(worker, request);
 		else if (request != NULL && http->phase == HTTPD_ANSWER)
-			show_request(worker, request, &running->rows[
+			publish_request(worker, request, &running->rows[
 			    running->count++]);
 	}
 	uv_mutex_unlock(&worker->journal.mutex);
@@ -276,7 +276,7 @@ on_wake(uv_async_t *async)
 {
 	struct worker *worker = async->data;
 	struct router *router = worker->router;
-	const struct config *former = worker->config;
+	const struct config *old_config = worker->config;
 	struct dispatch_waiter *waiter;
 
 	atomic_store(&worker->config, atomic_load(&router->config));
@@ -284,7 +284,7 @@ on_wake(uv_async_t *async)
 	 * HTTP/2 connections can last for days, so ask their clients to
 	 * reconnect.
 	 */
-	if (worker->config != former)
+	if (worker->config != old_config)
 		http2_renew(&worker->http2);
 	worker->http.limits.idle_ms = worker->config->router.idle_time_ms;
 	while ((waiter = dispatch_woken(worker)) != NULL)
@@ -295,7 +295,7 @@ on_wake(uv_async_t *async)
 		leave_idle(worker, 0);
 	CALL_MODULES(worker, worker_wake);
 	if (atomic_exchange(&worker->rows_wanted, false))
-		show_running(worker);
+		publish_running(worker);
 	if (atomic_load(&worker->stopping)) {
 		client_cut_all(worker);
 		CALL_MODULES(worker, worker_stop);

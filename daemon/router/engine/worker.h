@@ -25,7 +25,7 @@
 #define WORKER_LISTENERS_MAX	128
 #define WORKER_DATE_BYTES	32
 #define WORKER_HEAD_BYTES	((size_t)48 << 10)
-#define WORKER_SHELVES		128
+#define WORKER_IDLE_BUCKETS	128
 /* The block size of worker_alloc(), enough for a forward or a request head. */
 #define WORKER_BLOCK_BYTES	((size_t)1 << 10)
 #define WORKER_BLOCKS_MAX	128
@@ -67,7 +67,7 @@ struct worker {
 	struct httpd		 http;		/* see client.h */
 	struct http2		 http2;
 	/* Idle connections, hashed by address. */
-	struct connection		*kept[WORKER_SHELVES];
+	struct connection		*idle_connections[WORKER_IDLE_BUCKETS];
 	size_t			 kept_count;
 	struct request		*spare_requests;	/* free list */
 	size_t			 spare_request_count;
@@ -75,7 +75,7 @@ struct worker {
 	size_t			 block_count;
 	struct websocket	*websockets;
 	struct load		*loads;		/* see proxy/load_keeper.h */
-	uint64_t		 news;		/* last WebSocket update sent */
+	uint64_t		 update;	/* last WebSocket update sent */
 	/* Shared; protected by the dispatch mutex. */
 	struct dispatch_waiter	*woken;
 	struct access_journal		 journal;
@@ -88,7 +88,7 @@ struct worker {
 	uint64_t		 random;
 	/* Consecutive sweeps without work. */
 	unsigned int		 idle_sweeps;
-	atomic_bool		 rests; /* in idle mode; see idle.h */
+	atomic_bool		 idle; /* in idle mode; see idle.h */
 	atomic_bool		 rows_wanted; /* publish the running requests */
 	atomic_bool		 stopping;
 	bool			 left;		/* no longer accepting */
@@ -109,11 +109,11 @@ void	worker_stop(struct worker *worker);
 
 /*
  * Allocate from the worker's free list, on its own thread only.  glibc caches
- * only seven blocks of each size.  Release the memory with worker_give() and
+ * only seven blocks of each size.  Release the memory with worker_release() and
  * the same size.
  */
 void	*worker_alloc(struct worker *worker, size_t bytes);
-void	worker_give(struct worker *worker, void *memory, size_t bytes);
+void	worker_release(struct worker *worker, void *memory, size_t bytes);
 uint64_t worker_random(struct worker *worker);
 
 struct uv_loop_s *worker_loop(struct worker *worker);

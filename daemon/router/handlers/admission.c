@@ -17,7 +17,7 @@ static bool
 admit(struct request *request)
 {
 	const struct caller_claim claim = { &request->caller,
-		request->headers, request->header_count, request->came_ns };
+		request->headers, request->header_count, request->arrived_ns };
 	char why[128] = "";
 	unsigned int retry_after_s = 0;
 	int status = callers_admit(request->worker->router->callers, &claim,
@@ -30,7 +30,7 @@ admit(struct request *request)
 	if (status == 0 && request->kind != KIND_OTHER) {
 		retry_after_s = callers_check_budgets(
 		    request->worker->router->callers, &request->caller,
-		    request->came_ns, why);
+		    request->arrived_ns, why);
 		status = retry_after_s > 0 ? 429 : 0;
 	}
 	if (status == 0)
@@ -73,7 +73,7 @@ static bool
 is_private(struct request *request)
 {
 	if (request->client->http.stream.secure ||
-	    callers_are_here(request->worker->router->callers,
+	    callers_is_local(request->worker->router->callers,
 	    request->caller.address))
 		return true;
 	response_add_header(request, "WWW-Authenticate", "Bearer");
@@ -112,7 +112,8 @@ is_checked_by_peer(const struct request *request)
 
 	return request->endpoint->access < ACCESS_MODELS ||
 	    request->endpoint->access == ACCESS_MEMBER || node == NULL ||
-	    !dispatch_is_plain(&request->worker->router->dispatch, node->node);
+	    !dispatch_is_nonmember(&request->worker->router->dispatch,
+	    node->node);
 }
 
 enum request_phase
@@ -137,7 +138,7 @@ admission_check(struct request *request)
 		if (has_account(token)) {
 			if (!is_private(request))
 				return PHASE_DONE;
-			core_ask(request, "/api/v1/version", token, on_account);
+			core_get(request, "/api/v1/version", token, on_account);
 			return PHASE_AGAIN;
 		}
 	}

@@ -40,7 +40,7 @@ void	handle_accepts_any(struct request *request,
  * If there are none, respond with an error.
  */
 void	handle_owners(struct request *request, unsigned int kinds,
-	    void (*go_on)(struct request *request,
+	    void (*next)(struct request *request,
 	    const struct catalog *catalog, const bool *chosen, size_t count));
 
 /* Unload the model on every backend that has it in memory. */

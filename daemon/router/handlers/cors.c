@@ -34,7 +34,7 @@ add_allow_headers(struct request *request, const char *origins,
  * its own, such as X-Stainless-Lang.
  */
 static void
-answer_preflight(struct request *request)
+send_preflight(struct request *request)
 {
 	static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	    "abcdefghijklmnopqrstuvwxyz0123456789-_, ";
@@ -54,11 +54,11 @@ answer_preflight(struct request *request)
  * They may not use drover's management API.
  */
 static bool
-is_for_local(const struct request *request, const char *asked)
+is_for_local(const struct request *request, const char *method)
 {
 	char others[ENDPOINT_METHODS_BYTES];
 	const struct endpoint *endpoint = endpoint_find(router_endpoints,
-	    asked, request->path, others);
+	    method, request->path, others);
 
 	return (endpoint != NULL ? endpoint->dialect :
 	    endpoint_dialect(request->path)) != DIALECT_DROVER;
@@ -68,7 +68,7 @@ bool
 cors_pass(struct request *request, const char *origins)
 {
 	const char *origin = request_header(request, "origin");
-	const char *asked = request_header(request,
+	const char *method = request_header(request,
 	    "access-control-request-method");
 	bool options = strcmp(request->method, "OPTIONS") == 0;
 	enum origin_page page;
@@ -83,16 +83,16 @@ cors_pass(struct request *request, const char *origins)
 	if (origin[0] == '\0')
 		return true;
 	page = origin_page(origins, origin, request_header(request, "host"));
-	if (page == ORIGIN_STRANGER || (page == ORIGIN_LOCAL &&
-	    !is_for_local(request, options ? asked : request->method))) {
+	if (page == ORIGIN_FOREIGN || (page == ORIGIN_LOCAL &&
+	    !is_for_local(request, options ? method : request->method))) {
 		response_error(request, 403,
 		    "this origin is not allowed; see router.origins");
 		return false;
 	}
 	if (page != ORIGIN_OWN)
 		add_allow_headers(request, origins, origin, page);
-	if (!options || (page == ORIGIN_OWN && asked[0] == '\0'))
+	if (!options || (page == ORIGIN_OWN && method[0] == '\0'))
 		return true;
-	answer_preflight(request);
+	send_preflight(request);
 	return false;
 }

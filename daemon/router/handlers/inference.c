@@ -59,7 +59,7 @@ parse_deadline(struct request *request)
 	ms = strtoll(text, &end, 10);
 	if (errno != 0 || *end != '\0' || ms < 0 || ms > DEADLINE_MS_MAX)
 		return -EINVAL;
-	request->ticket.deadline_ms = request->came_ms + ms;
+	request->ticket.deadline_ms = request->arrived_ms + ms;
 	return 0;
 }
 
@@ -101,7 +101,7 @@ is_early(const struct request *request)
 {
 	struct router *router = request->worker->router;
 	int64_t waited_ms = (int64_t)uv_now(worker_loop(request->worker)) -
-	    request->came_ms;
+	    request->arrived_ms;
 
 	return !atomic_load(&router->informed) &&
 	    dispatch_kinds(&router->dispatch, request->model) == 0 &&
@@ -146,7 +146,7 @@ wants_stream(struct request *request,
 {
 	if (request->kind == KIND_EMBED)
 		return false;
-	return fields->says_streams ? fields->streams :
+	return fields->has_stream ? fields->streams :
 	    request->dialect == DIALECT_OLLAMA;
 }
 

@@ -25,7 +25,7 @@
 #include "router/upstream/subrequest.h"
 
 /* Backends serve these lists from memory. */
-#define PATIENCE_MS	2000
+#define TIMEOUT_MS	2000
 
 /* Responses up to this size are quick enough to merge on the event loop. */
 #define SHORT_BYTES	((size_t)64 << 10)
@@ -33,7 +33,7 @@
 struct gather {
 	uv_work_t	 work;		/* must be first */
 	struct request	*request;	/* NULL if the client left */
-	struct fanout	*spread;
+	struct fanout	*fanout;
 	struct handlers	*handlers;
 	enum merge_list	 list;
 	/* Copies of large responses for the thread pool, and the result. */
@@ -66,7 +66,7 @@ handle_version(struct request *request)
 
 /* GET /v1/models/NAME: return one entry, under the requested name. */
 static void
-answer_one(struct request *request, const char *text, const char *name)
+send_entry(struct request *request, const char *text, const char *name)
 {
 	json_t *root = json_loads(text, 0, NULL), *entry;
 	struct catalog catalog = { 0 };
@@ -111,7 +111,7 @@ select_models(struct request *request, enum merge_list list, char *text)
 
 /* Send a list, or one entry of it.  Takes ownership of the text. */
 static void
-answer_list(struct request *request, enum merge_list list, char *text)
+send_list(struct request *request, enum merge_list list, char *text)
 {
 	size_t length = 0;
 	const char *name = list == MERGE_MODELS ?
@@ -123,7 +123,7 @@ answer_list(struct request *request, enum merge_list list, char *text)
 		response_text(request, RESPONSE_JSON, text);
 		return;
 	}
-	answer_one(request, text, name);
+	send_entry(request, text, name);
 	free(text);
 }
 
@@ -132,7 +132,7 @@ on_gone(struct request *request)
 {
 	struct gather *gather = request->context;
 
-	fanout_stop(gather->spread);
+	fanout_stop(gather->fanout);
 	free(gather);
 }
 
@@ -144,7 +144,7 @@ first_seen(void *context, const char *model, int64_t seconds)
 
 /* Return the merged list as text, or NULL if no backend responded. */
 static char *
-merge_answers(struct handlers *handlers, enum merge_list list,
+merge_responses(struct handlers *handlers, enum merge_list list,
     const struct fanout_response *answers, size_t count)
 {
 	json_t **given = calloc(count + 1, sizeof(*given)), *entries = NULL;
@@ -185,9 +185,9 @@ finish_list(struct request *request, enum merge_list list, char *text)
 	 * loaded.
 	 */
 	if (list != MERGE_PS)
-		shared_state_keep_list(worker_handlers(request->worker), list,
+		shared_state_cache_list(worker_handlers(request->worker), list,
 		    text, clock_ms(CLOCK_MONOTONIC));
-	answer_list(request, list, text);
+	send_list(request, list, text);
 }
 
 static void
@@ -195,7 +195,7 @@ on_work(uv_work_t *work)
 {
 	struct gather *gather = (struct gather *)work;
 
-	gather->text = merge_answers(gather->handlers, gather->list,
+	gather->text = merge_responses(gather->handlers, gather->list,
 	    gather->answers, gather->count);
 }
 
@@ -255,7 +255,7 @@ copy_responses(struct gather *gather, const struct fanout_response *answers,
  * responsive.
  */
 static void
-on_answers(void *context, const struct fanout_response *answers, size_t count)
+on_responses(void *context, const struct fanout_response *answers, size_t count)
 {
 	struct gather *gather = context;
 	struct request *request = gather->request;
@@ -268,7 +268,7 @@ on_answers(void *context, const struct fanout_response *answers, size_t count)
 	if (bytes <= SHORT_BYTES || !copy_responses(gather, answers, count)) {
 		free(gather);
 		finish_list(request, list,
-		    merge_answers(handlers, list, answers, count));
+		    merge_responses(handlers, list, answers, count));
 		return;
 	}
 	request->gone = on_left;
@@ -306,20 +306,20 @@ select_backends(const struct gather *gather, const struct catalog *catalog,
 static int
 query_backends(struct gather *gather, const struct catalog *catalog)
 {
-	struct subrequest_options *questions = calloc(catalog->backend_count +
-	    1, sizeof(*questions));
+	struct subrequest_options *queries = calloc(catalog->backend_count +
+	    1, sizeof(*queries));
 	bool *chosen = calloc(catalog->backend_count + 1, sizeof(*chosen));
 	const struct catalog_backend *backend;
 	size_t i, count = 0;
 	int error = -ENOMEM;
 
-	if (questions != NULL && chosen != NULL)
+	if (queries != NULL && chosen != NULL)
 		error = select_backends(gather, catalog, chosen) == 0 ?
 		    -ENOENT : 0;
 	for (i = 0; error == 0 && i < catalog->backend_count; i++) {
 		backend = &catalog->backends[i];
 		if (chosen[i])
-			questions[count++] = (struct subrequest_options){
+			queries[count++] = (struct subrequest_options){
 				.target = backend->target,
 				.kind = backend->kind, .method = "GET",
 				.path = model_list_path(gather->list,
@@ -327,12 +327,12 @@ query_backends(struct gather *gather, const struct catalog *catalog)
 			};
 	}
 	if (error == 0) {
-		gather->spread = fanout_start(gather->request->worker,
-		    questions, count, PATIENCE_MS, on_answers, gather);
-		error = gather->spread == NULL ? -ENOMEM : 0;
+		gather->fanout = fanout_start(gather->request->worker,
+		    queries, count, TIMEOUT_MS, on_responses, gather);
+		error = gather->fanout == NULL ? -ENOMEM : 0;
 	}
 	free(chosen);
-	free(questions);
+	free(queries);
 	return error;
 }
 
@@ -347,7 +347,7 @@ gather_list(struct request *request, enum merge_list list)
 	int error = -ENOMEM;
 
 	if (text != NULL) {
-		answer_list(request, list, text);
+		send_list(request, list, text);
 		return;
 	}
 	gather = calloc(1, sizeof(*gather));
@@ -364,7 +364,7 @@ gather_list(struct request *request, enum merge_list list)
 		return;
 	}
 	free(gather);
-	answer_list(request, list, error != -ENOENT ? NULL :
+	send_list(request, list, error != -ENOENT ? NULL :
 	    strdup(list == MERGE_MODELS ? "{\"object\":\"list\",\"data\":[]}" :
 	    "{\"models\":[]}"));
 }

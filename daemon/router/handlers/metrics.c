@@ -178,17 +178,17 @@ print_cache(FILE *stream, const struct scrape *scrape)
 
 	openmetrics_escape(node, sizeof(node), scrape->node);
 	fprintf(stream, "# TYPE drover_cache_requests%s counter\n"
-	    "# HELP drover_cache_requests%s requests of routes with a cache\n",
+	    "# HELP drover_cache_requests%s requests on cached routes\n",
 	    total, total);
 	for (result = CACHE_HIT; result < CACHE_RESULTS; result++)
 		fprintf(stream, "drover_cache_requests_total{node=\"%s\","
 		    "result=\"%s\"} %llu\n", node, cache_words[result],
 		    (unsigned long long)counts->results[result]);
 	fprintf(stream, "# TYPE drover_cache_answers gauge\n"
-	    "# HELP drover_cache_answers answers in the cache\n"
-	    "drover_cache_answers{node=\"%s\"} %zu\n", node, counts->answers);
+	    "# HELP drover_cache_answers responses in the cache\n"
+	    "drover_cache_answers{node=\"%s\"} %zu\n", node, counts->entries);
 	fprintf(stream, "# TYPE drover_cache_used_bytes gauge\n"
-	    "# HELP drover_cache_used_bytes memory that the cache takes\n"
+	    "# HELP drover_cache_used_bytes memory used by the cache\n"
 	    "drover_cache_used_bytes{node=\"%s\"} %zu\n", node, counts->bytes);
 }
 

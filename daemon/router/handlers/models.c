@@ -29,12 +29,12 @@
 #include "router/upstream/subrequest.h"
 
 /* A copy only writes a manifest, but deleting many GiB takes a while. */
-#define PATIENCE_MS	60000
+#define TIMEOUT_MS	60000
 
 /* One operation that runs on several backends. */
 struct model_change {
 	struct request		*request;
-	struct fanout		*spread; /* NULL once all have responded */
+	struct fanout		*fanout; /* NULL once all have responded */
 	struct await		*await;
 	enum {
 		CHANGE_COPY,
@@ -224,7 +224,7 @@ start_lookup(struct request *request)
 
 void
 handle_owners(struct request *request, unsigned int kinds,
-    void (*go_on)(struct request *request, const struct catalog *catalog,
+    void (*next)(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count))
 {
 	const struct catalog_backend *named;
@@ -237,11 +237,11 @@ handle_owners(struct request *request, unsigned int kinds,
 	(void)shared_state_catalog(worker_handlers(request->worker), &catalog);
 	chosen = calloc(catalog.backend_count + 1, sizeof(*chosen));
 	if (chosen == NULL)
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 	else if (handle_named(request, &catalog, &named)) {
 		count = find_owners(request, &catalog, named, kinds, chosen);
 		if (count > 0)
-			go_on(request, &catalog, chosen, count);
+			next(request, &catalog, chosen, count);
 		else if (!start_lookup(request))
 			handle_no_model(request, &catalog, named, kinds,
 			    request->model);
@@ -330,8 +330,8 @@ on_gone(struct request *request)
 {
 	struct model_change *change = request->context;
 
-	if (change->spread != NULL)
-		fanout_stop(change->spread);
+	if (change->fanout != NULL)
+		fanout_stop(change->fanout);
 	if (change->await != NULL)
 		catalog_wait_stop(change->await);
 	free(change);
@@ -352,32 +352,32 @@ on_seen(void *context)
 /* Deleting a model that a backend does not have counts as success. */
 static bool
 has_succeeded(const struct model_change *change,
-    const struct fanout_response *answer)
+    const struct fanout_response *response)
 {
-	return answer->error == 0 && (answer->status == 200 ||
-	    (change->kind == CHANGE_DELETE && answer->status == 404));
+	return response->error == 0 && (response->status == 200 ||
+	    (change->kind == CHANGE_DELETE && response->status == 404));
 }
 
 /* Report the first failure.  Other backends may have succeeded. */
 static void
-refuse_change(struct request *request, const struct fanout_response *answer,
+refuse_change(struct request *request, const struct fanout_response *response,
     size_t count)
 {
-	char message[4096] = "", why[sizeof(message) + sizeof(answer->target) +
-	    32];
+	char message[4096] = "",
+	    why[sizeof(message) + sizeof(response->target) + 32];
 
-	if (answer->error != 0)
+	if (response->error != 0)
 		snprintf(message, sizeof(message),
 		    "the backend is not responding");
 	else
-		llama_parse_error(answer->body, answer->body_bytes, message,
+		llama_parse_error(response->body, response->body_bytes, message,
 		    sizeof(message));
 	if (count == 1)
 		str_copy(why, sizeof(why), message);
 	else
 		snprintf(why, sizeof(why), "failed on %s/%s: %s",
-		    answer->target.node, answer->target.backend, message);
-	response_error(request, answer->error != 0 ? 502 : answer->status,
+		    response->target.node, response->target.backend, message);
+	response_error(request, response->error != 0 ? 502 : response->status,
 	    why);
 }
 
@@ -389,12 +389,12 @@ on_changed(void *context, const struct fanout_response *answers, size_t count)
 	struct ask_target *targets = calloc(count, sizeof(*targets));
 	size_t i;
 
-	change->spread = NULL;
+	change->fanout = NULL;
 	for (i = 0; i < count && has_succeeded(change, &answers[i]); i++)
 		if (targets != NULL)
 			targets[i] = answers[i].target;
 	if (i == count && change->kind != CHANGE_UNLOAD && targets != NULL) {
-		generations_renew(request->worker->router->editions,
+		generations_renew(request->worker->router->generations,
 		    change->model);
 		change->await = catalog_wait_start(request->worker,
 		    change->model, change->kind == CHANGE_COPY,
@@ -405,7 +405,7 @@ on_changed(void *context, const struct fanout_response *answers, size_t count)
 		return;
 	free(change);
 	request->gone = NULL;
-	shared_state_forget_lists(worker_handlers(request->worker));
+	shared_state_clear_lists(worker_handlers(request->worker));
 	if (i < count)
 		refuse_change(request, &answers[i], count);
 	else
@@ -416,31 +416,31 @@ on_changed(void *context, const struct fanout_response *answers, size_t count)
 /* Send the same request to each selected backend. */
 static bool
 send_to_all(struct model_change *change,
-    const struct subrequest_options *question, const struct catalog *catalog,
+    const struct subrequest_options *query, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct subrequest_options *questions = calloc(count,
-	    sizeof(*questions));
+	struct subrequest_options *queries = calloc(count,
+	    sizeof(*queries));
 	size_t i, k = 0;
 
-	for (i = 0; questions != NULL && i < catalog->backend_count; i++)
+	for (i = 0; queries != NULL && i < catalog->backend_count; i++)
 		if (chosen[i]) {
-			questions[k] = *question;
-			questions[k++].target = catalog->backends[i].target;
+			queries[k] = *query;
+			queries[k++].target = catalog->backends[i].target;
 		}
-	if (questions != NULL)
-		change->spread = fanout_start(change->request->worker,
-		    questions, count, PATIENCE_MS, on_changed, change);
-	free(questions);
-	return change->spread != NULL;
+	if (queries != NULL)
+		change->fanout = fanout_start(change->request->worker,
+		    queries, count, TIMEOUT_MS, on_changed, change);
+	free(queries);
+	return change->fanout != NULL;
 }
 
 static void
-begin_change(struct request *request, struct model_change like,
+begin_change(struct request *request, struct model_change initial,
     const char *body, size_t length, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct subrequest_options question = {
+	struct subrequest_options query = {
 		.method = request->method,
 		.path = request->path,
 		.body = body,
@@ -450,13 +450,13 @@ begin_change(struct request *request, struct model_change like,
 	struct model_change *change = malloc(sizeof(*change));
 
 	if (change != NULL) {
-		*change = like;
+		*change = initial;
 		change->request = request;
 	}
-	if (change == NULL || !send_to_all(change, &question, catalog, chosen,
+	if (change == NULL || !send_to_all(change, &query, catalog, chosen,
 	    count)) {
 		free(change);
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 		return;
 	}
 	request->context = change;
@@ -467,12 +467,12 @@ static void
 delete_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct model_change like = { .kind = CHANGE_DELETE };
+	struct model_change initial = { .kind = CHANGE_DELETE };
 
 	if (!may_change(request, catalog, chosen))
 		return;
-	memcpy(like.model, request->model, sizeof(like.model));
-	begin_change(request, like, request->body, request->body_bytes,
+	memcpy(initial.model, request->model, sizeof(initial.model));
+	begin_change(request, initial, request->body, request->body_bytes,
 	    catalog, chosen, count);
 }
 
@@ -491,7 +491,7 @@ static void
 unload_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct model_change like = { .kind = CHANGE_UNLOAD };
+	struct model_change initial = { .kind = CHANGE_UNLOAD };
 	bool *ollamas = calloc(catalog->backend_count, sizeof(*ollamas));
 	size_t i;
 
@@ -501,9 +501,9 @@ unload_model(struct request *request, const struct catalog *catalog,
 		count -= chosen[i] && !ollamas[i];
 	}
 	if (ollamas == NULL)
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 	else if (count > 0)
-		begin_change(request, like, request->body,
+		begin_change(request, initial, request->body,
 		    request->body_bytes, catalog, ollamas, count);
 	else
 		response_error(request, 400, "cannot unload the model: "
@@ -545,7 +545,7 @@ static void
 copy_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct model_change like = { .kind = CHANGE_COPY };
+	struct model_change initial = { .kind = CHANGE_COPY };
 	const char *destination = request->context;
 	json_t *names;
 	char *body;
@@ -556,12 +556,12 @@ copy_model(struct request *request, const struct catalog *catalog,
 	    "destination", destination);
 	body = names == NULL ? NULL : json_dumps(names, JSON_COMPACT);
 	json_decref(names);
-	str_copy(like.model, sizeof(like.model), destination);
+	str_copy(initial.model, sizeof(initial.model), destination);
 	if (body == NULL)
 		response_error(request, 400,
 		    "the model names are not valid UTF-8");
 	else
-		begin_change(request, like, body, strlen(body), catalog,
+		begin_change(request, initial, body, strlen(body), catalog,
 		    chosen, count);
 	free(body);
 }

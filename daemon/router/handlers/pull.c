@@ -227,7 +227,7 @@ on_done(void *context, const struct subrequest_response *answer)
 		    "the backend broke off the transfer", false);
 	else {
 		end_row(pull, DROVER_TRANSFER_STATE_DONE, "success");
-		generations_renew(pull->worker->router->editions,
+		generations_renew(pull->worker->router->generations,
 		    pull->row.model);
 		pull->await = catalog_wait_start(pull->worker, pull->row.model,
 		    true, AWAIT_PATIENCE_MS, &pull->target, 1, on_seen, pull);

@@ -14,7 +14,7 @@
 #include "router/engine/worker.h"
 #include "router/handlers/endpoints.h"
 
-#define LOOK_MS		1000
+#define CHECK_MS	1000
 /*
  * A router that is shutting down waits for this much silence, so that the
  * current response can finish.
@@ -24,9 +24,9 @@
 struct rpc {
 	struct stream	 server;	/* must be first */
 	uv_connect_t	 connect;
-	uv_timer_t	 look;
+	uv_timer_t	 timer;
 	struct request	*request;	/* NULL once finished */
-	uint64_t	 moved_ms;
+	uint64_t	 progress_ms;
 };
 
 static bool
@@ -39,15 +39,16 @@ is_head(struct request *request)
 }
 
 static void
-on_timer_closed(uv_handle_t *look)
+on_timer_closed(uv_handle_t *timer)
 {
-	free(look->data);
+	free(timer->data);
 }
 
 static void
 on_closed(struct stream *server)
 {
-	uv_close((uv_handle_t *)&((struct rpc *)server)->look, on_timer_closed);
+	uv_close((uv_handle_t *)&((struct rpc *)server)->timer,
+	    on_timer_closed);
 }
 
 static void
@@ -56,7 +57,7 @@ on_gone(struct request *request)
 	struct rpc *rpc = request->context;
 
 	rpc->request = NULL;
-	uv_timer_stop(&rpc->look);
+	uv_timer_stop(&rpc->timer);
 	stream_close(&rpc->server);
 }
 
@@ -111,7 +112,7 @@ on_head_data(struct request *request, const char *bytes, size_t length)
 	struct rpc *rpc = request->context;
 	int sent = stream_pass(&rpc->server, &part, 1);
 
-	rpc->moved_ms = uv_now(&request->worker->loop);
+	rpc->progress_ms = uv_now(&request->worker->loop);
 	if (sent == 0)
 		httpd_hold_body(&request->client->http, true);
 	else if (sent < 0)
@@ -134,13 +135,13 @@ static const struct stream_events server_events = {
 };
 
 static void
-on_check(uv_timer_t *look)
+on_check(uv_timer_t *timer)
 {
-	struct rpc *rpc = look->data;
+	struct rpc *rpc = timer->data;
 	const struct worker *worker = rpc->request->worker;
 
 	if (!is_head(rpc->request) || (worker->left &&
-	    uv_now(&worker->loop) - rpc->moved_ms > QUIET_MS))
+	    uv_now(&worker->loop) - rpc->progress_ms > QUIET_MS))
 		on_ended(&rpc->server);
 }
 
@@ -157,7 +158,7 @@ on_connected(uv_connect_t *connect, int status)
 		return;
 	}
 	stream_keep_alive(&rpc->request->client->http.stream);
-	uv_timer_start(&rpc->look, on_check, LOOK_MS, LOOK_MS);
+	uv_timer_start(&rpc->timer, on_check, CHECK_MS, CHECK_MS);
 	(void)response_upgrade(rpc->request, "ggml-rpc", on_head_data,
 	    on_head_drained);
 }
@@ -181,13 +182,13 @@ handle_rpc(struct request *request)
 	}
 	rpc = calloc(1, sizeof(*rpc));
 	if (rpc == NULL) {
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 		return;
 	}
 	stream_init(&rpc->server, &worker->loop, UV_TCP, &server_events,
 	    &worker->scratch);
-	uv_timer_init(&worker->loop, &rpc->look);
-	rpc->look.data = rpc->connect.data = request->context = rpc;
+	uv_timer_init(&worker->loop, &rpc->timer);
+	rpc->timer.data = rpc->connect.data = request->context = rpc;
 	rpc->request = request;
 	request->gone = on_gone;
 	(void)uv_tcp_nodelay(&rpc->server.uv.tcp, 1);

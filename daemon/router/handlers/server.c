@@ -114,7 +114,7 @@ read_model(struct request *request, char model[SCHEDULE_MODEL_BYTES],
 }
 
 static void
-answer_with(struct request *request, void (*go_on)(
+dispatch_to_owner(struct request *request, void (*next)(
     struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count))
 {
@@ -127,19 +127,19 @@ answer_with(struct request *request, void (*go_on)(
 	else if (model[0] == '\0' && !handle_accepts_only(request, model))
 		response_error(request, 400, "model is required");
 	else if (handle_allowed(request, model))
-		handle_owners(request, SCHEDULE_ANY, go_on);
+		handle_owners(request, SCHEDULE_ANY, next);
 }
 
 void
 handle_server(struct request *request)
 {
-	answer_with(request, pass_or_refuse);
+	dispatch_to_owner(request, pass_or_refuse);
 }
 
 void
 handle_count(struct request *request)
 {
-	answer_with(request, count_tokens);
+	dispatch_to_owner(request, count_tokens);
 }
 
 void
@@ -155,7 +155,7 @@ handle_stored(struct request *request)
 void
 handle_health(struct request *request)
 {
-	if (shared_state_serve(worker_handlers(request->worker)))
+	if (shared_state_is_serving(worker_handlers(request->worker)))
 		response_text(request, "application/json",
 		    strdup("{\"status\":\"ok\"}"));
 	else

@@ -23,11 +23,11 @@
 #include "router/upstream/subrequest.h"
 
 /* Servers respond to these requests from memory. */
-#define PATIENCE_MS	2000
+#define TIMEOUT_MS	2000
 
 struct shown_model {
 	struct request		*request;
-	struct fanout		*spread;
+	struct fanout		*fanout;
 	struct ask_target	 target;
 	struct schedule_replica	 replica;
 	char			*models, *props;	/* raw responses */
@@ -46,7 +46,7 @@ on_gone(struct request *request)
 {
 	struct shown_model *show = request->context;
 
-	fanout_stop(show->spread);
+	fanout_stop(show->fanout);
 	free_show(show);
 }
 
@@ -54,7 +54,7 @@ static void
 finish_show(struct shown_model *show, bool embeds)
 {
 	struct request *request = show->request;
-	const struct show_told told = {
+	const struct show_facts facts = {
 		.props = show->props,
 		.props_bytes = strlen(show->props),
 		.embeds = embeds,
@@ -64,7 +64,7 @@ finish_show(struct shown_model *show, bool embeds)
 	json_t *entries = model_list_parse(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    show->models, strlen(show->models));
 	char *text = translate_show(model_list_find(MERGE_MODELS, entries,
-	    request->model), &told);
+	    request->model), &facts);
 
 	json_decref(entries);
 	request->gone = NULL;
@@ -74,17 +74,18 @@ finish_show(struct shown_model *show, bool embeds)
 
 /* A server that supports embeddings rejects the empty request with 400. */
 static void
-on_embeds(void *context, const struct fanout_response *answers, size_t count)
+on_embeds(void *context, const struct fanout_response *responses, size_t count)
 {
 	(void)count;
-	finish_show(context, answers[0].error == 0 && answers[0].status == 400);
+	finish_show(context, responses[0].error == 0 &&
+	    responses[0].status == 400);
 }
 
 static char *
-copy_body(const struct fanout_response *answer)
+copy_body(const struct fanout_response *response)
 {
-	return strdup(answer->error == 0 && answer->status == 200 &&
-	    answer->body != NULL ? answer->body : "");
+	return strdup(response->error == 0 && response->status == 200 &&
+	    response->body != NULL ? response->body : "");
 }
 
 static bool
@@ -97,34 +98,34 @@ is_awake(const char *text)
 }
 
 static void
-on_properties(void *context, const struct fanout_response *answers,
+on_properties(void *context, const struct fanout_response *responses,
     size_t count)
 {
 	struct shown_model *show = context;
-	const struct subrequest_options question = { .target = show->target,
+	const struct subrequest_options query = { .target = show->target,
 		.method = "POST", .path = "/v1/embeddings", .body = "{}",
 		.length = 2 };
 
 	(void)count;
-	show->models = copy_body(&answers[0]);
-	show->props = copy_body(&answers[1]);
+	show->models = copy_body(&responses[0]);
+	show->props = copy_body(&responses[1]);
 	if (show->models == NULL || show->props == NULL) {
 		show->request->gone = NULL;
-		response_error(show->request, 503, "no memory");
+		response_error(show->request, 503, "out of memory");
 		free_show(show);
 		return;
 	}
-	show->spread = is_awake(show->props) ?
-	    fanout_start(show->request->worker, &question, 1, PATIENCE_MS,
+	show->fanout = is_awake(show->props) ?
+	    fanout_start(show->request->worker, &query, 1, TIMEOUT_MS,
 	    on_embeds, show) : NULL;
-	if (show->spread == NULL)
+	if (show->fanout == NULL)
 		finish_show(show, false);
 }
 
 static void
 query_server(struct request *request, const struct ask_target *target)
 {
-	const struct subrequest_options questions[] = {
+	const struct subrequest_options queries[] = {
 		{ .target = *target, .method = "GET", .path = "/v1/models" },
 		{ .target = *target, .method = "GET", .path = "/props" },
 	};
@@ -136,12 +137,12 @@ query_server(struct request *request, const struct ask_target *target)
 		(void)dispatch_replica(&request->worker->router->dispatch,
 		    target->node, target->backend, request->model,
 		    &show->replica);
-		show->spread = fanout_start(request->worker, questions, 2,
-		    PATIENCE_MS, on_properties, show);
+		show->fanout = fanout_start(request->worker, queries, 2,
+		    TIMEOUT_MS, on_properties, show);
 	}
-	if (show == NULL || show->spread == NULL) {
+	if (show == NULL || show->fanout == NULL) {
 		free(show);
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 		return;
 	}
 	request->context = show;
@@ -164,7 +165,7 @@ show(struct request *request, const struct catalog *catalog,
 	}
 	wrong = json_syntax_error(body);
 	if (wrong == NULL)
-		wrong = translate_form(FORM_SHOW, body);
+		wrong = translate_validate(FORM_SHOW, body);
 	if (wrong != NULL)
 		response_error(request, 400, wrong);
 	else
@@ -175,7 +176,7 @@ show(struct request *request, const struct catalog *catalog,
 void
 handle_show(struct request *request)
 {
-	const struct show_told unknown = { .props = "" };
+	const struct show_facts unknown = { .props = "" };
 
 	if (!handle_accepts_model(request))
 		return;

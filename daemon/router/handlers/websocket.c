@@ -28,7 +28,7 @@
  * Limit a socket's lifetime to that of a session, so that revoking a token
  * takes effect.
  */
-#define BULLETINS_MAX		API_SESSION_S
+#define UPDATES_MAX		API_SESSION_S
 
 struct websocket {
 	struct websocket	*next, *previous;	/* the worker's list */
@@ -36,9 +36,9 @@ struct websocket {
 	wslay_event_context_ptr	 frames;
 	const char		*input;		/* valid while parsing */
 	size_t			 input_bytes;
-	uint64_t		 told[TOPICS];	/* last update sent, or 0 */
+	uint64_t		 sent[TOPICS];	/* last update sent, or 0 */
 	bool			 wanted[TOPICS];
-	unsigned int		 bulletins;
+	unsigned int		 updates;
 	bool			 slow;		/* wait for drained() */
 };
 
@@ -133,7 +133,7 @@ subscribe(struct websocket *socket, const json_t *message, bool wanted)
 		return;
 	}
 	socket->wanted[topic] = wanted;
-	socket->told[topic] = 0;
+	socket->sent[topic] = 0;
 	send_message(socket, wanted ? "subscribed" : "unsubscribed",
 	    json_pack("{s:s, s:o}", "topic", name, "topics",
 	    topic_list(socket)));
@@ -216,30 +216,31 @@ static const struct wslay_event_callbacks callbacks = {
 
 /* A slow client gets the current state instead of the updates it missed. */
 static void
-send_bulletin(struct websocket *socket, const struct bulletin *news)
+send_update(struct websocket *socket, const struct feed_update *update)
 {
 	const struct json_writer *text;
 	int i;
 
 	for (i = 0; i < TOPICS && !socket->slow; i++) {
-		if (!socket->wanted[i] || socket->told[i] == news->number)
+		if (!socket->wanted[i] || socket->sent[i] == update->number)
 			continue;
-		text = socket->told[i] + 1 == news->number &&
-		    socket->told[i] != 0 ? &news->changed[i] : &news->all[i];
-		socket->told[i] = news->number;
+		text = socket->sent[i] + 1 == update->number &&
+		    socket->sent[i] != 0 ? &update->changed[i] :
+		    &update->all[i];
+		socket->sent[i] = update->number;
 		if (text->length > 0 && !text->failed)
 			queue_text(socket, text->bytes, text->length);
 	}
 }
 
 static void
-count_bulletin(struct websocket *socket)
+count_update(struct websocket *socket)
 {
 	static const struct wslay_event_msg ping = { WSLAY_PING, NULL, 0 };
 
-	if (++socket->bulletins % PING_EVERY == 0)
+	if (++socket->updates % PING_EVERY == 0)
 		(void)wslay_event_queue_msg(socket->frames, &ping);
-	if (socket->bulletins >= BULLETINS_MAX)
+	if (socket->updates >= UPDATES_MAX)
 		(void)wslay_event_queue_close(socket->frames,
 		    WSLAY_CODE_POLICY_VIOLATION, NULL, 0);
 }
@@ -249,40 +250,40 @@ static void
 on_wake(struct worker *worker)
 {
 	struct websocket *socket, *next;
-	struct bulletin *news = worker->websockets == NULL ? NULL :
-	    feed_hold(worker->router->feed);
+	struct feed_update *update = worker->websockets == NULL ? NULL :
+	    feed_acquire(worker->router->feed);
 
 	for (socket = worker->websockets; socket != NULL; socket = next) {
 		next = socket->next;
 		if (worker->left)
 			(void)wslay_event_queue_close(socket->frames,
 			    WSLAY_CODE_GOING_AWAY, NULL, 0);
-		else if (news != NULL && news->number != worker->news)
-			count_bulletin(socket);
-		if (news != NULL)
-			send_bulletin(socket, news);
+		else if (update != NULL && update->number != worker->update)
+			count_update(socket);
+		if (update != NULL)
+			send_update(socket, update);
 		(void)flush_socket(socket);
 	}
-	if (news != NULL)
-		worker->news = news->number;
-	feed_drop(news);
+	if (update != NULL)
+		worker->update = update->number;
+	feed_release(update);
 }
 
 static void
 on_data(struct request *request, const char *bytes, size_t length)
 {
 	struct websocket *socket = request->context;
-	struct bulletin *news;
+	struct feed_update *update;
 
 	socket->input = bytes;
 	socket->input_bytes = length;
 	if (wslay_event_recv(socket->frames) != 0)
 		wslay_event_shutdown_read(socket->frames);
 	socket->input_bytes = 0;
-	news = feed_hold(request->worker->router->feed);
-	if (news != NULL)
-		send_bulletin(socket, news);
-	feed_drop(news);
+	update = feed_acquire(request->worker->router->feed);
+	if (update != NULL)
+		send_update(socket, update);
+	feed_release(update);
 	(void)flush_socket(socket);
 }
 
@@ -351,7 +352,7 @@ on_caller(struct request *request, int status, const char *body,
 	}
 	socket = new_socket(request);
 	if (socket == NULL) {
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 		return;
 	}
 	add_accept(request);
@@ -395,7 +396,7 @@ handle_websocket(struct request *request)
 	} else if (token[0] == '\0')
 		response_error(request, 401, "a token is needed");
 	else
-		core_ask(request, "/api/v1/version", token, on_caller);
+		core_get(request, "/api/v1/version", token, on_caller);
 }
 
 static int

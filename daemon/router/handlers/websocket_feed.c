@@ -46,30 +46,31 @@ feed_init(struct router_feed *feed, const char *directory)
 }
 
 void
-feed_drop(struct bulletin *bulletin)
+feed_release(struct feed_update *feed_update)
 {
 	int i;
 
-	if (bulletin == NULL || atomic_fetch_sub(&bulletin->holders, 1) > 1)
+	if (feed_update == NULL || atomic_fetch_sub(&feed_update->holders,
+	    1) > 1)
 		return;
 	for (i = 0; i < TOPICS; i++) {
-		json_writer_free(&bulletin->all[i]);
-		json_writer_free(&bulletin->changed[i]);
+		json_writer_free(&feed_update->all[i]);
+		json_writer_free(&feed_update->changed[i]);
 	}
-	free(bulletin);
+	free(feed_update);
 }
 
-struct bulletin *
-feed_hold(struct router_feed *feed)
+struct feed_update *
+feed_acquire(struct router_feed *feed)
 {
-	struct bulletin *bulletin;
+	struct feed_update *feed_update;
 
 	uv_mutex_lock(&feed->mutex);
-	bulletin = feed->newest;
-	if (bulletin != NULL)
-		atomic_fetch_add(&bulletin->holders, 1);
+	feed_update = feed->newest;
+	if (feed_update != NULL)
+		atomic_fetch_add(&feed_update->holders, 1);
 	uv_mutex_unlock(&feed->mutex);
-	return bulletin;
+	return feed_update;
 }
 
 /* Exclude the sampling time, which changes with every sample. */
@@ -87,24 +88,24 @@ is_measured(const struct drover_column *column)
 	return column->semantics != DROVER_SEMANTICS_STATE;
 }
 
-struct looking {
+struct scan {
 	struct feed_table	*table;
 	struct json_writer		*all, *changed;
 	uint32_t		 before;	/* previous slot count */
 	uint32_t		 next;		/* next slot */
 	unsigned int		 rows, changes;
-	bool			 gone;		/* a row was removed */
+	bool			 removed;	/* a row was removed */
 };
 
 static void
-skip_to(struct looking *looking, uint32_t slot)
+skip_to(struct scan *scan, uint32_t slot)
 {
-	for (; looking->next < slot; looking->next++) {
-		if (looking->next >= looking->before)
+	for (; scan->next < slot; scan->next++) {
+		if (scan->next >= scan->before)
 			continue;
-		looking->gone |=
-		    looking->table->rows[looking->next].generation != 0;
-		looking->table->rows[looking->next].generation = 0;
+		scan->removed |=
+		    scan->table->rows[scan->next].generation != 0;
+		scan->table->rows[scan->next].generation = 0;
 	}
 }
 
@@ -152,21 +153,21 @@ static void
 compare_row(void *context, uint32_t slot, uint32_t generation,
     const struct json_writer *row)
 {
-	struct looking *looking = context;
+	struct scan *scan = context;
 	struct feed_row now = { hash_of(row), generation }, *kept;
 
-	skip_to(looking, slot);
-	looking->next = slot + 1;
-	kept = row_at(looking->table, slot);
-	append_row(looking->all, &looking->rows, row);
+	skip_to(scan, slot);
+	scan->next = slot + 1;
+	kept = row_at(scan->table, slot);
+	append_row(scan->all, &scan->rows, row);
 	if (kept == NULL || (kept->hash == now.hash &&
 	    kept->generation == generation))
 		return;
 	/* The slot now holds a different object. */
-	looking->gone |= kept->generation != 0 &&
+	scan->removed |= kept->generation != 0 &&
 	    kept->generation != generation;
 	*kept = now;
-	append_row(looking->changed, &looking->changes, row);
+	append_row(scan->changed, &scan->changes, row);
 }
 
 /* {"type", "timestamp", "data": {"complete", "rows"}} */
@@ -186,37 +187,38 @@ begin_message(struct json_writer *text, const char *type, const char *complete)
 }
 
 static void
-build_topic(struct router_feed *feed, int topic, struct bulletin *bulletin)
+build_topic(struct router_feed *feed, int topic,
+    struct feed_update *feed_update)
 {
 	static bool (*const wanted[])(const struct drover_column *) = {
 		[ALL] = NULL, [STATES] = is_state, [NUMBERS] = is_measured
 	};
-	struct looking looking = { .table = &feed->tables[topic],
-		.all = &bulletin->all[topic],
-		.changed = &bulletin->changed[topic],
+	struct scan scan = { .table = &feed->tables[topic],
+		.all = &feed_update->all[topic],
+		.changed = &feed_update->changed[topic],
 		.before = feed->tables[topic].slots };
 
-	begin_message(looking.all, topics[topic].type, "true");
-	begin_message(looking.changed, topics[topic].type, "false");
+	begin_message(scan.all, topics[topic].type, "true");
+	begin_message(scan.changed, topics[topic].type, "false");
 	(void)view_each(&feed->view, topics[topic].table,
-	    wanted[topics[topic].part], compare_row, &looking);
-	skip_to(&looking, looking.before);
-	json_writer_text(looking.all, "]}}");
-	json_writer_text(looking.changed, "]}}");
-	if (looking.changes > 0 && !looking.gone)
+	    wanted[topics[topic].part], compare_row, &scan);
+	skip_to(&scan, scan.before);
+	json_writer_text(scan.all, "]}}");
+	json_writer_text(scan.changed, "]}}");
+	if (scan.changes > 0 && !scan.removed)
 		return;
 	/* A removal is reported by sending the complete list. */
-	json_writer_free(looking.changed);
-	memset(looking.changed, 0, sizeof(*looking.changed));
-	if (looking.gone)
-		json_writer_add(looking.changed, looking.all->bytes,
-		    looking.all->length);
+	json_writer_free(scan.changed);
+	memset(scan.changed, 0, sizeof(*scan.changed));
+	if (scan.removed)
+		json_writer_add(scan.changed, scan.all->bytes,
+		    scan.all->length);
 }
 
 bool
 feed_poll(struct router_feed *feed)
 {
-	struct bulletin *made, *former;
+	struct feed_update *made, *old;
 	int i;
 
 	if (atomic_load(&feed->listeners) == 0 ||
@@ -230,9 +232,9 @@ feed_poll(struct router_feed *feed)
 	for (i = 0; i < TOPICS; i++)
 		build_topic(feed, i, made);
 	uv_mutex_lock(&feed->mutex);
-	former = feed->newest;
+	old = feed->newest;
 	feed->newest = made;
 	uv_mutex_unlock(&feed->mutex);
-	feed_drop(former);
+	feed_release(old);
 	return true;
 }

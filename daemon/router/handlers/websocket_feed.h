@@ -27,7 +27,7 @@ enum topic {
 int	topic_find(const char *name);
 const char *topic_name(enum topic topic);
 
-struct bulletin {
+struct feed_update {
 	atomic_uint	holders;
 	uint64_t	number;		/* sequence number */
 	/*
@@ -47,7 +47,7 @@ struct feed_row {
 
 struct router_feed {
 	uv_mutex_t	 mutex;		/* protects newest */
-	struct bulletin	*newest;	/* NULL before the first */
+	struct feed_update	*newest;	/* NULL before the first */
 	atomic_uint	 listeners;
 	/* Main thread only. */
 	struct api_view	 view;
@@ -61,8 +61,8 @@ struct router_feed {
 void	feed_init(struct router_feed *feed, const char *directory);
 /* Check for changes.  Returns true if a new update was published. */
 bool	feed_poll(struct router_feed *feed);
-/* Return the latest update, or NULL.  Release it with feed_drop(). */
-struct bulletin *feed_hold(struct router_feed *feed);
-void	feed_drop(struct bulletin *bulletin);
+/* Return the latest update, or NULL.  Release it with feed_release(). */
+struct feed_update *feed_acquire(struct router_feed *feed);
+void	feed_release(struct feed_update *feed_update);
 
 #endif

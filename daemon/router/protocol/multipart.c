@@ -259,7 +259,7 @@ multipart_read(struct request_fields *fields, const char *type,
 	if (model.length > 0)
 		memcpy(fields->model, model.at, model.length);
 	fields->form_model = (struct json_part){ model.at, model.length };
-	fields->says_streams = values[STREAM].length > 0;
+	fields->has_stream = values[STREAM].length > 0;
 	fields->streams = span_is(values[STREAM], "true");
 	return 0;
 }

@@ -69,7 +69,7 @@ num_ctx_set(struct context *context, const struct json_index *body,
 	if (json_index_members(body, names, &options, 1) != 0)
 		return false;
 	wanted = parse_num_ctx(options);
-	context->says_none = wanted == 0;
+	context->unspecified = wanted == 0;
 	tokens = choose_size(context, wanted);
 	if (tokens == 0)
 		return false;

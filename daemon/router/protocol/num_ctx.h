@@ -17,7 +17,7 @@ struct context {
 	unsigned int	loaded;		/* of the loaded model */
 	unsigned int	fixed;		/* set by the route */
 	unsigned int	plain;		/* the server's default */
-	bool		says_none;	/* output: the request sets no size */
+	bool		unspecified;	/* output: the request sets no size */
 };
 
 /*

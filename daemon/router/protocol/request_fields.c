@@ -259,8 +259,8 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 	fields->session = session_hash(values);
 	fields->prompt_tokens = text_bytes / 4 < UINT32_MAX ?
 	    (uint32_t)(text_bytes / 4) : UINT32_MAX;
-	fields->says_streams = !json_part_none(values[STREAM]);
-	fields->streams = fields->says_streams &&
+	fields->has_stream = !json_part_none(values[STREAM]);
+	fields->streams = fields->has_stream &&
 	    values[STREAM].at[0] == 't';
 	fields->has_tools = !is_empty(values[TOOLS]);
 	fields->has_images =

@@ -35,7 +35,7 @@ struct request_fields {
 	 * The value of "stream", and whether it is present.  The APIs have
 	 * different defaults.
 	 */
-	bool		streams, says_streams;
+	bool		streams, has_stream;
 	bool		has_tools;	/* the model may call tools */
 	bool		has_images;
 	bool		has_dimensions;	/* limits the length of vectors */

@@ -46,7 +46,7 @@ resume_free(struct resume *resume)
 	json_writer_free(&resume->held);
 	json_writer_free(&resume->last);
 	json_writer_free(&resume->error);
-	json_writer_free(&resume->said);
+	json_writer_free(&resume->output);
 	free(resume);
 }
 
@@ -55,7 +55,8 @@ resume_free(struct resume *resume)
  * generated text would become part of the user's message.
  */
 bool
-resume_suits(const struct resume *resume, enum drover_backend_kind server)
+resume_is_supported(const struct resume *resume,
+    enum drover_backend_kind server)
 {
 	const struct resume_api *api = resume->api;
 
@@ -233,7 +234,7 @@ put_line(const struct resume *resume, struct json_part line,
 static void
 emit_line(struct resume *resume, struct json_part line)
 {
-	put_line(resume, line, &resume->said);
+	put_line(resume, line, &resume->output);
 	resume->open = line.at[0] != '{';
 }
 
@@ -241,7 +242,8 @@ emit_line(struct resume *resume, struct json_part line)
 static void
 stop_recording(struct resume *resume)
 {
-	json_writer_add(&resume->said, resume->last.bytes, resume->last.length);
+	json_writer_add(&resume->output, resume->last.bytes,
+	    resume->last.length);
 	resume->last.length = 0;
 	resume->over = true;
 	json_writer_free(&resume->text);
@@ -334,7 +336,7 @@ handle_blank_line(struct resume *resume, struct json_part line)
 	else if (resume->ends)
 		json_writer_add(&resume->last, line.at, line.length);
 	else {
-		json_writer_add(&resume->said, line.at, line.length);
+		json_writer_add(&resume->output, line.at, line.length);
 		resume->open = false;
 	}
 }
@@ -347,7 +349,7 @@ handle_line(struct resume *resume, struct json_part line)
 	if (resume->failed)
 		return;
 	if (resume->over)
-		put_line(resume, line, &resume->said);
+		put_line(resume, line, &resume->output);
 	else if (is_blank(line))
 		handle_blank_line(resume, line);
 	else {
@@ -396,25 +398,26 @@ pass_tokens(struct resume *resume, const char *bytes, size_t length)
 static const char *
 get_output(struct resume *resume, size_t *length)
 {
-	*length = resume->said.length;
-	if (resume->said.failed || resume->held.failed ||
+	*length = resume->output.length;
+	if (resume->output.failed || resume->held.failed ||
 	    resume->last.failed || resume->text.failed)
 		return NULL;
-	return resume->said.bytes != NULL ? resume->said.bytes : "";
+	return resume->output.bytes != NULL ? resume->output.bytes : "";
 }
 
 static void
 hold_partial_line(struct resume *resume, const char *bytes, size_t length)
 {
 	if (resume->over && !resume->failed) {
-		json_writer_add(&resume->said, bytes, length);
+		json_writer_add(&resume->output, bytes, length);
 		return;
 	}
 	json_writer_add(&resume->held, bytes, length);
 	if (resume->held.length <= RESUME_LINE_BYTES_MAX)
 		return;
 	stop_recording(resume);
-	json_writer_add(&resume->said, resume->held.bytes, resume->held.length);
+	json_writer_add(&resume->output, resume->held.bytes,
+	    resume->held.length);
 	resume->held.length = 0;
 }
 
@@ -429,15 +432,15 @@ resume_part(struct resume *resume, const char *bytes, size_t *length)
 	plain = pass_tokens(resume, bytes, *length);
 	if (plain == *length) {
 		/* From here on, nearly all parts take the fast path. */
-		if (resume->said.room > 0)
-			json_writer_free(&resume->said);
+		if (resume->output.room > 0)
+			json_writer_free(&resume->output);
 		return bytes;
 	}
-	resume->said.length = 0;
+	resume->output.length = 0;
 	if (resume->torn)
-		json_writer_add(&resume->said, "\n", 1);
+		json_writer_add(&resume->output, "\n", 1);
 	resume->torn = false;
-	json_writer_add(&resume->said, bytes, plain);
+	json_writer_add(&resume->output, bytes, plain);
 	for (bytes += plain; bytes < end; bytes = newline + 1) {
 		newline = memchr(bytes, '\n', (size_t)(end - bytes));
 		if (newline == NULL) {
@@ -459,7 +462,7 @@ resume_part(struct resume *resume, const char *bytes, size_t *length)
 }
 
 bool
-resume_is_whole(const struct resume *resume)
+resume_is_complete(const struct resume *resume)
 {
 	return resume->ends && !resume->failed;
 }
@@ -467,11 +470,13 @@ resume_is_whole(const struct resume *resume)
 const char *
 resume_rest(struct resume *resume, size_t *length)
 {
-	resume->said.length = 0;
-	json_writer_add(&resume->said, resume->last.bytes, resume->last.length);
-	json_writer_add(&resume->said, resume->held.bytes, resume->held.length);
+	resume->output.length = 0;
+	json_writer_add(&resume->output, resume->last.bytes,
+	    resume->last.length);
+	json_writer_add(&resume->output, resume->held.bytes,
+	    resume->held.length);
 	if (resume->failed)
-		json_writer_add(&resume->said, resume->error.bytes,
+		json_writer_add(&resume->output, resume->error.bytes,
 		    resume->error.length);
 	resume->last.length = resume->held.length = 0;
 	return get_output(resume, length);

@@ -30,7 +30,7 @@
 #define RESUME_LINE_BYTES_MAX	((size_t)64 << 10)
 #define RESUME_ID_BYTES		64
 #define RESUME_WHY_BYTES	96
-#define RESUME_QUESTION		"/api/chat"
+#define RESUME_PROBE_PATH	"/api/chat"
 
 /* The properties of an API, selected by path. */
 struct resume_api {
@@ -59,7 +59,7 @@ struct resume {
 	struct json_writer	 held;		/* incomplete line */
 	struct json_writer	 last;		/* closing lines so far */
 	struct json_writer	 error; /* the last error from a backend */
-	struct json_writer	 said;		/* current output */
+	struct json_writer	 output;	/* current output */
 	uint32_t		 earlier; /* tokens from earlier backends */
 	/* Time spent on earlier backends. */
 	int64_t			 earlier_ms;
@@ -76,7 +76,7 @@ void	resume_free(struct resume *resume);
  * Check whether a kind of server would continue the recorded text instead of
  * starting a new response.  For a chat, Ollama must also be probed.
  */
-bool	resume_suits(const struct resume *resume,
+bool	resume_is_supported(const struct resume *resume,
 	    enum drover_backend_kind server);
 
 /*
@@ -89,7 +89,7 @@ const char *resume_part(struct resume *resume, const char *bytes,
  * Check whether the model has finished.  Only "[DONE]" can then be missing,
  * which some servers omit.
  */
-bool	resume_is_whole(const struct resume *resume);
+bool	resume_is_complete(const struct resume *resume);
 /* Return the remaining output at the end of the stream, including any error. */
 const char *resume_rest(struct resume *resume, size_t *length);
 
@@ -106,7 +106,7 @@ char	*resume_request(struct resume *resume, struct json_part body,
  * message and start a new one.  The probe makes it return the prompt that it
  * would use.
  */
-char	*resume_question(const struct resume *resume,
+char	*resume_probe(const struct resume *resume,
 	    struct json_part request, size_t *length);
 /* Check from the tail of the probe's response that the message stays open. */
 bool	resume_is_open(const struct resume *resume, const char *tail,

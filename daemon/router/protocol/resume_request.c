@@ -201,7 +201,7 @@ resume_request(struct resume *resume, struct json_part body, int64_t ms,
 }
 
 char *
-resume_question(const struct resume *resume, struct json_part request,
+resume_probe(const struct resume *resume, struct json_part request,
     size_t *length)
 {
 	static const char *const names[] = { "model", "messages" };

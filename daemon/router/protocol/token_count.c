@@ -124,18 +124,18 @@ struct tokens
 token_count_reported(const char *tail, size_t length)
 {
 	uint64_t numbers[NUMBERS];
-	struct tokens said;
+	struct tokens counts;
 
 	read_numbers(tail, length, numbers);
 	numbers[PROMPT_AGENT] += numbers[PROMPT_AGENT_CACHED] +
 	    numbers[PROMPT_AGENT_STORED];
-	said.prompt_speed = prompt_speed(numbers);
-	said.prompt = first_of(numbers, PROMPT_OLLAMA, PROMPT_AGENT);
-	said.generated = first_of(numbers, ANSWER_OLLAMA, ANSWER_AGENT);
-	if (said.prompt > 0 || said.generated > 0)
-		return said;
-	said.prompt = count_of((uint64_t)count_of(numbers[PROMPT_READ]) +
+	counts.prompt_speed = prompt_speed(numbers);
+	counts.prompt = first_of(numbers, PROMPT_OLLAMA, PROMPT_AGENT);
+	counts.generated = first_of(numbers, ANSWER_OLLAMA, ANSWER_AGENT);
+	if (counts.prompt > 0 || counts.generated > 0)
+		return counts;
+	counts.prompt = count_of((uint64_t)count_of(numbers[PROMPT_READ]) +
 	    count_of(numbers[PROMPT_CACHED]));
-	said.generated = count_of(numbers[ANSWER_LLAMA]);
-	return said;
+	counts.generated = count_of(numbers[ANSWER_LLAMA]);
+	return counts;
 }

@@ -56,32 +56,32 @@ is_token(const char *name_end, const char *end, uint32_t *hash)
  * alike.
  */
 static bool
-find_at_last_offset(const struct alike *alike, const char *line,
+find_at_last_offset(const struct repeats *repeats, const char *line,
     const char *end, uint32_t *hash)
 {
-	const struct alike_name *name = &names[alike->name];
+	const struct alike_name *name = &names[repeats->name];
 
-	return alike->at >= name->length && end - line > alike->at &&
-	    memcmp(line + alike->at - name->length, name->text,
-	    name->length) == 0 && is_token(line + alike->at, end, hash);
+	return repeats->at >= name->length && end - line > repeats->at &&
+	    memcmp(line + repeats->at - name->length, name->text,
+	    name->length) == 0 && is_token(line + repeats->at, end, hash);
 }
 
 static bool
-find_token(struct alike *alike, const char *line, const char *end,
+find_token(struct repeats *repeats, const char *line, const char *end,
     uint32_t *hash)
 {
 	const char *at;
 	size_t i;
 
-	if (find_at_last_offset(alike, line, end, hash))
+	if (find_at_last_offset(repeats, line, end, hash))
 		return true;
 	for (i = 0; i < NAMES; i++) {
 		at = member_find(line, end, names[i].text, ":\"");
 		if (!is_token(at, end, hash))
 			continue;
-		alike->at = at - line <= UINT16_MAX ?
+		repeats->at = at - line <= UINT16_MAX ?
 		    (uint16_t)(at - line) : 0;
-		alike->name = (uint16_t)i;
+		repeats->name = (uint16_t)i;
 		return true;
 	}
 	return false;
@@ -100,16 +100,16 @@ has_tool_call(const char *line, const char *end)
 
 /* Fragments of a tool call count as tokens, but may legitimately repeat. */
 static void
-count_other_line(struct alike *alike, const char *line, const char *end)
+count_other_line(struct repeats *repeats, const char *line, const char *end)
 {
 	if (has_tool_call(line, end))
-		alike->tokens++;
+		repeats->tokens++;
 	else if (member_find(line, end, "\"finish_reason\"", ":\"") != NULL)
-		alike->ends++;
+		repeats->ends++;
 }
 
 void
-token_repeat_in_lines(struct alike *alike, const char *bytes, size_t length)
+token_repeat_in_lines(struct repeats *repeats, const char *bytes, size_t length)
 {
 	const char *end = bytes + length, *line_end;
 	uint32_t hash;
@@ -120,14 +120,14 @@ token_repeat_in_lines(struct alike *alike, const char *bytes, size_t length)
 			line_end = end;
 		if (line_end - bytes < 2)
 			continue;
-		if (!find_token(alike, bytes, line_end, &hash)) {
-			count_other_line(alike, bytes, line_end);
+		if (!find_token(repeats, bytes, line_end, &hash)) {
+			count_other_line(repeats, bytes, line_end);
 			continue;
 		}
-		alike->tokens++;
-		alike->count = alike->count > 0 && hash == alike->hash ?
-		    alike->count + 1 : 1;
-		alike->hash = hash;
+		repeats->tokens++;
+		repeats->count = repeats->count > 0 && hash == repeats->hash ?
+		    repeats->count + 1 : 1;
+		repeats->hash = hash;
 	}
 }
 

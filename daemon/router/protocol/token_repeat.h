@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 /* The state of one response; zero it before use. */
-struct alike {
+struct repeats {
 	uint32_t	hash;		/* of the last token */
 	uint32_t	count; /* length of the current run; 0 if none */
 	uint32_t	tokens;		/* lines with a token or a tool call */
@@ -24,7 +24,7 @@ struct alike {
  * Scan the next bytes of a stream of lines or events.  A token that is split
  * between two calls is skipped.
  */
-void	token_repeat_in_lines(struct alike *alike, const char *bytes,
+void	token_repeat_in_lines(struct repeats *repeats, const char *bytes,
 	    size_t length);
 /*
  * Return how often the last token repeats at the end of a non-streaming

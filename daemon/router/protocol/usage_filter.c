@@ -22,7 +22,7 @@ change_options(struct json_part options, struct json_patch *patch)
 }
 
 bool
-usage_ask(const struct json_index *body, struct json_patch *patch)
+usage_request(const struct json_index *body, struct json_patch *patch)
 {
 	static const char *const names[] = { "stream", "stream_options" };
 	struct json_part values[2];
@@ -98,15 +98,15 @@ filter_line(struct usage_filter *filter, const char *line, size_t length)
 		usage = find_usage((struct json_part){ line + 5, length - 5 },
 		    &alone);
 	if (usage.at == NULL) {
-		json_writer_add(&filter->said, line, length);
+		json_writer_add(&filter->output, line, length);
 		return;
 	}
 	filter->dropped = alone;
 	if (alone)
 		return;
 	rest = usage.at + usage.length;
-	json_writer_add(&filter->said, line, (size_t)(usage.at - line));
-	json_writer_add(&filter->said, rest, (size_t)(line + length - rest));
+	json_writer_add(&filter->output, line, (size_t)(usage.at - line));
+	json_writer_add(&filter->output, rest, (size_t)(line + length - rest));
 }
 
 /* Handle all or part of a line.  "whole" is true if the line ends here. */
@@ -117,7 +117,7 @@ filter_part(struct usage_filter *filter, const char *part, size_t length,
 	struct json_writer *held = &filter->held;
 
 	if (filter->passes) {
-		json_writer_add(&filter->said, part, length);
+		json_writer_add(&filter->output, part, length);
 		filter->passes = !whole;
 		return;
 	}
@@ -131,7 +131,7 @@ filter_part(struct usage_filter *filter, const char *part, size_t length,
 	if (whole)
 		filter_line(filter, held->bytes, held->length);
 	else
-		json_writer_add(&filter->said, held->bytes, held->length);
+		json_writer_add(&filter->output, held->bytes, held->length);
 	filter->passes = !whole;
 	held->length = 0;
 }
@@ -139,10 +139,10 @@ filter_part(struct usage_filter *filter, const char *part, size_t length,
 static const char *
 get_output(struct usage_filter *filter, size_t *length)
 {
-	*length = filter->said.length;
-	if (filter->said.failed || filter->held.failed)
+	*length = filter->output.length;
+	if (filter->output.failed || filter->held.failed)
 		return NULL;
-	return filter->said.bytes != NULL ? filter->said.bytes : "";
+	return filter->output.bytes != NULL ? filter->output.bytes : "";
 }
 
 /*
@@ -166,7 +166,7 @@ usage_remove(struct usage_filter *filter, const char *bytes, size_t *length)
 
 	if (is_plain(filter, bytes, *length))
 		return bytes;
-	filter->said.length = 0;
+	filter->output.length = 0;
 	for (; bytes < end; bytes = next) {
 		newline = memchr(bytes, '\n', (size_t)(end - bytes));
 		next = newline == NULL ? end : newline + 1;
@@ -179,7 +179,7 @@ usage_remove(struct usage_filter *filter, const char *bytes, size_t *length)
 const char *
 usage_rest(struct usage_filter *filter, size_t *length)
 {
-	filter->said.length = 0;
+	filter->output.length = 0;
 	if (filter->held.length > 0)
 		filter_line(filter, filter->held.bytes, filter->held.length);
 	filter->held.length = 0;
@@ -190,5 +190,5 @@ void
 usage_free(struct usage_filter *filter)
 {
 	json_writer_free(&filter->held);
-	json_writer_free(&filter->said);
+	json_writer_free(&filter->output);
 }

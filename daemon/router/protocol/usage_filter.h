@@ -19,7 +19,7 @@
 /* The state of one response; zero it before use. */
 struct usage_filter {
 	struct json_writer	held;		/* incomplete line */
-	struct json_writer	said;		/* current output */
+	struct json_writer	output;		/* current output */
 	bool		dropped;	/* drop the next empty line too */
 	bool		passes;		/* inside an overlong line */
 };
@@ -29,7 +29,7 @@ struct usage_filter {
  * unchanged, if the request does not stream, already asks for usage, or is
  * invalid.
  */
-bool	usage_ask(const struct json_index *body, struct json_patch *patch);
+bool	usage_request(const struct json_index *body, struct json_patch *patch);
 
 /*
  * Filter response data and return the output for the client, which is valid

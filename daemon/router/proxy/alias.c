@@ -292,7 +292,7 @@ alias_select(struct request *request)
 	request->model_replaced = true;
 	if (rewrite_body(request))
 		return true;
-	response_error(request, 503, "no memory");
+	response_error(request, 503, "out of memory");
 	return false;
 }
 
@@ -321,7 +321,7 @@ describe_failure(const struct request *request)
 		return "quota exceeded";
 	if (request->ticket.declined == TICKET_DECLINED_CAPABILITY)
 		return "capability missing";
-	if (forward->fails && forward->status == 400)
+	if (forward->is_error && forward->status == 400)
 		return NULL;
 	return request->ticket.attempts > 0 ? "failed" : "unavailable";
 }
@@ -353,7 +353,7 @@ alias_fall_back(struct request *request)
 	request->translation = NULL;
 	request->translates = false;
 	request->target = state->target;
-	request->search_ms += request->ticket.waited_ms;
+	request->lookup_ms += request->ticket.waited_ms;
 	request->ticket = (struct ticket){ 0 };
 	return true;
 }

@@ -9,7 +9,7 @@
 #include "schedule/name.h"
 
 int64_t
-dispatch_ahead(struct forward *forward)
+dispatch_queue_position(struct forward *forward)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	const struct ticket *ticket = forward->ticket;
@@ -22,7 +22,7 @@ dispatch_ahead(struct forward *forward)
 }
 
 enum ticket_state
-dispatch_ask(struct forward *forward)
+dispatch_submit(struct forward *forward)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	const char *caller = forward->request->caller.name;
@@ -48,7 +48,7 @@ update_ticket(struct forward *forward)
 	forward->ticket->held = forward->held;
 	forward->ticket->made = forward->activity.events;
 	if (forward->streams)
-		forward->ticket->alike = forward->alike.count;
+		forward->ticket->alike = forward->repeats.count;
 }
 
 void
@@ -162,7 +162,7 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 		[TICKET_BUSY] = "is busy",
 		[TICKET_UNREACHED] = "is unreachable",
 		[TICKET_MOVED] = "has sent nothing yet",
-		[TICKET_HUNG] = "hangs",
+		[TICKET_HUNG] = "is hung",
 		[TICKET_FAILED] = "failed",
 	};
 	const struct ticket *ticket = forward->ticket;
@@ -177,7 +177,7 @@ dispatch_end(struct forward *forward, enum ticket_outcome outcome,
     bool again)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	unsigned int tokens = forward_made(forward);
+	unsigned int tokens = forward_token_count(forward);
 	struct ticket_error error;
 	enum ticket_state state;
 	int64_t now_ms;
@@ -194,6 +194,6 @@ dispatch_end(struct forward *forward, enum ticket_outcome outcome,
 	forward->ticket->error = NULL;
 	dispatch_wake_waiters(dispatch, now_ms);
 	dispatch_unlock(dispatch, forward->worker, now_ms);
-	forward->over = !again;
+	forward->ended = !again;
 	return state;
 }

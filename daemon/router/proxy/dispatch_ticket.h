@@ -13,9 +13,9 @@ struct forward;
  * Return the number of requests ahead in the queue, or -1 if unknown or not
  * queued.
  */
-int64_t	dispatch_ahead(struct forward *forward);
+int64_t	dispatch_queue_position(struct forward *forward);
 /* Each of these calls the ticket_*() function of the same name. */
-enum ticket_state dispatch_ask(struct forward *forward);
+enum ticket_state dispatch_submit(struct forward *forward);
 void	dispatch_began(struct forward *forward);
 /*
  * Check whether to abandon the backend, using ticket_is_lost() and

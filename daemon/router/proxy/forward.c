@@ -20,13 +20,13 @@
 #include "router/proxy/upload.h"
 #include "router/upstream/upstream.h"
 
-#define LOST_MS	2000	/* minimum silence before checking for a hang */
+#define HANG_CHECK_MS	2000	/* minimum silence before checking for a hang */
 
 _Static_assert(sizeof(struct forward) <= WORKER_BLOCK_BYTES,
     "a forward must fit in a worker's block");
 
 /* A hedged forward, with its own ticket. */
-struct second {
+struct hedge {
 	struct forward	forward;	/* must be first */
 	struct ticket	ticket;
 };
@@ -59,7 +59,7 @@ forward_create(struct request *request, char *body, size_t length)
 
 	if (forward == NULL) {
 		free(body);
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 		return NULL;
 	}
 	memset(forward, 0, offsetof(struct forward, tail));
@@ -75,29 +75,29 @@ forward_create(struct request *request, char *body, size_t length)
 
 /* End hedging: keep one forward for the request, and free the other. */
 static void
-end_hedge(struct forward *stays, struct forward *goes)
+end_hedge(struct forward *winner, struct forward *loser)
 {
-	struct request *request = stays->request;
+	struct request *request = winner->request;
 
-	stays->rival = goes->rival = NULL;
-	forward_free(goes);
-	if (stays->ticket != &request->ticket) {
-		request->ticket = *stays->ticket;
-		stays->ticket = &request->ticket;
-		stays->ticket->context = &request->waiter;
+	winner->rival = loser->rival = NULL;
+	forward_free(loser);
+	if (winner->ticket != &request->ticket) {
+		request->ticket = *winner->ticket;
+		winner->ticket = &request->ticket;
+		winner->ticket->context = &request->waiter;
 	}
-	request->forward = stays;
+	request->forward = winner;
 }
 
 void
-forward_begins(struct forward *forward)
+forward_end_hedge(struct forward *forward)
 {
 	if (forward->rival != NULL)
 		end_hedge(forward, forward->rival);
 }
 
 void
-forward_give_up(struct forward *forward, enum ticket_outcome outcome)
+forward_retry(struct forward *forward, enum ticket_outcome outcome)
 {
 	struct forward *rival = forward->rival;
 
@@ -112,20 +112,20 @@ forward_give_up(struct forward *forward, enum ticket_outcome outcome)
 }
 
 uint32_t
-forward_made(const struct forward *forward)
+forward_token_count(const struct forward *forward)
 {
-	return forward->request->tokens - forward->earlier;
+	return forward->request->tokens - forward->earlier_tokens;
 }
 
 void
-forward_break_off(struct forward *forward, const char *why)
+forward_interrupt(struct forward *forward, const char *why)
 {
 	struct request *request = forward->request;
 
 	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", why);
 	request->state = DROVER_REQUEST_STATE_FAILED;
-	forward_break(forward);
+	forward_end_incomplete(forward);
 }
 
 /*
@@ -138,7 +138,7 @@ forward_failed(struct forward *forward, bool unreached, const char *why)
 	struct request *request = forward->request;
 
 	if (!request->begun && !forward->direct) {
-		forward_give_up(forward, unreached ? TICKET_UNREACHED :
+		forward_retry(forward, unreached ? TICKET_UNREACHED :
 		    TICKET_FAILED);
 		return;
 	}
@@ -152,7 +152,7 @@ forward_failed(struct forward *forward, bool unreached, const char *why)
 		return;
 	if (!forward->direct)
 		(void)dispatch_end(forward, TICKET_FAILED, false);
-	forward_break_off(forward, why);
+	forward_interrupt(forward, why);
 }
 
 void
@@ -167,29 +167,29 @@ static void
 start_hedge(struct forward *forward)
 {
 	struct request *request = forward->request;
-	struct second *second;
+	struct hedge *hedge;
 
 	if (!request->hedges || request->begun)
 		return;
-	second = calloc(1, sizeof(*second));
-	if (second == NULL)
+	hedge = calloc(1, sizeof(*hedge));
+	if (hedge == NULL)
 		return;
-	second->forward.second = true;
-	second->forward.request = request;
-	second->forward.worker = forward->worker;
-	second->forward.ticket = &second->ticket;
-	if (!dispatch_hedge(forward, &second->forward)) {
-		free(second);
+	hedge->forward.is_hedge = true;
+	hedge->forward.request = request;
+	hedge->forward.worker = forward->worker;
+	hedge->forward.ticket = &hedge->ticket;
+	if (!dispatch_hedge(forward, &hedge->forward)) {
+		free(hedge);
 		return;
 	}
 	request->hedges = false;
-	if (!forward_send(&second->forward)) {
-		(void)dispatch_end(&second->forward, TICKET_UNREACHED, false);
-		forward_free(&second->forward);
+	if (!forward_send(&hedge->forward)) {
+		(void)dispatch_end(&hedge->forward, TICKET_UNREACHED, false);
+		forward_free(&hedge->forward);
 		return;
 	}
-	second->forward.rival = forward;
-	forward->rival = &second->forward;
+	hedge->forward.rival = forward;
+	forward->rival = &hedge->forward;
 }
 
 static void
@@ -215,14 +215,14 @@ is_progressing(struct forward *forward, uint64_t silence_ms)
 		return true;
 	return dispatch_upstream(&forward->worker->router->dispatch,
 	    ticket->node, ticket->backend, &upstream) &&
-	    upstream.moved_ms + (int64_t)silence_ms > dispatch_now_ms();
+	    upstream.progress_ms + (int64_t)silence_ms > dispatch_now_ms();
 }
 
 /* Return the time without progress, which keep-alive comments do not reset. */
 static uint64_t
 time_stalled_ms(const struct forward *forward, uint64_t silent_ms)
 {
-	if (forward->direct || !forward->streams || forward->asks ||
+	if (forward->direct || !forward->streams || forward->probing ||
 	    forward->tail_bytes == 0)
 		return silent_ms;
 	return uv_now(&forward->worker->loop) - forward->progress_ms;
@@ -241,9 +241,9 @@ is_lost(struct forward *forward, uint64_t silent_ms,
 
 	if (began && forward->streams && !forward->activity.seen)
 		return false;
-	if (forward->direct || forward->fails || (began ?
+	if (forward->direct || forward->is_error || (began ?
 	    silent_ms > WORKER_SWEEP_MS && !forward->paused :
-	    silent_ms < LOST_MS))
+	    silent_ms < HANG_CHECK_MS))
 		return false;
 	return dispatch_is_lost(forward, began, outcome);
 }
@@ -265,7 +265,7 @@ send_queue_position(struct forward *forward)
 	    request->part != NULL ||
 	    request_header(request, "drover-queue")[0] == '\0')
 		return;
-	ahead = dispatch_ahead(forward);
+	ahead = dispatch_queue_position(forward);
 	if (ahead < 0 || request->ahead == ahead)
 		return;
 	request->ahead = ahead;
@@ -279,7 +279,7 @@ static bool
 is_hung(struct forward *forward, uint64_t silent_ms)
 {
 	return forward->direct && !forward->request->begun &&
-	    silent_ms >= LOST_MS && dispatch_hangs(forward);
+	    silent_ms >= HANG_CHECK_MS && dispatch_hangs(forward);
 }
 
 /* A remote cluster can become unreachable in the middle of a response. */
@@ -287,7 +287,7 @@ static bool
 is_cut_off(struct forward *forward, uint64_t silent_ms)
 {
 	return forward->abroad && forward->request->begun &&
-	    !forward->paused && silent_ms >= LOST_MS &&
+	    !forward->paused && silent_ms >= HANG_CHECK_MS &&
 	    dispatch_hangs(forward);
 }
 
@@ -298,8 +298,8 @@ is_cut_off(struct forward *forward, uint64_t silent_ms)
 static bool
 is_on_lost_node(struct forward *forward, uint64_t silent_ms)
 {
-	return silent_ms >= LOST_MS && !forward->direct && !forward->paused &&
-	    !forward->ticket->here &&
+	return silent_ms >= HANG_CHECK_MS && !forward->direct &&
+	    !forward->paused && !forward->ticket->here &&
 	    (forward->request->begun || forward->tail_bytes > 0) &&
 	    dispatch_is_down(&forward->worker->router->dispatch,
 	    forward->ticket->node);
@@ -308,9 +308,9 @@ is_on_lost_node(struct forward *forward, uint64_t silent_ms)
 static bool
 is_stalled(struct forward *forward, uint64_t stalled_ms)
 {
-	return stalled_ms >= LOST_MS && !forward->direct && !forward->paused &&
-	    (forward->request->begun || forward->tail_bytes > 0) &&
-	    dispatch_is_stalled(forward);
+	return stalled_ms >= HANG_CHECK_MS && !forward->direct &&
+	    !forward->paused && (forward->request->begun ||
+	    forward->tail_bytes > 0) && dispatch_is_stalled(forward);
 }
 
 static void
@@ -345,7 +345,7 @@ on_poll(struct forward *forward)
 	stalled_ms = time_stalled_ms(forward, silent_ms);
 	if (is_lost(forward, stalled_ms, &outcome)) {
 		upstream_stop(outgoing);
-		forward_give_up(forward, outcome);
+		forward_retry(forward, outcome);
 	} else if (is_hung(forward, silent_ms)) {
 		upstream_stop(outgoing);
 		forward->outgoing = NULL;
@@ -379,15 +379,15 @@ forward_free(struct forward *forward)
 	}
 	if (forward->outgoing != NULL)
 		upstream_stop(forward->outgoing);
-	if (!forward->direct && !forward->over)
+	if (!forward->direct && !forward->ended)
 		(void)dispatch_end(forward, TICKET_LEFT, false);
-	forward_forget(forward);
+	forward_reset(forward);
 	free(forward->body);
 	resume_free(forward->resume);
-	if (forward->second)
+	if (forward->is_hedge)
 		free(forward);
 	else
-		worker_give(forward->worker, forward, sizeof(*forward));
+		worker_release(forward->worker, forward, sizeof(*forward));
 }
 
 static void
@@ -400,8 +400,8 @@ on_describe(const struct forward *forward, struct drover_request_row *row)
 	    !forward->activity.seen)
 		row->ttft = NAN;
 	if (request->state == DROVER_REQUEST_STATE_RUNNING && !forward->direct)
-		row->given = request->came_ns + NS_PER_MS *
-		    (request->ticket.given_ms - request->came_ms);
+		row->given = request->arrived_ns + NS_PER_MS *
+		    (request->ticket.given_ms - request->arrived_ms);
 }
 
 static void

@@ -54,12 +54,12 @@ struct forward {
 	struct resume	*resume;	/* NULL if not resumable */
 	uint64_t	 progress_ms;	/* last stream progress, in loop time */
 	struct activity	 activity;	/* detects stream progress */
-	struct alike	 alike;		/* counts tokens and repeats */
+	struct repeats	 repeats;	/* counts tokens and repeats */
 	uint16_t	 tail_at;	/* next write position */
 	uint16_t	 tail_bytes;
 	bool		 direct;	/* bypasses the scheduler */
 	bool		 abroad;	/* goes to a remote cluster */
-	bool		 fails;		/* the response is a backend error */
+	bool		 is_error;	/* the response is a backend error */
 	bool		 streams;	/* the response is a stream */
 	bool		 began;		/* the first token was reported */
 	bool		 paused;
@@ -70,27 +70,27 @@ struct forward {
 	struct forward	*rival;		/* the other hedged forward, or NULL */
 	/* The ticket's state as last returned under the dispatch mutex. */
 	enum ticket_state decision;
-	bool		 over;		/* the ticket has ended */
-	bool		 second;	/* this is the hedged copy */
+	bool		 ended;
+	bool		 is_hedge;
 	bool		 busy;
-	bool		 marked; /* the stream is NDJSON or SSE */
+	bool		 framed; /* the stream is NDJSON or SSE */
 	bool		 json;
-	bool		 unable;	/* the backend cannot resume */
-	bool		 asks;		/* the resume probe is in flight */
-	bool		 open;		/* the resume probe succeeded */
-	bool		 keyless;	/* the backend rejects drover's key */
+	bool		 cannot_resume;
+	bool		 probing;	/* the resume probe is in flight */
+	bool		 probe_ok;
+	bool		 key_rejected;	/* the backend rejects drover's key */
 	uint8_t		 stall;		/* enum forward_stall */
 	int		 status;
-	uint32_t	 earlier;	/* tokens from earlier backends */
+	uint32_t	 earlier_tokens;
 	unsigned int	 kind;		/* the API, such as SCHEDULE_OLLAMA */
-	char		*question;	/* request body for this attempt only */
+	char		*attempt_body;	/* request body for this attempt only */
 	char		*body;		/* replaces the client's body */
 	size_t		 body_bytes;
 	/* The response head, held until the first part of the body arrives. */
 	char		*lines;
 	size_t		 lines_bytes;
 	int64_t		 length;
-	char		*context; /* replacement text for the body patch */
+	char		*patch_text; /* replacement text for the body patch */
 	char		*error;		/* error body */
 	size_t		 error_bytes;
 	/*
@@ -121,11 +121,11 @@ bool	forward_send(struct forward *forward);
  * Check whether drover sends its own key to the backend.  The client's key is
  * never sent.
  */
-bool	forward_shows_key(const struct forward *forward);
+bool	forward_sends_key(const struct forward *forward);
 /* forward_response.c: the response callbacks, whose context is the forward. */
 extern const struct upstream_events forward_events;
 /* Reset the response state before trying another backend. */
-void	forward_forget(struct forward *forward);
+void	forward_reset(struct forward *forward);
 /*
  * Send the last backend's error to the client, when no other backend is left.
  */
@@ -133,28 +133,28 @@ void	forward_reply_error(struct forward *forward);
 /* Report that the backend rejects drover's key, which the client cannot fix. */
 void	forward_refuse_key(struct forward *forward);
 /* End the response so that the client can tell that it is incomplete. */
-void	forward_break(struct forward *forward);
+void	forward_end_incomplete(struct forward *forward);
 /* forward.c: the response has started, so cancel the other hedged forward. */
-void	forward_begins(struct forward *forward);
+void	forward_end_hedge(struct forward *forward);
 /* Try another backend.  The upstream request must already have ended. */
-void	forward_give_up(struct forward *forward, enum ticket_outcome outcome);
+void	forward_retry(struct forward *forward, enum ticket_outcome outcome);
 /* Handle a failure of the upstream request. */
 void	forward_failed(struct forward *forward, bool unreached,
 	    const char *why);
 /* Stop the upstream request, and handle that as a failure. */
 void	forward_abort(struct forward *forward, const char *why);
 /* Abort a response that cannot be resumed. */
-void	forward_break_off(struct forward *forward, const char *why);
+void	forward_interrupt(struct forward *forward, const char *why);
 /* forward_stall.c: give up on a response whose backend is hung. */
 void	forward_stalled(struct forward *forward);
 /* End a stalled stream with an error in the format of its API.  Returns false
    if the response has not stalled or cannot carry an error. */
 bool	forward_report_stall(struct forward *forward);
 /* Return the number of tokens that the current backend has generated. */
-uint32_t forward_made(const struct forward *forward);
+uint32_t forward_token_count(const struct forward *forward);
 
 /* forward_resume.c: start recording a new response, if it can be resumed. */
-void	forward_keep(struct forward *forward);
+void	forward_resume_begin(struct forward *forward);
 /*
  * Record stream data, and return the bytes to send to the client.  Returns NULL
  * on failure, in which case the forward may have been freed.
@@ -162,7 +162,7 @@ void	forward_keep(struct forward *forward);
 const char *forward_resume_record(struct forward *forward, const char *bytes,
 	    size_t *length);
 /* Return the data that is still held back at the end of the stream. */
-const char *forward_rest(struct forward *forward, size_t *length);
+const char *forward_resume_rest(struct forward *forward, size_t *length);
 /*
  * Resume an interrupted response on another backend.  Returns false if that is
  * not possible.
@@ -173,24 +173,24 @@ bool	forward_resume(struct forward *forward, enum ticket_outcome outcome,
  * At the end of a stream, resume it if it is incomplete.  Returns false if it
  * is complete or cannot be resumed.
  */
-bool	forward_goes_on(struct forward *forward);
+bool	forward_resume_incomplete(struct forward *forward);
 /*
  * Replace the request with a probe, if it is unknown whether the new backend
  * can resume the response.  Returns false if the backend cannot.
  */
 struct upstream;
 struct upstream_options;
-bool	forward_asks(struct forward *forward, const struct upstream *upstream,
-	    struct upstream_options *options);
+bool	forward_probe_begin(struct forward *forward,
+	    const struct upstream *upstream, struct upstream_options *options);
 /* forward_model.c: put the backend's name for the model into the request. */
-void	forward_name_model(struct forward *forward,
+void	forward_set_model(struct forward *forward,
 	    const struct upstream *upstream, struct upstream_options *options);
 /*
  * forward_resume.c: handle part of the response to the probe, and its end.  A
  * valid response is a single line.  If there is more, the request is aborted
  * and forward_probe_part() returns false.
  */
-bool	forward_hears(struct forward *forward);
-void	forward_heard(struct forward *forward);
+bool	forward_probe_part(struct forward *forward);
+void	forward_probe_end(struct forward *forward);
 
 #endif

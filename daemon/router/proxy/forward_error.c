@@ -94,7 +94,7 @@ dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
 	struct load_options options;
 
 	forward->ticket->declined = TICKET_DECLINED_NONE;
-	if (forward->fails && outcome != TICKET_LEFT && is_declined(forward))
+	if (forward->is_error && outcome != TICKET_LEFT && is_declined(forward))
 		return TICKET_UNABLE;
 	if ((outcome != TICKET_ERROR && outcome != TICKET_FAILED) ||
 	    (forward->status >= 400 && forward->status < 500))

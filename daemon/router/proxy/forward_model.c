@@ -49,13 +49,13 @@ replace_in_copy(struct forward *forward, struct upstream_options *options,
 		json_writer_free(&body);
 		return;
 	}
-	free(forward->question);
-	options->body = forward->question = body.bytes;
+	free(forward->attempt_body);
+	options->body = forward->attempt_body = body.bytes;
 	options->body_bytes = body.length;
 }
 
 void
-forward_name_model(struct forward *forward, const struct upstream *upstream,
+forward_set_model(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
 {
 	const struct request *request = forward->request;
@@ -92,7 +92,7 @@ forward_name_model(struct forward *forward, const struct upstream *upstream,
 	json_writer_add(&text, "", 1);
 	if (!text.failed && !ollama) {
 		options->patch = (struct json_patch){ old, text.bytes };
-		forward->context = text.bytes;
+		forward->patch_text = text.bytes;
 		return;
 	}
 	if (!text.failed)

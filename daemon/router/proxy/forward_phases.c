@@ -81,7 +81,7 @@ on_found(struct request *request)
 		phase_run(request, PHASE_CONTENT);
 		return;
 	}
-	request->search_ms = dispatch_now_ms() - request->ticket.queued_ms;
+	request->lookup_ms = dispatch_now_ms() - request->ticket.queued_ms;
 	phase_run(request, PHASE_RESOLVE);
 }
 
@@ -178,11 +178,11 @@ static enum request_phase
 handle_no_backend(struct forward *forward)
 {
 	struct request *request = forward->request;
-	bool unsupported = forward->fails && forward->status == 404 &&
+	bool unsupported = forward->is_error && forward->status == 404 &&
 	    !request->caller.peer;
 
 	if (request->begun) {
-		forward_break_off(forward, forward->resume->why);
+		forward_interrupt(forward, forward->resume->why);
 	} else if (request->ticket.pin_backend == NULL &&
 	    ((unsupported && request->kind == KIND_AGENT &&
 	    !request->translates) || needs_translation(forward))) {
@@ -194,12 +194,12 @@ handle_no_backend(struct forward *forward)
 		return PHASE_TRANSLATE;
 	} else if (alias_fall_back(request)) {
 		return PHASE_RESOLVE;
-	} else if (forward->keyless) {
+	} else if (forward->key_rejected) {
 		forward_refuse_key(forward);
 	} else if (unsupported && request->dialect == DIALECT_SERVER) {
 		drop_forward(request);
 		refuse_unable(request);
-	} else if (forward->fails) {
+	} else if (forward->is_error) {
 		/* A translated response has none of the backend's headers. */
 		if (forward->status == 429 && request->translation != NULL)
 			response_retry_after(request,
@@ -239,7 +239,7 @@ submit_ticket(struct forward *forward)
 	ticket->stays = ticket->spreads || (request->kind == KIND_PASS &&
 	    endpoint_is_default(request->endpoint)) ||
 	    request_header(request, CLUSTERS_HOPS_LOWER)[0] != '\0';
-	return dispatch_ask(forward);
+	return dispatch_submit(forward);
 }
 
 enum request_phase
@@ -268,7 +268,7 @@ forward_send_phase(struct request *request)
 {
 	struct forward *forward = request->forward;
 
-	forward->open = false;
+	forward->probe_ok = false;
 	if (forward_send(forward))
 		return PHASE_NEXT;
 	if (forward->direct) {
@@ -277,7 +277,7 @@ forward_send_phase(struct request *request)
 	}
 	/* Nothing was sent, so this does not count as a retry. */
 	forward->decision = dispatch_end(forward,
-	    forward->unable ? TICKET_MOVED : TICKET_UNREACHED, true);
+	    forward->cannot_resume ? TICKET_MOVED : TICKET_UNREACHED, true);
 	return PHASE_SCHEDULE;
 }
 

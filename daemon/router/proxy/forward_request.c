@@ -44,7 +44,7 @@ is_for_backend(const char *name)
 
 /* Headers listed in Connection are hop-by-hop (RFC 9110, 7.6.1). */
 static bool
-is_for_next(const struct request *request, const char *name)
+is_end_to_end(const struct request *request, const char *name)
 {
 	const struct header *header = request->headers;
 	size_t i;
@@ -58,7 +58,7 @@ is_for_next(const struct request *request, const char *name)
 
 /* Add the headers for the peer router; see forward_peer(). */
 static void
-add_pins(const struct request *request, struct buf *lines,
+add_peer_headers(const struct request *request, struct buf *lines,
     struct upstream *upstream)
 {
 	buf_header(lines, "Drover-Node", upstream->node);
@@ -88,13 +88,13 @@ add_headers(const struct forward *forward, struct buf *lines,
 	for (i = 0; i < request->header_count; i++)
 		if (is_for_backend(request->headers[i].name) &&
 		    (!request->names ||
-		    is_for_next(request, request->headers[i].name)))
+		    is_end_to_end(request, request->headers[i].name)))
 			buf_header(lines, request->headers[i].name,
 			    request->headers[i].value);
 	buf_header(lines, "X-Request-Id", request->id);
 	buf_header(lines, "traceparent", request->trace);
 	if (!upstream->here)
-		add_pins(request, lines, upstream);
+		add_peer_headers(request, lines, upstream);
 	if (upstream->abroad)
 		buf_header(lines, CLUSTERS_HOPS, "1");
 	if (request->uploads)
@@ -130,8 +130,8 @@ request_usage(struct forward *forward, const struct upstream *upstream,
 	if (forward->direct || !reports_usage_on_request(upstream) ||
 	    forward->request->dialect != DIALECT_OPENAI ||
 	    forward->request->kind != KIND_GENERATE ||
-	    !usage_ask(json_index_reuse(&forward->request->fields.index, body,
-	    &spare), &options->patch))
+	    !usage_request(json_index_reuse(&forward->request->fields.index,
+	    body, &spare), &options->patch))
 		return;
 	forward->usage = calloc(1, sizeof(*forward->usage));
 	if (forward->usage == NULL)
@@ -164,16 +164,16 @@ set_context(struct forward *forward, const struct upstream *upstream,
 		context.fixed = (unsigned int)entry->context;
 	if (!num_ctx_set(&context, json_index_reuse(&request->fields.index,
 	    body, &spare), text, &options->patch)) {
-		forward->ticket->plain = context.says_none;
+		forward->ticket->plain = context.unspecified;
 		return;
 	}
 	/* The patch must outlive this function. */
-	forward->context = strdup(text);
-	options->patch.text = forward->context;
+	forward->patch_text = strdup(text);
+	options->patch.text = forward->patch_text;
 }
 
 bool
-forward_shows_key(const struct forward *forward)
+forward_sends_key(const struct forward *forward)
 {
 	struct router *router = forward->worker->router;
 	const struct ticket *ticket = forward->ticket;
@@ -207,23 +207,23 @@ forward_send(struct forward *forward)
 	};
 	struct upstream upstream;
 
-	forward_forget(forward);
+	forward_reset(forward);
 	log_debug("%s: sending to %s on %s, attempt %u", request->id,
 	    ticket->backend, ticket->node, ticket->attempts);
 	if (!dispatch_upstream(&worker->router->dispatch, ticket->node,
 	    ticket->backend, &upstream))
 		return false;
 	if (forward->resume != NULL) {
-		forward->earlier = forward->resume->earlier;
-		request->tokens = forward->earlier;
-		if (!forward_asks(forward, &upstream, &options))
+		forward->earlier_tokens = forward->resume->earlier;
+		request->tokens = forward->earlier_tokens;
+		if (!forward_probe_begin(forward, &upstream, &options))
 			return false;
 	}
-	forward_name_model(forward, &upstream, &options);
+	forward_set_model(forward, &upstream, &options);
 	request_usage(forward, &upstream, &options);
 	set_context(forward, &upstream, &options);
 	add_headers(forward, &lines, &upstream);
-	options.target = forward->asks ? RESUME_QUESTION : request->target;
+	options.target = forward->probing ? RESUME_PROBE_PATH : request->target;
 	options.upstream = &upstream;
 	forward->request->server = upstream.server;
 	forward->abroad = upstream.abroad;

@@ -31,7 +31,7 @@
 #define CACHE_LINE_BYTES	64
 
 static void
-forget_usage(struct forward *forward)
+free_usage_filter(struct forward *forward)
 {
 	if (forward->usage == NULL)
 		return;
@@ -41,21 +41,22 @@ forget_usage(struct forward *forward)
 }
 
 void
-forward_forget(struct forward *forward)
+forward_reset(struct forward *forward)
 {
-	forget_usage(forward);
+	free_usage_filter(forward);
 	free(forward->lines);
 	free(forward->error);
-	free(forward->context);
-	free(forward->question);
-	forward->lines = forward->error = forward->context = NULL;
-	forward->question = NULL;
+	free(forward->patch_text);
+	free(forward->attempt_body);
+	forward->lines = forward->error = forward->patch_text = NULL;
+	forward->attempt_body = NULL;
 	forward->lines_bytes = forward->error_bytes = 0;
-	forward->busy = forward->fails = forward->began = false;
-	forward->asks = forward->unable = forward->keyless = false;
+	forward->busy = forward->is_error = forward->began = false;
+	forward->probing = forward->cannot_resume = forward->key_rejected =
+	    false;
 	forward->status = 0;
 	forward->tail_bytes = forward->tail_at = 0;
-	memset(&forward->alike, 0, sizeof(forward->alike));
+	memset(&forward->repeats, 0, sizeof(forward->repeats));
 	memset(&forward->activity, 0, sizeof(forward->activity));
 }
 
@@ -106,33 +107,33 @@ on_head(void *context, const struct http_response_head *head)
 	forward->status = head->status;
 	forward->length = head->length;
 	forward->busy = head->busy || head->status == 429;
-	forward->keyless = (head->status == 401 || head->status == 403) &&
-	    forward_shows_key(forward);
-	forward->fails = forward->busy || forward->keyless ||
+	forward->key_rejected = (head->status == 401 || head->status == 403) &&
+	    forward_sends_key(forward);
+	forward->is_error = forward->busy || forward->key_rejected ||
 	    outcome_is_held(head->status) ||
 	    (head->status > 400 && alias_has_fallback(forward->request));
 	forward->json = json != NULL;
 	/* "application/x-ndjson" */
-	forward->marked = json == NULL ?
+	forward->framed = json == NULL ?
 	    strstr(head->type, "event-stream") != NULL :
 	    json - head->type > 2 && memcmp(json - 2, "nd", 2) == 0;
-	forward->streams = forward->marked ||
+	forward->streams = forward->framed ||
 	    (head->type[0] == '\0' && head->length < 0);
 	/*
 	 * When resuming, the client already has a head and part of the
 	 * response.
 	 */
 	if (forward->request->begun)
-		forward->fails = forward->fails || head->status != 200 ||
-		    (!forward->marked && !forward->asks);
-	if (!forward->marked)
-		forget_usage(forward);
+		forward->is_error = forward->is_error || head->status != 200 ||
+		    (!forward->framed && !forward->probing);
+	if (!forward->framed)
+		free_usage_filter(forward);
 	else if (forward->usage != NULL)
 		forward->length = -1;
 }
 
 static void
-keep_tail(struct forward *forward, const char *bytes, size_t length)
+save_tail(struct forward *forward, const char *bytes, size_t length)
 {
 	size_t at = forward->tail_at, first;
 
@@ -150,7 +151,7 @@ keep_tail(struct forward *forward, const char *bytes, size_t length)
 
 /* Rotate the ring buffer so that the tail can be read from its first byte. */
 static void
-straighten_tail(struct forward *forward)
+rotate_tail(struct forward *forward)
 {
 	size_t at = forward->tail_at;
 	char begin[FORWARD_TAIL_BYTES];
@@ -190,7 +191,7 @@ record_fingerprint(struct forward *forward)
 }
 
 static int
-begin_answer(struct forward *forward, const char *part, size_t length)
+begin_response(struct forward *forward, const char *part, size_t length)
 {
 	const struct translator *translation = forward->request->translation;
 	const struct httpd_reply answer = {
@@ -206,7 +207,7 @@ begin_answer(struct forward *forward, const char *part, size_t length)
 	};
 	int result;
 
-	forward_begins(forward);
+	forward_end_hedge(forward);
 	result = request_reply(forward->request, &answer);
 	free(forward->lines);
 	free(forward->body);
@@ -221,7 +222,7 @@ begin_answer(struct forward *forward, const char *part, size_t length)
 }
 
 static void
-keep_error(struct forward *forward, const char *bytes, size_t length)
+save_error(struct forward *forward, const char *bytes, size_t length)
 {
 	char *grown;
 
@@ -244,7 +245,7 @@ relay_part(struct forward *forward, const char *bytes, size_t length)
 		report_first_token(forward);
 		result = response_write(request, bytes, length);
 	} else
-		result = begin_answer(forward, bytes, length);
+		result = begin_response(forward, bytes, length);
 	if (result == -EAGAIN && !forward->paused) {
 		forward->paused = forward->held = true;
 		upstream_pause(forward->outgoing, true);
@@ -278,13 +279,13 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 	if (forward->tail_bytes == 0 && forward->status == 200 &&
 	    outcome_is_unknown_path(bytes, length)) {
 		forward->status = 404;
-		forward->fails = true;
+		forward->is_error = true;
 	}
-	if (forward->tail_bytes > 0 || forward->fails || forward->direct ||
+	if (forward->tail_bytes > 0 || forward->is_error || forward->direct ||
 	    forward->status != 200)
 		return true;
 	outcome = outcome_of_start(forward->json, bytes, length);
-	forward->fails = outcome == TICKET_ERROR;
+	forward->is_error = outcome == TICKET_ERROR;
 	if (outcome != TICKET_FAILED)
 		return true;
 	forward_abort(forward, "the response is not JSON");
@@ -333,9 +334,9 @@ scan_stream(struct forward *forward, const char *bytes, size_t length)
 	if (activity_scan(&forward->activity, bytes, length) ||
 	    forward->tail_bytes == 0)
 		forward->progress_ms = uv_now(&forward->worker->loop);
-	token_repeat_in_lines(&forward->alike, bytes, length);
-	forward->request->tokens = forward->earlier +
-	    forward->alike.tokens;
+	token_repeat_in_lines(&forward->repeats, bytes, length);
+	forward->request->tokens = forward->earlier_tokens +
+	    forward->repeats.tokens;
 }
 
 static void
@@ -344,27 +345,27 @@ on_part(void *context, const char *bytes, size_t length)
 	struct forward *forward = context;
 	struct request *request = forward->request;
 
-	if (length == 0 || forward->keyless ||
+	if (length == 0 || forward->key_rejected ||
 	    !check_start(forward, bytes, length))
 		return;
-	if (forward->fails && !forward->direct) {
-		keep_error(forward, bytes, length);
+	if (forward->is_error && !forward->direct) {
+		save_error(forward, bytes, length);
 		return;
 	}
-	if (forward->asks) {
-		if (forward_hears(forward))
-			keep_tail(forward, bytes, length);
+	if (forward->probing) {
+		if (forward_probe_part(forward))
+			save_tail(forward, bytes, length);
 		return;
 	}
 	if (forward->tail_bytes == 0) {
-		forward_keep(forward);
+		forward_resume_begin(forward);
 		stored_response_record(forward, bytes, length);
 	}
 	if (forward->tail_bytes < FORWARD_TAIL_BYTES)
 		count_prompt(forward, bytes, length);
 	if (forward->streams)
 		scan_stream(forward, bytes, length);
-	keep_tail(forward, bytes, length);
+	save_tail(forward, bytes, length);
 	if (forward->resume != NULL) {
 		bytes = forward_resume_record(forward, bytes, &length);
 		if (bytes == NULL || length == 0)
@@ -383,7 +384,7 @@ relay_last(struct forward *forward, const char *rest, size_t length)
 	if (forward->request->begun)
 		(void)response_write(forward->request, rest, length);
 	else
-		(void)begin_answer(forward, rest, length);
+		(void)begin_response(forward, rest, length);
 }
 
 /* Send the final output of the translator or usage filter. */
@@ -405,7 +406,7 @@ static void
 flush_resume(struct forward *forward)
 {
 	size_t length;
-	const char *rest = forward_rest(forward, &length);
+	const char *rest = forward_resume_rest(forward, &length);
 
 	if (length > 0)
 		relay_last(forward, rest, length);
@@ -420,7 +421,7 @@ parse_usage(struct forward *forward)
 {
 	struct request *request = forward->request;
 	const char *end = forward->tail + forward->tail_bytes, *at = NULL;
-	struct tokens said;
+	struct tokens reported;
 
 	/* A full tail may hold only part of the usage in message_start. */
 	if (forward->tail_bytes == FORWARD_TAIL_BYTES &&
@@ -428,15 +429,17 @@ parse_usage(struct forward *forward)
 		at = member_find(forward->tail, end, "\"message_delta\"", "");
 	if (at == NULL)
 		at = forward->tail;
-	said = token_count_reported(at, (size_t)(end - at));
-	if (said.prompt > forward->earlier && (!request->fields.several ||
-	    said.prompt > request->prompt_tokens))
-		request->prompt_tokens = said.prompt - forward->earlier;
-	if (said.generated > 0 && (forward->alike.ends < 2 ||
-	    said.generated > request->tokens))
-		request->tokens = forward->earlier + said.generated;
-	forward->ticket->prompt_speed = said.prompt_speed;
-	forward->ticket->prompt_counted = said.prompt;
+	reported = token_count_reported(at, (size_t)(end - at));
+	if (reported.prompt > forward->earlier_tokens &&
+	    (!request->fields.several ||
+	    reported.prompt > request->prompt_tokens))
+		request->prompt_tokens = reported.prompt -
+		    forward->earlier_tokens;
+	if (reported.generated > 0 && (forward->repeats.ends < 2 ||
+	    reported.generated > request->tokens))
+		request->tokens = forward->earlier_tokens + reported.generated;
+	forward->ticket->prompt_speed = reported.prompt_speed;
+	forward->ticket->prompt_counted = reported.prompt;
 	if (!forward->streams)
 		forward->ticket->alike = token_repeat_in_tail(forward->tail,
 		    forward->tail_bytes);
@@ -464,26 +467,26 @@ forward_reply_error(struct forward *forward)
 {
 	struct request *request = forward->request;
 	const char *part;
-	size_t said;
+	size_t reported;
 
 	record_error(forward);
 	if (request->translation != NULL) {
 		part = translator_part(request->translation, forward->error,
-		    forward->error_bytes, &said);
-		if (part != NULL && said > 0)
-			(void)begin_answer(forward, part, said);
+		    forward->error_bytes, &reported);
+		if (part != NULL && reported > 0)
+			(void)begin_response(forward, part, reported);
 		else
 			flush_filter(forward);
 		response_end(request);
 		return;
 	}
 	forward->length = (int64_t)forward->error_bytes;
-	(void)begin_answer(forward, forward->error, forward->error_bytes);
+	(void)begin_response(forward, forward->error, forward->error_bytes);
 	request_end(request);
 }
 
 void
-forward_break(struct forward *forward)
+forward_end_incomplete(struct forward *forward)
 {
 	struct request *request = forward->request;
 	const struct resume *resume = forward->resume;
@@ -505,7 +508,7 @@ forward_break(struct forward *forward)
 
 /* Classify a response that was not relayed to the client. */
 static enum ticket_outcome
-outcome_held(const struct forward *forward)
+classify_error(const struct forward *forward)
 {
 	const char *error = forward->error != NULL ? forward->error : "";
 
@@ -513,7 +516,7 @@ outcome_held(const struct forward *forward)
 	 * The backend did no work, so the retry is free.  It must not count as
 	 * a failure, which would get the backend restarted.
 	 */
-	if (forward->keyless)
+	if (forward->key_rejected)
 		return TICKET_MOVED;
 	if (forward->busy)
 		return TICKET_BUSY;
@@ -526,7 +529,7 @@ outcome_held(const struct forward *forward)
 
 /* Report the outcome of a response that was relayed to its end. */
 static void
-end_passed(struct forward *forward)
+report_outcome(struct forward *forward)
 {
 	struct request *request = forward->request;
 	enum ticket_outcome outcome = TICKET_DONE;
@@ -534,11 +537,11 @@ end_passed(struct forward *forward)
 
 	if (forward->status >= 400)
 		outcome = TICKET_NEUTRAL;
-	else if (forward->marked && request->kind != KIND_PASS)
+	else if (forward->framed && request->kind != KIND_PASS)
 		outcome = outcome_of_stream(forward->tail,
 		    forward->tail_bytes);
 	(void)dispatch_end(forward, outcome, false);
-	request->sound = outcome == TICKET_DONE && !forward->abroad &&
+	request->cacheable = outcome == TICKET_DONE && !forward->abroad &&
 	    forward->ticket->resumed == 0;
 	if (outcome != TICKET_FAILED)
 		return;
@@ -599,26 +602,26 @@ on_done(void *context)
 	struct request *request = forward->request;
 
 	forward->outgoing = NULL;
-	if (forward->fails && !forward->direct) {
+	if (forward->is_error && !forward->direct) {
 		if (refuse_invalid_json(forward))
 			return;
 		if (request->kind == KIND_PASS && (forward->status == 404 ||
 		    forward->status == 501))
 			prepare_other_kind(forward);
 		record_fingerprint(forward);
-		forward_give_up(forward, outcome_held(forward));
+		forward_retry(forward, classify_error(forward));
 		return;
 	}
-	if (forward->keyless) {
+	if (forward->key_rejected) {
 		forward_refuse_key(forward);
 		return;
 	}
-	straighten_tail(forward);
-	if (forward->asks) {
-		forward_heard(forward);
+	rotate_tail(forward);
+	if (forward->probing) {
+		forward_probe_end(forward);
 		return;
 	}
-	if (forward->resume != NULL && forward_goes_on(forward))
+	if (forward->resume != NULL && forward_resume_incomplete(forward))
 		return;
 	parse_usage(forward);
 	if (forward->resume != NULL)
@@ -628,12 +631,12 @@ on_done(void *context)
 	if (!request->begun) {
 		if (forward->length < 0)
 			forward->length = 0;
-		(void)begin_answer(forward, NULL, 0);
+		(void)begin_response(forward, NULL, 0);
 	}
 	if (!forward->direct)
-		end_passed(forward);
+		report_outcome(forward);
 	else if (request->caller.peer)
-		shared_state_passed(forward->worker->router->handlers,
+		shared_state_peer_done(forward->worker->router->handlers,
 		    request->path,
 		    request_header(request, "drover-backend"));
 	response_end(request);

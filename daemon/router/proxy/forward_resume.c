@@ -19,7 +19,7 @@
  * failure, and the response itself may still rule out resuming.
  */
 void
-forward_keep(struct forward *forward)
+forward_resume_begin(struct forward *forward)
 {
 	const struct request *request = forward->request;
 
@@ -29,7 +29,7 @@ forward_keep(struct forward *forward)
 	forward->resume = NULL;
 	/* A response with a fixed length cannot get a different ending. */
 	if (!forward->worker->config->router.resume || forward->direct ||
-	    request->caller.peer || !forward->marked ||
+	    request->caller.peer || !forward->framed ||
 	    forward->length >= 0 || forward->status != 200 ||
 	    request->ticket.whole ||
 	    request->translation != NULL || forward->body != NULL ||
@@ -84,10 +84,10 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	/* Only backends of the same kind are candidates. */
 	if (resume == NULL || !request->begun ||
 	    (forward->kind == SCHEDULE_OLLAMA &&
-	    !resume_suits(resume, request->server)))
+	    !resume_is_supported(resume, request->server)))
 		return false;
 	text = resume_request(resume, body, (int64_t)(uv_now(
-	    &forward->worker->loop) - request->first_ms), &length);
+	    &forward->worker->loop) - request->response_ms), &length);
 	if (text == NULL)
 		return false;
 	str_copy(resume->why, sizeof(resume->why), why);
@@ -101,7 +101,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	forward->ticket->resumes = true;
 	/* Another kind of server would use a different stream format. */
 	forward->ticket->kinds = forward->kind;
-	forward_give_up(forward, outcome);
+	forward_retry(forward, outcome);
 	return true;
 }
 
@@ -110,11 +110,11 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
  * final line.
  */
 bool
-forward_goes_on(struct forward *forward)
+forward_resume_incomplete(struct forward *forward)
 {
 	char message[RESUME_WHY_BYTES];
 
-	if (resume_is_whole(forward->resume) || outcome_of_stream(
+	if (resume_is_complete(forward->resume) || outcome_of_stream(
 	    forward->tail, forward->tail_bytes) != TICKET_FAILED)
 		return false;
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
@@ -124,7 +124,7 @@ forward_goes_on(struct forward *forward)
 }
 
 const char *
-forward_rest(struct forward *forward, size_t *length)
+forward_resume_rest(struct forward *forward, size_t *length)
 {
 	const char *rest = resume_rest(forward->resume, length);
 
@@ -141,7 +141,7 @@ forward_rest(struct forward *forward, size_t *length)
  * start a new message.
  */
 bool
-forward_asks(struct forward *forward, const struct upstream *upstream,
+forward_probe_begin(struct forward *forward, const struct upstream *upstream,
     struct upstream_options *options)
 {
 	const struct resume *resume = forward->resume;
@@ -150,29 +150,29 @@ forward_asks(struct forward *forward, const struct upstream *upstream,
 
 	if (!resume->again)
 		return true;
-	forward->unable = !resume_suits(resume, upstream->server);
-	if (forward->unable)
+	forward->cannot_resume = !resume_is_supported(resume, upstream->server);
+	if (forward->cannot_resume)
 		return false;
-	if (resume->text.length == 0 || forward->open || !resume->api->chat ||
-	    backend_traits(upstream->server)->llama_api)
+	if (resume->text.length == 0 || forward->probe_ok ||
+	    !resume->api->chat || backend_traits(upstream->server)->llama_api)
 		return true;
-	forward->question = resume_question(resume, request,
+	forward->attempt_body = resume_probe(resume, request,
 	    &options->body_bytes);
-	options->body = forward->question;
-	forward->asks = true;
-	return forward->question != NULL;
+	options->body = forward->attempt_body;
+	forward->probing = true;
+	return forward->attempt_body != NULL;
 }
 
 static void
 abandon_resume(struct forward *forward)
 {
 	(void)dispatch_end(forward, TICKET_NEUTRAL, false);
-	forward_break_off(forward, forward->resume->why);
+	forward_interrupt(forward, forward->resume->why);
 }
 
 /* A server that does not understand the probe streams several lines. */
 bool
-forward_hears(struct forward *forward)
+forward_probe_part(struct forward *forward)
 {
 	size_t last = (forward->tail_at + FORWARD_TAIL_BYTES - 1) %
 	    FORWARD_TAIL_BYTES;
@@ -186,14 +186,14 @@ forward_hears(struct forward *forward)
 }
 
 void
-forward_heard(struct forward *forward)
+forward_probe_end(struct forward *forward)
 {
 	if (!resume_is_open(forward->resume, forward->tail,
 	    forward->tail_bytes)) {
 		abandon_resume(forward);
 		return;
 	}
-	forward->open = true;
+	forward->probe_ok = true;
 	if (!forward_send(forward))
-		forward_give_up(forward, TICKET_UNREACHED);
+		forward_retry(forward, TICKET_UNREACHED);
 }

@@ -13,7 +13,7 @@
 static enum forward_stall
 stall_format(const struct forward *forward)
 {
-	if (!forward->marked || forward->length >= 0 ||
+	if (!forward->framed || forward->length >= 0 ||
 	    (forward->activity.in_line && forward->resume == NULL &&
 	    forward->usage == NULL))
 		return FORWARD_STALL_NONE;
@@ -24,7 +24,7 @@ void
 forward_stalled(struct forward *forward)
 {
 	/* The format is unknown if this backend has not sent any body data. */
-	if (forward->tail_bytes > 0 && !forward->asks)
+	if (forward->tail_bytes > 0 && !forward->probing)
 		forward->stall = (uint8_t)stall_format(forward);
 	forward_abort(forward, STALL_MESSAGE);
 }

@@ -22,7 +22,7 @@
 #define SHORT_BYTES	((size_t)64 << 10)
 #define LARGE_BYTES	((size_t)1 << 20)
 
-struct translated {
+struct job {
 	uv_work_t		 work;		/* must be first */
 	/* NULL if the client left; for the loop's thread only. */
 	struct request		*request;
@@ -65,59 +65,59 @@ attach_forward(struct request *request, char *text, const char *why)
 static void
 on_work(uv_work_t *work)
 {
-	struct translated *translated = (struct translated *)work;
+	struct job *job = (struct job *)work;
 
 	/* Release the memory that was freed as the body buffer grew. */
-	if (translated->body_bytes > LARGE_BYTES)
+	if (job->body_bytes > LARGE_BYTES)
 		memory_give_back();
-	translated->text = translator_make(&translated->translation,
-	    &translated->input, &translated->target, &translated->why);
+	job->text = translator_make(&job->translation,
+	    &job->input, &job->target, &job->why);
 }
 
 /* The client left during the translation. */
 static void
-discard_job(struct translated *translated)
+discard_job(struct job *job)
 {
-	atomic_fetch_sub(&translated->router->held_bytes, translated->room);
-	free(translated->body);
-	free(translated->text);
-	translator_free(translated->translation);
+	atomic_fetch_sub(&job->router->held_bytes, job->room);
+	free(job->body);
+	free(job->text);
+	translator_free(job->translation);
 }
 
 static void
-finish_job(struct request *request, const struct translated *translated)
+finish_job(struct request *request, const struct job *job)
 {
 	request->gone = NULL;
 	request->context = NULL;
-	request->body = translated->body;
-	request->body_bytes = translated->body_bytes;
-	request->body_room = translated->room;
-	request->translation = translated->translation;
-	if (translated->text != NULL)
-		request->target = translated->target;
+	request->body = job->body;
+	request->body_bytes = job->body_bytes;
+	request->body_room = job->room;
+	request->translation = job->translation;
+	if (job->text != NULL)
+		request->target = job->target;
 	phase_run(request,
-	    attach_forward(request, translated->text, translated->why));
+	    attach_forward(request, job->text, job->why));
 }
 
 static void
 on_worked(uv_work_t *work, int status)
 {
-	struct translated *translated = (struct translated *)work;
+	struct job *job = (struct job *)work;
 
 	(void)status;
-	if (translated->request == NULL)
-		discard_job(translated);
+	if (job->request == NULL)
+		discard_job(job);
 	else
-		finish_job(translated->request, translated);
-	free(translated);
+		finish_job(job->request, job);
+	free(job);
 }
 
 static void
 on_gone(struct request *request)
 {
-	struct translated *translated = request->context;
+	struct job *job = request->context;
 
-	translated->request = NULL;
+	job->request = NULL;
 }
 
 static struct translator_request
@@ -140,31 +140,31 @@ request_for(const struct request *request)
 static enum request_phase
 start_job(struct request *request)
 {
-	struct translated *translated = calloc(1, sizeof(*translated));
+	struct job *job = calloc(1, sizeof(*job));
 
-	if (translated == NULL) {
-		response_error(request, 503, "no memory");
+	if (job == NULL) {
+		response_error(request, 503, "out of memory");
 		return PHASE_DONE;
 	}
-	translated->request = request;
-	translated->router = request->worker->router;
-	str_copy(translated->path, sizeof(translated->path), request->path);
-	str_copy(translated->model, sizeof(translated->model), request->model);
-	translated->input = request_for(request);
-	translated->index = request->fields.index;
-	translated->input.index = &translated->index;
-	translated->input.path = translated->path;
-	translated->input.model = translated->model;
+	job->request = request;
+	job->router = request->worker->router;
+	str_copy(job->path, sizeof(job->path), request->path);
+	str_copy(job->model, sizeof(job->model), request->model);
+	job->input = request_for(request);
+	job->index = request->fields.index;
+	job->input.index = &job->index;
+	job->input.path = job->path;
+	job->input.model = job->model;
 	/* The job takes the body, because the client may leave meanwhile. */
-	translated->body = (char *)request->body;
-	translated->body_bytes = request->body_bytes;
-	translated->room = request->body_room;
+	job->body = (char *)request->body;
+	job->body_bytes = request->body_bytes;
+	job->room = request->body_room;
 	request->body = "";
 	request->body_bytes = request->body_room = 0;
-	request->context = translated;
+	request->context = job;
 	request->gone = on_gone;
 	/* This fails only if the work callback is NULL. */
-	(void)uv_queue_work(worker_loop(request->worker), &translated->work,
+	(void)uv_queue_work(worker_loop(request->worker), &job->work,
 	    on_work, on_worked);
 	return PHASE_AGAIN;
 }

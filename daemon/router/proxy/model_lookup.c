@@ -15,47 +15,47 @@
 #include "router/upstream/subrequest.h"
 #include "schedule/name.h"
 
-#define PATIENCE_MS	2000
-#define ASKED_MAX	64
+#define TIMEOUT_MS	2000
+#define QUERIES_MAX	64
 /*
  * A client may keep requesting a model that does not exist.  Limit how often
  * other nodes are queried for each model, and for how many models at once.
  */
-#define ELSEWHERE_MS	1000
-#define ELSEWHERE_MAX	16
+#define PEER_QUERY_MS	1000
+#define PEER_QUERIES_MAX	16
 
-struct newcomer {
+struct lookup {
 	struct request	*request;
 	void		(*found)(struct request *request);
 	void		(*missing)(struct request *request);
-	struct fanout	*spread;	/* NULL once all have responded */
+	struct fanout	*fanout;	/* NULL once all have responded */
 	char		*body;
 };
 
 static void
-newcomer_free(struct newcomer *newcomer)
+free_lookup(struct lookup *lookup)
 {
-	free(newcomer->body);
-	free(newcomer);
+	free(lookup->body);
+	free(lookup);
 }
 
 static void
 on_gone(struct request *request)
 {
-	struct newcomer *newcomer = request->context;
+	struct lookup *lookup = request->context;
 
-	if (newcomer->spread != NULL)
-		fanout_stop(newcomer->spread);
-	newcomer_free(newcomer);
+	if (lookup->fanout != NULL)
+		fanout_stop(lookup->fanout);
+	free_lookup(lookup);
 }
 
 static void
-finish_lookup(struct newcomer *newcomer,
+finish_lookup(struct lookup *lookup,
     void (*next)(struct request *request))
 {
-	struct request *request = newcomer->request;
+	struct request *request = lookup->request;
 
-	newcomer_free(newcomer);
+	free_lookup(lookup);
 	request->gone = NULL;
 	next(request);
 }
@@ -65,39 +65,41 @@ finish_lookup(struct newcomer *newcomer,
  * is slow or refuses, the client should get the service's own response.
  */
 static bool
-may_be_in_cloud(const char *model, const struct fanout_response *answer)
+may_be_in_cloud(const char *model, const struct fanout_response *response)
 {
-	return model_name_is_cloud(model) && (answer->error != 0 ||
-	    answer->status == 401 || answer->status >= 429);
+	return model_name_is_cloud(model) && (response->error != 0 ||
+	    response->status == 401 || response->status >= 429);
 }
 
 static void
-on_answers(void *context, const struct fanout_response *answers, size_t count)
+on_responses(void *context, const struct fanout_response *responses,
+    size_t count)
 {
-	struct newcomer *newcomer = context;
-	struct router *router = newcomer->request->worker->router;
+	struct lookup *lookup = context;
+	struct router *router = lookup->request->worker->router;
 	const struct ask_target *target;
 	bool found = false, confirmed = false;
 	size_t i;
 
-	newcomer->spread = NULL;
+	lookup->fanout = NULL;
 	for (i = 0; i < count; i++)
-		confirmed |= answers[i].error == 0 && answers[i].status == 200;
+		confirmed |= responses[i].error == 0 &&
+		    responses[i].status == 200;
 	for (i = 0; i < count; i++) {
-		target = &answers[i].target;
-		if (!(confirmed ? answers[i].error == 0 &&
-		    answers[i].status == 200 :
-		    may_be_in_cloud(newcomer->request->model, &answers[i])) ||
+		target = &responses[i].target;
+		if (!(confirmed ? responses[i].error == 0 &&
+		    responses[i].status == 200 :
+		    may_be_in_cloud(lookup->request->model, &responses[i])) ||
 		    dispatch_admit(&router->dispatch, target->node,
-		    target->backend, newcomer->request->model) != 0)
+		    target->backend, lookup->request->model) != 0)
 			continue;
 		found = true;
 		shared_state_add_model(router->handlers, target,
-		    newcomer->request->model);
+		    lookup->request->model);
 		if (strcmp(target->node, router->node) == 0)
 			shared_state_changed(router->handlers, target->backend);
 	}
-	finish_lookup(newcomer, found ? newcomer->found : newcomer->missing);
+	finish_lookup(lookup, found ? lookup->found : lookup->missing);
 }
 
 /* Apply the rate limit.  The oldest entry is reused once it has expired. */
@@ -107,49 +109,49 @@ may_query_peers(const struct request *request)
 	static _Thread_local struct {
 		uint64_t	model;
 		int64_t		until_ms;
-	} asked[ELSEWHERE_MAX];
+	} recent[PEER_QUERIES_MAX];
 	uint64_t model = name_hash_model(request->model);
 	int64_t now_ms = dispatch_now_ms();
 	size_t i, first = 0;
 
 	if (request->caller.peer)
 		return false;
-	for (i = 0; i < ELSEWHERE_MAX; i++) {
-		if (asked[i].model == model && now_ms < asked[i].until_ms)
+	for (i = 0; i < PEER_QUERIES_MAX; i++) {
+		if (recent[i].model == model && now_ms < recent[i].until_ms)
 			return false;
-		if (asked[i].until_ms < asked[first].until_ms)
+		if (recent[i].until_ms < recent[first].until_ms)
 			first = i;
 	}
-	if (now_ms < asked[first].until_ms)
+	if (now_ms < recent[first].until_ms)
 		return false;
-	asked[first].model = model;
-	asked[first].until_ms = now_ms + ELSEWHERE_MS;
+	recent[first].model = model;
+	recent[first].until_ms = now_ms + PEER_QUERY_MS;
 	return true;
 }
 
 static size_t
-build_queries(const struct newcomer *newcomer,
-    struct subrequest_options questions[ASKED_MAX])
+build_queries(const struct lookup *lookup,
+    struct subrequest_options queries[QUERIES_MAX])
 {
-	const struct worker *worker = newcomer->request->worker;
+	const struct worker *worker = lookup->request->worker;
 	const struct catalog_backend *backend;
-	bool elsewhere = may_query_peers(newcomer->request);
+	bool query_peers = may_query_peers(lookup->request);
 	struct catalog catalog = { 0 };
 	size_t i, count = 0;
 
 	if (shared_state_catalog(worker->router->handlers, &catalog) != 0)
 		return 0;
-	for (i = 0; i < catalog.backend_count && count < ASKED_MAX; i++) {
+	for (i = 0; i < catalog.backend_count && count < QUERIES_MAX; i++) {
 		backend = &catalog.backends[i];
 		if (backend->answers && backend->kind == SCHEDULE_OLLAMA &&
-		    (elsewhere || strcmp(backend->target.node,
+		    (query_peers || strcmp(backend->target.node,
 		    worker->router->node) == 0))
-			questions[count++] = (struct subrequest_options){
+			queries[count++] = (struct subrequest_options){
 				.target = backend->target,
 				.method = "POST",
 				.path = "/api/show",
-				.body = newcomer->body,
-				.length = strlen(newcomer->body),
+				.body = lookup->body,
+				.length = strlen(lookup->body),
 			};
 	}
 	catalog_free(&catalog);
@@ -171,26 +173,26 @@ model_lookup_start(struct request *request,
     void (*found)(struct request *request),
     void (*missing)(struct request *request))
 {
-	struct newcomer *newcomer = calloc(1, sizeof(*newcomer));
-	struct subrequest_options questions[ASKED_MAX];
+	struct lookup *lookup = calloc(1, sizeof(*lookup));
+	struct subrequest_options queries[QUERIES_MAX];
 	size_t count;
 
-	if (newcomer == NULL)
+	if (lookup == NULL)
 		return false;
-	newcomer->request = request;
-	newcomer->found = found;
-	newcomer->missing = missing;
-	newcomer->body = body_for(request->model);
-	count = newcomer->body == NULL ? 0 :
-	    build_queries(newcomer, questions);
+	lookup->request = request;
+	lookup->found = found;
+	lookup->missing = missing;
+	lookup->body = body_for(request->model);
+	count = lookup->body == NULL ? 0 :
+	    build_queries(lookup, queries);
 	if (count > 0)
-		newcomer->spread = fanout_start(request->worker, questions,
-		    count, PATIENCE_MS, on_answers, newcomer);
-	if (newcomer->spread == NULL) {
-		newcomer_free(newcomer);
+		lookup->fanout = fanout_start(request->worker, queries,
+		    count, TIMEOUT_MS, on_responses, lookup);
+	if (lookup->fanout == NULL) {
+		free_lookup(lookup);
 		return false;
 	}
-	request->context = newcomer;
+	request->context = lookup;
 	request->gone = on_gone;
 	return true;
 }

@@ -74,5 +74,5 @@ upload_end(struct request *request)
 
 	if (request->client->http.framing.chunked)
 		(void)send_parts(request, &last, 1);
-	upstream_whole(request->forward->outgoing);
+	upstream_end_body(request->forward->outgoing);
 }

@@ -30,9 +30,9 @@ static const struct {
 	    "partial_json" },
 };
 
-struct message_answer {
-	struct chat_answer	 answer;	/* must be first */
-	json_t			*about; /* the message's fixed members */
+struct message_state {
+	struct chat_response	 answer;	/* must be first */
+	json_t			*base; /* the message's fixed members */
 	json_t			*content; /* of a non-streaming response */
 	enum block		 block;		/* the open block */
 	json_t			*call; /* that block, for a tool call */
@@ -43,24 +43,24 @@ struct message_answer {
 };
 
 static void
-begin_events(struct message_answer *messages)
+begin_events(struct message_state *messages)
 {
 	json_t *message;
 
 	if (messages->answer.begun)
 		return;
 	messages->answer.begun = true;
-	message = json_copy(messages->about);
+	message = json_copy(messages->base);
 	/* The server reports the real count only at the end. */
 	json_object_set_new(message, "usage", json_pack("{s:I, s:i}",
 	    "input_tokens", messages->estimate, "output_tokens", 0));
-	sse_add(&messages->answer.said, json_pack("{s:s, s:o}", "type",
+	sse_add(&messages->answer.output, json_pack("{s:s, s:o}", "type",
 	    "message_start", "message", message));
 }
 
 /* In this API, tool arguments are an object. */
 static json_t *
-value_of(const struct message_answer *messages)
+value_of(const struct message_state *messages)
 {
 	const struct json_writer *text = &messages->answer.text;
 	json_t *value;
@@ -78,7 +78,7 @@ value_of(const struct message_answer *messages)
 
 /* Return the open block with its text so far. */
 static json_t *
-block_of(const struct message_answer *messages)
+block_of(const struct message_state *messages)
 {
 	json_t *block = messages->block == BLOCK_CALL ?
 	    json_copy(messages->call) : json_object();
@@ -94,12 +94,13 @@ block_of(const struct message_answer *messages)
 }
 
 static void
-end_block(struct message_answer *messages)
+end_block(struct message_state *messages)
 {
 	if (messages->block == BLOCK_NONE)
 		return;
 	if (messages->streams)
-		sse_add(&messages->answer.said, json_pack("{s:s, s:I}", "type",
+		sse_add(&messages->answer.output, json_pack("{s:s, s:I}",
+		    "type",
 		    "content_block_stop", "index", messages->count));
 	else
 		json_array_append_new(messages->content, block_of(messages));
@@ -111,33 +112,33 @@ end_block(struct message_answer *messages)
 }
 
 static void
-begin_block(struct message_answer *messages, enum block block)
+begin_block(struct message_state *messages, enum block block)
 {
 	messages->block = block;
 	if (!messages->streams)
 		return;
 	begin_events(messages);
-	sse_add(&messages->answer.said, json_pack("{s:s, s:I, s:o}", "type",
+	sse_add(&messages->answer.output, json_pack("{s:s, s:I, s:o}", "type",
 	    "content_block_start", "index", messages->count, "content_block",
 	    block_of(messages)));
 }
 
 static void
-add_text(struct message_answer *messages, const json_t *text)
+add_text(struct message_state *messages, const json_t *text)
 {
 	if (!messages->streams) {
 		json_writer_add(&messages->answer.text, json_string_value(text),
 		    json_string_length(text));
 		return;
 	}
-	sse_add(&messages->answer.said, json_pack("{s:s, s:I, s:{s:s, s:O}}",
+	sse_add(&messages->answer.output, json_pack("{s:s, s:I, s:{s:s, s:O}}",
 	    "type", "content_block_delta", "index", messages->count, "delta",
 	    "type", blocks[messages->block].delta,
 	    blocks[messages->block].piece, text));
 }
 
 static void
-handle_text(struct message_answer *messages, enum block block,
+handle_text(struct message_state *messages, enum block block,
     const json_t *text)
 {
 	if (messages->counts)
@@ -164,7 +165,7 @@ on_thinking(void *context, const json_t *text)
 static void
 on_call(void *context, const char *id, const char *name)
 {
-	struct message_answer *messages = context;
+	struct message_state *messages = context;
 	char own[SSE_ID_BYTES];
 
 	if (messages->counts)
@@ -182,7 +183,7 @@ on_call(void *context, const char *id, const char *name)
 static void
 on_arguments(void *context, const json_t *text)
 {
-	struct message_answer *messages = context;
+	struct message_state *messages = context;
 
 	if (messages->block == BLOCK_CALL)
 		add_text(messages, text);
@@ -196,7 +197,7 @@ static const struct chat_events chat_events = {
 };
 
 static json_t *
-about_of(const char *model)
+make_base(const char *model)
 {
 	char id[SSE_ID_BYTES];
 
@@ -207,7 +208,7 @@ about_of(const char *model)
 }
 
 static void
-reset_response(struct message_answer *messages)
+reset_response(struct message_state *messages)
 {
 	chat_response_free(&messages->answer);
 	json_decref(messages->content);
@@ -218,10 +219,10 @@ reset_response(struct message_answer *messages)
 static void
 messages_free(void *state)
 {
-	struct message_answer *messages = state;
+	struct message_state *messages = state;
 
 	reset_response(messages);
-	json_decref(messages->about);
+	json_decref(messages->base);
 	free(messages);
 }
 
@@ -231,7 +232,7 @@ messages_make(void **state, const struct translator_request *request,
 {
 	struct chat_request chat = { .from = request->index,
 		.ollama = request->ollama };
-	struct message_answer *messages = calloc(1, sizeof(*messages));
+	struct message_state *messages = calloc(1, sizeof(*messages));
 	bool counts = strstr(request->path, "/count_tokens") != NULL;
 	char *text;
 
@@ -245,7 +246,7 @@ messages_make(void **state, const struct translator_request *request,
 	}
 	messages->answer.events = &chat_events;
 	messages->answer.context = messages;
-	messages->about = about_of(request->model);
+	messages->base = make_base(request->model);
 	messages->counts = counts;
 	messages->streams = !counts &&
 	    json_part_starts(chat_get(&chat, "stream"), 't');
@@ -258,7 +259,7 @@ messages_make(void **state, const struct translator_request *request,
 static void
 messages_begin(void *state, int status)
 {
-	struct message_answer *messages = state;
+	struct message_state *messages = state;
 
 	reset_response(messages);
 	chat_response_begin(&messages->answer, status);
@@ -268,20 +269,20 @@ messages_begin(void *state, int status)
 }
 
 static void
-emit_error(struct message_answer *messages)
+emit_error(struct message_state *messages)
 {
 	json_t *error = anthropic_error(messages->answer.status,
 	    messages->answer.error);
 
 	if (messages->answer.begun)
-		sse_add(&messages->answer.said, error);
+		sse_add(&messages->answer.output, error);
 	else
-		sse_add_whole(&messages->answer.said, error);
+		sse_add_whole(&messages->answer.output, error);
 }
 
 /* In this API, input_tokens excludes cached tokens. */
 static json_t *
-usage_of(const struct chat_answer *answer)
+usage_of(const struct chat_response *answer)
 {
 	json_t *usage = json_pack("{s:I, s:I}", "input_tokens",
 	    answer->prompt_tokens - answer->cached_tokens, "output_tokens",
@@ -295,7 +296,7 @@ usage_of(const struct chat_answer *answer)
 
 /* The server does not report whether a stop sequence matched. */
 static const char *
-stop_reason(const struct chat_answer *answer)
+stop_reason(const struct chat_response *answer)
 {
 	if (strcmp(answer->reason, "length") == 0)
 		return "max_tokens";
@@ -305,35 +306,35 @@ stop_reason(const struct chat_answer *answer)
 }
 
 static void
-end_events(struct message_answer *messages)
+end_events(struct message_state *messages)
 {
 	begin_events(messages);
 	end_block(messages);
-	sse_add(&messages->answer.said, json_pack("{s:s, s:{s:s, s:n}, s:o}",
+	sse_add(&messages->answer.output, json_pack("{s:s, s:{s:s, s:n}, s:o}",
 	    "type",
 	    "message_delta", "delta", "stop_reason",
 	    stop_reason(&messages->answer), "stop_sequence", "usage",
 	    usage_of(&messages->answer)));
-	sse_add(&messages->answer.said, json_pack("{s:s}", "type",
+	sse_add(&messages->answer.output, json_pack("{s:s}", "type",
 	    "message_stop"));
 }
 
 static void
-end_whole(struct message_answer *messages)
+end_whole(struct message_state *messages)
 {
-	json_t *message = json_copy(messages->about);
+	json_t *message = json_copy(messages->base);
 
 	end_block(messages);
 	json_object_set(message, "content", messages->content);
 	json_object_set_new(message, "stop_reason",
 	    json_string(stop_reason(&messages->answer)));
 	json_object_set_new(message, "usage", usage_of(&messages->answer));
-	sse_add_whole(&messages->answer.said, message);
+	sse_add_whole(&messages->answer.output, message);
 }
 
 /* Use the estimate if Ollama has truncated the prompt to its context size. */
 static json_int_t
-tokens_of(const struct message_answer *messages)
+tokens_of(const struct message_state *messages)
 {
 	json_int_t count = messages->answer.prompt_tokens;
 
@@ -344,10 +345,10 @@ tokens_of(const struct message_answer *messages)
 static const char *
 messages_end(void *state, size_t *length)
 {
-	struct message_answer *messages = state;
-	struct chat_answer *answer = &messages->answer;
+	struct message_state *messages = state;
+	struct chat_response *answer = &messages->answer;
 
-	messages->answer.said.length = 0;
+	messages->answer.output.length = 0;
 	chat_response_end(answer);
 	if (messages->counts && answer->error[0] == '\0' &&
 	    answer->prompt_tokens == 0)
@@ -356,7 +357,7 @@ messages_end(void *state, size_t *length)
 	if (answer->error[0] != '\0')
 		emit_error(messages);
 	else if (messages->counts)
-		sse_add_whole(&messages->answer.said, json_pack("{s:I}",
+		sse_add_whole(&messages->answer.output, json_pack("{s:I}",
 		    "input_tokens", tokens_of(messages)));
 	else if (messages->streams)
 		end_events(messages);

@@ -23,7 +23,7 @@ convert_image(struct chat_request *request, const struct json_index *source,
 	else if (json_part_is(type, "url") && json_part_starts(url, '"'))
 		chat_add_image(content, "%v", url);
 	else
-		chat_wrong(request,
+		chat_fail(request,
 		    "messages.content.source must be base64 with data, or url");
 }
 
@@ -34,7 +34,7 @@ convert_document(struct chat_request *request, const struct json_index *source,
 {
 	if (!json_part_is(json_index_get(source, "type"), "text") ||
 	    !chat_add_text(content, json_index_get(source, "data")))
-		chat_wrong(request, "messages.content.source: "
+		chat_fail(request, "messages.content.source: "
 		    "the servers for this model support only text documents");
 }
 
@@ -49,7 +49,7 @@ convert_content(struct chat_request *request, const struct json_index *block,
 	(void)json_index_build(&source, json_index_get(block, "source"));
 	if (json_part_is(type, "text")) {
 		if (!chat_add_text(content, json_index_get(block, "text")))
-			chat_wrong(request,
+			chat_fail(request,
 			    "messages.content.text must be a string");
 	} else if (json_part_is(type, "image"))
 		convert_image(request, &source, content);
@@ -75,7 +75,7 @@ convert_tool_use(struct chat_request *request, const struct json_index *block,
 	    input = json_index_get(block, "input");
 
 	if (!json_part_starts(id, '"') || !json_part_starts(name, '"'))
-		chat_wrong(request, "messages.content: tool_use needs id and "
+		chat_fail(request, "messages.content: tool_use needs id and "
 		    "name");
 	chat_begin_call(request, turn, id);
 	chat_put(request, json_part_starts(input, '{') ?
@@ -94,16 +94,16 @@ convert_tool_result(struct chat_request *request,
 	struct json_index part;
 
 	if (!json_part_starts(id, '"'))
-		chat_wrong(request, "messages.content: tool_result needs "
+		chat_fail(request, "messages.content: tool_result needs "
 		    "tool_use_id");
 	if (turn->calls)
-		chat_wrong(request, "messages.content: "
+		chat_fail(request, "messages.content: "
 		    "tool_result is allowed only in user messages");
 	(void)chat_add_text(&content, from);
 	JSON_EACH(element, from)
 		if (!convert_content(request, json_index_build(&part, element),
 		    &content))
-			chat_wrong(request, "messages.content: "
+			chat_fail(request, "messages.content: "
 			    "the servers for this model support only "
 			    "text and images in a tool_result");
 	chat_add_result(request, id, &content);
@@ -124,7 +124,7 @@ convert_block(struct chat_request *request, const struct json_index *block,
 	/* Earlier reasoning is dropped, since the model does not need it. */
 	else if (!json_part_is(type, "thinking") &&
 	    !json_part_is(type, "redacted_thinking"))
-		chat_wrong(request,
+		chat_fail(request,
 		    "messages.content.type: the servers for this model support "
 		    "only text, image, tool_use and tool_result");
 }
@@ -138,7 +138,7 @@ convert_blocks(struct chat_request *request, struct json_part from,
 
 	if (!chat_add_text(&turn->content, from) &&
 	    !json_part_starts(from, '['))
-		chat_wrong(request,
+		chat_fail(request,
 		    "messages.content must be a string or a list");
 	JSON_EACH(element, from)
 		convert_block(request, json_index_build(&block, element), turn);
@@ -162,10 +162,10 @@ convert_message(struct chat_request *request, const struct json_index *message,
 	chat_add_turn(request, turn);
 	convert_blocks(request, from, &other);
 	if (other.calls)
-		chat_wrong(request, "messages.content: "
+		chat_fail(request, "messages.content: "
 		    "tool_use is allowed only in assistant messages");
 	if (!user && !json_part_is(role, "system"))
-		chat_wrong(request, "messages.role must be user or assistant");
+		chat_fail(request, "messages.role must be user or assistant");
 	if (other.content.some || other.content.parts.length > 0)
 		chat_add_message(request, user ? "user" : "system",
 		    &other.content);
@@ -181,7 +181,7 @@ convert_system(struct chat_request *request, struct json_part system)
 	JSON_EACH(block, system) {
 		chat_end_line(&content);
 		if (!chat_add_text(&content, json_part_get(block, "text")))
-			chat_wrong(request, "system must contain only text");
+			chat_fail(request, "system must contain only text");
 	}
 	if (content.text.length > 0)
 		chat_add_message(request, "system", &content);
@@ -197,7 +197,7 @@ convert_messages(struct chat_request *request)
 
 	convert_system(request, chat_get(request, "system"));
 	if (!json_part_has_elements(messages))
-		chat_wrong(request, "messages is required");
+		chat_fail(request, "messages is required");
 	JSON_EACH(element, messages)
 		convert_message(request, json_index_build(&message, element),
 		    &turn);
@@ -219,7 +219,7 @@ convert_tool(struct chat_request *request, const struct json_index *tool)
 	 */
 	else if (strncmp(type.at, "\"web_search", 11) != 0 &&
 	    strncmp(type.at, "\"tool_search_tool", 17) != 0)
-		chat_wrong(request, "tools.type: the servers for this "
+		chat_fail(request, "tools.type: the servers for this "
 		    "model support only tools with an input_schema");
 }
 
@@ -238,7 +238,7 @@ convert_tools(struct chat_request *request)
 		request->chosen = json_part_get(choice, "name");
 	if (word == NULL && request->chosen.at == NULL &&
 	    !json_part_none(choice))
-		chat_wrong(request, "tool_choice.type must be auto, any, none, "
+		chat_fail(request, "tool_choice.type must be auto, any, none, "
 		    "or tool with a name");
 	JSON_EACH(element, chat_get(request, "tools"))
 		convert_tool(request, json_index_build(&tool, element));
@@ -259,7 +259,7 @@ convert_max_tokens(struct chat_request *request, bool counts)
 	    strspn(limit.at, "0123456789") == limit.length)
 		chat_put(request, ",'max_tokens':%v", limit);
 	else
-		chat_wrong(request, "max_tokens is required and must be "
+		chat_fail(request, "max_tokens is required and must be "
 		    "positive");
 }
 
@@ -279,7 +279,7 @@ convert_output(struct chat_request *request)
 		    "'json_schema':{'name':'answer','strict':true,"
 		    "'schema':%v}}", schema);
 	else if (!json_part_none(format))
-		chat_wrong(request, "output_config.format must be json_schema "
+		chat_fail(request, "output_config.format must be json_schema "
 		    "with a schema");
 }
 
@@ -304,7 +304,7 @@ anthropic_request(struct chat_request *request, const char *model, bool counts)
 	if (json_part_has_text(thinks))
 		chat_think(request, !json_part_is(thinks, "disabled"));
 	if (json_part_has_elements(chat_get(request, "mcp_servers")))
-		chat_wrong(request, "mcp_servers: "
+		chat_fail(request, "mcp_servers: "
 		    "the servers for this model do not support MCP");
 	return chat_end(request);
 }

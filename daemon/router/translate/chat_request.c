@@ -28,7 +28,7 @@ chat_put(struct chat_request *request, const char *template, ...)
 	json_template_list(&request->to, template, arguments);
 	va_end(arguments);
 	if (request->to.failed || request->special.failed)
-		request->why = "no memory";
+		request->why = "out of memory";
 	else if (request->to.length + request->special.length >
 	    GROWTH_FACTOR * request->from->json.length + GROWTH_BYTES)
 		request->why = "the request has too many nearly empty "
@@ -50,7 +50,7 @@ chat_begin(struct chat_request *request, const char *model)
 
 /* Only the first error is reported. */
 void
-chat_wrong(struct chat_request *request, const char *why)
+chat_fail(struct chat_request *request, const char *why)
 {
 	if (request->why == NULL)
 		request->why = why;
@@ -61,7 +61,7 @@ chat_end(struct chat_request *request)
 {
 	json_writer_add(&request->to, "}", sizeof("}"));
 	if (request->to.failed)
-		chat_wrong(request, "no memory");
+		chat_fail(request, "out of memory");
 	if (request->why != NULL) {
 		json_writer_free(&request->to);
 		json_writer_free(&request->special);
@@ -203,7 +203,7 @@ chat_begin_tool(struct chat_request *request, const struct json_index *from,
 	size_t at;
 
 	if (!json_part_has_text(name)) {
-		chat_wrong(request, "tools: each tool needs a name");
+		chat_fail(request, "tools: each tool needs a name");
 		return;
 	}
 	if (request->tools_at == 0) {
@@ -251,12 +251,12 @@ chat_end_tools(struct chat_request *request, const char *word)
 		    "'function':{'name':%t}}", &name);
 		json_writer_free(&name);
 	} else if (request->chosen.at != NULL)
-		chat_wrong(request, "tool_choice: tools has no such function");
+		chat_fail(request, "tool_choice: tools has no such function");
 	else if (word == NULL)
 		return;
 	else if (request->tools_at == 0) {
 		if (strcmp(word, "required") == 0)
-			chat_wrong(request,
+			chat_fail(request,
 			    "tool_choice: tools has no function");
 	} else if (strcmp(word, "none") == 0)
 		/* Remove the tools, since some servers ignore tool_choice. */

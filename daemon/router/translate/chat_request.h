@@ -61,7 +61,7 @@ void	chat_put(struct chat_request *request, const char *template, ...);
 void	chat_begin(struct chat_request *request, const char *model);
 /* Return the body to send, or NULL with the error in request->why. */
 char	*chat_end(struct chat_request *request);
-void	chat_wrong(struct chat_request *request, const char *why);
+void	chat_fail(struct chat_request *request, const char *why);
 /* Return a top-level member of the client's request. */
 struct json_part chat_get(const struct chat_request *request, const char *name);
 /* Copy the members that are present and not null. */

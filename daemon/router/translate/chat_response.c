@@ -9,16 +9,16 @@
 #define FAILED	"the model server failed"
 
 void
-chat_response_free(struct chat_answer *answer)
+chat_response_free(struct chat_response *answer)
 {
 	json_writer_free(&answer->held);
 	json_writer_free(&answer->thought.held);
-	json_writer_free(&answer->said);
+	json_writer_free(&answer->output);
 	json_writer_free(&answer->text);
 }
 
 void
-chat_response_begin(struct chat_answer *answer, int status)
+chat_response_begin(struct chat_response *answer, int status)
 {
 	const struct chat_events *events = answer->events;
 	void *context = answer->context;
@@ -31,7 +31,7 @@ chat_response_begin(struct chat_answer *answer, int status)
 }
 
 void
-chat_response_fail(struct chat_answer *answer, int status, const char *why)
+chat_response_fail(struct chat_response *answer, int status, const char *why)
 {
 	answer->status = status;
 	str_copy(answer->error, sizeof(answer->error), why);
@@ -39,7 +39,7 @@ chat_response_fail(struct chat_answer *answer, int status, const char *why)
 
 /* Servers send an error as a string or as an object with "message". */
 static void
-parse_error(struct chat_answer *answer, const json_t *error)
+parse_error(struct chat_response *answer, const json_t *error)
 {
 	json_int_t code = json_integer_value(json_object_get(error, "code"));
 	const char *message = json_string_value(json_is_string(error) ?
@@ -54,7 +54,7 @@ parse_error(struct chat_answer *answer, const json_t *error)
  * fragment.
  */
 static bool
-is_new_call(const struct chat_answer *answer, json_int_t index,
+is_new_call(const struct chat_response *answer, json_int_t index,
     const char *id, const char *name)
 {
 	if (name == NULL || name[0] == '\0')
@@ -66,7 +66,7 @@ is_new_call(const struct chat_answer *answer, json_int_t index,
 
 /* Empty text is skipped.  NUL counts as a character. */
 static void
-emit_string(struct chat_answer *answer, const json_t *text,
+emit_string(struct chat_response *answer, const json_t *text,
     void (*event)(void *context, const json_t *text))
 {
 	size_t length = json_string_length(text);
@@ -78,12 +78,12 @@ emit_string(struct chat_answer *answer, const json_t *text,
 
 /* Separate any inline reasoning.  "last" is set at the end of the text. */
 static void
-emit_text(struct chat_answer *answer, const json_t *text, bool last)
+emit_text(struct chat_response *answer, const json_t *text, bool last)
 {
-	struct thought_piece piece;
+	struct reasoning_piece piece;
 	json_t *copy;
 
-	if (answer->thought.phase == THOUGHT_OVER) {
+	if (answer->thought.phase == REASONING_DONE) {
 		emit_string(answer, text, answer->events->text);
 		return;
 	}
@@ -98,7 +98,7 @@ emit_text(struct chat_answer *answer, const json_t *text, bool last)
 }
 
 static void
-parse_tool_call(struct chat_answer *answer, const json_t *part)
+parse_tool_call(struct chat_response *answer, const json_t *part)
 {
 	const json_t *function = json_object_get(part, "function");
 	const json_t *arguments = json_object_get(function, "arguments");
@@ -119,7 +119,7 @@ parse_tool_call(struct chat_answer *answer, const json_t *part)
 }
 
 static void
-parse_usage(struct chat_answer *answer, const json_t *usage)
+parse_usage(struct chat_response *answer, const json_t *usage)
 {
 	if (!json_is_object(usage))
 		return;
@@ -143,7 +143,7 @@ thinking_of(const json_t *delta)
 }
 
 static void
-parse_event(struct chat_answer *answer, const json_t *event)
+parse_event(struct chat_response *answer, const json_t *event)
 {
 	const json_t *choice = json_array_get(json_object_get(event,
 	    "choices"), 0), *delta = json_object_get(choice, "delta");
@@ -174,7 +174,7 @@ parse_event(struct chat_answer *answer, const json_t *event)
  * lines.
  */
 static void
-parse_line(struct chat_answer *answer, const char *line, size_t length)
+parse_line(struct chat_response *answer, const char *line, size_t length)
 {
 	const char *at = memchr(line, '{', length);
 	json_t *event;
@@ -192,7 +192,7 @@ parse_line(struct chat_answer *answer, const char *line, size_t length)
 
 /* Returns false if the response is too long or memory runs out. */
 static bool
-parse_part(struct chat_answer *answer, const char *bytes, size_t length)
+parse_part(struct chat_response *answer, const char *bytes, size_t length)
 {
 	struct json_writer *held = &answer->held;
 	/* The buffered bytes contain no newline. */
@@ -212,34 +212,34 @@ parse_part(struct chat_answer *answer, const char *bytes, size_t length)
 	}
 	held->length -= used;
 	memmove(held->bytes, held->bytes + used, held->length);
-	return held->length + answer->bytes <= CHAT_ANSWER_BYTES_MAX;
+	return held->length + answer->bytes <= CHAT_RESPONSE_BYTES_MAX;
 }
 
 const char *
-chat_response_output(const struct chat_answer *answer, size_t *length)
+chat_response_output(const struct chat_response *answer, size_t *length)
 {
-	*length = answer->said.length;
-	if (answer->said.failed || answer->text.failed)
+	*length = answer->output.length;
+	if (answer->output.failed || answer->text.failed)
 		return NULL;
-	return answer->said.bytes != NULL ? answer->said.bytes : "";
+	return answer->output.bytes != NULL ? answer->output.bytes : "";
 }
 
 const char *
 chat_response_part(void *state, const char *bytes, size_t length,
-    size_t *said_bytes)
+    size_t *output_bytes)
 {
-	struct chat_answer *answer = state;
+	struct chat_response *answer = state;
 
-	answer->said.length = 0;
+	answer->output.length = 0;
 	if (!parse_part(answer, bytes, length))
 		return NULL;
-	return chat_response_output(answer, said_bytes);
+	return chat_response_output(answer, output_bytes);
 }
 
 const char *
 chat_response_type(const void *state)
 {
-	const struct chat_answer *answer = state;
+	const struct chat_response *answer = state;
 
 	return answer->begun ? "text/event-stream" : "application/json";
 }
@@ -248,14 +248,14 @@ chat_response_type(const void *state)
 int
 chat_response_status(const void *state, int status)
 {
-	const struct chat_answer *answer = state;
+	const struct chat_response *answer = state;
 
 	return answer->begun || answer->error[0] == '\0' ? status :
 	    answer->status;
 }
 
 void
-chat_response_end(struct chat_answer *answer)
+chat_response_end(struct chat_response *answer)
 {
 	struct json_writer *held = &answer->held;
 

@@ -17,7 +17,7 @@
 #include "router/translate/reasoning.h"
 
 /* The limit for the text of one response plus an incomplete line. */
-#define CHAT_ANSWER_BYTES_MAX	((size_t)64 << 20)
+#define CHAT_RESPONSE_BYTES_MAX	((size_t)64 << 20)
 
 /* Text is passed as a non-empty JSON string, which may contain NUL. */
 struct chat_events {
@@ -31,7 +31,7 @@ struct chat_events {
 	void	(*arguments)(void *context, const json_t *text);
 };
 
-struct chat_answer {
+struct chat_response {
 	const struct chat_events *events;
 	void		*context;
 	struct json_writer held;	/* incomplete line or error body */
@@ -47,29 +47,29 @@ struct chat_answer {
 	char		 error[512];	/* empty if none */
 
 	/* The state of the translator that receives the events. */
-	struct json_writer	 said;		/* current output */
+	struct json_writer	 output;	/* current output */
 	struct json_writer	 text;		/* of the open block or item */
 	bool			 begun;		/* an event has been sent */
 };
 
 /* Reset the parser for a new response, keeping events and context. */
-void	chat_response_begin(struct chat_answer *answer, int status);
+void	chat_response_begin(struct chat_response *answer, int status);
 /*
  * Operations for struct translator_api.  The translator's state must start
  * with its parser.
  */
 const char *chat_response_part(void *state, const char *bytes, size_t length,
-	    size_t *said_bytes);
+	    size_t *output_bytes);
 const char *chat_response_type(const void *state);
 int	chat_response_status(const void *state, int status);
 /* Return the translator's current output, or NULL if out of memory. */
-const char *chat_response_output(const struct chat_answer *answer,
+const char *chat_response_output(const struct chat_response *answer,
 	    size_t *length);
 /* Signal the end of input.  A truncated response sets the error. */
-void	chat_response_end(struct chat_answer *answer);
+void	chat_response_end(struct chat_response *answer);
 /* Mark the response as failed, regardless of its content. */
-void	chat_response_fail(struct chat_answer *answer, int status,
+void	chat_response_fail(struct chat_response *answer, int status,
 	    const char *why);
-void	chat_response_free(struct chat_answer *answer);
+void	chat_response_free(struct chat_response *answer);
 
 #endif

@@ -27,30 +27,30 @@ struct translation {
 	enum translated	 kind;
 	bool		 streams;	/* the client wants a stream */
 	bool		 empty;		/* the request has no prompt */
-	bool		 odds;		/* logprobs were requested */
-	size_t		 others;	/* top_logprobs */
+	bool		 wants_logprobs;
+	size_t		 top_count;	/* top_logprobs */
 	size_t		 dimensions;	/* per vector; 0 for all */
 	int64_t		 made_ns;
 	char		 model[SCHEDULE_MODEL_BYTES];
 	/* The state of the current response. */
 	bool		 whole;		/* it is a single object */
 	int		 status;	/* error status, or 0 */
-	bool		 spoke;		/* output has been produced */
+	bool		 has_output;
 	bool		 ends;		/* the server signalled the end */
 	struct json_writer held; /* incomplete line, or the whole body */
-	struct json_writer	 said;		/* current output */
+	struct json_writer	 output;	/* current output */
 	/* Accumulated text for a non-streaming client. */
 	struct json_writer	 text, thinking;
 	json_t		*calls;		/* tool calls */
-	json_t		*likely;	/* logprobs not yet sent */
+	json_t		*logprobs;	/* logprobs not yet sent */
 	char		 reason[16];	/* finish reason */
-	struct answer_figures figures;
+	struct response_stats stats;
 };
 
 static const struct {
 	const char	*path, *target;
 	enum translated	 kind;
-	enum form_of	 form;
+	enum request_form	 form;
 } paths[] = {
 	{ "/api/chat", "/v1/chat/completions", TRANSLATED_CHAT, FORM_CHAT },
 	{ "/api/generate", "/v1/chat/completions", TRANSLATED_ANSWER,
@@ -94,9 +94,9 @@ new_translation(enum translated kind, const struct json_index *from,
 	translation->streams = kind <= TRANSLATED_TEXT &&
 	    !translation->empty &&
 	    !json_part_starts(json_index_get(from, "stream"), 'f');
-	translation->odds = json_part_starts(json_index_get(from, "logprobs"),
-	    't');
-	translation->others = count_of(from, "top_logprobs");
+	translation->wants_logprobs = json_part_starts(json_index_get(from,
+	    "logprobs"), 't');
+	translation->top_count = count_of(from, "top_logprobs");
 	translation->dimensions = count_of(from, "dimensions");
 	translation->made_ns = clock_ns(CLOCK_MONOTONIC);
 	str_copy(translation->model, sizeof(translation->model), model);
@@ -113,7 +113,7 @@ translation_make(struct translation **made, const char *path,
 	struct chat_request request = { .from = from };
 	char *text;
 
-	*why = from->valid ? translate_form(paths[row].form, from->json) :
+	*why = from->valid ? translate_validate(paths[row].form, from->json) :
 	    "the request is not a JSON object";
 	if (*why != NULL)
 		return NULL;
@@ -123,7 +123,7 @@ translation_make(struct translation **made, const char *path,
 		return NULL;
 	*made = new_translation(paths[row].kind, from, model);
 	if (*made == NULL) {
-		*why = "no memory";
+		*why = "out of memory";
 		free(text);
 		return NULL;
 	}
@@ -138,12 +138,12 @@ static void
 reset_response(struct translation *translation)
 {
 	json_writer_free(&translation->held);
-	json_writer_free(&translation->said);
+	json_writer_free(&translation->output);
 	json_writer_free(&translation->text);
 	json_writer_free(&translation->thinking);
 	json_decref(translation->calls);
-	json_decref(translation->likely);
-	translation->calls = translation->likely = NULL;
+	json_decref(translation->logprobs);
+	translation->calls = translation->logprobs = NULL;
 }
 
 void
@@ -159,7 +159,7 @@ static bool
 is_object(const struct translation *translation)
 {
 	return !translation->streams || translation->whole ||
-	    (translation->status != 0 && !translation->spoke);
+	    (translation->status != 0 && !translation->has_output);
 }
 
 const char *
@@ -173,7 +173,7 @@ translation_status(const void *state, int status)
 {
 	const struct translation *translation = state;
 
-	return translation->status != 0 && !translation->spoke ?
+	return translation->status != 0 && !translation->has_output ?
 	    translation->status : status;
 }
 
@@ -184,22 +184,22 @@ translation_begin(void *state, int status)
 
 	reset_response(translation);
 	translation->reason[0] = '\0';
-	translation->figures = (struct answer_figures){ 0 };
-	translation->spoke = translation->ends = false;
+	translation->stats = (struct response_stats){ 0 };
+	translation->has_output = translation->ends = false;
 	translation->status = status == 200 ? 0 : status;
 	translation->whole = status != 200 ||
 	    translation->kind >= TRANSLATED_VECTORS;
 	translation->calls = json_array();
-	translation->likely = json_array();
+	translation->logprobs = json_array();
 }
 
 /* Append an object to the output, taking ownership of it. */
 static void
 emit_object(struct translation *translation, json_t *object)
 {
-	sse_add_whole(&translation->said, object);
+	sse_add_whole(&translation->output, object);
 	if (!is_object(translation))
-		json_writer_add(&translation->said, "\n", 1);
+		json_writer_add(&translation->output, "\n", 1);
 }
 
 /* An error is the last output. */
@@ -249,10 +249,10 @@ add_output(const struct translation *translation, json_t *object,
 	if (reason != NULL)
 		json_object_set_new(object, "done_reason",
 		    json_string(reason));
-	if (json_array_size(translation->likely) > 0) {
+	if (json_array_size(translation->logprobs) > 0) {
 		json_object_set_new(object, "logprobs",
-		    json_copy(translation->likely));
-		json_array_clear(translation->likely);
+		    json_copy(translation->logprobs));
+		json_array_clear(translation->logprobs);
 	}
 }
 
@@ -270,7 +270,7 @@ handle_text(struct translation *translation, json_t *text, json_t *thinking)
 		add_output(translation, object, json_incref(text),
 		    json_string_length(thinking) == 0 ? NULL :
 		    json_incref(thinking), NULL, NULL);
-		translation->spoke = true;
+		translation->has_output = true;
 		emit_object(translation, object);
 		return;
 	}
@@ -288,10 +288,10 @@ handle_choice(struct translation *translation, const json_t *choice)
 	    "finish_reason"));
 	size_t i;
 
-	if (translation->odds)
-		translate_odds(translation->likely, json_object_get(
+	if (translation->wants_logprobs)
+		translate_logprobs(translation->logprobs, json_object_get(
 		    json_object_get(choice, "logprobs"), "content"),
-		    translation->others);
+		    translation->top_count);
 	handle_text(translation, delta != NULL ?
 	    json_object_get(delta, "content") :
 	    json_object_get(choice, "text"),
@@ -349,35 +349,36 @@ handle_line(struct translation *translation, const char *line, size_t length)
 	else if (event != NULL && !translation->empty)
 		handle_choice(translation, json_array_get(json_object_get(event,
 		    "choices"), 0));
-	translate_record_stats(&translation->figures, event);
+	translate_record_stats(&translation->stats, event);
 	json_decref(event);
 }
 
 static const char *
 get_output(struct translation *translation, size_t *length)
 {
-	*length = translation->said.length;
-	if (translation->said.failed || translation->held.failed ||
+	*length = translation->output.length;
+	if (translation->output.failed || translation->held.failed ||
 	    translation->text.failed || translation->thinking.failed)
 		return NULL;
-	return translation->said.bytes != NULL ? translation->said.bytes : "";
+	return translation->output.bytes != NULL ? translation->output.bytes :
+	    "";
 }
 
 const char *
 translation_part(void *state, const char *bytes, size_t length,
-    size_t *said_bytes)
+    size_t *output_bytes)
 {
 	struct translation *translation = state;
 	struct json_writer *held = &translation->held;
 	const char *line, *end;
 	size_t used = 0;
 
-	translation->said.length = 0;
+	translation->output.length = 0;
 	if (held->length + length > TRANSLATION_BYTES_MAX)
 		return NULL;
 	json_writer_add(held, bytes, length);
 	if (translation->whole || held->failed || held->length == 0)
-		return get_output(translation, said_bytes);
+		return get_output(translation, output_bytes);
 	line = held->bytes;
 	while ((end = memchr(line, '\n', held->length - used)) != NULL) {
 		handle_line(translation, line, (size_t)(end - line));
@@ -386,7 +387,7 @@ translation_part(void *state, const char *bytes, size_t length,
 	}
 	held->length -= used;
 	memmove(held->bytes, line, held->length);
-	return get_output(translation, said_bytes);
+	return get_output(translation, output_bytes);
 }
 
 static json_t *
@@ -408,7 +409,7 @@ finish_text(struct translation *translation)
 	if (calls != NULL && translation->streams) {
 		object = object_of(translation);
 		add_output(translation, object, NULL, NULL, calls, NULL);
-		translation->spoke = true;
+		translation->has_output = true;
 		emit_object(translation, object);
 		calls = NULL;
 	}
@@ -417,8 +418,8 @@ finish_text(struct translation *translation)
 	    json_stringn(text->bytes, text->length), thinking->length == 0 ?
 	    NULL : json_stringn(thinking->bytes, thinking->length), calls,
 	    strcmp(translation->reason, "length") == 0 ? "length" : "stop");
-	translate_add_figures(object, &translation->figures);
-	translation->spoke = true;
+	translate_add_stats(object, &translation->stats);
+	translation->has_output = true;
 	emit_object(translation, object);
 }
 
@@ -455,7 +456,7 @@ end_whole(struct translation *translation)
 	};
 	char message[512] = "";
 
-	if (translation->status == 0 && translate_vectors(&translation->said,
+	if (translation->status == 0 && translate_vectors(&translation->output,
 	    answer, &wanted))
 		return;
 	llama_parse_error(answer.at, answer.length, message, sizeof(message));
@@ -485,7 +486,7 @@ translation_end(void *state, size_t *length)
 {
 	struct translation *translation = state;
 
-	translation->said.length = 0;
+	translation->output.length = 0;
 	if (translation->whole)
 		end_whole(translation);
 	else

@@ -39,8 +39,8 @@ const char *translation_type(const void *state);
 int	translation_status(const void *state, int status);
 void	translation_begin(void *state, int status);
 const char *translation_part(void *state, const char *bytes, size_t length,
-	    size_t *said);
-const char *translation_end(void *state, size_t *said);
+	    size_t *output);
+const char *translation_end(void *state, size_t *output);
 
 /*
  * Build Ollama's response to an empty request, which only loads the model.

@@ -105,7 +105,7 @@ translate_options(struct chat_request *request, bool copy)
 		if (json_part_none(value))
 			continue;
 		if (!has_type(value, options[i].type))
-			chat_wrong(request, options[i].wrong);
+			chat_fail(request, options[i].wrong);
 		else if (copy && options[i].to != NULL)
 			add_option(request, options[i].to, options[i].type,
 			    value);
@@ -129,6 +129,6 @@ translate_format(struct chat_request *request)
 		chat_put(request, ",'response_format':{'type':'json_object',"
 		    "'schema':{'type':'object'}}");
 	else if (!json_part_none(format) && !json_part_is(format, ""))
-		chat_wrong(request, "invalid format; expected \"json\" or a "
+		chat_fail(request, "invalid format; expected \"json\" or a "
 		    "valid JSON Schema object");
 }

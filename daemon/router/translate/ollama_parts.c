@@ -75,7 +75,7 @@ translate_calls(const json_t *calls)
 }
 
 static json_t *
-odds_of(const json_t *token)
+logprob_of(const json_t *token)
 {
 	return json_pack("{s:O*, s:O*, s:O*}", "token",
 	    json_object_get(token, "token"), "logprob",
@@ -84,42 +84,42 @@ odds_of(const json_t *token)
 }
 
 void
-translate_odds(json_t *odds, const json_t *tokens, size_t others)
+translate_logprobs(json_t *logprobs, const json_t *tokens, size_t top_count)
 {
 	const json_t *token, *other;
 	json_t *entry, *list;
 	size_t i, k;
 
 	json_array_foreach(tokens, i, token) {
-		entry = odds_of(token);
+		entry = logprob_of(token);
 		list = json_array();
 		json_array_foreach(json_object_get(token, "top_logprobs"), k,
 		    other)
-			if (k < others)
-				json_array_append_new(list, odds_of(other));
+			if (k < top_count)
+				json_array_append_new(list, logprob_of(other));
 		if (json_array_size(list) > 0)
 			json_object_set(entry, "top_logprobs", list);
 		json_decref(list);
-		json_array_append_new(odds, entry);
+		json_array_append_new(logprobs, entry);
 	}
 }
 
 void
-translate_record_stats(struct answer_figures *figures, const json_t *event)
+translate_record_stats(struct response_stats *stats, const json_t *event)
 {
 	const json_t *usage = json_object_get(event, "usage");
 	const json_t *timings = json_object_get(event, "timings");
 
 	if (usage != NULL) {
-		figures->prompt_tokens = json_integer_value(json_object_get(
+		stats->prompt_tokens = json_integer_value(json_object_get(
 		    usage, "prompt_tokens"));
-		figures->answer_tokens = json_integer_value(json_object_get(
+		stats->answer_tokens = json_integer_value(json_object_get(
 		    usage, "completion_tokens"));
 	}
 	if (timings != NULL) {
-		figures->prompt_ms = json_number_value(json_object_get(
+		stats->prompt_ms = json_number_value(json_object_get(
 		    timings, "prompt_ms"));
-		figures->answer_ms = json_number_value(json_object_get(
+		stats->answer_ms = json_number_value(json_object_get(
 		    timings, "predicted_ms"));
 	}
 }
@@ -133,14 +133,14 @@ add_time(json_t *object, const char *name, double ms)
 
 /* Clients divide by the durations, so unknown ones are omitted. */
 void
-translate_add_figures(json_t *object, const struct answer_figures *figures)
+translate_add_stats(json_t *object, const struct response_stats *stats)
 {
-	double prompt_ms = figures->prompt_ms, answer_ms = figures->answer_ms;
+	double prompt_ms = stats->prompt_ms, answer_ms = stats->answer_ms;
 
 	json_object_set_new(object, "prompt_eval_count",
-	    json_integer(figures->prompt_tokens));
+	    json_integer(stats->prompt_tokens));
 	json_object_set_new(object, "eval_count",
-	    json_integer(figures->answer_tokens));
+	    json_integer(stats->answer_tokens));
 	if (answer_ms <= 0)
 		return;
 	add_time(object, "total_duration", prompt_ms + answer_ms);

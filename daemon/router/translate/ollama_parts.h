@@ -17,17 +17,18 @@ json_t	*translate_calls(const json_t *calls);
 /*
  * Append each token's log probability, with a limited number of alternatives.
  */
-void	translate_odds(json_t *odds, const json_t *tokens, size_t others);
+void	translate_logprobs(json_t *logprobs, const json_t *tokens,
+	    size_t top_count);
 
-struct answer_figures {
+struct response_stats {
 	double		prompt_ms, answer_ms;	/* 0 if unknown */
 	json_int_t	prompt_tokens, answer_tokens;
 };
 
 /* Record the statistics in an event, if it has any. */
-void	translate_record_stats(struct answer_figures *figures,
+void	translate_record_stats(struct response_stats *stats,
 	    const json_t *event);
-void	translate_add_figures(json_t *object,
-	    const struct answer_figures *figures);
+void	translate_add_stats(json_t *object,
+	    const struct response_stats *stats);
 
 #endif

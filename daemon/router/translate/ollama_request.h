@@ -15,9 +15,9 @@ enum translated {
 };
 
 /*
- * Translate a request that translate_form() has validated.  An empty request
- * becomes the smallest one that makes a server load its model.  Returns as
- * chat_end() does.
+ * Translate a request that translate_validate() has validated.  An empty
+ * request becomes the smallest one that makes a server load its model.  Returns
+ * as chat_end() does.
  */
 char	*translate_request(struct chat_request *request, enum translated kind,
 	    const char *model);

@@ -93,26 +93,26 @@ supports_tools(const json_t *props, const char *template)
  * does not say.  It rejects them itself if necessary.
  */
 static json_t *
-abilities_of(const json_t *props, const char *template,
-    const struct show_told *told)
+capabilities_of(const json_t *props, const char *template,
+    const struct show_facts *facts)
 {
-	json_t *abilities = json_pack("[s]", "completion");
+	json_t *capabilities = json_pack("[s]", "completion");
 
-	if (told->embeds || (told->supports & MODEL_EMBEDDING) != 0)
-		json_array_append_new(abilities, json_string("embedding"));
+	if (facts->embeds || (facts->supports & MODEL_EMBEDDING) != 0)
+		json_array_append_new(capabilities, json_string("embedding"));
 	if (template != NULL || json_object_get(props, "chat_template_caps") !=
 	    NULL ? supports_tools(props, template) :
-	    (told->lacks & MODEL_TOOLS) == 0)
-		json_array_append_new(abilities, json_string("tools"));
-	if ((told->supports & MODEL_VISION) != 0 || json_is_true(
+	    (facts->lacks & MODEL_TOOLS) == 0)
+		json_array_append_new(capabilities, json_string("tools"));
+	if ((facts->supports & MODEL_VISION) != 0 || json_is_true(
 	    json_object_get(json_object_get(props, "modalities"), "vision")))
-		json_array_append_new(abilities, json_string("vision"));
+		json_array_append_new(capabilities, json_string("vision"));
 	/* These are the options that "think" is translated to. */
-	if ((told->supports & MODEL_THINKING) != 0 ||
+	if ((facts->supports & MODEL_THINKING) != 0 ||
 	    template_mentions(template, "enable_thinking") ||
 	    template_mentions(template, "reasoning_effort"))
-		json_array_append_new(abilities, json_string("thinking"));
-	return abilities;
+		json_array_append_new(capabilities, json_string("thinking"));
+	return capabilities;
 }
 
 /* Format the parameters as in a Modelfile. */
@@ -135,17 +135,17 @@ details_of(const json_t *entry)
 }
 
 char *
-translate_show(const json_t *entry, const struct show_told *told)
+translate_show(const json_t *entry, const struct show_facts *facts)
 {
-	json_t *props = backend_json_parse(told->props, told->props_bytes);
+	json_t *props = backend_json_parse(facts->props, facts->props_bytes);
 	const char *template = json_string_value(json_object_get(props,
 	    "chat_template"));
 	json_t *answer = json_pack("{s:o, s:s, s:o, s:o, s:o}", "parameters",
 	    parameters_of(context_of(entry, props)), "template",
 	    template != NULL ? template : "", "details",
 	    details_of(entry), "model_info",
-	    info_of(entry, props), "capabilities", abilities_of(props,
-	    template, told));
+	    info_of(entry, props), "capabilities", capabilities_of(props,
+	    template, facts));
 	char *text = answer == NULL ? NULL : json_dumps(answer, JSON_COMPACT);
 
 	json_decref(answer);

@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 /* The server's response to GET /props, or "", and what else is known. */
-struct show_told {
+struct show_facts {
 	const char	*props;
 	size_t		 props_bytes;
 	bool		 embeds;	/* it supports embeddings */
@@ -23,6 +23,6 @@ struct show_told {
  * The entry is the model's element of /v1/models, or NULL.  Returns a string
  * that the caller frees, or NULL if out of memory.
  */
-char	*translate_show(const json_t *entry, const struct show_told *told);
+char	*translate_show(const json_t *entry, const struct show_facts *facts);
 
 #endif

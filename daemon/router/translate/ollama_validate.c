@@ -363,7 +363,7 @@ check(const struct form_field *field, struct json_part value)
 }
 
 const char *
-translate_form(enum form_of form, struct json_part request)
+translate_validate(enum request_form form, struct json_part request)
 {
 	return check_members(forms[form], request);
 }

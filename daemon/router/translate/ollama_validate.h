@@ -9,7 +9,7 @@
 
 #include "router/protocol/json_index.h"
 
-enum form_of {
+enum request_form {
 	FORM_GENERATE,
 	FORM_CHAT,
 	FORM_EMBED,
@@ -21,6 +21,7 @@ enum form_of {
  * Check an object whose syntax is valid.  Returns NULL if the request is valid,
  * or else a static message.
  */
-const char *translate_form(enum form_of form, struct json_part request);
+const char *translate_validate(enum request_form form,
+	    struct json_part request);
 
 #endif

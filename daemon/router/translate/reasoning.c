@@ -58,26 +58,26 @@ find_open(struct thought *thought, bool last)
 
 	if (memcmp(held->bytes + blanks, OPEN, length) != 0 ||
 	    (last && length < sizeof(OPEN) - 1))
-		thought->phase = THOUGHT_OVER;
+		thought->phase = REASONING_DONE;
 	else if (length == sizeof(OPEN) - 1) {
-		thought->phase = THOUGHT_BEGINS;
+		thought->phase = REASONING_OPENED;
 		thought->used = blanks + length;
 	}
-	return thought->phase != THOUGHT_NONE;
+	return thought->phase != REASONING_UNKNOWN;
 }
 
-static struct thought_piece
+static struct reasoning_piece
 next_reasoning(struct thought *thought, bool last)
 {
 	const struct json_writer *held = &thought->held;
 	const char *end = memmem(held->bytes, held->length, CLOSE,
 	    sizeof(CLOSE) - 1);
-	struct thought_piece piece = { .bytes = held->bytes, .thinks = true };
+	struct reasoning_piece piece = { .bytes = held->bytes, .thinks = true };
 
 	if (end != NULL) {
 		piece.length = (size_t)(end - held->bytes);
 		thought->used = piece.length + sizeof(CLOSE) - 1;
-		thought->phase = THOUGHT_ENDS;
+		thought->phase = REASONING_CLOSED;
 	} else
 		piece.length = thought->used = held->length -
 		    (last ? 0 : count_partial_tag(held));
@@ -85,31 +85,32 @@ next_reasoning(struct thought *thought, bool last)
 }
 
 bool
-reasoning_next(struct thought *thought, bool last, struct thought_piece *piece)
+reasoning_next(struct thought *thought, bool last,
+    struct reasoning_piece *piece)
 {
 	const struct json_writer *held = &thought->held;
 
 	for (drop_used(thought); held->length > 0; drop_used(thought))
 		switch (thought->phase) {
-		case THOUGHT_NONE:
+		case REASONING_UNKNOWN:
 			if (!find_open(thought, last))
 				return false;
 			break;
-		case THOUGHT_BEGINS:
-		case THOUGHT_ENDS:
+		case REASONING_OPENED:
+		case REASONING_CLOSED:
 			thought->used = count_blanks(held);
 			if (thought->used < held->length)
 				thought->phase++;
 			break;
-		case THOUGHT_GOES_ON:
+		case REASONING_INSIDE:
 			*piece = next_reasoning(thought, last);
 			if (piece->length > 0)
 				return true;
 			if (thought->used == 0)
 				return false;
 			break;
-		case THOUGHT_OVER:
-			*piece = (struct thought_piece){ held->bytes,
+		case REASONING_DONE:
+			*piece = (struct reasoning_piece){ held->bytes,
 				held->length, false };
 			thought->used = held->length;
 			return true;

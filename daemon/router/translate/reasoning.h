@@ -11,24 +11,24 @@
 
 #include "lib/json_writer.h"
 
-enum thought_phase {
-	THOUGHT_NONE,		/* the input may still be the opening tag */
-	THOUGHT_BEGINS,		/* skipping space before the reasoning */
-	THOUGHT_GOES_ON,
-	THOUGHT_ENDS,		/* skipping space before the response */
-	THOUGHT_OVER		/* the rest is response text */
+enum reasoning_phase {
+	REASONING_UNKNOWN,	/* the input may still be the opening tag */
+	REASONING_OPENED,	/* skipping space before the reasoning */
+	REASONING_INSIDE,
+	REASONING_CLOSED,	/* skipping space before the response */
+	REASONING_DONE		/* the rest is response text */
 };
 
 /*
  * The state of one response.  Zero it before use, and free "held" afterwards.
  */
 struct thought {
-	enum thought_phase	phase;
+	enum reasoning_phase	phase;
 	struct json_writer	held;
 	size_t			used;	/* consumed bytes of the held text */
 };
 
-struct thought_piece {
+struct reasoning_piece {
 	const char	*bytes;		/* valid until the next call */
 	size_t		 length;	/* never 0 */
 	bool		 thinks;
@@ -41,6 +41,6 @@ void	reasoning_add(struct thought *thought, const char *bytes,
  * the end of input.
  */
 bool	reasoning_next(struct thought *thought, bool last,
-	    struct thought_piece *piece);
+	    struct reasoning_piece *piece);
 
 #endif

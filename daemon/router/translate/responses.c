@@ -24,9 +24,9 @@ enum item {
 };
 
 struct responses {
-	struct chat_answer	 answer;	/* must be first */
-	json_t			*about; /* the response's fixed members */
-	json_t			*output;	/* finished items */
+	struct chat_response	 answer;	/* must be first */
+	json_t			*base; /* the response's fixed members */
+	json_t			*items;		/* finished items */
 	enum item		 item;
 	char			 id[SSE_ID_BYTES];	/* of the open item */
 	json_t			*call;		/* that item, for a tool call */
@@ -43,7 +43,7 @@ emit_event(struct responses *responses, const char *type, json_t *event)
 	json_object_set_new(event, "type", json_string(type));
 	json_object_set_new(event, "sequence_number",
 	    json_integer(responses->events++));
-	sse_add(&responses->answer.said, event);
+	sse_add(&responses->answer.output, event);
 }
 
 /* Emit an event about the open item, taking ownership of it. */
@@ -51,7 +51,7 @@ static void
 emit_item_event(struct responses *responses, const char *type, json_t *event)
 {
 	json_object_set_new(event, "output_index", json_integer(
-	    (json_int_t)json_array_size(responses->output)));
+	    (json_int_t)json_array_size(responses->items)));
 	if (json_object_get(event, "item") == NULL)
 		json_object_set_new(event, "item_id",
 		    json_string(responses->id));
@@ -59,7 +59,7 @@ emit_item_event(struct responses *responses, const char *type, json_t *event)
 }
 
 static json_t *
-usage_of(const struct chat_answer *answer)
+usage_of(const struct chat_response *answer)
 {
 	return json_pack("{s:I, s:I, s:I, s:{s:I}, s:{s:i}}",
 	    "input_tokens", answer->prompt_tokens,
@@ -73,10 +73,10 @@ usage_of(const struct chat_answer *answer)
 static json_t *
 response_of(const struct responses *responses, const char *status)
 {
-	json_t *response = json_copy(responses->about);
+	json_t *response = json_copy(responses->base);
 
 	json_object_set_new(response, "status", json_string(status));
-	json_object_set(response, "output", responses->output);
+	json_object_set(response, "output", responses->items);
 	if (strcmp(status, "completed") == 0)
 		json_object_set_new(response, "completed_at",
 		    json_integer((json_int_t)time(NULL)));
@@ -224,7 +224,7 @@ end_item(struct responses *responses)
 	item = item_of(responses, true);
 	if (responses->streams)
 		emit_item_end(responses, item);
-	json_array_append_new(responses->output, item);
+	json_array_append_new(responses->items, item);
 	json_decref(responses->call);
 	responses->call = NULL;
 	responses->answer.text.length = 0;
@@ -367,7 +367,7 @@ echo_value(struct json_part value, size_t *room)
 
 /* Copy the request members that a response echoes, the small ones first. */
 static void
-echo_request(json_t *about, const struct json_index *from)
+echo_request(json_t *base, const struct json_index *from)
 {
 	static const char *const names[] = { "max_output_tokens",
 		"parallel_tool_calls", "temperature", "top_p", "truncation",
@@ -376,22 +376,22 @@ echo_request(json_t *about, const struct json_index *from)
 	size_t i, room = ECHO_BYTES_MAX;
 
 	/* Setting a member to NULL fails, which leaves its default. */
-	json_object_set_new(json_object_get(about, "text"), "format",
+	json_object_set_new(json_object_get(base, "text"), "format",
 	    echo_value(json_part_get(json_index_get(from, "text"), "format"),
 	    &room));
 	for (i = 0; i < ARRAY_SIZE(names); i++)
-		json_object_set_new(about, names[i],
+		json_object_set_new(base, names[i],
 		    echo_value(json_index_get(from, names[i]), &room));
 }
 
 static json_t *
-about_of(const struct json_index *from, const char *model)
+make_base(const struct json_index *from, const char *model)
 {
 	char id[SSE_ID_BYTES];
-	json_t *about;
+	json_t *base;
 
 	sse_id(id, "resp_");
-	about = json_pack("{s:s, s:s, s:I, s:n, s:n, s:n, s:s, s:n, s:n,"
+	base = json_pack("{s:s, s:s, s:I, s:n, s:n, s:n, s:s, s:n, s:n,"
 	    " s:b, s:n, s:n, s:b, s:s, s:{}, s:n, s:n, s:n}",
 	    "id", id, "object", "response", "created_at",
 	    (json_int_t)time(NULL), "completed_at", "error",
@@ -399,23 +399,23 @@ about_of(const struct json_index *from, const char *model)
 	    "instructions", "background", 0, "max_output_tokens",
 	    "max_tool_calls", "store", 0, "service_tier", "default",
 	    "metadata", "safety_identifier", "prompt_cache_key", "usage");
-	json_object_update_new(about, json_pack("{s:[], s:s, s:s, s:b,"
+	json_object_update_new(base, json_pack("{s:[], s:s, s:s, s:b,"
 	    " s:{s:{s:s}}, s:i, s:i, s:i, s:i, s:i, s:n}",
 	    "tools", "tool_choice", "auto", "truncation", "disabled",
 	    "parallel_tool_calls", 1, "text", "format", "type", "text",
 	    "top_p", 1, "presence_penalty", 0, "frequency_penalty", 0,
 	    "top_logprobs", 0, "temperature", 1, "reasoning"));
-	echo_request(about, from);
-	return about;
+	echo_request(base, from);
+	return base;
 }
 
 static void
 reset_response(struct responses *responses)
 {
 	chat_response_free(&responses->answer);
-	json_decref(responses->output);
+	json_decref(responses->items);
 	json_decref(responses->call);
-	responses->output = responses->call = NULL;
+	responses->items = responses->call = NULL;
 }
 
 static void
@@ -424,7 +424,7 @@ responses_free(void *state)
 	struct responses *responses = state;
 
 	reset_response(responses);
-	json_decref(responses->about);
+	json_decref(responses->base);
 	json_writer_free(&responses->special);
 	free(responses);
 }
@@ -448,7 +448,7 @@ responses_make(void **state, const struct translator_request *request,
 	}
 	responses->answer.events = &chat_events;
 	responses->answer.context = responses;
-	responses->about = about_of(chat.from, request->model);
+	responses->base = make_base(chat.from, request->model);
 	responses->special = chat.special;
 	responses->streams = json_part_starts(chat_get(&chat, "stream"), 't');
 	*target = "/v1/chat/completions";
@@ -463,7 +463,7 @@ responses_begin(void *state, int status)
 
 	reset_response(responses);
 	chat_response_begin(&responses->answer, status);
-	responses->output = json_array();
+	responses->items = json_array();
 	responses->item = ITEM_NONE;
 	responses->cut = false;
 	responses->events = 0;
@@ -473,14 +473,14 @@ responses_begin(void *state, int status)
 static void
 emit_error(struct responses *responses)
 {
-	const struct chat_answer *answer = &responses->answer;
+	const struct chat_response *answer = &responses->answer;
 	json_t *event = openai_error(answer->status, answer->error);
 	const json_t *error = json_object_get(event, "error");
 	json_t *type = json_object_get(error, "type");
 	json_t *message = json_object_get(error, "message"), *response;
 
 	if (!responses->answer.begun) {
-		sse_add_whole(&responses->answer.said, event);
+		sse_add_whole(&responses->answer.output, event);
 		return;
 	}
 	response = response_of(responses, "failed");
@@ -499,7 +499,7 @@ responses_end(void *state, size_t *length)
 	struct responses *responses = state;
 	const char *reason = responses->answer.reason, *status;
 
-	responses->answer.said.length = 0;
+	responses->answer.output.length = 0;
 	chat_response_end(&responses->answer);
 	if (responses->answer.error[0] != '\0') {
 		emit_error(responses);
@@ -515,11 +515,12 @@ responses_end(void *state, size_t *length)
 		    "response.incomplete" : "response.completed", status);
 		return chat_response_output(&responses->answer, length);
 	}
-	if (json_array_size(responses->output) == 0) {
+	if (json_array_size(responses->items) == 0) {
 		begin_item(responses, ITEM_TEXT);
 		end_item(responses);
 	}
-	sse_add_whole(&responses->answer.said, response_of(responses, status));
+	sse_add_whole(&responses->answer.output, response_of(responses,
+	    status));
 	return chat_response_output(&responses->answer, length);
 }
 

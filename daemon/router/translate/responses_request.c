@@ -24,17 +24,17 @@ convert_part(struct chat_request *request, const struct json_index *part,
 	if (json_part_is(type, "input_text") || json_part_is(type, "text") ||
 	    json_part_is(type, "output_text")) {
 		if (!chat_add_text(content, json_index_get(part, "text")))
-			chat_wrong(request,
+			chat_fail(request,
 			    "input.content.text must be a string");
 	} else if (json_part_is(type, "refusal"))
 		(void)chat_add_text(content, json_index_get(part, "refusal"));
 	else if (!json_part_is(type, "input_image"))
-		chat_wrong(request, "input.content.type: "
+		chat_fail(request, "input.content.type: "
 		    "the servers for this model support only text and images");
 	else if (json_part_starts(url, '"'))
 		chat_add_image(content, "%v", url);
 	else
-		chat_wrong(request, "input.content.image_url is missing: "
+		chat_fail(request, "input.content.image_url is missing: "
 		    "drover does not store files");
 }
 
@@ -46,7 +46,7 @@ convert_content(struct chat_request *request, struct json_part from,
 	struct json_index part;
 
 	if (!chat_add_text(content, from) && !json_part_starts(from, '['))
-		chat_wrong(request, "input.content must be a string or a list");
+		chat_fail(request, "input.content must be a string or a list");
 	JSON_EACH(element, from)
 		convert_part(request, json_index_build(&part, element),
 		    content);
@@ -69,7 +69,7 @@ convert_message(struct chat_request *request, const struct json_index *item,
 	chat_add_turn(request, turn);
 	if (!user && !json_part_is(role, "system") &&
 	    !json_part_is(role, "developer"))
-		chat_wrong(request,
+		chat_fail(request,
 		    "input.role must be user, assistant, system or developer");
 	convert_content(request, from, &content);
 	/* Few templates know the developer role. */
@@ -87,7 +87,7 @@ convert_call(struct chat_request *request, const struct json_index *item,
 
 	if (!json_part_starts(id, '"') || !json_part_starts(name, '"') ||
 	    !json_part_starts(input, '"'))
-		chat_wrong(request, custom ?
+		chat_fail(request, custom ?
 		    "input: a custom_tool_call needs call_id, name and input" :
 		    "input: a function_call needs call_id, name and arguments");
 	chat_begin_call(request, turn, id);
@@ -105,7 +105,7 @@ convert_result(struct chat_request *request, const struct json_index *item,
 
 	chat_add_turn(request, turn);
 	if (!json_part_starts(id, '"'))
-		chat_wrong(request, "input: the output of a call needs "
+		chat_fail(request, "input: the output of a call needs "
 		    "call_id");
 	convert_content(request, json_index_get(item, "output"), &content);
 	chat_add_result(request, id, &content);
@@ -131,7 +131,7 @@ convert_item(struct chat_request *request, const struct json_index *item,
 	 */
 	else if (!json_part_is(type, "reasoning") &&
 	    !json_part_is(type, "web_search_call"))
-		chat_wrong(request, "input.type: the servers for this model "
+		chat_fail(request, "input.type: the servers for this model "
 		    "support only messages and tool calls");
 }
 
@@ -150,10 +150,10 @@ convert_input(struct chat_request *request)
 	if (json_part_starts(input, '"'))
 		chat_put(request, "%,{'role':'user','content':%v}", input);
 	else if (!json_part_none(input) && !json_part_starts(input, '['))
-		chat_wrong(request, "input must be a string or a list");
+		chat_fail(request, "input must be a string or a list");
 	else if (!json_part_has_elements(input) &&
 	    !json_part_has_text(instructions))
-		chat_wrong(request, "input is missing");
+		chat_fail(request, "input is missing");
 	JSON_EACH(element, input)
 		convert_item(request, json_index_build(&item, element), &turn);
 	chat_add_turn(request, &turn);
@@ -189,7 +189,7 @@ convert_tool(struct chat_request *request, struct json_part from,
 
 	if (json_part_is(type, "namespace") && group.at == NULL) {
 		if (!json_part_has_text(name))
-			chat_wrong(request, "tools: a namespace needs a name");
+			chat_fail(request, "tools: a namespace needs a name");
 		JSON_EACH(inner, json_index_get(&tool, "tools"))
 			if (request->why == NULL)
 				convert_tool(request, inner, name);
@@ -203,7 +203,7 @@ convert_tool(struct chat_request *request, struct json_part from,
 	else if (type.at != NULL && strncmp(type.at, "\"web_search", 11) == 0)
 		return;
 	else
-		chat_wrong(request, "tools.type: the servers for this model "
+		chat_fail(request, "tools.type: the servers for this model "
 		    "support only function, custom and namespace");
 	if (request->why == NULL && (custom || group.at != NULL))
 		json_template(&request->special, group.at == NULL ?
@@ -227,7 +227,7 @@ convert_tools(struct chat_request *request)
 		request->chosen = json_part_get(choice, "name");
 	if (word == NULL && request->chosen.at == NULL &&
 	    !json_part_none(choice))
-		chat_wrong(request,
+		chat_fail(request,
 		    "tool_choice must be auto, none, required or a tool");
 	json_template(&request->special, "[");
 	JSON_EACH(tool, chat_get(request, "tools"))
@@ -255,7 +255,7 @@ convert_format(struct chat_request *request)
 	}
 	if (!json_part_is(type, "json_schema") ||
 	    !json_part_starts(json_index_get(&format, "schema"), '{'))
-		chat_wrong(request, "text.format must be text, json_object, or "
+		chat_fail(request, "text.format must be text, json_object, or "
 		    "json_schema with a schema");
 	chat_put(request,
 	    ",'response_format':{'type':'json_schema','json_schema':{");
@@ -285,7 +285,7 @@ reject_stateful(struct chat_request *request)
 	for (i = 0; i < ARRAY_SIZE(kept); i++) {
 		value = chat_get(request, kept[i].name);
 		if (!json_part_none(value) && !json_part_starts(value, 'f'))
-			chat_wrong(request, kept[i].why);
+			chat_fail(request, kept[i].why);
 	}
 }
 

@@ -64,7 +64,7 @@ translator_make(struct translator **made,
 	*why = "the request is not a JSON object";
 	if (!checked.index->valid || json_syntax_error(body) != NULL)
 		return NULL;
-	*why = "no memory";
+	*why = "out of memory";
 	translator = calloc(1, sizeof(*translator));
 	if (translator == NULL)
 		return NULL;
@@ -95,15 +95,15 @@ translator_begin(struct translator *translator, int status)
 
 const char *
 translator_part(struct translator *translator, const char *bytes,
-    size_t length, size_t *said)
+    size_t length, size_t *output)
 {
-	return translator->api->part(translator->state, bytes, length, said);
+	return translator->api->part(translator->state, bytes, length, output);
 }
 
 const char *
-translator_end(struct translator *translator, size_t *said)
+translator_end(struct translator *translator, size_t *output)
 {
-	return translator->api->end(translator->state, said);
+	return translator->api->end(translator->state, output);
 }
 
 const char *

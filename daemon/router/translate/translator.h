@@ -38,8 +38,8 @@ struct translator_api {
 			    const char **target, const char **why);
 	void		(*begin)(void *state, int status);
 	const char	*(*part)(void *state, const char *bytes,
-			    size_t length, size_t *said);
-	const char	*(*end)(void *state, size_t *said);
+			    size_t length, size_t *output);
+	const char	*(*end)(void *state, size_t *output);
 	const char	*(*type)(const void *state);
 	int		(*status)(const void *state, int status);
 	void		(*free)(void *state);
@@ -63,9 +63,9 @@ void	translator_begin(struct translator *translator, int status);
  * response is too long or memory runs out.
  */
 const char *translator_part(struct translator *translator,
-	    const char *bytes, size_t length, size_t *said);
+	    const char *bytes, size_t length, size_t *output);
 /* Return the remaining output after the response has ended or broken off. */
-const char *translator_end(struct translator *translator, size_t *said);
+const char *translator_end(struct translator *translator, size_t *output);
 
 /*
  * Return the content type and status for the client, once there is output.

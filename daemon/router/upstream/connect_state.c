@@ -29,7 +29,7 @@ connect_state_make(struct worker *worker,
 		.headers_bytes = options->headers->length,
 		.length = body_length(options), .key = key };
 	struct buf lines = { 0 };
-	struct connect_state *errand;
+	struct connect_state *pending;
 	unsigned int i;
 	size_t bytes;
 
@@ -42,36 +42,36 @@ connect_state_make(struct worker *worker,
 	    strlen(head.url->authority) + strlen(head.url->prefix) +
 	    head.headers_bytes + strlen(key) + HTTP_HEAD_EXTRA_BYTES;
 	bytes = sizeof(struct connect_state) + lines.room;
-	errand = worker_alloc(worker, bytes);
-	if (errand == NULL)
+	pending = worker_alloc(worker, bytes);
+	if (pending == NULL)
 		return NULL;
-	errand->bytes = bytes;
-	memcpy(errand->node, upstream->node, sizeof(errand->node));
+	pending->bytes = bytes;
+	memcpy(pending->node, upstream->node, sizeof(pending->node));
 	for (i = 0; i < upstream->address_count; i++)
-		memcpy(&errand->addresses[i], &upstream->addresses[i],
-		    sizeof(errand->addresses[i]));
-	errand->address_count = upstream->address_count;
-	errand->address = 0;
-	errand->here = upstream->here;
-	errand->cluster = 0;
+		memcpy(&pending->addresses[i], &upstream->addresses[i],
+		    sizeof(pending->addresses[i]));
+	pending->address_count = upstream->address_count;
+	pending->address = 0;
+	pending->here = upstream->here;
+	pending->cluster = 0;
 	if (upstream->url.secure) {
 		/*
 		 * A connection verified for one name must not be reused for
 		 * another.
 		 */
-		errand->cluster = hash_mix(name_hash(upstream->backend,
+		pending->cluster = hash_mix(name_hash(upstream->backend,
 		    strlen(upstream->backend)) ^ name_hash(
 		    head.url->authority, strlen(head.url->authority))) | 1;
-		memcpy(errand->node, upstream->backend, sizeof(errand->node));
+		memcpy(pending->node, upstream->backend, sizeof(pending->node));
 	}
-	lines.text = errand->head;
+	lines.text = pending->head;
 	http_connection_head(&lines, &head);
-	errand->head_bytes = lines.length;
-	return errand;
+	pending->head_bytes = lines.length;
+	return pending;
 }
 
 void
-connect_state_free(struct worker *worker, struct connect_state *errand)
+connect_state_free(struct worker *worker, struct connect_state *pending)
 {
-	worker_give(worker, errand, errand->bytes);
+	worker_release(worker, pending, pending->bytes);
 }

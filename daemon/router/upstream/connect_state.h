@@ -42,6 +42,7 @@ struct connect_state {
 /* Returns NULL if out of memory. */
 struct connect_state *connect_state_make(struct worker *worker,
 	    const struct upstream_options *options);
-void	connect_state_free(struct worker *worker, struct connect_state *errand);
+void	connect_state_free(struct worker *worker,
+	    struct connect_state *pending);
 
 #endif

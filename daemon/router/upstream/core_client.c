@@ -25,45 +25,45 @@
 #include "rules/reply.h"
 
 /* A long poll for events can last API_WAIT_SECONDS_MAX. */
-#define PATIENCE_MS	((uint64_t)(API_WAIT_SECONDS_MAX + 30) * 1000)
-#define ANSWER_BYTES_MAX ((size_t)512 << 20)
+#define TIMEOUT_MS	((uint64_t)(API_WAIT_SECONDS_MAX + 30) * 1000)
+#define RESPONSE_BYTES_MAX ((size_t)512 << 20)
 
-struct passing {
+struct call {
 	uv_timer_t	 timer;		/* must be first */
 	struct request	*request;
 	struct upstream_request	*outgoing;	/* NULL if not running */
 	struct buf	 body;
 	int		 status;
 	char		 type[HTTP_TYPE_BYTES];
-	core_answer	*answer;	/* NULL to relay to the client */
+	core_callback	*answer;	/* NULL to relay to the client */
 };
 
 static void
 on_closed(uv_handle_t *handle)
 {
-	struct passing *passing = (struct passing *)handle;
+	struct call *call = (struct call *)handle;
 
-	free(passing->body.text);
-	free(passing);
+	free(call->body.text);
+	free(call);
 }
 
 static void
-stop_request(struct passing *passing)
+stop_request(struct call *call)
 {
-	if (passing->outgoing != NULL)
-		upstream_stop(passing->outgoing);
-	passing->outgoing = NULL;
-	passing->request->gone = NULL;
-	if (!uv_is_closing((uv_handle_t *)&passing->timer))
-		uv_close((uv_handle_t *)&passing->timer, on_closed);
+	if (call->outgoing != NULL)
+		upstream_stop(call->outgoing);
+	call->outgoing = NULL;
+	call->request->gone = NULL;
+	if (!uv_is_closing((uv_handle_t *)&call->timer))
+		uv_close((uv_handle_t *)&call->timer, on_closed);
 }
 
 static void
-fail_request(struct passing *passing, int status, const char *why)
+fail_request(struct call *call, int status, const char *why)
 {
-	struct request *request = passing->request;
+	struct request *request = call->request;
 
-	stop_request(passing);
+	stop_request(call);
 	response_error(request, status, why);
 }
 
@@ -76,7 +76,7 @@ on_gone(struct request *request)
 static void
 on_timeout(uv_timer_t *timer)
 {
-	fail_request((struct passing *)timer, 504,
+	fail_request((struct call *)timer, 504,
 	    "the core is not responding");
 }
 
@@ -103,62 +103,62 @@ add_line(struct request *request, const char *line, size_t length)
 static void
 on_head(void *context, const struct http_response_head *head)
 {
-	struct passing *passing = context;
+	struct call *call = context;
 	const char *line = head->lines, *end = line + head->lines_bytes, *next;
 
-	passing->status = head->status;
-	str_copy(passing->type, sizeof(passing->type), head->type);
+	call->status = head->status;
+	str_copy(call->type, sizeof(call->type), head->type);
 	for (; line < end; line = next + 2) {
 		next = memmem(line, (size_t)(end - line), "\r\n", 2);
 		if (next == NULL)
 			break;
 		/* The headers of an internal query are not for the client. */
-		if (passing->answer != NULL && head->status == 200)
+		if (call->answer != NULL && head->status == 200)
 			break;
-		add_line(passing->request, line, (size_t)(next - line));
+		add_line(call->request, line, (size_t)(next - line));
 	}
 }
 
 static void
 on_part(void *context, const char *bytes, size_t length)
 {
-	struct passing *passing = context;
+	struct call *call = context;
 
 	/* Discard data that arrives after the request was stopped. */
-	if (passing->outgoing != NULL && http_buffer_add(&passing->body, bytes,
-	    length, ANSWER_BYTES_MAX) != 0)
-		fail_request(passing, 503,
+	if (call->outgoing != NULL && http_buffer_add(&call->body, bytes,
+	    length, RESPONSE_BYTES_MAX) != 0)
+		fail_request(call, 503,
 		    "not enough buffer space for the response");
 }
 
 static void
 on_done(void *context)
 {
-	struct passing *passing = context;
-	struct request *request = passing->request;
-	char *body = passing->body.text;
+	struct call *call = context;
+	struct request *request = call->request;
+	char *body = call->body.text;
 
-	passing->outgoing = NULL;
+	call->outgoing = NULL;
 	/* The memory is freed later by the loop. */
-	stop_request(passing);
-	if (passing->answer != NULL) {
-		passing->answer(request, passing->status, body,
-		    passing->body.length);
+	stop_request(call);
+	if (call->answer != NULL) {
+		call->answer(request, call->status, body,
+		    call->body.length);
 		return;
 	}
-	passing->body.text = NULL;
-	response_send(request, passing->status, passing->type, body,
-	    passing->body.length);
+	call->body.text = NULL;
+	response_send(request, call->status, call->type, body,
+	    call->body.length);
 }
 
 static void
 on_failed(void *context, bool unreached, const char *why)
 {
-	struct passing *passing = context;
+	struct call *call = context;
 
 	(void)why;
-	passing->outgoing = NULL;
-	fail_request(passing, unreached ? 503 : 502, unreached ?
+	call->outgoing = NULL;
+	fail_request(call, unreached ? 503 : 502, unreached ?
 	    "the core on this node is not running" :
 	    "the core exited before responding; "
 	    "the request may or may not have been carried out");
@@ -207,10 +207,10 @@ add_headers(struct request *request, struct buf *lines)
  */
 static void
 send_request(struct request *request, const char *method, const char *target,
-    struct buf *lines, core_answer *answer)
+    struct buf *lines, core_callback *answer)
 {
 	struct worker *worker = request->worker;
-	struct passing *passing = calloc(1, sizeof(*passing));
+	struct call *call = calloc(1, sizeof(*call));
 	struct upstream upstream;
 	struct upstream_options options = { .upstream = &upstream,
 		.method = method, .target = target, .headers = lines,
@@ -218,24 +218,24 @@ send_request(struct request *request, const char *method, const char *target,
 		.body_bytes = answer == NULL ? request->body_bytes : 0 };
 	char from[INET6_ADDRSTRLEN];
 
-	if (passing == NULL) {
-		response_error(request, 503, "no memory");
+	if (call == NULL) {
+		response_error(request, 503, "out of memory");
 		return;
 	}
 	origin_text(request->caller.address, from, sizeof(from));
 	buf_header(lines, "Drover-From", from);
 	buf_header(lines, "Connection", "close");
-	passing->request = request;
-	passing->answer = answer;
-	request->context = passing;
+	call->request = request;
+	call->answer = answer;
+	request->context = call;
 	request->gone = on_gone;
-	uv_timer_init(&worker->loop, &passing->timer);
-	uv_timer_start(&passing->timer, on_timeout, PATIENCE_MS, 0);
+	uv_timer_init(&worker->loop, &call->timer);
+	uv_timer_start(&call->timer, on_timeout, TIMEOUT_MS, 0);
 	upstream_to_core(worker->router, &upstream);
-	passing->outgoing = lines->failed ? NULL : upstream_start(worker,
-	    &options, &events, passing);
-	if (passing->outgoing == NULL)
-		fail_request(passing, lines->failed ? 431 : 503, lines->failed ?
+	call->outgoing = lines->failed ? NULL : upstream_start(worker,
+	    &options, &events, call);
+	if (call->outgoing == NULL)
+		fail_request(call, lines->failed ? 431 : 503, lines->failed ?
 		    "the request head is too large" :
 		    "the core on this node is not running");
 }
@@ -254,8 +254,8 @@ core_client_forward(struct request *request)
 }
 
 void
-core_ask(struct request *request, const char *path, const char *token,
-    core_answer *answer)
+core_get(struct request *request, const char *path, const char *token,
+    core_callback *answer)
 {
 	struct worker *worker = request->worker;
 	struct buf lines = { .text = worker->head,

@@ -10,7 +10,7 @@
 struct request;
 
 /* The body is not NUL-terminated, and is valid only during the call. */
-typedef void	core_answer(struct request *request, int status,
+typedef void	core_callback(struct request *request, int status,
 		    const char *body, size_t length);
 
 /*
@@ -18,8 +18,8 @@ typedef void	core_answer(struct request *request, int status,
  * callback is called once, unless the client leaves.  If the core is
  * unreachable, the client's request is rejected instead.
  */
-void	core_ask(struct request *request, const char *path,
-	    const char *token, core_answer *answer);
+void	core_get(struct request *request, const char *path,
+	    const char *token, core_callback *answer);
 
 /* Extract the token from the Authorization header, or else from "other". */
 void	core_token(const struct request *request, const char *other,

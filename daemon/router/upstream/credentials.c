@@ -28,10 +28,10 @@ credentials_forward(const struct request *request, struct buf *lines,
 	size_t i;
 
 	if (request->endpoint->access < ACCESS_MODELS ||
-	    !dispatch_is_plain(&router->dispatch, router->node))
+	    !dispatch_is_nonmember(&router->dispatch, router->node))
 		return;
 	/* Never reveal the key to another non-member; it may be compromised. */
-	if (dispatch_is_plain(&router->dispatch, upstream->node) &&
+	if (dispatch_is_nonmember(&router->dispatch, upstream->node) &&
 	    !dispatch_member(&router->dispatch, upstream))
 		return;
 	for (i = 0; i < ARRAY_SIZE(kept); i++) {

@@ -5,95 +5,95 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct spread_part {
-	struct fanout	*spread;
-	struct subrequest	*ask;		/* NULL once finished */
-	size_t		 place;
+struct fanout_part {
+	struct fanout	*fanout;
+	struct subrequest	*subrequest;	/* NULL once finished */
+	size_t		 index;
 };
 
 struct fanout {
 	void			(*done)(void *context,
-				    const struct fanout_response *answers,
+				    const struct fanout_response *responses,
 				    size_t count);
 	void			*context;
-	struct spread_part		*parts;
-	struct fanout_response	*answers;
+	struct fanout_part		*parts;
+	struct fanout_response	*responses;
 	size_t			 count, left;
 };
 
 void
-fanout_stop(struct fanout *spread)
+fanout_stop(struct fanout *fanout)
 {
 	size_t i;
 
-	for (i = 0; i < spread->count; i++) {
-		if (spread->parts[i].ask != NULL)
-			subrequest_stop(spread->parts[i].ask);
-		free(spread->answers[i].body);
+	for (i = 0; i < fanout->count; i++) {
+		if (fanout->parts[i].subrequest != NULL)
+			subrequest_stop(fanout->parts[i].subrequest);
+		free(fanout->responses[i].body);
 	}
-	free(spread->parts);
-	free(spread->answers);
-	free(spread);
+	free(fanout->parts);
+	free(fanout->responses);
+	free(fanout);
 }
 
 static void
-on_done(void *context, const struct subrequest_response *answer)
+on_done(void *context, const struct subrequest_response *response)
 {
-	struct spread_part *part = context;
-	struct fanout *spread = part->spread;
-	struct fanout_response *own = &spread->answers[part->place];
+	struct fanout_part *part = context;
+	struct fanout *fanout = part->fanout;
+	struct fanout_response *own = &fanout->responses[part->index];
 
-	part->ask = NULL;
-	own->error = answer->error;
-	own->status = answer->status;
-	if (answer->error == 0) {
-		own->body = malloc(answer->body_bytes + 1);
+	part->subrequest = NULL;
+	own->error = response->error;
+	own->status = response->status;
+	if (response->error == 0) {
+		own->body = malloc(response->body_bytes + 1);
 		own->error = own->body == NULL ? -ENOMEM : 0;
 	}
 	if (own->body != NULL) {
-		memcpy(own->body, answer->body, answer->body_bytes);
-		own->body[answer->body_bytes] = '\0';
-		own->body_bytes = answer->body_bytes;
+		memcpy(own->body, response->body, response->body_bytes);
+		own->body[response->body_bytes] = '\0';
+		own->body_bytes = response->body_bytes;
 	}
-	if (--spread->left > 0)
+	if (--fanout->left > 0)
 		return;
-	spread->done(spread->context, spread->answers, spread->count);
-	fanout_stop(spread);
+	fanout->done(fanout->context, fanout->responses, fanout->count);
+	fanout_stop(fanout);
 }
 
 struct fanout *
-fanout_start(struct worker *worker, const struct subrequest_options *questions,
-    size_t count, uint64_t patience_ms, void (*done)(void *context,
-    const struct fanout_response *answers, size_t count), void *context)
+fanout_start(struct worker *worker, const struct subrequest_options *queries,
+    size_t count, uint64_t timeout_ms, void (*done)(void *context,
+    const struct fanout_response *responses, size_t count), void *context)
 {
-	struct fanout *spread = calloc(1, sizeof(*spread));
-	const struct subrequest_options *question;
+	struct fanout *fanout = calloc(1, sizeof(*fanout));
+	const struct subrequest_options *query;
 	struct subrequest_events events = { .done = on_done };
-	struct spread_part *part;
+	struct fanout_part *part;
 	size_t i;
 
-	if (spread == NULL)
+	if (fanout == NULL)
 		return NULL;
-	spread->parts = calloc(count + 1, sizeof(spread->parts[0]));
-	spread->answers = calloc(count + 1, sizeof(spread->answers[0]));
-	if (spread->parts != NULL && spread->answers != NULL)
-		spread->count = count;
-	spread->done = done;
-	spread->context = context;
-	for (i = 0; i < spread->count; i++) {
-		question = &questions[i];
-		part = &spread->parts[i];
-		*part = (struct spread_part){ .spread = spread, .place = i };
-		spread->answers[i] = (struct fanout_response){
-			.target = question->target, .kind = question->kind,
+	fanout->parts = calloc(count + 1, sizeof(fanout->parts[0]));
+	fanout->responses = calloc(count + 1, sizeof(fanout->responses[0]));
+	if (fanout->parts != NULL && fanout->responses != NULL)
+		fanout->count = count;
+	fanout->done = done;
+	fanout->context = context;
+	for (i = 0; i < fanout->count; i++) {
+		query = &queries[i];
+		part = &fanout->parts[i];
+		*part = (struct fanout_part){ .fanout = fanout, .index = i };
+		fanout->responses[i] = (struct fanout_response){
+			.target = query->target, .kind = query->kind,
 			.error = -ENOMEM };
 		events.context = part;
-		part->ask = subrequest_start(worker, question, patience_ms,
+		part->subrequest = subrequest_start(worker, query, timeout_ms,
 		    &events);
-		spread->left += part->ask != NULL;
+		fanout->left += part->subrequest != NULL;
 	}
-	if (spread->left > 0)
-		return spread;
-	fanout_stop(spread);
+	if (fanout->left > 0)
+		return fanout;
+	fanout_stop(fanout);
 	return NULL;
 }

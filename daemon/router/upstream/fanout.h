@@ -29,11 +29,11 @@ struct fanout;
  * memory or if the count is 0.
  */
 struct fanout *fanout_start(struct worker *worker,
-	    const struct subrequest_options *questions, size_t count,
-	    uint64_t patience_ms, void (*done)(void *context,
-	    const struct fanout_response *answers, size_t count),
+	    const struct subrequest_options *queries, size_t count,
+	    uint64_t timeout_ms, void (*done)(void *context,
+	    const struct fanout_response *responses, size_t count),
 	    void *context);
 /* Cancel all subrequests, without calling done(). */
-void	fanout_stop(struct fanout *spread);
+void	fanout_stop(struct fanout *fanout);
 
 #endif

@@ -19,7 +19,7 @@ on_tick(struct worker *worker)
 {
 	upstream_sweep(worker, worker->left);
 	if (worker->number == 0 && !worker->left)
-		clusters_ask(worker);
+		clusters_poll(worker);
 }
 
 static bool

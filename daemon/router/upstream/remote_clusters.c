@@ -17,17 +17,17 @@
 #include "router/upstream/subrequest.h"
 #include "tls/context.h"
 
-#define ASK_MS		5000	/* polling interval */
-#define ASK_AGAIN_MS	1000	/* interval after a failure */
-#define PATIENCE_MS	5000
+#define POLL_MS		5000	/* polling interval */
+#define RETRY_MS	1000	/* interval after a failure */
+#define TIMEOUT_MS	5000
 
 /* A remote cluster and its private state. */
 struct member {
-	struct other_cluster cluster;
+	struct remote_cluster cluster;
 	SSL_CTX		*context;	/* NULL for plain HTTP */
 	char		(*models)[SCHEDULE_MODEL_BYTES];
 	int64_t		 due_ms;
-	bool		 asked;
+	bool		 polling;
 };
 
 struct clusters {
@@ -41,7 +41,7 @@ struct clusters {
  * Identifies the polled cluster by value, since the configuration may change
  * meanwhile.
  */
-struct inquiry {
+struct poll_job {
 	struct clusters	*clusters;
 	char		 name[SCHEDULE_NAME_BYTES];
 	char		 url[128];
@@ -74,7 +74,7 @@ find_cluster(const struct clusters *clusters, const char *name, const char *url)
 static void
 init_cluster(struct member *member, const struct config_peer_entry *entry)
 {
-	struct other_cluster *cluster = &member->cluster;
+	struct remote_cluster *cluster = &member->cluster;
 	char detail[TLS_DETAIL_BYTES];
 
 	snprintf(cluster->name, sizeof(cluster->name), "%c%s", CLUSTERS_MARK,
@@ -99,18 +99,18 @@ init_cluster(struct member *member, const struct config_peer_entry *entry)
 
 /* Carry over the state of a cluster that is still configured. */
 static void
-inherit_state(struct member *member, struct member *former)
+inherit_state(struct member *member, struct member *old)
 {
-	struct other_cluster *cluster = &member->cluster;
+	struct remote_cluster *cluster = &member->cluster;
 
-	memcpy(cluster->message, former->cluster.message,
+	memcpy(cluster->message, old->cluster.message,
 	    sizeof(cluster->message));
-	cluster->state = former->cluster.state;
-	cluster->since_ns = former->cluster.since_ns;
-	cluster->model_count = former->cluster.model_count;
-	member->models = former->models;
-	member->asked = former->asked;
-	former->models = NULL;
+	cluster->state = old->cluster.state;
+	cluster->since_ns = old->cluster.since_ns;
+	cluster->model_count = old->cluster.model_count;
+	member->models = old->models;
+	member->polling = old->polling;
+	old->models = NULL;
 }
 
 static void
@@ -128,8 +128,8 @@ free_members(struct member *members, size_t count)
 int
 clusters_change(struct clusters *clusters, const struct config *config)
 {
-	size_t i, count = config->peer_count, former_count;
-	struct member *members = calloc(count + 1, sizeof(*members)), *former;
+	size_t i, count = config->peer_count, old_count;
+	struct member *members = calloc(count + 1, sizeof(*members)), *old;
 
 	if (members == NULL)
 		return -ENOMEM;
@@ -137,18 +137,18 @@ clusters_change(struct clusters *clusters, const struct config *config)
 		init_cluster(&members[i], &config->peers[i]);
 	uv_mutex_lock(&clusters->mutex);
 	for (i = 0; i < count; i++) {
-		former = find_cluster(clusters, members[i].cluster.name,
+		old = find_cluster(clusters, members[i].cluster.name,
 		    members[i].cluster.url);
-		if (former != NULL)
-			inherit_state(&members[i], former);
+		if (old != NULL)
+			inherit_state(&members[i], old);
 	}
-	former = clusters->members;
-	former_count = clusters->count;
+	old = clusters->members;
+	old_count = clusters->count;
 	clusters->members = members;
 	clusters->count = count;
 	clusters->changed = true;
 	uv_mutex_unlock(&clusters->mutex);
-	free_members(former, former_count);
+	free_members(old, old_count);
 	return 0;
 }
 
@@ -209,10 +209,10 @@ static void
 set_state(struct clusters *clusters, struct member *member,
     enum drover_backend_state state, const char *message)
 {
-	struct other_cluster *cluster = &member->cluster;
+	struct remote_cluster *cluster = &member->cluster;
 
 	member->due_ms = clock_ms(CLOCK_MONOTONIC) +
-	    (state == DROVER_BACKEND_STATE_UP ? ASK_MS : ASK_AGAIN_MS);
+	    (state == DROVER_BACKEND_STATE_UP ? POLL_MS : RETRY_MS);
 	if (cluster->state == state && strcmp(cluster->message, message) == 0)
 		return;
 	if (cluster->state != state)
@@ -261,26 +261,26 @@ store_models(struct clusters *clusters, struct member *member,
 
 static void
 handle_response(struct clusters *clusters, struct member *member,
-    const struct subrequest_response *answer)
+    const struct subrequest_response *response)
 {
 	struct model_list list = { 0 };
 	char message[96];
 
-	if (answer->error != 0) {
-		bool silent = answer->error == -ETIMEDOUT;
+	if (response->error != 0) {
+		bool silent = response->error == -ETIMEDOUT;
 
 		set_state(clusters,
 		    member, silent ? DROVER_BACKEND_STATE_SILENT :
 		    DROVER_BACKEND_STATE_DOWN, silent ?
 		    "the router is not responding" :
 		    "the router is unreachable");
-	} else if (answer->status != 200) {
-		snprintf(message, sizeof(message), answer->status == 401 ?
+	} else if (response->status != 200) {
+		snprintf(message, sizeof(message), response->status == 401 ?
 		    "the router refuses the key (status %d)" :
-		    "the router responds with status %d", answer->status);
+		    "the router responds with status %d", response->status);
 		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,
 		    message);
-	} else if (ollama_parse_tags(answer->body, answer->body_bytes,
+	} else if (ollama_parse_tags(response->body, response->body_bytes,
 	    &list) != 0) {
 		set_state(clusters, member, DROVER_BACKEND_STATE_ERROR,
 		    "the response is not a list of models");
@@ -292,76 +292,76 @@ handle_response(struct clusters *clusters, struct member *member,
 }
 
 static void
-on_answer(void *context, const struct subrequest_response *answer)
+on_response(void *context, const struct subrequest_response *response)
 {
-	struct inquiry *inquiry = context;
-	struct clusters *clusters = inquiry->clusters;
+	struct poll_job *poll_job = context;
+	struct clusters *clusters = poll_job->clusters;
 	struct member *member;
 
 	uv_mutex_lock(&clusters->mutex);
-	member = find_cluster(clusters, inquiry->name, inquiry->url);
+	member = find_cluster(clusters, poll_job->name, poll_job->url);
 	if (member != NULL) {
-		member->asked = false;
+		member->polling = false;
 		/*
 		 * -ENOENT means that the routing table lacks the cluster so
 		 * far.
 		 */
-		if (answer->error != -ENOENT)
-			handle_response(clusters, member, answer);
+		if (response->error != -ENOENT)
+			handle_response(clusters, member, response);
 	}
 	uv_mutex_unlock(&clusters->mutex);
-	free(inquiry);
+	free(poll_job);
 }
 
 /* Return the next cluster that is due, or NULL.  The mutex must be held. */
-static struct inquiry *
+static struct poll_job *
 next_due(struct clusters *clusters, int64_t now_ms)
 {
-	struct inquiry *inquiry;
+	struct poll_job *poll_job;
 	struct member *member;
 	size_t i;
 
 	for (i = 0; i < clusters->count; i++) {
 		member = &clusters->members[i];
-		if (member->asked || now_ms < member->due_ms)
+		if (member->polling || now_ms < member->due_ms)
 			continue;
-		inquiry = calloc(1, sizeof(*inquiry));
-		if (inquiry == NULL)
+		poll_job = calloc(1, sizeof(*poll_job));
+		if (poll_job == NULL)
 			return NULL;
-		inquiry->clusters = clusters;
-		memcpy(inquiry->name, member->cluster.name,
-		    sizeof(inquiry->name));
-		memcpy(inquiry->url, member->cluster.url,
-		    sizeof(inquiry->url));
-		member->asked = true;
-		return inquiry;
+		poll_job->clusters = clusters;
+		memcpy(poll_job->name, member->cluster.name,
+		    sizeof(poll_job->name));
+		memcpy(poll_job->url, member->cluster.url,
+		    sizeof(poll_job->url));
+		member->polling = true;
+		return poll_job;
 	}
 	return NULL;
 }
 
 void
-clusters_ask(struct worker *worker)
+clusters_poll(struct worker *worker)
 {
 	struct clusters *clusters = worker->router->clusters;
-	struct subrequest_options question = { .method = "GET",
+	struct subrequest_options query = { .method = "GET",
 		.path = "/api/tags" };
-	struct subrequest_events events = { .done = on_answer };
-	struct inquiry *inquiry;
+	struct subrequest_events events = { .done = on_response };
+	struct poll_job *poll_job;
 
 	for (;;) {
 		uv_mutex_lock(&clusters->mutex);
-		inquiry = next_due(clusters, clock_ms(CLOCK_MONOTONIC));
+		poll_job = next_due(clusters, clock_ms(CLOCK_MONOTONIC));
 		uv_mutex_unlock(&clusters->mutex);
-		if (inquiry == NULL)
+		if (poll_job == NULL)
 			return;
-		memcpy(question.target.node, worker->router->node,
-		    sizeof(question.target.node));
-		memcpy(question.target.backend, inquiry->name,
-		    sizeof(question.target.backend));
-		events.context = inquiry;
-		if (subrequest_start(worker, &question, PATIENCE_MS, &events) ==
+		memcpy(query.target.node, worker->router->node,
+		    sizeof(query.target.node));
+		memcpy(query.target.backend, poll_job->name,
+		    sizeof(query.target.backend));
+		events.context = poll_job;
+		if (subrequest_start(worker, &query, TIMEOUT_MS, &events) ==
 		    NULL)
-			on_answer(inquiry, &(struct subrequest_response){
+			on_response(poll_job, &(struct subrequest_response){
 			    .error = -ENOENT });
 	}
 }

@@ -31,7 +31,7 @@ struct config;
 struct tls;
 struct worker;
 
-struct other_cluster {
+struct remote_cluster {
 	char			name[SCHEDULE_NAME_BYTES];	/* "@eu" */
 	char			url[128];
 	char			api[128];	/* HOST:PORT, or empty */
@@ -46,7 +46,7 @@ struct other_cluster {
 
 /* A snapshot of the remote clusters, and of their models in the same order. */
 struct clusters_view {
-	struct other_cluster	clusters[CLUSTERS_MAX];
+	struct remote_cluster	clusters[CLUSTERS_MAX];
 	size_t		count, model_count;
 	char		(*models)[SCHEDULE_MODEL_BYTES];
 };
@@ -66,7 +66,7 @@ int	clusters_view(struct clusters *clusters, struct clusters_view *view);
 void	clusters_view_free(struct clusters_view *view);
 
 /* Poll the clusters that are due.  Only one worker may call this. */
-void	clusters_ask(struct worker *worker);
+void	clusters_poll(struct worker *worker);
 /*
  * Create a TLS session that verifies the cluster's router.  Returns NULL on
  * failure.  Thread-safe.

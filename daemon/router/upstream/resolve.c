@@ -8,7 +8,7 @@
 /* How long a resolved address is cached. */
 #define RESOLVED_MS	10000
 #define NAMES_SLOW_MS	1000
-#define NAMES_REST_MS	60000
+#define NAMES_PAUSE_MS	60000
 
 /* Add the first address of a family, if there is one. */
 static void
@@ -47,17 +47,17 @@ resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
     bool reached, int64_t *names_ms)
 {
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC), took_ms;
-	struct upstream former;
+	struct upstream cached;
 
 	if (resolve_url(upstream, AI_NUMERICHOST))
 		return;
 	if (dispatch_upstream(
-		dispatch, upstream->node, upstream->backend, &former) &&
-	    strcmp(former.url.authority, upstream->url.authority) == 0) {
-		memcpy(upstream->addresses, former.addresses,
+		dispatch, upstream->node, upstream->backend, &cached) &&
+	    strcmp(cached.url.authority, upstream->url.authority) == 0) {
+		memcpy(upstream->addresses, cached.addresses,
 		    sizeof(upstream->addresses));
-		upstream->address_count = former.address_count;
-		upstream->resolved_ms = former.resolved_ms;
+		upstream->address_count = cached.address_count;
+		upstream->resolved_ms = cached.resolved_ms;
 	}
 	/* A backend may come back with a different address. */
 	if (!reached)
@@ -70,5 +70,5 @@ resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
 	upstream->resolved_ms = clock_ms(CLOCK_MONOTONIC);
 	took_ms = upstream->resolved_ms - now_ms;
 	if (took_ms > NAMES_SLOW_MS)
-		*names_ms = upstream->resolved_ms + NAMES_REST_MS;
+		*names_ms = upstream->resolved_ms + NAMES_PAUSE_MS;
 }

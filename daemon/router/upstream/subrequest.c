@@ -31,86 +31,89 @@ struct subrequest {
 static void
 on_closed(uv_handle_t *handle)
 {
-	struct subrequest *ask = (struct subrequest *)handle;
+	struct subrequest *subrequest = (struct subrequest *)handle;
 
-	free(ask->request);
-	free(ask->body.text);
-	free(ask);
+	free(subrequest->request);
+	free(subrequest->body.text);
+	free(subrequest);
 }
 
 void
-subrequest_stop(struct subrequest *ask)
+subrequest_stop(struct subrequest *subrequest)
 {
-	if (ask->outgoing != NULL)
-		upstream_stop(ask->outgoing);
-	ask->outgoing = NULL;
-	if (!uv_is_closing((uv_handle_t *)&ask->timer))
-		uv_close((uv_handle_t *)&ask->timer, on_closed);
+	if (subrequest->outgoing != NULL)
+		upstream_stop(subrequest->outgoing);
+	subrequest->outgoing = NULL;
+	if (!uv_is_closing((uv_handle_t *)&subrequest->timer))
+		uv_close((uv_handle_t *)&subrequest->timer, on_closed);
 }
 
 static void
-finish_subrequest(struct subrequest *ask, int error)
+finish_subrequest(struct subrequest *subrequest, int error)
 {
 	const struct subrequest_response answer = {
 		.error = error,
-		.status = ask->status,
-		.type = ask->type,
-		.body = http_buffer_text(&ask->body),
-		.body_bytes = ask->body.length,
+		.status = subrequest->status,
+		.type = subrequest->type,
+		.body = http_buffer_text(&subrequest->body),
+		.body_bytes = subrequest->body.length,
 	};
-	const struct subrequest_events events = ask->events;
+	const struct subrequest_events events = subrequest->events;
 
 	/* The memory is freed later by the loop, after done() has returned. */
-	subrequest_stop(ask);
+	subrequest_stop(subrequest);
 	events.done(events.context, &answer);
 }
 
 static void
 on_head(void *context, const struct http_response_head *head)
 {
-	struct subrequest *ask = context;
+	struct subrequest *subrequest = context;
 
-	ask->status = head->status;
-	str_copy(ask->type, sizeof(ask->type), head->type);
-	if (ask->events.head != NULL)
-		ask->events.head(ask->events.context, head->status, head->type);
+	subrequest->status = head->status;
+	str_copy(subrequest->type, sizeof(subrequest->type), head->type);
+	if (subrequest->events.head != NULL)
+		subrequest->events.head(subrequest->events.context,
+		    head->status, head->type);
 }
 
 static void
 on_part(void *context, const char *bytes, size_t length)
 {
-	struct subrequest *ask = context;
+	struct subrequest *subrequest = context;
 	int error;
 
 	/* Discard data that arrives after the subrequest was stopped. */
-	if (ask->outgoing == NULL)
+	if (subrequest->outgoing == NULL)
 		return;
-	if (ask->events.part != NULL) {
-		ask->events.part(ask->events.context, bytes, length);
+	if (subrequest->events.part != NULL) {
+		subrequest->events.part(subrequest->events.context, bytes,
+		    length);
 		return;
 	}
-	error = http_buffer_add(&ask->body, bytes, length, BODY_BYTES_MAX);
+	error = http_buffer_add(&subrequest->body, bytes, length,
+	    BODY_BYTES_MAX);
 	if (error != 0)
-		finish_subrequest(ask, error);
+		finish_subrequest(subrequest, error);
 }
 
 static void
 on_done(void *context)
 {
-	struct subrequest *ask = context;
+	struct subrequest *subrequest = context;
 
-	ask->outgoing = NULL;
-	finish_subrequest(ask, 0);
+	subrequest->outgoing = NULL;
+	finish_subrequest(subrequest, 0);
 }
 
 static void
 on_failed(void *context, bool unreached, const char *why)
 {
-	struct subrequest *ask = context;
+	struct subrequest *subrequest = context;
 
 	(void)why;
-	ask->outgoing = NULL;
-	finish_subrequest(ask, unreached ? -ECONNREFUSED : -EPIPE);
+	subrequest->outgoing = NULL;
+	finish_subrequest(subrequest, unreached ? -ECONNREFUSED : -EPIPE);
 }
 
 static const struct upstream_events upstream_events = {
@@ -122,69 +125,70 @@ static const struct upstream_events upstream_events = {
 static void
 on_timeout(uv_timer_t *timer)
 {
-	struct subrequest *ask = (struct subrequest *)timer;
+	struct subrequest *subrequest = (struct subrequest *)timer;
 
-	finish_subrequest(ask, ask->error != 0 ? ask->error : -ETIMEDOUT);
+	finish_subrequest(subrequest, subrequest->error != 0 ?
+	    subrequest->error : -ETIMEDOUT);
 }
 
 static int
-send_subrequest(struct subrequest *ask,
-    const struct subrequest_options *question)
+send_subrequest(struct subrequest *subrequest,
+    const struct subrequest_options *query)
 {
-	const struct ask_target *target = &question->target;
-	struct worker *worker = ask->worker;
+	const struct ask_target *target = &query->target;
+	struct worker *worker = subrequest->worker;
 	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 	struct upstream upstream;
 	struct upstream_options options = {
 		.upstream = &upstream,
-		.method = question->method,
-		.target = question->path,
+		.method = query->method,
+		.target = query->path,
 		.headers = &lines,
-		.body = ask->request,
-		.body_bytes = question->length,
+		.body = subrequest->request,
+		.body_bytes = query->length,
 	};
 
 	if (!dispatch_upstream(&worker->router->dispatch, target->node,
 	    target->backend, &upstream))
 		return -ENOENT;
-	if (question->length > 0 || strcmp(question->method, "GET") != 0)
+	if (query->length > 0 || strcmp(query->method, "GET") != 0)
 		buf_header(&lines, "Content-Type", "application/json");
 	if (upstream.abroad)
 		buf_header(&lines, CLUSTERS_HOPS, "1");
 	if (!upstream.here) {
 		buf_header(&lines, "Drover-Node", upstream.node);
 		buf_header(&lines, "Drover-Backend", upstream.backend);
-		if (question->request != NULL)
-			credentials_forward(question->request, &lines,
+		if (query->request != NULL)
+			credentials_forward(query->request, &lines,
 			    &upstream);
 	}
-	ask->outgoing = lines.failed ? NULL : upstream_start(worker, &options,
-	    &upstream_events, ask);
-	return ask->outgoing == NULL ? -ECONNREFUSED : 0;
+	subrequest->outgoing = lines.failed ? NULL : upstream_start(worker,
+	    &options, &upstream_events, subrequest);
+	return subrequest->outgoing == NULL ? -ECONNREFUSED : 0;
 }
 
 struct subrequest *
 subrequest_start(struct worker *worker,
-    const struct subrequest_options *question, uint64_t patience_ms,
+    const struct subrequest_options *query, uint64_t timeout_ms,
     const struct subrequest_events *events)
 {
-	struct subrequest *ask = calloc(1, sizeof(*ask));
+	struct subrequest *subrequest = calloc(1, sizeof(*subrequest));
 
-	if (ask == NULL)
+	if (subrequest == NULL)
 		return NULL;
-	ask->request = malloc(question->length + 1);
-	if (ask->request == NULL) {
-		free(ask);
+	subrequest->request = malloc(query->length + 1);
+	if (subrequest->request == NULL) {
+		free(subrequest);
 		return NULL;
 	}
-	if (question->length > 0)
-		memcpy(ask->request, question->body, question->length);
-	ask->worker = worker;
-	ask->events = *events;
-	uv_timer_init(&worker->loop, &ask->timer);
-	ask->error = send_subrequest(ask, question);
-	uv_timer_start(&ask->timer, on_timeout, ask->error != 0 ? 0 :
-	    patience_ms, 0);
-	return ask;
+	if (query->length > 0)
+		memcpy(subrequest->request, query->body, query->length);
+	subrequest->worker = worker;
+	subrequest->events = *events;
+	uv_timer_init(&worker->loop, &subrequest->timer);
+	subrequest->error = send_subrequest(subrequest, query);
+	uv_timer_start(&subrequest->timer, on_timeout, subrequest->error != 0 ?
+	    0 : timeout_ms, 0);
+	return subrequest;
 }

@@ -44,8 +44,8 @@ struct subrequest_options {
 };
 struct subrequest;
 struct subrequest *subrequest_start(struct worker *worker,
-	    const struct subrequest_options *question, uint64_t patience_ms,
+	    const struct subrequest_options *query, uint64_t timeout_ms,
 	    const struct subrequest_events *events);
-void	subrequest_stop(struct subrequest *ask);
+void	subrequest_stop(struct subrequest *subrequest);
 
 #endif

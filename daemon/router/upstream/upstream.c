@@ -31,8 +31,8 @@ struct upstream_request {
 	void				*context;
 	struct connection		*connection;
 	/* NULL once the response starts. */
-	struct connect_state			*errand;
-	uint64_t			 heard_ms;	/* last activity */
+	struct connect_state			*pending;
+	uint64_t			 active_ms;	/* last activity */
 	const char			*body;
 	size_t				 body_bytes;
 	struct json_patch		 patch;
@@ -45,17 +45,17 @@ struct upstream_request {
 static const struct stream_events connection_events;
 
 static void
-forget_errand(struct upstream_request *outgoing)
+free_pending(struct upstream_request *outgoing)
 {
-	if (outgoing->errand != NULL)
-		connect_state_free(outgoing->worker, outgoing->errand);
-	outgoing->errand = NULL;
+	if (outgoing->pending != NULL)
+		connect_state_free(outgoing->worker, outgoing->pending);
+	outgoing->pending = NULL;
 }
 
 static void
 upstream_free(struct upstream_request *outgoing)
 {
-	forget_errand(outgoing);
+	free_pending(outgoing);
 	free(outgoing);
 }
 
@@ -97,7 +97,7 @@ upstream_hand_over(struct upstream_request *outgoing,
 		return false;
 	outgoing->events = events;
 	outgoing->context = context;
-	forget_errand(outgoing);
+	free_pending(outgoing);
 	connection->http.response.events = &events->answer;
 	connection->http.response.context = context;
 	return true;
@@ -128,13 +128,13 @@ idle_bucket(struct worker *worker, const void *address)
 	uint64_t begin;		/* family, port and IPv4 address */
 
 	memcpy(&begin, address, sizeof(begin));
-	return &worker->kept[hash_mix(begin) % WORKER_SHELVES];
+	return &worker->idle_connections[hash_mix(begin) % WORKER_IDLE_BUCKETS];
 }
 
 static void
 connection_keep(struct connection *connection)
 {
-	struct connection **shelf = idle_bucket(connection->worker,
+	struct connection **bucket = idle_bucket(connection->worker,
 	    &connection->address);
 	struct worker *worker = connection->worker;
 
@@ -146,14 +146,14 @@ connection_keep(struct connection *connection)
 	http_response_free(&connection->http.response);
 	connection->http.used = true;
 	connection->kept_ms = uv_now(&worker->loop);
-	connection->next = *shelf;
-	*shelf = connection;
+	connection->next = *bucket;
+	*bucket = connection;
 	worker->kept_count++;
 	/*
 	 * A subrequest can finish on an idle worker, which must now sweep
 	 * again.
 	 */
-	if (atomic_load(&worker->rests))
+	if (atomic_load(&worker->idle))
 		worker_wake(worker);
 	/* Keep reading, to notice when the server closes it. */
 	(void)stream_watch(&connection->http.stream, STREAM_READ_BYTES);
@@ -200,8 +200,8 @@ make_parts(const struct upstream_request *outgoing, uv_buf_t parts[4])
 	const struct json_patch *patch = &outgoing->patch;
 	const char *body = outgoing->body, *end = body + outgoing->body_bytes;
 
-	parts[0] = buffer_of(outgoing->errand->head,
-	    outgoing->errand->head + outgoing->errand->head_bytes);
+	parts[0] = buffer_of(outgoing->pending->head,
+	    outgoing->pending->head + outgoing->pending->head_bytes);
 	if (patch->text == NULL) {
 		parts[1] = buffer_of(body, end);
 		return 2;
@@ -234,11 +234,11 @@ is_expected_peer(const struct upstream_request *outgoing,
 	struct tls_peer peer;
 
 	/* The handshake has already verified any host name. */
-	if (outgoing->errand->here)
+	if (outgoing->pending->here)
 		return true;
 	return tls_peer(tls, &peer) == 0 &&
-	    strcmp(peer.identity.node, outgoing->errand->node) == 0 &&
-	    dispatch_knows(&outgoing->worker->router->dispatch,
+	    strcmp(peer.identity.node, outgoing->pending->node) == 0 &&
+	    dispatch_has_node(&outgoing->worker->router->dispatch,
 	    &peer.identity);
 }
 
@@ -273,7 +273,7 @@ was_stale(const struct upstream_request *outgoing,
     const struct connection *connection)
 {
 	return connection->http.used && uv_now(&outgoing->worker->loop) <
-	    outgoing->heard_ms + UPSTREAM_CROSSED_MS;
+	    outgoing->active_ms + UPSTREAM_STALE_MS;
 }
 
 /* Before the response has started, try another address or a new connection. */
@@ -281,15 +281,15 @@ static bool
 try_again(struct upstream_request *outgoing,
     const struct connection *connection)
 {
-	struct connect_state *errand = outgoing->errand;
+	struct connect_state *pending = outgoing->pending;
 	struct connection *fresh;
 
-	if (errand == NULL)
+	if (pending == NULL)
 		return false;
 	if (was_stale(outgoing, connection))
 		outgoing->resent = true;
 	else if (connection->http.connected ||
-	    ++errand->address >= errand->address_count)
+	    ++pending->address >= pending->address_count)
 		return false;
 	fresh = connection_new(outgoing);
 	if (fresh == NULL)
@@ -315,8 +315,8 @@ is_rejected(const struct upstream_request *outgoing,
     const struct connection *connection)
 {
 	return is_to_peer(connection) && !connection->http.used &&
-	    outgoing->errand != NULL && uv_now(&outgoing->worker->loop) <
-	    outgoing->heard_ms + UPSTREAM_REJECTED_MS;
+	    outgoing->pending != NULL && uv_now(&outgoing->worker->loop) <
+	    outgoing->active_ms + UPSTREAM_REJECTED_MS;
 }
 
 static void
@@ -359,10 +359,10 @@ on_data(struct stream *stream, const char *bytes, size_t count)
 		on_failed(stream, "");
 		return;
 	}
-	if (outgoing->errand != NULL && outgoing->events->near != NULL)
+	if (outgoing->pending != NULL && outgoing->events->near != NULL)
 		outgoing->events->near(outgoing->context);
-	outgoing->heard_ms = uv_now(&connection->worker->loop);
-	forget_errand(outgoing);
+	outgoing->active_ms = uv_now(&connection->worker->loop);
+	free_pending(outgoing);
 	result = http_response_feed(&connection->http.response, bytes, count);
 	/* A callback may have stopped the request. */
 	if (connection->outgoing != outgoing)
@@ -420,14 +420,14 @@ make_session(struct http_connection *http)
 {
 	const struct connection *connection = (struct connection *)http;
 	struct router *router = connection->worker->router;
-	const struct connect_state *errand = connection->outgoing->errand;
+	const struct connect_state *pending = connection->outgoing->pending;
 	SSL_CTX *context;
 	struct tls *tls;
 
 	if (connection->cluster != 0)
-		return make_public_session(router, errand->node);
+		return make_public_session(router, pending->node);
 	peer_socket_watch(&http->stream.uv.tcp);
-	context = contexts_take(&router->contexts, &router->contexts.peers);
+	context = contexts_acquire(&router->contexts, &router->contexts.peers);
 	tls = context == NULL ? NULL : tls_new_client(context);
 	SSL_CTX_free(context);
 	return tls;
@@ -441,15 +441,15 @@ connection_new(struct upstream_request *outgoing)
 
 	if (connection == NULL)
 		return NULL;
-	connection->address = outgoing->errand->addresses[
-	    outgoing->errand->address];
+	connection->address = outgoing->pending->addresses[
+	    outgoing->pending->address];
 	stream_init(&connection->http.stream, &worker->loop,
 	    connection->address.any.sa_family == AF_UNIX ? UV_NAMED_PIPE :
 							   UV_TCP,
 	    &connection_events, &worker->scratch);
 	connection->worker = worker;
-	connection->cluster = outgoing->errand->cluster;
-	if (!outgoing->errand->here || connection->cluster != 0)
+	connection->cluster = outgoing->pending->cluster;
+	if (!outgoing->pending->here || connection->cluster != 0)
 		connection->http.session = make_session;
 	connection->http.response.events = &outgoing->events->answer;
 	return connection;
@@ -458,15 +458,15 @@ connection_new(struct upstream_request *outgoing)
 static struct connection *
 find_kept(struct upstream_request *outgoing)
 {
-	const struct connect_state *errand = outgoing->errand;
-	const void *address = &errand->addresses[errand->address];
+	const struct connect_state *pending = outgoing->pending;
+	const void *address = &pending->addresses[pending->address];
 	struct connection **link = idle_bucket(outgoing->worker, address),
 			  *connection;
 
 	for (; *link != NULL; link = &(*link)->next) {
 		connection = *link;
-		if (is_to_peer(connection) == errand->here ||
-		    connection->cluster != errand->cluster || memcmp(
+		if (is_to_peer(connection) == pending->here ||
+		    connection->cluster != pending->cluster || memcmp(
 		    (const void *)&connection->address, address,
 		    sizeof(connection->address)) != 0)
 			continue;
@@ -492,7 +492,7 @@ connection_begin(struct upstream_request *outgoing,
 	}
 	/* The loop's time may be stale by as much as the connect timeout. */
 	uv_update_time(&connection->worker->loop);
-	outgoing->heard_ms = uv_now(&connection->worker->loop);
+	outgoing->active_ms = uv_now(&connection->worker->loop);
 	error = http_connection_start(&connection->http,
 	    &connection->address.any);
 	if (error != 0)
@@ -517,11 +517,11 @@ upstream_start(struct worker *worker, const struct upstream_options *options,
 		.body_bytes = options->body_bytes,
 		.patch = options->patch,
 		.more = options->more,
-		.heard_ms = uv_now(&worker->loop),
+		.active_ms = uv_now(&worker->loop),
 	};
-	outgoing->errand = options->upstream->address_count == 0 ? NULL :
+	outgoing->pending = options->upstream->address_count == 0 ? NULL :
 	    connect_state_make(worker, options);
-	if (outgoing->errand == NULL) {
+	if (outgoing->pending == NULL) {
 		free(outgoing);
 		return NULL;
 	}
@@ -552,13 +552,13 @@ upstream_part(struct upstream_request *outgoing, const uv_buf_t *parts,
 
 	if (uv_is_closing(&connection->http.stream.uv.handle))
 		return -EPIPE;
-	outgoing->heard_ms = uv_now(&outgoing->worker->loop);
+	outgoing->active_ms = uv_now(&outgoing->worker->loop);
 	result = stream_pass(&connection->http.stream, parts, count);
 	return result == 0 ? -EAGAIN : result == 1 ? 0 : result;
 }
 
 void
-upstream_whole(struct upstream_request *outgoing)
+upstream_end_body(struct upstream_request *outgoing)
 {
 	outgoing->more = NULL;
 }
@@ -572,7 +572,7 @@ upstream_pause(struct upstream_request *outgoing, bool paused)
 	    !uv_is_closing(&connection->http.stream.uv.handle))
 		(void)stream_watch(&connection->http.stream, paused ? 0 :
 		    STREAM_READ_BYTES);
-	outgoing->heard_ms = uv_now(&outgoing->worker->loop);
+	outgoing->active_ms = uv_now(&outgoing->worker->loop);
 }
 
 uint64_t
@@ -582,10 +582,10 @@ upstream_silent_ms(const struct upstream_request *outgoing, bool *connected)
 	 * Once the response has started, avoid touching the connection's
 	 * memory.
 	 */
-	*connected = outgoing->errand == NULL ||
+	*connected = outgoing->pending == NULL ||
 	    (outgoing->connection != NULL &&
 	    outgoing->connection->http.connected);
-	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms;
+	return uv_now(&outgoing->worker->loop) - outgoing->active_ms;
 }
 
 bool
@@ -593,7 +593,7 @@ upstream_is_dead(const struct upstream_request *outgoing)
 {
 	const struct connection *connection = outgoing->connection;
 
-	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms >=
+	return uv_now(&outgoing->worker->loop) - outgoing->active_ms >=
 	    PEER_SOCKET_DEAD_MS && connection != NULL &&
 	    is_to_peer(connection) &&
 	    peer_socket_is_dead(&connection->http.stream.uv.tcp);
@@ -623,6 +623,6 @@ upstream_sweep(struct worker *worker, bool all)
 {
 	size_t i;
 
-	for (i = 0; i < WORKER_SHELVES; i++)
-		sweep_bucket(worker, &worker->kept[i], all);
+	for (i = 0; i < WORKER_IDLE_BUCKETS; i++)
+		sweep_bucket(worker, &worker->idle_connections[i], all);
 }

@@ -31,7 +31,7 @@
  * A reused connection that closes this soon was closed before the request
  * arrived.
  */
-#define UPSTREAM_CROSSED_MS	500
+#define UPSTREAM_STALE_MS	500
 /* A router that closes a new connection this soon has rejected it. */
 #define UPSTREAM_REJECTED_MS	500
 
@@ -82,7 +82,7 @@ struct upstream_request *upstream_start(struct worker *worker,
 int	upstream_part(struct upstream_request *outgoing,
 	    const uv_buf_t *parts, unsigned int count);
 /* Mark the streamed body as complete. */
-void	upstream_whole(struct upstream_request *outgoing);
+void	upstream_end_body(struct upstream_request *outgoing);
 /* Cancel a request and close its connection, which stops generation. */
 void	upstream_stop(struct upstream_request *outgoing);
 /*

@@ -94,7 +94,7 @@ stored_response_found(void)
 	CU_ASSERT_EQUAL(get(200, ANY_AGE, 0), 0);
 	CU_ASSERT(put(4, 99, 0));
 	CU_ASSERT_EQUAL(get(4, ANY_AGE, 0), 99);
-	CU_ASSERT_EQUAL(counts().answers, 200);
+	CU_ASSERT_EQUAL(counts().entries, 200);
 	cache_change(cache, 0, TIME_MS);
 	CU_ASSERT_EQUAL(counts().bytes, 0);
 	CU_ASSERT_FALSE(put(1, 1, 0));
@@ -147,7 +147,7 @@ old_entries_expire(void)
 	CU_ASSERT_EQUAL(get(1, ANY_AGE, TIME_MS), 0);
 	CU_ASSERT_EQUAL(get(2, ANY_AGE, TIME_MS), 5);
 	cache_sweep(cache, TIME_MS);
-	CU_ASSERT_EQUAL(counts().answers, 1);
+	CU_ASSERT_EQUAL(counts().entries, 1);
 	cache_free(cache);
 }
 
@@ -184,21 +184,21 @@ deterministic_requests_recognized(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		CU_ASSERT_EQUAL(cache_request_is_fixed(rows[i].path,
+		CU_ASSERT_EQUAL(cache_request_is_deterministic(rows[i].path,
 		    indexed(rows[i].body)), rows[i].fixed);
 }
 
 static void
 complete_responses_recognized(void)
 {
-	CU_ASSERT(cache_response_is_whole(json("{\"done\":true}\n")));
-	CU_ASSERT(cache_response_is_whole(json("{\"error\":null}")));
-	CU_ASSERT(cache_response_is_whole(json("[{\"index\":0}]")));
-	CU_ASSERT_FALSE(cache_response_is_whole(json("")));
-	CU_ASSERT_FALSE(cache_response_is_whole(json("{\"done\":false}")));
-	CU_ASSERT_FALSE(cache_response_is_whole(json("{\"error\":\"no\"}")));
-	CU_ASSERT_FALSE(cache_response_is_whole(json("{\"data\":[1,2")));
-	CU_ASSERT_FALSE(cache_response_is_whole(json("[{\"index\":0},")));
+	CU_ASSERT(cache_response_is_complete(json("{\"done\":true}\n")));
+	CU_ASSERT(cache_response_is_complete(json("{\"error\":null}")));
+	CU_ASSERT(cache_response_is_complete(json("[{\"index\":0}]")));
+	CU_ASSERT_FALSE(cache_response_is_complete(json("")));
+	CU_ASSERT_FALSE(cache_response_is_complete(json("{\"done\":false}")));
+	CU_ASSERT_FALSE(cache_response_is_complete(json("{\"error\":\"no\"}")));
+	CU_ASSERT_FALSE(cache_response_is_complete(json("{\"data\":[1,2")));
+	CU_ASSERT_FALSE(cache_response_is_complete(json("[{\"index\":0},")));
 }
 
 static void
@@ -233,51 +233,51 @@ reads_cache_control(void)
  * replica's digest, and "-" means that it has none.
  */
 static uint64_t
-edition_with(struct editions *editions, const char *digests)
+edition_with(struct generations *generations, const char *digests)
 {
 	struct drover_model_row row = { .name = "other", .digest = "z" };
 	size_t i, count = strlen(digests);
-	struct edition *copies = calloc(count + 1, sizeof(*copies));
+	struct generation *replicas = calloc(count + 1, sizeof(*replicas));
 
-	CU_ASSERT_PTR_NOT_NULL_FATAL(copies);
-	copies[count] = generation_of(&row, "1.0");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(replicas);
+	replicas[count] = generation_of(&row, "1.0");
 	strcpy(row.name, "m:latest");
 	for (i = 0; i < count; i++) {
 		row.digest[0] = (char)(digests[i] == '-' ? '\0' : digests[i]);
 		row.node[0] = (char)('a' + i);
-		copies[i] = generation_of(&row, "1.0");
+		replicas[i] = generation_of(&row, "1.0");
 	}
-	generations_set(editions, copies, count + 1);
-	return generations_number(editions, "m");
+	generations_set(generations, replicas, count + 1);
+	return generations_number(generations, "m");
 }
 
 static void
 changed_model_gets_new_edition(void)
 {
-	struct editions editions;
+	struct generations generations;
 	uint64_t first, both, other;
 
-	CU_ASSERT_EQUAL_FATAL(generations_init(&editions), 0);
-	first = edition_with(&editions, "a");
-	other = generations_number(&editions, "other");
+	CU_ASSERT_EQUAL_FATAL(generations_init(&generations), 0);
+	first = edition_with(&generations, "a");
+	other = generations_number(&generations, "other");
 	CU_ASSERT(first != 0 && other != 0 && first != other);
-	CU_ASSERT_EQUAL(edition_with(&editions, "aaa"), first);
+	CU_ASSERT_EQUAL(edition_with(&generations, "aaa"), first);
 	/* Nothing is cached while the replicas differ. */
-	CU_ASSERT_EQUAL(edition_with(&editions, "ab"), 0);
-	CU_ASSERT_EQUAL(edition_with(&editions, "bbaa"), 0);
-	both = edition_with(&editions, "b");
+	CU_ASSERT_EQUAL(edition_with(&generations, "ab"), 0);
+	CU_ASSERT_EQUAL(edition_with(&generations, "bbaa"), 0);
+	both = edition_with(&generations, "b");
 	CU_ASSERT(both > first);
-	first = edition_with(&editions, "a");
+	first = edition_with(&generations, "a");
 	CU_ASSERT(first > both);
-	generations_renew(&editions, "M:latest");
-	CU_ASSERT(edition_with(&editions, "a") > first);
-	first = edition_with(&editions, "-");
-	CU_ASSERT(edition_with(&editions, "--") > first);
-	CU_ASSERT_EQUAL(edition_with(&editions, ""), 0);
-	CU_ASSERT_EQUAL(generations_number(&editions, "other"), other);
-	generations_set(&editions, NULL, 0);
-	CU_ASSERT_EQUAL(generations_number(&editions, "other"), 0);
-	uv_mutex_destroy(&editions.mutex);
+	generations_renew(&generations, "M:latest");
+	CU_ASSERT(edition_with(&generations, "a") > first);
+	first = edition_with(&generations, "-");
+	CU_ASSERT(edition_with(&generations, "--") > first);
+	CU_ASSERT_EQUAL(edition_with(&generations, ""), 0);
+	CU_ASSERT_EQUAL(generations_number(&generations, "other"), other);
+	generations_set(&generations, NULL, 0);
+	CU_ASSERT_EQUAL(generations_number(&generations, "other"), 0);
+	uv_mutex_destroy(&generations.mutex);
 }
 
 static const struct suite_test tests[] = {

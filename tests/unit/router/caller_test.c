@@ -87,7 +87,7 @@ ask_from(const char *address)
 	from.sin_family = AF_INET;
 	CU_ASSERT_EQUAL(inet_pton(AF_INET, address, &from.sin_addr), 1);
 	caller.address = (const struct sockaddr *)&from;
-	claim.came_ns = NOW_S * 1000000000;
+	claim.arrived_ns = NOW_S * 1000000000;
 }
 
 static int
@@ -382,18 +382,18 @@ only_allowed_origins_admitted(void)
 	CU_ASSERT_EQUAL(origin_page("", "http://n1:11435", "n1:11435"),
 	    ORIGIN_OWN);
 	CU_ASSERT_EQUAL(origin_page("", "http://n1", "n1:11435"),
-	    ORIGIN_STRANGER);
-	CU_ASSERT_EQUAL(origin_page("", "null", ""), ORIGIN_STRANGER);
+	    ORIGIN_FOREIGN);
+	CU_ASSERT_EQUAL(origin_page("", "null", ""), ORIGIN_FOREIGN);
 	CU_ASSERT_EQUAL(origin_page(list, "https://B.org", "n1"),
 	    ORIGIN_NAMED);
 	CU_ASSERT_EQUAL(origin_page(list, "https://b.or", "n1"),
-	    ORIGIN_STRANGER);
+	    ORIGIN_FOREIGN);
 	CU_ASSERT_EQUAL(origin_page(list, "https://b.org.evil", "n1"),
-	    ORIGIN_STRANGER);
+	    ORIGIN_FOREIGN);
 	CU_ASSERT_EQUAL(origin_page(list, "https://de.shop.example", "n1"),
 	    ORIGIN_MATCHED);
 	CU_ASSERT_EQUAL(origin_page(list, "https://shop.example", "n1"),
-	    ORIGIN_STRANGER);
+	    ORIGIN_FOREIGN);
 	CU_ASSERT_EQUAL(origin_page(list, "chrome-extension://abc", "n1"),
 	    ORIGIN_MATCHED);
 	CU_ASSERT_EQUAL(origin_page("*", "https://any", "n1"),
@@ -421,7 +421,7 @@ local_pages_and_apps_need_no_setting(void)
 		    ORIGIN_LOCAL);
 	for (i = 0; i < sizeof(strange) / sizeof(strange[0]); i++)
 		CU_ASSERT_EQUAL(origin_page("https://a", strange[i], "n1"),
-		    ORIGIN_STRANGER);
+		    ORIGIN_FOREIGN);
 }
 
 static bool

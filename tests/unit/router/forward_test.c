@@ -36,10 +36,10 @@ is_kept(int64_t length)
 	static struct request request = {
 		.path = "/api/chat", .body = "{}", .body_bytes = 2 };
 	struct forward forward = { .request = &request, .worker = &worker,
-		.marked = true, .status = 200, .length = length };
+		.framed = true, .status = 200, .length = length };
 	bool kept;
 
-	forward_keep(&forward);
+	forward_resume_begin(&forward);
 	kept = forward.resume != NULL;
 	resume_free(forward.resume);
 	return kept;
@@ -136,14 +136,14 @@ ask(struct worker *worker, int status)
 	forward = (struct forward){ .request = &request, .worker = worker,
 		.ticket = &request.ticket };
 	refused = 0;
-	CU_ASSERT_EQUAL_FATAL(dispatch_ask(&forward), TICKET_RUNS);
+	CU_ASSERT_EQUAL_FATAL(dispatch_submit(&forward), TICKET_RUNS);
 	forward_events.answer.head(&forward, &head);
 	/* Only a response that is held back as a failure needs a body. */
-	if (forward.fails) {
+	if (forward.is_error) {
 		forward_events.answer.part(&forward, "{}", 2);
 		forward_events.done(&forward);
 	}
-	forward_forget(&forward);
+	forward_reset(&forward);
 	return request.ticket.attempts;
 }
 

@@ -9,7 +9,7 @@
 
 #define HOUR_MS	3600000
 
-static struct router_rest rest;
+static struct router_idle rest;
 static uv_loop_t loop;
 static atomic_int looks;
 static int seen;
@@ -37,7 +37,7 @@ begin(void)
 static void
 end(void)
 {
-	uv_close((uv_handle_t *)&rest.roused, NULL);
+	uv_close((uv_handle_t *)&rest.wakeup, NULL);
 	(void)uv_run(&loop, UV_RUN_DEFAULT);
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }

@@ -63,7 +63,7 @@ reads_the_model(void)
 	CU_ASSERT_EQUAL(read_form(&fields,
 	    "multipart/form-data;boundary=\"xyz\"", MODEL("a") "--xyz--"), 0);
 	CU_ASSERT_STRING_EQUAL(fields.model, "a");
-	CU_ASSERT_FALSE(fields.says_streams);
+	CU_ASSERT_FALSE(fields.has_stream);
 }
 
 /* The request may be meant for the only model that exists. */

@@ -16,7 +16,7 @@
 static json_t *
 show(const char *models, const char *props, bool embeds)
 {
-	const struct show_told told = { .props = props,
+	const struct show_facts told = { .props = props,
 		.props_bytes = strlen(props), .embeds = embeds };
 	json_t *entries = model_list_parse(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    models, strlen(models));

@@ -9,9 +9,9 @@
 static void
 split(const char *text, size_t size, char thoughts[64], char answer[64])
 {
-	struct thought thought = { .phase = THOUGHT_NONE };
+	struct thought thought = { .phase = REASONING_UNKNOWN };
 	size_t length = strlen(text), at, more;
-	struct thought_piece piece;
+	struct reasoning_piece piece;
 
 	thoughts[0] = answer[0] = '\0';
 	for (at = 0; at < length; at += more) {
@@ -59,8 +59,8 @@ reasoning_separated_from_text(void)
 static void
 reasoning_emitted_as_early_as_possible(void)
 {
-	struct thought thought = { .phase = THOUGHT_NONE };
-	struct thought_piece piece;
+	struct thought thought = { .phase = REASONING_UNKNOWN };
+	struct reasoning_piece piece;
 
 	reasoning_add(&thought, "<think>a", 8);
 	CU_ASSERT_TRUE(reasoning_next(&thought, false, &piece));

@@ -170,14 +170,14 @@ finish_reason_completes_response(void)
 	size_t length;
 
 	say(&client, resume, TEXT("a", "one"), 1000);
-	CU_ASSERT_FALSE(resume_is_whole(resume));
+	CU_ASSERT_FALSE(resume_is_complete(resume));
 	say(&client, resume, end, 1000);
-	CU_ASSERT_TRUE(resume_is_whole(resume));
+	CU_ASSERT_TRUE(resume_is_complete(resume));
 	rest = resume_rest(resume, &length);
 	CU_ASSERT_EQUAL_FATAL(length, sizeof(end) - 1);
 	CU_ASSERT_NSTRING_EQUAL(rest, end, length);
 	say(&client, resume, error, 1000);
-	CU_ASSERT_FALSE(resume_is_whole(resume));
+	CU_ASSERT_FALSE(resume_is_complete(resume));
 	resume_free(resume);
 }
 
@@ -305,9 +305,9 @@ must_suit(const char *path, const char *begin,
 	struct resume *resume = resume_make(path);
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(resume);
-	CU_ASSERT_TRUE(resume_suits(resume, server));
+	CU_ASSERT_TRUE(resume_is_supported(resume, server));
 	say(&client, resume, begin, 1000);
-	CU_ASSERT_EQUAL(resume_suits(resume, server), suits);
+	CU_ASSERT_EQUAL(resume_is_supported(resume, server), suits);
 	resume_free(resume);
 }
 
@@ -340,7 +340,7 @@ template_that_closes_message_detected(void)
 	char *question;
 
 	say(&client, resume, TEXT("a", "b"), 1000);
-	question = resume_question(resume, (struct json_part){ request,
+	question = resume_probe(resume, (struct json_part){ request,
 	    sizeof(request) - 1 }, &length);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(question);
 	CU_ASSERT_NSTRING_EQUAL(question, "{\"_debug_render_only\":true,"

@@ -5,7 +5,7 @@
 #include "router/protocol/token_repeat.h"
 #include "tests/unit/suite.h"
 
-static struct alike alike;
+static struct repeats alike;
 
 /* Feed line count times, with token replacing "%".  Returns the run length. */
 static uint32_t

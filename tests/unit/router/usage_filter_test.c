@@ -24,7 +24,7 @@ static const char *
 asked(const char *body)
 {
 	struct json_patch patch = { .text = NULL };
-	bool changed = usage_ask(indexed(body), &patch);
+	bool changed = usage_request(indexed(body), &patch);
 
 	return patched(body, changed, &patch);
 }
@@ -127,7 +127,7 @@ tokens_forwarded_without_copying(void)
 
 	CU_ASSERT_PTR_EQUAL(usage_remove(&filter, token, &length), token);
 	CU_ASSERT_EQUAL(length, sizeof(token) - 1);
-	CU_ASSERT_PTR_NULL(filter.said.bytes);
+	CU_ASSERT_PTR_NULL(filter.output.bytes);
 	usage_free(&filter);
 }
 
