@@ -59,4 +59,4 @@ starts() {
 	[ "$(events | grep -c core.start)" -eq 2 ]
 }
 await 10 'the core is back' starts
-[ "$(events | grep -c 'gpu.xid')" -eq 1 ] || fail 'the Xid is told twice'
+[ "$(events | grep -c 'gpu.xid.*Xid 79')" -eq 1 ] || fail 'the Xid is told twice'
