@@ -30,6 +30,9 @@ struct schedule {
 		uint64_t	 chat;
 		uint64_t	 route;		/* route ID of the last turn */
 		uint32_t	 runs;		/* turns in progress */
+		uint32_t	 tokens, replies; /* of the last turn */
+		int64_t		 ended_ms;
+		uint32_t	 held_ms;	/* waited for that route */
 	}			 chats[SCHEDULE_CHATS];
 };
 
@@ -107,6 +110,22 @@ void	ticket_release(struct schedule *schedule, struct ticket *ticket,
  */
 void	ticket_blame(struct schedule *schedule, struct ticket *ticket,
 	    struct sched_route *route, int64_t now_ms);
+
+/* Set ticket->home, and return its route or NULL; see affinity.c. */
+const struct sched_route *affinity_find_home(const struct schedule *schedule,
+	    const struct sched_model *model, struct ticket *ticket,
+	    int64_t now_ms);
+/* Return true, and set offer->later_ms, if the offer should be passed up. */
+bool	affinity_holds(const struct schedule *schedule, struct ticket *ticket,
+	    const struct sched_route *home, struct offer *offer,
+	    int64_t now_ms);
+void	affinity_begin(struct schedule *schedule, struct ticket *ticket,
+	    const struct offer *offer, int64_t now_ms);
+void	affinity_end(struct schedule *schedule, const struct ticket *ticket,
+	    enum ticket_outcome outcome, float tokens, int64_t now_ms);
+/* Return whether the route has recently served a prompt with this prefix. */
+bool	route_has_prefix(const struct schedule *schedule,
+	    const struct ticket *ticket, const struct sched_route *route);
 
 /* Add hedging credit for a new request. */
 void	hedge_earn(struct sched_model *model);

@@ -38,9 +38,8 @@ prompt_mark(const struct ticket *ticket, const struct sched_route *route)
 	    (uint64_t)(uintptr_t)route->model);
 }
 
-/* Return whether the route has recently served this prompt. */
-static bool
-same_prompt(const struct schedule *schedule, const struct ticket *ticket,
+bool
+route_has_prefix(const struct schedule *schedule, const struct ticket *ticket,
     const struct sched_route *route)
 {
 	uint64_t mark = prompt_mark(ticket, route);
@@ -113,7 +112,11 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 
 	if (route->abroad)
 		;
-	else if (same_prompt(schedule, ticket, route) &&
+	else if (ticket->held_ms != 0)
+		reason = ticket->home == route->id ?
+		    ", waited for its prompt cache" :
+		    ", gave up waiting for its prompt cache";
+	else if (route_has_prefix(schedule, ticket, route) &&
 	    offer->reason != BALANCE_TRIAL)
 		reason = ", same prompt as before";
 	else if (ticket_is_pinned(ticket))
@@ -125,31 +128,6 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 	at = put_number(stpcpy(at, " of "), limit);
 	at = stpcpy(stpcpy(at, " slots free"), reason);
 	stpcpy(at, ticket->tries > 0 ? ", after another backend failed" : "");
-}
-
-static void
-begin_turn(struct schedule *schedule, const struct ticket *ticket,
-    const struct sched_route *route)
-{
-	struct chat *chat = &schedule->chats[ticket->chat / 2 %
-	    SCHEDULE_CHATS];
-
-	if (ticket->chat == 0)
-		return;
-	if (chat->chat != ticket->chat)
-		*chat = (struct chat){ .chat = ticket->chat };
-	chat->route = route->id;
-	chat->runs++;
-}
-
-static void
-end_turn(struct schedule *schedule, const struct ticket *ticket)
-{
-	struct chat *chat = &schedule->chats[ticket->chat / 2 %
-	    SCHEDULE_CHATS];
-
-	if (chat->chat == ticket->chat && chat->runs > 0)
-		chat->runs--;
 }
 
 /* Adjust the in-flight counts by change, which is 1 or -1. */
@@ -181,7 +159,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	struct backend *backend = route->backend;
 
 	describe_choice(schedule, ticket, offer);
-	begin_turn(schedule, ticket, route);
+	affinity_begin(schedule, ticket, offer, now_ms);
 	count_in_flight(route, 1);
 	route->requests++;
 	backend->requests++;
@@ -683,7 +661,7 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	    BREAKER_BAD : events[outcome], now_ms);
 	learn_limit(route, ticket, outcome, tokens, now_ms);
 	route_refresh(route);
-	end_turn(schedule, ticket);
+	affinity_end(schedule, ticket, outcome, (float)tokens, now_ms);
 	if (route->in_flight > 1)
 		route->shared_ms = now_ms;
 	assert(route->in_flight > 0 && model->in_flight[ticket->class] > 0);

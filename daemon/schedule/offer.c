@@ -319,20 +319,6 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 }
 
 /*
- * Return the route of the chat's previous turn, or 0.  Concurrent turns are
- * not a chat, but separate requests that begin with the same examples.
- */
-static uint64_t
-previous_route(const struct schedule *schedule, const struct ticket *ticket)
-{
-	const struct chat *chat = &schedule->chats[ticket->chat / 2 %
-	    SCHEDULE_CHATS];
-
-	return ticket->goes_on && chat->chat == ticket->chat &&
-	    chat->runs == 0 ? chat->route : 0;
-}
-
-/*
  * Try other clusters if no local backend can accept the request now.  Keep the
  * result separate, because a full remote cluster is no reason to wait while a
  * degraded local backend is available.
@@ -379,7 +365,7 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 		.policy = model->rule->policy, .zone = model->rule->zone,
 		.affinity = ticket->affinity, .turn = model->turn,
 		.spreads = ticket->spreads,
-		.stays_at = previous_route(schedule, ticket),
+		.stays_at = ticket->home,
 		.random = random_draw(&schedule->seed)
 	};
 	scan.count = 0;

@@ -81,9 +81,8 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 	    REPLICA_SUITS;
 }
 
-/* A busy replica is worth waiting for, but a failing one is not. */
-static bool
-is_available(const struct sched_route *route, int64_t now_ms)
+bool
+replica_is_available(const struct sched_route *route, int64_t now_ms)
 {
 	return !route->ill && !route->open &&
 	    breaker_state(&route->breaker, now_ms) != DROVER_BREAKER_OPEN &&
@@ -107,7 +106,7 @@ replica_relax(const struct sched_model *model, const struct ticket *ticket,
 	best = least;
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
-		if (route->abroad || !is_available(route, now_ms) ||
+		if (route->abroad || !replica_is_available(route, now_ms) ||
 		    replica_check(route, ticket, &least) != REPLICA_SUITS)
 			continue;
 		met = ticket->needs.capabilities &
@@ -132,7 +131,8 @@ replica_any_suits(const struct sched_model *model, const struct ticket *ticket,
 
 	for (i = 0; i < model->count; i++)
 		if (replica_check(model->routes[i], ticket, &ticket->needs) ==
-		    REPLICA_SUITS && is_available(model->routes[i], now_ms))
+		    REPLICA_SUITS &&
+		    replica_is_available(model->routes[i], now_ms))
 			return true;
 	return false;
 }
@@ -170,7 +170,7 @@ describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
 		verdict = other != REPLICA_SUITS ? other : verdict;
 	}
 	if (verdict == REPLICA_SUITS)
-		return is_available(route, now_ms) ? NULL : "failing";
+		return replica_is_available(route, now_ms) ? NULL : "failing";
 	if (verdict == REPLICA_INCAPABLE)
 		return describe_missing(missing_for(route, needs));
 	if (verdict != REPLICA_TOO_SMALL)

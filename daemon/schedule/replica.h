@@ -35,5 +35,7 @@ bool	replica_any_suits(const struct sched_model *model,
 void	replica_explain(struct ticket *ticket, int64_t now_ms);
 /* Learn from the reason for which the ticket's route has declined it. */
 void	replica_learn(struct ticket *ticket);
+/* A busy replica is worth waiting for, but a failing one is not. */
+bool	replica_is_available(const struct sched_route *route, int64_t now_ms);
 
 #endif

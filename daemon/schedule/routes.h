@@ -163,6 +163,11 @@ struct sched_route {
 	struct limit	limits;
 	struct outlier	outlier;
 	struct prompt_speed prompt;
+	/* Decaying sums for uncached prompts, and for cached ones. */
+	struct prompt_cost { float ms, tokens, output_tokens; } costs[2];
+	float		mean_ms;	/* mean request duration */
+	float		whole_tpot_ms;	/* lowest of non-streaming responses */
+	int64_t		returns_ms;	/* a chat should be back by then */
 	struct silence	silence;
 	int64_t		answered_ms;	/* time of the last response byte */
 	/* When the model was judged hung, or 0 if it is not hung. */

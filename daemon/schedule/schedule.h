@@ -261,6 +261,8 @@ struct ticket {
 	/* Hash that is the same for all turns of a chat, or 0. */
 	uint64_t		 chat;
 	bool			 goes_on;	/* not the chat's first turn */
+	uint32_t		 replies;	/* earlier turns of the chat */
+	uint32_t		 shared_tokens;	/* system prompt and tools */
 	uint32_t		 prompt_tokens;	/* estimated */
 	bool			 whole;		/* non-streaming response */
 	/* Streaming was requested, but tool calls are not streamed. */
@@ -329,9 +331,12 @@ struct ticket {
 	uint64_t		 tried[4]; /* IDs of backends that failed */
 	unsigned int		 tries;
 	uint64_t		 refused_by;	/* backend that sent an error */
+	uint64_t		 home;		/* see affinity.c; 0 if none */
+	uint32_t		 cached_tokens, sample_tokens;
+	int64_t			 held_ms; /* first passed up a slot, or 0 */
 	struct limit_mark	 mark;
 	bool			 began, trial, cold, retried;
-	/* The request waits although an unsuitable replica may be free. */
+	/* The request waits although some replica may be free. */
 	bool			 selective;
 	/* The next retry is not charged to the retry budget. */
 	bool			 free_retry;

@@ -105,17 +105,25 @@ enum ticket_state
 ticket_serve(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, int64_t now_ms, int64_t *later_ms)
 {
+	const struct sched_route *home = affinity_find_home(schedule, model,
+	    ticket, now_ms);
 	struct offer offer = schedule_offer(schedule, model, ticket, now_ms);
+	/* A request must not pass up a slot and then find the queue closed. */
+	bool held = home != NULL && offer.route != NULL &&
+	    (ticket->state == TICKET_WAITS || (!model->queue.overload &&
+	    !model->queue.beside &&
+	    model->queue.count < most_waiting(schedule, model))) &&
+	    affinity_holds(schedule, ticket, home, &offer, now_ms);
 
 	*later_ms = offer.later_ms;
-	ticket->selective = offer.selective;
-	if (offer.route != NULL) {
+	ticket->selective = offer.selective || held;
+	if (offer.route != NULL && !held) {
 		schedule_measure(&model->waits,
 		    (double)(now_ms - ticket->queued_ms), now_ms);
 		ticket_give(schedule, ticket, &offer, now_ms);
 		return TICKET_RUNS;
 	}
-	if (offer.hopeful)
+	if (offer.hopeful || held)
 		return TICKET_WAITS;
 	if (!offer.exists)
 		return ticket_refuse(model, ticket, TICKET_NO_MODEL,
@@ -175,6 +183,7 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		model->full = 0;
 	} else if (model->wake_ms > later_ms)
 		model->wake_ms = later_ms;
+	(void)affinity_find_home(schedule, model, ticket, now_ms);
 	enqueue_ticket(schedule, model, ticket);
 	/*
 	 * Some requests will time out, so switch to LIFO order, which lets the
@@ -193,6 +202,7 @@ begin_wait(const struct schedule *schedule, struct ticket *ticket,
 
 	ticket->refusal = TICKET_LATE;
 	ticket->queued_ms = now_ms;
+	ticket->held_ms = 0;
 	ticket->due_ms = now_ms + (left_ms > 0 ? left_ms : 0);
 	if (ticket->due_ms > ticket->deadline_ms)
 		ticket->due_ms = ticket->deadline_ms;

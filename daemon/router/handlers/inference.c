@@ -86,9 +86,14 @@ set_affinity(struct request *request,
 		ticket->goes_on = true;
 	} else if (request->kind != KIND_EMBED) {
 		ticket->affinity = fields->prefix;
-		ticket->chat = fields->chat;
+		/* A long plain prompt that grows is a conversation too. */
+		ticket->chat = fields->chat == 0 && fields->prompt_tokens >=
+		    FIELDS_PREFIX_BYTES / 4 ? fields->prefix : fields->chat;
 		ticket->goes_on = fields->goes_on;
 	}
+	ticket->replies = fields->replies;
+	ticket->shared_tokens = fields->chat == 0 ? 0 :
+	    fields->prompt_tokens - fields->own_tokens;
 	/* One chat may use several models. */
 	if (ticket->chat != 0)
 		ticket->chat = hash_mix(ticket->chat ^

@@ -72,12 +72,22 @@ identify_chat(struct request_fields *fields, uint64_t instructions,
     struct json_part message, struct json_scan *scan)
 {
 	struct json_part none, next;
+	struct json_index item;
+	bool replying = false, reply;
 	size_t length = message.length < FIELDS_PREFIX_BYTES ?
 	    message.length : FIELDS_PREFIX_BYTES;
 
 	fields->chat = hash_mix(instructions ^
 	    name_hash(message.at, length)) | 1;
-	fields->goes_on = json_scan_next(scan, &none, &next) > 0;
+	while (json_scan_next(scan, &none, &next) > 0) {
+		/* In the Responses API, a reply is several items in a row. */
+		next = json_index_get(json_index_build(&item, next), "role");
+		reply = next.at != NULL ? json_part_is(next, "assistant") :
+		    json_index_get(&item, "output").at == NULL;
+		fields->replies += reply && !replying;
+		replying = reply;
+		fields->goes_on = true;
+	}
 }
 
 static void
@@ -86,7 +96,7 @@ scan_messages(struct request_fields *fields, struct prefix *prefix,
 {
 	struct json_part none, message;
 	struct json_scan scan;
-	uint64_t before;
+	uint64_t before, shared = 0;
 	int i;
 
 	if (messages.at == NULL || json_scan_begin(&scan, messages, '[') != 0)
@@ -97,8 +107,11 @@ scan_messages(struct request_fields *fields, struct prefix *prefix,
 		prefix_add(prefix, message);
 		if (is_from_user(message)) {
 			identify_chat(fields, before, message, &scan);
+			fields->own_tokens = (uint32_t)((scan.text_bytes -
+			    shared) / 4);
 			break;
 		}
+		shared = scan.text_bytes;
 	}
 }
 

@@ -29,6 +29,8 @@ struct request_fields {
 	 */
 	uint64_t	chat;
 	bool		goes_on;
+	uint32_t	replies;	/* earlier turns of the chat */
+	uint32_t	own_tokens;	/* without system prompt and tools */
 	uint64_t	session; /* user or prompt_cache_key; 0 if none */
 	bool		empty;		/* there is no prompt */
 	/*

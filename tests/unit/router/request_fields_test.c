@@ -234,6 +234,13 @@ responses_conversation_identified(void)
 	CU_ASSERT(first.chat != 0 && !first.goes_on);
 	CU_ASSERT(next.chat == first.chat && next.goes_on);
 	CU_ASSERT(next.prefix != 0 && next.prefix == first.prefix);
+	CU_ASSERT(first.replies == 0 && next.replies == 1);
+	CU_ASSERT_EQUAL(read_fields(INPUT("null", ASKS("Why?")
+	    ",{\"type\":\"reasoning\"},{\"type\":\"function_call\"},"
+	    "{\"output\":\"\"},{\"role\":\"assistant\"},"
+	    ASKS("And?"))).replies, 2);
+	CU_ASSERT(first.own_tokens > 0 && first.own_tokens < next.own_tokens &&
+	    next.own_tokens < next.prompt_tokens);
 	CU_ASSERT_NOT_EQUAL(read_fields(INPUT("null", ASKS("How?"))).chat,
 	    first.chat);
 	CU_ASSERT_NOT_EQUAL(read_fields(INPUT("\"a\"", ASKS("Why?"))).chat,

@@ -1,0 +1,177 @@
+/* Keep a chat on its home, the backend that has cached its prompt. */
+#include <math.h>
+
+#include "lib/hash.h"
+#include "schedule/internal.h"
+
+#define SAMPLE_MIN	256	/* tokens; with fewer, overhead dominates */
+#define DECAY		0.9f	/* of earlier samples */
+#define LOOK_AHEAD	64	/* queued requests examined */
+#define CHAT(s, t)	(&(s)->chats[(t)->chat / 2 % SCHEDULE_CHATS])
+
+const struct sched_route *
+affinity_find_home(const struct schedule *schedule,
+    const struct sched_model *model, struct ticket *ticket, int64_t now_ms)
+{
+	const struct chat *chat = CHAT(schedule, ticket);
+	bool known = chat->chat == ticket->chat;
+	/* If another router served the last turn, all agree on a hash. */
+	bool roams = ticket->replies > (known ? chat->replies + 1 : 0);
+	const struct sched_route *route, *home = NULL;
+	struct replica_needs needs;
+	uint32_t i;
+
+	ticket->home = 0;
+	ticket->cached_tokens = roams || ticket->prompt_tokens < chat->tokens ?
+	    ticket->prompt_tokens : chat->tokens;
+	/* Concurrent turns are separate requests that begin alike. */
+	if (ticket->chat == 0 || (known ? chat->runs > 0 : !roams) ||
+	    (!ticket->goes_on && ticket->prompt_tokens <= chat->tokens))
+		return NULL;
+	needs = replica_relax(model, ticket, now_ms);
+	for (i = 0; i < model->count; i++) {
+		route = model->routes[i];
+		if ((roams ? route->loaded && (home == NULL ||
+		    hash_mix(route->id ^ ticket->chat) >
+		    hash_mix(home->id ^ ticket->chat)) :
+		    route->id == chat->route) &&
+		    replica_check(route, ticket, &needs) == REPLICA_SUITS)
+			ticket->home = (home = route)->id;
+	}
+	return home;
+}
+
+/* Return the time per prompt token, or 0 if it is unknown. */
+static float
+prompt_token_ms(const struct sched_route *route, bool cached)
+{
+	const struct prompt_cost *cost = &route->costs[cached];
+	float ms = cost->ms - cost->output_tokens *
+	    (route->tpot_ms > 0 ? route->tpot_ms : route->whole_tpot_ms);
+
+	return ms > 0 ? ms / cost->tokens : 0;
+}
+
+/* Return how many of the prompt's first tokens a route has not cached. */
+static uint32_t
+missing_tokens(const struct schedule *schedule, const struct ticket *ticket,
+    const struct sched_route *route, uint32_t tokens)
+{
+	return !route_has_prefix(schedule, ticket, route) ? tokens :
+	    tokens > ticket->shared_tokens ? tokens - ticket->shared_tokens : 0;
+}
+
+bool
+affinity_holds(const struct schedule *schedule, struct ticket *ticket,
+    const struct sched_route *home, struct offer *offer, int64_t now_ms)
+{
+	const struct sched_route *other = offer->route;
+	const struct sched_model *model = other->model;
+	const struct ticket *next = model->queue.turn_first[ticket->class];
+	int64_t since_ms = ticket->held_ms != 0 ? ticket->held_ms : now_ms;
+	/* Leave half of the allowed time for finding another slot. */
+	int64_t until_ms = (ticket->queued_ms + ticket->due_ms) / 2;
+	float worth_ms, wait_ms = home->mean_ms;
+	bool passed = false;
+	int i = 0, load = other->in_flight + other->others;
+
+	if (home->in_flight + home->others < route_limit(home) ||
+	    !home->loaded || home->ejected || route_is_hung(home) ||
+	    !replica_is_available(home, now_ms) ||
+	    home->draws == SCHEDULE_DRAWS_NONE ||
+	    offer->reason == BALANCE_TRIAL ||
+	    model->rule->policy == SCHEDULE_ROUND_ROBIN ||
+	    model->rule->policy == SCHEDULE_WEIGHTED)
+		return false;
+	/* The saving is near 0 if the home has not been keeping its prompts. */
+	worth_ms = (prompt_token_ms(other->costs[false].tokens > 0 ? other :
+	    home, false) - prompt_token_ms(home, true)) *
+	    (float)missing_tokens(schedule, ticket, other,
+	    ticket->cached_tokens);
+	/* Processing a prompt also delays the responses that are running. */
+	if (ticket->class != SCHEDULE_URGENT)
+		worth_ms *= (float)(1 + load);
+	/* A move is paid for once, but a crowded home delays every turn. */
+	if (CHAT(schedule, ticket)->chat == ticket->chat)
+		worth_ms -= (float)CHAT(schedule, ticket)->held_ms;
+	for (; next != NULL && i++ < LOOK_AHEAD; next = queue_after(next))
+		if (next == ticket)
+			passed = true;
+		else if (!passed && next->home == home->id)
+			wait_ms += home->mean_ms;
+		/* Swapping places with a later turn leaves no slot idle. */
+		else if (passed && (next->home == other->id ||
+		    (next->chat != 0 && !next->goes_on)))
+			worth_ms = fmaxf(worth_ms, home->mean_ms);
+	wait_ms /= (float)route_limit(home);
+	/* Leave one of the last slots to a chat that is about to return. */
+	if (wait_ms > worth_ms && load + 2 >= (int)route_limit(other))
+		worth_ms = (float)fmin((double)home->mean_ms,
+		    (double)(other->returns_ms - since_ms));
+	else if (wait_ms > worth_ms || wait_ms > (float)(until_ms - now_ms))
+		return false;
+	if (worth_ms < (float)(until_ms - since_ms))
+		until_ms = since_ms + (int64_t)worth_ms;
+	if (until_ms <= now_ms)
+		return false;
+	ticket->held_ms = since_ms;
+	offer->later_ms = until_ms;
+	return true;
+}
+
+void
+affinity_begin(struct schedule *schedule, struct ticket *ticket,
+    const struct offer *offer, int64_t now_ms)
+{
+	struct chat *chat = CHAT(schedule, ticket);
+	bool stays = ticket->home == offer->route->id;
+
+	if (ticket->chat == 0)
+		return;
+	if (chat->chat != ticket->chat)
+		*chat = (struct chat){ .chat = ticket->chat };
+	/* Take no sample unless the chat's history confirms what is cached. */
+	ticket->sample_tokens = stays != (chat->route == offer->route->id) ? 0 :
+	    stays ? ticket->prompt_tokens : missing_tokens(schedule, ticket,
+	    offer->route, ticket->prompt_tokens);
+	/* Waits add up only while another backend has had a slot to spare. */
+	if (!stays || offer->reason == BALANCE_ONLY)
+		chat->held_ms = 0;
+	else if (ticket->held_ms != 0)
+		chat->held_ms += (uint32_t)(now_ms - ticket->held_ms);
+	chat->route = offer->route->id;
+	chat->tokens = ticket->prompt_tokens;
+	chat->replies = ticket->replies;
+	chat->runs++;
+}
+
+void
+affinity_end(struct schedule *schedule, const struct ticket *ticket,
+    enum ticket_outcome outcome, float tokens, int64_t now_ms)
+{
+	struct chat *chat = CHAT(schedule, ticket);
+	struct sched_route *route = ticket->route;
+	struct prompt_cost *cost = &route->costs[ticket->home == route->id];
+	float ms = (float)(now_ms - ticket->given_ms);
+	int64_t pause_ms = ticket->asked_ms - chat->ended_ms;
+
+	if (chat->chat == ticket->chat && chat->runs > 0 && --chat->runs == 0)
+		chat->ended_ms = now_ms;
+	if (outcome != TICKET_DONE || ticket->cold)
+		return;
+	if (ticket->goes_on && (float)pause_ms < ms / 2)
+		route->returns_ms = now_ms + (int64_t)(ms / 2);
+	route->mean_ms = route->mean_ms == 0 ? ms :
+	    DECAY * route->mean_ms + (1 - DECAY) * ms;
+	if (ticket->began && !ticket->whole) {
+		ms = (float)(ticket->began_ms - ticket->given_ms);
+		tokens = 0;
+	} else if (tokens > 0 && (route->whole_tpot_ms == 0 ||
+	    ms / tokens < route->whole_tpot_ms))
+		route->whole_tpot_ms = ms / tokens;
+	if (ticket->chat == 0 || ticket->sample_tokens < SAMPLE_MIN)
+		return;
+	cost->ms = DECAY * cost->ms + ms;
+	cost->tokens = DECAY * cost->tokens + (float)ticket->sample_tokens;
+	cost->output_tokens = DECAY * cost->output_tokens + tokens;
+}
