@@ -24,9 +24,7 @@ struct former {
 	char			 path[PATH_MAX];
 };
 
-/*
- * If the segment cannot be created, the successor does not count our requests.
- */
+/* If the segment cannot be created, the successor ignores our requests. */
 void	old_process_begin(struct former *former, struct router *router);
 void	old_process_report(struct former *former);
 void	old_process_end(struct former *former);
@@ -37,7 +35,7 @@ struct formers {
 };
 
 /*
- * Reread their segments, and return true if anything changed.  If begins is
+ * Reread their segments, and return true if anything changed.  If "begins" is
  * set, router.seg still belongs to the outgoing router and is read too.
  */
 bool	old_processes_poll(struct formers *formers,

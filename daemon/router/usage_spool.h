@@ -19,8 +19,8 @@ struct usage_spool {
 	uv_work_t		work;
 	struct json_writer	text;		/* not written yet */
 	char			path[PATH_MAX];
-	_Atomic bool		writing;	/* a thread owns the above */
-	bool			queued;		/* work is in use */
+	_Atomic bool		writing; /* a thread owns the fields above */
+	bool			queued;		/* the work request is in use */
 	int			error;		/* last error logged */
 };
 

@@ -58,7 +58,7 @@ struct journal_running {
 /* Counters for one UTC day, caller and model. */
 struct usage_record {
 	int64_t	day;
-	bool	keyed;		/* key is an API key, not an address */
+	bool	keyed;		/* "key" is an API key, not an address */
 	char	key[64];
 	char	model[96];
 #define COUNTER(name)	int64_t name;
@@ -86,8 +86,8 @@ struct journal_entry *request_log_begin(struct access_journal *journal);
  */
 bool	request_log_end(struct access_journal *journal);
 /*
- * Move the queued entries into ended.  Its previous buffer is reused for new
- * entries, unless it is oversized.
+ * Move the queued entries into *ended, whose previous buffer is reused for new
+ * entries unless it is oversized.
  */
 void	request_log_drain(struct access_journal *journal,
 	    struct journal_ended *ended);

@@ -46,16 +46,16 @@ struct pull {
 	/* NULL if no client is waiting. */
 	struct request			*request;
 	struct subrequest		*ask;		/* NULL once finished */
-	/* Used instead of ask, or NULL. */
+	/* Used instead of the subrequest, or NULL. */
 	struct model_fetch		*fetch;
 	struct await			*await;
-	/* NULL unless in the background. */
+	/* The record of a background pull, or NULL. */
 	struct download			*download;
 	struct progress			 progress;
 	struct drover_transfer_row	 row;
 	struct ask_target		 target;
 	int				 status;	/* from the backend */
-	/* This router publishes row. */
+	/* This router publishes the row. */
 	bool				 transfer;
 	bool				 stays; /* continues without a client */
 	bool				 streams; /* progress is streamed */
@@ -125,7 +125,7 @@ send_error(struct pull *pull, const char *why)
 	free(line);
 }
 
-/* told is true if the client has already received the error line. */
+/* Fail a pull.  "reported" means that the client already has the error line. */
 static void
 fail_pull(struct pull *pull, int status, const char *why, bool told)
 {
@@ -215,9 +215,7 @@ on_done(void *context, const struct subrequest_response *answer)
 	pull->fetch = NULL;
 	if (progress_finish(&pull->progress))
 		handle_line(pull);
-	/*
-	 * Lines of a response other than 200 have not been sent to the client.
-	 */
+	/* The client has not seen the lines of an error response. */
 	if (progress->failed)
 		fail_pull(pull, pull->status == 200 ? 500 : pull->status,
 		    progress->error, pull->begun && pull->status == 200);
@@ -473,7 +471,7 @@ handle_create(struct request *request)
 		begin_watched(request, &target);
 }
 
-/* Takes ownership of detail, which may be NULL. */
+/* Send a management API reply, consuming the detail, which may be NULL. */
 static void
 reply(struct request *request, enum reply number, json_t *detail)
 {

@@ -46,10 +46,10 @@ struct store_reading {
 	struct worker	*worker;
 	struct subrequest *ask;		/* query for the path, or NULL */
 	char		 model[SCHEDULE_MODEL_BYTES];
-	/* Empty for the manifest. */
+	/* The requested blob, or "" for the manifest. */
 	char		 digest[STORE_DIGEST_BYTES];
 	char		 path[PATH_MAX];
-	struct spool	*spool;		/* owner of file, or NULL */
+	struct spool	*spool;		/* owns the file, or NULL */
 	uv_file		 file;		/* -1 if not open */
 	int64_t		 at, end;	/* byte range; end is -1 for all */
 	uint64_t	 free_ms;	/* when more may be sent */
@@ -128,10 +128,7 @@ on_pause(uv_timer_t *timer)
 	read_next(timer->data);
 }
 
-/*
- * Return the delay in ms that the bandwidth limit requires after sending
- * bytes.
- */
+/* Return the delay in ms that the bandwidth limit requires after a write. */
 static uint64_t
 pause_ms(const struct store_reading *reading, size_t bytes)
 {
@@ -230,7 +227,7 @@ on_drained(struct request *request)
 		schedule_read(reading);
 }
 
-/* The requested object starts at offset place in the file. */
+/* Start sending an object of the given offset and size within the file. */
 static void
 begin_file(struct store_reading *reading, int64_t place, int64_t size)
 {
@@ -337,7 +334,7 @@ own_backend(const struct store_reading *reading)
 	return target;
 }
 
-/* Sends a GET if body is NULL. */
+/* Query the backend, with GET if the body is NULL. */
 static void
 query_backend(struct store_reading *reading, const char *path, const char *body,
     void (*done)(void *, const struct subrequest_response *))

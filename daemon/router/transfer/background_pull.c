@@ -22,14 +22,11 @@
 /* Scan intervals with and without recorded pulls. */
 #define BUSY_MS		1000
 #define IDLE_MS		30000
-/*
- * A node that has just started does not yet know which models other nodes
- * have.
- */
+/* The time that a new router needs to learn which models other nodes have. */
 #define SETTLE_MS	60000
-/* Give up on a pull whose Ollama has been away for this long. */
+/* Give up on a pull whose Ollama has been unavailable for this long. */
 #define OLD_S		((time_t)7 * 86400)
-/* A younger file may be about to be locked and written. */
+/* An empty file that is younger than this may be about to be written. */
 #define NEW_S		60
 
 struct download {

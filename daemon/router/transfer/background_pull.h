@@ -23,8 +23,8 @@ struct download_order {
 };
 
 /*
- * Build the path of the directory for these files and for spools.  Returns
- * path.
+ * Store and return the path of the directory for these files and for spools,
+ * optionally creating it.
  */
 const char *downloads_directory(const struct worker *worker, bool makes,
 	    char path[PATH_MAX]);
@@ -35,12 +35,12 @@ const char *downloads_directory(const struct worker *worker, bool makes,
 struct download *download_begin(struct worker *worker,
 	    const struct download_order *order);
 /*
- * Release a record, which may be NULL.  Unless over is set, a router resumes
- * the pull later.
+ * Release a record, which may be NULL.  Unless the pull has finished, a router
+ * resumes it later.
  */
 void	download_end(struct download *download, bool over);
 
-/* Run a recorded pull and release its record.  order is not kept. */
+/* Run a recorded pull and release its record.  The order is not retained. */
 typedef void download_resume(struct worker *worker, struct download *download,
 	    const struct download_order *order);
 

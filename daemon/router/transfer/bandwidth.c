@@ -3,7 +3,7 @@
 #include <string.h>
 
 #define SECOND_US	INT64_C(1000000)
-/* Responses come in bursts. */
+/* The measuring interval, which is long enough to smooth out bursts. */
 #define MEASURE_US	(SECOND_US / 2)
 /*
  * Models always get at least 1/LEAST_PART of the limit, so that transfers

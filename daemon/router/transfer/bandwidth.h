@@ -28,9 +28,9 @@ struct bandwidth_limits {
 
 int	bandwidth_init(struct bandwidth *bandwidth);
 /*
- * Account for bytes of a model that are sent now.  sent is the router's total
- * output since startup.  Returns the delay in microseconds before more may be
- * sent.  Responses to clients take precedence over models.
+ * Account for model data that is being sent, given the router's total output
+ * since startup.  Returns the delay in microseconds before more may be sent.
+ * Responses to clients take precedence over models.
  */
 int64_t	bandwidth_charge(struct bandwidth *bandwidth,
 	    const struct bandwidth_limits *limits, size_t bytes, uint64_t sent,

@@ -12,22 +12,22 @@
 
 #include "router/catalog/target.h"
 
-/* A core that has not seen the change by then is not going to. */
+/* The core has either seen the change by then, or never will. */
 #define AWAIT_PATIENCE_MS	20000
 
 struct await;
 struct worker;
 
 /*
- * Call done once, from the loop, when all targets have the model (or no longer
- * have it, if there is false) or when the timeout expires.  Returns NULL if
- * out of memory.
+ * Call done() once, from the loop, when the model is present on all targets (or
+ * absent, as requested) or when the timeout expires.  Returns NULL if out of
+ * memory.
  */
 struct await *catalog_wait_start(struct worker *worker, const char *model,
 	    bool there, uint64_t patience_ms,
 	    const struct ask_target *targets, size_t count,
 	    void (*done)(void *context), void *context);
-/* Cancel the wait; done is not called. */
+/* Cancel the wait, without calling done(). */
 void	catalog_wait_stop(struct await *await);
 
 #endif

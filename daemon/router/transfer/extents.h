@@ -24,7 +24,7 @@ struct extents {
 
 /* Returns false, and changes nothing, if there would be too many extents. */
 bool	extents_add(struct extents *extents, int64_t from, int64_t to);
-/* Return the number of contiguous bytes available from offset at. */
+/* Return the number of contiguous bytes available from an offset. */
 int64_t	extents_from(const struct extents *extents, int64_t at);
 
 #endif

@@ -38,11 +38,11 @@ is_other(const struct catalog_backend *backend, const struct ask_target *target)
 	    strcmp(backend->target.node, target->node) != 0;
 }
 
-/* In order of preference. */
+/* The form in which a backend has the model, in order of preference. */
 enum holding {
-	HOLDING_MODEL,		/* with its template and parameters */
+	HOLDING_MODEL,		/* an Ollama model with its template */
 	HOLDING_FILE,
-	HOLDING_MEMORY,		/* possibly too new to be listed */
+	HOLDING_MEMORY,		/* loaded, but not in Ollama's model list yet */
 	HOLDING_NONE
 };
 

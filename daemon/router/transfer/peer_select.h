@@ -30,16 +30,18 @@ struct givers {
 	bool		down[GIVERS_MAX];
 	size_t		count;
 	size_t		turn;
-	bool		coming; /* they are still receiving it; see spool.h */
-	bool		alone;		/* do not fall back to others */
+	/* The sources are still receiving the model; see spool.h. */
+	bool		coming;
+	bool		alone;		/* never fall back to other nodes */
 };
 
 /* The replicas of a model, from the point of view of the destination Ollama. */
 struct holders {
-	struct giver	whole[GIVERS_MAX];	/* a random sample */
-	struct giver	coming[GIVERS_MAX];	/* likewise */
+	/* Complete replicas; a random sample. */
+	struct giver	whole[GIVERS_MAX];
+	struct giver	coming[GIVERS_MAX];	/* partial replicas; likewise */
 	size_t		whole_count, coming_count;
-	size_t		receivers;	/* others that are pulling it */
+	size_t		receivers;	/* other nodes that are pulling it */
 	bool		flows;		/* one of them is receiving data */
 	bool		lacked;		/* another node's Ollama lacks it */
 	bool		here;		/* the target has it */
@@ -56,8 +58,8 @@ void	holders_find(struct holders *holders, const struct catalog *catalog,
 /* Mark the sources that are currently unresponsive. */
 void	peer_select_mark(struct givers *givers, const struct catalog *catalog);
 /*
- * Select the source for a range of a blob of the given size.  failed counts
- * the failures since data last arrived.  Returns NULL when all sources have
+ * Select the source for a range of a blob, given the blob's size and the number
+ * of failures since data last arrived.  Returns NULL when all sources have
  * failed.
  */
 const struct giver *peer_select_choose(struct givers *givers,

@@ -24,11 +24,11 @@ struct progress {
 	/* Includes the newline. */
 	char		 line[PROGRESS_LINE_BYTES_MAX];
 	size_t		 line_bytes;
-	bool		 complete;	/* line has been returned */
+	bool		 complete;	/* the line has been returned */
 	bool		 too_long;
 	char		 message[PROGRESS_MESSAGE_BYTES];
 	bool		 success;	/* Ollama reported success */
-	bool		 failed; /* see message, or error for the full text */
+	bool		 failed; /* Ollama reported an error */
 	char		 error[PROGRESS_LINE_BYTES_MAX];
 };
 

@@ -98,7 +98,7 @@ pull_from_origin(struct model_fetch *fetch)
 	return fetch->ask != NULL;
 }
 
-/* kind is "status" or "error". */
+/* Send a progress line, whose only member is "status" or "error". */
 static void
 report_line(struct model_fetch *fetch, const char *kind, const char *before,
     const char *what)
@@ -127,7 +127,9 @@ report_status(struct model_fetch *fetch, const char *before, const char *what)
 
 static void	try_next_source(struct model_fetch *fetch);
 
-/* Takes ownership of body, which is NULL if its allocation failed. */
+/*
+ * Query the target Ollama.  Consumes the body, which is NULL if out of memory.
+ */
 static bool
 ask_target(struct model_fetch *fetch, const char *method, const char *path,
     json_t *body, uint64_t patience_ms, const struct subrequest_events *events)

@@ -16,11 +16,10 @@
 #define TARGET_BYTES	1024
 #define PATIENCE_MS	60000
 #define AGAIN_MS	1000
-/* If no node is receiving the model, no slot is going to become free. */
+/* Rounds to wait for a slot if no other node is receiving the model. */
 #define LOOKS_MAX	5
 /*
- * Nor will one if all receivers are waiting, because the slot holders are
- * gone.
+ * Rounds to wait if all receivers are waiting, as when a slot holder has died.
  */
 #define LOOKS_WAITING	30
 /* Attempts for an unreachable source, which may be restarting. */
@@ -35,10 +34,11 @@ struct source_search {
 	sources_found		*found;
 	void			*context;
 	struct holders		 holders;
-	struct givers		 givers;	/* that granted a slot */
-	const struct giver	*giver;		/* queried last */
-	size_t			 asked; /* complete replicas come first */
-	size_t			 wanted;	/* slots */
+	struct givers		 givers; /* sources that granted a slot */
+	const struct giver	*giver;		/* the source queried last */
+	/* Sources queried, complete ones first. */
+	size_t			 asked;
+	size_t			 wanted;	/* slots to acquire */
 	unsigned int		 looks;		/* rounds without progress */
 	unsigned int		 misses;
 	uint64_t		 chance;	/* random number */
@@ -230,7 +230,7 @@ sources_search(struct worker *worker, const struct ask_target *target,
 		return NULL;
 	}
 	uv_timer_init(&worker->loop, &search->again);
-	/* Start from a timer, so that found is never called from here. */
+	/* Start from a timer, so that found() is never called from here. */
 	uv_timer_start(&search->again, on_again, 0, 0);
 	return search;
 }

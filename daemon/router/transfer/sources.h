@@ -20,7 +20,7 @@ struct sources {
 	const struct givers	*givers; /* empty if there is no source */
 	const char		*manifest;
 	size_t			 manifest_bytes;
-	const char		*why;		/* reason for that, or empty */
+	const char		*why;		/* why there is none, or "" */
 };
 typedef void	sources_found(void *context, const struct sources *sources);
 
@@ -30,7 +30,7 @@ struct sources_wish {
 };
 
 /*
- * Start a search; found is called once, from the loop.  Returns NULL if no
+ * Start a search, which calls found() once, from the loop.  Returns NULL if no
  * other node has the model, or if the target has it and needs no repair, since
  * a repeated pull asks for a newer version.
  */

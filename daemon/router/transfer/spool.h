@@ -45,8 +45,9 @@ struct spool_options {
 int	spools_init(struct spools *spools);
 
 /*
- * Create a spool, to be written on loop.  The options are copied.  Returns
- * NULL on failure, or if the spool and the model would nearly fill the disk.
+ * Create a spool, to be written on the given loop.  The options are copied.
+ * Returns NULL on failure, or if the spool and the model would nearly fill the
+ * disk.
  */
 struct spool *spool_begin(struct spools *spools, uv_loop_t *loop,
 	    const struct spool_options *options);

@@ -1,6 +1,4 @@
-/*
- * The state of model transfers, shared by all workers as router->transfer.
- */
+/* The state of model transfers, which all workers share. */
 #ifndef DROVER_ROUTER_TRANSFER_STATE_H
 #define DROVER_ROUTER_TRANSFER_STATE_H
 

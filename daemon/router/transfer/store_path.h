@@ -14,9 +14,9 @@
 
 bool	store_is_digest(const char *digest);
 /*
- * Build the path of a blob, or of the manifest if digest is empty.  The
- * store's location is taken from the FROM line of modelfile.  Returns -ENOENT
- * if that names no blob, or -EINVAL for an invalid name or digest.
+ * Build the path of a blob, or of the manifest if the digest is empty.  The
+ * store's location is taken from the Modelfile's FROM line.  Returns -ENOENT if
+ * that names no blob, or -EINVAL for an invalid name or digest.
  */
 int	store_path(char path[PATH_MAX], const char *modelfile,
 	    const char *model, const char *digest);

@@ -103,7 +103,7 @@ make_room(struct transfers *transfers, int64_t now_ns)
 	return oldest != NULL;
 }
 
-/* The id is a request ID, which a client can choose. */
+/* The ID is a request ID, which a client can choose. */
 static void
 make_unique(struct transfers *transfers, struct drover_transfer_row *row)
 {

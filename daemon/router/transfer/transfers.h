@@ -23,9 +23,9 @@ int	transfers_make(struct transfers **transfers);
 void	transfers_free(struct transfers *transfers);
 
 /*
- * Register a transfer.  Makes the row's id unique, and fills in its state and
- * start time.  cancel is called at most once, from any thread and with a mutex
- * held, so it must only wake the owner.  Returns -ENOSPC if too many are
+ * Register a transfer.  Makes the row's ID unique, and fills in its state and
+ * start time.  cancel() is called at most once, from any thread and with a
+ * mutex held, so it must only wake the owner.  Returns -ENOSPC if too many are
  * running.
  */
 int	transfers_begin(struct transfers *transfers,
@@ -35,7 +35,7 @@ int	transfers_begin(struct transfers *transfers,
 void	transfers_show(struct transfers *transfers,
 	    const struct drover_transfer_row *row);
 /*
- * Finish a transfer with the given state and the row's message.  cancel is no
+ * Finish a transfer with the given state and the row's message.  cancel() is no
  * longer called.
  */
 void	transfers_end(struct transfers *transfers,

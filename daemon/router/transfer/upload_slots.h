@@ -33,10 +33,7 @@ struct places {
 };
 
 int	upload_slots_init(struct places *places);
-/*
- * Acquire or renew a slot for a receiver.  If full is set, grant it even above
- * the limit.
- */
+/* Acquire or renew a slot for a receiver.  "force" ignores the limit. */
 bool	upload_slots_acquire(struct places *places, const char *receiver,
 	    const char *model, bool full, int64_t now_ms);
 
