@@ -450,7 +450,7 @@ batch_begin(struct request *request)
 	request->state = DROVER_REQUEST_STATE_RUNNING;
 	response_add_number(request, "Drover-Parts",
 	    (int64_t)request->batch->count);
-	uv_timer_init(worker_loop(request->worker), &request->batch->timer);
+	uv_timer_init(&request->worker->loop, &request->batch->timer);
 	uv_timer_start(&request->batch->timer, on_timer, 0, 0);
 	return PHASE_AGAIN;
 }

@@ -59,7 +59,7 @@ thread_job_start(struct request *request, struct thread_job *job)
 		request->context = job;
 		request->gone = on_gone;
 	}
-	if (job != NULL && uv_queue_work(worker_loop(request->worker),
+	if (job != NULL && uv_queue_work(&request->worker->loop,
 	    &job->work, on_work, on_worked) == 0)
 		return;
 	request->gone = NULL;

@@ -36,18 +36,6 @@
 
 static void	publish_running(struct worker *worker);
 
-struct uv_loop_s *
-worker_loop(struct worker *worker)
-{
-	return &worker->loop;
-}
-
-struct handlers *
-worker_handlers(struct worker *worker)
-{
-	return worker->router->handlers;
-}
-
 uint64_t
 worker_random(struct worker *worker)
 {

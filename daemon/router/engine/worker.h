@@ -116,7 +116,4 @@ void	*worker_alloc(struct worker *worker, size_t bytes);
 void	worker_release(struct worker *worker, void *memory, size_t bytes);
 uint64_t worker_random(struct worker *worker);
 
-struct uv_loop_s *worker_loop(struct worker *worker);
-struct handlers *worker_handlers(struct worker *worker);
-
 #endif

@@ -105,7 +105,7 @@ static bool
 is_early(const struct request *request)
 {
 	struct router *router = request->worker->router;
-	int64_t waited_ms = (int64_t)uv_now(worker_loop(request->worker)) -
+	int64_t waited_ms = (int64_t)uv_now(&request->worker->loop) -
 	    request->arrived_ms;
 
 	return !atomic_load(&router->informed) &&

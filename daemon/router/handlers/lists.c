@@ -56,7 +56,7 @@ handle_version(struct request *request)
 	const char *version;
 	char text[64];
 
-	(void)shared_state_catalog(worker_handlers(request->worker), &catalog);
+	(void)shared_state_catalog(request->worker->router->handlers, &catalog);
 	version = catalog_version(&catalog);
 	snprintf(text, sizeof(text), "{\"version\":\"%s\"}",
 	    version[0] != '\0' ? version : TRANSLATION_VERSION);
@@ -78,7 +78,7 @@ send_entry(struct request *request, const char *text, const char *name)
 		response_text(request, RESPONSE_JSON,
 		    json_dumps(entry, JSON_COMPACT));
 	} else {
-		(void)shared_state_catalog(worker_handlers(request->worker),
+		(void)shared_state_catalog(request->worker->router->handlers,
 		    &catalog);
 		handle_no_model(request, &catalog, NULL, SCHEDULE_ANY, name);
 		catalog_free(&catalog);
@@ -185,7 +185,7 @@ finish_list(struct request *request, enum merge_list list, char *text)
 	 * loaded.
 	 */
 	if (list != MERGE_PS)
-		shared_state_cache_list(worker_handlers(request->worker), list,
+		shared_state_cache_list(request->worker->router->handlers, list,
 		    text, clock_ms(CLOCK_MONOTONIC));
 	send_list(request, list, text);
 }
@@ -272,7 +272,7 @@ on_responses(void *context, const struct fanout_response *answers, size_t count)
 		return;
 	}
 	request->gone = on_left;
-	(void)uv_queue_work(worker_loop(request->worker), &gather->work,
+	(void)uv_queue_work(&request->worker->loop, &gather->work,
 	    on_work, on_worked);
 }
 
@@ -339,7 +339,7 @@ query_backends(struct gather *gather, const struct catalog *catalog)
 static void
 gather_list(struct request *request, enum merge_list list)
 {
-	struct handlers *handlers = worker_handlers(request->worker);
+	struct handlers *handlers = request->worker->router->handlers;
 	char *text = shared_state_list(handlers, list,
 	    clock_ms(CLOCK_MONOTONIC));
 	struct gather *gather;

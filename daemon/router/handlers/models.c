@@ -90,7 +90,7 @@ handle_catalog(const struct request *request, struct catalog *catalog)
 {
 	struct worker *worker = request->worker;
 
-	(void)shared_state_catalog(worker_handlers(worker), catalog);
+	(void)shared_state_catalog(worker->router->handlers, catalog);
 	if (request->caller.local)
 		catalog_keep(catalog, worker->router->node);
 }
@@ -175,7 +175,7 @@ void
 handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
 	struct worker *worker = request->worker;
-	struct handlers *handlers = worker_handlers(worker);
+	struct handlers *handlers = worker->router->handlers;
 
 	/*
 	 * A configured backend that is still starting is not in the catalog
@@ -234,7 +234,7 @@ handle_owners(struct request *request, unsigned int kinds,
 
 	if (!resolve_any_name(request, kinds))
 		return;
-	(void)shared_state_catalog(worker_handlers(request->worker), &catalog);
+	(void)shared_state_catalog(request->worker->router->handlers, &catalog);
 	chosen = calloc(catalog.backend_count + 1, sizeof(*chosen));
 	if (chosen == NULL)
 		response_error(request, 503, "out of memory");
@@ -405,7 +405,7 @@ on_changed(void *context, const struct fanout_response *answers, size_t count)
 		return;
 	free(change);
 	request->gone = NULL;
-	shared_state_clear_lists(worker_handlers(request->worker));
+	shared_state_clear_lists(request->worker->router->handlers);
 	if (i < count)
 		refuse_change(request, &answers[i], count);
 	else

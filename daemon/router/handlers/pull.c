@@ -265,7 +265,7 @@ streamed_body(const struct request *request, bool *streams)
 {
 	json_t *body = request->body_bytes == 0 ? json_object() :
 	    json_loadb(request->body, request->body_bytes, 0, NULL);
-	char *text = NULL;
+	char *text;
 
 	if (body == NULL)
 		return NULL;
@@ -292,7 +292,7 @@ create_pull(struct worker *worker, const struct ask_target *target,
 	str_copy(pull->row.node, sizeof(pull->row.node), target->node);
 	str_copy(pull->row.backend, sizeof(pull->row.backend), target->backend);
 	model_name_shorten(pull->row.model, model);
-	uv_async_init(worker_loop(pull->worker), &pull->cancel, on_cancel);
+	uv_async_init(&pull->worker->loop, &pull->cancel, on_cancel);
 	return pull;
 }
 
@@ -544,7 +544,7 @@ find_transfer(const struct request *request, const char *id,
 	bool found = false;
 	size_t i;
 
-	(void)shared_state_catalog(worker_handlers(request->worker), &catalog);
+	(void)shared_state_catalog(request->worker->router->handlers, &catalog);
 	for (i = 0; !found && i < catalog.model_count; i++) {
 		model = &catalog.models[i];
 		found = strcmp(model->transfer, id) == 0;

@@ -25,7 +25,7 @@
 bool
 handle_accepts_only(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
-	struct handlers *handlers = worker_handlers(request->worker);
+	struct handlers *handlers = request->worker->router->handlers;
 	char other[SCHEDULE_MODEL_BYTES];
 
 	if (request->dialect == DIALECT_SERVER)
@@ -155,7 +155,7 @@ handle_stored(struct request *request)
 void
 handle_health(struct request *request)
 {
-	if (shared_state_is_serving(worker_handlers(request->worker)))
+	if (shared_state_is_serving(request->worker->router->handlers))
 		response_text(request, "application/json",
 		    strdup("{\"status\":\"ok\"}"));
 	else

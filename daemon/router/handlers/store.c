@@ -19,6 +19,7 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -102,6 +103,14 @@ refuse_reading(struct store_reading *reading, int status, const char *why)
 }
 
 static void
+end_reading(struct store_reading *reading)
+{
+	reading->request->gone = NULL;
+	response_end(reading->request);
+	free_reading(reading);
+}
+
+static void
 refuse_file(struct store_reading *reading, int error)
 {
 	char why[256];
@@ -177,9 +186,7 @@ on_read(uv_fs_t *fs)
 	}
 	if (count <= 0) {
 		/* The file has shrunk.  The peer notices the missing bytes. */
-		request->gone = NULL;
-		response_end(request);
-		free_reading(reading);
+		end_reading(reading);
 		return;
 	}
 	reading->at += count;
@@ -200,19 +207,16 @@ read_next(struct store_reading *reading)
 
 	/* If the spool failed, the peer notices the missing bytes. */
 	if (left == 0 || ready < 0) {
-		reading->request->gone = NULL;
-		response_end(reading->request);
-		free_reading(reading);
+		end_reading(reading);
 		return;
 	}
 	if (ready == 0) {
 		uv_timer_start(&reading->pause, on_pause, SPOOL_MS, 0);
 		return;
 	}
-	if (left > ready)
-		left = ready;
-	buffer = uv_buf_init(reading->bytes, (unsigned int)(
-	    left < (int64_t)READ_BYTES ? left : (int64_t)READ_BYTES));
+	left = MIN(left, ready);
+	buffer = uv_buf_init(reading->bytes,
+	    (unsigned int)MIN(left, (int64_t)READ_BYTES));
 	reading->busy = true;
 	(void)uv_fs_read(&reading->worker->loop, &reading->fs, reading->file,
 	    &buffer, 1, reading->at, on_read);
@@ -423,7 +427,7 @@ serves_gguf(const struct store_reading *reading)
 	const struct ask_target target = own_backend(reading);
 
 	return backend_traits(
-	    shared_state_server(worker_handlers(reading->worker),
+	    shared_state_server(reading->worker->router->handlers,
 	    &target))->names_files;
 }
 
@@ -511,7 +515,7 @@ handle_store(struct request *request)
 	reading->worker = request->worker;
 	reading->file = -1;
 	reading->end = -1;
-	uv_timer_init(worker_loop(request->worker), &reading->pause);
+	uv_timer_init(&request->worker->loop, &reading->pause);
 	reading->pause.data = reading;
 	request->context = reading;
 	request->gone = on_gone;
@@ -554,7 +558,7 @@ answer_follower(struct request *request, struct spool *spool,
 void
 handle_coming(struct request *request)
 {
-	uv_loop_t *loop = worker_loop(request->worker);
+	uv_loop_t *loop = &request->worker->loop;
 	char model[SCHEDULE_MODEL_BYTES];
 	struct spool *spool = NULL;
 

@@ -164,7 +164,7 @@ start_job(struct request *request)
 	request->context = job;
 	request->gone = on_gone;
 	/* This fails only if the work callback is NULL. */
-	(void)uv_queue_work(worker_loop(request->worker), &job->work,
+	(void)uv_queue_work(&request->worker->loop, &job->work,
 	    on_work, on_worked);
 	return PHASE_AGAIN;
 }

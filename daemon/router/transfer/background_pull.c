@@ -91,7 +91,7 @@ find_replicas(struct worker *worker, const struct download_order *order,
 
 	snprintf(name, sizeof(name), "%s/%s", worker->router->node,
 	    order->backend);
-	(void)shared_state_catalog(worker_handlers(worker), &catalog);
+	(void)shared_state_catalog(worker->router->handlers, &catalog);
 	backend = catalog_find(&catalog, name);
 	answers = backend != NULL && backend->answers;
 	if (answers)

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "lib/util.h"
+
 bool
 extents_add(struct extents *extents, int64_t from, int64_t to)
 {
@@ -12,8 +14,8 @@ extents_add(struct extents *extents, int64_t from, int64_t to)
 		first++;
 	for (next = first; next < extents->count && all[next].from <= to;
 	    next++) {
-		from = all[next].from < from ? all[next].from : from;
-		to = all[next].to > to ? all[next].to : to;
+		from = MIN(from, all[next].from);
+		to = MAX(to, all[next].to);
 	}
 	if (next == first && extents->count == EXTENTS_MAX)
 		return false;

@@ -5,6 +5,7 @@
 
 #include "config/backend_kind.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "schedule/model_name.h"
 
 static bool
@@ -113,9 +114,8 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 	for (i = 0; i < catalog->backend_count; i++)
 		others += is_other(&catalog->backends[i], target);
 	holders->lacked = others > (best == HOLDING_FILE ? 0 : whole);
-	holders->whole_count = whole < GIVERS_MAX ? whole : GIVERS_MAX;
-	holders->coming_count = holders->receivers < GIVERS_MAX ?
-	    holders->receivers : GIVERS_MAX;
+	holders->whole_count = MIN(whole, GIVERS_MAX);
+	holders->coming_count = MIN(holders->receivers, GIVERS_MAX);
 }
 
 void

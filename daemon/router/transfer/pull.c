@@ -119,12 +119,6 @@ report_line(struct model_fetch *fetch, const char *kind, const char *before,
 	free(whole);
 }
 
-static void
-report_status(struct model_fetch *fetch, const char *before, const char *what)
-{
-	report_line(fetch, "status", before, what);
-}
-
 static void	try_next_source(struct model_fetch *fetch);
 
 /*
@@ -160,7 +154,7 @@ fail_peer_pull(struct model_fetch *fetch, const char *why)
 		registry_stop(fetch->registry);
 	fetch->registry = NULL;
 	if (why[0] != '\0')
-		report_status(fetch, NOT_NEAR, why);
+		report_line(fetch, "status", NOT_NEAR, why);
 	try_next_source(fetch);
 }
 
@@ -294,7 +288,8 @@ pull_from_peers(struct model_fetch *fetch)
 	fetch->why[0] = '\0';
 	if (registry_start(&fetch->registry, fetch->worker, &options) != 0)
 		return false;
-	report_status(fetch, "pulling from node ", givers.all[0].target.node);
+	report_line(fetch, "status", "pulling from node ",
+	    givers.all[0].target.node);
 	return ask_target(fetch, "POST", "/api/pull", json_pack("{s:s, s:b}",
 	    "model", registry_name(fetch->registry), "insecure", 1),
 	    fetch->patience_ms, &events);
@@ -344,7 +339,7 @@ on_found(void *context, const struct sources *found)
 		fetch->manifest_bytes = found->manifest_bytes;
 		fetch->givers = *found->givers;
 	} else if (found->why[0] != '\0')
-		report_status(fetch, NOT_NEAR, found->why);
+		report_line(fetch, "status", NOT_NEAR, found->why);
 	try_next_source(fetch);
 }
 
@@ -380,7 +375,8 @@ pull_start(struct worker *worker, const struct subrequest_options *question,
 	fetch->question.path = "/api/pull";
 	fetch->repair = is_repair(question);
 	str_copy(fetch->model, sizeof(fetch->model), model);
-	report_status(fetch, "looking for the model on other nodes", "");
+	report_line(fetch, "status", "looking for the model on other nodes",
+	    "");
 	if (begin_search(fetch, false) || pull_from_origin(fetch))
 		return fetch;
 	pull_stop(fetch);

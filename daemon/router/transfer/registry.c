@@ -11,6 +11,7 @@
 
 #include "backend/temporary_name.h"
 #include "http/httpd.h"
+#include "lib/util.h"
 #include "router/catalog/target.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/shared_state.h"
@@ -45,7 +46,6 @@ struct registry {
 	struct givers		 givers;
 	struct spool		*spool;		/* NULL if not spooling */
 	unsigned int		 handles;	/* still open */
-	bool			 stopped;
 };
 
 /* A connection from Ollama. */
@@ -162,8 +162,7 @@ on_part(void *context, const char *bytes, size_t length)
 
 	if (!puller->comes || puller->outgoing == NULL)
 		return;
-	if (length > puller->end - puller->at)
-		length = (size_t)(puller->end - puller->at);
+	length = MIN(length, puller->end - puller->at);
 	if (spool != NULL && !spool_write(spool, &puller->chunk,
 	    puller->spool_at + (int64_t)puller->at, bytes, length))
 		end_spool(puller->registry);
@@ -217,7 +216,8 @@ find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
 {
 	struct catalog catalog = { 0 };
 
-	(void)shared_state_catalog(worker_handlers(registry->worker), &catalog);
+	(void)shared_state_catalog(registry->worker->router->handlers,
+	    &catalog);
 	holders_find(holders, &catalog, &registry->target, registry->model,
 	    seed);
 	peer_select_mark(&registry->givers, &catalog);
@@ -307,7 +307,7 @@ static void
 answer_blob(struct puller *puller, const struct http_request *request,
     const char *digest)
 {
-	char text[ANSWER_HEAD_BYTES];
+	char text[ANSWER_HEAD_BYTES], range[72];
 	struct buf lines = { .text = text, .room = sizeof(text) };
 	json_t *size = json_object_get(puller->registry->sizes, digest);
 	struct httpd_reply found = { .status = 200, .lines = text,
@@ -325,13 +325,10 @@ answer_blob(struct puller *puller, const struct http_request *request,
 		answer_whole(puller, &found);
 		return;
 	}
-	buf_text(&lines, "Content-Range: bytes ");
-	buf_number(&lines, puller->at);
-	buf_text(&lines, "-");
-	buf_number(&lines, puller->end - 1);
-	buf_text(&lines, "/");
-	buf_number(&lines, (uint64_t)json_integer_value(size));
-	buf_text(&lines, "\r\n");
+	snprintf(range, sizeof(range), "bytes %llu-%llu/%lld",
+	    (unsigned long long)puller->at, (unsigned long long)puller->end - 1,
+	    (long long)json_integer_value(size));
+	buf_header(&lines, "Content-Range", range);
 	found.status = 206;
 	found.length = (int64_t)(puller->end - puller->at);
 	found.lines_bytes = lines.length;

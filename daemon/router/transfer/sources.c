@@ -88,7 +88,7 @@ begin_round(struct source_search *search)
 
 	search->asked = search->givers.count = 0;
 	search->full = false;
-	(void)shared_state_catalog(worker_handlers(search->worker), &catalog);
+	(void)shared_state_catalog(search->worker->router->handlers, &catalog);
 	holders_find(holders, &catalog, &search->target, search->model,
 	    worker_random(search->worker));
 	catalog_free(&catalog);

@@ -7,6 +7,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "lib/util.h"
 #include "router/transfer/extents.h"
 #include "router/transfer/store_path.h"
 #include "router/transfer/upload_slots.h"
@@ -114,9 +115,8 @@ has_room(struct spools *spools, const char *directory, int64_t bytes)
 	if (bytes < 0 || statvfs(directory, &disk) != 0)
 		return false;
 	left = (uint64_t)disk.f_bavail * disk.f_frsize;
-	kept = (uint64_t)disk.f_blocks * disk.f_frsize / FREE_PART;
-	if (kept > FREE_BYTES)
-		kept = FREE_BYTES;
+	kept = MIN((uint64_t)disk.f_blocks * disk.f_frsize / FREE_PART,
+	    FREE_BYTES);
 	return left > kept && (left - kept) / 2 > (uint64_t)bytes +
 	    promised_bytes(spools);
 }
@@ -284,9 +284,7 @@ spool_write(struct spool *spool, struct spool_chunk **chunk, int64_t at,
 			*chunk = make_chunk(spool, at + (int64_t)done);
 		if (*chunk == NULL)
 			return false;
-		count = CHUNK_BYTES - (*chunk)->length;
-		if (count > length - done)
-			count = length - done;
+		count = MIN(CHUNK_BYTES - (*chunk)->length, length - done);
 		memcpy((*chunk)->bytes + (*chunk)->length, bytes + done, count);
 		(*chunk)->length += count;
 		if ((*chunk)->length == CHUNK_BYTES)

@@ -111,7 +111,7 @@ temp_cleanup_sweep(struct worker *worker)
 	if (now_ms < state->remains_ms + PERIOD_MS)
 		return;
 	state->remains_ms = now_ms;
-	(void)shared_state_catalog(worker_handlers(worker), &catalog);
+	(void)shared_state_catalog(worker->router->handlers, &catalog);
 	for (i = 0; i < catalog.backend_count; i++) {
 		backend = &catalog.backends[i];
 		if (backend->kind == SCHEDULE_OLLAMA && backend->answers &&

@@ -23,17 +23,9 @@ struct transfers {
 int
 transfers_make(struct transfers **transfers)
 {
-	int error;
-
 	*transfers = calloc(1, sizeof(**transfers));
-	if (*transfers == NULL)
-		return -ENOMEM;
-	error = uv_mutex_init(&(*transfers)->mutex);
-	if (error != 0) {
-		free(*transfers);
-		*transfers = NULL;
-	}
-	return error;
+	return *transfers == NULL ? -ENOMEM :
+	    uv_mutex_init(&(*transfers)->mutex);
 }
 
 void
