@@ -158,7 +158,7 @@ on_stream_close(nghttp2_session *nghttp2, int32_t id, uint32_t error,
 	if (stream == NULL)
 		return 0;
 	if (!stream->stream->finished &&
-	    ++session->broken > HTTP2_BROKEN_MAX)
+	    ++session->resets > HTTP2_RESETS_MAX)
 		(void)nghttp2_session_terminate_session(nghttp2,
 		    NGHTTP2_ENHANCE_YOUR_CALM);
 	(void)nghttp2_session_set_stream_user_data(nghttp2, id, NULL);
@@ -423,7 +423,7 @@ http2_poll(struct httpd_connection *connection, bool leaving)
 	struct http2_session *session = session_of(&connection->stream);
 	uint64_t now = now_ms(session);
 
-	session->broken -= MIN(session->broken, HTTP2_BROKEN_FORGOTTEN);
+	session->resets -= MIN(session->resets, HTTP2_RESETS_DECAY);
 	if (session->last)
 		return;
 	if (!session->leaving && (leaving ||

@@ -26,10 +26,10 @@
 #define HTTP2_LONG_WINDOW_BYTES	(2 << 20)
 /*
  * Limit on streams that are reset before their response is complete.  Each
- * http2_poll() reduces the count by HTTP2_BROKEN_FORGOTTEN.
+ * http2_poll() reduces the count by HTTP2_RESETS_DECAY.
  */
-#define HTTP2_BROKEN_MAX	500
-#define HTTP2_BROKEN_FORGOTTEN	10
+#define HTTP2_RESETS_MAX	500
+#define HTTP2_RESETS_DECAY	10
 /* Delay between the shutdown notice and the final GOAWAY. */
 #define HTTP2_NOTICE_MS		1000
 

@@ -179,18 +179,19 @@ http2_head_end(struct http2_head *head, size_t max, bool body)
 }
 
 size_t
-http2_head_read(const struct http2_text *answer, struct http2_text *status,
+http2_head_read(const struct http2_text *response, struct http2_text *status,
     struct http2_text *lines)
 {
 	static const char version[] = "HTTP/1.1 ";
-	const char *line = memmem(answer->bytes, answer->length, "\r\n", 2),
-	    *end = memmem(answer->bytes, answer->length, "\r\n\r\n", 4);
+	const char *line = memmem(response->bytes, response->length, "\r\n", 2),
+	    *end = memmem(response->bytes, response->length, "\r\n\r\n", 4);
 
-	if (end == NULL || line - answer->bytes < (long)sizeof(version) + 2)
+	if (end == NULL || line - response->bytes < (long)sizeof(version) + 2)
 		return 0;
-	*status = (struct http2_text){ answer->bytes + sizeof(version) - 1, 3 };
+	*status = (struct http2_text){ response->bytes + sizeof(version) - 1,
+	    3 };
 	*lines = (struct http2_text){ line + 2, (size_t)(end - line) };
-	return (size_t)(end + 4 - answer->bytes);
+	return (size_t)(end + 4 - response->bytes);
 }
 
 static bool

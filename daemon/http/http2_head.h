@@ -41,7 +41,7 @@ int	http2_head_end(struct http2_head *head, size_t max, bool body);
  * Split an HTTP/1.1 response head into its three-digit status and its header
  * lines.  Returns the length of the head, or 0 if it is incomplete.
  */
-size_t	http2_head_read(const struct http2_text *answer,
+size_t	http2_head_read(const struct http2_text *response,
 	    struct http2_text *status, struct http2_text *lines);
 /*
  * Remove the next header from *lines, skipping HTTP/1.1 connection headers.

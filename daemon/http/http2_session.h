@@ -39,7 +39,7 @@ struct http2_session {
 	size_t				 unsent; /* total of all streams */
 	/* Streams that wait for sent(). */
 	unsigned int			 waiting;
-	unsigned int			 broken;
+	unsigned int			 resets;
 	unsigned int			 generation;
 	uint64_t			 used_ms, noticed_ms;
 	bool				 changed;

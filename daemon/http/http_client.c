@@ -44,7 +44,7 @@ struct http_client {
 	/* Deadline for connecting to the current address. */
 	uint64_t		 attempt_until_ms;
 	uint64_t		 late_at_ms;
-	uint64_t		 patience_until_ms;
+	uint64_t		 deadline_ms;
 	enum http_phase		 phase;
 	int			 start_error;
 	char			 why[TLS_DETAIL_BYTES];
@@ -97,7 +97,7 @@ static void	on_timer(uv_timer_t *timer);
 static void
 client_arm(struct http_client *client)
 {
-	uint64_t at = client->patience_until_ms, now = uv_now(client->loop);
+	uint64_t at = client->deadline_ms, now = uv_now(client->loop);
 
 	if (!client->late_counted)
 		at = MIN(at, client->late_at_ms);
@@ -135,7 +135,7 @@ on_timer(uv_timer_t *timer)
 			client_end(client, -ETIMEDOUT);
 		return;
 	}
-	if (now >= client->patience_until_ms) {
+	if (now >= client->deadline_ms) {
 		client_end(client, -ETIMEDOUT);
 		return;
 	}
@@ -451,7 +451,7 @@ http_client_key(struct http_client *client, const char *key)
 
 int
 http_client_post(struct http_client *client, const char *path,
-    const char *body, uint64_t late_ms, uint64_t patience_ms)
+    const char *body, uint64_t late_ms, uint64_t timeout_ms)
 {
 	if (client->busy)
 		return -EBUSY;
@@ -462,22 +462,22 @@ http_client_post(struct http_client *client, const char *path,
 	str_copy(client->body, sizeof(client->body), body);
 	uv_update_time(client->loop);
 	client->busy = true;
-	client->late_counted = late_ms >= patience_ms;
+	client->late_counted = late_ms >= timeout_ms;
 	client->grace = false;
 	client->start_error = 0;
 	client->why[0] = '\0';
 	client->started_ns = uv_hrtime();
 	client->late_at_ms = uv_now(client->loop) + late_ms;
-	client->patience_until_ms = uv_now(client->loop) + patience_ms;
+	client->deadline_ms = uv_now(client->loop) + timeout_ms;
 	client_begin(client);
 	return 0;
 }
 
 int
 http_client_get(struct http_client *client, const char *path,
-    uint64_t late_ms, uint64_t patience_ms)
+    uint64_t late_ms, uint64_t timeout_ms)
 {
-	return http_client_post(client, path, "", late_ms, patience_ms);
+	return http_client_post(client, path, "", late_ms, timeout_ms);
 }
 
 int

@@ -53,7 +53,7 @@ struct http_events {
 	void	(*done)(void *context, const struct http_result *result);
 	/*
 	 * The client is connected, but has no complete response after late_ms.
-	 * It keeps waiting until patience_ms.  May be NULL.
+	 * It keeps waiting until timeout_ms.  May be NULL.
 	 */
 	void	(*late)(void *context);
 	void	*context;
@@ -73,15 +73,15 @@ void	http_client_key(struct http_client *client, const char *key);
 
 /*
  * Send a GET request.  It must connect within late_ms and complete within
- * patience_ms.  Callbacks never run from within this call.  Returns -EBUSY if
+ * timeout_ms.  Callbacks never run from within this call.  Returns -EBUSY if
  * a request is in progress.
  */
 int	http_client_get(struct http_client *client, const char *path,
-	    uint64_t late_ms, uint64_t patience_ms);
+	    uint64_t late_ms, uint64_t timeout_ms);
 
 /* Like http_client_get(), for POST.  Returns -EINVAL for too long a body. */
 int	http_client_post(struct http_client *client, const char *path,
-	    const char *body, uint64_t late_ms, uint64_t patience_ms);
+	    const char *body, uint64_t late_ms, uint64_t timeout_ms);
 
 /*
  * Get the server's last resolved addresses, which are valid until the loop

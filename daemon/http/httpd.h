@@ -27,7 +27,7 @@
 
 /* Maximum input to buffer behind the request that is being handled. */
 #define HTTPD_AHEAD_BYTES	((size_t)64 << 10)
-#define HTTPD_BODY_BYTES_A_S	((size_t)8 << 10)
+#define HTTPD_BODY_BYTES_PER_S	((size_t)8 << 10)
 
 enum httpd_phase {
 	HTTPD_HANDSHAKE,
@@ -128,7 +128,7 @@ struct httpd_limits {
 	uint64_t		idle_ms;	/* between requests */
 	uint64_t		head_ms;
 	/*
-	 * Body timeout.  Every HTTPD_BODY_BYTES_A_S bytes received add one
+	 * Body timeout.  Every HTTPD_BODY_BYTES_PER_S bytes received add one
 	 * second, up to body_ms from now.  If 0, the body must arrive within
 	 * head_ms.
 	 */
@@ -218,14 +218,14 @@ struct httpd_reply {
 	bool		 taken;		/* free() part after sending */
 };
 /* Write the status line, extra headers and content type.  More may be added. */
-void	httpd_begin_head(struct buf *head, const struct httpd_reply *answer);
+void	httpd_begin_head(struct buf *head, const struct httpd_reply *reply);
 /*
  * Add the framing headers to the head and send the response.  Returns 0 on
  * success, or -EAGAIN if output was queued and the caller should wait for
  * drained().  Any other error means that the client has disconnected.
  */
 int	httpd_respond(struct httpd_connection *connection, struct buf *head,
-	    const struct httpd_reply *answer);
+	    const struct httpd_reply *reply);
 /* Send more of the body, or data of an upgraded protocol. */
 int	httpd_part(struct httpd_connection *connection, const char *bytes,
 	    size_t length);

@@ -104,14 +104,14 @@ extend_body_deadline(struct httpd_connection *connection, uint64_t bytes)
 	const struct httpd *server = connection->server;
 	uint64_t latest_ms = uv_now(server->loop) + server->limits.body_ms;
 
-	connection->due_ms += 1000 * bytes / HTTPD_BODY_BYTES_A_S;
+	connection->due_ms += 1000 * bytes / HTTPD_BODY_BYTES_PER_S;
 	connection->due_ms = MIN(connection->due_ms, latest_ms);
 }
 
 static bool
 read_body(struct httpd_connection *connection)
 {
-	static const struct http_refusal unsound = { 400,
+	static const struct http_refusal invalid = { 400,
 	    "invalid chunked encoding" }, no_memory = { 503,
 	    "too many requests are being read" };
 	const struct http_framing *framing = &connection->framing;
@@ -128,7 +128,7 @@ read_body(struct httpd_connection *connection)
 		used = (ssize_t)held;
 	}
 	if (used < 0)
-		wrong = &unsound;
+		wrong = &invalid;
 	else if (connection->body_bytes + held > connection->body_max)
 		wrong = &too_large;
 	else if (!connection->server->events->body(connection, bytes, held))

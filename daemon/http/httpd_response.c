@@ -73,19 +73,19 @@ skip_body(struct httpd_connection *connection)
 
 static void
 add_framing(struct httpd_connection *connection, struct buf *head,
-    const struct httpd_reply *answer)
+    const struct httpd_reply *reply)
 {
 	struct http_framing *framing = &connection->framing;
-	bool bodiless = connection->raw || answer->status == 204 ||
-	    answer->status == 304;
+	bool bodiless = connection->raw || reply->status == 204 ||
+	    reply->status == 304;
 
-	connection->chunked = !bodiless && answer->length < 0 &&
+	connection->chunked = !bodiless && reply->length < 0 &&
 	    !framing->old && connection->stream.carrier == NULL;
 	if (connection->chunked)
 		buf_header(head, "Transfer-Encoding", "chunked");
-	else if (!bodiless && answer->length >= 0) {
+	else if (!bodiless && reply->length >= 0) {
 		buf_text(head, "Content-Length: ");
-		buf_number(head, (uint64_t)answer->length);
+		buf_number(head, (uint64_t)reply->length);
 		buf_add(head, "\r\n", 2);
 	} else if (!bodiless)
 		framing->keep = false;
@@ -101,19 +101,19 @@ add_framing(struct httpd_connection *connection, struct buf *head,
 }
 
 void
-httpd_begin_head(struct buf *head, const struct httpd_reply *answer)
+httpd_begin_head(struct buf *head, const struct httpd_reply *reply)
 {
-	status_line(head, answer->status);
-	buf_add(head, answer->lines, answer->lines_bytes);
-	if (answer->type != NULL && answer->type[0] != '\0')
-		buf_header(head, "Content-Type", answer->type);
+	status_line(head, reply->status);
+	buf_add(head, reply->lines, reply->lines_bytes);
+	if (reply->type != NULL && reply->type[0] != '\0')
+		buf_header(head, "Content-Type", reply->type);
 }
 
 int
 httpd_respond(struct httpd_connection *connection, struct buf *head,
-    const struct httpd_reply *answer)
+    const struct httpd_reply *reply)
 {
-	bool part = answer->part_bytes > 0 && !connection->framing.bare;
+	bool part = reply->part_bytes > 0 && !connection->framing.bare;
 	uv_buf_t parts[3];
 	int result;
 
@@ -128,23 +128,23 @@ httpd_respond(struct httpd_connection *connection, struct buf *head,
 	if (connection->raw || (connection->ended &&
 	    connection->input_bytes == 0))
 		connection->framing.keep = false;
-	add_framing(connection, head, answer);
+	add_framing(connection, head, reply);
 	if (connection->chunked && part)
-		buf_chunk_size(head, answer->part_bytes);
-	if (answer->taken && part && answer->part_bytes >= LARGE_BYTES &&
+		buf_chunk_size(head, reply->part_bytes);
+	if (reply->taken && part && reply->part_bytes >= LARGE_BYTES &&
 	    head->length <= STREAM_HEAD_BYTES && !connection->slow &&
 	    !httpd_is_closing(connection))
 		return record_write(connection, stream_send(&connection->stream,
-		    head->text, head->length, (char *)answer->part,
-		    answer->part_bytes), head->length + answer->part_bytes);
+		    head->text, head->length, (char *)reply->part,
+		    reply->part_bytes), head->length + reply->part_bytes);
 	parts[0] = uv_buf_init(head->text, (unsigned int)head->length);
-	parts[1] = uv_buf_init((char *)answer->part,
-	    (unsigned int)answer->part_bytes);
+	parts[1] = uv_buf_init((char *)reply->part,
+	    (unsigned int)reply->part_bytes);
 	parts[2] = uv_buf_init((char *)"\r\n", 2);
 	result = send_parts(connection, parts, !part ? 1 :
 	    connection->chunked ? 3 : 2);
-	if (answer->taken)
-		free((char *)answer->part);
+	if (reply->taken)
+		free((char *)reply->part);
 	return result;
 }
 

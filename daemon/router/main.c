@@ -60,7 +60,8 @@ struct main_thread {
 	struct router		 router;
 	struct table		 table;
 	struct publisher	 publisher;
-	struct former		 former;	/* used after a replacement */
+	/* Used after a replacement. */
+	struct old_router	 old_router;
 	struct access_log	 access;
 	struct usage_spool	 usage;
 	struct journal_ended	 ended;	/* the last batch of log entries */
@@ -133,11 +134,11 @@ poll_state(struct main_thread *thread)
 	if (thread->publisher.writer == NULL && !leaving)
 		open_publisher(thread);
 	if (leaving)
-		old_process_report(&thread->former);
+		old_process_report(&thread->old_router);
 	routing_table_poll(&thread->table, thread->publisher.writer == NULL);
 	dispatch_tick(&thread->router.dispatch);
 	drain_journal(thread);
-	while (shared_state_pop_changed(thread->router.handlers, backend))
+	while (shared_state_pop_changed(thread->router.shared, backend))
 		publish_changed(&thread->publisher, backend);
 	if (leaving && workers_are_done(&thread->router))
 		uv_stop(&thread->loop);
@@ -212,7 +213,7 @@ finish_requests(struct main_thread *thread, const char *limit,
 	if (atomic_exchange(&router->leaving, true))
 		return;
 	/* router.seg now belongs to the successor. */
-	old_process_begin(&thread->former, router);
+	old_process_begin(&thread->old_router, router);
 	publish_close(&thread->publisher);
 	for (i = 0; i < router->worker_count; i++)
 		worker_wake(&router->workers[i]);
@@ -262,7 +263,7 @@ on_hangup(void *context)
 {
 	struct main_thread *thread = context;
 	struct router *router = &thread->router;
-	const struct config *former = atomic_load(&router->config);
+	const struct config *old = atomic_load(&router->config);
 	struct config *config;
 	char why[256];
 	size_t i;
@@ -290,7 +291,7 @@ on_hangup(void *context)
 	    router->old_config))
 		uv_sleep(1);
 	config_free(router->old_config);
-	router->old_config = (struct config *)former;
+	router->old_config = (struct config *)old;
 }
 
 static void
@@ -386,7 +387,7 @@ init_router(struct main_thread *thread)
 	if (why[0] != '\0')
 		log_warnx("%s", why);
 	if (error == 0)
-		error = shared_state_make(&router->handlers);
+		error = shared_state_make(&router->shared);
 	if (error != 0)
 		return error;
 	router->endpoints = router_endpoints;
@@ -445,7 +446,7 @@ main(int argc, char **argv)
 	drain_journal(&thread);
 	usage_spool_finish(&thread.usage, router);
 	publish_close(&thread.publisher);
-	old_process_end(&thread.former);
+	old_process_end(&thread.old_router);
 	access_close(&thread.access);
 	_exit(CHILD_EXIT_ORDERLY);
 }

@@ -17,7 +17,7 @@
 static const char first[] = "router.", last[] = ".seg";
 
 void
-old_process_begin(struct former *former, struct router *router)
+old_process_begin(struct old_router *old_router, struct router *router)
 {
 	static const uint32_t rows[DROVER_TABLES] = {
 		[DROVER_TABLE_ROUTE] = ROUTES_MAX
@@ -25,31 +25,31 @@ old_process_begin(struct former *former, struct router *router)
 	size_t length;
 	int error;
 
-	former->router = router;
-	former->shown = 0;
-	(void)grant_segment(router->options.runtime_directory, former->path,
-	    sizeof(former->path));
-	length = strlen(former->path) - strlen(last);
-	snprintf(former->path + length, sizeof(former->path) - length,
+	old_router->router = router;
+	old_router->shown = 0;
+	(void)grant_segment(router->options.runtime_directory, old_router->path,
+	    sizeof(old_router->path));
+	length = strlen(old_router->path) - strlen(last);
+	snprintf(old_router->path + length, sizeof(old_router->path) - length,
 	    ".%ld%s", (long)getpid(), last);
-	error = publish_create(&former->writer, former->path, 0, rows);
+	error = publish_create(&old_router->writer, old_router->path, 0, rows);
 	if (error != 0)
-		log_warnx("cannot create %s: %s", former->path,
+		log_warnx("cannot create %s: %s", old_router->path,
 		    strerror(-error));
-	old_process_report(former);
+	old_process_report(old_router);
 }
 
 void
-old_process_report(struct former *former)
+old_process_report(struct old_router *old_router)
 {
-	struct dispatch *dispatch = &former->router->dispatch;
+	struct dispatch *dispatch = &old_router->router->dispatch;
 	struct drover_route_row row;
 	struct schedule_route route;
 	uint32_t count = 0, slot;
 	bool found = true;
 	size_t i;
 
-	if (former->writer == NULL)
+	if (old_router->writer == NULL)
 		return;
 	for (i = 0; found && count < ROUTES_MAX; i++) {
 		uv_mutex_lock(&dispatch->mutex);
@@ -62,25 +62,25 @@ old_process_report(struct former *former)
 		snprintf(row.model, sizeof(row.model), "%.95s", route.model);
 		str_copy(row.backend, sizeof(row.backend), route.backend);
 		row.in_flight = route.in_flight;
-		(void)segment_put(former->writer, DROVER_TABLE_ROUTE, count++,
-		    &row);
+		(void)segment_put(old_router->writer, DROVER_TABLE_ROUTE,
+		    count++, &row);
 	}
-	for (slot = count; slot < former->shown; slot++)
-		(void)segment_remove(former->writer, DROVER_TABLE_ROUTE,
+	for (slot = count; slot < old_router->shown; slot++)
+		(void)segment_remove(old_router->writer, DROVER_TABLE_ROUTE,
 		    slot);
-	former->shown = count;
-	if (segment_publish(former->writer) != 0)
-		segment_abandon(former->writer);
+	old_router->shown = count;
+	if (segment_publish(old_router->writer) != 0)
+		segment_abandon(old_router->writer);
 }
 
 void
-old_process_end(struct former *former)
+old_process_end(struct old_router *old_router)
 {
-	if (former->writer == NULL)
+	if (old_router->writer == NULL)
 		return;
-	segment_close(former->writer);
-	former->writer = NULL;
-	(void)unlink(former->path);
+	segment_close(old_router->writer);
+	old_router->writer = NULL;
+	(void)unlink(old_router->path);
 }
 
 /* Append a consistent snapshot of the segment's routes. */
@@ -103,7 +103,7 @@ read_routes(struct table_rows *routes, const struct drover_segment *segment)
 }
 
 static void
-read_segment(struct formers *formers, const char *path, bool leaves)
+read_segment(struct old_routers *old_routers, const char *path, bool leaves)
 {
 	struct drover_segment *segment;
 	enum drover_liveness life;
@@ -112,7 +112,7 @@ read_segment(struct formers *formers, const char *path, bool leaves)
 		return;
 	life = drover_segment_liveness(segment, 0);
 	if (life == DROVER_WRITER_ALIVE || life == DROVER_WRITER_HUNG)
-		read_routes(&formers->routes, segment);
+		read_routes(&old_routers->routes, segment);
 	else if (leaves && life == DROVER_WRITER_DEAD)
 		/* The router was killed and could not remove the file. */
 		(void)unlink(path);
@@ -120,14 +120,16 @@ read_segment(struct formers *formers, const char *path, bool leaves)
 }
 
 static bool
-routes_differ(const struct formers *formers, const struct formers *before)
+routes_differ(const struct old_routers *old_routers,
+    const struct old_routers *before)
 {
 	const struct drover_route_row *now, *then;
 	size_t i;
 
-	if (formers->routes.count != before->routes.count)
+	if (old_routers->routes.count != before->routes.count)
 		return true;
-	for (i = 0; (now = table_rows_at(&formers->routes, i)) != NULL; i++) {
+	for (i = 0; (now = table_rows_at(&old_routers->routes, i)) != NULL;
+	    i++) {
 		then = table_rows_at(&before->routes, i);
 		if (now->in_flight != then->in_flight ||
 		    strcmp(now->backend, then->backend) != 0 ||
@@ -138,10 +140,10 @@ routes_differ(const struct formers *formers, const struct formers *before)
 }
 
 bool
-old_processes_poll(struct formers *formers, const char *runtime_directory,
-    bool begins)
+old_processes_poll(struct old_routers *old_routers,
+    const char *runtime_directory, bool begins)
 {
-	struct formers now = { 0 };
+	struct old_routers now = { 0 };
 	char path[PATH_MAX], *name;
 	const struct dirent *entry;
 	DIR *directory;
@@ -164,30 +166,31 @@ old_processes_poll(struct formers *formers, const char *runtime_directory,
 	}
 	if (directory != NULL)
 		closedir(directory);
-	changed = routes_differ(&now, formers);
-	table_rows_free(&formers->routes);
-	*formers = now;
+	changed = routes_differ(&now, old_routers);
+	table_rows_free(&old_routers->routes);
+	*old_routers = now;
 	return changed;
 }
 
 bool
-old_processes_forget(struct formers *formers)
+old_processes_forget(struct old_routers *old_routers)
 {
-	bool had = formers->routes.count > 0;
+	bool had = old_routers->routes.count > 0;
 
-	formers->routes.count = 0;
+	old_routers->routes.count = 0;
 	return had;
 }
 
 unsigned int
-old_processes_in_flight(const struct formers *formers, const char *backend,
-    const char *model)
+old_processes_in_flight(const struct old_routers *old_routers,
+    const char *backend, const char *model)
 {
 	const struct drover_route_row *route;
 	double count = 0;
 	size_t i;
 
-	for (i = 0; (route = table_rows_at(&formers->routes, i)) != NULL; i++)
+	for (i = 0; (route = table_rows_at(&old_routers->routes, i)) != NULL;
+	    i++)
 		if (route->in_flight > 0 &&
 		    strcmp(route->backend, backend) == 0 &&
 		    strcmp(route->model, model) == 0)

@@ -17,7 +17,7 @@ struct router;
 struct segment_writer;
 
 /* The segment that this router publishes after it has been replaced. */
-struct former {
+struct old_router {
 	struct router		*router;
 	struct segment_writer	*writer;	/* NULL if there is none */
 	uint32_t		 shown;
@@ -25,12 +25,12 @@ struct former {
 };
 
 /* If the segment cannot be created, the successor ignores our requests. */
-void	old_process_begin(struct former *former, struct router *router);
-void	old_process_report(struct former *former);
-void	old_process_end(struct former *former);
+void	old_process_begin(struct old_router *old_router, struct router *router);
+void	old_process_report(struct old_router *old_router);
+void	old_process_end(struct old_router *old_router);
 
 /* The requests that earlier routers still have in flight. */
-struct formers {
+struct old_routers {
 	struct table_rows	routes;
 };
 
@@ -38,14 +38,14 @@ struct formers {
  * Reread their segments, and return true if anything changed.  If "begins" is
  * set, router.seg still belongs to the outgoing router and is read too.
  */
-bool	old_processes_poll(struct formers *formers,
+bool	old_processes_poll(struct old_routers *old_routers,
 	    const char *runtime_directory, bool begins);
 /*
  * Stop counting earlier routers, once this one has been replaced too.  Returns
  * true if anything changed.
  */
-bool	old_processes_forget(struct formers *formers);
-unsigned int old_processes_in_flight(const struct formers *formers,
+bool	old_processes_forget(struct old_routers *old_routers);
+unsigned int old_processes_in_flight(const struct old_routers *old_routers,
 	    const char *backend, const char *model);
 
 #endif

@@ -102,11 +102,11 @@ static bool
 is_in_service(const struct drover_backend_row *backend,
     const struct drover_node_row *node, const struct upstream *upstream)
 {
-	bool answers = is_reached(backend) ||
+	bool responsive = is_reached(backend) ||
 	    backend->state == DROVER_BACKEND_STATE_SILENT;
 
 	return upstream->address_count > 0 && !backend->quarantined &&
-	    answers && (upstream->here || (node != NULL &&
+	    responsive && (upstream->here || (node != NULL &&
 	    node->state != DROVER_NODE_STATE_DOWN &&
 	    node->state != DROVER_NODE_STATE_QUARANTINE));
 }
@@ -317,7 +317,7 @@ make_model(const struct table *table, struct schedule_model *built,
 		add_route(built, route);
 	/* This router counts its own requests for local backends. */
 	if (strcmp(row->node, table->router->node) == 0)
-		built->in_flight = old_processes_in_flight(&table->formers,
+		built->in_flight = old_processes_in_flight(&table->old_routers,
 		    row->backend, row->name);
 }
 
@@ -445,7 +445,7 @@ make_clusters(struct table *table, struct built_table *built,
 			model->backend = (uint32_t)built->backend_count;
 			model->size = NAN;
 			model->in_flight =
-			    old_processes_in_flight(&table->formers,
+			    old_processes_in_flight(&table->old_routers,
 			    view->clusters[i].name, model->name);
 		}
 		make_cluster(table, built, &view->clusters[i]);

@@ -133,7 +133,7 @@ update_catalog(struct table *table, const struct core_image *image)
 	int error = catalog_build(&catalog, &rows);
 
 	if (error == 0)
-		shared_state_set_catalog(table->router->handlers, &catalog);
+		shared_state_set_catalog(table->router->shared, &catalog);
 	return error;
 }
 
@@ -197,13 +197,13 @@ update_informed(const struct table *table)
 
 /* Requests of earlier routers finish without any change in core.seg. */
 static bool
-formers_changed(struct table *table, bool begins)
+old_routers_changed(struct table *table, bool begins)
 {
 	const struct router *router = table->router;
 
 	return atomic_load(&router->leaving) ?
-	    old_processes_forget(&table->formers) :
-	    old_processes_poll(&table->formers,
+	    old_processes_forget(&table->old_routers) :
+	    old_processes_poll(&table->old_routers,
 	    router->options.runtime_directory, begins);
 }
 
@@ -213,7 +213,7 @@ routing_table_poll(struct table *table, bool begins)
 	struct core_image *image = &table->image;
 	int result;
 
-	if (formers_changed(table, begins))
+	if (old_routers_changed(table, begins))
 		table->version = 0;
 	if (clusters_changed(table->router->clusters))
 		table->version = 0;

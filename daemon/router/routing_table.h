@@ -29,7 +29,7 @@ struct table {
 	int64_t			 settled_ms;
 	int64_t			 began_ms;	/* when the router started */
 	int64_t			 names_ms;	/* no DNS lookups before this */
-	struct formers		 formers;
+	struct old_routers	 old_routers;
 	bool			 applied;	/* a table has been applied */
 	bool			 dead;		/* the core's exit was logged */
 	char			 path[PATH_MAX];

@@ -115,7 +115,7 @@ put(int peer)
 
 /* Wait until etcd responds.  Returns a connection, or -1. */
 static int
-await(pid_t child)
+catalog_wait(pid_t child)
 {
 	struct timespec pause = { .tv_nsec = 50000000 };
 	int tries, peer;
@@ -202,7 +202,7 @@ etcd_start(struct etcd *server, const char *directory, int members)
 		server->children[i] = run(directory, i, members);
 	for (i = 0; i < members; i++) {
 		port = ETCD_PORT + 2 * i;
-		peer = await(server->children[i]);
+		peer = catalog_wait(server->children[i]);
 		if (peer == -1)
 			return false;
 		took = time_of(peer);
@@ -213,7 +213,7 @@ etcd_start(struct etcd *server, const char *directory, int members)
 		best = i;
 	}
 	port = ETCD_PORT + 2 * best;
-	server->peer = await(server->children[best]);
+	server->peer = catalog_wait(server->children[best]);
 	return server->peer != -1;
 }
 

@@ -13,7 +13,7 @@
 #define STEP_MS		10
 #define LOOK_MS		250	/* the router's update interval */
 #define REQUESTS_MAX	8192	/* concurrent requests */
-#define PATIENCE_MS	60000	/* timeout for the first token */
+#define TIMEOUT_MS	60000	/* timeout for the first token */
 #define BURST_MS	1000	/* duration of a burst */
 
 struct request {
@@ -315,7 +315,7 @@ step(struct cluster *cluster)
 		if (request->served)
 			work(cluster, request);
 		if (request->used && request->began_ms == 0 &&
-		    cluster->now_ms - request->came_ms > PATIENCE_MS) {
+		    cluster->now_ms - request->came_ms > TIMEOUT_MS) {
 			cluster->bad++;
 			leave(cluster, request, TICKET_LEFT);
 		}

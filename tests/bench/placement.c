@@ -27,7 +27,7 @@
 #define PHASE_MS	600000
 #define PHASES		4
 #define ANSWER_MS	4000
-#define PATIENCE_MS	10000
+#define TIMEOUT_MS	10000
 #define LOAD_MS		15000
 #define UNLOAD_MS	2000
 /* The delays before the first step of a plan and after the last. */
@@ -211,7 +211,7 @@ serve(struct world *world)
 	for (model = 0; model < MODELS; model++) {
 		while (world->next[model] < request_count[model] &&
 		    world->now_ms - requests[model][world->next[model]].at_ms >
-		    PATIENCE_MS)
+		    TIMEOUT_MS)
 			world->next[model]++;
 		for (copies = node = 0; node < NODES; node++)
 			copies += world->layout.loaded[node][model] &&

@@ -21,10 +21,10 @@ struct generation {
 };
 
 struct generations {
-	uv_mutex_t	 mutex;
+	uv_mutex_t		 mutex;
 	struct generation	*all;	/* sorted by name */
-	size_t		 count;
-	uint64_t	 last;		/* last number assigned */
+	size_t			 count;
+	uint64_t		 last;		/* last number assigned */
 };
 
 int	generations_init(struct generations *generations);

@@ -158,7 +158,7 @@ is_candidate(const struct catalog *catalog, const struct catalog_model *model,
 	const struct catalog_backend *backend =
 	    &catalog->backends[model->backend];
 
-	return backend->answers && (backend->kind & kinds) != 0 &&
+	return backend->responsive && (backend->kind & kinds) != 0 &&
 	    model->transfer[0] == '\0';
 }
 
@@ -386,7 +386,7 @@ catalog_all(const struct catalog *catalog, unsigned int kinds, bool *chosen)
 	size_t i, count = 0;
 
 	for (i = 0; i < catalog->backend_count; i++) {
-		chosen[i] = catalog->backends[i].answers &&
+		chosen[i] = catalog->backends[i].responsive &&
 		    (catalog->backends[i].kind & kinds) != 0;
 		count += chosen[i];
 	}
@@ -416,7 +416,7 @@ catalog_find(const struct catalog *catalog, const char *name)
 }
 
 void
-catalog_keep(struct catalog *catalog, const char *node)
+catalog_restrict(struct catalog *catalog, const char *node)
 {
 	size_t i;
 
@@ -428,7 +428,7 @@ catalog_keep(struct catalog *catalog, const char *node)
 static bool
 takes_models(const struct catalog_backend *backend)
 {
-	return backend->kind == SCHEDULE_OLLAMA && backend->answers &&
+	return backend->kind == SCHEDULE_OLLAMA && backend->responsive &&
 	    !backend->leaves;
 }
 
@@ -474,7 +474,7 @@ find_most_space(const struct catalog *catalog, const bool *has)
 }
 
 const struct catalog_backend *
-catalog_roomiest(const struct catalog *catalog, const char *model)
+catalog_pull_target(const struct catalog *catalog, const char *model)
 {
 	const struct catalog_backend *best;
 	bool *has = calloc(catalog->backend_count + 1, sizeof(*has));
@@ -490,7 +490,7 @@ catalog_roomiest(const struct catalog *catalog, const char *model)
 }
 
 const struct catalog_backend *
-catalog_builder(const struct catalog *catalog)
+catalog_blob_target(const struct catalog *catalog)
 {
 	size_t i;
 
@@ -501,7 +501,7 @@ catalog_builder(const struct catalog *catalog)
 }
 
 const struct catalog_backend *
-catalog_maker(const struct catalog *catalog, const char *from)
+catalog_create_target(const struct catalog *catalog, const char *from)
 {
 	const struct catalog_model *model;
 	size_t i;
@@ -513,7 +513,7 @@ catalog_maker(const struct catalog *catalog, const char *from)
 		    takes_models(&catalog->backends[model->backend]))
 			return &catalog->backends[model->backend];
 	}
-	return catalog_builder(catalog);
+	return catalog_blob_target(catalog);
 }
 
 const char *
@@ -525,7 +525,7 @@ catalog_version(const struct catalog *catalog)
 
 	for (i = 0; i < catalog->backend_count; i++) {
 		backend = &catalog->backends[i];
-		if (backend->kind != SCHEDULE_OLLAMA || !backend->answers ||
+		if (backend->kind != SCHEDULE_OLLAMA || !backend->responsive ||
 		    backend->version[0] == '\0')
 			continue;
 		if (oldest[0] == '\0' ||

@@ -19,11 +19,12 @@
 #define CATALOG_TRANSFER_BYTES	64
 
 struct catalog_backend {
-	struct ask_target	 target;
+	struct backend_ref	 target;
 	char			 version[CATALOG_VERSION_BYTES];
 	unsigned int		 kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */
-	bool			 answers; /* the backend and its node are up */
+	/* The backend and its node are up. */
+	bool			 responsive;
 	/* The backend is hung or loading, but still has its models. */
 	bool			 silent;
 	bool			 leaves;	/* drained or quarantined */
@@ -38,9 +39,9 @@ struct catalog_model {
 	uint32_t	number;		/* equal for equivalent names */
 	/* The transfer's ID, if the model is still being pulled. */
 	char		transfer[CATALOG_TRANSFER_BYTES];
-	bool		flows;		/* the transfer has found a source */
+	bool		receiving;	/* the transfer has found a source */
 	/* The model was deleted, but Ollama still has it in memory. */
-	bool		lingers;
+	bool		memory_only;
 	bool		alias;		/* another name of a listed model */
 };
 
@@ -70,7 +71,7 @@ int	catalog_build(struct catalog *catalog,
 	    const struct catalog_rows *rows);
 int	catalog_copy(struct catalog *catalog, const struct catalog *from);
 /* Restrict the placement of new models to the backends of one node. */
-void	catalog_keep(struct catalog *catalog, const char *node);
+void	catalog_restrict(struct catalog *catalog, const char *node);
 void	catalog_free(struct catalog *catalog);
 
 /*
@@ -121,19 +122,20 @@ const struct catalog_backend *catalog_find(const struct catalog *catalog,
  * that lack it, or the one with the most free space.  Returns NULL if none is
  * in service.
  */
-const struct catalog_backend *catalog_roomiest(
+const struct catalog_backend *catalog_pull_target(
 	    const struct catalog *catalog, const char *model);
 /*
  * Select the Ollama that builds models from blobs.  It is the first in
  * service, so all routers agree.  Returns NULL if there is none.
  */
-const struct catalog_backend *catalog_builder(const struct catalog *catalog);
+const struct catalog_backend *catalog_blob_target(
+	    const struct catalog *catalog);
 /*
  * Select the Ollama that creates a model from the base model "from", or from
  * blobs if that is empty.  Returns NULL if there is none.
  */
-const struct catalog_backend *catalog_maker(const struct catalog *catalog,
-	    const char *from);
+const struct catalog_backend *catalog_create_target(
+	    const struct catalog *catalog, const char *from);
 /*
  * Return the oldest version of any responsive Ollama, whose features all of
  * them support, or "".

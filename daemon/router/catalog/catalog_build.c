@@ -26,7 +26,7 @@ add_backend_row(struct catalog *catalog,
 		.kind = source->kind == DROVER_BACKEND_KIND_UNKNOWN ? 0 :
 		    catalog_kind(source->kind),
 		.server = source->kind,
-		.answers = source->state == DROVER_BACKEND_STATE_UP,
+		.responsive = source->state == DROVER_BACKEND_STATE_UP,
 		.silent = source->state == DROVER_BACKEND_STATE_SILENT ||
 		    source->state == DROVER_BACKEND_STATE_LOADING,
 		.free_bytes = NAN,
@@ -46,7 +46,7 @@ add_backend_row(struct catalog *catalog,
 }
 
 static int
-compare_targets(const struct ask_target *target, const char *node,
+compare_targets(const struct backend_ref *target, const char *node,
     const char *backend)
 {
 	int order = strcmp(target->node, node);
@@ -90,7 +90,7 @@ apply_node_row(struct catalog *catalog, const struct drover_node_row *row)
 
 	while ((backend = next_of_node(catalog, row->name, &i)) != NULL) {
 		if (row->state == DROVER_NODE_STATE_DOWN)
-			backend->answers = backend->silent = false;
+			backend->responsive = backend->silent = false;
 		backend->leaves = row->drain != DROVER_NODE_DRAIN_NONE ||
 		    row->state == DROVER_NODE_STATE_DRAIN ||
 		    row->state == DROVER_NODE_STATE_QUARANTINE;
@@ -147,7 +147,7 @@ add_model(struct catalog *catalog, struct catalog_model *model,
 static int
 add_model_row(struct catalog *catalog, const struct drover_model_row *row)
 {
-	struct catalog_model model = { .lingers = isnan(row->size) &&
+	struct catalog_model model = { .memory_only = isnan(row->size) &&
 	    row->state == DROVER_MODEL_STATE_LOADED, .alias = row->alias };
 
 	return add_model(catalog, &model, row->name, row->node,
@@ -160,7 +160,7 @@ add_transfer_row(struct catalog *catalog, const struct drover_transfer_row *row)
 	struct catalog_model model = { 0 };
 
 	str_copy(model.transfer, sizeof(model.transfer), row->id);
-	model.flows = row->size > 0;
+	model.receiving = row->size > 0;
 	if (row->state != DROVER_TRANSFER_STATE_RUNNING)
 		return 0;
 	return add_model(catalog, &model, row->model,

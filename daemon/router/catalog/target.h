@@ -7,7 +7,7 @@
 /* A backend name that starts with this stands for a remote cluster. */
 #define CLUSTERS_MARK	'@'
 
-struct ask_target {
+struct backend_ref {
 	char		node[SCHEDULE_NAME_BYTES];
 	char		backend[SCHEDULE_NAME_BYTES];
 };

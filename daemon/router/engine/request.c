@@ -192,13 +192,13 @@ request_route(const struct request *request)
 
 static void
 add_head(struct request *request, struct buf *lines,
-    const struct httpd_reply *answer)
+    const struct httpd_reply *reply)
 {
 	struct worker *worker = request->client->worker;
 	const struct ticket *ticket = &request->ticket;
 
-	httpd_begin_head(lines, answer);
-	if (answer->lines == NULL)
+	httpd_begin_head(lines, reply);
+	if (reply->lines == NULL)
 		buf_header(lines, "Date", worker->date);
 	else {
 		buf_text(lines, "Drover-Backend: ");
@@ -215,42 +215,42 @@ add_head(struct request *request, struct buf *lines,
 		buf_header(lines, "Request-Id", request->id);
 	buf_add(lines, request->added, request->added_bytes);
 	/* Otherwise nginx would buffer several KiB of a stream. */
-	if (answer->length < 0)
+	if (reply->length < 0)
 		buf_header(lines, "X-Accel-Buffering", "no");
 }
 
 int
-request_reply(struct request *request, const struct httpd_reply *answer)
+request_reply(struct request *request, const struct httpd_reply *reply)
 {
 	struct worker *worker = request->client->worker;
 	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
 
 	request->begun = true;
-	request->status = answer->status;
+	request->status = reply->status;
 	request->response_ms = uv_now(&worker->loop);
 	if (request->filter != NULL)
-		request->filter->begin(request, answer);
+		request->filter->begin(request, reply);
 	if (request->part != NULL)
 		return 0;
 	if (atomic_load(&worker->router->leaving))
 		request->client->http.framing.keep = false;
-	add_head(request, &lines, answer);
-	return httpd_respond(&request->client->http, &lines, answer);
+	add_head(request, &lines, reply);
+	return httpd_respond(&request->client->http, &lines, reply);
 }
 
 void
-request_reply_type(const struct httpd_reply *answer, char *type, size_t size)
+request_reply_type(const struct httpd_reply *reply, char *type, size_t size)
 {
 	static const char name[] = "content-type: ";
 	const size_t skipped = sizeof(name) - 1;
 	const char *line, *end;
 	size_t at, length;
 
-	str_copy(type, size, answer->type);
-	for (at = 0; at < answer->lines_bytes; at += length + 2) {
-		line = answer->lines + at;
-		end = memchr(line, '\r', answer->lines_bytes - at);
+	str_copy(type, size, reply->type);
+	for (at = 0; at < reply->lines_bytes; at += length + 2) {
+		line = reply->lines + at;
+		end = memchr(line, '\r', reply->lines_bytes - at);
 		if (end == NULL)
 			return;
 		length = (size_t)(end - line);

@@ -91,7 +91,7 @@ struct batch_ops {
  */
 struct response_filter {
 	void	(*begin)(struct request *request,
-		    const struct httpd_reply *answer);
+		    const struct httpd_reply *reply);
 	void	(*write)(struct request *request, const char *bytes,
 		    size_t length);
 	/* Called just before the request is freed. */
@@ -250,13 +250,13 @@ void	request_leave(struct request *request);
  * Like httpd_respond().  reply->lines is NULL unless a backend sent the head.
  */
 int	request_reply(struct request *request,
-	    const struct httpd_reply *answer);
+	    const struct httpd_reply *reply);
 
 /*
  * Copy a response's content type, which may be in its header lines, or "" if
  * it has none.
  */
-void	request_reply_type(const struct httpd_reply *answer, char *type,
+void	request_reply_type(const struct httpd_reply *reply, char *type,
 	    size_t size);
 
 /* Fill in a row of the request table, for a running or finished request. */

@@ -65,7 +65,7 @@ void
 response_send(struct request *request, int status, const char *type,
     char *body, size_t length)
 {
-	const struct httpd_reply answer = {
+	const struct httpd_reply reply = {
 		.status = status,
 		.type = type,
 		.length = (int64_t)length,
@@ -74,7 +74,7 @@ response_send(struct request *request, int status, const char *type,
 		.taken = true,
 	};
 
-	(void)request_reply(request, &answer);
+	(void)request_reply(request, &reply);
 	request_end(request);
 }
 
@@ -169,14 +169,14 @@ int
 response_begin(struct request *request, int status, const char *type,
     void (*drained)(struct request *request))
 {
-	const struct httpd_reply answer = {
+	const struct httpd_reply reply = {
 		.status = status,
 		.type = type,
 		.length = -1,
 	};
 
 	request->drained = drained;
-	return request_reply(request, &answer);
+	return request_reply(request, &reply);
 }
 
 int
@@ -204,7 +204,7 @@ response_upgrade(struct request *request, const char *protocol,
     void (*on_input)(struct request *request, const char *bytes, size_t length),
     void (*drained)(struct request *request))
 {
-	const struct httpd_reply answer = {
+	const struct httpd_reply reply = {
 		.status = 101,
 	};
 
@@ -212,5 +212,5 @@ response_upgrade(struct request *request, const char *protocol,
 	request->client->http.raw = true;
 	request->on_input = on_input;
 	request->drained = drained;
-	return request_reply(request, &answer);
+	return request_reply(request, &reply);
 }

@@ -33,7 +33,7 @@ struct cache;
 struct clusters;
 struct generations;
 struct endpoint;
-struct handlers;
+struct shared_state;
 struct router_feed;
 struct router_module;
 struct transfer_state;
@@ -51,7 +51,7 @@ struct router {
 	struct clusters		*clusters;	/* remote clusters */
 	struct callers		*callers;
 	struct alias_table	 aliases;
-	struct handlers		*handlers;
+	struct shared_state	*shared;
 	const struct endpoint	*endpoints;	/* see endpoint.h */
 	const struct phase_handler *phases;	/* indexed by phase */
 	/* Ends with NULL; see module.h. */
@@ -59,7 +59,7 @@ struct router {
 
 	/* The private state of modules above the engine. */
 	struct cache		*cache;
-	struct generations		*generations;
+	struct generations	*generations;
 	struct transfer_state	*transfer;
 	struct router_feed	*feed;
 

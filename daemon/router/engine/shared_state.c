@@ -19,7 +19,7 @@
 #define CHANGED_MAX	16
 #define SEEN_MAX	10000
 
-struct handlers {
+struct shared_state {
 	uv_mutex_t		 mutex;
 	atomic_bool		 any_name;
 	char			*lists[LISTS];
@@ -31,65 +31,66 @@ struct handlers {
 };
 
 int
-shared_state_make(struct handlers **handlers)
+shared_state_make(struct shared_state **shared)
 {
-	*handlers = calloc(1, sizeof(**handlers));
-	if (*handlers == NULL || ((*handlers)->seen = json_object()) == NULL)
+	*shared = calloc(1, sizeof(**shared));
+	if (*shared == NULL || ((*shared)->seen = json_object()) == NULL)
 		return -ENOMEM;
-	return uv_mutex_init(&(*handlers)->mutex);
+	return uv_mutex_init(&(*shared)->mutex);
 }
 
 static void
-forget_lists(struct handlers *handlers)
+forget_lists(struct shared_state *shared)
 {
 	size_t i;
 
 	for (i = 0; i < LISTS; i++) {
-		free(handlers->lists[i]);
-		handlers->lists[i] = NULL;
+		free(shared->lists[i]);
+		shared->lists[i] = NULL;
 	}
 }
 
 int
-shared_state_catalog(struct handlers *handlers, struct catalog *catalog)
+shared_state_catalog(struct shared_state *shared, struct catalog *catalog)
 {
 	int error;
 
-	uv_mutex_lock(&handlers->mutex);
-	error = catalog_copy(catalog, &handlers->catalog);
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_lock(&shared->mutex);
+	error = catalog_copy(catalog, &shared->catalog);
+	uv_mutex_unlock(&shared->mutex);
 	return error;
 }
 
 enum drover_backend_kind
-shared_state_server(struct handlers *handlers, const struct ask_target *target)
+shared_state_server(struct shared_state *shared,
+    const struct backend_ref *target)
 {
 	enum drover_backend_kind kind = DROVER_BACKEND_KIND_UNKNOWN;
 	const struct catalog_backend *backend;
 	char name[sizeof(*target)];
 
 	snprintf(name, sizeof(name), "%s/%s", target->node, target->backend);
-	uv_mutex_lock(&handlers->mutex);
-	backend = catalog_find(&handlers->catalog, name);
+	uv_mutex_lock(&shared->mutex);
+	backend = catalog_find(&shared->catalog, name);
 	if (backend != NULL)
 		kind = backend->server;
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_unlock(&shared->mutex);
 	return kind;
 }
 
 void
-shared_state_set_catalog(struct handlers *handlers, struct catalog *catalog)
+shared_state_set_catalog(struct shared_state *shared, struct catalog *catalog)
 {
 	struct catalog old;
 
-	uv_mutex_lock(&handlers->mutex);
-	old = handlers->catalog;
-	handlers->catalog = *catalog;
-	atomic_store_explicit(&handlers->any_name, catalog->backend_count ==
+	uv_mutex_lock(&shared->mutex);
+	old = shared->catalog;
+	shared->catalog = *catalog;
+	atomic_store_explicit(&shared->any_name, catalog->backend_count ==
 	    1 && catalog_only(catalog, SCHEDULE_ANY) != NULL &&
 	    catalog->backends[0].kind == SCHEDULE_LLAMA_SERVER,
 	    memory_order_relaxed);
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_unlock(&shared->mutex);
 	catalog_free(&old);
 }
 
@@ -110,15 +111,15 @@ has_model(const struct catalog *catalog, const struct catalog_model *model)
 
 /* If allocation fails, the model appears once the core has seen it. */
 void
-shared_state_add_model(struct handlers *handlers,
-    const struct ask_target *target, const char *model)
+shared_state_add_model(struct shared_state *shared,
+    const struct backend_ref *target, const char *model)
 {
 	const struct catalog_backend *backend;
 	struct catalog_model added = { 0 };
-	struct catalog *catalog = &handlers->catalog;
+	struct catalog *catalog = &shared->catalog;
 
 	model_name_shorten(added.name, model);
-	uv_mutex_lock(&handlers->mutex);
+	uv_mutex_lock(&shared->mutex);
 	for (; added.backend < catalog->backend_count; added.backend++) {
 		backend = &catalog->backends[added.backend];
 		if (strcmp(backend->target.node, target->node) == 0 &&
@@ -130,127 +131,127 @@ shared_state_add_model(struct handlers *handlers,
 	    catalog_add_model(catalog, &added) == 0 &&
 	    catalog_order(catalog) != 0)
 		catalog->model_count--;
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_unlock(&shared->mutex);
 }
 
 bool
-shared_state_is_serving(struct handlers *handlers)
+shared_state_is_serving(struct shared_state *shared)
 {
-	const struct catalog *catalog = &handlers->catalog;
-	bool answers = false;
+	const struct catalog *catalog = &shared->catalog;
+	bool responsive = false;
 	size_t i;
 
-	uv_mutex_lock(&handlers->mutex);
-	for (i = 0; i < catalog->backend_count && !answers; i++)
-		answers = catalog->backends[i].answers;
-	uv_mutex_unlock(&handlers->mutex);
-	return answers;
+	uv_mutex_lock(&shared->mutex);
+	for (i = 0; i < catalog->backend_count && !responsive; i++)
+		responsive = catalog->backends[i].responsive;
+	uv_mutex_unlock(&shared->mutex);
+	return responsive;
 }
 
 bool
-shared_state_only_model(struct handlers *handlers, unsigned int kinds,
+shared_state_only_model(struct shared_state *shared, unsigned int kinds,
     char model[SCHEDULE_MODEL_BYTES])
 {
 	const char *only;
 
-	uv_mutex_lock(&handlers->mutex);
-	only = catalog_only(&handlers->catalog, kinds);
+	uv_mutex_lock(&shared->mutex);
+	only = catalog_only(&shared->catalog, kinds);
 	if (only != NULL)
 		str_copy(model, SCHEDULE_MODEL_BYTES, only);
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_unlock(&shared->mutex);
 	return only != NULL;
 }
 
 bool
-shared_state_accepts_any_name(const struct handlers *handlers)
+shared_state_accepts_any_name(const struct shared_state *shared)
 {
-	return atomic_load_explicit(&handlers->any_name,
+	return atomic_load_explicit(&shared->any_name,
 	    memory_order_relaxed);
 }
 
 char *
-shared_state_list(struct handlers *handlers, enum merge_list list,
+shared_state_list(struct shared_state *shared, enum merge_list list,
     int64_t now_ms)
 {
 	char *copy = NULL;
 
-	uv_mutex_lock(&handlers->mutex);
-	if (handlers->lists[list] != NULL &&
-	    now_ms - handlers->merged_ms[list] < HANDLERS_LIST_MS)
-		copy = strdup(handlers->lists[list]);
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_lock(&shared->mutex);
+	if (shared->lists[list] != NULL &&
+	    now_ms - shared->merged_ms[list] < LIST_CACHE_MS)
+		copy = strdup(shared->lists[list]);
+	uv_mutex_unlock(&shared->mutex);
 	return copy;
 }
 
 void
-shared_state_cache_list(struct handlers *handlers, enum merge_list list,
+shared_state_cache_list(struct shared_state *shared, enum merge_list list,
     const char *text, int64_t now_ms)
 {
-	uv_mutex_lock(&handlers->mutex);
-	free(handlers->lists[list]);
-	handlers->lists[list] = strdup(text);
-	handlers->merged_ms[list] = now_ms;
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_lock(&shared->mutex);
+	free(shared->lists[list]);
+	shared->lists[list] = strdup(text);
+	shared->merged_ms[list] = now_ms;
+	uv_mutex_unlock(&shared->mutex);
 }
 
 int64_t
-shared_state_first_seen(struct handlers *handlers, const char *model,
+shared_state_first_seen(struct shared_state *shared, const char *model,
     int64_t seconds)
 {
 	json_t *known;
 	int64_t first = seconds;
 
-	uv_mutex_lock(&handlers->mutex);
-	if (json_object_size(handlers->seen) >= SEEN_MAX)
-		json_object_clear(handlers->seen);
-	known = json_object_get(handlers->seen, model);
+	uv_mutex_lock(&shared->mutex);
+	if (json_object_size(shared->seen) >= SEEN_MAX)
+		json_object_clear(shared->seen);
+	known = json_object_get(shared->seen, model);
 	if (known != NULL && json_integer_value(known) <= seconds)
 		first = json_integer_value(known);
 	else
-		json_object_set_new(handlers->seen, model,
+		json_object_set_new(shared->seen, model,
 		    json_integer((json_int_t)seconds));
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_unlock(&shared->mutex);
 	return first;
 }
 
 void
-shared_state_clear_lists(struct handlers *handlers)
+shared_state_clear_lists(struct shared_state *shared)
 {
-	uv_mutex_lock(&handlers->mutex);
-	forget_lists(handlers);
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_lock(&shared->mutex);
+	forget_lists(shared);
+	uv_mutex_unlock(&shared->mutex);
 }
 
 void
-shared_state_changed(struct handlers *handlers, const char *backend)
+shared_state_changed(struct shared_state *shared, const char *backend)
 {
-	uv_mutex_lock(&handlers->mutex);
-	forget_lists(handlers);
-	if (handlers->changed_count < CHANGED_MAX)
-		str_copy(handlers->changed[handlers->changed_count++],
+	uv_mutex_lock(&shared->mutex);
+	forget_lists(shared);
+	if (shared->changed_count < CHANGED_MAX)
+		str_copy(shared->changed[shared->changed_count++],
 		    SCHEDULE_NAME_BYTES, backend);
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_unlock(&shared->mutex);
 }
 
 void
-shared_state_peer_done(struct handlers *handlers, const char *path,
+shared_state_peer_done(struct shared_state *shared, const char *path,
     const char *backend)
 {
 	if (strcmp(path, "/api/copy") == 0 || strcmp(path, "/api/delete") == 0)
-		shared_state_changed(handlers, backend);
+		shared_state_changed(shared, backend);
 }
 
 bool
-shared_state_pop_changed(struct handlers *handlers,
+shared_state_pop_changed(struct shared_state *shared,
     char backend[SCHEDULE_NAME_BYTES])
 {
 	bool changed;
 
-	uv_mutex_lock(&handlers->mutex);
-	changed = handlers->changed_count > 0;
+	uv_mutex_lock(&shared->mutex);
+	changed = shared->changed_count > 0;
 	if (changed)
-		memcpy(backend, handlers->changed[--handlers->changed_count],
+		memcpy(backend, shared->changed[--shared->changed_count],
 		    SCHEDULE_NAME_BYTES);
-	uv_mutex_unlock(&handlers->mutex);
+	uv_mutex_unlock(&shared->mutex);
 	return changed;
 }

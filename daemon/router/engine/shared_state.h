@@ -16,66 +16,66 @@
 #include "schedule/schedule.h"
 
 /* How long a merged list is cached. */
-#define HANDLERS_LIST_MS	1000
+#define LIST_CACHE_MS		1000
 
-struct ask_target;
+struct backend_ref;
 struct catalog;
-struct handlers;
+struct shared_state;
 
-int	shared_state_make(struct handlers **handlers);
+int	shared_state_make(struct shared_state **shared);
 
 /* Copy the current catalog into a zeroed one.  Returns 0 or -ENOMEM. */
-int	shared_state_catalog(struct handlers *handlers,
+int	shared_state_catalog(struct shared_state *shared,
 	    struct catalog *catalog);
 /* Install a new catalog, taking ownership of its contents. */
-void	shared_state_set_catalog(struct handlers *handlers,
+void	shared_state_set_catalog(struct shared_state *shared,
 	    struct catalog *catalog);
 /* Record that a backend has a model that the core has not seen yet. */
-void	shared_state_add_model(struct handlers *handlers,
-	    const struct ask_target *target, const char *model);
+void	shared_state_add_model(struct shared_state *shared,
+	    const struct backend_ref *target, const char *model);
 /* Return a backend's kind, or UNKNOWN if there is no such backend. */
-enum drover_backend_kind shared_state_server(struct handlers *handlers,
-	    const struct ask_target *target);
+enum drover_backend_kind shared_state_server(struct shared_state *shared,
+	    const struct backend_ref *target);
 /* Check whether any backend is responding. */
-bool	shared_state_is_serving(struct handlers *handlers);
+bool	shared_state_is_serving(struct shared_state *shared);
 /*
  * Like catalog_only().  Returns false and leaves model unchanged if there is
  * no single model.
  */
-bool	shared_state_only_model(struct handlers *handlers, unsigned int kinds,
+bool	shared_state_only_model(struct shared_state *shared, unsigned int kinds,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
  * Check whether the cluster is a single llama-server with one model.  Such a
  * server accepts any model name or none, and so does the router.  Takes no
  * lock, since every request calls it.
  */
-bool	shared_state_accepts_any_name(const struct handlers *handlers);
+bool	shared_state_accepts_any_name(const struct shared_state *shared);
 
 /*
  * Return a copy of a cached list, which the caller frees, or NULL if it is not
  * cached.
  */
-char	*shared_state_list(struct handlers *handlers, enum merge_list list,
+char	*shared_state_list(struct shared_state *shared, enum merge_list list,
 	    int64_t now_ms);
-void	shared_state_cache_list(struct handlers *handlers, enum merge_list list,
-	    const char *text, int64_t now_ms);
+void	shared_state_cache_list(struct shared_state *shared,
+	    enum merge_list list, const char *text, int64_t now_ms);
 /*
  * Return when a model was first seen, after recording "seconds" if it is
  * earlier.
  */
-int64_t	shared_state_first_seen(struct handlers *handlers, const char *model,
+int64_t	shared_state_first_seen(struct shared_state *shared, const char *model,
 	    int64_t seconds);
-void	shared_state_clear_lists(struct handlers *handlers);
+void	shared_state_clear_lists(struct shared_state *shared);
 
 /* Ask the core to poll a local backend whose models have changed. */
-void	shared_state_changed(struct handlers *handlers, const char *backend);
+void	shared_state_changed(struct shared_state *shared, const char *backend);
 /*
  * Call shared_state_changed() if the peer's request copied or deleted a model.
  */
-void	shared_state_peer_done(struct handlers *handlers, const char *path,
+void	shared_state_peer_done(struct shared_state *shared, const char *path,
 	    const char *backend);
 /* Pop a backend whose models have changed.  Main thread only. */
-bool	shared_state_pop_changed(struct handlers *handlers,
+bool	shared_state_pop_changed(struct shared_state *shared,
 	    char backend[SCHEDULE_NAME_BYTES]);
 
 #endif

@@ -67,7 +67,7 @@ struct worker {
 	struct httpd		 http;		/* see client.h */
 	struct http2		 http2;
 	/* Idle connections, hashed by address. */
-	struct connection		*idle_connections[WORKER_IDLE_BUCKETS];
+	struct connection	*idle_connections[WORKER_IDLE_BUCKETS];
 	size_t			 kept_count;
 	struct request		*spare_requests;	/* free list */
 	size_t			 spare_request_count;
@@ -78,7 +78,7 @@ struct worker {
 	uint64_t		 update;	/* last WebSocket update sent */
 	/* Shared; protected by the dispatch mutex. */
 	struct dispatch_waiter	*woken;
-	struct access_journal		 journal;
+	struct access_journal	 journal;
 	struct worker_counters	 counters;
 	/* For the Date header. */
 	char			 date[WORKER_DATE_BYTES];

@@ -31,15 +31,15 @@
 #define SHORT_BYTES	((size_t)64 << 10)
 
 struct gather {
-	uv_work_t	 work;		/* must be first */
-	struct request	*request;	/* NULL if the client left */
-	struct fanout	*fanout;
-	struct handlers	*handlers;
-	enum merge_list	 list;
+	uv_work_t		 work;		/* must be first */
+	struct request		*request;	/* NULL if the client left */
+	struct fanout		*fanout;
+	struct shared_state	*shared;
+	enum merge_list		 list;
 	/* Copies of large responses for the thread pool, and the result. */
-	struct fanout_response *answers;
-	size_t		 count;
-	char		*text;
+	struct fanout_response *responses;
+	size_t			 count;
+	char			*text;
 };
 
 void
@@ -56,7 +56,7 @@ handle_version(struct request *request)
 	const char *version;
 	char text[64];
 
-	(void)shared_state_catalog(request->worker->router->handlers, &catalog);
+	(void)shared_state_catalog(request->worker->router->shared, &catalog);
 	version = catalog_version(&catalog);
 	snprintf(text, sizeof(text), "{\"version\":\"%s\"}",
 	    version[0] != '\0' ? version : TRANSLATION_VERSION);
@@ -78,7 +78,7 @@ send_entry(struct request *request, const char *text, const char *name)
 		response_text(request, RESPONSE_JSON,
 		    json_dumps(entry, JSON_COMPACT));
 	} else {
-		(void)shared_state_catalog(request->worker->router->handlers,
+		(void)shared_state_catalog(request->worker->router->shared,
 		    &catalog);
 		handle_no_model(request, &catalog, NULL, SCHEDULE_ANY, name);
 		catalog_free(&catalog);
@@ -144,20 +144,20 @@ first_seen(void *context, const char *model, int64_t seconds)
 
 /* Return the merged list as text, or NULL if no backend responded. */
 static char *
-merge_responses(struct handlers *handlers, enum merge_list list,
-    const struct fanout_response *answers, size_t count)
+merge_responses(struct shared_state *shared, enum merge_list list,
+    const struct fanout_response *responses, size_t count)
 {
 	json_t **given = calloc(count + 1, sizeof(*given)), *entries = NULL;
 	size_t i, length, good = 0;
 	char *text = NULL;
 
 	for (i = 0; given != NULL && i < count; i++) {
-		if (answers[i].error != 0 || answers[i].status != 200)
+		if (responses[i].error != 0 || responses[i].status != 200)
 			continue;
-		given[i] = model_list_parse(list, answers[i].kind,
-		    answers[i].body, answers[i].body_bytes);
-		if (answers[i].kind != SCHEDULE_OLLAMA && list != MERGE_PS)
-			model_list_date(list, given[i], first_seen, handlers);
+		given[i] = model_list_parse(list, responses[i].kind,
+		    responses[i].body, responses[i].body_bytes);
+		if (responses[i].kind != SCHEDULE_OLLAMA && list != MERGE_PS)
+			model_list_date(list, given[i], first_seen, shared);
 		good += given[i] != NULL;
 	}
 	if (good > 0)
@@ -185,7 +185,7 @@ finish_list(struct request *request, enum merge_list list, char *text)
 	 * loaded.
 	 */
 	if (list != MERGE_PS)
-		shared_state_cache_list(request->worker->router->handlers, list,
+		shared_state_cache_list(request->worker->router->shared, list,
 		    text, clock_ms(CLOCK_MONOTONIC));
 	send_list(request, list, text);
 }
@@ -195,8 +195,8 @@ on_work(uv_work_t *work)
 {
 	struct gather *gather = (struct gather *)work;
 
-	gather->text = merge_responses(gather->handlers, gather->list,
-	    gather->answers, gather->count);
+	gather->text = merge_responses(gather->shared, gather->list,
+	    gather->responses, gather->count);
 }
 
 static void
@@ -211,8 +211,8 @@ on_worked(uv_work_t *work, int status)
 	else
 		free(gather->text);
 	for (i = 0; i < gather->count; i++)
-		free(gather->answers[i].body);
-	free(gather->answers);
+		free(gather->responses[i].body);
+	free(gather->responses);
 	free(gather);
 }
 
@@ -226,7 +226,7 @@ on_left(struct request *request)
 
 /* A response that cannot be copied is treated as failed. */
 static bool
-copy_responses(struct gather *gather, const struct fanout_response *answers,
+copy_responses(struct gather *gather, const struct fanout_response *responses,
     size_t count)
 {
 	struct fanout_response *kept = calloc(count, sizeof(*kept));
@@ -236,16 +236,16 @@ copy_responses(struct gather *gather, const struct fanout_response *answers,
 	if (kept == NULL)
 		return false;
 	for (i = 0; i < count; i++) {
-		kept[i] = answers[i];
-		body = malloc(answers[i].body_bytes + 1);
+		kept[i] = responses[i];
+		body = malloc(responses[i].body_bytes + 1);
 		if (body == NULL)
 			kept[i].error = -ENOMEM;
-		else if (answers[i].body != NULL)
-			memcpy(body, answers[i].body,
-			    answers[i].body_bytes + 1);
+		else if (responses[i].body != NULL)
+			memcpy(body, responses[i].body,
+			    responses[i].body_bytes + 1);
 		kept[i].body = body;
 	}
-	gather->answers = kept;
+	gather->responses = kept;
 	gather->count = count;
 	return true;
 }
@@ -255,20 +255,21 @@ copy_responses(struct gather *gather, const struct fanout_response *answers,
  * responsive.
  */
 static void
-on_responses(void *context, const struct fanout_response *answers, size_t count)
+on_responses(void *context, const struct fanout_response *responses,
+    size_t count)
 {
 	struct gather *gather = context;
 	struct request *request = gather->request;
-	struct handlers *handlers = gather->handlers;
+	struct shared_state *shared = gather->shared;
 	enum merge_list list = gather->list;
 	size_t i, bytes = 0;
 
 	for (i = 0; i < count; i++)
-		bytes += answers[i].body_bytes;
-	if (bytes <= SHORT_BYTES || !copy_responses(gather, answers, count)) {
+		bytes += responses[i].body_bytes;
+	if (bytes <= SHORT_BYTES || !copy_responses(gather, responses, count)) {
 		free(gather);
 		finish_list(request, list,
-		    merge_responses(handlers, list, answers, count));
+		    merge_responses(shared, list, responses, count));
 		return;
 	}
 	request->gone = on_left;
@@ -293,7 +294,7 @@ select_backends(const struct gather *gather, const struct catalog *catalog,
 		return catalog_all(catalog, SCHEDULE_ANY, chosen);
 	count = catalog_cover(catalog, SCHEDULE_ANY, chosen);
 	for (i = 0; i < catalog->backend_count; i++, backend++)
-		if (!chosen[i] && backend->answers &&
+		if (!chosen[i] && backend->responsive &&
 		    backend->kind == SCHEDULE_OLLAMA &&
 		    strcmp(backend->target.node, node) == 0) {
 			chosen[i] = true;
@@ -339,8 +340,8 @@ query_backends(struct gather *gather, const struct catalog *catalog)
 static void
 gather_list(struct request *request, enum merge_list list)
 {
-	struct handlers *handlers = request->worker->router->handlers;
-	char *text = shared_state_list(handlers, list,
+	struct shared_state *shared = request->worker->router->shared;
+	char *text = shared_state_list(shared, list,
 	    clock_ms(CLOCK_MONOTONIC));
 	struct gather *gather;
 	struct catalog catalog = { 0 };
@@ -353,8 +354,8 @@ gather_list(struct request *request, enum merge_list list)
 	gather = calloc(1, sizeof(*gather));
 	if (gather != NULL) {
 		*gather = (struct gather){ .request = request,
-			.handlers = handlers, .list = list };
-		(void)shared_state_catalog(handlers, &catalog);
+			.shared = shared, .list = list };
+		(void)shared_state_catalog(shared, &catalog);
 		error = query_backends(gather, &catalog);
 		catalog_free(&catalog);
 	}

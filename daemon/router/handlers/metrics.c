@@ -38,10 +38,10 @@ static const char *const types[] = {
 struct scrape {
 	struct thread_job	job;		/* must be first */
 	enum openmetrics_format	format;
-	const char	*only;		/* one table, or NULL for all */
-	char		core[PATH_MAX];	/* segment paths */
-	char		router[PATH_MAX];
-	char		node[ROUTER_NODE_BYTES];
+	const char		*only;		/* one table, or NULL for all */
+	char			core[PATH_MAX];	/* segment paths */
+	char			router[PATH_MAX];
+	char			node[ROUTER_NODE_BYTES];
 	struct cache_counts cache;
 };
 

@@ -35,7 +35,7 @@
 struct model_change {
 	struct request		*request;
 	struct fanout		*fanout; /* NULL once all have responded */
-	struct await		*await;
+	struct catalog_wait	*catalog_wait;
 	enum {
 		CHANGE_COPY,
 		CHANGE_DELETE,
@@ -90,9 +90,9 @@ handle_catalog(const struct request *request, struct catalog *catalog)
 {
 	struct worker *worker = request->worker;
 
-	(void)shared_state_catalog(worker->router->handlers, catalog);
+	(void)shared_state_catalog(worker->router->shared, catalog);
 	if (request->caller.local)
-		catalog_keep(catalog, worker->router->node);
+		catalog_restrict(catalog, worker->router->node);
 }
 
 bool
@@ -175,15 +175,15 @@ void
 handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
 	struct worker *worker = request->worker;
-	struct handlers *handlers = worker->router->handlers;
+	struct shared_state *shared = worker->router->shared;
 
 	/*
 	 * A configured backend that is still starting is not in the catalog
 	 * yet.
 	 */
 	if (worker->config->backend_count <= 1 &&
-	    shared_state_accepts_any_name(handlers))
-		(void)shared_state_only_model(handlers, SCHEDULE_ANY, model);
+	    shared_state_accepts_any_name(shared))
+		(void)shared_state_only_model(shared, SCHEDULE_ANY, model);
 }
 
 /* Requests that modify models are for Ollama only, and need the real name. */
@@ -234,7 +234,7 @@ handle_owners(struct request *request, unsigned int kinds,
 
 	if (!resolve_any_name(request, kinds))
 		return;
-	(void)shared_state_catalog(request->worker->router->handlers, &catalog);
+	(void)shared_state_catalog(request->worker->router->shared, &catalog);
 	chosen = calloc(catalog.backend_count + 1, sizeof(*chosen));
 	if (chosen == NULL)
 		response_error(request, 503, "out of memory");
@@ -316,7 +316,7 @@ handle_blob(struct request *request)
 	handle_catalog(request, &catalog);
 	if (handle_named(request, &catalog, &backend)) {
 		if (backend == NULL)
-			backend = catalog_builder(&catalog);
+			backend = catalog_blob_target(&catalog);
 		if (backend == NULL)
 			handle_no_ollama(request);
 		else if (handle_manages(request, backend->target.node))
@@ -332,8 +332,8 @@ on_gone(struct request *request)
 
 	if (change->fanout != NULL)
 		fanout_stop(change->fanout);
-	if (change->await != NULL)
-		catalog_wait_stop(change->await);
+	if (change->catalog_wait != NULL)
+		catalog_wait_stop(change->catalog_wait);
 	free(change);
 }
 
@@ -386,7 +386,7 @@ on_changed(void *context, const struct fanout_response *answers, size_t count)
 {
 	struct model_change *change = context;
 	struct request *request = change->request;
-	struct ask_target *targets = calloc(count, sizeof(*targets));
+	struct backend_ref *targets = calloc(count, sizeof(*targets));
 	size_t i;
 
 	change->fanout = NULL;
@@ -396,16 +396,16 @@ on_changed(void *context, const struct fanout_response *answers, size_t count)
 	if (i == count && change->kind != CHANGE_UNLOAD && targets != NULL) {
 		generations_renew(request->worker->router->generations,
 		    change->model);
-		change->await = catalog_wait_start(request->worker,
+		change->catalog_wait = catalog_wait_start(request->worker,
 		    change->model, change->kind == CHANGE_COPY,
-		    AWAIT_PATIENCE_MS, targets, count, on_seen, change);
+		    CATALOG_WAIT_MS, targets, count, on_seen, change);
 	}
 	free(targets);
-	if (change->await != NULL)
+	if (change->catalog_wait != NULL)
 		return;
 	free(change);
 	request->gone = NULL;
-	shared_state_clear_lists(request->worker->router->handlers);
+	shared_state_clear_lists(request->worker->router->shared);
 	if (i < count)
 		refuse_change(request, &answers[i], count);
 	else

@@ -38,29 +38,30 @@
 #include "rules/reply.h"
 
 /* Hundreds of GiB may have to cross a slow link. */
-#define PATIENCE_MS	(UINT64_C(30) * 86400 * 1000)
+#define TIMEOUT_MS	(UINT64_C(30) * 86400 * 1000)
 
 struct pull {
 	uv_async_t			 cancel;	/* must be first */
 	struct worker			*worker;
 	/* NULL if no client is waiting. */
 	struct request			*request;
-	struct subrequest		*ask;		/* NULL once finished */
+	struct subrequest		*subrequest;	/* NULL once finished */
 	/* Used instead of the subrequest, or NULL. */
 	struct model_fetch		*fetch;
-	struct await			*await;
+	struct catalog_wait		*catalog_wait;
 	/* The record of a background pull, or NULL. */
 	struct download			*download;
 	struct progress			 progress;
 	struct drover_transfer_row	 row;
-	struct ask_target		 target;
+	struct backend_ref		 target;
 	int				 status;	/* from the backend */
 	/* This router publishes the row. */
 	bool				 transfer;
-	bool				 stays; /* continues without a client */
+	/* Continues without a client. */
+	bool				 outlives_client;
 	bool				 streams; /* progress is streamed */
 	bool				 begun;
-	bool				 over;		/* the row is final */
+	bool				 finished;	/* the row is final */
 };
 
 static void
@@ -73,12 +74,12 @@ on_closed(uv_handle_t *handle)
 static void
 free_pull(struct pull *pull)
 {
-	if (pull->ask != NULL)
-		subrequest_stop(pull->ask);
+	if (pull->subrequest != NULL)
+		subrequest_stop(pull->subrequest);
 	if (pull->fetch != NULL)
 		pull_stop(pull->fetch);
-	if (pull->await != NULL)
-		catalog_wait_stop(pull->await);
+	if (pull->catalog_wait != NULL)
+		catalog_wait_stop(pull->catalog_wait);
 	uv_close((uv_handle_t *)&pull->cancel, on_closed);
 }
 
@@ -90,9 +91,9 @@ end_row(struct pull *pull, enum drover_transfer_state state,
 	download_end(pull->download, state != DROVER_TRANSFER_STATE_FAILED ||
 	    !atomic_load(&pull->worker->router->leaving));
 	pull->download = NULL;
-	if (!pull->transfer || pull->over)
+	if (!pull->transfer || pull->finished)
 		return;
-	pull->over = true;
+	pull->finished = true;
 	str_copy(pull->row.message, sizeof(pull->row.message), message);
 	transfers_end(pull->worker->router->transfer->transfers,
 	    &pull->row, state, clock_ns(CLOCK_REALTIME));
@@ -127,7 +128,7 @@ send_error(struct pull *pull, const char *why)
 
 /* Fail a pull.  "reported" means that the client already has the error line. */
 static void
-fail_pull(struct pull *pull, int status, const char *why, bool told)
+fail_pull(struct pull *pull, int status, const char *why, bool reported)
 {
 	struct request *request = pull->request;
 
@@ -135,7 +136,7 @@ fail_pull(struct pull *pull, int status, const char *why, bool told)
 	    DROVER_TRANSFER_STATE_FAILED, why);
 	if (request != NULL) {
 		request->gone = NULL;
-		if (pull->begun && !told)
+		if (pull->begun && !reported)
 			send_error(pull, why);
 		if (pull->begun)
 			response_end(request);
@@ -154,7 +155,7 @@ on_seen(void *context)
 	struct pull *pull = context;
 	struct request *request = pull->request;
 
-	pull->await = NULL;
+	pull->catalog_wait = NULL;
 	if (request != NULL) {
 		request->gone = NULL;
 		send_progress(pull, success, sizeof(success) - 1);
@@ -206,12 +207,12 @@ on_part(void *context, const char *bytes, size_t length)
 }
 
 static void
-on_done(void *context, const struct subrequest_response *answer)
+on_done(void *context, const struct subrequest_response *response)
 {
 	struct pull *pull = context;
 	const struct progress *progress = &pull->progress;
 
-	pull->ask = NULL;
+	pull->subrequest = NULL;
 	pull->fetch = NULL;
 	if (progress_finish(&pull->progress))
 		handle_line(pull);
@@ -219,17 +220,18 @@ on_done(void *context, const struct subrequest_response *answer)
 	if (progress->failed)
 		fail_pull(pull, pull->status == 200 ? 500 : pull->status,
 		    progress->error, pull->begun && pull->status == 200);
-	else if (answer->error != 0 || !progress->success)
+	else if (response->error != 0 || !progress->success)
 		fail_pull(pull, 502, pull->status == 0 ?
 		    "the backend is not responding" :
-		    "the backend broke off the transfer", false);
+		    "the backend aborted the transfer", false);
 	else {
 		end_row(pull, DROVER_TRANSFER_STATE_DONE, "success");
 		generations_renew(pull->worker->router->generations,
 		    pull->row.model);
-		pull->await = catalog_wait_start(pull->worker, pull->row.model,
-		    true, AWAIT_PATIENCE_MS, &pull->target, 1, on_seen, pull);
-		if (pull->await == NULL)
+		pull->catalog_wait = catalog_wait_start(pull->worker,
+		    pull->row.model, true, CATALOG_WAIT_MS, &pull->target, 1,
+		    on_seen, pull);
+		if (pull->catalog_wait == NULL)
 			on_seen(pull);
 	}
 }
@@ -240,7 +242,7 @@ on_gone(struct request *request)
 	struct pull *pull = request->context;
 
 	pull->request = NULL;
-	if (pull->streams || !pull->stays)
+	if (pull->streams || !pull->outlives_client)
 		fail_pull(pull, 0, "the client disconnected", false);
 }
 
@@ -249,7 +251,7 @@ on_cancel(uv_async_t *async)
 {
 	struct pull *pull = (struct pull *)async;
 
-	if (!pull->over)
+	if (!pull->finished)
 		fail_pull(pull, 0, "the transfer was cancelled", false);
 }
 
@@ -278,7 +280,7 @@ streamed_body(const struct request *request, bool *streams)
 }
 
 static struct pull *
-create_pull(struct worker *worker, const struct ask_target *target,
+create_pull(struct worker *worker, const struct backend_ref *target,
     const char *id, const char *model)
 {
 	struct pull *pull = calloc(1, sizeof(*pull));
@@ -301,7 +303,7 @@ create_pull(struct worker *worker, const struct ask_target *target,
  * and published by that node's router.
  */
 static bool
-start_pull(struct pull *pull, const struct subrequest_options *question,
+start_pull(struct pull *pull, const struct subrequest_options *query,
     const char *model)
 {
 	struct worker *worker = pull->worker;
@@ -309,21 +311,21 @@ start_pull(struct pull *pull, const struct subrequest_options *question,
 	    .head = on_head,
 		.part = on_part, .context = pull };
 
-	pull->stays = strcmp(question->path, "/api/pull") == 0;
-	if (!pull->stays ||
+	pull->outlives_client = strcmp(query->path, "/api/pull") == 0;
+	if (!pull->outlives_client ||
 	    strcmp(pull->target.node, worker->router->node) != 0)
-		pull->ask = subrequest_start(worker, question, PATIENCE_MS,
+		pull->subrequest = subrequest_start(worker, query, TIMEOUT_MS,
 		    &events);
 	else if (transfers_begin(worker->router->transfer->transfers,
 	    &pull->row, wake_pull, &pull->cancel,
 	    clock_ns(CLOCK_REALTIME)) == 0) {
 		pull->transfer = true;
-		pull->fetch = pull_start(worker, question, model, PATIENCE_MS,
+		pull->fetch = pull_start(worker, query, model, TIMEOUT_MS,
 		    &events);
 	}
-	if (pull->ask != NULL || pull->fetch != NULL)
+	if (pull->subrequest != NULL || pull->fetch != NULL)
 		return true;
-	end_row(pull, DROVER_TRANSFER_STATE_FAILED, "no memory");
+	end_row(pull, DROVER_TRANSFER_STATE_FAILED, "out of memory");
 	free_pull(pull);
 	return false;
 }
@@ -333,19 +335,19 @@ start_pull(struct pull *pull, const struct subrequest_options *question,
  * to the pull.
  */
 static struct pull *
-begin_pull(struct request *request, const struct ask_target *target,
+begin_pull(struct request *request, const struct backend_ref *target,
     const char *path, bool downloads)
 {
 	bool streams = false;
 	char *body = streamed_body(request, &streams);
-	const struct subrequest_options question = { .target = *target,
+	const struct subrequest_options query = { .target = *target,
 		.method = "POST", .path = path, .request = request,
 		.body = body, .length = body == NULL ? 0 : strlen(body) };
 	struct pull *pull = body == NULL ? NULL :
 	    create_pull(request->worker, target,
 	    request->id, request->model);
 
-	if (pull == NULL || !start_pull(pull, &question, request->model)) {
+	if (pull == NULL || !start_pull(pull, &query, request->model)) {
 		response_error(request, body == NULL ? 400 : 503,
 		    body == NULL ? "the request is not a JSON object" :
 		    "too many model transfers are in progress");
@@ -364,23 +366,23 @@ static void
 resume_pull(struct worker *worker, struct download *download,
     const struct download_order *order)
 {
-	struct subrequest_options question = { .method = "POST",
+	struct subrequest_options query = { .method = "POST",
 	    .path = "/api/pull",
 		.body = order->body, .length = strlen(order->body) };
-	struct ask_target *target = &question.target;
+	struct backend_ref *target = &query.target;
 	struct pull *pull;
 
 	str_copy(target->node, SCHEDULE_NAME_BYTES, worker->router->node);
 	str_copy(target->backend, SCHEDULE_NAME_BYTES, order->backend);
 	pull = create_pull(worker, target, order->id, order->model);
-	if (pull != NULL && start_pull(pull, &question, order->model))
+	if (pull != NULL && start_pull(pull, &query, order->model))
 		pull->download = download;
 	else
 		download_end(download, false);
 }
 
 static void
-begin_watched(struct request *request, const struct ask_target *target)
+begin_watched(struct request *request, const struct backend_ref *target)
 {
 	struct pull *pull = begin_pull(request, target, request->path, false);
 
@@ -397,7 +399,7 @@ begin_watched(struct request *request, const struct ask_target *target)
  */
 static bool
 find_target(struct request *request, const char *from,
-    struct ask_target *target)
+    struct backend_ref *target)
 {
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
@@ -407,8 +409,8 @@ find_target(struct request *request, const char *from,
 	found = handle_named(request, &catalog, &backend);
 	if (found && backend == NULL) {
 		backend = from == NULL ?
-		    catalog_roomiest(&catalog, request->model) :
-		    catalog_maker(&catalog, from);
+		    catalog_pull_target(&catalog, request->model) :
+		    catalog_create_target(&catalog, from);
 		if (backend == NULL)
 			handle_no_ollama(request);
 	}
@@ -423,7 +425,7 @@ find_target(struct request *request, const char *from,
 void
 handle_pull(struct request *request)
 {
-	struct ask_target target;
+	struct backend_ref target;
 
 	if (handle_accepts_model(request) &&
 	    find_target(request, NULL, &target))
@@ -462,7 +464,7 @@ void
 handle_create(struct request *request)
 {
 	char from[SCHEDULE_MODEL_BYTES];
-	struct ask_target target;
+	struct backend_ref target;
 
 	if (parse_from(request, from) &&
 	    (from[0] == '\0' || handle_allowed(request, from)) &&
@@ -486,7 +488,7 @@ reply(struct request *request, enum reply number, json_t *detail)
 	json_decref(detail);
 	json_decref(body);
 	if (text == NULL)
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 	else
 		response_send(request, row->http, "application/json", text,
 		    strlen(text));
@@ -497,7 +499,7 @@ void
 handle_download(struct request *request)
 {
 	char model[SCHEDULE_MODEL_BYTES];
-	struct ask_target target;
+	struct backend_ref target;
 	struct pull *pull;
 	size_t length;
 	const char *name = endpoint_part(request, 0, &length);
@@ -537,14 +539,14 @@ find_row(const struct request *request, const char *id,
 /* Find the backend and model of a transfer that another router runs. */
 static bool
 find_transfer(const struct request *request, const char *id,
-    struct ask_target *target, char name[SCHEDULE_MODEL_BYTES])
+    struct backend_ref *target, char name[SCHEDULE_MODEL_BYTES])
 {
 	const struct catalog_model *model;
 	struct catalog catalog = { 0 };
 	bool found = false;
 	size_t i;
 
-	(void)shared_state_catalog(request->worker->router->handlers, &catalog);
+	(void)shared_state_catalog(request->worker->router->shared, &catalog);
 	for (i = 0; !found && i < catalog.model_count; i++) {
 		model = &catalog.models[i];
 		found = strcmp(model->transfer, id) == 0;
@@ -577,7 +579,7 @@ handle_cancel(struct request *request)
 {
 	char id[REQUEST_ID_BYTES], model[SCHEDULE_MODEL_BYTES];
 	struct drover_transfer_row row;
-	struct ask_target target;
+	struct backend_ref target;
 	size_t length;
 	const char *name = endpoint_part(request, 0, &length);
 

@@ -25,15 +25,15 @@
 bool
 handle_accepts_only(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
-	struct handlers *handlers = request->worker->router->handlers;
+	struct shared_state *shared = request->worker->router->shared;
 	char other[SCHEDULE_MODEL_BYTES];
 
 	if (request->dialect == DIALECT_SERVER)
-		return shared_state_only_model(handlers, SCHEDULE_LLAMA_SERVER,
+		return shared_state_only_model(shared, SCHEDULE_LLAMA_SERVER,
 		    model);
 	/* Ollama always requires a model name. */
-	return !shared_state_only_model(handlers, SCHEDULE_OLLAMA, other) &&
-	    shared_state_only_model(handlers, SCHEDULE_ANY, model);
+	return !shared_state_only_model(shared, SCHEDULE_OLLAMA, other) &&
+	    shared_state_only_model(shared, SCHEDULE_ANY, model);
 }
 
 /* Of these endpoints, vLLM and SGLang support only tokenization. */
@@ -155,7 +155,7 @@ handle_stored(struct request *request)
 void
 handle_health(struct request *request)
 {
-	if (shared_state_is_serving(request->worker->router->handlers))
+	if (shared_state_is_serving(request->worker->router->shared))
 		response_text(request, "application/json",
 		    strdup("{\"status\":\"ok\"}"));
 	else

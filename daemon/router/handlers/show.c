@@ -28,7 +28,7 @@
 struct shown_model {
 	struct request		*request;
 	struct fanout		*fanout;
-	struct ask_target	 target;
+	struct backend_ref	 target;
 	struct schedule_replica	 replica;
 	char			*models, *props;	/* raw responses */
 };
@@ -123,7 +123,7 @@ on_properties(void *context, const struct fanout_response *responses,
 }
 
 static void
-query_server(struct request *request, const struct ask_target *target)
+query_server(struct request *request, const struct backend_ref *target)
 {
 	const struct subrequest_options queries[] = {
 		{ .target = *target, .method = "GET", .path = "/v1/models" },

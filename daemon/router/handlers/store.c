@@ -35,7 +35,7 @@
 #include "router/transfer/upload_slots.h"
 #include "router/upstream/subrequest.h"
 
-#define PATIENCE_MS	30000
+#define TIMEOUT_MS	30000
 /* Polling interval for a spool, which another thread may be writing. */
 #define SPOOL_MS	20
 #define READ_BYTES	((size_t)256 << 10)
@@ -45,7 +45,7 @@ struct store_reading {
 	uv_timer_t	 pause;		/* for rate limiting */
 	struct request	*request;	/* NULL if the client left */
 	struct worker	*worker;
-	struct subrequest *ask;		/* query for the path, or NULL */
+	struct subrequest *subrequest;	/* query for the path, or NULL */
 	char		 model[SCHEDULE_MODEL_BYTES];
 	/* The requested blob, or "" for the manifest. */
 	char		 digest[STORE_DIGEST_BYTES];
@@ -86,8 +86,8 @@ on_gone(struct request *request)
 	struct store_reading *reading = request->context;
 
 	reading->request = NULL;
-	if (reading->ask != NULL)
-		subrequest_stop(reading->ask);
+	if (reading->subrequest != NULL)
+		subrequest_stop(reading->subrequest);
 	if (!reading->busy)
 		free_reading(reading);
 }
@@ -250,13 +250,13 @@ begin_file(struct store_reading *reading, int64_t place, int64_t size)
 }
 
 static void
-answer_manifest(struct store_reading *reading, const char *digest, int64_t size)
+send_manifest(struct store_reading *reading, const char *digest, int64_t size)
 {
 	struct request *request = reading->request;
 	char *manifest = malloc(GGUF_MANIFEST_BYTES);
 
 	if (manifest == NULL) {
-		refuse_reading(reading, 503, "no memory");
+		refuse_reading(reading, 503, "out of memory");
 		return;
 	}
 	request->gone = NULL;
@@ -277,7 +277,7 @@ begin_gguf(struct store_reading *reading, int64_t size)
 	    &reading->worker->loop, reading->file, digest);
 
 	if (error == -EAGAIN)
-		refuse_reading(reading, PLACES_FULL,
+		refuse_reading(reading, UPLOAD_SLOTS_FULL,
 		    "the file's digest is still being computed");
 	else if (error == -EBADMSG)
 		refuse_reading(reading, 403,
@@ -285,7 +285,7 @@ begin_gguf(struct store_reading *reading, int64_t size)
 	else if (error != 0)
 		refuse_file(reading, error);
 	else if (reading->digest[0] == '\0')
-		answer_manifest(reading, digest, size);
+		send_manifest(reading, digest, size);
 	else if (strcmp(reading->digest, digest) != 0)
 		refuse_file(reading, -ENOENT);
 	else
@@ -326,10 +326,10 @@ open_file(struct store_reading *reading)
 	    O_RDONLY | O_CLOEXEC | O_NONBLOCK, 0, on_open);
 }
 
-static struct ask_target
+static struct backend_ref
 own_backend(const struct store_reading *reading)
 {
-	struct ask_target target;
+	struct backend_ref target;
 
 	str_copy(target.node, sizeof(target.node),
 	    reading->worker->router->node);
@@ -345,29 +345,29 @@ query_backend(struct store_reading *reading, const char *path, const char *body,
 {
 	const struct subrequest_events events = { .done = done,
 	    .context = reading };
-	const struct subrequest_options question = {
+	const struct subrequest_options query = {
 	    .target = own_backend(reading),
 		.method = body == NULL ? "GET" : "POST", .path = path,
 		.body = body, .length = body == NULL ? 0 : strlen(body) };
 
-	reading->ask = subrequest_start(reading->worker, &question, PATIENCE_MS,
-	    &events);
-	if (reading->ask == NULL)
-		refuse_reading(reading, 503, "no memory");
+	reading->subrequest = subrequest_start(reading->worker, &query,
+	    TIMEOUT_MS, &events);
+	if (reading->subrequest == NULL)
+		refuse_reading(reading, 503, "out of memory");
 }
 
 static void
-on_gguf_location(void *context, const struct subrequest_response *answer)
+on_gguf_location(void *context, const struct subrequest_response *response)
 {
 	struct store_reading *reading = context;
 	enum gguf_place place;
 
-	reading->ask = NULL;
-	if (answer->error != 0 || answer->status == 503) {
+	reading->subrequest = NULL;
+	if (response->error != 0 || response->status == 503) {
 		refuse_reading(reading, 503, "llama-server is not responding");
 		return;
 	}
-	place = gguf_path(reading->path, answer->body, answer->body_bytes,
+	place = gguf_path(reading->path, response->body, response->body_bytes,
 	    reading->model);
 	if (place == GGUF_SEVERAL && !reading->gguf) {
 		reading->gguf = true;
@@ -381,19 +381,19 @@ on_gguf_location(void *context, const struct subrequest_response *answer)
 
 /* Ollama's description of a model contains the path of its store. */
 static void
-on_shown(void *context, const struct subrequest_response *answer)
+on_shown(void *context, const struct subrequest_response *response)
 {
 	struct store_reading *reading = context;
-	json_t *shown = answer->error != 0 || answer->status != 200 ? NULL :
-	    json_loadb(answer->body, answer->body_bytes, 0, NULL);
+	json_t *shown = response->error != 0 || response->status != 200 ? NULL :
+	    json_loadb(response->body, response->body_bytes, 0, NULL);
 	const char *file = json_get_string(shown, "modelfile");
 	int error = file == NULL ? -ENOENT : store_path(reading->path, file,
 	    reading->model, reading->digest);
 
 	json_decref(shown);
-	reading->ask = NULL;
+	reading->subrequest = NULL;
 	if (error != 0)
-		refuse_reading(reading, answer->error != 0 ? 503 : 404,
+		refuse_reading(reading, response->error != 0 ? 503 : 404,
 		    "Ollama does not report the model's location");
 	else
 		open_file(reading);
@@ -424,10 +424,10 @@ parse_query(struct store_reading *reading, const char *query)
 static bool
 serves_gguf(const struct store_reading *reading)
 {
-	const struct ask_target target = own_backend(reading);
+	const struct backend_ref target = own_backend(reading);
 
 	return backend_traits(
-	    shared_state_server(reading->worker->router->handlers,
+	    shared_state_server(reading->worker->router->shared,
 	    &target))->names_files;
 }
 
@@ -444,7 +444,7 @@ query_location(struct store_reading *reading)
 	body = json_pack("{s:s}", "model", reading->model);
 	text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
 	if (text == NULL)
-		refuse_reading(reading, 503, "no memory");
+		refuse_reading(reading, 503, "out of memory");
 	else
 		query_backend(reading, "/api/show", text, on_shown);
 	json_decref(body);
@@ -462,7 +462,8 @@ acquire_slot(const struct store_reading *reading)
 	char full[8] = "";
 
 	(void)http_query(reading->request->query, "full", full, sizeof(full));
-	return upload_slots_acquire(&reading->worker->router->transfer->places,
+	return upload_slots_acquire(
+	    &reading->worker->router->transfer->upload_slots,
 	    client->node->node, reading->model, reading->digest[0] != '\0' ||
 	    strcmp(full, "yes") == 0, dispatch_now_ms());
 }
@@ -507,7 +508,7 @@ handle_store(struct request *request)
 	const char *digest = endpoint_part(request, 0, &length);
 
 	if (reading == NULL) {
-		response_error(request, 503, "no memory");
+		response_error(request, 503, "out of memory");
 		return;
 	}
 	memset(reading, 0, offsetof(struct store_reading, bytes));
@@ -524,14 +525,14 @@ handle_store(struct request *request)
 	if (!parse_query(reading, request->query))
 		refuse_reading(reading, 400, "missing model or invalid range");
 	else if (!acquire_slot(reading))
-		refuse_reading(reading, PLACES_FULL,
+		refuse_reading(reading, UPLOAD_SLOTS_FULL,
 		    "all upload slots for the model are busy");
 	else if (!begin_spool(reading))
 		query_location(reading);
 }
 
 static void
-answer_follower(struct request *request, struct spool *spool,
+add_follower(struct request *request, struct spool *spool,
     const char *model)
 {
 	const char *node = request->client->node->node;
@@ -540,11 +541,11 @@ answer_follower(struct request *request, struct spool *spool,
 	char *copy = malloc(length + 1);
 
 	if (copy == NULL ||
-	    !upload_slots_acquire(&request->worker->router->transfer->places,
-	    node, model, false, dispatch_now_ms()) ||
-	    !spool_follow(spool, node)) {
+	    !upload_slots_acquire(
+	    &request->worker->router->transfer->upload_slots, node, model,
+	    false, dispatch_now_ms()) || !spool_follow(spool, node)) {
 		free(copy);
-		response_error(request, PLACES_FULL,
+		response_error(request, UPLOAD_SLOTS_FULL,
 		    "all upload slots for the model are busy");
 	} else
 		response_send(request, 200, "application/octet-stream",
@@ -568,6 +569,6 @@ handle_coming(struct request *request)
 		response_error(request, 404, "not found");
 		return;
 	}
-	answer_follower(request, spool, model);
+	add_follower(request, spool, model);
 	spool_release(spool, loop);
 }

@@ -90,7 +90,7 @@ is_measured(const struct drover_column *column)
 
 struct scan {
 	struct feed_table	*table;
-	struct json_writer		*all, *changed;
+	struct json_writer	*all, *changed;
 	uint32_t		 before;	/* previous slot count */
 	uint32_t		 next;		/* next slot */
 	unsigned int		 rows, changes;

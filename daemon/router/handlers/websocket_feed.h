@@ -28,8 +28,8 @@ int	topic_find(const char *name);
 const char *topic_name(enum topic topic);
 
 struct feed_update {
-	atomic_uint	holders;
-	uint64_t	number;		/* sequence number */
+	atomic_uint		holders;
+	uint64_t		number;		/* sequence number */
 	/*
 	 * Two messages per topic, ready to send: "all" has every row, and
 	 * "changed" has the new and changed rows, or is empty if there are
@@ -46,12 +46,12 @@ struct feed_row {
 };
 
 struct router_feed {
-	uv_mutex_t	 mutex;		/* protects newest */
+	uv_mutex_t		 mutex;		/* protects newest */
 	struct feed_update	*newest;	/* NULL before the first */
-	atomic_uint	 listeners;
+	atomic_uint		 listeners;
 	/* Main thread only. */
-	struct api_view	 view;
-	uint64_t	 number;
+	struct api_view		 view;
+	uint64_t		 number;
 	struct feed_table {
 		struct feed_row	*rows;		/* indexed by slot */
 		uint32_t	 slots;

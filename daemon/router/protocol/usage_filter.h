@@ -21,7 +21,7 @@ struct usage_filter {
 	struct json_writer	held;		/* incomplete line */
 	struct json_writer	output;		/* current output */
 	bool		dropped;	/* drop the next empty line too */
-	bool		passes;		/* inside an overlong line */
+	bool			passes;		/* inside an overlong line */
 };
 
 /*

@@ -282,7 +282,7 @@ forward_send_phase(struct request *request)
 }
 
 static enum request_phase
-pin_backend(struct request *request, const struct ask_target *target)
+pin_backend(struct request *request, const struct backend_ref *target)
 {
 	struct forward *forward = forward_create(request, NULL, 0);
 	struct schedule_replica replica;
@@ -300,7 +300,7 @@ pin_backend(struct request *request, const struct ask_target *target)
 }
 
 void
-forward_direct(struct request *request, const struct ask_target *target)
+forward_direct(struct request *request, const struct backend_ref *target)
 {
 	phase_run(request, pin_backend(request, target));
 }
@@ -312,7 +312,7 @@ forward_peer(struct request *request)
 	const char *node = request_header(request, "drover-node");
 	const char *backend = request_header(request, "drover-backend");
 	const char *model = request_header(request, "drover-model");
-	struct ask_target target;
+	struct backend_ref target;
 
 	str_copy(request->caller.name, CALLER_NAME_BYTES,
 	    request_header(request, "drover-key"));

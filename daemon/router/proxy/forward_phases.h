@@ -4,7 +4,7 @@
 
 #include "router/engine/phase.h"
 
-struct ask_target;
+struct backend_ref;
 struct replica_needs;
 
 enum request_phase forward_schedule_phase(struct request *request);
@@ -18,7 +18,7 @@ enum request_phase forward_peer(struct request *request);
  * scheduler.  This is for endpoint handlers.
  */
 void	forward_direct(struct request *request,
-	    const struct ask_target *target);
+	    const struct backend_ref *target);
 
 /* Derive what a parsed request requires of a replica of request->model. */
 void	forward_set_needs(const struct request *request,

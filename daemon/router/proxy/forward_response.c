@@ -194,7 +194,7 @@ static int
 begin_response(struct forward *forward, const char *part, size_t length)
 {
 	const struct translator *translation = forward->request->translation;
-	const struct httpd_reply answer = {
+	const struct httpd_reply reply = {
 		.status = translation != NULL ?
 		    translator_status(translation) : forward->status,
 		.type = translation != NULL ? translator_type(translation) :
@@ -208,7 +208,7 @@ begin_response(struct forward *forward, const char *part, size_t length)
 	int result;
 
 	forward_end_hedge(forward);
-	result = request_reply(forward->request, &answer);
+	result = request_reply(forward->request, &reply);
 	free(forward->lines);
 	free(forward->body);
 	forward->lines = forward->body = NULL;
@@ -636,7 +636,7 @@ on_done(void *context)
 	if (!forward->direct)
 		report_outcome(forward);
 	else if (request->caller.peer)
-		shared_state_peer_done(forward->worker->router->handlers,
+		shared_state_peer_done(forward->worker->router->shared,
 		    request->path,
 		    request_header(request, "drover-backend"));
 	response_end(request);

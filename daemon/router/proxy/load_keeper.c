@@ -12,14 +12,14 @@
 #include "router/upstream/upstream.h"
 
 struct load {
-	struct worker	*worker;
+	struct worker		*worker;
 	struct upstream_request	*outgoing;
-	struct load	*next;
-	bool		 whole; /* the response is not streamed */
-	int64_t		 until_ms;	/* deadline in loop time */
-	char		 node[SCHEDULE_NAME_BYTES];
-	char		 backend[SCHEDULE_NAME_BYTES];
-	char		 model[SCHEDULE_MODEL_BYTES];
+	struct load		*next;
+	bool			 whole; /* the response is not streamed */
+	int64_t			 until_ms;	/* deadline in loop time */
+	char			 node[SCHEDULE_NAME_BYTES];
+	char			 backend[SCHEDULE_NAME_BYTES];
+	char			 model[SCHEDULE_MODEL_BYTES];
 };
 
 static void

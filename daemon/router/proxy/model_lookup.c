@@ -77,7 +77,7 @@ on_responses(void *context, const struct fanout_response *responses,
 {
 	struct lookup *lookup = context;
 	struct router *router = lookup->request->worker->router;
-	const struct ask_target *target;
+	const struct backend_ref *target;
 	bool found = false, confirmed = false;
 	size_t i;
 
@@ -94,10 +94,10 @@ on_responses(void *context, const struct fanout_response *responses,
 		    target->backend, lookup->request->model) != 0)
 			continue;
 		found = true;
-		shared_state_add_model(router->handlers, target,
+		shared_state_add_model(router->shared, target,
 		    lookup->request->model);
 		if (strcmp(target->node, router->node) == 0)
-			shared_state_changed(router->handlers, target->backend);
+			shared_state_changed(router->shared, target->backend);
 	}
 	finish_lookup(lookup, found ? lookup->found : lookup->missing);
 }
@@ -139,11 +139,11 @@ build_queries(const struct lookup *lookup,
 	struct catalog catalog = { 0 };
 	size_t i, count = 0;
 
-	if (shared_state_catalog(worker->router->handlers, &catalog) != 0)
+	if (shared_state_catalog(worker->router->shared, &catalog) != 0)
 		return 0;
 	for (i = 0; i < catalog.backend_count && count < QUERIES_MAX; i++) {
 		backend = &catalog.backends[i];
-		if (backend->answers && backend->kind == SCHEDULE_OLLAMA &&
+		if (backend->responsive && backend->kind == SCHEDULE_OLLAMA &&
 		    (query_peers || strcmp(backend->target.node,
 		    worker->router->node) == 0))
 			queries[count++] = (struct subrequest_options){
@@ -211,10 +211,10 @@ model_lookup_assume(const struct request *request)
 	 */
 	if (request->fields.empty && request->dialect == DIALECT_OLLAMA)
 		return false;
-	(void)shared_state_catalog(router->handlers, &catalog);
+	(void)shared_state_catalog(router->shared, &catalog);
 	for (i = 0; i < catalog.backend_count; i++) {
 		backend = &catalog.backends[i];
-		if (backend->answers && (backend->hides_models ||
+		if (backend->responsive && (backend->hides_models ||
 		    (catalog.backend_count == 1 &&
 		    backend_traits(backend->server)->generic)))
 			assumed |= dispatch_admit(&router->dispatch,

@@ -18,7 +18,7 @@
 /* A ring buffer that all workers share. */
 static struct stored {
 	uint64_t		key, model;
-	struct ask_target	target;
+	struct backend_ref	target;
 } responses[RESPONSES_MAX];
 static size_t recorded;
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;

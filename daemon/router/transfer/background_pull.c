@@ -35,44 +35,44 @@ struct download {
 };
 
 const char *
-downloads_directory(const struct worker *worker, bool makes,
+downloads_directory(const struct worker *worker, bool create,
     char path[PATH_MAX])
 {
 	snprintf(path, PATH_MAX, "%.3700s/" GRANT_DOWNLOADS,
 	    worker->router->options.state_directory);
-	if (makes)
+	if (create)
 		(void)mkdir(path, 0700);
 	return path;
 }
 
 /* Returns NULL if the file does not exist or another router has locked it. */
 static struct download *
-lock_record(const struct worker *worker, const char *name, bool makes)
+lock_record(const struct worker *worker, const char *name, bool create)
 {
 	struct download *download = malloc(sizeof(*download));
 	char directory[PATH_MAX];
 
 	if (download == NULL)
 		return NULL;
-	(void)downloads_directory(worker, makes, directory);
+	(void)downloads_directory(worker, create, directory);
 	snprintf(download->path, sizeof(download->path), "%.3800s/%.255s",
 	    directory, name);
 	download->file = open(download->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW |
-	    (makes ? O_CREAT | O_EXCL : 0), 0600);
+	    (create ? O_CREAT | O_EXCL : 0), 0600);
 	/* A scanner that locks a new file releases it at once. */
 	if (download->file != -1 &&
-	    flock(download->file, LOCK_EX | (makes ? 0 : LOCK_NB)) == 0)
+	    flock(download->file, LOCK_EX | (create ? 0 : LOCK_NB)) == 0)
 		return download;
 	download_end(download, false);
 	return NULL;
 }
 
 void
-download_end(struct download *download, bool over)
+download_end(struct download *download, bool finished)
 {
 	if (download == NULL)
 		return;
-	if (over)
+	if (finished)
 		(void)unlink(download->path);
 	if (download->file != -1)
 		close(download->file);
@@ -87,29 +87,29 @@ find_replicas(struct worker *worker, const struct download_order *order,
 	struct catalog catalog = { 0 };
 	char name[2 * SCHEDULE_NAME_BYTES];
 	const struct catalog_backend *backend;
-	bool answers;
+	bool responsive;
 
 	snprintf(name, sizeof(name), "%s/%s", worker->router->node,
 	    order->backend);
-	(void)shared_state_catalog(worker->router->handlers, &catalog);
+	(void)shared_state_catalog(worker->router->shared, &catalog);
 	backend = catalog_find(&catalog, name);
-	answers = backend != NULL && backend->answers;
-	if (answers)
+	responsive = backend != NULL && backend->responsive;
+	if (responsive)
 		holders_find(holders, &catalog, &backend->target, order->model,
 		    0);
 	catalog_free(&catalog);
-	return answers;
+	return responsive;
 }
 
 struct download *
 download_begin(struct worker *worker, const struct download_order *order)
 {
 	struct holders holders;
-	bool near = find_replicas(worker, order, &holders) && !holders.here &&
-	    holders.whole_count > 0;
+	bool from_peers = find_replicas(worker, order, &holders) &&
+	    !holders.here && holders.whole_count > 0;
 	json_t *text = json_pack("{s:s, s:s, s:s, s:s, s:b}", "id", order->id,
 	    "backend", order->backend, "model", order->model, "body",
-	    order->body, "near", near);
+	    order->body, "near", from_peers);
 	struct download *download;
 	char name[24];
 
@@ -139,15 +139,15 @@ resume_download(struct worker *worker, struct download *download, time_t age_s,
 	json_t *text = json_loadfd(download->file, 0, NULL);
 	struct download_order order;
 	struct holders holders;
-	int near;
+	int from_peers;
 
 	if (json_unpack(text, "{s:s, s:s, s:s, s:s, s:b}", "id", &order.id,
 	    "backend", &order.backend, "model", &order.model, "body",
-	    &order.body, "near", &near) != 0)
+	    &order.body, "near", &from_peers) != 0)
 		download_end(download, age_s > NEW_S);
 	else if (!find_replicas(worker, &order, &holders))
 		download_end(download, age_s > OLD_S);
-	else if (near && (holders.here || (holders.whole_count == 0 &&
+	else if (from_peers && (holders.here || (holders.whole_count == 0 &&
 	    uv_now(&worker->loop) <
 	    worker->router->transfer->begun_ms + SETTLE_MS)))
 		download_end(download, holders.here);

@@ -26,7 +26,7 @@ struct download_order {
  * Store and return the path of the directory for these files and for spools,
  * optionally creating it.
  */
-const char *downloads_directory(const struct worker *worker, bool makes,
+const char *downloads_directory(const struct worker *worker, bool create,
 	    char path[PATH_MAX]);
 /*
  * Record a pull.  Returns NULL on failure; the pull then ends with this
@@ -38,7 +38,7 @@ struct download *download_begin(struct worker *worker,
  * Release a record, which may be NULL.  Unless the pull has finished, a router
  * resumes it later.
  */
-void	download_end(struct download *download, bool over);
+void	download_end(struct download *download, bool finished);
 
 /* Run a recorded pull and release its record.  The order is not retained. */
 typedef void download_resume(struct worker *worker, struct download *download,

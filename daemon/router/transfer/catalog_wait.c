@@ -11,18 +11,18 @@
 #include "router/engine/worker.h"
 #include "schedule/model_name.h"
 
-#define LOOK_MS		100
+#define POLL_MS		100
 
-struct await {
+struct catalog_wait {
 	uv_timer_t		 timer;		/* must be first */
 	struct worker		*worker;
 	void			(*done)(void *context);
 	void			*context;
 	char			 model[SCHEDULE_MODEL_BYTES];
-	bool			 there;
-	uint64_t		 looks;		/* polls remaining */
+	bool			 present;
+	uint64_t		 rounds;	/* polls remaining */
 	size_t			 count;
-	struct ask_target	 targets[];
+	struct backend_ref	 targets[];
 };
 
 static void
@@ -32,26 +32,27 @@ on_closed(uv_handle_t *handle)
 }
 
 void
-catalog_wait_stop(struct await *await)
+catalog_wait_stop(struct catalog_wait *catalog_wait)
 {
-	uv_close((uv_handle_t *)&await->timer, on_closed);
+	uv_close((uv_handle_t *)&catalog_wait->timer, on_closed);
 }
 
 static bool
-targets_match(const struct await *await, const struct catalog *catalog,
-    const bool *owners)
+targets_match(const struct catalog_wait *catalog_wait,
+    const struct catalog *catalog, const bool *owners)
 {
-	const struct ask_target *target;
+	const struct backend_ref *target;
 	size_t i, k;
 
-	for (i = 0; i < await->count; i++)
+	for (i = 0; i < catalog_wait->count; i++)
 		for (k = 0; k < catalog->backend_count; k++) {
 			target = &catalog->backends[k].target;
-			if (catalog->backends[k].answers &&
-			    owners[k] != await->there &&
-			    strcmp(target->node, await->targets[i].node) ==
-			    0 && strcmp(target->backend,
-			    await->targets[i].backend) == 0)
+			if (catalog->backends[k].responsive &&
+			    owners[k] != catalog_wait->present &&
+			    strcmp(target->node,
+			    catalog_wait->targets[i].node) == 0 &&
+			    strcmp(target->backend,
+			    catalog_wait->targets[i].backend) == 0)
 				return false;
 		}
 	return true;
@@ -59,31 +60,33 @@ targets_match(const struct await *await, const struct catalog *catalog,
 
 /* A deleted model that is still in memory counts as absent. */
 static void
-forget_lingering(const struct await *await, const struct catalog *catalog,
-    bool *owners)
+exclude_memory_only(const struct catalog_wait *catalog_wait,
+    const struct catalog *catalog, bool *owners)
 {
 	const struct catalog_model *copy = catalog->models;
 	size_t i;
 
 	for (i = 0; i < catalog->model_count; i++, copy++)
-		if (copy->lingers && model_name_same(copy->name, await->model))
+		if (copy->memory_only && model_name_same(copy->name,
+		    catalog_wait->model))
 			owners[copy->backend] = false;
 }
 
 static bool
-is_change_visible(const struct await *await)
+is_change_visible(const struct catalog_wait *catalog_wait)
 {
-	const struct router *router = await->worker->router;
+	const struct router *router = catalog_wait->worker->router;
 	struct catalog catalog = { 0 };
 	bool *owners, known = false;
 
-	if (shared_state_catalog(router->handlers, &catalog) != 0)
+	if (shared_state_catalog(router->shared, &catalog) != 0)
 		return false;
 	owners = calloc(catalog.backend_count + 1, sizeof(*owners));
 	if (owners != NULL) {
-		catalog_owners(&catalog, await->model, SCHEDULE_ANY, owners);
-		forget_lingering(await, &catalog, owners);
-		known = targets_match(await, &catalog, owners);
+		catalog_owners(&catalog, catalog_wait->model, SCHEDULE_ANY,
+		    owners);
+		exclude_memory_only(catalog_wait, &catalog, owners);
+		known = targets_match(catalog_wait, &catalog, owners);
 	}
 	free(owners);
 	catalog_free(&catalog);
@@ -93,38 +96,38 @@ is_change_visible(const struct await *await)
 static void
 on_timer(uv_timer_t *timer)
 {
-	struct await *await = (struct await *)timer;
+	struct catalog_wait *catalog_wait = (struct catalog_wait *)timer;
 
-	if (--await->looks > 0 && !is_change_visible(await))
+	if (--catalog_wait->rounds > 0 && !is_change_visible(catalog_wait))
 		return;
-	catalog_wait_stop(await);
-	await->done(await->context);
+	catalog_wait_stop(catalog_wait);
+	catalog_wait->done(catalog_wait->context);
 }
 
-struct await *
-catalog_wait_start(struct worker *worker, const char *model, bool there,
-    uint64_t patience_ms, const struct ask_target *targets, size_t count,
+struct catalog_wait *
+catalog_wait_start(struct worker *worker, const char *model, bool present,
+    uint64_t timeout_ms, const struct backend_ref *targets, size_t count,
     void (*done)(void *context), void *context)
 {
-	struct await *await = calloc(1, sizeof(*await) +
+	struct catalog_wait *catalog_wait = calloc(1, sizeof(*catalog_wait) +
 	    count * sizeof(targets[0]));
 	size_t i;
 
-	if (await == NULL)
+	if (catalog_wait == NULL)
 		return NULL;
-	await->worker = worker;
-	await->there = there;
-	await->looks = patience_ms / LOOK_MS;
-	await->done = done;
-	await->context = context;
-	await->count = count;
-	memcpy(await->targets, targets, count * sizeof(targets[0]));
-	str_copy(await->model, sizeof(await->model), model);
+	catalog_wait->worker = worker;
+	catalog_wait->present = present;
+	catalog_wait->rounds = timeout_ms / POLL_MS;
+	catalog_wait->done = done;
+	catalog_wait->context = context;
+	catalog_wait->count = count;
+	memcpy(catalog_wait->targets, targets, count * sizeof(targets[0]));
+	str_copy(catalog_wait->model, sizeof(catalog_wait->model), model);
 	for (i = 0; i < count; i++)
 		if (strcmp(targets[i].node, worker->router->node) == 0)
-			shared_state_changed(worker->router->handlers,
+			shared_state_changed(worker->router->shared,
 			    targets[i].backend);
-	uv_timer_init(&worker->loop, &await->timer);
-	uv_timer_start(&await->timer, on_timer, LOOK_MS, LOOK_MS);
-	return await;
+	uv_timer_init(&worker->loop, &catalog_wait->timer);
+	uv_timer_start(&catalog_wait->timer, on_timer, POLL_MS, POLL_MS);
+	return catalog_wait;
 }

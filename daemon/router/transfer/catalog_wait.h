@@ -13,9 +13,9 @@
 #include "router/catalog/target.h"
 
 /* The core has either seen the change by then, or never will. */
-#define AWAIT_PATIENCE_MS	20000
+#define CATALOG_WAIT_MS		20000
 
-struct await;
+struct catalog_wait;
 struct worker;
 
 /*
@@ -23,11 +23,11 @@ struct worker;
  * absent, as requested) or when the timeout expires.  Returns NULL if out of
  * memory.
  */
-struct await *catalog_wait_start(struct worker *worker, const char *model,
-	    bool there, uint64_t patience_ms,
-	    const struct ask_target *targets, size_t count,
+struct catalog_wait *catalog_wait_start(struct worker *worker,
+	    const char *model, bool present, uint64_t timeout_ms,
+	    const struct backend_ref *targets, size_t count,
 	    void (*done)(void *context), void *context);
 /* Cancel the wait, without calling done(). */
-void	catalog_wait_stop(struct await *await);
+void	catalog_wait_stop(struct catalog_wait *catalog_wait);
 
 #endif

@@ -39,27 +39,27 @@ path_in_list(const json_t *list, const char *model)
 }
 
 enum gguf_place
-gguf_path(char path[PATH_MAX], const char *answer, size_t length,
+gguf_path(char path[PATH_MAX], const char *response, size_t length,
     const char *model)
 {
-	json_t *object = json_loadb(answer, length, 0, NULL);
+	json_t *object = json_loadb(response, length, 0, NULL);
 	const json_t *list = json_object_get(object, "data");
-	const char *told = list != NULL ? path_in_list(list, model) :
+	const char *reported = list != NULL ? path_in_list(list, model) :
 	    text_of(json_object_get(object, "model_path"));
 	enum gguf_place place = GGUF_FOUND;
 
 	if (list == NULL &&
 	    strcmp(text_of(json_object_get(object, "role")), "router") == 0)
 		place = GGUF_SEVERAL;
-	else if (told[0] == '\0' || strlen(told) >= PATH_MAX)
+	else if (reported[0] == '\0' || strlen(reported) >= PATH_MAX)
 		place = GGUF_UNKNOWN;
-	else if (told[0] != '/')
+	else if (reported[0] != '/')
 		place = GGUF_RELATIVE;
-	else if (fnmatch(PART_NAME, told, 0) == 0 &&
-	    strstr(told, "-of-00001.gguf") == NULL)
+	else if (fnmatch(PART_NAME, reported, 0) == 0 &&
+	    strstr(reported, "-of-00001.gguf") == NULL)
 		place = GGUF_SPLIT;
 	else
-		memcpy(path, told, strlen(told) + 1);
+		memcpy(path, reported, strlen(reported) + 1);
 	json_decref(object);
 	return place;
 }
@@ -96,13 +96,14 @@ gguf_of_manifest(char digest[STORE_DIGEST_BYTES], const char *manifest,
 {
 	json_t *object = json_loadb(manifest, length, 0, NULL);
 	const json_t *layers = json_object_get(object, "layers");
-	const char *told = text_of(json_object_get(json_array_get(layers, 0),
+	const char *reported = text_of(json_object_get(json_array_get(layers,
+	    0),
 	    "digest"));
 	bool is = json_object_get(object, "config") == NULL &&
-	    json_array_size(layers) == 1 && store_is_digest(told);
+	    json_array_size(layers) == 1 && store_is_digest(reported);
 
 	if (is)
-		memcpy(digest, told, STORE_DIGEST_BYTES);
+		memcpy(digest, reported, STORE_DIGEST_BYTES);
 	json_decref(object);
 	return is;
 }

@@ -23,7 +23,7 @@ enum gguf_place {
 };
 
 /* Parse a response to /props, or to /v1/models after GGUF_SEVERAL. */
-enum gguf_place gguf_path(char path[PATH_MAX], const char *answer,
+enum gguf_place gguf_path(char path[PATH_MAX], const char *response,
 	    size_t length, const char *model);
 /* Return a message that explains why the file cannot be served. */
 const char *gguf_why(enum gguf_place place);

@@ -9,7 +9,7 @@
 #include "schedule/model_name.h"
 
 static bool
-is_same(const struct ask_target *one, const struct ask_target *other)
+is_same(const struct backend_ref *one, const struct backend_ref *other)
 {
 	return strcmp(one->node, other->node) == 0 &&
 	    strcmp(one->backend, other->backend) == 0;
@@ -20,22 +20,23 @@ is_same(const struct ask_target *one, const struct ask_target *other)
  * shuffle).
  */
 static void
-add_to_sample(struct giver givers[GIVERS_MAX], size_t *seen,
-    const struct giver *giver, uint64_t *seed)
+add_to_sample(struct source_peer peers[SOURCES_MAX], size_t *seen,
+    const struct source_peer *peer, uint64_t *seed)
 {
 	size_t place = random_draw(seed) % (*seen + 1);
 
-	if (place < *seen && *seen < GIVERS_MAX)
-		givers[*seen] = givers[place];
-	if (place < GIVERS_MAX)
-		givers[place] = *giver;
+	if (place < *seen && *seen < SOURCES_MAX)
+		peers[*seen] = peers[place];
+	if (place < SOURCES_MAX)
+		peers[place] = *peer;
 	(*seen)++;
 }
 
 static bool
-is_other(const struct catalog_backend *backend, const struct ask_target *target)
+is_other(const struct catalog_backend *backend,
+    const struct backend_ref *target)
 {
-	return (backend->kind & SCHEDULE_OLLAMA) != 0 && backend->answers &&
+	return (backend->kind & SCHEDULE_OLLAMA) != 0 && backend->responsive &&
 	    strcmp(backend->target.node, target->node) != 0;
 }
 
@@ -49,19 +50,20 @@ enum holding {
 
 static enum holding
 holding_of(const struct catalog_backend *backend,
-    const struct catalog_model *copy, const struct ask_target *target)
+    const struct catalog_model *copy, const struct backend_ref *target)
 {
 	if (strcmp(backend->target.node, target->node) == 0 ||
-	    !(backend->answers || backend->silent) || copy->transfer[0] != '\0')
+	    !(backend->responsive || backend->silent) ||
+	    copy->transfer[0] != '\0')
 		return HOLDING_NONE;
 	if ((backend->kind & SCHEDULE_OLLAMA) != 0)
-		return copy->lingers ? HOLDING_MEMORY : HOLDING_MODEL;
+		return copy->memory_only ? HOLDING_MEMORY : HOLDING_MODEL;
 	return backend_traits(backend->server)->names_files ? HOLDING_FILE :
 	    HOLDING_NONE;
 }
 
 static enum holding
-best_holding(const struct catalog *catalog, const struct ask_target *target,
+best_holding(const struct catalog *catalog, const struct backend_ref *target,
     const char *model)
 {
 	const struct catalog_model *copy = catalog->models;
@@ -79,13 +81,13 @@ best_holding(const struct catalog *catalog, const struct ask_target *target,
 
 void
 holders_find(struct holders *holders, const struct catalog *catalog,
-    const struct ask_target *target, const char *model, uint64_t seed)
+    const struct backend_ref *target, const char *model, uint64_t seed)
 {
 	enum holding best = best_holding(catalog, target, model);
 	const struct catalog_backend *backend;
 	const struct catalog_model *copy;
 	size_t i, whole = 0, others = 0;
-	struct giver giver;
+	struct source_peer peer;
 
 	memset(holders, 0, sizeof(*holders));
 	for (i = 0; i < catalog->model_count; i++) {
@@ -94,41 +96,43 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 		if (!model_name_same(copy->name, model))
 			continue;
 		holders->here |= copy->transfer[0] == '\0' &&
-		    !copy->lingers && is_same(&backend->target, target);
-		giver.target = backend->target;
-		str_copy(giver.model, sizeof(giver.model),
+		    !copy->memory_only && is_same(&backend->target, target);
+		peer.target = backend->target;
+		str_copy(peer.model, sizeof(peer.model),
 		    model_name_is_shortened(copy->name) ? model : copy->name);
 		if (copy->transfer[0] != '\0' && is_other(backend, target)) {
-			holders->flows |= copy->flows;
+			holders->receiving |= copy->receiving;
 			add_to_sample(holders->coming, &holders->receivers,
-			    &giver, &seed);
+			    &peer, &seed);
 		}
 		if (best == HOLDING_NONE ||
 		    holding_of(backend, copy, target) != best)
 			continue;
-		if (backend->answers)
-			add_to_sample(holders->whole, &whole, &giver, &seed);
+		if (backend->responsive)
+			add_to_sample(holders->whole, &whole, &peer, &seed);
 		else
 			holders->silent = true;
 	}
 	for (i = 0; i < catalog->backend_count; i++)
 		others += is_other(&catalog->backends[i], target);
 	holders->lacked = others > (best == HOLDING_FILE ? 0 : whole);
-	holders->whole_count = MIN(whole, GIVERS_MAX);
-	holders->coming_count = MIN(holders->receivers, GIVERS_MAX);
+	holders->whole_count = MIN(whole, SOURCES_MAX);
+	holders->coming_count = MIN(holders->receivers, SOURCES_MAX);
 }
 
 void
-peer_select_mark(struct givers *givers, const struct catalog *catalog)
+peer_select_mark(struct source_peers *peers,
+    const struct catalog *catalog)
 {
 	size_t i, k;
 
-	for (i = 0; i < givers->count; i++) {
-		givers->down[i] = true;
+	for (i = 0; i < peers->count; i++) {
+		peers->down[i] = true;
 		for (k = 0; k < catalog->backend_count; k++)
 			if (is_same(&catalog->backends[k].target,
-			    &givers->all[i].target))
-				givers->down[i] = !catalog->backends[k].answers;
+			    &peers->all[i].target))
+				peers->down[i] =
+				    !catalog->backends[k].responsive;
 	}
 }
 
@@ -139,20 +143,20 @@ peer_select_mark(struct givers *givers, const struct catalog *catalog)
  * refuse connections, and Ollama would give up on each range before the kernel
  * times out.
  */
-const struct giver *
-peer_select_choose(struct givers *givers, const struct holders *holders,
-    uint64_t size, size_t failed)
+const struct source_peer *
+peer_select_choose(struct source_peers *peers,
+    const struct holders *holders, uint64_t size, size_t failed)
 {
-	size_t own = 2 * givers->count, next;
-	size_t others = givers->alone ? 0 : holders->whole_count;
+	size_t own = 2 * peers->count, next;
+	size_t others = peers->alone ? 0 : holders->whole_count;
 
 	if (failed >= own + others)
 		return NULL;
-	if (givers->coming && size < GIVERS_SMALL_BYTES)
+	if (peers->coming && size < SMALL_BLOB_BYTES)
 		failed = (failed + own) % (own + others);
 	if (failed >= own)
 		return &holders->whole[failed - own];
-	next = givers->turn++ % givers->count;
-	return givers->down[next] && others > 0 ?
-	    &holders->whole[failed % others] : &givers->all[next];
+	next = peers->turn++ % peers->count;
+	return peers->down[next] && others > 0 ?
+	    &holders->whole[failed % others] : &peers->all[next];
 }

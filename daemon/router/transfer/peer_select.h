@@ -12,37 +12,38 @@
 
 #include "router/catalog/catalog.h"
 
-#define GIVERS_MAX		16
+#define SOURCES_MAX		16
 /*
  * Smaller blobs are templates and licences.  Ollama often has them from
  * another model, so they never reach its router's spool.
  */
-#define GIVERS_SMALL_BYTES	((uint64_t)1 << 20)
+#define SMALL_BLOB_BYTES	((uint64_t)1 << 20)
 
 /* A backend that has the model, and the model's name on that backend. */
-struct giver {
-	struct ask_target	target;
+struct source_peer {
+	struct backend_ref	target;
 	char			model[SCHEDULE_MODEL_BYTES];
 };
 
-struct givers {
-	struct giver	all[GIVERS_MAX];
-	bool		down[GIVERS_MAX];
-	size_t		count;
-	size_t		turn;
+struct source_peers {
+	struct source_peer	all[SOURCES_MAX];
+	bool			down[SOURCES_MAX];
+	size_t			count;
+	size_t			turn;
 	/* The sources are still receiving the model; see spool.h. */
-	bool		coming;
-	bool		alone;		/* never fall back to other nodes */
+	bool			coming;
+	bool			alone;	/* never fall back to other nodes */
 };
 
 /* The replicas of a model, from the point of view of the destination Ollama. */
 struct holders {
 	/* Complete replicas; a random sample. */
-	struct giver	whole[GIVERS_MAX];
-	struct giver	coming[GIVERS_MAX];	/* partial replicas; likewise */
+	struct source_peer	whole[SOURCES_MAX];
+	/* Partial replicas; likewise. */
+	struct source_peer	coming[SOURCES_MAX];
 	size_t		whole_count, coming_count;
 	size_t		receivers;	/* other nodes that are pulling it */
-	bool		flows;		/* one of them is receiving data */
+	bool		receiving;	/* one of them is receiving data */
 	bool		lacked;		/* another node's Ollama lacks it */
 	bool		here;		/* the target has it */
 	bool		silent;		/* an unresponsive backend has it */
@@ -53,16 +54,17 @@ struct holders {
  * model.  The same seed gives the same order.
  */
 void	holders_find(struct holders *holders, const struct catalog *catalog,
-	    const struct ask_target *target, const char *model, uint64_t seed);
+	    const struct backend_ref *target, const char *model, uint64_t seed);
 
 /* Mark the sources that are currently unresponsive. */
-void	peer_select_mark(struct givers *givers, const struct catalog *catalog);
+void	peer_select_mark(struct source_peers *peers,
+	    const struct catalog *catalog);
 /*
  * Select the source for a range of a blob, given the blob's size and the number
  * of failures since data last arrived.  Returns NULL when all sources have
  * failed.
  */
-const struct giver *peer_select_choose(struct givers *givers,
+const struct source_peer *peer_select_choose(struct source_peers *peers,
 	    const struct holders *holders, uint64_t size, size_t failed);
 
 #endif

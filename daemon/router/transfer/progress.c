@@ -45,8 +45,7 @@ update_layer(struct progress *progress, const json_t *line)
 static bool
 parse_line(struct progress *progress)
 {
-	json_t *line = backend_json_parse(progress->line,
-	    progress->line_bytes);
+	json_t *line = backend_json_parse(progress->line, progress->line_bytes);
 	const char *error = json_get_string(line, "error");
 
 	progress->complete = true;

@@ -17,20 +17,20 @@
 #include "router/transfer/sources.h"
 #include "router/upstream/subrequest.h"
 
-#define NOT_NEAR	"cannot pull from the cluster: "
+#define PEER_FAILURE	"cannot pull from the cluster: "
 /* Timeout for a copy or a delete, which only touch manifests. */
 #define STEP_MS		60000
 
 struct model_fetch {
 	struct worker		*worker;
 	struct source_search	*search;	/* NULL once finished */
-	struct subrequest		*ask;		/* the current step */
+	struct subrequest	*subrequest;	/* the current step */
 	struct registry		*registry;	/* NULL if not needed */
 	struct subrequest_events	 events;
-	uint64_t		 patience_ms;
-	struct subrequest_options	 question;	/* owns its strings */
+	uint64_t		 timeout_ms;
+	struct subrequest_options	 query;		/* owns its strings */
 	char			 model[SCHEDULE_MODEL_BYTES];
-	struct givers		 givers;
+	struct source_peers	 peers;
 	char			*manifest;
 	size_t			 manifest_bytes;
 	size_t			 tries; /* attempts to pull from peers */
@@ -42,18 +42,18 @@ struct model_fetch {
 };
 
 typedef void	step_done(void *context,
-	    const struct subrequest_response *answer);
+	    const struct subrequest_response *response);
 
 void
 pull_stop(struct model_fetch *fetch)
 {
 	if (fetch->search != NULL)
 		sources_stop(fetch->search);
-	if (fetch->ask != NULL)
-		subrequest_stop(fetch->ask);
+	if (fetch->subrequest != NULL)
+		subrequest_stop(fetch->subrequest);
 	if (fetch->registry != NULL)
 		registry_stop(fetch->registry);
-	free((char *)fetch->question.body);
+	free((char *)fetch->query.body);
 	free(fetch->manifest);
 	free(fetch);
 }
@@ -75,14 +75,14 @@ on_part(void *context, const char *bytes, size_t length)
 }
 
 static void
-on_done(void *context, const struct subrequest_response *answer)
+on_done(void *context, const struct subrequest_response *response)
 {
 	struct model_fetch *fetch = context;
 	const struct subrequest_events events = fetch->events;
 
-	fetch->ask = NULL;
+	fetch->subrequest = NULL;
 	pull_stop(fetch);
-	events.done(events.context, answer);
+	events.done(events.context, response);
 }
 
 /* Let Ollama pull from the model's own registry. */
@@ -93,9 +93,9 @@ pull_from_origin(struct model_fetch *fetch)
 	    .head = on_head,
 		.part = on_part, .context = fetch };
 
-	fetch->ask = subrequest_start(fetch->worker, &fetch->question,
-	    fetch->patience_ms, &events);
-	return fetch->ask != NULL;
+	fetch->subrequest = subrequest_start(fetch->worker, &fetch->query,
+	    fetch->timeout_ms, &events);
+	return fetch->subrequest != NULL;
 }
 
 /* Send a progress line, whose only member is "status" or "error". */
@@ -125,20 +125,20 @@ static void	try_next_source(struct model_fetch *fetch);
  * Query the target Ollama.  Consumes the body, which is NULL if out of memory.
  */
 static bool
-ask_target(struct model_fetch *fetch, const char *method, const char *path,
-    json_t *body, uint64_t patience_ms, const struct subrequest_events *events)
+query_target(struct model_fetch *fetch, const char *method, const char *path,
+    json_t *body, uint64_t timeout_ms, const struct subrequest_events *events)
 {
-	struct subrequest_options question = { .target = fetch->question.target,
+	struct subrequest_options query = { .target = fetch->query.target,
 		.method = method, .path = path };
 	char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
 
 	json_decref(body);
-	question.body = text;
-	question.length = text == NULL ? 0 : strlen(text);
-	fetch->ask = text == NULL ? NULL : subrequest_start(fetch->worker,
-	    &question, patience_ms, events);
+	query.body = text;
+	query.length = text == NULL ? 0 : strlen(text);
+	fetch->subrequest = text == NULL ? NULL :
+	    subrequest_start(fetch->worker, &query, timeout_ms, events);
 	free(text);
-	return fetch->ask != NULL;
+	return fetch->subrequest != NULL;
 }
 
 /*
@@ -149,12 +149,12 @@ static void
 fail_peer_pull(struct model_fetch *fetch, const char *why)
 {
 	if (strstr(why, "dial tcp") != NULL)
-		fetch->givers = (struct givers){ .count = 0 };
+		fetch->peers = (struct source_peers){ .count = 0 };
 	if (fetch->registry != NULL)
 		registry_stop(fetch->registry);
 	fetch->registry = NULL;
 	if (why[0] != '\0')
-		report_line(fetch, "status", NOT_NEAR, why);
+		report_line(fetch, "status", PEER_FAILURE, why);
 	try_next_source(fetch);
 }
 
@@ -176,31 +176,31 @@ finish_peer_pull(struct model_fetch *fetch)
 
 /* If the delete failed, the temporary name is cleaned up later. */
 static void
-on_removed(void *context, const struct subrequest_response *answer)
+on_removed(void *context, const struct subrequest_response *response)
 {
 	struct model_fetch *fetch = context;
 
-	(void)answer;
-	fetch->ask = NULL;
+	(void)response;
+	fetch->subrequest = NULL;
 	finish_peer_pull(fetch);
 }
 
 static void
-on_named(void *context, const struct subrequest_response *answer)
+on_named(void *context, const struct subrequest_response *response)
 {
 	struct model_fetch *fetch = context;
 	const struct subrequest_events events = { .done = on_removed,
 		.context = fetch };
 
-	fetch->ask = NULL;
+	fetch->subrequest = NULL;
 	/* The file arrived intact, so another attempt would not help. */
-	if (fetch->creates && answer->error == 0 && answer->status != 200)
-		llama_parse_error(answer->body, answer->body_bytes,
+	if (fetch->creates && response->error == 0 && response->status != 200)
+		llama_parse_error(response->body, response->body_bytes,
 		    fetch->refusal, sizeof(fetch->refusal));
 	if (fetch->refusal[0] == '\0' &&
-	    (answer->error != 0 || answer->status != 200))
+	    (response->error != 0 || response->status != 200))
 		fail_peer_pull(fetch, "Ollama could not name the model");
-	else if (!ask_target(fetch, "DELETE", "/api/delete", json_pack(
+	else if (!query_target(fetch, "DELETE", "/api/delete", json_pack(
 	    "{s:s}", "model", registry_name(fetch->registry)), STEP_MS,
 	    &events))
 		finish_peer_pull(fetch);
@@ -218,16 +218,15 @@ name_model(struct model_fetch *fetch)
 	fetch->creates = gguf_of_manifest(digest, fetch->manifest,
 	    fetch->manifest_bytes);
 	if (fetch->creates)
-		asked = ask_target(fetch, "POST", "/api/create", json_pack(
+		asked = query_target(fetch, "POST", "/api/create", json_pack(
 		    "{s:s, s:b, s:{s:s}}", "model", fetch->model, "stream", 0,
-		    "files", "model.gguf", digest), fetch->patience_ms,
-		    &events);
+		    "files", "model.gguf", digest), fetch->timeout_ms, &events);
 	else
-		asked = ask_target(fetch, "POST", "/api/copy", json_pack(
+		asked = query_target(fetch, "POST", "/api/copy", json_pack(
 		    "{s:s, s:s}", "source", registry_name(fetch->registry),
 		    "destination", fetch->model), STEP_MS, &events);
 	if (!asked)
-		fail_peer_pull(fetch, "no memory");
+		fail_peer_pull(fetch, "out of memory");
 }
 
 /* Hold back success and error lines, because more steps follow. */
@@ -252,18 +251,18 @@ on_peer_pull_part(void *context, const char *bytes, size_t length)
 }
 
 static void
-on_peer_pull_done(void *context, const struct subrequest_response *answer)
+on_peer_pull_done(void *context, const struct subrequest_response *response)
 {
 	struct model_fetch *fetch = context;
 
-	fetch->ask = NULL;
+	fetch->subrequest = NULL;
 	if (progress_finish(&fetch->progress))
 		handle_line(fetch);
-	if (answer->error == 0 && fetch->progress.success)
+	if (response->error == 0 && fetch->progress.success)
 		name_model(fetch);
 	else
 		fail_peer_pull(fetch, fetch->why[0] != '\0' ? fetch->why :
-		    "Ollama broke off the transfer");
+		    "Ollama aborted the transfer");
 }
 
 /* Pull from all sources together at first, then from each one alone. */
@@ -272,16 +271,16 @@ pull_from_peers(struct model_fetch *fetch)
 {
 	const struct subrequest_events events = { .done = on_peer_pull_done,
 		.part = on_peer_pull_part, .context = fetch };
-	struct givers givers = fetch->givers;
-	const struct registry_options options = { &fetch->question.target,
-		fetch->model, fetch->manifest, fetch->manifest_bytes, &givers };
+	struct source_peers peers = fetch->peers;
+	const struct registry_options options = { &fetch->query.target,
+		fetch->model, fetch->manifest, fetch->manifest_bytes, &peers };
 
-	if (givers.count == 0 || fetch->tries > givers.count)
+	if (peers.count == 0 || fetch->tries > peers.count)
 		return false;
 	if (fetch->tries > 0) {
-		givers.all[0] = fetch->givers.all[fetch->tries - 1];
-		givers.count = 1;
-		givers.alone = true;
+		peers.all[0] = fetch->peers.all[fetch->tries - 1];
+		peers.count = 1;
+		peers.alone = true;
 	}
 	fetch->tries++;
 	memset(&fetch->progress, 0, sizeof(fetch->progress));
@@ -289,10 +288,10 @@ pull_from_peers(struct model_fetch *fetch)
 	if (registry_start(&fetch->registry, fetch->worker, &options) != 0)
 		return false;
 	report_line(fetch, "status", "pulling from node ",
-	    givers.all[0].target.node);
-	return ask_target(fetch, "POST", "/api/pull", json_pack("{s:s, s:b}",
+	    peers.all[0].target.node);
+	return query_target(fetch, "POST", "/api/pull", json_pack("{s:s, s:b}",
 	    "model", registry_name(fetch->registry), "insecure", 1),
-	    fetch->patience_ms, &events);
+	    fetch->timeout_ms, &events);
 }
 
 static void	on_found(void *context, const struct sources *found);
@@ -300,10 +299,10 @@ static void	on_found(void *context, const struct sources *found);
 static bool
 begin_search(struct model_fetch *fetch, bool whole)
 {
-	fetch->givers = (struct givers){ .count = 0 };
+	fetch->peers = (struct source_peers){ .count = 0 };
 	fetch->tries = 0;
-	fetch->search = sources_search(fetch->worker, &fetch->question.target,
-	    fetch->model, (struct sources_wish){ whole, fetch->repair },
+	fetch->search = sources_search(fetch->worker, &fetch->query.target,
+	    fetch->model, (struct search_options){ whole, fetch->repair },
 	    on_found, fetch);
 	return fetch->search != NULL;
 }
@@ -318,7 +317,7 @@ try_next_source(struct model_fetch *fetch)
 	 * Data relayed from a spool was unverified, so look for complete
 	 * replicas.
 	 */
-	if (fetch->givers.coming && fetch->tries > 0 &&
+	if (fetch->peers.coming && fetch->tries > 0 &&
 	    begin_search(fetch, true))
 		return;
 	if (!pull_from_peers(fetch) && !pull_from_origin(fetch))
@@ -333,20 +332,19 @@ on_found(void *context, const struct sources *found)
 	fetch->search = NULL;
 	free(fetch->manifest);
 	fetch->manifest = malloc(found->manifest_bytes + 1);
-	if (fetch->manifest != NULL && found->givers->count > 0) {
-		memcpy(fetch->manifest, found->manifest,
-		    found->manifest_bytes);
+	if (fetch->manifest != NULL && found->peers->count > 0) {
+		memcpy(fetch->manifest, found->manifest, found->manifest_bytes);
 		fetch->manifest_bytes = found->manifest_bytes;
-		fetch->givers = *found->givers;
+		fetch->peers = *found->peers;
 	} else if (found->why[0] != '\0')
-		report_line(fetch, "status", NOT_NEAR, found->why);
+		report_line(fetch, "status", PEER_FAILURE, found->why);
 	try_next_source(fetch);
 }
 
 static bool
-is_repair(const struct subrequest_options *question)
+is_repair(const struct subrequest_options *query)
 {
-	json_t *body = json_loadb(question->body, question->length, 0, NULL);
+	json_t *body = json_loadb(query->body, query->length, 0, NULL);
 	bool repair = json_get_flag(body, "repair");
 
 	json_decref(body);
@@ -354,26 +352,26 @@ is_repair(const struct subrequest_options *question)
 }
 
 struct model_fetch *
-pull_start(struct worker *worker, const struct subrequest_options *question,
-    const char *model, uint64_t patience_ms,
+pull_start(struct worker *worker, const struct subrequest_options *query,
+    const char *model, uint64_t timeout_ms,
     const struct subrequest_events *events)
 {
 	struct model_fetch *fetch = calloc(1, sizeof(*fetch));
-	char *body = malloc(question->length + 1);
+	char *body = malloc(query->length + 1);
 
 	if (fetch == NULL || body == NULL) {
 		free(fetch);
 		free(body);
 		return NULL;
 	}
-	memcpy(body, question->body, question->length);
+	memcpy(body, query->body, query->length);
 	fetch->worker = worker;
 	fetch->events = *events;
-	fetch->patience_ms = patience_ms;
-	fetch->question = *question;
-	fetch->question.body = body;
-	fetch->question.path = "/api/pull";
-	fetch->repair = is_repair(question);
+	fetch->timeout_ms = timeout_ms;
+	fetch->query = *query;
+	fetch->query.body = body;
+	fetch->query.path = "/api/pull";
+	fetch->repair = is_repair(query);
 	str_copy(fetch->model, sizeof(fetch->model), model);
 	report_line(fetch, "status", "looking for the model on other nodes",
 	    "");

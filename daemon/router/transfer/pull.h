@@ -19,8 +19,8 @@ struct model_fetch;
  * steps is reported as a single pull.
  */
 struct model_fetch *pull_start(struct worker *worker,
-	    const struct subrequest_options *question, const char *model,
-	    uint64_t patience_ms, const struct subrequest_events *events);
+	    const struct subrequest_options *query, const char *model,
+	    uint64_t timeout_ms, const struct subrequest_events *events);
 void	pull_stop(struct model_fetch *fetch);
 
 #endif

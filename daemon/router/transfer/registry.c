@@ -24,13 +24,13 @@
 
 #define BACKLOG		64
 #define HEAD_BYTES_MAX	((size_t)8 << 10)
-#define ANSWER_HEAD_BYTES 1024
+#define HEAD_BUFFER_BYTES 1024
 #define MANIFEST_TYPE	"application/vnd.docker.distribution.manifest.v2+json"
 /* Ollama keeps idle connections for longer, and retries if one is closed. */
 #define IDLE_MS		90000
 #define HEAD_MS		10000
 /* Ollama reads nothing while it verifies another blob. */
-#define TAKE_MS		600000
+#define SEND_TIMEOUT_MS	600000
 
 struct registry {
 	uv_tcp_t		 listener;	/* must be first */
@@ -41,9 +41,9 @@ struct registry {
 	char			*manifest;
 	size_t			 manifest_bytes;
 	json_t			*sizes;		/* blob sizes by digest */
-	struct ask_target	 target;
+	struct backend_ref	 target;
 	char			 model[SCHEDULE_MODEL_BYTES];
-	struct givers		 givers;
+	struct source_peers	 peers;
 	struct spool		*spool;		/* NULL if not spooling */
 	unsigned int		 handles;	/* still open */
 };
@@ -60,7 +60,7 @@ struct puller {
 	struct spool_chunk	*chunk;
 	int64_t			 spool_at; /* the blob's offset in the spool */
 	size_t			 failed;	/* consecutive failures */
-	bool			 comes;		/* the source returned 200 */
+	bool			 source_ok;	/* the source returned 200 */
 };
 
 static void
@@ -86,9 +86,9 @@ abort_puller(struct httpd_connection *http)
 }
 
 static void
-begin_answer(struct puller *puller, const struct httpd_reply *begun)
+begin_response(struct puller *puller, const struct httpd_reply *begun)
 {
-	char text[ANSWER_HEAD_BYTES];
+	char text[HEAD_BUFFER_BYTES];
 	struct buf head = { .text = text, .room = sizeof(text) };
 
 	httpd_begin_head(&head, begun);
@@ -96,9 +96,9 @@ begin_answer(struct puller *puller, const struct httpd_reply *begun)
 }
 
 static void
-answer_whole(struct puller *puller, const struct httpd_reply *whole)
+send_whole(struct puller *puller, const struct httpd_reply *whole)
 {
-	begin_answer(puller, whole);
+	begin_response(puller, whole);
 	httpd_next(&puller->http);
 }
 
@@ -116,7 +116,7 @@ on_head(void *context, const struct http_response_head *head)
 {
 	struct puller *puller = context;
 
-	puller->comes = head->status == 200;
+	puller->source_ok = head->status == 200;
 }
 
 /* Read from the source only while Ollama and the disk keep up. */
@@ -160,7 +160,7 @@ on_part(void *context, const char *bytes, size_t length)
 	struct puller *puller = context;
 	struct spool *spool = puller->registry->spool;
 
-	if (!puller->comes || puller->outgoing == NULL)
+	if (!puller->source_ok || puller->outgoing == NULL)
 		return;
 	length = MIN(length, puller->end - puller->at);
 	if (spool != NULL && !spool_write(spool, &puller->chunk,
@@ -200,12 +200,12 @@ static const struct upstream_events source_events = {
 };
 
 void
-registry_add_model(struct buf *lines, const struct giver *giver)
+registry_add_model(struct buf *lines, const struct source_peer *peer)
 {
 	const char *at;
 
 	buf_text(lines, "?model=");
-	for (at = giver->model; *at != '\0'; at++) {
+	for (at = peer->model; *at != '\0'; at++) {
 		buf_add(lines, "%", 1);
 		buf_hex(lines, (unsigned char)*at, 2);
 	}
@@ -216,11 +216,10 @@ find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
 {
 	struct catalog catalog = { 0 };
 
-	(void)shared_state_catalog(registry->worker->router->handlers,
-	    &catalog);
+	(void)shared_state_catalog(registry->worker->router->shared, &catalog);
 	holders_find(holders, &catalog, &registry->target, registry->model,
 	    seed);
-	peer_select_mark(&registry->givers, &catalog);
+	peer_select_mark(&registry->peers, &catalog);
 	catalog_free(&catalog);
 }
 
@@ -232,19 +231,19 @@ static void
 fetch_range(struct puller *puller)
 {
 	struct registry *registry = puller->registry;
-	const struct giver *source;
+	const struct source_peer *source;
 	struct holders holders;
-	char path[ANSWER_HEAD_BYTES] = "", text[ANSWER_HEAD_BYTES];
+	char path[HEAD_BUFFER_BYTES] = "", text[HEAD_BUFFER_BYTES];
 	struct buf target = { .text = path, .room = sizeof(path) - 1 };
 	struct buf head = { .text = text, .room = sizeof(text) };
 	struct upstream upstream;
 	struct upstream_options options = { .upstream = &upstream,
 		.method = "GET", .target = path, .headers = &head };
 
-	puller->comes = false;
+	puller->source_ok = false;
 	find_holders(registry, puller->seed, &holders);
-	source = peer_select_choose(&registry->givers, &holders, puller->size,
-	    puller->failed);
+	source = peer_select_choose(&registry->peers, &holders,
+	    puller->size, puller->failed);
 	if (source == NULL) {
 		abort_puller(&puller->http);
 		return;
@@ -304,17 +303,17 @@ begin_range(struct puller *puller, const char *digest, int64_t size)
  * ranges from that location.
  */
 static void
-answer_blob(struct puller *puller, const struct http_request *request,
+send_blob(struct puller *puller, const struct http_request *request,
     const char *digest)
 {
-	char text[ANSWER_HEAD_BYTES], range[72];
+	char text[HEAD_BUFFER_BYTES], range[72];
 	struct buf lines = { .text = text, .room = sizeof(text) };
 	json_t *size = json_object_get(puller->registry->sizes, digest);
 	struct httpd_reply found = { .status = 200, .lines = text,
 		.type = "application/octet-stream" };
 
 	if (size == NULL) {
-		answer_whole(puller, &(struct httpd_reply){ .status = 404 });
+		send_whole(puller, &(struct httpd_reply){ .status = 404 });
 		return;
 	}
 	buf_header(&lines, "Location", request->target);
@@ -322,7 +321,7 @@ answer_blob(struct puller *puller, const struct http_request *request,
 		found.length = puller->http.framing.bare ?
 		    json_integer_value(size) : 0;
 		found.lines_bytes = lines.length;
-		answer_whole(puller, &found);
+		send_whole(puller, &found);
 		return;
 	}
 	snprintf(range, sizeof(range), "bytes %llu-%llu/%lld",
@@ -332,12 +331,12 @@ answer_blob(struct puller *puller, const struct http_request *request,
 	found.status = 206;
 	found.length = (int64_t)(puller->end - puller->at);
 	found.lines_bytes = lines.length;
-	begin_answer(puller, &found);
+	begin_response(puller, &found);
 	begin_range(puller, digest, json_integer_value(size));
 }
 
 static void
-answer_request(struct puller *puller, const struct http_request *request)
+handle_request(struct puller *puller, const struct http_request *request)
 {
 	static const char blobs[] = "/blobs/", manifests[] = "/manifests/";
 	const struct registry *registry = puller->registry;
@@ -345,22 +344,22 @@ answer_request(struct puller *puller, const struct http_request *request)
 	const char *rest = request->target + length;
 
 	if (strncmp(request->target, registry->path, length) != 0)
-		answer_whole(puller, &(struct httpd_reply){ .status = 404 });
+		send_whole(puller, &(struct httpd_reply){ .status = 404 });
 	else if (strncmp(rest, blobs, sizeof(blobs) - 1) == 0)
-		answer_blob(puller, request, rest + sizeof(blobs) - 1);
+		send_blob(puller, request, rest + sizeof(blobs) - 1);
 	else if (strncmp(rest, manifests, sizeof(manifests) - 1) == 0)
-		answer_whole(puller, &(struct httpd_reply){ .status = 200,
+		send_whole(puller, &(struct httpd_reply){ .status = 200,
 		    .type = MANIFEST_TYPE, .part = registry->manifest,
 		    .part_bytes = registry->manifest_bytes,
 		    .length = (int64_t)registry->manifest_bytes });
 	else
-		answer_whole(puller, &(struct httpd_reply){ .status = 404 });
+		send_whole(puller, &(struct httpd_reply){ .status = 404 });
 }
 
 static void
 on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 {
-	answer_whole((struct puller *)http, &(struct httpd_reply){
+	send_whole((struct puller *)http, &(struct httpd_reply){
 	    .status = refusal->status });
 }
 
@@ -386,7 +385,7 @@ on_request_head(struct httpd_connection *http, const char *bytes,
 		request.method = "";
 	if (strcmp(request.method, "GET") == 0 ||
 	    strcmp(request.method, "HEAD") == 0)
-		answer_request(puller, &request);
+		handle_request(puller, &request);
 	else
 		httpd_refuse(http, &refusal);
 	free(text);
@@ -525,7 +524,7 @@ init_server(struct registry *registry)
 				.headers = HTTP_HEADERS_MAX },
 			.idle_ms = IDLE_MS,
 			.head_ms = HEAD_MS,
-			.take_ms = TAKE_MS,
+			.take_ms = SEND_TIMEOUT_MS,
 			.linger_ms = 1000,
 			.linger_max_ms = 1000,
 		},
@@ -572,7 +571,7 @@ registry_start(struct registry **started, struct worker *worker,
 		return error;
 	registry->worker = worker;
 	registry->target = *options->target;
-	registry->givers = *options->givers;
+	registry->peers = *options->peers;
 	str_copy(registry->model, sizeof(registry->model), options->model);
 	init_server(registry);
 	registry->manifest = malloc(options->manifest_bytes + 1);

@@ -18,11 +18,11 @@ struct registry;
 struct worker;
 
 struct registry_options {
-	const struct ask_target	*target;	/* the Ollama that pulls */
+	const struct backend_ref	*target; /* the Ollama that pulls */
 	const char		*model;
 	const char		*manifest;
 	size_t			 manifest_bytes;
-	const struct givers	*givers;	/* at least one */
+	const struct source_peers	*peers;	/* at least one */
 };
 
 /*
@@ -36,6 +36,7 @@ void	registry_stop(struct registry *registry);
 const char *registry_name(const struct registry *registry);
 
 /* Append the query string for a peer's /api/v1/store endpoints. */
-void	registry_add_model(struct buf *lines, const struct giver *giver);
+void	registry_add_model(struct buf *lines,
+	    const struct source_peer *peer);
 
 #endif

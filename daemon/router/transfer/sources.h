@@ -17,14 +17,15 @@ struct worker;
 
 /* Valid until found() returns. */
 struct sources {
-	const struct givers	*givers; /* empty if there is no source */
-	const char		*manifest;
-	size_t			 manifest_bytes;
-	const char		*why;		/* why there is none, or "" */
+	/* Empty if there is no source. */
+	const struct source_peers	*peers;
+	const char			*manifest;
+	size_t				 manifest_bytes;
+	const char			*why;	/* why there is none, or "" */
 };
 typedef void	sources_found(void *context, const struct sources *sources);
 
-struct sources_wish {
+struct search_options {
 	bool	whole;		/* accept only complete replicas */
 	bool	repair;		/* the target lacks some of its files */
 };
@@ -35,8 +36,8 @@ struct sources_wish {
  * a repeated pull asks for a newer version.
  */
 struct source_search *sources_search(struct worker *worker,
-	    const struct ask_target *target, const char *model,
-	    struct sources_wish wish, sources_found *found, void *context);
+	    const struct backend_ref *target, const char *model,
+	    struct search_options options, sources_found *found, void *context);
 void	sources_stop(struct source_search *search);
 
 #endif

@@ -43,7 +43,7 @@ struct spool {
 	struct spool		*next;
 	unsigned int		 users;
 	unsigned int		 writers; /* the creator plus pending chunks */
-	char			 followers[PLACES_OF_MODEL]
+	char			 followers[UPLOAD_SLOTS_PER_MODEL]
 				    [SCHEDULE_NAME_BYTES];
 	struct extents		 written;
 
@@ -324,7 +324,7 @@ find_follower(struct spool *spool, const char *node)
 {
 	size_t i;
 
-	for (i = 0; i < PLACES_OF_MODEL; i++)
+	for (i = 0; i < UPLOAD_SLOTS_PER_MODEL; i++)
 		if (spool->followers[i][0] == '\0' ||
 		    strcmp(spool->followers[i], node) == 0)
 			return spool->followers[i];

@@ -18,7 +18,7 @@ init_state(struct router *router)
 	router->transfer = state;
 	error = transfers_make(&state->transfers);
 	if (error == 0)
-		error = upload_slots_init(&state->places);
+		error = upload_slots_init(&state->upload_slots);
 	if (error == 0)
 		error = bandwidth_init(&state->bandwidth);
 	if (error == 0)

@@ -14,13 +14,13 @@
 struct transfer_state {
 	/* Each of these has its own lock. */
 	struct transfers	*transfers;
-	struct places		 places;
+	struct upload_slots	 upload_slots;
 	struct bandwidth	 bandwidth;
 	struct digests		 digests;
 	struct spools		 spools;
 
 	/* First worker only. */
-	uint64_t		 remains_ms;	/* last temporary name check */
+	uint64_t		 cleanup_ms;	/* last temporary name check */
 	uint64_t		 begun_ms;	/* first scan for downloads */
 	uint64_t		 downloads_ms;	/* next scan */
 	bool			 downloads;	/* the last scan found some */

@@ -17,27 +17,27 @@
 
 #define FIRST_MS	10000
 #define PERIOD_MS	60000
-#define PATIENCE_MS	30000
+#define TIMEOUT_MS	30000
 /* A completed pull gets its final name within milliseconds. */
 #define OLD_NS		(INT64_C(10) * 1000000000)
 
-struct remains {
+struct cleanup {
 	struct worker		*worker;
-	struct ask_target	 target;
+	struct backend_ref	 target;
 };
 
 static void
-on_removed(void *context, const struct subrequest_response *answer)
+on_removed(void *context, const struct subrequest_response *response)
 {
 	(void)context;
-	(void)answer;
+	(void)response;
 }
 
 static void
-remove_name(const struct remains *look, const char *name)
+remove_name(const struct cleanup *cleanup, const char *name)
 {
 	const struct subrequest_events events = { .done = on_removed };
-	struct subrequest_options question = { .target = look->target,
+	struct subrequest_options query = { .target = cleanup->target,
 		.method = "DELETE", .path = "/api/delete" };
 	json_t *body = json_pack("{s:s}", "model", name);
 	char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
@@ -45,9 +45,9 @@ remove_name(const struct remains *look, const char *name)
 	json_decref(body);
 	if (text == NULL)
 		return;
-	question.body = text;
-	question.length = strlen(text);
-	(void)subrequest_start(look->worker, &question, PATIENCE_MS, &events);
+	query.body = text;
+	query.length = strlen(text);
+	(void)subrequest_start(cleanup->worker, &query, TIMEOUT_MS, &events);
 	free(text);
 }
 
@@ -61,11 +61,11 @@ is_old(const json_t *model)
 }
 
 static void
-on_listed(void *context, const struct subrequest_response *answer)
+on_listed(void *context, const struct subrequest_response *response)
 {
-	struct remains *look = context;
-	json_t *list = answer->error != 0 || answer->status != 200 ? NULL :
-	    json_loadb(answer->body, answer->body_bytes, 0, NULL);
+	struct cleanup *cleanup = context;
+	json_t *list = response->error != 0 || response->status != 200 ? NULL :
+	    json_loadb(response->body, response->body_bytes, 0, NULL);
 	const json_t *model;
 	const char *name;
 	size_t i;
@@ -73,26 +73,26 @@ on_listed(void *context, const struct subrequest_response *answer)
 	json_array_foreach(json_object_get(list, "models"), i, model) {
 		name = json_get_string(model, "name");
 		if (name != NULL && temporary_name_is(name) && is_old(model))
-			remove_name(look, name);
+			remove_name(cleanup, name);
 	}
 	json_decref(list);
-	free(look);
+	free(cleanup);
 }
 
 static void
-list_models(struct worker *worker, const struct ask_target *target)
+list_models(struct worker *worker, const struct backend_ref *target)
 {
-	struct remains *look = malloc(sizeof(*look));
+	struct cleanup *cleanup = malloc(sizeof(*cleanup));
 	const struct subrequest_events events = { .done = on_listed,
-		.context = look };
-	const struct subrequest_options question = { .target = *target,
+		.context = cleanup };
+	const struct subrequest_options query = { .target = *target,
 		.method = "GET", .path = "/api/tags" };
 
-	if (look == NULL)
+	if (cleanup == NULL)
 		return;
-	*look = (struct remains){ worker, *target };
-	if (subrequest_start(worker, &question, PATIENCE_MS, &events) == NULL)
-		free(look);
+	*cleanup = (struct cleanup){ worker, *target };
+	if (subrequest_start(worker, &query, TIMEOUT_MS, &events) == NULL)
+		free(cleanup);
 }
 
 void
@@ -106,15 +106,15 @@ temp_cleanup_sweep(struct worker *worker)
 
 	if (worker->number != 0 || worker->left)
 		return;
-	if (state->remains_ms == 0)
-		state->remains_ms = now_ms + FIRST_MS - PERIOD_MS;
-	if (now_ms < state->remains_ms + PERIOD_MS)
+	if (state->cleanup_ms == 0)
+		state->cleanup_ms = now_ms + FIRST_MS - PERIOD_MS;
+	if (now_ms < state->cleanup_ms + PERIOD_MS)
 		return;
-	state->remains_ms = now_ms;
-	(void)shared_state_catalog(worker->router->handlers, &catalog);
+	state->cleanup_ms = now_ms;
+	(void)shared_state_catalog(worker->router->shared, &catalog);
 	for (i = 0; i < catalog.backend_count; i++) {
 		backend = &catalog.backends[i];
-		if (backend->kind == SCHEDULE_OLLAMA && backend->answers &&
+		if (backend->kind == SCHEDULE_OLLAMA && backend->responsive &&
 		    strcmp(backend->target.node, worker->router->node) == 0)
 			list_models(worker, &backend->target);
 	}

@@ -6,48 +6,49 @@
 #include "schedule/name.h"
 
 int
-upload_slots_init(struct places *places)
+upload_slots_init(struct upload_slots *upload_slots)
 {
-	memset(places, 0, sizeof(*places));
-	return uv_mutex_init(&places->mutex);
+	memset(upload_slots, 0, sizeof(*upload_slots));
+	return uv_mutex_init(&upload_slots->mutex);
 }
 
 /* Return the receiver's slot or a free one, or NULL if others hold them all. */
-static struct model_place *
-find_slot(struct places *places, const char *receiver, uint64_t model,
-    bool full, int64_t now_ms)
+static struct upload_slot *
+find_slot(struct upload_slots *upload_slots, const char *receiver,
+    uint64_t model, bool force, int64_t now_ms)
 {
-	struct model_place *place = places->places, *last = place + PLACES_MAX,
-		     *oldest = place;
+	struct upload_slot *slot = upload_slots->upload_slots,
+	    *last = slot + UPLOAD_SLOTS_MAX,
+		     *oldest = slot;
 	unsigned int taken = 0;
 
-	for (; place < last; place++) {
-		if (place->asked_ms < oldest->asked_ms)
-			oldest = place;
-		if (place->receiver[0] == '\0' || place->model != model ||
-		    now_ms - place->asked_ms >= PLACES_KEPT_MS)
+	for (; slot < last; slot++) {
+		if (slot->used_ms < oldest->used_ms)
+			oldest = slot;
+		if (slot->receiver[0] == '\0' || slot->model != model ||
+		    now_ms - slot->used_ms >= UPLOAD_SLOT_MS)
 			continue;
-		if (strcmp(place->receiver, receiver) == 0)
-			return place;
+		if (strcmp(slot->receiver, receiver) == 0)
+			return slot;
 		taken++;
 	}
-	return taken < PLACES_OF_MODEL || full ? oldest : NULL;
+	return taken < UPLOAD_SLOTS_PER_MODEL || force ? oldest : NULL;
 }
 
 bool
-upload_slots_acquire(struct places *places, const char *receiver,
-    const char *model, bool full, int64_t now_ms)
+upload_slots_acquire(struct upload_slots *upload_slots, const char *receiver,
+    const char *model, bool force, int64_t now_ms)
 {
 	uint64_t number = name_hash_model(model);
-	struct model_place *place;
+	struct upload_slot *slot;
 
-	uv_mutex_lock(&places->mutex);
-	place = find_slot(places, receiver, number, full, now_ms);
-	if (place != NULL) {
-		str_copy(place->receiver, sizeof(place->receiver), receiver);
-		place->model = number;
-		place->asked_ms = now_ms;
+	uv_mutex_lock(&upload_slots->mutex);
+	slot = find_slot(upload_slots, receiver, number, force, now_ms);
+	if (slot != NULL) {
+		str_copy(slot->receiver, sizeof(slot->receiver), receiver);
+		slot->model = number;
+		slot->used_ms = now_ms;
 	}
-	uv_mutex_unlock(&places->mutex);
-	return place != NULL;
+	uv_mutex_unlock(&upload_slots->mutex);
+	return slot != NULL;
 }

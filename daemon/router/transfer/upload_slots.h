@@ -14,27 +14,28 @@
 #include "schedule/schedule.h"
 
 /* The maximum number of receivers for one model. */
-#define PLACES_OF_MODEL	2
-#define PLACES_MAX	64
+#define UPLOAD_SLOTS_PER_MODEL	2
+#define UPLOAD_SLOTS_MAX	64
 /* A slot expires after this long without a request. */
-#define PLACES_KEPT_MS	(INT64_C(10) * 60 * 1000)
+#define UPLOAD_SLOT_MS	(INT64_C(10) * 60 * 1000)
 /* The HTTP status for "no free slot". */
-#define PLACES_FULL	429
+#define UPLOAD_SLOTS_FULL	429
 
-struct model_place {
+struct upload_slot {
 	char		receiver[SCHEDULE_NAME_BYTES];
 	uint64_t	model;		/* name_hash_model() */
-	int64_t		asked_ms;
+	int64_t		used_ms;
 };
 
-struct places {
-	uv_mutex_t	mutex;
-	struct model_place	places[PLACES_MAX];
+struct upload_slots {
+	uv_mutex_t		mutex;
+	struct upload_slot	upload_slots[UPLOAD_SLOTS_MAX];
 };
 
-int	upload_slots_init(struct places *places);
+int	upload_slots_init(struct upload_slots *upload_slots);
 /* Acquire or renew a slot for a receiver.  "force" ignores the limit. */
-bool	upload_slots_acquire(struct places *places, const char *receiver,
-	    const char *model, bool full, int64_t now_ms);
+bool	upload_slots_acquire(struct upload_slots *upload_slots,
+	    const char *receiver, const char *model, bool force,
+	    int64_t now_ms);
 
 #endif

@@ -31,7 +31,7 @@ static const struct {
 };
 
 struct message_state {
-	struct chat_response	 answer;	/* must be first */
+	struct chat_response	 parser;	/* must be first */
 	json_t			*base; /* the message's fixed members */
 	json_t			*content; /* of a non-streaming response */
 	enum block		 block;		/* the open block */
@@ -47,14 +47,14 @@ begin_events(struct message_state *messages)
 {
 	json_t *message;
 
-	if (messages->answer.begun)
+	if (messages->parser.begun)
 		return;
-	messages->answer.begun = true;
+	messages->parser.begun = true;
 	message = json_copy(messages->base);
 	/* The server reports the real count only at the end. */
 	json_object_set_new(message, "usage", json_pack("{s:I, s:i}",
 	    "input_tokens", messages->estimate, "output_tokens", 0));
-	sse_add(&messages->answer.output, json_pack("{s:s, s:o}", "type",
+	sse_add(&messages->parser.output, json_pack("{s:s, s:o}", "type",
 	    "message_start", "message", message));
 }
 
@@ -62,7 +62,7 @@ begin_events(struct message_state *messages)
 static json_t *
 value_of(const struct message_state *messages)
 {
-	const struct json_writer *text = &messages->answer.text;
+	const struct json_writer *text = &messages->parser.text;
 	json_t *value;
 
 	if (messages->block != BLOCK_CALL)
@@ -99,7 +99,7 @@ end_block(struct message_state *messages)
 	if (messages->block == BLOCK_NONE)
 		return;
 	if (messages->streams)
-		sse_add(&messages->answer.output, json_pack("{s:s, s:I}",
+		sse_add(&messages->parser.output, json_pack("{s:s, s:I}",
 		    "type",
 		    "content_block_stop", "index", messages->count));
 	else
@@ -107,7 +107,7 @@ end_block(struct message_state *messages)
 	messages->count++;
 	json_decref(messages->call);
 	messages->call = NULL;
-	messages->answer.text.length = 0;
+	messages->parser.text.length = 0;
 	messages->block = BLOCK_NONE;
 }
 
@@ -118,7 +118,7 @@ begin_block(struct message_state *messages, enum block block)
 	if (!messages->streams)
 		return;
 	begin_events(messages);
-	sse_add(&messages->answer.output, json_pack("{s:s, s:I, s:o}", "type",
+	sse_add(&messages->parser.output, json_pack("{s:s, s:I, s:o}", "type",
 	    "content_block_start", "index", messages->count, "content_block",
 	    block_of(messages)));
 }
@@ -127,11 +127,11 @@ static void
 add_text(struct message_state *messages, const json_t *text)
 {
 	if (!messages->streams) {
-		json_writer_add(&messages->answer.text, json_string_value(text),
+		json_writer_add(&messages->parser.text, json_string_value(text),
 		    json_string_length(text));
 		return;
 	}
-	sse_add(&messages->answer.output, json_pack("{s:s, s:I, s:{s:s, s:O}}",
+	sse_add(&messages->parser.output, json_pack("{s:s, s:I, s:{s:s, s:O}}",
 	    "type", "content_block_delta", "index", messages->count, "delta",
 	    "type", blocks[messages->block].delta,
 	    blocks[messages->block].piece, text));
@@ -210,7 +210,7 @@ make_base(const char *model)
 static void
 reset_response(struct message_state *messages)
 {
-	chat_response_free(&messages->answer);
+	chat_response_free(&messages->parser);
 	json_decref(messages->content);
 	json_decref(messages->call);
 	messages->content = messages->call = NULL;
@@ -244,8 +244,8 @@ messages_make(void **state, const struct translator_request *request,
 		free(messages);
 		return NULL;
 	}
-	messages->answer.events = &chat_events;
-	messages->answer.context = messages;
+	messages->parser.events = &chat_events;
+	messages->parser.context = messages;
 	messages->base = make_base(request->model);
 	messages->counts = counts;
 	messages->streams = !counts &&
@@ -262,7 +262,7 @@ messages_begin(void *state, int status)
 	struct message_state *messages = state;
 
 	reset_response(messages);
-	chat_response_begin(&messages->answer, status);
+	chat_response_begin(&messages->parser, status);
 	messages->content = json_array();
 	messages->block = BLOCK_NONE;
 	messages->count = 0;
@@ -271,38 +271,38 @@ messages_begin(void *state, int status)
 static void
 emit_error(struct message_state *messages)
 {
-	json_t *error = anthropic_error(messages->answer.status,
-	    messages->answer.error);
+	json_t *error = anthropic_error(messages->parser.status,
+	    messages->parser.error);
 
-	if (messages->answer.begun)
-		sse_add(&messages->answer.output, error);
+	if (messages->parser.begun)
+		sse_add(&messages->parser.output, error);
 	else
-		sse_add_whole(&messages->answer.output, error);
+		sse_add_whole(&messages->parser.output, error);
 }
 
 /* In this API, input_tokens excludes cached tokens. */
 static json_t *
-usage_of(const struct chat_response *answer)
+usage_of(const struct chat_response *parser)
 {
 	json_t *usage = json_pack("{s:I, s:I}", "input_tokens",
-	    answer->prompt_tokens - answer->cached_tokens, "output_tokens",
-	    answer->tokens);
+	    parser->prompt_tokens - parser->cached_tokens, "output_tokens",
+	    parser->tokens);
 
-	if (answer->cached_tokens > 0)
+	if (parser->cached_tokens > 0)
 		json_object_set_new(usage, "cache_read_input_tokens",
-		    json_integer(answer->cached_tokens));
+		    json_integer(parser->cached_tokens));
 	return usage;
 }
 
 /* The server does not report whether a stop sequence matched. */
 static const char *
-stop_reason(const struct chat_response *answer)
+stop_reason(const struct chat_response *parser)
 {
-	if (strcmp(answer->reason, "length") == 0)
+	if (strcmp(parser->reason, "length") == 0)
 		return "max_tokens";
-	if (strcmp(answer->reason, "content_filter") == 0)
+	if (strcmp(parser->reason, "content_filter") == 0)
 		return "refusal";
-	return answer->calls ? "tool_use" : "end_turn";
+	return parser->calls ? "tool_use" : "end_turn";
 }
 
 static void
@@ -310,12 +310,12 @@ end_events(struct message_state *messages)
 {
 	begin_events(messages);
 	end_block(messages);
-	sse_add(&messages->answer.output, json_pack("{s:s, s:{s:s, s:n}, s:o}",
+	sse_add(&messages->parser.output, json_pack("{s:s, s:{s:s, s:n}, s:o}",
 	    "type",
 	    "message_delta", "delta", "stop_reason",
-	    stop_reason(&messages->answer), "stop_sequence", "usage",
-	    usage_of(&messages->answer)));
-	sse_add(&messages->answer.output, json_pack("{s:s}", "type",
+	    stop_reason(&messages->parser), "stop_sequence", "usage",
+	    usage_of(&messages->parser)));
+	sse_add(&messages->parser.output, json_pack("{s:s}", "type",
 	    "message_stop"));
 }
 
@@ -327,16 +327,16 @@ end_whole(struct message_state *messages)
 	end_block(messages);
 	json_object_set(message, "content", messages->content);
 	json_object_set_new(message, "stop_reason",
-	    json_string(stop_reason(&messages->answer)));
-	json_object_set_new(message, "usage", usage_of(&messages->answer));
-	sse_add_whole(&messages->answer.output, message);
+	    json_string(stop_reason(&messages->parser)));
+	json_object_set_new(message, "usage", usage_of(&messages->parser));
+	sse_add_whole(&messages->parser.output, message);
 }
 
 /* Use the estimate if Ollama has truncated the prompt to its context size. */
 static json_int_t
 tokens_of(const struct message_state *messages)
 {
-	json_int_t count = messages->answer.prompt_tokens;
+	json_int_t count = messages->parser.prompt_tokens;
 
 	return count >= CONTEXT_MIN && count < messages->estimate / 2 ?
 	    messages->estimate : count;
@@ -346,24 +346,24 @@ static const char *
 messages_end(void *state, size_t *length)
 {
 	struct message_state *messages = state;
-	struct chat_response *answer = &messages->answer;
+	struct chat_response *parser = &messages->parser;
 
-	messages->answer.output.length = 0;
-	chat_response_end(answer);
-	if (messages->counts && answer->error[0] == '\0' &&
-	    answer->prompt_tokens == 0)
-		chat_response_fail(answer, 501,
+	messages->parser.output.length = 0;
+	chat_response_end(parser);
+	if (messages->counts && parser->error[0] == '\0' &&
+	    parser->prompt_tokens == 0)
+		chat_response_fail(parser, 501,
 		    "the server for this model does not count tokens");
-	if (answer->error[0] != '\0')
+	if (parser->error[0] != '\0')
 		emit_error(messages);
 	else if (messages->counts)
-		sse_add_whole(&messages->answer.output, json_pack("{s:I}",
+		sse_add_whole(&messages->parser.output, json_pack("{s:I}",
 		    "input_tokens", tokens_of(messages)));
 	else if (messages->streams)
 		end_events(messages);
 	else
 		end_whole(messages);
-	return chat_response_output(&messages->answer, length);
+	return chat_response_output(&messages->parser, length);
 }
 
 const struct translator_api messages_api = {

@@ -9,44 +9,44 @@
 #define FAILED	"the model server failed"
 
 void
-chat_response_free(struct chat_response *answer)
+chat_response_free(struct chat_response *response)
 {
-	json_writer_free(&answer->held);
-	json_writer_free(&answer->thought.held);
-	json_writer_free(&answer->output);
-	json_writer_free(&answer->text);
+	json_writer_free(&response->held);
+	json_writer_free(&response->thought.held);
+	json_writer_free(&response->output);
+	json_writer_free(&response->text);
 }
 
 void
-chat_response_begin(struct chat_response *answer, int status)
+chat_response_begin(struct chat_response *response, int status)
 {
-	const struct chat_events *events = answer->events;
-	void *context = answer->context;
+	const struct chat_events *events = response->events;
+	void *context = response->context;
 
-	chat_response_free(answer);
-	memset(answer, 0, sizeof(*answer));
-	answer->events = events;
-	answer->context = context;
-	answer->status = status;
+	chat_response_free(response);
+	memset(response, 0, sizeof(*response));
+	response->events = events;
+	response->context = context;
+	response->status = status;
 }
 
 void
-chat_response_fail(struct chat_response *answer, int status, const char *why)
+chat_response_fail(struct chat_response *response, int status, const char *why)
 {
-	answer->status = status;
-	str_copy(answer->error, sizeof(answer->error), why);
+	response->status = status;
+	str_copy(response->error, sizeof(response->error), why);
 }
 
 /* Servers send an error as a string or as an object with "message". */
 static void
-parse_error(struct chat_response *answer, const json_t *error)
+parse_error(struct chat_response *response, const json_t *error)
 {
 	json_int_t code = json_integer_value(json_object_get(error, "code"));
 	const char *message = json_string_value(json_is_string(error) ?
 	    error : json_object_get(error, "message"));
 
-	chat_response_fail(answer, code >= 400 && code < 600 ? (int)code : 500,
-	    message != NULL && message[0] != '\0' ? message : FAILED);
+	chat_response_fail(response, code >= 400 && code < 600 ? (int)code :
+	    500, message != NULL && message[0] != '\0' ? message : FAILED);
 }
 
 /*
@@ -54,51 +54,51 @@ parse_error(struct chat_response *answer, const json_t *error)
  * fragment.
  */
 static bool
-is_new_call(const struct chat_response *answer, json_int_t index,
+is_new_call(const struct chat_response *response, json_int_t index,
     const char *id, const char *name)
 {
 	if (name == NULL || name[0] == '\0')
 		return false;
-	return !answer->calls || index != answer->call || (id != NULL &&
-	    id[0] != '\0' && strncmp(id, answer->call_id,
-	    sizeof(answer->call_id) - 1) != 0);
+	return !response->calls || index != response->call || (id != NULL &&
+	    id[0] != '\0' && strncmp(id, response->call_id,
+	    sizeof(response->call_id) - 1) != 0);
 }
 
 /* Empty text is skipped.  NUL counts as a character. */
 static void
-emit_string(struct chat_response *answer, const json_t *text,
+emit_string(struct chat_response *response, const json_t *text,
     void (*event)(void *context, const json_t *text))
 {
 	size_t length = json_string_length(text);
 
-	answer->bytes += length;
+	response->bytes += length;
 	if (length > 0)
-		event(answer->context, text);
+		event(response->context, text);
 }
 
 /* Separate any inline reasoning.  "last" is set at the end of the text. */
 static void
-emit_text(struct chat_response *answer, const json_t *text, bool last)
+emit_text(struct chat_response *response, const json_t *text, bool last)
 {
 	struct reasoning_piece piece;
 	json_t *copy;
 
-	if (answer->thought.phase == REASONING_DONE) {
-		emit_string(answer, text, answer->events->text);
+	if (response->thought.phase == REASONING_DONE) {
+		emit_string(response, text, response->events->text);
 		return;
 	}
-	reasoning_add(&answer->thought, json_string_value(text),
+	reasoning_add(&response->thought, json_string_value(text),
 	    json_string_length(text));
-	while (reasoning_next(&answer->thought, last, &piece)) {
+	while (reasoning_next(&response->thought, last, &piece)) {
 		copy = json_stringn(piece.bytes, piece.length);
-		emit_string(answer, copy, piece.thinks ?
-		    answer->events->thinking : answer->events->text);
+		emit_string(response, copy, piece.thinks ?
+		    response->events->thinking : response->events->text);
 		json_decref(copy);
 	}
 }
 
 static void
-parse_tool_call(struct chat_response *answer, const json_t *part)
+parse_tool_call(struct chat_response *response, const json_t *part)
 {
 	const json_t *function = json_object_get(part, "function");
 	const json_t *arguments = json_object_get(function, "arguments");
@@ -107,28 +107,29 @@ parse_tool_call(struct chat_response *answer, const json_t *part)
 	const char *id = json_string_value(json_object_get(part, "id"));
 	json_int_t index = json_integer_value(json_object_get(part, "index"));
 
-	if (is_new_call(answer, index, id, name)) {
-		answer->calls = true;
-		answer->call = index;
-		str_copy(answer->call_id, sizeof(answer->call_id),
+	if (is_new_call(response, index, id, name)) {
+		response->calls = true;
+		response->call = index;
+		str_copy(response->call_id, sizeof(response->call_id),
 		    id != NULL ? id : "");
-		answer->events->call(answer->context, answer->call_id, name);
+		response->events->call(response->context, response->call_id,
+		    name);
 	}
-	if (answer->calls)
-		emit_string(answer, arguments, answer->events->arguments);
+	if (response->calls)
+		emit_string(response, arguments, response->events->arguments);
 }
 
 static void
-parse_usage(struct chat_response *answer, const json_t *usage)
+parse_usage(struct chat_response *response, const json_t *usage)
 {
 	if (!json_is_object(usage))
 		return;
-	answer->prompt_tokens = json_integer_value(json_object_get(usage,
+	response->prompt_tokens = json_integer_value(json_object_get(usage,
 	    "prompt_tokens"));
-	answer->cached_tokens = json_integer_value(json_object_get(
+	response->cached_tokens = json_integer_value(json_object_get(
 	    json_object_get(usage, "prompt_tokens_details"),
 	    "cached_tokens"));
-	answer->tokens = json_integer_value(json_object_get(usage,
+	response->tokens = json_integer_value(json_object_get(usage,
 	    "completion_tokens"));
 }
 
@@ -143,7 +144,7 @@ thinking_of(const json_t *delta)
 }
 
 static void
-parse_event(struct chat_response *answer, const json_t *event)
+parse_event(struct chat_response *response, const json_t *event)
 {
 	const json_t *choice = json_array_get(json_object_get(event,
 	    "choices"), 0), *delta = json_object_get(choice, "delta");
@@ -154,19 +155,19 @@ parse_event(struct chat_response *answer, const json_t *event)
 	size_t i;
 
 	if (error != NULL && !json_is_null(error)) {
-		parse_error(answer, error);
+		parse_error(response, error);
 		return;
 	}
-	emit_string(answer, thinking_of(delta), answer->events->thinking);
-	emit_text(answer, json_object_get(delta, "content"),
+	emit_string(response, thinking_of(delta), response->events->thinking);
+	emit_text(response, json_object_get(delta, "content"),
 	    reason != NULL || json_array_size(calls) > 0);
 	json_array_foreach(calls, i, call)
-		parse_tool_call(answer, call);
+		parse_tool_call(response, call);
 	if (reason != NULL) {
-		str_copy(answer->reason, sizeof(answer->reason), reason);
-		answer->ended = true;
+		str_copy(response->reason, sizeof(response->reason), reason);
+		response->ended = true;
 	}
-	parse_usage(answer, json_object_get(event, "usage"));
+	parse_usage(response, json_object_get(event, "usage"));
 }
 
 /*
@@ -174,103 +175,103 @@ parse_event(struct chat_response *answer, const json_t *event)
  * lines.
  */
 static void
-parse_line(struct chat_response *answer, const char *line, size_t length)
+parse_line(struct chat_response *response, const char *line, size_t length)
 {
 	const char *at = memchr(line, '{', length);
 	json_t *event;
 
-	if (at == NULL || answer->error[0] != '\0' || line[0] == ':')
+	if (at == NULL || response->error[0] != '\0' || line[0] == ':')
 		return;
 	event = json_loadb(at, length - (size_t)(at - line), JSON_ALLOW_NUL,
 	    NULL);
 	if (length > 6 && memcmp(line, "error:", 6) == 0)
-		parse_error(answer, event);
+		parse_error(response, event);
 	else if (event != NULL)
-		parse_event(answer, event);
+		parse_event(response, event);
 	json_decref(event);
 }
 
 /* Returns false if the response is too long or memory runs out. */
 static bool
-parse_part(struct chat_response *answer, const char *bytes, size_t length)
+parse_part(struct chat_response *response, const char *bytes, size_t length)
 {
-	struct json_writer *held = &answer->held;
+	struct json_writer *held = &response->held;
 	/* The buffered bytes contain no newline. */
 	size_t at = held->length, used = 0;
 	const char *end;
 
-	if (answer->error[0] != '\0' || length == 0)
+	if (response->error[0] != '\0' || length == 0)
 		return true;
 	json_writer_add(held, bytes, length);
-	if (held->failed || answer->thought.held.failed)
+	if (held->failed || response->thought.held.failed)
 		return false;
-	while (answer->status == 200 && (end = memchr(held->bytes + at, '\n',
+	while (response->status == 200 && (end = memchr(held->bytes + at, '\n',
 	    held->length - at)) != NULL) {
-		parse_line(answer, held->bytes + used,
+		parse_line(response, held->bytes + used,
 		    (size_t)(end - held->bytes) - used);
 		at = used = (size_t)(end - held->bytes) + 1;
 	}
 	held->length -= used;
 	memmove(held->bytes, held->bytes + used, held->length);
-	return held->length + answer->bytes <= CHAT_RESPONSE_BYTES_MAX;
+	return held->length + response->bytes <= CHAT_RESPONSE_BYTES_MAX;
 }
 
 const char *
-chat_response_output(const struct chat_response *answer, size_t *length)
+chat_response_output(const struct chat_response *response, size_t *length)
 {
-	*length = answer->output.length;
-	if (answer->output.failed || answer->text.failed)
+	*length = response->output.length;
+	if (response->output.failed || response->text.failed)
 		return NULL;
-	return answer->output.bytes != NULL ? answer->output.bytes : "";
+	return response->output.bytes != NULL ? response->output.bytes : "";
 }
 
 const char *
 chat_response_part(void *state, const char *bytes, size_t length,
     size_t *output_bytes)
 {
-	struct chat_response *answer = state;
+	struct chat_response *response = state;
 
-	answer->output.length = 0;
-	if (!parse_part(answer, bytes, length))
+	response->output.length = 0;
+	if (!parse_part(response, bytes, length))
 		return NULL;
-	return chat_response_output(answer, output_bytes);
+	return chat_response_output(response, output_bytes);
 }
 
 const char *
 chat_response_type(const void *state)
 {
-	const struct chat_response *answer = state;
+	const struct chat_response *response = state;
 
-	return answer->begun ? "text/event-stream" : "application/json";
+	return response->begun ? "text/event-stream" : "application/json";
 }
 
 /* An error after the first event is sent as an event. */
 int
 chat_response_status(const void *state, int status)
 {
-	const struct chat_response *answer = state;
+	const struct chat_response *response = state;
 
-	return answer->begun || answer->error[0] == '\0' ? status :
-	    answer->status;
+	return response->begun || response->error[0] == '\0' ? status :
+	    response->status;
 }
 
 void
-chat_response_end(struct chat_response *answer)
+chat_response_end(struct chat_response *response)
 {
-	struct json_writer *held = &answer->held;
+	struct json_writer *held = &response->held;
 
-	if (answer->error[0] != '\0')
+	if (response->error[0] != '\0')
 		return;
-	if (answer->status == 200 && held->length > 0)
-		parse_line(answer, held->bytes, held->length);
-	else if (answer->status != 200)
+	if (response->status == 200 && held->length > 0)
+		parse_line(response, held->bytes, held->length);
+	else if (response->status != 200)
 		llama_parse_error(held->length > 0 ? held->bytes : "",
-		    held->length, answer->error, sizeof(answer->error));
-	if (answer->error[0] != '\0')
+		    held->length, response->error, sizeof(response->error));
+	if (response->error[0] != '\0')
 		return;
-	if (answer->status != 200)
-		chat_response_fail(answer, answer->status, FAILED);
-	else if (!answer->ended)
-		chat_response_fail(answer, 502,
+	if (response->status != 200)
+		chat_response_fail(response, response->status, FAILED);
+	else if (!response->ended)
+		chat_response_fail(response, 502,
 		    "the model's response was interrupted");
 }

@@ -49,11 +49,11 @@ struct chat_response {
 	/* The state of the translator that receives the events. */
 	struct json_writer	 output;	/* current output */
 	struct json_writer	 text;		/* of the open block or item */
-	bool			 begun;		/* an event has been sent */
+	bool		 begun;		/* an event has been sent */
 };
 
 /* Reset the parser for a new response, keeping events and context. */
-void	chat_response_begin(struct chat_response *answer, int status);
+void	chat_response_begin(struct chat_response *response, int status);
 /*
  * Operations for struct translator_api.  The translator's state must start
  * with its parser.
@@ -63,13 +63,13 @@ const char *chat_response_part(void *state, const char *bytes, size_t length,
 const char *chat_response_type(const void *state);
 int	chat_response_status(const void *state, int status);
 /* Return the translator's current output, or NULL if out of memory. */
-const char *chat_response_output(const struct chat_response *answer,
+const char *chat_response_output(const struct chat_response *response,
 	    size_t *length);
 /* Signal the end of input.  A truncated response sets the error. */
-void	chat_response_end(struct chat_response *answer);
+void	chat_response_end(struct chat_response *response);
 /* Mark the response as failed, regardless of its content. */
-void	chat_response_fail(struct chat_response *answer, int status,
+void	chat_response_fail(struct chat_response *response, int status,
 	    const char *why);
-void	chat_response_free(struct chat_response *answer);
+void	chat_response_free(struct chat_response *response);
 
 #endif

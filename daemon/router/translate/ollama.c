@@ -24,26 +24,26 @@
 #include "text/utc.h"
 
 struct translation {
-	enum translated	 kind;
-	bool		 streams;	/* the client wants a stream */
-	bool		 empty;		/* the request has no prompt */
-	bool		 wants_logprobs;
-	size_t		 top_count;	/* top_logprobs */
-	size_t		 dimensions;	/* per vector; 0 for all */
-	int64_t		 made_ns;
-	char		 model[SCHEDULE_MODEL_BYTES];
+	enum translated		 kind;
+	bool			 streams;	/* the client wants a stream */
+	bool			 empty;		/* the request has no prompt */
+	bool			 wants_logprobs;
+	size_t			 top_count;	/* top_logprobs */
+	size_t			 dimensions;	/* per vector; 0 for all */
+	int64_t			 made_ns;
+	char			 model[SCHEDULE_MODEL_BYTES];
 	/* The state of the current response. */
-	bool		 whole;		/* it is a single object */
-	int		 status;	/* error status, or 0 */
-	bool		 has_output;
-	bool		 ends;		/* the server signalled the end */
+	bool			 whole;		/* it is a single object */
+	int			 status;	/* error status, or 0 */
+	bool			 has_output;
+	bool			 ends;	/* the server signalled the end */
 	struct json_writer held; /* incomplete line, or the whole body */
 	struct json_writer	 output;	/* current output */
 	/* Accumulated text for a non-streaming client. */
 	struct json_writer	 text, thinking;
-	json_t		*calls;		/* tool calls */
-	json_t		*logprobs;	/* logprobs not yet sent */
-	char		 reason[16];	/* finish reason */
+	json_t			*calls;		/* tool calls */
+	json_t			*logprobs;	/* logprobs not yet sent */
+	char			 reason[16];	/* finish reason */
 	struct response_stats stats;
 };
 
@@ -445,7 +445,7 @@ static void
 end_whole(struct translation *translation)
 {
 	const struct json_writer *held = &translation->held;
-	const struct json_part answer = { held->bytes != NULL ? held->bytes :
+	const struct json_part body = { held->bytes != NULL ? held->bytes :
 	    "", held->length };
 	const struct vectors_wanted wanted = {
 		.model = translation->model,
@@ -457,9 +457,9 @@ end_whole(struct translation *translation)
 	char message[512] = "";
 
 	if (translation->status == 0 && translate_vectors(&translation->output,
-	    answer, &wanted))
+	    body, &wanted))
 		return;
-	llama_parse_error(answer.at, answer.length, message, sizeof(message));
+	llama_parse_error(body.at, body.length, message, sizeof(message));
 	emit_error(translation, translation->status != 0 ?
 	    translation->status : 502, message[0] != '\0' ||
 	    translation->status != 0 ? message :

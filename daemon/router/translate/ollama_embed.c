@@ -107,13 +107,13 @@ prompt_tokens(struct json_part usage)
 }
 
 bool
-translate_vectors(struct json_writer *to, struct json_part answer,
+translate_vectors(struct json_writer *to, struct json_part response,
     const struct vectors_wanted *wanted)
 {
 	static const char *const names[] = { "data", "usage" };
 	struct json_part parts[2] = { { NULL, 0 }, { NULL, 0 } };
 
-	if (json_members(answer, names, parts, 2, NULL) != 0 ||
+	if (json_members(response, names, parts, 2, NULL) != 0 ||
 	    parts[0].at == NULL || json_part_empty(parts[0], '['))
 		return false;
 	if (wanted->one) {

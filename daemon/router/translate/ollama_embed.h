@@ -18,7 +18,7 @@ struct vectors_wanted {
 };
 
 /* Returns false, and appends nothing, if the response has no vectors. */
-bool	translate_vectors(struct json_writer *to, struct json_part answer,
+bool	translate_vectors(struct json_writer *to, struct json_part response,
 	    const struct vectors_wanted *wanted);
 
 #endif

@@ -140,15 +140,16 @@ translate_show(const json_t *entry, const struct show_facts *facts)
 	json_t *props = backend_json_parse(facts->props, facts->props_bytes);
 	const char *template = json_string_value(json_object_get(props,
 	    "chat_template"));
-	json_t *answer = json_pack("{s:o, s:s, s:o, s:o, s:o}", "parameters",
+	json_t *response = json_pack("{s:o, s:s, s:o, s:o, s:o}", "parameters",
 	    parameters_of(context_of(entry, props)), "template",
 	    template != NULL ? template : "", "details",
 	    details_of(entry), "model_info",
 	    info_of(entry, props), "capabilities", capabilities_of(props,
 	    template, facts));
-	char *text = answer == NULL ? NULL : json_dumps(answer, JSON_COMPACT);
+	char *text = response == NULL ? NULL : json_dumps(response,
+	    JSON_COMPACT);
 
-	json_decref(answer);
+	json_decref(response);
 	json_decref(props);
 	return text;
 }

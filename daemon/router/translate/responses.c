@@ -24,7 +24,7 @@ enum item {
 };
 
 struct responses {
-	struct chat_response	 answer;	/* must be first */
+	struct chat_response	 parser;	/* must be first */
 	json_t			*base; /* the response's fixed members */
 	json_t			*items;		/* finished items */
 	enum item		 item;
@@ -43,7 +43,7 @@ emit_event(struct responses *responses, const char *type, json_t *event)
 	json_object_set_new(event, "type", json_string(type));
 	json_object_set_new(event, "sequence_number",
 	    json_integer(responses->events++));
-	sse_add(&responses->answer.output, event);
+	sse_add(&responses->parser.output, event);
 }
 
 /* Emit an event about the open item, taking ownership of it. */
@@ -59,13 +59,13 @@ emit_item_event(struct responses *responses, const char *type, json_t *event)
 }
 
 static json_t *
-usage_of(const struct chat_response *answer)
+usage_of(const struct chat_response *parser)
 {
 	return json_pack("{s:I, s:I, s:I, s:{s:I}, s:{s:i}}",
-	    "input_tokens", answer->prompt_tokens,
-	    "output_tokens", answer->tokens,
-	    "total_tokens", answer->prompt_tokens + answer->tokens,
-	    "input_tokens_details", "cached_tokens", answer->cached_tokens,
+	    "input_tokens", parser->prompt_tokens,
+	    "output_tokens", parser->tokens,
+	    "total_tokens", parser->prompt_tokens + parser->tokens,
+	    "input_tokens_details", "cached_tokens", parser->cached_tokens,
 	    "output_tokens_details", "reasoning_tokens", 0);
 }
 
@@ -83,11 +83,11 @@ response_of(const struct responses *responses, const char *status)
 	else if (strcmp(status, "incomplete") == 0)
 		json_object_set_new(response, "incomplete_details",
 		    json_pack("{s:s}", "reason",
-		    strcmp(responses->answer.reason, "length") == 0 ?
+		    strcmp(responses->parser.reason, "length") == 0 ?
 		    "max_output_tokens" : "content_filter"));
 	else
 		return response;
-	json_object_set_new(response, "usage", usage_of(&responses->answer));
+	json_object_set_new(response, "usage", usage_of(&responses->parser));
 	return response;
 }
 
@@ -102,9 +102,9 @@ emit_response(struct responses *responses, const char *type,
 static void
 begin_events(struct responses *responses)
 {
-	if (responses->answer.begun || !responses->streams)
+	if (responses->parser.begun || !responses->streams)
 		return;
-	responses->answer.begun = true;
+	responses->parser.begun = true;
 	emit_response(responses, "response.created", "in_progress");
 	emit_response(responses, "response.in_progress", "in_progress");
 }
@@ -112,7 +112,7 @@ begin_events(struct responses *responses)
 static json_t *
 text_of(const struct responses *responses)
 {
-	const struct json_writer *text = &responses->answer.text;
+	const struct json_writer *text = &responses->parser.text;
 
 	return json_stringn(text->length == 0 ? "" : text->bytes,
 	    text->length);
@@ -122,7 +122,7 @@ text_of(const struct responses *responses)
 static json_t *
 custom_input_of(const struct responses *responses)
 {
-	const struct json_writer *text = &responses->answer.text;
+	const struct json_writer *text = &responses->parser.text;
 	json_t *arguments = text->length == 0 ? NULL : json_loadb(text->bytes,
 	    text->length, JSON_ALLOW_NUL, NULL);
 	json_t *input = json_object_get(arguments, "input");
@@ -227,7 +227,7 @@ end_item(struct responses *responses)
 	json_array_append_new(responses->items, item);
 	json_decref(responses->call);
 	responses->call = NULL;
-	responses->answer.text.length = 0;
+	responses->parser.text.length = 0;
 	responses->item = ITEM_NONE;
 }
 
@@ -258,7 +258,7 @@ begin_item(struct responses *responses, enum item item)
 static void
 add_text(struct responses *responses, const json_t *text)
 {
-	json_writer_add(&responses->answer.text, json_string_value(text),
+	json_writer_add(&responses->parser.text, json_string_value(text),
 	    json_string_length(text));
 }
 
@@ -412,7 +412,7 @@ make_base(const struct json_index *from, const char *model)
 static void
 reset_response(struct responses *responses)
 {
-	chat_response_free(&responses->answer);
+	chat_response_free(&responses->parser);
 	json_decref(responses->items);
 	json_decref(responses->call);
 	responses->items = responses->call = NULL;
@@ -446,8 +446,8 @@ responses_make(void **state, const struct translator_request *request,
 		free(responses);
 		return NULL;
 	}
-	responses->answer.events = &chat_events;
-	responses->answer.context = responses;
+	responses->parser.events = &chat_events;
+	responses->parser.context = responses;
 	responses->base = make_base(chat.from, request->model);
 	responses->special = chat.special;
 	responses->streams = json_part_starts(chat_get(&chat, "stream"), 't');
@@ -462,7 +462,7 @@ responses_begin(void *state, int status)
 	struct responses *responses = state;
 
 	reset_response(responses);
-	chat_response_begin(&responses->answer, status);
+	chat_response_begin(&responses->parser, status);
 	responses->items = json_array();
 	responses->item = ITEM_NONE;
 	responses->cut = false;
@@ -473,14 +473,14 @@ responses_begin(void *state, int status)
 static void
 emit_error(struct responses *responses)
 {
-	const struct chat_response *answer = &responses->answer;
-	json_t *event = openai_error(answer->status, answer->error);
+	const struct chat_response *parser = &responses->parser;
+	json_t *event = openai_error(parser->status, parser->error);
 	const json_t *error = json_object_get(event, "error");
 	json_t *type = json_object_get(error, "type");
 	json_t *message = json_object_get(error, "message"), *response;
 
-	if (!responses->answer.begun) {
-		sse_add_whole(&responses->answer.output, event);
+	if (!responses->parser.begun) {
+		sse_add_whole(&responses->parser.output, event);
 		return;
 	}
 	response = response_of(responses, "failed");
@@ -497,13 +497,13 @@ static const char *
 responses_end(void *state, size_t *length)
 {
 	struct responses *responses = state;
-	const char *reason = responses->answer.reason, *status;
+	const char *reason = responses->parser.reason, *status;
 
-	responses->answer.output.length = 0;
-	chat_response_end(&responses->answer);
-	if (responses->answer.error[0] != '\0') {
+	responses->parser.output.length = 0;
+	chat_response_end(&responses->parser);
+	if (responses->parser.error[0] != '\0') {
 		emit_error(responses);
-		return chat_response_output(&responses->answer, length);
+		return chat_response_output(&responses->parser, length);
 	}
 	responses->cut = strcmp(reason, "length") == 0 ||
 	    strcmp(reason, "content_filter") == 0;
@@ -513,15 +513,15 @@ responses_end(void *state, size_t *length)
 	if (responses->streams) {
 		emit_response(responses, responses->cut ?
 		    "response.incomplete" : "response.completed", status);
-		return chat_response_output(&responses->answer, length);
+		return chat_response_output(&responses->parser, length);
 	}
 	if (json_array_size(responses->items) == 0) {
 		begin_item(responses, ITEM_TEXT);
 		end_item(responses);
 	}
-	sse_add_whole(&responses->answer.output, response_of(responses,
+	sse_add_whole(&responses->parser.output, response_of(responses,
 	    status));
-	return chat_response_output(&responses->answer, length);
+	return chat_response_output(&responses->parser, length);
 }
 
 const struct translator_api responses_api = {

@@ -35,7 +35,7 @@ struct call {
 	struct buf	 body;
 	int		 status;
 	char		 type[HTTP_TYPE_BYTES];
-	core_callback	*answer;	/* NULL to relay to the client */
+	core_callback	*callback;	/* NULL to relay to the client */
 };
 
 static void
@@ -113,7 +113,7 @@ on_head(void *context, const struct http_response_head *head)
 		if (next == NULL)
 			break;
 		/* The headers of an internal query are not for the client. */
-		if (call->answer != NULL && head->status == 200)
+		if (call->callback != NULL && head->status == 200)
 			break;
 		add_line(call->request, line, (size_t)(next - line));
 	}
@@ -141,8 +141,8 @@ on_done(void *context)
 	call->outgoing = NULL;
 	/* The memory is freed later by the loop. */
 	stop_request(call);
-	if (call->answer != NULL) {
-		call->answer(request, call->status, body,
+	if (call->callback != NULL) {
+		call->callback(request, call->status, body,
 		    call->body.length);
 		return;
 	}
@@ -207,7 +207,7 @@ add_headers(struct request *request, struct buf *lines)
  */
 static void
 send_request(struct request *request, const char *method, const char *target,
-    struct buf *lines, core_callback *answer)
+    struct buf *lines, core_callback *callback)
 {
 	struct worker *worker = request->worker;
 	struct call *call = calloc(1, sizeof(*call));
@@ -215,7 +215,7 @@ send_request(struct request *request, const char *method, const char *target,
 	struct upstream_options options = { .upstream = &upstream,
 		.method = method, .target = target, .headers = lines,
 		.body = request->body,
-		.body_bytes = answer == NULL ? request->body_bytes : 0 };
+		.body_bytes = callback == NULL ? request->body_bytes : 0 };
 	char from[INET6_ADDRSTRLEN];
 
 	if (call == NULL) {
@@ -226,7 +226,7 @@ send_request(struct request *request, const char *method, const char *target,
 	buf_header(lines, "Drover-From", from);
 	buf_header(lines, "Connection", "close");
 	call->request = request;
-	call->answer = answer;
+	call->callback = callback;
 	request->context = call;
 	request->gone = on_gone;
 	uv_timer_init(&worker->loop, &call->timer);
@@ -255,7 +255,7 @@ core_client_forward(struct request *request)
 
 void
 core_get(struct request *request, const char *path, const char *token,
-    core_callback *answer)
+    core_callback *callback)
 {
 	struct worker *worker = request->worker;
 	struct buf lines = { .text = worker->head,
@@ -264,7 +264,7 @@ core_get(struct request *request, const char *path, const char *token,
 	buf_text(&lines, "Authorization: Bearer ");
 	buf_text(&lines, token);
 	buf_add(&lines, "\r\n", 2);
-	send_request(request, "GET", path, &lines, answer);
+	send_request(request, "GET", path, &lines, callback);
 }
 
 void
@@ -289,14 +289,14 @@ core_caller(int status, const char *body, size_t length,
     char name[CALLER_NAME_BYTES])
 {
 	const char *found = "", *word = "none";
-	json_t *answer = status != 200 ? NULL :
+	json_t *reply = status != 200 ? NULL :
 	    json_loadb(body, length, 0, NULL);
 	int role;
 
-	(void)json_unpack(answer, "{s:{s:s, s:s}}", "caller", "name", &found,
+	(void)json_unpack(reply, "{s:{s:s, s:s}}", "caller", "name", &found,
 	    "role", &word);
 	role = role_of_account(word);
 	str_copy(name, CALLER_NAME_BYTES, found);
-	json_decref(answer);
+	json_decref(reply);
 	return role;
 }

@@ -19,7 +19,7 @@ typedef void	core_callback(struct request *request, int status,
  * unreachable, the client's request is rejected instead.
  */
 void	core_get(struct request *request, const char *path,
-	    const char *token, core_callback *answer);
+	    const char *token, core_callback *callback);
 
 /* Extract the token from the Authorization header, or else from "other". */
 void	core_token(const struct request *request, const char *other,

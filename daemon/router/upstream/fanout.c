@@ -6,9 +6,9 @@
 #include <string.h>
 
 struct fanout_part {
-	struct fanout	*fanout;
+	struct fanout		*fanout;
 	struct subrequest	*subrequest;	/* NULL once finished */
-	size_t		 index;
+	size_t			 index;
 };
 
 struct fanout {
@@ -16,7 +16,7 @@ struct fanout {
 				    const struct fanout_response *responses,
 				    size_t count);
 	void			*context;
-	struct fanout_part		*parts;
+	struct fanout_part	*parts;
 	struct fanout_response	*responses;
 	size_t			 count, left;
 };

@@ -12,7 +12,7 @@
 
 /* The result of one subrequest.  The body is NULL without a response. */
 struct fanout_response {
-	struct ask_target	 target;
+	struct backend_ref	 target;
 	unsigned int		 kind;
 	int			 error;
 	int			 status;

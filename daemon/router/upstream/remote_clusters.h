@@ -47,7 +47,7 @@ struct remote_cluster {
 /* A snapshot of the remote clusters, and of their models in the same order. */
 struct clusters_view {
 	struct remote_cluster	clusters[CLUSTERS_MAX];
-	size_t		count, model_count;
+	size_t			count, model_count;
 	char		(*models)[SCHEDULE_MODEL_BYTES];
 };
 

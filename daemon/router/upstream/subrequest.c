@@ -19,7 +19,7 @@
 struct subrequest {
 	uv_timer_t		 timer;		/* timeout */
 	struct worker		*worker;
-	struct upstream_request		*outgoing; /* NULL if not running */
+	struct upstream_request	*outgoing; /* NULL if not running */
 	struct subrequest_events	 events;
 	char			*request;	/* request body */
 	struct buf		 body;
@@ -51,7 +51,7 @@ subrequest_stop(struct subrequest *subrequest)
 static void
 finish_subrequest(struct subrequest *subrequest, int error)
 {
-	const struct subrequest_response answer = {
+	const struct subrequest_response response = {
 		.error = error,
 		.status = subrequest->status,
 		.type = subrequest->type,
@@ -62,7 +62,7 @@ finish_subrequest(struct subrequest *subrequest, int error)
 
 	/* The memory is freed later by the loop, after done() has returned. */
 	subrequest_stop(subrequest);
-	events.done(events.context, &answer);
+	events.done(events.context, &response);
 }
 
 static void
@@ -135,7 +135,7 @@ static int
 send_subrequest(struct subrequest *subrequest,
     const struct subrequest_options *query)
 {
-	const struct ask_target *target = &query->target;
+	const struct backend_ref *target = &query->target;
 	struct worker *worker = subrequest->worker;
 	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };

@@ -27,13 +27,13 @@ struct subrequest_response {
 };
 struct subrequest_events {
 	void	(*done)(void *context,
-	    const struct subrequest_response *answer);
+	    const struct subrequest_response *response);
 	void	(*head)(void *context, int status, const char *type);
 	void	(*part)(void *context, const char *bytes, size_t length);
 	void	*context;
 };
 struct subrequest_options {
-	struct ask_target	 target;
+	struct backend_ref	 target;
 	unsigned int		 kind;		/* for the sender's use */
 	const char		*method;
 	const char		*path;

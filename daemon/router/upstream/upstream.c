@@ -31,7 +31,7 @@ struct upstream_request {
 	void				*context;
 	struct connection		*connection;
 	/* NULL once the response starts. */
-	struct connect_state			*pending;
+	struct connect_state		*pending;
 	uint64_t			 active_ms;	/* last activity */
 	const char			*body;
 	size_t				 body_bytes;

@@ -18,7 +18,7 @@ add_backend(struct catalog *catalog, const char *node, unsigned int kind,
 {
 	struct catalog_backend backend = {
 		.kind = kind,
-		.answers = true,
+		.responsive = true,
 		.free_bytes = free_bytes,
 	};
 
@@ -86,7 +86,7 @@ fewest_backends_queried(void)
 	CU_ASSERT(!chosen[0] && chosen[1] && chosen[2]);
 	CU_ASSERT_EQUAL(catalog_cover(&catalog, SCHEDULE_OLLAMA,
 	    chosen), 1);
-	catalog.backends[1].answers = false;
+	catalog.backends[1].responsive = false;
 	CU_ASSERT_EQUAL(catalog_cover(&catalog, SCHEDULE_ANY, chosen),
 	    2);
 	CU_ASSERT(chosen[0] && !chosen[1] && chosen[2]);
@@ -189,34 +189,35 @@ pulls_go_to_backends_with_space_that_lack_model(void)
 {
 	struct catalog catalog = three();
 
-	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "new"),
+	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "new"),
 	    &catalog.backends[1]);
-	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "z"),
+	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "z"),
 	    &catalog.backends[0]);
 	add_model(&catalog, 0, "new");
 	strcpy(catalog.models[catalog.model_count - 1].transfer, "id");
-	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "new"),
+	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "new"),
 	    &catalog.backends[0]);
 	/* The model has arrived, but its transfer is still listed. */
 	add_model(&catalog, 0, "new");
-	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "new"),
+	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "new"),
 	    &catalog.backends[1]);
 	catalog.model_count -= 2;
 	/*
 	 * If both have the model, the one with more free space pulls it again.
 	 */
-	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "x"),
+	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "x"),
 	    &catalog.backends[1]);
 	catalog.backends[1].leaves = true;
-	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "new"),
+	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "new"),
 	    &catalog.backends[0]);
 	catalog.backends[0].free_bytes = NAN;
-	CU_ASSERT_PTR_EQUAL(catalog_builder(&catalog), &catalog.backends[0]);
-	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "new"),
+	CU_ASSERT_PTR_EQUAL(catalog_blob_target(&catalog),
 	    &catalog.backends[0]);
-	catalog.backends[0].answers = false;
-	CU_ASSERT_PTR_NULL(catalog_roomiest(&catalog, "new"));
-	CU_ASSERT_PTR_NULL(catalog_builder(&catalog));
+	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "new"),
+	    &catalog.backends[0]);
+	catalog.backends[0].responsive = false;
+	CU_ASSERT_PTR_NULL(catalog_pull_target(&catalog, "new"));
+	CU_ASSERT_PTR_NULL(catalog_blob_target(&catalog));
 	catalog_free(&catalog);
 }
 

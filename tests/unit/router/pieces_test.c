@@ -11,7 +11,7 @@
 #include "router/transfer/spool.h"
 
 #define BYTES	300
-#define LARGE	(GIVERS_SMALL_BYTES + 1)
+#define LARGE	(SMALL_BLOB_BYTES + 1)
 
 static void
 extents_match_written_ranges(void)
@@ -55,12 +55,12 @@ find(struct holders *holders, const char *nodes, uint64_t seed)
 
 	for (i = 0; nodes[i] != '\0'; i++) {
 		snprintf(backend.target.node, SCHEDULE_NAME_BYTES, "%02u", i);
-		backend.answers = nodes[i] != 'd';
+		backend.responsive = nodes[i] != 'd';
 		CU_ASSERT_EQUAL_FATAL(catalog_add_backend(&catalog, &backend),
 		    0);
 		model.backend = i;
 		model.transfer[0] = strchr("gw", nodes[i]) != NULL ? 't' : '\0';
-		model.flows = nodes[i] == 'g';
+		model.receiving = nodes[i] == 'g';
 		if (nodes[i] != 'l')
 			CU_ASSERT_EQUAL(catalog_add_model(&catalog, &model), 0);
 	}
@@ -77,52 +77,56 @@ nodes_with_model_found(void)
 
 	find(&holders, "ghdh", 0);
 	CU_ASSERT(holders.whole_count == 2 && holders.receivers == 0);
-	CU_ASSERT(!holders.here && !holders.flows && !holders.lacked);
+	CU_ASSERT(!holders.here && !holders.receiving && !holders.lacked);
 	CU_ASSERT_STRING_NOT_EQUAL(holders.whole[0].target.node,
 	    holders.whole[1].target.node);
 	find(&holders, "hhwl", 0);
-	CU_ASSERT(holders.here && holders.lacked && !holders.flows);
+	CU_ASSERT(holders.here && holders.lacked && !holders.receiving);
 	for (seed = 0; seed < 200; seed++) {
 		find(&holders, "whwwwwwwwwwwwwwwwwwwg", seed);
 		last |= strcmp(holders.coming[0].target.node, "20") == 0;
 	}
-	CU_ASSERT(last && holders.flows);
-	CU_ASSERT(holders.coming_count == GIVERS_MAX);
+	CU_ASSERT(last && holders.receiving);
+	CU_ASSERT(holders.coming_count == SOURCES_MAX);
 	CU_ASSERT_EQUAL(holders.receivers, 19);
 }
 
 static void
 another_source_tried_after_failure(void)
 {
-	struct catalog_backend backend = { .answers = true };
+	struct catalog_backend backend = { .responsive = true };
 	const struct catalog catalog = { .backends = &backend,
 		.backend_count = 1 };
-	struct givers givers = { .count = 2 };
+	struct source_peers peers = { .count = 2 };
 	struct holders holders = { .whole_count = 1 };
 
-	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 0) ==
-	    &givers.all[0]);
-	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 0) ==
-	    &givers.all[1]);
-	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 4) == holders.whole);
-	CU_ASSERT_PTR_NULL(peer_select_choose(&givers, &holders, 1, 5));
-	givers = (struct givers){ .count = 1, .coming = true };
-	CU_ASSERT(peer_select_choose(&givers, &holders, LARGE, 0) ==
-	    givers.all);
-	CU_ASSERT(peer_select_choose(&givers, &holders, LARGE, 2) ==
+	CU_ASSERT(peer_select_choose(&peers, &holders, 1, 0) ==
+	    &peers.all[0]);
+	CU_ASSERT(peer_select_choose(&peers, &holders, 1, 0) ==
+	    &peers.all[1]);
+	CU_ASSERT(peer_select_choose(&peers, &holders, 1,
+	    4) == holders.whole);
+	CU_ASSERT_PTR_NULL(peer_select_choose(&peers, &holders, 1, 5));
+	peers = (struct source_peers){ .count = 1, .coming = true };
+	CU_ASSERT(peer_select_choose(&peers, &holders, LARGE, 0) ==
+	    peers.all);
+	CU_ASSERT(peer_select_choose(&peers, &holders, LARGE, 2) ==
 	    holders.whole);
-	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 0) == holders.whole);
-	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 1) == givers.all);
-	peer_select_mark(&givers, &catalog);
-	CU_ASSERT(peer_select_choose(&givers, &holders, LARGE, 0) ==
-	    givers.all);
-	backend.answers = false;
-	peer_select_mark(&givers, &catalog);
-	CU_ASSERT(peer_select_choose(&givers, &holders, LARGE, 0) ==
+	CU_ASSERT(peer_select_choose(&peers, &holders, 1,
+	    0) == holders.whole);
+	CU_ASSERT(peer_select_choose(&peers, &holders, 1,
+	    1) == peers.all);
+	peer_select_mark(&peers, &catalog);
+	CU_ASSERT(peer_select_choose(&peers, &holders, LARGE, 0) ==
+	    peers.all);
+	backend.responsive = false;
+	peer_select_mark(&peers, &catalog);
+	CU_ASSERT(peer_select_choose(&peers, &holders, LARGE, 0) ==
 	    holders.whole);
-	givers.alone = true;
-	CU_ASSERT(peer_select_choose(&givers, &holders, 1, 0) == givers.all);
-	CU_ASSERT_PTR_NULL(peer_select_choose(&givers, &holders, 1, 2));
+	peers.alone = true;
+	CU_ASSERT(peer_select_choose(&peers, &holders, 1,
+	    0) == peers.all);
+	CU_ASSERT_PTR_NULL(peer_select_choose(&peers, &holders, 1, 2));
 }
 
 static void

@@ -6,18 +6,18 @@ static void
 model_keeps_first_seen_time(void)
 {
 	/* The handlers are never freed, so keep them reachable. */
-	static struct handlers *handlers;
+	static struct shared_state *shared;
 
-	CU_ASSERT_EQUAL_FATAL(shared_state_make(&handlers), 0);
-	CU_ASSERT_EQUAL(shared_state_first_seen(handlers, "tiny", 100), 100);
-	CU_ASSERT_EQUAL(shared_state_first_seen(handlers, "tiny", 107), 100);
-	CU_ASSERT_EQUAL(shared_state_first_seen(handlers, "other", 107), 107);
+	CU_ASSERT_EQUAL_FATAL(shared_state_make(&shared), 0);
+	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "tiny", 100), 100);
+	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "tiny", 107), 100);
+	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "other", 107), 107);
 	/*
 	 * An earlier time wins, as when the server has one or the clock went
 	 * back.
 	 */
-	CU_ASSERT_EQUAL(shared_state_first_seen(handlers, "tiny", 90), 90);
-	CU_ASSERT_EQUAL(shared_state_first_seen(handlers, "tiny", 108), 90);
+	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "tiny", 90), 90);
+	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "tiny", 108), 90);
 }
 
 static const struct suite_test tests[] = {

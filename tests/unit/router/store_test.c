@@ -91,25 +91,29 @@ temporary_names_recognized(void)
 static void
 model_sent_to_at_most_two_nodes_at_time(void)
 {
-	static struct places places;
-	int64_t later = 1 + PLACES_KEPT_MS;
+	static struct upload_slots upload_slots;
+	int64_t later = 1 + UPLOAD_SLOT_MS;
 
-	CU_ASSERT_EQUAL_FATAL(upload_slots_init(&places), 0);
-	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n2", "tiny", false, 1));
-	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n3", "tiny:latest", false,
+	CU_ASSERT_EQUAL_FATAL(upload_slots_init(&upload_slots), 0);
+	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n2", "tiny", false,
 	    1));
-	CU_ASSERT_FALSE(upload_slots_acquire(&places, "n4", "tiny", false, 1));
+	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n3", "tiny:latest",
+	    false, 1));
+	CU_ASSERT_FALSE(upload_slots_acquire(&upload_slots, "n4", "tiny", false,
+	    1));
 	/* A node keeps its own place, and each model has separate places. */
-	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n2", "tiny", false, 2));
-	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n4", "large", false, 2));
+	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n2", "tiny", false,
+	    2));
+	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n4", "large", false,
+	    2));
 	/* n4 takes the place of n3, which has been inactive for too long. */
-	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n4", "tiny", false,
+	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n4", "tiny", false,
 	    later));
-	CU_ASSERT_FALSE(upload_slots_acquire(&places, "n3", "tiny", false,
+	CU_ASSERT_FALSE(upload_slots_acquire(&upload_slots, "n3", "tiny", false,
 	    later));
-	CU_ASSERT_TRUE(upload_slots_acquire(&places, "n3", "tiny", true,
+	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n3", "tiny", true,
 	    later));
-	uv_mutex_destroy(&places.mutex);
+	uv_mutex_destroy(&upload_slots.mutex);
 }
 
 /* Return the bytes that may be sent in the given time, in 100-byte pieces. */
