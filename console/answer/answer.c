@@ -53,7 +53,7 @@ print_backends(FILE *stream, const json_t *answer)
 			    json_get_text(other, "version")[0] != '\0')
 				lead += strcmp(json_get_text(other, "version"),
 				    version) == 0 ? 1 : -1;
-		/* The kind openai covers unrelated products. */
+		/* Generic OpenAI-compatible servers may be unrelated. */
 		if (lead <= 0 && version[0] != '\0' &&
 		    strcmp(kind, "openai") != 0)
 			json_object_set_new(row, "version",

@@ -88,9 +88,7 @@ format_amount(const json_t *row, double value, double like, bool with_unit,
 	return text;
 }
 
-/*
- * Format a time as "now" or "in 3 d 4 h". Returns NULL if the member is absent.
- */
+/* Format a time as "now" or "in 3 d 4 h", or return NULL if it is absent. */
 static const char *
 format_when(const json_t *answer, const json_t *row, const char *member,
     char text[CAPACITY_CELL_BYTES])
@@ -195,7 +193,6 @@ capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 	return true;
 }
 
-/* Return the maximum value of a member over all resources. */
 static double
 find_maximum(const json_t *answer, const char *member)
 {

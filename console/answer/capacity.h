@@ -19,7 +19,7 @@ enum capacity_cell { CAPACITY_RESOURCE, CAPACITY_WHERE, CAPACITY_NOW,
 	CAPACITY_CELLS };
 extern const char *const capacity_headings[CAPACITY_CELLS];
 
-/* Format a duration as "5 h" or "3 d 4 h". Returns text. */
+/* Format a duration as "5 h" or "3 d 4 h". Returns "text". */
 const char *capacity_span(char text[CAPACITY_CELL_BYTES], double seconds);
 
 /*
@@ -27,7 +27,6 @@ const char *capacity_span(char text[CAPACITY_CELL_BYTES], double seconds);
  * entries, show the fullest node and any node that may reach its limit.
  */
 bool	capacity_is_listed(const json_t *answer, size_t index);
-/* Format the table cells for one entry of "resources". */
 void	capacity_cells(const json_t *answer, const json_t *row,
 	    char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES]);
 /* Describe the additional capacity needed. Returns false if none is needed. */

@@ -6,9 +6,7 @@
 
 #define EFFECT_BYTES	1024
 
-/*
- * Format an entry of "effects", such as "config/a.b: 1s -> 2s". Returns line.
- */
+/* Format an entry of "effects" as in "config/a.b: 1s -> 2s". Returns "line". */
 const char *effect_line(const json_t *effect, char line[EFFECT_BYTES]);
 
 #endif

@@ -26,7 +26,7 @@ const struct ctl_field *field_shown(const char *table, unsigned int index);
 
 /*
  * Format a value for a table cell. Text is sanitized, and a missing, null or
- * empty value becomes "-". field may be NULL.
+ * empty value becomes "-". "field" may be NULL.
  */
 void	field_short(char text[FIGURE_BYTES], const struct ctl_field *field,
 	    const json_t *value);

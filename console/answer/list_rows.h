@@ -10,7 +10,7 @@
 #define LIST_COLUMNS_MAX	12
 
 /*
- * unit selects the format: "ms" and "ns" are Unix times, "ppm" is shown as a
+ * "unit" selects the format: "ms" and "ns" are Unix times, "ppm" is shown as a
  * percentage, and "flag" as yes or no.
  */
 struct list_column {

@@ -20,14 +20,12 @@ int	act(const struct ctl_options *options);
  */
 int	act_status(const struct ctl_options *options,
 	    const struct answer *answer, json_t **document);
-/* Request target with the verb's method and write the response body to sink. */
+/* Request a URL with the verb's method, and write the body to "sink". */
 int	act_receive(struct session *session, const struct ctl_options *options,
 	    const char *target, FILE *sink);
 /* Print a warning if the response may be out of date. */
 void	act_warn_stale(const json_t *document);
-/*
- * Return true if status means that droverd may be only temporarily unavailable.
- */
+/* Return true if an exit status means that droverd may be back soon. */
 bool	act_is_gone(int status);
 /* Flush standard output. Returns 0 or CTL_EXIT_OUTPUT. */
 int	act_flush(void);

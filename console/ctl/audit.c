@@ -45,7 +45,7 @@ print_page(const struct ctl_options *options, const json_t *document,
 	}
 	*before = json_get_integer(document,
 	    "next_before");
-	/* next_before is 0 on the last page. */
+	/* This is 0 on the last page. */
 	if (*before <= 0 || ferror(stdout))
 		*left = 0;
 	return act_flush();

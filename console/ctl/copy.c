@@ -40,7 +40,7 @@ perform_copy_id(const char *whole, const char *node, char id[PERFORM_ID_BYTES])
 	    whole, text_hash(text_hash(TEXT_HASH_START, whole), node));
 }
 
-/* Fetch target and return its member "list", or NULL on failure. */
+/* Fetch a URL and return the named member, or NULL on failure. */
 static json_t *
 fetch_rows(struct session *session, const char *target, const char *list)
 {

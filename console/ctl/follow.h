@@ -14,9 +14,9 @@
 #include "session.h"
 
 /*
- * Fetch and print the items after place, then advance place. If waiting is
- * true, the call may block until items arrive. Stores the number of items in
- * *count and returns an exit status.
+ * Fetch and print the items after the position in "place", and advance it. If
+ * "waiting" is true, the call may block until items arrive. Stores the number
+ * of items in *count and returns an exit status.
  */
 typedef int	follow_page(struct session *session,
 		    const struct ctl_options *options, void *place,

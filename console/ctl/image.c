@@ -17,7 +17,7 @@ report_write_error(const char *path)
 	return CTL_EXIT_OUTPUT;
 }
 
-/* Create a temporary file next to path, with the default mode of a new file. */
+/* Create a temporary file next to "path", with the default file mode. */
 static FILE *
 open_temporary(const char *path, char *temporary, size_t size)
 {

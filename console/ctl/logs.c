@@ -108,9 +108,7 @@ is_removed(struct session *session, const struct ctl_options *options,
 	return true;
 }
 
-/*
- * Handle an error while following. The log may return with its server or node.
- */
+/* Handle an error while following. A missing log may appear again. */
 static int
 handle_error(struct session *session, const struct ctl_options *options,
     const struct answer *answer, struct log_place *place)

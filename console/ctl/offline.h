@@ -27,9 +27,7 @@ void	offline_close(struct offline *offline);
 
 /* Switch the effective user and group IDs to those of the directory's owner. */
 int	offline_become_owner(const struct offline *offline);
-/*
- * Change a file's owner to the directory's, since droverd may run as that user.
- */
+/* Give a file to the directory's owner, since droverd may run as that user. */
 int	offline_give(const struct offline *offline, const char *path);
 
 /* Read the first line of a file in the directory, or "" if there is none. */

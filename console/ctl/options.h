@@ -31,7 +31,7 @@ struct ctl_options {
 
 /*
  * Parse the command line. Returns 0, or prints an error and returns -EINVAL.
- * The strings in options point into argv.
+ * The strings in "options" point into argv.
  */
 int	ctl_options_parse(struct ctl_options *options, int argc, char **argv);
 void	ctl_options_usage(FILE *stream);

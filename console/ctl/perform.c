@@ -398,7 +398,6 @@ confirm_by_name(struct verb_act *performing)
 	return build_request(performing);
 }
 
-/* Show the preview and ask for confirmation. */
 static int
 confirm_preview(struct verb_act *performing, const json_t *document)
 {
@@ -522,8 +521,8 @@ perform_once(struct verb_act *performing)
 
 /*
  * Request one plan per node, asking for confirmation only until the first is
- * accepted, unless it is a removal. Append the accepted nodes to begun and
- * their plans to plans, and update *count.
+ * accepted, unless it is a removal. Append the accepted nodes to "begun" and
+ * their plans to "plans", and update *count.
  */
 static int
 perform_each(struct verb_act *performing, char **begun, json_int_t *plans,

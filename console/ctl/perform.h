@@ -25,7 +25,7 @@ int	perform_wait(struct session *session,
 
 /*
  * Return true if droverd would resolve the given name to this node or to this
- * backend on it. backend may be NULL.
+ * backend on it. "backend" may be NULL.
  */
 bool	perform_names(const char *given, const char *node,
 	    const char *backend);

@@ -14,9 +14,7 @@ person_is_there(void)
 	return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-/*
- * Discard the rest of a long line, so that it does not answer the next prompt.
- */
+/* Discard the rest of a long line, so that the next prompt does not get it. */
 static void
 skip_rest(const char *line)
 {

@@ -13,9 +13,7 @@ bool	person_line(const char *question, char *line, size_t size);
 /* Ask a yes/no question. An empty line or end of input means no. */
 bool	person_agrees(const char *question);
 
-/*
- * Return the user's name, or SUDO_USER if set. It is valid until the next call.
- */
+/* Return SUDO_USER or the user's name. It is valid until the next call. */
 const char *person_name(void);
 
 #endif

@@ -240,10 +240,7 @@ begin_epoch(const struct recovering *recovering)
 	/* The epoch must increase even if the clock is behind. */
 	if (epoch <= before)
 		epoch = before + 1;
-	/*
-	 * Omit the list if our number is unknown or does not fit; it is
-	 * optional.
-	 */
+	/* The list is optional, so omit it if it cannot be extended. */
 	if (authority_node(recovering->directory, &node, detail) != 0 ||
 	    strlen(recoveries) + NUMBER_BYTES > RECOVERIES_BYTES)
 		recoveries[0] = '\0';

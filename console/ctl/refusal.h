@@ -22,9 +22,8 @@ json_int_t	refusal_number(const json_t *document);
 int	refusal_status(json_int_t number);
 
 /*
- * Format a reply as "NUMBER NAME: text: detail; advice" and return line. reply
- * is the "reply" member of a response, and leader is its "leader" member or
- * NULL.
+ * Format a reply as "NUMBER NAME: text: detail; advice" and return "line".
+ * "reply" and "leader" are members of the response; "leader" may be NULL.
  */
 const char *refusal_line(const struct ctl_options *options, const json_t *reply,
 	    const json_t *leader, char line[REFUSAL_BYTES]);

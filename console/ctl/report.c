@@ -71,7 +71,7 @@ print_hold(FILE *stream, const struct ctl_options *options,
 }
 
 /*
- * Describe an action on a backend or a model. plan is the ID of the plan that
+ * Describe an action on a backend or a model. "plan" is the ID of the plan that
  * will perform it, or 0 if no plan was needed.
  */
 static void
@@ -133,7 +133,6 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 	fprintf(stream, "%s: done", verb->name);
 }
 
-/* Describe the action that was performed. */
 static void
 print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 {

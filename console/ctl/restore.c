@@ -96,7 +96,8 @@ install_state(struct restoring *restoring, struct state_report *report)
 
 /*
  * Leave a note that droverd adds to the audit log at its next start. droverd
- * also takes it to mean that the state is valid again, so write it last.
+ * also treats the note as a sign that the state is valid again, so write it
+ * last.
  */
 static int
 write_audit_note(const struct restoring *restoring)

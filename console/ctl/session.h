@@ -23,7 +23,7 @@ void	session_close(struct session *session);
 /* Send a request. The caller releases the response even if this fails. */
 int	session_ask(struct session *session,
 	    const struct client_request *request, struct answer *answer);
-/* GET target and return the parsed body, or NULL. The caller releases it. */
+/* Fetch a URL and return the parsed body, or NULL. The caller releases it. */
 json_t	*session_read(struct session *session, const char *target);
 
 #endif

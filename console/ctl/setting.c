@@ -7,7 +7,6 @@
 /* droverd indents each level by four spaces, and list items by two. */
 #define INDENT		4
 
-/* Return the nesting level of a line. */
 static size_t
 get_depth(const char *line)
 {
@@ -21,9 +20,7 @@ next_line(const char *line)
 	return line + (*line == '\n');
 }
 
-/*
- * If the line defines the given key at this depth, return its value, else NULL.
- */
+/* Return the value if the line defines this key at this depth, or NULL. */
 static const char *
 match_key(const char *line, const char *part, size_t length, size_t depth)
 {

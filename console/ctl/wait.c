@@ -83,9 +83,7 @@ column_equals(const json_t *row, const char *column, const char *word)
 	return value != NULL && strcmp(value, word) == 0;
 }
 
-/*
- * Append the node's busy backends and their requests, as in ": big 2, small 1".
- */
+/* Append the request counts of the busy backends, as in ": big 2, small 1". */
 static void
 add_backends(const struct waiting *waiting, const char *node, char *text,
     size_t size)
@@ -234,7 +232,6 @@ find_node(const json_t *nodes, const char *name)
 	return like;
 }
 
-/* Fetch all nodes with one request. */
 static int
 fetch_nodes(struct waiting *waiting, json_t **document)
 {

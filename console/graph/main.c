@@ -71,7 +71,7 @@ check_loaded(const struct graph_options *options, const struct graph *graph)
 		    -EINVAL ? "this metric is not recorded for this object" :
 		    strerror(-graph->curves[i].error));
 	}
-	/* A text graph includes the warning. */
+	/* A text graph shows the warning itself. */
 	if ((good == 0 || options->output != OUTPUT_TERMINAL) &&
 	    graph_warning(graph, spec))
 		fprintf(stderr, "drovergraph: %s\n", spec);
@@ -99,13 +99,19 @@ load_span(const struct graph_options *options, const struct graph_place *place,
 	place_load(place, graph);
 }
 
-/* Start at the first sample, and end after a predicted limit is reached. */
+/*
+ * Narrow the default range to start at the first sample, and extend it past the
+ * time at which a prediction expects a limit to be reached.
+ */
 static void
 fit_span(const struct graph_options *options, const struct graph_place *place,
     struct graph *graph, int64_t start_s, int64_t end_s)
 {
 	int64_t until_s = foreseen_until(&place->model, graph);
-	/* A text graph fills its width if each column is whole seconds. */
+	/*
+	 * A text graph fills its width only if each column spans a whole number
+	 * of seconds.
+	 */
 	int64_t unit_s = options->output == OUTPUT_TERMINAL ?
 	    MAX(page_columns(options, graph), 1) : 60;
 	int64_t known_s = (graph_history_s(graph) / unit_s + 1) * unit_s;

@@ -34,7 +34,7 @@ struct graph_options {
 	int			 width;		/* 0 if not given */
 	int			 height;
 	int64_t			 step_s;
-	/* number of entries in metrics */
+	/* number of metric arguments */
 	int			 count;
 	char			**metrics;
 };

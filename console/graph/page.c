@@ -185,10 +185,7 @@ print_date(int64_t time_ns)
 		printf("%s", text);
 }
 
-/*
- * Return true if the period overlaps the time range. ended_ns is 0 if the
- * period has not ended.
- */
+/* Check whether a period overlaps the range. ended_ns is 0 if it is open. */
 static bool
 overlaps_range(int64_t began_ns, int64_t ended_ns, int64_t start_s,
     int64_t end_s)

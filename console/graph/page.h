@@ -8,9 +8,7 @@
 /* Return the number of data columns that fit in --width or the terminal. */
 int	page_columns(const struct graph_options *options,
 	    const struct graph *graph);
-/*
- * Print a graph whose curves are already loaded. Returns 0 or an exit status.
- */
+/* Print a graph of loaded curves. Returns 0 or an exit status. */
 int	page_graph(const struct graph_options *options,
 	    const struct graph_place *place, const struct graph *graph);
 int	page_report(const struct graph_options *options,

@@ -78,11 +78,15 @@ escape_field(char *to, size_t size, const char *from)
 int	rrd_fetch_cb_register(int (*)(const char *, int, time_t *, time_t *,
 	    unsigned long *, unsigned long *, char ***, rrd_value_t **));
 
-/* The picture being drawn. librrd passes no context to its callback. */
+/* The graph being drawn is global, since librrd's callback has no context. */
 static const struct graph *drawn;
 static struct scale scales[GRAPH_CURVES];
 
-/* Hand librrd the loaded curve N as the file "cb//N". librrd frees it. */
+/*
+ * Fetch callback that returns curve N for the file name "cb//N". The data
+ * sources l, a and h are the lowest, average and highest values. librrd frees
+ * the names and the values.
+ */
 static int
 supply_curve(const char *file, int function, time_t *start, time_t *end,
     unsigned long *step, unsigned long *count, char ***names,
@@ -149,8 +153,8 @@ compute_axis(const struct graph *graph, int curve)
 
 /*
  * Maps a curve onto the left axis: value = factor * height + shift, where
- * height is in the units of that axis. This lets a curve with a different unit
- * keep its own scale.
+ * "height" is in the units of that axis. This lets a curve with a different
+ * unit keep its own scale.
  */
 struct fit {
 	double	factor;
@@ -230,9 +234,7 @@ add_curve(struct rrd_arguments *arguments, const struct graph *graph,
 	add_figures(arguments, graph, number);
 }
 
-/*
- * Define the line level + slope * (time - now_s) for times from now_s onwards.
- */
+/* Define a forecast line that starts at now_s with this level and slope. */
 static void
 add_line(struct rrd_arguments *arguments, const char *name, int number,
     const struct forecast *forecast, double now_s, double level,
@@ -335,8 +337,9 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 }
 
 /*
- * Use the scales of the text graph. Both axes share the grid lines, so stretch
- * the other scales until their ticks are round too.
+ * Start from the scales of the text graph. The first curve's scale determines
+ * the grid lines. Stretch the scales of the other curves so that those lines
+ * fall on round values for them too.
  */
 static void
 choose_scales(const struct model *model, const struct graph *graph)
@@ -369,10 +372,7 @@ add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 	add_argument(arguments, "--rigid");
 	add_argument(arguments, "--y-grid=%.12g:1", scale_step(&scale,
 	    graph_unit(&graph->curves[0])) / left.power);
-	/*
-	 * Otherwise librrd would rescale the values without changing the unit
-	 * label.
-	 */
+	/* Stop librrd from rescaling values without changing the unit label. */
 	add_argument(arguments, "--units-exponent=0");
 	add_argument(arguments, "--left-axis-format=%%.4lg");
 	add_argument(arguments, "--vertical-label=%s", left.unit);

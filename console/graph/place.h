@@ -17,8 +17,9 @@ struct graph_place {
 };
 
 /*
- * Locate the history of a node. wanted and node are the arguments of -d and -n;
- * either may be NULL. Returns 0, or prints an error and returns an exit status.
+ * Locate the history of a node. "wanted" and "node" are the arguments of -d and
+ * -n; either may be NULL. Returns 0, or prints an error and returns an exit
+ * status.
  */
 int	graph_place_open(struct graph_place *place, const char *wanted,
 	    const char *node);

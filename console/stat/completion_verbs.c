@@ -144,7 +144,7 @@ verbs_functions(const char *program)
 
 /*
  * Print a case pattern such as "-c|--connect)" for options that take an
- * argument: those in place_options if place is true, otherwise the rest.
+ * argument: those in place_options if "place" is true, otherwise the rest.
  */
 static void
 print_option_pattern(const struct option *option, bool place)
@@ -258,10 +258,7 @@ print_roles(void)
 	puts("\"");
 }
 
-/*
- * Offer parameter names. If live is true, offer only those that can be set
- * cluster-wide.
- */
+/* Offer parameter names; with "live", only those that can be set at runtime. */
 static void
 print_parameter_names(bool live)
 {

@@ -158,7 +158,6 @@ print_lost(const struct stat_options *options, uint64_t lost)
 		    "before they could be read\n", (unsigned long long)lost);
 }
 
-/* Print all events that are currently available. */
 static int
 print_events(const struct drover_segment *segment,
     struct drover_event_cursor *cursor, const struct stat_options *options,
@@ -169,10 +168,7 @@ print_events(const struct drover_segment *segment,
 	int result;
 
 	while ((result = drover_event_next(segment, cursor, &event)) == 1) {
-		/*
-		 * Do not report events that were overwritten before the first
-		 * read.
-		 */
+		/* Do not report events that were lost before the first read. */
 		if (cursor->lost != lost && !*first)
 			print_lost(options, cursor->lost - lost);
 		lost = cursor->lost;

@@ -49,7 +49,7 @@ struct stat_options {
 
 /*
  * Parse the command line. Returns 0, or prints an error and returns -EINVAL.
- * The strings in options point into argv.
+ * The strings in "options" point into argv.
  */
 int	stat_options_parse(struct stat_options *options, int argc, char **argv);
 void	stat_options_usage(FILE *stream);

@@ -413,8 +413,8 @@ compare_rows(const void *left, const void *right, void *context)
 }
 
 /*
- * Store up to room rows of one table and return their number. If rows is NULL,
- * return the number of slots instead.
+ * Store up to "room" rows of one table and return their number. If "rows" is
+ * NULL, return the number of slots instead.
  */
 static uint32_t
 add_rows(const struct drover_snapshot *snapshot, uint32_t table,

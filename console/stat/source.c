@@ -222,10 +222,7 @@ copy_live(struct stat_source *source)
 	int64_t length;
 	int error = 0, attempt;
 
-	/*
-	 * Retry, because the segment can grow between the size query and the
-	 * copy.
-	 */
+	/* Retry if the segment grows between the size query and the copy. */
 	for (attempt = 0; attempt < 8; attempt++) {
 		length = drover_segment_image(source->live, NULL, 0);
 		if (length < 0)

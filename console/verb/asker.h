@@ -27,13 +27,13 @@ struct asker_request {
 struct asker_answer {
 	uint32_t		number;
 	enum client_fault	fault;
-	bool			sent;	/* see sent in struct api_client */
+	bool			sent;	/* see struct api_client */
 	char			problem[CLIENT_COMPLAINT_BYTES];
 	struct answer		answer;
 };
 
 /*
- * Start the worker. The strings in place must stay valid until asker_close().
+ * Start the worker. The strings in "place" must stay valid until asker_close().
  * Returns 0, or a negative errno with *asker set to NULL.
  */
 int	asker_open(struct asker **asker, const struct client_place *place,
@@ -45,10 +45,7 @@ void	asker_close(struct asker *asker);
 
 /* Return a descriptor that becomes readable when a response is ready. */
 int	asker_descriptor(const struct asker *asker);
-/*
- * Queue a copy of a request. Returns 0, -ENOMEM, or -EBUSY if the queue is
- * full.
- */
+/* Queue a copy of a request. Returns 0, -ENOMEM, or -EBUSY if full. */
 int	asker_ask(struct asker *asker, const struct asker_request *request);
 /* Cancel a request and discard its response. */
 void	asker_drop(struct asker *asker, uint32_t number);

@@ -1,6 +1,4 @@
-/*
- * Parse a command line into a verb, its arguments and its options.
- */
+/* Parse a command line into a verb, its arguments and its options. */
 #ifndef DROVER_VERB_CALL_H
 #define DROVER_VERB_CALL_H
 
@@ -21,12 +19,12 @@ struct verb_call {
 /* A program's own options, which may be mixed with the verb options. */
 struct verb_own {
 	/*
-	 * An array for getopt_long(3), terminated by a NULL name. val is the
+	 * An array for getopt_long(3), terminated by a NULL name. "val" is the
 	 * option's letter, or a code from 256 to 511 if it has none.
 	 */
 	const struct option	*options;
 	/*
-	 * Apply an option. Returns 0, or -EINVAL with a message in complaint.
+	 * Apply an option. Returns 0, or -EINVAL with a message in "complaint".
 	 */
 	int			(*take)(void *context, int code,
 				    const char *value,
@@ -36,8 +34,8 @@ struct verb_own {
 
 /*
  * Parse the options in argv, skipping argv[0]. Options may appear anywhere
- * before "--", and argv is permuted. own may be NULL. Returns the index of the
- * first non-option word, or -EINVAL with a message in complaint.
+ * before "--", and argv is permuted. "own" may be NULL. Returns the index of
+ * the first non-option word, or -EINVAL with a message in "complaint".
  */
 int	verb_read_options(struct verb_call *call, int argc, char **argv,
 	    const struct verb_own *own, char complaint[VERB_COMPLAINT_BYTES]);
@@ -45,7 +43,7 @@ int	verb_read_options(struct verb_call *call, int argc, char **argv,
 /*
  * Parse the verb and its arguments, and validate the options against the verb.
  * Letter prefixes are removed from IDs (see id.h). Returns 0, or -EINVAL with a
- * message in complaint; call->verb is NULL if the verb is unknown.
+ * message in "complaint"; call->verb is NULL if the verb is unknown.
  */
 int	verb_read_words(struct verb_call *call, int count, char **words,
 	    char complaint[VERB_COMPLAINT_BYTES]);

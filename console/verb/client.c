@@ -341,10 +341,7 @@ client_begin(struct api_client *client, const struct client_request *request,
 	client->sink = request->sink;
 	client->error = 0;
 	client->sent = false;
-	/*
-	 * Do not retry a long poll, whose caller must learn that the core has
-	 * exited.
-	 */
+	/* Do not retry a long poll; its caller must learn of a restart. */
 	client->again = request->wait_ms > 0;
 	client->detail[0] = client->complaint[0] = '\0';
 	if (set_request(client, request) != 0 ||
@@ -357,7 +354,9 @@ client_begin(struct api_client *client, const struct client_request *request,
 	return CLIENT_OK;
 }
 
-/* The request may have been sent once the connection and handshake are done. */
+/*
+ * Once the handshake is done, assume that the server has received the request.
+ */
 static void
 note_sent(struct api_client *client)
 {
@@ -375,9 +374,7 @@ finish_request(struct api_client *client, CURLcode code)
 	const char *type = NULL;
 
 	note_sent(client);
-	/*
-	 * libcurl reports no pretransfer time if the connection closes at once.
-	 */
+	/* There is no pretransfer time if the connection closes at once. */
 	client->sent = client->sent || code == CURLE_GOT_NOTHING ||
 	    code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR;
 	if (code != CURLE_OK)
@@ -455,9 +452,7 @@ client_descriptors(struct api_client *client,
 			descriptors[count++] = (struct pollfd){ i, events,
 			    0 };
 	}
-	/*
-	 * libcurl has no descriptor during name resolution, so poll frequently.
-	 */
+	/* libcurl has no descriptor while it resolves names, so poll often. */
 	if (count == 0 && *timeout_ms > 50)
 		*timeout_ms = 50;
 	return count;

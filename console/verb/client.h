@@ -106,8 +106,8 @@ enum client_fault client_ask(struct api_client *client,
 void	answer_release(struct answer *answer);
 
 /*
- * Start a request. answer must stay valid until the request completes; the
- * strings in request are copied.
+ * Start a request. "answer" must stay valid until the request completes; the
+ * strings in "request" are copied.
  */
 enum client_fault client_begin(struct api_client *client,
 	    const struct client_request *request, struct answer *answer);

@@ -12,7 +12,7 @@
 /*
  * Convert the IDs in the first argument (*first) and in the options to the form
  * that the API expects. The argument may be modified in place. Returns 0, or
- * -EINVAL with a message in complaint if an ID is of the wrong kind.
+ * -EINVAL with a message in "complaint" if an ID is of the wrong kind.
  */
 int	verb_parse_ids(struct verb_call *call, char **first,
 	    char complaint[VERB_COMPLAINT_BYTES]);

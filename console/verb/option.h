@@ -40,10 +40,7 @@ bool	verb_takes(const struct verb *verb, enum verb_option option);
 /* Return the option as a user would type it, such as "-r" or "--for". */
 const char *verb_option_text(enum verb_option option, char text[32]);
 
-/*
- * Validate the value of an option. Returns 0, or -EINVAL with a message in
- * complaint.
- */
+/* Validate an option's value. Returns 0, or -EINVAL and sets "complaint". */
 int	verb_option_check(const struct verb *verb, enum verb_option option,
 	    const char *value, char complaint[VERB_COMPLAINT_BYTES]);
 

@@ -207,7 +207,7 @@ is_port(const char *text)
 	return port >= 1 && port <= 65535;
 }
 
-/* Split text in place, removing brackets. *port is NULL if there is no port. */
+/* Split "text" in place, removing brackets. *port is NULL if it is absent. */
 static bool
 split_host_port(char *text, char **host, char **port)
 {

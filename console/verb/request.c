@@ -292,9 +292,7 @@ set_option(json_t *body, const struct verb_option_row *row,
 	    -ENOMEM;
 }
 
-/*
- * Format an already validated value for the query string. number is a buffer.
- */
+/* Format a validated value for the query string, using "number" as a buffer. */
 static const char *
 query_value(const struct verb_option_row *row, const char *value,
     char number[24])

@@ -35,7 +35,7 @@ enum verb_option verb_missing(const struct verb_call *call);
 /*
  * Build the request for a call whose verb's method is not ANY or NONE. The body
  * contains a request ID only if --request was given. Returns 0, or -EINVAL or
- * -ENOMEM with a message in complaint; after a failure there is nothing to
+ * -ENOMEM with a message in "complaint"; after a failure there is nothing to
  * release.
  */
 int	verb_request(struct verb_request *request,
@@ -52,9 +52,7 @@ int	verb_new_id(char id[VERB_ID_BYTES]);
  */
 int	verb_target(const struct verb *verb, const char *argument,
 	    char target[VERB_TARGET_BYTES]);
-/*
- * Append name=value to the query string of target. Returns 0 or -ENAMETOOLONG.
- */
+/* Append name=value to the query of a URL. Returns 0 or -ENAMETOOLONG. */
 int	verb_query(char target[VERB_TARGET_BYTES], const char *name,
 	    const char *value);
 

@@ -83,8 +83,9 @@ match_verb(const char *name, char *const *words)
 }
 
 /*
- * Find the oldest of the best-matching verbs that have count words.  List them
- * in names, as in "node, nodes", and return their number.
+ * Find the best-matching verbs whose names have "count" words, preferring those
+ * of the earliest release. List them in "names", as in "node, nodes", and
+ * return their number.
  */
 static int
 find_candidates(int count, char *const *words, const struct verb **found,
@@ -125,7 +126,7 @@ find_legacy_prefix(const char *word)
 	return NULL;
 }
 
-/* Return true if word abbreviates the first word of a two-word verb. */
+/* Return true if "word" abbreviates the first word of a two-word verb. */
 static bool
 starts_two_word_verb(const char *word)
 {

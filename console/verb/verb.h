@@ -36,13 +36,14 @@ extern const struct verb verbs[VERBS];
 /*
  * Find the verb that the first words name, in full or by a unique prefix, and
  * store the number of words consumed in *used. Returns NULL, with a message in
- * complaint, if the verb is unknown or ambiguous.
+ * "complaint", if the verb is unknown or ambiguous.
  */
 const struct verb *verb_find(int count, char *const *words, int *used,
 	    char complaint[VERB_COMPLAINT_BYTES]);
 
 /*
- * Check the argument count. Returns 0, or -EINVAL with a message in complaint.
+ * Check the argument count. Returns 0, or -EINVAL with a message in
+ * "complaint".
  */
 int	verb_check(const struct verb *verb, int count,
 	    char complaint[VERB_COMPLAINT_BYTES]);

@@ -19,7 +19,7 @@ fault_class_is_unusual(const char *class)
 	    strcmp(class, "backend.unusual") == 0;
 }
 
-/* Return the first word of text that names a metric, or NULL. */
+/* Return the first metric that is named in a text, or NULL. */
 static const char *
 find_metric_in_text(const char *text, bool backend)
 {

@@ -10,12 +10,12 @@ bool	fault_class_is_unusual(const char *class);
 /*
  * Write a graph spec, such as "filesystem/models:used_share", for the metric
  * that triggers a fault class. For an anomaly, use the first metric named in
- * the text. If there is no such metric, name only the object, or write "" for
- * a node. target, device and text come from the fault's row.
+ * the text. If there is no such metric, name only the object, or write "" for a
+ * node. "target", "device" and "text" come from the fault's row.
  */
 void	fault_metric(const char *class, const char *target, const char *device,
 	    const char *text, char *spec, size_t size);
-/* Return the limit that a class of prediction is about, or NaN. */
+/* Return the threshold whose crossing this class predicts, or NaN. */
 double	fault_metric_limit(const char *class);
 
 #endif

@@ -18,7 +18,7 @@ enum {
 #undef REPLY
 };
 
-/* Leave out the future of a prediction, so that short ranges stay short. */
+/* If the graph extends to a predicted time, query only its past columns. */
 static struct history_query
 make_query(const struct fetch *fetch, const struct graph *graph, int i)
 {
@@ -84,7 +84,9 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 	for (i = 0; i < graph->count; i++) {
 		curve = &graph->curves[i];
 		node = model_node(model, curve->node);
-		/* When the graph only advances, keep the old data meanwhile. */
+		/*
+		 * Keep the old data on display if only the time has advanced.
+		 */
 		if (graph->stale) {
 			history_free(&curve->data);
 			curve->error = -EINPROGRESS;
@@ -95,7 +97,7 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 			if (fetch->asker == NULL && place != NULL)
 				(void)asker_open(&fetch->asker, place,
 				    TIMEOUT_MS);
-			/* Do not let each request to a silent node time out. */
+			/* Skip an unresponsive node, to avoid a timeout. */
 			hung = model->liveness == DROVER_WRITER_HUNG;
 			lost = node != NULL && (hung ||
 			    node->state == DROVER_NODE_STATE_SUSPECT ||
@@ -192,7 +194,9 @@ fetch_apply(struct fetch *fetch, struct graph *graph, bool wait)
 				if (fetch->pending[i] != answer.number)
 					continue;
 				fetch->pending[i] = 0;
-				/* A stale graph has other curves by now. */
+				/*
+				 * Ignore it if the curves have changed since.
+				 */
 				if (!graph->stale)
 					apply_response(fetch, graph, i,
 					    &answer);

@@ -1,7 +1,7 @@
 /*
- * Loads the curves of a graph.  Those of the local node are read from its
- * files.  The others are requested from droverd, which asks their owner; if
- * that fails, they show what the local node has recorded.
+ * Load the curves of a graph. Local curves are read from the history files.
+ * Curves of other nodes are requested through droverd; if that fails, the local
+ * node's own record of that node is shown instead.
  */
 #ifndef DROVER_UI_FETCH_H
 #define DROVER_UI_FETCH_H
@@ -15,13 +15,13 @@ struct fetch {
 	struct asker	*asker;
 	/* The number of each curve's pending request, or 0. */
 	uint32_t	 pending[GRAPH_CURVES];
-	bool		 local[GRAPH_CURVES];	/* it is the second attempt */
+	bool		 local[GRAPH_CURVES];	/* uses the local fallback */
 	uint32_t	 number;
 	/* The directory of the segments; "" if droverd is remote. */
 	char		 directory[PATH_MAX];
 };
 
-/* Start loading, in place of any earlier load.  place may be NULL. */
+/* Cancel any earlier load and start a new one. "place" may be NULL. */
 void	fetch_start(struct fetch *fetch, struct graph *graph,
 	    const struct model *model, const struct client_place *place);
 bool	fetch_is_pending(const struct fetch *fetch);

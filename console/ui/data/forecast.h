@@ -23,9 +23,9 @@ struct forecast {
 };
 
 /*
- * Fit a forecast. now is the first future column, and ceiling is the largest
- * possible value or INFINITY. A curve that has never been negative is assumed
- * to stay non-negative.
+ * Fit a forecast. "now" is the first future column, and "ceiling" is the
+ * largest possible value or INFINITY. A curve that has never been negative is
+ * assumed to stay non-negative.
  */
 void	forecast_make(const struct history_curve *curve, int now,
 	    double ceiling, struct forecast *forecast);

@@ -32,7 +32,7 @@ find_prediction(const struct model *model, const struct graph_curve *curve)
 	return row;
 }
 
-/* Return the slope at which the forecast reaches the limit at that time. */
+/* Return the slope at which the forecast reaches the limit at time_ns. */
 static double
 slope_to(const struct foreseen *foreseen, const struct graph *graph,
     int64_t time_ns)

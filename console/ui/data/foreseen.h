@@ -12,10 +12,13 @@ struct foreseen {
 	int64_t		expected_s;	/* when the limit is reached, or 0 */
 };
 
-/* Extrapolate a curve.  With a prediction, it meets the limit as predicted. */
+/*
+ * Extrapolate a curve. If it has an open prediction, the forecast reaches the
+ * limit at the predicted time.
+ */
 struct foreseen foreseen_curve(const struct model *model,
 	    const struct graph *graph, int curve);
-/* Return the last expected crossing that is still to come, or 0. */
+/* Return the latest future time at which a limit is predicted, or 0. */
 int64_t	foreseen_until(const struct model *model, const struct graph *graph);
 /*
  * Like graph_scale(), but if a curve has an open prediction, extend the scale

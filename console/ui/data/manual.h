@@ -10,7 +10,7 @@
 
 #define MANUAL_NAME_BYTES	80
 
-/* Each byte of text has a style, made of MANUAL_BOLD and MANUAL_UNDERLINE. */
+/* A line of a page. Each style combines MANUAL_BOLD and MANUAL_UNDERLINE. */
 struct manual_line {
 	char		*text;		/* UTF-8 */
 	unsigned char	*style;		/* one for each byte of text */

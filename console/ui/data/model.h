@@ -47,9 +47,9 @@ struct model {
 	int64_t			 heartbeat_ns;	/* Unix time */
 	/* last update from another node, or 0 */
 	int64_t			 others_ns;
-	/* the last snapshot read was overtaken */
+	/* the writer overwrote the last snapshot read */
 	bool			 lapped;
-	bool			 remote;	/* path is host:port */
+	bool			 remote;	/* "path" is host:port */
 	/* the remote host is not responding */
 	bool			 lost;
 	/* Unix time of its last response */
@@ -61,7 +61,6 @@ struct model {
 int	model_init(struct model *model);
 void	model_release(struct model *model);
 
-/* The row size of each table. */
 extern const uint32_t model_row_bytes[DROVER_TABLES];
 
 /* Reserve space for the given number of rows. Returns 0 or -ENOMEM. */
@@ -84,15 +83,13 @@ const void *model_row(const struct model *model,
 /* Return the next used row, or NULL at the end. Pass NULL to get the first. */
 const void *model_next(const struct model *model,
 	    enum drover_core_table table, const void *row);
-/* Return the slot of a row that model_row() returned. */
+/* Return the slot number of a row. */
 uint32_t model_slot(const struct model *model, enum drover_core_table table,
 	    const void *row);
 const struct drover_node_row *model_node(const struct model *model,
 	    const char *name);
-/* Return the named backend of a node, or NULL. */
 const struct drover_backend_row *model_backend(const struct model *model,
 	    const char *node, const char *name);
-/* Return true if the model has more than one node. */
 bool	model_has_others(const struct model *model);
 /* Return event i, where 0 is the newest, or NULL if it is no longer kept. */
 const struct model_event *model_event(const struct model *model,

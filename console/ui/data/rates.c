@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A rate covers between one and two steps. */
+/* A rate is averaged over one to two of these intervals. */
 #define STEP_NS		(7 * NS_PER_S)
 
 static struct ui_rate *

@@ -11,7 +11,7 @@
 
 struct ui_rate {
 	uint64_t	key;		/* identity of the row */
-	/* Two earlier samples, older first.  Rates start at the older one. */
+	/* Two earlier samples. Rates are measured from the older, first one. */
 	int64_t		since_ns[2];
 	double		count[2][RATES];
 	double		per_s[RATES];	/* NaN until known */
@@ -24,8 +24,8 @@ struct rates {
 };
 
 /*
- * Record the counters of the row in a slot and return its rates. key identifies
- * the row, since slots are reused. Returns NULL if out of memory.
+ * Record the counters of the row in a slot and return its rates. "key"
+ * identifies the row, since slots are reused. Returns NULL if out of memory.
  */
 const struct ui_rate *rates_note(struct rates *rates, uint32_t slot,
 	    uint64_t key, int64_t now_ns, const double count[RATES]);

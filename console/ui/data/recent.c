@@ -12,7 +12,7 @@ wrap_table(const struct model_table *table)
 		.row_bytes = table->row_bytes, .used = table->slots };
 }
 
-/* The last snapshot of a droverd that no longer publishes is not current. */
+/* Report no traffic values if droverd has stopped publishing. */
 void
 recent_traffic(const struct model *model, const char *name,
     double values[TRAFFIC_METRICS])

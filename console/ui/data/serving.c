@@ -228,7 +228,7 @@ note_copies(struct ui_serving *serving, const struct model *model)
 			served->replicas[REPLICA_PULLING]++;
 }
 
-/* Add a value to a mean of medians that is weighted by request count. */
+/* Add a value with the weight "more" to a weighted mean. */
 static double
 add_to_mean(double mean, double weight, double value, double more)
 {
@@ -495,7 +495,7 @@ served_is_unavailable(const struct served *served)
 double
 error_percent(double errors, double requests)
 {
-	/* A request can fail long after it arrived, so errors may be more. */
+	/* A request can fail long after it arrived, so cap the share at 100. */
 	return errors > 0 ? 100 * errors / fmax(errors, requests) : errors;
 }
 

@@ -17,7 +17,7 @@
 
 struct model;
 
-/* The states before REPLICA_PULLING can accept requests. */
+/* Replicas in the states before REPLICA_PULLING can accept requests. */
 enum replica_state {
 	REPLICA_STORED,
 	REPLICA_LOADING,
@@ -28,7 +28,7 @@ enum replica_state {
 	REPLICA_STATES
 };
 
-/* Unknown values are NaN. */
+/* The totals of one model. Unknown values are NaN. */
 struct served {
 	char		name[96];
 	uint64_t	key;		/* hash of the normalized name */
@@ -111,7 +111,7 @@ const struct drover_model_row *served_broken(const struct served *served,
 	    const struct model *model);
 /* Return true if the model has or needs replicas, but none can serve it. */
 bool	served_is_unavailable(const struct served *served);
-/* Return the enum drover_severity of what the model's clients experience. */
+/* Return the enum drover_severity of the model's failures or outage. */
 unsigned int served_severity(const struct served *served);
 /* Return the percentage of requests that fail, or NaN if it is unknown. */
 double	served_error_percent(const struct served *served);
@@ -130,9 +130,7 @@ bool	served_is_missing(const struct served *served);
 bool	served_is_mute(const struct served *served);
 /* Return true if the node is down, so that its values are stale. */
 bool	serving_is_away(const struct ui_serving *serving, const char *node);
-/*
- * Return a key's highest usage as a percentage of a limit, or 0 if it has none.
- */
+/* Return the highest percentage of its limits that a key uses, or 0. */
 double	key_use_share(const struct key_use *use,
 	    const struct drover_key_row *key);
 

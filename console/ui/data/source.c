@@ -215,7 +215,6 @@ follow_writer(struct ui_source *source, struct model *model)
 	return true;
 }
 
-/* Append the rows of one table of the segment. */
 static int
 add_rows(struct model_table *rows, const struct drover_binding *binding,
     const struct drover_snapshot *snapshot, uint32_t table)

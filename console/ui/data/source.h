@@ -44,18 +44,18 @@ struct ui_source {
 };
 
 /*
- * Use the live segment; the first refresh attaches it. directory may be NULL.
+ * Use the live segment, attached by the first refresh. "directory" may be NULL.
  */
 void	source_open(struct ui_source *source, const char *directory);
 /* Open an image file. Returns 0 or a negative errno. */
 int	source_open_image(struct ui_source *source, const char *path);
-/* Open an image in memory. This takes ownership of bytes, even on failure. */
+/* Open an image in memory. Takes ownership of "bytes", even on failure. */
 int	source_open_bytes(struct ui_source *source, void *bytes, size_t length,
 	    const char *path);
 /*
- * Use the API as the source. This validates place without connecting, and
- * stores a message in complaint on failure. The strings in place must stay
- * valid until source_close().
+ * Use droverd's API as the source. The address in "place" is validated without
+ * connecting, and its strings must stay valid until source_close(). On failure,
+ * "complaint" receives a message.
  */
 enum client_fault source_open_api(struct ui_source *source,
 	    const struct client_place *place,

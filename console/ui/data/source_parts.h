@@ -8,11 +8,10 @@ void	source_prepare(struct ui_source *source);
 /* Bind the table schemas. Call this whenever source->segment changes. */
 void	source_bind(struct ui_source *source);
 /*
- * Read a snapshot into the model. Returns 0, -EAGAIN if the writer overtook
- * every attempt, or another negative errno.
+ * Read a snapshot into the model. Returns 0, -EAGAIN if the writer overwrote
+ * the data during every attempt, or another negative errno.
  */
 int	source_read_snapshot(struct ui_source *source, struct model *model);
-/* Read new events. Returns true if there were any. */
 bool	source_read_events(struct ui_source *source, struct model *model);
 
 /* Format an error response as "NUMBER text: detail" (source_api.c). */

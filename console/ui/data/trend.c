@@ -192,7 +192,7 @@ compute_top(const struct ui_trend *trend, int metric, int64_t first)
 	return least == top ? 2.1 * top : top;
 }
 
-/* Return 0 for a gap, or a level from 1 to levels. */
+/* Return 0 for a gap, or a height from 1 to "levels". */
 static int
 compute_level(double value, double top, int levels)
 {
@@ -248,10 +248,7 @@ trend_draw(const struct ui_trend *trend, enum node_metric metric,
 
 	if (trend == NULL || columns <= 0)
 		return;
-	/*
-	 * Align pairs to even steps, so that they stay together as time
-	 * advances.
-	 */
+	/* Start at an even step, so that the same steps always share a cell. */
 	first = (trend->step / STEPS_PER_CELL - columns + 1) *
 	    STEPS_PER_CELL;
 	top = compute_top(trend, metric, first);

@@ -37,7 +37,7 @@ struct trends {
 
 /* Return the trend of a node, or NULL if it has never been sampled. */
 const struct ui_trend *trend_of(const struct trends *trends, uint64_t node);
-/* Record a sample. Returns false if it was ignored, as a repeated sample is. */
+/* Record a sample. Returns false if it was ignored, for example as a repeat. */
 bool	trend_note(struct trends *trends, uint64_t node,
 	    const struct drover_node_row *row);
 void	trends_release(struct trends *trends);

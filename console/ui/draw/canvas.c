@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The dots per cell in each mode. */
 static const struct {
 	int	across;
 	int	down;
@@ -48,7 +47,7 @@ canvas_release(struct canvas *canvas)
 	memset(canvas, 0, sizeof(*canvas));
 }
 
-/* Return the cell that holds a dot and set *bit, or return NULL if outside. */
+/* Return the cell of a dot and set *bit. Returns NULL outside the canvas. */
 static struct canvas_cell *
 locate_dot(struct canvas *canvas, int x, int y, uint8_t *bit)
 {

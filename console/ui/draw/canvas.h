@@ -1,7 +1,8 @@
 /*
  * A dot canvas that is drawn into part of a grid. A cell holds 2x4 dots in
  * braille mode, 2x3 in sextant mode, 2x2 in block mode and one in ASCII. Curves
- * hide bands, and the last curve drawn determines the role of a cell.
+ * hide the min/max bands, and a cell has the colour of the last curve drawn in
+ * it.
  */
 #ifndef DROVER_UI_CANVAS_H
 #define DROVER_UI_CANVAS_H
@@ -31,9 +32,8 @@ struct canvas {
 int	canvas_init(struct canvas *canvas, enum glyph_mode mode, int width,
 	    int height);
 void	canvas_release(struct canvas *canvas);
-/* Return the number of dots across one cell. */
+/* Return the width or the height of a cell in dots. */
 int	canvas_across(enum glyph_mode mode);
-/* Return the number of dots down one cell. */
 int	canvas_down(enum glyph_mode mode);
 
 /*

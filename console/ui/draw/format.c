@@ -11,9 +11,7 @@
 #define print(text, format, value)					\
 	snprintf(text, FORMAT_BYTES, format, value)
 
-/*
- * Format about three significant digits, with a prefix for the power of base.
- */
+/* Format about three significant digits, with a prefix such as "k" or "M". */
 static void
 format_scaled(char text[FORMAT_BYTES], double value, double base,
     const char *letters, const char *suffix)

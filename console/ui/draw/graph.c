@@ -97,8 +97,9 @@ graph_is_model(const struct graph_curve *curve)
 }
 
 /*
- * The help of a device metric has the form "disk: ...; gpu: ...". Return the
- * rest of it from the object's clause on, or NULL if there is no such clause.
+ * The help text of a device metric has a clause for each kind of device, as in
+ * "disk: ...; gpu: ...". Return the start of the object's clause, or NULL if it
+ * has none. A text without clauses applies to all objects.
  */
 static const char *
 find_clause(const char *object, const char *help)
@@ -131,7 +132,10 @@ step_metric(const char *object, const char *metric, int step)
 	return &table[at];
 }
 
-/* A counter is plotted as a rate, so the start of its count is left out. */
+/*
+ * Describe a curve with its metric's help text. A counter is plotted as a rate,
+ * so phrases such as "since boot" are removed.
+ */
 static void
 describe_curve(const struct graph_curve *curve, char *text, size_t size)
 {
@@ -471,7 +475,7 @@ graph_settle(struct graph *graph, int columns, int64_t now_s)
 
 	if (columns <= ahead)
 		return false;
-	/* Give the way to a predicted limit up to 3/4 of the width. */
+	/* Use up to 3/4 of the width for the time until a predicted limit. */
 	if (lead_s * AHEAD > window_s && !graph->chosen) {
 		window_s = window_s < lead_s / 3 ? lead_s / 3 : window_s;
 		ahead = (int)(columns * lead_s / (window_s + lead_s));
@@ -526,7 +530,7 @@ graph_column(const struct graph *graph, int64_t second)
 	    (int)((second - graph->start_s) / graph->column_s);
 }
 
-/* The newest samples take a few seconds and up to two steps to be stored. */
+/* New samples take up to two steps and a few seconds to be stored. */
 double
 graph_last(const struct graph *graph, int curve)
 {
@@ -563,9 +567,7 @@ graph_fit(struct graph *graph)
 
 	if (graph->chosen || graph->end_s != 0 || known == 0 || window < 0)
 		return false;
-	/*
-	 * Shrink only below a quarter, so that the window does not oscillate.
-	 */
+	/* To avoid oscillation, shrink only if under a quarter is filled. */
 	if (known * 4 < graph_windows[window].seconds)
 		while (window > 0 && graph_windows[window - 1].seconds >=
 		    known)

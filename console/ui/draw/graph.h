@@ -26,7 +26,7 @@ struct graph_curve {
 	int64_t			 before_s;
 	struct history_curve	 data;
 	int			 error;		/* result of the last read */
-	/* Why the data is not from the curve's node, or NULL. */
+	/* Why some of the history is missing, or NULL. */
 	const char		*partial;
 };
 
@@ -42,7 +42,7 @@ struct graph {
 	int			 at;		/* column of the cursor */
 	/* also show an earlier period */
 	bool			 compare;
-	/* The loaded range. columns is 0 if nothing is loaded. */
+	/* The loaded range; "columns" is 0 if nothing is loaded. */
 	int64_t			 start_s;
 	int64_t			 span_s;
 	int64_t			 column_s;
@@ -60,7 +60,6 @@ struct graph_window {
 extern const struct graph_window graph_windows[];
 extern const int graph_window_count;
 
-/* The name, description and unit of a metric. */
 struct graph_metric {
 	const char	*name;
 	const char	*title;
@@ -89,11 +88,11 @@ void	graph_unit_text(const struct graph_curve *curve,
 double	graph_ceiling(const struct graph_curve *curve);
 
 /*
- * Add a curve. spec is "METRIC", "OBJECT:METRIC", "NODE:METRIC" or
+ * Add a curve. "spec" is "METRIC", "OBJECT:METRIC", "NODE:METRIC" or
  * "NODE:OBJECT:METRIC", optionally followed by "@SPAN" (such as 1d or 2h30m) to
- * show earlier data. An object without a metric adds its usual curves. node is
- * the default node. Returns 0, or -EINVAL or -E2BIG (too many curves) with a
- * message in complaint.
+ * show earlier data. An object without a metric adds its default curves. "node"
+ * is the default node. Returns 0, or -EINVAL or -E2BIG (too many curves) with a
+ * message in "complaint".
  */
 int	graph_add(struct graph *graph, const char *spec, const char *node,
 	    char *complaint, size_t size);
@@ -110,9 +109,7 @@ void	graph_spec(const struct graph_curve *curve,
  * that of curve 0. Returns 0 if there is none.
  */
 int	graph_right(const struct graph *graph);
-/*
- * Return true if an axis shows the curve's unit. If not, it has its own scale.
- */
+/* Return true if one of the two axes shows the curve's unit. */
 bool	graph_has_axis(const struct graph *graph, int curve);
 /* Return the scale shared by all curves with the same unit as this one. */
 struct scale graph_scale(const struct graph *graph, int curve);
@@ -135,13 +132,14 @@ double	graph_last(const struct graph *graph, int curve);
 int64_t	graph_history_s(const struct graph *graph);
 
 /*
- * Unless the user chose the window, fit it to the available history, up to
- * GRAPH_WINDOW. If this returns true, call graph_settle() and load the curves.
+ * Unless the user chose the window, fit it to the available history, but no
+ * wider than graph_windows[GRAPH_WINDOW]. If this returns true, call
+ * graph_settle() and load the curves.
  */
 #define GRAPH_WINDOW	3
 bool	graph_fit(struct graph *graph);
 
-/* Key actions. */
+/* The following functions implement the keys of the Graphs screen. */
 void	graph_zoom(struct graph *graph, int wider);
 void	graph_pan(struct graph *graph, int windows_by_quarters);
 void	graph_move_cursor(struct graph *graph, int columns);

@@ -190,7 +190,7 @@ grid_select(struct grid *grid, int y)
 		cell_at(grid, y, x)->selected = true;
 }
 
-/* If text appears at column x, return its length in cells; otherwise 0. */
+/* Return the length in cells of "text" if it appears at column x, or 0. */
 static int
 match_text(const struct grid *grid, int y, int x, const char *text)
 {
@@ -273,10 +273,7 @@ grid_wrapped(struct grid *grid, int y, int rows, enum role role,
 		bytes = grid_fit(text, grid->width, ascii);
 		if (bytes == 0)
 			break;
-		/*
-		 * The last row gets all remaining text, so that it ends in an
-		 * ellipsis.
-		 */
+		/* Give the last row all the rest, so it ends in an ellipsis. */
 		snprintf(line, sizeof(line), "%.*s", row + 1 < rows ? bytes :
 		    (int)sizeof(line) - 1, text);
 		grid_text(grid, y + row, 0, grid->width, role, line);

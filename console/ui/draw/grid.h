@@ -1,7 +1,8 @@
 /*
- * A screen as a grid of cells, each with a code point and a role. Views draw
- * into it, and the terminal, the plain output and the tests read it. Drawing
- * outside the grid is clipped.
+ * A screen as a grid of cells. Each cell has a code point and a role, which
+ * names its purpose (see roles.def) and which the theme maps to colours. Views
+ * draw into the grid, and the terminal, the plain output and the tests read it.
+ * Drawing outside the grid is clipped.
  */
 #ifndef DROVER_UI_GRID_H
 #define DROVER_UI_GRID_H
@@ -64,7 +65,7 @@ void	grid_clear(struct grid *grid);
 int	grid_text(struct grid *grid, int y, int x, int columns,
 	    enum role role, const char *text);
 /*
- * Return how many bytes of text fit in a width, breaking at a word if possible.
+ * Return how many bytes fit in "columns", breaking between words if possible.
  */
 int	grid_fit(const char *text, int columns, bool ascii);
 /* Draw word-wrapped text on up to "rows" rows. Returns the number used. */
@@ -81,7 +82,7 @@ int	grid_glyph(struct grid *grid, int y, int x, enum role role,
 /* Draw a horizontal rule with a title. */
 void	grid_rule(struct grid *grid, int y, const char *title);
 void	grid_select(struct grid *grid, int y);
-/* Apply a role to every occurrence of text in a row, ignoring ASCII case. */
+/* Highlight every occurrence of "text" in a row, ignoring ASCII case. */
 void	grid_find(struct grid *grid, int y, const char *text,
 	    enum role role);
 

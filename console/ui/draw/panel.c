@@ -103,7 +103,9 @@ panel_chart(struct grid *grid, struct panel panel, const double *values,
 			former = -1;
 			continue;
 		}
-		/* Zero is a line along the bottom, to tell it from a gap. */
+		/*
+		 * Draw zero as a line at the bottom, so it differs from a gap.
+		 */
 		height = value > 0 ? (int)ceil(fmin(value / top, 1) *
 		    (dots - 1)) : 0;
 		canvas_column(&canvas, x, dots - 1 - (filled ? 0 : former < 0 ?

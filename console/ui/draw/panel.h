@@ -12,15 +12,12 @@ struct panel {
 	int	width;
 };
 
-/*
- * Clear the panel and draw its frame in the given role.  Returns the column at
- * which more text can follow the title.
- */
+/* Clear the panel and draw its frame. Returns the column after the title. */
 int	panel_frame(struct grid *grid, struct panel panel, enum role role,
 	    const char *title);
 /*
- * Draw text on the frame, with a space on each side, if it fits.  y is the top
- * or bottom row.  Returns the column that follows the text.
+ * Draw text on the frame, with a space on each side, if it fits. "y" is the top
+ * or bottom row. Returns the column that follows the text.
  */
 int	panel_label(struct grid *grid, struct panel panel, int y, int x,
 	    enum role role, const char *text);

@@ -36,7 +36,7 @@ scale_step(const struct scale *scale, enum unit unit)
 	double range = scale->high - scale->low;
 	double step = scale_round(range / 5, unit);
 
-	/* Prefer fewer ticks to a scale that does not end in one. */
+	/* Use a larger step if that puts a tick at the top of the scale. */
 	if (fabs(remainder(scale->high / step, 1)) > 1e-6 &&
 	    fabs(remainder(scale->high / scale_round(step * 1.1, unit), 1)) <
 	    1e-6)

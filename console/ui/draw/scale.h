@@ -10,11 +10,12 @@ struct scale {
 };
 
 /*
- * Return a range with round limits that includes least and most. It starts at
- * zero if the values come close to zero, and ends at 100 for large percentages.
+ * Return a range with round limits that includes "least" and "most". It starts
+ * at zero if the values come close to zero, and ends at 100 for large
+ * percentages.
  */
 struct scale scale_make(double least, double most, enum unit unit);
-/* Round a positive value up to one that is round when shown in its unit. */
+/* Round a positive value up, so that it is a round number in its unit. */
 double	scale_round(double value, enum unit unit);
 /* Return the distance between ticks, of which there are at most six. */
 double	scale_step(const struct scale *scale, enum unit unit);

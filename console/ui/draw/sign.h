@@ -1,4 +1,4 @@
-/* A state shown as a symbol and a word, with a role for its colour. */
+/* The display form of a state: a word, a symbol and a colour. */
 #ifndef DROVER_UI_SIGN_H
 #define DROVER_UI_SIGN_H
 

@@ -316,7 +316,7 @@ map_colour(short wanted)
 		return (short)(wanted % 8);
 	if (wanted == 16 || wanted >= 232)
 		return wanted < 244 ? COLOR_BLACK : COLOR_WHITE;
-	/* Keep the components that have at least 40% of the strongest. */
+	/* Keep the RGB components that reach 40% of the strongest one. */
 	return (short)((red >= least) + 2 * (green >= least) +
 	    4 * (blue >= least));
 }

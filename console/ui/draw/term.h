@@ -22,9 +22,9 @@ struct term_key {
 };
 
 /*
- * Take over the terminal on fd, which is a tty or, in tests, a socket. If type
- * is NULL, $TERM is used. Returns 0 or a negative errno; -ENOTTY means that
- * curses does not know the type.
+ * Take over the terminal on fd, which is a tty or, in tests, a socket. If
+ * "type" is NULL, $TERM is used. Returns 0 or a negative errno; -ENOTTY means
+ * that curses does not know the type.
  */
 int	term_open(struct term **term, int fd, const char *type);
 /* Restore the terminal and free the driver. */
@@ -41,7 +41,7 @@ void	term_resize(struct term *term, int width, int height);
 void	term_redraw(struct term *term);
 
 /*
- * Display the grid. Unless column is negative, show the cursor in that column
+ * Display the grid. Unless "column" is negative, show the cursor in that column
  * of the last row. Returns the number of bytes written, -EAGAIN if the frame
  * was dropped, or another negative errno.
  */

@@ -31,7 +31,7 @@ extern const struct command_entry commands[COMMANDS];
 
 /* Return true if the verb is available in the console. */
 bool	verb_is_offered(const struct verb *verb);
-/* Return true if the first word of name is a command. */
+/* Return true if the first word of "name" is a command. */
 bool	command_exists(const char *name);
 
 #endif

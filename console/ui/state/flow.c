@@ -369,7 +369,7 @@ flow_key(struct ui *ui, uint32_t code)
 	}
 }
 
-/* Copy line without surrounding spaces. Returns its length in characters. */
+/* Copy a line without surrounding spaces, and return its character count. */
 static int
 trim_input(const char *line, char text[UI_LINE_BYTES])
 {

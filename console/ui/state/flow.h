@@ -79,10 +79,10 @@ struct flow_act {
 	bool		 guarded;
 	char		 name[FLOW_NAME_BYTES];	/* name of the first target */
 	int		 count;		/* number of targets */
-	enum flow_thing	 thing;		/* kind of object that name refers to */
+	enum flow_thing	 thing;		/* the kind of the target */
 	bool		 marked;	/* the targets are the marked nodes */
 	bool		 rolls;		/* part of a rolling drain (roll.h) */
-	bool		 unasked;	/* proceed if the preview is clean */
+	bool		 unasked;	/* skip the confirmation if possible */
 	bool		 confirmed;	/* an earlier node was confirmed */
 	bool		 follows;	/* poll for more lines (flow_log.c) */
 	/* Formats the response. If NULL, a default format is used. */
@@ -158,7 +158,10 @@ struct flow_answer {
 #define FLOW_ACCEPTED	1002
 /* The requested state was already in effect. */
 #define FLOW_UNCHANGED	1001
-/* Codes from FLOW_REFUSED had no effect; those from FLOW_UNABLE still may. */
+/*
+ * A reply code from FLOW_REFUSED up means that the action had no effect. From
+ * FLOW_UNABLE up, the outcome is unknown.
+ */
 #define FLOW_REFUSED	3000
 #define FLOW_UNABLE	5000
 
@@ -209,16 +212,13 @@ void	flow_followed(struct ui *ui, const struct flow_answer *answer,
 void	flow_clear(struct ui *ui);
 /* Discard the oldest lines as needed to make room for this many more. */
 void	flow_make_room(struct ui *ui, int lines);
-/*
- * Return how many bytes of text fit in one line, breaking at a space if
- * possible.
- */
+/* Return how many bytes fit in one line, breaking at a space if possible. */
 size_t	flow_line_bytes(const char *text);
 void	flow_add(struct ui *ui, enum role role, const char *label,
 	    const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* Repeat the action for the next node in act.rest, or else close the dialog. */
 void	flow_next(struct ui *ui);
-/* Show a preview, and set version, would, why and limited from it. */
+/* Show a preview, and store its result in ui->flow. */
 void	flow_add_preview(struct ui *ui, const json_t *answer);
 /* Show the changes made by a reload, or the errors in the file. */
 void	flow_add_changes(struct ui *ui, const json_t *answer);

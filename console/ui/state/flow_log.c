@@ -7,10 +7,7 @@
 #include "state/flow.h"
 #include "state/ui.h"
 
-/*
- * Add a log line, splitting it at a space if it is too long for one dialog
- * line.
- */
+/* Add a log line, splitting it if it is too long for the dialog. */
 static void
 add_line(struct ui *ui, const char *text)
 {

@@ -19,9 +19,7 @@ report_error(struct ui *ui, const char *complaint)
 	return -EINVAL;
 }
 
-/*
- * Return true if the arguments are separate names rather than words of a text.
- */
+/* Return true if each argument is a name, not a word of a sentence. */
 static bool
 takes_several_names(const struct verb *verb)
 {

@@ -6,8 +6,8 @@
 #include "state/ui.h"
 
 /*
- * Start the dialog for a parsed verb. The contents of call are copied. Returns
- * 0, or -EINVAL after setting the status message.
+ * Start the dialog for a parsed verb. The contents of "call" are copied.
+ * Returns 0, or -EINVAL after setting the status message.
  */
 int	flow_begin_verb(struct ui *ui, struct verb_call *call);
 /* Show the audit records that precede the given entry. */

@@ -13,16 +13,14 @@ void	list_add(struct ui_list *list, uint32_t kind, uint32_t index,
 	    uint64_t key);
 const struct item *list_here(const struct ui_list *list);
 
-/*
- * Save the current order. list_rank() returns a key's place in it, or INT_MAX.
- */
+/* Save the current order. list_rank() returns a key's index, or INT_MAX. */
 void	list_keep_order(struct ui_list *list);
 int	list_rank(const struct ui_list *list, uint64_t key);
 
 /*
- * Restore the cursor and scroll position after the items were rebuilt. If the
- * user has not moved the cursor, it goes to the first row; with "stays", it
- * instead follows its previous row while that remains on the first page.
+ * Restore the cursor and scroll position after the items were rebuilt. A cursor
+ * that the user has not moved goes to the first row, unless "stays" is set and
+ * its previous row is still on the first page.
  */
 void	list_settle(struct ui_list *list, bool scrolls, bool stays);
 /* Unless the user has moved the cursor, reset it to the first row. */

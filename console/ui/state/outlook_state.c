@@ -9,7 +9,7 @@
 #include "list_rows.h"
 #include "list_usage.h"
 
-/* The underlying series gain only one row per hour. */
+/* Refresh rarely, because the underlying series gain one row per hour. */
 #define AGAIN_TICKS	300
 #define RETRY_TICKS	10
 

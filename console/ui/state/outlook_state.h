@@ -1,4 +1,6 @@
-/* The reports that the loop fetches for the Capacity and Usage screens. */
+/*
+ * The reports that the event loop fetches for the Capacity and Usage screens.
+ */
 #ifndef DROVER_UI_OUTLOOK_STATE_H
 #define DROVER_UI_OUTLOOK_STATE_H
 
@@ -14,7 +16,7 @@
 
 struct outlook_state {
 	int64_t	 in_s;		/* forecast horizon, or period of usage */
-	int	 grouping;	/* of usage, from 1; 0 for the forecast */
+	int	 grouping;	/* usage grouping from 1, or 0 */
 	int64_t	 asked_s;	/* horizon of the last request, or 0 */
 	int	 ticks;		/* ticks until the next refresh */
 	bool	 waiting;	/* a request is in progress */
@@ -27,12 +29,10 @@ void	outlook_release(struct outlook_state *outlook);
 void	outlook_step(struct outlook_state *outlook, int longer);
 /* Switch to the next grouping of the usage report. */
 void	outlook_regroup(struct outlook_state *outlook);
-/* If a request is due, fill in target, mark it as pending and return true. */
+/* If a request is due, write its URL to "target" and return true. */
 bool	outlook_ask(struct outlook_state *outlook,
 	    char target[OUTLOOK_TARGET_BYTES]);
-/*
- * Store a response. problem describes a failed request, and is otherwise NULL.
- */
+/* Store a response. "problem" is the error message of a failure, or NULL. */
 void	outlook_answered(struct outlook_state *outlook, const char *problem,
 	    const char *body, size_t length);
 

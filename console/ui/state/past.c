@@ -65,10 +65,7 @@ format_error(const struct past *past, int error, char *complaint, size_t size)
 	}
 }
 
-/*
- * Add the image's node rows to the trends. Rows written with a different layout
- * are skipped.
- */
+/* Add the image's node rows to the trends, unless their layout differs. */
 static void
 note_trends(const struct flight_image *image, struct trends *trends)
 {
@@ -137,7 +134,7 @@ drop_image(struct past *past)
 	past->shown = false;
 }
 
-/* Takes ownership of bytes. */
+/* Takes ownership of "bytes". */
 static int
 load_bytes(struct past *past, const struct ui_source *source, void *bytes,
     size_t length, int64_t wall_ns)

@@ -28,8 +28,8 @@ struct past {
 };
 
 /*
- * Load the state of source at wall_ns from the flight log. Returns 0, or a
- * negative errno with a message in complaint.
+ * Load the state at the Unix time wall_ns from the flight log. Returns 0, or a
+ * negative errno with a message in "complaint".
  */
 int	past_go(struct past *past, const struct ui_source *source,
 	    int64_t wall_ns, char *complaint, size_t size);
@@ -38,7 +38,7 @@ int	past_go(struct past *past, const struct ui_source *source,
  * past_apply() when past_descriptor() becomes readable; the descriptor is -1
  * before the first request. past_apply() returns 1 if the state at *wall_ns was
  * loaded, 0 if it has not arrived, or a negative errno with a message in
- * complaint.
+ * "complaint".
  */
 int	past_ask(struct past *past, const struct client_place *place,
 	    int64_t wall_ns, int64_t later_ns);
@@ -64,10 +64,7 @@ int64_t	past_change(const struct model *live, const struct model *past,
  */
 int	past_parse(const char *text, int64_t now_ns, int64_t *wall_ns);
 
-/*
- * Request a move of this many steps from the displayed time, by setting
- * ui->want_ns.
- */
+/* Ask the event loop to move the replay by this many steps. */
 void	past_step(struct ui *ui, const struct model *model, int steps);
 /* Select a shorter or longer step: 1 s, 10 s, 1 min, 10 min or 1 h. */
 void	past_pace(struct ui *ui, int longer);

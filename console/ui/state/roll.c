@@ -120,7 +120,7 @@ drain_next(struct ui *ui, const struct model *model)
 	    (long long)ui->roll.deadline_s);
 	if (ui->roll.deadline_s > 0)
 		call.options[VERB_OPTION_DEADLINE] = deadline;
-	/* Closing the dialog ends the roll; roll_accepted() resumes it. */
+	/* The rolling drain stops unless roll_accepted() is called. */
 	ui->roll.node[0] = '\0';
 	start_drain(ui, model, &call, true);
 }

@@ -1,8 +1,8 @@
 /*
  * A rolling drain takes the marked nodes out of service one at a time. When a
  * node is back in service, the next is drained with the same reason, without
- * confirmation if its preview is clean. The marks serve as the queue, so the
- * roll ends when none are left or the console exits.
+ * confirmation unless it would violate a limit. The marks serve as the queue,
+ * so the rolling drain ends when none are left or the console exits.
  */
 #ifndef DROVER_UI_ROLL_H
 #define DROVER_UI_ROLL_H
@@ -36,7 +36,7 @@ const struct drover_node_row *roll_first(const struct ui *ui,
 void	roll_begin(struct ui *ui, const struct model *model);
 /* Record that the drain in the current dialog was accepted. */
 void	roll_accepted(struct ui *ui);
-/* Advance the roll. Call this once per second with the live model. */
+/* Drain the next node when it is due. Call this once per second. */
 void	roll_advance(struct ui *ui, const struct model *model);
 
 #endif

@@ -174,7 +174,7 @@ ui_back(struct ui *ui)
 		return;
 	}
 	ui->screen = ui->back[--ui->back_count];
-	/* The last key on that screen left it and did not choose a row. */
+	/* The cursor on that screen was not placed by the last key press. */
 	ui->list[ui->screen].chosen = false;
 }
 

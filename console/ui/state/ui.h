@@ -22,7 +22,7 @@
 #define UI_LEAST_HEIGHT	5
 #define UI_FREEZE_TICKS	5	/* re-sorting pauses after a move */
 #define UI_MESSAGE_TICKS	15	/* lifetime of a status message */
-/* the user counts as present after a key */
+/* ticks after a key press until the user is idle */
 #define UI_ATTENDED_TICKS	60
 #define UI_MARKS	64
 #define UI_HISTORY	32
@@ -39,7 +39,7 @@ enum screen {
 
 #define ITEM_TITLE	UINT32_MAX	/* item index of a section title */
 
-/* One line of a list. key identifies its object across refreshes. */
+/* One line of a list. "key" identifies its object across refreshes. */
 struct item {
 	uint32_t	kind;
 	uint32_t	index;
@@ -58,7 +58,7 @@ struct ui_list {
 	uint64_t	 shown;
 	/* the cursor was placed by a key press */
 	bool		 chosen;
-	/* ticks left of the moved-row warning */
+	/* ticks left of the "selection moved" warning */
 	int		 strange;
 	int		 frozen;	/* ticks until re-sorting resumes */
 	uint64_t	*order;		/* keys in their last sorted order */
@@ -113,8 +113,8 @@ struct ui {
 	int		 theme;
 	enum glyph_mode	 glyphs;
 	bool		 mouse;
-	int		 kept_theme;	/* the kept_* values are saved, and */
-	int		 kept_glyphs;	/* are -1 unless set by a command */
+	int		 kept_theme;	/* settings to save, or -1 if */
+	int		 kept_glyphs;	/* no command has changed them */
 	int		 kept_mouse;
 	int		 kept_local;
 	/* omit the clock, sparklines and key bar */

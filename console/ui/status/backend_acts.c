@@ -72,7 +72,7 @@ backend_version_differs(const struct model *model,
 	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL)
 		if (row->kind == backend->kind && row->version[0] != '\0')
 			lead += strcmp(row->version, backend->version) ? -1 : 1;
-	/* The kind openai covers unrelated products. */
+	/* Generic OpenAI-compatible servers may be unrelated products. */
 	return lead <= 0 && backend->version[0] != '\0' &&
 	    !backend_traits(backend->kind)->generic;
 }

@@ -6,10 +6,7 @@
 
 #include "data/model.h"
 
-/*
- * The predicates accept NULL, meaning that nothing is selected, and return
- * false.
- */
+/* These predicates return false for NULL, which means no selection. */
 bool	backend_is_up(const struct drover_backend_row *backend);
 /* Return true if drover knows how to restart the backend. */
 bool	backend_restarts(const struct drover_backend_row *backend);
@@ -21,7 +18,9 @@ void	backend_method(const struct model *model,
 /* Return true if the backend can load and unload models on request. */
 bool	backend_loads(const struct drover_backend_row *backend);
 bool	copy_is_loaded(const struct drover_model_row *copy);
-/* Return true unless most backends of its kind run this backend's version. */
+/*
+ * Return true unless a majority of the backends of this kind run its version.
+ */
 bool	backend_version_differs(const struct model *model,
 	    const struct drover_backend_row *backend);
 

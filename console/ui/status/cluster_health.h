@@ -11,7 +11,7 @@ struct cluster_health {
 	unsigned int			 severity;
 	/* plans waiting for an operator */
 	int				 plans;
-	/* how many of them await approval rather than a review */
+	/* number of those that await approval, not a review */
 	int				 proposed;
 	/* A drover process that is hung or keeps exiting, or NULL. */
 	const struct drover_process_row	*process;

@@ -48,9 +48,7 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
 	    row->message[0] != '\0' ? ": " : "", row->message);
 }
 
-/*
- * Find routes whose breaker is not closed or, if ejected is true, ejected ones.
- */
+/* Find either the ejected routes or those whose breaker is not closed. */
 static void
 find_routes(const struct model *model, bool ejected, struct found *found)
 {

@@ -8,7 +8,7 @@
 #include "status/quorum.h"
 #include "status/node_health.h"
 
-/* Certificates are renewed much earlier, so this indicates a failed renewal. */
+/* Certificates are renewed earlier, so less time left means a failure. */
 #define CERTIFICATE_LOW_S	(7 * 86400.0)
 
 /* Return true if the member's row is current. */

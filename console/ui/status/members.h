@@ -21,9 +21,7 @@ struct sign member_sign(const struct model *model,
 bool	member_is_ill(const struct model *model,
 	    const struct drover_member_row *member);
 
-/*
- * Format the number of unapplied entries, which is unknown if the node is down.
- */
+/* Format the number of unapplied entries, unless the node is down. */
 void	member_lag(const struct model *model, const void *row,
 	    char text[FORMAT_BYTES], enum role *role);
 /* Show whether the member's state hash matches ours: "same" or "DIFFERS". */

@@ -23,14 +23,9 @@ unsigned int node_health_severity(const struct drover_node_row *node);
 /* Compare like strcmp(). The node that most needs attention sorts first. */
 int	node_health_compare(const struct drover_node_row *a,
 	    const struct drover_node_row *b);
-/*
- * Return true if the node's values are current, as they are even when drained.
- */
+/* Return true if the node is reachable, whether or not it is drained. */
 bool	node_health_is_up(const struct drover_node_row *node);
-/*
- * Format a state such as "down since 00:05, 7m04s: REASON", or "" if the node
- * is up.
- */
+/* Format "down since 00:05, 7m04s: REASON", or "" if the node is up. */
 void	node_health_line(const struct drover_node_row *node, int64_t now_ns,
 	    char line[STANDING_LINE_BYTES]);
 

@@ -269,8 +269,8 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 		[DROVER_PLAN_STATE_ROLLING_BACK] = "undoing its steps",
 	};
 	/*
-	 * The stored numbers may be stale, so use the current entry for the
-	 * blocking guard, which is the one that an operator can address.
+	 * "blocked_by" was stored earlier and its numbers may be stale, so
+	 * prefer the same guard's entry in the current list.
 	 */
 	const char *now = strstr(plan->guards, plan->blocked_by);
 	char guard[GUARD_PHRASE_BYTES];

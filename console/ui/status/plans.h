@@ -10,7 +10,6 @@
  * Return true if the plan was requested by an operator, not caused by a fault.
  */
 bool	plan_is_manual(const struct drover_plan_row *plan);
-/* Return the plan with this ID, or NULL. */
 const struct drover_plan_row *plan_find(const struct model *model,
 	    int64_t id);
 /* Return the plan that covers a fault, or else its newest plan, or NULL. */
@@ -24,8 +23,7 @@ int	plans_waiting(const struct model *model);
 const struct drover_fault_row *plan_fault(const struct model *model,
 	    const struct drover_plan_row *plan);
 /*
- * Collect a plan's steps in order, omitting cancelled undo steps. Returns their
- * number.
+ * Collect the steps in order, except cancelled undo steps. Returns the count.
  */
 #define PLAN_STEPS_MOST	32
 int	plan_steps(const struct model *model,
@@ -34,7 +32,7 @@ int	plan_steps(const struct model *model,
 /* Format a step as "OPERATION TARGET ARGUMENT: RESULT". */
 void	step_text(const struct drover_step_row *step, char *text,
 	    size_t size);
-/* Return true if the plan's state allows "APPROVE", "REJECT" or "BACK". */
+/* Return true if the state allows the event: "APPROVE", "REJECT" or "BACK". */
 bool	plan_takes(const struct drover_plan_row *plan, const char *event);
 /* Return true if the plan can be stopped or has steps that can be undone. */
 bool	plan_goes_back(const struct model *model,

@@ -39,10 +39,7 @@ is_active(const struct model *model, const struct drover_member_row *member)
 	    state != DROVER_NODE_STATE_SUSPECT;
 }
 
-/*
- * Return the local member if it is active, else the one with the highest term,
- * or NULL.
- */
+/* Return the local member if it is active, or the one with the highest term. */
 static const struct drover_member_row *
 find_best_member(const struct model *model)
 {

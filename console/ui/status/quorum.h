@@ -24,7 +24,8 @@ struct quorum {
 struct quorum quorum_of(const struct model *model);
 /*
  * Return the text for an empty list of faults, predictions or plans. Only the
- * leader creates them, so without a leader return a warning instead of "none".
+ * leader creates them, so without a leader return a warning in place of the
+ * given text.
  */
 const char *quorum_none(const struct model *model, const char *none);
 /* Return true if there is a leader and a quorum, so that changes can commit. */
@@ -37,10 +38,7 @@ unsigned int quorum_node_state(const struct model *model,
 /* Return true if the member is the node that the data comes from. */
 bool	quorum_is_here(const struct model *model,
 	    const struct drover_member_row *member);
-/*
- * Return the member's enum drover_member_kind, preferring the cluster's view to
- * the member's own.
- */
+/* Return the enum drover_member_kind, from the node table if possible. */
 unsigned int quorum_kind(const struct model *model,
 	    const struct drover_member_row *member);
 

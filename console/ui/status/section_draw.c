@@ -22,7 +22,7 @@ spaced_width(const struct section_field *field)
 	return field->width + ((int)strlen(field->title) >= field->width);
 }
 
-/* Keep headings two spaces apart, unless that would cost a column. */
+/* Keep headings two spaces apart, unless a field would then not fit. */
 static int
 field_width(const struct section *section, int field, const struct grid *grid)
 {

@@ -215,7 +215,7 @@ process_sign(const struct model *model, const void *row)
 	{title, DROVER_TABLE_DEVICE, DROVER_DEVICE_KIND_##KIND, 0, 0,	\
 	    NULL, fields, (int)ARRAY_SIZE(fields), note,		\
 	    offsetof(struct drover_device_row, name)}
-/* A section of the node metrics from first up to, but not including, end. */
+/* A section with the node metrics from "first" up to, but excluding, "end". */
 #define METRICS(title, first, end)					\
 	{title, DROVER_TABLE_NODE, 0, NODE_METRIC_##first, end, NULL,	\
 	    NULL, 0, "", 0}

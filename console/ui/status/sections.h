@@ -1,13 +1,11 @@
-/*
- * Define the sections of the Node and Consensus screens: their rows and fields.
- */
+/* The sections of the Node and Consensus screens, with their fields. */
 #ifndef DROVER_UI_SECTIONS_H
 #define DROVER_UI_SECTIONS_H
 
 #include "data/model.h"
 #include "draw/sign.h"
 
-/* Formats a field. text and role are preset to "-" and ROLE_TEXT. */
+/* Formats a field. "text" is preset to "-" and "role" to ROLE_TEXT. */
 typedef void	field_text(const struct model *model, const void *row,
 		    char text[FORMAT_BYTES], enum role *role);
 
@@ -61,7 +59,7 @@ bool	section_has(const struct section *section, const struct model *model,
 	    const char *node, uint32_t i);
 const char *section_row_name(const struct section *section,
 	    const struct model *model, uint32_t i);
-/* Return the list key of a row. base is the key of its section. */
+/* Return the list key of a row. "base" is the key of its section. */
 uint64_t section_row_key(const struct section *section,
 	    const struct model *model, uint32_t i, uint64_t base);
 /* Format the dimmed text that follows the fields of a row. */
