@@ -8,7 +8,6 @@
 #include "config/schema.h"
 #include "config/value.h"
 
-/* The callback for differences, and the number of calls so far. */
 struct difference_report {
 	void	(*found)(const struct config_change *change, void *context);
 	void	*context;
@@ -32,7 +31,7 @@ write_side(const struct config_parameter *parameter, const void *field,
 	text[end] = '\0';
 }
 
-/* Report a difference. from or to is NULL if that side lacks the value. */
+/* Report a difference. "from" or "to" is NULL if that side lacks the value. */
 static void
 compare(struct difference_report *report,
     const struct config_parameter *parameter, const char *path,

@@ -243,7 +243,7 @@ complain_value(struct document *document, const struct mark *mark,
 }
 
 /*
- * Join the words of a YAML list with separator.  Returns an allocated string,
+ * Join the words of a YAML list with a separator. Returns an allocated string,
  * or NULL if the list is empty or holds anything but words.
  */
 static char *
@@ -304,7 +304,7 @@ read_list_of_words(struct document *document, const char *path,
 		mark->refused = false;
 }
 
-/* Parse the current event into field as the value of a parameter. */
+/* Parse the current event into "field" as the value of a parameter. */
 static void
 read_parameter(struct document *document, const char *path,
     const struct config_parameter *parameter, void *field, struct mark *mark)
@@ -339,7 +339,7 @@ read_parameter(struct document *document, const char *path,
 }
 
 /*
- * Copy the current key to path as PREFIX.KEY.  If the key is invalid, skip its
+ * Copy the current key to "path" as PREFIX.KEY. If the key is invalid, skip its
  * value and return false.
  */
 static bool
@@ -469,7 +469,6 @@ check_required(struct document *document, size_t list, size_t number,
 	}
 }
 
-/* Parse the list item that starts at the current event. */
 static void
 read_item(struct document *document, size_t list)
 {
@@ -576,7 +575,6 @@ is_known(const char *path)
 	    config_section_find(path) >= 0 || find_list(path) >= 0;
 }
 
-/* Parse the section that starts at the current event. */
 static void
 read_section(struct document *document, const char *section)
 {

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-/* Minutes since midnight. from is inclusive and to is exclusive. */
+/* Minutes since midnight. "from" is inclusive and "to" is exclusive. */
 struct hours {
 	int	from;
 	int	to;

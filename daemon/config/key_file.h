@@ -8,8 +8,8 @@
 #define KEY_FILE_BYTES	1024
 
 /*
- * Read the first word of the file into key.  An empty path yields an empty
- * key.  Returns 0, or a negative errno with key empty: -ENODATA if there is no
+ * Read the first word of the file into "key". An empty path yields an empty
+ * key. Returns 0, or a negative errno with "key" empty: -ENODATA if there is no
  * word, -EBADMSG if it is not valid in a header, or -EMSGSIZE if it is too
  * long.
  */

@@ -144,7 +144,7 @@ knob_step(enum knob_number knob, const char *from, bool up,
 	return found;
 }
 
-/* Return the text after the last "name" or "name=" in command, or NULL. */
+/* Return the text after the last "name" or "name=" in a command, or NULL. */
 static const char *
 find_value(const char *command, const char *name)
 {

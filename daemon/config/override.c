@@ -175,7 +175,7 @@ revert_setting(struct overlay *overlay, size_t index)
 	placed->parameter = -1;
 }
 
-/* Return the index of the last applied setting for path, or -1. */
+/* Return the index of the last applied setting of a parameter, or -1. */
 static int
 find_last_setting(const struct overlay *overlay, const char *path)
 {

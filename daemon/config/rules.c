@@ -466,7 +466,7 @@ static const char *const strategies[] = {
 #undef STRATEGY
 };
 
-/* Return NULL if the pattern word matches a name, or else the closest name. */
+/* Return NULL if the pattern matches a name, or else the closest name. */
 static const char *
 suggest_name(const char *word, const char *const *names, size_t count)
 {

@@ -7,7 +7,7 @@
 /* Check all constraints, skipping values that were already rejected. */
 void	rules_check(const struct config *config, const struct origin *origin,
 	    struct complaints *complaints);
-/* Return true if the rule is broken, with a one-line explanation in why. */
+/* Return true if the rule is broken, with a one-line explanation in "why". */
 bool	rules_broken(const struct config *config,
 	    const struct config_rule *rule, char *why, size_t size);
 

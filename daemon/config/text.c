@@ -47,7 +47,7 @@ text_has_control(const char *text, size_t length)
 	return false;
 }
 
-/* Like strspn(), but limited to length bytes. */
+/* Like strspn(), but limited to "length" bytes. */
 static size_t
 span(const char *text, size_t length, const char *accept)
 {
@@ -173,7 +173,7 @@ text_check_listen(const char *text, size_t length)
 	return check_port(text + host + 1, length - host - 1);
 }
 
-/* Return the length of the UTF-8 character at text, at most length. */
+/* Return the size of the first UTF-8 character, at most "length". */
 static size_t
 character_bytes(const char *text, size_t length)
 {

@@ -16,7 +16,7 @@ const char *text_check_listen(const char *text, size_t length);
 
 /*
  * Quote the first 40 characters of text, escaping control characters and
- * replacing the rest with "...".  Returns quoted.
+ * replacing the rest with "...". Returns "quoted".
  */
 const char *text_quote(const char *text, size_t length, char *quoted,
 	    size_t size);

@@ -38,7 +38,7 @@ consider(struct name_search *search, const char *name)
 		    search->used > 0 ? ", " : "", name);
 }
 
-/* Return the last component of path if section is its parent, or NULL. */
+/* Return the last component of a path if "section" is its parent, or NULL. */
 static const char *
 name_within(const char *path, const char *section)
 {

@@ -1,4 +1,3 @@
-/* Parses, formats and compares parameter values. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -15,7 +14,6 @@
 #define CREDENTIALS_BYTES_MAX	255
 #define QUOTED_BYTES	192
 
-/* The text to parse. */
 struct value_source {
 	const char	*text;
 	size_t		 length;

@@ -7,16 +7,13 @@
 #include "config/config.h"
 
 /*
- * Send a POST, or a GET if body is NULL.  A wait_ms of 0 leaves only the
- * step's timeout.  Returns the HTTP status, or 0 if there was no response.
+ * Send a POST, or a GET if "body" is NULL. A wait_ms of 0 leaves only the
+ * step's timeout. Returns the HTTP status, or 0 if there was no response.
  * *object is the parsed response for the caller to json_decref(), or NULL.
  */
 long	ask(const struct config_backend_entry *backend, const char *path,
 	    const char *body, long wait_ms, json_t **object);
-/*
- * Like ask(), but take ownership of a JSON body.  Returns 0 if the body is
- * NULL.
- */
+/* Like ask(), but take ownership of a JSON body. Returns 0 if it is NULL. */
 long	ask_with(const struct config_backend_entry *backend,
 	    const char *path, json_t *body, long wait_ms, json_t **object);
 /* Ask Ollama to unload a model.  Returns the HTTP status. */
@@ -25,7 +22,7 @@ long	ask_unload(const struct config_backend_entry *backend,
 /* Ask Ollama to delete a model name, ignoring errors. */
 void	ask_delete(const struct config_backend_entry *backend,
 	    const char *model, long wait_ms);
-/* Send a request to the local router. header has the form "name: value". */
+/* Send a request to the local router, with a header such as "name: value". */
 long	ask_router(const char *base, const char *path, const char *header,
 	    const json_t *body, json_t **object);
 /* Return the error message in a response, or "". */

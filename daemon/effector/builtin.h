@@ -43,7 +43,7 @@ struct builtin {
 /* Look up a built-in operation.  Returns NULL if there is none. */
 const struct builtin *builtin_find(const char *op);
 
-/* Print one line of result text, and return code. */
+/* Print one line of result text, and return "code". */
 int	builtin_say(int code, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
 /* Set a prefix for the next result line, such as "2 runners killed; ". */

@@ -140,10 +140,7 @@ wait_listening(const struct builtin_case *asked,
 	return listens;
 }
 
-/*
- * Warn if the server's user was guessed, since the operator may not expect
- * that user.
- */
+/* Warn if the server's user was guessed, since that may be unexpected. */
 static void
 warn_guessed_user(const struct config_backend_entry *backend,
     const struct runner *runner)
@@ -544,10 +541,7 @@ backend_start(const struct builtin_case *asked)
 		    is_hindered(asked, backend, why)) &&
 		    !supervised_lives(&child))) &&
 		    builtin_holder(backend) == 0)
-			/*
-			 * Do not wait for a multi-node server, whose other
-			 * nodes may be slow.
-			 */
+			/* Do not wait for the nodes of a multi-node server. */
 			(void)start(asked, backend, backend->spread[0] == '\0');
 		else
 			record_user(asked, backend);

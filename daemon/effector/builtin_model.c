@@ -44,9 +44,9 @@
 #define ERROR_BYTES	160
 
 /*
- * Return the total size of the models that path lists, and set *listed if the
- * given model is among them.  Returns -ENOTSUP if the server is not Ollama, or
- * -EIO on other errors.
+ * Return the total size of the models that the API path lists, and set *listed
+ * if the given model is among them. Returns -ENOTSUP if the server is not
+ * Ollama, or -EIO on other errors.
  */
 static json_int_t
 query_models(const struct config_backend_entry *backend, const char *path,

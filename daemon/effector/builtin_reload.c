@@ -118,7 +118,9 @@ stop_if_obsolete(const struct builtin_case *asked, const char *name)
 	}
 }
 
-/* Start again at the end, because a new server may need an old one's port. */
+/*
+ * Start backends again at the end, since one may need a port that was in use.
+ */
 int
 backend_reload(const struct builtin_case *asked)
 {

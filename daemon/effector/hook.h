@@ -19,8 +19,8 @@
 /* Get the default hook directory of the current user. */
 int	hook_directory(char *path, size_t size);
 /*
- * Find a hook.  Returns 0 with path set, -ENOENT if there is none, or -EPERM
- * with the reason in why if it cannot be trusted.
+ * Find a hook. Returns 0 with "path" set, -ENOENT if there is none, or -EPERM
+ * with the reason in "why" if it cannot be trusted.
  */
 int	hook_find(const char *directory, const char *op, bool probe,
 	    char *path, size_t size, char why[257]);

@@ -47,10 +47,7 @@ raise_fence(struct journal *journal, const char *target, int64_t token)
 	for (i = 0; i < journal->fence_count; i++)
 		if (strcmp(journal->fences[i].target, target) == 0)
 			fence = &journal->fences[i];
-	/*
-	 * Evict the oldest fence; messages with its token can no longer be in
-	 * transit.
-	 */
+	/* Evict the oldest fence, whose messages are no longer in transit. */
 	if (fence == NULL && journal->fence_count == JOURNAL_FENCES_MAX) {
 		journal->fence_count--;
 		memmove(journal->fences, journal->fences + 1,

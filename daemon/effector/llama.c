@@ -58,10 +58,7 @@ llama_get_state(const struct config_backend_entry *backend, const char *model)
 	return query_state(backend, model, name);
 }
 
-/*
- * Ignore the response, which is an error if the model is already in that
- * state.
- */
+/* Ignore the response, which is an error if there is nothing to change. */
 static void
 post_command(const struct config_backend_entry *backend, const char *path,
     const char *name)

@@ -27,9 +27,9 @@ struct log_backend {
 };
 
 /*
- * Find a backend's log.  Tries the configured file, the file of a backend that
+ * Find a backend's log. Tries the configured file, the file of a backend that
  * drover started, the configured unit, and finally the output of the serving
- * process if its user may read it.  Returns false with problem set if none
+ * process if its user may read it. Returns false with "problem" set if none
  * applies.
  */
 bool	log_source_find(struct log_source *source, const struct config *config,

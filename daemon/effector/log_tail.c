@@ -49,7 +49,7 @@ add_line(json_t *lines, const char *at, size_t length)
 	json_array_append_new(lines, json_string(valid));
 }
 
-/* Return the start of the last limit lines.  The last may lack a newline. */
+/* Return the start of the last "limit" lines. The last may lack a newline. */
 static const char *
 last_lines(const char *text, const char *end, size_t limit)
 {
@@ -63,7 +63,7 @@ last_lines(const char *text, const char *end, size_t limit)
 	return at;
 }
 
-/* Add up to limit complete lines.  Returns the start of the next line. */
+/* Add up to "limit" complete lines. Returns the start of the next line. */
 static const char *
 add_lines(json_t *lines, const char *at, const char *end, size_t limit)
 {

@@ -81,7 +81,7 @@ struct effector_lines {
 };
 
 /*
- * Add received bytes and call take for each complete message.  Returns 0, or
+ * Add received bytes and call take() for each complete message. Returns 0, or
  * -EPROTO if the input is malformed.
  */
 int	effector_lines_add(struct effector_lines *lines, const char *bytes,

@@ -92,7 +92,7 @@ wait_answering(const struct config_backend_entry *backend,
 	}
 }
 
-/* Return true if model is in a configured list such as "a:1, b:2". */
+/* Return true if a model is in a configured list such as "a:1, b:2". */
 static bool
 is_listed(const char *list, const char *model)
 {
@@ -132,10 +132,7 @@ proof_of_model(const struct config_backend_entry *backend, const char *model,
 	    "{s:s, s:s, s:b, s:b, s:{s:i}}", "model", model, "prompt", "a",
 	    "raw", 1, "stream", 0, "options", "num_predict", 1), stays, error);
 
-	/*
-	 * Status 400 means that the model cannot generate, so try an embedding
-	 * instead.
-	 */
+	/* A model that cannot generate returns 400, so try an embedding. */
 	if (status != 400)
 		return status;
 	return ask_model(backend, "/api/embed", json_pack("{s:s, s:s}",

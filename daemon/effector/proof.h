@@ -17,15 +17,15 @@
 #define PROOF_MODELS	2048
 
 /*
- * Verify a backend, print one line and return an enum step_code. child is the
- * server's process, or NULL if unknown. models lists the models to load.
+ * Verify a backend, print one line and return an enum step_code. "child" is the
+ * server's process, or NULL if unknown. "models" lists the models to load.
  */
 int	proof_of_backend(const struct config_backend_entry *backend,
 	    const struct supervised_child *child, const char *models);
 /*
- * Have Ollama load a model and generate a token or an embedding.  Returns the
- * HTTP status, or 0 if there was no response.  The model stays loaded
- * indefinitely if keep is set or the configuration lists it.
+ * Have Ollama load a model and generate a token or an embedding. Returns the
+ * HTTP status, or 0 if there was no response. The model stays loaded
+ * indefinitely if "keep" is set or the configuration lists it.
  */
 long	proof_of_model(const struct config_backend_entry *backend,
 	    const char *model, bool keep, char error[129]);

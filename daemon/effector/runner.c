@@ -21,10 +21,7 @@ is_service(const struct builtin_case *asked, struct stat *owner)
 	    owner->st_uid != 0;
 }
 
-/*
- * Set the user from a passwd entry.  errno must have been cleared before the
- * lookup.
- */
+/* Set the user from a passwd entry. Clear errno before the lookup. */
 static int
 set_user(struct runner *runner, const struct passwd *entry)
 {

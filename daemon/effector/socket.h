@@ -15,8 +15,8 @@ struct effector_socket {
 };
 
 /*
- * Start listening.  The callback "connects" is called as by uv_listen(), with
- * context as the handle's data.  Returns 0 or a negative errno; listen errors
+ * Start listening. The callback "connects" is called as by uv_listen(), with
+ * "context" as the handle's data. Returns 0 or a negative errno; listen errors
  * are logged.
  */
 int	socket_open(struct effector_socket *socket, uv_loop_t *loop,

@@ -13,7 +13,7 @@
 /* Set the status, or clear it with "".  Returns 0 or a negative errno. */
 int	spread_status_write(const char *runtime, const char *backend,
 	    const char *text);
-/* Read the status.  Returns false, leaving text unchanged, if there is none. */
+/* Read the status. Returns false, leaving "text" unchanged, if it is unset. */
 bool	spread_status_read(const char *runtime, const char *backend,
 	    char text[SPREAD_STATUS_BYTES]);
 

@@ -515,10 +515,7 @@ tunnel_run(const struct tunnel_options *options)
 	tunnel.context = tls_link_context(directory, detail);
 	if (tunnel.context == NULL)
 		end_with(&tunnel, false, "this node", detail);
-	/*
-	 * The server's user must not be able to read the node's key from this
-	 * process.
-	 */
+	/* Keep the server's user from reading the node's key from memory. */
 	if (seteuid(user) != 0 || runner_become(options->runner) != 0 ||
 	    prctl(PR_SET_DUMPABLE, 0) != 0 ||
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent ||

@@ -12,12 +12,9 @@
 /* A report from the tunnel process, sent as one datagram. */
 struct tunnel_report {
 	enum {
-		/* All members are connected; text is the value for --rpc. */
+		/* All members are connected; "text" is the value for --rpc. */
 		TUNNEL_READY,
-		/*
-		 * A member was lost, and the tunnel exits; text names the
-		 * member and the cause.
-		 */
+		/* A member was lost, so the tunnel exits; see "text". */
 		TUNNEL_LOST,
 		TUNNEL_UNUSED /* like TUNNEL_LOST, but retrying will not help */
 	}	what;
