@@ -4,11 +4,11 @@
 . "$(dirname "$0")/../lib/library.sh"
 PATH=$PATH:/usr/sbin
 for program in avahi-daemon avahi-browse dbus-daemon; do
-	command -v $program >/dev/null || skip "$program is not here"
+	command -v $program >/dev/null || skip "$program is not installed"
 done
 if [ -z "${DROVER_UNSHARED:-}" ]; then
 	unshare --mount --net true 2>/dev/null ||
-	    skip "only root can give Avahi a network of its own"
+	    skip "a network namespace for Avahi needs root"
 	rmdir "$work"
 	exec env DROVER_UNSHARED=yes unshare --mount --net bash "$0" "$@"
 fi

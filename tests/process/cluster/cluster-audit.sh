@@ -28,29 +28,31 @@ change() {
 printf 'healing:\n  notify: "page --key sesame"\n' >>"$work/n4/drover.conf"
 for node in $nodes n4; do
 	change "$node" 300ms
-	ctl "$node" config reload >/dev/null || fail "$node reads nothing"
+	ctl "$node" config reload >/dev/null ||
+	    fail "config reload failed on $node"
 done
 for node in $nodes; do
-	await 30 "the reload of $node stands there" stands config.reload \
+	await 30 "the reload of $node is in the audit log" \
+	    stands config.reload \
 	    ".object == \"node/$node\" and .actor == \"$user\""
 done
-await 30 "that of a plain node stands there" stands config.reload \
+await 30 "a non-member's reload is audited" stands config.reload \
     ".object == \"node/n4\" and .actor == \"$user@n4\" and
     (tostring | contains(\"healing.notify: changed\"))"
-! ask n1 audit | grep -q sesame || fail "the audit has a secret"
-! grep -q sesame "$work/n4.log" || fail "the log has a secret"
+! ask n1 audit | grep -q sesame || fail "the audit log contains a secret"
+! grep -q sesame "$work/n4.log" || fail "the log contains a secret"
 
 asked=$(head -n 1 <<<"$followers")
 ctl "$asked" cluster rekey -r "a key was lost" >"$work/rekey.out" 2>&1 ||
-    fail "no other authority: $(cat "$work/rekey.out")"
-await 30 "the other authority stands there" stands cluster.rekey \
+    fail "cluster rekey failed: $(cat "$work/rekey.out")"
+await 30 "the rekey is in the audit log" stands cluster.rekey \
     ".object == \"cluster/test\" and .actor == \"$user\" and
     .note == \"a key was lost\" and (.origin | endswith(\"at $asked\"))"
 
 other=$(tail -n 1 <<<"$followers")
 ctl "$asked" cluster transfer "$other" >"$work/out" 2>&1 ||
-    fail "$other does not lead: $(cat "$work/out")"
-await 30 "who had another node lead stands there" stands cluster.transfer \
+    fail "cannot transfer the leadership to $other: $(cat "$work/out")"
+await 30 "the transfer is in the audit log" stands cluster.transfer \
     ".object == \"node/$other\" and .actor == \"$user\" and
     (.origin | endswith(\"at $asked\"))"
 
@@ -59,13 +61,13 @@ for node in $nodes; do
 	[ "$node" = "$asked" ] || stop_node "$node"
 done
 # The last node to stop may have transferred leadership to this one.
-await 30 "nobody leads" has "$asked" cluster/status \
+await 30 "there is no leader" has "$asked" cluster/status \
     'all(.members[]; .role != "leader")'
 change "$asked" 400ms
 kill -HUP "$(pid_of_node "$asked")"
-await 30 "it is read again" grep -q 'by SIGHUP' "$work/$asked.log"
+await 30 "the configuration is reloaded" grep -q 'by SIGHUP' "$work/$asked.log"
 for node in $nodes; do
 	[ "$node" = "$asked" ] || run_node "$node"
 done
-await 60 "what was done without a leader stands there" stands config.reload \
+await 60 "the reload without a leader is audited" stands config.reload \
     ".object == \"node/$asked\" and .actor == \"drover/$asked\""

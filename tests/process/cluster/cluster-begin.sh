@@ -54,9 +54,10 @@ end_asking() {
 	local asker
 	touch "$work/enough"
 	for asker in $askers; do
-		wait "$asker" || fail "$1: who asks for a token"
+		wait "$asker" || fail "$1: the token client failed"
 	done
-	diff <(told) <(ask n1 "$2" | jq -r "$3" | sort) || fail "$1: a secret is lost"
+	diff <(told) <(ask n1 "$2" | jq -r "$3" | sort) ||
+	    fail "$1: a secret was lost"
 }
 
 configure n1 "$(servers)"
@@ -65,7 +66,8 @@ for round in $(seq 12); do
 	run_node n1
 	await 15 "n1 is ready" has n1 cluster/status \
 	    '.state.nodes == 1 and .state.feature_level >= 5'
-	ctl n1 account put ann viewer >/dev/null || fail "no account"
+	ctl n1 account put ann viewer >/dev/null ||
+	    fail "cannot create an account"
 	begin_asking account token ann --expires 1h
 	ctl n1 cluster init farm >"$work/init.out" 2>&1 &&
 	    ctl n1 cluster token >"$work/token.out" 2>"$work/token.err" ||
@@ -81,13 +83,14 @@ more_told() {
 	[ "$(told | wc -l)" -ge $((before + 5)) ]
 }
 ctl n1 cluster revoke "$(ask n1 cluster/invitations |
-    jq -r '.invitations[0].id')" >/dev/null || fail "no invitation"
+    jq -r '.invitations[0].id')" >/dev/null ||
+    fail "cannot revoke the invitation"
 begin_asking cluster token
 for round in 1 2 3; do
 	before=$(told | wc -l)
-	await 30 "tokens are made" more_told
+	await 30 "more tokens are issued" more_told
 	kill_core n1
 done
 before=$(told | wc -l)
-await 30 "tokens are made" more_told
+await 30 "more tokens are issued" more_told
 end_asking "a core that dies" cluster/invitations '.invitations[].id'

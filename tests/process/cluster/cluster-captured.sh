@@ -8,17 +8,17 @@
 three_voters '  standbys: 0'
 join_node n4 '  standbys: 0'
 await_keys 4
-await 30 "n3 has the key of the cluster" test -f "$work/n3/state/cluster/ca.key"
+await 30 "n3 has the CA key" test -f "$work/n3/state/cluster/ca.key"
 await 20 "n4 knows the members" grep -q '"n3"' \
     "$work/n4/state/cluster/roster.json"
 stop_node n4
 stop_node n3
-ctl n1 cluster remove n3 --force n3 >/dev/null || fail "n3 stays"
+ctl n1 cluster remove n3 --force n3 >/dev/null || fail "cannot remove n3"
 forgets() {
 	! grep -q '"n3"' "$work/$1/state/cluster/roster.json"
 }
 for node in n1 n2; do
-	await 20 "$node has it" forgets $node
+	await 20 "$node has applied the change" forgets $node
 done
 # Stop them only now.  A lone member might never learn that the removal
 # committed.
@@ -26,16 +26,16 @@ stop_node n1
 stop_node n2
 
 "$bin/droverctl" cluster recover n3 --yes --state-directory "$work/n3/state" \
-    >"$work/out" 2>&1 || fail "not recovered: $(cat "$work/out")"
+    >"$work/out" 2>&1 || fail "cluster recover failed: $(cat "$work/out")"
 run_node n3
-await 20 "n3 leads" has n3 cluster/status \
+await 20 "n3 is the leader" has n3 cluster/status \
     'any(.members[]; .name == "n3" and .role == "leader")'
 # Removing n1 and n2 is refused while the state still lists them as voters.
 await 20 "the state lists n3 as the only voter" has n3 nodes \
     '[.nodes[] | select(.role == "voter") | .name] == ["n3"]'
 for node in n1 n2; do
 	ctl n3 cluster remove $node --force $node >/dev/null ||
-	    fail "$node stays"
+	    fail "cannot remove $node"
 done
 # Pretend that n4 accepted the log and CA key of n3 while the others were down.
 cp -p "$work"/n3/state/cluster/{epoch,ca.key} "$work/n4/state/cluster/"
@@ -46,9 +46,11 @@ run_node n1
 run_node n2
 await_leader n1
 run_node n4
-await 60 "n4 wants them to give up their log" \
+await 60 "the members reject the log of n4" \
     grep -q 'n4 has the log of a removed node' \
     "$work/n1.log" "$work/n2.log"
-! grep 'abandoning the local log' "$work"/n[12].log || fail "a good log is lost"
-ctl n1 note n2 "as ever" >/dev/null || fail "the cluster takes no acts"
-await 10 "n2 has it" has n2 notes 'any(.notes[]; .text == "as ever")'
+! grep 'abandoning the local log' "$work"/n[12].log ||
+    fail "a valid log was abandoned"
+ctl n1 note n2 "as ever" >/dev/null ||
+    fail "the cluster rejects operator actions"
+await 10 "n2 has the note" has n2 notes 'any(.notes[]; .text == "as ever")'

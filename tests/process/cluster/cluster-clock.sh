@@ -76,9 +76,9 @@ clock() {
 	was=$(cluster_ms)
 	told=$(jumps "$1")
 	set_offset "$1" "$2"
-	await 20 "$1 tells the jump" more_jumps "$1" "$told"
+	await 20 "$1 reports the clock jump" more_jumps "$1" "$told"
 	acts_go_on 60
-	await 20 "the time of the cluster moves" moved_from "$was"
+	await 20 "cluster time advances" moved_from "$was"
 	# It must not outrun real time, however long this step took.  The extra
 	# second allows for rounding.
 	elapsed=$(($(uptime_ms) - begin))
@@ -92,11 +92,12 @@ clock "$follower" +0
 clock "$leading" +0
 acts_go_on 60
 stop_clients
-[ "$(leader n2)" = "$leading" ] || fail "$leading leads no more"
+[ "$(leader n2)" = "$leading" ] || fail "$leading lost the leadership"
 for node in $nodes; do
 	has "$node" "events?since=${since[$node]}&limit=1000" '[.events[] |
 	    select(.kind == "node.down" or .kind == "node.suspect")] == []' ||
-	    fail "$node misses one: $(ctl "$node" events)"
+	    fail \
+	    "$node reported a node as down or suspect: $(ctl "$node" events)"
 done
 check_members $nodes
 
@@ -112,7 +113,7 @@ clocks() {
 		set_offset "$node" "$offset"
 	done
 	for node; do
-		await 20 "$node tells the jump" grep -q 'clock.jump' \
+		await 20 "$node reports the clock jump" grep -q 'clock.jump' \
 		    "$work/$node.log"
 	done
 }
@@ -125,7 +126,7 @@ back() {
 clocks +6500000 $nodes
 stop_node "$follower"
 back
-await 60 "$follower has a certificate of that clock" grep -q \
+await 60 "$follower renews its certificate" grep -q \
     'has a new certificate' "$work/$follower.log"
 stop_node "$follower"
 echo +0 >"$work/$follower.offset"
@@ -133,7 +134,7 @@ echo +0 >"$work/$follower.offset"
 clocks +0 $(tr ' ' '\n' <<<"$nodes" | grep -vx "$follower")
 : >"$work/$follower.log"
 back
-await 60 "$follower has one of the right clock" grep -q \
+await 60 "$follower renews its certificate again" grep -q \
     'has a new certificate' "$work/$follower.log"
 check_members $nodes
 

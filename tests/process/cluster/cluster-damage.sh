@@ -74,9 +74,12 @@ kill_with_entries n3
 former=$(id_of n3)
 damage n3 3000 flip
 came_back n3 'a flipped byte'
-[ "$(id_of n3)" != "$former" ] || fail "n3 is who it was, without its log"
-ls "$work"/n3/state/state.db.former* >/dev/null || fail "nothing was kept"
-grep -q 'log.damaged.*abandoned' "$work/n3.log" || fail "it was not told"
+[ "$(id_of n3)" != "$former" ] ||
+    fail "n3 kept its Raft ID after losing its log"
+ls "$work"/n3/state/state.db.former* >/dev/null ||
+    fail "the former state was not kept"
+grep -q 'log.damaged.*abandoned' "$work/n3.log" ||
+    fail "the abandoned log was not reported"
 
 # A wiped node can rejoin with a token once it is marked down.
 kill_node n2

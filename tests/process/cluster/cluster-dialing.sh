@@ -18,7 +18,7 @@ kinds() {
 three_voters
 configure n5
 only_dials n5
-join n5 "$(invite n1)" || fail "n5 does not join: $(cat "$work/join.out")"
+join n5 "$(invite n1)" || fail "n5 cannot join: $(cat "$work/join.out")"
 run_node n5
 stop_node n3
 only_dials n3
@@ -30,12 +30,12 @@ await 20 "n3 has no address" jq -e '.members[] | select(.name == "n3") |
 await 10 "n3 keeps its vote" kinds '.n3 == "voter"'
 
 join_node n4
-await 60 "n4 votes for n3, which has no seat" kinds \
+await 60 "n4 replaces n3 as a voter" kinds \
     '[.n1, .n2, .n4] == ["voter", "voter", "voter"]
     and (.n3 // "plain") == "plain"'
-kinds '(.n5 // "plain") == "plain"' || fail "n5 has a seat"
-await 20 "n3 gives up its log" test -e "$work/n3/state/cluster/log.former.1"
+kinds '(.n5 // "plain") == "plain"' || fail "n5 became a Raft member"
+await 20 "n3 sets its log aside" test -e "$work/n3/state/cluster/log.former.1"
 # The core discards the log while it restarts, before it listens again.
 await_leader n3
 ctl n3 note n3 "by way of a member" >"$work/out" 2>&1 ||
-    fail "n3 cannot act: $(cat "$work/out")"
+    fail "n3 cannot forward an action: $(cat "$work/out")"

@@ -12,8 +12,8 @@ for number in $(seq 2 15); do
 	join_node "n$number" "$slow"
 	all="$all n$number"
 done
-await 180 "three vote" members n1 voter 3
-await 180 "two stand by" members n1 standby 2
+await 180 "there are three voters" members n1 voter 3
+await 180 "there are two standbys" members n1 standby 2
 # Use members only.  On a non-member, the same user has read-only access.
 with_log() {
 	ask n1 cluster/status | jq -r '[.members[] |
@@ -57,7 +57,8 @@ members=$(printf '%s\n%s\n' "$(of_kind voter)" "$(of_kind standby)")
 plain=$(tr ' ' '\n' <<<"$all" | grep -vxF "$members" | head -n 6)
 dead=$(printf '%s\n%s\n' "$former" "$plain" | xargs)
 nodes=$(tr ' ' '\n' <<<"$all" | grep -vxF "$(tr ' ' '\n' <<<"$dead")" | xargs)
-[ "$(wc -w <<<"$dead")" -eq 7 ] || fail "seven were to go: $dead"
+[ "$(wc -w <<<"$dead")" -eq 7 ] ||
+    fail "expected seven nodes to be stopped: $dead"
 for node in $dead; do
 	kill_node "$node"
 done
@@ -76,14 +77,14 @@ verdicts() {
 	    sort)" = "$wanted" ]
 }
 for node in $nodes; do
-	await 90 "$node knows who is dead" verdicts "$node"
+	await 90 "$node marks the stopped nodes down" verdicts "$node"
 done
 for node in $dead; do
 	run_node "$node"
 done
 dead=
 for node in $all; do
-	await 120 "$node sees all of them again" verdicts "$node"
+	await 120 "$node sees all nodes again" verdicts "$node"
 done
 stop_clients
 # Check the nodes that are members now.

@@ -8,7 +8,7 @@ time_scale 4
 rounds=${DROVER_ROUNDS:-2}
 
 three_voters
-await 30 "n3 has the key of the cluster" test -f "$work/n3/state/cluster/ca.key"
+await 30 "n3 has the CA key" test -f "$work/n3/state/cluster/ca.key"
 
 # vote_all NODE: succeed if NODE sees three voters and a leader.
 vote_all() {
@@ -24,9 +24,10 @@ round() {
 	stop_node "$left"
 	"$bin/droverctl" cluster recover "$left" --yes \
 	    --state-directory "$work/$left/state" >"$work/recover.out" 2>&1 ||
-	    fail "not recovered: $(cat "$work/recover.out")"
+	    fail "cluster recover failed: $(cat "$work/recover.out")"
 	run_node "$left"
-	await 20 "$left leads" has "$left" cluster/status "any(.members[];
+	await 20 "$left is the leader" \
+	    has "$left" cluster/status "any(.members[];
 	    .name == \"$left\" and .role == \"leader\")"
 	nodes=$left
 	# shellcheck disable=SC2034 # for cluster-library.sh
@@ -38,7 +39,7 @@ round() {
 	run_node "$3"
 	# They are voters in their old log until they discard it, so ask the
 	# survivor.
-	await 90 "$left has them vote" members "$left" voter 3
+	await 90 "$left sees three voters" members "$left" voter 3
 	await 90 "$2 votes again" vote_all "$2"
 	await 90 "$3 votes again" vote_all "$3"
 	acts_go_on 90
@@ -79,9 +80,11 @@ upgraded n1
 upgraded n2
 await 30 "n1 has the epoch" has_epoch n1
 await 30 "n2 has the epoch" has_epoch n2
-await 30 "n3 sees them vote" vote_all n3
-await 30 "n1 sees them vote" vote_all n1
-! grep 'abandoning' "$work/n1.log" "$work/n2.log" || fail "a good log is lost"
+await 30 "n3 sees all nodes as voters" vote_all n3
+await 30 "n1 sees all nodes as voters" vote_all n1
+! grep 'abandoning' "$work/n1.log" "$work/n2.log" ||
+    fail "a valid log was abandoned"
 [ "$id" = "$(cat "$work/n1/state/cluster/id" \
-    "$work/n2/state/cluster/id")" ] || fail "they are others now"
-ctl n1 note n1 "all is well" >/dev/null || fail "no act is done"
+    "$work/n2/state/cluster/id")" ] || fail "the Raft IDs have changed"
+ctl n1 note n1 "all is well" >/dev/null ||
+    fail "the cluster rejects operator actions"

@@ -9,7 +9,7 @@ if [ "${DROVER_UNSHARED:-}" != yes ]; then
 		rmdir "$work"
 		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
 	fi
-	skip "no name space for small file systems here"
+	skip "cannot create a mount namespace"
 fi
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -23,7 +23,7 @@ cleanup_test() {
 for node in $nodes; do
 	mkdir -p "$work/$node/state"
 	mount -t tmpfs -o size=64m,mode=0700 none "$work/$node/state" ||
-	    skip "no tmpfs can be mounted here"
+	    skip "cannot mount a tmpfs"
 done
 
 three_voters
@@ -53,25 +53,25 @@ relieve() {
 	rm "$work/$1/state/ballast"
 	acts_go_on 60
 	index=$(ask n2 cluster/status | jq .state.applied_index)
-	await 60 "$1 has what it missed" caught_up "$1"
+	await 60 "$1 has caught up" caught_up "$1"
 }
 
 # On a busy machine, leadership may have moved.
 n1_leads() {
 	[ "$(leader n2)" = n1 ] || ctl n2 cluster transfer n1
 }
-await 30 "n1 leads" n1_leads
+await 30 "n1 is the leader" n1_leads
 # Restart the core, which allocates space at once and not only after megabytes
 # of new entries.
 for node in n3 n1; do
 	fill "$node"
 	kill_core "$node"
-	await 60 "$node is full" feels_it "$node"
+	await 60 "$node reports a full disk" feels_it "$node"
 	acts_go_on 60
 	[ "$node" = n3 ] || {
 		ctl n2 cluster transfer n1 >"$work/transfer.out" 2>&1 || true
 		acts_go_on 60
-		await 30 "another than n1 leads" other_leads n1
+		await 30 "a node other than n1 is the leader" other_leads n1
 	}
 	relieve "$node"
 done

@@ -7,7 +7,8 @@
 found_cluster
 seat=--plain join_node n2
 stop_node n2
-await 20 "n1 is told why the link ends" grep -q \
+await 20 "n1 logs why the link closed" grep -q \
     'link to n2 closed: n2: droverd stops' "$work/n1.log"
-await 30 "n2 is down for that reason" has n1 'events?limit=1000' '.events |
+await 30 "n2 is marked down with that reason" \
+    has n1 'events?limit=1000' '.events |
     any(.kind == "node.down" and (tostring | contains("droverd was stopped")))'

@@ -7,27 +7,29 @@
 three_voters
 configure n4
 join n4 "$(invite n1 --plain)" ||
-    fail "n4 does not join: $(cat "$work/join.out")"
+    fail "n4 cannot join: $(cat "$work/join.out")"
 
 for node in $nodes; do
 	await 20 "$node knows n4" has "$node" nodes \
 	    '.nodes | any(.name == "n4")'
 	"$DROVER_BUILD/tests/cluster-guest" "$work/n4/state/cluster" "$node" \
 	    "$(address_of "$node")" >"$work/guest.out" 2>"$work/guest.err" ||
-	    fail "no answers of $node: $(cat "$work"/guest.*)"
+	    fail "the guest got no responses from $node: $(cat "$work"/guest.*)"
 	! grep -qs 'node.reboot' "$work/$node/state/effector/journal" ||
-	    fail "$node takes orders of n4"
+	    fail "$node accepted a step from n4"
 	# All three requests get the reply 4043 ROLE.
 	[ "$(grep -c ': 4043$' "$work/guest.out")" -eq 3 ] ||
-	    fail "$node gives more than it should: $(cat "$work/guest.out")"
+	    fail \
+	    "$node did not refuse all three requests: $(cat "$work/guest.out")"
 done
 for node in $nodes; do
 	members "$node" voter 3 || fail "$node: $(ctl "$node" cluster)"
 	! grep -q 'abandoning the local\|adopting the epoch' "$work/$node.log" ||
-	    fail "$node gave up its log"
+	    fail "$node abandoned its log"
 done
-has n1 accounts '.accounts == []' || fail "there is an account now"
-ctl n2 note n3 'as ever' >/dev/null || fail "the cluster takes no acts"
+has n1 accounts '.accounts == []' || fail "the guest created an account"
+ctl n2 note n3 'as ever' >/dev/null ||
+    fail "the cluster rejects operator actions"
 
 # A non-member cannot replace a voter that is down by joining under its name.
 stop_node n3
@@ -35,9 +37,9 @@ await 40 "n3 is down" has n1 nodes \
     '.nodes[] | select(.name == "n3") | .state == "down"'
 configure n9
 sed -i 's/^  name: n9$/  name: n3/' "$work/n9/drover.conf"
-join n9 "$(invite n1 --plain)" && fail "a plain node takes the seat of n3"
+join n9 "$(invite n1 --plain)" && fail "a non-member replaced the member n3"
 grep -q 'is a Raft member; remove it first' "$work/join.out" ||
-    fail "not said why: $(cat "$work/join.out")"
+    fail "the refusal gives no reason: $(cat "$work/join.out")"
 run_node n3
 await 30 "n3 is back" is_up n1 n3
 
@@ -48,16 +50,17 @@ await_keys 4
 # The roster from the join has no keys.  Once it has them, n4 is also listening.
 await 30 "n4 knows the key of n2" jq -e '.members[] | select(.name == "n2") |
     .key | length > 0' "$work/n4/state/cluster/roster.json"
-await 30 "n3 can sign" test -e "$work/n3/state/cluster/ca.key"
+await 30 "n3 has the CA key" test -e "$work/n3/state/cluster/ca.key"
 stop_node n3
-ctl n1 cluster remove n3 --force n3 -r stolen >/dev/null || fail "remove"
+ctl n1 cluster remove n3 --force n3 -r stolen >/dev/null ||
+    fail "cluster remove failed"
 number=$(ask n1 nodes | jq '.nodes[] | select(.name == "n2") | .joined')
 for node in n1 n4; do
 	rm -rf "$work/stolen"
 	cp -r "$work/n3/state/cluster" "$work/stolen"
 	"$DROVER_BUILD/tests/cluster-guest" "$work/stolen" "$node" \
 	    "$(address_of "$node")" n2 "$number" >"$work/guest.out" \
-	    2>"$work/guest.err" && fail "$node takes n3 for n2"
+	    2>"$work/guest.err" && fail "$node accepted n3 as n2"
 	grep -q 'differs from its pinned key\|is not a node' "$work/guest.err" ||
-	    fail "$node does not say why: $(cat "$work/guest.err")"
+	    fail "$node gives no reason: $(cat "$work/guest.err")"
 done

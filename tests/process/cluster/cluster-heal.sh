@@ -47,7 +47,7 @@ done
 await 120 "the backend has no fault" has n3 faults 'all(.faults[];
     .target != "n2/llama" or .class != "backend.crash" or .state == "cleared")'
 [ "$(leader n3)" = n1 ] || ctl n3 cluster transfer n1 >/dev/null ||
-    fail "n1 does not lead"
+    fail "n1 is not the leader"
 
 # The plan keeps running while this file delays the backend's start.
 touch "$work/held"
@@ -55,19 +55,20 @@ kill -KILL "$(cat "$work/llama.pid")"
 await 60 "a plan is proposed" plan n3 \
     '.state == "proposed" and .target == "n2/llama"'
 id=$(plan n3 .id)
-ctl n3 approve "$id" -r "seen the log" >/dev/null || fail "approve"
-await 30 "the plan acts" plan n2 '.state == "running"'
+ctl n3 approve "$id" -r "seen the log" >/dev/null ||
+    fail "cannot approve the plan"
+await 30 "the plan is running" plan n2 '.state == "running"'
 kill_node n1
 rm "$work/held"
-await 90 "it is finished by another leader" plan n3 \
+await 90 "a new leader finishes the plan" plan n3 \
     '.state == "succeeded" and .verdict == "helped"'
-[ "$(leader n3)" != n1 ] || fail "n1 is dead and leads"
-await 30 "that node is a fault" has n3 faults \
+[ "$(leader n3)" != n1 ] || fail "the stopped n1 is still the leader"
+await 30 "a node.down fault is open for n1" has n3 faults \
     '.faults[] | select(.class == "node.down") | .node == "n1"'
 [ "$(grep -c '"what":"start"' "$work/ledger")" -eq 1 ] ||
-    fail "not done once: $(cat "$work/ledger")"
+    fail "the step did not run exactly once: $(cat "$work/ledger")"
 ctl n2 audit --object "plan/$id" | grep -q 'at n3.*plan.approve' ||
-    fail "who approved it: $(ctl n2 audit --object "plan/$id")"
+    fail "the audit log lacks the approval: $(ctl n2 audit --object "plan/$id")"
 
 # Each member reports each stage once, across the change of leader.
 for node in n2 n3; do
@@ -80,4 +81,5 @@ for node in n2 n3; do
 	    test("for [0-9]+ s")'
 done
 ctl n2 -j audit --people | jq -se 'map(.actor) | length > 0 and
-    all(startswith("drover/") | not)' >/dev/null || fail "audit --people"
+    all(startswith("drover/") | not)' >/dev/null ||
+    fail "audit --people lists drover's own actions"

@@ -4,12 +4,12 @@
 # is reported as down.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
-command -v python3 >/dev/null || skip "python3 is not here"
+command -v python3 >/dev/null || skip "python3 is not installed"
 
 add_hosts n1 n2 n3 n4
 three_voters '  election_timeout: 5s'
 seat=--plain join_node n4
-await 60 "all voters know node.isolated" has n1 cluster/status \
+await 60 "all voters support node.isolated" has n1 cluster/status \
     '.state.feature_level >= 14'
 await_leader n1
 
@@ -34,14 +34,14 @@ drops_are() {
 	    .name == \"nic/eth0\") | .in_drops $2" >/dev/null
 }
 for node in n1 n2 n3; do
-	await 60 "$node hears n4" drops_are "$node" '>= 0'
+	await 60 "$node receives samples from n4" drops_are "$node" '>= 0'
 done
 
 echo "the leader alone does not hear it"
 cut_link n4 "$leading"
 await 90 "n4 is cut off" is_only node.isolated \
     "cut off: unreachable from $leading only"
-was_never node.down || fail "n4 was taken for dead"
+was_never node.down || fail "n4 was marked down"
 ctl "$leading" faults
 
 echo "it dies"

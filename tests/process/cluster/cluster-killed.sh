@@ -23,7 +23,7 @@ other_than() {
 # Print the leader if $1 is "leader", and another node otherwise.
 pick() {
 	local leads
-	await 60 "somebody leads" one_leads
+	await 60 "there is a leader" one_leads
 	if [ "$1" = leader ]; then
 		echo "$leads"
 	else
@@ -66,7 +66,7 @@ done
 acts_go_on 90
 stop_clients
 # ask_again uses n1, which may have just started, so wait for it.
-await 60 "n1 reaches who leads" has n1 policies '.reply.number == 1000'
+await 60 "n1 reaches the leader" has n1 policies '.reply.number == 1000'
 # shellcheck disable=SC2034 # for act in cluster-library.sh
 patience=30
 ask_again "$work/acked"
@@ -74,6 +74,6 @@ check_members $nodes
 for node in $nodes; do
 	ls "$work/$node"/state/*.damaged* "$work/$node"/state/cluster/*damaged* \
 	    "$work/$node"/state/*.former* 2>/dev/null &&
-	    fail "$node has set something aside"
+	    fail "$node set a state file aside"
 done
 echo "$(wc -l <"$work/acked") acts acknowledged"

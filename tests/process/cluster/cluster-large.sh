@@ -6,7 +6,8 @@
 
 found_cluster
 seat=--plain join_node n2
-ctl n1 account put "$(id -un)@n2" admin >/dev/null || fail "no account"
+ctl n1 account put "$(id -un)@n2" admin >/dev/null ||
+    fail "cannot create an account"
 
 # Grow the state by changing one account many times.  The audit log stores the
 # reason of each change.
@@ -19,11 +20,11 @@ for i in $(seq 9000); do
 	    'output = /dev/null' next
 done | head -n -1 >"$work/acts"
 curl -sS -Z --parallel-max 16 -K "$work/acts" 2>"$work/curl" ||
-    fail "no acts: $(tail -n 1 "$work/curl")"
+    fail "the operator actions failed: $(tail -n 1 "$work/curl")"
 
 ctl n1 backup "$work/n1.db" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
 size=$(stat -c %s "$work/n1.db")
-[ "$size" -gt $((5 << 20)) ] || fail "a state of $size bytes is not large"
+[ "$size" -gt $((5 << 20)) ] || fail "the state has only $size bytes"
 ctl n2 backup "$work/n2.db" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
 # Backups taken at the same log index are identical.
 same() {
@@ -31,4 +32,4 @@ same() {
 	    ctl n2 backup "$work/n2.db" --overwrite &&
 	    cmp "$work/n1.db" "$work/n2.db"
 }
-await 20 "both nodes give the same" same
+await 20 "both nodes return the same state" same

@@ -8,7 +8,7 @@ time_scale 4
 
 # n1 must remain the leader even if it stalls for a few seconds.
 three_voters '  election_timeout: 5s'
-[ "$(leader n1)" = n1 ] || fail "n1 does not lead"
+[ "$(leader n1)" = n1 ] || fail "n1 is not the leader"
 
 # written TEXT: succeed if n3 has recorded the repair in the audit log once.
 written() {
@@ -25,10 +25,10 @@ is_settled() {
 }
 comes_back() {
 	run_node n3
-	await 30 "the audit has: $1" written "$1"
-	await 10 "n3 tells that it is repaired" told state.mended "$2"
-	await 10 "n3 tells of the damage" told state.damaged ""
-	await 10 "n3 knows that it is written down" is_settled
+	await 30 "the audit log contains: $1" written "$1"
+	await 10 "n3 reports the repair" told state.mended "$2"
+	await 10 "n3 reports the damage" told state.damaged ""
+	await 10 "n3 sees that the repair was recorded" is_settled
 }
 
 # Stop cleanly, so that the WAL does not mask the damage.
@@ -51,6 +51,6 @@ twice() {
 	has n1 'audit?limit=100' '[.audit[] | select(.verb == "state.mended" and
 	    (.note | contains("state.db was gone")))] | length == 2'
 }
-await 30 "it is written down again" twice
-await 10 "n3 knows that it is written down" is_settled
-[ "$(leader n1)" = n1 ] || fail "n1 does not lead any more"
+await 30 "the repair is recorded again" twice
+await 10 "n3 sees that the repair was recorded" is_settled
+[ "$(leader n1)" = n1 ] || fail "n1 lost the leadership"

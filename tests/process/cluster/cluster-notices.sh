@@ -7,9 +7,9 @@ time_scale 4
 
 # The leader counts the refusals, so a stall must not change the leader.
 three_voters '  election_timeout: 5s'
-ctl n1 account put ann operator >"$work/put" || fail "no account"
+ctl n1 account put ann operator >"$work/put" || fail "cannot create an account"
 token=$(ctl n1 account token ann --expires 1h 2>"$work/advice") ||
-    fail "no token: $(cat "$work/advice")"
+    fail "cannot create a token: $(cat "$work/advice")"
 
 # told KIND PATTERN: count the matching events on all nodes.
 told() {
@@ -33,7 +33,8 @@ done
 for node in $nodes $nodes; do
 	[ "$(ask "$node" accounts/bo -X PUT -H "Authorization: Bearer $token" \
 	    -H 'Content-Type: application/json' -d '{"role": "admin"}' |
-	    jq .reply.number)" = 4043 ] || fail "$node lets ann make accounts"
+	    jq .reply.number)" = 4043 ] ||
+	    fail "$node lets an operator create accounts"
 done
 refusal='^ann \\(.*\\) asked for account.put bo, which needs the role admin$'
 await 10 'the refusal to be told' is_told api.refused "$refusal"
@@ -41,24 +42,25 @@ refused='[.audit[] | select(.verb == "account.put" and .reply == 4043 and
     .actor == "ann" and .object == "account/bo")] | length'
 # The audit entry is written after the response.
 await 20 'the refusal to stand in the audit' has n2 audit "$refused >= 1"
-has n2 audit "$refused <= 3" || fail "the audit: $(ask n2 audit)"
-has n1 accounts '[.accounts[].name] == ["ann"]' || fail "there are others"
+has n2 audit "$refused <= 3" || fail "unexpected audit log: $(ask n2 audit)"
+has n1 accounts '[.accounts[].name] == ["ann"]' || fail "unexpected accounts"
 
 for _ in 1 2; do
 	ctl n2 backup "$work/backup" --overwrite >"$work/taken" ||
-	    fail "no backup: $(cat "$work/taken")"
+	    fail "backup failed: $(cat "$work/taken")"
 done
 await 10 'the backup to be told' is_told backup.taken '^[^ ]+ \\(uid [0-9]+\\)$'
-[ "$(told backup.taken .)" = 1 ] || fail "it is told each time"
+[ "$(told backup.taken .)" = 1 ] ||
+    fail "the backup was not reported exactly once"
 # A member requests the key every ten seconds.
 await 30 'who has the key to be told' is_told authority.given '^drover/n[23]$'
 
 # The entries also reach the followers.
 for node in $nodes; do
-	await 10 "the backup stands in the audit of $node" has "$node" audit \
+	await 10 "the backup is in the audit log of $node" has "$node" audit \
 	    "any(.audit[]; .verb == \"backup.taken\" and
 	    .object == \"node/n2\" and .actor == \"$(id -un)\")"
-	await 30 "who has the key stands in the audit of $node" has "$node" \
+	await 30 "$node has audited the holders of the CA key" has "$node" \
 	    audit '[.audit[] | select(.verb == "authority.given" and
 	    (.actor | startswith("drover/"))) | .new] | unique ==
 	    ["drover/n2", "drover/n3"]'

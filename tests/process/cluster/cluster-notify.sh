@@ -10,8 +10,8 @@ start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" "$work/s
 start models python3 "$tests/helpers/models-server.py" "$work/ports" \
     "1@$((port_base + 12))"
 models=$last
-await 60 "a receiver" test -e "$work/port"
-await 60 "a model server" test -e "$work/ports"
+await 60 "the receiver to start" test -e "$work/port"
+await 60 "the model server to start" test -e "$work/ports"
 touch "$work/seen"
 hook=http://127.0.0.1:$(cat "$work/port")
 notify=("notify:" "  - name: night" "    webhook: $hook/night" "    delay: 1s"
@@ -40,52 +40,61 @@ came() {
 	[ "$(heard "$1" "$2")" -gt 0 ]
 }
 
-ctl n1 notify test >"$work/out" || fail "no test: $(cat "$work/out")"
-grep -q '^night .*arrived' "$work/out" || fail "the test: $(cat "$work/out")"
-came night '.what == "test"' || fail "no test came"
-! ctl n1 notify test nobody >"$work/out" 2>&1 || fail "a test went to nobody"
-grep -q 4038 "$work/out" || fail "nobody is there: $(cat "$work/out")"
+ctl n1 notify test >"$work/out" || fail "notify test failed: $(cat "$work/out")"
+grep -q '^night .*arrived' "$work/out" ||
+    fail "unexpected output of notify test: $(cat "$work/out")"
+came night '.what == "test"' || fail "the test notification did not arrive"
+! ctl n1 notify test nobody >"$work/out" 2>&1 ||
+    fail "notify test accepted an unknown receiver"
+grep -q 4038 "$work/out" ||
+    fail "wrong reply for an unknown receiver: $(cat "$work/out")"
 
 # There are two faults, but only the root cause is reported.
 kill -KILL "$models"
-await 60 "a message" came night '.what == "open" and .target == "n1/only"'
-await 10 "one in a chat" came chat '.text | startswith("critical: backend.")'
-await 10 "what a program reads" grep -q '"what":"open"' "$work/program"
+await 60 "the webhook notification" \
+    came night '.what == "open" and .target == "n1/only"'
+await 10 "the chat notification" \
+    came chat '.text | startswith("critical: backend.")'
+await 10 "the command notification" grep -q '"what":"open"' "$work/program"
 # The audit entry is written after delivery, and needs a quorum.
-await 20 "the audit has the message" has n1 audit 'any(.audit[];
+await 20 "the notification is in the audit log" has n1 audit 'any(.audit[];
     .verb == "notice.sent" and .new == "night: open")'
 
 # Stop two of the three voters.
 for node in n2 n3; do
 	stop_node "$node"
 done
-await 60 "that nobody leads" came night '.class == "leader.none" and
+await 60 "a notification that there is no leader" \
+    came night '.class == "leader.none" and
     .what == "open" and (.text | startswith("1 of 3 voters"))'
 run_node n2
 run_node n3
-await 60 "that somebody does" came night '.class == "leader.none" and
+await 60 "a notification that there is a leader again" \
+    came night '.class == "leader.none" and
     .what == "over"'
 [ "$(heard night '.class == "leader.none"')" = 2 ] ||
-    fail "told twice: $(cat "$work/seen")"
+    fail "the event was not reported exactly once: $(cat "$work/seen")"
 
 # The next leader knows what was already sent.  The receiver is unavailable when
 # the fault ends, which a freshly started node detects after two minutes.
 await_leader n1
 before=$leading
 touch "$work/seen.closed"
-ctl n1 cluster transfer >/dev/null || fail "nobody else leads"
+ctl n1 cluster transfer >/dev/null || fail "cannot transfer the leadership"
 other_leads() {
 	see_leader n1 && [ "$leading" != "$before" ]
 }
-await 20 "another leads" other_leads
+await 20 "another node is the leader" other_leads
 start models python3 "$tests/helpers/models-server.py" "$work/again" \
     "1@$(cat "$work/ports")"
-await 150 "that it cannot be told" has "$leading" notify \
+await 150 "the failed delivery is reported" has "$leading" notify \
     'any(.notify[]; .name == "night" and (.problem | test("503")))'
 rm "$work/seen.closed"
 # The failed delivery may have been an earlier one, for another fault.
-await 180 "that it is over" came night '.class == "backend.crash" and
+await 180 "a notification that the fault is resolved" \
+    came night '.class == "backend.crash" and
     .what == "over"'
-[ "$(heard night '.class == "backend.crash" and .what == "open"')" = 1 ] || fail "told twice: $(cat "$work/seen")"
-await 20 "the audit has it" has "$leading" audit 'any(.audit[];
+[ "$(heard night '.class == "backend.crash" and .what == "open"')" = 1 ] ||
+    fail "the event was not reported exactly once: $(cat "$work/seen")"
+await 20 "the audit log has the entry" has "$leading" audit 'any(.audit[];
     .verb == "notice.sent" and .new == "night: over")'

@@ -48,8 +48,8 @@ quorum_faults "$1" 0 || fail "a normal start raised quorum.lost"
 
 kill_node "$2"
 kill_node "$3"
-await 40 "$1 says that nobody leads" tells "$1" leader.none 1
-await 20 "$1 sees that two are down" nodes_are "$1" down 2
+await 40 "$1 reports that there is no leader" tells "$1" leader.none 1
+await 20 "$1 sees two nodes down" nodes_are "$1" down 2
 for node in "$1" "$lone"; do
 	await 20 "quorum.lost on $node" quorum_faults "$node" 1 \
 	    '1 of 3 voters are reachable.* 2 needed'
@@ -57,15 +57,16 @@ done
 has "$1" faults/1 '[.faults[].class] == ["quorum.lost"]' ||
     fail "the fault cannot be read by its ID"
 ctl "$1" faults >"$work/faults.out" 2>"$work/faults.err" ||
-    fail "no faults: $(cat "$work/faults.err")"
+    fail "droverctl faults failed: $(cat "$work/faults.err")"
 ! grep -q 'no faults' "$work/faults.out" ||
-    fail "no faults, it says, while nobody leads"
+    fail "reports no faults although there is no leader"
 grep -q 'no contact with a leader, so recent changes' "$work/faults.err" ||
-    fail "no doubt in: $(cat "$work/faults.err")"
+    fail "no warning about the missing leader: $(cat "$work/faults.err")"
 ctl "$1" report >"$work/report.out" 2>&1 ||
-    fail "no report: $(cat "$work/report.out")"
+    fail "droverctl report failed: $(cat "$work/report.out")"
 [ "$(grep -c '^  unknown: no contact with a leader' "$work/report.out")" -eq 1 ] ||
-    fail "the report is sure of the plans: $(cat "$work/report.out")"
+    fail \
+    "the report does not mark the plans as unknown: $(cat "$work/report.out")"
 grep -q quorum.lost "$work/report.out" ||
     fail "the report lacks the fault: $(cat "$work/report.out")"
 got=0
@@ -74,18 +75,19 @@ ctl "$1" hold cluster --for 1h -r "a test" 2>"$work/hold.log" || got=$?
     fail "status $got: $(cat "$work/hold.log")"
 
 run_node "$2"
-await 40 "somebody leads" has "$1" events '[.events[] |
+await 40 "there is a leader" has "$1" events '[.events[] |
     select(.kind == "leader.change" and
     (.text | endswith("(previous: none)")))] |
     length == 1'
-await 20 "an act is done" ctl "$1" hold cluster --for 1h -r "a test"
+await 20 "an operator action succeeds" \
+    ctl "$1" hold cluster --for 1h -r "a test"
 for node in "$1" "$lone"; do
 	await 20 "quorum.lost to end on $node" quorum_faults "$node" 0
 done
 
 kill_node "$1"
 kill_node "$2"
-await 40 "$lone says that it is cut off" tells "$lone" cluster.unreachable 1
-await 10 "$lone knows nothing of the others" nodes_are "$lone" unknown 3
-nodes_are "$lone" up 1 || fail "$lone does not know itself"
+await 40 "$lone reports that it is cut off" tells "$lone" cluster.unreachable 1
+await 10 "$lone shows the other nodes as unknown" nodes_are "$lone" unknown 3
+nodes_are "$lone" up 1 || fail "$lone does not show itself as up"
 await 10 "quorum.lost on $lone" quorum_faults "$lone" 1 '0 of 3 voters'

@@ -18,8 +18,8 @@ nodes='n1 n2'
 start_client a
 invited=$(invite n1 --plain --uses 2)
 ctl n2 cluster rekey >"$work/rekey.out" 2>&1 ||
-    fail "no other authority: $(cat "$work/rekey.out")"
-await 10 "no invitation of before is left" \
+    fail "cluster rekey failed: $(cat "$work/rekey.out")"
+await 10 "the earlier invitations are revoked" \
     has n2 cluster/invitations '.invitations == []'
 has_other() {
 	local node=$1 own="$work/$1/state/cluster"
@@ -28,14 +28,15 @@ has_other() {
 	    openssl verify -CAfile "$own/ca.crt" "$own/node.pem" >/dev/null 2>&1
 }
 for node in n1 n2 n4; do
-	await 30 "$node has the other one" has_other "$node"
+	await 30 "$node has the new CA" has_other "$node"
 done
 acts_go_on 60
 run_node n3
 await 30 "n3 comes back" is_up n1 n3
-await 30 "n3 has the other one" has_other n3
+await 30 "n3 has the new CA" has_other n3
 for node in n1 n2 n3; do
-	await 40 "$node can sign" test -e "$work/$node/state/cluster/ca.key"
+	await 40 "$node has the CA key" \
+	    test -e "$work/$node/state/cluster/ca.key"
 done
 
 # A committed rekey is executed exactly once, even if the request is repeated or
@@ -54,39 +55,42 @@ other_than() {
 }
 before=$(fingerprint n1)
 ctl n1 cluster rekey --request again >"$work/rekey.out" 2>&1 ||
-    fail "not once: $(cat "$work/rekey.out")"
+    fail "cluster rekey failed: $(cat "$work/rekey.out")"
 await_leader n1
-await 30 "all have the third" other_than "$before"
+await 30 "all nodes have the third CA" other_than "$before"
 before=$(fingerprint n1)
 ctl n1 cluster rekey --request again >"$work/rekey.out" 2>&1 ||
-    fail "not again: $(cat "$work/rekey.out")"
-[ "$(fingerprint "$leading")" = "$before" ] || fail "one act makes two"
+    fail "the repeated request failed: $(cat "$work/rekey.out")"
+[ "$(fingerprint "$leading")" = "$before" ] ||
+    fail "one request replaced the CA twice"
 invite n1 --plain >/dev/null
 mkdir "$work/$leading/state/cluster/ca.next"
 ! ctl n1 cluster rekey -r "a full disk" >"$work/rekey.out" 2>&1 ||
-    fail "it does not fail"
-[ "$(fingerprint "$leading")" = "$before" ] || fail "it has not failed"
+    fail "cluster rekey succeeded on a full disk"
+[ "$(fingerprint "$leading")" = "$before" ] ||
+    fail "the CA changed on a full disk"
 rmdir "$work/$leading/state/cluster/ca.next"
-await 60 "what was asked for is done" other_than "$before"
-await 10 "no invitation of before it is left" \
+await 60 "the requested rekey completes" other_than "$before"
+await 10 "the earlier invitations are revoked" \
     has n1 cluster/invitations '.invitations == []'
 has n1 'audit?object=cluster/test' \
     '[.audit[] | select(.verb == "cluster.rekey")] | length == 3' ||
-    fail "the audit: $(ask n1 'audit?object=cluster/test')"
+    fail "unexpected audit log: $(ask n1 'audit?object=cluster/test')"
 
 # A node that was removed before the rekey still recognizes the members' keys.
-ctl "$leading" cluster remove n4 --force n4 >/dev/null || fail "n4 stays"
+ctl "$leading" cluster remove n4 --force n4 >/dev/null ||
+    fail "cannot remove n4"
 ctl n1 cluster rekey >"$work/rekey.out" 2>&1 ||
-    fail "not without n4: $(cat "$work/rekey.out")"
+    fail "cluster rekey failed after removing n4: $(cat "$work/rekey.out")"
 stop_node n4
 join n4 "$(invite "$leading" --plain)" ||
-    fail "n4 does not join again: $(cat "$work/join.out")"
+    fail "n4 cannot rejoin: $(cat "$work/join.out")"
 run_node n4
 await 20 "n1 sees n4 again" is_up n1 n4
 configure n5
-! join n5 "$invited" || fail "n5 joins by an invitation of before"
+! join n5 "$invited" || fail "n5 joined with an earlier invitation"
 join n5 "$(invite n3 --plain)" ||
-    fail "n5 does not join: $(cat "$work/join.out")"
+    fail "n5 cannot join: $(cat "$work/join.out")"
 run_node n5
 await 20 "n1 sees n5" is_up n1 n5
 stop_clients

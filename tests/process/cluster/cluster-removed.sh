@@ -26,48 +26,51 @@ has_let_go() {
 	[ "$(grep -c 'linked with n4,' "$work/$late.log")" -eq \
 	    "$(grep -c 'link to n4 closed' "$work/$late.log")" ]
 }
-! says_so n4 || fail "n4 is out too early"
+! says_so n4 || fail "n4 reported its removal too early"
 stop_node "$late"
-ctl "$leading" cluster remove n4 --force n4 >/dev/null || fail "n4 stays"
+ctl "$leading" cluster remove n4 --force n4 >/dev/null ||
+    fail "cannot remove n4"
 : >"$work/$late.log"
 run_node "$late"
 # A node is still shown as up for two seconds after it has stopped.
-await 30 "$late hears the voters" members "$late" voter 3
+await 30 "$late sees three voters" members "$late" voter 3
 await 30 "$late is back" is_up "$leading" "$late"
-await 20 "$late to let n4 go" has_let_go
-! says_so "$removed" || fail "$removed is out too early"
+await 20 "$late to drop n4" has_let_go
+! says_so "$removed" || fail "$removed reported its removal too early"
 ctl "$leading" cluster remove "$removed" --force "$removed" >/dev/null ||
-    fail "$removed stays"
+    fail "cannot remove $removed"
 for node in "$removed" n4; do
-	await 30 "$node says that it was removed" says_so "$node"
+	await 30 "$node reports that it was removed" says_so "$node"
 	has "$node" events?limit=1000 "any(.events[]; .kind == \"cluster.unreachable\" and
-	    (.text | test(\"was removed\")))" || fail "$node tells no event"
+	    (.text | test(\"was removed\")))" ||
+	    fail "$node has no event for its removal"
 	stop_node "$node"
 	run_node "$node"
-	await 30 "$node says so again" says_so "$node"
+	await 30 "$node reports its removal again" says_so "$node"
 done
 # Test the condition that the script in drover-deployment(7) uses to rejoin.
 asked=$(sed -n 's/^ *\(droverstat .*removed\); then$/\1/p' \
     "$DROVER_SOURCE/man/drover-deployment.7")
-[ -n "$asked" ] || fail "the page asks nothing"
+[ -n "$asked" ] || fail "the manual page has no command to check"
 is_to_join() {
 	PATH="$bin:$PATH" DROVER_RUNTIME_DIRECTORY="$work/$1/run" sh -c "$asked"
 }
-! is_to_join "$leading" || fail "$leading is to join again"
+! is_to_join "$leading" || fail "the check says that $leading must rejoin"
 for node in "$removed" n4; do
-	is_to_join "$node" || fail "$node is not to join again"
+	is_to_join "$node" ||
+	    fail "the check does not say that $node must rejoin"
 	! ctl "$node" note "$node" "all is well" >"$work/out" 2>&1 ||
-	    fail "$node takes acts"
+	    fail "the removed $node accepts actions"
 	grep -q '5011 REMOVED: .*"droverd join" to rejoin' "$work/out" ||
-	    fail "$node does not say why: $(cat "$work/out")"
+	    fail "$node gives no reason: $(cat "$work/out")"
 done
 for node in "$removed" n4; do
 	stop_node "$node"
 	join "$node" "$(invite "$leading")" ||
-	    fail "$node does not join again: $(cat "$work/join.out")"
+	    fail "$node cannot rejoin: $(cat "$work/join.out")"
 	run_node "$node"
 	await 30 "$node is back" is_up "$leading" "$node"
-	! says_so "$node" || fail "$node still says that it was removed"
+	! says_so "$node" || fail "$node still reports that it was removed"
 done
 
 # A node that has just stopped still counts as up, so its join is retried.  The
@@ -79,7 +82,8 @@ joins() {
 before=$(joins)
 stop_node n4
 join n4 "$(invite "$leading")" ||
-    fail "n4 does not join at once: $(cat "$work/join.out")"
-[ "$(joins)" -le $((before + 2)) ] || fail "the audit: $(ask "$leading" audit)"
+    fail "n4 cannot rejoin immediately: $(cat "$work/join.out")"
+[ "$(joins)" -le $((before + 2)) ] ||
+    fail "unexpected audit log: $(ask "$leading" audit)"
 run_node n4
 await 30 "n4 is back once more" is_up "$leading" n4

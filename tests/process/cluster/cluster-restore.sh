@@ -8,38 +8,41 @@ time_scale 4
 
 three_voters
 await_keys 3
-ctl n1 hold cluster --for 1h -r "is kept" >"$work/hold.out" || fail "hold"
-ctl n1 backup "$work/test.db" >"$work/backup.out" || fail "backup"
+ctl n1 hold cluster --for 1h -r "is kept" >"$work/hold.out" ||
+    fail "cannot create a hold"
+ctl n1 backup "$work/test.db" >"$work/backup.out" || fail "backup failed"
 
 # Stop droverd on all members, and let n1 leave the cluster.
 for node in $nodes; do
 	stop_node "$node"
 done
 "$bin/droverd" leave -s "$work/n1/state" >"$work/leave.out" 2>&1 ||
-    fail "n1 does not leave: $(cat "$work/leave.out")"
+    fail "n1 cannot leave: $(cat "$work/leave.out")"
 
 # Restore the backup, start droverd, and initialize the cluster again.
 ctl n1 restore "$work/test.db" --state-directory "$work/n1/state" --yes \
-    >"$work/restore.out" 2>&1 || fail "restore: $(cat "$work/restore.out")"
+    >"$work/restore.out" 2>&1 ||
+    fail "restore failed: $(cat "$work/restore.out")"
 run_node n1
 await 20 "droverd has started" has n1 health .reply
 got=0
 ctl n1 cluster token >"$work/token.out" 2>&1 || got=$?
 [ "$got" -eq 3 ] && grep -q '3028 NO_CLUSTER' "$work/token.out" ||
-    fail "status $got of a token: $(cat "$work/token.out")"
+    fail "cluster token exited with status $got: $(cat "$work/token.out")"
 ctl n1 cluster init other >"$work/other.out" 2>&1 &&
-    fail "it takes another name"
+    fail "cluster init accepted another name"
 ctl n1 cluster init test >"$work/init.out" 2>&1 ||
-    fail "it does not begin again: $(cat "$work/init.out")"
+    fail "cluster init failed after the restore: $(cat "$work/init.out")"
 
 # Let each of the other nodes leave and join.
 for node in n2 n3; do
 	token=$(invite n1)
-	[ -n "$token" ] || fail "no token: $(cat "$work/invite.err")"
+	[ -n "$token" ] ||
+	    fail "no token was printed: $(cat "$work/invite.err")"
 	"$bin/droverd" leave -s "$work/$node/state" >"$work/leave.out" 2>&1 ||
-	    fail "$node does not leave: $(cat "$work/leave.out")"
+	    fail "$node cannot leave: $(cat "$work/leave.out")"
 	join "$node" "$token" ||
-	    fail "$node does not join: $(cat "$work/join.out")"
+	    fail "$node cannot join: $(cat "$work/join.out")"
 	run_node "$node"
 done
 for node in $nodes; do
@@ -50,4 +53,4 @@ done
 has n1 'audit?limit=1000' '[.audit[] | select(.object == "node/n3")] |
     (map(select(.verb == "node.join"))[0].id) as $joined |
     all(.[]; .id < $joined or .verb != "node.state" or .new != "down")' ||
-    fail "a node that has joined was told to be down"
+    fail "a node was marked down after it had joined"

@@ -10,7 +10,7 @@ if [ "${DROVER_UNSHARED:-}" != yes ]; then
 		rmdir "$work"
 		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
 	fi
-	skip "no name space for small file systems here"
+	skip "cannot create a mount namespace"
 fi
 . "$tests/lib/cluster-library.sh"
 cleanup_test() {
@@ -18,7 +18,7 @@ cleanup_test() {
 }
 mkdir -p "$work/n3/state"
 mount -t tmpfs -o size=64m,mode=0700 none "$work/n3/state" ||
-    skip "no tmpfs can be mounted here"
+    skip "cannot mount a tmpfs"
 
 three_voters
 join_node n4
@@ -27,9 +27,9 @@ is_kind() {
 	has "$1" cluster/status \
 	    ".members[] | select(.name == \"$2\") | .kind == \"$3\""
 }
-await 60 "n4 stands by" is_kind n1 n4 standby
+await 60 "n4 is a standby" is_kind n1 n4 standby
 [ "$(leader n1)" != n3 ] || ctl n1 cluster transfer n1 >/dev/null ||
-    fail "n3 still leads"
+    fail "n3 is still the leader"
 
 filled=$SECONDS
 dd if=/dev/zero of="$work/n3/state/ballast" bs=4k 2>/dev/null || true
@@ -38,7 +38,7 @@ rests() {
 	has n1 cluster/status \
 	    '.members[] | select(.name == "n3") | .problem != ""'
 }
-await 30 "the log of n3 does not run" rests
+await 30 "Raft on n3 has stopped" rests
 # n3 is suspect while its core restarts.
 await 20 "n3 is up" is_up n1 n3
 is_replaced() {
@@ -50,20 +50,20 @@ await 60 "the voters change" is_replaced
 # come a little before the disk was filled.
 [ $((SECONDS - filled)) -ge 25 ] ||
     fail "n3 was replaced after only $((SECONDS - filled)) s: $(ctl n1 cluster)"
-await 60 "n4 votes" is_kind n1 n4 voter
-await 20 "n3 stands by" is_kind n1 n3 standby
+await 60 "n4 is a voter" is_kind n1 n4 voter
+await 20 "n3 is a standby" is_kind n1 n3 standby
 grep -qh 'Raft on n3 has not responded for' "$work"/n?.log ||
-    fail "nobody says why"
+    fail "no node logged the reason"
 
 kill_node n2
 noted() {
 	ctl n1 note n1 "without n2 and n3" >/dev/null
 }
-await 20 "two of three voters decide" noted
+await 20 "two of three voters commit an entry" noted
 
 # n3 catches up when space is freed.
 rm "$work/n3/state/ballast"
 is_back() {
 	has n3 notes 'any(.notes[]; .text == "without n2 and n3")'
 }
-await 60 "n3 has what it missed" is_back
+await 60 "n3 has caught up" is_back

@@ -25,7 +25,7 @@ is_suspect() {
 	[ "$(state_of n2 n1)" = suspect ] && [ "$(state_of n3 n1)" = suspect ]
 }
 # A stall may have changed the leader, and can make a transfer fail.
-await 30 "n1 leads at first" ctl n2 cluster transfer n1
+await 30 "n1 is the first leader" ctl n2 cluster transfer n1
 core=$(pgrep -P "$(pid_of_node n1)" -x drover-core)
 # Queue a command on the stopped core's socket.  The core reads it while it
 # still believes that it is the leader.
@@ -45,23 +45,23 @@ for round in 1 2; do
 	kill -STOP "$core"
 	stopped=$SECONDS
 	[ "$round" -eq 2 ] || { late & late=$!; passed & passed=$!; }
-	await 20 "another leads" another_leads
+	await 20 "another node is the leader" another_leads
 	await 20 "n1 is suspect" is_suspect
 	acts_go_on 30
 	while [ $((SECONDS - stopped)) -lt 10 ]; do
 		[ "$(state_of n2 n1)" != down ] ||
-		    fail "n1 stands still, and is taken for dead"
+		    fail "the paused n1 was marked down"
 		sleep 0.2
 	done
 	[ "$round" -eq 2 ] || { wait "$passed" &&
 	    [ "$(number_of "$(cat "$work/passed")")" = 1000 ]; } ||
-	    fail "n2 waited for the sleeper: $(cat "$work/passed")"
+	    fail "n2 waited for the paused leader: $(cat "$work/passed")"
 	kill -CONT "$core"
 	await 20 "n1 is up again" is_up n2 n1
 	[ "$round" -eq 1 ] || break
-	wait "$late" || fail "the late act got no answer"
-	await 30 "n1 can lead again" ctl n2 cluster transfer n1
-	await 10 "n1 leads" has n2 cluster/status \
+	wait "$late" || fail "the late action got no response"
+	await 30 "n1 can become the leader again" ctl n2 cluster transfer n1
+	await 10 "n1 is the leader" has n2 cluster/status \
 	    '.members[] | select(.name == "n1") | .role == "leader"'
 done
 stop_clients
@@ -71,10 +71,10 @@ number=$(number_of "$(cat "$work/late")")
 found=$(ask n2 notes | jq '[.notes[] | select(.text == "late")] | length')
 [ "$found" -eq "$([ "$number" = 1000 ] && echo 1 || echo 0)" ] ||
     [[ $found -le 1 && $number = 5006 ]] ||
-    fail "$found late notes, answered with $(cat "$work/late")"
+    fail "$found late notes, with reply $(cat "$work/late")"
 for node in n2 n3; do
 	has $node 'events?limit=1000' '[.events[] | select(.kind == "node.down")]
-	    == []' || fail "a death on $node: $(ctl $node events)"
+	    == []' || fail "$node reported a node as down: $(ctl $node events)"
 done
 # shellcheck disable=SC2034 # each request is now sent only once
 patience=30

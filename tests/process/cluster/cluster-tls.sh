@@ -4,18 +4,18 @@
 # All are rejected, no resources leak, and the cluster keeps working.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
-command -v openssl >/dev/null || skip "openssl is not here"
+command -v openssl >/dev/null || skip "openssl is not installed"
 find_faketime
 
 found_cluster
 join_node n2
 configure n3
-join n3 "$(invite n1 --plain)" || fail "n3 does not join"
+join n3 "$(invite n1 --plain)" || fail "n3 cannot join"
 nodes='n1 n2'
 port=$((port_base + 1))
 ca=$work/n1/state/cluster
 core=$(pgrep -P "$(pid_of_node n1)" -x drover-core)
-await 40 "n2 stands by" members n1 standby 1
+await 40 "n2 is a standby" members n1 standby 1
 
 # certify FILE NAME WHEN CA: issue a one-day certificate for
 # "URI:drover://test/NAME".  WHEN is "now" or a libfaketime offset.
@@ -55,7 +55,7 @@ turned_away() {
 	more_refusals() {
 		[ "$(refusals "$why")" -gt "$before" ]
 	}
-	await 15 "somebody is turned away: $why" more_refusals
+	await 15 "a connection is refused: $why" more_refusals
 }
 garbage() {
 	yes 'no TLS at all' | head -c 20000 | timeout 20 bash -c \
@@ -76,10 +76,10 @@ idle() {
 mkdir "$work/foreign"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
     -keyout "$work/foreign/ca.key" -out "$work/foreign/ca.crt" -days 2 \
-    -subj "/CN=test" 2>>"$work/openssl.log" || fail "no foreign authority"
+    -subj "/CN=test" 2>>"$work/openssl.log" || fail "cannot create a foreign CA"
 certify "$work/alien" n2 now "$work/foreign" &&
     certify "$work/other" n2 now "$ca" ||
-    fail "no certificates: $(cat "$work/openssl.log")"
+    fail "cannot create certificates: $(cat "$work/openssl.log")"
 
 all_of_them() {
 	turned_away "wrong version number" garbage
@@ -90,10 +90,11 @@ all_of_them() {
 	turned_away "handshake timed out" idle 1
 }
 certify "$work/old" n2 -10d "$ca" ||
-    fail "no old certificate: $(cat "$work/openssl.log")"
+    fail "cannot create an expired certificate: $(cat "$work/openssl.log")"
 
 # Use the certificate of a node that has been removed.
-ctl n1 cluster remove n3 --force n3 -r 'no more' >/dev/null || fail "remove"
+ctl n1 cluster remove n3 --force n3 -r 'no more' >/dev/null ||
+    fail "cluster remove failed"
 turned_away "n3 was removed" come -cert "$work/n3/state/cluster/node.pem"
 
 # The first rejection of each kind may allocate memory, but later ones must not.
@@ -115,11 +116,11 @@ acts_go_on 60
 as_before() {
 	[ "$(descriptors)" -le $((had + 4)) ]
 }
-await 60 "the descriptors are given back: $had" as_before
+await 60 "the descriptors are closed: $had" as_before
 stop_clients
 [ "$(memory_kib)" -le $((used + 16384)) ] ||
     fail "memory grew from $used to $(memory_kib) KiB"
-kill -0 "$core" || fail "the core of n1 is another"
+kill -0 "$core" || fail "the core of n1 was restarted"
 await 20 "n2 is up" is_up n1 n2
 echo "descriptors $had, then $(descriptors);" \
     "memory $used KiB, then $(memory_kib)"

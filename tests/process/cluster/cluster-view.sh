@@ -10,7 +10,8 @@ seat=--plain join_node n2
 for round in 1 2 3 4 5 6; do
 	stop_node n1
 	run_node n1
-	await 20 "n1 leads again" has n1 policies '.reply.number == 1000'
+	await 20 "n1 is the leader again" \
+	    has n1 policies '.reply.number == 1000'
 	index=$(index_of "$(ctl n1 -j note n1 "round $round")")
 	# Keep this deadline below SILENT_MS in view.c.  After that time n2 asks
 	# again in any case, and nothing shows which of the two made it ask.

@@ -9,10 +9,10 @@
 refused() {
 	local status=0
 	join n9 "$2" || status=$?
-	[ "$status" -ne 0 ] || fail "it was let in: $1"
+	[ "$status" -ne 0 ] || fail "the join was accepted: $1"
 	[ "$(wc -l <"$work/join.out")" -eq 1 ] &&
 	    grep -q "$1" "$work/join.out" ||
-	    fail "not said in one line, $1: $(cat "$work/join.out")"
+	    fail "expected one line with $1: $(cat "$work/join.out")"
 }
 
 # The timeout is long enough that no election is started by it.
@@ -24,18 +24,19 @@ configure n9
 revoked=$(invite n2)
 refused 'incomplete or corrupt' "${revoked}x"
 ctl n2 cluster revoke "$(ctl n2 -j cluster tokens |
-    jq -r '.invitations[-1].id')" >/dev/null || fail "revoke"
+    jq -r '.invitations[-1].id')" >/dev/null ||
+    fail "cannot revoke the invitation"
 refused 'refused the join: the invitation is invalid' "$revoked"
 expired=$(invite n1 --expires 1s)
-await 20 "nobody is invited any more" has n1 cluster/invitations \
+await 20 "no invitation is left" has n1 cluster/invitations \
     '.invitations == []'
 refused 'refused the join: the invitation has expired' "$expired"
-await 40 "one votes, the other stands by" members n2 standby 1
-members n2 voter 1 || fail "who votes: $(ctl n2 cluster)"
+await 40 "there is one voter and one standby" members n2 standby 1
+members n2 voter 1 || fail "expected one voter: $(ctl n2 cluster)"
 
 used=$(invite n2)
 configure n3 "$patient"
-join n3 "$used" || fail "n3 does not join: $(cat "$work/join.out")"
+join n3 "$used" || fail "n3 cannot join: $(cat "$work/join.out")"
 run_node n3
 refused 'refused the join: the invitation' "$used"
 for node in n1 n2 n3; do
@@ -44,73 +45,76 @@ done
 
 # Add a non-member node.
 configure n4 "$patient"
-join n4 "$(invite n3 --plain)" || fail "n4 does not join"
+join n4 "$(invite n3 --plain)" || fail "n4 cannot join"
 run_node n4
 nodes='n1 n2 n3 n4'
 await 20 "n1 sees n4" is_up n1 n4
 
 # The administrator of a non-member needs an account to act on other nodes.
 me=$(id -un)
-ctl n4 note n4 'at home' >/dev/null || fail "no note on n4 itself"
-ctl n4 note n3 'from abroad' 2>"$work/n4.err" && fail "n4 has a say in n3"
+ctl n4 note n4 'at home' >/dev/null || fail "n4 cannot add a note on itself"
+ctl n4 note n3 'from abroad' 2>"$work/n4.err" && fail "a user of n4 acted on n3"
 grep -q "users of n4 can act only there.* account put $me@n4" "$work/n4.err" ||
-    fail "not said what it takes: $(cat "$work/n4.err")"
+    fail "the refusal gives no remedy: $(cat "$work/n4.err")"
 ctl n4 backup "$work/n4.db" >/dev/null 2>&1 &&
-    fail "n4 takes a backup, which has all hashes"
-ctl n1 account put ann operator >/dev/null || fail "account put"
+    fail "n4 downloaded a backup, which has all hashes"
+ctl n1 account put ann operator >/dev/null || fail "account put failed"
 (umask 077 && ctl n1 account token ann --expires 1h >"$work/ann" 2>/dev/null)
 ctl n4 --token-file "$work/ann" note n3 'by a token' >/dev/null ||
-    fail "a token is worth nothing on n4"
-ctl n1 account put "$me@n4" operator >/dev/null || fail "account put"
+    fail "a token does not work on n4"
+ctl n1 account put "$me@n4" operator >/dev/null || fail "account put failed"
 for node in $nodes; do
 	for other in $nodes; do
 		await 20 "$node sees $other" is_up "$node" "$other"
 	done
 	ctl "$node" note n3 "told to $node" >/dev/null ||
-	    fail "no note by way of $node"
+	    fail "cannot add a note through $node"
 done
 for node in $nodes; do
 	has n4 notes "[.notes[] | select(.text == \"told to $node\")] |
-	    length == 1" || fail "the note of $node: $(ctl n4 notes)"
+	    length == 1" ||
+	    fail "the note from $node is missing: $(ctl n4 notes)"
 	origin="uid $(id -u) at $node"
 	actor=$me
 	[ "$node" != n4 ] || actor=$me@n4
 	[ "$node" != "$(leader n4)" ] || origin="uid $(id -u)"
 	has n4 'audit?limit=20' "[.audit[] | select(.new == \"told to $node\"
 	    and .actor == \"$actor\" and .origin == \"$origin\")] |
-	    length == 1" || fail "who noted it at $node: $(ctl n4 audit)"
+	    length == 1" ||
+	    fail "wrong actor or origin for $node: $(ctl n4 audit)"
 done
 
 # A removed node is locked out, and can only return with a new token.
-ctl n1 account put "$me@n4" admin >/dev/null || fail "account put"
-ctl n4 key put theirs >/dev/null 2>&1 || fail "n4 makes no key"
+ctl n1 account put "$me@n4" admin >/dev/null || fail "account put failed"
+ctl n4 key put theirs >/dev/null 2>&1 || fail "cannot create a key on n4"
 # n2 lists the leftovers from its own state, which lags behind the leader's.
 await 20 "n2 has the key" has n2 keys 'any(.keys[]; .name == "theirs")'
 ctl n2 cluster remove n4 --force n4 -r 'no more' >/dev/null \
-    2>"$work/left.err" || fail "remove"
+    2>"$work/left.err" || fail "cluster remove failed"
 grep -qx "    droverctl account remove $me@n4" "$work/left.err" &&
     grep -qx '    droverctl key revoke theirs' "$work/left.err" ||
-    fail "not told what n4 has left: $(cat "$work/left.err")"
+    fail "the account and key of n4 are not listed: $(cat "$work/left.err")"
 out_of_it() {
 	! is_up n1 n4 && ! ctl n4 note n3 'from outside' 2>"$work/n4.err"
 }
-await 20 "n4 is out" out_of_it
-await 20 "n4 is shown no more" has n1 nodes '.nodes | length == 3'
+await 20 "n4 is refused" out_of_it
+await 20 "n4 is no longer listed" has n1 nodes '.nodes | length == 3'
 stop_node n4
 : >"$work/n4.log"
 run_node n4
-await 20 "n4 is told that it was removed" grep -q \
+await 20 "n4 logs that it was removed" grep -q \
     'removed from the cluster' "$work/n4.log"
-out_of_it || fail "n4 is in again"
+out_of_it || fail "n4 was accepted again"
 stop_node n4
 join n4 "$(invite n1 --plain)" ||
-    fail "n4 does not join again: $(cat "$work/join.out")"
+    fail "n4 cannot rejoin: $(cat "$work/join.out")"
 run_node n4
 await 20 "n4 is back" is_up n1 n4
 ctl n4 note n3 'from within' >/dev/null 2>&1 &&
-    fail "another machine by that name has its rights"
-ctl n1 account put "$me@n4" admin >/dev/null || fail "account put again"
-ctl n4 note n3 'from within' >/dev/null || fail "n4 is back, and takes nothing"
+    fail "a new n4 inherited the rights of the old one"
+ctl n1 account put "$me@n4" admin >/dev/null ||
+    fail "the second account put failed"
+ctl n4 note n3 'from within' >/dev/null || fail "the new n4 rejects its admin"
 
 # A leader that stops cleanly hands over at once, and no command is lost.
 start_client a
@@ -126,8 +130,8 @@ another_leads() {
 }
 kill -TERM "$(pid_of_node "$former")"
 # Only a handover can meet this deadline: it is half the election timeout.
-await 10 "another leads" another_leads
-await 10 "$former ends" ended "$(pid_of_node "$former")"
+await 10 "another node is the leader" another_leads
+await 10 "$former exits" ended "$(pid_of_node "$former")"
 acts_go_on 60
 run_node "$former"
 await 30 "$former is back" is_up n4 "$former"

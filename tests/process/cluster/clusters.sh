@@ -4,7 +4,7 @@
 # when the peer is unreachable, stopped or killed.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
-command -v openssl >/dev/null || skip "openssl is not here"
+command -v openssl >/dev/null || skip "openssl is not installed"
 
 asia=$port_base europe=$((port_base + 1))
 # ctl CLUSTER ARGUMENT...
@@ -97,44 +97,47 @@ await 60 "europe to refuse asia" peer '.state == "error" and
 put_key() {
 	ctl europe key put asia >"$work/asia/key" 2>"$work/advice"
 }
-await 30 "a key" put_key
+await 30 "the key to be created" put_key
 # rename OLD NEW: change the host name in asia's URL for europe.
 rename() {
 	sed -i "s|https://$1:|https://$2:|" "$work/asia/drover.conf"
-	ctl asia config reload >/dev/null || fail "no reload"
+	ctl asia config reload >/dev/null || fail "config reload failed"
 }
 # A peer whose certificate has the wrong name receives neither key nor prompts.
 rename localhost 127.0.0.1
 await 30 "a wrong name to be refused" peer '.state == "down" and
     (.url | test("127.0.0.1"))'
 rename 127.0.0.1 localhost
-await 30 "europe to answer asia" peer '.state == "up" and .models == 2'
-ctl asia peers >"$work/peers" || fail "droverctl peers ends with $?"
+await 30 "europe to respond to asia" peer '.state == "up" and .models == 2'
+ctl asia peers >"$work/peers" || fail "droverctl peers exited with status $?"
 grep -Eq '^ *europe .* up ' "$work/peers" || fail "$(cat "$work/peers")"
 ctl asia -j peers | jq -e '[.. | objects | select(.name? == "europe")][0] |
     .models == 2' >/dev/null || fail "$(ctl asia -j peers)"
 
 # Request a model that asia lacks.
-await 30 "europe to answer for asia" answered_by asia/@europe $asia other
+await 30 "europe to serve a request for asia" \
+    answered_by asia/@europe $asia other
 is_logged() {
 	jq -es 'any(.[]; .node == "asia" and .backend == "@europe" and
 	    .server == "drover" and .state == "done" and
 	    (.why | test("another cluster")))' "$work/asia/state/access.log"
 }
-await 30 "it to be in the access log" is_logged
-await 30 "it to be counted" peer '.requests >= 1 and .failures == 0 and
+await 30 "the request to be in the access log" is_logged
+await 30 "the request to be counted" peer '.requests >= 1 and .failures == 0 and
     .limit == 2'
 # The OpenAI API is forwarded too.
 curl -sS --max-time 20 "http://127.0.0.1:$asia/v1/chat/completions" -d '{
     "model": "other", "messages": [{"role": "user",
     "content": "load 2 3 10"}]}' | jq -e '.choices[0]' >/dev/null ||
-    fail "no answer in the API of OpenAI"
+    fail "no response in the OpenAI API"
 # An unknown model must not cause a forwarding loop.
-refused $asia none 404 || fail "a model that nobody has: $(cat "$work/answer")"
+refused $asia none 404 ||
+    fail "an unknown model did not get status 404: $(cat "$work/answer")"
 
 # The local backend is used while it has a free slot.  Then up to two requests
 # go to europe, and the rest wait for whichever is free first.
-answered_by asia/b001 $asia mock || fail "not answered here: $(cat "$work/answer")"
+answered_by asia/b001 $asia mock ||
+    fail "the request was not served locally: $(cat "$work/answer")"
 before=$(seen b002)
 # Keep the only local slot busy until a request has overflowed to europe.
 generate $asia mock 600 >"$work/occupant" 2>&1 &
@@ -149,19 +152,20 @@ done
 await 30 "europe receives a request" has_seen b002 $((before + 1))
 kill $(pgrep -P $occupant)
 for pid in $waits; do
-	wait "$pid" || fail "no answer"
+	wait "$pid" || fail "the request failed"
 done
 [ "$(cat "$work"/at.* | grep -c '"done":true')" = 5 ] ||
-    fail "not all were answered: $(cat "$work"/at.*)"
-await 30 "nothing to run" peer '.in_flight == 0'
+    fail "not all requests were served: $(cat "$work"/at.*)"
+await 30 "no request to be in flight" peer '.in_flight == 0'
 
 # A request from another cluster is never forwarded again.
 key="Authorization: Bearer $(cat "$work/asia/key")"
-await 30 "asia to answer for europe" answered_by europe/@asia $europe lonely \
+await 30 "asia to serve a request for europe" \
+    answered_by europe/@asia $europe lonely \
     -H "$key"
 ! answered_by '.*' $europe lonely -H "$key" -H 'Drover-Hops: 1' &&
     grep -q '^HTTP/[0-9.]* 404' "$work/answer" ||
-    fail "it goes on: $(cat "$work/answer")"
+    fail "a request was forwarded twice: $(cat "$work/answer")"
 
 # Stop all of europe in mid-response.  That response is aborted, and requests
 # for models that only europe has are refused.
@@ -174,31 +178,38 @@ begin_long() {
 	rm -f "$work/cut"
 	generate $asia other 600 >"$work/cut" 2>"$work/cut.why" &
 	cut=$!
-	await 30 "an answer to begin" grep -q '"done":false' "$work/cut"
+	await 30 "a response to begin" grep -q '"done":false' "$work/cut"
 }
 # curl(1) exits with status 18 if the transfer is incomplete.
 must_be_cut() {
 	local status=0
 	wait $cut || status=$?
-	[ $status = 18 ] || fail "not broken off: $status $(cat "$work/cut.why")"
+	[ $status = 18 ] ||
+	    fail "the response was not aborted: $status $(cat "$work/cut.why")"
 }
 begin_long
 signal_europe -STOP
-refused $asia other 503 || fail "not refused: $(cat "$work/answer")"
-answered_by asia/b001 $asia mock || fail "asia suffers: $(cat "$work/answer")"
+refused $asia other 503 ||
+    fail "the request was not refused: $(cat "$work/answer")"
+answered_by asia/b001 $asia mock ||
+    fail "asia cannot serve its own model: $(cat "$work/answer")"
 must_be_cut
-await 30 "it to be silent" peer '.state == "silent"'
-refused $asia other 503 || fail "not refused: $(cat "$work/answer")"
-answered_by asia/b001 $asia mock || fail "asia suffers: $(cat "$work/answer")"
+await 30 "europe to be silent" peer '.state == "silent"'
+refused $asia other 503 ||
+    fail "the request was not refused: $(cat "$work/answer")"
+answered_by asia/b001 $asia mock ||
+    fail "asia cannot serve its own model: $(cat "$work/answer")"
 signal_europe -CONT
-await 30 "europe to go on" answered_by asia/@europe $asia other
+await 30 "europe to recover" answered_by asia/@europe $asia other
 
 # Kill europe with a request in flight.  Requests that need it are refused.
 begin_long
 signal_europe -KILL
 must_be_cut
-refused $asia other 503 || fail "not refused: $(cat "$work/answer")"
-answered_by asia/b001 $asia mock || fail "asia suffers: $(cat "$work/answer")"
-await 30 "it to be down" peer '.state == "down" and .failures >= 1'
+refused $asia other 503 ||
+    fail "the request was not refused: $(cat "$work/answer")"
+answered_by asia/b001 $asia mock ||
+    fail "asia cannot serve its own model: $(cat "$work/answer")"
+await 30 "europe to be down" peer '.state == "down" and .failures >= 1'
 launch_europe
 await 60 "europe to be back" answered_by asia/@europe $asia other

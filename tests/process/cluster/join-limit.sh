@@ -31,21 +31,22 @@ rows() {
 }
 
 refused 'the invitation is invalid'
-await 20 "the refusal is in the audit" has n1 audit \
+await 20 "the refusal is in the audit log" has n1 audit \
     'any(.audit[]; .verb == "node.join")'
 before=$(entries)
 [ "$before" -gt 0 ] || fail "the first refusal is not in the Raft log"
 for _ in 1 2 3; do
 	refused 'the invitation is invalid'
 done
-[ "$(entries)" = "$before" ] || fail "the log grows: $before, $(entries)"
-[ "$(rows)" = 1 ] || fail "the audit: $(ask n1 audit)"
+[ "$(entries)" = "$before" ] || fail "the log grew: $before, $(entries)"
+[ "$(rows)" = 1 ] || fail "unexpected audit log: $(ask n1 audit)"
 
 # A valid token is accepted at once until the limit is exceeded.
-join n2 "$token" || fail "the valid one is refused: $(cat "$work/join.out")"
+join n2 "$token" ||
+    fail "a valid invitation was refused: $(cat "$work/join.out")"
 refused 'the invitation is invalid'
 has n1 events '[.events[] | select(.kind == "api.guesses")] | length == 1' ||
-    fail "no event: $(ask n1 events)"
+    fail "no api.guesses event: $(ask n1 events)"
 refused 'too many requests; try again later: this address has sent too many'
 ! join n3 "$token" || fail 'it is still listened to'
-[ "$(rows)" = 2 ] || fail "the audit: $(ask n1 audit)"
+[ "$(rows)" = 2 ] || fail "unexpected audit log: $(ask n1 audit)"

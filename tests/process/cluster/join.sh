@@ -35,7 +35,7 @@ await 20 'the socket' [ -S "$work/run/core.sock" ]
 serve prod admit 127.0.0.1:1
 expect 75 "another droverd (process $droverd)" "$token"
 kill -TERM "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"
 id=$(cat "$state/cluster/id")
 expect 64 'requires an invitation token'
 expect 64 'invalid token' drover-ann-secret
@@ -73,7 +73,7 @@ expect 1 'already in cluster prod as n4' "$(cat "$work/busy.log")"
 
 # After leaving, the node is standalone.
 "$bin/droverd" leave -f "$work/drover.conf" -s "$state" >"$work/out.log" ||
-    fail "it does not leave: $(cat "$work/out.log")"
+    fail "droverd leave failed: $(cat "$work/out.log")"
 grep -q '^n4 has left its cluster' "$work/out.log" || fail 'not said so'
 [ ! -e "$state/cluster/node.pem" ] && [ ! -e "$state/cluster/ca.crt" ] ||
     fail 'it has a certificate still'
@@ -92,7 +92,7 @@ kill -STOP "$asking"
 got=0
 timeout 10 "$bin/droverd" -r "$work/run" -s "$state" >"$work/out.log" 2>&1 ||
     got=$?
-[ "$got" -eq 75 ] || fail "status $got of a droverd that starts meanwhile"
+[ "$got" -eq 75 ] || fail "a concurrent droverd exited with status $got"
 kill -KILL "$asking"
 
 # With --service, the files belong to the service user.

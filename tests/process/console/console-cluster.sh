@@ -37,7 +37,7 @@ keys '/n2' Enter L
 see '^:cluster transfer n2'
 keys Enter
 see '^n2 is the leader; 3/3 voters'
-await 20 "the answer to the transfer" is_answered
+await 20 "the response to the transfer" is_answered
 keys 1 Home
 keys '/n1' Enter d
 see '┌ drain n1: preview'
@@ -46,7 +46,7 @@ keys Enter
 see '^reason:'
 keys "new fans" Enter
 see '^▸ n1 .*▽ drained'
-await 20 "the answer to the drain" is_answered
+await 20 "the response to the drain" is_answered
 keys u
 see '┌ undrain n1'
 see 'Enter give a reason'
@@ -76,10 +76,12 @@ keys q
 see '^ended: 0'
 
 # A remote console over TLS shows the same.
-ctl n2 account put alice operator >"$work/made" || fail "no account"
+ctl n2 account put alice operator >"$work/made" ||
+    fail "cannot create an account"
 ctl n2 -j account token alice --expires 1d | jq -r .token >"$work/token"
 chmod 600 "$work/token"
 "$drover" --once -c "localhost:$((cluster_port + 12))" \
     --ca "$work/n2/state/api.crt" --token-file "$work/token" \
-    >"$work/once" 2>&1 || fail "nothing over TLS: $(cat "$work/once")"
+    >"$work/once" 2>&1 ||
+    fail "the console failed over TLS: $(cat "$work/once")"
 grep -q '2 up 1 down\|1 down' "$work/once" || fail "$(cat "$work/once")"

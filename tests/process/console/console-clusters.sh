@@ -4,7 +4,7 @@
 # the local cluster.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 take_ports
 
 # launch NAME [LINE...]: start a single-node droverd.
@@ -27,7 +27,7 @@ await 20 "the state of far" output_has '^far ' ctl nodes
 launch near router: '  peers: ""' "  listen: 127.0.0.1:$((port_base + 2))" \
     peers: '  - name: europe' "    url: http://127.0.0.1:$((port_base + 1))" \
     "    api: localhost:$port_base" "    ca: $work/far/state/api.crt"
-await 30 "europe to answer near" output_has '^ *europe .* up ' \
+await 30 "europe to respond to near" output_has '^ *europe .* up ' \
     "$bin/droverctl" -d "$work/near/run" peers
 export XDG_CONFIG_HOME=$work/config
 
@@ -51,7 +51,7 @@ chmod 644 "$work/config/drover/europe.token"
 keys Enter
 see '^! drover: .*europe.token'
 
-ctl account put alice operator >"$work/made" || fail "no account"
+ctl account put alice operator >"$work/made" || fail "cannot create an account"
 rm "$work/config/drover/europe.token"
 (umask 077 && ctl -j account token alice --expires 1d | jq -r .token \
     >"$work/config/drover/europe.token")

@@ -34,8 +34,8 @@ start_droverd() {
 	droverd=$last
 	await 20 "the API over TLS" grep -q 'API listening on' \
 	    "$work/$1.log"
-	await 20 "the state is there" output_has '^far ' ctl nodes
-	await 20 "far is in its state" takes_acts
+	await 20 "the shared state is available" output_has '^far ' ctl nodes
+	await 20 "far is registered" takes_acts
 }
 is() {
 	[ "$(ctl -j node far | jq -r .node.drain)" = "$1" ]
@@ -43,7 +43,7 @@ is() {
 # token ACCOUNT: write a new token for the account to $work/token.
 token() {
 	ctl -j account token "$1" --expires 1d >"$work/made" ||
-	    fail "no token"
+	    fail "cannot create a token"
 	(umask 077 && jq -r .token "$work/made" >"$work/token")
 }
 # once ARGUMENT...: print one screen without a terminal.
@@ -54,30 +54,31 @@ once() {
 start_droverd droverd
 ca=$work/daemon/api.crt
 place="-c localhost:$port --ca $ca --token-file $work/token"
-ctl account put alice operator >"$work/made" || fail "no account"
+ctl account put alice operator >"$work/made" || fail "cannot create an account"
 token alice
 
 # An untrusted host or a usage error is reported in one line.
 status=0; once -c "localhost:$port" --token-file "$work/token" || status=$?
-[ "$status" -eq 1 ] || fail "a stranger is trusted: $status"
+[ "$status" -eq 1 ] || fail "an untrusted certificate was accepted: $status"
 grep -q '^drover: localhost:.*certificate is not trusted.*--ca' \
-    "$work/once" || fail "not told: $(cat "$work/once")"
+    "$work/once" || fail "the error gives no reason: $(cat "$work/once")"
 status=0; once -c "localhost:$port" --ca "$ca" || status=$?
-[ "$status" -eq 1 ] || fail "no token: $status"
+[ "$status" -eq 1 ] || fail "wrong exit status without a token: $status"
 grep -q '^drover: localhost:.*: 4040 ' "$work/once" ||
-    fail "not told: $(cat "$work/once")"
+    fail "the error gives no reason: $(cat "$work/once")"
 for wrong in "-c a/b" "--ca $ca" "-c localhost -d $work/run"; do
 	status=0
 	# shellcheck disable=SC2086
 	once $wrong || status=$?
 	[ "$status" -eq 64 ] || fail "$wrong: $status"
-	[ "$(wc -l <"$work/once")" -eq 1 ] || fail "$wrong: no one line"
+	[ "$(wc -l <"$work/once")" -eq 1 ] ||
+	    fail "$wrong: the error is not one line"
 done
 
 # shellcheck disable=SC2086
-once $place || fail "nothing over TLS: $(cat "$work/once")"
+once $place || fail "the console failed over TLS: $(cat "$work/once")"
 grep -q "^drover localhost:$port .*1 node: 1 up .*LIVE" "$work/once" ||
-    fail "not this screen: $(cat "$work/once")"
+    fail "unexpected screen: $(cat "$work/once")"
 
 open_console 80 24
 see "^drover localhost:$port .*1 node: 1 up .*LIVE"
@@ -127,7 +128,7 @@ see 'LIVE [0-9-]* [0-9:]*Z$'
 
 # The host stops and returns.
 kill -TERM "$droverd"
-await 10 "the end of droverd" gone "$droverd"
+await 10 "droverd to exit" gone "$droverd"
 see 'LOST seen [0-9]*s ago$'
 see '^! connection refused'
 see '^▸ far '
@@ -145,7 +146,7 @@ keys 1
 
 # The token is revoked and replaced.
 id=$(jq -r .id "$work/made")
-ctl account revoke "$id" >"$work/revoked" || fail "not revoked"
+ctl account revoke "$id" >"$work/revoked" || fail "cannot revoke the token"
 see '^! 4041 '
 see 'LOST seen'
 token alice

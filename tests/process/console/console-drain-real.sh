@@ -44,7 +44,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$segments" \
     -s "$work/daemon"
 await 60 "the llama-server" shows \
     '.state == "up" and .slots_total == 2 and .in_flight == 0'
-await 20 "the state is there" registered
+await 20 "the shared state is available" registered
 
 open_console 80 24
 see '^▸ n1 .*● up'
@@ -64,7 +64,7 @@ keys Enter
 see '^reason:'
 keys 'more memory' Enter
 see 'To proceed anyway, type n1'
-drain_is "in service" || fail "drained without its name"
+drain_is "in service" || fail "the node was drained without confirmation"
 keys n1 Enter
 see '^n1 is draining (entry'
 see '^draining, forced, by .*: more memory - in flight 1'
@@ -72,7 +72,7 @@ before=$(wc -c <"$work/generated")
 answer_grows() {
 	[ "$(wc -c <"$work/generated")" -gt "$before" ]
 }
-await 30 "the answer goes on" answer_grows
+await 30 "the response continues" answer_grows
 kill -TERM "$posted" 2>/dev/null || fail "the request was cut off"
 await 30 "the drain to end" drain_is drained
 see '^drained, forced, by .*: more memory - in flight 0'

@@ -40,8 +40,8 @@ core_pid() {
 }
 
 start_droverd droverd
-await 20 "the state is there" registered
-await 20 "its process" core_pid
+await 20 "the shared state is available" registered
+await 20 "the core's process ID" core_pid
 core=$(core_pid)
 
 open_console 80 24
@@ -56,7 +56,7 @@ see '│ violates  *! last node in service: 0 available, 1 required'
 see 'Enter give a reason'
 keys Escape
 see '^── events'
-is "in service" >/dev/null || fail "drained by a look"
+is "in service" >/dev/null || fail "opening the dialog drained the node"
 
 # A reason is required, and so is the node's name because a limit is violated.
 keys d
@@ -72,7 +72,7 @@ keys 'new kernel' Enter
 see 'To proceed anyway, type n1'
 keys n2 Enter
 see 'the name does not match n1'
-is "in service" >/dev/null || fail "drained without the name"
+is "in service" >/dev/null || fail "the node was drained without confirmation"
 keys BSpace 1
 mux resize-window -x 80 -y 24
 see '^name: n1'
@@ -81,7 +81,8 @@ see '^n1 is draining (entry [0-9]*)'
 await 10 "n1 drained" is drained
 see '^▸ n1 .*▽ drained'
 see '^drained by .* since .*: new kernel'
-audit_has node.drain "new kernel" >/dev/null || fail "not in the audit"
+audit_has node.drain "new kernel" >/dev/null ||
+    fail "the drain is not in the audit log"
 
 # Undrain shows who drained the node, and its reason is optional.
 keys Enter
@@ -182,13 +183,13 @@ kill -TERM "$core"
 see 'CLOSED at'
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 10 "the end of droverd" gone "$droverd"
+await 10 "droverd to exit" gone "$droverd"
 keys n1 Enter
 see '│ error  *!'
 see 'nothing was done'
 see 'Enter retry'
 start_droverd again
-await 20 "the state is there again" is "in service"
+await 20 "the shared state is available again" is "in service"
 see 'LIVE'
 keys Enter
 see 'is draining (entry\|refused'

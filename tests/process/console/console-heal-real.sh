@@ -15,7 +15,8 @@ real_install
 
 # Create a model store with one referenced blob and one old orphan.
 mkdir "$work/models"
-mount -t tmpfs -o size=32m none "$work/models" || skip "cannot mount"
+mount -t tmpfs -o size=32m none "$work/models" ||
+    skip "cannot mount a file system"
 cleanup_test() {
 	[ "${status:-0}" -eq 0 ] || screen >&2 || true
 	mux kill-server 2>/dev/null || true
@@ -51,7 +52,7 @@ policies:
     allow: backend.restart disk.clean
 END
 launch
-await 60 "drover starts it" backend_is up
+await 60 "drover starts the backend" backend_is up
 real_post /api/generate \
     '{"model":"tiny:latest","prompt":"a","options":{"num_predict":3}}' \
     >"$work/first.log"
@@ -61,11 +62,13 @@ await 60 "the model is in memory" eval '"$ctl" -j models |
 place="-d $work/run"
 open_console 100 24
 # A slow start of Ollama raises a fault for a while.
-await 60 "all is well" output_has '^drover  ● ok  1 node: 1 up' screen
+await 60 "the console shows no faults" \
+    output_has '^drover  ● ok  1 node: 1 up' screen
 
 # approve CLASS STRATEGY: approve the plan with the keys that the screen names.
 approve() {
-	await 90 "$1 is proposed for" output_has "^?P.* $2 of .*awaits approval" \
+	await 90 "a plan is proposed for $1" \
+	    output_has "^?P.* $2 of .*awaits approval" \
 	    screen
 	see "^!F.* $1 of n1"
 	see '^drover  !.*  1 plan needs approval  '
@@ -78,18 +81,19 @@ approve() {
 	see '^reason:'
 	keys 'seen it' Enter
 	see '^approval of P[0-9]* recorded (entry'
-	await 90 "it helped" plan '.state == "succeeded"' "$1"
+	await 90 "the plan has succeeded" plan '.state == "succeeded"' "$1"
 }
 
 kill -KILL "$(server)"
 approve backend.crash backend.restart
-await 30 "it answers again" backend_is up
+await 30 "the backend responds again" backend_is up
 
 kill -STOP "$(server)"
 approve backend.stuck backend.restart
-await 30 "it answers again" backend_is up
+await 30 "the backend responds again" backend_is up
 
 head -c 11500000 /dev/zero >"$work/models/more"
 approve disk.full disk.clean
-[ ! -e "$work/models/blobs/sha256-$rubbish" ] || fail "the disk is full still"
+[ ! -e "$work/models/blobs/sha256-$rubbish" ] ||
+    fail "the unused file was not removed"
 finish

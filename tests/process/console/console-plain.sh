@@ -14,25 +14,26 @@ ends() {
 }
 
 ends 1 "$drover" -d "$segments" --once
-grep -q "core.seg: no segment found" "$work/err" || fail "no reason"
+grep -q "core.seg: no segment found" "$work/err" ||
+    fail "the error gives no reason"
 [ "$(wc -l <"$work/err")" -eq 1 ] || fail "more than one line"
 
 start_writer
 ends 0 "$drover" -d "$segments" --once --wait 30
-grep -q '^\[O Overview\]' "$work/out" || fail "no screen"
-grep -q '● loaded' "$work/out" || fail "no UTF-8"
+grep -q '^\[O Overview\]' "$work/out" || fail "the Overview is not shown"
+grep -q '● loaded' "$work/out" || fail "the output lacks UTF-8 symbols"
 # Without a terminal, it behaves as with --once.
 ends 0 "$drover" -d "$segments"
-grep -q '^\[O Overview\]' "$work/out" || fail "no screen without a terminal"
+grep -q '^\[O Overview\]' "$work/out" || fail "no output without a terminal"
 # The output respects COLUMNS and has no control characters.
 COLUMNS=60 ends 0 "$drover" -d "$segments" --once
-[ "$(wc -L <"$work/out")" -le 60 ] || fail "too wide"
+[ "$(wc -L <"$work/out")" -le 60 ] || fail "the output is too wide"
 if LC_ALL=C grep -q '[[:cntrl:]]' "$work/out"; then
-	fail "a control character"
+	fail "the output has a control character"
 fi
 LC_ALL=C ends 0 "$drover" -d "$segments" --once
 if LC_ALL=C grep -q '[^ -~]' "$work/out"; then
-	fail "more than ASCII in the C locale"
+	fail "non-ASCII output in the C locale"
 fi
 
 # --plain prints only the lines that changed.
@@ -48,13 +49,13 @@ says_more() {
 }
 await 20 "a new line" says_more
 [ "$(grep -c '\[6 Events\]' "$work/plain.log")" -eq 1 ] ||
-    fail "an unchanged line was said again"
+    fail "an unchanged line was printed again"
 kill -INT "$plain"
-await 10 "the end" gone "$plain"
+await 10 "the console to exit" gone "$plain"
 
 # Display an image file.
 "$bin/droverstat" -d "$segments" -w "$work/image" >"$work/image.log" 2>&1 ||
-    fail "no image: $(cat "$work/image.log")"
+    fail "cannot write an image: $(cat "$work/image.log")"
 kill -KILL "$writer"
 ends 0 "$drover" --image "$work/image" --once
 grep -q 'IMAGE$' "$work/out" || fail "the image is not shown"
@@ -63,10 +64,11 @@ grep -q 'IMAGE$' "$work/out" || fail "the image is not shown"
 head -c 100 "$work/image" >"$work/short"
 ends 1 "$drover" --image "$work/short" --once
 ends 1 "$drover" --image "$work/none" --once
-grep -q 'none: No such file' "$work/err" || fail "no reason"
+grep -q 'none: No such file' "$work/err" || fail "the error gives no reason"
 ends 1 "$drover" --image /dev/zero --once
 ends 64 "$drover" --theme pink
-grep -q 'light, mono or own, got: pink' "$work/err" || fail "no choice"
+grep -q 'light, mono or own, got: pink' "$work/err" ||
+    fail "the error does not list the choices"
 ends 64 "$drover" --screen nowhere
 ends 64 "$drover" --wait soon
 ends 64 "$drover" extra

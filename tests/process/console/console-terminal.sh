@@ -22,7 +22,7 @@ see '^── events'
 pid=$(console_pid)
 keys C-z
 see 'Stopped'
-[ "$(ps -o state= -p "$pid")" = T ] || fail "it is not stopped"
+[ "$(ps -o state= -p "$pid")" = T ] || fail "the console is not stopped"
 keys 'stty -a | grep -o " echo "' Enter
 see '^ echo'
 keys fg Enter
@@ -41,11 +41,11 @@ see '\[1 Nodes\]'
 
 # When the terminal is lost, the console exits instead of spinning.
 mux kill-server
-await 30 "the end of the console" gone "$pid"
+await 30 "the console to exit" gone "$pid"
 
 # It also exits if the terminal closes without a SIGHUP.
 LC_ALL=C.UTF-8 TERM=xterm-256color start lost setsid \
     "$DROVER_BUILD/tests/pty-run" --vanish 1500 -- \
     "$drover" -d "$segments"
-await 30 "the end of what has no terminal" gone "$last"
-grep -q '^ended' "$work/lost.log" || fail "it did not end by itself"
+await 30 "the console to exit without its terminal" gone "$last"
+grep -q '^ended' "$work/lost.log" || fail "the console did not exit by itself"

@@ -24,7 +24,7 @@ see '\[1 Nodes\]'
 # Filter the rows.
 keys '\' qwen Enter
 see 'filter .qwen$'
-await 10 "only n05" bash -c "! tmux -S '$work/tmux' capture-pane -p |
+await 10 "only n05 is shown" bash -c "! tmux -S '$work/tmux' capture-pane -p |
     grep -q '^. n02'"
 keys Escape
 see '^. n02'
@@ -86,11 +86,12 @@ pointed_out() {
 	kill -USR1 "$writer"
 	output_has '6 \(Events \)\?!' screen
 }
-await 10 "a new event is pointed out" pointed_out
+await 10 "a new event is highlighted" pointed_out
 keys 1
 keys ":dump $work/kept" Enter
 see 'saved to'
-grep -q ' \[1 Nodes\]' "$work/kept" || fail "the dump is no screen"
+grep -q ' \[1 Nodes\]' "$work/kept" ||
+    fail "the dump does not contain the screen"
 
 # An unknown command is reported and has no effect.
 keys :frobnicate Enter
@@ -102,4 +103,4 @@ see '^shell>'
 
 # The sort order is saved.
 grep -q '^sort memory_used down$' "$XDG_STATE_HOME/drover/console" ||
-    fail "the order is forgotten"
+    fail "the sort order was not saved"

@@ -14,7 +14,7 @@ see 'LIVE'
 see '^. n02'
 
 kill -STOP "$writer"
-await 20 "it is called hung" output_has 'HUNG [0-9]*s$' screen
+await 20 "the writer is shown as hung" output_has 'HUNG [0-9]*s$' screen
 kill -CONT "$writer"
 see 'LIVE'
 

@@ -5,15 +5,15 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/ctl-library.sh"
 set -o pipefail
-command -v jq >/dev/null || skip "jq is not here"
-command -v tmux >/dev/null || skip "tmux is not here"
+command -v jq >/dev/null || skip "jq is not installed"
+command -v tmux >/dev/null || skip "tmux is not installed"
 export DROVER_RUNTIME_DIRECTORY=$run
 
 launch() {
 	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "the state is there" registered
+	await 15 "the shared state is available" registered
 }
 registered() {
 	"$ctl" -j cluster | jq -e '.state.nodes == 1'
@@ -24,7 +24,7 @@ sample_each() {
 }
 crash() {
 	kill -KILL "$droverd"
-	await 10 "it is gone" gone "$droverd"
+	await 10 "droverd has exited" gone "$droverd"
 }
 
 mkdir -m 0700 "$work/state"
@@ -48,13 +48,13 @@ has '^nodes in service: 1 now, 0 afterwards$'
 has 'drain would succeed; nothing was done'
 ends 0 "$ctl" -j node n1
 jq -e '.node.drain == "in service"' "$work/out" >/dev/null ||
-    fail "a preview drained it"
+    fail "a preview drained the node"
 
 # The actor and the reason of a drain are shown, and survive a crash.
 ends 0 "$ctl" drain n1 -r "new fans" -w
 has "^node n1 is draining: 'new fans' (entry [0-9]*)$"
 grep -q 'n1: drained, 0 in flight' "$work/err" ||
-    fail "the wait tells nothing: $(cat "$work/err")"
+    fail "--wait reports no progress: $(cat "$work/err")"
 me=$(id -un)
 shown() {
 	ends 0 "$ctl" nodes
@@ -76,16 +76,20 @@ waits() {
 	rm -f "$work/waits.log"
 	start waits "$ctl" drain n1 -r "new fans" -w
 	waits=$last
-	await 10 "it waits" grep -q '^n1: draining' "$work/waits.log"
+	await 10 "droverctl waits for the drain" \
+	    grep -q '^n1: draining' "$work/waits.log"
 }
 waits
 crash
-await 10 "it says so" grep -q 'drain continues; waiting' "$work/waits.log"
+await 10 "droverctl reports that it still waits" \
+    grep -q 'drain continues; waiting' "$work/waits.log"
 sample_each 200ms
 launch
-wait "$waits" || fail "it waited in vain: $(cat "$work/waits.log")"
-grep -q 'reconnected' "$work/waits.log" || fail "it does not say so"
-grep -q '^n1: drained, 0 in flight' "$work/waits.log" || fail "not drained"
+wait "$waits" || fail "droverctl failed while waiting: $(cat "$work/waits.log")"
+grep -q 'reconnected' "$work/waits.log" ||
+    fail "the reconnection is not reported"
+grep -q '^n1: drained, 0 in flight' "$work/waits.log" ||
+    fail "the node is not drained"
 sample_each 1m
 ends 0 "$ctl" config reload
 ends 0 "$ctl" undrain n1
@@ -93,12 +97,12 @@ waits
 ends 0 "$ctl" undrain n1
 status=0
 wait "$waits" || status=$?
-[ "$status" = 3 ] || fail "put back into service: status $status"
+[ "$status" = 3 ] || fail "exit status $status after an undrain"
 grep -q 'returned to service while waiting' "$work/waits.log" ||
-    fail "it does not say so: $(cat "$work/waits.log")"
+    fail "the undrain is not reported: $(cat "$work/waits.log")"
 ends 0 "$ctl" drain n1 -r "new fans"
 ends 75 "$ctl" -t 3 drain n1 -r "new fans" -w
-grep -q 'timed out waiting' "$work/err" || fail "nobody says that it drains on"
+grep -q 'timed out waiting' "$work/err" || fail "the timeout is not reported"
 sample_each 200ms
 ends 0 "$ctl" config reload
 
@@ -108,7 +112,7 @@ has 'back in service'
 ends 0 "$ctl" undrain n1 -r "fans are in" --request twice
 has 'already applied by an earlier request'
 [ "$("$ctl" audit --object node/n1 | grep -c "fans are in")" = 1 ] ||
-    fail "it stands in the audit twice"
+    fail "the action is not audited exactly once"
 
 # The response is lost because the core is stopped, killed and restarted.
 core() {
@@ -128,26 +132,27 @@ is_sent() {
 }
 await 20 "the request is sent" is_sent
 kill -KILL "$pid"
-wait "$lost" || fail "it gave up: $(cat "$work/lost.log")"
-grep -q '^note [0-9]* on n1' "$work/lost.log" || fail "no word of the note"
+wait "$lost" || fail "droverctl gave up: $(cat "$work/lost.log")"
+grep -q '^note [0-9]* on n1' "$work/lost.log" ||
+    fail "the note is not confirmed"
 [ "$("$ctl" -j notes | jq '[.notes[] |
     select(.text == "the answer got lost")] | length')" = 1 ] ||
-    fail "a lost answer: $("$ctl" notes)"
+    fail "a lost response duplicated or lost the note: $("$ctl" notes)"
 
 # On a timeout, droverctl says that the result is unknown and how to retry.
-await 10 "the other core is shown" core
+await 10 "the new core is shown" core
 pid=$(core)
 kill -STOP "$pid"
 ends 75 "$ctl" -t 1 note n1 "nobody answered"
 grep -q 'no complete response within 1 s' "$work/err" || fail "$(cat "$work/err")"
 id=$(sed -n 's/.*--request \([0-9a-f]*\)$/\1/p' \
     "$work/err")
-[ -n "$id" ] || fail "lost without an id: $(cat "$work/err")"
+[ -n "$id" ] || fail "the error gives no request ID: $(cat "$work/err")"
 kill -CONT "$pid"
 ends 0 "$ctl" note n1 "nobody answered" --request "$id"
 [ "$("$ctl" -j notes | jq '[.notes[] |
     select(.text == "nobody answered")] | length')" = 1 ] ||
-    fail "an answer nobody waited for: $("$ctl" notes)"
+    fail "the retried note is not stored exactly once: $("$ctl" notes)"
 
 # Holds, accounts and settings.
 ends 0 "$ctl" hold n1 -r "a visitor" --for 1h --kind maintenance
@@ -164,7 +169,7 @@ ends 0 "$ctl" account token ann --expires 1h
 token=$(cat "$work/out")
 case $token in
 drover-*-*) ;;
-*) fail "no token: $token" ;;
+*) fail "no token was printed: $token" ;;
 esac
 ends 0 "$ctl" accounts
 has '^ann  *viewer'
@@ -178,11 +183,13 @@ has "^300ms  # set for all nodes by $me$"
 ends 0 "$ctl" config get collect
 has '^interval: 300ms  #'
 has '^gpu_timeout: '
-! grep -q probe "$work/out" || fail "more than the section"
+! grep -q probe "$work/out" ||
+    fail "more than the requested section was printed"
 ends 4 "$ctl" config get collect.nothing
 complains 'unknown parameter'
 ends 0 "$ctl" api post notes '{"object":"n1","text":"as it is"}'
-jq -e '.reply.number == 1000' "$work/out" >/dev/null || fail "no answer"
+jq -e '.reply.number == 1000' "$work/out" >/dev/null ||
+    fail "no successful reply"
 ends 4 bash -c 'echo "{" | "$0" api POST notes -' "$ctl"
 complains '4001 BAD_JSON'
 ends 4 "$ctl" config set collect.interval soon
@@ -204,7 +211,8 @@ completed() {
 }
 for words in 'drain n1 n' 'models --node n' '-j node n' 'hold n'; do
 	# shellcheck disable=SC2086
-	completed $words | finds -x n1 || fail "$words: nothing offered"
+	completed $words | finds -x n1 ||
+	    fail "$words: no completion is offered"
 done
 [ "$(completed account remove '')" = ann ] || fail "no account is offered"
 
@@ -214,27 +222,32 @@ for i in $(seq 12); do
 	"$ctl" note n1 "note $i" >/dev/null
 done
 ends 0 "$ctl" -j audit -l 100000
-[ "$(wc -l <"$work/out")" -gt "$((all - 2))" ] || fail "acts are missing"
+[ "$(wc -l <"$work/out")" -gt "$((all - 2))" ] ||
+    fail "audit records are missing"
 mv "$work/out" "$work/all"
 ends 0 "$ctl" -j audit --limit 0
-diff "$work/all" "$work/out" >/dev/null || fail "0 is not all of them"
+diff "$work/all" "$work/out" >/dev/null ||
+    fail "a limit of 0 does not list all records"
 ends 0 "$ctl" -j audit -l 3 --before 5
-[ "$(jq -s -c 'map(.id)' "$work/out")" = '[4,3,2]' ] || fail "before 5"
+[ "$(jq -s -c 'map(.id)' "$work/out")" = '[4,3,2]' ] ||
+    fail "wrong audit records before ID 5"
 cp "$work/all" "$work/out"
 jq -es 'map(.id) | . == (sort | reverse)' "$work/out" >/dev/null ||
-    fail "the audit is not in order"
+    fail "the audit log is out of order"
 
 # A backup is verified and does not overwrite a file by default.
 ends 0 "$ctl" backup "$work/backup"
 has 'verified backup'
-[ "$(stat -c %a "$work/backup")" = 600 ] || fail "others can read a backup"
+[ "$(stat -c %a "$work/backup")" = 600 ] ||
+    fail "other users can read the backup"
 ends 74 "$ctl" backup "$work/backup"
 complains '--overwrite'
 ends 0 "$ctl" note n1 "before the backup"
 ends 0 "$ctl" -j backup "$work/backup" --overwrite
 jq -e ".file == \"$work/backup\" and .acts > 12" "$work/out" >/dev/null ||
-    fail "no JSON of a backup: $(cat "$work/out")"
-[ "$(ls "$work"/backup* | wc -l)" = 1 ] || fail "it left $(ls "$work")"
+    fail "wrong JSON output for a backup: $(cat "$work/out")"
+[ "$(ls "$work"/backup* | wc -l)" = 1 ] ||
+    fail "files were left behind $(ls "$work")"
 ends 0 "$ctl" note n1 "after the backup"
 
 # Restore is refused while droverd runs, even if it cannot open or has lost its
@@ -244,7 +257,7 @@ put_back() {
 }
 stop() {
 	kill -TERM "$droverd"
-	await 10 "it ends" gone "$droverd"
+	await 10 "droverd exits" gone "$droverd"
 }
 refuses_acts() {
 	("$ctl" note n1 lost 2>&1 || true) | finds "$1"
@@ -253,7 +266,7 @@ runs_without() {
 	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "it cannot act" refuses_acts "$1"
+	await 15 "the node refuses actions" refuses_acts "$1"
 	ends 69 put_back
 	complains "(pid $droverd) is running in \"$work/state\"; stop it"
 	stop
@@ -265,10 +278,10 @@ complains 'stop it first'
 pid=$(core)
 kill -STOP "$droverd"
 kill -TERM "$pid"
-await 30 "the core ends" output_has '^Z' ps -o state= -p "$pid"
+await 30 "the core exits" output_has '^Z' ps -o state= -p "$pid"
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 10 "it ends" gone "$droverd"
+await 10 "droverd exits" gone "$droverd"
 # Fake the database of a newer version, and then a damaged one without a log.
 poke() {
 	dd of="$work/state/state.db" bs=1 seek="$1" conv=notrunc 2>/dev/null
@@ -294,20 +307,21 @@ if have_root; then
 	ends 0 "$ctl" restore "$work/backup" \
 	    --state-directory "$work/other" -y
 	[ -z "$(find "$work/other" ! -uid 65534)" ] ||
-	    fail "not the owner's: $(ls -l "$work/other")"
+	    fail "restored files have the wrong owner: $(ls -l "$work/other")"
 fi
 ends 0 "$ctl" restore "$work/backup" --state-directory "$work/state" -y
 has '^restored .*state.db from'
-[ "$(stat -c %a "$work/state/state.restored")" = 600 ] || fail "not private"
+[ "$(stat -c %a "$work/state/state.restored")" = 600 ] ||
+    fail "other users can read the restored file"
 launch
 ends 0 "$ctl" notes
 has 'note 12'
 has 'before the backup'
-! grep -q 'after the backup' "$work/out" || fail "it is not restored"
+! grep -q 'after the backup' "$work/out" || fail "the backup was not restored"
 mended() {
 	"$ctl" audit | grep 'state.mended .*restored from backup'
 }
-await 10 "the audit says so" mended
+await 10 "the repair is in the audit log" mended
 ends 0 "$ctl" note n1 "it goes on"
 crash
 launch
@@ -327,19 +341,19 @@ screen() {
 tmux -f /dev/null new-session -d -x 100 -y 30 \
     "env DROVER_RUNTIME_DIRECTORY=$run PS1='% ' bash --norc"
 tmux send-keys "$ctl drain n1" Enter
-await 10 "why" screen 'Reason (recorded'
+await 10 "the prompt for a reason" screen 'Reason (recorded'
 tmux send-keys "new memory" Enter
 await 10 "a preview" screen 'nodes in service: 1 now, 0 afterwards'
-await 10 "a question" screen 'Proceed?'
+await 10 "the confirmation prompt" screen 'Proceed?'
 tmux send-keys n Enter
-await 10 "a no" screen 'nothing was done'
+await 10 "the cancellation" screen 'nothing was done'
 ends 0 "$ctl" -j node n1
 jq -e '.node.drain == "in service"' "$work/out" >/dev/null ||
-    fail "it drained after a no"
+    fail "the node was drained after a cancellation"
 tmux send-keys "$ctl drain n1 -r 'new memory'" Enter
-await 10 "a question" screen 'Proceed? .y/N. *$'
+await 10 "the confirmation prompt" screen 'Proceed? .y/N. *$'
 tmux send-keys y Enter
-await 10 "it drains" screen "node n1 is draining: 'new memory'"
+await 10 "the node is draining" screen "node n1 is draining: 'new memory'"
 
 kill -TERM "$droverd"
-await 10 "it ends" gone "$droverd"
+await 10 "droverd exits" gone "$droverd"

@@ -12,7 +12,7 @@ cleanup_test() {
 
 # This backend has no command, so drover cannot restart it.
 start models python3 "$tests/helpers/models-server.py" "$work/ports" 1
-await 30 "another server" test -e "$work/ports"
+await 30 "the second server to start" test -e "$work/ports"
 stand_in_start ollama 0
 kill -KILL "$real_pid"
 cat >"$work/ollama" <<END
@@ -30,8 +30,8 @@ run_node n1
 is() {
 	has n1 backends ".backends[] | select(.name == \"one\") | .state == \"$1\""
 }
-await 60 "it is up" is up
-await 20 "all know such plans" has n1 cluster/status \
+await 60 "the backend is up" is up
+await 20 "the feature level is at least 10" has n1 cluster/status \
     '.state.feature_level >= 10'
 
 # said STATUS VERB...: run droverctl, require that status and save the output.
@@ -61,26 +61,26 @@ shows 'backend.restart'
 before=$(pid)
 said 0 restart n1/one -r "new weights"
 shows "^plan [0-9]* restarts n1/one: 'new weights'"
-await 60 "it helped" ended backend.restart
-[ "$(pid)" != "$before" ] || fail "it is the same process"
+await 60 "the plan has succeeded" ended backend.restart
+[ "$(pid)" != "$before" ] || fail "the server was not restarted"
 id=$(ctl n1 -j plans --ended | jq '.plans[-1].id')
 said 0 plan "$id"
 shows '^no associated fault; requested by '
 said 0 simulate --plan "$id" --outcome worse
 
 said 0 load n1/one tiny:latest -r "a demo at noon"
-await 60 "it is loaded" ended model.load
+await 60 "the load plan has finished" ended model.load
 loaded() {
 	has n1 models ".models[] | select(.name == \"tiny:latest\") |
 	    .state == \"$1\""
 }
-await 10 "it is in memory" loaded loaded
+await 10 "the model is loaded" loaded loaded
 # No other backend serves the model.
 said 3 unload n1/one tiny:latest -r "make room"
 shows '3001.*--force n1/one to override'
 said 0 unload n1/one tiny -r "make room" --force n1/one
-await 60 "it is unloaded" ended model.unload
-await 10 "it is on disk alone" loaded stored
+await 60 "the unload plan has finished" ended model.unload
+await 10 "the model is stored but not loaded" loaded stored
 said 0 unload n1/one tiny:latest -r "make room"
 shows ', unchanged'
 
@@ -95,11 +95,11 @@ shows 4006
 
 # The policy only observes, so an operator has to start the backend.
 kill -KILL "$(pid)"
-await 30 "it is down" is down
+await 30 "the backend is down" is down
 said 0 start n1/one -r "it was killed"
-await 60 "it helped" ended backend.restart
-await 30 "it is up again" is up
+await 60 "the plan has succeeded" ended backend.restart
+await 30 "the backend is up again" is up
 ctl n1 audit | grep -q "backend.start.*it was killed" ||
-    fail "the audit: $(ctl n1 audit)"
+    fail "unexpected audit log: $(ctl n1 audit)"
 [ "$(grep -c '"what":"start"' "$work/ledger")" -eq 4 ] ||
-    fail "not four effects: $(cat "$work/ledger")"
+    fail "expected four effects: $(cat "$work/ledger")"

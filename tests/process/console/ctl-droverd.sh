@@ -10,8 +10,8 @@ chmod 0700 "$run"
 printf 'node:\n  name: n1\nbackend:\n  discover: false\n' >"$work/c.conf"
 start droverd "$bin/droverd" -f "$work/c.conf" -r "$run" -s "$work/state"
 droverd=$last
-await 20 "a node" output_has '^n1 ' "$ctl" nodes
-await 20 "its processes" output_has '^core .*up' "$ctl" processes
+await 20 "the node to be listed" output_has '^n1 ' "$ctl" nodes
+await 20 "the processes to be listed" output_has '^core .*up' "$ctl" processes
 
 # Text output.
 ends 0 "$ctl" status
@@ -30,7 +30,8 @@ has '^MODEL'
 ends 0 "$ctl" -n n1 devices
 has '^filesystem/state'
 ends 0 "$ctl" -n n2 devices
-[ "$(wc -l <"$work/out")" -eq 1 ] || fail "devices of no node"
+[ "$(wc -l <"$work/out")" -eq 1 ] ||
+    fail "devices are listed for an unknown node"
 ends 0 "$ctl" events
 has 'n1 info .*core.start'
 ends 0 "$ctl" version
@@ -40,10 +41,11 @@ ends 0 "$ctl" config
 has "^# $work/c.conf"
 cp "$work/out" "$work/again.conf"
 "$bin/droverd" -n -f "$work/again.conf" >"$work/n.log" 2>&1 ||
-    fail "its configuration is not one"
+    fail "the printed configuration does not load"
 ends 0 "$ctl" image "$work/image"
 "$bin/droverstat" -i "$work/image" -j |
-    jq -e '.tables.node[0].name == "n1"' >/dev/null || fail "not an image"
+    jq -e '.tables.node[0].name == "n1"' >/dev/null ||
+    fail "the image is invalid"
 
 # JSON output.
 for verb in status nodes backends models processes devices config version; do
@@ -55,7 +57,7 @@ for verb in status nodes backends models processes devices config version; do
 	    fail "$verb: no raw reply"
 done
 ends 0 "$ctl" -j events
-jq -e .sequence "$work/out" >/dev/null || fail "events that are not lines"
+jq -e .sequence "$work/out" >/dev/null || fail "the events are not JSON lines"
 ends 4 "$ctl" api delete nodes
 jq -e '.reply.number == 4027' "$work/out" >/dev/null || fail "not 4027"
 
@@ -63,21 +65,22 @@ jq -e '.reply.number == 4027' "$work/out" >/dev/null || fail "not 4027"
 core=$("$ctl" -j processes | jq '.processes[] | select(.name=="core").pid')
 start follow "$ctl" events -f
 following=$last
-await 10 "the events kept" grep -q core.start "$work/follow.log"
+await 10 "the stored events" grep -q core.start "$work/follow.log"
 kill -STOP "$core"
 ends 75 "$ctl" -t 0.2 nodes
 complains 'no complete response within 0.2 s'
 kill -KILL "$core"
-await 20 "a word about it" grep -q 'waiting for droverd' "$work/follow.log"
+await 20 "a message about the lost connection" \
+    grep -q 'waiting for droverd' "$work/follow.log"
 await 20 "the next core" output_has '^n1 ' "$ctl" nodes
 await 20 "the next core's events" grep -q 'reconnected' "$work/follow.log"
 started_twice() {
 	[ "$(grep -c core.start "$work/follow.log")" -ge 2 ]
 }
-await 20 "its start" started_twice
+await 20 "the start event of the new core" started_twice
 kill "$following"
 wait "$following" 2>/dev/null || true
 
 kill -TERM "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"
 ends 69 "$ctl" nodes

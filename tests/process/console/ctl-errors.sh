@@ -79,7 +79,7 @@ if [ -n "$as_another" ] && $as_another "$ctl" -V >/dev/null 2>&1 &&
 		    mount -t tmpfs drover /run && mkdir -m 0750 /run/drover &&
 		    chgrp daemon /run/drover && exec "$@"' sh \
 		    $as_another "$@" 2>"$work/err"; then
-			fail "$1: it may look there"
+			fail "$1: access was not denied"
 		fi
 	}
 
@@ -122,8 +122,9 @@ for number in 3001 4021 5003; do
 \"name\":\"X\",\"text\":\"it\\u001b[2J\",\"detail\":\"n1\"}}"
 	ends "${number%???}" "$ctl" node n1
 	complains "^droverctl: $number X: it.*\[2J: n1"
-	! grep -q "$(printf '\033')" "$work/err" || fail "an escape"
-	[ ! -s "$work/out" ] || fail "a refusal on standard output"
+	! grep -q "$(printf '\033')" "$work/err" ||
+	    fail "the error contains an escape character"
+	[ ! -s "$work/out" ] || fail "a refusal was printed on standard output"
 	ends "${number%???}" "$ctl" -j node n1
 	has "\"number\":$number"
 done
@@ -131,7 +132,7 @@ done
 # Names are percent-encoded and cannot break the request line.
 ends 76 "$ctl" node '../a b%'
 grep -qx 'GET /api/v1/nodes/..%2Fa%20b%25' "$work/server.log" ||
-    fail "not encoded: $(cat "$work/server.log")"
+    fail "the name was not URL-encoded: $(cat "$work/server.log")"
 ends 64 "$ctl" api GET 'a HTTP/1.1'
 complains 'invalid path'
 ends 64 "$ctl" api 'GET /' a
@@ -141,18 +142,18 @@ complains 'invalid method'
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab' | raw api/v1/image
 echo old >"$work/image"
 ends 76 "$ctl" image "$work/image"
-grep -qx old "$work/image" || fail "a torn image"
+grep -qx old "$work/image" || fail "a partial download replaced the image"
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nabcd' | raw api/v1/image
 ends 0 "$ctl" image "$work/image"
-[ "$(cat "$work/image")" = abcd ] || fail "another image"
+[ "$(cat "$work/image")" = abcd ] || fail "the image has the wrong contents"
 ends 0 "$ctl" image -
-[ "$(cat "$work/out")" = abcd ] || fail "another image"
+[ "$(cat "$work/out")" = abcd ] || fail "the image has the wrong contents"
 ends 74 "$ctl" image "$work/nowhere/image"
 complains 'No such file'
-[ -z "$(find "$work" -name 'image.*')" ] || fail "a file was left"
+[ -z "$(find "$work" -name 'image.*')" ] || fail "a temporary file was left"
 answer api/v1/image 503 '{"reply":{"number":5003,"text":"t","detail":""}}'
 ends 5 "$ctl" image "$work/image"
-[ "$(cat "$work/image")" = abcd ] || fail "a refusal became the image"
+[ "$(cat "$work/image")" = abcd ] || fail "a refusal was saved as the image"
 
 # The output cannot be written.
 rm -r "$work/answers/api/v1/nodes"

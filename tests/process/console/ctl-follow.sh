@@ -22,32 +22,39 @@ page a 0 3 1 2
 page a 3 3
 page a 4 4
 ends 0 "$ctl" events
-[ "$(wc -l <"$work/out")" -eq 2 ] || fail "not two: $(cat "$work/out")"
+[ "$(wc -l <"$work/out")" -eq 2 ] ||
+    fail "expected two events: $(cat "$work/out")"
 has '^2026-11-21T00:00:02Z n1 major    backend.down     gpt it 2$'
 ends 0 "$ctl" -j events
-[ "$(grep -c '^{.*"sequence":' "$work/out")" -eq 2 ] || fail "not JSON lines"
+[ "$(grep -c '^{.*"sequence":' "$work/out")" -eq 2 ] ||
+    fail "the events are not JSON lines"
 ends 0 "$ctl" -s 3 events
-[ ! -s "$work/out" ] || fail "events before those asked for"
+[ ! -s "$work/out" ] || fail "earlier events were printed"
 
 start follow "$ctl" events -f
 following=$last
-await 10 "a request that waits" grep -q 'since=3.*wait=30' "$work/server.log"
+await 10 "a long-polling request" grep -q 'since=3.*wait=30' "$work/server.log"
 page a 3 4 3
-await 10 "the third" grep -q 'it 3$' "$work/follow.log"
-await 10 "the place after it" grep -q 'since=4' "$work/server.log"
+await 10 "the third event" grep -q 'it 3$' "$work/follow.log"
+await 10 "a request for later events" grep -q 'since=4' "$work/server.log"
 kill "$server"
-await 10 "a word about it" grep -q 'waiting for droverd' "$work/follow.log"
+await 10 "a message about the lost connection" \
+    grep -q 'waiting for droverd' "$work/follow.log"
 page b 4 4
 page b 0 2 1
 page b 2 2
 start_server
-await 10 "what is new" grep -q 'reconnected' "$work/follow.log"
-await 10 "the new segment from its start" grep -q 'since=2' "$work/server.log"
+await 10 "the reconnection" grep -q 'reconnected' "$work/follow.log"
+await 10 "a request for the new segment's events" \
+    grep -q 'since=2' "$work/server.log"
 kill "$following"
 wait "$following" 2>/dev/null || true
-[ "$(grep -c 'it 3$' "$work/follow.log")" -eq 1 ] || fail "told twice"
-[ "$(grep -c 'it 1$' "$work/follow.log")" -eq 2 ] || fail "not from its start"
-[ "$(grep -c 'waiting' "$work/follow.log")" -eq 1 ] || fail "said twice"
+[ "$(grep -c 'it 3$' "$work/follow.log")" -eq 1 ] ||
+    fail "the event was not reported exactly once"
+[ "$(grep -c 'it 1$' "$work/follow.log")" -eq 2 ] ||
+    fail "the new segment was not read from its start"
+[ "$(grep -c 'waiting' "$work/follow.log")" -eq 1 ] ||
+    fail "the message was not printed exactly once"
 
 # A log that always has a new line is polled only once per second.
 answer api/v1/logs/n1 200 '{"reply":{"number":1000},"source":"log",
@@ -58,4 +65,5 @@ asked() {
 	[ "$(grep -c 'logs/n1' "$work/server.log")" -ge 4 ]
 }
 await 20 "four requests" asked
-[ $(($(date +%s%N) - begun)) -ge 3000000000 ] || fail "asked without a pause"
+[ $(($(date +%s%N) - begun)) -ge 3000000000 ] ||
+    fail "droverctl polled without a pause"

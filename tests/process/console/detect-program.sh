@@ -19,22 +19,27 @@ detect() { "$bin/drover-detect" "$@"; }
 
 detect <plain.csv >expected
 finds -F -e '-: 3 metrics, 864 rows from 2026-01-12T00:00:00Z' <expected ||
-    fail "head: $(cat expected)"
+    fail "wrong heading: $(cat expected)"
 grep -A1 '^2026-01-14T02:00:00Z to' expected |
     finds -E '%  load: 8[0-9.]+, usually 2[0-9.]+$' ||
-    fail "the high load: $(cat expected)"
+    fail "the high load is not reported: $(cat expected)"
 scaled() {
 	awk -F, -v by="$1" 'NR == 1 { print "time,load" }
 	    NR > 1 { printf "%d,%.0f\n", $1, $2 * by }' plain.csv | detect
 }
-output_has 'load: 8[0-9]*, usually 2[0-9]*$' scaled 1e3 || fail "thousands"
-output_has 'load: 8[.0-9]*G, usually 2[.0-9]*G$' scaled 1e8 || fail "billions"
+output_has 'load: 8[0-9]*, usually 2[0-9]*$' scaled 1e3 ||
+    fail "wrong format for thousands"
+output_has 'load: 8[.0-9]*G, usually 2[.0-9]*G$' scaled 1e8 ||
+    fail "wrong format for billions"
 detect -s <plain.csv >scores
-[ "$(wc -l <scores)" = 865 ] || fail "not a line a row"
+[ "$(wc -l <scores)" = 865 ] || fail "expected one line for each row"
 finds -E '^-,1768356000,[0-9.]+,1$' <scores || fail "no alarm in the scores"
-output_has '^0 alarms in 3.0 days' detect --bar 50 plain.csv || fail "--bar"
-output_has ': 2 metrics' detect -x 'LO*' plain.csv || fail "--exclude"
-output_has '^not enough data' detect <(head -n 100 plain.csv) || fail "short"
+output_has '^0 alarms in 3.0 days' detect --bar 50 plain.csv ||
+    fail "--bar has no effect"
+output_has ': 2 metrics' detect -x 'LO*' plain.csv ||
+    fail "--exclude has no effect"
+output_has '^not enough data' detect <(head -n 100 plain.csv) ||
+    fail "a short file is not reported"
 
 # same WHAT [OPTION ...]: the table on standard input must produce the reference
 # scores.
@@ -74,7 +79,8 @@ awk -F, -v OFS=, 'NR > 1 { $1 = sprintf("%.7f", $1 / 86400 + 25569) } 1' \
 
 sed '5s/,[^,]*,/,,/' plain.csv | detect -s >scores
 sed '5s/,[^,]*,/,oops,/' plain.csv | same "text for a number"
-finds -F -e '-:5: "oops" is not a number' <said || fail "text: $(cat said)"
+finds -F -e '-:5: "oops" is not a number' <said ||
+    fail "a text value is not reported: $(cat said)"
 
 # refused STATUS MESSAGE [ARGUMENT ...]
 refused() {
@@ -98,8 +104,9 @@ printf 't,x\n2026-02-28,1\n2026-02-30,1\n2026-03-01,1\n' |
     refused 65 'invalid timestamp "2026-02-30"'
 printf 't,x\n01/02/2026,1\n' >either.csv
 refused 65 'use --dates dmy or --dates mdy' either.csv
-output_has 'from 2026-02-01T' detect -d dmy either.csv || fail "--dates"
+output_has 'from 2026-02-01T' detect -d dmy either.csv ||
+    fail "--dates has no effect"
 
 sed '1s/load/lo\x1b[2Jad/' plain.csv | detect >shown
 finds -F '[2Jad: ' <shown && ! finds $'\e' <shown ||
-    fail "a name acts on the terminal"
+    fail "a name put an escape sequence on the terminal"

@@ -17,7 +17,8 @@ done | sed 's|^[^:]*/||' | sort -u >"$work/commands"
 # line that is sample output.
 grep -vE 'droverctl -c |[ =][A-Z]{3}|makes it worthless' "$work/commands" \
     >"$work/runnable"
-[ "$(wc -l <"$work/runnable")" -gt 100 ] || fail "the pages show none"
+[ "$(wc -l <"$work/runnable")" -gt 100 ] ||
+    fail "too few commands in the manual pages"
 
 misused=64
 wrong=0
@@ -31,4 +32,4 @@ while IFS= read -r line; do
 		wrong=$((wrong + 1))
 	fi
 done <"$work/runnable"
-[ "$wrong" -eq 0 ] || fail "$wrong commands are not taken"
+[ "$wrong" -eq 0 ] || fail "$wrong commands were rejected"

@@ -6,17 +6,18 @@
 start_writer
 ends 0 "$stat" -c name,cpu_busy 0.1 3
 [ "$(grep -c '^[0-9:]*  n01  *12\.5$' "$work/out")" -eq 3 ] ||
-    fail "not three lines: $(cat "$work/out")"
-[ "$(grep -c '^TIME' "$work/out")" -eq 1 ] || fail "not one heading"
+    fail "expected three lines: $(cat "$work/out")"
+[ "$(grep -c '^TIME' "$work/out")" -eq 1 ] || fail "expected one heading"
 ends 0 "$stat" -j 0.1 3
-[ "$(jq -s length "$work/out")" -eq 3 ] || fail "not three documents"
-[ "$(wc -l <"$work/out")" -eq 3 ] || fail "not a document a line"
+[ "$(jq -s length "$work/out")" -eq 3 ] || fail "expected three documents"
+[ "$(wc -l <"$work/out")" -eq 3 ] || fail "expected one document on each line"
 
 # Audit rows are sorted by number even after their slots are reused.
 tell audit
 ends 0 "$stat" -t audit -c id,n
 [ "$(awk '/^ *[0-9]/ { printf "%s.%s ", $1, $2 }' "$work/out")" = \
-    "8.0 9.0 9.1 10.0 " ] || fail "not by number: $(cat "$work/out")"
+    "8.0 9.0 9.1 10.0 " ] ||
+    fail "the rows are not sorted numerically: $(cat "$work/out")"
 
 start follow "$stat" -c name,cpu_busy 0.1
 follow=$last
@@ -24,17 +25,17 @@ await 10 "the first value" grep -q 'n01  *12\.5$' "$work/follow.log"
 tell tick
 await 10 "the next value" grep -q 'n01  *13\.5$' "$work/follow.log"
 start events "$stat" -e -f 0.1
-await 10 "the event that is kept" \
+await 10 "the stored event" \
     grep -q 'disk.full.* first$' "$work/events.log"
 tell event second "$(printf '\033')[2J"
-await 10 "the event that follows" grep -q ' second ' "$work/events.log"
+await 10 "the next event" grep -q ' second ' "$work/events.log"
 if LC_ALL=C grep -q "$(printf '\033')" "$work/events.log"; then
 	fail "an escape character in an event"
 fi
 kill -STOP "$last"
 tell flood 200
 kill -CONT "$last"
-await 10 "how many were lost" \
+await 10 "the number of lost events" \
     grep -q '^[0-9]* events were lost' "$work/events.log"
 
 # The writer dies and is replaced.
@@ -48,7 +49,7 @@ tell tick
 await 10 "a value of the new writer" grep -q 'n01  *14\.5$' "$work/follow.log"
 tell event third
 await 10 "an event of the new writer" grep -q ' third$' "$work/events.log"
-[ -d "/proc/$follow" ] || fail "it ended"
+[ -d "/proc/$follow" ] || fail "droverstat exited"
 
 # A writer that closed its segment cleanly is replaced too.
 tell close
@@ -59,9 +60,9 @@ await 10 "ALIVE twice" \
 
 # droverstat exits at once and quietly when its output pipe is closed.
 (set +o pipefail; "$stat" 0.1 2>"$work/err" | head -n 2 >"$work/out")
-[ ! -s "$work/err" ] || fail "not quiet: $(cat "$work/err")"
+[ ! -s "$work/err" ] || fail "unexpected error output: $(cat "$work/err")"
 ends 0 sh -c "\"$stat\" 3600 2>&1 | head -n 1"
 status=0
 "$stat" >/dev/full 2>"$work/err" || status=$?
 [ "$status" -eq 1 ] && grep -q 'No space left' "$work/err" ||
-    fail "a full disk: status $status"
+    fail "exit status $status on a full disk"

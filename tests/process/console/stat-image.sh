@@ -17,12 +17,13 @@ for option in -t -c -e -l -o; do
 	ends 0 "$stat" -i "$work/image" "$@"
 	grep -v -e drover_segment_ -e '^IMAGE ' "$work/out" |
 	    diff "$work/live" - >"$work/diff.log" ||
-	    fail "an image reads otherwise with $*"
+	    fail "the image differs from the segment with $*"
 done
 ends 0 "$stat" -j
 jq -S .tables "$work/out" >"$work/live"
 ends 0 "$stat" -i "$work/image" -j
-[ "$(jq -r .writer.state "$work/out")" = image ] || fail "no image"
+[ "$(jq -r .writer.state "$work/out")" = image ] ||
+    fail "the source is not shown as an image"
 jq -S .tables "$work/out" | cmp - "$work/live"
 "$stat" -w - | "$stat" -j -i - | jq -S .tables | cmp - "$work/live"
 
@@ -30,14 +31,17 @@ jq -S .tables "$work/out" | cmp - "$work/live"
 ends 0 "$stat" -w "$work/image"
 ends 1 "$stat" -w "$work/none/image"
 complains "$work/none/image\": No such file"
-[ -z "$(find "$work" -name '*.tmp')" ] || fail "a temporary file stays"
+[ -z "$(find "$work" -name '*.tmp')" ] || fail "a temporary file was left"
 
 # Missing values are null, not zero.  Text is escaped, and invalid UTF-8 is not
 # passed on.
 ends 0 "$stat" -j
-[ "$(jq .tables.node[0].cpu_user "$work/out")" = null ] || fail "not null"
-[ "$(jq .tables.node[0].cpus "$work/out")" = null ] || fail "not null"
-[ "$(jq -r .tables.device[0].label "$work/out")" = 漢字 ] || fail "label"
+[ "$(jq .tables.node[0].cpu_user "$work/out")" = null ] ||
+    fail "an unknown value is not null"
+[ "$(jq .tables.node[0].cpus "$work/out")" = null ] ||
+    fail "an unknown value is not null"
+[ "$(jq -r .tables.device[0].label "$work/out")" = 漢字 ] ||
+    fail "the label was changed"
 jq -r .tables.model[0].name "$work/out" | head -n 1 |
     grep -q "evil$(printf '\033')\[2J" || fail "a name was changed"
 if LC_ALL=C grep -q "$(printf '\033')" "$work/out"; then
@@ -47,7 +51,7 @@ ends 0 "$stat" -t model
 if LC_ALL=C grep -q "$(printf '\033')" "$work/out"; then
 	fail "an escape character in the table"
 fi
-[ "$(wc -l <"$work/out")" -eq 2 ] || fail "a name broke a line"
+[ "$(wc -l <"$work/out")" -eq 2 ] || fail "a name contains a raw newline"
 
 # All fields that the schema requires are present and have the right type.
 ends 0 "$stat" -j --schema
@@ -69,4 +73,5 @@ def fits($schema): . as $value
       ($value[$property.key] | fits($property.value)))
     and ($schema.items == null or
       all($value[]; fits($schema.items)));
-fits($schema[0])' "$work/out" >/dev/null || fail "JSON is not as its schema"
+fits($schema[0])' "$work/out" >/dev/null ||
+    fail "the JSON does not match its schema"

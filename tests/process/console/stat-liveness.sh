@@ -8,11 +8,12 @@ complains "$segment: no such segment"
 
 start_writer
 ends 0 "$stat" -1
-head -n 1 "$work/out" | grep -q '^NODE' || fail "a line before the heading"
+head -n 1 "$work/out" | grep -q '^NODE' || fail "a line precedes the heading"
 has '^n01 .*12\.5'
 ends 0 "$stat" -j
-[ "$(jq -r .writer.state "$work/out")" = alive ] || fail "not alive"
-[ "$(jq -r .writer.pid "$work/out")" = "$writer" ] || fail "another pid"
+[ "$(jq -r .writer.state "$work/out")" = alive ] ||
+    fail "the writer is not shown as alive"
+[ "$(jq -r .writer.pid "$work/out")" = "$writer" ] || fail "wrong process ID"
 
 kill -STOP "$writer"
 await 15 "HUNG" output_has '^HUNG since' "$stat"
@@ -27,7 +28,8 @@ ends 4 "$stat"
 has "^DEAD since 20.*(pid $writer) exited unexpectedly"
 has '^n01 .*12\.5'
 ends 4 "$stat" -j
-[ "$(jq -r .writer.state "$work/out")" = dead ] || fail "JSON: not dead"
+[ "$(jq -r .writer.state "$work/out")" = dead ] ||
+    fail "JSON: the writer is not shown as dead"
 [ "$(jq .tables.node[0].cpu_busy "$work/out")" = 12.5 ] ||
     fail "JSON: the last values are gone"
 ends 4 "$stat" -o

@@ -11,7 +11,7 @@ sound() {
 start_writer
 ends 0 "$stat" -o
 cp "$work/out" "$work/om"
-sound "$work/om" || fail "not sound"
+sound "$work/om" || fail "invalid OpenMetrics output"
 has '^# TYPE drover_node_cpu_busy_ratio gauge$'
 has '^# UNIT drover_node_cpu_busy_ratio ratio$'
 has '^drover_node_cpu_busy_ratio{node="n01"} 0\.125$'
@@ -23,7 +23,7 @@ has 'system="Linux \\"test\\" \\\\ 6\.1"'
 has '^drover_device_busy_ratio{device="disk/sdc",node="n01"} 0\.99$'
 [ "$(tail -n 1 "$work/om")" = "# EOF" ] || fail "no # EOF"
 if grep -q -e 'cpu_user' -e 'device="disk/sda".*busy' -e NaN "$work/om"; then
-	fail "a sample of what is absent"
+	fail "an absent value has a sample"
 fi
 
 # The checker must detect errors.
@@ -31,7 +31,7 @@ broken() {
 	sed "$1" "$work/om" >"$work/broken"
 	cmp -s "$work/om" "$work/broken" && fail "$1 changes nothing"
 	if sound "$work/broken"; then
-		fail "the checker lets '$1' pass"
+		fail "the checker accepts '$1'"
 	fi
 }
 broken '$d'
@@ -44,16 +44,17 @@ broken '/^# TYPE drover_node_load1 /d'
 
 # The Prometheus format has the same samples and no OpenMetrics-only syntax.
 ends 0 "$stat" -p "$work/drover.prom"
-[ ! -s "$work/out" ] || fail "-p prints as well: $(cat "$work/out")"
+[ ! -s "$work/out" ] ||
+    fail "-p also wrote to standard output: $(cat "$work/out")"
 [ "$(stat -c %a "$work/drover.prom")" = "$(printf %o $((0644 & ~0$(umask))))" ] ||
-    fail "others cannot read the file: $(stat -c %a "$work/drover.prom")"
+    fail "other users cannot read the file: $(stat -c %a "$work/drover.prom")"
 samples() {
 	grep -v -e '^#' -e '^drover_segment_' -e '^drover_audit_' \
 	    -e '^drover_note_' "$1"
 }
 samples "$work/om" >"$work/om.samples"
 samples "$work/drover.prom" | cmp - "$work/om.samples" ||
-    fail "-p has other samples than -o"
+    fail "-p and -o have different samples"
 awk '/^# TYPE / {
 	if ($4 !~ /^(counter|gauge|histogram)$/ || ($3 in type))
 		exit bad = 1
@@ -72,9 +73,10 @@ END {
 	if (bad)
 		print "line " NR ": " $0
 	exit bad
-}' "$work/drover.prom" || fail "not the text of Prometheus"
+}' "$work/drover.prom" || fail "not in the Prometheus text format"
 if have promtool; then
-	promtool check metrics <"$work/drover.prom" || fail "promtool"
+	promtool check metrics <"$work/drover.prom" ||
+	    fail "promtool rejects the file"
 fi
 ends 0 "$stat" -p - -t node
 has '^# TYPE drover_node_context_switches_total counter$'
@@ -84,7 +86,7 @@ has '^# TYPE drover_node_info gauge$'
 exec 4<"$work/drover.prom"
 ends 0 "$stat" -p "$work/drover.prom" -t device
 samples /dev/fd/4 | cmp -s - "$work/om.samples" ||
-    fail "a reader of the file had it changed below it"
+    fail "the file changed under a reader"
 exec 4<&-
 set -- "$work"/drover.prom?*
 [ ! -e "$1" ] || fail "left behind: $*"

@@ -45,12 +45,14 @@ completed droverstat -c node.name,node.psi_io_f |
 touch "$work/some.image"
 (cd "$work" && completed droverstat -i some.i | grep -qx some.image) ||
     fail files
-[ -z "$(completed droverstat --nothing-like-this)" ] || fail "an invention"
+[ -z "$(completed droverstat --nothing-like-this)" ] ||
+    fail "an unknown option was completed"
 completed droverctl mod | grep -qx models || fail verbs
-completed droverctl -j help st | grep -qx status || fail "verbs to help"
+completed droverctl -j help st | grep -qx status ||
+    fail "help does not complete verbs"
 (cd "$work" && completed droverctl image some.i | grep -qx some.image) ||
-    fail "files of a verb"
-[ -z "$(completed droverctl models no)" ] || fail "a second verb"
+    fail "a verb does not complete file names"
+[ -z "$(completed droverctl models no)" ] || fail "a second verb was completed"
 # offers WORDS PROGRAM WORD...: require exactly these completions, in any order.
 offers() {
 	local words=$1

@@ -2,8 +2,8 @@
 # A token is shown once, when it is created.  Neither the token nor its hash
 # appears in any later output.
 . "$(dirname "$0")/../lib/library.sh"
-command -v curl >/dev/null || skip "curl is not here"
-command -v jq >/dev/null || skip "jq is not here"
+command -v curl >/dev/null || skip "curl is not installed"
+command -v jq >/dev/null || skip "jq is not installed"
 
 # ask METHOD PATH [BODY]
 ask() {
@@ -29,13 +29,14 @@ body='{"expires_seconds":3600,"request":"laptop"}'
 must POST accounts/bo/tokens "$body"
 token=$(jq -r .token <<<"$answer")
 id=$(jq -r .id <<<"$answer")
-[[ $token =~ ^drover-$id-[0-9a-f]{64}$ ]] || fail "no token: $answer"
+[[ $token =~ ^drover-$id-[0-9a-f]{64}$ ]] ||
+    fail "no token was returned: $answer"
 
 # A repeated request returns the same token id, without the secret.
 must POST accounts/bo/tokens "$body"
 [ "$(jq -r '.id, .repeated, .token' <<<"$answer")" = "$id
 true
-null" ] || fail "another token, or shown twice: $answer"
+null" ] || fail "a repeated request returned a token: $answer"
 
 must GET accounts
 [ "$(jq -r '.accounts[0] | .name, .role, .full_name' <<<"$answer")" = "bo
@@ -52,7 +53,7 @@ hash=$(printf %s "$token" | sha256sum | cut -d ' ' -f 1)
 	ask GET image | strings
 	cat "$work/droverd.log"
 } >"$work/shown"
-grep -q "$id" "$work/shown" || fail "nothing is shown of the token"
+grep -q "$id" "$work/shown" || fail "the token's ID is not shown"
 grep -qi -e "${token##*-}" -e "$hash" "$work/shown" &&
     fail "the secret of a token, or its hash, is shown"
 

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Test the management API of a real droverd with curl.
 . "$(dirname "$0")/../lib/library.sh"
-command -v curl >/dev/null || skip "curl is not here"
-command -v jq >/dev/null || skip "jq is not here"
+command -v curl >/dev/null || skip "curl is not installed"
+command -v jq >/dev/null || skip "jq is not installed"
 
 ask() {
 	local path=$1
@@ -23,11 +23,11 @@ printf 'collect:\n  interval: 100ms\nlog:\n  level: info\n' \
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 droverd=$last
-await 15 "the API answers" answers
+await 15 "the API responds" answers
 [ "$(stat -c %a "$work/run/core.sock")" = 600 ] ||
-    fail "the socket is open to others: $(ls -l "$work/run")"
+    fail "other users can access the socket: $(ls -l "$work/run")"
 [ "$(ask version | jq -r .caller.role)" = admin ] ||
-    fail "the user of the daemon is not admin"
+    fail "the daemon's user is not an admin"
 
 # The API uses the same tables and columns as droverstat.
 await 10 "the processes are shown" \
@@ -52,16 +52,19 @@ name=$(ask nodes | jq -r '.nodes[0].name')
     fail "the node $name is not found by its name"
 [ "$(ask "devices?node=$name" | jq '.devices | length')" -gt 0 ] ||
     fail "the node has no devices"
-[ "$(number nodes/nobody)" = 4021 ] || fail "nobody is a node"
-[ "$(number nodes -X DELETE)" = 4027 ] || fail "DELETE of the nodes"
-[ "$(number nothing)" = 4020 ] || fail "nothing is a resource"
+[ "$(number nodes/nobody)" = 4021 ] || fail "wrong reply for an unknown node"
+[ "$(number nodes -X DELETE)" = 4027 ] ||
+    fail "wrong reply for DELETE on the nodes"
+[ "$(number nothing)" = 4020 ] || fail "wrong reply for an unknown resource"
 
 # The API returns the active configuration in a form that can be loaded again.
 ask config | jq -r .text >"$work/again.conf"
 [ "$(ask config | jq -r .path)" = "$work/drover.conf" ] ||
-    fail "the path of the configuration is not told"
-grep -q 'interval: 100ms' "$work/again.conf" || fail "not in force"
-"$bin/droverd" -n -f "$work/again.conf" || fail "it does not load again"
+    fail "the configuration's path is not reported"
+grep -q 'interval: 100ms' "$work/again.conf" ||
+    fail "the setting is not in effect"
+"$bin/droverd" -n -f "$work/again.conf" ||
+    fail "the printed configuration does not load"
 
 # droverstat can read the image.
 ask image -o "$work/image"
@@ -79,14 +82,14 @@ wait_for_reload() {
 		    <<<"$came" || return 0
 		next=$(jq .next <<<"$came")
 	done
-	fail "no event: $came"
+	fail "no event was returned: $came"
 }
 start waiting wait_for_reload "$(ask events | jq .next)"
 printf 'collect:\n  interval: 100ms\nlog:\n  level: debug\n' \
     >"$work/drover.conf"
 kill -HUP "$droverd"
-await 15 "the event comes" gone "$last"
-wait "$last" || fail "who waits is not told of the reload"
+await 15 "the event arrives" gone "$last"
+wait "$last" || fail "the waiting client missed the reload event"
 
 # A killed core leaves its socket behind, and the next core replaces it.
 core=$(ask processes | jq '.processes[] | select(.name == "core") | .pid')
@@ -98,7 +101,7 @@ other() {
 	    jq '.processes[] | select(.name == "core") | .pid')
 	[ -n "$pid" ] && [ "$pid" != "$core" ]
 }
-await 20 "the next core answers" other
+await 20 "the new core responds" other
 
 # Check the access of other users, if the test can switch users.
 if have_root && have setpriv; then
@@ -112,11 +115,11 @@ if have_root && have setpriv; then
 		    "$work/run/core.sock" "http://drover/api/v1/$1"
 	}
 	[ "$(as 40003 nodes | jq .reply.number)" = 4043 ] ||
-	    fail "a stranger sees the nodes"
+	    fail "an unknown user can list the nodes"
 	[ "$(as 40003 health | jq .reply.number)" = 1000 ] ||
-	    fail "a stranger does not see that the node lives"
+	    fail "an unknown user cannot check the health"
 	[ "$(as 0 version | jq -r .caller.role)" = none ] ||
-	    fail "the group counts where the socket is not open to it"
+	    fail "the group has a role without socket access"
 fi
 
 # Stop the core first.  droverd would kill a core that is stalled during
@@ -127,5 +130,5 @@ kill -TERM "$core"
 await 30 "the core to exit" output_has '^Z' ps -o state= -p "$core"
 kill -TERM "$droverd"
 kill -CONT "$droverd"
-await 10 "droverd ends" gone "$droverd"
+await 10 "droverd exits" gone "$droverd"
 [ ! -e "$work/run/core.sock" ] || fail "the socket is left behind"

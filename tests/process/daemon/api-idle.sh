@@ -3,7 +3,7 @@
 # limit is rejected, and the existing ones keep working.
 . "$(dirname "$0")/../lib/library.sh"
 [ "$(ulimit -H -n)" = unlimited ] || [ "$(ulimit -H -n)" -ge 9000 ] ||
-    skip "no more than $(ulimit -H -n) open files are allowed"
+    skip "the descriptor limit is only $(ulimit -H -n) open files are allowed"
 
 # The core must raise the soft limit by itself.
 ulimit -S -n 1024
@@ -27,12 +27,13 @@ value() {
 }
 [ "$(value open)" = 5000 ] || fail "$(value open) connections of 5000"
 [ "$(value refused_with)" = 503 ] ||
-    fail "one too many was answered $(value refused_with)"
-[ "$(value first_answers)" = 200 ] || fail "the first is not served on"
+    fail "wrong status for the excess connection $(value refused_with)"
+[ "$(value first_answers)" = 200 ] ||
+    fail "the first connection is no longer served"
 echo "$(value us_alone) us an answer alone, $(value us_among_them) us" \
     "among 5000; $(value beyond) connections: $((after - before)) KiB"
 # 10 KiB per connection would indicate a leak or a retained buffer.
 [ $((after - before)) -lt $(($(value beyond) * 10)) ] ||
     fail "$((after - before)) KiB for $(value beyond) connections"
 kill -TERM "$core"
-await 10 "the core ends" gone "$core"
+await 10 "the core exits" gone "$core"

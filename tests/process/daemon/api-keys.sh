@@ -2,7 +2,7 @@
 # An API key's secret is shown only when the key is created.  Its limits can be
 # changed without a new secret, and are published to the routers in core.seg.
 . "$(dirname "$0")/../lib/library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
@@ -18,30 +18,34 @@ published() {
 
 mkdir -m 0700 "$work/run" "$work/state"
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state"
-await 15 "the feature level of keys" knows_keys
+await 15 "a feature level that supports keys" knows_keys
 
 secret=$(ctl key put shop --requests 60 --models 'llama* qwen*' \
-    2>"$work/advice") || fail "no key: $(cat "$work/advice")"
-[[ $secret =~ ^drover-key-[0-9a-f]+-[0-9a-f]{64}$ ]] || fail "key: $secret"
-grep -q 'not be shown again' "$work/advice" || fail "nothing is said about it"
+    2>"$work/advice") || fail "cannot create a key: $(cat "$work/advice")"
+[[ $secret =~ ^drover-key-[0-9a-f]+-[0-9a-f]{64}$ ]] ||
+    fail "malformed key: $secret"
+grep -q 'not be shown again' "$work/advice" ||
+    fail "no warning that the key is shown once"
 digest=$(printf %s "$secret" | sha256sum | cut -d ' ' -f 1)
 await 30 "the key in core.seg" published ".[0].digest == \"$digest\" and
     .[0].requests_limit == 60 and .[0].class == \"normal\""
 
 ctl key put shop --class urgent --requests 0 >"$work/shown" 2>&1 ||
-    fail "no change: $(cat "$work/shown")"
-grep -q 'drover-key' "$work/shown" && fail "another secret: $(<"$work/shown")"
+    fail "cannot change the key: $(cat "$work/shown")"
+grep -q 'drover-key' "$work/shown" &&
+    fail "a change produced a new secret: $(<"$work/shown")"
 await 30 "the change in core.seg" published ".[0].digest == \"$digest\" and
     .[0].requests_limit == 0 and .[0].class == \"urgent\""
 
 ctl key put ann@example.org --subject --expires 1h >"$work/shown" 2>&1 ||
-    fail "no subject: $(cat "$work/shown")"
-ctl keys >"$work/shown" 2>&1 || fail "no list: $(cat "$work/shown")"
+    fail "cannot create a key for a subject: $(cat "$work/shown")"
+ctl keys >"$work/shown" 2>&1 ||
+    fail "cannot list the keys: $(cat "$work/shown")"
 grep -q 'shop.*urgent.*llama\* qwen\*' "$work/shown" ||
     fail "the key is not listed: $(cat "$work/shown")"
 ctl -j keys | grep -q "$digest" && fail "the digest is listed"
 
 ctl key revoke shop >"$work/shown" 2>&1 || fail "$(cat "$work/shown")"
-await 30 "that it is gone" published 'map(.name) == ["ann@example.org"]'
-ctl key revoke shop >"$work/shown" 2>&1 && fail "revoked what was not there"
+await 30 "the key to be removed" published 'map(.name) == ["ann@example.org"]'
+ctl key revoke shop >"$work/shown" 2>&1 && fail "a missing key was revoked"
 grep -q 'no such key' "$work/shown" || fail "$(cat "$work/shown")"

@@ -12,7 +12,7 @@ has_counted() {
 	    jq -e ".tables.backend[0].tokens_total >= $1"
 }
 for round in 1 2 3; do
-	generate 4 | finds '"done":true' || fail "no answer"
+	generate 4 | finds '"done":true' || fail "no response"
 	made=$(curl -fsS --noproxy '*' "$real_url/metrics" |
 	    awk '$1 ~ /:tokens_predicted_total$/ { print $2 }')
 	await 20 "the $made tokens of round $round" has_counted "$made"

@@ -39,7 +39,7 @@ stop_and_go_on() {
 	# stopped.
 	await 20 "the reason for the silence of $1" \
 	    shows "$1" '.message | startswith("a server process is stopped")'
-	await 30 "the time of its silence" shows "$1" '.silent_time > 1'
+	await 30 "the duration of the silence" shows "$1" '.silent_time > 1'
 	await 20 "the event" happened backend.silent "$1"
 	kill -CONT "$2"
 	await 20 "$1 to be up again" shows "$1" '.state == "up"'
@@ -81,10 +81,10 @@ done &
 generate_pid=$!
 await 60 "tokens per second" shows big '.tokens > 0 and .slots_busy == 1'
 touch "$work/seen"
-wait "$generate_pid" || fail "llama-server did not answer"
+wait "$generate_pid" || fail "llama-server did not respond"
 # The last tokens may go uncounted, because polling would keep an idle server
 # awake.
-await 20 "rest after some tokens" \
+await 20 "the backend to be idle after generating" \
     shows big '.tokens_total > 0 and .tokens == 0 and .slots_busy == 0'
 
 real_url=$ollama_url
@@ -95,12 +95,12 @@ await 20 "the model of Ollama to be loaded" loaded tiny:latest
 
 stop_and_go_on big "$llama_pid"
 stop_and_go_on small "$ollama_pid"
-shows big '.state == "up"' || fail "the other one is not up any more"
+shows big '.state == "up"' || fail "the other backend is no longer up"
 
 kill -KILL "$llama_pid"
 await 20 "a killed server to be down" shows big '.state == "down"'
 await 20 "the event" happened backend.down big
-shows small '.state == "up"' || fail "the other one is not up any more"
+shows small '.state == "up"' || fail "the other backend is no longer up"
 
 # SIGPIPE from a write to a closed connection must not kill the core.
 core=$(core_pid)
@@ -108,6 +108,6 @@ kill -PIPE "$core"
 real_port=${llama_url##*:}
 real_start llama-server "$real_port"
 await 60 "the new server to be up" shows big '.state == "up"'
-[ "$(core_pid)" = "$core" ] || fail "SIGPIPE ended the core"
+[ "$(core_pid)" = "$core" ] || fail "SIGPIPE killed the core"
 kill -TERM "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"

@@ -4,7 +4,7 @@
 # probed.  The test uses a private network, where those ports are free.
 . "$(dirname "$0")/../lib/library.sh"
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
-	unshare -rn true 2>/dev/null || skip "no name space for a network here"
+	unshare -rn true 2>/dev/null || skip "cannot create a network namespace"
 	rmdir "$work"
 	exec env DROVER_UNSHARED=yes unshare -rn bash "$0" "$@"
 fi
@@ -41,16 +41,16 @@ began=$(date +%s)
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 
-await 30 "five servers, one of which wants a key" has_names \
+await 30 "five servers, one of which needs a key" has_names \
     'koboldcpp up, lemonade up, lm-studio up, vllm up, vllm-8080 error'
 "$bin/droverstat" -1 -d "$work/run" -j -t backend |
-    grep -q 'requires a key (401)' || fail "what is missing is not said"
+    grep -q 'requires a key (401)' || fail "the missing key is not reported"
 
 # Each round of discovery sends at most three requests.
-await 30 "questions to the other program" grep -q 'GET /api' "$work/other.log"
-await 30 "another look" eval \
+await 30 "requests to the other program" grep -q 'GET /api' "$work/other.log"
+await 30 "a second discovery round" eval \
     '[ "$(grep -c "GET /api" "$work/other.log")" -gt 1 ]'
 # Measure from the start, because the first probe may be logged seconds late.
 at=$(sed -n 's/.*\[\(.*\)\] "GET \/api.*/\1/p' "$work/other.log" | sed -n 2p)
 after=$(($(date -d "${at//\// }" +%s) - began))
-[ "$after" -ge 8 ] || fail "it is asked too often: again after $after s"
+[ "$after" -ge 8 ] || fail "the port was probed again after only $after s"

@@ -42,16 +42,18 @@ router_run 'backends:' '  - name: fast' "    url: http://127.0.0.1:$one" \
     '  - name: third' "    url: http://127.0.0.1:$three" '    kind: vllm' \
     '  - name: small' "    url: $real_url"
 
-await 30 "the vLLM" shows fast '.state == "up" and .kind == "vllm" and
+await 30 "vLLM to be up" shows fast '.state == "up" and .kind == "vllm" and
     .version == "0.26.0" and .models_loaded == 1'
-await 30 "the SGLang" shows second '.state == "up" and .kind == "sglang" and
+await 30 "SGLang to be up" \
+    shows second '.state == "up" and .kind == "sglang" and
     .version == "0.5.23" and .slots_total == 8'
-await 30 "the other vLLM" shows third '.state == "up" and .kind == "vllm"'
+await 30 "the other vLLM to be up" \
+    shows third '.state == "up" and .kind == "vllm"'
 await 30 "the llama-server" shows small '.kind == "llama-server"'
 
 # Each request is routed to the backend that has the model.
 for model in /srv/llama qwen mistral tiny; do
-	await 30 "an answer of $model" answers "$model"
+	await 30 "a response from $model" answers "$model"
 done
 
 # The access log records the type of server.
@@ -67,7 +69,7 @@ while :; do
 	[ ! -e "$work/seen" ] || exit 0
 done &
 slow=$!
-await 30 "its slot and its tokens" shows second \
+await 30 "the busy slot and its tokens" shows second \
     '.slots_busy == 1 and .tokens > 0 and .kv_used > 0'
 touch "$work/seen"
 wait "$slow" || fail "$(cat "$work/slow.log")"
@@ -76,13 +78,13 @@ wait "$slow" || fail "$(cat "$work/slow.log")"
 curl -sS --noproxy '*' -X POST "http://127.0.0.1:$three/sleep"
 complete mistral "2 s" >"$work/before.log" &
 wait $!
-await 90 "that it sleeps" shows third \
+await 90 "the server to be shown as asleep" shows third \
     '.models_loaded == 0 and (.message | startswith("is asleep"))'
 # The router reads that from the segment a moment later.
-await 10 "the router to know it" eval '! answers mistral'
+await 10 "the router to stop using the server" eval '! answers mistral'
 asked=$(grep -c '^asleep' "$work/three.log") || true
-! answers mistral || fail "a server that sleeps was asked"
+! answers mistral || fail "a sleeping server served a request"
 [ "$(grep -c '^asleep' "$work/three.log")" = "$asked" ] ||
-    fail "it was asked in its sleep"
+    fail "the server got a request while asleep"
 curl -sS --noproxy '*' -X POST "http://127.0.0.1:$three/wake_up"
-await 90 "an answer once it was woken" answers mistral
+await 90 "a response after the server has woken" answers mistral

@@ -64,7 +64,7 @@ watch_llama_server() {
 	answers=0
 	await 60 "tokens per second while a slot is busy" seen_at_work
 	[ "$(grep -c '"tokens_predicted":250' "$work/generated.log")" = \
-	    "$answers" ] || fail "250 tokens were asked for"
+	    "$answers" ] || fail "expected 250 tokens"
 	await 20 "the slot to be free and the total to be right" \
 	    shows "busy=0 .*tokens_per_s=0 tokens_total=$((answers * 250))"
 	stop_and_go_on
@@ -82,7 +82,7 @@ watch_ollama() {
 	    shows "models=1 .* tiny:latest=loaded"
 	wait "$generate_pid"
 	grep -q '"eval_count":128' "$work/generated.log" ||
-	    fail "128 tokens were asked for"
+	    fail "expected 128 tokens"
 	stop_and_go_on
 	kill_and_restart ollama
 }

@@ -3,7 +3,7 @@
 # service, and droverd starts them again with the service.  A server that was
 # stopped during the same run of the service is not restarted.
 . "$(dirname "$0")/../lib/library.sh"
-command -v ss >/dev/null || skip "ss is not here"
+command -v ss >/dev/null || skip "ss is not installed"
 
 # Reserve the port.  It is often unused, and whatever listens on it is killed.
 take_ports
@@ -44,29 +44,29 @@ service() {
 end_service() {
 	local pid
 	# The server listens before the effector records which run started it.
-	await 20 "the start is over" has_looked
+	await 20 "the startup has finished" has_looked
 	pid=$(server)
 	[ -z "$pid" ] || kill -KILL "$pid"
 	kill -TERM "$last"
-	await 10 "droverd ends" stopped "$last"
-	await 30 "nobody listens" is_gone
+	await 10 "droverd exits" stopped "$last"
+	await 30 "the port is free" is_gone
 }
 stopped() {
 	! kill -0 "$1" 2>/dev/null || grep -q '^State:.Z' "/proc/$1/status"
 }
 
 service first
-await 20 "it is started" is_there
+await 20 "the backend is started" is_there
 end_service
 service second
-await 20 "it is started with the service again" is_there
+await 20 "the backend is started with the service" is_there
 end_service
 # The same INVOCATION_ID means that only droverd was restarted.
 service second
-await 20 "droverd answers" "$bin/droverctl" -d "$work/run" version
-await 10 "it has looked for what to start" has_looked
-is_gone || fail "it was started against somebody's will"
+await 20 "droverd responds" "$bin/droverctl" -d "$work/run" version
+await 10 "the startup has finished" has_looked
+is_gone || fail "a backend that was stopped on purpose was started"
 
 # Nothing was started, so nothing is logged.
 ! grep -q 'backend.start' "$work/second.log" ||
-    fail "it did nothing: $(grep backend.start "$work/second.log")"
+    fail "unexpected backend.start: $(grep backend.start "$work/second.log")"

@@ -40,11 +40,12 @@ answers() {
 router_run 'backends:' '  - name: many' "    url: $real_url"
 await 30 "its models" shows backend '.models_stored == 3 and
     .models_loaded == 0 and .state == "up" and .kind == "llama-server"'
-shows model '.name == "one" and .state == "stored"' || fail "one is not stored"
+shows model '.name == "one" and .state == "stored"' ||
+    fail "model one is not shown as stored"
 [ -z "$(loaded)" ] || fail "$(loaded) was loaded by nobody's request"
 
 for model in one 'three of a kind' two; do
-	await 30 "an answer of $model" answers "$model"
+	await 30 "a response from $model" answers "$model"
 	[ "$(loaded)" = "$model" ] || fail "$(loaded) is loaded, not $model"
 	# Keep the server busy until that is noticed.
 	rm -f "$work/seen"
@@ -53,7 +54,7 @@ for model in one 'three of a kind' two; do
 		grep -q '"completion_tokens":250' "$work/long.log" || exit 1
 	done &
 	long=$!
-	await 30 "$model in memory, and at work" shows backend \
+	await 30 "$model to be loaded and busy" shows backend \
 	    '.models_loaded == 1 and .slots_busy == 1 and .slots_total == 2
 	    and .tokens > 0'
 	await 30 "$model loaded" shows model \

@@ -2,7 +2,7 @@
 # A restart does not stop a program that took the port of a model server.  It
 # stops an identified server, even one that drover did not start.
 . "$(dirname "$0")/../lib/library.sh"
-command -v ss >/dev/null || skip "ss is not here"
+command -v ss >/dev/null || skip "ss is not installed"
 
 # Reserve the port.  It is often unused, and whatever listens on it is killed.
 take_ports
@@ -38,7 +38,7 @@ end() {
 	local pid
 	pid=$(server)
 	kill -KILL "$pid"
-	await 10 "$pid ends" is_free
+	await 10 "$pid exits" is_free
 }
 # A process's last thread may still hold the port after ss has stopped naming
 # it.
@@ -54,11 +54,11 @@ mkdir "$work/pages" "$work/pages/v1"
 echo ok >"$work/pages/health"
 start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
 stranger=$last
-await 10 "a stranger listens" listens
+await 10 "another program listens" listens
 effect 20 "^python3 (pid $stranger) has its port, http://127.0.0.1:$port, and" \
     backend.restart
-! gone "$stranger" || fail "the stranger was ended"
-[ "$(server)" = "$stranger" ] || fail "it does not serve"
+! gone "$stranger" || fail "the other program was killed"
+[ "$(server)" = "$stranger" ] || fail "the other program lost its port"
 # Nor is a program stopped that took the port after drover's own server exited.
 end
 effect 0 "the backend responds" backend.restart
@@ -66,15 +66,15 @@ effect 0 "the backend responds" backend.restart
 end
 start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
 stranger=$last
-await 10 "a stranger listens" listens
+await 10 "another program listens" listens
 effect 20 "(pid $stranger) has its port" backend.restart
-! gone "$stranger" || fail "the stranger was ended"
+! gone "$stranger" || fail "the other program was killed"
 end
 
 # by_hand WORD...: start a process on the port without drover.
 by_hand() {
 	start by-hand "$@"
-	await 10 "it listens" listens
+	await 10 "the server listens" listens
 	by_hand=$(server)
 }
 # Answering like a model server proves nothing, because a proxy does that too.
@@ -96,8 +96,8 @@ for program in "$work/llama-server" perl; do
 	    "$work/drover.conf"
 	start effect "$bin/drover-effector" --act "$work/state" \
 	    "$work/drover.conf" backend.restart n1 1.1.1 5 n1/one '' 0
-	await 20 "$program is ended" gone_from "$by_hand"
-	await 20 "another one listens" listens
+	await 20 "$program is stopped" gone_from "$by_hand"
+	await 20 "a new server listens" listens
 	kill -KILL "$last" 2>/dev/null || true
 	end
 done
@@ -122,11 +122,11 @@ start stranger perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(
     Listen => 5, LocalAddr => "127.0.0.1:$ARGV[0]", ReuseAddr => 1) or die;
     while (my $c = $s->accept) { close $c }' "$port"
 stranger=$last
-await 10 "a stranger listens" listens
+await 10 "another program listens" listens
 kill -CONT "$core"
-await 60 "the fault says it" output_has \
+await 60 "the fault names the other program" output_has \
     "backend.crash .*not repaired: perl (pid $stranger) has its port" \
     "$bin/droverctl" -d "$work/run" faults
-! gone "$stranger" || fail "the stranger was ended"
+! gone "$stranger" || fail "the other program was killed"
 kill -TERM "$droverd"
-await 10 "droverd ends" gone "$droverd"
+await 10 "droverd exits" gone "$droverd"

@@ -4,8 +4,8 @@
 # file.
 . "$(dirname "$0")/../lib/library.sh"
 set -o pipefail
-command -v curl >/dev/null || skip "curl is not here"
-command -v jq >/dev/null || skip "jq is not here"
+command -v curl >/dev/null || skip "curl is not installed"
+command -v jq >/dev/null || skip "jq is not installed"
 
 ask() {
 	local path=$1
@@ -44,7 +44,7 @@ launch() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "the state is there" ready
+	await 15 "the shared state is available" ready
 }
 core_pid() {
 	ask processes | jq -e '.processes[] | select(.name == "core") | .pid'
@@ -60,82 +60,91 @@ configure 'collect:' '  interval: 250ms' 'node:' '  name: other'
 act POST config/reload '{"preview":true}' | jq -e '.reply.number == 1003 and
     .changed == 2 and .for_restart == 1 and (.changes[] | select(.path ==
     "collect.interval") | .old == "150ms" and .new == "250ms" and .live)' \
-    >/dev/null || fail "preview: $(act POST config/reload '{"preview":true}')"
+    >/dev/null ||
+    fail "wrong preview: $(act POST config/reload '{"preview":true}')"
 in_force 150ms || fail "a preview changed something"
 act POST config/reload >"$work/out"
 jq -e '.reply.number == 1000 and .apply_us >= 0' "$work/out" \
-    >/dev/null || fail "reload: $(cat "$work/out")"
-in_force 250ms || fail "the change is not in force"
-await 10 "the reload is in the audit" recorded "2 change(s), 1 pending \
+    >/dev/null || fail "reload failed: $(cat "$work/out")"
+in_force 250ms || fail "the change is not in effect"
+await 10 "the reload is in the audit log" recorded "2 change(s), 1 pending \
 restart: node.name: '' -> other, collect.interval: 150ms -> 250ms" "$me"
-await 10 "the parent follows" grep -q 'droverd.*core: configuration reloaded' \
+await 10 "the parent logs the reload" \
+    grep -q 'droverd.*core: configuration reloaded' \
     "$work/droverd.log"
 configure 'collect:' '  interval: 260ms'
 kill -HUP "$droverd"
-await 10 "SIGHUP is in the audit" recorded '1 change(s)' drover/
+await 10 "SIGHUP is in the audit log" recorded '1 change(s)' drover/
 
 # A file with errors.
 configure 'collect:' '  interval: soon'
 act POST config/reload >"$work/out"
 jq -e '.reply.number == 4011 and .errors[0].line == 2 and
     (.errors[0].text | contains("allowed"))' "$work/out" >/dev/null ||
-    fail "a bad file: $(cat "$work/out")"
-in_force 260ms || fail "a bad file changed something"
+    fail "wrong error for an invalid file: $(cat "$work/out")"
+in_force 260ms || fail "an invalid file changed something"
 
 # The change is confirmed in time.
 configure 'collect:' '  interval: 300ms'
-[ "$(number POST config/confirm)" = 3016 ] || fail "nothing waits"
+[ "$(number POST config/confirm)" = 3016 ] ||
+    fail "wrong reply with nothing to confirm"
 act POST config/reload '{"confirm_seconds":60}' >"$work/out"
 jq -e '.reply.number == 1002 and .confirm_by > 0' "$work/out" >/dev/null ||
-    fail "reload to be confirmed: $(cat "$work/out")"
-ask config | jq -e '.confirm_by > 0' >/dev/null || fail "it is not shown"
-[ "$(number POST config/reload)" = 3017 ] || fail "another beside it"
-[ "$(number POST config/confirm)" = 1000 ] || fail "confirm"
-ask config | jq -e '.confirm_by == null' >/dev/null || fail "still shown"
-in_force 300ms || fail "the confirmed change is not in force"
+    fail "the reload does not await confirmation: $(cat "$work/out")"
+ask config | jq -e '.confirm_by > 0' >/dev/null ||
+    fail "the pending confirmation is not shown"
+[ "$(number POST config/reload)" = 3017 ] ||
+    fail "a second reload was not refused"
+[ "$(number POST config/confirm)" = 1000 ] || fail "cannot confirm the reload"
+ask config | jq -e '.confirm_by == null' >/dev/null ||
+    fail "the confirmation is still shown as pending"
+in_force 300ms || fail "the confirmed change is not in effect"
 
 # The change is not confirmed in time.
 configure 'collect:' '  interval: 350ms'
 [ "$(number POST config/reload '{"confirm_seconds":0.3}')" = 1002 ] ||
-    fail "reload to be confirmed"
-await 10 "it is taken back" in_force 300ms
-await 10 "that is told" told config.unconfirmed
-await 10 "the audit has it" recorded "the change was not confirmed" drover/
+    fail "the reload does not await confirmation"
+await 10 "the change is rolled back" in_force 300ms
+await 10 "the event is reported" told config.unconfirmed
+await 10 "the audit log has the entry" \
+    recorded "the change was not confirmed" drover/
 
 # An unconfirmed change is also rolled back if the core or droverd is killed.
 [ "$(number POST config/reload '{"confirm_seconds":600}')" = 1002 ] ||
-    fail "reload to be confirmed"
-in_force 350ms || fail "the change is not in force"
+    fail "the reload does not await confirmation"
+in_force 350ms || fail "the change is not in effect"
 core=$(core_pid)
 kill -KILL "$core"
 other() {
 	pid=$(core_pid) && [ "$pid" != "$core" ]
 }
-await 20 "another core" other
-await 10 "its state" ready
-in_force 300ms || fail "a killed core took what was not confirmed"
+await 20 "a new core" other
+await 10 "the new core's state" ready
+in_force 300ms || fail "a restarted core applied an unconfirmed change"
 kill -KILL "$droverd"
-await 10 "it is gone" gone "$droverd"
+await 10 "droverd has exited" gone "$droverd"
 launch
-in_force 300ms || fail "a start took what was not confirmed"
-told config.unconfirmed >/dev/null || fail "a start does not say so"
+in_force 300ms || fail "droverd started with an unconfirmed change"
+told config.unconfirmed >/dev/null ||
+    fail "the unconfirmed change is not reported at startup"
 kill -HUP "$droverd"
-await 10 "asked for, it is taken" in_force 350ms
+await 10 "the change applies after an explicit reload" in_force 350ms
 
 # A cluster-wide setting overrides the file and survives a restart.
 [ "$(number PUT config/collect.interval '{"value":"soon"}')" = 4002 ] ||
-    fail "a value that is none"
+    fail "an invalid value was not refused"
 [ "$(number PUT config/node.name '{"value":"x"}')" = 3018 ] ||
-    fail "a parameter that is not live"
+    fail "a setting that needs a restart was not refused"
 act PUT config/collect.interval '{"value":"400ms","reason":"slow disks"}' |
-    jq -e '.reply.number == 1000' >/dev/null || fail "set"
-await 10 "the setting is in force" in_force 400ms
+    jq -e '.reply.number == 1000' >/dev/null || fail "cannot set the parameter"
+await 10 "the setting is in effect" in_force 400ms
 kill -TERM "$droverd"
-await 10 "it ends" gone "$droverd"
+await 10 "droverd exits" gone "$droverd"
 launch
 await 10 "the setting is kept" in_force 400ms
-[ "$(number DELETE config/collect.interval)" = 1000 ] || fail "unset"
-await 10 "the file holds again" in_force 350ms
+[ "$(number DELETE config/collect.interval)" = 1000 ] ||
+    fail "cannot unset the parameter"
+await 10 "the file's value applies again" in_force 350ms
 
 # Applying a change takes less than 10 ms.  apply_us is wall-clock time, and
 # preemption can only add to it, so the best of several reloads counts.

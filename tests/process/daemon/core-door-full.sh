@@ -9,18 +9,18 @@ if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rm true 2>/dev/null; then
 		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
 	fi
-	skip "no name space for a small file system here"
+	skip "cannot create a mount namespace"
 fi
 . "$tests/lib/door-library.sh"
 
 mkdir -m 0700 "$state"
 mount -t tmpfs -o size=64m,mode=0700 none "$state" ||
-    skip "no tmpfs can be mounted here"
+    skip "cannot mount a tmpfs"
 cleanup_test() {
 	umount -l "$state" 2>/dev/null || true
 }
 start_droverd
-await 15 "the API answers" ready
+await 15 "the API responds" ready
 await 15 "the node is registered" registered
 start_client() {
 	client "$work/$1.acked" "$1" 2>"$work/$1.log" &
@@ -48,33 +48,33 @@ fill() {
 
 before=0
 start_client a
-await 30 "acts are acknowledged" more_acked
+await 30 "actions are acknowledged" more_acked
 fill
-await 60 "acts are refused for want of room" refused
+await 60 "actions are refused for lack of space" refused
 jq -e '.reply.name == "NO_ROOM"' <<<"$answer" >/dev/null ||
-    fail "another name: $answer"
-await 10 "it is told" has_event log.full
-has nodes '.nodes | length == 1' || fail "the node is not shown any more"
+    fail "wrong reply name: $answer"
+await 10 "the full disk is reported" has_event log.full
+has nodes '.nodes | length == 1' || fail "the node is no longer shown"
 at_full=$(acked)
 
 # A core that starts on the full disk shows the node and reports the problem.
 kill_everything
-await 30 "it answers again" has health '.reply.number == 1000'
-has nodes '.nodes | length == 1' || fail "no node after a start"
+await 30 "the API responds again" has health '.reply.number == 1000'
+has nodes '.nodes | length == 1' || fail "the node is not shown after a restart"
 
 # Wait until it has noticed the full disk, or there would be no recovery to
 # report.
-await 30 "it finds no room again" has cluster/status \
+await 30 "the disk is found full again" has cluster/status \
     '.state == null or .members[0].disk_full == "yes"'
 rm "$state/ballast"
 before=$(acked)
-await 60 "acts go on" more_acked
-await 20 "that is told" has_event log.relieved
+await 60 "actions succeed again" more_acked
+await 20 "the event is reported" has_event log.relieved
 touch "$work/stop"
 wait "$client" || fail "the client was refused: $(cat "$work/a.log")"
 cat "$work"/?.acked >"$work/acked"
 check_acknowledged "$work/acked"
 stop_droverd
 ls "$state"/*.damaged* "$state"/cluster/*damaged* 2>/dev/null &&
-    fail "something was set aside"
+    fail "a state file was set aside"
 echo "$(wc -l <"$work/acked") acts acknowledged, $at_full before it was full"

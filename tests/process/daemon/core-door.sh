@@ -18,7 +18,7 @@ if [ "${2:-}" = --service ]; then
 fi
 
 start_droverd
-await 15 "the API answers" ready
+await 15 "the API responds" ready
 await 15 "the node is registered" registered
 node=$(ask nodes | jq -r '.nodes[0].name')
 
@@ -68,17 +68,17 @@ round=0
 for how in core everything core parent in_order everything core parent; do
 	round=$((round + 1))
 	before=$(acked)
-	await 60 "acts are acknowledged" more_acked
+	await 60 "actions are acknowledged" more_acked
 	case $how in
 	in_order)	restart_in_order ;;
 	*)		kill_$how ;;
 	esac
-	await 30 "the core is ready after the end of $how" ready
-	await 10 "the node is still in its drain" drain_stands
+	await 30 "the core is ready after stopping $how" ready
+	await 10 "the node is still drained" drain_stands
 	hold_stands || fail "the hold is gone: $(ask holds)"
 done
 before=$(acked)
-await 60 "acts are acknowledged after all that" more_acked
+await 60 "actions are acknowledged at the end" more_acked
 touch "$work/stop"
 for pid in $clients; do
 	wait "$pid" || fail "a client was refused"
@@ -86,7 +86,8 @@ done
 cat "$work"/?.acked >"$work/acked"
 check_acknowledged "$work/acked"
 [ "$(ask notes | jq '.notes | length')" -eq \
-    "$(grep -c note.put "$work/audit.tsv")" ] || fail "other notes than said"
+    "$(grep -c note.put "$work/audit.tsv")" ] ||
+    fail "the notes do not match the audit log"
 
 # The audit log has the actor and the reason, and the segment has the state.
 act=$(ask 'audit?limit=1000' |
@@ -95,7 +96,7 @@ act=$(ask 'audit?limit=1000' |
     jq -c ".audit[] | select(.request == \"drain-1\")")
 echo "$act" | jq -e ".actor == \"$(id -un)\" and
     .note == \"kernel update\" and .verb == \"node.drain\" and
-    .id == $drained" >/dev/null || fail "the drain in the audit: $act"
+    .id == $drained" >/dev/null || fail "wrong audit record for the drain: $act"
 must 1000 POST "nodes/$node/drain" "$drain"
 [[ $answer == *'"repeated":true'* ]] && [ "$(index_of "$answer")" = \
     "$drained" ] || fail "the drain was done twice: $answer"
@@ -108,7 +109,7 @@ node_drained() {
 	has "nodes/$node" '.node | .drain == "drained" and .drain_ended > 0'
 }
 await 20 "the drain ends" node_drained
-[ "$(events node.drain)" -le 1 ] || fail "the drain is told again"
+[ "$(events node.drain)" -le 1 ] || fail "the drain was reported again"
 
 # An undrain and a release are durable too.
 must 1000 POST "nodes/$node/undrain" '{"reason":"done"}'
@@ -123,8 +124,9 @@ has holds "[.holds[] | select(.id == $hold)] == []" ||
     fail "the hold is back"
 take_audit "$work/audit.tsv"
 [ "$(grep -c 'node.drain' "$work/audit.tsv")" -eq 1 ] ||
-    fail "drains in the audit: $(grep node.drain "$work/audit.tsv")"
+    fail \
+    "expected one drain in the audit log: $(grep node.drain "$work/audit.tsv")"
 stop_droverd
 ls "$state"/*.damaged* "$state"/cluster/*damaged* 2>/dev/null &&
-    fail "something was set aside"
+    fail "a state file was set aside"
 echo "$(wc -l <"$work/acked") acts acknowledged over $round ends"

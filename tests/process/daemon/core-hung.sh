@@ -26,10 +26,10 @@ has_run_long_enough() {
 	[ "$(uniq "$work/samples" | wc -l)" -ge 8 ]
 }
 await 30 "the core to be ready" told 'core: up'
-await 60 "a sign of life" has_run_long_enough
+await 60 "a heartbeat" has_run_long_enough
 kill -STOP "$first"
-await 15 "readers say HUNG" output_has HUNG shown
-await 45 "the parent says so" told 'core: hung.*no heartbeat for 30 s'
+await 15 "readers report HUNG" output_has HUNG shown
+await 45 "the parent reports the hang" told 'core: hung.*no heartbeat for 30 s'
 await 10 "the stopped core is gone" gone "$first"
 await 10 "another core publishes" output_has 'core.start' \
     "$bin/droverstat" -d "$work/run" -e
@@ -38,4 +38,4 @@ alive() {
 }
 await 10 "the segment is alive" alive
 kill -TERM "$droverd"
-await 15 "all end" gone "$droverd"
+await 15 "droverd exits" gone "$droverd"

@@ -16,7 +16,7 @@ node_is_there() {
 run_core first
 await 30 "the core publishes" node_is_there
 kill -KILL "$last"
-await 15 "the writer is called dead" output_has DEAD shown
+await 15 "the writer is shown as dead" output_has DEAD shown
 "$bin/droverstat" -d "$work/run" -j | jq -e '.tables.node[0].memory_total' \
     >/dev/null || fail "the last values are not readable"
 
@@ -35,5 +35,6 @@ if "$bin/drover-core" -r "$work/run" -s "$work/state" \
     2>"$work/third.log"; then
 	fail "a second core on the same directory was not refused"
 fi
-grep -q 'another core' "$work/third.log" || fail "no clear line"
-dead_no_more || fail "the living core was harmed"
+grep -q 'another core' "$work/third.log" ||
+    fail "the error does not name the other core"
+dead_no_more || fail "the running core was affected"

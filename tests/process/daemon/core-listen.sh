@@ -2,9 +2,9 @@
 # A wrong api.listen address locks clients out only until the confirmation
 # timeout, even if droverd is killed meanwhile.
 . "$(dirname "$0")/../lib/library.sh"
-command -v curl >/dev/null || skip "curl is not here"
-command -v jq >/dev/null || skip "jq is not here"
-command -v python3 >/dev/null || skip "python3 is not here"
+command -v curl >/dev/null || skip "curl is not installed"
+command -v jq >/dev/null || skip "jq is not installed"
+command -v python3 >/dev/null || skip "python3 is not installed"
 
 # These ports stay unused for seconds, so they must not be ephemeral ports.
 take_ports
@@ -16,8 +16,8 @@ launch() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	await 15 "the API answers over TLS" answers "$right"
-	await 15 "the state is there" ctl nodes
+	await 15 "the API responds over TLS" answers "$right"
+	await 15 "the shared state is available" ctl nodes
 }
 answers() {
 	curl -sS --max-time 10 --cacert "$work/state/api.crt" \
@@ -51,22 +51,24 @@ launch
 # An unconfirmed change is rolled back automatically.
 configure "$wrong"
 ends 0 'rolled back at' config reload --confirm-within 1s
-await 10 "it has moved" grep -q "API listening on 127.0.0.1:$wrong" \
+await 10 "the API listens on the new address" \
+    grep -q "API listening on 127.0.0.1:$wrong" \
     "$work/droverd.log"
-await 10 "the former address answers again" answers "$right"
-silent "$wrong" || fail "the new address answers still"
-await 10 "that is told" told config.unconfirmed 'rolled back'
+await 10 "the old address responds again" answers "$right"
+silent "$wrong" || fail "the new address still responds"
+await 10 "the event is reported" told config.unconfirmed 'rolled back'
 
 # It is also rolled back if droverd is killed before the confirmation.
 ends 0 'rolled back at' config reload --confirm-within 10m
 ends 0 '^# in force until .* unless it is confirmed' config
-silent "$right" || fail "the former address answers too"
-answers "$wrong" >/dev/null || fail "the new address does not answer"
+silent "$right" || fail "the old address still responds"
+answers "$wrong" >/dev/null || fail "the new address does not respond"
 kill -KILL "$droverd"
-await 10 "it is gone" gone "$droverd"
+await 10 "droverd has exited" gone "$droverd"
 launch
-silent "$wrong" || fail "a start took what was not confirmed"
-told config.unconfirmed 'was not confirmed' || fail "a start does not say so"
+silent "$wrong" || fail "droverd started with an unconfirmed change"
+told config.unconfirmed 'was not confirmed' ||
+    fail "the unconfirmed change is not reported at startup"
 
 # An unusable address is refused, and nothing changes.
 start holder python3 -c 'import signal, socket, sys
@@ -76,14 +78,14 @@ s.bind(("127.0.0.1", int(sys.argv[1])))
 s.listen()
 print("held", flush=True)
 signal.pause()' "$taken"
-await 30 "a port is taken" grep -q held "$work/holder.log"
+await 30 "another program holds the port" grep -q held "$work/holder.log"
 configure "$taken"
 ends 4 "api.listen: 127.0.0.1:$taken: Address already in use" config reload
-answers "$right" >/dev/null || fail "it listens no longer"
-told config.refused 'already in use' || fail "that is not told"
+answers "$right" >/dev/null || fail "the API no longer listens"
+told config.refused 'already in use' || fail "the refusal is not reported"
 configure "somewhere"
 ends 4 'drover.conf:2:11: api.listen: .*allowed: ADDRESS:PORT' config reload
-answers "$right" >/dev/null || fail "it listens no longer"
+answers "$right" >/dev/null || fail "the API no longer listens"
 ends 3 'specific to a node' config set api.listen 127.0.0.1:1
 
 # A confirmed change survives a restart.
@@ -91,10 +93,10 @@ configure "$wrong"
 ends 0 'rolled back at' config reload --confirm-within 10m
 ends 0 '' config confirm
 kill -KILL "$droverd"
-await 10 "it is gone" gone "$droverd"
+await 10 "droverd has exited" gone "$droverd"
 right=$wrong
 launch
 # Without an address, the API does not listen on TCP.
 printf 'log:\n  level: debug\n' >"$work/drover.conf"
 kill -HUP "$droverd"
-await 10 "it listens no longer" silent "$right"
+await 10 "the API stops listening" silent "$right"

@@ -40,8 +40,8 @@ state() {
 	[ "$(json ".tables.backend[] | select(.name == \"$1\") |
 	    .state")" = "$2" ]
 }
-await 30 "silent is called silent" state silent silent
-await 10 "refusing is called down" state refusing down
+await 30 "the silent backend is shown as silent" state silent silent
+await 10 "the refusing backend is shown as down" state refusing down
 [ "$(json '.tables.node[0].severity')" = major ] ||
 	fail "the node does not show the severity"
 
@@ -49,6 +49,6 @@ before=$(json '.tables.node[0].sampled')
 moved() {
 	[ "$(json '.tables.node[0].sampled')" != "$before" ]
 }
-await 10 "sampling goes on" moved
+await 10 "sampling continues" moved
 grep -q 'backend.silent backend/silent' "$work/core.log" ||
 	fail "no event for the silent backend"

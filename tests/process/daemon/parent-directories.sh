@@ -71,7 +71,7 @@ if have_root; then
 		kill -HUP "$last"
 		await 30 'the segment' "$bin/droverstat" -1 -d "$work/full"
 		kill -TERM "$last"
-		wait "$last" || fail "droverd ended with status $?"
+		wait "$last" || fail "droverd exited with status $?"
 	else
 		echo 'not tried: a full file system (no mount here)'
 	fi

@@ -42,7 +42,7 @@ await 10 'it to end' logged 'SIGTERM from process .*, shutting down'
 kill -STOP "$droverd" 2>/dev/null || true
 sleep 2		# the length of the stall
 kill -CONT "$droverd" 2>/dev/null || true
-wait "$droverd" || fail "ended with status $? after a stall"
+wait "$droverd" || fail "exited with status $? after a stall"
 rm -f "$run"/*
 
 # A stopped child is killed too.
@@ -76,7 +76,7 @@ kill -INT "$droverd"
 await 10 'the first' logged 'SIGINT from process .*, shutting down'
 kill -INT "$droverd"
 await 10 'the end without waiting' ended "$droverd"
-wait "$droverd" || fail "ended with status $?"
+wait "$droverd" || fail "exited with status $?"
 rm -f "$run"/*
 
 # kill -9 of the parent leaves no orphans, even if they are stopped or ignore

@@ -2,7 +2,7 @@
 # droverd starts without a configuration file.  A file that is created later
 # takes effect at a reload, including the settings that the parent applies.
 . "$(dirname "$0")/../lib/library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 export XDG_CONFIG_HOME=$work/etc HOME=$work
 port=$(free_port)
@@ -20,4 +20,4 @@ printf 'router:\n  listen: "127.0.0.1:%s"\n' "$port" \
 listens() {
 	ss -Hltn "sport = :$port" | grep -q .
 }
-await 20 "the router listens there" listens
+await 20 "the router listens on that address" listens

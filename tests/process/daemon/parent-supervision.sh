@@ -12,7 +12,7 @@ for name in gpu core; do
 	old=$(pid_of $name)
 	kill -KILL "$old"
 	await 10 "$name started again" runs_anew $name "$old"
-	await 10 "the core told about $name" \
+	await 10 "the core to be notified about $name" \
 	    heard "told $name state 2 pid .* restarts 1 .*signal 9 (SIGKILL)"
 done
 
@@ -24,7 +24,7 @@ await 10 'the parent told to the new core' heard_times 2 'told parent'
 # SIGHUP reaches every process.
 kill -HUP "$droverd"
 for name in core gpu; do
-	await 10 "$name to hear SIGHUP" grep -q 'signal 1' "$run/$name.heard"
+	await 10 "$name to receive SIGHUP" grep -q 'signal 1' "$run/$name.heard"
 done
 
 # A child that rejects its configuration gets the longest back-off.

@@ -55,7 +55,7 @@ rest_ms() {
 	answered=$(now_ms)
 	awake=$sent
 	slept=$(times_asleep)
-	await 40 "$1 to rest" rests "$1"
+	await 40 "$1 to unload its idle model" rests "$1"
 	[ "$awake" -gt "$answered" ] || awake=$answered
 	echo "$((awake - answered))-$(($(now_ms) - sent))"
 }
@@ -65,7 +65,7 @@ rest_ms() {
 same() {
 	echo "$1: rests after $2 ms alone, $3 ms with droverd"
 	[ -n "$3" ] && [ "${3#*-}" -ge $((stay_s * 1000 - 1000)) ] ||
-	    fail "$1 does not rest as it did"
+	    fail "$1 went idle at a different time"
 	[ $((${3%-*} - ${2#*-})) -le 1000 ]
 }
 
@@ -95,7 +95,7 @@ ollama_alone=$(rest_ms ollama)
 use llama
 llama_alone=$(rest_ms llama)
 kill -TERM "$ollama_pid" "$llama_pid"
-await 20 "the end of both" gone "$llama_pid"
+await 20 "both servers to exit" gone "$llama_pid"
 
 # A stalled server also rests late.  A defect in droverd does so every time, so
 # start again with new processes before failing.
@@ -111,14 +111,14 @@ for attempt in 1 2 3; do
 	use llama
 	same llama "$llama_alone" "$(rest_ms llama)" || late=llama
 	[ -n "$late" ] || break
-	[ "$attempt" -lt 3 ] || fail "$late does not rest as it did"
+	[ "$attempt" -lt 3 ] || fail "$late went idle at a different time"
 	kill -TERM "$droverd" "$ollama_pid" "$llama_pid"
 	await 30 "droverd to exit" gone "$droverd"
 	rm -rf "$work/run" "$work/state"
 done
 # Allow one probe every ten seconds, plus three after the model is unloaded.
 [ $(($(asked) - before)) -le $(((SECONDS - since) / 10 + 4)) ] ||
-    fail "Ollama was asked $(($(asked) - before)) times while it rested"
-await 30 "that it sleeps is shown" eval '"$bin/droverstat" -j |
+    fail "Ollama was polled $(($(asked) - before)) times while it rested"
+await 30 "the server to be shown as asleep" eval '"$bin/droverstat" -j |
     jq -e ".tables.model[] | select(.backend == \"two\") |
     .state == \"stored\""'

@@ -4,7 +4,7 @@
 # reported, and no samples are lost.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
-command -v curl >/dev/null || skip "curl is not here"
+command -v curl >/dev/null || skip "curl is not installed"
 
 mkdir "$work/broken"
 : >"$work/broken/librrd.so.8"
@@ -19,39 +19,41 @@ is_refused() {
 	! flush && grep -q 'drover-rrd exited with status 127: a shared lib' \
 	    "$work/droverd.log"
 }
-await 60 "that librrd is missed" is_refused
-grep -q 'librrd.so.8' "$work/droverd.log" || fail "it is not said which"
+await 60 "the missing librrd to be reported" is_refused
+grep -q 'librrd.so.8' "$work/droverd.log" ||
+    fail "the log does not name the library"
 rm "$work/broken/librrd.so.8"
-flush || fail "no flush with librrd: $?"
+flush || fail "flush failed with librrd: $?"
 "$DROVER_SOURCE/tests/check/rrdrows" "$work/state/rrd/n1/node.rrd" |
-    finds ' load1 ' || fail "the rows that waited are not written"
+    finds ' load1 ' || fail "the pending rows were not written"
 
 pid_of() {
-	pgrep -P "$droverd" -x "drover-$1" || fail "there is no $1"
+	pgrep -P "$droverd" -x "drover-$1" || fail "drover-$1 is not running"
 }
 recorder=$(pid_of recorder)
 is_alone() {
 	! pgrep -P "$recorder"
 }
-await 90 "the end of drover-rrd" is_alone
+await 90 "drover-rrd to exit" is_alone
 for name in core router effector recorder; do
 	maps=$(cat "/proc/$(pid_of $name)/maps")
 	! grep -E '/lib(rrd|cairo|X11|icu|curl|gnutls)' <<<"$maps" ||
-	    fail "the $name has these"
+	    fail "the $name has loaded these libraries"
 done
-! grep /libcrypto "/proc/$(pid_of effector)/maps" || fail "the effector has it"
+! grep /libcrypto "/proc/$(pid_of effector)/maps" ||
+    fail "the effector has loaded libcrypto"
 
 # sweeps_every 'SECONDS, NANOSECONDS': check the timer of the only worker.
 sweeps_every() {
 	grep -qsxF "it_interval: ($1)" "/proc/$(pid_of router)"/fdinfo/*
 }
-await 30 "the router rests" sweeps_every '5, 0'
+await 30 "the router is idle" sweeps_every '5, 0'
 exec {client}<>"/dev/tcp/127.0.0.1/$router_port"
 await 30 "the router sweeps again" sweeps_every '0, 250000000'
 timeout 60 cat <&"$client" >/dev/null || fail "an idle client is not cut off"
-await 30 "the router rests again" sweeps_every '5, 0'
+await 30 "the router is idle again" sweeps_every '5, 0'
 curl -fsS --max-time 30 "$router/api/tags" | finds '"models"' ||
-    fail "no answer after the rest"
+    fail "no response after the idle period"
 await 30 "the access log" grep -q /api/tags "$work/state/access.log"
 
 # The effector loads libcurl on demand.  The router stands in for a model
@@ -62,7 +64,8 @@ probe() {
 	"$bin/drover-effector" --probe "$work/state" "$work/effect.conf" \
 	    model.pull n1 1.1.1 5 n1/b tiny 0
 }
-output_has 'backend does not have tiny' probe || fail "no question: $(probe 2>&1)"
+output_has 'backend does not have tiny' probe ||
+    fail "the probe sent no request: $(probe 2>&1)"
 
 # The GnuTLS build of libcurl has another file name but the same interface.
 libcurl=$(ldd "$bin/drover-exporter" | awk '$1 ~ /^libcurl/ { print $3 }')
@@ -72,4 +75,4 @@ LD_LIBRARY_PATH=$work/broken output_has 'backend does not have tiny' probe ||
     fail "libcurl is not found by its second name"
 ln -sf libcurl.so.4 "$work/broken/libcurl-gnutls.so.4"
 LD_LIBRARY_PATH=$work/broken output_has 'cannot load libcurl.*: .*libcurl.so.4' probe ||
-    fail "that libcurl is missed is not said"
+    fail "the missing libcurl is not reported"

@@ -5,7 +5,7 @@
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
 user=nobody
-uid=$(id -u $user 2>/dev/null) || skip "no user $user here"
+uid=$(id -u $user 2>/dev/null) || skip "the user $user does not exist"
 gid=$(id -g $user)
 
 # Put the programs where that user can run them.
@@ -25,7 +25,7 @@ grep -q 'no such user' "$work/nouser.log" || fail 'not said'
 got=0
 "$bin/droverd" --service --user $user --router-user drover-no-such-user \
     -r "$run" -s "$work/state" 2>"$work/nouser.log" || got=$?
-[ "$got" -eq 67 ] || fail "status $got without the user of the router"
+[ "$got" -eq 67 ] || fail "status $got without the router's user"
 
 start_droverd --service --user $user -f "$work/gpu.conf"
 await 10 'the processes up' all_up
@@ -50,7 +50,7 @@ for pid in "$core" "$gpu"; do
 	status_has "$pid" CapPrm 0+
 	for group in $(sed -n 's/^Groups://p' "/proc/$pid/status"); do
 		id -G $user | tr ' ' '\n' | grep -qx "$group" ||
-		    fail "group $group is not $user's"
+		    fail "$user is not in the group $group"
 	done
 done
 
@@ -68,7 +68,7 @@ for directory in "$run" "$work/state"; do
 	    fail "$directory: $(stat -c '%u %g %a' "$directory")"
 done
 [ "$(stat -c '%u %g %a' "$run/gpu.seg")" = "$uid $gid 640" ] ||
-    fail "gpu.seg: $(stat -c '%u %g %a' "$run/gpu.seg")"
+    fail "wrong owner or mode of gpu.seg: $(stat -c '%u %g %a' "$run/gpu.seg")"
 
 # A restarted child has the same user, and all children exit with the parent.
 kill -KILL "$core"
@@ -90,7 +90,7 @@ mkdir -m 0755 "$work/roots"
 got=0
 "$bin/droverd" --service --user $user -r "$work/roots" -s "$work/state" \
     2>"$work/roots.log" || got=$?
-[ "$got" -eq 73 ] || fail "status $got on a directory of root"
+[ "$got" -eq 73 ] || fail "status $got on a directory owned by root"
 [ "$(stat -c %u "$work/roots")" -eq 0 ] || fail 'it was given away'
 
 # The real core also runs as that user, and its segment is group-readable.
@@ -101,7 +101,8 @@ start real "$bin/droverd" -v --service --user $user -r "$real" \
     -s "$work/real-state" --libexec-directory "$libexec"
 await 10 'the core' "$bin/droverstat" -1 -d "$real"
 [ "$(stat -c '%u %g %a' "$real/core.seg")" = "$uid $gid 640" ] ||
-    fail "core.seg: $(stat -c '%u %g %a' "$real/core.seg")"
+    fail \
+    "wrong owner or mode of core.seg: $(stat -c '%u %g %a' "$real/core.seg")"
 core=$(pgrep -P "$last" -x drover-core)
 status_has "$core" Uid "$uid.$uid.$uid.$uid"
 await 10 'the parent in the segment' output_has "^parent .*up .* $last " \
@@ -109,4 +110,4 @@ await 10 'the parent in the segment' output_has "^parent .*up .* $last " \
 await 10 'the core in the segment' output_has "^core .*up .* $core " \
     "$bin/droverstat" -1 -d "$real" -t process
 kill -TERM "$last"
-wait "$last" || fail "the service ended with status $?"
+wait "$last" || fail "the service exited with status $?"

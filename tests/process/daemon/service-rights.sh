@@ -56,7 +56,7 @@ start_service() {
 start_service
 router=$(sed -n 's/.*router: up, process //p' "$work/droverd.log")
 [ "$(ps -o user= -p "$router")" = daemon ] ||
-    fail "the router: $(ps -o user= -p "$router")"
+    fail "the router runs as the wrong user: $(ps -o user= -p "$router")"
 
 # effect OPERATION: run the operation and print its output.
 effect() {
@@ -84,7 +84,7 @@ got=$(effect gpu.reset)
 # Without the capabilities to inspect the server, as in a container, droverd
 # leaves it running.
 kill -TERM "$droverd"
-wait "$droverd" || fail "the end was $?"
+wait "$droverd" || fail "droverd exited with status $?"
 kill -KILL "$(server)"
 # No server is started while the port is in use.
 none_serves() {
@@ -95,5 +95,5 @@ rm "$work/state/effector/children/one"
 bounds=$bounds,-sys_ptrace,-sys_admin
 start_service
 kill -TERM "$droverd"
-wait "$droverd" || fail "the end was $?"
+wait "$droverd" || fail "droverd exited with status $?"
 another_serves || fail 'droverd has ended the server of another user'

@@ -3,7 +3,7 @@
 # waiting for minutes.  While the earlier plan blocks that, the error says how
 # to end the plan.
 . "$(dirname "$0")/../lib/library.sh"
-command -v ss >/dev/null || skip "ss is not here"
+command -v ss >/dev/null || skip "ss is not installed"
 
 port=$(free_port)
 cat >"$work/server" <<END
@@ -26,7 +26,7 @@ end() {
 	await 30 "the backend is up" output_has ' up ' ctl backends
 	kill -KILL "$(ss -Hltnp "sport = :$port" |
 	    sed -n 's/.*pid=\([0-9]*\).*/\1/p')"
-	await 30 "it is down" output_has ' down ' ctl backends
+	await 30 "the backend is down" output_has ' down ' ctl backends
 }
 
 end
@@ -34,16 +34,16 @@ ctl start n1/one -r 'it died' >"$work/first" || fail "$(cat "$work/first")"
 id=$(sed -n 's/^plan \([0-9]*\) .*/\1/p' "$work/first")
 # If the server exited before the step saw it respond, the plan would fail at
 # once.
-await 30 "the plan has acted" output_has "^$id .*verifying" ctl plans
+await 30 "the plan's steps have run" output_has "^$id .*verifying" ctl plans
 end
 rc=0
 ctl start n1/one -r 'it died again' >"$work/second" 2>&1 || rc=$?
 [ "$rc" -eq 3 ] && grep -q "3027.*plan $id; stop it with droverctl rollback $id" \
     "$work/second" || fail "$rc, $(cat "$work/second")"
-ctl why "$id" >"$work/why" || fail "no reason: $(cat "$work/why")"
+ctl why "$id" >"$work/why" || fail "droverctl why failed: $(cat "$work/why")"
 grep -q ", not caused by a fault: 'it died'" "$work/why" ||
     fail "$(cat "$work/why")"
-await 30 "the plan is given up" output_has "^$id .*\(failed\|rolled-back\)" \
+await 30 "the plan has failed" output_has "^$id .*\(failed\|rolled-back\)" \
     ctl plans --ended
 ctl start n1/one -r 'it died again' >"$work/third" || fail "$(cat "$work/third")"
 await 30 "the backend is up" output_has ' up ' ctl backends

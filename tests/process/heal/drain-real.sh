@@ -66,7 +66,7 @@ has_grown() {
 still_drains() {
 	await 60 "$1 in flight" shows node n1 ".in_flight == $1"
 	shows node n1 '.drain == "draining"' && [ "$(ends)" -eq "$ended" ] ||
-	    fail "drained with something in flight"
+	    fail "drained with requests in flight"
 }
 
 real_start llama-server 0 --context-shift
@@ -97,7 +97,7 @@ await 60 "the llama-server" shows backend big \
     '.state == "up" and .slots_total == 2 and .in_flight == 0'
 await 20 "the Ollama" shows backend small \
     '.state == "up" and .in_flight == 0 and .slots_total == null'
-await 20 "nothing in flight on the node" shows node n1 '.in_flight == 0'
+await 20 "no requests in flight on the node" shows node n1 '.in_flight == 0'
 
 # Draining the last replica of a model requires typing the node's name.
 drain_at_terminal() {
@@ -108,19 +108,20 @@ drain_at_terminal() {
 if have script; then
 	status=0
 	drain_at_terminal n2 || status=$?
-	[ "$status" -eq 3 ] || fail "another name: status $status"
+	[ "$status" -eq 3 ] || fail "exit status $status for the wrong name"
 	for words in 'none (last replica)' '3001 LAST_COPY' \
 	    'type its name (n1):' 'does not match; nothing was done'; do
 		grep -q -- "$words" "$work/terminal.log" ||
 		    fail "no '$words': $(cat "$work/terminal.log")"
 	done
-	shows node n1 '.drain == "in service"' || fail "drained as n2"
-	drain_at_terminal n1 || fail "its name is not taken"
+	shows node n1 '.drain == "in service"' ||
+	    fail "the name n2 confirmed the drain"
+	drain_at_terminal n1 || fail "the node's name did not confirm the drain"
 	grep -q "node n1 is draining: 'new memory'" "$work/terminal.log" ||
-	    fail "no word of it: $(cat "$work/terminal.log")"
+	    fail "the drain is not reported: $(cat "$work/terminal.log")"
 	await 20 "the drain to be shown" shows node n1 '.drain != "in service"'
 	"$bin/droverctl" undrain n1 >"$work/undrain.log" 2>&1 ||
-	    fail "not undrained"
+	    fail "undrain failed"
 fi
 
 ended=$(ends)
@@ -129,22 +130,23 @@ await 60 "two slots busy and one request waiting" shows backend big \
     '.slots_busy == 2 and .requests_deferred == 1 and .in_flight == 3'
 await 60 "one connection to the Ollama" shows backend small \
     '.slots_busy == null and .connections == 1 and .in_flight == 1'
-await 20 "four of them on the node" shows node n1 '.in_flight == 4'
+await 20 "four requests in flight on the node" shows node n1 '.in_flight == 4'
 
 "$bin/droverctl" -j drain n1 -r "new memory" -p >"$work/preview.log" ||
-    fail "no preview"
+    fail "the preview failed"
 jq -e '.preview.targets[0] | .in_flight > 0 and .in_flight_bound' \
-    "$work/preview.log" >/dev/null || fail "the preview has no bound"
+    "$work/preview.log" >/dev/null ||
+    fail "the preview does not mark the count as a bound"
 "$bin/droverctl" drain n1 -r "new memory" --force n1 >"$work/drain.log" 2>&1 ||
-    fail "not drained"
+    fail "drain failed"
 "$bin/droverctl" drain n1 -r "new memory" --wait >"$work/waits.log" 2>&1 &
 waits=$!
 started="$started $waits"
-await 30 "what the drain waits for" grep -q \
+await 30 "the requests that the drain waits for" grep -q \
     '^n1: draining, .*[2-4] in flight: big [1-3], small 1$' \
     "$work/waits.log"
 shows node n1 '.drain == "draining" and .in_flight > 0' ||
-    fail "not draining with something in flight"
+    fail "not draining with requests in flight"
 
 # The drain does not interrupt running requests.
 for name in first second; do
@@ -156,19 +158,19 @@ still_drains 4
 
 # Release the requests one at a time.  The drain ends only after the last one.
 kill "$first" || fail "the first request was cut off"
-wait "$queued" || fail "the queued request was not answered"
+wait "$queued" || fail "the queued request failed"
 still_drains 2
 kill "$second" || fail "the second request was cut off"
 still_drains 1
 echo '"options":{"num_predict":8}}' >"$work/body"
 wait "$held" && grep -q '"done":true' "$work/held.log" ||
-    fail "the request to Ollama was not answered"
+    fail "the request to Ollama failed"
 await 20 "the drain to end" shows node n1 '.drain == "drained"'
-shows node n1 '.in_flight == 0' || fail "drained with something in flight"
+shows node n1 '.in_flight == 0' || fail "drained with requests in flight"
 [ "$(ends)" -gt "$ended" ] || fail "no event"
-wait "$waits" || fail "nobody was told of the end: $(<"$work/waits.log")"
+wait "$waits" || fail "droverctl drain --wait failed: $(<"$work/waits.log")"
 
-"$bin/droverctl" undrain n1 >"$work/undrain.log" 2>&1 || fail "not undrained"
+"$bin/droverctl" undrain n1 >"$work/undrain.log" 2>&1 || fail "undrain failed"
 await 20 "the node in service" shows node n1 '.drain == "in service"'
 kill -TERM "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"

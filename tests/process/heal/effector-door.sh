@@ -36,6 +36,6 @@ told() {
 }
 for user in nobody root; do
 	told $user | grep -q 'drain is not an effector operation' ||
-	    fail "user $user is not heard"
+	    fail "the effector ignores the user $user"
 done
 [ "$(told daemon)" = nothing ] || fail 'another user is heard'

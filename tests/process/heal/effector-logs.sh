@@ -4,7 +4,7 @@
 # log.
 . "$(dirname "$0")/../lib/library.sh"
 
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 [ "$(id -u)" -eq 0 ] || skip 'only root could read what another may not'
 id -u daemon >/dev/null 2>&1 || skip 'no user daemon here'
 
@@ -40,7 +40,7 @@ runs_as_daemon() {
 answers() {
 	echo '{"backend":"one","url":"","limit":9,"after":""}' |
 	    "$bin/drover-effector" --log "$work" "$work/drover.conf" \
-	    >"$work/answer" || fail "no answer"
+	    >"$work/answer" || fail "no response"
 	jq -e "$1" <"$work/answer" >/dev/null || fail "$(cat "$work/answer")"
 	kill -KILL "$listener"
 	wait "$listener" 2>/dev/null || true

@@ -7,7 +7,7 @@
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
 user=nobody
-id -u $user >/dev/null 2>&1 || skip "no user $user here"
+id -u $user >/dev/null 2>&1 || skip "the user $user does not exist"
 chmod 0755 "$work" "$libexec"
 install -m 0755 "$bin/drover-effector" "$libexec/drover-effector"
 
@@ -58,7 +58,7 @@ is_closed() {
 untouched() {
 	[ "$(ls "$work/roots")" = journal ] &&
 	    [ "$(cat "$work/roots/journal")" = precious ] ||
-	    fail "root was led to $(ls "$work/roots")"
+	    fail "root wrote through a link $(ls "$work/roots")"
 }
 run_service
 await 20 'its backend started' logged 'effector.*: started.* and listening'

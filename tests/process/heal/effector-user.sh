@@ -48,7 +48,7 @@ server_answers() {
 runs_as() {
 	local user
 	user=$(ps -o user= -p "$(server)")
-	[ "$user" = "$1" ] || fail "it runs as $user, not as $1"
+	[ "$user" = "$1" ] || fail "the server runs as $user, not as $1"
 }
 said() {
 	grep -q "$1" "$work/effect.log" || fail "$(cat "$work/effect.log")"
@@ -91,7 +91,7 @@ runs_as root
 # CAP_SYS_PTRACE, CAP_SYS_ADMIN and CAP_SETPCAP are only for the effector.
 bounds=$(sed -n 's/^CapBnd:[[:space:]]*//p' "/proc/$(server)/status")
 [ $((0x$bounds & (1 << 19 | 1 << 21 | 1 << 8))) -eq 0 ] ||
-    fail "a server of root may have $bounds"
+    fail "a root server has the capabilities $bounds"
 
 # The last known user is used, even after the server has exited.
 kill -KILL "$(server)"
@@ -118,5 +118,5 @@ rc=0
 setpriv --reuid daemon --regid daemon --clear-groups \
     "$work/own/drover-effector" --act "$work/own" "$work/drover.conf" \
     backend.restart n1 1.1.1 5 n1/one '' 0 >"$work/effect.log" 2>&1 || rc=$?
-[ "$rc" -eq 20 ] || fail "as another without root: $rc"
+[ "$rc" -eq 20 ] || fail "wrong status for a user change without root: $rc"
 said 'cannot start the server as user nobody: droverd is not root'

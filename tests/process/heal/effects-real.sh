@@ -4,7 +4,7 @@
 # restart kills the leftovers of the previous server and no other process.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 real_install
 short='{"model":"tiny:latest","prompt":"a","options":{"num_predict":3}}'
 mkdir -p "$work/state/effector/children" "$work/state/backends" "$work/path"
@@ -55,7 +55,7 @@ kill_server() {
 	local pid
 	pid=$(serves_at "$1")
 	kill -KILL "$pid"
-	await 20 "the end of the server at $1" gone "$pid"
+	await 20 "the server at $1 to exit" gone "$pid"
 }
 # is_asked RUNNER: succeed if the runner's port has unread data.
 is_asked() {
@@ -79,9 +79,9 @@ for name in ollama old-ollama; do
 	    tiny:latest
 	effect 0 "in memory" model.load vectors:latest
 	loaded tiny:latest '.expires_at[0:4] | tonumber < 2100' ||
-	    fail "tiny stays for ever"
+	    fail "tiny is kept loaded indefinitely"
 	loaded vectors:latest '.expires_at[0:4] | tonumber > 2100' ||
-	    fail "vectors goes"
+	    fail "vectors is not kept loaded"
 	effect 20 "does not have none" model.load none:latest
 	effect 0 "freed .* MiB" model.unload vectors:latest
 
@@ -94,7 +94,7 @@ for name in ollama old-ollama; do
 	started="$started $!"
 	await 30 "the request to wait for the runner" is_asked "$hung"
 	effect 0 "runner of tiny:latest" model.unload "tiny:latest by-force"
-	await 20 "the end of the runner" gone "$hung"
+	await 20 "the runner to exit" gone "$hung"
 	effect 0 "generates" model.load tiny:latest
 
 	# A killed server leaves its runner behind.  So does an unrelated
@@ -110,8 +110,8 @@ for name in ollama old-ollama; do
 	configure "command: $work/ollama-$one_port"
 	effect 0 "1 leftover process killed; the backend generates text with 1 model" \
 	    backend.restart tiny:latest
-	await 20 "what it left is gone" gone "$left"
-	kill -0 "$others" || fail "the runner of another server was ended"
+	await 20 "the leftover process has exited" gone "$left"
+	kill -0 "$others" || fail "the runner of another server was killed"
 	loaded tiny:latest true || fail "tiny is not in memory"
 
 	# For a server that drover started, the leftovers are found by their
@@ -121,7 +121,7 @@ for name in ollama old-ollama; do
 	kill_server "$one_port"
 	effect 0 "1 leftover process killed; the backend generates" \
 	    backend.restart tiny:latest
-	await 20 "what it left is gone" gone "$left"
+	await 20 "the leftover process has exited" gone "$left"
 
 	# A hung server cannot list its models, so they are passed as an
 	# argument.

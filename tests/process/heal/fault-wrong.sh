@@ -13,7 +13,7 @@ found_cluster 'backends:' '  - name: gone' \
 await 60 'the fault' stands 1
 has n1 faults '.faults | any(.target == "n1/gone" and .cause == 0 and
     (.text | test("connection to .* refused")))' ||
-    fail "it does not say why: $(ctl n1 faults)"
+    fail "the fault gives no reason: $(ctl n1 faults)"
 await 60 'its priority' has n1 faults \
     'any(.faults[]; .target == "n1/gone" and .priority > 0)'
 await 60 'all to know of bars' has n1 cluster/status \
@@ -30,7 +30,8 @@ output_has "^fault/$fault: backend.crash of n1/gone only after [0-9]* s$" \
     ctl n1 fault wrong "F$fault" --preview || fail 'the preview has no bar'
 ctl n1 fault wrong "$fault" -r 'it sleeps at night' >/dev/null
 output_has "^$fault  *backend.crash of n1/gone only after .* it sleeps at" \
-    ctl n1 fault bars || fail "the bar is not shown: $(ctl n1 fault bars)"
+    ctl n1 fault bars ||
+    fail "the raised threshold is not shown: $(ctl n1 fault bars)"
 output_has 'fault.wrong' ctl n1 audit || fail 'it is not in the audit'
 await 30 'the fault to end' stands 0
 

@@ -25,7 +25,7 @@ while getopts s:f:c:n: option; do
 done
 hang=$DROVER_BUILD/tests/real-hang
 [ -x "$hang" ] || not_applicable "code that hangs is for x86-64 only"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 real_install
 export DROVER_RUNTIME_DIRECTORY=$work/run
 mkdir -m 0700 "$work/run" "$work/state"
@@ -86,7 +86,8 @@ inject() {
 	if [ "$1" = wait ] || [ "$1" = loop ]; then
 		rm -f "$work/answer.log"
 		ask 300 400 >"$work/answer.log" &
-		await 120 "it generates" grep -q response "$work/answer.log"
+		await 120 "the server generates tokens" \
+		    grep -q response "$work/answer.log"
 	fi
 	[ "$2" = none ] || start caller call "$2"
 	case $1 in
@@ -94,7 +95,7 @@ inject() {
 	runner)	kill -STOP "$engine" ;;
 	wait|loop)
 		"$hang" "$engine" "$1" >"$work/hang.log" ||
-		    fail "nothing computed" ;;
+		    fail "cannot make the engine hang" ;;
 	esac
 }
 
@@ -124,7 +125,7 @@ begin() {
 		real_has large || real_models large ;;
 	esac
 	router_run 'backends:' '  - name: one' "    url: $real_url"
-	await 120 "an answer" eval 'ask 100 2 | grep -q "\"done\":true"'
+	await 120 "a response" eval 'ask 100 2 | grep -q "\"done\":true"'
 	engine=$(engine_of "$1")
 }
 
@@ -150,10 +151,11 @@ long_prompt() {
 	start long curl -sSN --noproxy '*' --max-time 3000 \
 	    "$router/api/generate" -d "@$work/long.json"
 	until gone "$last"; do
-		! stuck >/dev/null || fail "$1: a long prompt: $(stuck)"
+		! stuck >/dev/null ||
+		    fail "$1: a long prompt was reported as a hang: $(stuck)"
 		sleep 0.5
 	done
-	grep -q '"done":true' "$work/long.log" || fail "$1: no answer"
+	grep -q '"done":true' "$work/long.log" || fail "$1: no response"
 	echo "$1, a long prompt: left alone for $(($(now_ms) - begun)) ms"
 	end
 }
@@ -167,7 +169,7 @@ trial() {
 	begin "$server"
 	inject "$fault" "$caller"
 	begun=$(now_ms)
-	await 300 "$server, $fault, $caller: it is stuck" stuck
+	await 300 "$server, $fault, $caller: backend.stuck" stuck
 	took=$(($(now_ms) - begun))
 	text=$(stuck)
 	echo "$server, $fault, $caller: found after $took ms: $text"

@@ -59,5 +59,5 @@ echo "Faults:"
 awk -F '\t' '!seen[$1]++' "$work/faults.log"
 echo "Plans:"
 "$ctl" plans --ended
-[ $status = 0 ] || fail "a server was ended while it was working"
+[ $status = 0 ] || fail "a working server was killed"
 finish

@@ -34,7 +34,7 @@ END
 # Discovery finds the server through OLLAMA_HOST.
 export OLLAMA_HOST=127.0.0.1:$real_port
 launch
-await 30 "it is found" repair unlisted
+await 30 "the backend is discovered" repair unlisted
 # Backends are shown before the shared state is loaded.
 await 30 "the state is ready" eval '"$ctl" -j cluster |
     jq -e ".state.feature_level >= 5"'
@@ -42,21 +42,21 @@ await 30 "the state is ready" eval '"$ctl" -j cluster |
     --outcome no-effect >"$work/simulated" || true
 grep -q '^outcome: escalated' "$work/simulated" || fail "$(cat "$work/simulated")"
 ! grep -q 'backend.restart of' "$work/simulated" ||
-    fail "it would restart it: $(cat "$work/simulated")"
+    fail "the simulation proposes a restart: $(cat "$work/simulated")"
 kill -KILL "$(server)"
-await 180 "a person is called" fault backend.crash '.state == "escalated"'
+await 180 "the fault is escalated" fault backend.crash '.state == "escalated"'
 "$ctl" -j plans --ended | jq -e 'all(.plans[]; .target != "n1/ollama" or
     .strategy == "watch")' >/dev/null ||
-    fail "it tried what it cannot: $("$ctl" plans --ended)"
+    fail "an unusable strategy was tried: $("$ctl" plans --ended)"
 "$ctl" audit >"$work/audit"
 grep -q 'see drover-backend-down(7); .*drover.conf(5)' "$work/audit" ||
-    fail "it does not say what would help: $(cat "$work/audit")"
+    fail "the escalation gives no remedy: $(cat "$work/audit")"
 # Hooks change which repairs are available.
 mkdir "$work/hooks"
 touch "$work/hooks/model.load"
-await 10 "the hook is seen" repair none
+await 10 "the hook is detected" repair none
 touch "$work/hooks/backend.restart"
-await 10 "the hook that starts it is seen" repair hook
+await 10 "the start hook is detected" repair hook
 rm -r "$work/hooks"
 finish
 unset OLLAMA_HOST
@@ -73,13 +73,13 @@ END
 sed -i 's/    stage: auto/&\n    allow: backend.restart/' "$work/drover.conf"
 launch
 await 60 "drover starts it" backend_is up
-await 10 "it says how" repair command
+await 10 "the repair method is the command" repair command
 real_post /api/generate "$short" >"$work/first.log"
 # An idle server is probed every 10 s.
 await 40 "the model is in memory" eval '"$ctl" -j models |
     jq -e ".models[] | select(.state == \"loaded\")"'
 kill -KILL "$(server)"
-await 60 "requests are let in while it is watched" plan \
+await 60 "requests are admitted during verification" plan \
     '.state == "verifying" or .state == "succeeded"' backend.crash
 curl -fsS --noproxy '*' -m 10 "$real_url/api/ps" | jq -e \
     '.models[0].name == "tiny:latest"' >/dev/null ||
@@ -88,12 +88,12 @@ id=$("$ctl" -j plans --ended |
     jq '[.plans[] | select(.class == "backend.crash")][-1].id')
 "$ctl" -j plan "$id" | jq -e 'any(.steps[]; .operation == "release" and
     .state == "done")' >/dev/null ||
-    fail "it is held back: $("$ctl" plan "$id")"
+    fail "the backend is still quarantined: $("$ctl" plan "$id")"
 # The backend's row lags behind the state of the plan.
-await 10 "it is shown so" eval '"$ctl" -j backends |
+await 10 "the backend table shows the release" eval '"$ctl" -j backends |
     jq -e ".backends[0].quarantined == \"no\""'
-await 60 "it helped" plan '.state == "succeeded"' backend.crash
+await 60 "the plan has succeeded" plan '.state == "succeeded"' backend.crash
 curl -fsS --noproxy '*' -m 30 "http://127.0.0.1:$router/api/generate" \
-    -d "$short" >"$work/last.log" || fail "no answer: $(cat "$work/last.log")"
+    -d "$short" >"$work/last.log" || fail "no response: $(cat "$work/last.log")"
 finish
 check --ended

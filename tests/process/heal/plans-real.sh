@@ -52,25 +52,27 @@ crash llama
 proposed
 crash_plan '.mode == "manual" and .risk == 16' || fail "$("$ctl" plan "$id")"
 "$ctl" plan "$id" | finds '^backend.crash of n1/llama: restart' ||
-    fail "the reason is not first: $("$ctl" plan "$id")"
-await 20 "a person was told" grep -q "^plan $id proposed n1/llama$" \
+    fail "the plan does not start with its reason: $("$ctl" plan "$id")"
+await 20 "the notification" grep -q "^plan $id proposed n1/llama$" \
     "$work/told"
 
-await 10 "what is to be expected of it shows" output_has \
+await 10 "the plan table shows the risk" output_has \
     '^10 x 1.62 novelty *0 *1 *all pass' \
     "$bin/droverstat" -t plan -c risk_parts,slots_before,slots_needed,guards
 "$ctl" hold n1/llama --for 1h -r "not now" >/dev/null || fail hold
-await 10 "a guard shows" eval '"$bin/droverstat" -t plan -c guards |
+await 10 "the plan table shows a guard" \
+    eval '"$bin/droverstat" -t plan -c guards |
     finds "^G10 hold: hold [0-9]* is in force$"'
 "$ctl" release "$("$ctl" -j holds | jq '.holds[0].id')" >/dev/null ||
     fail release
 
 # Nothing runs before approval, and an approval with the wrong hash is refused.
-"$ctl" approve "$id" --hash 00 2>"$work/hash.log" && fail "approved a 00"
+"$ctl" approve "$id" --hash 00 2>"$work/hash.log" &&
+    fail "a wrong hash approved the plan"
 grep -q 3022 "$work/hash.log" || fail "$(cat "$work/hash.log")"
 "$ctl" reject "$id" 2>/dev/null && fail "rejected without a reason"
 [ -e "$work/ledger" ] && [ -s "$work/ledger" ] &&
-    fail "it acted: $(cat "$work/ledger")"
+    fail "a step ran: $(cat "$work/ledger")"
 
 # A simulation shows the outcome and changes nothing.
 "$ctl" simulate --plan "$id" --approve | finds '^outcome: done; nothing' ||
@@ -84,16 +86,18 @@ crash_plan '.state == "proposed"' || fail "$("$ctl" plans)"
 
 "$ctl" approve "$id" -r "seen the log" >/dev/null || fail approve
 echo "plan.approve plan/$id" >>"$work/acked"
-await 60 "it helped" crash_plan '.state == "succeeded" and .verdict == "helped"'
+await 60 "the plan has succeeded" \
+    crash_plan '.state == "succeeded" and .verdict == "helped"'
 fault backend.crash '.state == "resolved"' || fail "$("$ctl" faults)"
 # The backend is briefly silent whenever a probe is late.
 await 10 "the backend is up" backend_is up
 "$ctl" -j arms | jq -e '.arms[] | select(.strategy == "backend.restart" and
     .class == "backend.crash") | .tried == 1 and .helped == 1' >/dev/null ||
-    fail "nothing was learned: $("$ctl" arms)"
+    fail "the statistics were not updated: $("$ctl" arms)"
 [ "$(grep -c '"what":"start"' "$work/ledger")" -eq 1 ] ||
-    fail "not once: $(cat "$work/ledger")"
-await 20 "it is in the segment" output_has succeeded "$bin/droverstat" -t plan
+    fail "the step did not run exactly once: $(cat "$work/ledger")"
+await 20 "the plan is in the segment" \
+    output_has succeeded "$bin/droverstat" -t plan
 
 # The decision can be replayed from its recorded input.
 "$ctl" why "$id" | finds 'make the same decision' ||
@@ -104,12 +108,13 @@ await 20 "it is in the segment" output_has succeeded "$bin/droverstat" -t plan
 fault=$("$ctl" -j plan "P$id" | jq '.plans[0].fault')
 "$ctl" why "F$fault" | finds 'make the same decision' ||
     fail "$("$ctl" why "F$fault" 2>&1)"
-"$ctl" why 1 2>/dev/null && fail "why of no plan"
-"$ctl" why ../state.db 2>/dev/null && fail "why of another file"
+"$ctl" why 1 2>/dev/null && fail "why accepted an unknown plan"
+"$ctl" why ../state.db 2>/dev/null && fail "why accepted a file path"
 # Hide the recorded input, which a different leader would not have.
 mv "$work/state/inputs" "$work/inputs"
 for name in "$id" "F$fault"; do
-	output=$("$ctl" why "$name" 2>&1) && fail "why without its input"
+	output=$("$ctl" why "$name" 2>&1) &&
+	    fail "why succeeded without its input file"
 	[[ $output = *'only the leader that made the decision'* ]] || fail "$output"
 done
 mv "$work/inputs" "$work/state/inputs"
@@ -122,16 +127,16 @@ crash llama
 proposed
 "$ctl" approve "$id" -r "try it" >/dev/null || fail approve
 echo "plan.approve plan/$id" >>"$work/acked"
-await 30 "it is rolled back" crash_plan '.state == "rolled-back"'
+await 30 "the plan is rolled back" crash_plan '.state == "rolled-back"'
 "$ctl" -j plan "$id" | jq -e '[.steps[] | select(.undo_of == 1)][0].state ==
-    "done"' >/dev/null || fail "not undone: $("$ctl" plan "$id")"
+    "done"' >/dev/null || fail "the steps were not undone: $("$ctl" plan "$id")"
 await 20 "the fault is escalated" fault backend.crash '.state == "escalated"'
-await 20 "a person was told" grep -q 'fault .* escalated' "$work/told"
+await 20 "the notification" grep -q 'fault .* escalated' "$work/told"
 
 # After a manual repair, the detector clears the fault.
 rm "$work/broken-llama"
 start backend "$work/llama"
-await 60 "it is cleared" fault backend.crash '.state == "cleared"'
+await 60 "the fault is cleared" fault backend.crash '.state == "cleared"'
 
 # A rejection is recorded with its reason.
 kill -KILL "$last"
@@ -162,7 +167,7 @@ for who in drover-effector drover-core; do
 	await 60 "an effect begins" eval \
 	    "[ \$(grep -c '\"what\":\"start\"' '$work/ledger') -gt $before ]"
 	pkill -KILL -P "$droverd" -x "$who"
-	await 100 "the plan ends well" crash_plan '.state == "succeeded"'
+	await 100 "the plan succeeds" crash_plan '.state == "succeeded"'
 	await 60 "the backend is up" backend_is up
 done
 # A stopped server has no requests that could fail.  A canary detects it, and a
@@ -170,14 +175,14 @@ done
 sed -i 's/class: backend.crash/class: "backend.*"/' "$work/drover.conf"
 "$ctl" config reload >"$work/reload.log"
 signal_backend STOP llama
-await 120 "a stopped one is found stuck, and restarted" plan \
+await 120 "the stopped backend is restarted" plan \
     '.state == "succeeded"' backend.stuck
 await 10 "the backend is up" backend_is up
 
 starts=$(grep '"what":"start"' "$work/ledger" | jq -c \
     '[.plan, .step, .attempt]' | sort | uniq -d)
-[ -z "$starts" ] || fail "begun twice: $starts"
+[ -z "$starts" ] || fail "a step began twice: $starts"
 finish
 signal_backend 0 llama ||
-    fail "the backend ended with droverd: $(tail -n 5 "$work/droverd.log")"
+    fail "the backend exited with droverd: $(tail -n 5 "$work/droverd.log")"
 check --ended

@@ -47,22 +47,22 @@ launch
 await 60 "drover starts the backend" backend_is up
 before=$(begun)
 crash llama
-await 60 "a person is called" called
+await 60 "the fault is escalated" called
 "$ctl" -j plans --ended | jq -e 'all(.plans[]; .target != "n1/llama")' \
     >/dev/null || fail "a plan was made: $("$ctl" plans --ended)"
-[ "$(begun)" = "$before" ] || fail "it acted: $(cat "$work/ledger")"
-backend_is down || fail "it was restarted: $("$ctl" backends)"
+[ "$(begun)" = "$before" ] || fail "a step ran: $(cat "$work/ledger")"
+backend_is down || fail "the backend was restarted: $("$ctl" backends)"
 
 "$ctl" restart n1/llama -r "the card is back" >/dev/null || fail restart
-await 60 "an operator restarts it" backend_is up
-await 60 "its plan ends" plan '.state == "succeeded"' '' n1/llama
-await 60 "the fault is over" fault backend.crash \
+await 60 "the operator's restart completes" backend_is up
+await 60 "the restart plan succeeds" plan '.state == "succeeded"' '' n1/llama
+await 60 "the fault is cleared or resolved" fault backend.crash \
     '.state == "cleared" or .state == "resolved"'
 
 "$ctl" config set fault_tolerance.self_healing.service_restart true \
-    -r "we trust it" >/dev/null || fail "config set"
+    -r "we trust it" >/dev/null || fail "config set failed"
 crash llama
-await 90 "drover restarts it" plan '.state == "succeeded" and
+await 90 "drover restarts the backend" plan '.state == "succeeded" and
     .strategy == "backend.restart"' backend.crash
-backend_is up || fail "it is not up: $("$ctl" backends)"
+backend_is up || fail "the backend is not up: $("$ctl" backends)"
 finish

@@ -39,16 +39,16 @@ await 60 "b is up" backend_is up b
 # b dies while the plan for a is running, and that plan is rolled back.
 mkfifo "$work/broken-a"
 crash a
-await 60 "a plan acts for a" plan '.state == "running"' backend.crash n1/a
+await 60 "a plan is running for a" plan '.state == "running"' backend.crash n1/a
 crash b
 await 60 "b is down" fault backend.crash '.state == "suspected" or
     .state == "open" or .state == "planned"' n1/b
 echo >"$work/broken-a"
-await 60 "that one is rolled back" plan '.state == "rolled-back"' \
+await 60 "the plan for a is rolled back" plan '.state == "rolled-back"' \
     backend.crash n1/a
-await 90 "b is mended all the same" plan '.state == "succeeded"' \
+await 90 "b is repaired regardless" plan '.state == "succeeded"' \
     backend.crash n1/b
-await 20 "a person is called for a" fault backend.crash \
+await 20 "the fault of a is escalated" fault backend.crash \
     '.state == "escalated"' n1/a
 fault backend.crash '.state == "resolved"' n1/b || fail "$("$ctl" faults)"
 backend_is up b || fail "b is not up"
@@ -57,7 +57,8 @@ backend_is up b || fail "b is not up"
 # rejection, either may win.
 rm "$work/broken-a"
 start backend-a "$work/a"
-await 60 "a is well" fault backend.crash '.state == "cleared"' n1/a
+await 60 "the fault of a is cleared" \
+    fault backend.crash '.state == "cleared"' n1/a
 sed -i 's/stage: auto/stage: propose/' "$work/drover.conf"
 "$ctl" config reload >"$work/reload.log"
 kill -KILL "$last"
@@ -81,11 +82,11 @@ one=$!
 decide approve other &
 wait "$one" $!
 [ "$(sort "$work/one.rc" "$work/other.rc" | head -n 1)" = 0 ] ||
-    fail "nobody approved: $(cat "$work/one.log" "$work/other.log")"
+    fail "neither approval succeeded: $(cat "$work/one.log" "$work/other.log")"
 "$ctl" audit --object "plan/$id" >"$work/audit"
 [ "$(grep -c 'proposed -> approved' "$work/audit")" -eq 1 ] ||
     fail "approved more than once: $(cat "$work/audit")"
-await 60 "it helps" plan '.state == "succeeded"' backend.crash n1/a
+await 60 "the plan succeeds" plan '.state == "succeeded"' backend.crash n1/a
 crash a
 propose
 decide approve one &
@@ -95,12 +96,13 @@ wait "$one" $!
 case $(cat "$work/one.rc" "$work/other.rc" | tr '\n' ' ') in
 "0 0 ")	# Approved, then rejected before it started.
 	plan '.state == "rejected"' backend.crash n1/a ||
-	    fail "both: $("$ctl" plans --ended)" ;;
-"0 "*)	await 60 "it helps" plan '.state == "succeeded"' \
+	    fail "both applied: $("$ctl" plans --ended)" ;;
+"0 "*)	await 60 "the plan succeeds" plan '.state == "succeeded"' \
 	    backend.crash n1/a ;;
 *" 0 ")	plan '.state == "rejected"' backend.crash n1/a ||
 	    fail "$("$ctl" plans --ended)" ;;
-*)	fail "neither: $(cat "$work/one.log" "$work/other.log")" ;;
+*)	fail \
+    "neither command succeeded: $(cat "$work/one.log" "$work/other.log")" ;;
 esac
 finish
 check --ended

@@ -13,7 +13,8 @@ mkdir -m 0700 "$work/hooks"
 
 # Create a model store with one referenced blob.
 mkdir "$work/models"
-mount -t tmpfs -o size=32m none "$work/models" || skip "cannot mount"
+mount -t tmpfs -o size=32m none "$work/models" ||
+    skip "cannot mount a file system"
 cleanup_test() {
 	umount -l "$work/models" || true
 }
@@ -60,27 +61,28 @@ await 60 "the backend is up" backend_is up
 # A server that is busy with a long prompt responds to nothing, but needs no
 # repair.
 kill -WINCH "$real_pid"
-await 30 "it is silent" backend_is silent
-await 60 "it goes on by itself" backend_is up
+await 30 "the backend is silent" backend_is silent
+await 60 "the backend recovers by itself" backend_is up
 "$ctl" -j plans --ended | jq -e '[.plans[] |
     select(.strategy != "watch")] | length == 0' >/dev/null ||
-    fail "a long prompt was treated: $("$ctl" plans --ended)"
+    fail "a long prompt caused a repair: $("$ctl" plans --ended)"
 
 # Verification finds that the hook had no effect, and the fault is escalated.
 kill -KILL "$real_pid"
-await 120 "the hook is not believed" plan \
+await 120 "the plan is judged to have no effect" plan \
     '.verdict == "no-effect" and .state == "rolled-back"' backend.crash
 "$ctl" plan "$(newest)" | finds "nothing answers at $real_url" ||
     fail "$("$ctl" plan "$(newest)")"
-await 30 "a person is called" fault backend.crash '.state == "escalated"'
+await 30 "the fault is escalated" fault backend.crash '.state == "escalated"'
 
 # When the disk fills up, the unreferenced blob is removed.
 head -c 31000000 /dev/zero >"$work/models/blobs/sha256-$rubbish"
 touch -d '3 days ago' "$work/models/blobs/sha256-$rubbish"
 await 90 "the disk is cleaned" plan '.state == "succeeded"' disk.full
-await 10 "and well" fault disk.full '.state == "resolved"'
-[ ! -e "$work/models/blobs/sha256-$rubbish" ] || fail "the rubbish is there"
-[ -e "$work/models/blobs/sha256-$used" ] || fail "a model is gone"
+await 10 "the fault is resolved" fault disk.full '.state == "resolved"'
+[ ! -e "$work/models/blobs/sha256-$rubbish" ] ||
+    fail "the unused file was not removed"
+[ -e "$work/models/blobs/sha256-$used" ] || fail "a model file was removed"
 
 check
 finish

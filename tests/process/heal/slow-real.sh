@@ -43,7 +43,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 for name in a b c; do
-	await 60 "work of $name" generates "$name"
+	await 60 "$name to generate tokens" generates "$name"
 done
 
 # Ten nice levels are a factor of 9.3 in scheduler weight.
@@ -54,7 +54,8 @@ done
 begun=$SECONDS
 await 120 "c to be slow" output_has '/c$' slow
 echo "found after $((SECONDS - begun)) s"
-[ "$(slow)" = "$(slow | grep '/c$')" ] || fail "others too: $(slow)"
+[ "$(slow)" = "$(slow | grep '/c$')" ] ||
+    fail "other backends are reported as slow: $(slow)"
 touch "$work/quiet"
 kill -TERM "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"

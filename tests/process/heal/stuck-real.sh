@@ -47,30 +47,31 @@ refused() {
 	    "$work/body" >/dev/null || fail "$1: $(cat "$work/body")"
 }
 
-await 60 "an answer" answers
+await 60 "a response" answers
 kill -STOP "$server"
 refused /api/generate "$generate" .error
 refused /v1/chat/completions "$chat" .error.message
 # A 404 would make a client pull the model.
 refused /api/show '{"model":"tiny"}' .error
 
-await 60 "a person is called" fault backend.stuck '.state == "escalated"'
+await 60 "the fault is escalated" fault backend.stuck '.state == "escalated"'
 "$ctl" -j faults | jq -r '.faults[].text' >"$work/text"
 grep -q "resume it with kill -CONT $server;" "$work/text" ||
-    fail "what to do: $(cat "$work/text")"
+    fail "the fault gives no remedy: $(cat "$work/text")"
 grep -q 'a command or a unit for the backend in drover.conf(5)$' \
-    "$work/text" || fail "what is missing: $(cat "$work/text")"
+    "$work/text" ||
+    fail "the fault does not name the missing setting: $(cat "$work/text")"
 
 echo "    command: $work/ollama-$real_port" >>"$work/drover.conf"
 finish
 launch
-await 60 "there is a plan" plan \
+await 60 "a plan is proposed" plan \
     '.state == "proposed" and .strategy == "backend.restart"' backend.stuck
 # A busy machine may cause unrelated faults and plans.
 id=$("$ctl" -j plans |
     jq '[.plans[] | select(.class == "backend.stuck")][-1].id')
-"$ctl" approve "$id" >/dev/null || fail "it cannot be approved"
-await 120 "it is repaired" plan '.state == "succeeded"' backend.stuck
-answers || fail "no answer: $(cat "$work/body")"
+"$ctl" approve "$id" >/dev/null || fail "cannot approve the plan"
+await 120 "the backend is repaired" plan '.state == "succeeded"' backend.stuck
+answers || fail "no response: $(cat "$work/body")"
 finish
 check --ended

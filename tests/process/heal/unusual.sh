@@ -5,12 +5,12 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-command -v rrdtool >/dev/null || skip "rrdtool is not here"
+command -v rrdtool >/dev/null || skip "rrdtool is not installed"
 # shellcheck disable=SC2034 # for cluster-library.sh
 seat=--plain
 # knows_from WHERE
 knows_from() {
-	await 60 "n2 to know what is usual from $1" grep -q \
+	await 60 "n2 to load the baselines from $1" grep -q \
 	    "loaded the baselines from $1" "$work/n2.log"
 }
 

@@ -2,7 +2,7 @@
 # cmake/compile shares objects between checkouts and presets, and -Werror still
 # holds for an object that a build without it has cached.
 . "$(dirname "$0")/../lib/library.sh"
-command -v ccache >/dev/null || skip "ccache is not here"
+command -v ccache >/dev/null || skip "ccache is not installed"
 unset "${!CCACHE_@}"
 export CCACHE_DIR=$work/ccache
 

@@ -34,7 +34,7 @@ done
 
 # No installed file refers to the build or source tree.
 named=$(grep -rlF -e "$DROVER_BUILD" -e "$DROVER_SOURCE/" "$prefix" || :)
-[ -z "$named" ] || fail "names the build: $named"
+[ -z "$named" ] || fail "installed files contain the build path: $named"
 
 export DROVER_RUNTIME_DIRECTORY=$work/runtime
 start droverd "$prefix/sbin/droverd" -r "$work/runtime" -s "$work/state" \
@@ -46,4 +46,4 @@ await 30 "droverstat reads the node" "$prefix/bin/droverstat" -1
 grep -q "$(hostname)" "$work/screen" ||
     fail "the screen does not name this node: $(cat "$work/screen")"
 kill -TERM "$daemon"
-await 20 "droverd ends" gone "$daemon"
+await 20 "droverd exits" gone "$daemon"

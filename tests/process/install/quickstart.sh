@@ -4,7 +4,7 @@
 # tree, because quickstart builds in it.
 . "$(dirname "$0")/../lib/library.sh"
 
-command -v tmux >/dev/null || skip "tmux is not here"
+command -v tmux >/dev/null || skip "tmux is not installed"
 "$DROVER_SOURCE/tools/install-packages" -n build >/dev/null ||
     skip "packages are missing"
 export XDG_RUNTIME_DIR=$work/run
@@ -44,7 +44,7 @@ nothing_left() {
 # tmux exits after quickstart, which exits after its processes.  Wait for tmux,
 # or the next session could find its name in use or its server exiting.
 await_no_tmux() {
-	await 30 "the end of tmux" output_has \
+	await 30 "tmux to exit" output_has \
 	    'no server running\|error connecting' tmux -S "$socket" has-session
 }
 
@@ -128,7 +128,7 @@ tmux -S "$socket" send-keys -t two q
 one_is_left() {
 	[ "$(tmux -S "$socket" list-sessions -F '#{session_name}')" = one ]
 }
-await 30 "the second ends" one_is_left
+await 30 "the second quickstart exits" one_is_left
 [ -n "$(ours)" ] || fail "the second quickstart stopped the first"
 tmux -S "$socket" send-keys -t one q
 await 30 "the first stops everything" nothing_left
@@ -136,7 +136,8 @@ await 30 "the first stops everything" nothing_left
 # --cluster runs several local nodes for as long as the console is open.
 "$tree/quickstart" --cluster 3 --once >"$work/three" 2>"$work/three.log" \
     </dev/null || fail "quickstart --cluster 3: exit $?"
-grep -q '3 nodes: 3 up ' "$work/three" || fail "not three: $(cat "$work/three")"
+grep -q '3 nodes: 3 up ' "$work/three" ||
+    fail "expected three nodes: $(cat "$work/three")"
 for node in n1 n2 n3; do
 	grep -q "[│|] ${node}[ /]" "$work/three" ||
 	    fail "$node is not shown: $(cat "$work/three")"
@@ -144,7 +145,7 @@ done
 nothing_left || fail "left behind by --cluster: $(ours)"
 begin three --cluster 3
 await 90 "the console shows three nodes" screen_has '3 nodes: 3 up ' three
-await 30 "other terminals find them" output_has '^n3 ' \
+await 30 "droverctl finds the nodes" output_has '^n3 ' \
     "$tree/build/release/bin/droverctl" nodes
 tmux -S "$socket" send-keys -t three q
 await 30 "q stops all three" nothing_left
@@ -159,7 +160,7 @@ done
 mkdir "$XDG_RUNTIME_DIR/drover"
 chmod 0777 "$XDG_RUNTIME_DIR/drover"
 ! "$tree/quickstart" --once >"$work/refused" 2>&1 </dev/null ||
-    fail "a directory that anyone can write is used"
+    fail "a world-writable directory was used"
 grep -q "$XDG_RUNTIME_DIR/drover" "$work/refused" ||
-    fail "no clear line: $(cat "$work/refused")"
+    fail "the error does not name the directory: $(cat "$work/refused")"
 [ -z "$(ours)" ] || fail "left behind: $(ours)"

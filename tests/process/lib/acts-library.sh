@@ -60,10 +60,11 @@ ask_again() {
 		[ $((${request##*-} % 8)) -eq 0 ] && continue
 		body="{\"object\":\"${request%-*}\""
 		body+=",\"text\":\"note ${request##*-}\""
-		await 60 "a leader to answer $request" is_answered notes \
+		await 60 "a leader to respond to $request" is_answered notes \
 		    "$body,\"request\":\"$request\"}"
 		[[ $again == *'"repeated":true'* ]] &&
 		    [ "$(index_of "$again")" = "$index" ] ||
-		    fail "$request at $index asked for again: $again"
+		    fail \
+		    "wrong response to repeating $request at $index: $again"
 	done <"$work/newest"
 }

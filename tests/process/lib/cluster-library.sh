@@ -2,8 +2,8 @@
 # The nodes n1, n2 and so on each run a droverd on loopback, in a subdirectory
 # of $work.
 
-command -v curl >/dev/null || skip "curl is not here"
-command -v jq >/dev/null || skip "jq is not here"
+command -v curl >/dev/null || skip "curl is not installed"
+command -v jq >/dev/null || skip "jq is not installed"
 export LC_ALL=C.UTF-8
 . "$tests/lib/acts-library.sh"
 
@@ -141,7 +141,7 @@ kill_core() {
 
 stop_node() {
 	kill -TERM "$(pid_of_node "$1")"
-	await 30 "$1 ends" ended "$(pid_of_node "$1")"
+	await 30 "$1 exits" ended "$(pid_of_node "$1")"
 }
 
 # Print the leader according to NODE.  A stalled former leader is still listed
@@ -157,7 +157,7 @@ see_leader() {
 	[ -n "$leading" ]
 }
 await_leader() {
-	await 20 "$1 knows who leads" see_leader "$1"
+	await 20 "$1 knows the leader" see_leader "$1"
 }
 
 # found_cluster: start n1 and create the cluster "test".
@@ -167,7 +167,7 @@ found_cluster() {
 	await 15 "n1 is ready" has n1 cluster/status \
 	    '.state.nodes == 1 and .state.feature_level >= 5'
 	ctl n1 cluster init test >"$work/init.out" ||
-	    fail "cluster init: $(cat "$work/init.out")"
+	    fail "cluster init failed: $(cat "$work/init.out")"
 	await 15 "n1 has its certificate" has n1 cluster/status \
 	    '.members[0].certificate > 0'
 }
@@ -224,7 +224,7 @@ known_by_keys() {
 	has n1 nodes ".nodes | length == $1 and all(.key != \"\")"
 }
 await_keys() {
-	await 30 "nodes are known by their keys" known_by_keys "$1"
+	await 30 "the nodes' keys are pinned" known_by_keys "$1"
 }
 
 # recertify NODE DIRECTORY SECONDS: give a stopped node a new certificate from
@@ -267,7 +267,7 @@ more_acked() {
 # acts_go_on SECONDS: wait until 20 more commands are acknowledged.
 acts_go_on() {
 	before=$(cat "$work"/*.acked 2>/dev/null | wc -l)
-	await "$1" "acts are acknowledged" more_acked 20
+	await "$1" "actions are acknowledged" more_acked 20
 }
 
 stop_clients() {
@@ -288,7 +288,7 @@ check_members() {
 		directories="$directories $work/$node/state"
 	done
 	# shellcheck disable=SC2086
-	(await 20 "the members have the same" check $directories) ||
+	(await 20 "the members have the same state" check $directories) ||
 	    fail "$(cat "$work/check.out")"
 	cat "$work/check.out"
 }

@@ -14,7 +14,7 @@ ollama_start() {
 calls() {
 	(cd "$stand_in" && exec ./node "$DROVER_SOURCE/tests/real/conformance.mjs" \
 	    "$2" "$3") >"$work/$1.txt" 2>"$work/$1.log" ||
-	    fail "the calls of $1 ended"
+	    fail "the client for $1 failed"
 }
 
 # take_key NODE URL...: export a key that may manage models on all nodes, and
@@ -23,10 +23,10 @@ take_key() {
 	local node=$1 url
 	shift
 	DROVER_KEY=$(ctl "$node" key put deploy --manage 2>"$work/advice") ||
-	    fail "no key: $(cat "$work/advice")"
+	    fail "cannot create a key: $(cat "$work/advice")"
 	export DROVER_KEY
 	for url; do
-		await 20 "$url to know the key" curl -fsS -o "$work/known" \
+		await 20 "$url to accept the key" curl -fsS -o "$work/known" \
 		    -H "Authorization: Bearer $DROVER_KEY" "$url/api/tags"
 	done
 }
@@ -45,7 +45,7 @@ same() {
 	    <(but_for_words "$work/$1.txt") | cut -c 1-400 \
 	    >"$work/difference.log"
 	[ ! -s "$work/difference.log" ] ||
-	    fail "$1 does not answer as the server does"
+	    fail "$1 does not respond as the server does"
 }
 
 # Print the number of generate requests that the Ollama at $real_port has ended.

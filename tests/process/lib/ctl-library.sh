@@ -14,7 +14,7 @@ start_server() {
 	start server "$DROVER_BUILD/tests/answer-server" "$run/core.sock" \
 	    "$work/answers"
 	server=$last
-	await 30 "a server that is ready" grep -q '^ready' "$work/server.log"
+	await 30 "the server to be ready" grep -q '^ready' "$work/server.log"
 }
 
 # raw PATH: use standard input, unchanged, as the response for PATH.
@@ -48,5 +48,5 @@ has() {
 # complains PATTERN: require a one-line error message that matches.
 complains() {
 	[ "$(wc -l <"$work/err")" -eq 1 ] && grep -q -- "$1" "$work/err" ||
-	    fail "not one line with '$1': $(cat "$work/err")"
+	    fail "expected one line with '$1': $(cat "$work/err")"
 }

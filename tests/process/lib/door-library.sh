@@ -2,8 +2,8 @@
 # after library.sh.  They run a droverd in $run and $state, send commands to its
 # socket, and kill it in various ways.
 
-command -v curl >/dev/null || skip "curl is not here"
-command -v jq >/dev/null || skip "jq is not here"
+command -v curl >/dev/null || skip "curl is not installed"
+command -v jq >/dev/null || skip "jq is not installed"
 
 run=$work/run
 state=$work/state
@@ -51,7 +51,7 @@ replies() {
 
 # must NUMBER METHOD PATH BODY
 must() {
-	replies "$@" || fail "$2 $3 $4: wanted $1, got $answer"
+	replies "$@" || fail "$2 $3 $4: expected $1, got $answer"
 }
 
 # has PATH FILTER: succeed if the jq filter is true for the response.
@@ -119,7 +119,7 @@ kill_everything() {
 
 stop_droverd() {
 	kill -TERM "$droverd"
-	await 30 "droverd ends" ended "$droverd"
+	await 30 "droverd exits" ended "$droverd"
 }
 
 restart_in_order() {
@@ -140,7 +140,7 @@ has_event() {
 take_audit() {
 	ask backup -o "$work/backup.db"
 	"$DROVER_BUILD/tests/state-audit" "$work/backup.db" >"$1" ||
-	    fail "the backup is not sound"
+	    fail "the backup is invalid"
 	rm -f "$work/backup.db"*
 }
 
@@ -158,6 +158,6 @@ check_acknowledged() {
 			    at[given[1]]
 			bad = 1 } }
 		END { exit bad }' "$work/audit.tsv" "$1" ||
-	    fail "not what was acknowledged"
+	    fail "the audit log lacks acknowledged actions"
 	ask_again "$1"
 }

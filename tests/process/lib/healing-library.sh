@@ -3,7 +3,7 @@
 # drover.conf.
 . "$tests/lib/real.sh"
 set -o pipefail
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 stand_in_install
 ctl=$bin/droverctl
 export DROVER_RUNTIME_DIRECTORY=$work/run
@@ -18,7 +18,7 @@ launch() {
 
 finish() {
 	kill -TERM "$droverd"
-	await 30 "it ends" gone "$droverd"
+	await 30 "droverd exits" gone "$droverd"
 }
 
 # backend NAME: write the script $work/NAME, which starts a real llama-server on

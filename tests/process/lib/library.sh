@@ -184,7 +184,7 @@ await() {
 	end=$((SECONDS + seconds))
 	until looked=$EPOCHREALTIME; "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$end" ] ||
-		    fail "not within $seconds s: $what"
+		    fail "timed out after $seconds s waiting for: $what"
 		pause_since "$looked"
 	done
 }
@@ -222,7 +222,7 @@ take_ports() {
 		! flock -n "$port_lock" || return 0
 		exec {port_lock}>&-
 	done
-	fail "all ports for tests are taken, see $place"
+	fail "all test ports are in use; see $place"
 }
 
 # free_port: reserve one port until this test exits, and print it.  It lies
@@ -243,6 +243,6 @@ free_port() {
 			echo $port
 			exit
 		done
-		fail "all ports for tests are taken, see $place"
+		fail "all test ports are in use; see $place"
 	) 9>"$place/lock"
 }

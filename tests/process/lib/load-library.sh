@@ -1,8 +1,8 @@
 # Mock backends and load generators (see tests/load) for the router tests.
 # Source this file after library.sh.
 
-command -v jq >/dev/null || skip "jq is not here"
-command -v curl >/dev/null || skip "curl is not here"
+command -v jq >/dev/null || skip "jq is not installed"
+command -v curl >/dev/null || skip "curl is not installed"
 load_tools=$DROVER_BUILD/tests
 
 [ -n "${port_base:-}" ] || take_ports
@@ -23,7 +23,7 @@ mock() {
 # behave PORT BEHAVIOUR: switch a mock to a behaviour from tests/load/mock.h.
 behave() {
 	curl -sSf "127.0.0.1:$1/mock/$2" >/dev/null 2>&1 ||
-	    [ "$2" = crash ] || fail "the backend at $1 does not become $2"
+	    [ "$2" = crash ] || fail "cannot put the backend at $1 in mode $2"
 }
 
 # load NAME OPTION... PORT: run a load.  The statistics go to NAME.json, and one
@@ -32,7 +32,7 @@ load() {
 	local name=$1
 	shift
 	"$load_tools/open-load" -o "$work/$name.asked" "$@" \
-	    >"$work/$name.json" || fail "no load: $name"
+	    >"$work/$name.json" || fail "cannot start the load: $name"
 }
 
 # start_load NAME OPTION... PORT: run a load in the background until stop_load
@@ -176,7 +176,7 @@ launch_router() {
 	    -f "$work/drover.conf"
 	droverd=$last
 	# The test sets tls=-s if the router uses TLS.
-	await 30 "the router answers" answers "$router_port" ${tls:-}
+	await 30 "the router responds" answers "$router_port" ${tls:-}
 }
 
 # answers PORT [OPTION...]: succeed if all requests get a complete response.
@@ -198,7 +198,7 @@ check_answered_once() {
 	local twice file
 	twice=$(cat "$work"/*.seen | awk '$2 == "ended" && $3 >= 1000 {
 	    print $3 }' | sort | uniq -d | head -n 3)
-	[ -z "$twice" ] || fail "answered by two backends: $twice"
+	[ -z "$twice" ] || fail "served by two backends: $twice"
 	for file in "$work"/b*.seen; do
 		awk -v name="$(basename "$file" .seen)" \
 		    '$2 == "got" { print $5, $3, name }' "$file"

@@ -68,11 +68,12 @@ models_cluster() {
 		    "    url: ${url_of[$node]}"
 	done
 	for node; do
-		await 60 "$node to know all nodes" has "$node" nodes \
+		await 60 "$node to list all nodes" has "$node" nodes \
 		    ".nodes | length == $# + 1 and all(.key != \"\")"
-		await 60 "$node to know all Ollamas" has "$node" backends \
+		await 60 "$node to list all Ollama servers" \
+		    has "$node" backends \
 		    ".backends | length == $# + 1 and all(.state == \"up\")"
-		await 60 "$node to know of the model" knows_padded "$node"
+		await 60 "$node to list the model" knows_padded "$node"
 	done
 }
 

@@ -71,5 +71,5 @@ all_up() {
 stop_parent() {
 	kill -TERM "$droverd"
 	await 30 'droverd to exit' ended "$droverd"
-	wait "$droverd" || fail "droverd ended with status $?"
+	wait "$droverd" || fail "droverd exited with status $?"
 }

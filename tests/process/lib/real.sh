@@ -64,7 +64,7 @@ real_start() {
 	real_port=$port
 	real_url=http://127.0.0.1:$port
 	if [ "$kind" = ollama ]; then
-		await 60 "Ollama to answer" answers_at "$real_url/api/version"
+		await 60 "Ollama to respond" answers_at "$real_url/api/version"
 		real_has tiny || real_models tiny
 	else
 		await 60 "llama-server to be ready" answers_at \
@@ -110,7 +110,8 @@ real_models() {
 		HOME="$work" OLLAMA_HOST="${real_url#http://}" \
 		    "$real/bin/ollama" create "$model" -f "$work/Modelfile" \
 		    >"$work/create.log" 2>&1 ||
-		    fail "ollama create $model: $(cat "$work/create.log")"
+		    fail \
+		    "cannot create the model $model: $(cat "$work/create.log")"
 	done
 }
 

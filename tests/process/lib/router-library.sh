@@ -26,7 +26,7 @@ router_start() {
 	shift
 	real_start "$kind" 0 "$@"
 	router_run 'backends:' '  - name: tiny' "    url: $real_url"
-	await 30 "the router to answer for the backend" model_answers
+	await 30 "the router to serve the backend's model" model_answers
 }
 
 model_answers() {

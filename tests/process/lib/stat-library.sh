@@ -18,7 +18,7 @@ start_writer() {
 	    "$DROVER_BUILD/tests/stat-writer" "$segment" "$work/commands"
 	writer=$last
 	answers=0
-	await 30 "a writer that is ready" grep -q '^ready' "$work/writer.log"
+	await 30 "the writer to be ready" grep -q '^ready' "$work/writer.log"
 }
 
 answered() {
@@ -29,7 +29,7 @@ answered() {
 tell() {
 	answers=$((answers + 1))
 	echo "$*" >&3
-	await 30 "an answer to $*" answered
+	await 30 "a response to $*" answered
 }
 
 # ends STATUS COMMAND...: require that exit status.  Standard output is saved in
@@ -52,5 +52,5 @@ has() {
 complains() {
 	[ "$(wc -l <"$work/err")" -eq 1 ] && [ ! -s "$work/out" ] &&
 	    grep -q -- "$1" "$work/err" ||
-	    fail "not one line with '$1': $(cat "$work/err" "$work/out")"
+	    fail "expected one line with '$1': $(cat "$work/err" "$work/out")"
 }

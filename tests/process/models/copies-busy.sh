@@ -6,7 +6,7 @@
 . "$tests/lib/router-library.sh"
 time_scale 4
 
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 real_install
 real_start ollama 0
 other=$real_url

@@ -36,7 +36,7 @@ has_nothing_else() {
 	cmp "$manifest" "$work/manifest" || fail 'it is another model'
 	curl -sS "${url_of[n2]}/api/tags" |
 	    jq -e '[.models[].name] == ["tiny:latest"]' >/dev/null ||
-	    fail "a name is left: $(curl -sS "${url_of[n2]}/api/tags")"
+	    fail "still listed: $(curl -sS "${url_of[n2]}/api/tags")"
 	[ -z "$(find "$store" -type f -name 'drover*')" ] || fail 'a file is left'
 }
 

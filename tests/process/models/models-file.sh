@@ -36,7 +36,7 @@ knows() {
 	output_has "\"$1[\":]" curl -sS "http://$(router_of n2)/api/tags"
 }
 for model in own relative cut local tiny; do
-	await 60 "n2 to know of $model" knows $model
+	await 60 "n2 to list $model" knows $model
 done
 pull() {
 	curl -sSN --max-time 100 "http://$(router_of n2)/api/pull" \

@@ -53,13 +53,13 @@ grep -q '"status":"pulling from node n1"' "$work/pull" && is_whole ||
     fail "no pull from n1: $(cat "$work/pull")"
 [ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
     fail 'it is another model there'
-no_name_is_left || fail "a name is left: $(cat "$work/tags")"
+no_name_is_left || fail "a damaged model is still listed: $(cat "$work/tags")"
 
 # The sending node is killed and returns.
 remove() {
 	curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
 	    -H 'Drover-Backend: n2/ollama' -d "{\"model\": \"$1\"}" ||
-	    fail "$1 is not removed"
+	    fail "cannot remove $1"
 	rm -f "$work/pull"
 }
 # At this rate the transfer takes minutes, so a kill always interrupts it.
@@ -80,7 +80,7 @@ kill_node n1
 set_bandwidth 0B
 run_node n1
 wait "$client" && is_whole ||
-    fail "it does not go on: $(grep -v completed "$work/pull")"
+    fail "the transfer did not resume: $(grep -v completed "$work/pull")"
 [ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
     fail 'it is another model there'
 
@@ -96,7 +96,7 @@ give_at 0B
 run_node n2
 await 30 'n2 to know of the models' knows_both
 pull n2 large
-is_whole || fail "it does not go on: $(tail -n 5 "$work/pull")"
+is_whole || fail "the transfer did not resume: $(tail -n 5 "$work/pull")"
 await 30 'no temporary name to be there' no_name_is_left
 
 # A copy that an operator requested resumes by itself when the node returns.
@@ -117,10 +117,10 @@ await 30 'some of it to come' grep -q '^n2: [1-9]' "$work/copy"
 kill_node n2
 give_at 0B
 run_node n2
-wait "$client" || fail "the plan does not go on: $(cat "$work/copy")"
+wait "$client" || fail "the plan did not continue: $(cat "$work/copy")"
 grep -q 'plan [0-9]* copies large to n2' "$work/copy" &&
     grep -q '^n2: .*' "$work/copy" ||
-    fail "not told how far it is: $(cat "$work/copy")"
+    fail "no progress was reported: $(cat "$work/copy")"
 curl -sS "$at_second/api/tags" | grep -q large:latest || fail 'it is not there'
 ctl n1 model copy large n2 -r again >"$work/copy" 2>&1 ||
     fail "$(cat "$work/copy")"
@@ -136,6 +136,7 @@ blob=$(find "$work/first-models/blobs" -size +100M)
 printf damaged | dd of="$blob" bs=1 seek=300000000 conv=notrunc 2>"$work/dd"
 pull n2 large
 ! is_whole && grep -q 'digest mismatch' "$work/pull" ||
-    fail "it is not refused: $(tail -n 5 "$work/pull")"
+    fail "a wrong digest was not refused: $(tail -n 5 "$work/pull")"
 curl -sS "$at_second/api/tags" >"$work/tags"
-! grep -q large "$work/tags" || fail "it counts: $(cat "$work/tags")"
+! grep -q large "$work/tags" ||
+    fail "the damaged model is listed: $(cat "$work/tags")"

@@ -15,7 +15,7 @@ download() {
 	curl -fsS -X POST -H "X-Request-Id: $round-$1" \
 	    -H "Drover-Backend: $1/ollama" \
 	    "http://$(router_of "$1")/api/v1/models/padded/download" \
-	    >"$work/download.log" || fail "$1 does not download it"
+	    >"$work/download.log" || fail "cannot start the download on $1"
 }
 # transfer NODE FILTER
 transfer() {
@@ -31,8 +31,9 @@ lists() {
 	curl -sS "${url_of[$1]}/api/tags" | grep -q padded:latest
 }
 arrives() {
-	await 120 "$1 to have it" transfer "$1" '.state == "done"'
-	lists "$1" && cmp "$blob" "$(blob_at "$1")" || fail "not whole at $1"
+	await 120 "$1 to finish the download" transfer "$1" '.state == "done"'
+	lists "$1" && cmp "$blob" "$(blob_at "$1")" ||
+	    fail "the model is incomplete on $1"
 }
 # pull NODE: start a pull in the background and set $client.
 pull() {
@@ -49,15 +50,16 @@ begin_all() {
 		download $node
 	done
 	for node in n2 n3; do
-		await 60 "n4 to know that it comes to $node" flows $node n4
+		await 60 "n4 to see the transfer to $node" flows $node n4
 	done
 	pull n4
 	await 60 'it to come to n4' flows n4
 	await 30 'the client to be told' grep -q '"completed"' "$work/n4.pull"
 	giver=$(sed -n 's/.*"pulling from node \(n[23]\)".*/\1/p' \
 	    "$work/n4.pull")
-	[ -n "$giver" ] || fail "from whom? $(grep -v completed "$work/n4.pull")"
-	! lists "$giver" || fail "$giver has all of it"
+	[ -n "$giver" ] ||
+	    fail "no source node $(grep -v completed "$work/n4.pull")"
+	! lists "$giver" || fail "$giver has the complete model"
 	other=n$((5 - ${giver#n}))
 }
 set_bandwidth() {
@@ -71,8 +73,10 @@ begin_all
 set_bandwidth 0B
 ctl n1 config reload >"$work/reload.log"
 for node in n2 n3 n4; do
-	await 120 "$node to refuse it" transfer $node '.state == "failed"'
-	! lists $node && [ ! -e "$(blob_at $node)" ] || fail "$node has it"
+	await 120 "$node to reject the download" \
+	    transfer $node '.state == "failed"'
+	! lists $node && [ ! -e "$(blob_at $node)" ] ||
+	    fail "$node has the model"
 done
 wait "$client"
 grep -q 'digest mismatch' "$work/n4.pull" || fail "$(<"$work/n4.pull")"
@@ -90,7 +94,7 @@ begin_all
 
 # A replacement router resumes a download.
 kill -USR2 "$(pid_of_node "$other")"
-await 60 "the next router of $other to go on" \
+await 60 "the new router of $other to resume" \
     grep -q 'resuming the download of padded' "$work/$other.log"
 
 # Kill the forwarding node and leave it down.  Kill the origin and restart it.
@@ -100,14 +104,15 @@ set_bandwidth 0B
 run_node n1
 arrives n4
 wait "$client" && tail -n 1 "$work/n4.pull" | grep -q success ||
-    fail "the client is not told: $(grep -v completed "$work/n4.pull")"
+    fail \
+    "the client got no success message: $(grep -v completed "$work/n4.pull")"
 arrives "$other"
 
 # The forwarding node was also receiving the model, and must resume that.
-! lists "$giver" || fail "$giver names what is not whole"
+! lists "$giver" || fail "$giver lists an incomplete model"
 run_node "$giver"
 arrives "$giver"
 for node in n2 n3; do
 	[ -z "$(ls "$work/$node/state/downloads")" ] ||
-	    fail "$node would download it again"
+	    fail "$node kept its download record"
 done

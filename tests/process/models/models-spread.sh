@@ -34,14 +34,14 @@ knows_large() {
 	curl -sS "http://$(router_of "$1")/api/tags" | grep -q large:latest
 }
 for node in n2 n3 n4; do
-	await 30 "$node to know of the model" knows_large "$node"
+	await 30 "$node to list the model" knows_large "$node"
 done
 
 ctl n1 model copy large n2 n3 n4 --wait --timeout 200 -r 'for all' --yes \
-    >"$work/copy" 2>&1 || fail "no copy: $(cat "$work/copy")"
+    >"$work/copy" 2>&1 || fail "model copy failed: $(cat "$work/copy")"
 for node in n2 n3 n4; do
 	curl -sS "${url_of[$node]}/api/tags" | grep -q large:latest ||
-	    fail "$node does not have it: $(cat "$work/copy")"
+	    fail "$node does not have the model: $(cat "$work/copy")"
 done
 
 # given NODE: print the blob bytes that the node has sent, as a multiple of the
@@ -59,7 +59,7 @@ more_from() {
 await 30 'n1 to log what it gave' more_from n1 1.8
 for node in n1 n2 n3 n4; do
 	awk "BEGIN { exit !($(given "$node") < 2.1) }" ||
-	    fail "$node gave it $(given "$node") times"
+	    fail "$node sent too many copies $(given "$node") times"
 done
 
 # A single receiver fetches parts from several nodes at once.  The router
@@ -77,6 +77,7 @@ curl -sSf -X DELETE "http://$(router_of n4)/api/delete" \
 n2=$(given n2) n3=$(given n3)
 curl -sSN --max-time 100 "http://$(router_of n4)/api/pull" \
     -d '{"model": "large"}' >"$work/pull"
-tail -n 1 "$work/pull" | grep -q success || fail "no pull: $(cat "$work/pull")"
+tail -n 1 "$work/pull" | grep -q success ||
+    fail "the pull failed: $(cat "$work/pull")"
 await 30 'n2 to have given a part' more_from n2 "$n2"
 await 30 'n3 to have given a part' more_from n3 "$n3"

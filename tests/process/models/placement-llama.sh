@@ -49,7 +49,7 @@ runs_on "$first" || fail "no server runs on $first alone"
 await 60 'all to be well' is_quiet n1
 
 ctl n1 drain "$first" -r 'new kernel' --yes >/dev/null
-await 120 "a copy on $other" placed n1 ".ready == [\"$other/llama\"]"
+await 120 "a replica on $other" placed n1 ".ready == [\"$other/llama\"]"
 await 60 "$first to be drained" has n1 "nodes/$first" \
     '.node.drain == "drained"'
 ctl n1 undrain "$first" >/dev/null

@@ -57,7 +57,8 @@ approve short n2 model.pull model.keep model.unload
 curl -sSf "http://$(router_of n3)/api/generate" -d '{"model": "Own",
     "prompt": "a", "stream": false, "options": {"num_predict": 1}}' >/dev/null
 curl -sS "${url_of[n2]}/api/ps" | jq -e '.models[0].expires_at > "2100"' \
-    >/dev/null || fail "it does not stay: $(curl -sS "${url_of[n2]}/api/ps")"
+    >/dev/null ||
+    fail "the model is not kept loaded: $(curl -sS "${url_of[n2]}/api/ps")"
 await 60 'all to be well' is_quiet n1
 placed n1 '.ready == ["n2/ollama"] and .idle_ms == 2000' ||
     fail "$(ctl n1 placements)"

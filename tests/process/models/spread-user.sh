@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-[ "$(id -u)" = 0 ] || skip "only root can be another user"
+[ "$(id -u)" = 0 ] || skip "switching users needs root"
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes seat=--plain
 chmod 755 "$work"
@@ -32,7 +32,7 @@ users_below() {
 	    "$(cut -d' ' -f1 "$work/$1/state/effector/children/$2")" | xargs
 }
 [ "$(users_below n1 big), $(users_below n2 +rpc)" = 'nobody nobody, nobody' ] ||
-    fail "they run as $(users_below n1 big), $(users_below n2 +rpc)"
+    fail "the processes run as $(users_below n1 big), $(users_below n2 +rpc)"
 
 # speaks USER
 speaks() {
@@ -40,4 +40,5 @@ speaks() {
 	    "$(sed -n 's/^rpc //p' "$log")" >"$work/spoken" 2>&1
 }
 ! speaks daemon || fail 'another user reaches the RPC server'
-speaks nobody || fail "its own user does not: $(cat "$work/spoken")"
+speaks nobody ||
+    fail "the backend's own user cannot connect: $(cat "$work/spoken")"

@@ -89,8 +89,9 @@ on_host n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
 
 # n3 holds part of the model's last replica, so its drain waits for the request.
 ! ctl n1 drain n3 -r kernel --yes >"$work/drain" 2>&1 ||
-    fail "a part of the only copy is drained: $(cat "$work/drain")"
-grep -q "big-$$" "$work/drain" || fail "not named: $(cat "$work/drain")"
+    fail "a worker of the only replica was drained: $(cat "$work/drain")"
+grep -q "big-$$" "$work/drain" ||
+    fail "the refusal does not name the model: $(cat "$work/drain")"
 start long on_host n1 curl -sSN -o /dev/null \
     http://127.0.0.1:11435/v1/completions -d "{
     \"model\": \"big-$$\", \"prompt\": \"hello\", \"max_tokens\": 100000000,

@@ -53,7 +53,7 @@ series() {
 holds() {
 	local filter=$1
 	shift
-	ctl -j capacity "$@" >"$work/answer" || fail "no answer to $*"
+	ctl -j capacity "$@" >"$work/answer" || fail "capacity $* failed"
 	jq -e "def row(name): .resources[] | select(.resource == name);
 	    def near(value): . > 0.97 * value and . < 1.03 * value;
 	    $filter" "$work/answer" >/dev/null ||
@@ -117,20 +117,20 @@ for i in 1 2 3 4; do
 	askers="$askers $!"
 done
 for pid in $askers; do
-	wait "$pid" || fail "one of several had no answer"
+	wait "$pid" || fail "a concurrent request failed"
 done
 [ "$(jq -sc 'map(.in_seconds / 86400)' "$work"/answer[1-4])" = '[1,2,3,4]' ] ||
-    fail "answers were mixed up"
+    fail "responses were mixed up"
 
 # A remote viewer gets the forecast with droverctl and in the console.
-await 60 "an account" ctl account put alice viewer
+await 60 "the account to be created" ctl account put alice viewer
 (umask 077 && ctl -j account token alice --expires 1d | jq -r .token \
     >"$work/token")
 far=(-c "localhost:$port_base" --ca "$state/api.crt" --token-file "$work/token")
 output_has '^first limit: disk of here' "$bin/droverctl" "${far[@]}" capacity \
-    --in 10d || fail "not told to another host"
+    --in 10d || fail "wrong forecast for a remote client"
 output_has '^recommended: .* more disk on here' "$drover" --once "${far[@]}" \
-    -s 'capacity 10d' || fail "not on one screen"
+    -s 'capacity 10d' || fail "the console does not show the recommendation"
 # shellcheck disable=SC2034 # open_console reads it
 place=${far[*]}
 open_console 80 24

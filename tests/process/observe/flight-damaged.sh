@@ -21,7 +21,7 @@ is_there() {
 }
 end() {
 	kill -TERM "$droverd"
-	await 10 "droverd ends" gone "$droverd"
+	await 10 "droverd exits" gone "$droverd"
 }
 
 run a
@@ -34,12 +34,12 @@ file=$(find "$work/state/flight" -name '*.flight' | sort | tail -n 1)
 dd if=/dev/zero of="$file" bs=1024 seek=10 count=2 conv=notrunc 2>/dev/null
 run abc
 "$bin/droverstat" -A "$past" -t node -c name >"$work/node.log" 2>&1 ||
-    fail "the past is lost: $(cat "$work/node.log")"
+    fail "the earlier recording is lost: $(cat "$work/node.log")"
 # If the recorder has not created its own file by its first check, it checks the
 # previous file first and this one a minute later.
-await 80 "the damage is told" output_has \
+await 80 "the damage is reported" output_has \
     "store.trouble.*${file##*/} is partly corrupt" \
     "$bin/droverstat" -e
 [ "$("$bin/droverstat" -e | grep -c "${file##*/} is partly")" -eq 1 ] ||
-    fail "more than once: $("$bin/droverstat" -e)"
+    fail "the damage was not reported exactly once: $("$bin/droverstat" -e)"
 end

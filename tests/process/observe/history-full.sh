@@ -8,14 +8,14 @@ if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rm true 2>/dev/null; then
 		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
 	fi
-	skip "no name space for a small file system here"
+	skip "cannot create a mount namespace"
 fi
 run=$work/run
 state=$work/state
 . "$tests/lib/history-library.sh"
 mkdir -m 0700 "$run" "$state"
 mount -t tmpfs -o size=96m,mode=0700 none "$state" ||
-    skip "no tmpfs can be mounted here"
+    skip "cannot mount a tmpfs"
 cleanup_test() {
 	umount -l "$state" 2>/dev/null || true
 }
@@ -35,29 +35,29 @@ full() {
 	    2>/dev/null || true
 	told store.trouble 1
 }
-await 30 "it is told that nothing is recorded" full
+await 30 "the recording failure is reported" full
 "$bin/droverstat" -d "$run" -e | grep 'store.trouble' |
-    grep -q 'No space' || fail "it is not told why"
+    grep -q 'No space' || fail "the event gives no reason"
 shown=$(version)
-await 10 "the node is shown on" shown_on "$shown" 10
+await 10 "the segment is still updated" shown_on "$shown" 10
 rm "$state/ballast"
-await 20 "it is told that it goes on" told store.mended 1
-await 20 "recording goes on" has_steps $((before + 20))
+await 20 "the recovery is reported" told store.mended 1
+await 20 "recording continues" has_steps $((before + 20))
 
 # Restart the recorder on a read-only file system.
 mount --bind "$state/flight" "$state/flight" &&
-    mount -o remount,bind,ro "$state/flight" || fail "no read-only mount"
+    mount -o remount,bind,ro "$state/flight" || fail "cannot mount read-only"
 pkill -KILL -P "$droverd" -x drover-recorder || fail "no recorder to kill"
-await 20 "it is told again" told store.trouble 2
+await 20 "the second failure is reported" told store.trouble 2
 "$bin/droverstat" -d "$run" -e | grep 'store.trouble' |
-    grep -q 'Read-only' || fail "it is not told why"
+    grep -q 'Read-only' || fail "the event gives no reason"
 shown=$(version)
-await 10 "the node is shown on" shown_on "$shown" 10
+await 10 "the segment is still updated" shown_on "$shown" 10
 before=$(steps | wc -l)
 # Unmount lazily, because the recorder may be creating a file there.
 umount -l "$state/flight"
-await 20 "it is told that it goes on again" told store.mended 2
-await 20 "recording goes on again" has_steps $((before + 20))
-steps >/dev/null || fail "a stretch is damaged"
+await 20 "the second recovery is reported" told store.mended 2
+await 20 "recording continues again" has_steps $((before + 20))
+steps >/dev/null || fail "part of the recording is damaged"
 kill -TERM "$droverd"
-await 10 "the end of droverd" gone "$droverd"
+await 10 "droverd to exit" gone "$droverd"

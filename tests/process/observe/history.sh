@@ -29,20 +29,20 @@ for round in 1 2 3; do
 	# Count only after the kill, so that the awaited steps come from the new
 	# recorder.
 	before=$(steps | wc -l)
-	await 20 "recording goes on after kill $round" \
+	await 20 "recording continues after kill $round" \
 	    has_steps $((before + 20))
 done
 no_gap || fail "steps are missing after kills of the recorder"
 [ "$(steps | cut -d' ' -f1 | uniq | wc -l)" -eq 1 ] ||
-    fail "the core was not the same all along"
+    fail "the core was restarted"
 # The core keeps publishing while the recorder is stopped.
 recorder=$(pgrep -P "$droverd" -x drover-recorder)
 shown=$(version)
 kill -STOP "$recorder"
-await 20 "the core shows on while the recorder stands still" shown_on "$shown" 20
+await 20 "the core publishes while the recorder is stopped" shown_on "$shown" 20
 kill -CONT "$recorder"
 more=$(($(steps | wc -l) + 25))
-await 20 "recording goes on" has_steps "$more"
+await 20 "recording continues" has_steps "$more"
 no_gap || fail "steps are missing after a pause of the recorder"
 
 # A killed core is followed by a new instance, and neither has a gap.
@@ -70,15 +70,15 @@ same_moment() {
 		jq .tables "$work/live.json" >"$work/live.tables"
 		jq .tables "$work/then.json" >"$work/then.tables"
 		cmp "$work/live.tables" "$work/then.tables" ||
-		    fail "the record differs from what was shown"
+		    fail "the recording differs from the segment"
 		return 0
 	done
 	return 1
 }
-await 30 "a version that is in both" same_moment
+await 30 "a version in both the segment and the recording" same_moment
 output_has 'the flight log starts at' \
     "$bin/droverstat" -d "$run" --at 3d ||
-    fail "it is not said how far the flight log goes back"
+    fail "the start of the flight log is not reported"
 
 # The time series can be flushed on request, read independently, and graphed.
 flushed() {
@@ -90,43 +90,44 @@ await 40 "rows of the series" flushed
 # rrdtool can read the files.
 if have rrdtool; then
 	rrd=$run/rrd/here/node.rrd
-	rrdtool info "$rrd" | grep -q '^step = 10$' || fail "rrdtool info"
+	rrdtool info "$rrd" | grep -q '^step = 10$' ||
+	    fail "rrdtool info failed"
 	rrdtool fetch "$rrd" AVERAGE -s -2min | grep -q '[0-9]: [0-9]' ||
-	    fail "rrdtool fetch"
+	    fail "rrdtool fetch failed"
 	rrdtool xport -s -2min "DEF:a=$rrd:load1:AVERAGE" XPORT:a:load |
-	    grep -q '<v>[0-9]' || fail "rrdtool xport"
+	    grep -q '<v>[0-9]' || fail "rrdtool xport failed"
 	rrdtool graph "$work/b.png" -s -2min "DEF:a=$rrd:load1:MAX" \
-	    LINE:a >/dev/null || fail "rrdtool graph"
+	    LINE:a >/dev/null || fail "rrdtool graph failed"
 fi
 "$bin/drovergraph" -d "$run" -l | grep -q '^here node .*cpu_busy' ||
     fail "the series are not listed"
 "$bin/drovergraph" -d "$run" -s -1min --step 10 --csv cpu_busy load1 \
     >"$work/values.csv" || fail "no values: exit $?"
 head -n 1 "$work/values.csv" | grep -q '^time,"here:cpu_busy",' ||
-    fail "no heading of the values"
+    fail "the CSV has no heading"
 [ "$(grep -c 'Z,[0-9]' "$work/values.csv")" -ge 2 ] || fail "no values"
 "$bin/drovergraph" -d "$run" -s -1min -j load1 |
     jq -e '.curves[0].unit == "tasks" and (.curves[0].values | length) > 10
     and ([.curves[0].values[][1] | numbers] | length) > 2' >/dev/null ||
-    fail "the JSON is not what it should be"
+    fail "unexpected JSON"
 "$bin/drovergraph" -d "$run" -s -5min -o "$work/a.png" cpu_busy ||
-    fail "no picture: exit $?"
+    fail "no image: exit $?"
 [ "$(head -c 4 "$work/a.png" | tail -c 3)" = PNG ] || fail "no PNG"
 # A metric with a second unit gets its own axis.
 png_width() {
 	od -An -j 16 -N 4 -t u4 --endian=big "$1" | tr -d ' '
 }
 "$bin/drovergraph" -d "$run" -s -5min -o "$work/b.png" cpu_busy \
-    memory_available || fail "no picture of two units"
+    memory_available || fail "no image for two units"
 [ "$(png_width "$work/b.png")" -gt "$(png_width "$work/a.png")" ] ||
-    fail "no axis at the right"
+    fail "no axis on the right"
 "$bin/drovergraph" -d "$run" -s -5min -o "$work/a.svg" cpu_busy@1m ||
-    fail "no picture: exit $?"
+    fail "no image: exit $?"
 grep -q '<svg' "$work/a.svg" || fail "no SVG"
 "$bin/droverctl" -d "$run" report here --last 2m >"$work/report" ||
     fail "no report: exit $?"
 grep -q '^FAULTS' "$work/report" && grep -q 'here:cpu_busy' \
-    "$work/report" || fail "the report lacks something"
+    "$work/report" || fail "the report is incomplete"
 for wrong in '-s yesterdayish' 'cpu' '-o a.gif load1' '-w 0 load1' \
     '--csv -l'; do
 	status=0
@@ -156,10 +157,10 @@ keys q
 see '^ended: 0'
 
 kill -TERM "$droverd"
-await 10 "the end of droverd" gone "$droverd"
+await 10 "droverd to exit" gone "$droverd"
 # The flight log can be read while droverd is not running.
 "$bin/droverstat" -d "$run" --at 1s -t process | grep -q '^core ' ||
-    fail "the past needs a droverd that runs"
+    fail "replay fails without a running droverd"
 
 # A truncated file is reported, and recording continues.
 newest=$(find "$state/flight" -name '*.flight' | sort | tail -n 1)
@@ -170,7 +171,7 @@ torn_is_told() {
 	"$bin/droverstat" -d "$run" -e | grep store.trouble |
 	    grep -q 'corrupt bytes after'
 }
-await 20 "the torn tail is told" torn_is_told
-await 20 "recording goes on" has_steps $((before + 10))
+await 20 "the truncated record is reported" torn_is_told
+await 20 "recording continues" has_steps $((before + 10))
 kill -TERM "$last"
-await 10 "the end of droverd" gone "$last"
+await 10 "droverd to exit" gone "$last"

@@ -7,7 +7,7 @@
 exporter=$(command -v prometheus-node-exporter node_exporter | head -n 1) ||
     true
 for program in promtool prometheus "${exporter:-prometheus-node-exporter}"; do
-	command -v "$program" >/dev/null || skip "$program is not here"
+	command -v "$program" >/dev/null || skip "$program is not installed"
 done
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -15,9 +15,9 @@ time_scale 4
 
 rules=$DROVER_SOURCE/examples/prometheus-rules.yaml
 dashboard=$DROVER_SOURCE/examples/grafana-dashboard.json
-promtool check rules "$rules" || fail "promtool check rules"
+promtool check rules "$rules" || fail "promtool rejects the rules"
 promtool test rules "$tests/helpers/prometheus-rules.yaml" ||
-    fail "promtool test rules"
+    fail "the tests of the rules failed"
 
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
@@ -32,9 +32,10 @@ write_file() {
 	    fail "droverstat -p: $?"
 }
 write_file
-promtool check metrics <"$work/files/drover.prom" || fail "droverstat -p"
+promtool check metrics <"$work/files/drover.prom" ||
+    fail "promtool rejects droverstat -p"
 curl -sSf -H 'Accept: text/plain' "$(router_of n1)/metrics" |
-    promtool check metrics || fail "/metrics as text/plain"
+    promtool check metrics || fail "promtool rejects /metrics as text/plain"
 
 exporter_port=$((port_base + 4))
 prometheus_port=$((port_base + 8))
@@ -90,11 +91,11 @@ is_sound() {
 	    alerts DroverSilent 'length == 0' &&
 	    alerts DroverFileOld 'length == 0'
 }
-await 20 "no alert of a sound cluster" is_sound
+await 20 "no alerts on a healthy cluster" is_sound
 
 load asked -c 4 -t 4 -k 4 "$(router_of n1 | sed 's/.*://')"
 await_leader n1
-[ "$leading" = n1 ] || ctl n1 cluster transfer n1 || fail "n1 does not lead"
+[ "$leading" = n1 ] || ctl n1 cluster transfer n1 || fail "n1 is not the leader"
 kill_node n3
 # Only the leader reports this, because n3 exports nothing.
 await 60 "the alert that n3 is down" alerts DroverNodeDown \
@@ -141,4 +142,4 @@ nobody_leads() {
 	write_file
 	alerts DroverNoLeader 'length == 1'
 }
-await 60 "the alert that nobody leads" nobody_leads
+await 60 "the alert that there is no leader" nobody_leads

@@ -4,7 +4,7 @@
 # delays the export and is reported once.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 start backend python3 "$tests/helpers/head-server.py" "$work/backend.port" "$work/asked"
 start collector python3 "$tests/helpers/otlp-server.py" "$work/collector.port" \
@@ -55,12 +55,12 @@ exporter_runs() {
 trace=0af7651916cd43dd8448eb211c80319c
 parent=b7ad6b7169203331
 router_run "${backends[@]}"
-await 30 "an answer" answers
+await 30 "a response" answers
 [ "$(ask plain -H "traceparent: 00-$trace-$parent-01")" = 200 ] ||
     fail "$(<"$work/answer")"
 grep -qi "^traceparent: 00-$trace-$parent-01" "$work/asked" ||
-    fail "another trace: $(<"$work/asked")"
-[ -z "$(exporters)" ] || fail "an exporter that nobody asked for"
+    fail "the trace ID was not passed on: $(<"$work/asked")"
+[ -z "$(exporters)" ] || fail "an exporter runs without being configured"
 
 # A reload enables telemetry.
 printf '%s\n' 'telemetry:' "  headers: $work/headers" \
@@ -105,8 +105,9 @@ await 10 "an event" event_seen core.start
 ask unwanted -H "traceparent: 00-$trace-$parent-00" >/dev/null
 ask root >/dev/null
 await 10 "a span without a parent" span_of root
-span_of root | jq -e '.spans.parentSpanId == null' >/dev/null || fail "a parent"
-! span_of unwanted || fail "a span that its client did not want"
+span_of root | jq -e '.spans.parentSpanId == null' >/dev/null ||
+    fail "the root span has a parent"
+! span_of unwanted || fail "an unsampled span was exported"
 
 # A collector outage raises one event and loses nothing, even if the exporter
 # restarts.
@@ -115,13 +116,13 @@ ask away >/dev/null
 trouble_told() {
 	[ "$(told telemetry.trouble)" = 1 ]
 }
-await 20 "the trouble to be told" trouble_told
+await 20 "the export failure to be reported" trouble_told
 kill -KILL "$(exporters)"
 ask later >/dev/null
 rm "$work/seen.status"
 for id in away later; do
 	await 30 "the span $id" span_of $id
-	[ "$(span_of $id | wc -l)" = 1 ] || fail "$id came twice"
+	[ "$(span_of $id | wc -l)" = 1 ] || fail "$id was exported twice"
 done
 
 # Data that the collector rejects permanently is dropped, and that is reported.
@@ -130,19 +131,19 @@ ask refused >/dev/null
 refusal_told() {
 	"$bin/droverstat" -d "$work/run" -e | grep -q 'traces: HTTP status 401'
 }
-await 20 "the refusal to be told" refusal_told
+await 20 "the refusal to be reported" refusal_told
 echo 'X-Token: secret-of-ours' >"$work/headers"
 is_well() {
 	ask well >/dev/null
 	"$bin/droverstat" -d "$work/run" -e |
 	    grep -q 'telemetry.mended .*traces: export resumed; [1-9]'
 }
-await 20 "the end of the trouble" is_well
-! span_of refused || fail "what was refused came all the same"
+await 20 "the export to recover" is_well
+! span_of refused || fail "a refused span was sent again"
 
-! grep '"wrong"' "$work/seen" || fail "it is not as the protocol has it"
+! grep '"wrong"' "$work/seen" || fail "the export violates the protocol"
 ! grep -E 'whisper|secret-of' "$work/seen" "$work/droverd.log" ||
-    fail "a prompt or a token"
+    fail "a prompt or a token was disclosed"
 # The exporter exits when a reload disables it, and when droverd exits.
 none_runs() {
 	[ -z "$(exporters)" ]
@@ -150,10 +151,10 @@ none_runs() {
 cp "$work/drover.conf" "$work/on"
 sed -i '/^telemetry:/,$d' "$work/drover.conf"
 kill -HUP "$droverd"
-await 10 "the end of the exporter" none_runs
+await 10 "the exporter to exit" none_runs
 cp "$work/on" "$work/drover.conf"
 kill -HUP "$droverd"
-await 30 "another exporter" exporter_runs
+await 30 "a new exporter" exporter_runs
 kill -TERM "$droverd"
-await 10 "the end of droverd" gone "$droverd"
-await 10 "the end of the exporter" none_runs
+await 10 "droverd to exit" gone "$droverd"
+await 10 "the exporter to exit" none_runs

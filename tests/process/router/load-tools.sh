@@ -27,7 +27,8 @@ for path in /api/generate /api/chat /v1/chat/completions /v1/completions; do
 	sees broken cut -p "$path" -w
 done
 grep -qvE '^[0-9]+ answered 200 b001 ' "$work/good.asked" &&
-    fail "a request without its backend: $(head -n 3 "$work/good.asked")"
+    fail \
+    "a request was not served by its backend: $(head -n 3 "$work/good.asked")"
 sees fail failed
 sees busy refused
 sees limit refused
@@ -65,5 +66,5 @@ load unreached -r 100 -n 5 $port
 expect unreached '.unreached == 5'
 for what in got began ended left refused broke; do
 	grep -q " $what [0-9]* /" "$work/b001.seen" ||
-	    fail "the backend did not tell of one that it $what"
+	    fail "the backend logged no request that it $what"
 done

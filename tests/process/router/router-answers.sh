@@ -22,7 +22,7 @@ compare() {
 	    "$DROVER_SOURCE/tests/real/answers.open" "$router" "$@" ||
 	    fail 'drover does not answer as the server does'
 	kill -TERM "$droverd"
-	wait "$droverd" || fail "droverd ended with status $?"
+	wait "$droverd" || fail "droverd exited with status $?"
 	# The next router must not remember these backends.
 	rm -rf "$work/run" "$work/state"
 }

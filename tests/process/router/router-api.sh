@@ -3,7 +3,7 @@
 # clients on the same machine.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 # ask METHOD PATH [TOKEN [BODY]]: set $answer to the response and $number to its
 # reply code.
@@ -34,12 +34,15 @@ must_own() {
 
 router_run
 await 20 "the core, through the router" gives 4040 GET holds
-grep -qi '^WWW-Authenticate: Bearer' "$work/head" || fail "no challenge"
+grep -qi '^WWW-Authenticate: Bearer' "$work/head" ||
+    fail "no WWW-Authenticate header"
 must_give 1000 GET version
-[ "$(jq -r .caller.role <<<"$answer")" = none ] || fail "a role: $answer"
+[ "$(jq -r .caller.role <<<"$answer")" = none ] ||
+    fail "an anonymous caller has a role: $answer"
 
 # The check above can pass before the core has loaded its state, so wait.
-await 30 "an account" owns PUT accounts/ann '{"role": "operator"}'
+await 30 "the account to be created" \
+    owns PUT accounts/ann '{"role": "operator"}'
 must_own POST accounts/ann/tokens '{"expires_seconds": 600}'
 token=$(jq -r .token <<<"$answer")
 id=$(jq -r .id <<<"$answer")
@@ -47,17 +50,17 @@ must_give 1000 GET holds "$token"
 must_give 1000 POST notes "$token" '{"object": "n1", "text": "by way of ann"}'
 must_give 1000 GET 'audit?actor=ann' "$token"
 [ "$(jq -r '.audit[0].origin' <<<"$answer")" = 127.0.0.1 ] ||
-    fail "another origin: $answer"
+    fail "wrong origin: $answer"
 must_give 4043 PUT accounts/bo "$token" '{"role": "admin"}'
 [ "$(curl -sS --max-time 10 -I "$router/api/v1/health" | head -n 1 |
-    cut -d ' ' -f 2)" = 200 ] || fail "HEAD is not answered"
+    cut -d ' ' -f 2)" = 200 ] || fail "HEAD failed"
 
 # A session has the rights of its token, and ends when the token is revoked.
 must_give 4041 POST auth/login "" '{"account": "bo", "token": "'"$token"'"}'
 must_give 4040 POST auth/login "" '{"account": "ann"}'
 must_give 1000 POST auth/login "" '{"account": "ann", "token": "'"$token"'"}'
 session=$(jq -r .token <<<"$answer")
-[ "$session" != "$token" ] || fail "the token itself: $answer"
+[ "$session" != "$token" ] || fail "the session reuses the token: $answer"
 [ "$(jq -r .role <<<"$answer")" = operator ] || fail "$answer"
 must_give 1000 GET holds "$session"
 must_give 1000 POST auth/logout "$session"
@@ -76,6 +79,7 @@ is_dead() {
 	[ "$(grep -cE '^(State:.Z|Threads:.1$)' "/proc/$core/status")" = 2 ]
 }
 await 20 "the core to end" is_dead
-ask GET health && [ "$number" = 5004 ] || fail "no core: $answer"
+ask GET health && [ "$number" = 5004 ] ||
+    fail "wrong reply without a core: $answer"
 kill -CONT "$last"
-await 20 "another core" gives 1000 GET health
+await 20 "a new core" gives 1000 GET health

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 put_key() {
 	secret=$("$bin/droverctl" -d "$work/run" key put "$@" \
@@ -63,7 +63,7 @@ is_like_direct() {
 	assert not any(is_near(wanted[0], other) for other in wanted[1:])
 	assert all(is_near(*pair) for pair in zip(wanted, got, strict=True))
 	END
-	    fail "$1: another answer: $(head -c 300 "$work/answer")"
+	    fail "$1: the response differs: $(head -c 300 "$work/answer")"
 }
 # is_split ID PARTS PATH JSON URL [PATH]: the request must be split into PARTS
 # and get the same response as from the server at URL.
@@ -72,7 +72,7 @@ is_split() {
 	(ask "$1" "$3" "$4")
 	is_like_direct "$1"
 	[ "$(header drover-parts)" = "$2" ] ||
-	    fail "$1: not $2 parts: $(<"$work/head")"
+	    fail "$1: expected $2 parts: $(<"$work/head")"
 }
 by_both() {
 	logged "$1" "(.why | contains(\"n1/${2}1\") and contains(\"n1/${2}2\"))

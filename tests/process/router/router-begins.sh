@@ -12,7 +12,7 @@ begun() {
 	[ "$(grep -c 'core: up' "$work/droverd.log")" -ge 2 ]
 }
 kill -KILL "$(pgrep -P "$droverd" -x drover-core)"
-await 30 "another core" begun
+await 30 "a new core" begun
 # Stop the router first, and take a timestamp from the backend's log while it
 # cannot accept connections.
 router=$(router_pid)

@@ -5,7 +5,7 @@
 # policy would allow it.  DROVER_SECONDS sets the duration (default 12).
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 real_install
 take_ports
 llama=$port_base
@@ -26,7 +26,7 @@ seconds=${DROVER_SECONDS:-12}
 real_start ollama $((port_base + 1))
 real_models tiny vectors
 kill "$real_pid"
-await 20 "it ends" gone "$real_pid"
+await 20 "the server exits" gone "$real_pid"
 ollama=$real_port
 real_command llama-server "$llama"
 sed -i "s/--alias tiny/--alias small/" "$work/llama-server-$llama"
@@ -73,7 +73,7 @@ good() {
 both_answer() {
 	[ "$(good | sort -u)" = 200 ]
 }
-await 60 "both to answer" both_answer
+await 60 "both backends to respond" both_answer
 
 picture='data:image/png;base64,iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=='
 words=$(printf 'word %.0s' $(seq 9000))
@@ -110,16 +110,17 @@ done | head -n $((2 * seconds)) >"$work/all"
 wrong <"$work/all" &
 until gone $!; do
 	good >>"$work/good.status" ||
-	    fail "a good one has no answer: $("$ctl" requests | tail -n 40)
+	    fail "a valid request failed: $("$ctl" requests | tail -n 40)
 $("$bin/droverstat" -t route) $("$bin/droverstat" -t queue)"
 	sleep 1
 done
 wait $!
 
 [ "$(sort -u "$work/good.status")" = 200 ] ||
-    fail "good requests: $(sort "$work/good.status" | uniq -c)"
+    fail \
+    "wrong statuses for valid requests: $(sort "$work/good.status" | uniq -c)"
 [ "$(grep -c '^5' "$work/wrong.status")" -ge "$seconds" ] ||
-    fail "the wrong ones: $(sort "$work/wrong.status" | uniq -c)"
+    fail "invalid requests: $(sort "$work/wrong.status" | uniq -c)"
 "$bin/droverstat" -j -t route | jq -e '.tables.route | length >= 2 and
     all(.failures == 0 and .breaker == "closed")' >/dev/null ||
     fail "a backend is blamed: $("$bin/droverstat" -t route)"
@@ -128,11 +129,11 @@ has_none() {
 	"$ctl" -j "$1" | jq -e --arg rows "$1" '.[$rows] | all(.class |
 	    test("^(node|disk|net|gpu|predicted)[.]"))' >/dev/null
 }
-has_none faults || fail "a fault: $("$ctl" faults)"
-has_none plans || fail "a plan: $("$ctl" plans)"
-await 30 "the log to have what the server said" grep -q \
+has_none faults || fail "unexpected fault: $("$ctl" faults)"
+has_none plans || fail "unexpected plan: $("$ctl" plans)"
+await 30 "the server's error to be in the access log" grep -q \
     'on n1: option .*must be of type integer' "$work/state/access.log"
 echo "$(wc -l <"$work/good.status") good, $(sort "$work/wrong.status" |
     uniq -c | tr -s ' \n' ' ') wrong"
 kill -TERM "$droverd"
-await 20 "it ends" gone "$droverd"
+await 20 "droverd exits" gone "$droverd"

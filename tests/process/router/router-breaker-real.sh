@@ -6,7 +6,7 @@
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
 
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 real_install
 real_start ollama 0
 good=$real_url

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 put_key() {
 	secret=$("$bin/droverctl" -d "$work/run" key put "$@" \
@@ -55,9 +55,9 @@ is_kept() {
 	type=$(header content-type)
 	mv "$work/answer" "$work/first"
 	is '200 hit' "$@"
-	cmp "$work/first" "$work/answer" || fail "$*: another answer"
+	cmp "$work/first" "$work/answer" || fail "$*: the response differs"
 	[ -n "$type" ] && [ "$(header content-type)" = "$type" ] ||
-	    fail "$*: another type than '$type': $(<"$work/head")"
+	    fail "$*: the content type is not '$type': $(<"$work/head")"
 }
 metric() {
 	curl -sS --max-time 30 -H "X-Api-Key: $secret" "$router/metrics" |
@@ -124,7 +124,7 @@ logged | jq -e '.cache == "hit" and .state == "done" and .attempts == 0 and
     .prompt_tokens == 0' >/dev/null || fail "logged as $(logged)"
 [ "$(metric 'requests_total{node="n1",result="hit"')" = 21 ] &&
     [ "$(metric 'answers{node="n1"')" = 20 ] ||
-    fail "the metrics: $(metric '.*')"
+    fail "unexpected metrics: $(metric '.*')"
 
 # asking MODEL [PROMPT]
 asking() {

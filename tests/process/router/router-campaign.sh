@@ -24,9 +24,9 @@ acts=${DROVER_CAMPAIGN_ACTS:-fail busy limit garbage early broken hang slow load
 echo "seed $seed, $seconds s"
 
 three_routers
-await 60 "n1 answers" answers $((port_base + 5))
-await 60 "n2 answers" answers $((port_base + 6))
-await 60 "n3 answers" answers $((port_base + 7))
+await 60 "n1 responds" answers $((port_base + 5))
+await 60 "n2 responds" answers $((port_base + 6))
+await 60 "n3 responds" answers $((port_base + 7))
 
 under=
 for i in 1 2 3; do
@@ -80,7 +80,7 @@ while [ "$SECONDS" -lt "$end" ]; do
 	sleep $((RANDOM % 3))
 done
 for pid in $under; do
-	wait "$pid" || fail "the load ended"
+	wait "$pid" || fail "the load generator failed"
 done
 
 # Merge the failures and the injected events into one timeline.

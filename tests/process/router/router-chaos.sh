@@ -41,7 +41,7 @@ crashed=$(awk '$2 == "began" { count++ }
     END { print (count > 10 ? count : 10) }' "$work/$name.seen")
 mock "$name" $((port_base + i)) -s 64
 touch "$work/enough"
-wait $under || fail "the load ended with $?"
+wait $under || fail "the load generator exited with $?"
 
 cat "$work"/round*.asked >"$work/chaos.asked"
 jq -sc 'reduce (.[] | to_entries[] | select(.key | test("rate|p[59]") | not))

@@ -9,11 +9,11 @@ if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rn true 2>/dev/null; then
 		exec env DROVER_UNSHARED=yes unshare -rn bash "$0" "$@"
 	fi
-	skip "no name space for a network here"
+	skip "cannot create a network namespace"
 fi
-command -v curl >/dev/null || skip "curl is not here"
-command -v jq >/dev/null || skip "jq is not here"
-command -v openssl >/dev/null || skip "openssl is not here"
+command -v curl >/dev/null || skip "curl is not installed"
+command -v jq >/dev/null || skip "jq is not installed"
+command -v openssl >/dev/null || skip "openssl is not installed"
 
 unshare -n sleep 1000 &
 other=$!
@@ -24,12 +24,12 @@ there() {
 apart() {
 	! [ "/proc/$other/ns/net" -ef /proc/self/ns/net ]
 }
-await 20 "another machine" apart
+await 20 "the second network namespace" apart
 { ip link set lo up &&
     ip link add here type veth peer name eth0 netns "$other" &&
     ip address add 10.78.0.1/24 dev here && ip link set here up &&
     there ip address add 10.78.0.2/24 dev eth0 && there ip link set eth0 up
-} 2>"$work/network" || skip "no network here: $(cat "$work/network")"
+} 2>"$work/network" || skip "cannot create the network: $(cat "$work/network")"
 
 port=$(free_port)
 # configure [LINE...]: the LINEs are appended to the "router" section.
@@ -67,11 +67,11 @@ droverd=$last
 made() {
 	"$bin/droverctl" -d "$work/run" account put ann operator >"$work/put" 2>&1
 }
-await 20 "an account" made
+await 20 "the account to be created" made
 token=$("$bin/droverctl" -d "$work/run" account token ann --expires 1h \
-    2>"$work/advice") || fail "no token: $(cat "$work/advice")"
+    2>"$work/advice") || fail "cannot create a token: $(cat "$work/advice")"
 
-await 20 "an answer to another machine" gives 200 '"number":1000' \
+await 20 "a response to a remote client" gives 200 '"number":1000' \
     /api/v1/version
 asks 401 'require TLS; set router.certificate'
 must_give 401 'require TLS' /api/v1/holds --http2-prior-knowledge \
@@ -88,7 +88,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
 configure "  certificate: $work/router.crt" "  key: $work/router.key"
 kill -HUP "$droverd"
 from=there scheme=https
-await 20 "an answer over TLS" gives 200 '"number":1000' /api/v1/version
+await 20 "a response over TLS" gives 200 '"number":1000' /api/v1/version
 asks 200 '"number":1000'
 must_give 200 '"number":1000' /api/v1/holds --http1.1 \
     -H "Authorization: Bearer $token"

@@ -21,12 +21,12 @@ same drover
 
 curl -fsS "$router/api/tags" >"$work/tags"
 grep -q '"name":"tiny:latest".*"parameter_size":"204.4K"' "$work/tags" ||
-    fail "no entry for Ollama: $(cat "$work/tags")"
+    fail "the model is missing from /api/tags: $(cat "$work/tags")"
 curl -sS "$router/api/chat" -d '{"model": "tiny", "messages": []}' |
     grep -q '"done_reason":"load"' || fail 'it is not loaded'
 
 kill -TERM "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"
 tiny=$real_url
 real_start llama-server 0 -m "$real/vectors.gguf" --alias vectors --embeddings
 router_run 'backends:' '  - name: tiny' "    url: $tiny" \

@@ -13,7 +13,7 @@ real_install
 ask() {
 	curl -fsS --max-time 60 "$router/api/generate" -d '{"model": "tiny",
 	    "prompt": "a", "options": {"num_predict": 1'"$1"'}}' \
-	    >>"$work/answers.txt" || fail "no answer with $1"
+	    >>"$work/answers.txt" || fail "no response with $1"
 }
 
 loads() {
@@ -33,7 +33,7 @@ await_context() {
 	await 30 "a context of $1" shows_context "$1"
 	keys=$((keys + 1))
 	await 30 'a key' put_key "key$keys"
-	await 30 "the router to know of $1" curl -fsS --max-time 20 \
+	await 30 "the router to accept the key $1" curl -fsS --max-time 20 \
 	    -H "X-Api-Key: $secret" "$router/api/tags"
 }
 put_key() {
@@ -45,7 +45,7 @@ real_start ollama 0 OLLAMA_CONTEXT_LENGTH=4096
 router_run 'backends:' '  - name: tiny' "    url: $real_url"
 # Do not wait with a request, from which the router could learn the default
 # length.
-await 30 "the router to know the backend" output_has '"tiny:latest"' \
+await 30 "the router to list the model" output_has '"tiny:latest"' \
     curl -sS "$router/api/tags"
 ask ', "num_ctx": 8192'
 await_context 8192
@@ -68,13 +68,13 @@ nobody_has_it_loaded() {
 	done
 	[ "$(loads)" = "$before" ]
 }
-await 60 "the router to know what is usual" nobody_has_it_loaded
+await 60 "the router to learn the usual context size" nobody_has_it_loaded
 kill -TERM "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"
 
 router_run 'routes:' '  - model: "*"' '    context: 4096' 'backends:' \
     '  - name: tiny' "    url: $real_url"
-await 30 "the router to answer for the backend" model_answers
+await 30 "the router to serve the backend's model" model_answers
 before=$(loads)
 for context in ', "num_ctx": 9000' '' ', "num_ctx": 512'; do
 	ask "$context"

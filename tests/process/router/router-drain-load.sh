@@ -13,7 +13,7 @@ all_are_given() {
 	answers $((port_base + 5)) -n 12 -c 12 -k 10 -g 20 &&
 	    has_seen b001 1 && has_seen b002 1 && has_seen b003 1
 }
-await 60 "n1 gives requests to all three" all_are_given
+await 60 "n1 routes requests to all three nodes" all_are_given
 
 drain_state() {
 	has n1 nodes ".nodes[] | select(.name == \"$1\") | .drain == \"$2\""
@@ -24,12 +24,12 @@ start_load first -i 10000 -r 8 -k 60 -g 20 $((port_base + 5))
 start_load second -i 50000 -r 3 -k 60 -g 20 $((port_base + 6))
 await_load b001 b002 b003
 ctl n3 drain n2 -r 'new kernel' --wait -y >"$work/drain.out" 2>&1 ||
-    fail "the drain: $(cat "$work/drain.out")"
+    fail "drain failed: $(cat "$work/drain.out")"
 await 20 "n1 to show n2 as drained" drain_state n2 drained
 before=$(seen b002)
 await_requests 30
-[ "$(seen b002)" -le "$before" ] || fail "n2 is given requests when drained"
-ctl n1 undrain n2 >/dev/null || fail "no undrain"
+[ "$(seen b002)" -le "$before" ] || fail "the drained n2 received requests"
+ctl n1 undrain n2 >/dev/null || fail "undrain failed"
 # If its last response was slow, the backend may get no requests for 30 s.
 await 50 "requests at b002 again" has_seen b002 $((before + 3))
 for name in first second; do

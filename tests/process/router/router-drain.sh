@@ -69,7 +69,7 @@ await 20 'streams on n2' has n1 nodes \
     '.nodes[] | select(.name == "n2") | .in_flight > 0'
 begin=$(date +%s%N)
 ctl n1 drain n2 -r 'new kernel' --wait -y >"$work/drain.out" 2>&1 ||
-    fail "the drain: $(cat "$work/drain.out")"
+    fail "drain failed: $(cat "$work/drain.out")"
 echo "drained after $((($(date +%s%N) - begin) / 1000000)) ms"
 drained=$(date -u +%FT%T.%3NZ)
 count=$(wc -l <"$work/answers")
@@ -84,7 +84,8 @@ wait $clients
 jq -se --arg drained "$drained" 'any(.node == "n2") and
     all(.node != "n2" or .time <= $drained)' "$work/n1/state/access.log" \
     >/dev/null || fail 'a drained node got requests'
-! grep -q cut "$work/answers" || fail "cut: $(sort "$work/answers" | uniq -c)"
+! grep -q cut "$work/answers" ||
+    fail "a stream was cut off: $(sort "$work/answers" | uniq -c)"
 
 ctl n1 undrain n2 >/dev/null || fail 'no undrain'
 await 60 'requests to reach n2 again' reaches n2
@@ -103,7 +104,7 @@ ctl n1 undrain n1 >/dev/null || fail 'no undrain of n1'
 ctl n1 drain n2 -r 'in haste' --deadline 1s --wait -y >"$work/late.out" 2>&1 &&
     fail 'a drain ended with a stream'
 grep -q ': tiny for ' "$work/late.out" ||
-    fail "the stream is not named: $(cat "$work/late.out")"
+    fail "the drain does not name the stream: $(cat "$work/late.out")"
 events() {
 	"$bin/droverstat" -d "$work/n1/run" -e
 }

@@ -33,7 +33,7 @@ grep -q '<h1>' "$work/answer" || fail "no page"
 has_head 'Content-Type: text/html'
 has_head 'X-Content-Type-Options: nosniff'
 must_give 200 /
-grep -q '<h1>' "$work/answer" && fail "a program was given a page"
+grep -q '<h1>' "$work/answer" && fail "a non-browser client got the page"
 must_give 200 /ui/a.js
 has_head 'Content-Type: text/javascript'
 tag=$(sed -n 's/^ETag: \(.*\)\r$/\1/p' "$work/head")
@@ -46,9 +46,10 @@ for path in /none /ui /ui/ /.env /ui/.git/config /link /outer/secret /pipe \
     /%2fetc/passwd //etc/passwd '/ui\..\..\secret' /ui/a.js/; do
 	got=$(status "$path")
 	[[ $got = 404 || $got = 400 ]] || fail "$path: $got"
-	! grep -q -e secret -e root: "$work/answer" || fail "$path is told"
+	! grep -q -e secret -e root: "$work/answer" ||
+	    fail "$path was disclosed"
 done
-[ "$(status /none -X POST)" = 404 ] || fail "a file that can be written to"
+[ "$(status /none -X POST)" = 404 ] || fail "a POST to a file was not refused"
 
 # The metrics match droverstat -o, except for short-lived rows.
 scrape() {
@@ -69,11 +70,12 @@ has_head 'Content-Type: application/openmetrics-text'
 must_give 200 /metrics -H 'Accept: text/plain;version=0.0.4;q=1,*/*;q=0.1'
 has_head 'Content-Type: text/plain; version=0.0.4'
 grep -q -e '^# UNIT' -e '^# EOF' -e ' stateset$' "$work/answer" &&
-    fail "the older text has what is new"
-await 30 "what the router has" knows_router
-grep -q '^drover_request_' "$work/answer" && fail "a series for each request"
+    fail "the Prometheus text has OpenMetrics syntax"
+await 30 "the router's metrics" knows_router
+grep -q '^drover_request_' "$work/answer" &&
+    fail "there is a series for each request"
 # The router serves its own metrics without a core.
 await 30 "the core" pid_of core
 kill -STOP "$last"
 kill -KILL "$(pid_of core)"
-await 30 "the same without a core" knows_router
+await 30 "the router's metrics without a core" knows_router

@@ -10,7 +10,7 @@
 real_install
 real_start ollama 0 OLLAMA_NUM_PARALLEL=2
 router_run '  stop_time: 1h' 'backends:' '  - name: tiny' "    url: $real_url"
-await 30 "the router to answer for the backend" model_answers
+await 30 "the router to serve the backend's model" model_answers
 
 # The client gets the server's complete response.
 generate 500 >"$work/long" || fail 'a stream was cut'
@@ -87,4 +87,4 @@ kill -CONT "$core"
 # An idle droverd exits without waiting for stop_time, which is an hour.
 kill -TERM "$droverd"
 await 30 'droverd to exit' gone "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"

@@ -6,7 +6,7 @@
 # DROVER_SECONDS sets the length of the freeze (default 20).
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 real_install
 # A killed Ollama leaves its runner behind.
 cleanup_test() {
@@ -98,8 +98,9 @@ frozen() {
 		clients="$clients $!"
 	done
 	started="$started $clients"
-	await 30 "$what: answers of one" grep -q n1/one "$work/answers"
-	pid=$("$@") && kill -STOP "$pid" || fail "$what: there is none"
+	await 30 "$what: responses from backend one" \
+	    grep -q n1/one "$work/answers"
+	pid=$("$@") && kill -STOP "$pid" || fail "$what: no such process"
 	end=$((SECONDS + seconds))
 	# The router cannot notice the freeze until a request is waiting there.
 	at_five=$(given one)
@@ -117,12 +118,13 @@ $at_five, then $(given one): $("$bin/droverstat" -d "$work/run" -t route)"
 	# shellcheck disable=SC2086
 	wait $clients
 	kill -CONT "$pid"
-	await 150 "$what: requests to reach it again" reaches one
+	await 150 "$what: requests to reach the backend again" reaches one
 	# A request cannot be retried once its client has received part of the
 	# response.
 	! grep -v 'with [1-9][0-9]* bytes received' "$work/lost" ||
-	    fail "$what: lost: $(cat "$work/lost")"
-	! grep -v '^n1/' "$work/answers" || fail "$what: some were refused"
+	    fail "$what: requests were lost: $(cat "$work/lost")"
+	! grep -v '^n1/' "$work/answers" ||
+	    fail "$what: some requests were refused"
 	echo "$what: $(wc -l <"$work/answers") answered, none lost"
 }
 
@@ -149,6 +151,7 @@ last=$!
 await 30 "one to be given a request" has_more
 kill -CONT "$server"
 wait "$last"
-[ "$(cat "$work/alone")" = n1/one ] || fail "alone: $(cat "$work/alone")"
+[ "$(cat "$work/alone")" = n1/one ] ||
+    fail "wrong backend while the other is down: $(cat "$work/alone")"
 kill -TERM "$droverd"
-await 20 "it ends" gone "$droverd"
+await 20 "droverd exits" gone "$droverd"

@@ -25,7 +25,7 @@ same_type() {
 	local url=$1 wanted
 	shift
 	wanted=$(type_of "$url" "$@")
-	[ -n "$wanted" ] || fail "$*: no type from the server"
+	[ -n "$wanted" ] || fail "$*: the server sent no content type"
 	[ "$(type_of "$router" "$@")" = "$wanted" ] ||
 	    fail "$*: not $wanted: $(cat "$work/head")"
 }

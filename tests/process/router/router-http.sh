@@ -4,7 +4,7 @@
 # reasons, and does not forward hop-by-hop headers.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
@@ -49,7 +49,7 @@ run() {
 }
 generates='{"model": "small", "prompt": "a"}'
 run auto
-await 20 "an answer" gives 200 /api/generate -d "$generates"
+await 20 "a response" gives 200 /api/generate -d "$generates"
 
 # Without this header, nginx buffers 4 or 8 KiB of a stream.
 head_has '^X-Accel-Buffering: no'
@@ -63,7 +63,8 @@ head_lacks '^X-Hop:'
 head_has '^X-End: 1'
 tail -n 20 "$work/seen" >"$work/last"
 grep -qi '^X-Far: 1' "$work/last" || fail "no X-Far: $(<"$work/last")"
-! grep -qi '^X-Own:' "$work/last" || fail "X-Own went on: $(<"$work/last")"
+! grep -qi '^X-Own:' "$work/last" ||
+    fail "X-Own was forwarded: $(<"$work/last")"
 
 # Errors give the reason in both a header and the body.
 must_give 405 /api/chat
@@ -76,32 +77,32 @@ grep -q 'Content-Encoding' "$work/answer" || fail "$(<"$work/answer")"
 must_give 200 /api/generate -H 'Content-Encoding: identity' -d "$generates"
 
 kill -TERM "$droverd"
-wait "$droverd" || fail "droverd ended with status $?"
+wait "$droverd" || fail "droverd exited with status $?"
 run always
-await 20 "the router to ask for a key" gives 401 /api/tags
+await 20 "the router to require a key" gives 401 /api/tags
 
 # A request that fails on its header is rejected without waiting for its body.
 post='POST /api/generate HTTP/1.1\r\nHost: [::1]\r\n'
 send "${post}Content-Length: 100000\r\nExpect: 100-continue\r\n\r\n" \
     >"$work/refused"
 head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
-    fail "not refused at once: $(<"$work/refused")"
+    fail "the request was not refused immediately: $(<"$work/refused")"
 send "${post}Transfer-Encoding: chunked\r\n\r\n5\r\nhe" >"$work/refused"
 head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
-    fail "its chunks are waited for: $(<"$work/refused")"
+    fail "the router waited for the chunks: $(<"$work/refused")"
 grep -q '^Connection: close' "$work/refused" ||
-    fail "the rest of its chunks may be taken for a request"
+    fail "the remaining chunks could be read as a request"
 # That also holds if the core has to check the token.
 await 20 "the core" gives 200 /api/v1/version
 send "POST /api/create HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 100000\r\n\
 Authorization: Bearer drover-0-0\r\nExpect: 100-continue\r\n\r\n" >"$work/refused"
 head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
-    fail "a body for a wrong token: $(<"$work/refused")"
+    fail "a body was awaited despite a wrong token: $(<"$work/refused")"
 # Anyone may send a request to the management API, but not with a large body.
 send "POST /api/v1/notes HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 100000\r\n\
 Expect: 100-continue\r\n\r\n" >"$work/refused"
 head -n 1 "$work/refused" | grep -q '^HTTP/1.1 413' ||
-    fail "a large body for the core: $(<"$work/refused")"
+    fail "a large body for the core was not refused: $(<"$work/refused")"
 # A small body is discarded, and the next request on the connection is served.
 send "${post}Content-Length: 40\r\n\r\n$(printf 'GET /%035d' 0)GET / \
 HTTP/1.1\r\nHost: [::1]\r\nConnection: close\r\n\r\n" >"$work/both"
@@ -127,7 +128,7 @@ tries=1
 until exec 3<>"/dev/tcp/127.0.0.1/$router_port" && upload >&3; do
 	[ $((tries += 1)) -le 3 ] || fail "the connection was broken"
 done
-head -n 1 <&3 | grep -q '^HTTP/1.1 401' || fail "no answer after a large body"
+head -n 1 <&3 | grep -q '^HTTP/1.1 401' || fail "no response after a large body"
 exec 3<&- 3>&-
 
 # A key sees only the models that it may use.
@@ -135,9 +136,9 @@ put_key() {
 	secret=$(ctl key put shop --models 'small*' 2>"$work/advice") &&
 	    [ -n "$secret" ]
 }
-await 20 "a key" put_key
+await 20 "the key to be created" put_key
 key="X-Api-Key: $secret"
-await 30 "the router to know it, and the backend" \
+await 30 "the router to accept the key and serve the model" \
     gives 200 /v1/models/small -H "$key"
 names() {
 	jq -r "[$1] | join(\" \")" "$work/answer"

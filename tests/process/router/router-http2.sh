@@ -3,7 +3,7 @@
 # flow control and lifetime, as if it had its own connection.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
-command -v openssl >/dev/null || skip "openssl is not here"
+command -v openssl >/dev/null || skip "openssl is not installed"
 curl --version | grep -q '^Features:.* HTTP2' || skip "curl has no HTTP/2"
 
 # The queue admits what can run within queue_time, and some responses are long.
@@ -45,7 +45,7 @@ for path in /api/generate /v1/completions; do
 		must_tell "200 2" $path --http2-prior-knowledge \
 		    -d "$(generates $stream '5 20 0')"
 		sed 's/b00.-//g' "$work/answer" | cmp - "$work/before" ||
-		    fail "another answer of $path in HTTP/2"
+		    fail "$path has a different response in HTTP/2"
 	done
 done
 must_tell "200 2" /api/version --http2-prior-knowledge -I
@@ -101,12 +101,14 @@ client stall 20000 <"$work/go" >"$work/stalled" &
 stalled=$!
 started="$started $stalled"
 exec 4>"$work/go"
-await 20 "a request beside it" grep -q 'another 200' "$work/stalled"
-await 20 "the backend to stand still" stands
-[ $(($(tokens) - before)) -lt 150000 ] || fail "all of it is kept"
+await 20 "a concurrent request" grep -q 'another 200' "$work/stalled"
+await 20 "the backend to stall" stands
+[ $(($(tokens) - before)) -lt 150000 ] ||
+    fail "the router buffered the whole response"
 echo go >&4
-wait $stalled || fail "the client ended with $?"
-grep -q whole "$work/stalled" || fail "not whole: $(<"$work/stalled")"
+wait $stalled || fail "the client exited with $?"
+grep -q whole "$work/stalled" ||
+    fail "the response is incomplete: $(<"$work/stalled")"
 
 # After a reload or a router replacement, running streams complete and the
 # client is told to use a new connection.
@@ -120,7 +122,7 @@ stays() {
 	all_behave good
 	client stay >>"$work/stays" &
 	started="$started $!"
-	await 20 "a request that runs" grep -q runs "$work/stays"
+	await 20 "a running request" grep -q runs "$work/stays"
 }
 has_ended() {
 	stayed=$(tr '\n' ' ' <"$work/stays")
@@ -157,9 +159,9 @@ for i in $(seq 50); do
 	    -d "$(generates true "$i 30 10")" "$router/api/generate")
 	[ "$i" = 50 ] || options+=(--next -sS)
 done
-curl "${options[@]}" || fail "curl ended with $?"
+curl "${options[@]}" || fail "curl exited with $?"
 lacks=$(grep -L '"done":true' "$work"/many.*) || true
-[ -z "$lacks" ] || fail "not whole: $lacks: $(tail -n 3 "$log")"
+[ -z "$lacks" ] || fail "incomplete response: $lacks: $(tail -n 3 "$log")"
 
 # Check the limits on streams, header size and resets.
 must_say "answered 100 refused 20 told" crowd 120
@@ -173,4 +175,4 @@ kill -HUP "$droverd"
 is_off() {
 	ask /api/version -k --http2 && [ "$told" = "200 1.1" ]
 }
-await 20 "HTTP/1.1 alone" is_off
+await 20 "only HTTP/1.1 to be offered" is_off

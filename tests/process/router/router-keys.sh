@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
@@ -31,14 +31,16 @@ real_install
 real_start ollama 0
 router_run '  keys: always' '  origins: "https://shop.example"' \
     'backends:' '  - name: tiny' "    url: $real_url"
-await 20 "the router to ask for a key" gives 401
-grep -qi '^WWW-Authenticate: Bearer' "$work/head" || fail "no challenge"
-await 20 "it to know that there are no keys" \
+await 20 "the router to require a key" gives 401
+grep -qi '^WWW-Authenticate: Bearer' "$work/head" ||
+    fail "no WWW-Authenticate header"
+await 20 "the router to load the empty list of keys" \
     gives 401 -H 'Authorization: Bearer drover-key-0-0'
 
 # The key allows two requests per minute, so the third is refused.
-await 20 "a key" put_key shop --requests 2
-await 30 "the router to know it" gives 200 -H "Authorization: Bearer $secret"
+await 20 "the key to be created" put_key shop --requests 2
+await 30 "the router to accept the key" \
+    gives 200 -H "Authorization: Bearer $secret"
 must_give 200 -H "X-Api-Key: $secret"
 must_give 429 -H "Authorization: Bearer $secret"
 grep -qi '^Retry-After: [123]' "$work/head" || fail "no Retry-After"
@@ -46,7 +48,7 @@ used() {
 	ctl -j keys | jq -r '.usage[] | "\(.key) \(.requests) \(.refused)"' |
 	    grep -qx 'shop 3 1'
 }
-await 30 "what it had to be shown" used
+await 30 "the key's usage to be shown" used
 
 # Run the examples of drover-keys(7), adapted to this test's model and address
 # and to a short response.
@@ -60,8 +62,9 @@ example() {
 example_answers() {
 	eval "$(example 'curl http')" | jq -e '.choices[0].message.content'
 }
-eval "$(example key=)" 2>"$work/advice" || fail "no key: $(<"$work/advice")"
-await 30 "an answer to: $(example 'curl http')" example_answers
+eval "$(example key=)" 2>"$work/advice" ||
+    fail "cannot create a key: $(<"$work/advice")"
+await 30 "a response to: $(example 'curl http')" example_answers
 
 # Managing models requires a key with --manage or an operator's token.
 delete_gives() {
@@ -78,14 +81,14 @@ token() {
 	    ctl account token "$1" --expires 1h 2>"$work/advice"
 }
 shop=$secret
-put_key deploy || fail "no key: $(cat "$work/advice")"
-await 30 "the router to know it" delete_gives 403 "$secret"
+put_key deploy || fail "cannot create a key: $(cat "$work/advice")"
+await 30 "the router to accept the key" delete_gives 403 "$secret"
 grep -q 'does not allow managing models' "$work/answer" || fail "$(<"$work/answer")"
-ctl key put deploy --manage >"$work/shown" || fail "no change"
-await 30 "that to be shown" output_has 'deploy.* yes ' ctl keys
-await 30 "the key to be for it" delete_gives 404 "$secret"
-ctl key put deploy --no-manage >"$work/shown" || fail "no change back"
-await 30 "that to be taken back" delete_gives 403 "$secret"
+ctl key put deploy --manage >"$work/shown" || fail "cannot grant --manage"
+await 30 "the permission to be shown" output_has 'deploy.* yes ' ctl keys
+await 30 "the permission to apply" delete_gives 404 "$secret"
+ctl key put deploy --no-manage >"$work/shown" || fail "cannot withdraw --manage"
+await 30 "the permission to be withdrawn" delete_gives 403 "$secret"
 must_delete 404 "$(token ann operator)"
 
 # generates MODEL: send a request with the current key.
@@ -94,7 +97,7 @@ generates() {
 	    -H "Authorization: Bearer $secret" -d "{\"model\": \"$1\",
 	    \"prompt\": \"a\", \"options\": {\"num_predict\": 2}}"
 }
-await 20 "an answer for a key" output_has '"eval_count":2' generates tiny
+await 20 "a response for a key" output_has '"eval_count":2' generates tiny
 must_delete 403 "$(token bo viewer)"
 must_delete 401 drover-0-0
 
@@ -104,36 +107,37 @@ creates() {
 	    -H "Authorization: Bearer $secret" "$router/api/create" -d "$1"
 }
 put_key small --manage --models 'small*' ||
-    fail "no other key: $(cat "$work/advice")"
+    fail "cannot create a second key: $(cat "$work/advice")"
 is_held() {
 	[ "$(creates '{"model": "small-2", "from": "large"}')" = 403 ]
 }
-await 30 "the router to know it" is_held
+await 30 "the router to accept the key" is_held
 [ "$(creates '{"model": "small-2", "from": "small", "FROM": "large"}')" = \
-    400 ] || fail "it may be made of two: $(cat "$work/answer")"
-await 30 "a model that is not for it to be refused" \
+    400 ] ||
+    fail "an ambiguous source model was accepted: $(cat "$work/answer")"
+await 30 "a model outside the key to be refused" \
     output_has 'error' generates tiny
 
 # A revocation takes effect at once.
-ctl key revoke shop >"$work/shown" || fail "not revoked"
+ctl key revoke shop >"$work/shown" || fail "cannot revoke the key"
 # The router must know of the revocation by the time it knows a later key.
-put_key later || fail "no key: $(cat "$work/advice")"
-await 30 "the router to know the later key" gives 200 -H "X-Api-Key: $secret"
+put_key later || fail "cannot create a key: $(cat "$work/advice")"
+await 30 "the router to accept the later key" gives 200 -H "X-Api-Key: $secret"
 must_give 401 -H "X-Api-Key: $shop"
 
 # Web pages may send requests only from the configured origins.
 must_give 403 -H 'Origin: https://evil.example'
 must_give 401 -H 'Origin: https://shop.example'
 grep -qi '^Access-Control-Allow-Origin: https://shop.example' "$work/head" ||
-    fail "a page is not told that it may ask: $(cat "$work/head")"
+    fail "the origin is not allowed: $(cat "$work/head")"
 curl -sS --max-time 10 -X OPTIONS -D "$work/head" -o /dev/null \
     -H 'Origin: https://shop.example' \
     -H 'Access-Control-Request-Method: POST' \
     -H 'Access-Control-Request-Headers: authorization, content-type' \
     "$router/v1/chat/completions"
 grep -qi '^Access-Control-Allow-Headers: authorization, content-type' \
-    "$work/head" || fail "no leave for a page: $(cat "$work/head")"
-grep -qi '^Vary: Origin' "$work/head" || fail "a cache may mix origins up"
+    "$work/head" || fail "the headers are not allowed: $(cat "$work/head")"
+grep -qi '^Vary: Origin' "$work/head" || fail "no Vary: Origin header"
 
 # The origins that Ollama allows by default get the same CORS response, but
 # cannot use the management API.
@@ -150,14 +154,14 @@ for origin in http://localhost:3000 tauri://localhost; do
 		[ "$(preflight "$origin" "$server/api/chat")" = 204 ] ||
 		    fail "$server to $origin: $(cat "$work/head")"
 		grep -qi "^Access-Control-Allow-Origin: $origin" "$work/head" ||
-		    fail "$server gives $origin no leave: $(cat "$work/head")"
+		    fail "$server does not allow $origin: $(cat "$work/head")"
 		grep -i '^Access-Control-Allow-Methods:' "$work/head" \
 		    >"$work/methods.${server##*:}"
 		grep -qi '^Access-Control-Allow-Headers:.*x-stainless-lang' \
 		    "$work/head" || fail "$server: $(cat "$work/head")"
 	done
 	cmp "$work/methods.${real_url##*:}" "$work/methods.${router##*:}" ||
-	    fail "other methods than those of Ollama"
+	    fail "the methods differ from Ollama's"
 	[ "$(preflight "$origin" "$router/api/v1/nodes")" = 403 ] ||
 	    fail "$origin may manage the cluster"
 done

@@ -47,7 +47,7 @@ kill_router() {
 	kill -KILL "$router"
 	answers $router_port -T 20 >/dev/null || fail "the next request is lost"
 	echo "back after $((($(date +%s%N) - began) / 1000000)) ms"
-	[ "$(router_pid)" != "$router" ] || fail "it is the same router"
+	[ "$(router_pid)" != "$router" ] || fail "the router was not restarted"
 }
 under_load router kill_router
 # /proc/net/tcp may omit some connections while the list changes.

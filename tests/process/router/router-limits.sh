@@ -53,7 +53,7 @@ run_dry() {
 	done
 	let_in=0
 	for node; do
-		await 60 "$node to refuse some" \
+		await 60 "$node to refuse requests" \
 		    until_refused "$node" "${sent[$node]}"
 		let_in=$((let_in + $(until_refused "$node" "${sent[$node]}")))
 	done
@@ -87,7 +87,7 @@ join_node n2
 join_node n3
 await 20 'a key' put_key
 for node in $nodes; do
-	await 20 "$node to know it" gives 200 "$node"
+	await 20 "$node to accept the key" gives 200 "$node"
 done
 
 # If only one router gets requests, it gets nearly the whole limit.
@@ -103,5 +103,5 @@ within 'three of three' n1 n2 n3
 
 ctl n2 key revoke shop >"$work/revoked" || fail "$(cat "$work/revoked")"
 for node in $nodes; do
-	await 20 "$node to know that it is revoked" gives 401 "$node"
+	await 20 "$node to reject the revoked key" gives 401 "$node"
 done

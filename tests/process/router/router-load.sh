@@ -24,7 +24,7 @@ is_known_as() {
 leaves() {
 	! curl -sS --max-time "$1" "$router/api/generate" -d '{"model": "large",
 	    "prompt": "a", "options": {"num_predict": 100000}'"$2"'}' \
-	    >>"$work/answers.txt" 2>&1 || fail "it was answered"
+	    >>"$work/answers.txt" 2>&1 || fail "the request completed"
 }
 
 # Send a request that gives up early, until the model is loaded.
@@ -33,16 +33,16 @@ impatient() {
 }
 
 router_run 'backends:' '  - name: ollama' "    url: $real_url"
-await 30 "the router to answer for the backend" model_answers
+await 30 "the router to serve the backend's model" model_answers
 for whole in '' ', "stream": false'; do
-	! loaded || fail "it is loaded already"
+	! loaded || fail "the model is already loaded"
 	await 60 "the model is loaded for impatient clients" \
 	    impatient "$whole"
 	# The abandoned requests must not keep generating.
 	await 20 "nothing is left in flight" output_has '^0$' eval \
 	    '"$bin/droverstat" -d "$work/run" -j |
 	    jq "[.tables.route[].in_flight] | add // 0"'
-	await 60 "the router to know that it is loaded" is_known_as loaded
+	await 60 "the router to see the model as loaded" is_known_as loaded
 	real_post /api/generate '{"model": "large", "keep_alive": 0}' >/dev/null
-	await 60 "the router to know that it is unloaded" is_known_as stored
+	await 60 "the router to see the model as unloaded" is_known_as stored
 done

@@ -51,10 +51,10 @@ refused() {
 	answer=$(send "$2" | head -n 1)
 	case $answer in
 	'HTTP/1.1 4'??' '*|'HTTP/1.1 50'[15]' '*|'') ;;
-	*)	fail "$1 is answered: $answer" ;;
+	*)	fail "$1 was accepted: $answer" ;;
 	esac
 	grep -qE ' (got|smuggled) 666 |/hidden' "$work/b001.seen" &&
-	    fail "$1 came to the backend: $(tail -n 3 "$work/b001.seen")"
+	    fail "$1 reached the backend: $(tail -n 3 "$work/b001.seen")"
 	return 0
 }
 
@@ -78,7 +78,8 @@ grep -q '^HTTP/1.1 200' "$work/sound.out" || fail "$(cat "$work/sound.out")"
 send "$post${chunked}Connection: close\r\n${end}\
 28;a=\"b\"\r\n$body\r\n0\r\nX-Sum: 1\r\n\r\n" >"$work/sound.out"
 grep -q '^HTTP/1.1 200' "$work/sound.out" || fail "$(cat "$work/sound.out")"
-[ "$(grep -c ' got 666 ' "$work/b001.seen")" = 3 ] || fail "not seen thrice"
+[ "$(grep -c ' got 666 ' "$work/b001.seen")" = 3 ] ||
+    fail "expected three requests at the backend"
 unset patience
 # Truncate in place, because the backend has the file open.
 : >"$work/b001.seen"
@@ -171,10 +172,10 @@ printf 'GET / HTTP/1.1\r\nX-A' >&4
 exec 3<>"/dev/tcp/127.0.0.1/$router_port"
 printf 'PRI * HTTP/2.0\r\n\r\n' >&3
 [ "$(timeout 20 head -c 4 <&3 | od -An -tx1 -j3)" = ' 04' ] ||
-    fail "no settings after half a preface of HTTP/2"
+    fail "no SETTINGS after a split HTTP/2 preface"
 (printf 'SN\r\n\r\n') >&3 2>/dev/null || true
 timeout 60 cat <&3 >/dev/null 2>&1 || true
-! read -r -t 0 -u 4 || fail "a wrong preface of HTTP/2 may stay"
+! read -r -t 0 -u 4 || fail "a wrong HTTP/2 preface was not disconnected"
 exec 3<&- 4<&-
 # An invalid preface that arrives in one write gets no response.
 printf 'PRI * HTTP/2.0\r\n\r\nSN\r\n\r\n' >"$work/preface"
@@ -182,7 +183,7 @@ exec 3<>"/dev/tcp/127.0.0.1/$router_port"
 cat "$work/preface" >&3
 timeout 5 cat <&3 >"$work/preface.out" 2>/dev/null || true
 exec 3<&-
-[ ! -s "$work/preface.out" ] || fail "a wrong preface of HTTP/2 is answered"
+[ ! -s "$work/preface.out" ] || fail "a wrong HTTP/2 preface got a response"
 refused "TLS" '\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00\r\n\r\n'
 
 # Invalid chunks.
@@ -216,15 +217,16 @@ patience=20 send \
     >"$work/both.out"
 [ "$(grep -o 'HTTP/1.1 [0-9]*' "$work/both.out" | xargs)" = \
     'HTTP/1.1 200 HTTP/1.1 404' ] ||
-    fail "two requests: $(cat "$work/both.out")"
-grep -q /hidden "$work/b001.seen" && fail "a path that no backend has is sent"
+    fail "wrong statuses for two requests: $(cat "$work/both.out")"
+grep -q /hidden "$work/b001.seen" && fail "an unknown path was forwarded"
 
 wait $slow
 [ ! -s "$work/slow.out" ] || grep -q '^HTTP/1.1 4' "$work/slow.out" ||
-    fail "a slow head: $(cat "$work/slow.out")"
-[ -e "$work/slow.first" ] || fail "a slow head may stay"
+    fail "wrong response to slow headers: $(cat "$work/slow.out")"
+[ -e "$work/slow.first" ] ||
+    fail "a client with slow headers was not disconnected"
 wait $deaf || true
 [ ! -s "$work/deaf.out" ] || fail "$(cat "$work/deaf.out")"
-[ "$(router_pid)" = "$router" ] || fail "the router ended"
-answers "$router_port" -T 20 >/dev/null || fail "the router answers no more"
+[ "$(router_pid)" = "$router" ] || fail "the router exited"
+answers "$router_port" -T 20 >/dev/null || fail "the router no longer responds"
 echo "$asked requests refused"

@@ -20,7 +20,7 @@ join_node n2 'backends:' '  - name: ollama' "    url: $at_second"
 await_keys 2
 
 secret=$(ctl n1 key put deploy --manage --models 'shop-* tiny' \
-    2>"$work/advice") || fail "no key: $(cat "$work/advice")"
+    2>"$work/advice") || fail "cannot create a key: $(cat "$work/advice")"
 
 # answers STATUS CURL-ARGUMENT...
 answers() {
@@ -44,7 +44,7 @@ copy='{"source": "tiny", "destination": "shop-1"}'
 await 30 'n2 to know both models' has n2 models \
     '[.models[] | select(.name == "tiny:latest")] | length == 2'
 for node in n1 n2; do
-	await 30 "the router of n2 to know that of $node" by_n2 200 POST \
+	await 30 "the router of n2 to reach that of $node" by_n2 200 POST \
 	    /api/show '{"model": "tiny"}' -H "Drover-Backend: $node/ollama"
 done
 await 30 'a model to be copied everywhere' \
@@ -53,9 +53,9 @@ for real_url in "$at_first" "$at_second"; do
 	real_has shop-1 || fail "no copy at $real_url"
 done
 by_n2 403 DELETE /api/delete '{"model": "other"}' "${key[@]}" ||
-    fail "a key is for other models: $(cat "$work/answer")"
+    fail "the key applies to other models: $(cat "$work/answer")"
 by_n2 403 DELETE /api/delete '{"model": "shop-1"}' ||
-    fail "without a key: $(cat "$work/answer")"
+    fail "a request without a key was not refused: $(cat "$work/answer")"
 
 
 # Operators can manage models with their account token.
@@ -66,7 +66,7 @@ bo=$(ctl n1 account token bo --expires 1h 2>"$work/advice")
 await 20 'an operator to be known at n2' by_n2 200 POST /api/copy \
     '{"source": "tiny", "destination": "ann"}' -H "Authorization: Bearer $ann"
 by_n2 403 DELETE /api/delete '{"model": "ann"}' -H "Authorization: Bearer $bo" ||
-    fail "a viewer removes models: $(cat "$work/answer")"
+    fail "a viewer can remove models: $(cat "$work/answer")"
 
 # Send what root on n2 could send with the node's certificate.
 as_node=(-k --no-alpn --cert "$work/n2/state/cluster/node.pem"
@@ -91,7 +91,7 @@ must 403 "${as_node[@]}" "${key[@]}" -X DELETE "$at_n1/api/delete" \
     -d '{"model": "other"}'
 
 by_n2 200 DELETE /api/delete '{"model": "shop-1"}' "${key[@]}" ||
-    fail "not removed: $(cat "$work/answer")"
+    fail "the model was not removed: $(cat "$work/answer")"
 for real_url in "$at_first" "$at_second"; do
 	! real_has shop-1 || fail "still at $real_url"
 done

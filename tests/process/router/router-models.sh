@@ -63,7 +63,8 @@ both_known() {
 	    '[.models[] | select(.name == "tiny:latest")] | length == 2'
 }
 await 60 'n3 to know both backends' both_known
-[ "$(names "$at_n3")" = tiny:latest ] || fail "not once: $(names "$at_n3")"
+[ "$(names "$at_n3")" = tiny:latest ] ||
+    fail "the model is not listed exactly once: $(names "$at_n3")"
 
 # Without a key, local clients can manage only the models of their own node.
 #
@@ -94,7 +95,7 @@ must_give 200 '' "$at_n1" /api/delete '{"model": "other"}' -X DELETE
 must_give 503 'no Ollama on this node .* drover-keys' "$at_n3" /api/pull \
     '{"model": "there"}'
 [ "$(names "$first") $(names "$second")" = 'tiny:latest tiny:latest' ] ||
-    fail "changed: $(names "$first") $(names "$second")"
+    fail "the model lists changed: $(names "$first") $(names "$second")"
 take_key n1 "$at_n1" "$at_n3"
 
 calls direct "$first" registry
@@ -132,9 +133,10 @@ done
 
 # Create the key first, because the pull below takes only ten seconds.
 other=$(ctl n1 key put other --manage --models 'shop-*' 2>"$work/advice") ||
-    fail "no key: $(cat "$work/advice")"
+    fail "cannot create a key: $(cat "$work/advice")"
 for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
-	await 20 "$url to know the other key" curl -fsS -H "X-Api-Key: $other" \
+	await 20 "$url to accept the other key" \
+	    curl -fsS -H "X-Api-Key: $other" \
 	    "$url/api/tags"
 done
 
@@ -152,7 +154,8 @@ post "/api/v1/transfers/$id/cancel" '{}' | grep -q '"number":1000' ||
     fail 'not cancelled'
 wait $slow || fail 'the stream broke off'
 tail -n 1 "$work/slow" | grep -q '"error":"the transfer was cancelled"' ||
-    fail "the stream does not say so: $(tail -n 1 "$work/slow")"
+    fail \
+    "the stream does not report the cancellation: $(tail -n 1 "$work/slow")"
 await 10 'it to be shown as cancelled' row "$id" '.state == "cancelled"'
 post /api/v1/transfers/none/cancel '{}' | grep -q 'no such transfer' ||
     fail 'cancelled what is not there'

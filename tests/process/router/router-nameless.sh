@@ -32,7 +32,7 @@ await 20 "droverd to listen" listens
 for body in "{$talk}" "{\"model\": \"\", $talk}" \
     "{\"model\": \"gpt-4o\", $talk}" "{\"model\": null, $talk}"; do
 	[ "$(status "$first/v1/chat/completions" "$body")" = 200 ] ||
-	    fail "the server itself: $(cat "$work/answer.json")"
+	    fail "a direct request failed: $(cat "$work/answer.json")"
 	must_give 200 /v1/chat/completions "$body"
 done
 must_give 200 /api/chat "{\"model\": \"llama3\", $talk, \"stream\": false,

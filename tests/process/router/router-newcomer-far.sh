@@ -22,7 +22,8 @@ gives() {
 }
 talk='"messages": [{"role": "user", "content": "a"}], "stream": false,
     "max_tokens": 2, "options": {"num_predict": 2}'
-await 60 "n1 to know the Ollama" gives 200 /api/chat "{\"model\": \"tiny\", $talk}"
+await 60 "n1 to serve Ollama's model" \
+    gives 200 /api/chat "{\"model\": \"tiny\", $talk}"
 for path in /api/chat /v1/chat/completions /api/show; do
 	name=new${path//\//-}
 	real_post /api/copy "{\"source\": \"tiny\", \"destination\": \"$name\"}"
@@ -31,5 +32,5 @@ for path in /api/chat /v1/chat/completions /api/show; do
 done
 for path in /api/chat /api/show; do
 	gives 404 "$path" "{\"model\": \"nobody\", $talk}" ||
-	    fail "$path, what nobody has: $(cat "$work/answer.json")"
+	    fail "$path, unknown model: $(cat "$work/answer.json")"
 done

@@ -16,13 +16,14 @@ early_waits() {
 }
 kill -STOP "$real_pid"
 router_run 'backends:' '  - name: ollama' "    url: $real_url"
-await 20 "the router to answer" curl -fsS "$router/"
+await 20 "the router to respond" curl -fsS "$router/"
 start early generate 1 -H 'X-Request-Id: early'
 await 20 "the early request to wait" early_waits
 kill -CONT "$real_pid"
 wait "$last" && grep -q '"done":true' "$work/early.log" ||
-    fail "the early request is not answered"
-await 10 "its line in the log" grep -q '"id":"early"' "$work/state/access.log"
+    fail "the early request failed"
+await 10 "the request to be in the access log" \
+    grep -q '"id":"early"' "$work/state/access.log"
 jq -e 'select(.id == "early") | .wait_ms > 0' "$work/state/access.log" \
     >/dev/null || fail "$(cat "$work/state/access.log")"
 
@@ -56,21 +57,24 @@ code=$(status /v1/chat/completions '{"model": "four", "max_tokens": 2,
 # Show, copy and delete also find a new model.
 real_post /api/copy '{"source": "tiny", "destination": "five"}'
 code=$(status /api/show '{"model": "five"}')
-[ "$code" = 200 ] || fail "to show it: $code $(cat "$work/answer.json")"
+[ "$code" = 200 ] ||
+    fail "cannot show the model: $code $(cat "$work/answer.json")"
 real_post /api/copy '{"source": "tiny", "destination": "six"}'
 code=$(status /api/copy '{"source": "six", "destination": "seven"}')
-[ "$code" = 200 ] || fail "to copy it: $code $(cat "$work/answer.json")"
+[ "$code" = 200 ] ||
+    fail "cannot copy the model: $code $(cat "$work/answer.json")"
 real_has seven || fail "there is no copy"
 real_post /api/copy '{"source": "tiny", "destination": "eight"}'
 code=$(status /api/delete '{"model": "eight"}' -X DELETE)
-[ "$code" = 200 ] || fail "to remove it: $code $(cat "$work/answer.json")"
-! real_has eight || fail "it is there still"
+[ "$code" = 200 ] ||
+    fail "cannot remove the model: $code $(cat "$work/answer.json")"
+! real_has eight || fail "the model was not removed"
 code=$(status /api/show '{"model": "nobody"}')
-[ "$code" = 404 ] || fail "to show what nobody has: $code"
+[ "$code" = 404 ] || fail "wrong status for showing an unknown model: $code"
 
 code=$(status /api/chat '{"model": "nobody",
     "messages": [{"role": "user", "content": "a"}]}')
-[ "$code" = 404 ] || fail "what nobody has: $code"
+[ "$code" = 404 ] || fail "wrong status for an unknown model: $code"
 grep -q 'model \\"nobody\\" not found' "$work/answer.json" ||
     fail "$(cat "$work/answer.json")"
 
@@ -87,8 +91,8 @@ lists() {
 # Wait for the empty list first.  Until then the router may use the previous
 # core's data.
 await 30 "an empty list" lists ''
-await 30 "the router to know the Ollama" curl -fsS "$router/health"
-await 30 "an empty list of the Ollama" lists ''
+await 30 "the router to find Ollama" curl -fsS "$router/health"
+await 30 "an empty list from Ollama" lists ''
 core=$(pid_of core)
 kill -STOP "$core"
 real_models tiny

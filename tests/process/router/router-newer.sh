@@ -9,7 +9,7 @@
 # answers NAME URL: run the requests and write the results to NAME.txt.
 answers() {
 	python3 "$DROVER_SOURCE/tests/real/newer.py" "$2" >"$work/$1.txt" ||
-	    fail "the requests of $1 ended"
+	    fail "the client for $1 failed"
 }
 
 real_install
@@ -40,7 +40,7 @@ count() {
 }
 few=$(count abcd) && many=$(count abcdefghijkl) || fail 'tokens are not counted'
 [ "$((many - few))" = 8 ] ||
-    fail "the model does not see what it called: $few and $many tokens"
+    fail "the prompt lacks the tool call: $few and $many tokens"
 
 # refuses PATH JSON FIELD: the error message must name FIELD.
 refuses() {

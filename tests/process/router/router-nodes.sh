@@ -30,7 +30,8 @@ await 60 'n1 to give requests to n2' answered
 # The same path also works under /api/v1.
 curl -sSN --max-time 20 "http://$at_n1/api/v1/generate" \
     -d '{"model": "mock", "prompt": "#1 "}' >"$work/alias"
-grep -q '"done":true' "$work/alias" || fail "/api/v1: $(cat "$work/alias")"
+grep -q '"done":true' "$work/alias" ||
+    fail "a request through /api/v1 failed: $(cat "$work/alias")"
 
 id=$(generate -i | sed -n 's/^X-Request-Id: \(.*\)\r$/\1/p')
 load nodes -c 8 -n 1000 -t 100 -T 30 -k 20 "${at_n1#*:}"
@@ -43,13 +44,15 @@ from_log() {
 	ctl n2 trace "$id" >"$work/traced.log" 2>&1 &&
 	    grep -q '^  trace  ' "$work/traced.log"
 }
-await 30 "the log of n1 to tell of $id" from_log
-grep -q "^$id  done, HTTP 200" "$work/traced.log" || fail "not done"
+await 30 "$id to be in the log of n1" from_log
+grep -q "^$id  done, HTTP 200" "$work/traced.log" ||
+    fail "the trace does not show the request as done"
 
 # A client without a cluster certificate is rejected.
 peers=$(router_of n2 8)
 ! curl -sSk --max-time 5 "https://$peers/api/version" >"$work/stranger" 2>&1 ||
-    fail "a stranger was answered: $(cat "$work/stranger")"
+    fail \
+    "a client without a certificate got a response: $(cat "$work/stranger")"
 
 # Another node's router may use only the permitted paths of a backend.
 #
@@ -76,11 +79,12 @@ has_metric() {
 	curl -sS --max-time 10 "http://$at_n1/metrics" >"$work/metrics" &&
 	    grep -q "$1" "$work/metrics"
 }
-! has_metric '^drover_node_state{node="n2"' || fail "n1 tells of a sound n2"
+! has_metric '^drover_node_state{node="n2"' ||
+    fail "n1 exports the state of a healthy n2"
 kill_node n2
-await 60 "the leader to tell that n2 is down" has_metric \
+await 60 "the leader to export n2 as down" has_metric \
     '^drover_node_state{node="n2",drover_node_state="down"} 1'
-await 20 "the leader to tell of the fault" has_metric \
+await 20 "the leader to export the fault" has_metric \
     '^drover_fault_info{.*class="node.down",target="n2"'
 ! grep '^drover_\(device\|backend\|process\)_.*node="n2"' "$work/metrics" ||
-    fail "old numbers of n2"
+    fail "stale metrics of n2 are exported"

@@ -4,7 +4,7 @@
 # fault.  Canaries are disabled, so only the responses count.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 stand_in_install
 export DROVER_RUNTIME_DIRECTORY=$work/run
 mkdir -m 0700 "$work/run" "$work/state"
@@ -13,7 +13,7 @@ mkdir -m 0700 "$work/run" "$work/state"
 ask() {
 	curl -sSN --noproxy '*' --max-time 30 --interface "$1" \
 	    "$router${2:-/api/generate}" -d "${3:-$stream}" \
-	    >"$work/answer.log" || fail "no answer: $(cat "$work/answer.log")"
+	    >"$work/answer.log" || fail "no response: $(cat "$work/answer.log")"
 }
 stream='{"model": "tiny", "prompt": "a b c", "options": {"num_predict": 40}}'
 whole='{"model": "tiny", "prompt": "a b c", "max_tokens": 40}'
@@ -56,7 +56,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 # Use a subshell, because ask exits the shell while the router is not listening.
-await 60 "an answer" eval '(ask 127.0.0.1) && grep -q "\"done\":true" \
+await 60 "a response" eval '(ask 127.0.0.1) && grep -q "\"done\":true" \
     "$work/answer.log"'
 for each in stream whole; do
 	path=/api/generate body=$stream
@@ -66,17 +66,17 @@ for each in stream whole; do
 		ask 127.0.0.1 "$path" "$body"
 		sleep 0.5
 	done
-	grep -q '@' "$work/answer.log" || fail "it talks sense"
-	! nonsense || fail "$each: one caller is enough"
-	! fault "$stands" || fail "$each: a fault for one"
+	grep -q '@' "$work/answer.log" || fail "the output is not garbage"
+	! nonsense || fail "$each: one caller was enough evidence"
+	! fault "$stands" || fail "$each: one caller raised a fault"
 	begun=$SECONDS
 	ask 127.0.0.2 "$path" "$body"
-	await 20 "$each: the router to see it" nonsense
+	await 20 "$each: the router to detect bad output" nonsense
 	await 20 "$each: the fault" fault "$stands"
 	echo "$each: found after $((SECONDS - begun)) s"
 	kill -USR2 "$real_pid"
-	await 20 "$each: the router to see sense" good "$path" "$body"
-	await 20 "$each: it is cleared" fault 'cleared|resolved'
+	await 20 "$each: the router to see valid output" good "$path" "$body"
+	await 20 "$each: the fault is cleared" fault 'cleared|resolved'
 done
 kill -TERM "$droverd"
-await 20 "it ends" gone "$droverd"
+await 20 "droverd exits" gone "$droverd"

@@ -22,6 +22,6 @@ ask() {
 	    print("reset")
 	END
 }
-[ "$(ask)" = whole ] || fail "no whole answer"
+[ "$(ask)" = whole ] || fail "no complete response"
 behave $((port_base + 1)) broken
-[ "$(ask)" = reset ] || fail "an answer that was cut off looks whole"
+[ "$(ask)" = reset ] || fail "a truncated response looks complete"

@@ -12,12 +12,12 @@ export DROVER_RUNTIME_DIRECTORY=$work/run
 mock b001 "$port_base" -m tiny:latest
 router_run '  queue_time: 100s' 'backends:' '  - name: one' \
     "    url: http://127.0.0.1:$port_base" '    slots: 1'
-await 30 "the router to answer for the backend" model_answers
+await 30 "the router to serve the backend's model" model_answers
 
 table() {
 	"$bin/droverstat" -d "$work/run" -j | jq -e "[.tables.$1[] | $2]$3"
 }
-await 20 "its one slot is known" table route .limit ' == [1]'
+await 20 "the limit of one slot is known" table route .limit ' == [1]'
 
 # ask NAME TOKENS: start a request in the background, at ten tokens per second.
 ask() {
@@ -37,30 +37,32 @@ told() {
 ask first 1000
 first=$!
 asked=
-await 20 "the first has the slot" table request \
+await 20 "the first request has the slot" table request \
     'select(.id == "first" and .state == "running")' ' != []'
 for name in second third; do
 	ask "$name" 4
 	asked="$asked $!"
-	await 20 "the $name waits" table request \
+	await 20 "the $name request waits" table request \
 	    "select(.id == \"$name\") | .state" ' == ["waiting"]'
 done
-await 10 "the second is next" told second 0
-await 10 "the third is behind it" told third 1
+await 10 "the second request is next" told second 0
+await 10 "the third request is behind the second" told third 1
 # The request's row may date from before it had a position.
 is_placed() {
 	"$ctl" queues >"$work/queues.log" && grep -Eq \
 	    '^third .* waiting .*127\.0\.0\.1 +[0-9.]+ +1 ' "$work/queues.log"
 }
-await 10 "its place in the queue" is_placed
+await 10 "the position in the queue" is_placed
 "$ctl" trace third |
-    grep -q 'behind 1 others' || fail "no place in its trace"
-await 10 "tokens of the first" grep -q '"done":false' "$work/first.answer"
+    grep -q 'behind 1 others' || fail "the trace lacks the queue position"
+await 10 "tokens of the first request" \
+    grep -q '"done":false' "$work/first.answer"
 kill "$first"
 for process in $asked; do
-	wait "$process" || fail "a client ended with status $?"
+	wait "$process" || fail "a client exited with status $?"
 done
 for name in second third; do
-	grep -q '"done":true' "$work/$name.answer" || fail "$name: no answer"
+	grep -q '"done":true' "$work/$name.answer" || fail "$name: no response"
 done
-! grep -qi '^drover-queue' "$work/first.head" || fail "it did not wait"
+! grep -qi '^drover-queue' "$work/first.head" ||
+    fail "the first request has a queue header"

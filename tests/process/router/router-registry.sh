@@ -15,7 +15,7 @@ await 20 "the registry" test -f "$work/registry-port"
 registry=127.0.0.1:$(cat "$work/registry-port")
 real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
 router_run 'backends:' '  - name: ollama' "    url: $real_url"
-await 30 "the router to answer for the backend" model_answers
+await 30 "the router to serve the backend's model" model_answers
 curl -sS -X DELETE "$real_url/api/delete" -d '{"model": "tiny"}'
 
 # ask URL PATH MODEL [MEMBER]: print the status, content type and response,
@@ -38,7 +38,8 @@ both() {
 both /api/pull tiny ''
 grep -q '"digest".*"total"' "$work/passed" || fail "no progress: $(cat \
     "$work/passed")"
-grep -q '"success"' "$work/passed" || fail "not pulled: $(cat "$work/passed")"
+grep -q '"success"' "$work/passed" ||
+    fail "the pull failed: $(cat "$work/passed")"
 both /api/pull tiny ', "stream": false'
 for stream in '' ', "stream": false'; do
 	for path in pull push; do
@@ -46,6 +47,6 @@ for stream in '' ', "stream": false'; do
 		[ $path = pull ] || model=tiny
 		both "/api/$path" "$model" "$stream"
 		grep -q 'out of order.*</html>' "$work/passed" ||
-		    fail "$path: no whole error: $(cat "$work/passed")"
+		    fail "$path: the error is truncated: $(cat "$work/passed")"
 	done
 done

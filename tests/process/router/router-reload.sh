@@ -97,7 +97,7 @@ kill -USR2 "$first"
 await 20 'a new router' ups $((before + 3))
 kill -TERM "$first" "$second"
 await 30 'droverd to exit' gone "$first"
-wait "$first" || fail "droverd ended with status $?"
+wait "$first" || fail "droverd exited with status $?"
 # This line is missing if droverd gave up on the former router at its deadline.
 grep -q "router: old process $former has exited" "$work/n1.log" ||
     fail 'droverd did not stop the former router'

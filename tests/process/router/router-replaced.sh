@@ -24,7 +24,7 @@ END
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 droverd=$last
-await 30 "the router answers" answers "$router_port"
+await 30 "the router responds" answers "$router_port"
 
 running() {
 	curl -s "127.0.0.1:$((port_base + 1))/mock" | jq -e ".running == $1"
@@ -47,8 +47,8 @@ all_are_queued() {
 start_streams former 1000 3 "$router_port"
 await 30 "three streams" running 3
 kill -USR2 "$droverd"
-await 20 "another router" is_replaced
-await 30 "it knows of them" knows 3
+await 20 "a new router" is_replaced
+await 30 "the new router counts the streams" knows 3
 start_load next -i 2000 -c 6 -n 6 -k 10 -g 20 "$router_port"
 await 30 "six queued requests" all_are_queued
 behave $((port_base + 1)) hurry
@@ -60,7 +60,7 @@ expect next '.answered == 6'
 most=$(awk '$3 >= 1000 && $2 == "got" && ++count > most { most = count }
     $3 >= 1000 && $2 == "ended" { count-- }
     END { print most }' "$work/b001.seen")
-[ "$most" = 3 ] || fail "$most at once, of 3 slots"
+[ "$most" = 3 ] || fail "$most concurrent requests for 3 slots"
 
 # The old router's segment is removed.
 left() {

@@ -105,7 +105,8 @@ for api in /api/chat /v1/chat/completions; do
 	chat 429 $api busy
 done
 [ "$(grep -c quota "$work/vllm.log") $(grep -c busy "$work/vllm.log")" = \
-    '2 6' ] || fail "429 is repeated: $(sort "$work/vllm.log" | uniq -c)"
+    '2 6' ] ||
+    fail "wrong number of retries after 429: $(sort "$work/vllm.log" | uniq -c)"
 curl -fsS --noproxy '*' "$router/tokenize" \
     -d '{"model": "qwen/qwen3:latest"}' >/dev/null
 received vllm Qwen/Qwen3

@@ -7,7 +7,7 @@
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
 
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 real_install
 
 backends=('backends:')
@@ -25,7 +25,7 @@ create() {
 {{ else }}$2{{ end }}{{ end }}" >"$work/Modelfile"
 	HOME="$work" OLLAMA_HOST="${real_url#http://}" "$real/bin/ollama" \
 	    create "$1" -f "$work/Modelfile" >"$work/create.log" 2>&1 ||
-	    fail "ollama create $1: $(cat "$work/create.log")"
+	    fail "cannot create the model $1: $(cat "$work/create.log")"
 }
 create open ''
 create closed ' the end'
@@ -88,7 +88,7 @@ ask open >"$work/whole"
 ask_openai open >"$work/whole-openai"
 broken runner ask open
 cmp <(seen "$work/whole") <(seen "$work/answer") ||
-    fail "another answer: $(seen "$work/answer")"
+    fail "the response differs: $(seen "$work/answer")"
 
 broken runner ask closed
 ! grep -q '"done":true' "$work/answer" || fail 'a closed message went on'
@@ -97,6 +97,6 @@ tail -n 1 "$work/answer" | grep -q '^{"error":' ||
 
 broken server ask_openai open
 cmp <(seen "$work/whole-openai") <(seen "$work/answer") ||
-    fail "another answer: $(seen "$work/answer")"
+    fail "the response differs: $(seen "$work/answer")"
 await 10 'the log to say so' jq -se \
     '[.[] | select(.resumed == 1)] | length == 2' "$work/state/access.log"

@@ -7,7 +7,7 @@
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
 
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 real_install
 kills=${DROVER_RESUME_KILLS:-3}
 clients=4
@@ -98,7 +98,7 @@ all_have_more() {
 	local i count
 	for i in $(seq "$clients"); do
 		count=$(cat "$work/count$i" 2>/dev/null || echo 0)
-		await 60 "another answer of client $i" has_more "$i" "$count"
+		await 60 "another response for client $i" has_more "$i" "$count"
 	done
 }
 has_work() {
@@ -110,7 +110,7 @@ resumed() {
 }
 # A backend can resume a response only if the router is already using it.
 for one in 0 1 2; do
-	await 60 "work of b$one" has_work "${ports[one]}"
+	await 60 "a request on b$one" has_work "${ports[one]}"
 done
 # A response may end before the kill, so allow a few extra kills.
 killed=0
@@ -118,7 +118,7 @@ while [ $killed -lt "$kills" ] ||
     { [ "$(resumed)" = 0 ] && [ $killed -lt $((kills + 6)) ]; }; do
 	killed=$((killed + 1))
 	one=$((killed % 3))
-	await 60 "work of b$one" has_work "${ports[one]}"
+	await 60 "a request on b$one" has_work "${ports[one]}"
 	kill -KILL "${pids[one]}"
 	wait "${pids[one]}" 2>/dev/null || true
 	"$work/llama-server-${ports[one]}" >>"$work/again-$one" 2>&1 &

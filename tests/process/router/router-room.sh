@@ -25,8 +25,8 @@ keeps_limit() {
 	before=$(limit)
 	old=$(router_pid)
 	kill "-$1" "$2"
-	await 20 "another router after SIG$1" another_than "$old"
-	await 20 "the former to leave" gone "$old"
+	await 20 "a new router after SIG$1" another_than "$old"
+	await 20 "the old router to exit" gone "$old"
 	answers "$router_port" -n "$3" -t 40 -T 20 >"$work/answer.log" ||
 	    fail 'no answer'
 	await 10 "the router after SIG$1 to be shown" is_idle_after ". == $3"

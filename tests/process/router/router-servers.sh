@@ -65,7 +65,7 @@ cell() {
 	elif [ "$model" = mistral ]; then
 		[ "$word" = native ] || path=/v1/
 		grep -q "^POST $path" "$work/vllm.log" ||
-		    fail "$path was not asked"
+		    fail "$path was not requested"
 	fi
 }
 

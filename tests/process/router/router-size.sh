@@ -50,10 +50,10 @@ is_newer() {
 await 10 "another version" is_newer
 
 told=$(grep -c 'table.full backend/b4: backend has 9000 models; only 8192' \
-    "$work/n1.log") || fail "nobody says what is left out"
+    "$work/n1.log") || fail "the omitted models are not reported"
 cores=$(grep -c 'core.start' "$work/n1.log")
-[ "$told" -le "$cores" ] || fail "said $told times by $cores cores"
-output_has table.full "$bin/droverstat" -e || fail "there is no event of it"
+[ "$told" -le "$cores" ] || fail "reported $told times by $cores cores"
+output_has table.full "$bin/droverstat" -e || fail "no table.full event"
 rows=$("$bin/droverstat" -t model -j | jq '.tables.model | length')
 [ "$rows" -eq 32192 ] || fail "droverstat shows $rows models"
 listed=$(ask n2 models | jq '.models | length')

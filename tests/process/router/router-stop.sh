@@ -20,7 +20,7 @@ terminate_during() {
 }
 await_exit() {
 	await 20 "droverd to exit" gone "$droverd"
-	wait "$droverd" || fail "droverd ended with status $?"
+	wait "$droverd" || fail "droverd exited with status $?"
 }
 refused() {
 	[ "$(curl -s -o /dev/null --max-time 2 \
@@ -45,7 +45,7 @@ sed -i 's/stop_time: 1h/stop_time: 1s/' "$work/drover.conf"
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 droverd=$last
-await 30 "the router answers" answers "$router_port"
+await 30 "the router responds" answers "$router_port"
 terminate_during late
 await_exit
 took_us=$((${EPOCHREALTIME/[.,]/} - terminated_us))

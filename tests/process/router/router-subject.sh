@@ -40,23 +40,23 @@ await 30 "a subject without a key to be let in" gives 200 bo
 await 30 "eve to have a key" ctl n1 key put eve --subject --expires 2s
 await 30 "her to be locked out" gives 401 eve
 grep -q 'your key has expired' "$work/answer" || fail "$(<"$work/answer")"
-gives 200 bo || fail "bo: $(<"$work/answer")"
+gives 200 bo || fail "bo is refused: $(<"$work/answer")"
 
 # If only the core restarts, the router keeps the keys, even after it has
 # noticed the new core.
 kill_node n1
 kill_core n2
-await 30 "another core" has n2 version .reply
+await 30 "a new core" has n2 version .reply
 curl -sS --max-time 20 --rate 20/s -o "$work/answer" -w '%{http_code}\n' \
     -H "Authorization: Bearer $(token eve)" \
     "http://$(router_of n2)/metrics?[1-40]" >"$work/statuses"
 [ "$(grep -cx 401 "$work/statuses")" = 40 ] ||
-    fail "eve is let in: $(sort "$work/statuses" | uniq -c)"
+    fail "eve was admitted: $(sort "$work/statuses" | uniq -c)"
 
 kill_node n2
 run_node n2
-await 30 "n2 to know no keys" gives 503 eve
+await 30 "n2 to have no keys" gives 503 eve
 grep -q 'has not received the cluster' "$work/answer" || fail "$(<"$work/answer")"
 run_node n1
-await 60 "n2 to know them again" gives 401 eve
-gives 200 bo || fail "bo: $(<"$work/answer")"
+await 60 "n2 to have the keys again" gives 401 eve
+gives 200 bo || fail "bo is refused: $(<"$work/answer")"

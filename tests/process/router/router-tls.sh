@@ -3,7 +3,7 @@
 # certificate without disturbing running requests.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
-command -v openssl >/dev/null || skip "openssl is not here"
+command -v openssl >/dev/null || skip "openssl is not installed"
 
 # certify NAME [DATE]: replace the router's certificate with one for NAME.
 certify() {
@@ -29,7 +29,8 @@ launch_router 3 "certificate: $work/router.crt" "key: $work/router.key"
 shake || fail "no handshake: $(cat "$work/shake.out")"
 grep -q 'TLSv1.3' "$work/shake.out" || fail "not TLS 1.3"
 for version in tls1 tls1_1 tls1_2; do
-	shake -$version -cipher 'ALL:@SECLEVEL=0' && fail "it speaks $version"
+	shake -$version -cipher 'ALL:@SECLEVEL=0' &&
+	    fail "the router accepts $version"
 done
 # TLS 1.2 can be enabled, with strong ciphers only.
 sed -i 's/^router:$/&\n  tls_version: 1.2/' "$work/drover.conf"
@@ -39,21 +40,22 @@ for cipher in ECDHE-ECDSA-AES256-GCM-SHA384 ECDHE-ECDSA-CHACHA20-POLY1305; do
 	shake -tls1_2 -cipher $cipher || fail "not $cipher"
 done
 for cipher in ECDHE-ECDSA-AES128-SHA256 ECDHE-ECDSA-AES256-SHA; do
-	shake -tls1_2 -cipher $cipher && fail "it takes $cipher"
+	shake -tls1_2 -cipher $cipher && fail "the router accepts $cipher"
 done
 for version in tls1 tls1_1; do
-	shake -$version -cipher 'ALL:@SECLEVEL=0' && fail "it speaks $version"
+	shake -$version -cipher 'ALL:@SECLEVEL=0' &&
+	    fail "the router accepts $version"
 done
 curl -sk --max-time 20 --tls-max 1.2 \
     "https://127.0.0.1:$router_port/api/version" | grep -q version ||
-    fail "curl gets no answer through TLS 1.2"
-shake && grep -q 'TLSv1.3' "$work/shake.out" || fail "TLS 1.3 is lost"
+    fail "curl gets no response over TLS 1.2"
+shake && grep -q 'TLSv1.3' "$work/shake.out" || fail "TLS 1.3 no longer works"
 sed -i '/tls_version/d' "$work/drover.conf"
 kill -HUP "$droverd"
 speaks_1_3_alone() {
 	! shake -tls1_2
 }
-await 20 "TLS 1.3 alone again" speaks_1_3_alone
+await 20 "only TLS 1.3 to be accepted again" speaks_1_3_alone
 
 # chooses OFFERED CHOSEN: succeed if ALPN selects CHOSEN.
 chooses() {
@@ -61,15 +63,16 @@ chooses() {
 }
 chooses http/1.1,h2 h2 || fail "not h2: $(grep ALPN "$work/shake.out")"
 chooses http/1.1 http/1.1 || fail "not http/1.1"
-chooses spdy/3 spdy && fail "it takes SPDY, which it does not speak"
+chooses spdy/3 spdy && fail "the router selects SPDY"
 curl -s --max-time 5 "http://127.0.0.1:$router_port/api/version" |
-    grep -q version && fail "it answers without TLS"
+    grep -q version && fail "the router responds without TLS"
 curl -sk --max-time 20 "https://127.0.0.1:$router_port/api/version" |
-    grep -q version || fail "curl gets no answer"
+    grep -q version || fail "curl gets no response"
 
 # A connection that never starts its handshake is closed.
 exec 3<>"/dev/tcp/127.0.0.1/$router_port"
-timeout 15 cat <&3 >/dev/null || fail "a connection without a handshake stays"
+timeout 15 cat <&3 >/dev/null ||
+    fail "a connection without a handshake stays open"
 exec 3<&- 3>&-
 
 # has_certificate NAME: succeed if a new connection gets that certificate.
@@ -97,8 +100,10 @@ is_named() {
 	shake -servername "$1" && grep -q "subject=.*CN *= *$2" "$work/shake.out"
 }
 await 20 "the other name has its certificate" is_named a.other.example other
-is_named b.example third || fail "another name has not that of the router"
-is_named other.example third || fail "a name that it does not have"
+is_named b.example third ||
+    fail "another name did not get the default certificate"
+is_named other.example third ||
+    fail "an unlisted name got the wrong certificate"
 
 # An invalid certificate file is ignored.
 echo none >"$work/router.crt"
@@ -111,7 +116,7 @@ await_requests 100
 await 120 "enough requests of both loads" has_enough_load
 stop_load long
 stop_load short
-has_certificate third || fail "a broken file took the certificate away"
+has_certificate third || fail "a broken file replaced the certificate"
 expect long '.answered == .asked and .asked > 50'
 expect short '.answered == .asked and .asked > 200'
 cat "$work/long.json" "$work/short.json"
@@ -122,10 +127,11 @@ kill -KILL "$former"
 begins_anew() {
 	[ -n "$(router_pid)" ] && [ "$(router_pid)" != "$former" ]
 }
-await 20 "another router" begins_anew
+await 20 "a new router" begins_anew
 code=$(curl -s --max-time 10 -o "$work/plain" -w '%{http_code}' \
     "http://127.0.0.1:$router_port/api/version") || true
-[ "$code" = 000 ] || fail "it answers without TLS: $(cat "$work/plain")"
+[ "$code" = 000 ] ||
+    fail "the router responds without TLS: $(cat "$work/plain")"
 certify fourth
 await 20 "the certificate is the fourth" has_certificate fourth
 

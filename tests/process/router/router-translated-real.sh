@@ -28,7 +28,7 @@ ollama() {
 }
 # says PATTERN: require a match in its output.
 says() {
-	grep -qE "$1" "$work/ollama.log" || fail "ollama does not say $1"
+	grep -qE "$1" "$work/ollama.log" || fail "ollama did not print $1"
 }
 ollama list || fail 'ollama list'
 says '^tiny:latest'

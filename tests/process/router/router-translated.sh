@@ -29,7 +29,7 @@ start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 # shellcheck disable=SC2034 # for load-library.sh
 droverd=$last
-await 30 "the router answers" answers "$router_port"
+await 30 "the router responds" answers "$router_port"
 
 # ask_large FILE: post the file and print the status.
 ask_large() {

@@ -15,19 +15,20 @@ real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
 join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
 await_keys 2
 # n1 replaces its router to open the peer port.  Measure the new router.
-await 30 "the first router of n1 to leave" \
+await 30 "the first router of n1 to exit" \
     grep -q 'router: old process .* has exited' "$work/n1.log"
 secret=$(ctl n1 key put deploy --manage 2>"$work/advice") ||
-    fail "no key: $(cat "$work/advice")"
+    fail "cannot create a key: $(cat "$work/advice")"
 
 file=$real/large.gguf
-[ "$(stat -L -c %s "$file")" -gt 300000000 ] || fail "$file is small"
+[ "$(stat -L -c %s "$file")" -gt 300000000 ] || fail "$file is too small"
 routers_are_small() {
 	local node most
 	for node in n1 n2; do
 		most=$(awk '/^VmHWM/ { print $2 }' "/proc/$(pgrep -P \
 		    "$(pid_of_node $node)" -x drover-router)/status")
-		[ "$most" -lt 300000 ] || fail "the router of $node had $most kB"
+		[ "$most" -lt 300000 ] ||
+		    fail "the router of $node used $most kB"
 	done
 }
 
@@ -39,7 +40,7 @@ await 30 "n1 to have its models" output_has tiny tags
 printf 'FROM %s\n' "$file" >"$work/Modelfile"
 HOME="$work" OLLAMA_HOST=$(router_of n1) "$real/bin/ollama" create heavy \
     -f "$work/Modelfile" >"$work/create.log" 2>&1 ||
-    fail "ollama create: $(tail -c 500 "$work/create.log")"
+    fail "ollama create failed: $(tail -c 500 "$work/create.log")"
 output_has '"heavy:latest"' curl -sS "$first/api/tags" || fail "no such model"
 routers_are_small
 
@@ -59,17 +60,18 @@ is_put() {
 }
 head -c 50000000 "$file" >"$work/part"
 part=$(digest_of "$work/part")
-await 30 "n2 to know the key and the node" is_put "$work/part" "$part"
+await 30 "n2 to accept the key and reach the node" is_put "$work/part" "$part"
 for framing in 'Transfer-Encoding: chunked' 'Expect: 100-continue' 'Expect:'; do
 	head -c 1000000 /dev/urandom >>"$work/part"
 	part=$(digest_of "$work/part")
 	code=$(put "$work/part" "$part" -H "$framing")
 	[ "$code" = 201 ] || fail "$framing: $code $(cat "$work/answer")"
 	curl -sSfI "$first/api/blobs/sha256:$part" >"$work/head" ||
-	    fail "$framing: it is not there"
+	    fail "$framing: the blob is missing"
 done
 code=$(put "$work/part" "$(digest_of "$work/Modelfile")")
-[ "$code" = 400 ] || fail "of another digest: $code $(cat "$work/answer")"
+[ "$code" = 400 ] ||
+    fail "status for a wrong digest: $code $(cat "$work/answer")"
 
 # While Ollama reads nothing, the routers stop reading from the client.
 position() {
@@ -90,12 +92,13 @@ start upload curl -sS --max-time 100 -o "$work/answer" -w '%{http_code}' \
     -X POST -T "$work/whole" \
     "http://$(router_of n2)/api/blobs/sha256:$whole"
 upload=$last
-await 20 "the upload to stand still" stands_still
+await 20 "the upload to stall" stands_still
 sent=$(position)
 kill -CONT "$first_pid"
-[ "$sent" -lt 50000000 ] || fail "$sent bytes went to an Ollama that stands"
-wait "$upload" || fail "the upload broke: $(cat "$work/upload.log")"
-[ "$(cat "$work/upload.log")" = 201 ] || fail "then: $(cat "$work/upload.log" \
+[ "$sent" -lt 50000000 ] || fail "$sent bytes were sent to a stopped Ollama"
+wait "$upload" || fail "the upload failed: $(cat "$work/upload.log")"
+[ "$(cat "$work/upload.log")" = 201 ] ||
+    fail "wrong final status: $(cat "$work/upload.log" \
     "$work/answer")"
 routers_are_small
 echo "$sent bytes were on their way to an Ollama that took none"

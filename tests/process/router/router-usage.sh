@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
@@ -55,7 +55,7 @@ ollama=$real_url
 router_run '  keys: always' 'backends:' \
     '  - name: llama' "    url: $llama" '  - name: ollama' "    url: $ollama" \
     '  - name: vectors' "    url: $vectors"
-await 20 "a key" put_key free
+await 20 "the key to be created" put_key free
 for model in llama vectors tiny; do
 	await 30 "$model" has $model
 done
@@ -88,10 +88,11 @@ await 10 "the usage report to show $prompts and $outputs tokens" output_has \
 limits() {
 	local name=$1
 	shift
-	put_key "$name" --tokens 40 || fail "no key: $(<"$work/advice")"
-	await 20 "the router to know it" gives 200
+	put_key "$name" --tokens 40 ||
+	    fail "cannot create a key: $(<"$work/advice")"
+	await 20 "the router to accept the key" gives 200
 	ask "$router" "$@" -H "X-Api-Key: $secret" >"$work/answer"
-	await 20 "$name: the limit to hold" gives 429
+	await 20 "$name: the limit to apply" gives 429
 }
 limits llama chat/completions "\"model\": \"llama\", $chat"
 limits ollama chat/completions "\"model\": \"tiny\", $chat"
@@ -107,11 +108,11 @@ limits answers completions '"model": "llama", "prompt": "a", "n": 2'
 
 # A client that disconnects is still charged for its prompt, which here is
 # longer than any response.
-put_key leaves --tokens 600 || fail "no key: $(<"$work/advice")"
-await 20 "the router to know it" gives 200
+put_key leaves --tokens 600 || fail "cannot create a key: $(<"$work/advice")"
+await 20 "the router to accept the key" gives 200
 most=500
 long=$(printf 'well %.0s' {1..900})
 ask "$router" chat/completions "\"model\": \"llama\",
     \"messages\": [{\"role\": \"user\", \"content\": \"$long\"}]" \
     -H "X-Api-Key: $secret" 2>"$work/left" | head -n 1 >"$work/answer"
-await 20 "the limit to hold for who leaves" gives 429
+await 20 "the limit to apply to a client that disconnects" gives 429

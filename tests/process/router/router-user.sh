@@ -7,8 +7,8 @@
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
 user=nobody
 other=daemon
-id -u $user >/dev/null 2>&1 || skip "no user $user here"
-id -u $other >/dev/null 2>&1 || skip "no user $other here"
+id -u $user >/dev/null 2>&1 || skip "the user $user does not exist"
+id -u $other >/dev/null 2>&1 || skip "the user $other does not exist"
 real_install
 real_start llama-server 0 --api-key sesame-for-all
 
@@ -96,7 +96,7 @@ logs_more() {
 	model_answers && [ "$(entries)" -gt "$1" ]
 }
 serves() {
-	await 30 "the router to answer $1" model_answers
+	await 30 "the router to respond $1" model_answers
 	await 30 "entries in the access log $1" logs_more "$(entries)"
 	# This goes through inner.sock.  Without an account, only a reply code
 	# is returned.
@@ -105,7 +105,7 @@ serves() {
 	# The core can read the router's segment.
 	await 30 "requests in core.seg $1" output_has tiny \
 	    "$bin/droverstat" -1 -d "$run" -t route
-	await 30 "the times of answers $1" output_has \
+	await 30 "latency metrics $1" output_has \
 	    '^drover_latency_.*model="tiny"' \
 	    ask "https://127.0.0.1:$port/metrics"
 }
@@ -115,7 +115,7 @@ start_service --router-user $user
 serves 'as the service'
 await 30 "a router of $user" is_run_by router $user
 kill -TERM "$droverd"
-wait "$droverd" || fail "the end was $?"
+wait "$droverd" || fail "droverd exited with status $?"
 
 start_service --router-user $other
 serves 'as a user of its own'
@@ -215,7 +215,7 @@ serves 'after a reload'
 former=$(pid_of router)
 kill -USR2 "$droverd"
 await 20 'the former router gone' gone "$former"
-is_run_by router $other || fail "the next runs as $(user_of router)"
+is_run_by router $other || fail "the new router runs as $(user_of router)"
 serves 'after it was replaced'
 kill -KILL "$(pid_of core)"
 serves 'with another core'
@@ -236,7 +236,7 @@ kill -CONT "$droverd"
 await 10 'another access log' test -e "$state/access.log"
 serves 'after the access log was removed'
 kill -TERM "$droverd"
-wait "$droverd" || fail "the end was $?"
+wait "$droverd" || fail "droverd exited with status $?"
 
 # The router's copy of the configuration cannot be written for a while.
 rm "$run/lent/drover.conf"
@@ -247,7 +247,7 @@ await 30 'a router without a configuration' grep -q \
 rmdir "$run/lent/drover.conf.new"
 serves 'once its configuration could be written'
 kill -TERM "$droverd"
-wait "$droverd" || fail "the end was $?"
+wait "$droverd" || fail "droverd exited with status $?"
 
 # The certificate's file server hangs, so the last copy is used.
 install -m 0755 "$DROVER_BUILD/tests/programs/libhung-file.so" "$work"
@@ -270,4 +270,4 @@ await 10 'the end of the effector' has_ended "$effector"
 start_service --router-user $user
 serves 'as the service again'
 kill -TERM "$droverd"
-wait "$droverd" || fail "the end was $?"
+wait "$droverd" || fail "droverd exited with status $?"

@@ -2,7 +2,7 @@
 # A WebSocket sends state changes to authorized clients.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
-command -v jq >/dev/null || skip "jq is not here"
+command -v jq >/dev/null || skip "jq is not installed"
 
 own() {
 	curl -sS --max-time 10 --unix-socket "$work/run/core.sock" -X "$1" \
@@ -27,10 +27,11 @@ token=$(own POST accounts/ann/tokens '{"expires_seconds": 600}' |
 
 for target in /ws '/ws?token=drover-0-0'; do
 	[ "$(python3 "$tests/helpers/websocket.py" "$router_port" "$target")" = \
-	    "refused 401" ] || fail "$target: let in"
+	    "refused 401" ] || fail "$target: the connection was accepted"
 done
 [ "$(curl -s -o /dev/null -w '%{http_code}' \
-    "http://127.0.0.1:$router_port/ws")" = 400 ] || fail "no WebSocket asked"
+    "http://127.0.0.1:$router_port/ws")" = 400 ] ||
+    fail "a plain request did not get status 400"
 
 listen all "/ws?token=$token" '{"type": "ping"}' '{"type": "nonsense"}' \
     '{"type": "subscribe", "data": {"topic": "none"}}' \
@@ -39,10 +40,10 @@ listen all "/ws?token=$token" '{"type": "ping"}' '{"type": "nonsense"}' \
 listen quiet "/ws?token=$token"
 await 30 "a welcome" told all '.type == "welcome" and .data.role == "viewer"'
 await 10 "a pong" told all '.type == "pong"'
-await 10 "what is wrong" told all '.type == "error" and .data.topics != null'
+await 10 "an error message" told all '.type == "error" and .data.topics != null'
 await 10 "all nodes" told all '.type == "node_update" and .data.complete and
     .data.rows[0].name == "n1" and (.data.rows[0] | has("load1") | not)'
-await 10 "what changes" told all '.type == "metrics_update" and
+await 10 "a metrics update" told all '.type == "metrics_update" and
     (.data.complete | not) and .data.rows[0].name == "n1"'
 
 # A drain is sent as an update that contains only the changes.
@@ -52,10 +53,11 @@ await 10 "the drain" told all '.type == "node_update" and
 
 # A client without subscriptions gets no updates, and an exiting router sends a
 # close frame.
-await 30 "a welcome for the other" told quiet '.type == "welcome"'
+await 30 "a welcome for the other client" told quiet '.type == "welcome"'
 [ "$(jq -r .type <"$work/quiet.log")" = welcome ] ||
-    fail "too much: $(cat "$work/quiet.log")"
+    fail "unexpected messages: $(cat "$work/quiet.log")"
 kill -USR2 "$droverd"
-await 30 "the router to say that it leaves" \
+await 30 "the router to close the connection" \
     grep -q 'closed 1001' "$work/all.log"
-await 10 "the same to all" grep -q 'closed 1001' "$work/quiet.log"
+await 10 "the router to close the other connection" \
+    grep -q 'closed 1001' "$work/quiet.log"
