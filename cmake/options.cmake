@@ -12,10 +12,10 @@ endif()
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
 
 option(DROVER_TESTS "build the tests and benchmarks" ON)
-option(DROVER_WERROR "take warnings for errors" OFF)
+option(DROVER_WERROR "treat warnings as errors" OFF)
 option(DROVER_CCACHE "share objects between builds through ccache" OFF)
 option(DROVER_FUZZ "build the fuzzers (clang only)" OFF)
-option(DROVER_PACKAGE "build what Debian packages are made of" OFF)
+option(DROVER_PACKAGE "build for the Debian packages" OFF)
 set(DROVER_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined")
 
 include(GNUInstallDirs)

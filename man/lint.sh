@@ -26,7 +26,7 @@ for page in "$directory"/man[1-8]/*.[1-8]; do
 	count=$((count + 1))
 	mandoc -Tlint -Wwarning "$page" || failed=1
 	case ${page##*/} in
-	*[!A-Za-z0-9_.-]*) complain "$page: odd name" ;;
+	*[!A-Za-z0-9_.-]*) complain "$page: invalid name" ;;
 	esac
 	for target in $(sed -n \
 	    's/^\.\(.* \)*Xr \(drover[^ ]*\) \([1-8]\).*/\2.\3/p' "$page"); do
@@ -38,17 +38,17 @@ done
 while read -r target kind; do
 	page_known "$target" "tables"
 	grep -qwF -- "$kind" "$directory/man7/$target" ||
-	    complain "$target: does not tell of $kind"
+	    complain "$target: does not mention $kind"
 done <"$directory/lint.pages"
 for page in "$directory"/man[1-8]/*.[1-8]; do
 	name=${page##*/}
 	[ "$name" = drover.7 ] ||
 	    grep -qE "^\.(It )?Xr ${name%.*} ${name##*.}" \
 	    "$directory/man7/drover.7" ||
-	    complain "drover.7: does not lead to $name"
+	    complain "drover.7: does not refer to $name"
 done
 for table in $("$directory"/man-tables --list); do
 	grep -qx "@TABLE $table@" "$(dirname "$0")"/*.in ||
-	    complain "the table $table is in no page"
+	    complain "the table $table is not used in any page"
 done
 exit $failed

@@ -89,7 +89,7 @@ find_archive()
 		    "$codename" "$archive.new" "${files[@]}" \
 		    2>"$work/mmdebstrap.log" || {
 			tail -n 20 "$work/mmdebstrap.log"
-			fail "mmdebstrap cannot make the root"
+			fail "mmdebstrap cannot create the root"
 		}
 		mv "$archive.new" "$archive"
 	fi
@@ -112,7 +112,7 @@ set_up()
 	shopt -s nullglob
 	[ "$(id -u)" -eq 0 ] || skip "only root can make another root"
 	for program in mmdebstrap unshare; do
-		command -v $program >/dev/null || skip "$program is not here"
+		command -v $program >/dev/null || skip "$program is missing"
 	done
 	unshare --mount --pid --fork true 2>/dev/null ||
 	    skip "this machine gives no mount namespace"
@@ -129,7 +129,7 @@ bare_run()
 	set_up
 	SECONDS=0
 	make_root
-	say "the root is made, after $SECONDS s," \
+	say "created the root after $SECONDS s," \
 	    "$(du -shx "$work/root" | cut -f 1)"
 	! declare -F prepare >/dev/null || prepare "$work/root"
 	unshare --mount --propagation private --pid --fork --kill-child \
@@ -167,6 +167,6 @@ bare()
 	root=$2
 	mount_what_programs_need
 	! in_root sh -c 'command -v gcc || command -v cmake' ||
-	    fail "the root is not bare"
+	    fail "the root is not a minimal system"
 	inside
 }

@@ -34,9 +34,9 @@ prepare()
 	make_later "$package" "$1/packages"
 	if command -v lintian >/dev/null; then
 		lintian --allow-root --tag-display-limit 0 --fail-on error \
-		    "$1"/packages/*_*.deb || fail "lintian finds errors"
+		    "$1"/packages/*_*.deb || fail "lintian found errors"
 	fi
-	say "$(basename "$package") is made, after $SECONDS s"
+	say "$(basename "$package") was built after $SECONDS s"
 }
 
 # The root has no service manager, so start droverd directly.
@@ -49,13 +49,13 @@ start_daemon()
 		sleep 0.1
 	done
 	tail -n 20 "$root/droverd.log"
-	fail "droverd of the package does not answer"
+	fail "the packaged droverd does not respond"
 }
 
 stop_daemon()
 {
 	kill -TERM "$(cat "$root/run/drover/droverd.pid")"
-	wait "$daemon" || fail "droverd ended with $?"
+	wait "$daemon" || fail "droverd exited with $?"
 }
 
 apt_get()
@@ -87,7 +87,7 @@ inside()
 
 	apt_get remove drover
 	[ -e "$root/var/lib/drover/state.db" ] ||
-	    fail "removed with what drover knows"
+	    fail "removing the package deleted the state"
 	apt_get purge drover libdrover1 libdrover-dev
 	left=$(find "$root"/{etc,run,usr,var} -xdev -name '*drover*' \
 	    -not -path '*/dpkg/*' -not -path '*/apt/*')

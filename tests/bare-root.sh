@@ -79,7 +79,7 @@ check_without_sudo()
 	    2>&1) || status=$?
 	[ $status -ne 0 ] || fail "a user without sudo got exit 0"
 	grep -q 'sudo' <<<"$output" && grep -q 'libuv1-dev' <<<"$output" ||
-	    fail "no clear line for a user without sudo: $output"
+	    fail "no clear error for a user without sudo: $output"
 	say "without sudo: $(tail -n 1 <<<"$output")"
 }
 
@@ -91,7 +91,7 @@ check_quickstart()
 	as_user "./quickstart --once >~/screen" ||
 	    fail "quickstart --once: exit $?"
 	sed 's/^/    |/' "$screen"
-	grep -q '^drover' "$screen" || fail "the screen has no head line"
+	grep -q '^drover' "$screen" || fail "the screen has no header"
 	grep -q "$(hostname)" "$screen" ||
 	    fail "the screen does not name this node"
 	assert_nothing_runs "quickstart --once"
@@ -116,7 +116,7 @@ check_tests()
 	}
 	tail -n 1 "$root/home/$user/tests" |
 	    grep -qE '^[1-9][0-9]* passed, 0 failed' ||
-	    fail "the closing line is $(tail -n 1 "$root/home/$user/tests")"
+	    fail "the last line is $(tail -n 1 "$root/home/$user/tests")"
 	# Prefix the line, or it would be mistaken for this run's own total.
 	say "inside: $(tail -n 1 "$root/home/$user/tests")"
 	assert_nothing_runs "tests/run --quick"
@@ -137,5 +137,5 @@ git -C "$source_tree" rev-parse --verify -q HEAD >/dev/null ||
     skip "not a git tree"
 [ $# -gt 0 ] ||
     [ -z "$(git -C "$source_tree" status --porcelain)" ] ||
-    say "there are uncommitted changes: what is tested is HEAD"
+    say "testing HEAD, without the uncommitted changes"
 bare "$@"

@@ -50,7 +50,7 @@ report() {
 	}'
 }
 
-command -v htop >/dev/null || { echo "SKIP: htop is not here"; exit 77; }
+command -v htop >/dev/null || { echo "SKIP: htop is missing"; exit 77; }
 read -r peer_bytes peer_cpu < <(measure htop -d 10)
 for screen in overview nodes node events "graph cpu_busy load1"; do
 	read -r bytes cpu < <(measure "$bin/drover" -d "$work/run" -s "$screen")

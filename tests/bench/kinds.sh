@@ -68,7 +68,7 @@ print("files          %d" % score["files"])
 print("found          %.3f (%d of %d)" %
       (alarm["recall"], alarm["hit"], alarm["events"]))
 print("named rightly  %.3f" % right)
-print("false alarms   %.3f a node and day (%d)" %
+print("false alarms   %.3f per node and day (%d)" %
       (alarm["fa_per_day"], alarm["false_alarms"]))
 for kind, found in score["alarm_recall_by_kind"].items():
     if not kind.endswith(("_near", "_secondary")):
@@ -77,5 +77,5 @@ for pair, count in score.get("confusion", {}).items():
     print("  %d %s" % (count, pair.replace("->", " named ")))
 if sys.argv[2] == "yes" and (alarm["recall"] < .95 or right < .95 or
                              alarm["fa_per_day"] > .3):
-    sys.exit("kinds.sh: below the floors: .95 found, .95 right, .3 false")
+    sys.exit("kinds.sh: missed a limit: .95 found, .95 right, .3 false")
 END

@@ -16,5 +16,5 @@ has_no 'time_t|FILE' "$sources"/*.[ch]
 has_no 'float|double' "$sources"/{fault,accuracy,dwell}.[ch]
 found=$(sed -n '/^struct finding {/,/^}/p' "$sources/finding.h" |
     grep -wE 'float|double')
-[ -z "$found" ] || fail "in a finding: $found"
+[ -z "$found" ] || fail "forbidden in a finding: $found"
 passed

@@ -26,7 +26,7 @@ calls_only() {
 				if (!(name in defined))
 					print name
 		}')
-	[ -n "$called" ] || fail "nm shows nothing"
+	[ -n "$called" ] || fail "nm lists no symbols"
 	strange=$(echo "$called" | grep -vxE "$1")
 	[ -z "$strange" ] || fail "$room calls: $strange"
 }
@@ -45,7 +45,7 @@ keeps_nothing() {
 has_no() {
 	local found
 	found=$(grep -nwE "$@" 2>&1)
-	[ -z "$found" ] || fail "not for $room: $found"
+	[ -z "$found" ] || fail "not allowed in $room: $found"
 }
 
 passed() {

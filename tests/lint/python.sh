@@ -1,7 +1,7 @@
 #!/bin/bash
 # Check every Python file with flake8.
 set -u
-command -v flake8 >/dev/null || { echo "SKIP: flake8 is not here"; exit 77; }
+command -v flake8 >/dev/null || { echo "SKIP: flake8 is missing"; exit 77; }
 files=()
 while read -r file; do
 	read -r line <"$file"

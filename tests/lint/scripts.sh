@@ -4,7 +4,7 @@
 # word splitting of command output (2046), and sourced files (1091).
 set -u
 command -v shellcheck >/dev/null ||
-    { echo "SKIP: shellcheck is not here"; exit 77; }
+    { echo "SKIP: shellcheck is not installed"; exit 77; }
 scripts=()
 while read -r file; do
 	read -r line <"$file"
@@ -23,4 +23,4 @@ for script in "${scripts[@]}"; do
 	    -e SC2154,SC2254,SC2206,SC2046,SC1091 "$script" || failed=yes
 done
 [ -z "${failed:-}" ] || exit 1
-echo "${#scripts[@]} scripts, no breach"
+echo "${#scripts[@]} scripts, no violations"

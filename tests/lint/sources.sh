@@ -65,7 +65,7 @@ is_higher_module()
 tests/lint/files '*.h' | xargs grep -L '^#ifndef DROVER_[A-Z0-9_]*_H$' \
     >"$scratch/unguarded"
 while read -r header; do
-	breach "$header: no guard DROVER_..._H"
+	breach "$header: missing include guard DROVER_..._H"
 done <"$scratch/unguarded"
 
 # shellcheck disable=SC2046 # Split the output of pkg-config into words.
@@ -75,7 +75,7 @@ tests/lint/files '*.h' | xargs -n 16 -P "$(nproc)" "$CC" -std=c11 \
     -I/usr/share/include/llhttp -I"$DROVER_BUILD/generated" \
     $(pkg-config --cflags ncursesw libuv yaml-0.1 jansson cunit) \
     -fsyntax-only -x c >"$scratch/alone" 2>&1 ||
-    breach "a header does not compile alone:
+    breach "a header does not compile on its own:
 $(grep -E 'error|from' "$scratch/alone" | head -n 20)"
 
 while IFS=: read -r file _ included; do
@@ -88,17 +88,17 @@ while IFS=: read -r file _ included; do
 		target_floor=$floor
 		floor_of "$file"
 		[ "$target_floor" -le "$floor" ] ||
-		    breach "$file: includes $target of a higher floor"
+		    breach "$file: includes $target from a higher layer"
 		! is_higher_module "$file" "$target" ||
-		    breach "$file: includes $target of a module that is not lower"
+		    breach "$file: includes $target from a non-lower module"
 		break
 	done
 done < <(tests/lint/files '*.c' '*.h' | xargs grep -no '^#include "[^"]*"' |
     sed 's/#include "\(.*\)"/\1/')
 
 while read -r tag; do
-	breach "struct $tag stands for two things"
+	breach "struct $tag is defined more than once"
 done < <(tests/lint/files '*.c' '*.h' | grep -v '^tests/' |
     xargs grep -ohE 'struct [a-z0-9_]+ \{' | sort | uniq -d | cut -d' ' -f2)
-echo "$failures breaches"
+echo "$failures violations"
 [ $failures -eq 0 ]

@@ -57,6 +57,6 @@ FNR == 1 {
 }
 END {
 	end_file()
-	printf "%d breaches of style\n", breaches
+	printf "%d style violations\n", breaches
 	exit breaches > 0
 }

@@ -36,13 +36,13 @@ while read -r kind section name; do
 	fi
 	if grep -q "$pattern" "${readers[@]}"; then
 		is_idle "$section $name" &&
-		    breach "config.def: $section.$name acts, and is called idle"
+		    breach "config.def: $section.$name is used, but marked IDLE"
 	elif ! is_idle "$section $name"; then
-		breach "config.def: nobody reads $section.$name"
+		breach "config.def: no code reads $section.$name"
 	fi
 done < <(sed -n \
     's/^\(LIST_\)*PARAMETER(\([a-z_.]*\), \([a-z_]*\),.*/\1PARAMETER \2 \3/p' \
     include/drover/tables/config.def)
 [ $parameters -gt 0 ] || breach "config.def: found no parameters"
-echo "$parameters parameters, $failures breaches"
+echo "$parameters parameters, $failures violations"
 [ $failures -eq 0 ]

@@ -138,7 +138,7 @@ def check(file: Path, passed: Path, database: Path,
 
 def main(scope: str) -> int:
     if shutil.which("clang-tidy") is None:
-        print("SKIP: clang-tidy is not here")
+        print("SKIP: clang-tidy is not installed")
         return 77
     options = [f"--extra-arg={word}" for word in (
         "-Wno-unknown-warning-option",

@@ -59,10 +59,10 @@ while read -r host; do
 	refuse "$host" "the host of a package registry"
 done < <(registry_hosts | sort -u | grep '\.' | quoted)
 while read -r file; do
-	echo "$file: no newline at its end"
+	echo "$file: no final newline"
 	failures=$((failures + 1))
 done < <(printf '%s\n' "${files[@]}" |
     grep -E '\.(c|h|def|sh|awk|md|cmake|txt|json|[1-8])$' |
     xargs -d '\n' grep -LPz '\n\z')
-echo "${#files[@]} files, $failures breaches"
+echo "${#files[@]} files, $failures violations"
 [ $failures -eq 0 ]
