@@ -53,8 +53,8 @@ package_versions()
 	    sed -n '/^[^ ]/p; s/^  Candidate: //p'
 }
 
-# Set $archive to a tar file of the bare system, and make it if the cache has
-# none that is less than a week old for the same packages and apt sources.
+# Set $archive to a tar file of the bare system.  Build it unless the cache has
+# one for the same packages and apt sources that is less than a week old.
 find_archive()
 {
 	local codename files=() file key
@@ -104,7 +104,7 @@ make_root()
 	cp /etc/hosts "$work/root/etc/hosts" 2>/dev/null || :
 }
 
-# Check what making a root requires, and create $work.
+# Check the requirements for building a root, and create $work.
 set_up()
 {
 	local program

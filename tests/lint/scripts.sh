@@ -16,7 +16,8 @@ if [ -n "${DROVER_CHANGED+set}" ]; then
 	    grep -xF -e "$DROVER_CHANGED")
 fi
 for script in "${scripts[@]}"; do
-	# A library has no #! line, and sets variables for its users (2034).
+	# A library has no shebang line, and sets variables for its users
+	# (SC2034).
 	read -r line <"$script"
 	[[ $line = '#!'* ]] && library=() || library=(-s bash -e SC2034)
 	shellcheck "${library[@]}" -S warning \

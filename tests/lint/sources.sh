@@ -41,7 +41,7 @@ daemon/router protocol translate catalog auth engine upstream \
 proxy,cache,batch,transfer handlers
 console/ui draw data status state view input"
 
-# Whether the second file is in a higher module than the first, or in another
+# Succeed if the second file is in a higher module than the first, or in another
 # module of the same rank.
 is_higher_module()
 {

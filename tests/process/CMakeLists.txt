@@ -21,7 +21,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	hung-model-real models-pull
 	reproducible-build router-campaign tuning-confined)
 
-# Time limits in seconds.  They only end a test that hangs.
+# Time limits in seconds.  They exist only to stop a test that hangs.
 set(timeout_default 500)
 set(timeout_cluster-fifteen 900)
 set(timeout_hang-nightly 10000)
@@ -31,8 +31,9 @@ set(timeout_reproducible-build 1200)
 set(timeout_router-campaign 900)
 set(timeout_tuning-confined 1000)
 
-# add_process_test(NAME SCRIPT [ARGUMENT...] [LABELS ...]).  A late test is told
-# to stop shortly before ctest kills it, so that it can print its logs.
+# add_process_test(NAME SCRIPT [ARGUMENT...] [LABELS ...]).  A test that runs
+# too long gets a signal shortly before ctest kills it, so that it can print its
+# logs.
 function(add_process_test name script)
 	cmake_parse_arguments(TEST "" "" LABELS ${ARGN})
 	cmake_path(GET script STEM stem)

@@ -86,7 +86,7 @@ def ask(url, method, path, body, like):
     except urllib.error.HTTPError as error:
         answer = error
     except OSError as error:
-        # The URL makes this differ from the other side's failure.
+        # Include the URL, so that two failures never compare as equal.
         return f"no answer from {url}: {error}"
     with answer:
         text = answer.read().decode("utf8", "replace").strip()

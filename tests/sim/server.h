@@ -53,7 +53,10 @@ void	server_renew(int number);
 bool	server_leads(int number);
 /* Run completion callbacks and clean up dead servers.  Call after each step. */
 void	servers_settle(void);
-/* Return true if both have applied all of one's log and have equal state. */
+/*
+ * Return true if both servers have applied the whole log of "one", and have
+ * equal state.
+ */
 bool	servers_are_equal(int one, int other);
 
 /* Return the result of the entry at that index, or NULL if it has none. */

@@ -79,8 +79,8 @@ clock() {
 	await 20 "$1 reports the clock jump" more_jumps "$1" "$told"
 	acts_go_on 60
 	await 20 "cluster time advances" moved_from "$was"
-	# It must not outrun real time, however long this step took.  The extra
-	# second allows for rounding.
+	# Cluster time must not outrun real time, however long this step took.
+	# The extra second allows for rounding.
 	elapsed=$(($(uptime_ms) - begin))
 	[ "$now" -gt "$was" ] && [ "$now" -le $((was + elapsed + 1000)) ] ||
 	    fail "cluster time went from $was to $now ms in $elapsed ms"

@@ -37,8 +37,8 @@ round() {
 	run_node "$2"
 	[ "$4" = together ] || await 60 "$2 is back" vote_none "$2"
 	run_node "$3"
-	# They are voters in their old log until they discard it, so ask the
-	# survivor.
+	# The other nodes are voters in their old log until they discard it, so
+	# query the survivor.
 	await 90 "$left sees three voters" members "$left" voter 3
 	await 90 "$2 votes again" vote_all "$2"
 	await 90 "$3 votes again" vote_all "$3"

@@ -13,8 +13,8 @@ await 60 "all voters support node.isolated" has n1 cluster/status \
     '.state.feature_level >= 14'
 await_leader n1
 
-# is_only CLASS TEXT: succeed if n4 has only that one of the faults node.down
-# and node.isolated.
+# is_only CLASS TEXT: succeed if n4 has the fault CLASS, which is node.down or
+# node.isolated, and not the other one.
 is_only() {
 	has "$leading" faults "[.faults[] | select(.node == \"n4\" and
 	    (.class == \"node.down\" or .class == \"node.isolated\") and

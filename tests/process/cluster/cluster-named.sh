@@ -1,6 +1,7 @@
 #!/bin/bash
 # A node cannot displace a member by what it reports about itself.  Once members
-# are named explicitly, no other node gets a vacant Raft role or admin rights.
+# are designated explicitly, no other node gets a vacant Raft role or admin
+# rights.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -30,7 +31,7 @@ await 40 "the zone of n3 is reported" has n1 events 'any(.events[];
 [ "$(kind_of n3)" = plain ] || fail "n3 became a Raft member"
 is_refused n3 || fail "root on n3 has the admin role: $(cat "$work/out")"
 
-# Naming the first member also names all current members.
+# Designating the first member also designates all current members.
 ctl n3 cluster role n1 member >"$work/out" 2>&1 && fail "n3 made n1 eligible"
 ctl n1 cluster role n1 member >"$work/out" ||
     fail "cannot make n1 eligible: $(cat "$work/out")"
@@ -46,7 +47,7 @@ ctl n1 cluster | grep -qF "$free" ||
 join_node n4 "${few[@]}"
 is_refused n4 || fail "root on n4 has the admin role: $(cat "$work/out")"
 ctl n1 cluster role n4 member >"$work/out" || fail "cannot make n4 eligible"
-# n3 has been up longer, but was not named.
+# n3 has been up longer, but was not designated.
 await 60 "n4 is a standby" members n1 standby 1
 [ "$(kind_of n4) $(kind_of n3)" = 'standby plain' ] ||
     fail "the wrong node became a standby: $(ctl n1 cluster)"

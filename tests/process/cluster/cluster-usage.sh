@@ -62,7 +62,7 @@ await 30 "$sent more requests" has n1 usage \
 has n1 keys "[.usage[] | select(.key == \"ann\").tokens] | add ==
     3 * $tokens" || fail "droverctl keys lost tokens: $(ctl n1 keys)"
 
-# Names stay text in a spreadsheet.
+# A spreadsheet must not interpret a name as a formula.
 ctl n1 key put ann --models mock --daily-tokens $((4 * tokens)) >/dev/null 2>&1
 await 20 'the limit on models' output_has 403 send n1 '=1+1,\"x\"'
 await 20 'the name in the CSV' output_has "^\"'=1+1,\"\"x\"\"\",[0-9]" \

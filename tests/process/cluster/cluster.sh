@@ -15,7 +15,7 @@ refused() {
 	    fail "expected one line with $1: $(cat "$work/join.out")"
 }
 
-# The timeout is long enough that no election is started by it.
+# The election timeout is so long that it never expires during the test.
 patient='  election_timeout: 20s'
 found_cluster "$patient"
 join_node n2 "$patient"
@@ -87,7 +87,8 @@ done
 # A removed node is locked out, and can only return with a new token.
 ctl n1 account put "$me@n4" admin >/dev/null || fail "account put failed"
 ctl n4 key put theirs >/dev/null 2>&1 || fail "cannot create a key on n4"
-# n2 lists the leftovers from its own state, which lags behind the leader's.
+# n2 lists the remaining accounts and keys from its own state, which lags behind
+# the leader's.
 await 20 "n2 has the key" has n2 keys 'any(.keys[]; .name == "theirs")'
 ctl n2 cluster remove n4 --force n4 -r 'no more' >/dev/null \
     2>"$work/left.err" || fail "cluster remove failed"

@@ -77,7 +77,7 @@ by_hand() {
 	await 10 "the server listens" listens
 	by_hand=$(server)
 }
-# Answering like a model server proves nothing, because a proxy does that too.
+# Responding like a model server proves nothing, because a proxy does that too.
 by_hand python3 "$tests/helpers/models-server.py" "$work/ports" "2@$port"
 effect 0 '' backend.start
 effect 20 "(pid $by_hand) has its port" backend.restart

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The leader repeats a dispatch until the step begins, so a copy can arrive
-# while the step is running.  The effector must not answer it with a result.
+# The leader repeats a dispatch until the step begins, so a duplicate can arrive
+# while the step is running.  The effector must not respond to it with a result.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -32,7 +32,7 @@ assert next(messages)["type"] == "begin"
 send("begun")
 with open(sys.argv[2], "w"):
     send("dispatch")
-    # An invalid step is refused at once, after any answer to the copy.
+    # An invalid step is refused at once, after any response to the duplicate.
     send("dispatch", plan=2, op="drain")
     assert next_result()["plan"] == 2, "a running step was reported as done"
 assert next_result()["code"] != 0, "the failure of the hook was lost"

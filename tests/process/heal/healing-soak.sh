@@ -1,8 +1,8 @@
 #!/bin/bash
 # Run a real Ollama and a real llama-server under "stage: auto" for
 # DROVER_SOAK_S seconds (two hours), with long and cancelled requests and bursts
-# of CPU load.  No process that is working may be ended.  Prints every fault and
-# every plan.
+# of CPU load.  No working process may be killed.  Prints every fault and every
+# plan.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/healing-library.sh"
 real_install

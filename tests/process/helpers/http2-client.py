@@ -175,7 +175,8 @@ def crowd(server, count):
     queued requests received their position.
     """
     client = Client(server)
-    # One write, so that no response can end before the last request is sent.
+    # Use one write, so that no response can end before the last request is
+    # sent.
     client.batch = []
     for _ in range(int(count)):
         client.generate("load 1 2 200", drover_queue="1")
@@ -221,7 +222,8 @@ def stay(server):
     """Keep a stream open while the router sends GOAWAY."""
     client = Client(server, 1 << 30)
     client.send(WINDOW, 0, 0, struct.pack("!I", 1 << 30))
-    # Ten minutes, unless the test tells the backend to hurry.
+    # The response takes ten minutes, unless the test switches the backend to
+    # "hurry".
     client.generate("load 1 6000 100")
     client.until(DATA)
     print("runs", flush=True)

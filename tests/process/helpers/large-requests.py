@@ -17,7 +17,8 @@ USER = '{"role":"user","content":"a"}'
 ONE = '"max_tokens":9,"messages":[{"role":"user","content":%s}]'
 CALL = ('"max_tokens":9,"messages":[{"role":"assistant","content":'
         '[{"type":"tool_use","id":"a","name":"b","input":{"a":%s}}]}]')
-# The path, the members with @ for the bulk, and the unit of that bulk.
+# Each case has a path, the members with @ in place of the bulk data, and the
+# unit from which that data is built.
 SHAPES = {
     "chat, string": ("/api/chat", ONE % '"@"', "a b "),
     "chat, image": ("/api/chat", ONE % '"a","images":["@"]', "QU\\/D"),

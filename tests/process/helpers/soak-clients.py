@@ -116,7 +116,8 @@ def send_one(rng):
 
 def main():
     rng = random.Random(1)
-    # Resting for a multiple of the working time spares a shared machine.
+    # Pausing for a multiple of the working time limits the load on the
+    # machine.
     rest = float(os.environ.get("DROVER_SOAK_REST", "0.2"))
     threading.Thread(target=watch_servers, daemon=True).start()
     while time.monotonic() < deadline:

@@ -25,7 +25,7 @@ expect 77 'exit 3'
 grep -q '^NOT RUN: passed on .* for the same inputs' once.log ||
     fail "the log does not say that the check was left out"
 
-# Each kind of input counts.
+# A change to any kind of input repeats the check.
 expect 3 'exit 3' another-check
 echo two >seeds/b
 expect 0 true
@@ -40,7 +40,7 @@ expect 0 true
 touch -d '8 days ago' cache/drover-tests/passed/*
 expect 0 true
 
-# A pass counts for neither version of an input that changed during the check.
+# If an input changes during the check, neither version is cached as a pass.
 echo 2.0 >version
 expect 0 'echo 2.1 >version'
 expect 3 'exit 3'

@@ -27,8 +27,8 @@ kill_marked() {
 	done
 }
 
-# droverd restarts a process that a sanitizer has stopped, so a test could pass
-# all the same.  Collect the reports in files, and fail if there are any.
+# droverd restarts a process that a sanitizer has stopped, so a test could still
+# pass.  Collect the reports in files, and fail if there are any.
 if [ -n "${DROVER_SANITIZE:-}" ]; then
 	export ASAN_OPTIONS=${ASAN_OPTIONS:-}:log_path=$work/sanitizer
 	export TSAN_OPTIONS=${TSAN_OPTIONS:-}:log_path=$work/sanitizer
@@ -86,9 +86,9 @@ too_late() {
 }
 trap 'too_late "${what:-$BASH_COMMAND}"' TERM
 
-# Tests poll with "jq -e" and "jq -r".  Those go to gojq, which starts ten times
-# faster than jq 1.6; the rest do not, because gojq sorts the keys of objects.
-# With -e, an empty input is false.
+# Tests poll with "jq -e" and "jq -r".  Those calls use gojq, which starts ten
+# times faster than jq 1.6.  Other calls do not, because gojq sorts the keys of
+# objects.  With -e, an empty input is false.
 fast_jq=$(type -P gojq || echo jq)
 jq() {
 	local word result flags=

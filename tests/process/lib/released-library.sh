@@ -34,8 +34,8 @@ new() {
 # The version that each node runs: old or new.
 declare -A version
 
-# Long enough that a stalled process does not cause an election.  A test that
-# runs alone may set it to the default of 1s.
+# This timeout is long enough that a stalled process does not cause an election.
+# A test that runs alone may set it to the default of 1s.
 election_timeout=5s
 
 # change NODE VERSION

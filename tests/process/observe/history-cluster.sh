@@ -1,6 +1,6 @@
 #!/bin/bash
-# Any node shows the history of another node's devices and of the models.  What
-# a lost node measured becomes a gap, but its rows remain.
+# Any node shows the history of another node's devices and of the models.  A
+# lost node's measurements become a gap, but its rows remain.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"

@@ -44,7 +44,7 @@ await 120 "a fault" shown fault '(.target | endswith("/b001")) and
 ! shown fault '(.target | endswith("/b002")) and .class == "backend.stuck"' ||
     fail "the healthy backend is reported as stuck"
 
-# The mock never answers a request that it received while it hung.
+# The mock never responds to a request that it received while it hung.
 kill -KILL "$hung"
 wait "$hung" 2>/dev/null || true
 mock b001 $((port_base + 1)) -s 64

@@ -206,7 +206,7 @@ key=$old expect 401 far
 via=n1 says 'key capped updated' key put capped --daily-tokens 0
 await 20 "the budget to be lifted" gives '200 second' far
 
-# A backend that is down is passed over.
+# A backend that is down is skipped.
 kill "$second_pid"
 expect '200 tiny' second
 via=n1 says 'latest removed' alias remove second:latest

@@ -5,7 +5,7 @@
 . "$tests/lib/load-library.sh"
 
 manners='fail busy limit garbage early broken hang slow load leak crash'
-# Long enough that a stalled, healthy backend is not timed out.
+# The timeout is long enough for a healthy backend that stalls.
 launch_router 13 'silence_time: 4s'
 # Run for a minute, and continue until every backend has failed.
 loads() {

@@ -26,8 +26,8 @@ shows_context() {
 }
 
 # await_context TOKENS: wait until the router knows the loaded context length.
-# The core publishes both, so it does once it knows a key that was created
-# afterwards.
+# The core publishes both the length and the keys, so the router has the length
+# once it accepts a key that was created later.
 keys=0
 await_context() {
 	await 30 "a context of $1" shows_context "$1"

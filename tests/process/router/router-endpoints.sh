@@ -1,6 +1,7 @@
 #!/bin/bash
-# Endpoints that only some servers have, stored responses, token counts, invalid
-# and oversized bodies, and the memory that translation takes, against mocks.
+# Test, against mocks, the endpoints that only some servers have, stored
+# responses, token counts, invalid and oversized bodies, and the memory that
+# translation uses.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not installed"

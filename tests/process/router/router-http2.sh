@@ -6,7 +6,8 @@
 command -v openssl >/dev/null || skip "openssl is not installed"
 curl --version | grep -q '^Features:.* HTTP2' || skip "curl has no HTTP/2"
 
-# The queue admits what can run within queue_time, and some responses are long.
+# The queue admits only requests that can run within queue_time, and some
+# responses are long.
 launch_router 2 "request_size: 4MiB" "idle_time: 3s" "queue_time: 1h"
 router=http://127.0.0.1:$router_port
 log=$work/state/access.log

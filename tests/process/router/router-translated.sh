@@ -86,9 +86,9 @@ translation_has_started() {
 	[ "$pool_cpu" -ge $((pool_before + 3)) ] || gone "$large"
 }
 
-# Succeeds if a request that was sent after the translation started is answered
-# before it ends.  A blocked event loop never passes; a stall of the test can
-# miss the translation, so the caller tries again.
+# Succeed if a request that was sent after the translation started is served
+# before the translation ends.  A blocked event loop never passes.  A stall of
+# the test can miss the translation, so the caller tries again.
 answers_during_translation() {
 	local loop_before pool_before pool_at_response large status
 	read_cpu

@@ -78,7 +78,7 @@ void	client_close(struct client *client);
 size_t	client_send(struct client *client, const char *bytes,
 	    size_t length);
 void	client_say(struct client *client, const char *text);
-/* Read available input, and return how often text has occurred so far. */
+/* Read the available input, and count the occurrences of "text" so far. */
 size_t	client_heard(struct client *client, const char *text);
 bool	client_ended(struct client *client);
 

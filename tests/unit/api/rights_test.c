@@ -171,7 +171,10 @@ member_forwards_user_home_node(void)
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &guest, ""), REPLY_ROLE);
 	CU_ASSERT_EQUAL(drain(&fixture, "n4", &guest, ""),
 	    REPLY_STALE_FACTS);
-	/* A non-member node cannot speak for the users of another node. */
+	/*
+	 * A non-member node cannot forward requests for the users of another
+	 * node.
+	 */
 	fixture.stranger = "n3";
 	CU_ASSERT_EQUAL(drain(&fixture, "n4", &guest, ""), REPLY_ROLE);
 	fixture_close(&fixture);
@@ -196,7 +199,10 @@ leader_rechecks_trust_in_node(void)
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &guest, ""), REPLY_ROLE);
 	CU_ASSERT_EQUAL(drain(&fixture, "n4", &guest, ""), REPLY_STALE_FACTS);
 	CU_ASSERT_STRING_EQUAL(fixture.actor, "root@n4");
-	/* Neither trusts n4.  The current role applies, not the one n3 sent. */
+	/*
+	 * Neither n3 nor the leader trusts n4.  The leader uses the account's
+	 * current role, not the role that n3 sent.
+	 */
 	strcpy(guest.name, "root@n4");
 	guest.role = ROLE_OPERATOR;
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &guest, ""), REPLY_ROLE);

@@ -41,7 +41,7 @@ void	tls_close(struct tls_client *client);
 bool	tls_ready(struct tls_client *client);
 /* Send text.  The handshake must be complete. */
 void	tls_say(struct tls_client *client, const char *text);
-/* Read available input, and return how often text has occurred so far. */
+/* Read the available input, and count the occurrences of "text" so far. */
 size_t	tls_heard(struct tls_client *client, const char *text);
 bool	tls_ended(struct tls_client *client);
 

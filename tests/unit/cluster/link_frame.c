@@ -38,7 +38,7 @@ check(const struct link_frame *frame, size_t number)
 
 /*
  * Feed the input in separately allocated pieces, so that a sanitizer detects
- * overreads.  Read at most at_once frames after each piece.
+ * overreads.  Read at most "at_once" frames after each piece.
  */
 static void
 read_in_pieces(const unsigned char *bytes, size_t count, size_t piece,

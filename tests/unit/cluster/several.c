@@ -196,7 +196,8 @@ heartbeats_start_promptly_after_transfer(void)
 	CU_ASSERT_TRUE(group_await(the_second_leads));
 	CU_ASSERT_EQUAL(status_of(1).role, CONSENSUS_LEADER);
 	/*
-	 * As a follower, it had delayed its tick by half the election timeout.
+	 * While it was a follower, the server had delayed its tick by half the
+	 * election timeout.
 	 */
 	CU_ASSERT_TRUE(uv_timer_get_due_in(group[1].consensus->disk.ticker) <=
 	    group[1].options.heartbeat_ms);

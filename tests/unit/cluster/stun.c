@@ -85,7 +85,8 @@ damaged_response_rejected(void)
 		memcpy(answer, test_ipv6, sizeof(answer));
 		answer[i / 8] ^= (unsigned char)(1 << i % 8);
 		/*
-		 * If the fingerprint's type is hit, the address is still valid.
+		 * If the damage hits the fingerprint's type, the address is
+		 * still valid.
 		 */
 		if (stun_response_read(answer, sizeof(answer), test_id, &outer,
 		    &code) == 0)

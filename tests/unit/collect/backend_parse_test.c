@@ -452,7 +452,7 @@ test_model_details_parsed(void)
 	struct backend_model model;
 	size_t length;
 
-	/* A truncated response says nothing. */
+	/* A truncated response provides no information. */
 	for (length = 0; length < sizeof(show); length++) {
 		backend_model_init(&model, DROVER_MODEL_STATE_STORED);
 		ollama_parse_show(show, length, &model);

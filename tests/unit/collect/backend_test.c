@@ -458,7 +458,7 @@ test_an_idle_llama_server_with_metrics_may_fall_asleep(void)
 	bench_close(&bench);
 }
 
-/* Assert that a response yields this state and a message containing part. */
+/* Assert that a response yields this state and a message containing "part". */
 static void
 check_failure(enum mock_manner manner, const char *bytes, size_t length,
     enum drover_backend_state wanted, const char *part)

@@ -139,7 +139,7 @@ counted(const char *text, int port, int own)
 	return count.connections;
 }
 
-/* Poll until the count is wanted, because closing a connection takes time. */
+/* Poll until the count equals "wanted", because closing takes time. */
 static bool
 becomes(double wanted, const char *text, int port)
 {
@@ -251,7 +251,7 @@ wildcard_listener_counts_all_addresses(void)
 	clients_close(clients);
 }
 
-/* An example is a proxy in front of a server. */
+/* This happens, for example, with a proxy in front of a server. */
 static void
 another_server_on_the_same_port_has_its_own_clients(void)
 {
@@ -311,7 +311,9 @@ our_own_connection_does_not_count(void)
 	clients_close(clients);
 }
 
-/* Fork a process that runs as user and holds two connections to the server. */
+/*
+ * Fork a process that runs as "user" and holds two connections to the server.
+ */
 static pid_t
 router_of(int port, uid_t user)
 {

@@ -79,7 +79,7 @@ put(const char *path, const char *text)
 	tree_write(&tree, path, text, strlen(text));
 }
 
-/* Sample until the device is present or absent, as given by there. */
+/* Sample until the device's presence matches "there". */
 static bool
 wait_device(const char *name, bool there)
 {

@@ -134,7 +134,7 @@ test_huge(void)
 	end();
 }
 
-/* Replace a file with a FIFO, a directory or a symbolic link to with. */
+/* Replace a file with a FIFO, a directory or a symbolic link to "with". */
 static void
 replace(const char *path, const char *with)
 {

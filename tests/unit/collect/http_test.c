@@ -159,7 +159,7 @@ test_ollama_host_forms_accepted(void)
 	}
 }
 
-/* Whatever is accepted must not add a line or a word to a request. */
+/* An accepted URL must not be able to add a line or a word to a request. */
 static void
 test_random_urls_cannot_break_request(void)
 {

@@ -247,7 +247,9 @@ await_polls(struct bench *bench, const char *path)
 	AWAIT(&bench->loop, mock_asked(bench->mock, path) >= polls + 3);
 }
 
-/* Return true if steps changes once the path responds with this body. */
+/*
+ * Return true if the "steps" counter changes once the path returns this body.
+ */
 static bool
 steps_change(struct bench *bench, const char *path, const char *body)
 {
@@ -305,7 +307,7 @@ test_vllm_progress_follows_a_chunked_prompt(void)
 	await_polls(&bench, "/metrics");
 	CU_ASSERT_FALSE(steps_change(&bench, "/metrics",
 	    VLLM_USAGE("0.5", "0.001")));
-	/* The engine that works need not be the fullest. */
+	/* The active engine need not be the one with the most requests. */
 	CU_ASSERT_TRUE(steps_change(&bench, "/metrics",
 	    VLLM_USAGE("0.5", "0.002")));
 	CU_ASSERT_TRUE(steps_change(&bench, "/metrics",
@@ -350,7 +352,7 @@ test_a_response_of_a_new_llama_server_is_not_progress(void)
 	    BUSY_SLOT(PROCESSED("4096"), "1")));
 	bench_close(&bench);
 
-	/* With --no-slots, the number of batches decides. */
+	/* With --no-slots, progress is measured by the number of batches. */
 	watch_llama(&bench, "/metrics",
 	    LLAMA_METRICS "llamacpp:n_decode_total 5\n");
 	CU_ASSERT_FALSE(steps_change(&bench, "/metrics",
@@ -405,7 +407,7 @@ test_llama_swap_is_found_with_the_states_of_its_models(void)
 	    DROVER_MODEL_STATE_STORED);
 	CU_ASSERT_EQUAL(bench.status.models[1].state,
 	    DROVER_MODEL_STATE_LOADING);
-	/* A canary for either model would make it swap. */
+	/* A canary for either model would make the server swap models. */
 	backend_watch_doubt(bench.watch, "a");
 	backend_watch_want_canary(bench.watch);
 	await_polls(&bench, "/running");

@@ -11,7 +11,7 @@ struct mutation {
 
 /* Return a pseudorandom number below limit. */
 size_t	mutation_below(struct mutation *mutation, size_t limit);
-/* Apply one random mutation.  Returns the new length, at most room. */
+/* Apply one random mutation.  Returns the new length, at most "room". */
 size_t	mutation_apply(struct mutation *mutation, char *bytes, size_t length,
 	    size_t room);
 

@@ -97,7 +97,7 @@ test_stuck(void)
 	CU_ASSERT_EQUAL(read(entered[0], &byte, 1), 1);
 	timed_waits_ns = 0;
 	host_collector_close(collector);
-	/* It returned while statvfs() was still blocked. */
+	/* The call returned while statvfs() was still blocked. */
 	CU_ASSERT(timed_waits_ns < 2000 * MS);
 	CU_ASSERT_EQUAL(write(gate[1], "x", 1), 1);
 	CU_ASSERT_EQUAL(read(passed[0], &byte, 1), 1);

@@ -86,7 +86,7 @@ listener(uint64_t *inode)
 	return fd;
 }
 
-/* Spin for span of CPU time, so that other processes can run as long. */
+/* Spin for "span" of CPU time, so that other processes can run as long. */
 static void
 work_for(clock_t span)
 {
@@ -158,7 +158,10 @@ unheld_socket_of_root_gives_no_data(void)
 {
 	struct work work = { 0 };
 
-	/* Any other user would guess that it is a model server of root's. */
+	/*
+	 * An unprivileged user would assume that this is a model server run by
+	 * root.
+	 */
 	if (geteuid() != 0) {
 		suite_skip("inspecting root's processes requires root");
 		return;

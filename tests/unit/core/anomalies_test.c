@@ -50,8 +50,8 @@ about(double level)
 }
 
 /*
- * Run with the node's and the backend's load multiplied by node and server.
- * If server is 0, there is no backend.
+ * Run with the node's load multiplied by "node", and the backend's by "server".
+ * If "server" is 0, there is no backend.
  */
 static void
 run(int steps, double node, double server)

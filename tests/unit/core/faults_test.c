@@ -312,7 +312,7 @@ hold_silences_active_fault(void)
 	end();
 }
 
-/* Run four busy backends.  The first is slower by the factor longer. */
+/* Run four busy backends.  The first is slower by the factor "longer". */
 static void
 run_beside_peers(int seconds, const char *first_model, double longer)
 {
@@ -423,7 +423,7 @@ figures_change_without_log_entries(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(reconcile_get_text(watch, only()),
 	    " 99 %"));
 	CU_ASSERT_EQUAL(entries, 1);
-	/* The figure with which the fault ends is the last bad one. */
+	/* When the fault ends, its text keeps the last bad value. */
 	disk.value[DEVICE_METRIC_used_share] = 50;
 	for (i = 0; i < 40 && reconcile_get_text(watch, only()) != NULL; i++) {
 		CU_ASSERT_PTR_NOT_NULL(strstr(reconcile_get_text(watch, only()),

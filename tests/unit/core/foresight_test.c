@@ -108,8 +108,8 @@ stands(enum fault_class class)
 }
 
 /*
- * Assert which predictions are active.  memory comes from a trend or a model,
- * heat from a model of levels, and stall from a model of events.
+ * Assert which predictions are active.  "memory" comes from a trend or a model,
+ * "heat" from a model of levels, and "stall" from a model of events.
  */
 static void
 expect(bool memory, bool heat, bool stall)

@@ -159,7 +159,7 @@ plans_for_heat_do_not_use_the_budget_of_a_failover(void)
 	end();
 }
 
-/* An older voter would block the plan, so the operator is called instead. */
+/* An older voter would block the plan, so the fault is escalated instead. */
 static void
 all_plans_count_while_a_voter_is_older(void)
 {
@@ -406,7 +406,10 @@ a_working_backend_is_cleared_soon_after_a_restart(void)
 
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		restart_with(cases[i].class, cases[i].state, cases[i].canary);
-		/* At first the detectors have had no time to find it again. */
+		/*
+		 * Just after the restart, the detectors have not yet found the
+		 * fault again.
+		 */
 		run(2000);
 		CU_ASSERT_EQUAL(model_fault_of(door.model, cases[i].class,
 		    "n2/a", "")->end_ms, 0);

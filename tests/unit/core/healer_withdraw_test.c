@@ -305,7 +305,7 @@ a_withdrawn_restart_is_retried_with_backoff(void)
 	advance(300000);
 	check_withdrawn(DOUBT);
 	/*
-	 * Five plans exceed the repair budget, but are few thanks to backoff.
+	 * Five plans exceed the repair budget, but backoff prevents many more.
 	 */
 	CU_ASSERT_EQUAL(count_plans(), 5);
 	hung = true;

@@ -99,7 +99,7 @@ holding_ca_key_does_not_confer_membership(void)
 	CU_ASSERT_FALSE(cluster_is_member(&cluster, &known));
 	CU_ASSERT_FALSE(cluster_may_say(&cluster, &known, MESSAGE_SEAT));
 	/*
-	 * Without the log, this node cannot rule out that n6 is a member again.
+	 * Without the log, this node cannot know whether n6 is a member again.
 	 */
 	consensus = node.shared->consensus;
 	node.shared->consensus = NULL;

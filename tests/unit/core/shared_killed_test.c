@@ -79,7 +79,7 @@ put_note(int number)
 	return node_note(&node, note, request);
 }
 
-/* Run the node in the child, writing each acknowledged note to reports. */
+/* Run the node in the child, writing each acknowledged note to "reports". */
 static void
 live(const struct scenario *scenario, int reports)
 {
@@ -237,7 +237,7 @@ make_origin(const struct scenario *scenario)
 		scenario->harm(&origin);
 }
 
-/* Divide the points into kills ranges, and pick one from range i. */
+/* Divide the points into "kills" ranges, and pick one from range i. */
 static int
 point(struct random *random, int i, int kills, int points)
 {

@@ -400,7 +400,10 @@ an_overload_queue_persists_across_a_pause(void)
 {
 	static const struct queue_case cases[] = {
 		{ { 0, 0 }, { 10, 300 }, { 200, 220 }, 330 },
-		/* The outage starts after the queue does, or ends before it. */
+		/*
+		 * The outage starts after the queue forms, or ends before it
+		 * empties.
+		 */
 		{ { 100, 150 }, { 10, 300 }, { 200, 220 }, 330 },
 		{ { 10, 50 }, { 100, 300 }, { 200, 220 }, 330 },
 	};
@@ -429,7 +432,7 @@ stopped_process_reported_with_remedy(void)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(finding);
 	CU_ASSERT_STRING_EQUAL(finding->text, "a server process has been "
 	    "stopped for 5 s, limit 5 s; resume it with kill -CONT 12 15");
-	/* A change of the advice is reported once. */
+	/* A change of the suggested remedy is reported once. */
 	hang.stopped_pids = "44";
 	for (; judged.at_ms < 15000; judged.at_ms += 1000) {
 		hang.at_ms = judged.at_ms;

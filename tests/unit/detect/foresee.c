@@ -100,7 +100,7 @@ predictions_are_limited_to_the_horizon(void)
 		feed(&foresee, second, 50 + 0.0005 * (double)second);
 	CU_ASSERT_TRUE(foresee.trend.line.trend);
 	CU_ASSERT_EQUAL(foresee.claim_due_ms, 0);
-	/* Only one claim is open at a time. */
+	/* Only one prediction is open at a time. */
 	begin(&foresee);
 	for (second = 0; second < 4000; second += 10) {
 		feed(&foresee, second, 50 + 0.008 * (double)second -
@@ -112,7 +112,7 @@ predictions_are_limited_to_the_horizon(void)
 	CU_ASSERT_TRUE(due_ms > 0);
 }
 
-/* The limit is reached early, and the value drops before the claim is due. */
+/* The limit is reached early, and the value drops before the predicted time. */
 static void
 reaching_the_limit_early_confirms_the_trend(void)
 {
@@ -127,7 +127,7 @@ reaching_the_limit_early_confirms_the_trend(void)
 	CU_ASSERT_DOUBLE_EQUAL(foresee.turned, 0, 0);
 }
 
-/* A claim cannot be scored if there were no samples when it was due. */
+/* A prediction cannot be scored without samples at the predicted time. */
 static void
 a_prediction_due_in_a_gap_is_not_scored(void)
 {

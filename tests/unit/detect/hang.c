@@ -229,7 +229,9 @@ a_hang_ends_with_output_or_with_the_engine(void)
 	engines[1].pid = 300;
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
 	CU_ASSERT_FALSE(hang_affects(&hang, "embed"));
-	/* A third engine that starts to work is not the hung one. */
+	/*
+	 * A third engine that starts working is not mistaken for the hung one.
+	 */
 	hang_second_model(3);
 	computes[2] = true;
 	CU_ASSERT_EQUAL(second(), HANG_IDLE);

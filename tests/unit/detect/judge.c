@@ -114,7 +114,7 @@ stuck_needs_silence_and_a_failed_canary(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 	CU_ASSERT_DOUBLE_EQUAL(server.result[JUDGE_STUCK].value, 41, 0);
 	CU_ASSERT_TRUE(server.result[JUDGE_STUCK].confidence_ppm >= 900000);
-	/* A single token proves that it works. */
+	/* A single token proves that the backend works. */
 	server.value[DETECT_BACKEND_tokens_total] += 1;
 	go(&server, 1);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_GOOD);

@@ -204,7 +204,7 @@ take(void *user, const struct finding *finding)
 			fprintf(node->predictions, "%s,%lld,%s,%.3f\n",
 			    node->file, (long long)node->timestamp, kind,
 			    finding->probability_ppm / 1e6);
-		/* This limit has no fault class, so it is the alarm. */
+		/* This limit has no fault class, so it counts as the alarm. */
 		if (finding->edge == FINDING_REACHED &&
 		    finding->foreseen == FAULT_NONE)
 			node->alarm = kind;

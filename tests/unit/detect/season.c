@@ -81,7 +81,9 @@ a_gap_at_the_end_does_not_shift_the_pattern(void)
 	CU_ASSERT(error_of_week() < 1e-6);
 }
 
-/* The series is 40 until days ago, then jumps and grows by slope per day. */
+/*
+ * The series is 40 until "days" ago, then jumps and grows by "slope" per day.
+ */
 static void
 make_disk(int days, double jump, double slope)
 {

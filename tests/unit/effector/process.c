@@ -126,7 +126,8 @@ end(void)
 
 	kill_effector();
 	/*
-	 * Hooks outlive the effector.  The brackets keep pkill off its shell.
+	 * Hooks outlive the effector.  The brackets keep pkill from matching
+	 * its own shell.
 	 */
 	snprintf(command, sizeof(command), "pkill -KILL -f '%s/[h]ooks/'",
 	    place);
@@ -205,7 +206,7 @@ hear(enum effector_message_type wanted)
 	}
 }
 
-/* Return the number of ledger lines that contain word. */
+/* Return the number of ledger lines that contain "word". */
 static int
 count(const char *word)
 {
@@ -220,7 +221,7 @@ count(const char *word)
 	return found;
 }
 
-/* Run a complete step with this hook script.  The result is left in heard. */
+/* Run a complete step with this hook script.  The result is left in "heard". */
 static void
 carry_out(const char *script)
 {

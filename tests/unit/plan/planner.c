@@ -374,7 +374,7 @@ escalated_fault_does_not_get_same_plan_again(void)
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	asked.again = true;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	/* A new option does: another node can now load the model. */
+	/* A new option does restart them: another node can load the model. */
 	asked.models[asked.model_count++] = "m";
 	offer(&asked, "n2", "m", false, 4);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
@@ -727,7 +727,7 @@ no_effect_versus_harm(void)
 	    PLAN_VERDICT_NO_EFFECT);
 }
 
-/* A backend that still serves, however slowly, is not restarted unapproved. */
+/* A backend that still serves, however slowly, needs approval to restart. */
 static void
 restarting_degraded_backend_needs_approval(void)
 {

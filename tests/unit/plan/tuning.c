@@ -32,7 +32,7 @@ window_of(double factor, bool queued)
 		.peers = { 3000 * load, 80 * load, 150, 0 } };
 }
 
-/* Run one trial.  likeness is the autocorrelation of the noise. */
+/* Run one trial.  "likeness" is the autocorrelation of the noise. */
 static enum trial_outcome
 run(double gain, double noise, double likeness, bool queued)
 {

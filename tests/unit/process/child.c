@@ -41,7 +41,7 @@ other_arguments_are_refused(void)
 	    "-q"), &options), -EINVAL);
 }
 
-/* Run body in a child with fd as descriptor 3.  Returns its exit status. */
+/* Run "body" in a child with fd as descriptor 3.  Returns its exit status. */
 static int
 run_with(int fd, int (*body)(void))
 {

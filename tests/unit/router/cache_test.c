@@ -229,8 +229,8 @@ reads_cache_control(void)
 }
 
 /*
- * Return the edition of "m", given one replica per letter.  The letter is the
- * replica's digest, and "-" means that it has none.
+ * Return the cache generation of "m", given one replica per letter.  The letter
+ * is the replica's digest, and "-" means that it has none.
  */
 static uint64_t
 edition_with(struct generations *generations, const char *digests)

@@ -10,7 +10,10 @@ only_certain_hang_counts_as_full_hang(void)
 		.state = DROVER_BACKEND_STATE_SILENT, .silent_time = 20 };
 
 	CU_ASSERT_EQUAL(routing_hang(&fault, &backend), SCHEDULE_HANGS);
-	/* If the processes are not visible, it may be reading a long prompt. */
+	/*
+	 * If the processes are not visible, the server may be reading a long
+	 * prompt.
+	 */
 	fault.confidence = 90;
 	CU_ASSERT_EQUAL(routing_hang(&fault, &backend), SCHEDULE_HANGS_PARTLY);
 	fault.confidence = 95;

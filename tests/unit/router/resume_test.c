@@ -231,7 +231,7 @@ non_text_content_passes_unchanged(void)
 	}
 }
 
-/* Return whether the request can be resumed after the output in begin. */
+/* Return whether the request can be resumed after the output in "begin". */
 static bool
 is_fit(const char *path, const char *begin, const char *body)
 {
@@ -296,7 +296,10 @@ only_plain_text_resumed(void)
 	CU_ASSERT_PTR_NULL(resume_make("/v1/embeddings"));
 }
 
-/* Assert that any server suits before the first text, and check it after. */
+/*
+ * Assert that any server can take over before the first text, and check which
+ * ones can after it.
+ */
 static void
 must_suit(const char *path, const char *begin,
     enum drover_backend_kind server, bool suits)

@@ -13,8 +13,8 @@ model_keeps_first_seen_time(void)
 	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "tiny", 107), 100);
 	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "other", 107), 107);
 	/*
-	 * An earlier time wins, as when the server has one or the clock went
-	 * back.
+	 * An earlier time wins.  It can come from the server, or from a clock
+	 * that was set back.
 	 */
 	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "tiny", 90), 90);
 	CU_ASSERT_EQUAL(shared_state_first_seen(shared, "tiny", 108), 90);

@@ -101,12 +101,14 @@ model_sent_to_at_most_two_nodes_at_time(void)
 	    false, 1));
 	CU_ASSERT_FALSE(upload_slots_acquire(&upload_slots, "n4", "tiny", false,
 	    1));
-	/* A node keeps its own place, and each model has separate places. */
+	/*
+	 * A node keeps its own upload slot, and each model has separate slots.
+	 */
 	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n2", "tiny", false,
 	    2));
 	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n4", "large", false,
 	    2));
-	/* n4 takes the place of n3, which has been inactive for too long. */
+	/* n4 takes the slot of n3, which has been inactive for too long. */
 	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n4", "tiny", false,
 	    later));
 	CU_ASSERT_FALSE(upload_slots_acquire(&upload_slots, "n3", "tiny", false,

@@ -252,7 +252,7 @@ g4_escalates_after_several_plans(void)
 	CU_ASSERT_TRUE(lets(GUARD_ATTEMPTS));
 }
 
-/* Older voters count every plan, and all replicas must reach one decision. */
+/* Older voters count every plan, and all members must reach one decision. */
 static void
 g4_ignores_unrelated_plans_from_level_15(void)
 {

@@ -1,4 +1,6 @@
-/* Tests that a turn waits for its prompt cache only when that is cheaper. */
+/*
+ * Tests that a chat turn waits for its cached prompt only if that is cheaper.
+ */
 #include <string.h>
 
 #include "../suite.h"
@@ -136,7 +138,7 @@ useless_wait_is_not_started(void)
 	int reason;
 
 	for (reason = 0; reason < 4; reason++) {
-		/* In the first case, the backend has no cache. */
+		/* In the first case, the backend has no prompt cache. */
 		bed = make(&scene, reason == 0 ? 1000 : 0);
 		if (reason == 1)
 			scene.turn.deadline_ms = bed->now_ms + 300;

@@ -123,7 +123,7 @@ success_elsewhere_proves_backend_failure(void)
 	bed_free(&bed);
 }
 
-/* After both backends reject a shape, it is no longer retried. */
+/* After both backends reject a type of request, it is no longer retried. */
 static void
 request_that_two_backends_reject_invalid(void)
 {
@@ -140,7 +140,10 @@ request_that_two_backends_reject_invalid(void)
 	bed_free(&bed);
 }
 
-/* A shape that has succeeded before is still retried after both fail it. */
+/*
+ * A type of request that has succeeded before is still retried after both
+ * backends fail it.
+ */
 static void
 known_good_request_retried_after_two_failures(void)
 {

@@ -48,7 +48,7 @@ is_failing(void)
 	return route_of("a", TINY).error[0] != '\0';
 }
 
-/* End a ticket as the router does.  error NULL: it succeeded. */
+/* End a ticket as the router does.  A NULL error means success. */
 static enum ticket_state
 finish(struct ticket *ticket, const struct ticket_error *error)
 {

@@ -221,8 +221,8 @@ limit_climbs_back_to_below_overload(void)
 }
 
 /*
- * Report one window of non-streaming responses, with the speed scaled by
- * faster.
+ * Report one window of non-streaming responses, with the speed multiplied by
+ * "faster".
  */
 static void
 whole_answers(double faster)

@@ -31,7 +31,7 @@ ask(uint64_t caller, uint32_t alike)
 	return ticket;
 }
 
-/* Finish a response of 50 tokens, of which the last alike are identical. */
+/* Finish a response of 50 tokens, of which the last "alike" are identical. */
 static void
 answer(uint64_t caller, uint32_t alike, enum ticket_outcome outcome)
 {
@@ -89,7 +89,10 @@ old_garbage_output_does_not_count(void)
 	bed_free(&bed);
 }
 
-/* Garbage can stream for minutes, whereas a run in a table soon ends. */
+/*
+ * Garbage can stream for minutes, whereas a valid run of repeated tokens, as in
+ * a table, soon ends.
+ */
 static void
 long_repeating_response_counts_before_it_ends(void)
 {

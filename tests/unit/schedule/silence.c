@@ -546,7 +546,7 @@ a_hung_backend_is_not_a_usable_replica(void)
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
 	bed.backends[0].ill = true;
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_LLAMA_SERVER);
-	/* Translation gains nothing if both hang. */
+	/* Translation gains nothing if both backends hang. */
 	bed.backends[1].ill = true;
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
 	bed.backends[0].ill = bed.backends[1].ill = false;
@@ -554,7 +554,7 @@ a_hung_backend_is_not_a_usable_replica(void)
 	abandon_three(100, 4000);
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_LLAMA_SERVER);
 	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 1);
-	/* Its trial is due. */
+	/* The backend is due for a trial request. */
 	bed.now_ms += 30000;
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
 	bed_free(&bed);

@@ -87,7 +87,7 @@ learned_state_lasts_as_long_as_backend(void)
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &ticket);
 	bed_end(&bed, &ticket, TICKET_UNREACHED, false);
-	/* The breaker now stays open for too long to wait. */
+	/* The breaker now stays open for longer than the request can wait. */
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
 	CU_ASSERT_EQUAL(ticket.refusal, TICKET_NO_BACKEND);
 	CU_ASSERT_TRUE(ticket.retry_after_ms > 2000);

@@ -25,7 +25,9 @@ uint64_t checked_random(uint64_t *state);
 /* Publish all rows for the first time. */
 int	checked_begin(struct checked_writer *checked,
 	    struct segment_writer *writer);
-/* Change some rows and publish.  If set, pause is called before publishing. */
+/*
+ * Change some rows and publish.  If set, "pause" is called before publishing.
+ */
 int	checked_publish(struct checked_writer *checked, void (*pause)(void));
 
 /* Return true if the copied rows all belong to one published version. */

@@ -179,7 +179,10 @@ copies_converge(void)
 	CU_ASSERT_EQUAL(pull(&b, &a, true), 0);
 	expect(&a, "node", 2, 1202);
 	expect_tokens(&b, "k", 30, 40);
-	/* A node that lost its disk adds to what the others have kept. */
+	/*
+	 * A node that lost its disk adds to the totals that other nodes have
+	 * kept.
+	 */
 	stop(&a);
 	start(&a, "a");
 	add(&a, DAY + 1, "k", "m", 0);
@@ -202,7 +205,10 @@ old_days_expire(void)
 	for (i = 0; i < USAGE_DAYS + 5; i++)
 		add(&a, DAY - i, "k", "m", 0);
 	CU_ASSERT(usage_db_commit(&a.db));
-	/* Even a clock that is years ahead deletes only the surplus. */
+	/*
+	 * Even with a clock that is years ahead, only the excess days are
+	 * deleted.
+	 */
 	usage_db_begin(&a.db, DAY + 5000);
 	expect(&a, "day", USAGE_DAYS, USAGE_DAYS);
 	stop(&a);

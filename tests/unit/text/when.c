@@ -99,7 +99,7 @@ days_are_parsed(void)
 		CU_ASSERT_EQUAL(first, cases[i].first);
 		CU_ASSERT_EQUAL(last, cases[i].last);
 	}
-	/* Whatever a mutated text means, it spans at most one month. */
+	/* A mutated text that is accepted must span at most one month. */
 	for (i = 0; i < 20000; i++) {
 		snprintf(text, sizeof(text), "%s", cases[i % 16].text);
 		text[random_draw(&seed) % strlen(text)] =

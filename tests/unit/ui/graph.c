@@ -303,7 +303,7 @@ title_describes_kind_of_object(void)
 	check_title("forks", "tasks created per second");
 	check_title("model/*:ttft_p50",
 	    "all models: median time to first token");
-	/* No metric that the keys reach mentions another kind of device. */
+	/* No selectable metric's title mentions another kind of device. */
 	for (i = 0; i < sizeof(objects) / sizeof(objects[0]); i++) {
 		CU_ASSERT_EQUAL_FATAL(add(&graph, objects[i]), 0);
 		CU_ASSERT_STRING_EQUAL(graph.curves[0].object, objects[i]);

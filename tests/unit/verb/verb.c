@@ -240,7 +240,10 @@ static const char *const released[] = {
 	"version", "help",
 };
 
-/* Count the released verbs of as many words that the line abbreviates. */
+/*
+ * Count the released verbs that have as many words as the line, and that the
+ * line abbreviates.
+ */
 static int
 count_released(const char *first, const char *second)
 {
