@@ -1,10 +1,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "schedule/internal.h"
 
 /* Examine only this many routes for the trace, which has room for a few. */
 #define EXPLAINED_MAX	32
+/* Assume that no server is configured with a smaller context than this. */
+#define CONTEXT_MIN	256
 
 /*
  * Return the context size that the request would get, or 0 if unknown.  Ollama
@@ -21,6 +24,16 @@ context_for(const struct sched_route *route, const struct replica_needs *needs)
 	return route->plain_context == 0 ||
 	    (needs->ollama_api && route->context > route->plain_context) ?
 	    route->context_limit : route->plain_context;
+}
+
+/* Until Ollama loads a model, its context size is only an upper bound. */
+static bool
+is_unverified(const struct sched_route *route,
+    const struct replica_needs *needs)
+{
+	return needs->context > CONTEXT_MIN && route->kind == SCHEDULE_OLLAMA &&
+	    !route->cloud && route->seen_limit != route->context_limit &&
+	    context_for(route, needs) > 0;
 }
 
 static unsigned int
@@ -76,9 +89,10 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 	if (missing_for(route, needs) != 0)
 		return REPLICA_INCAPABLE;
 	context = context_for(route, needs);
-	return context > 0 && (context < needs->context ||
-	    context < needs->proven_context) ? REPLICA_TOO_SMALL :
-	    REPLICA_SUITS;
+	if (context > 0 && context < MAX(needs->context, needs->proven_context))
+		return REPLICA_TOO_SMALL;
+	return needs->verified && is_unverified(route, needs) ?
+	    REPLICA_UNVERIFIED : REPLICA_SUITS;
 }
 
 bool
@@ -90,6 +104,26 @@ replica_is_available(const struct sched_route *route, int64_t now_ms)
 	    !route_is_silent(route, now_ms);
 }
 
+/* Return true if an available replica is known to fit the prompt. */
+static bool
+any_verified(const struct sched_model *model, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	const struct replica_needs *needs = &ticket->needs;
+	const struct sched_route *route;
+	uint32_t i;
+
+	for (i = 0; i < model->count; i++) {
+		route = model->routes[i];
+		if (!is_unverified(route, needs) && !route->abroad &&
+		    context_for(route, needs) > 0 &&
+		    replica_check(route, ticket, needs) == REPLICA_SUITS &&
+		    replica_is_available(route, now_ms))
+			return true;
+	}
+	return false;
+}
+
 struct replica_needs
 replica_relax(const struct sched_model *model, const struct ticket *ticket,
     int64_t now_ms)
@@ -99,10 +133,13 @@ replica_relax(const struct sched_model *model, const struct ticket *ticket,
 	unsigned int met;
 	uint32_t i, context;
 
+	least.verified = least.verified && any_verified(model, ticket, now_ms);
 	if ((least.capabilities & model->lacks) == 0 &&
 	    least.context <= model->context_least)
 		return least;
-	least.capabilities = least.context = 0;
+	/* Other replicas would silently return vectors of another length. */
+	least.capabilities &= model->supports & MODEL_DIMENSIONS;
+	least.context = 0;
 	best = least;
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
@@ -159,6 +196,7 @@ describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
 		[REPLICA_OUT_OF_SERVICE] = "out of service",
 		[REPLICA_DRAINING] = "draining",
 		[REPLICA_UNLIKE] = "not equivalent",
+		[REPLICA_UNVERIFIED] = "context not known yet",
 	};
 	enum replica_verdict verdict = replica_check(route, ticket, needs);
 
@@ -190,6 +228,8 @@ replica_explain(struct ticket *ticket, int64_t now_ms)
 	char text[32];
 	uint32_t i;
 
+	ticket->load_only = is_unverified(chosen, &needs) && !needs.verified &&
+	    ticket->resumed == 0 && any_verified(model, ticket, now_ms);
 	ticket->excluded[0] = '\0';
 	for (i = 0; i < model->count && i < EXPLAINED_MAX && used < size; i++) {
 		route = model->routes[i];

@@ -19,6 +19,7 @@ enum replica_verdict {
 	REPLICA_UNLIKE,		/* see struct replica_needs */
 	REPLICA_INCAPABLE,
 	REPLICA_TOO_SMALL,
+	REPLICA_UNVERIFIED,
 	REPLICA_SUITS
 };
 
@@ -31,7 +32,7 @@ struct replica_needs replica_relax(const struct sched_model *model,
 /* Return true if an available replica meets all of the ticket's needs. */
 bool	replica_any_suits(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);
-/* Fill in ticket->excluded for a ticket that has just got its route. */
+/* Set "excluded" and "load_only" in a ticket that has just got its route. */
 void	replica_explain(struct ticket *ticket, int64_t now_ms);
 /* Learn from the reason for which the ticket's route has declined it. */
 void	replica_learn(struct ticket *ticket);

@@ -83,8 +83,8 @@ struct sched_model {
 	uint8_t		kinds, kinds_in_service;
 	/* Mask of the kinds of in-service backends in other clusters. */
 	uint8_t		kinds_abroad;
-	/* Capabilities that any route lacks, and the smallest known context. */
-	uint8_t		lacks;
+	/* Capabilities that any route has or lacks; the smallest context. */
+	uint8_t		supports, lacks;
 	uint32_t	context_least;
 	uint32_t	in_flight[SCHEDULE_CLASSES];
 	/* Next model in the list of models with queued requests. */
@@ -185,6 +185,7 @@ struct sched_route {
 	/* These are as in struct schedule_model. */
 	struct replica_identity identity;
 	uint32_t	context_limit;
+	uint32_t	seen_limit;	/* its value while last loaded, or 0 */
 	uint8_t		supports, lacks;
 	bool		cloud;
 	/* Capabilities that the server's errors have shown to be missing. */

@@ -181,7 +181,9 @@ update_properties(struct sched_route *route, const struct schedule_model *given)
 	/* What was learned may not apply to a new model or a new process. */
 	if (route->backend->returns ||
 	    route->identity.digest != given->identity.digest)
-		route->plain_context = route->rejected = 0;
+		route->plain_context = route->rejected = route->seen_limit = 0;
+	if (given->loaded)
+		route->seen_limit = given->context_limit;
 	route->identity = given->identity;
 	route->context_limit = given->context_limit;
 	route->supports = (uint8_t)given->supports;
@@ -272,7 +274,7 @@ reset_order(struct routes *routes)
 		model->limit = model->limit_alone = 0;
 		model->hangs = false;
 		model->kinds = model->kinds_in_service = 0;
-		model->kinds_abroad = model->lacks = 0;
+		model->kinds_abroad = model->supports = model->lacks = 0;
 		model->context_least = UINT32_MAX;
 	}
 }
@@ -326,6 +328,7 @@ arrange_routes(struct routes *routes, struct sched_route **order)
 			continue;
 		model = route->model;
 		model->count++;
+		model->supports |= route->supports;
 		model->lacks |= route->lacks;
 		note_context(model, route->context_limit);
 		note_context(model, route->plain_context);

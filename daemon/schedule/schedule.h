@@ -153,6 +153,7 @@ struct replica_needs {
 	struct replica_identity like;
 	bool		ollama_api;	/* the request uses Ollama's API */
 	bool		sets_context;	/* and chooses the context size */
+	bool		verified;	/* avoid an assumed context size */
 };
 
 /* A model on a backend. */
@@ -298,6 +299,11 @@ struct ticket {
 	char			 node[SCHEDULE_NAME_BYTES];
 	char			 backend[SCHEDULE_NAME_BYTES];
 	bool			 here;		/* the backend is local */
+	/*
+	 * The backend might truncate the prompt.  Only load the model there,
+	 * and end the ticket with TICKET_LEFT and "again" set.
+	 */
+	bool			 load_only;
 	char			 why[SCHEDULE_WHY_BYTES];
 	/* The backend's own name for the model. */
 	char			 id[MODEL_ID_BYTES];

@@ -400,8 +400,10 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 		return ticket_refuse_hung(model, ticket, now_ms);
 	if (outcome == TICKET_DONE)
 		learn_mean(model, (float)(now_ms - ticket->given_ms));
-	if (again && outcome == TICKET_BUSY &&
-	    ticket->declined == TICKET_DECLINED_NONE) {
+	if (again && (outcome == TICKET_LEFT ? ticket->load_only :
+	    outcome == TICKET_BUSY &&
+	    ticket->declined == TICKET_DECLINED_NONE)) {
+		ticket->needs.verified |= ticket->load_only;
 		ticket->attempts--;
 		begin_wait(schedule, ticket, now_ms);
 		return serve_or_wait(schedule, model, ticket, now_ms);

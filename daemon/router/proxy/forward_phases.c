@@ -16,6 +16,7 @@
 #include "router/proxy/alias.h"
 #include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
+#include "router/proxy/load_keeper.h"
 #include "router/proxy/model_lookup.h"
 #include "router/proxy/refusal.h"
 #include "router/upstream/remote_clusters.h"
@@ -269,6 +270,11 @@ forward_send_phase(struct request *request)
 	struct forward *forward = request->forward;
 
 	forward->probe_ok = false;
+	if (!forward->direct && forward->ticket->load_only) {
+		load_start(forward);
+		forward->decision = dispatch_end(forward, TICKET_LEFT, true);
+		return PHASE_SCHEDULE;
+	}
 	if (forward_send(forward))
 		return PHASE_NEXT;
 	if (forward->direct) {

@@ -4,21 +4,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/json_writer.h"
 #include "router/engine/module.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
+#include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"
 
 struct load {
 	struct worker		*worker;
 	struct upstream_request	*outgoing;
+	struct subrequest	*subrequest;	/* only for load_start() */
 	struct load		*next;
 	bool			 whole; /* the response is not streamed */
 	int64_t			 until_ms;	/* deadline in loop time */
-	char			 node[SCHEDULE_NAME_BYTES];
-	char			 backend[SCHEDULE_NAME_BYTES];
+	struct backend_ref	 target;
 	char			 model[SCHEDULE_MODEL_BYTES];
 };
 
@@ -32,6 +34,8 @@ free_load(struct load *load)
 	*link = load->next;
 	if (load->outgoing != NULL)
 		upstream_stop(load->outgoing);
+	if (load->subrequest != NULL)
+		subrequest_stop(load->subrequest);
 	free(load);
 }
 
@@ -75,53 +79,84 @@ static const struct upstream_events events = {
 	.failed = on_failed,
 };
 
-static bool
-is_already_kept(const struct worker *worker, const struct forward *forward)
+/* Returns NULL if the ticket's replica already has a load, or on failure. */
+static struct load *
+add_load(const struct forward *forward)
 {
 	const struct ticket *ticket = forward->ticket;
-	const struct load *load = worker->loads;
+	struct worker *worker = forward->worker;
+	struct load *load = worker->loads;
 
 	while (load != NULL && (strcmp(load->model,
 	    forward->request->model) != 0 ||
-	    strcmp(load->backend, ticket->backend) != 0 ||
-	    strcmp(load->node, ticket->node) != 0))
+	    strcmp(load->target.backend, ticket->backend) != 0 ||
+	    strcmp(load->target.node, ticket->node) != 0))
 		load = load->next;
-	return load != NULL;
+	if (load != NULL || atomic_load(&worker->stopping) ||
+	    (load = calloc(1, sizeof(*load))) == NULL)
+		return NULL;
+	load->worker = worker;
+	memcpy(load->target.node, ticket->node, sizeof(ticket->node));
+	memcpy(load->target.backend, ticket->backend, sizeof(ticket->backend));
+	memcpy(load->model, forward->request->model, sizeof(load->model));
+	load->next = worker->loads;
+	worker->loads = load;
+	return load;
 }
 
 void
 load_take_over(struct forward *forward)
 {
-	struct worker *worker = forward->worker;
 	struct load *load;
 	int64_t load_ms;
 
 	/* Once a response head has arrived, the model is loaded. */
 	if (forward->outgoing == NULL || forward->direct ||
-	    forward->rival != NULL || forward->status != 0 ||
-	    atomic_load(&worker->stopping))
+	    forward->rival != NULL || forward->status != 0)
 		return;
 	load_ms = dispatch_load_ms(forward);
-	if (load_ms == 0 || is_already_kept(worker, forward))
+	if (load_ms == 0 || (load = add_load(forward)) == NULL)
 		return;
-	load = calloc(1, sizeof(*load));
-	if (load == NULL || !upstream_hand_over(forward->outgoing, &events,
-	    load)) {
-		free(load);
+	if (!upstream_hand_over(forward->outgoing, &events, load)) {
+		free_load(load);
 		return;
 	}
-	load->worker = worker;
 	load->outgoing = forward->outgoing;
 	load->whole = forward->ticket->whole;
-	load->until_ms = (int64_t)uv_now(&worker->loop) + load_ms;
-	memcpy(load->node, forward->ticket->node, sizeof(load->node));
-	memcpy(load->backend, forward->ticket->backend,
-	    sizeof(load->backend));
-	memcpy(load->model, forward->request->model,
-	    sizeof(load->model));
-	load->next = worker->loads;
-	worker->loads = load;
+	load->until_ms = (int64_t)uv_now(&load->worker->loop) + load_ms;
 	forward->outgoing = NULL;
+}
+
+static void
+on_loaded(void *context, const struct subrequest_response *response)
+{
+	(void)response;
+	free_load(context);
+}
+
+void
+load_start(const struct forward *forward)
+{
+	struct load *load = add_load(forward);
+	struct json_writer body = { 0 };
+
+	if (load == NULL)
+		return;
+	json_writer_text(&body, "{\"model\":");
+	json_writer_string(&body, forward->ticket->id);
+	json_writer_text(&body, "}");
+	if (!body.failed)
+		load->subrequest = subrequest_start(load->worker,
+		    &(struct subrequest_options){ .target = load->target,
+		    .method = "POST", .body = body.bytes, .length = body.length,
+		    .path = forward->request->kind == KIND_EMBED ?
+		    "/api/embed" : "/api/generate" },
+		    load->worker->config->router.silence_time_ms,
+		    &(struct subrequest_events){ .done = on_loaded,
+		    .context = load });
+	json_writer_free(&body);
+	if (load->subrequest == NULL)
+		free_load(load);
 }
 
 /* Abandon the loads that have timed out, or all loads. */
@@ -135,8 +170,9 @@ sweep_loads(struct worker *worker, bool all)
 	for (load = worker->loads; load != NULL; load = next) {
 		next = load->next;
 		if (all || (load->whole && now_ms >= load->until_ms) ||
+		    (load->outgoing != NULL &&
 		    upstream_silent_ms(load->outgoing, &connected) >=
-		    worker->config->router.silence_time_ms)
+		    worker->config->router.silence_time_ms))
 			free_load(load);
 	}
 }

@@ -17,6 +17,8 @@ struct forward;
  * model.
  */
 void	load_take_over(struct forward *forward);
+/* Load the model on the ticket's Ollama in the background. */
+void	load_start(const struct forward *forward);
 
 /* Abandons the loads that time out. */
 extern const struct router_module load_keeper_module;

@@ -49,18 +49,20 @@ long=hf.co/Example/$(printf 'Long-Name-%.0s' 1 2 3 4 5 6 7)GGUF:Model-27B-Q4_0.g
 path=/models/$(printf 'Very-Deep/%.0s' $(seq 20))Llama
 real_start ollama 0 OLLAMA_CONTEXT_LENGTH=256
 real_post /api/copy "{\"source\": \"tiny\", \"destination\": \"$long\"}"
+real_post /api/copy '{"source": "tiny", "destination": "cold"}'
 real_post /api/generate '{"model": "tiny"}' >/dev/null
 real_post /api/generate "{\"model\": \"$long\"}" >/dev/null
 ollama=$real_url
 add ollama "$ollama"
 real_start llama-server 0 --alias coder,both -c 512
 add small "$real_url"
-real_start llama-server 0 --alias both,tiny
+real_start llama-server 0 --alias both,tiny,cold
 add large "$real_url"
 mock vllm Qwen/Qwen3 "$path" quota busy
 mock sglang base sql=base
 mock llama-swap listed
-router_run 'backends:' "${backends[@]}"
+router_run 'backends:' "${backends[@]}" \
+    'routes:' '  - model: cold' '    policy: round-robin'
 for model in coder tiny "$long" "$path" sql listed; do
 	await 30 "the router to list $model" lists "$model"
 done
@@ -77,6 +79,19 @@ curl -sS --noproxy '*' "$router/api/generate" \
 await 30 'the model to be unloaded' is_small stored
 chat 200 /api/chat tiny "$(printf 'some words %.0s' $(seq 120))"
 traced 'n1/ollama: context 256'
+
+# An Ollama that has never loaded the model gets no long prompt, only a load.
+is_cold() {
+	replicas "any(.name == \"cold:latest\" and .context_limit == $1)"
+}
+await 30 'the trained context' is_cold 16384
+probes() {
+	chat 200 /v1/chat/completions cold "$(printf 'some words %.0s' {1..120})"
+	grep -qi '^drover-backend: n1/large' "$work/head" ||
+	    fail "the prompt was truncated: $(<"$work/response")"
+	is_cold 256
+}
+await 60 'the model to be loaded' probes
 
 # This text has more tokens than the router expects.
 dense=$(printf '%0600d' 0)

@@ -218,7 +218,68 @@ larger_server_of_other_kind_is_preferred(void)
 	bed_free(&bed);
 }
 
+static void
+long_prompt_only_loads_unverified_replica(void)
+{
+	struct ticket tickets[3], *last = &tickets[2];
+	int i;
+
+	bed_make(&bed, 1);
+	bed.backends[0].memory_free = 1e9;
+	bed.models[0].size = 1e6;
+	bed.models[0].context_limit = bed.models[0].context = 4096;
+	bed.backends[1] = bed.backends[0];
+	bed.backends[1].name[0] = 'b';
+	bed.models[1] = bed.models[0];
+	bed.models[1].backend = 1;
+	bed.models[1].context_limit = 256;
+	bed.backend_count = bed.model_count = 2;
+	bed_take(&bed);
+	/* The node has restarted, and knows only the trained size again. */
+	bed.models[1].context_limit = 4096;
+	bed.models[1].loaded = false;
+	bed_take(&bed);
+	for (i = 0; i < 3; i++) {
+		tickets[i] = ticket_for(3000, 0);
+		CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[i]),
+		    i < 2 ? TICKET_RUNS : TICKET_WAITS);
+	}
+	bed.now_ms += 3000;
+	CU_ASSERT_PTR_EQUAL_FATAL(schedule_next(bed.schedule, bed.now_ms),
+	    last);
+	CU_ASSERT_FATAL(last->load_only);
+	CU_ASSERT_EQUAL(bed_end(&bed, last, TICKET_LEFT, true), TICKET_WAITS);
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+	bed.models[1].loaded = true;
+	bed_take(&bed);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), last);
+	CU_ASSERT(!last->load_only && last->attempts == 1);
+	CU_ASSERT_STRING_EQUAL(last->backend, "b");
+	bed_free(&bed);
+}
+
+static void
+dimensions_are_not_relaxed(void)
+{
+	struct ticket ticket = ticket_for(0, MODEL_DIMENSIONS);
+
+	begin(0, 0, 0);
+	bed.models[0].lacks = bed.models[1].lacks = MODEL_DIMENSIONS;
+	bed.models[2].lacks = MODEL_DIMENSIONS;
+	bed.backends[2].in_service = false;
+	bed_take(&bed);
+	CU_ASSERT(goes_to(ticket, "ab"));
+	bed.models[2].lacks = 0;
+	bed.models[2].supports = MODEL_DIMENSIONS;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "a long prompt only loads an unverified replica",
+	    long_prompt_only_loads_unverified_replica },
+	{ "dimensions are not relaxed", dimensions_are_not_relaxed },
 	{ "the context decides", context_decides },
 	{ "unknown properties exclude nothing",
 	    unknown_properties_exclude_nothing },
