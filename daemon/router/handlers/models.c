@@ -240,7 +240,8 @@ handle_owners(struct request *request, unsigned int kinds,
 		response_error(request, 503, "out of memory");
 	else if (handle_named(request, &catalog, &named)) {
 		count = find_owners(request, &catalog, named, kinds, chosen);
-		if (count > 0)
+		if (count > 0 || (request->dialect != DIALECT_OLLAMA &&
+		    alias_hosted_part(request->model) != NULL))
 			next(request, &catalog, chosen, count);
 		else if (!start_lookup(request))
 			handle_no_model(request, &catalog, named, kinds,

@@ -9,10 +9,12 @@
 void
 refuse_unserved(struct request *request)
 {
-	char why[SCHEDULE_MODEL_BYTES + 64];
+	char why[SCHEDULE_MODEL_BYTES + 160];
 
 	snprintf(why, sizeof(why), "model \"%s\" not found, try pulling it "
-	    "first", request->model);
+	    "first%s", request->model, request->alias == NULL ? "" : "; the "
+	    "other models of the alias are missing or not allowed for this "
+	    "request; see drover-aliases(7)");
 	response_error(request, 404, why);
 }
 

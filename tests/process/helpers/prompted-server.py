@@ -86,6 +86,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             chunk = {"model": MODEL, "choices": [{
                 "index": 0, "finish_reason": "stop",
                 "delta": {"content": "from " + MODEL}}]}
+            if "include_usage" in body:
+                chunk["usage"] = {"prompt_tokens": 60, "completion_tokens": 40}
             self.reply(200, f"data: {json.dumps(chunk)}\n\ndata: [DONE]\n\n",
                        "text/event-stream")
         else:

@@ -153,7 +153,7 @@ await 30 "one name to serve" eval 'gives "200 org/first" same "chat $RANDOM"'
 await 30 "the other name to serve" eval 'gives "200 second" same "chat $RANDOM"'
 embed='{"input": "a", "model":'
 check '200 vectors' '.embeddings[0][0]' /api/embed -d "$embed \"embed\"}"
-check '404 gone' .error /api/embed -d "$embed \"lost\"}"
+check '404 gone' '.error | test("of the alias")' /api/embed -d "$embed \"lost\"}"
 
 # From here on, the requests arrive at a non-member without backends.
 seat=--plain join_node n2
@@ -183,6 +183,7 @@ traced 'org/First: quota exceeded; second: failed'
 expect '200 hosted:api/big' paid hi /api/chat
 check 200 'any(.models[]; .name == "paid:latest")' /api/tags
 check '200*' '.capabilities' /api/show -d '{"model": "paid"}'
+expect '200 hosted:api/big' paid hi /v1/messages/count_tokens
 
 # A budget counts the tokens of all nodes, and survives a rotation.
 new_key put capped --daily-tokens 150
