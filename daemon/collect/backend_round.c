@@ -83,7 +83,7 @@ round_unrecognized(struct backend_watch *watch)
 	count_failure(watch);
 	watch->status.state = DROVER_BACKEND_STATE_ERROR;
 	snprintf(watch->status.message, sizeof(watch->status.message),
-	    "responds, but is not a model server");
+	    "responds, but is not a model server; check the port and path");
 	backend_forget(watch);
 	round_end(watch);
 }

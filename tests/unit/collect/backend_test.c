@@ -235,7 +235,7 @@ test_some_other_web_service_is_an_error(void)
 	bench_watch(&bench, DROVER_BACKEND_KIND_UNKNOWN, 5000);
 	AWAIT_STATE(&bench, ERROR);
 	CU_ASSERT_STRING_EQUAL(bench.status.message,
-	    "responds, but is not a model server");
+	    "responds, but is not a model server; check the port and path");
 	CU_ASSERT_EQUAL(bench.status.kind, DROVER_BACKEND_KIND_UNKNOWN);
 	bench_close(&bench);
 }
