@@ -271,7 +271,7 @@ remove_directory(void)
 
 	snprintf(line, sizeof(line), "rm -rf -- '%s'", directory);
 	if (system(line) != 0)
-		fprintf(stderr, "%s is left\n", directory);
+		fprintf(stderr, "%s remains\n", directory);
 }
 
 int
@@ -289,7 +289,7 @@ main(int argc, char **argv)
 		die("cannot make a directory");
 	compared = etcd_start(&server, directory, 1);
 	if (!compared)
-		fprintf(stderr, "no etcd: not compared with it\n");
+		fprintf(stderr, "etcd is missing; skipping it\n");
 	open_log();
 	measure(smoke ? 2 : TURNS, smoke ? 20 : 200,
 	    compared ? &server : NULL);

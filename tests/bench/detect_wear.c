@@ -81,7 +81,7 @@ learn(struct wear_column *columns, const char *path)
 	size_t i;
 
 	if (!read_row(in, &first))
-		errx(1, "%s: it has no rows", path);
+		errx(1, "%s: no rows", path);
 	last = first;
 	while (read_row(in, &last))
 		continue;

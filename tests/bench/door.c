@@ -351,7 +351,7 @@ main(int argc, char **argv)
 	open_sqlite();
 	compared = etcd_start(&server, directory, clustered ? 3 : 1);
 	if (!compared)
-		fprintf(stderr, "no etcd: not compared with it\n");
+		fprintf(stderr, "etcd is missing; skipping it\n");
 	for (i = 0; i < rounds; i++)
 		measure(measured[i], smoke ? 20 : 1000, peer,
 		    compared ? &server : NULL);
@@ -363,7 +363,7 @@ main(int argc, char **argv)
 	}
 	snprintf(line, sizeof(line), "rm -rf -- '%s'", directory);
 	if (system(line) != 0)
-		fprintf(stderr, "%s is left\n", directory);
+		fprintf(stderr, "%s remains\n", directory);
 	if (!clustered)
 		print(rounds, SQLITE);
 	if (compared)

@@ -95,7 +95,7 @@ apply(struct kinds_run *run, struct entry *entry)
 	make_entry(entry, &made);
 	entry->request = NULL;
 	if (rules_apply(run->model, index, 1, &made.entry, &run->changes) != 0)
-		errx(1, "an entry is not applied");
+		errx(1, "cannot apply an entry");
 }
 
 static void
@@ -112,7 +112,7 @@ tell_node(struct kinds_run *run, struct entry *entry)
 	(void)entry_add_target(entry, NODE);
 	apply(run, entry);
 	if (!reply_is_done(run->changes.result.reply))
-		errx(1, "an entry is refused: %d", run->changes.result.reply);
+		errx(1, "entry refused: %d", run->changes.result.reply);
 	commit(run);
 }
 
@@ -287,7 +287,7 @@ report(struct kinds_run *run, const struct llmsim_row *row)
 	suspicion_counted(&run->suspicions, run->node, &counters);
 	if (found != NULL && reconcile_store_report(run->watch, NODE, found,
 	    strlen(found), run->now_ms) != 0)
-		errx(1, "a report is not taken");
+		errx(1, "cannot store a report");
 }
 
 static void
@@ -378,7 +378,7 @@ run_file(const char *directory, const char *file, bool alone)
 		errx(1, "%s: %s", path, strerror(-error));
 	row = llmsim_next(sim);
 	if (row == NULL)
-		errx(1, "%s: it has no rows", path);
+		errx(1, "%s: no rows", path);
 	begin(&run, alone, row->at_ms - INTERVAL_MS);
 	for (; row != NULL; row = llmsim_next(sim)) {
 		step(&run, row);

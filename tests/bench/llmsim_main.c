@@ -124,7 +124,7 @@ start(struct llmsim_node *node, struct foresight *foresight)
 	foresight_save(foresight, &image);
 	if (foresight_load(foresight, &image, sizeof(image)) != 0 ||
 	    llmsim_node_begin(node) != 0)
-		errx(1, "a node does not start");
+		errx(1, "cannot start a node");
 	for (part = 0; part < LLMSIM_PARTS; part++)
 		if (detect_foresee(node->detect[part], foresight) != 0)
 			errx(1, "no memory");

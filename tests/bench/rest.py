@@ -107,7 +107,7 @@ def main(arguments):
             wakes[thread[0]] += (slept - then[1]) / seconds
         held = memory(pid)
         if not cpu or not held:
-            sys.exit(f"nothing is seen of process {pid}")
+            sys.exit(f"cannot inspect process {pid}")
         nodes.append((sum(cpu.values()), sum(wakes.values()),
                       sum(held.values()) * PAGE / 2**20))
         for whose in cpu if verbose else ():

@@ -45,7 +45,7 @@ def ask(address, length):
     message = os.urandom(length)
     send(connection, message)
     if receive(connection) != message:
-        sys.exit(f"{address} gave back something else")
+        sys.exit(f"{address} returned different data")
     return connection
 
 

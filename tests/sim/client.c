@@ -150,8 +150,8 @@ clients_check(const struct cluster_state *model)
 	}
 	for (i = 0; i < count; i++) {
 		if (clients[i].done && found[i] == 0)
-			breach("an acknowledged act is lost", i);
+			breach("an acknowledged note was lost", i);
 		if (found[i] > 1)
-			breach("an act was done twice", i);
+			breach("a note was applied twice", i);
 	}
 }

@@ -373,12 +373,12 @@ healing_check(void)
 		if (!one->took_effect)
 			continue;
 		if (!has_begun(one->letter.token))
-			breach("a step acted without its begin",
+			breach("a step ran without step.begin",
 			    one->letter.step);
 		for (j = 0; j < i; j++)
 			if (jobs[j].took_effect &&
 			    jobs[j].letter.step == one->letter.step)
-				breach("a step acted twice",
+				breach("a step ran twice",
 				    one->letter.step);
 	}
 }

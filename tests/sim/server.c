@@ -69,7 +69,7 @@ compare(const struct server *server, const struct entry *entry)
 		memcpy(chains[act->index], meta->chain, DIGEST_BYTES);
 	} else if (memcmp(chains[act->index], meta->chain,
 	    DIGEST_BYTES) != 0) {
-		breach("another state at entry", act->index);
+		breach("state differs at entry", act->index);
 	}
 }
 
@@ -283,7 +283,7 @@ check_leader(const struct server *server)
 	if (leaders[raft->current_term] == 0)
 		leaders[raft->current_term] = server->id;
 	else if (leaders[raft->current_term] != server->id)
-		breach("two leaders of term", (int64_t)raft->current_term);
+		breach("two leaders in term", (int64_t)raft->current_term);
 }
 
 void

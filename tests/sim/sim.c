@@ -270,7 +270,7 @@ settle(void)
 		step();
 	}
 	if (!is_all_done())
-		breach("not all was done in the end", leader());
+		breach("work was left unfinished", leader());
 }
 
 static void

@@ -68,7 +68,7 @@ world_after(int64_t ms, world_event *event, void *context)
 		return;
 	}
 	if (count == EVENTS) {
-		fprintf(stderr, "too much is due at once\n");
+		fprintf(stderr, "too many pending events\n");
 		abort();
 	}
 	for (i = count++; i > 0 && is_before(&due, &heap[(i - 1) / 2]);

@@ -37,11 +37,11 @@ for node in $nodes $nodes; do
 	    fail "$node lets an operator create accounts"
 done
 refusal='^ann \\(.*\\) asked for account.put bo, which needs the role admin$'
-await 10 'the refusal to be told' is_told api.refused "$refusal"
+await 10 'the refusal to be reported' is_told api.refused "$refusal"
 refused='[.audit[] | select(.verb == "account.put" and .reply == 4043 and
     .actor == "ann" and .object == "account/bo")] | length'
 # The audit entry is written after the response.
-await 20 'the refusal to stand in the audit' has n2 audit "$refused >= 1"
+await 20 'the refusal to be in the audit log' has n2 audit "$refused >= 1"
 has n2 audit "$refused <= 3" || fail "unexpected audit log: $(ask n2 audit)"
 has n1 accounts '[.accounts[].name] == ["ann"]' || fail "unexpected accounts"
 
@@ -49,11 +49,13 @@ for _ in 1 2; do
 	ctl n2 backup "$work/backup" --overwrite >"$work/taken" ||
 	    fail "backup failed: $(cat "$work/taken")"
 done
-await 10 'the backup to be told' is_told backup.taken '^[^ ]+ \\(uid [0-9]+\\)$'
+await 10 'the backup to be reported' \
+    is_told backup.taken '^[^ ]+ \\(uid [0-9]+\\)$'
 [ "$(told backup.taken .)" = 1 ] ||
     fail "the backup was not reported exactly once"
 # A member requests the key every ten seconds.
-await 30 'who has the key to be told' is_told authority.given '^drover/n[23]$'
+await 30 'the holders of the CA key to be reported' \
+    is_told authority.given '^drover/n[23]$'
 
 # The entries also reach the followers.
 for node in $nodes; do

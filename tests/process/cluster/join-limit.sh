@@ -17,7 +17,7 @@ ctl n1 cluster revoke "$(sed -n 's/.*cluster revoke \([0-9a-f]*\)$/\1/p' \
 
 # refused TEXT: joining n3 with the revoked token must fail with TEXT.
 refused() {
-	! join n3 "$revoked" || fail 'it joins with a token that was revoked'
+	! join n3 "$revoked" || fail 'a revoked token was accepted'
 	grep -q "$1" "$work/join.out" || fail "not '$1': $(cat "$work/join.out")"
 }
 # Count the mentions of the refused node in the Raft log.  The log index would
@@ -48,5 +48,5 @@ refused 'the invitation is invalid'
 has n1 events '[.events[] | select(.kind == "api.guesses")] | length == 1' ||
     fail "no api.guesses event: $(ask n1 events)"
 refused 'too many requests; try again later: this address has sent too many'
-! join n3 "$token" || fail 'it is still listened to'
+! join n3 "$token" || fail 'the address was not blocked'
 [ "$(rows)" = 2 ] || fail "unexpected audit log: $(ask n1 audit)"

@@ -29,7 +29,7 @@ expect() {
 # Give the node its own log and state.
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" -s "$state"
 droverd=$last
-await 20 'a state' [ -f "$state/cluster/id" ]
+await 20 'the state to be created' [ -f "$state/cluster/id" ]
 await 20 'the socket' [ -S "$work/run/core.sock" ]
 
 serve prod admit 127.0.0.1:1
@@ -46,25 +46,26 @@ mv "$work/prod.log" "$work/token"
 serve busy busy 127.0.0.1:1
 expect 1 'cannot join through any member' "$token"
 grep -q '  127.0.0.1:1: Connection refused' "$work/out.log" ||
-    fail 'not said of the first'
+    fail 'the first address is not reported'
 grep -q ':[0-9]*: the cluster currently has no leader' "$work/out.log" ||
-    fail 'not said of the second'
+    fail 'the second address is not reported'
 [ "$(cat "$state/cluster/id")" = "$id" ] && [ -f "$state/state.db" ] ||
-    fail 'the node is not what it was'
+    fail 'a failed join changed the node'
 
 # The join succeeds through the second address.
 expect 64 'No such file' --token-file "$work/nothing"
 expect 0 '^n4 has joined the cluster prod; start droverd$' \
     --token-file - < <(echo "n4# droverd join $(cat "$work/token")")
 grep -q "saved as $state/state.db.alone.1" "$work/out.log" ||
-    fail 'not said where the state is'
-[ "$(cat "$state/cluster/id.alone.1")" = "$id" ] || fail 'the id is lost'
-[ "$(cat "$state/cluster/name")" = prod ] || fail 'no name'
+    fail 'the location of the old state is not reported'
+[ "$(cat "$state/cluster/id.alone.1")" = "$id" ] || fail 'the old ID was lost'
+[ "$(cat "$state/cluster/name")" = prod ] || fail 'wrong cluster name'
 grep -q '"name":"n1"' "$state/cluster/roster.json" || fail 'no roster'
-[ "$(stat -c %a "$state/cluster/node.pem")" = 600 ] || fail 'an open key'
-[ ! -e "$state/state.db" ] || fail 'it has a state of its own'
+[ "$(stat -c %a "$state/cluster/node.pem")" = 600 ] ||
+    fail 'other users can read the key'
+[ ! -e "$state/state.db" ] || fail 'the standalone state was not set aside'
 openssl verify -CAfile "$state/cluster/ca.crt" "$state/cluster/node.pem" \
-    >"$work/verify.log" || fail 'the certificate'
+    >"$work/verify.log" || fail 'the certificate is invalid'
 
 # The node can rejoin the same cluster, which may have removed it, but cannot
 # join a different one.
@@ -74,19 +75,20 @@ expect 1 'already in cluster prod as n4' "$(cat "$work/busy.log")"
 # After leaving, the node is standalone.
 "$bin/droverd" leave -f "$work/drover.conf" -s "$state" >"$work/out.log" ||
     fail "droverd leave failed: $(cat "$work/out.log")"
-grep -q '^n4 has left its cluster' "$work/out.log" || fail 'not said so'
+grep -q '^n4 has left its cluster' "$work/out.log" ||
+    fail 'leaving was not reported'
 [ ! -e "$state/cluster/node.pem" ] && [ ! -e "$state/cluster/ca.crt" ] ||
-    fail 'it has a certificate still'
+    fail 'the node kept its certificate'
 ! "$bin/droverd" leave -s "$state" >"$work/out.log" 2>&1 ||
-    fail 'it leaves twice'
-grep -q 'not in a cluster' "$work/out.log" || fail 'not said why'
+    fail 'a standalone node could leave'
+grep -q 'not in a cluster' "$work/out.log" || fail 'the error gives no reason'
 
 # droverd cannot start during a join.
 state=$work/other
 serve silent silent
 start asking "$bin/droverd" join -f "$work/drover.conf" -s "$state" "$token"
 asking=$last
-await 10 'the question' [ -d "$state/cluster/joining.new" ]
+await 10 'the join to start' [ -d "$state/cluster/joining.new" ]
 # Stop it, so that it cannot time out and release the directory meanwhile.
 kill -STOP "$asking"
 got=0
@@ -106,4 +108,4 @@ state=$work/service
 expect 0 '^n4 has joined' --service --user nobody \
     --libexec-directory "$work/libexec" "$(cat "$work/token")"
 [ "$(stat -c %U "$state/cluster/node.pem")" = nobody ] ||
-    fail 'the key is not of the user of the service'
+    fail 'the key does not belong to the service user'

@@ -3,7 +3,7 @@
 # limit is rejected, and the existing ones keep working.
 . "$(dirname "$0")/../lib/library.sh"
 [ "$(ulimit -H -n)" = unlimited ] || [ "$(ulimit -H -n)" -ge 9000 ] ||
-    skip "the descriptor limit is only $(ulimit -H -n) open files are allowed"
+    skip "no more than $(ulimit -H -n) open files are allowed"
 
 # The core must raise the soft limit by itself.
 ulimit -S -n 1024

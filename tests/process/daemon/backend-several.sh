@@ -42,7 +42,7 @@ await 30 "its models" shows backend '.models_stored == 3 and
     .models_loaded == 0 and .state == "up" and .kind == "llama-server"'
 shows model '.name == "one" and .state == "stored"' ||
     fail "model one is not shown as stored"
-[ -z "$(loaded)" ] || fail "$(loaded) was loaded by nobody's request"
+[ -z "$(loaded)" ] || fail "$(loaded) was loaded without a request"
 
 for model in one 'three of a kind' two; do
 	await 30 "a response from $model" answers "$model"

@@ -8,7 +8,7 @@
 
 if [ "${2:-}" = --service ]; then
 	[ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
-	id -u nobody >/dev/null 2>&1 || skip 'no user nobody here'
+	id -u nobody >/dev/null 2>&1 || skip 'the user nobody does not exist'
 	chmod 0755 "$work"
 	mkdir -m 0755 "$work/libexec"
 	cp "$bin/drover-core" "$bin/drover-gpu" "$work/libexec"

@@ -61,7 +61,7 @@ for address in $(hostname -I); do
 done
 openssl x509 -in "$ca" -noout -checkhost "$(hostname)" |
     grep -q 'does match' ||
-    fail "the certificate lacks $(hostname) in its certificate"
+    fail "no $(hostname) in its certificate"
 
 # Without a token, only public resources are available.
 [ "$(number "" version)" = 1000 ] || fail "version needs a token"

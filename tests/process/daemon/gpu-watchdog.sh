@@ -17,15 +17,15 @@ END
 echo 'result nvmlInit_v2 9' >"$FAKE_NVML"
 start_droverd -f "$work/gpu.conf"
 await 10 'gpu absent' heard 'told gpu state 6 pid 0 .*not loaded'
-[ ! -e "$run/gpu.seg" ] || fail 'gpu.seg without a GPU'
+[ ! -e "$run/gpu.seg" ] || fail 'gpu.seg exists without a GPU'
 
 # The process starts once the driver is available.
 : >"$FAKE_NVML"
 kill -HUP "$droverd"
 await 10 'gpu up' heard 'told gpu state 2'
-await 10 'the log' logged '2 GPUs, driver 550.00'
+await 10 'the log to list the GPUs' logged '2 GPUs, driver 550.00'
 [ -s "$run/gpu.seg" ] || fail 'no gpu.seg'
-[ "$(stat -c %a "$run/gpu.seg")" = 640 ] || fail 'mode of gpu.seg'
+[ "$(stat -c %a "$run/gpu.seg")" = 640 ] || fail 'wrong mode of gpu.seg'
 
 # A GPU that falls off the bus is reported, and the process keeps running.
 old=$(pgrep -P "$droverd" -x drover-gpu)
@@ -41,7 +41,7 @@ mv "$work/new" "$FAKE_NVML"
 await 20 'the hang' heard \
     'told gpu state [35] .*nvmlDeviceGetPowerUsage on gpu/0 has not returned'
 await 10 'the process replaced' heard 'told gpu state 3 pid 0 .*exit 75'
-ended "$old" || fail 'the stuck process is left'
+ended "$old" || fail 'the stuck process is still running'
 : >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 20 'gpu up again' logged 'gpu: up.*'

@@ -39,21 +39,22 @@ grep -q 'interval: 2s' "$work/normal.conf" || fail 'the value is lost'
 "$bin/droverd" -nv -f "$work/normal.conf" >"$work/again.conf"
 # Only the comments that mark default values may differ.
 diff <(sed 's/ *#.*//' "$work/normal.conf") \
-    <(sed 's/ *#.*//' "$work/again.conf") || fail 'the round trip'
+    <(sed 's/ *#.*//' "$work/again.conf") ||
+    fail 'normalizing twice changed the configuration'
 
 # An invalid configuration is refused at startup and on SIGHUP.
 expect 78 'bad.conf:2:' -f "$work/bad.conf" -r "$run" -s "$work/state"
 cp "$work/good.conf" "$work/live.conf"
 start_droverd -f "$work/live.conf"
-await 10 'the processes up' all_up
+await 10 'the processes to be up' all_up
 cp "$work/bad.conf" "$work/live.conf"
 kill -HUP "$droverd"
 await 10 'the refusal' logged 'refused, keeping the previous one'
-logged 'live.conf:2:' || fail 'not said why'
-await 10 'SIGHUP passed on' heard 'signal 1'
+logged 'live.conf:2:' || fail 'the error gives no reason'
+await 10 'SIGHUP to be forwarded' heard 'signal 1'
 cp "$work/good.conf" "$work/live.conf"
 kill -HUP "$droverd"
-await 10 'the new reading' logged 'configuration reloaded'
+await 10 'the configuration to be reloaded' logged 'configuration reloaded'
 
 # gpu: off means no gpu process.
 stop_parent

@@ -12,7 +12,8 @@ refused() {
 	    fail "status $got, not $status: $*"
 	grep -q -- "$pattern" "$work/refused.log" ||
 	    fail "no line with '$pattern'"
-	[ "$(wc -l <"$work/refused.log")" -eq 1 ] || fail 'more than a line'
+	[ "$(wc -l <"$work/refused.log")" -eq 1 ] ||
+	    fail 'the error is not one line'
 }
 
 try() {
@@ -64,9 +65,9 @@ if have_root; then
 		# space.
 		mount -o remount,size=128k "$work/full"
 		start real "$bin/droverd" -v -r "$work/full" -s "$work/s"
-		await 30 'the complaint' grep -q \
+		await 30 'the error message' grep -q \
 		    'core: exit 73: .*No space left' "$work/real.log"
-		kill -0 "$last" || fail 'droverd ended'
+		kill -0 "$last" || fail 'droverd exited'
 		mount -o remount,size=64m "$work/full"
 		kill -HUP "$last"
 		await 30 'the segment' "$bin/droverstat" -1 -d "$work/full"

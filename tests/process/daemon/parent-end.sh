@@ -12,33 +12,33 @@ printf 'router:\n  listen: ""\n  stop_time: 1h\n' >"$work/patient.conf"
 for _ in 1 2 3 4 5; do
 	rm -f "$run"/*
 	start_droverd -f "$work/patient.conf"
-	await 10 'the processes up' all_up
+	await 10 'the processes to be up' all_up
 	core=$(pid_of core) gpu=$(pid_of gpu)
 	stop_parent
-	ended "$core" || fail 'core left'
-	ended "$gpu" || fail 'gpu left'
+	ended "$core" || fail 'the core is still running'
+	ended "$gpu" || fail 'gpu is still running'
 	logged 'core: did not exit, killing' || break
 done
-grep -q 'signal 15' "$run/core.heard" || fail 'core was not asked'
+grep -q 'signal 15' "$run/core.heard" || fail 'the core received no SIGTERM'
 rm -f "$run"/*
 
 # A process that ignores SIGTERM is killed before the default shutdown deadline.
 # parent-notify.sh checks the length of that deadline.
 does gpu stubborn
 start_droverd
-await 10 'the processes up' all_up
+await 10 'the processes to be up' all_up
 gpu=$(pid_of gpu)
 stop_parent
-ended "$gpu" || fail 'the stubborn one is left'
-logged 'gpu: did not exit, killing' || fail 'not said'
+ended "$gpu" || fail 'the process that ignores SIGTERM is still running'
+logged 'gpu: did not exit, killing' || fail 'the log has no such message'
 rm -f "$run"/*
 
 # The shutdown also succeeds if droverd itself stalls beyond the deadline.
 does gpu stubborn
 start_droverd
-await 10 'the processes up' all_up
+await 10 'the processes to be up' all_up
 kill -TERM "$droverd"
-await 10 'it to end' logged 'SIGTERM from process .*, shutting down'
+await 10 'the shutdown to begin' logged 'SIGTERM from process .*, shutting down'
 kill -STOP "$droverd" 2>/dev/null || true
 sleep 2		# the length of the stall
 kill -CONT "$droverd" 2>/dev/null || true
@@ -47,22 +47,22 @@ rm -f "$run"/*
 
 # A stopped child is killed too.
 start_droverd -f "$work/patient.conf"
-await 10 'the processes up' all_up
+await 10 'the processes to be up' all_up
 core=$(pid_of core)
 kill -STOP "$core"
 stop_parent
-ended "$core" || fail 'the stopped one is left'
+ended "$core" || fail 'the stopped process is still running'
 rm -f "$run"/*
 
 # Descendants of a child are killed, even in another session.
 does gpu leaver
 start_droverd -f "$work/patient.conf"
-await 10 'the processes up' all_up
+await 10 'the processes to be up' all_up
 await 10 'a process left behind' [ -s "$run/gpu.left" ]
 left=$(cat "$run/gpu.left")
-ended "$left" && fail 'nothing was left behind'
+ended "$left" && fail 'the leftover process exited too early'
 stop_parent
-ended "$left" || fail 'what gpu left behind is left'
+ended "$left" || fail 'the leftover process of gpu is still running'
 rm -f "$run"/*
 
 # A second Ctrl-C exits without waiting.  The router gets an hour after the
@@ -70,12 +70,13 @@ rm -f "$run"/*
 does core stubborn
 does router stubborn
 start_droverd -f "$work/patient.conf"
-await 10 'the processes up' all_up
+await 10 'the processes to be up' all_up
 await 10 'the router up' heard 'told router state 2'
 kill -INT "$droverd"
-await 10 'the first' logged 'SIGINT from process .*, shutting down'
+await 10 'the first SIGINT to be logged' \
+    logged 'SIGINT from process .*, shutting down'
 kill -INT "$droverd"
-await 10 'the end without waiting' ended "$droverd"
+await 10 'droverd to exit without waiting' ended "$droverd"
 wait "$droverd" || fail "exited with status $?"
 rm -f "$run"/*
 
@@ -83,12 +84,12 @@ rm -f "$run"/*
 # SIGTERM.
 does gpu stubborn
 start_droverd
-await 10 'the processes up' all_up
+await 10 'the processes to be up' all_up
 core=$(pid_of core) gpu=$(pid_of gpu)
 kill -STOP "$core"
 kill -KILL "$droverd"
-await 10 'the core gone with its parent' ended "$core"
-await 10 'gpu gone with its parent' ended "$gpu"
+await 10 'the core to exit with its parent' ended "$core"
+await 10 'gpu to exit with its parent' ended "$gpu"
 
 # The next droverd can use the directory.
 rm -f "$run"/*.do "$run"/*.heard

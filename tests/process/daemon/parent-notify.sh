@@ -23,18 +23,19 @@ export NOTIFY_SOCKET="$work/socket" WATCHDOG_USEC=3000000
 start_droverd
 await 10 'a status' said 'STATUS=core starting, router up, effector up, recorder up, gpu absent (.*nothing'
 await 10 'the core to run' runs_anew core ''
-said READY && fail 'ready without a core'
+said READY && fail 'READY was sent without a core'
 old=$(pid_of core)
 does core up
 kill -KILL "$old"
 await 10 'the next core' runs_anew core "$old"
 await 10 'ready' said READY=1
 await 10 'the status' said 'STATUS=core up, router up, effector up, recorder up, gpu absent'
-await 10 'signs of life' watchdog_times 3
+await 10 'watchdog messages' watchdog_times 3
 
 # Children must not be able to send notifications for the service.
 tr '\0' '\n' <"/proc/$(pid_of core)/environ" |
-    grep -E 'NOTIFY_SOCKET|WATCHDOG' && fail 'inherited by the core'
+    grep -E 'NOTIFY_SOCKET|WATCHDOG' &&
+    fail 'the core inherited the notification variables'
 
 kill -HUP "$droverd"
 await 10 'reloading' said RELOADING=1

@@ -4,8 +4,9 @@
 . "$tests/lib/parent-library.sh"
 
 start_droverd
-await 10 'the processes up' all_up
-heard "told parent state 2 pid $droverd" || fail 'parent not told'
+await 10 'the processes to be up' all_up
+heard "told parent state 2 pid $droverd" ||
+    fail 'the core did not get the status of the parent'
 
 # A killed child is restarted, and the cause of its exit is reported.
 for name in gpu core; do
@@ -17,9 +18,10 @@ for name in gpu core; do
 done
 
 # A restarted core receives the status of all processes again.
-await 10 'gpu told to the new core' heard_times 2 \
+await 10 'the new core to get the status of gpu' heard_times 2 \
     'told gpu state 2 pid .* restarts 1'
-await 10 'the parent told to the new core' heard_times 2 'told parent'
+await 10 'the new core to get the status of the parent' \
+    heard_times 2 'told parent'
 
 # SIGHUP reaches every process.
 kill -HUP "$droverd"
@@ -32,7 +34,7 @@ does gpu exit 78
 kill -KILL "$(pid_of gpu)"
 await 10 'the refusal' heard 'told gpu state 3 .*exit 78: configuration'
 logged 'gpu: exit 78.*again in [23][0-9]\.' ||
-    fail 'not the longest back-off'
+    fail 'expected the longest back-off'
 # SIGHUP cancels the back-off.
 does gpu up
 starts=$(grep -c 'gpu: starting' "$work/droverd.log")
@@ -51,15 +53,15 @@ does gpu absent
 kill -KILL "$(pid_of gpu)"
 await 10 'gpu absent' heard 'told gpu state 6 pid 0 .*nothing here'
 kill -HUP "$droverd"
-await 10 'a second look' heard_times 2 'told gpu state 6'
+await 10 'a second attempt' heard_times 2 'told gpu state 6'
 [ "$(grep -c 'gpu: absent' "$work/droverd.log")" -eq 1 ] ||
-    fail 'absent was said more than once'
+    fail 'the absence was not logged exactly once'
 
 # A program that cannot be executed is reported.
 does gpu up
 rm "$libexec/drover-gpu"
 kill -HUP "$droverd"
-await 10 'the program missed' logged \
+await 10 'the missing program to be logged' logged \
     'cannot run .*/drover-gpu: No such file or directory'
 
 stop_parent

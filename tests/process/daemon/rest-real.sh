@@ -118,7 +118,7 @@ for attempt in 1 2 3; do
 done
 # Allow one probe every ten seconds, plus three after the model is unloaded.
 [ $(($(asked) - before)) -le $(((SECONDS - since) / 10 + 4)) ] ||
-    fail "Ollama was polled $(($(asked) - before)) times while it rested"
+    fail "Ollama was polled $(($(asked) - before)) times while idle"
 await 30 "the server to be shown as asleep" eval '"$bin/droverstat" -j |
     jq -e ".tables.model[] | select(.backend == \"two\") |
     .state == \"stored\""'

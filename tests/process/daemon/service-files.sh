@@ -3,7 +3,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 
 packaging=$DROVER_SOURCE/packaging
-command -v systemd-analyze >/dev/null || skip 'no systemd-analyze here'
+command -v systemd-analyze >/dev/null || skip 'systemd-analyze is not installed'
 
 # The verification needs the program to exist at the path in the unit.
 root=$work/root
@@ -11,7 +11,7 @@ mkdir -p "$root/usr/sbin"
 sed "s|@droverd@|$bin/droverd|" "$packaging/droverd.service.in" \
     >"$work/droverd.service"
 systemd-analyze verify --man=no "$work/droverd.service" \
-    >"$work/verify.log" 2>&1 || fail 'systemd-analyze verify'
+    >"$work/verify.log" 2>&1 || fail 'systemd-analyze verify failed'
 grep -q droverd.service "$work/verify.log" &&
     fail "systemd-analyze: $(grep droverd.service "$work/verify.log")"
 
@@ -26,7 +26,7 @@ grep -q '^drover:' "$root/etc/passwd" || fail 'no user drover'
 grep -q '^drover:' "$root/etc/group" || fail 'no group drover'
 grep -q '^drover-router:' "$root/etc/passwd" || fail 'no drover-router'
 grep -q '^drover:.*router' "$root/etc/group" &&
-    fail 'the router is in the group of the operators'
+    fail 'the router is in the group drover'
 systemd-tmpfiles --root="$root" --create "$packaging/drover.tmpfiles"
 uid=$(sed -n 's/^drover:[^:]*:\([0-9]*\):.*/\1/p' "$root/etc/passwd")
 for directory in run/drover var/lib/drover; do

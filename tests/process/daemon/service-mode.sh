@@ -20,7 +20,7 @@ got=0
 "$bin/droverd" --service --user drover-no-such-user -r "$run" \
     -s "$work/state" 2>"$work/nouser.log" || got=$?
 [ "$got" -eq 67 ] || fail "status $got without the user"
-grep -q 'no such user' "$work/nouser.log" || fail 'not said'
+grep -q 'no such user' "$work/nouser.log" || fail 'the log has no such message'
 
 got=0
 "$bin/droverd" --service --user $user --router-user drover-no-such-user \
@@ -28,10 +28,10 @@ got=0
 [ "$got" -eq 67 ] || fail "status $got without the router's user"
 
 start_droverd --service --user $user -f "$work/gpu.conf"
-await 10 'the processes up' all_up
+await 10 'the processes to be up' all_up
 id -u drover-router >/dev/null 2>&1 ||
     logged 'the router runs as user nobody: user drover-router does not' ||
-    fail 'not said that the router has no user'
+    fail 'the missing router user is not logged'
 core=$(pid_of core)
 gpu=$(pgrep -P "$droverd" -x drover-gpu)
 
@@ -72,12 +72,12 @@ done
 
 # A restarted child has the same user, and all children exit with the parent.
 kill -KILL "$core"
-await 10 'the core again' runs_anew core "$core"
+await 10 'the core to restart' runs_anew core "$core"
 core=$(pid_of core)
 status_has "$core" Uid "$uid.$uid.$uid.$uid"
 kill -KILL "$droverd"
-await 10 'the core gone with its parent' ended "$core"
-await 10 'gpu gone with its parent' ended "$gpu"
+await 10 'the core to exit with its parent' ended "$core"
+await 10 'gpu to exit with its parent' ended "$gpu"
 
 # The directories can be reused at the next start.
 rm -f "$run"/core.heard
@@ -91,7 +91,8 @@ got=0
 "$bin/droverd" --service --user $user -r "$work/roots" -s "$work/state" \
     2>"$work/roots.log" || got=$?
 [ "$got" -eq 73 ] || fail "status $got on a directory owned by root"
-[ "$(stat -c %u "$work/roots")" -eq 0 ] || fail 'it was given away'
+[ "$(stat -c %u "$work/roots")" -eq 0 ] ||
+    fail 'the directory changed its owner'
 
 # The real core also runs as that user, and its segment is group-readable.
 cp "$bin/drover-core" "$libexec/drover-core"

@@ -5,7 +5,8 @@
 . "$(dirname "$0")/../lib/library.sh"
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
-id -u nobody daemon >/dev/null 2>&1 || skip 'no users nobody and daemon here'
+id -u nobody daemon >/dev/null 2>&1 ||
+    skip 'the users nobody and daemon do not exist'
 unit=$DROVER_SOURCE/packaging/droverd.service.in
 rights=$(sed -n 's/^CapabilityBoundingSet=//p' "$unit")
 bounds=-all
@@ -70,12 +71,12 @@ server() {
 former=$(server)
 rm "$work/state/effector/children/one"
 start restart effect backend.restart
-await 20 'the end of a server of another user' gone "$former"
+await 20 'the server of another user to exit' gone "$former"
 another_serves() {
 	[ -n "$(server)" ]
 }
-await 20 'another in its place' another_serves
-await 20 'the record of it' test -e "$work/state/effector/children/one"
+await 20 'a new server in its place' another_serves
+await 20 'the record of the server' test -e "$work/state/effector/children/one"
 
 # The driver requires CAP_SYS_ADMIN, which is bit 21.
 got=$(effect gpu.reset)
@@ -90,10 +91,10 @@ kill -KILL "$(server)"
 none_serves() {
 	! another_serves
 }
-await 20 'the end of the server' none_serves
+await 20 'the server to exit' none_serves
 rm "$work/state/effector/children/one"
 bounds=$bounds,-sys_ptrace,-sys_admin
 start_service
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
-another_serves || fail 'droverd has ended the server of another user'
+another_serves || fail 'droverd killed the server of another user'

@@ -4,7 +4,8 @@
 . "$tests/lib/parent-library.sh"
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
-id -u nobody daemon >/dev/null 2>&1 || skip 'no users nobody and daemon here'
+id -u nobody daemon >/dev/null 2>&1 ||
+    skip 'the users nobody and daemon do not exist'
 chmod 0755 "$work" "$libexec"
 install -m 0755 "$bin/drover-effector" "$libexec/drover-effector"
 start_droverd --service --user nobody
@@ -38,4 +39,4 @@ for user in nobody root; do
 	told $user | grep -q 'drain is not an effector operation' ||
 	    fail "the effector ignores the user $user"
 done
-[ "$(told daemon)" = nothing ] || fail 'another user is heard'
+[ "$(told daemon)" = nothing ] || fail 'another user was accepted'

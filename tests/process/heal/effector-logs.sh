@@ -5,8 +5,8 @@
 . "$(dirname "$0")/../lib/library.sh"
 
 command -v jq >/dev/null || skip "jq is not installed"
-[ "$(id -u)" -eq 0 ] || skip 'only root could read what another may not'
-id -u daemon >/dev/null 2>&1 || skip 'no user daemon here'
+[ "$(id -u)" -eq 0 ] || skip 'reading the files of another user needs root'
+id -u daemon >/dev/null 2>&1 || skip 'the user daemon does not exist'
 
 echo 'only for root' >"$work/secret"
 echo 'for everybody' >"$work/open"

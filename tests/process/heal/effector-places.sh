@@ -28,7 +28,7 @@ chmod 0644 "$work/drover.conf"
 run_service() {
 	start_droverd --service --user $user -f "$work/drover.conf"
 	await 10 'the effector up' logged 'effector: up'
-	await 20 'its backends seen to' has_looked
+	await 20 'the effector to finish starting backends' has_looked
 }
 # Succeed once the helper that starts backends has exited.  It logs nothing if
 # all of them are already running.
@@ -61,22 +61,23 @@ untouched() {
 	    fail "root wrote through a link $(ls "$work/roots")"
 }
 run_service
-await 20 'its backend started' logged 'effector.*: started.* and listening'
+await 20 'the backend to be started' \
+    logged 'effector.*: started.* and listening'
 untouched
 is_closed "$state/effector"
 is_closed "$state/backends"
 grep -q '"token":4711' "$state/effector/journal" ||
-    fail 'what was known is forgotten'
+    fail 'the journal was lost'
 grep -q 'it runs' "$state/backends/one.log" || fail 'no log of the backend'
 test -s "$state/effector/children/one" || fail 'no record of the backend'
 logged 'effector can be written by others: set aside as effector.former.1' ||
-    fail 'not said'
+    fail 'the log has no such message'
 
 # The directory now belongs to root, so it is kept and reused.
 kill -TERM "$droverd"
 wait "$droverd"
 run_service
-logged 'set aside' && fail 'its own directory was set aside'
+logged 'set aside' && fail 'the effector set its own directory aside'
 
 # Replace the directory while the effector runs.
 mv "$state/effector" "$state/moved"

@@ -5,7 +5,8 @@
 . "$tests/lib/real.sh"
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
-id -u nobody daemon >/dev/null 2>&1 || skip 'no users nobody and daemon here'
+id -u nobody daemon >/dev/null 2>&1 ||
+    skip 'the users nobody and daemon do not exist'
 real_install
 # Put the server where other users can run it.
 chmod 0755 "$work"
@@ -63,14 +64,14 @@ stranger=$last
 listens() {
 	[ -n "$(server)" ]
 }
-await 10 'a stranger at its address' listens
+await 10 'another program to listen on the port' listens
 effect 0 backend.start
 kill -KILL "$stranger"
-await 10 'the end of the stranger' gone "$stranger"
+await 10 'the other program to exit' gone "$stranger"
 
 # An older droverd started the server as root.
 start server "$work/server"
-await 60 'a server of root' server_answers
+await 60 'a server that runs as root' server_answers
 runs_as root
 effect 0 backend.start
 said "one: no user is configured, .* user $usual instead of root"
@@ -84,7 +85,7 @@ configure '    user: daemon'
 effect 0 backend.restart
 runs_as daemon
 tr '\0' '\n' <"/proc/$(server)/environ" | grep -qx 'USER=daemon' ||
-    fail 'in the environment of another'
+    fail 'the server has the wrong USER'
 configure '    user: root'
 effect 0 backend.restart
 runs_as root
@@ -98,12 +99,13 @@ kill -KILL "$(server)"
 configure
 effect 0 backend.restart
 runs_as daemon
-! grep -q 'no user is configured' "$work/effect.log" || fail 'it was known'
+! grep -q 'no user is configured' "$work/effect.log" ||
+    fail 'the last known user was not used'
 
 # The configuration check rejects an unknown user.
 configure '    user: drover-no-such-user'
 ! "$bin/droverd" -n -f "$work/drover.conf" >"$work/check.log" 2>&1 ||
-    fail 'no such user, and no complaint'
+    fail 'an unknown user was accepted'
 grep -q 'drover.conf:5:11: backends\[0\].user: there is no user' \
     "$work/check.log" || fail "$(cat "$work/check.log")"
 

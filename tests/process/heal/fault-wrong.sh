@@ -16,7 +16,7 @@ has n1 faults '.faults | any(.target == "n1/gone" and .cause == 0 and
     fail "the fault gives no reason: $(ctl n1 faults)"
 await 60 'its priority' has n1 faults \
     'any(.faults[]; .target == "n1/gone" and .priority > 0)'
-await 60 'all to know of bars' has n1 cluster/status \
+await 60 'a feature level that supports thresholds' has n1 cluster/status \
     '.state.feature_level >= 14'
 # Restarted detectors get two minutes to confirm a fault, but a raised threshold
 # applies at once.
@@ -25,19 +25,22 @@ await 60 'the next core' stands 1
 fault=$(ask n1 faults | jq '.faults[] | select(.class == "backend.crash").id')
 
 ! ctl n1 fault wrong "$fault" </dev/null 2>"$work/refused" ||
-    fail 'no reason is needed'
+    fail 'fault wrong needed no reason'
 output_has "^fault/$fault: backend.crash of n1/gone only after [0-9]* s$" \
-    ctl n1 fault wrong "F$fault" --preview || fail 'the preview has no bar'
+    ctl n1 fault wrong "F$fault" --preview ||
+    fail 'the preview shows no threshold'
 ctl n1 fault wrong "$fault" -r 'it sleeps at night' >/dev/null
 output_has "^$fault  *backend.crash of n1/gone only after .* it sleeps at" \
     ctl n1 fault bars ||
     fail "the raised threshold is not shown: $(ctl n1 fault bars)"
-output_has 'fault.wrong' ctl n1 audit || fail 'it is not in the audit'
+output_has 'fault.wrong' ctl n1 audit ||
+    fail 'the action is not in the audit log'
 await 30 'the fault to end' stands 0
 
 output_has "^fault/$fault: backend.crash .* -> none$" \
-    ctl n1 fault right "$fault" --preview || fail 'the preview keeps the bar'
+    ctl n1 fault right "$fault" --preview ||
+    fail 'the preview keeps the threshold'
 ctl n1 fault right "$fault" >/dev/null
 output_has 'no faults have been marked' ctl n1 fault bars ||
-    fail 'the bar stays'
+    fail 'the threshold was not reset'
 await 60 'the fault to be back' stands 1

@@ -72,7 +72,7 @@ backends:
 END
 sed -i 's/    stage: auto/&\n    allow: backend.restart/' "$work/drover.conf"
 launch
-await 60 "drover starts it" backend_is up
+await 60 "the backend is started" backend_is up
 await 10 "the repair method is the command" repair command
 real_post /api/generate "$short" >"$work/first.log"
 # An idle server is probed every 10 s.

@@ -28,9 +28,10 @@ done | xargs rrdtool update "$series"
 found_cluster
 join_node n2 'store:' '  series: off'
 knows_from 'the recorded history'
-await 60 'n1 to keep it' test -s "$work/n1/state/usual/n2.usual"
+await 60 'n1 to store the baseline of n2' \
+    test -s "$work/n1/state/usual/n2.usual"
 ! grep -q 'loaded the baselines' "$work/n1.log" ||
-    fail 'n1 takes what is usual for n2 for its own'
+    fail 'n1 loaded the baseline of n2 as its own'
 
 stop_node n2
 rm -r "$work/n2/state/rrd"

@@ -208,7 +208,7 @@ join_node() {
 	shift
 	configure "$node" "$@"
 	# shellcheck disable=SC2086
-	join "$node" "$(invite n1 ${seat:-})" || fail "$node does not join: \
+	join "$node" "$(invite n1 ${seat:-})" || fail "$node cannot join: \
 $(cat "$work/invite.err" "$work/join.out")"
 	run_node "$node"
 	await 20 "n1 sees $node" is_up n1 "$node"

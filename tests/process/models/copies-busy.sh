@@ -23,7 +23,7 @@ ask() {
 	curl -sS "$@" "$router/api/generate" -d "{\"model\": \"wanted\",
 	    \"prompt\": \"on we go\", \"options\": {\"num_predict\": $tokens}}"
 }
-await 30 'the router to answer' output_has '"eval_count":1' ask 1
+await 30 'the router to respond' output_has '"eval_count":1' ask 1
 
 # rows VERB FILTER: succeed if any row that the verb lists matches.
 rows() {
@@ -42,5 +42,5 @@ done
 await 180 'another backend to be wanted' rows faults \
     '.class == "model.copies" and .target == "n1/two" and
     (.device | startswith("wanted")) and (.text | test("are queued"))'
-await 30 'a plan to fetch it' rows plans '.strategy == "model.pull" and
+await 30 'a plan to fetch the model' rows plans '.strategy == "model.pull" and
     .target == "n1/two" and .state == "proposed"'

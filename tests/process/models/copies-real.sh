@@ -35,5 +35,6 @@ await 60 "the model is fetched" plan '.state == "succeeded" and
     .strategy == "model.pull"' model.copies
 fault model.copies '.state == "resolved"' || fail "$("$ctl" faults)"
 curl -sS "$real_url/api/tags" | jq -e '[.models[].name] |
-    index("extra:latest")' >/dev/null || fail 'the backend does not have it'
+    index("extra:latest")' >/dev/null ||
+    fail 'the backend does not have the model'
 finish

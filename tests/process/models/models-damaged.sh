@@ -15,9 +15,10 @@ collect_lines="  model_store: $store" seat=--plain node_with_ollama n2 two \
     "${settings[@]}"
 # On n2, tiny has the same weights but a different manifest.
 real_post /api/create '{"model": "tiny", "from": "tiny", "system": "Be brief"}' |
-    tail -n 1 | grep -q success || fail 'no system prompt'
+    tail -n 1 | grep -q success ||
+    fail 'cannot create a model with a system prompt'
 await_placement 2
-await 60 'n2 to know who else has it' has n2 models '.models | any(.name ==
+await 60 'n2 to see the other replica' has n2 models '.models | any(.name ==
     "tiny:latest" and .node == "n1")'
 manifest=$store/manifests/registry.ollama.ai/library/tiny/latest
 cp "$manifest" "$work/manifest"
@@ -33,19 +34,20 @@ is_sound() {
 	[ "$(sha256sum <"$1")" = "${1##*-}  -" ]
 }
 has_nothing_else() {
-	cmp "$manifest" "$work/manifest" || fail 'it is another model'
+	cmp "$manifest" "$work/manifest" || fail 'the manifest differs'
 	curl -sS "${url_of[n2]}/api/tags" |
 	    jq -e '[.models[].name] == ["tiny:latest"]' >/dev/null ||
 	    fail "still listed: $(curl -sS "${url_of[n2]}/api/tags")"
-	[ -z "$(find "$store" -type f -name 'drover*')" ] || fail 'a file is left'
+	[ -z "$(find "$store" -type f -name 'drover*')" ] ||
+	    fail 'a temporary file was left'
 }
 
 weights=$(find "$store/blobs" -size +100k)
 rot "$weights"
-! is_sound "$weights" || fail 'nothing has rotted'
+! is_sound "$weights" || fail 'the file was not corrupted'
 await 180 'the repair' has n1 'plans?ended=yes' '.plans | any(.class ==
     "model.damaged" and .target == "n2/ollama" and .state == "succeeded")'
-is_sound "$weights" || fail 'the weights are damaged still'
+is_sound "$weights" || fail 'the weights are still damaged'
 has_nothing_else
 has n1 faults '.faults | all(.class != "model.damaged" or .node == "n2")' ||
     fail "n1 is blamed: $(ctl n1 faults)"
@@ -55,5 +57,5 @@ rot "$system"
 cp "$system" "$work/system"
 await 180 'a person to be called' has n1 faults '.faults | any(.class ==
     "model.damaged" and .state == "escalated" and (.text | test("still")))'
-cmp "$system" "$work/system" || fail 'the damaged file is not back'
+cmp "$system" "$work/system" || fail 'the damaged file was not restored'
 has_nothing_else

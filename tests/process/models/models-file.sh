@@ -50,7 +50,7 @@ is_made_of() {
 
 # The pull waits for a source that is briefly silent.
 kill -STOP "$one"
-await 60 'n2 to know that it is silent' has n2 backends \
+await 60 'n2 to see the backend as silent' has n2 backends \
     '.backends | any(.name == "one" and .state == "silent")'
 pull own &
 client=$!
@@ -59,11 +59,12 @@ kill -CONT "$one"
 wait $client
 grep -q '"status":"pulling from node n1"' "$work/pull.log" &&
     grep -qx '{"status":"success"}' "$work/pull.log" || fail 'no pull from n1'
-is_made_of own "$work/own.gguf" || fail 'it is another model there'
+is_made_of own "$work/own.gguf" || fail 'the copied model differs'
 output_has '"done":true' real_post /api/generate '{"model": "own",
     "prompt": "a", "options": {"num_predict": 1, "num_thread": 1}}' ||
-    fail 'it does not generate'
-! output_has 127.0.0.1 curl -sS "$real_url/api/tags" || fail 'a name is left'
+    fail 'the copied model does not generate'
+! output_has 127.0.0.1 curl -sS "$real_url/api/tags" ||
+    fail 'a temporary name is still listed'
 
 # A changed file is a different model, even while Ollama still has the deleted
 # one in memory.
@@ -72,7 +73,7 @@ curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
 cp "$real/vectors.gguf" "$work/new.gguf"
 mv "$work/new.gguf" "$work/own.gguf"
 pull own
-is_made_of own "$real/vectors.gguf" || fail 'it is the model of before'
+is_made_of own "$real/vectors.gguf" || fail 'the old model was copied'
 
 # A path that a backend reports is served only if the file is a model.
 curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
@@ -81,26 +82,27 @@ echo secret >"$work/new.gguf"
 mv "$work/new.gguf" "$work/own.gguf"
 pull own
 grep -q 'from the cluster: .*not a GGUF file' "$work/pull.log" ||
-    fail 'what is no model is not refused'
+    fail 'a file that is not a model was accepted'
 pull relative
 grep -q 'from the cluster: .*absolute model path' "$work/pull.log" ||
-    fail 'it does not say why'
+    fail 'the error gives no reason'
 pull cut
 grep -q '"error":"Ollama cannot create a model from' "$work/pull.log" &&
     [ "$(grep -c 'pulling from node' "$work/pull.log")" = 1 ] ||
-    fail 'a broken file is not told, or pulled twice'
-! output_has 127.0.0.1 curl -sS "$real_url/api/tags" || fail 'a name is left'
+    fail 'a broken file was not reported, or pulled twice'
+! output_has 127.0.0.1 curl -sS "$real_url/api/tags" ||
+    fail 'a temporary name is still listed'
 
 # A plan copies one model of a multi-model server without loading it.  A
 # llama-server on the target node with the same model name counts neither as a
 # source nor as the finished copy.
-await 60 'all to know such plans' has n1 cluster/status \
+await 60 'a feature level that supports these plans' has n1 cluster/status \
     '.state.feature_level >= 11'
-await 60 'n1 to know the models of n2' has n1 backends \
+await 60 'n1 to list the models of n2' has n1 backends \
     '[.backends[] | select(.node == "n2" and .models_stored > 0)] | length == 2'
 ! ctl n1 model copy local n2 --yes -r why >"$work/local.log" 2>&1 &&
     grep -q 'no other node can supply local' "$work/local.log" ||
-    fail 'what only the node itself has is not refused'
+    fail 'a copy without another source was accepted'
 timeout 120 "$bin/droverctl" -d "$work/n1/run" model copy listed n2 --wait \
-    --yes -r 'for a test' >"$work/copy.log" 2>&1 || fail 'it is not copied'
-is_made_of listed "$real/vectors.gguf" || fail 'it is another model there'
+    --yes -r 'for a test' >"$work/copy.log" 2>&1 || fail 'model copy failed'
+is_made_of listed "$real/vectors.gguf" || fail 'the copied model differs'

@@ -47,12 +47,12 @@ no_name_is_left() {
 	curl -sS "$at_second/api/tags" >"$work/tags" &&
 	    ! grep -q 127.0.0.1 "$work/tags"
 }
-await 30 'n2 to know of the models' knows_both
+await 30 'n2 to list the models' knows_both
 pull n2 large
 grep -q '"status":"pulling from node n1"' "$work/pull" && is_whole ||
     fail "no pull from n1: $(cat "$work/pull")"
 [ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
-    fail 'it is another model there'
+    fail 'the copied model differs'
 no_name_is_left || fail "a damaged model is still listed: $(cat "$work/tags")"
 
 # The sending node is killed and returns.
@@ -75,26 +75,28 @@ give_at $slow
 remove large
 pull n2 large &
 client=$!
-await 30 'some of it to come' grep -q '"completed":[1-9]' "$work/pull"
+await 30 'the transfer to make progress' \
+    grep -q '"completed":[1-9]' "$work/pull"
 kill_node n1
 set_bandwidth 0B
 run_node n1
 wait "$client" && is_whole ||
     fail "the transfer did not resume: $(grep -v completed "$work/pull")"
 [ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
-    fail 'it is another model there'
+    fail 'the copied model differs'
 
 # The receiving node is killed, and a new pull resumes the transfer.
 give_at $slow
 remove large
 pull n2 large 2>"$work/cut" &
 client=$!
-await 30 'some of it to come' grep -q '"completed":[1-9]' "$work/pull"
+await 30 'the transfer to make progress' \
+    grep -q '"completed":[1-9]' "$work/pull"
 kill_node n2
-wait "$client" && fail 'the router was killed, and goes on'
+wait "$client" && fail 'the pull survived the kill of its router'
 give_at 0B
 run_node n2
-await 30 'n2 to know of the models' knows_both
+await 30 'n2 to list the models' knows_both
 pull n2 large
 is_whole || fail "the transfer did not resume: $(tail -n 5 "$work/pull")"
 await 30 'no temporary name to be there' no_name_is_left
@@ -106,14 +108,14 @@ is_gone() {
 	    .tables.model[] | select(.node == "n2" and
 	    (.name | startswith("large")))] | length == 0'
 }
-await 40 'n1 to know that it is gone' is_gone
-await 30 'all to know such plans' has n1 cluster/status \
+await 40 'n1 to see that the model is gone' is_gone
+await 30 'a feature level that supports these plans' has n1 cluster/status \
     '.state.feature_level >= 11'
 give_at $slow
 ctl n1 model copy large n2 --wait --timeout 200 -r 'for the evening' --yes \
     >"$work/copy" 2>&1 &
 client=$!
-await 30 'some of it to come' grep -q '^n2: [1-9]' "$work/copy"
+await 30 'the transfer to make progress' grep -q '^n2: [1-9]' "$work/copy"
 kill_node n2
 give_at 0B
 run_node n2
@@ -121,11 +123,12 @@ wait "$client" || fail "the plan did not continue: $(cat "$work/copy")"
 grep -q 'plan [0-9]* copies large to n2' "$work/copy" &&
     grep -q '^n2: .*' "$work/copy" ||
     fail "no progress was reported: $(cat "$work/copy")"
-curl -sS "$at_second/api/tags" | grep -q large:latest || fail 'it is not there'
+curl -sS "$at_second/api/tags" | grep -q large:latest ||
+    fail 'the model was not copied'
 ctl n1 model copy large n2 -r again >"$work/copy" 2>&1 ||
     fail "$(cat "$work/copy")"
 ! ctl n1 model copy none n2 -r 'what is it?' >"$work/copy" 2>&1 ||
-    fail 'a copy of nothing'
+    fail 'an unknown model was copied'
 # Wait for the plan, whose step would fetch the model again if it were deleted.
 await 60 'the plan to have acted' has n1 plans \
     '.plans | all(.state != "running")'

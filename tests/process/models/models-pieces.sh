@@ -53,8 +53,9 @@ begin_all() {
 		await 60 "n4 to see the transfer to $node" flows $node n4
 	done
 	pull n4
-	await 60 'it to come to n4' flows n4
-	await 30 'the client to be told' grep -q '"completed"' "$work/n4.pull"
+	await 60 'the transfer to n4 to start' flows n4
+	await 30 'the client to receive progress' \
+	    grep -q '"completed"' "$work/n4.pull"
 	giver=$(sed -n 's/.*"pulling from node \(n[23]\)".*/\1/p' \
 	    "$work/n4.pull")
 	[ -n "$giver" ] ||
@@ -89,7 +90,7 @@ ctl n1 config reload >"$work/reload.log"
 former=$(pgrep -P "$(pid_of_node n1)" -x drover-router)
 kill -KILL "$former"
 await 60 'the router of n1 to end' ended "$former"
-await 60 'the next one' knows_padded n1
+await 60 'the new router of n1' knows_padded n1
 begin_all
 
 # A replacement router resumes a download.

@@ -51,7 +51,7 @@ await 10 "a plan to load the model is proposed" plan '.state == "proposed" and
 await 60 "the model is loaded" plan '.state == "succeeded"' model.missing
 fault model.missing '.state == "resolved"' || fail "$("$ctl" faults)"
 output_has '"name":"tiny:latest"' curl -sS "$real_url/api/ps" ||
-    fail 'Ollama has not loaded it'
+    fail 'Ollama has not loaded the model'
 
 models_are() {
 	"$ctl" -j models | jq -e "any(.models[]; $1)" >/dev/null

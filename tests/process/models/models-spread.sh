@@ -26,9 +26,9 @@ for node in n2 n3 n4; do
 	    "    url: ${url_of[$node]}"
 done
 await_keys 4
-await 30 'all to know such plans' has n1 cluster/status \
+await 30 'a feature level that supports these plans' has n1 cluster/status \
     '.state.feature_level >= 11'
-await 60 'n1 to know all Ollamas' has n1 backends \
+await 60 'n1 to list all Ollama servers' has n1 backends \
     '.backends | length == 4 and all(.state == "up")'
 knows_large() {
 	curl -sS "http://$(router_of "$1")/api/tags" | grep -q large:latest
@@ -56,7 +56,7 @@ given() {
 more_from() {
 	awk "BEGIN { exit !($(given "$1") > $2 + 0.1) }"
 }
-await 30 'n1 to log what it gave' more_from n1 1.8
+await 30 'n1 to log the bytes that it sent' more_from n1 1.8
 for node in n1 n2 n3 n4; do
 	awk "BEGIN { exit !($(given "$node") < 2.1) }" ||
 	    fail "$node sent too many copies $(given "$node") times"
@@ -67,13 +67,13 @@ done
 # here.
 await 60 'the plans to have acted' has n1 plans \
     '.plans | all(.state != "running")'
-await 30 'n4 to know that all have it' has n4 models \
+await 30 'n4 to see all four replicas' has n4 models \
     '[.models[] | select(.name == "large:latest")] | length == 4'
-await 30 'n4 to know that nobody gets it' has n4 transfers \
+await 30 'n4 to see no running transfer' has n4 transfers \
     '.transfers | all(.state != "running")'
 curl -sSf -X DELETE "http://$(router_of n4)/api/delete" \
     -H 'Drover-Backend: n4/ollama' -d '{"model": "large"}' ||
-    fail 'it is not removed'
+    fail 'the model was not removed'
 n2=$(given n2) n3=$(given n3)
 curl -sSN --max-time 100 "http://$(router_of n4)/api/pull" \
     -d '{"model": "large"}' >"$work/pull"

@@ -14,7 +14,7 @@ await 60 'the model to be seen' has n1 models '.models | any(.name ==
     "own:latest")'
 
 ctl n1 model want own 1-2 --idle 5s >/dev/null
-await 90 'the first copy' placed n1 '.ready == ["n1/ollama"]'
+await 90 'the first replica' placed n1 '.ready == ["n1/ollama"]'
 
 # client NAME TOKENS PAUSE: send requests one at a time while NAME.on exists.
 client() {
@@ -31,8 +31,9 @@ client() {
 for name in a b c d e f; do
 	start "$name" client "$name" 100 0
 done
-await 120 'a second copy' placed n1 '.ready | length == 2'
-await 60 'it to answer' grep -q '^200 n2/ollama' "$work"/?.answers
+await 120 'a second replica' placed n1 '.ready | length == 2'
+await 60 'the second replica to serve' \
+    grep -q '^200 n2/ollama' "$work"/?.answers
 rm "$work"/?.on
 
 # The router of n1 would keep sending these requests to its local backend.
@@ -42,7 +43,7 @@ has_left() {
 	has n1 'plans?ended=yes' '.plans | any(.class == "placement.idle" and
 	    .node == "n1" and .state == "succeeded")' && lacks n1 own
 }
-await 200 'the copy of n1 to go' has_left
+await 200 'the replica on n1 to be removed' has_left
 rm "$work/few.on"
 wait "$last"
 placed n1 '.ready == ["n2/ollama"]' || fail "$(ctl n1 placements)"

@@ -36,13 +36,13 @@ runs_on() {
 		echo "$node/Wanted/loaded"
 	done | xargs)" ]
 }
-await 60 'n1 to know all models' has n1 backends \
+await 60 'n1 to list all models' has n1 backends \
     '[.backends[] | select(.state == "up" and .models_stored == 2)] |
     length == 2'
-runs_on || fail 'a model is loaded that nobody wants'
+runs_on || fail 'an unwanted model is loaded'
 
 ctl n1 model want wanted 1 --idle 2s >/dev/null
-await 120 'a copy' placed n1 '.ready | length == 1'
+await 120 'a replica' placed n1 '.ready | length == 1'
 first=$(ask n1 placements | jq -r '.placements[0].ready[0] | split("/")[0]')
 other=n$((3 - ${first#n}))
 runs_on "$first" || fail "no server runs on $first alone"

@@ -30,7 +30,8 @@ await 90 'a fault that says why' has n1 faults '.faults | any(.class ==
     "placement.unmet" and .state != "suspected" and (.text | test("labels")))'
 # A new leader inherits the fault at once, but has its own findings a tick
 # later.
-await 30 'the list to say so' output_has 'own cannot be placed' ctl n3 placements
+await 30 'the list to report the failure' \
+    output_has 'own cannot be placed' ctl n3 placements
 
 # approve CLASS NODE OPERATION...: approve the proposed plan, which must have
 # these steps, and wait until it succeeds.
@@ -77,15 +78,16 @@ output_has 'once Own:latest is ready' ctl n1 drain n2 -r 'new kernel' --yes ||
 drain_is() {
 	has n1 nodes/n2 ".node.drain == \"$1\""
 }
-await 90 'a plan to move it' waits short n3
+await 90 'a plan to move the model' waits short n3
 drain_is waiting || fail "n2 does not wait: $(ctl n1 node n2)"
 approve short n3 model.pull model.keep model.unload
 await 60 'n2 to be drained' drain_is drained
-holds n3 Own || fail 'n3 does not hold it'
+holds n3 Own || fail 'n3 has not loaded the model'
 
 curl -sSf "${url_of[n2]}/api/generate" -d '{"model": "Own", "keep_alive": 0}' \
     >/dev/null
-await 60 'n2 to let it go' has n1 models '.models | any(.name == "Own:latest"
+await 60 'n2 to unload the model' \
+    has n1 models '.models | any(.name == "Own:latest"
     and .node == "n2" and .state == "stored")'
 ctl n1 undrain n2 >/dev/null
 
@@ -93,11 +95,11 @@ ctl n1 undrain n2 >/dev/null
 ctl n1 cluster transfer n3 >/dev/null || true
 kill_node n3
 approve short n2 model.keep model.unload
-holds n2 Own || fail 'n2 does not hold it'
+holds n2 Own || fail 'n2 has not loaded the model'
 
 # With a count of zero, the last replica is unloaded.
 ctl n1 model want own 0 >/dev/null
 approve idle n2 model.unload model.load
-lacks n2 Own || fail 'n2 holds it still'
+lacks n2 Own || fail 'n2 still has the model loaded'
 ctl n1 model unmanage Own:latest >/dev/null
 has n1 placements '.placements == []' || fail "$(ctl n1 placements)"

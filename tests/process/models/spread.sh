@@ -63,7 +63,7 @@ found_cluster 'backends:' '  - name: big' '    url: http://127.0.0.1:8080' \
     '    spread: [n9, n3]' \
     '  - name: plain' '    url: http://127.0.0.1:8081' \
     "    command: $real/bin/llama-server $options" '    spread: n4'
-await 120 'to be told what the packaged llama-server lacks' backend plain \
+await 120 'the missing RPC backend to be reported' backend plain \
     '.message | test("has no RPC backend")'
 await 60 'the group to wait' waits_for 'n9: no node of this cluster'
 await 90 'its fault to say why' has n1 faults '.faults | any(
@@ -71,18 +71,18 @@ await 90 'its fault to say why' has n1 faults '.faults | any(
 sed -i 's/\[n9, /[n2, /' "$work/n1/drover.conf"
 stop_node n1
 run_node n1
-await 60 'the corrected name to count' waits_for 'n2: no node of this cluster'
+await 60 'the corrected name to apply' waits_for 'n2: no node of this cluster'
 
 member n2 n1
 member n3 n2
 await 60 'n3 to refuse' waits_for 'n3: its rpc.head is not n1'
 sed -i 's/head: n2/head: n1/' "$work/n3/drover.conf"
 ctl n3 config reload >/dev/null
-await 120 'an answer of the group' answers n2
+await 120 'a response from the group' answers n2
 backend big '.spread == "n2,n3" or .spread == "n2, n3"' ||
-    fail 'its members are not shown'
+    fail 'the members of the group are not shown'
 on_host n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
-    fail 'the RPC server is not on loopback alone'
+    fail 'the RPC server is not limited to loopback'
 [ "$(on_host n2 curl -so /dev/null -w '%{http_code}' \
     http://127.0.0.1:11435/api/v1/rpc)" = 404 ] ||
     fail 'a client is not refused at the RPC server'
@@ -107,7 +107,7 @@ await 60 'others to be refused' is_refused
 pkill -f -- "curl .*big-$$"
 await 60 'n3 to be drained' has n1 nodes/n3 '.node.drain == "drained"'
 ctl n1 undrain n3 >/dev/null
-await 60 'an answer after the drain' answers n2
+await 60 'a response after the drain' answers n2
 
 # The loss of an RPC server or of a host is also detected while the group is
 # idle.
@@ -115,8 +115,8 @@ log=$work/n1/state/backends/big.log
 kill -KILL "$(rpc_server_of n2)"
 await 60 'the end of an RPC server to be seen' grep -q \
     'waits for n2: its rpc-server or its router has ended' "$log"
-await 120 'an answer with the next RPC server' answers n3
+await 120 'a response with the new RPC server' answers n3
 drop_packets 'ip saddr 10.0.0.3' 'ip daddr 10.0.0.3'
 await 90 'the group to end with n3' waits_for 'n3: '
 drop_packets
-await 120 'an answer once n3 is back' answers n2
+await 120 'a response once n3 is back' answers n2

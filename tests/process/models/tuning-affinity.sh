@@ -11,5 +11,5 @@ await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
 trial '.state == "rolled-back" and (.end_reason |
     test("affinity=chats is undone: .* % response speed"))' ||
     fail "$(ctl n1 plans --ended)"
-await 30 'the value to go' route_is '.tuned_affinity == ""'
+await 30 'the trial value to be removed' route_is '.tuned_affinity == ""'
 end_mock_load

@@ -27,7 +27,7 @@ has_kept() {
 }
 await 300 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
 has_kept 1 || fail "$(ctl n1 plans --ended)"
-await 500 'its peer to keep that too' has_kept 2
+await 500 'the peer to keep the value too' has_kept 2
 for name in tuned twin; do
 	output_has ' --threads ' command_of n1 "$name" ||
 	    fail "$(command_of n1 "$name")"

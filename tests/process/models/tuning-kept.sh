@@ -18,7 +18,7 @@ found_cluster "${tuning[@]}" 'backends:' \
 seat=--plain join_node n2 "${tuning[@]}" 'backends:' \
     "$(entry tuned "$port" "$work/server $port" slots)"
 await_keys 2
-await 60 'all to serve' has n1 models \
+await 60 'all backends to serve' has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 3'
 mock_load 12
 
@@ -28,7 +28,7 @@ trial '.state == "succeeded" and .target == "n2/tuned" and
     (.end_reason | test("slots=2 is kept: \\+[0-9]+ % tokens per second"))' ||
     fail "$(ctl n1 plans --ended)"
 id=$(jq .id "$work/trial")
-slots_are "$port" 2 || fail 'it has not the slots that were kept'
+slots_are "$port" 2 || fail 'the kept slot count is not in effect'
 slots_are "$peer" 1 || fail 'a peer was changed'
 await 30 'an event' output_has 'slots=2 is kept' ctl n1 events
 end_mock_load
@@ -36,8 +36,8 @@ end_mock_load
 ctl n1 restart n2/tuned -r test -y >/dev/null
 await 60 'a restart' has n1 'plans?ended=yes' '.plans |
     any(.strategy == "backend.restart" and .state == "succeeded")'
-slots_are "$port" 2 || fail 'it was started without what was kept'
+slots_are "$port" 2 || fail 'the backend restarted without the kept value'
 ctl n1 rollback "$id" -r test >/dev/null
 await 60 'the rollback' trial '.state == "rolled-back"'
-slots_are "$port" 1 || fail 'the rollback has left its slots'
-! grep kept "$work/n2/state/tuning/tuned" || fail 'it is kept still'
+slots_are "$port" 1 || fail 'the rollback did not restore the slots'
+! grep kept "$work/n2/state/tuning/tuned" || fail 'the value is still kept'

@@ -12,13 +12,14 @@ trial '.state == "succeeded" and (.reason | contains("uses limit=2")) and
     (.end_reason | test("limit=1 is kept: \\+[0-9]+ % tokens per second"))' ||
     fail "$(ctl n1 plans --ended)"
 id=$(jq .id "$work/trial")
-! output_has quarantine ctl n1 plan "$id" || fail 'it was taken out of service'
-route_is '.tuned_limit == 1 and .limit == 1' || fail 'the limit does not hold'
+! output_has quarantine ctl n1 plan "$id" ||
+    fail 'the backend was taken out of service'
+route_is '.tuned_limit == 1 and .limit == 1' || fail 'the limit does not apply'
 end_mock_load
 
 kill_core n2
 await 60 'its core to be back' has n2 models '.models | length > 0'
-await 60 'the limit to hold again' output_has '"tuned_limit": *1' \
+await 60 'the limit to apply again' output_has '"tuned_limit": *1' \
     "$bin/droverstat" -d "$work/n2/run" -j -t route
 ctl n1 rollback "$id" -r test >/dev/null
 await 60 'the rollback' trial '.state == "rolled-back"'

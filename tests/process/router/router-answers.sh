@@ -13,14 +13,14 @@ llama=$real_url
 compare() {
 	router_run 'backends:' '  - name: llama' "    url: $llama" \
 	    '  - name: ollama' "    url: $real_url"
-	await 30 'the one' output_has '"llama:latest"' \
+	await 30 'the first model' output_has '"llama:latest"' \
 	    curl -sS "$router/api/tags"
-	await 30 'the other' output_has '"tiny:latest"' \
+	await 30 'the second model' output_has '"tiny:latest"' \
 	    curl -sS "$router/api/tags"
 	python3 "$DROVER_SOURCE/tests/real/answers.py" \
 	    "$DROVER_SOURCE/tests/real/answers.table" \
 	    "$DROVER_SOURCE/tests/real/answers.open" "$router" "$@" ||
-	    fail 'drover does not answer as the server does'
+	    fail 'drover does not respond as the server does'
 	kill -TERM "$droverd"
 	wait "$droverd" || fail "droverd exited with status $?"
 	# The next router must not remember these backends.

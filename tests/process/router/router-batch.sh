@@ -112,7 +112,7 @@ is_split unsplit '' /api/embed "$(request whole 33)" "$ollama1"
 is_split llama-own 8 /v1/embeddings "$(request llama 50)" "$llama1"
 by_both llama-own llama
 is_split again '' /v1/embeddings "$(request llama 50)" "$llama1"
-[ "$(header drover-cache)" = hit ] || fail 'the whole is not kept'
+[ "$(header drover-cache)" = hit ] || fail 'the merged response was not cached'
 is_split translated 3 /api/embed "$(request llama 11)" "$llama1" /v1/embeddings
 by_both translated llama
 is_split tokens '' /v1/embeddings \
@@ -149,7 +149,7 @@ is_shared() {
 	(logged "try$count" '.why | contains("llama1") and contains("llama2")')
 }
 count=0
-await 60 'both to get parts again' is_shared
+await 60 'both backends to get parts again' is_shared
 await 60 'nothing to run' running 0
 curl -sS --max-time 120 -o "$work/direct" "$llama1/v1/embeddings" \
     -d "$(request llama 14)"
@@ -160,20 +160,20 @@ stays() {
 	gone "$client" ||
 	    shown route 'any(.backend == "llama2" and .in_flight == 1)'
 }
-await 60 'a part to stay there' stays
+await 60 'a part to stay in flight' stays
 kill -KILL "$pid2"
 wait "$client"
 is_like_direct dies
 logged dies '.attempts == 2'
 
-await 60 'it to be missed' shown backend \
+await 60 'the backend to be down' shown backend \
     'any(.name == "llama2" and .state == "down")'
 is_alone() {
 	count=$((count + 1))
 	(ask "try$count" /v1/embeddings "$(request llama 8 "user: \"$count\"")")
 	grep -q '^HTTP/1.1 200' "$work/head" && [ -z "$(header drover-parts)" ]
 }
-await 60 'one backend to get it whole' is_alone
+await 60 'one backend to get the whole request' is_alone
 
 # A request that was split counts once in the usage report.
 counts_once() {

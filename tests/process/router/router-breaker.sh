@@ -46,7 +46,7 @@ done
 await 30 'a plan' shown plan '.target == "n1/bad"'
 
 behave $two good
-await 60 'requests to reach it again' reaches b002 "$at_n1"
+await 60 'requests to reach the backend again' reaches b002 "$at_n1"
 await 40 'the fault to end' shown fault '.target == "n1/bad" and
     (.state == "cleared" or .state == "resolved" or .state == "closed")'
 
@@ -62,4 +62,4 @@ events() {
 	"$bin/droverstat" -d "$work/n1/run" -e
 }
 await 30 'the request to be named' output_has 'request.cut.*mock for' events
-await 20 'the next router to answer' reaches b001 "$at_n1"
+await 20 'the new router to respond' reaches b001 "$at_n1"

@@ -92,7 +92,7 @@ all_are_routed() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t route |
 	    jq -e '.tables.route | length == 5'
 }
-await 60 'a route for each' all_are_routed
+await 60 'a route for each model' all_are_routed
 
 chat='"messages": [{"role": "user", "content": "on we go"}]'
 cold='"options": {"temperature": 0, "num_predict": 4}'
@@ -116,9 +116,9 @@ is_kept /embedding '{"model": "vectors", "content": "on we go"}'
 # A long response is sent in several parts, with HTTP/1.1 and HTTP/2.
 many="{\"model\": \"vectors\", \"input\": $(seq 150 | jq -Rsc 'split("\n")[:-1]')}"
 is_kept /v1/embeddings "$many"
-[ "$(wc -c <"$work/answer")" -gt 140000 ] || fail 'that was no long answer'
+[ "$(wc -c <"$work/answer")" -gt 140000 ] || fail 'the response is too short'
 is '200 hit' /v1/embeddings "$many" --http2-prior-knowledge
-cmp "$work/first" "$work/answer" || fail 'another answer in HTTP/2'
+cmp "$work/first" "$work/answer" || fail 'a different response in HTTP/2'
 await 60 'a hit to be logged' logged
 logged | jq -e '.cache == "hit" and .state == "done" and .attempts == 0 and
     .prompt_tokens == 0' >/dev/null || fail "logged as $(logged)"
@@ -140,7 +140,7 @@ is_kept /api/generate "$(asking tiny)"
 is '200 miss' /api/generate "$(asking tiny)" -H 'Cache-Control: no-cache'
 mv "$work/answer" "$work/first"
 is '200 hit' /api/generate "$(asking tiny)"
-cmp "$work/first" "$work/answer" || fail 'the newer answer is not kept'
+cmp "$work/first" "$work/answer" || fail 'the newer response was not cached'
 for _ in 1 2; do
 	is '400 miss' /v1/chat/completions '{"model": "llama", "seed": 1}'
 done
@@ -156,7 +156,7 @@ put_key narrow --models llama
 await 60 'the narrow key' has llama
 is '403 ' /api/generate "$(asking common)"
 put_key rare --requests 1
-await 60 'the limit to hold' gets '429 ' /api/generate "$(asking common)"
+await 60 'the limit to apply' gets '429 ' /api/generate "$(asking common)"
 secret=$first
 
 # Replacing a model invalidates its entries, whether or not the router is
@@ -166,8 +166,8 @@ is '200 ' /api/create '{"model": "common", "from": "tiny", "system": "one",
 is '200 miss' /api/generate "$(asking common)"
 is '200 hit' /api/generate "$(asking tiny)"
 real_post /api/create '{"model": "tiny", "from": "plain", "system": "two",
-    "stream": false}' | grep -q success || fail 'no other tiny'
-await 120 'the other tiny to answer' gets '200 miss' /api/generate \
+    "stream": false}' | grep -q success || fail 'cannot replace the model'
+await 120 'the replaced model to respond' gets '200 miss' /api/generate \
     "$(asking tiny)"
 
 # An interrupted response is not cached.
@@ -178,10 +178,10 @@ curl -sN --max-time 120 -H "X-Api-Key: $secret" -H "X-Request-Id: r$count" \
     -o "$work/cut" "$router/completion" -d '{"model": "llama", "prompt": "a",
     "seed": 1, "stream": true, "ignore_eos": true, "n_predict": 4000}' \
     --limit-rate 20k &
-await 60 'the answer to begin' test -s "$work/cut"
+await 60 'the response to begin' test -s "$work/cut"
 kill -KILL "$llama_pid"
-await 120 'it to end' logged
+await 120 'the request to be logged' logged
 logged | jq -e '.cache == "miss"' >/dev/null || fail "logged as $(logged)"
 [ "$(logged | jq -r .state)" = 'done' ] ||
     [ "$(metric 'answers{node="n1"')" = "$answers" ] ||
-    fail 'half an answer is kept'
+    fail 'a partial response was cached'

@@ -23,7 +23,7 @@ curl -fsS "$router/api/tags" >"$work/tags"
 grep -q '"name":"tiny:latest".*"parameter_size":"204.4K"' "$work/tags" ||
     fail "the model is missing from /api/tags: $(cat "$work/tags")"
 curl -sS "$router/api/chat" -d '{"model": "tiny", "messages": []}' |
-    grep -q '"done_reason":"load"' || fail 'it is not loaded'
+    grep -q '"done_reason":"load"' || fail 'the model was not loaded'
 
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
@@ -31,7 +31,7 @@ tiny=$real_url
 real_start llama-server 0 -m "$real/vectors.gguf" --alias vectors --embeddings
 router_run 'backends:' '  - name: tiny' "    url: $tiny" \
     '  - name: vectors' "    url: $real_url"
-await 30 'the model for vectors' output_has '"vectors:latest"' \
+await 30 'the embedding model' output_has '"vectors:latest"' \
     curl -sS "$router/api/tags"
 await 30 'the other model' output_has '"tiny:latest"' \
     curl -sS "$router/api/tags"
@@ -45,7 +45,7 @@ knows_times() {
 	    `'model="tiny",backend="tiny",node="n1",le="60.0"} [1-9]' \
 	    "$work/metrics"
 }
-await 30 'histograms of the answers' knows_times
+await 30 'the latency histograms' knows_times
 
 ollama_start
 calls direct "$real_url" generation

@@ -76,7 +76,7 @@ count=$(wc -l <"$work/answers")
 more_answers() {
 	[ "$(wc -l <"$work/answers")" -ge $((count + 8)) ]
 }
-await 60 'n1 to answer alone' more_answers
+await 60 'n1 to serve alone' more_answers
 touch "$work/stop"
 # shellcheck disable=SC2086
 wait $clients
@@ -87,7 +87,7 @@ jq -se --arg drained "$drained" 'any(.node == "n2") and
 ! grep -q cut "$work/answers" ||
     fail "a stream was cut off: $(sort "$work/answers" | uniq -c)"
 
-ctl n1 undrain n2 >/dev/null || fail 'no undrain'
+ctl n1 undrain n2 >/dev/null || fail 'undrain failed'
 await 60 'requests to reach n2 again' reaches n2
 
 # Run a stream that outlasts the drain's deadline.  Retry the drain of n1,
@@ -100,9 +100,9 @@ await 20 'a stream on n2' has n1 nodes \
 # The request table lags the count by a second, and the deadline does not wait.
 await 20 'the stream to be shown' has n1 requests \
     'any(.requests[]; .backend_node == "n2" and .state == "running")'
-ctl n1 undrain n1 >/dev/null || fail 'no undrain of n1'
+ctl n1 undrain n1 >/dev/null || fail 'cannot undrain n1'
 ctl n1 drain n2 -r 'in haste' --deadline 1s --wait -y >"$work/late.out" 2>&1 &&
-    fail 'a drain ended with a stream'
+    fail 'a drain finished with a stream in flight'
 grep -q ': tiny for ' "$work/late.out" ||
     fail "the drain does not name the stream: $(cat "$work/late.out")"
 events() {
@@ -110,5 +110,5 @@ events() {
 }
 await 30 'the stream to be named' output_has 'request.left.*tiny for' events
 wait $late || fail 'the late stream was cut'
-await 30 'the drain to end with it' has n1 nodes \
+await 30 'the drain to finish with the stream' has n1 nodes \
     '.nodes[] | select(.name == "n2") | .drain == "drained"'

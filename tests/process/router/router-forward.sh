@@ -14,8 +14,10 @@ await 30 "the router to serve the backend's model" model_answers
 
 # The client gets the server's complete response.
 generate 500 >"$work/long" || fail 'a stream was cut'
-[ "$(wc -l <"$work/long")" -eq 501 ] || fail 'not 500 tokens and an end'
-tail -n 1 "$work/long" | grep -q '"eval_count":500' || fail 'no end'
+[ "$(wc -l <"$work/long")" -eq 501 ] ||
+    fail 'expected 500 tokens and a final line'
+tail -n 1 "$work/long" | grep -q '"eval_count":500' ||
+    fail 'the stream has no final line'
 
 # Tokens are relayed at once, and a client that disconnects cancels the
 # generation.
@@ -27,7 +29,7 @@ slot_is_free() {
 }
 leave "$router" slot_is_free
 grep -q '"done":false' "$work/left" || fail 'no first token'
-model_answers || fail 'no answer after one that was left'
+model_answers || fail 'no response after an abandoned request'
 
 # Killing the core does not affect running or new requests.
 generate 300 >"$work/coreless" &
@@ -38,10 +40,11 @@ old=$(pid_of core)
 kill -KILL "$old"
 pkill -CONT -P "$real_pid"
 for _ in 1 2 3 4 5; do
-	model_answers || fail 'no answer without a core'
+	model_answers || fail 'no response without a core'
 done
 wait $stream || fail 'a stream was cut with the core'
-tail -n 1 "$work/coreless" | grep -q '"eval_count":300' || fail 'no end'
+tail -n 1 "$work/coreless" | grep -q '"eval_count":300' ||
+    fail 'the stream has no final line'
 await 20 'another core' runs_anew core "$old"
 backend_is_shown() {
 	"$bin/droverstat" -d "$work/run" -j |
@@ -49,7 +52,7 @@ backend_is_shown() {
 }
 asked=0
 until [ $asked -ge 5 ] && backend_is_shown; do
-	model_answers || fail 'no answer with a core that begins'
+	model_answers || fail 'no response while the core starts'
 	asked=$((asked + 1))
 done
 
@@ -62,14 +65,16 @@ pkill -STOP -P "$real_pid"
 old=$(pid_of router)
 kill -USR2 "$droverd"
 while ! runs_anew router "$old"; do
-	curl -sS "$router/api/version" >/dev/null || fail 'refused'
+	curl -sS "$router/api/version" >/dev/null ||
+	    fail 'a connection was refused'
 done
-kill -0 $stream || fail 'the stream was too short to tell'
+kill -0 $stream || fail 'the stream ended too early for the test'
 pkill -CONT -P "$real_pid"
-model_answers || fail 'no answer of the new router'
+model_answers || fail 'no response from the new router'
 wait $stream || fail 'a stream was cut by a replacement'
-tail -n 1 "$work/replaced" | grep -q '"eval_count":1500' || fail 'no end'
-await 30 'the former router to leave' gone "$old"
+tail -n 1 "$work/replaced" | grep -q '"eval_count":1500' ||
+    fail 'the stream has no final line'
+await 30 'the old router to exit' gone "$old"
 
 # A killed router restarts at once, and new connections wait for it.  The core
 # is stopped to show that the new router does not depend on it.

@@ -112,7 +112,7 @@ frozen() {
 	at_five=$(given one)
 	: >"$work/settled"
 	sleep $((end - SECONDS > 5 ? end - SECONDS : 5))
-	[ "$(given one)" = "$at_five" ] || fail "$what: it was given more: \
+	[ "$(given one)" = "$at_five" ] || fail "$what: more were sent: \
 $at_five, then $(given one): $("$bin/droverstat" -d "$work/run" -t route)"
 	touch "$work/enough"
 	# shellcheck disable=SC2086

@@ -33,7 +33,7 @@ is_hedged() {
 	grep '"id":"load-100[01]"' "$work/state/access.log" |
 	    grep '"why":"hedged because b001 on [^"]* was slow'
 }
-await 30 'the log to say so' is_hedged
+await 30 'the hedge to be logged' is_hedged
 check_hedged late
 
 # The request to the slow backend is cancelled.

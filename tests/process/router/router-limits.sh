@@ -92,7 +92,8 @@ done
 
 # If only one router gets requests, it gets nearly the whole limit.
 keep_asking n1
-await 20 'n1 to have most of it' parts 'any(.node == "n1" and .share > 80)'
+await 20 'n1 to have most of the limit' \
+    parts 'any(.node == "n1" and .share > 80)'
 within 'one of three' n1
 
 # If all do, each gets a share and the total stays within the limit.

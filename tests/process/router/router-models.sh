@@ -81,8 +81,8 @@ for _ in 1 2; do
 	must_give 200 success "$at_n1" /api/pull \
 	    '{"model": "here", "stream": false}'
 done
-[ "$(names "$first")" = 'here:latest tiny:latest' ] || fail 'not at n1'
-[ "$(names "$second")" = tiny:latest ] || fail 'at n2 as well'
+[ "$(names "$first")" = 'here:latest tiny:latest' ] || fail 'wrong models on n1'
+[ "$(names "$second")" = tiny:latest ] || fail 'wrong models on n2'
 must_give 200 '' "$at_n1" /api/delete '{"model": "here"}' -X DELETE
 must_give 403 "$theirs" "$at_n1" /api/pull '{"model": "there"}' \
     -H 'Drover-Backend: n2/two'
@@ -105,17 +105,18 @@ same n3
 # A pull goes to the named backend, and the next one to the backend that lacks
 # the model.
 post /api/pull '{"model": "new", "stream": false}' \
-    -H 'Drover-Backend: n2/two' | grep -q success || fail 'no pull to n2'
-[ "$(names "$second")" = 'new:latest tiny:latest' ] || fail 'not at n2'
-[ "$(names "$first")" = tiny:latest ] || fail 'at n1 as well'
+    -H 'Drover-Backend: n2/two' | grep -q success ||
+    fail 'the pull to n2 failed'
+[ "$(names "$second")" = 'new:latest tiny:latest' ] || fail 'wrong models on n2'
+[ "$(names "$first")" = tiny:latest ] || fail 'wrong models on n1'
 post /api/pull '{"model": "new", "stream": false}' | grep -q success ||
-    fail 'no second pull'
-[ "$(names "$first")" = 'new:latest tiny:latest' ] || fail 'not at n1'
+    fail 'the second pull failed'
+[ "$(names "$first")" = 'new:latest tiny:latest' ] || fail 'wrong models on n1'
 
 # Copy and delete apply to every backend that has the model.
 post /api/copy '{"source": "new", "destination": "other"}' -f ||
-    fail 'no copy'
-post /api/delete '{"model": "new"}' -f -X DELETE || fail 'not deleted'
+    fail 'the copy failed'
+post /api/delete '{"model": "new"}' -f -X DELETE || fail 'the deletion failed'
 for url in "$first" "$second" "$at_n3"; do
 	[ "$(names "$url")" = 'other:latest tiny:latest' ] ||
 	    fail "$url has $(names "$url")"
@@ -151,14 +152,15 @@ for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
 	await 20 "the key to be refused at $url" refused "$url" "$other" "$id"
 done
 post "/api/v1/transfers/$id/cancel" '{}' | grep -q '"number":1000' ||
-    fail 'not cancelled'
+    fail 'the cancellation failed'
 wait $slow || fail 'the stream broke off'
 tail -n 1 "$work/slow" | grep -q '"error":"the transfer was cancelled"' ||
     fail \
     "the stream does not report the cancellation: $(tail -n 1 "$work/slow")"
-await 10 'it to be shown as cancelled' row "$id" '.state == "cancelled"'
+await 10 'the transfer to be shown as cancelled' \
+    row "$id" '.state == "cancelled"'
 post /api/v1/transfers/none/cancel '{}' | grep -q 'no such transfer' ||
-    fail 'cancelled what is not there'
+    fail 'an unknown transfer was cancelled'
 
 # leave_pull BODY COMMAND...: start a pull and disconnect once COMMAND succeeds.
 leave_pull() {
@@ -170,13 +172,13 @@ leave_pull() {
 
 # A disconnect cancels a streaming pull, but not a non-streaming one.
 leave_pull '{"model": "endless-watched"}' grep -q pulling "$work/left.log"
-await 10 'the pull to end with who watched it' has n3 transfers \
+await 10 'the pull to end when its client leaves' has n3 transfers \
     '.transfers[] | select(.model == "endless-watched") | .state == "cancelled"'
 leave_pull '{"model": "slow-awaited", "stream": false}' has n3 transfers \
     'any(.transfers[]; .model == "slow-awaited")'
 post /api/v1/models/slow-asked/download '{}' >"$work/asked"
 id=$(jq -r 'select(.reply.number == 1002).transfer' "$work/asked")
 [ -n "$id" ] || fail "no transfer: $(cat "$work/asked")"
-await 40 'the one that was asked for to be there' row "$id" '.state == "done"'
-await 40 'the one that was waited for to be there' has n3 transfers \
+await 40 'the requested pull to finish' row "$id" '.state == "done"'
+await 40 'the non-streaming pull to finish' has n3 transfers \
     '.transfers[] | select(.model == "slow-awaited") | .state == "done"'

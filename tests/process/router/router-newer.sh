@@ -22,10 +22,10 @@ real_ollama=$real/bin/old-ollama
 router_start ollama
 [ "$(curl -sS -o "$work/none" -w '%{http_code}' "$real_url/v1/responses" \
     -d '{"model": "tiny", "input": "a"}')" = 404 ] ||
-    fail 'this Ollama has them itself'
+    fail 'this Ollama implements the endpoint itself'
 answers drover "$router"
 diff "$work/direct.txt" "$work/drover.txt" >"$work/difference.log" ||
-    fail 'drover does not answer as a new Ollama does'
+    fail 'drover does not respond as a new Ollama does'
 
 # count TEXT: print the token count of a chat with a tool call that has TEXT as
 # its argument.
@@ -70,4 +70,4 @@ await 30 'the end of responses' grep -q '^event: response.failed' \
 await 30 'the end of messages' grep -q '^event: error' "$work/messages.txt"
 grep -A 1 '^event: error' "$work/messages.txt" | sed -n 's/^data: //p' |
     jq -e '.error.type == "api_error"' >"$work/error.log" ||
-    fail 'the error has another form'
+    fail 'the error has the wrong format'

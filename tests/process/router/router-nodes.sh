@@ -25,7 +25,7 @@ generate() {
 answered() {
 	generate -i | grep -qi '^drover-backend: n2/mock'
 }
-await 60 'n1 to give requests to n2' answered
+await 60 'n1 to route requests to n2' answered
 
 # The same path also works under /api/v1.
 curl -sSN --max-time 20 "http://$at_n1/api/v1/generate" \

@@ -47,16 +47,17 @@ one=$((port_base + 1)) two=$((port_base + 2))
 configure n1 $one
 run n1
 first=$last
-await 20 'n1 to answer' generates $one
+await 20 'n1 to respond' generates $one
 
 # A second droverd does not share the port, but binds it once it is free.
 configure n2 $one
 run n2
 second=$last
-await 20 'n2 to complain' grep -q "router.listen: cannot listen on .*:$one" \
+await 20 'n2 to log the error' \
+    grep -q "router.listen: cannot listen on .*:$one" \
     "$work/n2.log"
 for _ in 1 2 3 4 5 6 7 8; do
-	serves $one n1 || fail 'not n1 alone has its port'
+	serves $one n1 || fail 'n1 does not have its port to itself'
 done
 
 # n1 changes its port while it is streaming.  Each client sends a second request
@@ -67,7 +68,7 @@ for id in 1000 1001; do
 done
 configure n1 $two 3
 kill -HUP "$first"
-await 20 'n1 to answer elsewhere' serves $two n1
+await 20 'n1 to respond on the new port' serves $two n1
 await 20 'n2 to have the port' serves $one n2
 behave "$port_base" hurry
 wait_load moved
@@ -79,7 +80,7 @@ generates $two || fail 'n1 has lost its backend'
 ups() {
 	[ "$(grep -c 'router: up' "$work/n1.log")" -ge "$1" ]
 }
-await 20 'the router that moved in the log' ups 2
+await 20 'the log to show the new router' ups 2
 before=$(grep -c 'router: up' "$work/n1.log")
 configure n1 $two 40
 kill -HUP "$first"
@@ -87,7 +88,7 @@ await 20 'forty threads' ups $((before + 1))
 configure n1 $two 1
 kill -HUP "$first"
 await 20 'one thread' ups $((before + 2))
-generates $two || fail 'one thread does not answer'
+generates $two || fail 'a single worker does not respond'
 
 # A shutdown does not wait for the streams of a replaced router.
 start_streams left 900000000 1 $two

@@ -31,7 +31,7 @@ links() {
 is_back() {
 	[ "$(cores)" -gt "$started_cores" ] && [ "$(links)" -gt "$linked" ]
 }
-await 30 'n1 to reach it' far_answers
+await 30 'n1 to reach the backend' far_answers
 at_n1=$(router_of n1)
 start_load far -m far -r 50 -k 1 -1 "${at_n1#*:}"
 await_load b002

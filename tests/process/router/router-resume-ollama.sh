@@ -82,7 +82,7 @@ broken() {
 model_is_there() {
 	ask open | grep -q '"done":true'
 }
-await 60 'the router to answer' model_is_there
+await 60 'the router to respond' model_is_there
 
 ask open >"$work/whole"
 ask_openai open >"$work/whole-openai"
@@ -91,12 +91,12 @@ cmp <(seen "$work/whole") <(seen "$work/answer") ||
     fail "the response differs: $(seen "$work/answer")"
 
 broken runner ask closed
-! grep -q '"done":true' "$work/answer" || fail 'a closed message went on'
+! grep -q '"done":true' "$work/answer" || fail 'a closed message was resumed'
 tail -n 1 "$work/answer" | grep -q '^{"error":' ||
     fail "no error: $(tail -n 2 "$work/answer")"
 
 broken server ask_openai open
 cmp <(seen "$work/whole-openai") <(seen "$work/answer") ||
     fail "the response differs: $(seen "$work/answer")"
-await 10 'the log to say so' jq -se \
+await 10 'the resumptions to be logged' jq -se \
     '[.[] | select(.resumed == 1)] | length == 2' "$work/state/access.log"

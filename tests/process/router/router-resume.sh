@@ -68,7 +68,7 @@ for i in $(seq "$clients"); do
 	ask "$real_url" "$i" "$length" >"$work/first"
 	tokens "$work/first" >"$work/expected$i"
 done
-await 30 'the router to answer' output_has DONE ask "$router" 1 1
+await 30 'the router to respond' output_has DONE ask "$router" 1 1
 
 # Send requests until $work/quiet exists.
 client() {
@@ -133,6 +133,6 @@ touch "$work/quiet"
 # shellcheck disable=SC2086
 wait $under
 [ ! -s "$work/complaints" ] || fail "$(head "$work/complaints")"
-await 10 'an answer that was broken off in the log' resumed
+await 10 'a resumed response in the log' resumed
 echo "$killed kills, $(cat "$work"/count* | paste -sd+ | bc) answers," \
     "$(resumed) of them of several backends"

@@ -28,7 +28,7 @@ keeps_limit() {
 	await 20 "a new router after SIG$1" another_than "$old"
 	await 20 "the old router to exit" gone "$old"
 	answers "$router_port" -n "$3" -t 40 -T 20 >"$work/answer.log" ||
-	    fail 'no answer'
+	    fail 'no response'
 	await 10 "the router after SIG$1 to be shown" is_idle_after ". == $3"
 	[ "$(limit)" = "$before" ] ||
 	    fail "the limit is $(limit) after SIG$1, and was $before"

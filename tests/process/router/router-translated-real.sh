@@ -19,7 +19,7 @@ await 30 'both models' output_has '"tiny:latest".*"vectors:latest"' \
 python3 "$DROVER_SOURCE/tests/real/answers.py" --like \
     "$DROVER_SOURCE/tests/real/translated.table" \
     "$DROVER_SOURCE/tests/real/translated.open" "$router" \
-    "ollama=$real_url" || fail 'drover does not answer as Ollama does'
+    "ollama=$real_url" || fail 'drover does not respond as Ollama does'
 
 # ollama WORD...: run the ollama client against drover.
 ollama() {
@@ -30,15 +30,15 @@ ollama() {
 says() {
 	grep -qE "$1" "$work/ollama.log" || fail "ollama did not print $1"
 }
-ollama list || fail 'ollama list'
+ollama list || fail 'ollama list failed'
 says '^tiny:latest'
-ollama ps || fail 'ollama ps'
+ollama ps || fail 'ollama ps failed'
 says '^tiny:latest.* 4096 .*Forever'
-ollama show tiny || fail 'ollama show'
+ollama show tiny || fail 'ollama show failed'
 says 'context length +4096'
 says '^ +completion'
-ollama show vectors || fail 'ollama show'
+ollama show vectors || fail 'ollama show failed'
 says '^ +embedding *$'
-ollama run vectors hello || fail 'ollama run'
-! ollama stop tiny || fail 'a llama-server has let go of its model'
+ollama run vectors hello || fail 'ollama run failed'
+! ollama stop tiny || fail 'a llama-server unloaded its model'
 says 'keeps it in memory'

@@ -125,4 +125,4 @@ cat "$work/others.json"
 expect others '.answered == .asked'
 "$bin/droverstat" -d "$work/run" -j -t route | jq -e '[.tables.route[] |
     select(.breaker != "closed" or .failures > 0)] | length == 0' \
-    >/dev/null || fail 'a sound backend is taken for one that fails'
+    >/dev/null || fail 'a healthy backend is marked as failing'

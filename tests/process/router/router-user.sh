@@ -124,28 +124,30 @@ await 30 "a core of $user" is_run_by core $user
 await 30 'droverstat to find its segment' output_has tiny \
     "$bin/droverstat" -1 -d "$run" -S router -t route
 grep -q '^Seccomp:[[:space:]]*2$' "/proc/$(pid_of router)/status" ||
-    fail 'it may make every system call'
-shows "$port" first.example || fail 'not that certificate'
-grep -q sesame "$run/lent/drover.conf" && fail 'it is told commands'
+    fail 'the router has no system call filter'
+shows "$port" first.example || fail 'wrong certificate'
+grep -q sesame "$run/lent/drover.conf" &&
+    fail 'the router can read the commands'
 
 # The router presents the cluster certificate to other routers.
 former=$(pid_of router)
 core=$(pid_of core)
 "$bin/droverctl" -d "$run" cluster init farm >"$work/init.log" 2>&1 ||
-    fail 'cluster init'
+    fail 'cluster init failed'
 await 20 'the port for other routers' shows "$peers" n1
 has_another_core() {
 	[ "$(pid_of core)" != "$core" ]
 }
-await 30 'the core to begin anew, in a cluster' has_another_core
+await 30 'the core to restart in a cluster' has_another_core
 
 # The router was replaced to open that port, and the old one exits.
 only_one() {
 	[ "$(find "$run/router" -name '*.seg' | wc -l)" -eq 1 ]
 }
-await 20 'the former router gone' gone "$former"
-await 20 'its segment gone' only_one
-await 20 'the segment of the next' "$bin/droverstat" -1 -d "$run" -S router \
+await 20 'the old router to exit' gone "$former"
+await 20 'its segment to be removed' only_one
+await 20 'the segment of the new router' \
+    "$bin/droverstat" -1 -d "$run" -S router \
     -t route
 
 # List the files and sockets that the router's user can open.
@@ -179,26 +181,26 @@ printf '%s\n' 'connects run/inner.sock' 'reads run/core.seg' \
     'writes state/access.log' |
     sort >"$work/expected"
 diff "$work/expected" "$work/reached" >"$work/reach.log" ||
-    fail 'it reaches more, or less, than it should'
+    fail 'the router can access the wrong set of files'
 
 # Downloads need a directory on the state's file system.
 setpriv --reuid $other --regid "$(id -g $other)" --clear-groups \
     touch "$run/lent/downloads/made" && rm "$state/downloads/made" ||
-    fail 'it has no place for downloads'
+    fail 'the router has no download directory'
 
 # The core survives if the router's segment is truncated while it is mapped.
 core=$(pid_of core)
 router=$(pid_of router)
-await 10 'the core to read it' grep -q 'router.seg$' "/proc/$core/maps"
+await 10 'the core to map the segment' grep -q 'router.seg$' "/proc/$core/maps"
 kill -STOP "$router"
 truncate -s 4096 "$run/router/router.seg"
 is_sampled_after() {
 	[ "$("$bin/droverstat" -1 -d "$run" -j -t node |
 	    jq '[.. | .sampled? // empty] | max')" -gt "$1" ]
 }
-await 20 'the core to look once more' is_sampled_after \
+await 20 'the core to sample again' is_sampled_after \
     "$(($(date +%s) + 3))000000000"
-grep -q 'core: killed' "$work/droverd.log" && fail 'the router ended the core'
+grep -q 'core: killed' "$work/droverd.log" && fail 'the router crashed the core'
 kill -KILL "$router"
 
 # The router gets a new certificate and a new configuration.
@@ -206,15 +208,16 @@ certificate second.example
 await 30 'the new certificate' shows "$port" second.example
 configure '  queue_time: 7s'
 kill -HUP "$droverd"
-await 10 'the configuration read' grep -q 'configuration reloaded' \
+await 10 'the configuration to be reloaded' grep -q 'configuration reloaded' \
     "$work/droverd.log"
-grep -q 'queue_time: 7s' "$run/lent/drover.conf" || fail 'not handed on'
+grep -q 'queue_time: 7s' "$run/lent/drover.conf" ||
+    fail 'the router did not get the new configuration'
 serves 'after a reload'
 
 # Replace the router, and then the core.
 former=$(pid_of router)
 kill -USR2 "$droverd"
-await 20 'the former router gone' gone "$former"
+await 20 'the old router to exit' gone "$former"
 is_run_by router $other || fail "the new router runs as $(user_of router)"
 serves 'after it was replaced'
 kill -KILL "$(pid_of core)"
@@ -224,7 +227,8 @@ serves 'with another core'
 truncate -s 64M "$state/access.log"
 await 10 'the former access log' test -e "$state/access.log.1"
 serves 'after the access log was turned over'
-[ "$(stat -c %U "$state/access.log")" = $user ] || fail 'not its log'
+[ "$(stat -c %U "$state/access.log")" = $user ] ||
+    fail 'the access log has the wrong owner'
 # The access log is deleted, and the router notices before it is recreated.
 logs_nowhere() {
 	! find "/proc/$1/fd" -lname '*/access.log*' | grep -q .
@@ -264,7 +268,7 @@ kill -KILL "$droverd"
 has_ended() {
 	! grep -q '^State:[[:space:]]*[^Z]' "/proc/$1/status" 2>/dev/null
 }
-await 10 'the end of the effector' has_ended "$effector"
+await 10 'the effector to exit' has_ended "$effector"
 
 # The service can go back to running without a separate router user.
 start_service --router-user $user

@@ -265,7 +265,7 @@ settle(void)
 		propose(raft_fixture_leader_index(&fixture));
 	}
 	if (!raft_fixture_step_until(&fixture, all_equal, &before, 60000))
-		breach("not all are equal in the end",
+		breach("the servers did not converge",
 		    ledgers[0].state.index, 0);
 }
 

@@ -72,7 +72,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 
 	for (i = 0; i < count; i++, held->bytes++)
 		if (buffer->base[i] != byte_at(held->bytes))
-			CU_FAIL_FATAL("bytes got lost");
+			CU_FAIL_FATAL("bytes were lost");
 	if (count < 0)
 		drop(held);
 }

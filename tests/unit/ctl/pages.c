@@ -100,7 +100,7 @@ check_page(const char *name)
 		if (ctl_options_parse(&options, (int)words.we_wordc,
 		    words.we_wordv) != 0 || !has_id(&options.call)) {
 			fprintf(stderr, "%s: %s\n", name, call);
-			CU_FAIL("droverctl does not take it");
+			CU_FAIL("droverctl rejects the command");
 		}
 		count++;
 		wordfree(&words);

@@ -89,7 +89,7 @@ rows_keep_released_layout(void)
 		    memcmp(row + released[i].row_bytes, behind,
 		    BEHIND) != 0) {
 			printf("table %s\n", released[i].name);
-			CU_FAIL("a row is another than it was");
+			CU_FAIL("a released row has changed");
 		}
 	}
 	CU_ASSERT_EQUAL(released_make(&binding, segment, DROVER_TABLES),
