@@ -6,6 +6,9 @@
 
 #include "lib/json_scan.h"
 
+/* Later messages are ignored, to bound the time spent on the event loop. */
+#define MESSAGES_MAX	10000
+
 enum part {
 	PART_AS_IT_IS,
 	PART_NONE,		/* ignored */
@@ -108,11 +111,13 @@ bits_of_messages(struct json_part messages)
 {
 	struct json_part none, message, key, value;
 	struct json_scan list, members;
+	size_t count = 0;
 	uint64_t bits = 0;
 
 	if (json_scan_begin(&list, messages, '[') != 0)
 		return 1;
-	while (json_scan_next(&list, &none, &message) > 0) {
+	while (count++ < MESSAGES_MAX &&
+	    json_scan_next(&list, &none, &message) > 0) {
 		if (json_scan_begin(&members, message, '{') != 0)
 			return 1;
 		while (json_scan_next(&members, &key, &value) > 0) {

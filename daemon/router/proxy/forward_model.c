@@ -74,6 +74,9 @@ forward_set_model(struct forward *forward, const struct upstream *upstream,
 		str_copy(name, sizeof(name), strchr(name, '/') + 1);
 	if (forward->body == NULL && strcmp(name, request->fields.model) == 0)
 		return;
+	/* A translation names request->model, and is too long to scan again. */
+	if (request->translation != NULL && strcmp(name, request->model) == 0)
+		return;
 	if (form)
 		str_copy(given, old.length + 1, old.at);
 	else
