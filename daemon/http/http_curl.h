@@ -26,7 +26,7 @@ struct http_curl {
 		HTTP_CURL_TRUST_ANY
 	}			 trust;
 	bool			 proxy;		/* obey the proxy variables */
-	size_t			 limit;		/* of the response body */
+	size_t			 limit;		/* maximum response size */
 	/* Truncate a longer response instead of failing. */
 	bool			 truncate;
 	CURL			*handle;	/* NULL for a temporary one */

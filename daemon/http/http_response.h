@@ -25,7 +25,7 @@ struct http_response_head {
 	const char	*type;		/* Content-Type, or empty */
 	const char	*lines;		/* header lines for the client */
 	size_t		 lines_bytes;
-	int64_t		 length;	/* of the body; -1 if unknown */
+	int64_t		 length;	/* body length, or -1 */
 	bool		 busy;		/* a peer has no free slot */
 };
 

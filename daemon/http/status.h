@@ -4,7 +4,7 @@
 
 #include "lib/buf.h"
 
-/* Append a status line.  Codes that drover never generates get "Unknown". */
+/* Append a status line.  Uncommon codes get the reason "Unknown". */
 void	status_line(struct buf *lines, int status);
 
 #endif

@@ -28,11 +28,11 @@ struct caller {
 	enum schedule_class	 class;
 	bool			 peer;		/* another node's router */
 	bool			 manages;	/* may manage models */
-	bool			 local;	/* but only those on this node */
+	bool			 local;	/* manages only this node */
 	bool			 hosted;	/* may use hosted backends */
 	/* A peer has already charged the request, so only verify the key. */
 	bool			 counted;
-	const struct sockaddr	*address;	/* of the client */
+	const struct sockaddr	*address;
 	void			*key; /* private; NULL without a key */
 };
 

@@ -15,7 +15,7 @@ struct core_image;
 
 struct alias {
 	char			name[72];
-	uint64_t		hash;		/* of the name */
+	uint64_t		hash;		/* name_hash_model(name) */
 	double			queue_limit;	/* NaN if none */
 	struct alias_list	models;
 };

@@ -31,7 +31,7 @@
 struct journal_entry {
 	struct drover_request_row	row;
 	char				method[16];
-	char				address[64];	/* of the client */
+	char				address[64];	/* client address */
 	char				trace[64];	/* traceparent */
 	char				parent[TRACEPARENT_SPAN_BYTES];
 	enum drover_backend_kind	server;	/* UNKNOWN if none */
@@ -70,7 +70,7 @@ struct access_journal {
 	uv_mutex_t		 mutex;
 	struct journal_ended	 ended;
 	struct journal_running	 running;
-	struct map		 usage;		/* of struct usage_record */
+	struct map		 usage;		/* holds struct usage_record */
 	size_t			 failures;	/* that needed a new record */
 };
 

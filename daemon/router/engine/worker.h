@@ -88,7 +88,7 @@ struct worker {
 	uint64_t		 random;
 	/* Consecutive sweeps without work. */
 	unsigned int		 idle_sweeps;
-	atomic_bool		 idle; /* in idle mode; see idle.h */
+	atomic_bool		 idle; /* see idle.h */
 	atomic_bool		 rows_wanted; /* publish the running requests */
 	atomic_bool		 stopping;
 	bool			 left;		/* no longer accepting */

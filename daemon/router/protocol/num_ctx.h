@@ -14,7 +14,7 @@
 
 /* Context sizes in tokens; 0 means unknown or not set. */
 struct context {
-	unsigned int	loaded;		/* of the loaded model */
+	unsigned int	loaded;		/* the loaded model's size */
 	unsigned int	fixed;		/* set by the route */
 	unsigned int	plain;		/* the server's default */
 	bool		unspecified;	/* output: the request sets no size */

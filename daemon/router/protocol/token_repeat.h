@@ -12,7 +12,7 @@
 
 /* The state of one response; zero it before use. */
 struct repeats {
-	uint32_t	hash;		/* of the last token */
+	uint32_t	hash;		/* hash of the last token */
 	uint32_t	count; /* length of the current run; 0 if none */
 	uint32_t	tokens;		/* lines with a token or a tool call */
 	uint32_t	ends;		/* finished choices */

@@ -55,8 +55,8 @@ struct puller {
 	struct upstream_request	*outgoing;	/* NULL if not fetching */
 	char			 digest[STORE_DIGEST_BYTES];
 	uint64_t		 at, end;	/* range left to send */
-	uint64_t		 size;		/* of the whole blob */
-	uint64_t		 seed;		/* for the order of sources */
+	uint64_t		 size;		/* size of the whole blob */
+	uint64_t		 seed;		/* shuffles the sources */
 	struct spool_chunk	*chunk;
 	int64_t			 spool_at; /* the blob's offset in the spool */
 	size_t			 failed;	/* consecutive failures */

@@ -33,11 +33,12 @@ static const struct {
 struct message_state {
 	struct chat_response	 parser;	/* must be first */
 	json_t			*base; /* the message's fixed members */
-	json_t			*content; /* of a non-streaming response */
+	/* Finished blocks, if not streaming. */
+	json_t			*content;
 	enum block		 block;		/* the open block */
-	json_t			*call; /* that block, for a tool call */
+	json_t			*call; /* the open tool call */
 	json_int_t		 count;		/* finished blocks */
-	json_int_t		 estimate;	/* of the prompt tokens */
+	json_int_t		 estimate;	/* estimated prompt tokens */
 	bool			 streams;
 	bool			 counts;	/* only counts tokens */
 };

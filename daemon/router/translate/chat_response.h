@@ -37,7 +37,7 @@ struct chat_response {
 	struct json_writer held;	/* incomplete line or error body */
 	struct thought	 thought;
 	size_t		 bytes;		/* text so far */
-	int		 status;	/* of the error, if any */
+	int		 status;	/* HTTP status */
 	bool		 ended;		/* ended normally */
 	bool		 calls;		/* a tool was called */
 	json_int_t	 call;		/* index of the current call */
@@ -48,7 +48,7 @@ struct chat_response {
 
 	/* The state of the translator that receives the events. */
 	struct json_writer	 output;	/* current output */
-	struct json_writer	 text;		/* of the open block or item */
+	struct json_writer	 text;		/* the open block's text */
 	bool		 begun;		/* an event has been sent */
 };
 

@@ -28,8 +28,8 @@ struct responses {
 	json_t			*base; /* the response's fixed members */
 	json_t			*items;		/* finished items */
 	enum item		 item;
-	char			 id[SSE_ID_BYTES];	/* of the open item */
-	json_t			*call;		/* that item, for a tool call */
+	char			 id[SSE_ID_BYTES];	/* the open item's ID */
+	json_t			*call;		/* the open tool call */
 	struct json_writer	 special;	/* see responses_request() */
 	bool			 cut;		/* the output is truncated */
 	bool			 streams;

@@ -22,7 +22,7 @@ struct translator_request {
 	const char	*path;		/* as the client sent it */
 	const char	*body;
 	size_t		 length;
-	const struct json_index *index;	/* of the body, or NULL */
+	const struct json_index *index;	/* indexes the body, or NULL */
 	const char	*model;
 	uint32_t	 tokens;	/* estimated prompt size */
 	bool		 ollama;	/* an Ollama may serve it */
