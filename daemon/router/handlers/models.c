@@ -420,7 +420,7 @@ send_to_all(struct model_change *change,
     const struct subrequest_options *query, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct subrequest_options *queries = calloc(count,
+	struct subrequest_options *queries = calloc(count + 1,
 	    sizeof(*queries));
 	size_t i, k = 0;
 
