@@ -36,8 +36,8 @@ find_guard(const char *guard)
 }
 
 /*
- * Return the message template.  H and N are replaced by the actual and
- * required values, and S by a plural "s".
+ * Return the message template. {have} and {need} stand for the actual and
+ * required values, and {s} for a plural "s" unless the actual value is 1.
  */
 static const char *
 choose_template(enum guard_number guard, int64_t have, int64_t need)

@@ -324,7 +324,8 @@ print_state_family(const struct table_samples *samples,
 }
 
 /*
- * "kind" never changes, so it is exported as an info label instead of a state.
+ * Return whether to export the column as a state set. The "kind" column never
+ * changes, so it is exported as an info label instead.
  */
 static bool
 is_state(const struct drover_column *column)
@@ -335,8 +336,8 @@ is_state(const struct drover_column *column)
 }
 
 /*
- * Exclude "message", since each new text would create a series, and "digest",
- * the hash of an API key, which only routers need.
+ * Return whether to export the column as an info label. Each new "message"
+ * would create a series, and "digest" is the hash of an API key.
  */
 static bool
 is_info(const struct drover_column *column)

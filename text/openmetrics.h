@@ -53,8 +53,8 @@ void	openmetrics_writer(FILE *stream, enum openmetrics_format format,
 /* Print the end marker, if the format has one. */
 void	openmetrics_end(FILE *stream, enum openmetrics_format format);
 /*
- * Return true if a writer's tables may be printed.  A scraper would record the
- * last values of a stopped writer as new samples.
+ * Return true if the segment's tables may be exported. They are omitted once
+ * the writer has stopped, because a scraper would record them as new samples.
  */
 bool	openmetrics_is_current(enum drover_liveness state);
 

@@ -25,8 +25,9 @@ int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
 	"2026-11 or 2026-11-21"
 
 /*
- * Parse any of the above, or a form that WHEN_DAY_ALLOWED lists, into days
- * since 1970.  A month means its first day, or its last day if last is set.
+ * Parse a time that when_parse() accepts, or one of the forms in
+ * WHEN_DAY_ALLOWED, into days since 1970. A month without a day means its first
+ * day, or its last day if "last" is true. Returns 0 or -EINVAL.
  */
 int	when_parse_day(const char *text, int64_t now_ns, bool last,
 	    int64_t *day);

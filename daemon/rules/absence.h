@@ -22,8 +22,8 @@ bool	absence_is_class(int64_t class);
 /* Return the class of fault to raise for the node, or FAULT_NONE. */
 enum fault_class absence_class(const struct row_node *node, int64_t now_ms);
 /*
- * Return whether a fault of the class persists.  node is NULL if the node has
- * been removed.
+ * Return whether a node.down or node.isolated fault still applies to the node.
+ * "node" is NULL if the node has been removed.
  */
 bool	absence_stands(const struct row_node *node, int64_t class);
 /*

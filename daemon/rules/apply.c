@@ -366,7 +366,7 @@ refused_object(const struct applying *applying, char object[129])
 		snprintf(object, 129, "%s%lld", prefix, (long long)id);
 }
 
-/* Record a refusal and discard all other changes (R3, docs/apply.md 3). */
+/* Record a refusal and discard all other changes; see R3 in docs/apply.md. */
 static void
 record_refusal(struct applying *applying, int reply)
 {

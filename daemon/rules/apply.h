@@ -61,7 +61,7 @@ struct rules_result {
 	int64_t		need;
 	/* The object that the reply refers to, or "". */
 	char		subject[129];
-	int64_t		index;		/* entry that produced the result */
+	int64_t		index;		/* log index of the original entry */
 	/*
 	 * This is the stored result of an earlier entry with the same request
 	 * ID.
@@ -89,15 +89,15 @@ struct changes {
 };
 
 /*
- * Compute the changes for an entry obtained from entry_decode().  Returns 0,
- * -EALREADY if the index has already been applied, or -ENOMEM.  After an
- * error, the contents of changes are invalid.
+ * Compute the changes for an entry obtained from entry_decode(). Returns 0,
+ * -EALREADY if the index has already been applied, or -ENOMEM. After an error,
+ * the contents of "changes" are invalid.
  */
 int	rules_apply(const struct cluster_state *model, int64_t index,
 	    int64_t term, const struct entry *entry, struct changes *changes);
 /*
- * Move the changes into the in-memory state, leaving changes empty.  Returns 0
- * or -ENOMEM.  After an error the state is inconsistent, and the process must
+ * Move the changes into the in-memory state, which empties the list. Returns 0
+ * or -ENOMEM. After an error the state is inconsistent, and the process must
  * exit and recover from the log.
  */
 int	rules_commit(struct cluster_state *model, struct changes *changes);

@@ -19,7 +19,7 @@ describe_alias(const struct row_alias *alias, char text[1025])
 		    (long long)alias->queue_limit);
 }
 
-/* Either row may be NULL. */
+/* Audit a change of an alias. A NULL row means that it does not exist. */
 static void
 audit_alias(struct applying *applying, const struct row_alias *before,
     const struct row_alias *after)

@@ -14,7 +14,10 @@ audit_bar(struct applying *applying, int64_t id, const char *old,
 	applying_audit(applying, object, old, new);
 }
 
-/* Marking an older or milder fault as wrong must not lower the threshold. */
+/*
+ * Return whether the new threshold is stricter than the existing one. Marking
+ * an older or milder fault as a false alarm must not relax the threshold.
+ */
 static bool
 is_higher(const struct row_bar *bar, const struct row_bar *before)
 {
@@ -43,8 +46,9 @@ apply_fault_wrong(struct applying *applying)
 	same = model_find(applying->model, ROW_TABLE_BAR, &bar);
 	if (before != NULL && !is_higher(&bar, before)) {
 		/*
-		 * Close a fault that exceeded the existing threshold, even
-		 * though the threshold itself does not change.
+		 * Keep the existing threshold. If an open fault has exceeded it
+		 * since it was set, store it again, so that its new timestamp
+		 * suppresses that fault.
 		 */
 		if (fault->end_ms != 0 || fault->open_ms <= before->made_ms)
 			return REPLY_UNCHANGED;

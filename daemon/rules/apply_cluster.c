@@ -7,7 +7,7 @@
 /* Maximum number of expired invitations removed when one is added. */
 #define EXPIRED_MAX	16
 
-/* Create the cluster, and give the leader a node number as a join would. */
+/* Create the cluster, and assign the leader its node number. */
 int
 apply_cluster_init(struct applying *applying)
 {

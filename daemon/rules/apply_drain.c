@@ -9,9 +9,9 @@
 #define SEEN_ZERO_NEEDED	2
 
 /*
- * Refuse a drain that would remove a model's last ready replica.  The facts
- * must have been measured after the last change that took anything out of
- * service.  If two concurrent drains each rely on the other's replicas, the
+ * Refuse a drain that would remove a model's last ready replica. The replica
+ * counts must have been measured after the last change that took anything out
+ * of service. If two concurrent drains each rely on the other's replicas, the
  * second is therefore refused.
  */
 static int
@@ -281,7 +281,7 @@ apply_drain_next(struct applying *applying)
 	return reply;
 }
 
-/* Returning a node to service bypasses all guards (R5). */
+/* Returning a node to service bypasses all guards (invariant R5). */
 int
 apply_node_undrain(struct applying *applying)
 {

@@ -38,9 +38,7 @@ describe_fault(const struct row_fault *fault, char text[1025])
 	    fault->device, fault->text[0] != '\0' ? ": " : "", fault->text);
 }
 
-/*
- * Store a fault and audit any change of state.  before is NULL for a new one.
- */
+/* Store a fault and audit any change of state. "before" may be NULL. */
 static void
 store_fault(struct applying *applying, const struct row_fault *before,
     const struct row_fault *fault)
@@ -204,8 +202,8 @@ apply_fault_seen(struct applying *applying)
 }
 
 /*
- * Close the faults of removed nodes.  If a fault's live plan is being ended
- * too, forget.c closes the fault instead.
+ * Close the faults of removed nodes. If a fault has a live plan on a removed
+ * node, end_plan() in forget.c closes the fault together with the plan.
  */
 void
 faults_forget(struct applying *applying)

@@ -145,8 +145,8 @@ apply_key_revoke(struct applying *applying)
 }
 
 /*
- * A key has at most two secrets, so a rotation ends the overlap of the previous
- * one.
+ * Replace a key's secret. Only one previous secret is kept, so a second
+ * rotation invalidates the oldest secret even if its overlap has not ended.
  */
 int
 apply_key_rotate(struct applying *applying)

@@ -236,8 +236,9 @@ seat_node(struct applying *applying, const struct row_node *before,
 }
 
 /*
- * When the first member is designated, designate all current members too.
- * Otherwise each would lose its Raft role permanently after an outage.
+ * When an administrator first designates a node as a Raft member, designate the
+ * current members too. Otherwise a member that was replaced during an outage
+ * could never become a member again.
  */
 static void
 name_members(struct applying *applying)

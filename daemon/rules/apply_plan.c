@@ -438,7 +438,10 @@ apply_plan_rollback(struct applying *applying)
 	reply = check_rollback(&work);
 	if (reply != REPLY_OK)
 		return reply;
-	/* drover itself uses this entry to withdraw a plan. */
+	/*
+	 * Learn only from an operator's rollback. The leader also uses this
+	 * entry, to withdraw a plan whose preconditions no longer hold.
+	 */
 	if (plan_has_availability(applying->model) &&
 	    applying_role(applying) != ROLE_SYSTEM)
 		plan_learn_rollback(&work);

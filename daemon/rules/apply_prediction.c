@@ -116,8 +116,9 @@ is_orphaned(const struct applying *applying,
 }
 
 /*
- * Update the class's count of void predictions.  All of them are counted in
- * the call for the first one, because an entry may change each row only once.
+ * Add the voided predictions of one class to its accuracy row. An entry may
+ * change a row only once, so the call for the class's first prediction counts
+ * them all, and later calls do nothing.
  */
 static void
 count_voids(struct applying *applying, size_t first)

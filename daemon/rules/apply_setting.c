@@ -4,7 +4,7 @@
 #include "rules/applying.h"
 #include "rules/plan_work.h"
 
-/* Cluster-wide settings cannot change while a plan is active (G13). */
+/* Cluster-wide settings cannot change while a plan is active (guard G13). */
 static int
 check_no_plan_acts(struct applying *applying)
 {

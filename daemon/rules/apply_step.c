@@ -16,7 +16,7 @@
 /* Time allowed for probing a step whose outcome is unknown. */
 #define PROBE_MS	60000
 
-/* Undo, restore and non-disruptive steps bypass all guards (R5). */
+/* Undo, restore and non-disruptive steps bypass all guards (invariant R5). */
 static bool
 bypasses_guards(const struct row_step *step)
 {

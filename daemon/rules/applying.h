@@ -45,8 +45,9 @@ void	applying_audit(struct applying *applying, const char *object,
 int	refuse(struct applying *applying, enum reply reply,
 	    const char *subject, int64_t have, int64_t need);
 /*
- * Choose the wording of a stored text.  Below feature level 17 it must be the
- * legacy one, which older nodes store too.
+ * Choose the wording of a text that is stored in the replicated state. Below
+ * feature level 17, return the legacy wording, so that all nodes compute the
+ * same hashes as those that run an older release.
  */
 const char *applying_words(const struct applying *applying, const char *legacy,
 	    const char *current) __attribute__((format_arg(2), format_arg(3)));
@@ -56,7 +57,7 @@ enum role applying_role(const struct applying *applying);
 int	check_room(struct applying *applying, enum row_table table,
 	    int64_t limit);
 
-/* Validate the targets and arguments against the entry's kind (R7). */
+/* Validate the targets and arguments against the entry's kind. */
 int	check_entry(struct applying *applying);
 
 /* Copy a text.  Entry limits match the row sizes, so it always fits. */
@@ -72,12 +73,14 @@ copy_text(char *to, size_t room, const char *from)
 #define put_text(field, from)	copy_text(field, sizeof(field), from)
 
 /*
- * Clean up after the entry's target nodes, which are being removed or
- * replaced.  End their faults, predictions and plans, and release their holds.
- * The node rows themselves are not changed.
+ * Clean up after the entry's target nodes, which are being removed or replaced.
+ * End their faults, predictions and plans, and release their holds. The node
+ * rows themselves are not changed.
  */
 void	nodes_forget(struct applying *applying);
-/* Return whether name is one of the target nodes, or an object on one. */
+/*
+ * Return whether "name" is one of the entry's target nodes or their backends.
+ */
 bool	is_forgotten(const struct applying *applying, const char *name);
 /* Helpers of nodes_forget(), each defined with the rules for its table. */
 void	faults_forget(struct applying *applying);
@@ -87,15 +90,16 @@ void	holds_forget(struct applying *applying);
 void	fault_end(const struct applying *applying, struct row_fault *fault);
 
 /*
- * find_node() returns the node for a target index, or NULL.  object_of_node()
- * formats its object name, such as "node/n1".
+ * find_node() returns the node named by the entry's target with this index, or
+ * NULL. object_of_node() formats its name for the audit log, as in "node/n1".
  */
 const struct row_node *find_node(const struct applying *applying,
 	    size_t target);
 const char *object_of_node(const struct applying *applying, size_t target,
 	    char object[129]);
 /*
- * Check that a typed confirmation, if present, names the entry's only target.
+ * If the operator typed a name to confirm the action, check that it is the name
+ * of the entry's only target.
  */
 int	check_typed(struct applying *applying);
 

@@ -36,8 +36,9 @@ struct bar_finding {
 };
 
 /*
- * Compute the threshold for a false alarm, leaving who, reason and wall_ms
- * unset.  Returns false if the fault's class does not support thresholds.
+ * Compute the threshold for a false alarm. The caller fills in the "who",
+ * "reason" and "wall_ms" fields. Returns false if the fault's class does not
+ * support thresholds.
  */
 bool	bar_make(struct row_bar *bar, const struct row_fault *fault,
 	    int64_t now_ms);

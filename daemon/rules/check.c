@@ -117,9 +117,9 @@ static const struct entry_use uses[] = {
 };
 
 /*
- * Optional arguments that were added to an existing kind of entry.  Members
- * below the level cannot decode them.  All arguments that are beyond the bit
- * mask must be listed here.
+ * Optional arguments that were added to an existing kind of entry, and the
+ * feature level that nodes need to decode them. Arguments numbered above 64 do
+ * not fit in the bit masks, and must be listed here.
  */
 static const struct added_argument {
 	uint16_t	kind, number;

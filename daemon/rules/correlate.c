@@ -64,7 +64,9 @@ is_cause(const struct row_fault *root, const struct row_fault *fault,
 		return root->since_ms + TOGETHER_MS < fault->since_ms;
 	if (where == WHERE_NO_LATER)
 		return root->since_ms <= fault->since_ms + TOGETHER_MS;
-	/* A fault that has returned can have a new cause. */
+	/*
+	 * For a recurring fault, measure the window from the latest occurrence.
+	 */
 	return began_ms(root) <= CORRELATE_WINDOW_MS + (fault->since_ms >
 	    fault->first_ms ? fault->since_ms : fault->first_ms);
 }

@@ -1,4 +1,3 @@
-/* SHA-256 using libcrypto. */
 #include <errno.h>
 #include <string.h>
 

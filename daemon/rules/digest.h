@@ -1,4 +1,4 @@
-/* SHA-256 of a contiguous buffer. */
+/* Compute and format SHA-256 digests. */
 #ifndef DROVER_RULES_DIGEST_H
 #define DROVER_RULES_DIGEST_H
 

@@ -24,8 +24,8 @@ bool	drain_is_of_zone(const struct row_node *node,
 bool	drain_must_wait(const struct cluster_state *model,
 	    const struct row_node *node);
 /*
- * Return the longest-waiting node whose drain can start, or NULL.  If behind
- * is not NULL, consider only nodes that come after it in that order.
+ * Return the longest-waiting node whose drain can start, or NULL. If "behind"
+ * is not NULL, skip that node and all that have waited longer.
  */
 const struct row_node *drains_first(const struct cluster_state *model,
 	    const struct row_node *behind);

@@ -240,10 +240,7 @@ code_zeros(struct coder *coder)
 			mark_invalid(coder);
 }
 
-/*
- * Encode or decode a whole entry.  The length field is checked or filled in
- * afterwards.
- */
+/* Encode or decode an entry. When encoding, the caller fills in the length. */
 static void
 code_entry(struct coder *coder, struct entry *entry)
 {

@@ -106,9 +106,10 @@ struct entry {
 int	entry_encode(const struct entry *entry, void *buffer, size_t size,
 	    size_t *length);
 /*
- * Decode an entry.  Its texts point into bytes, which must outlive them.
- * Returns 0, -EPROTO if the data is malformed, or -ENOTSUP if a newer version
- * wrote it, in which case this node cannot continue applying the log.
+ * Decode an entry. Its strings point into the input buffer, which must outlive
+ * the entry. Returns 0, -EPROTO if the data is malformed, or -ENOTSUP if a
+ * newer version wrote it, in which case this node cannot continue applying the
+ * log.
  */
 int	entry_decode(struct entry *entry, const void *bytes, size_t length);
 

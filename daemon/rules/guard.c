@@ -57,7 +57,10 @@ disrupts(const struct guard_case *asked)
 	return false;
 }
 
-/* Repairing a node's Raft log is disruptive, but costs no serving capacity. */
+/*
+ * Return whether the plan takes serving capacity away. Repairing a node's Raft
+ * log is disruptive, but leaves its backends in service.
+ */
 static bool
 removes_slots(const struct guard_case *asked)
 {
@@ -74,7 +77,10 @@ stops_a_node(const struct guard_case *asked)
 	    has_operation(asked, OPERATION_REPLICA_REPAIR);
 }
 
-/* A tuning trial on a node that is down must not hold up repairs. */
+/*
+ * Return whether a plan counts as disruptive. A tuning trial on a node that is
+ * down does not, so that it cannot block repairs.
+ */
 static bool
 plan_disrupts(const struct cluster_state *model, const struct row_plan *plan)
 {
@@ -130,8 +136,8 @@ is_unloaded_elsewhere(const struct guard_case *asked)
 }
 
 /*
- * An operator's plan only has to leave one ready replica, and typing the
- * target's name overrides even that.
+ * A plan that an operator requested must leave one ready replica of each model,
+ * unless the operator confirmed it by typing the target's name.
  */
 static struct guard_answer
 check_last_replica(const struct guard_case *asked)
@@ -279,8 +285,8 @@ check_quorum(const struct guard_case *asked)
 }
 
 /*
- * If a plan transfers the leadership itself, check this guard only before its
- * individual steps.
+ * Do not stop the leader. A plan that first transfers the leadership may start,
+ * because the guard is checked again before each disruptive step.
  */
 static struct guard_answer
 check_leader(const struct guard_case *asked)
@@ -532,7 +538,7 @@ static struct guard_answer (*const functions[])(const struct guard_case *) =
 	[GUARD_VANISHED] = check_vanished,
 };
 
-/* Guards that need an operator come before those that clear by themselves. */
+/* Report guards that need an operator before those that clear by themselves. */
 static const enum guard_number order[] = {
 	GUARD_HOLD, GUARD_EXTENT, GUARD_VANISHED, GUARD_STORM,
 	GUARD_ATTEMPTS, GUARD_QUORUM, GUARD_LEADER, GUARD_MIN_READY,
@@ -541,9 +547,9 @@ static const enum guard_number order[] = {
 };
 
 /*
- * Return whether a guard applies only to automatic plans.  These guards limit
- * the harm of unattended, repeated actions.  An operator has seen the impact
- * of the plan, and requests it only once.
+ * Return whether a guard applies only to automatic plans. These guards limit
+ * the harm of unattended, repeated actions, so they do not apply to a plan that
+ * an operator has reviewed and requested.
  */
 static bool
 is_automatic_only(enum guard_number guard)

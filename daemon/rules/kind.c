@@ -1,4 +1,3 @@
-/* The table of the kinds of entries. */
 #include "lib/util.h"
 #include "rules/kind.h"
 
@@ -16,7 +15,7 @@ kind_find(unsigned int number)
 {
 	size_t i;
 
-	/* Fast path, which applies as long as the numbers have no gaps. */
+	/* Use the number as an index, unless the table has gaps before it. */
 	if (number >= 1 && number <= KINDS &&
 	    kinds[number - 1].number == number)
 		return &kinds[number - 1];

@@ -1,4 +1,3 @@
-/* Validate single lines of UTF-8. */
 #include <stdint.h>
 #include <string.h>
 

@@ -1,4 +1,3 @@
-/* The in-memory state, stored as one list per table, sorted by key. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -165,7 +164,7 @@ list_remove(struct list *list, size_t place)
 	    (list->count - place) * sizeof(*list->rows));
 }
 
-/* Reclaim the unused positions before oldest in one batch. */
+/* Reclaim the positions of expired requests once there are enough of them. */
 static void
 compact_requests(struct cluster_state *model)
 {

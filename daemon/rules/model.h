@@ -42,7 +42,7 @@
  * places a model does not block changes to settings.
  */
 #define MODEL_FEATURE_PLACEMENT	13
-/* This level adds anomalies, learned predictions, false alarms and tuning. */
+/* Adds anomalies, learned predictions, false-alarm thresholds and tuning. */
 #define MODEL_FEATURE_LEARNING	14
 /* From this level on, only related plans count as attempts (guard G4). */
 #define MODEL_FEATURE_ATTEMPTS	15
@@ -59,8 +59,8 @@ struct model_meta {
 	int64_t		wall_ms;
 	int64_t		feature_level;
 	/*
-	 * Index of the last entry that took something out of service.  Facts
-	 * measured before it are too old for a guard.
+	 * Index of the last entry that took something out of service. Guards
+	 * reject capacity measurements that were taken before it.
 	 */
 	int64_t		serving_index;
 	/*
@@ -95,7 +95,7 @@ size_t	model_count(const struct cluster_state *model, enum row_table table);
 /* Return row i in key order, as a pointer to the table's struct row_NAME. */
 const void *model_at(const struct cluster_state *model, enum row_table table,
 	    size_t i);
-/* Return the row with the same key fields as key, or NULL. */
+/* Return the row whose key fields equal those of "key", or NULL. */
 const void *model_find(const struct cluster_state *model, enum row_table table,
 	    const void *key);
 
@@ -118,7 +118,7 @@ const struct row_pin *model_pin(const struct cluster_state *model,
 	    const char *node);
 const struct row_placement *model_placement(const struct cluster_state *model,
 	    const char *name);
-/* Return whether key is pinned for the node, or the node has no pin yet. */
+/* Return whether the node is pinned to this public key, or has no pin yet. */
 bool	model_pin_is(const struct cluster_state *model, const char *node,
 	    const char *key);
 const struct row_hold *model_hold(const struct cluster_state *model,
@@ -174,10 +174,13 @@ const struct row_request *model_request(const struct cluster_state *model,
 /* Return request record i in log order, or NULL past the last. */
 const struct row_request *model_oldest_request(const struct cluster_state
 	    *model, size_t i);
-/* Return whether a silence covers the fault at the given cluster time. */
+/* Return whether an operator has silenced the fault at this cluster time. */
 bool	model_is_silenced(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
-/* Return an unexpired hold of the kind on scope or on "cluster", or NULL. */
+/*
+ * Return an unexpired hold of this kind on the given scope or on the whole
+ * cluster, or NULL.
+ */
 const struct row_hold *model_hold_on(const struct cluster_state *model,
 	    enum hold_kind kind, const char *scope);
 
@@ -199,7 +202,7 @@ int	model_sum_subtract(uint64_t sum[4], enum row_table table,
 /* Return whether two states have equal rows and metadata. */
 bool	model_equal(const struct cluster_state *left,
 	    const struct cluster_state *right);
-/* Return the size, with the NUL, of the longest text that a fault may have. */
+/* Return the maximum size of a fault's text, including the NUL. */
 size_t	model_fault_text_bytes(const struct cluster_state *model);
 
 #endif

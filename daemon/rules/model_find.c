@@ -7,7 +7,7 @@
 #include "rules/plan.h"
 #include "rules/target.h"
 
-/* Set a key field.  Lookups do not read the other fields of the row. */
+/* Set a text field of a lookup key. Returns false if the name is too long. */
 static bool
 put_name(char *field, size_t room, const char *name)
 {

@@ -125,10 +125,11 @@ enum operation_number {
 #undef OPERATION
 };
 
-/* Suffix of a model name: unload by force, because the runner is hung. */
+/* Appended to an unload step's model name to kill a hung runner. */
 #define PLAN_BY_FORCE	" by-force"
 /*
- * Suffix of a model name: unload only after the routers have stopped using it.
+ * Appended to an unload step's model name to delay the unload until the routers
+ * have stopped sending requests to the replica.
  */
 #define PLAN_UNHURRIED	" unhurried"
 

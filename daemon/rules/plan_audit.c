@@ -7,7 +7,7 @@
 #include "rules/strategy.h"
 
 static const struct {
-	/* The wording used below feature level 16. */
+	/* The wording of older releases, which is hashed below level 16. */
 	const char	*legacy;
 	const char	*current;
 } messages[] = {
@@ -69,7 +69,9 @@ plan_audit_step(struct plan_work *work, const struct row_step *step,
 
 	if (work->before != NULL && before->state == step->state)
 		return;
-	/* The plan's own record already shows that the step is pending. */
+	/*
+	 * The audit row of the plan already implies that its steps are pending.
+	 */
 	if (step->state == STEP_STATE_WAITING ||
 	    step->state == STEP_STATE_READY)
 		return;
@@ -84,8 +86,8 @@ plan_audit_step(struct plan_work *work, const struct row_step *step,
 }
 
 /*
- * The leader describes the obstacle in the entry, so that the wording can
- * change without changing what the replicas compute.
+ * Describe the guard that blocks a plan. The leader supplies the explanation in
+ * the entry, so that its wording can change without a new feature level.
  */
 static void
 describe_block(const struct plan_work *work, const struct guard_kind *guard,

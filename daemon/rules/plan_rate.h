@@ -11,8 +11,8 @@
 #include "rules/applying.h"
 
 /*
- * Return whether the rate limits allow the plan to run.  If not, have and need
- * are set to the actual and required values.
+ * Return whether the rate limit, or flap damping, allows the plan to run. If
+ * not, *have and *need are set to the actual and required values.
  */
 bool	plan_rate_allows(const struct cluster_state *model,
 	    const struct row_plan *plan, int64_t now_ms, int64_t *have,

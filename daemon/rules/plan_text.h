@@ -1,16 +1,14 @@
 /*
- * Encode the steps of a plan as one canonical line.  The line is carried in
- * log entries, and is part of the hash that approvals are bound to.
+ * Encode the steps of a plan as one canonical line. The line is carried in log
+ * entries, and is part of the hash that approvals are bound to.
  *
- *	step = n phase operation node target argument timeout tries after
- *	    undo_of
- *	line = step *(";" step)
- *
- * Fields are separated by one space.  Numbers are decimal, operations are
- * given by name, and "-" is an empty text.  Space, "%", ";" and a lone "-" are
- * percent-encoded with uppercase digits.  after is a bit mask of prerequisite
- * steps, which must have lower numbers, so cycles are impossible.  undo_of is
- * 1 plus the number of the step to undo, or 0.
+ * Steps are separated by ";". Each has these fields, separated by one space: n,
+ * phase, operation, node, target, argument, timeout, tries, after, undo_of.
+ * Numbers are decimal, operations are given by name, and "-" is an empty text.
+ * Space, "%", ";" and a lone "-" are percent-encoded with uppercase digits.
+ * "after" is a bit mask of prerequisite steps, which must have lower numbers,
+ * so cycles are impossible. "undo_of" is 1 plus the number of the step to undo,
+ * or 0.
  */
 #ifndef DROVER_RULES_PLAN_TEXT_H
 #define DROVER_RULES_PLAN_TEXT_H

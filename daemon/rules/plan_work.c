@@ -400,8 +400,8 @@ is_failed_among(const struct plan_work *work, bool undos)
 }
 
 /*
- * Enable the steps in phases first to last whose prerequisites are complete.
- * Returns whether all steps in those phases are complete.
+ * Enable each step whose prerequisites are complete, within an inclusive range
+ * of phases. Returns whether all steps in that range are complete.
  */
 static bool
 enable_steps(struct plan_work *work, int64_t first, int64_t last)

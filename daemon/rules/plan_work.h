@@ -47,7 +47,7 @@ bool	plan_is_passive(const struct cluster_state *model,
 	    const struct row_plan *plan);
 /*
  * Return whether the leader stopped the plan because a precondition no longer
- * held.  Such a plan says nothing about its strategy.
+ * held. Such a plan does not count as a failure of its strategy.
  */
 bool	plan_is_withdrawn(const struct row_plan *plan);
 /* Return whether an effector has begun a disruptive step of the plan. */

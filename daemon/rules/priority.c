@@ -1,6 +1,6 @@
 #include "rules/priority.h"
 
-/* Add one point every 12 s, which is 50 points in ten minutes. */
+/* Priority rises by one point every 12 s, or 50 points in ten minutes. */
 #define AGE_POINT_MS	12000
 #define FAILURE_MILLI	10000
 /* Capacity counts as ample at 150% of the required slots. */

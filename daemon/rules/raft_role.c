@@ -79,8 +79,8 @@ may_vote(const struct role_node *node)
 }
 
 /*
- * Return the desired number of voters.  Nodes that are down count towards the
- * first three voters only.
+ * Return the desired number of voters. Nodes that are down are counted only to
+ * keep the minimum of three voters.
  */
 static size_t
 target_of(const struct role_case *asked)
@@ -342,7 +342,10 @@ try_demote(const struct role_look *look, struct role_change *next)
 	return true;
 }
 
-/* Return whether the node would displace a member only for the zone spread. */
+/*
+ * Return whether all member positions are filled by healthy nodes, but adding
+ * this node would spread the members over more zones.
+ */
 static bool
 displaces_member(const struct role_look *look, size_t node)
 {
@@ -386,7 +389,7 @@ try_drop(const struct role_look *look, struct role_change *next)
 	    (look->good_members >= wanted && look->count > wanted);
 }
 
-/* Suggest a node that an administrator could designate for a better spread. */
+/* Suggest a node that would improve the zone spread if made a member. */
 static struct role_change
 advise_designation(const struct role_look *look)
 {
@@ -460,8 +463,8 @@ role_is_sure(const struct cluster_state *model, const struct row_node *node,
 }
 
 /*
- * Return whether the node is or will be a member, in a cluster that has
- * designated members.
+ * Return whether the node is a Raft member or is designated to become one.
+ * Nodes without an address, or that have been down for long, are excluded.
  */
 static bool
 fills_seat(const struct row_node *node, int64_t now_ms)

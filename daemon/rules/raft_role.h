@@ -111,10 +111,10 @@ bool	role_is_open_to(const struct cluster_state *model,
 bool	role_is_sure(const struct cluster_state *model,
 	    const struct row_node *node, size_t seats);
 /*
- * Return whether Raft positions stay vacant only because the other nodes are
- * not designated.  If so, advice receives the command to run, followed by the
- * reason as a shell comment.  The command comes first because events are
- * short.
+ * Return whether the cluster has too few Raft members only because no further
+ * nodes are designated. If so, "advice" receives the command that designates
+ * one, followed by the reason as a shell comment. The command comes first so
+ * that it survives truncation in an event.
  */
 bool	role_lacks_names(const struct cluster_state *model, size_t seats,
 	    int64_t now_ms, char advice[ROLE_ADVICE_BYTES]);

@@ -1,4 +1,3 @@
-/* The tables of replies and roles. */
 #include <errno.h>
 #include <string.h>
 

@@ -65,7 +65,8 @@ struct policy {
 };
 
 /*
- * Choose the approval mode.  Below 90% confidence, any risk needs an operator.
+ * Choose the approval mode. If the confidence in the fault is below 90%, every
+ * plan with a nonzero risk needs an operator's approval.
  */
 enum plan_mode mode_of(const struct policy *policy, int64_t risk,
 	    int64_t confidence_ppm);

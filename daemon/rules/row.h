@@ -67,7 +67,7 @@ int	row_compare(enum row_table table, const void *left,
 /* Return whether all fields are equal. */
 bool	row_equal(enum row_table table, const void *left, const void *right);
 
-/* A growable buffer of bytes to hash.  failed is set if an allocation fails. */
+/* A growable buffer of bytes to hash. "failed" records a failed allocation. */
 struct row_bytes {
 	unsigned char	*bytes;
 	size_t		 length;

@@ -87,8 +87,8 @@ quarantine_target(struct plan_work *work, const struct row_step *step,
 }
 
 /*
- * Return whether a restart by an operator resolves the fault of the plan that
- * holds the quarantine.
+ * Return whether restarting the backend resolves the fault for which this plan
+ * quarantined it.
  */
 static bool
 is_for_restart(const struct row_plan *holder)

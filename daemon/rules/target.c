@@ -23,7 +23,7 @@ digest_of(const char *name)
 	return digest;
 }
 
-/* Copy the name, shortening it if it is longer than most bytes. */
+/* Copy a name. If it is too long, replace its tail with a hash suffix. */
 static void
 shorten_name(char *to, size_t most, const char *name)
 {
