@@ -152,8 +152,8 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	size_t count = 0;
 
 	/*
-	 * Older voters cannot read this kind of entry, so the action is
-	 * reported only by its event.
+	 * Older voters cannot decode this kind of entry, so skip the audit
+	 * record.
 	 */
 	if (!is_kind_supported(core, kind))
 		return;

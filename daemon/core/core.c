@@ -46,8 +46,8 @@ emit_event(void *context, enum event_id id, const char *object,
 }
 
 /*
- * Emit the event of an applied entry.  Every member does so itself, so these
- * events are not sent to members.
+ * Emit the event of an applied entry. Each Raft member emits such events
+ * itself, so they are forwarded only to non-member nodes.
  */
 static void
 emit_applied(void *context, enum event_id id, const char *object,
@@ -183,7 +183,7 @@ configuration_changed(void *context)
 	apply_live(context);
 }
 
-/* SIGHUP reaches every process, but an API reload reaches only the core. */
+/* Ask the parent to reload the other processes, unless SIGHUP has done so. */
 static void
 configuration_settled(void *context)
 {
@@ -351,10 +351,9 @@ core_poll_soon(void *context)
 }
 
 /*
- * Schedule at most one check per loop iteration, however many entries were
- * applied.  During a burst the check is deferred, because a follower has
- * further entries to acknowledge, and minor entries such as notes create no
- * work for the leader.
+ * Schedule the pending work after an entry has been applied. Within a burst of
+ * entries, the work is deferred and batched, unless this node is the leader and
+ * the entry may require further proposals.
  */
 static void
 shared_changed(void *context)

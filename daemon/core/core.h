@@ -42,11 +42,11 @@
 #include "core/faults/reconcile.h"
 #include "process/child.h"
 
-/* What must be republished.  Each level includes the previous ones. */
+/* The parts of core.seg to update. Each level includes the previous ones. */
 enum show_reach {
 	SHOW_NOTHING,
 	SHOW_ROWS,	/* changed rows and the log position */
-	SHOW_HEALING,	/* faults and plans, which must be evaluated */
+	SHOW_HEALING,	/* also the fault and plan tables */
 	SHOW_ALL
 };
 
@@ -153,7 +153,7 @@ struct core {
 	bool				 auditing;
 	/* Time of the last failed submission, or 0. */
 	uint64_t			 audited_ms;
-	/* The last drain whose remaining requests were reported. */
+	/* Log index of the last late drain whose requests were reported. */
 	int64_t				 leftovers;
 	/* drain_next.c has a proposal outstanding. */
 	bool				 drain_next;
@@ -166,7 +166,7 @@ struct core {
 int	core_run(const struct child_options *options, struct config *config,
 	    struct reload_text *text);
 
-/* core.c: schedule the pending work for the next loop iteration. */
+/* core.c: schedule publishing and leader tasks for the next loop iteration. */
 void	core_poll_soon(void *context);
 
 /* healing.c: detectors, faults, plans and steps. */
@@ -204,8 +204,9 @@ int64_t	show_due(struct core *core);
  */
 int64_t	show_send(struct core *core);
 /*
- * The two halves of a tick's update. show_name_nodes() builds the rows of all
- * nodes. show_all() takes its result, builds the other rows and publishes.
+ * show_name_nodes() builds the rows of all nodes and returns 0 or a negative
+ * errno. Pass that result to show_all(), which builds the cluster-wide rows and
+ * publishes the segment.
  */
 int	show_name_nodes(struct core *core);
 void	show_all(struct core *core, int error);

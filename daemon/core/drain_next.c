@@ -42,10 +42,10 @@ propose_entry(struct core *core, struct entry *entry)
 }
 
 /*
- * Propose draining a zone if it is ready.  A zone that holds the last replica
- * of a model keeps waiting, as do all later zones, because a refusal every
- * second would flood the audit log.  Returns true if a model is moving off the
- * zone; that may take long, so the next zone may be tried meanwhile.
+ * Propose draining a zone if it is ready. If the zone holds the last replica of
+ * a model, propose nothing, because a refusal every second would flood the
+ * audit log. Returns true if the next zone may be tried, which is the case
+ * while a model is being moved off this one.
  */
 static bool
 try_zone(struct core *core, const struct cluster_state *model,

@@ -111,7 +111,8 @@ endpoint_move(struct core *core, const struct config *config,
 	if (core->api == NULL || strcmp(listen, core->listening) == 0)
 		return 0;
 	/*
-	 * An unchanged address that failed earlier must not block the reload.
+	 * If the address is unchanged, an earlier failure to listen on it must
+	 * not block the reload.
 	 */
 	if (config != core->config &&
 	    strcmp(listen, core->config->api.listen) == 0)

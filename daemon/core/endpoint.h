@@ -10,8 +10,9 @@
 /* Start serving.  A failure is reported, and the node continues without it. */
 void	endpoint_start(struct core *core);
 /*
- * Listen at the address in config, which is not active yet.  Returns 0, or a
- * negative errno with a one-line message in detail and the listener unchanged.
+ * Move the TLS listener to the address in a configuration that is about to
+ * become active. Returns 0, or a negative errno with a one-line message in
+ * "detail" and the listener unchanged.
  */
 int	endpoint_move(struct core *core, const struct config *config,
 	    char detail[TLS_DETAIL_BYTES]);

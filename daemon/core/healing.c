@@ -72,7 +72,7 @@ on_models_changed(void *context, const char *target)
 		backends_models(&core->backends, name + 1);
 }
 
-/* Probe the backend immediately, because it was down a moment ago. */
+/* Request a canary and a model list from a backend that was just repaired. */
 static void
 want_canary(void *context, const char *wanted)
 {
@@ -295,7 +295,7 @@ collect_findings(struct core *core)
 		    core->findings, strlen(core->findings), now_ms(core));
 }
 
-/* Use the last published rows, which are the ones that other nodes see too. */
+/* Compute the wanted replicas from the published rows, as all nodes do. */
 static void
 want_copies(struct core *core)
 {

@@ -233,8 +233,8 @@ was_up(struct table_image *backends, const char *name)
 }
 
 /*
- * For a multi-node server, show its status instead of the uninformative
- * connection error.
+ * If a multi-node server is not up, replace the connection error with the
+ * status of its group.
  */
 static void
 describe_group(const struct core *core, struct drover_backend_row *row)

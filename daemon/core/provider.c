@@ -81,8 +81,8 @@ serving_of(struct core *core)
 }
 
 /*
- * Add the current facts to an entry.  If the caller acts on an earlier
- * version, keep that index, so that the rules refuse the entry with
+ * Add the current measurements to an entry. If the caller previewed an earlier
+ * log index, keep that index, so that the rules refuse the entry with
  * REPLY_STALE_FACTS if a node has left service since.
  */
 static int
@@ -198,7 +198,7 @@ resolve_target(void *context, enum api_named named, const char *given,
 	    detail);
 }
 
-/* Return true if the request alone does not show the old and new values. */
+/* Return true if the preview should list the old and new values. */
 static bool
 needs_effects(const struct entry *entry)
 {
@@ -312,10 +312,7 @@ count_rows(json_t *object, const struct cluster_state *shared)
 	}
 }
 
-/*
- * Add "named", the nodes nominated as Raft members ("n1 n2"), if there are
- * any.
- */
+/* Add "named", the designated Raft members ("n1 n2"), if there are any. */
 static void
 add_named(json_t *object, const struct cluster_state *shared)
 {
@@ -336,10 +333,7 @@ add_named(json_t *object, const struct cluster_state *shared)
 		json_object_set_new(object, "named", json_string(names));
 }
 
-/*
- * Add "seats", the command to run if Raft roles are vacant for lack of
- * nominees.
- */
+/* Add "seats", the command to run if too few Raft members are designated. */
 static void
 add_advice(json_t *object, const struct core *core,
     const struct cluster_state *shared)

@@ -47,7 +47,7 @@ static void
 sample_processes(struct core *core, uint32_t router_restarts)
 {
 	/*
-	 * Relay twice: from a process that has exited, then from its
+	 * Relay the events of an exited process first, then those of its
 	 * successor.
 	 */
 	relay_events(core);

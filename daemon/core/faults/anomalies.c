@@ -14,12 +14,9 @@
 #include "rules/target.h"
 #include "store/usual_file.h"
 
-/*
- * An alarm ends after this long without a verdict, as when its backend is
- * gone.
- */
+/* Clear an alarm after this long without data, e.g. for a removed backend. */
 #define UNJUDGED_MS	(5 * USUAL_PERIOD_MS)
-/* The anomaly is certain, but whether it is harmful is not. */
+/* Use a low confidence, because an anomaly is not necessarily harmful. */
 #define CONFIDENCE_PPM	500000
 /* Metrics that contribute less than this share of the score are not named. */
 #define NAMED_SHARE	0.1
@@ -38,7 +35,7 @@ save_baselines(const struct anomalies *unusual)
 	free(bytes);
 }
 
-/* Returns false if the data is no better than this node's baselines. */
+/* Load saved baselines. Returns false unless they replace the current ones. */
 static bool
 load_baselines(struct anomalies *unusual, const void *bytes, size_t length,
     const char *from)
@@ -134,7 +131,8 @@ void
 anomalies_stop(struct anomalies *unusual)
 {
 	/*
-	 * Saving incomplete baselines would keep the next core from learning.
+	 * If learning is incomplete, save nothing, so that the next core
+	 * resumes it.
 	 */
 	if (unusual->learner != NULL)
 		spawn_forget(unusual->learner);

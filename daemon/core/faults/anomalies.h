@@ -56,8 +56,8 @@ void	anomalies_stop(struct anomalies *unusual);
 void	anomalies_sample(struct anomalies *unusual, const struct sample *sample,
 	    const struct backend_status *backends, size_t count);
 /*
- * Adopt saved baselines if they are better than ours. from is used in log
- * lines.
+ * Adopt saved baselines that have more training than the current ones. "from"
+ * names their source in log messages.
  */
 void	anomalies_adopt_baselines(struct anomalies *unusual, const void *bytes,
 	    size_t length, const char *from);

@@ -54,9 +54,9 @@ void	faults_read_round_trips(struct faults *faults,
 	    const struct table_image *members);
 
 /*
- * Set the sample interval.  Samples much further apart form a gap, across
- * which no condition persists.  If this changes the gap length, the detectors
- * restart.
+ * Set the sampling interval. If several samples in a row are missing, the
+ * detectors discard the conditions that they were timing. If the new interval
+ * changes the length of such a gap, the detectors restart.
  */
 void	faults_set_interval(struct faults *faults, int64_t interval_ms);
 
@@ -74,7 +74,7 @@ void	faults_set_config(struct faults *faults, const struct config *config);
 void	faults_set_level(struct faults *faults, int64_t level);
 
 /*
- * Set the replicas that this node's backends should receive. copies must
+ * Set the replicas that this node's backends should receive. The array must
  * remain valid until the next call.
  */
 void	faults_set_replicas(struct faults *faults,
@@ -119,8 +119,8 @@ bool	faults_model_is_hung(const struct faults *faults, const char *backend,
 /*
  * Check whether the latest sample justifies a destructive step: the backend is
  * down, or it has made no progress for the whole detection window and there is
- * direct proof of a hang.  model is "" for the whole backend.  Otherwise the
- * reason is written to reason.
+ * direct proof of a hang. "model" is "" for the whole backend. If the result is
+ * false, "reason" explains why.
  */
 bool	faults_prove_hang(const struct faults *faults, const char *backend,
 	    const char *model, char *reason, size_t size);

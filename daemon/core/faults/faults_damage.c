@@ -38,7 +38,7 @@ faults_check_files(struct faults *faults, const struct faults_input *seen)
 		for (j = 0; j < seen->backend_count; j++)
 			report_damage(faults, &seen->backends[j],
 			    &seen->scrubbed->damage[i]);
-	/* This has no effect on objects that are not models. */
+	/* Clear the findings of all models that are no longer damaged. */
 	for (i = 0; i < faults->looked_count; i++)
 		if (faults->looked[i].seen && !faults->looked[i].damaged)
 			faults_set_condition(faults, &faults->looked[i],

@@ -60,10 +60,7 @@ store_finding(struct faults *faults, const struct finding *finding,
 	memcpy(standing->text, finding->text, sizeof(standing->text));
 }
 
-/*
- * Drop the oldest limit-reached events while there are too many or they are
- * too old.
- */
+/* Drop limit-reached events that have expired or exceed the given count. */
 static void
 forget_reached(struct faults *faults, size_t most)
 {
@@ -88,7 +85,9 @@ record_reached(struct faults *faults, const struct finding *finding,
 	    finding->number, place->object, place->device);
 	struct finding_reached *more;
 
-	/* A prediction that has come true is no longer a prediction. */
+	/*
+	 * The predicted event has occurred, so stop reporting its probability.
+	 */
 	if (standing != NULL)
 		standing->probability_ppm = 0;
 	forget_reached(faults, FINDINGS_REACHED_MAX - 1);
@@ -138,9 +137,9 @@ faults_add_finding(void *context, const struct finding *finding)
 }
 
 /*
- * Take the new figures of an active finding.  A text that starts differently
- * comes from another detector of the same class.  A finding that is about to
- * clear keeps the figures with which its condition was last seen.
+ * Update the measurements in the text of an active finding. Skip the update if
+ * the text starts differently, because it then comes from another detector of
+ * the same class, or if the condition was absent in the latest sample.
  */
 static void
 update_text(void *context, const struct finding *finding)
@@ -162,7 +161,10 @@ update_text(void *context, const struct finding *finding)
 	findings->revision++;
 }
 
-/* A leader below feature level 17 would write a log entry for each update. */
+/*
+ * Refresh the texts of all active findings. Skip this below feature level 17,
+ * where the leader would write a log entry for each update.
+ */
 static void
 update_texts(struct faults *faults)
 {
@@ -412,7 +414,7 @@ is_missing(const struct backend_status *status, const char *model)
 	    VERDICT_BAD;
 }
 
-/* Return the request for this replica, or NULL if there are enough replicas. */
+/* Return the pending request for this replica, or NULL if there is none. */
 static const struct copy_wanted *
 find_wanted_copy(const struct faults *faults, const char *backend,
     const char *model)
@@ -539,8 +541,8 @@ step_wanted(struct faults *faults, const struct faults_input *seen)
 }
 
 /*
- * Clear the findings of models that are tracked only for how much of them is
- * in GPU memory.
+ * Clear model.missing and model.copies for models that are no longer wanted,
+ * but are still tracked because they have been in GPU memory.
  */
 static void
 clear_unwanted(struct faults *faults)
@@ -607,13 +609,13 @@ list_predictable(struct faults *faults)
 	}
 }
 
-/* Start a run at the first sample, or the first after an interval change. */
+/* Start a new detector run at the first sample after a start or reset. */
 static void
 start_run(struct faults *faults)
 {
 	if (faults->findings.run != 0)
 		return;
-	/* A number that is unique to this run. */
+	/* Derive a run identifier that differs from those of earlier runs. */
 	faults->findings.run = faults->wall_ms + faults->looked_ms;
 	faults->findings.begun_ms = faults->looked_ms;
 	faults->findings.gap_ms = faults->gap_ms;

@@ -7,7 +7,7 @@
 #include "rules/line.h"
 #include "schedule/alias_list.h"
 
-/* The server itself has reported the error, several times. */
+/* Confidence is high, because the server has returned the error repeatedly. */
 #define CONFIDENCE_PPM	990000
 
 static bool

@@ -32,7 +32,10 @@ faults_configure(struct faults *faults, const struct config *config)
 	    config->fault_tolerance.predictive_detection.prediction_interval_ms;
 	settings->window_ms = (int64_t)
 	    config->fault_tolerance.predictive_detection.window_size_ms;
-	/* The set of objects with predictions has changed. */
+	/*
+	 * If the enabled predictors have changed, rebuild the list of their
+	 * objects.
+	 */
 	faults->others |= before.trends != settings->trends ||
 	    before.levels != settings->levels ||
 	    before.events != settings->events;
@@ -58,7 +61,10 @@ faults_read_round_trips(struct faults *faults,
 static int
 load_state(struct faults *faults)
 {
-	/* One extra byte reveals a file that is too long. */
+	/*
+	 * Leave space for the NUL, and for one more byte to detect a longer
+	 * file.
+	 */
 	char bytes[sizeof(struct foresight_image) + 2];
 	ssize_t length = file_read_text(faults->file, 0, bytes, sizeof(bytes));
 
@@ -83,10 +89,7 @@ faults_load_state(struct faults *faults, const char *directory)
 		    error == -EBADMSG ? "damaged" :
 		    error == -ESTALE ? "written by another version" :
 		    strerror(-error));
-	/*
-	 * Rewrite a file that was unusable or consumed, so that it is not read
-	 * again.
-	 */
+	/* Overwrite an unusable file, so that the warning is not repeated. */
 	if (error == -EBADMSG || error == -ESTALE)
 		faults->foresight.revision++;
 	faults_save(faults, true);

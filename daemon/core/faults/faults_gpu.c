@@ -56,8 +56,8 @@ faults_check_gpus(struct faults *faults,
 			check_model(faults, status, &status->models[i]);
 		else
 			/*
-			 * Remember how much of the model was in GPU memory, for
-			 * when it is loaded again.
+			 * Keep the model's peak GPU share, to compare with
+			 * after its next load.
 			 */
 			(void)faults_keep_model(faults, status->name,
 			    status->models[i].name);

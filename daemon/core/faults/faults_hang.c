@@ -1,4 +1,4 @@
-/* Answer questions about the hang detector's verdict on a local backend. */
+/* Query the hang detector's verdict on a local backend. */
 #include <stdio.h>
 
 #include "core/faults/faults_parts.h"

@@ -63,8 +63,8 @@ struct faults {
 /* Apply the predictive_detection settings. */
 void	faults_configure(struct faults *faults, const struct config *config);
 /*
- * Save the predictors' state if it has changed, and if a save is due or "now"
- * is set.
+ * Save the predictors' state if it has changed. Unless "now" is true, saves are
+ * rate-limited.
  */
 void	faults_save(struct faults *faults, bool now);
 /* Find or add a model of a local backend.  Returns NULL if out of memory. */

@@ -1,4 +1,6 @@
-/* Adds the reason why a backend is down, which its detector does not know. */
+/*
+ * Copy the error message of each backend that is down into its crash finding.
+ */
 #include <string.h>
 
 #include <drover/rows.h>

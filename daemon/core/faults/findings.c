@@ -73,7 +73,7 @@ findings_set_place(struct finding_place *place, const char *object,
 	put_line(place->device, sizeof(place->device), device);
 }
 
-/* Return the age of a time, or 0 if it is slightly in the future. */
+/* Return the time elapsed since at_ms, or 0 if that is in the future. */
 static json_int_t
 age_of(int64_t at_ms, int64_t now_ms)
 {

@@ -1,19 +1,17 @@
 /*
- * The findings of a node's detectors, as reported to the members.  The leader
- * compares them with the shared state; see reconcile.h.  A report lists the
- * active findings rather than changes, so lost reports and leader changes need
- * no special handling.  A reached limit is an event.  It is repeated for
- * FINDINGS_KEEP_MS, with a number that ensures it is counted once.
+ * The findings of a node's detectors, as reported to the Raft members. The
+ * leader compares them with the shared state; see reconcile.h.
  *
- * A report is a JSON object.  Times are sent as ages, because the clocks of
- * two machines are unrelated.
+ * A report lists all active findings rather than changes, so lost reports and
+ * leader changes need no special handling. A metric reaching its predicted
+ * limit is a one-time event. It is repeated for FINDINGS_KEEP_MS, with a
+ * sequence number that ensures it is counted once.
  *
- *   {"run":..,"revision":..,"begun_ms":..,"gap_ms":..,
- *    "standing":[{"class":..,"object":..,"device":..,..}],
- *    "reached":[..],"ahead":[..]}
- *
- * If nothing has changed, only the first four members are sent.  The reader
- * ignores unknown classes, which may come from a newer version.
+ * A report is a JSON object with the members "run", "revision", "begun_ms" and
+ * "gap_ms". A full report also has the arrays "standing", "reached" and
+ * "ahead". Times are sent as ages, because the clocks of two machines are
+ * unrelated. The reader ignores unknown classes, which may come from a newer
+ * version.
  */
 #ifndef DROVER_CORE_FINDINGS_H
 #define DROVER_CORE_FINDINGS_H
@@ -38,7 +36,7 @@ struct finding_place {
 	char	device[TARGET_BYTES];
 };
 
-/* An active finding: the latest evidence for its class and place. */
+/* An active finding: the latest evidence for one class, object and device. */
 struct finding_standing {
 	struct finding_place	place;
 	enum fault_class	class;
@@ -89,14 +87,14 @@ struct findings {
 };
 
 void	findings_free(struct findings *findings);
-/* Return the active finding for a class and place, or NULL. */
+/* Return the active finding for a class, object and device, or NULL. */
 struct finding_standing *findings_find(const struct findings *findings,
 	    int64_t class, const char *object, const char *device);
-/* Return true if predictions are made for this place. */
+/* Return true if predictions are made for this object and device. */
 bool	findings_has_predictor(const struct findings *findings,
 	    const char *object, const char *device);
 
-/* Fill in a place.  The names are truncated and sanitized to valid lines. */
+/* Set the object and device, truncating and sanitizing their names. */
 void	findings_set_place(struct finding_place *place, const char *object,
 	    const char *device);
 

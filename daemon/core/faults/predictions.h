@@ -27,9 +27,10 @@ bool	predictions_build_update(const struct cluster_state *model,
 	    const char *node,
 	    const struct finding_standing *standing, struct entry *entry);
 /*
- * Return true if a reached limit should be counted. fresh means that the
- * detectors started recently, so an unpredicted limit may have been reached
- * before they did. found_ms is the cluster time of the detection.
+ * Return true if a limit-reached event should count towards prediction
+ * accuracy. If the detectors started recently ("fresh"), it counts only if it
+ * was predicted, because the limit may have been reached before they started.
+ * found_ms is the cluster time of the detection.
  */
 bool	predictions_should_count(const struct cluster_state *model,
 	    const struct finding_reached *reached, bool fresh,

@@ -108,7 +108,10 @@ static void
 accept_full_report(struct reconcile_node *one, const struct findings *findings,
     int64_t now_ms)
 {
-	/* The detectors have restarted and know nothing of earlier findings. */
+	/*
+	 * The node's detectors have restarted, so reset the state kept for
+	 * them.
+	 */
 	if (one->findings.run != findings->run) {
 		one->met_ms = -1;
 		one->told = 0;
@@ -179,8 +182,9 @@ reconcile_get_text(const struct reconciler *watch,
 }
 
 /*
- * Minor classes wait for the periodic refresh.  So does a change of figures,
- * which every member can see without the log, unless only the leader finds it.
+ * Only changes to the wording of a major fault are logged at once; the rest
+ * waits for the periodic refresh. Members read new measurements from the nodes'
+ * reports, except for the replica classes, which only the leader evaluates.
  */
 bool
 reconcile_text_is_stale(const struct finding_standing *standing,

@@ -75,7 +75,7 @@ struct reconcile_calls {
 	 * is over.  May be NULL.
 	 */
 	bool	(*disproves)(void *context, const struct row_fault *fault);
-	/* Like placed(), for models that have no usable replica. */
+	/* Like placed(), for the findings in availability.h. */
 	const struct reconcile_finding *(*unavailable)(void *context,
 		    size_t *count);
 	/* The published fault table, or NULL; see wording.h. */
@@ -107,8 +107,7 @@ void	reconcile_propose(struct reconciler *watch, struct shared *shared,
 	    int64_t now_ms);
 
 /*
- * Return true if the plan's fault is still detected, or if its node cannot
- * say.
+ * Return true if the plan's fault is still detected, or its status is unknown.
  */
 bool	reconcile_fault_persists(const struct reconciler *watch,
 	    const struct cluster_state *model,
@@ -121,7 +120,7 @@ bool	reconcile_is_detected(const struct reconciler *watch,
 bool	reconcile_is_cleared(const struct reconciler *watch,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
-/* Check whether the leader finds this class by examining all replicas. */
+/* Return true for the classes that the leader detects from the model rows. */
 bool	reconcile_is_replica_class(int64_t class);
 /* Return the text that the fault's node now reports for it, or NULL. */
 const char *reconcile_get_text(const struct reconciler *watch,

@@ -12,10 +12,7 @@
 #include "rules/kind.h"
 #include "rules/plan_work.h"
 
-/*
- * Confidence of the findings that the leader makes itself, which more than one
- * node confirms.
- */
+/* Confidence of the findings that the leader makes itself. */
 #define FOUND_HERE_PPM	990000
 
 /* The context of one comparison. */
@@ -54,7 +51,7 @@ is_disproved(const struct reconciler *watch, const struct reconcile_node *one,
 	    watch->calls.disproves(watch->calls.context, fault);
 }
 
-/* Return true if the finding is within a threshold set for a false alarm. */
+/* Return true if a false-alarm threshold suppresses the finding. */
 static bool
 is_barred(const struct cluster_state *model,
     const struct finding_standing *standing, int64_t now_ms)
@@ -187,10 +184,7 @@ begin_entry(struct watch_look *look, const char *node, const char *finder)
 		.origin = "", .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 }
 
-/*
- * A voter that does not know the class would reject an entry that others
- * accept.
- */
+/* Return true if the cluster's feature level supports the fault class. */
 static bool
 all_voters_know(const struct watch_look *look, enum fault_class class)
 {
@@ -419,7 +413,8 @@ next_news(struct watch_look *look)
 }
 
 /*
- * A returning node must stay up for a while.  Detectors apply their own delay.
+ * Return false until a node that has returned has been up long enough to clear
+ * its fault. For other classes, the detector applies this delay.
  */
 static bool
 has_stayed_up(const struct watch_look *look, const struct row_fault *fault)
@@ -474,7 +469,10 @@ next_ending(struct watch_look *look)
 			continue;
 		*look->entry = (struct entry){ .kind = (uint16_t)kind };
 		(void)entry_add_number(look->entry, ARGUMENT_ID, fault->id);
-		/* Store the last figures, for nodes that did not see them. */
+		/*
+		 * Log the final measurements, for nodes that missed the
+		 * reports.
+		 */
 		if (kind == ENTRY_FAULT_CLEAR && fault->text[0] != '\0')
 			(void)entry_add_text(look->entry, ARGUMENT_TEXT,
 			    wording_of_fault(look->watch->text,
@@ -486,8 +484,8 @@ next_ending(struct watch_look *look)
 }
 
 /*
- * Return true if the limit is already recorded, by any leader, or does not
- * count.
+ * Return true if a limit-reached event needs no entry, because a leader has
+ * already recorded it or because it does not count.
  */
 static bool
 is_settled(struct watch_look *look, const struct reconcile_node *one,
@@ -534,8 +532,7 @@ next_reached(struct watch_look *look)
 }
 
 /*
- * Return true if the node's detectors were past their grace period at its last
- * report.
+ * Return true if the node's detectors had run long enough to predict an outage.
  */
 static bool
 could_predict(const struct reconcile_node *one)
@@ -575,8 +572,8 @@ next_node_down(struct watch_look *look)
 }
 
 /*
- * Return true if it is known whether the target was monitored, and if so store
- * the answer in *looked.
+ * Store in *looked whether the prediction's target was being monitored. Returns
+ * false if it is too early to know.
  */
 static bool
 is_known(const struct watch_look *look, const struct row_prediction *one,
@@ -597,9 +594,7 @@ is_known(const struct watch_look *look, const struct row_prediction *one,
 	return look->now_ms - since_ms >= RECONCILE_GRACE_MS;
 }
 
-/*
- * Expire predictions.  Any limit reached in the meantime is already recorded.
- */
+/* Settle expired predictions. This must run after next_reached(). */
 static bool
 next_due(struct watch_look *look)
 {
@@ -639,7 +634,7 @@ start_comparison(struct watch_look *look)
 			watch->nodes[i].met_ms = look->cluster_ms;
 }
 
-/* Entries that end something come first, to free space for new ones. */
+/* Entries that clear or settle rows come first, to free space for new ones. */
 bool
 reconcile_build_entry(struct reconciler *watch,
     const struct cluster_state *model,

@@ -15,8 +15,7 @@ struct reconcile_node {
 	struct findings	findings;
 	int64_t		taken_ms;	/* time of the last report */
 	/*
-	 * Cluster time at which this node, as leader, first saw this detector
-	 * run; -1 if it has not yet.
+	 * Cluster time at which the leader first saw this detector run, or -1.
 	 */
 	int64_t		met_ms;
 	/* Sequence number of the last limit-reached event that was recorded. */
@@ -38,7 +37,9 @@ struct reconciler {
 	int64_t			 begun_ms;
 	/* Propose no placement entries before this time. */
 	int64_t			 paused_ms;
-	/* Details of the last entry built. */
+	/*
+	 * The remaining fields describe the last entry built, and its proposal.
+	 */
 
 	/* The node that the entry concerns. */
 	char			 asked[65];
@@ -52,7 +53,6 @@ struct reconciler {
 	bool			 is_news;
 	bool			 is_placed;
 	struct finding_standing	 found;		/* the leader's own finding */
-	/* Proposal state. */
 	uint64_t		 proposals;
 	int64_t			 now_ms;	/* time of the last sample */
 	/* Entries proposed since the last sample. */
@@ -75,7 +75,7 @@ const struct reconcile_finding *reconcile_get_findings(
 /* Return the severity of a finding, given the capacity that remains. */
 int64_t	reconcile_get_severity(const struct reconciler *watch,
 	    const struct finding_standing *standing);
-/* Return true if the fault's text must be replaced by the finding's now. */
+/* Return true if the fault's stored text must be updated without delay. */
 bool	reconcile_text_is_stale(const struct finding_standing *standing,
 	    const struct row_fault *fault, int64_t cluster_ms);
 bool	reconcile_node_is_down(const struct cluster_state *model,

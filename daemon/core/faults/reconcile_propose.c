@@ -1,4 +1,4 @@
-/* Proposes the reconciler's entries, one at a time, and records the results. */
+/* Propose the reconciler's entries, one at a time, and record the results. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>

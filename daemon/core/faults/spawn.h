@@ -22,11 +22,11 @@ struct spawn;
 typedef void	spawn_done(void *context, int status, const char *said);
 
 /*
- * Start a program. words and variables are NULL-terminated. input may be NULL;
- * otherwise it is copied, and the caller must ignore SIGPIPE. done may be
- * NULL; it is called once, and never before this function returns.  If the
- * program cannot be started, returns NULL with a negative errno in *error.  A
- * running program does not keep the loop alive.
+ * Start a program. The argument and environment arrays are NULL-terminated.
+ * "input" may be NULL; otherwise it is copied, and the caller must ignore
+ * SIGPIPE. "done" may be NULL; it is called once, and never before this
+ * function returns. If the program cannot be started, returns NULL with a
+ * negative errno in *error. A running program does not keep the loop alive.
  */
 struct spawn *spawn_run(uv_loop_t *loop, char *const words[],
 	    char *const variables[], const char *input, spawn_done *done,

@@ -17,13 +17,14 @@
 /* A core needs this long after its start to hear from all other nodes. */
 #define GRACE_MS	policy_time(10000)
 #define CONFIDENCE_PPM	990000
-/* The space for model names in a text; the rest is for the reason. */
+/* Space for the model names in a finding's text. */
 #define NAMES_BYTES	66
 #define OUTAGE_BYTES	64
 
 /*
- * Why a replica is unusable.  A model is attributed to the replica with the
- * highest reason, so failures take precedence over deliberate actions.
+ * Why a replica is unusable. If all replicas of a model are unusable, the
+ * highest value is reported, so failures take precedence over deliberate
+ * actions.
  */
 enum reason {
 	REASON_NONE,
@@ -146,12 +147,12 @@ static void
 worsen(struct outage *outage, const struct service_backend *backend,
     enum reason reason)
 {
-	/* The state of the node explains that of its backends. */
+	/* If the whole node is out of service, keep that as the reason. */
 	if (outage->target == backend->target && outage->reason < reason)
 		outage->reason = reason;
 }
 
-/* Return whether any replica may be unusable. */
+/* Determine each backend's state. Returns true if any has a problem. */
 static bool
 check_backends(struct replica_search *search)
 {
@@ -186,7 +187,10 @@ check_backends(struct replica_search *search)
 	return any;
 }
 
-/* Returns false if the row is not a replica on a known backend. */
+/*
+ * Determine why a replica is unusable, if it is. Returns false if the row is
+ * NULL or its backend is unknown.
+ */
 static bool
 check_replica(const struct replica_search *search,
     const struct drover_model_row *replica, struct outage *outage)
@@ -234,7 +238,7 @@ compare_replicas(const void *left, const void *right)
 	return order != 0 ? order : strcmp(a->outage.target, b->outage.target);
 }
 
-/* Models that were in use are named first. */
+/* Sort by target, and within a target put the loaded models first. */
 static int
 compare_targets(const void *left, const void *right)
 {
@@ -396,8 +400,9 @@ report_lost(struct availability *availability, struct replica_search *search,
 }
 
 /*
- * A leader that started after a node went down has never seen that node's
- * models, which is no evidence that they are available again.
+ * Keep the findings of nodes that are down and whose models are unknown. A
+ * leader that started after the node went down has no rows for it, so the
+ * absence of a finding would not mean that the models are available.
  */
 static void
 keep_unverifiable(struct availability *availability,
@@ -469,7 +474,10 @@ availability_update(struct availability *availability,
 		availability->valid = false;
 		return;
 	}
-	/* A finding must end together with its cause, not a sample later. */
+	/*
+	 * Recompute after an applied entry too, so that a finding clears
+	 * together with its cause.
+	 */
 	if (now_ms == availability->updated_ms && (availability->count == 0 ||
 	    availability->applied_index == model_meta(state)->applied_index))
 		return;

@@ -32,17 +32,17 @@ struct availability {
 	int64_t			applied_index;
 };
 
-/* Compute the findings.  They are not valid if memory is short. */
+/* Compute the findings. If out of memory, they are marked as invalid. */
 void	availability_find(struct availability *availability,
 	    const struct service *service, const struct table_image *replicas,
 	    const struct cluster_state *state, int64_t now_ms);
-/* Add a finding, if there is room.  device is a model name or "". */
+/* Add a finding, unless the list is full. "device" is a model name or "". */
 void	availability_add(struct availability *availability,
 	    enum fault_class class, const char *node, const char *target,
 	    const char *device, const char *text, int64_t now_ms);
 /*
- * Add a finding for each name that has different weights on two backends.
- * Returns 0 or -ENOMEM.  Defined in mismatch.c.
+ * Add a finding for each model name whose weights differ between backends.
+ * Returns 0 or -ENOMEM. Defined in mismatch.c.
  */
 int	availability_find_mismatches(struct availability *availability,
 	    const struct service *service, const struct table_image *replicas,

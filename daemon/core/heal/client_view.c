@@ -10,9 +10,9 @@
 #include "schedule/model_name.h"
 
 /*
- * Return true if the plan is judged by what clients experience.  A bad verdict
- * undoes the plan, which must neither override an operator's request nor
- * return a backend to service that cannot serve anyway.
+ * Return true if failed client requests count against the plan. They do not for
+ * an operator's plan, a placement, or the isolation of a broken backend,
+ * because a negative verdict would undo those.
  */
 static bool
 is_judged(const struct row_plan *plan)

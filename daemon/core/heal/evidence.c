@@ -5,7 +5,9 @@
 
 #include <drover/rows.h>
 
-/* Count the routed requests for those models of a backend that do not hang. */
+/*
+ * Count the routed requests in flight for a backend's models that are not hung.
+ */
 static double
 count_healthy_requests(const struct evidence_source *source,
     const char *backend)
@@ -47,7 +49,7 @@ evidence_collect(struct precondition_evidence *evidence,
 	    evidence->doubt, sizeof(evidence->doubt)))
 		return;
 	evidence->proven = true;
-	/* The proof may concern only one engine of several. */
+	/* If only one model is hung, requests for the others still count. */
 	evidence->in_flight = down ? 0 :
 	    count_healthy_requests(source, slash + 1);
 }

@@ -1,4 +1,6 @@
-/* What a node knows about its own backend just before a destructive step. */
+/*
+ * The sources of the measurements that are checked before a destructive step.
+ */
 #ifndef DROVER_CORE_EVIDENCE_H
 #define DROVER_CORE_EVIDENCE_H
 
@@ -14,8 +16,9 @@ struct evidence_source {
 };
 
 /*
- * Collect the evidence for a target from the latest sample.  A node as target
- * stands for all its backends.  model may be "".  Call from the core's loop.
+ * Collect the evidence for a target from the latest sample. If the target is a
+ * node, all its backends are included. "model" may be "". Call from the core's
+ * loop.
  */
 void	evidence_collect(struct precondition_evidence *evidence,
 	    const struct evidence_source *source, const char *target,

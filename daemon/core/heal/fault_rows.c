@@ -50,8 +50,8 @@ fill_weight(struct drover_fault_row *row, const struct healer *healer,
 }
 
 /*
- * Fill in the text with current figures.  Without new evidence, the published
- * figures stay, because the stored ones are usually older.
+ * Fill in the text with current measurements. If there are none, keep the
+ * published ones, which are usually newer than those in the shared state.
  */
 static void
 fill_text(struct drover_fault_row *row, struct table_image *image,
@@ -115,7 +115,9 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* The rows that a member sent last may include its own version of the fault. */
+/*
+ * Publish a local fault, replacing any row with its ID received from a member.
+ */
 static int
 replace_local(struct table_image *image, const struct row_fault *local)
 {

@@ -26,8 +26,8 @@
 
 #define PLANS_LEVEL	4
 /*
- * How long a fault without a plan stays open before it is escalated.  What a
- * plan needs, such as another backend or a node's report, may arrive late.
+ * How long a fault without a plan stays open before it is escalated. The delay
+ * allows for late information, such as another node's report.
  */
 #define ESCALATE_MS	policy_time(10000)
 #define PUT_OFF_MS	1000
@@ -246,10 +246,9 @@ is_due(const struct row_plan *plan, int64_t now_ms)
 }
 
 /*
- * Return true if a hung backend has since exited.  The hang fault stays open,
- * because only a response could disprove it, but the crash is treated instead
- * unless it is left to an operator.  Failing requests to a backend that still
- * hangs do not count as such a crash.
+ * Return true if a hang fault is superseded because the backend has since
+ * exited. The crash fault is then repaired instead, unless it is left to an
+ * operator. The hang fault stays open until the backend responds.
  */
 static bool
 is_overtaken(const struct healer *healer, const struct cluster_state *model,
@@ -281,9 +280,10 @@ is_untreated(const struct healer *healer, const struct row_fault *fault)
 }
 
 /*
- * Return whether a backend has been out of service for too long while the plan
- * for the cause has not started.  If that plan is for the same backend, it is
- * the repair, and its approval must not be bypassed.
+ * Return whether to stop waiting for the repair of a fault's cause, because the
+ * fault has kept a backend out of service for too long. This never applies if
+ * the cause is on the same backend, because a second plan would bypass the
+ * approval of the first.
  */
 static bool
 has_waited_enough(const struct healer *healer, const struct row_fault *fault,
@@ -318,10 +318,7 @@ awaited_cause(const struct healer *healer, const struct cluster_state *model,
 		return NULL;
 	if (has_waited_enough(healer, fault, cause))
 		return NULL;
-	/*
-	 * A cause that the policy leaves untreated is never repaired or
-	 * escalated.
-	 */
+	/* Do not wait forever for a cause that the policy leaves untreated. */
 	if (is_untreated(healer, cause) &&
 	    shared_time_ms(healer->shared) - fault->open_ms >= UNTREATED_MS)
 		return NULL;
@@ -383,7 +380,7 @@ withdraw_if_unwanted(struct healer *healer, const struct cluster_state *model,
 	return true;
 }
 
-/* A trial starts only once there is a baseline to compare it with. */
+/* Return true for a tuning trial that has no baseline to compare with yet. */
 static bool
 is_unmeasured(const struct healer *healer, int64_t class, const char *target)
 {
@@ -548,7 +545,7 @@ escalate_fault(struct healer *healer, const struct cluster_state *model,
 	healer_propose(healer, &entry);
 }
 
-/* Log what would be done, once each time the fault opens. */
+/* Log the plan that would be proposed, once each time the fault opens. */
 static void
 log_observed(struct healer *healer, const struct row_fault *fault)
 {
@@ -593,9 +590,9 @@ plan_next_fault(struct healer *healer, const struct cluster_state *model)
 }
 
 /*
- * Return true if an escalated fault now has a plan.  A setting, a policy,
- * another node or an expired hold may have made one possible.  A fault whose
- * target was isolated has already been treated, and its text gives no reason.
+ * Return true if a plan can now be made for an escalated fault, for example
+ * after a change of policy or the end of a hold. A fault whose text gives no
+ * reason was escalated after its target was isolated, and is skipped.
  */
 static bool
 can_be_healed(struct healer *healer, const struct cluster_state *model,

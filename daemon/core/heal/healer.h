@@ -130,7 +130,7 @@ struct healer {
 /* Initialize the healer.  If out of memory, it sees no backends. */
 void	healer_start(struct healer *healer, uv_loop_t *loop);
 void	healer_stop(struct healer *healer);
-/* Do whatever is due. now_ms is the time of the last sample. */
+/* Advance faults and plans. now_ms is the time of the last sample. */
 void	healer_run(struct healer *healer, int64_t now_ms);
 /* On the leader, handle a message from the effector of a node. */
 void	healer_receive(struct healer *healer, const char *node,
@@ -145,7 +145,9 @@ const struct service *healer_get_service(const struct healer *healer,
 void	healer_build_case(const struct healer *healer,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, struct planner_case *asked);
-/* healer_offers.c: add the backends that could serve its models instead. */
+/*
+ * healer_offers.c: add the backends that could take over the target's models.
+ */
 void	healer_add_offers(const struct healer *healer,
 	    struct planner_case *asked);
 /* Return true if disk.clean on the node, which may be NULL, could help. */
@@ -167,7 +169,7 @@ void	healer_weigh(const struct healer *healer,
 /* Return only room_milli for the current state, to derive a severity. */
 int64_t	healer_room_milli(const struct healer *healer, int64_t class,
 	    const char *target);
-/* Return whether the published state of a backend proves the fault over. */
+/* Return whether a backend's published state shows that the fault has ended. */
 bool	healer_disproves(const struct healer *healer,
 	    const struct row_fault *fault);
 /* Return whether a fault of this class leaves a backend unable to serve. */

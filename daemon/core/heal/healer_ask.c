@@ -45,9 +45,7 @@ healer_is_request(const struct entry *entry)
 	return strategy_of(entry) != STRATEGY_NONE;
 }
 
-/*
- * Find a replica in any state, on the backend in row or on any if row is NULL.
- */
+/* Find a replica in any state. If "row" is NULL, search all backends. */
 static const struct drover_model_row *
 find_replica(const struct table_image *models,
     const struct drover_backend_row *row, const char *model)
@@ -118,7 +116,10 @@ check_removal(const struct healer *healer, const struct cluster_state *model,
 {
 	struct stored_loss loss = stored_measure(healer, model, &asked->plan);
 
-	/* The operator types the model's name; the rule expects the target. */
+	/*
+	 * The operator confirms with the model's name, but the rule compares
+	 * the confirmation with the target, so translate it.
+	 */
 	if (model_name_same(entry_text(entry, ARGUMENT_TYPED),
 	    asked->plan.device))
 		replace_text(entry, ARGUMENT_TYPED, entry->targets[0]);
@@ -187,7 +188,7 @@ check_request(const struct healer *healer, const struct service *service,
 	    REPLY_UNCHANGED : REPLY_OK;
 }
 
-/* Build the steps as if the target had a fault. */
+/* Build the plan's steps by passing the planner a synthetic fault. */
 static enum reply
 make_steps(struct healer *healer, const struct cluster_state *model,
     struct healer_request *asked)
@@ -219,7 +220,9 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	    (strategy_effect(strategy)->takes == STRATEGY_TAKES_NOTHING ? 0 :
 	    planned.target_slots), (long long)planned.ready_slots,
 	    (long long)planned.needed_slots);
-	/* These plans change what is stored, so slots would only mislead. */
+	/*
+	 * Omit the slot counts, because these plans only change stored models.
+	 */
 	if (strategy == STRATEGY_MODEL_PULL ||
 	    strategy == STRATEGY_MODEL_REMOVE)
 		str_copy(made->why, sizeof(made->why), "{}");
@@ -261,7 +264,7 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	if (backend == NULL)
 		return REPLY_NO_BACKEND;
 	str_copy(plan->node, sizeof(plan->node), backend->row->node);
-	/* The rows of a node that is down are only its last report. */
+	/* Refuse if the node is down, because its rows are then stale. */
 	if (plan_is_lost(model, plan))
 		return refuse_request(asked, PLAN_LOST);
 	reply = check_request(healer, service, backend->row, entry, asked);

@@ -1,6 +1,6 @@
 /*
- * Turns an operator's request into a plan.  It has the same steps that drover
- * would take by itself, and the request counts as its approval.
+ * Turns an operator's request into a plan. The plan has the same steps as an
+ * automatic repair, and the request counts as its approval.
  */
 #ifndef DROVER_CORE_HEALER_ASK_H
 #define DROVER_CORE_HEALER_ASK_H
@@ -20,8 +20,8 @@ struct healer_request {
 /* Return true if the entry requests a plan. */
 bool	healer_is_request(const struct entry *entry);
 /*
- * Complete the entry, which stays valid until the healer next runs.  Returns
- * REPLY_OK, or the reason why there is nothing to do.
+ * Add the plan to the entry, whose strings stay valid until the healer next
+ * runs. Returns REPLY_OK, REPLY_UNCHANGED or the code of a refusal.
  */
 enum reply healer_plan_request(struct healer *healer, struct entry *entry,
 	    struct healer_request *asked);

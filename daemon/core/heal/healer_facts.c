@@ -15,7 +15,7 @@
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
 
-/* model may be a simulated state rather than the current one. */
+/* The state may be a simulated one rather than the current one. */
 const struct service *
 healer_get_service(const struct healer *healer,
     const struct cluster_state *model)
@@ -117,7 +117,7 @@ healer_weigh(const struct healer *healer, const struct cluster_state *model,
 	int64_t count = 0;
 
 	*weight = (struct healer_weight){ .room_milli = -1 };
-	/* A backend that is deliberately out of service is no loss. */
+	/* A drained backend was already out of service, so it has no impact. */
 	if (backend == NULL ||
 	    (backend->node != NULL && backend->node->drained))
 		return;
@@ -248,7 +248,7 @@ fill_backend_case(const struct service *service,
 			asked->models[asked->model_count++] = copy->name;
 			asked->backend.bytes += bytes_of(copy);
 		} else if (strcmp(copy->name, asked->fault->device) == 0)
-			/* This model is to be loaded. */
+			/* Include the model that the plan would load. */
 			asked->backend.bytes += bytes_of(copy);
 	asked->backend.kind = backend->row->kind;
 	asked->backend.state = backend->row->state;
@@ -485,7 +485,7 @@ is_proven(const struct service_backend *backend,
 	return false;
 }
 
-/* Embeddings and unknown response formats yield no tokens to count. */
+/* Count completed requests too, since embeddings produce no tokens. */
 static bool
 makes_progress(const struct drover_backend_row *row)
 {
@@ -494,9 +494,9 @@ makes_progress(const struct drover_backend_row *row)
 }
 
 /*
- * Return whether the backend has done work since the plan acted, for a client
- * or for a probe.  If probes are off, it is enough that the backend responds.
- * The probe's age is taken from its own node's clock.
+ * Return whether the backend has served a request or a canary since the plan
+ * acted. This is assumed if canaries are disabled. The canary's age is measured
+ * with the clock of the backend's node.
  */
 static bool
 generates(const struct service_backend *backend, int64_t acted_ago_ms)
@@ -538,7 +538,7 @@ healer_get_verify_facts(const struct healer *healer,
 	    strategy_effect(plan->strategy)->needs == STRATEGY_NEEDS_RESTART;
 	facts->loads = backend->row->state == DROVER_BACKEND_STATE_LOADING;
 	facts->told = generates(backend, now_ms - plan->acted_ms);
-	/* A canary would load a model that the plan did not mean to load. */
+	/* Skip the canary for these plans, because it would load a model. */
 	if (unloads_one(plan) || plan->strategy == STRATEGY_MODEL_REMOVE ||
 	    (plan->strategy == STRATEGY_MODEL_PULL && plan_is_asked(plan)))
 		facts->told = true;

@@ -10,7 +10,7 @@
 #include "plan/snapshot.h"
 #include "process/log.h"
 
-/* Hold the input in memory until the outcome is known. */
+/* Keep the input in memory until the plan's ID is known. */
 void
 healer_capture_input(struct healer *healer, const struct planner_case *asked)
 {

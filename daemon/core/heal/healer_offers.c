@@ -1,6 +1,6 @@
 /*
- * What the cluster can offer against a fault: other backends that could serve
- * its models, and files that could be removed.
+ * Find the resources available for a repair: other backends that could serve
+ * the affected models, and files that could be removed.
  */
 #include <string.h>
 
@@ -30,10 +30,7 @@ make_offer(const struct service_backend *backend,
 		    (int64_t)row->slots_busy : 0) };
 }
 
-/*
- * Return the best offer for a model on another node.  Its node is NULL if
- * none.
- */
+/* Find the best replica on another node. The result's node is NULL if none. */
 static struct planner_offer
 find_offer(const struct service *service, const struct table_image *models,
     const char *node, const char *model)

@@ -65,7 +65,10 @@ healer_receive(struct healer *healer, const char *node,
 {
 	struct effector_message *said;
 
-	/* A dropped message is resent, to the leader at that time. */
+	/*
+	 * The message can be dropped safely, because the effector resends it to
+	 * whichever node is then the leader.
+	 */
 	if (!shared_leads(healer->shared) ||
 	    healer->heard_count == HEALER_HEARD_MAX ||
 	    is_queued(healer, message) || !is_of_node(healer, node, message) ||
@@ -74,7 +77,10 @@ healer_receive(struct healer *healer, const char *node,
 	said = &healer->heard[healer->heard_count++];
 	*said = *message;
 	str_copy(said->node, sizeof(said->node), node);
-	/* The leader's own node declines a step from within healer_run(). */
+	/*
+	 * Do not recurse: a step on the leader's own node can be declined from
+	 * within healer_run().
+	 */
 	if (message->code == PRECONDITION_FAILED)
 		healer->calls.look_soon(healer->calls.context);
 	else
@@ -106,7 +112,7 @@ healer_send(const struct healer *healer, const struct effector_message *message)
 	healer->calls.send(healer->calls.context, message->node, message);
 }
 
-/* The node that carries out the step evaluates the precondition. */
+/* Add the step's precondition, for the target node to evaluate. */
 static void
 add_precondition(const struct healer *healer, const struct row_plan *plan,
     const struct row_step *step, struct effector_message *message)
@@ -141,8 +147,8 @@ withdraw(struct healer *healer, const struct row_plan *plan, const char *why)
 }
 
 /*
- * Handle a step that its node has declined.  A dispatch is repeated until the
- * step begins, so the node may have declined a copy of one that is running.
+ * Withdraw the plan if a node has declined its step. Ignore the message if the
+ * step has already begun, because it then refers to a duplicate dispatch.
  */
 static bool
 handle_declined(struct healer *healer, const struct cluster_state *model)
@@ -189,7 +195,7 @@ why_obsolete(struct healer *healer, const struct cluster_state *model,
 	if (entry_fact(entry, FACT_FAULT_GONE, NULL) != NULL &&
 	    precondition_of(model, plan, step) == PRECONDITION_HUNG)
 		return "the backend has recovered";
-	/* Waiting here would keep the plan's locks for an unlimited time. */
+	/* Do not wait for capacity, because the plan holds locks meanwhile. */
 	if (step->operation == OPERATION_DRAIN && obstacle_find(model, plan,
 	    entry, shared_time_ms(healer->shared), healer->text) ==
 	    GUARD_MIN_READY)
@@ -276,7 +282,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	healer_send(healer, &message);
 }
 
-/* Propose the result of the latest attempt.  The caller keeps text. */
+/* Propose the result of the step's latest attempt. */
 static void
 propose_result(struct healer *healer, const struct row_step *step, int64_t code,
     const char *text)
@@ -316,8 +322,7 @@ follow_drain(struct healer *healer, const struct cluster_state *model,
 	    step->state != STEP_STATE_RUNNING)
 		return false;
 	/*
-	 * Only completed steps are undone, and undoing this step ends the
-	 * drain.
+	 * On rollback, complete the step, so that its undo step ends the drain.
 	 */
 	if (plan->state == PLAN_STATE_ROLLING_BACK)
 		propose_result(healer, step, STEP_CODE_DONE, "stopped waiting");

@@ -89,10 +89,10 @@ is_in_scope(const struct impact_scope *scope,
 }
 
 /*
- * Return true if the backend has capacity to lose.  One that is down, hung or
- * already out of service has none, so it can be repaired even if it holds the
- * last replica.  A drain lasts longer than the loading of a model or a few
- * missed heartbeats, so those states do not count as out of service.
+ * Return true if the backend has capacity to lose. One that is down, hung or
+ * drained has none, so it can be repaired even if it holds the last replica.
+ * When a whole node is affected, loading backends and suspect nodes still
+ * count, because those states are brief compared with a drain.
  */
 static bool
 has_something_to_lose(const struct impact_scope *scope,
@@ -127,7 +127,7 @@ is_affected(const struct impact_scope *scope,
 	    scope->node != NULL);
 }
 
-/* Find the entry of a model, or append one.  Returns NULL without memory. */
+/* Find or append the entry for a model. Returns NULL if out of memory. */
 static struct impact_model *
 add_model(struct impact *impact, const struct impact_scope *scope,
     const char *name)
@@ -149,7 +149,7 @@ add_model(struct impact *impact, const struct impact_scope *scope,
 	models[i] = (struct impact_model){ .name = name, .ready = total.ready,
 		.needed = impact_slots_needed(total.desired),
 		.unavailable = scope->model == NULL };
-	/* Taking a node out follows the same rule as an operator's drain. */
+	/* As for an operator's drain, one remaining replica is enough. */
 	if (scope->node != NULL) {
 		models[i].needed = 1;
 		models[i].any_replica = true;
@@ -236,7 +236,9 @@ compare_harm(const void *left, const void *right)
 	return compare_names(left, right);
 }
 
-/* The last replica of a model is protected only if it is used or wanted. */
+/*
+ * Protect the last replica of a model that is in use or has a replica target.
+ */
 static int
 measure_removal(struct impact *impact, struct stored_loss loss,
     const char *name)
@@ -301,7 +303,7 @@ impact_free(struct impact *impact)
 	*impact = (struct impact){ .models = NULL };
 }
 
-/* Names come from the backends, and entries and JSON accept only valid text. */
+/* Return the name, or "?" if it is not valid text for an entry or for JSON. */
 static const char *
 valid_name(const struct impact_model *model)
 {
@@ -372,7 +374,9 @@ impact_format(const struct impact *impact, char *text, size_t size)
 	}
 }
 
-/* Only a restart that an operator requests may cut running requests. */
+/*
+ * For a restart requested by an operator, add the requests that it would abort.
+ */
 static json_t *
 add_requests(json_t *preview, const struct service *service,
     const struct row_plan *plan)

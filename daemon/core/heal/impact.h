@@ -42,7 +42,7 @@ void	impact_free(struct impact *impact);
 int64_t	impact_slots_needed(int64_t desired);
 /* Add the facts for guard G1 to an entry, for as many models as fit. */
 void	impact_add_facts(const struct impact *impact, struct entry *entry);
-/* Describe the impact in one line.  size must be at least 192. */
+/* Describe the impact in one line. "size" must be at least 192. */
 void	impact_format(const struct impact *impact, char *text, size_t size);
 /*
  * Measure a plan and return the member "impact" of drover-api(7), which the

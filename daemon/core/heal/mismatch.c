@@ -1,4 +1,4 @@
-/* Find the names that stand for different weights (model.mismatch). */
+/* Detect model names whose weights differ between backends (model.mismatch). */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,7 +49,10 @@ is_being_pulled(const struct table_image *transfers, const char *model)
 	return false;
 }
 
-/* Blame the first replica only if most of the others differ from it. */
+/*
+ * Report the first replica that differs from replicas[0]. If most of the others
+ * differ from replicas[0], report replicas[0] instead.
+ */
 static void
 check_model(struct availability *availability,
     const struct named_replica *replicas, size_t count, int64_t now_ms)

@@ -67,7 +67,7 @@ run_command(struct pager *pager, const char *command,
 	pager->complained = error != 0;
 }
 
-/* Ids are log indexes, so a plan and a fault never share one. */
+/* Plan and fault IDs are log indexes, so they cannot collide in the history. */
 static void
 check_plan(struct pager *pager, const char *command,
     const struct row_plan *plan)

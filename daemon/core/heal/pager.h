@@ -1,14 +1,8 @@
 /*
  * Runs the healing.notify command when an operator is needed: once for each
- * plan that awaits a decision or its release, and once for each escalated
- * fault, or again if the fault was reopened.  Notifications are repeated after
- * a restart, because a duplicate is better than none.
- *
- *   DROVER_WHAT    "plan" or "fault"
- *   DROVER_ID      its id
- *   DROVER_STATE   "proposed", "failed" or "escalated"
- *   DROVER_NODE, DROVER_TARGET, DROVER_CLASS
- *   DROVER_TEXT    a one-line description
+ * plan that awaits a decision or its release, and once each time a fault is
+ * escalated. Notifications are repeated after a restart, because a duplicate is
+ * better than none. drover-plans(7) lists the environment variables.
  */
 #ifndef DROVER_CORE_PAGER_H
 #define DROVER_CORE_PAGER_H

@@ -75,9 +75,7 @@ policies_check_strategy(const struct config *config, unsigned int class,
 	return bar_predicted(config, class);
 }
 
-/*
- * With the default threshold, all faults are healed regardless of confidence.
- */
+/* Apply healing_threshold only if it has been changed from its default. */
 static bool
 is_too_doubtful(const struct config *config, const struct row_fault *fault)
 {
@@ -88,10 +86,9 @@ is_too_doubtful(const struct config *config, const struct row_fault *fault)
 }
 
 /*
- * Return true for a predicted class whose only strategy is to watch.  Such a
- * plan would fail within seconds although the horizon is minutes, and escalate
- * something that may never happen.  The real failure is escalated if it
- * occurs.
+ * Return true for a predicted class whose only strategy is to watch. Such a
+ * fault gets no plan, because the plan would time out and escalate the fault
+ * long before the predicted time.
  */
 static bool
 is_watch_only_prediction(unsigned int class)

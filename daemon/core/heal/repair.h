@@ -9,9 +9,9 @@
 #include "config/config.h"
 
 /*
- * The effector may run as another user and makes its own decision.  Here, a
- * hook that exists is assumed to work, and one that cannot be accessed is
- * ignored.
+ * Return the backend's restart method. This is an estimate, because the
+ * effector may run as another user: a hook is assumed to work if this process
+ * can see it.
  */
 enum drover_repair repair_get_method(const struct config *config,
 	    const char *backend);

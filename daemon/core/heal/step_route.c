@@ -29,7 +29,10 @@ refresh_target(struct step_route *route,
 	if (message->type != EFFECTOR_RESULT ||
 	    message->code != STEP_CODE_DONE)
 		return;
-	/* A canary would load the model again. */
+	/*
+	 * After an unload or removal, send no canary, as it would load the
+	 * model.
+	 */
 	if (strcmp(message->op, "model.unload") == 0 ||
 	    strcmp(message->op, "model.remove") == 0)
 		route->calls.changed(route->calls.context, message->target);
@@ -119,7 +122,7 @@ step_route_release(struct step_route *route)
 	struct effector_message steps[STEP_ROUTE_HELD_MAX];
 	size_t i, count = route->held_count;
 
-	/* A declined step can make the healer dispatch another one at once. */
+	/* Work on a copy, because dispatch() can add steps to the held list. */
 	memcpy(steps, route->held, count * sizeof(steps[0]));
 	route->held_count = 0;
 	for (i = 0; i < count; i++)

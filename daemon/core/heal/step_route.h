@@ -25,7 +25,7 @@ struct step_route_calls {
 	void	(*canary)(void *context, const char *target);
 	/* Report that the models of a local backend have changed. */
 	void	(*changed)(void *context, const char *target);
-	/* Observe a backend of this node; model may be "". */
+	/* Collect the evidence for a local backend. "model" may be "". */
 	void	(*observe)(void *context, const char *target, const char *model,
 		    struct precondition_evidence *evidence);
 	/*

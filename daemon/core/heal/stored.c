@@ -12,9 +12,9 @@
 #include "schedule/model_name.h"
 
 /*
- * Return true if another plan does the same on the target, or on any if target
- * is NULL.  A removal yields only to earlier ones, and a pull only to those
- * that have begun, so that two plans never wait for each other.
+ * Return true if another live plan pulls or removes the same model on the
+ * target, or on any backend if "target" is NULL. Only earlier removals and
+ * pulls that have started count, so that two plans never wait for each other.
  */
 static bool
 has_twin(const struct cluster_state *model, const struct row_plan *plan,

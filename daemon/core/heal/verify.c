@@ -172,7 +172,10 @@ blame_failures(const struct verify *verify, enum plan_verdict verdict,
 {
 	const struct verify_clients *total = &verify->total;
 
-	/* A request that arrived earlier may have failed since. */
+	/*
+	 * Failures may include requests that were counted before the plan
+	 * acted.
+	 */
 	snprintf(why, 257, "%" PRId64 " of %" PRId64 " client requests failed "
 	    "after the plan acted", total->failed,
 	    total->requests > total->failed ? total->requests : total->failed);

@@ -87,13 +87,13 @@ struct verify_facts {
 	bool	loads; /* the backend reports that it is loading a model */
 	/* The backend is known to generate tokens, or canaries are disabled. */
 	bool	canaries;
-	/* A canary or a token has shown that the backend generates. */
+	/* A canary or a request has produced output since the plan acted. */
 	bool	told;
 };
 
 /*
- * Return the verdict with a one-line reason in why, or PLAN_VERDICT_NONE if it
- * is too early to tell.
+ * Return the verdict and store a one-line reason in "why". Returns
+ * PLAN_VERDICT_NONE if the verdict is still pending.
  */
 enum plan_verdict verify_judge_plan(struct verify *verify,
 	    const struct cluster_state *model, const struct row_plan *plan,

@@ -323,8 +323,8 @@ send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 }
 
 /*
- * The fault quorum.lost is not in the log, so leader.none is the only notice
- * for it.  A receiver may select it by either name.
+ * Match both leader.none and quorum.lost. The latter cannot be written to the
+ * log, so it is reported only through the leader.none notification.
  */
 static bool
 wants_leaderless(const struct config_notify_entry *entry, const char *class)
@@ -393,8 +393,8 @@ send_due_notice(struct receiver *receiver,
 }
 
 /*
- * Drop the delivery records, which the next leader makes stale.  They are
- * reloaded from the audit log.
+ * Drop the delivery records when this node loses the leadership. They are
+ * reloaded from the audit log if it becomes the leader again.
  */
 static void
 clear_history(struct notifier *notify)
@@ -423,7 +423,10 @@ notify_poll(struct notifier *notify, const struct config *config,
 	if (notify->led && !leads)
 		clear_history(notify);
 	notify->led = leads;
-	/* A delivery that cannot be recorded would be repeated. */
+	/*
+	 * Send only if the delivery can be logged, or a new leader would repeat
+	 * it.
+	 */
 	recorded = leads && model_meta(model)->feature_level >=
 	    kind_find(ENTRY_NOTICE_SENT)->since;
 	for (i = 0; i < config->notify_count; i++) {

@@ -68,7 +68,7 @@ placer_free(struct placer *placer)
 }
 
 /*
- * Merge the two lists, which are sorted by name.  Returns false if out of
+ * Match the per-model history to the placements. Returns false if out of
  * memory.
  */
 static bool

@@ -44,7 +44,7 @@ void	placer_update(struct placer *placer, const struct healer *healer,
 const struct reconcile_finding *placer_get_findings(const struct placer *placer,
 	    size_t *count);
 /*
- * Like serving_models(), but a model moves only if another backend can take
+ * Like serving_models(), but mark a model as moving only if a backend can take
  * it.
  */
 int	placer_preview_drain(const struct placer *placer,

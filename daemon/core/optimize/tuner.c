@@ -166,9 +166,8 @@ open_window(struct tuner_track *track, const struct tuner_pool *pool,
 }
 
 /*
- * Add a sample to the open window. window->seconds is positive if this closes
- * the window.  Returns the reason why windows are no longer comparable, or
- * NULL.
+ * Add a sample to the open window, and set window->seconds if that closes it.
+ * Returns NULL, or the reason why the measurements must be discarded.
  */
 static const char *
 measure_window(const struct tuner *tuner, struct tuner_track *track,

@@ -34,7 +34,7 @@ struct tuner *tuner_new(const struct healer *healer,
 	    const struct tuner_tables *tables, const struct event_sink *sink);
 void	tuner_free(struct tuner *tuner);
 
-/* Call once after each sample of faults.  The tuner adds its findings there. */
+/* Call after each faults_sample(), to measure trials and add their findings. */
 void	tuner_update(struct tuner *tuner, struct faults *faults);
 /* Write the router's knob values into this node's newly built route rows. */
 void	tuner_apply_routing(const struct tuner *tuner,

@@ -36,8 +36,8 @@ is_of_pool(const struct tuner *tuner, const struct tuner_track *track,
 }
 
 /*
- * A pool of backends with the same model runs one trial at a time, the oldest
- * first.
+ * Return false if an older trial is pending for another backend with this
+ * model.
  */
 static bool
 has_turn(const struct tuner *tuner, const struct tuner_track *track)
@@ -69,7 +69,9 @@ is_recent(const struct config *config, const struct row_plan *plan, bool own,
 	return plan->start_ms != 0 && ago_ms < interval_ms;
 }
 
-/* An aborted trial says nothing about its value. */
+/*
+ * Return true if a trial was rejected or failed. Aborted trials do not count.
+ */
 static bool
 was_unsuccessful(const struct row_plan *plan)
 {
@@ -130,7 +132,9 @@ read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
 	tuned_read(tuned, directory, entry);
 }
 
-/* A trial value applies only during its plan, regardless of the file. */
+/*
+ * Read the router's knobs. A trial value applies only while its plan is active.
+ */
 static void
 read_routing(const struct tuner *tuner,
     const struct config_backend_entry *entry, struct knob_values *values)
@@ -142,10 +146,7 @@ read_routing(const struct tuner *tuner,
 	target_of_backend(target, tuner->healer->node, entry->name);
 	track = tuner_find_track(tuner, target);
 	read_tuned(tuner, entry, &tuned);
-	/*
-	 * Until its step has written the file, the file describes an earlier
-	 * trial.
-	 */
+	/* Use the file's trial value only once it matches the current trial. */
 	if (track != NULL && track->tried.value[0] != '\0' &&
 	    strcmp(tuned.runs.of[track->tried.knob], track->tried.value) == 0)
 		*values = tuned.runs;

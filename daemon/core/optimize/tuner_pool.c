@@ -15,7 +15,9 @@
 /* Time for all routers to see a quarantine, in addition to two samples. */
 #define SETTLE_MS	2000
 
-/* Returns NULL if the slot is free. */
+/*
+ * Return the route in a slot and format its target, or return NULL if unused.
+ */
 static const struct drover_route_row *
 route_at(const struct tuner *tuner, size_t slot, char target[TARGET_BYTES])
 {
@@ -67,7 +69,7 @@ tuner_choose_model(const struct tuner *tuner, const char *target,
 	}
 }
 
-/* Saturation is a reason to tune, so it does not count as a fault here. */
+/* Return true if the backend or its node has a fault other than saturation. */
 static bool
 has_fault(const struct cluster_state *shared,
     const struct service_backend *backend)

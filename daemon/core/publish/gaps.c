@@ -7,7 +7,9 @@
 #include "store/flight_reader.h"
 #include "store/replay.h"
 
-/* These gauges are settings or properties, which stay true. */
+/*
+ * Return true for gauges that are settings or properties, and never go stale.
+ */
 static bool
 is_kept(enum drover_core_table table, const char *name)
 {
@@ -86,7 +88,7 @@ gaps_recall(struct publisher *publisher, const struct flight_image *like)
 
 	if (rows->table_count > 0)
 		return rows;
-	/* The recorder may not have created its link yet. */
+	/* The recorder may not have created the link to the flight log yet. */
 	if (replay_directory(publisher->path, path, sizeof(path)) != 0 ||
 	    flight_reader_open(&reader, path) != 0)
 		return NULL;

@@ -62,7 +62,7 @@ add_row(struct table_image *image, const char *node, uint32_t slot,
 	return table_image_name(image, key, row, NULL);
 }
 
-/* Recompute "here", which the sender set from its own point of view. */
+/* Set the flag that marks the local node, which each sender sets for itself. */
 static void
 mark_here(const struct publisher *publisher, enum drover_core_table table,
     void *row)

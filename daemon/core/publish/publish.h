@@ -44,7 +44,8 @@ struct table_image *publisher_table(struct publisher *publisher,
 /* Publish all table images atomically.  Returns 0 or a negative errno. */
 int	publisher_commit(struct publisher *publisher);
 /*
- * Like publisher_commit(), but write only the rows set or removed since then.
+ * Like publisher_commit(), but write only the rows changed since the last
+ * commit.
  */
 int	publisher_commit_touched(struct publisher *publisher);
 /* Return the number of rows of the table that did not fit in the segment. */

@@ -33,7 +33,9 @@ report_init(struct report *report)
 	int error;
 
 	memset(report, 0, sizeof(*report));
-	/* Parts use the step numbers below the current one. */
+	/*
+	 * Start high enough that the parts of a snapshot can use lower numbers.
+	 */
 	report->step = STEP_FIRST;
 	error = wide.schema == NULL ? init_image(&wide) : 0;
 	if (error != 0)
@@ -212,7 +214,9 @@ report_parts(struct report *report)
 	return report->parts;
 }
 
-/* Return a shallow copy of the sent image, truncated to bytes of row data. */
+/*
+ * Return a shallow copy of the sent image, limited to this many bytes of rows.
+ */
 static struct flight_image
 image_prefix(const struct report *report, uint64_t bytes)
 {

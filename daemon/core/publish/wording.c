@@ -69,8 +69,8 @@ wording_get_symptom(char what[FAULT_TEXT_BYTES], struct table_image *shown,
 }
 
 /*
- * Return the length of the number and unit at the start of text, or 0.  A
- * number that ends the text is a limit or a process ID, and not a measurement.
+ * Return the length of the number and unit at the start of the text, or 0. A
+ * number at the very end is a limit or a process ID, and does not count.
  */
 static size_t
 figure_length(const char *text)
@@ -94,8 +94,8 @@ wording_is_same(const char *one, const char *other)
 }
 
 /*
- * The silence is the only duration with a decimal place.  It advances in coarse
- * steps, because the flight log records every change of the text.
+ * Find the duration by its decimal place, as in "for 3.2 s". Round it coarsely,
+ * because the flight log records every change of the text.
  */
 void
 wording_of_node(char *text, size_t size, const struct row_node *node,

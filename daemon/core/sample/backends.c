@@ -166,7 +166,10 @@ set_hosted(struct backend_entry *entry)
 	backend_watch_refresh(entry->watch);
 }
 
-/* Configured backends have the same index here as in the configuration. */
+/*
+ * Load the API key of a configured backend. Its index in backends->entries is
+ * the same as in the configuration.
+ */
 static void
 read_key(struct backends *backends, const struct config *config, size_t which)
 {
@@ -184,7 +187,7 @@ read_key(struct backends *backends, const struct config *config, size_t which)
 	explicit_bzero(key, sizeof(key));
 }
 
-/* Hash the settings that a running watch cannot change.  Never returns 0. */
+/* Hash the settings whose change requires a new monitor. Never returns 0. */
 static uint64_t
 hash_settings(const struct config_backend_entry *listed)
 {
@@ -193,7 +196,9 @@ hash_settings(const struct config_backend_entry *listed)
 	    listed->ca) | 1;
 }
 
-/* Take over the first previous entry with these settings, if there is one. */
+/*
+ * Reuse the entry with these settings from before the reload, if there is one.
+ */
 static bool
 keep_entry(struct backends *backends, struct backends *previous,
     uint64_t settings)
@@ -347,11 +352,17 @@ request_canary_if_suspect(struct backends *backends, size_t which,
 	const char *suspect = waiting_model_name(&entry->waiting,
 	    entry->probe_model);
 
-	/* A canary for another model would prove nothing. */
+	/*
+	 * Choose the suspect model, since a canary for another one proves
+	 * nothing.
+	 */
 	if (suspect[0] == '\0')
 		suspect = ejected != NULL ? ejected :
 		    entry->traffic.nonsense_model;
-	/* Only the model of the latest request is sure to be loaded. */
+	/*
+	 * This server does not report which model is loaded; use the last one
+	 * requested.
+	 */
 	if (backend_traits(status->kind)->hides_states &&
 	    status->model_count > 1)
 		suspect = waiting_latest_model(&entry->waiting);
@@ -412,7 +423,10 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
     const struct client_count *count, bool ejected,
     struct backend_status *status)
 {
-	/* A failed canary is proof only if the processes are measured too. */
+	/*
+	 * Measure the processes too, because a failed canary alone proves no
+	 * hang.
+	 */
 	const struct work_question question = {
 		.round = round,
 		.inode = count->listener_inode, .uid = count->listener_uid,
@@ -447,7 +461,10 @@ check_engine_changes(struct backend_entry *entry, uint64_t inode)
 		engines += entry->report.engines[i].pid;
 	if (entry->work.inode != inode || entry->engines != engines)
 		backend_watch_refresh(entry->watch);
-	/* Ollama does not replace a dead runner while a request holds it. */
+	/*
+	 * Cancel the canary, because Ollama does not replace a dead runner
+	 * while a request is waiting for it.
+	 */
 	if (engines < entry->engines)
 		backend_watch_cancel_canary(entry->watch);
 	entry->engines = engines;
@@ -479,7 +496,10 @@ get_use(const struct client_count *count, double routed)
 	    BACKEND_RESTS;
 }
 
-/* Long prompts and buffered responses are normal, so they are not faults. */
+/*
+ * Mention a long request in the status message. It is not a fault, because long
+ * prompts and buffered responses are normal.
+ */
 static void
 show_long_request(const struct backend_entry *entry,
     struct backend_status *status)
@@ -598,7 +618,10 @@ backends_update(struct backends *backends,
 		entry = &backends->entries[i];
 		status = &backends->statuses[backends->shown];
 		backend_watch_status(entry->watch, status);
-		/* Without model rows, nothing but an alias can lead to it. */
+		/*
+		 * Hide a hosted backend's models, so that only aliases can
+		 * route to it.
+		 */
 		status->hosted = entry->hosted;
 		if (entry->hosted)
 			status->model_count = status->models_seen = 0;

@@ -45,7 +45,7 @@ struct backend_entry {
 struct backends {
 	uv_loop_t		*loop;
 	const struct config	*config;
-	bool			 reloaded; /* entries may be outdated */
+	bool			 reloaded; /* the configuration has changed */
 	struct backend_entry	*entries;
 	/* Statuses of the published backends. */
 	struct backend_status	*statuses;
@@ -61,7 +61,7 @@ struct backends {
 int	backends_start(struct backends *backends, uv_loop_t *loop,
 	    const struct config *config);
 void	backends_stop(struct backends *backends);
-/* Follow a reloaded configuration, which must remain valid. */
+/* Apply a reloaded configuration, which must remain valid. */
 void	backends_pace(struct backends *backends,
 	    const struct config *config);
 /* Refresh the model list of a backend.  The name may be truncated. */

@@ -27,8 +27,8 @@ struct condition {
 #define CONDITION_DWELL_NS	policy_time(INT64_C(10000000000))
 
 /*
- * Update a condition. bad starts it, good ends it, and otherwise it is
- * unchanged.  Returns 1 if it has just started, -1 if it has just ended, and
+ * Update a condition. It starts if "bad" and ends if "good" stays true for the
+ * dwell time. Returns 1 if it has just started, -1 if it has just ended, and
  * otherwise 0.
  */
 int	condition_update(struct condition *condition, bool bad, bool good,
@@ -71,8 +71,8 @@ enum drover_severity backends_severity(const struct backend_status *backends,
 	    size_t count, const char *node, const struct table_image *holds);
 
 /*
- * Return true if a hold silences the target on the node. holds is the
- * published table, which is also available on a node without the log.
+ * Return true if a hold silences the target on the node. "holds" is the
+ * published table, which is also available on non-member nodes.
  */
 bool	is_silenced(const struct table_image *holds, const char *node,
 	    const char *target);

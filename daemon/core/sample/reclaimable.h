@@ -19,8 +19,8 @@
 #define RECLAIMABLE_SOON_MS	60000
 #define RECLAIMABLE_SOON_FREE	25	/* percent */
 /*
- * The interval just after the disk became full.  What filled it may be garbage
- * that the last scan did not see, and the fault would be escalated needlessly.
+ * The interval just after the disk became full. Garbage created since the last
+ * scan must be found quickly, or the fault would be escalated needlessly.
  */
 #define RECLAIMABLE_FULL_MS	2000
 #define RECLAIMABLE_FULL_FOR_MS 60000

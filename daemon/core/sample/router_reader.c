@@ -169,7 +169,9 @@ sample_router(struct router_reader *reader, uint32_t restarts)
 		return count;
 	reader->restarts = restarts;
 	reader->lives = read_all(reader);
-	/* Routes keep their gauges, because a drain waits for in_flight. */
+	/*
+	 * Keep the route gauges of a hung router, because drains rely on them.
+	 */
 	if (drover_segment_liveness(reader->segment, 0) == DROVER_WRITER_HUNG) {
 		clear_gauges(reader, ROUTER_TABLE_QUEUE);
 		clear_gauges(reader, ROUTER_TABLE_WORKER);

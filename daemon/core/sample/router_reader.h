@@ -42,7 +42,8 @@ struct router_reader {
 };
 
 /*
- * reader must be zeroed.  It is not cleared here, to keep its pages untouched.
+ * The reader must be zeroed. It is not cleared here, to avoid touching its
+ * pages.
  */
 void	router_reader_init(struct router_reader *reader, const char *path);
 void	router_reader_close(struct router_reader *reader);

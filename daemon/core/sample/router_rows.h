@@ -19,11 +19,10 @@ struct drover_request_row;
 /* Return the number of requests to report in a cluster of that many nodes. */
 size_t	router_rows_requests(size_t nodes);
 /*
- * Set the router's rows in tables, an array of DROVER_TABLES, for a cluster of
- * that many nodes.  In each table other than the requests, a node gets at
- * least an equal share of the rows, and more if the published tables in shown
- * have free space.  The router's first rows are used. shown may be NULL.
- * Returns 0 or -ENOMEM.
+ * Add the router's rows to this node's tables, an array of DROVER_TABLES, in a
+ * cluster of the given size. In each table other than the requests, a node gets
+ * at least an equal share of the rows, and more if the published tables
+ * ("shown", which may be NULL) have free space. Returns 0 or -ENOMEM.
  */
 int	router_rows_name(struct table_image *tables,
 	    const struct router_reader *reader, size_t nodes,

@@ -166,8 +166,9 @@ scan_blob(void *context, const struct manifest_blob *blob)
 }
 
 /*
- * Open the blob directory, and scan the manifests if looks is set.  Returns -1
- * if there is no such directory, in which case nothing is reported as damaged.
+ * Open the blob directory, and scan the manifests if "looks" is true. Returns
+ * -1 if there is no such directory, in which case nothing is reported as
+ * damaged.
  */
 static int
 open_blobs(struct scrub *scrub, bool looks)

@@ -120,9 +120,9 @@ reset_traffic(struct traffic *traffic, const struct traffic_sum *sum,
 }
 
 /*
- * Return the failure rate in percent.  An open breaker passes no requests, so
- * it stands in for the failures that opened it.  If a canary has succeeded
- * since then, a model is at fault rather than the backend.
+ * Return the failure rate in percent. An open circuit breaker passes no
+ * requests, so it counts as failing. If a canary has succeeded since it opened,
+ * the fault lies with a model rather than the backend, and the rate is 0.
  */
 static double
 failing_percent(struct traffic *traffic, const struct backend_traffic *look,
@@ -143,8 +143,9 @@ failing_percent(struct traffic *traffic, const struct backend_traffic *look,
 }
 
 /*
- * Track garbled output.  The router's timestamp is used only to detect a new
- * occurrence.  That a new router has seen none is not evidence of recovery.
+ * Track garbled output. The router's timestamp is used only to detect a new
+ * occurrence. A restarted router has no timestamp, which does not count as a
+ * recovery.
  */
 static void
 track_garbled_output(struct traffic *traffic,

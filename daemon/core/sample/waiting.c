@@ -125,8 +125,8 @@ add_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
 }
 
 /*
- * Any response byte is progress.  A router of an earlier release reports only
- * tokens; their sum falls when a request ends, so only an increase counts.
+ * Count new output as progress. Older routers report only the tokens of running
+ * requests; that sum falls when a request ends, so only an increase counts.
  */
 static void
 record_output(struct backend_waiting *waiting, struct waiting_model *model,
@@ -211,8 +211,9 @@ sample_routes(struct backend_waiting *waiting,
 }
 
 /*
- * A request for a model that is not loaded waits for no engine here: the model
- * may be loading, waiting for memory, or running in the cloud.
+ * Keep only the tasks of loaded models. A request for any other model is not
+ * evidence of a hang: the model may be loading, waiting for memory, or running
+ * in the cloud.
  */
 static size_t
 keep_loaded(struct backend_waiting *waiting,
@@ -307,7 +308,10 @@ describe_requests(struct backend_waiting *waiting,
     const struct waiting_input *input, struct hang_row *row)
 {
 	const struct backend_status *status = input->status;
-	/* A client that waits while Ollama pulls a model needs no engine. */
+	/*
+	 * While Ollama pulls a model, do not count its waiting clients as
+	 * requests.
+	 */
 	size_t direct = input->processes->busy ? 0 : input->clients->waiting;
 	struct hang_task any = { .model = HANG_ANY_MODEL };
 	size_t i, count = 0;

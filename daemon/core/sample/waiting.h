@@ -55,8 +55,8 @@ struct waiting_input {
 };
 
 /*
- * Make the hang detector's sample, which points into waiting and the process
- * report.  The time, the canary's outcome and the GPU load are added later.
+ * Build the hang detector's sample, which points into "waiting" and the process
+ * report. The time, the canary's outcome and the GPU load are added later.
  */
 void	waiting_sample(struct backend_waiting *waiting,
 	    const struct waiting_input *input, struct hang_row *row);

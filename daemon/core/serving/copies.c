@@ -14,7 +14,7 @@
 
 /* Free space required, as a multiple of the model size. */
 #define ROOM_FACTOR	1.25
-/* Each check examines all models of the cluster. */
+/* The default interval is long, because each check examines all models. */
 #define LOOK_MS		5000
 
 /* A backend, as a candidate for one model. */

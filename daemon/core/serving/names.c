@@ -132,7 +132,7 @@ names_settle(const struct service *service, const char *given,
 	    strchr(node, '/') != NULL ? REPLY_NO_BACKEND : REPLY_NO_NODE;
 }
 
-/* Longer names are rejected because they do not fit in faults and plans. */
+/* Return true if a backend has the model and its name fits in a log entry. */
 static bool
 is_stored(const struct table_image *models, const char *model)
 {

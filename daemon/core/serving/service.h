@@ -107,7 +107,7 @@ void	service_update(struct service *service,
 	    const struct serving *serving);
 void	service_free(struct service *service);
 
-/* Count the requests on other nodes' backends whose model is partly on node. */
+/* Count the requests on multi-node backends that include this node. */
 double	service_group_requests(const struct table_image *backends,
 	    const char *node);
 
@@ -117,8 +117,8 @@ const struct service_node *service_node(const struct service *service,
 const struct service_backend *service_backend(const struct service *service,
 	    const char *target);
 /*
- * Return replica i of those that a repair of the backend concerns, or NULL past
- * the last.  These are the models in its memory, or only the hung ones if the
+ * Return replica i of those affected by a repair of the backend, or NULL past
+ * the last. These are the models in its memory, or only the hung ones if the
  * backend is partly hung.
  */
 const struct drover_model_row *service_copy(const struct service *service,

@@ -322,8 +322,8 @@ failed_recently(const struct row_plan *plan, int64_t cluster_ms)
 }
 
 /*
- * A replica that is loaded again after an idle unload was needed; that does
- * not mean that the plan failed.
+ * Return the move that a plan is performing. An unload counts only while it
+ * runs, because the model may be loaded again on demand during verification.
  */
 static enum placement_kind
 get_active_move(const struct row_plan *plan)

@@ -174,7 +174,8 @@ drain_watch_update(struct drain_watch *watch, const struct row_node *node,
 		watch->zero_seen = in_flight == 0 ? watch->zero_seen + 1 : 0;
 	}
 	/*
-	 * If an earlier proposal failed, new requests may have arrived since.
+	 * Check in_flight again, in case requests arrived after a failed
+	 * proposal.
 	 */
 	if (watch->zero_seen >= SEEN_ZERO_NEEDED && in_flight == 0)
 		return DRAIN_DONE;
@@ -321,8 +322,8 @@ needs_pin(const struct leader_tasks *tasks,
 }
 
 /*
- * A node that has not described itself keeps its registered values.  Its Raft
- * role is still updated, because the leader knows it and the rules rely on it.
+ * Return the values to register for a node. If the node has not sent its
+ * description, keep the registered values and update only its Raft role.
  */
 static struct leader_tasks_node
 describe_node(const struct leader_tasks_node *node, const struct row_node *row)

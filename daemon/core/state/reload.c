@@ -165,7 +165,7 @@ can_await_confirmation(const struct reload_text *text,
 	return complaints.error == 0;
 }
 
-/* Returns false on failure, with nothing changed and the errors in report. */
+/* Prepare a configuration. On failure, returns false and reports the errors. */
 static bool
 prepare_config(const struct reload *reload, const struct reload_text *text,
     const struct config *config, struct reload_report *report)
@@ -197,7 +197,7 @@ log_change(const struct config_change *change)
 		    change->path, change->old_text, change->new_text, when);
 }
 
-/* Apply the live parameters of config, and free it. */
+/* Apply the live parameters of a configuration, and free it. */
 static void
 apply_config(struct reload *reload, struct config *config,
     struct reload_report *report)

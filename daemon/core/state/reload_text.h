@@ -11,9 +11,8 @@
 int	reload_text_read(const char *path, struct reload_text *text,
 	    struct config_errors *errors);
 /*
- * Save "text" to be used in place of the file contents "refused", until that
- * file is edited or the saved text is removed or replaced.  Returns 0 or a
- * negative errno.
+ * Save the active configuration text. At startup, it is used in place of a file
+ * whose contents equal "refused". Returns 0 or a negative errno.
  */
 int	reload_text_keep(const char *directory,
 	    const struct reload_text *text,

@@ -330,8 +330,8 @@ proposal_done(void *context, const struct consensus_outcome *outcome)
 		    error_to_reply(proposal->shared, outcome->status), "");
 	} else {
 		/*
-		 * Commit before replying, so that the store can stand in for a
-		 * lost log.
+		 * Commit before replying, so that the change survives the loss
+		 * of the log.
 		 */
 		shared_commit(proposal->shared);
 		memcpy(&result, outcome->result->bytes, sizeof(result));
@@ -340,7 +340,10 @@ proposal_done(void *context, const struct consensus_outcome *outcome)
 	free(proposal);
 }
 
-/* A voter that cannot decode the entry could not apply the log further. */
+/*
+ * Return true if the entry needs a higher feature level. It must not be
+ * proposed, because a voter that cannot decode it would stop applying the log.
+ */
 static bool
 is_too_new(const struct shared *shared, const struct entry *entry)
 {

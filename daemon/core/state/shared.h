@@ -134,9 +134,9 @@ struct shared {
 	 * The log was restarted and has no snapshot yet, so it is incomplete.
 	 */
 	bool			 incomplete;
-	/* The published faults, with current figures, or NULL. */
+	/* The published fault table, or NULL. */
 	struct table_image	*shown;
-	/* The period in which fault and plan events are being counted. */
+	/* The current window of the rate limit for fault and plan events. */
 	int64_t			 window_end_ms;
 	int64_t			 window_events;
 	/* Recent audit rows, and their indexes from oldest to newest. */

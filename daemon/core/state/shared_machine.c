@@ -88,8 +88,10 @@ shared_all_changed(struct shared *shared)
 }
 
 /*
- * Return the position of the audit row to drop: the oldest of drover's own if
- * they fill more than half of the rows, and otherwise the oldest of all.
+ * Choose the cached audit row to evict, and return its position. This is the
+ * oldest automatic row if such rows fill more than half of the cache, and
+ * otherwise the oldest row. *automatic is set to whether drover itself wrote
+ * it.
  */
 static size_t
 find_surplus_audit(const struct shared *shared, bool *automatic)
@@ -250,7 +252,10 @@ report_action(struct shared *shared, const struct entry *entry,
 	}
 }
 
-/* The actions of people are never omitted.  The log gets the whole text. */
+/*
+ * Emit a fault or plan event. Those caused by an operator bypass the rate
+ * limit.
+ */
 static void
 emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
     const char *object, const char *text)
@@ -304,7 +309,7 @@ report_fault(struct shared *shared, const struct entry *entry,
 	emit_limited(shared, entry, id, object, text);
 }
 
-/* "who" is the person or policy that decided, or "". */
+/* Emit a plan event. "who" is the operator or policy that decided, or "". */
 static void
 emit_plan(struct shared *shared, const struct entry *entry,
     const struct row_plan *plan, enum event_id id, const char *who)
@@ -519,7 +524,7 @@ load_audit_row(void *context, const struct row_audit *row)
 	return 0;
 }
 
-/* Load the newest rows, and then the older ones of people. */
+/* Load the newest audit rows, then older rows that record operator actions. */
 static int
 load_audit(struct shared *shared)
 {

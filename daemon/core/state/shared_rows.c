@@ -238,7 +238,10 @@ set_note_row(struct table_image *image, const char *key,
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* The text's times count from at_ns.  An open range ends with the horizon. */
+/*
+ * Set the text and the forecast range. Times in the text are relative to at_ns.
+ * A range without an upper bound ends at the prediction's horizon.
+ */
 static void
 fill_forecast(struct drover_prediction_row *row, const char *text,
     int64_t at_ns)
@@ -291,7 +294,7 @@ set_prediction_row(struct table_image *image, const char *key,
 	row.settled = MS_TO_NS(prediction->settled_wall_ms);
 	if (shown == NULL)
 		fill_forecast(&row, prediction->text, row.made);
-	/* An open prediction follows its fault.  Its last text stays. */
+	/* While the prediction is open, use the current text of its fault. */
 	if (fault != NULL) {
 		wording_get_symptom(text, shared->shown, fault);
 		if (text[0] != '\0' && !str_has_prefix(text, row.text))
@@ -335,9 +338,8 @@ set_accuracy_row(struct table_image *image, const char *key,
 }
 
 /*
- * Expired keys are published too, because a router admits a token subject
- * without limits if it knows no key for it. share is filled in later; see
- * shares.h.
+ * Publish expired keys too, because a router applies no limits to a token
+ * subject that has no key. The share is filled in later; see shares.h.
  */
 static int
 set_key_row(struct table_image *image, const char *name,
