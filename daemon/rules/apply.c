@@ -3,85 +3,90 @@
  * rule for the entry's kind, and extend the hash chains.
  */
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "lib/util.h"
+#include "lib/vec.h"
 #include "rules/applying.h"
 
-/* Maximum number of old request records that one entry removes. */
-#define FORGET_MAX	16
+/* Maximum number of expired rows that one entry removes from a table. */
+#define EXPIRED_MAX	16
 
-static int (*const rules[])(struct applying *) = {
-	[ENTRY_NODE_REGISTER] = apply_node_register,
-	[ENTRY_NODE_STATE] = apply_node_state,
-	[ENTRY_NODE_DRAIN] = apply_node_drain,
-	[ENTRY_NODE_UNDRAIN] = apply_node_undrain,
-	[ENTRY_DRAIN_END] = apply_drain_end,
-	[ENTRY_HOLD_PUT] = apply_hold_put,
-	[ENTRY_HOLD_RELEASE] = apply_hold_release,
-	[ENTRY_NOTE_PUT] = apply_note_put,
-	[ENTRY_NOTE_REMOVE] = apply_note_remove,
-	[ENTRY_CONFIG_SET] = apply_config_set,
-	[ENTRY_CONFIG_UNSET] = apply_config_unset,
-	[ENTRY_ACCOUNT_PUT] = apply_account_put,
-	[ENTRY_ACCOUNT_REMOVE] = apply_account_remove,
-	[ENTRY_TOKEN_PUT] = apply_token_put,
-	[ENTRY_TOKEN_REVOKE] = apply_token_revoke,
-	[ENTRY_FEATURE_LEVEL] = apply_feature_level,
-	[ENTRY_STATE_MENDED] = apply_state_mended,
-	[ENTRY_CONFIG_RELOAD] = apply_done_at_node,
-	[ENTRY_BACKUP_TAKEN] = apply_done_at_node,
-	[ENTRY_AUTHORITY_GIVEN] = apply_done_at_node,
-	[ENTRY_NOTICE_SENT] = apply_notice_sent,
-	[ENTRY_FAULT_SEEN] = apply_fault_seen,
-	[ENTRY_FAULT_CLEAR] = apply_fault_clear,
-	[ENTRY_FAULT_CLOSE] = apply_fault_close,
-	[ENTRY_FAULT_ACKNOWLEDGE] = apply_fault_acknowledge,
-	[ENTRY_PREDICTION_MADE] = apply_prediction_made,
-	[ENTRY_PREDICTION_REACHED] = apply_prediction_reached,
-	[ENTRY_PREDICTION_DUE] = apply_prediction_due,
-	[ENTRY_PLAN_PROPOSE] = apply_plan_propose,
-	[ENTRY_PLAN_APPROVE] = apply_plan_approve,
-	[ENTRY_PLAN_REJECT] = apply_plan_reject,
-	[ENTRY_PLAN_ROLLBACK] = apply_plan_rollback,
-	[ENTRY_PLAN_RELEASE] = apply_plan_release,
-	[ENTRY_PLAN_START] = apply_plan_start,
-	[ENTRY_PLAN_VERDICT] = apply_plan_verdict,
-	[ENTRY_PLAN_DUE] = apply_plan_due,
-	[ENTRY_PLAN_SUPERSEDE] = apply_plan_supersede,
-	[ENTRY_STEP_DISPATCH] = apply_step_dispatch,
-	[ENTRY_STEP_BEGIN] = apply_step_begin,
-	[ENTRY_STEP_RESULT] = apply_step_result,
-	[ENTRY_STEP_DUE] = apply_step_due,
-	[ENTRY_FAULT_ESCALATE] = apply_fault_escalate,
-	[ENTRY_FAULT_REOPEN] = apply_fault_reopen,
-	[ENTRY_CLUSTER_INIT] = apply_cluster_init,
-	[ENTRY_INVITATION_PUT] = apply_invitation_put,
-	[ENTRY_INVITATION_REVOKE] = apply_invitation_revoke,
-	[ENTRY_NODE_JOIN] = apply_node_join,
-	[ENTRY_NODE_REMOVE] = apply_node_remove,
-	[ENTRY_NODE_SEAT] = apply_node_seat,
-	[ENTRY_DRAIN_NEXT] = apply_drain_next,
-	[ENTRY_KEY_PUT] = apply_key_put,
-	[ENTRY_KEY_REVOKE] = apply_key_revoke,
-	[ENTRY_NODE_PIN] = apply_node_pin,
-	[ENTRY_CLUSTER_REKEY] = apply_cluster_rekey,
-	[ENTRY_CLUSTER_TRANSFER] = apply_cluster_transfer,
-	[ENTRY_BACKEND_RESTART] = apply_plan_ask,
-	[ENTRY_BACKEND_START] = apply_plan_ask,
-	[ENTRY_MODEL_LOAD] = apply_plan_ask,
-	[ENTRY_MODEL_UNLOAD] = apply_plan_ask,
-	[ENTRY_MODEL_COPY] = apply_plan_ask,
-	[ENTRY_MODEL_PULL] = apply_plan_ask,
-	[ENTRY_MODEL_REMOVE] = apply_plan_ask,
-	[ENTRY_PLACEMENT_PUT] = apply_placement_put,
-	[ENTRY_PLACEMENT_REMOVE] = apply_placement_remove,
-	[ENTRY_FAULT_WRONG] = apply_fault_wrong,
-	[ENTRY_FAULT_RIGHT] = apply_fault_right,
-	[ENTRY_ALIAS_PUT] = apply_alias_put,
-	[ENTRY_ALIAS_REMOVE] = apply_alias_remove,
-	[ENTRY_KEY_ROTATE] = apply_key_rotate,
+static const struct {
+	int		(*apply)(struct applying *);
+	/* Prefix of the object's name in the audit row of a refusal. */
+	const char	*prefix;
+} rules[] = {
+	[ENTRY_NODE_REGISTER] = { apply_node_register, "node/" },
+	[ENTRY_NODE_STATE] = { apply_node_state, "node/" },
+	[ENTRY_NODE_DRAIN] = { apply_node_drain, "node/" },
+	[ENTRY_NODE_UNDRAIN] = { apply_node_undrain, "node/" },
+	[ENTRY_DRAIN_END] = { apply_drain_end, "node/" },
+	[ENTRY_HOLD_PUT] = { apply_hold_put, NULL },
+	[ENTRY_HOLD_RELEASE] = { apply_hold_release, "hold/" },
+	[ENTRY_NOTE_PUT] = { apply_note_put, NULL },
+	[ENTRY_NOTE_REMOVE] = { apply_note_remove, "note/" },
+	[ENTRY_CONFIG_SET] = { apply_config_set, "config/" },
+	[ENTRY_CONFIG_UNSET] = { apply_config_unset, "config/" },
+	[ENTRY_ACCOUNT_PUT] = { apply_account_put, "account/" },
+	[ENTRY_ACCOUNT_REMOVE] = { apply_account_remove, "account/" },
+	[ENTRY_TOKEN_PUT] = { apply_token_put, "token/" },
+	[ENTRY_TOKEN_REVOKE] = { apply_token_revoke, "token/" },
+	[ENTRY_FEATURE_LEVEL] = { apply_feature_level, NULL },
+	[ENTRY_STATE_MENDED] = { apply_done_at_node, "node/" },
+	[ENTRY_CONFIG_RELOAD] = { apply_done_at_node, "node/" },
+	[ENTRY_BACKUP_TAKEN] = { apply_done_at_node, "node/" },
+	[ENTRY_AUTHORITY_GIVEN] = { apply_done_at_node, "node/" },
+	[ENTRY_NOTICE_SENT] = { apply_notice_sent, "fault/" },
+	[ENTRY_FAULT_SEEN] = { apply_fault_seen, NULL },
+	[ENTRY_FAULT_CLEAR] = { apply_fault_clear, "fault/" },
+	[ENTRY_FAULT_CLOSE] = { apply_fault_close, "fault/" },
+	[ENTRY_FAULT_ACKNOWLEDGE] = { apply_fault_acknowledge, "fault/" },
+	[ENTRY_PREDICTION_MADE] = { apply_prediction_made, NULL },
+	[ENTRY_PREDICTION_REACHED] = { apply_prediction_reached, NULL },
+	[ENTRY_PREDICTION_DUE] = { apply_prediction_due, "prediction/" },
+	[ENTRY_PLAN_PROPOSE] = { apply_plan_propose, NULL },
+	[ENTRY_PLAN_APPROVE] = { apply_plan_approve, "plan/" },
+	[ENTRY_PLAN_REJECT] = { apply_plan_reject, "plan/" },
+	[ENTRY_PLAN_ROLLBACK] = { apply_plan_rollback, "plan/" },
+	[ENTRY_PLAN_RELEASE] = { apply_plan_release, "plan/" },
+	[ENTRY_PLAN_START] = { apply_plan_start, "plan/" },
+	[ENTRY_PLAN_VERDICT] = { apply_plan_verdict, "plan/" },
+	[ENTRY_PLAN_DUE] = { apply_plan_due, "plan/" },
+	[ENTRY_PLAN_SUPERSEDE] = { apply_plan_supersede, "plan/" },
+	[ENTRY_STEP_DISPATCH] = { apply_step_dispatch, "plan/" },
+	[ENTRY_STEP_BEGIN] = { apply_step_begin, "plan/" },
+	[ENTRY_STEP_RESULT] = { apply_step_result, "plan/" },
+	[ENTRY_STEP_DUE] = { apply_step_due, "plan/" },
+	[ENTRY_FAULT_ESCALATE] = { apply_fault_escalate, "fault/" },
+	[ENTRY_FAULT_REOPEN] = { apply_fault_reopen, "fault/" },
+	[ENTRY_CLUSTER_INIT] = { apply_cluster_init, "cluster/" },
+	[ENTRY_INVITATION_PUT] = { apply_invitation_put, "invitation/" },
+	[ENTRY_INVITATION_REVOKE] = { apply_invitation_revoke, "invitation/" },
+	[ENTRY_NODE_JOIN] = { apply_node_join, "node/" },
+	[ENTRY_NODE_REMOVE] = { apply_node_remove, "node/" },
+	[ENTRY_NODE_SEAT] = { apply_node_seat, "node/" },
+	[ENTRY_DRAIN_NEXT] = { apply_drain_next, "node/" },
+	[ENTRY_KEY_PUT] = { apply_key_put, "key/" },
+	[ENTRY_KEY_REVOKE] = { apply_key_revoke, "key/" },
+	[ENTRY_NODE_PIN] = { apply_node_pin, "node/" },
+	[ENTRY_CLUSTER_REKEY] = { apply_cluster_rekey, NULL },
+	[ENTRY_CLUSTER_TRANSFER] = { apply_cluster_transfer, "node/" },
+	[ENTRY_BACKEND_RESTART] = { apply_plan_ask, NULL },
+	[ENTRY_BACKEND_START] = { apply_plan_ask, NULL },
+	[ENTRY_MODEL_LOAD] = { apply_plan_ask, NULL },
+	[ENTRY_MODEL_UNLOAD] = { apply_plan_ask, NULL },
+	[ENTRY_MODEL_COPY] = { apply_plan_ask, NULL },
+	[ENTRY_MODEL_PULL] = { apply_plan_ask, NULL },
+	[ENTRY_MODEL_REMOVE] = { apply_plan_ask, NULL },
+	[ENTRY_PLACEMENT_PUT] = { apply_placement_put, "model/" },
+	[ENTRY_PLACEMENT_REMOVE] = { apply_placement_remove, "model/" },
+	[ENTRY_FAULT_WRONG] = { apply_fault_wrong, "fault/" },
+	[ENTRY_FAULT_RIGHT] = { apply_fault_right, "fault/" },
+	[ENTRY_ALIAS_PUT] = { apply_alias_put, "alias/" },
+	[ENTRY_ALIAS_REMOVE] = { apply_alias_remove, "alias/" },
+	[ENTRY_KEY_ROTATE] = { apply_key_rotate, "key/" },
 };
 
 static void
@@ -99,35 +104,23 @@ changes_free(struct changes *changes)
 	memset(changes, 0, sizeof(*changes));
 }
 
-static bool
-reserve_change(struct changes *changes)
-{
-	size_t room = changes->room == 0 ? 32 : 2 * changes->room;
-	struct row_change *grown;
-
-	if (changes->count < changes->room)
-		return true;
-	grown = realloc(changes->list, room * sizeof(*grown));
-	if (grown == NULL)
-		return false;
-	changes->list = grown;
-	changes->room = room;
-	return true;
-}
-
 static void
 add_change(struct applying *applying, bool put, enum row_table table,
     const void *row)
 {
 	size_t bytes = row_kind(table)->bytes;
-	void *copy = reserve_change(applying->changes) ? malloc(bytes) : NULL;
+	struct changes *changes = applying->changes;
+	void *copy = NULL;
 
+	if (vec_reserve(&changes->list, &changes->room,
+	    changes->count + 1) == 0)
+		copy = malloc(bytes);
 	if (copy == NULL) {
 		applying->error = -ENOMEM;
 		return;
 	}
 	memcpy(copy, row, bytes);
-	applying->changes->list[applying->changes->count++] =
+	changes->list[changes->count++] =
 	    (struct row_change){ put, table, copy };
 }
 
@@ -170,6 +163,37 @@ applying_audit(struct applying *applying, const char *object,
 	put_text(row.note, entry_text(entry, ARGUMENT_REASON));
 	put_text(row.request, entry->request);
 	applying_put(applying, ROW_TABLE_AUDIT, &row);
+}
+
+void
+applying_auditf(struct applying *applying, const char *old, const char *new,
+    const char *format, ...)
+{
+	char object[129];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(object, sizeof(object), format, arguments);
+	va_end(arguments);
+	applying_audit(applying, object, old, new);
+}
+
+void
+applying_expire(struct applying *applying, enum row_table table,
+    size_t time_offset)
+{
+	size_t count = model_count(applying->model, table), removed = 0, i;
+	const char *row;
+	int64_t expires_ms;
+
+	for (i = 0; i < count && removed < EXPIRED_MAX; i++) {
+		row = model_at(applying->model, table, i);
+		memcpy(&expires_ms, row + time_offset, sizeof(expires_ms));
+		if (expires_ms > applying->now_ms)
+			continue;
+		applying_delete(applying, table, row);
+		removed++;
+	}
 }
 
 int
@@ -290,72 +314,15 @@ run_rule(struct applying *applying)
 		return refuse(applying, REPLY_ROLE, role_name(kind->role),
 		    role, kind->role);
 	reply = check_entry(applying);
-	return reply == REPLY_OK ? rules[kind->number](applying) : reply;
+	return reply == REPLY_OK ? rules[kind->number].apply(applying) : reply;
 }
 
 /* Format the object name that the audit row would have had on success. */
 static void
 refused_object(const struct applying *applying, char object[129])
 {
-	static const char *const prefixes[] = {
-		[ENTRY_NODE_REGISTER] = "node/",
-		[ENTRY_NODE_STATE] = "node/",
-		[ENTRY_NODE_DRAIN] = "node/",
-		[ENTRY_NODE_UNDRAIN] = "node/",
-		[ENTRY_DRAIN_END] = "node/",
-		[ENTRY_HOLD_RELEASE] = "hold/",
-		[ENTRY_NOTE_REMOVE] = "note/",
-		[ENTRY_CONFIG_SET] = "config/",
-		[ENTRY_CONFIG_UNSET] = "config/",
-		[ENTRY_ACCOUNT_PUT] = "account/",
-		[ENTRY_ACCOUNT_REMOVE] = "account/",
-		[ENTRY_TOKEN_PUT] = "token/",
-		[ENTRY_TOKEN_REVOKE] = "token/",
-		[ENTRY_STATE_MENDED] = "node/",
-		[ENTRY_CONFIG_RELOAD] = "node/",
-		[ENTRY_BACKUP_TAKEN] = "node/",
-		[ENTRY_AUTHORITY_GIVEN] = "node/",
-		[ENTRY_NOTICE_SENT] = "fault/",
-		[ENTRY_FAULT_CLEAR] = "fault/",
-		[ENTRY_FAULT_CLOSE] = "fault/",
-		[ENTRY_FAULT_ACKNOWLEDGE] = "fault/",
-		[ENTRY_FAULT_WRONG] = "fault/",
-		[ENTRY_FAULT_RIGHT] = "fault/",
-		[ENTRY_PREDICTION_DUE] = "prediction/",
-		[ENTRY_PLAN_APPROVE] = "plan/",
-		[ENTRY_PLAN_REJECT] = "plan/",
-		[ENTRY_PLAN_ROLLBACK] = "plan/",
-		[ENTRY_PLAN_RELEASE] = "plan/",
-		[ENTRY_PLAN_START] = "plan/",
-		[ENTRY_PLAN_VERDICT] = "plan/",
-		[ENTRY_PLAN_DUE] = "plan/",
-		[ENTRY_PLAN_SUPERSEDE] = "plan/",
-		[ENTRY_STEP_DISPATCH] = "plan/",
-		[ENTRY_STEP_BEGIN] = "plan/",
-		[ENTRY_STEP_RESULT] = "plan/",
-		[ENTRY_STEP_DUE] = "plan/",
-		[ENTRY_FAULT_ESCALATE] = "fault/",
-		[ENTRY_FAULT_REOPEN] = "fault/",
-		[ENTRY_CLUSTER_INIT] = "cluster/",
-		[ENTRY_INVITATION_PUT] = "invitation/",
-		[ENTRY_INVITATION_REVOKE] = "invitation/",
-		[ENTRY_NODE_JOIN] = "node/",
-		[ENTRY_NODE_REMOVE] = "node/",
-		[ENTRY_NODE_SEAT] = "node/",
-		[ENTRY_DRAIN_NEXT] = "node/",
-		[ENTRY_KEY_PUT] = "key/",
-		[ENTRY_KEY_REVOKE] = "key/",
-		[ENTRY_NODE_PIN] = "node/",
-		[ENTRY_CLUSTER_TRANSFER] = "node/",
-		[ENTRY_PLACEMENT_PUT] = "model/",
-		[ENTRY_PLACEMENT_REMOVE] = "model/",
-		[ENTRY_ALIAS_PUT] = "alias/",
-		[ENTRY_ALIAS_REMOVE] = "alias/",
-		[ENTRY_KEY_ROTATE] = "key/",
-	};
 	const struct entry *entry = applying->entry;
-	const char *prefix = entry->kind < ARRAY_SIZE(prefixes) ?
-	    prefixes[entry->kind] : NULL;
+	const char *prefix = rules[entry->kind].prefix;
 	int64_t id = entry_number(entry, ARGUMENT_ID, 0);
 
 	object[0] = '\0';
@@ -418,7 +385,7 @@ expire_requests(struct applying *applying)
 	const struct row_request *row;
 	size_t i;
 
-	for (i = 0; i < FORGET_MAX; i++) {
+	for (i = 0; i < EXPIRED_MAX; i++) {
 		row = model_oldest_request(applying->model, i);
 		if (row == NULL || (count - i < RULES_REQUESTS_MAX &&
 		    applying->now_ms - row->at_ms < RULES_REQUEST_AGE_MS))

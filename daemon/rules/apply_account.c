@@ -3,9 +3,6 @@
 
 #include "rules/applying.h"
 
-/* Maximum number of expired tokens removed when a token is added. */
-#define EXPIRED_MAX	16
-
 /*
  * Return whether an account such as "root@n4" was created for an earlier node
  * named n4.  Updating the account then assigns it to the current node.
@@ -32,7 +29,6 @@ apply_account_put(struct applying *applying)
 	struct row_account account = { .role = role,
 		.at_ms = applying->now_ms, .wall_ms = entry->wall_ms };
 	const char *full_name = entry_text(entry, ARGUMENT_FULL_NAME);
-	char object[129];
 	int reply = before != NULL ? REPLY_OK :
 	    check_room(applying, ROW_TABLE_ACCOUNT, RULES_ACCOUNTS_MAX);
 
@@ -51,10 +47,10 @@ apply_account_put(struct applying *applying)
 	put_text(account.name, entry->targets[0]);
 	put_text(account.full_name, full_name);
 	put_text(account.who, entry->caller.name);
-	snprintf(object, sizeof(object), "account/%s", account.name);
 	applying_put(applying, ROW_TABLE_ACCOUNT, &account);
-	applying_audit(applying, object, before == NULL ? "" :
-	    role_name((int)before->role), role_name((int)role));
+	applying_auditf(applying, before == NULL ? "" :
+	    role_name((int)before->role), role_name((int)role), "account/%s",
+	    account.name);
 	return REPLY_OK;
 }
 
@@ -92,17 +88,16 @@ apply_account_remove(struct applying *applying)
 	const char *name = applying->entry->targets[0];
 	const struct row_account *account = model_account(applying->model,
 	    name);
-	char object[129], old[1025];
+	char old[1025];
 
 	if (account == NULL)
 		return refuse(applying, REPLY_NO_ACCOUNT, name, 0, 0);
-	snprintf(object, sizeof(object), "account/%s", name);
 	snprintf(old, sizeof(old), "%s with %lld tokens",
 	    role_name((int)account->role),
 	    (long long)count_tokens(applying, name));
 	remove_tokens_of(applying, name);
 	applying_delete(applying, ROW_TABLE_ACCOUNT, account);
-	applying_audit(applying, object, old, "");
+	applying_auditf(applying, old, "", "account/%s", name);
 	return REPLY_OK;
 }
 
@@ -127,29 +122,12 @@ check_token(struct applying *applying, const struct row_token *token)
 	return REPLY_OK;
 }
 
-static void
-remove_expired(struct applying *applying)
-{
-	const struct row_token *token;
-	size_t i, removed = 0;
-
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_TOKEN) &&
-	    removed < EXPIRED_MAX; i++) {
-		token = model_at(applying->model, ROW_TABLE_TOKEN, i);
-		if (token->expires_ms > applying->now_ms)
-			continue;
-		applying_delete(applying, ROW_TABLE_TOKEN, token);
-		removed++;
-	}
-}
-
 int
 apply_token_put(struct applying *applying)
 {
 	const struct entry *entry = applying->entry;
 	struct row_token token = { .made_ms = applying->now_ms,
 		.made_wall_ms = entry->wall_ms };
-	char object[129];
 	int reply;
 
 	put_text(token.id, entry->targets[0]);
@@ -162,10 +140,10 @@ apply_token_put(struct applying *applying)
 	reply = check_token(applying, &token);
 	if (reply != REPLY_OK)
 		return reply;
-	remove_expired(applying);
-	snprintf(object, sizeof(object), "token/%s", token.id);
+	applying_expire(applying, ROW_TABLE_TOKEN,
+	    offsetof(struct row_token, expires_ms));
 	applying_put(applying, ROW_TABLE_TOKEN, &token);
-	applying_audit(applying, object, "", token.account);
+	applying_auditf(applying, "", token.account, "token/%s", token.id);
 	return REPLY_OK;
 }
 
@@ -174,12 +152,10 @@ apply_token_revoke(struct applying *applying)
 {
 	const char *id = applying->entry->targets[0];
 	const struct row_token *token = model_token(applying->model, id);
-	char object[129];
 
 	if (token == NULL)
 		return refuse(applying, REPLY_NO_TOKEN, id, 0, 0);
-	snprintf(object, sizeof(object), "token/%s", id);
 	applying_delete(applying, ROW_TABLE_TOKEN, token);
-	applying_audit(applying, object, token->account, "");
+	applying_auditf(applying, token->account, "", "token/%s", id);
 	return REPLY_OK;
 }

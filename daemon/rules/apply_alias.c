@@ -24,13 +24,12 @@ static void
 audit_alias(struct applying *applying, const struct row_alias *before,
     const struct row_alias *after)
 {
-	char object[129], old[1025], new[1025];
+	char old[1025], new[1025];
 
-	snprintf(object, sizeof(object), "alias/%s",
-	    applying->entry->targets[0]);
 	describe_alias(before, old);
 	describe_alias(after, new);
-	applying_audit(applying, object, old, new);
+	applying_auditf(applying, old, new, "alias/%s",
+	    applying->entry->targets[0]);
 }
 
 int

@@ -8,10 +8,7 @@ static void
 audit_bar(struct applying *applying, int64_t id, const char *old,
     const char *new)
 {
-	char object[129];
-
-	snprintf(object, sizeof(object), "fault/%lld", (long long)id);
-	applying_audit(applying, object, old, new);
+	applying_auditf(applying, old, new, "fault/%lld", (long long)id);
 }
 
 /*

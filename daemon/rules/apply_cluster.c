@@ -4,9 +4,6 @@
 
 #include "rules/applying.h"
 
-/* Maximum number of expired invitations removed when one is added. */
-#define EXPIRED_MAX	16
-
 /* Create the cluster, and assign the leader its node number. */
 int
 apply_cluster_init(struct applying *applying)
@@ -19,7 +16,7 @@ apply_cluster_init(struct applying *applying)
 	struct row_cluster cluster = { .made_ms = applying->now_ms,
 		.made_wall_ms = entry->wall_ms };
 	struct row_node node;
-	char object[129], new[1025];
+	char new[1025];
 
 	if (other != NULL)
 		return refuse(applying, REPLY_EXISTS, other->name, 0, 0);
@@ -30,13 +27,12 @@ apply_cluster_init(struct applying *applying)
 	put_text(cluster.who, entry->caller.name);
 	node = *before;
 	node.number = applying->index;
-	snprintf(object, sizeof(object), "cluster/%s", cluster.name);
 	snprintf(new, sizeof(new), applying_words(applying,
 	    "begun with %s, number %" PRId64,
 	    "created with %s as node number %" PRId64), node.name, node.number);
 	applying_put(applying, ROW_TABLE_CLUSTER, &cluster);
 	applying_put(applying, ROW_TABLE_NODE, &node);
-	applying_audit(applying, object, "", new);
+	applying_auditf(applying, "", new, "cluster/%s", cluster.name);
 	return REPLY_OK;
 }
 
@@ -45,14 +41,13 @@ int
 apply_cluster_rekey(struct applying *applying)
 {
 	const struct row_cluster *cluster = model_cluster(applying->model);
-	char object[129];
 
 	if (cluster == NULL)
 		return refuse(applying, REPLY_NO_CLUSTER, "", 0, 0);
-	snprintf(object, sizeof(object), "cluster/%s", cluster->name);
-	applying_audit(applying, object, "", applying_words(applying,
+	applying_auditf(applying, "", applying_words(applying,
 	    "another authority was asked for",
-	    "a new certificate authority was requested"));
+	    "a new certificate authority was requested"), "cluster/%s",
+	    cluster->name);
 	return REPLY_OK;
 }
 
@@ -71,7 +66,8 @@ apply_cluster_transfer(struct applying *applying)
 	applying_audit(applying, object, "", entry->target_count > 0 ?
 	    applying_words(applying, "it was asked to lead",
 	    "leadership transfer to this node was requested") :
-	    "another node was asked to lead");
+	    applying_words(applying, "another node was asked to lead",
+	    "leadership transfer was requested"));
 	return REPLY_OK;
 }
 
@@ -111,22 +107,6 @@ check_invitation(struct applying *applying,
 	return REPLY_OK;
 }
 
-static void
-remove_expired(struct applying *applying)
-{
-	const struct row_invitation *one;
-	size_t i, removed = 0;
-
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_INVITATION) &&
-	    removed < EXPIRED_MAX; i++) {
-		one = model_at(applying->model, ROW_TABLE_INVITATION, i);
-		if (one->expires_ms > applying->now_ms)
-			continue;
-		applying_delete(applying, ROW_TABLE_INVITATION, one);
-		removed++;
-	}
-}
-
 int
 apply_invitation_put(struct applying *applying)
 {
@@ -150,7 +130,8 @@ apply_invitation_put(struct applying *applying)
 	/* If the table is full, removing expired invitations may free a row. */
 	reply = check_room(applying, ROW_TABLE_INVITATION,
 	    RULES_INVITATIONS_MAX);
-	remove_expired(applying);
+	applying_expire(applying, ROW_TABLE_INVITATION,
+	    offsetof(struct row_invitation, expires_ms));
 	if (reply != REPLY_OK && applying->changes->count == 0)
 		return reply;
 	describe_invitation(&invitation, object, text);

@@ -109,13 +109,12 @@ static void
 change_drain_of(struct applying *applying, const struct row_node *before,
     const struct row_node *node)
 {
-	char object[129], old[1025], new[1025];
+	char old[1025], new[1025];
 
 	describe_drain(before, old);
 	describe_drain(node, new);
-	snprintf(object, sizeof(object), "node/%s", node->name);
 	applying_put(applying, ROW_TABLE_NODE, node);
-	applying_audit(applying, object, old, new);
+	applying_auditf(applying, old, new, "node/%s", node->name);
 }
 
 static void

@@ -227,12 +227,16 @@ faults_forget(struct applying *applying)
 }
 
 static int
-apply_event(struct applying *applying, enum fault_event event,
-    const struct row_fault *before)
+apply_event(struct applying *applying, enum fault_event event)
 {
-	struct row_fault fault = *before;
+	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
+	const struct row_fault *before = model_fault(applying->model, id);
 	const char *text = entry_text(applying->entry, ARGUMENT_TEXT);
+	struct row_fault fault;
 
+	if (before == NULL)
+		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
+	fault = *before;
 	if (!advance_fault(&fault, event))
 		return refuse(applying, REPLY_FAULT_STATE,
 		    fault_state_word(before->state), 0, 0);
@@ -255,12 +259,7 @@ apply_event(struct applying *applying, enum fault_event event,
 int
 apply_fault_clear(struct applying *applying)
 {
-	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
-	const struct row_fault *fault = model_fault(applying->model, id);
-
-	if (fault == NULL)
-		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
-	return apply_event(applying, FAULT_EVENT_CLEAR, fault);
+	return apply_event(applying, FAULT_EVENT_CLEAR);
 }
 
 int
@@ -276,29 +275,19 @@ apply_fault_close(struct applying *applying)
 		return refuse(applying, REPLY_NOT_DUE, "",
 		    fault->end_ms == 0 ? 0 :
 		    applying->now_ms - fault->end_ms, FAULT_QUIET_MS);
-	return apply_event(applying, FAULT_EVENT_QUIET, fault);
+	return apply_event(applying, FAULT_EVENT_QUIET);
 }
 
 int
 apply_fault_escalate(struct applying *applying)
 {
-	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
-	const struct row_fault *fault = model_fault(applying->model, id);
-
-	if (fault == NULL)
-		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
-	return apply_event(applying, FAULT_EVENT_ESCALATE, fault);
+	return apply_event(applying, FAULT_EVENT_ESCALATE);
 }
 
 int
 apply_fault_reopen(struct applying *applying)
 {
-	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
-	const struct row_fault *fault = model_fault(applying->model, id);
-
-	if (fault == NULL)
-		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
-	return apply_event(applying, FAULT_EVENT_REOPEN, fault);
+	return apply_event(applying, FAULT_EVENT_REOPEN);
 }
 
 int

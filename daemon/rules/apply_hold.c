@@ -3,28 +3,9 @@
 
 #include "rules/applying.h"
 
-/* Maximum number of expired holds removed when a hold is added. */
-#define ENDED_MAX	16
-
 static const char *const kind_names[] = {
 	"pause", "maintenance", "silence", "veto"
 };
-
-static void
-remove_ended(struct applying *applying)
-{
-	const struct row_hold *hold;
-	size_t i, removed = 0;
-
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_HOLD) &&
-	    removed < ENDED_MAX; i++) {
-		hold = model_at(applying->model, ROW_TABLE_HOLD, i);
-		if (hold->until_ms > applying->now_ms)
-			continue;
-		applying_delete(applying, ROW_TABLE_HOLD, hold);
-		removed++;
-	}
-}
 
 /*
  * Format a duration in the largest unit that divides it evenly.  Round to
@@ -79,7 +60,8 @@ apply_hold_put(struct applying *applying)
 		return refuse(applying, REPLY_BAD_TIME, "until",
 		    hold.until_ms, applying->now_ms);
 	/* If the table is full, removing expired holds may free a row. */
-	remove_ended(applying);
+	applying_expire(applying, ROW_TABLE_HOLD,
+	    offsetof(struct row_hold, until_ms));
 	if (reply != REPLY_OK && applying->changes->count == 0)
 		return reply;
 	put_text(hold.scope, entry->targets[0]);

@@ -106,7 +106,7 @@ apply_key_put(struct applying *applying)
 	    entry->targets[0]);
 	struct row_key key = { .class = DROVER_REQUEST_CLASS_NORMAL,
 		.made_ms = applying->now_ms, .made_wall_ms = entry->wall_ms };
-	char object[129], old[1025] = "", new[1025];
+	char old[1025] = "", new[1025];
 	int reply;
 
 	if (before != NULL)
@@ -119,12 +119,11 @@ apply_key_put(struct applying *applying)
 	if (before != NULL && row_equal(ROW_TABLE_KEY, before, &key))
 		return REPLY_UNCHANGED;
 	put_text(key.who, entry->caller.name);
-	snprintf(object, sizeof(object), "key/%s", key.name);
 	if (before != NULL)
 		describe_key(before, old);
 	describe_key(&key, new);
 	applying_put(applying, ROW_TABLE_KEY, &key);
-	applying_audit(applying, object, old, new);
+	applying_auditf(applying, old, new, "key/%s", key.name);
 	return REPLY_OK;
 }
 
@@ -133,14 +132,13 @@ apply_key_revoke(struct applying *applying)
 {
 	const char *name = applying->entry->targets[0];
 	const struct row_key *key = model_key(applying->model, name);
-	char object[129], old[1025];
+	char old[1025];
 
 	if (key == NULL)
 		return refuse(applying, REPLY_NO_KEY, name, 0, 0);
-	snprintf(object, sizeof(object), "key/%s", name);
 	describe_key(key, old);
 	applying_delete(applying, ROW_TABLE_KEY, key);
-	applying_audit(applying, object, old, "");
+	applying_auditf(applying, old, "", "key/%s", name);
 	return REPLY_OK;
 }
 
@@ -155,7 +153,7 @@ apply_key_rotate(struct applying *applying)
 	const char *name = entry->targets[0];
 	const struct row_key *before = model_key(applying->model, name);
 	int64_t overlap_ms = entry_number(entry, ARGUMENT_WAIT_MS, 0);
-	char object[129], new[96];
+	char new[96];
 	struct row_key key;
 
 	if (before == NULL)
@@ -173,10 +171,9 @@ apply_key_rotate(struct applying *applying)
 	put_text(key.old_hash, overlap_ms > 0 ? before->hash : "");
 	key.old_expires_ms = overlap_ms > 0 ? applying->now_ms + overlap_ms : 0;
 	put_text(key.who, entry->caller.name);
-	snprintf(object, sizeof(object), "key/%s", name);
 	snprintf(new, sizeof(new), "new secret; the old one expires in %lld s",
 	    (long long)overlap_ms / 1000);
 	applying_put(applying, ROW_TABLE_KEY, &key);
-	applying_audit(applying, object, "", new);
+	applying_auditf(applying, "", new, "key/%s", name);
 	return REPLY_OK;
 }

@@ -226,13 +226,11 @@ seat_node(struct applying *applying, const struct row_node *before,
     int64_t seat)
 {
 	struct row_node node = *before;
-	char object[129];
 
 	node.seat = seat;
 	applying_put(applying, ROW_TABLE_NODE, &node);
-	snprintf(object, sizeof(object), "node/%s", node.name);
-	applying_audit(applying, object, seat_word(before->seat),
-	    seat_word(seat));
+	applying_auditf(applying, seat_word(before->seat), seat_word(seat),
+	    "node/%s", node.name);
 }
 
 /*

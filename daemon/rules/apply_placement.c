@@ -43,7 +43,7 @@ apply_placement_put(struct applying *applying)
 	const struct row_placement *before = model_placement(applying->model,
 	    entry->targets[0]);
 	struct row_placement placement = { .idle_ms = IDLE_MS };
-	char object[129], old[1025] = "", new[1025];
+	char old[1025] = "", new[1025];
 	int reply = check_placement(applying, before);
 
 	if (reply != REPLY_OK)
@@ -63,12 +63,11 @@ apply_placement_put(struct applying *applying)
 	put_text(placement.who, entry->caller.name);
 	put_text(placement.reason, entry_text(entry, ARGUMENT_REASON));
 	placement.wall_ms = entry->wall_ms;
-	snprintf(object, sizeof(object), "model/%s", placement.model);
 	if (before != NULL)
 		describe_placement(applying, before, old);
 	describe_placement(applying, &placement, new);
 	applying_put(applying, ROW_TABLE_PLACEMENT, &placement);
-	applying_audit(applying, object, old, new);
+	applying_auditf(applying, old, new, "model/%s", placement.model);
 	return REPLY_OK;
 }
 
@@ -78,13 +77,12 @@ apply_placement_remove(struct applying *applying)
 	const char *name = applying->entry->targets[0];
 	const struct row_placement *placement = model_placement(
 	    applying->model, name);
-	char object[129], old[1025];
+	char old[1025];
 
 	if (placement == NULL)
 		return refuse(applying, REPLY_NO_PLACEMENT, name, 0, 0);
-	snprintf(object, sizeof(object), "model/%s", name);
 	describe_placement(applying, placement, old);
 	applying_delete(applying, ROW_TABLE_PLACEMENT, placement);
-	applying_audit(applying, object, old, "");
+	applying_auditf(applying, old, "", "model/%s", name);
 	return REPLY_OK;
 }

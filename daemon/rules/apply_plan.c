@@ -351,7 +351,7 @@ apply_plan_approve(struct applying *applying)
 {
 	const char *who = applying->entry->caller.name;
 	struct plan_work work;
-	char object[129], text[129];
+	char text[129];
 	int64_t have, need;
 	int reply = plan_work_load(&work, applying, id_of(applying));
 
@@ -367,11 +367,10 @@ apply_plan_approve(struct applying *applying)
 		put_text(work.plan.decided_by, who);
 		(void)plan_work_go(&work, PLAN_EVENT_APPROVE);
 	} else {
-		snprintf(object, sizeof(object), "plan/%" PRId64,
-		    work.plan.id);
 		snprintf(text, sizeof(text), "proposed: %" PRId64 " of %"
 		    PRId64 " approvals", have, need);
-		applying_audit(applying, object, "proposed", text);
+		applying_auditf(applying, "proposed", text, "plan/%" PRId64,
+		    work.plan.id);
 	}
 	plan_work_store(&work);
 	return have >= need ? REPLY_OK :
@@ -462,7 +461,6 @@ int
 apply_plan_release(struct applying *applying)
 {
 	struct plan_work work;
-	char object[129];
 	int reply = plan_work_load(&work, applying, id_of(applying));
 
 	if (reply != REPLY_OK)
@@ -471,8 +469,8 @@ apply_plan_release(struct applying *applying)
 		return refuse_state(applying, &work);
 	work.plan.kept = 0;
 	work.unlocks = true;
-	snprintf(object, sizeof(object), "plan/%" PRId64, work.plan.id);
-	applying_audit(applying, object, "held", "released");
+	applying_auditf(applying, "held", "released", "plan/%" PRId64,
+	    work.plan.id);
 	plan_work_store(&work);
 	return REPLY_OK;
 }

@@ -13,17 +13,16 @@ audit_prediction(struct applying *applying,
 {
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)prediction->class);
-	char object[129], new[1025];
+	char new[1025];
 
-	snprintf(object, sizeof(object), "prediction/%lld",
-	    (long long)prediction->id);
 	snprintf(new, sizeof(new), "%s: %s of %s%s%s, %lld %%%s%s",
 	    outcome_word(prediction->outcome),
 	    kind == NULL ? "?" : kind->name, prediction->target,
 	    prediction->device[0] != '\0' ? " " : "", prediction->device,
 	    (long long)prediction->probability_ppm / 10000,
 	    prediction->text[0] != '\0' ? ": " : "", prediction->text);
-	applying_audit(applying, object, old, new);
+	applying_auditf(applying, old, new, "prediction/%lld",
+	    (long long)prediction->id);
 }
 
 struct accuracy
@@ -246,12 +245,11 @@ count_unforeseen(struct applying *applying, int64_t class)
 {
 	struct accuracy accuracy = accuracy_before(applying, class);
 	const struct fault_kind *kind = fault_kind_find((unsigned int)class);
-	char object[129];
 
 	accuracy_unforeseen(&accuracy);
 	put_accuracy(applying, class, &accuracy);
-	snprintf(object, sizeof(object), "accuracy/%s", kind->name);
-	applying_audit(applying, object, "", applying->entry->targets[0]);
+	applying_auditf(applying, "", applying->entry->targets[0],
+	    "accuracy/%s", kind->name);
 	return REPLY_OK;
 }
 

@@ -29,7 +29,6 @@ apply_config_set(struct applying *applying)
 	    entry->targets[0]);
 	struct row_setting setting = { .at_ms = applying->now_ms,
 		.wall_ms = entry->wall_ms, .revision = applying->index };
-	char object[129];
 	int reply = before != NULL ? REPLY_OK :
 	    check_room(applying, ROW_TABLE_SETTING, RULES_SETTINGS_MAX);
 
@@ -44,10 +43,9 @@ apply_config_set(struct applying *applying)
 	reply = check_no_plan_acts(applying);
 	if (reply != REPLY_OK)
 		return reply;
-	snprintf(object, sizeof(object), "config/%s", setting.name);
 	applying_put(applying, ROW_TABLE_SETTING, &setting);
-	applying_audit(applying, object, before == NULL ? "" : before->value,
-	    setting.value);
+	applying_auditf(applying, before == NULL ? "" : before->value,
+	    setting.value, "config/%s", setting.name);
 	return REPLY_OK;
 }
 
@@ -57,7 +55,6 @@ apply_config_unset(struct applying *applying)
 	const char *name = applying->entry->targets[0];
 	const struct row_setting *setting = model_setting(applying->model,
 	    name);
-	char object[129];
 	int reply;
 
 	if (setting == NULL)
@@ -65,9 +62,8 @@ apply_config_unset(struct applying *applying)
 	reply = check_no_plan_acts(applying);
 	if (reply != REPLY_OK)
 		return reply;
-	snprintf(object, sizeof(object), "config/%s", name);
 	applying_delete(applying, ROW_TABLE_SETTING, setting);
-	applying_audit(applying, object, setting->value, "");
+	applying_auditf(applying, setting->value, "", "config/%s", name);
 	return REPLY_OK;
 }
 
@@ -100,28 +96,14 @@ apply_feature_level(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Audit the repair of a node's stored state. */
-int
-apply_state_mended(struct applying *applying)
-{
-	char object[129];
-
-	snprintf(object, sizeof(object), "node/%s",
-	    applying->entry->targets[0]);
-	applying_audit(applying, object, "", "");
-	return REPLY_OK;
-}
-
 /* Audit an action on one node that does not change the shared state. */
 int
 apply_done_at_node(struct applying *applying)
 {
-	char object[129];
+	const struct entry *entry = applying->entry;
 
-	snprintf(object, sizeof(object), "node/%s",
-	    applying->entry->targets[0]);
-	applying_audit(applying, object, "",
-	    entry_text(applying->entry, ARGUMENT_TEXT));
+	applying_auditf(applying, "", entry_text(entry, ARGUMENT_TEXT),
+	    "node/%s", entry->targets[0]);
 	return REPLY_OK;
 }
 
@@ -129,11 +111,9 @@ apply_done_at_node(struct applying *applying)
 int
 apply_notice_sent(struct applying *applying)
 {
-	char object[129];
+	const struct entry *entry = applying->entry;
 
-	snprintf(object, sizeof(object), "fault/%lld",
-	    (long long)entry_number(applying->entry, ARGUMENT_ID, 0));
-	applying_audit(applying, object, "",
-	    entry_text(applying->entry, ARGUMENT_TEXT));
+	applying_auditf(applying, "", entry_text(entry, ARGUMENT_TEXT),
+	    "fault/%lld", (long long)entry_number(entry, ARGUMENT_ID, 0));
 	return REPLY_OK;
 }

@@ -38,6 +38,15 @@ void	applying_delete(struct applying *applying, enum row_table table,
  */
 void	applying_audit(struct applying *applying, const char *object,
 	    const char *old, const char *new);
+
+/* Like applying_audit(), but format the object's name as printf() does. */
+void	applying_auditf(struct applying *applying, const char *old,
+	    const char *new, const char *format, ...)
+	    __attribute__((format(printf, 4, 5)));
+
+/* Delete some rows whose expiry time, at this offset in the row, has passed. */
+void	applying_expire(struct applying *applying, enum row_table table,
+	    size_t time_offset);
 /*
  * Store the refusal's subject and its actual (have) and required (need) values
  * in the result.  Returns reply.
@@ -126,7 +135,6 @@ int	apply_account_remove(struct applying *applying);
 int	apply_token_put(struct applying *applying);
 int	apply_token_revoke(struct applying *applying);
 int	apply_feature_level(struct applying *applying);
-int	apply_state_mended(struct applying *applying);
 int	apply_done_at_node(struct applying *applying);
 int	apply_notice_sent(struct applying *applying);
 int	apply_fault_seen(struct applying *applying);

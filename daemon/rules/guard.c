@@ -19,20 +19,20 @@ denied(enum guard_number guard, int64_t have, int64_t need)
 }
 
 static bool
-has_clusters(const struct guard_case *asked)
+has_clusters(const struct guard_case *input)
 {
-	return model_meta(asked->model)->feature_level >=
+	return model_meta(input->model)->feature_level >=
 	    MODEL_FEATURE_CLUSTERS;
 }
 
 static bool
-has_operation(const struct guard_case *asked, enum operation_number number)
+has_operation(const struct guard_case *input, enum operation_number number)
 {
 	size_t i;
 
-	for (i = 0; i < asked->count; i++)
-		if (asked->steps[i].operation == (int64_t)number &&
-		    asked->steps[i].undo_of == 0)
+	for (i = 0; i < input->count; i++)
+		if (input->steps[i].operation == (int64_t)number &&
+		    input->steps[i].undo_of == 0)
 			return true;
 	return false;
 }
@@ -47,12 +47,12 @@ is_disruptive(const struct row_step *step)
 }
 
 static bool
-disrupts(const struct guard_case *asked)
+disrupts(const struct guard_case *input)
 {
 	size_t i;
 
-	for (i = 0; i < asked->count; i++)
-		if (is_disruptive(&asked->steps[i]))
+	for (i = 0; i < input->count; i++)
+		if (is_disruptive(&input->steps[i]))
 			return true;
 	return false;
 }
@@ -62,19 +62,19 @@ disrupts(const struct guard_case *asked)
  * log is disruptive, but leaves its backends in service.
  */
 static bool
-removes_slots(const struct guard_case *asked)
+removes_slots(const struct guard_case *input)
 {
-	return disrupts(asked) && !has_operation(asked,
+	return disrupts(input) && !has_operation(input,
 	    OPERATION_REPLICA_REPAIR);
 }
 
 /* Return whether a step stops a node or its Raft member. */
 static bool
-stops_a_node(const struct guard_case *asked)
+stops_a_node(const struct guard_case *input)
 {
-	return has_operation(asked, OPERATION_NODE_REBOOT) ||
-	    has_operation(asked, OPERATION_NODE_FENCE) ||
-	    has_operation(asked, OPERATION_REPLICA_REPAIR);
+	return has_operation(input, OPERATION_NODE_REBOOT) ||
+	    has_operation(input, OPERATION_NODE_FENCE) ||
+	    has_operation(input, OPERATION_REPLICA_REPAIR);
 }
 
 /*
@@ -119,16 +119,16 @@ guard_last_copy(const struct entry *entry)
  * models.  The remaining capacity is unknown until it finishes.
  */
 static bool
-is_unloaded_elsewhere(const struct guard_case *asked)
+is_unloaded_elsewhere(const struct guard_case *input)
 {
 	const struct row_plan *plan;
 	size_t i;
 
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
-		if (plan->id != asked->plan->id && plan_is_asked(plan) &&
+	for (i = 0; i < model_count(input->model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(input->model, ROW_TABLE_PLAN, i);
+		if (plan->id != input->plan->id && plan_is_asked(plan) &&
 		    plan->strategy == STRATEGY_MODEL_UNLOAD &&
-		    plan_is_acting(plan->state) && entry_fact(asked->entry,
+		    plan_is_acting(plan->state) && entry_fact(input->entry,
 		    FACT_READY_AFTER, plan->device) != NULL)
 			return true;
 	}
@@ -140,13 +140,13 @@ is_unloaded_elsewhere(const struct guard_case *asked)
  * unless the operator confirmed it by typing the target's name.
  */
 static struct guard_answer
-check_last_replica(const struct guard_case *asked)
+check_last_replica(const struct guard_case *input)
 {
-	if (!removes_slots(asked) ||
-	    strcmp(asked->plan->policy, PLAN_FORCED) == 0)
+	if (!removes_slots(input) ||
+	    strcmp(input->plan->policy, PLAN_FORCED) == 0)
 		return passed;
-	return guard_last_copy(asked->entry) != NULL ||
-	    is_unloaded_elsewhere(asked) ?
+	return guard_last_copy(input->entry) != NULL ||
+	    is_unloaded_elsewhere(input) ?
 	    denied(GUARD_MIN_READY, 0, 1) : passed;
 }
 
@@ -155,15 +155,15 @@ check_last_replica(const struct guard_case *asked)
  * minimum, because the repair removes no capacity (kubernetes#72320).
  */
 static struct guard_answer
-check_min_ready(const struct guard_case *asked)
+check_min_ready(const struct guard_case *input)
 {
-	const struct entry *entry = asked->entry;
+	const struct entry *entry = input->entry;
 	const struct entry_fact *fact, *after, *target;
 	size_t i;
 
-	if (plan_is_asked(asked->plan))
-		return check_last_replica(asked);
-	for (i = 0; removes_slots(asked) && i < entry->fact_count; i++) {
+	if (plan_is_asked(input->plan))
+		return check_last_replica(input);
+	for (i = 0; removes_slots(input) && i < entry->fact_count; i++) {
 		fact = &entry->facts[i];
 		if (fact->number != FACT_SLOTS_NEEDED)
 			continue;
@@ -188,18 +188,18 @@ zone_of(const struct cluster_state *model, const struct row_plan *plan)
 
 /* Return the ID of another active disruptive plan in the same zone, or 0. */
 static int64_t
-acting_in_zone(const struct guard_case *asked)
+acting_in_zone(const struct guard_case *input)
 {
-	const struct cluster_state *model = asked->model;
-	const char *zone = zone_of(model, asked->plan);
+	const struct cluster_state *model = input->model;
+	const char *zone = zone_of(model, input->plan);
 	const struct row_plan *plan;
 	size_t i;
 
-	if (!has_clusters(asked) || zone[0] == '\0')
+	if (!has_clusters(input) || zone[0] == '\0')
 		return 0;
 	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(model, ROW_TABLE_PLAN, i);
-		if (plan->id != asked->plan->id &&
+		if (plan->id != input->plan->id &&
 		    plan_is_acting(plan->state) &&
 		    plan_disrupts(model, plan) &&
 		    strcmp(zone_of(model, plan), zone) == 0)
@@ -209,59 +209,59 @@ acting_in_zone(const struct guard_case *asked)
 }
 
 static struct guard_answer
-check_budget(const struct guard_case *asked)
+check_budget(const struct guard_case *input)
 {
-	const struct cluster_state *model = asked->model;
+	const struct cluster_state *model = input->model;
 	int64_t limit = (int64_t)model_count(model, ROW_TABLE_NODE) / 10;
 	const struct row_plan *plan;
 	int64_t count = 0, holder;
 	size_t i;
 
-	if (asked->running)
+	if (input->running)
 		return passed;
-	holder = plan_lock_held(model, asked->plan);
+	holder = plan_lock_held(model, input->plan);
 	if (holder != 0)
 		return denied(GUARD_BUDGET, holder, 0);
 	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(model, ROW_TABLE_PLAN, i);
-		if (plan->id != asked->plan->id &&
+		if (plan->id != input->plan->id &&
 		    plan_is_acting(plan->state) && plan_disrupts(model, plan))
 			count++;
 	}
 	if (limit < 1)
 		limit = 1;
-	if (disrupts(asked) && count >= limit)
+	if (disrupts(input) && count >= limit)
 		return denied(GUARD_BUDGET, count, limit);
-	return disrupts(asked) && acting_in_zone(asked) != 0 ?
+	return disrupts(input) && acting_in_zone(input) != 0 ?
 	    denied(GUARD_BUDGET, 1, 1) : passed;
 }
 
 static struct guard_answer
-check_pace(const struct guard_case *asked)
+check_pace(const struct guard_case *input)
 {
 	int64_t have, need;
 
-	if (asked->running || !disrupts(asked) || plan_rate_allows(
-	    asked->model, asked->plan, asked->now_ms, &have, &need))
+	if (input->running || !disrupts(input) || plan_rate_allows(
+	    input->model, input->plan, input->now_ms, &have, &need))
 		return passed;
 	return denied(GUARD_PACE, have, need);
 }
 
 static struct guard_answer
-check_attempts(const struct guard_case *asked)
+check_attempts(const struct guard_case *input)
 {
 	const struct row_plan *plan;
 	int64_t count = 0;
 	size_t i;
 
-	if (asked->running || !plan_is_attempt(asked->plan))
+	if (input->running || !plan_is_attempt(input->plan))
 		return passed;
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
-		if (plan->id != asked->plan->id &&
-		    asked->now_ms - plan->start_ms < GUARD_ATTEMPTS_MS &&
-		    plan_is_attempt_for(asked->model, plan, asked->plan->class,
-		    asked->plan->target, asked->plan->device))
+	for (i = 0; i < model_count(input->model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(input->model, ROW_TABLE_PLAN, i);
+		if (plan->id != input->plan->id &&
+		    input->now_ms - plan->start_ms < GUARD_ATTEMPTS_MS &&
+		    plan_is_attempt_for(input->model, plan, input->plan->class,
+		    input->plan->target, input->plan->device))
 			count++;
 	}
 	return count >= GUARD_ATTEMPTS_MAX ?
@@ -269,14 +269,14 @@ check_attempts(const struct guard_case *asked)
 }
 
 static struct guard_answer
-check_quorum(const struct guard_case *asked)
+check_quorum(const struct guard_case *input)
 {
-	const struct entry_fact *after = entry_fact(asked->entry,
+	const struct entry_fact *after = entry_fact(input->entry,
 	    FACT_VOTERS_AFTER, NULL);
-	const struct entry_fact *majority = entry_fact(asked->entry,
+	const struct entry_fact *majority = entry_fact(input->entry,
 	    FACT_MAJORITY, NULL);
 
-	if (!stops_a_node(asked))
+	if (!stops_a_node(input))
 		return passed;
 	if (after == NULL || majority == NULL)
 		return denied(GUARD_QUORUM, 0, 1);
@@ -289,32 +289,32 @@ check_quorum(const struct guard_case *asked)
  * because the guard is checked again before each disruptive step.
  */
 static struct guard_answer
-check_leader(const struct guard_case *asked)
+check_leader(const struct guard_case *input)
 {
-	const struct entry_fact *leads = entry_fact(asked->entry, FACT_LEADS,
+	const struct entry_fact *leads = entry_fact(input->entry, FACT_LEADS,
 	    NULL);
 
-	if (!asked->running && has_operation(asked,
+	if (!input->running && has_operation(input,
 	    OPERATION_LEADER_TRANSFER))
 		return passed;
-	return stops_a_node(asked) && (leads == NULL || leads->value != 0) ?
+	return stops_a_node(input) && (leads == NULL || leads->value != 0) ?
 	    denied(GUARD_LEADER, 1, 0) : passed;
 }
 
 static struct guard_answer
-check_drains(const struct guard_case *asked)
+check_drains(const struct guard_case *input)
 {
 	const struct row_step *step;
 	int64_t count = 0;
 	size_t i;
 
-	if (!has_operation(asked, OPERATION_DRAIN))
+	if (!has_operation(input, OPERATION_DRAIN))
 		return passed;
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_STEP); i++) {
-		step = model_at(asked->model, ROW_TABLE_STEP, i);
+	for (i = 0; i < model_count(input->model, ROW_TABLE_STEP); i++) {
+		step = model_at(input->model, ROW_TABLE_STEP, i);
 		if (step->operation == OPERATION_DRAIN &&
 		    step->begin_ms > 0 &&
-		    asked->now_ms - step->begin_ms < GUARD_DRAINS_MS)
+		    input->now_ms - step->begin_ms < GUARD_DRAINS_MS)
 			count++;
 	}
 	return count >= GUARD_DRAINS_MAX ?
@@ -322,43 +322,43 @@ check_drains(const struct guard_case *asked)
 }
 
 static struct guard_answer
-check_flap(const struct guard_case *asked)
+check_flap(const struct guard_case *input)
 {
-	const struct row_plan *plan = asked->plan;
+	const struct row_plan *plan = input->plan;
 	int64_t have, need;
 
 	if (plan->strategy == STRATEGY_WATCH ||
 	    plan->strategy == STRATEGY_QUARANTINE ||
-	    plan_flap_allows(asked->model, plan, asked->now_ms, &have, &need))
+	    plan_flap_allows(input->model, plan, input->now_ms, &have, &need))
 		return passed;
 	return denied(GUARD_FLAP, have, need);
 }
 
 static bool
-is_in_storm(const struct guard_case *asked, const struct row_fault *fault)
+is_in_storm(const struct guard_case *input, const struct row_fault *fault)
 {
-	return fault->class == asked->plan->class &&
+	return fault->class == input->plan->class &&
 	    fault->state != FAULT_STATE_SUSPECTED &&
 	    fault_is_live(fault->state) && fault->end_ms == 0 &&
-	    asked->now_ms - fault->open_ms < GUARD_STORM_MS;
+	    input->now_ms - fault->open_ms < GUARD_STORM_MS;
 }
 
 /* Count the distinct nodes that have recently opened a fault of this class. */
 static int64_t
-storm_nodes(const struct guard_case *asked)
+storm_nodes(const struct guard_case *input)
 {
-	const struct cluster_state *model = asked->model;
+	const struct cluster_state *model = input->model;
 	const struct row_fault *fault, *other;
 	int64_t nodes = 0;
 	size_t i, j;
 
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(model, ROW_TABLE_FAULT, i);
-		if (!is_in_storm(asked, fault))
+		if (!is_in_storm(input, fault))
 			continue;
 		for (j = 0; j < i; j++) {
 			other = model_at(model, ROW_TABLE_FAULT, j);
-			if (is_in_storm(asked, other) &&
+			if (is_in_storm(input, other) &&
 			    strcmp(other->node, fault->node) == 0)
 				break;
 		}
@@ -369,16 +369,16 @@ storm_nodes(const struct guard_case *asked)
 }
 
 static struct guard_answer
-check_storm(const struct guard_case *asked)
+check_storm(const struct guard_case *input)
 {
-	int64_t nodes = storm_nodes(asked);
+	int64_t nodes = storm_nodes(input);
 	const struct operation *operation;
 	size_t i;
 
-	if (nodes < GUARD_STORM_NODES || asked->plan->mode == PLAN_MODE_TWO)
+	if (nodes < GUARD_STORM_NODES || input->plan->mode == PLAN_MODE_TWO)
 		return passed;
-	for (i = 0; i < asked->count; i++) {
-		operation = operation_find(asked->steps[i].operation);
+	for (i = 0; i < input->count; i++) {
+		operation = operation_find(input->steps[i].operation);
 		if (operation != NULL && operation->idempotence >= 2)
 			return denied(GUARD_STORM, nodes, GUARD_STORM_NODES);
 	}
@@ -387,16 +387,16 @@ check_storm(const struct guard_case *asked)
 
 /* Ignore silences here, because a silenced fault gets no plan anyway. */
 static struct guard_answer
-check_hold(const struct guard_case *asked)
+check_hold(const struct guard_case *input)
 {
-	const struct row_plan *plan = asked->plan;
+	const struct row_plan *plan = input->plan;
 	const struct row_hold *found;
 	size_t i;
 
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_HOLD); i++) {
-		found = model_at(asked->model, ROW_TABLE_HOLD, i);
+	for (i = 0; i < model_count(input->model, ROW_TABLE_HOLD); i++) {
+		found = model_at(input->model, ROW_TABLE_HOLD, i);
 		if (found->kind != HOLD_SILENCE &&
-		    found->until_ms > asked->now_ms &&
+		    found->until_ms > input->now_ms &&
 		    target_is_held(found->scope, plan->node, plan->target))
 			return denied(GUARD_HOLD, found->id, 0);
 	}
@@ -404,13 +404,13 @@ check_hold(const struct guard_case *asked)
 }
 
 static struct guard_answer
-check_fresh(const struct guard_case *asked)
+check_fresh(const struct guard_case *input)
 {
-	const struct entry_fact *age = entry_fact(asked->entry,
+	const struct entry_fact *age = entry_fact(input->entry,
 	    FACT_EVIDENCE_AGE, NULL);
 
 	/* Once the plan runs, its own actions change the evidence. */
-	if (asked->running)
+	if (input->running)
 		return passed;
 	if (age == NULL)
 		return denied(GUARD_FRESH, INT64_MAX, RULES_FACT_AGE_MS);
@@ -419,31 +419,31 @@ check_fresh(const struct guard_case *asked)
 }
 
 static struct guard_answer
-check_extent(const struct guard_case *asked)
+check_extent(const struct guard_case *input)
 {
 	int64_t others = 0;
 	size_t i;
 
-	for (i = 1; i < asked->count; i++)
-		if (is_disruptive(&asked->steps[i]) &&
-		    strcmp(asked->steps[i].node, asked->steps[0].node) != 0)
+	for (i = 1; i < input->count; i++)
+		if (is_disruptive(&input->steps[i]) &&
+		    strcmp(input->steps[i].node, input->steps[0].node) != 0)
 			others++;
-	return others > 0 && asked->plan->mode != PLAN_MODE_TWO ?
+	return others > 0 && input->plan->mode != PLAN_MODE_TWO ?
 	    denied(GUARD_EXTENT, others + 1, 1) : passed;
 }
 
 static struct guard_answer
-check_one_change(const struct guard_case *asked)
+check_one_change(const struct guard_case *input)
 {
 	const struct row_plan *plan;
 	size_t i;
 
-	if (asked->running || !has_operation(asked, OPERATION_CONF_ROLLBACK))
+	if (input->running || !has_operation(input, OPERATION_CONF_ROLLBACK))
 		return passed;
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
-		if (plan->id != asked->plan->id &&
-		    plan_bars_settings(asked->model, plan))
+	for (i = 0; i < model_count(input->model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(input->model, ROW_TABLE_PLAN, i);
+		if (plan->id != input->plan->id &&
+		    plan_bars_settings(input->model, plan))
 			return denied(GUARD_ONE_CHANGE, plan->id, 0);
 	}
 	return passed;
@@ -451,13 +451,13 @@ check_one_change(const struct guard_case *asked)
 
 /* A plan that lowers the concurrency limit sheds the excess load itself. */
 static struct guard_answer
-check_load(const struct guard_case *asked)
+check_load(const struct guard_case *input)
 {
-	const struct entry_fact *after = entry_fact(asked->entry,
+	const struct entry_fact *after = entry_fact(input->entry,
 	    FACT_LOAD_AFTER, NULL);
 
-	if (!removes_slots(asked) || after == NULL ||
-	    has_operation(asked, OPERATION_LIMIT_LOWER))
+	if (!removes_slots(input) || after == NULL ||
+	    has_operation(input, OPERATION_LIMIT_LOWER))
 		return passed;
 	return after->value >= GUARD_LOAD_MAX ?
 	    denied(GUARD_LOAD, after->value, GUARD_LOAD_MAX) : passed;
@@ -468,14 +468,14 @@ check_load(const struct guard_case *asked)
  * that free space are exempt.
  */
 static struct guard_answer
-check_disk(const struct guard_case *asked)
+check_disk(const struct guard_case *input)
 {
-	const struct entry_fact *room = entry_fact(asked->entry,
+	const struct entry_fact *room = entry_fact(input->entry,
 	    FACT_STATE_ROOM, NULL);
 
 	if (room == NULL || room->value >= GUARD_DISK_MIB ||
-	    asked->plan->strategy == STRATEGY_WATCH ||
-	    has_operation(asked, OPERATION_DISK_CLEAN))
+	    input->plan->strategy == STRATEGY_WATCH ||
+	    has_operation(input, OPERATION_DISK_CLEAN))
 		return passed;
 	return denied(GUARD_DISK, room->value, GUARD_DISK_MIB);
 }
@@ -492,23 +492,23 @@ has_vanished(const struct row_node *node)
  * recent loss, so that the guard stays in force for the full delay after it.
  */
 static struct guard_answer
-check_vanished(const struct guard_case *asked)
+check_vanished(const struct guard_case *input)
 {
-	const struct cluster_state *model = asked->model;
+	const struct cluster_state *model = input->model;
 	int64_t nodes = (int64_t)model_count(model, ROW_TABLE_NODE);
 	int64_t limit = nodes / 5 > 1 ? nodes / 5 : 1;
 	int64_t last_ms = 0, count = 0;
 	const struct row_node *node;
 	int64_t i;
 
-	if (!has_clusters(asked) || !disrupts(asked))
+	if (!has_clusters(input) || !disrupts(input))
 		return passed;
 	for (i = 0; i < nodes; i++) {
 		node = model_at(model, ROW_TABLE_NODE, (size_t)i);
 		if (has_vanished(node) && node->state_ms > last_ms)
 			last_ms = node->state_ms;
 	}
-	if (last_ms == 0 || asked->now_ms - last_ms >= GUARD_VANISHED_MS)
+	if (last_ms == 0 || input->now_ms - last_ms >= GUARD_VANISHED_MS)
 		return passed;
 	for (i = 0; i < nodes; i++) {
 		node = model_at(model, ROW_TABLE_NODE, (size_t)i);
@@ -569,20 +569,20 @@ is_automatic_only(enum guard_number guard)
 }
 
 struct guard_answer
-guard_ask_one(const struct guard_case *asked, enum guard_number guard)
+guard_ask_one(const struct guard_case *input, enum guard_number guard)
 {
-	return plan_is_asked(asked->plan) && is_automatic_only(guard) ? passed :
-	    functions[guard](asked);
+	return plan_is_asked(input->plan) && is_automatic_only(guard) ? passed :
+	    functions[guard](input);
 }
 
 struct guard_answer
-guard_ask(const struct guard_case *asked)
+guard_ask(const struct guard_case *input)
 {
 	struct guard_answer answer = passed;
 	size_t i;
 
 	for (i = 0; answer.guard == GUARD_NONE &&
 	    i < ARRAY_SIZE(order); i++)
-		answer = guard_ask_one(asked, order[i]);
+		answer = guard_ask_one(input, order[i]);
 	return answer;
 }

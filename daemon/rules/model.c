@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/vec.h"
 #include "rules/fault.h"
 #include "rules/model.h"
 
@@ -139,16 +140,8 @@ model_find(const struct cluster_state *model, enum row_table table,
 static int
 list_insert(struct list *list, size_t place, void *row)
 {
-	size_t room = list->room == 0 ? 16 : 2 * list->room;
-	void **grown;
-
-	if (list->count == list->room) {
-		grown = realloc(list->rows, room * sizeof(*grown));
-		if (grown == NULL)
-			return -ENOMEM;
-		list->rows = grown;
-		list->room = room;
-	}
+	if (vec_reserve(&list->rows, &list->room, list->count + 1) != 0)
+		return -ENOMEM;
 	memmove(list->rows + place + 1, list->rows + place,
 	    (list->count - place) * sizeof(*list->rows));
 	list->rows[place] = row;

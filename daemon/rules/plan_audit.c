@@ -65,7 +65,7 @@ void
 plan_audit_step(struct plan_work *work, const struct row_step *step,
     const struct row_step *before)
 {
-	char object[129], new[1025], what[513];
+	char new[1025], what[513];
 
 	if (work->before != NULL && before->state == step->state)
 		return;
@@ -76,13 +76,11 @@ plan_audit_step(struct plan_work *work, const struct row_step *step,
 	    step->state == STEP_STATE_READY)
 		return;
 	describe_step(step, what);
-	snprintf(object, sizeof(object), "plan/%" PRId64 ".%" PRId64,
-	    work->plan.id, step->n);
 	snprintf(new, sizeof(new), "%s: %s%s%s",
 	    step_state_word(step->state), what,
 	    step->result[0] != '\0' ? ": " : "", step->result);
-	applying_audit(work->applying, object,
-	    step_state_word(before->state), new);
+	applying_auditf(work->applying, step_state_word(before->state), new,
+	    "plan/%" PRId64 ".%" PRId64, work->plan.id, step->n);
 }
 
 /*
@@ -116,9 +114,8 @@ plan_audit(struct plan_work *work)
 	const struct strategy *strategy = strategy_find(
 	    (unsigned int)plan->strategy);
 	const struct guard_kind *guard = guard_find(plan->blocked_by);
-	char object[129], new[1025];
+	char new[1025];
 
-	snprintf(object, sizeof(object), "plan/%" PRId64, plan->id);
 	if (guard != NULL)
 		describe_block(work, guard, new);
 	else
@@ -127,17 +124,16 @@ plan_audit(struct plan_work *work)
 		    strategy == NULL ? "?" : strategy->name, plan->target,
 		    plan->end_reason[0] != '\0' ? ": " : "",
 		    plan->end_reason);
-	applying_audit(work->applying, object, work->before == NULL ? "" :
-	    plan_state_word(work->before->state), new);
+	applying_auditf(work->applying, work->before == NULL ? "" :
+	    plan_state_word(work->before->state), new, "plan/%" PRId64,
+	    plan->id);
 }
 
 void
 plan_audit_fault(struct plan_work *work)
 {
-	char object[129];
-
-	snprintf(object, sizeof(object), "fault/%" PRId64, work->fault.id);
-	applying_audit(work->applying, object,
+	applying_auditf(work->applying,
 	    fault_state_word(work->fault_before->state),
-	    fault_state_word(work->fault.state));
+	    fault_state_word(work->fault.state), "fault/%" PRId64,
+	    work->fault.id);
 }

@@ -91,10 +91,10 @@ static int
 read_fields(char *fields[FIELDS], struct row_step *step)
 {
 	const struct operation *operation = operation_by_name(fields[2]);
-	int error = operation == NULL ? -EPROTO : 0;
+	int error;
 
-	if (error != 0)
-		return error;
+	if (operation == NULL)
+		return -EPROTO;
 	step->operation = operation->number;
 	step->state = STEP_STATE_WAITING;
 	error = read_number(fields[0], &step->n);

@@ -424,7 +424,7 @@ enable_steps(struct plan_work *work, int64_t first, int64_t last)
 }
 
 static void
-abort_plan(struct plan_work *work)
+cancel_forward_steps(struct plan_work *work)
 {
 	size_t i;
 
@@ -432,6 +432,12 @@ abort_plan(struct plan_work *work)
 		if (!is_undo(&work->steps[i]))
 			(void)plan_step_go(work, &work->steps[i],
 			    STEP_EVENT_CANCEL);
+}
+
+static void
+abort_plan(struct plan_work *work)
+{
+	cancel_forward_steps(work);
 	if (work->plan.verdict == PLAN_VERDICT_NONE)
 		plan_learn(work, PLAN_VERDICT_NO_EFFECT);
 	if (is_open_among(work, false) || plan_work_can_undo(work))
@@ -484,12 +490,8 @@ static void
 settle_rollback(struct plan_work *work)
 {
 	struct row_step *next;
-	size_t i;
 
-	for (i = 0; i < work->count; i++)
-		if (!is_undo(&work->steps[i]))
-			(void)plan_step_go(work, &work->steps[i],
-			    STEP_EVENT_CANCEL);
+	cancel_forward_steps(work);
 	/* Wait for steps in progress, which cannot be interrupted. */
 	if (is_open_among(work, false))
 		return;

@@ -19,17 +19,17 @@ urgency_milli(int64_t room_milli)
 }
 
 int64_t
-priority_of(const struct priority_case *asked)
+priority_of(const struct priority_case *input)
 {
 	static const int64_t severities[] = { 0, 250, 500, 800, 1000 };
-	int64_t s = asked->severity < 0 || asked->severity > 4 ? 0 :
-	    severities[asked->severity];
-	int64_t points = asked->confidence_ppm / 1000 * (450 * s +
-	    350 * (asked->impact_ppm / 1000) +
-	    200 * urgency_milli(asked->room_milli)) / 10000;
+	int64_t s = input->severity < 0 || input->severity > 4 ? 0 :
+	    severities[input->severity];
+	int64_t points = input->confidence_ppm / 1000 * (450 * s +
+	    350 * (input->impact_ppm / 1000) +
+	    200 * urgency_milli(input->room_milli)) / 10000;
 
-	return points + 1000 * asked->age_ms / AGE_POINT_MS -
-	    FAILURE_MILLI * asked->failures;
+	return points + 1000 * input->age_ms / AGE_POINT_MS -
+	    FAILURE_MILLI * input->failures;
 }
 
 int64_t

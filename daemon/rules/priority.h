@@ -18,7 +18,7 @@ struct priority_case {
 	int64_t	failures;	/* consecutive failed plans */
 };
 
-int64_t	priority_of(const struct priority_case *asked);
+int64_t	priority_of(const struct priority_case *input);
 
 /*
  * Adjust a class's severity for the capacity that remains without the target.

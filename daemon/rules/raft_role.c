@@ -17,8 +17,8 @@
 #define MEMBERS_MAX	64
 #define NOBODY		ROLE_NOBODY
 
-struct role_look {
-	const struct role_case	*asked;
+struct role_view {
+	const struct role_case	*input;
 	size_t	members[MEMBERS_MAX];	/* voters and standbys */
 	size_t	count;		/* entries in members */
 	size_t	good_members;	/* members that need no replacement */
@@ -83,52 +83,52 @@ may_vote(const struct role_node *node)
  * keep the minimum of three voters.
  */
 static size_t
-target_of(const struct role_case *asked)
+target_of(const struct role_case *input)
 {
 	size_t there = 0, alive = 0, target, i;
 
-	for (i = 0; i < asked->count; i++) {
-		there += may_vote(&asked->nodes[i]);
-		alive += may_vote(&asked->nodes[i]) &&
-		    !is_lost(&asked->nodes[i]);
+	for (i = 0; i < input->count; i++) {
+		there += may_vote(&input->nodes[i]);
+		alive += may_vote(&input->nodes[i]) &&
+		    !is_lost(&input->nodes[i]);
 	}
-	target = odd_of(asked->voters, there);
+	target = odd_of(input->voters, there);
 	if (target <= VOTERS_LEAST)
 		return target;
-	target = odd_of(asked->voters, alive);
+	target = odd_of(input->voters, alive);
 	return target < VOTERS_LEAST ? VOTERS_LEAST : target;
 }
 
-static struct role_look
-survey_members(const struct role_case *asked)
+static struct role_view
+survey_members(const struct role_case *input)
 {
-	struct role_look look = { .asked = asked, .leader = NOBODY,
-		.target = target_of(asked) };
+	struct role_view view = { .input = input, .leader = NOBODY,
+		.target = target_of(input) };
 	const struct role_node *node;
 	size_t i;
 
-	for (i = 0; i < asked->count && look.count < MEMBERS_MAX; i++) {
-		node = &asked->nodes[i];
+	for (i = 0; i < input->count && view.count < MEMBERS_MAX; i++) {
+		node = &input->nodes[i];
 		if (node->member == MEMBER_PLAIN)
 			continue;
-		look.members[look.count++] = i;
-		look.good_members += !should_replace(node);
-		look.ready += is_ready(node, MEMBER_STANDBY);
+		view.members[view.count++] = i;
+		view.good_members += !should_replace(node);
+		view.ready += is_ready(node, MEMBER_STANDBY);
 		if (node->member != MEMBER_VOTER)
 			continue;
-		look.voters++;
-		look.live += node->up;
-		look.good += !should_replace(node);
+		view.voters++;
+		view.live += node->up;
+		view.good += !should_replace(node);
 		if (node->leads)
-			look.leader = i;
+			view.leader = i;
 	}
-	return look;
+	return view;
 }
 
 static const struct role_node *
-member_at(const struct role_look *look, size_t i)
+member_at(const struct role_view *view, size_t i)
 {
-	return &look->asked->nodes[look->members[i]];
+	return &view->input->nodes[view->members[i]];
 }
 
 /*
@@ -136,14 +136,14 @@ member_at(const struct role_look *look, size_t i)
  * need no replacement.
  */
 static size_t
-count_zone_peers(const struct role_look *look, const struct role_node *node,
+count_zone_peers(const struct role_view *view, const struct role_node *node,
     enum node_member member)
 {
 	const struct role_node *other;
 	size_t count = 0, i;
 
-	for (i = 0; i < look->count && node->zone[0] != '\0'; i++) {
-		other = member_at(look, i);
+	for (i = 0; i < view->count && node->zone[0] != '\0'; i++) {
+		other = member_at(view, i);
 		count += other != node && other->member <= member &&
 		    !should_replace(other) &&
 		    strcmp(other->zone, node->zone) == 0;
@@ -156,17 +156,17 @@ count_zone_peers(const struct role_look *look, const struct role_node *node,
  * fewest members in the new role, then the longest uptime.
  */
 static size_t
-choose_candidate(const struct role_look *look, enum node_member from,
+choose_candidate(const struct role_view *view, enum node_member from,
     enum node_member to)
 {
-	const struct role_node *nodes = look->asked->nodes;
+	const struct role_node *nodes = view->input->nodes;
 	size_t found = NOBODY, least = 0, near, i;
 
-	for (i = 0; i < look->asked->count; i++) {
+	for (i = 0; i < view->input->count; i++) {
 		if (nodes[i].member != from || !is_fit(&nodes[i]) ||
 		    (from != MEMBER_PLAIN && !nodes[i].caught_up))
 			continue;
-		near = count_zone_peers(look, &nodes[i], to);
+		near = count_zone_peers(view, &nodes[i], to);
 		if (found != NOBODY && (near > least || (near == least &&
 		    nodes[i].since_ms <= nodes[found].since_ms)))
 			continue;
@@ -193,23 +193,23 @@ removal_rank(const struct role_node *node)
 
 /* Never remove the leader, or a live voter that the majority depends on. */
 static bool
-may_remove(const struct role_look *look, size_t i)
+may_remove(const struct role_view *view, size_t i)
 {
-	const struct role_node *node = &look->asked->nodes[i];
+	const struct role_node *node = &view->input->nodes[i];
 
-	if (i == look->leader)
+	if (i == view->leader)
 		return false;
 	return node->member != MEMBER_VOTER || !node->up ||
-	    look->live - 1 >= majority(look->voters - 1);
+	    view->live - 1 >= majority(view->voters - 1);
 }
 
 /* Order by removal rank, then by the fullest zone, then by shortest uptime. */
 static bool
-is_worse(const struct role_look *look, const struct role_node *node,
+is_worse(const struct role_view *view, const struct role_node *node,
     const struct role_node *than)
 {
-	size_t near = count_zone_peers(look, node, node->member);
-	size_t other = count_zone_peers(look, than, than->member);
+	size_t near = count_zone_peers(view, node, node->member);
+	size_t other = count_zone_peers(view, than, than->member);
 
 	if (removal_rank(node) != removal_rank(than))
 		return removal_rank(node) > removal_rank(than);
@@ -218,15 +218,15 @@ is_worse(const struct role_look *look, const struct role_node *node,
 }
 
 static size_t
-choose_removal(const struct role_look *look, enum node_member member)
+choose_removal(const struct role_view *view, enum node_member member)
 {
-	const struct role_node *nodes = look->asked->nodes;
+	const struct role_node *nodes = view->input->nodes;
 	size_t found = NOBODY, at, i;
 
-	for (i = 0; i < look->count; i++) {
-		at = look->members[i];
-		if (nodes[at].member == member && may_remove(look, at) &&
-		    (found == NOBODY || is_worse(look, &nodes[at],
+	for (i = 0; i < view->count; i++) {
+		at = view->members[i];
+		if (nodes[at].member == member && may_remove(view, at) &&
+		    (found == NOBODY || is_worse(view, &nodes[at],
 		    &nodes[found])))
 			found = at;
 	}
@@ -263,32 +263,32 @@ describe_replacement(const struct role_node *node, char why[192])
 }
 
 static bool
-try_transfer(const struct role_look *look, struct role_change *next)
+try_transfer(const struct role_view *view, struct role_change *next)
 {
-	const struct role_node *nodes = look->asked->nodes;
+	const struct role_node *nodes = view->input->nodes;
 	size_t to;
 
-	if (look->leader == NOBODY || !should_replace(&nodes[look->leader]))
+	if (view->leader == NOBODY || !should_replace(&nodes[view->leader]))
 		return false;
-	to = choose_candidate(look, MEMBER_VOTER, MEMBER_VOTER);
+	to = choose_candidate(view, MEMBER_VOTER, MEMBER_VOTER);
 	if (to == NOBODY)
 		return false;
 	*next = change(ROLE_ACT_TRANSFER, to, "");
-	describe_replacement(&nodes[look->leader], next->why);
+	describe_replacement(&nodes[view->leader], next->why);
 	return true;
 }
 
 /* Return whether giving the node this role would improve the zone spread. */
 static bool
-improves_spread(const struct role_look *look, size_t node,
+improves_spread(const struct role_view *view, size_t node,
     enum node_member member)
 {
-	size_t near = count_zone_peers(look, &look->asked->nodes[node], member),
+	size_t near = count_zone_peers(view, &view->input->nodes[node], member),
 	    i;
 
-	for (i = 0; i < look->count; i++)
-		if (member_at(look, i)->member == member &&
-		    count_zone_peers(look, member_at(look, i), member) > near)
+	for (i = 0; i < view->count; i++)
+		if (member_at(view, i)->member == member &&
+		    count_zone_peers(view, member_at(view, i), member) > near)
 			return true;
 	return false;
 }
@@ -298,42 +298,42 @@ improves_spread(const struct role_look *look, size_t node,
  * voter can then be removed or promoted.
  */
 static bool
-try_promote(const struct role_look *look, struct role_change *next)
+try_promote(const struct role_view *view, struct role_change *next)
 {
-	size_t standby = choose_candidate(look, MEMBER_STANDBY, MEMBER_VOTER),
+	size_t standby = choose_candidate(view, MEMBER_STANDBY, MEMBER_VOTER),
 	    i;
-	bool lands = look->voters % 2 == 0 || look->good < look->voters ||
-	    look->ready >= 2;
+	bool keeps_odd = view->voters % 2 == 0 || view->good < view->voters ||
+	    view->ready >= 2;
 
 	if (standby == NOBODY)
 		return false;
-	if (look->good >= look->target) {
+	if (view->good >= view->target) {
 		*next = change(ROLE_ACT_PROMOTE, standby,
 		    "promoting a standby in a zone with fewer voters");
-		return look->voters == look->target && look->good ==
-		    look->voters &&
-		    improves_spread(look, standby, MEMBER_VOTER);
+		return view->voters == view->target && view->good ==
+		    view->voters &&
+		    improves_spread(view, standby, MEMBER_VOTER);
 	}
 	*next = change(ROLE_ACT_PROMOTE, standby, "there are too few voters");
-	for (i = 0; i < look->count; i++)
-		if (member_at(look, i)->member == MEMBER_VOTER &&
-		    should_replace(member_at(look, i)))
-			describe_replacement(member_at(look, i), next->why);
-	return lands;
+	for (i = 0; i < view->count; i++)
+		if (member_at(view, i)->member == MEMBER_VOTER &&
+		    should_replace(member_at(view, i)))
+			describe_replacement(member_at(view, i), next->why);
+	return keeps_odd;
 }
 
 static bool
-try_demote(const struct role_look *look, struct role_change *next)
+try_demote(const struct role_view *view, struct role_change *next)
 {
 	const struct role_node *node;
 	size_t i;
 
-	if (look->voters % 2 == 1 && look->voters <= look->target)
+	if (view->voters % 2 == 1 && view->voters <= view->target)
 		return false;
-	i = choose_removal(look, MEMBER_VOTER);
+	i = choose_removal(view, MEMBER_VOTER);
 	if (i == NOBODY)
 		return false;
-	node = &look->asked->nodes[i];
+	node = &view->input->nodes[i];
 	*next = change(node->barred || (is_lost(node) && !node->silent) ?
 	    ROLE_ACT_DROP : ROLE_ACT_DEMOTE, i,
 	    "there are more voters than needed");
@@ -347,81 +347,81 @@ try_demote(const struct role_look *look, struct role_change *next)
  * this node would spread the members over more zones.
  */
 static bool
-displaces_member(const struct role_look *look, size_t node)
+displaces_member(const struct role_view *view, size_t node)
 {
-	size_t wanted = look->asked->voters + look->asked->standbys;
+	size_t wanted = view->input->voters + view->input->standbys;
 
-	return look->good_members == wanted && look->count == wanted &&
-	    improves_spread(look, node, MEMBER_STANDBY);
+	return view->good_members == wanted && view->count == wanted &&
+	    improves_spread(view, node, MEMBER_STANDBY);
 }
 
 static bool
-try_add(const struct role_look *look, struct role_change *next)
+try_add(const struct role_view *view, struct role_change *next)
 {
-	size_t wanted = look->asked->voters + look->asked->standbys;
-	size_t i = choose_candidate(look, MEMBER_PLAIN, MEMBER_STANDBY);
-	bool few = look->good_members < wanted;
+	size_t wanted = view->input->voters + view->input->standbys;
+	size_t i = choose_candidate(view, MEMBER_PLAIN, MEMBER_STANDBY);
+	bool few = view->good_members < wanted;
 
 	if (i == NOBODY)
 		return false;
 	*next = change(ROLE_ACT_ADD, i, few ? "there are too few members" :
 	    "adding a node in a zone with fewer members");
 	return few ||
-	    (look->asked->nodes[i].named && displaces_member(look, i));
+	    (view->input->nodes[i].named && displaces_member(view, i));
 }
 
 static bool
-try_drop(const struct role_look *look, struct role_change *next)
+try_drop(const struct role_view *view, struct role_change *next)
 {
-	size_t wanted = look->asked->voters + look->asked->standbys;
-	size_t i = choose_removal(look, MEMBER_STANDBY);
+	size_t wanted = view->input->voters + view->input->standbys;
+	size_t i = choose_removal(view, MEMBER_STANDBY);
 	const struct role_node *node;
 
 	if (i == NOBODY)
 		return false;
-	node = &look->asked->nodes[i];
+	node = &view->input->nodes[i];
 	*next = change(ROLE_ACT_DROP, i, "there are more members than needed");
 	if (should_replace(node))
 		describe_replacement(node, next->why);
 	/* With few members, keep the standby for its copy of the log. */
 	return node->barred || (node->only_dials &&
-	    look->good_members >= VOTERS_LEAST) ||
-	    (look->good_members >= wanted && look->count > wanted);
+	    view->good_members >= VOTERS_LEAST) ||
+	    (view->good_members >= wanted && view->count > wanted);
 }
 
 /* Suggest a node that would improve the zone spread if made a member. */
 static struct role_change
-advise_designation(const struct role_look *look)
+advise_designation(const struct role_view *view)
 {
-	const struct role_node *nodes = look->asked->nodes;
+	const struct role_node *nodes = view->input->nodes;
 	size_t i;
 
-	for (i = 0; i < look->asked->count; i++)
+	for (i = 0; i < view->input->count; i++)
 		if (nodes[i].member == MEMBER_PLAIN && is_fit(&nodes[i]) &&
-		    nodes[i].zone[0] != '\0' && displaces_member(look, i))
+		    nodes[i].zone[0] != '\0' && displaces_member(view, i))
 			return change(ROLE_ACT_KEEP, i,
 			    "its zone has fewer members");
 	return change(ROLE_ACT_KEEP, NOBODY, "");
 }
 
 struct role_change
-role_next(const struct role_case *asked)
+role_next(const struct role_case *input)
 {
-	static bool (*const acts[])(const struct role_look *,
+	static bool (*const acts[])(const struct role_view *,
 	    struct role_change *) = {
 		try_transfer, try_promote, try_demote, try_add, try_drop
 	};
-	struct role_look look = survey_members(asked);
+	struct role_view view = survey_members(input);
 	struct role_change next;
 	size_t i;
 
-	if (look.live < majority(look.voters))
+	if (view.live < majority(view.voters))
 		return change(ROLE_ACT_KEEP, NOBODY,
 		    "a majority of the voters is not available");
 	for (i = 0; i < ARRAY_SIZE(acts); i++)
-		if (acts[i](&look, &next))
+		if (acts[i](&view, &next))
 			return next;
-	return advise_designation(&look);
+	return advise_designation(&view);
 }
 
 bool

@@ -96,7 +96,7 @@ struct role_change {
 	char		 why[192];
 };
 
-struct role_change role_next(const struct role_case *asked);
+struct role_change role_next(const struct role_case *input);
 
 /* Return whether any node is designated, which makes all others ineligible. */
 bool	role_is_closed(const struct cluster_state *model);

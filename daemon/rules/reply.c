@@ -10,10 +10,8 @@ static const struct reply_row replies[] = {
 #undef REPLY
 };
 
-static const struct {
-	const char	*name;
-} roles[ROLES] = {
-#define ROLE(NAME, number, name, help)	[ROLE_##NAME] = { name },
+static const char *const roles[ROLES] = {
+#define ROLE(NAME, number, name, help)	[ROLE_##NAME] = name,
 #include <drover/tables/roles.def>
 #undef ROLE
 };
@@ -48,16 +46,10 @@ reply_is_done(int number)
 	return number >= 1000 && number < 2000;
 }
 
-static int
-known_role(int role)
-{
-	return role >= 0 && role < ROLES ? role : ROLE_NONE;
-}
-
 const char *
 role_name(int role)
 {
-	return roles[known_role(role)].name;
+	return roles[role >= 0 && role < ROLES ? role : ROLE_NONE];
 }
 
 int
@@ -66,7 +58,7 @@ role_of_account(const char *name)
 	int role;
 
 	for (role = ROLE_VIEWER; role <= ROLE_ADMIN; role++)
-		if (strcmp(roles[role].name, name) == 0)
+		if (strcmp(roles[role], name) == 0)
 			return role;
 	return -EINVAL;
 }

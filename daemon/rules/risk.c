@@ -16,39 +16,39 @@ times(int64_t milli, int64_t factor)
 }
 
 static int64_t
-novelty_of(const struct risk_case *asked)
+novelty_of(const struct risk_case *input)
 {
 	int64_t novelty = ONE;
 
-	if (asked->tried < RISK_NOVEL_TRIALS)
+	if (input->tried < RISK_NOVEL_TRIALS)
 		novelty = times(novelty, 1250);
-	if (asked->predicted)
+	if (input->predicted)
 		novelty = times(novelty, 1500);
-	if (asked->voter)
+	if (input->voter)
 		novelty = times(novelty, 1500);
-	if (asked->leads)
+	if (input->leads)
 		novelty = times(novelty, 2000);
-	if (!asked->undo)
+	if (!input->undo)
 		novelty = times(novelty, 1300);
 	return novelty;
 }
 
 static int64_t
-state_of(const struct risk_case *asked)
+state_of(const struct risk_case *input)
 {
-	int64_t lost = asked->slots_lost;
+	int64_t lost = input->slots_lost;
 
 	if (lost <= 0)
 		return ONE;
-	if (asked->slots_needed <= 0 || lost > asked->slots_needed)
+	if (input->slots_needed <= 0 || lost > input->slots_needed)
 		return 3 * ONE;
-	return ONE + 2 * ONE * lost / asked->slots_needed;
+	return ONE + 2 * ONE * lost / input->slots_needed;
 }
 
 static int64_t
-trust_of(const struct risk_case *asked)
+trust_of(const struct risk_case *input)
 {
-	int64_t above = asked->lower_ppm - TRUST_FROM_PPM;
+	int64_t above = input->lower_ppm - TRUST_FROM_PPM;
 
 	if (above <= 0)
 		return ONE;
@@ -56,15 +56,15 @@ trust_of(const struct risk_case *asked)
 }
 
 struct risk
-risk_of(const struct risk_case *asked)
+risk_of(const struct risk_case *input)
 {
-	struct risk risk = { .base = asked->base };
+	struct risk risk = { .base = input->base };
 
-	risk.scope = asked->node ? 1500 : ONE;
-	risk.state = state_of(asked);
-	risk.novelty = novelty_of(asked);
-	risk.trust = trust_of(asked);
-	risk.points = times(times(times(times(asked->base * ONE, risk.scope),
+	risk.scope = input->node ? 1500 : ONE;
+	risk.state = state_of(input);
+	risk.novelty = novelty_of(input);
+	risk.trust = trust_of(input);
+	risk.points = times(times(times(times(input->base * ONE, risk.scope),
 	    risk.state), risk.novelty), risk.trust) / ONE;
 	if (risk.points > POINTS_MAX)
 		risk.points = POINTS_MAX;

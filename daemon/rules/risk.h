@@ -42,7 +42,7 @@ struct risk {
 	int64_t	points;		/* 0 to 100 */
 };
 
-struct risk risk_of(const struct risk_case *asked);
+struct risk risk_of(const struct risk_case *input);
 
 /* The degree of automation for a fault class. */
 enum policy_stage {

@@ -2,156 +2,36 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
+#include "lib/vec.h"
 #include "rules/row.h"
 
-#define FIELD_TEXT(field, size)	{ #field, offsetof(struct HERE, field), size },
-#define FIELD_NUMBER(field)	{ #field, offsetof(struct HERE, field), 0 },
+#define OFFSET(field)		offsetof(__typeof__(*row), field)
+#define FIELD_TEXT(field, size)	{ #field, OFFSET(field), size },
+#define FIELD_NUMBER(field)	{ #field, OFFSET(field), 0 },
 
-/* offsetof() needs the struct name, so HERE is redefined for each table. */
-#define HERE	row_node
-static const struct row_field node_fields[] = {
-	ROW_NODE(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_hold
-static const struct row_field hold_fields[] = {
-	ROW_HOLD(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_note
-static const struct row_field note_fields[] = {
-	ROW_NOTE(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_setting
-static const struct row_field setting_fields[] = {
-	ROW_SETTING(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_account
-static const struct row_field account_fields[] = {
-	ROW_ACCOUNT(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_token
-static const struct row_field token_fields[] = {
-	ROW_TOKEN(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_request
-static const struct row_field request_fields[] = {
-	ROW_REQUEST(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_fault
-static const struct row_field fault_fields[] = {
-	ROW_FAULT(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_prediction
-static const struct row_field prediction_fields[] = {
-	ROW_PREDICTION(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_accuracy
-static const struct row_field accuracy_fields[] = {
-	ROW_ACCURACY(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_plan
-static const struct row_field plan_fields[] = {
-	ROW_PLAN(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_step
-static const struct row_field step_fields[] = {
-	ROW_STEP(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_approval
-static const struct row_field approval_fields[] = {
-	ROW_APPROVAL(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_lock
-static const struct row_field lock_fields[] = {
-	ROW_LOCK(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_pace
-static const struct row_field pace_fields[] = {
-	ROW_PACE(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_flap
-static const struct row_field flap_fields[] = {
-	ROW_FLAP(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_arm
-static const struct row_field arm_fields[] = {
-	ROW_ARM(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_curb
-static const struct row_field curb_fields[] = {
-	ROW_CURB(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_cluster
-static const struct row_field cluster_fields[] = {
-	ROW_CLUSTER(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_invitation
-static const struct row_field invitation_fields[] = {
-	ROW_INVITATION(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_key
-static const struct row_field key_fields[] = {
-	ROW_KEY(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_pin
-static const struct row_field pin_fields[] = {
-	ROW_PIN(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_placement
-static const struct row_field placement_fields[] = {
-	ROW_PLACEMENT(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_bar
-static const struct row_field bar_fields[] = {
-	ROW_BAR(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_alias
-static const struct row_field alias_fields[] = {
-	ROW_ALIAS(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-#define HERE	row_audit
-static const struct row_field audit_fields[] = {
-	ROW_AUDIT(FIELD_TEXT, FIELD_NUMBER)
-};
-#undef HERE
-
-static const struct row_kind kinds[ROW_TABLES] = {
-#define ROW(NAME, name, kept, keys, later)				\
-	{ #name, sizeof(struct row_##name), kept, keys, later,		\
-	    sizeof(name##_fields) / sizeof(name##_fields[0]),		\
-	    name##_fields },
-#include "rules/rows.def"
-#undef ROW
-};
-
+/* Each table has its own block, in which "row" has that table's type. */
 const struct row_kind *
 row_kind(enum row_table table)
 {
-	return &kinds[table];
+	switch (table) {
+#define ROW(NAME, name, kept, keys, later)				\
+	case ROW_TABLE_##NAME: {					\
+		const struct row_##name *row;				\
+		static const struct row_field fields[] = {		\
+			ROW_##NAME(FIELD_TEXT, FIELD_NUMBER)		\
+		};							\
+		static const struct row_kind kind = { #name,		\
+		    sizeof(*row), kept, keys, later,			\
+		    ARRAY_SIZE(fields), fields };			\
+									\
+		return &kind;						\
+	}
+#include "rules/rows.def"
+#undef ROW
+	default:
+		__builtin_unreachable();
+	}
 }
 
 static int64_t
@@ -196,14 +76,17 @@ compare_fields(const struct row_kind *kind, size_t count, const void *left,
 int
 row_compare(enum row_table table, const void *left, const void *right)
 {
-	return compare_fields(&kinds[table], kinds[table].keys, left, right);
+	const struct row_kind *kind = row_kind(table);
+
+	return compare_fields(kind, kind->keys, left, right);
 }
 
 bool
 row_equal(enum row_table table, const void *left, const void *right)
 {
-	return compare_fields(&kinds[table], kinds[table].count, left,
-	    right) == 0;
+	const struct row_kind *kind = row_kind(table);
+
+	return compare_fields(kind, kind->count, left, right) == 0;
 }
 
 void
@@ -216,19 +99,11 @@ row_bytes_free(struct row_bytes *bytes)
 void
 row_bytes_add(struct row_bytes *bytes, const void *data, size_t length)
 {
-	size_t room = bytes->room > 0 ? bytes->room : 4096;
-	unsigned char *grown;
-
-	while (room - bytes->length < length)
-		room *= 2;
-	if (room > bytes->room) {
-		grown = realloc(bytes->bytes, room);
-		if (grown == NULL) {
-			bytes->failed = true;
-			return;
-		}
-		bytes->bytes = grown;
-		bytes->room = room;
+	/* Start large enough for most rows, to avoid repeated growth. */
+	if (vec_reserve(&bytes->bytes, &bytes->room,
+	    MAX(bytes->length + length, 4096)) != 0) {
+		bytes->failed = true;
+		return;
 	}
 	if (length > 0)
 		memcpy(bytes->bytes + bytes->length, data, length);
@@ -276,7 +151,7 @@ void
 row_bytes_row(struct row_bytes *bytes, enum row_table table, const void *row,
     size_t count)
 {
-	const struct row_kind *kind = &kinds[table];
+	const struct row_kind *kind = row_kind(table);
 	size_t first = kind->count - kind->later, i;
 
 	row_bytes_text(bytes, kind->name);
