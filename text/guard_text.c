@@ -45,42 +45,49 @@ choose_template(enum guard_number guard, int64_t have, int64_t need)
 	switch (guard) {
 	case GUARD_MIN_READY:
 		return have == 0 ? "a model would lose its last ready replica" :
-		    "a model would keep H ready slotS but needs N";
+		    "a model would keep {have} ready slot{s} but needs {need}";
 	case GUARD_BUDGET:
-		return need == 0 ? "plan H has locked the node or backend" :
-		    "H disruptive planS already running (limit N)";
+		return need == 0 ? "plan {have} has locked the node or "
+		    "backend" :
+		    "{have} disruptive plan{s} already running (limit {need})";
 	case GUARD_PACE:
-		return have == 0 ? "waiting N s after a failed repair" :
-		    "H similar planS already running (limit N)";
+		return have == 0 ? "waiting {need} s after a failed repair" :
+		    "{have} similar plan{s} already running (limit {need})";
 	case GUARD_ATTEMPTS:
-		return "H repairS tried in the last hour (limit N)";
+		return "{have} repair{s} tried in the last hour (limit {need})";
 	case GUARD_QUORUM:
-		return "H voterS would remain, but a quorum needs N";
+		return "{have} voter{s} would remain, but a quorum needs "
+		    "{need}";
 	case GUARD_LEADER:
 		return "the node is the cluster leader";
 	case GUARD_DRAINS:
-		return "H drainS started in the last hour (limit N)";
+		return "{have} drain{s} started in the last hour (limit "
+		    "{need})";
 	case GUARD_FLAP:
-		return "the fault is flapping (H penalty points, limit N)";
+		return "the fault is flapping ({have} penalty points, limit "
+		    "{need})";
 	case GUARD_STORM:
-		return "H nodeS reported the same fault at once";
+		return "{have} node{s} reported the same fault at once";
 	case GUARD_HOLD:
-		return "hold H is in force";
+		return "hold {have} is in force";
 	case GUARD_FRESH:
-		return have == INT64_MAX ? "the node has sent no evidence" :
-		    "the evidence is H s old (limit N s)";
+		return have == INT64_MAX ? "the node has sent no measurements" :
+		    "the evidence is {have} s old (limit {need} s)";
 	case GUARD_EXTENT:
-		return "a plan for H nodeS needs two approvals";
+		return "a plan for {have} node{s} needs two approvals";
 	case GUARD_ONE_CHANGE:
-		return "plan H must finish first";
+		return "plan {have} must finish first";
 	case GUARD_LOAD:
-		return "the other backends would run at H% load (limit N%)";
+		return "the other backends would run at {have}% load (limit "
+		    "{need}%)";
 	case GUARD_DISK:
-		return "the state directory has H MiB free but needs N MiB";
+		return "the state directory has {have} MiB free but needs "
+		    "{need} MiB";
 	case GUARD_VANISHED:
-		return "H nodeS went down within a minute (limit N)";
+		return "{have} node{s} went down within a minute (limit "
+		    "{need})";
 	default:
-		return "the guard measured H against a limit of N";
+		return "the guard measured {have} against a limit of {need}";
 	}
 }
 
@@ -102,14 +109,17 @@ guard_text(const char *guard, int64_t have, int64_t need,
 	size_t length = 0;
 
 	for (; *at != '\0' && length < GUARD_TEXT_BYTES - 1; at++) {
-		if (*at == 'H' || *at == 'N')
+		if (*at != '{') {
+			text[length++] = *at;
+			continue;
+		}
+		if (at[1] != 's')
 			length += (size_t)snprintf(text + length,
 			    GUARD_TEXT_BYTES - length, "%" PRId64,
-			    scale(number, have, *at == 'H' ? have : need));
-		else if (*at != 'S')
-			text[length++] = *at;
+			    scale(number, have, at[1] == 'h' ? have : need));
 		else if (have != 1)
 			text[length++] = 's';
+		at = strchr(at, '}');
 	}
 	text[length < GUARD_TEXT_BYTES ? length : GUARD_TEXT_BYTES - 1] = '\0';
 	return text;

@@ -329,7 +329,7 @@ a_guard_explains_itself_with_units(void)
 		{ { GUARD_PACE, 0, 24339 },
 		    "G3 pace: waiting 25 s after a failed repair" },
 		{ { GUARD_FRESH, INT64_MAX, 30000 },
-		    "G11 fresh: the node has sent no evidence" },
+		    "G11 fresh: the node has sent no measurements" },
 		{ { GUARD_LOAD, 1250, 1000 }, "G14 load: the other backends "
 		    "would run at 125% load (limit 100%)" },
 	};
