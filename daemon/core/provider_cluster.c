@@ -20,7 +20,7 @@
 #include "tls/authority.h"
 
 /* A pending request to transfer the leadership. */
-struct handing {
+struct pending {
 	struct core	*core;
 	api_done	*done;
 	void		*context;
@@ -45,18 +45,18 @@ status_to_reply(int status)
 static void
 transfer_done(void *context, int status)
 {
-	struct handing *handing = context;
+	struct pending *pending = context;
 	struct api_outcome outcome = { .result.reply =
 	    status_to_reply(status) };
 	struct consensus_status now;
 
-	consensus_status(handing->core->shared.consensus, &now);
+	consensus_status(pending->core->shared.consensus, &now);
 	outcome.leader = now.leader_address;
 	/* A sole voter has no other node to transfer to. */
-	if (status == 0 && shared_leads(&handing->core->shared))
+	if (status == 0 && shared_leads(&pending->core->shared))
 		outcome.result.reply = REPLY_UNCHANGED;
-	handing->done(handing->context, &outcome);
-	free(handing);
+	pending->done(pending->context, &outcome);
+	free(pending);
 }
 
 /*
@@ -82,7 +82,7 @@ transfer_leadership(void *context, const char *node, api_done *done,
     void *done_context)
 {
 	struct api_outcome outcome = { .result.reply = REPLY_STARTING };
-	struct handing *handing = malloc(sizeof(*handing));
+	struct pending *pending = malloc(sizeof(*pending));
 	struct core *core = context;
 	int error = -ENOMEM;
 	uint64_t id;
@@ -90,55 +90,55 @@ transfer_leadership(void *context, const char *node, api_done *done,
 	if (strcmp(node, core->name) == 0 && shared_leads(&core->shared)) {
 		outcome.result.reply = REPLY_UNCHANGED;
 		outcome.leader = core->name;
-	} else if (handing != NULL && core->shared.consensus != NULL) {
-		*handing = (struct handing){ core, done, done_context };
+	} else if (pending != NULL && core->shared.consensus != NULL) {
+		*pending = (struct pending){ core, done, done_context };
 		error = find_server(core, node, &id);
 		if (error == 0)
 			error = consensus_transfer(core->shared.consensus,
-			    id, transfer_done, handing);
+			    id, transfer_done, pending);
 		if (error == 0)
 			return;
 		outcome.result.reply = status_to_reply(error);
 		snprintf(outcome.result.subject,
 		    sizeof(outcome.result.subject), "%.64s", node);
 	}
-	free(handing);
+	free(pending);
 	done(done_context, &outcome);
 }
 
 /* An iterator over the nodes of a restored state. */
-struct parting {
+struct marking {
 	struct core	*core;
 	size_t		 at;
 	char		 node[65];
 };
 
-static void	mark_next_down(struct parting *parting);
+static void	mark_next_down(struct marking *marking);
 
 static void
 mark_down_done(void *context, const struct rules_result *result)
 {
-	struct parting *parting = context;
+	struct marking *marking = context;
 
 	if (reply_is_done(result->reply)) {
-		mark_next_down(parting);
+		mark_next_down(marking);
 		return;
 	}
-	parting->core->asked--;
-	free(parting);
+	marking->core->asked--;
+	free(marking);
 }
 
 static const struct row_node *
-next_other(struct parting *parting)
+next_other(struct marking *marking)
 {
-	const struct core *core = parting->core;
+	const struct core *core = marking->core;
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
 	const struct row_node *row;
 
 	while (model != NULL &&
-	    parting->at < model_count(model, ROW_TABLE_NODE)) {
-		row = model_at(model, ROW_TABLE_NODE, parting->at++);
+	    marking->at < model_count(model, ROW_TABLE_NODE)) {
+		row = model_at(model, ROW_TABLE_NODE, marking->at++);
 		if ((row->state == NODE_UP || row->state == NODE_SUSPECT) &&
 		    strcmp(row->name, core->name) != 0)
 			return row;
@@ -152,40 +152,40 @@ next_other(struct parting *parting)
  * down before it can join again.
  */
 static void
-mark_next_down(struct parting *parting)
+mark_next_down(struct marking *marking)
 {
-	const struct row_node *row = next_other(parting);
+	const struct row_node *row = next_other(marking);
 	struct entry entry = { .kind = ENTRY_NODE_STATE };
-	struct core *core = parting->core;
+	struct core *core = marking->core;
 	char request[ENTRY_NAME_MAX + 1];
 
 	if (row == NULL) {
 		core->asked--;
-		free(parting);
+		free(marking);
 		return;
 	}
-	str_copy(parting->node, sizeof(parting->node), row->name);
+	str_copy(marking->node, sizeof(marking->node), row->name);
 	snprintf(request, sizeof(request), "%" PRId64 ".%d.begin",
 	    shared_applied(&core->shared), (int)getpid());
 	entry.request = request;
-	(void)entry_add_target(&entry, parting->node);
+	(void)entry_add_target(&entry, marking->node);
 	(void)entry_add_number(&entry, ARGUMENT_STATE, NODE_DOWN);
 	(void)entry_add_text(&entry, ARGUMENT_REASON,
 	    "the cluster was reinitialized; this node must join again");
 	shared_propose_own(&core->shared, core->name, &entry, mark_down_done,
-	    parting);
+	    marking);
 }
 
 static void
 mark_others_down(struct core *core)
 {
-	struct parting *parting = calloc(1, sizeof(*parting));
+	struct marking *marking = calloc(1, sizeof(*marking));
 
-	if (parting == NULL)
+	if (marking == NULL)
 		return;
-	parting->core = core;
+	marking->core = core;
 	core->asked++;
-	mark_next_down(parting);
+	mark_next_down(marking);
 }
 
 /* Links are set up only when the core starts, so this restarts the core. */

@@ -22,12 +22,12 @@
 #define NAMED_SHARE	0.1
 
 static void
-save_baselines(const struct anomalies *unusual)
+save_baselines(const struct anomalies *tracker)
 {
 	size_t length;
-	void *bytes = baselines_save(&unusual->baselines, &length);
+	void *bytes = baselines_save(&tracker->baselines, &length);
 	int error = bytes == NULL ? -ENOMEM : usual_file_write(
-	    unusual->state_directory, unusual->node, USUAL_FILE_KEPT, bytes,
+	    tracker->state_directory, tracker->node, USUAL_FILE_KEPT, bytes,
 	    length);
 
 	if (error != 0)
@@ -37,35 +37,35 @@ save_baselines(const struct anomalies *unusual)
 
 /* Load saved baselines. Returns false unless they replace the current ones. */
 static bool
-load_baselines(struct anomalies *unusual, const void *bytes, size_t length,
+load_baselines(struct anomalies *tracker, const void *bytes, size_t length,
     const char *from)
 {
-	int taken = baselines_adopt(&unusual->baselines, bytes, length);
+	int taken = baselines_adopt(&tracker->baselines, bytes, length);
 
 	if (taken < 0)
 		log_warnx("cannot load the baselines from %s: %s; learning "
 		    "them again", from, taken == -ENOTSUP ?
 		    "written by a newer version" : "damaged");
-	else if (taken > 0 && baselines_know(&unusual->baselines))
+	else if (taken > 0 && baselines_know(&tracker->baselines))
 		log_info("loaded the baselines from %s", from);
 	return taken > 0;
 }
 
 void
-anomalies_adopt_baselines(struct anomalies *unusual, const void *bytes,
+anomalies_adopt_baselines(struct anomalies *tracker, const void *bytes,
     size_t length, const char *from)
 {
-	if (load_baselines(unusual, bytes, length, from))
-		save_baselines(unusual);
+	if (load_baselines(tracker, bytes, length, from))
+		save_baselines(tracker);
 }
 
 static bool
-load_file(struct anomalies *unusual, const char *ending, const char *from)
+load_file(struct anomalies *tracker, const char *ending, const char *from)
 {
 	size_t length = 0;
 	void *bytes;
-	bool taken = usual_file_read(unusual->state_directory, unusual->node,
-	    ending, &bytes, &length) == 0 && load_baselines(unusual, bytes,
+	bool taken = usual_file_read(tracker->state_directory, tracker->node,
+	    ending, &bytes, &length) == 0 && load_baselines(tracker, bytes,
 	    length, from);
 
 	free(bytes);
@@ -73,91 +73,91 @@ load_file(struct anomalies *unusual, const char *ending, const char *from)
 }
 
 static void
-load_learned(struct anomalies *unusual)
+load_learned(struct anomalies *tracker)
 {
-	if (load_file(unusual, USUAL_FILE_LEARNED, "the recorded history"))
-		save_baselines(unusual);
-	usual_file_remove(unusual->state_directory, unusual->node,
+	if (load_file(tracker, USUAL_FILE_LEARNED, "the recorded history"))
+		save_baselines(tracker);
+	usual_file_remove(tracker->state_directory, tracker->node,
 	    USUAL_FILE_LEARNED);
 }
 
 static void
 on_learned(void *context, int status, const char *said)
 {
-	struct anomalies *unusual = context;
+	struct anomalies *tracker = context;
 
-	unusual->learner = NULL;
+	tracker->learner = NULL;
 	if (status != 0 || said[0] != '\0')
 		log_warnx("drover-learn exited with status %d: %s", status,
 		    said);
-	load_learned(unusual);
+	load_learned(tracker);
 }
 
 static void
-start_learner(struct anomalies *unusual, uv_loop_t *loop)
+start_learner(struct anomalies *tracker, uv_loop_t *loop)
 {
 	char program[PROGRAM_PATH_BYTES], series[PROGRAM_PATH_BYTES];
-	char *const words[] = { program, (char *)unusual->state_directory,
-		(char *)unusual->node, NULL }, *const none[] = { NULL };
+	char *const words[] = { program, (char *)tracker->state_directory,
+		(char *)tracker->node, NULL }, *const none[] = { NULL };
 	int error;
 
 	snprintf(series, sizeof(series), "%.3900s/rrd/%.64s/node.rrd",
-	    unusual->state_directory, unusual->node);
+	    tracker->state_directory, tracker->node);
 	if (access(series, R_OK) != 0)
 		return;
 	program_path(NULL, "drover-learn", program);
-	unusual->learner = spawn_run(loop, words, none, NULL, on_learned,
-	    unusual, &error);
-	if (unusual->learner == NULL)
+	tracker->learner = spawn_run(loop, words, none, NULL, on_learned,
+	    tracker, &error);
+	if (tracker->learner == NULL)
 		log_warnx("cannot run %s: %s", program, strerror(-error));
 }
 
 void
-anomalies_start(struct anomalies *unusual, uv_loop_t *loop, const char *node,
+anomalies_start(struct anomalies *tracker, uv_loop_t *loop, const char *node,
     const char *state_directory, const struct finding_sink *sink)
 {
-	unusual->node = node;
-	unusual->state_directory = state_directory;
-	unusual->sink = *sink;
+	tracker->node = node;
+	tracker->state_directory = state_directory;
+	tracker->sink = *sink;
 	(void)usual_file_begin(state_directory);
-	(void)load_file(unusual, USUAL_FILE_KEPT, "the local file");
+	(void)load_file(tracker, USUAL_FILE_KEPT, "the local file");
 	/* The learner may have finished after the previous core exited. */
-	load_learned(unusual);
-	if (unusual->baselines.count == 0)
-		start_learner(unusual, loop);
+	load_learned(tracker);
+	if (tracker->baselines.count == 0)
+		start_learner(tracker, loop);
 }
 
 void
-anomalies_stop(struct anomalies *unusual)
+anomalies_stop(struct anomalies *tracker)
 {
 	/*
 	 * If learning is incomplete, save nothing, so that the next core
 	 * resumes it.
 	 */
-	if (unusual->learner != NULL)
-		spawn_forget(unusual->learner);
-	else if (unusual->baselines.count > 0)
-		save_baselines(unusual);
-	unusual->learner = NULL;
-	baselines_free(&unusual->baselines);
+	if (tracker->learner != NULL)
+		spawn_forget(tracker->learner);
+	else if (tracker->baselines.count > 0)
+		save_baselines(tracker);
+	tracker->learner = NULL;
+	baselines_free(&tracker->baselines);
 }
 
 static void
-report_alarm(struct anomalies *unusual, struct anomalies_alarm *alarm,
+report_alarm(struct anomalies *tracker, struct anomalies_alarm *alarm,
     enum finding_edge edge)
 {
 	char object[TARGET_BYTES];
 
 	if (alarm->backend[0] == '\0')
-		str_copy(object, sizeof(object), unusual->node);
+		str_copy(object, sizeof(object), tracker->node);
 	else
-		target_of_backend(object, unusual->node, alarm->backend);
+		target_of_backend(object, tracker->node, alarm->backend);
 	alarm->finding.edge = edge;
 	alarm->finding.object = object;
-	unusual->sink.found(unusual->sink.user, &alarm->finding);
+	tracker->sink.found(tracker->sink.user, &alarm->finding);
 	alarm->finding.object = NULL;
 	if (edge == FINDING_CLEAR)
-		*alarm = unusual->alarms[--unusual->alarm_count];
+		*alarm = tracker->alarms[--tracker->alarm_count];
 }
 
 /*
@@ -193,20 +193,20 @@ describe_causes(char *text, size_t size, const char *backend,
 
 /* Update the alarm.  Its finding describes the worst minute so far. */
 static void
-apply_verdict(struct anomalies *unusual, const char *backend,
+apply_verdict(struct anomalies *tracker, const char *backend,
     const struct usual_verdict *verdict, int64_t now_ms)
 {
-	struct anomalies_alarm *alarm = unusual->alarms;
+	struct anomalies_alarm *alarm = tracker->alarms;
 	struct finding *finding;
 
-	while (alarm < unusual->alarms + unusual->alarm_count &&
+	while (alarm < tracker->alarms + tracker->alarm_count &&
 	    strcmp(alarm->backend, backend) != 0)
 		alarm++;
-	if (alarm == unusual->alarms + unusual->alarm_count) {
+	if (alarm == tracker->alarms + tracker->alarm_count) {
 		if (verdict->alarm != USUAL_RAISED ||
-		    unusual->alarm_count == BASELINES_MAX)
+		    tracker->alarm_count == BASELINES_MAX)
 			return;
-		unusual->alarm_count++;
+		tracker->alarm_count++;
 		*alarm = (struct anomalies_alarm){ .finding = { .number =
 			backend[0] == '\0' ? FAULT_UNUSUAL :
 			FAULT_BACKEND_UNUSUAL, .device = "", .metric = "score",
@@ -223,13 +223,13 @@ apply_verdict(struct anomalies *unusual, const char *backend,
 		describe_causes(finding->text, sizeof(finding->text), backend,
 		    verdict);
 	}
-	report_alarm(unusual, alarm, verdict->alarm == USUAL_RAISED ?
+	report_alarm(tracker, alarm, verdict->alarm == USUAL_RAISED ?
 	    FINDING_RAISED :
 	    verdict->alarm == USUAL_STANDS ? FINDING_STANDS : FINDING_CLEAR);
 }
 
 void
-anomalies_sample(struct anomalies *unusual, const struct sample *sample,
+anomalies_sample(struct anomalies *tracker, const struct sample *sample,
     const struct backend_status *backends, size_t count)
 {
 	int64_t now_ms = sample->boottime_ns / 1000000;
@@ -237,21 +237,21 @@ anomalies_sample(struct anomalies *unusual, const struct sample *sample,
 	struct usual_verdict verdict;
 	size_t i;
 
-	if (baselines_step(&unusual->baselines, "", wall_ms, sample->node,
+	if (baselines_step(&tracker->baselines, "", wall_ms, sample->node,
 	    &verdict))
-		apply_verdict(unusual, "", &verdict, now_ms);
+		apply_verdict(tracker, "", &verdict, now_ms);
 	for (i = 0; i < count; i++)
-		if (baselines_step(&unusual->baselines, backends[i].name,
+		if (baselines_step(&tracker->baselines, backends[i].name,
 		    wall_ms, backends[i].value, &verdict))
-			apply_verdict(unusual, backends[i].name, &verdict,
+			apply_verdict(tracker, backends[i].name, &verdict,
 			    now_ms);
-	for (i = unusual->alarm_count; i-- > 0;)
-		if (now_ms - unusual->alarms[i].judged_ms > UNJUDGED_MS)
-			report_alarm(unusual, &unusual->alarms[i],
+	for (i = tracker->alarm_count; i-- > 0;)
+		if (now_ms - tracker->alarms[i].judged_ms > UNJUDGED_MS)
+			report_alarm(tracker, &tracker->alarms[i],
 			    FINDING_CLEAR);
-	if (now_ms < unusual->save_ms)
+	if (now_ms < tracker->save_ms)
 		return;
-	if (unusual->save_ms != 0)
-		save_baselines(unusual);
-	unusual->save_ms = now_ms + ANOMALIES_SAVE_MS;
+	if (tracker->save_ms != 0)
+		save_baselines(tracker);
+	tracker->save_ms = now_ms + ANOMALIES_SAVE_MS;
 }

@@ -48,18 +48,18 @@ struct anomalies {
 };
 
 /* Load or learn the baselines.  The strings must remain valid. */
-void	anomalies_start(struct anomalies *unusual, uv_loop_t *loop,
+void	anomalies_start(struct anomalies *tracker, uv_loop_t *loop,
 	    const char *node, const char *state_directory,
 	    const struct finding_sink *sink);
 /* Save and free the baselines. */
-void	anomalies_stop(struct anomalies *unusual);
-void	anomalies_sample(struct anomalies *unusual, const struct sample *sample,
+void	anomalies_stop(struct anomalies *tracker);
+void	anomalies_sample(struct anomalies *tracker, const struct sample *sample,
 	    const struct backend_status *backends, size_t count);
 /*
  * Adopt saved baselines that have more training than the current ones. "from"
  * names their source in log messages.
  */
-void	anomalies_adopt_baselines(struct anomalies *unusual, const void *bytes,
+void	anomalies_adopt_baselines(struct anomalies *tracker, const void *bytes,
 	    size_t length, const char *from);
 
 #endif

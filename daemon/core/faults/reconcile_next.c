@@ -16,7 +16,7 @@
 #define FOUND_HERE_PPM	990000
 
 /* The context of one comparison. */
-struct watch_look {
+struct comparison {
 	struct reconciler	*watch;
 	const struct cluster_state	*model;
 	int64_t			 cluster_ms;
@@ -85,7 +85,7 @@ is_found_here(int64_t class)
 
 /* Return true if the leader detects this fault.  Removed nodes have none. */
 static bool
-stands_here(const struct reconciler *watch, const struct cluster_state *model,
+leader_sees(const struct reconciler *watch, const struct cluster_state *model,
     int64_t class, const char *target, const char *device)
 {
 	const struct row_node *row = model_node(model, target);
@@ -112,7 +112,7 @@ reconcile_is_detected(const struct reconciler *watch,
 	    fault->node);
 
 	if (is_found_here(fault->class))
-		return stands_here(watch, model, fault->class, fault->target,
+		return leader_sees(watch, model, fault->class, fault->target,
 		    fault->device);
 	return reconcile_is_reporting(one, now_ms) &&
 	    !reconcile_node_is_down(model, fault->node) &&
@@ -128,7 +128,7 @@ reconcile_is_cleared(const struct reconciler *watch,
 	    fault->node);
 
 	if (is_found_here(fault->class))
-		return !stands_here(watch, model, fault->class, fault->target,
+		return !leader_sees(watch, model, fault->class, fault->target,
 		    fault->device);
 	if (!reconcile_is_reporting(one, now_ms) ||
 	    reconcile_node_is_down(model, fault->node) ||
@@ -149,7 +149,7 @@ reconcile_fault_persists(const struct reconciler *watch,
 	    plan->node);
 
 	if (is_found_here(plan->class))
-		return stands_here(watch, model, plan->class, plan->target,
+		return leader_sees(watch, model, plan->class, plan->target,
 		    plan->device);
 	return !reconcile_is_reporting(one, now_ms) ||
 	    reconcile_node_is_down(model, plan->node) ||
@@ -173,23 +173,23 @@ reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
  * caller is the same on any leader.
  */
 static void
-begin_entry(struct watch_look *look, const char *node, const char *finder)
+begin_entry(struct comparison *pass, const char *node, const char *finder)
 {
-	struct reconciler *watch = look->watch;
+	struct reconciler *watch = pass->watch;
 
 	str_copy(watch->asked, sizeof(watch->asked), node);
 	snprintf(watch->caller, sizeof(watch->caller), "drover/%.57s",
 	    finder);
-	look->entry->caller = (struct entry_caller){ .name = watch->caller,
+	pass->entry->caller = (struct entry_caller){ .name = watch->caller,
 		.origin = "", .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 }
 
 /* Return true if the cluster's feature level supports the fault class. */
 static bool
-all_voters_know(const struct watch_look *look, enum fault_class class)
+all_voters_know(const struct comparison *pass, enum fault_class class)
 {
 	return fault_kind_find(class)->since <=
-	    model_meta(look->model)->feature_level;
+	    model_meta(pass->model)->feature_level;
 }
 
 /*
@@ -198,10 +198,10 @@ all_voters_know(const struct watch_look *look, enum fault_class class)
  * which an operator may be able to correct.
  */
 static const char *
-build_text(const struct watch_look *look,
+build_text(const struct comparison *pass,
     const struct finding_standing *standing)
 {
-	const struct row_fault *fault = model_fault_of(look->model,
+	const struct row_fault *fault = model_fault_of(pass->model,
 	    standing->class, standing->place.object, standing->place.device);
 	const char *why;
 
@@ -210,60 +210,60 @@ build_text(const struct watch_look *look,
 	why = fault->state == FAULT_STATE_ESCALATED ?
 	    wording_get_reason(fault->text) : "";
 	if (why[0] == '\0')
-		why = plan_refusal(look->model, fault);
+		why = plan_refusal(pass->model, fault);
 	if (why[0] == '\0')
 		return standing->text;
-	wording_join(look->watch->text, model_fault_text_bytes(look->model),
+	wording_join(pass->watch->text, model_fault_text_bytes(pass->model),
 	    standing->text, why);
-	return look->watch->text;
+	return pass->watch->text;
 }
 
 /* Return true if the effector has refused something since the text was set. */
 static bool
-lacks_refusal(const struct watch_look *look,
+lacks_refusal(const struct comparison *pass,
     const struct finding_standing *standing, const struct row_fault *fault)
 {
 	return (fault->state == FAULT_STATE_OPEN ||
 	    fault->state == FAULT_STATE_ESCALATED) &&
 	    wording_get_reason(fault->text)[0] == '\0' &&
-	    wording_get_reason(build_text(look, standing))[0] != '\0';
+	    wording_get_reason(build_text(pass, standing))[0] != '\0';
 }
 
 /* Return true if the shared state does not yet reflect the finding. */
 static bool
-needs_update(const struct watch_look *look,
+needs_update(const struct comparison *pass,
     const struct finding_standing *standing)
 {
 	const struct fault_kind *kind = fault_kind_find(standing->class);
-	const struct row_fault *fault = model_fault_of(look->model,
+	const struct row_fault *fault = model_fault_of(pass->model,
 	    standing->class, standing->place.object, standing->place.device);
 
-	if (!all_voters_know(look, standing->class) ||
-	    is_barred(look->model, standing, look->now_ms))
+	if (!all_voters_know(pass, standing->class) ||
+	    is_barred(pass->model, standing, pass->now_ms))
 		return false;
 	if (fault == NULL || fault->state == FAULT_STATE_CLEARED ||
 	    fault->state == FAULT_STATE_RESOLVED)
 		return true;
 	if (fault->state == FAULT_STATE_SUSPECTED &&
-	    model_plan_on(look->model, fault->target) == NULL)
-		return look->cluster_ms - fault->since_ms >=
+	    model_plan_on(pass->model, fault->target) == NULL)
+		return pass->cluster_ms - fault->since_ms >=
 		    policy_time(kind->confirm_ms);
 	if (fault->state == FAULT_STATE_SILENCED ||
 	    fault_next((enum fault_state)fault->state,
 	    FAULT_EVENT_SILENCE) != FAULT_STATE_NONE)
-		if (model_is_silenced(look->model, fault, look->cluster_ms) !=
+		if (model_is_silenced(pass->model, fault, pass->cluster_ms) !=
 		    (fault->state == FAULT_STATE_SILENCED))
 			return true;
-	return look->cluster_ms - fault->last_ms >= RECONCILE_REFRESH_MS ||
-	    reconcile_text_is_stale(standing, fault, look->cluster_ms) ||
-	    lacks_refusal(look, standing, fault);
+	return pass->cluster_ms - fault->last_ms >= RECONCILE_REFRESH_MS ||
+	    reconcile_text_is_stale(standing, fault, pass->cluster_ms) ||
+	    lacks_refusal(pass, standing, fault);
 }
 
 static void
-make_seen(struct watch_look *look, const char *node, const char *finder,
+make_seen(struct comparison *pass, const char *node, const char *finder,
     const struct finding_standing *standing)
 {
-	struct entry *entry = look->entry;
+	struct entry *entry = pass->entry;
 
 	*entry = (struct entry){ .kind = ENTRY_FAULT_SEEN };
 	(void)entry_add_target(entry, standing->place.object);
@@ -273,117 +273,117 @@ make_seen(struct watch_look *look, const char *node, const char *finder,
 		    standing->place.device);
 	(void)entry_add_text(entry, ARGUMENT_NODE, node);
 	(void)entry_add_number(entry, ARGUMENT_SEVERITY,
-	    reconcile_get_severity(look->watch, standing));
+	    reconcile_get_severity(pass->watch, standing));
 	(void)entry_add_number(entry, ARGUMENT_CONFIDENCE_PPM,
 	    standing->confidence_ppm);
-	if (look->now_ms > standing->since_ms)
+	if (pass->now_ms > standing->since_ms)
 		(void)entry_add_number(entry, ARGUMENT_AGE_MS,
-		    look->now_ms - standing->since_ms);
+		    pass->now_ms - standing->since_ms);
 	if (standing->value_milli >= 0)
 		(void)entry_add_number(entry, ARGUMENT_MEASURED_MILLI,
 		    standing->value_milli);
 	if (standing->threshold_milli >= 0)
 		(void)entry_add_number(entry, ARGUMENT_THRESHOLD_MILLI,
 		    standing->threshold_milli);
-	(void)entry_add_text(entry, ARGUMENT_TEXT, build_text(look, standing));
-	begin_entry(look, node, finder);
-	look->watch->is_news = true;
+	(void)entry_add_text(entry, ARGUMENT_TEXT, build_text(pass, standing));
+	begin_entry(pass, node, finder);
+	pass->watch->is_news = true;
 }
 
 static bool
-next_for_node(struct watch_look *look, const struct reconcile_node *one)
+next_for_node(struct comparison *pass, const struct reconcile_node *one)
 {
 	const struct findings *findings = &one->findings;
 	size_t i;
 
 	for (i = 0; i < findings->standing_count; i++)
-		if (needs_update(look, &findings->standing[i])) {
-			make_seen(look, one->node, one->node,
+		if (needs_update(pass, &findings->standing[i])) {
+			make_seen(pass, one->node, one->node,
 			    &findings->standing[i]);
 			return true;
 		}
 	for (i = 0; i < findings->standing_count; i++)
-		if (all_voters_know(look, findings->standing[i].class) &&
-		    predictions_build_update(look->model, one->node,
-		    &findings->standing[i], look->entry)) {
-			begin_entry(look, one->node, one->node);
-			look->watch->is_news = true;
+		if (all_voters_know(pass, findings->standing[i].class) &&
+		    predictions_build_update(pass->model, one->node,
+		    &findings->standing[i], pass->entry)) {
+			begin_entry(pass, one->node, one->node);
+			pass->watch->is_news = true;
 			return true;
 		}
 	return false;
 }
 
 static void
-describe_node_finding(struct watch_look *look, enum fault_class class,
+describe_node_finding(struct comparison *pass, enum fault_class class,
     const struct row_node *row)
 {
-	struct finding_standing *found = &look->watch->found;
-	int64_t ago_ms = look->cluster_ms - row->state_ms;
+	struct finding_standing *found = &pass->watch->found;
+	int64_t ago_ms = pass->cluster_ms - row->state_ms;
 
 	*found = (struct finding_standing){ .class = class,
-		.since_ms = look->now_ms, .confidence_ppm = FOUND_HERE_PPM,
+		.since_ms = pass->now_ms, .confidence_ppm = FOUND_HERE_PPM,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
 	findings_set_place(&found->place, row->name, "");
 	if (absence_is_class(class)) {
 		found->since_ms -= ago_ms;
 		wording_of_node(found->text, sizeof(found->text), row,
-		    look->cluster_ms);
+		    pass->cluster_ms);
 	}
 }
 
 /* Return the class of the node's fault, or FAULT_NONE. */
 static enum fault_class
-get_node_class(const struct watch_look *look, const struct row_node *row)
+get_node_class(const struct comparison *pass, const struct row_node *row)
 {
-	enum fault_class class = absence_class(row, look->cluster_ms);
+	enum fault_class class = absence_class(row, pass->cluster_ms);
 
 	if (class != FAULT_NONE)
 		return class;
-	return row->member != MEMBER_PLAIN && stands_here(look->watch,
-	    look->model, FAULT_STATE_DIVERGED, row->name, "") ?
+	return row->member != MEMBER_PLAIN && leader_sees(pass->watch,
+	    pass->model, FAULT_STATE_DIVERGED, row->name, "") ?
 	    FAULT_STATE_DIVERGED : FAULT_NONE;
 }
 
 /* Check for faults that a node cannot report about itself. */
 static bool
-next_found_here(struct watch_look *look)
+next_found_here(struct comparison *pass)
 {
 	const struct reconcile_node *one;
 	const struct row_node *row;
 	enum fault_class class;
 	size_t i;
 
-	for (i = 0; i < model_count(look->model, ROW_TABLE_NODE); i++) {
-		row = model_at(look->model, ROW_TABLE_NODE, i);
-		class = get_node_class(look, row);
+	for (i = 0; i < model_count(pass->model, ROW_TABLE_NODE); i++) {
+		row = model_at(pass->model, ROW_TABLE_NODE, i);
+		class = get_node_class(pass, row);
 		if (class == FAULT_NONE)
 			continue;
-		one = reconcile_find_node(look->watch, row->name);
-		describe_node_finding(look, class, row);
-		if ((one != NULL && look->now_ms < one->paused_ms) ||
-		    !needs_update(look, &look->watch->found))
+		one = reconcile_find_node(pass->watch, row->name);
+		describe_node_finding(pass, class, row);
+		if ((one != NULL && pass->now_ms < one->paused_ms) ||
+		    !needs_update(pass, &pass->watch->found))
 			continue;
-		make_seen(look, row->name, look->watch->node,
-		    &look->watch->found);
+		make_seen(pass, row->name, pass->watch->node,
+		    &pass->watch->found);
 		return true;
 	}
 	return false;
 }
 
 static bool
-next_of_replicas(struct watch_look *look, enum fault_class class)
+next_of_replicas(struct comparison *pass, enum fault_class class)
 {
 	size_t count, i;
 	const struct reconcile_finding *findings = reconcile_get_findings(
-	    look->watch, class, &count);
+	    pass->watch, class, &count);
 
 	for (i = 0; findings != NULL && i < count; i++)
-		if (look->now_ms >= look->watch->paused_ms &&
-		    needs_update(look, &findings[i].standing)) {
-			make_seen(look, findings[i].node, look->watch->node,
+		if (pass->now_ms >= pass->watch->paused_ms &&
+		    needs_update(pass, &findings[i].standing)) {
+			make_seen(pass, findings[i].node, pass->watch->node,
 			    &findings[i].standing);
-			look->watch->is_placed = true;
+			pass->watch->is_placed = true;
 			return true;
 		}
 	return false;
@@ -391,9 +391,9 @@ next_of_replicas(struct watch_look *look, enum fault_class class)
 
 /* Take the nodes in turn, so that a busy one cannot starve the others. */
 static bool
-next_news(struct watch_look *look)
+next_finding(struct comparison *pass)
 {
-	struct reconciler *watch = look->watch;
+	struct reconciler *watch = pass->watch;
 	const struct reconcile_node *one;
 	size_t i, at;
 
@@ -401,10 +401,10 @@ next_news(struct watch_look *look)
 		at = (watch->turn + i) % watch->count;
 		one = &watch->nodes[at];
 		if (one->findings.standing_count == 0 ||
-		    look->now_ms < one->paused_ms ||
-		    !reconcile_is_reporting(one, look->now_ms) ||
-		    reconcile_node_is_down(look->model, one->node) ||
-		    !next_for_node(look, one))
+		    pass->now_ms < one->paused_ms ||
+		    !reconcile_is_reporting(one, pass->now_ms) ||
+		    reconcile_node_is_down(pass->model, one->node) ||
+		    !next_for_node(pass, one))
 			continue;
 		watch->turn = at + 1;
 		return true;
@@ -417,13 +417,13 @@ next_news(struct watch_look *look)
  * its fault. For other classes, the detector applies this delay.
  */
 static bool
-has_stayed_up(const struct watch_look *look, const struct row_fault *fault)
+has_stayed_up(const struct comparison *pass, const struct row_fault *fault)
 {
 	const struct fault_kind *kind = fault_kind_find(FAULT_NODE_DOWN);
-	const struct row_node *row = model_node(look->model, fault->node);
+	const struct row_node *row = model_node(pass->model, fault->node);
 
 	return !absence_is_class(fault->class) || row == NULL ||
-	    look->cluster_ms - row->state_ms >= policy_time(kind->clear_ms);
+	    pass->cluster_ms - row->state_ms >= policy_time(kind->clear_ms);
 }
 
 /*
@@ -431,53 +431,53 @@ has_stayed_up(const struct watch_look *look, const struct row_fault *fault)
  * due.
  */
 static enum entry_kind
-get_ending_kind(const struct watch_look *look, const struct row_fault *fault)
+get_ending_kind(const struct comparison *pass, const struct row_fault *fault)
 {
 	const struct reconcile_node *one;
 
 	if (fault->state == FAULT_STATE_CLEARED ||
 	    fault->state == FAULT_STATE_RESOLVED) {
-		one = reconcile_find_node(look->watch, fault->node);
-		return look->cluster_ms - fault->end_ms >= FAULT_QUIET_MS &&
-		    (one == NULL || !is_found(one, look->model, fault,
-		    look->now_ms)) ? ENTRY_FAULT_CLOSE : 0;
+		one = reconcile_find_node(pass->watch, fault->node);
+		return pass->cluster_ms - fault->end_ms >= FAULT_QUIET_MS &&
+		    (one == NULL || !is_found(one, pass->model, fault,
+		    pass->now_ms)) ? ENTRY_FAULT_CLOSE : 0;
 	}
 	return fault_next((enum fault_state)fault->state,
 	    FAULT_EVENT_CLEAR) != FAULT_STATE_NONE && reconcile_is_cleared(
-	    look->watch, look->model, fault, look->now_ms) &&
-	    has_stayed_up(look, fault) ? ENTRY_FAULT_CLEAR : 0;
+	    pass->watch, pass->model, fault, pass->now_ms) &&
+	    has_stayed_up(pass, fault) ? ENTRY_FAULT_CLEAR : 0;
 }
 
 static const char *
-finder_of(const struct watch_look *look, const struct row_fault *fault)
+finder_of(const struct comparison *pass, const struct row_fault *fault)
 {
-	return is_found_here(fault->class) ? look->watch->node :
+	return is_found_here(fault->class) ? pass->watch->node :
 	    fault->node;
 }
 
 static bool
-next_ending(struct watch_look *look)
+next_ending(struct comparison *pass)
 {
 	const struct row_fault *fault;
 	enum entry_kind kind;
 	size_t i;
 
-	for (i = 0; i < model_count(look->model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(look->model, ROW_TABLE_FAULT, i);
-		kind = get_ending_kind(look, fault);
+	for (i = 0; i < model_count(pass->model, ROW_TABLE_FAULT); i++) {
+		fault = model_at(pass->model, ROW_TABLE_FAULT, i);
+		kind = get_ending_kind(pass, fault);
 		if (kind == 0)
 			continue;
-		*look->entry = (struct entry){ .kind = (uint16_t)kind };
-		(void)entry_add_number(look->entry, ARGUMENT_ID, fault->id);
+		*pass->entry = (struct entry){ .kind = (uint16_t)kind };
+		(void)entry_add_number(pass->entry, ARGUMENT_ID, fault->id);
 		/*
 		 * Log the final measurements, for nodes that missed the
 		 * reports.
 		 */
 		if (kind == ENTRY_FAULT_CLEAR && fault->text[0] != '\0')
-			(void)entry_add_text(look->entry, ARGUMENT_TEXT,
-			    wording_of_fault(look->watch->text,
-			    look->watch->calls.shown, fault));
-		begin_entry(look, fault->node, finder_of(look, fault));
+			(void)entry_add_text(pass->entry, ARGUMENT_TEXT,
+			    wording_of_fault(pass->watch->text,
+			    pass->watch->calls.shown, fault));
+		begin_entry(pass, fault->node, finder_of(pass, fault));
 		return true;
 	}
 	return false;
@@ -488,28 +488,28 @@ next_ending(struct watch_look *look)
  * already recorded it or because it does not count.
  */
 static bool
-is_settled(struct watch_look *look, const struct reconcile_node *one,
+is_settled(struct comparison *pass, const struct reconcile_node *one,
     const struct finding_reached *reached)
 {
-	struct reconciler *watch = look->watch;
+	struct reconciler *watch = pass->watch;
 	bool fresh = reached->found_ms - one->findings.begun_ms <
 	    RECONCILE_GRACE_MS;
 
 	if (reached->number <= one->told ||
-	    !all_voters_know(look, reached->class))
+	    !all_voters_know(pass, reached->class))
 		return true;
-	begin_entry(look, one->node, one->node);
+	begin_entry(pass, one->node, one->node);
 	snprintf(watch->request, sizeof(watch->request), "reached.%" PRId64,
 	    reached->number);
-	return model_request(look->model, watch->caller, watch->request) !=
-	    NULL || !predictions_should_count(look->model, reached, fresh,
-	    look->cluster_ms - (look->now_ms - reached->found_ms));
+	return model_request(pass->model, watch->caller, watch->request) !=
+	    NULL || !predictions_should_count(pass->model, reached, fresh,
+	    pass->cluster_ms - (pass->now_ms - reached->found_ms));
 }
 
 static bool
-next_reached(struct watch_look *look)
+next_reached(struct comparison *pass)
 {
-	struct reconciler *watch = look->watch;
+	struct reconciler *watch = pass->watch;
 	const struct finding_reached *reached;
 	const struct reconcile_node *one;
 	size_t i, j;
@@ -518,12 +518,12 @@ next_reached(struct watch_look *look)
 		one = &watch->nodes[i];
 		for (j = 0; j < one->findings.reached_count; j++) {
 			reached = &one->findings.reached[j];
-			if (is_settled(look, one, reached))
+			if (is_settled(pass, one, reached))
 				continue;
-			predictions_build_reached(reached, look->now_ms,
-			    look->entry);
-			begin_entry(look, one->node, one->node);
-			look->entry->request = watch->request;
+			predictions_build_reached(reached, pass->now_ms,
+			    pass->entry);
+			begin_entry(pass, one->node, one->node);
+			pass->entry->request = watch->request;
 			watch->number = reached->number;
 			return true;
 		}
@@ -542,29 +542,29 @@ could_predict(const struct reconcile_node *one)
 }
 
 static bool
-next_node_down(struct watch_look *look)
+next_node_down(struct comparison *pass)
 {
-	struct reconciler *watch = look->watch;
+	struct reconciler *watch = pass->watch;
 	const struct reconcile_node *one;
 	const struct row_node *row;
 	size_t i;
 
 	for (i = 0; i < watch->count; i++) {
 		one = &watch->nodes[i];
-		row = model_node(look->model, one->node);
+		row = model_node(pass->model, one->node);
 		if (row == NULL || row->state_ms == one->down_ms ||
-		    !predictions_build_outage(look->model, row,
-		    look->cluster_ms, look->entry) ||
-		    !all_voters_know(look, FAULT_PREDICTED_NODE_DOWN) ||
+		    !predictions_build_outage(pass->model, row,
+		    pass->cluster_ms, pass->entry) ||
+		    !all_voters_know(pass, FAULT_PREDICTED_NODE_DOWN) ||
 		    !could_predict(one))
 			continue;
-		begin_entry(look, one->node, one->node);
+		begin_entry(pass, one->node, one->node);
 		snprintf(watch->request, sizeof(watch->request),
 		    "down.%" PRId64, row->state_ms);
-		if (model_request(look->model, watch->caller,
+		if (model_request(pass->model, watch->caller,
 		    watch->request) != NULL)
 			continue;
-		look->entry->request = watch->request;
+		pass->entry->request = watch->request;
 		watch->down_ms = row->state_ms;
 		return true;
 	}
@@ -576,62 +576,62 @@ next_node_down(struct watch_look *look)
  * false if it is too early to know.
  */
 static bool
-is_known(const struct watch_look *look, const struct row_prediction *one,
+is_known(const struct comparison *pass, const struct row_prediction *one,
     bool *looked)
 {
-	const struct reconcile_node *node = reconcile_find_node(look->watch,
+	const struct reconcile_node *node = reconcile_find_node(pass->watch,
 	    one->node);
-	int64_t since_ms = look->watch->begun_ms;
+	int64_t since_ms = pass->watch->begun_ms;
 
 	*looked = false;
-	if (reconcile_is_reporting(node, look->now_ms)) {
+	if (reconcile_is_reporting(node, pass->now_ms)) {
 		since_ms = node->findings.begun_ms;
 		*looked = findings_has_predictor(&node->findings, one->target,
 		    one->device);
 	} else if (node != NULL && node->taken_ms > since_ms) {
 		since_ms = node->taken_ms;
 	}
-	return look->now_ms - since_ms >= RECONCILE_GRACE_MS;
+	return pass->now_ms - since_ms >= RECONCILE_GRACE_MS;
 }
 
 /* Settle expired predictions. This must run after next_reached(). */
 static bool
-next_due(struct watch_look *look)
+next_due(struct comparison *pass)
 {
 	const struct row_prediction *one;
 	bool looked;
 	size_t i;
 
-	for (i = 0; i < model_count(look->model, ROW_TABLE_PREDICTION);
+	for (i = 0; i < model_count(pass->model, ROW_TABLE_PREDICTION);
 	    i++) {
-		one = model_at(look->model, ROW_TABLE_PREDICTION, i);
-		if (!predictions_is_due(one, look->cluster_ms) ||
-		    !is_known(look, one, &looked))
+		one = model_at(pass->model, ROW_TABLE_PREDICTION, i);
+		if (!predictions_is_due(one, pass->cluster_ms) ||
+		    !is_known(pass, one, &looked))
 			continue;
-		*look->entry = (struct entry){
+		*pass->entry = (struct entry){
 			.kind = ENTRY_PREDICTION_DUE };
-		(void)entry_add_number(look->entry, ARGUMENT_ID, one->id);
-		(void)entry_add_number(look->entry, ARGUMENT_LOOKED, looked);
-		begin_entry(look, one->node, one->node);
+		(void)entry_add_number(pass->entry, ARGUMENT_ID, one->id);
+		(void)entry_add_number(pass->entry, ARGUMENT_LOOKED, looked);
+		begin_entry(pass, one->node, one->node);
 		return true;
 	}
 	return false;
 }
 
 static void
-start_comparison(struct watch_look *look)
+start_comparison(struct comparison *pass)
 {
-	struct reconciler *watch = look->watch;
+	struct reconciler *watch = pass->watch;
 	size_t i;
 
 	watch->number = watch->down_ms = 0;
 	watch->is_news = watch->is_placed = false;
-	watch->now_ms = look->now_ms;
+	watch->now_ms = pass->now_ms;
 	if (watch->begun_ms < 0)
-		watch->begun_ms = look->now_ms;
+		watch->begun_ms = pass->now_ms;
 	for (i = 0; i < watch->count; i++)
 		if (watch->nodes[i].met_ms < 0)
-			watch->nodes[i].met_ms = look->cluster_ms;
+			watch->nodes[i].met_ms = pass->cluster_ms;
 }
 
 /* Entries that clear or settle rows come first, to free space for new ones. */
@@ -640,12 +640,12 @@ reconcile_build_entry(struct reconciler *watch,
     const struct cluster_state *model,
     int64_t cluster_ms, int64_t now_ms, struct entry *entry)
 {
-	struct watch_look look = { watch, model, cluster_ms, now_ms, entry };
+	struct comparison pass = { watch, model, cluster_ms, now_ms, entry };
 
-	start_comparison(&look);
-	return next_ending(&look) || next_reached(&look) ||
-	    next_due(&look) || next_found_here(&look) || next_news(&look) ||
-	    next_of_replicas(&look, FAULT_MODEL_UNAVAILABLE) ||
-	    next_of_replicas(&look, FAULT_PLACEMENT_SHORT) ||
-	    next_node_down(&look);
+	start_comparison(&pass);
+	return next_ending(&pass) || next_reached(&pass) ||
+	    next_due(&pass) || next_found_here(&pass) || next_finding(&pass) ||
+	    next_of_replicas(&pass, FAULT_MODEL_UNAVAILABLE) ||
+	    next_of_replicas(&pass, FAULT_PLACEMENT_SHORT) ||
+	    next_node_down(&pass);
 }

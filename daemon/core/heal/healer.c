@@ -480,23 +480,23 @@ has_live_plan(const struct cluster_state *model, const char *target)
 
 /* Return whether another plan already does what the planner would choose. */
 static bool
-would_duplicate(struct healer *healer, struct planner_case *asked)
+would_duplicate(struct healer *healer, struct planner_case *input)
 {
 	const struct planner_plan *made = &healer->planned;
-	const struct row_fault *fault = asked->fault;
+	const struct row_fault *fault = input->fault;
 	struct row_plan plan = { .class = fault->class };
 
-	if (asked->policy.stage == POLICY_OBSERVE ||
-	    !has_live_plan(asked->model, fault->target))
+	if (input->policy.stage == POLICY_OBSERVE ||
+	    !has_live_plan(input->model, fault->target))
 		return false;
-	healer_add_offers(healer, asked);
-	if (planner_make(asked, &healer->planned) != 0)
+	healer_add_offers(healer, input);
+	if (planner_make(input, &healer->planned) != 0)
 		return false;
 	plan.mode = made->mode;
 	plan.strategy = made->arms[made->chosen].strategy->number;
 	memcpy(plan.target, fault->target, sizeof(plan.target));
 	memcpy(plan.device, fault->device, sizeof(plan.device));
-	return cover_find_duplicate(asked->model, &plan) != NULL;
+	return cover_find_duplicate(input->model, &plan) != NULL;
 }
 
 /* Return the highest-priority fault that needs a plan, or NULL. */
@@ -504,7 +504,7 @@ static const struct row_fault *
 next_fault(struct healer *healer, const struct cluster_state *model)
 {
 	const struct row_fault *best = NULL, *fault;
-	struct planner_case asked;
+	struct planner_case input;
 	int64_t priority, most = 0;
 	size_t i;
 
@@ -517,13 +517,13 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 		    is_unmeasured(healer, fault->class, fault->target) ||
 		    is_put_off(healer, fault))
 			continue;
-		healer_build_case(healer, model, fault, &asked);
-		if (asked.policy.stage == POLICY_OBSERVE &&
+		healer_build_case(healer, model, fault, &input);
+		if (input.policy.stage == POLICY_OBSERVE &&
 		    is_observed(healer, fault))
 			continue;
-		priority = planner_priority(&asked);
+		priority = planner_priority(&input);
 		if ((best == NULL || priority > most) &&
-		    !would_duplicate(healer, &asked)) {
+		    !would_duplicate(healer, &input)) {
 			best = fault;
 			most = priority;
 		}
@@ -560,16 +560,16 @@ static void
 plan_next_fault(struct healer *healer, const struct cluster_state *model)
 {
 	const struct row_fault *fault;
-	struct planner_case asked;
+	struct planner_case input;
 	struct entry entry;
 	int error;
 
 	fault = next_fault(healer, model);
 	if (fault == NULL)
 		return;
-	healer_build_case(healer, model, fault, &asked);
-	healer_add_offers(healer, &asked);
-	error = planner_make(&asked, &healer->planned);
+	healer_build_case(healer, model, fault, &input);
+	healer_add_offers(healer, &input);
+	error = planner_make(&input, &healer->planned);
 	if (error != 0 && error != -ENOENT)
 		return;
 	if (error == -ENOENT && (healer->planned.waits ||
@@ -578,14 +578,14 @@ plan_next_fault(struct healer *healer, const struct cluster_state *model)
 		    healer->now_ms, 0);
 		return;
 	}
-	healer_capture_input(healer, &asked);
+	healer_capture_input(healer, &input);
 	healer->proposes = error == 0;
 	log_debug("fault %" PRId64 ": %s", fault->id, healer->planned.reason);
 	if (error == -ENOENT)
 		escalate_fault(healer, model, fault);
-	else if (asked.policy.stage == POLICY_OBSERVE)
+	else if (input.policy.stage == POLICY_OBSERVE)
 		log_observed(healer, fault);
-	else if (planner_entry(&asked, &healer->planned, &entry) == 0)
+	else if (planner_entry(&input, &healer->planned, &entry) == 0)
 		healer_propose(healer, &entry);
 }
 
@@ -598,7 +598,7 @@ static bool
 can_be_healed(struct healer *healer, const struct cluster_state *model,
     const struct row_fault *fault)
 {
-	struct planner_case asked;
+	struct planner_case input;
 
 	if (wording_get_reason(fault->text)[0] == '\0' ||
 	    policies_ignore(healer->config, fault) ||
@@ -612,11 +612,11 @@ can_be_healed(struct healer *healer, const struct cluster_state *model,
 	    !healer_claim_attempt(healer->put_off, -fault->id, healer->now_ms,
 	    AGAIN_MS))
 		return false;
-	healer_build_case(healer, model, fault, &asked);
-	healer_add_offers(healer, &asked);
-	asked.again = true;
-	return asked.policy.stage != POLICY_OBSERVE &&
-	    planner_make(&asked, &healer->planned) == 0;
+	healer_build_case(healer, model, fault, &input);
+	healer_add_offers(healer, &input);
+	input.again = true;
+	return input.policy.stage != POLICY_OBSERVE &&
+	    planner_make(&input, &healer->planned) == 0;
 }
 
 static void

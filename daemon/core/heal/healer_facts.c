@@ -166,12 +166,12 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 }
 
 static bool
-has_model(const struct planner_case *asked, const char *model)
+has_model(const struct planner_case *input, const char *model)
 {
 	size_t i;
 
-	for (i = 0; i < asked->model_count; i++)
-		if (strcmp(asked->models[i], model) == 0)
+	for (i = 0; i < input->model_count; i++)
+		if (strcmp(input->models[i], model) == 0)
 			return true;
 	return false;
 }
@@ -179,7 +179,7 @@ has_model(const struct planner_case *asked, const char *model)
 /* Add all models of the node, and the slots of the worst affected one. */
 static void
 fill_node_case(const struct service *service, const struct service_node *node,
-    struct planner_case *asked)
+    struct planner_case *input)
 {
 	const struct service_backend *backend;
 	const struct drover_model_row *copy;
@@ -189,19 +189,19 @@ fill_node_case(const struct service *service, const struct service_node *node,
 	for (backend = node->backends; backend != NULL;
 	    backend = backend->next)
 		for (i = 0; (copy = service_copy(service, backend, i)) !=
-		    NULL && asked->model_count < PLANNER_MODELS_MAX; i++) {
+		    NULL && input->model_count < PLANNER_MODELS_MAX; i++) {
 			if (!serves(backend, copy) ||
-			    has_model(asked, copy->name))
+			    has_model(input, copy->name))
 				continue;
-			asked->models[asked->model_count++] = copy->name;
+			input->models[input->model_count++] = copy->name;
 			slots = service_slots(service, backend, copy->name);
-			if (asked->needed_slots != 0 && slots.ready *
-			    asked->needed_slots >= asked->ready_slots *
+			if (input->needed_slots != 0 && slots.ready *
+			    input->needed_slots >= input->ready_slots *
 			    slots_needed(&slots))
 				continue;
-			asked->target_slots = slots.target;
-			asked->ready_slots = slots.ready;
-			asked->needed_slots = slots_needed(&slots);
+			input->target_slots = slots.target;
+			input->ready_slots = slots.ready;
+			input->needed_slots = slots_needed(&slots);
 		}
 }
 
@@ -225,38 +225,38 @@ bytes_of(const struct drover_model_row *copy)
 
 /* An operator request or a placement concerns the model that it names. */
 static const char *
-model_in_question(const struct planner_case *asked)
+model_in_question(const struct planner_case *input)
 {
-	if ((asked->fault->class == 0 ||
-	    fault_kind_is_placement(asked->fault->class)) &&
-	    asked->fault->device[0] != '\0')
-		return asked->fault->device;
-	return asked->model_count == 0 ? "" : asked->models[0];
+	if ((input->fault->class == 0 ||
+	    fault_kind_is_placement(input->fault->class)) &&
+	    input->fault->device[0] != '\0')
+		return input->fault->device;
+	return input->model_count == 0 ? "" : input->models[0];
 }
 
 static void
 fill_backend_case(const struct service *service,
-    const struct service_backend *backend, struct planner_case *asked)
+    const struct service_backend *backend, struct planner_case *input)
 {
 	const struct drover_model_row *copy;
 	struct service_slots slots;
 	size_t i;
 
 	for (i = 0; (copy = service_copy(service, backend, i)) != NULL &&
-	    asked->model_count < PLANNER_MODELS_MAX; i++)
+	    input->model_count < PLANNER_MODELS_MAX; i++)
 		if (serves(backend, copy)) {
-			asked->models[asked->model_count++] = copy->name;
-			asked->backend.bytes += bytes_of(copy);
-		} else if (strcmp(copy->name, asked->fault->device) == 0)
+			input->models[input->model_count++] = copy->name;
+			input->backend.bytes += bytes_of(copy);
+		} else if (strcmp(copy->name, input->fault->device) == 0)
 			/* Include the model that the plan would load. */
-			asked->backend.bytes += bytes_of(copy);
-	asked->backend.kind = backend->row->kind;
-	asked->backend.state = backend->row->state;
-	asked->backend.repair = backend->row->repair;
-	slots = service_slots(service, backend, model_in_question(asked));
-	asked->target_slots = slots.target;
-	asked->ready_slots = slots.ready;
-	asked->needed_slots = slots_needed(&slots);
+			input->backend.bytes += bytes_of(copy);
+	input->backend.kind = backend->row->kind;
+	input->backend.state = backend->row->state;
+	input->backend.repair = backend->row->repair;
+	slots = service_slots(service, backend, model_in_question(input));
+	input->target_slots = slots.target;
+	input->ready_slots = slots.ready;
+	input->needed_slots = slots_needed(&slots);
 }
 
 /*
@@ -265,47 +265,47 @@ fill_backend_case(const struct service *service,
  */
 static void
 fill_placement_case(const struct table_image *models,
-    const struct drover_backend_row *backend, struct planner_case *asked)
+    const struct drover_backend_row *backend, struct planner_case *input)
 {
 	const struct drover_model_row *row;
 	int64_t bytes = 0;
 	size_t slot;
 
-	asked->backend.lacks_model = true;
+	input->backend.lacks_model = true;
 	for (slot = 0; slot < models->slots; slot++) {
 		row = (const void *)models->rows[slot].row;
 		if (row == NULL ||
-		    !model_name_same(row->name, asked->fault->device))
+		    !model_name_same(row->name, input->fault->device))
 			continue;
 		if (bytes_of(row) > bytes)
 			bytes = bytes_of(row);
 		if (strcmp(row->node, backend->node) == 0 &&
 		    strcmp(row->backend, backend->name) == 0)
-			asked->backend.lacks_model = false;
+			input->backend.lacks_model = false;
 	}
-	asked->backend.bytes = bytes;
+	input->backend.bytes = bytes;
 }
 
 static void
-add_bars(const struct healer *healer, struct planner_case *asked)
+add_bars(const struct healer *healer, struct planner_case *input)
 {
-	unsigned int class = (unsigned int)asked->fault->class;
+	unsigned int class = (unsigned int)input->fault->class;
 	const char *doubt = predictions_check_accuracy(healer->config,
-	    asked->model, class);
-	const struct row_node *node = model_node(asked->model,
-	    asked->fault->node);
+	    input->model, class);
+	const struct row_node *node = model_node(input->model,
+	    input->fault->node);
 	const struct strategy *strategy;
 	size_t i;
 
 	for (i = 0; i < PLANNER_ARMS_MAX && (strategy = strategy_for(class,
 	    i)) != NULL; i++) {
-		asked->bars[i] = doubt != NULL ? doubt :
+		input->bars[i] = doubt != NULL ? doubt :
 		    policies_check_strategy(healer->config, class,
 		    strategy->number);
-		if (asked->bars[i] == NULL && node != NULL &&
+		if (input->bars[i] == NULL && node != NULL &&
 		    strategy->number == STRATEGY_DRAIN &&
 		    node->drain != DRAIN_NONE)
-			asked->bars[i] = "the node is already drained";
+			input->bars[i] = "the node is already drained";
 	}
 }
 
@@ -324,7 +324,7 @@ get_max_attempts(const struct config *config)
 void
 healer_build_case(const struct healer *healer,
     const struct cluster_state *model,
-    const struct row_fault *fault, struct planner_case *asked)
+    const struct row_fault *fault, struct planner_case *input)
 {
 	const struct service *service = healer_get_service(healer, model);
 	const struct service_backend *backend = service_backend(service,
@@ -334,7 +334,7 @@ healer_build_case(const struct healer *healer,
 	    (unsigned int)fault->class);
 	struct healer_quorum quorum = get_quorum(healer, fault->node);
 
-	*asked = (struct planner_case){
+	*input = (struct planner_case){
 		.model = model, .fault = fault,
 		.now_ms = shared_time_ms(healer->shared),
 		.seed = healer->node,
@@ -347,14 +347,14 @@ healer_build_case(const struct healer *healer,
 		.arms = healer->learned, .arm_count = healer->learned_count,
 		.steady = !healer->config->fault_tolerance.self_healing.
 		    enable_learning };
-	asked->fixed = asked->steady || healer->learned != NULL;
-	add_bars(healer, asked);
+	input->fixed = input->steady || healer->learned != NULL;
+	add_bars(healer, input);
 	if (backend != NULL)
-		fill_backend_case(service, backend, asked);
+		fill_backend_case(service, backend, input);
 	else if (node != NULL && absence_is_class(fault->class))
-		fill_node_case(service, node, asked);
+		fill_node_case(service, node, input);
 	if (backend != NULL && fault->class == FAULT_PLACEMENT_SHORT)
-		fill_placement_case(healer->rows.models, backend->row, asked);
+		fill_placement_case(healer->rows.models, backend->row, input);
 }
 
 static void

@@ -12,14 +12,14 @@
 
 /* Keep the input in memory until the plan's ID is known. */
 void
-healer_capture_input(struct healer *healer, const struct planner_case *asked)
+healer_capture_input(struct healer *healer, const struct planner_case *input)
 {
 	const struct planner_plan *made = &healer->planned;
 
 	json_decref(healer->input);
-	healer->input_fault = asked->fault->id;
+	healer->input_fault = input->fault->id;
 	healer->input = json_pack("{s:o, s:I, s:s, s:s}", "input",
-	    snapshot_write(asked), "wall_ms",
+	    snapshot_write(input), "wall_ms",
 	    (json_int_t)(clock_ms(CLOCK_REALTIME)), "reason",
 	    made->reason, "steps", made->text);
 }

@@ -59,19 +59,19 @@ find_offer(const struct service *service, const struct table_image *models,
 }
 
 void
-healer_add_offers(const struct healer *healer, struct planner_case *asked)
+healer_add_offers(const struct healer *healer, struct planner_case *input)
 {
 	const struct service *service = healer_get_service(healer,
-	    asked->model);
+	    input->model);
 	struct planner_offer offer;
 	size_t i;
 
-	for (i = 0; i < asked->model_count &&
-	    asked->offer_count < PLANNER_OFFERS_MAX; i++) {
+	for (i = 0; i < input->model_count &&
+	    input->offer_count < PLANNER_OFFERS_MAX; i++) {
 		offer = find_offer(service, healer->rows.models,
-		    asked->fault->node, asked->models[i]);
+		    input->fault->node, input->models[i]);
 		if (offer.node != NULL)
-			asked->offers[asked->offer_count++] = offer;
+			input->offers[input->offer_count++] = offer;
 	}
 }
 

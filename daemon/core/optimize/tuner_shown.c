@@ -7,8 +7,7 @@
 
 #include "core/optimize/tuner_parts.h"
 #include "core/publish/row_text.h"
-
-#define NS_A_MS	1000000
+#include "lib/util.h"
 
 static int
 put_row(struct cluster_state *state, enum row_table table, const void *row)
@@ -50,9 +49,9 @@ put_plan(struct cluster_state *state, const void *shown)
 	const struct drover_plan_row *row = shown;
 	struct row_plan plan = { .id = row->id, .class = class_of(row->class),
 		.strategy = STRATEGY_TUNE, .state = row->state,
-		.verdict = row->verdict, .start_ms = row->started / NS_A_MS,
-		.acted_ms = row->acted / NS_A_MS,
-		.end_ms = row->ended / NS_A_MS };
+		.verdict = row->verdict, .start_ms = row->started / NS_PER_MS,
+		.acted_ms = row->acted / NS_PER_MS,
+		.end_ms = row->ended / NS_PER_MS };
 
 	COPY(plan.target, row->target);
 	COPY(plan.device, row->device);
@@ -66,7 +65,7 @@ put_hold(struct cluster_state *state, const void *shown)
 	const struct drover_hold_row *row = shown;
 	struct row_hold hold = { .id = row->id,
 		.kind = row->kind == DROVER_HOLD_KIND_SILENCE ? HOLD_SILENCE :
-		    HOLD_VETO, .until_ms = row->until / NS_A_MS };
+		    HOLD_VETO, .until_ms = row->until / NS_PER_MS };
 
 	COPY(hold.scope, row->scope);
 	return put_row(state, ROW_TABLE_HOLD, &hold);

@@ -58,40 +58,40 @@ build_all_parts(struct report_stream_full *all, struct report *report)
 }
 
 void
-report_stream_clear(struct report_stream *telling)
+report_stream_clear(struct report_stream *stream)
 {
-	while (telling->first < telling->next)
-		report_stream_release(telling->records[telling->first++ %
+	while (stream->first < stream->next)
+		report_stream_release(stream->records[stream->first++ %
 		    REPORT_STREAM_RECORDS]);
 }
 
 static int
-queue_record(struct report_stream *telling, struct report_stream_record *record)
+queue_record(struct report_stream *stream, struct report_stream_record *record)
 {
-	if (telling->next - telling->first == REPORT_STREAM_RECORDS)
+	if (stream->next - stream->first == REPORT_STREAM_RECORDS)
 		return -ENOBUFS;
 	record->holders++;
-	telling->records[telling->next++ % REPORT_STREAM_RECORDS] = record;
+	stream->records[stream->next++ % REPORT_STREAM_RECORDS] = record;
 	return 0;
 }
 
 static int
-send_queued(struct report_stream *telling,
+send_queued(struct report_stream *stream,
     const struct report_stream_link *link)
 {
 	struct report_stream_record *next;
 	int error = 0;
 
-	while (error == 0 && telling->first < telling->next &&
+	while (error == 0 && stream->first < stream->next &&
 	    links_waiting(link->links, link->node) < WAITING_BYTES) {
 		next =
-		    telling->records[telling->first++ % REPORT_STREAM_RECORDS];
+		    stream->records[stream->first++ % REPORT_STREAM_RECORDS];
 		error = links_send(link->links, link->node, link->type,
 		    next->record, next->record->bytes);
 		report_stream_release(next);
 	}
 	if (error != 0)
-		report_stream_clear(telling);
+		report_stream_clear(stream);
 	return error;
 }
 
@@ -104,31 +104,31 @@ offer_record(const struct report_stream_link *link,
 }
 
 int
-report_stream_start(struct report_stream *telling,
+report_stream_start(struct report_stream *stream,
     const struct report_stream_link *link,
     struct report *report, struct report_stream_full *all)
 {
 	uint32_t part;
 	int error;
 
-	report_stream_clear(telling);
+	report_stream_clear(stream);
 	error = build_all_parts(all, report);
 	if (error == 0)
 		error = offer_record(link, all->parts[0]);
 	for (part = 1; error == 0 && part < all->count; part++)
-		error = queue_record(telling, all->parts[part]);
+		error = queue_record(stream, all->parts[part]);
 	if (error != 0)
-		report_stream_clear(telling);
-	return error != 0 ? error : send_queued(telling, link);
+		report_stream_clear(stream);
+	return error != 0 ? error : send_queued(stream, link);
 }
 
 int
-report_stream_send(struct report_stream *telling,
+report_stream_send(struct report_stream *stream,
     const struct report_stream_link *link, struct report_stream_record *step)
 {
 	int error = 0;
 
-	if (telling->first == telling->next) {
+	if (stream->first == stream->next) {
 		error = step == NULL ? 0 : offer_record(link, step);
 		if (error != -ENOBUFS)
 			return error;
@@ -136,8 +136,8 @@ report_stream_send(struct report_stream *telling,
 	}
 	/* The link may still be busy with the last part, so queue the step. */
 	if (step != NULL)
-		error = queue_record(telling, step);
+		error = queue_record(stream, step);
 	if (error != 0)
-		report_stream_clear(telling);
-	return error != 0 ? error : send_queued(telling, link);
+		report_stream_clear(stream);
+	return error != 0 ? error : send_queued(stream, link);
 }

@@ -52,19 +52,19 @@ struct report_stream_link {
 	uint16_t	 type;		/* frame type */
 };
 
-void	report_stream_clear(struct report_stream *telling);
+void	report_stream_clear(struct report_stream *stream);
 /*
  * Clear the queue and start sending all rows.  The records in "all" are built
  * on first use.
  */
-int	report_stream_start(struct report_stream *telling,
+int	report_stream_start(struct report_stream *stream,
 	    const struct report_stream_link *link,
 	    struct report *report, struct report_stream_full *all);
 /*
  * Send or queue the next step.  If step is NULL, only continue sending the
  * queued records.  After an error, the node must be sent all rows again.
  */
-int	report_stream_send(struct report_stream *telling,
+int	report_stream_send(struct report_stream *stream,
 	    const struct report_stream_link *link,
 	    struct report_stream_record *step);
 

@@ -32,24 +32,24 @@ find_column(const struct flight_table *table,
 }
 
 static int
-match_table(struct schema_compat *foreign, const struct flight_image *like,
+match_table(struct schema_compat *compat, const struct flight_image *like,
     uint32_t number)
 {
 	const struct flight_table *own = &like->tables[number];
 	const struct flight_column *column;
-	int other = flight_table_find(&foreign->image, own->name);
+	int other = flight_table_find(&compat->image, own->name);
 	struct source *sources;
 	uint32_t i;
 
-	foreign->tables[number] = other;
+	compat->tables[number] = other;
 	if (other < 0)
 		return 0;
 	sources = calloc(own->column_count + 1, sizeof(*sources));
 	if (sources == NULL)
 		return -ENOMEM;
-	foreign->sources[number] = sources;
+	compat->sources[number] = sources;
 	for (i = 0; i < own->column_count; i++) {
-		column = find_column(&foreign->image.tables[other],
+		column = find_column(&compat->image.tables[other],
 		    &own->columns[i]);
 		if (column != NULL)
 			sources[i] = (struct source){ column->offset,
@@ -62,32 +62,32 @@ struct schema_compat *
 schema_compat_new(const void *schema, size_t bytes,
     const struct flight_image *like)
 {
-	struct schema_compat *foreign = calloc(1, sizeof(*foreign));
+	struct schema_compat *compat = calloc(1, sizeof(*compat));
 	uint32_t i;
 	int error;
 
-	if (foreign == NULL)
+	if (compat == NULL)
 		return NULL;
-	error = flight_image_init(&foreign->image, schema, bytes);
+	error = flight_image_init(&compat->image, schema, bytes);
 	for (i = 0; error == 0 && i < like->table_count; i++)
-		error = match_table(foreign, like, i);
+		error = match_table(compat, like, i);
 	if (error == 0)
-		return foreign;
-	schema_compat_free(foreign);
+		return compat;
+	schema_compat_free(compat);
 	return NULL;
 }
 
 void
-schema_compat_free(struct schema_compat *foreign)
+schema_compat_free(struct schema_compat *compat)
 {
 	size_t i;
 
-	if (foreign == NULL)
+	if (compat == NULL)
 		return;
 	for (i = 0; i < FLIGHT_TABLES_MAX; i++)
-		free(foreign->sources[i]);
-	flight_image_free(&foreign->image);
-	free(foreign);
+		free(compat->sources[i]);
+	flight_image_free(&compat->image);
+	free(compat);
 }
 
 /* Copy one column.  A longer remote string is truncated and terminated. */
@@ -122,14 +122,14 @@ translate_row(const struct flight_table *own, const struct source *sources,
 }
 
 static int
-translate_table(const struct schema_compat *foreign, uint32_t number,
+translate_table(const struct schema_compat *compat, uint32_t number,
     struct flight_table *own)
 {
 	const struct flight_table *other;
 	uint32_t slot, used;
 	int error;
 
-	if (foreign->tables[number] < 0) {
+	if (compat->tables[number] < 0) {
 		/*
 		 * Clear any rows left by a previous sender that had this
 		 * table.
@@ -140,26 +140,26 @@ translate_table(const struct schema_compat *foreign, uint32_t number,
 		own->used = 0;
 		return 0;
 	}
-	other = &foreign->image.tables[foreign->tables[number]];
+	other = &compat->image.tables[compat->tables[number]];
 	used = other->used < own->rows_max ? other->used : own->rows_max;
 	error = flight_table_reserve(own, used);
 	if (error != 0)
 		return error;
 	for (slot = 0; slot < used; slot++)
-		translate_row(own, foreign->sources[number],
+		translate_row(own, compat->sources[number],
 		    flight_row(other, slot), flight_row(own, slot));
 	own->used = used;
 	return 0;
 }
 
 int
-schema_compat_apply(struct schema_compat *foreign,
+schema_compat_apply(struct schema_compat *compat,
     const struct flight_record *record, struct flight_image *rows)
 {
-	int error = flight_record_apply(&foreign->image, record);
+	int error = flight_record_apply(&compat->image, record);
 	uint32_t i;
 
 	for (i = 0; error == 0 && i < rows->table_count; i++)
-		error = translate_table(foreign, i, &rows->tables[i]);
+		error = translate_table(compat, i, &rows->tables[i]);
 	return error;
 }

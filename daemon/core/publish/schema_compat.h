@@ -21,13 +21,13 @@ struct schema_compat;
  */
 struct schema_compat *schema_compat_new(const void *schema, size_t bytes,
 	    const struct flight_image *like);
-void	schema_compat_free(struct schema_compat *foreign);
+void	schema_compat_free(struct schema_compat *compat);
 /*
  * Apply a record from the remote node, and store the node's current rows in an
  * image with the local schema. Returns 0, -ENOMEM or an error from
  * flight_record_apply().
  */
-int	schema_compat_apply(struct schema_compat *foreign,
+int	schema_compat_apply(struct schema_compat *compat,
 	    const struct flight_record *record, struct flight_image *rows);
 
 #endif

@@ -20,18 +20,18 @@ static struct {
 	int64_t			full_ms;	/* when the disk became full */
 	bool			began;
 	bool			full;
-} waste;
+} scan;
 
 static void *
 scan_store(void *unused)
 {
 	struct stat store, state;
 
-	waste.next.known = garbage_find(waste.store, false,
-	    &waste.next.garbage) == 0;
-	waste.next.shared = stat(waste.store, &store) == 0 &&
-	    stat(waste.state, &state) == 0 && store.st_dev == state.st_dev;
-	atomic_store(&waste.busy, false);
+	scan.next.known = garbage_find(scan.store, false,
+	    &scan.next.garbage) == 0;
+	scan.next.shared = stat(scan.store, &store) == 0 &&
+	    stat(scan.state, &state) == 0 && store.st_dev == state.st_dev;
+	atomic_store(&scan.busy, false);
 	return unused;
 }
 
@@ -40,24 +40,24 @@ start_scan(const char *store, const char *state, int64_t now_ms)
 {
 	pthread_t thread;
 
-	waste.began = true;
-	waste.began_ms = now_ms;
-	str_copy(waste.store, sizeof(waste.store), store);
-	str_copy(waste.state, sizeof(waste.state), state);
-	atomic_store(&waste.busy, true);
+	scan.began = true;
+	scan.began_ms = now_ms;
+	str_copy(scan.store, sizeof(scan.store), store);
+	str_copy(scan.state, sizeof(scan.state), state);
+	atomic_store(&scan.busy, true);
 	if (pthread_create(&thread, NULL, scan_store, NULL) == 0)
 		(void)pthread_detach(thread);
 	else
-		atomic_store(&waste.busy, false);
+		atomic_store(&scan.busy, false);
 }
 
 static int64_t
 scan_interval_ms(const struct reclaimable_disk *disk, int64_t now_ms)
 {
-	if (disk->full && !waste.full)
-		waste.full_ms = now_ms;
-	waste.full = disk->full;
-	if (disk->full && now_ms - waste.full_ms < RECLAIMABLE_FULL_FOR_MS)
+	if (disk->full && !scan.full)
+		scan.full_ms = now_ms;
+	scan.full = disk->full;
+	if (disk->full && now_ms - scan.full_ms < RECLAIMABLE_FULL_FOR_MS)
 		return RECLAIMABLE_FULL_MS;
 	return disk->free_percent < RECLAIMABLE_SOON_FREE ?
 	    RECLAIMABLE_SOON_MS :
@@ -72,10 +72,10 @@ reclaimable_poll(const char *store, const char *state,
 
 	if (store[0] == '\0')
 		return (struct reclaimable_report){ .known = false };
-	if (atomic_load(&waste.busy))
-		return waste.last;
-	waste.last = waste.next;
-	if (!waste.began || now_ms - waste.began_ms >= every_ms)
+	if (atomic_load(&scan.busy))
+		return scan.last;
+	scan.last = scan.next;
+	if (!scan.began || now_ms - scan.began_ms >= every_ms)
 		start_scan(store, state, now_ms);
-	return waste.last;
+	return scan.last;
 }

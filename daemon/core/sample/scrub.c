@@ -45,7 +45,7 @@ struct scrub {
 };
 
 /* The context of one manifest scan. */
-struct scrub_look {
+struct scrub_scan {
 	struct scrub	*scrub;
 	int		 blobs;
 	json_t		*records;
@@ -136,28 +136,28 @@ add_damage(struct scrub_report *report, const struct manifest_blob *blob,
 static int
 scan_blob(void *context, const struct manifest_blob *blob)
 {
-	struct scrub_look *look = context;
-	struct scrub_report *found = &look->scrub->found;
+	struct scrub_scan *scan = context;
+	struct scrub_report *found = &scan->scrub->found;
 	struct scrub_record record;
 	struct stat status;
 
 	if (strstr(blob->model, "/" MANIFEST_KEPT) != NULL)
 		return 0;
-	if (fstatat(look->blobs, blob->name, &status,
+	if (fstatat(scan->blobs, blob->name, &status,
 	    AT_SYMLINK_NOFOLLOW) != 0) {
 		if (errno == ENOENT)
 			add_damage(found, blob, "is missing");
 		/*
 		 * Keep the record, because a failed repair restores the file.
 		 */
-		if (get_record(look->scrub->records, blob->name, &record))
-			put_record(look->records, blob->name, &record);
+		if (get_record(scan->scrub->records, blob->name, &record))
+			put_record(scan->records, blob->name, &record);
 		return 0;
 	}
 	if (!S_ISREG(status.st_mode))
 		return 0;
-	record = get_current_record(look->scrub, blob->name, &status);
-	put_record(look->records, blob->name, &record);
+	record = get_current_record(scan->scrub, blob->name, &status);
+	put_record(scan->records, blob->name, &record);
 	if (blob->size >= 0 && status.st_size != blob->size)
 		add_damage(found, blob, "has the wrong size");
 	else if (record.damaged)
@@ -174,21 +174,21 @@ static int
 open_blobs(struct scrub *scrub, bool looks)
 {
 	int store = filesystem_open_models(scrub->store);
-	struct scrub_look look = { scrub,
+	struct scrub_scan scan = { scrub,
 		store < 0 ? -1 : manifests_open_blobs(store), NULL };
 
-	if (looks || look.blobs < 0)
+	if (looks || scan.blobs < 0)
 		scrub->found.count = 0;
-	if (looks && look.blobs >= 0 &&
-	    (look.records = json_object()) != NULL) {
-		(void)manifests_walk(store, scan_blob, &look);
-		scrub->unsaved |= !json_equal(scrub->records, look.records);
+	if (looks && scan.blobs >= 0 &&
+	    (scan.records = json_object()) != NULL) {
+		(void)manifests_walk(store, scan_blob, &scan);
+		scrub->unsaved |= !json_equal(scrub->records, scan.records);
 		json_decref(scrub->records);
-		scrub->records = look.records;
+		scrub->records = scan.records;
 	}
 	if (store >= 0)
 		close(store);
-	return look.blobs < 0 ? -1 : look.blobs;
+	return scan.blobs < 0 ? -1 : scan.blobs;
 }
 
 /*

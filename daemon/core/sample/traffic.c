@@ -43,29 +43,29 @@ count_queued(const struct table_image *queues, const char *model)
 }
 
 static void
-add_route(struct backend_traffic *look, const struct drover_route_row *route,
+add_route(struct backend_traffic *sums, const struct drover_route_row *route,
     const struct table_image *queues)
 {
-	look->sum.requests += route->requests;
-	look->sum.failures += route->failures;
-	look->tokens += route->tokens;
-	look->ended += route->requests - route->in_flight;
-	if (route->nonsense > look->nonsense_ns) {
-		look->nonsense_ns = route->nonsense;
-		look->nonsense_model = route->model;
+	sums->sum.requests += route->requests;
+	sums->sum.failures += route->failures;
+	sums->tokens += route->tokens;
+	sums->ended += route->requests - route->in_flight;
+	if (route->nonsense > sums->nonsense_ns) {
+		sums->nonsense_ns = route->nonsense;
+		sums->nonsense_model = route->model;
 	}
 	if (route->in_flight > 0) {
-		look->ttft_ms = fmax(look->ttft_ms, route->ttft_p50);
-		look->tpot_ms = fmax(look->tpot_ms, route->tpot_p50);
+		sums->ttft_ms = fmax(sums->ttft_ms, route->ttft_p50);
+		sums->tpot_ms = fmax(sums->tpot_ms, route->tpot_p50);
 	}
 	if (route->breaker != DROVER_BREAKER_CLOSED) {
-		look->half_open = look->half_open ||
+		sums->half_open = sums->half_open ||
 		    route->breaker == DROVER_BREAKER_HALF_OPEN;
-		if (route->since > look->open_ns)
-			look->open_ns = route->since;
+		if (route->since > sums->open_ns)
+			sums->open_ns = route->since;
 	} else if (route->limit >= 1 && route->in_flight >= route->limit) {
 		/* The route is at its limit, so queued requests wait for it. */
-		look->waiting = fmax(look->waiting,
+		sums->waiting = fmax(sums->waiting,
 		    count_queued(queues, route->model));
 	}
 }
@@ -92,22 +92,22 @@ count_running_tokens(const struct router_reader *router, const char *node,
 }
 
 static void
-sum_routes(struct backend_traffic *look, const struct router_reader *router,
+sum_routes(struct backend_traffic *sums, const struct router_reader *router,
     const struct table_image *queues, const char *backend)
 {
 	const struct drover_route_row *route;
 	size_t i;
 
-	memset(look, 0, sizeof(*look));
-	look->node = look->nonsense_model = "";
-	look->ttft_ms = look->tpot_ms = NAN;
+	memset(sums, 0, sizeof(*sums));
+	sums->node = sums->nonsense_model = "";
+	sums->ttft_ms = sums->tpot_ms = NAN;
 	for (i = 0; (route = router_reader_row(router, ROUTER_TABLE_ROUTE,
 	    i)) != NULL; i++)
 		if (strcmp(route->backend, backend) == 0) {
-			add_route(look, route, queues);
-			look->node = route->node;
+			add_route(sums, route, queues);
+			sums->node = route->node;
 		}
-	look->tokens += count_running_tokens(router, look->node, backend);
+	sums->tokens += count_running_tokens(router, sums->node, backend);
 }
 
 static void
@@ -125,20 +125,20 @@ reset_traffic(struct traffic *traffic, const struct traffic_sum *sum,
  * the fault lies with a model rather than the backend, and the rate is 0.
  */
 static double
-failing_percent(struct traffic *traffic, const struct backend_traffic *look,
+failing_percent(struct traffic *traffic, const struct backend_traffic *sums,
     const struct backend_status *status)
 {
-	double requests = look->sum.requests - traffic->before.requests;
-	double failures = look->sum.failures - traffic->before.failures;
+	double requests = sums->sum.requests - traffic->before.requests;
+	double failures = sums->sum.failures - traffic->before.failures;
 
-	if (look->open_ns != 0 && status->canary == CANARY_OUTCOME_GOOD &&
-	    status->canary_wall_ns > look->open_ns)
+	if (sums->open_ns != 0 && status->canary == CANARY_OUTCOME_GOOD &&
+	    status->canary_wall_ns > sums->open_ns)
 		return 0;
-	if (look->open_ns != 0 && status->canary == CANARY_OUTCOME_FAILED)
+	if (sums->open_ns != 0 && status->canary == CANARY_OUTCOME_FAILED)
 		return 100;
 	if (requests >= TRAFFIC_REQUESTS_MIN)
 		return fmin(100, 100 * failures / requests);
-	return look->open_ns == 0 ? 0 : look->half_open ? IN_DOUBT_PERCENT :
+	return sums->open_ns == 0 ? 0 : sums->half_open ? IN_DOUBT_PERCENT :
 	    100;
 }
 
@@ -149,22 +149,22 @@ failing_percent(struct traffic *traffic, const struct backend_traffic *look,
  */
 static void
 track_garbled_output(struct traffic *traffic,
-    const struct backend_traffic *look, int64_t now_ms)
+    const struct backend_traffic *sums, int64_t now_ms)
 {
-	bool anew = look->sum.requests < traffic->given;
+	bool anew = sums->sum.requests < traffic->given;
 
-	if (look->node[0] == '\0')
+	if (sums->node[0] == '\0')
 		return;
-	traffic->given = look->sum.requests;
-	if (look->nonsense_ns == traffic->nonsense_ns)
+	traffic->given = sums->sum.requests;
+	if (sums->nonsense_ns == traffic->nonsense_ns)
 		return;
-	if (look->nonsense_ns != 0)
+	if (sums->nonsense_ns != 0)
 		traffic->nonsense_ms = now_ms;
 	else if (!anew)
 		traffic->sense_ms = now_ms;
-	traffic->nonsense_ns = look->nonsense_ns;
+	traffic->nonsense_ns = sums->nonsense_ns;
 	str_copy(traffic->nonsense_model, sizeof(traffic->nonsense_model),
-	    look->nonsense_model);
+	    sums->nonsense_model);
 }
 
 static void
@@ -180,37 +180,37 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
     struct backend_status *status)
 {
 	double *value = status->value;
-	struct backend_traffic look;
+	struct backend_traffic sums;
 
 	if (!router->lives) {
 		memset(traffic, 0, sizeof(*traffic));
 		return;
 	}
-	sum_routes(&look, router, waiting, status->name);
+	sum_routes(&sums, router, waiting, status->name);
 	/* A new router counts from zero. */
-	if (!traffic->seen || look.sum.requests < traffic->begin.requests)
-		reset_traffic(traffic, &look.sum, now_ms);
+	if (!traffic->seen || sums.sum.requests < traffic->begin.requests)
+		reset_traffic(traffic, &sums.sum, now_ms);
 	/* Forget the failures from before the breaker closed. */
-	if (traffic->open && look.open_ns == 0)
-		traffic->before = traffic->begin = look.sum;
+	if (traffic->open && sums.open_ns == 0)
+		traffic->before = traffic->begin = sums.sum;
 	if (now_ms - traffic->begin_ms >= TRAFFIC_WINDOW_MS) {
 		traffic->before = traffic->begin;
-		traffic->begin = look.sum;
+		traffic->begin = sums.sum;
 		traffic->begin_ms = now_ms;
 	}
-	traffic->open = look.open_ns != 0;
-	track_garbled_output(traffic, &look, now_ms);
+	traffic->open = sums.open_ns != 0;
+	track_garbled_output(traffic, &sums, now_ms);
 	status->nonsense_ms = traffic->nonsense_ms;
 	status->sense_ms = traffic->sense_ms;
 	set_if_unknown(&value[BACKEND_METRIC_tokens], progress_rate(
-	    &traffic->tokens, look.tokens, (uint64_t)now_ms * 1000000));
-	traffic->ended = fmax(look.ended - traffic->requests.high, 0);
+	    &traffic->tokens, sums.tokens, (uint64_t)now_ms * 1000000));
+	traffic->ended = fmax(sums.ended - traffic->requests.high, 0);
 	set_if_unknown(&value[BACKEND_METRIC_requests], progress_rate(
-	    &traffic->requests, look.ended,
+	    &traffic->requests, sums.ended,
 	    (uint64_t)now_ms * 1000000));
-	set_if_unknown(&value[BACKEND_METRIC_ttft], look.ttft_ms);
-	value[BACKEND_METRIC_tpot] = look.tpot_ms;
-	value[BACKEND_METRIC_queued] = look.waiting;
-	value[BACKEND_METRIC_failing] = failing_percent(traffic, &look,
+	set_if_unknown(&value[BACKEND_METRIC_ttft], sums.ttft_ms);
+	value[BACKEND_METRIC_tpot] = sums.tpot_ms;
+	value[BACKEND_METRIC_queued] = sums.waiting;
+	value[BACKEND_METRIC_failing] = failing_percent(traffic, &sums,
 	    status);
 }

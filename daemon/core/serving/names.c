@@ -41,26 +41,26 @@ matches_backend(const struct service_backend *backend, const char *given)
 /*
  * The candidates for a name. detail lists them, for use if there are several.
  */
-struct meant {
+struct match {
 	const char	*name;
 	char		*detail;
 	size_t		 count, used;
 };
 
 static void
-add_candidate(struct meant *meant, const char *name)
+add_candidate(struct match *match, const char *name)
 {
-	if (meant->used < NAMES_DETAIL_BYTES)
-		meant->used += (size_t)snprintf(meant->detail + meant->used,
-		    NAMES_DETAIL_BYTES - meant->used, "%s%s",
-		    meant->count > 0 ? " or " : "", name);
-	meant->name = name;
-	meant->count++;
+	if (match->used < NAMES_DETAIL_BYTES)
+		match->used += (size_t)snprintf(match->detail + match->used,
+		    NAMES_DETAIL_BYTES - match->used, "%s%s",
+		    match->count > 0 ? " or " : "", name);
+	match->name = name;
+	match->count++;
 }
 
 static void
 find_backend(const struct service *service, const char *given,
-    struct meant *meant)
+    struct match *match)
 {
 	const struct service_backend *backend;
 	size_t i;
@@ -68,19 +68,19 @@ find_backend(const struct service *service, const char *given,
 	for (i = 0; i < service->backend_count; i++) {
 		backend = &service->backends[i];
 		if (strcmp(backend->target, given) == 0) {
-			meant->name = backend->target;
-			meant->count = 1;
+			match->name = backend->target;
+			match->count = 1;
 			return;
 		}
 		if (matches_backend(backend, given))
-			add_candidate(meant, backend->target);
+			add_candidate(match, backend->target);
 	}
 }
 
 /* Add the node's backends that can store models. */
 static void
 find_store(const struct service *service, const char *node,
-    struct meant *meant)
+    struct match *match)
 {
 	const struct service_backend *backend = service->backends;
 	size_t i;
@@ -88,7 +88,7 @@ find_store(const struct service *service, const char *node,
 	for (i = 0; i < service->backend_count; i++, backend++)
 		if (strcmp(backend->row->node, node) == 0 &&
 		    backend_traits(backend->row->kind)->manages_models)
-			add_candidate(meant, backend->target);
+			add_candidate(match, backend->target);
 }
 
 /* Strip a prefix that events and the audit log add to names. */
@@ -109,21 +109,21 @@ names_settle(const struct service *service, const char *given,
 	const char *backend = skip_prefix(given, "backend/");
 	const char *place = kind == API_NAMED_BACKEND ? NULL :
 	    find_node(service, node);
-	struct meant meant = { .detail = detail };
+	struct match match = { .detail = detail };
 
 	str_copy(detail, NAMES_DETAIL_BYTES, given);
 	str_copy(name, ENTRY_NAME_MAX + 1, given);
 	if (place != NULL && kind == API_NAMED_STORE)
-		find_store(service, place, &meant);
+		find_store(service, place, &match);
 	else if (place != NULL)
-		add_candidate(&meant, place);
-	if (meant.count == 0 && kind != API_NAMED_NODE && node == given)
-		find_backend(service, backend, &meant);
-	if (meant.count == 1) {
-		str_copy(name, ENTRY_NAME_MAX + 1, meant.name);
+		add_candidate(&match, place);
+	if (match.count == 0 && kind != API_NAMED_NODE && node == given)
+		find_backend(service, backend, &match);
+	if (match.count == 1) {
+		str_copy(name, ENTRY_NAME_MAX + 1, match.name);
 		return REPLY_OK;
 	}
-	if (meant.count > 1)
+	if (match.count > 1)
 		return REPLY_SEVERAL;
 	if (place != NULL)
 		snprintf(detail, NAMES_DETAIL_BYTES, "%s has no Ollama",

@@ -25,7 +25,7 @@
 #include "process/log.h"
 
 #define RETRY_MS	5000
-#define NOT_ALL		"the state is lost, and the log does not have all of it"
+#define LOG_SHORT	"state.db is lost, and the log cannot rebuild it"
 #define ID_DIGITS	16
 /*
  * Free space required to open the log.  It exceeds the size that the store's
@@ -126,7 +126,7 @@ report_store_damaged(struct shared *shared, const struct state_report *report)
 static int
 check_store_exists(struct shared *shared)
 {
-	static const char text[] = "state.db was gone";
+	static const char text[] = "state.db was missing";
 
 	if ((shared->joins && !mark_is_there(shared, "cluster/log")) ||
 	    mark_is_there(shared, "state.db") ||
@@ -281,9 +281,9 @@ report_log_set_aside(struct shared *shared, const char *why, const char *aside)
 {
 	char text[400];
 
-	snprintf(text, sizeof(text), "%.200s; %s%.80s%sanother log begins "
-	    "behind entry %" PRId64, why, aside[0] != '\0' ?
-	    "it is kept as " : "", base_name(aside),
+	snprintf(text, sizeof(text), "%.200s; %s%.80s%sa new log starts "
+	    "after entry %" PRId64, why, aside[0] != '\0' ?
+	    "it was saved as " : "", base_name(aside),
 	    aside[0] != '\0' ? ", and " : "",
 	    model_meta(shared->model)->log_base);
 	log_warnx("%s", text);
@@ -337,8 +337,8 @@ abandon_replica(struct shared *shared, const char *why)
 {
 	char text[256];
 
-	snprintf(text, sizeof(text), "the log was given up, as the others "
-	    "have it: %.160s", why);
+	snprintf(text, sizeof(text), "the local log was abandoned and will "
+	    "be copied from the other members: %.160s", why);
 	repair_note(shared, text);
 	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log",
 	    "local log abandoned, will resync: %.45s", why);
@@ -426,7 +426,7 @@ schedule_snapshot(struct shared *shared)
 	if (!shared->incomplete)
 		return;
 	consensus_set_snapshot_threshold(shared->consensus, 1);
-	snprintf(text, sizeof(text), "another log began behind entry %"
+	snprintf(text, sizeof(text), "a new log started after entry %"
 	    PRId64, model_meta(shared->model)->log_base);
 	if (shared->mended[0] == '\0')
 		repair_note(shared, text);
@@ -493,7 +493,7 @@ start_log(struct shared *shared, const struct consensus_options *options,
 	/* Log files were set aside.  Remember that for the next start. */
 	error = mark_set(shared, MARK_INCOMPLETE);
 	str_copy(complaint->text, sizeof(complaint->text),
-	    error != 0 ? strerror(-error) : NOT_ALL);
+	    error != 0 ? strerror(-error) : LOG_SHORT);
 	return error != 0 ? error : -EUCLEAN;
 }
 
@@ -513,7 +513,7 @@ open_log(struct shared *shared)
 	mark_path(shared, "cluster", directory);
 	options.directory = directory;
 	if (shared->state_lost && mark_is_there(shared, MARK_INCOMPLETE)) {
-		snprintf(shared->failure, sizeof(shared->failure), NOT_ALL);
+		snprintf(shared->failure, sizeof(shared->failure), LOG_SHORT);
 		repair_log(shared);
 		return;
 	}
@@ -521,7 +521,7 @@ open_log(struct shared *shared)
 	if (error != 0)
 		snprintf(complaint.text, sizeof(complaint.text),
 		    "%s: %s", MARK_ID, error == -EUCLEAN ?
-		    "not the id of a server" : strerror(-error));
+		    "invalid server id" : strerror(-error));
 	else
 		error = start_log(shared, &options, &complaint);
 	if (error == 0)

@@ -41,7 +41,7 @@ comes_back "state.db was damaged" "by drover/n3: state.db was damaged"
 
 kill_node n3
 rm "$work"/n3/state/state.db "$work"/n3/state/state.db-*
-comes_back "state.db was gone" "by drover/n3: state.db was gone"
+comes_back "state.db was missing" "by drover/n3: state.db was missing"
 
 # An identical second repair gets its own audit entry.
 kill_node n3
@@ -49,7 +49,7 @@ rm "$work"/n3/state/state.db "$work"/n3/state/state.db-*
 run_node n3
 twice() {
 	has n1 'audit?limit=100' '[.audit[] | select(.verb == "state.mended" and
-	    (.note | contains("state.db was gone")))] | length == 2'
+	    (.note | contains("state.db was missing")))] | length == 2'
 }
 await 30 "the repair is recorded again" twice
 await 10 "n3 sees that the repair was recorded" is_settled

@@ -57,7 +57,7 @@ stop_closed
 rm "$state"/state.db*
 begin
 has_note first && has_note second || fail "a missing state was not rebuilt"
-await 10 "the audit log has the entry" mended "state.db was gone"
+await 10 "the audit log has the entry" mended "state.db was missing"
 
 # The log is truncated inside its last entry.  Such an entry either was never
 # acknowledged or is already in the database.

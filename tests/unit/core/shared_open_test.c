@@ -135,7 +135,7 @@ invalid_id_counts_as_damage(void)
 	CU_ASSERT_TRUE(node_saw(&node, EVENT_LOG_DAMAGED));
 	CU_ASSERT_EQUAL(strlen(node_line(&node, "cluster/id")), 16);
 	CU_ASSERT_TRUE(node_has(&node, "cluster/log.damaged.1"));
-	expect_told("not the id of a server");
+	expect_told("invalid server id");
 	expect_the_same_again(NOTES);
 	end();
 }
@@ -162,7 +162,7 @@ missing_database_rebuilt_from_log(void)
 	node_start(&node);
 	damage_expect_notes(&node, NOTES);
 	CU_ASSERT_TRUE(node_saw(&node, EVENT_STATE_DAMAGED));
-	expect_told("state.db was gone");
+	expect_told("state.db was missing");
 	expect_the_same_again(NOTES);
 	end();
 }
@@ -176,7 +176,7 @@ truncated_log_set_aside(void)
 	damage_expect_notes(&node, NOTES);
 	CU_ASSERT_TRUE(node_saw(&node, EVENT_LOG_DAMAGED));
 	CU_ASSERT_TRUE(node_has(&node, "cluster/log.damaged.1"));
-	expect_told("another log begins behind entry");
+	expect_told("a new log starts after entry");
 	expect_the_same_again(NOTES);
 	end();
 }
@@ -189,7 +189,7 @@ flipped_bit_in_log_loses_nothing(void)
 	node_start(&node);
 	damage_expect_notes(&node, NOTES);
 	CU_ASSERT_TRUE(node_saw(&node, EVENT_LOG_DAMAGED));
-	expect_told("another log begins behind entry");
+	expect_told("a new log starts after entry");
 	expect_the_same_again(NOTES);
 	end();
 }
@@ -214,7 +214,7 @@ a_log_that_cannot_be_read_is_set_aside(void)
 	damage_expect_notes(&node, NOTES);
 	CU_ASSERT_TRUE(node_saw(&node, EVENT_LOG_DAMAGED));
 	CU_ASSERT_TRUE(node_has(&node, "cluster/log.damaged.1"));
-	expect_told("another log begins behind entry");
+	expect_told("a new log starts after entry");
 	expect_the_same_again(NOTES);
 	end();
 }
@@ -232,7 +232,7 @@ missing_log_recreated_with_new_id(void)
 	CU_ASSERT_TRUE(node_saw(&node, EVENT_LOG_DAMAGED));
 	CU_ASSERT_STRING_NOT_EQUAL(node_line(&node, "cluster/id"), id);
 	CU_ASSERT_TRUE(node_has(&node, "cluster/log.incomplete"));
-	expect_told("another log begins behind entry");
+	expect_told("a new log starts after entry");
 	expect_the_same_again(NOTES);
 	end();
 }
@@ -244,7 +244,7 @@ recreated_log_can_restore_state(void)
 	begin();
 	damage_remove_log(&node);
 	node_start(&node);
-	expect_told("another log");
+	expect_told("a new log");
 	CU_ASSERT_EQUAL(node_note(&node, "note 7", "note-7"), REPLY_OK);
 	node_stop(&node);
 	damage_scribble_state(&node);
