@@ -153,9 +153,11 @@ stop_requested(uv_signal_t *signal, int number)
 	uv_timer_start(&core->heart, stop_now, HAND_OVER_MS, 0);
 }
 
+/* Called after a reloaded configuration has become active. */
 static void
-apply_live(struct core *core)
+configuration_changed(void *context)
 {
+	struct core *core = context;
 	const struct config *config = core->config;
 
 	log_level_set((enum log_level)config->log.level);
@@ -174,13 +176,6 @@ prepare_configuration(void *context, const struct config *config,
     char detail[RELOAD_DETAIL_BYTES])
 {
 	return endpoint_move(context, config, detail);
-}
-
-/* Called after a reloaded configuration has become active. */
-static void
-configuration_changed(void *context)
-{
-	apply_live(context);
 }
 
 /* Ask the parent to reload the other processes, unless SIGHUP has done so. */

@@ -9,7 +9,7 @@
 
 #include "core/core.h"
 #include "core/serving/serving.h"
-#include "core/state/shared_own.h"
+#include "core/state/shared.h"
 #include "process/log.h"
 #include "rules/drains.h"
 #include "rules/kind.h"

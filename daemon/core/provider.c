@@ -72,8 +72,7 @@ serving_of(struct core *core)
 
 	return (struct serving){
 		.nodes = publisher_table(publisher, DROVER_TABLE_NODE),
-		.backends = publisher_table(publisher,
-		    DROVER_TABLE_BACKEND),
+		.backends = publisher_table(publisher, DROVER_TABLE_BACKEND),
 		.models = publisher_table(publisher, DROVER_TABLE_MODEL),
 		.shared = core->shared.model,
 		.routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
@@ -131,14 +130,6 @@ proposal_done(void *context, const struct rules_result *result)
 	free(asked);
 }
 
-static void
-send_refusal(api_done *done, void *context, enum reply reply)
-{
-	struct api_outcome outcome = { .result.reply = (int)reply };
-
-	done(context, &outcome);
-}
-
 /*
  * Build the plan that an entry requests, if any.  Returns false if the entry
  * must not be proposed, with the reason in result.
@@ -174,7 +165,8 @@ propose_entry(void *context, struct entry *entry, api_done *done,
 	asked = malloc(sizeof(*asked));
 	if (asked == NULL || add_facts(core, entry, &models) < 0) {
 		free(asked);
-		send_refusal(done, done_context, REPLY_BUSY);
+		done(done_context,
+		    &(struct api_outcome){ .result.reply = REPLY_BUSY });
 		return;
 	}
 	*asked = (struct asked){ core, done, done_context };

@@ -14,7 +14,7 @@
 #include "core/provider.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
-#include "core/state/shared_own.h"
+#include "core/state/shared.h"
 #include "lib/str.h"
 #include "rules/kind.h"
 #include "tls/authority.h"

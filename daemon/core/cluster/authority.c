@@ -11,7 +11,7 @@
 
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
-#include "core/state/shared_own.h"
+#include "core/state/shared.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "rules/kind.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "core/cluster/cluster.h"
-#include "core/state/shared_own.h"
+#include "core/state/shared.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "rules/kind.h"

@@ -13,7 +13,7 @@
 #include "core/heal/policies.h"
 #include "core/heal/stored.h"
 #include "core/publish/wording.h"
-#include "core/state/shared_own.h"
+#include "core/state/shared.h"
 #include "lib/time_scale.h"
 #include "plan/cover.h"
 #include "plan/obstacle.h"
@@ -245,6 +245,16 @@ is_due(const struct row_plan *plan, int64_t now_ms)
 	    now_ms >= plan->decided_ms + PLAN_DECIDE_MS;
 }
 
+static bool
+is_untreated(const struct healer *healer, const struct row_fault *fault)
+{
+	const struct fault_kind *kind = fault_kind_find(
+	    (unsigned int)fault->class);
+
+	return kind == NULL || policies_ignore(healer->config, fault) ||
+	    policies_find(healer->config, kind->name).stage == POLICY_OBSERVE;
+}
+
 /*
  * Return true if a hang fault is superseded because the backend has since
  * exited. The crash fault is then repaired instead, unless it is left to an
@@ -260,23 +270,11 @@ is_overtaken(const struct healer *healer, const struct cluster_state *model,
 
 	if (crash == NULL || crash->end_ms != 0 ||
 	    crash->state == FAULT_STATE_ESCALATED ||
-	    policies_ignore(healer->config, crash) ||
-	    policies_find(healer->config, fault_kind_find(
-	    FAULT_BACKEND_CRASH)->name).stage == POLICY_OBSERVE)
+	    is_untreated(healer, crash))
 		return false;
 	backend = service_backend(healer_get_service(healer, model), target);
 	return backend != NULL &&
 	    backend->row->state == DROVER_BACKEND_STATE_DOWN;
-}
-
-static bool
-is_untreated(const struct healer *healer, const struct row_fault *fault)
-{
-	const struct fault_kind *kind = fault_kind_find(
-	    (unsigned int)fault->class);
-
-	return kind == NULL || policies_ignore(healer->config, fault) ||
-	    policies_find(healer->config, kind->name).stage == POLICY_OBSERVE;
 }
 
 /*

@@ -26,14 +26,13 @@ static const struct {
 	{ ENTRY_MODEL_PULL, STRATEGY_MODEL_PULL },
 	{ ENTRY_MODEL_REMOVE, STRATEGY_MODEL_REMOVE },
 };
-#define KINDS	ARRAY_SIZE(asked_kinds)
 
 static enum strategy_number
 strategy_of(const struct entry *entry)
 {
 	size_t i;
 
-	for (i = 0; i < KINDS; i++)
+	for (i = 0; i < ARRAY_SIZE(asked_kinds); i++)
 		if (asked_kinds[i].kind == entry->kind)
 			return asked_kinds[i].strategy;
 	return STRATEGY_NONE;

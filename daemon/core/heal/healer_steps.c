@@ -11,16 +11,17 @@
 
 #define STRANGE_MS	2000
 
-static bool
-is_queued(const struct healer *healer, const struct effector_message *message)
+/* Return the message's position in the queue, or heard_count if absent. */
+static size_t
+find_queued(const struct healer *healer, const struct effector_message *message)
 {
 	size_t i;
 
 	for (i = 0; i < healer->heard_count; i++)
 		if (effector_message_same(&healer->heard[i], message) &&
 		    healer->heard[i].type == message->type)
-			return true;
-	return false;
+			break;
+	return i;
 }
 
 /* A node may only report on its own steps. */
@@ -71,7 +72,8 @@ healer_receive(struct healer *healer, const char *node,
 	 */
 	if (!shared_leads(healer->shared) ||
 	    healer->heard_count == HEALER_HEARD_MAX ||
-	    is_queued(healer, message) || !is_of_node(healer, node, message) ||
+	    find_queued(healer, message) < healer->heard_count ||
+	    !is_of_node(healer, node, message) ||
 	    should_drop_unknown(healer, message))
 		return;
 	said = &healer->heard[healer->heard_count++];
@@ -91,19 +93,13 @@ healer_receive(struct healer *healer, const char *node,
 static void
 dequeue_message(struct healer *healer, const struct effector_message *message)
 {
-	struct effector_message *one;
-	size_t i;
+	size_t i = find_queued(healer, message);
 
-	for (i = 0; i < healer->heard_count; i++) {
-		one = &healer->heard[i];
-		if (!effector_message_same(one, message) ||
-		    one->type != message->type)
-			continue;
-		healer->heard_count--;
-		memmove(one, one + 1, (healer->heard_count - i) *
-		    sizeof(*one));
+	if (i == healer->heard_count)
 		return;
-	}
+	healer->heard_count--;
+	memmove(&healer->heard[i], &healer->heard[i + 1],
+	    (healer->heard_count - i) * sizeof(*message));
 }
 
 void

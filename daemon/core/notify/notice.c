@@ -208,11 +208,9 @@ static json_t *
 build_slack_payload(const char *title, const char *body)
 {
 	char text[NOTICE_TITLE_BYTES + NOTICE_BODY_BYTES];
-	json_t *object = json_object();
 
 	snprintf(text, sizeof(text), "%s\n%s", title, body);
-	json_object_set_new(object, "text", json_string(text));
-	return object;
+	return json_pack("{s:s}", "text", text);
 }
 
 /* ntfy takes the topic from the URL, and the message from the body. */

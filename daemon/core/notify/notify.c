@@ -14,9 +14,10 @@
 #include "core/notify/notices.h"
 #include "core/notify/send.h"
 #include "core/publish/events.h"
-#include "core/state/shared_own.h"
+#include "core/state/shared.h"
 #include "detect/fault.h"
 #include "lib/time_scale.h"
+#include "lib/util.h"
 #include "process/log.h"
 #include "rules/kind.h"
 #include "text/severity.h"
@@ -49,7 +50,6 @@ struct test {
 	notify_tested		*done;	/* NULL if no test is pending */
 	void			*context;
 	const struct config	*config;
-	char			 name[32];
 	uint64_t		 until_ms;
 };
 
@@ -211,8 +211,7 @@ static void
 back_off(struct receiver *receiver)
 {
 	receiver->wait_ms = receiver->wait_ms == 0 ? FIRST_WAIT_MS :
-	    2 * receiver->wait_ms > LONGEST_WAIT_MS ? LONGEST_WAIT_MS :
-	    2 * receiver->wait_ms;
+	    MIN(2 * receiver->wait_ms, LONGEST_WAIT_MS);
 	receiver->next_ms = uv_now(receiver->notify->options.loop) +
 	    receiver->wait_ms;
 }

@@ -15,14 +15,13 @@ static const enum drover_core_table own[] = {
 	DROVER_TABLE_USAGE, DROVER_TABLE_TRANSFER, DROVER_TABLE_WORKER,
 	DROVER_TABLE_PEER
 };
-#define OWN_TABLES	ARRAY_SIZE(own)
 
 static bool
 is_own(enum drover_core_table table)
 {
 	size_t i;
 
-	for (i = 0; i < OWN_TABLES; i++)
+	for (i = 0; i < ARRAY_SIZE(own); i++)
 		if (own[i] == table)
 			return true;
 	return false;
@@ -33,7 +32,7 @@ merge_begin(struct publisher *publisher)
 {
 	size_t i;
 
-	for (i = 0; i < OWN_TABLES; i++)
+	for (i = 0; i < ARRAY_SIZE(own); i++)
 		table_image_begin(publisher_table(publisher, own[i]));
 }
 
@@ -42,7 +41,7 @@ merge_end(struct publisher *publisher)
 {
 	size_t i;
 
-	for (i = 0; i < OWN_TABLES; i++)
+	for (i = 0; i < ARRAY_SIZE(own); i++)
 		table_image_end(publisher_table(publisher, own[i]), NULL,
 		    NULL);
 }
@@ -124,7 +123,7 @@ merge_add(struct publisher *publisher, const char *node,
 	size_t i;
 	int error = 0;
 
-	for (i = 0; error == 0 && i < OWN_TABLES; i++)
+	for (i = 0; error == 0 && i < ARRAY_SIZE(own); i++)
 		error = add_tables(publisher, own[i], node, rows, look,
 		    context);
 	return error;

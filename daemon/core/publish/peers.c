@@ -6,6 +6,8 @@
 
 #include <jansson.h>
 
+#include "lib/vec.h"
+
 /* Return the index of the name, or the index at which to insert it. */
 static size_t
 find_index(const struct peers *known, const char *name)
@@ -31,22 +33,6 @@ peers_find(const struct peers *known, const char *name)
 	    known->nodes[i] : NULL;
 }
 
-static int
-reserve_entry(struct peers *known)
-{
-	size_t room = known->room == 0 ? 8 : 2 * known->room;
-	struct peers_node **more;
-
-	if (known->count < known->room)
-		return 0;
-	more = reallocarray(known->nodes, room, sizeof(struct peers_node *));
-	if (more == NULL)
-		return -1;
-	known->nodes = more;
-	known->room = room;
-	return 0;
-}
-
 struct peers_node *
 peers_add(struct peers *known, const char *name)
 {
@@ -55,7 +41,8 @@ peers_add(struct peers *known, const char *name)
 
 	if (node != NULL)
 		return node;
-	node = reserve_entry(known) == 0 ? calloc(1, sizeof(*node)) : NULL;
+	if (vec_reserve(&known->nodes, &known->room, known->count + 1) == 0)
+		node = calloc(1, sizeof(*node));
 	if (node == NULL)
 		return NULL;
 	snprintf(node->name, sizeof(node->name), "%.64s", name);

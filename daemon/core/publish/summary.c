@@ -12,15 +12,6 @@ add_to_sum(double *sum, double value)
 	*sum = isnan(*sum) ? value : *sum + value;
 }
 
-static void
-update_maximum(double *maximum, double value)
-{
-	if (isnan(value))
-		return;
-	if (isnan(*maximum) || value > *maximum)
-		*maximum = value;
-}
-
 void
 summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
     size_t count)
@@ -38,7 +29,7 @@ summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
 		add_to_sum(&busy, value[DEVICE_METRIC_busy]);
 		add_to_sum(&used, value[DEVICE_METRIC_used]);
 		add_to_sum(&total, value[DEVICE_METRIC_size]);
-		update_maximum(&hottest, value[DEVICE_METRIC_temperature]);
+		hottest = fmax(hottest, value[DEVICE_METRIC_temperature]);
 	}
 	sample->node[NODE_METRIC_gpus] = count == 0 ? NAN :
 	    (double)answering;
@@ -70,8 +61,9 @@ add_backend(double *node, const double *value)
 	    value[BACKEND_METRIC_requests_deferred]);
 	add_to_sum(&node[NODE_METRIC_requests], value[BACKEND_METRIC_requests]);
 	add_to_sum(&node[NODE_METRIC_tokens], value[BACKEND_METRIC_tokens]);
-	update_maximum(&node[NODE_METRIC_ttft], value[BACKEND_METRIC_ttft]);
-	update_maximum(&node[NODE_METRIC_kv_used],
+	node[NODE_METRIC_ttft] = fmax(node[NODE_METRIC_ttft],
+	    value[BACKEND_METRIC_ttft]);
+	node[NODE_METRIC_kv_used] = fmax(node[NODE_METRIC_kv_used],
 	    value[BACKEND_METRIC_kv_used]);
 }
 

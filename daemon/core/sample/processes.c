@@ -81,24 +81,16 @@ processes_status(const struct processes *processes, const char *name)
 	return (struct child_status){ .pid = 0 };
 }
 
-static int
-read_stat(int32_t pid, char *text, size_t size)
-{
-	char path[32];
-
-	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-	return file_read_text(path, 0, text, size) > 0 ? 0 : -ENOENT;
-}
-
 static void
 measure_process(struct process_cost *process, int64_t boottime_ns)
 {
 	int64_t pages, ticks;
-	char text[1024];
+	char path[32], text[1024];
 	double seconds;
 
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)process->status.pid);
 	if (process->status.pid <= 0 ||
-	    read_stat(process->status.pid, text, sizeof(text)) != 0 ||
+	    file_read_text(path, 0, text, sizeof(text)) <= 0 ||
 	    process_stat_parse(text, &ticks, &pages) != 0) {
 		process->ticks = -1;
 		process->cpu_percent = NAN;

@@ -10,6 +10,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "lib/util.h"
 #include "schedule/name.h"
 
 /* Free space required, as a multiple of the model size. */
@@ -209,12 +210,6 @@ choose_site(const struct sites *sites, const char *model, double size)
 	return best;
 }
 
-static unsigned int
-least(uint64_t one, uint64_t other)
-{
-	return (unsigned int)(one < other ? one : other);
-}
-
 /* Return the default number of replicas, or 0 if they are not managed. */
 static uint64_t
 default_copies(const struct config *config)
@@ -245,16 +240,18 @@ get_aim(const struct config *config, const struct limits *limits,
 {
 	const struct config_route_entry *entry = config->routes;
 	const struct config_route_entry *end = entry + config->route_count;
-	struct aim aim = { .copies = least(limits->usual, limits->most) };
+	struct aim aim = { .copies =
+	    (unsigned int)MIN(limits->usual, limits->most) };
 
 	while (entry < end && !name_matches(entry->model, model))
 		entry++;
 	if (entry == end)
 		return aim;
 	if (entry->copies > 0)
-		aim.copies = least(entry->copies, limits->most);
+		aim.copies = (unsigned int)MIN(entry->copies, limits->most);
 	if (limits->grows)
-		aim.copies_max = least(entry->copies_max, limits->most);
+		aim.copies_max =
+		    (unsigned int)MIN(entry->copies_max, limits->most);
 	aim.ttft_ms = (double)entry->ttft_ms;
 	return aim;
 }

@@ -95,9 +95,7 @@ find_store(const struct service *service, const char *node,
 static const char *
 skip_prefix(const char *given, const char *prefix)
 {
-	size_t length = strlen(prefix);
-
-	return strncmp(given, prefix, length) == 0 ? given + length : given;
+	return str_has_prefix(given, prefix) ? given + strlen(prefix) : given;
 }
 
 enum reply

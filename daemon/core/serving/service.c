@@ -55,15 +55,6 @@ compare_totals(const void *left, const void *right)
 	return model_name_compare(a->model, b->model);
 }
 
-/* qsort() must not be called with NULL. */
-static void
-sort_rows(void *rows, size_t count, size_t bytes,
-    int (*compare)(const void *left, const void *right))
-{
-	if (count > 1)
-		qsort(rows, count, bytes, compare);
-}
-
 static int
 compare_name(const void *name, const void *node)
 {
@@ -178,7 +169,7 @@ add_nodes(struct service *service, const struct serving *serving)
 		    row->state != DROVER_NODE_STATE_SUSPECT &&
 		    row->state != DROVER_NODE_STATE_QUARANTINE;
 	}
-	sort_rows(service->nodes, service->node_count, sizeof(*service->nodes),
+	qsort(service->nodes, service->node_count, sizeof(*service->nodes),
 	    compare_nodes);
 }
 
@@ -234,7 +225,7 @@ add_backends(struct service *service, const struct serving *serving)
 		check_group_members(service, one);
 		target_of_backend(one->target, row->node, row->name);
 	}
-	sort_rows(service->backends, service->backend_count,
+	qsort(service->backends, service->backend_count,
 	    sizeof(*service->backends), compare_backends);
 	for (slot = service->backend_count; slot-- > 0;) {
 		one = &service->backends[slot];
@@ -337,7 +328,7 @@ add_copies(struct service *service, const struct serving *serving)
 			    (struct service_copy){ row,
 				(size_t)(backend - service->backends) };
 	}
-	sort_rows(service->copies, service->copy_count,
+	qsort(service->copies, service->copy_count,
 	    sizeof(*service->copies), compare_copies);
 	for (i = service->copy_count; i-- > 0;) {
 		service->backends[service->copies[i].backend].first = i;
@@ -387,7 +378,7 @@ add_totals(struct service *service)
 				    copy->row->name) ?
 				    slots_in_service(backend) : 0 };
 	}
-	sort_rows(totals, count, sizeof(*totals), compare_totals);
+	qsort(totals, count, sizeof(*totals), compare_totals);
 	for (i = 0; i < count; i++) {
 		if (i == 0 || !model_name_same(totals[i].model,
 		    totals[service->total_count - 1].model)) {

@@ -24,12 +24,6 @@ struct capacity {
 	unsigned int	nodes;
 };
 
-static const void *
-row_at(const struct table_image *image, size_t slot)
-{
-	return slot < image->slots ? image->rows[slot].row : NULL;
-}
-
 static bool
 is_target(const char *const *targets, size_t count, const char *node)
 {
@@ -131,7 +125,7 @@ add_target_models(const struct serving *serving, const struct service *service,
 	size_t slot, i, count = 0;
 
 	for (slot = 0; slot < serving->models->slots; slot++) {
-		row = row_at(serving->models, slot);
+		row = (const void *)serving->models->rows[slot].row;
 		server = row == NULL ? NULL : find_server(service, row);
 		if (server == NULL ||
 		    !serving_is_taken(targets, target_count, server->row))
@@ -163,7 +157,7 @@ count_elsewhere(const struct serving *serving, const struct service *service,
 	size_t slot;
 
 	for (slot = 0; slot < serving->models->slots; slot++) {
-		row = row_at(serving->models, slot);
+		row = (const void *)serving->models->rows[slot].row;
 		if (row == NULL)
 			continue;
 		copy_name(key.name, row->name);

@@ -10,6 +10,7 @@
 #include "config/backend_kind.h"
 #include "core/serving/wanted.h"
 #include "detect/fault.h"
+#include "lib/vec.h"
 #include "plan/planner.h"
 #include "rules/plan.h"
 
@@ -188,23 +189,18 @@ add_note(struct survey_work *work, const struct placement_model *model,
 	const struct service *service = work->source->service;
 	const struct service_backend *backend = model == NULL ? NULL :
 	    service_backend(service, target);
-	struct survey_note *notes = work->notes;
+	struct survey_note *note;
 
 	if (backend == NULL)
 		return NULL;
-	if (work->count == work->room) {
-		notes = realloc(notes, (2 * work->room + 64) * sizeof(*notes));
-		if (notes == NULL) {
-			work->failed = true;
-			return NULL;
-		}
-		work->notes = notes;
-		work->room = 2 * work->room + 64;
+	note = vec_append(&work->notes, &work->count, &work->room);
+	if (note == NULL) {
+		work->failed = true;
+		return NULL;
 	}
-	notes[work->count] = (struct survey_note){
-		.model = (size_t)(model - work->survey->models),
-		.copy.site = (size_t)(backend - service->backends) };
-	return &notes[work->count++].copy;
+	note->model = (size_t)(model - work->survey->models);
+	note->copy.site = (size_t)(backend - service->backends);
+	return &note->copy;
 }
 
 static struct placement_copy *

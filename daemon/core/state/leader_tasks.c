@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/state/shared_own.h"
+#include "core/state/shared.h"
 #include "process/log.h"
 #include "rules/absence.h"
 #include "rules/kind.h"

@@ -231,6 +231,13 @@ typedef void	shared_done(void *context, const struct rules_result *result);
 void	shared_propose(struct shared *shared, struct entry *entry,
 	    shared_done *done, void *context);
 /*
+ * Like shared_propose(), with this node as the system caller.  The entry's
+ * facts are marked as measured at the current index and time.
+ */
+void	shared_propose_own(struct shared *shared, const char *node,
+	    struct entry *entry, shared_done *done, void *context);
+
+/*
  * Evaluate an entry against the current state without applying it.  The caller
  * zeroes changes beforehand and frees it afterwards.
  */

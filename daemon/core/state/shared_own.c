@@ -1,6 +1,7 @@
-#include "core/state/shared_own.h"
-
+/* This is separate from shared.c, which unit tests replace with a mock. */
 #include <stdio.h>
+
+#include "core/state/shared.h"
 
 void
 shared_propose_own(struct shared *shared, const char *node,
