@@ -77,8 +77,7 @@ reply_detail(long long reply, const char *subject, long long have,
 		snprintf(text, size, "%lld on %s", have, subject);
 		break;
 	case REPLY_PLANNED:
-		snprintf(text, size, "%s%splan %lld", subject,
-		    subject[0] != '\0' ? ": " : "", have);
+		snprintf(text, size, "plan %lld", have);
 		break;
 	case REPLY_VOTER_NEEDED:
 		snprintf(text, size, "a quorum needs %lld voters, and %lld "

@@ -4,7 +4,14 @@
 #include <locale.h>
 #include <string.h>
 
+#include "reply_detail.h"
 #include "tests/unit/suite.h"
+
+enum {
+#define REPLY(number, NAME, http, text) REPLY_##NAME = (number),
+#include <drover/tables/replies.def>
+#undef REPLY
+};
 
 #define REPLACEMENT	"\xef\xbf\xbd"
 
@@ -155,7 +162,19 @@ hash_includes_name_boundaries(void)
 	CU_ASSERT_NOT_EQUAL(one, other);
 }
 
+static void
+conflicting_plan_is_named_once(void)
+{
+	char text[64];
+
+	reply_detail(REPLY_PLANNED, "plan 12", 12, 0, text, sizeof(text));
+	CU_ASSERT_STRING_EQUAL(text, "plan 12");
+	reply_detail(REPLY_PLANNED, "", 12, 0, text, sizeof(text));
+	CU_ASSERT_STRING_EQUAL(text, "plan 12");
+}
+
 static const struct suite_test tests[] = {
+	{"a conflicting plan is named once", conflicting_plan_is_named_once},
 	{"well-formed text is kept", well_formed_text_is_kept},
 	{"control characters never reach a terminal",
 	    control_characters_never_reach_a_terminal},
