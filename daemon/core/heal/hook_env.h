@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #define HOOK_ENV_MAX	24
-#define HOOK_ENV_BYTES	640
+#define HOOK_ENV_BYTES	768
 
 /* The subject of the notification. */
 struct hook_env_subject {

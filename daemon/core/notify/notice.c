@@ -107,7 +107,7 @@ notice_body(const struct fault_notice *notice, char body[NOTICE_BODY_BYTES])
 		    "\"droverctl notify test\". No action is needed.");
 		return;
 	}
-	snprintf(body, NOTICE_BODY_BYTES, "%.300s", notice->text);
+	snprintf(body, NOTICE_BODY_BYTES, "%s", notice->text);
 	length = strlen(body);
 	if (notice->end_ms != 0) {
 		format_duration(notice->end_ms - notice->since_ms, span);

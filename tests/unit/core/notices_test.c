@@ -329,7 +329,35 @@ range_of_hours_may_span_midnight(void)
 	CU_ASSERT_FALSE(hours_read("22:00-07:00h", &hours));
 }
 
+/* A cut inside a character would make the text invalid in JSON. */
+static void
+longest_fault_text_is_sent_whole(void)
+{
+	static char url[] = "https://h/x";
+	json_t *request, *body;
+	size_t length;
+
+	begin();
+	entry.webhook = url;
+	entry.form = CONFIG_NOTIFY_SLACK;
+	fault.text[0] = 'x';
+	for (length = 1; length + 2 < sizeof(fault.text); length += 2)
+		memcpy(fault.text + length, "ä", sizeof("ä"));
+	put(FAULT_STATE_PLANNED);
+	now.now_ms += 10000;
+	CU_ASSERT_TRUE_FATAL(notices_next(&notices, &now, &notice));
+	request = notice_request(&notice, &entry, "");
+	body = json_loads(member(request, "body"), 0, NULL);
+	CU_ASSERT_PTR_NOT_NULL(strstr(member(body, "text"), fault.text));
+	CU_ASSERT_PTR_NOT_NULL(strstr(member(body, "text"), "What to do"));
+	json_decref(body);
+	json_decref(request);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "the longest fault text is sent whole",
+	    longest_fault_text_is_sent_whole },
 	{ "a fault and its end are each notified once",
 	    fault_and_end_each_notified_once },
 	{ "one notice includes the plan or the reason",
