@@ -175,7 +175,9 @@ parse_target(struct act *act)
 	    REPLY_BAD_FIELD;
 }
 
-/* Normalize the value, because older nodes parse only the canonical form. */
+/*
+ * Convert a setting's value to the canonical form, which older nodes can parse.
+ */
 static void
 normalize_value(struct act *act)
 {

@@ -47,9 +47,9 @@ struct act {
 enum reply act_settle_names(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 
 /*
- * Prepare an entry before it is proposed or previewed.  Each returns REPLY_OK,
- * or a refusal with one line in detail.  The first four are in act_secret.c,
- * and the rest in act_cluster.c.
+ * Prepare an entry before it is proposed or previewed. Each function returns
+ * REPLY_OK, or a refusal with a one-line message in "detail". The first four
+ * are in act_secret.c, and the rest in act_cluster.c.
  */
 enum reply act_make_token(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_make_invitation(struct act *act,

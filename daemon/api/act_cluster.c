@@ -55,7 +55,8 @@ act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	if (provider->authority[0] == '\0')
 		return REPLY_STARTING;
 	/*
-	 * An existing cluster keeps its authority, and the rules will refuse.
+	 * If the cluster exists, keep its authority; the rules will refuse the
+	 * entry.
 	 */
 	if (act->fields.preview || (model_cluster(provider->model(
 	    provider->context, NULL, NULL)) != NULL &&

@@ -1,6 +1,4 @@
-/*
- * Resolves the targets of an action to canonical node, backend or model names.
- */
+/* Resolves the targets of an action to canonical names. */
 #include <string.h>
 
 #include "api/act.h"

@@ -91,7 +91,10 @@ has_room(const struct api *api, const struct api_origin *origin, bool remote)
 	    api->handshakes < limits->handshakes;
 }
 
-/* The router limits its own clients. */
+/*
+ * Connections from the local router do not count, because it has its own
+ * limits.
+ */
 static bool
 is_remote(const struct api_connection *connection)
 {

@@ -26,7 +26,10 @@ find_alias(const struct cluster_state *model, const char *name)
 	return NULL;
 }
 
-/* An alias that lists its own name only adds fallbacks to a real model. */
+/*
+ * Return true if the name is an alias rather than a model with fallbacks, which
+ * is an alias that lists its own name.
+ */
 static bool
 is_only_alias(const struct cluster_state *model, const char *name)
 {
@@ -95,7 +98,10 @@ is_needed_column(const struct drover_column *column)
 	    strcmp(column->name, "hosted") == 0;
 }
 
-/* Only the rows of backends have the column "hosted". */
+/*
+ * Add a model or a hosted backend to the set. Only backend rows have the column
+ * "hosted".
+ */
 static void
 add_name(void *names, uint32_t slot, uint32_t generation,
     const struct json_writer *text)

@@ -104,7 +104,7 @@ struct api_reload {
 enum api_rekey {
 	API_REKEY_TRY,		/* only check that the CA can be replaced */
 	API_REKEY_NOW,
-	/* Replace the CA unless that was done since the request. */
+	/* Replace the CA, unless it has been replaced since the request. */
 	API_REKEY_DUE
 };
 
@@ -139,11 +139,16 @@ struct api_provider {
 	 * leader, or -1 if unknown.
 	 */
 	int64_t			(*age_ms)(void *context);
-	/* Get the fault that this node has but cannot store in the shared
-	   state, if there is one.  May be NULL. */
+	/*
+	 * Get a fault that cannot be written to the log, such as the loss of
+	 * quorum. Returns false if there is none. May be NULL.
+	 */
 	bool			(*local_fault)(void *context,
 				    struct row_fault *fault);
-	/* Update the text in a copy of a row, if it is stale.  May be NULL. */
+	/*
+	 * Put the current measurements into a copy of a fault or prediction
+	 * row. May be NULL.
+	 */
 	void			(*update_text)(void *context,
 				    enum row_table table, void *row);
 	/*
@@ -247,7 +252,7 @@ struct api_provider {
 	void			(*log)(void *context,
 				    const struct api_log *asked,
 				    api_joined *done, void *done_context);
-	/* Say why a node's usage counters are incomplete, or return NULL. */
+	/* Return why a node's usage counters are incomplete, or NULL. */
 	const char		*(*usage_gap)(void *context, const char *node);
 	/* List the receivers and their status, or NULL if out of memory. */
 	json_t			*(*notify)(void *context);

@@ -61,7 +61,10 @@ cluster_word(const struct api_exchange *exchange, char secret[TOKEN_BYTES],
 		return REPLY_OK;
 	error = authority_fingerprint(provider->authority, token.fingerprint,
 	    why);
-	/* The state was restored, and the cluster must be initialized again. */
+	/*
+	 * A restored state has no authority until the cluster is initialized
+	 * again.
+	 */
 	if (error == -ENOENT) {
 		snprintf(detail, FIELDS_DETAIL_BYTES, "%.64s",
 		    model_cluster(model)->name);

@@ -1,7 +1,7 @@
 /*
- * Serves events from a given sequence number.  Long-polling requests are kept
- * in a list that is checked every 100 ms.  That is soon enough for a person,
- * and the writer does not need to know about its readers.
+ * Serves events from a given sequence number. Long-polling requests are kept in
+ * a list that is checked every 100 ms, so that the writer does not need to know
+ * about its readers.
  */
 #include <stdint.h>
 #include <stdlib.h>

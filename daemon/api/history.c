@@ -85,7 +85,10 @@ on_done(uv_work_t *work, int status)
 	api_handle_closed(api);
 }
 
-/* Parse the query over the defaults in job.  Returns false if invalid. */
+/*
+ * Parse the query into the job, which holds the defaults. Returns false if the
+ * query is invalid.
+ */
 static bool
 parse_query(const struct api_request *request, struct history_job *job,
     char local[4])

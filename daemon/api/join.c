@@ -130,9 +130,9 @@ make_entry(struct join_call *joining)
 }
 
 /*
- * A previous node of this name may still be a Raft member.  The new node must
- * not inherit that role if it is invited as a non-member, or if an admin
- * designates the members.  The name "cluster" is reserved for all nodes.
+ * Check the name of a joining node. If a Raft member of that name exists, the
+ * new node must not inherit its role when it is invited as a non-member, or
+ * when an administrator designates the members.
  */
 static enum reply
 check_name(const struct join_call *joining, const char **detail)
@@ -167,8 +167,9 @@ is_up(const struct cluster_state *model, const char *name)
 }
 
 /*
- * Predict the state machine's verdict on the invitation and name.  This same
- * request may have used up the invitation and lost its response.
+ * Predict the state machine's verdict on the invitation and name. A retry of a
+ * request that already succeeded is accepted, even though it used up the
+ * invitation.
  */
 static enum reply
 predict_reply(const struct join_call *joining)
@@ -258,8 +259,8 @@ joined_node(const struct join_call *joining, const struct rules_result *result)
 }
 
 /*
- * Retry once if the result repeats an outdated one, as when the node has since
- * been removed.
+ * Retry once with a new request ID if the stored result is outdated, as when
+ * the node has since been removed.
  */
 static bool
 prepare_retry(struct join_call *joining, const struct rules_result *result)

@@ -86,7 +86,9 @@ resource_log(struct api_exchange *exchange)
 		read_here(exchange, &(struct api_log){
 		    .backend = name.backend, .after = after,
 		    .limit = (unsigned int)limit });
-	/* A core that has just started knows no other nodes yet. */
+	/*
+	 * A core that has just started may not have links to other nodes yet.
+	 */
 	else if (!pass_to(exchange, name.node, REPLY_NO_LINK,
 	    "droverctl nodes lists the nodes"))
 		exchange_refuse(exchange, REPLY_NO_NODE, name.node);

@@ -69,8 +69,8 @@ on_recorded(void *context, const struct api_outcome *outcome)
 }
 
 /*
- * Log the refusal.  The rules check the role first, so arguments can be left
- * out.
+ * Audit the refusal. The arguments are omitted, since the role is checked
+ * first.
  */
 static void
 audit_refusal(struct api_exchange *exchange, const struct kind *kind)

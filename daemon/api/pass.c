@@ -152,7 +152,7 @@ send_again(struct api_exchange *exchange)
 
 /*
  * Record the originating node, so that the node that serves the request can
- * check its trust again.  Any origin that this node claims is overwritten.
+ * check whether to trust it. Any origin that the sender claims is overwritten.
  */
 static void
 name_home(struct api_exchange *exchange)
@@ -236,7 +236,7 @@ pass_to(struct api_exchange *exchange, const char *node, enum reply refusal,
 
 	if (exchange->node[0] != '\0' || api->provider.pass_to == NULL)
 		return false;
-	/* Only members may see the token. */
+	/* Erase the token, because the target node may not be a Raft member. */
 	explicit_bzero(exchange->request.token,
 	    sizeof(exchange->request.token));
 	passing = create_call(exchange);
@@ -323,7 +323,10 @@ pass_credentials(struct api_exchange *exchange)
 	peer_name(&exchange->peer);
 	body = json_pack("{s:s}", token[0] != '\0' ? "token" : "name",
 	    token[0] != '\0' ? token : exchange->peer.name);
-	/* A token that is not valid UTF-8 cannot be valid. */
+	/*
+	 * Encoding fails if the token is not UTF-8, in which case it is
+	 * invalid.
+	 */
 	if (body == NULL || passed_request_make(REQUEST_POST, CALLER_PATH,
 	    body, &bytes, &length) != 0) {
 		json_decref(body);

@@ -45,8 +45,8 @@ const struct cluster_state *resource_model(struct api_exchange *exchange);
 json_t	*resource_alias_rows(struct api_exchange *exchange,
 	    const struct cluster_state *model);
 /*
- * Raise the rows in "usage" to the stored totals of the last 30 days, and
- * respond.  Takes ownership of body (usage.c).
+ * Raise the counters in "usage" to at least the stored totals of the last 30
+ * days, and respond. Takes ownership of the body (usage.c).
  */
 void	resource_keys_reply(struct api_exchange *exchange, json_t *body);
 

@@ -44,7 +44,10 @@ rights_account(const struct cluster_state *model, const char *user,
 
 	rights_name(name, user, node);
 	account = model_account(model, name);
-	/* Below the required feature level, the account cannot be renewed. */
+	/*
+	 * Ignore an account that was created for an earlier node of this name,
+	 * unless the feature level is too low to reassign it.
+	 */
 	return account == NULL || row == NULL ||
 	    (account->at_ms < row->registered_ms &&
 	    model_meta(model)->feature_level >= MODEL_FEATURE_PINS) ? NULL :
@@ -105,9 +108,9 @@ strip_node_suffix(struct peer *peer)
 }
 
 /*
- * Check again a request that a member forwarded for another node.  The member
- * may have stale state and still trust that node.  Rights that the member did
- * not grant are never added.
+ * Authorize again a request that a member forwarded for another node, because
+ * the member may have stale state and still trust that node. Rights that the
+ * member did not grant are never added.
  */
 static void
 recheck_home(struct api_exchange *exchange, const struct cluster_state *model)

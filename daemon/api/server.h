@@ -65,7 +65,7 @@ struct api {
 	struct api_exchange		*waiters;
 	/* Queued forecasts; only the first is running. */
 	struct capacity_job	*capacity_jobs;
-	struct history_job	*history_jobs;	/* queued likewise */
+	struct history_job	*history_jobs;	/* queued history requests */
 	struct api_origin	*origins;
 	size_t			 origin_count;
 	size_t			 origin_room;

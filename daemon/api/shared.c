@@ -310,7 +310,7 @@ resource_simulate(struct api_exchange *exchange)
 	    exchange->match.route->query);
 }
 
-/* "412" is a plan, "f398" a fault. */
+/* Return true if the plan ("412"), or a plan for the fault ("f398"), exists. */
 static bool
 is_known(const struct api_provider *provider, const char *name)
 {

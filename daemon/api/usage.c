@@ -1,4 +1,4 @@
-/* Reports from the usage database, which is read on a thread. */
+/* Serves usage reports. The database is read in the thread pool. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,7 +95,7 @@ send_report(struct usage_query *query)
 	json_writer_free(&text);
 }
 
-/* Normalize a list of dimensions into by and list.  Returns 0 or -EINVAL. */
+/* Normalize a list of dimensions, as text and as JSON. Returns 0 or -EINVAL. */
 static int
 parse_by(char *text, char by[32], json_t *list)
 {
@@ -201,7 +201,9 @@ number_of(const json_t *row, const char *name)
 	return json_integer_value(json_object_get(row, name));
 }
 
-/* Return the row for the same key and node, entering this one if it is new. */
+/*
+ * Return the indexed row with the same key and node, adding this one if none.
+ */
 static json_t *
 index_row(json_t *index, json_t *row)
 {

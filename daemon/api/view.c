@@ -199,7 +199,6 @@ add_row(struct json_writer *text, const struct copy *copy, const void *row)
 	json_writer_add(text, "}", 1);
 }
 
-/* A row filter. */
 struct filter {
 	struct drover_column	 by;
 	/* Value to match, or NULL for all rows. */
