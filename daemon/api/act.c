@@ -273,7 +273,7 @@ show_preview(struct act *act)
 
 	body = provider->preview(provider->context, &act->entry, &result);
 	if (body == NULL) {
-		refuse(act, REPLY_INTERNAL, "no memory");
+		refuse(act, REPLY_INTERNAL, "out of memory");
 		return;
 	}
 	json_object_set_new(body, "would", result_object(&result));
@@ -309,7 +309,7 @@ resource_act(struct api_exchange *exchange)
 	act = calloc(1, sizeof(*act));
 	if (act == NULL) {
 		json_decref(object);
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return;
 	}
 	act->exchange = exchange;

@@ -182,7 +182,7 @@ begin_handing_over(struct api_exchange *exchange, const char *node)
 
 	if (handing == NULL || exchange_make_id(exchange) != 0) {
 		free(handing);
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return;
 	}
 	handing->exchange = exchange;

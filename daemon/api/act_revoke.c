@@ -7,7 +7,7 @@
 #include "lib/str.h"
 #include "rules/kind.h"
 
-#define REASON	"another authority signs for the nodes"
+#define REASON	"the certificate authority was replaced"
 
 typedef char	invitation_id[sizeof(((struct row_invitation *)0)->id)];
 

@@ -21,7 +21,7 @@ body_object(struct api_exchange *exchange)
 	if (json_is_object(object))
 		return object;
 	if (object != NULL)
-		snprintf(detail, sizeof(detail), "it must be an object");
+		snprintf(detail, sizeof(detail), "the body must be an object");
 	else
 		snprintf(detail, sizeof(detail), "line %d, column %d: %.120s",
 		    error.line, error.column, error.text);

@@ -94,7 +94,7 @@ static void
 on_head(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	struct api_connection *connection = connection_of(http);
-	struct request_refusal refusal = { REPLY_INTERNAL, "no memory" };
+	struct request_refusal refusal = { REPLY_INTERNAL, "out of memory" };
 	struct api_exchange *exchange = calloc(1, sizeof(*exchange));
 
 	connection->exchange = exchange;

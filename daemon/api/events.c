@@ -138,7 +138,7 @@ wait_for_event(struct api_exchange *exchange, const struct waiter *wanted)
 	struct api *api = exchange->api;
 
 	if (waiter == NULL) {
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return;
 	}
 	*waiter = *wanted;

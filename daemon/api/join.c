@@ -308,7 +308,7 @@ resource_cluster_join(struct api_exchange *exchange)
 	joining = calloc(1, sizeof(*joining));
 	if (joining == NULL) {
 		json_decref(body);
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return;
 	}
 	joining->exchange = exchange;

@@ -90,6 +90,6 @@ resource_log(struct api_exchange *exchange)
 	 * A core that has just started may not have links to other nodes yet.
 	 */
 	else if (!pass_to(exchange, name.node, REPLY_NO_LINK,
-	    "droverctl nodes lists the nodes"))
+	    "run \"droverctl nodes\" to list the nodes"))
 		exchange_refuse(exchange, REPLY_NO_NODE, name.node);
 }

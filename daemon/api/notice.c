@@ -45,7 +45,7 @@ is_due_of(struct api_exchange *exchange, enum api_notice notice,
 	peer_name(peer);
 	/* A node that acts on its own behalf has no origin. */
 	snprintf(who, WHO_BYTES, peer->origin[0] == '\0' ? "%s" : "%s (%s)",
-	    peer->name[0] == '\0' ? "somebody" : peer->name, peer->origin);
+	    peer->name[0] == '\0' ? "unknown user" : peer->name, peer->origin);
 	return exchange->api->provider.noticed != NULL &&
 	    notice_is_due(exchange->api, notice, who);
 }

@@ -181,7 +181,7 @@ create_call(struct api_exchange *exchange)
 	    passed_request_encode(&exchange->request, &exchange->peer,
 	    exchange->id, &passing->bytes, &passing->length) != 0) {
 		free(passing);
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return NULL;
 	}
 	passing->exchange = exchange;

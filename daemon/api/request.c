@@ -70,7 +70,7 @@ parse_authorization(struct api_request *request, const char *value,
 
 	if (strncasecmp(value, scheme, skip) != 0 || value[skip] == '\0')
 		return refuse(refusal, REPLY_BAD_CREDENTIALS,
-		    "an Authorization other than Bearer TOKEN");
+		    "expected \"Authorization: Bearer TOKEN\"");
 	value += skip;
 	if (strlen(value) >= sizeof(request->token))
 		return refuse(refusal, REPLY_BAD_CREDENTIALS,
@@ -147,7 +147,7 @@ parse_method(struct api_request *request, const char *name,
 			return 0;
 		}
 	return refuse(refusal, REPLY_BAD_HTTP,
-	    "a method other than GET, HEAD, POST, PUT, DELETE");
+	    "the method must be GET, HEAD, POST, PUT or DELETE");
 }
 
 /* Accept RFC 3986 pchar and slashes.  The first "?" starts the query. */
@@ -160,7 +160,7 @@ request_set_target(struct api_request *request, const char *target,
 	char *query;
 	size_t i;
 
-	*why = "a target that is not a path";
+	*why = "the request target is not a path";
 	if (length == 0 || length >= sizeof(request->path) ||
 	    target[0] != '/')
 		return -EINVAL;

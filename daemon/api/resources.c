@@ -204,7 +204,7 @@ resource_config(struct api_exchange *exchange)
 		    "confirm_by", confirm_by_ns == 0 ? json_null() :
 		    json_integer((json_int_t)confirm_by_ns)));
 	else
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 	free(text);
 }
 
@@ -223,7 +223,7 @@ past_image(struct api_exchange *exchange, int64_t wall_ns, void **bytes,
 		error = replay_image(directory, wall_ns, bytes, length,
 		    &found);
 	if (error == -ENOENT && found.first_ns != 0)
-		snprintf(detail, 64, "the flight log begins with %s",
+		snprintf(detail, 64, "the flight log starts at %s",
 		    utc_text(first, found.first_ns / 1000000000));
 	else if (error != 0)
 		snprintf(detail, 64, "flight log: %.40s", strerror(-error));

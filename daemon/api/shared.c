@@ -48,7 +48,7 @@ answer(struct api_exchange *exchange, json_t *body, struct json_writer *text)
 	add_age(exchange, body);
 	if (text->failed) {
 		json_decref(body);
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 	} else {
 		exchange_reply_text(exchange, REPLY_OK, body, text);
 	}
@@ -431,7 +431,7 @@ resource_keys(struct api_exchange *exchange)
 	json_writer_free(&text);
 	add_age(exchange, body);
 	if (json_object_set_new(body, "totals", totals) != 0)
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 	else
 		resource_keys_reply(exchange, body);
 }

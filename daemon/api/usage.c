@@ -63,7 +63,7 @@ start_query(struct api_exchange *exchange, const struct usage_query *asked)
 
 	if (query == NULL) {
 		json_decref(asked->body);
-		exchange_refuse(exchange, REPLY_INTERNAL, "no memory");
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return;
 	}
 	*query = *asked;
