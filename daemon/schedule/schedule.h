@@ -299,10 +299,7 @@ struct ticket {
 	char			 node[SCHEDULE_NAME_BYTES];
 	char			 backend[SCHEDULE_NAME_BYTES];
 	bool			 here;		/* the backend is local */
-	/*
-	 * The backend might truncate the prompt.  Only load the model there,
-	 * and end the ticket with TICKET_LEFT and "again" set.
-	 */
+	/* The prompt may not fit: load the model and retry with TICKET_LEFT. */
 	bool			 load_only;
 	char			 why[SCHEDULE_WHY_BYTES];
 	/* The backend's own name for the model. */

@@ -240,8 +240,7 @@ handle_owners(struct request *request, unsigned int kinds,
 		response_error(request, 503, "out of memory");
 	else if (handle_named(request, &catalog, &named)) {
 		count = find_owners(request, &catalog, named, kinds, chosen);
-		if (count > 0 || (request->dialect != DIALECT_OLLAMA &&
-		    alias_hosted_part(request->model) != NULL))
+		if (count > 0)
 			next(request, &catalog, chosen, count);
 		else if (!start_lookup(request))
 			handle_no_model(request, &catalog, named, kinds,
@@ -420,7 +419,7 @@ send_to_all(struct model_change *change,
     const struct subrequest_options *query, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct subrequest_options *queries = calloc(count + 1,
+	struct subrequest_options *queries = calloc(count,
 	    sizeof(*queries));
 	size_t i, k = 0;
 
