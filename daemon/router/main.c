@@ -59,7 +59,7 @@ static const struct router_module *const modules[] = {
 struct main_thread {
 	struct router		 router;
 	struct table		 table;
-	struct publisher	 publisher;
+	struct seg_publisher	 publisher;
 	/* Used after a replacement. */
 	struct old_router	 old_router;
 	struct access_log	 access;

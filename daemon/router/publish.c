@@ -98,7 +98,7 @@ publish_create(struct segment_writer **writer, const char *path, mode_t mode,
 }
 
 int
-publish_open(struct publisher *publisher, struct router *router)
+publish_open(struct seg_publisher *publisher, struct router *router)
 {
 	char path[PATH_MAX];
 	bool own;
@@ -116,7 +116,7 @@ publish_open(struct publisher *publisher, struct router *router)
 }
 
 void
-publish_close(struct publisher *publisher)
+publish_close(struct seg_publisher *publisher)
 {
 	if (publisher->writer != NULL)
 		segment_close(publisher->writer);
@@ -130,7 +130,7 @@ publish_close(struct publisher *publisher)
 }
 
 void
-publish_changed(struct publisher *publisher, const char *backend)
+publish_changed(struct seg_publisher *publisher, const char *backend)
 {
 	struct drover_event event = {
 		.time_ns = clock_ns(CLOCK_REALTIME),
@@ -149,7 +149,7 @@ publish_changed(struct publisher *publisher, const char *backend)
 }
 
 static void
-put_row(struct publisher *publisher, enum drover_core_table table,
+put_row(struct seg_publisher *publisher, enum drover_core_table table,
     uint32_t *count, const void *row)
 {
 	if (*count < rows_max[table])
@@ -158,7 +158,8 @@ put_row(struct publisher *publisher, enum drover_core_table table,
 
 /* Remove the rows that are left over from the previous update. */
 static void
-remove_stale_rows(struct publisher *publisher, uint32_t table, uint32_t count)
+remove_stale_rows(struct seg_publisher *publisher, uint32_t table,
+    uint32_t count)
 {
 	uint32_t slot;
 
@@ -172,7 +173,7 @@ remove_stale_rows(struct publisher *publisher, uint32_t table, uint32_t count)
  * only when the clock is set, because a changed row is sent to all nodes.
  */
 static int64_t
-wall_ns(struct publisher *publisher, int64_t then_ms, int64_t now_ms)
+wall_ns(struct seg_publisher *publisher, int64_t then_ms, int64_t now_ms)
 {
 	int64_t offset_ns = clock_ns(CLOCK_REALTIME) -
 	    now_ms * NS_PER_MS;
@@ -183,7 +184,7 @@ wall_ns(struct publisher *publisher, int64_t then_ms, int64_t now_ms)
 }
 
 static void
-put_route(struct publisher *publisher, uint32_t *count,
+put_route(struct seg_publisher *publisher, uint32_t *count,
     const struct schedule_route *route, int64_t now_ms)
 {
 	struct drover_route_row row;
@@ -211,7 +212,7 @@ put_route(struct publisher *publisher, uint32_t *count,
 }
 
 static void
-put_progress(struct publisher *publisher, uint32_t *count,
+put_progress(struct seg_publisher *publisher, uint32_t *count,
     const struct schedule_route *route, int64_t now_ms)
 {
 	struct progress_row row;
@@ -230,7 +231,7 @@ put_progress(struct publisher *publisher, uint32_t *count,
 }
 
 static void
-put_queue(struct publisher *publisher, uint32_t *count,
+put_queue(struct seg_publisher *publisher, uint32_t *count,
     const struct schedule_queue *queue)
 {
 	struct drover_queue_row row;
@@ -252,7 +253,7 @@ put_queue(struct publisher *publisher, uint32_t *count,
 }
 
 static void
-put_latency(struct publisher *publisher, uint32_t *count,
+put_latency(struct seg_publisher *publisher, uint32_t *count,
     const struct schedule_latency *latency)
 {
 	const struct histogram *histogram = &latency->histogram;
@@ -278,7 +279,7 @@ put_latency(struct publisher *publisher, uint32_t *count,
 }
 
 static void
-put_latencies(struct publisher *publisher)
+put_latencies(struct seg_publisher *publisher)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	struct schedule_latency latency;
@@ -302,7 +303,7 @@ put_latencies(struct publisher *publisher)
  * the mutex.
  */
 static size_t
-record_standings(struct publisher *publisher, int64_t now_ms)
+record_standings(struct seg_publisher *publisher, int64_t now_ms)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	enum schedule_standing standing;
@@ -322,7 +323,7 @@ record_standings(struct publisher *publisher, int64_t now_ms)
 }
 
 static void
-put_routes(struct publisher *publisher, uint32_t *count,
+put_routes(struct seg_publisher *publisher, uint32_t *count,
     uint32_t *progress_count, size_t route_count, enum schedule_standing wanted,
     int64_t now_ms)
 {
@@ -348,7 +349,7 @@ put_routes(struct publisher *publisher, uint32_t *count,
 }
 
 static void
-put_schedule(struct publisher *publisher)
+put_schedule(struct seg_publisher *publisher)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	uint32_t routes = 0, progress = 0, queues = 0;
@@ -385,7 +386,7 @@ put_schedule(struct publisher *publisher)
 }
 
 static void
-put_requests(struct publisher *publisher)
+put_requests(struct seg_publisher *publisher)
 {
 	struct router *router = publisher->router;
 	struct access_journal *journal;
@@ -417,7 +418,7 @@ put_requests(struct publisher *publisher)
 }
 
 static void
-put_workers(struct publisher *publisher)
+put_workers(struct seg_publisher *publisher)
 {
 	const struct router *router = publisher->router;
 	const struct worker_counters *counters;
@@ -445,7 +446,7 @@ put_workers(struct publisher *publisher)
 }
 
 static void
-put_usage(struct publisher *publisher)
+put_usage(struct seg_publisher *publisher)
 {
 	struct drover_transfer_row transfer;
 	struct drover_usage_row usage;
@@ -466,7 +467,7 @@ put_usage(struct publisher *publisher)
 }
 
 static void
-put_clusters(struct publisher *publisher)
+put_clusters(struct seg_publisher *publisher)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	const struct remote_cluster *cluster;
@@ -506,7 +507,7 @@ put_clusters(struct publisher *publisher)
 }
 
 static void
-put_process(struct publisher *publisher)
+put_process(struct seg_publisher *publisher)
 {
 	struct drover_process_row row;
 	uint32_t count = 0;
@@ -524,7 +525,8 @@ put_process(struct publisher *publisher)
 }
 
 void
-publish_ended(struct publisher *publisher, const struct journal_ended *ended)
+publish_ended(struct seg_publisher *publisher,
+    const struct journal_ended *ended)
 {
 	int64_t now_ms = dispatch_now_ms();
 	size_t i;
@@ -542,7 +544,7 @@ publish_ended(struct publisher *publisher, const struct journal_ended *ended)
 }
 
 void
-publish_now(struct publisher *publisher)
+publish_now(struct seg_publisher *publisher)
 {
 	int error;
 

@@ -18,7 +18,7 @@
 /* The number of recently finished requests that are published. */
 #define PUBLISH_ENDED	256
 
-struct publisher {
+struct seg_publisher {
 	struct router			*router;
 	struct segment_writer		*writer;
 	int64_t				 started_ns;
@@ -41,13 +41,13 @@ struct publisher {
 int	publish_create(struct segment_writer **writer, const char *path,
 	    mode_t mode, const uint32_t rows[DROVER_TABLES]);
 /* Create router.seg.  The struct must be zeroed, or left from a failed call. */
-int	publish_open(struct publisher *publisher, struct router *router);
-void	publish_close(struct publisher *publisher);
+int	publish_open(struct seg_publisher *publisher, struct router *router);
+void	publish_close(struct seg_publisher *publisher);
 /* Emit an event that makes the core poll a backend for changed models. */
-void	publish_changed(struct publisher *publisher, const char *backend);
+void	publish_changed(struct seg_publisher *publisher, const char *backend);
 /* Record finished requests for the next publish_now(). */
-void	publish_ended(struct publisher *publisher,
+void	publish_ended(struct seg_publisher *publisher,
 	    const struct journal_ended *ended);
-void	publish_now(struct publisher *publisher);
+void	publish_now(struct seg_publisher *publisher);
 
 #endif

@@ -36,7 +36,7 @@
  * The authentication settings.  They are immutable and are replaced as a
  * whole.
  */
-struct settings {
+struct auth_settings {
 	atomic_uint		 references;
 	unsigned int		 keys;		/* CONFIG_KEYS_... */
 	struct jwt_keys		*tokens;	/* NULL if none are accepted */
@@ -48,7 +48,7 @@ struct callers {
 	uv_mutex_t		 mutex;
 	struct grants		 grants;
 	bool			 keys_loaded;	/* the key table has arrived */
-	struct settings		*settings;
+	struct auth_settings	*settings;
 	struct origin_addresses	 here;
 	int			 watch;		/* reports address changes */
 	/* Main thread only: the current key rows and the key set file. */
@@ -64,7 +64,7 @@ struct credential {
 };
 
 static void
-release_settings(struct settings *settings)
+release_settings(struct auth_settings *settings)
 {
 	if (settings == NULL || atomic_fetch_sub(&settings->references, 1) > 1)
 		return;
@@ -73,11 +73,11 @@ release_settings(struct settings *settings)
 }
 
 /* Also sets *here if the address belongs to this machine. */
-static struct settings *
+static struct auth_settings *
 acquire_settings(struct callers *callers, const struct sockaddr *address,
     bool *here)
 {
-	struct settings *settings;
+	struct auth_settings *settings;
 
 	uv_mutex_lock(&callers->mutex);
 	settings = callers->settings;
@@ -87,10 +87,10 @@ acquire_settings(struct callers *callers, const struct sockaddr *address,
 	return settings;
 }
 
-static struct settings *
+static struct auth_settings *
 new_settings(void)
 {
-	struct settings *settings = calloc(1, sizeof(*settings));
+	struct auth_settings *settings = calloc(1, sizeof(*settings));
 
 	if (settings != NULL)
 		atomic_store(&settings->references, 1);
@@ -99,7 +99,8 @@ new_settings(void)
 
 /* Load the key set, if a path is configured.  Returns 0 or a negative errno. */
 static int
-load_tokens(struct callers *callers, struct settings *settings, char why[256])
+load_tokens(struct callers *callers, struct auth_settings *settings,
+    char why[256])
 {
 	char detail[JWT_DETAIL_BYTES];
 	int error;
@@ -116,9 +117,9 @@ load_tokens(struct callers *callers, struct settings *settings, char why[256])
 }
 
 static void
-install_settings(struct callers *callers, struct settings *settings)
+install_settings(struct callers *callers, struct auth_settings *settings)
 {
-	struct settings *old;
+	struct auth_settings *old;
 
 	uv_mutex_lock(&callers->mutex);
 	old = callers->settings;
@@ -132,7 +133,7 @@ int
 callers_change(struct callers *callers, const struct config *config,
     char why[256])
 {
-	struct settings *settings = new_settings();
+	struct auth_settings *settings = new_settings();
 	int error;
 
 	if (settings == NULL) {
@@ -178,8 +179,8 @@ refresh_addresses(struct callers *callers)
 int
 callers_poll(struct callers *callers, char why[256])
 {
-	const struct settings *old = callers->settings;
-	struct settings *settings;
+	const struct auth_settings *old = callers->settings;
+	struct auth_settings *settings;
 	int error;
 
 	/* An empty list means that the last query failed. */
@@ -396,7 +397,7 @@ admit_subject(struct callers *callers, const struct caller_claim *claim,
 }
 
 static int
-admit_token(struct callers *callers, const struct settings *settings,
+admit_token(struct callers *callers, const struct auth_settings *settings,
     const struct caller_claim *claim, const struct credential *credential,
     int64_t now_ms, struct grant_refusal *refusal)
 {
@@ -434,7 +435,7 @@ is_token(const struct credential *credential)
  * those of other nodes.
  */
 static struct grant_refusal
-admit_anonymous(const struct settings *settings,
+admit_anonymous(const struct auth_settings *settings,
     const struct caller_claim *claim, bool here, bool tried)
 {
 	const char *why = claim->caller->counted ? KEY_NEEDED ": the request "
@@ -462,7 +463,7 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 	const struct credential credential = find_credential(claim);
 	struct caller *caller = claim->caller;
 	struct grant_refusal refusal = { 0, "", 0 };
-	struct settings *settings;
+	struct auth_settings *settings;
 	bool here;
 
 	*retry_after_s = 0;

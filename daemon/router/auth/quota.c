@@ -64,7 +64,7 @@ read_digest(const char *text, unsigned char digest[DIGEST_BYTES])
 	if (!digest_text_is_valid(text))
 		return false;
 	for (i = 0; i < DIGEST_BYTES; i++)
-		digest[i] = (unsigned char)(hex_digit(text[2 * i]) << 4 |
+		digest[i] = (unsigned char)(hex_digit(text[2 * i]) * 16 +
 		    hex_digit(text[2 * i + 1]));
 	return true;
 }

@@ -88,7 +88,7 @@ is_measured(const struct drover_column *column)
 	return column->semantics != DROVER_SEMANTICS_STATE;
 }
 
-struct scan {
+struct topic_scan {
 	struct feed_table	*table;
 	struct json_writer	*all, *changed;
 	uint32_t		 before;	/* previous slot count */
@@ -98,7 +98,7 @@ struct scan {
 };
 
 static void
-skip_to(struct scan *scan, uint32_t slot)
+skip_to(struct topic_scan *scan, uint32_t slot)
 {
 	for (; scan->next < slot; scan->next++) {
 		if (scan->next >= scan->before)
@@ -153,7 +153,7 @@ static void
 compare_row(void *context, uint32_t slot, uint32_t generation,
     const struct json_writer *row)
 {
-	struct scan *scan = context;
+	struct topic_scan *scan = context;
 	struct feed_row now = { hash_of(row), generation }, *kept;
 
 	skip_to(scan, slot);
@@ -193,7 +193,7 @@ build_topic(struct router_feed *feed, int topic,
 	static bool (*const wanted[])(const struct drover_column *) = {
 		[ALL] = NULL, [STATES] = is_state, [NUMBERS] = is_measured
 	};
-	struct scan scan = { .table = &feed->tables[topic],
+	struct topic_scan scan = { .table = &feed->tables[topic],
 		.all = &feed_update->all[topic],
 		.changed = &feed_update->changed[topic],
 		.before = feed->tables[topic].slots };

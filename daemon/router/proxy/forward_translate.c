@@ -22,7 +22,7 @@
 #define SHORT_BYTES	((size_t)64 << 10)
 #define LARGE_BYTES	((size_t)1 << 20)
 
-struct job {
+struct translate_job {
 	uv_work_t		 work;		/* must be first */
 	/* NULL if the client left; for the loop's thread only. */
 	struct request		*request;
@@ -65,7 +65,7 @@ attach_forward(struct request *request, char *text, const char *why)
 static void
 on_work(uv_work_t *work)
 {
-	struct job *job = (struct job *)work;
+	struct translate_job *job = (struct translate_job *)work;
 
 	/* Release the memory that was freed as the body buffer grew. */
 	if (job->body_bytes > LARGE_BYTES)
@@ -76,7 +76,7 @@ on_work(uv_work_t *work)
 
 /* The client left during the translation. */
 static void
-discard_job(struct job *job)
+discard_job(struct translate_job *job)
 {
 	atomic_fetch_sub(&job->router->held_bytes, job->room);
 	free(job->body);
@@ -85,7 +85,7 @@ discard_job(struct job *job)
 }
 
 static void
-finish_job(struct request *request, const struct job *job)
+finish_job(struct request *request, const struct translate_job *job)
 {
 	request->gone = NULL;
 	request->context = NULL;
@@ -102,7 +102,7 @@ finish_job(struct request *request, const struct job *job)
 static void
 on_worked(uv_work_t *work, int status)
 {
-	struct job *job = (struct job *)work;
+	struct translate_job *job = (struct translate_job *)work;
 
 	(void)status;
 	if (job->request == NULL)
@@ -115,7 +115,7 @@ on_worked(uv_work_t *work, int status)
 static void
 on_gone(struct request *request)
 {
-	struct job *job = request->context;
+	struct translate_job *job = request->context;
 
 	job->request = NULL;
 }
@@ -140,7 +140,7 @@ request_for(const struct request *request)
 static enum request_phase
 start_job(struct request *request)
 {
-	struct job *job = calloc(1, sizeof(*job));
+	struct translate_job *job = calloc(1, sizeof(*job));
 
 	if (job == NULL) {
 		response_error(request, 503, "out of memory");

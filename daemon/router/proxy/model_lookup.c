@@ -24,7 +24,7 @@
 #define PEER_QUERY_MS	1000
 #define PEER_QUERIES_MAX	16
 
-struct lookup {
+struct model_search {
 	struct request	*request;
 	void		(*found)(struct request *request);
 	void		(*missing)(struct request *request);
@@ -33,7 +33,7 @@ struct lookup {
 };
 
 static void
-free_lookup(struct lookup *lookup)
+free_lookup(struct model_search *lookup)
 {
 	free(lookup->body);
 	free(lookup);
@@ -42,7 +42,7 @@ free_lookup(struct lookup *lookup)
 static void
 on_gone(struct request *request)
 {
-	struct lookup *lookup = request->context;
+	struct model_search *lookup = request->context;
 
 	if (lookup->fanout != NULL)
 		fanout_stop(lookup->fanout);
@@ -50,7 +50,7 @@ on_gone(struct request *request)
 }
 
 static void
-finish_lookup(struct lookup *lookup,
+finish_lookup(struct model_search *lookup,
     void (*next)(struct request *request))
 {
 	struct request *request = lookup->request;
@@ -75,7 +75,7 @@ static void
 on_responses(void *context, const struct fanout_response *responses,
     size_t count)
 {
-	struct lookup *lookup = context;
+	struct model_search *lookup = context;
 	struct router *router = lookup->request->worker->router;
 	const struct backend_ref *target;
 	bool found = false, confirmed = false;
@@ -130,7 +130,7 @@ may_query_peers(const struct request *request)
 }
 
 static size_t
-build_queries(const struct lookup *lookup,
+build_queries(const struct model_search *lookup,
     struct subrequest_options queries[QUERIES_MAX])
 {
 	const struct worker *worker = lookup->request->worker;
@@ -173,7 +173,7 @@ model_lookup_start(struct request *request,
     void (*found)(struct request *request),
     void (*missing)(struct request *request))
 {
-	struct lookup *lookup = calloc(1, sizeof(*lookup));
+	struct model_search *lookup = calloc(1, sizeof(*lookup));
 	struct subrequest_options queries[QUERIES_MAX];
 	size_t count;
 
