@@ -25,7 +25,6 @@ static const struct {
 	{ VERB_PROCESSES, "processes", "process" },
 	{ VERB_TRANSFERS, "transfers", "transfer" },
 };
-#define LISTED	ARRAY_SIZE(listed)
 
 static void
 print_fault(FILE *stream, const json_t *answer)
@@ -101,20 +100,19 @@ static const struct {
 	{ VERB_CLUSTER, list_cluster },
 	{ VERB_CLUSTER_TOKENS, list_invitations },
 };
-#define PRINTED	ARRAY_SIZE(printed)
 
 bool
 answer_print(enum verb_id verb, FILE *stream, const json_t *answer)
 {
 	size_t i;
 
-	for (i = 0; i < LISTED; i++)
+	for (i = 0; i < ARRAY_SIZE(listed); i++)
 		if (listed[i].verb == verb) {
 			show_table(stream, listed[i].table,
 			    json_object_get(answer, listed[i].member));
 			return true;
 		}
-	for (i = 0; i < PRINTED; i++)
+	for (i = 0; i < ARRAY_SIZE(printed); i++)
 		if (printed[i].verb == verb) {
 			printed[i].print(stream, answer);
 			return true;

@@ -35,9 +35,7 @@ capacity_span(char text[CAPACITY_CELL_BYTES], double seconds)
 static bool
 member_equals(const json_t *row, const char *member, const char *word)
 {
-	const char *text = json_get_string(row, member);
-
-	return text != NULL && strcmp(text, word) == 0;
+	return strcmp(json_get_text(row, member), word) == 0;
 }
 
 static const char *

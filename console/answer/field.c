@@ -82,7 +82,6 @@ static const struct ctl_field fields[] = {
 #undef FIELD_TABLE
 };
 #undef COLUMN
-#define FIELDS		ARRAY_SIZE(fields)
 
 static const struct {
 	const char	*table;
@@ -98,7 +97,7 @@ field_find(const char *table, const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < FIELDS; i++)
+	for (i = 0; i < ARRAY_SIZE(fields); i++)
 		if (strcmp(fields[i].table, table) == 0 &&
 		    strcmp(fields[i].name, name) == 0)
 			return &fields[i];

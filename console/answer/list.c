@@ -37,9 +37,6 @@ format_cell(char text[TEXT_BYTES], const struct list_column *column,
 	} else if (strcmp(column->unit, "flag") == 0) {
 		str_copy(text, TEXT_BYTES,
 		    json_integer_value(value) != 0 ? "yes" : "no");
-	} else if (json_is_integer(value)) {
-		snprintf(text, TEXT_BYTES, "%" JSON_INTEGER_FORMAT,
-		    json_integer_value(value));
 	} else {
 		field_short(text, NULL, value);
 	}

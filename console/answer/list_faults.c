@@ -42,14 +42,12 @@ read_row(struct drover_fault_row *row, const json_t *fault)
 	}, severities[] = {
 		DROVER_DICTIONARY_SEVERITY(WORD) { NULL, 0 }
 	};
-	const json_t *priority = json_object_get(fault, "priority");
 
 	row->id = json_get_integer(fault, "id");
 	row->cause = json_get_integer(fault, "cause");
 	row->state = parse_word(fault, "state", states);
 	row->severity = parse_word(fault, "severity", severities);
-	row->priority = json_is_number(priority) ?
-	    json_number_value(priority) : NAN;
+	row->priority = json_get_number(fault, "priority");
 }
 
 static const struct drover_fault_row *

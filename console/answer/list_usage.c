@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "lib/util.h"
 #include "list_rows.h"
 
@@ -55,7 +56,7 @@ list_usage(FILE *stream, const json_t *answer)
 	json_t *rows = json_copy(json_object_get(answer, "usage"));
 	json_t *total = json_copy(json_object_get(answer, "total"));
 	size_t count = get_columns(answer, columns);
-	bool complete = json_is_true(json_object_get(answer, "complete"));
+	bool complete = json_get_flag(answer, "complete");
 
 	fprintf(stream, "Usage from %s to %s (whole days, UTC)%s\n",
 	    list_word(answer, "since", since), list_word(answer, "until",
@@ -113,7 +114,7 @@ list_usage_csv(FILE *stream, const json_t *answer)
 				    json_integer_value(value));
 			fputc(',', stream);
 		}
-		fputs(json_is_true(json_object_get(answer, "complete")) ?
+		fputs(json_get_flag(answer, "complete") ?
 		    "true\n" : "false\n", stream);
 	}
 }

@@ -9,7 +9,7 @@
 #include "request.h"
 
 #define PAGE	1000
-#define USUAL	100
+#define DEFAULT_LIMIT	100
 
 static void
 print_entry(const struct ctl_options *options, json_t *row)
@@ -82,15 +82,6 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	return status;
 }
 
-/* A limit of 0 means unlimited. */
-static unsigned long long
-parse_limit(const char *limit)
-{
-	unsigned long long count = strtoull(limit, NULL, 10);
-
-	return count == 0 ? ULLONG_MAX : count;
-}
-
 /* Tell an interactive user that the default limit has cut the list short. */
 static void
 print_paging_hint(long long before)
@@ -104,11 +95,14 @@ int
 act_audit(struct session *session, const struct ctl_options *options)
 {
 	const char *limit = options->call.options[VERB_OPTION_LIMIT];
-	unsigned long long left = limit == NULL ? USUAL : parse_limit(limit);
+	unsigned long long left = limit == NULL ? DEFAULT_LIMIT :
+	    strtoull(limit, NULL, 10);
 	long long before = 0;
 	json_t *document;
 	int status = 0;
 
+	if (left == 0)
+		left = ULLONG_MAX;
 	while (status == 0 && left > 0) {
 		document = NULL;
 		status = fetch_page(session, options, before,

@@ -10,35 +10,18 @@
 
 /* A member has a certificate once its core is reachable by other nodes. */
 static bool
-is_cluster_ready(const json_t *document)
+is_cluster_ready(struct session *session)
 {
+	json_t *document = session_read(session, verbs[VERB_CLUSTER].pattern);
 	const json_t *member;
+	bool ready = false;
 	size_t i;
 
-	if (!json_is_object(json_object_get(document, "state")))
-		return false;
 	json_array_foreach(json_object_get(document, "members"), i, member)
-		if (json_get_integer(member, "certificate") > 0)
-			return true;
-	return false;
-}
-
-static bool
-poll_cluster(struct session *session)
-{
-	struct client_request request = { .method = "GET",
-		.target = verbs[VERB_CLUSTER].pattern };
-	json_t *document = NULL;
-	struct answer answer;
-	bool found;
-
-	if (session_ask(session, &request, &answer) == 0 &&
-	    answer.status == 200)
-		document = json_loadb(answer.body, answer.length, 0, NULL);
-	answer_release(&answer);
-	found = is_cluster_ready(document);
+		ready |= json_get_integer(member, "certificate") > 0;
+	ready &= json_is_object(json_object_get(document, "state"));
 	json_decref(document);
-	return found;
+	return ready;
 }
 
 void
@@ -48,7 +31,7 @@ perform_begin(struct session *session, const struct ctl_options *options)
 	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + options->timeout_ms;
 
 	session->quiet = true;
-	while (!poll_cluster(session) && clock_ms(CLOCK_MONOTONIC) < end_ms)
+	while (!is_cluster_ready(session) && clock_ms(CLOCK_MONOTONIC) < end_ms)
 		nanosleep(&pause, NULL);
 	session->quiet = false;
 }

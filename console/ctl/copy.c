@@ -44,16 +44,9 @@ perform_copy_id(const char *whole, const char *node, char id[PERFORM_ID_BYTES])
 static json_t *
 fetch_rows(struct session *session, const char *target, const char *list)
 {
-	struct client_request request = { .method = "GET",
-		.target = target };
-	json_t *document = NULL, *rows;
-	struct answer answer;
+	json_t *document = session_read(session, target);
+	json_t *rows = json_incref(json_object_get(document, list));
 
-	if (session_ask(session, &request, &answer) == 0 &&
-	    answer.status == 200)
-		document = json_loadb(answer.body, answer.length, 0, NULL);
-	answer_release(&answer);
-	rows = json_incref(json_object_get(document, list));
 	json_decref(document);
 	return rows;
 }

@@ -1,9 +1,10 @@
 #include "follow.h"
 
 #include <stdio.h>
-#include <time.h>
+#include <unistd.h>
 
 #include "act.h"
+#include "lib/clock.h"
 
 void
 follow_print(const json_t *object)
@@ -18,14 +19,13 @@ static int
 await_droverd(struct session *session, const struct ctl_options *options,
     follow_page *page, void *place)
 {
-	struct timespec second = { .tv_sec = 1 };
 	size_t count;
 	int status;
 
 	fputs("droverctl: waiting for droverd\n", stderr);
 	session->quiet = true;
 	do {
-		nanosleep(&second, NULL);
+		sleep(1);
 		status = page(session, options, place, false, &count);
 	} while (act_is_gone(status));
 	session->quiet = false;
@@ -34,32 +34,22 @@ await_droverd(struct session *session, const struct ctl_options *options,
 	return status;
 }
 
-/* Avoid a busy loop when empty responses return immediately. */
-static void
-throttle_polling(size_t count, time_t begun)
-{
-	struct timespec second = { .tv_sec = 1 }, now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	if (count == 0 && now.tv_sec - begun < 1)
-		nanosleep(&second, NULL);
-}
-
 int
 follow(struct session *session, const struct ctl_options *options,
     follow_page *page, void *place)
 {
-	struct timespec now;
+	int64_t start_s;
 	size_t count = 0;
 	int status = 0;
 
 	while (status == 0) {
-		clock_gettime(CLOCK_MONOTONIC, &now);
+		start_s = clock_ms(CLOCK_MONOTONIC) / 1000;
 		status = page(session, options, place, true, &count);
 		if (act_is_gone(status))
 			status = await_droverd(session, options, page, place);
-		else if (status == 0)
-			throttle_polling(count, now.tv_sec);
+		else if (status == 0 && count == 0 &&
+		    clock_ms(CLOCK_MONOTONIC) / 1000 == start_s)
+			sleep(1);	/* avoid a busy loop */
 	}
 	return status;
 }

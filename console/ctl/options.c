@@ -195,18 +195,6 @@ report_usage_error(const struct verb_call *call, const char *complaint)
 	return -EINVAL;
 }
 
-static int
-check_options(const struct ctl_options *options,
-    char complaint[VERB_COMPLAINT_BYTES])
-{
-	if (options->place.directory == NULL ||
-	    options->place.connect == NULL)
-		return 0;
-	snprintf(complaint, VERB_COMPLAINT_BYTES,
-	    "-d (local) and -c (remote) cannot be combined");
-	return -EINVAL;
-}
-
 int
 ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 {
@@ -224,7 +212,10 @@ ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 	if (options->help || options->version)
 		return 0;
 	if (verb_read_words(&options->call, argc - words, argv + words,
-	    complaint) != 0 || check_options(options, complaint) != 0)
+	    complaint) != 0)
 		return report_usage_error(&options->call, complaint);
+	if (options->place.directory != NULL && options->place.connect != NULL)
+		return report_usage_error(&options->call,
+		    "-d (local) and -c (remote) cannot be combined");
 	return 0;
 }

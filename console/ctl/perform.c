@@ -20,7 +20,7 @@
  * Retry interval after a lost response. There is at least one retry, and
  * retries continue until the timeout expires.
  */
-#define TRY_MS		500
+#define RETRY_MS		500
 
 #define LINE_BYTES	512
 
@@ -97,15 +97,6 @@ build_request(struct verb_act *performing)
 	    "request", json_string(performing->id)) != 0)
 		return report_error(CTL_EXIT_FAILED, "out of memory");
 	return 0;
-}
-
-static void
-pause_ms(long ms)
-{
-	struct timespec span = { .tv_sec = ms / 1000,
-		.tv_nsec = ms % 1000 * 1000000 };
-
-	nanosleep(&span, NULL);
 }
 
 /* Send the request once. *document is NULL if there is no JSON response. */
@@ -192,7 +183,7 @@ send_with_retry(struct verb_act *performing, struct answer *answer,
 			break;
 		json_decref(*document);
 		answer_release(answer);
-		pause_ms(TRY_MS);
+		nanosleep(&(struct timespec){ 0, RETRY_MS * 1000000L }, NULL);
 	}
 	performing->session->quiet = false;
 	if (status != 0)
@@ -360,12 +351,6 @@ run_action(struct verb_act *performing)
 	return status;
 }
 
-static bool
-may_be_several(const struct verb *verb)
-{
-	return verb->id == VERB_DRAIN || verb->id == VERB_CLUSTER_REMOVE;
-}
-
 /* Return true if the verb is previewed and confirmed unless --yes is given. */
 static bool
 needs_confirmation(const struct verb *verb)
@@ -380,7 +365,8 @@ confirm_by_name(struct verb_act *performing)
 	struct verb_call *call = &performing->options.call;
 	char question[LINE_BYTES];
 
-	if (call->count != 1 && may_be_several(call->verb))
+	if (call->count != 1 && (call->verb->id == VERB_DRAIN ||
+	    call->verb->id == VERB_CLUSTER_REMOVE))
 		return report_error(CTL_EXIT_REFUSED,
 		    "to override this check, name one node at a time");
 	snprintf(question, sizeof(question),

@@ -108,7 +108,6 @@ choose_advice(const struct ctl_options *options, int number,
 			str_copy(advice, PART_BYTES, advices[i].advice);
 	for (i = 0; verb->role[i] != '\0' && i < sizeof(role) - 1; i++)
 		role[i] = (char)tolower((unsigned char)verb->role[i]);
-	role[i < sizeof(role) ? i : 0] = '\0';
 	text_clean(clean, sizeof(clean), name != NULL ? name :
 	    first_argument(options));
 	if (number == NUMBER_LAST_COPY && (options->call.count == 1 ||

@@ -49,15 +49,6 @@ print_reason(FILE *stream, const json_t *body)
 }
 
 static void
-print_account(FILE *stream, const struct ctl_options *options)
-{
-	char name[WORD_BYTES], role[WORD_BYTES];
-
-	fprintf(stream, "account %s: %s", get_argument(options, 0, name),
-	    get_argument(options, 1, role));
-}
-
-static void
 print_hold(FILE *stream, const struct ctl_options *options,
     json_int_t index)
 {
@@ -193,7 +184,7 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 		    idle_parameter(first) ? ", and " IDLE_WORDS : "");
 		break;
 	case VERB_ACCOUNT_PUT:
-		print_account(stream, options);
+		fprintf(stream, "account %s: %s", first, second);
 		break;
 	case VERB_CLUSTER_REKEY:
 		fputs("node certificates are now signed by a new authority",

@@ -1,21 +1,16 @@
 #include "session.h"
 
-static int
-map_fault(enum client_fault fault)
-{
-	switch (fault) {
-	case CLIENT_OK: return CTL_EXIT_DONE;
-	case CLIENT_FAILED: return CTL_EXIT_FAILED;
-	case CLIENT_MISUSED: return CTL_EXIT_USAGE;
-	case CLIENT_NOBODY: return CTL_EXIT_UNAVAILABLE;
-	case CLIENT_FORBIDDEN: return CTL_EXIT_PERMISSION;
-	case CLIENT_UNTRUSTED: return CTL_EXIT_UNTRUSTED;
-	case CLIENT_LATE: return CTL_EXIT_TIMEOUT;
-	case CLIENT_GARBLED: return CTL_EXIT_PROTOCOL;
-	case CLIENT_OUTPUT: return CTL_EXIT_OUTPUT;
-	}
-	return CTL_EXIT_FAILED;
-}
+static const int exit_statuses[] = {
+	[CLIENT_OK] = CTL_EXIT_DONE,
+	[CLIENT_FAILED] = CTL_EXIT_FAILED,
+	[CLIENT_MISUSED] = CTL_EXIT_USAGE,
+	[CLIENT_NOBODY] = CTL_EXIT_UNAVAILABLE,
+	[CLIENT_FORBIDDEN] = CTL_EXIT_PERMISSION,
+	[CLIENT_UNTRUSTED] = CTL_EXIT_UNTRUSTED,
+	[CLIENT_LATE] = CTL_EXIT_TIMEOUT,
+	[CLIENT_GARBLED] = CTL_EXIT_PROTOCOL,
+	[CLIENT_OUTPUT] = CTL_EXIT_OUTPUT,
+};
 
 static int
 report_fault(const struct session *session, enum client_fault fault)
@@ -23,7 +18,7 @@ report_fault(const struct session *session, enum client_fault fault)
 	if (fault != CLIENT_OK &&
 	    (!session->quiet || fault == CLIENT_OUTPUT))
 		fprintf(stderr, "droverctl: %s\n", session->client.complaint);
-	return map_fault(fault);
+	return exit_statuses[fault];
 }
 
 int
@@ -56,7 +51,8 @@ session_read(struct session *session, const char *target)
 	struct answer answer = { 0 };
 	json_t *document = NULL;
 
-	if (session_ask(session, &request, &answer) == 0)
+	if (session_ask(session, &request, &answer) == 0 &&
+	    answer.status == 200)
 		document = json_loadb(answer.body, answer.length, 0, NULL);
 	answer_release(&answer);
 	return document;

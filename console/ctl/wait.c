@@ -10,6 +10,7 @@
 #include "act.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "perform.h"
 #include "request.h"
 #include "text.h"
@@ -52,16 +53,7 @@ finish_node(struct watched *watched, int status, const char *why)
 static json_t *
 fetch_document(const struct waiting *waiting, unsigned int verb)
 {
-	struct client_request request = { .method = "GET",
-		.target = verbs[verb].pattern };
-	json_t *document = NULL;
-	struct answer answer;
-
-	if (session_ask(waiting->session, &request, &answer) == 0 &&
-	    answer.status == 200)
-		document = json_loadb(answer.body, answer.length, 0, NULL);
-	answer_release(&answer);
-	return document;
+	return session_read(waiting->session, verbs[verb].pattern);
 }
 
 /* Until droverd has loaded its state, it reports every node as in service. */
@@ -78,9 +70,7 @@ state_is_known(const struct waiting *waiting)
 static bool
 column_equals(const json_t *row, const char *column, const char *word)
 {
-	const char *value = json_get_string(row, column);
-
-	return value != NULL && strcmp(value, word) == 0;
+	return strcmp(json_get_text(row, column), word) == 0;
 }
 
 /* Append the request counts of the busy backends, as in ": big 2, small 1". */
@@ -195,9 +185,7 @@ update_node(const struct waiting *waiting, struct watched *watched,
 static const char *
 strip_prefix(const char *given, const char *prefix)
 {
-	size_t length = strlen(prefix);
-
-	return strncmp(given, prefix, length) == 0 ? given + length : given;
+	return str_has_prefix(given, prefix) ? given + strlen(prefix) : given;
 }
 
 bool
@@ -305,8 +293,7 @@ first_failure(const struct waiting *waiting)
 static int
 wait_for_drains(struct waiting *waiting, int64_t end_ms)
 {
-	struct timespec pause = { .tv_sec = LOOK_MS / 1000,
-		.tv_nsec = LOOK_MS % 1000 * 1000000 };
+	const struct timespec pause = { .tv_sec = LOOK_MS / 1000 };
 	int status;
 
 	for (;;) {

@@ -46,10 +46,7 @@ count_columns(const struct graph_options *options, int64_t span_s)
 	    (span_s + options->step_s - 1) / options->step_s :
 	    options->output == OUTPUT_PICTURE ? PICTURE_COLUMNS : VALUES;
 
-	if (columns > span_s)
-		columns = span_s;
-	return columns > HISTORY_COLUMNS_MAX ? HISTORY_COLUMNS_MAX :
-	    (int)columns;
+	return (int)MIN(MIN(columns, span_s), HISTORY_COLUMNS_MAX);
 }
 
 /* Report each curve that failed to load. Fail only if all of them did. */
@@ -76,16 +73,6 @@ check_loaded(const struct graph_options *options, const struct graph *graph)
 	    graph_warning(graph, spec))
 		fprintf(stderr, "drovergraph: %s\n", spec);
 	return good > 0 ? 0 : GRAPH_EXIT_NONE;
-}
-
-static int
-print_values(const struct graph_options *options, const struct graph *graph)
-{
-	if (options->output == OUTPUT_CSV)
-		values_csv(graph, stdout);
-	else if (values_json(graph, stdout) != 0)
-		return GRAPH_EXIT_OUTPUT;
-	return 0;
 }
 
 static void
@@ -145,8 +132,10 @@ output_graph(const struct graph_options *options,
 		status = page_graph(options, place, &graph);
 	else if (status == 0 && options->output == OUTPUT_PICTURE)
 		status = picture_make(options, place, &graph);
-	else if (status == 0)
-		status = print_values(options, &graph);
+	else if (status == 0 && options->output == OUTPUT_CSV)
+		values_csv(&graph, stdout);
+	else if (status == 0 && values_json(&graph, stdout) != 0)
+		status = GRAPH_EXIT_OUTPUT;
 	graph_release(&graph);
 	return status;
 }

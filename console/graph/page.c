@@ -195,22 +195,15 @@ overlaps_range(int64_t began_ns, int64_t ended_ns, int64_t start_s,
 }
 
 static void
-report_none(const struct graph_place *place)
-{
-	printf("  %s\n", quorum_none(&place->model, "none"));
-}
-
-static void
 report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 {
-	const struct drover_fault_row *fault;
-	uint32_t i;
+	const struct drover_fault_row *fault = NULL;
 	int count = 0;
 
 	puts("\nFAULTS");
-	for (i = 0; i < place->model.table[DROVER_TABLE_FAULT].slots; i++) {
-		fault = model_row(&place->model, DROVER_TABLE_FAULT, i);
-		if (fault == NULL || strcmp(fault->node, place->node) != 0 ||
+	while ((fault = model_next(&place->model, DROVER_TABLE_FAULT,
+	    fault)) != NULL) {
+		if (strcmp(fault->node, place->node) != 0 ||
 		    !overlaps_range(fault->since, fault->ended, start_s, end_s))
 			continue;
 		printf("  f%-5lld ", (long long)fault->id);
@@ -223,20 +216,19 @@ report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		count++;
 	}
 	if (count == 0)
-		report_none(place);
+		printf("  %s\n", quorum_none(&place->model, "none"));
 }
 
 static void
 report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 {
-	const struct drover_plan_row *plan;
-	uint32_t i;
+	const struct drover_plan_row *plan = NULL;
 	int count = 0;
 
 	puts("\nPLANS");
-	for (i = 0; i < place->model.table[DROVER_TABLE_PLAN].slots; i++) {
-		plan = model_row(&place->model, DROVER_TABLE_PLAN, i);
-		if (plan == NULL || strcmp(plan->node, place->node) != 0 ||
+	while ((plan = model_next(&place->model, DROVER_TABLE_PLAN,
+	    plan)) != NULL) {
+		if (strcmp(plan->node, place->node) != 0 ||
 		    !overlaps_range(plan->proposed, plan->ended, start_s,
 		    end_s))
 			continue;
@@ -253,7 +245,7 @@ report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		count++;
 	}
 	if (count == 0)
-		report_none(place);
+		printf("  %s\n", quorum_none(&place->model, "none"));
 }
 
 static void

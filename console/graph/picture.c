@@ -29,11 +29,7 @@ struct rrd_arguments {
 	bool	 failed;
 };
 
-static void add_argument(struct rrd_arguments *arguments, const char *format,
-    ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void
+static void __attribute__((format(printf, 2, 3)))
 add_argument(struct rrd_arguments *arguments, const char *format, ...)
 {
 	va_list list;
@@ -49,15 +45,6 @@ add_argument(struct rrd_arguments *arguments, const char *format, ...)
 	else
 		arguments->count++;
 	va_end(list);
-}
-
-static void
-free_arguments(struct rrd_arguments *arguments)
-{
-	int i;
-
-	for (i = 0; i < arguments->count; i++)
-		free(arguments->text[i]);
 }
 
 /* Escape backslashes and colons, since librrd separates fields with colons. */
@@ -311,26 +298,22 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
     const struct graph *graph, int64_t start_s, int64_t end_s)
 {
 	const struct model *model = &place->model;
-	const struct drover_fault_row *fault;
-	const struct drover_plan_row *plan;
+	const struct drover_fault_row *fault = NULL;
+	const struct drover_plan_row *plan = NULL;
 	const char *node = graph->curves[0].node;
-	uint32_t i;
 
-	for (i = 0; i < model->table[DROVER_TABLE_FAULT].slots; i++) {
-		fault = model_row(model, DROVER_TABLE_FAULT, i);
-		if (fault == NULL || strcmp(fault->node, node) != 0)
+	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
+		if (strcmp(fault->node, node) != 0)
 			continue;
 		add_rule(arguments, fault->since, start_s, end_s,
 		    "d00000");
 		add_rule(arguments, fault->ended, start_s, end_s,
 		    "00a000");
 	}
-	for (i = 0; i < model->table[DROVER_TABLE_PLAN].slots; i++) {
-		plan = model_row(model, DROVER_TABLE_PLAN, i);
-		if (plan != NULL && strcmp(plan->node, node) == 0)
+	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
+		if (strcmp(plan->node, node) == 0)
 			add_rule(arguments, plan->started, start_s, end_s,
 			    "8040c0");
-	}
 	if (graph->now < graph->columns)
 		add_argument(arguments, "VRULE:%" PRId64 "#808080::dashes=2,3",
 		    graph->start_s + graph->now * graph->column_s);
@@ -395,18 +378,13 @@ add_frame(struct rrd_arguments *arguments, const struct graph_options *options,
 	graph_title(graph, title);
 	add_argument(arguments, "graph");
 	add_argument(arguments, "-");
-	add_argument(arguments, "--imgformat");
-	add_argument(arguments, options->svg ? "SVG" : "PNG");
-	add_argument(arguments, "--start");
-	add_argument(arguments, "%lld", (long long)start_s);
-	add_argument(arguments, "--end");
-	add_argument(arguments, "%lld", (long long)end_s);
-	add_argument(arguments, "--width");
-	add_argument(arguments, "%d",
+	add_argument(arguments, "--imgformat=%s", options->svg ? "SVG" : "PNG");
+	add_argument(arguments, "--start=%" PRId64, start_s);
+	add_argument(arguments, "--end=%" PRId64, end_s);
+	add_argument(arguments, "--width=%d",
 	    options->width != 0 ? options->width : WIDTH);
-	add_argument(arguments, "--height");
-	add_argument(arguments, "%d", options->height != 0 ? options->height :
-	    HEIGHT);
+	add_argument(arguments, "--height=%d",
+	    options->height != 0 ? options->height : HEIGHT);
 	add_argument(arguments, "--title");
 	add_argument(arguments, "%s", options->title != NULL ? options->title :
 	    title);
@@ -479,6 +457,7 @@ picture_make(const struct graph_options *options,
 		status = write_image(options, info);
 		rrd_info_free(info);
 	}
-	free_arguments(&arguments);
+	for (i = 0; i < arguments.count; i++)
+		free(arguments.text[i]);
 	return status;
 }

@@ -14,12 +14,6 @@
 #include "store/series_header.h"
 
 static int
-compare_names(const struct dirent **left, const struct dirent **right)
-{
-	return strcmp((*left)->d_name, (*right)->d_name);
-}
-
-static int
 is_visible(const struct dirent *entry)
 {
 	return entry->d_name[0] != '.';
@@ -43,20 +37,16 @@ read_model(struct graph_place *place, const char *wanted)
 static void
 find_node(struct graph_place *place)
 {
-	const struct drover_node_row *node;
+	const struct drover_node_row *node = model_next(&place->model,
+	    DROVER_TABLE_NODE, NULL);
 	char path[PATH_MAX + 8];
 	struct dirent **entries;
-	uint32_t slot;
 	int count, i;
 
-	for (slot = 0; place->node[0] == '\0' &&
-	    slot < place->model.table[DROVER_TABLE_NODE].slots; slot++) {
-		node = model_row(&place->model, DROVER_TABLE_NODE, slot);
-		if (node != NULL)
-			str_copy(place->node, sizeof(place->node), node->name);
-	}
+	if (place->node[0] == '\0' && node != NULL)
+		str_copy(place->node, sizeof(place->node), node->name);
 	snprintf(path, sizeof(path), "%s/rrd", place->directory);
-	count = scandir(path, &entries, is_visible, compare_names);
+	count = scandir(path, &entries, is_visible, alphasort);
 	for (i = 0; i < count; i++) {
 		if (place->node[0] == '\0' &&
 		    strcmp(entries[i]->d_name, TRAFFIC_NODE) != 0)
@@ -145,7 +135,7 @@ list_file(const char *path, const char *node, const char *name,
 	struct series_header header;
 	size_t length = strlen(name), i;
 
-	if (length < 5 || strcmp(name + length - 4, ".rrd") != 0 ||
+	if (length < 5 || !str_has_suffix(name, ".rrd") ||
 	    series_header_read(path, &header) != 0)
 		return;
 	if (header.source_count <= SERIES_SOURCES_MAX) {
@@ -166,7 +156,7 @@ list_node(const char *directory, const char *node, FILE *stream)
 	struct dirent **entries;
 	int count, i;
 
-	count = scandir(directory, &entries, is_visible, compare_names);
+	count = scandir(directory, &entries, is_visible, alphasort);
 	for (i = 0; i < count; i++) {
 		snprintf(path, sizeof(path), "%s/%s", directory,
 		    entries[i]->d_name);
@@ -185,7 +175,7 @@ place_list(const struct graph_place *place, FILE *stream)
 	int count, i;
 
 	snprintf(path, sizeof(path), "%s/rrd", place->directory);
-	count = scandir(path, &entries, is_visible, compare_names);
+	count = scandir(path, &entries, is_visible, alphasort);
 	if (count < 0) {
 		fprintf(stderr,
 		    "drovergraph: cannot read directory \"%s\": %s\n", path,

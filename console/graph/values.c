@@ -14,15 +14,6 @@ static const char *const units[] = { "", "percent", "bytes", "bytes_per_s",
 	"per_s", "count", "ms", "us", "ns", "seconds", "celsius", "tasks",
 	"watts", "mhz", "flag", "bits", "bits_per_s", "code", "tokens" };
 
-static void
-print_time(const struct graph *graph, int column, FILE *stream)
-{
-	char text[UTC_BYTES];
-
-	fputs(utc_text(text, graph->start_s + column * graph->column_s),
-	    stream);
-}
-
 /* Quote the heading, because a device name may contain a comma or a quote. */
 static void
 print_quoted(const char *text, const char *what, FILE *stream)
@@ -47,7 +38,7 @@ print_value(double value, FILE *stream)
 void
 values_csv(const struct graph *graph, FILE *stream)
 {
-	char spec[GRAPH_SPEC_BYTES];
+	char spec[GRAPH_SPEC_BYTES], time[UTC_BYTES];
 	struct history_column at;
 	int column, i;
 
@@ -60,7 +51,8 @@ values_csv(const struct graph *graph, FILE *stream)
 	}
 	fputc('\n', stream);
 	for (column = 0; column < graph->columns; column++) {
-		print_time(graph, column, stream);
+		fputs(utc_text(time, graph->start_s + column * graph->column_s),
+		    stream);
 		for (i = 0; i < graph->count; i++) {
 			at = column < graph->curves[i].data.count ?
 			    graph->curves[i].data.columns[column] :

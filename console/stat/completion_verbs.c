@@ -24,7 +24,7 @@ static const struct completed_verb {
 };
 #define VERBS	ARRAY_SIZE(verbs)
 
-static const struct {
+static const struct named_option {
 	char		 letter;
 	const char	*name;
 } verb_options[] = {
@@ -34,17 +34,12 @@ static const struct {
 #include <drover/tables/verb_options.def>
 #undef VERB_OPTION
 };
-#define VERB_OPTIONS	ARRAY_SIZE(verb_options)
 
-static const struct {
-	char		 letter;
-	const char	*name;
-} own_options[] = {
+static const struct named_option own_options[] = {
 #define OPTION(letter, name, argument, complete, help)	{ letter, name },
 #include <drover/tables/options_droverctl.def>
 #undef OPTION
 };
-#define OWN_OPTIONS	ARRAY_SIZE(own_options)
 
 #define CHANGE_LIVE	true
 #define CHANGE_HERE	false
@@ -58,7 +53,6 @@ static const struct {
 	{ #section "." #name, CHANGE_##change },
 #include <drover/tables/config.def>
 };
-#define PARAMETERS	ARRAY_SIZE(parameters)
 
 /* These options select the droverd to connect to. */
 static const char place_options[] = " connect ca directory token-file ";
@@ -211,7 +205,7 @@ print_verb_options(const struct completed_verb *verb)
 	size_t i;
 
 	fputs("\t\toptions=\"$own ", stdout);
-	for (i = 0; i < VERB_OPTIONS; i++)
+	for (i = 0; i < ARRAY_SIZE(verb_options); i++)
 		if (str_lists_word(verb->options, verb_options[i].name,
 		    strlen(verb_options[i].name)))
 			print_option(verb_options[i].letter,
@@ -265,7 +259,7 @@ print_parameter_names(bool live)
 	size_t i;
 
 	fputs("\t\t[ ${#arguments[@]} -ne 0 ] || words=\"", stdout);
-	for (i = 0; i < PARAMETERS; i++)
+	for (i = 0; i < ARRAY_SIZE(parameters); i++)
 		if (!live || parameters[i].live)
 			printf("%s ", parameters[i].name);
 	puts("\"");
@@ -309,7 +303,7 @@ verbs_offer(const char *program)
 	fputs("\tlocal verbs=\"", stdout);
 	print_first_words();
 	fputs("\"\n\tlocal own=\"", stdout);
-	for (i = 0; i < OWN_OPTIONS; i++)
+	for (i = 0; i < ARRAY_SIZE(own_options); i++)
 		print_option(own_options[i].letter, own_options[i].name);
 	puts("\"\n\n\tcase $verb in\n\t\"\")\twords=$verbs ;;");
 	for (i = 0; i < VERBS; i++) {

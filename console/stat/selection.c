@@ -17,7 +17,6 @@ static const struct shown {
 #include <drover/tables/shown.def>
 #undef SHOWN
 };
-#define SHOWN_COUNT	ARRAY_SIZE(shown)
 
 static int
 report_no_memory(void)
@@ -69,7 +68,7 @@ add_default_columns(struct selection_table *to,
 	size_t i;
 	int status = 0;
 
-	for (i = 0; status == 0 && i < SHOWN_COUNT; i++)
+	for (i = 0; status == 0 && i < ARRAY_SIZE(shown); i++)
 		if (strcmp(shown[i].table, to->table.name) == 0 &&
 		    drover_column_find(segment, to->table.index,
 		    shown[i].column, &column) == 0)
@@ -412,54 +411,29 @@ compare_rows(const void *left, const void *right, void *context)
 	return result != 0 ? result : (a > b) - (a < b);
 }
 
-/*
- * Store up to "room" rows of one table and return their number. If "rows" is
- * NULL, return the number of slots instead.
- */
-static uint32_t
-add_rows(const struct drover_snapshot *snapshot, uint32_t table,
-    const void **rows, uint32_t room)
-{
-	uint32_t slots = drover_rows(snapshot, table), count = 0, i;
-	const void *row;
-
-	if (rows == NULL)
-		return slots;
-	for (i = 0; i < slots && count < room; i++) {
-		row = drover_row(snapshot, table, i);
-		if (row != NULL)
-			rows[count++] = row;
-	}
-	return count;
-}
-
-/* Like add_rows(), but include the table's continuation tables. */
-static uint32_t
-add_all_rows(const struct drover_snapshot *snapshot, uint32_t table,
-    const void **rows, uint32_t room)
-{
-	uint32_t count = 0;
-	int more = (int)table;
-
-	for (; more >= 0; more = drover_table_more(snapshot->segment,
-	    (uint32_t)more))
-		count += add_rows(snapshot, (uint32_t)more,
-		    rows == NULL ? NULL : rows + count, room - count);
-	return count;
-}
-
 const void **
 selection_rows(const struct selection_table *table,
     const struct drover_snapshot *snapshot, uint32_t *count)
 {
 	struct row_order order = { table, snapshot->segment };
-	uint32_t slots = add_all_rows(snapshot, table->table.index, NULL, 0);
-	const void **rows = slots == 0 ? NULL : calloc(slots, sizeof(*rows));
+	uint32_t first = table->table.index, slots = 0, i;
+	const void **rows, *row;
+	int part;
 
+	/* A large table is stored as a chain of continuation tables. */
+	for (part = (int)first; part >= 0;
+	    part = drover_table_more(snapshot->segment, (uint32_t)part))
+		slots += drover_rows(snapshot, (uint32_t)part);
 	*count = 0;
-	if (rows == NULL)
+	if (slots == 0 || (rows = calloc(slots, sizeof(*rows))) == NULL)
 		return NULL;
-	*count = add_all_rows(snapshot, table->table.index, rows, slots);
+	for (part = (int)first; part >= 0;
+	    part = drover_table_more(snapshot->segment, (uint32_t)part))
+		for (i = 0; i < drover_rows(snapshot, (uint32_t)part) &&
+		    *count < slots; i++)
+			if ((row = drover_row(snapshot, (uint32_t)part,
+			    i)) != NULL)
+				rows[(*count)++] = row;
 	if (table->sorted || table->number_count > 0)
 		qsort_r(rows, *count, sizeof(*rows), compare_rows, &order);
 	return rows;

@@ -22,7 +22,6 @@ void
 output_state(FILE *stream, const struct stat_source *source)
 {
 	char state[32], since[VALUE_BYTES];
-	const char *what = "showing the last known values";
 
 	if (source->liveness == DROVER_WRITER_ALIVE)
 		return;
@@ -32,18 +31,18 @@ output_state(FILE *stream, const struct stat_source *source)
 		fprintf(stream, "%s %s\n", state, source->path);
 		return;
 	}
-	figure_time(since, source->time_ns);
 	if (isnan(source->silent_seconds))
 		strcpy(since, "before the last reboot");
 	else
 		figure_time(since, source->time_ns -
 		    (int64_t)(source->silent_seconds * 1e9));
-	fprintf(stream, "%s since %s: the writer of %s (pid %lld) %s; %s\n",
-	    state, since, source->path, (long long)source->info.writer_pid,
+	fprintf(stream, "%s since %s: the writer of %s (pid %lld) %s; "
+	    "showing the last known values\n", state, since, source->path,
+	    (long long)source->info.writer_pid,
 	    source->liveness == DROVER_WRITER_HUNG ? "is not responding" :
 	    source->liveness == DROVER_WRITER_DEAD ? "exited unexpectedly" :
 	    source->liveness == DROVER_WRITER_CLOSED ? "shut down cleanly" :
-	    "was replaced", what);
+	    "was replaced");
 }
 
 static void

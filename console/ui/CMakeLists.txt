@@ -11,8 +11,7 @@ add_library(drover-ui STATIC
 	data/source.c data/source_api.c data/trend.c
 
 	status/backend_acts.c status/cluster_health.c status/drain.c
-	status/faults.c status/faults_related.c status/guards.c status/hurdles.c
-	status/members.c
+	status/faults.c status/guards.c status/hurdles.c status/members.c
 	status/node_health.c status/plans.c status/quorum.c
 	status/section_draw.c status/sections.c
 

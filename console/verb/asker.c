@@ -114,19 +114,6 @@ wait_for_activity(struct asker *asker)
 		clear_event(asker->wake);
 }
 
-static enum client_fault
-connect_client(struct asker *asker)
-{
-	enum client_fault fault;
-
-	if (asker->connected)
-		return CLIENT_OK;
-	fault = client_open(&asker->client, &asker->place,
-	    asker->timeout_ms);
-	asker->connected = true;
-	return fault;
-}
-
 static void
 disconnect(struct asker *asker)
 {
@@ -141,14 +128,17 @@ perform_request(struct asker *asker, struct asker_job *job)
 {
 	struct client_request request = { .method = job->method,
 		.target = job->target, .body = job->body };
-	int fault = (int)connect_client(asker);
+	int fault = CLIENT_OK;
 
-	if (fault == CLIENT_OK) {
+	if (!asker->connected)
+		fault = (int)client_open(&asker->client, &asker->place,
+		    asker->timeout_ms);
+	asker->connected = true;
+	if (fault == CLIENT_OK)
 		fault = (int)client_begin(&asker->client, &request,
 		    &job->answer.answer);
-		if (fault == CLIENT_OK)
-			fault = client_step(&asker->client);
-	}
+	if (fault == CLIENT_OK)
+		fault = client_step(&asker->client);
 	while (fault == -EINPROGRESS) {
 		wait_for_activity(asker);
 		if (is_unwanted(asker)) {

@@ -354,28 +354,20 @@ client_begin(struct api_client *client, const struct client_request *request,
 	return CLIENT_OK;
 }
 
-/*
- * Once the handshake is done, assume that the server has received the request.
- */
-static void
-note_sent(struct api_client *client)
-{
-	curl_off_t us = 0;
-
-	curl_easy_getinfo(client->handle, CURLINFO_PRETRANSFER_TIME_T, &us);
-	client->sent = us > 0;
-}
-
 static enum client_fault
 finish_request(struct api_client *client, CURLcode code)
 {
 	struct buf *body = &client->request.response;
 	struct answer *answer = client->answer;
 	const char *type = NULL;
+	curl_off_t us = 0;
 
-	note_sent(client);
-	/* There is no pretransfer time if the connection closes at once. */
-	client->sent = client->sent || code == CURLE_GOT_NOTHING ||
+	/*
+	 * Once the handshake is done, assume that the server got the request.
+	 * libcurl reports no such time if the connection closes at once.
+	 */
+	curl_easy_getinfo(client->handle, CURLINFO_PRETRANSFER_TIME_T, &us);
+	client->sent = us > 0 || code == CURLE_GOT_NOTHING ||
 	    code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR;
 	if (code != CURLE_OK)
 		return set_transfer_error(client, code);

@@ -6,6 +6,7 @@
 
 #include "config/value.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "text.h"
 #include "when.h"
 
@@ -23,16 +24,9 @@ const struct verb_option_row verb_options[VERB_OPTIONS] = {
 bool
 verb_takes(const struct verb *verb, enum verb_option option)
 {
-	const char *name = verb_options[option].name, *at;
-	size_t length;
+	const char *name = verb_options[option].name;
 
-	for (at = verb->options; *at != '\0'; at += length) {
-		at += strspn(at, " ");
-		length = strcspn(at, " ");
-		if (length == strlen(name) && strncmp(at, name, length) == 0)
-			return true;
-	}
-	return false;
+	return str_lists_word(verb->options, name, strlen(name));
 }
 
 const char *

@@ -8,6 +8,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -118,14 +119,12 @@ static bool
 nobody_listens(const char *path)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
-	int peer = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	bool nobody;
+	int peer;
 
-	if (peer == -1 || strlen(path) >= sizeof(address.sun_path)) {
-		if (peer != -1)
-			close(peer);
+	if (strlen(path) >= sizeof(address.sun_path) ||
+	    (peer = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) == -1)
 		return false;
-	}
 	strcpy(address.sun_path, path);
 	nobody = connect(peer, (const struct sockaddr *)&address,
 	    sizeof(address)) != 0 && (errno == ECONNREFUSED ||
@@ -198,13 +197,9 @@ static bool
 is_port(const char *text)
 {
 	size_t digits = strspn(text, "0123456789");
-	unsigned long port = 0;
 
-	if (digits == 0 || digits > 5 || text[digits] != '\0')
-		return false;
-	for (; *text != '\0'; text++)
-		port = port * 10 + (unsigned long)(*text - '0');
-	return port >= 1 && port <= 65535;
+	return digits <= 5 && text[digits] == '\0' && atoi(text) >= 1 &&
+	    atoi(text) <= 65535;
 }
 
 /* Split "text" in place, removing brackets. *port is NULL if it is absent. */

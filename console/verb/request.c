@@ -256,21 +256,11 @@ set_arguments(json_t *body, const struct verb_call *call,
 }
 
 static int
-set_span(json_t *body, const char *member, const char *text)
-{
-	int64_t span_ms = 0;
-
-	(void)verb_span(text, &span_ms);
-	return json_object_set_new(body, member, span_ms % 1000 == 0 ?
-	    json_integer(span_ms / 1000) :
-	    json_real((double)span_ms / 1000)) == 0 ? 0 : -ENOMEM;
-}
-
-static int
 set_option(json_t *body, const struct verb_option_row *row,
     const char *value, char complaint[VERB_COMPLAINT_BYTES])
 {
 	json_t *number = NULL;
+	int64_t ms = 0;
 
 	switch (row->type) {
 	case VERB_TYPE_FLAG:
@@ -283,7 +273,10 @@ set_option(json_t *body, const struct verb_option_row *row,
 		number = json_integer(strtoll(value, NULL, 10));
 		break;
 	case VERB_TYPE_SPAN:
-		return set_span(body, row->member, value);
+		(void)verb_span(value, &ms);
+		number = ms % 1000 == 0 ? json_integer(ms / 1000) :
+		    json_real((double)ms / 1000);
+		break;
 	case VERB_TYPE_TEXT:
 	case VERB_TYPE_MOMENT:
 		return set_text(body, row->member, value, complaint);

@@ -167,7 +167,6 @@ verb_find(int count, char *const *words, int *used,
 	char names[VERB_COMPLAINT_BYTES];
 	int several;
 
-	*used = 0;
 	for (*used = VERB_WORDS_MAX; *used > 0; --*used) {
 		if (count < *used)
 			continue;

@@ -15,7 +15,9 @@
 #include <unistd.h>
 
 #include "data/page_file.h"
+#include "lib/clock.h"
 #include "lib/spawn.h"
+#include "lib/util.h"
 #include "text.h"
 
 #define PAGE_BYTES_MAX	(4 << 20)
@@ -45,30 +47,17 @@ manual_release(struct manual *manual)
 	memset(manual, 0, sizeof(*manual));
 }
 
-static int
-remaining_ms(const struct timespec *start)
-{
-	struct timespec now;
-	long gone;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	gone = (now.tv_sec - start->tv_sec) * 1000 +
-	    (now.tv_nsec - start->tv_nsec) / 1000000;
-	return gone < FORMAT_MS_MAX ? (int)(FORMAT_MS_MAX - gone) : 0;
-}
-
 /* Read fd until end of file, the size limit or the timeout. May return NULL. */
 static char *
 read_all(int fd, int *length)
 {
 	struct pollfd wait = {fd, POLLIN, 0};
-	struct timespec start;
+	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + FORMAT_MS_MAX, left_ms;
 	char *text = NULL, *more;
 	int room = 0;
 	ssize_t n = 0;
 
 	*length = 0;
-	clock_gettime(CLOCK_MONOTONIC, &start);
 	do {
 		*length += (int)n;
 		if (*length + 65536 > room) {
@@ -80,7 +69,8 @@ read_all(int fd, int *length)
 				break;
 			text = more;
 		}
-		if (poll(&wait, 1, remaining_ms(&start)) <= 0)
+		left_ms = end_ms - clock_ms(CLOCK_MONOTONIC);
+		if (poll(&wait, 1, (int)MAX(left_ms, 0)) <= 0)
 			break;
 		n = read(fd, text + *length, (size_t)(room - *length));
 	} while (n > 0);
@@ -231,7 +221,7 @@ find_links(struct manual *manual, int line)
 	int error = 0;
 
 	/* Skip the header, the footer and headings, which are not indented. */
-	if (line == 0 || text[0] == '\0' || text[0] != ' ')
+	if (line == 0 || text[0] != ' ')
 		return 0;
 	while (error == 0 && (open = strchr(open, '(')) != NULL) {
 		const char *from = open;
@@ -272,9 +262,7 @@ manual_load(struct manual *manual, const char *name, int width, bool ascii)
 	char path[PATH_MAX], *text = NULL;
 	int error, length = 0;
 
-	width -= 2;
-	width = width > MOST_WIDTH ? MOST_WIDTH : width;
-	width = width < LEAST_WIDTH ? LEAST_WIDTH : width;
+	width = MAX(MIN(width - 2, MOST_WIDTH), LEAST_WIDTH);
 	error = page_file_find(name, path, sizeof(path));
 	if (error != 0)
 		return error;

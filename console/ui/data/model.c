@@ -183,13 +183,10 @@ model_backend(const struct model *model, const char *node, const char *name)
 bool
 model_has_others(const struct model *model)
 {
-	uint32_t slot;
-	int nodes = 0;
+	const void *first = model_next(model, DROVER_TABLE_NODE, NULL);
 
-	for (slot = 0; slot < model->table[DROVER_TABLE_NODE].slots &&
-	    nodes < 2; slot++)
-		nodes += model_row(model, DROVER_TABLE_NODE, slot) != NULL;
-	return nodes > 1;
+	return first != NULL &&
+	    model_next(model, DROVER_TABLE_NODE, first) != NULL;
 }
 
 uint64_t

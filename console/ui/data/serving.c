@@ -88,19 +88,15 @@ backend_key(const char *node, const char *backend)
 static void
 note_backends(struct ui_serving *serving, const struct model *model)
 {
-	const struct model_table *backends =
-	    &model->table[DROVER_TABLE_BACKEND];
-	const struct drover_backend_row *row;
-	uint32_t slot;
+	const struct drover_backend_row *row = NULL;
 
-	if (lookup_begin(&serving->backends, backends->slots) != 0)
+	if (lookup_begin(&serving->backends,
+	    model->table[DROVER_TABLE_BACKEND].slots) != 0)
 		return;
-	for (slot = 0; slot < backends->slots; slot++) {
-		row = model_row(model, DROVER_TABLE_BACKEND, slot);
-		if (row != NULL)
-			lookup_put(&serving->backends,
-			    backend_key(row->node, row->name), slot);
-	}
+	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL)
+		lookup_put(&serving->backends,
+		    backend_key(row->node, row->name),
+		    model_slot(model, DROVER_TABLE_BACKEND, row));
 }
 
 static uint64_t
@@ -118,7 +114,7 @@ find_backend(const struct model *model, const struct drover_model_row *replica)
 }
 
 static bool
-is_mute(const struct drover_backend_row *backend)
+is_silent(const struct drover_backend_row *backend)
 {
 	return backend != NULL && (backend->state ==
 	    DROVER_BACKEND_STATE_SILENT ||
@@ -144,7 +140,7 @@ classify_replica(const struct model *model, const struct drover_model_row *row,
 	if (serving_is_away(serving, row->node))
 		return "is down";
 	*whole_node = false;
-	if (is_mute(backend))
+	if (is_silent(backend))
 		return backend->state == DROVER_BACKEND_STATE_DOWN ? "is down" :
 		    "is not responding";
 	if (route != NULL && route->health == DROVER_HEALTH_HUNG)
@@ -193,7 +189,7 @@ serving_is_pulling(const struct ui_serving *serving,
 }
 
 static void
-note_copies(struct ui_serving *serving, const struct model *model)
+note_replicas(struct ui_serving *serving, const struct model *model)
 {
 	const struct drover_transfer_row *transfer = NULL;
 	const struct drover_model_row *row = NULL;
@@ -219,7 +215,7 @@ note_copies(struct ui_serving *serving, const struct model *model)
 			continue;
 		served->copies++;
 		served->copy = model_slot(model, DROVER_TABLE_MODEL, row);
-		served->mute += is_mute(find_backend(model, row));
+		served->mute += is_silent(find_backend(model, row));
 	}
 	while ((transfer = model_next(model, DROVER_TABLE_TRANSFER,
 	    transfer)) != NULL)
@@ -433,7 +429,7 @@ serving_note(struct ui_serving *serving, const struct model *model)
 	note_nodes(serving, model);
 	note_backends(serving, model);
 	note_routes(serving, model);
-	note_copies(serving, model);
+	note_replicas(serving, model);
 	note_queues(serving, model);
 	note_totals(serving);
 	note_keys(serving, model);

@@ -13,6 +13,7 @@
 
 #include "data/source_parts.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "shm/place.h"
 #include "who_may.h"
 
@@ -40,8 +41,7 @@ static int
 read_whole(const char *path, void **bytes, size_t *length)
 {
 	struct stat status;
-	size_t got = 0;
-	ssize_t n = 1;
+	ssize_t got = 0;
 	int error = 0, fd;
 
 	fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -54,18 +54,9 @@ read_whole(const char *path, void **bytes, size_t *length)
 	else if ((*bytes = aligned_alloc(4096,
 	    ((size_t)status.st_size + 4096) & ~(size_t)4095)) == NULL)
 		error = -ENOMEM;
-	if (error != 0)
-		goto out;
-	while (got < (size_t)status.st_size && n > 0) {
-		n = read(fd, (char *)*bytes + got,
-		    (size_t)status.st_size - got);
-		if (n < 0)
-			error = -errno;
-		else
-			got += (size_t)n;
-	}
-	*length = got;
-out:
+	else if ((got = file_read_all(fd, *bytes, (size_t)status.st_size)) < 0)
+		error = (int)got;
+	*length = (size_t)got;
 	close(fd);
 	return error;
 }

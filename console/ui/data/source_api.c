@@ -9,6 +9,7 @@
 
 #include "data/source_parts.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "text.h"
 
@@ -64,17 +65,14 @@ source_explain_reply(const struct answer *answer, char *problem,
 {
 	json_t *object = json_loadb(answer->body, answer->length, 0, NULL);
 	const json_t *reply = json_object_get(object, "reply");
-	const char *text = json_string_value(json_object_get(reply, "text"));
-	const char *detail = json_string_value(json_object_get(reply,
-	    "detail"));
-	char clean[200], more[100] = "";
+	const char *text = json_get_string(reply, "text");
+	char clean[200], more[100];
 
 	text_clean(clean, sizeof(clean), text != NULL ? text :
 	    "invalid response from droverd");
-	if (detail != NULL && *detail != '\0')
-		text_clean(more, sizeof(more), detail);
+	text_clean(more, sizeof(more), json_get_text(reply, "detail"));
 	snprintf(problem, size, "%lld %s%s%s", text != NULL ?
-	    (long long)json_integer_value(json_object_get(reply, "number")) :
+	    (long long)json_get_integer(reply, "number") :
 	    (long long)answer->status, clean, *more != '\0' ? ": " : "",
 	    more);
 	json_decref(object);

@@ -329,8 +329,8 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 	str_copy(curve.node, sizeof(curve.node), graph_is_model(&curve) ?
 	    TRAFFIC_NODE : node);
 	for (i = 0; i < ARRAY_SIZE(usual_curves); i++)
-		if (*metric == '\0' && strncmp(object, usual_curves[i].prefix,
-		    strlen(usual_curves[i].prefix)) == 0)
+		if (*metric == '\0' &&
+		    str_has_prefix(object, usual_curves[i].prefix))
 			usual = usual_curves[i].metrics;
 	if (usual == NULL)
 		return add_curve(graph, &curve, metric, complaint, size);
@@ -445,8 +445,7 @@ graph_columns(const struct graph *graph, int width, enum glyph_mode mode)
 	int cells = width - axes * GRAPH_AXIS - 1;
 	int across = canvas_across(mode);
 
-	return cells < 4 ? 0 : cells * across > HISTORY_COLUMNS_MAX ?
-	    HISTORY_COLUMNS_MAX : cells * across;
+	return cells < 4 ? 0 : MIN(cells * across, HISTORY_COLUMNS_MAX);
 }
 
 /* Round up to a regular interval, so that column boundaries stay fixed. */
@@ -586,11 +585,8 @@ void
 graph_zoom(struct graph *graph, int wider)
 {
 	graph->chosen = graph->stale = true;
-	graph->window += wider;
-	if (graph->window < 0)
-		graph->window = 0;
-	if (graph->window >= graph_window_count)
-		graph->window = graph_window_count - 1;
+	graph->window = MIN(MAX(graph->window + wider, 0),
+	    graph_window_count - 1);
 }
 
 void
@@ -613,11 +609,7 @@ graph_move_cursor(struct graph *graph, int columns)
 		    graph->columns - 1;
 		return;
 	}
-	graph->at += columns;
-	if (graph->at >= graph->columns)
-		graph->at = graph->columns - 1;
-	if (graph->at < 0)
-		graph->at = 0;
+	graph->at = MAX(MIN(graph->at + columns, graph->columns - 1), 0);
 }
 
 void

@@ -18,7 +18,7 @@
 #include "draw/key_code.h"
 
 #define ESCAPE_MS	25
-#define FAREWELL_MS	200	/* wait for a slow terminal on exit */
+#define EXIT_WAIT_MS	200	/* wait for a slow terminal on exit */
 
 #define SELECTED_GREY	238
 
@@ -52,11 +52,9 @@ static int
 reopen_terminal(int fd)
 {
 	char path[64];
-	int own;
 
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	own = open(path, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-	return own;
+	return open(path, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 }
 
 static void
@@ -133,7 +131,7 @@ flush_output(struct term *term)
 	long sent = send_frame(term);
 
 	while (sent >= 0 && term->pending_bytes > 0 &&
-	    poll(&wait, 1, FAREWELL_MS) == 1 &&
+	    poll(&wait, 1, EXIT_WAIT_MS) == 1 &&
 	    (wait.revents & (POLLERR | POLLHUP | POLLNVAL)) == 0)
 		if (send_pending(term) != -EAGAIN)
 			return;

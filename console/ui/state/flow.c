@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "draw/key_code.h"
+#include "lib/util.h"
 #include "option.h"
 #include "state/ui.h"
 #include "text.h"
@@ -138,18 +139,11 @@ queue_request(struct ui *ui, enum flow_state state, json_t *body)
 	ui->want |= WANT_ASK;
 }
 
-static json_t *
-copy_body(const struct flow *flow)
-{
-	return flow->act.body == NULL ? NULL :
-	    json_deep_copy(flow->act.body);
-}
-
 static void
 request_preview(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
-	json_t *body = copy_body(flow);
+	json_t *body = json_deep_copy(flow->act.body);
 
 	flow->looks++;
 	json_object_set_new(body, "preview", json_true());
@@ -163,7 +157,7 @@ static void
 submit_action(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
-	json_t *body = copy_body(flow);
+	json_t *body = json_deep_copy(flow->act.body);
 	char id[FLOW_ID_BYTES + 16];
 
 	/* A refused request has used up its ID, so a retry needs a new one. */
@@ -194,7 +188,8 @@ start_action(struct ui *ui)
 	flow->following = false;
 	flow->last = flow->act.follows;
 	if (flow->act.reads)
-		queue_request(ui, FLOW_PREVIEW_WAIT, copy_body(flow));
+		queue_request(ui, FLOW_PREVIEW_WAIT,
+		    json_deep_copy(flow->act.body));
 	else if (flow->act.previews)
 		request_preview(ui);
 	else
@@ -316,11 +311,7 @@ handle_enter(struct ui *ui)
 static void
 scroll_dialog(struct flow *flow, int rows)
 {
-	flow->top += rows;
-	if (flow->top > flow->rows - flow->page)
-		flow->top = flow->rows - flow->page;
-	if (flow->top < 0)
-		flow->top = 0;
+	flow->top = MAX(MIN(flow->top + rows, flow->rows - flow->page), 0);
 	flow->last = flow->act.follows &&
 	    flow->top >= flow->rows - flow->page;
 }

@@ -421,15 +421,8 @@ add_member(struct ui *ui, const char *path, const json_t *value, int depth)
 static bool
 is_common_member(const char *name)
 {
-	static const char *const usual[] = {"reply", "token", "changes",
-		"errors", "request", "index", "repeated", "subject", "have",
-		"need"};
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(usual); i++)
-		if (strcmp(usual[i], name) == 0)
-			return true;
-	return false;
+	return str_lists_word("reply token changes errors request index "
+	    "repeated subject have need", name, strlen(name));
 }
 
 void
@@ -441,10 +434,10 @@ flow_add_object(struct ui *ui, const json_t *object)
 	json_t *value;
 
 	flow_add_changes(ui, object);
-	if (token != NULL)
+	if (token != NULL) {
 		flow_add(ui, ROLE_STRONG, "token", "%s", token);
-	if (token != NULL)
 		flow_add(ui, ROLE_WARNING, "", "It will not be shown again.");
+	}
 	json_object_foreach((json_t *)object, name, value)
 		if (!is_common_member(name))
 			add_member(ui, name, value, 0);

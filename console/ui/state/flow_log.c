@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/json_get.h"
 #include "request.h"
 #include "state/flow.h"
 #include "state/ui.h"
@@ -24,21 +25,17 @@ add_line(struct ui *ui, const char *text)
 void
 flow_show_log(struct ui *ui, json_t *answer)
 {
-	const char *source = json_string_value(json_object_get(answer,
-	    "source"));
-	const char *cursor = json_string_value(json_object_get(answer,
-	    "cursor"));
 	const json_t *line;
 	size_t i;
 
 	if (ui->flow.line_count == 0)
-		flow_add(ui, ROLE_DIM, "", "# %s", source == NULL ? "" :
-		    source);
+		flow_add(ui, ROLE_DIM, "", "# %s",
+		    json_get_text(answer, "source"));
 	json_array_foreach(json_object_get(answer, "lines"), i, line)
 		if (json_is_string(line))
 			add_line(ui, json_string_value(line));
 	str_copy(ui->flow.cursor, sizeof(ui->flow.cursor),
-	    cursor == NULL ? "" : cursor);
+	    json_get_text(answer, "cursor"));
 }
 
 void

@@ -126,16 +126,14 @@ show_config(struct ui *ui, json_t *answer)
 static void
 show_record(struct ui *ui, const json_t *act)
 {
-	long long reply = (long long)json_integer_value(json_object_get(act,
-	    "reply"));
+	long long reply = json_get_integer(act, "reply");
 	const char *old = json_get_text(act, "old");
 	const char *new = json_get_text(act, "new");
 	const char *note = json_get_text(act, "note");
 	char when[FORMAT_BYTES], what[256];
 	bool refused = reply >= FLOW_REFUSED;
 
-	format_date(when, (int64_t)json_integer_value(json_object_get(act,
-	    "time")));
+	format_date(when, json_get_integer(act, "time"));
 	if (refused)
 		snprintf(what, sizeof(what), "! refused %lld", reply);
 	else

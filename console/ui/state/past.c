@@ -24,7 +24,6 @@ static const struct {
 	int64_t		 seconds;
 } paces[] = { { "1s", 1 }, { "10s", 10 }, { "1min", 60 }, { "10min", 600 },
 	{ "1h", 3600 } };
-#define PACES	(int)(ARRAY_SIZE(paces))
 
 static int
 open_reader(struct past *past, const struct ui_source *source)
@@ -350,11 +349,7 @@ past_step(struct ui *ui, const struct model *model, int steps)
 void
 past_pace(struct ui *ui, int longer)
 {
-	ui->pace += longer;
-	if (ui->pace < 0)
-		ui->pace = 0;
-	if (ui->pace >= PACES)
-		ui->pace = PACES - 1;
+	ui->pace = MIN(MAX(ui->pace + longer, 0), (int)ARRAY_SIZE(paces) - 1);
 	ui_say(ui, false, "[ and ] now step by %s", paces[ui->pace].name);
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "state/flow_verb.h"
 #include "state/ui.h"
 
@@ -94,13 +95,11 @@ void
 roll_accepted(struct ui *ui)
 {
 	const struct flow *flow = &ui->flow;
-	const char *reason = json_string_value(json_object_get(
-	    flow->act.body, "reason"));
 	uint64_t mark = model_node_hash(flow->act.name);
 
 	memset(&ui->roll, 0, sizeof(ui->roll));
 	str_copy(ui->roll.reason, sizeof(ui->roll.reason),
-	    reason != NULL ? reason : "");
+	    json_get_text(flow->act.body, "reason"));
 	ui->roll.deadline_s = flow_deadline_s(flow);
 	if (ui_has(ui->marks, ui->mark_count, mark))
 		ui_toggle(ui->marks, &ui->mark_count, mark);

@@ -241,8 +241,6 @@ ui_tick(struct ui *ui)
 	if (ui->message_ticks == 0 && !ui->message_bad)
 		ui->message[0] = '\0';
 	flow_tick(ui);
-	if (ui->outlook.ticks > 0)
-		ui->outlook.ticks--;
-	if (ui->usage.ticks > 0)
-		ui->usage.ticks--;
+	count_down(&ui->outlook.ticks);
+	count_down(&ui->usage.ticks);
 }

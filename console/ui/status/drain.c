@@ -8,8 +8,6 @@
 #include "draw/format.h"
 #include "draw/sign.h"
 
-#define WORD(dictionary, name, value, text)	[value] = text,
-
 unsigned int
 drain_state(const struct drover_node_row *node)
 {
@@ -23,11 +21,8 @@ drain_state(const struct drover_node_row *node)
 const char *
 drain_word(const struct drover_node_row *node)
 {
-	static const char *const words[] = {DROVER_DICTIONARY_NODE_DRAIN(WORD)};
-
-	if (node->drain == DROVER_NODE_DRAIN_NONE)
-		return "";
-	return node->drain < ARRAY_SIZE(words) ? words[node->drain] : "?";
+	return node->drain == DROVER_NODE_DRAIN_NONE ? "" :
+	    sign_node_drain(node->drain).word;
 }
 
 void

@@ -1,7 +1,59 @@
 #include "status/faults.h"
 
+#include <string.h>
+
+#include "data/fault_metric.h"
+
 bool
 fault_is_trouble(const struct drover_fault_row *row)
 {
 	return !fault_is_over(row) && row->severity != DROVER_SEVERITY_INFO;
+}
+
+const struct drover_fault_row *
+fault_next_unusual(const struct model *model, const char *node,
+    const struct drover_fault_row *row)
+{
+	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL)
+		if (!fault_is_over(row) && strcmp(row->node, node) == 0 &&
+		    fault_class_is_unusual(row->class))
+			break;
+	return row;
+}
+
+const struct drover_fault_row *
+fault_of_prediction(const struct model *model,
+    const struct drover_prediction_row *prediction)
+{
+	int64_t end = prediction->outcome == DROVER_OUTCOME_OPEN ? INT64_MAX :
+	    prediction->settled;
+	const struct drover_fault_row *row = NULL, *found = NULL;
+
+	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL)
+		if (strcmp(row->class, prediction->class) == 0 &&
+		    strcmp(row->target, prediction->target) == 0 &&
+		    strcmp(row->device, prediction->device) == 0 &&
+		    row->since <= end && (row->ended == 0 ||
+		    row->ended >= prediction->made) &&
+		    (found == NULL || row->id > found->id))
+			found = row;
+	return found;
+}
+
+static const struct drover_fault_row *
+find_fault(const void *model, int64_t id)
+{
+	const struct drover_fault_row *row = NULL;
+
+	do
+		row = model_next(model, DROVER_TABLE_FAULT, row);
+	while (row != NULL && row->id != id);
+	return row;
+}
+
+int
+fault_order(const struct model *model, const struct drover_fault_row *a,
+    const struct drover_fault_row *b)
+{
+	return fault_set_order(&(struct fault_set){ find_fault, model }, a, b);
 }

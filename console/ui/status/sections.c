@@ -11,54 +11,30 @@
 #include "status/members.h"
 #include "text.h"
 
-#define DEVICE(title, name, unit, width)				\
-	{title, offsetof(struct drover_device_row, name), UNIT_##unit,	\
-	    width, FIELD_F64, NULL}
-#define BACKEND(title, name, unit, width)				\
-	{title, offsetof(struct drover_backend_row, name), UNIT_##unit,	\
-	    width, FIELD_F64, NULL}
-#define MODEL(title, name, unit, width, type)				\
-	{title, offsetof(struct drover_model_row, name), UNIT_##unit,	\
+#define FIELD(table, title, name, unit, width, type)			\
+	{title, offsetof(struct drover_##table##_row, name), UNIT_##unit, \
 	    width, FIELD_##type, NULL}
-#define PROCESS(title, name, unit, width, type)				\
-	{title, offsetof(struct drover_process_row, name), UNIT_##unit,	\
-	    width, FIELD_##type, NULL}
-
-#define DRAIN(title, name, unit, width, type)				\
-	{title, offsetof(struct drover_node_row, name), UNIT_##unit,	\
-	    width, FIELD_##type, NULL}
-#define HOLD(title, name, unit, width, type)				\
-	{title, offsetof(struct drover_hold_row, name), UNIT_##unit,	\
-	    width, FIELD_##type, NULL}
-#define MEMBER(title, name, unit, width, type)				\
-	{title, offsetof(struct drover_member_row, name), UNIT_##unit,	\
-	    width, FIELD_##type, NULL}
-#define NOTE(title, name, unit, width, type)				\
-	{title, offsetof(struct drover_note_row, name), UNIT_##unit,	\
-	    width, FIELD_##type, NULL}
-
-#define FAULT(title, name, unit, width, type)				\
-	{title, offsetof(struct drover_fault_row, name), UNIT_##unit,	\
-	    width, FIELD_##type, NULL}
+#define DEVICE(...)	FIELD(device, __VA_ARGS__, F64)
+#define BACKEND(...)	FIELD(backend, __VA_ARGS__, F64)
 
 static const struct section_field fault_fields[] = {
-	FAULT("for", since, seconds, 6, SINCE),
+	FIELD(fault, "for", since, seconds, 6, SINCE),
 };
 
 static const struct section_field hold_fields[] = {
-	HOLD("number", id, code, 6, I64),
-	HOLD("ends in", until, seconds, 7, UNTIL),
+	FIELD(hold, "number", id, code, 6, I64),
+	FIELD(hold, "ends in", until, seconds, 7, UNTIL),
 };
 
 static const struct section_field drain_fields[] = {
-	DRAIN("for", drain_since, seconds, 6, SINCE),
-	DRAIN("ends in", drain_deadline, seconds, 7, UNTIL),
-	DRAIN("in flight", in_flight, count, 9, F64),
+	FIELD(node, "for", drain_since, seconds, 6, SINCE),
+	FIELD(node, "ends in", drain_deadline, seconds, 7, UNTIL),
+	FIELD(node, "in flight", in_flight, count, 9, F64),
 };
 
 static const struct section_field note_fields[] = {
-	NOTE("number", id, code, 6, I64),
-	NOTE("age", time, seconds, 6, SINCE),
+	FIELD(note, "number", id, code, 6, I64),
+	FIELD(note, "age", time, seconds, 6, SINCE),
 };
 
 /* The most useful fields come first, because a narrow screen drops the rest. */
@@ -67,14 +43,14 @@ static const struct section_field member_fields[] = {
 	{"chain", 0, UNIT_none, 7, FIELD_F64, member_chain},
 	{"link", 0, UNIT_none, 6, FIELD_F64, member_link},
 	{"valid", 0, UNIT_none, 6, FIELD_F64, member_certificate},
-	MEMBER("term", term, code, 5, I64),
-	MEMBER("applied", applied_index, code, 9, I64),
-	MEMBER("commit", commit_index, code, 9, I64),
-	MEMBER("write", append_mean, ms, 6, F64),
-	MEMBER("longest", append_longest, ms, 7, F64),
-	MEMBER("log", log_size, bytes, 6, F64),
-	MEMBER("state", state_size, bytes, 6, F64),
-	MEMBER("open", outstanding, count, 5, F64),
+	FIELD(member, "term", term, code, 5, I64),
+	FIELD(member, "applied", applied_index, code, 9, I64),
+	FIELD(member, "commit", commit_index, code, 9, I64),
+	FIELD(member, "write", append_mean, ms, 6, F64),
+	FIELD(member, "longest", append_longest, ms, 7, F64),
+	FIELD(member, "log", log_size, bytes, 6, F64),
+	FIELD(member, "state", state_size, bytes, 6, F64),
+	FIELD(member, "open", outstanding, count, 5, F64),
 };
 
 static const struct section_field backend_fields[] = {
@@ -94,11 +70,11 @@ static const struct section_field backend_fields[] = {
 };
 
 static const struct section_field model_fields[] = {
-	MODEL("size", size, bytes, 6, F64),
-	MODEL("memory", memory, bytes, 6, F64),
-	MODEL("VRAM", memory_gpu, bytes, 6, F64),
-	MODEL("context", context, tokens, 7, F64),
-	MODEL("unload in", expires, seconds, 9, UNTIL),
+	FIELD(model, "size", size, bytes, 6, F64),
+	FIELD(model, "memory", memory, bytes, 6, F64),
+	FIELD(model, "VRAM", memory_gpu, bytes, 6, F64),
+	FIELD(model, "context", context, tokens, 7, F64),
+	FIELD(model, "unload in", expires, seconds, 9, UNTIL),
 };
 
 static const struct section_field gpu_fields[] = {
@@ -149,11 +125,11 @@ static const struct section_field sensor_fields[] = {
 };
 
 static const struct section_field process_fields[] = {
-	PROCESS("pid", pid, code, 7, I64),
-	PROCESS("CPU", cpu, percent, 5, F64),
-	PROCESS("memory", memory, bytes, 6, F64),
-	PROCESS("for", started, seconds, 6, SINCE),
-	PROCESS("restarts", restarts, count, 8, F64),
+	FIELD(process, "pid", pid, code, 7, I64),
+	FIELD(process, "CPU", cpu, percent, 5, F64),
+	FIELD(process, "memory", memory, bytes, 6, F64),
+	FIELD(process, "for", started, seconds, 6, SINCE),
+	FIELD(process, "restarts", restarts, count, 8, F64),
 };
 
 static struct sign
