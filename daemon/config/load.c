@@ -13,22 +13,13 @@
 
 #define BYTE_ORDER_MARK	"\xef\xbb\xbf"
 
-static void
-origin_free(struct origin *origin)
-{
-	size_t i;
-
-	for (i = 0; i < CONFIG_LISTS; i++)
-		free(origin->members[i]);
-	free(origin);
-}
-
 int
 config_load_text(struct config **config, const char *name, const char *text,
     size_t length, struct config_errors *errors)
 {
 	struct complaints complaints = { .file = name, .errors = errors };
 	struct origin *origin = calloc(1, sizeof(*origin));
+	size_t i;
 
 	*config = calloc(1, sizeof(**config));
 	if (*config == NULL || origin == NULL ||
@@ -44,8 +35,9 @@ config_load_text(struct config **config, const char *name, const char *text,
 		rules_check(*config, origin, &complaints);
 	complaints_sort(&complaints);
 out:
-	if (origin != NULL)
-		origin_free(origin);
+	for (i = 0; origin != NULL && i < CONFIG_LISTS; i++)
+		free(origin->members[i]);
+	free(origin);
 	if (complaints.error != 0) {
 		config_free(*config);
 		*config = NULL;

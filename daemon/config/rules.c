@@ -36,26 +36,18 @@ mark_of(const struct origin *origin, const char *path)
 	return &origin->parameters[index];
 }
 
-/* Return the index of a list.  As in member_find(), the name must exist. */
-static size_t
-list_find(const char *name)
+const struct mark *
+rules_mark(const struct origin *origin, const char *list_name, size_t item,
+    const char *name)
 {
-	size_t i = 0;
+	size_t list = 0, member = 0;
 
-	while (strcmp(config_lists[i].name, name) != 0)
-		i++;
-	return i;
-}
-
-static size_t
-member_find(size_t list, const char *name)
-{
-	size_t i = 0;
-
-	while (strcmp(config_members[config_lists[list].first + i].name,
+	while (strcmp(config_lists[list].name, list_name) != 0)
+		list++;
+	while (strcmp(config_members[config_lists[list].first + member].name,
 	    name) != 0)
-		i++;
-	return i;
+		member++;
+	return origin_member(origin, list, item, member);
 }
 
 static struct side
@@ -179,18 +171,18 @@ static void
 check_users(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
 {
-	size_t list = list_find("backends");
-	size_t member = member_find(list, "user"), i;
+	const struct mark *mark;
 	const char *user;
+	size_t i;
 
 	if (!complaints->errors->asks_users)
 		return;
 	for (i = 0; i < config->backend_count; i++) {
 		user = config->backends[i].user;
-		if (user[0] != '\0' && !origin_member(origin, list, i,
-		    member)->refused && getpwnam(user) == NULL)
-			complain(complaints, origin_member(origin, list, i,
-			    member), "backends[%zu].user: there is no user "
+		mark = rules_mark(origin, "backends", i, "user");
+		if (user[0] != '\0' && !mark->refused && getpwnam(user) == NULL)
+			complain(complaints, mark,
+			    "backends[%zu].user: there is no user "
 			    "\"%s\"; allowed: a user on this machine", i, user);
 	}
 }
@@ -272,35 +264,25 @@ check_certificate(const struct config *config, const struct origin *origin,
 }
 
 static void
-check_telemetry(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
-{
-	check_file(complaints, mark_of(origin, "telemetry.headers"),
-	    "telemetry.headers", config->telemetry.headers);
-	check_file(complaints, mark_of(origin, "telemetry.certificate"),
-	    "telemetry.certificate", config->telemetry.certificate);
-}
-
-static void
 check_backend_access(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
 {
-	size_t list = list_find("backends");
-	size_t member = member_find(list, "key_file"), i;
 	const struct config_backend_entry *entry = config->backends;
+	const struct mark *mark;
 	char path[48];
+	size_t i;
 
 	for (i = 0; i < config->backend_count; i++, entry++) {
 		snprintf(path, sizeof(path), "backends[%zu].key_file", i);
-		check_file(complaints, origin_member(origin, list, i, member),
-		    path, entry->key_file);
+		mark = rules_mark(origin, "backends", i, "key_file");
+		check_file(complaints, mark, path, entry->key_file);
 		if (entry->url_secret != NULL && entry->key_file[0] != '\0')
-			complain(complaints, origin_member(origin, list, i,
-			    member), "%s: the url has credentials too; "
+			complain(complaints, mark,
+			    "%s: the url has credentials too; "
 			    "allowed: only one of them", path);
 		snprintf(path, sizeof(path), "backends[%zu].ca", i);
-		check_file(complaints, origin_member(origin, list, i,
-		    member_find(list, "ca")), path, entry->ca);
+		check_file(complaints, rules_mark(origin, "backends", i, "ca"),
+		    path, entry->ca);
 	}
 }
 
@@ -309,14 +291,14 @@ static void
 check_own_port(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
 {
-	size_t list = list_find("backends");
-	size_t member = member_find(list, "url"), i;
+	size_t i;
 
 	for (i = 0; i < config->backend_count; i++)
 		if (config->backends[i].url != NULL && config_is_own_router(
 		    config, config->backends[i].url))
-			complain(complaints, origin_member(origin, list, i,
-			    member), "backends[%zu].url: \"%s\" is where "
+			complain(complaints,
+			    rules_mark(origin, "backends", i, "url"),
+			    "backends[%zu].url: \"%s\" is where "
 			    "drover's own router listens; allowed: another "
 			    "port, or another router.listen", i,
 			    config->backends[i].url);
@@ -349,9 +331,8 @@ check_spread(const struct config *config, const struct origin *origin,
 {
 	const struct config_backend_entry *backend = &config->backends[i];
 	const char *rest = backend->spread, *why;
-	size_t list = list_find("backends"), count = 0;
-	const struct mark *mark = origin_member(origin, list, i,
-	    member_find(list, "spread"));
+	size_t count = 0;
+	const struct mark *mark = rules_mark(origin, "backends", i, "spread");
 	char name[GROUP_NAME_BYTES];
 
 	for (; group_next(&rest, name); count++) {
@@ -376,15 +357,15 @@ check_hosted(const struct config *config, const struct origin *origin,
     struct complaints *complaints, size_t i)
 {
 	const struct config_backend_entry *backend = &config->backends[i];
-	size_t list = list_find("backends");
 
 	if (backend->hosted && (backend->unit[0] != '\0' ||
 	    backend->command[0] != '\0' || backend->models[0] != '\0' ||
 	    backend->tune[0] != '\0'))
-		complain(complaints, origin_member(origin, list, i,
-		    member_find(list, "hosted")), "backends[%zu].hosted: "
-		    "drover does not manage a hosted API; allowed: only "
-		    "without unit, command, models and tune", i);
+		complain(complaints,
+		    rules_mark(origin, "backends", i, "hosted"),
+		    "backends[%zu].hosted: drover does not manage a hosted "
+		    "API; allowed: only without unit, command, models and tune",
+		    i);
 }
 
 /* List the knobs that apply to the backend, as "slots, kv, context". */
@@ -405,9 +386,7 @@ check_tune(const struct config *config, const struct origin *origin,
     struct complaints *complaints, size_t i)
 {
 	const struct config_backend_entry *backend = &config->backends[i];
-	size_t list = list_find("backends");
-	const struct mark *mark = origin_member(origin, list, i,
-	    member_find(list, "tune"));
+	const struct mark *mark = rules_mark(origin, "backends", i, "tune");
 	char name[GROUP_NAME_BYTES], allowed[128] = "";
 	const char *rest = backend->tune;
 	enum knob_number knob;
@@ -435,20 +414,22 @@ static void
 check_peers(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
 {
-	size_t list = list_find("peers"), member = member_find(list, "url"), i;
+	const struct mark *mark;
 	const char *url;
+	size_t i;
 
 	for (i = 0; i < config->peer_count; i++) {
 		url = config->peers[i].url;
+		mark = rules_mark(origin, "peers", i, "url");
 		if (url != NULL && config_is_own_router(config, url))
-			complain(complaints, origin_member(origin, list, i,
-			    member), "peers[%zu].url: \"%s\" is where the "
+			complain(complaints, mark,
+			    "peers[%zu].url: \"%s\" is where the "
 			    "router of this node listens; allowed: the router "
 			    "of another cluster", i, url);
 		else if (url != NULL && url[0] != '\0' &&
 		    strchr(strstr(url, "://") + 3, '/') != NULL)
-			complain(complaints, origin_member(origin, list, i,
-			    member), "peers[%zu].url: \"%s\" has a path; "
+			complain(complaints, mark,
+			    "peers[%zu].url: \"%s\" has a path; "
 			    "allowed: https://HOST:PORT or http://HOST:PORT",
 			    i, url);
 	}
@@ -498,16 +479,14 @@ static void
 check_policies(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
 {
-	size_t list = list_find("policies"), i;
 	const struct mark *class, *allow;
 	const char *meant, *word;
 	char words[512], *rest;
+	size_t i;
 
 	for (i = 0; i < config->policy_count; i++) {
-		class = origin_member(origin, list, i, member_find(list,
-		    "class"));
-		allow = origin_member(origin, list, i, member_find(list,
-		    "allow"));
+		class = rules_mark(origin, "policies", i, "class");
+		allow = rules_mark(origin, "policies", i, "allow");
 		meant = class->refused ? NULL :
 		    rules_class_meant(config->policies[i].class);
 		if (meant != NULL)
@@ -548,7 +527,10 @@ rules_check(const struct config *config, const struct origin *origin,
 	check_library(config, origin, complaints);
 	check_listen(config, origin, complaints);
 	check_certificate(config, origin, complaints);
-	check_telemetry(config, origin, complaints);
+	check_file(complaints, mark_of(origin, "telemetry.headers"),
+	    "telemetry.headers", config->telemetry.headers);
+	check_file(complaints, mark_of(origin, "telemetry.certificate"),
+	    "telemetry.certificate", config->telemetry.certificate);
 	check_backend_access(config, origin, complaints);
 	check_users(config, origin, complaints);
 	for (i = 0; i < config->backend_count; i++) {

@@ -14,6 +14,9 @@ bool	rules_broken(const struct config *config,
 /* Return NULL if pattern matches a fault class, or else the closest class. */
 const char *rules_class_meant(const char *pattern);
 
+/* Return the position of a member of a list item.  The names must exist. */
+const struct mark *rules_mark(const struct origin *origin,
+	    const char *list_name, size_t item, const char *name);
 /* Check the notify list.  Defined in rules_notify.c. */
 void	rules_check_notify(const struct config *config,
 	    const struct origin *origin, struct complaints *complaints);

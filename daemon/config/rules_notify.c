@@ -9,14 +9,7 @@
 static const struct mark *
 mark_of(const struct origin *origin, size_t item, const char *name)
 {
-	size_t list = 0, member = 0;
-
-	while (strcmp(config_lists[list].name, "notify") != 0)
-		list++;
-	while (strcmp(config_members[config_lists[list].first + member].name,
-	    name) != 0)
-		member++;
-	return origin_member(origin, list, item, member);
+	return rules_mark(origin, "notify", item, name);
 }
 
 static void

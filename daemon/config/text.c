@@ -209,14 +209,6 @@ text_quote(const char *text, size_t length, char *quoted, size_t size)
 	return quoted;
 }
 
-static unsigned int
-least(unsigned int a, unsigned int b, unsigned int c)
-{
-	unsigned int m = a < b ? a : b;
-
-	return m < c ? m : c;
-}
-
 unsigned int
 text_distance(const char *left, const char *right)
 {
@@ -231,12 +223,11 @@ text_distance(const char *left, const char *right)
 	for (i = 1; i <= n; i++) {
 		now[0] = (unsigned int)i;
 		for (j = 1; j <= m; j++) {
-			now[j] = least(last[j] + 1, now[j - 1] + 1,
+			now[j] = MIN(MIN(last[j], now[j - 1]) + 1,
 			    last[j - 1] + (left[i - 1] != right[j - 1]));
 			if (i > 1 && j > 1 && left[i - 1] == right[j - 2] &&
 			    left[i - 2] == right[j - 1])
-				now[j] = least(now[j], before[j - 2] + 1,
-				    now[j]);
+				now[j] = MIN(now[j], before[j - 2] + 1);
 		}
 		swap = before;
 		before = last;

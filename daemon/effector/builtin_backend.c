@@ -40,12 +40,12 @@
  */
 #define UNIT_GRACE_MS	10000
 /* Polling interval.  No deadline is needed, because the step has a timeout. */
-#define LOOK_MS		100
+#define POLL_MS		100
 /*
  * Number of polls for which a restart waits for the other nodes of a
  * multi-node server.
  */
-#define MEMBER_LOOKS	150
+#define MEMBER_POLLS	150
 
 /* Match the target by name, or by the shortened form used for long names. */
 static bool
@@ -95,7 +95,7 @@ connect_once(const struct addrinfo *address)
 
 /* Resolve a URL.  Returns a list for freeaddrinfo(), or NULL. */
 static struct addrinfo *
-address_of(const char *text)
+resolve_url(const char *text)
 {
 	struct addrinfo *address = NULL, hints = {
 		.ai_socktype = SOCK_STREAM };
@@ -108,7 +108,7 @@ address_of(const char *text)
 }
 
 static bool
-is_hindered(const struct builtin_case *asked,
+is_blocked(const struct builtin_case *asked,
     const struct config_backend_entry *backend, char why[SPREAD_STATUS_BYTES])
 {
 	return backend->spread[0] != '\0' && asked->runtime_directory != NULL &&
@@ -120,21 +120,21 @@ static bool
 wait_listening(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
 {
-	struct addrinfo *address = address_of(backend->url);
+	struct addrinfo *address = resolve_url(backend->url);
 	struct supervised_child child;
 	char why[SPREAD_STATUS_BYTES];
 	bool listens = false;
-	int hindered = 0;
+	int blocked = 0;
 
 	if (address == NULL)
 		return false;
-	while (!listens && hindered < MEMBER_LOOKS &&
+	while (!listens && blocked < MEMBER_POLLS &&
 	    supervised_read(asked->directory, backend->name, &child) == 0 &&
 	    supervised_lives(&child)) {
-		hindered += is_hindered(asked, backend, why);
+		blocked += is_blocked(asked, backend, why);
 		listens = connect_once(address) == 0;
 		if (!listens)
-			(void)poll(NULL, 0, LOOK_MS);
+			(void)poll(NULL, 0, POLL_MS);
 	}
 	freeaddrinfo(address);
 	return listens;
@@ -178,7 +178,7 @@ start_as(const struct builtin_case *asked,
 	if (wait_listening(asked, backend))
 		return builtin_say(STEP_CODE_DONE, "started%s and listening at "
 		    "%s", as, backend->url);
-	if (is_hindered(asked, backend, why))
+	if (is_blocked(asked, backend, why))
 		return builtin_say(STEP_CODE_REFUSED, "%s", why);
 	return builtin_say(STEP_CODE_REFUSED,
 	    "the server exited immediately%s; see %s/backends/%s.log", as,
@@ -263,13 +263,16 @@ stop_running(const struct builtin_case *asked,
  * Kill orphaned runners.  If drover did not start the previous server, their
  * program and address can only be learned from the new server.
  */
-static size_t
-end_orphans(const struct config_backend_entry *backend)
+static void
+kill_orphans(const struct config_backend_entry *backend, size_t killed)
 {
 	struct family family;
 
 	family_orphans(&family, occupant_find(backend).server);
-	return family_end(&family);
+	killed += family_end(&family);
+	if (killed > 0)
+		builtin_note("%zu leftover process%s killed; ", killed,
+		    killed == 1 ? "" : "es");
 }
 
 /* Check that the server can be stopped, and print the reason if it cannot. */
@@ -326,10 +329,7 @@ restart_command(const struct builtin_case *asked,
 	if (code != STEP_CODE_DONE || supervised_read(asked->directory,
 	    backend->name, &child) != 0)
 		return code;
-	left += end_orphans(backend);
-	if (left > 0)
-		builtin_note("%zu leftover process%s killed; ", left,
-		    left == 1 ? "" : "es");
+	kill_orphans(backend, left);
 	return proof_of_backend(backend, &child, models);
 }
 
@@ -395,7 +395,6 @@ restart_unit(const struct config_backend_entry *backend, const char *models)
 {
 	int status = restart_by_systemd((char *)(geteuid() == 0 ?
 	    "--system" : "--user"), (char *)backend->unit);
-	size_t left;
 
 	if (status == 127)
 		return builtin_say(STEP_CODE_REFUSED,
@@ -405,9 +404,7 @@ restart_unit(const struct config_backend_entry *backend, const char *models)
 		return builtin_say(STEP_CODE_UNKNOWN,
 		    "systemctl restart %s exited with status %d", backend->unit,
 		    status);
-	left = end_orphans(backend);
-	if (left > 0)
-		builtin_note("%zu leftover processes killed; ", left);
+	kill_orphans(backend, 0);
 	return proof_of_backend(backend, NULL, models);
 }
 
@@ -538,7 +535,7 @@ backend_start(const struct builtin_case *asked)
 		 */
 		if ((supervised_read(asked->directory, backend->name,
 		    &child) != 0 || ((!supervised_is_of_run(&child) ||
-		    is_hindered(asked, backend, why)) &&
+		    is_blocked(asked, backend, why)) &&
 		    !supervised_lives(&child))) &&
 		    builtin_holder(backend) == 0)
 			/* Do not wait for the nodes of a multi-node server. */

@@ -37,9 +37,9 @@
  * request could load the model again.
  */
 #define UNHURRIED_S	2
-#define LOOKS		50
-#define LOOKS_BY_FORCE	20
-#define LOOK_MS		100
+#define POLLS		50
+#define POLLS_BY_FORCE	20
+#define POLL_MS		100
 #define NAME_BYTES	257
 #define ERROR_BYTES	160
 
@@ -283,18 +283,18 @@ model_remove(const struct builtin_case *asked)
 /* Wait until the model is no longer listed.  Returns false if it stays. */
 static bool
 wait_unloaded(const struct config_backend_entry *backend, const char *model,
-    int looks, json_int_t *bytes)
+    int polls, json_int_t *bytes)
 {
-	struct timespec look_time = { .tv_nsec = LOOK_MS * 1000000L };
+	const struct timespec pause = { .tv_nsec = POLL_MS * 1000000L };
 	bool listed = true;
 	int i;
 
-	for (i = 0; i < looks && listed; i++) {
+	for (i = 0; i < polls && listed; i++) {
 		*bytes = query_models(backend, "/api/ps", model, &listed);
 		if (*bytes < 0)
 			return false;
 		if (listed)
-			(void)nanosleep(&look_time, NULL);
+			(void)nanosleep(&pause, NULL);
 	}
 	return !listed;
 }
@@ -324,7 +324,7 @@ find_blob(const struct config_backend_entry *backend, const char *model,
  * unload.  The server starts another one for the next request.
  */
 static int
-end_runner(const struct config_backend_entry *backend, const char *model)
+kill_runner(const struct config_backend_entry *backend, const char *model)
 {
 	struct occupant occupant = occupant_find(backend);
 	char blob[1024], name[HOLDER_NAME_BYTES];
@@ -378,12 +378,12 @@ model_unload(const struct builtin_case *asked)
 		return builtin_say(STEP_CODE_DONE, "%s was not in memory",
 		    model);
 	status = ask_unload(backend, model, by_force ? UNLOAD_MS : 0);
-	if (wait_unloaded(backend, model, by_force ? LOOKS_BY_FORCE :
-	    LOOKS, &after))
+	if (wait_unloaded(backend, model, by_force ? POLLS_BY_FORCE :
+	    POLLS, &after))
 		return builtin_say(STEP_CODE_DONE, "unloading %s freed %lld "
 		    "MiB",
 		    model, (long long)(before - after) / 1048576);
-	return by_force ? end_runner(backend, model) :
+	return by_force ? kill_runner(backend, model) :
 	    builtin_say(STEP_CODE_UNKNOWN, "HTTP %ld: %s is still in memory",
 	    status, model);
 }

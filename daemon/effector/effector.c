@@ -61,13 +61,13 @@ drop_core(struct effector *effector)
 }
 
 static void
-written(uv_write_t *request, int status)
+on_written(uv_write_t *request, int status)
 {
 	(void)status;
 	free(request->data);
 }
 
-static void	repeat_fired(uv_timer_t *timer);
+static void	on_resend_timer(uv_timer_t *timer);
 
 /* Send a message to the core.  Lost messages are repeated every second. */
 static void
@@ -82,7 +82,7 @@ send_message(struct effector *effector, const struct effector_message *message,
 	if (effector->core == NULL)
 		return;
 	if (!uv_is_active((uv_handle_t *)&effector->repeat))
-		uv_timer_start(&effector->repeat, repeat_fired,
+		uv_timer_start(&effector->repeat, on_resend_timer,
 		    EFFECTOR_REPEAT_MS, 0);
 	writing = malloc(sizeof(*writing));
 	if (writing == NULL)
@@ -93,7 +93,7 @@ send_message(struct effector *effector, const struct effector_message *message,
 	writing->request.data = writing;
 	buffer = uv_buf_init(writing->line, (unsigned int)length);
 	if (length < 0 || uv_write(&writing->request,
-	    (uv_stream_t *)effector->core, &buffer, 1, written) != 0)
+	    (uv_stream_t *)effector->core, &buffer, 1, on_written) != 0)
 		free(writing);
 }
 
@@ -143,7 +143,7 @@ finish(struct effector *effector, struct job *job, int64_t code,
 }
 
 static void
-effect_ended(void *context, const struct effector_message *message,
+on_effect_done(void *context, const struct effector_message *message,
     bool probe)
 {
 	struct effector *effector = context;
@@ -169,7 +169,7 @@ effect_ended(void *context, const struct effector_message *message,
  * the core cannot make it run anything else as root.
  */
 static bool
-is_ours(struct effector *effector, const struct effector_message *message,
+may_run(struct effector *effector, const struct effector_message *message,
     enum effector_message_type answer)
 {
 	const struct operation *operation = operation_by_name(message->op);
@@ -195,7 +195,7 @@ handle_dispatch(struct effector *effector,
 	struct effector_message refused = *message;
 	int error;
 
-	if (!is_ours(effector, message, EFFECTOR_RESULT))
+	if (!may_run(effector, message, EFFECTOR_RESULT))
 		return;
 	/* A running job has no result yet, and reports it when it ends. */
 	if (job != NULL && job->state == JOB_STARTED)
@@ -301,7 +301,7 @@ handle_probe(struct effector *effector, const struct effector_message *message)
 	struct job *job = journal_job(&effector->journal, message);
 	struct effector_message answer = *message;
 
-	if (!is_ours(effector, message, EFFECTOR_PROBED))
+	if (!may_run(effector, message, EFFECTOR_PROBED))
 		return;
 	answer.code = STEP_CODE_REFUSED;
 	snprintf(answer.text, sizeof(answer.text), "the step never started on "
@@ -350,7 +350,7 @@ handle_message(void *context, const struct effector_message *message)
 }
 
 static void
-core_came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
+on_core_data(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
 	struct effector *effector = stream->data;
 
@@ -378,7 +378,7 @@ resend_pending(struct effector *effector)
 
 /* The newest connection belongs to the running core. */
 static void
-core_connects(uv_stream_t *server, int status)
+on_core_connect(uv_stream_t *server, int status)
 {
 	struct effector *effector = server->data;
 	uv_pipe_t *pipe = status == 0 ? socket_accept(&effector->server) :
@@ -389,12 +389,12 @@ core_connects(uv_stream_t *server, int status)
 	pipe->data = effector;
 	drop_core(effector);
 	effector->core = pipe;
-	uv_read_start((uv_stream_t *)pipe, read_room, core_came);
+	uv_read_start((uv_stream_t *)pipe, read_room, on_core_data);
 	resend_pending(effector);
 }
 
 static void
-repeat_fired(uv_timer_t *timer)
+on_resend_timer(uv_timer_t *timer)
 {
 	resend_pending(timer->data);
 }
@@ -457,15 +457,6 @@ reload_backends(void *context)
 		log_warnx("cannot start or stop the changed backends");
 }
 
-static void
-start_handles(struct effector *effector, bool attended)
-{
-	uv_timer_init(&effector->loop, &effector->repeat);
-	effector->repeat.data = effector;
-	child_loop_start(&effector->child, &effector->loop, attended,
-	    reload_backends, effector);
-}
-
 /* Start the backends that drover manages, once per boot or service start. */
 static void
 start_backends(struct effector *effector)
@@ -496,7 +487,7 @@ effector_run(const struct child_options *options, bool attended)
 	    options->runtime_directory, 1) != 0)
 		return CHILD_EXIT_OUTPUT;
 	effector.setup = (struct effect_setup){ .loop = &effector.loop,
-		.options = options, .done = effect_ended,
+		.options = options, .done = on_effect_done,
 		.context = &effector };
 	(void)signal(SIGPIPE, SIG_IGN);
 	open_ledger(&effector);
@@ -504,14 +495,17 @@ effector_run(const struct child_options *options, bool attended)
 		return CHILD_EXIT_OUTPUT;
 	recover_jobs(&effector);
 	if (socket_open(&effector.server, &effector.loop,
-	    options->runtime_directory, EFFECTOR_SOCKET, core_connects,
+	    options->runtime_directory, EFFECTOR_SOCKET, on_core_connect,
 	    &effector) != 0 ||
 	    log_server_open(&effector.logs, &effector.loop, options) != 0)
 		return CHILD_EXIT_OUTPUT;
 	/* setfsuid() has cleared the parent-death signal. */
 	if (attended)
 		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	start_handles(&effector, attended);
+	uv_timer_init(&effector.loop, &effector.repeat);
+	effector.repeat.data = &effector;
+	child_loop_start(&effector.child, &effector.loop, attended,
+	    reload_backends, &effector);
 	start_backends(&effector);
 	uv_run(&effector.loop, UV_RUN_DEFAULT);
 	/*

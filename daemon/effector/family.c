@@ -59,7 +59,7 @@ find_word(const char words[FAMILY_WORDS_BYTES], size_t length,
 	size_t at;
 
 	for (at = 0; at < length; at += strlen(words + at) + 1)
-		if (strncmp(words + at, begin, strlen(begin)) == 0)
+		if (str_has_prefix(words + at, begin))
 			return words + at;
 	return "";
 }
@@ -85,14 +85,6 @@ has_verb(pid_t pid, const char *verb)
 }
 
 static void
-add(struct family *family, pid_t pid)
-{
-	if (family->count < FAMILY_MAX && supervised_of_pid(
-	    &family->members[family->count], pid) == 0)
-		family->count++;
-}
-
-static void
 find_processes(struct family *family, family_test *belongs, const void *context)
 {
 	DIR *directory = opendir("/proc");
@@ -103,8 +95,11 @@ find_processes(struct family *family, family_test *belongs, const void *context)
 	while (directory != NULL && (entry = readdir(directory)) != NULL) {
 		pid = isdigit((unsigned char)entry->d_name[0]) ?
 		    atoi(entry->d_name) : 0;
-		if (pid > 1 && pid != getpid() && belongs(context, pid))
-			add(family, pid);
+		if (pid > 1 && pid != getpid() && belongs(context, pid) &&
+		    family->count < FAMILY_MAX &&
+		    supervised_of_pid(&family->members[family->count],
+		    pid) == 0)
+			family->count++;
 	}
 	if (directory != NULL)
 		closedir(directory);

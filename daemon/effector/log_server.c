@@ -49,7 +49,7 @@ spawn_reader(struct log_server *server, uv_process_t *process, int connection)
 }
 
 static void
-read_for(struct log_server *server, uv_pipe_t *pipe)
+start_reader(struct log_server *server, uv_pipe_t *pipe)
 {
 	uv_process_t *process = calloc(1, sizeof(*process));
 	uv_os_fd_t connection;
@@ -69,7 +69,7 @@ read_for(struct log_server *server, uv_pipe_t *pipe)
 }
 
 static void
-connects(uv_stream_t *stream, int status)
+on_connect(uv_stream_t *stream, int status)
 {
 	struct log_server *server = stream->data;
 	uv_pipe_t *pipe = status == 0 ? socket_accept(&server->socket) : NULL;
@@ -77,7 +77,7 @@ connects(uv_stream_t *stream, int status)
 	if (pipe == NULL)
 		return;
 	if (server->readers < READERS_MAX)
-		read_for(server, pipe);
+		start_reader(server, pipe);
 	socket_close(pipe);
 }
 
@@ -88,5 +88,5 @@ log_server_open(struct log_server *server, uv_loop_t *loop,
 	server->options = options;
 	server->readers = 0;
 	return socket_open(&server->socket, loop, options->runtime_directory,
-	    LOG_SOCKET, connects, server);
+	    LOG_SOCKET, on_connect, server);
 }

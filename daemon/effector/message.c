@@ -3,7 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include <jansson.h>
+#include "lib/json_get.h"
+#include "lib/str.h"
 
 static const char *const types[EFFECTOR_MESSAGES] = {
 	"dispatch", "begun", "refused", "ack", "probe", "begin", "result",
@@ -53,79 +54,48 @@ effector_message_write(const struct effector_message *message, char *line,
 	return (int)length + 1;
 }
 
-static int
-find_type(const char *word, enum effector_message_type *type)
+/* Copy a string member.  Returns false if it is missing or too long. */
+static bool
+read_text(const json_t *object, const char *member, char *to, size_t size)
 {
-	size_t i;
+	const char *text = json_get_string(object, member);
 
-	for (i = 0; i < EFFECTOR_MESSAGES; i++) {
-		if (strcmp(types[i], word) != 0)
-			continue;
-		*type = (enum effector_message_type)i;
-		return 0;
-	}
-	return -EPROTO;
+	str_copy(to, size, text);
+	return text != NULL && strlen(text) < size;
 }
 
-static int
-copy(char *to, size_t room, const char *from)
+static bool
+read_number(const json_t *object, const char *member, int64_t *to)
 {
-	size_t length = strlen(from);
-
-	if (length >= room)
-		return -EPROTO;
-	memcpy(to, from, length + 1);
-	return 0;
-}
-
-static int
-read_texts(struct effector_message *message, const char *const texts[5])
-{
-	int error = copy(message->op, sizeof(message->op), texts[0]);
-
-	if (error == 0)
-		error = copy(message->node, sizeof(message->node), texts[1]);
-	if (error == 0)
-		error = copy(message->target, sizeof(message->target),
-		    texts[2]);
-	if (error == 0)
-		error = copy(message->argument, sizeof(message->argument),
-		    texts[3]);
-	if (error == 0)
-		error = copy(message->text, sizeof(message->text), texts[4]);
-	return error;
+	*to = json_get_integer(object, member);
+	return json_is_integer(json_object_get(object, member));
 }
 
 int
-effector_message_read(struct effector_message *message, const char *line,
+effector_message_read(struct effector_message *to, const char *line,
     size_t length)
 {
 	json_t *object = json_loadb(line, length, 0, NULL);
-	json_int_t numbers[6];
-	const char *word, *texts[5];
-	int error = -EPROTO;
+	bool valid;
 
-	memset(message, 0, sizeof(*message));
-	if (object == NULL)
-		return -EPROTO;
-	if (json_unpack(object, "{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:s, "
-	    "s:s, s:s, s:s, s:s}", "type", &word, "plan", &numbers[0],
-	    "step", &numbers[1], "attempt", &numbers[2], "token",
-	    &numbers[3], "timeout_ms", &numbers[4], "code", &numbers[5],
-	    "op", &texts[0], "node", &texts[1], "target", &texts[2],
-	    "argument", &texts[3], "text", &texts[4]) == 0)
-		error = find_type(word, &message->type);
-	if (error == 0) {
-		message->plan = numbers[0];
-		message->step = numbers[1];
-		message->attempt = numbers[2];
-		message->token = numbers[3];
-		message->timeout_ms = numbers[4];
-		message->code = numbers[5];
-		error = read_texts(message, texts);
-	}
+	memset(to, 0, sizeof(*to));
+	while (to->type < EFFECTOR_MESSAGES &&
+	    strcmp(types[to->type], json_get_text(object, "type")) != 0)
+		to->type++;
+	valid = to->type < EFFECTOR_MESSAGES &&
+	    read_number(object, "plan", &to->plan) &&
+	    read_number(object, "step", &to->step) &&
+	    read_number(object, "attempt", &to->attempt) &&
+	    read_number(object, "token", &to->token) &&
+	    read_number(object, "timeout_ms", &to->timeout_ms) &&
+	    read_number(object, "code", &to->code) &&
+	    read_text(object, "op", to->op, sizeof(to->op)) &&
+	    read_text(object, "node", to->node, sizeof(to->node)) &&
+	    read_text(object, "target", to->target, sizeof(to->target)) &&
+	    read_text(object, "argument", to->argument, sizeof(to->argument)) &&
+	    read_text(object, "text", to->text, sizeof(to->text));
 	json_decref(object);
-	return error;
+	return valid ? 0 : -EPROTO;
 }
 
 /* Process the complete lines, and move the remainder to the front. */

@@ -9,9 +9,10 @@
 #include "config/backend_kind.h"
 #include "effector/ask.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "rules/plan.h"
 
-#define LOOK_MS		100
+#define POLL_MS		100
 /* A healthy server responds to a health check within milliseconds. */
 #define ANSWER_MS	2000
 
@@ -74,7 +75,7 @@ probe_server(const struct config_backend_entry *backend)
 
 /* Wait for the server.  Returns SERVER_NONE if it exited or never appeared. */
 static enum server
-wait_answering(const struct config_backend_entry *backend,
+wait_for_server(const struct config_backend_entry *backend,
     const struct supervised_child *child)
 {
 	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + PROOF_LISTEN_MS;
@@ -88,7 +89,7 @@ wait_answering(const struct config_backend_entry *backend,
 		    server == SERVER_NONE &&
 		    clock_ms(CLOCK_MONOTONIC) > end_ms)
 			return SERVER_NONE;
-		(void)poll(NULL, 0, LOOK_MS);
+		(void)poll(NULL, 0, POLL_MS);
 	}
 }
 
@@ -151,8 +152,7 @@ proof_models(const struct config_backend_entry *backend,
 	if (ask(backend, "/api/ps", NULL, ANSWER_MS, &object) == 200)
 		json_array_foreach(json_object_get(object, "models"), i,
 		    one) {
-			name = json_string_value(json_object_get(one,
-			    "name"));
+			name = json_get_string(one, "name");
 			if (name == NULL || strchr(name, ' ') != NULL ||
 			    length + strlen(name) + 2 > PROOF_MODELS)
 				continue;
@@ -187,9 +187,8 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 			    status, error);
 	}
 	if (good == 0 && failure[0] != '\0')
-		return builtin_say(STEP_CODE_REFUSED, "the backend responds, "
-		    "but %s",
-		    failure);
+		return builtin_say(STEP_CODE_REFUSED,
+		    "the backend responds, but %s", failure);
 	if (good == 0)
 		return builtin_say(STEP_CODE_DONE,
 		    "the backend responds; it had no model in memory");
@@ -206,10 +205,8 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 static bool
 may_load_on_demand(const json_t *models)
 {
-	const char *owner = json_string_value(json_object_get(
+	enum drover_backend_kind kind = backend_kind_of_owner(json_get_text(
 	    json_array_get(models, 0), "owned_by"));
-	enum drover_backend_kind kind = backend_kind_of_owner(
-	    owner != NULL ? owner : "");
 
 	return kind == DROVER_BACKEND_KIND_UNKNOWN ?
 	    json_array_size(models) > 1 : backend_traits(kind)->swaps_models;
@@ -220,8 +217,7 @@ static long
 ask_token(const struct config_backend_entry *backend, const json_t *models,
     json_t **object)
 {
-	const char *model = json_string_value(json_object_get(
-	    json_array_get(models, 0), "id"));
+	const char *model = json_get_text(json_array_get(models, 0), "id");
 	long status = ask_with(backend, "/completion", json_pack(
 	    "{s:s, s:i, s:b}", "prompt", "a", "n_predict", 1, "cache_prompt",
 	    0), 0, object);
@@ -231,8 +227,8 @@ ask_token(const struct config_backend_entry *backend, const json_t *models,
 	/* The server is not llama-server. */
 	json_decref(*object);
 	return ask_with(backend, "/v1/completions", json_pack(
-	    "{s:s, s:s, s:i}", "model", model == NULL ? "" : model, "prompt",
-	    "a", "max_tokens", 1), 0, object);
+	    "{s:s, s:s, s:i}", "model", model, "prompt", "a",
+	    "max_tokens", 1), 0, object);
 }
 
 /* Test generation.  A server that only computes embeddings passes too. */
@@ -271,7 +267,7 @@ int
 proof_of_backend(const struct config_backend_entry *backend,
     const struct supervised_child *child, const char *models)
 {
-	switch (wait_answering(backend, child)) {
+	switch (wait_for_server(backend, child)) {
 	case SERVER_OLLAMA:
 		return prove_ollama(backend, models);
 	case SERVER_OTHER:

@@ -20,7 +20,7 @@
 #include "tls/listener_address.h"
 #include "tls/stream.h"
 
-#define LOOK_MS		1000
+#define POLL_MS		1000
 #define CONNECT_MS	10000
 /*
  * Time after which a member without a connection counts as unused.  If
@@ -75,11 +75,9 @@ struct tunnel {
 };
 
 static void	dial(struct path *member);
-static void	end_with(const struct tunnel *tunnel, bool for_good,
-		    const char *who, const char *why) __attribute__((noreturn));
 
-static void
-end_with(const struct tunnel *tunnel, bool for_good, const char *who,
+static void __attribute__((noreturn))
+exit_with(const struct tunnel *tunnel, bool for_good, const char *who,
     const char *why)
 {
 	struct tunnel_report report = {
@@ -90,10 +88,10 @@ end_with(const struct tunnel *tunnel, bool for_good, const char *who,
 	_exit(1);
 }
 
-static void
+static void __attribute__((noreturn))
 lose(const struct path *member, const char *why)
 {
-	end_with(member->tunnel, false, member->node.name, why);
+	exit_with(member->tunnel, false, member->node.name, why);
 }
 
 static struct path *
@@ -108,7 +106,7 @@ end_new(struct path *member, const struct stream_events *events)
 	struct end *end = calloc(1, sizeof(*end));
 
 	if (end == NULL)
-		end_with(member->tunnel, false, member->node.name, "no memory");
+		lose(member, "out of memory");
 	end->member = member;
 	stream_init(&end->stream, &member->tunnel->loop, UV_TCP, events,
 	    &member->tunnel->scratch);
@@ -233,7 +231,7 @@ accept_client(struct path *member)
 }
 
 static void
-on_knock(uv_stream_t *listener, int status)
+on_listener(uv_stream_t *listener, int status)
 {
 	struct path *member = listener->data;
 
@@ -397,7 +395,7 @@ listen_for(struct path *member)
 	member->listener.data = member;
 	if (uv_tcp_bind(&member->listener, (struct sockaddr *)&address,
 	    0) != 0 ||
-	    uv_listen((uv_stream_t *)&member->listener, 8, on_knock) != 0 ||
+	    uv_listen((uv_stream_t *)&member->listener, 8, on_listener) != 0 ||
 	    uv_tcp_getsockname(&member->listener, (struct sockaddr *)&address,
 	    &length) != 0)
 		lose(member, "cannot open a local port for it");
@@ -422,7 +420,7 @@ read_rows(const struct tunnel *tunnel, enum drover_core_table table,
 
 /* Return true if the core reports the backend as up. */
 static bool
-serves(const struct tunnel *tunnel)
+is_backend_up(const struct tunnel *tunnel)
 {
 	struct table_rows backends = { .count = 0 };
 	const struct drover_backend_row *row;
@@ -441,7 +439,7 @@ serves(const struct tunnel *tunnel)
 }
 
 static void
-on_look(uv_timer_t *timer)
+on_poll(uv_timer_t *timer)
 {
 	const struct tunnel *tunnel = timer->data;
 	const struct path *member = tunnel->members;
@@ -451,8 +449,9 @@ on_look(uv_timer_t *timer)
 		if (!member->open && now_ms - member->asked_ms > CONNECT_MS)
 			lose(member, "it does not answer");
 		if (member->near == NULL && member->left_ms != 0 &&
-		    now_ms - member->left_ms > UNUSED_MS && serves(tunnel))
-			end_with(tunnel, true, member->node.name,
+		    now_ms - member->left_ms > UNUSED_MS &&
+		    is_backend_up(tunnel))
+			exit_with(tunnel, true, member->node.name,
 			    "llama-server does not use it: another build of "
 			    "llama.cpp, or no layers (-ngl)");
 	}
@@ -483,7 +482,7 @@ find_members(struct tunnel *tunnel, const struct tunnel_options *options)
 	snprintf(path, sizeof(path), "%s/core.seg", options->runtime);
 	if (drover_segment_attach(&tunnel->segment, path) != 0 ||
 	    read_rows(tunnel, DROVER_TABLE_NODE, &nodes) != 0)
-		end_with(tunnel, false, "its members", "not known yet");
+		exit_with(tunnel, false, "its members", "not known yet");
 	for (; tunnel->count < GROUP_MEMBERS_MAX &&
 	    group_next(&names, member->node.name); tunnel->count++) {
 		member->tunnel = tunnel;
@@ -509,26 +508,26 @@ tunnel_run(const struct tunnel_options *options)
 	 * root.
 	 */
 	if (stat(options->state, &owner) != 0 || seteuid(owner.st_uid) != 0)
-		end_with(&tunnel, false, "this node", strerror(errno));
+		exit_with(&tunnel, false, "this node", strerror(errno));
 	find_members(&tunnel, options);
 	snprintf(directory, sizeof(directory), "%s/cluster", options->state);
 	tunnel.context = tls_link_context(directory, detail);
 	if (tunnel.context == NULL)
-		end_with(&tunnel, false, "this node", detail);
+		exit_with(&tunnel, false, "this node", detail);
 	/* Keep the server's user from reading the node's key from memory. */
 	if (seteuid(user) != 0 || runner_become(options->runner) != 0 ||
 	    prctl(PR_SET_DUMPABLE, 0) != 0 ||
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent ||
 	    uv_loop_init(&tunnel.loop) != 0 ||
 	    socket_diag_open(&tunnel.sockets) != 0)
-		end_with(&tunnel, false, "this node", strerror(errno));
+		exit_with(&tunnel, false, "this node", strerror(errno));
 	for (i = 0; i < tunnel.count; i++) {
 		listen_for(&tunnel.members[i]);
 		dial(&tunnel.members[i]);
 	}
 	uv_timer_init(&tunnel.loop, &tunnel.look);
 	tunnel.look.data = &tunnel;
-	uv_timer_start(&tunnel.look, on_look, LOOK_MS, LOOK_MS);
+	uv_timer_start(&tunnel.look, on_poll, POLL_MS, POLL_MS);
 	(void)uv_run(&tunnel.loop, UV_RUN_DEFAULT);
 	_exit(1);
 }
