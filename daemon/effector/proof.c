@@ -70,6 +70,10 @@ probe_server(const struct config_backend_entry *backend)
 	if (server == SERVER_NONE &&
 	    !backend_traits_configured(backend)->ollama_api)
 		server = probe_other(backend);
+	/* An Ollama that came up after the first probe passes the second. */
+	if (server == SERVER_OTHER && may_be_ollama(backend) &&
+	    probe_ollama(backend) == SERVER_OLLAMA)
+		return SERVER_OLLAMA;
 	return server;
 }
 

@@ -87,6 +87,10 @@ effect 0 "the backend generates" backend.restart
 has_exited "$server" || fail "the server was not restarted"
 expect_running "$forwarder"
 
+# An Ollama that comes up between two probes is still recognized as Ollama.
+ollama="DROP_FIRST_REQUEST=yes $ollama" configure 11001 11001
+effect 0 "generates text with 1 model" backend.restart a:latest
+
 # LM Studio responds to any path with status 200, and loads models on demand.
 printf '%s\n' 'backends:' '  - name: one' '    url: http://127.0.0.1:11009' \
     "    command: python3 $tests/helpers/desktop-server.py lm-studio 11009 a" \

@@ -5,7 +5,9 @@ The name of the symbolic link through which it is run selects the role:
 
     PREFIX/bin/ollama serve
         Listen on OLLAMA_HOST, with the models a and b loaded.  Like an Ollama
-        whose runners hang, it ignores requests to unload them.
+        whose runners hang, it ignores requests to unload them.  With
+        DROP_FIRST_REQUEST set, it does not respond to its first GET, as if it
+        had started to listen just after that request.
     PREFIX/lib/ollama/llama-server ARGUMENT...
         A runner.  Its arguments follow Ollama's llm/llama_server.go.
     ANY-OTHER-NAME -host-port PORT -container-ip IP -container-port PORT
@@ -41,6 +43,8 @@ class Ollama(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def do_GET(self):
+        if os.environ.pop("DROP_FIRST_REQUEST", None):
+            return
         if self.path == "/api/version":
             self.reply(version="0.30.0")
         else:
