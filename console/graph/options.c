@@ -8,8 +8,11 @@
 
 #include <rrd.h>
 
+#include "draw/theme.h"
 #include "usage.h"
 
+/* Two axes and four columns of data; see graph_columns(). */
+#define TEXT_WIDTH_MIN	21
 #define LONG_ONLY	0x100
 #define OPTION_CODE(letter, name)					\
 	((letter) != 0 ? (letter) : (LONG_ONLY | (name)[1]))
@@ -104,6 +107,17 @@ apply_option(struct graph_options *options, int code, const char *value)
 	}
 }
 
+int
+options_glyphs(const struct graph_options *options)
+{
+	int i;
+
+	for (i = 0; options->glyphs != NULL && i < GLYPH_MODE_COUNT; i++)
+		if (strcasecmp(options->glyphs, glyph_mode_names[i]) == 0)
+			return i;
+	return -1;
+}
+
 static int
 check_options(struct graph_options *options)
 {
@@ -121,6 +135,12 @@ check_options(struct graph_options *options)
 	else if (options->step_s != 0 && options->output != OUTPUT_CSV &&
 	    options->output != OUTPUT_JSON)
 		wrong = "--step requires --csv or -j";
+	else if (options->width != 0 && options->width < TEXT_WIDTH_MIN &&
+	    (options->output == OUTPUT_TERMINAL ||
+	    options->output == OUTPUT_REPORT))
+		wrong = "--width must be at least 21 for a text graph";
+	else if (options->glyphs != NULL && options_glyphs(options) < 0)
+		wrong = "--glyphs must be braille, sextant, block or ascii";
 	else if (options->count > 0 && (options->output == OUTPUT_LIST ||
 	    options->output == OUTPUT_REPORT))
 		wrong = "metrics cannot be given with -l or -r";

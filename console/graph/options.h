@@ -43,6 +43,8 @@ struct graph_options {
 int	graph_options_parse(struct graph_options *options, int argc,
 	    char **argv);
 void	graph_options_usage(FILE *stream);
+/* Return the enum glyph_mode that --glyphs names, or -1. */
+int	options_glyphs(const struct graph_options *options);
 
 /*
  * Convert --start and --end to Unix times. They use the "AT-STYLE TIME

@@ -49,11 +49,8 @@ terminal_width(void)
 static enum glyph_mode
 choose_glyphs(const struct graph_options *options)
 {
-	int i;
-
-	for (i = 0; options->glyphs != NULL && i < GLYPH_MODE_COUNT; i++)
-		if (strcasecmp(options->glyphs, glyph_mode_names[i]) == 0)
-			return (enum glyph_mode)i;
+	if (options->glyphs != NULL)
+		return (enum glyph_mode)options_glyphs(options);
 	return strcmp(nl_langinfo(CODESET), "UTF-8") == 0 ?
 	    GLYPH_MODE_BRAILLE : GLYPH_MODE_ASCII;
 }
