@@ -119,7 +119,7 @@ list_notify(FILE *stream, const json_t *answer)
 	static const struct list_column columns[] = {
 		{ "RECEIVER", "name", "" }, { "to", "to", "" },
 		{ "from", "severity", "" }, { "class", "class", "" },
-		{ "node", "node", "" }, { "last told", "last_ms", "ms" },
+		{ "node", "node", "" }, { "last sent", "last_ms", "ms" },
 		{ "state", "state", "" },
 	};
 	json_t *list = json_object_get(answer, "notify"), *row;
@@ -133,7 +133,7 @@ list_notify(FILE *stream, const json_t *answer)
 		problem = json_get_string(row, "problem");
 		json_object_set_new(row, "state", json_string(
 		    json_get_flag(row, "sending") ?
-		    "on its way" : problem != NULL && *problem != '\0' ?
+		    "sending" : problem != NULL && *problem != '\0' ?
 		    problem : json_get_integer(row,
 		    "last_ms") != 0 ? "arrived" : "-"));
 	}

@@ -141,8 +141,8 @@ print_log(const struct recovering *recovering)
 	printf("%s has the log up to entry %" PRId64 " of term %" PRIu64
 	    "\n", name, last_index(recovering), report->last_term);
 	if (recovering->base < 0)
-		puts("the state database cannot be read, so other nodes may "
-		    "number the same entries higher");
+		puts("the state database cannot be read, so the entry number "
+		    "may be too low to compare with those of other nodes");
 	for (i = 0; i < report->count; i++) {
 		text_clean(name, sizeof(name), report->servers[i].address);
 		printf("  %-8s %s\n", log_seat_word(report->servers[i].seat),

@@ -322,7 +322,7 @@ handle_probe(struct effector *effector, const struct effector_message *message)
 	}
 	if (effect_begin(&effector->setup, message, true,
 	    job == NULL ? 0 : job->started_ms) != 0)
-		log_warnx("%s: cannot probe", message->op);
+		log_warnx("cannot start the probe for %s", message->op);
 }
 
 static void

@@ -205,7 +205,7 @@ receive_report(int tunnel, struct tunnel_report *report)
 		return false;
 	if (got != sizeof(*report))
 		*report = (struct tunnel_report){ TUNNEL_LOST,
-			"its members: the tunnel has ended" };
+			"its members: the tunnel has exited" };
 	report->text[sizeof(report->text) - 1] = '\0';
 	return true;
 }
@@ -238,7 +238,7 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 		    server != 0 || keeper->ends)
 			continue;
 		set_status(keeper, "", "");
-		log_info("all members answer: %s", backend->spread);
+		log_info("connected to all members: %s", backend->spread);
 		server = spawn(keeper, backend->command,
 		    (const char *[]){ "--rpc", report.text, NULL },
 		    SPAWN_INHERIT);
@@ -265,7 +265,7 @@ find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
 	runner_free(&keeper->runner);
 	error = runner_find(&keeper->runner, &asked, backend);
 	if (error != 0)
-		fatal(1, "cannot run it as user %s: %s", backend->user,
+		fatal(1, "cannot switch to user %s: %s", backend->user,
 		    strerror(-error));
 	/* The server must own the log in order to open /dev/stderr. */
 	if (keeper->runner.changes && fchown(STDERR_FILENO,
@@ -378,7 +378,7 @@ main(int argc, char **argv)
 	keeper.signals = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
 	if (keeper.signals == -1 ||
 	    place_open(keeper.state, "effector", keeper.directory) != 0)
-		fatal(1, "cannot begin in %s", keeper.state);
+		fatal(1, "cannot initialize in %s", keeper.state);
 	if (keeper.name == NULL)
 		keep_member(&keeper);
 	else

@@ -320,7 +320,7 @@ on_far_ready(struct stream *stream)
 	const uv_buf_t part = uv_buf_init((char *)request, sizeof(request) - 1);
 
 	if (!is_the_member(member_of(stream), stream->tls))
-		lose(member_of(stream), "another node answers there");
+		lose(member_of(stream), "another node is at its address");
 	if (stream_pass(stream, &part, 1) < 0)
 		lose(member_of(stream), "cannot send the request");
 }
@@ -447,7 +447,7 @@ on_poll(uv_timer_t *timer)
 
 	for (; member < tunnel->members + tunnel->count; member++) {
 		if (!member->open && now_ms - member->asked_ms > CONNECT_MS)
-			lose(member, "it does not answer");
+			lose(member, "the connection timed out");
 		if (member->near == NULL && member->left_ms != 0 &&
 		    now_ms - member->left_ms > UNUSED_MS &&
 		    is_backend_up(tunnel))
