@@ -63,8 +63,7 @@ json_t *
 session_read(struct session *session, const char *target)
 {
 	(void)session;
-	(void)target;
-	return NULL;
+	return json_loads(answer_look(target), 0, NULL);
 }
 
 int
