@@ -170,6 +170,9 @@ perform_wait_copies(struct session *session, const struct ctl_options *options,
 			nanosleep(&pause, NULL);
 	}
 	session->quiet = false;
+	if (status != 0)
+		fputs("droverctl: timed out waiting; the plans continue, see "
+		    "droverctl plans\n", stderr);
 	for (i = 0; i < count && status == 0; i++)
 		status = receivers[i].status;
 	free(receivers);

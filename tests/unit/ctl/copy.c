@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "perform.h"
 #include "tests/unit/suite.h"
@@ -14,6 +15,7 @@
 static char ids[ASKED_MAX][80], nodes[ASKED_MAX][16];
 static size_t asked;
 static unsigned int looks;
+static const char *copy_reply = "{\"reply\":{\"number\":1000}}";
 
 static const char *
 answer_copy(const char *text)
@@ -28,7 +30,7 @@ answer_copy(const char *text)
 	snprintf(nodes[asked++], sizeof(nodes[0]), "%s", node);
 	known = strcmp(node, "n9") != 0;
 	json_decref(body);
-	return known ? "{\"reply\":{\"number\":1000}}" :
+	return known ? copy_reply :
 	    "{\"reply\":{\"number\":4021}}";
 }
 
@@ -84,7 +86,7 @@ session_close(struct session *session)
 static int
 copy(char **arguments, int count, const char *id)
 {
-	struct ctl_options options = { .timeout_ms = 1000, .call = {
+	struct ctl_options options = { .timeout = true, .call = {
 		.verb = &verbs[VERB_MODEL_COPY], .arguments = arguments,
 		.count = count, .options = { [VERB_OPTION_REASON] = "a test",
 		[VERB_OPTION_YES] = "", [VERB_OPTION_WAIT] = "",
@@ -132,11 +134,31 @@ invalid_node_does_not_stop_wait_for_others(void)
 	CU_ASSERT_EQUAL(looks, 0);
 }
 
+static void
+timeout_is_reported(void)
+{
+	char *arguments[] = { "m", "n2" }, text[128] = "";
+	int ends[2], saved = dup(STDERR_FILENO), status;
+
+	CU_ASSERT_FATAL(saved != -1 && pipe(ends) == 0);
+	copy_reply = "{\"reply\":{\"number\":1002},\"index\":7}";
+	dup2(ends[1], STDERR_FILENO);
+	status = copy(arguments, 2, NULL);
+	dup2(saved, STDERR_FILENO);
+	close(saved);
+	close(ends[1]);
+	CU_ASSERT_EQUAL(status, CTL_EXIT_TIMEOUT);
+	CU_ASSERT(read(ends[0], text, sizeof(text) - 1) > 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "timed out"));
+	close(ends[0]);
+}
+
 static const struct suite_test tests[] = {
 	{ "each node keeps its own request ID",
 	    each_node_keeps_own_request_id },
 	{ "an invalid node does not stop the wait for others",
 	    invalid_node_does_not_stop_wait_for_others },
+	{ "a timeout is reported", timeout_is_reported },
 };
 
 SUITE_MAIN("ctl-copy", tests)
