@@ -308,7 +308,7 @@ handle_common_key(struct ui *ui, const struct model *model, enum key key,
 	}
 }
 
-/* Handle the replay keys. Returns true if key was one of them. */
+/* Handle a replay key. Returns false for any other key. */
 static bool
 handle_replay_key(struct ui *ui, const struct model *model, enum key key)
 {

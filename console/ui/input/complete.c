@@ -189,7 +189,9 @@ offer_options(struct completion *completion, const struct verb *verb)
 	}
 }
 
-/* If word is an option that takes an argument, return it; else VERB_OPTIONS. */
+/*
+ * Return the option that a word names if it has an argument, or VERB_OPTIONS.
+ */
 static enum verb_option
 option_before(const struct verb *verb, const char *word)
 {

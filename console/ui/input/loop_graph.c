@@ -37,7 +37,7 @@ load_graph(struct loop *loop, bool wait)
 		graph_default_node(graph, node->name);
 	columns = graph_columns(graph, ui->width, ui->glyphs);
 	graph->stale |= columns != graph->columns;
-	/* The second round follows if the window is fitted to the data. */
+	/* Load again if fitting the window to the data has changed it. */
 	for (round = 0; round < 2; round++) {
 		if (!graph->stale && fetch_is_pending(&loop->curves))
 			return;
@@ -68,7 +68,7 @@ request_recent(struct loop *loop, int64_t start_s)
 	start_fetch(loop, &loop->totals, graph);
 }
 
-/* Replay makes a new model at every step, so the loaded curves are kept. */
+/* Keep the loaded curves, because replay creates a new model at every step. */
 static void
 load_recent(struct loop *loop, bool wait)
 {

@@ -6,12 +6,12 @@
 #include "input/loop_parts.h"
 
 /*
- * A forecast for thousands of nodes is slow. It uses a separate asker, so that
- * it does not delay actions.
+ * A forecast for thousands of nodes is slow. It uses a separate API client, so
+ * that it does not delay actions.
  */
 #define TIMEOUT_MS	60000
 
-/* Return the report that is being fetched, or else that of the screen. */
+/* Return the report that is being fetched, or else the current screen's. */
 static struct outlook_state *
 get_report(struct ui *ui)
 {

@@ -57,9 +57,9 @@ void	loop_apply_past(struct loop *loop);
 /* Advance the replay by one time step, unless it is paused. */
 void	loop_play(struct loop *loop);
 
-/* Load the history that the screen shows, or start to (loop_graph.c). */
+/* Load the screen's history, in the background unless "wait" is set. */
 void	loop_load_history(struct loop *loop, bool wait);
-/* Handle the responses that have arrived for it. */
+/* Handle the responses to loop_load_history() that have arrived. */
 void	loop_apply_history(struct loop *loop);
 
 /*

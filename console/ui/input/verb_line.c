@@ -199,7 +199,7 @@ verb_line_run(struct ui *ui, int count, char **words)
 	return show_screen(ui, &call) ? 0 : flow_begin_verb(ui, &call);
 }
 
-/* Holds all marked nodes plus one. */
+/* Room for the names of all marked nodes and one more. */
 struct names {
 	char	 text[UI_MARKS + 1][64];
 	char	*pointers[UI_MARKS + 1];
@@ -254,10 +254,7 @@ act_on_nodes(struct ui *ui, const struct model *model, enum verb_id verb)
 		ui->flow.act.marked = marked;
 }
 
-/*
- * Drain the selected node, or start a rolling drain of the marked nodes (see
- * roll.h).
- */
+/* Drain the selected node, or start a rolling drain of the marked nodes. */
 static void
 drain_nodes(struct ui *ui, const struct model *model)
 {

@@ -13,8 +13,8 @@
 #include "view/keys.h"
 
 /*
- * Return true if word abbreviates the first word of a verb that is not also a
- * command. Set *whole if word is exactly the first word of any verb.
+ * Return true if "word" abbreviates the first word of a verb that is not also a
+ * command. Set *whole if it is exactly the first word of any verb.
  */
 bool	verb_line_begins(const char *word, bool *whole);
 
@@ -23,12 +23,12 @@ bool	verb_line_begins(const char *word, bool *whole);
  * after setting the status message.
  */
 int	verb_line_run(struct ui *ui, int count, char **words);
-/* Redirect an unsent action on the node "all" to every Ollama backend. */
+/* If a pending action names the node "all", apply it to each Ollama backend. */
 void	verb_line_expand_all(struct ui *ui, const struct model *model);
 
 /* Show the log of the selected node or backend. */
 void	verb_line_log(struct ui *ui, const struct model *model);
-/* Handle the action keys. Returns true if key was one of them. */
+/* Handle an action key. Returns false for any other key. */
 bool	verb_line_key(struct ui *ui, const struct model *model, enum key key);
 /* Replace the approval dialog with one that rejects the same plan. */
 void	verb_line_reject(struct ui *ui);

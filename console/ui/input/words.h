@@ -3,7 +3,7 @@
 #define DROVER_UI_WORDS_H
 
 /*
- * Split line in place at blanks, honouring single quotes, double quotes and
+ * Split a line in place at blanks, honouring single quotes, double quotes and
  * backslash escapes. Returns the number of words, -EINVAL for an unterminated
  * quote, or -E2BIG if there are more than "most".
  */

@@ -16,7 +16,7 @@
 #include "view/view.h"
 
 #define STEP_BYTES	256
-/* The lowest risks, in points, that are called medium and high. */
+/* The risk scores from which a plan is shown as medium or high risk. */
 #define RISK_MEDIUM	25
 #define RISK_HIGH	50
 
@@ -107,7 +107,10 @@ replace_phrase(char text[STEP_BYTES], const char *phrase, const char *name)
 	return true;
 }
 
-/* Describe a step by putting its objects into the help of its operation. */
+/*
+ * Describe a step by inserting its target and argument into the help text of
+ * its operation.
+ */
 static void
 describe_step(const struct model *model, const struct drover_step_row *step,
     char text[STEP_BYTES])

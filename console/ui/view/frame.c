@@ -87,7 +87,8 @@ first_untitled(const struct ui *ui, const char *fresh)
 }
 
 /*
- * Lay out the tabs. Draw them if grid is set, and return the one at (row, at).
+ * Lay out the tabs, and draw them if "grid" is not NULL. Returns the tab at the
+ * position given by "row" and "at".
  */
 static int
 walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
@@ -101,7 +102,7 @@ walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
 	if (count > 0)
 		snprintf(fresh, sizeof(fresh), "!%d ", count);
 	untitled = wraps ? SCREENS : first_untitled(ui, fresh);
-	/* The usual tabs of the lower row fill 80 columns exactly. */
+	/* At 80 columns, the lower row has no space for anything extra. */
 	if (wraps && ui->width < 96 && (count > 0 || ui->screen == SCREEN_HELP))
 		untitled = SCREEN_MANUAL;
 	if (wraps && ui->width < 96 && ui->screen > SCREEN_EVENTS &&

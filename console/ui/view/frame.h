@@ -6,7 +6,7 @@
 #include "draw/grid.h"
 #include "state/ui.h"
 
-/* The widths that the names of all tabs need on two rows and on one. */
+/* The screen widths at which all tab titles fit on two rows and on one. */
 #define FRAME_TABS_WRAP		80
 #define FRAME_TABS_WIDTH	160
 

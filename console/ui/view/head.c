@@ -61,7 +61,7 @@ compute_totals(const struct model *model)
 		sum.backends_up += backend->state == DROVER_BACKEND_STATE_UP &&
 		    !serving_is_away(&model->serving, backend->node);
 	}
-	/* The backends' own figures are for clients that bypass the routers. */
+	/* Use the backends' totals only if the routers have no traffic. */
 	if (routed->requests > 0 || routed->tokens > 0) {
 		sum.requests = routed->requests;
 		sum.tokens = routed->tokens;
@@ -140,7 +140,7 @@ draw_writer(const struct ui *ui, const struct model *model, bool crowded,
 	return put_writer(grid, role, text);
 }
 
-/* Format "12 nodes: 10 up 1 down". Unless whole is set, omit the "up" count. */
+/* Format "12 nodes: 10 up 1 down". Unless "whole" is set, omit "10 up". */
 static int
 states_text(const struct totals *sum, bool whole, char *text, size_t size)
 {
@@ -193,7 +193,7 @@ draw_plans(const struct cluster_health *health, struct grid *grid, int x,
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
 
-/* Say which models fail their clients, if that fits. */
+/* Report the models whose requests fail, if there is room. */
 static int
 draw_outage(const struct ui_serving *serving, struct grid *grid, int x, int end)
 {
@@ -320,7 +320,7 @@ draw_first_line(const struct ui *ui, const struct model *model,
 	x = draw_process(health, grid, x, end);
 	x = draw_notes(ui, model, grid, x, end);
 	x = draw_age(ui, others_age_ns(ui, model), grid, x, end);
-	/* A short screen has no second line, so show this here. */
+	/* A short screen has no second row, so show the quorum here. */
 	if (frame_top(ui) < 3 && (quorum->removed || (quorum->voters > 1 &&
 	    quorum->leader[0] == '\0')))
 		x += 2 + grid_text(grid, 0, x, end - x, ROLE_MAJOR,

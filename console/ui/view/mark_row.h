@@ -27,10 +27,7 @@ struct mark_row {
 	bool			 seen[MARKS];
 };
 
-/*
- * Place the markers for all nodes in the graph. Only open predictions are
- * shown.
- */
+/* Place the markers of all nodes in the graph, except settled predictions. */
 void	mark_row_fill(struct mark_row *row, const struct model *model);
 bool	mark_row_is_empty(const struct mark_row *row);
 /* Draw a legend for the markers in row y. */

@@ -7,7 +7,7 @@
 
 /*
  * Draw the node's problems, holds, notes and predictions, followed by its
- * resources and backends. node may be NULL.
+ * resources and backends. "node" may be NULL.
  */
 void	node_detail_draw(const struct model *model,
 	    const struct drover_node_row *node, struct grid *grid, int y,

@@ -123,7 +123,7 @@ find_least_needed(const int *ranks, int count)
 	return worst;
 }
 
-/* Return the gap after column i.  Text keeps its distance from numbers. */
+/* Return the gap after column i, which depends on the columns' types. */
 static int
 gap_after(const struct placed *placed, int count, int i)
 {

@@ -86,7 +86,9 @@ is_listed(const struct model *model, const struct drover_fault_row *fault,
 	/* The other faults of a node that is down are out of date. */
 	if (serving_is_away(&model->serving, fault->node))
 		return strcmp(fault->class, "node.down") == 0;
-	/* The entries for the quorum and for failing models say the same. */
+	/*
+	 * Skip faults that the quorum entry or a model's entry already covers.
+	 */
 	if (strcmp(fault->class, "quorum.lost") == 0)
 		return !lost;
 	return strcmp(fault->class, "model.unavailable") != 0 ||

@@ -11,18 +11,18 @@
 struct chart {
 	const char	*title;
 	const double	*values;
-	/* Smaller values to fill instead, making "values" a line, or NULL. */
+	/* A second, lower series to fill in below the line, or NULL. */
 	const double	*front;
 	enum unit	 unit;
 	enum role	 role;
-	/* Lowest top of the scale, so that noise does not look dramatic. */
+	/* Minimum top of the scale, so that noise is not magnified. */
 	double		 least;
 	char		 now[2][2 * FORMAT_BYTES];
 };
 
 /*
- * Copy a rate of the routers.  Where they were idle, use the total that the
- * backends reported, because clients may connect to them directly.
+ * Copy a rate that the routers measured. Where they were idle, use the total
+ * that the backends reported, because clients may connect to them directly.
  */
 static void
 merge_direct(const struct model *model, const double *routed,
@@ -63,7 +63,7 @@ fit_window(const double *requests)
 	return (steps > 2 * MINUTE_STEPS ? 5 : 2) * MINUTE_STEPS;
 }
 
-/* Round the peak up to a round number. */
+/* Round the peak up to get the top of the scale. */
 static double
 find_top(const double *values, int steps, double least)
 {

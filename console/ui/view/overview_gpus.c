@@ -107,8 +107,8 @@ overview_gpus_items(const struct model *model, int many, struct ui_list *list)
 }
 
 /*
- * Draw one cell for each GPU, in list order.  If there are too many, a cell
- * shows the first, and thus the worst, of a group.
+ * Draw one cell for each GPU, in list order. If there are too many, each cell
+ * stands for several GPUs and shows the worst of them.
  */
 static void
 draw_heat_map(const struct model *model, const struct overview_list *list,

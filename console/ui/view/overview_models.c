@@ -102,7 +102,7 @@ collect_nodes(const struct model *model, struct model_grid *columns)
 	return longest;
 }
 
-/* Draw the end of a name that is too long, because that is what differs. */
+/* Shorten a long name from the left, since names tend to differ at the end. */
 static void
 draw_node_name(const struct drover_node_row *node, int width,
     struct grid *grid, int y, int x)
@@ -115,7 +115,7 @@ draw_node_name(const struct drover_node_row *node, int width,
 	    ROLE_MAJOR, name);
 }
 
-/* Return the position of a model on a node, or false if it is not visible. */
+/* Find the cell of a model on a node. Returns false if it is not visible. */
 static bool
 locate_cell(const struct model *model, const struct overview_list *list,
     const struct model_grid *columns, const char *name, const char *node,

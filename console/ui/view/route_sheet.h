@@ -20,7 +20,7 @@ void	route_draw_why(const struct model *model,
 	    const struct drover_route_row *row, struct grid *grid, int y);
 /* Fill a cell with the overall state of a model. */
 void	served_state(const struct served *served, struct table_cell *cell);
-/* Return the manual page for a model's problem. served may be NULL. */
+/* Return the manual page for a model's problem. "served" may be NULL. */
 const char *served_page(const struct served *served);
 /* Fill a cell with a fraction such as "7/8". */
 void	cell_share(struct table_cell *cell, double part, double whole);

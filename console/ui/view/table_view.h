@@ -67,7 +67,7 @@ struct placed {
 int	table_view_place(const struct table_view *sheet,
 	    const struct model *model, const struct item *rows, int row_count,
 	    int width, struct placed placed[TABLE_VIEW_COLUMNS]);
-/* Draw the headings. sorted is the sort column, or -1. */
+/* Draw the headings. "sorted" is the sort column, or -1. */
 void	table_view_titles(const struct table_view *sheet,
 	    const struct placed *placed, int count, int sorted,
 	    bool descending, struct grid *grid, int y);

@@ -57,8 +57,7 @@ struct view {
 	void	(*draw)(const struct model *, const struct ui *,
 		    struct grid *);
 	/*
-	 * Fill in the selection for an item, or for the whole screen if the
-	 * item is NULL.
+	 * Fill in the selection for an item, or for the screen if it is NULL.
 	 */
 	void	(*about)(const struct model *, const struct ui *,
 		    const struct item *, struct selection *);
@@ -73,10 +72,7 @@ struct view {
 	bool	(*key)(struct ui *, enum key);
 	/* Handle a click on a screen that has no cursor. May be NULL. */
 	void	(*click)(struct ui *, int line);
-	/*
-	 * Return the item at a position, or -1.  NULL if the items are drawn
-	 * one per row.
-	 */
+	/* Return the item at a position, or -1. NULL means one item per row. */
 	int	(*item_at)(const struct ui *, int y, int x);
 };
 
@@ -91,11 +87,9 @@ extern const struct view *const views[SCREENS];
 void	view_init(struct ui *ui);
 /* Update the lists and cursors for the model and size. Call before drawing. */
 void	view_settle(struct ui *ui, const struct model *model);
-/* Draw the whole screen. */
 void	view_draw(const struct ui *ui, const struct model *model,
 	    struct grid *grid);
 
-/* Fill in the current selection. */
 void	view_selection(const struct ui *ui, const struct model *model,
 	    struct selection *selection);
 /*
@@ -104,8 +98,9 @@ void	view_selection(const struct ui *ui, const struct model *model,
  */
 void	view_log_name(const struct selection *selection, char name[160]);
 /*
- * Return true if the selected plan (or, if plan is false, any other selected
- * object) comes from the current row rather than from the screen.
+ * Return true if the selection comes from the row under the cursor, not from
+ * the screen as a whole. If "plan" is set, check the selected plan; otherwise
+ * check the other selected objects.
  */
 bool	view_is_of_row(const struct ui *ui, const struct model *model,
 	    bool plan);

@@ -1,4 +1,4 @@
-/* The Audit screen lists people's actions, and on request drover's own. */
+/* The Audit screen lists operator actions, and optionally drover's own. */
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -330,7 +330,7 @@ audit_enter(struct ui *ui, const struct model *model,
 		view_enter_object(ui, model, audit_row(model, item)->object);
 		return;
 	}
-	/* drover's own records are dropped first, so continue after them. */
+	/* drover's records are evicted first, so resume at its oldest one. */
 	while (--item > ui->list[SCREEN_AUDIT].items && ui->audit_all &&
 	    !is_automatic(audit_row(model, item)))
 		continue;

@@ -182,7 +182,7 @@ dot_row(const struct capacity_plot *plot, const struct canvas *canvas,
 	    fmin(plot->scale.high, value)), canvas->height * canvas->down);
 }
 
-/* Draw a point joined to the previous row (-1 if none), and return its row. */
+/* Draw a point joined to the previous one (-1 if none), and return its row. */
 static int
 draw_line(const struct capacity_plot *plot, struct canvas *canvas, int x,
     int before, double value, bool ahead)

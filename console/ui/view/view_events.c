@@ -51,7 +51,7 @@ whole_node(const struct drover_event *event)
 	    event->object + strlen(node) : NULL;
 }
 
-/* Every member reports these events, so their sender means nothing. */
+/* Every member reports these events, so the sender is irrelevant. */
 static bool
 is_healing(const struct drover_event *event)
 {

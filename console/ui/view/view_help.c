@@ -19,7 +19,7 @@ enum kind { KIND_HERE, KIND_KEYS, KIND_COMMANDS, KIND_VERBS, KIND_SIGNS,
 	KIND_KEY, KIND_COMMAND, KIND_VERB, KIND_SIGN, KIND_SPACE };
 
 /*
- * The symbol legend. In all other items, key is the offset of the row in the
+ * The symbol legend. In all other items, "key" is the offset of the row in the
  * wrapped help text.
  */
 

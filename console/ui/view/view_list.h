@@ -28,7 +28,7 @@ int	view_list_first(const struct model *model, const struct ui *ui);
 int	view_list_page(const struct model *model, const struct ui *ui);
 /*
  * Build the items from the rows of a table that match the filter, and sort
- * them. id is the offset of the ID in a row.
+ * them. "id" is the offset of the ID in a row.
  */
 void	view_list_items(const struct model *model, const struct ui *ui,
 	    struct ui_list *list, enum drover_core_table table, size_t id,
@@ -37,7 +37,7 @@ void	view_list_items(const struct model *model, const struct ui *ui,
 /* Draw the rows from row y, or the text "nothing" if there are none. */
 void	view_list_draw(const struct model *model, const struct ui *ui,
 	    struct grid *grid, int y, view_row *draw, const char *nothing);
-/* Likewise for a table view, whose headings go in row y. */
+/* Like view_list_draw(), for a table view whose headings go in row y. */
 void	view_sheet_draw(const struct model *model, const struct ui *ui,
 	    const struct table_view *sheet, struct grid *grid, int y,
 	    const char *nothing);

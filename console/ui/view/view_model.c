@@ -89,7 +89,7 @@ static const struct table_view *const sheets[KINDS] = {
 	[KIND_REQUEST] = &request_sheet,
 };
 
-/* Return true if name is one of the names of this model. */
+/* Return true if "name" refers to this model. */
 static bool
 names_model(const struct model *model, const struct served *served,
     const char *name)

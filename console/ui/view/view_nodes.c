@@ -99,9 +99,7 @@ row_text(const struct drover_node_row *node, char *text, size_t size)
 	    node->drain_reason);
 }
 
-/*
- * Collect and sort the nodes that match the filter. kind holds their old rank.
- */
+/* Collect and sort the matching nodes. "kind" holds their previous rank. */
 static void
 collect_nodes(const struct model *model, const struct ui *ui,
     struct ui_list *list)

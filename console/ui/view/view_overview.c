@@ -1,7 +1,7 @@
 /*
- * The Overview screen.  It answers four questions: whether clients are being
- * served, what needs an operator, where each model is available, and how busy
- * each GPU is.  One cursor moves through the rows of all panels.
+ * The Overview screen shows the traffic, the problems that need an operator,
+ * the replicas of each model and the load of each GPU. One cursor moves through
+ * the rows of all panels.
  */
 #include <stdio.h>
 #include <string.h>
@@ -168,7 +168,7 @@ draw_events(const struct model *model, struct panel panel, struct grid *grid)
 	int y;
 
 	panel_frame(grid, panel, ROLE_RULE, "Recent events");
-	/* An event is drawn up to the edge of its grid, so use a narrow one. */
+	/* event_line() fills the width of its grid, so give it a narrow one. */
 	if (grid_resize(&inside, panel.width - 4, 1) != 0)
 		return;
 	for (y = 0; y < panel.height - 2 &&

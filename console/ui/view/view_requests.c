@@ -14,7 +14,7 @@
 
 #define DETAIL_ROWS	4
 
-/* Return the number of rows for hurdles, which a short screen omits. */
+/* Return the number of rows that list causes of delay; 0 on a short screen. */
 static int
 hurdle_rows(const struct model *model, const struct ui *ui)
 {
