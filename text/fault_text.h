@@ -1,10 +1,10 @@
-/* Convert the stored text of a fault to the form that operators see. */
+/* Convert the stored text of a fault to the form that operators see.  */
 #ifndef DROVER_TEXT_FAULT_TEXT_H
 #define DROVER_TEXT_FAULT_TEXT_H
 
 /*
  * A stored fault text consists of the symptom, and optionally this separator
- * and the reason why drover does not repair the fault. Nodes of all versions
+ * and the reason why drover does not repair the fault.  Nodes of all versions
  * parse the separator, so it must not change.
  */
 #define FAULT_TEXT_SEPARATOR	"; not mended: "
@@ -13,7 +13,7 @@
 
 /*
  * Copy a fault's text for display, replacing FAULT_TEXT_SEPARATOR with
- * FAULT_TEXT_SHOWN. Returns the buffer.
+ * FAULT_TEXT_SHOWN.  Returns the buffer.
  */
 const char *fault_text_format(char shown[FAULT_TEXT_BYTES], const char *text);
 

@@ -5,7 +5,7 @@
 
 #include "lib/hash.h"
 
-/* Return true if the character could control a terminal or disguise text. */
+/* Return true if the character could control a terminal or disguise text.  */
 static bool
 is_unsafe(uint32_t code)
 {
@@ -16,9 +16,7 @@ is_unsafe(uint32_t code)
 	    code == 0xfeff;
 }
 
-/*
- * Return the length of the UTF-8 sequence that a byte starts, or 0 if invalid.
- */
+/* Return the length of a UTF-8 sequence from its first byte, or 0.  */
 static int
 sequence_length(unsigned char byte)
 {
@@ -42,9 +40,7 @@ is_scalar(uint32_t code, int length)
 	    (code < 0xd800 || code > 0xdfff);
 }
 
-/*
- * Decode one character and advance past it, or past one byte if it is invalid.
- */
+/* Decode and advance past one character, or one invalid byte.  */
 static uint32_t
 decode_utf8(const char **text)
 {

@@ -14,11 +14,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A summary of the accepted formats, for error messages. */
+/* A summary of the accepted formats, for error messages.  */
 #define WHEN_ALLOWED	"now, 10m (ago), 00:12, 11-21 00:12:07, " \
 	"2026-11-21 00:12 or @SECONDS"
 
-/* Parse text into Unix nanoseconds. Returns 0 or -EINVAL. */
+/* Parse text into Unix nanoseconds.  Returns 0 or -EINVAL.  */
 int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
 
 #define WHEN_DAY_ALLOWED	"30d, 2 weeks, 3 months, today, yesterday, " \
@@ -26,8 +26,8 @@ int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
 
 /*
  * Parse a time that when_parse() accepts, or one of the forms in
- * WHEN_DAY_ALLOWED, into days since 1970. A month without a day means its first
- * day, or its last day if "last" is true. Returns 0 or -EINVAL.
+ * WHEN_DAY_ALLOWED, into days since 1970.  A month without a day means its
+ * first day, or its last day if "last" is true.  Returns 0 or -EINVAL.
  */
 int	when_parse_day(const char *text, int64_t now_ns, bool last,
 	    int64_t *day);

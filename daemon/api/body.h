@@ -1,7 +1,4 @@
-/*
- * Strict parsing of JSON request bodies, which must be objects without
- * duplicate keys.
- */
+/* Parse request bodies, which must be JSON objects with unique keys.  */
 #ifndef DROVER_API_BODY_H
 #define DROVER_API_BODY_H
 

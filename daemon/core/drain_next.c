@@ -42,9 +42,9 @@ propose_entry(struct core *core, struct entry *entry)
 }
 
 /*
- * Propose draining a zone if it is ready. If the zone holds the last replica of
- * a model, propose nothing, because a refusal every second would flood the
- * audit log. Returns true if the next zone may be tried, which is the case
+ * Propose draining a zone if it is ready.  If the zone holds the last replica
+ * of a model, propose nothing, because a refusal every second would flood the
+ * audit log.  Returns true if the next zone may be tried, which is the case
  * while a model is being moved off this one.
  */
 static bool
@@ -68,7 +68,7 @@ try_zone(struct core *core, const struct cluster_state *model,
 	}
 	if (count >= 0 && !last && !moves) {
 		serving_facts(models, (size_t)count, &entry);
-		/* The entry is encoded before this returns. */
+		/* The entry is encoded before this returns.  */
 		propose_entry(core, &entry);
 	}
 	free(models);

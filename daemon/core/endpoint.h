@@ -11,7 +11,7 @@
 void	endpoint_start(struct core *core);
 /*
  * Move the TLS listener to the address in a configuration that is about to
- * become active. Returns 0, or a negative errno with a one-line message in
+ * become active.  Returns 0, or a negative errno with a one-line message in
  * "detail" and the listener unchanged.
  */
 int	endpoint_move(struct core *core, const struct config *config,

@@ -27,10 +27,7 @@
  */
 #define SHOW_ANSWER_NS	20000000
 
-/*
- * Return what a change to the table affects.  Unlisted tables affect
- * everything.
- */
+/* Return the parts of core.seg that a change to the table affects.  */
 static enum show_reach
 reach_of(enum row_table table)
 {
@@ -208,7 +205,7 @@ show_all(struct core *core, int error)
 	send_updates(core);
 }
 
-/* In a large cluster, entries are published in batches. */
+/* In a large cluster, entries are published in batches.  */
 int64_t
 show_due(struct core *core)
 {
@@ -230,9 +227,7 @@ show_due(struct core *core)
 		publish_rows(core, how_far, advance_member(core));
 		return 0;
 	}
-	/*
-	 * Measure CPU time, because scheduling delays do not predict the cost.
-	 */
+	/* Measure CPU time, which excludes scheduling delays.  */
 	begin_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID);
 	if (how_far == SHOW_ALL)
 		show_all(core, show_name_nodes(core));

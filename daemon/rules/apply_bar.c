@@ -1,4 +1,4 @@
-/* Rules that add and remove false-alarm thresholds; see rules/bar.h. */
+/* Rules that add and remove false-alarm thresholds; see rules/bar.h.  */
 #include <stdio.h>
 
 #include "rules/applying.h"
@@ -12,7 +12,7 @@ audit_bar(struct applying *applying, int64_t id, const char *old,
 }
 
 /*
- * Return whether the new threshold is stricter than the existing one. Marking
+ * Return whether the new threshold is stricter than the existing one.  Marking
  * an older or milder fault as a false alarm must not relax the threshold.
  */
 static bool
@@ -43,9 +43,9 @@ apply_fault_wrong(struct applying *applying)
 	same = model_find(applying->model, ROW_TABLE_BAR, &bar);
 	if (before != NULL && !is_higher(&bar, before)) {
 		/*
-		 * Keep the existing threshold. If an open fault has exceeded it
-		 * since it was set, store it again, so that its new timestamp
-		 * suppresses that fault.
+		 * Keep the existing threshold.  If an open fault has exceeded
+		 * it since it was set, store it again, so that its new
+		 * timestamp suppresses that fault.
 		 */
 		if (fault->end_ms != 0 || fault->open_ms <= before->made_ms)
 			return REPLY_UNCHANGED;

@@ -1,4 +1,4 @@
-/* Rules for API keys, which authorize and limit inference requests. */
+/* Rules for API keys, which authorize and limit inference requests.  */
 #include <stdio.h>
 
 #include <drover/enums.h>
@@ -143,7 +143,7 @@ apply_key_revoke(struct applying *applying)
 }
 
 /*
- * Replace a key's secret. Only one previous secret is kept, so a second
+ * Replace a key's secret.  Only one previous secret is kept, so a second
  * rotation invalidates the oldest secret even if its overlap has not ended.
  */
 int

@@ -1,6 +1,4 @@
-/*
- * Read prediction accuracy from the shared state.  Thread-safe; does no I/O.
- */
+/* Read prediction accuracy from the shared state.  Thread-safe.  */
 #ifndef DROVER_RULES_PREDICTION_H
 #define DROVER_RULES_PREDICTION_H
 

@@ -21,17 +21,15 @@
 #include "detect/detect.h"
 #include "shm/progress_table.h"
 
-/* Intervals between keepalive reports, and between full reports. */
+/* Intervals between keepalive reports, and between full reports.  */
 #define FAULTS_REPORT_MS	5000
 #define FAULTS_WHOLE_MS		60000
-/* Interval at which the figures in the findings' texts are updated. */
+/* Interval at which the figures in the findings' texts are updated.  */
 #define FAULTS_TEXT_MS		10000
-/*
- * The file with the predictors' learned state, and its minimum save interval.
- */
+/* The predictors' state file, and the minimum interval between saves.  */
 #define FAULTS_FILE		"predictors"
 #define FAULTS_SAVE_MS		900000
-/* The most model.failing faults that one backend can have. */
+/* The most model.failing faults that one backend can have.  */
 #define FAULTS_FAILING_MAX	8
 
 struct faults;
@@ -49,13 +47,13 @@ void	faults_free(struct faults *faults);
  * file is logged and replaced.
  */
 void	faults_load_state(struct faults *faults, const char *directory);
-/* Read the round-trip times to other nodes from the member table. */
+/* Read the round-trip times to other nodes from the member table.  */
 void	faults_read_round_trips(struct faults *faults,
 	    const struct table_image *members);
 
 /*
- * Set the sampling interval. If several samples in a row are missing, the
- * detectors discard the conditions that they were timing. If the new interval
+ * Set the sampling interval.  If several samples in a row are missing, the
+ * detectors discard the conditions that they were timing.  If the new interval
  * changes the length of such a gap, the detectors restart.
  */
 void	faults_set_interval(struct faults *faults, int64_t interval_ms);
@@ -67,26 +65,23 @@ void	faults_set_interval(struct faults *faults, int64_t interval_ms);
  */
 void	faults_set_config(struct faults *faults, const struct config *config);
 
-/*
- * Set the cluster's feature level.  Newer classes are detected but not
- * reported.
- */
+/* Set the cluster's feature level.  Newer fault classes are not reported.  */
 void	faults_set_level(struct faults *faults, int64_t level);
 
 /*
- * Set the replicas that this node's backends should receive. The array must
+ * Set the replicas that this node's backends should receive.  The array must
  * remain valid until the next call.
  */
 void	faults_set_replicas(struct faults *faults,
 	    const struct copy_wanted *copies, size_t count);
 
-/* The observations that accompany the host sample. */
+/* The observations that accompany the host sample.  */
 struct faults_input {
 	const struct sample_device	*gpus;
 	size_t				 gpu_count;
 	const struct backend_status	*backends;
 	size_t				 backend_count;
-	/* NULL if model files are not being checked. */
+	/* NULL if model files are not being checked.  */
 	const struct scrub_report	*scrubbed;
 };
 
@@ -96,12 +91,12 @@ void	faults_sample(struct faults *faults, const struct sample *sample,
 /* After a sample, copy the message of each crashed backend into its finding. */
 void	faults_explain_crashes(struct faults *faults,
 	    const struct table_image *backends);
-/* After a sample, make the model.failing findings match the router's rows. */
+/* After a sample, make the model.failing findings match the router's rows.  */
 void	faults_check_failing(struct faults *faults,
 	    const struct progress_row *rows, size_t count);
-/* Accept a finding from another detector; usable as a struct finding_sink. */
+/* Accept a finding from another detector; usable as a struct finding_sink.  */
 void	faults_add_finding(void *faults, const struct finding *finding);
-/* Return true if a canary would help to judge the backend. */
+/* Return true if a canary would help to judge the backend.  */
 bool	faults_want_canary(const struct faults *faults,
 	    const char *backend);
 /*
@@ -119,8 +114,8 @@ bool	faults_model_is_hung(const struct faults *faults, const char *backend,
 /*
  * Check whether the latest sample justifies a destructive step: the backend is
  * down, or it has made no progress for the whole detection window and there is
- * direct proof of a hang. "model" is "" for the whole backend. If the result is
- * false, "reason" explains why.
+ * direct proof of a hang.  "model" is "" for the whole backend.  If the result
+ * is false, "reason" explains why.
  */
 bool	faults_prove_hang(const struct faults *faults, const char *backend,
 	    const char *model, char *reason, size_t size);

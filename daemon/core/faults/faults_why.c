@@ -1,6 +1,4 @@
-/*
- * Copy the error message of each backend that is down into its crash finding.
- */
+/* Copy the error message of a backend that is down into its finding.  */
 #include <string.h>
 
 #include <drover/rows.h>

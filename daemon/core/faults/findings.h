@@ -1,16 +1,16 @@
 /*
- * The findings of a node's detectors, as reported to the Raft members. The
+ * The findings of a node's detectors, as reported to the Raft members.  The
  * leader compares them with the shared state; see reconcile.h.
  *
  * A report lists all active findings rather than changes, so lost reports and
- * leader changes need no special handling. A metric reaching its predicted
- * limit is a one-time event. It is repeated for FINDINGS_KEEP_MS, with a
+ * leader changes need no special handling.  A metric reaching its predicted
+ * limit is a one-time event.  It is repeated for FINDINGS_KEEP_MS, with a
  * sequence number that ensures it is counted once.
  *
  * A report is a JSON object with the members "run", "revision", "begun_ms" and
- * "gap_ms". A full report also has the arrays "standing", "reached" and
- * "ahead". Times are sent as ages, because the clocks of two machines are
- * unrelated. The reader ignores unknown classes, which may come from a newer
+ * "gap_ms".  A full report also has the arrays "standing", "reached" and
+ * "ahead".  Times are sent as ages, because the clocks of two machines are
+ * unrelated.  The reader ignores unknown classes, which may come from a newer
  * version.
  */
 #ifndef DROVER_CORE_FINDINGS_H
@@ -30,23 +30,23 @@
 #define FINDINGS_TEXT_BYTES	160
 #define FINDINGS_KEEP_MS	600000
 
-/* The subject of a finding: "n1" or "n1/ollama", and a device of it or "". */
+/* The subject of a finding: "n1" or "n1/ollama", and a device of it or "".  */
 struct finding_place {
 	char	object[TARGET_BYTES];
 	char	device[TARGET_BYTES];
 };
 
-/* An active finding: the latest evidence for one class, object and device. */
+/* An active finding: the latest evidence for one class, object and device.  */
 struct finding_standing {
 	struct finding_place	place;
 	enum fault_class	class;
 	int64_t			since_ms;
 	int64_t			confidence_ppm;
-	/* Measured value, or FINDING_NO_VALUE. */
+	/* Measured value, or FINDING_NO_VALUE.  */
 	int64_t			value_milli;
-	/* Threshold, or FINDING_NO_VALUE. */
+	/* Threshold, or FINDING_NO_VALUE.  */
 	int64_t			threshold_milli;
-	/* Set for predictions; otherwise 0. */
+	/* Set for predictions; otherwise 0.  */
 	int64_t			probability_ppm;
 	int64_t			horizon_ms;
 	char			text[FINDINGS_TEXT_BYTES];
@@ -73,7 +73,7 @@ struct findings {
 						   run */
 	int64_t			 revision;	/* increases with each change */
 	int64_t			 begun_ms;	/* start of the run */
-	/* A node that is silent for this long is no longer being monitored. */
+	/* A node that is silent for this long is no longer being monitored.  */
 	int64_t			 gap_ms;
 	int64_t			 level;		/* feature level; 0 if
 						   unknown */
@@ -81,20 +81,20 @@ struct findings {
 	size_t			 standing_count;
 	struct finding_reached	*reached;	/* oldest first */
 	size_t			 reached_count;
-	/* The subjects for which predictions are made. */
+	/* The subjects for which predictions are made.  */
 	struct finding_place	*ahead;
 	size_t			 ahead_count;
 };
 
 void	findings_free(struct findings *findings);
-/* Return the active finding for a class, object and device, or NULL. */
+/* Return the active finding for a class, object and device, or NULL.  */
 struct finding_standing *findings_find(const struct findings *findings,
 	    int64_t class, const char *object, const char *device);
-/* Return true if predictions are made for this object and device. */
+/* Return true if predictions are made for this object and device.  */
 bool	findings_has_predictor(const struct findings *findings,
 	    const char *object, const char *device);
 
-/* Set the object and device, truncating and sanitizing their names. */
+/* Set the object and device, truncating and sanitizing their names.  */
 void	findings_set_place(struct finding_place *place, const char *object,
 	    const char *device);
 

@@ -51,7 +51,7 @@ reconcile_find_finding(const struct reconcile_finding *findings, size_t count,
 	return NULL;
 }
 
-/* Return the index of the node, or the index at which to insert it. */
+/* Return the index of the node, or the index at which to insert it.  */
 static size_t
 find_index(const struct reconciler *watch, const char *node)
 {
@@ -92,7 +92,7 @@ add_node(struct reconciler *watch, const char *node)
 	return one;
 }
 
-/* Handle a report which says that nothing has changed. */
+/* Handle a report which says that nothing has changed.  */
 static int
 accept_keepalive(struct reconcile_node *one, const struct findings *findings,
     int64_t now_ms)
@@ -108,10 +108,7 @@ static void
 accept_full_report(struct reconcile_node *one, const struct findings *findings,
     int64_t now_ms)
 {
-	/*
-	 * The node's detectors have restarted, so reset the state kept for
-	 * them.
-	 */
+	/* Reset the state if the node's detectors have restarted.  */
 	if (one->findings.run != findings->run) {
 		one->met_ms = -1;
 		one->told = 0;
@@ -183,8 +180,9 @@ reconcile_get_text(const struct reconciler *watch,
 
 /*
  * Only changes to the wording of a major fault are logged at once; the rest
- * waits for the periodic refresh. Members read new measurements from the nodes'
- * reports, except for the replica classes, which only the leader evaluates.
+ * waits for the periodic refresh.  Members read new measurements from the
+ * nodes' reports, except for the replica classes, which only the leader
+ * evaluates.
  */
 bool
 reconcile_text_is_stale(const struct finding_standing *standing,

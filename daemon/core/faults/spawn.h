@@ -1,7 +1,4 @@
-/*
- * Runs a program once, with given input and environment, and reports its
- * result.
- */
+/* Run a program asynchronously and report its exit status.  */
 #ifndef DROVER_CORE_SPAWN_H
 #define DROVER_CORE_SPAWN_H
 
@@ -9,7 +6,7 @@
 
 #include <uv.h>
 
-/* A program that runs longer is killed, together with its process group. */
+/* A program that runs longer is killed, together with its process group.  */
 #define SPAWN_LIMIT_MS		30000
 #define SPAWN_SAID_BYTES	256
 
@@ -22,11 +19,11 @@ struct spawn;
 typedef void	spawn_done(void *context, int status, const char *said);
 
 /*
- * Start a program. The argument and environment arrays are NULL-terminated.
+ * Start a program.  The argument and environment arrays are NULL-terminated.
  * "input" may be NULL; otherwise it is copied, and the caller must ignore
- * SIGPIPE. "done" may be NULL; it is called once, and never before this
- * function returns. If the program cannot be started, returns NULL with a
- * negative errno in *error. A running program does not keep the loop alive.
+ * SIGPIPE.  "done" may be NULL; it is called once, and never before this
+ * function returns.  If the program cannot be started, returns NULL with a
+ * negative errno in *error.  A running program does not keep the loop alive.
  */
 struct spawn *spawn_run(uv_loop_t *loop, char *const words[],
 	    char *const variables[], const char *input, spawn_done *done,

@@ -10,8 +10,8 @@
 #include "schedule/model_name.h"
 
 /*
- * Return true if failed client requests count against the plan. They do not for
- * an operator's plan, a placement, or the isolation of a broken backend,
+ * Return true if failed client requests count against the plan.  They do not
+ * for an operator's plan, a placement, or the isolation of a broken backend,
  * because a negative verdict would undo those.
  */
 static bool
@@ -77,10 +77,7 @@ client_view_count(const struct healer *healer,
 		sum.sources++;
 		sum.requests += (int64_t)fmax(queue->requests, 0);
 		sum.failed += (int64_t)fmax(queue->failures, 0);
-		/*
-		 * The plan is to blame for overload only if it removed
-		 * capacity.
-		 */
+		/* Count refusals only if the plan removed capacity.  */
 		if (strategy_isolates(plan->strategy))
 			sum.failed += (int64_t)fmax(queue->refused, 0);
 	}

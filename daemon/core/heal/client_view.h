@@ -1,6 +1,6 @@
 /*
  * Count the client requests that fail after a plan has acted, using the routers
- * of all nodes. A request that succeeds on a retry does not count as failed.
+ * of all nodes.  A request that succeeds on a retry does not count as failed.
  */
 #ifndef DROVER_CORE_CLIENT_VIEW_H
 #define DROVER_CORE_CLIENT_VIEW_H

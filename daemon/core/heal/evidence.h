@@ -1,6 +1,4 @@
-/*
- * The sources of the measurements that are checked before a destructive step.
- */
+/* The data that is checked before a destructive step.  */
 #ifndef DROVER_CORE_EVIDENCE_H
 #define DROVER_CORE_EVIDENCE_H
 
@@ -16,9 +14,9 @@ struct evidence_source {
 };
 
 /*
- * Collect the evidence for a target from the latest sample. If the target is a
- * node, all its backends are included. "model" may be "". Call from the core's
- * loop.
+ * Collect the evidence for a target from the latest sample.  If the target is a
+ * node, all its backends are included.  "model" may be "".  Call from the
+ * core's loop.
  */
 void	evidence_collect(struct precondition_evidence *evidence,
 	    const struct evidence_source *source, const char *target,

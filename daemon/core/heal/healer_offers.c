@@ -78,7 +78,7 @@ healer_add_offers(const struct healer *healer, struct planner_case *input)
 bool
 healer_can_clean(const struct service_node *node, const struct row_fault *fault)
 {
-	/* Older nodes report only the number of bytes. */
+	/* Older nodes report only the number of bytes.  */
 	if (node == NULL ||
 	    (node->row->cleanup[0] == '\0' && !(node->row->garbage > 0)))
 		return false;

@@ -1,8 +1,8 @@
 /*
  * Runs the healing.notify command when an operator is needed: once for each
  * plan that awaits a decision or its release, and once each time a fault is
- * escalated. Notifications are repeated after a restart, because a duplicate is
- * better than none. drover-plans(7) lists the environment variables.
+ * escalated.  Notifications are repeated after a restart, because a duplicate
+ * is better than none.  drover-plans(7) lists the environment variables.
  */
 #ifndef DROVER_CORE_PAGER_H
 #define DROVER_CORE_PAGER_H
@@ -24,13 +24,11 @@ struct pager {
 		int64_t	 open_ms;	/* when the fault opened */
 	}		 told[PAGER_TOLD_MAX];	/* ring buffer */
 	size_t		 at;
-	/* A failure to run the command was logged. */
+	/* A failure to run the command was logged.  */
 	bool		 complained;
 };
 
-/*
- * Run the command for each new plan or fault.  Does nothing if command is "".
- */
+/* Run the command, unless it is "", for each new plan or fault.  */
 void	pager_notify(struct pager *pager, const char *command,
 	    const struct cluster_state *model);
 

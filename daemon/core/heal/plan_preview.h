@@ -11,7 +11,7 @@
 
 struct drover_plan_row;
 
-/* Fill in the row's risk, capacity and guard fields. "healer" may be NULL. */
+/* Fill in the row's risk, capacity and guard fields.  "healer" may be NULL.  */
 void	plan_preview_fill_row(struct drover_plan_row *row,
 	    const struct healer *healer, const struct cluster_state *model,
 	    const struct row_plan *plan);
@@ -24,7 +24,7 @@ void	plan_preview_describe_cleanup(const struct healer *healer,
 	    char *text, size_t size);
 /*
  * Describe the side effects of rolling back a plan, given the changes that the
- * entry would make. Returns a new JSON array; see "warnings" in drover-api(7).
+ * entry would make.  Returns a new JSON array; see "warnings" in drover-api(7).
  */
 json_t	*plan_preview_rollback(const struct cluster_state *model, int64_t id,
 	    const struct changes *changes);

@@ -1,6 +1,4 @@
-/*
- * Converts plans, their steps and the strategy statistics to rows of core.seg.
- */
+/* Convert plans, steps and strategy statistics to rows of core.seg.  */
 #ifndef DROVER_CORE_PLAN_ROWS_H
 #define DROVER_CORE_PLAN_ROWS_H
 

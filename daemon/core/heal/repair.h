@@ -1,4 +1,4 @@
-/* Determines how a local backend can be restarted, as published in its row. */
+/* Determines how a local backend can be restarted, as published in its row.  */
 #ifndef DROVER_CORE_REPAIR_H
 #define DROVER_CORE_REPAIR_H
 
@@ -9,7 +9,7 @@
 #include "config/config.h"
 
 /*
- * Return the backend's restart method. This is an estimate, because the
+ * Return the backend's restart method.  This is an estimate, because the
  * effector may run as another user: a hook is assumed to work if this process
  * can see it.
  */

@@ -13,7 +13,7 @@
 
 /*
  * Return true if another live plan pulls or removes the same model on the
- * target, or on any backend if "target" is NULL. Only earlier removals and
+ * target, or on any backend if "target" is NULL.  Only earlier removals and
  * pulls that have started count, so that two plans never wait for each other.
  */
 static bool

@@ -18,16 +18,14 @@ typedef bool	merge_look(void *context, enum drover_core_table table,
 
 void	merge_begin(struct publisher *publisher);
 /*
- * Add the rows of one node. The filter may be NULL. Rows that do not fit in
- * their table are omitted. Returns 0 or -ENOMEM.
+ * Add the rows of one node.  The filter may be NULL.  Rows that do not fit in
+ * their table are omitted.  Returns 0 or -ENOMEM.
  */
 int	merge_add(struct publisher *publisher, const char *node,
 	    const struct flight_image *rows, merge_look *look,
 	    void *context);
 void	merge_end(struct publisher *publisher);
-/*
- * Copy the cluster-wide tables, which belong to no single node, from an image.
- */
+/* Copy the cluster-wide tables from an image.  */
 int	merge_shared(struct publisher *publisher,
 	    const struct flight_image *rows);
 

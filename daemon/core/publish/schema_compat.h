@@ -15,16 +15,16 @@
 struct schema_compat;
 
 /*
- * Create a translator for the remote node's schema. "like" is an image with the
- * local schema, and must outlive the translator. Returns NULL if out of memory
- * or if the schema is invalid.
+ * Create a translator for the remote node's schema.  "like" is an image with
+ * the local schema, and must outlive the translator.  Returns NULL if out of
+ * memory or if the schema is invalid.
  */
 struct schema_compat *schema_compat_new(const void *schema, size_t bytes,
 	    const struct flight_image *like);
 void	schema_compat_free(struct schema_compat *compat);
 /*
  * Apply a record from the remote node, and store the node's current rows in an
- * image with the local schema. Returns 0, -ENOMEM or an error from
+ * image with the local schema.  Returns 0, -ENOMEM or an error from
  * flight_record_apply().
  */
 int	schema_compat_apply(struct schema_compat *compat,

@@ -14,7 +14,7 @@
 #define DIGITS	"0123456789"
 #define CUT	" ..."
 
-/* End a truncated text with an ellipsis. */
+/* End a truncated text with an ellipsis.  */
 static void
 mark_cut(char *text, size_t size)
 {
@@ -22,7 +22,7 @@ mark_cut(char *text, size_t size)
 
 	while (end > text + size / 2 && *end != ' ')
 		end--;
-	/* Within one long word, cut at a UTF-8 character boundary. */
+	/* Within one long word, cut at a UTF-8 character boundary.  */
 	while (end > text && ((unsigned char)*end & 0xc0) == 0x80)
 		end--;
 	memcpy(end, CUT, sizeof(CUT));
@@ -69,7 +69,7 @@ wording_get_symptom(char what[FAULT_TEXT_BYTES], struct table_image *shown,
 }
 
 /*
- * Return the length of the number and unit at the start of the text, or 0. A
+ * Return the length of the number and unit at the start of the text, or 0.  A
  * number at the very end is a limit or a process ID, and does not count.
  */
 static size_t
@@ -94,8 +94,8 @@ wording_is_same(const char *one, const char *other)
 }
 
 /*
- * Find the duration by its decimal place, as in "for 3.2 s". Round it coarsely,
- * because the flight log records every change of the text.
+ * Find the duration by its decimal place, as in "for 3.2 s".  Round it
+ * coarsely, because the flight log records every change of the text.
  */
 void
 wording_of_node(char *text, size_t size, const struct row_node *node,

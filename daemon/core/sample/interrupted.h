@@ -12,14 +12,11 @@
 
 struct drover_node_row;
 
-/*
- * Maximum number of events.  The last one gives the number of further
- * requests.
- */
+/* Maximum number of events.  The last one summarizes the rest.  */
 #define INTERRUPTED_MAX	16
 
 /*
- * Call after each sample with this node's published row. *index identifies the
+ * Call after each sample with this node's published row.  *index identifies the
  * last drain that was reported, and is initially 0.
  */
 void	interrupted_report_drain(int64_t *index,

@@ -15,10 +15,10 @@
 #define NAMES_DETAIL_BYTES	192
 
 /*
- * Resolve a node or backend name, and store its canonical form in "name". On
+ * Resolve a node or backend name, and store its canonical form in "name".  On
  * failure, the input is copied there unchanged, and the reply is REPLY_SEVERAL,
- * REPLY_NO_NODE or REPLY_NO_BACKEND. "detail" then receives the candidates, the
- * unknown name, or a note that the node has no Ollama.
+ * REPLY_NO_NODE or REPLY_NO_BACKEND.  "detail" then receives the candidates,
+ * the unknown name, or a note that the node has no Ollama.
  */
 enum reply names_settle(const struct service *service, const char *given,
 	    enum api_named kind, char name[ENTRY_NAME_MAX + 1],

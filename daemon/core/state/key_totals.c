@@ -7,17 +7,14 @@
 #include "text/utc.h"
 
 /*
- * Keep the larger of the local total and the row's. A non-member's database has
- * only its own requests, but its rows are copied from a Raft member and hold
- * the cluster's totals.
+ * Keep the larger of the local total and the row's.  A non-member's database
+ * has only its own requests, but its rows are copied from a Raft member and
+ * hold the cluster's totals.
  */
 void
 key_totals_fill(struct table_image *keys, const json_t *totals, int64_t day)
 {
-	/*
-	 * Use the end of the day, so that the row of an idle key does not
-	 * change.
-	 */
+	/* Use the end of the day, so that idle rows do not change.  */
 	int64_t counted = (day + 1) * UTC_DAY_NS - 1;
 	struct drover_key_row *key;
 	const json_t *own;

@@ -21,17 +21,14 @@
 #include "rules/strategy.h"
 #include "text/fault_text.h"
 
-/* Limit on automatic events, so that a storm cannot flush the event ring. */
+/* Limit on automatic events, so that a storm cannot flush the event ring.  */
 #define WINDOW_MS	60000
 #define WINDOW_EVENTS	60
 
 _Static_assert(sizeof(struct rules_result) <= CONSENSUS_RESULT_BYTES,
     "a rules result must fit in a consensus result");
 
-/*
- * The event for each kind of applied entry.  Other kinds are reported
- * elsewhere.
- */
+/* The events of applied entries.  Other kinds are reported elsewhere.  */
 static const struct told {
 	enum entry_kind	kind;
 	enum event_id	event;
@@ -88,9 +85,9 @@ shared_all_changed(struct shared *shared)
 }
 
 /*
- * Choose the cached audit row to evict, and return its position. This is the
+ * Choose the cached audit row to evict, and return its position.  This is the
  * oldest automatic row if such rows fill more than half of the cache, and
- * otherwise the oldest row. *automatic is set to whether drover itself wrote
+ * otherwise the oldest row.  *automatic is set to whether drover itself wrote
  * it.
  */
 static size_t
@@ -144,7 +141,7 @@ report_drain_end(struct shared *shared, const struct entry *entry,
 		    (long long)(left == NULL ? 0 : left->value));
 }
 
-/* Report a node's new state, except on that node itself. */
+/* Report a node's new state, except on that node itself.  */
 static void
 report_node_state(struct shared *shared, const struct entry *entry,
     const struct row_audit *row)
@@ -176,7 +173,7 @@ report_role_change(struct shared *shared, const struct row_audit *row)
 		    (int)was, row->old);
 }
 
-/* Return a short form of the new value, such as "5s" or "operator". */
+/* Return a short form of the new value, such as "5s" or "operator".  */
 static const char *
 describe_new_value(const struct entry *entry, const struct row_audit *row)
 {
@@ -198,9 +195,7 @@ describe_new_value(const struct entry *entry, const struct row_audit *row)
 	}
 }
 
-/*
- * Return true for rows that are side effects of removing or replacing a node.
- */
+/* Return true for side effects of removing or replacing a node.  */
 static bool
 is_side_effect(const struct entry *entry, const struct row_audit *row)
 {
@@ -252,10 +247,7 @@ report_action(struct shared *shared, const struct entry *entry,
 	}
 }
 
-/*
- * Emit a fault or plan event. Those caused by an operator bypass the rate
- * limit.
- */
+/* Emit a fault or plan event.  Only automatic ones are rate-limited.  */
 static void
 emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
     const char *object, const char *text)
@@ -275,7 +267,7 @@ emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
 		    "and plan events; omitting them for up to a minute");
 }
 
-/* Return true if this occurrence of the fault is confirmed and not over. */
+/* Return true if this occurrence of the fault is confirmed and not over.  */
 static bool
 is_open(const struct row_fault *fault)
 {
@@ -309,7 +301,7 @@ report_fault(struct shared *shared, const struct entry *entry,
 	emit_limited(shared, entry, id, object, text);
 }
 
-/* Emit a plan event. "who" is the operator or policy that decided, or "". */
+/* Emit a plan event.  "who" is the operator or policy that decided, or "".  */
 static void
 emit_plan(struct shared *shared, const struct entry *entry,
     const struct row_plan *plan, enum event_id id, const char *who)
@@ -344,7 +336,7 @@ report_plan(struct shared *shared, const struct entry *entry,
 	if (state == PLAN_STATE_APPROVED)
 		emit_plan(shared, entry, plan, EVENT_PLAN_APPROVED,
 		    plan->decided_by);
-	/* A plan whose steps need no effector starts and acts in one entry. */
+	/* A plan whose steps need no effector starts and acts in one entry.  */
 	if (plan->start_ms != 0 && (before == NULL || before->start_ms == 0))
 		emit_plan(shared, entry, plan, EVENT_PLAN_STARTED, "");
 	if (!plan_is_live(state))
@@ -372,10 +364,7 @@ should_report(const struct shared *shared, const struct entry *entry,
 	if (shared->replaying)
 		return false;
 	consensus_status(shared->consensus, &status);
-	/*
-	 * A leader that is rebuilding a lost store has no missed_index to
-	 * compare with.
-	 */
+	/* A leader that is rebuilding its store has no missed_index.  */
 	if (shared->catching_up && status.role == CONSENSUS_LEADER)
 		return false;
 	return index > status.missed_index || (!shared->catching_up &&
@@ -524,7 +513,7 @@ load_audit_row(void *context, const struct row_audit *row)
 	return 0;
 }
 
-/* Load the newest audit rows, then older rows that record operator actions. */
+/* Load the newest audit rows, then older rows that record operator actions.  */
 static int
 load_audit(struct shared *shared)
 {
@@ -573,7 +562,7 @@ restore_snapshot(void *context, const void *bytes, size_t length,
 		error = shared_load(shared);
 	if (error == 0 && get_applied_index(shared) != index)
 		error = -EUCLEAN;
-	/* The leader sent this snapshot in place of many entries. */
+	/* The leader sent this snapshot in place of many entries.  */
 	if (error == 0 && !shared->replaying)
 		shared_all_changed(shared);
 	return error;
