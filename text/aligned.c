@@ -4,7 +4,7 @@
 
 #include "text.h"
 
-/* In a single-byte locale, every character is one column wide.  */
+/* In a single-byte locale, every character is one column wide. */
 static int
 display_width(const char *text)
 {

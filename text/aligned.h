@@ -14,9 +14,9 @@ struct aligned_cell {
 	bool	 last;		/* last cell of the line; not padded */
 };
 
-/* Return the larger of width and the display width of text in this locale.  */
+/* Return the larger of width and the display width of text in this locale. */
 int	aligned_width(int width, const char *text);
-/* Print a cell, preceded by two spaces unless it is the first of its line.  */
+/* Print a cell, preceded by two spaces unless it is the first of its line. */
 void	aligned_print(FILE *stream, const struct aligned_cell *cell,
 	    bool first, const char *text);
 

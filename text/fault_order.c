@@ -3,7 +3,7 @@
 #include <math.h>
 #include <stddef.h>
 
-/* Limit the depth, because a damaged image or response may contain a cycle.  */
+/* Limit the depth, because a damaged image or response may contain a cycle. */
 #define CAUSES_MAX	8
 
 bool
@@ -14,7 +14,7 @@ fault_is_over(const struct drover_fault_row *row)
 	    row->state == DROVER_FAULT_STATE_RESOLVED;
 }
 
-/* Faults that have no priority yet sort last.  */
+/* Faults that have no priority yet sort last. */
 static double
 get_priority(const struct drover_fault_row *row)
 {
@@ -27,7 +27,7 @@ fault_compare(const struct drover_fault_row *a,
 {
 	if (fault_is_over(a) != fault_is_over(b))
 		return fault_is_over(a) ? 1 : -1;
-	/* Compare severity first, because priority grows as a fault waits.  */
+	/* Compare severity first, because priority grows as a fault waits. */
 	if (a->severity != b->severity)
 		return a->severity < b->severity ? 1 : -1;
 	if (get_priority(a) < get_priority(b) ||
@@ -43,7 +43,7 @@ fault_set_cause(const struct fault_set *set, const struct drover_fault_row *row)
 	    set->find(set->context, row->cause);
 }
 
-/* Return the root cause of a fault and store its distance in *steps.  */
+/* Return the root cause of a fault and store its distance in *steps. */
 static const struct drover_fault_row *
 find_root_cause(const struct fault_set *set, const struct drover_fault_row *row,
     int *steps)

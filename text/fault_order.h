@@ -1,4 +1,4 @@
-/* The display order of faults, shared by the console and droverctl.  */
+/* The display order of faults, shared by the console and droverctl. */
 #ifndef DROVER_TEXT_FAULT_ORDER_H
 #define DROVER_TEXT_FAULT_ORDER_H
 
@@ -7,14 +7,14 @@
 
 #include <drover/rows.h>
 
-/* A set of faults in which causes can be looked up.  */
+/* A set of faults in which causes can be looked up. */
 struct fault_set {
-	/* Return the fault with this ID, or NULL.  */
+	/* Return the fault with this ID, or NULL. */
 	const struct drover_fault_row *(*find)(const void *context, int64_t id);
 	const void	*context;
 };
 
-/* Return true if the fault is cleared, closed or resolved.  */
+/* Return true if the fault is cleared, closed or resolved. */
 bool	fault_is_over(const struct drover_fault_row *row);
 /*
  * Return a fault's cause.  Returns NULL if the fault is over or its cause is
@@ -28,7 +28,7 @@ const struct drover_fault_row *fault_set_cause(const struct fault_set *set,
  */
 int	fault_compare(const struct drover_fault_row *a,
 	    const struct drover_fault_row *b);
-/* Order faults by root cause, placing each fault after its cause.  */
+/* Order faults by root cause, placing each fault after its cause. */
 int	fault_set_order(const struct fault_set *set,
 	    const struct drover_fault_row *a, const struct drover_fault_row *b);
 

@@ -1,4 +1,4 @@
-/* Convert the stored text of a fault to the form that operators see.  */
+/* Convert the stored text of a fault to the form that operators see. */
 #ifndef DROVER_TEXT_FAULT_TEXT_H
 #define DROVER_TEXT_FAULT_TEXT_H
 

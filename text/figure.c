@@ -24,7 +24,7 @@ figure_digits(char text[FIGURE_BYTES], double value)
 		snprintf(text, FIGURE_BYTES, "%.17g", value);
 }
 
-/* Format a value in at most six columns, as in "999", "1.5K" or "62.8G".  */
+/* Format a value in at most six columns, as in "999", "1.5K" or "62.8G". */
 static void
 format_scaled(char text[FIGURE_BYTES], double value, double step)
 {

@@ -1,4 +1,4 @@
-/* Format numbers and times for display, according to their unit.  */
+/* Format numbers and times for display, according to their unit. */
 #ifndef DROVER_TEXT_FIGURE_H
 #define DROVER_TEXT_FIGURE_H
 
@@ -14,11 +14,11 @@
  */
 void	figure_short(char text[FIGURE_BYTES], const char *unit, bool counter,
 	    double value);
-/* Format a value with enough digits to be parsed back exactly.  */
+/* Format a value with enough digits to be parsed back exactly. */
 void	figure_digits(char text[FIGURE_BYTES], double value);
-/* Format a value with full precision and its unit, or as "-" if not finite.  */
+/* Format a value with full precision and its unit, or as "-" if not finite. */
 void	figure_exact(char text[FIGURE_BYTES], const char *unit, double value);
-/* Format a Unix time as "2026-11-21T00:12:07Z", or as "-" if it is 0.  */
+/* Format a Unix time as "2026-11-21T00:12:07Z", or as "-" if it is 0. */
 void	figure_time(char text[FIGURE_BYTES], int64_t time_ns);
 
 #endif

@@ -91,7 +91,7 @@ choose_template(enum guard_number guard, int64_t have, int64_t need)
 	}
 }
 
-/* Convert milliseconds to seconds, and thousandths to percent.  */
+/* Convert milliseconds to seconds, and thousandths to percent. */
 static int64_t
 scale(enum guard_number guard, int64_t have, int64_t value)
 {

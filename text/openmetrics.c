@@ -26,7 +26,7 @@ static const struct type_words {
 	[STATES] = { { "stateset", "gauge" }, "" },
 };
 
-/* Conversions to base units.  Other units are exported as unitless.  */
+/* Conversions to base units.  Other units are exported as unitless. */
 static const struct base_unit {
 	const char	*unit;
 	const char	*base;
@@ -46,7 +46,7 @@ static const struct base_unit {
 	{ "mhz", "hertz", 1e6 },
 };
 
-/* A family name must not end in a suffix that is reserved for samples.  */
+/* A family name must not end in a suffix that is reserved for samples. */
 static void
 strip_reserved(char *name)
 {
@@ -62,7 +62,7 @@ strip_reserved(char *name)
 	}
 }
 
-/* Replace the characters that are not allowed in a metric name.  */
+/* Replace the characters that are not allowed in a metric name. */
 static void
 sanitize_name(char *name)
 {
@@ -105,7 +105,7 @@ openmetrics_escape(char *to, size_t size, const char *text)
 	const char *from = clean;
 
 	text_clean(clean, sizeof(clean), text);
-	/* Sanitized text contains no line feeds to escape.  */
+	/* Sanitized text contains no line feeds to escape. */
 	while (*from != '\0' && size > 2) {
 		if (*from == '\\' || *from == '"') {
 			*to++ = '\\';
@@ -117,7 +117,7 @@ openmetrics_escape(char *to, size_t size, const char *text)
 	*to = '\0';
 }
 
-/* The Prometheus format does not allow escaped quotes in a help text.  */
+/* The Prometheus format does not allow escaped quotes in a help text. */
 static void
 print_help(FILE *stream, enum openmetrics_format format, const char *name,
     const char *suffix, const char *help)
@@ -197,7 +197,7 @@ struct table_samples {
 	const struct openmetrics_table	*table;
 };
 
-/* Get a value.  Returns false if it was not measured or is an unset time.  */
+/* Get a value.  Returns false if it was not measured or is an unset time. */
 static bool
 get_sample_value(const struct drover_column *column, const void *row,
     double *value)
@@ -210,7 +210,7 @@ get_sample_value(const struct drover_column *column, const void *row,
 	return isfinite(*value);
 }
 
-/* Return true if any row has a value in the column.  */
+/* Return true if any row has a value in the column. */
 static bool
 any_value(const struct table_samples *samples,
     const struct drover_column *column)
@@ -224,7 +224,7 @@ any_value(const struct table_samples *samples,
 	return false;
 }
 
-/* Bucket bounds must be in canonical form: "1.0", not "1".  */
+/* Bucket bounds must be in canonical form: "1.0", not "1". */
 static void
 print_bucket_label(FILE *stream, const char **separator, double bound)
 {
@@ -385,7 +385,7 @@ print_info_family(const struct table_samples *samples)
 	}
 }
 
-/* A bucket column is named after its upper bound, as in le_500.  */
+/* A bucket column is named after its upper bound, as in le_500. */
 static double
 bucket_bound(const struct drover_column *column)
 {
@@ -433,7 +433,7 @@ print_histogram(const struct table_samples *samples,
 	    drover_get_f64(sum, row) * family->scale);
 }
 
-/* Print each row as a histogram. Returns false if the table has no buckets. */
+/* Print each row as a histogram.  Returns false if the table has no buckets. */
 static bool
 print_histogram_family(const struct table_samples *samples)
 {

@@ -24,13 +24,13 @@ enum openmetrics_format {
 };
 
 struct openmetrics_family {
-	/* Family name, without the _total suffix.  */
+	/* Family name, without the _total suffix. */
 	char		name[160];
 	const char	*unit;		/* empty if there is no unit */
 	double		scale;		/* converts a value to the base unit */
 };
 
-/* A selection of columns and rows from one table.  */
+/* A selection of columns and rows from one table. */
 struct openmetrics_table {
 	const struct drover_table	*table;
 	const struct drover_column	*columns;
@@ -50,7 +50,7 @@ void	openmetrics_rows(FILE *stream, enum openmetrics_format format,
 void	openmetrics_writer(FILE *stream, enum openmetrics_format format,
 	    enum drover_liveness state, uint64_t version,
 	    double silent_seconds);
-/* Print the end marker, if the format has one.  */
+/* Print the end marker, if the format has one. */
 void	openmetrics_end(FILE *stream, enum openmetrics_format format);
 /*
  * Return true if the segment's tables may be exported.  They are omitted once
@@ -64,10 +64,10 @@ bool	openmetrics_is_current(enum drover_liveness state);
  */
 bool	openmetrics_lasts(const char *table);
 
-/* Determine the family name, unit and scale of a numeric column.  */
+/* Determine the family name, unit and scale of a numeric column. */
 void	openmetrics_family(struct openmetrics_family *family,
 	    const char *table, const struct drover_column *column);
-/* Escape text for a label value or a help text, truncating it to fit.  */
+/* Escape text for a label value or a help text, truncating it to fit. */
 void	openmetrics_escape(char *to, size_t size, const char *text);
 
 #endif

@@ -40,7 +40,7 @@ reply_detail(long long reply, const char *subject, long long have,
 {
 	char reason[GUARD_TEXT_BYTES];
 
-	/* By default, show only the subject and omit the two numbers.  */
+	/* By default, show only the subject and omit the two numbers. */
 	str_copy(text, size, subject);
 	if (reply == REPLY_NO_REASON)
 		str_copy(text, size, have == 0 ? "none was given" :

@@ -1,10 +1,10 @@
-/* Describe the result of an operator action for display.  */
+/* Describe the result of an operator action for display. */
 #ifndef DROVER_TEXT_REPLY_DETAIL_H
 #define DROVER_TEXT_REPLY_DETAIL_H
 
 #include <stddef.h>
 
-/* Return the text of a reply code, or "" if the code is unknown.  */
+/* Return the text of a reply code, or "" if the code is unknown. */
 const char *reply_text(long long reply);
 /*
  * Format the details that are printed after reply_text(), such as "hold: 64

@@ -10,7 +10,7 @@
 #include "text/severity.h"
 #include "text/text.h"
 
-/* Enough for a 1024-byte path in which every byte becomes U+FFFD.  */
+/* Enough for a 1024-byte path in which every byte becomes U+FFFD. */
 #define VALID_BYTES	3073
 
 json_t *

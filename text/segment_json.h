@@ -17,11 +17,11 @@ struct segment_json {
 	int64_t		 time_ns;		/* Unix time of the snapshot */
 };
 
-/* Add "time", "time_ns", "segment" and "writer".  Returns 0 or -ENOMEM.  */
+/* Add "time", "time_ns", "segment" and "writer".  Returns 0 or -ENOMEM. */
 int	segment_json_frame(const struct segment_json *segment,
 	    json_t *object);
 json_t	*segment_json_event(const struct drover_event *event);
-/* Create a JSON string, replacing invalid UTF-8 with U+FFFD.  */
+/* Create a JSON string, replacing invalid UTF-8 with U+FFFD. */
 json_t	*segment_json_string(const char *text);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "lib/hash.h"
 
-/* Return true if the character could control a terminal or disguise text.  */
+/* Return true if the character could control a terminal or disguise text. */
 static bool
 is_unsafe(uint32_t code)
 {
@@ -16,7 +16,7 @@ is_unsafe(uint32_t code)
 	    code == 0xfeff;
 }
 
-/* Return the length of a UTF-8 sequence from its first byte, or 0.  */
+/* Return the length of a UTF-8 sequence from its first byte, or 0. */
 static int
 sequence_length(unsigned char byte)
 {
@@ -40,7 +40,7 @@ is_scalar(uint32_t code, int length)
 	    (code < 0xd800 || code > 0xdfff);
 }
 
-/* Decode and advance past one character, or one invalid byte.  */
+/* Decode and advance past one character, or one invalid byte. */
 static uint32_t
 decode_utf8(const char **text)
 {

@@ -28,7 +28,7 @@ uint32_t text_next(const char **text);
  * NUL-terminated and, if necessary, truncated at a character boundary.
  */
 void	text_clean(char *text, size_t size, const char *from);
-/* Like text_clean(), but replace only invalid UTF-8.  */
+/* Like text_clean(), but replace only invalid UTF-8. */
 void	text_valid(char *text, size_t size, const char *from);
 
 /*
@@ -39,10 +39,10 @@ void	text_valid(char *text, size_t size, const char *from);
 int	text_columns_of(uint32_t code, bool ascii);
 int	text_columns(const char *text, bool ascii);
 
-/* Search for needle, ignoring case.  An empty needle always matches.  */
+/* Search for needle, ignoring case.  An empty needle always matches. */
 bool	text_contains(const char *text, const char *needle);
 
-/* Add text to a 64-bit FNV-1a hash, used to identify an object by name.  */
+/* Add text to a 64-bit FNV-1a hash, used to identify an object by name. */
 uint64_t text_hash(uint64_t hash, const char *text);
 #define TEXT_HASH_START		HASH_START
 

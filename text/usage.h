@@ -1,13 +1,13 @@
-/* Helpers for --help output and option parsing.  */
+/* Helpers for --help output and option parsing. */
 #ifndef DROVER_TEXT_USAGE_H
 #define DROVER_TEXT_USAGE_H
 
 #include <getopt.h>
 #include <stdio.h>
 
-/* Print an indented term with its description beside it, within 80 columns.  */
+/* Print an indented term with its description beside it, within 80 columns. */
 void	usage_item(FILE *stream, const char *head, const char *help);
-/* Print the help for an option. letter is 0 if there is no short form.  */
+/* Print the help for an option. letter is 0 if there is no short form. */
 void	usage_option(FILE *stream, char letter, const char *name,
 	    const char *argument, const char *help);
 /*

@@ -1,4 +1,4 @@
-/* Format and parse ISO 8601 times in UTC.  */
+/* Format and parse ISO 8601 times in UTC. */
 #ifndef DROVER_TEXT_UTC_H
 #define DROVER_TEXT_UTC_H
 
@@ -7,7 +7,7 @@
 #define UTC_BYTES	32
 #define UTC_DAY_NS	INT64_C(86400000000000)
 
-/* Convert Unix nanoseconds to days since 1970.  */
+/* Convert Unix nanoseconds to days since 1970. */
 #define utc_day(time_ns)	((time_ns) / UTC_DAY_NS)
 
 /*

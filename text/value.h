@@ -1,4 +1,4 @@
-/* Format one value of a segment row for display.  */
+/* Format one value of a segment row for display. */
 #ifndef DROVER_TEXT_VALUE_H
 #define DROVER_TEXT_VALUE_H
 
@@ -19,12 +19,12 @@
 void	value_short(char text[VALUE_BYTES],
 	    const struct drover_segment *segment,
 	    const struct drover_column *column, const void *row);
-/* Format a value with full precision and its unit.  */
+/* Format a value with full precision and its unit. */
 void	value_exact(char text[VALUE_BYTES],
 	    const struct drover_segment *segment,
 	    const struct drover_column *column, const void *row);
 
-/* Return true if the column holds Unix times: integers with the unit ns.  */
+/* Return true if the column holds Unix times: integers with the unit ns. */
 bool	column_is_time(const struct drover_column *column);
 bool	column_is_text(const struct drover_column *column);
 

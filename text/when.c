@@ -34,7 +34,7 @@ unit_s(char unit)
 	}
 }
 
-/* Parse the entire text as a duration such as "2h30m".  */
+/* Parse the entire text as a duration such as "2h30m". */
 static bool
 parse_ago(const char *text, int64_t *seconds)
 {
@@ -70,7 +70,7 @@ parse_number(const char *text, int64_t *seconds)
 	return *end == '\0' && *seconds < SECONDS_MAX;
 }
 
-/* Parse the entire text with one format, rejecting dates that do not exist.  */
+/* Parse the entire text with one format, rejecting dates that do not exist. */
 static bool
 parse_form(const char *text, const char *form, struct tm *time)
 {
@@ -146,7 +146,7 @@ when_parse(const char *text, int64_t now_ns, int64_t *time_ns)
 	return 0;
 }
 
-/* Move a time back by a span such as "3 months ago", "2wk" or "1y".  */
+/* Move a time back by a span such as "3 months ago", "2wk" or "1y". */
 static bool
 parse_words_ago(const char *text, struct tm *time)
 {

@@ -14,11 +14,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A summary of the accepted formats, for error messages.  */
+/* A summary of the accepted formats, for error messages. */
 #define WHEN_ALLOWED	"now, 10m (ago), 00:12, 11-21 00:12:07, " \
 	"2026-11-21 00:12 or @SECONDS"
 
-/* Parse text into Unix nanoseconds.  Returns 0 or -EINVAL.  */
+/* Parse text into Unix nanoseconds.  Returns 0 or -EINVAL. */
 int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
 
 #define WHEN_DAY_ALLOWED	"30d, 2 weeks, 3 months, today, yesterday, " \

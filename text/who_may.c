@@ -11,7 +11,7 @@
 
 #define PATH_BYTES	4096
 
-/* Stat the path or, if its directory is inaccessible, the nearest ancestor.  */
+/* Stat the path or, if its directory is inaccessible, the nearest ancestor. */
 static int
 stat_nearest(const char *path, struct stat *status)
 {

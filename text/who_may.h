@@ -1,4 +1,4 @@
-/* Explain who has access to a file or directory.  */
+/* Explain who has access to a file or directory. */
 #ifndef DROVER_TEXT_WHO_MAY_H
 #define DROVER_TEXT_WHO_MAY_H
 

@@ -1,4 +1,4 @@
-/* Turns an operator action from an API request into a replicated log entry.  */
+/* Turns an operator action from an API request into a replicated log entry. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +22,7 @@ act_free(struct act *act)
 	free(act);
 }
 
-/* Send a refusal and free the action.  */
+/* Send a refusal and free the action. */
 static void
 refuse(struct act *act, enum reply reply, const char *detail)
 {
@@ -99,7 +99,7 @@ done(void *context, const struct api_outcome *outcome)
 	struct api_exchange *exchange = act->exchange;
 	int reply = outcome->result.reply;
 
-	/* This node lost leadership after the request arrived.  */
+	/* This node lost leadership after the request arrived. */
 	if (reply == REPLY_NOT_LEADER &&
 	    exchange->performed == NULL && pass_is_due(exchange)) {
 		act_free(act);
@@ -175,7 +175,7 @@ parse_target(struct act *act)
 	    REPLY_BAD_FIELD;
 }
 
-/* Use the canonical form of the value, which older nodes can parse.  */
+/* Use the canonical form of the value, which older nodes can parse. */
 static void
 normalize_value(struct act *act)
 {
@@ -189,7 +189,7 @@ normalize_value(struct act *act)
 			act->entry.arguments[i].text = act->value;
 }
 
-/* Validate a setting against the schema before it is replicated.  */
+/* Validate a setting against the schema before it is replicated. */
 static enum reply
 check_setting(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -279,7 +279,7 @@ show_preview(struct act *act)
 	act_free(act);
 }
 
-/* Return true if the shared state is available, or else send a refusal.  */
+/* Return true if the shared state is available, or else send a refusal. */
 static bool
 have_state(struct api_exchange *exchange)
 {

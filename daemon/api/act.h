@@ -27,16 +27,16 @@ struct act {
 	struct fields	 fields;
 	int64_t		 now_ms;	/* cluster time */
 	char		 id[2 * ACT_ID_BYTES + 1];
-	/* The new secret, or "" if there is none.  */
+	/* The new secret, or "" if there is none. */
 	char		 secret[TOKEN_BYTES];
 	char		 hash[DIGEST_TEXT];
-	/* The response to send when the action has completed.  */
+	/* The response to send when the action has completed. */
 	int		 reply;
 	char		 detail[FIELDS_DETAIL_BYTES];
 	char		 value[64];	/* canonical setting value */
 	char		 models[ALIAS_LIST_BYTES]; /* canonical alias list */
 	json_t		*answer;
-	/* Storage for the canonical names of the targets.  */
+	/* Storage for the canonical names of the targets. */
 	char		 names[ENTRY_TARGETS_MAX][ENTRY_NAME_MAX + 1];
 };
 
@@ -58,13 +58,13 @@ enum reply act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_rotate_key(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_make_authority(struct act *act,
 	    char detail[FIELDS_DETAIL_BYTES]);
-/* Check that every voter supports the requested Raft role.  */
+/* Check that every voter supports the requested Raft role. */
 enum reply act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-/* Check that the certificate authority can be replaced.  */
+/* Check that the certificate authority can be replaced. */
 enum reply act_check_rekey(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-/* Validate an alias and normalize its name and models (aliases.c).  */
+/* Validate an alias and normalize its name and models (aliases.c). */
 enum reply act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-/* Add "missing" to body: the models of the new alias that no backend has.  */
+/* Add "missing" to body: the models of the new alias that no backend has. */
 void	act_report_alias(const struct act *act, json_t *body);
 /*
  * Replace the certificate authority after the request has been logged.  For a
@@ -79,7 +79,7 @@ enum reply act_rekey(struct act *act, bool repeated,
  */
 bool	act_revoke_invitations(const struct act *act, api_done *done,
 	    void *context);
-/* Start listening for other nodes once cluster.init is committed.  */
+/* Start listening for other nodes once cluster.init is committed. */
 void	act_open_cluster(struct act *act, json_t *body);
 /*
  * Return true if this is cluster.init on a restored state: the state names the

@@ -1,4 +1,4 @@
-/* Cluster creation, leadership transfer and certificate authority rotation.  */
+/* Cluster creation, leadership transfer and certificate authority rotation. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +35,7 @@ act_begins_again(const struct act *act)
 	    provider->authority, &node, why) == -ENOENT;
 }
 
-/* Create the certificate authority, unless an earlier attempt did.  */
+/* Create the certificate authority, unless an earlier attempt did. */
 enum reply
 act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -51,7 +51,7 @@ act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	}
 	if (provider->authority[0] == '\0')
 		return REPLY_STARTING;
-	/* If the cluster exists, the rules will refuse the entry.  */
+	/* If the cluster exists, the rules will refuse the entry. */
 	if (act->fields.preview || (model_cluster(provider->model(
 	    provider->context, NULL, NULL)) != NULL &&
 	    !act_begins_again(act)))
@@ -74,7 +74,7 @@ act_open_cluster(struct act *act, json_t *body)
 	    json_string_lossy(text));
 }
 
-/* Older voters cannot decode the role "member".  */
+/* Older voters cannot decode the role "member". */
 enum reply
 act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -98,10 +98,10 @@ transferred(void *context, const struct api_outcome *outcome)
 	    outcome->result.subject, json_pack("{s:s}", "leader", leader));
 }
 
-/* A leadership transfer that waits for its audit entry to commit.  */
+/* A leadership transfer that waits for its audit entry to commit. */
 struct handing_over {
 	struct api_exchange	*exchange;
-	/* The new leader, or "" for any.  */
+	/* The new leader, or "" for any. */
 	char			 node[ENTRY_NAME_MAX + 1];
 };
 
@@ -164,7 +164,7 @@ audit_transfer(struct handing_over *handing)
 	entry.caller = peer_caller(&exchange->peer);
 	if (handing->node[0] != '\0')
 		(void)entry_add_target(&entry, handing->node);
-	/* propose() serializes the entry before it returns.  */
+	/* propose() serializes the entry before it returns. */
 	provider->propose(provider->context, &entry, recorded, handing);
 }
 

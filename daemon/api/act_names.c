@@ -1,4 +1,4 @@
-/* Resolves the targets of an action to canonical names.  */
+/* Resolves the targets of an action to canonical names. */
 #include <string.h>
 
 #include "api/act.h"
@@ -9,7 +9,7 @@
 static const struct {
 	enum entry_kind	entry;
 	enum api_named	named;
-	/* Refuse unknown names here instead of in the state machine.  */
+	/* Refuse unknown names here instead of in the state machine. */
 	bool		must;
 	/*
 	 * Refuse unknown names only if the client asks for that, because older

@@ -1,4 +1,4 @@
-/* Revokes open invitations when the certificate authority is replaced.  */
+/* Revokes open invitations when the certificate authority is replaced. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -11,7 +11,7 @@
 
 typedef char	invitation_id[sizeof(((struct row_invitation *)0)->id)];
 
-/* List the invitations that are neither used up nor expired.  */
+/* List the invitations that are neither used up nor expired. */
 static size_t
 find_open(const struct act *act, const struct cluster_state *model,
     invitation_id *found)
@@ -68,7 +68,7 @@ act_revoke_invitations(const struct act *act, api_done *done, void *context)
 	    ROW_TABLE_INVITATION) + 1, sizeof(*ids));
 	if (ids != NULL)
 		count = find_open(act, model, ids);
-	/* Entries commit in order, so only the last needs a callback.  */
+	/* Entries commit in order, so only the last needs a callback. */
 	for (i = 0; i < count; i++)
 		propose_end(act, ids[i], i + 1 == count ? done :
 		    pass_over, context);

@@ -35,7 +35,7 @@ make_id(struct act *act)
 	return error;
 }
 
-/* Generate a secret of the form "PREFIXid-secret", and its hash.  */
+/* Generate a secret of the form "PREFIXid-secret", and its hash. */
 static int
 make_secret(struct act *act, const char *prefix)
 {
@@ -57,7 +57,7 @@ make_secret(struct act *act, const char *prefix)
 	return error;
 }
 
-/* Add the secret's ID, hash and wall-clock expiry time to the entry.  */
+/* Add the secret's ID, hash and wall-clock expiry time to the entry. */
 static void
 add_secret(struct act *act)
 {
@@ -82,7 +82,7 @@ act_make_token(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	return REPLY_OK;
 }
 
-/* The join token also contains the addresses of the cluster.  */
+/* The join token also contains the addresses of the cluster. */
 enum reply
 act_make_invitation(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {

@@ -1,4 +1,4 @@
-/* Connection limits and throttling of token guessing, per user or address.  */
+/* Connection limits and throttling of token guessing, per user or address. */
 #include <stdio.h>
 #include <string.h>
 
@@ -91,7 +91,7 @@ has_room(const struct api *api, const struct api_origin *origin, bool remote)
 	    api->handshakes < limits->handshakes;
 }
 
-/* The local router does not count, because it limits its own clients.  */
+/* The local router does not count, because it limits its own clients. */
 static bool
 is_remote(const struct api_connection *connection)
 {
@@ -138,7 +138,7 @@ admit_guess(struct api *api, const struct peer *peer)
 	struct api_origin *origin = find_origin(api, peer);
 	uint64_t now_ms = uv_now(api->loop);
 
-	/* Clients of the router have no origin entry yet.  */
+	/* Clients of the router have no origin entry yet. */
 	if (origin == NULL)
 		origin = add_origin(api, peer);
 	if (origin == NULL)
@@ -154,7 +154,7 @@ admit_guess(struct api *api, const struct peer *peer)
 	return origin->guesses > API_GUESSES;
 }
 
-/* Parse an origin such as "192.0.2.7:35152" or "[2001:db8::7]:35152 at n2".  */
+/* Parse an origin such as "192.0.2.7:35152" or "[2001:db8::7]:35152 at n2". */
 static void
 parse_address(struct peer *peer, const char *origin)
 {

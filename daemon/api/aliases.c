@@ -1,4 +1,4 @@
-/* Validates and lists model aliases; see drover-aliases(7).  */
+/* Validates and lists model aliases; see drover-aliases(7). */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,7 +11,7 @@
 #include "schedule/model_name.h"
 #include "schedule/name.h"
 
-/* Find an alias by any spelling of its name.  */
+/* Find an alias by any spelling of its name. */
 static const struct row_alias *
 find_alias(const struct cluster_state *model, const char *name)
 {
@@ -82,7 +82,7 @@ act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	return REPLY_OK;
 }
 
-/* Format the key of a model, or of a hosted backend, in a set of names.  */
+/* Format the key of a model, or of a hosted backend, in a set of names. */
 static const char *
 format_key(char key[20], const char *name, bool hosted)
 {
@@ -119,7 +119,7 @@ add_name(void *names, uint32_t slot, uint32_t generation,
 	json_decref(row);
 }
 
-/* Return the set of all models and hosted backends.  */
+/* Return the set of all models and hosted backends. */
 static json_t *
 load_names(struct api_view *view)
 {
@@ -132,7 +132,7 @@ load_names(struct api_view *view)
 	return names;
 }
 
-/* Return the models of a list that are not in the set, separated by spaces.  */
+/* Return the models of a list that are not in the set, separated by spaces. */
 static json_t *
 find_missing(const json_t *names, const char *models)
 {

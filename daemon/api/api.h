@@ -38,10 +38,10 @@
 
 struct api;
 
-/* The result of an operator action.  */
+/* The result of an operator action. */
 struct api_outcome {
 	struct rules_result	 result;
-	/* The leader's name if the reply is NOT_LEADER, otherwise "".  */
+	/* The leader's name if the reply is NOT_LEADER, otherwise "". */
 	const char		*leader;
 };
 
@@ -55,10 +55,10 @@ typedef void	api_done(void *context, const struct api_outcome *outcome);
  */
 typedef void	api_passed(void *context, enum reply reply,
 		    const void *bytes, size_t length);
-/* Receives the response for another node, valid only during the call.  */
+/* Receives the response for another node, valid only during the call. */
 typedef void	api_performed(void *context, const void *bytes,
 		    size_t length);
-/* Receives a response as one JSON object, valid only during the call.  */
+/* Receives a response as one JSON object, valid only during the call. */
 typedef void	api_joined(void *context, const char *json);
 /*
  * What a name must refer to.  STORE means a backend that can pull models, or a
@@ -66,10 +66,10 @@ typedef void	api_joined(void *context, const char *json);
  */
 enum api_named { API_NAMED_NODE, API_NAMED_BACKEND, API_NAMED_ANY,
 	API_NAMED_STORE, API_NAMED_MODEL };
-/* Receives a list, which the callback must free.  */
+/* Receives a list, which the callback must free. */
 typedef void	api_listed(void *context, json_t *list);
 
-/* Security events, each reported at most once a minute per caller.  */
+/* Security events, each reported at most once a minute per caller. */
 enum api_notice {
 	API_NOTICE_REFUSED,	/* the caller's role was insufficient */
 	API_NOTICE_BACKUP,	/* a backup was downloaded */
@@ -80,31 +80,31 @@ enum api_notice {
 struct api_simulate {
 	int64_t		 plan;		/* plan ID, or 0 for no specific plan */
 	bool		 approve;
-	/* Fault to inject, e.g. "backend.crash@n1/llama".  */
+	/* Fault to inject, e.g. "backend.crash@n1/llama". */
 	char		 inject[160];
 	char		 outcome[24];
-	/* Operation that fails, e.g. "backend.restart=30".  */
+	/* Operation that fails, e.g. "backend.restart=30". */
 	char		 fail[64];
 };
 
-/* A query for one of this node's logs.  */
+/* A query for one of this node's logs. */
 struct api_log {
 	const char	*backend; /* backend name, or "" for droverd itself */
 	const char	*after;		/* cursor from a response, or "" */
 	unsigned int	 limit; /* number of lines, or 0 for the maximum */
 };
 
-/* Options of a configuration reload.  */
+/* Options of a configuration reload. */
 struct api_reload {
 	bool	preview;
-	/* Time allowed for confirmation; 0 if none is needed.  */
+	/* Time allowed for confirmation; 0 if none is needed. */
 	int64_t	confirm_ms;
 };
 
 enum api_rekey {
 	API_REKEY_TRY,		/* only check that the CA can be replaced */
 	API_REKEY_NOW,
-	/* Replace the CA, unless it has been replaced since the request.  */
+	/* Replace the CA, unless it has been replaced since the request. */
 	API_REKEY_DUE
 };
 
@@ -115,7 +115,7 @@ enum api_rekey {
  */
 struct api_provider {
 	void	*context;
-	/* Return the active configuration and its path, which may be NULL.  */
+	/* Return the active configuration and its path, which may be NULL. */
 	const struct config	*(*config)(void *context, const char **path);
 	/*
 	 * Return the locally applied shared state.  If it is unavailable,
@@ -125,7 +125,7 @@ struct api_provider {
 	const struct cluster_state	*(*model)(void *context,
 	    enum reply *why, const char **detail);
 	struct state		*(*state)(void *context);
-	/* Returns cluster time.  */
+	/* Returns cluster time. */
 	int64_t			(*time_ms)(void *context);
 	/*
 	 * Before returning, store, apply and publish every change that model()
@@ -166,7 +166,7 @@ struct api_provider {
 	void			(*pass)(void *context, enum api_scope scope,
 				    const void *bytes, size_t length,
 				    api_passed *done, void *done_context);
-	/* Like pass(), but to the named node, which must be linked.  */
+	/* Like pass(), but to the named node, which must be linked. */
 	void			(*pass_to)(void *context, const char *node,
 				    const void *bytes, size_t length,
 				    api_passed *done, void *done_context);
@@ -200,7 +200,7 @@ struct api_provider {
 	json_t			*(*preview)(void *context,
 				    struct entry *entry,
 				    struct rules_result *result);
-	/* Return an object with the member "state", or NULL on failure.  */
+	/* Return an object with the member "state", or NULL on failure. */
 	json_t			*(*cluster)(void *context);
 	/*
 	 * Handle config/reload, confirm and rollback.  *body receives the
@@ -248,9 +248,9 @@ struct api_provider {
 	void			(*log)(void *context,
 				    const struct api_log *asked,
 				    api_joined *done, void *done_context);
-	/* Return why a node's usage counters are incomplete, or NULL.  */
+	/* Return why a node's usage counters are incomplete, or NULL. */
 	const char		*(*usage_gap)(void *context, const char *node);
-	/* List the receivers and their status, or NULL if out of memory.  */
+	/* List the receivers and their status, or NULL if out of memory. */
 	json_t			*(*notify)(void *context);
 	/*
 	 * Send a test to the named receiver, or to all for "". done receives
@@ -260,7 +260,7 @@ struct api_provider {
 	void			(*notify_test)(void *context,
 				    const char *name, api_listed *done,
 				    void *done_context);
-	/* Directory for tls/authority.h, or "" if nodes cannot join.  */
+	/* Directory for tls/authority.h, or "" if nodes cannot join. */
 	char			 authority[API_PATH_BYTES];
 	/*
 	 * Install the node's certificate and listen for other nodes, after
@@ -284,7 +284,7 @@ struct api_provider {
 	/* Replace the certificate authority.  Sets text on failure. */
 	enum reply		(*rekey)(void *context, enum api_rekey how,
 				    char text[API_OPEN_BYTES]);
-	/* Report that peer sent count invalid tokens within a minute.  */
+	/* Report that peer sent count invalid tokens within a minute. */
 	void			(*guessed)(void *context,
 				    const struct peer *peer,
 				    unsigned int count);
@@ -295,20 +295,20 @@ struct api_provider {
 				    const char *text);
 };
 
-/* Settings of the TLS listener.  */
+/* Settings of the TLS listener. */
 struct api_remote {
 	const char	*listen;	/* ADDRESS:PORT or [ADDRESS]:PORT */
-	/* PEM file; if this and the key are "", a certificate is generated.  */
+	/* PEM file; if this and the key are "", a certificate is generated. */
 	const char	*certificate;
 	const char	*key;
 	const char	*directory; /* where to keep a generated certificate */
-	/* Names for a generated certificate; see certificate.h.  */
+	/* Names for a generated certificate; see certificate.h. */
 	const char	*names;
 };
 
 struct api_options {
 	uv_loop_t		*loop;
-	/* Directory of the socket and the segment.  */
+	/* Directory of the socket and the segment. */
 	const char		*directory;
 	/* The directory that holds the access log, or NULL if there is none. */
 	const char		*state_directory;
@@ -333,7 +333,7 @@ int	api_start(struct api **api, const struct api_options *options);
  */
 int	api_listen(struct api *api, const struct api_remote *remote,
 	    char detail[TLS_DETAIL_BYTES]);
-/* Close the TLS listener, keeping existing connections.  */
+/* Close the TLS listener, keeping existing connections. */
 void	api_deafen(struct api *api);
 /*
  * Reload the certificate, keeping existing connections.  On failure the

@@ -84,7 +84,7 @@ resource_cluster_audit(struct api_exchange *exchange)
 	} else {
 		entry.kind = (uint16_t)kind;
 		entry.caller = name_caller(exchange, body, actor, origin);
-		/* propose() serializes the entry before it returns.  */
+		/* propose() serializes the entry before it returns. */
 		provider->propose(provider->context, &entry, done, exchange);
 	}
 	json_decref(body);

@@ -1,4 +1,4 @@
-/* Parse request bodies, which must be JSON objects with unique keys.  */
+/* Parse request bodies, which must be JSON objects with unique keys. */
 #ifndef DROVER_API_BODY_H
 #define DROVER_API_BODY_H
 

@@ -9,7 +9,7 @@
 
 #define TOKEN_PREFIX	"drover-"
 
-/* Extract the ID from "drover-ID-SECRET", or "" if the token is malformed.  */
+/* Extract the ID from "drover-ID-SECRET", or "" if the token is malformed. */
 static void
 parse_id(const char *token, char *id, size_t size)
 {
@@ -73,7 +73,7 @@ caller_of_group(const struct cluster_state *model, struct peer *peer)
 {
 	const struct row_account *account;
 
-	/* Only members of the socket's group start out as operators.  */
+	/* Only members of the socket's group start out as operators. */
 	if (peer->via != VIA_LOCAL || peer->role != ROLE_OPERATOR)
 		return;
 	account = model_account(model, peer->name);

@@ -25,7 +25,7 @@ struct capacity_job {
 	struct capacity_job	*next;
 	struct api_exchange	*exchange;
 	struct api_view		 view; /* used only by the worker thread */
-	/* Node name, or "" for all nodes.  */
+	/* Node name, or "" for all nodes. */
 	char			 node[ROUTE_NAME_BYTES];
 	bool			 curves;
 	struct outlook_query	 query;
@@ -61,7 +61,7 @@ add_device(void *context, uint32_t slot, uint32_t generation,
 	json_decref(row);
 }
 
-/* The row of a node that is down holds its last known values.  */
+/* The row of a node that is down holds its last known values. */
 static void
 fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 {
@@ -128,7 +128,7 @@ read_nodes(struct capacity_job *job)
 	return error != 0 ? error : job->error;
 }
 
-/* The recorder links the series directory next to the segments.  */
+/* The recorder links the series directory next to the segments. */
 static void
 on_work(uv_work_t *work)
 {
@@ -240,7 +240,7 @@ resource_capacity(struct api_exchange *exchange)
 	job->query.whole = job->node[0] == '\0';
 	memcpy(job->view.path, api->view.path, sizeof(job->view.path));
 	*end = job;
-	/* Keep the API alive until the job completes.  */
+	/* Keep the API alive until the job completes. */
 	api->handles++;
 	if (waiting == 0)
 		start_next(api);

@@ -61,7 +61,7 @@ cluster_word(const struct api_exchange *exchange, char secret[TOKEN_BYTES],
 		return REPLY_OK;
 	error = authority_fingerprint(provider->authority, token.fingerprint,
 	    why);
-	/* A restored cluster has no CA until it is initialized again.  */
+	/* A restored cluster has no CA until it is initialized again. */
 	if (error == -ENOENT) {
 		snprintf(detail, FIELDS_DETAIL_BYTES, "%.64s",
 		    model_cluster(model)->name);
@@ -129,7 +129,7 @@ cluster_certify(struct api_exchange *exchange, const struct row_node *node,
 		    members_of(provider, model)));
 }
 
-/* Add a local user's roles on the calling node and on other nodes.  */
+/* Add a local user's roles on the calling node and on other nodes. */
 static void
 add_roles(const struct api_exchange *exchange,
     const struct cluster_state *model,
@@ -191,7 +191,7 @@ resource_cluster_caller(struct api_exchange *exchange)
 	json_decref(body);
 }
 
-/* Return the calling node's row, or NULL after refusing the request.  */
+/* Return the calling node's row, or NULL after refusing the request. */
 static const struct row_node *
 asking_node(struct api_exchange *exchange)
 {
@@ -208,7 +208,7 @@ asking_node(struct api_exchange *exchange)
 	return NULL;
 }
 
-/* A certificate request that may have to wait for a new key to be pinned.  */
+/* A certificate request that may have to wait for a new key to be pinned. */
 struct certifying {
 	struct api_exchange	*exchange;
 	json_t		*body;
@@ -249,7 +249,7 @@ pinned(void *context, const struct api_outcome *outcome)
 		    (enum reply)outcome->result.reply);
 }
 
-/* Pin the new key, which other nodes must know before the node presents it.  */
+/* Pin the new key, which other nodes must know before the node presents it. */
 static void
 pin_key(struct certifying *certifying, int64_t number)
 {
@@ -281,7 +281,7 @@ read_key(const char *text, char key[IDENTITY_FINGERPRINT_BYTES])
 	X509_REQ_free(request);
 }
 
-/* Only the leader pins keys, and only for nodes that are linked to it.  */
+/* Only the leader pins keys, and only for nodes that are linked to it. */
 static bool
 leads(const struct api_exchange *exchange)
 {
@@ -291,7 +291,7 @@ leads(const struct api_exchange *exchange)
 	    provider->answers(provider->context, API_SCOPE_LEADER);
 }
 
-/* Forward the request to the leader, which pins the key and signs.  */
+/* Forward the request to the leader, which pins the key and signs. */
 static void
 ask_leader(struct certifying *certifying)
 {
@@ -342,13 +342,13 @@ resource_cluster_certificate(struct api_exchange *exchange)
 		pin_key(certifying, node->number);
 	else if (leads(exchange) && model_meta(resource_model(
 	    exchange))->feature_level >= MODEL_FEATURE_PINS)
-		/* The node's current key is still being pinned.  */
+		/* The node's current key is still being pinned. */
 		refuse_certificate(certifying, REPLY_BUSY);
 	else
 		certify(certifying);
 }
 
-/* Every Raft member gets the CA key, so that losing one is harmless.  */
+/* Every Raft member gets the CA key, so that losing one is harmless. */
 void
 resource_cluster_authority(struct api_exchange *exchange)
 {

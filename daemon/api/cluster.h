@@ -1,4 +1,4 @@
-/* Join tokens and certificates for the nodes of a cluster.  */
+/* Join tokens and certificates for the nodes of a cluster. */
 #ifndef DROVER_API_CLUSTER_H
 #define DROVER_API_CLUSTER_H
 
@@ -14,7 +14,7 @@
 enum reply cluster_word(const struct api_exchange *exchange,
 	    char secret[TOKEN_BYTES], char detail[FIELDS_DETAIL_BYTES]);
 
-/* Sign a PEM certificate request, and respond as api_join() describes.  */
+/* Sign a PEM certificate request, and respond as api_join() describes. */
 void	cluster_certify(struct api_exchange *exchange,
 	    const struct row_node *node, const char *request);
 

@@ -1,4 +1,4 @@
-/* API connections: identifies the peer and dispatches its requests.  */
+/* API connections: identifies the peer and dispatches its requests. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,7 +67,7 @@ connection_respond(struct api_connection *connection,
 	httpd_next(&connection->http);
 }
 
-/* Send a refusal and close the connection after it.  */
+/* Send a refusal and close the connection after it. */
 static void
 refuse(struct api_connection *connection, enum reply reply, const char *detail)
 {
@@ -159,7 +159,7 @@ connection_pause(struct api_connection *connection, uint64_t ms,
 	httpd_set_due(&connection->http, ms);
 }
 
-/* Make a handler that is waiting to respond do so immediately.  */
+/* Make a handler that is waiting to respond do so immediately. */
 static void
 on_hurry(struct httpd_connection *http)
 {

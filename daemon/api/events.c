@@ -16,12 +16,12 @@ struct waiter {
 	uint64_t	since;
 	uint64_t	limit;
 	uint64_t	until_ms;	/* deadline, in loop time */
-	/* The segment instance that "since" refers to.  */
+	/* The segment instance that "since" refers to. */
 	uint64_t	instance;
 	struct api_exchange	*next;
 };
 
-/* Sequence numbers restart with each new segment.  */
+/* Sequence numbers restart with each new segment. */
 static uint64_t
 instance_of(const struct api_view *view)
 {
@@ -102,7 +102,7 @@ hurry(struct api_exchange *exchange)
 	finish(exchange, waiter);
 }
 
-/* Return true on a new event, a new segment or a timeout.  */
+/* Return true on a new event, a new segment or a timeout. */
 static bool
 is_due(const struct api *api, const struct waiter *waiter)
 {

@@ -11,7 +11,7 @@
 #include "rules/digest.h"
 
 #define ID_BYTES	16
-/* ASCII-only output cannot contain terminal control sequences.  */
+/* ASCII-only output cannot contain terminal control sequences. */
 #define JSON_FLAGS	(JSON_COMPACT | JSON_ENSURE_ASCII |		\
 			    JSON_REAL_PRECISION(15))
 
@@ -40,7 +40,7 @@ exchange_body(enum reply reply, const char *detail, json_t *body,
 		free(text);
 		return NULL;
 	}
-	/* Insert the members before the object's closing brace.  */
+	/* Insert the members before the object's closing brace. */
 	if (members > 0)
 		memcpy(longer + used - 1, more->bytes, members);
 	memcpy(longer + used - 1 + members, "}\n", 2);
@@ -93,7 +93,7 @@ answer_json(struct api_exchange *exchange, enum reply reply, const char *detail,
 		reply = REPLY_BUSY;
 		body = exchange_body(reply, "", NULL, NULL, &length);
 	}
-	/* Without a body, the Drover-Reply header still carries the code.  */
+	/* Without a body, the Drover-Reply header still carries the code. */
 	if (body == NULL) {
 		length = 0;
 		reply = reply_is_done(reply) ? REPLY_INTERNAL : reply;

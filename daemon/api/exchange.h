@@ -27,29 +27,29 @@ struct api_connection;
 
 struct api_exchange {
 	struct api		*api;
-	/* NULL if the client has disconnected.  */
+	/* NULL if the client has disconnected. */
 	struct api_connection	*connection;
 	struct peer		 peer;
 	struct api_request		 request;
 	struct route_match	 match;
 	void			(*hurry)(struct api_exchange *exchange);
 	void			*context;	/* owned by the handler */
-	/* The login session that authenticated the request, or 0.  */
+	/* The login session that authenticated the request, or 0. */
 	uint64_t		 session;
-	/* Generated request ID for an action without one; "" until needed.  */
+	/* Generated request ID for an action without one; "" until needed. */
 	char			 id[PASSED_ID_BYTES];
-	/* The node that forwarded or sent the request, or "".  */
+	/* The node that forwarded or sent the request, or "". */
 	char			 node[ENTRY_NAME_MAX + 1];
-	/* Receives the response if there is no connection, or NULL.  */
+	/* Receives the response if there is no connection, or NULL. */
 	void			(*performed)(void *context,
 				    const void *bytes, size_t length);
 	void			*performed_context;
 };
 
-/* Send a response.  Takes ownership of the body, which may be NULL.  */
+/* Send a response.  Takes ownership of the body, which may be NULL. */
 void	exchange_reply(struct api_exchange *exchange, enum reply reply,
 	    json_t *body);
-/* Like exchange_reply(), with one line of detail.  */
+/* Like exchange_reply(), with one line of detail. */
 void	exchange_reply_detail(struct api_exchange *exchange, enum reply reply,
 	    const char *detail, json_t *body);
 /*
@@ -58,10 +58,10 @@ void	exchange_reply_detail(struct api_exchange *exchange, enum reply reply,
  */
 void	exchange_reply_text(struct api_exchange *exchange, enum reply reply,
 	    json_t *body, const struct json_writer *more);
-/* Refuse the request. detail is one line, or "".  */
+/* Refuse the request. detail is one line, or "". */
 void	exchange_refuse(struct api_exchange *exchange, enum reply reply,
 	    const char *detail);
-/* Respond with raw bytes, which this function frees with free().  */
+/* Respond with raw bytes, which this function frees with free(). */
 void	exchange_reply_bytes(struct api_exchange *exchange, const char *type,
 	    void *bytes, size_t length);
 /* Relay another node's response.  The caller keeps ownership of it. */

@@ -37,7 +37,7 @@ static const struct field table[] = {
 };
 #define FIELDS	ARRAY_SIZE(table)
 
-/* The maximum length or value of each argument.  */
+/* The maximum length or value of each argument. */
 static const int64_t limits[] = {
 #define ARGUMENT(NAME, number, TYPE, limit, name, help)	[number] = limit,
 #include <drover/tables/arguments.def>
@@ -133,7 +133,7 @@ read_span(struct fields_reading *reading, const struct field *field,
 {
 	double seconds = json_number_value(value);
 
-	/* An overlap of zero is the same as none.  */
+	/* An overlap of zero is the same as none. */
 	if (field->entry == ENTRY_KEY_ROTATE && json_is_number(value) &&
 	    seconds == 0)
 		return REPLY_OK;
@@ -206,7 +206,7 @@ read_role(struct fields_reading *reading, const struct field *field,
 	return REPLY_OK;
 }
 
-/* Parse one of the given keywords, and store its index.  */
+/* Parse one of the given keywords, and store its index. */
 static enum reply
 read_word(struct fields_reading *reading, const struct field *field,
     const json_t *value, const char *const *words, size_t count,
@@ -348,7 +348,7 @@ check_known(struct fields_reading *reading, const json_t *object)
 	return REPLY_OK;
 }
 
-/* Add defaults for omitted fields.  */
+/* Add defaults for omitted fields. */
 static void
 add_defaults(struct entry *entry, int64_t now_ms)
 {
@@ -384,7 +384,7 @@ api_fields_read(struct fields *fields, struct entry *entry,
 			    REPLY_NO_REASON : REPLY_MISSING_FIELD,
 			    table[i].name, "");
 	}
-	/* entry_add_number() keeps a value that is already set.  */
+	/* entry_add_number() keeps a value that is already set. */
 	add_defaults(entry, now_ms);
 	return reply;
 }

@@ -15,10 +15,10 @@
 #include "rules/reply.h"
 
 #define FIELDS_DETAIL_BYTES	192
-/* Longer durations are refused, so that times cannot overflow.  */
+/* Longer durations are refused, so that times cannot overflow. */
 #define FIELDS_SPAN_SECONDS_MAX	(20 * 366 * INT64_C(86400))
 
-/* Fields that control the request and are not part of the entry.  */
+/* Fields that control the request and are not part of the entry. */
 struct fields {
 	const char	*request;	/* request ID, or NULL if not given */
 	bool		 preview;

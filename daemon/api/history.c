@@ -19,7 +19,7 @@
 #include "store/series_traffic.h"
 
 #define JOBS_MAX	32
-/* Later times would overflow when they are converted to nanoseconds.  */
+/* Later times would overflow when they are converted to nanoseconds. */
 #define TIME_MAX	9000000000ULL
 
 struct history_job {
@@ -50,7 +50,7 @@ encode_curve(const struct history_curve *curve)
 	json_t *values = json_array();
 	int i;
 
-	/* json_real() returns NULL for NaN, which "o?" turns into null.  */
+	/* json_real() returns NULL for NaN, which "o?" turns into null. */
 	for (i = 0; i < curve->count; i++)
 		json_array_append_new(values, json_pack("[o?, o?, o?]",
 		    json_real(curve->columns[i].mean),
@@ -151,7 +151,7 @@ resource_history(struct api_exchange *exchange)
 		*strrchr(job->directory, '/') = '\0';
 		job->exchange = exchange;
 		job->work.data = *end = job;
-		/* Keep the API alive until the job completes.  */
+		/* Keep the API alive until the job completes. */
 		api->handles++;
 		if (waiting == 0)
 			(void)uv_queue_work(api->loop, &job->work, on_work,

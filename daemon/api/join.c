@@ -156,7 +156,7 @@ check_name(const struct join_call *joining, const char **detail)
 
 static void	joined(void *context, const struct api_outcome *outcome);
 
-/* A node that has just stopped still counts as up for a few seconds.  */
+/* A node that has just stopped still counts as up for a few seconds. */
 static bool
 is_up(const struct cluster_state *model, const char *name)
 {
@@ -241,7 +241,7 @@ propose(struct join_call *joining)
 	joining_free(joining);
 }
 
-/* Return the node that this entry admitted, if it still exists.  */
+/* Return the node that this entry admitted, if it still exists. */
 static const struct row_node *
 joined_node(const struct join_call *joining, const struct rules_result *result)
 {
@@ -322,7 +322,7 @@ resource_cluster_join(struct api_exchange *exchange)
 	propose(joining);
 }
 
-/* The recipient of a join response.  */
+/* The recipient of a join response. */
 struct joiner {
 	struct api	*api;
 	api_joined	*done;
@@ -348,7 +348,7 @@ on_performed(void *context, const void *bytes, size_t length)
 	free(joiner);
 }
 
-/* Refuse a throttled address without contacting other nodes.  */
+/* Refuse a throttled address without contacting other nodes. */
 static int
 refuse_throttled(api_joined *done, void *context)
 {

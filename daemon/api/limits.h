@@ -13,7 +13,7 @@
 #define API_HEADERS_MAX			64
 #define API_BODY_BYTES_MAX		65536
 #define API_TOKEN_BYTES_MAX		128 /* includes the terminating NUL */
-/* Pipelined requests served per connection before yielding to the loop.  */
+/* Pipelined requests served per connection before yielding to the loop. */
 #define API_REQUESTS_A_TURN		8
 #define API_EVENTS_MAX			1000	/* per response */
 #define API_EVENTS_USUAL		100
@@ -22,7 +22,7 @@
 #define API_LOG_MAX			1000	/* lines per response */
 #define API_LOG_USUAL			100
 #define API_WAIT_SECONDS_MAX		60
-/* Maximum number of excess connections waiting to be sent a refusal.  */
+/* Maximum number of excess connections waiting to be sent a refusal. */
 #define API_REFUSALS_MAX		64
 
 #define API_REQUEST_MS		10000
@@ -33,14 +33,14 @@
 #define API_CONNECTIONS_UID	6144
 #define API_OUTPUT_BYTES	((size_t)256 << 20)
 
-/* Additional limits for TLS connections.  */
+/* Additional limits for TLS connections. */
 #define API_HANDSHAKE_MS	3000
 #define API_CONNECTIONS_REMOTE	1024
 #define API_CONNECTIONS_ADDRESS	128
 #define API_HANDSHAKES		256	/* concurrent handshakes */
-/* Concurrent requests from other nodes.  */
+/* Concurrent requests from other nodes. */
 #define API_PERFORMED_MAX	1024
-/* Certificate lifetime, which limits how long a node may stay offline.  */
+/* Certificate lifetime, which limits how long a node may stay offline. */
 #define API_CERTIFICATE_S		(90 * INT64_C(86400))
 /*
  * Retry intervals and deadline for forwarding while there is no leader.  The
@@ -49,7 +49,7 @@
 #define API_PASS_SOON_MS	25
 #define API_PASS_AGAIN_MS	200
 #define API_PASS_MS		5000
-/* Poll interval and deadline for a forwarded action to be applied locally.  */
+/* Poll interval and deadline for a forwarded action to be applied locally. */
 #define API_SHOW_AGAIN_MS	5
 #define API_SHOW_MS		1000
 /*
@@ -59,16 +59,16 @@
 #define API_GUESSES		5
 #define API_GUESS_SPAN_MS	60000
 #define API_GUESS_WAIT_MS	1000
-/* Lifetime of a session from auth/login, valid only on the issuing node.  */
+/* Lifetime of a session from auth/login, valid only on the issuing node. */
 #define API_SESSION_S		3600
 #define API_SESSION_PREFIX	"drover-session-"
 #define API_SESSIONS		1024
-/* Maximum number of idle addresses whose invalid tokens are remembered.  */
+/* Maximum number of idle addresses whose invalid tokens are remembered. */
 #define API_GUESSERS		1024
 
 /* Limits that tests can lower.  The defaults are the constants above. */
 struct api_limits {
-	/* Time from a request's first byte to its last.  */
+	/* Time from a request's first byte to its last. */
 	uint64_t	request_ms;
 	uint64_t	idle_ms;	/* time between two requests */
 	uint64_t	reply_ms; /* time for the client to read a response */

@@ -1,4 +1,4 @@
-/* Serves the last lines of a log on this node or another.  */
+/* Serves the last lines of a log on this node or another. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 
 #define CURSOR_BYTES	512
 
-/* "n1/llama" names the backend llama on n1, and "n1" names its droverd.  */
+/* "n1/llama" names the backend llama on n1, and "n1" names its droverd. */
 struct log_name {
 	char		 node[ROUTE_NAME_BYTES];
 	const char	*backend;	/* backend name, or "" for droverd */
@@ -60,7 +60,7 @@ read_here(struct api_exchange *exchange, const struct api_log *asked)
 		exchange_refuse(exchange, REPLY_STARTING, "");
 		return;
 	}
-	/* Keep the API alive until the callback runs.  */
+	/* Keep the API alive until the callback runs. */
 	api->handles++;
 	api->provider.log(api->provider.context, asked, on_log, exchange);
 }
@@ -86,7 +86,7 @@ resource_log(struct api_exchange *exchange)
 		read_here(exchange, &(struct api_log){
 		    .backend = name.backend, .after = after,
 		    .limit = (unsigned int)limit });
-	/* Just after a start, there may be no link to the node yet.  */
+	/* Just after a start, there may be no link to the node yet. */
 	else if (!pass_to(exchange, name.node, REPLY_NO_LINK,
 	    "run \"droverctl nodes\" to list the nodes"))
 		exchange_refuse(exchange, REPLY_NO_NODE, name.node);

@@ -1,4 +1,4 @@
-/* Rate-limited reporting of security events.  */
+/* Rate-limited reporting of security events. */
 #include <stdio.h>
 #include <string.h>
 
@@ -35,7 +35,7 @@ notice_is_due(struct api *api, unsigned int kind, const char *who)
 	return true;
 }
 
-/* Return false if the notice is rate-limited or has no listener.  */
+/* Return false if the notice is rate-limited or has no listener. */
 static bool
 is_due_of(struct api_exchange *exchange, enum api_notice notice,
     char who[WHO_BYTES])
@@ -43,7 +43,7 @@ is_due_of(struct api_exchange *exchange, enum api_notice notice,
 	struct peer *peer = &exchange->peer;
 
 	peer_name(peer);
-	/* A node that acts on its own behalf has no origin.  */
+	/* A node that acts on its own behalf has no origin. */
 	snprintf(who, WHO_BYTES, peer->origin[0] == '\0' ? "%s" : "%s (%s)",
 	    peer->name[0] == '\0' ? "unknown user" : peer->name, peer->origin);
 	return exchange->api->provider.noticed != NULL &&
@@ -68,7 +68,7 @@ on_recorded(void *context, const struct api_outcome *outcome)
 	(void)outcome;
 }
 
-/* Audit the refusal. The role is checked first, so no arguments are needed. */
+/* Audit the refusal.  The role is checked first, so no arguments are needed. */
 static void
 audit_refusal(struct api_exchange *exchange, const struct kind *kind)
 {
@@ -79,7 +79,7 @@ audit_refusal(struct api_exchange *exchange, const struct kind *kind)
 		.measured_index = -1, .request = exchange->id,
 		.caller = peer_caller(peer) };
 
-	/* Never propose an entry that the rules would accept.  */
+	/* Never propose an entry that the rules would accept. */
 	if (peer->role >= kind->role || peer->name[0] == '\0' ||
 	    provider->propose == NULL || exchange_make_id(exchange) != 0)
 		return;

@@ -1,4 +1,4 @@
-/* Lists notification receivers and sends test notifications.  */
+/* Lists notification receivers and sends test notifications. */
 #include "api/resources.h"
 #include "api/server.h"
 
@@ -44,7 +44,7 @@ resource_notify_test(struct api_exchange *exchange)
 		exchange_refuse(exchange, REPLY_STARTING, "");
 		return;
 	}
-	/* Keep the API alive until the callback runs.  */
+	/* Keep the API alive until the callback runs. */
 	api->handles++;
 	api->provider.notify_test(api->provider.context, exchange->match.name,
 	    tested, exchange);

@@ -12,16 +12,16 @@
 
 #define CALLER_PATH	"/api/v1/cluster/caller"
 
-/* An encoded request that awaits a response from another node.  */
+/* An encoded request that awaits a response from another node. */
 struct pass_call {
 	struct api_exchange	*exchange;
 	void		*bytes;
 	size_t		 length;
 	uint64_t	 until_ms;	/* loop time of the last retry */
 	enum reply	 reply;		/* why the last attempt failed */
-	/* For pass_to(): the refusal to send if there is no response.  */
+	/* For pass_to(): the refusal to send if there is no response. */
 	enum reply	 refusal;
-	/* Detail of the refusal; if NULL, "reply" is used.  */
+	/* Detail of the refusal; if NULL, "reply" is used. */
 	const char	*why;
 };
 
@@ -42,7 +42,7 @@ pass_is_due(const struct api_exchange *exchange)
 	const struct route *route = exchange->match.route;
 	struct row_fault local;
 
-	/* A node cut off from the cluster reports that fault itself.  */
+	/* A node cut off from the cluster reports that fault itself. */
 	if ((route->handle == resource_faults ||
 	    route->handle == resource_fault) &&
 	    shared_local_fault(exchange, &local))
@@ -53,7 +53,7 @@ pass_is_due(const struct api_exchange *exchange)
 static void
 passing_free(struct pass_call *passing)
 {
-	/* The request may contain a token.  */
+	/* The request may contain a token. */
 	explicit_bzero(passing->bytes, passing->length);
 	free(passing->bytes);
 	free(passing);
@@ -124,7 +124,7 @@ forward_request(struct pass_call *passing)
 {
 	struct api *api = passing->exchange->api;
 
-	/* Keep the API alive until the callback runs.  */
+	/* Keep the API alive until the callback runs. */
 	api->handles++;
 	api->provider.pass(api->provider.context,
 	    passing->exchange->match.route->scope, passing->bytes,
@@ -140,7 +140,7 @@ send_again(struct api_exchange *exchange)
 	if (exchange->connection == NULL || exchange->connection->http.ended)
 		finish_call(passing, NULL);
 	else if (!pass_is_elsewhere(exchange, exchange->match.route->scope)) {
-		/* This node has become the leader.  */
+		/* This node has become the leader. */
 		passing_free(passing);
 		exchange->match.route->handle(exchange);
 	} else
@@ -255,7 +255,7 @@ pass_must_identify(const struct api_exchange *exchange)
 	if (exchange->node[0] != '\0' ||
 	    !pass_is_elsewhere(exchange, API_SCOPE_MEMBER))
 		return false;
-	/* An account may give a member of the group a higher role.  */
+	/* An account may give a member of the group a higher role. */
 	return exchange->request.token[0] != '\0' ||
 	    (peer->via == VIA_LOCAL && peer->role == ROLE_OPERATOR &&
 	    exchange->match.route->role > ROLE_OPERATOR);
@@ -320,7 +320,7 @@ pass_credentials(struct api_exchange *exchange)
 	peer_name(&exchange->peer);
 	body = json_pack("{s:s}", token[0] != '\0' ? "token" : "name",
 	    token[0] != '\0' ? token : exchange->peer.name);
-	/* Encoding fails if the token is not valid UTF-8.  */
+	/* Encoding fails if the token is not valid UTF-8. */
 	if (body == NULL || passed_request_make(REQUEST_POST, CALLER_PATH,
 	    body, &bytes, &length) != 0) {
 		json_decref(body);

@@ -13,12 +13,12 @@
 
 #include "api/exchange.h"
 
-/* Return true if another node must serve this scope.  */
+/* Return true if another node must serve this scope. */
 bool	pass_is_elsewhere(const struct api_exchange *exchange,
 	    enum api_scope scope);
-/* Return true if another node must serve this request.  */
+/* Return true if another node must serve this request. */
 bool	pass_is_due(const struct api_exchange *exchange);
-/* Forward the request, and respond with the result or a refusal.  */
+/* Forward the request, and respond with the result or a refusal. */
 void	pass_on(struct api_exchange *exchange);
 /*
  * Forward the request once to the named node.  If there is no response, refuse
@@ -33,7 +33,7 @@ bool	pass_to(struct api_exchange *exchange, const char *node,
  * shared state and therefore no accounts.
  */
 bool	pass_must_identify(const struct api_exchange *exchange);
-/* Ask a member to identify the caller, then continue with serve_caller().  */
+/* Ask a member to identify the caller, then continue with serve_caller(). */
 void	pass_credentials(struct api_exchange *exchange);
 
 #endif

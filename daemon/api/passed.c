@@ -40,7 +40,7 @@ encode(json_t *head, const void *body, size_t body_bytes, void **bytes,
 	return 0;
 }
 
-/* Return the head, or NULL if it is malformed.  *body points into bytes.  */
+/* Return the head, or NULL if it is malformed.  *body points into bytes. */
 static json_t *
 decode(const unsigned char *bytes, size_t length, const void **body,
     size_t *body_bytes)
@@ -115,7 +115,7 @@ passed_request_make(enum request_method method, const char *target,
 	return error;
 }
 
-/* Copy a one-line string member that must fit, or "" if it is absent.  */
+/* Copy a one-line string member that must fit, or "" if it is absent. */
 static int
 parse_line(const json_t *head, const char *member, char *line, size_t size)
 {

@@ -34,7 +34,7 @@
 #include "api/peer.h"
 #include "api/request.h"
 
-/* Largest body that fits in one frame; see cluster/link_frame.h.  */
+/* Largest body that fits in one frame; see cluster/link_frame.h. */
 #define PASSED_ANSWER_BYTES_MAX		(((size_t)4 << 20) - 4096)
 #define PASSED_ID_BYTES			(ENTRY_NAME_MAX + 1)
 
@@ -54,7 +54,7 @@ struct passed_answer {
 int	passed_request_encode(const struct api_request *request,
 	    const struct peer *caller, const char *id, void **bytes,
 	    size_t *length);
-/* Encode a request from this node itself. body is borrowed and may be NULL.  */
+/* Encode a request from this node itself. body is borrowed and may be NULL. */
 int	passed_request_make(enum request_method method, const char *target,
 	    const json_t *body, void **bytes, size_t *length);
 /*

@@ -11,7 +11,7 @@
 
 #define GROUPS_MAX	256
 
-/* Check the groups that the peer had when it connected, without a lookup.  */
+/* Check the groups that the peer had when it connected, without a lookup. */
 static bool
 is_member(int descriptor, const struct peer *peer, gid_t group)
 {
@@ -32,7 +32,7 @@ is_member(int descriptor, const struct peer *peer, gid_t group)
 	return false;
 }
 
-/* Read only /etc/passwd, because a directory service could block the loop.  */
+/* Read only /etc/passwd, because a directory service could block the loop. */
 void
 peer_name(struct peer *peer)
 {

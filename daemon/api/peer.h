@@ -27,7 +27,7 @@ struct peer {
 	pid_t		pid;
 	enum role	role;
 	enum entry_via	via;
-	/* IPv6 or IPv4-mapped address; all zeros for a UNIX socket.  */
+	/* IPv6 or IPv4-mapped address; all zeros for a UNIX socket. */
 	unsigned char	address[PEER_ADDRESS_BYTES];
 	char		name[65];	/* set by peer_name() */
 	char		origin[65];	/* "uid 1000", or an address */
@@ -45,13 +45,13 @@ struct peer {
  * has no access.
  */
 int	peer_identify(struct peer *peer, int descriptor, gid_t group);
-/* Initialize a remote peer, which has no role yet.  */
+/* Initialize a remote peer, which has no role yet. */
 void	peer_of_address(struct peer *peer, const struct sockaddr *address);
 /* Like peer_of_address(), from a string.  "" means an unknown address. */
 void	peer_of_text(struct peer *peer, const char *address);
 /* Return the peer as the caller of an entry.  The strings point into peer. */
 struct entry_caller peer_caller(const struct peer *peer);
-/* Look up a local user's name, or use "uid-N", unless it is already set.  */
+/* Look up a local user's name, or use "uid-N", unless it is already set. */
 void	peer_name(struct peer *peer);
 
 #endif

@@ -28,7 +28,7 @@ perform_respond(struct api_exchange *exchange, const struct reply_row *row,
 		return;
 	}
 	str_copy(answer.type, sizeof(answer.type), type);
-	/* If this fails, the empty response is treated as an error.  */
+	/* If this fails, the empty response is treated as an error. */
 	(void)passed_reply_encode(&answer, &bytes, &count);
 	free(body);
 	exchange->performed(exchange->performed_context, bytes, count);
@@ -91,7 +91,7 @@ perform(struct api *api, struct api_exchange *exchange, api_performed *done,
 	exchange->api = api;
 	exchange->performed = done;
 	exchange->performed_context = context;
-	/* Keep the API alive until the response is sent.  */
+	/* Keep the API alive until the response is sent. */
 	api->handles++;
 	if (api->performed_count++ >= API_PERFORMED_MAX)
 		exchange_refuse(exchange, REPLY_BUSY, "");

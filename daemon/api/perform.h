@@ -1,4 +1,4 @@
-/* Serves requests from other nodes; see api_perform() in api.h.  */
+/* Serves requests from other nodes; see api_perform() in api.h. */
 #ifndef DROVER_API_PERFORM_H
 #define DROVER_API_PERFORM_H
 

@@ -6,7 +6,7 @@
 #include "api/server.h"
 #include "lib/json_get.h"
 
-/* A response that is held until its log entry is applied locally.  */
+/* A response that is held until its log entry is applied locally. */
 struct relaying {
 	struct passed_answer	 answer;
 	int64_t			 index;		/* log index of the entry */
@@ -14,7 +14,7 @@ struct relaying {
 	char			 body[];
 };
 
-/* Return true if this node's state has not yet applied the entry.  */
+/* Return true if this node's state has not yet applied the entry. */
 static bool
 is_behind(const struct api_exchange *exchange, int64_t index)
 {
@@ -30,7 +30,7 @@ is_behind(const struct api_exchange *exchange, int64_t index)
 	return model != NULL && model_meta(model)->applied_index < index;
 }
 
-/* Return the log index in the response, or 0 if nothing was done.  */
+/* Return the log index in the response, or 0 if nothing was done. */
 static int64_t
 index_of(const struct passed_answer *answer)
 {
@@ -60,7 +60,7 @@ hold_response(const struct api_exchange *exchange,
 	return relaying;
 }
 
-/* Publish the change, so that the client sees it through every interface.  */
+/* Publish the change, so that the client sees it through every interface. */
 static void
 publish_state(const struct api_exchange *exchange)
 {

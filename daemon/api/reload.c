@@ -1,4 +1,4 @@
-/* Reloads this node's configuration, and confirms or reverts a reload.  */
+/* Reloads this node's configuration, and confirms or reverts a reload. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -39,7 +39,7 @@ read_reload(const json_t *object, struct api_reload *reload,
 				return refuse(REPLY_BAD_FIELD, key,
 				    "a positive number of seconds, at most "
 				    "86400", detail);
-			/* Round up, because 0 would mean no confirmation.  */
+			/* Round up, because 0 would mean no confirmation. */
 			reload->confirm_ms = (int64_t)ceil(1000 * seconds);
 		} else {
 			return refuse(REPLY_UNKNOWN_FIELD, key,

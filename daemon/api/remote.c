@@ -1,4 +1,4 @@
-/* The TLS listener of the management API.  */
+/* The TLS listener of the management API. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

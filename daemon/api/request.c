@@ -46,7 +46,7 @@ request_refuse(struct request_refusal *refusal, const struct http_refusal *http)
 	return refuse(refusal, REPLY_BAD_HTTP, http->why);
 }
 
-/* Parameters such as charset are ignored, because JSON is always UTF-8.  */
+/* Parameters such as charset are ignored, because JSON is always UTF-8. */
 static bool
 is_json(const char *type)
 {
@@ -82,7 +82,7 @@ parse_authorization(struct api_request *request, const char *value,
 	return 0;
 }
 
-/* Headers that only the API reads; NULL if absent.  */
+/* Headers that only the API reads; NULL if absent. */
 struct own_headers {
 	const char	*type, *authorization, *from, *names;
 };
@@ -126,7 +126,7 @@ parse_headers(struct api_request *request, const struct http_request *http,
 	request->json = own.type != NULL && is_json(own.type);
 	request->known_names = own.names != NULL &&
 	    strcmp(own.names, "known") == 0;
-	/* This header is trusted only from the router; see connection.c.  */
+	/* This header is trusted only from the router; see connection.c. */
 	if (own.from != NULL && strlen(own.from) >= sizeof(request->from))
 		return refuse(refusal, REPLY_BAD_HTTP,
 		    "Drover-From is not an address");
@@ -179,7 +179,7 @@ request_set_target(struct api_request *request, const char *target,
 	return 0;
 }
 
-/* Validate the framing and length of the body.  */
+/* Validate the framing and length of the body. */
 static int
 parse_framing(struct api_request *request, const struct http_request *http,
     struct request_refusal *refusal)

@@ -28,17 +28,17 @@ struct api_request {
 	char			*body;		/* freed by the caller */
 	size_t			 body_bytes;
 	char			 token[API_TOKEN_BYTES_MAX]; /* "" if none */
-	/* Value of the Drover-From header.  */
+	/* Value of the Drover-From header. */
 	char			 from[INET6_ADDRSTRLEN];
 	bool			 json;		/* the body is JSON */
-	/* Set by "Drover-Names: known", which makes unknown names an error.  */
+	/* Set by "Drover-Names: known", which makes unknown names an error. */
 	bool			 known_names;
 	struct http_framing	 framing;
-	/* The response may span several messages; see passed.h.  */
+	/* The response may span several messages; see passed.h. */
 	bool			 parts;
 };
 
-/* The reply code and detail of a refusal.  */
+/* The reply code and detail of a refusal. */
 struct request_refusal {
 	enum reply	 reply;
 	const char	*detail;	/* static string, or "" */

@@ -56,7 +56,7 @@ resource_health(struct api_exchange *exchange)
 	    json_null()));
 }
 
-/* Append a prefix, the member name and the table's rows as an array.  */
+/* Append a prefix, the member name and the table's rows as an array. */
 static int
 add_table(struct api_exchange *exchange, struct json_writer *rows,
     const char *begin, const char *member, const char *table, const char *node)
@@ -86,7 +86,7 @@ resource_status(struct api_exchange *exchange)
 	if (!resource_have_view(exchange))
 		return;
 	for (i = 0; error >= 0 && i < ARRAY_SIZE(names); i++) {
-		/* Skip the metric table, which is static.  */
+		/* Skip the metric table, which is static. */
 		if (i == DROVER_TABLE_METRIC)
 			continue;
 		error = add_table(exchange, &rows,
@@ -164,7 +164,7 @@ resource_node(struct api_exchange *exchange)
 	resource_rows(exchange, json_object(), &rows, found);
 }
 
-/* Warn that the printed configuration is still unconfirmed.  */
+/* Warn that the printed configuration is still unconfirmed. */
 static void
 print_waiting(int64_t confirm_by_ns, FILE *stream)
 {
@@ -206,7 +206,7 @@ resource_config(struct api_exchange *exchange)
 	free(text);
 }
 
-/* Reading the flight log blocks the core for a few milliseconds.  */
+/* Reading the flight log blocks the core for a few milliseconds. */
 static int
 past_image(struct api_exchange *exchange, int64_t wall_ns, void **bytes,
     size_t *length, char detail[64])

@@ -39,9 +39,9 @@ bool	resource_asked_node(struct api_exchange *exchange,
  */
 void	resource_rows(struct api_exchange *exchange, json_t *body,
 	    struct json_writer *rows, int error);
-/* Return the shared state, or NULL after refusing the request (shared.c).  */
+/* Return the shared state, or NULL after refusing the request (shared.c). */
 const struct cluster_state *resource_model(struct api_exchange *exchange);
-/* Return a new array that describes all aliases (aliases.c).  */
+/* Return a new array that describes all aliases (aliases.c). */
 json_t	*resource_alias_rows(struct api_exchange *exchange,
 	    const struct cluster_state *model);
 /*

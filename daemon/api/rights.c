@@ -54,7 +54,7 @@ rights_account(const struct cluster_state *model, const char *user,
 	    account;
 }
 
-/* Return the role that a user of an untrusted node has on other nodes.  */
+/* Return the role that a user of an untrusted node has on other nodes. */
 static enum role
 role_abroad(const struct cluster_state *model, const char *user,
     const char *node, enum role home)
@@ -74,7 +74,7 @@ rights_beyond(const struct api_exchange *exchange,
 	    role_abroad(model, user, exchange->node, home);
 }
 
-/* Rename the user to USER@NODE, so that the node cannot impersonate others.  */
+/* Rename the user to USER@NODE, so that the node cannot impersonate others. */
 static void
 keep_at_home(struct peer *peer, const struct cluster_state *model,
     const char *node)
@@ -90,7 +90,7 @@ keep_at_home(struct peer *peer, const struct cluster_state *model,
 	memcpy(peer->name, name, sizeof(name));
 }
 
-/* Strip the "@NODE" that the forwarding member added to the name.  */
+/* Strip the "@NODE" that the forwarding member added to the name. */
 static void
 strip_node_suffix(struct peer *peer)
 {
@@ -134,7 +134,7 @@ rights_identify(struct api_exchange *exchange,
 	const struct api_provider *provider = &exchange->api->provider;
 	bool believed = rights_believe(exchange);
 
-	/* A node without the shared state has links only to members.  */
+	/* A node without the shared state has links only to members. */
 	if (model == NULL || exchange->peer.via == VIA_SYSTEM)
 		return REPLY_OK;
 	if (!believed)
@@ -195,7 +195,7 @@ rights_of_route(const struct api_exchange *exchange,
 	return refuse(exchange, detail);
 }
 
-/* Return true if the plan and all its steps affect only this node.  */
+/* Return true if the plan and all its steps affect only this node. */
 static bool
 is_plan_on(const struct cluster_state *model, int64_t id, const char *node)
 {
@@ -224,7 +224,7 @@ are_targets_on(const struct entry *entry, const char *node)
 	return entry->target_count > 0;
 }
 
-/* Return true if the action affects only this node.  */
+/* Return true if the action affects only this node. */
 static bool
 is_on(const struct cluster_state *model, const struct entry *entry,
     const char *node)

@@ -20,9 +20,9 @@
 
 struct cluster_state;
 
-/* Return true if the forwarding node's claims about its users are trusted.  */
+/* Return true if the forwarding node's claims about its users are trusted. */
 bool	rights_believe(const struct api_exchange *exchange);
-/* Format "USER@NODE", truncated if necessary.  */
+/* Format "USER@NODE", truncated if necessary. */
 void	rights_name(char name[ENTRY_NAME_MAX + 1], const char *user,
 	    const char *node);
 /*
@@ -47,7 +47,7 @@ enum reply rights_identify(struct api_exchange *exchange,
  */
 enum reply rights_of_route(const struct api_exchange *exchange,
 	    char detail[FIELDS_DETAIL_BYTES]);
-/* Authorize a complete entry, and store the caller's effective role in it.  */
+/* Authorize a complete entry, and store the caller's effective role in it. */
 enum reply rights_of_act(const struct api_exchange *exchange,
 	    struct entry *entry, char detail[FIELDS_DETAIL_BYTES]);
 

@@ -8,7 +8,7 @@
 #include "lib/util.h"
 #include "rules/kind.h"
 
-/* The role that each entry requires.  */
+/* The role that each entry requires. */
 enum {
 #define ENTRY(NAME, number, since, role, name, help)			\
 	ROLE_OF_##NAME = ROLE_##role,
@@ -31,7 +31,7 @@ static const struct route routes[] = {
 };
 #define ROUTES	ARRAY_SIZE(routes)
 
-/* Return 1 if path matches, 0 if not, or a negative errno for a bad name.  */
+/* Return 1 if path matches, 0 if not, or a negative errno for a bad name. */
 static int
 pattern_match(const char *pattern, const char *path, char *name)
 {
@@ -81,7 +81,7 @@ allow_add(struct route_match *match, const struct route *route)
 		strcat(match->allow, ", HEAD");
 }
 
-/* Return true if the name is listed in a route's "name=VALUE other=VALUE".  */
+/* Return true if the name is listed in a route's "name=VALUE other=VALUE". */
 static bool
 query_takes(const char *query, const char *name, size_t length)
 {
@@ -95,7 +95,7 @@ query_takes(const char *query, const char *name, size_t length)
 	return false;
 }
 
-/* Check that each parameter is known, has a value and appears only once.  */
+/* Check that each parameter is known, has a value and appears only once. */
 static bool
 query_fits(const struct route *route, const char *query)
 {

@@ -1,4 +1,4 @@
-/* Maps requests to the handlers in tables/resources.def and acts.def.  */
+/* Maps requests to the handlers in tables/resources.def and acts.def. */
 #ifndef DROVER_API_ROUTE_H
 #define DROVER_API_ROUTE_H
 
@@ -14,7 +14,7 @@
 
 struct api_exchange;
 
-/* How an action's target is given; see acts.def.  */
+/* How an action's target is given; see acts.def. */
 enum route_target { ROUTE_TARGET_BODY, ROUTE_TARGET_PATH, ROUTE_TARGET_ID };
 
 struct route {
@@ -23,7 +23,7 @@ struct route {
 	void			(*handle)(struct api_exchange *exchange);
 	enum role		 role;		/* minimum role */
 	enum api_scope		 scope;
-	/* Accepted parameters, as "name=VALUE name=VALUE".  */
+	/* Accepted parameters, as "name=VALUE name=VALUE". */
 	const char		*query;
 	const char		*help;
 	uint16_t		 entry;		/* action's entry kind, or 0 */
@@ -33,7 +33,7 @@ struct route {
 struct route_match {
 	const struct route	*route;
 	char			 name[ROUTE_NAME_BYTES]; /* value of ":name" */
-	/* The allowed methods, for REPLY_NO_METHOD.  */
+	/* The allowed methods, for REPLY_NO_METHOD. */
 	char			 allow[ROUTE_ALLOW_BYTES];
 };
 
@@ -55,7 +55,7 @@ int	route_query_number(const struct api_request *request, const char *name,
 	    unsigned long long minimum, unsigned long long maximum,
 	    unsigned long long usual, unsigned long long *number);
 
-/* Return route i, or NULL past the end.  */
+/* Return route i, or NULL past the end. */
 const struct route *route_at(size_t i);
 
 #endif

@@ -1,4 +1,4 @@
-/* Which node serves a request; see tables/resources.def.  */
+/* Which node serves a request; see tables/resources.def. */
 #ifndef DROVER_API_SCOPE_H
 #define DROVER_API_SCOPE_H
 

@@ -23,7 +23,7 @@ identify_local(struct api_exchange *exchange, const struct cluster_state *model)
 {
 	struct api_connection *connection = exchange->connection;
 
-	/* Look up the name once per connection.  */
+	/* Look up the name once per connection. */
 	if (connection != NULL) {
 		peer_name(&connection->peer);
 		exchange->peer = connection->peer;
@@ -67,7 +67,7 @@ serve(struct api_exchange *exchange)
 	enum reply reply = route_find(&exchange->request, &exchange->match,
 	    &detail);
 
-	/* Node-scoped resources are not served to other nodes.  */
+	/* Node-scoped resources are not served to other nodes. */
 	if (reply == REPLY_OK && exchange->performed != NULL &&
 	    exchange->match.route->scope == API_SCOPE_NODE)
 		reply = REPLY_NO_RESOURCE;

@@ -1,10 +1,10 @@
-/* Route, authenticate, authorize and forward complete requests.  */
+/* Route, authenticate, authorize and forward complete requests. */
 #ifndef DROVER_API_SERVE_H
 #define DROVER_API_SERVE_H
 
 #include "api/exchange.h"
 
-/* Serve a request. exchange->peer holds the connection's peer; see peer.h.  */
+/* Serve a request. exchange->peer holds the connection's peer; see peer.h. */
 void	serve(struct api_exchange *exchange);
 /*
  * Continue after authentication.  Either reply is REPLY_OK and exchange->peer

@@ -1,4 +1,4 @@
-/* Resources with router data: routes, queues, requests and transfers.  */
+/* Resources with router data: routes, queues, requests and transfers. */
 #include <stdio.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@ is_same(const char *one, const char *other)
 	return strcmp(one, other) == 0;
 }
 
-/* A router reports its queued requests only to its own node.  */
+/* A router reports its queued requests only to its own node. */
 static int
 add_waiting(struct api_exchange *exchange, const char *node,
     struct json_writer *rows)
@@ -99,7 +99,7 @@ resource_route(struct api_exchange *exchange)
 	resource_rows(exchange, json_object(), &rows, count);
 }
 
-/* Respond with the requested row, or return false if there is none.  */
+/* Respond with the requested row, or return false if there is none. */
 static bool
 answer_id(struct api_exchange *exchange, const char *member, const char *table)
 {

@@ -13,7 +13,7 @@
 #include "api/session.h"
 
 #define BACKLOG			1024
-/* File descriptors reserved for the rest of the process.  */
+/* File descriptors reserved for the rest of the process. */
 #define FILES_BESIDE		256
 
 const struct api_limits api_limits_usual = {
@@ -62,7 +62,7 @@ on_connection(uv_stream_t *listener, int status)
 		connection_open(listener->data, listener);
 }
 
-/* Raise the open file limit, and cap the connection limits to fit it.  */
+/* Raise the open file limit, and cap the connection limits to fit it. */
 static void
 raise_files(struct api_limits *limits)
 {
@@ -144,7 +144,7 @@ listen_at(uv_pipe_t *listener, const char *path, mode_t mode)
 	return error;
 }
 
-/* Open the socket for local users and the one for the router.  */
+/* Open the socket for local users and the one for the router. */
 static int
 open_sockets(struct api *api, const char *directory)
 {

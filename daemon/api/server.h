@@ -1,4 +1,4 @@
-/* Internal definitions shared by the files of the API module.  */
+/* Internal definitions shared by the files of the API module. */
 #ifndef DROVER_API_SERVER_H
 #define DROVER_API_SERVER_H
 
@@ -22,27 +22,27 @@ struct api_connection {
 	struct api		*api;
 	struct api_exchange	*exchange;	/* set once the head is read */
 	struct peer		 peer;
-	/* Consecutive pipelined requests served.  */
+	/* Consecutive pipelined requests served. */
 	unsigned int		 in_a_row;
 	bool			 inner; /* the connection is from the router */
 	bool			 counted; /* included in connection_count */
 	bool			 refused;	/* included in refusal_count */
 };
 
-/* The source of connections: a local user or a remote address.  */
+/* The source of connections: a local user or a remote address. */
 struct api_origin {
 	uid_t		uid;
 	unsigned char	address[PEER_ADDRESS_BYTES];
 	unsigned int	connections;
 	unsigned int	guesses;	/* invalid tokens since guess_ms */
-	/* Start of the counting period, in loop time.  */
+	/* Start of the counting period, in loop time. */
 	uint64_t	guess_ms;
 };
 
-/* Rate limits for security events.  */
+/* Rate limits for security events. */
 #define NOTICE_SPAN_MS	60000
 #define NOTICES_MAX	16
-/* An extra kind, numbered after enum api_notice.  */
+/* An extra kind, numbered after enum api_notice. */
 #define NOTICE_JOIN	API_NOTICES
 #define NOTICE_KINDS	(API_NOTICES + 1)
 struct notice {
@@ -61,9 +61,9 @@ struct api {
 	struct api_provider	 provider;
 	struct api_limits	 limits;
 	struct api_view		 view;
-	/* Requests waiting for events.  */
+	/* Requests waiting for events. */
 	struct api_exchange		*waiters;
-	/* Queued forecasts; only the first is running.  */
+	/* Queued forecasts; only the first is running. */
 	struct capacity_job	*capacity_jobs;
 	struct history_job	*history_jobs;	/* queued history requests */
 	struct api_origin	*origins;
@@ -73,7 +73,7 @@ struct api {
 	unsigned int		 remote_count;	/* TLS connections */
 	unsigned int		 handshakes;	/* handshakes in progress */
 	unsigned int		 refusal_count;
-	/* Pending requests from other nodes.  */
+	/* Pending requests from other nodes. */
 	unsigned int		 performed_count;
 	gid_t			 group;
 	unsigned int		 handles;	/* reference count */
@@ -83,29 +83,29 @@ struct api {
 	size_t			 session_count;
 	char			 path[API_SUN_BYTES];
 	char			 inner_path[API_SUN_BYTES];
-	/* Path of the access log, or "".  */
+	/* Path of the access log, or "". */
 	char			 access_log[API_PATH_BYTES + 16];
 	char			 state_directory[API_PATH_BYTES];
 	struct stream_scratch	 scratch;
 };
 
-/* Drop a reference to the API, and free it with the last one (server.c).  */
+/* Drop a reference to the API, and free it with the last one (server.c). */
 void	api_handle_closed(struct api *api);
 
-/* Count the connection, or return false if it exceeds a limit (admit.c).  */
+/* Count the connection, or return false if it exceeds a limit (admit.c). */
 bool	admit(struct api_connection *connection);
-/* Release a connection that admit() counted.  */
+/* Release a connection that admit() counted. */
 void	admit_gone(struct api_connection *connection);
-/* Count an invalid token.  Returns true if the response must be delayed.  */
+/* Count an invalid token.  Returns true if the response must be delayed. */
 bool	admit_guess(struct api *api, const struct peer *peer);
 /*
  * Return true unless join requests from origin are throttled. origin is
  * "ADDRESS:PORT", followed by a node name if it was forwarded.
  */
 bool	admit_joining(struct api *api, const char *origin);
-/* Record a join request with an invalid token.  */
+/* Record a join request with an invalid token. */
 void	admit_intruder(struct api *api, const char *origin);
-/* Return true if a refused join from origin should be logged.  */
+/* Return true if a refused join from origin should be logged. */
 bool	admit_record(struct api *api, const char *origin);
 
 /*
@@ -113,7 +113,7 @@ bool	admit_record(struct api *api, const char *origin);
  * for the caller "who" or for NOTICES_MAX other callers (notice.c).
  */
 bool	notice_is_due(struct api *api, unsigned int kind, const char *who);
-/* Report that the caller received a backup or the CA key.  */
+/* Report that the caller received a backup or the CA key. */
 void	notice_given(struct api_exchange *exchange, enum api_notice notice);
 /*
  * Report that the caller's role was insufficient.  For an action, the leader
@@ -121,7 +121,7 @@ void	notice_given(struct api_exchange *exchange, enum api_notice notice);
  */
 void	notice_refused(struct api_exchange *exchange);
 
-/* Connection handling (connection.c).  */
+/* Connection handling (connection.c). */
 extern const struct httpd_events connection_events;
 void	connection_open(struct api *api, uv_stream_t *listener);
 void	connection_close(struct api_connection *connection);

@@ -32,7 +32,7 @@ drop_session(struct api *api, struct api_session *session)
 	explicit_bzero(last, sizeof(*last));
 }
 
-/* Drop expired sessions, then compare all the rest to keep timing constant.  */
+/* Drop expired sessions, then compare all the rest to keep timing constant. */
 static struct api_session *
 find_session(struct api *api, const unsigned char hash[DIGEST_BYTES])
 {
@@ -63,7 +63,7 @@ resolve_secret(struct api_exchange *exchange)
 	    digest(request->token, strlen(request->token), hash) != 0)
 		return;
 	session = find_session(exchange->api, hash);
-	/* An unknown session secret is later refused as an invalid token.  */
+	/* An unknown session secret is later refused as an invalid token. */
 	if (session == NULL)
 		return;
 	strcpy(request->token, session->token);
@@ -128,7 +128,7 @@ allocate_session(struct api *api)
 	return oldest;
 }
 
-/* Create a session for the request's token, and store its secret in secret.  */
+/* Create a session for the request's token, and store its secret in secret. */
 static enum reply
 create_session(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 {
@@ -155,7 +155,7 @@ create_session(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 	return REPLY_OK;
 }
 
-/* If the body names an account, it must be the token's account.  */
+/* If the body names an account, it must be the token's account. */
 static bool
 is_named(struct api_exchange *exchange)
 {
@@ -176,7 +176,7 @@ resource_auth_login(struct api_exchange *exchange)
 	char secret[API_TOKEN_BYTES_MAX];
 	enum reply reply;
 
-	/* Local users need no session, and a session cannot renew itself.  */
+	/* Local users need no session, and a session cannot renew itself. */
 	if (exchange->request.token[0] == '\0' || exchange->session != 0)
 		reply = REPLY_NO_CREDENTIALS;
 	else

@@ -1,4 +1,4 @@
-/* Resources served from the locally applied shared state.  */
+/* Resources served from the locally applied shared state. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ resource_model(struct api_exchange *exchange)
 	return model;
 }
 
-/* Add age_ms, because a follower may lag behind the leader.  */
+/* Add age_ms, because a follower may lag behind the leader. */
 static void
 add_age(const struct api_exchange *exchange, json_t *body)
 {
@@ -33,7 +33,7 @@ add_age(const struct api_exchange *exchange, json_t *body)
 	int64_t age_ms = provider->age_ms == NULL ? 0 :
 	    provider->age_ms(provider->context);
 
-	/* A node without the shared state serves data from the segment.  */
+	/* A node without the shared state serves data from the segment. */
 	if (provider->model == NULL ||
 	    provider->model(provider->context, NULL, NULL) == NULL)
 		return;
@@ -41,7 +41,7 @@ add_age(const struct api_exchange *exchange, json_t *body)
 	    json_integer((json_int_t)age_ms));
 }
 
-/* Respond with body and text, and free both.  */
+/* Respond with body and text, and free both. */
 static void
 answer(struct api_exchange *exchange, json_t *body, struct json_writer *text)
 {
@@ -69,7 +69,7 @@ answer_table(struct api_exchange *exchange, const char *member,
 	answer(exchange, json_object(), &text);
 }
 
-/* Hide expired holds, which remain until the next hold is placed.  */
+/* Hide expired holds, which remain until the next hold is placed. */
 static bool
 holds(const struct api_exchange *exchange, const void *row)
 {
@@ -101,7 +101,7 @@ resource_notes(struct api_exchange *exchange)
 	answer_table(exchange, "notes", ROW_TABLE_NOTE, is_about);
 }
 
-/* closed=yes includes closed faults.  */
+/* closed=yes includes closed faults. */
 static bool
 is_wanted(const struct api_exchange *exchange, const void *row)
 {
@@ -113,7 +113,7 @@ is_wanted(const struct api_exchange *exchange, const void *row)
 	    sizeof(closed)) == 0 && strcmp(closed, "yes") == 0);
 }
 
-/* The local fault can be shown even on a node without the shared state.  */
+/* The local fault can be shown even on a node without the shared state. */
 static void
 answer_with_local_fault(struct api_exchange *exchange,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
@@ -171,7 +171,7 @@ resource_fault(struct api_exchange *exchange)
 	answer(exchange, json_object(), &text);
 }
 
-/* settled=yes includes settled predictions.  */
+/* settled=yes includes settled predictions. */
 static bool
 is_pending(const struct api_exchange *exchange, const void *row)
 {
@@ -196,7 +196,7 @@ resource_accuracy(struct api_exchange *exchange)
 	answer_table(exchange, "accuracy", ROW_TABLE_ACCURACY, NULL);
 }
 
-/* ended=yes includes plans that have ended.  */
+/* ended=yes includes plans that have ended. */
 static bool
 is_going_on(const struct api_exchange *exchange, const void *row)
 {
@@ -214,7 +214,7 @@ resource_plans(struct api_exchange *exchange)
 	answer_table(exchange, "plans", ROW_TABLE_PLAN, is_going_on);
 }
 
-/* Plan, step and approval rows all start with the plan ID.  */
+/* Plan, step and approval rows all start with the plan ID. */
 static bool
 is_of_plan(const struct api_exchange *exchange, const void *row)
 {
@@ -269,7 +269,7 @@ parse_query(const struct api_exchange *exchange, const char *name, char *text,
 	return error == 0 || error == -ENOENT;
 }
 
-/* Respond with body on success, or else refuse with "what" as the detail.  */
+/* Respond with body on success, or else refuse with "what" as the detail. */
 static void
 answer_provided(struct api_exchange *exchange, enum reply reply, json_t *body,
     const char *what)
@@ -406,7 +406,7 @@ add_totals(void *context, uint32_t slot, uint32_t generation,
 	    NULL));
 }
 
-/* Usage counters come from the routers through the segment.  */
+/* Usage counters come from the routers through the segment. */
 void
 resource_keys(struct api_exchange *exchange)
 {
@@ -447,7 +447,7 @@ resource_aliases(struct api_exchange *exchange)
 		    resource_alias_rows(exchange, model)), &text);
 }
 
-/* Hide spent invitations, which remain until the next one is created.  */
+/* Hide spent invitations, which remain until the next one is created. */
 static bool
 is_open(const struct api_exchange *exchange, const void *row)
 {
@@ -493,7 +493,7 @@ struct audit_page {
 	int64_t		last;		/* id of the last row */
 };
 
-/* A page may exceed its limit, so that one entry's actions are never split.  */
+/* A page may exceed its limit, so that one entry's actions are never split. */
 static int
 add_audit(void *context, const struct row_audit *row)
 {
@@ -567,7 +567,7 @@ resource_audit(struct api_exchange *exchange)
 	    add_audit, &page);
 	json_writer_text(&page.text, "]");
 	if (error >= 0) {
-		/* The cursor for the next page is 0 on the last page.  */
+		/* The cursor for the next page is 0 on the last page. */
 		answer(exchange, json_pack("{s:I}", "next_before",
 		    error == 1 ? (json_int_t)page.last : (json_int_t)0),
 		    &page.text);

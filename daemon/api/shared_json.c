@@ -40,7 +40,7 @@ word_of_plan(const char *table, const char *field, int64_t value)
 	return NULL;
 }
 
-/* Return the keyword for an enumerated field, or NULL for a plain number.  */
+/* Return the keyword for an enumerated field, or NULL for a plain number. */
 static const char *
 word_of(const char *table, const char *field, int64_t value)
 {
@@ -144,7 +144,7 @@ add_ppm(struct json_writer *text, const char *name, int32_t ppm)
 		json_writer_integer(text, ppm);
 }
 
-/* Append the scores that are derived from a class's counters.  */
+/* Append the scores that are derived from a class's counters. */
 static void
 add_accuracy(struct json_writer *text, const struct row_accuracy *row)
 {
@@ -156,7 +156,7 @@ add_accuracy(struct json_writer *text, const struct row_accuracy *row)
 	add_ppm(text, "reference_ppm", accuracy_reference_ppm(&accuracy));
 }
 
-/* Convert cluster time to this node's wall-clock time.  */
+/* Convert cluster time to this node's wall-clock time. */
 static int64_t
 wall_of(const struct api_exchange *exchange, int64_t cluster_ms)
 {
@@ -214,7 +214,7 @@ shared_local_fault(const struct api_exchange *exchange, struct row_fault *fault)
 	    provider->local_fault(provider->context, fault);
 }
 
-/* Append a row, with the current text if it is a fault or a prediction.  */
+/* Append a row, with the current text if it is a fault or a prediction. */
 static void
 add_current_row(const struct api_exchange *exchange, struct json_writer *text,
     enum row_table table, const void *row)
@@ -244,7 +244,7 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
 	size_t i, count = 0;
 	int weighed = 0;
 
-	/* Only the segment has priorities, which depend on traffic.  */
+	/* Only the segment has priorities, which depend on traffic. */
 	if (table == ROW_TABLE_FAULT && view_refresh(&exchange->api->view) == 0)
 		weighed = view_numbers(&exchange->api->view, "fault",
 		    "priority", &priorities);

@@ -1,4 +1,4 @@
-/* Formats shared state rows as JSON, with keywords for enumerated fields.  */
+/* Formats shared state rows as JSON, with keywords for enumerated fields. */
 #ifndef DROVER_API_SHARED_JSON_H
 #define DROVER_API_SHARED_JSON_H
 
@@ -16,7 +16,7 @@ struct api_exchange;
  */
 void	shared_add_row(struct json_writer *text, enum row_table table,
 	    const void *row);
-/* Append a member that holds a wall-clock time in ns.  */
+/* Append a member that holds a wall-clock time in ns. */
 void	shared_add_wall(struct json_writer *text, const char *name,
 	    int64_t wall_ms);
 /* Get the provider's local fault.  Returns false if there is none. */

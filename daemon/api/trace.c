@@ -25,7 +25,7 @@ struct trace_search {
 	char		*line;
 };
 
-/* Return a copy of the line that "place" points into.  */
+/* Return a copy of the line that "place" points into. */
 static char *
 line_at(const char *log, size_t length, const char *place)
 {
@@ -34,11 +34,11 @@ line_at(const char *log, size_t length, const char *place)
 
 	while (begin > log && begin[-1] != '\n')
 		begin--;
-	/* A line without a newline is still being written.  */
+	/* A line without a newline is still being written. */
 	return end == NULL ? NULL : strndup(begin, (size_t)(end - begin));
 }
 
-/* Use the last match, because a client may reuse an ID.  */
+/* Use the last match, because a client may reuse an ID. */
 static char *
 find_last(const char *log, size_t length, const char *key)
 {
@@ -64,14 +64,14 @@ trace_line(const char *path, const char *id)
 	if (fd == -1 || strpbrk(id, "\"\\\n") != NULL || *id == '\0')
 		goto out;
 	snprintf(key, sizeof(key), "\"id\":\"%s\"", id);
-	/* The log is append-only and is rotated by renaming.  */
+	/* The log is append-only and is rotated by renaming. */
 	if (fstat(fd, &status) != 0 || status.st_size == 0)
 		goto out;
 	log = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, fd,
 	    0);
 	if (log == MAP_FAILED)
 		goto out;
-	/* The router may truncate the file, which would raise SIGBUS.  */
+	/* The router may truncate the file, which would raise SIGBUS. */
 	sigbus_endure(true);
 	line = find_last(log, (size_t)status.st_size, key);
 	sigbus_endure(false);
@@ -95,7 +95,7 @@ on_work(uv_work_t *work)
 	search->line = trace_line(former, search->id);
 }
 
-/* Rename access log fields to the column names of the request table.  */
+/* Rename access log fields to the column names of the request table. */
 static json_t *
 row_of(json_t *entry, const char *node)
 {

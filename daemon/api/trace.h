@@ -8,10 +8,10 @@
 
 #include "api/exchange.h"
 
-/* Get the name of this node, or "" if it is unknown.  */
+/* Get the name of this node, or "" if it is unknown. */
 void	trace_own_node(struct api_exchange *exchange,
 	    char node[ENTRY_NAME_MAX + 1]);
-/* Respond with the request that the path names, or with a refusal.  */
+/* Respond with the request that the path names, or with a refusal. */
 void	trace_find(struct api_exchange *exchange);
 
 /*

@@ -1,4 +1,4 @@
-/* Serves usage reports.  The database is read in the thread pool.  */
+/* Serves usage reports.  The database is read in the thread pool. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -70,7 +70,7 @@ start_query(struct api_exchange *exchange, const struct usage_query *asked)
 	query->work.data = query;
 	query->exchange = exchange;
 	query->db.directory = exchange->api->state_directory;
-	/* Keep the API alive until the callback runs.  */
+	/* Keep the API alive until the callback runs. */
 	exchange->api->handles++;
 	(void)uv_queue_work(exchange->api->loop, &query->work, read_rows,
 	    on_rows);
@@ -187,7 +187,7 @@ resource_usage(struct api_exchange *exchange)
 	start_query(exchange, &query);
 }
 
-/* Raise a router's counter, which starts at 0, to the stored total.  */
+/* Raise a router's counter, which starts at 0, to the stored total. */
 static void
 raise_counter(json_t *row, const char *name, json_int_t stored)
 {
@@ -201,7 +201,7 @@ number_of(const json_t *row, const char *name)
 	return json_integer_value(json_object_get(row, name));
 }
 
-/* Find the indexed row with the same key and node, or add this one.  */
+/* Find the indexed row with the same key and node, or add this one. */
 static json_t *
 index_row(json_t *index, json_t *row)
 {

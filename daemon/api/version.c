@@ -21,7 +21,7 @@ answer(struct api_exchange *exchange, enum role role)
 {
 	const struct peer *peer = &exchange->peer;
 	json_t *caller = json_pack("{s:s, s:o, s:s}", "name", peer->name,
-	    /* Remote callers have no uid.  */
+	    /* Remote callers have no uid. */
 	    "uid", peer->uid == (uid_t)-1 ? json_null() :
 	    json_integer((json_int_t)peer->uid),
 	    "role", role_name((int)role));

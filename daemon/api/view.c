@@ -40,7 +40,7 @@ instance_of(const struct drover_segment *segment)
 	return info.instance;
 }
 
-/* Reattach if a new writer has replaced the segment.  */
+/* Reattach if a new writer has replaced the segment. */
 static void
 renew(struct api_view *view)
 {
@@ -75,7 +75,7 @@ view_refresh(struct api_view *view)
 	return error;
 }
 
-/* A copy of a table with its column descriptions.  */
+/* A copy of a table with its column descriptions. */
 struct copy {
 	const struct drover_segment	*segment;
 	struct drover_table		 table;
@@ -107,7 +107,7 @@ copy_columns(struct copy *copy)
 	return error;
 }
 
-/* Append a table's rows to the copy, retrying if the table grows.  */
+/* Append a table's rows to the copy, retrying if the table grows. */
 static int
 copy_rows(struct copy *copy, uint32_t table)
 {
@@ -198,7 +198,7 @@ add_row(struct json_writer *text, const struct copy *copy, const void *row)
 
 struct filter {
 	struct drover_column	 by;
-	/* Value to match, or NULL for all rows.  */
+	/* Value to match, or NULL for all rows. */
 	const char		*value;
 	bool			(*same)(const char *one, const char *other);
 };

@@ -63,11 +63,11 @@ int	view_each(const struct api_view *view, const char *table,
  */
 int	view_numbers(const struct api_view *view, const char *table,
 	    const char *column, struct view_number **numbers);
-/* Add "time", "time_ns", "segment" and "writer" to object.  */
+/* Add "time", "time_ns", "segment" and "writer" to object. */
 int	view_frame(const struct api_view *view, json_t *object);
-/* Return the seconds since the last heartbeat, or NaN if unknown.  */
+/* Return the seconds since the last heartbeat, or NaN if unknown. */
 double	view_silent_seconds(const struct api_view *view);
-/* Copy the segment to an allocated image.  */
+/* Copy the segment to an allocated image. */
 int	view_image(const struct api_view *view, void **bytes, size_t *length);
 
 #endif

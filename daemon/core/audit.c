@@ -42,7 +42,7 @@ is_retryable(enum reply reply)
 	return (int)reply >= REPLY_INTERNAL || reply == REPLY_NO_RESOURCE;
 }
 
-/* Handle the reply for the first queued record.  */
+/* Handle the reply for the first queued record. */
 static void
 handle_reply(struct core *core, enum reply reply)
 {
@@ -93,7 +93,7 @@ forward_done(void *context, enum reply reply, const void *bytes, size_t length)
 	handle_reply(context, reply);
 }
 
-/* Forward the record to the leader.  drover's own actions have no caller.  */
+/* Forward the record to the leader.  drover's own actions have no caller. */
 static void
 forward_record(struct core *core, const struct audit_act *act)
 {
@@ -151,7 +151,7 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	uint64_t number;
 	size_t count = 0;
 
-	/* Skip the record if older voters could not decode the entry.  */
+	/* Skip the record if older voters could not decode the entry. */
 	if (!is_kind_supported(core, kind))
 		return;
 	for (at = &core->audited; *at != NULL; at = &(*at)->next)
@@ -167,7 +167,7 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	    core->name);
 	if (peer != NULL)
 		act->peer = *peer;
-	/* Use a random ID, because a repeated ID marks a retry.  */
+	/* Use a random ID, because a repeated ID marks a retry. */
 	if (getrandom(&number, sizeof(number), GRND_NONBLOCK) < 0)
 		number = uv_hrtime();
 	snprintf(act->request, sizeof(act->request), "%.20s.%016" PRIx64,

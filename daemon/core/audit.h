@@ -9,7 +9,7 @@
 #include "api/peer.h"
 #include "rules/kind.h"
 
-/* The maximum text size of a log entry.  */
+/* The maximum text size of a log entry. */
 #define AUDIT_TEXT_BYTES	1025
 
 struct core;

@@ -18,7 +18,7 @@
 
 #define ANSWERED_MS	30
 #define HEARTBEAT_MS	1000
-/* Minimum interval between checks for applied entries that are not urgent.  */
+/* Minimum interval between checks for applied entries that are not urgent. */
 #define LOOK_MS		SHARED_COMMIT_MS
 /* Time allowed for a leadership transfer, out of the parent's CHILD_STOP_MS. */
 #define HAND_OVER_MS	700
@@ -112,7 +112,7 @@ control_readable(uv_poll_t *control, int error, int events)
 	while ((received = child_status_receive(&status)) == 1) {
 		if (processes_update(&core->processes, &status, &before) == 0)
 			process_changed(core, &before, &status);
-		/* Measure a new process at the next tick.  */
+		/* Measure a new process at the next tick. */
 		core->processes_measured_ns = 0;
 	}
 	if (received < 0) {
@@ -137,7 +137,7 @@ transfer_done(void *context, int status)
 	uv_stop(&core->loop);
 }
 
-/* A leader transfers its leadership first, to avoid an election timeout.  */
+/* A leader transfers its leadership first, to avoid an election timeout. */
 static void
 stop_requested(uv_signal_t *signal, int number)
 {
@@ -153,7 +153,7 @@ stop_requested(uv_signal_t *signal, int number)
 	uv_timer_start(&core->heart, stop_now, HAND_OVER_MS, 0);
 }
 
-/* Called after a reloaded configuration has become active.  */
+/* Called after a reloaded configuration has become active. */
 static void
 configuration_changed(void *context)
 {
@@ -170,7 +170,7 @@ configuration_changed(void *context)
 	endpoint_renew(core);
 }
 
-/* Called before a reloaded configuration becomes active.  */
+/* Called before a reloaded configuration becomes active. */
 static int
 prepare_configuration(void *context, const struct config *config,
     char detail[RELOAD_DETAIL_BYTES])
@@ -178,7 +178,7 @@ prepare_configuration(void *context, const struct config *config,
 	return endpoint_move(context, config, detail);
 }
 
-/* Ask the parent to reload the other processes, unless SIGHUP has done so.  */
+/* Ask the parent to reload the other processes, unless SIGHUP has done so. */
 static void
 configuration_settled(void *context)
 {
@@ -324,12 +324,12 @@ run_pending_work(uv_check_t *check)
 	reload_settings(&core->reload);
 	core_show_applied(core);
 	schedule_check(core, (uint64_t)show_send(core));
-	/* Start the next task, finding or step without waiting for a tick.  */
+	/* Start the next task, finding or step without waiting for a tick. */
 	cluster_tasks(&core->cluster);
 	healing_poll(core);
 }
 
-/* An active idle handle keeps the loop from blocking.  */
+/* An active idle handle keeps the loop from blocking. */
 static void
 stay_awake(uv_idle_t *idle)
 {
@@ -422,7 +422,7 @@ start_cluster(struct core *core)
 	cluster_start(cluster);
 }
 
-/* The core continues to monitor even if the shared state is unavailable.  */
+/* The core continues to monitor even if the shared state is unavailable. */
 static void
 prepare_shared(struct core *core)
 {
@@ -518,7 +518,7 @@ start_signals(struct core *core)
 	start_signal(core, &core->hangup, reload_requested, SIGHUP);
 }
 
-/* Complete a pending join before any state is opened.  */
+/* Complete a pending join before any state is opened. */
 static int
 complete_join(struct core *core)
 {
@@ -604,14 +604,14 @@ shut_down_core(struct core *core)
 	healing_stop(core);
 	anomalies_stop(&core->unusual);
 	core->cluster.unusual = NULL;
-	/* Stop before the API, so that pending proposals get a response.  */
+	/* Stop before the API, so that pending proposals get a response. */
 	shared_stop(&core->shared);
 	backends_stop(&core->backends);
 	log_reader_stop(&core->logs);
 	usage_sync_stop(core->cluster.usage);
 	api_stop(core->api);
 	cluster_say_goodbye(&core->cluster);
-	/* Keep the links up until the log is closed.  */
+	/* Keep the links up until the log is closed. */
 	while (core->shared.consensus != NULL)
 		uv_run(&core->loop, UV_RUN_ONCE);
 	cluster_stop(&core->cluster);

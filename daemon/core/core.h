@@ -42,7 +42,7 @@
 #include "core/faults/reconcile.h"
 #include "process/child.h"
 
-/* The parts of core.seg to update.  Each level includes the previous ones.  */
+/* The parts of core.seg to update.  Each level includes the previous ones. */
 enum show_reach {
 	SHOW_NOTHING,
 	SHOW_ROWS,	/* changed rows and the log position */
@@ -52,11 +52,11 @@ enum show_reach {
 
 struct showing {
 	enum show_reach	due;
-	/* Changes are unsent to the recorder and non-member nodes.  */
+	/* Changes are unsent to the recorder and non-member nodes. */
 	bool		untold;
-	/* Earliest time of the next send, in CLOCK_MONOTONIC.  */
+	/* Earliest time of the next send, in CLOCK_MONOTONIC. */
 	int64_t		tell_ns;
-	/* Time of the last update beyond SHOW_ROWS, in CLOCK_MONOTONIC.  */
+	/* Time of the last update beyond SHOW_ROWS, in CLOCK_MONOTONIC. */
 	int64_t		shown_ns;
 	int64_t		cost_ns;	/* CPU time of that update */
 	int		error;		/* last logged error */
@@ -79,16 +79,16 @@ struct core {
 	struct router_reader		 router;
 	struct processes		 processes;
 	struct machine_conditions	 conditions;
-	/* This node's rows.  */
+	/* This node's rows. */
 	struct table_image		 own[DROVER_TABLES];
-	/* This node's rows as reported to the members.  */
+	/* This node's rows as reported to the members. */
 	struct report			 report;
 	struct publisher		 publisher;
 	struct dropped_rows		 left_out;	/* rows omitted from
 							   core.seg */
 	struct feed			 feed;	/* feed to the recorder */
 	struct shared			 shared;
-	/* This node's shares of the API key limits.  */
+	/* This node's shares of the API key limits. */
 	struct shares			 shares;
 	struct cluster			 cluster;
 	struct leader_tasks			 tasks;
@@ -97,10 +97,10 @@ struct core {
 	struct reconciler		*watch;		/* NULL if out of
 							   memory */
 	struct anomalies		 unusual;
-	/* Findings report to be sent, or NULL.  */
+	/* Findings report to be sent, or NULL. */
 	const char			*findings;
 	struct copy_wanted		 copies[COPIES_MAX];
-	/* Time of the last check of replica counts.  */
+	/* Time of the last check of replica counts. */
 	int64_t				 copies_ms;
 	struct replicas			 replicas;
 	struct healer			 healer;
@@ -119,18 +119,18 @@ struct core {
 							   from blocking */
 	uv_timer_t			 later;		/* for a deferred
 							   update */
-	/* Time of the last check for applied entries.  */
+	/* Time of the last check for applied entries. */
 	uint64_t			 looked_ms;
 	struct showing			 show;
 	struct log_reader		 logs;
-	/* NULL if the API is not being served.  */
+	/* NULL if the API is not being served. */
 	struct api			*api;
-	/* Number of API commands awaiting a response.  */
+	/* Number of API commands awaiting a response. */
 	unsigned int			 asked;
-	/* The API's TLS address, or "".  */
+	/* The API's TLS address, or "". */
 	char				 listening[128];
 	struct event_sink		 sink;
-	/* Receives the events of applied entries.  */
+	/* Receives the events of applied entries. */
 	struct event_sink		 applied_sink;
 	char				 name[64];
 	char				 system[64];
@@ -138,22 +138,22 @@ struct core {
 	int64_t				 stores_measured_ns;
 	double				 log_bytes;
 	double				 state_bytes;
-	/* Time of the last heartbeat to the parent.  */
+	/* Time of the last heartbeat to the parent. */
 	uint64_t			 signed_ms;
-	/* The core has a parent process.  */
+	/* The core has a parent process. */
 	bool				 attended;
-	/* A SIGHUP is being handled.  */
+	/* A SIGHUP is being handled. */
 	bool				 hung_up;
 	bool				 sampled;
-	/* Queued audit records; see core/audit.c.  */
+	/* Queued audit records; see core/audit.c. */
 	struct audit_act		*audited;
-	/* The first queued record has been submitted.  */
+	/* The first queued record has been submitted. */
 	bool				 auditing;
-	/* Time of the last failed submission, or 0.  */
+	/* Time of the last failed submission, or 0. */
 	uint64_t			 audited_ms;
-	/* Log index of the last late drain whose requests were reported.  */
+	/* Log index of the last late drain whose requests were reported. */
 	int64_t				 leftovers;
-	/* drain_next.c has a proposal outstanding.  */
+	/* drain_next.c has a proposal outstanding. */
 	bool				 drain_next;
 };
 
@@ -164,10 +164,10 @@ struct core {
 int	core_run(const struct child_options *options, struct config *config,
 	    struct reload_text *text);
 
-/* core.c: schedule publishing and leader tasks for the next loop iteration.  */
+/* core.c: schedule publishing and leader tasks for the next loop iteration. */
 void	core_poll_soon(void *context);
 
-/* healing.c: detectors, faults, plans and steps.  */
+/* healing.c: detectors, faults, plans and steps. */
 void	healing_start(struct core *core);
 void	healing_stop(struct core *core);
 void	healing_free(struct core *core);
@@ -178,17 +178,17 @@ void	healing_free(struct core *core);
 void	healing_sample(struct core *core);
 void	healing_poll(struct core *core);
 
-/* drain_next.c: on the leader, start draining the next waiting nodes.  */
+/* drain_next.c: on the leader, start draining the next waiting nodes. */
 void	drain_next_poll(struct core *core);
 
-/* own.c: build this node's rows in core->own.  */
+/* own.c: build this node's rows in core->own. */
 int	own_name(struct core *core);
-/* tick.c: take one sample and publish it.  */
+/* tick.c: take one sample and publish it. */
 void	core_tick(struct core *core);
-/* core.c: publish any applied entries that are not visible yet.  */
+/* core.c: publish any applied entries that are not visible yet. */
 void	core_show_applied(struct core *core);
 
-/* show.c: note that an entry changed a row (see shared.h), or was applied.  */
+/* show.c: note that an entry changed a row (see shared.h), or was applied. */
 void	show_row_changed(void *core, const struct row_change *change);
 void	show_applied(struct core *core);
 /*

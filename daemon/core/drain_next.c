@@ -68,7 +68,7 @@ try_zone(struct core *core, const struct cluster_state *model,
 	}
 	if (count >= 0 && !last && !moves) {
 		serving_facts(models, (size_t)count, &entry);
-		/* The entry is encoded before this returns.  */
+		/* The entry is encoded before this returns. */
 		propose_entry(core, &entry);
 	}
 	free(models);

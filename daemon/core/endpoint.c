@@ -10,7 +10,7 @@
 #include "process/log.h"
 #include "tls/names.h"
 
-/* Collect the names by which this node may be addressed; see certificate.h.  */
+/* Collect the names by which this node may be addressed; see certificate.h. */
 static void
 collect_names(const struct core *core, const char *listen,
     char names[NAMES_BYTES])

@@ -72,7 +72,7 @@ on_models_changed(void *context, const char *target)
 		backends_models(&core->backends, name + 1);
 }
 
-/* Request a canary and a model list from a backend that was just repaired.  */
+/* Request a canary and a model list from a backend that was just repaired. */
 static void
 want_canary(void *context, const char *wanted)
 {
@@ -146,7 +146,7 @@ get_availability_findings(void *context, size_t *count)
 	return availability_get_findings(&core->availability, count);
 }
 
-/* If allocation fails, fault detection is disabled and the rest continues.  */
+/* If allocation fails, fault detection is disabled and the rest continues. */
 static void
 start_faults(struct core *core)
 {
@@ -285,7 +285,7 @@ healing_free(struct core *core)
 	tuner_free(core->tuner);
 }
 
-/* Collect this node's findings, whether or not it is the leader.  */
+/* Collect this node's findings, whether or not it is the leader. */
 static void
 collect_findings(struct core *core)
 {
@@ -295,7 +295,7 @@ collect_findings(struct core *core)
 		    core->findings, strlen(core->findings), now_ms(core));
 }
 
-/* Compute the wanted replicas from the published rows, as all nodes do.  */
+/* Compute the wanted replicas from the published rows, as all nodes do. */
 static void
 want_copies(struct core *core)
 {
@@ -315,7 +315,7 @@ want_copies(struct core *core)
 	    copies_wanted(&tables, core->copies));
 }
 
-/* Return the scrub report, or NULL if no backend has a model store.  */
+/* Return the scrub report, or NULL if no backend has a model store. */
 static const struct scrub_report *
 poll_scrubber(const struct core *core)
 {
@@ -335,7 +335,7 @@ poll_scrubber(const struct core *core)
 static void
 check_failing(struct core *core)
 {
-	/* The array is large, but its unused pages are never touched.  */
+	/* The array is large, but its unused pages are never touched. */
 	static struct progress_row rows[PROGRESS_ROWS_MAX];
 	int count = router_progress_failing(&core->router, rows,
 	    PROGRESS_ROWS_MAX);

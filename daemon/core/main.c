@@ -1,4 +1,4 @@
-/* drover-core is started by droverd; see process/child.h.  */
+/* drover-core is started by droverd; see process/child.h. */
 #include <signal.h>
 
 #include "core/core.h"
@@ -25,7 +25,7 @@ main(int argc, char **argv)
 
 	memory_begin();
 	memory_one_arena();
-	/* A backend may close a connection while a request is being sent.  */
+	/* A backend may close a connection while a request is being sent. */
 	signal(SIGPIPE, SIG_IGN);
 	log_init("core", LOG_LEVEL_INFO);
 	if (child_arguments(argc, argv, &options) != 0)

@@ -1,4 +1,4 @@
-/* Builds this node's rows from the latest sample.  */
+/* Builds this node's rows from the latest sample. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -40,7 +40,7 @@ worst_severity(struct core *core)
 	    core->backends.shown, core->name, holds));
 }
 
-/* Publish what disk.clean would remove.  */
+/* Publish what disk.clean would remove. */
 static void
 describe_cleanup(const struct core *core, struct drover_node_row *row)
 {
@@ -80,7 +80,7 @@ set_node_row(struct core *core)
 	    core->config->node.labels);
 	str_copy(row.system, sizeof(row.system), core->system);
 	str_copy(row.version, sizeof(row.version), DROVER_VERSION);
-	/* Omit a path that does not fit, instead of truncating it.  */
+	/* Omit a path that does not fit, instead of truncating it. */
 	if (strlen(core->config->collect.model_store) <
 	    sizeof(row.model_store))
 		strcpy(row.model_store, core->config->collect.model_store);

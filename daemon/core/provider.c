@@ -120,7 +120,7 @@ proposal_done(void *context, const struct rules_result *result)
 		consensus_status(asked->core->shared.consensus, &status);
 		outcome.leader = status.leader_address;
 	}
-	/* Publish first, so that the caller can read its own change.  */
+	/* Publish first, so that the caller can read its own change. */
 	core_show_applied(asked->core);
 	asked->done(asked->context, &outcome);
 	asked->core->asked--;
@@ -168,7 +168,7 @@ propose_entry(void *context, struct entry *entry, api_done *done,
 	}
 	*asked = (struct asked){ core, done, done_context };
 	core->asked++;
-	/* The entry is encoded before this returns.  */
+	/* The entry is encoded before this returns. */
 	shared_propose(&core->shared, entry, proposal_done, asked);
 	free(models);
 }
@@ -187,7 +187,7 @@ resolve_target(void *context, enum api_named named, const char *given,
 	    detail);
 }
 
-/* Return true if the preview should list the old and new values.  */
+/* Return true if the preview should list the old and new values. */
 static bool
 needs_effects(const struct entry *entry)
 {
@@ -208,7 +208,7 @@ needs_effects(const struct entry *entry)
 	}
 }
 
-/* Return the changes that the audit log would record.  */
+/* Return the changes that the audit log would record. */
 static json_t *
 list_effects(const struct changes *changes)
 {
@@ -227,7 +227,7 @@ list_effects(const struct changes *changes)
 	return effects;
 }
 
-/* Add the impact of the plan that an entry requests or approves.  */
+/* Add the impact of the plan that an entry requests or approves. */
 static void
 add_impact(struct core *core, const struct entry *entry,
     const struct healer_request *asked, json_t *body)
@@ -284,7 +284,7 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 	return body;
 }
 
-/* Add the row count of each table, as "nodes", "holds" and so on.  */
+/* Add the row count of each table, as "nodes", "holds" and so on. */
 static void
 count_rows(json_t *object, const struct cluster_state *shared)
 {
@@ -301,7 +301,7 @@ count_rows(json_t *object, const struct cluster_state *shared)
 	}
 }
 
-/* Add "named", the designated Raft members ("n1 n2"), if there are any.  */
+/* Add "named", the designated Raft members ("n1 n2"), if there are any. */
 static void
 add_named(json_t *object, const struct cluster_state *shared)
 {
@@ -322,7 +322,7 @@ add_named(json_t *object, const struct cluster_state *shared)
 		json_object_set_new(object, "named", json_string(names));
 }
 
-/* Add "seats", the command to run if too few Raft members are designated.  */
+/* Add "seats", the command to run if too few Raft members are designated. */
 static void
 add_advice(json_t *object, const struct core *core,
     const struct cluster_state *shared)
@@ -410,7 +410,7 @@ handle_notice(void *context, enum api_notice notice, const struct peer *peer,
 	struct core *core = context;
 
 	event_emit(&core->sink, events[notice], "node/api", "%s", text);
-	/* A refused command is already in the audit log.  */
+	/* A refused command is already in the audit log. */
 	if (notice == API_NOTICE_BACKUP)
 		audit_add(core, ENTRY_BACKUP_TAKEN, peer, "the shared state");
 	else if (notice == API_NOTICE_AUTHORITY)

@@ -12,7 +12,7 @@ struct core;
 /* Return the provider.  Its callbacks use core, which must outlive the API. */
 struct api_provider provider_of(struct core *core);
 
-/* Set the callbacks for the cluster and its certificate authority.  */
+/* Set the callbacks for the cluster and its certificate authority. */
 void	provide_cluster(struct core *core, struct api_provider *provider);
 /*
  * Set the callbacks that reload, confirm and roll back the configuration, and
@@ -20,9 +20,9 @@ void	provide_cluster(struct core *core, struct api_provider *provider);
  * recorded in the audit log under the caller's name.
  */
 void	provide_config(struct api_provider *provider);
-/* Reload the configuration on SIGHUP, without a confirmation timeout.  */
+/* Reload the configuration on SIGHUP, without a confirmation timeout. */
 void	reload_by_signal(struct core *core);
-/* Record in the audit log that a change was not confirmed in time.  */
+/* Record in the audit log that a change was not confirmed in time. */
 void	reload_was_undone(struct core *core);
 /*
  * provide_impact() returns the expected impact of a plan. provide_why()
@@ -40,7 +40,7 @@ void	provide_log(void *context, const struct api_log *asked,
 	    api_joined *done, void *done_context);
 enum reply provide_simulation(void *context,
 	    const struct api_simulate *asked, json_t **body);
-/* provider_notify.c: set the callbacks for notifications.  */
+/* provider_notify.c: set the callbacks for notifications. */
 void	provide_notify(const struct core *core, struct api_provider *provider);
 
 #endif

@@ -1,4 +1,4 @@
-/* API callbacks for the cluster and its CA; see provider.h.  */
+/* API callbacks for the cluster and its CA; see provider.h. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 #include "rules/kind.h"
 #include "tls/authority.h"
 
-/* A pending request to transfer the leadership.  */
+/* A pending request to transfer the leadership. */
 struct pending {
 	struct core	*core;
 	api_done	*done;
@@ -35,7 +35,7 @@ status_to_reply(int status)
 	case -ENOENT:
 		return REPLY_NO_NODE;
 	default:
-		/* Another change is in progress, or the transfer failed.  */
+		/* Another change is in progress, or the transfer failed. */
 		return REPLY_BUSY;
 	}
 }
@@ -50,14 +50,14 @@ transfer_done(void *context, int status)
 
 	consensus_status(pending->core->shared.consensus, &now);
 	outcome.leader = now.leader_address;
-	/* A sole voter has no other node to transfer to.  */
+	/* A sole voter has no other node to transfer to. */
 	if (status == 0 && shared_leads(&pending->core->shared))
 		outcome.result.reply = REPLY_UNCHANGED;
 	pending->done(pending->context, &outcome);
 	free(pending);
 }
 
-/* Look up a node's Raft server ID.  An empty name yields 0 (any server).  */
+/* Look up a node's Raft server ID.  An empty name yields 0 (any server). */
 static int
 find_server(const struct core *core, const char *node, uint64_t *id)
 {
@@ -101,7 +101,7 @@ transfer_leadership(void *context, const char *node, api_done *done,
 	done(done_context, &outcome);
 }
 
-/* An iterator over the nodes of a restored state.  */
+/* An iterator over the nodes of a restored state. */
 struct marking {
 	struct core	*core;
 	size_t		 at;
@@ -183,14 +183,14 @@ mark_others_down(struct core *core)
 	mark_next_down(marking);
 }
 
-/* Links are set up only when the core starts, so this restarts the core.  */
+/* Links are set up only when the core starts, so this restarts the core. */
 static enum reply
 open_cluster(void *context, char text[API_OPEN_BYTES])
 {
 	struct core *core = context;
 	char detail[TLS_DETAIL_BYTES], address[CLUSTER_ADDRESS_BYTES];
 
-	/* The request is a repeat, and the cluster already exists.  */
+	/* The request is a repeat, and the cluster already exists. */
 	if (cluster_is_joined(&core->cluster)) {
 		str_copy(text, API_OPEN_BYTES, core->cluster.about.address);
 		return REPLY_OK;
@@ -219,7 +219,7 @@ address(void *context, const char *name, char text[API_OPEN_BYTES])
 		str_copy(text, API_OPEN_BYTES, node->about.address);
 }
 
-/* Return the time since the last contact with the leader, or -1 if none.  */
+/* Return the time since the last contact with the leader, or -1 if none. */
 static int64_t
 get_age_ms(void *context)
 {
@@ -308,7 +308,7 @@ renew_authority(void *context, enum api_rekey how, char text[API_OPEN_BYTES])
 void
 provide_cluster(struct core *core, struct api_provider *provider)
 {
-	/* The directory layout is described in shared.h.  */
+	/* The directory layout is described in shared.h. */
 	snprintf(provider->authority, sizeof(provider->authority),
 	    "%s/cluster", core->options.state_directory);
 	provider->open = open_cluster;

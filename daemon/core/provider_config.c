@@ -1,4 +1,4 @@
-/* API callbacks for the configuration; see provider.h.  */
+/* API callbacks for the configuration; see provider.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "core/provider.h"
 #include "lib/json_writer.h"
 
-/* Space reserved for " and N more".  */
+/* Space reserved for " and N more". */
 #define MORE_BYTES	32
 
 static json_t *
@@ -20,7 +20,7 @@ list_changes(const struct reload_report *report)
 
 	for (i = 0; list != NULL && i < report->count; i++) {
 		change = &report->changes[i];
-		/* Long values are truncated.  */
+		/* Long values are truncated. */
 		json_array_append_new(list, json_pack("{s:s, s:o, s:o, s:b}",
 		    "path", change->path, "old",
 		    json_string_lossy(change->old_text), "new",

@@ -1,10 +1,10 @@
-/* API callback for the logs of this node; see provider.h.  */
+/* API callback for the logs of this node; see provider.h. */
 #include <string.h>
 
 #include "core/core.h"
 #include "core/provider.h"
 
-/* The effector needs the URL to identify a backend that is not configured.  */
+/* The effector needs the URL to identify a backend that is not configured. */
 static const char *
 find_backend_url(const struct core *core, const char *backend)
 {

@@ -1,4 +1,4 @@
-/* API callbacks for notification receivers; see provider.h.  */
+/* API callbacks for notification receivers; see provider.h. */
 #include "core/core.h"
 #include "core/notify/notify.h"
 #include "core/provider.h"

@@ -1,4 +1,4 @@
-/* API callbacks for plan details that are not in the rows; see provider.h.  */
+/* API callbacks for plan details that are not in the rows; see provider.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 #include "plan/snapshot.h"
 #include "rules/plan_work.h"
 
-/* Trials and success rate needed to suggest the next policy stage.  */
+/* Trials and success rate needed to suggest the next policy stage. */
 #define PROMOTE_TRIED	20
 #define PROMOTE_SUCCESS	0.9
 
@@ -55,7 +55,7 @@ replay_plan(const json_t *kept, json_t **body)
 	return reply;
 }
 
-/* Explain an operator's plan, which has no planner input to replay.  */
+/* Explain an operator's plan, which has no planner input to replay. */
 static enum reply
 explain_requested_plan(struct core *core, const char *name, json_t **body)
 {
@@ -71,7 +71,7 @@ explain_requested_plan(struct core *core, const char *name, json_t **body)
 	return *body == NULL ? REPLY_INTERNAL : REPLY_OK;
 }
 
-/* Load the input of a fault's last plan ("f12"), or return NULL.  */
+/* Load the input of a fault's last plan ("f12"), or return NULL. */
 static json_t *
 load_last_plan(struct core *core, const char *name)
 {
@@ -151,7 +151,7 @@ policy_object(const struct core *core, const struct policy *policy,
 	    "decides", list_classes(core, policy->name));
 }
 
-/* Return true if the strategy is well tested and has never done harm.  */
+/* Return true if the strategy is well tested and has never done harm. */
 static bool
 is_proven(const struct row_arm *arm)
 {

@@ -1,4 +1,4 @@
-/* API callback that simulates healing; see provider.h.  */
+/* API callback that simulates healing; see provider.h. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,7 +107,7 @@ split_at(char *text, char by)
 	return at + 1;
 }
 
-/* Return the node that an injected fault is on; by default, this one.  */
+/* Return the node that an injected fault is on; by default, this one. */
 static const char *
 find_target_node(const struct core *core, const char *target)
 {

@@ -27,7 +27,7 @@
  */
 #define SHOW_ANSWER_NS	20000000
 
-/* Return the parts of core.seg that a change to the table affects.  */
+/* Return the parts of core.seg that a change to the table affects. */
 static enum show_reach
 reach_of(enum row_table table)
 {
@@ -205,7 +205,7 @@ show_all(struct core *core, int error)
 	send_updates(core);
 }
 
-/* In a large cluster, entries are published in batches.  */
+/* In a large cluster, entries are published in batches. */
 int64_t
 show_due(struct core *core)
 {
@@ -227,7 +227,7 @@ show_due(struct core *core)
 		publish_rows(core, how_far, advance_member(core));
 		return 0;
 	}
-	/* Measure CPU time, which excludes scheduling delays.  */
+	/* Measure CPU time, which excludes scheduling delays. */
 	begin_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID);
 	if (how_far == SHOW_ALL)
 		show_all(core, show_name_nodes(core));

@@ -17,10 +17,10 @@
  */
 #define PROCESSES_INTERVAL_NS	INT64_C(10000000000)
 #define STORES_INTERVAL_NS	INT64_C(10000000000)
-/* Limit per call, in case a faulty writer never stops adding events.  */
+/* Limit per call, in case a faulty writer never stops adding events. */
 #define EVENTS_MAX		1000
 
-/* Relay the events of other processes, which have already logged them.  */
+/* Relay the events of other processes, which have already logged them. */
 static void
 relay_events(struct core *core)
 {
@@ -43,7 +43,7 @@ relay_events(struct core *core)
 static void
 sample_processes(struct core *core, uint32_t router_restarts)
 {
-	/* Relay an exited process's events, then its successor's.  */
+	/* Relay an exited process's events, then its successor's. */
 	relay_events(core);
 	gpu_reader_sample(&core->gpus);
 	if (router_reader_sample(&core->router, router_restarts) > 0)
@@ -95,7 +95,7 @@ file_bytes(const struct core *core, const char *name)
 	return stat(path, &status) == 0 ? (double)status.st_blocks * 512 : 0;
 }
 
-/* Reading the log directory is too expensive for every tick.  */
+/* Reading the log directory is too expensive for every tick. */
 static void
 measure_stores(struct core *core)
 {
@@ -125,7 +125,7 @@ run_shared_tasks(struct core *core)
 	audit_flush(core);
 }
 
-/* Use the published row, which exists on non-member nodes too.  */
+/* Use the published row, which exists on non-member nodes too. */
 static void
 check_leftovers(struct core *core)
 {
@@ -158,7 +158,7 @@ spread_limits(struct core *core)
 	    core->sample.boottime_ns / 1000000);
 }
 
-/* Sample first, so that all decisions use current values.  */
+/* Sample first, so that all decisions use current values. */
 void
 core_tick(struct core *core)
 {

@@ -8,7 +8,7 @@ says_cut_off(const char *reason)
 	return strncmp(reason, ABSENCE_CUT_OFF, strlen(ABSENCE_CUT_OFF)) == 0;
 }
 
-/* Returns FAULT_NONE unless the node is known to be down or isolated.  */
+/* Returns FAULT_NONE unless the node is known to be down or isolated. */
 static enum fault_class
 classify_node(const struct row_node *node)
 {

@@ -12,14 +12,14 @@
 #include "detect/fault.h"
 #include "rules/model.h"
 
-/* Prefix of an isolated node's state reason, since MODEL_FEATURE_LEARNING.  */
+/* Prefix of an isolated node's state reason, since MODEL_FEATURE_LEARNING. */
 #define ABSENCE_CUT_OFF	"cut off"
-/* Grace period in which a lost link can reconnect without raising a fault.  */
+/* Grace period in which a lost link can reconnect without raising a fault. */
 #define ABSENCE_PATH_MS	10000
 
-/* Return whether the class is node.down or node.isolated.  */
+/* Return whether the class is node.down or node.isolated. */
 bool	absence_is_class(int64_t class);
-/* Return the class of fault to raise for the node, or FAULT_NONE.  */
+/* Return the class of fault to raise for the node, or FAULT_NONE. */
 enum fault_class absence_class(const struct row_node *node, int64_t now_ms);
 /*
  * Return whether a node.down or node.isolated fault still applies to the node.

@@ -10,12 +10,12 @@
 #include "lib/vec.h"
 #include "rules/applying.h"
 
-/* Maximum number of expired rows that one entry removes from a table.  */
+/* Maximum number of expired rows that one entry removes from a table. */
 #define EXPIRED_MAX	16
 
 static const struct {
 	int		(*apply)(struct applying *);
-	/* Prefix of the object's name in the audit row of a refusal.  */
+	/* Prefix of the object's name in the audit row of a refusal. */
 	const char	*prefix;
 } rules[] = {
 	[ENTRY_NODE_REGISTER] = { apply_node_register, "node/" },
@@ -217,7 +217,7 @@ check_room(struct applying *applying, enum row_table table, int64_t limit)
 	    refuse(applying, REPLY_LIMIT, row_kind(table)->name, count, limit);
 }
 
-/* Return whether the leader adds this argument to a plan request.  */
+/* Return whether the leader adds this argument to a plan request. */
 static bool
 is_added_by_leader(const struct entry *entry, unsigned int argument)
 {
@@ -281,7 +281,7 @@ digest_request(const struct entry *entry, char text[33])
 	return error;
 }
 
-/* A token's role is capped by its account's role when the entry is applied.  */
+/* A token's role is capped by its account's role when the entry is applied. */
 enum role
 applying_role(const struct applying *applying)
 {
@@ -315,7 +315,7 @@ run_rule(struct applying *applying)
 	return reply == REPLY_OK ? rules[kind->number].apply(applying) : reply;
 }
 
-/* Format the object name that the audit row would have had on success.  */
+/* Format the object name that the audit row would have had on success. */
 static void
 refused_object(const struct applying *applying, char object[129])
 {
@@ -331,7 +331,7 @@ refused_object(const struct applying *applying, char object[129])
 		snprintf(object, 129, "%s%lld", prefix, (long long)id);
 }
 
-/* Record a refusal and discard all other changes; see R3 in docs/apply.md.  */
+/* Record a refusal and discard all other changes; see R3 in docs/apply.md. */
 static void
 record_refusal(struct applying *applying, int reply)
 {
@@ -350,7 +350,7 @@ record_refusal(struct applying *applying, int reply)
 	row->reply = reply;
 	row->have = changes->result.have;
 	row->need = changes->result.need;
-	/* Store the reason for the refusal instead of the caller's.  */
+	/* Store the reason for the refusal instead of the caller's. */
 	if (changes->result.subject[0] != '\0')
 		put_text(row->note, changes->result.subject);
 }
@@ -406,7 +406,7 @@ decide_and_record(struct applying *applying, const char *asked, bool taken)
 	remember_request(applying, asked);
 }
 
-/* Answer a repeated request with its stored result.  */
+/* Answer a repeated request with its stored result. */
 static void
 repeat_result(struct rules_result *result, const struct row_request *row)
 {
@@ -418,7 +418,7 @@ repeat_result(struct rules_result *result, const struct row_request *row)
 	result->repeated = true;
 }
 
-/* Set each audit row's hash to H(previous hash || row without its hash).  */
+/* Set each audit row's hash to H(previous hash || row without its hash). */
 static int
 chain_audit(struct changes *changes)
 {
@@ -443,7 +443,7 @@ chain_audit(struct changes *changes)
 	return error;
 }
 
-/* The chain is H(previous || index || term || reply || entry || changes).  */
+/* The chain is H(previous || index || term || reply || entry || changes). */
 static int
 chain_entry(const struct applying *applying)
 {
@@ -529,10 +529,10 @@ rules_apply(const struct cluster_state *model, int64_t index, int64_t term,
 	truncate_changes(changes, 0);
 	changes->meta = *meta;
 	changes->result = (struct rules_result){ .index = index };
-	/* Cluster time never goes backwards, even after a change of leader.  */
+	/* Cluster time never goes backwards, even after a change of leader. */
 	applying.now_ms = entry->cluster_ms > meta->cluster_ms ?
 	    entry->cluster_ms : meta->cluster_ms;
-	/* Avoid a time of 0, which means "not set" in a row.  */
+	/* Avoid a time of 0, which means "not set" in a row. */
 	if (applying.now_ms == 0)
 		applying.now_ms = 1;
 	error = digest_request(entry, asked);

@@ -50,24 +50,24 @@
  * see invariant R6 in docs/healing.md.
  */
 #define RULES_FACT_AGE_MS	30000
-/* Maximum duration of a hold, a drain deadline or a prediction horizon.  */
+/* Maximum duration of a hold, a drain deadline or a prediction horizon. */
 #define RULES_SPAN_MS		((int64_t)30 * 86400000)
-/* Maximum lifetime of an invitation.  */
+/* Maximum lifetime of an invitation. */
 #define RULES_INVITATION_MS	((int64_t)7 * 86400000)
 
 struct rules_result {
 	int		reply;		/* enum reply */
 	int64_t		have;
 	int64_t		need;
-	/* The object that the reply refers to, or "".  */
+	/* The object that the reply refers to, or "". */
 	char		subject[129];
 	int64_t		index;		/* log index of the original entry */
-	/* This is the stored result of an earlier identical request.  */
+	/* This is the stored result of an earlier identical request. */
 	bool		repeated;
 };
 
 struct row_change {
-	/* True to insert or replace the row, false to delete it.  */
+	/* True to insert or replace the row, false to delete it. */
 	bool		put;
 	enum row_table	table;
 	/* The row, which this struct owns.  A deletion uses only its key. */
@@ -77,9 +77,9 @@ struct row_change {
 /* The changes made by one entry.  Zero it before first use; it is reusable. */
 struct changes {
 	struct rules_result	result;
-	/* The metadata after the entry has been applied.  */
+	/* The metadata after the entry has been applied. */
 	struct model_meta	meta;
-	/* Each row appears at most once.  */
+	/* Each row appears at most once. */
 	struct row_change		*list;
 	size_t			count;
 	size_t			room;

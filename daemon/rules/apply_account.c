@@ -1,4 +1,4 @@
-/* Rules for accounts and their tokens.  */
+/* Rules for accounts and their tokens. */
 #include <stdio.h>
 
 #include "rules/applying.h"
@@ -81,7 +81,7 @@ remove_tokens_of(struct applying *applying, const char *account)
 	}
 }
 
-/* Delete the tokens first, because they reference the account in SQLite.  */
+/* Delete the tokens first, because they reference the account in SQLite. */
 int
 apply_account_remove(struct applying *applying)
 {

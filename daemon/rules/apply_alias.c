@@ -6,7 +6,7 @@
 
 #include "rules/applying.h"
 
-/* Format the audit text, e.g. "llama3:70b llama3:8b, queue limit 4".  */
+/* Format the audit text, e.g. "llama3:70b llama3:8b, queue limit 4". */
 static void
 describe_alias(const struct row_alias *alias, char text[1025])
 {
@@ -19,7 +19,7 @@ describe_alias(const struct row_alias *alias, char text[1025])
 		    (long long)alias->queue_limit);
 }
 
-/* Audit a change of an alias.  A NULL row means that it does not exist.  */
+/* Audit a change of an alias.  A NULL row means that it does not exist. */
 static void
 audit_alias(struct applying *applying, const struct row_alias *before,
     const struct row_alias *after)

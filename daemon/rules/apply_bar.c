@@ -1,4 +1,4 @@
-/* Rules that add and remove false-alarm thresholds; see rules/bar.h.  */
+/* Rules that add and remove false-alarm thresholds; see rules/bar.h. */
 #include <stdio.h>
 
 #include "rules/applying.h"

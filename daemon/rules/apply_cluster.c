@@ -1,10 +1,10 @@
-/* Rules for creating a cluster and for its invitations.  */
+/* Rules for creating a cluster and for its invitations. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "rules/applying.h"
 
-/* Create the cluster, and assign the leader its node number.  */
+/* Create the cluster, and assign the leader its node number. */
 int
 apply_cluster_init(struct applying *applying)
 {
@@ -36,7 +36,7 @@ apply_cluster_init(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Only audit the request, because keys are not part of the shared state.  */
+/* Only audit the request, because keys are not part of the shared state. */
 int
 apply_cluster_rekey(struct applying *applying)
 {
@@ -51,7 +51,7 @@ apply_cluster_rekey(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Only audit the request, because Raft itself tracks the leader.  */
+/* Only audit the request, because Raft itself tracks the leader. */
 int
 apply_cluster_transfer(struct applying *applying)
 {

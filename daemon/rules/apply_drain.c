@@ -1,11 +1,11 @@
-/* Rules for draining nodes and returning them to service.  */
+/* Rules for draining nodes and returning them to service. */
 #include <stdio.h>
 
 #include "lib/str.h"
 #include "rules/applying.h"
 #include "rules/drains.h"
 
-/* Samples with no requests in flight that are needed to complete a drain.  */
+/* Samples with no requests in flight that are needed to complete a drain. */
 #define SEEN_ZERO_NEEDED	2
 
 /*
@@ -41,7 +41,7 @@ check_last_replica(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Check that the node exists and that no other caller is draining it.  */
+/* Check that the node exists and that no other caller is draining it. */
 static int
 check_drain_of(struct applying *applying, size_t target)
 {
@@ -280,7 +280,7 @@ apply_drain_next(struct applying *applying)
 	return reply;
 }
 
-/* Returning a node to service bypasses all guards (invariant R5).  */
+/* Returning a node to service bypasses all guards (invariant R5). */
 int
 apply_node_undrain(struct applying *applying)
 {
@@ -302,7 +302,7 @@ apply_node_undrain(struct applying *applying)
 	return applying->acts > 0 ? REPLY_OK : REPLY_UNCHANGED;
 }
 
-/* A drain completes only after two samples with no requests in flight.  */
+/* A drain completes only after two samples with no requests in flight. */
 static int
 check_zero(struct applying *applying, const struct row_node *node)
 {
@@ -340,7 +340,7 @@ check_end(struct applying *applying, const struct row_node *node,
 {
 	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
 
-	/* Reject a report for a drain that has been replaced or cancelled.  */
+	/* Reject a report for a drain that has been replaced or cancelled. */
 	if (node->drain_index != id || (node->drain != DRAIN_RUNNING &&
 	    node->drain != DRAIN_LATE))
 		return refuse(applying, REPLY_NOT_DRAINING, node->name,

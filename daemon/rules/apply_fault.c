@@ -1,4 +1,4 @@
-/* Rules that create faults from findings, and that clear and close them.  */
+/* Rules that create faults from findings, and that clear and close them. */
 #include <stdio.h>
 
 #include "detect/fault.h"
@@ -8,7 +8,7 @@
 #include "rules/plan_rate.h"
 #include "rules/plan_work.h"
 
-/* Maximum number of closed faults removed to make space for a new one.  */
+/* Maximum number of closed faults removed to make space for a new one. */
 #define CLOSED_MAX	16
 
 size_t
@@ -25,7 +25,7 @@ object_of(const struct row_fault *fault, char object[129])
 	return object;
 }
 
-/* Format the audit text, e.g. "open: disk.full of n1/state: 4 % left".  */
+/* Format the audit text, e.g. "open: disk.full of n1/state: 4 % left". */
 static void
 describe_fault(const struct row_fault *fault, char text[1025])
 {
@@ -38,7 +38,7 @@ describe_fault(const struct row_fault *fault, char text[1025])
 	    fault->device, fault->text[0] != '\0' ? ": " : "", fault->text);
 }
 
-/* Store a fault and audit any change of state.  "before" may be NULL.  */
+/* Store a fault and audit any change of state.  "before" may be NULL. */
 static void
 store_fault(struct applying *applying, const struct row_fault *before,
     const struct row_fault *fault)
@@ -63,7 +63,7 @@ fault_end(const struct applying *applying, struct row_fault *fault)
 	fault->end_wall_ms = applying->entry->wall_ms;
 }
 
-/* Remove the oldest closed faults.  */
+/* Remove the oldest closed faults. */
 static void
 remove_closed(struct applying *applying)
 {
@@ -92,7 +92,7 @@ advance_fault(struct row_fault *fault, enum fault_event event)
 	return true;
 }
 
-/* Mark a new or recurring fault as suspected, pending confirmation.  */
+/* Mark a new or recurring fault as suspected, pending confirmation. */
 static void
 suspect_fault(const struct applying *applying, struct row_fault *fault)
 {
@@ -100,7 +100,7 @@ suspect_fault(const struct applying *applying, struct row_fault *fault)
 
 	if (!advance_fault(fault, FAULT_EVENT_SEEN))
 		return;
-	/* Include the time for which the fault was already observed.  */
+	/* Include the time for which the fault was already observed. */
 	fault->since_ms = applying->now_ms > age_ms ?
 	    applying->now_ms - age_ms : 1;
 	fault->end_ms = fault->end_wall_ms = 0;

@@ -1,4 +1,4 @@
-/* Rules for holds and notes.  */
+/* Rules for holds and notes. */
 #include <stdio.h>
 
 #include "rules/applying.h"
@@ -30,7 +30,7 @@ describe_span(int64_t span_ms, char text[32])
 	    units[i].unit);
 }
 
-/* Show the duration, because cluster time is meaningless to an operator.  */
+/* Show the duration, because cluster time is meaningless to an operator. */
 static void
 describe_hold(const struct row_hold *hold, char object[129], char text[1025])
 {
@@ -59,7 +59,7 @@ apply_hold_put(struct applying *applying)
 	    hold.until_ms - applying->now_ms > RULES_SPAN_MS)
 		return refuse(applying, REPLY_BAD_TIME, "until",
 		    hold.until_ms, applying->now_ms);
-	/* If the table is full, removing expired holds may free a row.  */
+	/* If the table is full, removing expired holds may free a row. */
 	applying_expire(applying, ROW_TABLE_HOLD,
 	    offsetof(struct row_hold, until_ms));
 	if (reply != REPLY_OK && applying->changes->count == 0)

@@ -1,4 +1,4 @@
-/* Rules for API keys, which authorize and limit inference requests.  */
+/* Rules for API keys, which authorize and limit inference requests. */
 #include <stdio.h>
 
 #include <drover/enums.h>

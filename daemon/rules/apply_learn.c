@@ -1,4 +1,4 @@
-/* Update strategy statistics and the rate limit from the outcomes of plans.  */
+/* Update strategy statistics and the rate limit from the outcomes of plans. */
 #include "rules/learn.h"
 #include "rules/plan_rate.h"
 #include "rules/plan_work.h"
@@ -45,7 +45,7 @@ update_class_stats(struct applying *applying, const struct lesson *lesson)
 		    (unsigned int)lesson->strategy;
 		update_strategy_stats(applying, lesson, strategy);
 	}
-	/* Also learn from a strategy that is not listed for the class.  */
+	/* Also learn from a strategy that is not listed for the class. */
 	strategy = strategy_find((unsigned int)lesson->strategy);
 	if (!listed && strategy != NULL)
 		update_strategy_stats(applying, lesson, strategy);
@@ -61,7 +61,7 @@ plan_learn(struct plan_work *work, enum plan_verdict verdict)
 	 */
 	if (plan_is_asked(&work->plan))
 		return;
-	/* Skipped steps mean that the fault cleared by itself.  */
+	/* Skipped steps mean that the fault cleared by itself. */
 	if (verdict == PLAN_VERDICT_HELPED && plan_work_has_skipped(work)) {
 		plan_learn_watched(work->applying, &work->plan);
 		return;

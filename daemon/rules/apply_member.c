@@ -1,4 +1,4 @@
-/* Rules for joining and removing nodes, and for their Raft eligibility.  */
+/* Rules for joining and removing nodes, and for their Raft eligibility. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@ seat_word(int64_t seat)
 	return seat >= SEAT_AUTO && seat <= SEAT_MEMBER ? words[seat] : "auto";
 }
 
-/* Return whether the node may still be running and in use.  */
+/* Return whether the node may still be running and in use. */
 static bool
 may_be_running(const struct row_node *node)
 {
@@ -30,7 +30,7 @@ describe_node(const struct row_node *node, char text[1025])
 	    node->address, node->version);
 }
 
-/* Check the secret first, so that a caller without it learns nothing else.  */
+/* Check the secret first, so that a caller without it learns nothing else. */
 static int
 check_invitation(struct applying *applying)
 {
@@ -50,7 +50,7 @@ check_invitation(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* A node name cannot contain "/", which separates it from a backend name.  */
+/* A node name cannot contain "/", which separates it from a backend name. */
 static int
 check_joining(struct applying *applying, const struct row_node *before)
 {
@@ -295,7 +295,7 @@ apply_node_pin(struct applying *applying)
 	struct row_pin pin = { .former = "" };
 	char object[129];
 
-	/* A different node may have joined under the same name.  */
+	/* A different node may have joined under the same name. */
 	if (node == NULL || node->number != number)
 		return refuse(applying, REPLY_NO_NODE, entry->targets[0],
 		    node == NULL ? 0 : node->number, number);

@@ -1,4 +1,4 @@
-/* Rules for registering nodes and marking them up, suspect or down.  */
+/* Rules for registering nodes and marking them up, suspect or down. */
 #include <stdio.h>
 
 #include "rules/absence.h"
@@ -49,7 +49,7 @@ describe_node(const struct row_node *node, char text[1025])
 		    node->zone);
 }
 
-/* Once a cluster exists, new and removed nodes need an invitation to join.  */
+/* Once a cluster exists, new and removed nodes need an invitation to join. */
 static int
 check_new(struct applying *applying)
 {

@@ -1,4 +1,4 @@
-/* Rules for placements, which set a model's replica count and locations.  */
+/* Rules for placements, which set a model's replica count and locations. */
 #include <stdio.h>
 
 #include "rules/applying.h"
@@ -35,7 +35,7 @@ check_placement(struct applying *applying, const struct row_placement *before)
 	    check_room(applying, ROW_TABLE_PLACEMENT, RULES_PLACEMENTS_MAX);
 }
 
-/* The labels and the idle time keep their values if the entry omits them.  */
+/* The labels and the idle time keep their values if the entry omits them. */
 int
 apply_placement_put(struct applying *applying)
 {

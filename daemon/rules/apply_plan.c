@@ -1,4 +1,4 @@
-/* Rules for proposing, approving, starting and rolling back plans.  */
+/* Rules for proposing, approving, starting and rolling back plans. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 
-/* Maximum number of ended plans removed to make space for a new one.  */
+/* Maximum number of ended plans removed to make space for a new one. */
 #define ENDED_MAX	16
 
 static int64_t
@@ -46,7 +46,7 @@ remove_plan(struct applying *applying, const struct row_plan *plan)
 	}
 }
 
-/* If the table is full, remove the oldest ended plans that hold no locks.  */
+/* If the table is full, remove the oldest ended plans that hold no locks. */
 static bool
 reserve_plan(struct applying *applying)
 {
@@ -180,7 +180,7 @@ apply_plan_propose(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Find an approved or active plan on the target, to avoid duplicate work.  */
+/* Find an approved or active plan on the target, to avoid duplicate work. */
 static const struct row_plan *
 other_plan_on(const struct cluster_state *model, const char *target)
 {
@@ -243,7 +243,7 @@ check_operator_plan(struct applying *applying, const struct plan_work *work)
 	return check_last_replica(applying);
 }
 
-/* Create an operator's plan, which has no fault and needs no approval.  */
+/* Create an operator's plan, which has no fault and needs no approval. */
 int
 apply_plan_ask(struct applying *applying)
 {
@@ -275,7 +275,7 @@ apply_plan_ask(struct applying *applying)
 	return REPLY_ACCEPTED;
 }
 
-/* Count the approvals that match the plan's current hash.  */
+/* Count the approvals that match the plan's current hash. */
 static int64_t
 count_approvals(const struct plan_work *work)
 {
@@ -293,7 +293,7 @@ count_approvals(const struct plan_work *work)
 	return count;
 }
 
-/* Only an administrator may approve the rollback of a cluster-wide setting.  */
+/* Only an administrator may approve the rollback of a cluster-wide setting. */
 static bool
 may_revert_setting(const struct plan_work *work)
 {
@@ -394,7 +394,7 @@ apply_plan_reject(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* A successful plan can be rolled back only if no other plan conflicts.  */
+/* A successful plan can be rolled back only if no other plan conflicts. */
 static int
 check_rollback(struct plan_work *work)
 {

@@ -54,7 +54,7 @@ put_accuracy(struct applying *applying, int64_t class,
 	applying_put(applying, ROW_TABLE_ACCURACY, &row);
 }
 
-/* Return the class's current statistics, or zeros if it has none.  */
+/* Return the class's current statistics, or zeros if it has none. */
 static struct accuracy
 accuracy_before(const struct applying *applying, int64_t class)
 {
@@ -82,7 +82,7 @@ settle_prediction(struct applying *applying,
 	audit_prediction(applying, &prediction, outcome_word(before->outcome));
 }
 
-/* Return whether the node was drained or the predicted fault acknowledged.  */
+/* Return whether the node was drained or the predicted fault acknowledged. */
 static bool
 is_acted_on(const struct applying *applying,
     const struct row_prediction *prediction)
@@ -163,7 +163,7 @@ predictions_forget(struct applying *applying)
 	}
 }
 
-/* If the table is full, remove the oldest settled predictions.  */
+/* If the table is full, remove the oldest settled predictions. */
 static bool
 reserve_prediction(struct applying *applying)
 {
@@ -233,7 +233,7 @@ apply_prediction_made(struct applying *applying)
 		return create_prediction(applying, class, ppm);
 	if (before->latest_ppm == ppm)
 		return REPLY_UNCHANGED;
-	/* Keep the original probability, which is the one that is scored.  */
+	/* Keep the original probability, which is the one that is scored. */
 	one = *before;
 	one.latest_ppm = ppm;
 	applying_put(applying, ROW_TABLE_PREDICTION, &one);

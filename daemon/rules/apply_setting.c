@@ -4,7 +4,7 @@
 #include "rules/applying.h"
 #include "rules/plan_work.h"
 
-/* Cluster-wide settings cannot change while a plan is active (guard G13).  */
+/* Cluster-wide settings cannot change while a plan is active (guard G13). */
 static int
 check_no_plan_acts(struct applying *applying)
 {
@@ -20,7 +20,7 @@ check_no_plan_acts(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* The proposer has already validated the value against the schema.  */
+/* The proposer has already validated the value against the schema. */
 int
 apply_config_set(struct applying *applying)
 {
@@ -67,7 +67,7 @@ apply_config_unset(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Raise the level, at most to the lowest level that the voters support.  */
+/* Raise the level, at most to the lowest level that the voters support. */
 int
 apply_feature_level(struct applying *applying)
 {
@@ -96,7 +96,7 @@ apply_feature_level(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Audit an action on one node that does not change the shared state.  */
+/* Audit an action on one node that does not change the shared state. */
 int
 apply_done_at_node(struct applying *applying)
 {
@@ -107,7 +107,7 @@ apply_done_at_node(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Audit a notification, so that the next leader knows that it was sent.  */
+/* Audit a notification, so that the next leader knows that it was sent. */
 int
 apply_notice_sent(struct applying *applying)
 {

@@ -13,10 +13,10 @@
 #include "rules/step_effect.h"
 #include "rules/strategy.h"
 
-/* Time allowed for probing a step whose outcome is unknown.  */
+/* Time allowed for probing a step whose outcome is unknown. */
 #define PROBE_MS	60000
 
-/* Undo, restore and non-disruptive steps bypass all guards (invariant R5).  */
+/* Undo, restore and non-disruptive steps bypass all guards (invariant R5). */
 static bool
 bypasses_guards(const struct row_step *step)
 {
@@ -51,7 +51,7 @@ refuse_step(struct applying *applying, const struct row_step *step)
 	    step_state_word(step->state), step->n, 0);
 }
 
-/* Accept only the most recently dispatched attempt.  */
+/* Accept only the most recently dispatched attempt. */
 static int
 check_attempt(struct applying *applying, const struct row_step *step)
 {
@@ -113,7 +113,7 @@ end_step(struct plan_work *work, struct row_step *step, int64_t code,
 	    work->applying->now_ms + PROBE_MS : 0;
 }
 
-/* Execute a step that changes only the shared state, within this entry.  */
+/* Execute a step that changes only the shared state, within this entry. */
 static void
 execute_step(struct plan_work *work, struct row_step *step)
 {
@@ -129,7 +129,7 @@ execute_step(struct plan_work *work, struct row_step *step)
 		end_step(work, step, code, result);
 }
 
-/* Skip a disruptive step before its dispatch if the fault has cleared.  */
+/* Skip a disruptive step before its dispatch if the fault has cleared. */
 static bool
 should_skip(const struct applying *applying, const struct row_step *step)
 {
@@ -149,7 +149,7 @@ skip_step(struct plan_work *work, struct row_step *step)
 	(void)plan_step_go(work, step, STEP_EVENT_CANCEL);
 }
 
-/* Dispatch a step, or execute it now if it changes only the shared state.  */
+/* Dispatch a step, or execute it now if it changes only the shared state. */
 static void
 dispatch_step(struct plan_work *work, struct row_step *step,
     const struct operation *operation)
@@ -201,7 +201,7 @@ apply_step_begin(struct applying *applying)
 		reply = check_attempt(applying, step);
 	if (reply != REPLY_OK)
 		return reply;
-	/* The effector is retrying because it did not get the response.  */
+	/* The effector is retrying because it did not get the response. */
 	if (step->state == STEP_STATE_RUNNING)
 		return REPLY_UNCHANGED;
 	if (!plan_is_acting(work.plan.state) ||
@@ -218,7 +218,7 @@ apply_step_begin(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Handle an effector's result for a step that never began.  */
+/* Handle an effector's result for a step that never began. */
 static void
 end_unbegun(struct plan_work *work, struct row_step *step, int64_t code,
     const char *result)
@@ -284,7 +284,7 @@ apply_step_result(struct applying *applying)
 		reply = check_attempt(applying, step);
 	if (reply != REPLY_OK)
 		return reply;
-	/* Replace overlong text, as truncation could split a character.  */
+	/* Replace overlong text, as truncation could split a character. */
 	str_copy(result, sizeof(result), strlen(text) < sizeof(result) ? text :
 	    plan_message(applying, PLAN_MESSAGE_TOO_LONG));
 	if (!step_is_open(step->state) ||

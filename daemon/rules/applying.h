@@ -25,16 +25,16 @@ struct applying {
 	int			 error;		/* 0 or -ENOMEM */
 };
 
-/* Record the insertion, replacement or deletion of a copy of a row.  */
+/* Record the insertion, replacement or deletion of a copy of a row. */
 void	applying_put(struct applying *applying, enum row_table table,
 	    const void *row);
 void	applying_delete(struct applying *applying, enum row_table table,
 	    const void *row);
-/* Add an audit row with the object's old and new values.  */
+/* Add an audit row with the object's old and new values. */
 void	applying_audit(struct applying *applying, const char *object,
 	    const char *old, const char *new);
 
-/* Like applying_audit(), but format the object's name as printf() does.  */
+/* Like applying_audit(), but format the object's name as printf() does. */
 void	applying_auditf(struct applying *applying, const char *old,
 	    const char *new, const char *format, ...)
 	    __attribute__((format(printf, 4, 5)));
@@ -55,13 +55,13 @@ int	refuse(struct applying *applying, enum reply reply,
  */
 const char *applying_words(const struct applying *applying, const char *legacy,
 	    const char *current) __attribute__((format_arg(2), format_arg(3)));
-/* Return the caller's current role.  */
+/* Return the caller's current role. */
 enum role applying_role(const struct applying *applying);
-/* Refuse with REPLY_LIMIT if the table already has limit rows.  */
+/* Refuse with REPLY_LIMIT if the table already has limit rows. */
 int	check_room(struct applying *applying, enum row_table table,
 	    int64_t limit);
 
-/* Validate the targets and arguments against the entry's kind.  */
+/* Validate the targets and arguments against the entry's kind. */
 int	check_entry(struct applying *applying);
 
 /* Copy a text.  Entry limits match the row sizes, so it always fits. */
@@ -82,13 +82,13 @@ copy_text(char *to, size_t room, const char *from)
  * rows themselves are not changed.
  */
 void	nodes_forget(struct applying *applying);
-/* Return whether the name is that of a target node or one of its backends.  */
+/* Return whether the name is that of a target node or one of its backends. */
 bool	is_forgotten(const struct applying *applying, const char *name);
-/* Helpers of nodes_forget(), each defined with the rules for its table.  */
+/* Helpers of nodes_forget(), each defined with the rules for its table. */
 void	faults_forget(struct applying *applying);
 void	predictions_forget(struct applying *applying);
 void	holds_forget(struct applying *applying);
-/* Close a live fault, whatever its state.  */
+/* Close a live fault, whatever its state. */
 void	fault_end(const struct applying *applying, struct row_fault *fault);
 
 /*
@@ -105,7 +105,7 @@ const char *object_of_node(const struct applying *applying, size_t target,
  */
 int	check_typed(struct applying *applying);
 
-/* Start or end a drain on behalf of a plan.  */
+/* Start or end a drain on behalf of a plan. */
 void	node_drain_by(struct applying *applying,
 	    const struct row_node *before, const char *who,
 	    const char *reason, int64_t deadline_ms);

@@ -102,7 +102,7 @@ bar_make(struct row_bar *bar, const struct row_fault *fault, int64_t now_ms)
 		raise_by_value(bar, share_ppm(fault->measured_milli,
 		    fault->threshold_milli));
 	} else {
-		/* Without a measurement, require a longer duration.  */
+		/* Without a measurement, require a longer duration. */
 		bar->kind = BAR_LASTING;
 		bar->least = 2 * clamp(end_ms - fault->since_ms,
 		    LASTING_LEAST_MS / 2, LASTING_MOST_MS / 2);

@@ -14,19 +14,19 @@
 
 /* The meaning of row_bar.least.  The numbers are stored; never change them. */
 enum bar_kind {
-	/* The minimum value, in ppm of the detector's threshold.  */
+	/* The minimum value, in ppm of the detector's threshold. */
 	BAR_ABOVE = 1,
-	/* The maximum value, in ppm of the detector's threshold.  */
+	/* The maximum value, in ppm of the detector's threshold. */
 	BAR_BELOW = 2,
 	BAR_LIKELY = 3,	/* minimum probability of a prediction, in ppm */
 	BAR_LASTING = 4	/* minimum duration of the finding, in ms */
 };
 
-/* A detector's current finding.  */
+/* A detector's current finding. */
 struct bar_finding {
 	int64_t		 class;
 	const char	*target, *device;
-	/* The measured value and its threshold; negative if absent.  */
+	/* The measured value and its threshold; negative if absent. */
 	int64_t		 value_milli, threshold_milli;
 	int64_t		 confidence_ppm;
 	int64_t		 age_ms;

@@ -1,10 +1,10 @@
-/* Validate the targets and arguments of each kind of entry.  */
+/* Validate the targets and arguments of each kind of entry. */
 #include <string.h>
 
 #include "lib/util.h"
 #include "rules/applying.h"
 
-/* Argument numbers start at 1, so the mask has space for numbers 1 to 64.  */
+/* Argument numbers start at 1, so the mask has space for numbers 1 to 64. */
 #define BIT_OF(number)	(UINT64_C(1) << ((number) - 1))
 #define BIT(name)	BIT_OF(ARGUMENT_##name)
 #define MANY		ENTRY_TARGETS_MAX
@@ -14,7 +14,7 @@
 	BIT(TYPED) }
 
 struct entry_use {
-	/* Minimum and maximum number of targets.  */
+	/* Minimum and maximum number of targets. */
 	uint8_t		least;
 	uint8_t		most;
 	uint64_t	needed;		/* required arguments */
@@ -136,7 +136,7 @@ static const char *const argument_names[] = {
 #undef ARGUMENT
 };
 
-/* Return the level that added the argument to this kind of entry, or 0.  */
+/* Return the level that added the argument to this kind of entry, or 0. */
 static int64_t
 added_level(const struct entry *entry, unsigned int number)
 {
@@ -215,7 +215,7 @@ check_arguments(struct applying *applying, const struct entry_use *use)
 	return REPLY_OK;
 }
 
-/* A reason must have at least three characters other than spaces.  */
+/* A reason must have at least three characters other than spaces. */
 static int
 check_reason(struct applying *applying)
 {

@@ -7,7 +7,7 @@
 #include "rules/absence.h"
 #include "rules/fault.h"
 
-/* Faults that start within two samples are considered simultaneous.  */
+/* Faults that start within two samples are considered simultaneous. */
 #define TOGETHER_MS	2000
 
 enum where {
@@ -36,7 +36,7 @@ correlate_pair(size_t i, int64_t *root, int64_t *fault)
 	return true;
 }
 
-/* Return whether the fault is confirmed and has not cleared.  */
+/* Return whether the fault is confirmed and has not cleared. */
 static bool
 is_active(const struct row_fault *fault)
 {
@@ -64,7 +64,7 @@ is_cause(const struct row_fault *root, const struct row_fault *fault,
 		return root->since_ms + TOGETHER_MS < fault->since_ms;
 	if (where == WHERE_NO_LATER)
 		return root->since_ms <= fault->since_ms + TOGETHER_MS;
-	/* Measure the window from the fault's latest occurrence.  */
+	/* Measure the window from the fault's latest occurrence. */
 	return began_ms(root) <= CORRELATE_WINDOW_MS + (fault->since_ms >
 	    fault->first_ms ? fault->since_ms : fault->first_ms);
 }
@@ -85,7 +85,7 @@ find_cause(const struct cluster_state *model, const struct row_fault *fault,
 	return NULL;
 }
 
-/* While a node is unreachable, the evidence for its other faults is stale.  */
+/* While a node is unreachable, the evidence for its other faults is stale. */
 static const struct row_fault *
 find_absence(const struct cluster_state *model, const struct row_fault *fault,
     enum fault_class class)

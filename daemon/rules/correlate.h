@@ -14,10 +14,10 @@
 
 #include "rules/model.h"
 
-/* A cause may be detected up to this long after its effect.  */
+/* A cause may be detected up to this long after its effect. */
 #define CORRELATE_WINDOW_MS	30000
 
-/* Return the fault's first active cause in table order, or NULL.  */
+/* Return the fault's first active cause in table order, or NULL. */
 const struct row_fault *correlate_cause(const struct cluster_state *model,
 	    const struct row_fault *fault);
 /*
@@ -26,7 +26,7 @@ const struct row_fault *correlate_cause(const struct cluster_state *model,
  */
 bool	correlate_is_symptom(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
-/* Return whether the fault must get no plan because its cause is open.  */
+/* Return whether the fault must get no plan because its cause is open. */
 bool	correlate_waits(const struct cluster_state *model,
 	    const struct row_fault *fault);
 

@@ -1,7 +1,7 @@
 #include <errno.h>
 #include <string.h>
 
-/* Avoid EVP, whose overhead is larger than the cost of hashing a row.  */
+/* Avoid EVP, whose overhead is larger than the cost of hashing a row. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 

@@ -1,4 +1,4 @@
-/* Compute and format SHA-256 digests.  */
+/* Compute and format SHA-256 digests. */
 #ifndef DROVER_RULES_DIGEST_H
 #define DROVER_RULES_DIGEST_H
 
@@ -13,7 +13,7 @@ int	digest(const void *data, size_t length,
 	    unsigned char result[DIGEST_BYTES]);
 /* Format count bytes in hexadecimal.  text must hold 2 * count + 1 bytes. */
 void	digest_text(const unsigned char *bytes, size_t count, char *text);
-/* Return whether text is a complete digest in lowercase hexadecimal.  */
+/* Return whether text is a complete digest in lowercase hexadecimal. */
 bool	digest_text_is_valid(const char *text);
 
 #endif

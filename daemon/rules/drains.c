@@ -32,7 +32,7 @@ drain_must_wait(const struct cluster_state *model, const struct row_node *node)
 	return false;
 }
 
-/* Order by the start of the wait, then by name.  */
+/* Order by the start of the wait, then by name. */
 static bool
 waits_longer(const struct row_node *node, const struct row_node *other)
 {

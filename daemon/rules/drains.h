@@ -17,10 +17,10 @@
  * its turn still serves requests.
  */
 bool	drain_takes(const struct row_node *node);
-/* Return whether two nodes are in the same failure zone.  */
+/* Return whether two nodes are in the same failure zone. */
 bool	drain_is_of_zone(const struct row_node *node,
 	    const struct row_node *other);
-/* Return whether a node in another zone is draining and is not down.  */
+/* Return whether a node in another zone is draining and is not down. */
 bool	drain_must_wait(const struct cluster_state *model,
 	    const struct row_node *node);
 /*

@@ -78,7 +78,7 @@ mark_invalid(struct coder *coder)
 		coder->error = coder->decoding ? -EPROTO : -EINVAL;
 }
 
-/* Advance over the next bytes and return them, or NULL if too few remain.  */
+/* Advance over the next bytes and return them, or NULL if too few remain. */
 static unsigned char *
 consume_bytes(struct coder *coder, size_t bytes)
 {
@@ -240,7 +240,7 @@ code_zeros(struct coder *coder)
 			mark_invalid(coder);
 }
 
-/* Encode or decode an entry. When encoding, the caller fills in the length. */
+/* Encode or decode an entry.  When encoding, the caller fills in the length. */
 static void
 code_entry(struct coder *coder, struct entry *entry)
 {
@@ -296,7 +296,7 @@ entry_decode(struct entry *entry, const void *bytes, size_t length)
 	if (length % 8 != 0 || length > ENTRY_BYTES_MAX)
 		return -EPROTO;
 	memset(entry, 0, sizeof(*entry));
-	/* The cast is safe, because decoding never writes to the buffer.  */
+	/* The cast is safe, because decoding never writes to the buffer. */
 	coder.begin = coder.at = (unsigned char *)bytes;
 	coder.end = coder.begin + length;
 	code_entry(&coder, entry);

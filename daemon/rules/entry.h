@@ -47,7 +47,7 @@ enum entry_fact_number {
 #undef FACT
 };
 
-/* How the caller was authenticated.  */
+/* How the caller was authenticated. */
 enum entry_via {
 	VIA_LOCAL = 1,		/* peer credentials of the UNIX socket */
 	VIA_TOKEN = 2,		/* token of an account */
@@ -57,7 +57,7 @@ enum entry_via {
 struct entry_caller {
 	const char	*name;
 	const char	*origin;	/* "uid 1000", "192.0.2.7" or "" */
-	/* The caller's role at the time of authentication.  */
+	/* The caller's role at the time of authentication. */
 	uint8_t		 role;
 	uint8_t		 via;
 };
@@ -71,7 +71,7 @@ struct entry_fact {
 struct entry_argument {
 	uint16_t	 number;
 	int64_t		 value;		/* value of a NUMBER argument */
-	/* The value of a TEXT argument, or NULL for other types.  */
+	/* The value of a TEXT argument, or NULL for other types. */
 	const char	*text;
 };
 
@@ -94,7 +94,7 @@ struct entry {
 	const char		*targets[ENTRY_TARGETS_MAX];
 	struct entry_fact	 facts[ENTRY_FACTS_MAX];
 	struct entry_argument	 arguments[ENTRY_ARGUMENTS_MAX];
-	/* The encoded entry, set by entry_decode().  */
+	/* The encoded entry, set by entry_decode(). */
 	const unsigned char	*bytes;
 	size_t			 length;
 };
@@ -129,7 +129,7 @@ int	entry_add_number(struct entry *entry,
 int	entry_add_text(struct entry *entry,
 	    enum entry_argument_number number, const char *text);
 
-/* Return an argument, or NULL if it is absent.  */
+/* Return an argument, or NULL if it is absent. */
 const struct entry_argument *entry_argument(const struct entry *entry,
 	    enum entry_argument_number number);
 /*
@@ -144,7 +144,7 @@ int64_t	entry_number(const struct entry *entry,
 const struct entry_fact *entry_fact(const struct entry *entry,
 	    enum entry_fact_number number, const char *subject);
 
-/* Validate a node, account, setting or request name; see REPLY_BAD_NAME.  */
+/* Validate a node, account, setting or request name; see REPLY_BAD_NAME. */
 bool	entry_name_is_valid(const char *name);
 
 #endif

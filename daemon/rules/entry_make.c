@@ -1,4 +1,4 @@
-/* Build entries and look up their arguments and facts.  */
+/* Build entries and look up their arguments and facts. */
 #include <errno.h>
 #include <string.h>
 

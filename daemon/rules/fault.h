@@ -39,11 +39,11 @@ enum fault_event {
 
 /* Return the next state, or FAULT_STATE_NONE if there is no such transition. */
 enum fault_state fault_next(enum fault_state state, enum fault_event event);
-/* Return whether a fault in this state is still tracked.  */
+/* Return whether a fault in this state is still tracked. */
 bool	fault_is_live(int64_t state);
-/* Return the final state for a live fault whose target has been removed.  */
+/* Return the final state for a live fault whose target has been removed. */
 enum fault_state fault_void(enum fault_state state);
-/* Return the state's name, such as "open", or "none" if it is invalid.  */
+/* Return the state's name, such as "open", or "none" if it is invalid. */
 const char *fault_state_word(int64_t state);
 
 #endif

@@ -1,4 +1,4 @@
-/* Clean up the state of nodes that are removed or replaced.  */
+/* Clean up the state of nodes that are removed or replaced. */
 #include "rules/plan_work.h"
 #include "rules/target.h"
 
@@ -17,7 +17,7 @@ is_forgotten(const struct applying *applying, const char *name)
 	return false;
 }
 
-/* Fail the steps in progress, because their results will never arrive.  */
+/* Fail the steps in progress, because their results will never arrive. */
 static void
 end_steps(struct plan_work *work)
 {
@@ -35,7 +35,7 @@ end_steps(struct plan_work *work)
 	}
 }
 
-/* A plan that has begun a step ends as failed rather than superseded.  */
+/* A plan that has begun a step ends as failed rather than superseded. */
 static void
 end_live(struct plan_work *work)
 {
@@ -110,7 +110,7 @@ remove_bars(struct applying *applying)
 	}
 }
 
-/* The next node to join under this name will have a different key.  */
+/* The next node to join under this name will have a different key. */
 static void
 remove_pins(struct applying *applying)
 {

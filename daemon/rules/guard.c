@@ -68,7 +68,7 @@ removes_slots(const struct guard_case *input)
 	    OPERATION_REPLICA_REPAIR);
 }
 
-/* Return whether a step stops a node or its Raft member.  */
+/* Return whether a step stops a node or its Raft member. */
 static bool
 stops_a_node(const struct guard_case *input)
 {
@@ -186,7 +186,7 @@ zone_of(const struct cluster_state *model, const struct row_plan *plan)
 	return node == NULL ? "" : node->zone;
 }
 
-/* Return the ID of another active disruptive plan in the same zone, or 0.  */
+/* Return the ID of another active disruptive plan in the same zone, or 0. */
 static int64_t
 acting_in_zone(const struct guard_case *input)
 {
@@ -343,7 +343,7 @@ is_in_storm(const struct guard_case *input, const struct row_fault *fault)
 	    input->now_ms - fault->open_ms < GUARD_STORM_MS;
 }
 
-/* Count the distinct nodes that have recently opened a fault of this class.  */
+/* Count the distinct nodes that have recently opened a fault of this class. */
 static int64_t
 storm_nodes(const struct guard_case *input)
 {
@@ -385,7 +385,7 @@ check_storm(const struct guard_case *input)
 	return passed;
 }
 
-/* Ignore silences here, because a silenced fault gets no plan anyway.  */
+/* Ignore silences here, because a silenced fault gets no plan anyway. */
 static struct guard_answer
 check_hold(const struct guard_case *input)
 {
@@ -409,7 +409,7 @@ check_fresh(const struct guard_case *input)
 	const struct entry_fact *age = entry_fact(input->entry,
 	    FACT_EVIDENCE_AGE, NULL);
 
-	/* Once the plan runs, its own actions change the evidence.  */
+	/* Once the plan runs, its own actions change the evidence. */
 	if (input->running)
 		return passed;
 	if (age == NULL)
@@ -449,7 +449,7 @@ check_one_change(const struct guard_case *input)
 	return passed;
 }
 
-/* A plan that lowers the concurrency limit sheds the excess load itself.  */
+/* A plan that lowers the concurrency limit sheds the excess load itself. */
 static struct guard_answer
 check_load(const struct guard_case *input)
 {
@@ -480,7 +480,7 @@ check_disk(const struct guard_case *input)
 	return denied(GUARD_DISK, room->value, GUARD_DISK_MIB);
 }
 
-/* Return whether the node went down without having been drained.  */
+/* Return whether the node went down without having been drained. */
 static bool
 has_vanished(const struct row_node *node)
 {

@@ -16,10 +16,10 @@
 #include "rules/model.h"
 #include "rules/plan.h"
 
-/* G4: maximum number of related plans on one target, and the window.  */
+/* G4: maximum number of related plans on one target, and the window. */
 #define GUARD_ATTEMPTS_MAX	3
 #define GUARD_ATTEMPTS_MS	3600000
-/* G7: maximum number of drains started by plans, and the window.  */
+/* G7: maximum number of drains started by plans, and the window. */
 #define GUARD_DRAINS_MAX	6
 #define GUARD_DRAINS_MS		3600000
 /* G9: number of nodes with the same fault that make a storm, and the window. */
@@ -28,15 +28,15 @@
 /* G14: maximum load, in thousandths.  G11 uses RULES_FACT_AGE_MS. */
 #define GUARD_LOAD_MAX		1000
 
-/* G16: delay after the last of many nodes has gone down.  */
+/* G16: delay after the last of many nodes has gone down. */
 #define GUARD_VANISHED_MS	60000
 
-/* G15: minimum free space for the log and the state, in MiB.  */
+/* G15: minimum free space for the log and the state, in MiB. */
 #define GUARD_DISK_MIB		64
 
 struct guard_case {
 	const struct cluster_state	*model;
-	/* The entry that supplies the measurements.  */
+	/* The entry that supplies the measurements. */
 	const struct entry	*entry;
 	const struct row_plan	*plan;
 	const struct row_step	*steps;
@@ -46,18 +46,18 @@ struct guard_case {
 };
 
 struct guard_answer {
-	/* The guard that blocks the plan, or GUARD_NONE.  */
+	/* The guard that blocks the plan, or GUARD_NONE. */
 	enum guard_number	guard;
 	int64_t			have;
 	int64_t			need;
 };
 
-/* Return the first guard that blocks the plan.  */
+/* Return the first guard that blocks the plan. */
 struct guard_answer guard_ask(const struct guard_case *input);
-/* Evaluate a single guard, for callers that report each result.  */
+/* Evaluate a single guard, for callers that report each result. */
 struct guard_answer guard_ask_one(const struct guard_case *input,
 	    enum guard_number guard);
-/* Return a model that would lose its last ready replica, or NULL.  */
+/* Return a model that would lose its last ready replica, or NULL. */
 const char *guard_last_copy(const struct entry *entry);
 
 #endif

@@ -15,7 +15,7 @@ kind_find(unsigned int number)
 {
 	size_t i;
 
-	/* Use the number as an index, unless the table has gaps before it.  */
+	/* Use the number as an index, unless the table has gaps before it. */
 	if (number >= 1 && number <= KINDS &&
 	    kinds[number - 1].number == number)
 		return &kinds[number - 1];

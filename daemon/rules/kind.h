@@ -18,16 +18,16 @@ enum entry_kind {
 
 struct kind {
 	enum entry_kind	 number;
-	/* Feature level that introduced this kind.  */
+	/* Feature level that introduced this kind. */
 	unsigned int	 since;
 	enum role	 role;		/* minimum role of the caller */
 	const char	*name;		/* such as "node.drain" */
 	const char	*help;
 };
 
-/* Return the kind with the given number, or NULL.  */
+/* Return the kind with the given number, or NULL. */
 const struct kind *kind_find(unsigned int number);
-/* Return row i of the table, or NULL past the last row.  */
+/* Return row i of the table, or NULL past the last row. */
 const struct kind *kind_at(size_t i);
 
 #endif

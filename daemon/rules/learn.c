@@ -1,10 +1,10 @@
 #include "rules/learn.h"
 
-/* A decay factor of 0.98 gives a half-life of 34 faults.  */
+/* A decay factor of 0.98 gives a half-life of 34 faults. */
 #define KEEP_NUM	980
 #define KEEP_DEN	1000
 #define ONE		1000	/* one trial, in thousandths */
-/* A new sample has a weight of 1/5 in the duration and cost averages.  */
+/* A new sample has a weight of 1/5 in the duration and cost averages. */
 #define MEAN_DEN	5
 
 struct row_arm
@@ -62,7 +62,7 @@ strategy_stats_retract(struct row_arm *arm)
 {
 	if (arm->helped > 0)
 		arm->helped--;
-	/* The success may have decayed, so do not go below the prior.  */
+	/* The success may have decayed, so do not go below the prior. */
 	arm->a_milli = arm->a_milli - ONE > arm->a0_milli ?
 	    arm->a_milli - ONE : arm->a0_milli;
 	arm->b_milli += ONE;

@@ -13,7 +13,7 @@
 #include "rules/row.h"
 #include "rules/strategy.h"
 
-/* Return the prior statistics of an untried strategy.  */
+/* Return the prior statistics of an untried strategy. */
 struct row_arm strategy_stats_new(int64_t class,
 	    const struct strategy *strategy);
 /* Decay towards the prior.  Call once for each treated fault of the class. */
@@ -21,9 +21,9 @@ void	strategy_stats_decay(struct row_arm *arm);
 /* Record a trial of the strategy.  Call strategy_stats_decay() first. */
 void	strategy_stats_learn(struct row_arm *arm, enum plan_verdict verdict,
 	    int64_t duration_ms, int64_t cost_slot_s, int64_t now_ms);
-/* Count an earlier success as a trial that did not help.  */
+/* Count an earlier success as a trial that did not help. */
 void	strategy_stats_retract(struct row_arm *arm);
-/* Return the mean success rate in parts per million.  */
+/* Return the mean success rate in parts per million. */
 int64_t	strategy_stats_mean_ppm(const struct row_arm *arm);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "rules/line.h"
 
-/* Return the length of the sequence that starts with lead, or 0 if invalid.  */
+/* Return the length of the sequence that starts with lead, or 0 if invalid. */
 static size_t
 character_bytes(unsigned char lead)
 {
@@ -25,7 +25,7 @@ is_safe_to_print(uint32_t code)
 	    !(code >= 0x2066 && code <= 0x2069);
 }
 
-/* Reject overlong encodings, surrogates, and invalid or unsafe characters.  */
+/* Reject overlong encodings, surrogates, and invalid or unsafe characters. */
 static bool
 is_valid_character(uint32_t code, size_t bytes)
 {
@@ -35,7 +35,7 @@ is_valid_character(uint32_t code, size_t bytes)
 	    (code < 0xd800 || code > 0xdfff) && is_safe_to_print(code);
 }
 
-/* Return the length of the first character in text, or 0 if it is invalid.  */
+/* Return the length of the first character in text, or 0 if it is invalid. */
 static size_t
 valid_length(const char *text, size_t length)
 {

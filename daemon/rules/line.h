@@ -1,4 +1,4 @@
-/* Validate and sanitize single lines of text for display on a terminal.  */
+/* Validate and sanitize single lines of text for display on a terminal. */
 #ifndef DROVER_RULES_LINE_H
 #define DROVER_RULES_LINE_H
 
@@ -10,7 +10,7 @@
  * line or paragraph separators, or bidirectional overrides (CVE-2021-42574).
  */
 bool	line_is_valid(const char *text, size_t length);
-/* Sanitize text in place, replacing each invalid byte with "?".  */
+/* Sanitize text in place, replacing each invalid byte with "?". */
 void	line_make(char *text);
 
 #endif

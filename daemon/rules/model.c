@@ -17,7 +17,7 @@ struct list {
 struct cluster_state {
 	struct model_meta	meta;
 	struct list		lists[ROW_TABLES];
-	/* Index of the request records in log order.  */
+	/* Index of the request records in log order. */
 	struct list		requests;
 	size_t			oldest; /* first valid position in requests */
 	/*
@@ -103,7 +103,7 @@ model_at(const struct cluster_state *model, enum row_table table, size_t i)
 	return model->lists[table].rows[i];
 }
 
-/* Return the position of the key, or the position at which to insert it.  */
+/* Return the position of the key, or the position at which to insert it. */
 static size_t
 find_position(const struct list *list, enum row_table table, const void *key,
     bool *found)
@@ -157,7 +157,7 @@ list_remove(struct list *list, size_t place)
 	    (list->count - place) * sizeof(*list->rows));
 }
 
-/* Reclaim the positions of expired requests once there are enough of them.  */
+/* Reclaim the positions of expired requests once there are enough of them. */
 static void
 compact_requests(struct cluster_state *model)
 {
@@ -177,7 +177,7 @@ entry_of(const struct list *list, size_t i)
 	return ((const struct row_request *)list->rows[i])->entry_index;
 }
 
-/* Requests arrive in log order, except while the state is being loaded.  */
+/* Requests arrive in log order, except while the state is being loaded. */
 static int
 request_insert(struct cluster_state *model, struct row_request *row)
 {
@@ -266,7 +266,7 @@ model_fault_of(const struct cluster_state *model, int64_t class,
 	return NULL;
 }
 
-/* Add the row to its table's secondary index, if there is one.  */
+/* Add the row to its table's secondary index, if there is one. */
 static int
 insert_secondary(struct cluster_state *model, enum row_table table, void *row)
 {

@@ -18,18 +18,18 @@
 #include "rules/reply.h"
 #include "rules/row.h"
 
-/* The highest feature level that this version supports.  */
+/* The highest feature level that this version supports. */
 #define MODEL_FEATURE_LEVEL	17
 /*
  * The initial level of every log, whichever version creates it, so that a
  * replay from the first entry gives the same state.  The leader raises it.
  */
 #define MODEL_FEATURE_BEGIN	4
-/* From this level on, the rules for clusters of several nodes apply.  */
+/* From this level on, the rules for clusters of several nodes apply. */
 #define MODEL_FEATURE_CLUSTERS	5
-/* From this level on, nodes are identified by pinned keys.  */
+/* From this level on, nodes are identified by pinned keys. */
 #define MODEL_FEATURE_PINS	8
-/* From this level on, requests to replace the CA are logged.  */
+/* From this level on, requests to replace the CA are logged. */
 #define MODEL_FEATURE_REKEY	9
 /*
  * From this level on, nodes can be designated as Raft members, only an
@@ -42,16 +42,16 @@
  * places a model does not block changes to settings.
  */
 #define MODEL_FEATURE_PLACEMENT	13
-/* Adds anomalies, learned predictions, false-alarm thresholds and tuning.  */
+/* Adds anomalies, learned predictions, false-alarm thresholds and tuning. */
 #define MODEL_FEATURE_LEARNING	14
-/* From this level on, only related plans count as attempts (guard G4).  */
+/* From this level on, only related plans count as attempts (guard G4). */
 #define MODEL_FEATURE_ATTEMPTS	15
-/* From this level on, failing and unavailable models are faults.  */
+/* From this level on, failing and unavailable models are faults. */
 #define MODEL_FEATURE_AVAILABILITY 16
-/* This level adds aliases, key rotation, token budgets and longer texts.  */
+/* This level adds aliases, key rotation, token budgets and longer texts. */
 #define MODEL_FEATURE_TEAMS	17
 
-/* State that belongs to no table.  */
+/* State that belongs to no table. */
 struct model_meta {
 	int64_t		applied_index;
 	int64_t		applied_term;
@@ -84,7 +84,7 @@ struct cluster_state;
 /* Allocate an empty state.  Returns NULL if out of memory. */
 struct cluster_state *model_new(void);
 void	model_free(struct cluster_state *model);
-/* Return a deep copy, or NULL if out of memory.  */
+/* Return a deep copy, or NULL if out of memory. */
 struct cluster_state *model_copy(const struct cluster_state *model);
 
 const struct model_meta *model_meta(const struct cluster_state *model);
@@ -92,10 +92,10 @@ void	model_set_meta(struct cluster_state *model,
 	    const struct model_meta *meta);
 
 size_t	model_count(const struct cluster_state *model, enum row_table table);
-/* Return row i in key order, as a pointer to the table's struct row_NAME.  */
+/* Return row i in key order, as a pointer to the table's struct row_NAME. */
 const void *model_at(const struct cluster_state *model, enum row_table table,
 	    size_t i);
-/* Return the row whose key fields equal those of "key", or NULL.  */
+/* Return the row whose key fields equal those of "key", or NULL. */
 const void *model_find(const struct cluster_state *model, enum row_table table,
 	    const void *key);
 
@@ -108,7 +108,7 @@ const struct row_account *model_account(const struct cluster_state *model,
 	    const char *name);
 const struct row_token *model_token(const struct cluster_state *model,
 	    const char *id);
-/* Return the only row of the cluster table, or NULL.  */
+/* Return the only row of the cluster table, or NULL. */
 const struct row_cluster *model_cluster(const struct cluster_state *model);
 const struct row_invitation *model_invitation(const struct cluster_state *model,
 	    const char *id);
@@ -118,7 +118,7 @@ const struct row_pin *model_pin(const struct cluster_state *model,
 	    const char *node);
 const struct row_placement *model_placement(const struct cluster_state *model,
 	    const char *name);
-/* Return whether the node is pinned to this public key, or has no pin yet.  */
+/* Return whether the node is pinned to this public key, or has no pin yet. */
 bool	model_pin_is(const struct cluster_state *model, const char *node,
 	    const char *key);
 const struct row_hold *model_hold(const struct cluster_state *model,
@@ -127,30 +127,30 @@ const struct row_note *model_note(const struct cluster_state *model,
 	    int64_t id);
 const struct row_fault *model_fault(const struct cluster_state *model,
 	    int64_t id);
-/* Return the live fault with this class, target and device, or NULL.  */
+/* Return the live fault with this class, target and device, or NULL. */
 const struct row_fault *model_fault_of(const struct cluster_state *model,
 	    int64_t class, const char *target, const char *device);
 const struct row_prediction *model_prediction(const struct cluster_state *model,
 	    int64_t id);
-/* Return the open prediction with this class, target and device, or NULL.  */
+/* Return the open prediction with this class, target and device, or NULL. */
 const struct row_prediction *model_prediction_of(const struct cluster_state
 	    *model, int64_t class, const char *target, const char *device);
 const struct row_accuracy *model_accuracy(const struct cluster_state *model,
 	    int64_t class);
 const struct row_plan *model_plan(const struct cluster_state *model,
 	    int64_t id);
-/* Return the fault's live plan, or NULL.  */
+/* Return the fault's live plan, or NULL. */
 const struct row_plan *model_plan_of(const struct cluster_state *model,
 	    int64_t fault);
-/* Return the fault's newest plan, even if it has ended, or NULL.  */
+/* Return the fault's newest plan, even if it has ended, or NULL. */
 const struct row_plan *model_last_plan_of(const struct cluster_state *model,
 	    int64_t fault);
-/* Return a plan that is currently acting on the target, or NULL.  */
+/* Return a plan that is currently acting on the target, or NULL. */
 const struct row_plan *model_plan_on(const struct cluster_state *model,
 	    const char *target);
 const struct row_step *model_step(const struct cluster_state *model,
 	    int64_t plan, int64_t n);
-/* Copy at most "room" steps of a plan, in order, and return their count.  */
+/* Copy at most "room" steps of a plan, in order, and return their count. */
 size_t	model_steps(const struct cluster_state *model, int64_t plan,
 	    struct row_step *steps, size_t room);
 const struct row_approval *model_approval(const struct cluster_state *model,
@@ -171,13 +171,13 @@ const struct row_curb *model_curb(const struct cluster_state *model,
 	    const char *target);
 const struct row_request *model_request(const struct cluster_state *model,
 	    const char *caller, const char *id);
-/* Return request record i in log order, or NULL past the last.  */
+/* Return request record i in log order, or NULL past the last. */
 const struct row_request *model_oldest_request(const struct cluster_state
 	    *model, size_t i);
-/* Return whether an operator has silenced the fault at this cluster time.  */
+/* Return whether an operator has silenced the fault at this cluster time. */
 bool	model_is_silenced(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
-/* Return an active hold of this kind on the scope or cluster, or NULL.  */
+/* Return an active hold of this kind on the scope or cluster, or NULL. */
 const struct row_hold *model_hold_on(const struct cluster_state *model,
 	    enum hold_kind kind, const char *scope);
 
@@ -189,17 +189,17 @@ int	model_put(struct cluster_state *model, enum row_table table, void *row);
 void	model_delete(struct cluster_state *model, enum row_table table,
 	    const void *key);
 
-/* Recompute the sum from the rows, for comparison with model_meta.sum.  */
+/* Recompute the sum from the rows, for comparison with model_meta.sum. */
 int	model_sum(const struct cluster_state *model, uint64_t sum[4]);
-/* Add a row's digest to a sum, or subtract it.  */
+/* Add a row's digest to a sum, or subtract it. */
 int	model_sum_add(uint64_t sum[4], enum row_table table, const void *row);
 int	model_sum_subtract(uint64_t sum[4], enum row_table table,
 	    const void *row);
 
-/* Return whether two states have equal rows and metadata.  */
+/* Return whether two states have equal rows and metadata. */
 bool	model_equal(const struct cluster_state *left,
 	    const struct cluster_state *right);
-/* Return the maximum size of a fault's text, including the NUL.  */
+/* Return the maximum size of a fault's text, including the NUL. */
 size_t	model_fault_text_bytes(const struct cluster_state *model);
 
 #endif

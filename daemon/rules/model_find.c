@@ -1,4 +1,4 @@
-/* Look up rows of the in-memory state.  */
+/* Look up rows of the in-memory state. */
 #include <string.h>
 
 #include "detect/accuracy.h"
@@ -7,7 +7,7 @@
 #include "rules/plan.h"
 #include "rules/target.h"
 
-/* Set a text field of a lookup key.  Returns false if the name is too long.  */
+/* Set a text field of a lookup key.  Returns false if the name is too long. */
 static bool
 put_name(char *field, size_t room, const char *name)
 {
@@ -19,7 +19,7 @@ put_name(char *field, size_t room, const char *name)
 	return true;
 }
 
-/* Generate lookups for single-field keys, such as model_node().  */
+/* Generate lookups for single-field keys, such as model_node(). */
 #define FIND_BY_NAME(table, TABLE, field)				\
 const struct row_##table *						\
 model_##table(const struct cluster_state *model, const char *name)	\
@@ -96,7 +96,7 @@ model_plan_of(const struct cluster_state *model, int64_t fault)
 	const struct row_plan *plan;
 	size_t i;
 
-	/* Search from the end, where the newest plans are.  */
+	/* Search from the end, where the newest plans are. */
 	for (i = model_count(model, ROW_TABLE_PLAN); i-- > 0;) {
 		plan = model_at(model, ROW_TABLE_PLAN, i);
 		if (plan->fault == fault && plan_is_live(plan->state))

@@ -28,7 +28,7 @@ static const struct {
 struct state_word {
 	int64_t		 number;
 	const char	*word;
-	/* The state is live (for a plan) or open (for a step).  */
+	/* The state is live (for a plan) or open (for a step). */
 	bool		 flag;
 };
 

@@ -17,7 +17,7 @@
  * by guards for this long once approved.
  */
 #define PLAN_DECIDE_MS		900000
-/* Time within which an effector must claim a dispatched step.  */
+/* Time within which an effector must claim a dispatched step. */
 #define STEP_CLAIM_MS		10000
 
 /*
@@ -29,10 +29,10 @@
 /* Reason for refusing or ending an operator's plan.  Stored in the state. */
 #define PLAN_LOST	"its node is down"
 
-/* Prefix of the reason that is recorded when a plan is withdrawn.  */
+/* Prefix of the reason that is recorded when a plan is withdrawn. */
 #define PLAN_WITHDRAWN	"withdrawn: "
 
-/* Exit codes of a step; see drover-hooks(5).  */
+/* Exit codes of a step; see drover-hooks(5). */
 enum step_code {
 	STEP_CODE_DONE = 0,
 	STEP_CODE_SKIPPED = 1,		/* cancelled as unnecessary */
@@ -65,10 +65,10 @@ enum plan_event {
 	PLAN_EVENTS
 };
 
-/* The approval that a plan requires.  */
+/* The approval that a plan requires. */
 enum plan_mode {
 	PLAN_MODE_AUTO,		/* no approval is needed */
-	/* The plan starts unless an operator rejects it in time.  */
+	/* The plan starts unless an operator rejects it in time. */
 	PLAN_MODE_VETO,
 	PLAN_MODE_MANUAL,	/* one operator */
 	PLAN_MODE_TWO		/* two operators other than the proposer */
@@ -125,7 +125,7 @@ enum operation_number {
 #undef OPERATION
 };
 
-/* Appended to an unload step's model name to kill a hung runner.  */
+/* Appended to an unload step's model name to kill a hung runner. */
 #define PLAN_BY_FORCE	" by-force"
 /*
  * Appended to an unload step's model name to delay the unload until the routers
@@ -143,7 +143,7 @@ struct operation {
 	enum operation_number	 number;
 	const char		*name;		/* such as "backend.restart" */
 	enum operation_by	 by;
-	/* Idempotence class from 0 to 3; see operations.def.  */
+	/* Idempotence class from 0 to 3; see operations.def. */
 	int			 idempotence;
 	bool			 disruptive;
 	int64_t			 timeout_ms;
@@ -164,26 +164,26 @@ struct guard_kind {
 	const char		*help;
 };
 
-/* Return the next state, or the NONE state if there is no such transition.  */
+/* Return the next state, or the NONE state if there is no such transition. */
 enum plan_state plan_next(enum plan_state state, enum plan_event event);
 enum step_state step_next(enum step_state state, enum step_event event);
-/* Return whether a plan in this state has not yet ended.  */
+/* Return whether a plan in this state has not yet ended. */
 bool	plan_is_live(int64_t state);
-/* Return whether a plan in this state holds locks and uses the budget.  */
+/* Return whether a plan in this state holds locks and uses the budget. */
 bool	plan_is_acting(int64_t state);
-/* Return whether a step in this state may have an unreported effect.  */
+/* Return whether a step in this state may have an unreported effect. */
 bool	step_is_open(int64_t state);
-/* Return the state's name, such as "proposed", or "none" if it is invalid.  */
+/* Return the state's name, such as "proposed", or "none" if it is invalid. */
 const char *plan_state_word(int64_t state);
 const char *step_state_word(int64_t state);
-/* Return the name of a mode, such as "auto", or of a verdict.  */
+/* Return the name of a mode, such as "auto", or of a verdict. */
 const char *plan_mode_word(int64_t mode);
 const char *plan_verdict_word(int64_t verdict);
 /* Look up an operation or a guard.  Returns NULL if it is unknown. */
 const struct operation *operation_find(int64_t number);
 const struct operation *operation_by_name(const char *name);
 const struct guard_kind *guard_find(int64_t number);
-/* Return row i of the guard table, or NULL past the last row.  */
+/* Return row i of the guard table, or NULL past the last row. */
 const struct guard_kind *guard_at(size_t i);
 
 #endif

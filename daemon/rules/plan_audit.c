@@ -7,7 +7,7 @@
 #include "rules/strategy.h"
 
 static const struct {
-	/* The wording of older releases, which is hashed below level 16.  */
+	/* The wording of older releases, which is hashed below level 16. */
 	const char	*legacy;
 	const char	*current;
 } messages[] = {
@@ -50,7 +50,7 @@ applying_words(const struct applying *applying, const char *legacy,
 	    MODEL_FEATURE_TEAMS ? legacy : current;
 }
 
-/* Format a step for the audit log, e.g. "backend.restart of n1/llama".  */
+/* Format a step for the audit log, e.g. "backend.restart of n1/llama". */
 static void
 describe_step(const struct row_step *step, char text[513])
 {
@@ -69,7 +69,7 @@ plan_audit_step(struct plan_work *work, const struct row_step *step,
 
 	if (work->before != NULL && before->state == step->state)
 		return;
-	/* The plan's audit row already implies its pending steps.  */
+	/* The plan's audit row already implies its pending steps. */
 	if (step->state == STEP_STATE_WAITING ||
 	    step->state == STEP_STATE_READY)
 		return;

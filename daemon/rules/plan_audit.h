@@ -20,11 +20,11 @@ enum plan_message {
 	PLAN_MESSAGE_TOO_LONG
 };
 
-/* Return the static text of a message at the cluster's feature level.  */
+/* Return the static text of a message at the cluster's feature level. */
 const char *plan_message(const struct applying *applying,
 	    enum plan_message message);
 
-/* Record the new state of the plan, of one of its steps, or of its fault.  */
+/* Record the new state of the plan, of one of its steps, or of its fault. */
 void	plan_audit(struct plan_work *work);
 void	plan_audit_step(struct plan_work *work, const struct row_step *step,
 	    const struct row_step *before);

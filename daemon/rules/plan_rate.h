@@ -20,10 +20,10 @@ bool	plan_rate_allows(const struct cluster_state *model,
 bool	plan_flap_allows(const struct cluster_state *model,
 	    const struct row_plan *plan, int64_t now_ms, int64_t *have,
 	    int64_t *need);
-/* Raise the class's limit if the plan helped, or reset it and back off.  */
+/* Raise the class's limit if the plan helped, or reset it and back off. */
 void	plan_rate_ended(struct applying *applying,
 	    const struct row_plan *plan, bool helped);
-/* Add the penalty for a recurrence of the fault.  */
+/* Add the penalty for a recurrence of the fault. */
 void	plan_flap_add(struct applying *applying,
 	    const struct row_fault *fault);
 

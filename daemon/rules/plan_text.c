@@ -172,7 +172,7 @@ plan_text_read(const char *text, struct row_step steps[PLAN_STEPS_MAX],
 	}
 	if (error == 0)
 		error = plan_text_write(steps, *count, again, sizeof(again));
-	/* Accept only the canonical encoding.  */
+	/* Accept only the canonical encoding. */
 	if (error == 0 && strcmp(text, again) != 0)
 		error = -EPROTO;
 	return error == 0 ? 0 : -EPROTO;

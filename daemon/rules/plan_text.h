@@ -31,7 +31,7 @@ int	plan_text_read(const char *text, struct row_step
 /* Format steps as a line.  Returns 0, or -ENOSPC if text is too small. */
 int	plan_text_write(const struct row_step *steps, size_t count,
 	    char *text, size_t size);
-/* Compute the SHA-256 of the strategy, fault, target, device and steps.  */
+/* Compute the SHA-256 of the strategy, fault, target, device and steps. */
 int	plan_hash(const struct row_plan *plan, const struct row_step *steps,
 	    size_t count, char hash[DIGEST_TEXT]);
 

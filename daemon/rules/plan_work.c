@@ -91,7 +91,7 @@ plan_is_attempt_for(const struct cluster_state *model,
 		return false;
 	if (plan->class != class && !is_remedy_of(class, plan->strategy))
 		return false;
-	/* A plan that disrupted the whole target counts for every device.  */
+	/* A plan that disrupted the whole target counts for every device. */
 	return strcmp(plan->device, device) == 0 ||
 	    (effect != NULL && effect->takes != STRATEGY_TAKES_NOTHING);
 }
@@ -180,7 +180,7 @@ plan_work_reason(struct plan_work *work, const char *why)
 		    sizeof(work->plan.end_reason), why);
 }
 
-/* Apply an event to the plan's fault, if it has one.  */
+/* Apply an event to the plan's fault, if it has one. */
 static void
 advance_fault(struct plan_work *work, enum fault_event event)
 {
@@ -199,7 +199,7 @@ advance_fault(struct plan_work *work, enum fault_event event)
 	fault->end_wall_ms = work->applying->entry->wall_ms;
 }
 
-/* Isolating a target or relieving its load does not repair the fault.  */
+/* Isolating a target or relieving its load does not repair the fault. */
 static enum fault_event
 fault_event_of(int64_t strategy)
 {
@@ -307,7 +307,7 @@ is_undo(const struct row_step *step)
 	return step->undo_of > 0;
 }
 
-/* Return whether the step undoes a completed step.  */
+/* Return whether the step undoes a completed step. */
 static bool
 is_due_undo(const struct plan_work *work, const struct row_step *step)
 {
@@ -337,7 +337,7 @@ plan_work_has_begun(const struct plan_work *work)
 	return false;
 }
 
-/* A step that was skipped because the fault cleared counts as completed.  */
+/* A step that was skipped because the fault cleared counts as completed. */
 static bool
 is_skipped(const struct row_step *step)
 {
@@ -362,7 +362,7 @@ plan_work_has_skipped(const struct plan_work *work)
 	return false;
 }
 
-/* Return the bit mask of completed steps.  */
+/* Return the bit mask of completed steps. */
 static int64_t
 completed_steps(const struct plan_work *work)
 {
@@ -455,7 +455,7 @@ settle_running(struct plan_work *work)
 		(void)plan_work_go(work, PLAN_EVENT_ACTED);
 }
 
-/* After a successful repair, run the steps that restore capacity.  */
+/* After a successful repair, run the steps that restore capacity. */
 static void
 settle_restoring(struct plan_work *work)
 {
@@ -492,7 +492,7 @@ settle_rollback(struct plan_work *work)
 	struct row_step *next;
 
 	cancel_forward_steps(work);
-	/* Wait for steps in progress, which cannot be interrupted.  */
+	/* Wait for steps in progress, which cannot be interrupted. */
 	if (is_open_among(work, false))
 		return;
 	if (is_failed_among(work, true)) {
@@ -519,7 +519,7 @@ plan_work_settle(struct plan_work *work)
 		settle_rollback(work);
 }
 
-/* A disruptive step locks its node ("node/n1"); any other locks its target.  */
+/* A disruptive step locks its node ("node/n1"); any other locks its target. */
 static void
 lock_of(const struct row_step *step, char resource[129])
 {
@@ -622,7 +622,7 @@ plan_work_store(struct plan_work *work)
 		applying_put(applying, ROW_TABLE_FAULT, &work->fault);
 		plan_audit_fault(work);
 	}
-	/* A plan that starts and ends in the same entry never holds locks.  */
+	/* A plan that starts and ends in the same entry never holds locks. */
 	if (work->locks && !work->unlocks)
 		acquire_locks(work);
 	else if (work->unlocks && !work->locks)

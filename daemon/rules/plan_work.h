@@ -26,9 +26,9 @@ struct plan_work {
 	size_t			 count;
 	const struct row_fault	*fault_before;	/* NULL if there is no fault */
 	struct row_fault	 fault;
-	/* Acquire the plan's locks when the plan is stored.  */
+	/* Acquire the plan's locks when the plan is stored. */
 	bool			 locks;
-	/* Release the plan's locks when the plan is stored.  */
+	/* Release the plan's locks when the plan is stored. */
 	bool			 unlocks;
 };
 
@@ -37,9 +37,9 @@ struct plan_work {
  * and uses its own ID as the fault ID, which must be unique among live plans.
  */
 bool	plan_is_asked(const struct row_plan *plan);
-/* Return whether the rules of feature level 16 are in force.  */
+/* Return whether the rules of feature level 16 are in force. */
 bool	plan_has_availability(const struct cluster_state *model);
-/* Return whether the plan only observes, and so blocks no other plan.  */
+/* Return whether the plan only observes, and so blocks no other plan. */
 bool	plan_is_passive(const struct cluster_state *model,
 	    const struct row_plan *plan);
 /*
@@ -47,7 +47,7 @@ bool	plan_is_passive(const struct cluster_state *model,
  * held.  Such a plan does not count as a failure of its strategy.
  */
 bool	plan_is_withdrawn(const struct row_plan *plan);
-/* Return whether an effector has begun a disruptive step of the plan.  */
+/* Return whether an effector has begun a disruptive step of the plan. */
 bool	plan_has_disrupted(const struct cluster_state *model,
 	    const struct row_plan *plan);
 /*
@@ -87,25 +87,25 @@ const char *plan_refusal(const struct cluster_state *model,
 /* Load a working copy.  Returns REPLY_OK or REPLY_NO_PLAN. */
 int	plan_work_load(struct plan_work *work, struct applying *applying,
 	    int64_t id);
-/* Return step n, or NULL.  */
+/* Return step n, or NULL. */
 struct row_step *plan_work_step(struct plan_work *work, int64_t n);
 
-/* Apply an event.  Returns false if there is no such transition.  */
+/* Apply an event.  Returns false if there is no such transition. */
 bool	plan_work_go(struct plan_work *work, enum plan_event event);
 bool	plan_step_go(struct plan_work *work, struct row_step *step,
 	    enum step_event event);
-/* Set the plan's end reason, unless it already has one.  */
+/* Set the plan's end reason, unless it already has one. */
 void	plan_work_reason(struct plan_work *work, const char *why);
 
-/* Return whether any completed step has an undo step.  */
+/* Return whether any completed step has an undo step. */
 bool	plan_work_can_undo(const struct plan_work *work);
-/* Return whether any step has begun.  */
+/* Return whether any step has begun. */
 bool	plan_work_has_begun(const struct plan_work *work);
-/* Return whether any step was skipped because the fault had cleared.  */
+/* Return whether any step was skipped because the fault had cleared. */
 bool	plan_work_has_skipped(const struct plan_work *work);
-/* Advance the plan and enable steps according to the current step states.  */
+/* Advance the plan and enable steps according to the current step states. */
 void	plan_work_settle(struct plan_work *work);
-/* Record the changed rows, the locks and the audit records.  */
+/* Record the changed rows, the locks and the audit records. */
 void	plan_work_store(struct plan_work *work);
 
 /*
@@ -121,9 +121,9 @@ int64_t	plan_lock_held(const struct cluster_state *model,
 
 /* Set the verdict, and update the statistics and rate limit (apply_learn.c). */
 void	plan_learn(struct plan_work *work, enum plan_verdict verdict);
-/* Record that an operator has rolled the plan back.  */
+/* Record that an operator has rolled the plan back. */
 void	plan_learn_rollback(struct plan_work *work);
-/* Credit the watch strategy for a fault that cleared without a repair.  */
+/* Credit the watch strategy for a fault that cleared without a repair. */
 void	plan_learn_watched(struct applying *applying,
 	    const struct row_plan *plan);
 

@@ -1,4 +1,4 @@
-/* Read prediction accuracy from the shared state.  Thread-safe.  */
+/* Read prediction accuracy from the shared state.  Thread-safe. */
 #ifndef DROVER_RULES_PREDICTION_H
 #define DROVER_RULES_PREDICTION_H
 

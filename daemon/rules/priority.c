@@ -1,9 +1,9 @@
 #include "rules/priority.h"
 
-/* Priority rises by one point every 12 s, or 50 points in ten minutes.  */
+/* Priority rises by one point every 12 s, or 50 points in ten minutes. */
 #define AGE_POINT_MS	12000
 #define FAILURE_MILLI	10000
-/* Capacity counts as ample at 150% of the required slots.  */
+/* Capacity counts as ample at 150% of the required slots. */
 #define ROOMY_MILLI	1500
 #define SEVERITY_MAX	4
 #define PREDICTED_MAX	3

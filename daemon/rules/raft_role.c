@@ -8,7 +8,7 @@
 #include "rules/model.h"
 #include "rules/raft_role.h"
 
-/* The minimum number of voters, unless the cluster has fewer nodes.  */
+/* The minimum number of voters, unless the cluster has fewer nodes. */
 #define VOTERS_LEAST	3
 /*
  * Maximum number of members examined at once.  Any others are considered after
@@ -36,7 +36,7 @@ is_lost(const struct role_node *node)
 	return !node->up && node->since_ms >= ROLE_DOWN_MS;
 }
 
-/* Return whether a member should be replaced if a candidate is available.  */
+/* Return whether a member should be replaced if a candidate is available. */
 static bool
 should_replace(const struct role_node *node)
 {
@@ -191,7 +191,7 @@ removal_rank(const struct role_node *node)
 	return node->leaving ? 1 : 0;
 }
 
-/* Never remove the leader, or a live voter that the majority depends on.  */
+/* Never remove the leader, or a live voter that the majority depends on. */
 static bool
 may_remove(const struct role_view *view, size_t i)
 {
@@ -203,7 +203,7 @@ may_remove(const struct role_view *view, size_t i)
 	    view->live - 1 >= majority(view->voters - 1);
 }
 
-/* Order by removal rank, then by the fullest zone, then by shortest uptime.  */
+/* Order by removal rank, then by the fullest zone, then by shortest uptime. */
 static bool
 is_worse(const struct role_view *view, const struct role_node *node,
     const struct role_node *than)
@@ -242,7 +242,7 @@ change(enum role_act act, size_t node, const char *why)
 	return change;
 }
 
-/* Describe why a member should be replaced.  */
+/* Describe why a member should be replaced. */
 static void
 describe_replacement(const struct role_node *node, char why[192])
 {
@@ -278,7 +278,7 @@ try_transfer(const struct role_view *view, struct role_change *next)
 	return true;
 }
 
-/* Return whether giving the node this role would improve the zone spread.  */
+/* Return whether giving the node this role would improve the zone spread. */
 static bool
 improves_spread(const struct role_view *view, size_t node,
     enum node_member member)
@@ -383,13 +383,13 @@ try_drop(const struct role_view *view, struct role_change *next)
 	*next = change(ROLE_ACT_DROP, i, "there are more members than needed");
 	if (should_replace(node))
 		describe_replacement(node, next->why);
-	/* With few members, keep the standby for its copy of the log.  */
+	/* With few members, keep the standby for its copy of the log. */
 	return node->barred || (node->only_dials &&
 	    view->good_members >= VOTERS_LEAST) ||
 	    (view->good_members >= wanted && view->count > wanted);
 }
 
-/* Suggest a node that would improve the zone spread if made a member.  */
+/* Suggest a node that would improve the zone spread if made a member. */
 static struct role_change
 advise_designation(const struct role_view *view)
 {

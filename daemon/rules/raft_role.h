@@ -33,7 +33,7 @@
 #include "lib/time_scale.h"
 #include "rules/row.h"
 
-/* Downtime before a member is replaced; uptime before a node is eligible.  */
+/* Downtime before a member is replaced; uptime before a node is eligible. */
 #define ROLE_DOWN_MS	policy_time(30000)
 #define ROLE_UP_MS	policy_time(10000)
 
@@ -45,21 +45,21 @@ struct row_node;
 
 struct role_node {
 	const char		*name;
-	/* Failure zone, or "" if the node forms a zone of its own.  */
+	/* Failure zone, or "" if the node forms a zone of its own. */
 	const char		*zone;
 	enum node_member	 member;	/* current Raft role */
-	/* The node is up and, for a member, Raft is responding.  */
+	/* The node is up and, for a member, Raft is responding. */
 	bool			 up;
-	/* How long the node has been up or down.  */
+	/* How long the node has been up or down. */
 	int64_t			 since_ms;
-	/* The node is running, but its Raft instance does not respond.  */
+	/* The node is running, but its Raft instance does not respond. */
 	bool			 silent;
 	bool			 barred; /* not eligible for membership */
 	bool			 named; /* designated with SEAT_MEMBER */
 	bool			 leaving;	/* drained, or in maintenance */
 	/* The node has no address, so it can only make outgoing connections. */
 	bool			 only_dials;
-	/* The node is a standby or voter whose log is up to date.  */
+	/* The node is a standby or voter whose log is up to date. */
 	bool			 caught_up;
 	bool			 leads;
 };
@@ -87,15 +87,15 @@ struct role_change {
 	 * administrator should designate, or ROLE_NOBODY.
 	 */
 	size_t		 node;
-	/* The reason for the change, such as "n2 has been down for 45 s".  */
+	/* The reason for the change, such as "n2 has been down for 45 s". */
 	char		 why[192];
 };
 
 struct role_change role_next(const struct role_case *input);
 
-/* Return whether any node is designated, which makes all others ineligible.  */
+/* Return whether any node is designated, which makes all others ineligible. */
 bool	role_is_closed(const struct cluster_state *model);
-/* Return whether the node is eligible to become a member.  */
+/* Return whether the node is eligible to become a member. */
 bool	role_is_open_to(const struct cluster_state *model,
 	    const struct row_node *node);
 /*

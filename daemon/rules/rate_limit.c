@@ -32,7 +32,7 @@ rate_limit_failed(struct rate_limit *pace, int64_t now_ms, uint64_t seed)
 		pace->backoff_ms = RATE_LIMIT_BACKOFF_MAX_MS;
 }
 
-/* 2^(-i/16), scaled by 65536.  */
+/* 2^(-i/16), scaled by 65536. */
 static const int64_t halves[16] = {
 	65536, 62757, 60097, 57549, 55109, 52773, 50535, 48393,
 	46341, 44376, 42495, 40693, 38968, 37316, 35734, 34219
@@ -56,7 +56,7 @@ void
 flap_add(struct flap *flap, int64_t now_ms)
 {
 	flap->penalty = flap_penalty(flap, now_ms) + FLAP_POINTS;
-	/* Cap the penalty to limit suppression to four half-lives.  */
+	/* Cap the penalty to limit suppression to four half-lives. */
 	if (flap->penalty > FLAP_REUSE * 16)
 		flap->penalty = FLAP_REUSE * 16;
 	flap->at_ms = now_ms;

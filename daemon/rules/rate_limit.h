@@ -44,7 +44,7 @@ struct flap {
 	bool	suppressed;
 };
 
-/* Return the decayed penalty at now_ms.  */
+/* Return the decayed penalty at now_ms. */
 int64_t	flap_penalty(const struct flap *flap, int64_t now_ms);
 void	flap_add(struct flap *flap, int64_t now_ms);
 bool	flap_is_suppressed(const struct flap *flap, int64_t now_ms);

@@ -29,14 +29,14 @@ struct reply_row {
 	const char	*text;		/* one line, without a final period */
 };
 
-/* Return the reply with the given code, or NULL.  */
+/* Return the reply with the given code, or NULL. */
 const struct reply_row *reply_find(int number);
-/* Return row i in order of reply code, or NULL past the last row.  */
+/* Return row i in order of reply code, or NULL past the last row. */
 const struct reply_row *reply_at(size_t i);
-/* Return whether the code is 1xxx, which means success or nothing to do.  */
+/* Return whether the code is 1xxx, which means success or nothing to do. */
 bool	reply_is_done(int number);
 
-/* Return the role's name, or "none" if it is invalid.  */
+/* Return the role's name, or "none" if it is invalid. */
 const char *role_name(int role);
 /* Parse the name of a role that an account can have.  Returns it or -EINVAL. */
 int	role_of_account(const char *name);

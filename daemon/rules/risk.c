@@ -74,7 +74,7 @@ risk_of(const struct risk_case *input)
 enum plan_mode
 mode_of(const struct policy *policy, int64_t risk, int64_t confidence_ppm)
 {
-	/* A plan without risk needs no approval.  */
+	/* A plan without risk needs no approval. */
 	if (risk == 0)
 		return PLAN_MODE_AUTO;
 	if (risk >= policy->two_from)

@@ -13,7 +13,7 @@
 
 #include "rules/plan.h"
 
-/* A strategy is considered new for a class until it has this many trials.  */
+/* A strategy is considered new for a class until it has this many trials. */
 #define RISK_NOVEL_TRIALS	5
 
 struct risk_case {
@@ -44,19 +44,19 @@ struct risk {
 
 struct risk risk_of(const struct risk_case *input);
 
-/* The degree of automation for a fault class.  */
+/* The degree of automation for a fault class. */
 enum policy_stage {
 	POLICY_OBSERVE,		/* only report what would be done */
 	POLICY_PROPOSE,		/* operators approve plans */
 	POLICY_VETO,		/* low-risk plans start after a veto period */
-	/* Like POLICY_VETO, but the lowest-risk plans start at once.  */
+	/* Like POLICY_VETO, but the lowest-risk plans start at once. */
 	POLICY_AUTO
 };
 
 struct policy {
 	const char		*name;
 	enum policy_stage	 stage;
-	/* Risk limits in points, inclusive.  */
+	/* Risk limits in points, inclusive. */
 	int64_t			 auto_below;
 	int64_t			 veto_below;
 	int64_t			 two_from;
@@ -70,7 +70,7 @@ struct policy {
  */
 enum plan_mode mode_of(const struct policy *policy, int64_t risk,
 	    int64_t confidence_ppm);
-/* Return whether the policy's allow list permits the strategy.  */
+/* Return whether the policy's allow list permits the strategy. */
 bool	policy_allows(const struct policy *policy, const char *strategy);
 
 #endif

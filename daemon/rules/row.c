@@ -1,4 +1,4 @@
-/* Compare and serialize rows using their field descriptions.  */
+/* Compare and serialize rows using their field descriptions. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@
 #define FIELD_TEXT(field, size)	{ #field, OFFSET(field), size },
 #define FIELD_NUMBER(field)	{ #field, OFFSET(field), 0 },
 
-/* Each table has its own block, in which "row" has that table's type.  */
+/* Each table has its own block, in which "row" has that table's type. */
 const struct row_kind *
 row_kind(enum row_table table)
 {
@@ -99,7 +99,7 @@ row_bytes_free(struct row_bytes *bytes)
 void
 row_bytes_add(struct row_bytes *bytes, const void *data, size_t length)
 {
-	/* Start large enough for most rows, to avoid repeated growth.  */
+	/* Start large enough for most rows, to avoid repeated growth. */
 	if (vec_reserve(&bytes->bytes, &bytes->room,
 	    MAX(bytes->length + length, 4096)) != 0) {
 		bytes->failed = true;
@@ -157,7 +157,7 @@ row_bytes_row(struct row_bytes *bytes, enum row_table table, const void *row,
 	row_bytes_text(bytes, kind->name);
 	for (i = 0; i < first && i < count; i++)
 		add_field(bytes, &kind->fields[i], row);
-	/* Fields added by later versions are optional, so tag them by name.  */
+	/* Fields added by later versions are optional, so tag them by name. */
 	for (; i < kind->count && i < count; i++) {
 		if (is_empty(&kind->fields[i], row))
 			continue;

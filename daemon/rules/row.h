@@ -53,7 +53,7 @@ struct row_kind {
 	size_t			 bytes;		/* size of the struct */
 	bool			 kept;		/* also kept in memory */
 	size_t			 keys;
-	/* Number of trailing fields that later versions added.  */
+	/* Number of trailing fields that later versions added. */
 	size_t			 later;
 	size_t			 count;
 	const struct row_field	*fields;
@@ -61,10 +61,10 @@ struct row_kind {
 
 const struct row_kind *row_kind(enum row_table table);
 
-/* Compare the keys of two rows, with a result like that of strcmp().  */
+/* Compare the keys of two rows, with a result like that of strcmp(). */
 int	row_compare(enum row_table table, const void *left,
 	    const void *right);
-/* Return whether all fields are equal.  */
+/* Return whether all fields are equal. */
 bool	row_equal(enum row_table table, const void *left, const void *right);
 
 /* A growable buffer of bytes to hash. "failed" records a failed allocation. */

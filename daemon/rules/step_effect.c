@@ -23,7 +23,7 @@ curb_of(const struct plan_work *work, const char *target)
 	return curb;
 }
 
-/* Store the restriction, or delete its row if nothing is restricted.  */
+/* Store the restriction, or delete its row if nothing is restricted. */
 static void
 put_curb(struct plan_work *work, struct row_curb *curb)
 {
@@ -162,7 +162,7 @@ undrain_node(struct plan_work *work, const struct row_step *step,
 	char who[65];
 
 	snprintf(who, sizeof(who), "plan/%" PRId64, work->plan.id);
-	/* Leave the drain in place if an operator has taken it over.  */
+	/* Leave the drain in place if an operator has taken it over. */
 	if (before == NULL || before->drain == DRAIN_NONE ||
 	    strcmp(before->drain_who, who) != 0) {
 		return finish(work, result, "it is not drained by this plan",

@@ -26,7 +26,7 @@ struct strategy {
 	int64_t			 duration_ms;
 	int64_t			 cost_slot_s;
 	bool			 undo;		/* can be undone */
-	/* Parameters of the prior Beta distribution of the success rate.  */
+	/* Parameters of the prior Beta distribution of the success rate. */
 	int64_t			 a_milli;
 	int64_t			 b_milli;
 	const char		*help;
@@ -58,9 +58,9 @@ struct strategy_effect {
 	int64_t			level;
 };
 
-/* Return the strategy's effects as listed in strategies.def, or NULL.  */
+/* Return the strategy's effects as listed in strategies.def, or NULL. */
 const struct strategy_effect *strategy_effect(int64_t number);
-/* Return the strategy with the given number, or NULL.  */
+/* Return the strategy with the given number, or NULL. */
 const struct strategy *strategy_find(unsigned int number);
 /*
  * Return whether the strategy limits the impact of a fault without repairing
@@ -77,7 +77,7 @@ bool	strategy_relieves(int64_t number);
  * are excluded, so the result is the same in all versions.
  */
 const struct strategy *strategy_of_class(unsigned int class, size_t i);
-/* Like strategy_of_class(), but with LATER_REMEDY rows, for the planner.  */
+/* Like strategy_of_class(), but with LATER_REMEDY rows, for the planner. */
 const struct strategy *strategy_for(unsigned int class, size_t i);
 
 #endif

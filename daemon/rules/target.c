@@ -6,13 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Maximum lengths of the shortened names, including the hash suffix.  */
+/* Maximum lengths of the shortened names, including the hash suffix. */
 #define NODE_MAX	30
 #define BACKEND_MAX	(TARGET_BYTES - 2 - NODE_MAX)
-/* Length of a hash suffix such as "_0123abcd".  */
+/* Length of a hash suffix such as "_0123abcd". */
 #define DIGEST_MAX	9
 
-/* 32-bit FNV-1a.  */
+/* 32-bit FNV-1a. */
 static uint32_t
 digest_of(const char *name)
 {
@@ -23,7 +23,7 @@ digest_of(const char *name)
 	return digest;
 }
 
-/* Copy a name.  If it is too long, replace its tail with a hash suffix.  */
+/* Copy a name.  If it is too long, replace its tail with a hash suffix. */
 static void
 shorten_name(char *to, size_t most, const char *name)
 {

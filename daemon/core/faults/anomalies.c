@@ -14,11 +14,11 @@
 #include "rules/target.h"
 #include "store/usual_file.h"
 
-/* Clear an alarm after this long without data, e.g. for a removed backend.  */
+/* Clear an alarm after this long without data, e.g. for a removed backend. */
 #define UNJUDGED_MS	(5 * USUAL_PERIOD_MS)
-/* Use a low confidence, because an anomaly is not necessarily harmful.  */
+/* Use a low confidence, because an anomaly is not necessarily harmful. */
 #define CONFIDENCE_PPM	500000
-/* Metrics that contribute less than this share of the score are not named.  */
+/* Metrics that contribute less than this share of the score are not named. */
 #define NAMED_SHARE	0.1
 
 static void
@@ -35,7 +35,7 @@ save_baselines(const struct anomalies *tracker)
 	free(bytes);
 }
 
-/* Load saved baselines. Returns false unless they replace the current ones. */
+/* Load saved baselines.  Returns false unless they replace the current ones. */
 static bool
 load_baselines(struct anomalies *tracker, const void *bytes, size_t length,
     const char *from)
@@ -121,7 +121,7 @@ anomalies_start(struct anomalies *tracker, uv_loop_t *loop, const char *node,
 	tracker->sink = *sink;
 	(void)usual_file_begin(state_directory);
 	(void)load_file(tracker, USUAL_FILE_KEPT, "the local file");
-	/* The learner may have finished after the previous core exited.  */
+	/* The learner may have finished after the previous core exited. */
 	load_learned(tracker);
 	if (tracker->baselines.count == 0)
 		start_learner(tracker, loop);
@@ -130,7 +130,7 @@ anomalies_start(struct anomalies *tracker, uv_loop_t *loop, const char *node,
 void
 anomalies_stop(struct anomalies *tracker)
 {
-	/* Save nothing while learning, so that the next core resumes.  */
+	/* Save nothing while learning, so that the next core resumes. */
 	if (tracker->learner != NULL)
 		spawn_forget(tracker->learner);
 	else if (tracker->baselines.count > 0)
@@ -157,7 +157,7 @@ report_alarm(struct anomalies *tracker, struct anomalies_alarm *alarm,
 		*alarm = tracker->alarms[--tracker->alarm_count];
 }
 
-/* Format the causes, as in "load1 14.2 (usual 0.3)".  */
+/* Format the causes, as in "load1 14.2 (usual 0.3)". */
 static void
 describe_causes(char *text, size_t size, const char *backend,
     const struct usual_verdict *verdict)

@@ -39,11 +39,11 @@ struct anomalies {
 	struct baselines	 baselines;
 	struct anomalies_alarm	 alarms[BASELINES_MAX];	/* the active alarms */
 	size_t			 alarm_count;
-	/* Process that learns the baselines, or NULL.  */
+	/* Process that learns the baselines, or NULL. */
 	struct spawn		*learner;
-	/* Time of the next save; 0 if not scheduled.  */
+	/* Time of the next save; 0 if not scheduled. */
 	int64_t			 save_ms;
-	/* When to send the next copy to the members.  */
+	/* When to send the next copy to the members. */
 	int64_t			 share_ms;
 };
 
@@ -51,7 +51,7 @@ struct anomalies {
 void	anomalies_start(struct anomalies *tracker, uv_loop_t *loop,
 	    const char *node, const char *state_directory,
 	    const struct finding_sink *sink);
-/* Save and free the baselines.  */
+/* Save and free the baselines. */
 void	anomalies_stop(struct anomalies *tracker);
 void	anomalies_sample(struct anomalies *tracker, const struct sample *sample,
 	    const struct backend_status *backends, size_t count);

@@ -4,7 +4,7 @@
 
 #include "core/faults/faults_parts.h"
 
-/* Number of missed samples that make a gap.  */
+/* Number of missed samples that make a gap. */
 #define GAP_INTERVALS	5
 
 struct faults *

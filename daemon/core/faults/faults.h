@@ -21,15 +21,15 @@
 #include "detect/detect.h"
 #include "shm/progress_table.h"
 
-/* Intervals between keepalive reports, and between full reports.  */
+/* Intervals between keepalive reports, and between full reports. */
 #define FAULTS_REPORT_MS	5000
 #define FAULTS_WHOLE_MS		60000
-/* Interval at which the figures in the findings' texts are updated.  */
+/* Interval at which the figures in the findings' texts are updated. */
 #define FAULTS_TEXT_MS		10000
-/* The predictors' state file, and the minimum interval between saves.  */
+/* The predictors' state file, and the minimum interval between saves. */
 #define FAULTS_FILE		"predictors"
 #define FAULTS_SAVE_MS		900000
-/* The most model.failing faults that one backend can have.  */
+/* The most model.failing faults that one backend can have. */
 #define FAULTS_FAILING_MAX	8
 
 struct faults;
@@ -47,7 +47,7 @@ void	faults_free(struct faults *faults);
  * file is logged and replaced.
  */
 void	faults_load_state(struct faults *faults, const char *directory);
-/* Read the round-trip times to other nodes from the member table.  */
+/* Read the round-trip times to other nodes from the member table. */
 void	faults_read_round_trips(struct faults *faults,
 	    const struct table_image *members);
 
@@ -65,7 +65,7 @@ void	faults_set_interval(struct faults *faults, int64_t interval_ms);
  */
 void	faults_set_config(struct faults *faults, const struct config *config);
 
-/* Set the cluster's feature level.  Newer fault classes are not reported.  */
+/* Set the cluster's feature level.  Newer fault classes are not reported. */
 void	faults_set_level(struct faults *faults, int64_t level);
 
 /*
@@ -75,13 +75,13 @@ void	faults_set_level(struct faults *faults, int64_t level);
 void	faults_set_replicas(struct faults *faults,
 	    const struct copy_wanted *copies, size_t count);
 
-/* The observations that accompany the host sample.  */
+/* The observations that accompany the host sample. */
 struct faults_input {
 	const struct sample_device	*gpus;
 	size_t				 gpu_count;
 	const struct backend_status	*backends;
 	size_t				 backend_count;
-	/* NULL if model files are not being checked.  */
+	/* NULL if model files are not being checked. */
 	const struct scrub_report	*scrubbed;
 };
 
@@ -91,12 +91,12 @@ void	faults_sample(struct faults *faults, const struct sample *sample,
 /* After a sample, copy the message of each crashed backend into its finding. */
 void	faults_explain_crashes(struct faults *faults,
 	    const struct table_image *backends);
-/* After a sample, make the model.failing findings match the router's rows.  */
+/* After a sample, make the model.failing findings match the router's rows. */
 void	faults_check_failing(struct faults *faults,
 	    const struct progress_row *rows, size_t count);
-/* Accept a finding from another detector; usable as a struct finding_sink.  */
+/* Accept a finding from another detector; usable as a struct finding_sink. */
 void	faults_add_finding(void *faults, const struct finding *finding);
-/* Return true if a canary would help to judge the backend.  */
+/* Return true if a canary would help to judge the backend. */
 bool	faults_want_canary(const struct faults *faults,
 	    const char *backend);
 /*

@@ -1,4 +1,4 @@
-/* Raises model.damaged for models in which the scrub found a damaged file.  */
+/* Raises model.damaged for models in which the scrub found a damaged file. */
 #include "config/backend_kind.h"
 #include "core/faults/faults_parts.h"
 #include "schedule/model_name.h"
@@ -38,7 +38,7 @@ faults_check_files(struct faults *faults, const struct faults_input *seen)
 		for (j = 0; j < seen->backend_count; j++)
 			report_damage(faults, &seen->backends[j],
 			    &seen->scrubbed->damage[i]);
-	/* Clear the findings of all models that are no longer damaged.  */
+	/* Clear the findings of all models that are no longer damaged. */
 	for (i = 0; i < faults->looked_count; i++)
 		if (faults->looked[i].seen && !faults->looked[i].damaged)
 			faults_set_condition(faults, &faults->looked[i],

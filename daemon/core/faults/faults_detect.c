@@ -1,4 +1,4 @@
-/* Runs each sample through the detectors and stores their findings.  */
+/* Runs each sample through the detectors and stores their findings. */
 #include <assert.h>
 #include <errno.h>
 #include <math.h>
@@ -13,11 +13,11 @@
 #include "process/log.h"
 #include "rules/model.h"
 
-/* Maximum number of peers with the same model to compare a backend with.  */
+/* Maximum number of peers with the same model to compare a backend with. */
 #define PEERS_MAX	16
-/* The NVML clock event reasons for power, thermal and hardware throttling.  */
+/* The NVML clock event reasons for power, thermal and hardware throttling. */
 #define THROTTLE_REASONS	0xec
-/* Separators in a backend's list of model names.  */
+/* Separators in a backend's list of model names. */
 #define NAME_ENDS	", \t"
 
 /* Extend the array by one zeroed element.  Returns NULL if out of memory. */
@@ -60,7 +60,7 @@ store_finding(struct faults *faults, const struct finding *finding,
 	memcpy(standing->text, finding->text, sizeof(standing->text));
 }
 
-/* Drop limit-reached events that have expired or exceed the given count.  */
+/* Drop limit-reached events that have expired or exceed the given count. */
 static void
 forget_reached(struct faults *faults, size_t most)
 {
@@ -85,7 +85,7 @@ record_reached(struct faults *faults, const struct finding *finding,
 	    finding->number, place->object, place->device);
 	struct finding_reached *more;
 
-	/* The event has occurred, so it no longer has a probability.  */
+	/* The event has occurred, so it no longer has a probability. */
 	if (standing != NULL)
 		standing->probability_ppm = 0;
 	forget_reached(faults, FINDINGS_REACHED_MAX - 1);
@@ -193,7 +193,7 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	more = &faults->looked[faults->looked_count];
 	str_copy(more->object, sizeof(more->object), subject->object);
 	str_copy(more->device, sizeof(more->device), subject->device);
-	/* Keep an entry even if no detector applies to the object.  */
+	/* Keep an entry even if no detector applies to the object. */
 	if (detect_new(&more->detect, &paced) == -ENOMEM)
 		return NULL;
 	if (more->detect != NULL &&
@@ -286,7 +286,7 @@ share_a_model(const struct backend_status *one,
 	return false;
 }
 
-/* Collect the time per token of other local backends that share a model.  */
+/* Collect the time per token of other local backends that share a model. */
 static size_t
 collect_peer_tpot(const struct backend_status *backends, size_t count,
     size_t which, double tpot_ms[PEERS_MAX])
@@ -311,7 +311,7 @@ static const enum judge_canary canaries[] = {
 	[CANARY_OUTCOME_WRONG] = CANARY_WRONG,
 };
 
-/* Return the load of the busiest GPU, or NaN if unknown.  */
+/* Return the load of the busiest GPU, or NaN if unknown. */
 static double
 max_gpu_load(const struct faults_input *seen)
 {
@@ -323,7 +323,7 @@ max_gpu_load(const struct faults_input *seen)
 	return busy;
 }
 
-/* Return the backend's CPU load, or its GPU load if that is higher.  */
+/* Return the backend's CPU load, or its GPU load if that is higher. */
 static double
 get_work_percent(const struct faults_input *seen,
     const struct backend_status *status)
@@ -377,13 +377,13 @@ step_backend(struct faults *faults, const struct faults_input *seen,
 	row.peer_tpot_ms = peers_ms;
 	if (status->hang != NULL) {
 		hang = *status->hang;
-		/* A GPU whose load is unknown may be working.  */
+		/* A GPU whose load is unknown may be working. */
 		hang.processes.gpu_works =
 		    !(max_gpu_load(seen) < JUDGE_WORK_PERCENT);
 		row.hang = &hang;
 		if (hang.processes.on_gpu)
 			read_clocks(seen, &row);
-		/* Workers that drover cannot see may be using the GPU.  */
+		/* Workers that drover cannot see may be using the GPU. */
 		hang.processes.on_gpu |= seen->gpu_count > 0 &&
 		    isnan(status->value[BACKEND_METRIC_memory_gpu]);
 	}
@@ -392,13 +392,13 @@ step_backend(struct faults *faults, const struct faults_input *seen,
 	if (looked == NULL)
 		return;
 	detect_judge(looked->detect, &row, &sink);
-	/* The server may have started since it last refused a connection.  */
+	/* The server may have started since it last refused a connection. */
 	looked->down = status->state == DROVER_BACKEND_STATE_DOWN &&
 	    !(status->refuses && status->listens);
 	looked->wants_canary = detect_wants_canary(looked->detect, &row);
 }
 
-/* If the server does not respond, the state of its models is unknown.  */
+/* If the server does not respond, the state of its models is unknown. */
 static enum verdict
 is_missing(const struct backend_status *status, const char *model)
 {
@@ -409,7 +409,7 @@ is_missing(const struct backend_status *status, const char *model)
 	    VERDICT_BAD;
 }
 
-/* Return the pending request for this replica, or NULL if there is none.  */
+/* Return the pending request for this replica, or NULL if there is none. */
 static const struct copy_wanted *
 find_wanted_copy(const struct faults *faults, const char *backend,
     const char *model)
@@ -498,11 +498,11 @@ step_model(struct faults *faults, const struct backend_status *status,
 	faults_set_condition(faults, faults_track_model(faults, status->name,
 	    model), FAULT_MODEL_MISSING, is_missing(status, model),
 	    "the model should be loaded but is not");
-	/* The model may also have a replica target.  */
+	/* The model may also have a replica target. */
 	step_copy(faults, status->name, model);
 }
 
-/* The configuration lists the models in a single string.  */
+/* The configuration lists the models in a single string. */
 static void
 step_models(struct faults *faults, const struct backend_status *status,
     const char *names)
@@ -557,7 +557,7 @@ clear_unwanted(struct faults *faults)
 	}
 }
 
-/* Remove objects that have disappeared, and clear their findings.  */
+/* Remove objects that have disappeared, and clear their findings. */
 static void
 forget_gone(struct faults *faults, int64_t now_ms)
 {
@@ -577,7 +577,7 @@ forget_gone(struct faults *faults, int64_t now_ms)
 	}
 }
 
-/* Rebuild the list of objects for which predictions can be made.  */
+/* Rebuild the list of objects for which predictions can be made. */
 static void
 list_predictable(struct faults *faults)
 {
@@ -604,13 +604,13 @@ list_predictable(struct faults *faults)
 	}
 }
 
-/* Start a new detector run at the first sample after a start or reset.  */
+/* Start a new detector run at the first sample after a start or reset. */
 static void
 start_run(struct faults *faults)
 {
 	if (faults->findings.run != 0)
 		return;
-	/* Derive a run identifier that differs from those of earlier runs.  */
+	/* Derive a run identifier that differs from those of earlier runs. */
 	faults->findings.run = faults->wall_ms + faults->looked_ms;
 	faults->findings.begun_ms = faults->looked_ms;
 	faults->findings.gap_ms = faults->gap_ms;

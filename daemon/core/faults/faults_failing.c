@@ -1,4 +1,4 @@
-/* Raise model.failing for the models that the local router reports.  */
+/* Raise model.failing for the models that the local router reports. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 #include "rules/line.h"
 #include "schedule/alias_list.h"
 
-/* Confidence is high, because the server has returned the error repeatedly.  */
+/* Confidence is high, because the server has returned the error repeatedly. */
 #define CONFIDENCE_PPM	990000
 
 static bool

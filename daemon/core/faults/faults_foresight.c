@@ -1,4 +1,4 @@
-/* The predictors' inputs, and the file that holds their learned state.  */
+/* The predictors' inputs, and the file that holds their learned state. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -30,13 +30,13 @@ faults_configure(struct faults *faults, const struct config *config)
 	    config->fault_tolerance.predictive_detection.prediction_interval_ms;
 	settings->window_ms = (int64_t)
 	    config->fault_tolerance.predictive_detection.window_size_ms;
-	/* Rebuild the object list if the enabled predictors changed.  */
+	/* Rebuild the object list if the enabled predictors changed. */
 	faults->others |= before.trends != settings->trends ||
 	    before.levels != settings->levels ||
 	    before.events != settings->events;
 }
 
-/* Use the lowest round-trip time, which is unaffected by one stalled peer.  */
+/* Use the lowest round-trip time, which is unaffected by one stalled peer. */
 void
 faults_read_round_trips(struct faults *faults,
     const struct table_image *members)
@@ -56,7 +56,7 @@ faults_read_round_trips(struct faults *faults,
 static int
 load_state(struct faults *faults)
 {
-	/* Allow for the NUL, and one more byte to detect a longer file.  */
+	/* Allow for the NUL, and one more byte to detect a longer file. */
 	char bytes[sizeof(struct foresight_image) + 2];
 	ssize_t length = file_read_text(faults->file, 0, bytes, sizeof(bytes));
 
@@ -81,7 +81,7 @@ faults_load_state(struct faults *faults, const char *directory)
 		    error == -EBADMSG ? "damaged" :
 		    error == -ESTALE ? "written by another version" :
 		    strerror(-error));
-	/* Overwrite an unusable file, so that the warning is not repeated.  */
+	/* Overwrite an unusable file, so that the warning is not repeated. */
 	if (error == -EBADMSG || error == -ESTALE)
 		faults->foresight.revision++;
 	faults_save(faults, true);

@@ -1,10 +1,10 @@
-/* Detects models that have moved off the GPU, and unclaimed GPU memory.  */
+/* Detects models that have moved off the GPU, and unclaimed GPU memory. */
 #include <math.h>
 #include <stdio.h>
 
 #include "core/faults/faults_parts.h"
 
-/* A drop of this much in a model's share in GPU memory is a fault.  */
+/* A drop of this much in a model's share in GPU memory is a fault. */
 #define FELL_SHARE	0.2
 
 static double
@@ -14,7 +14,7 @@ get_gpu_share(const struct backend_model *model)
 	    model->memory_bytes : NAN;
 }
 
-/* A model that was never in GPU memory is assumed to be a CPU model.  */
+/* A model that was never in GPU memory is assumed to be a CPU model. */
 static void
 check_model(struct faults *faults, const struct backend_status *status,
     const struct backend_model *model)

@@ -1,4 +1,4 @@
-/* Query the hang detector's verdict on a local backend.  */
+/* Query the hang detector's verdict on a local backend. */
 #include <stdio.h>
 
 #include "core/faults/faults_parts.h"

@@ -10,7 +10,7 @@
 #include "core/faults/faults.h"
 #include "detect/foresight.h"
 
-/* A monitored object: the node, a device, a backend or a model.  */
+/* A monitored object: the node, a device, a backend or a model. */
 struct faults_object {
 	struct detect	*detect;	/* NULL if no detector applies */
 	char		 object[FINDING_NAME_MAX];
@@ -22,7 +22,7 @@ struct faults_object {
 	bool		 wanted;	/* the model should be present */
 	bool		 damaged;	/* model was damaged in the last
 					   sample */
-	/* Highest fraction of the model seen in GPU memory.  */
+	/* Highest fraction of the model seen in GPU memory. */
 	double		 gpu_share;
 };
 
@@ -34,9 +34,9 @@ struct faults {
 	bool		 others;	/* objects were added or removed */
 	int64_t		 looked_ms; /* time of the last sample; -1 if none */
 	int64_t		 wall_ms;	/* wall time of that sample */
-	/* findings.run is 0 before the first sample.  */
+	/* findings.run is 0 before the first sample. */
 	struct findings	 findings;
-	/* Sequence number of the last limit-reached event.  */
+	/* Sequence number of the last limit-reached event. */
 	int64_t		 number;
 	char		*report;	/* last regular report */
 	char		*whole;		/* last requested full report */
@@ -45,12 +45,12 @@ struct faults {
 	int64_t		 report_ms;
 	int64_t		 text_ms;	/* time of the last text update */
 	bool		 failed; /* an allocation failure has been logged */
-	/* Configuration that lists the models to keep loaded, or NULL.  */
+	/* Configuration that lists the models to keep loaded, or NULL. */
 	const struct config *wanted;
 	const struct copy_wanted *copies;
 	size_t		 copy_count;
 	struct foresight foresight;
-	/* File with the predictors' state, or "".  */
+	/* File with the predictors' state, or "". */
 	char		 file[PATH_MAX];
 	uint64_t	 saved; /* revision of the state saved in that file */
 	int64_t		 saved_ms;	/* time of the last attempt to save */
@@ -60,7 +60,7 @@ struct faults {
 	struct finding_sink tap;
 };
 
-/* Apply the predictive_detection settings.  */
+/* Apply the predictive_detection settings. */
 void	faults_configure(struct faults *faults, const struct config *config);
 /*
  * Save the predictors' state if it has changed.  Unless "now" is true, saves
@@ -70,7 +70,7 @@ void	faults_save(struct faults *faults, bool now);
 /* Find or add a model of a local backend.  Returns NULL if out of memory. */
 struct faults_object *faults_track_model(struct faults *faults,
 	    const char *backend, const char *model);
-/* Keep tracking a model if it has been in GPU memory, or return NULL.  */
+/* Keep tracking a model if it has been in GPU memory, or return NULL. */
 struct faults_object *faults_keep_model(struct faults *faults,
 	    const char *backend, const char *model);
 /* Find a tracked object or one of its devices.  Returns NULL if absent. */
@@ -80,13 +80,13 @@ struct faults_object *faults_find_object(const struct faults *faults,
 void	faults_set_condition(struct faults *faults,
 	    struct faults_object *looked,
 	    enum fault_class class, enum verdict verdict, const char *text);
-/* Check whether the models of a backend are still in GPU memory.  */
+/* Check whether the models of a backend are still in GPU memory. */
 void	faults_check_gpus(struct faults *faults,
 	    const struct backend_status *status);
 /* Check for damaged model files.  Call after all other checks of a sample. */
 void	faults_check_files(struct faults *faults,
 	    const struct faults_input *seen);
-/* Return the bytes of GPU memory that no backend claims, or NaN.  */
+/* Return the bytes of GPU memory that no backend claims, or NaN. */
 double	faults_count_unclaimed(const struct faults_input *seen, size_t gpu);
 
 #endif

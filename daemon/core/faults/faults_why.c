@@ -1,4 +1,4 @@
-/* Copy the error message of a backend that is down into its finding.  */
+/* Copy the error message of a backend that is down into its finding. */
 #include <string.h>
 
 #include <drover/rows.h>

@@ -10,7 +10,7 @@
 #include "detect/fault.h"
 #include "rules/line.h"
 
-/* The largest valid age or horizon, ten years.  */
+/* The largest valid age or horizon, ten years. */
 #define AGE_MAX_MS	INT64_C(315360000000)
 
 void
@@ -73,7 +73,7 @@ findings_set_place(struct finding_place *place, const char *object,
 	put_line(place->device, sizeof(place->device), device);
 }
 
-/* Return the time elapsed since at_ms, or 0 if that is in the future.  */
+/* Return the time elapsed since at_ms, or 0 if that is in the future. */
 static json_int_t
 age_of(int64_t at_ms, int64_t now_ms)
 {
@@ -217,7 +217,7 @@ read_line(struct findings_reading *reading, const char *name, char *to,
 		memcpy(to, text, length + 1);
 }
 
-/* A node may only report on itself.  */
+/* A node may only report on itself. */
 static void
 read_place(struct findings_reading *reading, struct finding_place *place)
 {
@@ -271,7 +271,7 @@ read_ahead(struct findings_reading *reading, void *row)
 	return true;
 }
 
-/* Parse an array, keeping the rows that read() accepts, and count them.  */
+/* Parse an array, keeping the rows that read() accepts, and count them. */
 static size_t
 read_list(struct findings_reading *reading, const json_t *list, size_t most,
     size_t row_bytes, bool (*read)(struct findings_reading *reading, void *row),

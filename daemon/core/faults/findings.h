@@ -30,23 +30,23 @@
 #define FINDINGS_TEXT_BYTES	160
 #define FINDINGS_KEEP_MS	600000
 
-/* The subject of a finding: "n1" or "n1/ollama", and a device of it or "".  */
+/* The subject of a finding: "n1" or "n1/ollama", and a device of it or "". */
 struct finding_place {
 	char	object[TARGET_BYTES];
 	char	device[TARGET_BYTES];
 };
 
-/* An active finding: the latest evidence for one class, object and device.  */
+/* An active finding: the latest evidence for one class, object and device. */
 struct finding_standing {
 	struct finding_place	place;
 	enum fault_class	class;
 	int64_t			since_ms;
 	int64_t			confidence_ppm;
-	/* Measured value, or FINDING_NO_VALUE.  */
+	/* Measured value, or FINDING_NO_VALUE. */
 	int64_t			value_milli;
-	/* Threshold, or FINDING_NO_VALUE.  */
+	/* Threshold, or FINDING_NO_VALUE. */
 	int64_t			threshold_milli;
-	/* Set for predictions; otherwise 0.  */
+	/* Set for predictions; otherwise 0. */
 	int64_t			probability_ppm;
 	int64_t			horizon_ms;
 	char			text[FINDINGS_TEXT_BYTES];
@@ -73,7 +73,7 @@ struct findings {
 						   run */
 	int64_t			 revision;	/* increases with each change */
 	int64_t			 begun_ms;	/* start of the run */
-	/* A node that is silent for this long is no longer being monitored.  */
+	/* A node that is silent for this long is no longer being monitored. */
 	int64_t			 gap_ms;
 	int64_t			 level;		/* feature level; 0 if
 						   unknown */
@@ -81,20 +81,20 @@ struct findings {
 	size_t			 standing_count;
 	struct finding_reached	*reached;	/* oldest first */
 	size_t			 reached_count;
-	/* The subjects for which predictions are made.  */
+	/* The subjects for which predictions are made. */
 	struct finding_place	*ahead;
 	size_t			 ahead_count;
 };
 
 void	findings_free(struct findings *findings);
-/* Return the active finding for a class, object and device, or NULL.  */
+/* Return the active finding for a class, object and device, or NULL. */
 struct finding_standing *findings_find(const struct findings *findings,
 	    int64_t class, const char *object, const char *device);
-/* Return true if predictions are made for this object and device.  */
+/* Return true if predictions are made for this object and device. */
 bool	findings_has_predictor(const struct findings *findings,
 	    const char *object, const char *device);
 
-/* Set the object and device, truncating and sanitizing their names.  */
+/* Set the object and device, truncating and sanitizing their names. */
 void	findings_set_place(struct finding_place *place, const char *object,
 	    const char *device);
 

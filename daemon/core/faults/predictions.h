@@ -16,7 +16,7 @@
 #include "rules/entry.h"
 #include "rules/model.h"
 
-/* A prediction is updated when its probability has changed by this much.  */
+/* A prediction is updated when its probability has changed by this much. */
 #define PREDICTIONS_MOVED_PPM	50000
 
 /*
@@ -52,7 +52,7 @@ bool	predictions_build_outage(const struct cluster_state *model,
  */
 const char *predictions_check_accuracy(const struct config *config,
 	    const struct cluster_state *model, int64_t class);
-/* Return true if the prediction's horizon and grace period have passed.  */
+/* Return true if the prediction's horizon and grace period have passed. */
 bool	predictions_is_due(const struct row_prediction *one,
 	    int64_t cluster_ms);
 

@@ -51,7 +51,7 @@ reconcile_find_finding(const struct reconcile_finding *findings, size_t count,
 	return NULL;
 }
 
-/* Return the index of the node, or the index at which to insert it.  */
+/* Return the index of the node, or the index at which to insert it. */
 static size_t
 find_index(const struct reconciler *watch, const char *node)
 {
@@ -92,7 +92,7 @@ add_node(struct reconciler *watch, const char *node)
 	return one;
 }
 
-/* Handle a report which says that nothing has changed.  */
+/* Handle a report which says that nothing has changed. */
 static int
 accept_keepalive(struct reconcile_node *one, const struct findings *findings,
     int64_t now_ms)
@@ -108,7 +108,7 @@ static void
 accept_full_report(struct reconcile_node *one, const struct findings *findings,
     int64_t now_ms)
 {
-	/* Reset the state if the node's detectors have restarted.  */
+	/* Reset the state if the node's detectors have restarted. */
 	if (one->findings.run != findings->run) {
 		one->met_ms = -1;
 		one->told = 0;

@@ -24,26 +24,26 @@
 #include "core/state/shared.h"
 #include "lib/time_scale.h"
 
-/* Interval at which the evidence for an active fault is refreshed.  */
+/* Interval at which the evidence for an active fault is refreshed. */
 #define RECONCILE_REFRESH_MS	60000
-/* The minimum interval between entries for a finding whose wording changes.  */
+/* The minimum interval between entries for a finding whose wording changes. */
 #define RECONCILE_TEXT_MS		3000
-/* Time allowed for restarted detectors to find earlier faults again.  */
+/* Time allowed for restarted detectors to find earlier faults again. */
 #define RECONCILE_GRACE_MS	policy_time(120000)
-/* How long to skip a node after an entry about it was rejected.  */
+/* How long to skip a node after an entry about it was rejected. */
 #define RECONCILE_PAUSE_MS	60000
-/* Maximum number of entries between two samples.  */
+/* Maximum number of entries between two samples. */
 #define RECONCILE_BURST_MAX	64
 
 struct reconciler;
 
-/* A finding that the leader itself makes about a node or an object on it.  */
+/* A finding that the leader itself makes about a node or an object on it. */
 struct reconcile_finding {
 	char			node[TARGET_BYTES];
 	struct finding_standing	standing;
 };
 
-/* Return the matching finding, or NULL.  */
+/* Return the matching finding, or NULL. */
 const struct reconcile_finding *reconcile_find_finding(
 	    const struct reconcile_finding *findings, size_t count,
 	    int64_t class, const char *object, const char *device);
@@ -55,7 +55,7 @@ struct reconcile_calls {
 	 */
 	int64_t	(*room_milli)(void *context, int64_t class,
 		    const char *target);
-	/* Schedule a call of reconcile_propose().  May be NULL.  */
+	/* Schedule a call of reconcile_propose().  May be NULL. */
 	void	(*soon)(void *context);
 	/*
 	 * Return true if the member's state differs from that of the others.
@@ -70,10 +70,10 @@ struct reconcile_calls {
 	 * is over.  May be NULL.
 	 */
 	bool	(*disproves)(void *context, const struct row_fault *fault);
-	/* Like placed(), for the findings in availability.h.  */
+	/* Like placed(), for the findings in availability.h. */
 	const struct reconcile_finding *(*unavailable)(void *context,
 		    size_t *count);
-	/* The published fault table, or NULL; see wording.h.  */
+	/* The published fault table, or NULL; see wording.h. */
 	struct table_image *shown;
 };
 
@@ -94,31 +94,31 @@ void	reconcile_free(struct reconciler *watch);
  */
 int	reconcile_store_report(struct reconciler *watch, const char *node,
 	    const void *bytes, size_t length, int64_t now_ms);
-/* Drop the findings of a node that was removed from the cluster.  */
+/* Drop the findings of a node that was removed from the cluster. */
 void	reconcile_forget_node(struct reconciler *watch, const char *node);
 
-/* On the leader, propose the next entry that is due, if any.  */
+/* On the leader, propose the next entry that is due, if any. */
 void	reconcile_propose(struct reconciler *watch, struct shared *shared,
 	    int64_t now_ms);
 
-/* Return true if the plan's fault is still detected or cannot be checked.  */
+/* Return true if the plan's fault is still detected or cannot be checked. */
 bool	reconcile_fault_persists(const struct reconciler *watch,
 	    const struct cluster_state *model,
 	    const struct row_plan *plan, int64_t now_ms);
-/* Return true if the fault is currently detected.  */
+/* Return true if the fault is currently detected. */
 bool	reconcile_is_detected(const struct reconciler *watch,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
-/* Return true if the fault is certainly no longer detected.  */
+/* Return true if the fault is certainly no longer detected. */
 bool	reconcile_is_cleared(const struct reconciler *watch,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
-/* Return true for the classes that the leader detects from the model rows.  */
+/* Return true for the classes that the leader detects from the model rows. */
 bool	reconcile_is_replica_class(int64_t class);
-/* Return the text that the fault's node now reports for it, or NULL.  */
+/* Return the text that the fault's node now reports for it, or NULL. */
 const char *reconcile_get_text(const struct reconciler *watch,
 	    const struct row_fault *fault);
-/* Return when the node was last checked for this class, or -1 if never.  */
+/* Return when the node was last checked for this class, or -1 if never. */
 int64_t	reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
 	    const char *node, int64_t now_ms);
 
@@ -130,7 +130,7 @@ int64_t	reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
 bool	reconcile_build_entry(struct reconciler *watch,
 	    const struct cluster_state *model,
 	    int64_t cluster_ms, int64_t now_ms, struct entry *entry);
-/* Record the result of proposing that entry.  */
+/* Record the result of proposing that entry. */
 void	reconcile_record_result(struct reconciler *watch,
 	    const struct rules_result *result);
 

@@ -1,4 +1,4 @@
-/* Compares the nodes' findings with the shared state.  */
+/* Compares the nodes' findings with the shared state. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -12,10 +12,10 @@
 #include "rules/kind.h"
 #include "rules/plan_work.h"
 
-/* Confidence of the findings that the leader makes itself.  */
+/* Confidence of the findings that the leader makes itself. */
 #define FOUND_HERE_PPM	990000
 
-/* The context of one comparison.  */
+/* The context of one comparison. */
 struct comparison {
 	struct reconciler	*watch;
 	const struct cluster_state	*model;
@@ -51,7 +51,7 @@ is_disproved(const struct reconciler *watch, const struct reconcile_node *one,
 	    watch->calls.disproves(watch->calls.context, fault);
 }
 
-/* Return true if a false-alarm threshold suppresses the finding.  */
+/* Return true if a false-alarm threshold suppresses the finding. */
 static bool
 is_barred(const struct cluster_state *model,
     const struct finding_standing *standing, int64_t now_ms)
@@ -75,7 +75,7 @@ is_found(const struct reconcile_node *one, const struct cluster_state *model,
 	return standing != NULL && !is_barred(model, standing, now_ms);
 }
 
-/* Return true for the classes that the leader detects itself.  */
+/* Return true for the classes that the leader detects itself. */
 static bool
 is_found_here(int64_t class)
 {
@@ -134,7 +134,7 @@ reconcile_is_cleared(const struct reconciler *watch,
 	    reconcile_node_is_down(model, fault->node) ||
 	    is_found(one, model, fault, now_ms))
 		return false;
-	/* A finding below its false-alarm threshold needs no grace period.  */
+	/* A finding below its false-alarm threshold needs no grace period. */
 	return would_be_found(one, fault, now_ms) ||
 	    is_disproved(watch, one, fault) || findings_find(
 	    &one->findings, fault->class, fault->target, fault->device) != NULL;
@@ -184,7 +184,7 @@ begin_entry(struct comparison *pass, const char *node, const char *finder)
 		.origin = "", .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 }
 
-/* Return true if the cluster's feature level supports the fault class.  */
+/* Return true if the cluster's feature level supports the fault class. */
 static bool
 all_voters_know(const struct comparison *pass, enum fault_class class)
 {
@@ -218,7 +218,7 @@ build_text(const struct comparison *pass,
 	return pass->watch->text;
 }
 
-/* Return true if the effector has refused something since the text was set.  */
+/* Return true if the effector has refused something since the text was set. */
 static bool
 lacks_refusal(const struct comparison *pass,
     const struct finding_standing *standing, const struct row_fault *fault)
@@ -229,7 +229,7 @@ lacks_refusal(const struct comparison *pass,
 	    wording_get_reason(build_text(pass, standing))[0] != '\0';
 }
 
-/* Return true if the shared state does not yet reflect the finding.  */
+/* Return true if the shared state does not yet reflect the finding. */
 static bool
 needs_update(const struct comparison *pass,
     const struct finding_standing *standing)
@@ -332,7 +332,7 @@ describe_node_finding(struct comparison *pass, enum fault_class class,
 	}
 }
 
-/* Return the class of the node's fault, or FAULT_NONE.  */
+/* Return the class of the node's fault, or FAULT_NONE. */
 static enum fault_class
 get_node_class(const struct comparison *pass, const struct row_node *row)
 {
@@ -345,7 +345,7 @@ get_node_class(const struct comparison *pass, const struct row_node *row)
 	    FAULT_STATE_DIVERGED : FAULT_NONE;
 }
 
-/* Check for faults that a node cannot report about itself.  */
+/* Check for faults that a node cannot report about itself. */
 static bool
 next_found_here(struct comparison *pass)
 {
@@ -389,7 +389,7 @@ next_of_replicas(struct comparison *pass, enum fault_class class)
 	return false;
 }
 
-/* Take the nodes in turn, so that a busy one cannot starve the others.  */
+/* Take the nodes in turn, so that a busy one cannot starve the others. */
 static bool
 next_finding(struct comparison *pass)
 {
@@ -426,7 +426,7 @@ has_stayed_up(const struct comparison *pass, const struct row_fault *fault)
 	    pass->cluster_ms - row->state_ms >= policy_time(kind->clear_ms);
 }
 
-/* Return the kind of entry that is due to end the fault, or 0.  */
+/* Return the kind of entry that is due to end the fault, or 0. */
 static enum entry_kind
 get_ending_kind(const struct comparison *pass, const struct row_fault *fault)
 {
@@ -466,7 +466,7 @@ next_ending(struct comparison *pass)
 			continue;
 		*pass->entry = (struct entry){ .kind = (uint16_t)kind };
 		(void)entry_add_number(pass->entry, ARGUMENT_ID, fault->id);
-		/* Log the last measurements for nodes that missed them.  */
+		/* Log the last measurements for nodes that missed them. */
 		if (kind == ENTRY_FAULT_CLEAR && fault->text[0] != '\0')
 			(void)entry_add_text(pass->entry, ARGUMENT_TEXT,
 			    wording_of_fault(pass->watch->text,
@@ -525,7 +525,7 @@ next_reached(struct comparison *pass)
 	return false;
 }
 
-/* Return true if the node's detectors could have predicted an outage.  */
+/* Return true if the node's detectors could have predicted an outage. */
 static bool
 could_predict(const struct reconcile_node *one)
 {
@@ -586,7 +586,7 @@ is_known(const struct comparison *pass, const struct row_prediction *one,
 	return pass->now_ms - since_ms >= RECONCILE_GRACE_MS;
 }
 
-/* Settle expired predictions.  This must run after next_reached().  */
+/* Settle expired predictions.  This must run after next_reached(). */
 static bool
 next_due(struct comparison *pass)
 {
@@ -626,7 +626,7 @@ start_comparison(struct comparison *pass)
 			watch->nodes[i].met_ms = pass->cluster_ms;
 }
 
-/* Entries that clear or settle rows come first, to free space for new ones.  */
+/* Entries that clear or settle rows come first, to free space for new ones. */
 bool
 reconcile_build_entry(struct reconciler *watch,
     const struct cluster_state *model,

@@ -14,13 +14,13 @@ struct reconcile_node {
 	char		node[65];
 	struct findings	findings;
 	int64_t		taken_ms;	/* time of the last report */
-	/* Cluster time when the leader first saw this run, or -1.  */
+	/* Cluster time when the leader first saw this run, or -1. */
 	int64_t		met_ms;
 	/* Sequence number of the last limit-reached event that was recorded. */
 	int64_t		told;
 	int64_t		down_ms;	/* cluster time of the last recorded
 					   outage */
-	/* Propose nothing new for this node before this time.  */
+	/* Propose nothing new for this node before this time. */
 	int64_t		paused_ms;
 };
 
@@ -31,44 +31,44 @@ struct reconciler {
 	size_t			 count;
 	size_t			 room;
 	size_t			 turn; /* index of the node to check first */
-	/* Time of the first check as leader, or -1.  */
+	/* Time of the first check as leader, or -1. */
 	int64_t			 begun_ms;
-	/* Propose no placement entries before this time.  */
+	/* Propose no placement entries before this time. */
 	int64_t			 paused_ms;
-	/* The remaining fields describe the current proposal.  */
+	/* The remaining fields describe the current proposal. */
 
-	/* The node that the entry concerns.  */
+	/* The node that the entry concerns. */
 	char			 asked[65];
 	char			 caller[ENTRY_NAME_MAX + 1];
 	char			 request[ENTRY_NAME_MAX + 1];
 	char			 text[FAULT_TEXT_BYTES];
-	/* Sequence number of the entry's limit-reached event, or 0.  */
+	/* Sequence number of the entry's limit-reached event, or 0. */
 	int64_t			 number;
-	/* Time of the outage that the entry records, or 0.  */
+	/* Time of the outage that the entry records, or 0. */
 	int64_t			 down_ms;
 	bool			 is_news;
 	bool			 is_placed;
 	struct finding_standing	 found;		/* the leader's own finding */
 	uint64_t		 proposals;
 	int64_t			 now_ms;	/* time of the last sample */
-	/* Entries proposed since the last sample.  */
+	/* Entries proposed since the last sample. */
 	unsigned int		 burst;
 	bool			 busy;		/* a proposal is outstanding */
 };
 
-/* Return the node's entry, or NULL if it has not reported yet.  */
+/* Return the node's entry, or NULL if it has not reported yet. */
 struct reconcile_node *reconcile_find_node(const struct reconciler *watch,
 	    const char *node);
-/* Return true if the node's last report is recent enough to rely on.  */
+/* Return true if the node's last report is recent enough to rely on. */
 bool	reconcile_is_reporting(const struct reconcile_node *one,
 	    int64_t now_ms);
-/* Return the leader's findings for a replica class, or NULL if unknown.  */
+/* Return the leader's findings for a replica class, or NULL if unknown. */
 const struct reconcile_finding *reconcile_get_findings(
 	    const struct reconciler *watch, int64_t class, size_t *count);
-/* Return the severity of a finding, given the capacity that remains.  */
+/* Return the severity of a finding, given the capacity that remains. */
 int64_t	reconcile_get_severity(const struct reconciler *watch,
 	    const struct finding_standing *standing);
-/* Return true if the fault's stored text must be updated without delay.  */
+/* Return true if the fault's stored text must be updated without delay. */
 bool	reconcile_text_is_stale(const struct finding_standing *standing,
 	    const struct row_fault *fault, int64_t cluster_ms);
 bool	reconcile_node_is_down(const struct cluster_state *model,

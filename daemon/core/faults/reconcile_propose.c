@@ -1,4 +1,4 @@
-/* Propose the reconciler's entries, one at a time, and record the results.  */
+/* Propose the reconciler's entries, one at a time, and record the results. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -6,7 +6,7 @@
 #include "core/faults/reconcile_parts.h"
 #include "process/log.h"
 
-/* The lowest feature level at which voters can process findings.  */
+/* The lowest feature level at which voters can process findings. */
 #define FINDINGS_LEVEL	6
 
 void
@@ -15,7 +15,7 @@ reconcile_record_result(struct reconciler *watch,
 {
 	struct reconcile_node *one = reconcile_find_node(watch, watch->asked);
 
-	/* The outcome is unknown, so the entry will be proposed again.  */
+	/* The outcome is unknown, so the entry will be proposed again. */
 	if (result->reply >= 5000)
 		return;
 	if (watch->is_placed && !reply_is_done(result->reply))

@@ -48,7 +48,7 @@ close_all(struct spawn *spawn)
 	close_handle((uv_handle_t *)&spawn->complaints);
 }
 
-/* Do not wait for end of file, because a child may keep the pipe open.  */
+/* Do not wait for end of file, because a child may keep the pipe open. */
 static void
 read_remaining(struct spawn *spawn)
 {
@@ -113,7 +113,7 @@ on_written(uv_write_t *write, int status)
 {
 	struct spawn *spawn = write->data;
 
-	/* Ignore errors, because the program need not read its input.  */
+	/* Ignore errors, because the program need not read its input. */
 	(void)status;
 	close_handle((uv_handle_t *)&spawn->input);
 }

@@ -1,4 +1,4 @@
-/* Run a program asynchronously and report its exit status.  */
+/* Run a program asynchronously and report its exit status. */
 #ifndef DROVER_CORE_SPAWN_H
 #define DROVER_CORE_SPAWN_H
 
@@ -6,7 +6,7 @@
 
 #include <uv.h>
 
-/* A program that runs longer is killed, together with its process group.  */
+/* A program that runs longer is killed, together with its process group. */
 #define SPAWN_LIMIT_MS		30000
 #define SPAWN_SAID_BYTES	256
 

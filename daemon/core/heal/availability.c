@@ -14,10 +14,10 @@
 #include "rules/line.h"
 #include "schedule/model_name.h"
 
-/* A core needs this long after its start to hear from all other nodes.  */
+/* A core needs this long after its start to hear from all other nodes. */
 #define GRACE_MS	policy_time(10000)
 #define CONFIDENCE_PPM	990000
-/* Space for the model names in a finding's text.  */
+/* Space for the model names in a finding's text. */
 #define NAMES_BYTES	66
 #define OUTAGE_BYTES	64
 
@@ -50,7 +50,7 @@ struct outage {
 	const char	*target;	/* the failed node or backend */
 };
 
-/* The state of a backend, by its index in the service.  */
+/* The state of a backend, by its index in the service. */
 struct backend_outage {
 	struct outage	whole;
 	bool		some_failing;	/* only some of its models fail */
@@ -62,7 +62,7 @@ struct lost_model {
 	bool		 stored; /* the model was not loaded on that replica */
 	bool		 served;	/* another replica is usable */
 	struct outage	 outage;
-	/* Outage of a second target, if there is one.  */
+	/* Outage of a second target, if there is one. */
 	struct outage	 second;
 	bool		 more;		/* further targets are out of service */
 };
@@ -147,12 +147,12 @@ static void
 worsen(struct outage *outage, const struct service_backend *backend,
     enum reason reason)
 {
-	/* If the whole node is out of service, keep that as the reason.  */
+	/* If the whole node is out of service, keep that as the reason. */
 	if (outage->target == backend->target && outage->reason < reason)
 		outage->reason = reason;
 }
 
-/* Determine each backend's state.  Returns true if any has a problem.  */
+/* Determine each backend's state.  Returns true if any has a problem. */
 static bool
 check_backends(struct replica_search *search)
 {
@@ -238,7 +238,7 @@ compare_replicas(const void *left, const void *right)
 	return order != 0 ? order : strcmp(a->outage.target, b->outage.target);
 }
 
-/* Sort by target, and within a target put the loaded models first.  */
+/* Sort by target, and within a target put the loaded models first. */
 static int
 compare_targets(const void *left, const void *right)
 {
@@ -265,7 +265,7 @@ add_outage(struct lost_model *lost, const struct outage *outage)
 		lost->more = true;
 }
 
-/* List each model that has an unusable replica once, sorted by name.  */
+/* List each model that has an unusable replica once, sorted by name. */
 static void
 list_affected(struct replica_search *search)
 {
@@ -348,7 +348,7 @@ describe_outage(const struct outage *outage, char text[OUTAGE_BYTES])
 	return text;
 }
 
-/* Add one finding for models that have the same target.  */
+/* Add one finding for models that have the same target. */
 static void
 report_models(struct availability *availability, const struct lost_model *lost,
     size_t count, int64_t now_ms)

@@ -28,15 +28,15 @@ struct availability {
 	bool			valid;		/* the findings are current */
 	int64_t			started_ms;	/* time of the first update */
 	int64_t			updated_ms;
-	/* Applied log index at the last update.  */
+	/* Applied log index at the last update. */
 	int64_t			applied_index;
 };
 
-/* Compute the findings.  If out of memory, they are marked as invalid.  */
+/* Compute the findings.  If out of memory, they are marked as invalid. */
 void	availability_find(struct availability *availability,
 	    const struct service *service, const struct table_image *replicas,
 	    const struct cluster_state *state, int64_t now_ms);
-/* Add a finding, unless the list is full.  "device" is a model name or "".  */
+/* Add a finding, unless the list is full.  "device" is a model name or "". */
 void	availability_add(struct availability *availability,
 	    enum fault_class class, const char *node, const char *target,
 	    const char *device, const char *text, int64_t now_ms);
@@ -47,10 +47,10 @@ void	availability_add(struct availability *availability,
 int	availability_find_mismatches(struct availability *availability,
 	    const struct service *service, const struct table_image *replicas,
 	    int64_t now_ms);
-/* On the leader, recompute the findings if they may have changed.  */
+/* On the leader, recompute the findings if they may have changed. */
 void	availability_update(struct availability *availability,
 	    const struct healer *healer, int64_t now_ms);
-/* Return the findings, or NULL if they are not known.  */
+/* Return the findings, or NULL if they are not known. */
 const struct reconcile_finding *availability_get_findings(
 	    const struct availability *availability, size_t *count);
 

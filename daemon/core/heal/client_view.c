@@ -77,7 +77,7 @@ client_view_count(const struct healer *healer,
 		sum.sources++;
 		sum.requests += (int64_t)fmax(queue->requests, 0);
 		sum.failed += (int64_t)fmax(queue->failures, 0);
-		/* Count refusals only if the plan removed capacity.  */
+		/* Count refusals only if the plan removed capacity. */
 		if (strategy_isolates(plan->strategy))
 			sum.failed += (int64_t)fmax(queue->refused, 0);
 	}

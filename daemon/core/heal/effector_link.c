@@ -21,7 +21,7 @@ handle_input(void *context, const char *bytes, size_t length)
 	    link) == 0;
 }
 
-/* Discard a partial line, so that it does not corrupt the next connection.  */
+/* Discard a partial line, so that it does not corrupt the next connection. */
 static void
 handle_disconnect(void *context)
 {

@@ -5,7 +5,7 @@
 
 #include <drover/rows.h>
 
-/* Count a backend's routed requests, excluding those for hung models.  */
+/* Count a backend's routed requests, excluding those for hung models. */
 static double
 count_healthy_requests(const struct evidence_source *source,
     const char *backend)
@@ -47,7 +47,7 @@ evidence_collect(struct precondition_evidence *evidence,
 	    evidence->doubt, sizeof(evidence->doubt)))
 		return;
 	evidence->proven = true;
-	/* If only one model is hung, requests for the others still count.  */
+	/* If only one model is hung, requests for the others still count. */
 	evidence->in_flight = down ? 0 :
 	    count_healthy_requests(source, slash + 1);
 }

@@ -1,4 +1,4 @@
-/* The data that is checked before a destructive step.  */
+/* The data that is checked before a destructive step. */
 #ifndef DROVER_CORE_EVIDENCE_H
 #define DROVER_CORE_EVIDENCE_H
 

@@ -16,7 +16,7 @@
 #include "rules/correlate.h"
 #include "rules/fault.h"
 
-/* Fill in the fault's cause and the plan that handles it.  */
+/* Fill in the fault's cause and the plan that handles it. */
 static void
 fill_relations(struct drover_fault_row *row, const struct cluster_state *model,
     const struct row_fault *fault)
@@ -115,7 +115,7 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* Publish a local fault, replacing any row with the same ID.  */
+/* Publish a local fault, replacing any row with the same ID. */
 static int
 replace_local(struct table_image *image, const struct row_fault *local)
 {

@@ -36,7 +36,7 @@
  * that cause untreated.
  */
 #define UNTREATED_MS	120000
-/* Interval at which an escalated fault is reconsidered.  */
+/* Interval at which an escalated fault is reconsidered. */
 #define AGAIN_MS	policy_time(5000)
 
 void
@@ -103,7 +103,7 @@ proposal_done(void *context, const struct rules_result *result)
 	healer_drop_input(healer);
 	if (healer->asks)
 		healer_send_result(healer, result);
-	/* The entry was applied while the healer was busy, so run again.  */
+	/* The entry was applied while the healer was busy, so run again. */
 	if (reply_is_done(result->reply))
 		healer->calls.look_soon(healer->calls.context);
 }
@@ -159,7 +159,7 @@ healer_claim_attempt(struct healer_try tries[HEALER_STARTS_MAX], int64_t plan,
 	return true;
 }
 
-/* Find or allocate the plan's verification slot, or return NULL.  */
+/* Find or allocate the plan's verification slot, or return NULL. */
 static struct verify *
 get_verify_slot(struct healer *healer, int64_t plan, int64_t gap_ms)
 {
@@ -176,7 +176,7 @@ get_verify_slot(struct healer *healer, int64_t plan, int64_t gap_ms)
 	    healer->now_ms - oldest->looked_ms > gap_ms ? oldest : NULL;
 }
 
-/* Request a canary, which shows the routers that the backend works again.  */
+/* Request a canary, which shows the routers that the backend works again. */
 static void
 want_canary(struct healer *healer, const struct row_plan *plan)
 {
@@ -294,7 +294,7 @@ has_waited_enough(const struct healer *healer, const struct row_fault *fault,
 	    CORRELATE_WINDOW_MS;
 }
 
-/* Return the cause that keeps a fault from getting a plan, or NULL.  */
+/* Return the cause that keeps a fault from getting a plan, or NULL. */
 static const struct row_fault *
 awaited_cause(const struct healer *healer, const struct cluster_state *model,
     const struct row_fault *fault)
@@ -313,7 +313,7 @@ awaited_cause(const struct healer *healer, const struct cluster_state *model,
 		return NULL;
 	if (has_waited_enough(healer, fault, cause))
 		return NULL;
-	/* Do not wait forever for a cause that the policy leaves untreated.  */
+	/* Do not wait forever for a cause that the policy leaves untreated. */
 	if (is_untreated(healer, cause) &&
 	    shared_time_ms(healer->shared) - fault->open_ms >= UNTREATED_MS)
 		return NULL;
@@ -375,7 +375,7 @@ withdraw_if_unwanted(struct healer *healer, const struct cluster_state *model,
 	return true;
 }
 
-/* Return true for a tuning trial that has no baseline to compare with yet.  */
+/* Return true for a tuning trial that has no baseline to compare with yet. */
 static bool
 is_unmeasured(const struct healer *healer, int64_t class, const char *target)
 {
@@ -473,7 +473,7 @@ has_live_plan(const struct cluster_state *model, const char *target)
 	return false;
 }
 
-/* Return whether another plan already does what the planner would choose.  */
+/* Return whether another plan already does what the planner would choose. */
 static bool
 would_duplicate(struct healer *healer, struct planner_case *input)
 {
@@ -494,7 +494,7 @@ would_duplicate(struct healer *healer, struct planner_case *input)
 	return cover_find_duplicate(input->model, &plan) != NULL;
 }
 
-/* Return the highest-priority fault that needs a plan, or NULL.  */
+/* Return the highest-priority fault that needs a plan, or NULL. */
 static const struct row_fault *
 next_fault(struct healer *healer, const struct cluster_state *model)
 {
@@ -540,7 +540,7 @@ escalate_fault(struct healer *healer, const struct cluster_state *model,
 	healer_propose(healer, &entry);
 }
 
-/* Log the plan that would be proposed, once each time the fault opens.  */
+/* Log the plan that would be proposed, once each time the fault opens. */
 static void
 log_observed(struct healer *healer, const struct row_fault *fault)
 {

@@ -37,16 +37,16 @@
 #define HEALER_STARTS_MAX	256
 /* Maximum number of plans verified at once.  Further plans wait for a slot. */
 #define HEALER_VERIFY_MAX	256
-/* Number of observe-only faults remembered, so that each is logged once.  */
+/* Number of observe-only faults remembered, so that each is logged once. */
 #define HEALER_OBSERVED_MAX	RULES_FAULTS_MAX
 
-/* The time of the last attempt to start a plan or send a step.  */
+/* The time of the last attempt to start a plan or send a step. */
 struct healer_try {
 	int64_t	plan;
 	int64_t	at_ms;
 };
 
-/* The current state of the voters.  */
+/* The current state of the voters. */
 struct healer_quorum {
 	int64_t	reachable;	/* reachable voters, including this node */
 	int64_t	majority;	/* number of voters that form a majority */
@@ -55,7 +55,7 @@ struct healer_quorum {
 };
 
 struct healer_calls {
-	/* Schedule healer_run() for the next loop iteration.  */
+	/* Schedule healer_run() for the next loop iteration. */
 	void	(*look_soon)(void *context);
 	/* Send to the effector of any node.  Lost messages are resent. */
 	void	(*send)(void *context, const char *node,
@@ -88,7 +88,7 @@ struct healer {
 	struct shared		*shared;
 	const struct reconciler	*watch;		/* may be NULL */
 	struct serving		 rows;		/* the published rows */
-	/* Queue rows of all routers, or NULL.  */
+	/* Queue rows of all routers, or NULL. */
 	const struct table_image *queues;
 	const struct config	*config;
 	const char		*node;
@@ -96,10 +96,10 @@ struct healer {
 	struct service		*service;	/* index of the rows, or NULL */
 	struct pager		 pager;
 	struct verify		 verify[HEALER_VERIFY_MAX];
-	/* Effector messages that are not in the log yet.  */
+	/* Effector messages that are not in the log yet. */
 	struct effector_message	 heard[HEALER_HEARD_MAX];
 	size_t			 heard_count;
-	/* Time used to rate-limit messages about unknown steps.  */
+	/* Time used to rate-limit messages about unknown steps. */
 	int64_t			 strange_ms;
 	struct healer_try	 tries[HEALER_STARTS_MAX];
 	struct healer_try	 sent[HEALER_STARTS_MAX];
@@ -112,9 +112,9 @@ struct healer {
 	int64_t			 input_fault;
 	struct healer_try	 observed[HEALER_OBSERVED_MAX];
 	size_t			 observed_next;
-	/* Faults for which no plan can be made yet.  */
+	/* Faults for which no plan can be made yet. */
 	struct healer_try	 put_off[HEALER_STARTS_MAX];
-	/* The strategy statistics as of the last learning round.  */
+	/* The strategy statistics as of the last learning round. */
 	struct row_arm		*learned;
 	size_t			 learned_count;
 	int64_t			 learned_ms;
@@ -130,30 +130,30 @@ struct healer {
 /* Initialize the healer.  If out of memory, it sees no backends. */
 void	healer_start(struct healer *healer, uv_loop_t *loop);
 void	healer_stop(struct healer *healer);
-/* Advance faults and plans.  now_ms is the time of the last sample.  */
+/* Advance faults and plans.  now_ms is the time of the last sample. */
 void	healer_run(struct healer *healer, int64_t now_ms);
-/* On the leader, handle a message from the effector of a node.  */
+/* On the leader, handle a message from the effector of a node. */
 void	healer_receive(struct healer *healer, const char *node,
 	    const struct effector_message *message);
 /* Drop all pointers into the published rows.  Call before they are updated. */
 void	healer_forget_rows(struct healer *healer);
 
-/* Return the service index for this shared state; empty if out of memory.  */
+/* Return the service index for this shared state; empty if out of memory. */
 const struct service *healer_get_service(const struct healer *healer,
 	    const struct cluster_state *model);
-/* healer_facts.c: build the planner's input for a fault.  */
+/* healer_facts.c: build the planner's input for a fault. */
 void	healer_build_case(const struct healer *healer,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, struct planner_case *asked);
-/* healer_offers.c: add the backends that could take over the models.  */
+/* healer_offers.c: add the backends that could take over the models. */
 void	healer_add_offers(const struct healer *healer,
 	    struct planner_case *asked);
-/* Return true if disk.clean on the node, which may be NULL, could help.  */
+/* Return true if disk.clean on the node, which may be NULL, could help. */
 bool	healer_can_clean(const struct service_node *node,
 	    const struct row_fault *fault);
-/* The capacity that a fault takes out of service, and what remains.  */
+/* The capacity that a fault takes out of service, and what remains. */
 struct healer_weight {
-	/* Remaining capacity in thousandths of the need, or -1.  */
+	/* Remaining capacity in thousandths of the need, or -1. */
 	int64_t	room_milli;
 	int64_t	impact_ppm;	/* impact, averaged over the target's models */
 };
@@ -161,13 +161,13 @@ struct healer_weight {
 void	healer_weigh(const struct healer *healer,
 	    const struct cluster_state *model,
 	    int64_t class, const char *target, struct healer_weight *weight);
-/* Return only room_milli for the current state, to derive a severity.  */
+/* Return only room_milli for the current state, to derive a severity. */
 int64_t	healer_room_milli(const struct healer *healer, int64_t class,
 	    const char *target);
 /* Return whether a backend's published state shows that the fault has ended. */
 bool	healer_disproves(const struct healer *healer,
 	    const struct row_fault *fault);
-/* Return whether a fault of this class leaves a backend unable to serve.  */
+/* Return whether a fault of this class leaves a backend unable to serve. */
 bool	healer_stops_service(int64_t class);
 void	healer_add_facts(const struct healer *healer,
 	    const struct cluster_state *model,

@@ -44,7 +44,7 @@ healer_is_request(const struct entry *entry)
 	return strategy_of(entry) != STRATEGY_NONE;
 }
 
-/* Find a replica in any state.  If "row" is NULL, search all backends.  */
+/* Find a replica in any state.  If "row" is NULL, search all backends. */
 static const struct drover_model_row *
 find_replica(const struct table_image *models,
     const struct drover_backend_row *row, const char *model)
@@ -108,7 +108,7 @@ refuse_request(struct healer_request *asked, const char *why)
 	return REPLY_NOT_ABLE;
 }
 
-/* Refuse a removal that drover would undo by copying the model again.  */
+/* Refuse a removal that drover would undo by copying the model again. */
 static enum reply
 check_removal(const struct healer *healer, const struct cluster_state *model,
     struct entry *entry, struct healer_request *asked)
@@ -130,7 +130,7 @@ check_removal(const struct healer *healer, const struct cluster_state *model,
 	return REPLY_NOT_ABLE;
 }
 
-/* Check that the request would change something, and that the model exists.  */
+/* Check that the request would change something, and that the model exists. */
 static enum reply
 check_request(const struct healer *healer, const struct service *service,
     const struct drover_backend_row *backend, struct entry *entry,
@@ -177,7 +177,7 @@ check_request(const struct healer *healer, const struct service *service,
 	}
 	snprintf(asked->plan.device, sizeof(asked->plan.device), "%.64s",
 	    copy->name);
-	/* Use the backend's name, such as "tiny:latest" for "tiny".  */
+	/* Use the backend's name, such as "tiny:latest" for "tiny". */
 	replace_text(entry, ARGUMENT_DEVICE, copy->name);
 	if (entry->kind == ENTRY_MODEL_COPY ||
 	    entry->kind == ENTRY_MODEL_REMOVE)
@@ -187,7 +187,7 @@ check_request(const struct healer *healer, const struct service *service,
 	    REPLY_UNCHANGED : REPLY_OK;
 }
 
-/* Build the plan's steps by passing the planner a synthetic fault.  */
+/* Build the plan's steps by passing the planner a synthetic fault. */
 static enum reply
 make_steps(struct healer *healer, const struct cluster_state *model,
     struct healer_request *asked)
@@ -211,7 +211,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	if (lacks != NULL)
 		return refuse_request(asked, lacks);
 	planner_steps(&planned, strategy, made);
-	/* The target does not serve the model until it is loaded.  */
+	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)
 		planned.ready_slots -= planned.target_slots;
 	snprintf(made->why, sizeof(made->why), "{\"slots\":{\"target\":%lld,"
@@ -219,7 +219,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	    (strategy_effect(strategy)->takes == STRATEGY_TAKES_NOTHING ? 0 :
 	    planned.target_slots), (long long)planned.ready_slots,
 	    (long long)planned.needed_slots);
-	/* Omit the slot counts, which these plans do not affect.  */
+	/* Omit the slot counts, which these plans do not affect. */
 	if (strategy == STRATEGY_MODEL_PULL ||
 	    strategy == STRATEGY_MODEL_REMOVE)
 		str_copy(made->why, sizeof(made->why), "{}");
@@ -261,7 +261,7 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	if (backend == NULL)
 		return REPLY_NO_BACKEND;
 	str_copy(plan->node, sizeof(plan->node), backend->row->node);
-	/* Refuse if the node is down, because its rows are then stale.  */
+	/* Refuse if the node is down, because its rows are then stale. */
 	if (plan_is_lost(model, plan))
 		return refuse_request(asked, PLAN_LOST);
 	reply = check_request(healer, service, backend->row, entry, asked);

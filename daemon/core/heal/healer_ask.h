@@ -11,13 +11,13 @@
 
 #include "core/heal/healer.h"
 
-/* Storage for the entry's texts, in addition to those in the healer.  */
+/* Storage for the entry's texts, in addition to those in the healer. */
 struct healer_request {
 	struct row_plan	plan;		/* the target of the plan */
 	char		subject[129];	/* subject of a refusal */
 };
 
-/* Return true if the entry requests a plan.  */
+/* Return true if the entry requests a plan. */
 bool	healer_is_request(const struct entry *entry);
 /*
  * Add the plan to the entry, whose strings stay valid until the healer next

@@ -1,4 +1,4 @@
-/* The healer's measurements for the planner, the guards and the verdict.  */
+/* The healer's measurements for the planner, the guards and the verdict. */
 #include <math.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
 
-/* The state may be a simulated one rather than the current one.  */
+/* The state may be a simulated one rather than the current one. */
 const struct service *
 healer_get_service(const struct healer *healer,
     const struct cluster_state *model)
@@ -53,7 +53,7 @@ healer_stops_service(int64_t class)
 	    class == FAULT_BACKEND_BADOUTPUT;
 }
 
-/* Return true if the model is loaded, or may have been before a failure.  */
+/* Return true if the model is loaded, or may have been before a failure. */
 static bool
 serves(const struct service_backend *backend,
     const struct drover_model_row *copy)
@@ -79,7 +79,7 @@ weigh_model(const struct service *service,
 		    slots.desired;
 }
 
-/* Add the weight of each model on the backend, and return their count.  */
+/* Add the weight of each model on the backend, and return their count. */
 static int64_t
 weigh_backend(const struct service *service,
     const struct service_backend *backend, bool out,
@@ -155,7 +155,7 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 	if (fault->class == FAULT_BACKEND_CRASH)
 		return row->state == DROVER_BACKEND_STATE_UP ||
 		    row->state == DROVER_BACKEND_STATE_LOADING;
-	/* A hung server may still respond to health checks.  */
+	/* A hung server may still respond to health checks. */
 	return row->state == DROVER_BACKEND_STATE_UP &&
 	    (row->canary == DROVER_CANARY_GOOD || row->tokens > 0);
 }
@@ -171,7 +171,7 @@ has_model(const struct planner_case *input, const char *model)
 	return false;
 }
 
-/* Add all models of the node, and the slots of the worst affected one.  */
+/* Add all models of the node, and the slots of the worst affected one. */
 static void
 fill_node_case(const struct service *service, const struct service_node *node,
     struct planner_case *input)
@@ -200,7 +200,7 @@ fill_node_case(const struct service *service, const struct service_node *node,
 		}
 }
 
-/* Return the node's model store directory, or "" if it has none.  */
+/* Return the node's model store directory, or "" if it has none. */
 static const char *
 get_store(const struct healer *healer, const struct service_node *node)
 {
@@ -209,7 +209,7 @@ get_store(const struct healer *healer, const struct service_node *node)
 	return node->row->model_store;
 }
 
-/* Return the replica's size in memory if known, and otherwise on disk.  */
+/* Return the replica's size in memory if known, and otherwise on disk. */
 static int64_t
 bytes_of(const struct drover_model_row *copy)
 {
@@ -218,7 +218,7 @@ bytes_of(const struct drover_model_row *copy)
 	return bytes > 0 ? (int64_t)bytes : 0;
 }
 
-/* An operator request or a placement concerns the model that it names.  */
+/* An operator request or a placement concerns the model that it names. */
 static const char *
 model_in_question(const struct planner_case *input)
 {
@@ -243,7 +243,7 @@ fill_backend_case(const struct service *service,
 			input->models[input->model_count++] = copy->name;
 			input->backend.bytes += bytes_of(copy);
 		} else if (strcmp(copy->name, input->fault->device) == 0)
-			/* Include the model that the plan would load.  */
+			/* Include the model that the plan would load. */
 			input->backend.bytes += bytes_of(copy);
 	input->backend.kind = backend->row->kind;
 	input->backend.state = backend->row->state;
@@ -254,7 +254,7 @@ fill_backend_case(const struct service *service,
 	input->needed_slots = slots_needed(&slots);
 }
 
-/* Search the model rows, because the service index omits stored models.  */
+/* Search the model rows, because the service index omits stored models. */
 static void
 fill_placement_case(const struct table_image *models,
     const struct drover_backend_row *backend, struct planner_case *input)
@@ -301,7 +301,7 @@ add_bars(const struct healer *healer, struct planner_case *input)
 	}
 }
 
-/* Return the configured number of attempts, or 0 if it has the default.  */
+/* Return the configured number of attempts, or 0 if it has the default. */
 static int64_t
 get_max_attempts(const struct config *config)
 {
@@ -358,7 +358,7 @@ add_impact_facts(const struct healer *healer,
 		.unavailable = true };
 	struct impact impact;
 
-	/* A plan whose impact is unknown must not pass the guard.  */
+	/* A plan whose impact is unknown must not pass the guard. */
 	if (impact_measure(&impact, healer, model, plan) != 0)
 		impact_add_facts(&(struct impact){ &worst, 1 }, entry);
 	else
@@ -366,7 +366,7 @@ add_impact_facts(const struct healer *healer,
 	impact_free(&impact);
 }
 
-/* A sole voter has no node to transfer the leadership to.  */
+/* A sole voter has no node to transfer the leadership to. */
 static void
 add_quorum_facts(const struct healer *healer, const struct row_plan *plan,
     struct entry *entry)
@@ -380,7 +380,7 @@ add_quorum_facts(const struct healer *healer, const struct row_plan *plan,
 	    quorum.leads && quorum.majority > 1);
 }
 
-/* Report the lower of the free space on this node and on the plan's node.  */
+/* Report the lower of the free space on this node and on the plan's node. */
 static void
 add_room_fact(const struct healer *healer, const struct service_node *node,
     struct entry *entry)
@@ -412,7 +412,7 @@ is_gone(const struct healer *healer, const struct cluster_state *model,
 	    reconcile_is_cleared(healer->watch, model, fault, healer->now_ms);
 }
 
-/* Return true if the plan unloads one model and leaves the others loaded.  */
+/* Return true if the plan unloads one model and leaves the others loaded. */
 static bool
 unloads_one(const struct row_plan *plan)
 {
@@ -420,7 +420,7 @@ unloads_one(const struct row_plan *plan)
 	    (plan_is_asked(plan) || plan->class == FAULT_PLACEMENT_IDLE);
 }
 
-/* Return true if the placement allows the model to have no ready replica.  */
+/* Return true if the placement allows the model to have no ready replica. */
 static bool
 needs_none(const struct cluster_state *model, const struct row_plan *plan)
 {
@@ -475,7 +475,7 @@ is_proven(const struct service_backend *backend,
 	return false;
 }
 
-/* Count completed requests too, since embeddings produce no tokens.  */
+/* Count completed requests too, since embeddings produce no tokens. */
 static bool
 makes_progress(const struct drover_backend_row *row)
 {
@@ -528,7 +528,7 @@ healer_get_verify_facts(const struct healer *healer,
 	    strategy_effect(plan->strategy)->needs == STRATEGY_NEEDS_RESTART;
 	facts->loads = backend->row->state == DROVER_BACKEND_STATE_LOADING;
 	facts->told = generates(backend, now_ms - plan->acted_ms);
-	/* Skip the canary for these plans, because it would load a model.  */
+	/* Skip the canary for these plans, because it would load a model. */
 	if (unloads_one(plan) || plan->strategy == STRATEGY_MODEL_REMOVE ||
 	    (plan->strategy == STRATEGY_MODEL_PULL && plan_is_asked(plan)))
 		facts->told = true;

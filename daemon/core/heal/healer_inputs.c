@@ -1,4 +1,4 @@
-/* Saves the planner's input for droverctl why.  */
+/* Saves the planner's input for droverctl why. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "plan/snapshot.h"
 #include "process/log.h"
 
-/* Keep the input in memory until the plan's ID is known.  */
+/* Keep the input in memory until the plan's ID is known. */
 void
 healer_capture_input(struct healer *healer, const struct planner_case *input)
 {

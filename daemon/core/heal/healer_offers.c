@@ -30,7 +30,7 @@ make_offer(const struct service_backend *backend,
 		    (int64_t)row->slots_busy : 0) };
 }
 
-/* Find the best replica on another node. The result's node is NULL if none. */
+/* Find the best replica on another node.  The result's node is NULL if none. */
 static struct planner_offer
 find_offer(const struct service *service, const struct table_image *models,
     const char *node, const char *model)
@@ -78,7 +78,7 @@ healer_add_offers(const struct healer *healer, struct planner_case *input)
 bool
 healer_can_clean(const struct service_node *node, const struct row_fault *fault)
 {
-	/* Older nodes report only the number of bytes.  */
+	/* Older nodes report only the number of bytes. */
 	if (node == NULL ||
 	    (node->row->cleanup[0] == '\0' && !(node->row->garbage > 0)))
 		return false;

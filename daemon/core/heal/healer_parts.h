@@ -7,9 +7,9 @@
 
 #include "core/heal/healer.h"
 
-/* Retry interval for an action that a guard has blocked.  */
+/* Retry interval for an action that a guard has blocked. */
 #define HEALER_START_MS	1000
-/* Resend interval for an unanswered message.  */
+/* Resend interval for an unanswered message. */
 #define HEALER_SEND_MS	1000
 
 /*
@@ -22,14 +22,14 @@ void	healer_learn(struct healer *healer, const struct cluster_state *model);
  * until this returns.
  */
 void	healer_propose(struct healer *healer, struct entry *entry);
-/* Return true if the next attempt is due, and if so record it.  */
+/* Return true if the next attempt is due, and if so record it. */
 bool	healer_claim_attempt(struct healer_try tries[HEALER_STARTS_MAX],
 	    int64_t plan, int64_t now_ms, int64_t every_ms);
 
-/* Send a message to the effector of the node named in it.  */
+/* Send a message to the effector of the node named in it. */
 void	healer_send(const struct healer *healer,
 	    const struct effector_message *message);
-/* Send the effector the result of the entry proposed for its message.  */
+/* Send the effector the result of the entry proposed for its message. */
 void	healer_send_result(struct healer *healer,
 	    const struct rules_result *result);
 /*

@@ -1,4 +1,4 @@
-/* Dispatches the steps of plans, and records their start and result.  */
+/* Dispatches the steps of plans, and records their start and result. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 
 #define STRANGE_MS	2000
 
-/* Return the message's position in the queue, or heard_count if absent.  */
+/* Return the message's position in the queue, or heard_count if absent. */
 static size_t
 find_queued(const struct healer *healer, const struct effector_message *message)
 {
@@ -24,7 +24,7 @@ find_queued(const struct healer *healer, const struct effector_message *message)
 	return i;
 }
 
-/* A node may only report on its own steps.  */
+/* A node may only report on its own steps. */
 static bool
 is_of_node(const struct healer *healer, const char *node,
     const struct effector_message *message)
@@ -89,7 +89,7 @@ healer_receive(struct healer *healer, const char *node,
 		healer_run(healer, healer->now_ms);
 }
 
-/* Remove a message, preserving the order in which the others are answered.  */
+/* Remove a message, preserving the order in which the others are answered. */
 static void
 dequeue_message(struct healer *healer, const struct effector_message *message)
 {
@@ -108,7 +108,7 @@ healer_send(const struct healer *healer, const struct effector_message *message)
 	healer->calls.send(healer->calls.context, message->node, message);
 }
 
-/* Add the step's precondition, for the target node to evaluate.  */
+/* Add the step's precondition, for the target node to evaluate. */
 static void
 add_precondition(const struct healer *healer, const struct row_plan *plan,
     const struct row_step *step, struct effector_message *message)
@@ -169,7 +169,7 @@ healer_send_result(struct healer *healer, const struct rules_result *result)
 
 	healer->asks = false;
 	dequeue_message(healer, &message);
-	/* The outcome is unknown; the effector will ask again.  */
+	/* The outcome is unknown; the effector will ask again. */
 	if (result->reply >= 5000)
 		return;
 	if (type == EFFECTOR_BEGIN)
@@ -180,7 +180,7 @@ healer_send_result(struct healer *healer, const struct rules_result *result)
 	healer_send(healer, &message);
 }
 
-/* Return why a step must not be dispatched any more, or NULL.  */
+/* Return why a step must not be dispatched any more, or NULL. */
 static const char *
 why_obsolete(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, const struct row_step *step,
@@ -191,7 +191,7 @@ why_obsolete(struct healer *healer, const struct cluster_state *model,
 	if (entry_fact(entry, FACT_FAULT_GONE, NULL) != NULL &&
 	    precondition_of(model, plan, step) == PRECONDITION_HUNG)
 		return "the backend has recovered";
-	/* Do not wait for capacity, because the plan holds locks meanwhile.  */
+	/* Do not wait for capacity, because the plan holds locks meanwhile. */
 	if (step->operation == OPERATION_DRAIN && obstacle_find(model, plan,
 	    entry, shared_time_ms(healer->shared), healer->text) ==
 	    GUARD_MIN_READY)
@@ -278,7 +278,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	healer_send(healer, &message);
 }
 
-/* Propose the result of the step's latest attempt.  */
+/* Propose the result of the step's latest attempt. */
 static void
 propose_result(struct healer *healer, const struct row_step *step, int64_t code,
     const char *text)
@@ -317,7 +317,7 @@ follow_drain(struct healer *healer, const struct cluster_state *model,
 	if (step->operation != OPERATION_DRAIN ||
 	    step->state != STEP_STATE_RUNNING)
 		return false;
-	/* On rollback, complete the step so that it can be undone.  */
+	/* On rollback, complete the step so that it can be undone. */
 	if (plan->state == PLAN_STATE_ROLLING_BACK)
 		propose_result(healer, step, STEP_CODE_DONE, "stopped waiting");
 	else if (!ours)
@@ -381,7 +381,7 @@ run_core_step(struct healer *healer, const struct cluster_state *model,
 	return true;
 }
 
-/* Return the delay after this many failures, or 0 if not configured.  */
+/* Return the delay after this many failures, or 0 if not configured. */
 static int64_t
 backoff_ms(const struct config *config, int64_t failures)
 {
@@ -426,7 +426,7 @@ advance_step(struct healer *healer, const struct cluster_state *model,
 	int64_t now_ms = shared_time_ms(healer->shared);
 
 	if (step->state == STEP_STATE_READY) {
-		/* A guard may block the dispatch, so limit the retry rate.  */
+		/* A guard may block the dispatch, so limit the retry rate. */
 		if (is_backing_off(healer, plan, step) || !healer_claim_attempt(
 		    healer->tries, 64 * plan->id + step->n, healer->now_ms,
 		    HEALER_START_MS))

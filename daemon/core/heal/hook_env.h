@@ -11,7 +11,7 @@
 #define HOOK_ENV_MAX	24
 #define HOOK_ENV_BYTES	768
 
-/* The subject of the notification.  */
+/* The subject of the notification. */
 struct hook_env_subject {
 	const char	*what;		/* "fault" or "plan" */
 	int64_t		 id;
@@ -22,14 +22,14 @@ struct hook_env_subject {
 	const char	*text;
 };
 
-/* This structure points into itself and must not be copied.  */
+/* This structure points into itself and must not be copied. */
 struct hook_env {
 	char	*list[HOOK_ENV_MAX + 1];	/* NULL-terminated */
 	size_t	 count;
 	char	 texts[HOOK_ENV_MAX][HOOK_ENV_BYTES];
 };
 
-/* Set the variables for a subject, along with PATH and LANG.  */
+/* Set the variables for a subject, along with PATH and LANG. */
 void	hook_env_init(struct hook_env *variables,
 	    const struct hook_env_subject *subject);
 /* Add a variable.  A value that is too long is truncated. */

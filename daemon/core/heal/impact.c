@@ -18,21 +18,21 @@
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
 
-/* A model must keep six tenths of its slots, and at least one.  */
+/* A model must keep six tenths of its slots, and at least one. */
 #define NEEDED_NUM	6
 #define NEEDED_DEN	10
 #define FACTS_PER_MODEL	3
-/* Space at the end of a line for the count of models that did not fit.  */
+/* Space at the end of a line for the count of models that did not fit. */
 #define MORE_BYTES	32
 #define TEXT_BYTES	256
 
-/* What a plan takes out of service: a node, a backend, or neither.  */
+/* What a plan takes out of service: a node, a backend, or neither. */
 struct impact_scope {
 	const struct service		*service;
 	const struct table_image	*replicas;
 	const char			*node;
 	const struct service_backend	*backend;
-	/* The only affected model, or NULL for all.  */
+	/* The only affected model, or NULL for all. */
 	const char			*model;
 };
 
@@ -44,7 +44,7 @@ impact_slots_needed(int64_t desired)
 	return needed < 1 ? 1 : needed;
 }
 
-/* Return the single model that a plan unloads, or NULL.  */
+/* Return the single model that a plan unloads, or NULL. */
 static const char *
 unloaded_model(const struct cluster_state *model, const struct row_plan *plan)
 {
@@ -127,7 +127,7 @@ is_affected(const struct impact_scope *scope,
 	    scope->node != NULL);
 }
 
-/* Find or append the entry for a model.  Returns NULL if out of memory.  */
+/* Find or append the entry for a model.  Returns NULL if out of memory. */
 static struct impact_model *
 add_model(struct impact *impact, const struct impact_scope *scope,
     const char *name)
@@ -145,11 +145,11 @@ add_model(struct impact *impact, const struct impact_scope *scope,
 	impact->models = models;
 	impact->count++;
 	total = service_total(scope->service, name);
-	/* An unloaded model stays on disk and is loaded again on demand.  */
+	/* An unloaded model stays on disk and is loaded again on demand. */
 	models[i] = (struct impact_model){ .name = name, .ready = total.ready,
 		.needed = impact_slots_needed(total.desired),
 		.unavailable = scope->model == NULL };
-	/* As for an operator's drain, one remaining replica is enough.  */
+	/* As for an operator's drain, one remaining replica is enough. */
 	if (scope->node != NULL) {
 		models[i].needed = 1;
 		models[i].any_replica = true;
@@ -186,7 +186,7 @@ compare_names(const void *left, const void *right)
 	return model_name_compare(a->name, b->name);
 }
 
-/* Mark the models that keep a usable replica outside the scope.  */
+/* Mark the models that keep a usable replica outside the scope. */
 static void
 find_other_replicas(struct impact *impact, const struct impact_scope *scope)
 {
@@ -236,7 +236,7 @@ compare_harm(const void *left, const void *right)
 	return compare_names(left, right);
 }
 
-/* Protect the last replica of a model that is in use or wanted.  */
+/* Protect the last replica of a model that is in use or wanted. */
 static int
 measure_removal(struct impact *impact, struct stored_loss loss,
     const char *name)
@@ -301,7 +301,7 @@ impact_free(struct impact *impact)
 	*impact = (struct impact){ .models = NULL };
 }
 
-/* Return the name, or "?" if it is not valid text for an entry or for JSON.  */
+/* Return the name, or "?" if it is not valid text for an entry or for JSON. */
 static const char *
 valid_name(const struct impact_model *model)
 {
@@ -334,7 +334,7 @@ impact_add_facts(const struct impact *impact, struct entry *entry)
 	}
 }
 
-/* Format model i, with the heading or separator that precedes it.  */
+/* Format model i, with the heading or separator that precedes it. */
 static void
 format_model(const struct impact *impact, size_t i, char text[TEXT_BYTES])
 {
@@ -372,7 +372,7 @@ impact_format(const struct impact *impact, char *text, size_t size)
 	}
 }
 
-/* Add the requests that an operator's restart would abort.  */
+/* Add the requests that an operator's restart would abort. */
 static json_t *
 add_requests(json_t *preview, const struct service *service,
     const struct row_plan *plan)

@@ -19,7 +19,7 @@ struct impact_model {
 	int64_t		 ready;		/* ready slots in the cluster now */
 	int64_t		 lost; /* ready slots that the plan takes away */
 	int64_t		 needed;	/* slots that guard G1 requires */
-	/* Guard G1 also accepts a replica that is only stored on disk.  */
+	/* Guard G1 also accepts a replica that is only stored on disk. */
 	bool		 any_replica;
 	bool		 unavailable;	/* no usable replica remains */
 };
@@ -38,11 +38,11 @@ int	impact_measure(struct impact *impact, const struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan);
 void	impact_free(struct impact *impact);
 
-/* Return the number of ready slots that a model must keep.  */
+/* Return the number of ready slots that a model must keep. */
 int64_t	impact_slots_needed(int64_t desired);
-/* Add the facts for guard G1 to an entry, for as many models as fit.  */
+/* Add the facts for guard G1 to an entry, for as many models as fit. */
 void	impact_add_facts(const struct impact *impact, struct entry *entry);
-/* Describe the impact in one line.  "size" must be at least 192.  */
+/* Describe the impact in one line.  "size" must be at least 192. */
 void	impact_format(const struct impact *impact, char *text, size_t size);
 /*
  * Measure a plan and return the member "impact" of drover-api(7), which the

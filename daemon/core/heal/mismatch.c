@@ -16,7 +16,7 @@ struct named_replica {
 	const struct drover_model_row	*row;
 };
 
-/* The backends are sorted by target, so every leader finds the same order.  */
+/* The backends are sorted by target, so every leader finds the same order. */
 static int
 compare_replicas(const void *left, const void *right)
 {

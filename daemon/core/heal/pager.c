@@ -29,7 +29,7 @@ class_name(int64_t class)
 	return kind == NULL ? "" : kind->name;
 }
 
-/* Mark a plan or fault as reported.  Returns false if it already was.  */
+/* Mark a plan or fault as reported.  Returns false if it already was. */
 static bool
 is_new(struct pager *pager, int64_t id, int64_t open_ms)
 {

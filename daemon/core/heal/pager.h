@@ -24,11 +24,11 @@ struct pager {
 		int64_t	 open_ms;	/* when the fault opened */
 	}		 told[PAGER_TOLD_MAX];	/* ring buffer */
 	size_t		 at;
-	/* A failure to run the command was logged.  */
+	/* A failure to run the command was logged. */
 	bool		 complained;
 };
 
-/* Run the command, unless it is "", for each new plan or fault.  */
+/* Run the command, unless it is "", for each new plan or fault. */
 void	pager_notify(struct pager *pager, const char *command,
 	    const struct cluster_state *model);
 

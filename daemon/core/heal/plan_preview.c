@@ -14,7 +14,7 @@
 #include "rules/kind.h"
 #include "rules/strategy.h"
 
-/* Format the risk as in "10 x 1.62 novelty", omitting factors of 1.  */
+/* Format the risk as in "10 x 1.62 novelty", omitting factors of 1. */
 static void
 describe_risk(struct drover_plan_row *row, const json_t *risk)
 {
@@ -39,7 +39,7 @@ describe_risk(struct drover_plan_row *row, const json_t *risk)
 static void
 describe_slots(struct drover_plan_row *row, const json_t *slots)
 {
-	/* Most node-level faults have no slot counts.  */
+	/* Most node-level faults have no slot counts. */
 	if (json_get_integer(slots, "needed") == 0)
 		return;
 	row->slots_before = json_get_integer(slots, "ready");

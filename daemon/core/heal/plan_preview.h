@@ -11,7 +11,7 @@
 
 struct drover_plan_row;
 
-/* Fill in the row's risk, capacity and guard fields.  "healer" may be NULL.  */
+/* Fill in the row's risk, capacity and guard fields.  "healer" may be NULL. */
 void	plan_preview_fill_row(struct drover_plan_row *row,
 	    const struct healer *healer, const struct cluster_state *model,
 	    const struct row_plan *plan);

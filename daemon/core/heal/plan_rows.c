@@ -14,7 +14,7 @@
 #include "rules/plan.h"
 #include "rules/strategy.h"
 
-/* This many plans fit in the segment together with their steps.  */
+/* This many plans fit in the segment together with their steps. */
 #define PLANS_SHOWN	128
 
 static int64_t
@@ -34,7 +34,7 @@ wall_of(const struct row_plan *plan, int64_t cluster_ms)
 	    cluster_ms - plan->proposed_ms);
 }
 
-/* A pending deadline is postponed while cluster time is stopped.  */
+/* A pending deadline is postponed while cluster time is stopped. */
 static int64_t
 wall_of_deadline(const struct shared *shared, const struct row_plan *plan,
     int64_t cluster_ms)

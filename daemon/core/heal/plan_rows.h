@@ -1,4 +1,4 @@
-/* Convert plans, steps and strategy statistics to rows of core.seg.  */
+/* Convert plans, steps and strategy statistics to rows of core.seg. */
 #ifndef DROVER_CORE_PLAN_ROWS_H
 #define DROVER_CORE_PLAN_ROWS_H
 

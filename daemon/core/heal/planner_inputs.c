@@ -12,7 +12,7 @@
 #include "lib/file.h"
 #include "lib/vec.h"
 
-/* Prune once per this many saves, to limit directory scans.  */
+/* Prune once per this many saves, to limit directory scans. */
 #define REMOVED_AT_ONCE	64
 #define BYTES_MAX	(256 * 1024)
 

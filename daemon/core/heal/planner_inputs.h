@@ -20,9 +20,9 @@
  */
 int	planner_inputs_save(const char *state_directory, const char *name,
 	    const json_t *input);
-/* Return a new reference to an input, or NULL if it is missing or invalid.  */
+/* Return a new reference to an input, or NULL if it is missing or invalid. */
 json_t	*planner_inputs_load(const char *state_directory, const char *name);
-/* Return true for names such as "41" and "f12".  */
+/* Return true for names such as "41" and "f12". */
 bool	planner_inputs_is_name(const char *name);
 
 #endif

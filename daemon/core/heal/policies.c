@@ -10,7 +10,7 @@
 #define SETTING(name)							\
 	offsetof(struct config, name), #name " is false"
 
-/* Settings that forbid a strategy when they are false.  */
+/* Settings that forbid a strategy when they are false. */
 static const struct {
 	enum strategy_number	 strategy;
 	size_t			 offset;
@@ -49,7 +49,7 @@ is_on(const struct config *config, size_t offset)
 	return *(const bool *)((const char *)config + offset);
 }
 
-/* Return the reason why predicted faults are not healed, or NULL.  */
+/* Return the reason why predicted faults are not healed, or NULL. */
 static const char *
 bar_predicted(const struct config *config, unsigned int class)
 {
@@ -75,7 +75,7 @@ policies_check_strategy(const struct config *config, unsigned int class,
 	return bar_predicted(config, class);
 }
 
-/* Apply healing_threshold only if it has been changed from its default.  */
+/* Apply healing_threshold only if it has been changed from its default. */
 static bool
 is_too_doubtful(const struct config *config, const struct row_fault *fault)
 {
@@ -113,7 +113,7 @@ policies_ignore(const struct config *config, const struct row_fault *fault)
 	    is_too_doubtful(config, fault);
 }
 
-/* Evaluates to 0 if the setting has its default.  */
+/* Evaluates to 0 if the setting has its default. */
 #define INTERVAL_MS(config, path)					\
 	(config_is_changed(config, #path) ? (int64_t)(config)->path##_ms : 0)
 

@@ -1,4 +1,4 @@
-/* Determines which policy of the configuration applies to a fault.  */
+/* Determines which policy of the configuration applies to a fault. */
 #ifndef DROVER_CORE_POLICIES_H
 #define DROVER_CORE_POLICIES_H
 
@@ -30,14 +30,14 @@ struct policy policies_find(const struct config *config, const char *class);
  */
 const char *policies_check_strategy(const struct config *config,
 	    unsigned int class, enum strategy_number strategy);
-/* Return true if the fault is neither healed nor escalated.  */
+/* Return true if the fault is neither healed nor escalated. */
 bool	policies_ignore(const struct config *config,
 	    const struct row_fault *fault);
 
-/* Return a self_healing interval, or 0 for no wait if it has its default.  */
+/* Return a self_healing interval, or 0 for no wait if it has its default. */
 int64_t	policies_monitoring_ms(const struct config *config);
 int64_t	policies_learning_ms(const struct config *config);
-/* Return true if the last attempt on the target is within healing_interval.  */
+/* Return true if the last attempt on the target is within healing_interval. */
 bool	policies_is_early(const struct config *config,
 	    const struct cluster_state *model, const struct row_fault *fault,
 	    int64_t now_ms);

@@ -41,7 +41,7 @@ repair_get_method(const struct config *config, const char *backend)
 			return entry->command[0] != '\0' ?
 			    DROVER_REPAIR_COMMAND : entry->unit[0] != '\0' ?
 			    DROVER_REPAIR_UNIT : DROVER_REPAIR_NONE;
-	/* A hook can manage the models of an unconfigured backend.  */
+	/* A hook can manage the models of an unconfigured backend. */
 	return repair_has_hook(config, "model.load") ||
 	    repair_has_hook(config, "model.unload") ||
 	    repair_has_hook(config, "model.pull") ? DROVER_REPAIR_NONE :
@@ -58,7 +58,7 @@ repair_list_launchers(const struct config *config, char *text, size_t size)
 	for (i = 0; i < config->backend_count; i++, entry++) {
 		name = entry->command[0] != '\0' ? entry->command : entry->unit;
 		length = strcspn(name, " \t");
-		/* A quoted word or an assignment is not a plain program.  */
+		/* A quoted word or an assignment is not a plain program. */
 		if (length == 0 || strcspn(name, "=\"'\\") < length)
 			continue;
 		slash = memrchr(name, '/', length);

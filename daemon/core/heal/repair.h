@@ -1,4 +1,4 @@
-/* Determines how a local backend can be restarted, as published in its row.  */
+/* Determines how a local backend can be restarted, as published in its row. */
 #ifndef DROVER_CORE_REPAIR_H
 #define DROVER_CORE_REPAIR_H
 

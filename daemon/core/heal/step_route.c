@@ -18,7 +18,7 @@ forward_message(struct step_route *route, const char *node,
 		    (size_t)length);
 }
 
-/* Refresh the target's rows, so that routers see the change promptly.  */
+/* Refresh the target's rows, so that routers see the change promptly. */
 static void
 refresh_target(struct step_route *route,
     const struct effector_message *message)
@@ -26,7 +26,7 @@ refresh_target(struct step_route *route,
 	if (message->type != EFFECTOR_RESULT ||
 	    message->code != STEP_CODE_DONE)
 		return;
-	/* A canary would load the model again, so only refresh the list.  */
+	/* A canary would load the model again, so only refresh the list. */
 	if (strcmp(message->op, "model.unload") == 0 ||
 	    strcmp(message->op, "model.remove") == 0)
 		route->calls.changed(route->calls.context, message->target);
@@ -36,7 +36,7 @@ refresh_target(struct step_route *route,
 		route->calls.canary(route->calls.context, message->target);
 }
 
-/* Handle a message from the local effector.  */
+/* Handle a message from the local effector. */
 static void
 handle_local_message(void *context, const struct effector_message *message)
 {

@@ -16,16 +16,16 @@
 #define STEP_ROUTE_HELD_MAX	8
 
 struct step_route_calls {
-	/* Return true if this node is the leader.  */
+	/* Return true if this node is the leader. */
 	bool	(*leads)(void *context);
-	/* Pass an effector's message to the healer on the leader.  */
+	/* Pass an effector's message to the healer on the leader. */
 	void	(*heard)(void *context, const char *node,
 		    const struct effector_message *message);
-	/* Request a canary for a local backend.  */
+	/* Request a canary for a local backend. */
 	void	(*canary)(void *context, const char *target);
-	/* Report that the models of a local backend have changed.  */
+	/* Report that the models of a local backend have changed. */
 	void	(*changed)(void *context, const char *target);
-	/* Collect the evidence for a local backend.  "model" may be "".  */
+	/* Collect the evidence for a local backend.  "model" may be "". */
 	void	(*observe)(void *context, const char *target, const char *model,
 		    struct precondition_evidence *evidence);
 	/*
@@ -41,7 +41,7 @@ struct step_route {
 	struct effector_link	 link;
 	struct step_route_calls	 calls;
 	const char		*node;		/* name of this node */
-	/* Steps whose precondition is checked after the next sample.  */
+	/* Steps whose precondition is checked after the next sample. */
 	struct effector_message	 held[STEP_ROUTE_HELD_MAX];
 	size_t			 held_count;
 };
@@ -49,11 +49,11 @@ struct step_route {
 void	step_route_start(struct step_route *route, uv_loop_t *loop,
 	    const char *runtime_directory, const char *node,
 	    const struct step_route_calls *calls);
-/* Close the route.  The caller must run the loop until it is empty.  */
+/* Close the route.  The caller must run the loop until it is empty. */
 void	step_route_stop(struct step_route *route);
 /* Dispatch the held steps.  Call this directly after each sample. */
 void	step_route_release(struct step_route *route);
-/* Send a message from the healer to the effector of a node.  */
+/* Send a message from the healer to the effector of a node. */
 void	step_route_send(struct step_route *route, const char *node,
 	    const struct effector_message *message);
 /*

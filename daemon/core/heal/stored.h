@@ -1,10 +1,10 @@
-/* Coordinates the plans that pull or remove one model on several backends.  */
+/* Coordinates the plans that pull or remove one model on several backends. */
 #ifndef DROVER_CORE_STORED_H
 #define DROVER_CORE_STORED_H
 
 #include "core/heal/healer.h"
 
-/* The effect of a model.remove plan.  */
+/* The effect of a model.remove plan. */
 struct stored_loss {
 	double		bytes;
 	unsigned int	remaining;	/* usable replicas on other backends */

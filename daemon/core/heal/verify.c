@@ -16,7 +16,7 @@
 
 #define MAJOR	3
 
-/* Check whether a step touched the fault's target, or a resource it needs.  */
+/* Check whether a step touched the fault's target, or a resource it needs. */
 static bool
 step_can_cause(const struct row_step *step, const struct row_fault *fault)
 {
@@ -52,7 +52,7 @@ step_can_cause(const struct row_step *step, const struct row_fault *fault)
 	    strcmp(step->target, fault->node) == 0;
 }
 
-/* Return the replica in a slot if it is on the node or backend, or NULL.  */
+/* Return the replica in a slot if it is on the node or backend, or NULL. */
 static const struct drover_model_row *
 replica_on(const struct table_image *replicas, size_t slot, const char *target)
 {
@@ -172,7 +172,7 @@ blame_failures(const struct verify *verify, enum plan_verdict verdict,
 {
 	const struct verify_clients *total = &verify->total;
 
-	/* Some failed requests may have arrived before the plan acted.  */
+	/* Some failed requests may have arrived before the plan acted. */
 	snprintf(why, 257, "%" PRId64 " of %" PRId64 " client requests failed "
 	    "after the plan acted", total->failed,
 	    total->requests > total->failed ? total->requests : total->failed);
@@ -198,14 +198,14 @@ describe_success(int64_t strategy)
 	    "the fault has cleared and the target is healthy";
 }
 
-/* Add the requests since the previous check.  */
+/* Add the requests since the previous check. */
 static void
 count_clients(struct verify *verify, const struct verify_clients *now)
 {
 	int64_t requests = now->requests - verify->counters.requests;
 	int64_t failed = now->failed - verify->counters.failed;
 
-	/* Ignore jumps caused by a router restart or a new model.  */
+	/* Ignore jumps caused by a router restart or a new model. */
 	if (now->sources == verify->counters.sources && requests >= 0 &&
 	    failed >= 0) {
 		verify->window.requests += requests;

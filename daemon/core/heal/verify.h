@@ -25,20 +25,20 @@
 #include "rules/model.h"
 #include "rules/plan.h"
 
-/* How long the target must stay healthy.  */
+/* How long the target must stay healthy. */
 #define VERIFY_DWELL_MS		policy_time(5000)
-/* The time limit for a verdict, in addition to the strategy's own duration.  */
+/* The time limit for a verdict, in addition to the strategy's own duration. */
 #define VERIFY_LIMIT_MS		60000
 #define VERIFY_WATCH_MS		policy_time(15000)
-/* Maximum extension of the limit while a server loads its model.  */
+/* Maximum extension of the limit while a server loads its model. */
 #define VERIFY_LOAD_MS		1800000
 
 /* Clients count as affected if more than this share of their requests fails. */
 #define VERIFY_FAILED_PERCENT	5
-/* This many failures after isolating a target mean that the plan did harm.  */
+/* This many failures after isolating a target mean that the plan did harm. */
 #define VERIFY_FAILED_WORSE	3
 
-/* Requests of clients for the models that a plan affects.  */
+/* Requests of clients for the models that a plan affects. */
 struct verify_clients {
 	int64_t	sources;	/* number of counters in the sums */
 	int64_t	requests;
@@ -49,37 +49,37 @@ struct verify {
 	struct verify_clients counters;	/* totals at the previous check */
 	struct verify_clients window;	/* requests since good_ms */
 	struct verify_clients total;	/* requests since the plan acted */
-	/* Client requests have failed and have not yet recovered.  */
+	/* Client requests have failed and have not yet recovered. */
 	bool	failing;
 	int64_t	plan;		/* the plan being verified; 0 if none */
 	int64_t	good_ms; /* when the target became healthy; -1 if it is not */
 	int64_t	gone_ms; /* when the backend exited; -1 if it is running */
 	bool	answered; /* the backend has responded since the plan acted */
 	int64_t	looked_ms;
-	/* Cluster time when the backend was last seen loading a model.  */
+	/* Cluster time when the backend was last seen loading a model. */
 	int64_t	loads_ms;
 };
 
 struct table_image;
 
-/* The current observations.  */
+/* The current observations. */
 struct verify_facts {
 	const struct table_image *replicas;	/* model rows, or NULL */
 	struct verify_clients clients;
 	int64_t	now_ms;		/* CLOCK_BOOTTIME */
 	int64_t	cluster_ms;
-	/* A longer gap between checks restarts the verification.  */
+	/* A longer gap between checks restarts the verification. */
 	int64_t	gap_ms;
 	int64_t	watch_ms;	/* minimum wait for any verdict but "worse" */
 	bool	stands;		/* the finding is still active */
 	bool	answers;	/* the target responds, or is not a backend */
 	bool	gone;		/* nothing listens at the backend's address */
-	/* The backend responded before the plan's last step ended.  */
+	/* The backend responded before the plan's last step ended. */
 	bool	proven;
 	bool	loads; /* the backend reports that it is loading a model */
 	/* The backend is known to generate tokens, or canaries are disabled. */
 	bool	canaries;
-	/* A canary or a request has produced output since the plan acted.  */
+	/* A canary or a request has produced output since the plan acted. */
 	bool	told;
 };
 

@@ -28,7 +28,7 @@ notice_word(enum notice_kind kind)
 	return words[kind];
 }
 
-/* Treat severities above the highest known one as critical.  */
+/* Treat severities above the highest known one as critical. */
 static unsigned int
 clamp_severity(const struct fault_notice *notice)
 {
@@ -81,7 +81,7 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 	}
 }
 
-/* Format a duration, such as "3 h 20 min".  */
+/* Format a duration, such as "3 h 20 min". */
 static void
 format_duration(int64_t ms, char text[SPAN_BYTES])
 {
@@ -155,7 +155,7 @@ notice_object(const struct fault_notice *notice)
 	return object;
 }
 
-/* Encode non-ASCII header text as RFC 2047 words of up to 45 bytes.  */
+/* Encode non-ASCII header text as RFC 2047 words of up to 45 bytes. */
 static void
 encode_header(const char *text, char *to, size_t size)
 {
@@ -170,7 +170,7 @@ encode_header(const char *text, char *to, size_t size)
 	}
 	while (length > 0 && used + 80 < size) {
 		word = length < 45 ? length : 45;
-		/* Do not split a UTF-8 character.  */
+		/* Do not split a UTF-8 character. */
 		while (word < length && (from[word] & 0xc0) == 0x80)
 			word--;
 		used += (size_t)snprintf(to + used, size - used, "%s=?UTF-8?B?",
@@ -210,7 +210,7 @@ build_slack_payload(const char *title, const char *body)
 	return json_pack("{s:s}", "text", text);
 }
 
-/* ntfy takes the topic from the URL, and the message from the body.  */
+/* ntfy takes the topic from the URL, and the message from the body. */
 static void
 add_ntfy_headers(const struct fault_notice *notice, const char *title,
     json_t *headers)

@@ -1,4 +1,4 @@
-/* Format fault notifications for each kind of receiver.  Does no I/O.  */
+/* Format fault notifications for each kind of receiver.  Does no I/O. */
 #ifndef DROVER_CORE_NOTICE_H
 #define DROVER_CORE_NOTICE_H
 
@@ -8,7 +8,7 @@
 
 #include "config/config.h"
 
-/* The quoted words are stored in the audit log and must not change.  */
+/* The quoted words are stored in the audit log and must not change. */
 enum notice_kind {
 	NOTICE_TEST,		/* "test" */
 	NOTICE_OPEN,		/* "open" */
@@ -39,15 +39,15 @@ struct fault_notice {
 #define NOTICE_BODY_BYTES	1024
 
 const char *notice_word(enum notice_kind kind);
-/* Format the title, such as "critical: backend.crash of n1/ollama".  */
+/* Format the title, such as "critical: backend.crash of n1/ollama". */
 void	notice_title(const struct fault_notice *notice,
 	    char title[NOTICE_TITLE_BYTES]);
-/* Format the body: a few lines on what is wrong and what to do.  */
+/* Format the body: a few lines on what is wrong and what to do. */
 void	notice_body(const struct fault_notice *notice,
 	    char body[NOTICE_BODY_BYTES]);
-/* Return the notification as a new JSON object, or NULL if out of memory.  */
+/* Return the notification as a new JSON object, or NULL if out of memory. */
 json_t	*notice_object(const struct fault_notice *notice);
-/* Return an allocated message for sendmail -t, or NULL on failure.  */
+/* Return an allocated message for sendmail -t, or NULL on failure. */
 char	*notice_mail(const struct fault_notice *notice, const char *to);
 /*
  * Return the input for drover-webhook: a new object with "url", a list of

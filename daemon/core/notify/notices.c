@@ -51,7 +51,7 @@ add_record(struct notices *notices, const struct notices_now *now,
 	return told;
 }
 
-/* Drop the records of faults that are no longer in the model.  */
+/* Drop the records of faults that are no longer in the model. */
 static void
 prune_records(struct notices *notices, const struct cluster_state *model)
 {
@@ -94,7 +94,7 @@ is_quiet(const struct notices_now *now, const struct row_fault *fault)
 	    hours_have(&quiet, now->minute);
 }
 
-/* Return the fault's plan if it cannot start without manual approval.  */
+/* Return the fault's plan if it cannot start without manual approval. */
 static const struct row_plan *
 waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
 {
@@ -104,7 +104,7 @@ waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
 	    plan->mode >= PLAN_MODE_MANUAL ? plan : NULL;
 }
 
-/* Return true if notifications about the fault are currently suppressed.  */
+/* Return true if notifications about the fault are currently suppressed. */
 static bool
 is_suppressed(const struct notices_now *now, const struct row_fault *fault)
 {
@@ -115,7 +115,7 @@ is_suppressed(const struct notices_now *now, const struct row_fault *fault)
 	    correlate_is_symptom(now->model, fault, now->now_ms);
 }
 
-/* Return the notification due for an active fault, or NOTICE_KINDS if none.  */
+/* Return the notification due for an active fault, or NOTICE_KINDS if none. */
 static enum notice_kind
 due_for_active_fault(const struct notices_now *now,
     const struct row_fault *fault,

@@ -17,7 +17,7 @@
 #include "rules/model.h"
 #include "text/fault_text.h"
 
-/* What the receiver has been sent about one fault.  */
+/* What the receiver has been sent about one fault. */
 struct notices_told {
 	int64_t	fault;
 	int64_t	told_ms;	/* time of the last delivery; 0 if none */
@@ -41,7 +41,7 @@ struct notices_now {
 	int64_t				 now_ms;	/* cluster time */
 	int				 minute;	/* minute of the day,
 							   in local time */
-	/* Load the delivery record of a fault from the audit log.  */
+	/* Load the delivery record of a fault from the audit log. */
 	void				(*recall)(void *context,
 					    const char *name,
 					    struct notices_told *told);
@@ -55,7 +55,7 @@ struct notices_now {
  */
 bool	notices_next(struct notices *notices, const struct notices_now *now,
 	    struct fault_notice *notice);
-/* Record the result of a delivery attempt.  */
+/* Record the result of a delivery attempt. */
 void	notices_went(struct notices *notices, const struct fault_notice *notice,
 	    bool arrived, int64_t now_ms);
 /*

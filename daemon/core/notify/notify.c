@@ -23,7 +23,7 @@
 #include "text/severity.h"
 
 #define RECEIVERS	16	/* the limit in drover.conf */
-/* First retry delay; doubled after each failure.  */
+/* First retry delay; doubled after each failure. */
 #define FIRST_WAIT_MS	((uint64_t)policy_time(5000))
 #define LONGEST_WAIT_MS	((uint64_t)policy_time(600000))
 #define TEST_MS		4000	/* shorter than the API request timeout */
@@ -121,7 +121,7 @@ find_entry(const struct config *config, const char *name)
 	return NULL;
 }
 
-/* Add and remove receivers to match the configuration.  */
+/* Add and remove receivers to match the configuration. */
 static void
 sync_receivers(struct notifier *notify, const struct config *config)
 {
@@ -332,7 +332,7 @@ wants_leaderless(const struct config_notify_entry *entry, const char *class)
 	    fault_kind_find(FAULT_QUORUM_LOST)->name, 0) == 0;
 }
 
-/* Report the loss or return of the leader.  Returns true if one was due.  */
+/* Report the loss or return of the leader.  Returns true if one was due. */
 static bool
 notify_leader_loss(struct receiver *receiver,
     const struct config_notify_entry *entry)
@@ -420,7 +420,7 @@ notify_poll(struct notifier *notify, const struct config *config,
 	if (notify->led && !leads)
 		clear_history(notify);
 	notify->led = leads;
-	/* Send only if it can be logged, or a new leader would repeat it.  */
+	/* Send only if it can be logged, or a new leader would repeat it. */
 	recorded = leads && model_meta(model)->feature_level >=
 	    kind_find(ENTRY_NOTICE_SENT)->since;
 	for (i = 0; i < config->notify_count; i++) {
@@ -462,7 +462,7 @@ notify_test(struct notifier *notify, const struct config *config,
 	notify_poll(notify, config, NULL);
 }
 
-/* Describe the destination, omitting any parts that may be secret.  */
+/* Describe the destination, omitting any parts that may be secret. */
 static void
 describe_destination(const struct config_notify_entry *entry, char to[288])
 {

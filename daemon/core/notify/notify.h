@@ -49,7 +49,7 @@ void	notify_poll(struct notifier *notify, const struct config *config,
 typedef void	notify_tested(void *context, json_t *list);
 void	notify_test(struct notifier *notify, const struct config *config,
 	    const char *name, notify_tested *done, void *context);
-/* Return a new JSON list of the receivers and their status, or NULL.  */
+/* Return a new JSON list of the receivers and their status, or NULL. */
 json_t	*notify_list(const struct notifier *notify,
 	    const struct config *config);
 

@@ -113,7 +113,7 @@ send_problem(int status, const char *said, char problem[SPAWN_SAID_BYTES])
 {
 	static const char own[] = "drover-webhook: ";
 
-	/* Strip the helper program's name from its error message.  */
+	/* Strip the helper program's name from its error message. */
 	if (strncmp(said, own, sizeof(own) - 1) == 0)
 		said += sizeof(own) - 1;
 	if (said[0] != '\0')

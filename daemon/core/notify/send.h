@@ -19,7 +19,7 @@ struct spawn *send_notice(uv_loop_t *loop,
 	    const struct config_notify_entry *entry,
 	    const struct fault_notice *notice, spawn_done *done, void *context,
 	    char problem[SPAWN_SAID_BYTES]);
-/* Describe a failed delivery from the program's status and output.  */
+/* Describe a failed delivery from the program's status and output. */
 void	send_problem(int status, const char *said,
 	    char problem[SPAWN_SAID_BYTES]);
 

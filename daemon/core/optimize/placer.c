@@ -12,7 +12,7 @@
 #include "rules/fault.h"
 #include "schedule/model_name.h"
 
-/* The target of a fault that concerns no particular backend.  */
+/* The target of a fault that concerns no particular backend. */
 #define WHOLE_CLUSTER	"cluster"
 
 struct placer_model {
@@ -67,7 +67,7 @@ placer_free(struct placer *placer)
 	free(placer);
 }
 
-/* Match the histories to the placements.  Returns false if out of memory.  */
+/* Match the histories to the placements.  Returns false if out of memory. */
 static bool
 follow_placements(struct placer *placer, const struct cluster_state *shared)
 {
@@ -101,7 +101,7 @@ kind_of(int64_t class)
 	    class == FAULT_PLACEMENT_IDLE ? PLACEMENT_REMOVE : PLACEMENT_NONE;
 }
 
-/* Collect the moves of the last update, or those of the previous leader.  */
+/* Collect the moves of the last update, or those of the previous leader. */
 static size_t
 former_moves(const struct placer *placer, const struct cluster_state *shared,
     struct survey_move moves[PLACER_MOVES_MAX])

@@ -16,7 +16,7 @@
 
 /* Maximum number of active moves.  Further moves wait. */
 #define PLACER_MOVES_MAX	64
-/* Time that a starting core needs to learn the backends of all nodes.  */
+/* Time that a starting core needs to learn the backends of all nodes. */
 #define PLACER_GRACE_MS		policy_time(10000)
 
 struct placer;
@@ -38,7 +38,7 @@ void	placer_free(struct placer *placer);
 /* Update the moves, once per sample. now_ms is the time of the last sample. */
 void	placer_update(struct placer *placer, const struct healer *healer,
 	    int64_t now_ms);
-/* Return the findings until the next update, or NULL if not yet known.  */
+/* Return the findings until the next update, or NULL if not yet known. */
 const struct reconcile_finding *placer_get_findings(const struct placer *placer,
 	    size_t *count);
 /*

@@ -17,7 +17,7 @@
  */
 #define WINDOWS_AN_INTERVAL	60
 #define WINDOW_SAMPLES_MIN	5
-/* Routers publish at this interval, so windows are multiples of it.  */
+/* Routers publish at this interval, so windows are multiples of it. */
 #define SHOW_MS			1000
 /*
  * A window is extended, up to WINDOW_STRETCH times its length, until both the
@@ -25,7 +25,7 @@
  */
 #define WINDOW_REQUESTS_MIN	8
 #define WINDOW_STRETCH		8
-/* Time allowed for the rows to show that the backend is serving again.  */
+/* Time allowed for the rows to show that the backend is serving again. */
 #define SERVE_MS		60000
 
 struct tuner *
@@ -40,7 +40,7 @@ tuner_new(const struct healer *healer, const struct tuner_tables *tables,
 	return tuner;
 }
 
-/* Free the state of backends that no longer need to be measured.  */
+/* Free the state of backends that no longer need to be measured. */
 static void
 sweep_tracks(struct tuner *tuner)
 {
@@ -90,7 +90,7 @@ want_track(struct tuner *tuner, const char *target)
 		track->wanted = true;
 }
 
-/* Track the tuned local backends and, on the leader, the targets of trials.  */
+/* Track the tuned local backends and, on the leader, the targets of trials. */
 static void
 update_tracks(struct tuner *tuner)
 {
@@ -168,7 +168,7 @@ measure_window(const struct tuner *tuner, struct tuner_track *track,
     const struct tuner_pool *pool, int64_t now_ms, struct trial_window *window)
 {
 	const struct config *config = tuner->healer->config;
-	/* Close the window at the sample nearest to its end.  */
+	/* Close the window at the sample nearest to its end. */
 	int64_t window_ms = tuner_window_ms(config) -
 	    (int64_t)config->collect.interval_ms / 2;
 	double step_s = (double)(now_ms - tuner->looked_ms) / 1000;
@@ -275,7 +275,7 @@ measure_trial(const struct tuner *tuner, struct tuner_track *track,
 	} else if (why != NULL) {
 		set_verdict(track, PLAN_VERDICT_UNKNOWN, why);
 	} else if (window.seconds > 0 && !track->warm) {
-		/* Skip the first window, in which caches are cold.  */
+		/* Skip the first window, in which caches are cold. */
 		track->warm = true;
 	} else if (window.seconds > 0) {
 		trial_add(&track->after, &window);
@@ -310,7 +310,7 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 		measure_trial(tuner, track, plan, now_ms);
 }
 
-/* Emit events for the trials that have ended since the last check.  */
+/* Emit events for the trials that have ended since the last check. */
 static void
 report_ended_trials(struct tuner *tuner)
 {

@@ -36,15 +36,15 @@ void	tuner_free(struct tuner *tuner);
 
 /* Call after each faults_sample(), to measure trials and add their findings. */
 void	tuner_update(struct tuner *tuner, struct faults *faults);
-/* Write the router's knob values into this node's newly built route rows.  */
+/* Write the router's knob values into this node's newly built route rows. */
 void	tuner_apply_routing(const struct tuner *tuner,
 	    struct table_image *routes);
-/* Return true if the backend has a baseline, so that a trial can start.  */
+/* Return true if the backend has a baseline, so that a trial can start. */
 bool	tuner_is_ready(const struct tuner *tuner, const char *target);
-/* Return the verdict on a trial, or PLAN_VERDICT_NONE if it is pending.  */
+/* Return the verdict on a trial, or PLAN_VERDICT_NONE if it is pending. */
 enum plan_verdict tuner_judge_trial(const struct tuner *tuner,
 	    const struct row_plan *plan, char why[257]);
-/* Run the step backend.settle; see carry_out in struct healer_calls.  */
+/* Run the step backend.settle; see carry_out in struct healer_calls. */
 int	tuner_settle(const struct tuner *tuner, const struct row_step *step,
 	    char text[257]);
 

@@ -1,4 +1,4 @@
-/* Read the knobs of the local backends, and choose trials to propose.  */
+/* Read the knobs of the local backends, and choose trials to propose. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,14 +13,14 @@
 #include "plan/tuning.h"
 #include "rules/fault.h"
 
-/* Windows with traffic that are required before a trial is proposed.  */
+/* Windows with traffic that are required before a trial is proposed. */
 #define WINDOWS_MIN	2
 /*
  * Extra windows that the backend of the last trial must wait, so that its
  * peers get a turn.
  */
 #define YIELD_WINDOWS	4
-/* Retry a failed value after this long, as the load may have changed.  */
+/* Retry a failed value after this long, as the load may have changed. */
 #define IN_VAIN_MS	INT64_C(86400000)
 #define PAST_MAX	256
 
@@ -31,7 +31,7 @@ is_of_pool(const struct tuner *tuner, const struct tuner_track *track,
 	return tuner_find_replica(tuner, target, track->model) != NULL;
 }
 
-/* Return false if another backend with this model has an older trial.  */
+/* Return false if another backend with this model has an older trial. */
 static bool
 has_turn(const struct tuner *tuner, const struct tuner_track *track)
 {
@@ -48,7 +48,7 @@ has_turn(const struct tuner *tuner, const struct tuner_track *track)
 	return true;
 }
 
-/* Return true if this plan ended too recently for another trial.  */
+/* Return true if this plan ended too recently for another trial. */
 static bool
 is_recent(const struct config *config, const struct row_plan *plan, bool own,
     int64_t ago_ms)
@@ -62,7 +62,7 @@ is_recent(const struct config *config, const struct row_plan *plan, bool own,
 	return plan->start_ms != 0 && ago_ms < interval_ms;
 }
 
-/* Return true if a trial was rejected or failed, rather than aborted.  */
+/* Return true if a trial was rejected or failed, rather than aborted. */
 static bool
 was_unsuccessful(const struct row_plan *plan)
 {
@@ -72,7 +72,7 @@ was_unsuccessful(const struct row_plan *plan)
 	    plan->verdict != PLAN_VERDICT_UNKNOWN);
 }
 
-/* List the past trials, newest first.  Returns -1 if one is too recent.  */
+/* List the past trials, newest first.  Returns -1 if one is too recent. */
 static int
 read_past(const struct tuner *tuner, const struct tuner_track *track,
     struct tuning_past past[PAST_MAX])
@@ -121,7 +121,7 @@ read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
 	tuned_read(tuned, directory, entry);
 }
 
-/* Read the router's knobs.  Trial values apply only during their plan.  */
+/* Read the router's knobs.  Trial values apply only during their plan. */
 static void
 read_routing(const struct tuner *tuner,
     const struct config_backend_entry *entry, struct knob_values *values)
@@ -197,14 +197,14 @@ read_knobs(const struct tuner *tuner,
 	set_default_value(asked->values.of[KNOB_SLOTS], row->slots_total);
 	set_default_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);
 	set_default_value(asked->values.of[KNOB_LIMIT], row->slots_total);
-	/* By default, llama-server uses one thread per core.  */
+	/* By default, llama-server uses one thread per core. */
 	set_default_value(asked->values.of[KNOB_THREADS], (double)tuner->cores);
 	set_default_value(asked->values.of[KNOB_THREADS],
 	    (double)asked->processors);
 	set_default_value(asked->values.of[KNOB_CONTEXT], copy->context);
 }
 
-/* Return true if guard G1 would allow taking the target out of service.  */
+/* Return true if guard G1 would allow taking the target out of service. */
 static bool
 can_be_spared(const struct tuner *tuner, const char *target)
 {
@@ -215,7 +215,7 @@ can_be_spared(const struct tuner *tuner, const char *target)
 	return weight.room_milli >= 1000;
 }
 
-/* Build the finding for the next trial.  Returns false if there is none.  */
+/* Build the finding for the next trial.  Returns false if there is none. */
 static bool
 find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
     const char *target, struct finding_standing *standing)
@@ -260,7 +260,7 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 	return true;
 }
 
-/* Replace or remove the target's tune.trial finding.  */
+/* Replace or remove the target's tune.trial finding. */
 static void
 set_trial_finding(struct findings *findings, const char *target,
     const struct finding_standing *new)

@@ -12,12 +12,12 @@
 
 #define TUNER_MODEL_BYTES	96
 
-/* The routers' counters, and the requests currently in flight.  */
+/* The routers' counters, and the requests currently in flight. */
 struct tuner_counts {
 	double	tokens, requests, failures, in_flight;
 };
 
-/* A backend and its peers, which have the same model loaded.  */
+/* A backend and its peers, which have the same model loaded. */
 struct tuner_pool {
 	struct tuner_counts	 own, peers;
 	size_t			 peer_count;
@@ -29,12 +29,12 @@ struct tuner_pool {
 						   NULL */
 };
 
-/* A backend that is being measured.  */
+/* A backend that is being measured. */
 struct tuner_track {
 	struct tuner_track	*next;
 	char			 target[TARGET_BYTES];
 	char			 model[TUNER_MODEL_BYTES];
-	/* The backend needed measuring at the last check.  */
+	/* The backend needed measuring at the last check. */
 	bool			 wanted;
 	struct trial_windows	 before, after;
 	/*
@@ -44,7 +44,7 @@ struct tuner_track {
 	int64_t			 begin_ms;
 	struct tuner_pool	 begin;
 	double			 own_busy_s, peers_busy_s, queued_s;
-	/* The current trial. plan is 0 if there is none.  */
+	/* The current trial. plan is 0 if there is none. */
 	int64_t			 plan;
 	struct knob_setting	 tried;
 	bool			 served, warm;
@@ -56,26 +56,26 @@ struct tuner {
 	const struct healer		*healer;
 	struct tuner_tables		 tables;
 	const struct event_sink		*sink;
-	/* CPU cores; -1 if not read yet, 0 if unknown.  */
+	/* CPU cores; -1 if not read yet, 0 if unknown. */
 	long				 cores;
-	/* Cluster time of the last event, or 0.  */
+	/* Cluster time of the last event, or 0. */
 	int64_t				 told_ms;
-	/* The state and its time; valid only during tuner_update().  */
+	/* The state and its time; valid only during tuner_update(). */
 	const struct cluster_state	*shared;
 	int64_t				 cluster_ms;
 	struct tuner_track		*tracks;
 	int64_t				 looked_ms;
 };
 
-/* tuner.c: return the target's track, or NULL if it is not being measured.  */
+/* tuner.c: return the target's track, or NULL if it is not being measured. */
 struct tuner_track *tuner_find_track(const struct tuner *tuner,
 	    const char *target);
 int64_t	tuner_window_ms(const struct config *config);
 
-/* tuner_pool.c: get the target's most requested model, or "".  */
+/* tuner_pool.c: get the target's most requested model, or "". */
 void	tuner_choose_model(const struct tuner *tuner, const char *target,
 	    char model[TUNER_MODEL_BYTES]);
-/* Return the target's replica of the model, or NULL if it is not loaded.  */
+/* Return the target's replica of the model, or NULL if it is not loaded. */
 const struct drover_model_row *tuner_find_replica(const struct tuner *tuner,
 	    const char *target, const char *model);
 struct tuner_pool tuner_measure_pool(const struct tuner *tuner,
@@ -88,7 +88,7 @@ struct tuner_pool tuner_measure_pool(const struct tuner *tuner,
  */
 struct cluster_state *tuner_build_state(const struct tuner *tuner);
 
-/* tuner_offer.c: update the tune.trial findings of this node.  */
+/* tuner_offer.c: update the tune.trial findings of this node. */
 void	tuner_offer_trials(const struct tuner *tuner,
 	    struct findings *findings);
 

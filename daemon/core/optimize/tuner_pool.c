@@ -1,4 +1,4 @@
-/* Reads the state of a backend and its peers from the published rows.  */
+/* Reads the state of a backend and its peers from the published rows. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,10 +12,10 @@
 #include "rules/fault.h"
 #include "schedule/model_name.h"
 
-/* Time for all routers to see a quarantine, in addition to two samples.  */
+/* Time for all routers to see a quarantine, in addition to two samples. */
 #define SETTLE_MS	2000
 
-/* Return the route in a slot, or NULL, and format its target.  */
+/* Return the route in a slot, or NULL, and format its target. */
 static const struct drover_route_row *
 route_at(const struct tuner *tuner, size_t slot, char target[TARGET_BYTES])
 {
@@ -67,7 +67,7 @@ tuner_choose_model(const struct tuner *tuner, const char *target,
 	}
 }
 
-/* Return true if the backend or its node has a fault other than saturation.  */
+/* Return true if the backend or its node has a fault other than saturation. */
 static bool
 has_fault(const struct cluster_state *shared,
     const struct service_backend *backend)
@@ -89,7 +89,7 @@ has_fault(const struct cluster_state *shared,
 	return false;
 }
 
-/* Include suspected faults, because they stay suspected while a plan acts.  */
+/* Include suspected faults, because they stay suspected while a plan acts. */
 static bool
 is_broken(const struct cluster_state *shared,
     const struct service_backend *backend)
@@ -142,7 +142,7 @@ why_paused(const struct tuner *tuner, const struct tuner_track *track,
 	    "another plan is acting on the pool" : NULL;
 }
 
-/* Return true if another plan is waiting for the disruption budget.  */
+/* Return true if another plan is waiting for the disruption budget. */
 static bool
 blocks_other_plan(const struct cluster_state *shared)
 {

@@ -1,4 +1,4 @@
-/* Rebuilds the shared state that the tuner needs from the published rows.  */
+/* Rebuilds the shared state that the tuner needs from the published rows. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +39,7 @@ put_fault(struct cluster_state *state, const void *shown)
 	return row->ended != 0 ? 0 : put_row(state, ROW_TABLE_FAULT, &fault);
 }
 
-/* Copy only trials.  Other plans matter only through their limits.  */
+/* Copy only trials.  Other plans matter only through their limits. */
 static int
 put_plan(struct cluster_state *state, const void *shown)
 {

@@ -11,13 +11,13 @@
 #include "core/publish/events.h"
 #include "core/publish/publish.h"
 
-/* Must be zeroed before first use.  */
+/* Must be zeroed before first use. */
 struct dropped_rows {
 	uint32_t	told;		/* bit mask of tables reported as
 					   full */
 };
 
-/* Check for omitted rows after each commit. own holds the local tables.  */
+/* Check for omitted rows after each commit. own holds the local tables. */
 void	dropped_rows_check(struct dropped_rows *left_out,
 	    const struct publisher *publisher, const struct table_image *own,
 	    const struct event_sink *sink);

@@ -1,4 +1,4 @@
-/* Event kinds, generated from tables/events.def.  */
+/* Event kinds, generated from tables/events.def. */
 #ifndef DROVER_CORE_EVENTS_H
 #define DROVER_CORE_EVENTS_H
 

@@ -12,7 +12,7 @@
 #include "store/flight_codec.h"
 
 #define RETRY_MS	250
-/* Limit on the bytes buffered in the pipe for a slow recorder.  */
+/* Limit on the bytes buffered in the pipe for a slow recorder. */
 #define IN_PIPE_MAX	(4u << 20)
 /* Maximum number of events per record.  The rest go into the next record. */
 #define EVENTS_MAX	256
@@ -36,7 +36,7 @@ drop_first(struct feed *feed)
 		feed->sent = feed->first;
 }
 
-/* Discard the queue, so that the next record is a full snapshot (KEY).  */
+/* Discard the queue, so that the next record is a full snapshot (KEY). */
 static void
 reset_queue(struct feed *feed)
 {
@@ -125,7 +125,7 @@ handle_response(struct feed *feed, const struct recorder_answer *answer)
 		drop_first(feed);
 }
 
-/* After reconnecting, resend the records that were not confirmed on disk.  */
+/* After reconnecting, resend the records that were not confirmed on disk. */
 static void
 handle_disconnect(void *context)
 {
@@ -223,7 +223,7 @@ attach_segment(struct feed *feed)
 	return error;
 }
 
-/* Read new events, and store them in the image for use in a later KEY.  */
+/* Read new events, and store them in the image for use in a later KEY. */
 static size_t
 read_events(struct feed *feed, struct drover_event *events)
 {
@@ -235,7 +235,7 @@ read_events(struct feed *feed, struct drover_event *events)
 	return count;
 }
 
-/* Swap the two images, after adding the new events to the older one too.  */
+/* Swap the two images, after adding the new events to the older one too. */
 static void
 swap_images(struct feed *feed, const struct drover_event *events,
     size_t count)

@@ -44,13 +44,13 @@ struct feed {
 	struct drover_event_cursor cursor;
 	struct flight_image	 before;
 	struct flight_image	 now;
-	/* The image "before" matches the last record.  */
+	/* The image "before" matches the last record. */
 	bool			 known;
 	uint64_t		 step;
 	struct bits_writer	 bits;
 
 	struct flight_record	*records[FEED_RECORDS_MAX]; /* ring buffer */
-	/* Number of the oldest record; counts from 0 and never wraps.  */
+	/* Number of the oldest record; counts from 0 and never wraps. */
 	uint64_t		 first;
 	uint64_t		 next;
 	uint64_t		 sent;

@@ -7,7 +7,7 @@
 #include "store/flight_reader.h"
 #include "store/replay.h"
 
-/* Return true for gauges that are settings, and so never go stale.  */
+/* Return true for gauges that are settings, and so never go stale. */
 static bool
 is_kept(enum drover_core_table table, const char *name)
 {
@@ -54,7 +54,7 @@ gaps_silence(enum drover_core_table table, void *row, bool down)
 		model->state = DROVER_MODEL_STATE_UNKNOWN;
 }
 
-/* Columns never move, so the rows of another version differ only in length.  */
+/* Columns never move, so the rows of another version differ only in length. */
 static void
 copy_table(struct flight_table *to, const struct flight_image *image)
 {
@@ -86,7 +86,7 @@ gaps_recall(struct publisher *publisher, const struct flight_image *like)
 
 	if (rows->table_count > 0)
 		return rows;
-	/* The recorder may not have created the link to the flight log yet.  */
+	/* The recorder may not have created the link to the flight log yet. */
 	if (replay_directory(publisher->path, path, sizeof(path)) != 0 ||
 	    flight_reader_open(&reader, path) != 0)
 		return NULL;

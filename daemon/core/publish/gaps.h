@@ -9,7 +9,7 @@
 
 #include "core/publish/publish.h"
 
-/* Set the gauges of a row to NaN, and its counters too if "all" is true.  */
+/* Set the gauges of a row to NaN, and its counters too if "all" is true. */
 void	gaps_clear(enum drover_core_table table, void *row, bool all);
 /*
  * Clear the measurements in a row of an unreachable node.  If "down" is true,

@@ -17,7 +17,7 @@ hello_encode(const struct hello *about)
 	json_t *object;
 	char *text;
 
-	/* Use hex strings: not every JSON parser preserves 64-bit integers.  */
+	/* Use hex strings: not every JSON parser preserves 64-bit integers. */
 	snprintf(schema, sizeof(schema), "%016" PRIx64, about->schema);
 	snprintf(epoch, sizeof(epoch), "%016" PRIx64, about->epoch);
 	object = json_pack("{s:s, s:I, s:I, s:b, s:s, s:s, s:s, s:s, s:s, "

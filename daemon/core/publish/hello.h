@@ -24,7 +24,7 @@ struct hello {
 	uint64_t	schema;		/* hash of the node's row schema */
 	uint64_t	epoch;		/* log epoch; see cluster/epoch.c */
 	bool		tells_epoch; /* when parsing: the epoch was present */
-	/* Numbers of the nodes that recovered the log, in order.  */
+	/* Numbers of the nodes that recovered the log, in order. */
 	char		recoveries[HELLO_RECOVERIES_BYTES];
 	/*
 	 * Proof that the node holds the key of the certificate authority, as
@@ -34,7 +34,7 @@ struct hello {
 	char		proof[AUTHORITY_PROOF_BYTES];
 };
 
-/* Encode as an allocated JSON string.  Returns NULL if out of memory.  */
+/* Encode as an allocated JSON string.  Returns NULL if out of memory. */
 char	*hello_encode(const struct hello *about);
 /* Parse the JSON text.  Returns 0, or -EPROTO if the text is invalid. */
 int	hello_parse(struct hello *about, const char *text);

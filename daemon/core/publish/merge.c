@@ -72,7 +72,7 @@ mark_here(const struct publisher *publisher, enum drover_core_table table,
 		node->here = strcmp(node->name, publisher->node) == 0;
 }
 
-/* Add the rows of one table. base is the number of its first slot.  */
+/* Add the rows of one table. base is the number of its first slot. */
 static int
 add_table(struct publisher *publisher, enum drover_core_table id,
     const char *node, const struct flight_table *table, uint32_t base,
@@ -97,7 +97,7 @@ add_table(struct publisher *publisher, enum drover_core_table id,
 	return error;
 }
 
-/* Add all rows of a table, including those in its overflow tables.  */
+/* Add all rows of a table, including those in its overflow tables. */
 static int
 add_tables(struct publisher *publisher, enum drover_core_table id,
     const char *node, const struct flight_image *rows, merge_look *look,

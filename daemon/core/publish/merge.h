@@ -25,7 +25,7 @@ int	merge_add(struct publisher *publisher, const char *node,
 	    const struct flight_image *rows, merge_look *look,
 	    void *context);
 void	merge_end(struct publisher *publisher);
-/* Copy the cluster-wide tables from an image.  */
+/* Copy the cluster-wide tables from an image. */
 int	merge_shared(struct publisher *publisher,
 	    const struct flight_image *rows);
 

@@ -8,7 +8,7 @@
 
 #include "lib/vec.h"
 
-/* Return the index of the name, or the index at which to insert it.  */
+/* Return the index of the name, or the index at which to insert it. */
 static size_t
 find_index(const struct peers *known, const char *name)
 {

@@ -20,14 +20,14 @@ struct peers_node {
 	int		 suspicion;	/* failure detector index, or -1 */
 	enum drover_node_state found;	/* state as seen by this node */
 	char		 reason[200];	/* reason for that state */
-	/* The node's number at that time.  It changes on a rejoin.  */
+	/* The node's number at that time.  It changes on a rejoin. */
 	int64_t		 number;
 	struct report_stream telling;	/* queue for this node's rows */
 	struct report_stream viewing;	/* queue for the cluster's rows */
 	bool		 linked;
-	/* The node has proved its Raft membership; see members.c.  */
+	/* The node has proved its Raft membership; see members.c. */
 	bool		 proven;
-	/* Key of the node's certificate; see cluster/tasks.c.  */
+	/* Key of the node's certificate; see cluster/tasks.c. */
 	char		 key[65];
 	/*
 	 * Start of the validity of the node's CA, or 0; see
@@ -37,7 +37,7 @@ struct peers_node {
 	struct json_t	*roster; /* the roster that the node sent, or NULL */
 	bool		 told; /* the node is up to date with our report */
 	bool		 views; /* the node subscribes to the cluster view */
-	/* The node is up to date with the cluster view.  */
+	/* The node is up to date with the cluster view. */
 	bool		 viewed;
 	int64_t		 asked_ms;	/* time of last resync request */
 	/*

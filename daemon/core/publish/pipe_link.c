@@ -16,7 +16,7 @@ pipe_closed(uv_handle_t *handle)
 	free(handle);
 }
 
-/* Close the connection, and schedule a reconnect unless stopping.  */
+/* Close the connection, and schedule a reconnect unless stopping. */
 static void
 drop_connection(struct pipe_link *link)
 {

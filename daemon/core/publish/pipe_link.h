@@ -31,16 +31,16 @@ struct pipe_link {
 	bool				 stopping;
 };
 
-/* Start connecting to the socket DIRECTORY/NAME.  */
+/* Start connecting to the socket DIRECTORY/NAME. */
 void	pipe_link_start(struct pipe_link *link, uv_loop_t *loop,
 	    const char *directory, const char *name, uint64_t retry_ms,
 	    const struct pipe_link_calls *calls, void *context);
-/* Close the link.  The caller must run the loop until it is empty.  */
+/* Close the link.  The caller must run the loop until it is empty. */
 void	pipe_link_stop(struct pipe_link *link);
-/* Queue a copy of the bytes for sending.  */
+/* Queue a copy of the bytes for sending. */
 void	pipe_link_send(struct pipe_link *link, const void *bytes,
 	    size_t length);
-/* Return the number of bytes that are queued but not yet written.  */
+/* Return the number of bytes that are queued but not yet written. */
 size_t	pipe_link_waiting(const struct pipe_link *link);
 
 #endif

@@ -18,7 +18,7 @@
  * that a small node does not use the memory needed for a large cluster.
  */
 #define ROWS_FIRST	8	/* for tables not listed in rows_first */
-/* Commits to wait before trying again to create a full-size segment.  */
+/* Commits to wait before trying again to create a full-size segment. */
 #define CUT_COMMITS	60
 static const uint32_t rows_first[DROVER_TABLES] = {
 	[DROVER_TABLE_NODE] = 16,
@@ -286,7 +286,7 @@ lower_slot_limit(struct publisher *publisher)
 	return publisher->most >= ROWS_FIRST;
 }
 
-/* If the file system is too full for all rows, publish as many as fit.  */
+/* If the file system is too full for all rows, publish as many as fit. */
 int
 publisher_commit(struct publisher *publisher)
 {

@@ -25,7 +25,7 @@ struct publisher {
 						   UINT32_MAX if unlimited */
 	unsigned int		 cut_commits;	/* commits until the limit is
 						   lifted */
-	/* Time of the newest event copied from the previous segment.  */
+	/* Time of the newest event copied from the previous segment. */
 	int64_t			 carried_ns;
 	int64_t			 opened_ns;	/* UNIX time */
 	struct flight_image	 recalled;	/* see gaps_recall() */
@@ -43,17 +43,17 @@ struct table_image *publisher_table(struct publisher *publisher,
 	    enum drover_core_table table);
 /* Publish all table images atomically.  Returns 0 or a negative errno. */
 int	publisher_commit(struct publisher *publisher);
-/* Like publisher_commit(), but write only the rows that have changed.  */
+/* Like publisher_commit(), but write only the rows that have changed. */
 int	publisher_commit_touched(struct publisher *publisher);
-/* Return the number of rows of the table that did not fit in the segment.  */
+/* Return the number of rows of the table that did not fit in the segment. */
 uint32_t publisher_left_out(const struct publisher *publisher,
 	    enum drover_core_table table);
 void	publisher_heartbeat(struct publisher *publisher);
-/* Append an event to the ring immediately, and store a copy in *event.  */
+/* Append an event to the ring immediately, and store a copy in *event. */
 void	publisher_event(struct publisher *publisher, enum event_id id,
 	    const char *object, const char *text, int64_t wall_ns,
 	    struct drover_event *event);
-/* Append an event from another node, unchanged.  */
+/* Append an event from another node, unchanged. */
 void	publisher_foreign(struct publisher *publisher,
 	    struct drover_event *event);
 /*

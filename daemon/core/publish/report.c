@@ -7,7 +7,7 @@
 #include "shm/schema.h"
 #include "store/flight_codec.h"
 
-/* First step number; larger than any number of parts.  */
+/* First step number; larger than any number of parts. */
 #define STEP_FIRST	1000
 
 static int
@@ -28,12 +28,12 @@ init_image(struct flight_image *image)
 int
 report_init(struct report *report)
 {
-	/* All reports share this schema for the life of the process.  */
+	/* All reports share this schema for the life of the process. */
 	static struct flight_image wide;
 	int error;
 
 	memset(report, 0, sizeof(*report));
-	/* Leave lower step numbers free for the parts of a snapshot.  */
+	/* Leave lower step numbers free for the parts of a snapshot. */
 	report->step = STEP_FIRST;
 	error = wide.schema == NULL ? init_image(&wide) : 0;
 	if (error != 0)
@@ -67,7 +67,7 @@ copy_row(struct flight_table *table, uint32_t slot,
 	memcpy(row, &header, sizeof(header));
 }
 
-/* Copy as many rows as one segment table holds, starting at slot first.  */
+/* Copy as many rows as one segment table holds, starting at slot first. */
 static int
 copy_table(struct flight_table *table, const struct table_image *from,
     size_t first)
@@ -212,7 +212,7 @@ report_parts(struct report *report)
 	return report->parts;
 }
 
-/* Return a shallow copy of the first rows of the sent image.  */
+/* Return a shallow copy of the first rows of the sent image. */
 static struct flight_image
 image_prefix(const struct report *report, uint64_t bytes)
 {
@@ -231,7 +231,7 @@ image_prefix(const struct report *report, uint64_t bytes)
 	return image;
 }
 
-/* Encode the difference between two images as a STEP.  */
+/* Encode the difference between two images as a STEP. */
 static struct flight_record *
 make_step(struct report *report, const struct flight_image *before,
     const struct flight_image *now, uint64_t step)
@@ -303,7 +303,7 @@ reported_free(struct reported *reported)
 	flight_image_free(&reported->rows);
 }
 
-/* Adopt the sender's schema, which applies to all its later records.  */
+/* Adopt the sender's schema, which applies to all its later records. */
 static int
 apply_schema(struct reported *reported, const struct flight_record *record)
 {

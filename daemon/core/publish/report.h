@@ -24,13 +24,13 @@
 /* Maximum size of one record on a link, including one for the whole cluster. */
 #define REPORT_BYTES_MAX	(4u << 20)
 
-/* The sender's state.  */
+/* The sender's state. */
 struct report {
 	struct flight_image	now;
 	struct flight_image	said;
 	struct bits_writer	bits;
 	uint64_t		step;
-	/* Cached number of parts for parts_step, or 0.  */
+	/* Cached number of parts for parts_step, or 0. */
 	uint32_t		parts;
 	uint64_t		parts_step;
 };
@@ -57,7 +57,7 @@ struct flight_record *report_step(struct report *report);
  */
 uint32_t report_parts(struct report *report);
 struct flight_record *report_part(struct report *report, uint32_t part);
-/* Return a SCHEMA record that describes the rows.  */
+/* Return a SCHEMA record that describes the rows. */
 struct flight_record *report_schema(const struct report *report);
 /*
  * Return an empty SCHEMA record, to be sent last to a node that was sent our
@@ -67,7 +67,7 @@ struct flight_record *report_schema(const struct report *report);
  */
 struct flight_record *report_farewell(void);
 
-/* The receiver's state for one node.  */
+/* The receiver's state for one node. */
 struct reported {
 	struct flight_image	rows;
 	struct schema_compat	*foreign;	/* NULL if the schemas match */

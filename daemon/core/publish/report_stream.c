@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Low enough that one more part stays well below the link's buffer limit.  */
+/* Low enough that one more part stays well below the link's buffer limit. */
 #define WAITING_BYTES	(LINKS_WAITING_BYTES_MAX / 4)
 
 struct report_stream_record *
@@ -134,7 +134,7 @@ report_stream_send(struct report_stream *stream,
 			return error;
 		error = 0;
 	}
-	/* The link may still be busy with the last part, so queue the step.  */
+	/* The link may still be busy with the last part, so queue the step. */
 	if (step != NULL)
 		error = queue_record(stream, step);
 	if (error != 0)

@@ -16,7 +16,7 @@
 
 #define REPORT_STREAM_RECORDS	256
 
-/* A reference-counted record, shared by all nodes that it is sent to.  */
+/* A reference-counted record, shared by all nodes that it is sent to. */
 struct report_stream_record {
 	struct flight_record	*record;
 	unsigned int		 holders;
@@ -37,11 +37,11 @@ struct report_stream_full {
 
 void	report_stream_release_full(struct report_stream_full *all);
 
-/* The records queued for one node; a zeroed structure is an empty queue.  */
+/* The records queued for one node; a zeroed structure is an empty queue. */
 struct report_stream {
-	/* Ring buffer.  */
+	/* Ring buffer. */
 	struct report_stream_record	*records[REPORT_STREAM_RECORDS];
-	/* Number of the oldest record; counts from 0 and never wraps.  */
+	/* Number of the oldest record; counts from 0 and never wraps. */
 	size_t			 first;
 	size_t			 next;
 };

@@ -1,4 +1,4 @@
-/* Helpers that convert strings and times to their form in segment rows.  */
+/* Helpers that convert strings and times to their form in segment rows. */
 #ifndef DROVER_CORE_ROW_TEXT_H
 #define DROVER_CORE_ROW_TEXT_H
 
@@ -8,7 +8,7 @@
 
 #define MS_TO_NS(ms)	((ms) * INT64_C(1000000))
 
-/* Copy a string, truncating it at a UTF-8 character boundary if necessary.  */
+/* Copy a string, truncating it at a UTF-8 character boundary if necessary. */
 static inline void
 copy_line(char *to, size_t room, const char *from)
 {

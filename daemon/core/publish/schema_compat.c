@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The position of a local column in the remote schema.  */
+/* The position of a local column in the remote schema. */
 struct source {
 	uint32_t	offset;
 	uint32_t	width;		/* 0 if the column is missing */
@@ -13,7 +13,7 @@ struct source {
 
 struct schema_compat {
 	struct flight_image	image;
-	/* Index of the matching table, or -ENOENT.  */
+	/* Index of the matching table, or -ENOENT. */
 	int			tables[FLIGHT_TABLES_MAX];
 	struct source		*sources[FLIGHT_TABLES_MAX];
 };
@@ -130,7 +130,7 @@ translate_table(const struct schema_compat *compat, uint32_t number,
 	int error;
 
 	if (compat->tables[number] < 0) {
-		/* Clear any rows left by a previous sender.  */
+		/* Clear any rows left by a previous sender. */
 		if (own->used > 0)
 			memset(flight_row(own, 0), 0,
 			    (size_t)own->used * own->row_bytes);

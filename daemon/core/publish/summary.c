@@ -3,7 +3,7 @@
 #include "core/publish/summary.h"
 #include "lib/util.h"
 
-/* Sums and maxima ignore NaN values, and are NaN until a value is known.  */
+/* Sums and maxima ignore NaN values, and are NaN until a value is known. */
 static void
 add_to_sum(double *sum, double value)
 {
@@ -38,7 +38,7 @@ summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
 	sample->node[NODE_METRIC_gpu_temperature_max] = hottest;
 }
 
-/* Unlike the other sums, this one is NaN if any backend's value is NaN.  */
+/* Unlike the other sums, this one is NaN if any backend's value is NaN. */
 static double
 sum_in_flight(const struct backend_status *statuses, size_t count)
 {

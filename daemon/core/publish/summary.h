@@ -1,4 +1,4 @@
-/* Node metrics aggregated from the node's backends and GPUs.  */
+/* Node metrics aggregated from the node's backends and GPUs. */
 #ifndef DROVER_CORE_SUMMARY_H
 #define DROVER_CORE_SUMMARY_H
 
@@ -7,10 +7,10 @@
 #include "collect/backend.h"
 #include "collect/sample.h"
 
-/* Fill in the GPU metrics of sample->node.  */
+/* Fill in the GPU metrics of sample->node. */
 void	summary_of_gpus(struct sample *sample,
 	    const struct sample_device *gpus, size_t count);
-/* Fill in the backend metrics of sample->node.  */
+/* Fill in the backend metrics of sample->node. */
 void	summary_of_backends(struct sample *sample,
 	    const struct backend_status *statuses, size_t count);
 /*

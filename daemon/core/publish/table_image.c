@@ -241,7 +241,7 @@ table_image_end(struct table_image *image,
 		if (gone != NULL)
 			gone(context, row->row);
 		free_slot(image, slot);
-		/* An omitted row can use this slot next time.  */
+		/* An omitted row can use this slot next time. */
 		if (image->left_out > 0)
 			image->left_out--;
 	}
@@ -259,7 +259,7 @@ write_slot(const struct table_image *image, struct segment_writer *writer,
 	slot %= image->rows_max;
 	error = row != NULL ? segment_put(writer, table, slot, row) :
 	    segment_remove(writer, table, slot);
-	/* The segment does not have this overflow table.  */
+	/* The segment does not have this overflow table. */
 	if (error == -EINVAL && part > 0)
 		return row != NULL ? -ENOSPC : 0;
 	return error;

@@ -17,7 +17,7 @@
 
 #define TABLE_IMAGE_KEY_BYTES	232
 
-/* The key is last, so that short keys share a cache line with the rest.  */
+/* The key is last, so that short keys share a cache line with the rest. */
 struct table_image_row {
 	unsigned char	*row; /* row_bytes of data; NULL if the slot is free */
 	uint32_t	 filled;	/* number of times the slot was used */
@@ -30,7 +30,7 @@ struct table_image_row {
 struct table_image {
 	struct table_image_row	*rows;	/* indexed by slot */
 	size_t			 slots;
-	/* Hash buckets, one per slot; each holds slot + 1, or 0.  */
+	/* Hash buckets, one per slot; each holds slot + 1, or 0. */
 	uint32_t		*buckets;
 	size_t			 next;	/* expected slot of the next key */
 	size_t			 taken;	/* all lower slots are in use */
@@ -41,9 +41,9 @@ struct table_image {
 	uint32_t		 rows_max; /* capacity of one segment table */
 	uint32_t		 slots_max; /* capacity including overflow
 					       tables */
-	/* Number of rows omitted, less those that will fit next time.  */
+	/* Number of rows omitted, less those that will fit next time. */
 	uint32_t		 left_out;
-	/* Half-open range of slots that were set or freed; both 0 if none.  */
+	/* Half-open range of slots that were set or freed; both 0 if none. */
 	size_t			 touched_from, touched_to;
 };
 
@@ -60,9 +60,9 @@ void	table_image_begin(struct table_image *image);
  */
 int	table_image_name(struct table_image *image, const char *key,
 	    const void *row, bool *fresh);
-/* Remove the row with this key, if there is one.  */
+/* Remove the row with this key, if there is one. */
 void	table_image_forget(struct table_image *image, const char *key);
-/* Return the row with this key, or NULL if there is none.  */
+/* Return the row with this key, or NULL if there is none. */
 const void *table_image_row(struct table_image *image, const char *key);
 /*
  * Remove the rows that were not set since table_image_begin().  If gone is not
@@ -78,13 +78,13 @@ void	table_image_end(struct table_image *image,
  */
 int	table_image_write(const struct table_image *image,
 	    struct segment_writer *writer, uint32_t most);
-/* Like table_image_write(), for slots changed since table_image_written().  */
+/* Like table_image_write(), for slots changed since table_image_written(). */
 int	table_image_write_touched(const struct table_image *image,
 	    struct segment_writer *writer, uint32_t most);
 void	table_image_written(struct table_image *image);
-/* Return the number of slots up to and including the last one in use.  */
+/* Return the number of slots up to and including the last one in use. */
 uint32_t table_image_used(const struct table_image *image);
-/* Return the number of rows.  */
+/* Return the number of rows. */
 uint32_t table_image_count(const struct table_image *image);
 
 #endif

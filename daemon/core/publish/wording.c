@@ -14,7 +14,7 @@
 #define DIGITS	"0123456789"
 #define CUT	" ..."
 
-/* End a truncated text with an ellipsis.  */
+/* End a truncated text with an ellipsis. */
 static void
 mark_cut(char *text, size_t size)
 {
@@ -22,7 +22,7 @@ mark_cut(char *text, size_t size)
 
 	while (end > text + size / 2 && *end != ' ')
 		end--;
-	/* Within one long word, cut at a UTF-8 character boundary.  */
+	/* Within one long word, cut at a UTF-8 character boundary. */
 	while (end > text && ((unsigned char)*end & 0xc0) == 0x80)
 		end--;
 	memcpy(end, CUT, sizeof(CUT));

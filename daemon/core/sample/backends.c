@@ -56,7 +56,7 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	error = backend_watch_start(&entry->watch, loop, &options);
 	if (error != 0)
 		return error;
-	/* Until its use is known, send nothing that could wake the server.  */
+	/* Until its use is known, send nothing that could wake the server. */
 	backend_watch_use(entry->watch, BACKEND_RESTS_PERHAPS);
 	entry->shown = listed != NULL;
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
@@ -64,7 +64,7 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	return 0;
 }
 
-/* Probe an address.  Returns -EINVAL if the local router listens there.  */
+/* Probe an address.  Returns -EINVAL if the local router listens there. */
 static int
 start_candidate(struct backends *backends, uv_loop_t *loop,
     const struct config *config, const char *name, const char *url)
@@ -181,7 +181,7 @@ read_key(struct backends *backends, const struct config *config, size_t which)
 	explicit_bzero(key, sizeof(key));
 }
 
-/* Hash the settings whose change requires a new monitor.  Never returns 0.  */
+/* Hash the settings whose change requires a new monitor.  Never returns 0. */
 static uint64_t
 hash_settings(const struct config_backend_entry *listed)
 {
@@ -190,7 +190,7 @@ hash_settings(const struct config_backend_entry *listed)
 	    listed->ca) | 1;
 }
 
-/* Reuse an entry with these settings from before the reload, if any.  */
+/* Reuse an entry with these settings from before the reload, if any. */
 static bool
 keep_entry(struct backends *backends, struct backends *previous,
     uint64_t settings)
@@ -302,7 +302,7 @@ backends_pace(struct backends *backends, const struct config *config)
 	backends->reloaded = true;
 }
 
-/* Return the entry for a published status.  */
+/* Return the entry for a published status. */
 static struct backend_entry *
 shown_entry(const struct backends *backends, size_t which)
 {
@@ -314,7 +314,7 @@ shown_entry(const struct backends *backends, size_t which)
 	return NULL;
 }
 
-/* Return a model that the router has ejected and that is idle, or NULL.  */
+/* Return a model that the router has ejected and that is idle, or NULL. */
 static const char *
 find_ejected_model(const struct router_reader *router, const char *backend)
 {
@@ -344,11 +344,11 @@ request_canary_if_suspect(struct backends *backends, size_t which,
 	const char *suspect = waiting_model_name(&entry->waiting,
 	    entry->probe_model);
 
-	/* The canary must use the model that is suspected.  */
+	/* The canary must use the model that is suspected. */
 	if (suspect[0] == '\0')
 		suspect = ejected != NULL ? ejected :
 		    entry->traffic.nonsense_model;
-	/* The loaded model is not reported, so assume the last one used.  */
+	/* The loaded model is not reported, so assume the last one used. */
 	if (backend_traits(status->kind)->hides_states &&
 	    status->model_count > 1)
 		suspect = waiting_latest_model(&entry->waiting);
@@ -387,7 +387,7 @@ backends_need_canary(struct backends *backends, size_t which, uint64_t model)
 	backend_watch_need_canary(entry->watch);
 }
 
-/* Return true if the backend is unresponsive, or busy without output.  */
+/* Return true if the backend is unresponsive, or busy without output. */
 static bool
 is_in_doubt(const struct backend_status *status, double work_percent)
 {
@@ -406,7 +406,7 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
     const struct client_count *count, bool ejected,
     struct backend_status *status)
 {
-	/* A failed canary proves a hang only with process measurements.  */
+	/* A failed canary proves a hang only with process measurements. */
 	const struct work_question question = {
 		.round = round,
 		.inode = count->listener_inode, .uid = count->listener_uid,
@@ -430,7 +430,7 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
 		status->work_percent = entry->report.percent;
 }
 
-/* Probe again if the server was replaced or its set of engines has changed.  */
+/* Probe again if the server was replaced or its set of engines has changed. */
 static void
 check_engine_changes(struct backend_entry *entry, uint64_t inode)
 {
@@ -466,7 +466,7 @@ show_stopped(const struct backend_entry *entry, struct backend_status *status)
 	    "a server process is stopped (by SIGSTOP or a debugger)");
 }
 
-/* For a remote server, only the requests from this node are known.  */
+/* For a remote server, only the requests from this node are known. */
 static enum backend_use
 get_use(const struct client_count *count, double routed)
 {
@@ -549,7 +549,7 @@ count_clients(struct backends *backends,
 	work_round_end(&backends->round);
 }
 
-/* Report a backend that has more models than can be routed to.  */
+/* Report a backend that has more models than can be routed to. */
 static void
 check_model_count(struct backend_entry *entry,
     const struct backend_status *status, const struct event_sink *sink)
@@ -570,7 +570,7 @@ check_model_count(struct backend_entry *entry,
 		    "all models of the backend are used again");
 }
 
-/* Return true if a model server responded, even if it demanded a key.  */
+/* Return true if a model server responded, even if it demanded a key. */
 static bool
 is_found(const struct backend_status *status)
 {
@@ -586,7 +586,7 @@ backends_update(struct backends *backends,
 	struct backend_entry *entry;
 	size_t i;
 
-	/* The statuses point into the entries, so replace both together.  */
+	/* The statuses point into the entries, so replace both together. */
 	if (backends->reloaded && follow_config(backends) != 0)
 		log_warnx("cannot monitor all configured backends; retrying");
 	backends->shown = 0;
@@ -595,7 +595,7 @@ backends_update(struct backends *backends,
 		entry = &backends->entries[i];
 		status = &backends->statuses[backends->shown];
 		backend_watch_status(entry->watch, status);
-		/* Only aliases may route to a hosted backend's models.  */
+		/* Only aliases may route to a hosted backend's models. */
 		status->hosted = entry->hosted;
 		if (entry->hosted)
 			status->model_count = status->models_seen = 0;

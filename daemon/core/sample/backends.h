@@ -27,18 +27,18 @@ struct backend_entry {
 	bool				 hosted;
 	int				 key_error;	/* last logged key
 							   error */
-	/* An excess of models has been reported.  */
+	/* An excess of models has been reported. */
 	bool				 crowded;
 	struct work			 work;
 	struct work_report		 report;
-	/* Consecutive samples with a stopped process.  */
+	/* Consecutive samples with a stopped process. */
 	unsigned int			 stopped;
-	/* Sum of the engines' pids, to detect changes.  */
+	/* Sum of the engines' pids, to detect changes. */
 	int64_t				 engines;
 	struct traffic			 traffic;
 	struct backend_waiting		 waiting;
 	struct hang_row			 hang;
-	/* hang_model_id() of the model to probe.  */
+	/* hang_model_id() of the model to probe. */
 	uint64_t			 probe_model;
 };
 
@@ -47,9 +47,9 @@ struct backends {
 	const struct config	*config;
 	bool			 reloaded; /* the configuration has changed */
 	struct backend_entry	*entries;
-	/* Statuses of the published backends.  */
+	/* Statuses of the published backends. */
 	struct backend_status	*statuses;
-	/* Client counts, published backends first.  */
+	/* Client counts, published backends first. */
 	struct client_count	*counts;
 	struct clients		*clients;
 	struct work_round	 round;
@@ -61,17 +61,17 @@ struct backends {
 int	backends_start(struct backends *backends, uv_loop_t *loop,
 	    const struct config *config);
 void	backends_stop(struct backends *backends);
-/* Apply a reloaded configuration, which must remain valid.  */
+/* Apply a reloaded configuration, which must remain valid. */
 void	backends_pace(struct backends *backends,
 	    const struct config *config);
 /* Refresh the model list of a backend.  The name may be truncated. */
 void	backends_models(struct backends *backends, const char *name);
-/* Request a canary for the published backend with this index.  */
+/* Request a canary for the published backend with this index. */
 void	backends_want_canary(struct backends *backends, size_t which);
-/* Request the canary that the hang detector needs for a hang_model_id().  */
+/* Request the canary that the hang detector needs for a hang_model_id(). */
 void	backends_need_canary(struct backends *backends, size_t which,
 	    uint64_t model);
-/* The sources of information about requests to the backends.  */
+/* The sources of information about requests to the backends. */
 struct backends_requests {
 	const struct router_reader	*router;
 	int				 router_pid;	/* 0 if not running */
@@ -79,7 +79,7 @@ struct backends_requests {
 							   nodes */
 };
 
-/* Update the statuses and emit events for changes.  */
+/* Update the statuses and emit events for changes. */
 void	backends_update(struct backends *backends,
 	    const struct backends_requests *requests,
 	    const struct event_sink *sink);

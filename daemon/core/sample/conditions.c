@@ -75,7 +75,7 @@ mean_pressure(struct machine_conditions *conditions,
 	return conditions->pressure;
 }
 
-/* Both comparisons are false for NaN, so an unknown value changes nothing.  */
+/* Both comparisons are false for NaN, so an unknown value changes nothing. */
 static void
 memory_update(struct machine_conditions *conditions,
     const struct sample *sample, const struct event_sink *sink)
@@ -258,7 +258,7 @@ is_silenced(const struct table_image *holds, const char *node,
 	char shown[sizeof(hold->scope)];
 	size_t slot;
 
-	/* Truncate the target in the same way as the scope in the row.  */
+	/* Truncate the target in the same way as the scope in the row. */
 	str_copy(shown, sizeof(shown), target);
 	for (slot = 0; slot < holds->slots; slot++) {
 		hold = (const void *)holds->rows[slot].row;

@@ -17,7 +17,7 @@
 #include "core/publish/table_image.h"
 #include "lib/time_scale.h"
 
-/* A condition starts or ends once its cause has lasted for the dwell time.  */
+/* A condition starts or ends once its cause has lasted for the dwell time. */
 struct condition {
 	int64_t	since_ns;	/* start of the pending change */
 	bool	pending;
@@ -34,7 +34,7 @@ struct condition {
 int	condition_update(struct condition *condition, bool bad, bool good,
 	    int64_t now_ns);
 
-/* Return true if the cause is present, regardless of the dwell time.  */
+/* Return true if the cause is present, regardless of the dwell time. */
 bool	condition_is_seen(const struct condition *condition);
 
 struct machine_conditions {
@@ -43,30 +43,30 @@ struct machine_conditions {
 	struct condition	state_full;
 	double			pressure;	/* mean memory pressure, in
 						   percent */
-	/* Time of that mean, in CLOCK_BOOTTIME.  */
+	/* Time of that mean, in CLOCK_BOOTTIME. */
 	int64_t			pressure_ns;
 	double			oom_kills;	/* count at the last sample */
 	int64_t			wall_offset_ns;
 	bool			sampled;
 };
 
-/* Update the conditions of the machine as a whole.  */
+/* Update the conditions of the machine as a whole. */
 void	machine_conditions_update(struct machine_conditions *conditions,
 	    const struct sample *sample, const struct event_sink *sink);
 enum drover_severity machine_conditions_severity(
 	    const struct machine_conditions *conditions);
 
-/* Emit events for the changes between two samples of a device.  */
+/* Emit events for the changes between two samples of a device. */
 void	device_changes(const struct sample_device *before,
 	    const struct sample_device *after,
 	    const struct event_sink *sink);
 
-/* Emit an event if the state of a backend has changed.  */
+/* Emit an event if the state of a backend has changed. */
 void	backend_changes(enum drover_backend_state before,
 	    const struct backend_status *after,
 	    const struct event_sink *sink);
 enum drover_severity backend_severity(enum drover_backend_state state);
-/* Return the highest severity of the node's backends that are not silenced.  */
+/* Return the highest severity of the node's backends that are not silenced. */
 enum drover_severity backends_severity(const struct backend_status *backends,
 	    size_t count, const char *node, const struct table_image *holds);
 

@@ -92,7 +92,7 @@ gpu_reader_sample(struct gpu_reader *reader)
 		count = read_rows(reader, &snapshot, gpus);
 		if (!drover_snapshot_valid(&snapshot))
 			continue;
-		/* A starting gpu process has not published its GPUs yet.  */
+		/* A starting gpu process has not published its GPUs yet. */
 		if (count == 0)
 			break;
 		memcpy(reader->gpus, gpus, count * sizeof(gpus[0]));

@@ -1,4 +1,4 @@
-/* Read the GPU samples that the gpu process publishes in gpu.seg.  */
+/* Read the GPU samples that the gpu process publishes in gpu.seg. */
 #ifndef DROVER_CORE_GPU_READER_H
 #define DROVER_CORE_GPU_READER_H
 

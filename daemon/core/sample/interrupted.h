@@ -12,7 +12,7 @@
 
 struct drover_node_row;
 
-/* Maximum number of events.  The last one summarizes the rest.  */
+/* Maximum number of events.  The last one summarizes the rest. */
 #define INTERRUPTED_MAX	16
 
 /*

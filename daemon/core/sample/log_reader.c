@@ -7,7 +7,7 @@
 #include "effector/log_request.h"
 #include "process/read_room.h"
 
-/* Slightly longer than the effector's own time limit.  */
+/* Slightly longer than the effector's own time limit. */
 #define LIMIT_MS	((LOG_LIMIT_S + 1) * 1000)
 
 struct log_reading {
@@ -44,7 +44,7 @@ finish_reading(struct log_reading *reading, const char *json)
 
 	while (*at != NULL && *at != reading)
 		at = &(*at)->next;
-	/* Callbacks can still run after the handles were closed.  */
+	/* Callbacks can still run after the handles were closed. */
 	if (*at == NULL)
 		return;
 	*at = reading->next;

@@ -9,7 +9,7 @@
 #include "lib/file.h"
 #include "process/memory.h"
 
-/* Fields of /proc/PID/stat, counted from the one after the process name.  */
+/* Fields of /proc/PID/stat, counted from the one after the process name. */
 enum { FIELD_UTIME = 12, FIELD_STIME = 13, FIELD_RSS = 22 };
 
 int
@@ -19,7 +19,7 @@ process_stat_parse(const char *text, int64_t *ticks, int64_t *pages)
 	char *end;
 	int index;
 
-	/* The name is in parentheses and may contain any character.  */
+	/* The name is in parentheses and may contain any character. */
 	field = strrchr(text, ')');
 	if (field == NULL || field[1] != ' ' || field[2] == '\0')
 		return -EINVAL;
@@ -111,7 +111,7 @@ processes_measure(struct processes *processes, int64_t boottime_ns)
 {
 	size_t i;
 
-	/* Release free memory first, so that a past burst is not counted.  */
+	/* Release free memory first, so that a past burst is not counted. */
 	memory_give_back();
 	for (i = 0; i < processes->count; i++)
 		measure_process(&processes->process[i], boottime_ns);

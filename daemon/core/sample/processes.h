@@ -34,7 +34,7 @@ int	processes_update(struct processes *processes,
 /* Return the last reported status of a process, with pid 0 if there is none. */
 struct child_status processes_status(const struct processes *processes,
 	    const char *name);
-/* Read the CPU time and memory use of each process.  */
+/* Read the CPU time and memory use of each process. */
 void	processes_measure(struct processes *processes, int64_t boottime_ns);
 
 /*

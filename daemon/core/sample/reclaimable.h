@@ -15,7 +15,7 @@
  * manifest, and a file must be a day old to count as garbage.
  */
 #define RECLAIMABLE_SCAN_MS	600000
-/* The interval while free space is low enough that a plan may follow.  */
+/* The interval while free space is low enough that a plan may follow. */
 #define RECLAIMABLE_SOON_MS	60000
 #define RECLAIMABLE_SOON_FREE	25	/* percent */
 /*
@@ -25,7 +25,7 @@
 #define RECLAIMABLE_FULL_MS	2000
 #define RECLAIMABLE_FULL_FOR_MS 60000
 
-/* The file system of the model store.  */
+/* The file system of the model store. */
 struct reclaimable_disk {
 	double	free_percent;
 	bool	full;
@@ -34,7 +34,7 @@ struct reclaimable_disk {
 struct reclaimable_report {
 	struct garbage	garbage;
 	bool		known;	/* the store has been read */
-	/* The state directory is on the same file system as the store.  */
+	/* The state directory is on the same file system as the store. */
 	bool		shared;
 };
 

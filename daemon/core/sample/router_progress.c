@@ -8,7 +8,7 @@
 
 #define ATTEMPTS	4
 
-/* Return the table's index, or -1 if it is missing or has another layout.  */
+/* Return the table's index, or -1 if it is missing or has another layout. */
 static int
 find_table(const struct drover_segment *segment)
 {

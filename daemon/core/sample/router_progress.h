@@ -1,4 +1,4 @@
-/* Read the table "progress" of router.seg; see shm/progress_table.h.  */
+/* Read the table "progress" of router.seg; see shm/progress_table.h. */
 #ifndef DROVER_CORE_ROUTER_PROGRESS_H
 #define DROVER_CORE_ROUTER_PROGRESS_H
 
@@ -16,7 +16,7 @@
  */
 int64_t	router_progress_ns(const struct router_reader *reader,
 	    const struct drover_route_row *route);
-/* Check whether a route was ejected for not responding, not for being slow.  */
+/* Check whether a route was ejected for not responding, not for being slow. */
 bool	router_progress_is_abandoned(const struct router_reader *reader,
 	    const struct drover_route_row *route);
 /*

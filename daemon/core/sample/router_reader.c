@@ -49,7 +49,7 @@ is_alive(const struct router_reader *reader)
 	enum drover_liveness liveness =
 	    drover_segment_liveness(reader->segment, 0);
 
-	/* A stalled router may resume with its state intact.  */
+	/* A stalled router may resume with its state intact. */
 	return liveness == DROVER_WRITER_ALIVE ||
 	    liveness == DROVER_WRITER_HUNG;
 }
@@ -91,7 +91,7 @@ read_all(struct router_reader *reader)
 		if (i == ROUTER_TABLES && drover_snapshot_valid(&snapshot))
 			return true;
 	}
-	/* Discard a partial read.  */
+	/* Discard a partial read. */
 	for (i = 0; i < ROUTER_TABLES; i++)
 		reader->tables[i].count = 0;
 	return false;
@@ -115,7 +115,7 @@ clear_gauges(struct router_reader *reader, size_t table)
 		gaps_clear(core_table[table], row, false);
 }
 
-/* Mark unfinished requests as failed; their clients have been disconnected.  */
+/* Mark unfinished requests as failed; their clients have been disconnected. */
 static size_t
 fail_requests(const struct table_rows *rows)
 {
@@ -144,7 +144,7 @@ handle_router_exit(struct router_reader *reader, uint32_t restarts)
 	    &reader->tables[ROUTER_TABLE_REQUEST];
 	size_t i;
 
-	/* The exited router's last rows are still in the file.  */
+	/* The exited router's last rows are still in the file. */
 	(void)read_all(reader);
 	for (i = 0; i < ROUTER_TABLES; i++)
 		if (i != ROUTER_TABLE_REQUEST && i != ROUTER_TABLE_TRANSFER)
@@ -169,7 +169,7 @@ sample_router(struct router_reader *reader, uint32_t restarts)
 		return count;
 	reader->restarts = restarts;
 	reader->lives = read_all(reader);
-	/* Keep the route gauges, because drains rely on them.  */
+	/* Keep the route gauges, because drains rely on them. */
 	if (drover_segment_liveness(reader->segment, 0) == DROVER_WRITER_HUNG) {
 		clear_gauges(reader, ROUTER_TABLE_QUEUE);
 		clear_gauges(reader, ROUTER_TABLE_WORKER);

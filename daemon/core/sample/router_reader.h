@@ -11,7 +11,7 @@
 
 #include "shm/table_rows.h"
 
-/* TABLE(name, NAME) for each router table that the core republishes.  */
+/* TABLE(name, NAME) for each router table that the core republishes. */
 #define ROUTER_TABLE_LIST(TABLE)					\
 	TABLE(route, ROUTE)						\
 	TABLE(queue, QUEUE)						\
@@ -36,7 +36,7 @@ struct router_reader {
 	struct drover_event_cursor cursor;
 	struct table_rows	 tables[ROUTER_TABLES];
 	bool			 lives;
-	/* The router's restart count when the segment was attached.  */
+	/* The router's restart count when the segment was attached. */
 	uint32_t		 restarts;
 	char			 path[PATH_MAX];
 };
@@ -60,10 +60,10 @@ void	router_reader_close(struct router_reader *reader);
  */
 size_t	router_reader_sample(struct router_reader *reader,
 	    uint32_t restarts);
-/* Return row i of a table, or NULL if there is no such row.  */
+/* Return row i of a table, or NULL if there is no such row. */
 const void *router_reader_row(const struct router_reader *reader,
 	    enum router_table table, size_t i);
-/* Get the router's next event; see gpu_reader_event().  */
+/* Get the router's next event; see gpu_reader_event(). */
 bool	router_reader_event(struct router_reader *reader,
 	    struct drover_event *event);
 

@@ -64,7 +64,7 @@ is_among(const struct drover_request_row *request,
 	return false;
 }
 
-/* Skip forwarded requests, which the forwarding node reports.  */
+/* Skip forwarded requests, which the forwarding node reports. */
 static const struct drover_request_row *
 find_next_request(const struct router_reader *reader, enum kind kind,
     const struct drover_request_row *const *chosen, size_t count)
@@ -104,7 +104,7 @@ router_rows_choose(const struct router_reader *reader, size_t most,
 	return count;
 }
 
-/* Build a row's key from its ID columns.  */
+/* Build a row's key from its ID columns. */
 static void
 format_key(const struct segment_table *schema, const void *row,
     char key[TABLE_IMAGE_KEY_BYTES])
@@ -170,7 +170,7 @@ set_table_rows(struct table_image *image, const struct router_reader *reader,
 	return error;
 }
 
-/* The key includes the start time, because clients may reuse request ids.  */
+/* The key includes the start time, because clients may reuse request ids. */
 static int
 set_request_rows(struct table_image *image, const struct router_reader *reader,
     size_t most)

@@ -12,11 +12,11 @@
 
 struct drover_request_row;
 
-/* The most requests reported per node, and roughly the most per cluster.  */
+/* The most requests reported per node, and roughly the most per cluster. */
 #define ROUTER_REQUESTS_MAX	16
 #define ROUTER_REQUESTS_ALL	1024
 
-/* Return the number of requests to report in a cluster of that many nodes.  */
+/* Return the number of requests to report in a cluster of that many nodes. */
 size_t	router_rows_requests(size_t nodes);
 /*
  * Add the router's rows to this node's tables, an array of DROVER_TABLES, in a

@@ -77,7 +77,7 @@ row_of_backend(struct drover_backend_row *row,
 	row->name = status->value[BACKEND_METRIC_##name];
 #include <drover/tables/metrics_backend.def>
 #undef METRIC
-	/* Omit the traffic metrics of a backend that is down.  */
+	/* Omit the traffic metrics of a backend that is down. */
 	if (status->state == DROVER_BACKEND_STATE_DOWN)
 		row->requests = row->tokens = row->ttft = row->tpot = NAN;
 }

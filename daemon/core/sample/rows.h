@@ -1,4 +1,4 @@
-/* Convert measurements to rows of core.seg.  */
+/* Convert measurements to rows of core.seg. */
 #ifndef DROVER_CORE_ROWS_H
 #define DROVER_CORE_ROWS_H
 
@@ -12,7 +12,7 @@ struct drover_model_row;
 struct drover_node_row;
 struct drover_process_row;
 
-/* These functions clear the whole row first, including its padding.  */
+/* These functions clear the whole row first, including its padding. */
 void	row_of_device(struct drover_device_row *row,
 	    const struct sample_device *device, const char *node);
 void	sample_of_device_row(struct sample_device *device,
@@ -22,7 +22,7 @@ void	row_of_backend(struct drover_backend_row *row,
 void	row_of_model(struct drover_model_row *row,
 	    const struct backend_model *model,
 	    const struct backend_status *status, const char *node);
-/* Turn the row of a model into the row of one of its aliases.  */
+/* Turn the row of a model into the row of one of its aliases. */
 void	row_of_alias(struct drover_model_row *row, const char *alias);
 void	row_of_process(struct drover_process_row *row,
 	    const struct process_cost *process, const char *node);

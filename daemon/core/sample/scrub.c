@@ -16,7 +16,7 @@
 #include "collect/filesystem.h"
 #include "lib/file.h"
 
-/* The state of one blob, which is saved as a JSON array under its name.  */
+/* The state of one blob, which is saved as a JSON array under its name. */
 struct scrub_record {
 	json_int_t	inode;
 	json_int_t	written_ms;
@@ -29,19 +29,19 @@ struct scrub {
 	char			*file;
 	json_t			*records; /* records of the blobs in use */
 	bool			 unsaved;
-	/* Time of the last manifest scan; 0 if none.  */
+	/* Time of the last manifest scan; 0 if none. */
 	int64_t			 looked_ms;
 	struct scrub_report	 found;		/* result of that scan */
 	struct blob_check	*check;		/* NULL if no blob is being
 						   read */
 	char			 checked[BLOB_NAME_BYTES];
-	/* That blob's record when the check began.  */
+	/* That blob's record when the check began. */
 	struct scrub_record	 before;
-	/* Remaining read budget in bytes; negative if overspent.  */
+	/* Remaining read budget in bytes; negative if overspent. */
 	int64_t			 credit;
 };
 
-/* The context of one manifest scan.  */
+/* The context of one manifest scan. */
 struct scrub_scan {
 	struct scrub	*scrub;
 	int		 blobs;
@@ -92,7 +92,7 @@ put_record(json_t *records, const char *name, const struct scrub_record *record)
 	    record->damaged));
 }
 
-/* Return the blob's record.  A replaced file is assumed to be valid.  */
+/* Return the blob's record.  A replaced file is assumed to be valid. */
 static struct scrub_record
 get_current_record(const struct scrub *scrub, const char *name,
     const struct stat *status)
@@ -141,7 +141,7 @@ scan_blob(void *context, const struct manifest_blob *blob)
 	    AT_SYMLINK_NOFOLLOW) != 0) {
 		if (errno == ENOENT)
 			add_damage(found, blob, "is missing");
-		/* Keep the record, as a failed repair restores the file.  */
+		/* Keep the record, as a failed repair restores the file. */
 		if (get_record(scan->scrub->records, blob->name, &record))
 			put_record(scan->records, blob->name, &record);
 		return 0;
@@ -245,7 +245,7 @@ end_check(struct scrub *scrub, enum blob_verdict verdict, int64_t now_ms)
 	return record.damaged != scrub->before.damaged;
 }
 
-/* Check blobs within the budget.  Returns true if any verdict changed.  */
+/* Check blobs within the budget.  Returns true if any verdict changed. */
 static bool
 check_blobs(struct scrub *scrub, int blobs, const struct scrub_order *order)
 {

@@ -21,7 +21,7 @@
 #define SCRUB_LOOK_MS		600000
 #define SCRUB_DAMAGED_MS	2000
 
-/* A damaged model, with a description of its first damaged file.  */
+/* A damaged model, with a description of its first damaged file. */
 struct scrub_damage {
 	char	model[160];	/* "HOST/NAMESPACE/MODEL:TAG" */
 	char	text[96];
@@ -48,7 +48,7 @@ struct scrub;
  */
 struct scrub *scrub_new(const char *store, const char *file);
 void	scrub_free(struct scrub *scrub);
-/* Run one step.  Bytes over the budget are charged to the next step.  */
+/* Run one step.  Bytes over the budget are charged to the next step. */
 void	scrub_step(struct scrub *scrub, const struct scrub_order *order,
 	    struct scrub_report *report);
 

@@ -47,7 +47,7 @@ start_step(const struct config *config, bool busy, int64_t now_ms)
 		atomic_store(&scrubber.runs, false);
 }
 
-/* A step is also due if the interval has changed or the clock was set back.  */
+/* A step is also due if the interval has changed or the clock was set back. */
 static bool
 is_due(const struct config *config, int64_t now_ms)
 {

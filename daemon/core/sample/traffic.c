@@ -6,21 +6,21 @@
 
 #include <drover/rows.h>
 
-/* The failure rate assumed while a breaker is half open.  */
+/* The failure rate assumed while a breaker is half open. */
 #define IN_DOUBT_PERCENT	50.0
 
-/* Totals over all models of one backend.  */
+/* Totals over all models of one backend. */
 struct backend_traffic {
 	const char		*node; /* "" if the backend has no route */
 	struct traffic_sum	sum;
 	double			tokens;
 	double			ended;		/* finished requests */
-	/* Latencies of the slowest model.  */
+	/* Latencies of the slowest model. */
 	double			ttft_ms, tpot_ms;
 	double			waiting;
 	int64_t			open_ns;	/* when a breaker opened, or
 						   0 */
-	/* Time of the last garbled output, or 0.  */
+	/* Time of the last garbled output, or 0. */
 	int64_t			nonsense_ns;
 	const char		*nonsense_model;
 	bool			half_open;
@@ -70,7 +70,7 @@ add_route(struct backend_traffic *sums, const struct drover_route_row *route,
 	}
 }
 
-/* Count the tokens of running requests, which the route rows omit.  */
+/* Count the tokens of running requests, which the route rows omit. */
 static double
 count_running_tokens(const struct router_reader *router, const char *node,
     const char *backend)
@@ -186,10 +186,10 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 		return;
 	}
 	sum_routes(&sums, router, waiting, status->name);
-	/* A new router counts from zero.  */
+	/* A new router counts from zero. */
 	if (!traffic->seen || sums.sum.requests < traffic->begin.requests)
 		reset_traffic(traffic, &sums.sum, now_ms);
-	/* Forget the failures from before the breaker closed.  */
+	/* Forget the failures from before the breaker closed. */
 	if (traffic->open && sums.open_ns == 0)
 		traffic->before = traffic->begin = sums.sum;
 	if (now_ms - traffic->begin_ms >= TRAFFIC_WINDOW_MS) {

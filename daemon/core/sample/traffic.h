@@ -19,12 +19,12 @@
 #include "core/sample/router_reader.h"
 #include "core/publish/table_image.h"
 
-/* A failure is counted for between one and two of these windows.  */
+/* A failure is counted for between one and two of these windows. */
 #define TRAFFIC_WINDOW_MS	30000
-/* Minimum number of requests for a meaningful failure rate.  */
+/* Minimum number of requests for a meaningful failure rate. */
 #define TRAFFIC_REQUESTS_MIN	5
 
-/* The router's counters, summed over all models of a backend.  */
+/* The router's counters, summed over all models of a backend. */
 struct traffic_sum {
 	double	requests;
 	double	failures;
@@ -34,24 +34,24 @@ struct traffic_sum {
 struct traffic {
 	struct progress_counter	tokens;
 	struct progress_counter	requests;
-	/* Counters at the start of the previous window.  */
+	/* Counters at the start of the previous window. */
 	struct traffic_sum	before;
-	/* Counters at the start of this window.  */
+	/* Counters at the start of this window. */
 	struct traffic_sum	begin;
 	int64_t			begin_ms;
 	char			nonsense_model[96]; /* model with garbled
 						       output, or "" */
 	double			given;		/* total requests so far */
-	/* Requests finished since the last step.  */
+	/* Requests finished since the last step. */
 	double			ended;
-	/* The router's timestamp of the last garbled output.  */
+	/* The router's timestamp of the last garbled output. */
 	int64_t			nonsense_ns;
-	/* When garbled output was last seen.  */
+	/* When garbled output was last seen. */
 	int64_t			nonsense_ms;
-	/* When the garbled output was found to have ended.  */
+	/* When the garbled output was found to have ended. */
 	int64_t			sense_ms;
 	bool			seen;
-	/* A circuit breaker is open or half open.  */
+	/* A circuit breaker is open or half open. */
 	bool			open;
 };
 

@@ -27,11 +27,11 @@
  */
 #define SLOWDOWN_TOKENS		16384.0
 
-/* The requests on one route.  */
+/* The requests on one route. */
 struct requests {
 	unsigned int	count;
 	double		tokens;		/* tokens sent to clients so far */
-	/* Length of the longest prompt not yet processed.  */
+	/* Length of the longest prompt not yet processed. */
 	double		prompt_tokens;
 	double		held_s;		/* see struct hang_task */
 	double		silent_s;
@@ -133,7 +133,7 @@ static void
 record_output(struct backend_waiting *waiting, struct waiting_model *model,
     const struct requests *requests, int64_t now_ns)
 {
-	/* The clock was set back.  */
+	/* The clock was set back. */
 	if (model->output_ns > now_ns)
 		model->output_ns = 0;
 	if (requests->tokens > model->tokens ||
@@ -187,7 +187,7 @@ sample_route(struct backend_waiting *waiting,
 		    route->prompt_speed);
 }
 
-/* Fill one task for each of waiting->models, at the same index.  */
+/* Fill one task for each of waiting->models, at the same index. */
 static void
 sample_routes(struct backend_waiting *waiting,
     const struct router_reader *router, const struct backend_status *status,
@@ -197,7 +197,7 @@ sample_routes(struct backend_waiting *waiting,
 	const struct drover_route_row *route;
 	size_t i;
 
-	/* A failed canary counts against its model, even without requests.  */
+	/* A failed canary counts against its model, even without requests. */
 	if (status->canary_model[0] != '\0' &&
 	    find_model(waiting, status->canary_model) == NULL &&
 	    waiting->count < WAITING_MODELS_MAX)
@@ -263,7 +263,7 @@ merge_tasks(const struct backend_waiting *waiting,
 	return all;
 }
 
-/* Note when the set of loaded models changes, and find the largest context.  */
+/* Note when the set of loaded models changes, and find the largest context. */
 static void
 scan_loaded(struct backend_waiting *waiting,
     const struct backend_status *status, int64_t now_ns, struct hang_row *row)
@@ -309,7 +309,7 @@ describe_requests(struct backend_waiting *waiting,
     const struct waiting_input *input, struct hang_row *row)
 {
 	const struct backend_status *status = input->status;
-	/* Do not count clients that wait while Ollama pulls a model.  */
+	/* Do not count clients that wait while Ollama pulls a model. */
 	size_t direct = input->processes->busy ? 0 : input->clients->waiting;
 	struct hang_task any = { .model = HANG_ANY_MODEL };
 	size_t i, count = 0;
@@ -323,7 +323,7 @@ describe_requests(struct backend_waiting *waiting,
 		any = merge_tasks(waiting, status, input->now_ns);
 	any.requests += (unsigned int)direct;
 	waiting->tasks[count++] = any;
-	/* Any request may be queued behind a direct one of unknown length.  */
+	/* Any request may be queued behind a direct one of unknown length. */
 	for (i = 0; i < count && direct > 0; i++)
 		waiting->tasks[i].prompt_s = NAN;
 	row->tasks = waiting->tasks;

@@ -13,22 +13,22 @@
 #include "lib/util.h"
 #include "schedule/name.h"
 
-/* Free space required, as a multiple of the model size.  */
+/* Free space required, as a multiple of the model size. */
 #define ROOM_FACTOR	1.25
-/* The default interval is long, because each check examines all models.  */
+/* The default interval is long, because each check examines all models. */
 #define LOOK_MS		5000
 
-/* A backend, as a candidate for one model.  */
+/* A backend, as a candidate for one model. */
 struct site {
 	const struct drover_backend_row	*backend;
 	const struct drover_node_row	*node;
-	/* The backend has the model or is assigned it.  */
+	/* The backend has the model or is assigned it. */
 	bool				 has;
-	/* A model on the backend is hung.  */
+	/* A model on the backend is hung. */
 	bool				 hung;
 };
 
-/* Limits for all models, from fault_tolerance in drover.conf(5).  */
+/* Limits for all models, from fault_tolerance in drover.conf(5). */
 struct limits {
 	uint64_t	usual;
 	uint64_t	most;
@@ -64,7 +64,7 @@ find_node(const struct table_image *nodes, const char *name)
 	return NULL;
 }
 
-/* Check whether any model of the backend is hung, or the given one.  */
+/* Check whether any model of the backend is hung, or the given one. */
 static bool
 is_hung(const struct table_image *routes,
     const struct drover_backend_row *backend, const char *model)
@@ -83,7 +83,7 @@ is_hung(const struct table_image *routes,
 	return false;
 }
 
-/* List the backends of all nodes that are not down.  */
+/* List the backends of all nodes that are not down. */
 static void
 list_sites(const struct copies_tables *tables, struct sites *sites)
 {
@@ -139,7 +139,7 @@ mark_replicas(const struct sites *sites, const struct table_image *models,
 	return count;
 }
 
-/* Return true if the site is eligible.  Unknown free space is accepted.  */
+/* Return true if the site is eligible.  Unknown free space is accepted. */
 static bool
 can_take(const struct site *site, double size)
 {
@@ -207,7 +207,7 @@ choose_site(const struct sites *sites, const char *model, double size)
 	return best;
 }
 
-/* Return the default number of replicas, or 0 if they are not managed.  */
+/* Return the default number of replicas, or 0 if they are not managed. */
 static uint64_t
 default_copies(const struct config *config)
 {
@@ -230,7 +230,7 @@ find_limits(const struct config *config, struct limits *limits)
 		limits->most = config->fault_tolerance.redundancy.max_factor;
 }
 
-/* The first matching route applies.  */
+/* The first matching route applies. */
 static struct aim
 get_aim(const struct config *config, const struct limits *limits,
     const char *model)
@@ -270,7 +270,7 @@ has_long_queue(const struct table_image *queues, const char *model,
 	return false;
 }
 
-/* Return true if all replicas of the model are at their concurrency limit.  */
+/* Return true if all replicas of the model are at their concurrency limit. */
 static bool
 is_full(const struct table_image *routes, const char *model)
 {
@@ -343,7 +343,7 @@ copies_poll_ms(const struct config *config)
 	    config->fault_tolerance.redundancy.update_interval_ms : LOOK_MS;
 }
 
-/* Return true if the configuration manages the replicas of any model.  */
+/* Return true if the configuration manages the replicas of any model. */
 static bool
 manages_replicas(const struct config *config, const struct limits *limits)
 {

@@ -20,7 +20,7 @@
 #include "config/config.h"
 #include "core/publish/table_image.h"
 
-/* Maximum number of replicas that one node requests at a time.  */
+/* Maximum number of replicas that one node requests at a time. */
 #define COPIES_MAX	16
 
 struct copies_tables {
@@ -33,20 +33,20 @@ struct copies_tables {
 	const char			*node;	/* name of this node */
 };
 
-/* A model that a backend of this node should receive.  */
+/* A model that a backend of this node should receive. */
 struct copy_wanted {
 	char		backend[64];
 	char		model[96];
 	unsigned int	have, wanted;	/* replica counts, cluster-wide */
-	/* The replica is wanted because requests are queued.  */
+	/* The replica is wanted because requests are queued. */
 	bool		busy;
 };
 
-/* Return the interval between two checks.  */
+/* Return the interval between two checks. */
 int64_t	copies_poll_ms(const struct config *config);
-/* Return the number of stored replicas that the configuration asks for.  */
+/* Return the number of stored replicas that the configuration asks for. */
 unsigned int copies_target(const struct config *config, const char *model);
-/* Store the replicas that this node should create, and return their number.  */
+/* Store the replicas that this node should create, and return their number. */
 size_t	copies_wanted(const struct copies_tables *tables,
 	    struct copy_wanted copies[COPIES_MAX]);
 

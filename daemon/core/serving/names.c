@@ -30,7 +30,7 @@ find_node(const struct service *service, const char *given)
 	return count == 1 ? like : NULL;
 }
 
-/* Match either "n1/ollama" or the backend name alone.  */
+/* Match either "n1/ollama" or the backend name alone. */
 static bool
 matches_backend(const struct service_backend *backend, const char *given)
 {
@@ -38,7 +38,7 @@ matches_backend(const struct service_backend *backend, const char *given)
 	    strcasecmp(backend->row->name, given) == 0;
 }
 
-/* The candidates for a name.  "detail" lists them for an error message.  */
+/* The candidates for a name.  "detail" lists them for an error message. */
 struct match {
 	const char	*name;
 	char		*detail;
@@ -75,7 +75,7 @@ find_backend(const struct service *service, const char *given,
 	}
 }
 
-/* Add the node's backends that can store models.  */
+/* Add the node's backends that can store models. */
 static void
 find_store(const struct service *service, const char *node,
     struct match *match)
@@ -89,7 +89,7 @@ find_store(const struct service *service, const char *node,
 			add_candidate(match, backend->target);
 }
 
-/* Strip a prefix that events and the audit log add to names.  */
+/* Strip a prefix that events and the audit log add to names. */
 static const char *
 skip_prefix(const char *given, const char *prefix)
 {
@@ -128,7 +128,7 @@ names_settle(const struct service *service, const char *given,
 	    strchr(node, '/') != NULL ? REPLY_NO_BACKEND : REPLY_NO_NODE;
 }
 
-/* Return true if a backend has the model and its name fits in a log entry.  */
+/* Return true if a backend has the model and its name fits in a log entry. */
 static bool
 is_stored(const struct table_image *models, const char *model)
 {

@@ -101,7 +101,7 @@ route_at(const struct service *service, size_t slot)
 	return (const void *)service->routes->rows[slot].row;
 }
 
-/* Count the routes of a backend with that health; a NULL model matches all.  */
+/* Count the routes of a backend with that health; a NULL model matches all. */
 static size_t
 count_routes(const struct service *service,
     const struct service_backend *backend, const char *model,
@@ -357,7 +357,7 @@ is_desired(const struct service_backend *backend)
 	    (backend->node == NULL || !backend->node->drained);
 }
 
-/* Create one total per replica, then merge the totals of the same model.  */
+/* Create one total per replica, then merge the totals of the same model. */
 static void
 add_totals(struct service *service)
 {
@@ -426,7 +426,7 @@ service_update(struct service *service, const struct serving *serving)
 {
 	const struct model_meta *meta = model_meta(serving->shared);
 
-	/* Compare the checksum too, as simulations reuse log indexes.  */
+	/* Compare the checksum too, as simulations reuse log indexes. */
 	if (!service->made ||
 	    service->meta.applied_index != meta->applied_index ||
 	    memcmp(service->meta.sum, meta->sum, sizeof(meta->sum)) != 0)
@@ -469,7 +469,7 @@ service_slots(const struct service *service,
 	struct service_slots slots = { .target = service_ready_slots(target),
 		.ready = total.ready, .desired = total.desired };
 
-	/* Count the target even if it does not have the model loaded now.  */
+	/* Count the target even if it does not have the model loaded now. */
 	if (!loaded)
 		slots.ready += slots.target;
 	if (!loaded || !is_desired(target))

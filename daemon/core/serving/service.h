@@ -16,7 +16,7 @@
 #include "rules/model.h"
 #include "rules/target.h"
 
-/* The input of the index.  */
+/* The input of the index. */
 struct serving {
 	const struct table_image	*nodes;
 	const struct table_image	*backends;
@@ -27,42 +27,42 @@ struct serving {
 
 struct service_node {
 	const struct drover_node_row	*row;
-	/* The node is not down, suspect, quarantined, drained or draining.  */
+	/* The node is not down, suspect, quarantined, drained or draining. */
 	bool				 in_service;
-	/* The node is drained, so its capacity is not expected.  */
+	/* The node is drained, so its capacity is not expected. */
 	bool				 drained;
 	struct service_backend		*backends;	/* linked list, or
 							   NULL */
-	/* The node is waiting to be drained, and serves until then.  */
+	/* The node is waiting to be drained, and serves until then. */
 	bool				 leaves;
 };
 
 struct service_backend {
 	const struct drover_backend_row	*row;
-	/* Next backend on the same node.  */
+	/* Next backend on the same node. */
 	struct service_backend		*next;
 	const struct service_node	*node;	/* NULL if not published */
 	char				 target[TARGET_BYTES];
-	/* Number of slots, or 1 if the backend does not report it.  */
+	/* Number of slots, or 1 if the backend does not report it. */
 	int64_t				 slots;
-	/* The backend is up, not quarantined, and gives usable output.  */
+	/* The backend is up, not quarantined, and gives usable output. */
 	bool				 works;
-	/* The backend would work, except that some of its models are hung.  */
+	/* The backend would work, except that some of its models are hung. */
 	bool				 partly_hung;
-	/* A node that holds a part of the backend's model is drained.  */
+	/* A node that holds a part of the backend's model is drained. */
 	bool				 drained;
-	/* Index of the backend's first replica.  */
+	/* Index of the backend's first replica. */
 	size_t				 first;
 	size_t				 count;
 };
 
-/* A replica on a backend, unless it is only stored or still loading.  */
+/* A replica on a backend, unless it is only stored or still loading. */
 struct service_copy {
 	const struct drover_model_row	*row;
 	size_t				 backend;
 };
 
-/* The slots of all backends that have a model loaded.  */
+/* The slots of all backends that have a model loaded. */
 struct service_total {
 	const char	*model;
 	int64_t		 desired;
@@ -71,7 +71,7 @@ struct service_total {
 
 /* The service index.  Must be zeroed before first use. */
 struct service {
-	/* Metadata of the state that the index was built from.  */
+	/* Metadata of the state that the index was built from. */
 	struct model_meta	 meta;
 	bool			 made;
 	const struct table_image *routes;
@@ -90,12 +90,12 @@ struct service {
  * the index left empty.
  */
 int	service_make(struct service *service, const struct serving *serving);
-/* Like service_make(), but only if the shared state has changed.  */
+/* Like service_make(), but only if the shared state has changed. */
 void	service_update(struct service *service,
 	    const struct serving *serving);
 void	service_free(struct service *service);
 
-/* Count the requests on multi-node backends that include this node.  */
+/* Count the requests on multi-node backends that include this node. */
 double	service_group_requests(const struct table_image *backends,
 	    const char *node);
 
@@ -112,16 +112,16 @@ const struct service_backend *service_backend(const struct service *service,
 const struct drover_model_row *service_copy(const struct service *service,
 	    const struct service_backend *backend, size_t i);
 
-/* Check whether a backend can serve a model, even if another one is hung.  */
+/* Check whether a backend can serve a model, even if another one is hung. */
 bool	service_replica_works(const struct service *service,
 	    const struct service_backend *backend, const char *model);
-/* Return the slots of a backend, or 0 if it cannot serve requests now.  */
+/* Return the slots of a backend, or 0 if it cannot serve requests now. */
 int64_t	service_ready_slots(const struct service_backend *backend);
-/* Return the slots of all backends that have the model loaded.  */
+/* Return the slots of all backends that have the model loaded. */
 struct service_total service_total(const struct service *service,
 	    const char *model);
 
-/* The slots that serve one model, on a target and on all backends.  */
+/* The slots that serve one model, on a target and on all backends. */
 struct service_slots {
 	int64_t	target;		/* ready slots of the target */
 	int64_t	ready;		/* ready slots, including the target */

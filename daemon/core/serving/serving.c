@@ -12,7 +12,7 @@
 #include "core/serving/wanted.h"
 #include "rules/line.h"
 
-/* The slots of the backends that report them. known is false if none does.  */
+/* The slots of the backends that report them. known is false if none does. */
 struct slots {
 	double	total;
 	double	busy;
@@ -55,7 +55,7 @@ is_in_service(const struct service *service, const char *name)
 	return node != NULL && node->in_service;
 }
 
-/* Replicas on a node that is waiting to be drained do not count.  */
+/* Replicas on a node that is waiting to be drained do not count. */
 static bool
 stays_in_service(const struct service *service, const char *name)
 {
@@ -64,7 +64,7 @@ stays_in_service(const struct service *service, const char *name)
 	return node != NULL && node->in_service && !node->leaves;
 }
 
-/* Return the backend that can serve this replica, or NULL.  */
+/* Return the backend that can serve this replica, or NULL. */
 static const struct service_backend *
 find_server(const struct service *service, const struct drover_model_row *row)
 {
@@ -99,7 +99,7 @@ compare_models(const void *left, const void *right)
 	return strcmp(a->name, b->name);
 }
 
-/* Copy a model name from a backend, sanitized for use in a log entry.  */
+/* Copy a model name from a backend, sanitized for use in a log entry. */
 static void
 copy_name(char name[97], const char *from)
 {
@@ -219,7 +219,7 @@ serving_facts(const struct serving_model *models, size_t count,
 {
 	size_t i;
 
-	/* Add the most important facts first, in case the entry fills up.  */
+	/* Add the most important facts first, in case the entry fills up. */
 	for (i = 0; i < count; i++)
 		if (serving_is_last(&models[i]))
 			(void)entry_add_fact(entry, FACT_COPIES_ELSEWHERE,
@@ -244,7 +244,7 @@ add_backend(struct capacity *capacity, const struct drover_backend_row *row)
 	capacity->slots.busy += isnan(row->slots_busy) ? 0 : row->slots_busy;
 }
 
-/* Return the capacity of the nodes in service, excluding the targets.  */
+/* Return the capacity of the nodes in service, excluding the targets. */
 static struct capacity
 capacity_without(const struct service *service, const char *const *targets,
     size_t target_count)
@@ -276,7 +276,7 @@ slots_object(const struct slots *slots)
 	    "busy", slots->busy, "free", slots->total - slots->busy);
 }
 
-/* Return true if the node's in-flight count is only an upper bound.  */
+/* Return true if the node's in-flight count is only an upper bound. */
 static bool
 is_bound(const struct service *service, const char *node)
 {
@@ -285,7 +285,7 @@ is_bound(const struct service *service, const char *node)
 
 	for (i = 0; i < service->backend_count; i++) {
 		row = service->backends[i].row;
-		/* The count is exact if all requests came from the router.  */
+		/* The count is exact if all requests came from the router. */
 		if (strcmp(row->node, node) == 0 && row->in_flight > 0 &&
 		    isnan(row->slots_busy) && row->connections != 0)
 			return true;

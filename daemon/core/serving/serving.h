@@ -29,7 +29,7 @@ struct serving_model {
 	bool		moves;
 };
 
-/* Return whether a drain of the targets takes the backend out of service.  */
+/* Return whether a drain of the targets takes the backend out of service. */
 bool	serving_is_taken(const char *const *targets, size_t count,
 	    const struct drover_backend_row *backend);
 /*
@@ -47,7 +47,7 @@ const struct service_backend *serving_lasting_backend(
 int	serving_models(const struct serving *serving,
 	    const char *const *targets, size_t target_count,
 	    struct serving_model **models);
-/* Return true if no backend would serve the model after the drain.  */
+/* Return true if no backend would serve the model after the drain. */
 bool	serving_is_last(const struct serving_model *model);
 /*
  * Add a COPIES_ELSEWHERE fact for each model, or MOVES_FIRST for a model that
@@ -56,7 +56,7 @@ bool	serving_is_last(const struct serving_model *model);
  */
 void	serving_facts(const struct serving_model *models, size_t count,
 	    struct entry *entry);
-/* Build the member "preview" of drover-api(7), or return NULL.  */
+/* Build the member "preview" of drover-api(7), or return NULL. */
 json_t	*serving_preview(const struct serving *serving,
 	    const char *const *targets, size_t target_count,
 	    const struct serving_model *models, size_t count);

@@ -7,7 +7,7 @@ target_share(const struct share_user *user, double floor, double rest,
 	return floor + rest * (rates > 0 ? user->rate / rates : 1 / users);
 }
 
-/* Return the share that no node claims, according to their reports.  */
+/* Return the share that no node claims, according to their reports. */
 static double
 unclaimed_share(const struct share_look *look, double floor)
 {

@@ -20,13 +20,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The sum of all minimum shares, in percent.  */
+/* The sum of all minimum shares, in percent. */
 #define SHARE_FLOORS		20.0
-/* The interval between increases, and the time in use before the first one.  */
+/* The interval between increases, and the time in use before the first one. */
 #define SHARE_STEP_MS		5000
 #define SHARE_SETTLE_MS		5000
 
-/* A node that uses the key.  */
+/* A node that uses the key. */
 struct share_user {
 	double	rate;		/* request rate, in any common unit */
 	double	percent;	/* the node's current share */
@@ -43,7 +43,7 @@ struct share_look {
 	bool			 cut_off;	/* no contact with a leader */
 };
 
-/* Return this node's new share, in percent.  */
+/* Return this node's new share, in percent. */
 double	share_next(const struct share_look *look);
 
 #endif

@@ -5,12 +5,12 @@
 
 #include <drover/rows.h>
 
-/* Weight of the latest sample in the moving average.  */
+/* Weight of the latest sample in the moving average. */
 #define NEW_SHARE	0.1
-/* Below this many requests per step, a node counts as idle for the key.  */
+/* Below this many requests per step, a node counts as idle for the key. */
 #define RATE_MIN	0.01
 
-/* A row of the usage table, valid for one step.  */
+/* A row of the usage table, valid for one step. */
 struct use {
 	const struct drover_usage_row	*row;
 	double				 rate;
@@ -53,7 +53,7 @@ find_key(const struct shares *shares, const char *name)
 	    compare_keys);
 }
 
-/* Include drained nodes, whose routers may still have clients.  */
+/* Include drained nodes, whose routers may still have clients. */
 static size_t
 count_routers(const struct shares_tables *tables)
 {
@@ -80,7 +80,7 @@ update_rate(struct shares_use *use, uint32_t filled, double requests)
 	return use->rate;
 }
 
-/* Return the usage rows sorted by key, or NULL if out of memory.  */
+/* Return the usage rows sorted by key, or NULL if out of memory. */
 static struct use *
 list_uses(struct shares *shares, const struct table_image *usage,
     size_t *count)
@@ -150,7 +150,7 @@ step_key(struct shares_key *key, const struct use *uses, size_t count,
 		key->raised_ms = now_ms;
 }
 
-/* Rebuild the list of keys, preserving the state of those already known.  */
+/* Rebuild the list of keys, preserving the state of those already known. */
 static bool
 list_keys(struct shares *shares, const struct table_image *keys)
 {
@@ -224,7 +224,7 @@ shares_fill_keys(const struct shares *shares, struct table_image *keys)
 		if (row == NULL)
 			continue;
 		key = find_key(shares, row->name);
-		/* A key that was just created gets an equal share.  */
+		/* A key that was just created gets an equal share. */
 		row->share = key != NULL ? key->percent :
 		    100 / (double)(shares->nodes == 0 ? 1 : shares->nodes);
 	}

@@ -12,7 +12,7 @@
 #include "core/serving/share.h"
 #include "core/publish/table_image.h"
 
-/* One node's usage of a key, indexed by the slot of its usage row.  */
+/* One node's usage of a key, indexed by the slot of its usage row. */
 struct shares_use {
 	uint32_t	filled;		/* generation of the row */
 	double		requests;	/* request count at the last step */
@@ -35,7 +35,7 @@ struct shares {
 	size_t			 nodes;		/* number of live routers */
 };
 
-/* The published tables of all nodes.  */
+/* The published tables of all nodes. */
 struct shares_tables {
 	const struct table_image	*nodes;
 	const struct table_image	*keys;
@@ -45,11 +45,11 @@ struct shares_tables {
 							   leader */
 };
 
-/* Update the shares, once per sample.  If out of memory, nothing changes.  */
+/* Update the shares, once per sample.  If out of memory, nothing changes. */
 void	shares_step(struct shares *shares, const struct shares_tables *tables,
 	    int64_t now_ms);
 void	shares_free(struct shares *shares);
-/* Write the shares into the key table, or into this node's usage table.  */
+/* Write the shares into the key table, or into this node's usage table. */
 void	shares_fill_keys(const struct shares *shares,
 	    struct table_image *keys);
 void	shares_fill_usage(const struct shares *shares,

@@ -20,7 +20,7 @@
  */
 #define MEMORY_FACTOR	1.2
 
-/* One fact about a model on a backend.  */
+/* One fact about a model on a backend. */
 struct survey_note {
 	size_t			model;
 	struct placement_copy	copy;
@@ -35,14 +35,14 @@ struct survey_work {
 	bool				 failed;
 };
 
-/* Map an unknown or negative value to 0.  */
+/* Map an unknown or negative value to 0. */
 static double
 or_zero(double value)
 {
 	return value > 0 ? value : 0;
 }
 
-/* On nodes with GPUs count only GPU memory, as models are slow in RAM.  */
+/* On nodes with GPUs count only GPU memory, as models are slow in RAM. */
 static void
 add_gpus(struct survey *survey, const struct survey_source *source, bool *seen)
 {
@@ -90,11 +90,11 @@ add_nodes(struct survey *survey, const struct service *service)
 			.zone = node->row->zone, .labels = node->row->labels,
 			.memory_free = memory_free(node),
 			.disk_free = node->row->store_free };
-	/* A placeholder for backends whose node is not published.  */
+	/* A placeholder for backends whose node is not published. */
 	survey->nodes[i] = (struct placement_node){ .zone = "", .labels = "" };
 }
 
-/* A suspect node usually returns before a new replica would be ready.  */
+/* A suspect node usually returns before a new replica would be ready. */
 static bool
 is_going_to_serve(const struct service_backend *backend)
 {
@@ -151,7 +151,7 @@ add_models(struct survey *survey, const struct cluster_state *shared)
 	}
 }
 
-/* Returns NULL if the model has no placement.  */
+/* Returns NULL if the model has no placement. */
 static struct placement_model *
 find_model(const struct survey_work *work, const char *model)
 {
@@ -256,7 +256,7 @@ note_models(struct survey_work *work)
 	}
 }
 
-/* Ollama reports no slots, so use the router's concurrency limit.  */
+/* Ollama reports no slots, so use the router's concurrency limit. */
 static void
 note_routes(struct survey_work *work)
 {
@@ -280,7 +280,7 @@ note_routes(struct survey_work *work)
 	}
 }
 
-/* Ignore the last queues reported by a node that is down.  */
+/* Ignore the last queues reported by a node that is down. */
 static void
 note_queues(struct survey_work *work)
 {
@@ -377,7 +377,7 @@ merge_copy(struct placement_copy *copy, const struct placement_copy *more)
 		copy->acting = more->acting;
 }
 
-/* Merge all notes about one model on one backend into a single replica.  */
+/* Merge all notes about one model on one backend into a single replica. */
 static int
 merge_notes(struct survey_work *work)
 {

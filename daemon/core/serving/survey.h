@@ -9,7 +9,7 @@
 #include "core/serving/service.h"
 #include "plan/placement.h"
 
-/* A move that was previously proposed for a model on a backend.  */
+/* A move that was previously proposed for a model on a backend. */
 struct survey_move {
 	enum placement_kind	 kind;
 	const char		*target;
@@ -41,7 +41,7 @@ struct survey {
 	struct placement_copy	*copies;
 };
 
-/* Build the survey.  Returns 0 or -ENOMEM.  Always call survey_free().  */
+/* Build the survey.  Returns 0 or -ENOMEM.  Always call survey_free(). */
 int	survey_make(struct survey *survey, const struct survey_source *source);
 void	survey_free(struct survey *survey);
 

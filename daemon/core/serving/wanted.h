@@ -1,4 +1,4 @@
-/* Maps a model name to its placement in the shared state.  */
+/* Maps a model name to its placement in the shared state. */
 #ifndef DROVER_CORE_WANTED_H
 #define DROVER_CORE_WANTED_H
 
@@ -12,7 +12,7 @@
  * "Llama3:latest".  Returns false if it is too long.
  */
 bool	wanted_name(const char *model, char name[ENTRY_NAME_MAX + 1]);
-/* Return the placement for any spelling of a model name, or NULL.  */
+/* Return the placement for any spelling of a model name, or NULL. */
 const struct row_placement *wanted_find(const struct cluster_state *shared,
 	    const char *model);
 

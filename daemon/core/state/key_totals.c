@@ -14,7 +14,7 @@
 void
 key_totals_fill(struct table_image *keys, const json_t *totals, int64_t day)
 {
-	/* Use the end of the day, so that idle rows do not change.  */
+	/* Use the end of the day, so that idle rows do not change. */
 	int64_t counted = (day + 1) * UTC_DAY_NS - 1;
 	struct drover_key_row *key;
 	const json_t *own;

@@ -1,4 +1,4 @@
-/* The cluster-wide token totals that routers compare with a key's budgets.  */
+/* The cluster-wide token totals that routers compare with a key's budgets. */
 #ifndef DROVER_CORE_KEY_TOTALS_H
 #define DROVER_CORE_KEY_TOTALS_H
 

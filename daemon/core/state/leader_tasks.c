@@ -25,7 +25,7 @@ leader_tasks_init(struct leader_tasks *tasks, struct shared *shared,
 	tasks->context = context;
 }
 
-/* Skip the node for a while, so that it does not starve the other nodes.  */
+/* Skip the node for a while, so that it does not starve the other nodes. */
 static void
 pause_node(struct leader_tasks *tasks)
 {
@@ -55,7 +55,7 @@ proposal_done(void *context, const struct rules_result *result)
 
 	tasks->busy = false;
 	if (!reply_is_done(result->reply)) {
-		/* The next tick retries the entry.  */
+		/* The next tick retries the entry. */
 		log_debug("%s: %d %s", tasks->about, result->reply,
 		    reply_find(result->reply)->text);
 		if (result->reply < 5000 &&
@@ -64,7 +64,7 @@ proposal_done(void *context, const struct rules_result *result)
 	} else if (tasks->mending) {
 		shared_repair_logged(tasks->shared);
 	}
-	/* Do not immediately repeat an entry that changed nothing.  */
+	/* Do not immediately repeat an entry that changed nothing. */
 	if (result->reply == REPLY_OK && tasks->soon != NULL)
 		tasks->soon(tasks->context);
 	tasks->mending = false;
@@ -166,12 +166,12 @@ drain_watch_update(struct drain_watch *watch, const struct row_node *node,
 			.looked_ms = now_ms };
 	if (node->drain != DRAIN_RUNNING && node->drain != DRAIN_LATE)
 		return DRAIN_NONE;
-	/* Ignore the first sample, which may predate the drain.  */
+	/* Ignore the first sample, which may predate the drain. */
 	if (now_ms - watch->looked_ms >= interval_ms) {
 		watch->looked_ms = now_ms;
 		watch->zero_seen = in_flight == 0 ? watch->zero_seen + 1 : 0;
 	}
-	/* Requests may have arrived since a failed proposal.  */
+	/* Requests may have arrived since a failed proposal. */
 	if (watch->zero_seen >= SEEN_ZERO_NEEDED && in_flight == 0)
 		return DRAIN_DONE;
 	if (node->drain == DRAIN_RUNNING && !isnan(in_flight) &&
@@ -311,7 +311,7 @@ needs_pin(const struct leader_tasks *tasks,
 	    row->number == 0)
 		return false;
 	pin = model_pin(model, node->name);
-	/* After a restore, the leader itself may have a different key.  */
+	/* After a restore, the leader itself may have a different key. */
 	return pin == NULL || (strcmp(node->name, tasks->node) == 0 &&
 	    strcmp(pin->key, node->key) != 0);
 }
@@ -342,7 +342,7 @@ check_node(struct leader_tasks *tasks, const struct cluster_state *model,
 	const struct row_node *row = model_node(model, node->name);
 	struct leader_tasks_node said = describe_node(node, row);
 
-	/* Other nodes can be added only by joining.  */
+	/* Other nodes can be added only by joining. */
 	if ((row == NULL && strcmp(node->name, tasks->node) != 0) ||
 	    is_paused(tasks, node->name))
 		return false;
@@ -359,7 +359,7 @@ check_node(struct leader_tasks *tasks, const struct cluster_state *model,
 	return true;
 }
 
-/* Return the lowest feature level of the Raft members, or 0 if unknown.  */
+/* Return the lowest feature level of the Raft members, or 0 if unknown. */
 static int64_t
 lowest_level(const struct leader_tasks_node *nodes, size_t count)
 {
@@ -398,7 +398,7 @@ leader_tasks_tick(struct leader_tasks *tasks,
 	int64_t level = lowest_level(nodes, count);
 	size_t i;
 
-	/* Between samples, the values may predate the start of a drain.  */
+	/* Between samples, the values may predate the start of a drain. */
 	tasks->sampled = now_ms != tasks->now_ms;
 	tasks->now_ms = now_ms;
 	if (model == NULL || tasks->busy || !shared_leads(tasks->shared))
@@ -412,6 +412,6 @@ leader_tasks_tick(struct leader_tasks *tasks,
 	else if (tasks->shared->mended[0] != '\0')
 		propose_repair(tasks);
 	else if (leader_tasks_time_is_due(model, shared_time_ms(tasks->shared)))
-		/* This entry only advances the cluster time.  */
+		/* This entry only advances the cluster time. */
 		register_node(tasks, find_node(nodes, count, tasks->node));
 }

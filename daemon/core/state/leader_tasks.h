@@ -16,16 +16,16 @@
 
 #include "core/state/shared.h"
 
-/* Maximum cluster time that a restart may lose while a deadline is pending.  */
+/* Maximum cluster time that a restart may lose while a deadline is pending. */
 #define LEADER_TASKS_TIME_MS	60000
 
 /* Maximum number of drains watched at once.  Further drains wait for a slot. */
 #define LEADER_TASKS_DRAINS_MAX	64
-/* How long to skip another node after an entry about it was rejected.  */
+/* How long to skip another node after an entry about it was rejected. */
 #define LEADER_TASKS_PAUSE_MS		60000
 #define LEADER_TASKS_PAUSED_MAX	16
 
-/* The progress of one drain.  */
+/* The progress of one drain. */
 struct drain_watch {
 	int64_t	index;		/* log index of the drain; 0 if none */
 	int64_t	zero_seen;	/* consecutive samples with no requests in
@@ -33,7 +33,7 @@ struct drain_watch {
 	int64_t	looked_ms;	/* time of the last counted sample */
 };
 
-/* A node's description of itself, and its observed state.  */
+/* A node's description of itself, and its observed state. */
 struct leader_tasks_node {
 	const char		*name;
 	const char		*address;
@@ -45,9 +45,9 @@ struct leader_tasks_node {
 	const char		*key;		/* verified key; "" if
 						   unknown */
 	enum node_member	 member;	/* current Raft role */
-	/* The node's description has been received.  */
+	/* The node's description has been received. */
 	bool			 says;
-	/* Observed state; NODE_UNKNOWN until determined.  */
+	/* Observed state; NODE_UNKNOWN until determined. */
 	enum node_found		 found;
 	const char		*reason;	/* reason for that state */
 	double			 in_flight;	/* NaN if unknown */
@@ -81,7 +81,7 @@ struct leader_tasks {
 	bool			 sampled;	/* this run has a new sample */
 	uint64_t		 proposals;
 	bool			 busy;		/* a proposal is outstanding */
-	/* The outstanding proposal records a repair.  */
+	/* The outstanding proposal records a repair. */
 	bool			 mending;
 };
 

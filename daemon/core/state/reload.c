@@ -153,7 +153,7 @@ can_await_confirmation(const struct reload_text *text,
 				    "the previous configuration; reload "
 				    "without a timeout",
 				    found_by[j]);
-	/* The router reads the file only after the change is confirmed.  */
+	/* The router reads the file only after the change is confirmed. */
 	for (i = 0; i < report->count; i++)
 		if (report->changes[i].new_text[0] != '\0' &&
 		    str_has_prefix(report->changes[i].path, "backends[") &&
@@ -197,7 +197,7 @@ log_change(const struct config_change *change)
 		    change->path, change->old_text, change->new_text, when);
 }
 
-/* Apply the live parameters of a configuration, and free it.  */
+/* Apply the live parameters of a configuration, and free it. */
 static void
 apply_config(struct reload *reload, struct config *config,
     struct reload_report *report)
@@ -223,7 +223,7 @@ report_rejection(const struct reload *reload,
 	    without_directory(errors->errors[0].text) : "out of memory");
 }
 
-/* Move "text" into "taken", making it the active text.  */
+/* Move "text" into "taken", making it the active text. */
 static void
 move_text(struct reload_text *taken, struct reload_text *text)
 {
@@ -240,19 +240,19 @@ stop_waiting(struct reload *reload)
 	reload_text_free(&reload->former);
 }
 
-/* Restore the configuration that was active before the pending change.  */
+/* Restore the configuration that was active before the pending change. */
 static enum reload_end
 roll_back(struct reload *reload, struct reload_report *report)
 {
 	struct config *config;
 
-	/* This text was active before, so it is valid.  */
+	/* This text was active before, so it is valid. */
 	(void)reload_make(reload, &reload->former, &config, &report->errors);
 	if (config == NULL) {
 		log_errors(&report->errors);
 		return RELOAD_FAILED;
 	}
-	/* Roll back the rest even if a resource is no longer available.  */
+	/* Roll back the rest even if a resource is no longer available. */
 	if (!prepare_config(reload, &reload->former, config, report))
 		report_rejection(reload, &report->errors);
 	else
@@ -277,13 +277,13 @@ on_deadline(uv_timer_t *timer)
 		    reload->who);
 		reload->options.undone(reload->options.context);
 	} else {
-		/* Out of memory; retry shortly.  */
+		/* Out of memory; retry shortly. */
 		uv_timer_start(timer, on_deadline, 1000, 0);
 	}
 	reload_report_free(&report);
 }
 
-/* Save the active text first, because the process may crash at any time.  */
+/* Save the active text first, because the process may crash at any time. */
 static enum reload_end
 await_confirmation(struct reload *reload, const struct reload_text *text,
     const struct config *config, int64_t confirm_ms,
@@ -392,7 +392,7 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 		reload_text_free(&text);
 		return RELOAD_REFUSED;
 	}
-	/* Any remaining errors concern cluster settings, which are ignored.  */
+	/* Any remaining errors concern cluster settings, which are ignored. */
 	log_errors(&report->errors);
 	config_errors_free(&report->errors);
 	config_difference(reload->options.config, config, record_change,
@@ -419,7 +419,7 @@ reload_confirm(struct reload *reload, const char *who)
 {
 	if (reload->confirm_by_ns == 0)
 		return RELOAD_NOT_PENDING;
-	/* Remove the saved text, or a restart would use it.  */
+	/* Remove the saved text, or a restart would use it. */
 	if (reload_text_settle(reload->options.directory) != 0)
 		return RELOAD_FAILED;
 	stop_waiting(reload);
@@ -445,7 +445,7 @@ reload_rollback(struct reload *reload, const char *who,
 	return end;
 }
 
-/* Revisions only increase, so any change alters the count or the sum.  */
+/* Revisions only increase, so any change alters the count or the sum. */
 static void
 measure_settings(const struct cluster_state *model, int64_t *count,
     int64_t *sum)
@@ -471,7 +471,7 @@ reload_settings(struct reload *reload)
 	int64_t count, sum;
 
 	measure_settings(model, &count, &sum);
-	/* While the shared state is unavailable, keep the last settings.  */
+	/* While the shared state is unavailable, keep the last settings. */
 	if (model == NULL || (count == reload->settings_count &&
 	    sum == reload->settings_sum))
 		return;

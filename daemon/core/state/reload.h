@@ -28,16 +28,16 @@
 #define RELOAD_KEPT_NAME	"config.confirmed"
 #define RELOAD_DETAIL_BYTES	256
 
-/* The state of the saved configuration at startup.  */
+/* The state of the saved configuration at startup. */
 enum reload_kept {
 	RELOAD_KEPT_NOTHING,
 	RELOAD_KEPT_TAKEN, /* the saved text is used in place of the file */
-	/* The file has been edited since the text was saved.  */
+	/* The file has been edited since the text was saved. */
 	RELOAD_KEPT_EDITED,
 	RELOAD_KEPT_DAMAGED	/* the saved text is unreadable or corrupt */
 };
 
-/* A configuration text and its origin.  */
+/* A configuration text and its origin. */
 struct reload_text {
 	char			*text;
 	size_t			 length;
@@ -47,12 +47,12 @@ struct reload_text {
 
 struct reload_options {
 	uv_loop_t		*loop;
-	/* The active configuration; modified in place.  */
+	/* The active configuration; modified in place. */
 	struct config		*config;
 	const char		*path;		/* argument of -f, or NULL */
 	const char		*directory;	/* state directory */
 	const struct event_sink	*sink;
-	/* Return the state with the cluster settings, or NULL.  */
+	/* Return the state with the cluster settings, or NULL. */
 	const struct cluster_state	*(*model)(void *context);
 	/*
 	 * Do the parts of applying config that can fail, before it becomes
@@ -62,11 +62,11 @@ struct reload_options {
 	int			(*prepare)(void *context,
 				    const struct config *config,
 				    char detail[RELOAD_DETAIL_BYTES]);
-	/* Called after live parameters have changed.  */
+	/* Called after live parameters have changed. */
 	void			(*changed)(void *context);
-	/* Called when the other processes may load the current file too.  */
+	/* Called when the other processes may load the current file too. */
 	void			(*settled)(void *context);
-	/* Called after an unconfirmed change has been rolled back.  */
+	/* Called after an unconfirmed change has been rolled back. */
 	void			(*undone)(void *context);
 	void			*context;
 };
@@ -142,7 +142,7 @@ enum reload_end reload_rollback(struct reload *reload, const char *who,
 	    struct reload_report *report);
 void	reload_report_free(struct reload_report *report);
 
-/* Apply the cluster settings if they have changed.  */
+/* Apply the cluster settings if they have changed. */
 void	reload_settings(struct reload *reload);
 /*
  * Check whether a value is valid for a parameter, given the file and the other

@@ -95,7 +95,7 @@ reload_judge(const struct reload *reload, const char *name,
 	    reload_text_name(&reload->taken), reload->taken.text,
 	    reload->taken.length, &errors) != 0)
 		goto out;
-	/* Remove the setting that the new one replaces.  */
+	/* Remove the setting that the new one replaces. */
 	for (i = 0; i < count && strcmp(settings[i].path, name) != 0; i++)
 		continue;
 	if (i < count)

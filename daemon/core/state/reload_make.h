@@ -1,4 +1,4 @@
-/* Build a configuration from its text and the cluster settings.  */
+/* Build a configuration from its text and the cluster settings. */
 #ifndef DROVER_CORE_RELOAD_MAKE_H
 #define DROVER_CORE_RELOAD_MAKE_H
 
@@ -12,7 +12,7 @@
 int	reload_make(const struct reload *reload,
 	    const struct reload_text *text, struct config **config,
 	    struct config_errors *errors);
-/* Return the shared state, or NULL if it is not available yet.  */
+/* Return the shared state, or NULL if it is not available yet. */
 const struct cluster_state *reload_model(const struct reload *reload);
 
 #endif

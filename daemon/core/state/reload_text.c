@@ -11,7 +11,7 @@
 #include "process/log.h"
 #include "rules/digest.h"
 
-/* The first line of the saved file, in the form of a comment.  */
+/* The first line of the saved file, in the form of a comment. */
 #define HEAD	"# in force until a file with this digest is confirmed: "
 #define HEAD_BYTES	(sizeof(HEAD) - 1 + DIGEST_TEXT)
 #define KEPT_BYTES_MAX	(HEAD_BYTES + CONFIG_FILE_BYTES_MAX)
@@ -35,7 +35,7 @@ reload_text_free(struct reload_text *text)
 	memset(text, 0, sizeof(*text));
 }
 
-/* Shrink the buffer, which was allocated for the maximum file size.  */
+/* Shrink the buffer, which was allocated for the maximum file size. */
 static int
 shrink(struct reload_text *text)
 {
@@ -63,7 +63,7 @@ reload_text_read(const char *path, struct reload_text *text,
 	return error == 0 ? shrink(text) : error;
 }
 
-/* Build the first line: HEAD, the digest in hexadecimal, and a newline.  */
+/* Build the first line: HEAD, the digest in hexadecimal, and a newline. */
 static int
 make_head(const struct reload_text *refused, char head[HEAD_BYTES + 1])
 {

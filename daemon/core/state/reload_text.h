@@ -24,7 +24,7 @@ int	reload_text_keep(const char *directory,
 int	reload_text_restore(const char *directory, struct reload_text *text);
 /* Remove the saved text.  Returns 0 or a negative errno, which is logged. */
 int	reload_text_settle(const char *directory);
-/* Return the name of the text for use in messages.  */
+/* Return the name of the text for use in messages. */
 const char *reload_text_name(const struct reload_text *text);
 
 #endif

@@ -34,7 +34,7 @@ get_member(struct replicas *replicas, const char *node)
 	return NULL;
 }
 
-/* Return this node's hash at a log index, or NULL if it is not kept.  */
+/* Return this node's hash at a log index, or NULL if it is not kept. */
 static const struct replica_point *
 find_point(const struct replicas *replicas, int64_t index)
 {
@@ -55,7 +55,7 @@ replicas_differ(struct replicas *replicas, const char *node, int64_t index,
 
 	if (member == NULL)
 		return false;
-	/* The member has restarted with an empty state.  */
+	/* The member has restarted with an empty state. */
 	if (index < member->index)
 		member->odd = 0;
 	here = index == member->index ? NULL : find_point(replicas, index);

@@ -38,7 +38,7 @@ struct replicas {
 	struct replica_state		members[REPLICAS_MEMBERS_MAX];
 };
 
-/* Record this node's hash at an index.  */
+/* Record this node's hash at an index. */
 void	replicas_note(struct replicas *replicas, int64_t index,
 	    const char *chain);
 /*

@@ -11,7 +11,7 @@
 #include "lib/clock.h"
 #include "rules/kind.h"
 
-/* Maximum age of the last contact with the leader: several heartbeats.  */
+/* Maximum age of the last contact with the leader: several heartbeats. */
 #define CONTACT_MS	2000
 
 struct shared_proposal {
@@ -193,14 +193,14 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 	shared->watched_ms = now_ms;
 }
 
-/* Record on disk whether other voters have a copy of the log.  */
+/* Record on disk whether other voters have a copy of the log. */
 static void
 watch_others(struct shared *shared, const struct consensus_status *status)
 {
 	bool others = status->voters >
 	    (status->seat == CONSENSUS_SEAT_VOTER);
 
-	/* A node that has not been added yet knows of no voters.  */
+	/* A node that has not been added yet knows of no voters. */
 	if (others == shared->others || status->voters == 0)
 		return;
 	shared->others = others;
@@ -287,7 +287,7 @@ send_reply(shared_done *done, void *context, enum reply reply, const char *what)
 	done(context, &result);
 }
 
-/* Map the error of a failed or unconfirmed proposal to a reply code.  */
+/* Map the error of a failed or unconfirmed proposal to a reply code. */
 static enum reply
 error_to_reply(struct shared *shared, int error)
 {
@@ -324,7 +324,7 @@ proposal_done(void *context, const struct consensus_outcome *outcome)
 		send_reply(proposal->done, proposal->context,
 		    error_to_reply(proposal->shared, outcome->status), "");
 	} else {
-		/* Commit first, so the change survives a lost log.  */
+		/* Commit first, so the change survives a lost log. */
 		shared_commit(proposal->shared);
 		memcpy(&result, outcome->result->bytes, sizeof(result));
 		proposal->done(proposal->context, &result);

@@ -53,9 +53,9 @@
 #include "rules/apply.h"
 #include "store/state.h"
 
-/* Number of audit rows kept in memory for the segment.  */
+/* Number of audit rows kept in memory for the segment. */
 #define SHARED_AUDIT_ROWS	240
-/* Entries missed during an absence emit events only if newer than this.  */
+/* Entries missed during an absence emit events only if newer than this. */
 #define SHARED_NEWS_MS		60000
 #define SHARED_COMMIT_MS	20
 
@@ -79,7 +79,7 @@ struct shared {
 	const struct event_sink	*sink;
 	const struct event_sink	*applied_sink;
 	uint32_t		 snapshot_threshold;
-	/* Called after the model has changed.  */
+	/* Called after the model has changed. */
 	void			(*changed)(void *context);
 	/*
 	 * Called before changed() for each row that is added or removed,
@@ -93,29 +93,29 @@ struct shared {
 	 */
 	void			(*forgotten)(void *context, const char *why);
 	void			*context;
-	/* Set before shared_open() in a multi-node cluster; otherwise NULL.  */
+	/* Set before shared_open() in a multi-node cluster; otherwise NULL. */
 	struct raft_uv_transport *transport;
 	uint32_t		 election_timeout_ms;
 	int64_t			 news_ms;	/* SHARED_NEWS_MS */
-	/* This node is waiting to be added to the cluster.  */
+	/* This node is waiting to be added to the cluster. */
 	bool			 joins;
 	bool			 others;	/* other nodes replicate the
 						   log */
-	/* Missing entries are still arriving, so the model is not exposed.  */
+	/* Missing entries are still arriving, so the model is not exposed. */
 	bool			 catching_up;
 	bool			 confirming;	/* a leader barrier is
 						   pending */
-	/* The reason why the state is unavailable, for callers.  */
+	/* The reason why the state is unavailable, for callers. */
 	enum reply		 why;
 	char			 detail[160];
 	char			 failure[160];	/* why the log is being
 						   closed */
-	/* Repairs to be written to the audit log; "" if none.  */
+	/* Repairs to be written to the audit log; "" if none. */
 	char			 mended[513];
 	struct state		*state;
 	struct cluster_state		*model;
 	struct consensus	*consensus;
-	/* Changes made by the last applied entry.  */
+	/* Changes made by the last applied entry. */
 	struct changes		 changes;
 	bool			 replaying;
 	bool			 uncommitted;	/* a transaction is open */
@@ -124,20 +124,20 @@ struct shared {
 						   missing */
 	bool			 log_short;	/* log files were lost as
 						   well */
-	/* The disk was last reported as full.  */
+	/* The disk was last reported as full. */
 	bool			 starved;
 	int64_t			 watched_ms;	/* cluster time of the last
 						   check for expired holds */
 	uint64_t		 missed_index;	/* missed entries are applied
 						   up to this index */
-	/* The log was restarted and has no snapshot yet.  */
+	/* The log was restarted and has no snapshot yet. */
 	bool			 incomplete;
-	/* The published fault table, or NULL.  */
+	/* The published fault table, or NULL. */
 	struct table_image	*shown;
-	/* The current window of the rate limit for fault and plan events.  */
+	/* The current window of the rate limit for fault and plan events. */
 	int64_t			 window_end_ms;
 	int64_t			 window_events;
-	/* Recent audit rows, and their indexes from oldest to newest.  */
+	/* Recent audit rows, and their indexes from oldest to newest. */
 	struct row_audit	*audit;
 	uint8_t			 audit_order[SHARED_AUDIT_ROWS];
 	uint64_t		 audit_count;
@@ -174,7 +174,7 @@ struct shared_options {
  */
 int	shared_start(struct shared *shared,
 	    const struct shared_options *options);
-/* Get or create this node's Raft server ID.  Returns 0 or a negative errno.  */
+/* Get or create this node's Raft server ID.  Returns 0 or a negative errno. */
 int	shared_identify(struct shared *shared, uint64_t *id);
 /*
  * Open the store and the log.  If both are valid, this completes before
@@ -186,15 +186,15 @@ void	shared_open(struct shared *shared);
 void	shared_stop(struct shared *shared);
 void	shared_free(struct shared *shared);
 
-/* Return the model, or NULL with the reason in *why and *detail.  */
+/* Return the model, or NULL with the reason in *why and *detail. */
 const struct cluster_state *shared_model(const struct shared *shared,
 	    enum reply *why, const char **detail);
 bool	shared_leads(const struct shared *shared);
-/* Return the cluster time, or 0 if the shared state is not open.  */
+/* Return the cluster time, or 0 if the shared state is not open. */
 int64_t	shared_time_ms(const struct shared *shared);
-/* Convert a cluster time to this node's wall time, in UNIX nanoseconds.  */
+/* Convert a cluster time to this node's wall time, in UNIX nanoseconds. */
 int64_t	shared_wall_ns(const struct shared *shared, int64_t cluster_ms);
-/* Return the index of the last applied entry, in the model's numbering.  */
+/* Return the index of the last applied entry, in the model's numbering. */
 int64_t	shared_applied(const struct shared *shared);
 /*
  * Call once per tick.  Reports expired holds, and a disk that has filled up or
@@ -206,9 +206,9 @@ void	shared_watch(struct shared *shared);
  * it does when the log fails.
  */
 void	shared_commit(struct shared *shared);
-/* Return the severity of an unavailable or read-only shared state.  */
+/* Return the severity of an unavailable or read-only shared state. */
 enum drover_severity shared_severity(const struct shared *shared);
-/* Return audit row i, where 0 is the newest, or NULL past the last.  */
+/* Return audit row i, where 0 is the newest, or NULL past the last. */
 const struct row_audit *shared_audit(const struct shared *shared,
 	    uint64_t i);
 
@@ -242,18 +242,18 @@ int	shared_preview(struct shared *shared, struct entry *entry,
  * They must not be open.
  */
 int	shared_forget(struct shared *shared, const char *why);
-/* shared_marks.c: clear the repair text once it is in the audit log.  */
+/* shared_marks.c: clear the repair text once it is in the audit log. */
 void	shared_repair_logged(struct shared *shared);
-/* shared_open.c: mark the log as complete after a snapshot was written.  */
+/* shared_open.c: mark the log as complete after a snapshot was written. */
 void	shared_log_is_complete(struct shared *shared);
-/* Log the text and exit with CHILD_EXIT_LOG.  */
+/* Log the text and exit with CHILD_EXIT_LOG. */
 _Noreturn void shared_fail(const char *text);
-/* Mark the store as caught up, including any entries that it had lost.  */
+/* Mark the store as caught up, including any entries that it had lost. */
 void	shared_is_whole(struct shared *shared);
-/* shared_machine.c: the state machine that the log drives.  */
+/* shared_machine.c: the state machine that the log drives. */
 extern const struct consensus_machine shared_machine;
 int	shared_load(struct shared *shared);
-/* Notify the callbacks that the whole model may have changed.  */
+/* Notify the callbacks that the whole model may have changed. */
 void	shared_all_changed(struct shared *shared);
 
 #endif

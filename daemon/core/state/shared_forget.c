@@ -1,4 +1,4 @@
-/* Abandon the local copy of the shared state, keeping backup files.  */
+/* Abandon the local copy of the shared state, keeping backup files. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -35,7 +35,7 @@ shared_forget(struct shared *shared, const char *why)
 		    strerror(-error));
 		return error;
 	}
-	/* Remove the id last, so that an interrupted attempt is repeated.  */
+	/* Remove the id last, so that an interrupted attempt is repeated. */
 	for (i = 0; i < ARRAY_SIZE(marks); i++)
 		mark_clear(shared, marks[i]);
 	log_warnx("%s; old files kept: %s%s%s", why, aside, aside[0] != '\0' &&

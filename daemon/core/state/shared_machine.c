@@ -21,14 +21,14 @@
 #include "rules/strategy.h"
 #include "text/fault_text.h"
 
-/* Limit on automatic events, so that a storm cannot flush the event ring.  */
+/* Limit on automatic events, so that a storm cannot flush the event ring. */
 #define WINDOW_MS	60000
 #define WINDOW_EVENTS	60
 
 _Static_assert(sizeof(struct rules_result) <= CONSENSUS_RESULT_BYTES,
     "a rules result must fit in a consensus result");
 
-/* The events of applied entries.  Other kinds are reported elsewhere.  */
+/* The events of applied entries.  Other kinds are reported elsewhere. */
 static const struct told {
 	enum entry_kind	kind;
 	enum event_id	event;
@@ -141,7 +141,7 @@ report_drain_end(struct shared *shared, const struct entry *entry,
 		    (long long)(left == NULL ? 0 : left->value));
 }
 
-/* Report a node's new state, except on that node itself.  */
+/* Report a node's new state, except on that node itself. */
 static void
 report_node_state(struct shared *shared, const struct entry *entry,
     const struct row_audit *row)
@@ -173,7 +173,7 @@ report_role_change(struct shared *shared, const struct row_audit *row)
 		    (int)was, row->old);
 }
 
-/* Return a short form of the new value, such as "5s" or "operator".  */
+/* Return a short form of the new value, such as "5s" or "operator". */
 static const char *
 describe_new_value(const struct entry *entry, const struct row_audit *row)
 {
@@ -195,7 +195,7 @@ describe_new_value(const struct entry *entry, const struct row_audit *row)
 	}
 }
 
-/* Return true for side effects of removing or replacing a node.  */
+/* Return true for side effects of removing or replacing a node. */
 static bool
 is_side_effect(const struct entry *entry, const struct row_audit *row)
 {
@@ -247,7 +247,7 @@ report_action(struct shared *shared, const struct entry *entry,
 	}
 }
 
-/* Emit a fault or plan event.  Only automatic ones are rate-limited.  */
+/* Emit a fault or plan event.  Only automatic ones are rate-limited. */
 static void
 emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
     const char *object, const char *text)
@@ -267,7 +267,7 @@ emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
 		    "and plan events; omitting them for up to a minute");
 }
 
-/* Return true if this occurrence of the fault is confirmed and not over.  */
+/* Return true if this occurrence of the fault is confirmed and not over. */
 static bool
 is_open(const struct row_fault *fault)
 {
@@ -301,7 +301,7 @@ report_fault(struct shared *shared, const struct entry *entry,
 	emit_limited(shared, entry, id, object, text);
 }
 
-/* Emit a plan event.  "who" is the operator or policy that decided, or "".  */
+/* Emit a plan event.  "who" is the operator or policy that decided, or "". */
 static void
 emit_plan(struct shared *shared, const struct entry *entry,
     const struct row_plan *plan, enum event_id id, const char *who)
@@ -336,7 +336,7 @@ report_plan(struct shared *shared, const struct entry *entry,
 	if (state == PLAN_STATE_APPROVED)
 		emit_plan(shared, entry, plan, EVENT_PLAN_APPROVED,
 		    plan->decided_by);
-	/* A plan whose steps need no effector starts and acts in one entry.  */
+	/* A plan whose steps need no effector starts and acts in one entry. */
 	if (plan->start_ms != 0 && (before == NULL || before->start_ms == 0))
 		emit_plan(shared, entry, plan, EVENT_PLAN_STARTED, "");
 	if (!plan_is_live(state))
@@ -364,7 +364,7 @@ should_report(const struct shared *shared, const struct entry *entry,
 	if (shared->replaying)
 		return false;
 	consensus_status(shared->consensus, &status);
-	/* A leader that is rebuilding its store has no missed_index.  */
+	/* A leader that is rebuilding its store has no missed_index. */
 	if (shared->catching_up && status.role == CONSENSUS_LEADER)
 		return false;
 	return index > status.missed_index || (!shared->catching_up &&
@@ -513,7 +513,7 @@ load_audit_row(void *context, const struct row_audit *row)
 	return 0;
 }
 
-/* Load the newest audit rows, then older rows that record operator actions.  */
+/* Load the newest audit rows, then older rows that record operator actions. */
 static int
 load_audit(struct shared *shared)
 {
@@ -562,7 +562,7 @@ restore_snapshot(void *context, const void *bytes, size_t length,
 		error = shared_load(shared);
 	if (error == 0 && get_applied_index(shared) != index)
 		error = -EUCLEAN;
-	/* The leader sent this snapshot in place of many entries.  */
+	/* The leader sent this snapshot in place of many entries. */
 	if (error == 0 && !shared->replaying)
 		shared_all_changed(shared);
 	return error;

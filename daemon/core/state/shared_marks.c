@@ -94,11 +94,11 @@ void
 repair_note(struct shared *shared, const char *text)
 {
 	append_repair(shared, text);
-	/* If the write fails, the text is lost when the process exits.  */
+	/* If the write fails, the text is lost when the process exits. */
 	(void)mark_write(shared, MENDED, shared->mended);
 }
 
-/* Append the first line of a file, or the given default if it is empty.  */
+/* Append the first line of a file, or the given default if it is empty. */
 static void
 load_line(struct shared *shared, const char *name, const char *otherwise)
 {

@@ -43,7 +43,7 @@ base_name(const char *path)
 
 static void	retry_open(uv_timer_t *timer);
 
-/* Record why the state is unavailable, and report any new reason.  */
+/* Record why the state is unavailable, and report any new reason. */
 static void
 report_unavailable(struct shared *shared, enum reply why, const char *detail)
 {
@@ -54,7 +54,7 @@ report_unavailable(struct shared *shared, enum reply why, const char *detail)
 	str_copy(shared->detail, sizeof(shared->detail), detail);
 	if (!news)
 		return;
-	/* Mark the disk as full, so that its recovery is reported too.  */
+	/* Mark the disk as full, so that its recovery is reported too. */
 	if (why == REPLY_NO_ROOM)
 		shared->starved = true;
 	event_emit(shared->sink, why == REPLY_NO_ROOM ? EVENT_LOG_FULL :
@@ -76,7 +76,7 @@ fail_permanently(struct shared *shared, enum reply why, const char *detail)
 	shared->phase = SHARED_FAILED;
 }
 
-/* Retry errors that may clear by themselves or when space is freed.  */
+/* Retry errors that may clear by themselves or when space is freed. */
 static void
 handle_open_error(struct shared *shared, int error, const char *detail)
 {
@@ -163,7 +163,7 @@ open_state(struct shared *shared)
 	if (error == 0)
 		error = shared_load(shared);
 	if (error == 0) {
-		/* A restored, nonempty backup replaces the lost store.  */
+		/* A restored, nonempty backup replaces the lost store. */
 		if (mark_is_there(shared, MARK_RESTORED) &&
 		    model_meta(shared->model)->applied_index > 0)
 			mark_clear(shared, MARK_LOST);
@@ -203,11 +203,11 @@ make_id(struct shared *shared, uint64_t *id)
 		*id &= INT64_MAX;
 	} while (*id == 0);
 	snprintf(text, sizeof(text), "%016" PRIx64 "\n", *id);
-	/* Write atomically: the log cannot be opened without a valid id.  */
+	/* Write atomically: the log cannot be opened without a valid id. */
 	return mark_write(shared, MARK_ID, text);
 }
 
-/* The ID is created before the log, and lasts as long as the log.  */
+/* The ID is created before the log, and lasts as long as the log. */
 int
 shared_identify(struct shared *shared, uint64_t *id)
 {
@@ -231,7 +231,7 @@ shared_fail(const char *text)
 	_exit(CHILD_EXIT_LOG);
 }
 
-/* Exit, because this Raft callback cannot return an error.  */
+/* Exit, because this Raft callback cannot return an error. */
 static void
 log_failed(void *context, const char *text)
 {
@@ -334,7 +334,7 @@ abandon_replica(struct shared *shared, const char *why)
 	    mark_set(shared, MARK_SEAT) != 0)
 		fail_permanently(shared, REPLY_STATE_DAMAGED, why);
 	else {
-		/* The old epoch does not apply to an empty log.  */
+		/* The old epoch does not apply to an empty log. */
 		mark_clear(shared, MARK_EPOCH);
 		shared->forgotten(shared->context, why);
 	}
@@ -399,7 +399,7 @@ handle_log_error(struct shared *shared, int error,
 		handle_open_error(shared, error, shared->failure);
 }
 
-/* Take a snapshot with the next entry, which audits the repair.  */
+/* Take a snapshot with the next entry, which audits the repair. */
 static void
 schedule_snapshot(struct shared *shared)
 {
@@ -441,7 +441,7 @@ become_ready(struct shared *shared)
 	shared->why = REPLY_OK;
 	shared->watched_ms = shared_time_ms(shared);
 	shared->detail[0] = '\0';
-	/* The local log alone does not show which entries are committed.  */
+	/* The local log alone does not show which entries are committed. */
 	shared->catching_up = !shared_leads(shared) &&
 	    (shared->state_lost || meta->applied_index == 0);
 	if (!shared->catching_up)

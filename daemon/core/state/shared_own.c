@@ -1,4 +1,4 @@
-/* This is separate from shared.c, which unit tests replace with a mock.  */
+/* This is separate from shared.c, which unit tests replace with a mock. */
 #include <stdio.h>
 
 #include "core/state/shared.h"

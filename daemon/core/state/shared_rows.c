@@ -18,7 +18,7 @@
 #include "rules/prediction.h"
 #include "rules/target.h"
 
-/* Return true if the fault is confirmed, unresolved and not silenced.  */
+/* Return true if the fault is confirmed, unresolved and not silenced. */
 static bool
 is_active(const struct row_fault *fault)
 {
@@ -43,7 +43,7 @@ faults_severity(const struct cluster_state *model, const char *node)
 	return (unsigned int)worst;
 }
 
-/* The severity last reported by a node that is down is stale, so ignore it.  */
+/* The severity last reported by a node that is down is stale, so ignore it. */
 static void
 fill_severity(struct drover_node_row *row, const struct row_node *node,
     const struct cluster_state *model)
@@ -69,7 +69,7 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 		return;
 	row->role = (uint8_t)node->member;
 	row->joined = node->number;
-	/* Show the pinned key, since the reported one is unverified.  */
+	/* Show the pinned key, since the reported one is unverified. */
 	COPY(row->key, pin == NULL ? "" : pin->key);
 	row->state_since = shared_wall_ns(shared, node->state_ms);
 	wording_of_node(row->state_reason, sizeof(row->state_reason), node,
@@ -173,9 +173,9 @@ shared_member_name(struct table_image *image, const struct shared *shared,
 	row.voters = row.outstanding = row.appends = NAN;
 	row.append_last = row.append_mean = row.append_longest = NAN;
 	row.latency = row.lag = NAN;
-	/* Default until the shared state gives this node a Raft role.  */
+	/* Default until the shared state gives this node a Raft role. */
 	row.kind = DROVER_MEMBER_KIND_PLAIN;
-	/* Use the last reported value, to agree with the events.  */
+	/* Use the last reported value, to agree with the events. */
 	row.disk_full = shared->starved;
 	row.log_size = log_bytes;
 	row.state_size = state_bytes;
@@ -197,7 +197,7 @@ set_hold_row(struct table_image *image, const char *key,
 	const struct row_hold *hold = kept;
 	struct drover_hold_row row;
 
-	/* Expired holds remain in the model until the next hold is added.  */
+	/* Expired holds remain in the model until the next hold is added. */
 	if (hold->until_ms <= shared_time_ms(shared)) {
 		table_image_forget(image, key);
 		return 0;
@@ -286,7 +286,7 @@ set_prediction_row(struct table_image *image, const char *key,
 	row.settled = MS_TO_NS(prediction->settled_wall_ms);
 	if (shown == NULL)
 		fill_forecast(&row, prediction->text, row.made);
-	/* While the prediction is open, use the current text of its fault.  */
+	/* While the prediction is open, use the current text of its fault. */
 	if (fault != NULL) {
 		wording_get_symptom(text, shared->shown, fault);
 		if (text[0] != '\0' && !str_has_prefix(text, row.text))
@@ -403,7 +403,7 @@ set_audit_row(struct table_image *image, const char *key,
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* Segment tables that have one row for each row of a model table.  */
+/* Segment tables that have one row for each row of a model table. */
 static const struct mirror {
 	enum row_table		 from;
 	enum drover_core_table	 to;

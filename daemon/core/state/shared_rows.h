@@ -22,7 +22,7 @@ void	row_of_drain(struct drover_node_row *row,
 /* Fill in the quarantine and the limit that plans have imposed on a backend. */
 void	row_of_curb(struct drover_backend_row *row,
 	    const struct shared *shared);
-/* Fill in the fields that change with each entry.  The state must be open.  */
+/* Fill in the fields that change with each entry.  The state must be open. */
 void	row_of_log(struct drover_member_row *row, const struct shared *shared);
 /*
  * Set this node's row in the member table. log_bytes and state_bytes are the
@@ -37,7 +37,7 @@ int	shared_member_name(struct table_image *image,
  */
 int	shared_rows_name(struct publisher *publisher,
 	    const struct shared *shared);
-/* Like shared_rows_name(), for one changed row of the model.  */
+/* Like shared_rows_name(), for one changed row of the model. */
 int	shared_rows_change(struct publisher *publisher,
 	    const struct shared *shared, const struct row_change *change);
 
