@@ -282,8 +282,8 @@ find_credential(const struct caller_claim *claim)
 	static const char scheme[] = "Bearer ";
 	const char *text = claim_header(claim, "authorization");
 
-	if (strncasecmp(text, scheme, sizeof(scheme) - 1) == 0)
-		text += sizeof(scheme) - 1;
+	if (text[0] != '\0' && strncasecmp(text, scheme, strlen(scheme)) == 0)
+		text += strlen(scheme);
 	else
 		text = claim_header(claim, "x-api-key");
 	text += strspn(text, " ");
