@@ -7,7 +7,6 @@
 #include "state/flow.h"
 #include "state/roll.h"
 #include "state/ui.h"
-#include "status/guards.h"
 
 #define TEXT_BYTES	256
 
@@ -86,8 +85,6 @@ static void
 show_refusal(struct ui *ui, const json_t *answer)
 {
 	struct flow *flow = &ui->flow;
-	const json_t *have = json_object_get(answer, "have");
-	const json_t *need = json_object_get(answer, "need");
 	char text[TEXT_BYTES];
 
 	format_reply(answer, text);
@@ -95,11 +92,6 @@ show_refusal(struct ui *ui, const json_t *answer)
 	    (flow->state == FLOW_SUBMIT && flow->act.previews) ?
 	    FLOW_LOOK_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "refused", "! %s", text);
-	if (json_is_integer(have) && json_is_integer(need) &&
-	    reply_code(answer) != GUARD_REPLY)
-		flow_add(ui, ROLE_TEXT, "", "%lld available, %lld required",
-		    (long long)json_integer_value(have),
-		    (long long)json_integer_value(need));
 	flow_add(ui, ROLE_TEXT, "", "Nothing was done.");
 	flow_add_changes(ui, answer);
 }

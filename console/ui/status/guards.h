@@ -6,8 +6,6 @@
 #include <stdint.h>
 
 #define GUARD_PHRASE_BYTES	128
-/* The reply code of a guard's denial. Its numbers depend on the guard. */
-#define GUARD_REPLY		3026
 
 /* Format a denial, for example "hold 7 is in force (G10 hold)". */
 void	guard_phrase(const char *guard, int64_t have, int64_t need,

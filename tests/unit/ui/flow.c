@@ -403,7 +403,7 @@ refusal_stays_visible_and_can_be_retried(void)
 	    "\"have\":1,\"need\":2}");
 	CU_ASSERT_TRUE(stage_shows(&stage, "! 3005 what was measured is too "
 	    "old to act on: n05"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "1 available, 2 required"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "1 available, 2 required"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "Enter try again"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE_FATAL(take());
