@@ -15,6 +15,7 @@
 /* The share of failed requests, in percent, that raises each severity. */
 #define ERRORS_WARNING	1
 #define ERRORS_MAJOR	25
+#define STALLED_MS	10000	/* the period over which rates are averaged */
 
 static const struct served unknown = {.wanted = NAN, .in_flight = NAN,
 	.limit = NAN, .waiting = NAN, .longest = NAN, .requests = NAN,
@@ -331,6 +332,22 @@ note_queues(struct ui_serving *serving, const struct model *model)
 	}
 }
 
+/* A wanted model may have no route, so that only its fault mentions it. */
+static void
+note_wanted(struct ui_serving *serving, const struct model *model)
+{
+	const struct drover_fault_row *row = NULL;
+	struct served *served;
+
+	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL)
+		if (row->ended == 0 && str_has_prefix(row->class,
+		    "placement.") && str_has_prefix(row->text, "0 of ") &&
+		    (served = get_model(serving, row->device)) != NULL &&
+		    isnan(served->wanted))
+			served->wanted = strtod(row->text + strlen("0 of "),
+			    NULL);
+}
+
 static void
 note_totals(struct ui_serving *serving)
 {
@@ -424,6 +441,7 @@ serving_note(struct ui_serving *serving, const struct model *model)
 	    model->table[DROVER_TABLE_MODEL].slots +
 	    model->table[DROVER_TABLE_ROUTE].slots +
 	    model->table[DROVER_TABLE_TRANSFER].slots +
+	    model->table[DROVER_TABLE_FAULT].slots +
 	    model->table[DROVER_TABLE_QUEUE].slots) != 0)
 		return;
 	note_nodes(serving, model);
@@ -431,6 +449,7 @@ serving_note(struct ui_serving *serving, const struct model *model)
 	note_routes(serving, model);
 	note_replicas(serving, model);
 	note_queues(serving, model);
+	note_wanted(serving, model);
 	note_totals(serving);
 	note_keys(serving, model);
 	note_usage(serving, model);
@@ -501,6 +520,14 @@ served_error_percent(const struct served *served)
 	return error_percent(served->errors, served->requests);
 }
 
+bool
+served_is_stalled(const struct served *served)
+{
+	return served->longest >= STALLED_MS && served->ready > 0 &&
+	    served->replicas[REPLICA_LOADING] == 0 &&
+	    !(served->requests > 0 || served->tokens > 0 || served->errors > 0);
+}
+
 unsigned int
 served_severity(const struct served *served)
 {
@@ -511,8 +538,9 @@ served_severity(const struct served *served)
 		return DROVER_SEVERITY_CRITICAL;
 	if (share >= ERRORS_MAJOR)
 		return DROVER_SEVERITY_MAJOR;
-	return share >= ERRORS_WARNING || (unavailable && served->used) ?
-	    DROVER_SEVERITY_WARNING : DROVER_SEVERITY_INFO;
+	return share >= ERRORS_WARNING || (unavailable && served->used) ||
+	    served_is_stalled(served) ? DROVER_SEVERITY_WARNING :
+	    DROVER_SEVERITY_INFO;
 }
 
 bool

@@ -111,6 +111,8 @@ const struct drover_model_row *served_broken(const struct served *served,
 	    const struct model *model);
 /* Return true if the model has or needs replicas, but none can serve it. */
 bool	served_is_unavailable(const struct served *served);
+/* Return true if requests are queued, and none has made progress lately. */
+bool	served_is_stalled(const struct served *served);
 /* Return the enum drover_severity of the model's failures or outage. */
 unsigned int served_severity(const struct served *served);
 /* Return the percentage of requests that fail, or NaN if it is unknown. */

@@ -503,6 +503,11 @@ warn_if_moved(struct ui *ui, const struct model *model, enum key key)
 	    !view_is_of_row(ui, model, about_plan))
 		return false;
 	view_selection(ui, model, &here);
+	/* Several rows offer the same plan, so their order may not matter. */
+	if (key == KEY_APPROVE && ui->screen == SCREEN_OVERVIEW &&
+	    (plans_waiting(model) == 1 ||
+	    (here.waits != NULL && here.waits->id == list->offered)))
+		return false;
 	if (here.plan != NULL)
 		snprintf(name, sizeof(name), "P%lld",
 		    (long long)here.plan->id);

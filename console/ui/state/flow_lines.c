@@ -172,6 +172,14 @@ add_limits(struct ui *ui, const json_t *limits)
 		flow_add(ui, ROLE_GOOD, "violates", "no limits");
 }
 
+static const char *
+get_setting(const json_t *change, const char *name)
+{
+	const char *value = json_get_text(change, name);
+
+	return *value != '\0' ? value : "(none)";
+}
+
 void
 flow_add_changes(struct ui *ui, const json_t *answer)
 {
@@ -181,7 +189,7 @@ flow_add_changes(struct ui *ui, const json_t *answer)
 	json_array_foreach(json_object_get(answer, "changes"), i, item)
 		flow_add(ui, ROLE_TEXT, label_at("changes", i),
 		    "%s: %s -> %s%s", json_get_text(item, "path"),
-		    json_get_text(item, "old"), json_get_text(item, "new"),
+		    get_setting(item, "old"), get_setting(item, "new"),
 		    json_get_flag(item, "live") ? "" : " (requires a restart)");
 	json_array_foreach(json_object_get(answer, "errors"), i, item)
 		flow_add(ui, ROLE_MAJOR, label_at("errors", i),

@@ -60,6 +60,7 @@ struct ui_list {
 	bool		 chosen;
 	/* ticks left of the "selection moved" warning */
 	int		 strange;
+	int64_t		 offered;	/* plan that was offered before that */
 	int		 frozen;	/* ticks until re-sorting resumes */
 	uint64_t	*order;		/* keys in their last sorted order */
 	int		 order_count;

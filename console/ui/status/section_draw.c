@@ -16,22 +16,13 @@ sign_width(const struct section *section)
 	return section->table == DROVER_TABLE_MEMBER ? 18 : 11;
 }
 
+/* Keep the headings two spaces apart. */
 static int
-spaced_width(const struct section_field *field)
+field_width(const struct section *section, int i)
 {
+	const struct section_field *field = &section->fields[i];
+
 	return field->width + ((int)strlen(field->title) >= field->width);
-}
-
-/* Keep headings two spaces apart, unless a field would then not fit. */
-static int
-field_width(const struct section *section, int field, const struct grid *grid)
-{
-	int i, x = 2 + SECTION_NAME_WIDTH + sign_width(section);
-
-	for (i = 0; i < section->field_count; i++)
-		x += spaced_width(&section->fields[i]) + 1;
-	return x > grid->width ? section->fields[field].width :
-	    spaced_width(&section->fields[field]);
 }
 
 void
@@ -47,11 +38,11 @@ section_draw_title(const struct section *section, bool folded,
 		return;
 	x = 3 + SECTION_NAME_WIDTH + sign_width(section);
 	for (i = 0; i < section->field_count; i++) {
-		if (x + field_width(section, i, grid) > grid->width)
+		if (x + field_width(section, i) > grid->width)
 			return;
-		grid_right(grid, y, x, field_width(section, i, grid),
+		grid_right(grid, y, x, field_width(section, i),
 		    ROLE_DIM, section->fields[i].title);
-		x += field_width(section, i, grid) + 1;
+		x += field_width(section, i) + 1;
 	}
 	grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM,
 	    section->note_title);
@@ -89,9 +80,9 @@ section_draw_noted(const struct section *section, const struct model *model,
 		    sign_width(section) - 1);
 	x += sign_width(section);
 	for (field = 0; field < section->field_count &&
-	    x + field_width(section, field, grid) <= grid->width; field++)
+	    x + field_width(section, field) <= grid->width; field++)
 		x += draw_field(&section->fields[field], model, row,
-		    field_width(section, field, grid), grid, y, x);
+		    field_width(section, field), grid, y, x);
 	if (grid->width - x >= NOTE_LEAST)
 		grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM,
 		    note);

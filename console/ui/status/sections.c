@@ -350,8 +350,6 @@ row_note(const struct section *section, const void *row)
 	case DROVER_TABLE_BACKEND:
 		return backend->message[0] != '\0' ? backend->message :
 		    backend->url;
-	case DROVER_TABLE_MODEL:
-		return ((const struct drover_model_row *)row)->quantization;
 	case DROVER_TABLE_PROCESS:
 		return ((const struct drover_process_row *)row)->message;
 	case DROVER_TABLE_NOTE:
@@ -369,6 +367,7 @@ section_row_note(const struct section *section, const struct model *model,
 {
 	const struct drover_fault_row *fault;
 	const struct drover_hold_row *hold;
+	const struct drover_model_row *replica;
 	const struct drover_node_row *node;
 
 	if (section->fields == NULL) {
@@ -386,6 +385,10 @@ section_row_note(const struct section *section, const struct model *model,
 		node = model_row(model, section->table, i);
 		snprintf(note, SECTION_NOTE_BYTES, "%s: %s",
 		    node->drain_who, node->drain_reason);
+	} else if (section->table == DROVER_TABLE_MODEL) {
+		replica = model_row(model, section->table, i);
+		snprintf(note, SECTION_NOTE_BYTES, "on %s  %s",
+		    replica->backend, replica->quantization);
 	} else {
 		str_copy(note, SECTION_NOTE_BYTES, row_note(section,
 		    model_row(model, section->table, i)));

@@ -94,8 +94,9 @@ static int
 walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
     int row, int at)
 {
-	int i, length, untitled, y = frame_tabs(ui), x = 0;
-	bool wraps = frame_top(ui) - y > 1;
+	int i, length, untitled, x, y, ends[2] = {0, 0};
+	bool wraps = frame_top(ui) - frame_tabs(ui) > 1, lower, tight;
+	bool spaced = false;
 	int count = ui->plain ? 0 : count_unseen(ui, model);
 	char label[48], fresh[24] = "";
 
@@ -103,21 +104,18 @@ walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
 		snprintf(fresh, sizeof(fresh), "!%d ", count);
 	untitled = wraps ? SCREENS : first_untitled(ui, fresh);
 	/* At 80 columns, the lower row has no space for anything extra. */
-	if (wraps && ui->width < 96 && (count > 0 || ui->screen == SCREEN_HELP))
-		untitled = SCREEN_MANUAL;
-	if (wraps && ui->width < 96 && ui->screen > SCREEN_EVENTS &&
-	    screen_keys[ui->screen] == 0)
-		untitled = SCREEN_USAGE;
+	tight = FRAME_TABS_WRAP + (int)strlen(fresh) +
+	    (ui->screen == SCREEN_HELP) > ui->width;
 	for (i = 0; i < SCREENS; i++) {
 		if (!has_tab(ui, i))
 			continue;
-		length = tab_label(ui, i, wraps && i == SCREEN_HELP ? SCREENS :
-		    untitled, label, sizeof(label));
-		/* Break at a fixed tab, so that tabs never change rows. */
-		if (wraps && i == SCREEN_EVENTS) {
-			y++;
-			x = 0;
-		}
+		length = tab_label(ui, i, untitled, label, sizeof(label));
+		/* Tabs never change rows.  Only the upper one has room left. */
+		lower = wraps && i >= SCREEN_EVENTS && screen_keys[i] != 0;
+		y = frame_tabs(ui) + lower;
+		x = ends[lower] - (lower && tight && spaced && label[0] == ' ');
+		if (lower)
+			spaced = label[length - 1] == ' ';
 		if (grid != NULL)
 			grid_text(grid, y, x, grid->width - x,
 			    i == (int)ui->screen ? ROLE_TAB_HERE : ROLE_TAB,
@@ -127,12 +125,10 @@ walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
 		if (row == y && at >= x && at < x + length)
 			return i;
 		x += length;
-		if (i != SCREEN_EVENTS)
-			continue;
-		if (grid != NULL)
+		if (grid != NULL && i == SCREEN_EVENTS)
 			grid_text(grid, y, x, grid->width - x, ROLE_MAJOR,
 			    fresh);
-		x += (int)strlen(fresh);
+		ends[lower] = x + (i == SCREEN_EVENTS ? (int)strlen(fresh) : 0);
 	}
 	return -1;
 }

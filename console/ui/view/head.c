@@ -207,6 +207,7 @@ draw_outage(const struct ui_serving *serving, struct grid *grid, int x, int end)
 	else
 		snprintf(text, sizeof(text), "%s %s", serving->worst->name,
 		    served_is_unavailable(serving->worst) ? "is unavailable" :
+		    served_is_stalled(serving->worst) ? "is stalled" :
 		    "has errors");
 	if (text_columns(text, false) > end - x)
 		return x;

@@ -179,12 +179,17 @@ describe_outage(const struct model *model, const struct served *served,
     char *text, size_t size)
 {
 	const struct drover_model_row *replica = served_broken(served, model);
-	char share[FORMAT_BYTES], cause[TEXT_BYTES / 2] = "";
+	char share[FORMAT_BYTES], wait[FORMAT_BYTES];
+	char cause[TEXT_BYTES / 2] = "";
 
 	if (replica != NULL)
 		serving_explain(model, replica, cause, sizeof(cause));
 	format_short(share, served_error_percent(served), UNIT_percent);
-	if (served_is_unavailable(served))
+	format_age(wait, served->longest / 1000);
+	if (served_is_stalled(served))
+		snprintf(text, size, "%s is stalled: a request has been queued "
+		    "for %s", served->name, wait);
+	else if (served_is_unavailable(served))
 		snprintf(text, size, "%s is unavailable: %s", served->name,
 		    replica != NULL ? cause : "no backend has it");
 	else
@@ -267,7 +272,8 @@ select_cause(const struct model *model, const struct served *served,
 	char target[2 * sizeof(replica->node)];
 	bool down;
 
-	selection->page = "drover-model-unavailable";
+	selection->page = served_is_stalled(served) ? "" :
+	    "drover-model-unavailable";
 	snprintf(selection->graph, sizeof(selection->graph), "model/%s",
 	    served->name);
 	if (replica == NULL)
@@ -384,6 +390,11 @@ describe_impact(const struct model *model, const struct item *item,
 		else
 			str_copy(text, TEXT_BYTES, "no request has failed in "
 			    "the last 10 s");
+	} else if (about->fault != NULL &&
+	    strcmp(about->fault->class, "disk.full") == 0) {
+		snprintf(text, TEXT_BYTES, "%s %s fail; loaded models keep "
+		    "serving", strstr(about->fault->device, "/state") != NULL ?
+		    "drover's writes on" : "downloads to", about->fault->node);
 	} else if (about->node != NULL && item->kind != OVERVIEW_PROCESS) {
 		describe_affected(model, about, text);
 	}
@@ -411,6 +422,8 @@ choose_key(const struct model *model, const struct ui *ui,
 	}
 	if (plan != NULL && (plan_goes_on(plan) || plan->kept)) {
 		plan_phrase(plan, model->now_ns, phrase, sizeof(phrase));
+		if (plan->state == DROVER_PLAN_STATE_VERIFYING)
+			str_copy(phrase, sizeof(phrase), "is being verified");
 		snprintf(text, TEXT_BYTES, "P%lld %s", (long long)plan->id,
 		    phrase);
 		return KEY_ENTER;

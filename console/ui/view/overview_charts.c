@@ -88,11 +88,12 @@ draw_chart(const struct chart *chart, int steps, struct panel panel,
 	x = panel_label(grid, panel, panel.y, x, chart->role, chart->now[0]);
 	panel_label(grid, panel, panel.y, x - 1, chart->front != NULL ?
 	    ROLE_CURVE_1 : ROLE_TEXT, chart->now[1]);
-	panel_chart(grid, panel, values, steps, top, chart->front == NULL,
-	    chart->role);
 	if (chart->front != NULL)
 		panel_chart(grid, panel, chart->front + RECENT_STEPS - steps,
 		    steps, top, true, ROLE_CURVE_1);
+	/* A cell has one colour, so the line must replace the area there. */
+	panel_chart(grid, panel, values, steps, top, chart->front == NULL,
+	    chart->role);
 	snprintf(text, sizeof(text), "%d min", steps / MINUTE_STEPS);
 	panel_label(grid, panel, panel.y + panel.height - 1, panel.x + 1,
 	    ROLE_DIM, text);

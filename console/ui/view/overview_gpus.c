@@ -141,6 +141,8 @@ draw_value(struct grid *grid, int y, int x, double value, enum unit unit,
 	format_short(text, round(value), unit);
 	if (unit == UNIT_percent && value >= 0 && value < 10)
 		snprintf(text, sizeof(text), "%.0f%%", value);
+	if (unit == UNIT_percent && strlen(text) > 3)
+		grid_put(grid, y, x - 1, ROLE_TEXT, ' ');
 	grid_right(grid, y, x, 4, isnan(value) ? ROLE_DIM : role, text);
 	return x + 5;
 }

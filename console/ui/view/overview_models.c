@@ -65,7 +65,7 @@ overview_models_items(const struct model *model, struct ui_list *list)
 	uint32_t i;
 
 	for (i = 0; i < model->serving.count; i++, served++)
-		if (!served_is_missing(served) ||
+		if (!served_is_missing(served) || served->wanted > 0 ||
 		    served_severity(served) > DROVER_SEVERITY_INFO)
 			list_add(list, OVERVIEW_MODEL, i, served->key);
 	if (list->count > first)

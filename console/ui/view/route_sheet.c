@@ -95,7 +95,8 @@ served_state(const struct served *served, struct table_cell *cell)
 		cell_sign(cell, (struct sign){"missing", GLYPH_BAD,
 		    served->waiting > 0 ? ROLE_MAJOR : ROLE_WARNING},
 		    served->waiting > 0 ? -4 : -1);
-	} else if (served_severity(served) > DROVER_SEVERITY_INFO) {
+	} else if (served_severity(served) > DROVER_SEVERITY_INFO &&
+	    !served_is_stalled(served)) {
 		cell_sign(cell, (struct sign){"errors", GLYPH_BAD, ROLE_MAJOR},
 		    -4);
 	} else if (served->waiting > 0) {

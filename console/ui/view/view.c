@@ -34,11 +34,16 @@ view_settle(struct ui *ui, const struct model *model)
 {
 	const struct view *view = views[ui->screen];
 	struct ui_list *list = &ui->list[ui->screen];
+	struct selection here;
 
 	if (view->items != NULL)
 		view->items(model, ui, list);
 	list->page = view->page(model, ui);
 	list_settle(list, view->scrolls, ui->attended > 0 && !view->follows);
+	if (ui->screen == SCREEN_OVERVIEW && list->strange == 0) {
+		view_selection(ui, model, &here);
+		list->offered = here.waits != NULL ? here.waits->id : 0;
+	}
 	/*
 	 * Rows from the first snapshot must not trigger the moved-row warning.
 	 */
@@ -150,6 +155,9 @@ view_graph_selection(struct ui *ui, const struct model *model)
 	const struct drover_node_row *node;
 
 	view_selection(ui, model, &selection);
+	if (selection.plan != NULL && plan_fault(model, selection.plan) != NULL)
+		view_fault_about(model, plan_fault(model, selection.plan),
+		    &selection);
 	node = selection.node != NULL ? selection.node : ui_node(ui, model);
 	if (node == NULL) {
 		ui_say(ui, true, "no node to graph");

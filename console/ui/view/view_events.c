@@ -91,7 +91,10 @@ event_line(const struct model *model, const struct model_event *shown,
 	/* If the object is the node itself, show the event kind instead. */
 	x += 1 + grid_text(grid, y, x, 24, ROLE_TEXT,
 	    whole_node(event) != NULL ? event->kind : event->object);
-	grid_text(grid, y, x, grid->width - x, ROLE_TEXT, event->text);
+	x += grid_text(grid, y, x, grid->width - x, ROLE_TEXT, event->text);
+	/* A text that fills its field was truncated by the daemon. */
+	if (strlen(event->text) == sizeof(event->text) - 1)
+		grid_text(grid, y, x, grid->width - x, ROLE_TEXT, " ...");
 }
 
 static void

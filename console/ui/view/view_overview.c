@@ -272,6 +272,10 @@ overview_about(const struct model *model, const struct ui *ui,
 		selection->copy = served_copy(served, model);
 		snprintf(selection->graph, sizeof(selection->graph),
 		    "model/%s", served->name);
+		/* The keys that the attention panel offers work here too. */
+		if (served_is_unavailable(served))
+			overview_attention_about(model, &(struct item){
+			    OVERVIEW_OUTAGE, item->index, 0}, selection);
 	} else {
 		overview_attention_about(model, item, selection);
 	}

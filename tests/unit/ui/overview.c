@@ -261,6 +261,76 @@ CASE(hung_server, 3)
 	SEE("a approve P12");
 }
 
+/* The hang detector needs half a minute, but clients are waiting already. */
+CASE(stalled_queue, 3)
+{
+	struct drover_queue_row *queue = ROW(queue, QUEUE, 1);
+
+	queue->waiting = 9;
+	queue->longest = 18000;
+	refresh();
+	SEE("● ok");
+	queue->request_rate = queue->token_rate = 0;
+	refresh();
+	SEE("△warning  mistral:7b is stalled");
+	SEE("mistral:7b is stalled: a request has been queued for 18s");
+	SEE("queued requests: 9");
+	ROW(model, MODEL, MISTRAL)->state = DROVER_MODEL_STATE_LOADING;
+	refresh();
+	SEE("● ok");
+}
+
+/* Unlike refresh(), let the rows move under the cursor. */
+static void
+move_rows(void)
+{
+	model_note(&stage.model);
+	stage_draw(&stage);
+}
+
+CASE(approval_while_rows_move, 3)
+{
+	struct drover_plan_row other;
+
+	add_fault("backend.stuck", "n3/ollama", "no output", "backend.restart");
+	move_rows();
+	stage_type(&stage, "a");
+	SEE("Approve plan P12?");
+	stage_type(&stage, "\033");
+	/* With two plans, the key works if the new row offers the same one. */
+	other = *ROW(plan, PLAN, 0);
+	other.id = other.fault = 20;
+	TEXT(other.target, "n2/ollama");
+	model_add(&stage.model, DROVER_TABLE_PLAN, &other);
+	stage.ui.attended = stage.ui.list[SCREEN_OVERVIEW].strange = 0;
+	move_rows();
+	ROW(route, ROUTE, MISTRAL)->health = DROVER_HEALTH_HUNG;
+	fail_mistral();
+	move_rows();
+	stage_type(&stage, "a");
+	SEE("Approve plan P12?");
+	stage_type(&stage, "\033");
+	stage.ui.attended = 0;
+	TEXT(ROW(plan, PLAN, 1)->target, "n3/ollama");
+	ROW(queue, QUEUE, 0)->error_rate = 6;
+	ROW(route, ROUTE, N3)->health = DROVER_HEALTH_HUNG;
+	ROW(queue, QUEUE, 1)->error_rate = 0;
+	move_rows();
+	stage_type(&stage, "a");
+	SEE("selection just moved");
+}
+
+CASE(plan_in_progress, 3)
+{
+	add_fault("backend.stuck", "n3/ollama", "no output", "backend.restart");
+	ROW(plan, PLAN, 0)->state = DROVER_PLAN_STATE_VERIFYING;
+	refresh();
+	SEE("Enter P12 is being verified");
+	stage_type(&stage, "4g");
+	CU_ASSERT_STRING_EQUAL(stage.ui.graph.curves[0].object,
+	    "backend/ollama");
+}
+
 CASE(drained_last_replica, 3)
 {
 	ROW(node, NODE, N3)->drain = DROVER_NODE_DRAIN_DONE;
@@ -274,7 +344,10 @@ CASE(drained_last_replica, 3)
 	stage_type(&stage, "9");
 	SEE("✗ drained");
 	SEE(" 0/1 ");
-	stage_type(&stage, "Ou");
+	/* The key also works on the model's row in the grid. */
+	stage_type(&stage, "Oju");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.title, "undrain n3");
+	stage_type(&stage, "\033ku");
 	SEE("undrain n3");
 	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_UNDRAIN);
 }
@@ -285,7 +358,8 @@ CASE(full_disk, 3)
 	refresh();
 	SEE("!major");
 	SEE("n3 disk.full: /models has 0.4% free");
-	SEE("affects llama3:70b (3/3 ready)");
+	SEE("downloads to n3 fail");
+	CU_ASSERT_FALSE(stage_shows(&stage, "affects"));
 	SEE("a approve P12 disk.clean");
 	SEE("errors 0%");
 }
@@ -383,6 +457,67 @@ CASE(wanted_replicas_and_transfers, 3)
 	SEE(stage.ui.width > 80 ? "mistral:7b   ↓63%" : "mistral:7b   ↓");
 }
 
+CASE(wanted_model_without_replicas, 3)
+{
+	add_fault("placement.unmet", "cluster", "0 of 2 replicas ready; no "
+	    "backend has the model", NULL);
+	TEXT(ROW(fault, FAULT, 0)->device, "phi3:latest");
+	refresh();
+	SEE("│ phi3  ");
+	SEE("0/0      2");
+}
+
+CASE(every_tab_has_a_name, 3)
+{
+	static const char *const ways[] = {"O", "?", "9\r", "1\r", "U"};
+	struct drover_event event = {.severity = DROVER_SEVERITY_MAJOR};
+	size_t i;
+
+	for (; event.time_ns < 120; event.time_ns++)
+		model_add_event(&stage.model, &event);
+	for (i = 0; i < ARRAY_SIZE(ways); i++) {
+		stage_type(&stage, ways[i]);
+		SEE("6 Events !120");
+		SEE("U Usage");
+		SEE("M Manual");
+		SEE("? Help");
+	}
+}
+
+CASE(columns_stay_apart, 3)
+{
+	struct drover_event event = {.kind = "fault.opened"};
+
+	ROW(device, DEVICE, 0)->busy = 100;
+	memset(event.text, 'x', sizeof(event.text) - 1);
+	model_add_event(&stage.model, &event);
+	refresh();
+	SEE("■ 100%");
+	stage_type(&stage, "6");
+	SEE(stage.ui.width > 80 ? "x ..." : "x…");
+	stage_type(&stage, "1\r");
+	SEE("loaded  busy  slots");
+	SEE("busy  used%");
+	CU_ASSERT(stage.ui.width == 80 || is_shown("-  on ollama"));
+}
+
+CASE(p95_is_drawn_over_p50, 3)
+{
+	int i, y, x = stage.ui.width / 2, dots = 0;
+
+	for (i = 0; i < RECENT_STEPS; i++) {
+		stage.model.recent.value[TRAFFIC_requests][i] = 8;
+		stage.model.recent.value[TRAFFIC_ttft_p50][i] = 499;
+		stage.model.recent.value[TRAFFIC_ttft_p95][i] = 500;
+	}
+	stage_draw(&stage);
+	for (y = stage_row_of(&stage, "First token") + 1;
+	    y < stage_row_of(&stage, "15 min"); y++)
+		dots += stage.grid.cells[y * stage.ui.width + x].role ==
+		    ROLE_CURVE_3;
+	CU_ASSERT_EQUAL(dots, 1);
+}
+
 CASE(keys_and_clicks_act_on_the_row, 3)
 {
 	struct selection here;
@@ -452,6 +587,15 @@ CASE(approval_dialog, 3)
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "12");
 }
 
+CASE(reload_shows_a_new_setting, 3)
+{
+	stage_type(&stage, ":config reload\r");
+	CU_ASSERT_FATAL(take());
+	answer("{\"reply\": {\"number\": 1003}, \"changes\": [{\"path\": "
+	    "\"backends[1].name\", \"old\": \"\", \"new\": \"two\"}]}");
+	SEE("backends[1].name: (none) -> two");
+}
+
 /* The selected row must be visible, and nothing may be drawn out of bounds. */
 static void
 every_size_shows_the_cursor(void)
@@ -480,6 +624,9 @@ static const struct suite_test tests[] = {
 	{"500 nodes", many_nodes},
 	{"a killed server", killed_server},
 	{"a hung server", hung_server},
+	{"a stalled queue", stalled_queue},
+	{"approval while the rows move", approval_while_rows_move},
+	{"a plan in progress", plan_in_progress},
 	{"a drained last replica", drained_last_replica},
 	{"a full disk", full_disk},
 	{"a lost node", lost_node},
@@ -489,9 +636,14 @@ static const struct suite_test tests[] = {
 	{"traffic that bypasses the routers", direct_traffic_is_shown},
 	{"a silent daemon needs attention", silent_daemon},
 	{"wanted replicas and transfers", wanted_replicas_and_transfers},
+	{"a wanted model without replicas", wanted_model_without_replicas},
+	{"every tab has a name", every_tab_has_a_name},
+	{"columns stay apart", columns_stay_apart},
+	{"p95 is drawn over p50", p95_is_drawn_over_p50},
 	{"keys and clicks act on the row", keys_and_clicks_act_on_the_row},
 	{"charts leave gaps", charts_leave_gaps},
 	{"the approval dialog", approval_dialog},
+	{"a reload shows a new setting", reload_shows_a_new_setting},
 	{"every size shows the cursor", every_size_shows_the_cursor},
 };
 
