@@ -51,6 +51,7 @@ start_watching(struct cluster *cluster, const struct row_node *row)
 	    to_node_state(row->state), now_ms - (age_ms > 0 ? age_ms : 0),
 	    now_ms);
 	node->found = to_node_state(row->state);
+	node->found_ms = now_ms - (age_ms > 0 ? age_ms : 0);
 	snprintf(node->reason, sizeof(node->reason), "%.190s",
 	    row->state_reason);
 }
@@ -145,6 +146,7 @@ apply_decision(struct cluster *cluster,
 		return;
 	}
 	node->found = decision->state;
+	node->found_ms = (int64_t)uv_now(cluster->loop);
 	snprintf(node->reason, sizeof(node->reason), "%.190s",
 	    decision->reason);
 	log_info("%s: %s", node->name, node->reason);

@@ -11,6 +11,7 @@
 #include "core/publish/gaps.h"
 #include "core/publish/merge.h"
 #include "core/publish/publish.h"
+#include "core/publish/wording.h"
 #include "core/state/replicas.h"
 #include "core/sample/router_rows.h"
 #include "core/state/shared_rows.h"
@@ -66,6 +67,7 @@ adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 {
 	enum drover_node_state state = get_node_state(cluster, row->name);
 	const struct peers_node *here = local_verdict(cluster, row->name);
+	struct row_node found;
 
 	row->state = (uint8_t)state;
 	if (state != DROVER_NODE_STATE_UP)
@@ -74,8 +76,11 @@ adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 	if (here == NULL || state == DROVER_NODE_STATE_UP)
 		return;
 	row->state_since = 0;
-	snprintf(row->state_reason, sizeof(row->state_reason), "%.127s",
-	    here->reason);
+	found = (struct row_node){.state = NODE_DOWN,
+		.state_ms = here->found_ms};
+	str_copy(found.state_reason, sizeof(found.state_reason), here->reason);
+	wording_of_node(row->state_reason, sizeof(row->state_reason), &found,
+	    (int64_t)uv_now(cluster->loop));
 }
 
 /*

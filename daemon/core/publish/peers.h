@@ -20,6 +20,7 @@ struct peers_node {
 	int		 suspicion;	/* failure detector index, or -1 */
 	enum drover_node_state found;	/* state as seen by this node */
 	char		 reason[200];	/* reason for that state */
+	int64_t		 found_ms;	/* loop time at which it was found */
 	/* The node's number at that time.  It changes on a rejoin. */
 	int64_t		 number;
 	struct report_stream telling;	/* queue for this node's rows */

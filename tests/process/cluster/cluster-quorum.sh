@@ -54,6 +54,9 @@ for node in "$1" "$lone"; do
 	await 20 "quorum.lost on $node" quorum_faults "$node" 1 \
 	    '1 of 3 voters are reachable.* 2 needed'
 done
+await 40 "the silence is counted on without a leader" has "$1" nodes \
+    '[.nodes[].state_reason | select(test("no contact for [0-9]+ s"))] |
+    length == 2'
 has "$1" faults/1 '[.faults[].class] == ["quorum.lost"]' ||
     fail "the fault cannot be read by its ID"
 ctl "$1" faults >"$work/faults.out" 2>"$work/faults.err" ||
