@@ -158,6 +158,7 @@ parse_words_ago(const char *text, struct tm *time)
 		{ " w wk week weeks ", 7 * 24, 0 },
 		{ " mo month months ", 0, 1 }, { " y yr year years ", 0, 12 },
 	};
+	struct tm last = { 0 };
 	char *end, word[16];
 	long count = strtol(text, &end, 10);
 	size_t length, i;
@@ -171,8 +172,13 @@ parse_words_ago(const char *text, struct tm *time)
 	for (i = 0; strcasestr(units[i].names, word) == NULL;)
 		if (++i == ARRAY_SIZE(units))
 			return false;
-	time->tm_hour -= (int)count * units[i].hours;
 	time->tm_mon -= (int)count * units[i].months;
+	/* One month before 31 March is the last day of February. */
+	last.tm_year = time->tm_year;
+	last.tm_mon = time->tm_mon + 1;
+	(void)timegm(&last);
+	time->tm_mday = MIN(time->tm_mday, last.tm_mday);
+	time->tm_hour -= (int)count * units[i].hours;
 	return true;
 }
 

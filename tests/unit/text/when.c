@@ -99,6 +99,10 @@ days_are_parsed(void)
 		CU_ASSERT_EQUAL(first, cases[i].first);
 		CU_ASSERT_EQUAL(last, cases[i].last);
 	}
+	/* One month before 31 December is 30 November. */
+	(void)when_parse_day("1mo", now_ns + NS_PER_S * 5 * 86400, false,
+	    &first);
+	CU_ASSERT_EQUAL(first, 20787);
 	/* A mutated text that is accepted must span at most one month. */
 	for (i = 0; i < 20000; i++) {
 		snprintf(text, sizeof(text), "%s", cases[i % 16].text);
