@@ -147,7 +147,7 @@ void
 audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
     const char *text)
 {
-	struct audit_act *act = calloc(1, sizeof(*act)), **at;
+	struct audit_act *act, **at;
 	uint64_t number;
 	size_t count = 0;
 
@@ -156,9 +156,8 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 		return;
 	for (at = &core->audited; *at != NULL; at = &(*at)->next)
 		count++;
-	if (act == NULL || count >= ACTS_MAX) {
+	if (count >= ACTS_MAX || (act = calloc(1, sizeof(*act))) == NULL) {
 		log_warnx("cannot queue \"%s\" for the audit log", text);
-		free(act);
 		return;
 	}
 	act->kind = kind;
