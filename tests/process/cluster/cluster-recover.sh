@@ -52,7 +52,7 @@ await 40 "n4 is a standby" members n3 standby 1
 # A removed node returns with its old log.  It reports its removal and can join
 # like a new node.
 says_so() {
-	ctl n1 cluster | finds 'n1 was removed from the cluster; "droverd join"'
+	ctl n1 cluster | finds 'n1 was removed from the cluster; run "droverd join"'
 }
 run_node n1
 await 40 "n1 reports that it was removed" says_so

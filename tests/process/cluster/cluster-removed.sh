@@ -14,7 +14,7 @@ removed=$(echo "$nodes" | tr ' ' '\n' | grep -vx "$leading" | tail -n 1)
 # says_so NODE
 says_so() {
 	ctl "$1" cluster >"$work/out" 2>&1 &&
-	    grep -q "^$1 .*$1 was removed from the cluster; \"droverd join\"" \
+	    grep -q "^$1 .*$1 was removed.*; run \"droverd join\"" \
 	    "$work/out" && has "$1" nodes ".nodes[] | select(.name == \"$1\") |
 	    .severity == \"major\""
 }

@@ -144,7 +144,7 @@ esac
 END
 chmod +x "$work/path/systemctl"
 configure "unit: ollama.service"
-effect 0 "generates with 1 model" backend.restart tiny:latest
+effect 0 "generates text with 1 model" backend.restart tiny:latest
 grep -q -- "kill -s KILL -- ollama.service" "$work/systemctl" ||
     fail "$(cat "$work/systemctl")"
 kill -KILL "$(serves_at "$one_port")"

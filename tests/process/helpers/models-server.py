@@ -52,6 +52,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         asked = json.loads(self.rfile.read(int(
             self.headers.get("Content-Length", 0))))
+        if self.path == "/api/show":
+            self.say("application/json", b"{}")
+            return
         unloadable = sys.argv[1] + ".unloadable"
         if asked["model"].split(":")[0] == "m1-1" and os.path.exists(
                 unloadable):
