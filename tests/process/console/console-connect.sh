@@ -98,7 +98,7 @@ see 'alice .*node.drain .*node/far'
 
 # Replay uses the remote flight log, and commands are disabled during it.
 keys '['
-see 'REPLAY .*by 10s\|the flight log begins'
+see 'REPLAY .*by 10s\|the flight log starts'
 # During replay, a relative time counts from the displayed time, so go live.
 keys .
 see 'LIVE [0-9-]* [0-9:]*Z$'
@@ -110,7 +110,7 @@ see 'alice .*node.drain .*node/far'
 keys 1 d
 see 'not available during replay'
 keys b 3d Enter
-see '^! 4069 .*the flight log begins'
+see '^! 4069 .*the flight log starts'
 keys .
 see 'LIVE [0-9-]* [0-9:]*Z$'
 keys 7
