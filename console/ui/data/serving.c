@@ -523,9 +523,12 @@ served_error_percent(const struct served *served)
 bool
 served_is_stalled(const struct served *served)
 {
+	/* Embeddings have no tokens, and abandoned requests have no TTFT. */
+	bool responds = served->tokens > 0 || served->errors > 0 ||
+	    (served->requests > 0 && served->ttft_p95 > 0);
+
 	return served->longest >= STALLED_MS && served->ready > 0 &&
-	    served->replicas[REPLICA_LOADING] == 0 &&
-	    !(served->requests > 0 || served->tokens > 0 || served->errors > 0);
+	    served->replicas[REPLICA_LOADING] == 0 && !responds;
 }
 
 unsigned int

@@ -275,6 +275,11 @@ CASE(stalled_queue, 3)
 	SEE("△warning  mistral:7b is stalled");
 	SEE("mistral:7b is stalled: a request has been queued for 18s");
 	SEE("queued requests: 9");
+	/* Clients that give up are not progress. */
+	queue->request_rate = 2;
+	queue->ttft_p95 = NAN;
+	refresh();
+	SEE("mistral:7b is stalled");
 	ROW(model, MODEL, MISTRAL)->state = DROVER_MODEL_STATE_LOADING;
 	refresh();
 	SEE("● ok");
