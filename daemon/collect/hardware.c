@@ -45,6 +45,7 @@ struct hardware_context {
 	struct sensors		 sensors;
 	struct throttle		 throttle;
 	char			*root;
+	char			 sysfs[1024];
 	unsigned int		 rounds;
 };
 
@@ -70,7 +71,8 @@ read_sensors(struct hardware_context *context)
 		memcpy(reading->label, sensor->label, sizeof(reading->label));
 		memcpy(reading->disk, sensor->disk, sizeof(reading->disk));
 		reading->gpu = sensor->gpu;
-		reading->value = temperature_parse(source_read(&sensor->input,
+		reading->value = sensor->held ? sensor->celsius :
+		    temperature_parse(source_read(&sensor->input,
 		    &context->buffer));
 	}
 }
@@ -126,7 +128,7 @@ hardware_round(struct background *background, void *argument)
 	context->next.taken_ns = clock_ns(CLOCK_BOOTTIME);
 	context->next.count = 0;
 	if (context->rounds++ % ROUNDS_PER_SCAN == 0) {
-		sensors_scan(&context->sensors, context->root,
+		sensors_scan(&context->sensors, context->sysfs,
 		    &context->buffer);
 		throttle_scan(&context->throttle, context->root,
 		    &context->buffer);
@@ -166,7 +168,7 @@ static const struct background_work work = {
 };
 
 void
-hardware_open(struct hardware *hardware, const char *root)
+hardware_open(struct hardware *hardware, const char *root, const char *sysfs)
 {
 	struct hardware_context *context;
 
@@ -175,6 +177,8 @@ hardware_open(struct hardware *hardware, const char *root)
 	if (context == NULL)
 		return;
 	context->root = strdup(root);
+	snprintf(context->sysfs, sizeof(context->sysfs), "%s%s",
+	    sysfs != NULL ? sysfs : root, sysfs != NULL ? "" : "/sys");
 	hardware->context = context;
 	if (context->root == NULL ||
 	    source_buffer_open(&context->buffer) != 0 ||

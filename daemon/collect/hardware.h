@@ -15,7 +15,8 @@ struct hardware {
 };
 
 /* Start reading.  Without memory or a thread, the metrics stay NaN. */
-void	hardware_open(struct hardware *hardware, const char *root);
+void	hardware_open(struct hardware *hardware, const char *root,
+	    const char *sysfs);
 void	hardware_close(struct hardware *hardware);
 /* Add the sensors to the sample, and complete the devices already in it. */
 void	hardware_sample(struct hardware *hardware,

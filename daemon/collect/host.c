@@ -66,7 +66,7 @@ open_all(struct host_collector *collector,
 {
 	const char *root = options->root != NULL ? options->root : "";
 
-	hardware_open(&collector->hardware, root);
+	hardware_open(&collector->hardware, root, options->sysfs);
 	filesystem_open_store(&collector->store, root, options->model_store);
 	filesystem_open_state(&collector->state, options->state_directory);
 	processor_open(&collector->processor, root);

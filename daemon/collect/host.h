@@ -22,6 +22,8 @@ struct host_options {
 	const char	*model_store;
 	/* drover's state directory, or NULL. */
 	const char	*state_directory;
+	/* Where to find the sensors; NULL for /sys below the root. */
+	const char	*sysfs;
 };
 
 /*

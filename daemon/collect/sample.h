@@ -34,6 +34,12 @@ enum backend_metric {
 	BACKEND_METRICS
 };
 
+/* Values of memory_kind.  It is NaN for a GPU that has its own memory. */
+enum gpu_memory_kind {
+	GPU_MEMORY_BORROWED = 1,	/* integrated; models may not use it */
+	GPU_MEMORY_UNIFIED = 2
+};
+
 struct sample_device {
 	char			name[64]; /* e.g. "nic/eth0", "disk/sda" */
 	char			label[64];

@@ -100,14 +100,14 @@ add(struct sensors *sensors, struct sensor *sensor)
 }
 
 static void
-read_device(struct chip *chip, const char *root)
+read_device(struct chip *chip, const char *sysfs)
 {
 	char path[512], target[512];
 	const char *base;
 	ssize_t length;
 
 	chip->device[0] = '\0';
-	if (snprintf(path, sizeof(path), "%s/sys/class/hwmon/%s/device", root,
+	if (snprintf(path, sizeof(path), "%s/class/hwmon/%s/device", sysfs,
 	    chip->directory) >= (int)sizeof(path))
 		return;
 	length = readlink(path, target, sizeof(target) - 1);
@@ -121,7 +121,7 @@ read_device(struct chip *chip, const char *root)
 }
 
 static size_t
-read_chips(const char *root, const struct directory *directory,
+read_chips(const char *sysfs, const struct directory *directory,
     struct source_buffer *buffer, struct chip *chips)
 {
 	struct chip *chip;
@@ -134,9 +134,9 @@ read_chips(const char *root, const struct directory *directory,
 		    (int)sizeof(chip->directory))
 			continue;
 		copy_name(source_read_once(buffer,
-		    "%s/sys/class/hwmon/%s/name", root, chip->directory),
+		    "%s/class/hwmon/%s/name", sysfs, chip->directory),
 		    chip->name, sizeof(chip->name));
-		read_device(chip, root);
+		read_device(chip, sysfs);
 		if (chip->name[0] == '\0' || str_has_prefix(chip->device,
 		    "thermal_zone"))
 			continue;
@@ -156,7 +156,7 @@ read_chips(const char *root, const struct directory *directory,
  * device.
  */
 static void
-find_disk(const struct chip *chip, const char *root, char *disk, size_t size)
+find_disk(const struct chip *chip, const char *sysfs, char *disk, size_t size)
 {
 	struct directory directory;
 
@@ -164,8 +164,8 @@ find_disk(const struct chip *chip, const char *root, char *disk, size_t size)
 	if (strcmp(chip->name, "nvme") == 0 && chip->device[0] != '\0') {
 		snprintf(disk, size, "%.28sn", chip->device);
 	} else if (strcmp(chip->name, "drivetemp") == 0) {
-		directory_read(&directory, "%s/sys/class/hwmon/%s/device/block",
-		    root, chip->directory);
+		directory_read(&directory, "%s/class/hwmon/%s/device/block",
+		    sysfs, chip->directory);
 		if (directory.count > 0)
 			snprintf(disk, size, "%.31s",
 			    directory.entries[0]->d_name);
@@ -183,19 +183,19 @@ is_graphics(const char *chip)
 
 /* Add the sensor tempN_input, where N is number. */
 static void
-add_input(struct sensors *sensors, const char *root, const struct chip *chip,
+add_input(struct sensors *sensors, const char *sysfs, const struct chip *chip,
     unsigned int number, struct source_buffer *buffer)
 {
 	struct sensor sensor = {.gpu = is_graphics(chip->name)};
 	char label[WORD_SIZE];
 	struct collect_text text;
 
-	text = source_read_once(buffer, "%s/sys/class/hwmon/%s/temp%u_fault",
-	    root, chip->directory, number);
+	text = source_read_once(buffer, "%s/class/hwmon/%s/temp%u_fault",
+	    sysfs, chip->directory, number);
 	if (text_number(&text) > 0)
 		return;
-	text = source_read_once(buffer, "%s/sys/class/hwmon/%s/temp%u_label",
-	    root, chip->directory, number);
+	text = source_read_once(buffer, "%s/class/hwmon/%s/temp%u_label",
+	    sysfs, chip->directory, number);
 	copy_name(text, label, sizeof(label));
 	if (label[0] == '\0')
 		snprintf(label, sizeof(label), "temp%u", number);
@@ -204,14 +204,20 @@ add_input(struct sensors *sensors, const char *root, const struct chip *chip,
 	    chip->shares_name ? chip->device : "", label);
 	str_copy(sensor.label, sizeof(sensor.label), label);
 	if (number == 1)
-		find_disk(chip, root, sensor.disk, sizeof(sensor.disk));
-	source_file_open(&sensor.input, "%s/sys/class/hwmon/%s/temp%u_input",
-	    root, chip->directory, number);
+		find_disk(chip, sysfs, sensor.disk, sizeof(sensor.disk));
+	source_file_open(&sensor.input, "%s/class/hwmon/%s/temp%u_input",
+	    sysfs, chip->directory, number);
+	/* A read wakes a suspended GPU, and frequent reads keep it awake. */
+	text = source_read_once(buffer, "%s/class/hwmon/%s/device/power/"
+	    "runtime_status", sysfs, chip->directory);
+	sensor.held = sensor.gpu && text_length(text) > 0;
+	sensor.celsius = !sensor.held || TEXT_STARTS(text, "suspend") ? NAN :
+	    temperature_parse(source_read(&sensor.input, buffer));
 	add(sensors, &sensor);
 }
 
 static void
-scan_chip(struct sensors *sensors, const char *root, const struct chip *chip,
+scan_chip(struct sensors *sensors, const char *sysfs, const struct chip *chip,
     struct source_buffer *buffer)
 {
 	struct directory directory;
@@ -219,39 +225,39 @@ scan_chip(struct sensors *sensors, const char *root, const struct chip *chip,
 	int length;
 	size_t i;
 
-	directory_read(&directory, "%s/sys/class/hwmon/%s", root,
+	directory_read(&directory, "%s/class/hwmon/%s", sysfs,
 	    chip->directory);
 	for (i = 0; i < directory.count; i++) {
 		length = 0;
 		if (sscanf(directory.entries[i]->d_name, "temp%3u_input%n",
 		    &number, &length) == 1 && length > 0 &&
 		    directory.entries[i]->d_name[length] == '\0')
-			add_input(sensors, root, chip, number, buffer);
+			add_input(sensors, sysfs, chip, number, buffer);
 	}
 	directory_free(&directory);
 }
 
 static void
-scan_chips(struct sensors *sensors, const char *root,
+scan_chips(struct sensors *sensors, const char *sysfs,
     struct source_buffer *buffer)
 {
 	struct directory directory;
 	struct chip *chips;
 	size_t count, i;
 
-	directory_read(&directory, "%s/sys/class/hwmon", root);
+	directory_read(&directory, "%s/class/hwmon", sysfs);
 	chips = calloc(directory.count + 1, sizeof(*chips));
 	if (chips != NULL) {
-		count = read_chips(root, &directory, buffer, chips);
+		count = read_chips(sysfs, &directory, buffer, chips);
 		for (i = 0; i < count; i++)
-			scan_chip(sensors, root, &chips[i], buffer);
+			scan_chip(sensors, sysfs, &chips[i], buffer);
 	}
 	free(chips);
 	directory_free(&directory);
 }
 
 static void
-scan_zones(struct sensors *sensors, const char *root,
+scan_zones(struct sensors *sensors, const char *sysfs,
     struct source_buffer *buffer)
 {
 	struct directory directory;
@@ -259,21 +265,21 @@ scan_zones(struct sensors *sensors, const char *root,
 	const char *zone;
 	size_t i;
 
-	directory_read(&directory, "%s/sys/class/thermal", root);
+	directory_read(&directory, "%s/class/thermal", sysfs);
 	for (i = 0; i < directory.count; i++) {
 		zone = directory.entries[i]->d_name;
 		if (!str_has_prefix(zone, "thermal_zone"))
 			continue;
 		memset(&sensor, 0, sizeof(sensor));
 		copy_name(source_read_once(buffer,
-		    "%s/sys/class/thermal/%s/type", root, zone),
+		    "%s/class/thermal/%s/type", sysfs, zone),
 		    sensor.label, WORD_SIZE);
 		if (sensor.label[0] == '\0')
 			continue;
 		snprintf(sensor.name, sizeof(sensor.name),
 		    "sensor/thermal/%.31s", sensor.label);
-		source_file_open(&sensor.input, "%s/sys/class/thermal/%s/temp",
-		    root, zone);
+		source_file_open(&sensor.input, "%s/class/thermal/%s/temp",
+		    sysfs, zone);
 		add(sensors, &sensor);
 	}
 	directory_free(&directory);
@@ -287,12 +293,12 @@ compare_sensors(const void *left, const void *right)
 }
 
 void
-sensors_scan(struct sensors *sensors, const char *root,
+sensors_scan(struct sensors *sensors, const char *sysfs,
     struct source_buffer *buffer)
 {
 	sensors_close(sensors);
-	scan_chips(sensors, root, buffer);
-	scan_zones(sensors, root, buffer);
+	scan_chips(sensors, sysfs, buffer);
+	scan_zones(sensors, sysfs, buffer);
 	if (sensors->count > 0)
 		qsort(sensors->sensors, sensors->count,
 		    sizeof(*sensors->sensors), compare_sensors);

@@ -16,6 +16,8 @@ struct sensor {
 	char		label[64];
 	char		disk[32]; /* the disk that the sensor measures, or "" */
 	bool		gpu;		/* the sensor is on a graphics card */
+	bool		held;		/* use celsius until the next scan */
+	double		celsius;
 	struct collect_source	input;	/* thousandths of a degree Celsius */
 };
 
@@ -25,8 +27,8 @@ struct sensors {
 	size_t		 room;
 };
 
-/* Rebuild the list of sensors. */
-void	sensors_scan(struct sensors *sensors, const char *root,
+/* Rebuild the list of sensors.  sysfs is normally "/sys". */
+void	sensors_scan(struct sensors *sensors, const char *sysfs,
 	    struct source_buffer *buffer);
 void	sensors_close(struct sensors *sensors);
 

@@ -247,6 +247,7 @@ open_collector(struct core *core)
 		.model_store = text_or_null(
 		    core->config->collect.model_store),
 		.state_directory = core->options.state_directory,
+		.sysfs = text_or_null(core->config->collect.sysfs_root),
 	};
 
 	host_system(&options, core->system, sizeof(core->system));

@@ -426,6 +426,11 @@ threshold_row(const struct detect *detect, struct watched_threshold *one,
 	struct step step = { VERDICT_UNKNOWN, row->at_ms, -1,
 	    threshold_times(one->rule, detect->gap_ms), NULL };
 
+	/* A GPU's own temperature limits replace the fixed one. */
+	if (one->rule->number == FAULT_GPU_THERMAL &&
+	    one->rule->limit.metric == DETECT_DEVICE_temperature &&
+	    !isnan(row->value[DETECT_DEVICE_temperature_margin]))
+		return;
 	step.verdict = threshold_step(&one->threshold, one->rule, row->value,
 	    row->at_ms);
 	if (step.verdict != VERDICT_UNKNOWN) {

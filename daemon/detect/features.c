@@ -168,6 +168,16 @@ sane(double value)
 	return value >= 0 && value <= VALUE_MAX ? value : NAN;
 }
 
+double
+features_heat_offset(const double *gpu)
+{
+	/* The fault is raised at a margin of 5 degrees, or else at 88. */
+	double offset = gpu[DETECT_DEVICE_temperature] +
+	    gpu[DETECT_DEVICE_temperature_margin] - 5 - 88;
+
+	return isfinite(offset) ? offset : 0;
+}
+
 static double
 read_signal(const struct signal_rule *rule, const struct features_row *row)
 {
@@ -179,6 +189,9 @@ read_signal(const struct signal_rule *rule, const struct features_row *row)
 	if (values == NULL)
 		return NAN;
 	value = sane(values[rule->metric]);
+	if (rule->predictor == PREDICTOR_GPU_THERMAL &&
+	    rule->metric == DETECT_DEVICE_temperature)
+		value -= features_heat_offset(values);
 	also = rule->also == DETECT_NO_METRIC ? NAN : sane(values[rule->also]);
 	return isnan(also) ? value : isnan(value) ? also : value + also;
 }

@@ -192,5 +192,7 @@ enum features_event features_step(struct features *features,
  * nothing to predict, because there is no symptom or the failure has occurred.
  */
 bool	features_get(const struct features *features, float x[FEATURES_MAX]);
+/* Return how much hotter a GPU may get than one that reports no limit. */
+double	features_heat_offset(const double *gpu);
 
 #endif

@@ -117,8 +117,9 @@ report_finding(const struct learned_predictor *predictor,
 	if (rule->limit > 0) {
 		finding.unit = features_metric(features->predictor)->unit;
 		finding.value_milli = finding_milli(
-		    features->signal[0].mean[0]);
-		finding.threshold_milli = finding_milli(rule->limit);
+		    features->signal[0].mean[0] + predictor->offset);
+		finding.threshold_milli = finding_milli(rule->limit +
+		    predictor->offset);
 	}
 	if (edge == FINDING_REACHED) {
 		finding.since_ms = features->failed.since_ms;
@@ -295,6 +296,8 @@ predictor_step(struct learned_predictor *predictor,
 	/* Track features even while disabled, so that history is ready. */
 	enum features_event event = features_step(&predictor->features, &row);
 
+	if (predictor->features.predictor == PREDICTOR_GPU_THERMAL)
+		predictor->offset = features_heat_offset(value);
 	if (event == FEATURES_GAP || !predictor_is_on(predictor, foresight)) {
 		predictor->kept_count = 0;
 		predictor_clear(predictor, foresight, at_ms, sink);

@@ -29,6 +29,7 @@ struct learned_predictor {
 	/* The most recent sample that showed symptoms. */
 	struct learner_claim	claim;
 	double			probability;
+	double			offset;	/* see features_heat_offset() */
 	/* When probability was computed. */
 	int64_t			at_ms;
 	int64_t			reported_ms;

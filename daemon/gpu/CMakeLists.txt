@@ -1,7 +1,7 @@
-# drover-gpu: the NVML sampler.
-add_library(drover-gpu-room STATIC hung.c nvml.c publish.c sampler.c
-	worker.c)
-target_link_libraries(drover-gpu-room PUBLIC drover-static
+# drover-gpu: the GPU sampler.
+add_library(drover-gpu-room STATIC amd.c hung.c intel.c nvidia.c nvml.c
+	publish.c sampler.c sysfs.c worker.c)
+target_link_libraries(drover-gpu-room PUBLIC drover-static drover-collect
 	drover-process Threads::Threads ${CMAKE_DL_LIBS} m)
 add_executable(drover-gpu main.c)
 target_link_libraries(drover-gpu PRIVATE drover-gpu-room

@@ -1,6 +1,6 @@
 /*
- * drover-gpu samples NVIDIA GPUs and publishes gpu.seg.  It is started by
- * droverd; see process/child.h.
+ * drover-gpu samples the GPUs and publishes gpu.seg.  It is started by droverd;
+ * see process/child.h.
  */
 #include <errno.h>
 #include <poll.h>
@@ -17,6 +17,7 @@
 #include "gpu/publish.h"
 #include "gpu/worker.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "process/child.h"
 #include "process/child_configuration.h"
@@ -145,8 +146,8 @@ handle_report(struct gpu_process *process)
 		log_warnx("cannot publish gpu.seg: %s", strerror(-error));
 	if (error != 0 || process->ready)
 		return;
-	log_info("%zu GPU%s, driver %s", report->count,
-	    report->count == 1 ? "" : "s", report->driver);
+	log_info("%zu GPU%s%s%s", report->count, report->count == 1 ? "" : "s",
+	    report->driver[0] != '\0' ? ", driver " : "", report->driver);
 	process->ready = true;
 	(void)child_ready();
 }
@@ -214,6 +215,8 @@ main(int argc, char **argv)
 {
 	static struct gpu_process process;
 	struct child_options options;
+	struct sampler_options sampling = { .sysfs = "/sys",
+		.meminfo = "/proc/meminfo", .share = "/usr/share" };
 	struct hung hung;
 	int error;
 
@@ -227,8 +230,13 @@ main(int argc, char **argv)
 	for (int gpu = 0; gpu < SAMPLER_GPUS_MAX; gpu++)
 		if ((hung.gpus >> gpu & 1) != 0)
 			log_warnx("skipping gpu/%d, which hung recently", gpu);
-	error = gpu_worker_start(&process.worker,
-	    process.config->collect.nvml_library, &hung,
+	str_copy(sampling.library, sizeof(sampling.library),
+	    process.config->collect.nvml_library);
+	if (process.config->collect.sysfs_root[0] != '\0')
+		str_copy(sampling.sysfs, sizeof(sampling.sysfs),
+		    process.config->collect.sysfs_root);
+	sampling.all = process.config->collect.gpu == CONFIG_GPU_ALL;
+	error = gpu_worker_start(&process.worker, &sampling, &hung,
 	    (int64_t)process.config->collect.interval_ms * NS_PER_MS);
 	if (error != 0)
 		fatal(1, "cannot start the sampling thread: %s",

@@ -45,6 +45,12 @@ struct nvml_memory {		/* nvmlMemory_t */
 	unsigned long long	used;
 };
 
+struct nvml_pci {		/* nvmlPciInfo_t */
+	char		legacy_address[16];
+	unsigned int	domain, bus, device, device_id, subsystem_id;
+	char		address[32];
+};
+
 struct nvml_event {		/* nvmlEventData_t */
 	struct nvml_device	*device;
 	unsigned long long	 type;

@@ -168,12 +168,14 @@ raise_gpu_events(struct gpu_publisher *publisher,
     const struct worker_report *report, size_t gpu)
 {
 	const struct sample_device *device;
-	bool was_lost, was_there;
+	bool lost, was_lost, was_there;
 	double xids;
 
 	device = &report->devices[gpu];
 	was_there = gpu < publisher->shown.count;
-	was_lost = was_there && publisher->shown.lost[gpu];
+	lost = device->value[DEVICE_METRIC_lost] == 1;
+	was_lost = was_there &&
+	    publisher->shown.devices[gpu].value[DEVICE_METRIC_lost] == 1;
 	if (!was_there)
 		raise_event(publisher, EVENT_DEVICE_NEW, device->name, "%s",
 		    device->label);
@@ -182,10 +184,10 @@ raise_gpu_events(struct gpu_publisher *publisher,
 		raise_event(publisher, EVENT_GPU_XID, device->name,
 		    "Xid %.0f%s", device->value[DEVICE_METRIC_xid_last],
 		    xids > 1 ? " (latest of several)" : "");
-	if (report->lost[gpu] && !was_lost)
+	if (lost && !was_lost)
 		raise_event(publisher, EVENT_GPU_LOST, device->name,
 		    "GPU is lost: it fell off the bus or is not accessible");
-	else if (was_lost && !report->lost[gpu])
+	else if (was_lost && !lost)
 		raise_event(publisher, EVENT_DEVICE_NEW, device->name,
 		    "%s is available again", device->label);
 }

@@ -1,6 +1,6 @@
 /*
- * Sample GPUs through NVML.  Apart from NVML calls, this code does no I/O: it
- * does not log, publish or wait, so it can run in a thread that may hang.
+ * Sample the GPUs of all vendors.  This code does not log, publish or wait, so
+ * it can run in a thread that may hang.
  */
 #ifndef DROVER_GPU_SAMPLER_H
 #define DROVER_GPU_SAMPLER_H
@@ -15,31 +15,49 @@
 #define SAMPLER_GPUS_MAX	32
 #define SAMPLER_WHY_BYTES	96
 
+struct sampler_options {
+	char		 library[1024];	/* NVML */
+	char		 sysfs[1024];	/* normally /sys */
+	const char	*meminfo;	/* normally /proc/meminfo */
+	const char	*share;		/* normally /usr/share */
+	bool		 all;		/* include integrated Intel GPUs */
+};
+
 struct sampler_gpu {
+	const struct gpu_driver	*driver;
 	struct nvml_device	*device;
 	char			 label[64];
+	char			 path[1280];	/* sysfs directory, or "" */
+	char			 hwmon[64];	/* relative to path */
+	double			 memory_kind;
 	double			 xid_errors;	/* count since startup */
 	double			 xid_last;	/* NaN if none yet */
+	/* What the driver keeps from one sample to the next. */
+	double			 kept[2];
+	int64_t			 kept_ns;
 	bool			 lost;
 	bool			 left;		/* skipped because it hung */
 };
 
 struct sampler {
+	const struct sampler_options *options;
+	struct nvml_call	*call;
+	uint32_t		 leave;
 	struct nvml		 nvml;
 	struct nvml_event_set	*events;	/* NULL if unsupported */
 	struct sampler_gpu	 gpus[SAMPLER_GPUS_MAX];
 	size_t			 count;
 	bool			 watched;	/* Xid events are registered */
-	char			 driver[32];
+	char			 driver[32];	/* NVIDIA's version, or "" */
 };
 
 /*
- * Initialize NVML.  Bit n of leave is set if gpu/n must not be queried.
- * Returns -ENODEV if there is no library, driver or GPU; any other error is a
- * fault.  On error, why receives the reason.
+ * Find the GPUs.  The options must outlive the sampler.  Bit n of leave is set
+ * if gpu/n must not be queried.  Returns -ENODEV if there is no usable GPU; any
+ * other error is a fault.  On error, why receives the reason.
  */
 int	sampler_open(struct sampler *sampler, struct nvml_call *call,
-	    const char *library, uint32_t leave, char *why);
+	    const struct sampler_options *options, uint32_t leave, char *why);
 void	sampler_close(struct sampler *sampler);
 
 /*
@@ -47,7 +65,6 @@ void	sampler_close(struct sampler *sampler);
  * Unavailable values are NaN.  Returns the number of GPUs.
  */
 size_t	sampler_read(struct sampler *sampler, struct sample_device *devices);
-/* Check for lost GPUs, which can recover only if the library is reopened. */
 bool	sampler_lost_any(const struct sampler *sampler);
 
 #endif

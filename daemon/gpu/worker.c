@@ -13,6 +13,8 @@
 
 /* Reopen NVML at this interval, or it would not notice a reset GPU. */
 #define REOPEN_NS	(60 * NS_PER_S)
+/* Search again at this interval, because NVIDIA's driver may load late. */
+#define SEARCH_NS	(600 * NS_PER_S)
 
 static int64_t
 now_ns(void)
@@ -28,13 +30,24 @@ hung_is_over(const struct gpu_worker *worker)
 	    clock_ns(CLOCK_BOOTTIME) >= worker->hung.until_ns;
 }
 
+/* Without NVML, a lost card must not be searched for: it would be dropped. */
+static bool
+must_reopen(const struct gpu_worker *worker)
+{
+	int64_t age_ns = now_ns() - worker->opened_ns;
+	bool lost = sampler_lost_any(&worker->sampler);
+
+	if (worker->sampler.nvml.library != NULL)
+		return lost && age_ns >= REOPEN_NS;
+	return !lost && age_ns >= SEARCH_NS;
+}
+
 static void
 post_report(struct gpu_worker *worker, enum worker_state state, const char *why,
     size_t count)
 {
 	static const uint64_t one = 1;
 	struct worker_report *report;
-	size_t i;
 
 	pthread_mutex_lock(&worker->mutex);
 	report = &worker->report;
@@ -45,8 +58,6 @@ post_report(struct gpu_worker *worker, enum worker_state state, const char *why,
 	memcpy(report->devices, worker->taken,
 	    count * sizeof(worker->taken[0]));
 	report->count = count;
-	for (i = 0; i < count; i++)
-		report->lost[i] = worker->sampler.gpus[i].lost;
 	pthread_mutex_unlock(&worker->mutex);
 	/* This fails only if the counter is full, and then it is readable. */
 	if (write(worker->news, &one, sizeof(one)) == -1)
@@ -63,7 +74,7 @@ open_sampler(struct gpu_worker *worker)
 	if (hung_is_over(worker))
 		worker->hung.gpus = 0;
 	error = sampler_open(&worker->sampler, &worker->call,
-	    worker->library, worker->hung.gpus, why);
+	    &worker->options, worker->hung.gpus, why);
 	if (error != 0)
 		post_report(worker, error == -ENODEV ? WORKER_ABSENT :
 		    WORKER_FAILED, why, 0);
@@ -107,16 +118,13 @@ run_worker(void *argument)
 {
 	struct gpu_worker *worker = argument;
 	int64_t due_ns;
-	bool reopen;
 
 	if (open_sampler(worker) != 0)
 		return NULL;
 	due_ns = now_ns();
 	for (;;) {
-		reopen = hung_is_over(worker) ||
-		    (sampler_lost_any(&worker->sampler) &&
-		    now_ns() - worker->opened_ns >= REOPEN_NS);
-		if (reopen && reopen_sampler(worker) != 0)
+		if ((hung_is_over(worker) || must_reopen(worker)) &&
+		    reopen_sampler(worker) != 0)
 			return NULL;
 		post_report(worker, WORKER_SAMPLING, "",
 		    sampler_read(&worker->sampler, worker->taken));
@@ -129,8 +137,9 @@ run_worker(void *argument)
 }
 
 int
-gpu_worker_start(struct gpu_worker *worker, const char *library,
-    const struct hung *hung, int64_t interval_ns)
+gpu_worker_start(struct gpu_worker *worker,
+    const struct sampler_options *options, const struct hung *hung,
+    int64_t interval_ns)
 {
 	pthread_t thread;
 	int error;
@@ -139,7 +148,7 @@ gpu_worker_start(struct gpu_worker *worker, const char *library,
 	worker->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (worker->news == -1)
 		return -errno;
-	str_copy(worker->library, sizeof(worker->library), library);
+	worker->options = *options;
 	worker->hung = *hung;
 	atomic_store(&worker->interval_ns, interval_ns);
 	pthread_mutex_init(&worker->mutex, NULL);

@@ -1,7 +1,7 @@
 /*
- * The sampling thread.  An NVML call may never return, and then only process
- * exit can get rid of the thread.  The owner therefore never waits for it, but
- * polls worker->news, collects reports, and calls gpu_worker_stuck()
+ * The sampling thread.  A call into a driver may never return, and then only
+ * process exit can get rid of the thread.  The owner therefore never waits for
+ * it, but polls worker->news, collects reports, and calls gpu_worker_stuck()
  * periodically.
  */
 #ifndef DROVER_GPU_WORKER_H
@@ -29,7 +29,6 @@ struct worker_report {
 	char			why[SAMPLER_WHY_BYTES];
 	char			driver[32];
 	struct sample_device	devices[SAMPLER_GPUS_MAX];
-	bool			lost[SAMPLER_GPUS_MAX];
 	size_t			count;
 };
 
@@ -37,7 +36,7 @@ struct gpu_worker {
 	int			 news;		/* an eventfd to poll */
 	struct nvml_call	 call;
 	_Atomic(int64_t)	 interval_ns;	/* can be changed at any time */
-	char			 library[1024];
+	struct sampler_options	 options;
 	struct hung		 hung;		/* GPUs to skip */
 	/* The rest is private to the worker.  The mutex protects report. */
 	pthread_mutex_t		 mutex;
@@ -51,13 +50,14 @@ struct gpu_worker {
  * Start the thread.  *worker must stay valid until the process exits.  The
  * GPUs in hung are skipped until that set expires.
  */
-int	gpu_worker_start(struct gpu_worker *worker, const char *library,
-	    const struct hung *hung, int64_t interval_ns);
+int	gpu_worker_start(struct gpu_worker *worker,
+	    const struct sampler_options *options, const struct hung *hung,
+	    int64_t interval_ns);
 /* If there is a new report, copy it and return true.  This never blocks. */
 bool	gpu_worker_poll(struct gpu_worker *worker,
 	    struct worker_report *report);
 /*
- * Return true if an NVML call has been running for longer than timeout_ns, and
+ * Return true if a driver call has been running for longer than timeout_ns, and
  * describe the call in text.
  */
 bool	gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns,

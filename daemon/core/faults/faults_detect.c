@@ -8,6 +8,7 @@
 
 #include "config/config.h"
 #include "core/faults/faults_parts.h"
+#include "core/publish/summary.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "process/log.h"
@@ -268,9 +269,14 @@ step_devices(struct faults *faults, const struct sample *sample,
 
 	for (i = 0; i < sample->device_count; i++)
 		step_device(faults, &sample->devices[i], NAN);
-	for (i = 0; i < seen->gpu_count; i++)
-		step_device(faults, &seen->gpus[i],
-		    faults_count_unclaimed(seen, i));
+	for (i = 0; i < seen->gpu_count; i++) {
+		struct sample_device gpu = seen->gpus[i];
+
+		/* The node's own detectors already watch unified memory. */
+		if (gpu.value[DEVICE_METRIC_memory_kind] == GPU_MEMORY_UNIFIED)
+			gpu.value[DEVICE_METRIC_used_share] = NAN;
+		step_device(faults, &gpu, faults_count_unclaimed(seen, i));
+	}
 }
 
 static bool
@@ -311,15 +317,16 @@ static const enum judge_canary canaries[] = {
 	[CANARY_OUTCOME_WRONG] = CANARY_WRONG,
 };
 
-/* Return the load of the busiest GPU, or NaN if unknown. */
+/* Return the load of the busiest GPU that may run models, or NaN if unknown. */
 static double
 max_gpu_load(const struct faults_input *seen)
 {
+	const struct sample_device *gpus = seen->gpus;
 	double busy = NAN;
-	size_t i;
 
-	for (i = 0; i < seen->gpu_count; i++)
-		busy = fmax(busy, seen->gpus[i].value[DEVICE_METRIC_busy]);
+	for (size_t i = 0; i < seen->gpu_count; i++)
+		if (!summary_gpu_is_spare(gpus, seen->gpu_count, i))
+			busy = fmax(busy, gpus[i].value[DEVICE_METRIC_busy]);
 	return busy;
 }
 
@@ -342,6 +349,8 @@ read_clocks(const struct faults_input *seen, struct judge_row *row)
 
 	row->gpu_rests = max_gpu_load(seen) < JUDGE_WORK_PERCENT;
 	for (i = 0; i < seen->gpu_count; i++) {
+		if (summary_gpu_is_spare(seen->gpus, seen->gpu_count, i))
+			continue;
 		gpu = seen->gpus[i].value;
 		reasons = gpu[DEVICE_METRIC_clock_reasons];
 		row->gpu_mhz = fmax(row->gpu_mhz, gpu[DEVICE_METRIC_clock]);
@@ -384,7 +393,8 @@ step_backend(struct faults *faults, const struct faults_input *seen,
 		if (hang.processes.on_gpu)
 			read_clocks(seen, &row);
 		/* Workers that drover cannot see may be using the GPU. */
-		hang.processes.on_gpu |= seen->gpu_count > 0 &&
+		hang.processes.on_gpu |=
+		    summary_has_compute_gpu(seen->gpus, seen->gpu_count) &&
 		    isnan(status->value[BACKEND_METRIC_memory_gpu]);
 	}
 	target_of_backend(object, faults->node, status->name);

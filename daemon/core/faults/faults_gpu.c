@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "core/faults/faults_parts.h"
+#include "core/publish/summary.h"
 
 /* A drop of this much in a model's share in GPU memory is a fault. */
 #define FELL_SHARE	0.2
@@ -61,7 +62,7 @@ faults_check_gpus(struct faults *faults,
 /*
  * A backend reports only its total over all GPUs, so the unclaimed memory is
  * divided among the GPUs in proportion to their use.  The result is unknown if
- * any backend does not report.
+ * any backend does not report, and for memory that is shared with the host.
  */
 double
 faults_count_unclaimed(const struct faults_input *seen, size_t gpu)
@@ -70,11 +71,13 @@ faults_count_unclaimed(const struct faults_input *seen, size_t gpu)
 	size_t i;
 
 	for (i = 0; i < seen->gpu_count; i++)
-		all += seen->gpus[i].value[DEVICE_METRIC_used];
+		if (!summary_gpu_is_spare(seen->gpus, seen->gpu_count, i))
+			all += seen->gpus[i].value[DEVICE_METRIC_used];
 	for (i = 0; i < seen->backend_count; i++)
 		claimed += seen->backends[i].value[BACKEND_METRIC_memory_gpu];
 	used = seen->gpus[gpu].value[DEVICE_METRIC_used];
-	if (isnan(claimed) || !(all > 0))
+	if (isnan(claimed) || !(all > 0) ||
+	    seen->gpus[gpu].value[DEVICE_METRIC_memory_kind] > 0)
 		return NAN;
 	return claimed < all ? used * (all - claimed) / all : 0;
 }

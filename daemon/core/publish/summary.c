@@ -3,6 +3,9 @@
 #include "core/publish/summary.h"
 #include "lib/util.h"
 
+/* A desktop does not occupy this much GPU memory. */
+#define MODEL_BYTES	0x1p33
+
 /* Sums and maxima ignore NaN values, and are NaN until a value is known. */
 static void
 add_to_sum(double *sum, double value)
@@ -12,20 +15,40 @@ add_to_sum(double *sum, double value)
 	*sum = isnan(*sum) ? value : *sum + value;
 }
 
+bool
+summary_has_compute_gpu(const struct sample_device *gpus, size_t count)
+{
+	while (count > 0 && gpus[count - 1].value[DEVICE_METRIC_memory_kind] ==
+	    GPU_MEMORY_BORROWED)
+		count--;
+	return count > 0;
+}
+
+bool
+summary_gpu_is_spare(const struct sample_device *gpus, size_t count, size_t gpu)
+{
+	return !summary_has_compute_gpu(&gpus[gpu], 1) &&
+	    !(gpus[gpu].value[DEVICE_METRIC_used] >= MODEL_BYTES) &&
+	    summary_has_compute_gpu(gpus, count);
+}
+
 void
 summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
     size_t count)
 {
 	double busy, hottest, total, used;
 	const double *value;
-	size_t answering, i;
+	size_t answering, loads, i;
 
 	busy = hottest = total = used = NAN;
-	answering = 0;
+	answering = loads = 0;
 	for (i = 0; i < count; i++) {
 		value = gpus[i].value;
-		if (!isnan(value[DEVICE_METRIC_busy]))
-			answering++;
+		answering += !isnan(value[DEVICE_METRIC_busy]) ||
+		    !isnan(value[DEVICE_METRIC_temperature]);
+		if (summary_gpu_is_spare(gpus, count, i))
+			continue;
+		loads += !isnan(value[DEVICE_METRIC_busy]);
 		add_to_sum(&busy, value[DEVICE_METRIC_busy]);
 		add_to_sum(&used, value[DEVICE_METRIC_used]);
 		add_to_sum(&total, value[DEVICE_METRIC_size]);
@@ -33,7 +56,7 @@ summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
 	}
 	sample->node[NODE_METRIC_gpus] = count == 0 ? NAN :
 	    (double)answering;
-	sample->node[NODE_METRIC_gpu_busy] = busy / (double)answering;
+	sample->node[NODE_METRIC_gpu_busy] = busy / (double)loads;
 	sample->node[NODE_METRIC_gpu_memory_used] = used * 100.0 / total;
 	sample->node[NODE_METRIC_gpu_temperature_max] = hottest;
 }

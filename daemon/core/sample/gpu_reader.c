@@ -74,7 +74,8 @@ clear_values(struct gpu_reader *reader)
 
 	for (gpu = 0; gpu < reader->count; gpu++)
 		for (metric = 0; metric < DEVICE_METRICS; metric++)
-			reader->gpus[gpu].value[metric] = NAN;
+			if (metric != DEVICE_METRIC_memory_kind)
+				reader->gpus[gpu].value[metric] = NAN;
 }
 
 void

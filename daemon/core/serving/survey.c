@@ -1,3 +1,4 @@
+#include "collect/sample.h"
 #include "core/serving/survey.h"
 
 #include <errno.h>
@@ -42,25 +43,48 @@ or_zero(double value)
 	return value > 0 ? value : 0;
 }
 
-/* On nodes with GPUs count only GPU memory, as models are slow in RAM. */
+/*
+ * An APU's memory overlaps main memory, so the two are never added.  It is the
+ * limit only once a model uses it, because many APUs merely drive a display.
+ */
+static double
+apu_memory_free(const struct service_node *node, double apu, double host)
+{
+	const struct service_backend *backend;
+
+	for (backend = node->backends; backend != NULL; backend = backend->next)
+		if (backend->row->memory_gpu > 0)
+			return apu;
+	return fmax(apu, host);
+}
+
+/*
+ * On nodes with GPUs, count only GPU memory, because a model outside it is
+ * slow.  Unified memory is main memory, which has been counted already.
+ */
 static void
 add_gpus(struct survey *survey, const struct survey_source *source, bool *seen)
 {
 	const struct drover_device_row *row;
 	const struct service_node *node;
 	size_t slot, i;
+	double *left;
 
 	for (slot = 0; slot < source->devices->slots; slot++) {
 		row = (const void *)source->devices->rows[slot].row;
 		node = row == NULL || row->kind != DROVER_DEVICE_KIND_GPU ||
+		    row->memory_kind == GPU_MEMORY_UNIFIED ||
 		    !(row->size >= row->used) ? NULL :
 		    service_node(source->service, row->node);
 		if (node == NULL)
 			continue;
 		i = (size_t)(node - source->service->nodes);
-		survey->nodes[i].memory_free = row->size - row->used +
-		    (seen[i] ? survey->nodes[i].memory_free : 0);
-		seen[i] = true;
+		left = &survey->nodes[i].memory_free;
+		if (row->memory_kind != GPU_MEMORY_BORROWED) {
+			*left = row->size - row->used + (seen[i] ? *left : 0);
+			seen[i] = true;
+		} else if (!seen[i])
+			*left = apu_memory_free(node, row->free, *left);
 	}
 }
 

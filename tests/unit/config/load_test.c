@@ -112,7 +112,7 @@ invalid_values_report_position_and_range(void)
 	expect("collect:\n    interval: 5\n    gpu: on\n",
 	    "test:2:15: collect.interval: \"5\" has no unit; allowed: a "
 	    "duration from 100ms to 1m\ntest:3:10: collect.gpu: \"on\" is not "
-	    "a valid choice; allowed: one of auto, off\n");
+	    "a valid choice; allowed: one of auto, off, all\n");
 	expect("fault_tolerance: {retry_attempts: 11, max_retries: 0}\n",
 	    "test:1:35: fault_tolerance.retry_attempts: \"11\" is too large; "
 	    "allowed: a whole number from 1 to 10\n"

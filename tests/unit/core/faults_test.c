@@ -606,7 +606,33 @@ unattributed_gpu_memory_growth_leak(void)
 	end();
 }
 
+static void
+gpu_limit_replaces_fixed_temperature(void)
+{
+	struct sample_device gpu = { .name = "gpu/0",
+		.kind = DROVER_DEVICE_KIND_GPU };
+	struct faults_input seen = { &gpu, 1, &backend, 1, NULL };
+	int i;
+
+	begin();
+	for (i = 0; i < DEVICE_METRICS; i++)
+		gpu.value[i] = NAN;
+	gpu.value[DEVICE_METRIC_temperature] = 95;
+	gpu.value[DEVICE_METRIC_temperature_margin] = 15;
+	for (i = 0; i < 120; i++)
+		look(&seen);
+	CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_FAULT), 0);
+	gpu.value[DEVICE_METRIC_temperature] = 70;
+	gpu.value[DEVICE_METRIC_temperature_margin] = 2;
+	for (i = 0; i < 120; i++)
+		look(&seen);
+	CU_ASSERT_EQUAL(only()->class, FAULT_GPU_THERMAL);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a GPU's own limit replaces the fixed temperature",
+	    gpu_limit_replaces_fixed_temperature },
 	{ "figures change without log entries",
 	    figures_change_without_log_entries },
 	{ "a prediction counts down", prediction_counts_down },

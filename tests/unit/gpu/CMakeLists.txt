@@ -11,3 +11,8 @@ target_compile_definitions(test-gpu PRIVATE
 	FAKE_NVML_NEW="$<TARGET_FILE:fake-nvml-new>"
 	FAKE_NVML_OLD="$<TARGET_FILE:fake-nvml-old>")
 add_dependencies(test-gpu fake-nvml-new fake-nvml-old)
+
+drover_unit_test(gpu-vendors SOURCES vendors_test.c LIBS drover-gpu-room)
+target_compile_definitions(test-gpu-vendors PRIVATE
+	FAKE_NVML_NEW="$<TARGET_FILE:fake-nvml-new>")
+add_dependencies(test-gpu-vendors fake-nvml-new)

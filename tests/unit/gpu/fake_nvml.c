@@ -4,6 +4,7 @@
  * Each line is one of:
  *
  *	count N			number of GPUs (default 2)
+ *	name NAME		the name of every GPU
  *	result SYMBOL CODE	the function returns CODE
  *	result SYMBOL/GPU CODE	the same, for one GPU only
  *	hang SYMBOL[/GPU]	the call never returns
@@ -40,6 +41,7 @@ static int told;
 
 int nvmlShutdown(void);
 int nvmlDeviceGetName(struct device *, char *, unsigned int);
+int nvmlDeviceGetPciInfo_v3(struct device *, unsigned int *);
 int nvmlDeviceGetUtilizationRates(struct device *, unsigned int *);
 int nvmlDeviceGetMemoryInfo(struct device *, unsigned long long *);
 int nvmlDeviceGetTemperature(struct device *, int, unsigned int *);
@@ -113,7 +115,25 @@ nvmlShutdown(void)
 int
 nvmlDeviceGetName(struct device *device, char *name, unsigned int length)
 {
+	char line[128];
+	FILE *file = script();
+
 	snprintf(name, length, "Fake Tesla F%d", device->index);
+	while (file != NULL && fgets(line, sizeof(line), file) != NULL)
+		if (strncmp(line, "name ", 5) == 0)
+			snprintf(name, length, "%.*s",
+			    (int)strcspn(line + 5, "\n"), line + 5);
+	if (file != NULL)
+		fclose(file);
+	return result_of(__func__, device->index);
+}
+
+/* The domain, bus and device follow 16 bytes of text. */
+int
+nvmlDeviceGetPciInfo_v3(struct device *device, unsigned int *pci)
+{
+	memset(pci, 0, 68);
+	pci[5] = 0x1a + (unsigned int)device->index;
 	return result_of(__func__, device->index);
 }
 

@@ -53,6 +53,23 @@ script(const char *text)
 	CU_ASSERT_EQUAL(rename(path, script_path), 0);
 }
 
+/* Return options that hide the GPUs of the machine that runs the test. */
+static const struct sampler_options *
+with(const char *library)
+{
+	static struct sampler_options options = { .sysfs = "/nonexistent" };
+
+	snprintf(options.library, sizeof(options.library), "%s", library);
+	return &options;
+}
+
+static int
+open_nvml(struct sampler *sampler, const char *library, uint32_t leave,
+    char *why)
+{
+	return sampler_open(sampler, &call, with(library), leave, why);
+}
+
 static double
 value(size_t gpu, enum device_metric metric)
 {
@@ -66,8 +83,7 @@ every_gpu_metric_read_in_unit(void)
 	char why[SAMPLER_WHY_BYTES];
 
 	script("");
-	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
-	    0, why), 0);
+	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), 0);
 	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT_STRING_EQUAL(devices[1].name, "gpu/1");
 	CU_ASSERT_STRING_EQUAL(devices[1].label, "Fake Tesla F1");
@@ -101,8 +117,7 @@ unsupported_metrics_nan(void)
 
 	script("result nvmlDeviceGetTotalEccErrors 3\n"
 	    "result nvmlDeviceGetUtilizationRates/1 3\n");
-	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
-	    0, why), 0);
+	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), 0);
 	sampler_read(&sampler, devices);
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_ecc_corrected)));
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_busy), 40);
@@ -118,8 +133,7 @@ old_driver_reports_metrics_it_has(void)
 	char why[SAMPLER_WHY_BYTES];
 
 	script("");
-	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_OLD,
-	    0, why), 0);
+	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_OLD, 0, why), 0);
 	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_busy), 40);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_clock_reasons), 4);
@@ -135,16 +149,14 @@ a_missing_library_driver_or_gpu_is_no_fault(void)
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
 
-	CU_ASSERT_EQUAL(sampler_open(&sampler, &call,
-	    "libnvidia-ml-that-is-not.so", 0, why), -ENODEV);
+	CU_ASSERT_EQUAL(open_nvml(&sampler, "libnvidia-ml-that-is-not.so", 0,
+	    why), -ENODEV);
 	CU_ASSERT(strstr(why, "no NVML library") != NULL);
 	script("result nvmlInit_v2 9\n");
-	CU_ASSERT_EQUAL(sampler_open(&sampler, &call, FAKE_NVML_NEW, 0,
-	    why), -ENODEV);
+	CU_ASSERT_EQUAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), -ENODEV);
 	CU_ASSERT(strstr(why, "not loaded") != NULL);
 	script("count 0\n");
-	CU_ASSERT_EQUAL(sampler_open(&sampler, &call, FAKE_NVML_NEW, 0,
-	    why), -ENODEV);
+	CU_ASSERT_EQUAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), -ENODEV);
 	CU_ASSERT(strstr(why, "no GPU") != NULL);
 }
 
@@ -155,12 +167,10 @@ library_and_driver_mismatch_fault(void)
 	char why[SAMPLER_WHY_BYTES];
 
 	script("result nvmlInit_v2 18\n");
-	CU_ASSERT_EQUAL(sampler_open(&sampler, &call, FAKE_NVML_NEW, 0,
-	    why), -EIO);
+	CU_ASSERT_EQUAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), -EIO);
 	CU_ASSERT(strstr(why, "versions differ") != NULL);
 	/* libc loads successfully, but lacks the NVML symbols. */
-	CU_ASSERT_EQUAL(sampler_open(&sampler, &call, "libc.so.6", 0,
-	    why), -ENOSYS);
+	CU_ASSERT_EQUAL(open_nvml(&sampler, "libc.so.6", 0, why), -ENOSYS);
 	CU_ASSERT(strstr(why, "lacks nvml") != NULL);
 }
 
@@ -171,8 +181,7 @@ lost_gpu_nan_and_others_still_work(void)
 	char why[SAMPLER_WHY_BYTES];
 
 	script("");
-	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
-	    0, why), 0);
+	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), 0);
 	sampler_read(&sampler, devices);
 	CU_ASSERT_FALSE(sampler_lost_any(&sampler));
 	/*
@@ -199,8 +208,7 @@ gpu_without_handle_keeps_index(void)
 	char why[SAMPLER_WHY_BYTES];
 
 	script("result nvmlDeviceGetHandleByIndex_v2/0 15\n");
-	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
-	    0, why), 0);
+	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), 0);
 	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_busy)));
 	CU_ASSERT_STRING_EQUAL(devices[1].name, "gpu/1");
@@ -216,8 +224,7 @@ excluded_gpu_not_queried(void)
 
 	script("hang nvmlDeviceGetHandleByIndex_v2/0\n"
 	    "hang nvmlDeviceGetPowerUsage/0\n");
-	CU_ASSERT_EQUAL_FATAL(sampler_open(&sampler, &call, FAKE_NVML_NEW,
-	    1, why), 0);
+	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 1, why), 0);
 	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_busy)));
 	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].label, "not sampled"));
@@ -269,8 +276,8 @@ hung_call_detected_and_named(void)
 	int i;
 
 	script("");
-	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(&worker, FAKE_NVML_NEW, &none,
-	    20000000), 0);
+	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(&worker, with(FAKE_NVML_NEW),
+	    &none, 20000000), 0);
 	CU_ASSERT_FATAL(await_report(&worker, &report));
 	CU_ASSERT_EQUAL(report.state, WORKER_SAMPLING);
 	CU_ASSERT_EQUAL(report.count, 2);
@@ -295,8 +302,8 @@ worker_reports_missing_library(void)
 	static struct gpu_worker worker;
 	static struct worker_report report;
 
-	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(&worker, "libno-nvml.so", &none,
-	    1), 0);
+	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(&worker, with("libno-nvml.so"),
+	    &none, 1), 0);
 	CU_ASSERT_FATAL(await_report(&worker, &report));
 	CU_ASSERT_EQUAL(report.state, WORKER_ABSENT);
 	CU_ASSERT(strstr(report.why, "libno-nvml.so") != NULL);
@@ -377,7 +384,7 @@ segment_shows_every_gpu_and_events(void)
 	CU_ASSERT_EQUAL(events_of(path, "device.new"), 2);
 	report.devices[1].value[DEVICE_METRIC_xid_errors] = 1;
 	report.devices[1].value[DEVICE_METRIC_xid_last] = 79;
-	report.lost[1] = true;
+	report.devices[1].value[DEVICE_METRIC_lost] = 1;
 	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
 	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
 	CU_ASSERT_EQUAL(events_of(path, "gpu.xid"), 1);

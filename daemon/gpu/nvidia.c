@@ -1,0 +1,217 @@
+/* NVIDIA GPUs, which are sampled through NVML. */
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "gpu/driver.h"
+#include "lib/str.h"
+
+/* Maximum Xid events per sample.  The rest are read with the next one. */
+#define EVENTS_MAX	64
+
+enum { KEPT_SIZE, KEPT_USED };
+
+static void
+find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
+{
+	int index = (int)(gpu - sampler->gpus);
+	struct nvml_pci pci;
+
+	snprintf(gpu->label, sizeof(gpu->label), "NVIDIA GPU");
+	if (gpu->left)
+		return;
+	if (NVML_CALL(&sampler->nvml, index, handle, (unsigned int)index,
+	    &gpu->device) != NVML_SUCCESS) {
+		gpu->lost = true;
+		return;
+	}
+	(void)NVML_CALL(&sampler->nvml, index, name, gpu->device, gpu->label,
+	    sizeof(gpu->label));
+	gpu->label[sizeof(gpu->label) - 1] = '\0';
+	/* Some drivers fail the memory query on these, and some do not. */
+	if (str_has_suffix(gpu->label, "GB10") ||
+	    str_has_suffix(gpu->label, "Thor") || strstr(gpu->label, "nvgpu") ||
+	    strstr(gpu->label, "Orin"))
+		gpu->memory_kind = GPU_MEMORY_UNIFIED;
+	if (NVML_CALL(&sampler->nvml, index, pci, gpu->device, &pci) ==
+	    NVML_SUCCESS)
+		snprintf(gpu->path, sizeof(gpu->path),
+		    "%s/bus/pci/devices/%04x:%02x:%02x.0",
+		    sampler->options->sysfs, pci.domain, pci.bus, pci.device);
+	if (sampler->events != NULL && NVML_CALL(&sampler->nvml, index,
+	    register_events, gpu->device, NVML_EVENT_XID,
+	    sampler->events) == NVML_SUCCESS)
+		sampler->watched = true;
+}
+
+static void
+nvidia_close(struct sampler *sampler)
+{
+	if (sampler->nvml.library == NULL)
+		return;
+	if (sampler->events != NULL)
+		(void)NVML_CALL(&sampler->nvml, -1, event_set_free,
+		    sampler->events);
+	sampler->events = NULL;
+	(void)NVML_CALL(&sampler->nvml, -1, shutdown);
+	nvml_close(&sampler->nvml);
+}
+
+static int
+nvidia_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
+{
+	const char *symbol = nvml_symbol_init;
+	struct nvml *nvml = &sampler->nvml;
+	struct sampler_gpu *gpu;
+	unsigned int count = 0;
+	int result;
+
+	result = nvml_open(nvml, sampler->call, sampler->options->library, why,
+	    SAMPLER_WHY_BYTES);
+	if (result != 0)
+		return result == -ENOENT ? -ENODEV : result;
+	result = NVML_CALL(nvml, -1, init);
+	if (result == NVML_SUCCESS) {
+		symbol = nvml_symbol_count;
+		result = NVML_CALL(nvml, -1, count, &count);
+	} else
+		nvml_close(nvml);
+	if (result != NVML_SUCCESS || count == 0) {
+		snprintf(why, SAMPLER_WHY_BYTES, "%s: %s (%d)", symbol,
+		    result == NVML_SUCCESS ? "no GPU found" :
+		    nvml_result_text(result), result);
+		nvidia_close(sampler);
+		return result == NVML_DRIVER_NOT_LOADED || result ==
+		    NVML_LIBRARY_NOT_FOUND || result == 0 ? -ENODEV : -EIO;
+	}
+	if (nvml->event_wait == NULL || NVML_CALL(nvml, -1, event_set_create,
+	    &sampler->events) != NVML_SUCCESS)
+		sampler->events = NULL;
+	while (count-- > 0 && (gpu = sampler_add(sampler, driver)) != NULL)
+		find_gpu(sampler, gpu);
+	(void)NVML_CALL(nvml, -1, driver_version, sampler->driver,
+	    sizeof(sampler->driver) - 1);
+	return 0;
+}
+
+/* Call an NVML function for a usable GPU.  Yields true on success. */
+#define ASK(sampler, index, function, ...)				\
+	(!(sampler)->gpus[index].lost &&				\
+	check_result(&(sampler)->gpus[index], NVML_CALL(&(sampler)->nvml, \
+	(int)(index), function, (sampler)->gpus[index].device,		\
+	__VA_ARGS__)))
+
+static bool
+check_result(struct sampler_gpu *gpu, int result)
+{
+	if (result == NVML_GPU_IS_LOST)
+		gpu->lost = true;
+	return result == NVML_SUCCESS;
+}
+
+static void
+sample_load(struct sampler *sampler, size_t index, double *value)
+{
+	struct nvml_utilization rates;
+	struct nvml_memory memory;
+
+	if (ASK(sampler, index, utilization, &rates))
+		value[DEVICE_METRIC_busy] = rates.gpu;
+	if (!ASK(sampler, index, memory, &memory))
+		return;
+	value[DEVICE_METRIC_size] = (double)memory.total;
+	value[DEVICE_METRIC_used] = (double)memory.used;
+	value[DEVICE_METRIC_free] = (double)memory.free;
+}
+
+static void
+sample_power(struct sampler *sampler, size_t index, double *value)
+{
+	unsigned long long reasons;
+	unsigned int number;
+
+	if (ASK(sampler, index, temperature, NVML_TEMPERATURE_GPU, &number))
+		value[DEVICE_METRIC_temperature] = number;
+	if (ASK(sampler, index, power, &number))
+		value[DEVICE_METRIC_power] = number / 1000.0;
+	if (ASK(sampler, index, power_limit, &number))
+		value[DEVICE_METRIC_power_limit] = number / 1000.0;
+	if (ASK(sampler, index, clock, NVML_CLOCK_SM, &number))
+		value[DEVICE_METRIC_clock] = number;
+	if (ASK(sampler, index, clock_reasons, &reasons))
+		value[DEVICE_METRIC_clock_reasons] = (double)reasons;
+}
+
+static void
+sample_errors(struct sampler *sampler, size_t index, double *value)
+{
+	unsigned int corrected, uncorrected, pending, failed, replays;
+	unsigned long long errors;
+
+	if (ASK(sampler, index, ecc_errors, NVML_ECC_CORRECTED,
+	    NVML_ECC_AGGREGATE, &errors))
+		value[DEVICE_METRIC_ecc_corrected] = (double)errors;
+	if (ASK(sampler, index, ecc_errors, NVML_ECC_UNCORRECTED,
+	    NVML_ECC_AGGREGATE, &errors))
+		value[DEVICE_METRIC_ecc_uncorrected] = (double)errors;
+	if (ASK(sampler, index, remapped_rows, &corrected, &uncorrected,
+	    &pending, &failed)) {
+		value[DEVICE_METRIC_remapped_rows] =
+		    (double)corrected + (double)uncorrected;
+		value[DEVICE_METRIC_remap_pending] = pending != 0;
+		value[DEVICE_METRIC_remap_failed] = failed != 0;
+	}
+	if (ASK(sampler, index, pcie_replays, &replays))
+		value[DEVICE_METRIC_pcie_replays] = replays;
+}
+
+static void
+read_xids(struct sampler *sampler)
+{
+	struct nvml_event event;
+	int i;
+
+	for (i = 0; sampler->watched && i < EVENTS_MAX; i++) {
+		/* The older nvmlEventSetWait() leaves some fields unset. */
+		memset(&event, 0, sizeof(event));
+		if (NVML_CALL(&sampler->nvml, -1, event_wait, sampler->events,
+		    &event, 0) != NVML_SUCCESS)
+			return;
+		for (size_t j = 0; j < sampler->count; j++)
+			if ((event.type & NVML_EVENT_XID) != 0 &&
+			    sampler->gpus[j].device == event.device) {
+				sampler->gpus[j].xid_errors++;
+				sampler->gpus[j].xid_last = (double)event.data;
+			}
+	}
+}
+
+static void
+nvidia_sample(struct sampler *sampler, struct sampler_gpu *gpu, bool asleep,
+    double *value)
+{
+	size_t index = (size_t)(gpu - sampler->gpus);
+
+	read_xids(sampler);
+	if (asleep) {
+		value[DEVICE_METRIC_size] = gpu->kept[KEPT_SIZE];
+		value[DEVICE_METRIC_used] = gpu->kept[KEPT_USED];
+	} else {
+		sample_load(sampler, index, value);
+		sample_power(sampler, index, value);
+		sample_errors(sampler, index, value);
+		gpu->kept[KEPT_SIZE] = value[DEVICE_METRIC_size];
+		gpu->kept[KEPT_USED] = value[DEVICE_METRIC_used];
+	}
+	/* Discard values that were read just before the GPU was lost. */
+	for (size_t i = 0; gpu->lost && i < DEVICE_METRICS; i++)
+		value[i] = NAN;
+	if (sampler->watched) {
+		value[DEVICE_METRIC_xid_errors] = gpu->xid_errors;
+		value[DEVICE_METRIC_xid_last] = gpu->xid_last;
+	}
+}
+
+const struct gpu_driver nvidia_driver = { .open = nvidia_open,
+	.sample = nvidia_sample, .close = nvidia_close };

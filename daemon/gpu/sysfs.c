@@ -1,0 +1,196 @@
+#include "gpu/driver.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "collect/directory.h"
+#include "lib/file.h"
+#include "lib/str.h"
+
+#define TEXT_BYTES	1024
+#define SENSORS_MAX	8
+
+static void
+read_text(const struct sampler_gpu *gpu, const char *file, char *text)
+{
+	bool hwmon = str_has_prefix(file, "hwmon/");
+	char path[PATH_MAX];
+
+	text[0] = '\0';
+	snprintf(path, sizeof(path), "%s/%s%s", gpu->path,
+	    hwmon ? gpu->hwmon : "", file + (hwmon ? strlen("hwmon") : 0));
+	if (gpu->path[0] != '\0')
+		(void)file_read_text(path, O_NONBLOCK, text, TEXT_BYTES);
+}
+
+/* Return the text that follows key, or "". */
+static const char *
+find_value(const char *text, const char *key)
+{
+	const char *found = strstr(text, key);
+
+	return found != NULL ? found + strlen(key) : "";
+}
+
+static double
+parse_number(const char *text)
+{
+	char *end;
+	double number = strtod(text, &end);
+
+	/* Drivers report an unknown value as all ones. */
+	return end != text && strchr(" \n", *end) != NULL &&
+	    fabs(number) < 0x1p63 ? number : NAN;
+}
+
+double
+sysfs_number(const struct sampler_gpu *gpu, const char *file, const char *key)
+{
+	char text[TEXT_BYTES];
+
+	read_text(gpu, file, text);
+	return parse_number(find_value(text, key));
+}
+
+bool
+sysfs_starts(const struct sampler_gpu *gpu, const char *file,
+    const char *prefix)
+{
+	char text[TEXT_BYTES];
+
+	read_text(gpu, file, text);
+	return str_has_prefix(text, prefix);
+}
+
+double
+sysfs_meminfo(const struct sampler *sampler, const char *key)
+{
+	char text[TEXT_BYTES];
+
+	(void)file_read_text(sampler->options->meminfo, 0, text, sizeof(text));
+	return 1024 * parse_number(find_value(text, key));
+}
+
+void
+sysfs_read(const struct sampler_gpu *gpu, const struct sysfs_metric *table,
+    double *value)
+{
+	double *margin = &value[DEVICE_METRIC_temperature_margin];
+	double number, limit;
+	char file[40];
+
+	for (; table->file != NULL; table++) {
+		number = sysfs_number(gpu, table->file, table->key) *
+		    table->scale;
+		if (isnan(value[table->metric]) && number >= table->min &&
+		    number <= table->max)
+			value[table->metric] = number;
+	}
+	for (int i = SENSORS_MAX; i > 0; i--) {
+		snprintf(file, sizeof(file), "hwmon/temp%d_input", i);
+		number = sysfs_number(gpu, file, "") / 1000;
+		/* A sensor that is not connected reads as 0 or 511. */
+		if (!(number > 0 && number <= 200))
+			continue;
+		value[DEVICE_METRIC_temperature] = number;
+		snprintf(file, sizeof(file), "hwmon/temp%d_crit", i);
+		limit = sysfs_number(gpu, file, "") / 1000;
+		if (limit >= 60 && limit <= 150)
+			*margin = fmin(*margin, limit - number);
+	}
+}
+
+/*
+ * Find the line of an ID file that starts with prefix, and copy the rest of it
+ * to name.  In pci.ids, the devices follow the line of their vendor.
+ */
+static void
+find_name(const char *share, const char *file, const char *vendor,
+    const char *prefix, char *name)
+{
+	bool inside = vendor == NULL;
+	char line[PATH_MAX];
+	FILE *stream;
+
+	snprintf(line, sizeof(line), "%s/%s", share, file);
+	if (name[0] != '\0' || (stream = fopen(line, "re")) == NULL)
+		return;
+	while (name[0] == '\0' && fgets(line, sizeof(line), stream) != NULL)
+		if (vendor != NULL && strchr("\t#\n", line[0]) == NULL)
+			inside = strncasecmp(line, vendor, 4) == 0;
+		else if (inside &&
+		    strncasecmp(line, prefix, strlen(prefix)) == 0)
+			str_copy(name, TEXT_BYTES, line + strlen(prefix));
+	fclose(stream);
+}
+
+static void
+name_card(const char *share, struct sampler_gpu *gpu, const char *uevent)
+{
+	char id[10] = "", name[TEXT_BYTES], prefix[32], revision[TEXT_BYTES];
+	const char *start, *vendor = gpu->driver->vendor;
+	int length = 0;
+
+	(void)sscanf(find_value(uevent, "PCI_ID="), "%9[0-9A-Fa-f:]", id);
+	read_text(gpu, "device/product_name", name);
+	name[strcspn(name, "\n")] = '\0';
+	/* Only libdrm's list tells apart the products that share a chip. */
+	read_text(gpu, "device/revision", revision);
+	snprintf(prefix, sizeof(prefix), "%.4s,\t%.2s,\t", id + 5,
+	    find_value(revision, "0x"));
+	if (str_has_prefix(id, "1002:"))
+		find_name(share, "libdrm/amdgpu.ids", NULL, prefix, name);
+	snprintf(prefix, sizeof(prefix), "\t%.4s  ", id + 5);
+	find_name(share, "hwdata/pci.ids", id, prefix, name);
+	find_name(share, "misc/pci.ids", id, prefix, name);
+	if (name[0] == '\0')
+		snprintf(name, sizeof(name), "GPU%s%s", id[0] ? " " : "", id);
+	/* pci.ids has the form "CHIP [PRODUCT]". */
+	start = strchr(name, '[') != NULL ? strchr(name, '[') + 1 : name;
+	while (start[length] >= ' ' && start[length] <= '~' &&
+	    start[length] != ']')
+		length++;
+	snprintf(gpu->label, sizeof(gpu->label), "%s%.*s",
+	    str_has_prefix(start, vendor) ? "" : vendor, length, start);
+}
+
+int
+sysfs_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
+{
+	const char *root = sampler->options->sysfs, *name;
+	char drm[1100], uevent[TEXT_BYTES];
+	struct directory cards, chips;
+	struct sampler_gpu *gpu;
+
+	(void)why;
+	snprintf(drm, sizeof(drm), "%s/class/drm", root);
+	/* A recording may consist of the cards alone. */
+	root = access(drm, F_OK) == 0 ? drm : root;
+	directory_read(&cards, "%s", root);
+	for (size_t i = 0; i < cards.count; i++) {
+		name = cards.entries[i]->d_name;
+		/* Connectors have names such as card0-DP-1. */
+		if (!str_has_prefix(name, "card") || strchr(name, '-') ||
+		    (gpu = sampler_add(sampler, driver)) == NULL)
+			continue;
+		snprintf(gpu->path, sizeof(gpu->path), "%s/%.32s", root, name);
+		directory_read(&chips, "%s/device/hwmon", gpu->path);
+		snprintf(gpu->hwmon, sizeof(gpu->hwmon), "device/hwmon/%.32s",
+		    chips.count > 0 ? chips.entries[0]->d_name : "");
+		directory_free(&chips);
+		read_text(gpu, "device/uevent", uevent);
+		name = find_value(uevent, "DRIVER=");
+		if (str_lists_word(driver->modules, name,
+		    strcspn(name, "\n")) && driver->accept(sampler, gpu))
+			name_card(sampler->options->share, gpu, uevent);
+		else
+			sampler->count--;
+	}
+	directory_free(&cards);
+	return 0;
+}
