@@ -4,7 +4,7 @@
 #include "lib/hash.h"
 #include "schedule/internal.h"
 
-#define SAMPLE_MIN	256	/* tokens; with fewer, overhead dominates */
+#define SAMPLE_MIN	256	/* minimum prompt tokens in a timing sample */
 #define DECAY		0.9f	/* of earlier samples */
 #define LOOK_AHEAD	64	/* queued requests examined */
 #define CHAT(s, t)	(&(s)->chats[(t)->chat / 2 % SCHEDULE_CHATS])
@@ -15,7 +15,7 @@ affinity_find_home(const struct schedule *schedule,
 {
 	const struct chat *chat = CHAT(schedule, ticket);
 	bool known = chat->chat == ticket->chat;
-	/* If another router served the last turn, all agree on a hash. */
+	/* If another router served the last turn, find the home by hashing. */
 	bool roams = ticket->replies > (known ? chat->replies + 1 : 0);
 	const struct sched_route *route, *home = NULL;
 	struct replica_needs needs;
@@ -24,7 +24,7 @@ affinity_find_home(const struct schedule *schedule,
 	ticket->home = 0;
 	ticket->cached_tokens = roams || ticket->prompt_tokens < chat->tokens ?
 	    ticket->prompt_tokens : chat->tokens;
-	/* Concurrent turns are separate requests that begin alike. */
+	/* Concurrent requests with the same chat hash are not one chat. */
 	if (ticket->chat == 0 || (known ? chat->runs > 0 : !roams) ||
 	    (!ticket->goes_on && ticket->prompt_tokens <= chat->tokens))
 		return NULL;
@@ -91,7 +91,7 @@ affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 	/* Processing a prompt also delays the responses that are running. */
 	if (ticket->class != SCHEDULE_URGENT)
 		worth_ms *= (float)(1 + load);
-	/* A move is paid for once, but a crowded home delays every turn. */
+	/* Moving costs time once; a busy home backend delays every turn. */
 	if (CHAT(schedule, ticket)->chat == ticket->chat)
 		worth_ms -= (float)CHAT(schedule, ticket)->held_ms;
 	for (; next != NULL && i++ < LOOK_AHEAD; next = queue_after(next))

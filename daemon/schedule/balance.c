@@ -199,7 +199,7 @@ choose_next(const struct candidate *candidates, size_t count, uint64_t turn)
 {
 	size_t i, best = 0;
 
-	/* The unsigned subtraction wraps around, as the rotation does. */
+	/* Unsigned subtraction wraps around, so lower IDs come last. */
 	for (i = 1; i < count; i++)
 		if (candidates[i].id - turn - 1 <
 		    candidates[best].id - turn - 1)

@@ -28,7 +28,7 @@ struct blame_shape {
 struct blame {
 	struct blame_shape	answered[BLAME_SHAPES]; /* newest first */
 	uint64_t		caller;	/* last caller with an error, or 0 */
-	/* Errors on requests of a known shape since the last success. */
+	/* Errors since the last success, for requests of a known shape. */
 	uint32_t		errors;
 	/* The backend is known to be at fault. */
 	bool			proven;

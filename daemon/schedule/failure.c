@@ -148,7 +148,7 @@ failure_backs_off(const struct sched_route *route, int64_t now_ms)
 	return route->failure != NULL && now_ms < route->failure->until_ms;
 }
 
-/* Other options, such as a smaller context, may let the model load. */
+/* During back-off, block only requests whose load options have failed. */
 bool
 failure_holds(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)

@@ -6,7 +6,7 @@
 
 #define PROMPT_MAX	512	/* tokens */
 #define LATE		0.95	/* quantile of the time to first byte */
-#define KNOWN_MIN	20	/* samples needed for that quantile */
+#define KNOWN_MIN	20	/* minimum samples to estimate LATE */
 #define USED_MAX	0.6	/* maximum share of slots in use */
 #define SHARE		0.02f	/* maximum share of requests hedged */
 #define CREDIT_MAX	2.0f

@@ -12,7 +12,7 @@
 
 struct schedule {
 	struct routes		 routes;
-	/* Its pointers refer to the copies below. */
+	/* Pointers in "options" refer to the copies below. */
 	struct schedule_options	 options;
 	struct schedule_rule	*rules;
 	char			 node[SCHEDULE_NAME_BYTES];
@@ -57,11 +57,12 @@ struct offer {
 	bool		 exists;	/* some backend has the model */
 	/* A backend that has the model is in service. */
 	bool		 in_service;
-	/* Such a backend may accept the request soon. */
+	/* A backend with the model may accept the request soon. */
 	bool		 hopeful;
 	/* A backend that may accept the request is healthy. */
 	bool		 well;
-	bool		 selective;	/* a backend does not meet the needs */
+	/* A replica was excluded as unsuitable. */
+	bool		 selective;
 };
 
 /* Find a route for the request.  Changes nothing except the random seed. */
@@ -115,7 +116,10 @@ void	ticket_blame(struct schedule *schedule, struct ticket *ticket,
 const struct sched_route *affinity_find_home(const struct schedule *schedule,
 	    const struct sched_model *model, struct ticket *ticket,
 	    int64_t now_ms);
-/* Return true, and set offer->later_ms, if the offer should be passed up. */
+/*
+ * Return true, and set offer->later_ms, if the request should wait for its home
+ * backend instead of taking the offered slot.
+ */
 bool	affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 	    const struct sched_route *home, struct offer *offer,
 	    int64_t now_ms);

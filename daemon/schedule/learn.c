@@ -241,7 +241,10 @@ record_progress(struct sched_route *route, int64_t now_ms)
 	route->answered_ms = route->backend->answered_ms = now_ms;
 }
 
-/* A route without a history of its own is compared with the slowest replica. */
+/*
+ * Return the wait after which a request is overdue. If the route has no
+ * history, use the value of the slowest replica.
+ */
 static int64_t
 overdue_ms(const struct sched_route *route,
     const struct silence_request *request, double factor)
@@ -560,8 +563,8 @@ ticket_blame(struct schedule *schedule, struct ticket *ticket,
 }
 
 /*
- * A backend that fails instantly would consume the whole queue.  Send it
- * queued requests ever more slowly, until one succeeds.
+ * Slow down dispatch to a failing backend until a request succeeds. Otherwise a
+ * backend that fails instantly would consume the whole queue.
  */
 static void
 throttle_route(struct sched_route *route, const struct ticket *ticket,

@@ -3,13 +3,13 @@
 #include "schedule/limit.h"
 
 #define GROW		1.25f
-/* Growth factor while the ideal limit is over FAR times the current one. */
+/* Growth factor while the ideal limit exceeds FAR times the current one. */
 #define GROW_FAR	1.5f
 #define FAR		2
 /* Share of the limit that must be in use before the limit grows. */
 #define USED		0.8f
 #define RUN		0.9f	/* share of the limit that must be running */
-/* Factor for the largest decrease in one window. */
+/* One window lowers the limit to no less than this share of its value. */
 #define FALL		0.9f
 /* Factor applied when first tokens are late. */
 #define FALL_LATE	0.85f
@@ -23,10 +23,7 @@
 #define TOO_FAST	1.05f
 /* A window longer than this gives delayed feedback. */
 #define LATE_MS		2000
-/*
- * With delayed feedback, the limit exceeds the last good value by at most
- * this.
- */
+/* Maximum growth above the last good limit while feedback is delayed. */
 #define LATE_MORE	2
 /*
  * If other models keep more requests in flight than this limit, raise it by
@@ -36,11 +33,11 @@
 #define BESIDE_MS	5000
 #define BESIDE		0.5f
 #define TRIAL_COSTS	32	/* minimum windows between overload trials */
-#define MORE_STREAMS	0.1f	/* significant relative change of n */
+#define MORE_STREAMS	0.1f	/* significant change in stream count */
 #define BEST_WEIGHT	0.3f	/* weight of the newest throughput */
 #define SLOWDOWN_MAX	1.0f
 #define SLOWDOWN_KEPT	0.99f	/* decay factor per window */
-/* This times n squared is added to the variance of n. */
+/* Regularization of the regression; scaled by the squared stream count. */
 #define FLAT		0.001f
 #define ALONE_WEIGHT	0.2f
 /* Weight of a time to first token that is worse than the best one. */
@@ -51,7 +48,7 @@
  */
 #define WAITED_MS	200
 #define WAITED		3
-#define PROMPT_MIN	32	/* shorter prompts give no usable rate */
+#define PROMPT_MIN	32	/* minimum tokens to measure prompt speed */
 
 void
 limit_init(struct limit *limit, struct limit_server *server,
@@ -261,9 +258,7 @@ is_worse(const struct limit *limit, float n, float tpot_ms)
 	    n / tpot_ms < limit->good / expected_tpot_ms(limit, limit->good);
 }
 
-/*
- * Fall back to the last good value, but by at most half, since requests vary.
- */
+/* Lower the limit to its last good value, but by no more than half. */
 static void
 fall_back(struct limit *limit, int64_t now_ms)
 {
@@ -296,7 +291,9 @@ learn_best(struct limit *limit, float n, float tpot_ms)
 	if (speed > limit->best_speed) {
 		limit->best_speed = speed;
 		limit->best_n = n;
-		/* The value that used to be too high now performs well. */
+		/*
+		 * The stream count that caused an overload now performs well.
+		 */
 		if (limit->back > 0 && n > limit->too_many) {
 			limit->back = 0;
 			limit->wait_ms = LIMIT_AGAIN_MS;
@@ -477,7 +474,8 @@ begin_window(struct limit *limit, int64_t now_ms)
 }
 
 /*
- * Accept samples from this window, and long ones since the limit last changed.
+ * Return whether a sample that began at since_ms counts in the current window.
+ * A long sample counts if it began after the limit last changed.
  */
 static bool
 is_in_window(const struct limit *limit, int64_t since_ms, int64_t now_ms)
@@ -565,7 +563,10 @@ void
 limit_refused(struct limit *limit, unsigned int in_flight, int64_t given_ms,
     int64_t now_ms)
 {
-	/* A refusal at a lower count than before is not a lack of slots. */
+	/*
+	 * If the server now refuses with even fewer requests in flight, its
+	 * slot count is not the cause.
+	 */
 	bool again = limit->refused && limit->found > 0 &&
 	    now_ms < limit->found_again_ms && given_ms > limit->refused_ms &&
 	    in_flight < limit->found;

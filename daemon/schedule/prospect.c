@@ -18,7 +18,9 @@ prospect_of(struct schedule *schedule, const struct ticket *ticket,
 	return (struct prospect){
 		.known = offer.exists,
 		.available = offer.hopeful,
-		/* A model that never got its trial could never recover. */
+		/*
+		 * Count a due trial as healthy, so that the model can recover.
+		 */
 		.healthy = offer.well ||
 		    (offer.route != NULL && offer.reason == BALANCE_TRIAL),
 		.suits = replica_any_suits(model, ticket, now_ms),

@@ -7,7 +7,7 @@
 struct prospect {
 	bool		known;		/* a backend has the model */
 	bool		available;	/* the request would not be refused */
-	bool		healthy;	/* and not only as a last resort */
+	bool		healthy;	/* a healthy backend could serve it */
 	bool		suits;		/* see replica_any_suits() */
 	bool		free;		/* it would start without waiting */
 	unsigned int	waiting;	/* queued requests */

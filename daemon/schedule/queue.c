@@ -135,9 +135,7 @@ queue_drop(struct queue *queue, struct ticket *ticket)
 	queue->overload = queue->beside = false;
 }
 
-/*
- * due_ms may belong to a removed ticket, in which case the scan recomputes it.
- */
+/* Remove and return an expired ticket, and recompute queue->due_ms. */
 struct ticket *
 queue_late(struct queue *queue, int64_t now_ms)
 {

@@ -26,7 +26,10 @@ context_for(const struct sched_route *route, const struct replica_needs *needs)
 	    route->context_limit : route->plain_context;
 }
 
-/* Until Ollama loads a model, its context size is only an upper bound. */
+/*
+ * Return true if the prompt may not fit the replica. Until Ollama loads a
+ * model, only an upper bound of its context size is known.
+ */
 static bool
 is_unverified(const struct sched_route *route,
     const struct replica_needs *needs)
@@ -201,7 +204,7 @@ describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
 	enum replica_verdict verdict = replica_check(route, ticket, needs);
 
 	if (verdict == REPLICA_TRIED || verdict == REPLICA_OTHER_API) {
-		/* An unmet requirement explains more. */
+		/* Prefer to report an unmet requirement, if there is one. */
 		struct ticket any = { .kinds = SCHEDULE_ANY };
 		enum replica_verdict other = replica_check(route, &any, needs);
 

@@ -26,7 +26,7 @@ enum replica_verdict {
 /* Check a replica against needs, which are the ticket's or relaxed ones. */
 enum replica_verdict replica_check(const struct sched_route *route,
 	    const struct ticket *ticket, const struct replica_needs *needs);
-/* Return as much of the ticket's needs as the best available replica meets. */
+/* Return the ticket's needs, relaxed until an available replica meets them. */
 struct replica_needs replica_relax(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);
 /* Return true if an available replica meets all of the ticket's needs. */
@@ -34,9 +34,12 @@ bool	replica_any_suits(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);
 /* Set "excluded" and "load_only" in a ticket that has just got its route. */
 void	replica_explain(struct ticket *ticket, int64_t now_ms);
-/* Learn from the reason for which the ticket's route has declined it. */
+/* Record why the route declined the request, for later routing decisions. */
 void	replica_learn(struct ticket *ticket);
-/* A busy replica is worth waiting for, but a failing one is not. */
+/*
+ * Return whether a replica is worth waiting for: it may be busy, but not
+ * failing.
+ */
 bool	replica_is_available(const struct sched_route *route, int64_t now_ms);
 
 #endif

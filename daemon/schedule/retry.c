@@ -14,7 +14,7 @@ decay_budget(struct retry *retry, int64_t now_ms)
 	if (passed_ms <= 0)
 		return;
 	kept = (float)exp(-passed_ms / RETRY_MEMORY_MS);
-	/* Add the constant income, which has also decayed over the interval. */
+	/* Add the credit that accrues with time, also decayed. */
 	retry->credit = kept * retry->credit + (1 - kept) * retry->mean *
 	    RETRY_MEMORY_MS / RETRY_EVERY_MS;
 	retry->good *= kept;

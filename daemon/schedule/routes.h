@@ -163,11 +163,15 @@ struct sched_route {
 	struct limit	limits;
 	struct outlier	outlier;
 	struct prompt_speed prompt;
-	/* Decaying sums for uncached prompts, and for cached ones. */
+	/*
+	 * Decaying sums of request time and tokens, for uncached and cached
+	 * prompts.
+	 */
 	struct prompt_cost { float ms, tokens, output_tokens; } costs[2];
 	float		mean_ms;	/* mean request duration */
 	float		whole_tpot_ms;	/* lowest of non-streaming responses */
-	int64_t		returns_ms;	/* a chat should be back by then */
+	/* When a chat's next turn is expected. */
+	int64_t		returns_ms;
 	struct silence	silence;
 	int64_t		answered_ms;	/* time of the last response byte */
 	/* When the model was judged hung, or 0 if it is not hung. */
@@ -182,10 +186,11 @@ struct sched_route {
 	struct histogram *ttft, *tpot;	/* NULL until the first sample */
 	/* The backend's own name for the model, or NULL if it is the same. */
 	char		*model_id;
-	/* These are as in struct schedule_model. */
+	/* Copied from struct schedule_model. */
 	struct replica_identity identity;
 	uint32_t	context_limit;
-	uint32_t	seen_limit;	/* its value while last loaded, or 0 */
+	/* Context_limit when last loaded, or 0. */
+	uint32_t	seen_limit;
 	uint8_t		supports, lacks;
 	bool		cloud;
 	/* Capabilities that the server's errors have shown to be missing. */

@@ -11,7 +11,7 @@
 #define REPORT_MS		3000
 /* Time allowed for the core to discover a new model on a backend. */
 #define ADMITTED_MS	10000
-/* Limit on such routes, since clients choose their names. */
+/* Maximum routes added by schedule_admit(); clients choose their names. */
 #define ADMITTED_MAX	256
 /* A model is omitted from the statistics after this long without a request. */
 #define ASKED_MS	3600000
@@ -178,7 +178,7 @@ update_properties(struct sched_route *route, const struct schedule_model *given)
 	const char *id = given->name;
 	char joined[MODEL_ID_BYTES];
 
-	/* What was learned may not apply to a new model or a new process. */
+	/* Learned values may not apply to a new model or server process. */
 	if (route->backend->returns ||
 	    route->identity.digest != given->identity.digest)
 		route->plain_context = route->rejected = route->seen_limit = 0;
@@ -437,7 +437,10 @@ resolve_row(struct routes *routes, size_t row,
 	return model == NULL ? NULL : routes_add(routes, backend, model);
 }
 
-/* Find or create the objects for all rows, storing them in known and rows. */
+/*
+ * Find or create the backend or route for each table row. Store the backends in
+ * "known" and the routes in "rows". Returns 0 or -ENOMEM.
+ */
 static int
 resolve_rows(struct routes *routes, const struct schedule_backend *backends,
     size_t backend_count, const struct schedule_model *models,

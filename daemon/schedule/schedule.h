@@ -143,17 +143,19 @@ struct replica_identity {
 
 /* What a request requires of a replica; see replica.h. */
 struct replica_needs {
-	/* These two are relaxed if no available replica meets them. */
+	/*
+	 * Inferred needs, which are relaxed if no available replica meets them.
+	 */
 	unsigned int	capabilities;	/* mask of enum model_capability */
 	uint32_t	context;	/* tokens */
-	/* These two are certain, because a server has rejected the request. */
+	/* Needs confirmed by a server's rejection; never relaxed. */
 	unsigned int	proven_capabilities;
 	uint32_t	proven_context;
 	/* The replica that produces the other parts of the response. */
 	struct replica_identity like;
 	bool		ollama_api;	/* the request uses Ollama's API */
-	bool		sets_context;	/* and chooses the context size */
-	bool		verified;	/* avoid an assumed context size */
+	bool		sets_context;	/* the request sets the context size */
+	bool		verified;	/* require a confirmed context size */
 };
 
 /* A model on a backend. */
@@ -266,7 +268,7 @@ struct ticket {
 	uint32_t		 shared_tokens;	/* system prompt and tools */
 	uint32_t		 prompt_tokens;	/* estimated */
 	bool			 whole;		/* non-streaming response */
-	/* Streaming was requested, but tool calls are not streamed. */
+	/* The client asked for a stream, even if "whole" is set. */
 	bool			 streams;
 	int64_t			 deadline_ms;	/* INT64_MAX to use queue_ms */
 	void			*context;
@@ -275,7 +277,7 @@ struct ticket {
 	uint64_t		 shape;		/* see blame.h */
 	uint64_t		 caller;	/* identifies the client */
 	uint64_t		 load_key;	/* hash of the load options */
-	/* Must be valid only during ticket_end(). */
+	/* The backend's error; only needs to be valid during ticket_end(). */
 	const struct ticket_error *error;
 	enum ticket_declined	 declined;
 	/* The tokens or the capability that the request turned out to need. */
@@ -334,9 +336,11 @@ struct ticket {
 	uint64_t		 tried[4]; /* IDs of backends that failed */
 	unsigned int		 tries;
 	uint64_t		 refused_by;	/* backend that sent an error */
-	uint64_t		 home;		/* see affinity.c; 0 if none */
+	/* ID of the backend that has cached the prompt, or 0. */
+	uint64_t		 home;
 	uint32_t		 cached_tokens, sample_tokens;
-	int64_t			 held_ms; /* first passed up a slot, or 0 */
+	/* When the request first declined a slot to wait for "home", or 0. */
+	int64_t			 held_ms;
 	struct limit_mark	 mark;
 	bool			 began, trial, cold, retried;
 	/* The request waits although some replica may be free. */
@@ -398,10 +402,10 @@ unsigned int schedule_usable_kinds(const struct schedule *schedule,
 	    int64_t now_ms);
 
 /*
- * Count the local-cluster backends of these kinds that could serve parts of a
- * split request.  They must be healthy, meet the needs, have the model loaded
- * or enough memory for it, and be equivalent to one replica, whose identity is
- * stored in needs->like.
+ * Count the healthy backends of the given kinds in this cluster that can serve
+ * parts of a split request. Each must satisfy "needs", and have the model
+ * loaded or enough memory to load it. Only equivalent replicas are counted;
+ * their identity is stored in needs->like.
  */
 size_t	schedule_takers(const struct schedule *schedule, const char *model,
 	    unsigned int kinds, struct replica_needs *needs, int64_t now_ms);

@@ -13,8 +13,8 @@ quantile(const struct histogram *histogram, double share, int64_t now_ms)
 }
 
 /*
- * A route that clients gave up on still gets requests if there is no healthy
- * replica.
+ * Return whether the model has another, healthy replica. If not, a route that
+ * clients gave up on still gets requests.
  */
 static bool
 has_healthy_replica(const struct sched_route *route, int64_t now_ms)
@@ -128,7 +128,10 @@ schedule_route(const struct schedule *schedule, size_t index,
 	return true;
 }
 
-/* Ignore a bad backend's unused models, because there may be many of them. */
+/*
+ * Get a route's display priority. The unused models of an unhealthy backend do
+ * not count as troubled, because there may be many of them.
+ */
 bool
 schedule_route_standing(const struct schedule *schedule, size_t index,
     enum schedule_standing *standing, int64_t now_ms)

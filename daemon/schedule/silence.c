@@ -4,7 +4,7 @@
 #include <math.h>
 
 #define SPEED_SLOW	20	/* assumed prompt tokens per second */
-/* Estimates decay by 1/N of the difference to each lower sample. */
+/* A lower sample reduces the estimate by 1/FIRST_FADES of the difference. */
 #define FIRST_FADES	16
 /*
  * Non-streaming estimates decay more slowly, because those responses vary more

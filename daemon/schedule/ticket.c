@@ -108,7 +108,9 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 	const struct sched_route *home = affinity_find_home(schedule, model,
 	    ticket, now_ms);
 	struct offer offer = schedule_offer(schedule, model, ticket, now_ms);
-	/* A request must not pass up a slot and then find the queue closed. */
+	/*
+	 * Wait for the home backend only if the queue will admit the request.
+	 */
 	bool held = home != NULL && offer.route != NULL &&
 	    (ticket->state == TICKET_WAITS || (!model->queue.overload &&
 	    !model->queue.beside &&
@@ -257,7 +259,10 @@ has_idle_route(struct schedule *schedule, const struct sched_model *model,
 	    2 * (route->in_flight + route->others) < route_limit(route));
 }
 
-/* An immediate error for a supported request has caused no load. */
+/*
+ * Return whether the backend immediately rejected a request that it should
+ * support. Such an attempt has caused no load.
+ */
 static bool
 was_refused_at_once(const struct ticket *ticket,
     const struct sched_route *route, enum ticket_outcome outcome,
@@ -282,7 +287,9 @@ may_resume(const struct schedule *schedule, struct ticket *ticket,
 	if (ticket_is_pinned(ticket) || schedule->options.once ||
 	    ticket->resumed == TICKET_RESUMED_MAX)
 		return false;
-	/* Another version may continue a response; other weights may not. */
+	/*
+	 * Resuming requires the same weights, but not the same server version.
+	 */
 	if (failed->identity.digest != 0)
 		ticket->needs.like = failed->identity;
 	ticket->needs.like.server = 0;
