@@ -16,7 +16,7 @@
 
 #define ELECTION_TIMEOUT_MS	1000
 #define HEARTBEAT_MS		100
-/* An idle leader's heartbeat interval, which dominates its CPU cost. */
+/* Heartbeat interval of an idle leader. Heartbeats dominate its CPU use. */
 #define IDLE_HEARTBEAT_MS	300
 #define ALONE_TICK_MS		2000
 /*
@@ -124,9 +124,9 @@ probe_disk(struct consensus *consensus)
 }
 
 /*
- * A voter that stops hearing from the leader becomes a candidate and forgets
- * that leader.  A standby never becomes a candidate, so it would report the
- * old leader forever and refuse to vote for a new one.
+ * Make a standby forget a leader that has gone silent. A voter does so when it
+ * becomes a candidate. A standby never becomes one, so it would report the old
+ * leader forever and refuse to vote for a new one.
  */
 static void
 forget_silent_leader(struct consensus *consensus)
@@ -338,8 +338,8 @@ open_disk(struct consensus *consensus, struct uv_loop_s *loop,
 }
 
 /*
- * The engine seeds itself from clocks, which servers on one machine share.
- * With identical seeds they would split the vote forever.
+ * Reseed the engine's random numbers. Its own seed comes from clocks, so
+ * servers on one machine could get the same seed and split the vote forever.
  */
 static void
 seed_elections(struct raft *raft)

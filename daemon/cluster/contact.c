@@ -2,7 +2,10 @@
 
 #include <stddef.h>
 
-/* Responses arrive in order, so a lower index means that entries were lost. */
+/*
+ * Return whether a server reports a lower last index than it acknowledged
+ * before. Responses arrive in order, so it must have lost entries.
+ */
 static bool
 lacks_entries(const struct raft *raft, const struct raft_message *message)
 {

@@ -18,7 +18,7 @@ struct contact {
 	struct {
 		uint64_t	id;		/* 0 if the slot is free */
 		int64_t		answered_ms;
-		/* Since when it has lacked acknowledged entries, or -1. */
+		/* When the server was found to have lost entries, or -1. */
 		int64_t		short_ms;
 		uint16_t	room_kib;	/* its reserved disk space */
 	} servers[CONSENSUS_SERVERS_MAX];

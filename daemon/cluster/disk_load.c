@@ -78,8 +78,8 @@ begin_term(struct raft_io *io, const struct raft_snapshot *snapshot,
 }
 
 /*
- * Every applied entry was once on this disk, so a log that ends before the
- * applied index has lost entries.
+ * Fail if the log ends before the applied index. Every applied entry was once
+ * on this disk, so such a log has lost entries.
  */
 static int
 check_applied_index(struct log_disk *disk)

@@ -88,7 +88,10 @@ disk_snapshot_put(struct raft_io *io, unsigned int trailing,
 	put->outer = outer;
 	put->snapshot = *snapshot;
 	outer->cb = done;
-	/* A snapshot from the leader has no trailing entries and is correct. */
+	/*
+	 * Correct the configuration only in local snapshots. One received from
+	 * the leader has no trailing entries.
+	 */
 	if (trailing > 0)
 		error = correct_servers(disk->messages.raft, put);
 	/*

@@ -3,7 +3,7 @@
 
 #include "cluster/disk_internal.h"
 
-/* Fast ticks after activity.  One of them sends the new commit index. */
+/* Number of fast ticks after activity; one sends the new commit index. */
 #define QUICK_TICKS	5
 
 static void

@@ -13,12 +13,12 @@
 #include "lib/str.h"
 
 #define PACE_NS		(INT64_C(5) * 1000000000)
-/* Refresh intervals for names, for names after a failure, and for STUN. */
+/* Refresh intervals for DNS, for DNS after a failure, and for STUN. */
 #define AGAIN_S		60
 #define FAILED_AGAIN_S	10
 #define STUN_AGAIN_S	300
 #define SRV		"srv:"
-/* Name resolution can run arbitrary nsswitch.conf(5) modules. */
+/* The thread's stack size; large, because NSS modules run on it. */
 #define STACK_BYTES	(1024 * 1024)
 
 struct finder_work {

@@ -93,7 +93,7 @@ on_timer_closed(uv_handle_t *timer)
 	on_handle_closed(timer->data);
 }
 
-/* Send the output, copying a small buffer and handing over a large one. */
+/* Send pending output. A small buffer is copied; a large one is handed over. */
 static int
 send_output(struct link *link)
 {

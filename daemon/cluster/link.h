@@ -46,7 +46,9 @@ struct link_events {
 	void	(*heard)(struct link *link);
 	/* Some queued output has been sent. */
 	void	(*sent)(struct link *link);
-	/* The link has ended in this state.  link->why has the reason. */
+	/*
+	 * The link has ended; "state" is its last state, link->why the reason.
+	 */
 	void	(*over)(struct link *link, enum link_state state);
 	/* A link has been freed. */
 	void	(*closed)(struct link_common *common);

@@ -71,9 +71,9 @@ struct links_events {
 	void	(*came)(void *context, const char *node, uint16_t type,
 		    const void *bytes, size_t length);
 	/*
-	 * Check whether this key is pinned for the node.  If so, its
-	 * certificate is accepted even if it has expired or has another CA.
-	 * May be NULL.
+	 * Check whether this key is pinned for the node. If so, its certificate
+	 * is accepted even if it has expired or has another CA. This callback
+	 * is optional.
 	 */
 	bool	(*knows)(void *context, const struct identity *identity);
 	/* A node asks to join.  Respond with links_joined(). */

@@ -10,7 +10,7 @@
 
 #include "cluster/links_internal.h"
 
-/* A legitimate greeting takes less than this, even over a long distance. */
+/* Time allowed for a greeting before the guest may be evicted. */
 #define GRACE_MS	500
 #define JOINERS_MAX	64
 

@@ -66,7 +66,7 @@ struct links {
 	unsigned int		 handles;	/* open libuv handles */
 };
 
-/* Account for a closed handle, and free the links after the last one. */
+/* Count a closed handle, and free "links" when the last one has closed. */
 void	links_handle_gone(struct links *links);
 bool	links_is_up(const struct links *links, const char *node);
 

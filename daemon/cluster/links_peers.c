@@ -7,7 +7,9 @@
 #include "cluster/links_internal.h"
 #include "lib/str.h"
 
-/* Compare names.  A peer starts with its name, so either can be passed. */
+/*
+ * Compare peers by name. The name is the first field, so a string also works.
+ */
 static int
 compare_names(const void *left, const void *right)
 {
@@ -145,7 +147,7 @@ lose_link(struct link_peer *peer, struct link *held, const char *why)
 	report_down(peer, held->why);
 }
 
-/* Make this the active link.  It continues the link "after", unless 0. */
+/* Make a link active. "after" is the ID of the link that it continues, or 0. */
 static void
 activate_link(struct link *link, uint64_t after)
 {
@@ -387,7 +389,10 @@ fail_to_dial(struct link_peer *peer, const char *why)
 		events->failed(events->context, peer->name, why);
 }
 
-/* Remove an ended link from its peer, and report the consequences. */
+/*
+ * Detach a closed link from its peer. If it was the active link, report it as
+ * down and schedule a redial. If it never became active, record the failure.
+ */
 static void
 detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 {

@@ -21,7 +21,7 @@
 #define LENGTHENED_BYTES	((16 + 8) * 1024 * 1024)
 #define RESERVE_BYTES		(64 * 1024)
 
-/* If why is NULL, the error number is described. */
+/* Format an error message, using strerror() if "why" is NULL. */
 static int
 set_error(struct consensus_text *complaint, const char *path,
     const char *why, int error)
@@ -169,7 +169,7 @@ extend_segment(int parent, const char *name)
 	/* A segment without a format version has no entries yet. */
 	if (pread(file, &format, sizeof(format), 0) > 0 && format != 0 &&
 	    fstat(file, &status) == 0 && status.st_size < LENGTHENED_BYTES)
-		/* On failure, the segment is still readable unless corrupt. */
+		/* Ignore errors; only a corrupt segment needs this. */
 		(void)!ftruncate(file, LENGTHENED_BYTES);
 	close(file);
 }

@@ -66,7 +66,7 @@ on_helper_exit(uv_process_t *process, int64_t status, int number)
 {
 	struct helper *helper = process->data;
 
-	/* The results of avahi-browse would go stale without it. */
+	/* Discard the browser's results, which would become stale. */
 	if (helper == &helper->mdns->browser)
 		helper->mdns->services.count = 0;
 	helper->absent = status == STATUS_ABSENT;
@@ -133,7 +133,9 @@ helper_start(struct helper *helper)
 	    on_output);
 }
 
-/* Use setpriv, or a helper would keep advertising a core that was killed. */
+/*
+ * Set up a helper to run under setpriv, so that it exits if the core is killed.
+ */
 static void
 helper_init(struct mdns *mdns, struct helper *helper,
     const char *const *words)

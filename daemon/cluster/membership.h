@@ -25,7 +25,7 @@ struct consensus_server {
 	uint64_t	 id;
 	char		 address[CONSENSUS_ADDRESS_BYTES];
 	enum consensus_seat seat;
-	/* Except on the leader, the rest are 0, INT64_MAX or false. */
+	/* The fields below are valid only on the leader. */
 	uint64_t	 match_index;	/* last index on its disk */
 	int64_t		 answered_ms;	/* age of last response, or INT64_MAX */
 	bool		 current; /* the server has all committed entries */

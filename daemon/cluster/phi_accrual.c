@@ -6,7 +6,7 @@
 #define SHARE		(1.0f / 128)
 /* Upper quantile of the normal distribution for a tail of 10^-8. */
 #define PHI_8		5.612f
-/* A minimum, so that regular arrivals do not make the timeout too tight. */
+/* Minimum standard deviation, which keeps the timeout from being too short. */
 #define DEVIATION_MS	100.0f
 /* Longer intervals are outages, so cap their effect on the statistics. */
 #define INTERVAL_MAX_MS	5000

@@ -35,7 +35,7 @@ read_target(const ns_msg *message, const ns_rr *record,
 	    strcmp(target->host.name, ".") != 0;
 }
 
-/* All targets are tried, so weights affect only the order. */
+/* Order by priority, then by weight. All targets are tried anyway. */
 static int
 compare_targets(const void *left, const void *right)
 {

@@ -11,7 +11,7 @@
 
 /* Time for a node to connect after it was added or we became the leader. */
 #define FIRST_PATIENCE_MS	10000
-/* Maximum wait for witnesses, and minimum wait for other evidence of life. */
+/* Maximum and minimum time to wait before confirming that a node is down. */
 #define CONFIRM_MS		4000
 #define CONFIRM_LEAST_MS	400
 /* A witness counts as hearing a node if it last heard it within this time. */
@@ -27,7 +27,7 @@
 #define STOPPED_MS		4000
 /* Half-life of the extra timeout after our own timer has run late. */
 #define LATE_HALF_MS		5000
-/* The window and the share of nodes that make a mass failure. */
+/* A mass failure: over 1/VANISHED_SHARE of the nodes lost in VANISHED_MS. */
 #define VANISHED_MS		60000
 #define VANISHED_SHARE		5
 
@@ -114,7 +114,10 @@ suspicion_heard(struct suspicions *suspicions, int number, int64_t now_ms)
 	int64_t interval_ms = now_ms - node->heard_ms;
 
 	if (!node->seen || node->ended) {
-		/* A new link may take another route, so start afresh. */
+		/*
+		 * A new link may use another network path; reset the
+		 * statistics.
+		 */
 		node->arrivals = phi_accrual_new();
 		node->steady_ms = now_ms;
 	} else {

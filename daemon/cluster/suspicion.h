@@ -140,10 +140,12 @@ void	suspicion_machine_answers(struct suspicions *suspicions, int node,
 /* Add a device's counters to the totals, if it is a network interface. */
 void	suspicion_count_device(struct suspicion_counters *counters,
 	    const struct drover_device_row *row);
-/* Record a node's latest interface counters.  Any call rate will do. */
+/* Record a node's latest interface counters. May be called at any interval. */
 void	suspicion_counted(struct suspicions *suspicions, int node,
 	    const struct suspicion_counters *counters);
-/* Record the end of a link.  in_order means that the node announced it. */
+/*
+ * Record that a link closed. "in_order" means the node announced its shutdown.
+ */
 void	suspicion_ended(struct suspicions *suspicions, int node,
 	    bool in_order, int64_t now_ms);
 /* Record the lateness of the timer, before each round of suspicion_poll(). */
