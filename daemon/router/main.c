@@ -99,7 +99,7 @@ on_drain_logs(uv_async_t *async)
 	drain_journal(async->data);
 }
 
-/* A failure here does not prevent the router from serving requests. */
+/* Create router.seg. A failure is logged, but is not fatal. */
 static void
 open_publisher(struct main_thread *thread)
 {
@@ -231,7 +231,7 @@ on_leave(uv_signal_t *signal, int number)
 		    config->router.leave_time_ms);
 }
 
-/* droverd is stopping, and waits for router.stop_time. */
+/* Begin shutdown, giving running requests up to router.stop_time to finish. */
 static void
 on_terminate(void *context)
 {
@@ -309,7 +309,10 @@ start_timers(struct main_thread *thread)
 	uv_signal_start(&thread->leave, on_leave, CHILD_LEAVE_SIGNAL);
 }
 
-/* A client needs two descriptors: its own and one to a backend. */
+/*
+ * Return the client limit per worker. Each client needs two descriptors: its
+ * own and one to a backend.
+ */
 static size_t
 clients_max(size_t workers)
 {

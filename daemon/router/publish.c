@@ -64,8 +64,8 @@ static const struct segment_column progress_columns[] = {
 };
 
 /*
- * The capacities in core.seg are sized for a whole cluster and would waste
- * memory here.
+ * Create a segment with the given row capacities. Those of core.seg are sized
+ * for a whole cluster and would waste memory here.
  */
 int
 publish_create(struct segment_writer **writer, const char *path, mode_t mode,

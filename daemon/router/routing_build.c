@@ -31,7 +31,10 @@ is_reached(const struct drover_backend_row *backend)
 	    backend->state == DROVER_BACKEND_STATE_LOADING;
 }
 
-/* A backend listens only locally, so other nodes go through its router. */
+/*
+ * Fill in a backend's next hop. A backend on another node is reached through
+ * that node's router.
+ */
 static void
 make_upstream(struct table *table, struct upstream *upstream,
     const struct drover_backend_row *backend,
@@ -86,7 +89,7 @@ monotonic_ms(int64_t unix_ns)
 	    (clock_ns(CLOCK_REALTIME) - unix_ns) / NS_PER_MS;
 }
 
-/* A node that is waiting for its turn to drain keeps serving. */
+/* Check whether a node is drained. One that awaits its turn keeps serving. */
 static bool
 is_drained(const struct drover_node_row *node)
 {
@@ -95,8 +98,8 @@ is_drained(const struct drover_node_row *node)
 }
 
 /*
- * A silent backend accepts requests and serves them when it recovers, which is
- * better than having no backend.
+ * Check whether a backend may receive requests. A silent backend may, because
+ * it can serve them when it recovers.
  */
 static bool
 is_in_service(const struct drover_backend_row *backend,
@@ -123,7 +126,7 @@ slots_of(const struct drover_backend_row *row)
 	return slots < 1 ? 1 : (unsigned int)slots;
 }
 
-/* Ignore an old failure, since real requests have tested the backend since. */
+/* Check for a recent canary failure. Real traffic supersedes an older one. */
 static bool
 failed_canary(const struct drover_backend_row *backend)
 {
@@ -275,7 +278,7 @@ hash_text(const char *text, uint64_t seed)
 	return (uint32_t)hash_mix(hash_string(HASH_START + seed, text)) | 1;
 }
 
-/* For a server that reports no digest, the size tells models apart. */
+/* Copy a replica's properties. If it has no digest, its size identifies it. */
 static void
 add_properties(struct schedule_model *built, const struct drover_model_row *row,
     const struct drover_backend_row *backend)
@@ -341,7 +344,7 @@ make_models(const struct table *table, struct schedule_model *built,
 	return count;
 }
 
-/* Tuning may have found that a backend is faster below its slot count. */
+/* Apply the concurrency limits that tuning has found for the routes. */
 static void
 apply_tuned_limits(struct built_table *built, const struct core_image *image)
 {
@@ -369,7 +372,10 @@ is_leaving(const struct drover_fault_row *fault)
 	    strcmp(fault->class, "placement.idle") == 0;
 }
 
-/* A request would reload such a replica, so use it only as a last resort. */
+/*
+ * Mark the replicas that a plan is unloading. They are used only as a last
+ * resort, because a request would reload them.
+ */
 static void
 mark_leaving(struct built_table *built, const struct core_image *image)
 {

@@ -42,7 +42,7 @@ attach(struct table *table)
 	return 0;
 }
 
-/* A restarted core creates a new file. */
+/* Attach to core.seg, or to its replacement after the core has restarted. */
 static bool
 ensure_attached(struct table *table)
 {
@@ -64,7 +64,7 @@ ensure_attached(struct table *table)
 	return true;
 }
 
-/* Returns -EAGAIN if a recently started core still reports less than before. */
+/* Return -EAGAIN while a restarted core reports fewer models or nodes. */
 static int
 check_settled(struct table *table, const struct built_table *built,
     size_t node_count)
@@ -195,7 +195,10 @@ update_informed(const struct table *table)
 		atomic_store(&table->router->informed, true);
 }
 
-/* Requests of earlier routers finish without any change in core.seg. */
+/*
+ * Check for changes in the requests of earlier router processes, which core.seg
+ * does not show.
+ */
 static bool
 old_routers_changed(struct table *table, bool begins)
 {

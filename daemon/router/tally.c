@@ -8,9 +8,11 @@
 #include "schedule/name.h"
 
 #define MODELS_MAX	500
-/* The tokens of a shorter request are counted only when it finishes. */
+/*
+ * Requests that run at least this long have their tokens counted as they run.
+ */
 #define LONG_MS		1000
-/* A faster clock shortens the histogram's window to between 15 and 30 s. */
+/* Time scale of the TTFT histogram, which shortens its window to 15-30 s. */
 #define TTFT_PACE	4
 
 static struct tally_model *
@@ -47,7 +49,10 @@ add_model(struct tally *tally, const char *name)
 	return model;
 }
 
-/* Status 501 means that the client used an endpoint that the model lacks. */
+/*
+ * Check whether a request failed. Status 501 does not count, because it means
+ * that the client used an endpoint that the model lacks.
+ */
 static bool
 is_error(const struct drover_request_row *request)
 {
@@ -55,7 +60,10 @@ is_error(const struct drover_request_row *request)
 	    (request->status >= 500 && request->status != 501);
 }
 
-/* A 4xx response adds no model, because the name may be arbitrary. */
+/*
+ * Find or add a request's model. A 4xx response adds none, because the name may
+ * be arbitrary.
+ */
 static struct tally_model *
 model_of(struct tally *tally, const struct drover_request_row *request,
     int64_t now_ms)
@@ -96,7 +104,10 @@ tally_ended(struct tally *tally, const struct drover_request_row *request,
 		*ended_slot(tally, request) = request->started;
 }
 
-/* The row may be a second old, so the request may have been counted since. */
+/*
+ * Count a running request's tokens. Its row may be a second old, so skip a
+ * request that has since finished and been counted.
+ */
 void
 tally_running(struct tally *tally, const struct drover_request_row *request,
     int64_t now_ms)

@@ -58,7 +58,10 @@ collect_records(struct usage_spool *spool, struct router *router)
 	return spool->text.length > 0;
 }
 
-/* The core syncs the counters to disk a moment later. */
+/*
+ * Write the counters to a spool file, without syncing it. The core reads the
+ * file a moment later and syncs the counters to disk itself.
+ */
 static void
 write_file(uv_work_t *work)
 {

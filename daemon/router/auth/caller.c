@@ -72,7 +72,10 @@ release_settings(struct auth_settings *settings)
 	free(settings);
 }
 
-/* Also sets *here if the address belongs to this machine. */
+/*
+ * Return a new reference to the current settings, and set *here if the address
+ * belongs to this machine.
+ */
 static struct auth_settings *
 acquire_settings(struct callers *callers, const struct sockaddr *address,
     bool *here)
@@ -319,7 +322,7 @@ why_not_direct(const struct caller_claim *claim)
 	    "machine" KEY_PAGE;
 }
 
-/* The mutex must be held. */
+/* Admit a caller under its key's limits. The mutex must be held. */
 static int
 admit_grant(struct callers *callers, const struct caller_claim *claim,
     struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
@@ -431,8 +434,8 @@ is_token(const struct credential *credential)
 }
 
 /*
- * A local caller may manage this node's models, as Ollama would allow, but not
- * those of other nodes.
+ * Admit or reject a caller without a valid key. A local caller may manage this
+ * node's models, as Ollama would allow, but not those of other nodes.
  */
 static struct grant_refusal
 admit_anonymous(const struct auth_settings *settings,

@@ -15,7 +15,7 @@
 
 #include "lib/buf.h"
 
-/* Returns false if the address is neither IPv4 nor IPv6. */
+/* Convert an address to IPv6 form. Returns false if it is not IPv4 or IPv6. */
 static bool
 address_of(const struct sockaddr *address, struct in6_addr *found)
 {
@@ -161,7 +161,7 @@ is_host_name(const char *name)
 	    ends_with(name + length, ".internal"))));
 }
 
-/* A line has an address and its names, and "#" starts a comment. */
+/* Check whether a line of the hosts file lists the name. */
 static bool
 line_has(char *line, const char *name)
 {
@@ -232,7 +232,7 @@ matches_pattern(const char *pattern, size_t length, const char *origin)
 	    end) == 0;
 }
 
-/* An origin that matches only a wildcard is trusted less than a listed one. */
+/* Match an origin against a list, preferring an exact match to a wildcard. */
 static enum origin_page
 match_list(const char *list, const char *origin)
 {

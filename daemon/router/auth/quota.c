@@ -188,7 +188,7 @@ install_table(struct grants *grants, struct key_table *table, size_t count)
 {
 	size_t i, used = 0;
 
-	/* This must happen before any grant is freed. */
+	/* Drop removed keys from the "used" list before they are freed. */
 	for (i = 0; i < grants->used_count; i++)
 		if (bsearch(&grants->used[i], table->list, count,
 		    sizeof(struct grant *), compare_names) != NULL)
@@ -245,8 +245,8 @@ quota_free(struct grants *grants)
 }
 
 /*
- * A client cannot choose the digest of its secret, so the timing of the search
- * reveals nothing about the stored secrets.
+ * Find a key by the digest of its secret. A client cannot choose the digest, so
+ * the timing of the search reveals nothing about the stored secrets.
  */
 struct grant *
 quota_of_secret(const struct grants *grants,
@@ -262,7 +262,10 @@ quota_of_secret(const struct grants *grants,
 	    DIGEST_BYTES) == 0 ? found->grant : NULL;
 }
 
-/* The core removes an expired secret too, but it may not be running. */
+/*
+ * Check whether the digest is that of an expired old secret. The core also
+ * removes such secrets, but it may not be running.
+ */
 bool
 grant_is_replaced(const struct grant *grant,
     const unsigned char digest[DIGEST_BYTES], int64_t now_ns)

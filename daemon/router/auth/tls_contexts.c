@@ -89,7 +89,7 @@ contexts_acquire(struct router_contexts *contexts,
 {
 	SSL_CTX *taken;
 
-	/* Plain HTTP takes no lock. */
+	/* Avoid the mutex if TLS is not in use. */
 	if (*context == NULL)
 		return NULL;
 	uv_mutex_lock(&contexts->mutex);

@@ -233,7 +233,7 @@ static const struct batch_ops batch_ops = {
 	.free = free_batch,
 };
 
-/* A part shares the head of its parent, which outlives it. */
+/* Make a part share the request head of its parent, which outlives it. */
 static void
 copy_head(struct request *request, const struct request *parent, size_t number)
 {
@@ -358,7 +358,10 @@ send_merged(struct batch *batch)
 	send_response(batch, 200, batch->parts[0].type, &text);
 }
 
-/* Runs from a timer, because a part can end deep inside other calls. */
+/*
+ * Start more parts, or send the response. This runs from a timer, because a
+ * part can end deep inside other calls.
+ */
 static void
 on_timer(uv_timer_t *timer)
 {

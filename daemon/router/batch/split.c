@@ -14,7 +14,7 @@ enum member {
 	TOOK,
 	DATA,
 	USAGE,
-	PROMPT_TOKENS,	/* these two are inside USAGE */
+	PROMPT_TOKENS,	/* this and the next are inside USAGE */
 	TOTAL_TOKENS,
 	MEMBERS
 };

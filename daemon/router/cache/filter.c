@@ -19,7 +19,7 @@
 #include "router/protocol/request_fields.h"
 #include "rules/digest.h"
 
-/* Limits how much data is copied into the output queue of a slow client. */
+/* Maximum bytes per write, to keep a slow client's output queue short. */
 #define PIECE_BYTES	((size_t)64 << 10)
 
 static bool
@@ -45,7 +45,10 @@ cache_configure(struct router *router)
 		generations_set(router->generations, NULL, 0);
 }
 
-/* A server that is down or loading may return with another model file. */
+/*
+ * Check whether the model's backend is running. A server that is down or
+ * loading may come back with a different model file.
+ */
 static bool
 is_served(const struct core_image *image, const struct drover_model_row *row)
 {
@@ -236,7 +239,7 @@ on_begin(struct request *request, const struct httpd_reply *reply)
 	on_write(request, reply->part, reply->part_bytes);
 }
 
-/* The end of a stream was already checked as it was relayed. */
+/* Check that a response is complete. Streams were checked while relayed. */
 static bool
 is_complete(const struct cache_entry *entry)
 {

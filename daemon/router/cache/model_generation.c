@@ -20,8 +20,8 @@ add_text(uint64_t hash, const char *text)
 }
 
 /*
- * Without a digest, replicas cannot be assumed equal, so adding or removing a
- * server starts a new generation.
+ * Compute a replica's hashes. Replicas without a digest cannot be assumed
+ * equal, so adding or removing one starts a new generation.
  */
 struct generation
 generation_of(const struct drover_model_row *row, const char *version)

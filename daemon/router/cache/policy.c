@@ -19,7 +19,7 @@ is_word(const char *text, size_t length, const char *word)
 	return length == strlen(word) && strncasecmp(text, word, length) == 0;
 }
 
-/* A value that is not a number counts as 0. */
+/* Parse an age in seconds and return it in ms, or 0 if it is not a number. */
 static int64_t
 read_age_ms(const char *text)
 {
@@ -103,7 +103,10 @@ is_whole_list(struct json_part body)
 	return result == 0 && json_scan_alone(&scan);
 }
 
-/* Ollama stops a model that repeats itself, and reports "done": false. */
+/*
+ * Check that a response is complete and has no error. Ollama reports "done":
+ * false if it has stopped a model that repeats itself.
+ */
 bool
 cache_response_is_complete(struct json_part body)
 {

@@ -9,9 +9,9 @@
 #include "lib/util.h"
 
 #define BUCKETS_FIRST	64
-/* Includes malloc() overhead for two blocks and a share of the hash table. */
+/* Memory per entry, including malloc() and hash table overhead. */
 #define ENTRY_BYTES	(sizeof(struct cache_entry) + 48)
-/* Bounds the time for which a sweep holds the mutex. */
+/* Maximum entries per sweep, which bounds how long the mutex is held. */
 #define SWEPT_MAX	4096
 
 struct cache {
@@ -219,7 +219,7 @@ cache_add(struct cache *cache, struct cache_entry *entry, const char *bytes,
 	return true;
 }
 
-/* If allocation fails, the chains just get longer. */
+/* Double the hash table. If allocation fails, keep the current one. */
 static void
 double_buckets(struct cache *cache)
 {

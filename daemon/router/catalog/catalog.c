@@ -285,7 +285,7 @@ pop_best(struct cover *cover)
 	return cover->catalog->backend_count;
 }
 
-/* Returns false if nothing more can be covered. */
+/* Select the backend that adds the most models. Returns false if none does. */
 static bool
 cover_more(struct cover *cover, bool *chosen)
 {
@@ -432,7 +432,10 @@ takes_models(const struct catalog_backend *backend)
 	    !backend->leaves;
 }
 
-/* A transfer can remain listed briefly after the model has arrived. */
+/*
+ * Find a backend that is pulling the model. Skip backends that already have it,
+ * because a finished transfer can remain listed briefly.
+ */
 static const struct catalog_backend *
 find_pulling(const struct catalog *catalog, const char *model, const bool *has)
 {
@@ -449,7 +452,9 @@ find_pulling(const struct catalog *catalog, const char *model, const bool *has)
 	return NULL;
 }
 
-/* Prefer backends that lack the model. */
+/*
+ * Find the backend with the most free space, preferring one without the model.
+ */
 static const struct catalog_backend *
 find_most_space(const struct catalog *catalog, const bool *has)
 {

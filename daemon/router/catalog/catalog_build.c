@@ -130,7 +130,7 @@ find_backend(const struct catalog *catalog, const char *node,
 	    catalog->backend_count;
 }
 
-/* Models of unknown backends are ignored. */
+/* Add a model to the catalog, unless its backend is unknown. */
 static int
 add_model(struct catalog *catalog, struct catalog_model *model,
     const char *name, const char *node, const char *backend)

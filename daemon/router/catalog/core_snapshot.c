@@ -68,8 +68,8 @@ key_of(const char *node, const char *backend, const char *model)
 }
 
 /*
- * With thousands of nodes, linear searches would take longer than the update
- * interval.
+ * Index the rows by name. With thousands of nodes, linear searches would take
+ * longer than the update interval.
  */
 static int
 make_index(struct core_image *image)

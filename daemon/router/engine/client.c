@@ -48,7 +48,10 @@ client_is_member(const struct client *client)
 	    &client->worker->router->dispatch, client->node);
 }
 
-/* Unauthenticated clients may send no more than the core would accept. */
+/*
+ * Check whether the core's smaller body limit applies to the request. It does
+ * for endpoints that the router serves without checking a key.
+ */
 static bool
 has_small_limit(const struct client *client)
 {
@@ -197,7 +200,7 @@ on_ready(struct httpd_connection *http)
 		client_cut(client);
 }
 
-/* HTTP/2 is offered only to clients, because peer routers would not benefit. */
+/* Switch a client to HTTP/2 if enabled. Peer routers always use HTTP/1.1. */
 static bool
 on_preface(struct httpd_connection *http, const char *bytes, size_t length)
 {
@@ -209,8 +212,8 @@ on_preface(struct httpd_connection *http, const char *bytes, size_t length)
 }
 
 /*
- * A stream counts against the connection limit, since it may need a backend
- * connection.
+ * Open an HTTP/2 stream. It counts against the connection limit, since it may
+ * need a backend connection.
  */
 static struct httpd_connection *
 open_stream(struct httpd_connection *session)
@@ -324,7 +327,7 @@ client_accept(struct listener *listener)
 		return;
 	client->worker = worker;
 	client->peer = listener->peers;
-	/* If descriptors ran out, every backend would appear to fail. */
+	/* Limit clients, so that descriptors remain for backend connections. */
 	if (httpd_accept(&worker->http, &client->http,
 	    (uv_stream_t *)&listener->handle) != 0 ||
 	    worker->http.counters.connections > worker->router->clients_max ||
@@ -357,10 +360,9 @@ client_cut_all(struct worker *worker)
 }
 
 /*
- * Closing a recently used connection could lose a request that is already in
- * transit.  Such a request is served, with a response that closes the
- * connection.  Only connections that have been idle for a while are closed
- * here.
+ * Check whether a connection has been idle long enough to close. Closing a
+ * recently used one could lose a request that is already in transit. Such a
+ * request is served, with a response that closes the connection.
  */
 static bool
 can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
@@ -373,7 +375,7 @@ can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
 static void
 poll_request(struct request *request)
 {
-	/* Only the wait for the first routing table ends up here. */
+	/* A request in this phase is waiting for the first routing table. */
 	if (request->phase == PHASE_RESOLVE) {
 		request->lookup_ms = (int64_t)uv_now(&request->worker->loop) -
 		    request->arrived_ms;

@@ -119,7 +119,7 @@ on_due(uv_timer_t *timer)
 	dispatch_due(timer->data);
 }
 
-/* The worker that last called the scheduler sets the timer for it. */
+/* Set this worker's timer for the scheduler's next deadline. */
 static void
 arm_timer(struct worker *worker, int64_t wake_ms, int64_t now_ms)
 {
@@ -309,7 +309,7 @@ dispatch_member(struct dispatch *dispatch, struct upstream *upstream)
 	return member.address_count > 0;
 }
 
-/* The mutex must be held. */
+/* Find the next hop for a backend. The mutex must be held. */
 static const struct upstream *
 find_upstream(const struct dispatch *dispatch, const char *node,
     const char *backend)

@@ -11,8 +11,8 @@
 
 #define ENTRIES_FIRST	64
 /*
- * Beyond these limits, new names that clients can choose share one record.
- * Failing requests are cheap to send, and could outpace the core.
+ * Limits on usage records: in total, and for failed requests, which are cheap
+ * to send. Beyond them, new names chosen by clients share one record.
  */
 #define RECORDS_MAX	4096
 #define FAILURES_MAX	100

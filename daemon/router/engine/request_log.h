@@ -71,7 +71,8 @@ struct access_journal {
 	struct journal_ended	 ended;
 	struct journal_running	 running;
 	struct map		 usage;		/* holds struct usage_record */
-	size_t			 failures;	/* that needed a new record */
+	/* Records created for failed requests. */
+	size_t			 failures;
 };
 
 void	request_log_init(struct access_journal *journal);

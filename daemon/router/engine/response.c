@@ -78,7 +78,10 @@ response_send(struct request *request, int status, const char *type,
 	request_end(request);
 }
 
-/* An unsupported OpenAI path must not be reported as a missing model. */
+/*
+ * Build an OpenAI error. An unknown path gets the code "unknown_url", so that
+ * it is not mistaken for a missing model.
+ */
 static json_t *
 make_openai_error(const struct request *request, int status, const char *why)
 {
@@ -145,7 +148,7 @@ response_error(struct request *request, int status, const char *why)
 	    body == NULL ? 0 : strlen(body));
 }
 
-/* Ollama sends these errors as plain text. */
+/* Send 404 or 405 for an unknown endpoint. Ollama uses plain text for these. */
 void
 response_no_endpoint(struct request *request, const char *methods)
 {

@@ -15,7 +15,7 @@
 #include "schedule/name.h"
 
 #define LISTS		(MERGE_MODELS + 1)
-/* More than a node has.  The next poll notices any change that does not fit. */
+/* Maximum backends with a pending change; the next poll finds any others. */
 #define CHANGED_MAX	16
 #define SEEN_MAX	10000
 
@@ -94,7 +94,7 @@ shared_state_set_catalog(struct shared_state *shared, struct catalog *catalog)
 	catalog_free(&old);
 }
 
-/* Two workers may have looked up the model at the same time. */
+/* Check whether the catalog already lists this model on this backend. */
 static bool
 has_model(const struct catalog *catalog, const struct catalog_model *model)
 {
@@ -109,7 +109,10 @@ has_model(const struct catalog *catalog, const struct catalog_model *model)
 	return false;
 }
 
-/* If allocation fails, the model appears once the core has seen it. */
+/*
+ * Add a model to the catalog. If allocation fails, the model appears later,
+ * when the core reports it.
+ */
 void
 shared_state_add_model(struct shared_state *shared,
     const struct backend_ref *target, const char *model)

@@ -72,7 +72,7 @@ update_date(struct worker *worker)
 	    "%a, %d %b %Y %H:%M:%S GMT", &tm);
 }
 
-/* An interval of 0 stops the timer. */
+/* Set the sweep interval. An interval of 0 stops the timer. */
 static void
 sweep_every(struct worker *worker, uint64_t ms)
 {
@@ -207,7 +207,7 @@ start_sweeps(struct worker *worker)
 	return uv_poll_start(&worker->sweep, UV_READABLE, on_sweep);
 }
 
-/* The ticket of a queued request is protected by the dispatch mutex. */
+/* Fill in a request's row, under the dispatch mutex if it is queued. */
 static void
 publish_request(struct worker *worker, const struct request *request,
     struct drover_request_row *row)

@@ -68,7 +68,10 @@ has_account(const char *token)
 	    !str_has_prefix(token, CALLER_KEY_PREFIX);
 }
 
-/* An account token must not cross the network unencrypted. */
+/*
+ * Check that the connection is encrypted or local, as account tokens require.
+ * If not, reject the request and return false.
+ */
 static bool
 is_private(struct request *request)
 {
@@ -82,7 +85,7 @@ is_private(struct request *request)
 	return false;
 }
 
-/* A token can be in a header, in a WebSocket's query or in a login body. */
+/* Check for credentials in a header, a WebSocket's query or a login request. */
 static bool
 brings_token(const struct request *request)
 {
@@ -102,8 +105,8 @@ admit_to_core(struct request *request)
 }
 
 /*
- * A peer has already checked its client.  The exception is model management
- * through a node that is not a Raft member, which is not trusted to allow it.
+ * Return whether the peer's own check of its client is enough. It is not for
+ * model management through a node that is not a Raft member.
  */
 static bool
 is_checked_by_peer(const struct request *request)

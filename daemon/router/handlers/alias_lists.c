@@ -57,7 +57,7 @@ describe_alias(struct request *request, enum merge_list list,
 	return entry;
 }
 
-/* Aliases come last, because clients take the first model as their default. */
+/* Append the aliases. They go last, as clients default to the first model. */
 static json_t *
 add_aliases(struct request *request, enum merge_list list, const json_t *models)
 {

@@ -100,7 +100,10 @@ set_affinity(struct request *request,
 		    name_hash_model(request->model)) | 1;
 }
 
-/* A router that has just started knows no models for a second or two. */
+/*
+ * Check whether the request should wait because the router has just started and
+ * does not know the model yet.
+ */
 static bool
 is_early(const struct request *request)
 {
@@ -144,7 +147,7 @@ native_kinds(const struct request *request)
 	    SCHEDULE_ANY;
 }
 
-/* The APIs have different defaults for streaming. */
+/* Check whether the client wants a stream. Only Ollama streams by default. */
 static bool
 wants_stream(struct request *request,
     const struct request_fields *fields)
@@ -155,7 +158,10 @@ wants_stream(struct request *request,
 	    request->dialect == DIALECT_OLLAMA;
 }
 
-/* Ollama sends nothing while a model is generating a tool call. */
+/*
+ * Check whether the response may arrive all at once. That includes requests
+ * with tools, since Ollama sends nothing while it generates a tool call.
+ */
 static bool
 is_buffered(struct request *request,
     const struct request_fields *fields)

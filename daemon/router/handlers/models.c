@@ -28,7 +28,7 @@
 #include "router/upstream/fanout.h"
 #include "router/upstream/subrequest.h"
 
-/* A copy only writes a manifest, but deleting many GiB takes a while. */
+/* Timeout for a copy or a delete. Deleting many GiB can be slow. */
 #define TIMEOUT_MS	60000
 
 /* One operation that runs on several backends. */
@@ -186,7 +186,10 @@ handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 		(void)shared_state_only_model(shared, SCHEDULE_ANY, model);
 }
 
-/* Requests that modify models are for Ollama only, and need the real name. */
+/*
+ * Apply handle_accepts_any(), except to Ollama-only requests, which modify
+ * models and need the real name. Returns false if the request was rejected.
+ */
 static bool
 resolve_any_name(struct request *request, unsigned int kinds)
 {
@@ -337,7 +340,7 @@ on_gone(struct request *request)
 	free(change);
 }
 
-/* The change is complete and visible in the catalog. */
+/* Respond to the client once the change is visible in the catalog. */
 static void
 on_seen(void *context)
 {
@@ -349,7 +352,7 @@ on_seen(void *context)
 	response_send(request, 200, "", NULL, 0);
 }
 
-/* Deleting a model that a backend does not have counts as success. */
+/* Check a backend's response. For a delete, 404 also counts as success. */
 static bool
 has_succeeded(const struct model_change *change,
     const struct fanout_response *response)

@@ -14,10 +14,7 @@
 #include "router/handlers/inference.h"
 #include "router/proxy/forward_phases.h"
 
-/*
- * Backends do not accept compressed bodies either, and would report invalid
- * JSON.
- */
+/* Check for a compressed body. Backends would reject it as invalid JSON. */
 static bool
 is_encoded(const struct request *request)
 {
@@ -30,8 +27,9 @@ is_encoded(const struct request *request)
 }
 
 /*
- * A peer may only forward requests that clients may send to a backend.  The
- * backend's other paths are reserved for its own machine.
+ * Check whether an endpoint is available to a client or a peer. A peer may only
+ * forward requests that clients may send to a backend. The backend's other
+ * paths are reserved for its own machine.
  */
 static bool
 is_offered(const struct endpoint *endpoint, bool peer)

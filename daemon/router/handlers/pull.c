@@ -99,7 +99,7 @@ end_row(struct pull *pull, enum drover_transfer_state state,
 	    &pull->row, state, clock_ns(CLOCK_REALTIME));
 }
 
-/* Progress lines are small and infrequent, so backpressure is ignored. */
+/* Send a progress line. Lines are small and rare, so ignore backpressure. */
 static void
 send_progress(struct pull *pull, const char *line, size_t length)
 {
@@ -147,7 +147,7 @@ fail_pull(struct pull *pull, int status, const char *why, bool reported)
 	free_pull(pull);
 }
 
-/* The model is now available. */
+/* Report success once the model is visible in the catalog. */
 static void
 on_seen(void *context)
 {
@@ -331,8 +331,8 @@ start_pull(struct pull *pull, const struct subrequest_options *query,
 }
 
 /*
- * Returns NULL if the request was rejected.  The request is not yet attached
- * to the pull.
+ * Start a pull, without attaching the request to it. Returns NULL if the
+ * request was rejected.
  */
 static struct pull *
 begin_pull(struct request *request, const struct backend_ref *target,

@@ -72,7 +72,10 @@ finish_show(struct shown_model *show, bool embeds)
 	response_text(request, "application/json", text);
 }
 
-/* A server that supports embeddings rejects the empty request with 400. */
+/*
+ * Handle the response to the embedding probe. A server that supports embeddings
+ * rejects the empty request with 400.
+ */
 static void
 on_embeds(void *context, const struct fanout_response *responses, size_t count)
 {

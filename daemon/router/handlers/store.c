@@ -379,7 +379,7 @@ on_gguf_location(void *context, const struct subrequest_response *response)
 		refuse_reading(reading, 403, gguf_why(place));
 }
 
-/* Ollama's description of a model contains the path of its store. */
+/* Find the path of Ollama's model store in its response to /api/show. */
 static void
 on_shown(void *context, const struct subrequest_response *response)
 {
@@ -452,8 +452,8 @@ query_location(struct store_reading *reading)
 }
 
 /*
- * A peer gets an upload slot with the manifest, and keeps it while it requests
- * blobs.
+ * Acquire or renew the peer's upload slot. A peer gets the slot with the
+ * manifest, and keeps it while it requests blobs.
  */
 static bool
 acquire_slot(const struct store_reading *reading)
@@ -475,7 +475,9 @@ find_spool(const struct request *request, const char *model)
 	    request_header(request, "drover-backend"), model);
 }
 
-/* Returns false if the blob is not in a spool that the peer may read. */
+/*
+ * Serve a blob from a spool. Returns false if the peer can read it from none.
+ */
 static bool
 begin_spool(struct store_reading *reading)
 {

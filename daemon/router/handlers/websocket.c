@@ -118,7 +118,7 @@ topic_list(const struct websocket *socket)
 	return list;
 }
 
-/* "topic" may be inside "data" or next to it. */
+/* Subscribe or unsubscribe. "topic" may be inside "data" or next to it. */
 static void
 subscribe(struct websocket *socket, const json_t *message, bool wanted)
 {
@@ -214,7 +214,7 @@ static const struct wslay_event_callbacks callbacks = {
 	.on_msg_recv_callback = on_message,
 };
 
-/* A slow client gets the current state instead of the updates it missed. */
+/* Send an update. A client that missed updates gets the full state instead. */
 static void
 send_update(struct websocket *socket, const struct feed_update *update)
 {
@@ -366,7 +366,7 @@ on_caller(struct request *request, int status, const char *body,
 	(void)flush_socket(socket);
 }
 
-/* Browsers cannot set headers on a WebSocket, so the token is in the query. */
+/* Return the token in the query; browsers cannot set WebSocket headers. */
 static const char *
 token_in_query(const struct request *request)
 {

@@ -3,8 +3,9 @@
 #include <string.h>
 
 /*
- * The fields "event", "id" and "retry" of a server-sent event only accompany
- * its "data".  No line of JSON starts with one of these letters.
+ * Check whether a line that starts with this character carries data. Comments
+ * and the "event", "id" and "retry" fields of server-sent events do not. No
+ * line of JSON starts with the same characters as those.
  */
 static bool
 starts_payload(char first)

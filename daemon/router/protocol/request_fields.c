@@ -156,7 +156,7 @@ is_empty(struct json_part part)
 	return names_nothing(part) || json_part_empty(part, '[');
 }
 
-/* A list of token IDs is a single prompt. */
+/* Check for more than one prompt. A list of token IDs is a single prompt. */
 static bool
 are_several(struct json_part prompts)
 {
@@ -170,7 +170,7 @@ are_several(struct json_part prompts)
 	    json_scan_next(&scan, &none, &second) > 0;
 }
 
-/* The input of an embedding request is a list of strings or tokens. */
+/* Check whether "input" is a list of messages, rather than text to embed. */
 static bool
 is_conversation(struct json_part input)
 {

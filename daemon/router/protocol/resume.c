@@ -51,7 +51,8 @@ resume_free(struct resume *resume)
 }
 
 /*
- * Ollama wraps a /v1/completions prompt in the model's template, so the
+ * Check whether a kind of server can continue the text. Ollama cannot for
+ * /v1/completions: it wraps the prompt in the model's template, so the
  * generated text would become part of the user's message.
  */
 bool
@@ -301,7 +302,9 @@ is_more_than_text(struct json_part line)
 	    has_member(line, "\"reasoning\"", ":\"");
 }
 
-/* A line without a token is an opening line, a closing line or an error. */
+/*
+ * Handle a line without a token: an opening line, a closing line or an error.
+ */
 static void
 handle_other_line(struct resume *resume, struct json_part line)
 {
@@ -327,7 +330,7 @@ handle_other_line(struct resume *resume, struct json_part line)
 	}
 }
 
-/* The empty line that ends an event goes wherever the event went. */
+/* Handle the empty line that ends an event in the same way as the event. */
 static void
 handle_blank_line(struct resume *resume, struct json_part line)
 {

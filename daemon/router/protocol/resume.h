@@ -53,8 +53,9 @@ struct resume {
 	bool			 again; /* another backend has taken over */
 	bool			 mute; /* the token limit was already reached */
 	bool			 dropped; /* drop the next empty line too */
-	bool			 open; /* an event lacks its empty line */
-	/* Send that empty line before the next backend's output. */
+	/* The last event's empty line has not arrived. */
+	bool			 open;
+	/* Terminate the last event before the next backend's output. */
 	bool			 torn;
 	struct json_writer	 held;		/* incomplete line */
 	struct json_writer	 last;		/* closing lines so far */

@@ -80,7 +80,10 @@ has_media(struct json_part messages)
 	return false;
 }
 
-/* Servers reject two assistant messages at the end. */
+/*
+ * Return true if the last message is the assistant's, or the list is invalid.
+ * Servers reject two assistant messages at the end.
+ */
 static bool
 ends_with_model(struct json_part messages)
 {

@@ -4,7 +4,7 @@
 
 #include "schedule/prompt_speed.h"
 
-/* Leaves room for decades in nanoseconds without overflowing. */
+/* Largest number parsed; enough for decades in nanoseconds. */
 #define NUMBER_MAX	(UINT64_MAX / 16)
 
 enum number {
@@ -14,7 +14,8 @@ enum number {
 	ANSWER_OLLAMA,
 	ANSWER_OPENAI,
 	ANSWER_AGENT,
-	PROMPT_AGENT_CACHED,	/* these two are not in PROMPT_AGENT */
+	/* This and the next count tokens that PROMPT_AGENT excludes. */
+	PROMPT_AGENT_CACHED,
 	PROMPT_AGENT_STORED,
 	/* llama-server's timings, since its streamed chats have no usage. */
 	PROMPT_CACHED,

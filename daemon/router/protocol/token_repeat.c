@@ -98,7 +98,10 @@ has_tool_call(const char *line, const char *end)
 	    &hash);
 }
 
-/* Fragments of a tool call count as tokens, but may legitimately repeat. */
+/*
+ * Count a line without text. Fragments of a tool call count as tokens, but are
+ * not checked for repetition, which is legitimate there.
+ */
 static void
 count_other_line(struct repeats *repeats, const char *line, const char *end)
 {

@@ -146,8 +146,8 @@ get_output(struct usage_filter *filter, size_t *length)
 }
 
 /*
- * The fast path for every token.  Generated text cannot match, because its
- * quotes are escaped.
+ * Check whether data can bypass the filter because it has no "usage" member.
+ * Generated text cannot match, because its quotes are escaped.
  */
 static bool
 is_plain(const struct usage_filter *filter, const char *bytes, size_t length)

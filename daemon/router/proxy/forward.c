@@ -129,8 +129,8 @@ forward_interrupt(struct forward *forward, const char *why)
 }
 
 /*
- * Never start a second response.  Once one has started, it is either resumed
- * on another backend or visibly aborted.
+ * Handle a failure of the upstream request. A response that has started is
+ * never restarted; it is resumed on another backend or visibly aborted.
  */
 void
 forward_failed(struct forward *forward, bool unreached, const char *why)
@@ -274,7 +274,7 @@ send_queue_position(struct forward *forward)
 	(void)stream_say(&http->stream, text, (size_t)length);
 }
 
-/* A request that bypasses the scheduler fails if its backend hangs. */
+/* Check for a hung backend on a request that bypassed the scheduler. */
 static bool
 is_hung(struct forward *forward, uint64_t silent_ms)
 {
@@ -282,7 +282,7 @@ is_hung(struct forward *forward, uint64_t silent_ms)
 	    silent_ms >= HANG_CHECK_MS && dispatch_hangs(forward);
 }
 
-/* A remote cluster can become unreachable in the middle of a response. */
+/* Check whether a remote cluster became unreachable during the response. */
 static bool
 is_cut_off(struct forward *forward, uint64_t silent_ms)
 {

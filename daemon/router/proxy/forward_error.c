@@ -29,7 +29,8 @@ options_of(const struct forward *forward)
 }
 
 /*
- * The key requires a scan of the body, so compute it only after a load error.
+ * Set ticket->load_key. That requires a scan of the body, so it is done only
+ * after a recent load error.
  */
 void
 dispatch_prepare_key(struct forward *forward)

@@ -164,7 +164,7 @@ rotate_tail(struct forward *forward)
 	forward->tail_at = 0;
 }
 
-/* A non-streaming response gives no time to first token. */
+/* Report the first token to the scheduler, if the response is a stream. */
 static void
 report_first_token(struct forward *forward)
 {

@@ -15,8 +15,8 @@
 #include "router/upstream/upstream.h"
 
 /*
- * Only cheap conditions are checked here.  The request is parsed only after a
- * failure, and the response itself may still rule out resuming.
+ * Start recording a response if it may be resumable. Only cheap conditions are
+ * checked here; the request is parsed only after a failure.
  */
 void
 forward_resume_begin(struct forward *forward)
@@ -106,8 +106,8 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 }
 
 /*
- * When its runner dies, Ollama ends the stream with an error or without a
- * final line.
+ * Resume a stream that ended with an error or without a final line, as Ollama's
+ * streams do when its runner dies.
  */
 bool
 forward_resume_incomplete(struct forward *forward)
@@ -170,7 +170,10 @@ abandon_resume(struct forward *forward)
 	forward_interrupt(forward, forward->resume->why);
 }
 
-/* A server that does not understand the probe streams several lines. */
+/*
+ * Abort the probe if its response has more than one line, which means that the
+ * server did not understand it.
+ */
 bool
 forward_probe_part(struct forward *forward)
 {

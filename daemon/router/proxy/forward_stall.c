@@ -9,7 +9,10 @@
 #define STALL_STATUS	503
 #define STALL_MESSAGE	"the backend has stopped responding"
 
-/* An error must not be appended to half a line that the client has received. */
+/*
+ * Return the format in which an error can be appended to the stream. None is
+ * possible if the client has received part of a line.
+ */
 static enum forward_stall
 stall_format(const struct forward *forward)
 {

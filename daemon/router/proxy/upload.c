@@ -36,8 +36,8 @@ upload_more(void *context)
 }
 
 /*
- * A failed send does not end the request.  The backend may have responded
- * already, and its connection reports the result.
+ * Send body data to the backend. Returns false only if out of memory. After any
+ * other error, the backend's connection reports the result.
  */
 static bool
 send_parts(struct request *request, const uv_buf_t *parts, unsigned int count)

@@ -58,7 +58,7 @@ targets_match(const struct catalog_wait *catalog_wait,
 	return true;
 }
 
-/* A deleted model that is still in memory counts as absent. */
+/* Exclude the backends that have deleted the model but still have it loaded. */
 static void
 exclude_memory_only(const struct catalog_wait *catalog_wait,
     const struct catalog *catalog, bool *owners)

@@ -40,7 +40,10 @@ is_finished(const struct digest_job *job)
 	return job->result.error != 0 || job->at >= job->result.status.st_size;
 }
 
-/* A backend can name any file, so serve only files that are models. */
+/*
+ * Hash the next block of the file. Files that are not GGUF are rejected,
+ * because a backend can name any path.
+ */
 static int
 read_more(struct digest_job *job)
 {

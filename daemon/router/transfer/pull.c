@@ -142,8 +142,9 @@ query_target(struct model_fetch *fetch, const char *method, const char *path,
 }
 
 /*
- * A single source may succeed where several together failed.  Do not retry if
- * Ollama cannot reach our loopback address, for example from a container.
+ * Handle a failed pull from peers. A single source may succeed where several
+ * together failed. Do not retry if Ollama cannot reach our loopback address,
+ * for example from a container.
  */
 static void
 fail_peer_pull(struct model_fetch *fetch, const char *why)
@@ -174,7 +175,9 @@ finish_peer_pull(struct model_fetch *fetch)
 	on_done(fetch, &whole);
 }
 
-/* If the delete failed, the temporary name is cleaned up later. */
+/*
+ * Continue after deleting the temporary name. On failure it is removed later.
+ */
 static void
 on_removed(void *context, const struct subrequest_response *response)
 {

@@ -26,10 +26,10 @@
 #define HEAD_BYTES_MAX	((size_t)8 << 10)
 #define HEAD_BUFFER_BYTES 1024
 #define MANIFEST_TYPE	"application/vnd.docker.distribution.manifest.v2+json"
-/* Ollama keeps idle connections for longer, and retries if one is closed. */
+/* Idle timeout. Ollama reconnects if we close an idle connection. */
 #define IDLE_MS		90000
 #define HEAD_MS		10000
-/* Ollama reads nothing while it verifies another blob. */
+/* Send timeout; long, as Ollama reads nothing while it verifies a blob. */
 #define SEND_TIMEOUT_MS	600000
 
 struct registry {
@@ -224,8 +224,8 @@ find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
 }
 
 /*
- * Ollama would take an error response for model data.  If no source is left,
- * abort the connection instead, and Ollama retries later.
+ * Request a range from the next source. If none is left, abort the connection,
+ * because Ollama would treat an error response as model data.
  */
 static void
 fetch_range(struct puller *puller)
@@ -363,7 +363,7 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 	    .status = refusal->status });
 }
 
-/* No supported request has a body. */
+/* Parse and handle a request head. No supported request has a body. */
 static void
 on_request_head(struct httpd_connection *http, const char *bytes,
     size_t length)
@@ -438,7 +438,7 @@ on_connection(uv_stream_t *listener, int status)
 		abort_puller(&puller->http);
 }
 
-/* Only the blob sizes are needed from the manifest. */
+/* Read the blob sizes from the manifest. */
 static int
 read_manifest(struct registry *registry)
 {

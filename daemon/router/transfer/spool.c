@@ -105,7 +105,10 @@ promised_bytes(struct spools *spools)
 	return bytes;
 }
 
-/* Allow for Ollama writing to the same disk, and for other transfers. */
+/*
+ * Check for enough disk space for the spool, for Ollama's copy of the model and
+ * for other transfers.
+ */
 static bool
 has_room(struct spools *spools, const char *directory, int64_t bytes)
 {
@@ -182,7 +185,7 @@ spool_release(struct spool *spool, uv_loop_t *loop)
 		    on_closed);
 }
 
-/* All writers together hold one reference. */
+/* Remove a writer. The last one releases the writers' shared reference. */
 static void
 stop_writing(struct spool *spool)
 {

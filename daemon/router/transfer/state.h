@@ -23,7 +23,8 @@ struct transfer_state {
 	uint64_t		 cleanup_ms;	/* last temporary name check */
 	uint64_t		 begun_ms;	/* first scan for downloads */
 	uint64_t		 downloads_ms;	/* next scan */
-	bool			 downloads;	/* the last scan found some */
+	/* The last scan found recorded pulls. */
+	bool			 downloads;
 };
 
 /* Creates the state, and deletes leftover temporary names. */

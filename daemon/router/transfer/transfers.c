@@ -95,7 +95,7 @@ make_room(struct transfers *transfers, int64_t now_ns)
 	return oldest != NULL;
 }
 
-/* The ID is a request ID, which a client can choose. */
+/* Add a suffix to the ID if it is in use, since clients can choose IDs. */
 static void
 make_unique(struct transfers *transfers, struct drover_transfer_row *row)
 {

@@ -9,7 +9,7 @@
 #include "router/translate/chat_response.h"
 #include "router/translate/translator.h"
 
-/* No model has a smaller context unless it was configured that way. */
+/* Smallest context size that a model is assumed to have. */
 #define CONTEXT_MIN	2048
 
 enum block {
@@ -59,7 +59,7 @@ begin_events(struct message_state *messages)
 	    "message_start", "message", message));
 }
 
-/* In this API, tool arguments are an object. */
+/* Return the open block's text, or its tool arguments as a JSON object. */
 static json_t *
 value_of(const struct message_state *messages)
 {
@@ -281,7 +281,7 @@ emit_error(struct message_state *messages)
 		sse_add_whole(&messages->parser.output, error);
 }
 
-/* In this API, input_tokens excludes cached tokens. */
+/* Build the usage object. Anthropic's input_tokens excludes cached tokens. */
 static json_t *
 usage_of(const struct chat_response *parser)
 {
@@ -295,7 +295,10 @@ usage_of(const struct chat_response *parser)
 	return usage;
 }
 
-/* The server does not report whether a stop sequence matched. */
+/*
+ * Translate the finish reason. "stop_sequence" is never returned, because the
+ * server does not report whether a stop sequence matched.
+ */
 static const char *
 stop_reason(const struct chat_response *parser)
 {

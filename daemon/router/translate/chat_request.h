@@ -18,7 +18,7 @@
  * element as a separate message.
  */
 struct chat_content {
-	struct json_writer	 text;	/* escaped; since the last image */
+	struct json_writer	 text;	/* escaped text since the last image */
 	struct json_writer	 parts;	/* empty if there was no image */
 	bool			 some;	/* has text, even if empty */
 	bool			 ended;	/* the next text starts a new line */

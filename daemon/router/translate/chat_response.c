@@ -37,7 +37,7 @@ chat_response_fail(struct chat_response *response, int status, const char *why)
 	str_copy(response->error, sizeof(response->error), why);
 }
 
-/* Servers send an error as a string or as an object with "message". */
+/* Record an error, which is either a string or an object with "message". */
 static void
 parse_error(struct chat_response *response, const json_t *error)
 {
@@ -50,8 +50,8 @@ parse_error(struct chat_response *response, const json_t *error)
 }
 
 /*
- * Some servers give every call index 0; others repeat the name in each
- * fragment.
+ * Check whether a fragment starts a new tool call. Some servers give every call
+ * index 0; others repeat the name in each fragment.
  */
 static bool
 is_new_call(const struct chat_response *response, json_int_t index,
@@ -133,7 +133,7 @@ parse_usage(struct chat_response *response, const json_t *usage)
 	    "completion_tokens"));
 }
 
-/* Servers use different names for the reasoning. */
+/* Return a delta's reasoning text, for which servers use two member names. */
 static const json_t *
 thinking_of(const json_t *delta)
 {

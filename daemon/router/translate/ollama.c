@@ -29,11 +29,13 @@ struct translation {
 	bool			 empty;		/* the request has no prompt */
 	bool			 wants_logprobs;
 	size_t			 top_count;	/* top_logprobs */
-	size_t			 dimensions;	/* per vector; 0 for all */
+	/* Dimensions per vector; 0 for all. */
+	size_t			 dimensions;
 	int64_t			 made_ns;
 	char			 model[SCHEDULE_MODEL_BYTES];
 	/* The state of the current response. */
-	bool			 whole;		/* it is a single object */
+	/* The response is one JSON object. */
+	bool			 whole;
 	int			 status;	/* error status, or 0 */
 	bool			 has_output;
 	bool			 ends;	/* the server signalled the end */
@@ -154,7 +156,10 @@ translation_free(void *state)
 	free(state);
 }
 
-/* An error before any output is a single object, even for a stream. */
+/*
+ * Check whether the output is a single object rather than a stream. An error
+ * before any other output always is.
+ */
 static bool
 is_object(const struct translation *translation)
 {
@@ -202,7 +207,7 @@ emit_object(struct translation *translation, json_t *object)
 		json_writer_add(&translation->output, "\n", 1);
 }
 
-/* An error is the last output. */
+/* Emit an error, which ends the output. */
 static void
 emit_error(struct translation *translation, int status, const char *message)
 {
@@ -212,7 +217,7 @@ emit_error(struct translation *translation, int status, const char *message)
 	    message : "the server returned an error without a message"));
 }
 
-/* Ollama's timestamps have fractional seconds. */
+/* Create a response object, with a timestamp in Ollama's format. */
 static json_t *
 object_of(const struct translation *translation)
 {
@@ -306,7 +311,7 @@ handle_choice(struct translation *translation, const json_t *choice)
 	str_copy(translation->reason, sizeof(translation->reason), reason);
 }
 
-/* The error is an object or a plain string. */
+/* Handle an error from the server, which is an object or a plain string. */
 static void
 handle_error(struct translation *translation, const json_t *error)
 {

@@ -13,7 +13,7 @@ struct vectors_wanted {
 	const char	*model;
 	bool		 one;		/* POST /api/embeddings */
 	bool		 none;		/* the input was empty */
-	size_t		 dimensions;	/* per vector; 0 for all */
+	size_t		 dimensions;	/* dimensions per vector; 0 for all */
 	int64_t		 took_ns;
 };
 

@@ -18,7 +18,7 @@ struct open_calls {
 	size_t	count;
 };
 
-/* Ollama's images are plain base64, and OpenAI's are URLs. */
+/* Add an image, converting Ollama's plain base64 to a data URL. */
 static void
 add_image(struct chat_request *request, struct json_part image)
 {
@@ -183,7 +183,7 @@ add_prompt_messages(struct chat_request *request)
 	chat_put(request, "}]");
 }
 
-/* Each chat template uses one of these two options and ignores the other. */
+/* Translate "think" to chat template options. Templates ignore unknown ones. */
 static void
 add_thinking(struct chat_request *request, struct json_part think)
 {
@@ -209,7 +209,7 @@ add_logprobs(struct chat_request *request, enum translated kind)
 		    others > 0 ? others : 1);
 }
 
-/* Ollama does not require a tool type, since there is only one. */
+/* Translate the tools. Ollama allows their type to be omitted. */
 static void
 add_tools(struct chat_request *request, struct json_part tools)
 {

@@ -337,7 +337,7 @@ check_members(const struct form_field *fields, struct json_part object)
 	return wrong;
 }
 
-/* The depth of the tables bounds the recursion. */
+/* Validate a value. The nesting of the field tables bounds the recursion. */
 static const char *
 check(const struct form_field *field, struct json_part value)
 {

@@ -118,7 +118,7 @@ text_of(const struct responses *responses)
 	    text->length);
 }
 
-/* A model may also give a custom tool's input without the object around it. */
+/* Return a custom tool's input, which the model may not wrap in an object. */
 static json_t *
 custom_input_of(const struct responses *responses)
 {

@@ -8,7 +8,7 @@
 #include "router/engine/endpoint.h"
 #include "router/engine/worker.h"
 
-/* A session is valid only on the node that issued it. */
+/* Check for a session token, which is valid only on the node that issued it. */
 static bool
 is_session(const char *value)
 {

@@ -204,7 +204,7 @@ clusters_view_free(struct clusters_view *view)
 	memset(view, 0, sizeof(*view));
 }
 
-/* The mutex must be held. */
+/* Update a remote cluster's state. The mutex must be held. */
 static void
 set_state(struct clusters *clusters, struct member *member,
     enum drover_backend_state state, const char *message)
@@ -238,7 +238,7 @@ has_models(const struct member *member, const struct model_list *list)
 	return true;
 }
 
-/* If allocation fails, the previous list remains. */
+/* Replace a cluster's model list. If allocation fails, keep the old one. */
 static void
 store_models(struct clusters *clusters, struct member *member,
     const struct model_list *list)

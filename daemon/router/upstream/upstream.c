@@ -265,8 +265,8 @@ static struct connection *connection_new(
 		    struct upstream_request *outgoing);
 
 /*
- * A reused connection usually fails because the server closed it just as the
- * request was sent.  If it fails later, the request itself may be the cause.
+ * Check whether a reused connection failed because the server closed it just as
+ * the request was sent. If it fails later, the request may be the cause.
  */
 static bool
 was_stale(const struct upstream_request *outgoing,
@@ -307,8 +307,9 @@ is_to_peer(const struct connection *connection)
 }
 
 /*
- * A router closes the connection of a node that it does not know yet, without
- * handling the request.  With TLS 1.3 the request has been sent by then.
+ * Check whether a peer rejected the connection. A router closes the connection
+ * of a node that it does not know yet, without handling the request. With TLS
+ * 1.3 the request has been sent by then.
  */
 static bool
 is_rejected(const struct upstream_request *outgoing,
@@ -503,7 +504,7 @@ struct upstream_request *
 upstream_start(struct worker *worker, const struct upstream_options *options,
     const struct upstream_events *events, void *context)
 {
-	/* Unlike malloc(), calloc() bypasses the thread's cache. */
+	/* Avoid calloc(), which bypasses glibc's per-thread cache. */
 	struct upstream_request *outgoing = malloc(sizeof(*outgoing));
 	struct connection *connection;
 
