@@ -47,7 +47,10 @@ has_remedy(const struct row_fault *fault, enum strategy_number number)
 	return false;
 }
 
-/* A drain stays in force after its plan has succeeded. */
+/*
+ * Return whether "plan" drained the fault's node and the drain is still in
+ * force, as it can be after the plan has succeeded.
+ */
 static bool
 keeps_drained(const struct cluster_state *model, const struct row_plan *plan,
     const struct row_fault *fault)
@@ -104,7 +107,10 @@ cover_find_shown(const struct cluster_state *model,
 	return NULL;
 }
 
-/* Watching takes no action, and its verdict says nothing of another class. */
+/*
+ * Return whether two plans take the same action. Two watch plans match only if
+ * they watch the same fault class.
+ */
 static bool
 is_same_action(const struct row_plan *plan, const struct row_plan *other)
 {
@@ -116,8 +122,9 @@ is_same_action(const struct row_plan *plan, const struct row_plan *other)
 }
 
 /*
- * An automatic repair must not wait behind a plan that needs approval, nor
- * behind a guard that applies only to the other plan's class of fault.
+ * Return whether "other" will start no later than "plan". An automatic repair
+ * must not wait for a plan that needs approval, or for one that is blocked by a
+ * guard specific to another fault class.
  */
 static bool
 starts_no_later(const struct row_plan *other, const struct row_plan *plan)

@@ -13,9 +13,7 @@
 /* Return whether a plan for another device of this target covers the fault. */
 bool	cover_is_shared(const struct row_plan *plan,
 	    const struct row_fault *fault);
-/*
- * Return another fault's plan that makes one for this fault needless, or NULL.
- */
+/* Return another fault's plan that also covers this fault, or NULL. */
 const struct row_plan *cover_find(const struct cluster_state *model,
 	    const struct row_fault *fault);
 /*

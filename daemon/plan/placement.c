@@ -52,7 +52,7 @@ struct replica_count {
 	size_t	least;		/* minimum; at least 1 if recently used */
 	size_t	needed;		/* needed now */
 	size_t	recent;		/* needed within RECENT_MS */
-	size_t	kept;		/* needed within the idle time */
+	size_t	kept;		/* replicas needed within the idle time */
 	bool	waits;
 };
 
@@ -60,7 +60,9 @@ struct placement_work {
 	const struct placement_case	*asked;
 	struct replica_count			*tallies;
 	struct placement_move		*moves;
-	/* Per move: its memory is claimed. */
+	/*
+	 * For each move, whether the memory that it frees is already reserved.
+	 */
 	bool				*claimed;
 	size_t				 count;
 	size_t				 room;
@@ -304,7 +306,10 @@ continue_moves(struct placement_work *work, size_t which)
 			    "the replica is being unloaded", "");
 }
 
-/* freed is the memory, in bytes, that is about to be released on the node. */
+/*
+ * Return why the model cannot be loaded at this replica's site. "freed" is the
+ * memory, in bytes, that is about to be released on the node.
+ */
 static enum obstacle
 obstacle_of(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy,
@@ -386,7 +391,10 @@ is_better(const struct rank *one, const struct rank *other)
 	return false;
 }
 
-/* Spread the minimum replicas over zones; for more, prefer a fast load. */
+/*
+ * Rank a site for a new replica. If the model is below its minimum, prefer a
+ * zone without a replica. Otherwise prefer a site that has the model on disk.
+ */
 static struct rank
 rank_for_copy(const struct placement_work *work, size_t which,
     const struct placement_copy *copy, bool lacks)
@@ -413,8 +421,9 @@ has_slot(const struct placement_site *site, double freed)
 }
 
 /*
- * Add a replica at the best site.  lacks means that the model is below its
- * minimum.  On failure, *obstacle is the furthest check that any site reached.
+ * Add a replica at the best site. "lacks" is true if the model is below its
+ * minimum. On failure, *obstacle is the reason for rejecting the site that
+ * passed the most checks.
  */
 static bool
 add_copy(struct placement_work *work, size_t which, bool lacks,
@@ -541,7 +550,7 @@ free_memory_for(struct placement_work *work, size_t which, bool lacks)
 	return true;
 }
 
-/* Add replicas until there are goal, counting those being loaded. */
+/* Add replicas until their number, including those loading, reaches "goal". */
 static void
 grow_replicas(struct placement_work *work, size_t which, size_t goal,
     bool lacks)
@@ -564,7 +573,10 @@ grow_replicas(struct placement_work *work, size_t which, size_t goal,
 	}
 }
 
-/* A replica proposed while requests waited stays proposed for the idle time. */
+/*
+ * Return the target number of replicas. A replica that was proposed while
+ * requests were waiting remains proposed until the idle time has passed.
+ */
 static size_t
 goal_of(const struct replica_count *tally)
 {
@@ -610,7 +622,10 @@ shrink_replicas(struct placement_work *work, size_t which)
 		    "its node lacks the required labels", "");
 }
 
-/* Return whether other has a surplus replica that would free enough memory. */
+/*
+ * Return whether "other" has a surplus replica whose removal would free enough
+ * memory.
+ */
 static bool
 could_free_memory(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_model *other)

@@ -41,7 +41,7 @@ enum placement_kind {
  * Space that is reserved for a planned replica is subtracted.
  */
 struct placement_node {
-	const char	*zone;		/* "" if it is a zone of its own */
+	const char	*zone;		/* "" if the node is its own zone */
 	const char	*labels;
 	double		 memory_free;
 	double		 disk_free;
@@ -54,7 +54,7 @@ struct placement_site {
 	double			 in_flight;
 	bool			 serves; /* in service, and not being drained */
 	bool			 manages;	/* can load models on request */
-	/* Configured, so drover may control it. */
+	/* The backend is listed in drover.conf, so drover may control it. */
 	bool			 listed;
 	bool			 fetches;	/* can pull missing models */
 };
@@ -66,21 +66,22 @@ struct placement_copy {
 	bool			loaded;
 	bool			avoided;	/* a plan has failed here */
 	enum placement_kind	proposed; /* proposed in the previous pass */
-	enum placement_kind	acting;		/* being executed by a plan */
+	/* the move that a plan is executing */
+	enum placement_kind	acting;
 	double			in_flight;
 	double			memory;		/* bytes while loaded */
 };
 
-/* Per-model state that is kept between passes.  Zero it before the first. */
+/* Per-model state that is kept between passes. Must initially be zeroed. */
 struct placement_history {
 	bool		begun;
 	int64_t		looked_ms;
-	int64_t		waits_ms;	/* since when requests wait, or -1 */
+	int64_t		waits_ms;	/* when requests began to wait, or -1 */
 	int64_t		grown_ms;	/* when a replica was last added */
 	size_t		loaded;
 	double		requests;
 	double		demand;		/* smoothed concurrent requests */
-	/* For each i, when more than i replicas were last needed. */
+	/* Element i is the last time that more than i replicas were needed. */
 	int64_t		needed_ms[PLACEMENT_COPIES_MAX];
 };
 
@@ -94,8 +95,8 @@ struct placement_model {
 	double				 size;		/* bytes on disk */
 	bool				 can_be_fetched;
 	/*
-	 * If only this node's llama-servers have the model, it cannot be
-	 * fetched to this node.  Otherwise NULL.
+	 * The node whose llama-servers are the only source of the model, or
+	 * NULL. The model cannot be fetched to that node.
 	 */
 	const struct placement_node	*only_at;
 	/* Request counts, summed over all nodes. */
@@ -123,8 +124,8 @@ struct placement_case {
 };
 
 /*
- * Compute up to room moves, most urgent first.  Returns their count or
- * -ENOMEM.  Updates the models' histories and the nodes' free space.
+ * Compute at most "room" moves, most urgent first. Returns their count or
+ * -ENOMEM. Updates the models' histories and the nodes' free space.
  */
 int	placement_plan(const struct placement_case *asked,
 	    struct placement_move *moves, size_t room);
@@ -137,7 +138,7 @@ bool	placement_has_place(const struct placement_case *asked, size_t which);
 bool	placement_is_ready(const struct placement_case *asked,
 	    const struct placement_model *model,
 	    const struct placement_copy *copy);
-/* Return whether labels contains every word of wanted. */
+/* Return whether "labels" contains every word of "wanted". */
 bool	placement_has_labels(const char *labels, const char *wanted);
 
 #endif

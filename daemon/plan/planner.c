@@ -19,7 +19,10 @@
 #include "rules/plan_work.h"
 #include "rules/priority.h"
 
-/* Strategies up to this risk are sampled, so unlikely ones get tried too. */
+/*
+ * Maximum risk at which a strategy's success rate is sampled at random, so that
+ * less promising strategies are also tried occasionally.
+ */
 #define DRAW_RISK_MAX	20
 
 /* Return whether the plan was made for this fault, or has covered it. */
@@ -40,8 +43,9 @@ is_failure(const struct row_plan *plan)
 }
 
 /*
- * Return whether a strategy must wait because a plan was withdrawn.  At first
- * all strategies wait, so that the fault of a recovered backend can clear.
+ * Return whether a strategy must wait because a plan for this fault was
+ * withdrawn. Every strategy waits briefly, so that the fault can clear if the
+ * backend has recovered. The withdrawn strategy backs off exponentially.
  */
 static bool
 is_backing_off(const struct planner_case *asked, enum strategy_number strategy)
@@ -73,7 +77,10 @@ is_informational(int64_t class)
 	return kind != NULL && kind->severity == DROVER_SEVERITY_INFO;
 }
 
-/* An idle replica and a tuning trial are opportunities, so they get plans. */
+/*
+ * Informational faults need no plan, except for idle replicas and tuning
+ * trials.
+ */
 bool
 planner_ignores(int64_t class)
 {
@@ -82,8 +89,8 @@ planner_ignores(int64_t class)
 }
 
 /*
- * Return the highest base risk of the strategies that have failed.  Those that
- * only relieve the service say nothing about the fault, and are ignored.
+ * Return the highest base risk of the strategies that have failed. Strategies
+ * that only mitigate the fault, without repairing it, are ignored.
  */
 static int64_t
 failed_risk(const struct planner_case *asked)
@@ -115,7 +122,7 @@ check_history(const struct planner_case *asked, enum strategy_number strategy)
 		if (!belongs_to_fault(asked, plan) ||
 		    plan->strategy != (int64_t)strategy)
 			continue;
-		/* The goal remains and may have no other strategy. */
+		/* Placement and tuning may have no other strategy to try. */
 		if ((fault_kind_is_placement(plan->class) ||
 		    plan->class == FAULT_TUNE_TRIAL) &&
 		    asked->now_ms - plan->end_ms >= PLANNER_REJECTED_MS)
@@ -136,7 +143,10 @@ check_history(const struct planner_case *asked, enum strategy_number strategy)
 	return NULL;
 }
 
-/* Below a strategy's feature level, other members could not apply its plan. */
+/*
+ * Return whether the cluster's feature level is high enough for all members to
+ * apply a plan that uses this strategy.
+ */
 static bool
 is_supported(const struct planner_case *asked,
     const struct strategy *strategy)
@@ -145,7 +155,7 @@ is_supported(const struct planner_case *asked,
 	    model_meta(asked->model)->feature_level;
 }
 
-/* Return why the strategy, the fault's remedy i, is excluded, or NULL. */
+/* Return why the fault's i-th strategy is excluded, or NULL if it is not. */
 static const char *
 find_exclusion(const struct planner_case *asked,
     const struct strategy *strategy, size_t i, int64_t floor)
@@ -215,7 +225,10 @@ score_strategy(struct planner_arm *arm, struct draw *draw, bool steady)
 	double b = (double)arm->arm.b_milli / 1000;
 	double cost = fmax(1, (double)arm->arm.cost_slot_s);
 
-	/* Always sample, so that the other strategies' samples are stable. */
+	/*
+	 * Always draw a sample, so that the random sequence stays the same for
+	 * the other strategies.
+	 */
 	arm->success = draw_beta(draw, a, b);
 	if (steady || arm->risk.points > DRAW_RISK_MAX)
 		arm->success = a / (a + b);
@@ -256,7 +269,10 @@ planner_interrupts(const struct planner_case *asked,
 	    strategy_effect(strategy)->needs == STRATEGY_NEEDS_RESTART;
 }
 
-/* Explore only low-risk strategies that need no approval and cut nothing. */
+/*
+ * Return whether a strategy may be chosen at random. It must have a low risk,
+ * need no approval and interrupt no requests.
+ */
 static bool
 may_explore(const struct planner_case *asked, const struct planner_arm *arm)
 {
@@ -342,8 +358,8 @@ choose_strategy(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 /*
- * Count the attempts that guard G4 would count.  For an escalated fault, its
- * own plans count however old they are.
+ * Count the repair attempts as guard G4 does. For an escalated fault, include
+ * all of its own plans regardless of age.
  */
 static int64_t
 count_attempts(const struct planner_case *asked)
@@ -439,8 +455,8 @@ exclusion_of(const struct planner_arm *arm)
 }
 
 /*
- * List all strategies that are excluded for the same reason as strategy first.
- * Write nothing if an earlier strategy has already given that reason.
+ * List all strategies that are excluded for the same reason as the one at index
+ * "first". Write nothing if that reason has already been listed.
  */
 static size_t
 list_excluded(const struct planner_plan *plan, size_t first, char *text,

@@ -32,7 +32,10 @@
 #define PLANNER_WHY_MAX		4096
 /* A rejected strategy is not proposed again for this long. */
 #define PLANNER_REJECTED_MS	600000
-/* The wait after a withdrawn plan; it doubles up to PLANNER_REJECTED_MS. */
+/*
+ * Delay after a plan is withdrawn. It doubles with each withdrawal, up to
+ * PLANNER_REJECTED_MS.
+ */
 #define PLANNER_WITHDRAWN_MS	policy_time(10000)
 /*
  * Percentage of automatically handled faults for which an eligible strategy is
@@ -41,7 +44,10 @@
 #define PLANNER_HOLDOUT_PERCENT	5
 /* Attempts per hour, after which the fault is escalated to an operator. */
 #define PLANNER_TRIES_MAX	3
-/* Load time for a model of unknown size, and the slowest disk in bytes/s. */
+/*
+ * The load time assumed for a model of unknown size, and the lowest disk speed
+ * assumed, in bytes per second.
+ */
 #define PLANNER_LOAD_MS		300000
 #define PLANNER_LOAD_BYTES	50000000
 
@@ -71,7 +77,10 @@ struct planner_case {
 	int64_t			 now_ms;	/* cluster time */
 	const char		*seed;		/* the cluster's seed */
 	struct policy		 policy;
-	/* Why the configuration forbids each strategy_for(), or NULL. */
+	/*
+	 * For each strategy in strategy_for() order, the reason why the
+	 * configuration forbids it, or NULL.
+	 */
 	const char		*bars[PLANNER_ARMS_MAX];
 	/*
 	 * Models that the target has loaded, or had loaded before the fault.
@@ -81,7 +90,8 @@ struct planner_case {
 	size_t			 model_count;
 	struct planner_offer	 offers[PLANNER_OFFERS_MAX];
 	size_t			 offer_count;
-	struct planner_backend	 backend;	/* if the target is one */
+	/* set if the target is a backend */
+	struct planner_backend	 backend;
 	const char		*store;		/* model directory, or "" */
 	/* The node reports that cleaning the store would free nothing. */
 	bool			 store_clean;
@@ -94,8 +104,8 @@ struct planner_case {
 	bool			 again;
 	int64_t			 tries;	/* per step; 0 for the default */
 	/*
-	 * If fixed is set, these statistics replace those in the shared state.
-	 * Strategies that are not listed start from their priors.
+	 * If "fixed" is set, these statistics replace those in the shared
+	 * state. Strategies that are not listed start from their priors.
 	 */
 	const struct row_arm	*arms;
 	size_t			 arm_count;
@@ -127,7 +137,9 @@ struct planner_plan {
 	int64_t			 gain_slot_s;
 	int64_t			 priority_milli;
 	bool			 explores;	/* chosen at random */
-	/* Without a plan, the fault stays open and is not escalated. */
+	/*
+	 * If no plan is made, the fault stays open instead of being escalated.
+	 */
 	bool			 waits;
 	char			 text[PLAN_TEXT_MAX + 1];
 	char			 reason[513];
@@ -140,7 +152,7 @@ struct planner_plan {
  */
 int	planner_make(const struct planner_case *asked,
 	    struct planner_plan *plan);
-/* Build the plan.propose entry.  Its texts point into plan. */
+/* Build the plan.propose log entry. Its strings point into "plan". */
 int	planner_entry(const struct planner_case *asked,
 	    const struct planner_plan *plan, struct entry *entry);
 /* Return the fault's current priority, in thousandths of a point. */
@@ -153,7 +165,10 @@ bool	planner_ignores(int64_t class);
  */
 bool	planner_wants(const struct cluster_state *model,
 	    const struct row_fault *fault);
-/* Likewise, for a fault that was escalated because no plan was possible. */
+/*
+ * Like planner_wants(), but for a fault that was escalated because no plan was
+ * possible.
+ */
 bool	planner_wants_again(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
 

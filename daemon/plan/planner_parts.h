@@ -9,7 +9,10 @@ const struct row_arm *planner_learned(const struct planner_case *asked,
 /* Return why the strategy cannot treat this fault, or NULL if it can. */
 const char *planner_lacks(const struct planner_case *asked,
 	    enum strategy_number strategy);
-/* Likewise, but report only obstacles that a setting would remove. */
+/*
+ * Like planner_lacks(), but report only obstacles that a configuration change
+ * would remove.
+ */
 const char *planner_lacks_setting(const struct planner_case *asked,
 	    enum strategy_number strategy);
 /*

@@ -15,7 +15,10 @@ precondition_needs_proof(int64_t class)
 	return class == FAULT_BACKEND_CRASH || class == FAULT_BACKEND_STUCK;
 }
 
-/* Steps that reset or reboot a node follow a completed drain instead. */
+/*
+ * Return whether the step aborts running requests. GPU resets and reboots are
+ * not included, because they run only after the node has been drained.
+ */
 static bool
 kills_work(const struct row_step *step)
 {
@@ -37,7 +40,10 @@ precondition_of(const struct cluster_state *model, const struct row_plan *plan,
 {
 	if (plan_is_asked(plan) || step->undo_of != 0 || !kills_work(step))
 		return PRECONDITION_NONE;
-	/* An earlier step may have killed the process that was the proof. */
+	/*
+	 * An earlier step may have killed the hung process, after which the
+	 * hang can no longer be proven.
+	 */
 	return precondition_needs_proof(plan->class) &&
 	    !plan_has_disrupted(model, plan) ? PRECONDITION_HUNG :
 	    PRECONDITION_IDLE;
@@ -56,7 +62,7 @@ precondition_holds(enum precondition precondition, const char *operation,
 		str_copy(reason, size, evidence->doubt);
 		return false;
 	}
-	/* One hung model does not justify cutting the requests of others. */
+	/* One hung model does not justify aborting other models' requests. */
 	if (isnan(evidence->in_flight))
 		snprintf(reason, size, "cannot tell whether requests are in "
 		    "flight; use droverctl restart to restart the backend "

@@ -19,8 +19,9 @@
 #define PRECONDITION_FAILED	40
 
 /*
- * Both preconditions also require that the step cuts no request that could
- * still finish.  The numbers are sent between nodes.
+ * PRECONDITION_HUNG and PRECONDITION_IDLE both require that the step aborts no
+ * request that could still finish. The enum values are sent between nodes and
+ * must not change.
  */
 enum precondition {
 	PRECONDITION_NONE = 0,
@@ -31,7 +32,7 @@ enum precondition {
 /* What the backend's node observes just before the step. */
 struct precondition_evidence {
 	bool	proven;		/* the backend or the model is dead or hung */
-	char	doubt[192];	/* otherwise, why there is no proof */
+	char	doubt[192];	/* why "proven" is false */
 	double	in_flight;	/* requests that could finish; NaN if unknown */
 };
 

@@ -262,7 +262,10 @@ apply_verdict(struct simulation *simulation)
 	return reply_is_done(apply_as_system(simulation, &entry));
 }
 
-/* Returns an enum simulate_end, or -EAGAIN to continue. */
+/*
+ * Advance a proposed plan. Returns an enum simulate_end, or -EAGAIN if the
+ * simulation should continue.
+ */
 static int
 advance_proposed(struct simulation *simulation,
     const struct row_plan *plan)

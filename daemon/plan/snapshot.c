@@ -132,7 +132,10 @@ offers_write(const struct planner_case *asked)
 	return offers;
 }
 
-/* Key by name, because another version may order its remedies differently. */
+/*
+ * Encode the reasons why strategies are forbidden. They are keyed by strategy
+ * name, because another version may order the strategies differently.
+ */
 static json_t *
 bars_write(const struct planner_case *asked)
 {
@@ -252,7 +255,7 @@ policy_read(const json_t *value)
 		.allow = json_get_text(value, "allow") };
 }
 
-/* Older snapshots have no offers. */
+/* Read the list of alternative backends, which older snapshots lack. */
 static void
 offers_read(struct planner_case *asked, const json_t *offers)
 {
@@ -271,7 +274,7 @@ offers_read(struct planner_case *asked, const json_t *offers)
 	}
 }
 
-/* Older snapshots have no backend. */
+/* Read the backend's description, which older snapshots lack. */
 static struct planner_backend
 backend_read(const json_t *value)
 {
@@ -328,7 +331,10 @@ bars_read(struct planner_case *asked, const json_t *bars)
 		asked->bars[i] = json_get_string(bars, strategy->name);
 }
 
-/* Older snapshots have no feature level, so it excluded no strategy. */
+/*
+ * Read the feature level. Older snapshots have none, so assume the current
+ * level, which excludes no strategy.
+ */
 static void
 level_read(struct cluster_state *model, const json_t *value)
 {

@@ -10,7 +10,10 @@
 /* Standard deviations above which a failure count is significant. */
 #define FAILURES_SIGMAS	2
 
-/* The measure of a window that is compared; see log_ratio() for capacity. */
+/*
+ * A function that returns the value to compare for one window. See log_ratio()
+ * for the meaning of "capacity".
+ */
 typedef double trial_measure(const struct trial_window *window,
 	    double capacity);
 
@@ -66,9 +69,10 @@ capacity_of_peers(const struct trial_windows *windows)
 }
 
 /*
- * If capacity is 0, compare tokens per second of request time.  Otherwise
- * compare throughput.  In a window without a queue, the peers could have done
- * more, so use their capacity; work that was only taken from them is no gain.
+ * Return the log of the ratio of the backend's performance to its peers'. If
+ * "capacity" is 0, the measure is tokens per second of request time; otherwise
+ * it is throughput. In a window without a queue, the peers' capacity replaces
+ * their throughput, so that merely taking work from them is not a gain.
  */
 static double
 log_ratio(const struct trial_window *window, double capacity)
@@ -220,7 +224,10 @@ trial_judge_pool(const struct trial_windows *before,
 
 	if (own.outcome != TRIAL_BETTER)
 		return own;
-	/* A slower pool may only reflect the load, so it is not harm. */
+	/*
+	 * The pool may be slower only because of the load, so do not blame the
+	 * change.
+	 */
 	if (all.outcome == TRIAL_SLOWER)
 		all.outcome = TRIAL_NO_BETTER;
 	all.queued = false;

@@ -51,7 +51,8 @@ enum trial_outcome {
 	TRIAL_BETTER,
 	TRIAL_NO_BETTER,	/* no significant gain */
 	TRIAL_SLOWER,
-	TRIAL_FAILS /* more failures than before and than its peers */
+	/* failure rate is above both its previous rate and its peers' */
+	TRIAL_FAILS
 };
 
 struct trial_result {
@@ -65,7 +66,10 @@ void	trial_add(struct trial_windows *windows,
 	    const struct trial_window *window);
 /* Return whether requests were queued in most of the windows. */
 bool	trial_is_queued(const struct trial_windows *windows);
-/* Return the backend's mean number of requests in flight.  Needs one window. */
+/*
+ * Return the backend's mean number of requests in flight. There must be at
+ * least one window.
+ */
 double	trial_in_flight(const struct trial_windows *windows);
 struct trial_result trial_judge(const struct trial_windows *before,
 	    const struct trial_windows *after);

@@ -16,7 +16,9 @@ has_failed(const struct tuning_case *asked, const struct knob_setting *setting)
 	return false;
 }
 
-/* Requests can also queue inside a server that does not report its slots. */
+/*
+ * Return whether requests are queued, either in a router or inside the server.
+ */
 static bool
 requests_wait(const struct tuning_case *asked)
 {
@@ -36,11 +38,11 @@ may_try(const struct tuning_case *asked, const struct knob_setting *setting)
 	    (knobs[knob].way == KNOB_WAY_QUEUE && !requests_wait(asked)) ||
 	    (knobs[knob].way == KNOB_WAY_FREE && asked->queued))
 		return false;
-	/* Requests beyond the server's slots are better queued in a router. */
+	/* Excess requests should queue in a router, not in the server. */
 	if (knob == KNOB_LIMIT &&
 	    strtol(setting->value, NULL, 10) > asked->slots)
 		return false;
-	/* Threads beyond the number of processors stall the others. */
+	/* Using more threads than processors slows inference down. */
 	if (knob == KNOB_THREADS && order > 0 &&
 	    strtol(setting->value, NULL, 10) > asked->processors)
 		return false;

@@ -8,7 +8,10 @@
 
 #define TRIES	2
 
-/* Placement faults are exempt, because the placement code checks this. */
+/*
+ * Always returns false for placement faults, because the placement code has
+ * already checked that the backend can load models.
+ */
 bool
 strategy_has_fixed_models(const struct planner_case *asked)
 {
@@ -17,7 +20,6 @@ strategy_has_fixed_models(const struct planner_case *asked)
 	    !backend_traits(asked->backend.kind)->manages_models;
 }
 
-/* Killing a hung runner needs an effector that reports its repair support. */
 const char *
 strategy_check_unload(const struct planner_case *asked, bool stuck)
 {
@@ -105,8 +107,9 @@ strategy_add_undoable(const struct planner_case *asked,
 }
 
 /*
- * The runner of a hung backend may have to be killed.  An older effector would
- * treat the suffix that requests this as part of the model name.
+ * If the backend is hung, append PLAN_BY_FORCE to each model name, so that the
+ * effector may kill the runner. Omit the suffix for an older effector, which
+ * would treat it as part of the name.
  */
 void
 strategy_add_unloads(const struct planner_case *asked,

@@ -8,7 +8,8 @@
 bool	strategy_has_fixed_models(const struct planner_case *asked);
 /*
  * Return why the backend's models cannot be unloaded, or NULL if they can.
- * stuck means that a hung runner may have to be killed.
+ * "stuck" means that a hung runner may have to be killed, which older effectors
+ * cannot do.
  */
 const char *strategy_check_unload(const struct planner_case *asked, bool stuck);
 /*
@@ -23,7 +24,10 @@ const char *strategy_check_redundancy(const struct planner_case *asked);
 size_t	strategy_add_step(struct planner_plan *plan, enum step_phase phase,
 	    enum operation_number operation, const char *node,
 	    const char *target);
-/* Append a step that undoes step number of, with its target and argument. */
+/*
+ * Append a step that undoes the step with index "of", using the same target and
+ * argument.
+ */
 void	strategy_add_undo(struct planner_plan *plan,
 	    enum operation_number operation, size_t of);
 /* Append a step that acts on the fault's target, and return its number. */

@@ -38,7 +38,10 @@ check_failover(const struct planner_case *asked)
 	    "no model can or needs to be loaded elsewhere";
 }
 
-/* Only load the models, because the routers then redirect the traffic. */
+/*
+ * Add steps that load the models on other nodes. The routers then redirect the
+ * traffic automatically.
+ */
 static void
 build_failover(const struct planner_case *asked, struct planner_plan *plan)
 {

@@ -12,8 +12,9 @@ check_unload(const struct planner_case *asked)
 }
 
 /*
- * The backend is not quarantined, so that its other models stay in service.
- * The routers isolate a hung model until its engine is gone.
+ * Add steps that unload and reload the models. The backend is not quarantined,
+ * so that its other models stay in service. The routers isolate a hung model
+ * until its engine has exited.
  */
 static void
 add_reload(const struct planner_case *asked, struct planner_plan *plan)
@@ -27,7 +28,10 @@ add_reload(const struct planner_case *asked, struct planner_plan *plan)
 		    asked->models[i]);
 }
 
-/* Undo with a plain load, because the replica may not have been pinned. */
+/*
+ * Add a step that unloads a surplus replica. The undo step loads it without
+ * pinning it, because it may not have been pinned before.
+ */
 static void
 add_retirement(const struct planner_case *asked, struct planner_plan *plan)
 {

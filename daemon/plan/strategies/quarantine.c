@@ -1,7 +1,10 @@
 /* The strategy quarantine: send a backend no new requests. */
 #include "plan/strategies/common.h"
 
-/* Only an operator can end a quarantine, so another backend must serve. */
+/*
+ * Require another backend to serve the models, because a quarantine lasts until
+ * an operator ends it.
+ */
 static const char *
 check_quarantine(const struct planner_case *asked)
 {

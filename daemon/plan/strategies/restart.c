@@ -7,7 +7,10 @@
 #include "plan/strategies/common.h"
 #include "rules/plan_work.h"
 
-/* Check whether a repair of this fault has failed or was not wanted. */
+/*
+ * Return whether an earlier repair of this fault ended without success.
+ * Superseded and withdrawn plans do not count.
+ */
 static bool
 has_failed_repair(const struct planner_case *asked)
 {
@@ -27,7 +30,10 @@ has_failed_repair(const struct planner_case *asked)
 	return false;
 }
 
-/* Ending the hung engine spares the other models, so it is tried first. */
+/*
+ * Return whether to try unloading the hung model before a restart. Unloading
+ * does not affect the backend's other models.
+ */
 static bool
 prefers_unload(const struct planner_case *asked)
 {
@@ -83,8 +89,8 @@ name_models(const struct planner_case *asked, struct row_step *step)
 }
 
 /*
- * A backend that still makes progress finishes its requests before a restart.
- * An operator who requests a restart has seen how many it would cut.
+ * Return whether the restart must wait for running requests to finish. It does
+ * not wait if the backend is dead or hung, or if an operator requested it.
  */
 static bool
 must_settle(const struct planner_case *asked)
@@ -96,8 +102,9 @@ must_settle(const struct planner_case *asked)
 }
 
 /*
- * Quarantine the backend during the restart.  Release it as soon as the
- * effector has seen it generate, because the verdict needs real traffic.
+ * Add the steps of a restart. The backend is quarantined until the effector has
+ * seen it generate output. It is released before the repair is verified,
+ * because verification needs real traffic.
  */
 static void
 add_restart(const struct planner_case *asked, struct planner_plan *plan,
