@@ -47,7 +47,10 @@ backend_kind_published(enum drover_backend_kind kind)
 	    kind;
 }
 
-/* The choices are generated in the order of the kinds, after "auto". */
+/*
+ * The setting's choices have the same values as the kinds, and "auto"
+ * corresponds to UNKNOWN.
+ */
 enum drover_backend_kind
 backend_kind(enum config_backends_kind setting)
 {

@@ -26,8 +26,8 @@ struct backend_traits {
 	/* The server has llama.cpp's own API, and can continue any response. */
 	bool				llama_api;
 	/*
-	 * Only the server's own node tells it apart from the kind "openai";
-	 * see backend_kind_published().
+	 * Other nodes see this server as the kind "openai"; see
+	 * backend_kind_published().
 	 */
 	bool				generic;
 	/*
@@ -55,15 +55,23 @@ struct backend_traits {
 	 * model.  The driver reads which of the listed models are loaded.
 	 */
 	bool				swaps_models;
-	/* The server may list models that are not loaded, without saying so. */
+	/*
+	 * The server's model list may include unloaded models without marking
+	 * them as such.
+	 */
 	bool				hides_states;
-	/* It may serve models that it does not list, and rejects others. */
+	/*
+	 * The server may serve models that it does not list. It rejects
+	 * requests for models that it does not have.
+	 */
 	bool				hides_models;
-	/* Its progress counters advance while it processes a prompt. */
+	/* The server's progress counters advance during prompt processing. */
 	bool				steps_in_prompt;
-	/* It accepts the options of llama-server, including --rpc. */
+	/* The server accepts llama-server's options, including --rpc. */
 	bool				llama_options;
-	/* It is tuned through the environment variables in knobs.def. */
+	/*
+	 * The server is tuned through the environment variables in knobs.def.
+	 */
 	bool				tuned_by_variables;
 	uint16_t			port;		/* default, or 0 */
 };
@@ -81,10 +89,13 @@ enum drover_backend_kind backend_kind_of_name(const char *name);
 enum drover_backend_kind backend_kind_published(enum drover_backend_kind kind);
 /* Convert a backends[].kind setting.  Returns UNKNOWN for "auto". */
 enum drover_backend_kind backend_kind(enum config_backends_kind setting);
-/* Likewise, but a hosted API is always a plain OpenAI-compatible server. */
+/*
+ * Return a backend's configured kind. A hosted API is always treated as a plain
+ * OpenAI-compatible server.
+ */
 enum drover_backend_kind backend_kind_configured(
 	    const struct config_backend_entry *backend);
-/* Return the traits of the configured kind.  "auto" has none set. */
+/* Return the traits of the configured kind. For "auto", no traits are set. */
 const struct backend_traits *backend_traits_configured(
 	    const struct config_backend_entry *backend);
 

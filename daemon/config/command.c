@@ -7,7 +7,10 @@
 #include "config/config.h"
 #include "config/idle.h"
 
-/* Build BASE/MIDDLEdrover/drover.conf and return true if that file exists. */
+/*
+ * Build the path of drover/drover.conf under the directory "base" and its
+ * subdirectory "middle". Returns true if the file exists.
+ */
 static bool
 find_in(char path[CONFIG_PATH_BYTES], const char *base, const char *middle)
 {

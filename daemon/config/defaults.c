@@ -6,7 +6,10 @@
 #include "config/defaults.h"
 #include "config/value.h"
 
-/* A default outside its own limits is a bug in config.def, hence the assert. */
+/*
+ * Store a parameter's default value in "field". An invalid default is a bug in
+ * config.def and fails an assertion.
+ */
 static int
 set_default(const struct config_parameter *parameter, void *field)
 {

@@ -48,7 +48,7 @@ compare(struct difference_report *report,
 		write_side(parameter, from, change.old_text);
 	if (to != NULL)
 		write_side(parameter, to, change.new_text);
-	/* An added or removed item has many empty members. */
+	/* Skip the empty members of an added or removed item. */
 	if (change.old_text[0] == '\0' && change.new_text[0] == '\0')
 		return;
 	report->count++;
@@ -161,7 +161,7 @@ config_is_changed(const struct config *config, const char *path)
 }
 
 /*
- * Swap a list if it can change on reload.  The flag of its first member
+ * Swap a list if it can change on reload. The "live" flag of its first member
  * applies to the whole list.
  */
 static void

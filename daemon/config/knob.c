@@ -222,8 +222,9 @@ append(char command[KNOB_COMMAND_BYTES], const char *format, ...)
 }
 
 /*
- * With an explicit slot count, llama-server divides its context among the
- * slots unless --kv-unified is given.
+ * Add the context size to the command. With an explicit slot count,
+ * llama-server divides its context among the slots unless --kv-unified is
+ * given.
  */
 static void
 add_context(const struct config_backend_entry *backend,
@@ -266,7 +267,10 @@ set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
 		    at + strcspn(at, BETWEEN_WORDS));
 }
 
-/* Without flash attention, Ollama warns and keeps the default KV cache type. */
+/*
+ * Enable flash attention if a non-default KV cache type is selected, because
+ * Ollama otherwise ignores that type.
+ */
 static void
 add_flash_attention(const struct knob_values *values,
     char command[KNOB_COMMAND_BYTES])

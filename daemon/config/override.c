@@ -98,10 +98,7 @@ refuse_unknown(struct overlay *overlay, size_t index)
 		*end = '.';
 		word = end + 1;
 	}
-	/*
-	 * A parameter has no keys below it, so report the whole rest of the
-	 * path.
-	 */
+	/* A parameter has no subkeys, so report the entire remaining path. */
 	if (end != NULL && config_parameter_find(path) >= 0)
 		*end = '.';
 	if (config_section_find(path) >= 0)

@@ -187,7 +187,10 @@ check_users(const struct config *config, const struct origin *origin,
 	}
 }
 
-/* Outside strict mode, check only api.listen, as earlier releases did. */
+/*
+ * Validate the listen addresses. Outside strict mode, only api.listen is
+ * checked, for compatibility with earlier releases.
+ */
 static void
 check_listen(const struct config *config, const struct origin *origin,
     struct complaints *complaints)

@@ -2,7 +2,7 @@
 
 #include "config/schema.h"
 
-/* Values for the live and shared fields. */
+/* Initializers for the "live" and "shared" fields of a parameter. */
 #define CHANGE_LIVE	true, true
 #define CHANGE_HERE	true, false
 #define CHANGE_RESTART	false, false

@@ -102,7 +102,10 @@ span_ipv6(const char *text, size_t length)
 	return inet_pton(AF_INET6, bare, address) == 1 ? inside + 2 : 0;
 }
 
-/* User info, queries and fragments are rejected, as they may hold secrets. */
+/*
+ * Validate a URL. Credentials, queries and fragments are rejected, because they
+ * may contain secrets.
+ */
 const char *
 text_check_endpoint(const char *text, size_t length)
 {

@@ -71,7 +71,7 @@ consider_section(struct name_search *search, const char *section)
 		consider(search, config_lists[i].name);
 }
 
-/* Return the section that has this key, or NULL unless exactly one does. */
+/* Return the only section that has this key, or NULL if none or several do. */
 static const char *
 find_section_of(const char *key)
 {

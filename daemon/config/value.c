@@ -180,7 +180,10 @@ read_text(const struct config_parameter *parameter,
 	return 0;
 }
 
-/* A no-break space looks like a space, so it gets its own error message. */
+/*
+ * Detect a no-break space, which needs its own error message because it looks
+ * like an ordinary space.
+ */
 static bool
 has_hard_blank(const struct config_parameter *parameter,
     const struct value_source *source)
