@@ -69,7 +69,7 @@ deliver_records(struct recorder_connection *connection)
 	memmove(connection->bytes, connection->bytes + done,
 	    connection->used - done);
 	connection->used -= done;
-	/* Free a large buffer, since only schemas and KEYs need one. */
+	/* Free a large buffer, because only schema and KEY records need one. */
 	if (connection->used == 0 && connection->room > READ_BYTES) {
 		free(connection->bytes);
 		connection->bytes = NULL;

@@ -33,7 +33,10 @@ report_series_error(void *context, int error, const char *file,
 	history->told(history->context, error, text);
 }
 
-/* Replay the steps that the previous recorder had not written to the series. */
+/*
+ * Replay the flight log steps that the previous recorder process had not
+ * written to the time series.
+ */
 static void
 catch_up(struct history *history, const char *flight)
 {

@@ -1,6 +1,7 @@
 /*
- * The recorder's time series.  They are caught up from the flight log at
- * startup and then fed each new image.  Errors are reported to the core.
+ * The recorder's time series. At startup, missing data is replayed from the
+ * flight log; after that, each new sample is added as it arrives. Errors are
+ * reported to the core.
  */
 #ifndef DROVER_RECORDER_HISTORY_H
 #define DROVER_RECORDER_HISTORY_H

@@ -27,7 +27,10 @@
 #include "store/recorder_message.h"
 #include "text/utc.h"
 
-/* Each corruption check reads one flight log file, of at most 16 MiB. */
+/*
+ * Delay before the first corruption check, and the interval between checks.
+ * Each check reads one flight log file of at most 16 MiB.
+ */
 #define CHECK_FIRST_MS	5000
 #define CHECK_MS	60000
 
@@ -44,9 +47,10 @@ struct recorder {
 	struct history			*history;	/* NULL if disabled */
 	struct exporter_process		 exporter;
 	int				 told;	/* last error reported */
-	/* TOLD and TELEMETRY reports that are waiting for a core. */
+	/* TOLD and TELEMETRY reports, queued until the core connects. */
 	struct recorder_answer		 news, telemetry;
-	uint64_t			 missed; /* records lost to the error */
+	/* records lost during that error */
+	uint64_t			 missed;
 };
 
 static void
@@ -69,7 +73,10 @@ send_report(struct recorder *recorder, struct recorder_answer *news)
 	news->kind = 0;
 }
 
-/* Report to the core, which raises an event.  Queue it if none is connected. */
+/*
+ * Send a report to the core, which raises an event. If the core is not
+ * connected, queue the report.
+ */
 static void
 queue_report(struct recorder *recorder, struct recorder_answer *news,
     enum recorder_answer_kind kind, int error, const char *text)
@@ -158,7 +165,9 @@ on_record(void *context, struct recorder_connection *connection,
 		recorder_conn_reply(connection, &answer);
 		return;
 	}
-	/* The latest connection to send a record is the live core. */
+	/*
+	 * The connection that last sent a record belongs to the running core.
+	 */
 	recorder->core = connection;
 	if (record->kind == FLIGHT_SCHEMA)
 		report_result(recorder, "schema",
@@ -302,7 +311,10 @@ link_beside_segments(const struct recorder *recorder, const char *name)
 		log_warnx("%s: %s", path, strerror(errno));
 }
 
-/* The socket is group-writable, so segment readers can request a flush. */
+/*
+ * Create the listening socket. It is group-writable, so that segment readers
+ * can request a flush.
+ */
 static int
 open_server(struct recorder *recorder)
 {

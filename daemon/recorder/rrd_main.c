@@ -12,7 +12,7 @@
 #include "store/series_rrd.h"
 
 /*
- * Run one request, whose path and arguments are in text, and send the result.
+ * Run one request, whose path and arguments are in "text", and send the result.
  * Returns false if the request is malformed or the write fails.
  */
 static bool

@@ -14,8 +14,9 @@
 #include "store/series_rrd.h"
 
 /*
- * If the helper is needed again within this time, keep it until it has been
- * idle for that long.  In a large cluster, files are due all the time.
+ * Idle timeout of the helper process. It applies only if the helper was
+ * restarted within this time of its last use, as happens in large clusters.
+ * Otherwise the helper is stopped after each batch.
  */
 #define OFTEN_MS	30000
 
@@ -109,7 +110,10 @@ describe_exit(int status, char complaint[SERIES_COMPLAINT_BYTES])
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
 		    " was killed by signal %d", WTERMSIG(status));
 	else
-		/* For status 127, the dynamic linker has logged the library. */
+		/*
+		 * Status 127 comes from the dynamic linker, which has logged
+		 * the name of the missing library.
+		 */
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
 		    " exited with status %d%s", WEXITSTATUS(status),
 		    WEXITSTATUS(status) == 127 ?
