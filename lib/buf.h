@@ -14,8 +14,8 @@
 #include "lib/vec.h"
 
 /*
- * For a fixed buffer, set text and room.  For a growing one, set only grows,
- * and free text afterwards.
+ * For a fixed buffer, set "text" and "room". For a growing buffer, set only
+ * "grows", and free "text" afterwards.
  */
 struct buf {
 	char	*text;		/* not NUL-terminated */
@@ -57,7 +57,7 @@ buf_number(struct buf *buf, uint64_t number)
 	buf_add(buf, digits + at, sizeof(digits) - at);
 }
 
-/* Append a number as exactly that many hexadecimal digits. */
+/* Append a number in hexadecimal, using a fixed number of digits. */
 static inline void
 buf_hex(struct buf *buf, uint64_t number, unsigned int digits)
 {

@@ -189,8 +189,8 @@ rename_with(const char *path, const char *to, const char *ending)
 }
 
 /*
- * Rename the database last, so that an interrupted attempt is resumed under
- * the same name.
+ * Rename the main database file last, so that a retry after an interruption
+ * chooses the same new name.
  */
 int
 file_set_aside_database(const char *path, const char *ending, char *aside)

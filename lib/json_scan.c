@@ -11,9 +11,9 @@
 #define IMAGE_BYTES_MIN		4096
 #define IMAGE_LOOK_BYTES	256
 #define IMAGE_LOOK_LINES	5
-/* An image costs about 1000 tokens, the same as this much text. */
+/* The text size that an image counts as. Both cost about 1000 tokens. */
 #define IMAGE_TEXT_BYTES	4096
-/* An escaped character in a name takes six bytes. */
+/* Size of the buffer for decoding a member name that contains escapes. */
 #define NAME_BYTES_MAX		32
 
 static void
@@ -340,8 +340,8 @@ find_name(struct json_part key, const char *const *names, size_t count)
 		name = text;
 	}
 	/*
-	 * All names start with a lowercase letter, so the first byte can be
-	 * folded with one bit.  The key may contain NUL.
+	 * All names start with a lowercase letter, so setting one bit is enough
+	 * to compare the first byte without case. The key may contain NUL.
 	 */
 	for (i = 0; i < count; i++)
 		if ((name[0] | ' ') == names[i][0] &&

@@ -19,7 +19,7 @@ struct json_part {
 	size_t		 length;
 };
 
-/* Replaces old with text, or inserts text if old is empty. */
+/* An edit that replaces "old" with "text", or inserts if "old" is empty. */
 struct json_patch {
 	struct json_part	 old;
 	const char		*text;		/* NULL for no change */
@@ -31,13 +31,16 @@ struct json_scan {
 	char		 close;		/* "}" or "]" */
 	bool		 begun;
 	/*
-	 * The size of the strings scanned so far.  An image counts only as much
-	 * as the text with the same token cost.
+	 * Total size of the strings scanned so far, for estimating the token
+	 * count. Each base64 image counts as a fixed size.
 	 */
 	uint64_t	 text_bytes;
 };
 
-/* open is '{' or '['.  Returns -EBADMSG if json does not start with it. */
+/*
+ * Start scanning an object or array; "open" is '{' or '['. Returns -EBADMSG if
+ * "json" does not start with that character.
+ */
 int	json_scan_begin(struct json_scan *scan, struct json_part json,
 	    char open);
 /*
@@ -46,7 +49,7 @@ int	json_scan_begin(struct json_scan *scan, struct json_part json,
  */
 int	json_scan_next(struct json_scan *scan, struct json_part *key,
 	    struct json_part *value);
-/* After the end, check that only white space follows. */
+/* After the last member, check that only white space remains in the input. */
 bool	json_scan_alone(const struct json_scan *scan);
 
 /*
@@ -56,7 +59,7 @@ bool	json_scan_alone(const struct json_scan *scan);
 ssize_t	json_part_text(struct json_part part, char *to, size_t size);
 /* Check whether a value is null or absent. */
 bool	json_part_none(struct json_part part);
-/* Check for an empty object or array, as selected by open. */
+/* Check for an empty object (if "open" is '{') or array (if it is '['). */
 bool	json_part_empty(struct json_part part, char open);
 /* Return the insertion point before the first member of an object. */
 struct json_part json_part_inside(struct json_part object);

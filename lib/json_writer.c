@@ -104,8 +104,8 @@ json_writer_real(struct json_writer *text, double value)
 }
 
 /*
- * Tests on eight bytes at a time.  ANY_BELOW is nonzero if any byte of the
- * word is less than the given value.
+ * Macros that test eight bytes at a time. ANY_BELOW is nonzero if any byte of
+ * the word is less than the given value.
  */
 #define EACH(byte)		(UINT64_C(0x0101010101010101) * (byte))
 #define ANY_BELOW(word, byte)	(((word) - EACH(byte)) & ~(word) & EACH(0x80))

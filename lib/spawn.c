@@ -41,7 +41,10 @@ redirect(int fds[3])
 	return 0;
 }
 
-/* The parent's handlers must not run in the child once signals are allowed. */
+/*
+ * Reset the signal handlers, so that the parent's handlers cannot run in the
+ * child once signals are unblocked.
+ */
 static void
 reset_signals(const struct spawn_options *options, sigset_t *mask)
 {
@@ -58,7 +61,10 @@ reset_signals(const struct spawn_options *options, sigset_t *mask)
 	sigprocmask(SIG_SETMASK, mask, NULL);
 }
 
-/* Returns only on failure, with a negative errno. */
+/*
+ * Set up the child and execute the program. Returns a negative errno on
+ * failure, and does not return on success.
+ */
 static int
 run_child(const struct spawn_options *options, int fds[3], pid_t parent)
 {
@@ -87,7 +93,10 @@ spawn_program(const struct spawn_options *options, int in, int out, int err)
 	pid_t parent = getpid(), pid;
 	sigset_t all, mask;
 
-	/* The child sends its error here.  A successful exec() closes it. */
+	/*
+	 * The child reports errors through this pipe, which is closed by a
+	 * successful exec().
+	 */
 	if (pipe2(report, O_CLOEXEC) != 0)
 		return -errno;
 	sigfillset(&all);

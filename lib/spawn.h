@@ -12,7 +12,10 @@
 #define SPAWN_INHERIT	(-1)
 #define SPAWN_NULL	(-2)	/* /dev/null */
 
-/* Whatever is left at zero is inherited, as by fork() and exec(). */
+/*
+ * Options for the child. Attributes whose fields are zero are inherited from
+ * the parent.
+ */
 struct spawn_options {
 	const char	*file;		/* default: argv[0]; searched in PATH */
 	char *const	*argv;

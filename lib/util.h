@@ -13,7 +13,7 @@
 #define MAX(a, b)		((a) > (b) ? (a) : (b))
 #endif
 
-/* Return the structure of which "pointer" is the given member. */
+/* Given a pointer to a member, return the structure that contains it. */
 #define container_of(pointer, type, member) \
 	((type *)(void *)((char *)(pointer) - offsetof(type, member)))
 
