@@ -24,8 +24,9 @@ backend_model_init(struct backend_model *model,
 }
 
 /*
- * SGLang lists a LoRA adapter by its own name, but applies it only to requests
- * for "BASE:ADAPTER".  It ignores the base, which is cut to fit the table.
+ * Set the request name of a LoRA adapter. SGLang lists an adapter by its own
+ * name, but applies it only to requests for "BASE:ADAPTER". SGLang ignores the
+ * BASE part, so it can be truncated to fit.
  */
 static void
 name_adapter(struct backend_model *model, const json_t *entry)
@@ -232,7 +233,7 @@ model_list_forget_state(struct model_list *list)
 		model->state = DROVER_MODEL_STATE_UNKNOWN;
 		model->memory_bytes = NAN;
 		model->memory_gpu_bytes = NAN;
-		/* The server may return with other settings. */
+		/* The server may restart with different settings. */
 		model->context_tokens = model->context_last = NAN;
 		model->expires_ns = 0;
 	}

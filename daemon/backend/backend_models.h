@@ -21,7 +21,7 @@
 
 struct backend_model {
 	char			name[MODEL_NAME_BYTES];
-	/* The name to use in requests, or "" if that is "name". */
+	/* The name to use in requests, or "" if it is the same as "name". */
 	char			id[MODEL_ID_BYTES];
 	char			aliases[256];	/* separated by commas */
 	char			digest[24];
@@ -33,9 +33,13 @@ struct backend_model {
 	double			memory_bytes;
 	double			memory_gpu_bytes;
 	double			context_tokens;	/* while loaded */
-	double			context_last;	/* when it was last loaded */
+	/* The context size that the model had when it was last loaded. */
+	double			context_last;
 	double			context_limit;	/* as configured or trained */
-	/* Masks of enum model_capability.  A bit in neither is unknown. */
+	/*
+	 * Masks of enum model_capability. A capability that is in neither mask
+	 * is unknown.
+	 */
 	unsigned int		supports, lacks;
 	/* The details have been requested; see collect/model_details.h. */
 	bool			described;

@@ -212,7 +212,7 @@ ollama_is_genuine_list(const char *body, size_t length)
 	return genuine;
 }
 
-/* Add up the digests of the files that a Modelfile names, in any order. */
+/* Return an order-independent checksum of the blob digests in a Modelfile. */
 static uint64_t
 sum_blobs(const char *line)
 {

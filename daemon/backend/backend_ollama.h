@@ -16,8 +16,9 @@ int	ollama_parse_tags(const char *body, size_t length,
 int	ollama_parse_ps(const char *body, size_t length,
 	    struct model_list *loaded);
 /*
- * Set a model's weights, capabilities and context limit from POST /api/show.
- * If that names no files, the digest stands for the weights.
+ * Set a model's weights, capabilities and context limit from the response to
+ * POST /api/show. If the response names no files, the model's digest is used to
+ * identify the weights.
  */
 void	ollama_parse_show(const char *body, size_t length,
 	    struct backend_model *model);
@@ -29,8 +30,8 @@ void	ollama_parse_show(const char *body, size_t length,
 int64_t	ollama_parse_time(const char *text);
 
 /*
- * Return true if the body of /api/ps or /api/tags is a list of models that
- * describes the server.  KoboldCpp sends invented names, sizes and digests.
+ * Return true if the body of /api/ps or /api/tags is a real model list.
+ * KoboldCpp emulates these endpoints with placeholder names, sizes and digests.
  */
 bool	ollama_is_genuine_list(const char *body, size_t length);
 

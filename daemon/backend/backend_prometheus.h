@@ -19,8 +19,8 @@ struct server_metrics {
 	double	preemptions_total;
 	double	awake;			/* 0 while the server sleeps */
 	/*
-	 * Live token counts, for servers whose first two counters above advance
-	 * only when a request ends.
+	 * Live token counts, for servers that update their regular token
+	 * counters only when a request ends.
 	 */
 	double	live_predicted_total;
 	double	live_prompt_total;
@@ -29,7 +29,10 @@ struct server_metrics {
 };
 
 struct metric_name {
-	/* A ':' also matches '_', which some server versions use instead. */
+	/*
+	 * Metric name. A ':' in it also matches '_', which some server versions
+	 * use instead.
+	 */
 	const char	*name;
 	const char	*label;		/* required label, or NULL */
 	/* Offset of the field in struct server_metrics. */

@@ -49,7 +49,7 @@ is_garbage(const struct clean *clean, const char *name,
 	    strncmp(name, BLOB_PREFIX, prefix) != 0)
 		return false;
 	digits = strspn(name + prefix, "0123456789abcdef");
-	/* A recently written blob may be about to get its manifest. */
+	/* Keep a recent blob, because its manifest may not be written yet. */
 	if (digits != BLOB_DIGITS || clean->now - status->st_mtime < PARTIAL_S)
 		return false;
 	name += prefix + digits;
