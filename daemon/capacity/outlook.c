@@ -68,8 +68,9 @@ add_demand(struct outlook_work *work)
 }
 
 /*
- * Find when the limit is reached.  A resource that is full now has reached it
- * without any forecast, but a momentary burst of demand does not count.
+ * Find the first hours at which the expected value and the upper bound reach
+ * the limit. Both are 0 for a resource that is already full. Demand metrics are
+ * judged only by their forecast, so that a brief burst is ignored.
  */
 static void
 find_limit(struct outlook_row *row)
@@ -130,7 +131,10 @@ keep_fullest(struct outlook_part *part, struct outlook_row *row)
 		free(row);
 }
 
-/* A node's usage is assumed to stay constant after its forecast ends. */
+/*
+ * Add one hour of a node's forecast to "sum". The node's usage is assumed to
+ * stay constant after its forecast ends.
+ */
 static void
 add_band(struct season_band *sum, const struct outlook_row *row,
     const struct season_band *bands, size_t hour)
@@ -406,7 +410,10 @@ outlook_free(struct outlook *outlook)
 	free(outlook);
 }
 
-/* Skip requests and tokens, which express the slot limit in other units. */
+/*
+ * Of the demand metrics, only slots are considered. The limits on requests and
+ * tokens are derived from the slot count, so they add no information.
+ */
 const struct outlook_row *
 outlook_first(const struct outlook *outlook)
 {
