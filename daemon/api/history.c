@@ -114,7 +114,9 @@ parse_query(const struct api_request *request, struct history_job *job,
 	job->query = (struct history_query){ job->directory, job->node,
 		job->object, job->metric, (int64_t)start, (int64_t)step,
 		(int)columns };
+	/* The node becomes a directory name, so it must not be a path. */
 	return start != 0 && start + step * columns <= TIME_MAX &&
+	    strchr(job->node, '/') == NULL && strcmp(job->node, "..") != 0 &&
 	    (local[0] == '\0' || strcmp(local, "yes") == 0);
 }
 

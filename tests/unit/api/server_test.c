@@ -130,6 +130,10 @@ error_responses_give_reason(void)
 		{ "GET /api/v1/nodes/%zz" TAIL, "400", "BAD_FIELD" },
 		{ "DELETE /api/v1/nodes" TAIL, "405",
 		    "Allow: GET, HEAD\r\n" },
+		{ "GET /api/v1/history?metric=load1&start=1&local=yes"
+		    "&node=../one" TAIL, "400", "BAD_FIELD" },
+		{ "GET /api/v1/history?metric=load1&start=1&local=yes"
+		    "&node=.." TAIL, "400", "BAD_FIELD" },
 		{ "GET /api/v1/nodes?x=1" TAIL, "400", "UNKNOWN_FIELD" },
 		{ "GET /api/v1/events?since" TAIL, "400", "UNKNOWN_FIELD" },
 		{ "GET /api/v1/events?since=1&since=2" TAIL, "400",
