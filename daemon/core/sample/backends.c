@@ -141,6 +141,10 @@ name_discovered(struct backend_entry *entry,
 		if (!default_url(kind, usual) ||
 		    strcmp(usual, status->url) != 0)
 			continue;
+		/* Keep the names from 0.4, to which history and holds refer. */
+		if (!backend_traits(kind)->generic)
+			traits = backend_traits(
+			    backend_kind_published(status->kind));
 		port = backend_traits(kind)->port;
 		snprintf(name, sizeof(name), "%s-%u", traits->name, port);
 		backend_watch_name(entry->watch,

@@ -27,6 +27,7 @@ has_names() {
 
 stand_in one vllm 8000 mistral
 stand_in two vllm 8080 llama sesame
+two=$last
 for server in 'lm-studio 1234' 'lemonade 13305' 'koboldcpp 5001'; do
 	start "${server% *}" python3 "$tests/helpers/desktop-server.py" \
 	    "${server% *}" "${server#* }" model
@@ -40,6 +41,7 @@ await 20 "the other program to listen" grep -q ^Serving "$work/other.log"
 began=$(date +%s)
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
+droverd=$last
 
 await 30 "five servers, one of which needs a key" has_names \
     'koboldcpp up, lemonade up, lm-studio up, vllm up, vllm-8080 error'
@@ -54,3 +56,13 @@ await 30 "a second discovery round" eval \
 at=$(sed -n 's/.*\[\(.*\)\] "GET \/api.*/\1/p' "$work/other.log" | sed -n 2p)
 after=$(($(date -d "${at//\// }" +%s) - began))
 [ "$after" -ge 8 ] || fail "the port was probed again after only $after s"
+
+# A llama-swap keeps the name under which 0.4 recorded its history.
+kill "$two" "$droverd"
+await 20 "the server on port 8080 to exit" gone "$two"
+await 20 "droverd to exit" gone "$droverd"
+stand_in swap llama-swap 8080 llama
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+    -s "$work/state"
+await 30 "llama-swap under its released name" has_names \
+    'koboldcpp up, lemonade up, lm-studio up, openai-8080 up, vllm up'
