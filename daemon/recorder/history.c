@@ -10,7 +10,10 @@
 #include "store/flight_reader.h"
 #include "store/series.h"
 
-/* Write the files of a typical node with a single start of drover-rrd. */
+/*
+ * Maximum number of additional series files to write whenever one must be
+ * written, so that a typical node needs only one run of drover-rrd.
+ */
 #define ALONG	16
 
 struct history {
