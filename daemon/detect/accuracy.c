@@ -4,7 +4,7 @@
 #include "lib/util.h"
 
 #define PPM		1000000
-/* Share of the weighted sums that is kept at each outcome, in thousandths. */
+/* Decay factor of the weighted sums per outcome, in thousandths. */
 #define KEPT_MILLI	980
 
 static void

@@ -21,7 +21,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A longer gap between samples means that the object was not monitored. */
+/* Maximum gap between samples for an object to count as monitored. */
 #define PREDICTION_GAP_MS	300000
 /* Delay between the end of the horizon and settling a prediction. */
 #define PREDICTION_GRACE_MS	60000
@@ -49,7 +49,8 @@ struct accuracy {
 	int64_t	voids;
 	int64_t	unforeseen;
 	int64_t	lead_ms;		/* total warning time of all hits */
-	int64_t	hits_milli;		/* weighted sums from here on */
+	/* The remaining sums are weighted to favour recent outcomes. */
+	int64_t	hits_milli;
 	int64_t	misses_milli;
 	int64_t	unforeseen_milli;
 	int64_t	brier_milli_ppm;

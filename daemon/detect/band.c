@@ -46,8 +46,8 @@ insert_value(struct band *band, float value)
 }
 
 /*
- * Compute the MAD.  Deviations grow outwards from the median on both sides, so
- * merge the two sides until half of the values have been passed.
+ * Compute the median absolute deviation. The deviations on each side of the
+ * median are already sorted, so merge the two sides up to the middle element.
  */
 static float
 deviation(const struct band *band)

@@ -43,8 +43,8 @@ double	band_score(const struct band *band, double value,
 	    double floor_share);
 
 /*
- * Score value against the values of count peers, and store their median.
- * Returns NaN if fewer than two are known.
+ * Score "value" against the values of "count" peers, and store their median.
+ * Returns NaN if fewer than two of the peers' values are known.
  */
 double	band_peer_score(double value, const double *peers, size_t count,
 	    double floor_share, double *median);

@@ -23,7 +23,10 @@ struct watched_trend {
 	struct latch			 latch;
 	struct foresee			 foresee;
 	const struct trend_rule		*rule;
-	/* Only the first trend of a class reports reaching the limit. */
+	/*
+	 * This is the first trend of its class, and so the one that reports
+	 * when the limit is reached.
+	 */
 	bool				 first;
 };
 
@@ -144,7 +147,7 @@ make_backend(struct detect *detect)
 	return 0;
 }
 
-/* Model faults that other modules detect. */
+/* Fault classes of models that are detected by other modules. */
 static const enum fault_class conditions[] = {
 	FAULT_MODEL_MISSING, FAULT_MODEL_COPIES, FAULT_MODEL_OFFGPU,
 	FAULT_MODEL_DAMAGED

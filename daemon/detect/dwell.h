@@ -35,8 +35,10 @@ struct dwell {
 	int64_t	back_ms;	/* when the condition disappeared */
 	int64_t	last_ms;	/* time of the last known verdict */
 	bool	active;		/* the condition has been raised */
-	bool	pending;	/* bad, but not yet raised */
-	bool	leaving;	/* good, but not yet cleared */
+	/* the condition is present, but not yet raised */
+	bool	pending;
+	/* the condition is absent, but not yet cleared */
+	bool	leaving;
 	bool	seen;
 };
 

@@ -6,7 +6,7 @@
 #define DETECT_NO_METRIC	SIZE_MAX
 /* Larger than any real measurement, and small enough to sum in a float. */
 #define VALUE_MAX		1e18
-/* A tick may be this much early. */
+/* Tolerance for a tick that arrives early. */
 #define TICK_SLACK_MS		500
 #define USUAL_S			3600.0
 /*
@@ -16,14 +16,17 @@
 #define SETTLED_S		300.0
 #define SURGE			2.0
 #define SURGE_OF_TIMES		1.6
-/* A signal that is missing for this long becomes unknown. */
+/* Time after which a missing signal is treated as unknown. */
 #define STALE_S			90.0
 /* Latency outliers are capped at this multiple of the short mean. */
 #define OUTLIER_TIMES		3
 #define LASTS_ABOVE		1.25
 #define FAILED_MS		10000
 #define RECOVERED_MS		60000
-/* Reaching the limit within 1/REACH_MAX of the horizon saturates a feature. */
+/*
+ * Cap on the rate of approach to a limit, as a multiple of the rate that would
+ * reach the limit in exactly one horizon.
+ */
 #define REACH_MAX		30.0
 #define RATIO_MAX		5.0	/* natural logarithm */
 /*
@@ -326,7 +329,10 @@ tick(struct features *features, int64_t passed_ms)
 	}
 	if (known)
 		features->known_ms += passed_ms;
-	/* The data leading up to one failure says nothing about the next. */
+	/*
+	 * Restart the averages after a failure, because earlier data does not
+	 * help to predict the next one.
+	 */
 	features->fresh = features->failed.active;
 }
 
@@ -478,7 +484,7 @@ headroom(const struct features *features)
 
 /*
  * Compute the slopes between consecutive parts of the history, oldest first.
- * A slope of 1 covers the remaining distance to the limit in one horizon.
+ * Slopes are scaled so that 1 means reaching the limit in one horizon.
  */
 static void
 history_slopes(const struct features *features, int scale,
@@ -512,8 +518,8 @@ history_feature(const struct features *features, int shape, int scale)
 }
 
 /*
- * The averages of a signal, with its floor from predictors.def added.  mean
- * and usual are NaN if the signal is unknown.
+ * The averages of a signal, with its floor from predictors.def added. "mean"
+ * and "usual" are NaN if the signal is unknown.
  */
 struct features_level {
 	double	mean[FEATURES_SCALES];

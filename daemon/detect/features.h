@@ -23,7 +23,7 @@
 #define FEATURES_SIGNALS_MAX	6	/* per predictor */
 #define FEATURES_SCALES		3
 #define FEATURES_POINTS		12
-/* A time to first token of this multiple of the baseline counts as slow. */
+/* Multiple of the baseline at which the time to first token counts as slow. */
 #define FEATURES_SLOW_TIMES	4
 
 enum predictor_number {
@@ -41,13 +41,16 @@ enum feature_number {
 /* The failure that a predictor predicts. */
 enum predictor_failure {
 	FAILURE_LIMIT,		/* the first signal is at the limit */
-	/* As above, or the device is thermally throttled. */
+	/*
+	 * The first signal is at the limit, or the device is thermally
+	 * throttled.
+	 */
 	FAILURE_HEAT,
 	FAILURE_LOST,		/* the driver has lost the GPU */
 	/* Requests are queued, and the first token is late or unknown. */
 	FAILURE_SLOW,
 	FAILURE_CARRIER,	/* the link is down */
-	FAILURE_SILENCE		/* no sample for longer than a gap */
+	FAILURE_SILENCE		/* no sample arrived within the gap timeout */
 };
 
 enum predictor_family {
@@ -63,22 +66,31 @@ enum feature_shape {
 	 * the distance left.
 	 */
 	SHAPE_CLIMB,
-	/* The lesser of CLIMB at this time scale and at the next one. */
+	/*
+	 * The lesser of the SHAPE_CLIMB values at this time scale and at the
+	 * next longer one.
+	 */
 	SHAPE_GOES_ON,
 	/* How far the latest slope is below the steepest slope. */
 	SHAPE_EASES,
 	/* How far the steepest slope exceeds the flattest slope. */
 	SHAPE_JUMPS,
-	/* The share covered of the distance from baseline to limit. */
+	/*
+	 * How far the signal has moved from its baseline towards the limit, as
+	 * a fraction.
+	 */
 	SHAPE_RISEN,
 	SHAPE_NEAR,
-	/* Like CLIMB, with the slope between two means and a 100 % limit. */
+	/*
+	 * Like SHAPE_CLIMB, but the slope is taken between two moving averages
+	 * and the limit is 100 %.
+	 */
 	SHAPE_HEADS,
 	/* The logarithm of the ratio of a mean to the baseline. */
 	SHAPE_ABOVE,
-	/* The lesser of the ABOVE values of two signals. */
+	/* The lesser of the SHAPE_ABOVE values of two signals. */
 	SHAPE_BOTH,
-	/* The ABOVE value of one signal minus that of the other. */
+	/* The difference between the SHAPE_ABOVE values of two signals. */
 	SHAPE_BEYOND,
 	/* The logarithm of the ratio of a mean to the next longer mean. */
 	SHAPE_GROWS,
@@ -88,8 +100,16 @@ enum feature_shape {
 	 * two signals has the lower share.
 	 */
 	SHAPE_LASTS,
-	SHAPE_INSTEAD,	/* LASTS, if the other signal is unknown */
-	SHAPE_ALONE,	/* ABOVE, if the other signal is unknown */
+	/*
+	 * The share of recent time that a signal spent above its baseline. It
+	 * is 0 unless the feature's second signal is unavailable.
+	 */
+	SHAPE_INSTEAD,
+	/*
+	 * Like SHAPE_ABOVE, but 0 unless the feature's second signal is
+	 * unavailable.
+	 */
+	SHAPE_ALONE,
 	/* The higher of two means, as a fraction of 100 %. */
 	SHAPE_SHARE
 };

@@ -5,7 +5,7 @@
 #include "detect/finding.h"
 #include "lib/util.h"
 
-/* With this many digits, hours still fit in 64 bits as nanoseconds. */
+/* Maximum digits in a duration, so that it fits in 64 bits as nanoseconds. */
 #define DURATION_DIGITS_MAX	5
 
 int64_t

@@ -58,7 +58,10 @@ age_record(struct foresee *foresee, int64_t at_ms)
 	foresee->turned *= kept;
 }
 
-/* Evaluate the open claim.  One that is evaluated too late is discarded. */
+/*
+ * Evaluate the trend's open internal prediction (claim). Discard it if the
+ * evaluation is too late.
+ */
 static void
 settle_claim(struct foresee *foresee, const struct trend_rule *rule,
     double value, double limit, int64_t at_ms)

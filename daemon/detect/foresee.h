@@ -31,7 +31,10 @@
 #define FORESEE_RECORD_MS	INT64_C(86400000)
 /* Minimum unadjusted probability at which a claim is opened. */
 #define FORESEE_CLAIM		0.9
-/* A claim fails if the value falls by this share of its distance to go. */
+/*
+ * A claim fails if the value falls by this fraction of its distance to the
+ * limit.
+ */
 #define FORESEE_FELL		0.1
 
 struct trend_rule {
@@ -74,7 +77,7 @@ struct foresee {
 const struct trend_rule *trend_rule_at(size_t i);
 
 void	foresee_init(struct foresee *foresee, const struct trend_rule *rule);
-/* Return the share of trends that continued, according to the record. */
+/* Return the fraction of past trends that continued towards the limit. */
 double	foresee_goes_on(const struct foresee *foresee);
 /*
  * Estimate when the fitted line reaches the limit.  The slope's confidence

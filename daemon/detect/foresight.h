@@ -11,11 +11,17 @@
 #include "detect/foresee.h"
 #include "detect/learner.h"
 
-/* At this "window" setting, the windows in trends.def apply unscaled. */
+/*
+ * The value of the "window" setting at which the windows in trends.def are used
+ * without scaling.
+ */
 #define FORESIGHT_WINDOW_MS	300000
 /* A model predicts only once it has this many windows of history. */
 #define FORESIGHT_WINDOWS	3
-/* At this "threshold" setting, its probabilities apply unscaled. */
+/*
+ * The value of the "threshold" setting at which the probabilities in trends.def
+ * are used without scaling.
+ */
 #define FORESIGHT_THRESHOLD	0.7
 
 /* The settings may change between rows. */

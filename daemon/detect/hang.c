@@ -8,7 +8,7 @@
 
 _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 
-/* Forget the accumulated wait once no request has waited for this long. */
+/* Reset the accumulated waiting time after this long without requests. */
 #define FORGET_MS		120000
 /* A failed probe counts as proof of a hang for this long. */
 #define PROOF_MS		60000
@@ -51,7 +51,7 @@ has_changed(double before, double now)
 }
 
 /*
- * Return true if the task holds the requests that bypass the router.  Their
+ * Return true if the task represents the requests that bypass the router. Their
  * model is unknown, and may even be a cloud model.
  */
 static bool
@@ -211,7 +211,10 @@ batch_allowance_ms(const struct hang_row *row)
 	return fmax(allowance_ms(row, BATCH_TOKENS), BATCH_MIN_MS);
 }
 
-/* A prompt that did not pass through the router may fill the whole context. */
+/*
+ * Return the time allowed for processing a task's prompt. If the prompt
+ * bypassed the router, its length is unknown and may be the full context size.
+ */
 static double
 prompt_allowance_ms(const struct hang *hang, const struct hang_task *task,
     const struct hang_row *row)
@@ -343,8 +346,9 @@ follow_task(const struct hang *hang, struct hang_history *history,
 }
 
 /*
- * One more request for a model whose runner hangs can make Ollama block its
- * other models too.
+ * Return true if a probe may be sent for this task. Avoid probing a busy model
+ * while others are loaded: if its runner is hung, another request can make
+ * Ollama block the other models too.
  */
 static bool
 can_probe(const struct hang_row *row, const struct hang_task *task)
@@ -419,7 +423,7 @@ judge_server(struct hang *hang, const struct sample_signs *signs)
 	return (struct hang_verdict){ .kind = HANG_NONE };
 }
 
-/* Remember which engines have to recover or exit for the verdict to end. */
+/* Mark the engines that must recover or exit before the hang is cleared. */
 static void
 mark_engines(struct hang *hang, const struct hang_task *task,
     const struct sample_signs *signs, bool working)
@@ -481,7 +485,7 @@ clear_verdict(struct hang *hang)
 {
 	size_t i;
 
-	/* Time spent stopped is no evidence against any one model. */
+	/* Do not blame any model for time that the server was stopped. */
 	for (i = 0; i < hang->task_count; i++)
 		if (hang->task[i].suspect || hang->found.kind == HANG_STOPPED) {
 			reset_lateness(&hang->task[i], hang->at_ms);

@@ -23,12 +23,20 @@
 
 #define HANG_STOPPED_MS		5000
 #define HANG_SILENT_MS		15000
-/* The limit instead if the server is busy or its processes are unknown. */
+/*
+ * Replaces HANG_SILENT_MS if the server is busy or its processes are unknown.
+ */
 #define HANG_SILENT_BUSY_MS	45000
 #define HANG_IDLE_MS		15000
-/* Time allowed without progress after the time for prompts has run out. */
+/*
+ * Additional time allowed without progress after the prompt processing
+ * allowance has been used up.
+ */
 #define HANG_LATE_MS		25000
-/* Request a probe after an engine is idle or a request overdue this long. */
+/*
+ * Request a probe once an engine has been idle, or a request has been overdue,
+ * for this long.
+ */
 #define HANG_PROBE_MS		10000
 /* Time allowed for work that drover cannot observe. */
 #define HANG_HIDDEN_MS		900000
@@ -85,7 +93,7 @@ enum hang_probe_result {
 /* The result of the most recent probe, and whether another can be sent. */
 struct hang_probe {
 	enum hang_probe_result	result;
-	/* The start of a failed probe, or the end of a good one. */
+	/* When the probe started if it failed, or ended if it succeeded. */
 	int64_t			at_ms;
 	uint64_t		model;
 	bool			possible;
@@ -132,7 +140,8 @@ struct hang_verdict {
 	bool		wants_probe;
 	uint64_t	probe_model;
 	uint64_t	model;		/* an affected model */
-	unsigned int	requests;	/* waiting when the hang was found */
+	/* Number of requests that were waiting when the hang was detected. */
+	unsigned int	requests;
 	double		value_s;	/* how long the symptom has lasted */
 	double		limit_s;
 };

@@ -5,7 +5,7 @@
 
 #define MIB		1048576.0
 /*
- * Growth in memory use or bytes read by this much shows that a model is
+ * Minimum growth in memory use or bytes read that indicates that a model is
  * loading or a batch has started.
  */
 #define MEMORY_BYTES	(4 * MIB)
@@ -53,7 +53,10 @@ is_loading(struct hang_tracked *tracked, const struct hang_engine *engine)
 	return memory || read;
 }
 
-/* Without an earlier sample to compare with, assume that the engine works. */
+/*
+ * Start tracking an engine afresh. With no earlier sample to compare against,
+ * assume that the engine is active.
+ */
 static void
 restart_tracking(struct hang_tracked *tracked, const struct hang_engine *engine)
 {

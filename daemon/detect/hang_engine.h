@@ -40,11 +40,14 @@ struct hang_engine {
 struct hang_processes {
 	const struct hang_engine	*engines;
 	size_t				 count;
-	/* The processes are the server, and do not merely hold its port. */
+	/*
+	 * The sampled processes are known to be the model server itself, and
+	 * not, for example, a proxy that listens on its port.
+	 */
 	bool				 identified;
-	/* The server runs on a GPU, or may do so. */
+	/* The server runs on a GPU, or this cannot be ruled out. */
 	bool				 on_gpu;
-	/* The GPU is busy, or may be. */
+	/* The GPU is busy, or this cannot be ruled out. */
 	bool				 gpu_works;
 };
 

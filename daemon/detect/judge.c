@@ -5,13 +5,19 @@
 #include "detect/judge.h"
 #include "detect/metric.h"
 
-/* Consecutive samples are correlated, so learn at most one per interval. */
+/*
+ * Minimum interval between samples that are added to the baseline, because
+ * consecutive samples are correlated.
+ */
 #define LEARN_MS		10000
-/* A deviation within this share of the median is never slow. */
+/* Minimum spread of the baseline, as a fraction of its median. */
 #define FLOOR_SHARE		0.05
 /* Assume that power saving leaves a GPU at least this share of its speed. */
 #define RESTING_SHARE_MIN	0.25
-/* The failure rate of backend.crash in thresholds.def. */
+/*
+ * Failure rate at which freed slots no longer count as progress. It matches the
+ * threshold of backend.crash in thresholds.def.
+ */
 #define JAMMED_PERCENT		60.0
 
 #define SURE_PPM		950000
@@ -254,8 +260,9 @@ hang_confidence(const struct hang_verdict *verdict, const struct hang_row *row)
 }
 
 /*
- * The absence of a hang is not enough for a good verdict, because a fault from
- * before the daemon's restart must stay open until the backend shows progress.
+ * Judge whether the backend is hung. A good verdict requires evidence of
+ * progress, so that a fault raised before the daemon restarted does not clear
+ * merely because no hang has been detected yet.
  */
 static void
 judge_stuck(struct judge *judge, const struct judge_row *row, int64_t gap_ms,

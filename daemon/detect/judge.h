@@ -115,7 +115,7 @@ struct judge {
 	int64_t			slow_ms;
 	bool			seen;
 	bool			slow;
-	/* The backend had requests when that was last known. */
+	/* The backend had requests when it last reported their number. */
 	bool			has_work;
 	/* The backend has been seen to make progress. */
 	bool			recovered;

@@ -5,7 +5,7 @@
 #define RATE		0.1
 /* Initial sum of squares, which limits the effect of the first outcomes. */
 #define SQUARES_LEAST	1.0
-/* Capping the sum keeps the learning rate above zero. */
+/* Cap on the sum of squares, which keeps the learning rate above zero. */
 #define SQUARES_MOST	400.0
 #define PULL		0.002
 #define LOSS_KEPT	0.99f

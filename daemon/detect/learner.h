@@ -19,8 +19,9 @@
 struct learner_weights {
 	float	odds[FEATURES];		/* log odds */
 	/*
-	 * Weights for the log of the time to failure, in horizons, and the
-	 * offsets of the 90 % interval at the time of the first prediction.
+	 * Weights that predict the log of the time to failure, measured in
+	 * horizons. "sooner" and "later" are the offsets of the 90 % interval
+	 * when a failure is first predicted.
 	 */
 	float	lead[FEATURES];
 	float	sooner[PREDICTORS];
@@ -33,7 +34,7 @@ extern const struct learner_weights learner_shipped;
 struct learner {
 	float	drift[FEATURES_MAX];	/* learned minus shipped */
 	float	squares[FEATURES_MAX];	/* sum of squared gradients */
-	/* Summed Brier scores, reduced to 99 % at each outcome. */
+	/* Sums of Brier scores, which decay by 1 % with each outcome. */
 	float	shipped_loss;
 	float	learned_loss;
 };

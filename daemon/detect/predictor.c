@@ -9,7 +9,7 @@
 /* Minimum share of the log odds for a feature to be named as a reason. */
 #define REASON_LEAST	0.3
 #define REASONS_MAX	3
-/* Below this probability, the predictor contradicts a trend. */
+/* Probability below which the predictor overrules a trend's prediction. */
 #define DOUBTED_BELOW	0.5
 /*
  * Memory and disk usage grow in steps, such as when a model is loaded, and a

@@ -8,7 +8,7 @@
 #include "detect/season_fit.h"
 #include "lib/util.h"
 
-#define TRIALS		21	/* backtest origins per day ahead */
+#define TRIALS		21	/* maximum number of backtests per lead time */
 #define TAIL		0.1	/* error quantile on each side of a band */
 /* A small number of backtests underestimates the spread; see widening(). */
 #define WIDEN_VALUE	1.0
@@ -21,13 +21,13 @@
 struct season_work {
 	struct season_past	past;
 	bool			positive;	/* no value was negative */
-	/* The highest actual and forecast hour of each backtest so far. */
+	/* The highest actual and forecast hourly values in each backtest. */
 	double			highest[SEASON_DAYS];
 	double			highest_said[SEASON_DAYS];
 	/* Excess of each daily peak over its forecast, in ascending order. */
 	double			excess[TRIALS];
 	size_t			excesses;
-	/* The highest forecast of each day ahead so far. */
+	/* The highest forecast value of each day that has been forecast. */
 	double			tops[SEASON_DAYS];
 	size_t			top_count;
 	/* One fit for each backtest origin. */
@@ -170,7 +170,10 @@ keep_excess(struct season_work *work, const double *peaks, size_t count)
 	work->excesses = count;
 }
 
-/* Return the probability that a daily peak is at most "excess" too high. */
+/*
+ * Return the probability that a daily peak exceeds its forecast by at most
+ * "excess".
+ */
 static double
 excess_cdf(const struct season_work *work, double excess)
 {
@@ -186,9 +189,9 @@ excess_cdf(const struct season_work *work, double excess)
 }
 
 /*
- * Return the median excess of the overall peak over the highest forecast,
- * assuming independent daily excesses.  Backtests of the whole period would
- * overlap, so that a single burst would affect most of them.
+ * Estimate by how much the peak of the whole period will exceed the highest
+ * forecast value. Returns the median of that amount, computed from the errors
+ * of single days, which are assumed to be independent.
  */
 static double
 median_excess(const struct season_work *work)
@@ -227,7 +230,10 @@ peak_errors(struct season_work *work, int hour, const struct season_lead *lead)
 	return errors;
 }
 
-/* Advance lead to this day.  Returns false if there is no backtest for it. */
+/*
+ * Update "lead" for the given day ahead. Returns false if that day has no
+ * backtest.
+ */
 static bool
 backtest_day(struct season_work *work, int day, struct season_lead *lead)
 {
@@ -290,7 +296,7 @@ keep_rising(struct season_band *peak, const struct season_band *before)
 	peak->high = fmax(peak->high, before->high);
 }
 
-/* Forecast the hours from gap to end after the last known value. */
+/* Forecast the hours from "gap" to "end", counted from the last known value. */
 static void
 look_ahead(struct season_work *work, size_t gap, size_t end,
     struct season_forecast *forecast)

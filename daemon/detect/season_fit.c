@@ -28,7 +28,10 @@ put_in_order(double *one, double *other)
 	*one = low;
 }
 
-/* A branch-free sort, because most of the run time is spent here. */
+/*
+ * Return the median of a small array. The sort is branch-free, because most of
+ * the run time is spent here.
+ */
 static double
 median_of_few(double *values, size_t count)
 {
@@ -93,7 +96,10 @@ season_past_fill(struct season_past *past, const double *values, size_t count)
 	fill_levels(past);
 }
 
-/* Return Sen's slope per day, over pairs a multiple of step days apart. */
+/*
+ * Return Sen's slope per day, using pairs of days whose distance is a multiple
+ * of "step".
+ */
 static double
 sen_slope(const double *level, int days, int step, int furthest)
 {
@@ -109,9 +115,9 @@ sen_slope(const double *level, int days, int step, int furthest)
 }
 
 /*
- * Estimate the slope.  If possible, compare days that are whole weeks apart,
- * so that a weekend is not a trend.  Checking against days one week apart also
- * rejects a single step, which few such pairs span.
+ * Estimate the slope. If possible, compare days that are whole weeks apart, so
+ * that a weekend is not mistaken for a trend. The result is limited by the
+ * slope of days exactly one week apart, which a one-time jump barely affects.
  */
 static double
 slope_of(const double *level, int days)
@@ -159,7 +165,10 @@ slope_change(const double *level, int days, double slope)
 	return median(last, TURN_DAYS);
 }
 
-/* Return the negative offset in hours from the origin to a day's middle. */
+/*
+ * Return the offset in hours from the origin to the middle of a past day. The
+ * result is negative.
+ */
 static double
 middle_of(int day)
 {
@@ -210,7 +219,10 @@ fit_daily(const struct window *window, double pattern[SEASON_WEEK])
 		    pattern[hour % SEASON_DAY];
 }
 
-/* With an even number of weeks, the daily pattern breaks the tie. */
+/*
+ * Fit the weekly pattern as the median of each hour of the week. With an even
+ * number of weeks, the daily pattern breaks the tie.
+ */
 static void
 fit_weekly(const struct window *window, const double daily[SEASON_WEEK],
     double pattern[SEASON_WEEK])

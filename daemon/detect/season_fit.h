@@ -35,10 +35,10 @@ struct season_fit {
 	double	anchor[SEASON_TRENDS][SEASON_PATTERNS][SEASON_ANCHORS];
 };
 
-/* Fill past from count values, at most SEASON_HISTORY. */
+/* Fill "past" from "count" hourly values, at most SEASON_HISTORY. */
 void	season_past_fill(struct season_past *past, const double *values,
 	    size_t count);
-/* Fit the models to day origin and the days before it. */
+/* Fit the models to the day "origin" and the days before it. */
 void	season_fit(const struct season_past *past, int origin,
 	    struct season_fit *fit);
 /* Evaluate every model at an hour after the origin, counted from 0. */

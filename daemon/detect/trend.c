@@ -65,7 +65,10 @@ slopes_of(const struct points *points, double *slopes)
 	return count;
 }
 
-/* Return the median level at the last point, projected along slope. */
+/*
+ * Return the median of the points, each projected along "slope" to the time of
+ * the last point.
+ */
 static double
 level_of(const struct points *points, double slope)
 {

@@ -58,7 +58,10 @@ learn_profile(struct usual_baseline *b, float x, unsigned slot, float rate)
 	follow(&b->profile[slot], x, 1.0f / (float)b->visits[slot]);
 }
 
-/* Each mean is a plain average until it has as many values as it spans. */
+/*
+ * Update the moving averages. Each is a plain average until it has enough
+ * values to fill its span.
+ */
 static void
 learn(struct usual_baseline *b, float x, unsigned slot)
 {

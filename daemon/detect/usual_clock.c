@@ -12,11 +12,13 @@
 #define GAP_INTERVALS	4
 /* Adopt a new sampling interval after this many consecutive periods. */
 #define ODD_PERIODS	12
-/* Distrust a period that has this many times fewer rows than is typical. */
+/* A period is unreliable if its row count is below normal by this factor. */
 #define FEWER_ROWS	4
 #define HALF_LIFE_MS	(28 * DAY_MS)
 #define AGE_MS		HOUR_MS
-/* The rival slot must fit better by this margin, to exclude noise. */
+/*
+ * Margin by which the alternative profile slot must fit better to be adopted.
+ */
 #define LEAD_MIN	2
 /* 1970 began on a Thursday. */
 #define MONDAY_MS	(3 * DAY_MS)
@@ -66,7 +68,7 @@ measure(struct usual_clock *clock, int64_t passed_ms,
 	}
 	period->gap = passed_ms <= 0 || passed_ms > GAP_INTERVALS * rule_ms;
 	period->length_ms = period->gap ? rule_ms : passed_ms;
-	/* A single long period is just a lost row. */
+	/* Tolerate one long period, which a lost row can cause. */
 	period->unsure = period->gap || thin || clock->odd_periods > 1 ||
 	    (clock->odd_periods > 0 && passed_ms < rule_ms);
 }

@@ -4,7 +4,7 @@
  */
 #include "detect/usual_parts.h"
 
-/* Larger steps are clamped, so that one metric cannot turn a component. */
+/* Limit on a step, so that one metric cannot dominate a principal component. */
 #define STEP_MAX	6
 #define RATE		0.02f
 

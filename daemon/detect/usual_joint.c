@@ -12,7 +12,7 @@
 
 /* Share of the previous period's evidence that carries over. */
 #define LEAK		0.2f
-/* Added to LEAK after division by the number of metrics. */
+/* LEAK_SINGLE divided by the number of metrics is added to LEAK. */
 #define LEAK_SINGLE	0.25f
 /* The minimum divisor of the evidence grows with the number of metrics. */
 #define FLOOR		0.65f
@@ -20,7 +20,10 @@
 /* Each recent alarm raises the divisor by HABIT / number of metrics. */
 #define HABIT		0.12f
 #define HABIT_MS	(10 * DAY_MS)
-/* The divisor includes this share of the peak exceeded once in OFTEN_HOURS. */
+/*
+ * The score's divisor includes this fraction of the hourly peak that is
+ * exceeded once every OFTEN_HOURS hours.
+ */
 #define PEAK_SHARE	0.5f
 #define OFTEN_HOURS	6
 /*
@@ -28,10 +31,16 @@
  * gives about one alarm a day, including repeated alarms.
  */
 #define SELDOM_HOURS	30
-/* An alarm ends after a low score for both CALM_MS and CALM_PERIODS. */
+/*
+ * An alarm ends once the score has been low for at least CALM_MS and
+ * CALM_PERIODS periods.
+ */
 #define CALM_MS		HOUR_MS
 #define CALM_PERIODS	24
-/* An active alarm is raised again at this multiple of its worst evidence. */
+/*
+ * An active alarm is raised again if the evidence exceeds its previous maximum
+ * by this factor.
+ */
 #define WORSE		2
 #define WORSE_AFTER_MS	(HOUR_MS / 4)
 

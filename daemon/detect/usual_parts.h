@@ -89,7 +89,7 @@ struct usual_track {
 	float		 expected;
 	/* Forecast error, relative to the typical change per period. */
 	float		 step;
-	/* The part of step that the common factors have not yet explained. */
+	/* The part of "step" not yet explained by the common factors. */
 	float		 rest;
 	float		 excess[CHANNELS];
 	struct usual_baseline baseline;

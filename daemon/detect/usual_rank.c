@@ -13,7 +13,7 @@
 #define INDEX_MIN	1
 #define INDEX_MAX	10
 #define SURPRISE_MAX	12
-/* The record is replaced by the next value once its weight is below this. */
+/* Weight below which the highest value seen is replaced by the next value. */
 #define FADED		0.25f
 /*
  * Shifting a float's bits right by this much leaves the exponent and the top
