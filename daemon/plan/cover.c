@@ -47,10 +47,7 @@ has_remedy(const struct row_fault *fault, enum strategy_number number)
 	return false;
 }
 
-/*
- * Return whether "plan" drained the fault's node and the drain is still in
- * force, as it can be after the plan has succeeded.
- */
+/* Return whether the fault's node is still drained because of this plan. */
 static bool
 keeps_drained(const struct cluster_state *model, const struct row_plan *plan,
     const struct row_fault *fault)
@@ -107,10 +104,7 @@ cover_find_shown(const struct cluster_state *model,
 	return NULL;
 }
 
-/*
- * Return whether two plans take the same action. Two watch plans match only if
- * they watch the same fault class.
- */
+/* Compare two plans' actions.  Watch plans must also have the same class. */
 static bool
 is_same_action(const struct row_plan *plan, const struct row_plan *other)
 {
@@ -122,7 +116,7 @@ is_same_action(const struct row_plan *plan, const struct row_plan *other)
 }
 
 /*
- * Return whether "other" will start no later than "plan". An automatic repair
+ * Return whether "other" will start no later than "plan".  An automatic repair
  * must not wait for a plan that needs approval, or for one that is blocked by a
  * guard specific to another fault class.
  */

@@ -60,9 +60,7 @@ struct placement_work {
 	const struct placement_case	*asked;
 	struct replica_count			*tallies;
 	struct placement_move		*moves;
-	/*
-	 * For each move, whether the memory that it frees is already reserved.
-	 */
+	/* For each move, whether the memory it frees is already reserved. */
 	bool				*claimed;
 	size_t				 count;
 	size_t				 room;
@@ -307,7 +305,7 @@ continue_moves(struct placement_work *work, size_t which)
 }
 
 /*
- * Return why the model cannot be loaded at this replica's site. "freed" is the
+ * Return why the model cannot be loaded at this replica's site.  "freed" is the
  * memory, in bytes, that is about to be released on the node.
  */
 static enum obstacle
@@ -392,8 +390,8 @@ is_better(const struct rank *one, const struct rank *other)
 }
 
 /*
- * Rank a site for a new replica. If the model is below its minimum, prefer a
- * zone without a replica. Otherwise prefer a site that has the model on disk.
+ * Rank a site for a new replica.  If the model is below its minimum, prefer a
+ * zone without a replica.  Otherwise prefer a site that has the model on disk.
  */
 static struct rank
 rank_for_copy(const struct placement_work *work, size_t which,
@@ -421,8 +419,8 @@ has_slot(const struct placement_site *site, double freed)
 }
 
 /*
- * Add a replica at the best site. "lacks" is true if the model is below its
- * minimum. On failure, *obstacle is the reason for rejecting the site that
+ * Add a replica at the best site.  "lacks" is true if the model is below its
+ * minimum.  On failure, *obstacle is the reason for rejecting the site that
  * passed the most checks.
  */
 static bool
@@ -574,7 +572,7 @@ grow_replicas(struct placement_work *work, size_t which, size_t goal,
 }
 
 /*
- * Return the target number of replicas. A replica that was proposed while
+ * Return the target number of replicas.  A replica that was proposed while
  * requests were waiting remains proposed until the idle time has passed.
  */
 static size_t
@@ -622,10 +620,7 @@ shrink_replicas(struct placement_work *work, size_t which)
 		    "its node lacks the required labels", "");
 }
 
-/*
- * Return whether "other" has a surplus replica whose removal would free enough
- * memory.
- */
+/* Return whether unloading a surplus replica of "other" frees enough memory. */
 static bool
 could_free_memory(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_model *other)

@@ -72,7 +72,7 @@ struct placement_copy {
 	double			memory;		/* bytes while loaded */
 };
 
-/* Per-model state that is kept between passes. Must initially be zeroed. */
+/* Per-model state that is kept between passes.  Must initially be zeroed. */
 struct placement_history {
 	bool		begun;
 	int64_t		looked_ms;
@@ -96,7 +96,7 @@ struct placement_model {
 	bool				 can_be_fetched;
 	/*
 	 * The node whose llama-servers are the only source of the model, or
-	 * NULL. The model cannot be fetched to that node.
+	 * NULL.  The model cannot be fetched to that node.
 	 */
 	const struct placement_node	*only_at;
 	/* Request counts, summed over all nodes. */
@@ -124,8 +124,8 @@ struct placement_case {
 };
 
 /*
- * Compute at most "room" moves, most urgent first. Returns their count or
- * -ENOMEM. Updates the models' histories and the nodes' free space.
+ * Compute at most "room" moves, most urgent first.  Returns their count or
+ * -ENOMEM.  Updates the models' histories and the nodes' free space.
  */
 int	placement_plan(const struct placement_case *asked,
 	    struct placement_move *moves, size_t room);

@@ -44,8 +44,8 @@ is_failure(const struct row_plan *plan)
 
 /*
  * Return whether a strategy must wait because a plan for this fault was
- * withdrawn. Every strategy waits briefly, so that the fault can clear if the
- * backend has recovered. The withdrawn strategy backs off exponentially.
+ * withdrawn.  Every strategy waits briefly, so that the fault can clear if the
+ * backend has recovered.  The withdrawn strategy backs off exponentially.
  */
 static bool
 is_backing_off(const struct planner_case *asked, enum strategy_number strategy)
@@ -77,10 +77,7 @@ is_informational(int64_t class)
 	return kind != NULL && kind->severity == DROVER_SEVERITY_INFO;
 }
 
-/*
- * Informational faults need no plan, except for idle replicas and tuning
- * trials.
- */
+/* Ignore informational faults, except for idle replicas and tuning trials. */
 bool
 planner_ignores(int64_t class)
 {
@@ -89,7 +86,7 @@ planner_ignores(int64_t class)
 }
 
 /*
- * Return the highest base risk of the strategies that have failed. Strategies
+ * Return the highest base risk of the strategies that have failed.  Strategies
  * that only mitigate the fault, without repairing it, are ignored.
  */
 static int64_t
@@ -143,10 +140,7 @@ check_history(const struct planner_case *asked, enum strategy_number strategy)
 	return NULL;
 }
 
-/*
- * Return whether the cluster's feature level is high enough for all members to
- * apply a plan that uses this strategy.
- */
+/* Return whether the cluster's feature level allows this strategy. */
 static bool
 is_supported(const struct planner_case *asked,
     const struct strategy *strategy)
@@ -225,10 +219,7 @@ score_strategy(struct planner_arm *arm, struct draw *draw, bool steady)
 	double b = (double)arm->arm.b_milli / 1000;
 	double cost = fmax(1, (double)arm->arm.cost_slot_s);
 
-	/*
-	 * Always draw a sample, so that the random sequence stays the same for
-	 * the other strategies.
-	 */
+	/* Always draw, so that later strategies get the same random values. */
 	arm->success = draw_beta(draw, a, b);
 	if (steady || arm->risk.points > DRAW_RISK_MAX)
 		arm->success = a / (a + b);
@@ -269,10 +260,7 @@ planner_interrupts(const struct planner_case *asked,
 	    strategy_effect(strategy)->needs == STRATEGY_NEEDS_RESTART;
 }
 
-/*
- * Return whether a strategy may be chosen at random. It must have a low risk,
- * need no approval and interrupt no requests.
- */
+/* Allow a random choice only of low-risk, automatic, non-disruptive plans. */
 static bool
 may_explore(const struct planner_case *asked, const struct planner_arm *arm)
 {
@@ -358,7 +346,7 @@ choose_strategy(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 /*
- * Count the repair attempts as guard G4 does. For an escalated fault, include
+ * Count the repair attempts as guard G4 does.  For an escalated fault, include
  * all of its own plans regardless of age.
  */
 static int64_t
@@ -456,7 +444,7 @@ exclusion_of(const struct planner_arm *arm)
 
 /*
  * List all strategies that are excluded for the same reason as the one at index
- * "first". Write nothing if that reason has already been listed.
+ * "first".  Write nothing if that reason has already been listed.
  */
 static size_t
 list_excluded(const struct planner_plan *plan, size_t first, char *text,

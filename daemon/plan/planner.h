@@ -32,10 +32,7 @@
 #define PLANNER_WHY_MAX		4096
 /* A rejected strategy is not proposed again for this long. */
 #define PLANNER_REJECTED_MS	600000
-/*
- * Delay after a plan is withdrawn. It doubles with each withdrawal, up to
- * PLANNER_REJECTED_MS.
- */
+/* Initial backoff after a plan is withdrawn; doubles to PLANNER_REJECTED_MS. */
 #define PLANNER_WITHDRAWN_MS	policy_time(10000)
 /*
  * Percentage of automatically handled faults for which an eligible strategy is
@@ -44,10 +41,7 @@
 #define PLANNER_HOLDOUT_PERCENT	5
 /* Attempts per hour, after which the fault is escalated to an operator. */
 #define PLANNER_TRIES_MAX	3
-/*
- * The load time assumed for a model of unknown size, and the lowest disk speed
- * assumed, in bytes per second.
- */
+/* Default model load time, and the lowest assumed disk speed in bytes/s. */
 #define PLANNER_LOAD_MS		300000
 #define PLANNER_LOAD_BYTES	50000000
 
@@ -77,10 +71,7 @@ struct planner_case {
 	int64_t			 now_ms;	/* cluster time */
 	const char		*seed;		/* the cluster's seed */
 	struct policy		 policy;
-	/*
-	 * For each strategy in strategy_for() order, the reason why the
-	 * configuration forbids it, or NULL.
-	 */
+	/* Per strategy, why the configuration forbids it, or NULL. */
 	const char		*bars[PLANNER_ARMS_MAX];
 	/*
 	 * Models that the target has loaded, or had loaded before the fault.
@@ -105,7 +96,7 @@ struct planner_case {
 	int64_t			 tries;	/* per step; 0 for the default */
 	/*
 	 * If "fixed" is set, these statistics replace those in the shared
-	 * state. Strategies that are not listed start from their priors.
+	 * state.  Strategies that are not listed start from their priors.
 	 */
 	const struct row_arm	*arms;
 	size_t			 arm_count;
@@ -137,9 +128,7 @@ struct planner_plan {
 	int64_t			 gain_slot_s;
 	int64_t			 priority_milli;
 	bool			 explores;	/* chosen at random */
-	/*
-	 * If no plan is made, the fault stays open instead of being escalated.
-	 */
+	/* If no plan is made, keep the fault open instead of escalating it. */
 	bool			 waits;
 	char			 text[PLAN_TEXT_MAX + 1];
 	char			 reason[513];
@@ -152,7 +141,7 @@ struct planner_plan {
  */
 int	planner_make(const struct planner_case *asked,
 	    struct planner_plan *plan);
-/* Build the plan.propose log entry. Its strings point into "plan". */
+/* Build the plan.propose log entry.  Its strings point into "plan". */
 int	planner_entry(const struct planner_case *asked,
 	    const struct planner_plan *plan, struct entry *entry);
 /* Return the fault's current priority, in thousandths of a point. */
@@ -165,10 +154,7 @@ bool	planner_ignores(int64_t class);
  */
 bool	planner_wants(const struct cluster_state *model,
 	    const struct row_fault *fault);
-/*
- * Like planner_wants(), but for a fault that was escalated because no plan was
- * possible.
- */
+/* Like planner_wants(), for a fault escalated because no plan was possible. */
 bool	planner_wants_again(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
 

@@ -9,10 +9,7 @@ const struct row_arm *planner_learned(const struct planner_case *asked,
 /* Return why the strategy cannot treat this fault, or NULL if it can. */
 const char *planner_lacks(const struct planner_case *asked,
 	    enum strategy_number strategy);
-/*
- * Like planner_lacks(), but report only obstacles that a configuration change
- * would remove.
- */
+/* Like planner_lacks(), but only for reasons that a setting could remove. */
 const char *planner_lacks_setting(const struct planner_case *asked,
 	    enum strategy_number strategy);
 /*

@@ -16,7 +16,7 @@ precondition_needs_proof(int64_t class)
 }
 
 /*
- * Return whether the step aborts running requests. GPU resets and reboots are
+ * Return whether the step aborts running requests.  GPU resets and reboots are
  * not included, because they run only after the node has been drained.
  */
 static bool
@@ -40,10 +40,7 @@ precondition_of(const struct cluster_state *model, const struct row_plan *plan,
 {
 	if (plan_is_asked(plan) || step->undo_of != 0 || !kills_work(step))
 		return PRECONDITION_NONE;
-	/*
-	 * An earlier step may have killed the hung process, after which the
-	 * hang can no longer be proven.
-	 */
+	/* An earlier step may have killed the hung process already. */
 	return precondition_needs_proof(plan->class) &&
 	    !plan_has_disrupted(model, plan) ? PRECONDITION_HUNG :
 	    PRECONDITION_IDLE;

@@ -20,7 +20,7 @@
 
 /*
  * PRECONDITION_HUNG and PRECONDITION_IDLE both require that the step aborts no
- * request that could still finish. The enum values are sent between nodes and
+ * request that could still finish.  The enum values are sent between nodes and
  * must not change.
  */
 enum precondition {

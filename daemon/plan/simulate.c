@@ -263,8 +263,7 @@ apply_verdict(struct simulation *simulation)
 }
 
 /*
- * Advance a proposed plan. Returns an enum simulate_end, or -EAGAIN if the
- * simulation should continue.
+ * Advance a proposed plan.  Returns enum simulate_end, or -EAGAIN if not done.
  */
 static int
 advance_proposed(struct simulation *simulation,

@@ -50,10 +50,7 @@ struct simulate_sink {
 	void	(*guard)(void *context, const struct row_plan *plan,
 		    const struct guard_kind *guard,
 		    const struct guard_answer *answer);
-	/*
-	 * Called for each plan. "model" is the simulated state in which the
-	 * plan was proposed.
-	 */
+	/* Called for each proposed plan, with the simulated state. */
 	void	(*plan)(void *context, const struct cluster_state *model,
 		    const struct row_plan *plan);
 	void	*context;

@@ -133,7 +133,7 @@ offers_write(const struct planner_case *asked)
 }
 
 /*
- * Encode the reasons why strategies are forbidden. They are keyed by strategy
+ * Encode the reasons why strategies are forbidden.  They are keyed by strategy
  * name, because another version may order the strategies differently.
  */
 static json_t *
@@ -331,10 +331,7 @@ bars_read(struct planner_case *asked, const json_t *bars)
 		asked->bars[i] = json_get_string(bars, strategy->name);
 }
 
-/*
- * Read the feature level. Older snapshots have none, so assume the current
- * level, which excludes no strategy.
- */
+/* Read the feature level.  Older snapshots default to the current level. */
 static void
 level_read(struct cluster_state *model, const json_t *value)
 {

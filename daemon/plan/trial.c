@@ -10,10 +10,7 @@
 /* Standard deviations above which a failure count is significant. */
 #define FAILURES_SIGMAS	2
 
-/*
- * A function that returns the value to compare for one window. See log_ratio()
- * for the meaning of "capacity".
- */
+/* Returns the value to compare for a window; see log_ratio() for "capacity". */
 typedef double trial_measure(const struct trial_window *window,
 	    double capacity);
 
@@ -69,9 +66,9 @@ capacity_of_peers(const struct trial_windows *windows)
 }
 
 /*
- * Return the log of the ratio of the backend's performance to its peers'. If
+ * Return the log of the ratio of the backend's performance to its peers'.  If
  * "capacity" is 0, the measure is tokens per second of request time; otherwise
- * it is throughput. In a window without a queue, the peers' capacity replaces
+ * it is throughput.  In a window without a queue, the peers' capacity replaces
  * their throughput, so that merely taking work from them is not a gain.
  */
 static double
@@ -224,10 +221,7 @@ trial_judge_pool(const struct trial_windows *before,
 
 	if (own.outcome != TRIAL_BETTER)
 		return own;
-	/*
-	 * The pool may be slower only because of the load, so do not blame the
-	 * change.
-	 */
+	/* Do not blame the change for a slower pool; load may be the cause. */
 	if (all.outcome == TRIAL_SLOWER)
 		all.outcome = TRIAL_NO_BETTER;
 	all.queued = false;

@@ -66,10 +66,7 @@ void	trial_add(struct trial_windows *windows,
 	    const struct trial_window *window);
 /* Return whether requests were queued in most of the windows. */
 bool	trial_is_queued(const struct trial_windows *windows);
-/*
- * Return the backend's mean number of requests in flight. There must be at
- * least one window.
- */
+/* Return the backend's mean requests in flight over one or more windows. */
 double	trial_in_flight(const struct trial_windows *windows);
 struct trial_result trial_judge(const struct trial_windows *before,
 	    const struct trial_windows *after);

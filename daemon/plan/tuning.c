@@ -16,9 +16,7 @@ has_failed(const struct tuning_case *asked, const struct knob_setting *setting)
 	return false;
 }
 
-/*
- * Return whether requests are queued, either in a router or inside the server.
- */
+/* Return whether requests are queued in a router or inside the server. */
 static bool
 requests_wait(const struct tuning_case *asked)
 {

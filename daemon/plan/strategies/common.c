@@ -8,10 +8,7 @@
 
 #define TRIES	2
 
-/*
- * Always returns false for placement faults, because the placement code has
- * already checked that the backend can load models.
- */
+/* Placement faults are exempt, because placement.c makes the same check. */
 bool
 strategy_has_fixed_models(const struct planner_case *asked)
 {
@@ -108,7 +105,7 @@ strategy_add_undoable(const struct planner_case *asked,
 
 /*
  * If the backend is hung, append PLAN_BY_FORCE to each model name, so that the
- * effector may kill the runner. Omit the suffix for an older effector, which
+ * effector may kill the runner.  Omit the suffix for an older effector, which
  * would treat it as part of the name.
  */
 void

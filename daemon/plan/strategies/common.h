@@ -24,10 +24,7 @@ const char *strategy_check_redundancy(const struct planner_case *asked);
 size_t	strategy_add_step(struct planner_plan *plan, enum step_phase phase,
 	    enum operation_number operation, const char *node,
 	    const char *target);
-/*
- * Append a step that undoes the step with index "of", using the same target and
- * argument.
- */
+/* Append an undo step for step number "of", copying its target and argument. */
 void	strategy_add_undo(struct planner_plan *plan,
 	    enum operation_number operation, size_t of);
 /* Append a step that acts on the fault's target, and return its number. */

@@ -38,10 +38,7 @@ check_failover(const struct planner_case *asked)
 	    "no model can or needs to be loaded elsewhere";
 }
 
-/*
- * Add steps that load the models on other nodes. The routers then redirect the
- * traffic automatically.
- */
+/* Load the models on other nodes.  The routers then redirect the traffic. */
 static void
 build_failover(const struct planner_case *asked, struct planner_plan *plan)
 {

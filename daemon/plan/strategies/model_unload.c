@@ -12,8 +12,8 @@ check_unload(const struct planner_case *asked)
 }
 
 /*
- * Add steps that unload and reload the models. The backend is not quarantined,
- * so that its other models stay in service. The routers isolate a hung model
+ * Add steps that unload and reload the models.  The backend is not quarantined,
+ * so that its other models stay in service.  The routers isolate a hung model
  * until its engine has exited.
  */
 static void
@@ -29,7 +29,7 @@ add_reload(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 /*
- * Add a step that unloads a surplus replica. The undo step loads it without
+ * Add a step that unloads a surplus replica.  The undo step loads it without
  * pinning it, because it may not have been pinned before.
  */
 static void

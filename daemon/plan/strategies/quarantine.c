@@ -1,10 +1,7 @@
 /* The strategy quarantine: send a backend no new requests. */
 #include "plan/strategies/common.h"
 
-/*
- * Require another backend to serve the models, because a quarantine lasts until
- * an operator ends it.
- */
+/* Require a redundant backend, because only an operator ends a quarantine. */
 static const char *
 check_quarantine(const struct planner_case *asked)
 {

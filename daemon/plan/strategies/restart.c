@@ -7,10 +7,7 @@
 #include "plan/strategies/common.h"
 #include "rules/plan_work.h"
 
-/*
- * Return whether an earlier repair of this fault ended without success.
- * Superseded and withdrawn plans do not count.
- */
+/* Return whether an earlier repair of this fault failed or was rejected. */
 static bool
 has_failed_repair(const struct planner_case *asked)
 {
@@ -30,10 +27,7 @@ has_failed_repair(const struct planner_case *asked)
 	return false;
 }
 
-/*
- * Return whether to try unloading the hung model before a restart. Unloading
- * does not affect the backend's other models.
- */
+/* Return whether to try unloading the hung model before a full restart. */
 static bool
 prefers_unload(const struct planner_case *asked)
 {
@@ -89,7 +83,7 @@ name_models(const struct planner_case *asked, struct row_step *step)
 }
 
 /*
- * Return whether the restart must wait for running requests to finish. It does
+ * Return whether the restart must wait for running requests to finish.  It does
  * not wait if the backend is dead or hung, or if an operator requested it.
  */
 static bool
@@ -102,8 +96,8 @@ must_settle(const struct planner_case *asked)
 }
 
 /*
- * Add the steps of a restart. The backend is quarantined until the effector has
- * seen it generate output. It is released before the repair is verified,
+ * Add the steps of a restart.  The backend is quarantined until the effector
+ * has seen it generate output.  It is released before the repair is verified,
  * because verification needs real traffic.
  */
 static void
