@@ -47,10 +47,7 @@ backend_kind_published(enum drover_backend_kind kind)
 	    kind;
 }
 
-/*
- * The setting's choices have the same values as the kinds, and "auto"
- * corresponds to UNKNOWN.
- */
+/* The two enums have the same values, with "auto" corresponding to UNKNOWN. */
 enum drover_backend_kind
 backend_kind(enum config_backends_kind setting)
 {

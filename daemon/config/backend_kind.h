@@ -25,10 +25,7 @@ struct backend_traits {
 	bool				ollama_api;	/* has the Ollama API */
 	/* The server has llama.cpp's own API, and can continue any response. */
 	bool				llama_api;
-	/*
-	 * Other nodes see this server as the kind "openai"; see
-	 * backend_kind_published().
-	 */
+	/* Other nodes see the kind "openai"; see backend_kind_published(). */
 	bool				generic;
 	/*
 	 * The server can pull, create, delete, load and unload models on
@@ -55,23 +52,15 @@ struct backend_traits {
 	 * model.  The driver reads which of the listed models are loaded.
 	 */
 	bool				swaps_models;
-	/*
-	 * The server's model list may include unloaded models without marking
-	 * them as such.
-	 */
+	/* The server's model list does not show which models are loaded. */
 	bool				hides_states;
-	/*
-	 * The server may serve models that it does not list. It rejects
-	 * requests for models that it does not have.
-	 */
+	/* The server may serve unlisted models, and rejects unknown ones. */
 	bool				hides_models;
 	/* The server's progress counters advance during prompt processing. */
 	bool				steps_in_prompt;
 	/* The server accepts llama-server's options, including --rpc. */
 	bool				llama_options;
-	/*
-	 * The server is tuned through the environment variables in knobs.def.
-	 */
+	/* The server is tuned through environment variables (knobs.def). */
 	bool				tuned_by_variables;
 	uint16_t			port;		/* default, or 0 */
 };
@@ -89,13 +78,10 @@ enum drover_backend_kind backend_kind_of_name(const char *name);
 enum drover_backend_kind backend_kind_published(enum drover_backend_kind kind);
 /* Convert a backends[].kind setting.  Returns UNKNOWN for "auto". */
 enum drover_backend_kind backend_kind(enum config_backends_kind setting);
-/*
- * Return a backend's configured kind. A hosted API is always treated as a plain
- * OpenAI-compatible server.
- */
+/* Return a backend's configured kind.  A hosted API always counts as OPENAI. */
 enum drover_backend_kind backend_kind_configured(
 	    const struct config_backend_entry *backend);
-/* Return the traits of the configured kind. For "auto", no traits are set. */
+/* Return the traits of the configured kind.  For "auto", no traits are set. */
 const struct backend_traits *backend_traits_configured(
 	    const struct config_backend_entry *backend);
 

@@ -9,7 +9,7 @@
 
 /*
  * Build the path of drover/drover.conf under the directory "base" and its
- * subdirectory "middle". Returns true if the file exists.
+ * subdirectory "middle".  Returns true if the file exists.
  */
 static bool
 find_in(char path[CONFIG_PATH_BYTES], const char *base, const char *middle)

@@ -38,7 +38,7 @@ struct config_errors {
 	size_t			 count;
 	size_t			 room;
 	/*
-	 * Also reject unusable settings and missing files. This is set when
+	 * Also reject unusable settings and missing files.  This is set when
 	 * checking an edited file; a running daemon tolerates such errors.
 	 */
 	bool			 strict;
@@ -95,10 +95,10 @@ struct config_setting {
 
 /*
  * Apply cluster-wide settings to a loaded configuration, validating each value
- * and the constraints between values. An invalid setting is skipped, its "fit"
+ * and the constraints between values.  An invalid setting is skipped, its "fit"
  * field gives the reason, and an error "setting PATH = VALUE (by WHO): ..." is
- * added. If two settings conflict, the later one is skipped. Returns 0, -EINVAL
- * if some were skipped, or -ENOMEM, in which case none was applied.
+ * added.  If two settings conflict, the later one is skipped.  Returns 0,
+ * -EINVAL if some were skipped, or -ENOMEM, in which case none was applied.
  */
 int	config_override(struct config *config,
 	    struct config_setting *settings, size_t count,
@@ -158,9 +158,9 @@ bool	config_normal(const char *path, const char *value, char *text,
 	    size_t size);
 
 /*
- * Run droverd -n, or -nv if "print" is set. If "path" is NULL, config_find()
- * locates the file. Errors and their count are written to "err", and the
- * canonical form to "out". Returns the exit status, 0 or 1.
+ * Run droverd -n, or -nv if "print" is set.  If "path" is NULL, config_find()
+ * locates the file.  Errors and their count are written to "err", and the
+ * canonical form to "out".  Returns the exit status, 0 or 1.
  */
 int	config_command(const char *path, bool print, FILE *out, FILE *err);
 

@@ -6,10 +6,7 @@
 #include "config/defaults.h"
 #include "config/value.h"
 
-/*
- * Store a parameter's default value in "field". An invalid default is a bug in
- * config.def and fails an assertion.
- */
+/* Store a parameter's default in "field".  Asserts that it is valid. */
 static int
 set_default(const struct config_parameter *parameter, void *field)
 {

@@ -160,10 +160,7 @@ config_is_changed(const struct config *config, const char *path)
 	    config_field_of(config, &config_parameters[found]));
 }
 
-/*
- * Swap a list if it can change on reload. The "live" flag of its first member
- * applies to the whole list.
- */
+/* Swap a list if its first member is marked as changeable on reload. */
 static void
 swap_list(struct config *config, struct config *from,
     const struct config_list *list)

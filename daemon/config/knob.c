@@ -222,7 +222,7 @@ append(char command[KNOB_COMMAND_BYTES], const char *format, ...)
 }
 
 /*
- * Add the context size to the command. With an explicit slot count,
+ * Add the context size to the command.  With an explicit slot count,
  * llama-server divides its context among the slots unless --kv-unified is
  * given.
  */
@@ -267,10 +267,7 @@ set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
 		    at + strcspn(at, BETWEEN_WORDS));
 }
 
-/*
- * Enable flash attention if a non-default KV cache type is selected, because
- * Ollama otherwise ignores that type.
- */
+/* Enable flash attention, which Ollama needs for a non-default KV cache. */
 static void
 add_flash_attention(const struct knob_values *values,
     char command[KNOB_COMMAND_BYTES])

@@ -67,7 +67,7 @@ bool	knob_is_of(enum knob_number knob,
 bool	knob_is_tuned(enum knob_number knob,
 	    const struct config_backend_entry *backend);
 
-/* Parse "NAME=VALUE". Returns false if the name or the value is invalid. */
+/* Parse "NAME=VALUE".  Returns false if the name or the value is invalid. */
 bool	knob_read(struct knob_setting *setting, const char *text);
 void	knob_write(const struct knob_setting *setting,
 	    char text[KNOB_SETTING_BYTES]);

@@ -187,10 +187,7 @@ check_users(const struct config *config, const struct origin *origin,
 	}
 }
 
-/*
- * Validate the listen addresses. Outside strict mode, only api.listen is
- * checked, for compatibility with earlier releases.
- */
+/* Validate listen addresses.  Non-strict mode checks only api.listen. */
 static void
 check_listen(const struct config *config, const struct origin *origin,
     struct complaints *complaints)

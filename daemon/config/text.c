@@ -102,10 +102,7 @@ span_ipv6(const char *text, size_t length)
 	return inet_pton(AF_INET6, bare, address) == 1 ? inside + 2 : 0;
 }
 
-/*
- * Validate a URL. Credentials, queries and fragments are rejected, because they
- * may contain secrets.
- */
+/* Validate a URL.  Reject credentials, queries and fragments as sensitive. */
 const char *
 text_check_endpoint(const char *text, size_t length)
 {

@@ -180,10 +180,7 @@ read_text(const struct config_parameter *parameter,
 	return 0;
 }
 
-/*
- * Detect a no-break space, which needs its own error message because it looks
- * like an ordinary space.
- */
+/* Detect a no-break space, which users cannot tell from an ordinary space. */
 static bool
 has_hard_blank(const struct config_parameter *parameter,
     const struct value_source *source)

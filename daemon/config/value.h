@@ -14,9 +14,9 @@
 #define VALUE_MESSAGE_BYTES	320
 
 /*
- * Parse "length" bytes of "text" into "field". A text field must hold NULL or a
- * malloc()ed string. Returns 0, -ENOMEM, or -EINVAL with a message such as `"5"
- * has no unit`.
+ * Parse "length" bytes of "text" into "field".  A text field must hold NULL or
+ * a malloc()ed string.  Returns 0, -ENOMEM, or -EINVAL with a message such as
+ * `"5" has no unit`.
  */
 int	value_read(const struct config_parameter *parameter, const char *text,
 	    size_t length, void *field, char message[VALUE_MESSAGE_BYTES]);
