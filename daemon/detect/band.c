@@ -46,7 +46,7 @@ insert_value(struct band *band, float value)
 }
 
 /*
- * Compute the median absolute deviation. The deviations on each side of the
+ * Compute the median absolute deviation.  The deviations on each side of the
  * median are already sorted, so merge the two sides up to the middle element.
  */
 static float

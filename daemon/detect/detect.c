@@ -23,10 +23,7 @@ struct watched_trend {
 	struct latch			 latch;
 	struct foresee			 foresee;
 	const struct trend_rule		*rule;
-	/*
-	 * This is the first trend of its class, and so the one that reports
-	 * when the limit is reached.
-	 */
+	/* This trend reports for its class when the limit is reached. */
 	bool				 first;
 };
 

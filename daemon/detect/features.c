@@ -23,10 +23,7 @@
 #define LASTS_ABOVE		1.25
 #define FAILED_MS		10000
 #define RECOVERED_MS		60000
-/*
- * Cap on the rate of approach to a limit, as a multiple of the rate that would
- * reach the limit in exactly one horizon.
- */
+/* Cap on a slope, where a slope of 1 reaches the limit in one horizon. */
 #define REACH_MAX		30.0
 #define RATIO_MAX		5.0	/* natural logarithm */
 /*
@@ -329,10 +326,7 @@ tick(struct features *features, int64_t passed_ms)
 	}
 	if (known)
 		features->known_ms += passed_ms;
-	/*
-	 * Restart the averages after a failure, because earlier data does not
-	 * help to predict the next one.
-	 */
+	/* Restart the averages after a failure, as they are now stale. */
 	features->fresh = features->failed.active;
 }
 
@@ -517,10 +511,7 @@ history_feature(const struct features *features, int shape, int scale)
 	return within((most - least) / (fabs(most) + 1), 1.5);
 }
 
-/*
- * The averages of a signal, with its floor from predictors.def added. "mean"
- * and "usual" are NaN if the signal is unknown.
- */
+/* A signal's averages (NaN if unknown), plus its floor from predictors.def. */
 struct features_level {
 	double	mean[FEATURES_SCALES];
 	double	usual;

@@ -41,10 +41,7 @@ enum feature_number {
 /* The failure that a predictor predicts. */
 enum predictor_failure {
 	FAILURE_LIMIT,		/* the first signal is at the limit */
-	/*
-	 * The first signal is at the limit, or the device is thermally
-	 * throttled.
-	 */
+	/* Like FAILURE_LIMIT, or the device is thermally throttled. */
 	FAILURE_HEAT,
 	FAILURE_LOST,		/* the driver has lost the GPU */
 	/* Requests are queued, and the first token is late or unknown. */
@@ -66,25 +63,16 @@ enum feature_shape {
 	 * the distance left.
 	 */
 	SHAPE_CLIMB,
-	/*
-	 * The lesser of the SHAPE_CLIMB values at this time scale and at the
-	 * next longer one.
-	 */
+	/* The lesser SHAPE_CLIMB of this time scale and the next one. */
 	SHAPE_GOES_ON,
 	/* How far the latest slope is below the steepest slope. */
 	SHAPE_EASES,
 	/* How far the steepest slope exceeds the flattest slope. */
 	SHAPE_JUMPS,
-	/*
-	 * How far the signal has moved from its baseline towards the limit, as
-	 * a fraction.
-	 */
+	/* The signal's position between its baseline and its limit. */
 	SHAPE_RISEN,
 	SHAPE_NEAR,
-	/*
-	 * Like SHAPE_CLIMB, but the slope is taken between two moving averages
-	 * and the limit is 100 %.
-	 */
+	/* Like SHAPE_CLIMB, using two moving averages and a 100 % limit. */
 	SHAPE_HEADS,
 	/* The logarithm of the ratio of a mean to the baseline. */
 	SHAPE_ABOVE,
@@ -100,15 +88,9 @@ enum feature_shape {
 	 * two signals has the lower share.
 	 */
 	SHAPE_LASTS,
-	/*
-	 * The share of recent time that a signal spent above its baseline. It
-	 * is 0 unless the feature's second signal is unavailable.
-	 */
+	/* Share of time above the baseline; 0 if a second signal is known. */
 	SHAPE_INSTEAD,
-	/*
-	 * Like SHAPE_ABOVE, but 0 unless the feature's second signal is
-	 * unavailable.
-	 */
+	/* Like SHAPE_ABOVE, but 0 if the feature's second signal is known. */
 	SHAPE_ALONE,
 	/* The higher of two means, as a fraction of 100 %. */
 	SHAPE_SHARE

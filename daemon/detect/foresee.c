@@ -58,10 +58,7 @@ age_record(struct foresee *foresee, int64_t at_ms)
 	foresee->turned *= kept;
 }
 
-/*
- * Evaluate the trend's open internal prediction (claim). Discard it if the
- * evaluation is too late.
- */
+/* Score the trend's open prediction, or discard it if it is long overdue. */
 static void
 settle_claim(struct foresee *foresee, const struct trend_rule *rule,
     double value, double limit, int64_t at_ms)

@@ -32,8 +32,7 @@
 /* Minimum unadjusted probability at which a claim is opened. */
 #define FORESEE_CLAIM		0.9
 /*
- * A claim fails if the value falls by this fraction of its distance to the
- * limit.
+ * A claim fails if the value drops by this share of its distance to the limit.
  */
 #define FORESEE_FELL		0.1
 

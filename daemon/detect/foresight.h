@@ -11,17 +11,11 @@
 #include "detect/foresee.h"
 #include "detect/learner.h"
 
-/*
- * The value of the "window" setting at which the windows in trends.def are used
- * without scaling.
- */
+/* The "window" setting at which the windows in trends.def are not scaled. */
 #define FORESIGHT_WINDOW_MS	300000
 /* A model predicts only once it has this many windows of history. */
 #define FORESIGHT_WINDOWS	3
-/*
- * The value of the "threshold" setting at which the probabilities in trends.def
- * are used without scaling.
- */
+/* The "threshold" setting at which trends.def probabilities are not scaled. */
 #define FORESIGHT_THRESHOLD	0.7
 
 /* The settings may change between rows. */

@@ -51,8 +51,8 @@ has_changed(double before, double now)
 }
 
 /*
- * Return true if the task represents the requests that bypass the router. Their
- * model is unknown, and may even be a cloud model.
+ * Return true if the task represents the requests that bypass the router.
+ * Their model is unknown, and may even be a cloud model.
  */
 static bool
 is_unattributed(const struct hang_row *row, const struct hang_task *task)
@@ -212,7 +212,7 @@ batch_allowance_ms(const struct hang_row *row)
 }
 
 /*
- * Return the time allowed for processing a task's prompt. If the prompt
+ * Return the time allowed for processing a task's prompt.  If the prompt
  * bypassed the router, its length is unknown and may be the full context size.
  */
 static double
@@ -346,7 +346,7 @@ follow_task(const struct hang *hang, struct hang_history *history,
 }
 
 /*
- * Return true if a probe may be sent for this task. Avoid probing a busy model
+ * Return true if a probe may be sent for this task.  Avoid probing a busy model
  * while others are loaded: if its runner is hung, another request can make
  * Ollama block the other models too.
  */

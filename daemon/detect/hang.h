@@ -23,20 +23,12 @@
 
 #define HANG_STOPPED_MS		5000
 #define HANG_SILENT_MS		15000
-/*
- * Replaces HANG_SILENT_MS if the server is busy or its processes are unknown.
- */
+/* Replaces HANG_SILENT_MS if the server is busy or its processes unknown. */
 #define HANG_SILENT_BUSY_MS	45000
 #define HANG_IDLE_MS		15000
-/*
- * Additional time allowed without progress after the prompt processing
- * allowance has been used up.
- */
+/* Time allowed without progress, in addition to the prompt processing time. */
 #define HANG_LATE_MS		25000
-/*
- * Request a probe once an engine has been idle, or a request has been overdue,
- * for this long.
- */
+/* How long an engine may be idle, or a request overdue, before a probe. */
 #define HANG_PROBE_MS		10000
 /* Time allowed for work that drover cannot observe. */
 #define HANG_HIDDEN_MS		900000

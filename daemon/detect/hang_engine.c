@@ -4,10 +4,7 @@
 #include <string.h>
 
 #define MIB		1048576.0
-/*
- * Minimum growth in memory use or bytes read that indicates that a model is
- * loading or a batch has started.
- */
+/* Minimum growth in memory use or bytes read that counts as activity. */
 #define MEMORY_BYTES	(4 * MIB)
 #define READ_BYTES	(1 * MIB)
 
@@ -53,10 +50,7 @@ is_loading(struct hang_tracked *tracked, const struct hang_engine *engine)
 	return memory || read;
 }
 
-/*
- * Start tracking an engine afresh. With no earlier sample to compare against,
- * assume that the engine is active.
- */
+/* Reset an engine's tracking state, initially assuming that it is active. */
 static void
 restart_tracking(struct hang_tracked *tracked, const struct hang_engine *engine)
 {

@@ -40,10 +40,7 @@ struct hang_engine {
 struct hang_processes {
 	const struct hang_engine	*engines;
 	size_t				 count;
-	/*
-	 * The sampled processes are known to be the model server itself, and
-	 * not, for example, a proxy that listens on its port.
-	 */
+	/* The processes were positively identified as the model server. */
 	bool				 identified;
 	/* The server runs on a GPU, or this cannot be ruled out. */
 	bool				 on_gpu;

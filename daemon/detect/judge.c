@@ -5,19 +5,13 @@
 #include "detect/judge.h"
 #include "detect/metric.h"
 
-/*
- * Minimum interval between samples that are added to the baseline, because
- * consecutive samples are correlated.
- */
+/* Minimum interval between baseline samples, to reduce their correlation. */
 #define LEARN_MS		10000
 /* Minimum spread of the baseline, as a fraction of its median. */
 #define FLOOR_SHARE		0.05
 /* Assume that power saving leaves a GPU at least this share of its speed. */
 #define RESTING_SHARE_MIN	0.25
-/*
- * Failure rate at which freed slots no longer count as progress. It matches the
- * threshold of backend.crash in thresholds.def.
- */
+/* Failure rate at which freed slots no longer count as progress. */
 #define JAMMED_PERCENT		60.0
 
 #define SURE_PPM		950000
@@ -260,7 +254,7 @@ hang_confidence(const struct hang_verdict *verdict, const struct hang_row *row)
 }
 
 /*
- * Judge whether the backend is hung. A good verdict requires evidence of
+ * Judge whether the backend is hung.  A good verdict requires evidence of
  * progress, so that a fault raised before the daemon restarted does not clear
  * merely because no hang has been detected yet.
  */

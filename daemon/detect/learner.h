@@ -20,7 +20,7 @@ struct learner_weights {
 	float	odds[FEATURES];		/* log odds */
 	/*
 	 * Weights that predict the log of the time to failure, measured in
-	 * horizons. "sooner" and "later" are the offsets of the 90 % interval
+	 * horizons.  "sooner" and "later" are the offsets of the 90 % interval
 	 * when a failure is first predicted.
 	 */
 	float	lead[FEATURES];

@@ -170,10 +170,7 @@ keep_excess(struct season_work *work, const double *peaks, size_t count)
 	work->excesses = count;
 }
 
-/*
- * Return the probability that a daily peak exceeds its forecast by at most
- * "excess".
- */
+/* Return the probability that a daily peak is at most forecast + "excess". */
 static double
 excess_cdf(const struct season_work *work, double excess)
 {
@@ -190,7 +187,7 @@ excess_cdf(const struct season_work *work, double excess)
 
 /*
  * Estimate by how much the peak of the whole period will exceed the highest
- * forecast value. Returns the median of that amount, computed from the errors
+ * forecast value.  Returns the median of that amount, computed from the errors
  * of single days, which are assumed to be independent.
  */
 static double
@@ -230,10 +227,7 @@ peak_errors(struct season_work *work, int hour, const struct season_lead *lead)
 	return errors;
 }
 
-/*
- * Update "lead" for the given day ahead. Returns false if that day has no
- * backtest.
- */
+/* Update "lead" for the given day.  Returns false if it has no backtest. */
 static bool
 backtest_day(struct season_work *work, int day, struct season_lead *lead)
 {

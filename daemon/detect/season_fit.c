@@ -28,10 +28,7 @@ put_in_order(double *one, double *other)
 	*one = low;
 }
 
-/*
- * Return the median of a small array. The sort is branch-free, because most of
- * the run time is spent here.
- */
+/* Return the median of a small array, using a branch-free sort for speed. */
 static double
 median_of_few(double *values, size_t count)
 {
@@ -96,10 +93,7 @@ season_past_fill(struct season_past *past, const double *values, size_t count)
 	fill_levels(past);
 }
 
-/*
- * Return Sen's slope per day, using pairs of days whose distance is a multiple
- * of "step".
- */
+/* Return Sen's slope per day, from days a multiple of "step" apart. */
 static double
 sen_slope(const double *level, int days, int step, int furthest)
 {
@@ -115,8 +109,8 @@ sen_slope(const double *level, int days, int step, int furthest)
 }
 
 /*
- * Estimate the slope. If possible, compare days that are whole weeks apart, so
- * that a weekend is not mistaken for a trend. The result is limited by the
+ * Estimate the slope.  If possible, compare days that are whole weeks apart, so
+ * that a weekend is not mistaken for a trend.  The result is limited by the
  * slope of days exactly one week apart, which a one-time jump barely affects.
  */
 static double
@@ -165,10 +159,7 @@ slope_change(const double *level, int days, double slope)
 	return median(last, TURN_DAYS);
 }
 
-/*
- * Return the offset in hours from the origin to the middle of a past day. The
- * result is negative.
- */
+/* Return the hours from the origin to the middle of a past day (negative). */
 static double
 middle_of(int day)
 {
@@ -220,7 +211,7 @@ fit_daily(const struct window *window, double pattern[SEASON_WEEK])
 }
 
 /*
- * Fit the weekly pattern as the median of each hour of the week. With an even
+ * Fit the weekly pattern as the median of each hour of the week.  With an even
  * number of weeks, the daily pattern breaks the tie.
  */
 static void

@@ -65,10 +65,7 @@ slopes_of(const struct points *points, double *slopes)
 	return count;
 }
 
-/*
- * Return the median of the points, each projected along "slope" to the time of
- * the last point.
- */
+/* Return the median of the points, projected along "slope" to the last one. */
 static double
 level_of(const struct points *points, double slope)
 {

@@ -30,10 +30,7 @@ struct trend_line {
 	double	slope_high;
 	/* Slope of the later half of the points. */
 	double	slope_late;
-	/*
-	 * Value at time at_ms of the line fitted to the later half of the
-	 * points.
-	 */
+	/* Value at at_ms of the line fitted to the newer half of the data. */
 	double	level;
 	double	spread;		/* spread of the residuals */
 	int64_t	at_ms;

@@ -58,10 +58,7 @@ learn_profile(struct usual_baseline *b, float x, unsigned slot, float rate)
 	follow(&b->profile[slot], x, 1.0f / (float)b->visits[slot]);
 }
 
-/*
- * Update the moving averages. Each is a plain average until it has enough
- * values to fill its span.
- */
+/* Update the moving averages, using plain averages while values are few. */
 static void
 learn(struct usual_baseline *b, float x, unsigned slot)
 {

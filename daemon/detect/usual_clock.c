@@ -16,9 +16,7 @@
 #define FEWER_ROWS	4
 #define HALF_LIFE_MS	(28 * DAY_MS)
 #define AGE_MS		HOUR_MS
-/*
- * Margin by which the alternative profile slot must fit better to be adopted.
- */
+/* Margin by which the alternative profile slot must win to be adopted. */
 #define LEAD_MIN	2
 /* 1970 began on a Thursday. */
 #define MONDAY_MS	(3 * DAY_MS)

@@ -20,10 +20,7 @@
 /* Each recent alarm raises the divisor by HABIT / number of metrics. */
 #define HABIT		0.12f
 #define HABIT_MS	(10 * DAY_MS)
-/*
- * The score's divisor includes this fraction of the hourly peak that is
- * exceeded once every OFTEN_HOURS hours.
- */
+/* Weight in the score's divisor of the peak exceeded once per OFTEN_HOURS. */
 #define PEAK_SHARE	0.5f
 #define OFTEN_HOURS	6
 /*
@@ -31,16 +28,10 @@
  * gives about one alarm a day, including repeated alarms.
  */
 #define SELDOM_HOURS	30
-/*
- * An alarm ends once the score has been low for at least CALM_MS and
- * CALM_PERIODS periods.
- */
+/* An alarm ends once the score has been low for CALM_MS and CALM_PERIODS. */
 #define CALM_MS		HOUR_MS
 #define CALM_PERIODS	24
-/*
- * An active alarm is raised again if the evidence exceeds its previous maximum
- * by this factor.
- */
+/* Factor by which the evidence must grow to raise an active alarm again. */
 #define WORSE		2
 #define WORSE_AFTER_MS	(HOUR_MS / 4)
 

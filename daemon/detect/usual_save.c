@@ -17,9 +17,7 @@
 #define LEVEL_MAX	(16.0 * VALUE_MAX)
 #define COUNT_MAX	1e7
 
-/*
- * A serialized field. Its width determines its type: uint8_t, float or int64_t.
- */
+/* A saved field, whose width gives its type: uint8_t, float or int64_t. */
 struct saved_field {
 	size_t	offset, bytes, width;
 	double	least, most;
