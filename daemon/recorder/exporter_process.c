@@ -16,10 +16,7 @@
 #define PROGRAM		"drover-exporter"
 #define DESCRIPTORS	256
 #define AGAIN_MS	5000
-/*
- * How long to wait for the exporter to exit. Must be less than the recorder's
- * own stop timeout, CHILD_STOP_MS.
- */
+/* Time allowed for the exporter to exit.  Must be below CHILD_STOP_MS. */
 #define LAST_MS		900
 
 /* The exporter sends status messages and reports about the collector. */

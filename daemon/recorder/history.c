@@ -36,10 +36,7 @@ report_series_error(void *context, int error, const char *file,
 	history->told(history->context, error, text);
 }
 
-/*
- * Replay the flight log steps that the previous recorder process had not
- * written to the time series.
- */
+/* Replay the flight log records that are missing from the time series. */
 static void
 catch_up(struct history *history, const char *flight)
 {

@@ -1,6 +1,6 @@
 /*
- * The recorder's time series. At startup, missing data is replayed from the
- * flight log; after that, each new sample is added as it arrives. Errors are
+ * The recorder's time series.  At startup, missing data is replayed from the
+ * flight log; after that, each new sample is added as it arrives.  Errors are
  * reported to the core.
  */
 #ifndef DROVER_RECORDER_HISTORY_H

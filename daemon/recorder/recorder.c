@@ -73,10 +73,7 @@ send_report(struct recorder *recorder, struct recorder_answer *news)
 	news->kind = 0;
 }
 
-/*
- * Send a report to the core, which raises an event. If the core is not
- * connected, queue the report.
- */
+/* Send a report to the core, or queue it until the core connects. */
 static void
 queue_report(struct recorder *recorder, struct recorder_answer *news,
     enum recorder_answer_kind kind, int error, const char *text)
@@ -165,9 +162,7 @@ on_record(void *context, struct recorder_connection *connection,
 		recorder_conn_reply(connection, &answer);
 		return;
 	}
-	/*
-	 * The connection that last sent a record belongs to the running core.
-	 */
+	/* The connection that last sent a record is the running core's. */
 	recorder->core = connection;
 	if (record->kind == FLIGHT_SCHEMA)
 		report_result(recorder, "schema",
@@ -311,10 +306,7 @@ link_beside_segments(const struct recorder *recorder, const char *name)
 		log_warnx("%s: %s", path, strerror(errno));
 }
 
-/*
- * Create the listening socket. It is group-writable, so that segment readers
- * can request a flush.
- */
+/* Listen on a group-writable socket, so that readers can request a flush. */
 static int
 open_server(struct recorder *recorder)
 {

@@ -14,7 +14,7 @@
 #include "store/series_rrd.h"
 
 /*
- * Idle timeout of the helper process. It applies only if the helper was
+ * Idle timeout of the helper process.  It applies only if the helper was
  * restarted within this time of its last use, as happens in large clusters.
  * Otherwise the helper is stopped after each batch.
  */
@@ -110,10 +110,7 @@ describe_exit(int status, char complaint[SERIES_COMPLAINT_BYTES])
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
 		    " was killed by signal %d", WTERMSIG(status));
 	else
-		/*
-		 * Status 127 comes from the dynamic linker, which has logged
-		 * the name of the missing library.
-		 */
+		/* Status 127 means that a shared library is missing. */
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
 		    " exited with status %d%s", WEXITSTATUS(status),
 		    WEXITSTATUS(status) == 127 ?
