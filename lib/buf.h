@@ -14,7 +14,7 @@
 #include "lib/vec.h"
 
 /*
- * For a fixed buffer, set "text" and "room". For a growing buffer, set only
+ * For a fixed buffer, set "text" and "room".  For a growing buffer, set only
  * "grows", and free "text" afterwards.
  */
 struct buf {

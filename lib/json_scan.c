@@ -11,7 +11,7 @@
 #define IMAGE_BYTES_MIN		4096
 #define IMAGE_LOOK_BYTES	256
 #define IMAGE_LOOK_LINES	5
-/* The text size that an image counts as. Both cost about 1000 tokens. */
+/* The text size that an image counts as.  Both cost about 1000 tokens. */
 #define IMAGE_TEXT_BYTES	4096
 /* Size of the buffer for decoding a member name that contains escapes. */
 #define NAME_BYTES_MAX		32
@@ -341,7 +341,7 @@ find_name(struct json_part key, const char *const *names, size_t count)
 	}
 	/*
 	 * All names start with a lowercase letter, so setting one bit is enough
-	 * to compare the first byte without case. The key may contain NUL.
+	 * to compare the first byte without case.  The key may contain NUL.
 	 */
 	for (i = 0; i < count; i++)
 		if ((name[0] | ' ') == names[i][0] &&

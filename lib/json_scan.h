@@ -30,17 +30,11 @@ struct json_scan {
 	const char	*end;
 	char		 close;		/* "}" or "]" */
 	bool		 begun;
-	/*
-	 * Total size of the strings scanned so far, for estimating the token
-	 * count. Each base64 image counts as a fixed size.
-	 */
+	/* Total size of the strings scanned, with a fixed size per image. */
 	uint64_t	 text_bytes;
 };
 
-/*
- * Start scanning an object or array; "open" is '{' or '['. Returns -EBADMSG if
- * "json" does not start with that character.
- */
+/* Start a scan.  Returns -EBADMSG unless "json" starts with bracket "open". */
 int	json_scan_begin(struct json_scan *scan, struct json_part json,
 	    char open);
 /*

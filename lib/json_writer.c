@@ -103,10 +103,7 @@ json_writer_real(struct json_writer *text, double value)
 	json_writer_text(text, digits);
 }
 
-/*
- * Macros that test eight bytes at a time. ANY_BELOW is nonzero if any byte of
- * the word is less than the given value.
- */
+/* ANY_BELOW is nonzero if any of a word's eight bytes is below a value. */
 #define EACH(byte)		(UINT64_C(0x0101010101010101) * (byte))
 #define ANY_BELOW(word, byte)	(((word) - EACH(byte)) & ~(word) & EACH(0x80))
 

@@ -41,10 +41,7 @@ redirect(int fds[3])
 	return 0;
 }
 
-/*
- * Reset the signal handlers, so that the parent's handlers cannot run in the
- * child once signals are unblocked.
- */
+/* Reset signal handlers, so that the parent's cannot run in the child. */
 static void
 reset_signals(const struct spawn_options *options, sigset_t *mask)
 {
@@ -62,8 +59,7 @@ reset_signals(const struct spawn_options *options, sigset_t *mask)
 }
 
 /*
- * Set up the child and execute the program. Returns a negative errno on
- * failure, and does not return on success.
+ * Set up the child and exec.  Returns only on failure, with a negative errno.
  */
 static int
 run_child(const struct spawn_options *options, int fds[3], pid_t parent)
@@ -94,8 +90,7 @@ spawn_program(const struct spawn_options *options, int in, int out, int err)
 	sigset_t all, mask;
 
 	/*
-	 * The child reports errors through this pipe, which is closed by a
-	 * successful exec().
+	 * The child reports errors on this pipe.  A successful exec closes it.
 	 */
 	if (pipe2(report, O_CLOEXEC) != 0)
 		return -errno;

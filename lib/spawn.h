@@ -12,10 +12,7 @@
 #define SPAWN_INHERIT	(-1)
 #define SPAWN_NULL	(-2)	/* /dev/null */
 
-/*
- * Options for the child. Attributes whose fields are zero are inherited from
- * the parent.
- */
+/* Options for the child.  A zero field means "inherit from the parent". */
 struct spawn_options {
 	const char	*file;		/* default: argv[0]; searched in PATH */
 	char *const	*argv;
