@@ -24,8 +24,8 @@ backend_model_init(struct backend_model *model,
 }
 
 /*
- * Set the request name of a LoRA adapter. SGLang lists an adapter by its own
- * name, but applies it only to requests for "BASE:ADAPTER". SGLang ignores the
+ * Set the request name of a LoRA adapter.  SGLang lists an adapter by its own
+ * name, but applies it only to requests for "BASE:ADAPTER".  SGLang ignores the
  * BASE part, so it can be truncated to fit.
  */
 static void

@@ -36,10 +36,7 @@ struct backend_model {
 	/* The context size that the model had when it was last loaded. */
 	double			context_last;
 	double			context_limit;	/* as configured or trained */
-	/*
-	 * Masks of enum model_capability. A capability that is in neither mask
-	 * is unknown.
-	 */
+	/* Masks of enum model_capability; a bit set in neither is unknown. */
 	unsigned int		supports, lacks;
 	/* The details have been requested; see collect/model_details.h. */
 	bool			described;

@@ -17,8 +17,8 @@ int	ollama_parse_ps(const char *body, size_t length,
 	    struct model_list *loaded);
 /*
  * Set a model's weights, capabilities and context limit from the response to
- * POST /api/show. If the response names no files, the model's digest is used to
- * identify the weights.
+ * POST /api/show.  If the response names no files, the model's digest is used
+ * to identify the weights.
  */
 void	ollama_parse_show(const char *body, size_t length,
 	    struct backend_model *model);

@@ -18,10 +18,7 @@ struct server_metrics {
 	double	kv_cache_usage_ratio;
 	double	preemptions_total;
 	double	awake;			/* 0 while the server sleeps */
-	/*
-	 * Live token counts, for servers that update their regular token
-	 * counters only when a request ends.
-	 */
+	/* Token counts that include the requests still in progress. */
 	double	live_predicted_total;
 	double	live_prompt_total;
 	/* Changes while the engine works; see backend_status.steps. */
@@ -29,10 +26,7 @@ struct server_metrics {
 };
 
 struct metric_name {
-	/*
-	 * Metric name. A ':' in it also matches '_', which some server versions
-	 * use instead.
-	 */
+	/* Metric name.  A ':' also matches '_', which some versions use. */
 	const char	*name;
 	const char	*label;		/* required label, or NULL */
 	/* Offset of the field in struct server_metrics. */

@@ -24,14 +24,14 @@ struct garbage {
 
 /*
  * Find the unused files in a store, and delete them if "remove" is true.
- * Returns 0 or a negative errno. If a manifest cannot be read, nothing is
+ * Returns 0 or a negative errno.  If a manifest cannot be read, nothing is
  * deleted, because the manifest may refer to any blob.
  */
 int	garbage_find(const char *store, bool remove,
 	    struct garbage *found);
 /*
  * Write a one-line summary that starts with "verb", gives the totals and names
- * as many of the largest files as fit. "size" must be at least 96.
+ * as many of the largest files as fit.  "size" must be at least 96.
  */
 void	garbage_format(const struct garbage *found, const char *verb,
 	    char *text, size_t size);
