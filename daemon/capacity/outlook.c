@@ -69,8 +69,8 @@ add_demand(struct outlook_work *work)
 
 /*
  * Find the first hours at which the expected value and the upper bound reach
- * the limit. Both are 0 for a resource that is already full. Demand metrics are
- * judged only by their forecast, so that a brief burst is ignored.
+ * the limit.  Both are 0 for a resource that is already full.  Demand metrics
+ * are judged only by their forecast, so that a brief burst is ignored.
  */
 static void
 find_limit(struct outlook_row *row)
@@ -131,10 +131,7 @@ keep_fullest(struct outlook_part *part, struct outlook_row *row)
 		free(row);
 }
 
-/*
- * Add one hour of a node's forecast to "sum". The node's usage is assumed to
- * stay constant after its forecast ends.
- */
+/* Add one hour of a node's forecast to "sum", extending it if it is short. */
 static void
 add_band(struct season_band *sum, const struct outlook_row *row,
     const struct season_band *bands, size_t hour)
@@ -411,7 +408,7 @@ outlook_free(struct outlook *outlook)
 }
 
 /*
- * Of the demand metrics, only slots are considered. The limits on requests and
+ * Of the demand metrics, only slots are considered.  The limits on requests and
  * tokens are derived from the slot count, so they add no information.
  */
 const struct outlook_row *
