@@ -64,7 +64,7 @@ enum reply act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_check_rekey(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 /* Validate an alias and normalize its name and models (aliases.c). */
 enum reply act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-/* Add "missing" to body: the models of the new alias that no backend has. */
+/* Add a "missing" member that lists the alias's models that no backend has. */
 void	act_report_alias(const struct act *act, json_t *body);
 /*
  * Replace the certificate authority after the request has been logged.  For a
@@ -74,8 +74,8 @@ enum reply act_rekey(struct act *act, bool repeated,
 	    char detail[FIELDS_DETAIL_BYTES]);
 /*
  * Propose the revocation of all open invitations, which refer to the old
- * certificate authority (act_revoke.c).  Calls done when all are committed.
- * Returns false without calling done if there are none.
+ * certificate authority (act_revoke.c).  Calls done() when all revocations are
+ * committed.  Returns false without calling done() if there are no invitations.
  */
 bool	act_revoke_invitations(const struct act *act, api_done *done,
 	    void *context);

@@ -74,7 +74,7 @@ act_open_cluster(struct act *act, json_t *body)
 	    json_string_lossy(text));
 }
 
-/* Older voters cannot decode the role "member". */
+/* Refuse the role "member" unless all voters are new enough to decode it. */
 enum reply
 act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {

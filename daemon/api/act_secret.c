@@ -82,7 +82,7 @@ act_make_token(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	return REPLY_OK;
 }
 
-/* The join token also contains the addresses of the cluster. */
+/* Create a join token, which holds a new secret and the cluster's addresses. */
 enum reply
 act_make_invitation(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {

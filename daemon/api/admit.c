@@ -38,8 +38,9 @@ is_of_use(const struct api *api, const struct api_origin *origin)
 }
 
 /*
- * Drop unused origins.  If too many are kept only to count invalid tokens,
- * drop the oldest too.
+ * Drop the entries of users and addresses that have no connections.  Entries
+ * that count invalid tokens are kept, unless there are too many, in which case
+ * the oldest is dropped.
  */
 static void
 prune_origins(struct api *api)
@@ -91,7 +92,10 @@ has_room(const struct api *api, const struct api_origin *origin, bool remote)
 	    api->handshakes < limits->handshakes;
 }
 
-/* The local router does not count, because it limits its own clients. */
+/*
+ * Return true for a remote connection.  Connections from the local router are
+ * excluded, because the router limits its own clients.
+ */
 static bool
 is_remote(const struct api_connection *connection)
 {

@@ -26,10 +26,7 @@ find_alias(const struct cluster_state *model, const char *name)
 	return NULL;
 }
 
-/*
- * Return true if the name is an alias rather than a model with fallbacks, which
- * is an alias that lists its own name.
- */
+/* Return true if the name is an alias that does not list itself as a model. */
 static bool
 is_only_alias(const struct cluster_state *model, const char *name)
 {

@@ -48,10 +48,10 @@ struct api_outcome {
 typedef void	api_done(void *context, const struct api_outcome *outcome);
 
 /*
- * Receives the result of a forwarded request.  With REPLY_OK, bytes holds the
- * other node's response and is valid only during the call.  Otherwise reply is
- * 5000 or above: UNCONFIRMED if the request may have arrived, or NO_LEADER if
- * it was not sent.
+ * Receives the result of a forwarded request.  With REPLY_OK, "bytes" holds the
+ * other node's response and is valid only during the call.  Otherwise "reply"
+ * is 5000 or above: UNCONFIRMED if the request may have arrived, or NO_LEADER
+ * if it was not sent.
  */
 typedef void	api_passed(void *context, enum reply reply,
 		    const void *bytes, size_t length);
@@ -61,8 +61,8 @@ typedef void	api_performed(void *context, const void *bytes,
 /* Receives a response as one JSON object, valid only during the call. */
 typedef void	api_joined(void *context, const char *json);
 /*
- * What a name must refer to.  STORE means a backend that can pull models, or a
- * node with exactly one such backend.
+ * The kind of object that a name must refer to.  STORE means a backend that can
+ * pull models, or a node with exactly one such backend.
  */
 enum api_named { API_NAMED_NODE, API_NAMED_BACKEND, API_NAMED_ANY,
 	API_NAMED_STORE, API_NAMED_MODEL };
@@ -119,8 +119,8 @@ struct api_provider {
 	const struct config	*(*config)(void *context, const char **path);
 	/*
 	 * Return the locally applied shared state.  If it is unavailable,
-	 * return NULL with a reply of 5000 or above in *why and a line or ""
-	 * in *detail.
+	 * return NULL, and store a reply code of 5000 or above in *why and a
+	 * one-line message or "" in *detail.
 	 */
 	const struct cluster_state	*(*model)(void *context,
 	    enum reply *why, const char **detail);
@@ -186,9 +186,10 @@ struct api_provider {
 				    char *detail);
 	/*
 	 * Take the measurements that the rules need, and propose the entry.
-	 * The API sets targets, arguments, request, caller and, if the caller
-	 * gave a version, measured_index; this fills in the rest. done is
-	 * called exactly once, possibly before this returns.
+	 * The API has set the targets, arguments, request ID and caller, and
+	 * also measured_index if the caller gave a version.  This callback
+	 * fills in the other fields.  done() is called exactly once, possibly
+	 * before the callback returns.
 	 */
 	void			(*propose)(void *context,
 				    struct entry *entry, api_done *done,
@@ -227,23 +228,21 @@ struct api_provider {
 				    const struct api_simulate *asked,
 				    json_t **body);
 	/*
-	 * Return the inputs to the decision on a plan or a fault ("f12"), and
-	 * the decision that they yield now.  The caller owns *body.
+	 * Return the recorded planner input for a plan or a fault (such as
+	 * "f12"), and the decision that this input yields now.  The caller owns
+	 * *body.
 	 */
 	enum reply		(*why)(void *context, const char *name,
 				    json_t **body);
-	/*
-	 * Return the member "impact" of a plan, which the caller owns, or NULL
-	 * if there is none.
-	 */
+	/* Return a plan's "impact" as JSON that the caller owns, or NULL. */
 	json_t			*(*impact)(void *context, int64_t plan);
 	enum reply		(*policies)(void *context, json_t **body);
 	enum reply		(*placements)(void *context, json_t **body);
 	/*
-	 * Read the last lines of a log, or those after a cursor. done receives
-	 * an object with "source", "lines" and "cursor", one with "problem",
-	 * or NULL if there is no response.  It is called exactly once,
-	 * possibly before this returns.
+	 * Read the last lines of a log, or those after a cursor.  done()
+	 * receives an object with "source", "lines" and "cursor" on success, an
+	 * object with "problem" on failure, or NULL if there is no response.
+	 * It is called exactly once, possibly before this returns.
 	 */
 	void			(*log)(void *context,
 				    const struct api_log *asked,
@@ -253,14 +252,15 @@ struct api_provider {
 	/* List the receivers and their status, or NULL if out of memory. */
 	json_t			*(*notify)(void *context);
 	/*
-	 * Send a test to the named receiver, or to all for "". done receives
-	 * the list, or NULL if there is no such receiver.  It is called
-	 * exactly once, possibly before this returns.
+	 * Send a test notification to the named receiver, or to all if the name
+	 * is "".  done() receives the list of receivers, or NULL if there is no
+	 * such receiver.  It is called exactly once, possibly before this
+	 * returns.
 	 */
 	void			(*notify_test)(void *context,
 				    const char *name, api_listed *done,
 				    void *done_context);
-	/* Directory for tls/authority.h, or "" if nodes cannot join. */
+	/* The CA's directory (tls/authority.h); "" if nodes cannot join. */
 	char			 authority[API_PATH_BYTES];
 	/*
 	 * Install the node's certificate and listen for other nodes, after
@@ -276,15 +276,15 @@ struct api_provider {
 	void			(*address)(void *context, const char *node,
 				    char text[API_OPEN_BYTES]);
 	/*
-	 * Transfer leadership to the node, or to any for "". done is called as
-	 * for propose(), with the new leader.
+	 * Transfer leadership to the named node, or to any voter if the name is
+	 * "".  done() is called as for propose(), with the new leader's name.
 	 */
 	void			(*transfer)(void *context, const char *node,
 				    api_done *done, void *done_context);
 	/* Replace the certificate authority.  Sets text on failure. */
 	enum reply		(*rekey)(void *context, enum api_rekey how,
 				    char text[API_OPEN_BYTES]);
-	/* Report that peer sent count invalid tokens within a minute. */
+	/* Report that a peer sent "count" invalid tokens within a minute. */
 	void			(*guessed)(void *context,
 				    const struct peer *peer,
 				    unsigned int count);
@@ -343,9 +343,9 @@ int	api_certificate(struct api *api, const struct api_remote *remote,
 	    char detail[TLS_DETAIL_BYTES]);
 /*
  * Serve a request forwarded by pass() on another node, whose name the link has
- * verified. done is called exactly once, possibly before this returns.
- * Returns 0, or without calling done -EPROTO for a malformed request (see
- * passed.h) or -ENOMEM.
+ * verified.  On success, returns 0 and calls done() exactly once, possibly
+ * before returning.  Otherwise returns -EPROTO for a malformed request (see
+ * passed.h) or -ENOMEM, and does not call done().
  */
 int	api_perform(struct api *api, const char *node, const void *bytes,
 	    size_t length, api_performed *done, void *context);

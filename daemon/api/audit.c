@@ -49,10 +49,7 @@ name_caller(const struct api_exchange *exchange, json_t *body,
 		.via = believed && via == VIA_TOKEN ? VIA_TOKEN : VIA_LOCAL };
 }
 
-/*
- * Return true for the entry kinds that a node may report.  Older nodes report
- * only the first of them.
- */
+/* Return true for the entry kinds that a node may report to the leader. */
 static bool
 is_of_node(int kind)
 {

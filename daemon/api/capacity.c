@@ -61,7 +61,7 @@ add_device(void *context, uint32_t slot, uint32_t generation,
 	json_decref(row);
 }
 
-/* The row of a node that is down holds its last known values. */
+/* Fill in a node's state.  For a down node, use its last known values. */
 static void
 fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 {
@@ -128,7 +128,10 @@ read_nodes(struct capacity_job *job)
 	return error != 0 ? error : job->error;
 }
 
-/* The recorder links the series directory next to the segments. */
+/*
+ * Compute the forecast in a worker thread.  The time series are found through a
+ * link that the recorder creates next to the segments.
+ */
 static void
 on_work(uv_work_t *work)
 {

@@ -269,7 +269,11 @@ pin_key(struct certifying *certifying, int64_t number)
 	provider->propose(provider->context, &entry, pinned, certifying);
 }
 
-/* Get the key's fingerprint, or "" for a bad request, which signing rejects. */
+/*
+ * Get the fingerprint of the public key in a certificate request.  If the
+ * request is malformed, store ""; it is rejected later, when it would be
+ * signed.
+ */
 static void
 read_key(const char *text, char key[IDENTITY_FINGERPRINT_BYTES])
 {
@@ -281,7 +285,7 @@ read_key(const char *text, char key[IDENTITY_FINGERPRINT_BYTES])
 	X509_REQ_free(request);
 }
 
-/* Only the leader pins keys, and only for nodes that are linked to it. */
+/* Return true if this node is the leader, which alone may pin keys. */
 static bool
 leads(const struct api_exchange *exchange)
 {
@@ -348,7 +352,7 @@ resource_cluster_certificate(struct api_exchange *exchange)
 		certify(certifying);
 }
 
-/* Every Raft member gets the CA key, so that losing one is harmless. */
+/* Send the CA key to a Raft member, so that it survives the loss of a node. */
 void
 resource_cluster_authority(struct api_exchange *exchange)
 {

@@ -8,8 +8,8 @@
 #include "tls/token.h"
 
 /*
- * Replace secret with the complete join token, unless there is no cluster yet.
- * Returns REPLY_OK, or a refusal with one line in detail.
+ * Replace "secret" with the complete join token, unless there is no cluster
+ * yet.  Returns REPLY_OK, or a refusal with a one-line message in "detail".
  */
 enum reply cluster_word(const struct api_exchange *exchange,
 	    char secret[TOKEN_BYTES], char detail[FIELDS_DETAIL_BYTES]);

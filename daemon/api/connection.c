@@ -159,7 +159,7 @@ connection_pause(struct api_connection *connection, uint64_t ms,
 	httpd_set_due(&connection->http, ms);
 }
 
-/* Make a handler that is waiting to respond do so immediately. */
+/* If a handler has deferred its response, make it respond now. */
 static void
 on_hurry(struct httpd_connection *http)
 {
@@ -224,7 +224,7 @@ identify(struct api_connection *connection, uv_stream_t *listener)
 	return 0;
 }
 
-/* Start the TLS handshake.  A rejected peer cannot be sent a reason yet. */
+/* Start the TLS handshake.  Rejected connections are closed silently. */
 static void
 start_tls(struct api_connection *connection)
 {

@@ -21,7 +21,7 @@ struct waiter {
 	struct api_exchange	*next;
 };
 
-/* Sequence numbers restart with each new segment. */
+/* Return the segment's instance ID.  Event numbers restart when it changes. */
 static uint64_t
 instance_of(const struct api_view *view)
 {

@@ -15,7 +15,7 @@
 #include "rules/reply.h"
 
 #define FIELDS_DETAIL_BYTES	192
-/* Longer durations are refused, so that times cannot overflow. */
+/* Maximum duration, chosen so that times cannot overflow. */
 #define FIELDS_SPAN_SECONDS_MAX	(20 * 366 * INT64_C(86400))
 
 /* Fields that control the request and are not part of the entry. */
@@ -26,10 +26,10 @@ struct fields {
 };
 
 /*
- * Fill in fields and entry from object, according to the entry's kind.
- * Strings point into object.  Durations are added to now_ms, which is cluster
- * time.  Returns REPLY_OK, or a refusal with the field name and its valid
- * values in detail.
+ * Fill in "fields" and "entry" from the JSON object, according to the entry's
+ * kind.  Strings point into the object.  Durations are added to now_ms, which
+ * is cluster time.  Returns REPLY_OK, or a refusal with the field name and its
+ * valid values in "detail".
  */
 enum reply api_fields_read(struct fields *fields, struct entry *entry,
 	    const json_t *object, int64_t now_ms,

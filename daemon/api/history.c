@@ -19,7 +19,7 @@
 #include "store/series_traffic.h"
 
 #define JOBS_MAX	32
-/* Later times would overflow when they are converted to nanoseconds. */
+/* Latest accepted time, chosen so that it fits in 64 bits as nanoseconds. */
 #define TIME_MAX	9000000000ULL
 
 struct history_job {

@@ -156,7 +156,7 @@ check_name(const struct join_call *joining, const char **detail)
 
 static void	joined(void *context, const struct api_outcome *outcome);
 
-/* A node that has just stopped still counts as up for a few seconds. */
+/* Return true if the node is up, or is suspect but not yet declared down. */
 static bool
 is_up(const struct cluster_state *model, const char *name)
 {
@@ -214,8 +214,8 @@ can_sign(struct join_call *joining)
 }
 
 /*
- * Propose the join.  So that invalid or repeated requests cannot fill the log,
- * only one refusal per address and minute is logged and audited.
+ * Propose the join.  Only one refusal per address per minute is logged and
+ * audited, so that invalid or repeated requests cannot fill the log.
  */
 static void
 propose(struct join_call *joining)

@@ -17,7 +17,7 @@ struct pass_call {
 	struct api_exchange	*exchange;
 	void		*bytes;
 	size_t		 length;
-	uint64_t	 until_ms;	/* loop time of the last retry */
+	uint64_t	 until_ms;	/* retry deadline, in loop time */
 	enum reply	 reply;		/* why the last attempt failed */
 	/* For pass_to(): the refusal to send if there is no response. */
 	enum reply	 refusal;
@@ -78,7 +78,7 @@ should_retry(const struct pass_call *passing, int reply)
 	    (route->entry != 0 || route->method == REQUEST_GET));
 }
 
-/* Complete the request.  If answer is NULL, passing->reply gives the reason. */
+/* Complete the request.  If "answer" is NULL, passing->reply says why. */
 static void
 finish_call(struct pass_call *passing, const struct passed_answer *answer)
 {
@@ -255,13 +255,13 @@ pass_must_identify(const struct api_exchange *exchange)
 	if (exchange->node[0] != '\0' ||
 	    !pass_is_elsewhere(exchange, API_SCOPE_MEMBER))
 		return false;
-	/* An account may give a member of the group a higher role. */
+	/* A socket group member may have an account with a higher role. */
 	return exchange->request.token[0] != '\0' ||
 	    (peer->via == VIA_LOCAL && peer->role == ROLE_OPERATOR &&
 	    exchange->match.route->role > ROLE_OPERATOR);
 }
 
-/* Parse a caller lookup into peer.  Returns REPLY_OK on success. */
+/* Parse a caller lookup response into "peer".  Returns REPLY_OK on success. */
 static enum reply
 read_caller(const void *bytes, size_t length, struct peer *peer)
 {

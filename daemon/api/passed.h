@@ -14,9 +14,9 @@
  *	                forwarding node, plus "home" and "home_role" if it
  *	                forwards for another node; rights.h says what is
  *	                trusted
- *	home            without a caller: the non-member node that sent the
- *	                request through the forwarding node, which otherwise
- *	                acts for itself
+ *	home            the non-member node that originated a request with no
+ *	                caller; if both are absent, the request is the
+ *	                forwarding node's own
  *	parts           the response may span several messages
  *	known_names     refuse unknown names
  *

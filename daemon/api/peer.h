@@ -32,9 +32,9 @@ struct peer {
 	char		name[65];	/* set by peer_name() */
 	char		origin[65];	/* "uid 1000", or an address */
 	/*
-	 * The user's own node and the user's role there, if that node is
-	 * untrusted or forwards through a member; otherwise "".  See rights.h,
-	 * and passed.h for VIA_SYSTEM.
+	 * The node that the user is logged in to, and the user's role there.
+	 * They are set only if that node is untrusted or forwards through a
+	 * member.  See rights.h, and passed.h for VIA_SYSTEM.
 	 */
 	char		home[65];
 	enum role	home_role;

@@ -38,7 +38,10 @@ perform_respond(struct api_exchange *exchange, const struct reply_row *row,
 	api_handle_closed(api);
 }
 
-/* Set the origin to "uid 1000 at n3".  A node itself is named "drover/n3". */
+/*
+ * Append the node name to the caller's origin, as in "uid 1000 at n3".  A node
+ * that acts on its own behalf is named "drover/n3".
+ */
 static void
 name_origin(struct peer *peer, const char *node)
 {

@@ -12,7 +12,7 @@
 void	perform(struct api *api, struct api_exchange *exchange,
 	    void (*done)(void *context, const void *bytes, size_t length),
 	    void *context);
-/* Send the response to such a request.  Takes ownership of body. */
+/* Send the response to a request from perform().  Takes ownership of "body". */
 void	perform_respond(struct api_exchange *exchange,
 	    const struct reply_row *row, const char *type, void *body,
 	    size_t length);

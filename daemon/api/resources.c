@@ -206,7 +206,7 @@ resource_config(struct api_exchange *exchange)
 	free(text);
 }
 
-/* Reading the flight log blocks the core for a few milliseconds. */
+/* Read a past image from the flight log.  Blocks for a few milliseconds. */
 static int
 past_image(struct api_exchange *exchange, int64_t wall_ns, void **bytes,
     size_t *length, char detail[64])

@@ -108,9 +108,9 @@ strip_node_suffix(struct peer *peer)
 }
 
 /*
- * Authorize again a request that a member forwarded for another node, because
- * the member may have stale state and still trust that node.  Rights that the
- * member did not grant are never added.
+ * Recheck the authorization of a request that a member forwarded for another
+ * node, because the member may have stale state and still trust that node.
+ * This can only reduce the caller's rights.
  */
 static void
 recheck_home(struct api_exchange *exchange, const struct cluster_state *model)

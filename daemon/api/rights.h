@@ -33,7 +33,7 @@ const struct row_account *rights_account(const struct cluster_state *model,
 	    const char *user, const char *node);
 /*
  * Return the role that a local user of the calling node has on other nodes.
- * home is the user's role on the calling node.
+ * "home" is the user's role on the calling node.
  */
 enum role rights_beyond(const struct api_exchange *exchange,
 	    const struct cluster_state *model, const char *user,

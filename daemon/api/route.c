@@ -81,7 +81,7 @@ allow_add(struct route_match *match, const struct route *route)
 		strcat(match->allow, ", HEAD");
 }
 
-/* Return true if the name is listed in a route's "name=VALUE other=VALUE". */
+/* Return true if a query parameter is in a route's list of "name=VALUE". */
 static bool
 query_takes(const char *query, const char *name, size_t length)
 {

@@ -86,8 +86,8 @@ serve(struct api_exchange *exchange)
 }
 
 /*
- * Refuse an invalid token after its delay, which applies even if the client
- * has closed its side.
+ * Refuse an invalid token once the throttling delay has passed.  The delay
+ * applies even if the client has closed its side of the connection.
  */
 static void
 refuse_guess(struct api_exchange *exchange)

@@ -7,8 +7,9 @@
 /* Serve a request. exchange->peer holds the connection's peer; see peer.h. */
 void	serve(struct api_exchange *exchange);
 /*
- * Continue after authentication.  Either reply is REPLY_OK and exchange->peer
- * is the caller, or reply and detail give the reason for the failure.
+ * Continue serving a request after authentication.  If "reply" is REPLY_OK,
+ * exchange->peer is the caller.  Otherwise "reply" and "detail" give the reason
+ * for the failure.
  */
 void	serve_caller(struct api_exchange *exchange, enum reply reply,
 	    const char *detail);

@@ -15,7 +15,10 @@ is_same(const char *one, const char *other)
 	return strcmp(one, other) == 0;
 }
 
-/* A router reports its queued requests only to its own node. */
+/*
+ * Append the list of queued requests.  Only those of the local router are
+ * known, because routers do not report them to other nodes.
+ */
 static int
 add_waiting(struct api_exchange *exchange, const char *node,
     struct json_writer *rows)

@@ -42,7 +42,7 @@ struct api_origin {
 /* Rate limits for security events. */
 #define NOTICE_SPAN_MS	60000
 #define NOTICES_MAX	16
-/* An extra kind, numbered after enum api_notice. */
+/* The notice kind for refused joins, numbered after enum api_notice. */
 #define NOTICE_JOIN	API_NOTICES
 #define NOTICE_KINDS	(API_NOTICES + 1)
 struct notice {

@@ -128,7 +128,7 @@ allocate_session(struct api *api)
 	return oldest;
 }
 
-/* Create a session for the request's token, and store its secret in secret. */
+/* Create a session for the request's token, and fill in "secret". */
 static enum reply
 create_session(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 {

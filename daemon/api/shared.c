@@ -41,7 +41,7 @@ add_age(const struct api_exchange *exchange, json_t *body)
 	    json_integer((json_int_t)age_ms));
 }
 
-/* Respond with body and text, and free both. */
+/* Send a response built from "body" and "text", and free both. */
 static void
 answer(struct api_exchange *exchange, json_t *body, struct json_writer *text)
 {
@@ -196,7 +196,7 @@ resource_accuracy(struct api_exchange *exchange)
 	answer_table(exchange, "accuracy", ROW_TABLE_ACCURACY, NULL);
 }
 
-/* ended=yes includes plans that have ended. */
+/* Select the plans in progress, or all plans if the query has ended=yes. */
 static bool
 is_going_on(const struct api_exchange *exchange, const void *row)
 {
@@ -214,7 +214,7 @@ resource_plans(struct api_exchange *exchange)
 	answer_table(exchange, "plans", ROW_TABLE_PLAN, is_going_on);
 }
 
-/* Plan, step and approval rows all start with the plan ID. */
+/* Select the requested plan's rows, all of which start with the plan ID. */
 static bool
 is_of_plan(const struct api_exchange *exchange, const void *row)
 {
@@ -493,7 +493,10 @@ struct audit_page {
 	int64_t		last;		/* id of the last row */
 };
 
-/* A page may exceed its limit, so that one entry's actions are never split. */
+/*
+ * Append an audit record to the page.  A page may exceed its limit, so that the
+ * records of one log entry are never split across pages.
+ */
 static int
 add_audit(void *context, const struct row_audit *row)
 {

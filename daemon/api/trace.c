@@ -38,7 +38,7 @@ line_at(const char *log, size_t length, const char *place)
 	return end == NULL ? NULL : strndup(begin, (size_t)(end - begin));
 }
 
-/* Use the last match, because a client may reuse an ID. */
+/* Copy the last log line that contains "key", since clients may reuse IDs. */
 static char *
 find_last(const char *log, size_t length, const char *key)
 {

@@ -43,7 +43,7 @@ int	view_refresh(struct api_view *view);
  */
 int	view_rows(const struct api_view *view, const char *table,
 	    const char *node, struct json_writer *text);
-/* Like view_rows(), for rows whose column matches value according to same(). */
+/* Like view_rows(), but filter by comparing a column to "value" with same(). */
 int	view_rows_where(const struct api_view *view, const char *table,
 	    const char *column, const char *value,
 	    bool (*same)(const char *one, const char *other),
