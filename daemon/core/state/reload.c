@@ -129,13 +129,31 @@ record_change(const struct config_change *change, void *context)
 		report->for_restart++;
 }
 
+/* Return true if the router's active credentials are for another URL. */
+static bool
+has_stale_credentials(const struct config *active,
+    const struct config_backend_entry *backend)
+{
+	const struct config_backend_entry *old = active->backends;
+	size_t i;
+
+	for (i = 0; i < active->backend_count; i++, old++)
+		if (strcmp(old->name, backend->name) == 0 &&
+		    strcmp(old->url, backend->url) != 0)
+			return old->url_secret != NULL ||
+			    (old->key_file[0] != '\0' &&
+			    strcmp(old->key_file, backend->key_file) != 0);
+	return false;
+}
+
 /*
  * Return true if the change can be made subject to confirmation.  At startup,
  * the saved text is located through the directories named in the file, and the
  * parent process reads both of them from the file alone.
  */
 static bool
-can_await_confirmation(const struct reload_text *text,
+can_await_confirmation(const struct reload *reload,
+    const struct reload_text *text, const struct config *config,
     struct reload_report *report)
 {
 	static const char *const found_by[] = { "node.runtime_directory",
@@ -162,6 +180,13 @@ can_await_confirmation(const struct reload_text *text,
 			complain(&complaints, NULL, "cannot set %s with a "
 			    "confirmation timeout; reload without one",
 			    report->changes[i].path);
+	for (i = 0; i < config->backend_count; i++)
+		if (has_stale_credentials(reload->options.config,
+		    &config->backends[i]))
+			complain(&complaints, NULL, "cannot change "
+			    "backends[%zu].url with a confirmation timeout: "
+			    "the new URL would receive the old credentials; "
+			    "reload without a timeout", i);
 	return complaints.error == 0;
 }
 
@@ -397,7 +422,8 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 	config_errors_free(&report->errors);
 	config_difference(reload->options.config, config, record_change,
 	    report);
-	if (confirm_ms > 0 && !can_await_confirmation(&text, report)) {
+	if (confirm_ms > 0 &&
+	    !can_await_confirmation(reload, &text, config, report)) {
 		if (!preview)
 			report_rejection(reload, &report->errors);
 		config_free(config);

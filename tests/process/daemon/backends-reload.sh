@@ -82,3 +82,15 @@ backends "$(backend b "$c")"
 reload
 await 30 "the old server of b to stop" closed "$b"
 await 30 "b to serve on its new port" generate b
+
+# The router keeps the old credentials until a change is confirmed.
+(umask 077 && echo sesame >"$work/key")
+for old in "url: 'http://ann:sesame@127.0.0.1:$c'" \
+    "url: 'http://127.0.0.1:$c', key_file: $work/key"; do
+	backends "  - {name: b, $old}"
+	reload
+	backends "  - {name: b, url: 'http://127.0.0.1:$dead'}"
+	ctl n1 config reload --confirm-within 1h >"$work/said" 2>&1 || true
+	grep -q 'old credentials' "$work/said" ||
+	    fail "the new URL was not refused: $(cat "$work/said")"
+done
