@@ -132,7 +132,10 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 		    "no backend has the model", 0);
 	if (!offer.in_service)
 		return ticket_refuse(model, ticket, TICKET_NO_BACKEND,
-		    "no backend that has the model is in service",
+		    offer.selective && (ticket->needs.capabilities &
+		    model->lacks & MODEL_DIMENSIONS) != 0 ?
+		    "no backend in service supports \"dimensions\" for the "
+		    "model" : "no backend that has the model is in service",
 		    AFTER_MIN_MS);
 	if (offer.failing != NULL)
 		return ticket_refuse(model, ticket, TICKET_FAILING,

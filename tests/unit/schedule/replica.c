@@ -273,6 +273,7 @@ dimensions_are_not_relaxed(void)
 	bed.models[2].supports = MODEL_DIMENSIONS;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.why, "\"dimensions\""));
 	bed_free(&bed);
 }
 
