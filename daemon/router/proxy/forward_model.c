@@ -31,8 +31,8 @@ choose_name(char name[MODEL_ID_BYTES], const char *requested, const char *id,
 }
 
 /*
- * Edit a copy of the body, because a request can have only one patch, and an
- * Ollama request may need it for num_ctx or stream_options.
+ * Edit a copy of the body, because a request can have only one patch, and it
+ * may be needed for Ollama's num_ctx or for the stream_options of a stream.
  */
 static void
 replace_in_copy(struct forward *forward, struct upstream_options *options,
@@ -93,7 +93,8 @@ forward_set_model(struct forward *forward, const struct upstream *upstream,
 		return;
 	(form ? json_writer_text : json_writer_string)(&text, name);
 	json_writer_add(&text, "", 1);
-	if (!text.failed && !ollama) {
+	if (!text.failed && !ollama &&
+	    !(request->dialect == DIALECT_OPENAI && request->fields.streams)) {
 		options->patch = (struct json_patch){ old, text.bytes };
 		forward->patch_text = text.bytes;
 		return;

@@ -95,7 +95,9 @@ for length in 1 {540..680..20} 5000; do
 done
 must_give 200 /score -H 'X-Request-Id: score' -d '{"model": "m"}'
 must_give 200 /v1/chat/completions -H 'X-Request-Id: chat' \
-    -d '{"model": "p", "stream": true, "messages": [{"role": "user"}]}'
+    -d '{"model": "p:latest", "stream": true, "messages": [{"role": "user"}]}'
+! grep 'chat with p:latest' "$work/plain.log" ||
+    fail "a stream does not use the backend's name for the model"
 ! grep -q usage "$work/response" || fail 'the client did not ask for usage'
 for id in m1 m{540..680..20} m5000 score chat; do
 	await 10 "the tokens of $id" is_counted "$id"
@@ -105,6 +107,11 @@ for path in /v1/chat/completions /api/chat; do
 	must_give 400 $path -d '{"model": "p", "messages": [{"role": "a",}]}'
 	must_say 'invalid JSON at line 1, column 42'
 done
+must_give 400 /v1/messages -d '{"model": "s"}'
+jq -e '.type == "error" and .error.message == "no max_tokens"' \
+    "$work/response" >/dev/null || fail "the error is not in Anthropic's format"
+must_give 417 /api/chat -i -H 'Expect: nothing' -d '{}'
+must_say '417 Expectation Failed'
 must_give 413 /api/chat -H 'Content-Length: 17000000' -d ''
 must_say '16777216 bytes (16 MiB), set by router.request_size'
 must_give 200 /api/embed -d '{"model": "p", "input": "a"}'
