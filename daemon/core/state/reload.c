@@ -152,9 +152,8 @@ has_stale_credentials(const struct config *active,
  * parent process reads both of them from the file alone.
  */
 static bool
-can_await_confirmation(const struct reload *reload,
-    const struct reload_text *text, const struct config *config,
-    struct reload_report *report)
+can_await_confirmation(const struct config *active, const struct config *config,
+    const struct reload_text *text, struct reload_report *report)
 {
 	static const char *const found_by[] = { "node.runtime_directory",
 	    "node.state_directory" };
@@ -181,8 +180,7 @@ can_await_confirmation(const struct reload *reload,
 			    "confirmation timeout; reload without one",
 			    report->changes[i].path);
 	for (i = 0; i < config->backend_count; i++)
-		if (has_stale_credentials(reload->options.config,
-		    &config->backends[i]))
+		if (has_stale_credentials(active, &config->backends[i]))
 			complain(&complaints, NULL, "cannot change "
 			    "backends[%zu].url with a confirmation timeout: "
 			    "the new URL would receive the old credentials; "
@@ -422,8 +420,8 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 	config_errors_free(&report->errors);
 	config_difference(reload->options.config, config, record_change,
 	    report);
-	if (confirm_ms > 0 &&
-	    !can_await_confirmation(reload, &text, config, report)) {
+	if (confirm_ms > 0 && !can_await_confirmation(reload->options.config,
+	    config, &text, report)) {
 		if (!preview)
 			report_rejection(reload, &report->errors);
 		config_free(config);
