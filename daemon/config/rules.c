@@ -278,7 +278,7 @@ check_backend_access(const struct config *config, const struct origin *origin,
 		check_file(complaints, mark, path, entry->key_file);
 		if (entry->url_secret != NULL && entry->key_file[0] != '\0')
 			complain(complaints, mark,
-			    "%s: the url has credentials too; "
+			    "%s: the URL also has credentials; "
 			    "allowed: only one of them", path);
 		snprintf(path, sizeof(path), "backends[%zu].ca", i);
 		check_file(complaints, rules_mark(origin, "backends", i, "ca"),

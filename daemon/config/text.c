@@ -78,10 +78,10 @@ check_port(const char *text, size_t length)
 		return "has no port";
 	if (span(text, length, DIGITS) != length || length > 5)
 		return text[0] == '/' ? "has no port" :
-		    "has something other than a port at its end";
+		    "must end with a port number";
 	for (i = 0; i < length; i++)
 		port = port * 10 + (unsigned int)(text[i] - '0');
-	return port == 0 || port > 65535 ? "has no port from 1 to 65535" :
+	return port == 0 || port > 65535 ? "needs a port from 1 to 65535" :
 	    NULL;
 }
 
@@ -127,7 +127,7 @@ text_check_endpoint(const char *text, size_t length)
 		if (port < length && text[port] != '/')
 			return "has something other than a port after its host";
 		if (check_port(text + 1, port - 1) != NULL)
-			return "has no port from 1 to 65535";
+			return "needs a port from 1 to 65535";
 		text += port;
 		length -= port;
 	}

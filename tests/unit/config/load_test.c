@@ -313,8 +313,8 @@ backend_urls_are_checked(void)
 	static const struct { const char *url, *why; } cases[] = {
 		{ "h:1", "does not begin with http:// or https://" },
 		{ "http://:1", "has no host" },
-		{ "http://h:", "has no port from 1 to 65535" },
-		{ "http://h:65536", "has no port from 1 to 65535" },
+		{ "http://h:", "needs a port from 1 to 65535" },
+		{ "http://h:65536", "needs a port from 1 to 65535" },
 		{ "http://h/a?b", "contains more than a host, a port and a "
 		    "path" },
 		{ "http://[::1:1", "has no IPv6 address in its brackets" },
@@ -344,7 +344,7 @@ backend_urls_are_checked(void)
 	    "backends[0].url: the text before \"@\" has a \"/\" (write %2F), a "
 	    "control character or over 255 bytes; allowed: " URL_ALLOWED);
 	expect("backends: [{name: a, url: \"http://u:p@h\", key_file: /k}]\n",
-	    "test:1:53: backends[0].key_file: the url has credentials too; "
+	    "test:1:53: backends[0].key_file: the URL also has credentials; "
 	    "allowed: only one of them\n");
 	expect_warning("backends: [{name: a, url: "
 	    "\"http://u:p@localhost:11435/v1\"}]\n",
@@ -362,7 +362,7 @@ collector_must_be_http_url(void)
 		{ "http://", "has no host" },
 		{ "http:///v1", "has no host" },
 		{ "http://[::1:1", "has no IPv6 address in its brackets" },
-		{ "http://h:0", "has no port from 1 to 65535" },
+		{ "http://h:0", "needs a port from 1 to 65535" },
 		{ "http://h:1a", "has something other than a port after its "
 		    "host" },
 		{ "https://u:p@h", "has something other than a port after its "
@@ -403,8 +403,8 @@ listener_needs_address_and_port(void)
 		{ "10.0.0.256:8443", "does not begin with an IP address" },
 		{ "10.0.0.1", "has no port" },
 		{ "10.0.0.1:", "has no port" },
-		{ "10.0.0.1:0", "has no port from 1 to 65535" },
-		{ "10.0.0.1:65536", "has no port from 1 to 65535" },
+		{ "10.0.0.1:0", "needs a port from 1 to 65535" },
+		{ "10.0.0.1:65536", "needs a port from 1 to 65535" },
 		{ "10.0.0.1/8:1", "contains more than an address and a port" },
 		{ "[::1]", "has no port" },
 		{ "[10.0.0.1]:1", "has no IPv6 address in its brackets" },
@@ -426,7 +426,7 @@ listener_needs_address_and_port(void)
 	expect("api: {listen: \"[fe80::1%eth0]:1\"}\n", "");
 	expect("api: {listen: \"\"}\n", "");
 	expect_warning("router: {peers: \"127.0.0.1:99999\"}\n", "test:1:17: "
-	    "router.peers: \"127.0.0.1:99999\" has no port from 1 to 65535; "
+	    "router.peers: \"127.0.0.1:99999\" needs a port from 1 to 65535; "
 	    "allowed: ADDRESS:PORT or [ADDRESS]:PORT, such as 0.0.0.0:8443\n");
 	expect("router:\n  listen: [::]:11435\n", "test:2:11: router.listen "
 	    "is a list; an address in brackets must be quoted: "
