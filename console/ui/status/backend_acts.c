@@ -31,13 +31,13 @@ backend_method(const struct model *model,
 	const char *name = NULL;
 
 	str_copy(pairs, sizeof(pairs), node == NULL ? "" : node->launchers);
-	while (node != NULL && (pair = strsep(&rest, " ")) != NULL)
+	while (node != NULL && (pair = strsep(&rest, ";")) != NULL)
 		if (strcmp(strsep(&pair, "="), backend->name) == 0)
 			name = pair;
 	if (repair == DROVER_REPAIR_COMMAND)
 		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
 		    "its process is stopped and its command is run" :
-		    "stop its process and run \"%s ...\"", name);
+		    "stop its process and run \"%s\"", name);
 	else if (repair == DROVER_REPAIR_UNIT)
 		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
 		    "systemd restarts its unit" : "systemctl restart %s", name);

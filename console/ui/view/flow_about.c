@@ -141,6 +141,8 @@ describe_step(const struct model *model, const struct drover_step_row *step,
 		length = 0;
 	str_copy(method, sizeof(method), step->argument + length +
 	    (length > 0 && step->argument[length] == ' '));
+	if (strcmp(method, "by-force") == 0)
+		str_copy(method, sizeof(method), "kill its runner process");
 	str_copy(node, strcspn(step->target, "/") + 1, step->target);
 	if (name != NULL && strcmp(step->operation, "backend.restart") == 0)
 		backend_method(model, model_backend(model, node, name + 1),

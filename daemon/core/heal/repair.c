@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "effector/hook.h"
+#include "lib/util.h"
 
 static bool
 has_hook(const char *directory, const char *operation)
@@ -48,27 +49,68 @@ repair_get_method(const struct config *config, const char *backend)
 	    DROVER_REPAIR_UNLISTED;
 }
 
+/* Copy a word of a command, with its secret part replaced by "***". */
+static void
+mask_word(char *word, bool *is_value, char *text, size_t size)
+{
+	/* "-hft" is llama-server's short option for a Hugging Face token. */
+	static const char *const names[] = { "key", "token", "secret", "pass",
+	    "auth", "credential", "-hft" };
+	char *equals = strchr(word, '='), *url = strstr(word, "://");
+	char *at = url == NULL ? NULL : strrchr(url, '@'), *from = NULL;
+	bool secret = false;
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(names); i++)
+		secret |= strcasestr(word, names[i]) != NULL;
+	if (at != NULL)
+		from = url + 3;
+	if (*is_value || (secret && equals != NULL)) {
+		from = *is_value ? word :
+		    from != NULL && from < equals ? from : equals + 1;
+		at = NULL;
+	}
+	snprintf(text, size, "%.*s%s%s", from == NULL ? (int)size :
+	    (int)(from - word), word, from == NULL ? "" : "***",
+	    at == NULL ? "" : at);
+	*is_value = secret && equals == NULL && word[0] == '-';
+}
+
 void
 repair_list_launchers(const struct config *config, char *text, size_t size)
 {
 	const struct config_backend_entry *entry = config->backends;
-	size_t i, length, used = 0;
-	const char *name, *slash;
+	char line[512], shown[128], *word, *rest;
+	size_t i, end, words, used = 0;
+	bool is_value;
 
 	for (i = 0; i < config->backend_count; i++, entry++) {
-		name = entry->command[0] != '\0' ? entry->command : entry->unit;
-		length = strcspn(name, " \t");
-		/* A quoted word or an assignment is not a plain program. */
-		if (length == 0 || strcspn(name, "=\"'\\") < length)
-			continue;
-		slash = memrchr(name, '/', length);
-		if (slash != NULL) {
-			length -= (size_t)(slash + 1 - name);
-			name = slash + 1;
-		}
-		if (used + strlen(entry->name) + length + 2 < size)
+		snprintf(line, sizeof(line), "%s", entry->command[0] != '\0' ?
+		    entry->command : entry->unit);
+		/* Each backend gets an equal share of the remaining space. */
+		end = used + (size - used) / (config->backend_count - i);
+		is_value = false;
+		word = strtok_r(line, " \t\n", &rest);
+		for (words = 0; word != NULL; words++) {
+			if (words == 0 && strpbrk(word, "=\"'\\;`(") == NULL)
+				word = basename(word);
+			mask_word(word, &is_value, shown, sizeof(shown));
+			/* A quoted secret could span several words. */
+			if (strpbrk(word, "\"'\\;`(") != NULL || used +
+			    strlen(shown) + sizeof("  ...") + (words == 0 ?
+			    strlen(entry->name) + 1 : 0) > (words == 0 ? size :
+			    end + (rest == NULL || !*rest ? 4 : 0)))
+				break;
+			if (words == 0)
+				used += (size_t)snprintf(text + used,
+				    size - used, "%s%s", used > 0 ? ";" : "",
+				    entry->name);
 			used += (size_t)snprintf(text + used, size - used,
-			    "%s%s=%.*s", used > 0 ? " " : "", entry->name,
-			    (int)length, name);
+			    "%c%s", words == 0 ? '=' : ' ', shown);
+			word = strtok_r(NULL, " \t\n", &rest);
+		}
+		if (word != NULL && words > 0)
+			used += (size_t)snprintf(text + used, size - used,
+			    " ...");
 	}
 }

@@ -17,9 +17,9 @@ enum drover_repair repair_get_method(const struct config *config,
 	    const char *backend);
 bool	repair_has_hook(const struct config *config, const char *operation);
 /*
- * List the unit or program of each backend, as in "a=a.service b=ollama".
- * Arguments are omitted because they may hold secrets, and so are entries that
- * do not fit.
+ * List the unit or command of each backend, as in "a=a.service;b=ollama serve".
+ * Secrets are masked.  A command that is too long or has quotes ends in "...",
+ * and entries that do not fit are omitted.
  */
 void	repair_list_launchers(const struct config *config, char *text,
 	    size_t size);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/heal/policies.h"
+#include "core/heal/repair.h"
 #include "detect/fault.h"
 #include "rules/plan.h"
 #include "tests/unit/suite.h"
@@ -199,7 +200,41 @@ changed_intervals_take_effect(void)
 	model_free(model);
 }
 
+static void
+restart_commands_are_listed_without_secrets(void)
+{
+	static const char *const cases[][2] = {
+		{ "/bin/ollama serve", "ollama serve" },
+		{ "s --api-key abc -p 1", "s --api-key *** -p 1" },
+		{ "HF_TOKEN=abc s --Password=x",
+		    "HF_TOKEN=*** s --Password=***" },
+		{ "s -hft abc http://u:p@h/x", "s -hft *** http://***@h/x" },
+		{ "s http://u:p@h/?key=abc", "s http://***" },
+		{ "s --secret 'a b' -v", "s --secret ..." },
+		{ "s -m /a/very/long/path/to/the/weights/of/a/model.gguf -v",
+		    "s -m ..." },
+	};
+	struct config *config;
+	char yaml[256], text[64], expected[64];
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		snprintf(yaml, sizeof(yaml), "backends: [{name: a, kind: ollama"
+		    ", url: 'http://127.0.0.1:1', unit: a.service}, {name: b, "
+		    "kind: ollama, url: 'http://127.0.0.1:2', "
+		    "command: \"%s\"}]", cases[i][0]);
+		config = load(yaml);
+		repair_list_launchers(config, text, sizeof(text));
+		snprintf(expected, sizeof(expected), "a=a.service;b=%s",
+		    cases[i][1]);
+		CU_ASSERT_STRING_EQUAL(text, expected);
+		config_free(config);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "restart commands are listed without secrets",
+	    restart_commands_are_listed_without_secrets },
 	{ "anomalies alone are not healed", anomalies_alone_not_healed },
 	{ "changed intervals take effect", changed_intervals_take_effect },
 	{ "each switch disables only its own strategies",

@@ -62,7 +62,7 @@ add_node(int number, int voters)
 	fixture_device(&gpu, 0);
 	fixture_member(&member);
 	TEXT(node.name, "n%d", number);
-	TEXT(node.launchers, "other=x ollama=ollama.service");
+	TEXT(node.launchers, "other=x -v;ollama=ollama.service");
 	TEXT(backend.node, "n%d", number);
 	TEXT(gpu.node, "n%d", number);
 	TEXT(member.name, "n%d", number);
@@ -587,6 +587,10 @@ CASE(approval_dialog, 3)
 	SEE("Blocked    waits while the evidence is 31 s old");
 	SEE("Undo       backend.restart cannot be undone");
 	SEE("Enter approve  x reject  Esc back ┘");
+	TEXT(ROW(step, STEP, 0)->operation, "model.unload");
+	TEXT(ROW(step, STEP, 0)->argument, "tiny by-force");
+	refresh();
+	SEE("kill its runner process");
 	stage_type(&stage, "x");
 	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_REJECT);
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "12");
