@@ -409,7 +409,9 @@ handle_notice(void *context, enum api_notice notice, const struct peer *peer,
 		[API_NOTICE_AUTHORITY] = EVENT_AUTHORITY_GIVEN };
 	struct core *core = context;
 
-	event_emit(&core->sink, events[notice], "node/api", "%s", text);
+	event_emit(&core->sink, events[notice], "node/api", "%s%s", text,
+	    notice != API_NOTICE_AUTHORITY ? "" : " received the key of the "
+	    "certificate authority, as every Raft member does");
 	/* A refused command is already in the audit log. */
 	if (notice == API_NOTICE_BACKUP)
 		audit_add(core, ENTRY_BACKUP_TAKEN, peer, "the shared state");

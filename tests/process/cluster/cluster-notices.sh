@@ -55,7 +55,7 @@ await 10 'the backup to be reported' \
     fail "the backup was not reported exactly once"
 # A member requests the key every ten seconds.
 await 30 'the holders of the CA key to be reported' \
-    is_told authority.given '^drover/n[23]$'
+    is_told authority.given '^drover/n[23] received the key of'
 
 # The entries also reach the followers.
 for node in $nodes; do
