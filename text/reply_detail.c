@@ -97,3 +97,11 @@ reply_detail(long long reply, const char *subject, long long have,
 		break;
 	}
 }
+
+const char *
+reply_limit_effect(const char *limit)
+{
+	return strcmp(limit, "last copy") == 0 ? "no replica would remain" :
+	    strcmp(limit, "last node in service") == 0 ?
+	    "no node would serve requests" : "too few would remain";
+}

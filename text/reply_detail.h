@@ -12,5 +12,7 @@ const char *reply_text(long long reply);
  */
 void	reply_detail(long long reply, const char *subject, long long have,
 	    long long need, char *text, size_t size);
+/* Describe what would happen if an action violated a limit of its preview. */
+const char *reply_limit_effect(const char *limit);
 
 #endif

@@ -8,6 +8,7 @@
 #include "list.h"
 #include "list_plan.h"
 #include "refusal.h"
+#include "reply_detail.h"
 #include "report.h"
 #include "text.h"
 
@@ -119,12 +120,11 @@ print_limits(FILE *stream, const json_t *limits)
 	if (json_array_size(limits) == 0)
 		fputs("limits: none violated\n", stream);
 	json_array_foreach(limits, i, limit)
-		fprintf(stream,
-		    "limit violated: %s%s%s: %g available, %g required\n",
+		fprintf(stream, "limit violated: %s%s%s: %s\n",
 		    get_text(limit, "limit", name), json_string_length(
 		    json_object_get(limit, "subject")) > 0 ? " of " : "",
 		    get_text(limit, "subject", subject),
-		    get_number(limit, "have"), get_number(limit, "need"));
+		    reply_limit_effect(json_get_text(limit, "limit")));
 }
 
 static void

@@ -11,6 +11,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "reply_detail.h"
 #include "state/flow.h"
 #include "state/ui.h"
 
@@ -162,11 +163,10 @@ add_limits(struct ui *ui, const json_t *limits)
 	json_array_foreach(limits, i, limit) {
 		ui->flow.limited = true;
 		flow_add(ui, ROLE_MAJOR, label_at("violates", i),
-		    "! %s%s%s: %lld available, %lld required",
-		    json_get_text(limit, "limit"),
+		    "! %s%s%s: %s", json_get_text(limit, "limit"),
 		    json_get_text(limit, "subject")[0] != '\0' ? " of " : "",
-		    json_get_text(limit, "subject"), get_int(limit, "have"),
-		    get_int(limit, "need"));
+		    json_get_text(limit, "subject"),
+		    reply_limit_effect(json_get_text(limit, "limit")));
 	}
 	if (json_array_size(limits) == 0)
 		flow_add(ui, ROLE_GOOD, "violates", "no limits");

@@ -52,7 +52,7 @@ keys d
 see '┌ drain n1: preview'
 see '│ nodes  *n1  up, in service, 0 in flight'
 see '│ in service nodes: 1 -> 0'
-see '│ violates  *! last node in service: 0 available, 1 required'
+see '│ violates  *! last node in service: no node would serve requests'
 see 'Enter give a reason'
 keys Escape
 see '^── events'

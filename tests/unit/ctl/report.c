@@ -87,8 +87,8 @@ moving_models_shown_in_columns(void)
 	    "nodes in service: 3 now, 1 afterwards\n"
 	    "slots: 5 of 8 free now, 3 of 4 afterwards, before counting moved "
 	    "load\n"
-	    "limit violated: last copy of llama3:8b: 0 available, 1 "
-	    "required\n");
+	    "limit violated: last copy of llama3:8b: no replica would "
+	    "remain\n");
 	CU_ASSERT_STRING_EQUAL(printed(&options,
 	    "{\"warnings\":[1,\"it cannot be undone\"]}"),
 	    "warning: it cannot be undone\n");

@@ -94,8 +94,8 @@ exceeding_limit_requires_typing_name(void)
 	stage_type(&stage, "jjd");
 	take();
 	answer(ANSWER_LAST_COPY);
-	CU_ASSERT_TRUE(stage_shows(&stage, "! last copy of llama3:70b: 0 "
-	    "available, 1 required"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "! last copy of llama3:70b: no "
+	    "replica would remain"));
 	CU_ASSERT_TRUE(stage_shows(&stage,
 	    "! refused: 3001 a model would lose"));
 	stage_type(&stage, "\roverheating\r");
@@ -403,7 +403,7 @@ refusal_stays_visible_and_can_be_retried(void)
 	    "\"have\":1,\"need\":2}");
 	CU_ASSERT_TRUE(stage_shows(&stage, "! 3005 what was measured is too "
 	    "old to act on: n05"));
-	CU_ASSERT_FALSE(stage_shows(&stage, "1 available, 2 required"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "would remain"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "Enter try again"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE_FATAL(take());
