@@ -155,7 +155,7 @@ change_device(struct moments *moments)
 		strcpy(row->name, "disk/sda");
 		strcpy(row->node, "n00");
 		metric = &row->busy;
-		for (i = 0; &metric[i] <= &row->lost; i++)
+		for (i = 0; &metric[i] < (double *)(row + 1); i++)
 			metric[i] = NAN;
 		row->busy = row->in = row->in_errors = 0;
 	}
