@@ -11,7 +11,7 @@
 #define IMAGE_BYTES_MIN		4096
 #define IMAGE_LOOK_BYTES	256
 #define IMAGE_LOOK_LINES	5
-/* The text size that an image counts as.  Both cost about 1000 tokens. */
+/* An image is counted as this many bytes of text, or about 1000 tokens. */
 #define IMAGE_TEXT_BYTES	4096
 /* Size of the buffer for decoding a member name that contains escapes. */
 #define NAME_BYTES_MAX		32

@@ -79,7 +79,7 @@ audit_refusal(struct api_exchange *exchange, const struct kind *kind)
 		.measured_index = -1, .request = exchange->id,
 		.caller = peer_caller(peer) };
 
-	/* Never propose an entry that the rules would accept. */
+	/* The entry only records a refusal, so it must not take effect. */
 	if (peer->role >= kind->role || peer->name[0] == '\0' ||
 	    provider->propose == NULL || exchange_make_id(exchange) != 0)
 		return;

@@ -171,7 +171,7 @@ print_waiting(int64_t confirm_by_ns, FILE *stream)
 	char text[UTC_BYTES];
 
 	if (confirm_by_ns != 0)
-		fprintf(stream, "# in force until %s, and then taken back, "
+		fprintf(stream, "# in force until %s, and then reverted "
 		    "unless it is confirmed\n",
 		    utc_text(text, confirm_by_ns / 1000000000));
 }

@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* Series of other nodes are written in batches, up to 90 minutes late. */
+/* Other nodes' series can be written 90 minutes late; allow twice that. */
 #define LATE_HOURS	3
 
 void

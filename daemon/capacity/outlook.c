@@ -170,7 +170,7 @@ add_to_cluster(struct outlook_work *work, const struct outlook_row *row)
 		}
 }
 
-/* Convert a percentage to the amount used.  Disks record their free space. */
+/* Convert a percentage (free for a disk, otherwise used) to an amount used. */
 static double
 used_of(const struct outlook_row *row, double percent)
 {

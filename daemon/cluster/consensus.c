@@ -453,7 +453,7 @@ notice_corrupt_files(struct consensus *consensus, int before)
 		return;
 	snprintf(text, sizeof(text),
 	    "replicated log: %d damaged file%s set aside (corrupt-*); "
-	    "it ends at entry %" PRIu64 " now", files - before,
+	    "the log now ends at entry %" PRIu64, files - before,
 	    files - before == 1 ? " was" : "s were",
 	    consensus->disk.loaded_index);
 	report_notice(consensus, text);

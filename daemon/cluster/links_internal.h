@@ -88,7 +88,7 @@ void	links_hold(struct links *links, const char *node, bool held);
 void	links_await(struct links *links, const char *node);
 
 void	guest_comes(uv_stream_t *listener, int status);
-/* Remove a link from the guests, if it is one. */
+/* Remove a link from the list of joining nodes' links, if it is listed. */
 void	guest_leaves(struct links *links, struct link *link);
 void	guest_asks(struct link *link, const struct link_frame *frame);
 void	guest_refused(struct links *links, const struct link *link);

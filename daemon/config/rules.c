@@ -257,8 +257,8 @@ check_certificate(const struct config *config, const struct origin *origin,
 		    (i > 0 && !complaints->errors->strict) ||
 		    missing == (pairs[i].certificate[0] == '\0'))
 			continue;
-		complain(complaints, missing ? certificate : key, "%s: %s is "
-		    "not given; allowed: both or neither", path[!missing],
+		complain(complaints, missing ? certificate : key, "%s: %s must "
+		    "be set as well", path[!missing],
 		    path[missing]);
 	}
 }
@@ -405,8 +405,8 @@ check_tune(const struct config *config, const struct origin *origin,
 			    "and no spread");
 		else if (knob == KNOB_SLOTS && backend->slots != 0)
 			complain(complaints, mark, "backends[%zu].tune: slots "
-			    "is also set explicitly; allowed: one of the two",
-			    i);
+			    "cannot be both tuned and set; allowed: "
+			    "one of the two", i);
 	}
 }
 

@@ -30,7 +30,7 @@ read_bytes(const struct sampler_gpu *gpu, const char *file)
 	return bytes >= 0 ? bytes : NAN;
 }
 
-/* Only an APU has a northbridge voltage, or so little memory of its own. */
+/* Accept any card.  An APU has a northbridge sensor or at most 1 GiB VRAM. */
 static bool
 amd_accept(const struct sampler *sampler, struct sampler_gpu *gpu)
 {

@@ -169,7 +169,7 @@ sysfs_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
 
 	(void)why;
 	snprintf(drm, sizeof(drm), "%s/class/drm", root);
-	/* A recording may consist of the cards alone. */
+	/* A copy of sysfs may have the cardN directories in its root. */
 	root = access(drm, F_OK) == 0 ? drm : root;
 	directory_read(&cards, "%s", root);
 	for (size_t i = 0; i < cards.count; i++) {

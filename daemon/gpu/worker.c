@@ -30,7 +30,10 @@ hung_is_over(const struct gpu_worker *worker)
 	    clock_ns(CLOCK_BOOTTIME) >= worker->hung.until_ns;
 }
 
-/* Without NVML, a lost card must not be searched for: it would be dropped. */
+/*
+ * Return true if the GPUs should be enumerated again.  A lost sysfs card is no
+ * reason to do so, because its row, and thus its fault, would disappear.
+ */
 static bool
 must_reopen(const struct gpu_worker *worker)
 {

@@ -12,9 +12,9 @@
 struct history;
 
 /*
- * Open the series in the state directory.  The "told" callback reports file
- * errors, and recovery with an error of 0.  Returns NULL if series are
- * disabled or cannot be opened; in the latter case the reason is logged.
+ * Open the series in the state directory.  The callback is called with
+ * each file error, and with 0 when writing succeeds again.  Returns NULL if
+ * series are disabled or cannot be opened; the latter is logged.
  */
 struct history *history_open(const struct config *config,
 	    const char *state_directory,

@@ -1,4 +1,4 @@
-/* The strategy conf.rollback: revert the most recent change of a setting. */
+/* The conf.rollback strategy: revert the most recent change of a setting. */
 #include "plan/strategies/common.h"
 
 #define SETTING_MS	INT64_C(86400000)

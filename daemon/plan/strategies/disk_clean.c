@@ -1,4 +1,4 @@
-/* The strategy disk.clean: remove unused model files. */
+/* The disk.clean strategy: remove unused model files. */
 #include "plan/strategies/common.h"
 
 static const char *

@@ -1,4 +1,4 @@
-/* The strategy failover: load the target's models on other nodes. */
+/* The failover strategy: load the target's models on other nodes. */
 #include <string.h>
 
 #include "lib/str.h"

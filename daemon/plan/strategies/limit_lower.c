@@ -1,4 +1,4 @@
-/* The strategy limit.lower: admit fewer concurrent requests. */
+/* The limit.lower strategy: admit fewer concurrent requests. */
 #include "plan/strategies/common.h"
 
 static void

@@ -1,4 +1,4 @@
-/* The strategy model.unload: free the memory of a model. */
+/* The model.unload strategy: free the memory of a model. */
 #include <stdio.h>
 
 #include "detect/fault.h"

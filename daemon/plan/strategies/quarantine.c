@@ -1,4 +1,4 @@
-/* The strategy quarantine: send a backend no new requests. */
+/* The quarantine strategy: stop sending new requests to a backend. */
 #include "plan/strategies/common.h"
 
 /* Require a redundant backend, because only an operator ends a quarantine. */

@@ -1,4 +1,4 @@
-/* The strategy replica.repair: replace a member's copy of the shared state. */
+/* The replica.repair strategy: replace a member's copy of the shared state. */
 #include "plan/strategies/common.h"
 
 static void

@@ -1,4 +1,4 @@
-/* The strategy tune: try another value of a knob; see drover-tuning(7). */
+/* The tune strategy: try another value of a knob; see drover-tuning(7). */
 #include <stdio.h>
 
 #include "config/knob.h"

@@ -1,4 +1,4 @@
-/* The strategy watch: wait for the fault to clear by itself. */
+/* The watch strategy: wait for the fault to clear by itself. */
 #include "plan/strategies/common.h"
 
 static void

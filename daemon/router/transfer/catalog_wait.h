@@ -12,7 +12,7 @@
 
 #include "router/catalog/target.h"
 
-/* The core has either seen the change by then, or never will. */
+/* How long to wait for the core to list a pulled, created or deleted model. */
 #define CATALOG_WAIT_MS		20000
 
 struct catalog_wait;

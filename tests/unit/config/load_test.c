@@ -547,11 +547,9 @@ certificate_requires_key(void)
 {
 	expect("api: {certificate: /c, key: /k}\n", "");
 	expect("api:\n    certificate: /c\n",
-	    "test:2:18: api.certificate: api.key is not given; allowed: both "
-	    "or neither\n");
+	    "test:2:18: api.certificate: api.key must be set as well\n");
 	expect("api:\n    key: /k\n",
-	    "test:2:10: api.key: api.certificate is not given; allowed: both "
-	    "or neither\n");
+	    "test:2:10: api.key: api.certificate must be set as well\n");
 	expect("api: {certificate: /c, key: k}\n",
 	    "test:1:29: api.key: \"k\" is not an absolute path; allowed: an "
 	    "absolute path, at most 1000 bytes\n");
