@@ -26,6 +26,7 @@
  */
 #define STOPPED_LOOKS		2
 #define LONG_REQUEST_S		20
+#define STARTING_MS		10000
 
 static struct backend_options
 get_probe_options(const struct config *config)
@@ -60,6 +61,8 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	backend_watch_use(entry->watch, BACKEND_RESTS_PERHAPS);
 	entry->shown = listed != NULL;
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
+	entry->starting_ms = listed != NULL && listed->command[0] != '\0' ?
+	    uv_now(loop) + STARTING_MS : 0;
 	backends->count++;
 	return 0;
 }
@@ -619,6 +622,11 @@ backends_update(struct backends *backends,
 		count_clients(backends, requests);
 	for (i = 0; i < backends->shown; i++) {
 		entry = shown_entry(backends, i);
+		/* A server that droverd has just started is not yet down. */
+		if (entry->state == DROVER_BACKEND_STATE_UNKNOWN &&
+		    backends->statuses[i].state == DROVER_BACKEND_STATE_DOWN &&
+		    uv_now(backends->loop) < entry->starting_ms)
+			continue;
 		backend_changes(entry->state, &backends->statuses[i], sink);
 		check_model_count(entry, &backends->statuses[i], sink);
 		entry->state = backends->statuses[i].state;

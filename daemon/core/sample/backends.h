@@ -23,6 +23,8 @@ struct backend_entry {
 	struct backend_watch		*watch;
 	uint64_t			 settings;	/* 0 if discovered */
 	enum drover_backend_state	 state;	/* state at the last sample */
+	/* Loop time until which its command may still be starting it. */
+	uint64_t			 starting_ms;
 	bool				 shown;
 	bool				 hosted;
 	int				 key_error;	/* last logged key

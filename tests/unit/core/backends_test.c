@@ -1,8 +1,12 @@
 /*
- * Test that backend discovery lists each address only once.  No server is
- * contacted.
+ * Test that backend discovery lists each address only once, and that a server
+ * is given time to start.  No server is contacted.
  */
+#include <arpa/inet.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "core/sample/backends.h"
 #include "tests/unit/suite.h"
@@ -39,7 +43,62 @@ no_address_probed_twice(void)
 	CU_ASSERT_EQUAL(places("192.0.2.1:8000"), 7);
 }
 
+static void
+count_down(void *context, enum event_id id, const char *object,
+    const char *text)
+{
+	(void)object;
+	(void)text;
+	*(int *)context += id == EVENT_BACKEND_DOWN;
+}
+
+static void
+starting_server_not_reported_down(void)
+{
+	static struct router_reader router;
+	static struct table_image queues;
+	struct backends_requests requests = { &router, 0, &queues };
+	struct sockaddr_in address = { .sin_family = AF_INET,
+	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	socklen_t length = sizeof(address);
+	int down = 0, fd = socket(AF_INET, SOCK_STREAM, 0);
+	struct event_sink sink = { count_down, &down };
+	struct config_errors errors = { 0 };
+	struct backends backends;
+	struct config *config;
+	uv_loop_t loop;
+	char yaml[200];
+
+	/* A bound socket that does not listen refuses connections. */
+	CU_ASSERT_FATAL(bind(fd, (struct sockaddr *)&address, length) == 0 &&
+	    getsockname(fd, (struct sockaddr *)&address, &length) == 0);
+	snprintf(yaml, sizeof(yaml), "{backend: {discover: false}, backends: "
+	    "[{name: a, kind: ollama, url: 'http://127.0.0.1:%d', "
+	    "command: server}]}", ntohs(address.sin_port));
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", yaml,
+	    strlen(yaml), &errors), 0);
+	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
+	CU_ASSERT_EQUAL_FATAL(backends_start(&backends, &loop, config), 0);
+	CU_ASSERT(backends.entries[0].starting_ms > uv_now(&loop));
+	backends.entries[0].starting_ms = UINT64_MAX;
+	do {
+		uv_run(&loop, UV_RUN_ONCE);
+		backends_update(&backends, &requests, &sink);
+	} while (backends.statuses[0].state != DROVER_BACKEND_STATE_DOWN);
+	CU_ASSERT_EQUAL(down, 0);
+	backends.entries[0].starting_ms = uv_now(&loop);
+	backends_update(&backends, &requests, &sink);
+	CU_ASSERT_EQUAL(down, 1);
+	backends_stop(&backends);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+	config_free(config);
+	close(fd);
+}
+
 static const struct suite_test tests[] = {
+	{ "a starting server is not reported as down",
+	    starting_server_not_reported_down },
 	{ "no address is probed twice", no_address_probed_twice },
 };
 
