@@ -140,7 +140,7 @@ when_parse(const char *text, int64_t now_ns, int64_t *time_ns)
 		return -EINVAL;
 	}
 	seconds = (int64_t)timegm(&time);
-	if (seconds > SECONDS_MAX)
+	if (seconds > SECONDS_MAX || seconds < -SECONDS_MAX)
 		return -EINVAL;
 	*time_ns = seconds * NS_PER_S;
 	return 0;
