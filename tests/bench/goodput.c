@@ -349,11 +349,11 @@ simulate(struct cluster *cluster)
 	    cluster->now_ms += STEP_MS) {
 		if (cluster->schedule != NULL && cluster->now_ms % LOOK_MS == 0)
 			take_table(cluster);
-		for (; next_ms <= (double)cluster->now_ms &&
-		    (scene->burst == 0 || cluster->come < scene->burst);
-		    next_ms -= 1000 * log(share(cluster)) / rate(cluster)) {
+		while (next_ms <= (double)cluster->now_ms &&
+		    (scene->burst == 0 || cluster->come < scene->burst)) {
 			come(cluster);
 			cluster->come++;
+			next_ms -= 1000 * log(share(cluster)) / rate(cluster);
 		}
 		step(cluster);
 	}

@@ -63,6 +63,7 @@ said 0 '' model unmanage "$model"
 ctl n1 audit >"$work/audit"
 grep -q 'model.remove.*a test' "$work/audit" || fail "$(cat "$work/audit")"
 
+# shellcheck disable=SC2034 # open_console reads it.
 place="-d $work/n3/run"
 open_console 120 30 -s models
 see 'P pull'

@@ -138,7 +138,7 @@ static void
 timeout_is_reported(void)
 {
 	char *arguments[] = { "m", "n2" }, text[128] = "";
-	int ends[2], saved = dup(STDERR_FILENO), status;
+	int ends[2] = { -1, -1 }, saved = dup(STDERR_FILENO), status;
 
 	CU_ASSERT_FATAL(saved != -1 && pipe(ends) == 0);
 	copy_reply = "{\"reply\":{\"number\":1002},\"index\":7}";

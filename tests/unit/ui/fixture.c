@@ -88,7 +88,7 @@ fixture_node(struct drover_node_row *row, int i, int64_t now_ns)
 	row->psi_memory_some = nodes[i].memory > 90 ? 23 : 0;
 	row->psi_io_some = 0.25;
 	row->context_switches = 123456789.0 + 4200.0 *
-	    (double)((now_ns - FIXTURE_NOW_NS) / NS_PER_S);
+	    floor((double)(now_ns - FIXTURE_NOW_NS) / NS_PER_S);
 	row->requests_deferred = nodes[i].memory > 90 ? 14 : 0;
 	row->uptime = 86400 * 12 + 3600 * 5;
 	row->backends = 1;

@@ -1,5 +1,6 @@
 #include "stage.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "fixture_served.h"
@@ -135,7 +136,7 @@ add_past(struct model *model)
 		for (i = 0; i < FIXTURE_NODES; i++) {
 			fixture_node(&node, i, FIXTURE_NOW_NS +
 			    second * 1000000000LL);
-			node.cpu_busy += (second + 80) / 4;
+			node.cpu_busy += floor((second + 80) / 4.0);
 			trend_note(&model->trends,
 			    model_node_hash(node.name), &node);
 		}
