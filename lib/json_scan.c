@@ -254,8 +254,7 @@ decode_escape(const char **at, const char *end, char to[4])
 	if (**at == 'u') {
 		(*at)++;
 		character = decode_unicode(at, end);
-		return character < 0 ? 0 :
-		    utf8_encode((uint32_t)character, to);
+		return character < 0 ? 0 : utf8_encode((uint32_t)character, to);
 	}
 	letter = memchr(letters, **at, sizeof(letters) - 1);
 	if (letter == NULL)

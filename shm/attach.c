@@ -144,8 +144,7 @@ read_schema(struct drover_segment *segment,
 	    ((const struct segment_schema_head *)stored + 1);
 	segment->schema_columns =
 	    (const void *)(segment->schema_tables + head->tables);
-	dictionaries =
-	    (const void *)(segment->schema_columns + head->columns);
+	dictionaries = (const void *)(segment->schema_columns + head->columns);
 	segment->table_count = head->tables;
 	segment->dictionary_count = head->dictionaries;
 	for (i = 0; error == 0 && i < head->tables; i++)
@@ -270,8 +269,7 @@ drover_segment_info(const struct drover_segment *segment,
 	memset(info, 0, sizeof(*info));
 	info->instance = segment->instance;
 	info->size_bytes = segment->size;
-	info->version =
-	    segment_reference_version(segment_load(&header->root));
+	info->version = segment_reference_version(segment_load(&header->root));
 	info->writer_pid = header->writer_pid;
 	info->writer_started_ns = header->writer_started_ns;
 	info->heartbeat_ns = segment_load(&header->heartbeat_ns);

@@ -140,8 +140,7 @@ decode_column(const struct drover_bound *bound, const unsigned char *source,
 	if (width == 0) {
 		/* The row is already zeroed, so only NaN must be stored. */
 		if (bound->type == DROVER_TYPE_F64)
-			memcpy(row + bound->offset, &missing,
-			    sizeof(missing));
+			memcpy(row + bound->offset, &missing, sizeof(missing));
 		return;
 	}
 	if (bound->type == DROVER_TYPE_CHAR && width >= bound->width) {

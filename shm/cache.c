@@ -133,8 +133,7 @@ refresh_directory(struct refresh *refresh, uint32_t index,
 }
 
 static void
-refresh_table(struct refresh *refresh,
-    const struct drover_snapshot *snapshot)
+refresh_table(struct refresh *refresh, const struct drover_snapshot *snapshot)
 {
 	struct drover_cache *cache = refresh->cache;
 	const struct segment_root *root = snapshot->block;
@@ -148,8 +147,7 @@ refresh_table(struct refresh *refresh,
 		return;
 	top = reader_small(refresh->segment, reference);
 	for (i = 0; i < SEGMENT_FANOUT; i++) {
-		reference = top == NULL ? 0 :
-		    segment_load(&top->references[i]);
+		reference = top == NULL ? 0 : segment_load(&top->references[i]);
 		if (update_reference(&cache->references[AT_DIRECTORIES + i],
 		    reference))
 			refresh_directory(refresh, i, reference);

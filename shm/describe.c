@@ -137,8 +137,7 @@ drover_word(const struct drover_segment *segment, int32_t dictionary,
 {
 	const struct reader_dictionary *words;
 
-	if (dictionary < 0 ||
-	    (uint32_t)dictionary >= segment->dictionary_count)
+	if (dictionary < 0 || (uint32_t)dictionary >= segment->dictionary_count)
 		return "?";
 	words = &segment->dictionaries[dictionary];
 	if (value >= words->words)

@@ -29,8 +29,7 @@ segment_event(struct segment_writer *writer, struct drover_event *event)
 	slot = &writer->ring[event->sequence & (writer->ring_slots - 1)];
 	segment_store(&slot->sequence, 0);
 	segment_fence_release();
-	segment_copy_in(&slot->time_ns, &filled.time_ns,
-	    sizeof(filled) - head);
+	segment_copy_in(&slot->time_ns, &filled.time_ns, sizeof(filled) - head);
 	segment_store_release(&slot->sequence, event->sequence);
 	segment_store_release(&writer->header->ring_head, event->sequence);
 }
@@ -45,8 +44,7 @@ read_slot(const struct drover_segment *segment, uint64_t sequence,
 	slot = &segment->ring[sequence & (segment->ring_slots - 1)];
 	if (segment_load_acquire(&slot->sequence) != sequence)
 		return false;
-	segment_copy_out(&copy->time_ns, &slot->time_ns,
-	    sizeof(*copy) - head);
+	segment_copy_out(&copy->time_ns, &slot->time_ns, sizeof(*copy) - head);
 	segment_fence_acquire();
 	return segment_load(&slot->sequence) == sequence;
 }
@@ -118,6 +116,5 @@ drover_event_end(const struct drover_segment *segment,
     struct drover_event_cursor *cursor)
 {
 	memset(cursor, 0, sizeof(*cursor));
-	cursor->next =
-	    segment_load_acquire(&segment->header->ring_head) + 1;
+	cursor->next = segment_load_acquire(&segment->header->ring_head) + 1;
 }

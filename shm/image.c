@@ -47,12 +47,10 @@ pack_leaf(struct packing *packing, uint64_t reference)
 
 	if (leaf == NULL)
 		return 0;
-	unit = next_unit(&packing->leaf, packing->leaf_end,
-	    SEGMENT_LEAF_UNITS);
+	unit = next_unit(&packing->leaf, packing->leaf_end, SEGMENT_LEAF_UNITS);
 	if (unit == UINT32_MAX || packing->pool == NULL)
 		return 0;
-	segment_copy_out(unit_address(packing, unit), leaf,
-	    SEGMENT_LEAF_BYTES);
+	segment_copy_out(unit_address(packing, unit), leaf, SEGMENT_LEAF_BYTES);
 	return segment_reference(segment_reference_version(reference), unit);
 }
 

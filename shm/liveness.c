@@ -31,8 +31,7 @@ declared_state(const struct drover_segment *segment)
 }
 
 enum drover_liveness
-drover_segment_liveness(const struct drover_segment *segment,
-    uint64_t stale_ns)
+drover_segment_liveness(const struct drover_segment *segment, uint64_t stale_ns)
 {
 	enum drover_liveness said;
 	uint64_t heartbeat_ns, now_ns;
@@ -45,8 +44,7 @@ drover_segment_liveness(const struct drover_segment *segment,
 	if (segment_file_locked(segment->descriptor) == 0) {
 		/* The writer may have closed the segment since we checked. */
 		said = declared_state(segment);
-		return said == DROVER_WRITER_ALIVE ? DROVER_WRITER_DEAD :
-		    said;
+		return said == DROVER_WRITER_ALIVE ? DROVER_WRITER_DEAD : said;
 	}
 	heartbeat_ns = segment_load(&segment->header->heartbeat_ns);
 	now_ns = (uint64_t)clock_ns(CLOCK_BOOTTIME);
@@ -187,8 +185,7 @@ drover_segment_path(const char *directory, const char *name, char *path,
 }
 
 int
-segment_place(const char *directory, const char *name, char *path,
-    size_t size)
+segment_place(const char *directory, const char *name, char *path, size_t size)
 {
 	char candidate[4096];
 	int error = drover_segment_path(directory, name, path, size);

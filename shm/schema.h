@@ -15,8 +15,7 @@
 int	segment_schema_check(const struct segment_schema *schema);
 size_t	segment_schema_bytes(const struct segment_schema *schema);
 /* Write the schema into segment_schema_bytes() bytes and return its hash. */
-uint64_t segment_schema_store(const struct segment_schema *schema,
-	    void *bytes);
+uint64_t segment_schema_store(const struct segment_schema *schema, void *bytes);
 uint64_t segment_schema_hash(const void *bytes, size_t length);
 
 static inline uint32_t

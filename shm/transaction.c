@@ -73,8 +73,7 @@ make_leaf_writable(struct segment_writer *writer, uint32_t table, uint32_t leaf)
 		return error;
 	writer->leaf_change_count++;
 	if (change->replaced == 0)
-		segment_clear(block_of(writer, *reference),
-		    SEGMENT_LEAF_BYTES);
+		segment_clear(block_of(writer, *reference), SEGMENT_LEAF_BYTES);
 	else
 		segment_copy_in(block_of(writer, *reference),
 		    block_of(writer, change->replaced), SEGMENT_LEAF_BYTES);

@@ -14,8 +14,7 @@ load_word(const struct drover_column *column, const void *row)
 	uint8_t byte;
 
 	if (column->width == sizeof(word))
-		memcpy(&word, (const char *)row + column->offset,
-		    sizeof(word));
+		memcpy(&word, (const char *)row + column->offset, sizeof(word));
 	else if (column->width == sizeof(byte)) {
 		memcpy(&byte, (const char *)row + column->offset, 1);
 		word = byte;

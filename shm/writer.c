@@ -106,8 +106,7 @@ set_identity(struct segment_header *header)
 	    sizeof(header->instance))
 		return -EIO;
 	header->writer_pid = getpid();
-	header->writer_started_ns =
-	    clock_ns(CLOCK_REALTIME);
+	header->writer_started_ns = clock_ns(CLOCK_REALTIME);
 	read_boot_id(header->boot_id, sizeof(header->boot_id));
 	return 0;
 }
@@ -118,8 +117,7 @@ table_init(struct writer_table *state, const struct segment_table *table)
 	state->row_bytes = table->row_bytes;
 	state->rows_max = table->rows_max;
 	state->rows_per_leaf = segment_rows_per_leaf(table->row_bytes);
-	state->leaf_count = segment_leaves(table->rows_max,
-	    table->row_bytes);
+	state->leaf_count = segment_leaves(table->rows_max, table->row_bytes);
 	state->leaves = calloc(state->leaf_count, sizeof(*state->leaves));
 	state->slots = calloc((size_t)state->leaf_count *
 	    state->rows_per_leaf, sizeof(*state->slots));

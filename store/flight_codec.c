@@ -260,14 +260,11 @@ get_event(struct bits_reader *bits, struct drover_event *event)
 	event->severity = (enum drover_severity)bits_get(bits, 3);
 	if (event->severity > DROVER_SEVERITY_CRITICAL)
 		bits->failed = true;
-	get_bytes(bits, (unsigned char *)event->node,
-	    sizeof(event->node) - 1);
-	get_bytes(bits, (unsigned char *)event->kind,
-	    sizeof(event->kind) - 1);
+	get_bytes(bits, (unsigned char *)event->node, sizeof(event->node) - 1);
+	get_bytes(bits, (unsigned char *)event->kind, sizeof(event->kind) - 1);
 	get_bytes(bits, (unsigned char *)event->object,
 	    sizeof(event->object) - 1);
-	get_bytes(bits, (unsigned char *)event->text,
-	    sizeof(event->text) - 1);
+	get_bytes(bits, (unsigned char *)event->text, sizeof(event->text) - 1);
 }
 
 int

@@ -262,8 +262,7 @@ flight_image_capture(struct flight_image *image,
 }
 
 void
-flight_image_event(struct flight_image *image,
-    const struct drover_event *event)
+flight_image_event(struct flight_image *image, const struct drover_event *event)
 {
 	if (image->events == NULL)
 		return;

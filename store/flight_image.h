@@ -93,8 +93,7 @@ flight_generation(const unsigned char *row)
 	    generation;
 }
 /* Return the index of the named table, or -ENOENT. */
-int	flight_table_find(const struct flight_image *image,
-	    const char *name);
+int	flight_table_find(const struct flight_image *image, const char *name);
 
 /* Copy the current rows of a segment, which must have the image's schema. */
 int	flight_image_capture(struct flight_image *image,

@@ -213,8 +213,7 @@ write_at(struct flight_log *log, const void *bytes, size_t length)
 			int error = wrote == 0 ? -ENOSPC : -errno;
 
 			/* Remove the partial record, or overwrite it later. */
-			if (ftruncate(log->file,
-			    (off_t)log->self.bytes) != 0)
+			if (ftruncate(log->file, (off_t)log->self.bytes) != 0)
 				log->gap = true;
 			return error;
 		}
@@ -318,8 +317,7 @@ write_head(struct flight_log *log, int64_t first_ns)
 	if (error == 0)
 		error = write_at(log, image->schema, image->schema_bytes);
 	if (error == 0)
-		error = write_at(log, zeros, (8 - image->schema_bytes % 8) %
-		    8);
+		error = write_at(log, zeros, (8 - image->schema_bytes % 8) % 8);
 	return error;
 }
 
@@ -399,8 +397,7 @@ follows_last_record(const struct flight_log *log,
 }
 
 int
-flight_log_append(struct flight_log *log,
-    const struct flight_record *record)
+flight_log_append(struct flight_log *log, const struct flight_record *record)
 {
 	int64_t wall_ns = record->moment.wall_ns;
 	int error;

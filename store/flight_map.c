@@ -35,8 +35,7 @@ check_head(struct flight_map *map)
 	    head->check != flight_head_check(head, head + 1))
 		return -EBADMSG;
 	map->head = head;
-	map->first = sizeof(*head) +
-	    ((size_t)head->schema_bytes + 7) / 8 * 8;
+	map->first = sizeof(*head) + ((size_t)head->schema_bytes + 7) / 8 * 8;
 	return 0;
 }
 
@@ -179,8 +178,7 @@ find_index(const struct flight_map *map)
 
 	if (map->length < map->first + sizeof(*record) + sizeof(bytes))
 		return NULL;
-	memcpy(&bytes, map->bytes + map->length - sizeof(bytes),
-	    sizeof(bytes));
+	memcpy(&bytes, map->bytes + map->length - sizeof(bytes), sizeof(bytes));
 	if (bytes % 8 != 0 || bytes > map->length - map->first)
 		return NULL;
 	record = flight_map_record(map, map->length - bytes);

@@ -50,7 +50,6 @@ size_t	flight_map_key(const struct flight_map *map, int64_t wall_ns);
 size_t	flight_map_end(const struct flight_map *map, int64_t *last_ns);
 
 /* Compute the checksum for a file header. */
-uint32_t flight_head_check(const struct flight_head *head,
-	    const void *schema);
+uint32_t flight_head_check(const struct flight_head *head, const void *schema);
 
 #endif

@@ -255,8 +255,7 @@ file_at(const struct flight_reader *reader, int64_t wall_ns)
 {
 	size_t i = reader->files.count;
 
-	while (i > 0 && reader->files.files[i - 1].first_ms >
-	    wall_ns / 1000000)
+	while (i > 0 && reader->files.files[i - 1].first_ms > wall_ns / 1000000)
 		i--;
 	return i;
 }
@@ -296,8 +295,7 @@ flight_reader_seek(struct flight_reader *reader, int64_t wall_ns)
 	error = refresh_file_list(reader);
 	if (error != 0)
 		return error;
-	if (reader->sequence != 0 &&
-	    flight_map_refresh(&reader->map, 0) != 0) {
+	if (reader->sequence != 0 && flight_map_refresh(&reader->map, 0) != 0) {
 		flight_map_close(&reader->map);
 		reader->sequence = 0;
 	}

@@ -75,8 +75,7 @@ void	flight_record_set_left(struct flight_record *record, uint32_t left);
  * Validate the record at the start of a buffer of length bytes.  Returns 0,
  * -EAGAIN if it is incomplete, or -EBADMSG if it is corrupt.
  */
-int	flight_record_check(const struct flight_record *record,
-	    size_t length);
+int	flight_record_check(const struct flight_record *record, size_t length);
 static inline const void *
 flight_payload(const struct flight_record *record)
 {

@@ -62,8 +62,7 @@ history_finish(struct history_curve *curve, const struct history_sum *sums)
 
 	for (i = 0; i < curve->count; i++)
 		if (sums[i].weight > 0)
-			curve->columns[i].mean = sums[i].sum /
-			    sums[i].weight;
+			curve->columns[i].mean = sums[i].sum / sums[i].weight;
 }
 
 int

@@ -100,8 +100,7 @@ read_source(struct rrd_source *source, const struct history_query *query,
 }
 
 int
-history_read_rrd(const struct history_query *query,
-    struct history_curve *curve)
+history_read_rrd(const struct history_query *query, struct history_curve *curve)
 {
 	char names[SERIES_SOURCES_MAX][SERIES_NAME_BYTES];
 	char directory[PATH_MAX], path[PATH_MAX];
@@ -109,8 +108,7 @@ history_read_rrd(const struct history_query *query,
 	size_t count = 0;
 	int error;
 
-	snprintf(directory, sizeof(directory), "%.3800s/rrd",
-	    query->directory);
+	snprintf(directory, sizeof(directory), "%.3800s/rrd", query->directory);
 	error = series_path(directory, query->node, query->object, path,
 	    sizeof(path));
 	if (error != 0 ||

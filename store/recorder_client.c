@@ -25,8 +25,7 @@ open_socket(const char *directory)
 	made = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (made == -1)
 		return -errno;
-	if (connect(made, (struct sockaddr *)&address,
-	    sizeof(address)) == 0)
+	if (connect(made, (struct sockaddr *)&address, sizeof(address)) == 0)
 		return made;
 	error = -errno;
 	close(made);
@@ -47,8 +46,7 @@ read_answer(int made, struct recorder_answer *answer, int64_t until_ns)
 		if (left_ns <= 0 ||
 		    poll(&ready, 1, (int)(left_ns / 1000000) + 1) == 0)
 			return -ETIMEDOUT;
-		some = read(made, (char *)answer + got,
-		    sizeof(*answer) - got);
+		some = read(made, (char *)answer + got, sizeof(*answer) - got);
 		if (some <= 0)
 			return some == 0 ? -ECONNRESET : -errno;
 		got += (size_t)some;

@@ -315,8 +315,7 @@ series_add_row(struct series_set *set, struct series *series,
 			(void)series_write(set, series);
 	}
 	for (i = 0; i < metrics->count; i++) {
-		memcpy(&value, row + metrics->columns[i].offset,
-		    sizeof(value));
+		memcpy(&value, row + metrics->columns[i].offset, sizeof(value));
 		if (isnan(value))
 			continue;
 		if (series->kind == SERIES_DEVICE)

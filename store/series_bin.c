@@ -76,8 +76,7 @@ series_bin_turn(struct series_bin *bin, int64_t wall_ns, double *values,
 }
 
 void
-series_bin_add(struct series_bin *bin, size_t i, double value,
-    int64_t wall_ns)
+series_bin_add(struct series_bin *bin, size_t i, double value, int64_t wall_ns)
 {
 	struct series_cell *cell = &bin->cells[i];
 

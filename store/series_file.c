@@ -203,8 +203,7 @@ series_file_add(struct series_file *file, const char *name)
 		if (strncmp(file->names[i], "spare", 5) == 0)
 			break;
 	if (i < file->count) {
-		snprintf(text, sizeof(text), "%s:%.19s", file->names[i],
-		    name);
+		snprintf(text, sizeof(text), "%s:%.19s", file->names[i], name);
 		error = tune_rrd(file, "--data-source-rename", text);
 	} else if (file->count == SERIES_SOURCES_MAX) {
 		return -ENOSPC;

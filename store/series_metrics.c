@@ -79,8 +79,7 @@ series_metrics_list(struct series_metrics *metrics,
 		    metrics->count == SERIES_SOURCES_MAX / 2)
 			continue;
 		metrics->columns[metrics->count] = table->columns[i];
-		metrics->counters[metrics->count] =
-		    table->columns[i].counter;
+		metrics->counters[metrics->count] = table->columns[i].counter;
 		metrics->keys[metrics->count++] = is_key(image,
 		    table->columns[i].name);
 	}
@@ -88,8 +87,7 @@ series_metrics_list(struct series_metrics *metrics,
 	metrics->node_offset = strcmp(name, "node") == 0 ?
 	    metrics->name_offset : offset_of(table, "node",
 	    DROVER_TYPE_CHAR);
-	metrics->sampled_offset = offset_of(table, "sampled",
-	    DROVER_TYPE_I64);
+	metrics->sampled_offset = offset_of(table, "sampled", DROVER_TYPE_I64);
 	if (metrics->name_offset == UINT32_MAX ||
 	    metrics->node_offset == UINT32_MAX)
 		metrics->table = -1;

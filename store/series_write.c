@@ -217,7 +217,6 @@ series_write(struct series_set *set, struct series *series)
 		drop_waiting(series, count);
 	else if (count > WAITING_MAX)
 		drop_waiting(series, count - WAITING_MAX);
-	series->due = (unsigned int)series->waiting_count +
-	    set->options.batch;
+	series->due = (unsigned int)series->waiting_count + set->options.batch;
 	return error;
 }

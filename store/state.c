@@ -252,8 +252,7 @@ close_damaged(struct state *state)
 }
 
 int
-state_open(struct state **opened, const char *path,
-    struct state_report *report)
+state_open(struct state **opened, const char *path, struct state_report *report)
 {
 	struct state *state = calloc(1, sizeof(*state));
 	int error, aside;
@@ -277,8 +276,7 @@ state_open(struct state **opened, const char *path,
 	report->why[strcspn(report->why, "\n")] = '\0';
 	close_damaged(state);
 	if (error == -EUCLEAN) {
-		aside = file_set_aside_database(path, "damaged",
-		    report->aside);
+		aside = file_set_aside_database(path, "damaged", report->aside);
 		error = aside == 0 ? error : aside;
 	}
 	state_close(state);
@@ -304,8 +302,7 @@ load_table(sqlite3 *db, enum row_table table, struct cluster_state *model)
 	int result = SQLITE_DONE;
 	void *row;
 
-	while (error == 0 &&
-	    (result = sqlite3_step(statement)) == SQLITE_ROW) {
+	while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
 		row = calloc(1, row_kind(table)->bytes);
 		if (row == NULL) {
 			error = -ENOMEM;

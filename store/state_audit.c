@@ -45,8 +45,7 @@ state_audit_read(struct state *state, const struct state_audit_query *query,
 	int error = prepare_query(state->db, query, &statement);
 	int result = SQLITE_DONE;
 
-	while (error == 0 &&
-	    (result = sqlite3_step(statement)) == SQLITE_ROW) {
+	while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
 		error = sql_read_row(statement, ROW_TABLE_AUDIT, &row);
 		if (error == 0)
 			error = visit(context, &row);
@@ -88,8 +87,7 @@ verify_rows(sqlite3_stmt *statement, struct chain *chain, int64_t *rows,
 	struct row_audit row;
 	int error = 0, result = SQLITE_DONE;
 
-	while (error == 0 &&
-	    (result = sqlite3_step(statement)) == SQLITE_ROW) {
+	while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
 		*first_bad = sqlite3_column_int64(statement, 0);
 		error = sql_read_row(statement, ROW_TABLE_AUDIT, &row);
 		if (error == 0)

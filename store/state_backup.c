@@ -17,8 +17,7 @@
 static int
 copy_database(sqlite3 *to, sqlite3 *from)
 {
-	sqlite3_backup *backup = sqlite3_backup_init(to, "main", from,
-	    "main");
+	sqlite3_backup *backup = sqlite3_backup_init(to, "main", from, "main");
 	int result, error;
 
 	if (backup == NULL)
@@ -168,8 +167,7 @@ int
 state_snapshot(struct state *state, void **bytes, size_t *size)
 {
 	sqlite3_int64 length = 0;
-	unsigned char *image = sqlite3_serialize(state->db, "main", &length,
-	    0);
+	unsigned char *image = sqlite3_serialize(state->db, "main", &length, 0);
 
 	*bytes = NULL;
 	if (image == NULL)

@@ -66,8 +66,7 @@ check_rows(sqlite3 *db, char *why, size_t size)
 
 	if (error == 0)
 		error = model_sum(model, sum);
-	if (error == 0 && memcmp(sum, model_meta(model)->sum,
-	    sizeof(sum)) != 0)
+	if (error == 0 && memcmp(sum, model_meta(model)->sum, sizeof(sum)) != 0)
 		error = report_corruption(why, size, "row checksum mismatch");
 	model_free(model);
 	return error;

@@ -141,8 +141,7 @@ prepare_written(sqlite3 *db, enum row_table table,
 		return -ENOMEM;
 	write(stream, row_kind(table));
 	fputs(rest, stream);
-	error = fclose(stream) == 0 ? sql_prepare(db, sql, statement) :
-	    -ENOMEM;
+	error = fclose(stream) == 0 ? sql_prepare(db, sql, statement) : -ENOMEM;
 	free(sql);
 	return error;
 }
@@ -154,8 +153,7 @@ sql_prepare_put(sqlite3 *db, enum row_table table, sqlite3_stmt **statement)
 }
 
 int
-sql_prepare_delete(sqlite3 *db, enum row_table table,
-    sqlite3_stmt **statement)
+sql_prepare_delete(sqlite3 *db, enum row_table table, sqlite3_stmt **statement)
 {
 	return prepare_written(db, table, write_delete, "", statement);
 }

@@ -49,16 +49,14 @@ int	sql_prepare_meta(sqlite3 *db, sqlite3_stmt **statement);
 int	sql_bind_row(sqlite3_stmt *statement, enum row_table table,
 	    const void *row, size_t count);
 /* Read a row.  Returns -EUCLEAN if a text value is invalid or too long. */
-int	sql_read_row(sqlite3_stmt *statement, enum row_table table,
-	    void *row);
+int	sql_read_row(sqlite3_stmt *statement, enum row_table table, void *row);
 int	sql_bind_meta(sqlite3_stmt *statement, const struct model_meta *meta);
 int	sql_read_meta(sqlite3 *db, struct model_meta *meta);
 
 /* Load all rows and the metadata into an empty model. */
 int	state_load_from(sqlite3 *db, struct cluster_state *model);
 /* Verify the audit hash chain against the hash in the meta row. */
-int	state_verify_audit_of(sqlite3 *db, int64_t *rows,
-	    int64_t *first_bad);
+int	state_verify_audit_of(sqlite3 *db, int64_t *rows, int64_t *first_bad);
 
 /* Create or upgrade the schema.  Returns -ENOTSUP if the file is too new. */
 int	state_migrate(sqlite3 *db);

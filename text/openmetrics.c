@@ -142,8 +142,7 @@ static void
 print_metadata(FILE *stream, enum openmetrics_format format, const char *name,
     enum family_type type, const char *unit, const char *help)
 {
-	const char *suffix = format == OPENMETRICS_1 ? "" :
-	    types[type].suffix;
+	const char *suffix = format == OPENMETRICS_1 ? "" : types[type].suffix;
 
 	fprintf(stream, "# TYPE %s%s %s\n", name, suffix,
 	    types[type].words[format]);

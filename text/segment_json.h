@@ -18,8 +18,7 @@ struct segment_json {
 };
 
 /* Add "time", "time_ns", "segment" and "writer".  Returns 0 or -ENOMEM. */
-int	segment_json_frame(const struct segment_json *segment,
-	    json_t *object);
+int	segment_json_frame(const struct segment_json *segment, json_t *object);
 json_t	*segment_json_event(const struct drover_event *event);
 /* Create a JSON string, replacing invalid UTF-8 with U+FFFD. */
 json_t	*segment_json_string(const char *text);

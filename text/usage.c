@@ -43,8 +43,7 @@ usage_option(FILE *stream, char letter, const char *name,
 }
 
 static void
-usage_letters(const char *prefix, const struct option *options,
-    char *letters)
+usage_letters(const char *prefix, const struct option *options, char *letters)
 {
 	letters = stpcpy(stpcpy(letters, prefix), ":");
 	for (; options->name != NULL; options++) {

@@ -182,8 +182,7 @@ capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 	if (!(need > 0))
 		snprintf(more, sizeof(more), ", only in the worst case");
 	else if (strcmp(some, most) != 0)
-		snprintf(more, sizeof(more), "; %s in the worst case",
-		    most);
+		snprintf(more, sizeof(more), "; %s in the worst case", most);
 	get_text(row, "node", "", node);
 	snprintf(text, CAPACITY_LINE_BYTES, "%s more %s%s%s%s", some,
 	    one ? "slot" : format_resource(row, resource),

@@ -30,8 +30,7 @@ format_cell(char text[TEXT_BYTES], const struct list_column *column,
 		json_decref(ns);
 	} else if (strcmp(column->unit, "ns") == 0) {
 		field_short(text, &time, value);
-	} else if (strcmp(column->unit, "ppm") == 0 &&
-	    json_is_integer(value)) {
+	} else if (strcmp(column->unit, "ppm") == 0 && json_is_integer(value)) {
 		snprintf(text, TEXT_BYTES, "%" JSON_INTEGER_FORMAT " %%",
 		    json_integer_value(value) / 10000);
 	} else if (strcmp(column->unit, "flag") == 0) {
@@ -43,8 +42,7 @@ format_cell(char text[TEXT_BYTES], const struct list_column *column,
 }
 
 const char *
-list_word(const json_t *object, const char *member,
-    char text[LIST_WORD_BYTES])
+list_word(const json_t *object, const char *member, char text[LIST_WORD_BYTES])
 {
 	text_clean(text, LIST_WORD_BYTES, json_get_text(object, member));
 	return text;

@@ -11,8 +11,7 @@ print_input(FILE *stream, const json_t *input)
 	const json_t *slots = json_object_get(input, "slots");
 	const json_t *policy = json_object_get(input, "policy");
 	const json_t *rows = json_object_get(input, "rows");
-	const json_t *fault = json_array_get(json_object_get(rows, "fault"),
-	    0);
+	const json_t *fault = json_array_get(json_object_get(rows, "fault"), 0);
 	char text[LIST_WORD_BYTES];
 
 	fprintf(stream, "fault %" JSON_INTEGER_FORMAT " of ",

@@ -134,8 +134,7 @@ show_row(FILE *stream, const char *table, const json_t *row)
 }
 
 static void
-show_members(FILE *stream, const json_t *object, const char *before,
-    int depth)
+show_members(FILE *stream, const json_t *object, const char *before, int depth)
 {
 	char key[SHOW_KEY_BYTES];
 	char text[FIGURE_BYTES];

@@ -108,8 +108,7 @@ act_audit(struct session *session, const struct ctl_options *options)
 		status = fetch_page(session, options, before,
 		    left < PAGE ? left : PAGE, &document);
 		if (status == 0)
-			status = print_page(options, document, &before,
-			    &left);
+			status = print_page(options, document, &before, &left);
 		json_decref(document);
 	}
 	if (status == 0 && limit == NULL && !options->json)

@@ -76,8 +76,7 @@ install_file(const char *temporary, const char *path, bool overwrite)
 {
 	int error;
 
-	if ((overwrite ? rename(temporary, path) :
-	    link(temporary, path)) != 0)
+	if ((overwrite ? rename(temporary, path) : link(temporary, path)) != 0)
 		return report_file_error(path, errno);
 	error = file_sync_name(path);
 	return error == 0 ? 0 : report_file_error(path, -error);

@@ -25,8 +25,7 @@ offline_complain(const char *what, int error)
 static int
 find_directory(struct offline *offline, const struct ctl_options *options)
 {
-	const char *given =
-	    options->call.options[VERB_OPTION_STATE_DIRECTORY];
+	const char *given = options->call.options[VERB_OPTION_STATE_DIRECTORY];
 	const char *base = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
 	char *directory = offline->directory;
 	size_t size = sizeof(offline->directory);
@@ -61,8 +60,7 @@ offline_complain_runs(const struct offline *offline, pid_t pid)
 	char process[48] = "";
 
 	if (pid > 0)
-		snprintf(process, sizeof(process), " (pid %ld)",
-		    (long)pid);
+		snprintf(process, sizeof(process), " (pid %ld)", (long)pid);
 	fprintf(stderr,
 	    "droverctl: droverd%s is running in \"%s\"; stop it first\n",
 	    process, offline->directory);
@@ -88,8 +86,7 @@ lock_directory(struct offline *offline)
 		return 0;
 	if (errno != EACCES && errno != EAGAIN)
 		return offline_complain(path, errno);
-	if (fcntl(offline->lock, F_GETLK, &lock) != 0 ||
-	    lock.l_type == F_UNLCK)
+	if (fcntl(offline->lock, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
 		lock.l_pid = 0;
 	return offline_complain_runs(offline, lock.l_pid);
 }
@@ -145,8 +142,7 @@ offline_read(const struct offline *offline, const char *name, char *line,
 }
 
 int
-offline_write(const struct offline *offline, const char *name,
-    const char *line)
+offline_write(const struct offline *offline, const char *name, const char *line)
 {
 	struct file_piece piece = { .bytes = line,
 		.length = strlen(line) };

@@ -46,8 +46,7 @@ print_verb_option(FILE *stream, enum verb_option option)
 {
 	const struct verb_option_row *row = &verb_options[option];
 
-	usage_option(stream, row->letter, row->name, row->argument,
-	    row->help);
+	usage_option(stream, row->letter, row->name, row->argument, row->help);
 }
 
 void
@@ -205,8 +204,7 @@ ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 
 	*options = (struct ctl_options){ .timeout_ms = TIMEOUT_MS_USUAL };
 	build_option_table(described);
-	words = verb_read_options(&options->call, argc, argv, &own,
-	    complaint);
+	words = verb_read_options(&options->call, argc, argv, &own, complaint);
 	if (words < 0)
 		return report_usage_error(&options->call, complaint);
 	if (options->help || options->version)

@@ -80,8 +80,7 @@ static int
 build_request(struct verb_act *performing)
 {
 	char complaint[VERB_COMPLAINT_BYTES];
-	const char *id = performing->options.call.options[
-	    VERB_OPTION_REQUEST];
+	const char *id = performing->options.call.options[ VERB_OPTION_REQUEST];
 
 	verb_request_release(&performing->request);
 	if (verb_request(&performing->request, &performing->options.call,
@@ -101,8 +100,7 @@ build_request(struct verb_act *performing)
 
 /* Send the request once. *document is NULL if there is no JSON response. */
 static int
-send_once(struct verb_act *performing, struct answer *answer,
-    json_t **document)
+send_once(struct verb_act *performing, struct answer *answer, json_t **document)
 {
 	struct client_request request = {
 		.method = performing->request.method,
@@ -248,8 +246,7 @@ print_result(const struct verb_act *performing, const json_t *document)
 		if (performing->options.call.verb->id == VERB_CLUSTER_INIT)
 			report_cluster(document);
 		if (performing->options.call.verb->id == VERB_CLUSTER_REMOVE)
-			left_report(performing->session,
-			    &performing->options);
+			left_report(performing->session, &performing->options);
 	}
 }
 
@@ -421,8 +418,7 @@ run_preview(struct verb_act *performing)
 
 	/* A preview must not use up the request ID of the real action. */
 	performing->request.body = json_copy(body);
-	json_object_set_new(performing->request.body, "preview",
-	    json_true());
+	json_object_set_new(performing->request.body, "preview", json_true());
 	json_object_del(performing->request.body, "request");
 	status = send_once(performing, &answer, &document);
 	json_decref(performing->request.body);
@@ -457,8 +453,7 @@ confirm_plan(struct verb_act *performing, json_t *document)
 	if (hash == NULL)
 		return report_refusal(performing, document);
 	str_copy(performing->hash, sizeof(performing->hash), hash);
-	performing->options.call.options[VERB_OPTION_HASH] =
-	    performing->hash;
+	performing->options.call.options[VERB_OPTION_HASH] = performing->hash;
 	if (!shows)
 		return 0;
 	list_plan(stderr, document);

@@ -27,8 +27,7 @@ int	perform_wait(struct session *session,
  * Return true if droverd would resolve the given name to this node or to this
  * backend on it. "backend" may be NULL.
  */
-bool	perform_names(const char *given, const char *node,
-	    const char *backend);
+bool	perform_names(const char *given, const char *node, const char *backend);
 
 /*
  * Derive the request ID for one node from the ID of the whole command. The

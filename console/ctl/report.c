@@ -49,8 +49,7 @@ print_reason(FILE *stream, const json_t *body)
 }
 
 static void
-print_hold(FILE *stream, const struct ctl_options *options,
-    json_int_t index)
+print_hold(FILE *stream, const struct ctl_options *options, json_int_t index)
 {
 	const char *span = options->call.options[VERB_OPTION_FOR];
 	char name[WORD_BYTES];
@@ -172,8 +171,7 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 			    second);
 		break;
 	case VERB_MODEL_WANT:
-		fprintf(stream, "desired replicas of %s: %s", first,
-		    second);
+		fprintf(stream, "desired replicas of %s: %s", first, second);
 		break;
 	case VERB_NOTE:
 		fprintf(stream, "note %" JSON_INTEGER_FORMAT " on %s",

@@ -127,14 +127,11 @@ static void
 print_result(const struct restoring *restoring,
     const struct state_report *report)
 {
-	printf("restored %s from %s\n", restoring->path,
-	    restoring->from);
+	printf("restored %s from %s\n", restoring->path, restoring->from);
 	if (report->aside[0] != '\0')
-		printf("the previous state is kept as %s\n",
-		    report->aside);
+		printf("the previous state is kept as %s\n", report->aside);
 	if (restoring->aside[0] != '\0')
-		printf("the previous log is kept as %s\n",
-		    restoring->aside);
+		printf("the previous log is kept as %s\n", restoring->aside);
 }
 
 int

@@ -15,8 +15,7 @@ static const int exit_statuses[] = {
 static int
 report_fault(const struct session *session, enum client_fault fault)
 {
-	if (fault != CLIENT_OK &&
-	    (!session->quiet || fault == CLIENT_OUTPUT))
+	if (fault != CLIENT_OK && (!session->quiet || fault == CLIENT_OUTPUT))
 		fprintf(stderr, "droverctl: %s\n", session->client.complaint);
 	return exit_statuses[fault];
 }

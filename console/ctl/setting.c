@@ -68,8 +68,7 @@ print_section(FILE *stream, const char *line, size_t depth)
 
 	for (; indent > depth * INDENT && strspn(line, " ") >= indent;
 	    line = next_line(line))
-		print_line(stream, line + indent,
-		    strcspn(line + indent, "\n"));
+		print_line(stream, line + indent, strcspn(line + indent, "\n"));
 }
 
 bool

@@ -306,8 +306,7 @@ wait_for_drains(struct waiting *waiting, int64_t end_ms)
 			break;
 		nanosleep(&pause, NULL);
 	}
-	fputs("droverctl: timed out waiting; the drain continues\n",
-	    stderr);
+	fputs("droverctl: timed out waiting; the drain continues\n", stderr);
 	return CTL_EXIT_TIMEOUT;
 }
 

@@ -39,8 +39,7 @@ terminal_width(void)
 	const char *columns = getenv("COLUMNS");
 	struct winsize size;
 
-	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 &&
-	    size.ws_col >= 40)
+	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col >= 40)
 		return size.ws_col;
 	return columns != NULL && atoi(columns) >= 40 &&
 	    atoi(columns) < 1000 ? atoi(columns) : 80;
@@ -273,8 +272,7 @@ page_report(const struct graph_options *options,
 	report_head(place, start_s, end_s);
 	report_faults(place, start_s, end_s);
 	report_plans(place, start_s, end_s);
-	for (i = 0; status == 0 &&
-	    i < ARRAY_SIZE(report_metrics); i++)
+	for (i = 0; status == 0 && i < ARRAY_SIZE(report_metrics); i++)
 		status = report_graph(options, place, report_metrics[i],
 		    start_s, end_s);
 	return status;

@@ -39,8 +39,7 @@ add_argument(struct rrd_arguments *arguments, const char *format, ...)
 		return;
 	}
 	va_start(list, format);
-	if (vasprintf(&arguments->text[arguments->count], format,
-	    list) < 0)
+	if (vasprintf(&arguments->text[arguments->count], format, list) < 0)
 		arguments->failed = true;
 	else
 		arguments->count++;
@@ -239,8 +238,7 @@ add_forecast(struct rrd_arguments *arguments, const struct graph *graph,
     int number, struct forecast forecast)
 {
 	double width = (double)graph->column_s;
-	double now_s = (double)(graph->start_s +
-	    graph->now * graph->column_s);
+	double now_s = (double)(graph->start_s + graph->now * graph->column_s);
 	struct history_column at;
 
 	if (!forecast.known || graph->now >= graph->columns)
@@ -305,10 +303,8 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
 		if (strcmp(fault->node, node) != 0)
 			continue;
-		add_rule(arguments, fault->since, start_s, end_s,
-		    "d00000");
-		add_rule(arguments, fault->ended, start_s, end_s,
-		    "00a000");
+		add_rule(arguments, fault->since, start_s, end_s, "d00000");
+		add_rule(arguments, fault->ended, start_s, end_s, "00a000");
 	}
 	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
 		if (strcmp(plan->node, node) == 0)
@@ -399,8 +395,7 @@ write_file(const char *path, const unsigned char *bytes, size_t length)
 	bool written;
 
 	written = file != NULL && fwrite(bytes, 1, length, file) == length;
-	if (file != NULL && (file == stdout ? fflush(file) :
-	    fclose(file)) != 0)
+	if (file != NULL && (file == stdout ? fflush(file) : fclose(file)) != 0)
 		written = false;
 	if (written)
 		return 0;

@@ -128,8 +128,7 @@ place_close(struct graph_place *place)
 }
 
 static void
-list_file(const char *path, const char *node, const char *name,
-    FILE *stream)
+list_file(const char *path, const char *node, const char *name, FILE *stream)
 {
 	static char names[SERIES_SOURCES_MAX][SERIES_NAME_BYTES];
 	struct series_header header;
@@ -183,8 +182,7 @@ place_list(const struct graph_place *place, FILE *stream)
 		return GRAPH_EXIT_NONE;
 	}
 	for (i = 0; i < count; i++) {
-		snprintf(node, sizeof(node), "%s/%s", path,
-		    entries[i]->d_name);
+		snprintf(node, sizeof(node), "%s/%s", path, entries[i]->d_name);
 		list_node(node, entries[i]->d_name, stream);
 		free(entries[i]);
 	}

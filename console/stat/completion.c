@@ -301,8 +301,7 @@ main(int argc, char **argv)
 {
 	size_t i;
 
-	for (i = 0; argc == 2 &&
-	    i < ARRAY_SIZE(programs); i++) {
+	for (i = 0; argc == 2 && i < ARRAY_SIZE(programs); i++) {
 		if (strcmp(programs[i].name, argv[1]) == 0) {
 			print_script(&programs[i]);
 			return ferror(stdout) || fflush(stdout) != 0;

@@ -229,8 +229,7 @@ find_listing_verb(const struct completed_verb *verb)
 	length = (size_t)(end - verb->pattern);
 	/* Only parameters that are currently set can be unset. */
 	if (strncmp(verb->pattern, "/api/v1/config", length) == 0)
-		return strcmp(verb->method, "DELETE") == 0 ? "settings" :
-		    NULL;
+		return strcmp(verb->method, "DELETE") == 0 ? "settings" : NULL;
 	for (i = 0; i < VERBS; i++)
 		if (strcmp(verbs[i].method, "GET") == 0 &&
 		    strlen(verbs[i].pattern) == length &&

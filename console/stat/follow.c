@@ -196,8 +196,7 @@ follow_events(struct stat_source *source, const struct stat_options *options)
 			return status;
 		error = print_events(source->live != NULL ? source->live :
 		    source->image, &cursor, options, &first);
-		if (source->liveness != told &&
-		    options->output != OUTPUT_JSON)
+		if (source->liveness != told && options->output != OUTPUT_JSON)
 			output_state(stdout, source);
 		told = source->liveness;
 		if (error < 0 && error != -EAGAIN) {

@@ -97,8 +97,7 @@ output_json(FILE *stream, const struct stat_source *source,
 		return error;
 	tables = json_object();
 	for (i = 0; tables != NULL && i < selection->count; i++) {
-		text_valid(name, sizeof(name),
-		    selection->tables[i].table.name);
+		text_valid(name, sizeof(name), selection->tables[i].table.name);
 		json_object_set_new(tables, name, table_array(source->image,
 		    &snapshot, &selection->tables[i]));
 	}
@@ -215,8 +214,7 @@ output_schema(FILE *stream, const struct stat_selection *selection)
 	tables = json_object_get(json_object_get(json_object_get(document,
 	    "properties"), "tables"), "properties");
 	for (i = 0; tables != NULL && i < selection->count; i++) {
-		text_valid(name, sizeof(name),
-		    selection->tables[i].table.name);
+		text_valid(name, sizeof(name), selection->tables[i].table.name);
 		json_object_set_new(tables, name,
 		    table_schema(&selection->tables[i]));
 	}

@@ -98,8 +98,7 @@ print_once(struct stat_source *source, const struct stat_options *options)
 	/*
 	 * A column list or a schema is valid whatever the state of the writer.
 	 */
-	if (options->output == OUTPUT_LIST ||
-	    options->output == OUTPUT_SCHEMA)
+	if (options->output == OUTPUT_LIST || options->output == OUTPUT_SCHEMA)
 		return STAT_EXIT_ALIVE;
 	return source_status(source);
 }
@@ -116,8 +115,7 @@ main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	if (stat_options_parse(&options, argc, argv) != 0)
 		return STAT_EXIT_USAGE;
-	if (options.output == OUTPUT_HELP || options.output ==
-	    OUTPUT_VERSION) {
+	if (options.output == OUTPUT_HELP || options.output == OUTPUT_VERSION) {
 		if (options.output == OUTPUT_HELP)
 			stat_options_usage(stdout);
 		else

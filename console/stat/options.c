@@ -37,8 +37,7 @@ stat_options_usage(FILE *stream)
 static int
 set_output(struct stat_options *options, enum stat_output output)
 {
-	if (options->output == OUTPUT_HELP ||
-	    options->output == OUTPUT_VERSION)
+	if (options->output == OUTPUT_HELP || options->output == OUTPUT_VERSION)
 		return 0;
 	if (output == OUTPUT_JSON && options->output == OUTPUT_SCHEMA)
 		return 0;
@@ -108,8 +107,7 @@ parse_count(struct stat_options *options, const char *text)
 	char *end;
 	long count = strtol(text, &end, 10);
 
-	if (end == text || *end != '\0' || count < 1 ||
-	    count > 1000000000) {
+	if (end == text || *end != '\0' || count < 1 || count > 1000000000) {
 		fprintf(stderr, "droverstat: invalid count \"%s\": expected an "
 		    "integer from 1 to 1000000000\n", text);
 		return -EINVAL;

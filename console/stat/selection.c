@@ -171,8 +171,7 @@ choose_column(void *context, const char *name)
 		    (int)(dot - name), name);
 		name = dot + 1;
 	}
-	status = add_table(choice->selection, choice->segment,
-	    choice->table);
+	status = add_table(choice->selection, choice->segment, choice->table);
 	if (status != 0)
 		return status;
 	to = find_selected(choice->selection, choice->table);
@@ -196,8 +195,7 @@ choose_sort(struct choice *choice, const char *sort)
 	uint32_t i;
 
 	if (dot != NULL) {
-		snprintf(table, sizeof(table), "%.*s", (int)(dot - name),
-		    name);
+		snprintf(table, sizeof(table), "%.*s", (int)(dot - name), name);
 		name = dot + 1;
 	}
 	for (i = 0; i < choice->selection->count; i++) {

@@ -34,8 +34,7 @@ report_error(const char *path, int error)
 		    "running?\n", path);
 		return STAT_EXIT_NONE;
 	case -EBADMSG:
-		fprintf(stderr, "droverstat: %s: not a valid segment\n",
-		    path);
+		fprintf(stderr, "droverstat: %s: not a valid segment\n", path);
 		return STAT_EXIT_DAMAGED;
 	case -EPROTONOSUPPORT:
 		fprintf(stderr, "droverstat: %s: unsupported segment version "
@@ -93,8 +92,7 @@ read_image(struct stat_source *source, const char *path)
 	int descriptor, error;
 
 	if (strcmp(path, "-") == 0) {
-		snprintf(source->path, sizeof(source->path),
-		    "standard input");
+		snprintf(source->path, sizeof(source->path), "standard input");
 		error = read_all(source, STDIN_FILENO);
 		return error == 0 ? 0 : report_error(source->path, error);
 	}
@@ -197,8 +195,7 @@ open_by_name(struct stat_source *source, const struct stat_options *options,
 int
 stat_source_open(struct stat_source *source, const struct stat_options *options)
 {
-	const char *name = options->segment != NULL ? options->segment :
-	    "core";
+	const char *name = options->segment != NULL ? options->segment : "core";
 
 	*source = (struct stat_source){ .liveness = DROVER_WRITER_IMAGE };
 	if (options->image != NULL && !is_live(options->image))

@@ -256,8 +256,7 @@ output_all(FILE *stream, const struct stat_source *source,
 	if (drover_snapshot_begin(source->image, &snapshot) != 0)
 		return;
 	for (i = 0; i < selection->count; i++) {
-		rows = selection_rows(&selection->tables[i], &snapshot,
-		    &count);
+		rows = selection_rows(&selection->tables[i], &snapshot, &count);
 		for (row = 0; row < count; row++) {
 			if (blocks++ > 0)
 				fputc('\n', stream);

@@ -109,8 +109,7 @@ wait_for_activity(struct asker *asker)
 	size_t count = client_descriptors(&asker->client, wait, &timeout_ms);
 
 	wait[count] = (struct pollfd){ .fd = asker->wake, .events = POLLIN };
-	if (poll(wait, count + 1, timeout_ms) > 0 &&
-	    wait[count].revents != 0)
+	if (poll(wait, count + 1, timeout_ms) > 0 && wait[count].revents != 0)
 		clear_event(asker->wake);
 }
 
@@ -352,8 +351,7 @@ asker_drop(struct asker *asker, uint32_t number)
 	pthread_mutex_lock(&asker->mutex);
 	remove_jobs(&asker->waiting, number);
 	remove_jobs(&asker->done, number);
-	if (asker->current != NULL &&
-	    asker->current->answer.number == number)
+	if (asker->current != NULL && asker->current->answer.number == number)
 		asker->current->dropped = true;
 	pthread_mutex_unlock(&asker->mutex);
 	signal_event(asker->wake);

@@ -136,8 +136,7 @@ verb_read_words(struct verb_call *call, int count, char **words,
 	int used;
 
 	if (count == 0) {
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "no verb was given");
+		snprintf(complaint, VERB_COMPLAINT_BYTES, "no verb was given");
 		return -EINVAL;
 	}
 	call->verb = verb_find(count, words, &used, complaint);

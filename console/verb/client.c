@@ -47,8 +47,7 @@ open_host(struct api_client *client, const struct client_place *place)
 		    strerror(ENAMETOOLONG));
 	if (place->ca != NULL)
 		str_copy(client->ca, sizeof(client->ca), place->ca);
-	if (fault == CLIENT_OK && token_file != NULL &&
-	    token_file[0] != '\0')
+	if (fault == CLIENT_OK && token_file != NULL && token_file[0] != '\0')
 		fault = place_token(client, token_file);
 	return fault;
 }
@@ -300,8 +299,7 @@ set_options(struct api_client *client, const struct client_request *request)
 	curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, receive_body);
 	curl_easy_setopt(handle, CURLOPT_WRITEDATA, client);
 	if (request->body != NULL)
-		curl_easy_setopt(handle, CURLOPT_COPYPOSTFIELDS,
-		    request->body);
+		curl_easy_setopt(handle, CURLOPT_COPYPOSTFIELDS, request->body);
 	if (strcmp(request->method, "HEAD") == 0)
 		curl_easy_setopt(handle, CURLOPT_NOBODY, 1L);
 }
@@ -441,8 +439,7 @@ client_descriptors(struct api_client *client,
 		    (FD_ISSET(i, &writable) ? POLLOUT : 0));
 
 		if (events != 0)
-			descriptors[count++] = (struct pollfd){ i, events,
-			    0 };
+			descriptors[count++] = (struct pollfd){ i, events, 0 };
 	}
 	/* libcurl has no descriptor while it resolves names, so poll often. */
 	if (count == 0 && *timeout_ms > 50)

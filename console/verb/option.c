@@ -78,8 +78,7 @@ verb_option_check(const struct verb *verb, enum verb_option option,
 			why = verb_span(value, &span_ms);
 		break;
 	case VERB_TYPE_MOMENT:
-		if (when_parse(value, clock_ns(CLOCK_REALTIME),
-		    &span_ms) != 0)
+		if (when_parse(value, clock_ns(CLOCK_REALTIME), &span_ms) != 0)
 			why = "is not a valid time; expected " WHEN_ALLOWED;
 		break;
 	default:

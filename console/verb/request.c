@@ -142,8 +142,7 @@ verb_target(const struct verb *verb, const char *argument,
 	}
 	error = append_encoded(target, argument);
 	after += strcspn(after, "/");
-	if (error == 0 && strlen(target) + strlen(after) >=
-	    VERB_TARGET_BYTES)
+	if (error == 0 && strlen(target) + strlen(after) >= VERB_TARGET_BYTES)
 		error = -ENAMETOOLONG;
 	if (error == 0)
 		strcat(target, after);
@@ -151,8 +150,7 @@ verb_target(const struct verb *verb, const char *argument,
 }
 
 int
-verb_query(char target[VERB_TARGET_BYTES], const char *name,
-    const char *value)
+verb_query(char target[VERB_TARGET_BYTES], const char *name, const char *value)
 {
 	size_t length = strlen(target);
 	int written;
@@ -335,8 +333,7 @@ set_options(struct verb_request *request, const struct verb_call *call,
 	if (error == 0 && call->options[VERB_OPTION_PREVIEW] != NULL &&
 	    call->options[VERB_OPTION_REASON] == NULL &&
 	    is_needed(find_entry(call->verb), "reason"))
-		error = set_text(request->body, "reason", "preview",
-		    complaint);
+		error = set_text(request->body, "reason", "preview", complaint);
 	return error;
 }
 

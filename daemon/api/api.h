@@ -56,8 +56,7 @@ typedef void	api_done(void *context, const struct api_outcome *outcome);
 typedef void	api_passed(void *context, enum reply reply,
 		    const void *bytes, size_t length);
 /* Receives the response for another node, valid only during the call. */
-typedef void	api_performed(void *context, const void *bytes,
-		    size_t length);
+typedef void	api_performed(void *context, const void *bytes, size_t length);
 /* Receives a response as one JSON object, valid only during the call. */
 typedef void	api_joined(void *context, const char *json);
 /*
@@ -155,8 +154,7 @@ struct api_provider {
 	 * API_SCOPE_LEADER it must be the leader or standalone.  If NULL, the
 	 * node serves all scopes.
 	 */
-	bool			(*answers)(void *context,
-				    enum api_scope scope);
+	bool			(*answers)(void *context, enum api_scope scope);
 	/*
 	 * Forward a request to api_perform() on the leader, or on any member
 	 * for API_SCOPE_MEMBER.  Required if the "answers" callback is set.

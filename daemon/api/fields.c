@@ -75,8 +75,7 @@ read_text(struct fields_reading *reading, const struct field *field,
 		snprintf(allowed, sizeof(allowed),
 		    "one line of text, of at most %lld bytes",
 		    (long long)limit);
-		return refuse(reading, REPLY_BAD_FIELD, field->name,
-		    allowed);
+		return refuse(reading, REPLY_BAD_FIELD, field->name, allowed);
 	}
 	if (field->argument != ARGUMENT_NONE) {
 		(void)entry_add_text(reading->entry, field->argument, text);
@@ -116,14 +115,12 @@ read_count(struct fields_reading *reading, const struct field *field,
 		snprintf(allowed, sizeof(allowed), limit == INT64_MAX ?
 		    "a whole number from 0" :
 		    "a whole number from 0 to %lld", (long long)limit);
-		return refuse(reading, REPLY_BAD_FIELD, field->name,
-		    allowed);
+		return refuse(reading, REPLY_BAD_FIELD, field->name, allowed);
 	}
 	if (field->argument == ARGUMENT_NONE)
 		reading->fields->version = number;
 	else
-		(void)entry_add_number(reading->entry, field->argument,
-		    number);
+		(void)entry_add_number(reading->entry, field->argument, number);
 	return REPLY_OK;
 }
 
@@ -353,8 +350,7 @@ static void
 add_defaults(struct entry *entry, int64_t now_ms)
 {
 	if (entry->kind == ENTRY_HOLD_PUT)
-		(void)entry_add_number(entry, ARGUMENT_HOLD_KIND,
-		    HOLD_PAUSE);
+		(void)entry_add_number(entry, ARGUMENT_HOLD_KIND, HOLD_PAUSE);
 	if (entry->kind == ENTRY_INVITATION_PUT)
 		(void)entry_add_number(entry, ARGUMENT_EXPIRES_MS,
 		    now_ms + INVITATION_MS);

@@ -122,8 +122,7 @@ make_entry(struct join_call *joining)
 		.origin = joining->exchange->peer.origin,
 		.role = ROLE_SYSTEM, .via = VIA_SYSTEM } };
 	(void)entry_add_target(entry, joining->name);
-	(void)entry_add_text(entry, ARGUMENT_INVITATION,
-	    joining->invitation);
+	(void)entry_add_text(entry, ARGUMENT_INVITATION, joining->invitation);
 	(void)entry_add_text(entry, ARGUMENT_HASH, joining->hash);
 	(void)entry_add_text(entry, ARGUMENT_ADDRESS, joining->address);
 	(void)entry_add_text(entry, ARGUMENT_VERSION, joining->version);
@@ -174,8 +173,7 @@ is_up(const struct cluster_state *model, const char *name)
 static enum reply
 predict_reply(const struct join_call *joining)
 {
-	const struct api_provider *provider =
-	    &joining->exchange->api->provider;
+	const struct api_provider *provider = &joining->exchange->api->provider;
 	const struct cluster_state *model = provider->model(provider->context,
 	    NULL, NULL);
 	const struct row_invitation *invitation = model == NULL ? NULL :
@@ -201,8 +199,7 @@ predict_reply(const struct join_call *joining)
 static bool
 can_sign(struct join_call *joining)
 {
-	const struct api_provider *provider =
-	    &joining->exchange->api->provider;
+	const struct api_provider *provider = &joining->exchange->api->provider;
 	char key[PEM_BYTES], detail[TLS_DETAIL_BYTES];
 	bool can = authority_key(provider->authority, key, detail) != -ENOENT;
 
@@ -245,8 +242,7 @@ propose(struct join_call *joining)
 static const struct row_node *
 joined_node(const struct join_call *joining, const struct rules_result *result)
 {
-	const struct api_provider *provider =
-	    &joining->exchange->api->provider;
+	const struct api_provider *provider = &joining->exchange->api->provider;
 	const struct cluster_state *model = provider->model(provider->context,
 	    NULL, NULL);
 	const struct row_node *node = model == NULL ? NULL :

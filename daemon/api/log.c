@@ -44,8 +44,7 @@ on_log(void *context, const char *json)
 		json_decref(body);
 	} else {
 		json_object_set_new(body, "node", json_string(name.node));
-		json_object_set_new(body, "backend", json_string(
-		    name.backend));
+		json_object_set_new(body, "backend", json_string(name.backend));
 		exchange_reply(exchange, REPLY_OK, body);
 	}
 	api_handle_closed(api);

@@ -51,8 +51,7 @@ decode(const unsigned char *bytes, size_t length, const void **body,
 		return NULL;
 	for (i = 0; i < LENGTH_BYTES; i++)
 		head_bytes |= (size_t)bytes[i] << (8 * i);
-	if (head_bytes > HEAD_BYTES_MAX ||
-	    head_bytes > length - LENGTH_BYTES)
+	if (head_bytes > HEAD_BYTES_MAX || head_bytes > length - LENGTH_BYTES)
 		return NULL;
 	*body = bytes + LENGTH_BYTES + head_bytes;
 	*body_bytes = length - LENGTH_BYTES - head_bytes;
@@ -94,10 +93,8 @@ passed_request_encode(const struct api_request *request,
 	if (head != NULL && request->known_names)
 		json_object_set_new(head, "known_names", json_true());
 	if (head != NULL && request->token[0] != '\0')
-		json_object_set_new(head, "token",
-		    json_string(request->token));
-	return encode(head, request->body, request->body_bytes, bytes,
-	    length);
+		json_object_set_new(head, "token", json_string(request->token));
+	return encode(head, request->body, request->body_bytes, bytes, length);
 }
 
 int

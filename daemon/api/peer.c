@@ -47,8 +47,7 @@ peer_name(struct peer *peer)
 	    (unsigned long)peer->uid);
 	if (file == NULL)
 		return;
-	while (fgetpwent_r(file, &entry, buffer, sizeof(buffer),
-	    &found) == 0) {
+	while (fgetpwent_r(file, &entry, buffer, sizeof(buffer), &found) == 0) {
 		if (found->pw_uid != peer->uid)
 			continue;
 		snprintf(peer->name, sizeof(peer->name), "%.63s",

@@ -161,8 +161,7 @@ request_set_target(struct api_request *request, const char *target,
 	size_t i;
 
 	*why = "the request target is not a path";
-	if (length == 0 || length >= sizeof(request->path) ||
-	    target[0] != '/')
+	if (length == 0 || length >= sizeof(request->path) || target[0] != '/')
 		return -EINVAL;
 	*why = "invalid character in the path";
 	for (i = 0; i < length; i++)

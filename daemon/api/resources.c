@@ -218,8 +218,7 @@ past_image(struct api_exchange *exchange, int64_t wall_ns, void **bytes,
 	error = replay_directory(exchange->api->view.path, directory,
 	    sizeof(directory));
 	if (error == 0)
-		error = replay_image(directory, wall_ns, bytes, length,
-		    &found);
+		error = replay_image(directory, wall_ns, bytes, length, &found);
 	if (error == -ENOENT && found.first_ns != 0)
 		snprintf(detail, 64, "the flight log starts at %s",
 		    utc_text(first, found.first_ns / 1000000000));

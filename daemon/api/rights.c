@@ -25,8 +25,7 @@ rights_believe(const struct api_exchange *exchange)
 }
 
 void
-rights_name(char name[ENTRY_NAME_MAX + 1], const char *user,
-    const char *node)
+rights_name(char name[ENTRY_NAME_MAX + 1], const char *user, const char *node)
 {
 	int room = ENTRY_NAME_MAX - 1 - (int)strnlen(node, ENTRY_NAME_MAX / 2);
 

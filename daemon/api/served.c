@@ -95,8 +95,7 @@ resource_route(struct api_exchange *exchange)
 	}
 	if (count >= 0 && found == 0) {
 		json_writer_free(&rows);
-		exchange_refuse(exchange, REPLY_NO_MODEL,
-		    exchange->match.name);
+		exchange_refuse(exchange, REPLY_NO_MODEL, exchange->match.name);
 		return;
 	}
 	resource_rows(exchange, json_object(), &rows, count);

@@ -124,8 +124,7 @@ path_of(const char *directory, const char *name, char path[API_SUN_BYTES])
 {
 	int length = snprintf(path, API_SUN_BYTES, "%s/%s", directory, name);
 
-	return length < 0 || length >= (int)API_SUN_BYTES ? -ENAMETOOLONG :
-	    0;
+	return length < 0 || length >= (int)API_SUN_BYTES ? -ENAMETOOLONG : 0;
 }
 
 static int

@@ -162,8 +162,7 @@ resource_fault(struct api_exchange *exchange)
 		return;
 	if (model_fault(model, strtoll(exchange->match.name, NULL, 10)) ==
 	    NULL) {
-		exchange_refuse(exchange, REPLY_NO_FAULT,
-		    exchange->match.name);
+		exchange_refuse(exchange, REPLY_NO_FAULT, exchange->match.name);
 		return;
 	}
 	shared_add_table(exchange, &text, model, "faults", ROW_TABLE_FAULT,
@@ -186,8 +185,7 @@ is_pending(const struct api_exchange *exchange, const void *row)
 void
 resource_predictions(struct api_exchange *exchange)
 {
-	answer_table(exchange, "predictions", ROW_TABLE_PREDICTION,
-	    is_pending);
+	answer_table(exchange, "predictions", ROW_TABLE_PREDICTION, is_pending);
 }
 
 void
@@ -236,8 +234,7 @@ resource_plan(struct api_exchange *exchange)
 	if (model == NULL)
 		return;
 	if (model_plan(model, id) == NULL) {
-		exchange_refuse(exchange, REPLY_NO_PLAN,
-		    exchange->match.name);
+		exchange_refuse(exchange, REPLY_NO_PLAN, exchange->match.name);
 		return;
 	}
 	shared_add_table(exchange, &text, model, "plans", ROW_TABLE_PLAN,
@@ -306,8 +303,7 @@ resource_simulate(struct api_exchange *exchange)
 	asked.approve = strcmp(approve, "yes") == 0;
 	reply = provider->simulate == NULL ? REPLY_STARTING :
 	    provider->simulate(provider->context, &asked, &body);
-	answer_provided(exchange, reply, body,
-	    exchange->match.route->query);
+	answer_provided(exchange, reply, body, exchange->match.route->query);
 }
 
 /* Return true if the plan ("412"), or a plan for the fault ("f398"), exists. */
@@ -522,8 +518,7 @@ read_audit_query(struct api_exchange *exchange,
 	const struct api_request *request = &exchange->request;
 	unsigned long long before, after, limit;
 	char people[8];
-	int by_actor = route_query(request, "actor", actor,
-	    ROUTE_NAME_BYTES);
+	int by_actor = route_query(request, "actor", actor, ROUTE_NAME_BYTES);
 	int by_object = route_query(request, "object", object,
 	    ROUTE_NAME_BYTES);
 

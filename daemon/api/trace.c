@@ -67,8 +67,7 @@ trace_line(const char *path, const char *id)
 	/* The log is append-only and is rotated by renaming. */
 	if (fstat(fd, &status) != 0 || status.st_size == 0)
 		goto out;
-	log = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, fd,
-	    0);
+	log = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, fd, 0);
 	if (log == MAP_FAILED)
 		goto out;
 	/* The router may truncate the file, which would raise SIGBUS. */

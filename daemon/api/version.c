@@ -53,10 +53,8 @@ on_role(void *context, enum reply reply, const void *bytes, size_t length)
 
 	if (reply == REPLY_OK && passed_reply_decode(bytes, length,
 	    &answered) == 0 && reply_is_done(answered.reply))
-		body = json_loadb(answered.body, answered.body_bytes, 0,
-		    NULL);
-	(void)json_unpack(body, "{s?s, s?s}", "here", &here, "beyond",
-	    &beyond);
+		body = json_loadb(answered.body, answered.body_bytes, 0, NULL);
+	(void)json_unpack(body, "{s?s, s?s}", "here", &here, "beyond", &beyond);
 	if (role_of_account(here) > ROLE_NONE)
 		exchange->peer.role = (enum role)role_of_account(here);
 	if (role_of_account(beyond) > ROLE_NONE)

@@ -97,8 +97,7 @@ copy_columns(struct copy *copy)
 	uint32_t i;
 	int error = 0;
 
-	copy->columns = calloc(copy->table.columns + 1,
-	    sizeof(*copy->columns));
+	copy->columns = calloc(copy->table.columns + 1, sizeof(*copy->columns));
 	if (copy->columns == NULL)
 		return -ENOMEM;
 	for (i = 0; error == 0 && i < copy->table.columns; i++)
@@ -123,8 +122,7 @@ copy_rows(struct copy *copy, uint32_t table)
 		if (error != 0)
 			return error;
 		room = drover_rows(&snapshot, table) + 16;
-		rows = reallocarray(copy->rows, copy->slots + room,
-		    row_bytes);
+		rows = reallocarray(copy->rows, copy->slots + room, row_bytes);
 		if (rows == NULL)
 			return -ENOMEM;
 		copy->rows = rows;
@@ -210,8 +208,7 @@ is_equal(const char *one, const char *other)
 }
 
 static bool
-row_fits(const struct copy *copy, const struct filter *filter,
-    const void *row)
+row_fits(const struct copy *copy, const struct filter *filter, const void *row)
 {
 	const struct drover_row_header *header = row;
 	char text[TEXT_BYTES];
@@ -267,8 +264,7 @@ int
 view_rows(const struct api_view *view, const char *table, const char *node,
     struct json_writer *text)
 {
-	int result = view_rows_where(view, table, "node", node, is_equal,
-	    text);
+	int result = view_rows_where(view, table, "node", node, is_equal, text);
 
 	return result == -ENOENT && node != NULL ? view_rows_where(view,
 	    table, "name", node, is_equal, text) : result;

@@ -48,8 +48,7 @@ backend_json_amount(const json_t *object, const char *key)
 }
 
 void
-backend_json_text(const json_t *object, const char *key, char *to,
-    size_t size)
+backend_json_text(const json_t *object, const char *key, char *to, size_t size)
 {
 	const json_t *value = json_object_get(object, key);
 

@@ -27,8 +27,7 @@ llama_parse_health(const char *body, size_t length)
  * {"error":TEXT} and SGLang sends {"object":"error","message":TEXT}.
  */
 void
-llama_parse_error(const char *body, size_t length, char *message,
-    size_t size)
+llama_parse_error(const char *body, size_t length, char *message, size_t size)
 {
 	json_t *root = backend_json_parse(body, length);
 

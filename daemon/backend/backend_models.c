@@ -11,8 +11,7 @@
 #include "lib/vec.h"
 
 void
-backend_model_init(struct backend_model *model,
-    enum drover_model_state state)
+backend_model_init(struct backend_model *model, enum drover_model_state state)
 {
 	memset(model, 0, sizeof(*model));
 	model->state = state;
@@ -206,8 +205,7 @@ model_list_merge(struct model_list *merged, const struct model_list *stored,
 		else if (j == loaded->count)
 			order = -1;
 		else
-			order = by_name(&stored->models[i],
-			    &loaded->models[j]);
+			order = by_name(&stored->models[i], &loaded->models[j]);
 		model = order <= 0 ? stored->models[i] : loaded->models[j];
 		if (order == 0)
 			merge_loaded(&model, &loaded->models[j]);

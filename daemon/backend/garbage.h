@@ -27,8 +27,7 @@ struct garbage {
  * Returns 0 or a negative errno.  If a manifest cannot be read, nothing is
  * deleted, because the manifest may refer to any blob.
  */
-int	garbage_find(const char *store, bool remove,
-	    struct garbage *found);
+int	garbage_find(const char *store, bool remove, struct garbage *found);
 /*
  * Write a one-line summary that starts with "verb", gives the totals and names
  * as many of the largest files as fit.  "size" must be at least 96.

@@ -22,8 +22,7 @@ read_port(struct address_host *host, const char *port)
 }
 
 int
-address_host_read(struct address_host *host, const char *text,
-    const char *port)
+address_host_read(struct address_host *host, const char *text, const char *port)
 {
 	const char *begin = text, *end, *colon = strrchr(text, ':');
 

@@ -26,8 +26,7 @@ int	address_host_read(struct address_host *host, const char *text,
 /* Check that text is a numeric address with a port. */
 bool	address_is_valid(const char *text);
 /* Format an IPv4 or IPv6 address with its port.  Other families yield "". */
-void	address_write(const struct sockaddr *address,
-	    char text[ADDRESS_BYTES]);
+void	address_write(const struct sockaddr *address, char text[ADDRESS_BYTES]);
 /* Format an address without its port. */
 void	address_write_bare(const struct sockaddr *address,
 	    char text[ADDRESS_BYTES]);

@@ -1,8 +1,7 @@
 #include "cluster/cluster_time.h"
 
 int64_t
-cluster_time_ms(struct cluster_time *time, int64_t applied_ms,
-    int64_t boot_ms)
+cluster_time_ms(struct cluster_time *time, int64_t applied_ms, int64_t boot_ms)
 {
 	int64_t now = time->base_ms + (boot_ms - time->boot_ms);
 

@@ -264,8 +264,7 @@ ensure_log(struct consensus *consensus,
 void
 consensus_set_snapshots(struct consensus *consensus)
 {
-	raft_set_snapshot_threshold(&consensus->raft,
-	    consensus->snapshot_now);
+	raft_set_snapshot_threshold(&consensus->raft, consensus->snapshot_now);
 	raft_set_snapshot_trailing(&consensus->raft,
 	    consensus->snapshot_trailing);
 }
@@ -478,8 +477,7 @@ start_error(struct consensus *consensus, int raft_error,
 }
 
 int
-consensus_start(struct consensus *consensus,
-    struct consensus_text *complaint)
+consensus_start(struct consensus *consensus, struct consensus_text *complaint)
 {
 	struct raft *raft = &consensus->raft;
 	int corrupt, error;
@@ -538,8 +536,7 @@ consensus_close(struct consensus *consensus, consensus_closed *closed,
 }
 
 void
-consensus_set_snapshot_threshold(struct consensus *consensus,
-    uint32_t entries)
+consensus_set_snapshot_threshold(struct consensus *consensus, uint32_t entries)
 {
 	consensus->snapshot_now = value_or(entries,
 	    consensus->snapshot_threshold);

@@ -130,8 +130,7 @@ struct consensus_machine {
 	int	(*apply)(void *context, const struct consensus_entry *entry,
 		    struct consensus_result *result);
 	/* Serialize the state.  The buffer must stay valid until release(). */
-	int	(*snapshot)(void *context, const void **bytes,
-		    size_t *length);
+	int	(*snapshot)(void *context, const void **bytes, size_t *length);
 	void	(*release)(void *context, const void *bytes);
 	/* Replace the state with a snapshot whose applied index is index. */
 	int	(*restore)(void *context, const void *bytes, size_t length,

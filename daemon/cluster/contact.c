@@ -23,8 +23,7 @@ note_response(struct contact *contact, const struct raft *raft,
 	size_t i, oldest = 0;
 
 	for (i = 0; i < CONSENSUS_SERVERS_MAX; i++) {
-		if (contact->servers[i].id == id ||
-		    contact->servers[i].id == 0)
+		if (contact->servers[i].id == id || contact->servers[i].id == 0)
 			break;
 		if (contact->servers[i].answered_ms <
 		    contact->servers[oldest].answered_ms)
@@ -38,8 +37,7 @@ note_response(struct contact *contact, const struct raft *raft,
 		contact->servers[i].short_ms = now_ms;
 	contact->servers[i].id = id;
 	contact->servers[i].answered_ms = now_ms;
-	contact->servers[i].room_kib =
-	    message->append_entries_result.capacity;
+	contact->servers[i].room_kib = message->append_entries_result.capacity;
 }
 
 /* Return a server's index, or CONSENSUS_SERVERS_MAX if it is unknown. */
@@ -55,8 +53,7 @@ find_server(const struct contact *contact, uint64_t id)
 }
 
 int64_t
-contact_reply_age_ms(const struct contact *contact, uint64_t id,
-    int64_t now_ms)
+contact_reply_age_ms(const struct contact *contact, uint64_t id, int64_t now_ms)
 {
 	size_t i = find_server(contact, id);
 
@@ -76,8 +73,7 @@ contact_lost_entries(const struct contact *contact, const struct raft *raft,
 }
 
 bool
-contact_has_room(const struct contact *contact, uint64_t id,
-    uint16_t room_kib)
+contact_has_room(const struct contact *contact, uint64_t id, uint16_t room_kib)
 {
 	size_t i = find_server(contact, id);
 
@@ -125,8 +121,7 @@ majority_age_ms(const struct contact *contact, const struct raft *raft,
 }
 
 static void
-note_majority(struct contact *contact, const struct raft *raft,
-    int64_t now_ms)
+note_majority(struct contact *contact, const struct raft *raft, int64_t now_ms)
 {
 	int64_t age = majority_age_ms(contact, raft, now_ms);
 

@@ -216,8 +216,7 @@ read_seeds(struct finder_work *work, const char *seeds, const char *port)
 			return -EINVAL;
 		memcpy(word, seeds, length);
 		word[length] = '\0';
-		error = read_seed(&work->seeds[work->seed_count++], word,
-		    port);
+		error = read_seed(&work->seeds[work->seed_count++], word, port);
 		seeds += length;
 	}
 	return error;
@@ -253,8 +252,7 @@ finder_start(struct finder **finder, const struct finder_options *options)
 	if (made->work != NULL)
 		error = parse_options(made->work, options);
 	if (error == 0)
-		error = background_start(&made->background, &kind,
-		    made->work);
+		error = background_start(&made->background, &kind, made->work);
 	if (error == 0) {
 		*finder = made;
 		return 0;

@@ -145,8 +145,7 @@ link_hello_read(const struct link_frame *frame, struct link_hello *hello)
 }
 
 void
-link_numbers_write(const uint64_t *numbers, size_t count,
-    unsigned char *bytes)
+link_numbers_write(const uint64_t *numbers, size_t count, unsigned char *bytes)
 {
 	uint64_t little;
 	size_t i;

@@ -88,8 +88,7 @@ int	link_frames_feed(struct link_frames *frames, const void *bytes,
  * is needed.  Returns -EPROTO for an invalid frame, or -EMSGSIZE if it is too
  * long.
  */
-int	link_frames_next(struct link_frames *frames,
-	    struct link_frame *frame);
+int	link_frames_next(struct link_frames *frames, struct link_frame *frame);
 /* Copy unread input into the internal buffer.  Returns 0 or -ENOMEM. */
 int	link_frames_keep(struct link_frames *frames);
 void	link_frames_free(struct link_frames *frames);

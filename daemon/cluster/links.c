@@ -234,8 +234,7 @@ describe_link(const struct link *link, struct link_status *status)
 
 	status->up = true;
 	status->dialed = link->dialed;
-	address_write((const struct sockaddr *)&link->address,
-	    status->address);
+	address_write((const struct sockaddr *)&link->address, status->address);
 	status->heard_ms = now - link->heard_ms;
 	status->stands_still = link_stands_still(link);
 	status->round_trip_us = link->round_trip_us;

@@ -80,8 +80,7 @@ struct links_events {
 	void	(*joining)(void *context, uint64_t joiner, const char *address,
 		    const char *json);
 	/* A connection was refused.  This can be frequent.  May be NULL. */
-	void	(*refused)(void *context, const char *address,
-		    const char *why);
+	void	(*refused)(void *context, const char *address, const char *why);
 	/* Dialing a node failed.  This can be frequent.  May be NULL. */
 	void	(*failed)(void *context, const char *node, const char *why);
 };

@@ -19,8 +19,7 @@ random_below(uint64_t bound)
 {
 	uint64_t random;
 
-	if (getrandom(&random, sizeof(random), GRND_NONBLOCK) !=
-	    sizeof(random))
+	if (getrandom(&random, sizeof(random), GRND_NONBLOCK) != sizeof(random))
 		random = uv_hrtime();
 	return random % bound;
 }

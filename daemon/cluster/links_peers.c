@@ -315,8 +315,7 @@ pass_log_frame(struct links *links, struct link_peer *peer,
     const struct link_frame *frame)
 {
 	if (links->carrier.came != NULL)
-		links->carrier.came(links->carrier.context, peer->name,
-		    frame);
+		links->carrier.came(links->carrier.context, peer->name, frame);
 	else if (frame->type == LINK_LOG_OPEN && frame->length ==
 	    2 * sizeof(uint64_t))
 		(void)link_write(peer->link, LINK_LOG_BREAK, frame->payload +

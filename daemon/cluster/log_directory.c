@@ -200,8 +200,7 @@ log_directory_make_reserve(const struct log_directory *directory)
 {
 	int file;
 
-	file = open(directory->reserve, O_WRONLY | O_CREAT | O_CLOEXEC,
-	    0600);
+	file = open(directory->reserve, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (file == -1)
 		return;
 	if (posix_fallocate(file, 0, RESERVE_BYTES) != 0)

@@ -46,8 +46,7 @@ int	log_directory_replace(const struct log_directory *directory,
  * double free if a corrupt header claims more data than the file holds.  The
  * extension is sparse, and the engine truncates it again.
  */
-void	log_directory_lengthen_segments(
-	    const struct log_directory *directory);
+void	log_directory_lengthen_segments(const struct log_directory *directory);
 /*
  * The engine writes a little data at startup.  Delete the reserve file before
  * that, and recreate it afterwards if there is space.

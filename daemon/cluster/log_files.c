@@ -160,8 +160,7 @@ log_files_copy(const char *from, const char *to)
 		error = -errno;
 	while (error == 0 && (entry = readdir(files)) != NULL)
 		if (!is_dots(entry->d_name))
-			error = copy_file(dirfd(files), copies,
-			    entry->d_name);
+			error = copy_file(dirfd(files), copies, entry->d_name);
 	if (copies != -1)
 		close(copies);
 	closedir(files);

@@ -129,16 +129,14 @@ helper_start(struct helper *helper)
 	/* The helper must not keep the core's loop alive. */
 	uv_unref((uv_handle_t *)&helper->process);
 	uv_unref((uv_handle_t *)&helper->output);
-	uv_read_start((uv_stream_t *)&helper->output, read_room,
-	    on_output);
+	uv_read_start((uv_stream_t *)&helper->output, read_room, on_output);
 }
 
 /*
  * Set up a helper to run under setpriv, so that it exits if the core is killed.
  */
 static void
-helper_init(struct mdns *mdns, struct helper *helper,
-    const char *const *words)
+helper_init(struct mdns *mdns, struct helper *helper, const char *const *words)
 {
 	static const char *const bound[] = { "setpriv", "--pdeathsig",
 		"TERM" };

@@ -94,8 +94,7 @@ add_service(struct mdns_services *services,
 	struct mdns_service found, *known = find_service(services, key);
 	char cluster[MDNS_NAME_BYTES];
 
-	find_text(&parts[FIELD_TEXTS], "\"cluster=", cluster,
-	    sizeof(cluster));
+	find_text(&parts[FIELD_TEXTS], "\"cluster=", cluster, sizeof(cluster));
 	find_text(&parts[FIELD_TEXTS], "\"node=", found.node,
 	    sizeof(found.node));
 	write_address(parts, found.address);

@@ -35,11 +35,9 @@ struct member_change {
 };
 
 static const struct raft_server *
-find_server(const struct consensus *consensus, uint64_t id,
-    const char *address)
+find_server(const struct consensus *consensus, uint64_t id, const char *address)
 {
-	const struct raft_configuration *all =
-	    &consensus->raft.configuration;
+	const struct raft_configuration *all = &consensus->raft.configuration;
 	size_t i;
 
 	for (i = 0; i < all->n; i++)
@@ -78,8 +76,7 @@ size_t
 consensus_servers(struct consensus *consensus,
     struct consensus_server *servers, size_t size)
 {
-	const struct raft_configuration *all =
-	    &consensus->raft.configuration;
+	const struct raft_configuration *all = &consensus->raft.configuration;
 	size_t i;
 
 	if (consensus->phase != PHASE_STARTED)

@@ -291,8 +291,7 @@ messages_receive(struct messages *messages, struct raft_message *message)
 
 /* Fix an outgoing snapshot.  Returns false if its server was removed. */
 static bool
-correct_snapshot(const struct messages *messages,
-    struct raft_message *message)
+correct_snapshot(const struct messages *messages, struct raft_message *message)
 {
 	const struct raft_server *server = find_server(messages->raft,
 	    message->server_id);
@@ -308,8 +307,7 @@ correct_snapshot(const struct messages *messages,
 static void
 correct_vote(const struct messages *messages, struct raft_message *message)
 {
-	struct raft_request_vote_result *result =
-	    &message->request_vote_result;
+	struct raft_request_vote_result *result = &message->request_vote_result;
 
 	if (result->pre_vote && !result->vote_granted &&
 	    result->term < messages->raft->current_term)

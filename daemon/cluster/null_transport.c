@@ -34,8 +34,7 @@ connect_nobody(struct raft_uv_transport *transport,
 }
 
 static void
-close_now(struct raft_uv_transport *transport,
-    raft_uv_transport_close_cb done)
+close_now(struct raft_uv_transport *transport, raft_uv_transport_close_cb done)
 {
 	done(transport);
 }

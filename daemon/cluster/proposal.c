@@ -46,8 +46,7 @@ int
 consensus_refusal(struct consensus *consensus)
 {
 	/* After raft_close(), the engine returns uninitialized values. */
-	if (consensus->phase != PHASE_STARTED ||
-	    consensus->failure[0] != '\0')
+	if (consensus->phase != PHASE_STARTED || consensus->failure[0] != '\0')
 		return -ESHUTDOWN;
 	if (!consensus_leads(consensus))
 		return -EREMOTE;
@@ -87,8 +86,7 @@ consensus_ended(struct consensus *consensus, int raft_status)
 {
 	if (raft_status == 0)
 		return 0;
-	return consensus->phase == PHASE_CLOSING ? -ECANCELED :
-	    -ECONNABORTED;
+	return consensus->phase == PHASE_CLOSING ? -ECANCELED : -ECONNABORTED;
 }
 
 static void

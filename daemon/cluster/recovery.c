@@ -54,8 +54,7 @@ inspect_log(struct raft_io *io, struct consensus_report *report)
 	size_t count;
 	int error;
 
-	error = io->load(io, &term, &vote, &snapshot, &start, &entries,
-	    &count);
+	error = io->load(io, &term, &vote, &snapshot, &start, &entries, &count);
 	if (error != 0)
 		return error;
 	*report = (struct consensus_report) { .term = term,
@@ -93,8 +92,7 @@ inspect_or_recover(struct raft_io *io, void *context)
 	if (error == 0)
 		error = io->recover(io, &all);
 	if (error == 0)
-		error = io->set_term(io, recovery->report->term +
-		    TERMS_AHEAD);
+		error = io->set_term(io, recovery->report->term + TERMS_AHEAD);
 	raft_configuration_close(&all);
 	return error;
 }
@@ -117,8 +115,7 @@ work_on_copy(const struct log_directory *directory,
 		    inspect_or_recover, recovery, complaint);
 	}
 	if (error == 0 && recovery->id != 0)
-		error = log_directory_replace(directory, copy.path,
-		    "forsaken");
+		error = log_directory_replace(directory, copy.path, "forsaken");
 	log_files_remove(copy.path);
 	if (error != 0 && complaint->text[0] == '\0')
 		snprintf(complaint->text, sizeof(complaint->text),

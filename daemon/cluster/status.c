@@ -58,8 +58,7 @@ contact_ms(struct consensus *consensus)
 }
 
 void
-consensus_status(struct consensus *consensus,
-    struct consensus_status *status)
+consensus_status(struct consensus *consensus, struct consensus_status *status)
 {
 	const struct log_disk *disk = &consensus->disk;
 	struct raft *raft = &consensus->raft;

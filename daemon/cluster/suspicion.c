@@ -49,8 +49,7 @@ suspicions_free(struct suspicions *suspicions)
 }
 
 int
-suspicion_add(struct suspicions *suspicions, const char *name,
-    int64_t now_ms)
+suspicion_add(struct suspicions *suspicions, const char *name, int64_t now_ms)
 {
 	struct suspicion *node;
 	size_t i = 0;
@@ -178,8 +177,7 @@ doubt_ms(const struct suspicions *suspicions, int64_t now_ms)
 }
 
 void
-suspicion_late(struct suspicions *suspicions, int64_t late_ms,
-    int64_t now_ms)
+suspicion_late(struct suspicions *suspicions, int64_t late_ms, int64_t now_ms)
 {
 	suspicions->doubt_ms = doubt_ms(suspicions, now_ms);
 	if (late_ms < suspicions->doubt_ms)

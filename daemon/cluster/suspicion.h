@@ -119,8 +119,7 @@ int	suspicion_add(struct suspicions *suspicions, const char *name,
 /* Remove a node.  Its number may be reused. */
 void	suspicion_remove(struct suspicions *suspicions, int node);
 /* Set whether a node is a Raft member, and can therefore be a witness. */
-void	suspicion_member(struct suspicions *suspicions, int node,
-	    bool member);
+void	suspicion_member(struct suspicions *suspicions, int node, bool member);
 /*
  * Adopt a node's recorded state, which began at since_ms.  A new leader calls
  * this.  A node that we have never heard is given some time to connect.

@@ -56,8 +56,7 @@ open_out(struct transport *transport, const char *node, uv_stream_t **engine)
 }
 
 static int
-transport_init(struct raft_uv_transport *raft, raft_id id,
-    const char *address)
+transport_init(struct raft_uv_transport *raft, raft_id id, const char *address)
 {
 	struct transport *transport = raft->impl;
 
@@ -98,8 +97,7 @@ transport_connect(struct raft_uv_transport *raft,
 }
 
 static void
-transport_close(struct raft_uv_transport *raft,
-    raft_uv_transport_close_cb done)
+transport_close(struct raft_uv_transport *raft, raft_uv_transport_close_cb done)
 {
 	struct transport *transport = raft->impl;
 	struct server *server;

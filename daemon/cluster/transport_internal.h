@@ -54,8 +54,7 @@ void	channel_close(struct channel *channel);
 /* Close a channel, and also end the stream on the other node. */
 void	channel_break(struct channel *channel);
 /* Pass received data to the engine. */
-void	channel_write(struct channel *channel,
-	    const struct link_frame *frame);
+void	channel_write(struct channel *channel, const struct link_frame *frame);
 /* Resume reading from the engine if the link's queue has drained enough. */
 void	channel_sent(struct channel *channel);
 

@@ -82,8 +82,7 @@ send_canary_if_due(struct backend_watch *watch)
 	if (error == -EBUSY)
 		return;
 	watch->canary_wanted = false;
-	watch->canary_due_ms = uv_now(watch->loop) +
-	    watch->canary_interval_ms;
+	watch->canary_due_ms = uv_now(watch->loop) + watch->canary_interval_ms;
 }
 
 static void
@@ -289,8 +288,7 @@ backend_watch_pace(struct backend_watch *watch,
 	watch->timeout_ms = options->timeout_ms;
 	watch->canary_interval_ms = options->canary_interval_ms;
 	watch->canary_timeout_ms = options->canary_timeout_ms;
-	watch->canary_due_ms = uv_now(watch->loop) +
-	    watch->canary_interval_ms;
+	watch->canary_due_ms = uv_now(watch->loop) + watch->canary_interval_ms;
 	uv_timer_start(&watch->timer, on_tick, 0, watch->interval_ms);
 }
 
@@ -368,8 +366,7 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 }
 
 bool
-backend_status_serves(const struct backend_status *status,
-    const char *model)
+backend_status_serves(const struct backend_status *status, const char *model)
 {
 	const struct backend_model *found = backend_model_find(status->models,
 	    status->model_count, model);

@@ -122,8 +122,7 @@ find_by_metrics(struct backend_watch *watch, const struct http_result *result)
 
 	if (result->status != 200)
 		return VERDICT_FAILED;
-	if (vllm_parse_metrics(result->body, result->body_bytes,
-	    &metrics) == 0)
+	if (vllm_parse_metrics(result->body, result->body_bytes, &metrics) == 0)
 		return set_detected_kind(watch, DROVER_BACKEND_KIND_VLLM);
 	if (sglang_parse_metrics(result->body, result->body_bytes,
 	    &metrics) == 0)

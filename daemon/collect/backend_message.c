@@ -139,8 +139,7 @@ backend_failure_state(const struct http_result *result)
 	if (result->error == 0 || result->error == -EBADMSG ||
 	    result->error == -EMSGSIZE || result->error == -EPROTO)
 		return DROVER_BACKEND_STATE_ERROR;
-	if (result->phase == HTTP_PHASE_ANSWER &&
-	    result->error == -ETIMEDOUT)
+	if (result->phase == HTTP_PHASE_ANSWER && result->error == -ETIMEDOUT)
 		return DROVER_BACKEND_STATE_SILENT;
 	return DROVER_BACKEND_STATE_DOWN;
 }

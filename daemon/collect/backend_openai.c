@@ -42,8 +42,7 @@ take_model(struct backend_model *model, const json_t *entry)
 }
 
 int
-openai_parse_models(const char *body, size_t length,
-    struct model_list *models)
+openai_parse_models(const char *body, size_t length, struct model_list *models)
 {
 	json_t *root = backend_json_parse(body, length);
 	int error = model_list_read(models, json_object_get(root, "data"),
@@ -209,8 +208,7 @@ conclude_rates(struct backend_watch *watch)
 		metrics.tokens_predicted_total = metrics.live_predicted_total;
 		metrics.prompt_tokens_total = metrics.live_prompt_total;
 	}
-	backend_progress_step(&watch->progress, now_ns, &metrics, NULL,
-	    &rates);
+	backend_progress_step(&watch->progress, now_ns, &metrics, NULL, &rates);
 	value[BACKEND_METRIC_tokens] = rates.tokens_per_s;
 	/* The live counter omits the first token of each request. */
 	value[BACKEND_METRIC_tokens_total] = fmax(rates.tokens_total,

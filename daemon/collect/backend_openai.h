@@ -40,7 +40,6 @@ enum verdict openai_handle_states(struct backend_watch *watch,
 /* Conclude a round of a server that has the trait swaps_models. */
 void	openai_conclude_swapping(struct backend_watch *watch);
 void	openai_conclude(struct backend_watch *watch);
-int	openai_question(const struct canary_question *question,
-	    json_t **value);
+int	openai_question(const struct canary_question *question, json_t **value);
 
 #endif

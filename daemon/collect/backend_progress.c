@@ -70,8 +70,7 @@ follow_slot(struct backend_progress *progress,
 }
 
 static void
-follow_slots(struct backend_progress *progress,
-    const struct llama_slots *slots)
+follow_slots(struct backend_progress *progress, const struct llama_slots *slots)
 {
 	const struct llama_slots *before = &progress->slots;
 	size_t i;
@@ -112,8 +111,7 @@ tokens_total(const struct backend_progress *progress,
 	if (metrics == NULL)
 		return NAN;
 	/* If this poll lacks the slots, the total would be incomplete. */
-	if (slots == NULL && progress->slots_known &&
-	    !all_idle(metrics, slots))
+	if (slots == NULL && progress->slots_known && !all_idle(metrics, slots))
 		return NAN;
 	return metrics->tokens_predicted_total + decoded_now(slots);
 }

@@ -105,8 +105,7 @@ static void
 schedule_first_canary(struct backend_watch *watch)
 {
 	canary_forget(watch->canary);
-	watch->canary_due_ms = uv_now(watch->loop) +
-	    watch->canary_interval_ms;
+	watch->canary_due_ms = uv_now(watch->loop) + watch->canary_interval_ms;
 }
 
 static void

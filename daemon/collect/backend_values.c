@@ -119,8 +119,7 @@ backend_status_conclude(struct backend_status *status, double connections,
 	else if (isnan(connections) && status->refuses)
 		value[BACKEND_METRIC_in_flight] = 0;
 	else
-		value[BACKEND_METRIC_in_flight] = connections - idle +
-		    routed;
+		value[BACKEND_METRIC_in_flight] = connections - idle + routed;
 }
 
 /*

@@ -123,8 +123,7 @@ classify_result(struct canary *canary, const struct http_result *result)
 static void
 record_outcome(struct canary *canary, enum canary_outcome outcome)
 {
-	canary->wrong = outcome == CANARY_OUTCOME_WRONG ?
-	    canary->wrong + 1 : 0;
+	canary->wrong = outcome == CANARY_OUTCOME_WRONG ? canary->wrong + 1 : 0;
 	if (canary->wrong == 1)
 		return;
 	canary->outcome = outcome;
@@ -156,8 +155,7 @@ on_late(void *context)
 }
 
 int
-canary_open(struct canary **canary, uv_loop_t *loop,
-    const struct http_url *url)
+canary_open(struct canary **canary, uv_loop_t *loop, const struct http_url *url)
 {
 	struct http_events events = { .done = on_done, .late = on_late };
 	struct canary *made = calloc(1, sizeof(*made));

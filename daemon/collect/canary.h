@@ -80,8 +80,7 @@ bool	canary_is_in_doubt(const struct canary *canary);
  * Return the last outcome.  *at_ms is set to the start of a failed canary or
  * the end of any other, in CLOCK_BOOTTIME.
  */
-enum canary_outcome canary_outcome(const struct canary *canary,
-	    int64_t *at_ms);
+enum canary_outcome canary_outcome(const struct canary *canary, int64_t *at_ms);
 /* Return the time of the outcome as UNIX time, or 0 if there is none. */
 int64_t	canary_wall_ns(const struct canary *canary);
 /* Return the socket, to exclude it from connection counts, or -1. */

@@ -23,8 +23,7 @@ cgroup_open(struct cgroup *cgroup, const char *root)
 	cgroup->root = strdup(root);
 	cgroup->usage = cgroup->events = cgroup->failures = closed;
 	pressure_set(&cgroup->pressure.cpu, NODE_METRIC_cgroup_psi_cpu);
-	pressure_set(&cgroup->pressure.memory,
-	    NODE_METRIC_cgroup_psi_memory);
+	pressure_set(&cgroup->pressure.memory, NODE_METRIC_cgroup_psi_memory);
 	pressure_set(&cgroup->pressure.io, NODE_METRIC_cgroup_psi_io);
 }
 
@@ -146,10 +145,8 @@ open_version_2(
 	open_pressure(cgroup, mount, path);
 	if (!exists(cgroup->root, mount, path, "memory.current"))
 		return;
-	open_file(&cgroup->usage, cgroup->root, mount, path,
-	    "memory.current");
-	open_file(&cgroup->events, cgroup->root, mount, path,
-	    "memory.events");
+	open_file(&cgroup->usage, cgroup->root, mount, path, "memory.current");
+	open_file(&cgroup->events, cgroup->root, mount, path, "memory.events");
 }
 
 static void

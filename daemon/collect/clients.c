@@ -106,8 +106,7 @@ server_prepare(struct counted_server *server, struct socket_diag *diag,
 	memset(server, 0, sizeof(*server));
 	server->idle_ms = count->idle_ms;
 	for (i = 0; i < CLIENTS_OWN; i++)
-		server->own[i].known = find_own(&server->own[i],
-		    count->own[i]);
+		server->own[i].known = find_own(&server->own[i], count->own[i]);
 	server->here = count->address_count > 0 &&
 	    count->address_count <= ADDRESSES_MAX;
 	for (i = 0; server->here && i < count->address_count; i++) {

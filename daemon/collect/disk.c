@@ -67,8 +67,7 @@ read_number(const char *root, const char *name, const char *file,
 {
 	struct collect_text text;
 
-	text = source_read_once(buffer, "%s/sys/block/%s/%s", root, name,
-	    file);
+	text = source_read_once(buffer, "%s/sys/block/%s/%s", root, name, file);
 	return text_number(&text);
 }
 

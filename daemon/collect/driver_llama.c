@@ -264,13 +264,11 @@ conclude_llama_slots(struct backend_watch *watch)
 		if (!watch->rests)
 			value[BACKEND_METRIC_slots_busy] =
 			    (double)watch->slots.busy;
-		value[BACKEND_METRIC_slots_total] =
-		    (double)watch->slots.seen;
+		value[BACKEND_METRIC_slots_total] = (double)watch->slots.seen;
 		value[BACKEND_METRIC_kv_used] =
 		    slots_used_percent(&watch->slots);
 	}
-	if (watch->metrics_known &&
-	    !isnan(watch->metrics.kv_cache_usage_ratio))
+	if (watch->metrics_known && !isnan(watch->metrics.kv_cache_usage_ratio))
 		value[BACKEND_METRIC_kv_used] =
 		    100 * watch->metrics.kv_cache_usage_ratio;
 }

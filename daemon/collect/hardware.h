@@ -19,7 +19,6 @@ void	hardware_open(struct hardware *hardware, const char *root,
 	    const char *sysfs);
 void	hardware_close(struct hardware *hardware);
 /* Add the sensors to the sample, and complete the devices already in it. */
-void	hardware_sample(struct hardware *hardware,
-	    struct collect_round *round);
+void	hardware_sample(struct hardware *hardware, struct collect_round *round);
 
 #endif

@@ -61,8 +61,7 @@ rescan(struct host_collector *collector, int64_t now_ns)
 
 /* Start the threads first, so that they run while the files are opened. */
 static void
-open_all(struct host_collector *collector,
-    const struct host_options *options)
+open_all(struct host_collector *collector, const struct host_options *options)
 {
 	const char *root = options->root != NULL ? options->root : "";
 
@@ -134,8 +133,7 @@ sample_clear(struct sample *sample)
 }
 
 void
-host_collector_sample(struct host_collector *collector,
-    struct sample *sample)
+host_collector_sample(struct host_collector *collector, struct sample *sample)
 {
 	struct collect_round round = {&collector->buffer, sample, NAN, false};
 	int64_t growth_ns;

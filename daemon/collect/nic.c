@@ -292,8 +292,7 @@ fill(const struct nic *nic, double seconds, double *value)
 {
 	const struct nic_counts *before = &nic->before, *now = &nic->now;
 
-	value[DEVICE_METRIC_in] =
-	    counter_growth(before->in, now->in) / seconds;
+	value[DEVICE_METRIC_in] = counter_growth(before->in, now->in) / seconds;
 	value[DEVICE_METRIC_out] =
 	    counter_growth(before->out, now->out) / seconds;
 	value[DEVICE_METRIC_in_operations] =

@@ -32,8 +32,7 @@ struct pressure {
 void	pressure_open(struct pressure *pressure, const char *root);
 void	pressure_close(struct pressure *pressure);
 void	pressure_retry(struct pressure *pressure);
-void	pressure_sample(struct pressure *pressure,
-	    struct collect_round *round);
+void	pressure_sample(struct pressure *pressure, struct collect_round *round);
 
 /* Parse a pressure file.  Missing fields are NaN. */
 void	pressure_parse(struct collect_text text,

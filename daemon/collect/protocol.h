@@ -29,8 +29,7 @@ struct protocol {
 void	protocol_open_snmp(struct protocol *protocol, const char *root);
 void	protocol_open_netstat(struct protocol *protocol, const char *root);
 void	protocol_close(struct protocol *protocol);
-void	protocol_sample(struct protocol *protocol,
-	    struct collect_round *round);
+void	protocol_sample(struct protocol *protocol, struct collect_round *round);
 
 /* Parse the file.  Missing values are NaN. */
 void	protocol_parse(struct protocol *protocol, struct collect_text text,

@@ -142,8 +142,7 @@ read_chips(const char *sysfs, const struct directory *directory,
 			continue;
 		for (j = 0; j < count; j++) {
 			if (strcmp(chips[j].name, chip->name) == 0)
-				chips[j].shares_name = chip->shares_name =
-				    true;
+				chips[j].shares_name = chip->shares_name = true;
 		}
 		count++;
 	}
@@ -225,8 +224,7 @@ scan_chip(struct sensors *sensors, const char *sysfs, const struct chip *chip,
 	int length;
 	size_t i;
 
-	directory_read(&directory, "%s/class/hwmon/%s", sysfs,
-	    chip->directory);
+	directory_read(&directory, "%s/class/hwmon/%s", sysfs, chip->directory);
 	for (i = 0; i < directory.count; i++) {
 		length = 0;
 		if (sscanf(directory.entries[i]->d_name, "temp%3u_input%n",

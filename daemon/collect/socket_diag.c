@@ -398,8 +398,7 @@ socket_diag_is_here(struct socket_diag *diag,
 }
 
 int
-socket_end_fit(const struct socket_end *listener,
-    const struct socket_end *end)
+socket_end_fit(const struct socket_end *listener, const struct socket_end *end)
 {
 	static const struct socket_end four = { .address.s6_addr = {
 	    [10] = 0xff, [11] = 0xff } };

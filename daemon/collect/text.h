@@ -152,8 +152,7 @@ text_decimal(struct collect_text *text)
 		unit *= point ? 10 : 1;
 		digits++;
 	}
-	if (digits == 0 || text->at == text->end ||
-	    !text_is_space(*text->at)) {
+	if (digits == 0 || text->at == text->end || !text_is_space(*text->at)) {
 		(void)text_word(text);
 		return NAN;
 	}

@@ -542,8 +542,7 @@ find_list(const char *path)
 
 /* Parse the current event as the parameter, section or list at path. */
 static void
-read_named(struct document *document, const char *path,
-    const struct mark *key)
+read_named(struct document *document, const char *path, const struct mark *key)
 {
 	struct origin *origin = document->origin;
 	const struct config_parameter *parameter;
@@ -557,8 +556,7 @@ read_named(struct document *document, const char *path,
 			    config_field(document->config, parameter),
 			    &origin->parameters[index]);
 	} else if ((index = config_section_find(path)) >= 0) {
-		if (!is_repeated(document, path, key,
-		    &origin->sections[index]))
+		if (!is_repeated(document, path, key, &origin->sections[index]))
 			read_section(document, path);
 	} else if ((index = find_list(path)) >= 0) {
 		if (!is_repeated(document, path, key, &origin->lists[index]))

@@ -110,8 +110,7 @@ check_rule(const struct config *config, const struct origin *origin,
 
 	if (!left->refused && !right->refused &&
 	    rules_broken(config, rule, why, sizeof(why)))
-		complain(complaints, left->line != 0 ? left : right, "%s",
-		    why);
+		complain(complaints, left->line != 0 ? left : right, "%s", why);
 }
 
 /* Names and URLs identify list items, so they must be unique. */
@@ -204,8 +203,7 @@ check_listen(const struct config *config, const struct origin *origin,
 		    (!complaints->errors->strict &&
 		    strcmp(parameter->section, "api") != 0))
 			continue;
-		memcpy(&text, config_field_of(config, parameter),
-		    sizeof(text));
+		memcpy(&text, config_field_of(config, parameter), sizeof(text));
 		why = text[0] == '\0' ? NULL : text_check_listen(text,
 		    strlen(text));
 		value_allowed(parameter, allowed, sizeof(allowed));
@@ -245,8 +243,7 @@ check_certificate(const struct config *config, const struct origin *origin,
 	for (i = 0; i < ARRAY_SIZE(pairs); i++) {
 		snprintf(path[0], sizeof(path[0]), "%s.certificate",
 		    pairs[i].section);
-		snprintf(path[1], sizeof(path[1]), "%s.key",
-		    pairs[i].section);
+		snprintf(path[1], sizeof(path[1]), "%s.key", pairs[i].section);
 		certificate = mark_of(origin, path[0]);
 		key = mark_of(origin, path[1]);
 		check_file(complaints, certificate, path[0],
@@ -471,8 +468,7 @@ suggest_name(const char *word, const char *const *names, size_t count)
 const char *
 rules_class_meant(const char *pattern)
 {
-	return suggest_name(pattern, classes,
-	    ARRAY_SIZE(classes));
+	return suggest_name(pattern, classes, ARRAY_SIZE(classes));
 }
 
 static void

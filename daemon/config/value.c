@@ -170,8 +170,7 @@ read_text(const struct config_parameter *parameter,
 		return 0;
 	}
 	/* Canonical URLs have no trailing slash. */
-	if (parameter->type == CONFIG_URL ||
-	    parameter->type == CONFIG_ENDPOINT)
+	if (parameter->type == CONFIG_URL || parameter->type == CONFIG_ENDPOINT)
 		while (normal.length > 0 && copy[normal.length - 1] == '/')
 			copy[--normal.length] = '\0';
 	memcpy(&old, field, sizeof(old));
@@ -394,8 +393,7 @@ allowed_words(const char *choices, char *text, size_t size)
 }
 
 void
-value_allowed(const struct config_parameter *parameter, char *text,
-    size_t size)
+value_allowed(const struct config_parameter *parameter, char *text, size_t size)
 {
 	const char *kind = kind_of(parameter->type);
 	const char *minimum = parameter->minimum;

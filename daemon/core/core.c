@@ -498,8 +498,7 @@ start_timers(struct core *core)
 	uv_timer_start(&core->sampler, sampler_fired,
 	    core->config->collect.interval_ms,
 	    core->config->collect.interval_ms);
-	uv_timer_start(&core->heart, heart_fired, HEARTBEAT_MS,
-	    HEARTBEAT_MS);
+	uv_timer_start(&core->heart, heart_fired, HEARTBEAT_MS, HEARTBEAT_MS);
 }
 
 static void

@@ -83,8 +83,7 @@ drain_next_poll(struct core *core)
 	const struct row_node *first = NULL;
 	int tries = 0;
 
-	if (model == NULL || core->drain_next ||
-	    !shared_leads(&core->shared))
+	if (model == NULL || core->drain_next || !shared_leads(&core->shared))
 		return;
 	do
 		first = drains_first(model, first);

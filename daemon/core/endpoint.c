@@ -78,8 +78,7 @@ endpoint_start(struct core *core)
 	core->cluster.api = core->api;
 	char inner[PATH_MAX];
 
-	snprintf(inner, sizeof(inner), "%s/" API_INNER_NAME,
-	    options.directory);
+	snprintf(inner, sizeof(inner), "%s/" API_INNER_NAME, options.directory);
 	if (error == 0)
 		error = grant_router(inner, GRANT_READ | GRANT_WRITE);
 	if (error != 0)

@@ -74,15 +74,13 @@ set_node_row(struct core *core)
 	row_of_sample(&row, &core->sample);
 	str_copy(row.name, sizeof(row.name), core->name);
 	str_copy(row.address, sizeof(row.address), core->config->node.address);
-	snprintf(row.zone, sizeof(row.zone), "%.63s",
-	    core->config->node.zone);
+	snprintf(row.zone, sizeof(row.zone), "%.63s", core->config->node.zone);
 	snprintf(row.labels, sizeof(row.labels), "%.127s",
 	    core->config->node.labels);
 	str_copy(row.system, sizeof(row.system), core->system);
 	str_copy(row.version, sizeof(row.version), DROVER_VERSION);
 	/* Omit a path that does not fit, instead of truncating it. */
-	if (strlen(core->config->collect.model_store) <
-	    sizeof(row.model_store))
+	if (strlen(core->config->collect.model_store) < sizeof(row.model_store))
 		strcpy(row.model_store, core->config->collect.model_store);
 	describe_cleanup(core, &row);
 	repair_list_launchers(core->config, row.launchers,
@@ -162,8 +160,7 @@ report_model_change(struct core *core, const char *name,
 	if (is && !was)
 		event_emit(&core->sink, EVENT_MODEL_LOADED, name, "loaded");
 	if (was && !is)
-		event_emit(&core->sink, EVENT_MODEL_UNLOADED, name,
-		    "unloaded");
+		event_emit(&core->sink, EVENT_MODEL_UNLOADED, name, "unloaded");
 }
 
 /*
@@ -172,8 +169,7 @@ report_model_change(struct core *core, const char *name,
  * restart.
  */
 static void
-keep_stored(struct drover_model_row *row,
-    const struct drover_model_row *before)
+keep_stored(struct drover_model_row *row, const struct drover_model_row *before)
 {
 	if (row->state == DROVER_MODEL_STATE_UNKNOWN && before != NULL &&
 	    before->state == DROVER_MODEL_STATE_STORED)
@@ -200,8 +196,7 @@ set_model_rows(struct core *core, const struct backend_status *status,
 	image = &core->own[DROVER_TABLE_MODEL];
 	for (i = 0, error = 0; error == 0 && i < status->model_count; i++) {
 		model = &status->models[i];
-		snprintf(key, sizeof(key), "%s/%s", status->name,
-		    model->name);
+		snprintf(key, sizeof(key), "%s/%s", status->name, model->name);
 		snprintf(object, sizeof(object), "model/%.40s", model->name);
 		before = table_image_row(image, key);
 		if (steady)
@@ -290,8 +285,7 @@ set_process_rows(struct core *core)
 	table_image_begin(image);
 	for (i = 0, error = 0; error == 0 && i < core->processes.count;
 	    i++) {
-		row_of_process(&row, &core->processes.process[i],
-		    core->name);
+		row_of_process(&row, &core->processes.process[i], core->name);
 		error = table_image_name(image, row.name, &row, NULL);
 	}
 	table_image_end(image, NULL, NULL);

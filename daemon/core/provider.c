@@ -85,8 +85,7 @@ serving_of(struct core *core)
  * REPLY_STALE_FACTS if a node has left service since.
  */
 static int
-add_facts(struct core *core, struct entry *entry,
-    struct serving_model **models)
+add_facts(struct core *core, struct entry *entry, struct serving_model **models)
 {
 	struct serving serving = serving_of(core);
 	int64_t seen = entry->measured_index;
@@ -259,8 +258,7 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		return json_pack("{s:I}", "version",
 		    (json_int_t)shared_applied(&core->shared));
 	count = add_facts(core, entry, &models);
-	if (count >= 0 &&
-	    shared_preview(&core->shared, entry, &changes) == 0)
+	if (count >= 0 && shared_preview(&core->shared, entry, &changes) == 0)
 		body = json_pack("{s:I}", "version",
 		    (json_int_t)shared_applied(&core->shared));
 	*result = changes.result;
@@ -393,8 +391,7 @@ report_invalid_tokens(void *context, const struct peer *peer,
 {
 	struct core *core = context;
 
-	log_warnx("received %u invalid tokens from %s", count,
-	    peer->origin);
+	log_warnx("received %u invalid tokens from %s", count, peer->origin);
 	event_emit(&core->sink, EVENT_API_GUESSES, "node/api",
 	    "%u invalid tokens from %s within a minute", count, peer->origin);
 }

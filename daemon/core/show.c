@@ -150,8 +150,7 @@ static void
 publish_rows(struct core *core, enum show_reach how_far, int error)
 {
 	struct publisher *publisher = &core->publisher;
-	struct table_image *keys = publisher_table(publisher,
-	    DROVER_TABLE_KEY);
+	struct table_image *keys = publisher_table(publisher, DROVER_TABLE_KEY);
 
 	shared_commit(&core->shared);
 	if (keys->touched_to > 0)

@@ -154,8 +154,7 @@ spread_limits(struct core *core)
 		.cut_off = cluster_is_joined(&core->cluster) &&
 		    core->cluster.leader[0] == '\0' };
 
-	shares_step(&core->shares, &tables,
-	    core->sample.boottime_ns / 1000000);
+	shares_step(&core->shares, &tables, core->sample.boottime_ns / 1000000);
 }
 
 /* Sample first, so that all decisions use current values. */

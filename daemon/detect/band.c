@@ -118,8 +118,7 @@ score(double value, double median, double spread)
 double
 band_score(const struct band *band, double value, double floor_share)
 {
-	return score(value, band_median(band),
-	    band_spread(band, floor_share));
+	return score(value, band_median(band), band_spread(band, floor_share));
 }
 
 double

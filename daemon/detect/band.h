@@ -39,8 +39,7 @@ double	band_median(const struct band *band);
  */
 double	band_spread(const struct band *band, double floor_share);
 /* Return (value - median) / spread, or NaN if any of them is NaN. */
-double	band_score(const struct band *band, double value,
-	    double floor_share);
+double	band_score(const struct band *band, double value, double floor_share);
 
 /*
  * Score "value" against the values of "count" peers, and store their median.

@@ -34,8 +34,7 @@ void	baselines_free(struct baselines *baselines);
  * Return the metrics in metrics_backend.def, or those in metrics_node.def if
  * the backend name is empty.
  */
-const struct usual_metric *baseline_metrics(const char *backend,
-	    size_t *count);
+const struct usual_metric *baseline_metrics(const char *backend, size_t *count);
 /*
  * Pass one row of metric values to the backend's baseline; see usual_step().
  * A new backend may replace one that has not been seen for a day.  The row is

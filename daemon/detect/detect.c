@@ -160,8 +160,7 @@ make_conditions(struct detect *detect)
 	if (detect->conditions == NULL)
 		return -ENOMEM;
 	for (i = 0; i < CONDITIONS; i++)
-		latch_init(&detect->conditions[i], conditions[i], "model",
-		    "");
+		latch_init(&detect->conditions[i], conditions[i], "model", "");
 	return 0;
 }
 
@@ -178,8 +177,7 @@ make_scope_detectors(struct detect *detect)
 	detect->leak = calloc(1, sizeof(*detect->leak));
 	if (detect->leak == NULL)
 		return -ENOMEM;
-	latch_init(&detect->leak->latch, FAULT_GPU_VRAMLEAK, "unclaimed",
-	    "B");
+	latch_init(&detect->leak->latch, FAULT_GPU_VRAMLEAK, "unclaimed", "B");
 	detect->leak->latch.verb = "grew by ";
 	detect->leak->latch.threshold = LEAK_BYTES;
 	leak_init(&detect->leak->leak);
@@ -521,8 +519,7 @@ leak_row(const struct detect *detect, struct watched_leak *one,
 	struct step step = { VERDICT_UNKNOWN, row->at_ms, -1,
 	    leak_times(detect->gap_ms), NULL };
 
-	step.verdict = leak_step(&one->leak, row->unclaimed_bytes,
-	    row->at_ms);
+	step.verdict = leak_step(&one->leak, row->unclaimed_bytes, row->at_ms);
 	if (step.verdict == VERDICT_UNKNOWN)
 		return;
 	one->latch.value = one->leak.grown_bytes;

@@ -31,8 +31,7 @@ finding_ppm(double share)
 void
 finding_text(char *text, size_t size, double value, const char *unit)
 {
-	static const char *const sizes[] = { "B", "KiB", "MiB", "GiB",
-	    "TiB" };
+	static const char *const sizes[] = { "B", "KiB", "MiB", "GiB", "TiB" };
 	size_t i = 0;
 
 	if (strcmp(unit, "B") != 0) {

@@ -71,8 +71,7 @@ int64_t	finding_milli(double value);
 /* Convert a share from 0 to 1 to millionths.  NaN becomes 0. */
 int32_t	finding_ppm(double share);
 /* Format a value with its unit, such as "93.4 %" or "512 MiB". */
-void	finding_text(char *text, size_t size, double value,
-	    const char *unit);
+void	finding_text(char *text, size_t size, double value, const char *unit);
 /* Set the text to "WHAT in 12 min (9 min to 20 min): 85 % likely". */
 void	finding_foresee(struct finding *finding, const char *what,
 	    const struct trend_span *span);

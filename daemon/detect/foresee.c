@@ -79,8 +79,7 @@ settle_claim(struct foresee *foresee, const struct trend_rule *rule,
 }
 
 static void
-make_claim(struct foresee *foresee, double value, double limit,
-    int64_t at_ms)
+make_claim(struct foresee *foresee, double value, double limit, int64_t at_ms)
 {
 	double expected_s = trend_time_to(&foresee->trend.line,
 	    limit).expected_s;

@@ -104,8 +104,7 @@ bool	foresee_reached(struct foresee *foresee,
 	    const struct trend_rule *rule, const double *values,
 	    int64_t at_ms, int64_t gap_ms);
 /* Return dwell times that raise after two consecutive bad verdicts. */
-struct dwell_times foresee_times(const struct trend_rule *rule,
-	    int64_t gap_ms);
+struct dwell_times foresee_times(const struct trend_rule *rule, int64_t gap_ms);
 
 /*
  * GPU memory that no backend accounts for is leaking if even the lower bound

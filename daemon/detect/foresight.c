@@ -66,8 +66,7 @@ hash_of(const void *bytes, size_t length)
 }
 
 void
-foresight_save(const struct foresight *foresight,
-    struct foresight_image *image)
+foresight_save(const struct foresight *foresight, struct foresight_image *image)
 {
 	memset(image, 0, sizeof(*image));
 	image->magic = IMAGE_MAGIC;

@@ -310,8 +310,7 @@ learn(struct judge *judge, struct band *band, double tpot_ms, bool slow,
 static bool
 is_slow(double score, double value, double usual)
 {
-	return score >= JUDGE_SLOW_SPREADS &&
-	    value >= JUDGE_SLOW_SHARE * usual;
+	return score >= JUDGE_SLOW_SPREADS && value >= JUDGE_SLOW_SHARE * usual;
 }
 
 /*

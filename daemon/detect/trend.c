@@ -15,8 +15,7 @@ void
 trend_init(struct trend *trend, int32_t window_ms)
 {
 	memset(trend, 0, sizeof(*trend));
-	trend->window_ms = window_ms < TREND_POINTS ? TREND_POINTS :
-	    window_ms;
+	trend->window_ms = window_ms < TREND_POINTS ? TREND_POINTS : window_ms;
 }
 
 /* The points in time order.  x is in seconds relative to the last point. */
@@ -227,8 +226,7 @@ trend_time_to(const struct trend_line *line, double limit)
 }
 
 double
-trend_probability(const struct trend_line *line, double limit,
-    double horizon_s)
+trend_probability(const struct trend_line *line, double limit, double horizon_s)
 {
 	double left = limit - line->level, slope = pace(line, left);
 	double slope_error, error, ahead;

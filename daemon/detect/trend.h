@@ -67,8 +67,7 @@ struct trend_span {
  * Estimate when the limit is reached.  All fields are NaN if there is no trend
  * towards the limit or the level is past it.
  */
-struct trend_span trend_time_to(const struct trend_line *line,
-	    double limit);
+struct trend_span trend_time_to(const struct trend_line *line, double limit);
 /*
  * Return the probability of reaching the limit within horizon_s, assuming a
  * normal error around the lesser slope.  Returns 0 if there is no trend

@@ -88,8 +88,7 @@ run_hook(char **argv, char *path)
 	    chdir("/") != 0)
 		exit(builtin_say(STEP_CODE_REFUSED, "%s", strerror(errno)));
 	execv(path, words);
-	exit(builtin_say(STEP_CODE_REFUSED, "%s: %s", path,
-	    strerror(errno)));
+	exit(builtin_say(STEP_CODE_REFUSED, "%s: %s", path, strerror(errno)));
 }
 
 /* Run the restart hook, then verify that the server works. */

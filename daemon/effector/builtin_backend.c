@@ -87,8 +87,7 @@ connect_once(const struct addrinfo *address)
 	if (connect(slot.fd, address->ai_addr, address->ai_addrlen) != 0)
 		error = errno;
 	if (error == EINPROGRESS && poll(&slot, 1, 1000) == 1)
-		(void)getsockopt(slot.fd, SOL_SOCKET, SO_ERROR, &error,
-		    &size);
+		(void)getsockopt(slot.fd, SOL_SOCKET, SO_ERROR, &error, &size);
 	close(slot.fd);
 	return -error;
 }

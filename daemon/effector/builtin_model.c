@@ -208,8 +208,7 @@ builtin_pull(const struct builtin_case *asked,
 		    "https", all ? "localhost" : "", all ? port : listen);
 		snprintf(header, sizeof(header), "Drover-Backend: %s",
 		    asked->target);
-		status = ask_router(base, "/api/pull", header, body,
-		    object);
+		status = ask_router(base, "/api/pull", header, body, object);
 	}
 	if (status != 0 && status != 401 && status != 403 && status != 404) {
 		json_decref(body);

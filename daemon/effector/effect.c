@@ -67,8 +67,7 @@ describe(struct effect *effect, char text[257])
 		snprintf(text, 257, "timed out after %" PRId64 " s",
 		    effect->message.timeout_ms / 1000);
 	else if (effect->signal != 0)
-		snprintf(text, 257, "killed by signal %d",
-		    effect->signal);
+		snprintf(text, 257, "killed by signal %d", effect->signal);
 	else if (effect->text[0] != '\0')
 		memcpy(text, effect->text, sizeof(effect->text));
 	else if (effect->status == STEP_CODE_DONE)
@@ -195,8 +194,7 @@ struct words {
 };
 
 static void
-make_words(const struct effect *effect, int64_t started_ms,
-    struct words *words)
+make_words(const struct effect *effect, int64_t started_ms, struct words *words)
 {
 	const struct effector_message *message = &effect->message;
 	const struct child_options *options = effect->setup->options;

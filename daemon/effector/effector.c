@@ -381,8 +381,7 @@ static void
 on_core_connect(uv_stream_t *server, int status)
 {
 	struct effector *effector = server->data;
-	uv_pipe_t *pipe = status == 0 ? socket_accept(&effector->server) :
-	    NULL;
+	uv_pipe_t *pipe = status == 0 ? socket_accept(&effector->server) : NULL;
 
 	if (pipe == NULL)
 		return;

@@ -287,8 +287,7 @@ runs_model(pid_t pid, const char *model)
 }
 
 int
-family_runner(struct supervised_child *runner, pid_t server,
-    const char *model)
+family_runner(struct supervised_child *runner, pid_t server, const char *model)
 {
 	struct family family = { .count = 0 };
 	size_t i;

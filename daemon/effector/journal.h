@@ -68,13 +68,11 @@ int64_t	journal_fence(const struct journal *journal, const char *target);
  */
 int	journal_accept(struct journal *journal,
 	    const struct effector_message *message, int64_t now_ms);
-int	journal_start(struct journal *journal, struct job *job,
-	    int64_t now_ms);
+int	journal_start(struct journal *journal, struct job *job, int64_t now_ms);
 int	journal_finish(struct journal *journal, struct job *job,
 	    int64_t code, const char *text);
 /* Prevent steps with this token or a lower one from acting on the target. */
-int	journal_bar(struct journal *journal, const char *target,
-	    int64_t token);
+int	journal_bar(struct journal *journal, const char *target, int64_t token);
 /* Remove the job.  The pointer is invalid afterwards. */
 int	journal_forget(struct journal *journal, struct job *job);
 

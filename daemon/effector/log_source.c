@@ -168,8 +168,7 @@ open_own_log(struct log_source *source, const struct log_backend *backend)
 {
 	char path[512], shown[512];
 
-	snprintf(path, sizeof(path), "%s/%s.log", backend->logs,
-	    backend->name);
+	snprintf(path, sizeof(path), "%s/%s.log", backend->logs, backend->name);
 	snprintf(shown, sizeof(shown), "%s/backends/%s.log",
 	    backend->state_directory, backend->name);
 	return open_file(source, path, shown, O_NOFOLLOW) == 0;

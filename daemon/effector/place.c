@@ -115,8 +115,7 @@ make_anew(int parent, const char *state, const char *name, int former)
 int
 place_open(const char *state, const char *name, char path[PLACE_BYTES])
 {
-	int parent = open(state, O_PATH | O_DIRECTORY | O_CLOEXEC), fd,
-	    former;
+	int parent = open(state, O_PATH | O_DIRECTORY | O_CLOEXEC), fd, former;
 
 	if (parent == -1)
 		return -errno;

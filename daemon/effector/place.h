@@ -15,7 +15,6 @@
  * users own or can write is renamed to NAME.former.N, and only its journal is
  * carried over.  Returns 0 or a negative errno.
  */
-int	place_open(const char *state, const char *name,
-	    char path[PLACE_BYTES]);
+int	place_open(const char *state, const char *name, char path[PLACE_BYTES]);
 
 #endif

@@ -120,8 +120,7 @@ ask_model(const struct config_backend_entry *backend, const char *path,
 	long status;
 
 	if (keep)
-		(void)json_object_set_new(body, "keep_alive",
-		    json_integer(-1));
+		(void)json_object_set_new(body, "keep_alive", json_integer(-1));
 	status = ask_with(backend, path, body, 0, &object);
 	snprintf(error, 129, "%.128s", ask_error(object));
 	json_decref(object);
@@ -154,8 +153,7 @@ proof_models(const struct config_backend_entry *backend,
 
 	models[0] = '\0';
 	if (ask(backend, "/api/ps", NULL, ANSWER_MS, &object) == 200)
-		json_array_foreach(json_object_get(object, "models"), i,
-		    one) {
+		json_array_foreach(json_object_get(object, "models"), i, one) {
 			name = json_get_string(one, "name");
 			if (name == NULL || strchr(name, ' ') != NULL ||
 			    length + strlen(name) + 2 > PROOF_MODELS)

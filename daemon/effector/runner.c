@@ -82,8 +82,7 @@ join_gpus(struct process_identity *identity)
 	(void)glob("/dev/kfd", 0, NULL, &found);
 	(void)glob("/dev/dri/render*", GLOB_APPEND, NULL, &found);
 	for (i = 0; error == 0 && i < found.gl_pathc; i++)
-		if (stat(found.gl_pathv[i], &status) == 0 &&
-		    status.st_gid != 0)
+		if (stat(found.gl_pathv[i], &status) == 0 && status.st_gid != 0)
 			error = identity_join(identity, status.st_gid);
 	globfree(&found);
 	return error;

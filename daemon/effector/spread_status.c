@@ -25,8 +25,7 @@ spread_status_write(const char *runtime, const char *backend, const char *text)
 	path_of(path, runtime, backend);
 	if (piece.length == 0)
 		return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
-	return file_replace(path, 0644, &piece, 1,
-	    FILE_UNSYNCED | FILE_SHARED);
+	return file_replace(path, 0644, &piece, 1, FILE_UNSYNCED | FILE_SHARED);
 }
 
 bool

@@ -32,8 +32,7 @@ bool	supervised_is_stopped(const struct supervised_child *child);
 #define SUPERVISED_STAT_BYTES	1024
 const char *supervised_stat(pid_t pid, char text[SUPERVISED_STAT_BYTES]);
 /* Wait for the process to exit.  Returns false on timeout. */
-bool	supervised_ends(const struct supervised_child *child,
-	    int64_t wait_ms);
+bool	supervised_ends(const struct supervised_child *child, int64_t wait_ms);
 /* Return true if the process was started during this boot. */
 bool	supervised_is_of_boot(const struct supervised_child *child);
 /*
@@ -45,8 +44,7 @@ bool	supervised_is_of_run(const struct supervised_child *child);
  * Send SIGTERM to the process's group, or to the process if it leads none, and
  * SIGKILL after grace_ms.  Returns 0 once it has exited, or -ETIMEDOUT.
  */
-int	supervised_stop(const struct supervised_child *child,
-	    int64_t grace_ms);
+int	supervised_stop(const struct supervised_child *child, int64_t grace_ms);
 /*
  * Start the command in a new session as the user in "runner", with its output
  * in "log", and record the process.  Returns 0 or a negative errno, including

@@ -346,8 +346,7 @@ reload_configuration(void *context)
 	struct config *config;
 	int i;
 
-	if (child_configuration(&config,
-	    exporter->options->configuration) != 0)
+	if (child_configuration(&config, exporter->options->configuration) != 0)
 		return;
 	config_free(exporter->config);
 	exporter->config = config;

@@ -129,8 +129,7 @@ handle_report(struct gpu_process *process)
 
 	if (!gpu_worker_poll(&process->worker, report))
 		return;
-	if (report->state == WORKER_ABSENT ||
-	    report->state == WORKER_FAILED) {
+	if (report->state == WORKER_ABSENT || report->state == WORKER_FAILED) {
 		if (!process->attended)
 			log_info("%s", report->why);
 		(void)child_report(report->state == WORKER_ABSENT ?

@@ -98,8 +98,7 @@ put_devices(struct gpu_publisher *publisher, const struct worker_report *report)
 	int error = 0;
 
 	for (slot = 0; error == 0 && slot < report->count; slot++) {
-		row_of_device(&row, &report->devices[slot],
-		    publisher->node);
+		row_of_device(&row, &report->devices[slot], publisher->node);
 		error = segment_put(publisher->writer, DROVER_TABLE_DEVICE,
 		    slot, &row);
 	}

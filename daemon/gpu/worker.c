@@ -56,8 +56,7 @@ post_report(struct gpu_worker *worker, enum worker_state state, const char *why,
 	report = &worker->report;
 	report->state = state;
 	str_copy(report->why, sizeof(report->why), why);
-	memcpy(report->driver, worker->sampler.driver,
-	    sizeof(report->driver));
+	memcpy(report->driver, worker->sampler.driver, sizeof(report->driver));
 	memcpy(report->devices, worker->taken,
 	    count * sizeof(worker->taken[0]));
 	report->count = count;

@@ -45,8 +45,7 @@ scan_text(struct head_scan *scan, const struct head_limits *limits,
 {
 	size_t allowed = scan->lines == 0 && limits->line_bytes <
 	    limits->head_bytes ? limits->line_bytes : limits->head_bytes;
-	size_t at = scan->at, end = length < allowed + 1 ? length :
-	    allowed + 1;
+	size_t at = scan->at, end = length < allowed + 1 ? length : allowed + 1;
 	bool ends;
 
 	while (at < end && head_kinds[(unsigned char)bytes[at]] >= HEAD_TEXT)

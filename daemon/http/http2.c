@@ -157,8 +157,7 @@ on_stream_close(nghttp2_session *nghttp2, int32_t id, uint32_t error,
 	(void)error;
 	if (stream == NULL)
 		return 0;
-	if (!stream->stream->finished &&
-	    ++session->resets > HTTP2_RESETS_MAX)
+	if (!stream->stream->finished && ++session->resets > HTTP2_RESETS_MAX)
 		(void)nghttp2_session_terminate_session(nghttp2,
 		    NGHTTP2_ENHANCE_YOUR_CALM);
 	(void)nghttp2_session_set_stream_user_data(nghttp2, id, NULL);

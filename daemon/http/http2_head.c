@@ -235,8 +235,7 @@ http2_head_next(struct http2_text *lines, struct http2_text *name,
 	struct http2_text line;
 	const char *end;
 
-	while ((end = memmem(lines->bytes, lines->length, "\r\n", 2)) !=
-	    NULL) {
+	while ((end = memmem(lines->bytes, lines->length, "\r\n", 2)) != NULL) {
 		line = (struct http2_text){ lines->bytes,
 		    (size_t)(end - lines->bytes) };
 		lines->bytes += line.length + 2;

@@ -44,8 +44,7 @@ has_prefix(const char *name, size_t length, const char *with,
 }
 
 static bool
-is_name(const char *name, size_t length, const char *other,
-    size_t other_length)
+is_name(const char *name, size_t length, const char *other, size_t other_length)
 {
 	return length == other_length &&
 	    has_prefix(name, length, other, other_length);

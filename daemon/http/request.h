@@ -78,8 +78,7 @@ int	http_request_path(const char *target, char *path, const char **query);
  * Percent-decode text into a NUL-terminated value.  Returns 0, -ENAMETOOLONG,
  * or -EINVAL for a bad escape or a control character.
  */
-int	http_decode(const char *text, size_t length, char *value,
-	    size_t size);
+int	http_decode(const char *text, size_t length, char *value, size_t size);
 /* Decode the value of a query parameter.  Returns -ENOENT if it is absent. */
 int	http_query(const char *query, const char *name, char *value,
 	    size_t size);

@@ -45,8 +45,7 @@ ignore_missing(int error, char aside[PATH_MAX])
 }
 
 static int
-set_state_aside(const char *directory, const char *ending,
-    char aside[PATH_MAX])
+set_state_aside(const char *directory, const char *ending, char aside[PATH_MAX])
 {
 	char path[PATH_MAX];
 	int error;
@@ -87,8 +86,7 @@ install_staged_files(const char *directory)
 	for (i = 0; error == 0 && i < ARRAY_SIZE(staged); i++) {
 		snprintf(from, sizeof(from), "%s/" JOINING "/%s", directory,
 		    staged[i]);
-		snprintf(to, sizeof(to), "%s/cluster/%s", directory,
-		    staged[i]);
+		snprintf(to, sizeof(to), "%s/cluster/%s", directory, staged[i]);
 		if (rename(from, to) != 0 && errno != ENOENT)
 			error = -errno;
 		else

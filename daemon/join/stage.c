@@ -143,8 +143,7 @@ stage_commit(const char *directory, const char *name,
 	if (error == 0)
 		error = write_text(stage, "name", node->cluster, detail);
 	if (error == 0)
-		error = write_text(stage, ROSTER, answer->roster,
-		    detail);
+		error = write_text(stage, ROSTER, answer->roster, detail);
 	if (error != 0)
 		return error;
 	if (rename(stage, joining) != 0)

@@ -126,8 +126,7 @@ is_one_line(const char *text)
  * too long or contains control characters.
  */
 static int
-copy_claim(const json_t *object, const char *member,
-    char text[JWT_TEXT_BYTES])
+copy_claim(const json_t *object, const char *member, char text[JWT_TEXT_BYTES])
 {
 	const json_t *value = json_object_get(object, member);
 
@@ -189,8 +188,7 @@ jwt_check(const struct jwt_keys *keys, const char *token, size_t length,
 	if (error != 0)
 		return error;
 	object = decode_object(parts.claims, parts.claims_length);
-	error = object == NULL ? -EINVAL :
-	    check_claims(object, wanted, claims);
+	error = object == NULL ? -EINVAL : check_claims(object, wanted, claims);
 	json_decref(object);
 	if (error != 0)
 		memset(claims, 0, sizeof(*claims));

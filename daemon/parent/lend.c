@@ -142,8 +142,7 @@ lend_begin(struct lend *lend, const char *runtime, const char *state,
 	lend->owner = owner;
 	lend->router = router;
 	lend->state = state;
-	snprintf(lend->directory, sizeof(lend->directory), "%s/lent",
-	    runtime);
+	snprintf(lend->directory, sizeof(lend->directory), "%s/lent", runtime);
 	snprintf(lend->configuration, sizeof(lend->configuration),
 	    "%.*s/" NAME_CONFIGURATION, CONFIG_PATH_BYTES, lend->directory);
 	snprintf(lend->log, sizeof(lend->log), "%s/access.log", state);

@@ -310,8 +310,7 @@ main(int argc, char **argv)
 
 	open_standard_descriptors();
 	options_read(argc, argv, &options);
-	log_init("droverd", options.verbose ? LOG_LEVEL_DEBUG :
-	    LOG_LEVEL_INFO);
+	log_init("droverd", options.verbose ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO);
 	settings.service = options.service;
 	settings.verbose = options.verbose;
 	if (settings_find(&settings, options.configuration) != 0)
@@ -320,8 +319,7 @@ main(int argc, char **argv)
 		return config_command(settings.file, options.verbose, stdout,
 		    stderr);
 	if (settings_load(&settings) != 0)
-		fatal(DROVERD_EXIT_CONFIGURATION,
-		    "configuration refused");
+		fatal(DROVERD_EXIT_CONFIGURATION, "configuration refused");
 	if (options.service) {
 		error = identity_find(&identity, options.user);
 		if (error != 0)

@@ -129,8 +129,7 @@ build_getopt_tables(struct option *long_forms, char *letters)
 {
 	int i;
 
-	memset(long_forms, 0,
-	    ((size_t)ENTRIES + 1) * sizeof(long_forms[0]));
+	memset(long_forms, 0, ((size_t)ENTRIES + 1) * sizeof(long_forms[0]));
 	for (i = 0; i < ENTRIES; i++) {
 		long_forms[i].name = entries[i].name;
 		long_forms[i].has_arg = entries[i].argument[0] != '\0' ?

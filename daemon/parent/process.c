@@ -156,8 +156,7 @@ process_start(struct process *process, int64_t now_ns)
 
 	error = process_launch(process, path);
 	if (error != 0) {
-		snprintf(why, sizeof(why), "cannot fork: %s",
-		    strerror(-error));
+		snprintf(why, sizeof(why), "cannot fork: %s", strerror(-error));
 		process_act(process, supervise_failed(&process->supervised,
 		    now_ns, why), now_ns);
 		return;

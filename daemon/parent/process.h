@@ -62,8 +62,7 @@ void	process_init(struct process *process, enum process_index index,
 /* Initialize a new, not yet started instance of the same program. */
 void	process_renew(struct process *process, const struct process *former);
 /* Carry out a mask of actions from supervise.h. */
-void	process_act(struct process *process, unsigned int acts,
-	    int64_t now_ns);
+void	process_act(struct process *process, unsigned int acts, int64_t now_ns);
 /* Process pending control messages.  The socket is closed at end of file. */
 void	process_listen(struct process *process);
 /* Handle the exit of the process, given its wait(2) status. */

@@ -41,8 +41,7 @@ program_path(const char *directory, const char *program, char *path)
 	char own[PROGRAM_PATH_BYTES];
 
 	if (directory != NULL) {
-		snprintf(path, PROGRAM_PATH_BYTES, "%s/%s", directory,
-		    program);
+		snprintf(path, PROGRAM_PATH_BYTES, "%s/%s", directory, program);
 		return;
 	}
 	if (own_directory(own) == 0 && (is_found(path, own, "", program) ||

@@ -6,8 +6,7 @@
 #include "process/log.h"
 
 void
-replace_begin(struct replace *replace, struct process *process,
-    int64_t now_ns)
+replace_begin(struct replace *replace, struct process *process, int64_t now_ns)
 {
 	replace->process = process;
 	replace->again = replace->under_way ||
@@ -81,8 +80,7 @@ replace_listen(struct replace *replace, int64_t now_ns)
 }
 
 bool
-replace_reaped(struct replace *replace, pid_t pid, int status,
-    int64_t now_ns)
+replace_reaped(struct replace *replace, pid_t pid, int status, int64_t now_ns)
 {
 	size_t i;
 

@@ -103,8 +103,7 @@ draw_beta(struct draw *draw, double a, double b)
 static double
 success_bound(const struct row_arm *arm, double spreads)
 {
-	double a = (double)arm->a_milli / 1000, b = (double)arm->b_milli /
-	    1000;
+	double a = (double)arm->a_milli / 1000, b = (double)arm->b_milli / 1000;
 	double mean = a / (a + b);
 	double spread = sqrt(a * b / ((a + b) * (a + b) * (a + b + 1)));
 

@@ -439,8 +439,7 @@ add_copy(struct placement_work *work, size_t which, bool lacks,
 		copy = copy_at(model, site);
 		own = obstacle_of(asked, model, &copy, 0);
 		if (own != OBSTACLE_NONE) {
-			if (own > *obstacle &&
-			    find_move(work, which, site) < 0)
+			if (own > *obstacle && find_move(work, which, site) < 0)
 				*obstacle = own;
 			continue;
 		}

@@ -142,8 +142,7 @@ check_history(const struct planner_case *asked, enum strategy_number strategy)
 
 /* Return whether the cluster's feature level allows this strategy. */
 static bool
-is_supported(const struct planner_case *asked,
-    const struct strategy *strategy)
+is_supported(const struct planner_case *asked, const struct strategy *strategy)
 {
 	return strategy_effect(strategy->number)->level <=
 	    model_meta(asked->model)->feature_level;
@@ -300,8 +299,7 @@ evaluate_strategies(const struct planner_case *asked, struct planner_plan *plan)
 	int error = seed_generator(asked, &draw);
 
 	for (i = 0; error == 0 && i < PLANNER_ARMS_MAX; i++) {
-		strategy = strategy_for(
-		    (unsigned int)asked->fault->class, i);
+		strategy = strategy_for((unsigned int)asked->fault->class, i);
 		if (strategy == NULL)
 			break;
 		arm = &plan->arms[plan->arm_count++];

@@ -66,8 +66,7 @@ apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
 	entry->caller = (struct entry_caller){ .name = who, .origin = "",
 		.role = (uint8_t)role, .via = role == ROLE_SYSTEM ?
 		    VIA_SYSTEM : VIA_LOCAL };
-	simulation->error = entry_encode(entry, bytes, sizeof(bytes),
-	    &length);
+	simulation->error = entry_encode(entry, bytes, sizeof(bytes), &length);
 	if (simulation->error == 0)
 		simulation->error = entry_decode(&decoded, bytes, length);
 	if (simulation->error == 0)
@@ -98,8 +97,7 @@ plan_of(const struct simulation *simulation)
 }
 
 static struct entry
-entry_of_plan(struct simulation *simulation, enum entry_kind kind,
-    bool facts)
+entry_of_plan(struct simulation *simulation, enum entry_kind kind, bool facts)
 {
 	struct entry entry = { .kind = (uint16_t)kind };
 
@@ -114,8 +112,7 @@ static void
 report_guards(struct simulation *simulation)
 {
 	const struct row_plan *plan = plan_of(simulation);
-	struct entry entry = entry_of_plan(simulation, ENTRY_PLAN_START,
-	    true);
+	struct entry entry = entry_of_plan(simulation, ENTRY_PLAN_START, true);
 	struct row_step steps[PLAN_STEPS_MAX];
 	struct guard_case asked = { .model = simulation->model,
 		.entry = &entry, .plan = plan, .steps = steps,
@@ -184,8 +181,7 @@ approve_plan(struct simulation *simulation)
 
 	for (i = 0; i < 2 && plan->state == PLAN_STATE_PROPOSED; i++) {
 		entry = entry_of_plan(simulation, ENTRY_PLAN_APPROVE, false);
-		(void)entry_add_text(&entry, ARGUMENT_PLAN_HASH,
-		    plan->hash);
+		(void)entry_add_text(&entry, ARGUMENT_PLAN_HASH, plan->hash);
 		(void)apply_entry(simulation, &entry, who[i], ROLE_OPERATOR);
 		plan = plan_of(simulation);
 	}
@@ -207,8 +203,7 @@ end_step(struct simulation *simulation, const struct row_step *step,
 	bool probed = step->state == STEP_STATE_UNKNOWN;
 
 	simulation->now_ms += STEP_MS;
-	(void)entry_add_number(entry, ARGUMENT_CODE, code_of(simulation,
-	    step));
+	(void)entry_add_number(entry, ARGUMENT_CODE, code_of(simulation, step));
 	(void)entry_add_text(entry, ARGUMENT_TEXT, "simulated");
 	if (probed)
 		(void)entry_add_number(entry, ARGUMENT_PROBED, 1);
@@ -266,8 +261,7 @@ apply_verdict(struct simulation *simulation)
  * Advance a proposed plan.  Returns enum simulate_end, or -EAGAIN if not done.
  */
 static int
-advance_proposed(struct simulation *simulation,
-    const struct row_plan *plan)
+advance_proposed(struct simulation *simulation, const struct row_plan *plan)
 {
 	struct entry entry;
 
@@ -283,8 +277,7 @@ advance_proposed(struct simulation *simulation,
 }
 
 static int
-advance_approved(struct simulation *simulation,
-    const struct row_plan *plan)
+advance_approved(struct simulation *simulation, const struct row_plan *plan)
 {
 	char text[OBSTACLE_BYTES];
 	struct entry entry;
@@ -363,8 +356,7 @@ inject_fault(struct simulation *simulation)
 		(void)entry_add_text(&entry, ARGUMENT_NODE, options->node);
 		(void)entry_add_number(&entry, ARGUMENT_SEVERITY,
 		    kind->severity);
-		(void)entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM,
-		    990000);
+		(void)entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM, 990000);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, "simulated");
 		if (!reply_is_done(apply_as_system(simulation, &entry)))
 			return simulation->error != 0 ? simulation->error :

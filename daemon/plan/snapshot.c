@@ -237,8 +237,7 @@ rows_read(struct cluster_state *model, const json_t *rows)
 		list = json_object_get(rows, row_kind(table)->name);
 		for (i = 0; error == 0 && row_kind(table)->kept &&
 		    i < json_array_size(list); i++)
-			error = row_read(model, table,
-			    json_array_get(list, i));
+			error = row_read(model, table, json_array_get(list, i));
 	}
 	return error;
 }

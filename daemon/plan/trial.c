@@ -138,8 +138,7 @@ margin_of(const struct trial_moments *one, const struct trial_moments *other)
 	rho = (one->products + other->products) /
 	    (one->squares + other->squares) + 2 / (one->count + other->count);
 	rho = fmin(fmax(rho, 0), CORRELATION_MAX);
-	return boundary_of(freedom) *
-	    sqrt((a + b) * (1 + rho) / (1 - rho));
+	return boundary_of(freedom) * sqrt((a + b) * (1 + rho) / (1 - rho));
 }
 
 static struct trial_side

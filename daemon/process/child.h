@@ -92,8 +92,7 @@ struct child_status {
  * Parse the arguments described above.  Returns -EINVAL if they are invalid.
  * The strings in *options point into argv.
  */
-int	child_arguments(int argc, char **argv,
-	    struct child_options *options);
+int	child_arguments(int argc, char **argv, struct child_options *options);
 /*
  * Attach to the parent: request the parent-death signal, and make the control
  * socket non-blocking and close-on-exec.  If the process was started manually,

@@ -120,8 +120,7 @@ log_line(enum priority priority, int error, const char *format, va_list list)
 	used = line_add(line, used, sizeof(line) - 1, text);
 	if (error != 0) {
 		used = line_add(line, used, sizeof(line) - 1, ": ");
-		used = line_add(line, used, sizeof(line) - 1,
-		    strerror(error));
+		used = line_add(line, used, sizeof(line) - 1, strerror(error));
 	}
 	line[used++] = '\n';
 	/* There is nowhere to report a failure to write the log. */

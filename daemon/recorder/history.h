@@ -22,8 +22,7 @@ struct history *history_open(const struct config *config,
 	    void *context);
 void	history_close(struct history *history);
 /* These functions accept a NULL history. */
-void	history_feed(struct history *history,
-	    const struct flight_image *image);
+void	history_feed(struct history *history, const struct flight_image *image);
 int	history_flush(struct history *history);
 
 #endif

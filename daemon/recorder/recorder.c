@@ -123,8 +123,7 @@ report_result(struct recorder *recorder, const char *what, int error)
 static void
 send_hello(struct recorder *recorder, struct recorder_connection *connection)
 {
-	const struct flight_image *image =
-	    flight_log_image(recorder->flight);
+	const struct flight_image *image = flight_log_image(recorder->flight);
 	struct recorder_answer answer = { .kind = RECORDER_HELLO };
 
 	if (image != NULL) {
@@ -146,8 +145,7 @@ append_record(struct recorder *recorder, const struct flight_record *record)
 	if (error != 0)
 		recorder->missed++;
 	report_result(recorder, "flight log", error);
-	history_feed(recorder->history,
-	    flight_log_image(recorder->flight));
+	history_feed(recorder->history, flight_log_image(recorder->flight));
 }
 
 static void
@@ -225,8 +223,7 @@ reload_configuration(void *context)
 	struct flight_limits limits;
 	struct config *config;
 
-	if (child_configuration(&config,
-	    recorder->options->configuration) != 0)
+	if (child_configuration(&config, recorder->options->configuration) != 0)
 		return;
 	config_free(recorder->config);
 	recorder->config = config;
@@ -355,8 +352,7 @@ main(int argc, char **argv)
 	link_beside_segments(&recorder, "rrd");
 	uv_timer_init(&recorder.loop, &recorder.checks);
 	recorder.checks.data = &recorder;
-	uv_timer_start(&recorder.checks, check_next, CHECK_FIRST_MS,
-	    CHECK_MS);
+	uv_timer_start(&recorder.checks, check_next, CHECK_FIRST_MS, CHECK_MS);
 	child_loop_start(&recorder.child, &recorder.loop, attended,
 	    reload_configuration, &recorder);
 	exporter_process_init(&recorder.exporter, &recorder.loop, &options,

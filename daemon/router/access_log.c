@@ -38,8 +38,7 @@ void
 access_open(struct access_log *log, const char *directory)
 {
 	memset(log, 0, sizeof(*log));
-	snprintf(log->path, sizeof(log->path), "%.4000s/access.log",
-	    directory);
+	snprintf(log->path, sizeof(log->path), "%.4000s/access.log", directory);
 	open_file(log);
 	report_error(log, log->fd == -1 ? errno : 0);
 }
@@ -207,8 +206,7 @@ access_write(struct access_log *log, const struct journal_ended *ended)
 		open_file(log);
 	for (i = 0; i < ended->count; i++)
 		add_entry(log, &text, &ended->entries[i]);
-	written = log->fd == -1 ? -1 : write(log->fd, text.bytes,
-	    text.length);
+	written = log->fd == -1 ? -1 : write(log->fd, text.bytes, text.length);
 	report_error(log, written < 0 ? errno : 0);
 	if (written > 0)
 		log->bytes += written;

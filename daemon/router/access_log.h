@@ -27,7 +27,6 @@ void	access_open(struct access_log *log, const char *directory);
 /* Reopen the log if another process has rotated it. */
 void	access_log_poll(struct access_log *log);
 void	access_close(struct access_log *log);
-void	access_write(struct access_log *log,
-	    const struct journal_ended *ended);
+void	access_write(struct access_log *log, const struct journal_ended *ended);
 
 #endif

@@ -143,8 +143,7 @@ publish_changed(struct seg_publisher *publisher, const char *backend)
 	str_copy(event.node, sizeof(event.node), publisher->router->node);
 	str_copy(event.kind, sizeof(event.kind),
 	    event_kinds[EVENT_MODELS_CHANGED]);
-	snprintf(event.object, sizeof(event.object), "backend/%.39s",
-	    backend);
+	snprintf(event.object, sizeof(event.object), "backend/%.39s", backend);
 	segment_event(publisher->writer, &event);
 }
 
@@ -175,8 +174,7 @@ remove_stale_rows(struct seg_publisher *publisher, uint32_t table,
 static int64_t
 wall_ns(struct seg_publisher *publisher, int64_t then_ms, int64_t now_ms)
 {
-	int64_t offset_ns = clock_ns(CLOCK_REALTIME) -
-	    now_ms * NS_PER_MS;
+	int64_t offset_ns = clock_ns(CLOCK_REALTIME) - now_ms * NS_PER_MS;
 
 	if (llabs(offset_ns - publisher->offset_ns) > 1000 * NS_PER_MS)
 		publisher->offset_ns = offset_ns;

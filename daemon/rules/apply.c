@@ -125,8 +125,7 @@ add_change(struct applying *applying, bool put, enum row_table table,
 }
 
 void
-applying_put(struct applying *applying, enum row_table table,
-    const void *row)
+applying_put(struct applying *applying, enum row_table table, const void *row)
 {
 	add_change(applying, true, table, row);
 }
@@ -457,8 +456,7 @@ chain_entry(const struct applying *applying)
 	row_bytes_number(&bytes, (uint64_t)applying->index);
 	row_bytes_number(&bytes, (uint64_t)applying->term);
 	row_bytes_number(&bytes, (uint64_t)changes->result.reply);
-	row_bytes_add(&bytes, applying->entry->bytes,
-	    applying->entry->length);
+	row_bytes_add(&bytes, applying->entry->bytes, applying->entry->length);
 	for (i = 0; i < changes->count; i++) {
 		change = &changes->list[i];
 		row_bytes_number(&bytes, change->put);

@@ -37,8 +37,7 @@ apply_account_put(struct applying *applying)
 	if (role < ROLE_VIEWER || role > ROLE_ADMIN)
 		return refuse(applying, REPLY_BAD_FIELD, "role", role,
 		    ROLE_VIEWER);
-	if (before != NULL &&
-	    entry_argument(entry, ARGUMENT_FULL_NAME) == NULL)
+	if (before != NULL && entry_argument(entry, ARGUMENT_FULL_NAME) == NULL)
 		full_name = before->full_name;
 	if (before != NULL && before->role == role &&
 	    strcmp(before->full_name, full_name) == 0 &&
@@ -109,8 +108,7 @@ check_token(struct applying *applying, const struct row_token *token)
 	if (!digest_text_is_valid(token->hash))
 		return refuse(applying, REPLY_BAD_FIELD, "hash", 0, 0);
 	if (model_account(applying->model, token->account) == NULL)
-		return refuse(applying, REPLY_NO_ACCOUNT, token->account,
-		    0, 0);
+		return refuse(applying, REPLY_NO_ACCOUNT, token->account, 0, 0);
 	if (model_token(applying->model, token->id) != NULL)
 		return refuse(applying, REPLY_EXISTS, token->id, 0, 0);
 	if (token->expires_ms <= applying->now_ms)

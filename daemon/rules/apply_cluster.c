@@ -59,8 +59,7 @@ apply_cluster_transfer(struct applying *applying)
 	char object[129] = "cluster";
 
 	if (entry->target_count > 0 && find_node(applying, 0) == NULL)
-		return refuse(applying, REPLY_NO_NODE, entry->targets[0], 0,
-		    0);
+		return refuse(applying, REPLY_NO_NODE, entry->targets[0], 0, 0);
 	if (entry->target_count > 0)
 		(void)object_of_node(applying, 0, object);
 	applying_audit(applying, object, "", entry->target_count > 0 ?

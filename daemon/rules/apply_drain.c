@@ -335,8 +335,7 @@ check_late(struct applying *applying, const struct row_node *node)
 }
 
 static int
-check_end(struct applying *applying, const struct row_node *node,
-    int64_t end)
+check_end(struct applying *applying, const struct row_node *node, int64_t end)
 {
 	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
 
@@ -362,8 +361,7 @@ apply_drain_end(struct applying *applying)
 	int reply;
 
 	if (before == NULL)
-		return refuse(applying, REPLY_NO_NODE, entry->targets[0],
-		    0, 0);
+		return refuse(applying, REPLY_NO_NODE, entry->targets[0], 0, 0);
 	reply = check_end(applying, before, end);
 	if (reply != REPLY_OK)
 		return reply;

@@ -144,10 +144,8 @@ update_evidence(const struct applying *applying, struct row_fault *fault)
 	    entry_number(entry, ARGUMENT_SEVERITY, 0))
 		fault->revision++;
 	fault->severity = entry_number(entry, ARGUMENT_SEVERITY, 0);
-	fault->confidence_ppm = entry_number(entry, ARGUMENT_CONFIDENCE_PPM,
-	    0);
-	fault->measured_milli = entry_number(entry, ARGUMENT_MEASURED_MILLI,
-	    0);
+	fault->confidence_ppm = entry_number(entry, ARGUMENT_CONFIDENCE_PPM, 0);
+	fault->measured_milli = entry_number(entry, ARGUMENT_MEASURED_MILLI, 0);
 	fault->threshold_milli = entry_number(entry,
 	    ARGUMENT_THRESHOLD_MILLI, 0);
 	fault->last_ms = applying->now_ms;
@@ -176,8 +174,7 @@ apply_fault_seen(struct applying *applying)
 	if (before != NULL) {
 		fault = *before;
 	} else {
-		reply = check_room(applying, ROW_TABLE_FAULT,
-		    RULES_FAULTS_MAX);
+		reply = check_room(applying, ROW_TABLE_FAULT, RULES_FAULTS_MAX);
 		if (reply != REPLY_OK)
 			remove_closed(applying);
 		if (reply != REPLY_OK && applying->changes->count == 0)

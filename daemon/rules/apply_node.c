@@ -16,8 +16,7 @@ find_node(const struct applying *applying, size_t target)
 }
 
 const char *
-object_of_node(const struct applying *applying, size_t target,
-    char object[129])
+object_of_node(const struct applying *applying, size_t target, char object[129])
 {
 	snprintf(object, 129, "node/%s", applying->entry->targets[target]);
 	return object;
@@ -99,8 +98,7 @@ apply_node_state(struct applying *applying)
 	char object[129];
 
 	if (before == NULL)
-		return refuse(applying, REPLY_NO_NODE, entry->targets[0],
-		    0, 0);
+		return refuse(applying, REPLY_NO_NODE, entry->targets[0], 0, 0);
 	node = *before;
 	node.state = entry_number(entry, ARGUMENT_STATE, NODE_UNKNOWN);
 	if (!absence_is_news(applying->model, before, node.state,

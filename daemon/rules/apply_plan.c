@@ -41,8 +41,7 @@ remove_plan(struct applying *applying, const struct row_plan *plan)
 	for (i = 0; i < model_count(model, ROW_TABLE_APPROVAL); i++) {
 		approval = model_at(model, ROW_TABLE_APPROVAL, i);
 		if (approval->plan == plan->id)
-			applying_delete(applying, ROW_TABLE_APPROVAL,
-			    approval);
+			applying_delete(applying, ROW_TABLE_APPROVAL, approval);
 	}
 }
 
@@ -84,8 +83,7 @@ fill_plan(struct plan_work *work)
 	plan->risk = entry_number(entry, ARGUMENT_RISK, 100);
 	plan->cost_slot_s = entry_number(entry, ARGUMENT_COST_SLOT_S, 0);
 	plan->gain_slot_s = entry_number(entry, ARGUMENT_GAIN_SLOT_S, 0);
-	plan->priority_milli = entry_number(entry, ARGUMENT_PRIORITY_MILLI,
-	    0);
+	plan->priority_milli = entry_number(entry, ARGUMENT_PRIORITY_MILLI, 0);
 	put_text(plan->policy, entry_text(entry, ARGUMENT_POLICY));
 	put_text(plan->proposer, entry->caller.name);
 	put_text(plan->reason, entry_text(entry, ARGUMENT_REASON));
@@ -156,8 +154,7 @@ apply_plan_propose(struct applying *applying)
 	if (other != NULL)
 		return refuse(applying, REPLY_PLANNED, "", other->id, 0);
 	work.fault = *work.fault_before;
-	if (entry_number(entry, ARGUMENT_REVISION, 0) !=
-	    work.fault.revision)
+	if (entry_number(entry, ARGUMENT_REVISION, 0) != work.fault.revision)
 		return refuse(applying, REPLY_PLAN_CHANGED, "",
 		    work.fault.revision, entry_number(entry,
 		    ARGUMENT_REVISION, 0));
@@ -212,8 +209,7 @@ check_last_replica(struct applying *applying)
 	if (*typed != '\0')
 		return strcmp(typed, entry->targets[0]) == 0 ? REPLY_OK :
 		    refuse(applying, REPLY_NOT_TYPED, entry->targets[0], 0, 0);
-	if (entry->kind == ENTRY_MODEL_LOAD ||
-	    entry->kind == ENTRY_MODEL_COPY)
+	if (entry->kind == ENTRY_MODEL_LOAD || entry->kind == ENTRY_MODEL_COPY)
 		return REPLY_OK;
 	last = guard_last_copy(entry);
 	return last == NULL ? REPLY_OK :
@@ -322,8 +318,7 @@ check_approval(struct plan_work *work)
 
 	if (work->plan.state != PLAN_STATE_PROPOSED)
 		return refuse_state(applying, work);
-	if (strcmp(entry_text(entry, ARGUMENT_PLAN_HASH),
-	    work->plan.hash) != 0)
+	if (strcmp(entry_text(entry, ARGUMENT_PLAN_HASH), work->plan.hash) != 0)
 		return refuse(applying, REPLY_PLAN_CHANGED, "hash", 0, 0);
 	if (revision != work->plan.revision ||
 	    work->fault_before == NULL ||
@@ -359,8 +354,7 @@ apply_plan_approve(struct applying *applying)
 		return reply;
 	need = work.plan.mode == PLAN_MODE_TWO ? 2 : 1;
 	have = count_approvals(&work) + 1;
-	put_approval(&work, who, entry_text(applying->entry,
-	    ARGUMENT_REASON));
+	put_approval(&work, who, entry_text(applying->entry, ARGUMENT_REASON));
 	if (have >= need) {
 		put_text(work.plan.decided_by, who);
 		(void)plan_work_go(&work, PLAN_EVENT_APPROVE);
@@ -387,8 +381,7 @@ apply_plan_reject(struct applying *applying)
 	    PLAN_EVENT_REJECT) == PLAN_STATE_NONE)
 		return refuse_state(applying, &work);
 	put_text(work.plan.decided_by, applying->entry->caller.name);
-	plan_work_reason(&work, entry_text(applying->entry,
-	    ARGUMENT_REASON));
+	plan_work_reason(&work, entry_text(applying->entry, ARGUMENT_REASON));
 	(void)plan_work_go(&work, PLAN_EVENT_REJECT);
 	plan_work_store(&work);
 	return REPLY_OK;
@@ -412,8 +405,7 @@ check_rollback(struct plan_work *work)
 		    plan_message(applying, PLAN_MESSAGE_NOTHING_TO_UNDO), 0, 0);
 	holder = plan_lock_held(applying->model, &work->plan);
 	if (holder != 0)
-		return refuse(applying, REPLY_GUARDED, "G2 budget", holder,
-		    0);
+		return refuse(applying, REPLY_GUARDED, "G2 budget", holder, 0);
 	work->locks = true;
 	work->plan.end_ms = work->plan.end_wall_ms = 0;
 	return REPLY_OK;
@@ -443,8 +435,7 @@ apply_plan_rollback(struct applying *applying)
 	    applying_role(applying) != ROLE_SYSTEM)
 		plan_learn_rollback(&work);
 	work.plan.end_reason[0] = '\0';
-	plan_work_reason(&work, entry_text(applying->entry,
-	    ARGUMENT_REASON));
+	plan_work_reason(&work, entry_text(applying->entry, ARGUMENT_REASON));
 	if (work.plan.state == PLAN_STATE_RUNNING &&
 	    !plan_work_has_begun(&work))
 		(void)plan_work_go(&work, PLAN_EVENT_SUPERSEDE);
@@ -552,8 +543,7 @@ apply_plan_supersede(struct applying *applying)
 	if (work.plan.state != PLAN_STATE_PROPOSED &&
 	    work.plan.state != PLAN_STATE_APPROVED)
 		return refuse_state(applying, &work);
-	plan_work_reason(&work, entry_text(applying->entry,
-	    ARGUMENT_REASON));
+	plan_work_reason(&work, entry_text(applying->entry, ARGUMENT_REASON));
 	(void)plan_work_go(&work, PLAN_EVENT_SUPERSEDE);
 	plan_work_store(&work);
 	return REPLY_OK;

@@ -58,11 +58,9 @@ put_accuracy(struct applying *applying, int64_t class,
 static struct accuracy
 accuracy_before(const struct applying *applying, int64_t class)
 {
-	const struct row_accuracy *row = model_accuracy(applying->model,
-	    class);
+	const struct row_accuracy *row = model_accuracy(applying->model, class);
 
-	return row == NULL ? (struct accuracy){ 0 } :
-	    prediction_accuracy(row);
+	return row == NULL ? (struct accuracy){ 0 } : prediction_accuracy(row);
 }
 
 static void
@@ -107,8 +105,7 @@ is_acted_on(const struct applying *applying,
 }
 
 static bool
-is_orphaned(const struct applying *applying,
-    const struct row_prediction *one)
+is_orphaned(const struct applying *applying, const struct row_prediction *one)
 {
 	return one->outcome == OUTCOME_OPEN &&
 	    is_forgotten(applying, one->node);
@@ -279,8 +276,7 @@ apply_prediction_reached(struct applying *applying)
  * elapsed wall time and elapsed cluster time.
  */
 static bool
-was_monitored(const struct applying *applying,
-    const struct row_prediction *one)
+was_monitored(const struct applying *applying, const struct row_prediction *one)
 {
 	int64_t wall_ms = applying->entry->wall_ms - one->made_wall_ms;
 	int64_t stood_ms = wall_ms - (applying->now_ms - one->made_ms);

@@ -172,8 +172,7 @@ apply_step_dispatch(struct applying *applying)
 
 	if (reply != REPLY_OK)
 		return reply;
-	if (!plan_is_acting(work.plan.state) ||
-	    step->state != STEP_STATE_READY)
+	if (!plan_is_acting(work.plan.state) || step->state != STEP_STATE_READY)
 		return refuse_step(applying, step);
 	operation = operation_find(step->operation);
 	if (should_skip(applying, step)) {
@@ -212,8 +211,7 @@ apply_step_begin(struct applying *applying)
 	if (reply != REPLY_OK)
 		return reply;
 	(void)plan_step_go(&work, step, STEP_EVENT_BEGIN);
-	step->deadline_ms = applying->now_ms + step->timeout_ms +
-	    STEP_CLAIM_MS;
+	step->deadline_ms = applying->now_ms + step->timeout_ms + STEP_CLAIM_MS;
 	plan_work_store(&work);
 	return REPLY_OK;
 }
@@ -241,8 +239,7 @@ end_unknown(struct plan_work *work, struct row_step *step)
 {
 	const struct operation *operation = operation_find(step->operation);
 
-	if (operation != NULL && operation->idempotence <= 1 &&
-	    step->tries > 0)
+	if (operation != NULL && operation->idempotence <= 1 && step->tries > 0)
 		(void)plan_step_go(work, step, STEP_EVENT_RETRY);
 	else
 		(void)plan_step_go(work, step, STEP_EVENT_FAIL);

@@ -160,8 +160,7 @@ static void
 code_name(struct coder *coder, const char **name)
 {
 	code_text(coder, name, ENTRY_NAME_MAX);
-	if (coder->error == 0 &&
-	    (*name == NULL || !entry_name_is_valid(*name)))
+	if (coder->error == 0 && (*name == NULL || !entry_name_is_valid(*name)))
 		mark_invalid(coder);
 }
 

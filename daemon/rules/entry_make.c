@@ -77,8 +77,7 @@ entry_text(const struct entry *entry, enum entry_argument_number number)
 {
 	const struct entry_argument *argument = entry_argument(entry, number);
 
-	return argument == NULL || argument->text == NULL ? "" :
-	    argument->text;
+	return argument == NULL || argument->text == NULL ? "" : argument->text;
 }
 
 int64_t

@@ -42,8 +42,7 @@ is_disruptive(const struct row_step *step)
 {
 	const struct operation *operation = operation_find(step->operation);
 
-	return step->undo_of == 0 && operation != NULL &&
-	    operation->disruptive;
+	return step->undo_of == 0 && operation != NULL && operation->disruptive;
 }
 
 static bool
@@ -294,8 +293,7 @@ check_leader(const struct guard_case *input)
 	const struct entry_fact *leads = entry_fact(input->entry, FACT_LEADS,
 	    NULL);
 
-	if (!input->running && has_operation(input,
-	    OPERATION_LEADER_TRANSFER))
+	if (!input->running && has_operation(input, OPERATION_LEADER_TRANSFER))
 		return passed;
 	return stops_a_node(input) && (leads == NULL || leads->value != 0) ?
 	    denied(GUARD_LEADER, 1, 0) : passed;
@@ -518,8 +516,7 @@ check_vanished(const struct guard_case *input)
 	return count > limit ? denied(GUARD_VANISHED, count, limit) : passed;
 }
 
-static struct guard_answer (*const functions[])(const struct guard_case *) =
-    {
+static struct guard_answer (*const functions[])(const struct guard_case *) = {
 	[GUARD_MIN_READY] = check_min_ready,
 	[GUARD_BUDGET] = check_budget,
 	[GUARD_PACE] = check_pace,
@@ -581,8 +578,7 @@ guard_ask(const struct guard_case *input)
 	struct guard_answer answer = passed;
 	size_t i;
 
-	for (i = 0; answer.guard == GUARD_NONE &&
-	    i < ARRAY_SIZE(order); i++)
+	for (i = 0; answer.guard == GUARD_NONE && i < ARRAY_SIZE(order); i++)
 		answer = guard_ask_one(input, order[i]);
 	return answer;
 }

@@ -66,8 +66,7 @@ model_copy(const struct cluster_state *model)
 			bytes = row_kind((enum row_table)table)->bytes;
 			row = malloc(bytes);
 			if (row != NULL)
-				memcpy(row, model->lists[table].rows[i],
-				    bytes);
+				memcpy(row, model->lists[table].rows[i], bytes);
 			if (row == NULL || model_put(copy,
 			    (enum row_table)table, row) != 0) {
 				model_free(copy);
@@ -213,8 +212,7 @@ request_remove(struct cluster_state *model, const void *row)
 }
 
 static int
-compare_subjects(const struct row_fault *fault,
-    const struct row_fault *other)
+compare_subjects(const struct row_fault *fault, const struct row_fault *other)
 {
 	int order = strcmp(fault->target, other->target);
 

@@ -68,8 +68,7 @@ plan_next(enum plan_state state, enum plan_event event)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(plan_edges); i++)
-		if (plan_edges[i].from == state &&
-		    plan_edges[i].event == event)
+		if (plan_edges[i].from == state && plan_edges[i].event == event)
 			return plan_edges[i].to;
 	return PLAN_STATE_NONE;
 }
@@ -80,8 +79,7 @@ step_next(enum step_state state, enum step_event event)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(step_edges); i++)
-		if (step_edges[i].from == state &&
-		    step_edges[i].event == event)
+		if (step_edges[i].from == state && step_edges[i].event == event)
 			return step_edges[i].to;
 	return STEP_STATE_NONE;
 }

@@ -24,7 +24,6 @@ bool	plan_flap_allows(const struct cluster_state *model,
 void	plan_rate_ended(struct applying *applying,
 	    const struct row_plan *plan, bool helped);
 /* Add the penalty for a recurrence of the fault. */
-void	plan_flap_add(struct applying *applying,
-	    const struct row_fault *fault);
+void	plan_flap_add(struct applying *applying, const struct row_fault *fault);
 
 #endif

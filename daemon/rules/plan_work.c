@@ -113,8 +113,7 @@ plan_is_lost(const struct cluster_state *model, const struct row_plan *plan)
 {
 	const struct row_node *node = model_node(model, plan->node);
 
-	return plan_is_asked(plan) && node != NULL &&
-	    node->state == NODE_DOWN;
+	return plan_is_asked(plan) && node != NULL && node->state == NODE_DOWN;
 }
 
 static const char *
@@ -239,8 +238,7 @@ cancel_rest(struct plan_work *work)
 	size_t i;
 
 	for (i = 0; i < work->count; i++)
-		(void)plan_step_go(work, &work->steps[i],
-		    STEP_EVENT_CANCEL);
+		(void)plan_step_go(work, &work->steps[i], STEP_EVENT_CANCEL);
 }
 
 /* End the plan.  After a success, keep the undo steps for a later rollback. */
@@ -286,8 +284,7 @@ bool
 plan_step_go(struct plan_work *work, struct row_step *step,
     enum step_event event)
 {
-	enum step_state next = step_next((enum step_state)step->state,
-	    event);
+	enum step_state next = step_next((enum step_state)step->state, event);
 
 	if (next == STEP_STATE_NONE)
 		return false;
@@ -413,8 +410,7 @@ enable_steps(struct plan_work *work, int64_t first, int64_t last)
 
 	for (i = 0; i < work->count; i++) {
 		step = &work->steps[i];
-		if (is_undo(step) || step->phase < first ||
-		    step->phase > last)
+		if (is_undo(step) || step->phase < first || step->phase > last)
 			continue;
 		if ((step->after & ~over) == 0)
 			(void)plan_step_go(work, step, STEP_EVENT_ENABLE);
@@ -532,8 +528,7 @@ lock_of(const struct row_step *step, char resource[129])
 }
 
 static bool
-is_lock_of_earlier(const struct plan_work *work, size_t n,
-    const char *resource)
+is_lock_of_earlier(const struct plan_work *work, size_t n, const char *resource)
 {
 	char other[129];
 	size_t i;
@@ -572,8 +567,7 @@ release_locks(struct plan_work *work)
 	for (i = 0; i < model_count(model, ROW_TABLE_LOCK); i++) {
 		lock = model_at(model, ROW_TABLE_LOCK, i);
 		if (lock->plan == work->plan.id)
-			applying_delete(work->applying, ROW_TABLE_LOCK,
-			    lock);
+			applying_delete(work->applying, ROW_TABLE_LOCK, lock);
 	}
 }
 

@@ -26,7 +26,6 @@ int64_t	priority_of(const struct priority_case *input);
  * severity rises by one if nothing remains, and falls by one at 150% or more.
  * A predicted fault is at most major.
  */
-int64_t	severity_of(int64_t class_severity, int64_t room_milli,
-	    bool predicted);
+int64_t	severity_of(int64_t class_severity, int64_t room_milli, bool predicted);
 
 #endif

@@ -213,8 +213,7 @@ is_worse(const struct role_view *view, const struct role_node *node,
 
 	if (removal_rank(node) != removal_rank(than))
 		return removal_rank(node) > removal_rank(than);
-	return near != other ? near > other :
-	    node->since_ms < than->since_ms;
+	return near != other ? near > other : node->since_ms < than->since_ms;
 }
 
 static size_t

@@ -62,8 +62,7 @@ struct row_kind {
 const struct row_kind *row_kind(enum row_table table);
 
 /* Compare the keys of two rows, with a result like that of strcmp(). */
-int	row_compare(enum row_table table, const void *left,
-	    const void *right);
+int	row_compare(enum row_table table, const void *left, const void *right);
 /* Return whether all fields are equal. */
 bool	row_equal(enum row_table table, const void *left, const void *right);
 
@@ -76,8 +75,7 @@ struct row_bytes {
 };
 
 void	row_bytes_free(struct row_bytes *bytes);
-void	row_bytes_add(struct row_bytes *bytes, const void *data,
-	    size_t length);
+void	row_bytes_add(struct row_bytes *bytes, const void *data, size_t length);
 void	row_bytes_number(struct row_bytes *bytes, uint64_t number);
 void	row_bytes_text(struct row_bytes *bytes, const char *text);
 /*

@@ -231,8 +231,7 @@ choose_by_affinity(const struct candidate *candidates, size_t count,
 		return candidates[*chosen].draws != SCHEDULE_DRAWS_NONE;
 	if (balance->policy == SCHEDULE_AUTO)
 		*chosen = choose_soonest(candidates, count, balance->affinity);
-	else if (!choose_by_hash(candidates, count, balance->affinity,
-	    chosen))
+	else if (!choose_by_hash(candidates, count, balance->affinity, chosen))
 		return false;
 	return candidates[*chosen].draws == SCHEDULE_DRAWS_PROMPTS;
 }

@@ -43,8 +43,7 @@ void	blame_answered(struct blame *blame, uint64_t shape, uint32_t tokens);
 bool	blame_is_able(const struct blame *blame, uint64_t shape,
 	    uint32_t tokens);
 /* Return whether the backend has served a similar request. */
-bool	blame_knows(const struct blame *blame, uint64_t shape,
-	    uint32_t tokens);
+bool	blame_knows(const struct blame *blame, uint64_t shape, uint32_t tokens);
 /*
  * Count an error, and return how long to withhold queued requests from the
  * backend.  The pause grows with each error until a success.  Returns 0 if the

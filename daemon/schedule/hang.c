@@ -46,8 +46,7 @@ is_kept_waiting(const struct sched_route *route, const struct ticket *ticket,
 	 */
 	since_ms += ticket->cold ? route_load_ms(route) :
 	    (int64_t)silence->load_ms;
-	return silence_exceeds(silence, ticket->owed_tokens,
-	    now_ms - since_ms);
+	return silence_exceeds(silence, ticket->owed_tokens, now_ms - since_ms);
 }
 
 static bool

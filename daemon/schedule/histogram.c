@@ -31,8 +31,7 @@ step_of(double ms)
 static double
 middle_of(unsigned int step)
 {
-	unsigned int shift = step < 2 * STEPS ? 0 :
-	    (step >> STEPS_BITS) - 1;
+	unsigned int shift = step < 2 * STEPS ? 0 : (step >> STEPS_BITS) - 1;
 	double from = (double)((uint64_t)(step - (shift << STEPS_BITS)) <<
 	    shift);
 

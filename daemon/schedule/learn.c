@@ -337,8 +337,7 @@ count_tokens(struct ticket *ticket, unsigned int tokens, int64_t now_ms)
 }
 
 void
-ticket_goes_on(struct schedule *schedule, struct ticket *ticket,
-    int64_t now_ms)
+ticket_goes_on(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
 
@@ -451,8 +450,7 @@ learn_prompt(struct sched_route *route, const struct ticket *ticket,
 	float speed = ticket->prompt_speed;
 	int64_t took_ms = ticket->began_ms - ticket->given_ms;
 
-	if (ticket->cold ||
-	    ticket->prompt_counted < PROMPT_SPEED_TOKENS_MIN)
+	if (ticket->cold || ticket->prompt_counted < PROMPT_SPEED_TOKENS_MIN)
 		return;
 	if (speed == 0 && ticket->began && took_ms > 0 &&
 	    ran_alone(route, ticket))
@@ -529,8 +527,7 @@ blame_previous_route(struct schedule *schedule, struct ticket *ticket,
 }
 
 static void
-learn_answer(struct schedule *schedule, struct ticket *ticket,
-    int64_t now_ms)
+learn_answer(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
 

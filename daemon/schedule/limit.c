@@ -51,8 +51,7 @@
 #define PROMPT_MIN	32	/* minimum tokens to measure prompt speed */
 
 void
-limit_init(struct limit *limit, struct limit_server *server,
-    unsigned int slots)
+limit_init(struct limit *limit, struct limit_server *server, unsigned int slots)
 {
 	memset(limit, 0, sizeof(*limit));
 	limit->server = server;
@@ -300,8 +299,7 @@ learn_best(struct limit *limit, float n, float tpot_ms)
 		}
 	} else if (n > limit->best_n * (1 - MORE_STREAMS))
 		/* Follow gradual changes in the machine's speed. */
-		limit->best_speed += BEST_WEIGHT *
-		    (speed - limit->best_speed);
+		limit->best_speed += BEST_WEIGHT * (speed - limit->best_speed);
 }
 
 /*
@@ -548,8 +546,7 @@ limit_first(struct limit *limit, const struct limit_wanted *wanted,
 	/* If over 10% are late, the 90th percentile misses the target. */
 	if (limit->first_late * 10 > limit->first_count)
 		lower_limit(limit, now_ms);
-	else if (now_ms - limit->from_ms > LIMIT_FIRSTS_MS &&
-	    is_used_up(limit))
+	else if (now_ms - limit->from_ms > LIMIT_FIRSTS_MS && is_used_up(limit))
 		/*
 		 * Very short responses never fill a window, so raise the limit
 		 * here.

@@ -82,8 +82,7 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 	if (!route->guarded || breaker_allows(&route->breaker, scan->breaker,
 	    route->in_flight, scan->now_ms))
 		return false;
-	if (breaker_state(&route->breaker, scan->now_ms) ==
-	    DROVER_BREAKER_OPEN)
+	if (breaker_state(&route->breaker, scan->now_ms) == DROVER_BREAKER_OPEN)
 		wake_by(scan->offer, until_ms);
 	/*
 	 * The request may wait for this route, unless the breaker stays open
@@ -211,8 +210,7 @@ waited_ms(const struct scan *scan, const struct sched_model *model)
  * after requests have waited for COLD_WAIT_MS.
  */
 static void
-scan_cold(struct scan *scan, const struct sched_model *model,
-    uint64_t random)
+scan_cold(struct scan *scan, const struct sched_model *model, uint64_t random)
 {
 	int64_t left_ms = COLD_WAIT_MS - waited_ms(scan, model);
 	bool loaded = scan->offer->hopeful;
@@ -324,8 +322,7 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
  * degraded local backend is available.
  */
 static struct offer
-scan_abroad(struct scan *scan, const struct sched_model *model,
-    uint64_t random)
+scan_abroad(struct scan *scan, const struct sched_model *model, uint64_t random)
 {
 	struct offer abroad = { .later_ms = INT64_MAX }, *here = scan->offer;
 

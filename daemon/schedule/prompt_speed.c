@@ -1,8 +1,7 @@
 #include "schedule/prompt_speed.h"
 
 void
-prompt_speed_add(struct prompt_speed *speed, float tokens_per_s,
-    int64_t now_ms)
+prompt_speed_add(struct prompt_speed *speed, float tokens_per_s, int64_t now_ms)
 {
 	if (!(tokens_per_s > 0))
 		return;

@@ -28,8 +28,7 @@ retry_earn(struct retry *retry, unsigned int tokens, int64_t now_ms)
 	if (!retry->seen) {
 		retry->seen = true;
 		retry->mean = (float)tokens;
-		retry->credit = retry->mean * RETRY_MEMORY_MS /
-		    RETRY_EVERY_MS;
+		retry->credit = retry->mean * RETRY_MEMORY_MS / RETRY_EVERY_MS;
 		retry->at_ms = now_ms;
 	}
 	decay_budget(retry, now_ms);
@@ -48,8 +47,7 @@ retry_record(struct retry *retry, bool good, int64_t now_ms)
 }
 
 bool
-retry_spend(struct retry *retry, unsigned int tokens, bool idle,
-    int64_t now_ms)
+retry_spend(struct retry *retry, unsigned int tokens, bool idle, int64_t now_ms)
 {
 	float failures_min = idle ? RETRY_IDLE_FAILURES_MIN :
 	    RETRY_FAILURES_MIN;

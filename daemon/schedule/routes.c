@@ -39,15 +39,13 @@ routes_model(const struct routes *routes, const char *name)
 }
 
 struct backend *
-routes_backend(const struct routes *routes, const char *node,
-    const char *name)
+routes_backend(const struct routes *routes, const char *node, const char *name)
 {
 	uint64_t hash = hash_backend(node, name);
 	struct backend *backend;
 	size_t cursor = 0;
 
-	while ((backend = map_next(&routes->by_backend, hash, &cursor)) !=
-	    NULL)
+	while ((backend = map_next(&routes->by_backend, hash, &cursor)) != NULL)
 		if (strcmp(backend->name, name) == 0 &&
 		    strcmp(backend->node, node) == 0)
 			break;

@@ -395,8 +395,7 @@ sort_for_report(struct routes *routes, const struct schedule_options *options,
 		model = routes->models.at[i];
 		if (model->rule == NULL)
 			find_rule(model, options);
-		if (model->requests > 0 &&
-		    now_ms - model->asked_ms < ASKED_MS)
+		if (model->requests > 0 && now_ms - model->asked_ms < ASKED_MS)
 			swap_items(&routes->models, i, routes->asked_count++);
 	}
 	for (i = 0; i < routes->models.count; i++) {

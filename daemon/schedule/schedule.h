@@ -390,8 +390,7 @@ int	schedule_admit(struct schedule *schedule, const char *node,
  * are none, use those of other clusters, and then all backends that have it.
  * Returns 0 if no backend has the model.
  */
-unsigned int schedule_kinds(const struct schedule *schedule,
-	    const char *model);
+unsigned int schedule_kinds(const struct schedule *schedule, const char *model);
 
 /*
  * Like schedule_kinds(), but without the backends that are known to hang or

@@ -199,8 +199,7 @@ silence_begins_ms(const struct silence *silence)
 	if (silence->gone)
 		return INT64_MIN;
 	patience = silence->owed == 0 ? INT64_MAX : threshold_ms(silence);
-	return patience == INT64_MAX ? INT64_MAX :
-	    silence->heard_ms + patience;
+	return patience == INT64_MAX ? INT64_MAX : silence->heard_ms + patience;
 }
 
 bool

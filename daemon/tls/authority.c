@@ -360,8 +360,7 @@ authority_fingerprint(const char *directory,
     char detail[TLS_DETAIL_BYTES])
 {
 	X509 *authority;
-	int error = files_certificate(directory, CA_CRT, &authority,
-	    detail);
+	int error = files_certificate(directory, CA_CRT, &authority, detail);
 
 	if (error == 0)
 		identity_fingerprint(authority, fingerprint);
@@ -389,8 +388,7 @@ authority_install_key(const char *directory, const char *key,
 {
 	EVP_PKEY *sent = NULL;
 	X509 *authority;
-	int error = files_certificate(directory, CA_CRT, &authority,
-	    detail);
+	int error = files_certificate(directory, CA_CRT, &authority, detail);
 
 	if (error == 0 && (pem_key(key, &sent) != 0 ||
 	    X509_check_private_key(authority, sent) != 1))

@@ -44,8 +44,7 @@ int	authority_renew(const char *directory, const char *cluster,
 	    int64_t asked_s, char detail[TLS_DETAIL_BYTES]);
 /* Check whether a CA valid from since_s predates a request at asked_s. */
 bool	authority_is_before(int64_t since_s, int64_t asked_s);
-int	authority_settle(const char *directory,
-	    char detail[TLS_DETAIL_BYTES]);
+int	authority_settle(const char *directory, char detail[TLS_DETAIL_BYTES]);
 /*
  * Check that the CA signed this node's certificate.  Also returns true if
  * either of them cannot be read.

@@ -91,8 +91,7 @@ certificate_own(const char *directory, const char *names,
 {
 	int error = 0;
 
-	snprintf(certificate, CERTIFICATE_PATH_BYTES, "%s/api.crt",
-	    directory);
+	snprintf(certificate, CERTIFICATE_PATH_BYTES, "%s/api.crt", directory);
 	snprintf(key, CERTIFICATE_PATH_BYTES, "%s/api.key", directory);
 	if (access(certificate, F_OK) != 0 || access(key, F_OK) != 0)
 		error = create_certificate(names, certificate, key);

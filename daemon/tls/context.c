@@ -42,8 +42,7 @@ create_context(const SSL_METHOD *method)
 static SSL_CTX *
 fail_context(SSL_CTX *context, const char *what, char detail[TLS_DETAIL_BYTES])
 {
-	snprintf(detail, TLS_DETAIL_BYTES, "%.150s: %.90s", what,
-	    tls_reason());
+	snprintf(detail, TLS_DETAIL_BYTES, "%.150s: %.90s", what, tls_reason());
 	ERR_clear_error();
 	SSL_CTX_free(context);
 	return NULL;

@@ -60,8 +60,7 @@ SSL_CTX	*tls_public_context(const char *authority,
  * tls_is_joining() returns true for it.  The caller must demand its invitation
  * and serve nothing else.
  */
-SSL_CTX	*tls_link_context(const char *directory,
-	    char detail[TLS_DETAIL_BYTES]);
+SSL_CTX	*tls_link_context(const char *directory, char detail[TLS_DETAIL_BYTES]);
 
 /*
  * Key pinning.  A certificate that has expired or was signed by another CA is

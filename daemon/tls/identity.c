@@ -57,8 +57,7 @@ read_names(char *path, struct identity *identity)
 	if (slash == NULL)
 		return false;
 	*slash = '\0';
-	if (!identity_name_is_valid(path) ||
-	    !identity_name_is_valid(slash + 1))
+	if (!identity_name_is_valid(path) || !identity_name_is_valid(slash + 1))
 		return false;
 	strcpy(identity->cluster, path);
 	strcpy(identity->node, slash + 1);
@@ -159,8 +158,7 @@ identity_write(X509 *certificate, const struct identity *identity)
 }
 
 int
-identity_read_cluster(const X509 *authority,
-    char cluster[IDENTITY_NAME_BYTES])
+identity_read_cluster(const X509 *authority, char cluster[IDENTITY_NAME_BYTES])
 {
 	return read_subject(authority, NID_commonName, cluster,
 	    IDENTITY_NAME_BYTES) && identity_name_is_valid(cluster) ? 0 :

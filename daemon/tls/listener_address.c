@@ -41,8 +41,7 @@ read_ip4(const char *host, in_port_t port, struct sockaddr_in *address)
 {
 	address->sin_family = AF_INET;
 	address->sin_port = port;
-	return inet_pton(AF_INET, host, &address->sin_addr) == 1 ? 0 :
-	    -EINVAL;
+	return inet_pton(AF_INET, host, &address->sin_addr) == 1 ? 0 : -EINVAL;
 }
 
 int

@@ -122,8 +122,7 @@ pem_save(const char *path, const EVP_PKEY *key, const X509 *certificate)
 	if (pem != NULL && write_all(pem, key, certificate)) {
 		piece.length = (size_t)BIO_get_mem_data(pem, &bytes);
 		piece.bytes = bytes;
-		error = file_save(path, key != NULL ? 0600 : 0644,
-		    &piece, 1);
+		error = file_save(path, key != NULL ? 0600 : 0644, &piece, 1);
 	}
 	BIO_free(pem);
 	ERR_clear_error();

@@ -359,8 +359,7 @@ send_secure(struct stream *stream, const char *head, size_t head_bytes,
 {
 	int error;
 
-	stream->output = output_new(stream, head, head_bytes, body,
-	    body_bytes);
+	stream->output = output_new(stream, head, head_bytes, body, body_bytes);
 	if (stream->output == NULL)
 		return -ENOMEM;
 	error = pump_output(stream);
@@ -444,8 +443,7 @@ stream_kept(const struct stream *stream)
 {
 	const struct stream_output *output = stream->output;
 
-	return stream->behind_bytes + (output == NULL ? 0 :
-	    output->body_bytes);
+	return stream->behind_bytes + (output == NULL ? 0 : output->body_bytes);
 }
 
 static size_t
@@ -585,8 +583,7 @@ stream_finish(struct stream *stream)
 		error = flush_cipher(stream);
 	}
 	if (error == 0)
-		error = uv_shutdown(shutdown, &stream->uv.stream,
-		    on_shut_down);
+		error = uv_shutdown(shutdown, &stream->uv.stream, on_shut_down);
 	if (error != 0)
 		free(shutdown);
 	return error;

@@ -25,8 +25,7 @@ struct stream_events {
 	 * Data was received.  It is valid until the callback returns.  After
 	 * stream_finish(), only the count is meaningful.
 	 */
-	void	(*came)(struct stream *stream, const char *bytes,
-		    size_t count);
+	void	(*came)(struct stream *stream, const char *bytes, size_t count);
 	/* The peer has stopped sending, but may still be reading. */
 	void	(*ended)(struct stream *stream);
 	/* Output queued by stream_send() or stream_pass() has been sent. */

@@ -300,8 +300,7 @@ tls_peer(const struct tls *tls, struct tls_peer *peer)
 	const X509 *certificate = SSL_get0_peer_certificate(tls->ssl);
 
 	memset(peer, 0, sizeof(*peer));
-	return certificate == NULL ? -ENOENT :
-	    tls_peer_read(certificate, peer);
+	return certificate == NULL ? -ENOENT : tls_peer_read(certificate, peer);
 }
 
 const char *

@@ -174,8 +174,7 @@ int	drover_table_describe(const struct drover_segment *segment,
  * columns, or -ENOENT if there is none.  Very large clusters use continuation
  * tables for their models.
  */
-int	drover_table_more(const struct drover_segment *segment,
-	    uint32_t table);
+int	drover_table_more(const struct drover_segment *segment, uint32_t table);
 int	drover_column_find(const struct drover_segment *segment,
 	    uint32_t table, const char *name, struct drover_column *column);
 int	drover_column_describe(const struct drover_segment *segment,
@@ -195,8 +194,7 @@ int	drover_snapshot_begin(const struct drover_segment *segment,
 bool	drover_snapshot_valid(const struct drover_snapshot *snapshot);
 uint64_t drover_snapshot_version(const struct drover_snapshot *snapshot);
 /* Return the number of slots up to and including the last filled one. */
-uint32_t drover_rows(const struct drover_snapshot *snapshot,
-	    uint32_t table);
+uint32_t drover_rows(const struct drover_snapshot *snapshot, uint32_t table);
 /* Return the row in a slot, or NULL if the slot is empty or out of range. */
 const void *drover_row(const struct drover_snapshot *snapshot,
 	    uint32_t table, uint32_t slot);

@@ -24,8 +24,7 @@ forecast_make(const struct history_curve *curve, int now, double ceiling,
 		return;
 	forecast->floor = 0;
 	forecast->ceiling = ceiling;
-	trend_init(&trend, (int32_t)((now - first) * curve->column_s *
-	    1000));
+	trend_init(&trend, (int32_t)((now - first) * curve->column_s * 1000));
 	for (i = 0; i < now; i++)
 		if (curve->columns[i].least < 0)
 			forecast->floor = -INFINITY;

@@ -30,7 +30,6 @@ struct forecast {
 void	forecast_make(const struct history_curve *curve, int now,
 	    double ceiling, struct forecast *forecast);
 /* Return the forecast for a future column, with an 80% prediction interval. */
-struct history_column forecast_at(const struct forecast *forecast,
-	    int column);
+struct history_column forecast_at(const struct forecast *forecast, int column);
 
 #endif

@@ -61,8 +61,7 @@ model_table_reserve(struct model_table *rows, uint32_t slots)
 }
 
 void
-model_add(struct model *model, enum drover_core_table table,
-    const void *row)
+model_add(struct model *model, enum drover_core_table table, const void *row)
 {
 	struct model_table *rows = &model->table[table];
 	struct drover_row_header *header;

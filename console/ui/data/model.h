@@ -72,8 +72,7 @@ void	model_add(struct model *model, enum drover_core_table table,
  * Add an event, ignoring duplicates. They occur because a restarted core
  * republishes the events of its predecessor.
  */
-void	model_add_event(struct model *model,
-	    const struct drover_event *event);
+void	model_add_event(struct model *model, const struct drover_event *event);
 /* Update the node trends and serving totals from the current snapshot. */
 void	model_note(struct model *model);
 
@@ -92,8 +91,7 @@ const struct drover_backend_row *model_backend(const struct model *model,
 	    const char *node, const char *name);
 bool	model_has_others(const struct model *model);
 /* Return event i, where 0 is the newest, or NULL if it is no longer kept. */
-const struct model_event *model_event(const struct model *model,
-	    uint64_t i);
+const struct model_event *model_event(const struct model *model, uint64_t i);
 uint64_t model_events(const struct model *model);
 
 uint64_t model_node_hash(const char *name);

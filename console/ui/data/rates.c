@@ -22,8 +22,7 @@ get_rate(struct rates *rates, uint32_t slot)
 	rate = realloc(rates->rate, count * sizeof(*rate));
 	if (rate == NULL)
 		return NULL;
-	memset(rate + rates->count, 0,
-	    (count - rates->count) * sizeof(*rate));
+	memset(rate + rates->count, 0, (count - rates->count) * sizeof(*rate));
 	rates->rate = rate;
 	rates->count = count;
 	return &rates->rate[slot];

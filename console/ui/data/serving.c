@@ -69,8 +69,7 @@ note_nodes(struct ui_serving *serving, const struct model *model)
 	for (slot = 0; slot < nodes->slots; slot++) {
 		node = model_row(model, DROVER_TABLE_NODE, slot);
 		if (node != NULL && node->state == DROVER_NODE_STATE_DOWN)
-			lookup_put(&serving->away, name_key(node->name),
-			    slot);
+			lookup_put(&serving->away, name_key(node->name), slot);
 		if (node != NULL && (node->state == DROVER_NODE_STATE_DRAIN ||
 		    node->state == DROVER_NODE_STATE_QUARANTINE ||
 		    (node->drain != DROVER_NODE_DRAIN_NONE &&

@@ -160,8 +160,7 @@ attach_segment(struct ui_source *source, struct model *model)
 	if (error == 0 && stat(source->path, &status) != 0)
 		error = -errno;
 	if (error == 0)
-		error = drover_segment_attach(&source->segment,
-		    source->path);
+		error = drover_segment_attach(&source->segment, source->path);
 	if (error != 0) {
 		set_problem(model, error);
 		return error;

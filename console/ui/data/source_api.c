@@ -55,13 +55,11 @@ source_ask(struct ui_source *source)
 int
 source_descriptor(const struct ui_source *source)
 {
-	return source->asker == NULL ? -1 :
-	    asker_descriptor(source->asker);
+	return source->asker == NULL ? -1 : asker_descriptor(source->asker);
 }
 
 void
-source_explain_reply(const struct answer *answer, char *problem,
-    size_t size)
+source_explain_reply(const struct answer *answer, char *problem, size_t size)
 {
 	json_t *object = json_loadb(answer->body, answer->length, 0, NULL);
 	const json_t *reply = json_object_get(object, "reply");
@@ -123,8 +121,7 @@ update_liveness(struct ui_source *source, struct model *model)
 }
 
 static int
-show_image(struct ui_source *source, struct model *model,
-    struct answer *answer)
+show_image(struct ui_source *source, struct model *model, struct answer *answer)
 {
 	int error = attach_image(source, answer);
 

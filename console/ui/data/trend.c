@@ -166,8 +166,7 @@ trend_seconds(int columns)
 static double
 step_value(const struct ui_trend *trend, int metric, int64_t step)
 {
-	if (step < 0 || step > trend->step ||
-	    step <= trend->step - TREND_STEPS)
+	if (step < 0 || step > trend->step || step <= trend->step - TREND_STEPS)
 		return NAN;
 	return trend->value[metric][step % TREND_STEPS];
 }
@@ -249,8 +248,7 @@ trend_draw(const struct ui_trend *trend, enum node_metric metric,
 	if (trend == NULL || columns <= 0)
 		return;
 	/* Start at an even step, so that the same steps always share a cell. */
-	first = (trend->step / STEPS_PER_CELL - columns + 1) *
-	    STEPS_PER_CELL;
+	first = (trend->step / STEPS_PER_CELL - columns + 1) * STEPS_PER_CELL;
 	top = compute_top(trend, metric, first);
 	for (i = 0; i < columns; i++) {
 		step = first + (int64_t)i * STEPS_PER_CELL;

@@ -27,8 +27,7 @@ canvas_down(enum glyph_mode mode)
 }
 
 int
-canvas_init(struct canvas *canvas, enum glyph_mode mode, int width,
-    int height)
+canvas_init(struct canvas *canvas, enum glyph_mode mode, int width, int height)
 {
 	canvas->mode = mode;
 	canvas->width = width;

@@ -37,8 +37,7 @@ int64_t	format_offset_s(int64_t second);
 void	format_date(char text[FORMAT_BYTES], int64_t time_ns);
 void	format_clock(char text[FORMAT_BYTES], int64_t time_ns);
 /* Format a time as "00:12", or as "11-20 00:12" on a day other than today. */
-void	format_moment(char text[FORMAT_BYTES], int64_t time_ns,
-	    int64_t now_ns);
+void	format_moment(char text[FORMAT_BYTES], int64_t time_ns, int64_t now_ns);
 void	format_age(char text[FORMAT_BYTES], double seconds);
 
 #endif

@@ -28,8 +28,7 @@ const struct graph_window graph_windows[] = {
 	{ "1 month", 30 * DAY_S }, { "3 months", 91 * DAY_S },
 	{ "1 year", 365 * DAY_S }, { "2 years", 731 * DAY_S },
 };
-const int graph_window_count =
-    ARRAY_SIZE(graph_windows);
+const int graph_window_count = ARRAY_SIZE(graph_windows);
 
 static const struct graph_metric of_node[] = {
 #define METRIC(name, unit, semantics, key, title, help)			\
@@ -482,8 +481,7 @@ graph_settle(struct graph *graph, int columns, int64_t now_s)
 	column_s = round_width((window_s + columns - ahead - 1) /
 	    (columns - ahead));
 	end_s = graph->end_s == 0 ? now_s : graph->end_s;
-	end_s = (end_s + column_s - 1) / column_s * column_s +
-	    ahead * column_s;
+	end_s = (end_s + column_s - 1) / column_s * column_s + ahead * column_s;
 	start_s = end_s - columns * column_s;
 	graph->now_s = now_s;
 	if (!graph->stale && graph->columns == columns &&
@@ -568,8 +566,7 @@ graph_fit(struct graph *graph)
 		return false;
 	/* To avoid oscillation, shrink only if under a quarter is filled. */
 	if (known * 4 < graph_windows[window].seconds)
-		while (window > 0 && graph_windows[window - 1].seconds >=
-		    known)
+		while (window > 0 && graph_windows[window - 1].seconds >= known)
 			window--;
 	else if (known >= graph_windows[window].seconds &&
 	    window < GRAPH_WINDOW)

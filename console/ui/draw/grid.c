@@ -106,8 +106,7 @@ put_wide(struct grid *grid, int y, int x, enum role role, uint32_t code)
 }
 
 int
-grid_glyph(struct grid *grid, int y, int x, enum role role,
-    enum glyph glyph)
+grid_glyph(struct grid *grid, int y, int x, enum role role, enum glyph glyph)
 {
 	bool ascii = grid->mode == GLYPH_MODE_ASCII;
 

@@ -83,8 +83,7 @@ int	grid_glyph(struct grid *grid, int y, int x, enum role role,
 void	grid_rule(struct grid *grid, int y, const char *title);
 void	grid_select(struct grid *grid, int y);
 /* Highlight every occurrence of "text" in a row, ignoring ASCII case. */
-void	grid_find(struct grid *grid, int y, const char *text,
-	    enum role role);
+void	grid_find(struct grid *grid, int y, const char *text, enum role role);
 
 /* Write row y as UTF-8 without trailing blanks. Returns its length in bytes. */
 size_t	grid_line(const struct grid *grid, int y, char *text, size_t size);

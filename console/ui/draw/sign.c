@@ -301,6 +301,5 @@ sign_draw(struct sign sign, struct grid *grid, int y, int x, int columns)
 	if (columns < 1)
 		return 0;
 	grid_glyph(grid, y, x, sign.role, sign.glyph);
-	return 2 + grid_text(grid, y, x + 2, columns - 2, sign.role,
-	    sign.word);
+	return 2 + grid_text(grid, y, x + 2, columns - 2, sign.role, sign.word);
 }

@@ -325,8 +325,7 @@ handle_replay_key(struct ui *ui, const struct model *model, enum key key)
 		break;
 	case KEY_CHANGE_BEFORE:
 	case KEY_CHANGE_AFTER:
-		ui->want |= key == KEY_CHANGE_BEFORE ? WANT_BEFORE :
-		    WANT_AFTER;
+		ui->want |= key == KEY_CHANGE_BEFORE ? WANT_BEFORE : WANT_AFTER;
 		break;
 	case KEY_LONGER:
 	case KEY_SHORTER:
@@ -358,8 +357,7 @@ dispatch_key(struct ui *ui, const struct model *model, enum key key,
 }
 
 void
-act_key(struct ui *ui, const struct model *model, uint32_t code, int y,
-    int x)
+act_key(struct ui *ui, const struct model *model, uint32_t code, int y, int x)
 {
 	if (code == '\n')
 		code = '\r';

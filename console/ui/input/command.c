@@ -165,8 +165,7 @@ show_man(struct ui *ui, int count, char **words)
 	if (count < 2)
 		return report_error(ui, "man", "a page name is required");
 	if (count > 2)
-		snprintf(name, sizeof(name), "%.70s(%.4s)", words[1],
-		    words[2]);
+		snprintf(name, sizeof(name), "%.70s(%.4s)", words[1], words[2]);
 	else
 		str_copy(name, sizeof(name), words[1]);
 	ui_show_page(ui, name);

@@ -183,8 +183,7 @@ offer_options(struct completion *completion, const struct verb *verb)
 	for (option = 0; option < VERB_OPTIONS; option++) {
 		if (!verb_takes(verb, option))
 			continue;
-		snprintf(text, sizeof(text), "--%s",
-		    verb_options[option].name);
+		snprintf(text, sizeof(text), "--%s", verb_options[option].name);
 		offer_word(completion, text);
 	}
 }
@@ -199,8 +198,7 @@ option_before(const struct verb *verb, const char *word)
 	char text[64];
 
 	for (option = 0; option < VERB_OPTIONS; option++) {
-		snprintf(text, sizeof(text), "--%s",
-		    verb_options[option].name);
+		snprintf(text, sizeof(text), "--%s", verb_options[option].name);
 		if (verb_takes(verb, option) && strcmp(word, text) == 0 &&
 		    verb_options[option].argument[0] != '\0')
 			break;
@@ -319,8 +317,7 @@ command_suggest(struct ui *ui, const struct model *model, const char *line)
 }
 
 void
-command_complete(struct ui *ui, const struct model *model, char *line,
-    int size)
+command_complete(struct ui *ui, const struct model *model, char *line, int size)
 {
 	char *word = strrchr(line, ' ');
 	struct completion completion;

@@ -45,8 +45,7 @@ static int
 open_timer(int interval_ms)
 {
 	struct itimerspec every;
-	int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC |
-	    TFD_NONBLOCK);
+	int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 
 	every.it_interval.tv_sec = interval_ms / 1000;
 	every.it_interval.tv_nsec = interval_ms % 1000 * 1000000L;
@@ -80,8 +79,7 @@ open_acts(struct loop *loop, const struct loop_options *options)
 
 	if (options->place == NULL)
 		ui->no_acts = "actions are not available when viewing an image";
-	else if (asker_open(&loop->asker, options->place,
-	    ASK_TIMEOUT_MS) != 0)
+	else if (asker_open(&loop->asker, options->place, ASK_TIMEOUT_MS) != 0)
 		ui->no_acts =
 		    "actions are not available: cannot create a thread";
 	else
@@ -250,8 +248,7 @@ was_continued(void)
 {
 	sigset_t pending;
 
-	return sigpending(&pending) == 0 &&
-	    sigismember(&pending, SIGCONT) == 1;
+	return sigpending(&pending) == 0 && sigismember(&pending, SIGCONT) == 1;
 }
 
 static void

@@ -170,8 +170,7 @@ prompt_key(struct ui *ui, const struct model *model, uint32_t code)
 		 * An extra backspace closes the prompt, but never cancels an
 		 * action.
 		 */
-		if (prompt->text[0] == '\0' &&
-		    prompt->mode < PROMPT_REASON)
+		if (prompt->text[0] == '\0' && prompt->mode < PROMPT_REASON)
 			cancel_prompt(ui);
 		delete_range(prompt, step_left(prompt), prompt->cursor);
 		break;

@@ -129,8 +129,7 @@ write_settings(const struct ui *ui, FILE *file)
 	if (ui->column_count > 0) {
 		fprintf(file, "columns");
 		for (i = 0; i < ui->column_count; i++)
-			fprintf(file, " %s",
-			    node_column_name(ui->columns[i]));
+			fprintf(file, " %s", node_column_name(ui->columns[i]));
 		fprintf(file, "\n");
 	}
 	fprintf(file, "trend %s\n", node_metrics[ui->trend].name);
@@ -138,8 +137,7 @@ write_settings(const struct ui *ui, FILE *file)
 	if (ui->kept_theme >= 0)
 		fprintf(file, "theme %s\n", theme_names[ui->kept_theme]);
 	if (ui->kept_glyphs >= 0)
-		fprintf(file, "glyphs %s\n",
-		    glyph_mode_names[ui->kept_glyphs]);
+		fprintf(file, "glyphs %s\n", glyph_mode_names[ui->kept_glyphs]);
 	if (ui->kept_mouse >= 0)
 		fprintf(file, "mouse %s\n", ui->kept_mouse ? "on" : "off");
 	if (ui->kept_local >= 0)

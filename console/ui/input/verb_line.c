@@ -454,8 +454,7 @@ toggle_load(struct ui *ui, const struct model *model)
 	}
 	view_log_name(&here, name);
 	str_copy(copy, sizeof(copy), here.copy->name);
-	call.verb = &verbs[copy_is_loaded(here.copy) ? VERB_UNLOAD :
-	    VERB_LOAD];
+	call.verb = &verbs[copy_is_loaded(here.copy) ? VERB_UNLOAD : VERB_LOAD];
 	flow_begin_verb(ui, &call);
 }
 
@@ -509,8 +508,7 @@ warn_if_moved(struct ui *ui, const struct model *model, enum key key)
 	    (here.waits != NULL && here.waits->id == list->offered)))
 		return false;
 	if (here.plan != NULL)
-		snprintf(name, sizeof(name), "P%lld",
-		    (long long)here.plan->id);
+		snprintf(name, sizeof(name), "P%lld", (long long)here.plan->id);
 	else if (here.hold != NULL)
 		snprintf(name, sizeof(name), "hold %lld",
 		    (long long)here.hold->id);

@@ -163,8 +163,7 @@ submit_action(struct ui *ui)
 	/* A refused request has used up its ID, so a retry needs a new one. */
 	snprintf(id, sizeof(id), flow->looks > 1 ? "%s-%d" : "%s",
 	    flow->act.id, flow->looks);
-	if (flow->act.id[0] != '\0' &&
-	    json_object_get(body, "request") == NULL)
+	if (flow->act.id[0] != '\0' && json_object_get(body, "request") == NULL)
 		json_object_set_new(body, "request", json_string(id));
 	if (flow->act.id[0] != '\0' && flow->version >= 0)
 		json_object_set_new(body, "version",
@@ -312,8 +311,7 @@ static void
 scroll_dialog(struct flow *flow, int rows)
 {
 	flow->top = MAX(MIN(flow->top + rows, flow->rows - flow->page), 0);
-	flow->last = flow->act.follows &&
-	    flow->top >= flow->rows - flow->page;
+	flow->last = flow->act.follows && flow->top >= flow->rows - flow->page;
 }
 
 static void
@@ -441,8 +439,7 @@ accept_name(struct ui *ui, const char *line)
 	}
 	/* droverd accepts a typed name only for a single target. */
 	if (flow->act.count == 1)
-		json_object_set_new(flow->act.body, "typed",
-		    json_string(text));
+		json_object_set_new(flow->act.body, "typed", json_string(text));
 	advance_flow(ui);
 }
 

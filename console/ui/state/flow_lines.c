@@ -103,8 +103,7 @@ add_targets(struct ui *ui, const json_t *targets)
 			    "in_flight_bound") ? "at most " : "",
 			    get_int(target, "in_flight"));
 		else
-			snprintf(flight, sizeof(flight),
-			    "in flight: unknown");
+			snprintf(flight, sizeof(flight), "in flight: unknown");
 		flow_add(ui, ROLE_TEXT, label_at("nodes", i), "%s  %s, %s, "
 		    "%s", json_get_text(target, "name"),
 		    json_get_text(target, "state"),
@@ -263,8 +262,7 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 		label = "";
 	}
 	if (undo && *label != '\0')
-		flow_add(ui, ROLE_WARNING, label,
-		    "cannot be undone");
+		flow_add(ui, ROLE_WARNING, label, "cannot be undone");
 }
 
 /* Show the plan for a requested action. Confirming the action approves it. */
@@ -436,8 +434,7 @@ is_common_member(const char *name)
 void
 flow_add_object(struct ui *ui, const json_t *object)
 {
-	const char *token = json_string_value(json_object_get(object,
-	    "token"));
+	const char *token = json_string_value(json_object_get(object, "token"));
 	const char *name;
 	json_t *value;
 

@@ -53,14 +53,11 @@ format_error(const struct past *past, int error, char *complaint, size_t size)
 		    error == -ENOENT ?
 		    "no flight log found; is the recorder running?" :
 		    strerror(-error));
-	else if (error == -ENOENT &&
-	    flight_reader_first(past->reader) != 0) {
+	else if (error == -ENOENT && flight_reader_first(past->reader) != 0) {
 		format_date(date, flight_reader_first(past->reader));
-		snprintf(complaint, size, "the flight log starts at %s",
-		    date);
+		snprintf(complaint, size, "the flight log starts at %s", date);
 	} else {
-		snprintf(complaint, size, "flight log: %s",
-		    strerror(-error));
+		snprintf(complaint, size, "flight log: %s", strerror(-error));
 	}
 }
 
@@ -141,8 +138,7 @@ load_bytes(struct past *past, const struct ui_source *source, void *bytes,
 	int error;
 
 	drop_image(past);
-	error = source_open_bytes(&past->source, bytes, length,
-	    source->path);
+	error = source_open_bytes(&past->source, bytes, length, source->path);
 	if (error == 0)
 		error = model_init(&past->model);
 	if (error != 0)
@@ -157,8 +153,7 @@ static int
 load_image(struct past *past, const struct ui_source *source,
     struct trends *trends)
 {
-	const struct flight_image *image =
-	    flight_reader_image(past->reader);
+	const struct flight_image *image = flight_reader_image(past->reader);
 	size_t length;
 	void *bytes;
 	int error = flight_image_bytes(image, &bytes, &length);

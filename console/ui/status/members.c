@@ -22,8 +22,7 @@ is_current(const struct model *model, const struct drover_member_row *member)
 }
 
 struct sign
-member_sign(const struct model *model,
-    const struct drover_member_row *member)
+member_sign(const struct model *model, const struct drover_member_row *member)
 {
 	static const char *const down[] = {"voter down", "standby down"};
 	static const char *const suspect[] = {"voter suspect",
@@ -45,16 +44,14 @@ member_sign(const struct model *model,
 }
 
 static double
-certificate_s(const struct model *model,
-    const struct drover_member_row *member)
+certificate_s(const struct model *model, const struct drover_member_row *member)
 {
 	return member->certificate == 0 ? NAN :
 	    (double)(member->certificate - model->now_ns) / (double)NS_PER_S;
 }
 
 bool
-member_is_ill(const struct model *model,
-    const struct drover_member_row *member)
+member_is_ill(const struct model *model, const struct drover_member_row *member)
 {
 	return member->problem[0] != '\0' || member->disk_full ||
 	    member->diverged || member->leader[0] == '\0' ||
@@ -196,8 +193,7 @@ draw_disk(const struct drover_member_row *row, struct grid *grid, int y)
 	draw_value(grid, y, x, "of", row->appends, UNIT_count);
 	x = draw_value(grid, y + 1, 0, "log", row->log_size, UNIT_bytes);
 	x = draw_value(grid, y + 1, x, "state", row->state_size, UNIT_bytes);
-	x = draw_value(grid, y + 1, x, "pending", row->outstanding,
-	    UNIT_count);
+	x = draw_value(grid, y + 1, x, "pending", row->outstanding, UNIT_count);
 	if (row->disk_full)
 		grid_text(grid, y + 1, x, grid->width - x, ROLE_MAJOR,
 		    "! the disk is full");

@@ -35,8 +35,7 @@ void	member_certificate(const struct model *model, const void *row,
 	    char text[FORMAT_BYTES], enum role *role);
 
 /* Draw one row with the leader and the state of the quorum. */
-void	member_quorum_draw(const struct model *model, struct grid *grid,
-	    int y);
+void	member_quorum_draw(const struct model *model, struct grid *grid, int y);
 void	member_draw(const struct model *model,
 	    const struct drover_member_row *member, struct grid *grid,
 	    int y);

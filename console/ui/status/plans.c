@@ -163,8 +163,7 @@ count_running(const struct model *model, const struct drover_step_row *step)
 	bool found = false;
 
 	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL) {
-		snprintf(target, sizeof(target), "%s/%s", row->node,
-		    row->name);
+		snprintf(target, sizeof(target), "%s/%s", row->node, row->name);
 		if (strcmp(target, step->target) != 0 &&
 		    strcmp(row->node, step->target) != 0)
 			continue;

@@ -10,8 +10,7 @@
  * Return true if the plan was requested by an operator, not caused by a fault.
  */
 bool	plan_is_manual(const struct drover_plan_row *plan);
-const struct drover_plan_row *plan_find(const struct model *model,
-	    int64_t id);
+const struct drover_plan_row *plan_find(const struct model *model, int64_t id);
 /* Return the plan that covers a fault, or else its newest plan, or NULL. */
 const struct drover_plan_row *plan_of_fault(const struct model *model,
 	    int64_t fault);
@@ -30,8 +29,7 @@ int	plan_steps(const struct model *model,
 	    const struct drover_plan_row *plan,
 	    const struct drover_step_row *steps[PLAN_STEPS_MOST]);
 /* Format a step as "OPERATION TARGET ARGUMENT: RESULT". */
-void	step_text(const struct drover_step_row *step, char *text,
-	    size_t size);
+void	step_text(const struct drover_step_row *step, char *text, size_t size);
 /* Return true if the state allows the event: "APPROVE", "REJECT" or "BACK". */
 bool	plan_takes(const struct drover_plan_row *plan, const char *event);
 /* Return true if the plan can be stopped or has steps that can be undone. */

@@ -110,6 +110,5 @@ quorum_is_lost(const struct quorum *quorum)
 bool
 quorum_decides(const struct quorum *quorum)
 {
-	return quorum->leader[0] != '\0' &&
-	    quorum->reachable >= quorum->needed;
+	return quorum->leader[0] != '\0' && quorum->reachable >= quorum->needed;
 }

@@ -31,8 +31,7 @@ section_draw_title(const struct section *section, bool folded,
 {
 	int i, x;
 
-	grid_glyph(grid, y, 1, ROLE_RULE, folded ? GLYPH_CLOSED :
-	    GLYPH_OPEN);
+	grid_glyph(grid, y, 1, ROLE_RULE, folded ? GLYPH_CLOSED : GLYPH_OPEN);
 	grid_text(grid, y, 3, grid->width - 3, ROLE_HEAD, section->title);
 	if (section->fields == NULL || folded)
 		return;
@@ -84,8 +83,7 @@ section_draw_noted(const struct section *section, const struct model *model,
 		x += draw_field(&section->fields[field], model, row,
 		    field_width(section, field), grid, y, x);
 	if (grid->width - x >= NOTE_LEAST)
-		grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM,
-		    note);
+		grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM, note);
 }
 
 void

@@ -151,8 +151,7 @@ static struct sign
 model_sign(const struct model *model, const void *row)
 {
 	(void)model;
-	return sign_model_state(
-	    ((const struct drover_model_row *)row)->state);
+	return sign_model_state(((const struct drover_model_row *)row)->state);
 }
 
 static struct sign

@@ -49,8 +49,7 @@ extern const struct section consensus_sections[CONSENSUS_SECTIONS];
 
 /* Return the list key of a section on the Node or Consensus screen. */
 uint64_t section_key(bool consensus, const char *title);
-uint32_t section_rows(const struct section *section,
-	    const struct model *model);
+uint32_t section_rows(const struct section *section, const struct model *model);
 /* Return true if row i belongs in this section of the Consensus screen. */
 bool	section_shows(const struct section *section,
 	    const struct model *model, uint32_t i);

@@ -341,8 +341,7 @@ add_backend(struct flow *flow, const struct model *model)
 	add_line(flow, ROLE_TEXT, "method", "%s", text);
 	snprintf(step.operation, sizeof(step.operation), "backend.restart");
 	snprintf(step.target, sizeof(step.target), "%.63s", flow->act.name);
-	if (plan_cuts(model, &(const struct drover_step_row *){&step}, 1,
-	    text))
+	if (plan_cuts(model, &(const struct drover_step_row *){&step}, 1, text))
 		add_line(flow, ROLE_WARNING, "requests", "%s", text);
 }
 

@@ -326,8 +326,7 @@ draw_filter(const struct ui *ui, struct grid *grid)
 }
 
 void
-frame_draw(const struct ui *ui, const struct model *model,
-    struct grid *grid)
+frame_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 {
 	head_draw(ui, model, grid);
 	walk_tabs(ui, model, grid, -1, -1);

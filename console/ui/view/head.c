@@ -48,8 +48,7 @@ compute_totals(const struct model *model)
 		sum.requests = metric_plus(sum.requests, node->requests);
 		sum.tokens = metric_plus(sum.tokens, node->tokens);
 		sum.ttft = fmax(sum.ttft, node->ttft);
-		sum.waiting = metric_plus(sum.waiting,
-		    node->requests_deferred);
+		sum.waiting = metric_plus(sum.waiting, node->requests_deferred);
 		sum.unseen |= node->sampled == 0;
 		sum.cpu = fmax(sum.cpu, node->cpu_busy);
 		sum.memory = fmax(sum.memory, node->memory_used);
@@ -264,8 +263,7 @@ others_age_ns(const struct ui *ui, const struct model *model)
 }
 
 static int
-draw_age(const struct ui *ui, int64_t age_ns, struct grid *grid, int x,
-    int end)
+draw_age(const struct ui *ui, int64_t age_ns, struct grid *grid, int x, int end)
 {
 	char age[FORMAT_BYTES], text[FORMAT_BYTES + 16];
 

@@ -42,8 +42,7 @@ put_at(struct mark_row *row, int column, enum mark mark, enum role role)
 }
 
 static void
-put_mark(struct mark_row *row, int64_t time_ns, enum mark mark,
-    enum role role)
+put_mark(struct mark_row *row, int64_t time_ns, enum mark mark, enum role role)
 {
 	if (time_ns != 0)
 		put_at(row, graph_column(row->graph, time_ns / NS_PER_S), mark,
@@ -89,8 +88,7 @@ mark_row_fill(struct mark_row *row, const struct model *model)
 	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
 		if (!graph_has_node(row->graph, fault->node))
 			continue;
-		put_mark(row, fault->ended, MARK_ENDED,
-		    marks[MARK_ENDED].role);
+		put_mark(row, fault->ended, MARK_ENDED, marks[MARK_ENDED].role);
 		put_mark(row, fault->since, MARK_BEGAN,
 		    sign_severity(fault->severity).role);
 	}

@@ -36,8 +36,7 @@ node_backend_draw(const struct model *model,
 	x += 2 + sign_draw(sign_backend_state(row->state), grid, y, x,
 	    grid->width - x);
 	if (row->state != DROVER_BACKEND_STATE_UP) {
-		grid_text(grid, y, x, grid->width - x, ROLE_TEXT,
-		    row->message);
+		grid_text(grid, y, x, grid->width - x, ROLE_TEXT, row->message);
 		return;
 	}
 	if (row->version[0] != '\0')
@@ -155,8 +154,7 @@ put_fault(const struct model *model, const struct drover_node_row *node,
 }
 
 static void
-put_predictions(const struct model *model, const char *node,
-    struct rows *rows)
+put_predictions(const struct model *model, const char *node, struct rows *rows)
 {
 	const struct drover_prediction_row *row = NULL;
 	char line[LINE_BYTES], due[FORMAT_BYTES];
@@ -182,8 +180,7 @@ put_processes(const struct model *model, const char *node, struct rows *rows)
 	char line[LINE_BYTES];
 
 	while ((row = model_next(model, DROVER_TABLE_PROCESS, row)) != NULL) {
-		if (strcmp(row->node, node) != 0 ||
-		    !process_is_ill(model, row))
+		if (strcmp(row->node, node) != 0 || !process_is_ill(model, row))
 			continue;
 		snprintf(line, sizeof(line), "droverd process %s %s%s%s",
 		    row->name, process_trouble(row), row->message[0] != '\0' ?

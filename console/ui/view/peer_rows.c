@@ -102,8 +102,7 @@ peer_detail_draw(const struct model *model,
 	if (rows < 2)
 		return;
 	grid_rule(grid, y++, peer->name);
-	grid_print(grid, y++, 0, ROLE_DIM, "peer cluster at %s",
-	    peer->url);
+	grid_print(grid, y++, 0, ROLE_DIM, "peer cluster at %s", peer->url);
 	while (y < end && (row = model_next(model, DROVER_TABLE_PEER,
 	    row)) != NULL)
 		if (strcmp(row->name, peer->name) == 0)

@@ -113,8 +113,7 @@ served_state(const struct served *served, struct table_cell *cell)
 		    ROLE_NOTICE}, 0);
 	} else if (served->replicas[REPLICA_LOADED] > 0 ||
 	    served->in_flight > 0) {
-		cell_sign(cell, (struct sign){"ok", GLYPH_GOOD, ROLE_GOOD},
-		    0);
+		cell_sign(cell, (struct sign){"ok", GLYPH_GOOD, ROLE_GOOD}, 0);
 	} else {
 		cell_sign(cell, (struct sign){"stored", GLYPH_IDLE,
 		    ROLE_TEXT}, 1);
@@ -176,8 +175,7 @@ fill_state(enum trouble trouble, const struct drover_route_row *row,
 		cell_sign(cell, (struct sign){"ejected", GLYPH_AWAY,
 		    ROLE_WARNING}, -(double)trouble);
 	else
-		cell_sign(cell, sign_breaker(row->breaker),
-		    -(double)trouble);
+		cell_sign(cell, sign_breaker(row->breaker), -(double)trouble);
 }
 
 static void

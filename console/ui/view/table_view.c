@@ -63,8 +63,7 @@ measure_column(const struct table_view *sheet, const struct model *model,
 	for (i = 0; i < row_count && i < ROWS_MEASURED; i++) {
 		cell.text = cell.made;
 		cell.glyph = GLYPHS;
-		sheet->fill(model, sheet->row(model, &rows[i]), column,
-		    &cell);
+		sheet->fill(model, sheet->row(model, &rows[i]), column, &cell);
 		columns = text_columns(cell.text, false);
 		most = columns > most ? columns : most;
 	}
@@ -110,8 +109,7 @@ table_view_titles(const struct table_view *sheet, const struct placed *placed,
 	int i, x, width;
 
 	for (i = 0; i < count; i++) {
-		const struct column *column =
-		    &sheet->columns[placed[i].column];
+		const struct column *column = &sheet->columns[placed[i].column];
 		bool here = placed[i].column == sorted;
 		enum role role = here ? ROLE_SORTED : ROLE_HEAD;
 

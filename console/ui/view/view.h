@@ -54,8 +54,7 @@ struct view {
 	/* Produce the text of an item for searching. */
 	view_text	*text;
 	/* Draw the body: frame_body() rows, starting at frame_top(). */
-	void	(*draw)(const struct model *, const struct ui *,
-		    struct grid *);
+	void	(*draw)(const struct model *, const struct ui *, struct grid *);
 	/*
 	 * Fill in the selection for an item, or for the screen if it is NULL.
 	 */

@@ -95,8 +95,7 @@ audit_text(const struct model *model, const struct ui *ui,
 
 /* Draw "before -> after", or the reply code and text of a refusal. */
 static void
-draw_change(const struct drover_audit_row *row, struct grid *grid, int y,
-    int x)
+draw_change(const struct drover_audit_row *row, struct grid *grid, int y, int x)
 {
 	char detail[256];
 
@@ -137,8 +136,7 @@ draw_row(const struct drover_audit_row *row, struct grid *grid, int y)
 		x += 1 + grid_text(grid, y, x, 8, ROLE_DIM, when);
 		x += 1 + grid_glyph(grid, y, x, sign.role, sign.glyph);
 		x += 1 + grid_text(grid, y, x, 13, ROLE_TEXT, row->verb);
-		grid_text(grid, y, x, grid->width - x, ROLE_NAME,
-		    row->object);
+		grid_text(grid, y, x, grid->width - x, ROLE_NAME, row->object);
 		return;
 	}
 	format_date(when, row->time);
@@ -216,8 +214,7 @@ draw_item(const struct model *model, const struct item *item,
 }
 
 static void
-audit_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+audit_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[ui->screen]);
 	int detail = view_list_detail(ui);
@@ -284,8 +281,7 @@ show_numbered(struct ui *ui, const struct model *model, size_t place,
 	int64_t id = strtoll(strchr(object, '/') + 1, NULL, 10), found;
 	const char *row = NULL;
 
-	while ((row = model_next(model, numbered[place].table, row)) !=
-	    NULL) {
+	while ((row = model_next(model, numbered[place].table, row)) != NULL) {
 		memcpy(&found, row + numbered[place].id, sizeof(found));
 		if (found == id)
 			break;
@@ -323,8 +319,7 @@ view_enter_object(struct ui *ui, const struct model *model, const char *object)
 }
 
 static void
-audit_enter(struct ui *ui, const struct model *model,
-    const struct item *item)
+audit_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	if (item->kind != KIND_OLDER) {
 		view_enter_object(ui, model, audit_row(model, item)->object);

@@ -296,8 +296,7 @@ draw_curve(const struct ui *ui, const json_t *row, struct grid *grid)
 }
 
 static void
-capacity_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+capacity_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_CAPACITY];
 	char lines[2 + CAPACITY_NOTES][CAPACITY_LINE_BYTES];

@@ -54,8 +54,7 @@ draw_row(const struct ui *ui, const struct model *model, struct grid *grid,
 }
 
 void
-chooser_draw(const struct ui *ui, const struct model *model,
-    struct grid *grid)
+chooser_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 {
 	int width = grid->width < BOX_WIDTH + 4 ? grid->width : BOX_WIDTH;
 	int x = (grid->width - width) / 2, y = frame_top(ui);

@@ -171,8 +171,7 @@ consensus_draw(const struct model *model, const struct ui *ui,
 
 	member_quorum_draw(model, grid, frame_top(ui));
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		draw_item(model, ui, &list->items[list->top + i], grid,
-		    y + i);
+		draw_item(model, ui, &list->items[list->top + i], grid, y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
 	view_list_nothing(ui, grid, y, "no Raft members");

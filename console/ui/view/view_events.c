@@ -150,8 +150,7 @@ draw_detail(const struct drover_event *event, struct grid *grid, int y)
 		    "no action needed");
 		return;
 	}
-	x = grid_text(grid, y + 3, 0, grid->width, ROLE_TEXT,
-	    "runbook: ");
+	x = grid_text(grid, y + 3, 0, grid->width, ROLE_TEXT, "runbook: ");
 	grid_print(grid, y + 3, x, ROLE_LINK, "%s(7)", page);
 }
 
@@ -164,8 +163,7 @@ draw_titles(const struct model *model, const struct ui *ui,
 	if (ui->width >= 60) {
 		grid_text(grid, y, x, 15, ROLE_HEAD, "WHEN");
 		grid_text(grid, y, x + 16, 9, ROLE_HEAD, "SEVERITY");
-		grid_text(grid, y, x + 26, 20, ROLE_HEAD,
-		    "NODE, OBJECT, WHAT");
+		grid_text(grid, y, x + 26, 20, ROLE_HEAD, "NODE, OBJECT, WHAT");
 		return;
 	}
 	grid_text(grid, y, x, 9, ROLE_HEAD, "WHEN");
@@ -175,8 +173,7 @@ draw_titles(const struct model *model, const struct ui *ui,
 }
 
 static void
-events_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+events_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_EVENTS];
 	const struct item *here = list_here(list);
@@ -215,8 +212,7 @@ events_about(const struct model *model, const struct ui *ui,
 }
 
 static void
-events_enter(struct ui *ui, const struct model *model,
-    const struct item *item)
+events_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	const struct drover_event *event =
 	    &model_event(model, item->index)->event;

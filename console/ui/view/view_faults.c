@@ -79,8 +79,7 @@ draw_row(const struct model *model, const struct item *item,
 	char since[FORMAT_BYTES];
 	int x = 2;
 
-	x += 1 + grid_print(grid, y, x, ROLE_DIM, "F%lld",
-	    (long long)row->id);
+	x += 1 + grid_print(grid, y, x, ROLE_DIM, "F%lld", (long long)row->id);
 	x = x < 9 ? 9 : x;
 	grid_glyph(grid, y, x, state.role, state.glyph);
 	grid_text(grid, y, x + 2, 9, state.role, state.word);
@@ -119,8 +118,7 @@ draw_history(const struct drover_fault_row *row, struct grid *grid, int y)
 	x = grid_print(grid, y, 0, ROLE_TEXT, "since %s", since);
 	if (row->ended != 0) {
 		format_date(ended, row->ended);
-		x += grid_print(grid, y, x, ROLE_TEXT, ", ended %s",
-		    ended);
+		x += grid_print(grid, y, x, ROLE_TEXT, ", ended %s", ended);
 	}
 	if (row->flaps > 0)
 		x += grid_print(grid, y, x, ROLE_NOTICE,
@@ -133,8 +131,7 @@ draw_history(const struct drover_fault_row *row, struct grid *grid, int y)
 
 /* Draw the confidence, impact, priority, cause and plan. */
 static void
-draw_weight(const struct drover_fault_row *row, struct grid *grid, int y,
-    int x)
+draw_weight(const struct drover_fault_row *row, struct grid *grid, int y, int x)
 {
 	x += grid_print(grid, y, x, ROLE_TEXT, "%.0f%% confidence",
 	    row->confidence);
@@ -184,8 +181,7 @@ draw_detail(const struct drover_fault_row *row, struct grid *grid, int y)
 }
 
 static void
-faults_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+faults_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[ui->screen]);
 	int detail = view_list_detail(ui);
@@ -237,8 +233,7 @@ view_fault_enter(struct ui *ui, const struct model *model,
 }
 
 static void
-faults_enter(struct ui *ui, const struct model *model,
-    const struct item *item)
+faults_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	view_fault_enter(ui, model, fault_row(model, item));
 }

@@ -138,8 +138,7 @@ draw_curves(const struct graph *graph, struct grid *grid,
 	struct scale scale;
 	int curve, x;
 
-	if (canvas_init(&canvas, grid->mode, layout->width,
-	    layout->rows) != 0)
+	if (canvas_init(&canvas, grid->mode, layout->width, layout->rows) != 0)
 		return;
 	for (curve = graph->count - 1; curve >= 0; curve--) {
 		data = &graph->curves[curve].data;
@@ -440,8 +439,7 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 	x = draw_figure(grid, y, x, "mean", figures.mean, unit);
 	x = draw_figure(grid, y, x, "max", figures.most, unit);
 	if (!graph_has_axis(graph, curve))
-		grid_text(grid, y, x, grid->width - x, ROLE_DIM,
-		    "(own scale)");
+		grid_text(grid, y, x, grid->width - x, ROLE_DIM, "(own scale)");
 }
 
 static void
@@ -457,8 +455,7 @@ draw_moment(const struct graph *graph, struct grid *grid, int y)
 }
 
 static void
-graph_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+graph_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct graph *graph = &ui->graph;
 	struct mark_row marks = { .graph = graph };

@@ -80,8 +80,7 @@ help_column(int width, const struct item *item)
 static enum screen
 previous_screen(const struct ui *ui)
 {
-	return ui->back_count == 0 ? SCREEN_HELP :
-	    ui->back[ui->back_count - 1];
+	return ui->back_count == 0 ? SCREEN_HELP : ui->back[ui->back_count - 1];
 }
 
 /* Add one item for each row of the wrapped help text. */
@@ -118,8 +117,7 @@ add_keys(const struct ui *ui, struct ui_list *list, bool here)
 }
 
 static void
-help_items(const struct model *model, const struct ui *ui,
-    struct ui_list *list)
+help_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 {
 	uint32_t i;
 
@@ -215,8 +213,7 @@ draw_item(const struct ui *ui, const struct item *item, struct grid *grid,
 }
 
 static void
-help_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+help_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_HELP];
 	int i, y = frame_top(ui);

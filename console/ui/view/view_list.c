@@ -96,8 +96,7 @@ view_list_subject(const struct view_subject *subject, enum role role,
 {
 	x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, subject->target);
 	if (subject->device[0] != '\0')
-		x += 1 + grid_text(grid, y, x, 24, ROLE_NAME,
-		    subject->device);
+		x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, subject->device);
 	x += 1 + grid_text(grid, y, x, grid->width - x, role, subject->class);
 	if (grid->width >= VIEW_WIDE && x < grid->width)
 		grid_text(grid, y, x, grid->width - x, role, subject->text);

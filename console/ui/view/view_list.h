@@ -51,8 +51,7 @@ void	view_list_subject(const struct view_subject *subject, enum role role,
 void	view_list_nothing(const struct ui *ui, struct grid *grid, int y,
 	    const char *nothing);
 /* Highlight the search matches and the cursor in row y, after drawing it. */
-void	view_list_mark(const struct ui *ui, int line, struct grid *grid,
-	    int y);
+void	view_list_mark(const struct ui *ui, int line, struct grid *grid, int y);
 /* Return the first row of the detail panel, or -1 if it is not shown. */
 int	view_list_detail(const struct ui *ui);
 /* Fill in the selection for a row of a section. */

@@ -80,8 +80,7 @@ draw_links(const struct ui *ui, struct grid *grid, int left)
 }
 
 static void
-manual_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+manual_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct manual *manual = &ui->manual;
 	const struct ui_list *list = &ui->list[SCREEN_MANUAL];
@@ -173,8 +172,7 @@ manual_key(struct ui *ui, enum key key)
 }
 
 static void
-manual_enter(struct ui *ui, const struct model *model,
-    const struct item *item)
+manual_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	(void)model;
 	(void)item;

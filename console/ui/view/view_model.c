@@ -182,8 +182,7 @@ static void
 model_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct served *served = serving_find(&model->serving,
-	    ui->served);
+	const struct served *served = serving_find(&model->serving, ui->served);
 
 	list_clear(list);
 	if (served == NULL)
@@ -366,8 +365,7 @@ put_value(struct grid *grid, int y, int x, const char *before, double value,
 	format_short(text, value, unit);
 	x += grid_text(grid, y, x, grid->width - x, ROLE_DIM, before);
 	x += grid_text(grid, y, x, grid->width - x, ROLE_TEXT, text);
-	return x + 2 + grid_text(grid, y, x, grid->width - x, ROLE_DIM,
-	    after);
+	return x + 2 + grid_text(grid, y, x, grid->width - x, ROLE_DIM, after);
 }
 
 static int
@@ -378,8 +376,7 @@ put_share(struct grid *grid, int y, int x, double part, double whole,
 
 	cell_share(&cell, part, whole);
 	x += grid_text(grid, y, x, grid->width - x, cell.role, cell.text);
-	return x + 2 + grid_text(grid, y, x, grid->width - x, ROLE_DIM,
-	    after);
+	return x + 2 + grid_text(grid, y, x, grid->width - x, ROLE_DIM, after);
 }
 
 static void
@@ -408,11 +405,9 @@ draw_head(const struct served *served, struct grid *grid, int y)
 }
 
 static void
-model_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+model_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct served *served = serving_find(&model->serving,
-	    ui->served);
+	const struct served *served = serving_find(&model->serving, ui->served);
 	const struct ui_list *list = &ui->list[SCREEN_MODEL];
 	struct model_layout layout;
 	int i, y = frame_top(ui);
@@ -451,8 +446,7 @@ static void
 model_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
-	const struct served *served = serving_find(&model->serving,
-	    ui->served);
+	const struct served *served = serving_find(&model->serving, ui->served);
 	const char *node = item == NULL ? NULL : item_node(model, item);
 	const char *backend = node == NULL ? NULL : item_backend(model, item);
 
@@ -474,8 +468,7 @@ model_about(const struct model *model, const struct ui *ui,
 }
 
 static void
-model_enter(struct ui *ui, const struct model *model,
-    const struct item *item)
+model_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	const char *name = item_request(model, item);
 

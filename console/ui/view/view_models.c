@@ -153,8 +153,7 @@ transfer_draw(const struct model *model,
 	format_short(percent, 100 * share, UNIT_percent);
 	grid_right(grid, y, x, 4, ROLE_STRONG, is_running(row) ? percent : "");
 	x += 5;
-	x += 1 + grid_text(grid, y, x, grid->width / 4, ROLE_NAME,
-	    row->model);
+	x += 1 + grid_text(grid, y, x, grid->width / 4, ROLE_NAME, row->model);
 	grid_glyph(grid, y, x, ROLE_DIM, GLYPH_ARROW);
 	x += 4 + grid_print(grid, y, x + 2, ROLE_TEXT, "%s/%s", row->node,
 	    row->backend);
@@ -163,8 +162,7 @@ transfer_draw(const struct model *model,
 		x += 2 + grid_text(grid, y, x, grid->width - x, ROLE_TEXT,
 		    text);
 	if (x < grid->width)
-		grid_text(grid, y, x, grid->width - x, ROLE_DIM,
-		    row->message);
+		grid_text(grid, y, x, grid->width - x, ROLE_DIM, row->message);
 }
 
 /* The heights of the model table, the backend panel and the transfer panel. */
@@ -364,8 +362,7 @@ draw_transfers(const struct model *model, const struct ui *ui,
 }
 
 static void
-models_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+models_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[SCREEN_MODELS]);
 	const struct served *served = here == NULL ? NULL :
@@ -401,8 +398,7 @@ models_about(const struct model *model, const struct ui *ui,
 }
 
 static void
-models_enter(struct ui *ui, const struct model *model,
-    const struct item *item)
+models_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	ui_show_model(ui, model->serving.models[item->index].name);
 }

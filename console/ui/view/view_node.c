@@ -168,8 +168,7 @@ add_section(const struct model *model, const struct ui *ui,
 }
 
 static void
-node_items(const struct model *model, const struct ui *ui,
-    struct ui_list *list)
+node_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 {
 	const struct drover_node_row *node = ui_node(ui, model);
 	int i;
@@ -319,8 +318,7 @@ draw_hint(const struct model *model, const struct ui *ui, struct grid *grid)
 }
 
 static void
-node_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+node_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_NODE];
 	const struct drover_node_row *node = ui_node(ui, model);
@@ -373,8 +371,7 @@ node_about(const struct model *model, const struct ui *ui,
 	selection->node = ui_node(ui, model);
 	if (selection->node != NULL) {
 		selection->waits = plan_of_node(model, selection->node->name);
-		selection->page = node_procedure(model,
-		    selection->node);
+		selection->page = node_procedure(model, selection->node);
 	}
 	if (part == NULL)
 		return;

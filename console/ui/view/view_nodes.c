@@ -166,8 +166,7 @@ peer_text(const struct drover_peer_row *peer, char *text, size_t size)
 
 /* Peer clusters are listed after all nodes. */
 static void
-add_peers(const struct model *model, const struct ui *ui,
-    struct ui_list *list)
+add_peers(const struct model *model, const struct ui *ui, struct ui_list *list)
 {
 	const struct drover_peer_row *peer = NULL;
 	char text[256];
@@ -226,8 +225,7 @@ nodes_text(const struct model *model, const struct ui *ui,
 		peer_text(model_row(model, DROVER_TABLE_PEER, item->index),
 		    text, size);
 	} else if (item->kind == KIND_BACKEND) {
-		backend = model_row(model, DROVER_TABLE_BACKEND,
-		    item->index);
+		backend = model_row(model, DROVER_TABLE_BACKEND, item->index);
 		snprintf(text, size, "%s %s", backend->name, backend->url);
 	} else {
 		loaded = model_row(model, DROVER_TABLE_MODEL, item->index);
@@ -245,8 +243,7 @@ draw_titles(const struct ui *ui, const struct placed *placed, int count,
 
 	for (i = 0; i < count; i++) {
 		int column = placed[i].column;
-		enum role role = column == by->column ? ROLE_SORTED :
-		    ROLE_HEAD;
+		enum role role = column == by->column ? ROLE_SORTED : ROLE_HEAD;
 		int width = placed[i].width, x = placed[i].x;
 
 		str_copy(title, sizeof(title), node_column_title(column));
@@ -269,8 +266,7 @@ draw_titles(const struct ui *ui, const struct placed *placed, int count,
 }
 
 static void
-draw_model(const struct drover_model_row *row, struct grid *grid, int y,
-    int x)
+draw_model(const struct drover_model_row *row, struct grid *grid, int y, int x)
 {
 	char text[FORMAT_BYTES];
 
@@ -278,8 +274,7 @@ draw_model(const struct drover_model_row *row, struct grid *grid, int y,
 	x += 2 + sign_draw(sign_model_state(row->state), grid, y, x,
 	    grid->width - x);
 	format_long(text, row->memory, UNIT_bytes);
-	grid_print(grid, y, x, ROLE_TEXT, "%s  %s", text,
-	    row->quantization);
+	grid_print(grid, y, x, ROLE_TEXT, "%s  %s", text, row->quantization);
 }
 
 static void
@@ -363,8 +358,7 @@ draw_detail(const struct model *model, const struct item *item,
 }
 
 static void
-nodes_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+nodes_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_NODES];
 	struct nodes_panels panels = size_panels(model, ui);
@@ -418,8 +412,7 @@ nodes_about(const struct model *model, const struct ui *ui,
 }
 
 static void
-nodes_enter(struct ui *ui, const struct model *model,
-    const struct item *item)
+nodes_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	const struct drover_peer_row *peer;
 

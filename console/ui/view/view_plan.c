@@ -112,8 +112,7 @@ reason_cut(const struct drover_plan_row *plan, int columns)
 }
 
 static void
-plan_items(const struct model *model, const struct ui *ui,
-    struct ui_list *list)
+plan_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 {
 	const struct drover_plan_row *plan = plan_find(model, ui->plan);
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
@@ -244,8 +243,7 @@ draw_step(const struct drover_step_row *step, struct grid *grid, int y)
 	char text[400];
 	int x;
 
-	x = 4 + grid_print(grid, y, 4, ROLE_DIM, "%lld",
-	    (long long)step->n);
+	x = 4 + grid_print(grid, y, 4, ROLE_DIM, "%lld", (long long)step->n);
 	grid_glyph(grid, y, x + 1, state.role, state.glyph);
 	grid_text(grid, y, x + 3, 11, state.role, state.word);
 	x += 15;
@@ -404,8 +402,7 @@ draw_line(const struct model *model, const struct drover_plan_row *plan,
 }
 
 static void
-plan_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+plan_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct drover_plan_row *plan = plan_find(model, ui->plan);
 	const struct ui_list *list = &ui->list[SCREEN_PLAN];

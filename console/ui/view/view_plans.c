@@ -70,8 +70,7 @@ draw_row(const struct model *model, const struct item *item,
 	char phrase[192];
 	int x = 2;
 
-	x += 1 + grid_print(grid, y, x, ROLE_DIM, "P%lld",
-	    (long long)row->id);
+	x += 1 + grid_print(grid, y, x, ROLE_DIM, "P%lld", (long long)row->id);
 	x = x < 9 ? 9 : x;
 	grid_glyph(grid, y, x, state.role, state.glyph);
 	grid_text(grid, y, x + 2, 12, state.role, state.word);
@@ -126,8 +125,7 @@ draw_detail(const struct model *model, const struct drover_plan_row *row,
 }
 
 static void
-plans_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+plans_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[ui->screen]);
 	int detail = view_list_detail(ui);
@@ -151,8 +149,7 @@ plans_about(const struct model *model, const struct ui *ui,
 }
 
 static void
-plans_enter(struct ui *ui, const struct model *model,
-    const struct item *item)
+plans_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	ui_show_plan(ui, plan_row(model, item)->id);
 }

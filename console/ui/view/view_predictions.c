@@ -50,8 +50,7 @@ static int
 compare_predictions(const void *one, const void *other, void *context)
 {
 	const struct drover_prediction_row *a = prediction_row(context, one);
-	const struct drover_prediction_row *b = prediction_row(context,
-	    other);
+	const struct drover_prediction_row *b = prediction_row(context, other);
 	bool a_open = a->outcome == DROVER_OUTCOME_OPEN;
 	bool b_open = b->outcome == DROVER_OUTCOME_OPEN;
 
@@ -96,8 +95,7 @@ draw_row(const struct model *model, const struct item *item,
 	char due[FORMAT_BYTES];
 	int x = 2;
 
-	x += 1 + grid_print(grid, y, x, ROLE_DIM, "~%lld",
-	    (long long)row->id);
+	x += 1 + grid_print(grid, y, x, ROLE_DIM, "~%lld", (long long)row->id);
 	x = x < 9 ? 9 : x;
 	grid_glyph(grid, y, x, outcome.role, outcome.glyph);
 	grid_text(grid, y, x + 2, 7, outcome.role, outcome.word);
@@ -128,8 +126,7 @@ draw_titles(const struct ui *ui, struct grid *grid, int y)
 }
 
 static void
-draw_history(const struct drover_prediction_row *row, struct grid *grid,
-    int y)
+draw_history(const struct drover_prediction_row *row, struct grid *grid, int y)
 {
 	char made[FORMAT_BYTES], ended[FORMAT_BYTES];
 	int x;
@@ -158,8 +155,7 @@ draw_share(struct grid *grid, int y, int x, const char *what, double percent)
 
 /* Draw the precision and recall of the prediction's class. */
 static void
-draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid,
-    int y)
+draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid, int y)
 {
 	int x;
 
@@ -255,8 +251,7 @@ draw_detail(const struct model *model,
 	draw_accuracy(accuracy_row(model, row->class), grid, y + 6);
 	if (row->page[0] == '\0')
 		return;
-	x = grid_text(grid, y + 8, 0, grid->width, ROLE_TEXT,
-	    "runbook: ");
+	x = grid_text(grid, y + 8, 0, grid->width, ROLE_TEXT, "runbook: ");
 	grid_print(grid, y + 8, x, ROLE_LINK, "%s(7)", row->page);
 }
 

@@ -125,8 +125,7 @@ static void
 request_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
-	const struct drover_request_row *row = request_find(model,
-	    ui->request);
+	const struct drover_request_row *row = request_find(model, ui->request);
 
 	*text = '\0';
 	if (row != NULL)
@@ -181,11 +180,9 @@ draw_line(const struct model *model, const struct drover_request_row *row,
 }
 
 static void
-request_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+request_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct drover_request_row *row = request_find(model,
-	    ui->request);
+	const struct drover_request_row *row = request_find(model, ui->request);
 	const struct ui_list *list = &ui->list[SCREEN_REQUEST];
 	int i, y = frame_top(ui);
 

@@ -36,8 +36,7 @@ detail_rows(const struct ui *ui)
 static int
 requests_page(const struct model *model, const struct ui *ui)
 {
-	return frame_body(ui) - hurdle_rows(model, ui) - 1 -
-	    detail_rows(ui);
+	return frame_body(ui) - hurdle_rows(model, ui) - 1 - detail_rows(ui);
 }
 
 static int
@@ -66,8 +65,7 @@ requests_items(const struct model *model, const struct ui *ui,
 	while ((row = model_next(model, DROVER_TABLE_REQUEST, row)) != NULL) {
 		if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
 			row_text(row, text, sizeof(text));
-			if (!text_contains(text,
-			    ui->filter[SCREEN_REQUESTS]))
+			if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))
 				continue;
 		}
 		list_add(list, 0, model_slot(model, DROVER_TABLE_REQUEST,
@@ -103,8 +101,7 @@ draw_hurdles(const struct model *model, int rows, struct grid *grid, int y)
 		    count - rows);
 	}
 	for (i = 0; i < rows; i++) {
-		grid_glyph(grid, y + i, 0, hurdles[i].role,
-		    hurdles[i].glyph);
+		grid_glyph(grid, y + i, 0, hurdles[i].role, hurdles[i].glyph);
 		grid_text(grid, y + i, 2, grid->width - 2, hurdles[i].role,
 		    hurdles[i].text);
 	}
@@ -129,8 +126,7 @@ draw_detail(const struct drover_request_row *row, struct grid *grid, int y)
 }
 
 static void
-requests_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
+requests_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[SCREEN_REQUESTS]);
 	int rows = hurdle_rows(model, ui), y = frame_top(ui);

@@ -146,8 +146,7 @@ cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
 	struct identity identity;
 	int error;
 
-	if (node == NULL || node->number == 0 ||
-	    model_cluster(model) == NULL) {
+	if (node == NULL || node->number == 0 || model_cluster(model) == NULL) {
 		snprintf(detail, TLS_DETAIL_BYTES, "%s is not in a cluster",
 		    shared->node);
 		return -ENOENT;

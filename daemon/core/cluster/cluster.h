@@ -338,8 +338,7 @@ bool	cluster_roster_knows(const struct cluster *cluster,
 /* Functions in external_address.c. */
 void	external_address_check(struct cluster *cluster);
 /* Send the current address, in case the link predates an address change. */
-void	external_address_send(const struct cluster *cluster,
-	    const char *node);
+void	external_address_send(const struct cluster *cluster, const char *node);
 void	external_address_receive(struct peers_node *node, const char *text);
 
 /* Functions in members.c. */
@@ -353,8 +352,7 @@ size_t	cluster_servers(const struct cluster *cluster,
 /* Add the proof of membership to the hello, if this node has the CA key. */
 void	cluster_members_prove(struct cluster *cluster);
 /* Verify the proof of membership of a node that has just linked. */
-void	cluster_members_meet(struct cluster *cluster,
-	    struct peers_node *node);
+void	cluster_members_meet(struct cluster *cluster, struct peers_node *node);
 /* Verify all proofs again after the certificate authority has changed. */
 void	cluster_members_doubt(struct cluster *cluster);
 /* Return true if the node is a Raft member, as far as this node knows. */
@@ -458,8 +456,7 @@ bool	cluster_authority_hear(struct peers_node *node, const char *word);
 const struct peers_node *cluster_authority_holder(
 	    const struct cluster *cluster);
 /* Return a node with a newer authority than this node's, or NULL. */
-const struct peers_node *cluster_authority_later(
-	    const struct cluster *cluster);
+const struct peers_node *cluster_authority_later(const struct cluster *cluster);
 /* Replace the CA.  This is the struct api_provider callback. */
 enum reply cluster_authority_renew(struct cluster *cluster,
 	    enum api_rekey how, char text[API_OPEN_BYTES]);
@@ -483,8 +480,7 @@ bool	cluster_epoch_hear(struct cluster *cluster,
 void	cluster_epoch_say(const struct cluster *cluster, char *text,
 	    size_t size);
 /* Return true if the node's log has a later epoch, so it will refuse ours. */
-bool	cluster_epoch_is_later(const struct cluster *cluster,
-	    const char *name);
+bool	cluster_epoch_is_later(const struct cluster *cluster, const char *name);
 /* Return true if the node is in the epoch for which we gave up our log. */
 bool	cluster_epoch_is_awaited(const struct cluster *cluster,
 	    const struct peers_node *node);

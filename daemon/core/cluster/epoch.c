@@ -67,8 +67,7 @@ cluster_epoch_load(struct cluster *cluster)
 {
 	char text[EPOCH_BYTES];
 
-	if (mark_read(cluster->shared, MARK_EPOCH, text,
-	    sizeof(text)) == 0)
+	if (mark_read(cluster->shared, MARK_EPOCH, text, sizeof(text)) == 0)
 		read_epoch(text, &cluster->about);
 }
 
@@ -272,8 +271,7 @@ check_refusal(struct cluster *cluster, const struct peers_node *node)
 	    !cluster_is_member(cluster, node))
 		return;
 	read_epoch(said + strlen(CLUSTER_REMOVED IN_EPOCH), &later);
-	if (later.epoch > cluster->about.epoch &&
-	    !is_foreign(cluster, &later))
+	if (later.epoch > cluster->about.epoch && !is_foreign(cluster, &later))
 		yield_to_epoch(cluster, node->name, &later);
 }
 

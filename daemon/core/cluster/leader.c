@@ -33,8 +33,7 @@ count_voters(const struct cluster *cluster, int *heard, int *voters)
 }
 
 void
-cluster_count_voters(const struct cluster *cluster, int *reachable,
-    int *voters)
+cluster_count_voters(const struct cluster *cluster, int *reachable, int *voters)
 {
 	const struct table_image *nodes = publisher_table(cluster->publisher,
 	    DROVER_TABLE_NODE);

@@ -32,8 +32,7 @@ static void
 start_watching(struct cluster *cluster, const struct row_node *row)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
-	int64_t age_ms = shared_time_ms(cluster->shared) -
-	    row->state_ms;
+	int64_t age_ms = shared_time_ms(cluster->shared) - row->state_ms;
 	struct peers_node *node = peers_add(&cluster->known, row->name);
 
 	if (node == NULL || (node->suspicion >= 0 &&
@@ -85,8 +84,7 @@ forget_removed(struct cluster *cluster, const struct cluster_state *model)
 		    node)))
 			continue;
 		if (node->suspicion >= 0)
-			suspicion_remove(&cluster->suspicions,
-			    node->suspicion);
+			suspicion_remove(&cluster->suspicions, node->suspicion);
 		links_drop(cluster->links, node->name,
 		    "it was removed from the cluster");
 		links_unwant(cluster->links, node->name);

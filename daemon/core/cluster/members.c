@@ -126,8 +126,7 @@ proves_membership(const struct cluster *cluster, const struct peers_node *node,
 }
 
 bool
-cluster_is_member(const struct cluster *cluster,
-    const struct peers_node *node)
+cluster_is_member(const struct cluster *cluster, const struct peers_node *node)
 {
 	const struct cluster_state *model = cluster_model(cluster);
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];

@@ -132,8 +132,7 @@ request_resend(struct cluster *cluster, struct peers_node *node)
 	if (node->asked_ms != 0 && now_ms - node->asked_ms < RESEND_MS)
 		return;
 	node->asked_ms = now_ms;
-	(void)links_offer(cluster->links, node->name, MESSAGE_ROWS_ANEW, "",
-	    0);
+	(void)links_offer(cluster->links, node->name, MESSAGE_ROWS_ANEW, "", 0);
 }
 
 void

@@ -45,8 +45,7 @@ change_done(void *context, int status)
 
 	cluster->seating = false;
 	if (status != 0 && status != -ECANCELED)
-		log_info("Raft role change failed: %s",
-		    strerror(-status));
+		log_info("Raft role change failed: %s", strerror(-status));
 }
 
 /* Handle the return value of a consensus_*() call that starts a change. */
@@ -55,8 +54,7 @@ check_change_started(struct cluster *cluster, int error)
 {
 	cluster->seating = error == 0;
 	if (error != 0 && error != -EBUSY)
-		log_warnx("cannot change Raft roles: %s",
-		    strerror(-error));
+		log_warnx("cannot change Raft roles: %s", strerror(-error));
 }
 
 static void
@@ -179,8 +177,7 @@ is_too_old(const struct cluster *cluster, const char *name)
 static bool
 only_dials(const struct cluster *cluster, const struct row_node *row)
 {
-	const struct peers_node *node = peers_find(&cluster->known,
-	    row->name);
+	const struct peers_node *node = peers_find(&cluster->known, row->name);
 
 	if (strcmp(row->name, cluster->name) == 0)
 		return cluster->about.address[0] == '\0';
@@ -469,8 +466,7 @@ roles_abandon_log(struct cluster *cluster)
 	if (mark_set(shared, MARK_DISMISSED) != 0)
 		return false;
 	mark_clear(shared, MARK_SEAT);
-	cluster_begin_anew(cluster,
-	    "this node is no longer a Raft member");
+	cluster_begin_anew(cluster, "this node is no longer a Raft member");
 	return true;
 }
 

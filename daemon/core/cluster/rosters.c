@@ -51,8 +51,7 @@ cluster_discover(struct cluster *cluster)
 	if (options.finder.seeds[0] == '\0' && options.finder.stun[0] ==
 	    '\0' && !options.lan)
 		return;
-	error = discovery_start(&cluster->discovery, cluster->loop,
-	    &options);
+	error = discovery_start(&cluster->discovery, cluster->loop, &options);
 	if (error != 0)
 		log_warnx("cannot start discovery (cluster.seeds, "
 		    "cluster.stun): %s", strerror(-error));
@@ -165,15 +164,13 @@ cluster_roster_load(struct cluster *cluster)
 {
 	char text[ROSTER_BYTES];
 
-	if (mark_read(cluster->shared, ROSTER, text,
-	    sizeof(text)) != 0)
+	if (mark_read(cluster->shared, ROSTER, text, sizeof(text)) != 0)
 		return;
 	use_roster(cluster, strdup(text));
 	cluster->kept = json_incref(cluster->roster);
 	/* Index 0 marks the roster received on joining, which is trusted. */
 	if (roster_index(cluster->roster) == 0)
-		cluster->new_until_ms = uv_now(cluster->loop) +
-		    UNSURE_MS;
+		cluster->new_until_ms = uv_now(cluster->loop) + UNSURE_MS;
 	update_links(cluster);
 }
 

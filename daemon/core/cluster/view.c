@@ -338,8 +338,7 @@ static bool
 adjust_own_member(struct cluster *cluster, struct drover_member_row *row)
 {
 	row->certificate = cluster->expires_s * INT64_C(1000000000);
-	replicas_note(cluster->replicas, row->chain_index,
-	    row->chain);
+	replicas_note(cluster->replicas, row->chain_index, row->chain);
 	if (!cluster_is_removed(cluster, row->problem))
 		return cluster_has_log(cluster);
 	row->role = DROVER_MEMBER_ROLE_REMOVED;

@@ -97,8 +97,7 @@ void	faults_check_failing(struct faults *faults,
 /* Accept a finding from another detector; usable as a struct finding_sink. */
 void	faults_add_finding(void *faults, const struct finding *finding);
 /* Return true if a canary would help to judge the backend. */
-bool	faults_want_canary(const struct faults *faults,
-	    const char *backend);
+bool	faults_want_canary(const struct faults *faults, const char *backend);
 /*
  * Check whether the hang detector needs a canary even if the backend is in use.
  * If so, *model is set to the hang_model_id() of the model to probe.

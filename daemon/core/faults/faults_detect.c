@@ -301,8 +301,7 @@ collect_peer_tpot(const struct backend_status *backends, size_t count,
 	size_t i, found = 0;
 
 	for (i = 0; i < count && found < PEERS_MAX; i++) {
-		peer_ms = i == which ? NAN :
-		    judge_tpot_ms(backends[i].value);
+		peer_ms = i == which ? NAN : judge_tpot_ms(backends[i].value);
 		if (!isnan(peer_ms) &&
 		    share_a_model(&backends[which], &backends[i]))
 			tpot_ms[found++] = peer_ms;
@@ -446,8 +445,7 @@ faults_track_model(struct faults *faults, const char *backend,
 }
 
 struct faults_object *
-faults_keep_model(struct faults *faults, const char *backend,
-    const char *model)
+faults_keep_model(struct faults *faults, const char *backend, const char *model)
 {
 	char object[TARGET_BYTES];
 	struct faults_object *looked;
@@ -557,8 +555,7 @@ clear_unwanted(struct faults *faults)
 
 	for (i = 0; i < faults->looked_count; i++) {
 		looked = &faults->looked[i];
-		if (looked->wanted || !looked->seen ||
-		    !(looked->gpu_share > 0))
+		if (looked->wanted || !looked->seen || !(looked->gpu_share > 0))
 			continue;
 		faults_set_condition(faults, looked, FAULT_MODEL_MISSING,
 		    VERDICT_GOOD, "");

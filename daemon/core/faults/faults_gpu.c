@@ -41,8 +41,7 @@ check_model(struct faults *faults, const struct backend_status *status,
 }
 
 void
-faults_check_gpus(struct faults *faults,
-    const struct backend_status *status)
+faults_check_gpus(struct faults *faults, const struct backend_status *status)
 {
 	size_t i;
 

@@ -23,8 +23,7 @@ findings_free(struct findings *findings)
 }
 
 static bool
-is_at(const struct finding_place *place, const char *object,
-    const char *device)
+is_at(const struct finding_place *place, const char *object, const char *device)
 {
 	return strcmp(place->object, object) == 0 &&
 	    strcmp(place->device, device) == 0;

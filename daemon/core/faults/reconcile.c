@@ -129,8 +129,7 @@ reconcile_store_report(struct reconciler *watch, const char *node,
 
 	if (strlen(node) >= sizeof(one->node))
 		return -EPROTO;
-	error = findings_read(&findings, node, bytes, length, now_ms,
-	    &whole);
+	error = findings_read(&findings, node, bytes, length, now_ms, &whole);
 	if (error != 0)
 		return error;
 	if (!whole)
@@ -161,8 +160,7 @@ reconcile_forget_node(struct reconciler *watch, const char *node)
 bool
 reconcile_is_reporting(const struct reconcile_node *one, int64_t now_ms)
 {
-	return one != NULL &&
-	    now_ms - one->taken_ms <= one->findings.gap_ms;
+	return one != NULL && now_ms - one->taken_ms <= one->findings.gap_ms;
 }
 
 const char *

@@ -53,8 +53,7 @@ struct reconcile_calls {
 	 * Return the capacity that remains without a fault's target, as
 	 * severity_of() expects it.  May be NULL.
 	 */
-	int64_t	(*room_milli)(void *context, int64_t class,
-		    const char *target);
+	int64_t	(*room_milli)(void *context, int64_t class, const char *target);
 	/* Schedule a call of reconcile_propose().  May be NULL. */
 	void	(*soon)(void *context);
 	/*

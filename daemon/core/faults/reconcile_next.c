@@ -178,8 +178,7 @@ begin_entry(struct comparison *pass, const char *node, const char *finder)
 	struct reconciler *watch = pass->watch;
 
 	str_copy(watch->asked, sizeof(watch->asked), node);
-	snprintf(watch->caller, sizeof(watch->caller), "drover/%.57s",
-	    finder);
+	snprintf(watch->caller, sizeof(watch->caller), "drover/%.57s", finder);
 	pass->entry->caller = (struct entry_caller){ .name = watch->caller,
 		.origin = "", .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 }
@@ -448,8 +447,7 @@ get_ending_kind(const struct comparison *pass, const struct row_fault *fault)
 static const char *
 finder_of(const struct comparison *pass, const struct row_fault *fault)
 {
-	return is_found_here(fault->class) ? pass->watch->node :
-	    fault->node;
+	return is_found_here(fault->class) ? pass->watch->node : fault->node;
 }
 
 static bool

@@ -98,8 +98,7 @@ proposal_done(void *context, const struct rules_result *result)
 		    result->reply, reply_find(result->reply)->text,
 		    result->subject);
 	if (reply_is_done(result->reply))
-		healer_save_input(healer, healer->proposes ?
-		    result->index : 0);
+		healer_save_input(healer, healer->proposes ? result->index : 0);
 	healer_drop_input(healer);
 	if (healer->asks)
 		healer_send_result(healer, result);

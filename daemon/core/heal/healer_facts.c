@@ -75,8 +75,7 @@ weigh_model(const struct service *service,
 	if (weight->room_milli < 0 || room_milli < weight->room_milli)
 		weight->room_milli = room_milli;
 	if (slots.desired > left && (out || slots.target == 0))
-		weight->impact_ppm += 1000000 * backend->slots /
-		    slots.desired;
+		weight->impact_ppm += 1000000 * backend->slots / slots.desired;
 }
 
 /* Add the weight of each model on the backend, and return their count. */
@@ -309,8 +308,7 @@ get_max_attempts(const struct config *config)
 
 	if (!config_is_changed(config, "recovery.max_retries"))
 		return 0;
-	return retries < PLAN_TRIES_MAX ? (int64_t)retries + 1 :
-	    PLAN_TRIES_MAX;
+	return retries < PLAN_TRIES_MAX ? (int64_t)retries + 1 : PLAN_TRIES_MAX;
 }
 
 void

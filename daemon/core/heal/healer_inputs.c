@@ -35,8 +35,7 @@ healer_save_input(struct healer *healer, int64_t plan)
 	if (plan != 0)
 		snprintf(name, sizeof(name), "%" PRId64, plan);
 	else
-		snprintf(name, sizeof(name), "f%" PRId64,
-		    healer->input_fault);
+		snprintf(name, sizeof(name), "f%" PRId64, healer->input_fault);
 	error = planner_inputs_save(healer->state_directory, name,
 	    healer->input);
 	if (error != 0)

@@ -106,8 +106,7 @@ pager_notify(struct pager *pager, const char *command,
 	if (command[0] == '\0')
 		return;
 	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++)
-		check_plan(pager, command, model_at(model, ROW_TABLE_PLAN,
-		    i));
+		check_plan(pager, command, model_at(model, ROW_TABLE_PLAN, i));
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++)
 		check_fault(pager, command, model, model_at(model,
 		    ROW_TABLE_FAULT, i));

@@ -66,8 +66,7 @@ describe_guards(struct drover_plan_row *row, const struct healer *healer,
 	asked.count = model_steps(model, plan->id, steps, PLAN_STEPS_MAX);
 	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
 		answer = guard_ask_one(&asked, guard->number);
-		if (answer.guard == GUARD_NONE ||
-		    length >= sizeof(row->guards))
+		if (answer.guard == GUARD_NONE || length >= sizeof(row->guards))
 			continue;
 		obstacle_format(&answer, text);
 		length += (size_t)snprintf(row->guards + length,

@@ -55,8 +55,7 @@ copy_class_name(char *text, size_t room, int64_t class)
 static void
 copy_strategy_name(char *text, size_t room, int64_t number)
 {
-	const struct strategy *strategy = strategy_find(
-	    (unsigned int)number);
+	const struct strategy *strategy = strategy_find((unsigned int)number);
 
 	if (strategy != NULL)
 		copy_line(text, room, strategy->name);
@@ -124,11 +123,9 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	copy_line(row->node, sizeof(row->node), plan->node);
 	copy_line(row->policy, sizeof(row->policy), plan->policy);
 	copy_line(row->hash, sizeof(row->hash), plan->hash);
-	copy_line(row->decided_by, sizeof(row->decided_by),
-	    plan->decided_by);
+	copy_line(row->decided_by, sizeof(row->decided_by), plan->decided_by);
 	copy_line(row->reason, sizeof(row->reason), plan->reason);
-	copy_line(row->end_reason, sizeof(row->end_reason),
-	    plan->end_reason);
+	copy_line(row->end_reason, sizeof(row->end_reason), plan->end_reason);
 	fill_times(row, shared, plan);
 	plan_preview_fill_row(row, healer, model, plan);
 }
@@ -159,8 +156,7 @@ set_step_row(struct table_image *image, const struct row_plan *plan,
 	copy_line(row.target, sizeof(row.target), step->target);
 	copy_line(row.argument, sizeof(row.argument), step->argument);
 	copy_line(row.result, sizeof(row.result), step->result);
-	snprintf(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan,
-	    step->n);
+	snprintf(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan, step->n);
 	return table_image_name(image, key, &row, NULL);
 }
 
@@ -249,8 +245,7 @@ plan_rows_publish(struct publisher *publisher, const struct shared *shared,
 	    DROVER_TABLE_PLAN);
 	struct table_image *steps = publisher_table(publisher,
 	    DROVER_TABLE_STEP);
-	struct table_image *arms = publisher_table(publisher,
-	    DROVER_TABLE_ARM);
+	struct table_image *arms = publisher_table(publisher, DROVER_TABLE_ARM);
 	size_t count = model_count(model, ROW_TABLE_PLAN), i;
 	int error = 0;
 

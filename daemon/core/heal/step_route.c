@@ -20,11 +20,9 @@ forward_message(struct step_route *route, const char *node,
 
 /* Refresh the target's rows, so that routers see the change promptly. */
 static void
-refresh_target(struct step_route *route,
-    const struct effector_message *message)
+refresh_target(struct step_route *route, const struct effector_message *message)
 {
-	if (message->type != EFFECTOR_RESULT ||
-	    message->code != STEP_CODE_DONE)
+	if (message->type != EFFECTOR_RESULT || message->code != STEP_CODE_DONE)
 		return;
 	/* A canary would load the model again, so only refresh the list. */
 	if (strcmp(message->op, "model.unload") == 0 ||
@@ -44,8 +42,7 @@ handle_local_message(void *context, const struct effector_message *message)
 
 	refresh_target(route, message);
 	if (route->calls.leads(route->calls.context))
-		route->calls.heard(route->calls.context, route->node,
-		    message);
+		route->calls.heard(route->calls.context, route->node, message);
 	else
 		forward_message(route, NULL, message);
 }

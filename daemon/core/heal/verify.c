@@ -142,8 +142,7 @@ get_time_limit(const struct row_plan *plan)
 
 	if (plan->strategy == STRATEGY_WATCH)
 		return VERIFY_WATCH_MS;
-	return VERIFY_LIMIT_MS + (strategy == NULL ? 0 :
-	    strategy->duration_ms);
+	return VERIFY_LIMIT_MS + (strategy == NULL ? 0 : strategy->duration_ms);
 }
 
 /* Return the start of the time limit, which is deferred while a model loads. */
@@ -151,8 +150,7 @@ static int64_t
 since_ms(struct verify *verify, const struct row_plan *plan,
     const struct verify_facts *facts)
 {
-	if (facts->loads &&
-	    facts->cluster_ms - plan->acted_ms < VERIFY_LOAD_MS)
+	if (facts->loads && facts->cluster_ms - plan->acted_ms < VERIFY_LOAD_MS)
 		verify->loads_ms = facts->cluster_ms;
 	return verify->loads_ms > plan->acted_ms ? verify->loads_ms :
 	    plan->acted_ms;

@@ -147,8 +147,7 @@ notice_object(const struct fault_notice *notice)
 	if (object != NULL && notice->end_ms != 0)
 		json_object_set_new(object, "ended", json_string(end));
 	if (object != NULL && notice->plan != 0) {
-		json_object_set_new(object, "plan",
-		    json_integer(notice->plan));
+		json_object_set_new(object, "plan", json_integer(notice->plan));
 		json_object_set_new(object, "strategy",
 		    json_string(notice->strategy));
 	}
@@ -312,8 +311,7 @@ notice_request(const struct fault_notice *notice,
 		json_array_append_new(headers,
 		    json_string("Content-Type: application/json"));
 		object = build_payload(notice, entry->form, key, title, body);
-		text = object == NULL ? NULL : json_dumps(object,
-		    JSON_COMPACT);
+		text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
 		json_decref(object);
 	}
 	if (key[0] != '\0' && entry->form != CONFIG_NOTIFY_PAGERDUTY) {

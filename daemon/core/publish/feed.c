@@ -113,8 +113,7 @@ handle_response(struct feed *feed, const struct recorder_answer *answer)
 		handle_hello(feed, answer);
 		return;
 	}
-	if (answer->kind == RECORDER_TOLD ||
-	    answer->kind == RECORDER_TELEMETRY)
+	if (answer->kind == RECORDER_TOLD || answer->kind == RECORDER_TELEMETRY)
 		feed->told(feed->context, answer->kind, answer->error,
 		    answer->text);
 	if (answer->kind != RECORDER_DONE)
@@ -237,8 +236,7 @@ read_events(struct feed *feed, struct drover_event *events)
 
 /* Swap the two images, after adding the new events to the older one too. */
 static void
-swap_images(struct feed *feed, const struct drover_event *events,
-    size_t count)
+swap_images(struct feed *feed, const struct drover_event *events, size_t count)
 {
 	struct flight_image image = feed->before;
 	size_t i;

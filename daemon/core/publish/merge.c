@@ -42,8 +42,7 @@ merge_end(struct publisher *publisher)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(own); i++)
-		table_image_end(publisher_table(publisher, own[i]), NULL,
-		    NULL);
+		table_image_end(publisher_table(publisher, own[i]), NULL, NULL);
 }
 
 /*

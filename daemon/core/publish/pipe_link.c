@@ -84,8 +84,7 @@ pipe_link_start(struct pipe_link *link, uv_loop_t *loop,
 	link->loop = loop;
 	link->calls = calls;
 	link->context = context;
-	snprintf(link->path, sizeof(link->path), "%.4000s/%s", directory,
-	    name);
+	snprintf(link->path, sizeof(link->path), "%.4000s/%s", directory, name);
 	uv_timer_init(loop, &link->retry);
 	link->retry.data = link;
 	uv_timer_start(&link->retry, retry_fired, 0, retry_ms);

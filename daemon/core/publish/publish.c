@@ -37,8 +37,7 @@ static uint32_t
 rows_wanted(const struct publisher *publisher, uint32_t table)
 {
 	uint32_t count = table_image_count(&publisher->tables[table]);
-	uint32_t rows = rows_first[table] != 0 ? rows_first[table] :
-	    ROWS_FIRST;
+	uint32_t rows = rows_first[table] != 0 ? rows_first[table] : ROWS_FIRST;
 
 	if (count > publisher->most)
 		count = publisher->most;
@@ -90,8 +89,7 @@ schema_for(const struct publisher *publisher)
 }
 
 static void
-carry_events(struct publisher *publisher,
-    const struct drover_segment *former)
+carry_events(struct publisher *publisher, const struct drover_segment *former)
 {
 	struct drover_event_cursor cursor = { 0 };
 	struct drover_event event;
@@ -181,8 +179,7 @@ add_metrics(struct table_image *image)
 
 	error = 0;
 	table_image_begin(image);
-	for (i = 0; error == 0 &&
-	    i < ARRAY_SIZE(metrics); i++)
+	for (i = 0; error == 0 && i < ARRAY_SIZE(metrics); i++)
 		error = add_metric(image, metrics[i].scope,
 		    metrics[i].semantics, metrics[i].key, metrics[i].name,
 		    metrics[i].unit, metrics[i].title, metrics[i].help);
@@ -191,8 +188,7 @@ add_metrics(struct table_image *image)
 }
 
 int
-publisher_open(struct publisher *publisher, const char *path,
-    const char *node)
+publisher_open(struct publisher *publisher, const char *path, const char *node)
 {
 	uint32_t table;
 	int error;
@@ -357,8 +353,7 @@ publisher_foreign(struct publisher *publisher, struct drover_event *event)
 }
 
 bool
-publisher_relay(struct publisher *publisher,
-    const struct drover_event *event)
+publisher_relay(struct publisher *publisher, const struct drover_event *event)
 {
 	struct drover_event relayed = *event;
 

@@ -239,8 +239,7 @@ make_step(struct report *report, const struct flight_image *before,
 	bool changed;
 
 	report->bits.used = 0;
-	if (flight_encode(before, now, NULL, 0, &report->bits, &changed) !=
-	    0) {
+	if (flight_encode(before, now, NULL, 0, &report->bits, &changed) != 0) {
 		report->bits.failed = false;
 		return NULL;
 	}

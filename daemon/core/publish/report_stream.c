@@ -76,16 +76,14 @@ queue_record(struct report_stream *stream, struct report_stream_record *record)
 }
 
 static int
-send_queued(struct report_stream *stream,
-    const struct report_stream_link *link)
+send_queued(struct report_stream *stream, const struct report_stream_link *link)
 {
 	struct report_stream_record *next;
 	int error = 0;
 
 	while (error == 0 && stream->first < stream->next &&
 	    links_waiting(link->links, link->node) < WAITING_BYTES) {
-		next =
-		    stream->records[stream->first++ % REPORT_STREAM_RECORDS];
+		next = stream->records[stream->first++ % REPORT_STREAM_RECORDS];
 		error = links_send(link->links, link->node, link->type,
 		    next->record, next->record->bytes);
 		report_stream_release(next);

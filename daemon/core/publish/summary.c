@@ -54,8 +54,7 @@ summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
 		add_to_sum(&total, value[DEVICE_METRIC_size]);
 		hottest = fmax(hottest, value[DEVICE_METRIC_temperature]);
 	}
-	sample->node[NODE_METRIC_gpus] = count == 0 ? NAN :
-	    (double)answering;
+	sample->node[NODE_METRIC_gpus] = count == 0 ? NAN : (double)answering;
 	sample->node[NODE_METRIC_gpu_busy] = busy / (double)loads;
 	sample->node[NODE_METRIC_gpu_memory_used] = used * 100.0 / total;
 	sample->node[NODE_METRIC_gpu_temperature_max] = hottest;

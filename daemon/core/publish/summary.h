@@ -22,7 +22,6 @@ void	summary_of_backends(struct sample *sample,
  * Return a loaded model of the backend with the highest token rate, or NULL if
  * no model is loaded.
  */
-const char *summary_model(const struct backend_status *statuses,
-	    size_t count);
+const char *summary_model(const struct backend_status *statuses, size_t count);
 
 #endif

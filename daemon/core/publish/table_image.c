@@ -131,8 +131,7 @@ grow_slots(struct table_image *image)
 		free(buckets);
 		return -ENOMEM;
 	}
-	memset(rows + image->slots, 0,
-	    (slots - image->slots) * sizeof(*rows));
+	memset(rows + image->slots, 0, (slots - image->slots) * sizeof(*rows));
 	free(image->buckets);
 	image->rows = rows;
 	image->buckets = buckets;

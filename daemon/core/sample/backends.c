@@ -540,8 +540,7 @@ count_clients(struct backends *backends,
 	for (i = 0; i < backends->count; i++)
 		backend_watch_clients(backends->entries[i].watch,
 		    &counts[backends->entries[i].shown ? shown++ : count++]);
-	clients_count(backends->clients, counts, count,
-	    requests->router_pid);
+	clients_count(backends->clients, counts, count, requests->router_pid);
 	for (i = 0; i < backends->shown; i++) {
 		status = &backends->statuses[i];
 		traffic_step(&shown_entry(backends, i)->traffic,

@@ -64,8 +64,7 @@ int	backends_start(struct backends *backends, uv_loop_t *loop,
 	    const struct config *config);
 void	backends_stop(struct backends *backends);
 /* Apply a reloaded configuration, which must remain valid. */
-void	backends_pace(struct backends *backends,
-	    const struct config *config);
+void	backends_pace(struct backends *backends, const struct config *config);
 /* Refresh the model list of a backend.  The name may be truncated. */
 void	backends_models(struct backends *backends, const char *name);
 /* Request a canary for the published backend with this index. */

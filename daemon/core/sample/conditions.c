@@ -207,8 +207,7 @@ device_changes(const struct sample_device *before,
 		event_emit(sink, EVENT_NIC_DOWN, after->name,
 		    "the link went down");
 	if (after->kind == DROVER_DEVICE_KIND_NIC && was < 0.5 && is > 0.5)
-		event_emit(sink, EVENT_NIC_UP, after->name,
-		    "the link came up");
+		event_emit(sink, EVENT_NIC_UP, after->name, "the link came up");
 }
 
 void

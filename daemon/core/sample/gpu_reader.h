@@ -33,7 +33,6 @@ void	gpu_reader_sample(struct gpu_reader *reader);
  * Get the next event of the gpu process, starting with the oldest in its
  * segment.  Returns false if there is none at the moment.
  */
-bool	gpu_reader_event(struct gpu_reader *reader,
-	    struct drover_event *event);
+bool	gpu_reader_event(struct gpu_reader *reader, struct drover_event *event);
 
 #endif

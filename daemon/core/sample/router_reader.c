@@ -140,8 +140,7 @@ fail_requests(const struct table_rows *rows)
 static size_t
 handle_router_exit(struct router_reader *reader, uint32_t restarts)
 {
-	struct table_rows *requests =
-	    &reader->tables[ROUTER_TABLE_REQUEST];
+	struct table_rows *requests = &reader->tables[ROUTER_TABLE_REQUEST];
 	size_t i;
 
 	/* The exited router's last rows are still in the file. */
@@ -201,8 +200,7 @@ router_reader_event(struct router_reader *reader, struct drover_event *event)
 }
 
 double
-router_reader_in_flight(const struct router_reader *reader,
-    const char *backend)
+router_reader_in_flight(const struct router_reader *reader, const char *backend)
 {
 	const struct drover_route_row *route;
 	double count = 0;

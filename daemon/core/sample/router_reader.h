@@ -58,8 +58,7 @@ void	router_reader_close(struct router_reader *reader);
  * restarts is the router's restart count.  It is needed because a new router
  * starts immediately and hides how the previous one exited.
  */
-size_t	router_reader_sample(struct router_reader *reader,
-	    uint32_t restarts);
+size_t	router_reader_sample(struct router_reader *reader, uint32_t restarts);
 /* Return row i of a table, or NULL if there is no such row. */
 const void *router_reader_row(const struct router_reader *reader,
 	    enum router_table table, size_t i);

@@ -27,7 +27,6 @@ void	row_of_alias(struct drover_model_row *row, const char *alias);
 void	row_of_process(struct drover_process_row *row,
 	    const struct process_cost *process, const char *node);
 /* Fill in the metrics of a node row.  The caller sets the other fields. */
-void	row_of_sample(struct drover_node_row *row,
-	    const struct sample *sample);
+void	row_of_sample(struct drover_node_row *row, const struct sample *sample);
 
 #endif

@@ -210,6 +210,5 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	set_if_unknown(&value[BACKEND_METRIC_ttft], sums.ttft_ms);
 	value[BACKEND_METRIC_tpot] = sums.tpot_ms;
 	value[BACKEND_METRIC_queued] = sums.waiting;
-	value[BACKEND_METRIC_failing] = failing_percent(traffic, &sums,
-	    status);
+	value[BACKEND_METRIC_failing] = failing_percent(traffic, &sums, status);
 }

@@ -48,8 +48,7 @@ is_on_route(const struct drover_request_row *request,
 }
 
 static void
-add_request(const struct drover_request_row *request,
-    struct requests *requests)
+add_request(const struct drover_request_row *request, struct requests *requests)
 {
 	int64_t ended_ns = request->started +
 	    (int64_t)(request->duration * 1e6);

@@ -93,8 +93,7 @@ list_sites(const struct copies_tables *tables, struct sites *sites)
 
 	sites->count = 0;
 	sites->routes = tables->routes;
-	sites->list = calloc(tables->backends->slots + 1,
-	    sizeof(*sites->list));
+	sites->list = calloc(tables->backends->slots + 1, sizeof(*sites->list));
 	for (slot = 0; sites->list != NULL &&
 	    slot < tables->backends->slots; slot++) {
 		row = (const void *)tables->backends->rows[slot].row;
@@ -225,8 +224,7 @@ find_limits(const struct config *config, struct limits *limits)
 	*limits = (struct limits){ .usual = default_copies(config),
 		.most = UINT64_MAX,
 		.grows = config->fault_tolerance.self_healing.enable_scaling };
-	if (config_is_changed(config,
-	    "fault_tolerance.redundancy.max_factor"))
+	if (config_is_changed(config, "fault_tolerance.redundancy.max_factor"))
 		limits->most = config->fault_tolerance.redundancy.max_factor;
 }
 

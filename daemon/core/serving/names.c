@@ -77,8 +77,7 @@ find_backend(const struct service *service, const char *given,
 
 /* Add the node's backends that can store models. */
 static void
-find_store(const struct service *service, const char *node,
-    struct match *match)
+find_store(const struct service *service, const char *node, struct match *match)
 {
 	const struct service_backend *backend = service->backends;
 	size_t i;
@@ -122,8 +121,7 @@ names_settle(const struct service *service, const char *given,
 	if (match.count > 1)
 		return REPLY_SEVERAL;
 	if (place != NULL)
-		snprintf(detail, NAMES_DETAIL_BYTES, "%s has no Ollama",
-		    place);
+		snprintf(detail, NAMES_DETAIL_BYTES, "%s has no Ollama", place);
 	return kind == API_NAMED_BACKEND || place != NULL ||
 	    strchr(node, '/') != NULL ? REPLY_NO_BACKEND : REPLY_NO_NODE;
 }

@@ -385,8 +385,7 @@ add_totals(struct service *service)
 			totals[service->total_count++] = totals[i];
 			continue;
 		}
-		totals[service->total_count - 1].desired +=
-		    totals[i].desired;
+		totals[service->total_count - 1].desired += totals[i].desired;
 		totals[service->total_count - 1].ready += totals[i].ready;
 	}
 }

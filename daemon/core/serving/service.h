@@ -91,8 +91,7 @@ struct service {
  */
 int	service_make(struct service *service, const struct serving *serving);
 /* Like service_make(), but only if the shared state has changed. */
-void	service_update(struct service *service,
-	    const struct serving *serving);
+void	service_update(struct service *service, const struct serving *serving);
 void	service_free(struct service *service);
 
 /* Count the requests on multi-node backends that include this node. */

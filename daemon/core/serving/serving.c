@@ -308,8 +308,7 @@ target_object(const struct serving *serving, const struct service *service,
 #undef WORD
 	};
 	const struct service_node *shown = service_node(service, name);
-	const struct drover_node_row *row = shown == NULL ? NULL :
-	    shown->row;
+	const struct drover_node_row *row = shown == NULL ? NULL : shown->row;
 	const struct row_node *node = model_node(serving->shared, name);
 	bool known = row != NULL && !isnan(row->in_flight);
 

@@ -82,8 +82,7 @@ update_rate(struct shares_use *use, uint32_t filled, double requests)
 
 /* Return the usage rows sorted by key, or NULL if out of memory. */
 static struct use *
-list_uses(struct shares *shares, const struct table_image *usage,
-    size_t *count)
+list_uses(struct shares *shares, const struct table_image *usage, size_t *count)
 {
 	struct shares_use *more;
 	struct use *uses;

@@ -50,8 +50,7 @@ void	shares_step(struct shares *shares, const struct shares_tables *tables,
 	    int64_t now_ms);
 void	shares_free(struct shares *shares);
 /* Write the shares into the key table, or into this node's usage table. */
-void	shares_fill_keys(const struct shares *shares,
-	    struct table_image *keys);
+void	shares_fill_keys(const struct shares *shares, struct table_image *keys);
 void	shares_fill_usage(const struct shares *shares,
 	    struct table_image *usage);
 

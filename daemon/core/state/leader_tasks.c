@@ -150,8 +150,7 @@ propose_repair(struct leader_tasks *tasks)
 {
 	struct entry entry = { .kind = ENTRY_STATE_MENDED };
 
-	(void)entry_add_text(&entry, ARGUMENT_REASON,
-	    tasks->shared->mended);
+	(void)entry_add_text(&entry, ARGUMENT_REASON, tasks->shared->mended);
 	tasks->mending = true;
 	propose_on_node(tasks, &entry, tasks->node);
 }
@@ -245,8 +244,7 @@ forget_drains(struct leader_tasks *tasks, const struct cluster_state *model)
 	for (i = 0; i < LEADER_TASKS_DRAINS_MAX; i++) {
 		row = model_node(model, tasks->drains[i].node);
 		if (row == NULL || row->drain == DRAIN_NONE)
-			memset(&tasks->drains[i], 0,
-			    sizeof(tasks->drains[i]));
+			memset(&tasks->drains[i], 0, sizeof(tasks->drains[i]));
 	}
 }
 

@@ -51,8 +51,7 @@ static void
 report_saved_config(const struct reload *reload)
 {
 	const struct event_sink *sink = reload->options.sink;
-	const char *name = without_directory(
-	    reload_text_name(&reload->taken));
+	const char *name = without_directory(reload_text_name(&reload->taken));
 
 	if (reload->found == RELOAD_KEPT_TAKEN)
 		event_emit(sink, EVENT_CONFIG_UNCONFIRMED, OBJECT,
@@ -119,8 +118,7 @@ record_change(const struct config_change *change, void *context)
 	struct reload_report *report = context;
 	struct config_change *more;
 
-	more = realloc(report->changes,
-	    (report->count + 1) * sizeof(*more));
+	more = realloc(report->changes, (report->count + 1) * sizeof(*more));
 	if (more == NULL)
 		return;
 	report->changes = more;
@@ -213,8 +211,7 @@ log_change(const struct config_change *change)
 	    " (takes effect after a restart)";
 
 	if (change->secret)
-		log_info("configuration: %s has changed%s", change->path,
-		    when);
+		log_info("configuration: %s has changed%s", change->path, when);
 	else
 		log_info("configuration: %s changed from %s to %s%s",
 		    change->path, change->old_text, change->new_text, when);
@@ -326,11 +323,9 @@ await_confirmation(struct reload *reload, const struct reload_text *text,
 	}
 	reload->former = reload->taken;
 	memset(&reload->taken, 0, sizeof(reload->taken));
-	reload->confirm_by_ns = clock_ns(CLOCK_REALTIME) +
-	    confirm_ms * 1000000;
+	reload->confirm_by_ns = clock_ns(CLOCK_REALTIME) + confirm_ms * 1000000;
 	report->confirm_by_ns = reload->confirm_by_ns;
-	uv_timer_start(&reload->deadline, on_deadline,
-	    (uint64_t)confirm_ms, 0);
+	uv_timer_start(&reload->deadline, on_deadline, (uint64_t)confirm_ms, 0);
 	return RELOAD_WAITS;
 }
 
@@ -406,8 +401,7 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 		    "a change by %.24s is awaiting confirmation", reload->who);
 		return RELOAD_PENDING;
 	}
-	if (reload_text_read(reload->options.path, &text,
-	    &report->errors) == 0)
+	if (reload_text_read(reload->options.path, &text, &report->errors) == 0)
 		(void)reload_make(reload, &text, &config, &report->errors);
 	if (config == NULL) {
 		if (!preview)

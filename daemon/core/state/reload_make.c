@@ -11,8 +11,7 @@ static int
 compare_revisions(const void *left, const void *right)
 {
 	const struct row_setting *a = *(const struct row_setting *const *)left;
-	const struct row_setting *b =
-	    *(const struct row_setting *const *)right;
+	const struct row_setting *b = *(const struct row_setting *const *)right;
 
 	return (a->revision > b->revision) - (a->revision < b->revision);
 }
@@ -26,10 +25,8 @@ collect_settings(const struct cluster_state *model, size_t *count)
 {
 	size_t rows = model == NULL ? 0 : model_count(model,
 	    ROW_TABLE_SETTING), i;
-	const struct row_setting **ordered = calloc(rows + 1,
-	    sizeof(*ordered));
-	struct config_setting *settings = calloc(rows + 1,
-	    sizeof(*settings));
+	const struct row_setting **ordered = calloc(rows + 1, sizeof(*ordered));
+	struct config_setting *settings = calloc(rows + 1, sizeof(*settings));
 
 	*count = rows;
 	if (ordered == NULL || settings == NULL) {

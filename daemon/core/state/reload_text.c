@@ -171,7 +171,6 @@ reload_text_settle(const char *directory)
 	else
 		error = file_sync_name(path);
 	if (error != 0)
-		log_warnx("cannot remove %s: %s", path,
-		    strerror(-error));
+		log_warnx("cannot remove %s: %s", path, strerror(-error));
 	return error;
 }

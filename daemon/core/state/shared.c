@@ -83,11 +83,9 @@ shared_free(struct shared *shared)
 }
 
 const struct cluster_state *
-shared_model(const struct shared *shared, enum reply *why,
-    const char **detail)
+shared_model(const struct shared *shared, enum reply *why, const char **detail)
 {
-	bool is_partial = shared->phase == SHARED_READY &&
-	    shared->catching_up;
+	bool is_partial = shared->phase == SHARED_READY && shared->catching_up;
 
 	if (shared->phase == SHARED_READY && !is_partial)
 		return shared->model;
@@ -197,8 +195,7 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 static void
 watch_others(struct shared *shared, const struct consensus_status *status)
 {
-	bool others = status->voters >
-	    (status->seat == CONSENSUS_SEAT_VOTER);
+	bool others = status->voters > (status->seat == CONSENSUS_SEAT_VOTER);
 
 	/* A node that has not been added yet knows of no voters. */
 	if (others == shared->others || status->voters == 0)
@@ -228,8 +225,7 @@ finish_catching_up(void *context, int status)
  * entry of its own term is committed, so it waits for a barrier.
  */
 static void
-watch_catching_up(struct shared *shared,
-    const struct consensus_status *status)
+watch_catching_up(struct shared *shared, const struct consensus_status *status)
 {
 	if (!shared->catching_up || shared->confirming)
 		return;
@@ -266,8 +262,7 @@ shared_severity(const struct shared *shared)
 {
 	if (shared->phase == SHARED_WAITING || shared->phase == SHARED_FAILED)
 		return DROVER_SEVERITY_CRITICAL;
-	return shared->starved ? DROVER_SEVERITY_MAJOR :
-	    DROVER_SEVERITY_INFO;
+	return shared->starved ? DROVER_SEVERITY_MAJOR : DROVER_SEVERITY_INFO;
 }
 
 static void

@@ -209,8 +209,7 @@ void	shared_commit(struct shared *shared);
 /* Return the severity of an unavailable or read-only shared state. */
 enum drover_severity shared_severity(const struct shared *shared);
 /* Return audit row i, where 0 is the newest, or NULL past the last. */
-const struct row_audit *shared_audit(const struct shared *shared,
-	    uint64_t i);
+const struct row_audit *shared_audit(const struct shared *shared, uint64_t i);
 
 typedef void	shared_done(void *context, const struct rules_result *result);
 

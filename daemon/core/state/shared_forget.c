@@ -27,8 +27,7 @@ shared_forget(struct shared *shared, const char *why)
 		error = file_set_aside_database(path, "former", aside);
 	mark_path(shared, "cluster", path);
 	if (error == 0)
-		error = consensus_set_aside(path, "former", log,
-		    &complaint);
+		error = consensus_set_aside(path, "former", log, &complaint);
 	if (error != 0) {
 		log_warnx("cannot set aside the local state and log: %s",
 		    complaint.text[0] != '\0' ? complaint.text :

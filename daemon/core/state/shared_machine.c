@@ -129,8 +129,7 @@ static void
 report_drain_end(struct shared *shared, const struct entry *entry,
     const struct row_audit *row)
 {
-	const struct entry_fact *left = entry_fact(entry, FACT_IN_FLIGHT,
-	    NULL);
+	const struct entry_fact *left = entry_fact(entry, FACT_IN_FLIGHT, NULL);
 
 	if (entry_number(entry, ARGUMENT_END, 0) == DRAIN_DONE)
 		event_emit(shared->applied_sink, EVENT_NODE_DRAINED,
@@ -534,8 +533,7 @@ int
 shared_load(struct shared *shared)
 {
 	struct cluster_state *model = model_new();
-	int error = model == NULL ? -ENOMEM :
-	    state_load(shared->state, model);
+	int error = model == NULL ? -ENOMEM : state_load(shared->state, model);
 
 	if (error == 0)
 		error = load_audit(shared);

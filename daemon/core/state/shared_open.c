@@ -47,8 +47,7 @@ static void	retry_open(uv_timer_t *timer);
 static void
 report_unavailable(struct shared *shared, enum reply why, const char *detail)
 {
-	bool news = shared->why != why ||
-	    strcmp(shared->detail, detail) != 0;
+	bool news = shared->why != why || strcmp(shared->detail, detail) != 0;
 
 	shared->why = why;
 	str_copy(shared->detail, sizeof(shared->detail), detail);
@@ -295,8 +294,7 @@ set_log_aside(struct shared *shared, const char *why)
 	int error;
 
 	mark_path(shared, "cluster", directory);
-	error = consensus_set_aside(directory, "damaged", aside,
-	    &complaint);
+	error = consensus_set_aside(directory, "damaged", aside, &complaint);
 	if (error == 0)
 		error = mark_set(shared, MARK_INCOMPLETE);
 	if (error == 0)
@@ -330,8 +328,7 @@ abandon_replica(struct shared *shared, const char *why)
 	    "local log abandoned, will resync: %.45s", why);
 	state_close(shared->state);
 	shared->state = NULL;
-	if (shared_forget(shared, why) != 0 ||
-	    mark_set(shared, MARK_SEAT) != 0)
+	if (shared_forget(shared, why) != 0 || mark_set(shared, MARK_SEAT) != 0)
 		fail_permanently(shared, REPLY_STATE_DAMAGED, why);
 	else {
 		/* The old epoch does not apply to an empty log. */

@@ -130,8 +130,7 @@ static void
 fill_log(struct drover_member_row *row, const struct shared *shared)
 {
 	const struct model_meta *meta = model_meta(shared->model);
-	const struct row_node *node = model_node(shared->model,
-	    shared->node);
+	const struct row_node *node = model_node(shared->model, shared->node);
 	const struct row_cluster *cluster = model_cluster(shared->model);
 	struct consensus_status status;
 
@@ -281,8 +280,7 @@ set_prediction_row(struct table_image *image, const char *key,
 	row.probability = (double)prediction->probability_ppm / 10000;
 	row.latest = (double)prediction->latest_ppm / 10000;
 	row.made = MS_TO_NS(prediction->made_wall_ms);
-	row.due = MS_TO_NS(prediction->made_wall_ms +
-	    prediction->horizon_ms);
+	row.due = MS_TO_NS(prediction->made_wall_ms + prediction->horizon_ms);
 	row.settled = MS_TO_NS(prediction->settled_wall_ms);
 	if (shown == NULL)
 		fill_forecast(&row, prediction->text, row.made);

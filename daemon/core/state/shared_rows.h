@@ -17,8 +17,7 @@ struct drover_node_row;
  * role, the time and reason of the last state change, the severity of its
  * faults, and its drain.  The state of a drained node is changed to DRAIN.
  */
-void	row_of_drain(struct drover_node_row *row,
-	    const struct shared *shared);
+void	row_of_drain(struct drover_node_row *row, const struct shared *shared);
 /* Fill in the quarantine and the limit that plans have imposed on a backend. */
 void	row_of_curb(struct drover_backend_row *row,
 	    const struct shared *shared);

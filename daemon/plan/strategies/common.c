@@ -76,8 +76,7 @@ strategy_add_undo(struct planner_plan *plan, enum operation_number operation,
 	size_t n = strategy_add_step(plan, STEP_PHASE_RESTORE, operation,
 	    done.node, done.target);
 
-	memcpy(plan->steps[n].argument, done.argument,
-	    sizeof(done.argument));
+	memcpy(plan->steps[n].argument, done.argument, sizeof(done.argument));
 	plan->steps[n].undo_of = (int64_t)of + 1;
 	plan->steps[n].after = 0;
 }

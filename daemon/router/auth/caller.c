@@ -206,8 +206,7 @@ callers_poll(struct callers *callers, char why[256])
 }
 
 int
-callers_make(struct callers **made, const struct config *config,
-    char why[256])
+callers_make(struct callers **made, const struct config *config, char why[256])
 {
 	struct callers *callers = calloc(1, sizeof(*callers));
 
@@ -426,8 +425,7 @@ admit_token(struct callers *callers, const struct auth_settings *settings,
 static bool
 is_token(const struct credential *credential)
 {
-	const char *first = memchr(credential->text, '.',
-	    credential->length);
+	const char *first = memchr(credential->text, '.', credential->length);
 
 	return first != NULL && memchr(first + 1, '.', credential->length -
 	    (size_t)(first + 1 - credential->text)) != NULL;
@@ -480,8 +478,7 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 	if (credential.length > sizeof(CALLER_KEY_PREFIX) - 1 &&
 	    memcmp(credential.text, CALLER_KEY_PREFIX,
 	    sizeof(CALLER_KEY_PREFIX) - 1) == 0)
-		(void)admit_key(callers, claim, &credential, now_ms,
-		    &refusal);
+		(void)admit_key(callers, claim, &credential, now_ms, &refusal);
 	else if (settings->tokens != NULL && is_token(&credential))
 		(void)admit_token(callers, settings, claim, &credential,
 		    now_ms, &refusal);

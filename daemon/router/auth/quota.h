@@ -83,8 +83,7 @@ bool	grant_admit(struct grants *grants, struct grant *grant,
 /* Like grant_admit(), for a request that a peer has already charged. */
 bool	grant_hold(struct grant *grant, int64_t now_ns,
 	    struct grant_refusal *refusal);
-void	grant_release(struct grant *grant, unsigned int tokens,
-	    int64_t now_ms);
+void	grant_release(struct grant *grant, unsigned int tokens, int64_t now_ms);
 
 /* Check whether a digest is that of an old secret whose overlap has ended. */
 bool	grant_is_replaced(const struct grant *grant,

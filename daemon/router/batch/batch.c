@@ -203,8 +203,7 @@ on_part_end(struct request *request)
 		parent = batch->request;
 		parent->prompt_tokens += request->prompt_tokens;
 		if (parent->ticket.attempts < request->ticket.attempts)
-			parent->ticket.attempts =
-			    request->ticket.attempts;
+			parent->ticket.attempts = request->ticket.attempts;
 		if (part->status >= 400)
 			fail_part(part, part->status, NULL);
 		else if (request->state != DROVER_REQUEST_STATE_DONE)

@@ -19,8 +19,7 @@ struct router;
  * tables.
  */
 void	cache_configure(struct router *router);
-void	cache_set_models(struct router *router,
-	    const struct core_image *image);
+void	cache_set_models(struct router *router, const struct core_image *image);
 
 /* The handler of PHASE_CACHE.  It does nothing if it runs a second time. */
 enum request_phase cache_respond(struct request *request);

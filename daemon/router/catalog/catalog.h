@@ -67,8 +67,7 @@ struct catalog_rows {
 /* Return the API of a server: SCHEDULE_OLLAMA or SCHEDULE_LLAMA_SERVER. */
 unsigned int catalog_kind(enum drover_backend_kind kind);
 /* Fill a zeroed catalog.  On -ENOMEM the catalog is left empty. */
-int	catalog_build(struct catalog *catalog,
-	    const struct catalog_rows *rows);
+int	catalog_build(struct catalog *catalog, const struct catalog_rows *rows);
 int	catalog_copy(struct catalog *catalog, const struct catalog *from);
 /* Restrict the placement of new models to the backends of one node. */
 void	catalog_restrict(struct catalog *catalog, const char *node);

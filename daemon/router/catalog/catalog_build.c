@@ -56,8 +56,7 @@ compare_targets(const struct backend_ref *target, const char *node,
 
 /* Return the index of the first backend that does not sort before this one. */
 static size_t
-find_first(const struct catalog *catalog, const char *node,
-    const char *backend)
+find_first(const struct catalog *catalog, const char *node, const char *backend)
 {
 	size_t low = 0, high = catalog->backend_count, middle;
 
@@ -150,8 +149,7 @@ add_model_row(struct catalog *catalog, const struct drover_model_row *row)
 	struct catalog_model model = { .memory_only = isnan(row->size) &&
 	    row->state == DROVER_MODEL_STATE_LOADED, .alias = row->alias };
 
-	return add_model(catalog, &model, row->name, row->node,
-	    row->backend);
+	return add_model(catalog, &model, row->name, row->node, row->backend);
 }
 
 static int
@@ -163,8 +161,7 @@ add_transfer_row(struct catalog *catalog, const struct drover_transfer_row *row)
 	model.receiving = row->size > 0;
 	if (row->state != DROVER_TRANSFER_STATE_RUNNING)
 		return 0;
-	return add_model(catalog, &model, row->model,
-	    row->node, row->backend);
+	return add_model(catalog, &model, row->model, row->node, row->backend);
 }
 
 static int

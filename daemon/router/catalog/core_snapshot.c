@@ -29,13 +29,11 @@ static const struct {
 static struct table_rows *
 rows_of(struct core_image *image, size_t i)
 {
-	return (struct table_rows *)(void *)((char *)image +
-	    wanted[i].offset);
+	return (struct table_rows *)(void *)((char *)image + wanted[i].offset);
 }
 
 int
-core_image_bind(struct core_image *image,
-    const struct drover_segment *segment)
+core_image_bind(struct core_image *image, const struct drover_segment *segment)
 {
 	int error = 0;
 	size_t i;

@@ -67,8 +67,7 @@ body_bytes_max(const struct client *client)
 }
 
 static void
-on_refuse(struct httpd_connection *http,
-    const struct http_refusal *refusal)
+on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 {
 	struct client *client = (struct client *)http;
 	struct request *request = client->request;
@@ -147,8 +146,7 @@ grow_body(struct request *request, size_t count)
 	size_t room = request->body_room == 0 ? BODY_FIRST : request->body_room;
 	size_t needed = request->body_bytes + count + 1, more;
 	size_t whole = request->client->http.framing.body_bytes + 1;
-	char *grown = request->body_room == 0 ? NULL :
-	    (char *)request->body;
+	char *grown = request->body_room == 0 ? NULL : (char *)request->body;
 
 	while (room < needed)
 		room *= 2;

@@ -123,8 +123,7 @@ on_due(uv_timer_t *timer)
 static void
 arm_timer(struct worker *worker, int64_t wake_ms, int64_t now_ms)
 {
-	uint64_t delay_ms = wake_ms > now_ms ? (uint64_t)(wake_ms - now_ms) :
-	    0;
+	uint64_t delay_ms = wake_ms > now_ms ? (uint64_t)(wake_ms - now_ms) : 0;
 
 	if (wake_ms == INT64_MAX || (uv_is_active((uv_handle_t *)&worker->due)
 	    && uv_timer_get_due_in(&worker->due) <= delay_ms))
@@ -259,8 +258,7 @@ dispatch_is_nonmember(struct dispatch *dispatch, const char *name)
 	for (i = 0; i < dispatch->node_count; i++) {
 		node = &dispatch->nodes[i];
 		keyed = keyed || node->key[0] != '\0';
-		plain = plain || (node->plain &&
-		    strcmp(node->name, name) == 0);
+		plain = plain || (node->plain && strcmp(node->name, name) == 0);
 	}
 	uv_mutex_unlock(&dispatch->mutex);
 	return plain && keyed;

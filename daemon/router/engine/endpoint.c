@@ -80,8 +80,7 @@ endpoint_dialect(const char *path)
 }
 
 const char *
-endpoint_part(const struct request *request, unsigned int i,
-    size_t *length)
+endpoint_part(const struct request *request, unsigned int i, size_t *length)
 {
 	const char *pattern = request->endpoint->path;
 	const char *path = request->path;

@@ -334,8 +334,7 @@ end_state(const struct request *request, bool client_left)
 {
 	if (client_left)
 		return DROVER_REQUEST_STATE_CANCELLED;
-	if (request->status >= 500 &&
-	    request->ticket.attempts > 0)
+	if (request->status >= 500 && request->ticket.attempts > 0)
 		return DROVER_REQUEST_STATE_FAILED;
 	return request->status >= 400 ? DROVER_REQUEST_STATE_REFUSED :
 	    DROVER_REQUEST_STATE_DONE;

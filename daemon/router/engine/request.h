@@ -216,8 +216,7 @@ struct request {
 };
 
 /* Return a request header, or "" if it is absent.  Use a lower-case name. */
-const char *request_header(const struct request *request,
-	    const char *name);
+const char *request_header(const struct request *request, const char *name);
 
 /*
  * Create a request, and copy its head to request->text for http_request_read().
@@ -249,8 +248,7 @@ void	request_leave(struct request *request);
 /*
  * Like httpd_respond().  reply->lines is NULL unless a backend sent the head.
  */
-int	request_reply(struct request *request,
-	    const struct httpd_reply *reply);
+int	request_reply(struct request *request, const struct httpd_reply *reply);
 
 /*
  * Copy a response's content type, which may be in its header lines, or "" if

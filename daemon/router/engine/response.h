@@ -21,8 +21,7 @@ void	response_text(struct request *request, const char *type, char *text);
 json_t	*response_error_object(const struct request *request, int status,
 	    const char *why);
 /* Send a one-line error message in the format of the request's API. */
-void	response_error(struct request *request, int status,
-	    const char *why);
+void	response_error(struct request *request, int status, const char *why);
 
 /* Send 404, or 405 if the list of supported methods is not empty. */
 void	response_no_endpoint(struct request *request, const char *methods);

@@ -168,8 +168,7 @@ shared_state_only_model(struct shared_state *shared, unsigned int kinds,
 bool
 shared_state_accepts_any_name(const struct shared_state *shared)
 {
-	return atomic_load_explicit(&shared->any_name,
-	    memory_order_relaxed);
+	return atomic_load_explicit(&shared->any_name, memory_order_relaxed);
 }
 
 char *

@@ -26,8 +26,7 @@ send_result(struct request *request, struct thread_job *job)
 		response_add_header(request, "Cache-Control", "no-cache");
 	}
 	response_add_header(request, "X-Content-Type-Options", "nosniff");
-	response_send(request, job->status, job->type, job->body,
-	    job->length);
+	response_send(request, job->status, job->type, job->body, job->length);
 	job->body = NULL;
 }
 

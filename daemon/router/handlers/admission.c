@@ -44,8 +44,7 @@ admit(struct request *request)
 
 /* Handle the core's response to GET /api/v1/version. */
 static void
-on_account(struct request *request, int status, const char *body,
-    size_t length)
+on_account(struct request *request, int status, const char *body, size_t length)
 {
 	int role = core_caller(status, body, length, request->caller.name);
 

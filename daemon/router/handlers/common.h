@@ -50,8 +50,7 @@ void	handle_unload(struct request *request);
  * Copy the catalog for a request that modifies models.  A caller without a key
  * cannot place models on other nodes.
  */
-void	handle_catalog(const struct request *request,
-	    struct catalog *catalog);
+void	handle_catalog(const struct request *request, struct catalog *catalog);
 /*
  * Check that the caller may manage models on a node.  Rejects the request if
  * not.

@@ -72,8 +72,7 @@ set_affinity(struct request *request,
     const struct request_fields *fields, struct ticket *ticket)
 {
 	const char *header = request_header(request, "x-session-id");
-	const struct config_route_entry *entry =
-	    request_route(request);
+	const struct config_route_entry *entry = request_route(request);
 	int affinity = entry == NULL ? CONFIG_AFFINITY_PREFIX :
 	    (int)entry->affinity;
 	uint64_t session = header[0] != '\0' ?
@@ -149,8 +148,7 @@ native_kinds(const struct request *request)
 
 /* Check whether the client wants a stream. Only Ollama streams by default. */
 static bool
-wants_stream(struct request *request,
-    const struct request_fields *fields)
+wants_stream(struct request *request, const struct request_fields *fields)
 {
 	if (request->kind == KIND_EMBED)
 		return false;
@@ -163,8 +161,7 @@ wants_stream(struct request *request,
  * with tools, since Ollama sends nothing while it generates a tool call.
  */
 static bool
-is_buffered(struct request *request,
-    const struct request_fields *fields)
+is_buffered(struct request *request, const struct request_fields *fields)
 {
 	return !wants_stream(request, fields) || fields->has_tools;
 }

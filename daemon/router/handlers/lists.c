@@ -341,8 +341,7 @@ static void
 gather_list(struct request *request, enum merge_list list)
 {
 	struct shared_state *shared = request->worker->router->shared;
-	char *text = shared_state_list(shared, list,
-	    clock_ms(CLOCK_MONOTONIC));
+	char *text = shared_state_list(shared, list, clock_ms(CLOCK_MONOTONIC));
 	struct gather *gather;
 	struct catalog catalog = { 0 };
 	int error = -ENOMEM;

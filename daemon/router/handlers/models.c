@@ -422,8 +422,7 @@ send_to_all(struct model_change *change,
     const struct subrequest_options *query, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct subrequest_options *queries = calloc(count,
-	    sizeof(*queries));
+	struct subrequest_options *queries = calloc(count, sizeof(*queries));
 	size_t i, k = 0;
 
 	for (i = 0; queries != NULL && i < catalog->backend_count; i++)

@@ -18,8 +18,7 @@
 static bool
 is_encoded(const struct request *request)
 {
-	const char *encoding = request_header(request,
-	    "content-encoding");
+	const char *encoding = request_header(request, "content-encoding");
 
 	return http_has_body(&request->client->http.framing) &&
 	    encoding[0] != '\0' &&

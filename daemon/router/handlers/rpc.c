@@ -122,8 +122,7 @@ on_head_data(struct request *request, const char *bytes, size_t length)
 static void
 on_server_sent(struct stream *server)
 {
-	httpd_hold_body(&((struct rpc *)server)->request->client->http,
-	    false);
+	httpd_hold_body(&((struct rpc *)server)->request->client->http, false);
 }
 
 static const struct stream_events server_events = {

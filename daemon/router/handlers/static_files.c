@@ -116,8 +116,7 @@ load_file(struct thread_job *job)
 		job->status = 304;
 		job->type = "";
 	} else
-		job->status = read_file(job, file,
-		    (size_t)status.st_size);
+		job->status = read_file(job, file, (size_t)status.st_size);
 	close(file);
 }
 

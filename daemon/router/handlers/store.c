@@ -534,8 +534,7 @@ handle_store(struct request *request)
 }
 
 static void
-add_follower(struct request *request, struct spool *spool,
-    const char *model)
+add_follower(struct request *request, struct spool *spool, const char *model)
 {
 	const char *node = request->client->node->node;
 	size_t length;

@@ -176,8 +176,7 @@ on_read(wslay_event_context_ptr frames, uint8_t *buffer, size_t room,
     int flags, void *context)
 {
 	struct websocket *socket = context;
-	size_t count = socket->input_bytes < room ? socket->input_bytes :
-	    room;
+	size_t count = socket->input_bytes < room ? socket->input_bytes : room;
 
 	(void)flags;
 	if (count == 0) {
@@ -329,8 +328,7 @@ add_accept(struct request *request)
 	int length = snprintf(joined, sizeof(joined), "%s%s",
 	    request_header(request, "sec-websocket-key"), magic);
 
-	(void)EVP_Digest(joined, (size_t)length, sum, &bytes, EVP_sha1(),
-	    NULL);
+	(void)EVP_Digest(joined, (size_t)length, sum, &bytes, EVP_sha1(), NULL);
 	(void)EVP_EncodeBlock(text, sum, (int)bytes);
 	response_add_header(request, "Sec-WebSocket-Accept", (char *)text);
 }
@@ -340,8 +338,7 @@ add_accept(struct request *request)
  * subscribe.
  */
 static void
-on_caller(struct request *request, int status, const char *body,
-    size_t length)
+on_caller(struct request *request, int status, const char *body, size_t length)
 {
 	int role = core_caller(status, body, length, request->caller.name);
 	struct websocket *socket;

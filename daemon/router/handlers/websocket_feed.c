@@ -103,8 +103,7 @@ skip_to(struct topic_scan *scan, uint32_t slot)
 	for (; scan->next < slot; scan->next++) {
 		if (scan->next >= scan->before)
 			continue;
-		scan->removed |=
-		    scan->table->rows[scan->next].generation != 0;
+		scan->removed |= scan->table->rows[scan->next].generation != 0;
 		scan->table->rows[scan->next].generation = 0;
 	}
 }

@@ -171,8 +171,7 @@ hash_members(struct json_part object, bool options)
 uint64_t
 fingerprint_of(const char *path, const char *body, size_t length)
 {
-	uint64_t hash = hash_bytes(0, (struct json_part){ path,
-	    strlen(path) });
+	uint64_t hash = hash_bytes(0, (struct json_part){ path, strlen(path) });
 
 	return hash_mix(hash ^ hash_members((struct json_part){ body,
 	    length }, false)) | 1;

@@ -48,8 +48,7 @@ struct prefix {
 static void
 prefix_add(struct prefix *prefix, struct json_part part)
 {
-	size_t length = part.length < prefix->left ? part.length :
-	    prefix->left;
+	size_t length = part.length < prefix->left ? part.length : prefix->left;
 
 	if (json_part_none(part) || length == 0)
 		return;
@@ -273,8 +272,7 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 	fields->prompt_tokens = text_bytes / 4 < UINT32_MAX ?
 	    (uint32_t)(text_bytes / 4) : UINT32_MAX;
 	fields->has_stream = !json_part_none(values[STREAM]);
-	fields->streams = fields->has_stream &&
-	    values[STREAM].at[0] == 't';
+	fields->streams = fields->has_stream && values[STREAM].at[0] == 't';
 	fields->has_tools = !is_empty(values[TOOLS]);
 	fields->has_images =
 	    json_part_has_elements(json_index_get(index, "images")) ||

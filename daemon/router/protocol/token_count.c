@@ -101,8 +101,7 @@ count_of(uint64_t number)
 
 /* Return the first nonzero number in a range. */
 static uint32_t
-first_of(const uint64_t numbers[NUMBERS], enum number first,
-    enum number last)
+first_of(const uint64_t numbers[NUMBERS], enum number first, enum number last)
 {
 	while (first < last && numbers[first] == 0)
 		first++;

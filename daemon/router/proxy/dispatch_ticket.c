@@ -173,8 +173,7 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 }
 
 enum ticket_state
-dispatch_end(struct forward *forward, enum ticket_outcome outcome,
-    bool again)
+dispatch_end(struct forward *forward, enum ticket_outcome outcome, bool again)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	unsigned int tokens = forward_token_count(forward);

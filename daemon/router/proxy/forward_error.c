@@ -125,6 +125,5 @@ dispatch_repeat_error(struct forward *forward)
 	(void)schedule_load_error(dispatch->schedule, forward->ticket, &error,
 	    dispatch_now_ms());
 	uv_mutex_unlock(&dispatch->mutex);
-	response_error(forward->request, error.status,
-	    error.message);
+	response_error(forward->request, error.status, error.message);
 }

@@ -324,8 +324,7 @@ forward_peer(struct request *request)
 	    request_header(request, "drover-key"));
 	if (backend[0] == '\0' ||
 	    strcmp(node, request->worker->router->node) != 0) {
-		response_error(request, 421,
-		    "the request is for another node");
+		response_error(request, 421, "the request is for another node");
 		return PHASE_DONE;
 	}
 	ticket->class = class_find(request_header(request, "drover-class"));
@@ -339,8 +338,7 @@ forward_peer(struct request *request)
 		    "drover-streams")[0] == '\0';
 		ticket->pin_node = node;
 		ticket->pin_backend = backend;
-		ticket->deadline_ms = dispatch_now_ms() +
-		    FORWARD_PEER_WAIT_MS;
+		ticket->deadline_ms = dispatch_now_ms() + FORWARD_PEER_WAIT_MS;
 		return PHASE_SCHEDULE;
 	}
 	str_copy(target.node, sizeof(target.node), node);

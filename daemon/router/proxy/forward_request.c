@@ -64,8 +64,7 @@ add_peer_headers(const struct request *request, struct buf *lines,
 	buf_header(lines, "Drover-Node", upstream->node);
 	buf_header(lines, "Drover-Backend", upstream->backend);
 	buf_header(lines, "Drover-Key", request->caller.name);
-	buf_header(lines, "Drover-Class",
-	    class_words[request->ticket.class]);
+	buf_header(lines, "Drover-Class", class_words[request->ticket.class]);
 	if (request->ticket.model == NULL) {
 		credentials_forward(request, lines, upstream);
 		return;

@@ -184,8 +184,7 @@ record_fingerprint(struct forward *forward)
 	const struct request *request = forward->request;
 	struct ticket *ticket = forward->ticket;
 
-	if (forward->direct || ticket->shape != 0 ||
-	    request->body_bytes == 0)
+	if (forward->direct || ticket->shape != 0 || request->body_bytes == 0)
 		return;
 	ticket->shape = fingerprint_of(request->path, request->body,
 	    request->body_bytes);
@@ -565,8 +564,7 @@ report_outcome(struct forward *forward)
 	if (forward->status >= 400)
 		outcome = TICKET_NEUTRAL;
 	else if (forward->framed && request->kind != KIND_PASS)
-		outcome = outcome_of_stream(forward->tail,
-		    forward->tail_bytes);
+		outcome = outcome_of_stream(forward->tail, forward->tail_bytes);
 	(void)dispatch_end(forward, outcome, false);
 	request->cacheable = outcome == TICKET_DONE && !forward->abroad &&
 	    forward->ticket->resumed == 0;

@@ -95,8 +95,7 @@ finish_job(struct request *request, const struct translate_job *job)
 	request->translation = job->translation;
 	if (job->text != NULL)
 		request->target = job->target;
-	phase_run(request,
-	    attach_forward(request, job->text, job->why));
+	phase_run(request, attach_forward(request, job->text, job->why));
 }
 
 static void

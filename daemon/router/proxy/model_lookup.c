@@ -183,8 +183,7 @@ model_lookup_start(struct request *request,
 	lookup->found = found;
 	lookup->missing = missing;
 	lookup->body = body_for(request->model);
-	count = lookup->body == NULL ? 0 :
-	    build_queries(lookup, queries);
+	count = lookup->body == NULL ? 0 : build_queries(lookup, queries);
 	if (count > 0)
 		lookup->fanout = fanout_start(request->worker, queries,
 		    count, TIMEOUT_MS, on_responses, lookup);

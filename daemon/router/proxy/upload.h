@@ -16,13 +16,11 @@ struct buf;
 struct request;
 
 /* Add Content-Length or Transfer-Encoding to the head for the backend. */
-void	upload_add_framing(const struct request *request,
-	    struct buf *lines);
+void	upload_add_framing(const struct request *request, struct buf *lines);
 /* The callback for upstream_options.more, whose context is the forward. */
 void	upload_more(void *context);
 /* Handle the body and request events of struct httpd_events. */
-bool	upload_part(struct request *request, const char *bytes,
-	    size_t length);
+bool	upload_part(struct request *request, const char *bytes, size_t length);
 void	upload_end(struct request *request);
 
 #endif

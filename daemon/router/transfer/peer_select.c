@@ -121,8 +121,7 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 }
 
 void
-peer_select_mark(struct source_peers *peers,
-    const struct catalog *catalog)
+peer_select_mark(struct source_peers *peers, const struct catalog *catalog)
 {
 	size_t i, k;
 

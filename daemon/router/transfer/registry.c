@@ -365,8 +365,7 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 
 /* Parse and handle a request head. No supported request has a body. */
 static void
-on_request_head(struct httpd_connection *http, const char *bytes,
-    size_t length)
+on_request_head(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	struct puller *puller = (struct puller *)http;
 	struct http_refusal refusal = { 405, "method not allowed" };
@@ -426,8 +425,7 @@ static void
 on_connection(uv_stream_t *listener, int status)
 {
 	struct registry *registry = (struct registry *)listener;
-	struct puller *puller = status == 0 ? calloc(1, sizeof(*puller)) :
-	    NULL;
+	struct puller *puller = status == 0 ? calloc(1, sizeof(*puller)) : NULL;
 
 	if (puller == NULL)
 		return;

@@ -36,7 +36,6 @@ void	registry_stop(struct registry *registry);
 const char *registry_name(const struct registry *registry);
 
 /* Append the query string for a peer's /api/v1/store endpoints. */
-void	registry_add_model(struct buf *lines,
-	    const struct source_peer *peer);
+void	registry_add_model(struct buf *lines, const struct source_peer *peer);
 
 #endif

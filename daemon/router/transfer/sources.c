@@ -158,8 +158,7 @@ accept_slot(struct source_search *search,
 		search->manifest_bytes = response->body_bytes;
 	}
 	search->peers.all[search->peers.count++] = *search->peer;
-	search->peers.coming = search->asked >
-	    search->holders.whole_count;
+	search->peers.coming = search->asked > search->holders.whole_count;
 }
 
 static void

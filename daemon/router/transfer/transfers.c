@@ -64,8 +64,7 @@ drop_old(struct transfers *transfers, int64_t now_ns)
 
 	while (i < transfers->count) {
 		row = &transfers->transfers[i].row;
-		if (row->ended != 0 && now_ns - row->ended >=
-		    TRANSFERS_KEPT_NS)
+		if (row->ended != 0 && now_ns - row->ended >= TRANSFERS_KEPT_NS)
 			remove_transfer(transfers, i);
 		else
 			i++;

@@ -102,8 +102,7 @@ parse_tool_call(struct chat_response *response, const json_t *part)
 {
 	const json_t *function = json_object_get(part, "function");
 	const json_t *arguments = json_object_get(function, "arguments");
-	const char *name = json_string_value(json_object_get(function,
-	    "name"));
+	const char *name = json_string_value(json_object_get(function, "name"));
 	const char *id = json_string_value(json_object_get(part, "id"));
 	json_int_t index = json_integer_value(json_object_get(part, "index"));
 

@@ -252,8 +252,7 @@ add_output(const struct translation *translation, json_t *object,
 		json_object_set_new(to, "tool_calls", calls);
 	json_object_set_new(object, "done", json_boolean(reason != NULL));
 	if (reason != NULL)
-		json_object_set_new(object, "done_reason",
-		    json_string(reason));
+		json_object_set_new(object, "done_reason", json_string(reason));
 	if (json_array_size(translation->logprobs) > 0) {
 		json_object_set_new(object, "logprobs",
 		    json_copy(translation->logprobs));
@@ -267,8 +266,7 @@ handle_text(struct translation *translation, json_t *text, json_t *thinking)
 {
 	json_t *object;
 
-	if (json_string_length(text) == 0 &&
-	    json_string_length(thinking) == 0)
+	if (json_string_length(text) == 0 && json_string_length(thinking) == 0)
 		return;
 	if (translation->streams) {
 		object = object_of(translation);

@@ -127,8 +127,7 @@ translate_record_stats(struct response_stats *stats, const json_t *event)
 static void
 add_time(json_t *object, const char *name, double ms)
 {
-	json_object_set_new(object, name, json_integer((json_int_t)(ms *
-	    1e6)));
+	json_object_set_new(object, name, json_integer((json_int_t)(ms * 1e6)));
 }
 
 /* Clients divide by the durations, so unknown ones are omitted. */

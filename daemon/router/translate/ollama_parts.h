@@ -28,7 +28,6 @@ struct response_stats {
 /* Record the statistics in an event, if it has any. */
 void	translate_record_stats(struct response_stats *stats,
 	    const json_t *event);
-void	translate_add_stats(json_t *object,
-	    const struct response_stats *stats);
+void	translate_add_stats(json_t *object, const struct response_stats *stats);
 
 #endif

@@ -39,8 +39,7 @@ context_of(const json_t *entry, const json_t *props)
 	if (given == 0)
 		given = number_of(json_object_get(props,
 		    "default_generation_settings"), "n_ctx");
-	return given == 0 || (trained > 0 && trained < given) ? trained :
-	    given;
+	return given == 0 || (trained > 0 && trained < given) ? trained : given;
 }
 
 static void
@@ -54,8 +53,7 @@ static json_t *
 info_of(const json_t *entry, const json_t *props)
 {
 	const json_t *meta = json_object_get(entry, "meta");
-	json_t *info = json_pack("{s:s}", "general.architecture",
-	    ARCHITECTURE);
+	json_t *info = json_pack("{s:s}", "general.architecture", ARCHITECTURE);
 
 	add_number(info, "general.parameter_count", number_of(meta,
 	    "n_params"));

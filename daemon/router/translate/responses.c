@@ -92,8 +92,7 @@ response_of(const struct responses *responses, const char *status)
 }
 
 static void
-emit_response(struct responses *responses, const char *type,
-    const char *status)
+emit_response(struct responses *responses, const char *type, const char *status)
 {
 	emit_event(responses, type, json_pack("{s:o}", "response",
 	    response_of(responses, status)));
@@ -114,8 +113,7 @@ text_of(const struct responses *responses)
 {
 	const struct json_writer *text = &responses->parser.text;
 
-	return json_stringn(text->length == 0 ? "" : text->bytes,
-	    text->length);
+	return json_stringn(text->length == 0 ? "" : text->bytes, text->length);
 }
 
 /* Return a custom tool's input, which the model may not wrap in an object. */

@@ -76,8 +76,7 @@ on_gone(struct request *request)
 static void
 on_timeout(uv_timer_t *timer)
 {
-	fail_request((struct call *)timer, 504,
-	    "the core is not responding");
+	fail_request((struct call *)timer, 504, "the core is not responding");
 }
 
 /* Pass on a header line if it is one of the allowed headers. */
@@ -142,8 +141,7 @@ on_done(void *context)
 	/* The memory is freed later by the loop. */
 	stop_request(call);
 	if (call->callback != NULL) {
-		call->callback(request, call->status, body,
-		    call->body.length);
+		call->callback(request, call->status, body, call->body.length);
 		return;
 	}
 	call->body.text = NULL;

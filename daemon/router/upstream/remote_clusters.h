@@ -57,8 +57,7 @@ int	clusters_make(struct clusters **clusters);
  * Apply a new configuration, keeping the state of unchanged clusters.  On
  * -ENOMEM nothing changes.
  */
-int	clusters_change(struct clusters *clusters,
-	    const struct config *config);
+int	clusters_change(struct clusters *clusters, const struct config *config);
 /* Check whether anything has changed since the last call. */
 bool	clusters_changed(struct clusters *clusters);
 /* Take a snapshot, for clusters_view_free().  On -ENOMEM it is empty. */

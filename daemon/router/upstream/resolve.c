@@ -12,8 +12,7 @@
 
 /* Add the first address of a family, if there is one. */
 static void
-add_address(struct upstream *upstream, const struct addrinfo *found,
-    int family)
+add_address(struct upstream *upstream, const struct addrinfo *found, int family)
 {
 	while (found != NULL && found->ai_family != family)
 		found = found->ai_next;

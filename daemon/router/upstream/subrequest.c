@@ -160,8 +160,7 @@ send_subrequest(struct subrequest *subrequest,
 		buf_header(&lines, "Drover-Node", upstream.node);
 		buf_header(&lines, "Drover-Backend", upstream.backend);
 		if (query->request != NULL)
-			credentials_forward(query->request, &lines,
-			    &upstream);
+			credentials_forward(query->request, &lines, &upstream);
 	}
 	subrequest->outgoing = lines.failed ? NULL : upstream_start(worker,
 	    &options, &upstream_events, subrequest);

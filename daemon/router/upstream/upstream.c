@@ -228,8 +228,7 @@ connection_send(struct connection *connection)
 }
 
 static bool
-is_expected_peer(const struct upstream_request *outgoing,
-    const struct tls *tls)
+is_expected_peer(const struct upstream_request *outgoing, const struct tls *tls)
 {
 	struct tls_peer peer;
 
@@ -261,8 +260,7 @@ on_ready(struct stream *stream)
 
 static void	connection_begin(struct upstream_request *outgoing,
 		    struct connection *connection);
-static struct connection *connection_new(
-		    struct upstream_request *outgoing);
+static struct connection *connection_new(struct upstream_request *outgoing);
 
 /*
  * Check whether a reused connection failed because the server closed it just as
@@ -377,8 +375,7 @@ on_data(struct stream *stream, const char *bytes, size_t count)
 static void
 on_sent(struct stream *stream)
 {
-	const struct connection *connection =
-	    (const struct connection *)stream;
+	const struct connection *connection = (const struct connection *)stream;
 	const struct upstream_request *outgoing = connection->outgoing;
 
 	if (outgoing != NULL && outgoing->more != NULL)
