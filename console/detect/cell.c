@@ -45,7 +45,46 @@ separator_length(const char *at, char mark)
 	return bytes > 0 && strspn(at + bytes, DIGITS) == 3 ? bytes : 0;
 }
 
-bool
+/* Return the size of a unit in seconds, bytes and so on, or 0 if unknown. */
+static double
+unit_size(const char *unit)
+{
+	static const char bases[] = "% B b bit W Wh J V A Hz s C \xc2\xb0" "C "
+	    "\xc2\xb0" "F rpm RPM c p io ops req rd wr msg tok";
+	static const struct {
+		const char	*names;
+		double		 size;
+	} words[] = {
+		{ "min mins", 60 }, { "h hour hours", 3600 },
+		{ "d day days", 86400 }, { "week weeks", 7 * 86400 },
+		{ "Mil", 1e6 }, { "Bil", 1e9 }, { "Tri", 1e12 },
+	}, prefixes[] = {
+		{ "n", 1e-9 }, { "u \xc2\xb5 \xce\xbc", 1e-6 }, { "m", 1e-3 },
+		{ "k K", 1e3 }, { "M", 1e6 }, { "G", 1e9 }, { "T", 1e12 },
+		{ "P", 1e15 }, { "Ki", 0x1p10 }, { "Mi", 0x1p20 },
+		{ "Gi", 0x1p30 }, { "Ti", 0x1p40 }, { "Pi", 0x1p50 },
+	};
+	size_t length = strlen(unit) - (str_has_suffix(unit, "/s") ? 2 : 0);
+
+	if (length == 0 || str_lists_word(bases, unit, length))
+		return 1;
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+		if (str_lists_word(words[i].names, unit, length))
+			return words[i].size;
+	for (size_t n = 1; n <= MIN(length, 2); n++)
+		for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
+			size_t skip = n + (unit[n] == ' ');
+
+			/* "m" alone may mean minutes, metres or thousandths. */
+			if (str_lists_word(prefixes[i].names, unit, n) &&
+			    (skip >= length ? prefixes[i].size > 1 :
+			    str_lists_word(bases, unit + skip, length - skip)))
+				return prefixes[i].size;
+		}
+	return 0;
+}
+
+double
 cell_number(const char *text, char mark, double *value)
 {
 	char plain[NUMBER_BYTES], *end, shown = cell_mark(text);
@@ -72,15 +111,16 @@ cell_number(const char *text, char mark, double *value)
 	}
 	plain[length] = '\0';
 	*value = strtod(plain, &end);
-	return end != plain && *end == '\0' && isfinite(*value) &&
-	    (*text == '\0' || strcmp(text + (*text == ' '), "%") == 0);
+	return end != plain && *end == '\0' && isfinite(*value) ?
+	    unit_size(text + (*text == ' ')) : 0;
 }
 
 bool
 cell_unknown(const char *text)
 {
 	static const char *const words[] = { "", "-", "nan", "-nan", "na",
-	    "n/a", "#n/a", "null", "none", "u", "undefined" };
+	    "n/a", "#n/a", "null", "none", "u", "undefined", "inf", "+inf",
+	    "-inf", "[n/a]", "[not supported]" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
 		if (strcasecmp(text, words[i]) == 0)
@@ -93,7 +133,8 @@ cell_epoch(const char *text, int64_t *time_ms)
 {
 	double seconds;
 
-	if (!cell_number(text, '.', &seconds) || seconds < 0)
+	if (cell_number(text, '.', &seconds) == 0 || seconds < 0 ||
+	    isalpha((unsigned char)text[strlen(text) - 1]))
 		return false;
 	for (int unit = 0; unit < 3 && seconds >= 1e11; unit++)
 		seconds /= 1000;

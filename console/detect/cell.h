@@ -17,10 +17,12 @@ enum date_order {
  */
 char	cell_mark(const char *text);
 /*
- * Parse a number, which may have thousands separators, an exponent or a percent
- * sign. mark is the decimal mark to assume if the text is ambiguous.
+ * Parse a number, which may have thousands separators, an exponent or a unit.
+ * mark is the decimal mark to assume if the text is ambiguous.  Returns the
+ * size of the unit, such as 0.001 for "ms" and 1 for none, or 0 if the text is
+ * not a number.  The value is stored as written.
  */
-bool	cell_number(const char *text, char mark, double *value);
+double	cell_number(const char *text, char mark, double *value);
 /* Return true if the cell is empty or a placeholder such as "NaN" or "n/a". */
 bool	cell_unknown(const char *text);
 

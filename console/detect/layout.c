@@ -1,7 +1,9 @@
 #include "layout.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <math.h>
 #include <string.h>
 
@@ -29,7 +31,7 @@ is_number(const char *text)
 {
 	double value;
 
-	return cell_number(text, '.', &value);
+	return cell_number(text, '.', &value) > 0;
 }
 
 /* Choose the separator that yields the most valid numbers and dates. */
@@ -154,7 +156,7 @@ find_first_row(struct table_layout *layout, const char *wanted,
 static bool
 parse_serial_day(const char *text, double *day)
 {
-	return cell_number(text, '.', day) && *day >= SERIAL_1970 &&
+	return cell_number(text, '.', day) > 0 && *day >= SERIAL_1970 &&
 	    *day < SERIAL_MAX;
 }
 
@@ -238,6 +240,31 @@ detect_decimal_mark(const struct table_layout *layout,
 	return comma && place.separator == ';' ? ',' : '.';
 }
 
+/* Recognize output that is not a table, and return how to obtain one. */
+static const char *
+foreign_format(const char *text)
+{
+	static const struct {
+		const char	*start, *advice;
+	} formats[] = {
+		{ "Linux *(* CPU)*", "a sar report; export it with sadf -d" },
+		{ "#* gpu  *", "the output of nvidia-smi dmon; use nvidia-smi "
+		    "--query-gpu=timestamp,index,... --format=csv" },
+		{ "{__name__=*", "a dump of promtool; see drover-detect(1)" },
+		{ "* =>*@[[]*", "output of promtool; see drover-detect(1)" },
+		{ "# [HT][EY][LP][PE] *", "one scrape by Prometheus, not a "
+		    "history; see drover-detect(1)" },
+		{ "[{[]*\":*", "JSON; see drover-detect(1)" },
+	};
+	char start[512];
+
+	str_copy(start, sizeof(start), text);
+	for (size_t i = 0; i < ARRAY_SIZE(formats); i++)
+		if (fnmatch(formats[i].start, start, 0) == 0)
+			return formats[i].advice;
+	return NULL;
+}
+
 bool
 layout_find(struct table_layout *layout, const char *name, const char *text,
     const struct detect_options *options, struct csv_record *record)
@@ -247,7 +274,10 @@ layout_find(struct table_layout *layout, const char *name, const char *text,
 	layout->rows = (struct csv_place){ text, 0,
 	    detect_separator(text, record) };
 	if (!find_first_row(layout, options->time, record)) {
-		if (options->time != NULL)
+		if (foreign_format(text) != NULL)
+			input_error(name, 0, "expected CSV, but this is %s",
+			    foreign_format(text));
+		else if (options->time != NULL)
 			input_error(name, 0,
 			    "no column named \"%s\" contains timestamps",
 			    options->time);

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "readings.h"
 
 #include <errno.h>
@@ -7,19 +6,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "layout.h"
+#include "columns.h"
+#include "lib/hash.h"
+#include "lib/str.h"
+#include "lib/vec.h"
 
 /*
  * Sort the rows if time goes backwards in more than one of this many rows.
  * Rarer jumps are treated as clock adjustments.
  */
 #define DISORDER	20
+/* nvidia-smi writes the rows of one sample up to this far apart. */
+#define CLOSE_MS	250
 
 struct table_reader {
 	struct readings		*readings;
 	struct table_layout	 layout;
 	struct csv_record	 record;
-	size_t			 columns[USUAL_METRICS_MAX];
+	const struct detect_options *options;
+	struct table_column	 kinds[CSV_CELLS_MAX + 1];
+	size_t			 columns[CSV_CELLS_MAX + 1];	/* metrics */
+	uint64_t		 series[USUAL_METRICS_MAX];	/* hashes */
 	/* The number of non-numeric cells, and the line of the first. */
 	size_t			 texts, text_line;
 	char			 text[CSV_CELL_BYTES];
@@ -59,19 +66,6 @@ check_patterns(const struct table_reader *reader,
 	}
 }
 
-static bool
-has_numbers(struct table_reader *reader, size_t column)
-{
-	struct csv_place place = reader->layout.rows;
-	double value;
-
-	while (csv_next(&place, &reader->record))
-		if (cell_number(csv_cell(&reader->record, column),
-		    reader->layout.mark, &value))
-			return true;
-	return false;
-}
-
 /* Append the column number to a name that is empty or a duplicate. */
 static void
 column_name(const struct table_layout *layout, size_t column,
@@ -90,90 +84,145 @@ column_name(const struct table_layout *layout, size_t column,
 }
 
 static bool
-choose_metrics(struct table_reader *reader,
-    const struct detect_options *options)
+choose_metrics(struct table_reader *reader)
 {
 	const struct table_layout *layout = &reader->layout;
 	struct readings *readings = reader->readings;
-	char name[USUAL_NAME_MAX + 1];
+	char name[USUAL_NAME_MAX + 1], ignored[USUAL_NAME_MAX + 1];
+	size_t texts = 0;
 
+	columns_classify(reader->kinds, layout, &reader->record);
 	for (size_t column = 0; column < layout->columns; column++) {
-		size_t n = readings->metric_count;
+		struct table_column *kind = &reader->kinds[column];
 
 		column_name(layout, column, name);
-		/*
-		 * An unnamed column in a header is assumed to hold row numbers.
-		 */
+		/* An unnamed column in a header holds row numbers. */
 		if (column == layout->time ||
 		    (layout->split && column == layout->time + 1) ||
 		    (layout->header.count > 0 &&
 		    *csv_cell(&layout->header, column) == '\0') ||
-		    matches_any(&options->excluded, name))
-			continue;
-		if (!has_numbers(reader, column)) {
-			input_error(readings->name, 0, "ignoring column \"%s\" "
-			    "because it contains no plain numbers", name);
-			continue;
-		}
-		if (n == USUAL_METRICS_MAX) {
-			input_error(readings->name, 0, "more than %d numeric "
-			    "columns; use --exclude to remove some",
-			    USUAL_METRICS_MAX);
-			return false;
-		}
-		memcpy(readings->names[n], name, sizeof(name));
-		readings->metrics[n] = (struct usual_metric){
-		    readings->names[n], matches_pattern("*_total", name) ||
-		    matches_any(&options->counters, name) };
-		reader->columns[readings->metric_count++] = column;
+		    matches_any(&reader->options->excluded, name))
+			kind->label = false;
+		else if (!kind->label && kind->unit > 0)
+			reader->columns[readings->width++] = column;
+		else if (!kind->label && texts++ == 0)
+			memcpy(ignored, name, sizeof(name));
 	}
-	if (readings->metric_count == 0)
+	if (texts > 0)
+		input_error(readings->name, 0, "ignoring columns without "
+		    "numbers, such as \"%s\" (%zu in total)", ignored, texts);
+	if (readings->width == 0)
 		input_error(readings->name, 0,
 		    "no numeric columns other than the timestamp");
-	return readings->metric_count > 0;
+	return readings->width > 0;
 }
 
-static bool
-grow_rows(struct readings *readings)
+/* Name the metrics of a new series, such as "power.draw [W]{index=1}". */
+static void
+add_series(struct table_reader *reader, const char *labels)
 {
-	size_t room = 2 * readings->row_room + 256;
-	void *grown;
+	const struct column_patterns *counters = &reader->options->counters;
+	struct readings *readings = reader->readings;
+	char column[USUAL_NAME_MAX + 1];
 
-	if (readings->row_count < readings->row_room)
-		return true;
-	if ((grown = reallocarray(readings->rows, room,
-	    sizeof(readings->rows[0]))) == NULL)
+	for (size_t i = 0; i < readings->width; i++) {
+		char *name = readings->names[readings->metric_count];
+
+		column_name(&reader->layout, reader->columns[i], column);
+		if (snprintf(name, sizeof(column), "%s%s", column,
+		    labels) > USUAL_NAME_MAX)
+			snprintf(name + USUAL_NAME_MAX - 5, 6, "#%04u",
+			    (unsigned)readings->metric_count % 10000);
+		/* A name such as "rate(x_total[5m])" is not a counter. */
+		readings->metrics[readings->metric_count++] =
+		    (struct usual_metric){ name, matches_any(counters, name) ||
+		    matches_any(counters, column) || (!strchr(name, '(') &&
+		    (matches_pattern("*_total", name) ||
+		    matches_pattern("*_total[{},]*", name))) };
+	}
+}
+
+/* Find or add the series of the current row.  Fails if there are too many. */
+static bool
+find_series(struct table_reader *reader, size_t *series)
+{
+	struct readings *readings = reader->readings;
+	size_t count = readings->metric_count / readings->width, length = 0;
+	char labels[4 * CSV_CELL_BYTES] = "";
+	uint64_t hash;
+
+	for (size_t i = 0; i < reader->layout.columns; i++) {
+		const char *name = csv_cell(&reader->layout.header, i);
+
+		if (reader->kinds[i].label && length < sizeof(labels))
+			length += (size_t)snprintf(labels + length,
+			    sizeof(labels) - length, "%c%s%s%s",
+			    length == 0 ? '{' : ',', name + strspn(name, "# "),
+			    *name != '\0' ? "=" : "",
+			    csv_cell(&reader->record, i));
+	}
+	if (length > 0 && length < sizeof(labels) - 1)
+		memcpy(labels + length, "}", 2);
+	hash = hash_string(HASH_START, labels);
+	for (*series = 0; *series < count; ++*series)
+		if (reader->series[*series] == hash)
+			return true;
+	if (readings->metric_count + readings->width > USUAL_METRICS_MAX)
 		return false;
-	readings->rows = grown;
-	if ((grown = reallocarray(readings->values, room,
-	    readings->metric_count * sizeof(double))) == NULL)
-		return false;
-	readings->values = grown;
-	readings->row_room = room;
+	reader->series[count] = hash;
+	add_series(reader, labels);
 	return true;
 }
 
-static void
+static int
 add_row(struct table_reader *reader, int64_t time_ms)
 {
 	struct readings *readings = reader->readings;
-	size_t first = readings->row_count * readings->metric_count;
+	size_t first = readings->row_count * readings->width, series;
 
+	if (!find_series(reader, &series)) {
+		input_error(readings->name, reader->record.line, "more than %d "
+		    "metrics; use --exclude to remove some columns",
+		    USUAL_METRICS_MAX);
+		return DETECT_EXIT_DATA;
+	}
+	if (vec_reserve(&readings->rows, &readings->row_room,
+	    readings->row_count + 1) != 0 || vec_reserve(&readings->values,
+	    &readings->value_room, first + readings->width) != 0) {
+		input_error(readings->name, 0, "%s", strerror(ENOMEM));
+		return DETECT_EXIT_ERROR;
+	}
 	readings->rows[readings->row_count++] =
-	    (struct readings_row){ time_ms, first };
-	for (size_t i = 0; i < readings->metric_count; i++) {
-		const char *cell = csv_cell(&reader->record,
-		    reader->columns[i]);
+	    (struct readings_row){ time_ms, first, series };
+	for (size_t i = 0; i < readings->width; i++) {
+		size_t column = reader->columns[i];
+		const char *cell = csv_cell(&reader->record, column);
 		double *value = &readings->values[first + i];
+		double unit = cell_number(cell, reader->layout.mark, value);
 
-		if (cell_number(cell, reader->layout.mark, value))
-			continue;
-		*value = NAN;
-		if (!cell_unknown(cell) && reader->texts++ == 0) {
+		*value = unit > 0 ?
+		    *value * (unit / reader->kinds[column].unit) : NAN;
+		if (unit == 0 && !cell_unknown(cell) && reader->texts++ == 0) {
 			reader->text_line = reader->record.line;
 			str_copy(reader->text, sizeof(reader->text), cell);
 		}
 	}
+	return DETECT_EXIT_DONE;
+}
+
+/* Return true if a record is a header, but not the one of this table. */
+static bool
+is_other_header(const struct table_layout *layout,
+    const struct csv_record *record)
+{
+	bool same = record->count == layout->header.count;
+
+	if (layout->header.count == 0 || strcmp(csv_cell(record, layout->time),
+	    csv_cell(&layout->header, layout->time)) != 0)
+		return false;
+	for (size_t i = 1; same && i < record->count; i++)
+		same = strcmp(record->cells[i], layout->header.cells[i]) == 0;
+	return !same;
 }
 
 /*
@@ -236,11 +285,12 @@ read_rows(struct table_reader *reader)
 			    "unterminated quoted cell");
 			return DETECT_EXIT_DATA;
 		}
-		/* Skip comments, and headers repeated in concatenated files. */
-		if (record->cells[0][0] == '#' || (layout->header.count > 0 &&
-		    reader->readings->row_count > 0 &&
-		    strcmp(csv_cell(record, layout->time),
-		    csv_cell(&layout->header, layout->time)) == 0))
+		if (is_other_header(layout, record)) {
+			input_error(name, record->line, "a table with other "
+			    "columns starts here; put it in a file of its own");
+			return DETECT_EXIT_DATA;
+		}
+		if (columns_skip(layout, record))
 			continue;
 		if ((error = layout_time(layout, record, &time_ms)) != 0)
 			return report_bad_time(reader, place, error);
@@ -251,11 +301,8 @@ read_rows(struct table_reader *reader)
 			    record->count, layout->columns, place.separator);
 			return DETECT_EXIT_DATA;
 		}
-		if (!grow_rows(reader->readings)) {
-			input_error(name, record->line, "%s", strerror(ENOMEM));
-			return DETECT_EXIT_ERROR;
-		}
-		add_row(reader, time_ms);
+		if ((error = add_row(reader, time_ms)) != DETECT_EXIT_DONE)
+			return error;
 	}
 	return DETECT_EXIT_DONE;
 }
@@ -274,20 +321,26 @@ static void
 order_rows(struct readings *readings)
 {
 	struct readings_row *rows = readings->rows;
-	size_t back = 0, same = 0;
+	size_t back = 0, same = 0, close = 0, count = readings->row_count;
+	bool labelled = readings->metric_count > readings->width;
 
-	for (size_t i = 1; i < readings->row_count; i++)
+	for (size_t i = 1; i < count; i++)
 		back += rows[i].time_ms < rows[i - 1].time_ms;
-	if (back * DISORDER > readings->row_count)
-		qsort(rows, readings->row_count, sizeof(rows[0]),
-		    compare_times);
-	for (size_t i = 1; i < readings->row_count; i++)
-		same += rows[i].time_ms == rows[i - 1].time_ms;
-	if (same * 3 > readings->row_count)
-		input_error(readings->name, 0,
-		    "%zu rows repeat a timestamp and will be averaged; "
-		    "put each series in its own column",
-		    same);
+	if (back * DISORDER > count || labelled)
+		qsort(rows, count, sizeof(rows[0]), compare_times);
+	for (size_t i = 1; i < count; i++)
+		if (rows[i].series == rows[i - 1].series) {
+			int64_t gap_ms = rows[i].time_ms - rows[i - 1].time_ms;
+
+			same += gap_ms == 0;
+			close += gap_ms < CLOSE_MS;
+		}
+	/* A fast logger writes close rows too, but without pauses. */
+	if (same * 3 > count || (close * 3 > count && close * 20 < count * 19))
+		input_error(readings->name, 0, "%zu rows share their time with "
+		    "another row and will be averaged; if they are different "
+		    "series, add a column named \"index\" or \"series\"",
+		    close);
 }
 
 static int
@@ -301,10 +354,14 @@ parse_table(struct table_reader *reader, const char *text,
 		return DETECT_EXIT_DATA;
 	check_patterns(reader, &options->counters);
 	check_patterns(reader, &options->excluded);
-	if (!choose_metrics(reader, options))
+	if (!choose_metrics(reader))
 		return DETECT_EXIT_DATA;
 	if ((status = read_rows(reader)) != DETECT_EXIT_DONE)
 		return status;
+	if (reader->readings->row_count == 0) {
+		input_error(name, 0, "the table has no data rows");
+		return DETECT_EXIT_DATA;
+	}
 	if (reader->texts > 0)
 		input_error(name, reader->text_line, "\"%s\" is not a number; "
 		    "non-numeric cells are treated as missing (%zu in total)",
@@ -328,6 +385,7 @@ readings_read(struct readings *readings, const char *path,
 		fclose(stream);
 	if (reader != NULL) {
 		reader->readings = readings;
+		reader->options = options;
 		status = parse_table(reader, text, options);
 	} else if (error == EILSEQ) {
 		input_error(path, 0,
@@ -343,6 +401,20 @@ readings_read(struct readings *readings, const char *path,
 	return status;
 }
 
+bool
+readings_step(const struct readings *readings, size_t row, struct usual *usual,
+    struct usual_verdict *verdict)
+{
+	const struct readings_row *at = &readings->rows[row];
+	double values[USUAL_METRICS_MAX];
+
+	for (size_t i = 0; i < readings->metric_count; i++)
+		values[i] = NAN;
+	memcpy(&values[at->series * readings->width],
+	    &readings->values[at->first], readings->width * sizeof(values[0]));
+	return usual_step(usual, at->time_ms, values, verdict);
+}
+
 void
 readings_free(struct readings *readings)
 {
@@ -351,4 +423,5 @@ readings_free(struct readings *readings)
 	readings->rows = NULL;
 	readings->values = NULL;
 	readings->metric_count = readings->row_count = readings->row_room = 0;
+	readings->width = readings->value_room = 0;
 }

@@ -8,14 +8,16 @@
 struct readings_row {
 	int64_t	time_ms;
 	size_t	first;		/* index of the row's first value */
+	size_t	series;
 };
 
 struct readings {
 	const char		*name;		/* file name */
-	size_t			 metric_count;
+	/* Each series has "width" metrics, and each row as many values. */
+	size_t			 metric_count, width;
 	struct usual_metric	 metrics[USUAL_METRICS_MAX];
 	char			 names[USUAL_METRICS_MAX][USUAL_NAME_MAX + 1];
-	size_t			 row_count, row_room;
+	size_t			 row_count, row_room, value_room;
 	struct readings_row	*rows;
 	double			*values;	/* NaN marks a missing value */
 };
@@ -27,6 +29,9 @@ struct readings {
  */
 int	readings_read(struct readings *readings, const char *path,
 	    const struct detect_options *options);
+/* Pass a row to the detector.  The return value is that of usual_step(). */
+bool	readings_step(const struct readings *readings, size_t row,
+	    struct usual *usual, struct usual_verdict *verdict);
 void	readings_free(struct readings *readings);
 
 #endif

@@ -91,8 +91,7 @@ report_alarms(const struct readings *readings, struct usual *usual)
 
 	print_summary(readings);
 	for (size_t i = 0; i < readings->row_count; i++) {
-		if (!usual_step(usual, readings->rows[i].time_ms,
-		    &readings->values[readings->rows[i].first], &verdict))
+		if (!readings_step(readings, i, usual, &verdict))
 			continue;
 		judged += !verdict.learning;
 		if (verdict.alarm == USUAL_RAISED) {
@@ -143,8 +142,7 @@ report_scores(const struct readings *readings, struct usual *usual)
 	text_clean(name, sizeof(name), readings->name);
 	for (size_t i = 0; i < readings->row_count; i++) {
 		int64_t time_ms = readings->rows[i].time_ms;
-		bool raised = usual_step(usual, time_ms,
-		    &readings->values[readings->rows[i].first], &verdict) &&
+		bool raised = readings_step(readings, i, usual, &verdict) &&
 		    verdict.alarm == USUAL_RAISED;
 
 		print_cell(name);

@@ -77,6 +77,38 @@ dated '%F,%T' | sed '1s/^/date,/' | same "date and time apart"
 awk -F, -v OFS=, 'NR > 1 { $1 = sprintf("%.7f", $1 / 86400 + 25569) } 1' \
     plain.csv | same "days of a spreadsheet"
 
+sed -E '2,$s/,([^,]*),([^,]*)/, \1 W, \2 MiB/' plain.csv | same "units"
+awk -F, -v OFS=, 'NR > 1 { $3 = $3 < 1000 ? $3 " ms" : $3 / 1000 " s" } 1' \
+    plain.csv | same "units that change"
+sed '1s/_total/_total{job=a}/' plain.csv | same "a counter with labels"
+
+# two HEADER FORMAT: print two series whose loads swap from 02:00 to 02:15, so
+# that their mean stays the same.  FORMAT takes a time, a number and a load.
+two() {
+	awk -F, -v header="$1" -v format="$2\n" 'NR == 1 { print header }
+	    NR > 1 { for (i = 0; i < 2; i++)
+		printf format, $1, i, i ? 100 - $2 : $2, i }' plain.csv
+}
+
+# apart NAME: the table on standard input has an alarm for that series.
+apart() {
+	detect >shown 2>&1
+	grep -A2 '^2026-01-14T02:00:00Z to' shown | finds -F "  $1: 8" ||
+	    fail "the series $1 is not kept apart: $(cat shown)"
+}
+
+two 'timestamp, index, power [W]' '%d.12%d, %.2f W, %d' |
+    sed -E '2,$s/, (.*), (.*)/, \2, \1/' | apart 'power [W]{index=0}'
+two '# hostname;timestamp;CPU;%user' 'n1;%d;%d;%.2f%.0s' |
+    sed '9a n1;1768177000;LINUX-RESTART (2 CPU)' | apart '%user{CPU=0}'
+two 'Time,instance,Value' '%d,n%d,%.2f%.0s' | sort -s -t, -k2,2 |
+    apart 'Value{instance=n0}'
+two 'time,rack,load' '%d,r%d,%.2f%.0s' | apart 'load{rack=r0}'
+two 'timestamp, power' '%d.12%d, %.2f%.0s' | detect 2>&1 |
+    finds '864 rows share their time' || fail "mixed series are not reported"
+awk -F, '{ print $1 "," (NR > 1 ? int($2) : "cpu") }' plain.csv | detect |
+    finds '%  cpu: 8' || fail "a metric named cpu is taken for a label"
+
 sed '5s/,[^,]*,/,,/' plain.csv | detect -s >scores
 sed '5s/,[^,]*,/,oops,/' plain.csv | same "text for a number"
 finds -F -e '-:5: "oops" is not a number' <said ||
@@ -96,6 +128,10 @@ refused 64 'no such option' --nothing
 refused 66 'missing.csv: No such file' missing.csv plain.csv
 refused 65 'cannot find rows' </dev/null
 refused 65 'no column named "when"' -t when plain.csv
+sed '400i time,load,free,used' plain.csv |
+    refused 65 '-:400: a table with other'
+printf 'Linux 6.1 (n1) \t01/12/26 \t_x86_64_\t(2 CPU)\n' | refused 65 'sadf -d'
+echo '{"status":"success"}' | refused 65 'this is JSON'
 gzip <plain.csv | refused 65 'not a text'
 sed '9s/^[0-9]*/noon/' plain.csv | refused 65 '-:9: invalid timestamp "noon"'
 sed '9s/\./,/' plain.csv | refused 65 '-:9: row has 5 cells but the table has 4'
