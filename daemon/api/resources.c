@@ -193,7 +193,7 @@ resource_config(struct api_exchange *exchange)
 	stream = open_memstream(&text, &length);
 	if (stream != NULL)
 		print_waiting(confirm_by_ns, stream);
-	error = stream == NULL ? -1 : config_print(config, stream);
+	error = stream == NULL ? -1 : config_print_redacted(config, stream);
 	if (stream != NULL && fclose(stream) != 0)
 		error = -1;
 	if (error == 0)

@@ -16,6 +16,7 @@
 
 #define CONFIG_ERROR_BYTES	512
 #define CONFIG_PATH_BYTES	1024
+#define CONFIG_SENDMAIL		"/usr/sbin/sendmail"
 
 /* Limits per file.  Exceeding one produces a single error. */
 #define CONFIG_FILE_BYTES_MAX	(1024 * 1024)
@@ -110,6 +111,8 @@ int	config_override(struct config *config,
  * Returns 0 or -EIO.
  */
 int	config_print(const struct config *config, FILE *stream);
+/* Likewise, for a reader who may not see the file: secrets become "***". */
+int	config_print_redacted(const struct config *config, FILE *stream);
 
 #define CONFIG_CHANGE_BYTES	128
 
@@ -121,8 +124,7 @@ struct config_change {
 	char	old_text[CONFIG_CHANGE_BYTES];
 	char	new_text[CONFIG_CHANGE_BYTES];
 	bool	live;		/* applied on reload, without a restart */
-	/* The values may be shown to the caller, but not logged or audited. */
-	bool	secret;
+	bool	secret;		/* the values are redacted */
 };
 
 /* Call found() for each difference, in table order.  Returns the count. */

@@ -14,14 +14,17 @@ struct difference_report {
 	size_t	 count;
 };
 
-/* Format a value, truncating it at a UTF-8 character boundary. */
+/* Format or redact a value, truncating it at a UTF-8 character boundary. */
 static void
 write_side(const struct config_parameter *parameter, const void *field,
     char text[CONFIG_CHANGE_BYTES])
 {
 	size_t end = CONFIG_CHANGE_BYTES - 1;
+	size_t length = value_write(parameter, field, text, end + 1);
 
-	if (value_write(parameter, field, text, CONFIG_CHANGE_BYTES) <= end)
+	if (parameter->type == CONFIG_SECRET && length > 0)
+		strcpy(text, VALUE_REDACTED);
+	if (strlen(text) < end || length == end)
 		return;
 	/* The last character may be incomplete, so drop it. */
 	while (end > 0 && ((unsigned char)text[end - 1] & 0xc0) == 0x80)
@@ -38,7 +41,7 @@ compare(struct difference_report *report,
     const void *from, const void *to)
 {
 	struct config_change change = { .live = parameter->live,
-		.secret = parameter->type == CONFIG_COMMAND };
+		.secret = parameter->type == CONFIG_SECRET };
 
 	if (from != NULL && to != NULL && value_equal(parameter, from, to))
 		return;

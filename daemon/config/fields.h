@@ -29,6 +29,7 @@
 #define CONFIG_MEMBER_FLAG(name)	name
 #define CONFIG_MEMBER_WORD(name)	name
 #define CONFIG_MEMBER_TEXT(name)	name
+#define CONFIG_MEMBER_SECRET(name)	name
 #define CONFIG_MEMBER_COMMAND(name)	name
 #define CONFIG_MEMBER_NAME(name)	name
 #define CONFIG_MEMBER_PATH(name)	name
@@ -44,6 +45,7 @@
 #define CONFIG_FIELD_WORD(section, name)				\
 	enum config_##section##_##name name;
 #define CONFIG_FIELD_TEXT(section, name)	char *name;
+#define CONFIG_FIELD_SECRET(section, name)	char *name;
 #define CONFIG_FIELD_COMMAND(section, name)	char *name;
 #define CONFIG_FIELD_NAME(section, name)	char *name;
 #define CONFIG_FIELD_PATH(section, name)	char *name;
@@ -57,6 +59,7 @@
 #define CONFIG_ENUM_SHARE(section, name, ...)
 #define CONFIG_ENUM_FLAG(section, name, ...)
 #define CONFIG_ENUM_TEXT(section, name, ...)
+#define CONFIG_ENUM_SECRET(section, name, ...)
 #define CONFIG_ENUM_COMMAND(section, name, ...)
 #define CONFIG_ENUM_NAME(section, name, ...)
 #define CONFIG_ENUM_PATH(section, name, ...)

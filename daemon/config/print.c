@@ -58,13 +58,15 @@ print_text(const char *text, FILE *stream)
 /* Print a value.  "who" is the user who set it cluster-wide, or NULL. */
 static void
 print_value(const struct config_parameter *parameter, const void *field,
-    const char *who, int indent, FILE *stream)
+    const char *who, int indent, bool redact, FILE *stream)
 {
 	char value[VALUE_BYTES], path[CONFIG_PATH_BYTES];
 
 	snprintf(path, sizeof(path), "%s.%s", parameter->section,
 	    parameter->name);
 	value_write(parameter, field, value, sizeof(value));
+	if (redact && parameter->type == CONFIG_SECRET && value[0] != '\0')
+		strcpy(value, VALUE_REDACTED);
 	fprintf(stream, "%*s%s: ", indent, "", parameter->name);
 	if (value_is_text(parameter->type) || parameter->type == CONFIG_WORD)
 		print_text(value, stream);
@@ -94,7 +96,7 @@ depth_of(const char *path)
 
 static void
 print_section(const struct config *config, const char *path, const char *name,
-    FILE *stream)
+    bool redact, FILE *stream)
 {
 	int indent = depth_of(path) * INDENT;
 	size_t i;
@@ -105,11 +107,12 @@ print_section(const struct config *config, const char *path, const char *name,
 			print_value(&config_parameters[i],
 			    config_field_of(config, &config_parameters[i]),
 			    config->set_by != NULL ? config->set_by[i] : NULL,
-			    indent + INDENT, stream);
+			    indent + INDENT, redact, stream);
 }
 
 static void
-print_list(const struct config *config, const char *name, FILE *stream)
+print_list(const struct config *config, const char *name, bool redact,
+    FILE *stream)
 {
 	const struct config_list *list = config_lists;
 	const struct config_parameter *member;
@@ -125,18 +128,30 @@ print_list(const struct config *config, const char *name, FILE *stream)
 			member = &config_members[list->first + j];
 			fputs(j == 0 ? "  - " : "    ", stream);
 			print_value(member, items + i * list->item_bytes +
-			    member->offset, NULL, 0, stream);
+			    member->offset, NULL, 0, redact, stream);
 		}
 	}
+}
+
+static int
+print_config(const struct config *config, bool redact, FILE *stream)
+{
+#define SECTION(path, name, help)					\
+	print_section(config, #path, #name, redact, stream);
+#define LIST(list, item, count, maximum, help)				\
+	print_list(config, #list, redact, stream);
+#include <drover/tables/config.def>
+	return ferror(stream) ? -EIO : 0;
 }
 
 int
 config_print(const struct config *config, FILE *stream)
 {
-#define SECTION(path, name, help)					\
-	print_section(config, #path, #name, stream);
-#define LIST(list, item, count, maximum, help)				\
-	print_list(config, #list, stream);
-#include <drover/tables/config.def>
-	return ferror(stream) ? -EIO : 0;
+	return print_config(config, false, stream);
+}
+
+int
+config_print_redacted(const struct config *config, FILE *stream)
+{
+	return print_config(config, true, stream);
 }

@@ -1,5 +1,7 @@
 /* Validates that each receiver has exactly one complete delivery method. */
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "config/hours.h"
 #include "config/rules.h"
@@ -33,6 +35,42 @@ check_method(const struct config_notify_entry *entry, size_t i,
 		complain(complaints, mark_of(origin, i, "form"),
 		    "notify[%zu].key_file: pagerduty requires a file with the "
 		    "routing key", i);
+	else if (entry->form == CONFIG_NOTIFY_HEARTBEAT &&
+	    entry->webhook[0] == '\0')
+		complain(complaints, mark_of(origin, i, "form"),
+		    "notify[%zu].form: heartbeat requires a webhook", i);
+}
+
+/* Return what is wrong with the settings for a mail server, or NULL. */
+static const char *
+check_smtp(const struct config_notify_entry *entry)
+{
+	bool plain = str_has_prefix(entry->smtp, "smtp://");
+	bool login = entry->login[0] != '\0';
+
+	if (!plain && !str_has_prefix(entry->smtp, "smtps://"))
+		return "it must begin with smtp:// or smtps://";
+	if (strchr(entry->smtp, '@') != NULL)
+		return "it contains credentials; use login and password_file";
+	if (entry->mail[0] == '\0' || strchr(entry->from, '@') == NULL)
+		return "mail and from must be set to addresses as well";
+	if (login != (entry->password_file[0] != '\0'))
+		return "login and password_file must be set together";
+	return login && plain && !entry->starttls ?
+	    "a password requires TLS; remove \"starttls: false\"" : NULL;
+}
+
+/* In strict mode, report a file that a delivery needs but cannot read. */
+static void
+check_file(const char *file, size_t i, const char *name,
+    const struct origin *origin, struct complaints *complaints)
+{
+	if (complaints->errors->strict && file[0] != '\0' &&
+	    access(file, R_OK) != 0)
+		complain(complaints, mark_of(origin, i, name),
+		    "notify[%zu].%s: \"%.200s\" cannot be read: %s%s", i, name,
+		    file, strerror(errno), strcmp(name, "mail") != 0 ? "" :
+		    "; install a mail transfer agent, or set smtp");
 }
 
 void
@@ -41,7 +79,7 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 {
 	const struct config_notify_entry *entry;
 	const struct mark *class;
-	const char *meant;
+	const char *meant, *why;
 	struct hours quiet;
 	size_t i;
 
@@ -50,6 +88,18 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 		if (mark_of(origin, i, "name")->refused)
 			continue;
 		check_method(entry, i, origin, complaints);
+		why = entry->smtp[0] != '\0' || entry->login[0] != '\0' ?
+		    check_smtp(entry) : NULL;
+		if (why != NULL)
+			complain(complaints, mark_of(origin, i, "smtp"),
+			    "notify[%zu].smtp: %s", i, why);
+		else if (entry->mail[0] != '\0' && entry->smtp[0] == '\0')
+			check_file(CONFIG_SENDMAIL, i, "mail", origin,
+			    complaints);
+		check_file(entry->key_file, i, "key_file", origin, complaints);
+		check_file(entry->password_file, i, "password_file", origin,
+		    complaints);
+		check_file(entry->ca, i, "ca", origin, complaints);
 		class = mark_of(origin, i, "class");
 		meant = class->refused || !complaints->errors->strict ? NULL :
 		    rules_class_meant(entry->class);

@@ -19,7 +19,8 @@ enum config_type {
 	CONFIG_FLAG,
 	CONFIG_WORD,
 	CONFIG_TEXT,
-	CONFIG_COMMAND,		/* text that may contain a secret */
+	CONFIG_SECRET,
+	CONFIG_COMMAND = CONFIG_SECRET,	/* its arguments may be secret */
 	CONFIG_NAME,
 	CONFIG_PATH,
 	CONFIG_URL,

@@ -22,7 +22,7 @@ struct value_source {
 bool
 value_is_text(enum config_type type)
 {
-	return type == CONFIG_TEXT || type == CONFIG_COMMAND ||
+	return type == CONFIG_TEXT || type == CONFIG_SECRET ||
 	    type == CONFIG_NAME || type == CONFIG_PATH || type == CONFIG_URL ||
 	    type == CONFIG_ENDPOINT;
 }
@@ -211,6 +211,7 @@ read_value(const struct config_parameter *parameter, const char *text,
 		why = read_number(parameter, &source, field);
 	if (why != NULL) {
 		snprintf(message, VALUE_MESSAGE_BYTES, "%s %s",
+		    parameter->type == CONFIG_SECRET ? "the value" :
 		    text_quote(text, length, quoted, sizeof(quoted)), why);
 		return -EINVAL;
 	}

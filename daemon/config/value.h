@@ -12,6 +12,7 @@
 #include "config/schema.h"
 
 #define VALUE_MESSAGE_BYTES	320
+#define VALUE_REDACTED		"***"	/* shown in place of a secret */
 
 /*
  * Parse "length" bytes of "text" into "field".  A text field must hold NULL or

@@ -169,8 +169,8 @@ start_as(const struct builtin_case *asked,
 	    supervised_start(asked->directory, backend->name, command, log,
 	    runner);
 	if (error != 0)
-		return builtin_say(STEP_CODE_REFUSED, "cannot run \"%s\"%s: "
-		    "%s", backend->command, as, strerror(-error));
+		return builtin_say(STEP_CODE_REFUSED, "cannot run the "
+		    "command of %s%s: %s", backend->name, as, strerror(-error));
 	backend_record_url(asked, backend, true);
 	if (!waits)
 		return STEP_CODE_DONE;

@@ -432,29 +432,27 @@ redirect_settings(struct lend *lend, struct config *config,
 	return count;
 }
 
-/* Omit commands, which the router does not need and which may hold secrets. */
+/* Omit the receivers and the secrets that the router does not need. */
 static int
 print_router_config(const struct config *config, FILE *stream)
 {
-	static char none[1];
 	struct config told = *config;
 	size_t i;
 	int error;
 
-	told.healing.notify = none;
+	told.notify_count = 0;
 	told.backends = calloc(config->backend_count + 1,
 	    sizeof(*told.backends));
 	if (told.backends == NULL)
 		return -ENOMEM;
 	for (i = 0; i < config->backend_count; i++) {
 		told.backends[i] = config->backends[i];
-		told.backends[i].command = none;
 		/* The router needs the credentials, which are not printed. */
 		if (told.backends[i].url_secret != NULL)
 			told.backends[i].url = told.backends[i].url_secret;
 		told.backends[i].url_secret = NULL;
 	}
-	error = config_print(&told, stream);
+	error = config_print_redacted(&told, stream);
 	free(told.backends);
 	return error;
 }

@@ -59,8 +59,7 @@ run_command(struct pager *pager, const char *command,
 		free(words[0]);
 	}
 	if (error != 0 && !pager->complained)
-		log_warnx("healing.notify: cannot run %s: %s", command,
-		    uv_strerror(error));
+		log_warnx("cannot run healing.notify: %s", uv_strerror(error));
 	pager->complained = error != 0;
 }
 

@@ -64,6 +64,8 @@ write_random_text(const struct config_parameter *parameter, FILE *stream)
 	if (strcmp(parameter->section, "notify") == 0 &&
 	    (strcmp(parameter->name, "webhook") == 0 ||
 	    strcmp(parameter->name, "mail") == 0 ||
+	    strcmp(parameter->name, "smtp") == 0 ||
+	    strcmp(parameter->name, "login") == 0 ||
 	    strcmp(parameter->name, "quiet") == 0)) {
 		fputs(parameter->name[0] == 'q' ? "22:00-07:00" : "\"\"",
 		    stream);
@@ -407,28 +409,55 @@ keep_change(const struct config_change *change, void *context)
 }
 
 static void
-differences_flag_secrets_and_truncate_cleanly(void)
+differences_truncate_cleanly(void)
 {
-	struct config *from = load(""), *to, *other;
-	char text[200] = "healing: {notify: \"";
+	struct config *from = load(""), *to;
+	char text[200] = "cluster: {seeds: \"";
 	struct config_change change = { 0 };
 
 	/* 126 bytes, followed by a two-byte character. */
 	memset(text + strlen(text), 'k', 126);
 	strcat(text, "\xc3\xa9t\"}\n");
 	to = load(text);
-	other = load("collect: {interval: 2s}\n");
-	CU_ASSERT_FATAL(to != NULL && other != NULL);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(to);
 	CU_ASSERT_EQUAL(config_difference(from, to, keep_change, &change), 1);
-	CU_ASSERT_TRUE(change.secret);
+	CU_ASSERT_FALSE(change.secret);
 	CU_ASSERT_EQUAL(strspn(change.new_text, "k"), 126);
 	CU_ASSERT_EQUAL(change.new_text[126], '\0');
-	CU_ASSERT_EQUAL(config_difference(from, other, keep_change, &change),
-	    1);
-	CU_ASSERT_FALSE(change.secret);
 	config_free(from);
 	config_free(to);
-	config_free(other);
+}
+
+static void
+secrets_are_redacted(void)
+{
+	struct config *from = load(""), *to = load(
+	    "healing: {notify: page SESAME}\nrpc: {command: rpc SESAME}\n"
+	    "backends: [{name: a, url: 'http://u:SESAME@h', command: SESAME}]\n"
+	    "notify: [{name: a, webhook: 'https://h/SESAME'},\n"
+	    "  {name: b, command: tell SESAME}]\n");
+	const char *bad = "healing: {notify: \"SESAME\\t\"}";
+	struct config_errors errors = { 0 };
+	struct config *refused;
+	char *text = NULL;
+	size_t size;
+	FILE *stream = open_memstream(&text, &size);
+
+	CU_ASSERT_FATAL(to != NULL && stream != NULL);
+	CU_ASSERT_EQUAL(config_print_redacted(to, stream), 0);
+	config_difference(from, to, write_change, stream);
+	config_difference(to, from, write_change, stream);
+	config_load_text(&refused, "test", bad, strlen(bad), &errors);
+	CU_ASSERT_EQUAL_FATAL(errors.count, 1);
+	fputs(errors.errors[0].text, stream);
+	fclose(stream);
+	CU_ASSERT_PTR_NULL(strstr(text, "SESAME"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "    webhook: \"***\"\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "notify[1].command >*** live\n"));
+	free(text);
+	config_errors_free(&errors);
+	config_free(from);
+	config_free(to);
 }
 
 static const struct suite_test tests[] = {
@@ -440,8 +469,8 @@ static const struct suite_test tests[] = {
 	    list_items_printed_as_yaml_items },
 	{ "differences give path, values and effect time",
 	    differences_give_path_values_and_effect_time },
-	{ "differences flag secrets and truncate cleanly",
-	    differences_flag_secrets_and_truncate_cleanly },
+	{ "differences truncate cleanly", differences_truncate_cleanly },
+	{ "secrets are redacted", secrets_are_redacted },
 	{ "constraints link only parameters reloaded together",
 	    constraints_link_alike_parameters },
 	{ "defaults lie within their bounds",

@@ -43,7 +43,9 @@ router_gets_copies_of_server_keys(void)
 	    "    url: http://127.0.0.1:1\n    key_file: %s\n"
 	    "  - {name: far, url: 'https://u:p@h/a', ca: %s}\n"
 	    "peers:\n  - name: europe\n    url: https://eu.example.org\n"
-	    "    key_file: %s\n", path, path, path);
+	    "    key_file: %s\nrpc: {command: rpc --token sesame}\n"
+	    "notify: [{name: chat, webhook: 'https://h/sesame'}]\n", path, path,
+	    path);
 	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
 	    strlen(text), &errors), 0);
 
@@ -58,6 +60,8 @@ router_gets_copies_of_server_keys(void)
 	    strlen(path)), 0);
 	CU_ASSERT_EQUAL(key_file_read(config->backends[0].key_file, key), 0);
 	CU_ASSERT_STRING_EQUAL(key, "sesame");
+	CU_ASSERT_EQUAL(config->notify_count, 0);
+	CU_ASSERT_STRING_EQUAL(config->rpc.command, "***");
 	CU_ASSERT_STRING_EQUAL(config->backends[1].url_secret,
 	    "https://u:p@h/a");
 	CU_ASSERT_EQUAL(strncmp(config->backends[1].ca, path, strlen(path)), 0);
