@@ -4,6 +4,7 @@ configure_file(droverd.service.in droverd.service @ONLY)
 set(DROVER_SYSTEMD_DIR lib CACHE STRING
 	"parent of systemd/system, sysusers.d and tmpfiles.d")
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/droverd.service
+	drover-mail.socket drover-mail@.service
 	DESTINATION ${DROVER_SYSTEMD_DIR}/systemd/system)
 install(FILES drover.sysusers DESTINATION ${DROVER_SYSTEMD_DIR}/sysusers.d
 	RENAME drover.conf)

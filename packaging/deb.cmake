@@ -44,8 +44,8 @@ set(CPACK_DEBIAN_DROVER_PACKAGE_SHLIBDEPS ON)
 # Creating the users and directories needs systemd or its standalone tools.
 set(CPACK_DEBIAN_DROVER_PACKAGE_DEPENDS
 	"systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
-# A manual page viewer is needed to show the pages.
-set(CPACK_DEBIAN_DROVER_PACKAGE_RECOMMENDS "mandoc | man-db")
+# Messages refer to man(1), which the package mandoc does not provide.
+set(CPACK_DEBIAN_DROVER_PACKAGE_RECOMMENDS "man-db, mandoc")
 set(CPACK_DEBIAN_DROVER_PACKAGE_CONTROL_EXTRA
 	${scripts}/preinst ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm)
 set(CPACK_COMPONENT_DROVER_DESCRIPTION

@@ -250,6 +250,29 @@ print_result(const struct verb_act *performing, const json_t *document)
 	}
 }
 
+/* Return the exit status of "notify test", and explain any failure. */
+static int
+check_deliveries(const struct verb_call *call, const json_t *document)
+{
+	const json_t *row;
+	const char *name;
+	size_t i;
+
+	json_array_foreach(json_object_get(document, "notify"), i, row) {
+		name = json_get_string(row, "name");
+		if (name == NULL ||
+		    (call->count > 0 && strcmp(name, call->arguments[0]) != 0))
+			continue;
+		if (json_get_flag(row, "testing"))
+			return report_error(CTL_EXIT_TIMEOUT, "a test is still "
+			    "being sent; see droverctl notify");
+		if (json_string_length(json_object_get(row, "problem")) > 0)
+			return report_error(CTL_EXIT_FAILED,
+			    "a test notification was not delivered");
+	}
+	return CTL_EXIT_DONE;
+}
+
 static int
 handle_response(const struct verb_act *performing, const struct answer *answer,
     const json_t *document)
@@ -263,6 +286,9 @@ handle_response(const struct verb_act *performing, const struct answer *answer,
 	else if (status == CTL_EXIT_DONE)
 		print_result(performing, document);
 	written = act_flush();
+	if (status == 0 &&
+	    performing->options.call.verb->id == VERB_NOTIFY_TEST)
+		status = check_deliveries(&performing->options.call, document);
 	return status != 0 ? status : written;
 }
 

@@ -262,6 +262,7 @@ healing_start(struct core *core)
 	start_healer(core);
 	core->notify = notify_make(&(struct notify_options){
 	    .loop = &core->loop, .shared = &core->shared, .node = core->name,
+	    .state_directory = core->options.state_directory,
 	    .sink = &core->sink });
 	step_route_start(&core->route, &core->loop,
 	    core->options.runtime_directory, core->name, &calls);
@@ -390,7 +391,7 @@ void
 healing_poll(struct core *core)
 {
 	double room = core->sample.node[NODE_METRIC_state_free];
-	struct notify_nobody nobody = { .since_ms = 0 };
+	struct notify_nobody nobody;
 
 	placer_update(core->placer, &core->healer, now_ms(core));
 	availability_update(&core->availability, &core->healer, now_ms(core));
@@ -403,5 +404,7 @@ healing_poll(struct core *core)
 	if (core->notify == NULL)
 		return;
 	cluster_leaderless(&core->cluster, &nobody.since_ms, nobody.text);
+	nobody.led = shared_leads(&core->shared) || core->cluster.removed ||
+	    (!core->cluster.leaderless && core->cluster.leader[0] != '\0');
 	notify_poll(core->notify, core->config, &nobody);
 }

@@ -6,6 +6,7 @@
 #include "core/heal/healer_ask.h"
 #include "core/heal/impact.h"
 #include "core/heal/plan_preview.h"
+#include "core/notify/notify.h"
 #include "core/provider.h"
 #include "core/serving/names.h"
 #include "core/serving/serving.h"
@@ -416,6 +417,23 @@ handle_notice(void *context, enum api_notice notice, const struct peer *peer,
 		audit_add(core, ENTRY_AUTHORITY_GIVEN, NULL, text);
 }
 
+static json_t *
+list_receivers(void *context)
+{
+	const struct core *core = context;
+
+	return notify_list(core->notify, core->config);
+}
+
+static void
+test_receivers(void *context, const char *name, api_listed *done,
+    void *done_context)
+{
+	struct core *core = context;
+
+	notify_test(core->notify, core->config, name, done, done_context);
+}
+
 struct api_provider
 provider_of(struct core *core)
 {
@@ -442,7 +460,10 @@ provider_of(struct core *core)
 	};
 
 	provide_config(&provider);
-	provide_notify(core, &provider);
+	if (core->notify != NULL) {
+		provider.notify = list_receivers;
+		provider.notify_test = test_receivers;
+	}
 	provide_cluster(core, &provider);
 	return provider;
 }

@@ -40,7 +40,5 @@ void	provide_log(void *context, const struct api_log *asked,
 	    api_joined *done, void *done_context);
 enum reply provide_simulation(void *context,
 	    const struct api_simulate *asked, json_t **body);
-/* provider_notify.c: set the callbacks for notifications. */
-void	provide_notify(const struct core *core, struct api_provider *provider);
 
 #endif

@@ -1,45 +1,183 @@
 /*
- * drover-webhook sends one POST request to a receiver; see drover-notify(7).
- * It reads the request from standard input, in the format described in
- * notice.h.  It exits with 0 if the receiver accepted the request.  Otherwise
- * it prints the reason to standard error, omitting the URL, which may be
- * secret.
+ * drover-webhook sends one notification by HTTP, SMTP or sendmail; see
+ * drover-notify(7).  It reads the request from standard input, in the format
+ * described in notice.h.  It exits with 0 if the receiver accepted the request.
+ * Otherwise it prints the reason to standard error, omitting any secrets.
  */
 #include <err.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
+#include "config/config.h"
 #include "http/http_curl.h"
+#include "lib/file.h"
+#include "lib/str.h"
 
-#define TIMEOUT_MS	20000	/* shorter than the core's timeout */
-#define QUOTED_BYTES	160	/* of the response, in an error message */
+#define TIMEOUT_MS	20000L	/* shorter than the core's timeout */
+#define RESPONSE_BYTES	4096
+#define MAIL_SOCKET	"/run/drover-mail.sock"
 
-int
-main(void)
+static json_t *input;
+
+/* Return a string member of the request, or "". */
+static const char *
+member(const char *name)
 {
-	json_t *input = json_loadf(stdin, 0, NULL), *line;
-	struct http_curl request = {
-		.url = json_string_value(json_object_get(input, "url")),
-		.body = json_string_value(json_object_get(input, "body")),
+	const char *text = json_string_value(json_object_get(input, name));
+
+	return text != NULL ? text : "";
+}
+
+/* Error pages often quote the request, so mask its secret parts in place. */
+static void
+mask(char *text, const char *secret, size_t length)
+{
+	while (length > 3 &&
+	    (text = memmem(text, strlen(text), secret, length)) != NULL)
+		text = (char *)memset(text, '*', length) + length;
+}
+
+static void
+send_http(const json_t *body)
+{
+	char *dumped = json_dumps(body, JSON_COMPACT);
+	struct http_curl request = { .url = member("url"), .ca = member("ca"),
+		.body = dumped != NULL ? dumped : json_string_value(body),
 		.timeout_ms = TIMEOUT_MS, .proxy = true,
-		.limit = QUOTED_BYTES, .truncate = true };
-	const char *why;
+		.limit = RESPONSE_BYTES, .truncate = true };
+	const char *why, *part = strstr(request.url, "://");
+	char response[RESPONSE_BYTES + 1];
+	json_t *line;
 	size_t i;
 
-	if (request.url == NULL || request.body == NULL)
-		errx(64, "no valid request on standard input");
-	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-		errx(1, "cannot initialize libcurl");
 	json_array_foreach(json_object_get(input, "headers"), i, line)
 		http_curl_header(&request, "%s", json_string_value(line));
 	if ((why = http_curl_perform(&request)) != NULL)
 		errx(1, "%s", why);
-	if (request.status < 200 || request.status > 299)
-		errx(1, "receiver returned HTTP status %ld%s%s", request.status,
-		    request.response.length > 0 ? ": " : "",
-		    http_buffer_text(&request.response));
+	snprintf(response, sizeof(response), "%s",
+	    http_buffer_text(&request.response));
 	http_curl_free(&request);
-	json_decref(input);
+	free(dumped);
+	if (request.status >= 200 && request.status <= 299)
+		return;
+	mask(response, member("secret"), strlen(member("secret")));
+	while (part != NULL && (part = strpbrk(part, "/=")) != NULL) {
+		part++;
+		mask(response, part, strcspn(part, "/?&"));
+	}
+	errx(1, "receiver returned HTTP status %ld%s%.160s", request.status,
+	    response[0] != '\0' ? ": " : "", response);
+}
+
+/* Return the address of "Name <address>" or of " address ", in place. */
+static char *
+bare_address(char *text)
+{
+	if (strchr(text, '<') != NULL)
+		text = strrchr(text, '<') + 1;
+	text += strspn(text, " ");
+	text[strcspn(text, "> ")] = '\0';
+	return text;
+}
+
+static void
+send_smtp(FILE *mail)
+{
+	char why[CURL_ERROR_SIZE] = "", to[256], from[256], *rest, *address;
+	CURL *handle = curl_easy_init();
+	struct curl_slist *recipients = NULL;
+	CURLcode code;
+
+	snprintf(from, sizeof(from), "%s", member("from"));
+	snprintf(to, sizeof(to), "%s", member("to"));
+	for (rest = to; (address = strsep(&rest, ",")) != NULL;)
+		if (*(address = bare_address(address)) != '\0')
+			recipients = curl_slist_append(recipients, address);
+	if (handle == NULL || recipients == NULL)
+		errx(1, "no recipient, or out of memory");
+#define SET(name, value) curl_easy_setopt(handle, CURLOPT_##name, value)
+	SET(URL, member("url"));
+	SET(PROXY, "");
+	SET(TIMEOUT_MS, TIMEOUT_MS);
+	SET(ERRORBUFFER, why);
+	SET(MAIL_FROM, bare_address(from));
+	SET(MAIL_RCPT, recipients);
+	SET(READDATA, mail);
+	SET(UPLOAD, 1L);
+	SET(CRLF, 1L);
+	if (json_is_true(json_object_get(input, "starttls")))
+		SET(USE_SSL, (long)CURLUSESSL_ALL);
+	if (member("ca")[0] != '\0')
+		SET(CAINFO, member("ca"));
+	if (member("login")[0] != '\0') {
+		SET(USERNAME, member("login"));
+		SET(PASSWORD, member("secret"));
+	}
+#if LIBCURL_VERSION_NUM >= 0x074500
+	/* One bad address fails a test, but the others still get alerts. */
+	if (!json_is_true(json_object_get(input, "test")))
+		SET(MAIL_RCPT_ALLLOWFAILS, 1L);
+#endif
+	if ((code = curl_easy_perform(handle)) != CURLE_OK)
+		errx(1, "cannot send mail: %s", why[0] != '\0' ? why :
+		    curl_easy_strerror(code));
+	curl_easy_cleanup(handle);
+	curl_slist_free_all(recipients);
+}
+
+/*
+ * Most sendmail programs are set-user-ID or set-group-ID, which has no effect
+ * in droverd's processes.  drover-mail.socket runs sendmail outside of them,
+ * and responds with its output, followed by "ok" if it succeeded.
+ */
+static void
+run_sendmail(FILE *mail)
+{
+	const struct sockaddr_un address = { AF_UNIX, MAIL_SOCKET };
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	char response[RESPONSE_BYTES] = "";
+
+	if (connect(fd, (const void *)&address, sizeof(address)) != 0) {
+		if (dup2(fileno(mail), STDIN_FILENO) != -1)
+			execl(CONFIG_SENDMAIL, "sendmail", "-t", "-i",
+			    (char *)NULL);
+		err(1, "cannot run " CONFIG_SENDMAIL);
+	}
+	signal(SIGPIPE, SIG_IGN);
+	(void)file_copy(fileno(mail), fd);
+	shutdown(fd, SHUT_WR);
+	(void)file_read_all(fd, response, sizeof(response) - 1);
+	if (!str_has_suffix(response, "\nok\n"))
+		errx(1, "sendmail failed: %s", response);
+}
+
+int
+main(void)
+{
+	FILE *mail;
+
+	input = json_loadf(stdin, 0, NULL);
+	if (json_object_get(input, "url") == NULL)
+		errx(64, "no valid request on standard input");
+	if (member("to")[0] == '\0') {
+		send_http(json_object_get(input, "body"));
+		return 0;
+	}
+	mail = fdopen(memfd_create("mail", MFD_CLOEXEC), "w+");
+	if (mail == NULL || fputs(member("body"), mail) == EOF ||
+	    fflush(mail) != 0 || fseek(mail, 0, SEEK_SET) != 0)
+		err(1, "cannot store the mail");
+	if (member("url")[0] != '\0')
+		send_smtp(mail);
+	else
+		run_sendmail(mail);
 	return 0;
 }

@@ -1,169 +1,118 @@
 #include "core/notify/notice.h"
 #include "lib/str.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <drover/enums.h>
 #include <openssl/evp.h>
 
+#include "lib/buf.h"
+#include "lib/util.h"
+#include "rules/line.h"
 #include "text/severity.h"
 #include "text/utc.h"
 
-#define SPAN_BYTES	32
-
-static const char *const words[NOTICE_KINDS] = {
-	[NOTICE_TEST] = "test",
-	[NOTICE_OPEN] = "open",
-	[NOTICE_PLAN] = "plan",
-	[NOTICE_AGAIN] = "again",
-	[NOTICE_OVER] = "over",
-};
+#define BODY_BYTES	1024
 
 const char *
 notice_word(enum notice_kind kind)
 {
+	static const char *const words[NOTICE_KINDS] = { "test", "open", "plan",
+		"again", "over" };
+
 	return words[kind];
-}
-
-/* Treat severities above the highest known one as critical. */
-static unsigned int
-clamp_severity(const struct fault_notice *notice)
-{
-	return notice->severity <= DROVER_SEVERITY_CRITICAL ?
-	    notice->severity : DROVER_SEVERITY_CRITICAL;
-}
-
-static const char *
-severity_text(const struct fault_notice *notice)
-{
-	return severity_word(clamp_severity(notice));
-}
-
-static void
-format_subject(const struct fault_notice *notice,
-    char subject[NOTICE_TITLE_BYTES / 2])
-{
-	snprintf(subject, NOTICE_TITLE_BYTES / 2, "%.40s of %.64s%s%.24s",
-	    notice->class, notice->target, notice->device[0] != '\0' ? " " :
-	    "", notice->device);
 }
 
 void
 notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 {
-	char subject[NOTICE_TITLE_BYTES / 2];
+	const char *severity = severity_word(notice->severity);
+	char prefix[64];
 
-	format_subject(notice, subject);
-	switch (notice->kind) {
-	case NOTICE_TEST:
-		snprintf(title, NOTICE_TITLE_BYTES,
-		    "test: notification from drover");
-		break;
-	case NOTICE_PLAN:
-		snprintf(title, NOTICE_TITLE_BYTES,
-		    "approval needed for P%" PRId64 ": %s: %s",
-		    notice->plan, severity_text(notice), subject);
-		break;
-	case NOTICE_AGAIN:
-		snprintf(title, NOTICE_TITLE_BYTES, "still %s: %s",
-		    severity_text(notice), subject);
-		break;
-	case NOTICE_OVER:
-		snprintf(title, NOTICE_TITLE_BYTES, "resolved: %s", subject);
-		break;
-	default:
-		snprintf(title, NOTICE_TITLE_BYTES, "%s: %s",
-		    severity_text(notice), subject);
-		break;
-	}
-}
-
-/* Format a duration, such as "3 h 20 min". */
-static void
-format_duration(int64_t ms, char text[SPAN_BYTES])
-{
-	long long s = ms < 0 ? 0 : ms / 1000;
-
-	if (s < 120)
-		snprintf(text, SPAN_BYTES, "%lld s", s);
-	else if (s < 7200)
-		snprintf(text, SPAN_BYTES, "%lld min", s / 60);
+	if (notice->kind == NOTICE_PLAN)
+		snprintf(prefix, sizeof(prefix), "approval needed for P%" PRId64
+		    ": %s", notice->plan, severity);
 	else
-		snprintf(text, SPAN_BYTES, "%lld h %lld min", s / 3600,
-		    s / 60 % 60);
+		snprintf(prefix, sizeof(prefix), "%s%s", notice->kind ==
+		    NOTICE_AGAIN ? "still " : "", notice->kind == NOTICE_OVER ?
+		    "resolved" : severity);
+	snprintf(title, NOTICE_TITLE_BYTES, "%s: %.40s of %.64s%s%.24s", prefix,
+	    notice->class, notice->target, notice->device[0] != '\0' ? " " :
+	    "", notice->device);
+	if (notice->kind == NOTICE_TEST)
+		strcpy(title, "test: notification from drover");
+	/* A character that was cut in two would be invalid in JSON. */
+	line_make(title);
 }
 
-void
-notice_body(const struct fault_notice *notice, char body[NOTICE_BODY_BYTES])
-{
-	char span[SPAN_BYTES], since[UTC_BYTES];
-	size_t length;
+/* Append to the body. */
+#define ADD(...)							\
+	snprintf(body + strlen(body), BODY_BYTES - strlen(body), __VA_ARGS__)
 
-	if (notice->kind == NOTICE_TEST) {
-		snprintf(body, NOTICE_BODY_BYTES, "This is a test, sent by "
-		    "\"droverctl notify test\". No action is needed.");
+/* Format a few lines on what is wrong and what to do. */
+static void
+format_body(const struct fault_notice *notice, char body[BODY_BYTES])
+{
+	long long s = MAX(notice->end_ms - notice->since_ms, 0) / 1000;
+	char since[UTC_BYTES];
+
+	str_copy(body, BODY_BYTES, notice->kind != NOTICE_TEST ? notice->text :
+	    "This is a test, sent by \"droverctl notify test\". No action is "
+	    "needed.");
+	if (notice->end_ms != 0 && s >= 7200)
+		ADD("\nDuration: %lld h %lld min", s / 3600, s / 60 % 60);
+	else if (notice->end_ms != 0)
+		ADD("\nDuration: %lld %s", s < 120 ? s : s / 60,
+		    s < 120 ? "s" : "min");
+	if (notice->end_ms != 0 || notice->kind == NOTICE_TEST)
 		return;
-	}
-	snprintf(body, NOTICE_BODY_BYTES, "%s", notice->text);
-	length = strlen(body);
-	if (notice->end_ms != 0) {
-		format_duration(notice->end_ms - notice->since_ms, span);
-		snprintf(body + length, NOTICE_BODY_BYTES - length,
-		    "\nDuration: %s", span);
-		return;
-	}
-	snprintf(body + length, NOTICE_BODY_BYTES - length, "\nSince %s",
-	    utc_text(since, notice->since_ms / 1000));
-	length = strlen(body);
+	ADD("\nSince %s", utc_text(since, notice->since_ms / 1000));
 	if (notice->plan != 0)
-		snprintf(body + length, NOTICE_BODY_BYTES - length,
-		    "\nP%" PRId64
-		    " proposes %s. To approve it, run: droverctl approve %"
-		    PRId64, notice->plan, notice->strategy, notice->plan);
-	length = strlen(body);
+		ADD("\nP%" PRId64 " proposes %s. To approve it, run: droverctl "
+		    "approve %" PRId64, notice->plan, notice->strategy,
+		    notice->plan);
+	if (notice->fault != 0)
+		ADD("\nDetails: droverctl fault %" PRId64, notice->fault);
 	if (notice->page[0] != '\0')
-		snprintf(body + length, NOTICE_BODY_BYTES - length,
-		    "\nWhat to do: man %s", notice->page);
+		ADD("\nWhat to do: man %s", notice->page);
 }
 
 json_t *
 notice_object(const struct fault_notice *notice)
 {
 	char title[NOTICE_TITLE_BYTES], since[UTC_BYTES], end[UTC_BYTES];
-	json_t *object;
 
 	notice_title(notice, title);
-	utc_text(since, notice->since_ms / 1000);
-	utc_text(end, notice->end_ms / 1000);
-	object = json_pack("{s:s, s:s, s:s, s:I, s:s, s:s, s:s, s:s, s:s, s:s, "
-	    "s:s, s:s}", "what", notice_word(notice->kind), "title", title,
-	    "cluster", notice->cluster, "fault", (json_int_t)notice->fault,
-	    "class", notice->class, "severity", severity_text(notice), "node",
-	    notice->node, "target", notice->target, "device", notice->device,
-	    "text", notice->text, "page", notice->page, "since", since);
-	if (object != NULL && notice->end_ms != 0)
-		json_object_set_new(object, "ended", json_string(end));
-	if (object != NULL && notice->plan != 0) {
-		json_object_set_new(object, "plan", json_integer(notice->plan));
-		json_object_set_new(object, "strategy",
-		    json_string(notice->strategy));
-	}
-	return object;
+	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:s, s:s, s:s, s:s, s:s, "
+	    "s:s, s:s, s:s*, s:o*, s:s*}", "what", notice_word(notice->kind),
+	    "title", title, "cluster", notice->cluster,
+	    "fault", (json_int_t)notice->fault, "class", notice->class,
+	    "severity", severity_word(notice->severity), "node", notice->node,
+	    "target", notice->target, "device", notice->device,
+	    "text", notice->text, "page", notice->page,
+	    "since", utc_text(since, notice->since_ms / 1000), "ended",
+	    notice->end_ms == 0 ? NULL : utc_text(end, notice->end_ms / 1000),
+	    "plan", notice->plan == 0 ? NULL : json_integer(notice->plan),
+	    "strategy", notice->plan == 0 ? NULL : notice->strategy);
 }
 
-/* Encode non-ASCII header text as RFC 2047 words of up to 45 bytes. */
+/*
+ * Encode header text as RFC 2047 words of up to 45 bytes, if it is not ASCII or
+ * could be mistaken for such a word.
+ */
 static void
-encode_header(const char *text, char *to, size_t size)
+encode_header(const char *text, const char *fold, char *to, size_t size)
 {
 	const unsigned char *from = (const unsigned char *)text;
 	size_t length = strlen(text), used = 0, i, word;
 
 	for (i = 0; i < length && from[i] < 0x80; i++)
 		continue;
-	if (i == length) {
+	if (i == length && strstr(text, "=?") == NULL) {
 		str_copy(to, size, text);
 		return;
 	}
@@ -173,7 +122,7 @@ encode_header(const char *text, char *to, size_t size)
 		while (word < length && (from[word] & 0xc0) == 0x80)
 			word--;
 		used += (size_t)snprintf(to + used, size - used, "%s=?UTF-8?B?",
-		    used > 0 ? "\n " : "");
+		    used > 0 ? fold : "");
 		used += (size_t)EVP_EncodeBlock((unsigned char *)to + used,
 		    from, (int)word);
 		used += (size_t)snprintf(to + used, size - used, "?=");
@@ -183,80 +132,115 @@ encode_header(const char *text, char *to, size_t size)
 	to[used] = '\0';
 }
 
-char *
-notice_mail(const struct fault_notice *notice, const char *to)
-{
-	char title[NOTICE_TITLE_BYTES], body[NOTICE_BODY_BYTES];
-	char subject[3 * NOTICE_TITLE_BYTES], *mail = NULL;
-
-	notice_title(notice, title);
-	notice_body(notice, body);
-	encode_header(title, subject, sizeof(subject));
-	if (asprintf(&mail, "To: %s\nSubject: %s\nAuto-Submitted: "
-	    "auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; "
-	    "charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n%s\n", to,
-	    subject, body) < 0)
-		return NULL;
-	return mail;
-}
-
 static json_t *
-build_slack_payload(const char *title, const char *body)
+build_mail_request(const struct fault_notice *notice,
+    const struct config_notify_entry *entry, const char *key, const char *title,
+    const char *body)
 {
-	char text[NOTICE_TITLE_BYTES + NOTICE_BODY_BYTES];
+	char subject[3 * NOTICE_TITLE_BYTES], date[64], sender[512] = "";
+	const char *domain = strrchr(entry->from, '@');
+	time_t now = notice->sent_ms / 1000;
+	struct tm utc;
 
-	snprintf(text, sizeof(text), "%s\n%s", title, body);
-	return json_pack("{s:s}", "text", text);
-}
-
-/* ntfy takes the topic from the URL, and the message from the body. */
-static void
-add_ntfy_headers(const struct fault_notice *notice, const char *title,
-    json_t *headers)
-{
-	static const char *const priorities[] = { "2", "3", "3", "4", "5" };
-	char subject[3 * NOTICE_TITLE_BYTES], line[sizeof(subject) + 16];
-	size_t i;
-
-	encode_header(title, subject, sizeof(subject));
-	for (i = 0; subject[i] != '\0'; i++)
-		if (subject[i] == '\n')
-			subject[i] = ' ';
-	snprintf(line, sizeof(line), "Title: %s", subject);
-	json_array_append_new(headers, json_string(line));
-	snprintf(line, sizeof(line), "Priority: %s", notice->kind ==
-	    NOTICE_OVER ? "3" : priorities[clamp_severity(notice)]);
-	json_array_append_new(headers, json_string(line));
-	json_array_append_new(headers,
-	    json_string("Content-Type: text/plain; charset=utf-8"));
-	json_array_append_new(headers, json_string(notice->kind == NOTICE_OVER ?
-	    "Tags: white_check_mark" : "Tags: warning"));
+	encode_header(title, "\n ", subject, sizeof(subject));
+	strftime(date, sizeof(date), "%a, %d %b %Y %T +0000",
+	    gmtime_r(&now, &utc));
+	/* Without a configured sender, sendmail adds these headers. */
+	if (domain != NULL)
+		snprintf(sender, sizeof(sender), "From: %s\nMessage-ID: <%"
+		    PRId64 ".%" PRId64 ".%s%.*s>\n", entry->from,
+		    notice->sent_ms, notice->fault, entry->name,
+		    (int)strcspn(domain, "> "), domain);
+	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:o}", "url",
+	    entry->smtp, "ca", entry->ca, "secret", key, "to", entry->mail,
+	    "from", entry->from, "login", entry->login, "starttls",
+	    entry->starttls, "test", notice->kind == NOTICE_TEST, "body",
+	    json_sprintf("%sTo: %s\nDate: %s\nSubject: %s\nAuto-Submitted: "
+	    "auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; "
+	    "charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n%s\n", sender,
+	    entry->mail, date, subject, body));
 }
 
 /*
- * Alertmanager resolves an alert after a few minutes unless it is repeated, so
- * an active fault is sent with an end time one year after its start.
+ * Escape Slack's control characters.  Compatible services also interpret
+ * "@channel" and "[text](link)", which a zero-width space prevents.
+ */
+static json_t *
+build_slack_payload(const char *title, const char *body)
+{
+	char text[NOTICE_TITLE_BYTES + BODY_BYTES + 1];
+	char escaped[5 * sizeof(text)];
+	struct buf buf = { .text = escaped, .room = sizeof(escaped) };
+	const char *c;
+
+	snprintf(text, sizeof(text), " %s\n%s", title, body);
+	for (c = text + 1; *c != '\0'; c++) {
+		if (strchr("&<>", *c) != NULL)
+			buf_text(&buf, *c == '&' ? "&amp;" : *c == '<' ?
+			    "&lt;" : "&gt;");
+		else
+			buf_add(&buf, c, 1);
+		if ((*c == '@' && !isalnum((unsigned char)c[-1])) ||
+		    str_has_prefix(c, "]("))
+			buf_text(&buf, "\u200b");
+	}
+	return json_pack("{s:s%, s:b}", "text", escaped, buf.length, "mrkdwn",
+	    false);
+}
+
+/* ntfy takes the topic from the URL, and the message from the body. */
+static json_t *
+build_ntfy_headers(const struct fault_notice *notice, const char *title)
+{
+	static const int priorities[] = { 2, 3, 3, 4, 5 };
+	char subject[3 * NOTICE_TITLE_BYTES];
+	bool over = notice->kind == NOTICE_OVER;
+
+	encode_header(title, " ", subject, sizeof(subject));
+	return json_pack("[s+, o, s, s+]", "Title: ", subject, json_sprintf(
+	    "Priority: %d", over ? 3 : priorities[notice->severity]),
+	    "Content-Type: text/plain; charset=utf-8",
+	    "Tags: ", over ? "white_check_mark" : "warning");
+}
+
+/*
+ * The severity is a label, so each severity is a separate alert, and the former
+ * one must be resolved.  A firing alert has no end time: Alertmanager expires
+ * it by its own clock unless it is refreshed.
  */
 static json_t *
 build_alertmanager_payload(const struct fault_notice *notice, const char *title,
     const char *body)
 {
-	const int64_t year_ms = INT64_C(365) * 86400000;
 	char since[UTC_BYTES], end[UTC_BYTES], fault[24];
+	json_t *alerts = json_array();
+	unsigned int i;
+	bool current;
 
 	utc_text(since, notice->since_ms / 1000);
-	utc_text(end, (notice->end_ms != 0 ? notice->end_ms :
-	    notice->since_ms + (notice->kind == NOTICE_TEST ? 60000 :
-	    year_ms)) / 1000);
+	utc_text(end, (notice->end_ms != 0 ? notice->end_ms : notice->sent_ms +
+	    (notice->kind == NOTICE_TEST ? 60000 : 0)) / 1000);
 	snprintf(fault, sizeof(fault), "%" PRId64, notice->fault);
-	return json_pack("[{s:{s:s, s:s, s:s, s:s, s:s, s:s}, s:{s:s, s:s}, "
-	    "s:s, s:s}]", "labels", "alertname", notice->class, "severity",
-	    severity_text(notice), "instance", notice->node, "target",
-	    notice->target, "cluster", notice->cluster, "fault", fault,
-	    "annotations", "summary", title, "description", body, "startsAt",
-	    since, "endsAt", end);
+	for (i = 0; i <= DROVER_SEVERITY_CRITICAL; i++) {
+		current = i == notice->severity;
+		if (!current && i != notice->former && !notice->legacy)
+			continue;
+		json_array_append_new(alerts, json_pack("{s:{s:s, s:s, s:s, "
+		    "s:s, s:s, s:s}, s:{s:s, s:s}, s:s, s:s*}", "labels",
+		    "alertname", notice->class, "severity", severity_word(i),
+		    "instance", notice->node, "target", notice->target,
+		    "cluster", notice->cluster, "fault", fault, "annotations",
+		    "summary", title, "description", body, "startsAt", since,
+		    "endsAt", current && notice->kind != NOTICE_OVER &&
+		    notice->kind != NOTICE_TEST ? NULL : end));
+	}
+	return alerts;
 }
 
+/*
+ * The start time distinguishes installations with equal names and fault ids.
+ * The key omits the cluster's name, which can change during an incident.
+ */
 static json_t *
 build_pagerduty_payload(const struct fault_notice *notice, const char *title,
     const char *body, const char *key)
@@ -265,63 +249,53 @@ build_pagerduty_payload(const struct fault_notice *notice, const char *title,
 		"error", "critical" };
 	char dedup[160], since[UTC_BYTES];
 
-	snprintf(dedup, sizeof(dedup), "drover/%.80s/%" PRId64,
-	    notice->cluster, notice->fault);
+	if (notice->legacy)
+		snprintf(dedup, sizeof(dedup), "drover/%.80s/%" PRId64,
+		    notice->cluster, notice->fault);
+	else
+		snprintf(dedup, sizeof(dedup), "drover/%.40s/%" PRId64 "/%"
+		    PRId64, notice->class, notice->fault, notice->since_ms);
 	utc_text(since, notice->since_ms / 1000);
 	return json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s, s:s, s:s, "
 	    "s:{s:s}}}", "routing_key", key, "event_action", notice->kind ==
 	    NOTICE_OVER ? "resolve" : "trigger", "dedup_key", dedup,
 	    "payload", "summary", title, "source", notice->node[0] != '\0' ?
 	    notice->node : "drover", "severity",
-	    severities[clamp_severity(notice)], "timestamp", since, "component",
+	    severities[notice->severity], "timestamp", since, "component",
 	    notice->target, "class", notice->class, "custom_details",
 	    "text", body);
-}
-
-static json_t *
-build_payload(const struct fault_notice *notice, enum config_notify_form form,
-    const char *key, const char *title, const char *body)
-{
-	switch (form) {
-	case CONFIG_NOTIFY_SLACK:
-		return build_slack_payload(title, body);
-	case CONFIG_NOTIFY_ALERTMANAGER:
-		return build_alertmanager_payload(notice, title, body);
-	case CONFIG_NOTIFY_PAGERDUTY:
-		return build_pagerduty_payload(notice, title, body, key);
-	default:
-		return notice_object(notice);
-	}
 }
 
 json_t *
 notice_request(const struct fault_notice *notice,
     const struct config_notify_entry *entry, const char *key)
 {
-	char title[NOTICE_TITLE_BYTES], body[NOTICE_BODY_BYTES], *text;
-	char authorization[1100];
-	json_t *headers = json_array(), *object;
+	char title[NOTICE_TITLE_BYTES], body[BODY_BYTES];
+	json_t *headers, *payload = NULL;
 
 	notice_title(notice, title);
-	notice_body(notice, body);
-	if (entry->form == CONFIG_NOTIFY_NTFY) {
-		add_ntfy_headers(notice, title, headers);
-		text = strdup(body);
-	} else {
+	format_body(notice, body);
+	if (entry->mail[0] != '\0')
+		return build_mail_request(notice, entry, key, title, body);
+	if (entry->form == CONFIG_NOTIFY_SLACK)
+		payload = build_slack_payload(title, body);
+	else if (entry->form == CONFIG_NOTIFY_ALERTMANAGER)
+		payload = build_alertmanager_payload(notice, title, body);
+	else if (entry->form == CONFIG_NOTIFY_PAGERDUTY)
+		payload = build_pagerduty_payload(notice, title, body, key);
+	else if (entry->form == CONFIG_NOTIFY_NTFY)
+		payload = json_string(body);
+	else if (entry->form == CONFIG_NOTIFY_JSON)
+		payload = notice_object(notice);
+	if (payload == NULL && entry->form != CONFIG_NOTIFY_HEARTBEAT)
+		return NULL;
+	headers = entry->form == CONFIG_NOTIFY_NTFY ?
+	    build_ntfy_headers(notice, title) :
+	    json_pack("[s]", "Content-Type: application/json");
+	if (key[0] != '\0' && entry->form != CONFIG_NOTIFY_PAGERDUTY)
 		json_array_append_new(headers,
-		    json_string("Content-Type: application/json"));
-		object = build_payload(notice, entry->form, key, title, body);
-		text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
-		json_decref(object);
-	}
-	if (key[0] != '\0' && entry->form != CONFIG_NOTIFY_PAGERDUTY) {
-		snprintf(authorization, sizeof(authorization),
-		    "Authorization: Bearer %.1000s", key);
-		json_array_append_new(headers, json_string(authorization));
-	}
-	object = text == NULL ? NULL : json_pack("{s:s, s:O, s:s}", "url",
-	    entry->webhook, "headers", headers, "body", text);
-	json_decref(headers);
-	free(text);
-	return object;
+		    json_sprintf("Authorization: Bearer %s", key));
+	return json_pack("{s:s, s:s, s:s, s:o, s:o*}", "url", entry->webhook,
+	    "ca", entry->ca, "secret", key, "headers", headers,
+	    "body", payload);
 }

@@ -33,26 +33,24 @@ struct fault_notice {
 	int64_t		 end_ms;	/* 0 while the fault is active */
 	int64_t		 plan;		/* plan awaiting approval, or 0 */
 	const char	*strategy;	/* strategy of that plan */
+	int64_t		 sent_ms;	/* UNIX time of this attempt */
+	unsigned int	 former;	/* severity that the receiver has */
+	bool		 legacy;	/* see struct notices_told */
+	bool		 refresh;	/* periodic repetition; not audited */
 };
 
 #define NOTICE_TITLE_BYTES	288
-#define NOTICE_BODY_BYTES	1024
 
 const char *notice_word(enum notice_kind kind);
 /* Format the title, such as "critical: backend.crash of n1/ollama". */
 void	notice_title(const struct fault_notice *notice,
 	    char title[NOTICE_TITLE_BYTES]);
-/* Format the body: a few lines on what is wrong and what to do. */
-void	notice_body(const struct fault_notice *notice,
-	    char body[NOTICE_BODY_BYTES]);
 /* Return the notification as a new JSON object, or NULL if out of memory. */
 json_t	*notice_object(const struct fault_notice *notice);
-/* Return an allocated message for sendmail -t, or NULL on failure. */
-char	*notice_mail(const struct fault_notice *notice, const char *to);
 /*
- * Return the input for drover-webhook: a new object with "url", a list of
- * "headers", and "body". key is the contents of the receiver's key file, or
- * "".  Returns NULL if out of memory.
+ * Return a new object for drover-webhook, or NULL if out of memory.  Its "body"
+ * is text or JSON to post, and is absent for a heartbeat.  key is the
+ * receiver's key or password, or "".
  */
 json_t	*notice_request(const struct fault_notice *notice,
 	    const struct config_notify_entry *entry, const char *key);

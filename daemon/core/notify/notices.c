@@ -1,8 +1,6 @@
 #include "core/notify/notices.h"
 
 #include <fnmatch.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,42 +10,48 @@
 #include "core/publish/wording.h"
 #include "detect/fault.h"
 #include "lib/str.h"
-#include "lib/time_scale.h"
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
+#include "text/severity.h"
 
 /*
  * Time allowed for a fault to get a plan or be escalated, so that the first
  * notification can include the outcome.
  */
 #define DECIDED_MS	policy_time(10000)
+/* Time for which resolved alerts are sent to Alertmanager again. */
+#define RESOLVED_MS	policy_time(300000)
 
+/* Start at the previous match, because faults are looked up in order. */
 static struct notices_told *
-find_record(const struct notices *notices, int64_t fault)
+find_record(struct notices *notices, int64_t fault)
 {
 	size_t i;
 
-	for (i = 0; i < notices->count; i++)
-		if (notices->told[i].fault == fault)
-			return &notices->told[i];
+	for (i = 0; i < notices->count; i++, notices->found++)
+		if (notices->told[notices->found % notices->count].fault ==
+		    fault)
+			return &notices->told[notices->found % notices->count];
 	return NULL;
 }
 
+/* Return the record of a fault, loading it from the audit log on first use. */
 static struct notices_told *
-add_record(struct notices *notices, const struct notices_now *now,
+get_record(struct notices *notices, const struct notices_now *now,
     int64_t fault)
 {
-	struct notices_told *told = vec_append(&notices->told, &notices->count,
-	    &notices->capacity);
+	struct notices_told *told = find_record(notices, fault);
 
-	if (told == NULL)
-		return NULL;
-	told->fault = fault;
-	if (now->recall != NULL)
-		now->recall(now->context, now->entry->name, told);
+	if (told == NULL && (told = vec_append(&notices->told, &notices->count,
+	    &notices->capacity)) != NULL) {
+		told->fault = fault;
+		if (now->recall != NULL)
+			now->recall(now->context, told);
+	}
 	return told;
 }
 
@@ -63,37 +67,6 @@ prune_records(struct notices *notices, const struct cluster_state *model)
 	notices->count = kept;
 }
 
-static bool
-is_over(const struct row_fault *fault)
-{
-	return fault->state == FAULT_STATE_RESOLVED ||
-	    fault->state == FAULT_STATE_CLEARED ||
-	    fault->state == FAULT_STATE_CLOSED;
-}
-
-static bool
-is_wanted(const struct notices_now *now, const struct row_fault *fault)
-{
-	const struct config_notify_entry *entry = now->entry;
-	const struct fault_kind *kind = fault_kind_find(
-	    (unsigned int)fault->class);
-
-	return fault->open_ms != 0 && kind != NULL &&
-	    fault->severity >= (int64_t)entry->severity &&
-	    fault_class_matches(entry->class, kind->name) &&
-	    fnmatch(entry->node, fault->node, 0) == 0;
-}
-
-static bool
-is_quiet(const struct notices_now *now, const struct row_fault *fault)
-{
-	struct hours quiet;
-
-	return fault->severity < DROVER_SEVERITY_CRITICAL &&
-	    hours_read(now->entry->quiet, &quiet) &&
-	    hours_have(&quiet, now->minute);
-}
-
 /* Return the fault's plan if it cannot start without manual approval. */
 static const struct row_plan *
 waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
@@ -104,13 +77,22 @@ waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
 	    plan->mode >= PLAN_MODE_MANUAL ? plan : NULL;
 }
 
-/* Return true if notifications about the fault are currently suppressed. */
+/* Return true if the receiver does not want to hear of the fault at present. */
 static bool
 is_suppressed(const struct notices_now *now, const struct row_fault *fault)
 {
-	return fault->state == FAULT_STATE_SUSPECTED ||
+	const struct config_notify_entry *entry = now->entry;
+	struct hours quiet;
+
+	return fault->severity < (int64_t)entry->severity ||
+	    !fault_class_matches(entry->class,
+	    fault_kind_find((unsigned int)fault->class)->name) ||
+	    fnmatch(entry->node, fault->node, 0) != 0 ||
+	    fault->state == FAULT_STATE_SUSPECTED ||
 	    fault->state == FAULT_STATE_SILENCED ||
-	    is_quiet(now, fault) ||
+	    (fault->severity < DROVER_SEVERITY_CRITICAL &&
+	    hours_read(entry->quiet, &quiet) &&
+	    hours_have(&quiet, now->minute)) ||
 	    model_is_silenced(now->model, fault, now->now_ms) ||
 	    correlate_is_symptom(now->model, fault, now->now_ms);
 }
@@ -118,11 +100,10 @@ is_suppressed(const struct notices_now *now, const struct row_fault *fault)
 /* Return the notification due for an active fault, or NOTICE_KINDS if none. */
 static enum notice_kind
 due_for_active_fault(const struct notices_now *now,
-    const struct row_fault *fault,
-    const struct notices_told *told, const struct row_plan *plan)
+    const struct row_fault *fault, const struct notices_told *told)
 {
-	int64_t since_ms = fault->since_ms > fault->open_ms ? fault->since_ms :
-	    fault->open_ms;
+	const struct row_plan *plan = waiting_plan(now->model, fault);
+	int64_t since_ms = MAX(fault->since_ms, fault->open_ms);
 	int64_t repeat_ms = (int64_t)now->entry->repeat_ms;
 
 	if (now->now_ms - since_ms < (int64_t)now->entry->delay_ms)
@@ -142,18 +123,65 @@ static enum notice_kind
 due_for_ended_fault(const struct notices_now *now,
     const struct row_fault *fault, const struct notices_told *told)
 {
-	if (told->over || (told->told_ms == 0 && !told->tried) ||
+	if (((told->over || told->told_ms == 0) && !told->tried) ||
 	    (fault->flaps > 0 && fault->state != FAULT_STATE_CLOSED) ||
 	    now->now_ms - fault->end_ms < (int64_t)now->entry->delay_ms)
 		return NOTICE_KINDS;
 	return NOTICE_OVER;
 }
 
+bool
+notices_need_refresh(const struct config_notify_entry *entry,
+    const struct notices_told *told, int64_t now_ms)
+{
+	return entry->form == CONFIG_NOTIFY_ALERTMANAGER &&
+	    told->told_ms != 0 &&
+	    now_ms - told->refreshed_ms >= NOTICES_REFRESH_MS &&
+	    (!told->over || now_ms - told->told_ms < RESOLVED_MS);
+}
+
+/*
+ * Return the notification that is due, with kind NOTICE_KINDS if there is none.
+ * A fault that has been reported is followed to its end, even if the receiver
+ * would no longer select it.
+ */
+static struct fault_notice
+find_due(const struct notices_now *now, const struct row_fault *fault,
+    const struct notices_told *told)
+{
+	unsigned int severity = (unsigned int)MIN(fault->severity,
+	    DROVER_SEVERITY_CRITICAL);
+	bool firing = told->told_ms != 0 && !told->over, changed;
+	struct fault_notice due = { .severity = severity,
+		.former = firing ? told->severity : severity,
+		.legacy = told->legacy };
+
+	due.kind = fault->state == FAULT_STATE_RESOLVED ||
+	    fault->state == FAULT_STATE_CLEARED ||
+	    fault->state == FAULT_STATE_CLOSED ?
+	    due_for_ended_fault(now, fault, told) :
+	    due_for_active_fault(now, fault, told);
+	if (due.kind < NOTICE_OVER && is_suppressed(now, fault))
+		due.kind = NOTICE_KINDS;
+	/* An older node may lead next, and it knows only the old key. */
+	if (now->entry->form == CONFIG_NOTIFY_PAGERDUTY && !firing)
+		due.legacy = model_meta(now->model)->feature_level <
+		    MODEL_FEATURE_TEAMS;
+	if (now->entry->form != CONFIG_NOTIFY_ALERTMANAGER ||
+	    due.kind != NOTICE_KINDS)
+		return due;
+	changed = told->legacy || due.former != severity;
+	due.refresh = !changed;
+	if (changed || notices_need_refresh(now->entry, told, now->now_ms))
+		due.kind = firing ? NOTICE_OPEN : NOTICE_OVER;
+	return due;
+}
+
 static void
 fill_notice(const struct notices_now *now, const struct row_fault *fault,
-    const struct row_plan *plan, struct fault_notice *notice,
-    char text[FAULT_TEXT_BYTES])
+    struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
 {
+	const struct row_plan *plan = waiting_plan(now->model, fault);
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
 	const struct row_cluster *cluster = model_cluster(now->model);
@@ -162,7 +190,6 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	notice->cluster = cluster == NULL ? "" : cluster->name;
 	notice->fault = fault->id;
 	notice->class = kind->name;
-	notice->severity = (unsigned int)fault->severity;
 	notice->node = fault->node;
 	notice->target = fault->target;
 	notice->device = fault->device;
@@ -181,31 +208,36 @@ bool
 notices_next(struct notices *notices, const struct notices_now *now,
     struct fault_notice *notice)
 {
-	const struct row_fault *fault;
-	const struct row_plan *plan;
+	const struct row_fault *fault, *chosen = NULL;
 	struct notices_told *told;
+	struct fault_notice due;
 	size_t i;
 
 	prune_records(notices, now->model);
 	for (i = 0; i < model_count(now->model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(now->model, ROW_TABLE_FAULT, i);
-		if (!is_wanted(now, fault))
+		if (fault->open_ms == 0 ||
+		    fault_kind_find((unsigned int)fault->class) == NULL ||
+		    (told = get_record(notices, now, fault->id)) == NULL)
 			continue;
-		told = find_record(notices, fault->id);
-		if (told == NULL)
-			told = add_record(notices, now, fault->id);
-		if (told == NULL)
+		due = find_due(now, fault, told);
+		if (due.kind == NOTICE_KINDS)
 			continue;
-		plan = waiting_plan(now->model, fault);
-		notice->kind = is_over(fault) ? due_for_ended_fault(now, fault,
-		    told) : due_for_active_fault(now, fault, told, plan);
-		if (notice->kind == NOTICE_KINDS ||
-		    (!is_over(fault) && is_suppressed(now, fault)))
-			continue;
-		fill_notice(now, fault, plan, notice, notices->text);
-		return true;
+		if (due.kind == NOTICE_OPEN && now->record_pending != NULL &&
+		    (told->told_ms == 0 || told->over) && !told->pending) {
+			told->tried = told->pending = true;
+			now->record_pending(now->context, fault->id);
+		}
+		/* A rejected notification must not block the others. */
+		if (chosen == NULL || (chosen->id <= notices->failed &&
+		    fault->id > notices->failed)) {
+			chosen = fault;
+			*notice = due;
+		}
 	}
-	return false;
+	if (chosen != NULL)
+		fill_notice(now, chosen, notice, notices->text);
+	return chosen != NULL;
 }
 
 void
@@ -217,34 +249,43 @@ notices_went(struct notices *notices, const struct fault_notice *notice,
 	if (told == NULL)
 		return;
 	if (!arrived) {
-		told->tried = true;
-		return;
+		told->tried |= notice->kind == NOTICE_OPEN;
+		notices->failed = notice->fault;
+	} else if (notice->refresh) {
+		told->refreshed_ms = now_ms;
+	} else {
+		*told = (struct notices_told){ .fault = notice->fault,
+			.told_ms = now_ms, .refreshed_ms = now_ms,
+			.plan = notice->plan != 0 ? notice->plan : told->plan,
+			.severity = notice->severity, .legacy = notice->legacy,
+			.over = notice->kind == NOTICE_OVER };
 	}
-	told->told_ms = now_ms;
-	told->over = notice->kind == NOTICE_OVER;
-	if (notice->plan != 0)
-		told->plan = notice->plan;
 }
 
 void
 notices_replay(struct notices_told *told, const char *name, const char *text,
     int64_t at_ms)
 {
-	size_t length = strlen(name);
-	int64_t plan = 0;
+	unsigned int i;
 
-	if (strncmp(text, name, length) != 0 ||
-	    strncmp(text + length, ": ", 2) != 0)
+	if (!str_has_prefix(text, name))
 		return;
-	text += length + 2;
+	text += strlen(name);
+	if (told->told_ms == 0 && strcmp(text, " pending") == 0)
+		told->tried = told->pending = true;
+	if (!str_has_prefix(text, ": "))
+		return;
 	if (told->told_ms == 0) {
 		told->told_ms = at_ms;
-		told->over = str_has_prefix(text, "over");
+		told->over = str_has_prefix(text, ": over");
+		told->legacy = strstr(text, " as ") == NULL;
+		for (i = 0; i <= DROVER_SEVERITY_CRITICAL; i++)
+			if (str_has_suffix(text, severity_word(i)))
+				told->severity = i;
 	}
 	text = strstr(text, " P");
-	if (told->plan == 0 && text != NULL &&
-	    sscanf(text, " P%" SCNd64, &plan) == 1)
-		told->plan = plan;
+	if (told->plan == 0 && text != NULL)
+		told->plan = strtoll(text + 2, NULL, 10);
 }
 
 void

@@ -14,16 +14,28 @@
 
 #include "config/config.h"
 #include "core/notify/notice.h"
+#include "lib/time_scale.h"
 #include "rules/model.h"
 #include "text/fault_text.h"
+
+/* Interval at which alerts are sent to Alertmanager again. */
+#define NOTICES_REFRESH_MS	policy_time(30000)
 
 /* What the receiver has been sent about one fault. */
 struct notices_told {
 	int64_t	fault;
 	int64_t	told_ms;	/* time of the last delivery; 0 if none */
 	int64_t	plan;		/* last plan reported, or 0 */
-	bool	tried;		/* a delivery has failed */
+	int64_t	refreshed_ms;	/* likewise, but counting refreshes */
+	unsigned int severity;	/* last severity reported */
+	bool	tried;		/* the end is due even without a delivery */
+	bool	pending;	/* "tried" is recorded in the audit log */
 	bool	over;		/* the end of the fault was reported */
+	/*
+	 * The alert is identified as before feature level 17: by the old
+	 * PagerDuty key, or in Alertmanager by an unknown severity.
+	 */
+	bool	legacy;
 };
 
 /* The notifications sent to one receiver.  Must be zeroed before first use. */
@@ -31,6 +43,8 @@ struct notices {
 	struct notices_told	*told;
 	size_t			 count;
 	size_t			 capacity;
+	size_t			 found;	/* index of the last lookup */
+	int64_t			 failed; /* fault of the last failure */
 	char			 text[FAULT_TEXT_BYTES];
 };
 
@@ -43,8 +57,10 @@ struct notices_now {
 							   in local time */
 	/* Load the delivery record of a fault from the audit log. */
 	void				(*recall)(void *context,
-					    const char *name,
 					    struct notices_told *told);
+	/* Record in the audit log that a fault is due.  May be NULL. */
+	void				(*record_pending)(void *context,
+					    int64_t fault);
 	void				*context;
 };
 
@@ -55,12 +71,15 @@ struct notices_now {
  */
 bool	notices_next(struct notices *notices, const struct notices_now *now,
 	    struct fault_notice *notice);
+/* Return true if Alertmanager expects the last notification again. */
+bool	notices_need_refresh(const struct config_notify_entry *entry,
+	    const struct notices_told *told, int64_t now_ms);
 /* Record the result of a delivery attempt. */
 void	notices_went(struct notices *notices, const struct fault_notice *notice,
 	    bool arrived, int64_t now_ms);
 /*
- * Update *told from an audit text such as "night: open".  Pass the newest
- * first.
+ * Update *told from an audit text such as "night: open P9 as major" or "night
+ * pending".  Pass the newest first.
  */
 void	notices_replay(struct notices_told *told, const char *name,
 	    const char *text, int64_t at_ms);

@@ -3,6 +3,7 @@
 
 #include <fnmatch.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +16,8 @@
 #include "core/notify/send.h"
 #include "core/publish/events.h"
 #include "core/state/shared.h"
-#include "detect/fault.h"
-#include "lib/time_scale.h"
+#include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/util.h"
 #include "process/log.h"
 #include "rules/kind.h"
@@ -26,65 +27,59 @@
 /* First retry delay; doubled after each failure. */
 #define FIRST_WAIT_MS	((uint64_t)policy_time(5000))
 #define LONGEST_WAIT_MS	((uint64_t)policy_time(600000))
-#define TEST_MS		4000	/* shorter than the API request timeout */
+#define HEARTBEAT_MS	((uint64_t)policy_time(60000))
+#define HELPER_PREFIX	"drover-webhook: "
+#define TEST_MS		8000	/* shorter than the API request timeout */
+
+static const char test_class[] = "test", leaderless_class[] = "leader.none";
 
 struct receiver {
 	struct notifier	*notify;
 	char		 name[32];	/* "" if the slot is free */
 	struct notices	 notices;
 	struct spawn	*spawn;	/* delivery in progress, or NULL */
-	/*
-	 * The last notice sent.  Only kind, fault, plan and since_ms are set.
-	 */
+	enum config_notify_form	 form;
+	/* The last notice sent.  Of its strings, only class remains valid. */
 	struct fault_notice	 sent;
 	uint64_t	 next_ms;	/* loop time of the next attempt */
 	uint64_t	 wait_ms;	/* back-off; 0 after a success */
 	int64_t		 last_ms;	/* UNIX time of last delivery, or 0 */
 	char		 problem[SPAWN_SAID_BYTES];	/* "" if none */
 	bool		 test;		/* a test was requested */
+	int64_t		 test_ms;	/* start of an unresolved test, or 0 */
 	int64_t		 nobody_ms;	/* start of the reported loss of the
 					   leader, or 0 */
-};
-
-struct test {
-	notify_tested		*done;	/* NULL if no test is pending */
-	void			*context;
-	const struct config	*config;
-	uint64_t		 until_ms;
+	struct notices_told	 nobody;	/* reports of that loss */
 };
 
 struct notifier {
 	struct notify_options	 options;
+	const struct config	*config;	/* as of the last poll */
 	struct notify_nobody	 nobody;
 	struct receiver		 receivers[RECEIVERS];
-	struct test		 test;
+	notify_tested		*tested;	/* NULL if no test is pending */
+	void			*tested_context;
+	uint64_t		 test_until_ms;
 	uint64_t		 proposals;
-	bool			 led;
 };
 
 struct notifier *
 notify_make(const struct notify_options *options)
 {
 	struct notifier *notify = calloc(1, sizeof(*notify));
-	size_t i;
 
-	if (notify == NULL)
-		return NULL;
-	notify->options = *options;
-	for (i = 0; i < RECEIVERS; i++)
-		notify->receivers[i].notify = notify;
+	if (notify != NULL)
+		notify->options = *options;
 	return notify;
 }
 
 static void
 release_receiver(struct receiver *receiver)
 {
-	struct notifier *notify = receiver->notify;
-
 	if (receiver->spawn != NULL)
 		spawn_forget(receiver->spawn);
 	notices_free(&receiver->notices);
-	*receiver = (struct receiver){ .notify = notify };
+	*receiver = (struct receiver){ .notify = NULL };
 }
 
 void
@@ -92,9 +87,7 @@ notify_free(struct notifier *notify)
 {
 	size_t i;
 
-	if (notify == NULL)
-		return;
-	for (i = 0; i < RECEIVERS; i++)
+	for (i = 0; notify != NULL && i < RECEIVERS; i++)
 		release_receiver(&notify->receivers[i]);
 	free(notify);
 }
@@ -110,37 +103,44 @@ find_receiver(struct notifier *notify, const char *name)
 	return NULL;
 }
 
-static const struct config_notify_entry *
-find_entry(const struct config *config, const char *name)
+/*
+ * The loss of the leader cannot be written to the audit log.  A file holds its
+ * start time instead, so that its end is reported even after a restart.
+ */
+static const char *
+leaderless_path(const struct receiver *receiver, char path[PATH_MAX])
 {
-	size_t i;
-
-	for (i = 0; i < config->notify_count; i++)
-		if (strcmp(config->notify[i].name, name) == 0)
-			return &config->notify[i];
-	return NULL;
+	snprintf(path, PATH_MAX, "%s/notify-%s.leaderless",
+	    receiver->notify->options.state_directory, receiver->name);
+	return path;
 }
 
-/* Add and remove receivers to match the configuration. */
+/* Add and remove receivers, so that every entry of the list has one. */
 static void
 sync_receivers(struct notifier *notify, const struct config *config)
 {
+	char path[PATH_MAX], line[32];
 	struct receiver *receiver;
-	size_t i;
+	size_t i, j;
 
 	for (i = 0; i < RECEIVERS; i++) {
 		receiver = &notify->receivers[i];
-		if (receiver->name[0] != '\0' &&
-		    find_entry(config, receiver->name) == NULL)
+		for (j = 0; j < config->notify_count &&
+		    strcmp(config->notify[j].name, receiver->name) != 0; j++)
+			continue;
+		if (j == config->notify_count && receiver->notify != NULL)
 			release_receiver(receiver);
 	}
 	for (i = 0; i < config->notify_count; i++) {
 		if (find_receiver(notify, config->notify[i].name) != NULL)
 			continue;
 		receiver = find_receiver(notify, "");
-		if (receiver != NULL)
-			str_copy(receiver->name, sizeof(receiver->name),
-			    config->notify[i].name);
+		receiver->notify = notify;
+		str_copy(receiver->name, sizeof(receiver->name),
+		    config->notify[i].name);
+		if (file_read_text(leaderless_path(receiver, path), 0, line,
+		    sizeof(line)) > 0)
+			receiver->nobody_ms = strtoll(line, NULL, 10);
 	}
 }
 
@@ -161,10 +161,11 @@ load_history_row(void *context, const struct row_audit *row)
 }
 
 static void
-load_history(void *context, const char *name, struct notices_told *told)
+load_history(void *context, struct notices_told *told)
 {
-	const struct notifier *notify = context;
-	struct recalling recalling = { name, told };
+	const struct receiver *receiver = context;
+	const struct notifier *notify = receiver->notify;
+	struct recalling recalling = { receiver->name, told };
 	char object[32];
 	const struct state_audit_query query = { .object = object };
 
@@ -184,61 +185,60 @@ on_recorded(void *context, const struct rules_result *result)
 }
 
 static void
-record_delivery(const struct receiver *receiver)
+record_text(struct notifier *notify, int64_t fault, const char *text)
 {
-	struct notifier *notify = receiver->notify;
-	const struct fault_notice *sent = &receiver->sent;
-	struct entry entry = { .kind = ENTRY_NOTICE_SENT };
-	char request[ENTRY_NAME_MAX + 1], text[96];
+	char request[ENTRY_NAME_MAX + 1];
+	struct entry entry = { .kind = ENTRY_NOTICE_SENT, .request = request };
 
-	if (sent->fault == 0 || !shared_leads(notify->options.shared))
-		return;
 	snprintf(request, sizeof(request), "%d.notice.%" PRIu64,
 	    (int)getpid(), ++notify->proposals);
-	snprintf(text, sizeof(text), "%s: %s", receiver->name,
-	    notice_word(sent->kind));
-	if (sent->plan != 0)
-		snprintf(text + strlen(text), sizeof(text) - strlen(text),
-		    " P%" PRId64, sent->plan);
-	entry.request = request;
-	(void)entry_add_number(&entry, ARGUMENT_ID, sent->fault);
+	(void)entry_add_number(&entry, ARGUMENT_ID, fault);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
 	shared_propose_own(notify->options.shared, notify->options.node,
 	    &entry, on_recorded, notify);
 }
 
+/* The text has no colon, so that older nodes do not read it as a delivery. */
 static void
-back_off(struct receiver *receiver)
+record_pending(void *context, int64_t fault)
 {
-	receiver->wait_ms = receiver->wait_ms == 0 ? FIRST_WAIT_MS :
-	    MIN(2 * receiver->wait_ms, LONGEST_WAIT_MS);
-	receiver->next_ms = uv_now(receiver->notify->options.loop) +
-	    receiver->wait_ms;
+	const struct receiver *receiver = context;
+	char text[64];
+
+	snprintf(text, sizeof(text), "%s pending", receiver->name);
+	record_text(receiver->notify, fault, text);
 }
 
 static void
-check_test_done(struct notifier *notify)
+record_delivery(const struct receiver *receiver)
 {
-	struct test test = notify->test;
-	bool waits = false;
-	size_t i;
+	const struct fault_notice *sent = &receiver->sent;
+	bool identified = !sent->legacy &&
+	    (receiver->form == CONFIG_NOTIFY_ALERTMANAGER ||
+	    receiver->form == CONFIG_NOTIFY_PAGERDUTY);
+	char text[96], plan[24] = "";
 
-	if (test.done == NULL)
-		return;
-	for (i = 0; i < RECEIVERS; i++)
-		waits |= notify->receivers[i].test ||
-		    (notify->receivers[i].spawn != NULL &&
-		    notify->receivers[i].sent.kind == NOTICE_TEST);
-	if (waits && uv_now(notify->options.loop) < test.until_ms)
-		return;
-	notify->test.done = NULL;
-	test.done(test.context, notify_list(notify, test.config));
+	if (sent->plan != 0)
+		snprintf(plan, sizeof(plan), " P%" PRId64, sent->plan);
+	snprintf(text, sizeof(text), "%s: %s%s%s%s", receiver->name,
+	    notice_word(sent->kind), plan, identified ? " as " : "",
+	    identified ? severity_word(sent->severity) : "");
+	record_text(receiver->notify, sent->fault, text);
+}
+
+static bool
+is_testing(const struct receiver *receiver)
+{
+	return receiver->test ||
+	    (receiver->spawn != NULL && receiver->sent.class == test_class);
 }
 
 static void
 handle_success(struct receiver *receiver)
 {
 	struct notifier *notify = receiver->notify;
+	const struct fault_notice *sent = &receiver->sent;
+	char path[PATH_MAX];
 
 	if (receiver->problem[0] != '\0')
 		event_emit(notify->options.sink, EVENT_NOTIFY_MENDED,
@@ -246,23 +246,37 @@ handle_success(struct receiver *receiver)
 		    receiver->name);
 	receiver->problem[0] = '\0';
 	receiver->wait_ms = receiver->next_ms = 0;
-	receiver->last_ms = (int64_t)time(NULL) * 1000;
-	if (receiver->sent.kind != NOTICE_TEST && receiver->sent.fault == 0)
-		receiver->nobody_ms = receiver->sent.kind == NOTICE_OVER ? 0 :
-		    receiver->sent.since_ms;
-	record_delivery(receiver);
+	receiver->last_ms = sent->sent_ms;
+	if (sent->class == test_class && sent->kind == NOTICE_OVER)
+		receiver->test_ms = 0;
+	if (sent->class == leaderless_class) {
+		receiver->nobody.refreshed_ms = sent->sent_ms;
+		receiver->nobody.over = sent->kind == NOTICE_OVER;
+		if (!sent->refresh)
+			receiver->nobody.told_ms = sent->sent_ms;
+		if (receiver->nobody.over)
+			(void)unlink(leaderless_path(receiver, path));
+	}
+	if (sent->fault != 0 && !sent->refresh &&
+	    shared_leads(notify->options.shared))
+		record_delivery(receiver);
 }
 
 static void
 handle_failure(struct receiver *receiver, const char *problem)
 {
 	struct notifier *notify = receiver->notify;
+	/* These receivers act on silence, so they are retried sooner. */
+	bool periodic = receiver->form == CONFIG_NOTIFY_ALERTMANAGER ||
+	    receiver->form == CONFIG_NOTIFY_HEARTBEAT;
 
 	if (receiver->problem[0] == '\0')
 		event_emit(notify->options.sink, EVENT_NOTIFY_FAILED, "notify",
 		    "cannot notify %s: %s", receiver->name, problem);
 	str_copy(receiver->problem, sizeof(receiver->problem), problem);
-	back_off(receiver);
+	receiver->wait_ms = MIN(MAX(2 * receiver->wait_ms, FIRST_WAIT_MS),
+	    periodic ? (uint64_t)NOTICES_REFRESH_MS : LONGEST_WAIT_MS);
+	receiver->next_ms = uv_now(notify->options.loop) + receiver->wait_ms;
 }
 
 static void
@@ -270,18 +284,27 @@ delivery_done(void *context, int status, const char *said)
 {
 	struct receiver *receiver = context;
 	struct notifier *notify = receiver->notify;
-	char problem[SPAWN_SAID_BYTES];
+	char problem[32];
 
 	receiver->spawn = NULL;
+	/* Alertmanager is now known to have only the current severity. */
+	receiver->sent.legacy &= receiver->form == CONFIG_NOTIFY_PAGERDUTY;
 	notices_went(&receiver->notices, &receiver->sent, status == 0,
 	    shared_time_ms(notify->options.shared));
-	if (status == 0) {
+	snprintf(problem, sizeof(problem), "exited with status %d", status);
+	if (str_has_prefix(said, HELPER_PREFIX))
+		said += strlen(HELPER_PREFIX);
+	if (status == 0)
 		handle_success(receiver);
-	} else {
-		send_problem(status, said, problem);
-		handle_failure(receiver, problem);
-	}
-	check_test_done(notify);
+	else
+		handle_failure(receiver, said[0] != '\0' ? said : problem);
+	notify_poll(notify, notify->config, NULL);
+}
+
+static int64_t
+wall_ms(void)
+{
+	return clock_ns(CLOCK_REALTIME) / 1000000;
 }
 
 static void
@@ -290,17 +313,18 @@ deliver_notice(struct receiver *receiver,
 {
 	char problem[SPAWN_SAID_BYTES];
 
-	receiver->sent = (struct fault_notice){ .kind = notice->kind,
-		.fault = notice->fault, .plan = notice->plan,
-		.since_ms = notice->since_ms };
+	receiver->form = entry->form;
+	receiver->sent = *notice;
+	receiver->sent.sent_ms = wall_ms();
 	receiver->spawn = send_notice(receiver->notify->options.loop, entry,
-	    notice, delivery_done, receiver, problem);
+	    &receiver->sent, delivery_done, receiver, problem);
 	if (receiver->spawn != NULL)
 		return;
 	notices_went(&receiver->notices, &receiver->sent, false, 0);
 	handle_failure(receiver, problem);
 }
 
+/* Send a test or a heartbeat, or resolve the incident that a test opened. */
 static void
 send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 {
@@ -308,28 +332,22 @@ send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 	    receiver->notify->options.shared, NULL, NULL);
 	const struct row_cluster *cluster = model == NULL ? NULL :
 	    model_cluster(model);
-	const struct fault_notice notice = { .kind = NOTICE_TEST,
+	struct fault_notice notice = { .kind = NOTICE_TEST,
 		.cluster = cluster == NULL ? "" : cluster->name,
-		.class = "test", .severity = entry->severity,
+		.class = test_class, .severity = entry->severity,
+		.former = entry->severity,
 		.node = receiver->notify->options.node,
 		.target = receiver->notify->options.node, .device = "",
 		.text = "test notification; no action is needed", .page = "",
-		.strategy = "",
-		.since_ms = (int64_t)time(NULL) * 1000 };
+		.strategy = "", .since_ms = receiver->test_ms != 0 ?
+		receiver->test_ms : wall_ms() };
 
+	if (!receiver->test && receiver->test_ms != 0)
+		notice.kind = NOTICE_OVER;
 	receiver->test = false;
+	receiver->test_ms = entry->form == CONFIG_NOTIFY_PAGERDUTY ?
+	    notice.since_ms : 0;
 	deliver_notice(receiver, entry, &notice);
-}
-
-/*
- * Match both leader.none and quorum.lost.  The latter cannot be written to the
- * log, so it is reported only through the leader.none notification.
- */
-static bool
-wants_leaderless(const struct config_notify_entry *entry, const char *class)
-{
-	return fnmatch(entry->class, class, 0) == 0 || fnmatch(entry->class,
-	    fault_kind_find(FAULT_QUORUM_LOST)->name, 0) == 0;
 }
 
 /* Report the loss or return of the leader.  Returns true if one was due. */
@@ -337,28 +355,40 @@ static bool
 notify_leader_loss(struct receiver *receiver,
     const struct config_notify_entry *entry)
 {
-	static const char class[] = "leader.none";
 	const struct notifier *notify = receiver->notify;
 	const struct notify_nobody *nobody = &notify->nobody;
-	int64_t now_ms = (int64_t)time(NULL) * 1000;
+	const struct notices_told *told = &receiver->nobody;
 	struct fault_notice notice = { .kind = NOTICE_OPEN, .cluster = "",
-		.class = class, .severity = DROVER_SEVERITY_CRITICAL,
+		.class = leaderless_class, .severity = DROVER_SEVERITY_CRITICAL,
+		.former = DROVER_SEVERITY_CRITICAL,
 		.node = notify->options.node, .target = "the cluster",
-		.device = "", .text = nobody->text, .strategy = "",
-		.page = "drover-quorum-lost", .since_ms = nobody->since_ms };
+		.device = "", .strategy = "", .page = "drover-quorum-lost",
+		.text = nobody->since_ms != 0 ? nobody->text :
+		"the cluster has no leader" };
+	char path[PATH_MAX], line[32];
 
-	if (uv_now(notify->options.loop) < receiver->next_ms ||
-	    !wants_leaderless(entry, class) ||
-	    (nobody->since_ms != 0) == (receiver->nobody_ms != 0) ||
-	    (nobody->since_ms != 0 && now_ms - nobody->since_ms <
-	    (int64_t)entry->delay_ms))
-		return false;
-	if (nobody->since_ms == 0) {
+	/* This also reports quorum.lost, which cannot be written to the log. */
+	if ((receiver->nobody_ms == 0 || told->over) && nobody->since_ms != 0 &&
+	    (fnmatch(entry->class, leaderless_class, 0) == 0 ||
+	    fnmatch(entry->class, "quorum.lost", 0) == 0) &&
+	    wall_ms() - nobody->since_ms >= (int64_t)entry->delay_ms) {
+		receiver->nobody_ms = nobody->since_ms;
+		receiver->nobody = (struct notices_told){ .told_ms = 0 };
+		snprintf(line, sizeof(line), "%" PRId64, nobody->since_ms);
+		(void)file_replace(leaderless_path(receiver, path), 0600,
+		    &(struct file_piece){ line, strlen(line) }, 1, 0);
+	}
+	notice.since_ms = receiver->nobody_ms;
+	if (nobody->led || told->over) {
 		notice.kind = NOTICE_OVER;
 		notice.text = "the cluster has a leader again";
-		notice.since_ms = receiver->nobody_ms;
-		notice.end_ms = now_ms;
+		notice.end_ms = told->over ? told->told_ms : wall_ms();
 	}
+	notice.refresh = nobody->led ? told->over :
+	    told->told_ms != 0 || nobody->since_ms == 0;
+	if (notice.since_ms == 0 || (notice.refresh &&
+	    !notices_need_refresh(entry, told, wall_ms())))
+		return false;
 	deliver_notice(receiver, entry, &notice);
 	return true;
 }
@@ -373,33 +403,44 @@ minute_of_day(void)
 	    60 * here.tm_hour + here.tm_min;
 }
 
+/* Start the next delivery.  model is NULL unless this node reports faults. */
 static void
-send_due_notice(struct receiver *receiver,
+poll_receiver(struct receiver *receiver,
     const struct config_notify_entry *entry, const struct cluster_state *model)
 {
 	struct notifier *notify = receiver->notify;
+	/*
+	 * Record a fault ahead of its delivery if the receiver is failing, or
+	 * if a crash after the delivery would leave an incident open.
+	 */
+	bool ahead = receiver->problem[0] != '\0' ||
+	    entry->form == CONFIG_NOTIFY_PAGERDUTY;
 	const struct notices_now now = { .entry = entry, .model = model,
 		.now_ms = shared_time_ms(notify->options.shared),
 		.minute = minute_of_day(), .recall = load_history,
-		.shown = notify->options.shared->shown, .context = notify };
+		.record_pending = ahead ? record_pending : NULL,
+		.shown = notify->options.shared->shown, .context = receiver };
+	bool heartbeat = entry->form == CONFIG_NOTIFY_HEARTBEAT;
 	struct fault_notice notice;
+	bool due = model != NULL && !heartbeat &&
+	    notices_next(&receiver->notices, &now, &notice);
 
-	if (uv_now(notify->options.loop) >= receiver->next_ms &&
-	    notices_next(&receiver->notices, &now, &notice))
-		deliver_notice(receiver, entry, &notice);
-}
-
-/*
- * Drop the delivery records when this node loses the leadership.  They are
- * reloaded from the audit log if it becomes the leader again.
- */
-static void
-clear_history(struct notifier *notify)
-{
-	size_t i;
-
-	for (i = 0; i < RECEIVERS; i++)
-		notices_free(&notify->receivers[i].notices);
+	if (receiver->spawn != NULL || (!receiver->test &&
+	    uv_now(notify->options.loop) < receiver->next_ms))
+		return;
+	if (receiver->test) {
+		send_test(receiver, entry);
+	} else if (heartbeat) {
+		if (model != NULL &&
+		    (uint64_t)(wall_ms() - receiver->last_ms) >=
+		    (entry->repeat_ms != 0 ? entry->repeat_ms : HEARTBEAT_MS))
+			send_test(receiver, entry);
+	} else if (!notify_leader_loss(receiver, entry)) {
+		if (due)
+			deliver_notice(receiver, entry, &notice);
+		else if (receiver->test_ms != 0)
+			send_test(receiver, entry);
+	}
 }
 
 void
@@ -408,57 +449,56 @@ notify_poll(struct notifier *notify, const struct config *config,
 {
 	const struct cluster_state *model = shared_model(
 	    notify->options.shared, NULL, NULL);
-	bool leads = model != NULL && shared_leads(notify->options.shared);
-	const struct config_notify_entry *entry;
+	notify_tested *tested = notify->tested;
 	struct receiver *receiver;
-	bool recorded;
+	bool testing = false;
 	size_t i;
 
 	if (nobody != NULL)
 		notify->nobody = *nobody;
+	notify->config = config;
 	sync_receivers(notify, config);
-	if (notify->led && !leads)
-		clear_history(notify);
-	notify->led = leads;
 	/* Send only if it can be logged, or a new leader would repeat it. */
-	recorded = leads && model_meta(model)->feature_level >=
-	    kind_find(ENTRY_NOTICE_SENT)->since;
+	if (model != NULL && (!shared_leads(notify->options.shared) ||
+	    model_meta(model)->feature_level <
+	    kind_find(ENTRY_NOTICE_SENT)->since))
+		model = NULL;
 	for (i = 0; i < config->notify_count; i++) {
-		entry = &config->notify[i];
-		receiver = find_receiver(notify, entry->name);
-		if (receiver == NULL || receiver->spawn != NULL)
-			continue;
-		if (receiver->test)
-			send_test(receiver, entry);
-		else if (!notify_leader_loss(receiver, entry) && recorded)
-			send_due_notice(receiver, entry, model);
+		receiver = find_receiver(notify, config->notify[i].name);
+		/* The next term reloads the records from the audit log. */
+		if (model == NULL)
+			notices_free(&receiver->notices);
+		poll_receiver(receiver, &config->notify[i], model);
+		testing |= is_testing(receiver);
 	}
-	check_test_done(notify);
+	if (tested == NULL || (testing &&
+	    uv_now(notify->options.loop) < notify->test_until_ms))
+		return;
+	notify->tested = NULL;
+	tested(notify->tested_context, notify_list(notify, config));
 }
 
 void
 notify_test(struct notifier *notify, const struct config *config,
     const char *name, notify_tested *done, void *context)
 {
-	struct receiver *receiver;
 	size_t i, count = 0;
 
 	sync_receivers(notify, config);
 	for (i = 0; i < config->notify_count; i++) {
-		receiver = find_receiver(notify, config->notify[i].name);
-		if (receiver == NULL || (name[0] != '\0' &&
-		    strcmp(receiver->name, name) != 0))
+		if (name[0] != '\0' &&
+		    strcmp(config->notify[i].name, name) != 0)
 			continue;
-		receiver->test = true;
+		find_receiver(notify, config->notify[i].name)->test = true;
 		count++;
 	}
-	if (count == 0 || notify->test.done != NULL) {
+	if (count == 0 || notify->tested != NULL) {
 		done(context, count == 0 ? NULL : notify_list(notify, config));
 		return;
 	}
-	notify->test = (struct test){ .done = done, .context = context,
-		.config = config, .until_ms = uv_now(notify->options.loop) +
-		TEST_MS };
+	notify->tested = done;
+	notify->tested_context = context;
+	notify->test_until_ms = uv_now(notify->options.loop) + TEST_MS;
 	notify_poll(notify, config, NULL);
 }
 
@@ -472,42 +512,45 @@ describe_destination(const struct config_notify_entry *entry, char to[288])
 		[CONFIG_NOTIFY_SLACK] = "slack",
 		[CONFIG_NOTIFY_NTFY] = "ntfy",
 		[CONFIG_NOTIFY_ALERTMANAGER] = "alertmanager",
-		[CONFIG_NOTIFY_PAGERDUTY] = "pagerduty" };
+		[CONFIG_NOTIFY_PAGERDUTY] = "pagerduty",
+		[CONFIG_NOTIFY_HEARTBEAT] = "heartbeat" };
+	const char *at;
 
-	if (host != NULL && strchr(host, '@') != NULL)
-		host = strchr(host, '@') - 2;
-	if (host != NULL)
+	if (host != NULL) {
+		host += 3;
+		at = memrchr(host, '@', strcspn(host, "/?#"));
+		host = at != NULL ? at + 1 : host;
 		snprintf(to, 288, "%s %.*s", forms[entry->form],
-		    (int)strcspn(host + 3, "/?"), host + 3);
-	else if (entry->mail[0] != '\0')
+		    (int)strcspn(host, "/?#"), host);
+	} else if (entry->mail[0] != '\0') {
 		snprintf(to, 288, "mail %s", entry->mail);
-	else
+	} else {
 		snprintf(to, 288, "command %.*s", (int)strcspn(entry->command,
 		    " "), entry->command);
+	}
 }
 
 json_t *
-notify_list(const struct notifier *notify, const struct config *config)
+notify_list(struct notifier *notify, const struct config *config)
 {
 	const struct config_notify_entry *entry;
 	const struct receiver *receiver;
-	json_t *list = json_array(), *object;
+	json_t *list = json_array();
 	char to[288];
 	size_t i;
 
+	sync_receivers(notify, config);
 	for (i = 0; i < config->notify_count; i++) {
 		entry = &config->notify[i];
-		receiver = find_receiver((struct notifier *)(uintptr_t)notify,
-		    entry->name);
+		receiver = find_receiver(notify, entry->name);
 		describe_destination(entry, to);
-		object = json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:s}",
-		    "name", entry->name, "to", to, "severity",
-		    severity_word(entry->severity), "class", entry->class,
-		    "node", entry->node, "last_ms", receiver == NULL ? 0 :
+		json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:s, "
+		    "s:s, s:I, s:b, s:b, s:s}", "name", entry->name, "to", to,
+		    "severity", severity_word(entry->severity), "class",
+		    entry->class, "node", entry->node, "last_ms",
 		    (json_int_t)receiver->last_ms, "sending",
-		    receiver != NULL && receiver->spawn != NULL, "problem",
-		    receiver == NULL ? "" : receiver->problem);
-		json_array_append_new(list, object);
+		    receiver->spawn != NULL, "testing", is_testing(receiver),
+		    "problem", receiver->problem));
 	}
 	return list;
 }

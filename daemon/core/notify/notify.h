@@ -23,6 +23,7 @@ struct notify_options {
 	uv_loop_t	*loop;
 	struct shared	*shared;
 	const char	*node;
+	const char	*state_directory;
 	struct event_sink *sink;
 };
 
@@ -37,6 +38,7 @@ void	notify_free(struct notifier *notify);
 struct notify_nobody {
 	int64_t	since_ms;		/* UNIX time */
 	char	text[257];
+	bool	led;			/* a leader is known */
 };
 void	notify_poll(struct notifier *notify, const struct config *config,
 	    const struct notify_nobody *nobody);
@@ -50,7 +52,6 @@ typedef void	notify_tested(void *context, json_t *list);
 void	notify_test(struct notifier *notify, const struct config *config,
 	    const char *name, notify_tested *done, void *context);
 /* Return a new JSON list of the receivers and their status, or NULL. */
-json_t	*notify_list(const struct notifier *notify,
-	    const struct config *config);
+json_t	*notify_list(struct notifier *notify, const struct config *config);
 
 #endif

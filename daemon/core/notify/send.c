@@ -1,18 +1,17 @@
 #include "core/notify/send.h"
-#include "lib/str.h"
 #include "lib/util.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/key_file.h"
 #include "core/heal/hook_env.h"
+#include "lib/file.h"
 #include "parent/program.h"
 #include "process/command_line.h"
-
-#define SENDMAIL	"/usr/sbin/sendmail"
 
 static void
 make_variables(const struct fault_notice *notice, struct hook_env *variables)
@@ -33,49 +32,17 @@ make_variables(const struct fault_notice *notice, struct hook_env *variables)
 			hook_env_add(variables, passed[i], getenv(passed[i]));
 }
 
-static char *
-make_input(const struct config_notify_entry *entry,
-    const struct fault_notice *notice, const char *key)
+/* Read the first line, because a password may contain spaces. */
+static int
+read_password(const char *path, char password[KEY_FILE_BYTES])
 {
-	json_t *object;
-	char *text;
+	ssize_t length = file_read_text(path, O_NONBLOCK, password,
+	    KEY_FILE_BYTES);
 
-	if (entry->mail[0] != '\0')
-		return notice_mail(notice, entry->mail);
-	object = entry->webhook[0] != '\0' ? notice_request(notice, entry,
-	    key) : notice_object(notice);
-	text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
-	json_decref(object);
-	return text;
-}
-
-/* Start the program.  On failure, returns NULL and sets *error. */
-static struct spawn *
-start_program(uv_loop_t *loop, const struct config_notify_entry *entry,
-    const struct fault_notice *notice, const char *input, spawn_done *done,
-    void *context, int *error)
-{
-	static char sendmail[] = SENDMAIL, to[] = "-t", plain[] = "-i";
-	char *words[COMMAND_WORDS_MAX + 1] = { sendmail, to, plain, NULL };
-	char path[PROGRAM_PATH_BYTES];
-	struct hook_env variables;
-	struct spawn *spawn;
-
-	if (entry->webhook[0] != '\0') {
-		program_path(NULL, "drover-webhook", path);
-		words[0] = path;
-		words[1] = NULL;
-	} else if (entry->command[0] != '\0') {
-		*error = command_split(entry->command, words);
-		if (*error < 0)
-			return NULL;
-	}
-	make_variables(notice, &variables);
-	spawn = spawn_run(loop, words, variables.list, input, done, context,
-	    error);
-	if (entry->command[0] != '\0')
-		free(words[0]);
-	return spawn;
+	if (length < 0)
+		return (int)length;
+	password[strcspn(password, "\r\n")] = '\0';
+	return password[0] == '\0' ? -ENODATA : 0;
 }
 
 struct spawn *
@@ -83,42 +50,38 @@ send_notice(uv_loop_t *loop, const struct config_notify_entry *entry,
     const struct fault_notice *notice, spawn_done *done, void *context,
     char problem[SPAWN_SAID_BYTES])
 {
+	bool login = entry->login[0] != '\0', own = entry->command[0] == '\0';
+	const char *file = login ? entry->password_file : entry->key_file;
+	char key[KEY_FILE_BYTES], path[PROGRAM_PATH_BYTES], *input;
+	char *words[COMMAND_WORDS_MAX + 1] = { path, NULL };
+	int error = login ? read_password(file, key) : key_file_read(file, key);
+	struct hook_env variables;
 	struct spawn *spawn = NULL;
-	char key[KEY_FILE_BYTES], *input;
-	int error = key_file_read(entry->key_file, key);
+	json_t *object;
 
 	if (error != 0) {
 		snprintf(problem, SPAWN_SAID_BYTES, "cannot read %.180s: %s",
-		    entry->key_file, strerror(-error));
+		    file, strerror(-error));
 		return NULL;
 	}
-	input = make_input(entry, notice, key);
+	object = own ? notice_request(notice, entry, key) :
+	    notice_object(notice);
 	explicit_bzero(key, sizeof(key));
-	if (input == NULL)
-		error = -ENOMEM;
-	else
-		spawn = start_program(loop, entry, notice, input, done, context,
-		    &error);
+	input = json_dumps(object, JSON_COMPACT);
+	json_decref(object);
+	program_path(NULL, "drover-webhook", path);
+	make_variables(notice, &variables);
+	error = input == NULL ? -ENOMEM : own ? 0 :
+	    command_split(entry->command, words);
+	if (error >= 0) {
+		spawn = spawn_run(loop, words, variables.list, input, done,
+		    context, &error);
+		if (!own)
+			free(words[0]);
+	}
 	free(input);
 	if (spawn == NULL)
 		snprintf(problem, SPAWN_SAID_BYTES, "cannot run %s: %s",
-		    entry->webhook[0] != '\0' ? "drover-webhook" :
-		    entry->mail[0] != '\0' ? SENDMAIL : "the command",
-		    strerror(-error));
+		    own ? "drover-webhook" : "the command", strerror(-error));
 	return spawn;
-}
-
-void
-send_problem(int status, const char *said, char problem[SPAWN_SAID_BYTES])
-{
-	static const char own[] = "drover-webhook: ";
-
-	/* Strip the helper program's name from its error message. */
-	if (strncmp(said, own, sizeof(own) - 1) == 0)
-		said += sizeof(own) - 1;
-	if (said[0] != '\0')
-		str_copy(problem, SPAWN_SAID_BYTES, said);
-	else
-		snprintf(problem, SPAWN_SAID_BYTES, "exited with status %d",
-		    status);
 }

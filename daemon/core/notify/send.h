@@ -1,6 +1,6 @@
 /*
  * Delivers one notification to one receiver, using the program that its
- * drover.conf entry selects: drover-webhook, sendmail or a command.
+ * drover.conf entry selects: drover-webhook or a command.
  */
 #ifndef DROVER_CORE_SEND_H
 #define DROVER_CORE_SEND_H
@@ -18,9 +18,6 @@
 struct spawn *send_notice(uv_loop_t *loop,
 	    const struct config_notify_entry *entry,
 	    const struct fault_notice *notice, spawn_done *done, void *context,
-	    char problem[SPAWN_SAID_BYTES]);
-/* Describe a failed delivery from the program's status and output. */
-void	send_problem(int status, const char *said,
 	    char problem[SPAWN_SAID_BYTES]);
 
 #endif

@@ -204,33 +204,23 @@ prepare_config(const struct reload *reload, const struct reload_text *text,
 	return error == 0;
 }
 
-static void
-log_change(const struct config_change *change)
-{
-	const char *when = change->live ? "" :
-	    " (takes effect after a restart)";
-
-	if (change->secret)
-		log_info("configuration: %s has changed%s", change->path, when);
-	else
-		log_info("configuration: %s changed from %s to %s%s",
-		    change->path, change->old_text, change->new_text, when);
-}
-
 /* Apply the live parameters of a configuration, and free it. */
 static void
 apply_config(struct reload *reload, struct config *config,
     struct reload_report *report)
 {
 	int64_t begun_ns = clock_ns(CLOCK_MONOTONIC);
+	const struct config_change *change = report->changes;
 	size_t i;
 
 	config_swap_live(reload->options.config, config);
 	reload->options.changed(reload->options.context);
 	report->apply_us += (clock_ns(CLOCK_MONOTONIC) - begun_ns) / 1000;
 	config_free(config);
-	for (i = 0; i < report->count; i++)
-		log_change(&report->changes[i]);
+	for (i = 0; i < report->count; i++, change++)
+		log_info("configuration: %s changed from %s to %s%s",
+		    change->path, change->old_text, change->new_text,
+		    change->live ? "" : " (takes effect after a restart)");
 }
 
 static void

@@ -67,12 +67,15 @@ done
 await 60 "a notification that there is no leader" \
     came night '.class == "leader.none" and
     .what == "open" and (.text | startswith("1 of 3 voters"))'
+# The end of the loss is reported even if the reporting node restarts.
+stop_node n1
+run_node n1
 run_node n2
 run_node n3
 await 60 "a notification that there is a leader again" \
     came night '.class == "leader.none" and
     .what == "over"'
-[ "$(heard night '.class == "leader.none"')" = 2 ] ||
+[ "$(heard night '.class == "leader.none" and .what == "over"')" = 1 ] ||
     fail "the event was not reported exactly once: $(cat "$work/seen")"
 
 # The next leader knows what was already sent.  The receiver is unavailable when

@@ -2,7 +2,7 @@
 """A webhook receiver.  Usage: notify-receiver.py PORT_FILE SEEN
 
 The path and body of each request are appended to SEEN as one line.  While
-SEEN.closed exists, requests are rejected.
+SEEN.closed exists, requests are rejected with a page that quotes the path.
 """
 import http.server
 import os
@@ -14,14 +14,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
     def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = body.decode()
         closed = os.path.exists(sys.argv[2] + ".closed")
         if not closed:
             with open(sys.argv[2], "a", encoding="utf-8") as seen:
                 seen.write(self.path + " " + body.replace("\n", " ") + "\n")
         self.send_response(503 if closed else 200)
-        self.send_header("Content-Length", "0")
+        page = f"Cannot serve {self.path}".encode() if closed else b""
+        self.send_header("Content-Length", str(len(page)))
         self.end_headers()
+        self.wfile.write(page)
+
+    do_GET = do_POST
 
 
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)

@@ -13,6 +13,7 @@
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
+#include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
 
 #define NOON		(12 * 60)
@@ -40,11 +41,14 @@ static void
 begin(void)
 {
 	static char all[] = "*", none[] = "", name[] = "night";
+	static char url[] = "https://h/x";
 
 	model = model_new();
 	CU_ASSERT_PTR_NOT_NULL_FATAL(model);
 	entry = (struct config_notify_entry){ .name = name, .class = all,
-		.node = all, .quiet = none, .delay_ms = 10000,
+		.node = all, .quiet = none, .delay_ms = 10000, .mail = none,
+		.ca = none, .smtp = none, .from = none, .login = none,
+		.webhook = url,
 		.severity = CONFIG_NOTIFY_MAJOR };
 	now = (struct notices_now){ .entry = &entry, .model = model,
 		.now_ms = 100000, .minute = NOON };
@@ -234,12 +238,12 @@ retried_notice_has_current_state(void)
 }
 
 static void
-recall(void *context, const char *name, struct notices_told *told)
+recall(void *context, struct notices_told *told)
 {
 	const char *const *texts = context;
 
 	for (; *texts != NULL; texts++)
-		notices_replay(told, name, *texts, 50000);
+		notices_replay(told, "night", *texts, 50000);
 }
 
 /* The audit texts are listed newest first, in the order they are read. */
@@ -274,42 +278,207 @@ member(const json_t *object, const char *name)
 	return text != NULL ? text : "";
 }
 
+/* Return the body of the request for the last notice, until the next call. */
+static const json_t *
+payload(void)
+{
+	static json_t *request;
+
+	json_decref(request);
+	request = notice_request(&notice, &entry, "KEY");
+	return json_object_get(request, "body");
+}
+
 static void
 each_receiver_gets_own_format(void)
 {
-	static char url[] = "https://h/x";
-	json_t *request, *body;
-	char *mail;
+	static char to[] = "a@b", from[] = "Drover <d@example.org>";
+	const char *mail;
 
 	begin();
-	entry.webhook = url;
 	strcpy(fault.text, "Gerät antwortet nicht");
 	put(FAULT_STATE_PLANNED);
-	now.now_ms += 10000;
-	CU_ASSERT_TRUE_FATAL(notices_next(&notices, &now, &notice));
+	CU_ASSERT_TRUE_FATAL(tells(10, NOTICE_OPEN));
 	entry.form = CONFIG_NOTIFY_PAGERDUTY;
-	request = notice_request(&notice, &entry, "KEY");
-	body = json_loads(member(request, "body"), 0, NULL);
-	CU_ASSERT_STRING_EQUAL(member(body, "routing_key"), "KEY");
-	CU_ASSERT_STRING_EQUAL(member(body, "event_action"), "trigger");
-	CU_ASSERT_STRING_EQUAL(member(json_object_get(body, "payload"),
+	CU_ASSERT_STRING_EQUAL(member(payload(), "routing_key"), "KEY");
+	CU_ASSERT_STRING_EQUAL(member(payload(), "event_action"), "trigger");
+	CU_ASSERT_STRING_EQUAL(member(json_object_get(payload(), "payload"),
 	    "severity"), "error");
-	json_decref(body);
-	json_decref(request);
-	entry.form = CONFIG_NOTIFY_ALERTMANAGER;
-	request = notice_request(&notice, &entry, "");
-	body = json_loads(member(request, "body"), 0, NULL);
-	CU_ASSERT_STRING_EQUAL(member(json_object_get(json_array_get(body, 0),
-	    "labels"), "alertname"), "backend.crash");
-	json_decref(body);
-	json_decref(request);
+	entry.form = CONFIG_NOTIFY_HEARTBEAT;
+	CU_ASSERT_PTR_NULL(payload());
 	notice.class = "Gerät";
-	mail = notice_mail(&notice, "a@b");
+	entry.mail = to;
+	entry.from = from;
+	mail = json_string_value(payload());
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mail);
 	CU_ASSERT_PTR_NOT_NULL(strstr(mail, "Subject: =?UTF-8?B?bWFqb3I6IEdlcs"
 	    "OkdCBvZiBuMS9vbGxhbWE=?=\n"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(mail, "\n\nGerät antwortet nicht\n"));
-	free(mail);
+	CU_ASSERT_PTR_NOT_NULL(strstr(mail, ".7.night@example.org>\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(mail,
+	    "\nDate: Thu, 01 Jan 1970 00:00:00 +0000\n"));
+	end();
+}
+
+static void
+names_remain_text_in_every_format(void)
+{
+	static char to[] = "a@b";
+	size_t i;
+
+	begin();
+	strcpy(fault.text, "<!here> & @all [a](b) m@sha256");
+	put(FAULT_STATE_PLANNED);
+	CU_ASSERT_TRUE_FATAL(tells(10, NOTICE_OPEN));
+	entry.form = CONFIG_NOTIFY_SLACK;
+	CU_ASSERT_PTR_NOT_NULL(strstr(member(payload(), "text"),
+	    "\n&lt;!here&gt; &amp; @\u200ball [a]\u200b(b) m@sha256\n"));
+	/* The title cuts this target inside a character. */
+	strcpy(fault.target, "n1/");
+	for (i = 3; i < 70; i += 2)
+		strcpy(fault.target + i, "ä");
+	notice.target = fault.target;
+	for (entry.form = 0; entry.form < CONFIG_NOTIFY_HEARTBEAT; entry.form++)
+		CU_ASSERT_PTR_NOT_NULL(payload());
+	entry.mail = to;
+	notice.target = "x\nBcc: =?UTF-8?Q?y?=";
+	CU_ASSERT_PTR_NULL(strstr(json_string_value(payload()), "Bcc"));
+	end();
+}
+
+static void
+clear_fault(void)
+{
+	fault.end_ms = now.now_ms;
+	fault.end_wall_ms = 9000;
+	put(FAULT_STATE_CLEARED);
+}
+
+static void
+end_is_reported_after_severity_drops(void)
+{
+	begin();
+	CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
+	fault.severity = DROVER_SEVERITY_MINOR;
+	clear_fault();
+	CU_ASSERT_TRUE(tells(10, NOTICE_OVER));
+	end();
+}
+
+static void
+count_pending(void *context, int64_t id)
+{
+	*(int64_t *)context += id;
+}
+
+static void
+receiver_outage_loses_no_fault(void)
+{
+	static const char *pending[] = { "night pending", NULL };
+	int64_t sum = 0;
+
+	begin();
+	fault.id = 8;
+	strcpy(fault.target, "n1/other");
+	put(FAULT_STATE_PLANNED);
+	now.now_ms += 10000;
+	now.record_pending = count_pending;
+	now.context = &sum;
+	CU_ASSERT_TRUE_FATAL(notices_next(&notices, &now, &notice));
+	CU_ASSERT_EQUAL(notice.fault, 7);
+	notices_went(&notices, &notice, false, now.now_ms);
+	/* Fault 8 was never attempted, and fault 7 does not block it. */
+	clear_fault();
+	now.now_ms += 10000;
+	CU_ASSERT_TRUE_FATAL(notices_next(&notices, &now, &notice));
+	CU_ASSERT(notice.fault == 8 && notice.kind == NOTICE_OVER);
+	CU_ASSERT_EQUAL(sum, 7 + 8);
+	end();
+	begin();
+	now.recall = recall;
+	now.context = pending;
+	clear_fault();
+	CU_ASSERT_TRUE(tells(10, NOTICE_OVER));
+	end();
+}
+
+/* Check the key that ends an incident, given the audit text of its start. */
+static void
+check_key(int64_t level, const char *text, const char *key)
+{
+	const char *texts[] = { text, NULL };
+
+	begin();
+	set_level(model, level);
+	entry.form = CONFIG_NOTIFY_PAGERDUTY;
+	now.recall = recall;
+	now.context = texts;
+	if (text == NULL) {
+		CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
+		CU_ASSERT_STRING_EQUAL(member(payload(), "dedup_key"), key);
+		set_level(model, 17);
+	}
+	clear_fault();
+	CU_ASSERT_TRUE(tells(10, NOTICE_OVER));
+	CU_ASSERT_STRING_EQUAL(member(payload(), "dedup_key"), key);
+	end();
+}
+
+static void
+incident_keeps_its_key_across_an_upgrade(void)
+{
+	check_key(17, NULL, "drover/backend.crash/7/1000");
+	check_key(17, "night: open as major", "drover/backend.crash/7/1000");
+	check_key(17, "night: open P9", "drover//7");
+	check_key(16, NULL, "drover//7");
+}
+
+/* List the alerts by severity, with "+" if firing and "-" if resolved. */
+static const char *
+alerts(void)
+{
+	static char text[128];
+	const json_t *list = payload(), *alert;
+	size_t i, used = 0;
+
+	json_array_foreach(list, i, alert)
+		used += (size_t)snprintf(text + used, sizeof(text) - used,
+		    "%c%s", member(alert, "endsAt")[0] == '\0' ? '+' : '-',
+		    member(json_object_get(alert, "labels"), "severity"));
+	return text;
+}
+
+static void
+alertmanager_is_kept_current(void)
+{
+	static const char *old[] = { "night: open", NULL };
+
+	begin();
+	entry.form = CONFIG_NOTIFY_ALERTMANAGER;
+	CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
+	CU_ASSERT_TRUE(tells(29, NOTICE_KINDS));
+	put(FAULT_STATE_SILENCED);
+	CU_ASSERT_TRUE(tells(1, NOTICE_OPEN));
+	CU_ASSERT_TRUE(notices_need_refresh(&entry, notices.told,
+	    now.now_ms + 30000));
+	CU_ASSERT_STRING_EQUAL(alerts(), "+major");
+	fault.severity = DROVER_SEVERITY_CRITICAL;
+	put(FAULT_STATE_PLANNED);
+	CU_ASSERT_TRUE(tells(1, NOTICE_OPEN));
+	CU_ASSERT_STRING_EQUAL(alerts(), "-major+critical");
+	clear_fault();
+	CU_ASSERT_TRUE(tells(10, NOTICE_OVER));
+	CU_ASSERT_TRUE(tells(280, NOTICE_OVER));
+	CU_ASSERT_STRING_EQUAL(alerts(), "-critical");
+	CU_ASSERT_TRUE(tells(30, NOTICE_KINDS));
+	end();
+	/* An earlier release did not record which severity it sent. */
+	begin();
+	entry.form = CONFIG_NOTIFY_ALERTMANAGER;
+	now.recall = recall;
+	now.context = old;
+	CU_ASSERT_TRUE_FATAL(notices_next(&notices, &now, &notice));
+	CU_ASSERT_STRING_EQUAL(alerts(), "-info-warning-minor+major-critical");
 	end();
 }
 
@@ -333,12 +502,9 @@ range_of_hours_may_span_midnight(void)
 static void
 longest_fault_text_is_sent_whole(void)
 {
-	static char url[] = "https://h/x";
-	json_t *request, *body;
 	size_t length;
 
 	begin();
-	entry.webhook = url;
 	entry.form = CONFIG_NOTIFY_SLACK;
 	fault.text[0] = 'x';
 	for (length = 1; length + 2 < sizeof(fault.text); length += 2)
@@ -346,12 +512,8 @@ longest_fault_text_is_sent_whole(void)
 	put(FAULT_STATE_PLANNED);
 	now.now_ms += 10000;
 	CU_ASSERT_TRUE_FATAL(notices_next(&notices, &now, &notice));
-	request = notice_request(&notice, &entry, "");
-	body = json_loads(member(request, "body"), 0, NULL);
-	CU_ASSERT_PTR_NOT_NULL(strstr(member(body, "text"), fault.text));
-	CU_ASSERT_PTR_NOT_NULL(strstr(member(body, "text"), "What to do"));
-	json_decref(body);
-	json_decref(request);
+	CU_ASSERT_PTR_NOT_NULL(strstr(member(payload(), "text"), fault.text));
+	CU_ASSERT_PTR_NOT_NULL(strstr(member(payload(), "text"), "What to do"));
 	end();
 }
 
@@ -379,6 +541,15 @@ static const struct suite_test tests[] = {
 	{ "a new leader resumes from the audit log",
 	    new_leader_resumes_from_audit_log },
 	{ "each receiver gets its own format", each_receiver_gets_own_format },
+	{ "names remain text in every format",
+	    names_remain_text_in_every_format },
+	{ "the end is reported after the severity drops",
+	    end_is_reported_after_severity_drops },
+	{ "an outage of the receiver loses no fault",
+	    receiver_outage_loses_no_fault },
+	{ "an incident keeps its key across an upgrade",
+	    incident_keeps_its_key_across_an_upgrade },
+	{ "Alertmanager is kept current", alertmanager_is_kept_current },
 	{ "a range of hours may span midnight",
 	    range_of_hours_may_span_midnight },
 };
