@@ -13,7 +13,6 @@
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/api_error.h"
 #include "router/protocol/decline.h"
 #include "router/protocol/fingerprint.h"
 #include "router/protocol/json_member.h"
@@ -462,28 +461,6 @@ record_error(struct forward *forward)
 		    message);
 }
 
-/* llama-server reports errors in OpenAI's format even in the Messages API. */
-static void
-convert_to_anthropic_error(struct forward *forward)
-{
-	const struct json_part old = { forward->error, forward->error_bytes };
-	char message[1024], *body;
-	json_t *error;
-
-	outcome_message(old.at, old.length, message, sizeof(message));
-	if (message[0] == '\0' ||
-	    json_part_is(json_part_get(old, "type"), "error"))
-		return;
-	error = anthropic_error(forward->status, message);
-	body = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
-	json_decref(error);
-	if (body == NULL)
-		return;
-	free(forward->error);
-	forward->error = body;
-	forward->error_bytes = strlen(body);
-}
-
 void
 forward_reply_error(struct forward *forward)
 {
@@ -502,10 +479,6 @@ forward_reply_error(struct forward *forward)
 		response_end(request);
 		return;
 	}
-	/* A peer needs the original error to decide whether to retry. */
-	if (request->dialect == DIALECT_ANTHROPIC && !request->caller.peer &&
-	    forward->status >= 400 && forward->error != NULL)
-		convert_to_anthropic_error(forward);
 	forward->length = (int64_t)forward->error_bytes;
 	(void)begin_response(forward, forward->error, forward->error_bytes);
 	request_end(request);

@@ -98,9 +98,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send(200, {"data": [{"embedding": [1]}], "usage": USAGE})
         elif FULL and path == "/v1/audio/speech":
             self.send(200, bytes(range(256)) * 1024, "audio/wav")
-        elif FULL and path == "/v1/messages" and "max_tokens" not in body:
-            self.send(400, {"error": {"code": 400, "message": "no max_tokens",
-                                      "type": "invalid_request_error"}})
         elif FULL and path == "/v1/messages":
             self.send(200, messages(body))
         elif FULL and path == "/v1/responses":

@@ -107,9 +107,6 @@ for path in /v1/chat/completions /api/chat; do
 	must_give 400 $path -d '{"model": "p", "messages": [{"role": "a",}]}'
 	must_say 'invalid JSON at line 1, column 42'
 done
-must_give 400 /v1/messages -d '{"model": "s"}'
-jq -e '.type == "error" and .error.message == "no max_tokens"' \
-    "$work/response" >/dev/null || fail "the error is not in Anthropic's format"
 must_give 417 /api/chat -i -H 'Expect: nothing' -d '{}'
 must_say '417 Expectation Failed'
 must_give 413 /api/chat -H 'Content-Length: 17000000' -d ''
