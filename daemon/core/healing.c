@@ -114,12 +114,11 @@ has_diverged(void *context, const char *node)
 	const struct table_image *image = publisher_table(&core->publisher,
 	    DROVER_TABLE_MEMBER);
 	const struct drover_member_row *row;
-	size_t slot, others = 0, differ = 0;
+	size_t others = 0, differ = 0;
 	bool differs = false;
 
-	for (slot = 0; slot < image->slots; slot++) {
-		row = (const void *)image->rows[slot].row;
-		if (row == NULL || strcmp(row->name, core->name) == 0)
+	TABLE_IMAGE_EACH(row, image) {
+		if (strcmp(row->name, core->name) == 0)
 			continue;
 		others++;
 		differ += row->diverged;

@@ -300,12 +300,10 @@ fill_route_wanted(struct core *core)
 	    NULL);
 	const struct row_placement *placement;
 	struct drover_route_row *row;
-	size_t slot;
 
-	for (slot = 0; state != NULL && slot < routes->slots; slot++) {
-		row = (void *)routes->rows[slot].row;
-		if (row == NULL)
-			continue;
+	if (state == NULL)
+		return;
+	TABLE_IMAGE_EACH(row, routes) {
 		placement = wanted_find(state, row->model);
 		row->wanted = placement != NULL ? (double)placement->least : 0;
 	}
@@ -316,15 +314,12 @@ fill_route_health(struct core *core)
 {
 	struct table_image *routes = &core->own[DROVER_TABLE_ROUTE];
 	struct drover_route_row *row;
-	size_t slot;
 
-	for (slot = 0; core->faults != NULL && slot < routes->slots; slot++) {
-		row = (void *)routes->rows[slot].row;
-		if (row != NULL)
-			row->health = faults_model_is_hung(core->faults,
-			    row->backend, row->model) ? DROVER_HEALTH_HUNG :
-			    DROVER_HEALTH_OK;
-	}
+	if (core->faults == NULL)
+		return;
+	TABLE_IMAGE_EACH(row, routes)
+		row->health = faults_model_is_hung(core->faults, row->backend,
+		    row->model) ? DROVER_HEALTH_HUNG : DROVER_HEALTH_OK;
 }
 
 int

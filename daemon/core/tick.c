@@ -132,14 +132,11 @@ check_leftovers(struct core *core)
 	const struct table_image *image = publisher_table(&core->publisher,
 	    DROVER_TABLE_NODE);
 	const struct drover_node_row *row;
-	size_t slot;
 
-	for (slot = 0; slot < image->slots; slot++) {
-		row = (const void *)image->rows[slot].row;
-		if (row != NULL && row->here)
+	TABLE_IMAGE_EACH(row, image)
+		if (row->here)
 			interrupted_report_drain(&core->leftovers, row,
 			    &core->router, &core->sink);
-	}
 }
 
 static void

@@ -39,15 +39,13 @@ cluster_count_voters(const struct cluster *cluster, int *reachable, int *voters)
 	    DROVER_TABLE_NODE);
 	const struct drover_node_row *row;
 	const struct peers_node *node;
-	size_t slot;
 
 	count_voters(cluster, reachable, voters);
 	if (*voters > 0)
 		return;
 	/* A node without the log relies on the last report from a member. */
-	for (slot = 0; slot < nodes->slots; slot++) {
-		row = (const void *)nodes->rows[slot].row;
-		if (row == NULL || row->role != DROVER_MEMBER_KIND_VOTER)
+	TABLE_IMAGE_EACH(row, nodes) {
+		if (row->role != DROVER_MEMBER_KIND_VOTER)
 			continue;
 		node = peers_find(&cluster->known, row->name);
 		(*voters)++;

@@ -46,13 +46,10 @@ find_member_row(struct cluster *cluster, const char *name)
 	const struct table_image *image = publisher_table(cluster->publisher,
 	    DROVER_TABLE_MEMBER);
 	const struct drover_member_row *row;
-	size_t slot;
 
-	for (slot = 0; slot < image->slots; slot++) {
-		row = (const void *)image->rows[slot].row;
-		if (row != NULL && strcmp(row->name, name) == 0)
+	TABLE_IMAGE_EACH(row, image)
+		if (strcmp(row->name, name) == 0)
 			return row;
-	}
 	return NULL;
 }
 

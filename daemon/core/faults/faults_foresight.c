@@ -43,13 +43,10 @@ faults_read_round_trips(struct faults *faults,
 {
 	const struct drover_member_row *member;
 	double least_ms = NAN;
-	size_t i;
 
-	for (i = 0; i < members->slots; i++) {
-		member = (const void *)members->rows[i].row;
-		if (member != NULL && member->latency > 0)
+	TABLE_IMAGE_EACH(member, members)
+		if (member->latency > 0)
 			least_ms = fmin(least_ms, member->latency);
-	}
 	faults->foresight.round_trip_ms = least_ms;
 }
 

@@ -13,11 +13,9 @@ faults_explain_crashes(struct faults *faults,
 	const struct drover_backend_row *row;
 	struct finding_standing *standing;
 	char object[TARGET_BYTES], text[sizeof(standing->text)];
-	size_t slot;
 
-	for (slot = 0; slot < backends->slots; slot++) {
-		row = (const void *)backends->rows[slot].row;
-		if (row == NULL || row->state != DROVER_BACKEND_STATE_DOWN ||
+	TABLE_IMAGE_EACH(row, backends) {
+		if (row->state != DROVER_BACKEND_STATE_DOWN ||
 		    row->message[0] == '\0')
 			continue;
 		target_of_backend(object, faults->node, row->name);

@@ -188,8 +188,8 @@ check_backends(struct replica_search *search)
 }
 
 /*
- * Determine why a replica is unusable, if it is.  Returns false if the row is
- * NULL or its backend is unknown.
+ * Determine why a replica is unusable, if it is.  Returns false if its backend
+ * is unknown.
  */
 static bool
 check_replica(const struct replica_search *search,
@@ -200,8 +200,6 @@ check_replica(const struct replica_search *search,
 	struct finding_place place;
 	char target[TARGET_BYTES];
 
-	if (replica == NULL)
-		return false;
 	target_of_backend(target, replica->node, replica->backend);
 	backend = service_backend(search->service, target);
 	if (backend == NULL)
@@ -274,15 +272,13 @@ list_affected(struct replica_search *search)
 	struct outage outage;
 	size_t i, count = 0;
 
-	for (i = 0; i < search->replicas->slots; i++) {
-		replica = (const void *)search->replicas->rows[i].row;
+	TABLE_IMAGE_EACH(replica, search->replicas)
 		if (check_replica(search, replica, &outage) &&
 		    outage.reason > REASON_FAILING)
 			lost[count++] = (struct lost_model){
 				.name = replica->name, .outage = outage,
 				.stored = replica->state ==
 				    DROVER_MODEL_STATE_STORED };
-	}
 	qsort(lost, count, sizeof(*lost), compare_replicas);
 	for (i = 0; i < count; i++)
 		if (search->count == 0 ||
@@ -300,10 +296,7 @@ remove_served(struct replica_search *search)
 	struct outage outage;
 	size_t i, kept = 0;
 
-	for (i = 0; i < search->replicas->slots; i++) {
-		replica = (const void *)search->replicas->rows[i].row;
-		if (replica == NULL)
-			continue;
+	TABLE_IMAGE_EACH(replica, search->replicas) {
 		key.name = replica->name;
 		lost = bsearch(&key, search->lost, search->count, sizeof(key),
 		    compare_names);

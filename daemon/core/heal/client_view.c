@@ -65,14 +65,11 @@ client_view_count(const struct healer *healer,
 	const struct service *service = healer_get_service(healer, model);
 	struct verify_clients sum = { .requests = 0 };
 	const struct drover_queue_row *queue;
-	size_t slot;
 
 	if (healer->queues == NULL || !is_judged(plan))
 		return sum;
-	for (slot = 0; slot < healer->queues->slots; slot++) {
-		queue = (const void *)healer->queues->rows[slot].row;
-		if (queue == NULL ||
-		    !is_affected(service, model, plan, queue->model))
+	TABLE_IMAGE_EACH(queue, healer->queues) {
+		if (!is_affected(service, model, plan, queue->model))
 			continue;
 		sum.sources++;
 		sum.requests += (int64_t)fmax(queue->requests, 0);

@@ -12,16 +12,13 @@ count_healthy_requests(const struct evidence_source *source,
 {
 	const struct drover_route_row *route;
 	double count = 0;
-	size_t slot;
 
-	for (slot = 0; slot < source->routes->slots; slot++) {
-		route = (const void *)source->routes->rows[slot].row;
-		if (route != NULL && strcmp(route->node, source->node) == 0 &&
+	TABLE_IMAGE_EACH(route, source->routes)
+		if (strcmp(route->node, source->node) == 0 &&
 		    strcmp(route->backend, backend) == 0 &&
 		    !faults_model_is_hung(source->faults, backend,
 		    route->model))
 			count += fmax(route->in_flight, 0);
-	}
 	return count;
 }
 

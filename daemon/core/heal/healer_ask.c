@@ -50,15 +50,12 @@ find_replica(const struct table_image *models,
     const struct drover_backend_row *row, const char *model)
 {
 	const struct drover_model_row *copy;
-	size_t slot;
 
-	for (slot = 0; slot < models->slots; slot++) {
-		copy = (const void *)models->rows[slot].row;
-		if (copy != NULL && model_name_same(copy->name, model) &&
+	TABLE_IMAGE_EACH(copy, models)
+		if (model_name_same(copy->name, model) &&
 		    (row == NULL || (strcmp(copy->backend, row->name) == 0 &&
 		    strcmp(copy->node, row->node) == 0)))
 			return copy;
-	}
 	return NULL;
 }
 
@@ -73,11 +70,9 @@ find_copy_source(const struct table_image *models,
 	const struct service_backend *backend;
 	const struct drover_model_row *copy;
 	char target[TARGET_BYTES];
-	size_t slot;
 
-	for (slot = 0; slot < models->slots; slot++) {
-		copy = (const void *)models->rows[slot].row;
-		if (copy == NULL || !model_name_same(copy->name, model))
+	TABLE_IMAGE_EACH(copy, models) {
+		if (!model_name_same(copy->name, model))
 			continue;
 		target_of_backend(target, copy->node, copy->backend);
 		backend = service_backend(service, target);

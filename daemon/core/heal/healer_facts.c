@@ -260,13 +260,10 @@ fill_placement_case(const struct table_image *models,
 {
 	const struct drover_model_row *row;
 	int64_t bytes = 0;
-	size_t slot;
 
 	input->backend.lacks_model = true;
-	for (slot = 0; slot < models->slots; slot++) {
-		row = (const void *)models->rows[slot].row;
-		if (row == NULL ||
-		    !model_name_same(row->name, input->fault->device))
+	TABLE_IMAGE_EACH(row, models) {
+		if (!model_name_same(row->name, input->fault->device))
 			continue;
 		if (bytes_of(row) > bytes)
 			bytes = bytes_of(row);

@@ -39,11 +39,9 @@ find_offer(const struct service *service, const struct table_image *models,
 	const struct service_backend *backend;
 	const struct drover_model_row *copy;
 	char target[TARGET_BYTES];
-	size_t slot;
 
-	for (slot = 0; slot < models->slots; slot++) {
-		copy = (const void *)models->rows[slot].row;
-		if (copy == NULL || strcmp(copy->name, model) != 0 ||
+	TABLE_IMAGE_EACH(copy, models) {
+		if (strcmp(copy->name, model) != 0 ||
 		    strcmp(copy->node, node) == 0)
 			continue;
 		target_of_backend(target, copy->node, copy->backend);

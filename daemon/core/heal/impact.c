@@ -193,13 +193,9 @@ find_other_replicas(struct impact *impact, const struct impact_scope *scope)
 	const struct service_backend *backend;
 	const struct drover_model_row *replica;
 	struct impact_model key, *model;
-	size_t slot;
 
 	qsort(impact->models, impact->count, sizeof(key), compare_names);
-	for (slot = 0; slot < scope->replicas->slots; slot++) {
-		replica = (const void *)scope->replicas->rows[slot].row;
-		if (replica == NULL)
-			continue;
+	TABLE_IMAGE_EACH(replica, scope->replicas) {
 		key.name = replica->name;
 		model = bsearch(&key, impact->models, impact->count,
 		    sizeof(key), compare_names);

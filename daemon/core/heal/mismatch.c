@@ -92,9 +92,8 @@ availability_find_mismatches(struct availability *availability,
 
 	if (replicas == NULL)
 		return -ENOMEM;
-	for (i = 0; i < models->slots; i++) {
-		row = (const void *)models->rows[i].row;
-		if (row == NULL || row->weights[0] == '\0')
+	TABLE_IMAGE_EACH(row, models) {
+		if (row->weights[0] == '\0')
 			continue;
 		target_of_backend(target, row->node, row->backend);
 		backend = service_backend(service, target);

@@ -54,10 +54,8 @@ stored_measure(const struct healer *healer, const struct cluster_state *model,
 
 	if (wanted != NULL)
 		loss.wanted = MAX(loss.wanted, (unsigned int)wanted->least);
-	for (i = 0; i < healer->rows.models->slots; i++) {
-		replica = (const void *)healer->rows.models->rows[i].row;
-		if (replica == NULL ||
-		    !model_name_same(replica->name, plan->device))
+	TABLE_IMAGE_EACH(replica, healer->rows.models) {
+		if (!model_name_same(replica->name, plan->device))
 			continue;
 		loss.used |= replica->state != DROVER_MODEL_STATE_STORED;
 		target_of_backend(target, replica->node, replica->backend);

@@ -147,12 +147,10 @@ apply_routing(const struct tuner *tuner,
 {
 	struct knob_values values = { 0 };
 	struct drover_route_row *row;
-	size_t slot;
 
 	read_routing(tuner, entry, &values);
-	for (slot = 0; slot < routes->slots; slot++) {
-		row = (void *)routes->rows[slot].row;
-		if (row == NULL || strcmp(row->backend, entry->name) != 0)
+	TABLE_IMAGE_EACH(row, routes) {
+		if (strcmp(row->backend, entry->name) != 0)
 			continue;
 		row->tuned_limit = strtod(values.of[KNOB_LIMIT], NULL);
 		snprintf(row->tuned_affinity, sizeof(row->tuned_affinity),

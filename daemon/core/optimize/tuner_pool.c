@@ -164,14 +164,10 @@ static bool
 is_queued(const struct table_image *queues, const char *model)
 {
 	const struct drover_queue_row *queue;
-	size_t slot;
 
-	for (slot = 0; slot < queues->slots; slot++) {
-		queue = (const void *)queues->rows[slot].row;
-		if (queue != NULL && queue->waiting > 0 &&
-		    model_name_same(queue->model, model))
+	TABLE_IMAGE_EACH(queue, queues)
+		if (queue->waiting > 0 && model_name_same(queue->model, model))
 			return true;
-	}
 	return false;
 }
 

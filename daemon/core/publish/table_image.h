@@ -47,6 +47,22 @@ struct table_image {
 	size_t			 touched_from, touched_to;
 };
 
+/* Return the first row at or after *slot and advance, or NULL at the end. */
+static inline void *
+table_image_next(const struct table_image *image, size_t *slot)
+{
+	void *row = NULL;
+
+	while (row == NULL && *slot < image->slots)
+		row = image->rows[(*slot)++].row;
+	return row;
+}
+
+/* Run the following statement with "row" pointing to each row in turn. */
+#define TABLE_IMAGE_EACH(row, image)					\
+	for (size_t row##_slot = 0;					\
+	    ((row) = table_image_next(image, &row##_slot)) != NULL;)
+
 void	table_image_init(struct table_image *image, uint32_t table,
 	    const struct segment_table *schema);
 void	table_image_free(struct table_image *image);

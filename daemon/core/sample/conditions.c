@@ -255,16 +255,13 @@ is_silenced(const struct table_image *holds, const char *node,
 {
 	const struct drover_hold_row *hold;
 	char shown[sizeof(hold->scope)];
-	size_t slot;
 
 	/* Truncate the target in the same way as the scope in the row. */
 	str_copy(shown, sizeof(shown), target);
-	for (slot = 0; slot < holds->slots; slot++) {
-		hold = (const void *)holds->rows[slot].row;
-		if (hold != NULL && hold->kind == DROVER_HOLD_KIND_SILENCE &&
+	TABLE_IMAGE_EACH(hold, holds)
+		if (hold->kind == DROVER_HOLD_KIND_SILENCE &&
 		    target_is_held(hold->scope, node, shown))
 			return true;
-	}
 	return false;
 }
 

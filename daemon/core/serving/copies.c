@@ -54,13 +54,10 @@ static const struct drover_node_row *
 find_node(const struct table_image *nodes, const char *name)
 {
 	const struct drover_node_row *row;
-	size_t slot;
 
-	for (slot = 0; slot < nodes->slots; slot++) {
-		row = (const void *)nodes->rows[slot].row;
-		if (row != NULL && strcmp(row->name, name) == 0)
+	TABLE_IMAGE_EACH(row, nodes)
+		if (strcmp(row->name, name) == 0)
 			return row;
-	}
 	return NULL;
 }
 
@@ -70,16 +67,13 @@ is_hung(const struct table_image *routes,
     const struct drover_backend_row *backend, const char *model)
 {
 	const struct drover_route_row *row;
-	size_t slot;
 
-	for (slot = 0; slot < routes->slots; slot++) {
-		row = (const void *)routes->rows[slot].row;
-		if (row != NULL && row->health == DROVER_HEALTH_HUNG &&
+	TABLE_IMAGE_EACH(row, routes)
+		if (row->health == DROVER_HEALTH_HUNG &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    strcmp(row->node, backend->node) == 0 &&
 		    (model == NULL || strcmp(row->model, model) == 0))
 			return true;
-	}
 	return false;
 }
 
@@ -115,14 +109,13 @@ mark_replicas(const struct sites *sites, const struct table_image *models,
 {
 	const struct drover_model_row *row;
 	unsigned int count = 0;
-	size_t slot, i;
+	size_t i;
 
 	*size = 0;
 	for (i = 0; i < sites->count; i++)
 		sites->list[i].has = false;
-	for (slot = 0; slot < models->slots; slot++) {
-		row = (const void *)models->rows[slot].row;
-		if (row == NULL || strcmp(row->name, name) != 0)
+	TABLE_IMAGE_EACH(row, models) {
+		if (strcmp(row->name, name) != 0)
 			continue;
 		*size = fmax(*size, row->size);
 		for (i = 0; i < sites->count; i++) {
@@ -257,14 +250,10 @@ has_long_queue(const struct table_image *queues, const char *model,
     double ttft_ms)
 {
 	const struct drover_queue_row *row;
-	size_t slot;
 
-	for (slot = 0; slot < queues->slots; slot++) {
-		row = (const void *)queues->rows[slot].row;
-		if (row != NULL && strcmp(row->model, model) == 0 &&
-		    row->wait_p90 > ttft_ms)
+	TABLE_IMAGE_EACH(row, queues)
+		if (strcmp(row->model, model) == 0 && row->wait_p90 > ttft_ms)
 			return true;
-	}
 	return false;
 }
 
@@ -274,12 +263,9 @@ is_full(const struct table_image *routes, const char *model)
 {
 	const struct drover_route_row *row;
 	double limit = 0, in_flight = 0;
-	size_t slot;
 
-	for (slot = 0; slot < routes->slots; slot++) {
-		row = (const void *)routes->rows[slot].row;
-		if (row == NULL || strcmp(row->model, model) != 0 ||
-		    isnan(row->in_flight))
+	TABLE_IMAGE_EACH(row, routes) {
+		if (strcmp(row->model, model) != 0 || isnan(row->in_flight))
 			continue;
 		limit += row->limit;
 		in_flight += row->in_flight;

@@ -131,14 +131,11 @@ static bool
 is_stored(const struct table_image *models, const char *model)
 {
 	const struct drover_model_row *row;
-	size_t slot;
 
-	for (slot = 0; slot < models->slots; slot++) {
-		row = (const void *)models->rows[slot].row;
-		if (row != NULL && model_name_same(row->name, model) &&
+	TABLE_IMAGE_EACH(row, models)
+		if (model_name_same(row->name, model) &&
 		    strlen(row->name) <= ENTRY_NAME_MAX)
 			return true;
-	}
 	return false;
 }
 

@@ -153,12 +153,8 @@ add_nodes(struct service *service, const struct serving *serving)
 	const struct drover_node_row *row;
 	const struct row_node *node;
 	struct service_node *one;
-	size_t slot;
 
-	for (slot = 0; slot < serving->nodes->slots; slot++) {
-		row = (const void *)serving->nodes->rows[slot].row;
-		if (row == NULL)
-			continue;
+	TABLE_IMAGE_EACH(row, serving->nodes) {
 		node = model_node(serving->shared, row->name);
 		one = &service->nodes[service->node_count++];
 		one->row = row;
@@ -193,14 +189,10 @@ service_group_requests(const struct table_image *backends, const char *node)
 {
 	const struct drover_backend_row *row;
 	double requests = 0;
-	size_t slot;
 
-	for (slot = 0; slot < backends->slots; slot++) {
-		row = (const void *)backends->rows[slot].row;
-		if (row != NULL && row->in_flight > 0 &&
-		    group_has(row->spread, node))
+	TABLE_IMAGE_EACH(row, backends)
+		if (row->in_flight > 0 && group_has(row->spread, node))
 			requests += row->in_flight;
-	}
 	return requests;
 }
 
@@ -212,10 +204,7 @@ add_backends(struct service *service, const struct serving *serving)
 	struct service_node *node;
 	size_t slot;
 
-	for (slot = 0; slot < serving->backends->slots; slot++) {
-		row = (const void *)serving->backends->rows[slot].row;
-		if (row == NULL)
-			continue;
+	TABLE_IMAGE_EACH(row, serving->backends) {
 		one = &service->backends[service->backend_count++];
 		one->row = row;
 		one->node = service_node(service, row->node);
@@ -314,11 +303,10 @@ add_copies(struct service *service, const struct serving *serving)
 	const struct drover_model_row *row;
 	const struct service_backend *backend;
 	char target[TARGET_BYTES];
-	size_t slot, i;
+	size_t i;
 
-	for (slot = 0; slot < serving->models->slots; slot++) {
-		row = (const void *)serving->models->rows[slot].row;
-		if (row == NULL || row->state == DROVER_MODEL_STATE_STORED ||
+	TABLE_IMAGE_EACH(row, serving->models) {
+		if (row->state == DROVER_MODEL_STATE_STORED ||
 		    row->state == DROVER_MODEL_STATE_LOADING)
 			continue;
 		target_of_backend(target, row->node, row->backend);

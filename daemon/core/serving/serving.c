@@ -122,11 +122,10 @@ add_target_models(const struct serving *serving, const struct service *service,
 	const struct drover_model_row *row;
 	struct serving_model *model;
 	char name[97];
-	size_t slot, i, count = 0;
+	size_t i, count = 0;
 
-	for (slot = 0; slot < serving->models->slots; slot++) {
-		row = (const void *)serving->models->rows[slot].row;
-		server = row == NULL ? NULL : find_server(service, row);
+	TABLE_IMAGE_EACH(row, serving->models) {
+		server = find_server(service, row);
 		if (server == NULL ||
 		    !serving_is_taken(targets, target_count, server->row))
 			continue;
@@ -154,12 +153,8 @@ count_elsewhere(const struct serving *serving, const struct service *service,
 	const struct service_backend *server;
 	const struct drover_model_row *row;
 	struct serving_model key, *model;
-	size_t slot;
 
-	for (slot = 0; slot < serving->models->slots; slot++) {
-		row = (const void *)serving->models->rows[slot].row;
-		if (row == NULL)
-			continue;
+	TABLE_IMAGE_EACH(row, serving->models) {
 		copy_name(key.name, row->name);
 		model = bsearch(&key, models, count, sizeof(*models),
 		    compare_models);

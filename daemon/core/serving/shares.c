@@ -58,14 +58,11 @@ static size_t
 count_routers(const struct shares_tables *tables)
 {
 	const struct drover_node_row *row;
-	size_t slot, count = 0;
+	size_t count = 0;
 
-	for (slot = 0; slot < tables->nodes->slots; slot++) {
-		row = (const void *)tables->nodes->rows[slot].row;
-		count += row != NULL && (row->here ||
-		    (row->router[0] != '\0' &&
-		    row->state != DROVER_NODE_STATE_DOWN));
-	}
+	TABLE_IMAGE_EACH(row, tables->nodes)
+		count += row->here || (row->router[0] != '\0' &&
+		    row->state != DROVER_NODE_STATE_DOWN);
 	return count == 0 ? 1 : count;
 }
 
@@ -156,14 +153,11 @@ list_keys(struct shares *shares, const struct table_image *keys)
 	struct shares_key *list = calloc(keys->slots + 1, sizeof(*list));
 	const struct drover_key_row *row;
 	const struct shares_key *known;
-	size_t slot, count = 0;
+	size_t count = 0;
 
 	if (list == NULL)
 		return false;
-	for (slot = 0; slot < keys->slots; slot++) {
-		row = (const void *)keys->rows[slot].row;
-		if (row == NULL)
-			continue;
+	TABLE_IMAGE_EACH(row, keys) {
 		known = find_key(shares, row->name);
 		if (known != NULL) {
 			list[count++] = *known;
@@ -216,12 +210,8 @@ shares_fill_keys(const struct shares *shares, struct table_image *keys)
 {
 	const struct shares_key *key;
 	struct drover_key_row *row;
-	size_t slot;
 
-	for (slot = 0; slot < keys->slots; slot++) {
-		row = (void *)keys->rows[slot].row;
-		if (row == NULL)
-			continue;
+	TABLE_IMAGE_EACH(row, keys) {
 		key = find_key(shares, row->name);
 		/* A key that was just created gets an equal share. */
 		row->share = key != NULL ? key->percent :
@@ -234,12 +224,8 @@ shares_fill_usage(const struct shares *shares, struct table_image *usage)
 {
 	const struct shares_key *key;
 	struct drover_usage_row *row;
-	size_t slot;
 
-	for (slot = 0; slot < usage->slots; slot++) {
-		row = (void *)usage->rows[slot].row;
-		if (row == NULL)
-			continue;
+	TABLE_IMAGE_EACH(row, usage) {
 		key = find_key(shares, row->key);
 		if (key != NULL)
 			row->share = key->percent;

@@ -67,12 +67,11 @@ add_gpus(struct survey *survey, const struct survey_source *source, bool *seen)
 {
 	const struct drover_device_row *row;
 	const struct service_node *node;
-	size_t slot, i;
+	size_t i;
 	double *left;
 
-	for (slot = 0; slot < source->devices->slots; slot++) {
-		row = (const void *)source->devices->rows[slot].row;
-		node = row == NULL || row->kind != DROVER_DEVICE_KIND_GPU ||
+	TABLE_IMAGE_EACH(row, source->devices) {
+		node = row->kind != DROVER_DEVICE_KIND_GPU ||
 		    row->memory_kind == GPU_MEMORY_UNIFIED ||
 		    !(row->size >= row->used) ? NULL :
 		    service_node(source->service, row->node);
@@ -261,11 +260,9 @@ note_models(struct survey_work *work)
 	const struct drover_model_row *row;
 	struct placement_model *model;
 	struct placement_copy *copy;
-	size_t slot;
 
-	for (slot = 0; slot < image->slots; slot++) {
-		row = (const void *)image->rows[slot].row;
-		model = row == NULL ? NULL : find_model(work, row->name);
+	TABLE_IMAGE_EACH(row, image) {
+		model = find_model(work, row->name);
 		copy = model == NULL ? NULL : add_note_of(work, model,
 		    row->node, row->backend);
 		if (copy == NULL)
@@ -288,11 +285,9 @@ note_routes(struct survey_work *work)
 	const struct drover_route_row *row;
 	struct placement_copy *copy;
 	struct placement_site *site;
-	size_t slot;
 
-	for (slot = 0; slot < image->slots; slot++) {
-		row = (const void *)image->rows[slot].row;
-		copy = row == NULL ? NULL : add_note_of(work, find_model(work,
+	TABLE_IMAGE_EACH(row, image) {
+		copy = add_note_of(work, find_model(work,
 		    row->model), row->node, row->backend);
 		if (copy == NULL)
 			continue;
@@ -312,11 +307,9 @@ note_queues(struct survey_work *work)
 	const struct drover_queue_row *row;
 	const struct service_node *node;
 	struct placement_model *model;
-	size_t slot;
 
-	for (slot = 0; slot < image->slots; slot++) {
-		row = (const void *)image->rows[slot].row;
-		model = row == NULL ? NULL : find_model(work, row->model);
+	TABLE_IMAGE_EACH(row, image) {
+		model = find_model(work, row->model);
 		node = model == NULL ? NULL :
 		    service_node(work->source->service, row->node);
 		if (node == NULL || node->row->state == DROVER_NODE_STATE_DOWN)

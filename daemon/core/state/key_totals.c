@@ -18,12 +18,9 @@ key_totals_fill(struct table_image *keys, const json_t *totals, int64_t day)
 	int64_t counted = (day + 1) * UTC_DAY_NS - 1;
 	struct drover_key_row *key;
 	const json_t *own;
-	size_t slot;
 
-	for (slot = 0; slot < keys->slots; slot++) {
-		key = (void *)keys->rows[slot].row;
-		if (key == NULL ||
-		    !(key->day_limit > 0 || key->month_limit > 0))
+	TABLE_IMAGE_EACH(key, keys) {
+		if (!(key->day_limit > 0 || key->month_limit > 0))
 			continue;
 		own = json_object_get(totals, key->name);
 		key->day_tokens = fmax(key->counted == counted ?
