@@ -85,4 +85,12 @@ enum drover_backend_kind backend_kind_configured(
 const struct backend_traits *backend_traits_configured(
 	    const struct config_backend_entry *backend);
 
+/* Return true if drover has stopped the backend, and it is not yet up again. */
+static inline bool
+backend_state_sleeps(enum drover_backend_state state)
+{
+	return state == DROVER_BACKEND_STATE_ASLEEP ||
+	    state == DROVER_BACKEND_STATE_WAKING;
+}
+
 #endif

@@ -365,6 +365,22 @@ check_hosted(const struct config *config, const struct origin *origin,
 		    i);
 }
 
+static void
+check_idle_stop(const struct config *config, const struct origin *origin,
+    struct complaints *complaints, size_t i)
+{
+	const struct config_backend_entry *backend = &config->backends[i];
+
+	if (backend->idle_stop_ms > 0 && (backend->spread[0] != '\0' ||
+	    backend->models[0] != '\0' ||
+	    (backend->command[0] == '\0' && backend->unit[0] == '\0')))
+		complain(complaints,
+		    rules_mark(origin, "backends", i, "idle_stop"),
+		    "backends[%zu].idle_stop: drover cannot stop this backend; "
+		    "allowed: only with a command, unit or container, and "
+		    "without models and spread", i);
+}
+
 /* List the knobs that apply to the backend, as "slots, kv, context". */
 static void
 list_knobs(const struct config_backend_entry *backend, char *text, size_t size)
@@ -532,6 +548,7 @@ rules_check(const struct config *config, const struct origin *origin,
 	for (i = 0; i < config->backend_count; i++) {
 		check_spread(config, origin, complaints, i);
 		check_hosted(config, origin, complaints, i);
+		check_idle_stop(config, origin, complaints, i);
 		check_tune(config, origin, complaints, i);
 	}
 	rules_check_notify(config, origin, complaints);

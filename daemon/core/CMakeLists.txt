@@ -51,7 +51,7 @@ add_library(drover-core-parts STATIC
 
 	audit.c core.c drain_next.c endpoint.c healing.c own.c provider.c
 	provider_cluster.c provider_config.c provider_log.c provider_plans.c
-	provider_simulate.c show.c tick.c)
+	provider_simulate.c show.c sleep.c tick.c)
 target_link_libraries(drover-core-parts PUBLIC
 	drover-static drover-plan drover-effector-message drover-api
 	drover-cluster drover-collect drover-config drover-join-parts

@@ -181,6 +181,11 @@ void	healing_poll(struct core *core);
 /* drain_next.c: on the leader, start draining the next waiting nodes. */
 void	drain_next_poll(struct core *core);
 
+/* sleep.c: callbacks for backends_update() and for the effector's results. */
+void	sleep_update_backend(void *core, struct backend_entry *entry,
+	    struct backend_status *status);
+void	sleep_task_done(void *core, const struct effector_message *result);
+
 /* own.c: build this node's rows in core->own. */
 int	own_name(struct core *core);
 /* tick.c: take one sample and publish it. */

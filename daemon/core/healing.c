@@ -255,7 +255,8 @@ healing_start(struct core *core)
 	const struct step_route_calls calls = { .leads = is_leader,
 		.heard = handle_effector_message, .canary = want_canary,
 		.changed = on_models_changed, .observe = collect_evidence,
-		.pass = pass_step, .context = core };
+		.pass = pass_step, .task_done = sleep_task_done,
+		.context = core };
 
 	start_faults(core);
 	start_healer(core);

@@ -58,7 +58,8 @@ take_sample(struct core *core)
 	    "router");
 	const struct backends_requests requests = { &core->router,
 		router.pid > 0 ? router.pid : 0,
-		publisher_table(&core->publisher, DROVER_TABLE_QUEUE) };
+		publisher_table(&core->publisher, DROVER_TABLE_QUEUE),
+		sleep_update_backend, core };
 	struct sample *sample = &core->sample;
 	int64_t start_ns;
 

@@ -16,6 +16,8 @@ static const struct builtin builtins[] = {
 	{ "disk.clean", disk_clean, NULL },
 	{ "backend.start", backend_start, NULL },
 	{ "backend.reload", backend_reload, NULL },
+	{ "backend.stop", backend_stop, NULL },
+	{ "backend.wake", backend_wake, NULL },
 	{ "tune.try", tune_try, NULL },
 	{ "tune.keep", tune_keep, NULL },
 	{ "tune.undo", tune_undo, NULL },

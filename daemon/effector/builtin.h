@@ -67,6 +67,11 @@ long	builtin_pull(const struct builtin_case *asked,
 /* Record the URL of a server that drover runs, for backend_reload(). */
 void	backend_record_url(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, bool replace);
+/* Start or stop a backend's command, unless that has been done already. */
+int	backend_start_command(const struct builtin_case *asked,
+	    const struct config_backend_entry *backend);
+int	backend_stop_command(const struct builtin_case *asked,
+	    const struct config_backend_entry *backend);
 /* Stop a process and its family.  Returns the number of leftovers killed. */
 size_t	backend_stop_child(const struct supervised_child *child, int *error);
 
@@ -92,6 +97,8 @@ builtin_function	backend_restart_probe;
 builtin_function	backend_start;
 /* Also stop the servers of backends that were removed or changed their URL. */
 builtin_function	backend_reload;
+builtin_function	backend_stop;
+builtin_function	backend_wake;
 builtin_function	model_load;
 builtin_function	model_keep;
 builtin_function	model_load_probe;

@@ -332,6 +332,36 @@ restart_command(const struct builtin_case *asked,
 	return proof_of_backend(backend, &child, models);
 }
 
+int
+backend_stop_command(const struct builtin_case *asked,
+    const struct config_backend_entry *backend)
+{
+	int error;
+
+	if (!may_restart(asked, backend))
+		return STEP_CODE_REFUSED;
+	(void)stop_running(asked, backend, &error);
+	return error == 0 ? STEP_CODE_DONE : builtin_say(STEP_CODE_UNKNOWN,
+	    "the server did not exit after SIGKILL");
+}
+
+int
+backend_start_command(const struct builtin_case *asked,
+    const struct config_backend_entry *backend)
+{
+	int lock = open(asked->directory, O_RDONLY | O_CLOEXEC);
+	struct supervised_child child;
+	int code = STEP_CODE_DONE;
+
+	/* backend_start() may be starting the same server. */
+	(void)flock(lock, LOCK_EX);
+	if (supervised_read(asked->directory, backend->name, &child) != 0 ||
+	    !supervised_lives(&child))
+		code = start(asked, backend, true);
+	close(lock);
+	return code;
+}
+
 static pid_t
 run(char *const words[], int output)
 {

@@ -153,8 +153,10 @@ on_effect_done(void *context, const struct effector_message *message,
 		send_message(effector, message, EFFECTOR_PROBED);
 		return;
 	}
-	/* This task was started by the effector and not by a plan. */
+	/* This task is not part of a plan. */
 	if (message->plan == 0) {
+		if (message->type == EFFECTOR_TASK)
+			send_message(effector, message, EFFECTOR_RESULT);
 		if (message->text[0] != '\0')
 			log_info("%s: %s", message->op, message->text);
 		return;
@@ -343,6 +345,13 @@ handle_message(void *context, const struct effector_message *message)
 		break;
 	case EFFECTOR_PROBE:
 		handle_probe(effector, message);
+		break;
+	case EFFECTOR_TASK:
+		if (message->plan != 0 ||
+		    (strcmp(message->op, "backend.stop") != 0 &&
+		    strcmp(message->op, "backend.wake") != 0) ||
+		    effect_begin(&effector->setup, message, false, 0) != 0)
+			log_warnx("cannot start the task %s", message->op);
 		break;
 	default:
 		break;

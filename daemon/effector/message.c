@@ -8,7 +8,7 @@
 
 static const char *const types[EFFECTOR_MESSAGES] = {
 	"dispatch", "begun", "refused", "ack", "probe", "begin", "result",
-	"probed", "canary"
+	"probed", "canary", "task"
 };
 
 bool

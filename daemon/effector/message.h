@@ -18,6 +18,9 @@
  * From the leader to a core:
  *	CANARY  send a canary to the target and publish the result
  *
+ * From a core to its effector:
+ *	TASK  stop or start a backend without a plan, and send one RESULT
+ *
  * BEGIN and RESULT are repeated every second until answered, so a lost
  * connection is harmless. code is an enum step_code.
  */
@@ -42,6 +45,7 @@ enum effector_message_type {
 	EFFECTOR_RESULT,
 	EFFECTOR_PROBED,
 	EFFECTOR_CANARY,
+	EFFECTOR_TASK,
 	EFFECTOR_MESSAGES
 };
 

@@ -246,6 +246,8 @@ put_queue(struct seg_publisher *publisher, uint32_t *count,
 	row.retries = (double)queue->retries;
 	row.tokens = (double)queue->tokens;
 	row.wait_p90 = queue->wait_p90;
+	memcpy(row.wake_node, queue->wake_node, sizeof(row.wake_node));
+	memcpy(row.wake_backend, queue->wake_backend, sizeof(row.wake_backend));
 	tally_fill(&publisher->tally, &row);
 	put_row(publisher, DROVER_TABLE_QUEUE, count, &row);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <netinet/in.h>
 
+#include "config/backend_kind.h"
 #include "config/group.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
@@ -145,7 +146,11 @@ make_backend(struct schedule_backend *built,
 	str_copy(built->node, sizeof(built->node), row->node);
 	str_copy(built->name, sizeof(built->name), row->name);
 	built->kind = upstream->kind;
-	built->in_service = is_in_service(row, node, upstream);
+	if (backend_state_sleeps(row->state))
+		built->sleep = row->state == DROVER_BACKEND_STATE_WAKING ?
+		    SCHEDULE_WAKING : SCHEDULE_STOPPED;
+	built->in_service = built->sleep != SCHEDULE_AWAKE ?
+	    !row->quarantined : is_in_service(row, node, upstream);
 	built->slots = slots_of(row);
 	built->memory_free = node == NULL ? NAN : node->memory_available;
 	built->canary_ms = row->canary == DROVER_CANARY_GOOD ?

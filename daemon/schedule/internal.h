@@ -52,6 +52,7 @@ schedule_now(struct schedule *schedule, int64_t now_ms)
 struct offer {
 	struct sched_route	*route;	/* chosen route, or NULL */
 	const struct sched_route *failing; /* a route in back-off, or NULL */
+	const struct backend	*sleeper; /* the backend to wake, or NULL */
 	enum balance_reason reason;
 	int64_t		 later_ms;	/* when a slot may become free */
 	bool		 exists;	/* some backend has the model */

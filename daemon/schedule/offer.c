@@ -27,6 +27,8 @@ struct scan {
 	struct candidate	 choices[CHOICES_MAX];
 	size_t			 count;
 	struct offer		*offer;
+	/* The sleeping backend that is quickest to wake, or NULL. */
+	const struct backend	*sleeper;
 	const struct ticket	*ticket;
 	struct replica_needs	 needs;		/* relaxed */
 	const struct breaker_rules *breaker;
@@ -146,6 +148,12 @@ consider_route(struct scan *scan, struct sched_route *route)
 		return;
 	}
 	offer->in_service = true;
+	if (route->asleep) {
+		if (scan->sleeper == NULL ||
+		    route->backend->sleep < scan->sleeper->sleep)
+			scan->sleeper = route->backend;
+		return;
+	}
 	if (route->guarded && failure_holds(route, scan->ticket,
 	    scan->now_ms)) {
 		offer->failing = route;
@@ -367,6 +375,7 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 	};
 	scan.count = 0;
 	scan.offer = &offer;
+	scan.sleeper = NULL;
 	scan.ticket = ticket;
 	scan.needs = replica_relax(model, ticket, now_ms);
 	scan.breaker = &schedule->breaker;
@@ -379,6 +388,12 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 		return offer;
 	}
 	scan_all(&scan, model, balance.random);
+	/* Wake a backend only if no healthy one is awake, however busy. */
+	if (!offer.hopeful && scan.sleeper != NULL) {
+		offer.sleeper = scan.sleeper;
+		offer.hopeful = offer.well = true;
+		return offer;
+	}
 	abroad = scan_abroad(&scan, model, balance.random);
 	offer.well = offer.hopeful || scan.count > 0;
 	if (!offer.well && offer.in_service && !scan.outliers) {

@@ -119,7 +119,7 @@ any_verified(const struct sched_model *model, const struct ticket *ticket,
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
 		if (!is_unverified(route, needs) && !route->abroad &&
-		    context_for(route, needs) > 0 &&
+		    !route->asleep && context_for(route, needs) > 0 &&
 		    replica_check(route, ticket, needs) == REPLICA_SUITS &&
 		    replica_is_available(route, now_ms))
 			return true;
@@ -211,7 +211,8 @@ describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
 		verdict = other != REPLICA_SUITS ? other : verdict;
 	}
 	if (verdict == REPLICA_SUITS)
-		return replica_is_available(route, now_ms) ? NULL : "failing";
+		return route->asleep ? "asleep" :
+		    replica_is_available(route, now_ms) ? NULL : "failing";
 	if (verdict == REPLICA_INCAPABLE)
 		return describe_missing(missing_for(route, needs));
 	if (verdict != REPLICA_TOO_SMALL)

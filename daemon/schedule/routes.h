@@ -47,6 +47,7 @@ struct backend {
 	int64_t		verdict_ms;
 	bool		silent;		/* copied from the cluster table */
 	enum schedule_hang hang;	/* copied from the cluster table */
+	enum schedule_sleep sleep;	/* copied from the cluster table */
 	/* When the hang field last changed. */
 	int64_t		hangs_ms;
 	/* When the hang started, whether partial or complete. */
@@ -92,6 +93,8 @@ struct sched_model {
 	/* The model is in the list of models with queued requests. */
 	bool		is_waiting;
 	int64_t		wake_ms;	/* next check of the queue */
+	/* The sleeping backend that queued requests need, or NULL. */
+	const struct backend *sleeper;
 	/* Kinds of backends that have no free slot until wake_ms. */
 	unsigned int	full;
 	uint64_t	turn;		/* round-robin position */
@@ -134,6 +137,7 @@ struct sched_route {
 	bool		half_open;
 	bool		crowded;	/* loading would evict other models */
 	bool		abroad;		/* in another cluster */
+	bool		asleep;
 	uint8_t		draws;		/* enum schedule_affinity */
 	float		tpot_ms;	/* moving average, or 0 if unknown */
 	struct backend	*backend;

@@ -75,7 +75,9 @@ static void
 update_backend(struct backend *backend, const struct schedule_backend *given,
     const struct schedule_options *options, int64_t now_ms)
 {
-	backend->returns = !backend->in_service && given->in_service;
+	backend->returns = given->in_service &&
+	    (!backend->in_service || given->sleep < backend->sleep);
+	backend->sleep = given->sleep;
 	backend->listed = true;
 	backend->in_service = given->in_service;
 	backend->leaves = given->leaves;
@@ -210,6 +212,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	route->kind = (uint8_t)backend->kind;
 	route->in_service = backend->in_service;
 	route->leaves = backend->leaves;
+	route->asleep = backend->sleep != SCHEDULE_AWAKE;
 	update_verdict(route, given->hung, now_ms);
 	route->ill = backend->ill || backend->doubtful || route_is_hung(route);
 	route->here = backend->here;
@@ -270,6 +273,7 @@ reset_order(struct routes *routes)
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
 		model->routes = NULL;
+		model->sleeper = NULL;
 		model->count = model->loaded = 0;
 		model->limit = model->limit_alone = 0;
 		model->hangs = false;
@@ -340,7 +344,7 @@ arrange_routes(struct routes *routes, struct sched_route **order)
 			continue;
 		if (route->abroad)
 			model->kinds_abroad |= route->kind;
-		else
+		else if (!route->asleep)
 			model->kinds_in_service |= route->kind;
 		if (route->leaves)
 			continue;

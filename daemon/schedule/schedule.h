@@ -74,6 +74,8 @@ struct schedule_options {
 	const char			*zone;	/* this router's zone, or "" */
 	/* Maximum time in the queue. */
 	int64_t				 queue_ms;
+	/* Additional time in the queue while a backend wakes. */
+	int64_t				 wake_ms;
 	/* See circuit_breaker in drover.conf(5). */
 	unsigned int			 breaker_failures; /* 0 to disable */
 	int64_t				 breaker_reset_ms;
@@ -99,6 +101,13 @@ enum schedule_affinity {
 	SCHEDULE_DRAWS_NONE
 };
 
+/* How deeply a backend sleeps.  The one with the lowest value is woken. */
+enum schedule_sleep {
+	SCHEDULE_AWAKE,
+	SCHEDULE_WAKING,
+	SCHEDULE_STOPPED
+};
+
 /*
  * A backend in the cluster table.  The router counts the load of local
  * backends itself.
@@ -109,6 +118,7 @@ struct schedule_backend {
 	char		zone[SCHEDULE_NAME_BYTES];
 	unsigned int	kind;		/* e.g. SCHEDULE_OLLAMA */
 	bool		in_service;	/* up and reachable */
+	enum schedule_sleep sleep;	/* if in service */
 	bool		leaves; /* draining; accepts only pinned requests */
 	/*
 	 * The backend is another cluster, which is used as a last resort.  All
@@ -555,6 +565,9 @@ struct schedule_queue {
 	int64_t		longest_ms;
 	uint64_t	requests, refused, failures, retries, tokens;
 	double		wait_p90;	/* ms, or NaN */
+	/* The sleeping backend that the requests wait for, or "". */
+	char		wake_node[SCHEDULE_NAME_BYTES];
+	char		wake_backend[SCHEDULE_NAME_BYTES];
 };
 
 /* Latencies since the scheduler was created, for the latency table. */

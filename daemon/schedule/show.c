@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "schedule/internal.h"
 
 static double
@@ -173,6 +174,7 @@ schedule_queue(const struct schedule *schedule, size_t index,
     struct schedule_queue *queue, int64_t now_ms)
 {
 	const struct sched_model *model;
+	const struct backend *sleeper;
 	int class;
 
 	if (index >= schedule->routes.asked_count)
@@ -190,6 +192,11 @@ schedule_queue(const struct schedule *schedule, size_t index,
 	queue->retries = model->retries;
 	queue->tokens = model->tokens;
 	queue->wait_p90 = quantile(model->waits, 0.9, now_ms);
+	sleeper = queue->waiting > 0 ? model->sleeper : NULL;
+	str_copy(queue->wake_node, sizeof(queue->wake_node),
+	    sleeper != NULL ? sleeper->node : "");
+	str_copy(queue->wake_backend, sizeof(queue->wake_backend),
+	    sleeper != NULL ? sleeper->name : "");
 	return true;
 }
 

@@ -90,6 +90,9 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 	if (ticket->refusal == TICKET_FULL)
 		snprintf(why, sizeof(why), "the queue is full; "
 		    "newer requests and higher classes have priority");
+	else if (model->sleeper != NULL)
+		snprintf(why, sizeof(why), "the backend that has the model did "
+		    "not wake within %.1f s", (double)ticket->waited_ms / 1000);
 	else if (ticket_meets_only(model, ticket, is_silent, now_ms))
 		snprintf(why, sizeof(why), "no backend that has the model "
 		    "is responding; waited %.1f s",
@@ -119,6 +122,8 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 
 	*later_ms = offer.later_ms;
 	ticket->selective = offer.selective || held;
+	if (offer.sleeper != NULL)
+		model->sleeper = offer.sleeper;
 	if (offer.route != NULL && !held) {
 		schedule_measure(&model->waits,
 		    (double)(now_ms - ticket->queued_ms), now_ms);
@@ -188,6 +193,9 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		model->full = 0;
 	} else if (model->wake_ms > later_ms)
 		model->wake_ms = later_ms;
+	if (model->sleeper != NULL)
+		ticket->due_ms = MIN(ticket->deadline_ms,
+		    ticket->due_ms + schedule->options.wake_ms);
 	(void)affinity_find_home(schedule, model, ticket, now_ms);
 	enqueue_ticket(schedule, model, ticket);
 	/*

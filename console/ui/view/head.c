@@ -25,7 +25,7 @@ struct totals {
 	int	nodes;
 	int	by_state[STATES];
 	double	requests, tokens, ttft, waiting, errors;
-	int	backends, backends_up;
+	int	backends, backends_up, backends_asleep;
 	bool	unseen;		/* a node has never reported */
 	double	cpu, memory;
 };
@@ -57,6 +57,8 @@ compute_totals(const struct model *model)
 	while ((backend = model_next(model, DROVER_TABLE_BACKEND,
 	    backend)) != NULL) {
 		sum.backends++;
+		sum.backends_asleep +=
+		    backend->state == DROVER_BACKEND_STATE_ASLEEP;
 		sum.backends_up += backend->state == DROVER_BACKEND_STATE_UP &&
 		    !serving_is_away(&model->serving, backend->node);
 	}
@@ -398,7 +400,8 @@ draw_serving(const struct totals *sum, struct grid *grid, int end)
 	snprintf(text, sizeof(text), "%d/%d%s", sum->backends_up, sum->backends,
 	    sum->unseen ? "+?" : "");
 	x = draw_total(grid, x, end, "backends ", text, sum->unseen ||
-	    sum->backends_up < sum->backends ? ROLE_WARNING : ROLE_TEXT, " up");
+	    sum->backends_up + sum->backends_asleep < sum->backends ?
+	    ROLE_WARNING : ROLE_TEXT, " up");
 	x = draw_value(grid, x, end, "TTFT ", sum->ttft, UNIT_ms, "");
 	return draw_value(grid, x, end, "queued ", sum->waiting, UNIT_count,
 	    "");

@@ -41,7 +41,9 @@ handle_local_message(void *context, const struct effector_message *message)
 	struct step_route *route = context;
 
 	refresh_target(route, message);
-	if (route->calls.leads(route->calls.context))
+	if (message->plan == 0)
+		route->calls.task_done(route->calls.context, message);
+	else if (route->calls.leads(route->calls.context))
 		route->calls.heard(route->calls.context, route->node, message);
 	else
 		forward_message(route, NULL, message);

@@ -34,6 +34,8 @@ struct step_route_calls {
 	 */
 	void	(*pass)(void *context, const char *node, const void *bytes,
 		    size_t length);
+	/* Handle the result of an EFFECTOR_TASK. */
+	void	(*task_done)(void *context, const struct effector_message *);
 	void	*context;
 };
 

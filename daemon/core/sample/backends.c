@@ -621,6 +621,9 @@ backends_update(struct backends *backends,
 		count_clients(backends, requests);
 	for (i = 0; i < backends->shown; i++) {
 		entry = shown_entry(backends, i);
+		if (requests->sleep != NULL)
+			requests->sleep(requests->context, entry,
+			    &backends->statuses[i]);
 		/* A server that droverd has just started is not yet down. */
 		if (entry->state == DROVER_BACKEND_STATE_UNKNOWN &&
 		    backends->statuses[i].state == DROVER_BACKEND_STATE_DOWN &&

@@ -19,6 +19,24 @@
 #include "core/sample/traffic.h"
 #include "core/sample/waiting.h"
 
+/* The stages of stopping an idle backend and starting it; see core/sleep.c. */
+enum sleep_phase {
+	SLEEP_AWAKE,
+	SLEEP_CLOSING,	/* shown as asleep, but still running */
+	SLEEP_STOPPING,
+	SLEEP_ASLEEP,
+	SLEEP_STARTING
+};
+
+struct backend_sleep {
+	enum sleep_phase phase;
+	int64_t		 since_ms;	/* loop time when the phase began */
+	int64_t		 used_ms;	/* loop time of the last use */
+	int64_t		 expires_ns;	/* latest expiry time of a model */
+	bool		 sent, done;	/* progress of the effector's task */
+	bool		 was_loading;
+};
+
 struct backend_entry {
 	struct backend_watch		*watch;
 	uint64_t			 settings;	/* 0 if discovered */
@@ -38,6 +56,7 @@ struct backend_entry {
 	/* Sum of the engines' pids, to detect changes. */
 	int64_t				 engines;
 	struct traffic			 traffic;
+	struct backend_sleep		 sleep;
 	struct backend_waiting		 waiting;
 	struct hang_row			 hang;
 	/* hang_model_id() of the model to probe. */
@@ -78,6 +97,10 @@ struct backends_requests {
 	int				 router_pid;	/* 0 if not running */
 	const struct table_image	*queues;	/* queues of all
 							   nodes */
+	/* Marks a backend as asleep before events are sent.  May be NULL. */
+	void	(*sleep)(void *context, struct backend_entry *entry,
+		    struct backend_status *status);
+	void	*context;
 };
 
 /* Update the statuses and emit events for changes. */

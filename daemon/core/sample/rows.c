@@ -93,7 +93,8 @@ row_of_model(struct drover_model_row *row, const struct backend_model *model,
 	COPY(row->digest, model->digest);
 	COPY(row->quantization, model->quantization);
 	COPY(row->parameters, model->parameters);
-	row->state = (uint8_t)model->state;
+	row->state = (uint8_t)(backend_state_sleeps(status->state) ?
+	    DROVER_MODEL_STATE_STORED : model->state);
 	row->size = model->size_bytes;
 	row->memory = model->memory_bytes;
 	row->memory_gpu = model->memory_gpu_bytes;

@@ -196,6 +196,19 @@ service_group_requests(const struct table_image *backends, const char *node)
 	return requests;
 }
 
+bool
+service_is_awaited(const struct table_image *queues, const char *node,
+    const char *backend)
+{
+	const struct drover_queue_row *row;
+
+	TABLE_IMAGE_EACH(row, queues)
+		if (strcmp(row->wake_node, node) == 0 && (backend == NULL ||
+		    strcmp(row->wake_backend, backend) == 0))
+			return true;
+	return false;
+}
+
 static void
 add_backends(struct service *service, const struct serving *serving)
 {

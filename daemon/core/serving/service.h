@@ -130,5 +130,8 @@ struct service_slots {
 /* Count the slots for a model.  If model is "", count only the target. */
 struct service_slots service_slots(const struct service *service,
 	    const struct service_backend *target, const char *model);
+/* Check whether requests wait for a backend to wake.  NULL matches any. */
+bool	service_is_awaited(const struct table_image *queues, const char *node,
+	    const char *backend);
 
 #endif

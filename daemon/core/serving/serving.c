@@ -8,6 +8,7 @@
 
 #include <drover/rows.h>
 
+#include "config/backend_kind.h"
 #include "config/group.h"
 #include "core/serving/wanted.h"
 #include "rules/line.h"
@@ -79,6 +80,7 @@ find_server(const struct service *service, const struct drover_model_row *row)
 	backend = service_backend(service, target);
 	return backend != NULL && !backend->drained &&
 	    (backend->row->state == DROVER_BACKEND_STATE_UP ||
+	    backend_state_sleeps(backend->row->state) ||
 	    backend->row->state == DROVER_BACKEND_STATE_LOADING) ?
 	    backend : NULL;
 }

@@ -371,7 +371,8 @@ catalog_is_silent(const struct catalog *catalog, const char *model,
 	for (i = 0; i < catalog->model_count; i++) {
 		one = &catalog->models[i];
 		owner = &catalog->backends[one->backend];
-		if (owner->silent && (owner->kind & kinds) != 0 &&
+		if ((owner->silent || owner->asleep) &&
+		    (owner->kind & kinds) != 0 &&
 		    (backend == NULL || backend == owner) &&
 		    one->transfer[0] == '\0' &&
 		    model_name_same(one->name, model))
@@ -530,7 +531,8 @@ catalog_version(const struct catalog *catalog)
 
 	for (i = 0; i < catalog->backend_count; i++) {
 		backend = &catalog->backends[i];
-		if (backend->kind != SCHEDULE_OLLAMA || !backend->responsive ||
+		if (backend->kind != SCHEDULE_OLLAMA ||
+		    !(backend->responsive || backend->asleep) ||
 		    backend->version[0] == '\0')
 			continue;
 		if (oldest[0] == '\0' ||

@@ -27,6 +27,7 @@ struct catalog_backend {
 	bool			 responsive;
 	/* The backend is hung or loading, but still has its models. */
 	bool			 silent;
+	bool			 asleep;
 	bool			 leaves;	/* drained or quarantined */
 	bool			 hides_models;	/* see struct backend_traits */
 	/* Free disk space for models; NaN if unknown. */
@@ -43,6 +44,7 @@ struct catalog_model {
 	/* The model was deleted, but Ollama still has it in memory. */
 	bool		memory_only;
 	bool		alias;		/* another name of a listed model */
+	double		size_bytes;	/* NaN if unknown */
 };
 
 struct catalog {

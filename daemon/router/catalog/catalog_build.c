@@ -29,6 +29,7 @@ add_backend_row(struct catalog *catalog,
 		.responsive = source->state == DROVER_BACKEND_STATE_UP,
 		.silent = source->state == DROVER_BACKEND_STATE_SILENT ||
 		    source->state == DROVER_BACKEND_STATE_LOADING,
+		.asleep = backend_state_sleeps(source->state),
 		.free_bytes = NAN,
 	};
 	char kind[sizeof(source->version)];
@@ -147,7 +148,8 @@ static int
 add_model_row(struct catalog *catalog, const struct drover_model_row *row)
 {
 	struct catalog_model model = { .memory_only = isnan(row->size) &&
-	    row->state == DROVER_MODEL_STATE_LOADED, .alias = row->alias };
+	    row->state == DROVER_MODEL_STATE_LOADED, .alias = row->alias,
+	    .size_bytes = row->size };
 
 	return add_model(catalog, &model, row->name, row->node, row->backend);
 }

@@ -11,6 +11,7 @@
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
 #include "backend/temporary_name.h"
+#include "router/catalog/catalog.h"
 #include "schedule/model_name.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"
@@ -149,6 +150,24 @@ model_list_parse(enum merge_list list, unsigned int kind, const char *body,
 	else
 		entries = read_llama(list, entries);
 	json_decref(root);
+	return entries;
+}
+
+json_t *
+model_list_sleeping(enum merge_list list, const struct catalog *catalog)
+{
+	json_t *entries = json_array(), *source = json_pack("{s:s, s:i, s:s}",
+	    "object", "model", "created", 0, "owned_by", "drover");
+	const struct catalog_model *one = catalog->models;
+	struct backend_model model = { .name = "" };
+	size_t i;
+
+	for (i = 0; list != MERGE_PS && i < catalog->model_count; i++) {
+		model.size_bytes = one[i].size_bytes;
+		if (catalog->backends[one[i].backend].asleep)
+			add_entry(entries, list, one[i].name, &model, source);
+	}
+	json_decref(source);
 	return entries;
 }
 

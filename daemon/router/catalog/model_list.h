@@ -26,6 +26,10 @@ const char *model_list_path(enum merge_list list, unsigned int kind);
  */
 json_t	*model_list_parse(enum merge_list list, unsigned int kind,
 	    const char *body, size_t length);
+/* Like model_list_parse(), for the models of backends that are asleep. */
+struct catalog;
+json_t	*model_list_sleeping(enum merge_list list,
+	    const struct catalog *catalog);
 /*
  * Give the entries stable timestamps, since llama-server reports the current
  * time.  first() returns when a model was first seen, given its name in lower

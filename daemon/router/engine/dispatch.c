@@ -47,6 +47,7 @@ dispatch_configure(struct dispatch *dispatch, const char *node,
 		.node = node,
 		.zone = config->node.zone,
 		.queue_ms = (int64_t)config->router.queue_time_ms,
+		.wake_ms = (int64_t)config->router.wake_time_ms,
 		.breaker_failures = config->fault_tolerance.enabled &&
 		    config->fault_tolerance.circuit_breaker_enabled ?
 		    (unsigned int)config->circuit_breaker.failure_threshold :

@@ -2,6 +2,7 @@
  * Cluster-wide lists of available and loaded models, and the liveness
  * endpoints.  The catalog determines which backends to query, so every detail
  * comes from a backend.  A backend that does not respond in time is omitted.
+ * The models of sleeping backends are listed from the catalog, without details.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -148,6 +149,7 @@ merge_responses(struct shared_state *shared, enum merge_list list,
     const struct fanout_response *responses, size_t count)
 {
 	json_t **given = calloc(count + 1, sizeof(*given)), *entries = NULL;
+	struct catalog catalog = { 0 };
 	size_t i, length, good = 0;
 	char *text = NULL;
 
@@ -160,8 +162,12 @@ merge_responses(struct shared_state *shared, enum merge_list list,
 			model_list_date(list, given[i], first_seen, shared);
 		good += given[i] != NULL;
 	}
-	if (good > 0)
+	if (given != NULL && (good > 0 || count == 0)) {
+		(void)shared_state_catalog(shared, &catalog);
+		given[count++] = model_list_sleeping(list, &catalog);
+		catalog_free(&catalog);
 		entries = model_list_entries(list, given, count);
+	}
 	if (entries != NULL)
 		text = model_list_text(list, entries, &length);
 	json_decref(entries);
@@ -365,8 +371,7 @@ gather_list(struct request *request, enum merge_list list)
 	}
 	free(gather);
 	send_list(request, list, error != -ENOENT ? NULL :
-	    strdup(list == MERGE_MODELS ? "{\"object\":\"list\",\"data\":[]}" :
-	    "{\"models\":[]}"));
+	    merge_responses(shared, list, NULL, 0));
 }
 
 void

@@ -2,7 +2,7 @@
  * POST /api/show.  The request is forwarded to an Ollama that has the model.
  * Otherwise the response is built from a llama-server's model list and
  * properties, and from a probe for embedding support unless the probe would
- * wake the server.
+ * wake the server.  If the backend is asleep, only the capabilities are known.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +12,7 @@
 #include "backend/backend_llama.h"
 #include "router/catalog/model_list.h"
 #include "router/engine/response.h"
+#include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/endpoints.h"
@@ -176,16 +177,45 @@ show(struct request *request, const struct catalog *catalog,
 		    SCHEDULE_LLAMA_SERVER)->target);
 }
 
+/* If only sleeping backends have the model, set the facts and return true. */
+static bool
+describe_sleeping(struct request *request, struct show_facts *facts)
+{
+	struct router *router = request->worker->router;
+	const struct catalog_backend *owner;
+	struct schedule_replica replica = { .supports = 0 };
+	struct catalog catalog = { 0 };
+	bool asleep = false, awake = false;
+	size_t i;
+
+	(void)shared_state_catalog(router->shared, &catalog);
+	for (i = 0; i < catalog.model_count; i++) {
+		owner = &catalog.backends[catalog.models[i].backend];
+		if (!model_name_same(catalog.models[i].name, request->model))
+			continue;
+		awake |= owner->responsive;
+		asleep |= owner->asleep && dispatch_replica(&router->dispatch,
+		    owner->target.node, owner->target.backend, request->model,
+		    &replica);
+	}
+	catalog_free(&catalog);
+	facts->supports = replica.supports;
+	facts->lacks = replica.lacks;
+	facts->embeds = (replica.supports & MODEL_EMBEDDING) != 0;
+	return asleep && !awake;
+}
+
 void
 handle_show(struct request *request)
 {
-	const struct show_facts unknown = { .props = "" };
+	struct show_facts facts = { .props = "" };
 
 	if (!handle_accepts_model(request))
 		return;
-	if (alias_hosted_part(request->model) == NULL)
+	if (alias_hosted_part(request->model) == NULL &&
+	    !describe_sleeping(request, &facts))
 		handle_owners(request, SCHEDULE_ANY, show);
 	else
 		response_text(request, "application/json",
-		    translate_show(NULL, &unknown));
+		    translate_show(NULL, &facts));
 }

@@ -119,6 +119,10 @@ write_random_value(const struct config_parameter *parameter, FILE *stream)
 	} else if (strcmp(parameter->name, "hosted") == 0) {
 		/* A hosted backend cannot have a unit or a command. */
 		fputs("false", stream);
+	} else if (strcmp(parameter->name, "idle_stop") == 0 ||
+	    strcmp(parameter->name, "idle_suspend") == 0) {
+		/* Any other value depends on further settings. */
+		fputs("0s", stream);
 	} else if (parameter->type == CONFIG_FLAG) {
 		fputs(random_below(2) ? "yes" : "false", stream);
 	} else if (parameter->type == CONFIG_WORD) {
@@ -268,7 +272,7 @@ differences_give_path_values_and_effect_time(void)
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(to);
 	CU_ASSERT_EQUAL(config_difference(from, to, write_change, stream),
-	    8);
+	    9);
 	fclose(stream);
 	CU_ASSERT_STRING_EQUAL(text,
 	    "collect.interval 2s>1m live\n"
@@ -278,7 +282,8 @@ differences_give_path_values_and_effect_time(void)
 	    "backends[0].url http://h:1> live\n"
 	    "backends[0].kind auto> live\n"
 	    "backends[0].slots 0> live\n"
-	    "backends[0].hosted false> live\n");
+	    "backends[0].hosted false> live\n"
+	    "backends[0].idle_stop 0s> live\n");
 	free(text);
 	config_swap_live(from, to);
 	CU_ASSERT_EQUAL(from->collect.interval_ms, 60000);

@@ -57,7 +57,8 @@ starting_server_not_reported_down(void)
 {
 	static struct router_reader router;
 	static struct table_image queues;
-	struct backends_requests requests = { &router, 0, &queues };
+	struct backends_requests requests = { .router = &router,
+		.queues = &queues };
 	struct sockaddr_in address = { .sin_family = AF_INET,
 	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	socklen_t length = sizeof(address);

@@ -1,0 +1,45 @@
+/* Stops idle backends and starts them on demand; see drover-sleep(7). */
+#include <unistd.h>
+
+#include "effector/builtin.h"
+#include "lib/spawn.h"
+#include "rules/plan.h"
+
+static int
+run_systemctl(const char *option, const char *verb, const char *unit)
+{
+	char *words[] = { (char *)"systemctl", (char *)option, (char *)verb,
+		(char *)"--", (char *)unit, NULL };
+
+	/* The last line of output becomes the result, so include the errors. */
+	return spawn_wait(spawn_program(&(struct spawn_options){
+	    .argv = words }, SPAWN_NULL, STDOUT_FILENO, STDOUT_FILENO)) == 0 ?
+	    STEP_CODE_DONE : STEP_CODE_REFUSED;
+}
+
+static int
+control_backend(const struct builtin_case *asked, bool starts)
+{
+	const struct config_backend_entry *backend = builtin_backend(asked);
+	const char *verb = starts ? "start" : "stop";
+
+	if (backend == NULL)
+		return STEP_CODE_REFUSED;
+	if (backend->command[0] != '\0')
+		return starts ? backend_start_command(asked, backend) :
+		    backend_stop_command(asked, backend);
+	return run_systemctl(geteuid() == 0 ? "--system" : "--user", verb,
+	    backend->unit);
+}
+
+int
+backend_stop(const struct builtin_case *asked)
+{
+	return control_backend(asked, false);
+}
+
+int
+backend_wake(const struct builtin_case *asked)
+{
+	return control_backend(asked, true);
+}

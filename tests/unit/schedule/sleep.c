@@ -1,0 +1,124 @@
+/* Tests that requests wait for a sleeping backend only if they need it. */
+#include "tests/unit/schedule/bed.h"
+#include "tests/unit/suite.h"
+
+#define WAKE_MS	180000
+
+/* Set up backends "a" and "b".  The second one is stopped. */
+static void
+make(struct bed *bed, enum schedule_sleep first)
+{
+	bed_make(bed, 2);
+	bed->options.wake_ms = WAKE_MS;
+	bed->backends[0].sleep = first;
+	bed->models[0].loaded = first == SCHEDULE_AWAKE;
+	bed->backends[1].sleep = SCHEDULE_STOPPED;
+	bed->models[1].loaded = false;
+	bed_take(bed);
+}
+
+/* Return the backend that the router asks to be woken, or "". */
+static const char *
+awaited(const struct bed *bed)
+{
+	static struct schedule_queue queue;
+
+	CU_ASSERT_TRUE(schedule_queue(bed->schedule, 0, &queue, bed->now_ms));
+	return queue.wake_backend;
+}
+
+static void
+test_request_waits(void)
+{
+	struct ticket first = bed_ticket(), second = bed_ticket();
+	struct bed bed;
+
+	make(&bed, SCHEDULE_STOPPED);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &first), TICKET_WAITS);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &second), TICKET_WAITS);
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "a");
+	bed.now_ms += bed.options.queue_ms + WAKE_MS - 1;
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+	bed.backends[0].sleep = SCHEDULE_AWAKE;
+	bed_take(&bed);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &first);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &second);
+	CU_ASSERT_STRING_EQUAL(second.backend, "a");
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "");
+	bed_end(&bed, &first, TICKET_DONE, false);
+	bed_end(&bed, &second, TICKET_DONE, false);
+	bed_free(&bed);
+}
+
+static void
+test_busy_backend_wakes_none(void)
+{
+	struct ticket tickets[3];
+	struct bed bed;
+	size_t i;
+
+	make(&bed, SCHEDULE_AWAKE);
+	for (i = 0; i < 3; i++) {
+		tickets[i] = bed_ticket();
+		(void)bed_ask(&bed, &tickets[i]);
+	}
+	CU_ASSERT_EQUAL(tickets[2].state, TICKET_WAITS);
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "");
+	for (i = 3; i-- > 0;)
+		bed_end(&bed, &tickets[i], TICKET_DONE, false);
+	bed_free(&bed);
+}
+
+static void
+test_only_one_is_woken(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make(&bed, SCHEDULE_STOPPED);
+	bed.backends[1].sleep = SCHEDULE_WAKING;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "b");
+	/* If it fails to start, the other replica is woken. */
+	bed.backends[1].sleep = SCHEDULE_AWAKE;
+	bed.backends[1].in_service = false;
+	bed_take(&bed);
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "a");
+	bed_end(&bed, &ticket, TICKET_LEFT, false);
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "");
+	bed_free(&bed);
+}
+
+static void
+test_pin_drain_and_deadline(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make(&bed, SCHEDULE_AWAKE);
+	ticket.pin_backend = "b";
+	ticket.deadline_ms = bed.now_ms + 1000;
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "b");
+	bed.now_ms += 1000;
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
+	CU_ASSERT_STRING_EQUAL(ticket.why,
+	    "the backend that has the model did not wake within 1.0 s");
+	bed.backends[0].in_service = false;
+	bed.backends[1].leaves = true;
+	bed_take(&bed);
+	ticket = bed_ticket();
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+	bed_free(&bed);
+}
+
+static const struct suite_test tests[] = {
+	{ "requests wait until the backend is awake", test_request_waits },
+	{ "a busy backend wakes no other", test_busy_backend_wakes_none },
+	{ "only one backend is woken", test_only_one_is_woken },
+	{ "pins, drains and deadlines apply", test_pin_drain_and_deadline },
+};
+
+SUITE_MAIN("schedule sleep", tests)
