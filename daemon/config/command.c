@@ -6,6 +6,7 @@
 
 #include "config/config.h"
 #include "config/idle.h"
+#include "lib/protected.h"
 
 /*
  * Build the path of drover/drover.conf under the directory "base" and its
@@ -14,6 +15,7 @@
 static bool
 find_in(char path[CONFIG_PATH_BYTES], const char *base, const char *middle)
 {
+	char copy[PATH_MAX];
 	int length;
 
 	/* The XDG specification says to ignore relative paths. */
@@ -22,7 +24,7 @@ find_in(char path[CONFIG_PATH_BYTES], const char *base, const char *middle)
 	length = snprintf(path, CONFIG_PATH_BYTES, "%s/%sdrover/drover.conf",
 	    base, middle);
 	return length > 0 && length < CONFIG_PATH_BYTES &&
-	    access(path, F_OK) == 0;
+	    access(protected_path(path, copy), F_OK) == 0;
 }
 
 int

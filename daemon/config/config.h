@@ -146,6 +146,14 @@ size_t	config_idle(const struct config *config,
  */
 bool	config_is_changed(const struct config *config, const char *path);
 
+/*
+ * Count the regular files that the settings name and for which test() returns
+ * true.  The logs of backends are left out, because only root reads them.
+ */
+int	config_count_files(const struct config *config,
+	    bool (*test)(const char *path, const void *context),
+	    const void *context);
+
 /* Swap the parameters that can change on reload between "config" and "from". */
 void	config_swap_live(struct config *config, struct config *from);
 

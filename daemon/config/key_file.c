@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/protected.h"
 
 #define BLANKS	" \t\r\n"
 
@@ -31,6 +32,7 @@ keep_first_word(char *text)
 int
 key_file_read(const char *path, char key[KEY_FILE_BYTES])
 {
+	char copy[PATH_MAX];
 	ssize_t length;
 	int error;
 
@@ -38,7 +40,8 @@ key_file_read(const char *path, char key[KEY_FILE_BYTES])
 	if (path[0] == '\0')
 		return 0;
 	/* O_NONBLOCK avoids blocking on a FIFO that has no writer. */
-	length = file_read_text(path, O_NONBLOCK, key, KEY_FILE_BYTES);
+	length = file_read_text(protected_path(path, copy), O_NONBLOCK, key,
+	    KEY_FILE_BYTES);
 	error = length < 0 ? (int)length : keep_first_word(key);
 	if (error != 0)
 		explicit_bzero(key, KEY_FILE_BYTES);

@@ -1,6 +1,6 @@
 /*
  * Reads the API key for another server from a file.  The configuration holds
- * only the path, and each process reads the file with its own privileges.
+ * only the path, and each process reads the file itself.
  */
 #ifndef DROVER_CONFIG_KEY_FILE_H
 #define DROVER_CONFIG_KEY_FILE_H

@@ -10,6 +10,7 @@
 #include "config/rules.h"
 #include "config/value.h"
 #include "lib/file.h"
+#include "lib/protected.h"
 
 #define BYTE_ORDER_MARK	"\xef\xbb\xbf"
 
@@ -90,6 +91,7 @@ int
 config_read(const char *path, char **text, size_t *length,
     struct config_errors *errors)
 {
+	char copy[PATH_MAX];
 	int fd, error;
 
 	*length = 0;
@@ -98,7 +100,7 @@ config_read(const char *path, char **text, size_t *length,
 		return *text == NULL ? -ENOMEM : 0;
 	}
 	*text = NULL;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+	fd = open(protected_path(path, copy), O_RDONLY | O_CLOEXEC | O_NOCTTY);
 	if (fd < 0)
 		return complain_file(path, -errno, errors);
 	*text = read_file(fd, length);

@@ -167,7 +167,7 @@ static void
 drop_rights(void)
 {
 	static const int rights[] = { CAP_SYS_ADMIN, CAP_SYS_PTRACE,
-		CAP_SETPCAP };
+		CAP_SYSLOG, CAP_SETPCAP };
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(rights); i++)

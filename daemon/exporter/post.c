@@ -1,5 +1,6 @@
 #include "exporter/post.h"
 #include "lib/json_get.h"
+#include "lib/protected.h"
 #include "lib/util.h"
 
 #include <errno.h>
@@ -125,7 +126,8 @@ post_send(struct post *post)
 	http_curl_header(&request, "Content-Type: application/json");
 	/* The empty Expect header stops curl from waiting for 100 Continue. */
 	http_curl_header(&request, "Expect:");
-	error = read_headers(post->headers, &request);
+	error = read_headers(protected_path(post->headers,
+	    (char [PATH_MAX]){ 0 }), &request);
 	if (post->connection == NULL)
 		post->connection = curl_easy_init();
 	request.handle = post->connection;

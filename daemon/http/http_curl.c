@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "http/http_curl.h"
+#include "lib/protected.h"
 #include "lib/str.h"
 
 #define CALLS								\
@@ -106,7 +107,7 @@ http_curl_prepare(struct http_curl *request, CURL *handle)
 	SET(SSL_VERIFYHOST, request->trust == HTTP_CURL_TRUST_ANY ? 0L : 2L);
 	if (request->ca == NULL || request->ca[0] == '\0')
 		return;
-	SET(CAINFO, request->ca);
+	SET(CAINFO, protected_path(request->ca, (char [PATH_MAX]){ 0 }));
 	if (request->trust == HTTP_CURL_TRUST_CA)
 		SET(CAPATH, NULL);
 #undef SET

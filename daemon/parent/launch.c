@@ -59,10 +59,12 @@ sockets_arrange(const struct launch_plan *plan, int *control)
 static int
 descriptors_arrange(const struct launch_plan *plan, int control)
 {
-	int null, error;
+	int null, input, error;
 
 	null = open("/dev/null", O_RDWR);
-	if (null == -1 || dup2(null, STDIN_FILENO) == -1)
+	input = plan->input == NULL ? -1 :
+	    open(plan->input, O_RDONLY | O_NONBLOCK);
+	if (null == -1 || dup2(input != -1 ? input : null, STDIN_FILENO) == -1)
 		return -errno;
 	if (fcntl(STDERR_FILENO, F_GETFD) == -1 &&
 	    dup2(null, STDERR_FILENO) == -1)
@@ -132,6 +134,10 @@ child_run(const struct launch_plan *plan, pid_t parent, int control)
 
 	setsid();
 	signals_default();
+	/* Only the parent talks to the service manager. */
+	unsetenv("NOTIFY_SOCKET");
+	unsetenv("WATCHDOG_USEC");
+	unsetenv("WATCHDOG_PID");
 	error = child_prepare(plan, parent, control, &stage);
 	if (error == 0) {
 		stage = "run";

@@ -20,6 +20,7 @@ struct launch_plan {
 	/* The user to run as, or NULL to keep the current user. */
 	const struct process_identity *identity;
 	unsigned long		 descriptors;	/* open file limit */
+	const char		*input;		/* NULL for /dev/null */
 	/* Passed to the child as descriptors 4 and up. */
 	const int		*sockets;
 	size_t			 socket_count;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "parent/broker.h"
 #include "process/child.h"
 #include "process/grant.h"
 #include "process/log.h"
@@ -188,19 +189,15 @@ install_file(const struct lend *lend, const char *new, const char *path,
 }
 
 static int
-copy_file(const struct lend *lend, const struct lent *lent, const char *path)
+copy_file(const struct lend *lend, int from, const char *path)
 {
-	int from, to, error;
 	char new[PATH_ROOM + 8];
+	int to, error;
 
-	from = open(lent->source, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (from == -1)
-		return -errno;
 	snprintf(new, sizeof(new), "%s.new", path);
 	to = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 	    0600);
 	error = to == -1 ? -errno : file_copy(from, to);
-	close(from);
 	if (to != -1 && close(to) != 0 && error == 0)
 		error = -errno;
 	return install_file(lend, new, path, error);
@@ -211,22 +208,19 @@ refresh_copy(const struct lend *lend, struct lent *lent)
 {
 	struct lent_seen *seen = &lent->seen;
 	char path[PATH_ROOM];
-	struct stat status;
-	int error = 0;
+	struct stat status = { 0 };
+	int from = broker_open(lent->source, lend->owner);
+	int error = from < 0 ? from : fstat(from, &status) != 0 ? -errno : 0;
 
 	snprintf(path, sizeof(path), "%s/%s", lend->directory, lent->name);
-	if (stat(lent->source, &status) != 0) {
-		error = -errno;
-		memset(&status, 0, sizeof(status));
-	}
-	if (error == 0 && status.st_ino == seen->inode &&
-	    status.st_mtim.tv_sec == seen->changed.tv_sec &&
-	    status.st_mtim.tv_nsec == seen->changed.tv_nsec)
-		return;
-	if (error == 0)
-		error = copy_file(lend, lent, path);
+	if (error == 0 && (status.st_ino != seen->inode ||
+	    status.st_mtim.tv_sec != seen->changed.tv_sec ||
+	    status.st_mtim.tv_nsec != seen->changed.tv_nsec))
+		error = copy_file(lend, from, path);
 	else if (error == -ENOENT)
 		(void)unlink(path);
+	if (from >= 0)
+		close(from);
 	/* Missing cluster files are normal on a standalone node. */
 	if (error != 0 && error != seen->error && !(error == -ENOENT &&
 	    str_has_prefix(lent->name, "cluster/")))
@@ -245,10 +239,13 @@ run_copier(struct lend *lend, pid_t parent, int answer)
 
 	if (dup2(answer, STDIN_FILENO) == -1 ||
 	    close_range(STDERR_FILENO + 1, ~0U, 0) == -1 ||
-	    identity_assume(lend->owner) != 0 ||
-	    prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid() != parent)
+	    identity_borrow(lend->owner) != 0)
 		_exit(1);
 	for (i = LEND_OWN; i < lend->count; i++) {
+		/* Each change of user clears the parent-death signal. */
+		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 ||
+		    getppid() != parent)
+			_exit(1);
 		refresh_copy(lend, &lend->files[i]);
 		seen[i - LEND_OWN] = lend->files[i].seen;
 	}

@@ -1,7 +1,7 @@
 /*
  * Give the router of a service copies of files that its user cannot read.  The
  * parent keeps them in RUNTIME/lent, which the router uses as its state
- * directory.  They are read with the permissions of the service's user.
+ * directory.  They are opened with broker_open().
  *
  *	drover.conf		the configuration, pointing to the copies
  *	router.crt, ...		server certificates, keys and router.jwks

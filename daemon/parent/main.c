@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/str.h"
+#include "parent/broker.h"
 #include "parent/options.h"
 #include "parent/program.h"
 #include "parent/run.h"
@@ -181,12 +182,12 @@ isolate_router(struct process_setup *setup, struct settings *settings,
 
 static int
 run_daemon(const struct droverd_options *options, struct settings *settings,
-    const struct process_identity *identity)
+    const struct process_identity *identity, char **argv)
 {
 	struct locked_directory runtime = { .lock = -1 },
 	    state = { .lock = -1 };
 	struct process_setup setup = { 0 };
-	struct run_plan plan = { 0 };
+	struct run_plan plan = { .argv = argv, .broker = -1 };
 	struct notify notify;
 	int status;
 
@@ -200,8 +201,10 @@ run_daemon(const struct droverd_options *options, struct settings *settings,
 	setup.configuration = settings->file;
 	settings->told = &setup.configuration;
 	setup.identities[SERVICE] = setup.identities[ROUTER] = identity;
-	if (identity != NULL)
+	if (identity != NULL) {
 		isolate_router(&setup, settings, options, identity);
+		plan.broker = broker_listen(runtime.path, identity);
+	}
 	plan.setup = &setup;
 	plan.notify = &notify;
 	snprintf(settings->certificate, sizeof(settings->certificate),
@@ -315,6 +318,9 @@ main(int argc, char **argv)
 	settings.verbose = options.verbose;
 	if (settings_find(&settings, options.configuration) != 0)
 		fatal(DROVERD_EXIT_USAGE, "the path given with -f is too long");
+	if (options.check && options.service &&
+	    broker_check(settings.file, options.user) > 0)
+		return DROVERD_EXIT_FAILED;
 	if (options.check)
 		return config_command(settings.file, options.verbose, stdout,
 		    stderr);
@@ -333,7 +339,7 @@ main(int argc, char **argv)
 		exec_join(&options, &settings,
 		    options.service ? &identity : NULL);
 	status = run_daemon(&options, &settings,
-	    options.service ? &identity : NULL);
+	    options.service ? &identity : NULL, argv);
 	settings_free(&settings);
 	return status;
 }

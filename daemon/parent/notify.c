@@ -66,9 +66,6 @@ notify_open(struct notify *notify)
 				error = -errno;
 		}
 	}
-	unsetenv("NOTIFY_SOCKET");
-	unsetenv("WATCHDOG_USEC");
-	unsetenv("WATCHDOG_PID");
 	return error;
 }
 

@@ -16,10 +16,7 @@ struct notify {
 	socklen_t		address_length;
 };
 
-/*
- * Read NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID, and remove them from the
- * environment so that children cannot send notifications.
- */
+/* Read NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID. */
 int	notify_open(struct notify *notify);
 void	notify_close(struct notify *notify);
 /* Send newline-separated assignments.  This never blocks. */

@@ -25,8 +25,6 @@ struct droverd_options {
 	bool		 check;
 	bool		 verbose;
 	bool		 service;
-	bool		 help;
-	bool		 version;
 };
 
 /*

@@ -144,6 +144,9 @@ process_launch(struct process *process, char *path)
 	plan.path = path;
 	plan.arguments = arguments;
 	plan.identity = setup->identities[process->user];
+	/* Opening the kernel log, which has the GPU errors, needs root. */
+	if (plan.identity != NULL && strcmp(process->name, "gpu") == 0)
+		plan.input = "/dev/kmsg";
 	plan.descriptors = process->descriptors;
 	return launch(&plan, &process->pid, &process->control);
 }

@@ -45,6 +45,7 @@ program_path(const char *directory, const char *program, char *path)
 		return;
 	}
 	if (own_directory(own) == 0 && (is_found(path, own, "", program) ||
+	    is_found(path, own, "/../sbin", program) ||
 	    is_found(path, own, "/../" DROVER_LIBEXEC_DIR, program)))
 		return;
 	snprintf(path, PROGRAM_PATH_BYTES, "%s/%s", DROVER_LIBEXEC, program);

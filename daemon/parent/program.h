@@ -1,7 +1,7 @@
 /*
  * Locate the programs of the child processes.  Unless a directory is given,
- * search droverd's own directory (a build tree), then the libexec directory
- * relative to it, and finally the compiled-in libexec directory.
+ * search the caller's own directory (a build tree), then the sbin and libexec
+ * directories relative to it, and finally the compiled-in libexec directory.
  */
 #ifndef DROVER_PARENT_PROGRAM_H
 #define DROVER_PARENT_PROGRAM_H

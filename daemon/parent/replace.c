@@ -37,23 +37,18 @@ remove_former(struct replace *replace, size_t index)
 	replace->formers[index] = replace->formers[--replace->former_count];
 }
 
-/*
- * Track an old router.  Keep its control socket open, because it would exit at
- * once on EOF.
- */
-static void
-keep_former(struct replace *replace, const struct process *former)
+void
+replace_keep(struct replace *replace, pid_t pid, int control)
 {
 	if (replace->former_count == REPLACE_FORMERS_MAX) {
 		log_warnx("%s: too many old processes are "
-		    "finishing requests, killing process %ld", former->name,
-		    (long)replace->formers[0].pid);
+		    "finishing requests, killing process %ld",
+		    replace->process->name, (long)replace->formers[0].pid);
 		(void)kill(replace->formers[0].pid, SIGKILL);
 		remove_former(replace, 0);
 	}
-	replace->formers[replace->former_count].pid = former->pid;
-	replace->formers[replace->former_count++].control = former->control;
-	(void)kill(former->pid, CHILD_LEAVE_SIGNAL);
+	replace->formers[replace->former_count].pid = pid;
+	replace->formers[replace->former_count++].control = control;
 }
 
 void
@@ -61,6 +56,11 @@ replace_listen(struct replace *replace, int64_t now_ns)
 {
 	struct process *process = replace->process;
 
+	if (replace->adopted && !replace->under_way &&
+	    process->supervised.state == DROVER_PROCESS_STATE_UP) {
+		replace->adopted = false;
+		replace_end(replace, CHILD_LEAVE_SIGNAL);
+	}
 	if (process != NULL && replace->again && !replace->under_way &&
 	    process->supervised.state == DROVER_PROCESS_STATE_UP) {
 		replace->again = false;
@@ -73,7 +73,8 @@ replace_listen(struct replace *replace, int64_t now_ns)
 		return;
 	replace->under_way = false;
 	if (process->pid != 0)
-		keep_former(replace, process);
+		replace_keep(replace, process->pid, process->control);
+	replace_end(replace, CHILD_LEAVE_SIGNAL);
 	replace->next.supervised.restarts = process->supervised.restarts;
 	*process = replace->next;
 	process->changed = true;

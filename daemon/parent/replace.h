@@ -22,6 +22,8 @@ struct replace {
 	struct process	 next;
 	bool		 under_way;
 	bool		 again;		/* another one is pending */
+	/* A router from before an upgrade still accepts connections. */
+	bool		 adopted;
 	struct {
 		pid_t	pid;
 		int	control;
@@ -32,12 +34,14 @@ struct replace {
 /* Start a replacement.  If the process is not running, just start it. */
 void	replace_begin(struct replace *replace, struct process *process,
 	    int64_t now_ns);
+/* Track an old router.  It would exit at once if "control" were closed. */
+void	replace_keep(struct replace *replace, pid_t pid, int control);
 /* Read the new router's messages, and switch over once it is ready. */
 void	replace_listen(struct replace *replace, int64_t now_ns);
 /* Handle an exit.  Returns true if pid was the new router or an old one. */
 bool	replace_reaped(struct replace *replace, pid_t pid, int status,
 	    int64_t now_ns);
-/* Send SIGTERM or SIGKILL to the new router and to all old ones. */
+/* Send a signal to the new router and to all old ones. */
 void	replace_end(struct replace *replace, int number);
 bool	replace_is_over(const struct replace *replace);
 

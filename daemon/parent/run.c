@@ -14,8 +14,9 @@
 
 #include "lib/clock.h"
 #include "lib/util.h"
+#include "parent/broker.h"
 #include "parent/orphans.h"
-#include "parent/replace.h"
+#include "parent/upgrade.h"
 #include "process/log.h"
 
 /* Shutdown timeout.  A process that survives SIGKILL is stuck in the kernel. */
@@ -29,7 +30,8 @@ _Static_assert(CHILD_STOP_MS * NS_PER_MS < GIVE_UP_NS,
 #define LAST_WAIT_NS	INT64_C(900000000)
 #define SIGNAL_SLOT	PROCESSES
 #define NEXT_SLOT	(PROCESSES + 1)
-#define SLOTS		(PROCESSES + 2)
+#define BROKER_SLOT	(PROCESSES + 2)
+#define SLOTS		(PROCESSES + 3)
 /* Interval for retrying a port that is in use or was not needed before. */
 #define PORTS_NS	(2 * NS_PER_S)
 
@@ -43,6 +45,9 @@ struct parent {
 	/* The core has been up at least once. */
 	bool			 ready;
 	bool			 stopping;
+	/* Stop all but the router, and then execute new_program. */
+	bool			 upgrading;
+	char			 new_program[PROGRAM_PATH_BYTES];
 	/* The shutdown timeout has passed; see LAST_WAIT_NS. */
 	bool			 overdue;
 	int			 signals;
@@ -90,6 +95,8 @@ parent_open(struct parent *parent, const struct run_plan *plan)
 	for (i = 0; i < PROCESSES; i++)
 		process_init(&parent->processes[i], i, plan->setup);
 	parent->processes[PROCESS_router].ports = &parent->ports;
+	upgrade_adopt(&parent->processes[PROCESS_router], &parent->ports,
+	    &parent->replace);
 	return 0;
 }
 
@@ -148,13 +155,46 @@ stop_router(struct parent *parent, int64_t now_ns)
 }
 
 static void
-stop_all(struct parent *parent, const char *signal_name, uint32_t sender)
+stop_others(struct parent *parent, int64_t now_ns)
 {
 	struct process *process;
-	int64_t now_ns;
 	int i;
 
-	now_ns = clock_ns(CLOCK_MONOTONIC);
+	parent->stopping = true;
+	for (i = 0; i < PROCESSES; i++) {
+		process = &parent->processes[i];
+		if (i != PROCESS_router)
+			process_act(process, supervise_stop(
+			    &process->supervised, now_ns, ""), now_ns);
+	}
+}
+
+/* Switch to a newly installed droverd, or else replace only the router. */
+static void
+upgrade_or_replace(struct parent *parent)
+{
+	int64_t now_ns = clock_ns(CLOCK_MONOTONIC);
+
+	parent->upgrading = upgrade_is_installed(parent->new_program);
+	if (!parent->upgrading) {
+		replace_begin(&parent->replace,
+		    &parent->processes[PROCESS_router], now_ns);
+		return;
+	}
+	log_info("upgrading to the new %s", parent->new_program);
+	parent->give_up_ns = now_ns + GIVE_UP_NS;
+	parent->replace.again = false;
+	stop_others(parent, now_ns);
+}
+
+static void
+stop_all(struct parent *parent, const char *signal_name, uint32_t sender)
+{
+	int64_t now_ns = clock_ns(CLOCK_MONOTONIC);
+	int i;
+
+	if (parent->upgrading)
+		parent->upgrading = parent->stopping = false;
 	replace_end(&parent->replace, parent->stopping ? SIGKILL : SIGTERM);
 	if (parent->stopping) {
 		log_info("%s received again, killing the remaining processes",
@@ -167,13 +207,8 @@ stop_all(struct parent *parent, const char *signal_name, uint32_t sender)
 	}
 	log_info("%s from process %lu, shutting down", signal_name,
 	    (unsigned long)sender);
-	parent->stopping = true;
 	stop_router(parent, now_ns);
-	for (i = 0; i < PROCESSES; i++) {
-		process = &parent->processes[i];
-		process_act(process, supervise_stop(&process->supervised,
-		    now_ns, ""), now_ns);
-	}
+	stop_others(parent, now_ns);
 }
 
 /*
@@ -265,9 +300,7 @@ handle_signals(struct parent *parent)
 		else if (info.ssi_signo == SIGHUP && !parent->stopping)
 			reload_all(parent, NULL);
 		else if (info.ssi_signo == SIGUSR2 && !parent->stopping)
-			replace_begin(&parent->replace,
-			    &parent->processes[PROCESS_router],
-			    clock_ns(CLOCK_MONOTONIC));
+			upgrade_or_replace(parent);
 		else if (info.ssi_signo == SIGTERM)
 			stop_all(parent, "SIGTERM", info.ssi_pid);
 		else if (info.ssi_signo == SIGINT)
@@ -393,14 +426,17 @@ all_ended(const struct parent *parent)
 	int i;
 
 	for (i = 0; i < PROCESSES; i++)
-		if (parent->processes[i].pid != 0)
+		if (parent->processes[i].pid != 0 &&
+		    !(parent->upgrading && i == PROCESS_router))
 			return false;
-	return replace_is_over(&parent->replace);
+	return parent->upgrading ? !parent->replace.under_way :
+	    replace_is_over(&parent->replace);
 }
 
 static void
 wait_for_events(struct parent *parent, bool core_listens)
 {
+	const struct run_plan *plan = parent->plan;
 	struct pollfd slots[SLOTS];
 	struct timespec timeout;
 	int64_t wake_ns, wait_ns;
@@ -420,6 +456,7 @@ wait_for_events(struct parent *parent, bool core_listens)
 	slots[NEXT_SLOT].fd = parent->replace.under_way ?
 	    parent->replace.next.control : -1;
 	slots[NEXT_SLOT].events = POLLIN;
+	slots[BROKER_SLOT] = (struct pollfd){ plan->broker, POLLIN, 0 };
 	if (parent->ports_ns < wake_ns && !parent->stopping)
 		wake_ns = parent->ports_ns;
 	wait_ns = wake_ns == INT64_MIN ? 0 :
@@ -430,6 +467,10 @@ wait_for_events(struct parent *parent, bool core_listens)
 	timeout.tv_nsec = wait_ns % NS_PER_S;
 	(void)ppoll(slots, SLOTS,
 	    wake_ns == SUPERVISE_NEVER ? NULL : &timeout, NULL);
+	if (slots[BROKER_SLOT].revents != 0)
+		broker_accept(plan->broker, plan->settings,
+		    plan->setup->runtime_directory,
+		    plan->setup->identities[SERVICE]);
 }
 
 static int
@@ -488,6 +529,9 @@ run(const struct run_plan *plan)
 		handle_signals(&parent);
 		tick_all(&parent);
 	}
+	if (parent.upgrading)
+		upgrade_execute(parent.new_program, plan->argv,
+		    &parent.processes[PROCESS_router], &parent.replace);
 	log_info("stopped");
 	return finish_shutdown(&parent);
 }

@@ -15,6 +15,8 @@
 struct run_plan {
 	const struct process_setup	*setup;
 	struct notify			*notify;
+	char				**argv;		/* for an upgrade */
+	int				 broker;	/* socket, or -1 */
 	/* The reason why each process is disabled, or NULL if it is enabled. */
 	const char			*unwanted[PROCESSES];
 	struct settings			*settings;

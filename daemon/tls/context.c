@@ -8,6 +8,7 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
+#include "lib/protected.h"
 #include "tls/authority_files.h"
 #include "tls/context.h"
 
@@ -69,14 +70,16 @@ tls_context(const char *certificate, const char *key,
     char detail[TLS_DETAIL_BYTES])
 {
 	SSL_CTX *context = create_context(TLS_server_method());
+	char copy[PATH_MAX];
 
 	if (context == NULL)
 		return fail_context(context, "TLS", detail);
 	SSL_CTX_set_alpn_select_cb(context, select_protocol, HTTP);
-	if (SSL_CTX_use_certificate_chain_file(context, certificate) != 1)
+	if (SSL_CTX_use_certificate_chain_file(context,
+	    protected_path(certificate, copy)) != 1)
 		return fail_context(context, certificate, detail);
-	if (SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1 ||
-	    SSL_CTX_check_private_key(context) != 1)
+	if (SSL_CTX_use_PrivateKey_file(context, protected_path(key, copy),
+	    SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(context) != 1)
 		return fail_context(context, key, detail);
 	return context;
 }
@@ -99,12 +102,14 @@ SSL_CTX *
 tls_public_context(const char *authority, char detail[TLS_DETAIL_BYTES])
 {
 	SSL_CTX *context = create_context(TLS_client_method());
+	char copy[PATH_MAX];
 
 	if (context == NULL || SSL_CTX_set_alpn_protos(context,
 	    (const unsigned char *)HTTP, sizeof(HTTP) - 1) != 0)
 		return fail_context(context, "TLS", detail);
 	if ((authority[0] != '\0' ? SSL_CTX_load_verify_file(context,
-	    authority) : SSL_CTX_set_default_verify_paths(context)) != 1)
+	    protected_path(authority, copy)) :
+	    SSL_CTX_set_default_verify_paths(context)) != 1)
 		return fail_context(context, authority[0] != '\0' ? authority :
 		    "system CA certificates", detail);
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
