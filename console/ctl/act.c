@@ -300,6 +300,8 @@ act(const struct ctl_options *options)
 		return act_restore(options);
 	if (options->call.verb->id == VERB_CLUSTER_RECOVER)
 		return act_recover(options);
+	if (options->call.verb->id == VERB_DOCTOR)
+		return act_doctor(options);
 	if (options->call.verb->id == VERB_REPORT)
 		return act_report(options);
 	if (options->call.verb->id == VERB_STORE_FLUSH)

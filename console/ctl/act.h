@@ -44,6 +44,12 @@ int	act_backup(struct session *session, const struct ctl_options *options);
 int	act_restore(const struct ctl_options *options);
 /* Recover a stopped node's Raft log after a loss of quorum (recover.c). */
 int	act_recover(const struct ctl_options *options);
+/* Check the installation, even if droverd is not running (doctor.c). */
+int	act_doctor(const struct ctl_options *options);
+/* Archive the documents, which lose their free text, and "config" if set. */
+struct config;
+int	act_bundle(const char *path, json_t *documents,
+	    const struct config *config);
 /* Print a node report, or flush the local recorder (history.c). */
 int	act_report(const struct ctl_options *options);
 int	act_store_flush(const struct ctl_options *options);

@@ -9,24 +9,13 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "parent/program.h"
 #include "option.h"
 #include "shm/place.h"
 #include "store/recorder_client.h"
 
 #define DAY_MS		INT64_C(86400000)
 #define FLUSH_MS	30000
-
-/* Use the drovergraph in the same directory as this executable. */
-static void
-find_drovergraph(char path[PATH_MAX])
-{
-	ssize_t length = readlink("/proc/self/exe", path, PATH_MAX - 16);
-	char *slash;
-
-	path[length < 0 ? 0 : length] = '\0';
-	slash = strrchr(path, '/');
-	strcpy(slash == NULL ? path : slash + 1, "drovergraph");
-}
 
 int
 act_report(const struct ctl_options *options)
@@ -57,7 +46,7 @@ act_report(const struct ctl_options *options)
 		arguments[count++] = "-n";
 		arguments[count++] = options->call.arguments[0];
 	}
-	find_drovergraph(path);
+	program_path(NULL, "drovergraph", path);
 	execv(path, (char *const *)arguments);
 	fprintf(stderr, "droverctl: cannot execute \"%s\": %s\n",
 	    path, strerror(errno));
@@ -70,11 +59,6 @@ act_store_flush(const struct ctl_options *options)
 	char path[PATH_MAX];
 	int error;
 
-	if (options->place.connect != NULL) {
-		fputs("droverctl: store flush runs locally, so -c cannot be "
-		    "used\n", stderr);
-		return CTL_EXIT_USAGE;
-	}
 	/* The path is filled in even if the segment does not exist. */
 	(void)segment_place(options->place.directory, "core", path,
 	    sizeof(path));

@@ -215,5 +215,10 @@ ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 	if (options->place.directory != NULL && options->place.connect != NULL)
 		return report_usage_error(&options->call,
 		    "-d (local) and -c (remote) cannot be combined");
+	if (options->place.connect != NULL &&
+	    (options->call.verb->id == VERB_DOCTOR ||
+	    options->call.verb->id == VERB_STORE_FLUSH))
+		return report_usage_error(&options->call,
+		    "this verb runs locally, so -c cannot be used");
 	return 0;
 }

@@ -195,7 +195,7 @@ set_ownership(int fd, const char *path, const struct directory_owner *owner,
 	return 0;
 }
 
-static int
+int
 directory_check(const char *path, const struct directory_owner *owner,
     bool made, struct directory_complaint *complaint)
 {

@@ -49,6 +49,9 @@ int	directory_state(const char *wanted, bool service, char *path,
  */
 int	directory_make(const char *path, const struct directory_owner *owner,
 	    struct directory_complaint *complaint);
+/* Only check it.  If "made" is set, first give it its owner and mode. */
+int	directory_check(const char *path, const struct directory_owner *owner,
+	    bool made, struct directory_complaint *complaint);
 
 /*
  * Lock the directory against other droverd processes, until *lock is closed or

@@ -1,0 +1,81 @@
+/* Write the support bundle of droverctl doctor, a gzipped ustar archive. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include <zlib.h>
+
+#include "act.h"
+#include "config/config.h"
+#include "offline.h"
+
+#define BLOCK	512
+
+static const char zeros[2 * BLOCK];
+
+/* Free text may quote a server's error, and thus a prompt or a credential. */
+static void
+remove_free_text(json_t *value)
+{
+	const char *name;
+	json_t *member;
+	size_t i;
+
+	json_object_del(value, "detail");
+	json_object_del(value, "message");
+	json_object_del(value, "problem");
+	json_object_del(value, "text");
+	json_object_foreach(value, name, member)
+		remove_free_text(member);
+	json_array_foreach(value, i, member)
+		remove_free_text(member);
+}
+
+/* Add a file to the archive, and free its text. */
+static void
+add_file(gzFile archive, const char *name, const char *suffix, char *text)
+{
+	unsigned int i, sum = 0, length = text == NULL ? 0 : strlen(text);
+	char head[BLOCK] = "";
+
+	snprintf(head, 100, "drover-bundle/%s%s", name, suffix);
+	/* The mode, owner, group, size, time, a blank checksum and the type. */
+	snprintf(head + 100, 100, "%07o %07o %07o %011o %011llo %8s0", 0600, 0,
+	    0, length, (unsigned long long)time(NULL), "");
+	memcpy(head + 257, "ustar\00000", 8);
+	for (i = 0; i < BLOCK; i++)
+		sum += (unsigned char)head[i];
+	snprintf(head + 148, 8, "%06o", sum);
+	gzwrite(archive, head, BLOCK);
+	gzwrite(archive, text, length);
+	gzwrite(archive, zeros, -length % BLOCK);
+	free(text);
+}
+
+int
+act_bundle(const char *path, json_t *documents, const struct config *config)
+{
+	gzFile archive = gzdopen(open(path, O_WRONLY | O_CREAT | O_EXCL |
+	    O_CLOEXEC, 0600), "w");
+	json_t *document;
+	const char *name;
+	char *text = NULL;
+	size_t length;
+	FILE *stream;
+
+	if (archive == NULL)
+		return offline_complain(path, errno);
+	remove_free_text(documents);
+	json_object_foreach(documents, name, document)
+		add_file(archive, name, ".json", json_dumps(document,
+		    JSON_INDENT(1)));
+	if (config != NULL && (stream = open_memstream(&text, &length))) {
+		(void)config_print_redacted(config, stream);
+		fclose(stream);
+		add_file(archive, "drover", ".conf", text);
+	}
+	return gzwrite(archive, zeros, sizeof(zeros)) > 0 &&
+	    gzclose(archive) == Z_OK ? 0 : offline_complain(path, errno);
+}

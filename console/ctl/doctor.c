@@ -1,0 +1,481 @@
+/*
+ * droverctl doctor: report the problems of this node's installation, each with
+ * its fix.  Most of them are known to "droverd -n" or to the running daemon.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/timex.h>
+#include <unistd.h>
+
+#include <openssl/ssl.h>
+
+#include "act.h"
+#include "config/config.h"
+#include "lib/clock.h"
+#include "lib/json_get.h"
+#include "lib/spawn.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "parent/program.h"
+#include "process/directory.h"
+#include "process/identity.h"
+#include "text.h"
+#include "tls/context.h"
+#include "tls/listener_address.h"
+
+#define EXPIRY_WARNING_S	(14 * 86400)
+/* Another node's sample is a few seconds old, so allow more lag than lead. */
+#define CLOCK_AHEAD_S		5
+#define CLOCK_BEHIND_S		30
+#define CONNECT_MS		3000L
+
+#define EACH_ROW(table)							\
+	json_array_foreach(json_object_get(json_object_get(doctor->answers, \
+	    table), table), i, row)
+
+enum severity { WARNING, ERROR };
+
+struct doctor {
+	json_t		*problems;
+	json_t		*answers;	/* API responses by resource name */
+	struct config	*config;
+	int		 errors;
+	bool		 running, service;
+	char		 node[64];
+	char		 state[DIRECTORY_PATH_BYTES];
+};
+
+/*
+ * Record a problem.  Text from a file or from another program belongs in
+ * "detail", which is left out of bundles, and never in the summary.
+ */
+static void __attribute__((format(printf, 6, 7)))
+report(struct doctor *doctor, enum severity severity, const char *check,
+    const char *detail, const char *fix, const char *format, ...)
+{
+	char raw[1024], summary[1024], clean[1024];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(raw, sizeof(raw), format, arguments);
+	va_end(arguments);
+	text_clean(summary, sizeof(summary), raw);
+	text_clean(clean, sizeof(clean), detail);
+	doctor->errors += severity == ERROR;
+	json_array_append_new(doctor->problems, json_pack("{ss ss ss ss ss}",
+	    "severity", severity == ERROR ? "error" : "warning", "check", check,
+	    "summary", summary, "detail", clean, "fix", fix));
+}
+
+static bool
+is(const json_t *row, const char *member, const char *value)
+{
+	return strcmp(json_get_text(row, member), value) == 0;
+}
+
+static void
+check_configuration(struct doctor *doctor, const char *file)
+{
+	char program[PATH_MAX], line[1024];
+	const char *argv[] = { program, "-n", doctor->service ? "--service" :
+	    "-n", file != NULL ? "-f" : NULL, file, NULL };
+	FILE *output = tmpfile();
+	int status;
+
+	program_path(NULL, "droverd", program);
+	status = output == NULL ? -1 : spawn_wait(spawn_program(
+	    &(struct spawn_options){ .argv = (char **)argv }, SPAWN_NULL,
+	    SPAWN_NULL, fileno(output)));
+	if (status != 0 && status != 1)
+		report(doctor, ERROR, "configuration", "", "reinstall drover",
+		    "cannot run %s -n", program);
+	if (output == NULL)
+		return;
+	for (rewind(output); fgets(line, sizeof(line), output) != NULL;) {
+		line[strcspn(line, "\n")] = '\0';
+		if (strstr(line, ": ") != NULL &&
+		    !str_has_suffix(line, ": configuration OK"))
+			report(doctor, status == 0 ? WARNING : ERROR,
+			    "configuration", line, "correct it and reload "
+			    "droverd; see drover.conf(5)", "droverd -n says");
+	}
+	fclose(output);
+}
+
+/* Find files that were left behind by a command or a copy made as root. */
+static void
+check_state(struct doctor *doctor, const struct directory_owner *owner)
+{
+	struct directory_complaint complaint;
+	char pattern[PATH_MAX];
+	struct stat status;
+	glob_t found;
+	size_t i;
+
+	if (access(doctor->state, F_OK) == 0 &&
+	    directory_check(doctor->state, owner, false, &complaint) != 0)
+		report(doctor, ERROR, "permissions", "", "give the directory "
+		    "to droverd's user, with mode 0750", "%s", complaint.text);
+	snprintf(pattern, sizeof(pattern), "%s/{state.db*,usage.db*,api.key,"
+	    "{cluster,flight,rrd}{,/*},cluster/log/*}", doctor->state);
+	(void)glob(pattern, GLOB_BRACE, NULL, &found);
+	for (i = 0; i < found.gl_pathc; i++) {
+		if (stat(found.gl_pathv[i], &status) != 0 ||
+		    status.st_uid == owner->uid)
+			continue;
+		report(doctor, ERROR, "permissions", "", "give it to the owner "
+		    "of the state directory with chown -R, and run doctor "
+		    "again", "%s belongs to another user", found.gl_pathv[i]);
+		break;
+	}
+	globfree(&found);
+}
+
+static void
+check_access(struct doctor *doctor, const char *check, const char *path,
+    int mode, const char *fix)
+{
+	if (faccessat(AT_FDCWD, path, mode, AT_EACCESS) != 0 && errno != ENOENT)
+		report(doctor, ERROR, check, strerror(errno), fix,
+		    "droverd's user cannot access %s", path);
+}
+
+static void
+check_permissions(struct doctor *doctor)
+{
+	const char *store = doctor->config->collect.model_store;
+	struct directory_owner owner = { .uid = geteuid() };
+	struct process_identity user = { 0 };
+
+	if (doctor->service && (identity_find(&user, "drover") != 0 ||
+	    identity_borrow(&user) != 0)) {
+		report(doctor, ERROR, "permissions", "", "run systemd-sysusers",
+		    "cannot act as the user drover");
+		identity_free(&user);
+		return;
+	}
+	owner.uid = geteuid();
+	if (doctor->config->collect.gpu != CONFIG_GPU_OFF)
+		check_access(doctor, "gpu", "/dev/nvidiactl", R_OK | W_OK,
+		    "add the user to the device's group and restart droverd");
+	check_access(doctor, "stores", store, R_OK | X_OK, "grant access to "
+	    "it and its parents, for example with setfacl -m u:drover:rX");
+	if (doctor->service)
+		identity_return();
+	identity_free(&user);
+	check_state(doctor, &owner);
+}
+
+static void
+check_certificate(struct doctor *doctor, const char *path, const char *key)
+{
+	const char *fix = key != NULL ? "install a valid certificate and its "
+	    "key, and reload droverd" : "check this node's clock, and then see "
+	    "drover-certificates(7)";
+	char detail[TLS_DETAIL_BYTES] = "";
+	time_t soon = time(NULL) + EXPIRY_WARNING_S;
+	FILE *file = fopen(path, "re");
+	X509 *x509;
+
+	if (file == NULL)
+		return;
+	x509 = PEM_read_X509(file, NULL, NULL, NULL);
+	fclose(file);
+	if (key != NULL)
+		SSL_CTX_free(tls_context(path, key, detail));
+	if (x509 == NULL || detail[0] != '\0')
+		report(doctor, ERROR, "certificates", detail, fix,
+		    "cannot use %s", path);
+	else if (X509_cmp_current_time(X509_get0_notBefore(x509)) > 0)
+		report(doctor, ERROR, "certificates", "", fix,
+		    "%s is not valid yet", path);
+	else if (X509_cmp_current_time(X509_get0_notAfter(x509)) < 0)
+		report(doctor, ERROR, "certificates", "", fix,
+		    "%s has expired", path);
+	else if (X509_cmp_time(X509_get0_notAfter(x509), &soon) < 0)
+		report(doctor, WARNING, "certificates", "", fix,
+		    "%s expires within 14 days", path);
+	X509_free(x509);
+}
+
+/*
+ * Binding without listening takes no connections.  SO_REUSEPORT lets it succeed
+ * on a port of the router, but not on one that another program holds.
+ */
+static void
+check_listen(struct doctor *doctor, const char *setting, const char *text)
+{
+	struct sockaddr_storage address;
+	int fd, one = 1, shares = doctor->running;
+
+	if (listener_address(text, &address) != 0)
+		return;
+	fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &shares, sizeof(shares));
+	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) != 0)
+		report(doctor, ERROR, "ports", strerror(errno), "stop the "
+		    "program that \"ss -ltnp\" shows on the port, or change "
+		    "the setting", "cannot listen on %s (%s)", text, setting);
+	close(fd);
+}
+
+static void
+check_connections(struct doctor *doctor, json_t *addresses)
+{
+	char url[256];
+	CURLM *multi = curl_multi_init();
+	const char *address;
+	CURLMsg *done;
+	CURL *handle;
+	json_t *node;
+	int left;
+
+	json_object_foreach(addresses, address, node) {
+		snprintf(url, sizeof(url), "http://%s", address);
+		handle = curl_easy_init();
+		curl_easy_setopt(handle, CURLOPT_URL, url);
+		curl_easy_setopt(handle, CURLOPT_PROXY, "");
+		curl_easy_setopt(handle, CURLOPT_CONNECT_ONLY, 1L);
+		curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS);
+		curl_easy_setopt(handle, CURLOPT_PRIVATE, address);
+		curl_multi_add_handle(multi, handle);
+	}
+	while (curl_multi_perform(multi, &left) == CURLM_OK && left > 0)
+		curl_multi_poll(multi, NULL, 0, CONNECT_MS, NULL);
+	while ((done = curl_multi_info_read(multi, &left)) != NULL) {
+		handle = done->easy_handle;
+		curl_easy_getinfo(handle, CURLINFO_PRIVATE, &address);
+		if (done->data.result != CURLE_OK)
+			report(doctor, ERROR, "ports", curl_easy_strerror(
+			    done->data.result), "start droverd on that node, "
+			    "and open the TCP port in the firewalls between "
+			    "the nodes", "cannot connect to %s at %s",
+			    json_get_text(addresses, address), address);
+		curl_multi_remove_handle(multi, handle);
+		curl_easy_cleanup(handle);
+	}
+	curl_multi_cleanup(multi);
+}
+
+/* Without a daemon, the saved roster still lists the members' addresses. */
+static void
+check_cluster(struct doctor *doctor)
+{
+	json_t *addresses = json_object(), *roster, *row;
+	char path[PATH_MAX];
+	double offset;
+	size_t i;
+
+	config_node_name(doctor->config, doctor->node);
+	snprintf(path, sizeof(path), "%s/cluster/node.pem", doctor->state);
+	check_certificate(doctor, path, NULL);
+	snprintf(path, sizeof(path), "%s/cluster/ca.crt", doctor->state);
+	check_certificate(doctor, path, NULL);
+	snprintf(path, sizeof(path), "%s/cluster/roster.json", doctor->state);
+	roster = json_load_file(path, 0, NULL);
+	json_array_foreach(json_object_get(roster, "members"), i, row)
+		if (!is(row, "name", doctor->node))
+			json_object_set(addresses, json_get_text(row,
+			    "address"), json_object_get(row, "name"));
+	if (roster != NULL && !doctor->running)
+		check_listen(doctor, "cluster.listen",
+		    doctor->config->cluster.listen);
+	if (roster != NULL)
+		check_listen(doctor, "router.peers",
+		    doctor->config->router.peers);
+	if (json_object_size(addresses) > 0 &&
+	    adjtimex(&(struct timex){ 0 }) == TIME_ERROR)
+		report(doctor, WARNING, "clocks", "", "run chronyd or "
+		    "systemd-timesyncd", "this node's clock is unsynchronized");
+	EACH_ROW("nodes") {
+		if (is(row, "here", "yes") || !is(row, "state", "up"))
+			continue;
+		json_object_set(addresses, json_get_text(row, "router"),
+		    json_object_get(row, "name"));
+		offset = (json_get_number(row, "sampled") -
+		    (double)clock_ns(CLOCK_REALTIME)) / NS_PER_S;
+		if (json_get_number(row, "sampled") > 0 &&
+		    (offset > CLOCK_AHEAD_S || offset < -CLOCK_BEHIND_S))
+			report(doctor, WARNING, "clocks", "", "run chronyd or "
+			    "systemd-timesyncd on both nodes", "the clock of "
+			    "%s differs from this node's by about %+.0f s",
+			    json_get_text(row, "name"), offset);
+	}
+	json_object_del(addresses, "");
+	check_connections(doctor, addresses);
+	json_decref(addresses);
+	json_decref(roster);
+}
+
+/* The driver creates this directory even if its library is missing. */
+static bool
+has_nvidia_gpu(const struct doctor *doctor)
+{
+	const char *root = doctor->config->collect.sysfs_root;
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/module/nvidia", *root ? root : "/sys");
+	return access(path, F_OK) == 0;
+}
+
+static void
+check_daemon(struct doctor *doctor)
+{
+	char fix[128];
+	json_t *row;
+	size_t i;
+
+	EACH_ROW("processes")
+		if (is(row, "state", "backoff") || is(row, "state", "hung") ||
+		    (is(row, "state", "absent") && is(row, "name", "gpu") &&
+		    is(row, "node", doctor->node) && has_nvidia_gpu(doctor)))
+			report(doctor, ERROR, is(row, "name", "gpu") ? "gpu" :
+			    "daemon", json_get_text(row, "message"),
+			    "see the node's log and droverd(8)", "%s on %s is "
+			    "not running", json_get_text(row, "name"),
+			    json_get_text(row, "node"));
+	EACH_ROW("backends")
+		if (!is(row, "hosted", "yes") && (is(row, "repair", "none") ||
+		    is(row, "repair", "unlisted")))
+			report(doctor, WARNING, "backends", "", "list it in "
+			    "backends with its unit, container or command; see "
+			    "drover.conf(5)", "drover cannot restart %s/%s",
+			    json_get_text(row, "node"),
+			    json_get_text(row, "name"));
+	EACH_ROW("notify")
+		if (!is(row, "problem", ""))
+			report(doctor, ERROR, "notify", json_get_text(row,
+			    "problem"), "correct the receiver, and run "
+			    "\"droverctl notify test\"", "cannot notify %s",
+			    json_get_text(row, "name"));
+	EACH_ROW("faults") {
+		if (json_get_integer(row, "ended") != 0 ||
+		    is(row, "severity", "info") || is(row, "state", "silenced"))
+			continue;
+		snprintf(fix, sizeof(fix), "see droverctl fault %lld",
+		    json_get_integer(row, "id"));
+		report(doctor, is(row, "severity", "minor") ? WARNING : ERROR,
+		    "faults", json_get_text(row, "text"), fix, "%s on %s",
+		    json_get_text(row, "class"), json_get_text(row, "target"));
+	}
+}
+
+static void
+check_node(struct doctor *doctor, const struct verb_call *call)
+{
+	const char *file = call->options[VERB_OPTION_FILE];
+	const char *state = call->options[VERB_OPTION_STATE_DIRECTORY];
+	struct config_errors errors = { 0 };
+	struct directory_complaint complaint;
+	struct config *config;
+	char found[CONFIG_PATH_BYTES];
+	size_t i;
+
+	if (file == NULL)
+		file = json_get_string(json_object_get(doctor->answers,
+		    "config"), "path");
+	if (file == NULL && doctor->service)
+		unsetenv("HOME");
+	if (file == NULL && config_find(found) == 0)
+		file = found;
+	check_configuration(doctor, file);
+	(void)config_load(&config, file, &errors);
+	config_errors_free(&errors);
+	if ((doctor->config = config) == NULL)
+		return;
+	if (directory_state(state != NULL ? state :
+	    config->node.state_directory, doctor->service, doctor->state,
+	    &complaint) == 0) {
+		check_permissions(doctor);
+		check_cluster(doctor);
+	}
+	check_listen(doctor, "router.listen", config->router.listen);
+	if (!doctor->running)
+		check_listen(doctor, "api.listen", config->api.listen);
+	check_certificate(doctor, config->api.certificate, config->api.key);
+	check_certificate(doctor, config->router.certificate,
+	    config->router.key);
+	for (i = 0; i < config->certificate_count; i++)
+		check_certificate(doctor, config->certificates[i].certificate,
+		    config->certificates[i].key);
+	if (config->notify_count == 0 && config->healing.notify[0] == '\0')
+		report(doctor, WARNING, "notify", "", "add a receiver; see "
+		    "drover-notify(7)", "this node cannot send alerts");
+}
+
+static void
+query_daemon(struct doctor *doctor, const struct ctl_options *options)
+{
+	static const char *const targets[] = { "version", "config", "nodes",
+	    "devices", "backends", "models", "processes", "cluster", "faults",
+	    "notify" };
+	struct session session = { .quiet = true };
+	enum client_fault fault = client_open(&session.client, &options->place,
+	    options->timeout_ms);
+	char target[64];
+	json_t *answer;
+	size_t i;
+
+	for (i = 0; fault == CLIENT_OK && i < ARRAY_SIZE(targets); i++) {
+		snprintf(target, sizeof(target), "/api/v1/%s", targets[i]);
+		answer = session_read(&session, target);
+		if (answer == NULL && session.client.complaint[0] != '\0')
+			fault = CLIENT_FAILED;
+		json_object_set_new(doctor->answers, targets[i], answer);
+	}
+	doctor->running = json_object_size(doctor->answers) > 0;
+	doctor->service = doctor->running ?
+	    str_has_prefix(session.client.name, "/run/drover/") :
+	    options->place.directory == NULL && access("/var/lib/drover",
+	    F_OK) == 0;
+	if (fault != CLIENT_OK)
+		report(doctor, ERROR, "daemon", session.client.complaint,
+		    "start it, or see \"journalctl -u droverd\"; to use the "
+		    "service, be root or a member of the group drover",
+		    "cannot query droverd");
+	session_close(&session);
+}
+
+int
+act_doctor(const struct ctl_options *options)
+{
+	const char *bundle = options->call.options[VERB_OPTION_BUNDLE];
+	struct doctor doctor = { .problems = json_array(),
+		.answers = json_object() };
+	json_t *row, *result = json_pack("{so}", "problems", doctor.problems);
+	int status = 0;
+	size_t i;
+
+	query_daemon(&doctor, options);
+	if (doctor.service && geteuid() != 0)
+		report(&doctor, WARNING, "permissions", "", "run doctor as "
+		    "root", "the service's files and ports were not checked");
+	else
+		check_node(&doctor, &options->call);
+	check_daemon(&doctor);
+	if (options->json)
+		json_dumpf(result, stdout, JSON_COMPACT);
+	for (i = 0; !options->json &&
+	    (row = json_array_get(doctor.problems, i)) != NULL; i++)
+		printf("%s: %s: %s%s%s\n    fix: %s\n",
+		    json_get_text(row, "severity"), json_get_text(row, "check"),
+		    json_get_text(row, "summary"), is(row, "detail", "") ? "" :
+		    ": ", json_get_text(row, "detail"),
+		    json_get_text(row, "fix"));
+	if (options->json || i == 0)
+		puts(options->json ? "" : "no problems found");
+	json_object_set_new(doctor.answers, "doctor", result);
+	if (bundle != NULL)
+		status = act_bundle(bundle, doctor.answers, doctor.config);
+	json_decref(doctor.answers);
+	config_free(doctor.config);
+	if (status == 0)
+		status = act_flush();
+	return status == 0 && doctor.errors > 0 ? CTL_EXIT_FAILED : status;
+}
