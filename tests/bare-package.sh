@@ -1,13 +1,15 @@
 #!/bin/bash
 # Build the Debian packages and test them in a minimal Debian root.  They must
 # install, keep drover's state across an upgrade and a removal, and leave
-# nothing behind when purged.
+# nothing behind when purged.  bare-service.sh tests them under systemd.
 . "$(dirname "$0")/bare-library.sh"
+. "$(dirname "$0")/bare-service.sh"
 
 inputs()
 {
 	tests/lint/files | grep -v '^tests/' | xargs -d '\n' sha256sum
-	cat tests/bare-library.sh tests/bare-package.sh
+	cat tests/bare-{library,package,service}.sh \
+	    tests/process/helpers/held-server
 	package_versions build package root
 }
 
@@ -39,7 +41,7 @@ prepare()
 	say "$(basename "$package") was built after $SECONDS s"
 }
 
-# The root has no service manager, so start droverd directly.
+# No service manager runs in a chroot, so start droverd directly.
 start_daemon()
 {
 	in_root droverd --service >>"$root/droverd.log" 2>&1 &
@@ -79,7 +81,7 @@ inside()
 	    fail "no note on $node"
 	stop_daemon
 
-	apt_get install /packages/later.deb
+	check_service
 	start_daemon
 	in_root droverctl notes | grep -q 'from before' ||
 	    fail "an upgrade lost a note"
