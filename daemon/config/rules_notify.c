@@ -1,6 +1,7 @@
 /* Validates that each receiver has exactly one complete delivery method. */
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "config/hours.h"
@@ -41,6 +42,19 @@ check_method(const struct config_notify_entry *entry, size_t i,
 		    "notify[%zu].form: heartbeat requires a webhook", i);
 }
 
+/* Return why sendmail cannot work, or NULL.  See drover-mail.socket. */
+static const char *
+check_sendmail(void)
+{
+	struct stat status;
+
+	if (stat(CONFIG_SENDMAIL, &status) != 0)
+		return "it must be set, because " CONFIG_SENDMAIL " is missing";
+	return (status.st_mode & (S_ISUID | S_ISGID)) != 0 && geteuid() != 0 &&
+	    access("/run/systemd/system", F_OK) != 0 ? "it must be set, "
+	    "because sendmail cannot gain privileges without systemd" : NULL;
+}
+
 /* Return what is wrong with the settings for a mail server, or NULL. */
 static const char *
 check_smtp(const struct config_notify_entry *entry)
@@ -68,9 +82,8 @@ check_file(const char *file, size_t i, const char *name,
 	if (complaints->errors->strict && file[0] != '\0' &&
 	    access(file, R_OK) != 0)
 		complain(complaints, mark_of(origin, i, name),
-		    "notify[%zu].%s: \"%.200s\" cannot be read: %s%s", i, name,
-		    file, strerror(errno), strcmp(name, "mail") != 0 ? "" :
-		    "; install a mail transfer agent, or set smtp");
+		    "notify[%zu].%s: \"%.200s\" cannot be read: %s", i, name,
+		    file, strerror(errno));
 }
 
 void
@@ -89,13 +102,11 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 			continue;
 		check_method(entry, i, origin, complaints);
 		why = entry->smtp[0] != '\0' || entry->login[0] != '\0' ?
-		    check_smtp(entry) : NULL;
+		    check_smtp(entry) : entry->mail[0] != '\0' &&
+		    complaints->errors->strict ? check_sendmail() : NULL;
 		if (why != NULL)
 			complain(complaints, mark_of(origin, i, "smtp"),
 			    "notify[%zu].smtp: %s", i, why);
-		else if (entry->mail[0] != '\0' && entry->smtp[0] == '\0')
-			check_file(CONFIG_SENDMAIL, i, "mail", origin,
-			    complaints);
 		check_file(entry->key_file, i, "key_file", origin, complaints);
 		check_file(entry->password_file, i, "password_file", origin,
 		    complaints);

@@ -247,14 +247,14 @@ build_pagerduty_payload(const struct fault_notice *notice, const char *title,
 {
 	static const char *const severities[] = { "info", "warning", "warning",
 		"error", "critical" };
-	char dedup[160], since[UTC_BYTES];
+	char dedup[200], since[UTC_BYTES];
 
 	if (notice->legacy)
 		snprintf(dedup, sizeof(dedup), "drover/%.80s/%" PRId64,
 		    notice->cluster, notice->fault);
 	else
-		snprintf(dedup, sizeof(dedup), "drover/%.40s/%" PRId64 "/%"
-		    PRId64, notice->class, notice->fault, notice->since_ms);
+		snprintf(dedup, sizeof(dedup), "drover/%.128s/%" PRId64 "/%"
+		    PRId64, notice->target, notice->fault, notice->since_ms);
 	utc_text(since, notice->since_ms / 1000);
 	return json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:s, s:s, s:s, s:s, "
 	    "s:{s:s}}}", "routing_key", key, "event_action", notice->kind ==

@@ -61,7 +61,7 @@ refuses 'smtp: "smtp://h"' 'mail and from must be set'
 login='smtp: "smtp://h", from: a@b, login: u, password_file: /missing'
 refuses "$login" 'password_file: "/missing" cannot be read'
 refuses "$login, starttls: false" 'requires TLS'
-[ -e /usr/sbin/sendmail ] || refuses 'delay: 1s' 'install a mail transfer agent'
+[ -e /usr/sbin/sendmail ] || refuses 'delay: 1s' 'sendmail is missing'
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
     -subj /CN=mail -addext subjectAltName=IP:127.0.0.1 \

@@ -427,8 +427,8 @@ check_key(int64_t level, const char *text, const char *key)
 static void
 incident_keeps_its_key_across_an_upgrade(void)
 {
-	check_key(17, NULL, "drover/backend.crash/7/1000");
-	check_key(17, "night: open as major", "drover/backend.crash/7/1000");
+	check_key(17, NULL, "drover/n1/ollama/7/1000");
+	check_key(17, "night: open as major", "drover/n1/ollama/7/1000");
 	check_key(17, "night: open P9", "drover//7");
 	check_key(16, NULL, "drover//7");
 }
