@@ -103,3 +103,31 @@ table_fault_causes(void)
 #undef CAUSE
 	puts(".El");
 }
+
+static void
+print_recovery(int code, const char *advice, const char *xids,
+    const char *messages)
+{
+	char text[512];
+	int length;
+
+	printf(".It Cm %d : No %s\n", code, advice);
+	snprintf(text, sizeof(text), "Xid %s", xids);
+	mdoc_paragraph(text);
+	while (*messages != '\0') {
+		length = (int)strcspn(messages, "|");
+		printf(".Dl \"%.*s\"\n", length, messages);
+		messages += length + (messages[length] == '|');
+	}
+}
+
+void
+table_gpu_errors(void)
+{
+	puts(".Bl -tag -width Ds");
+#define RECOVERY(NAME, code, advice, xids, messages)			\
+	print_recovery(code, advice, xids, messages);
+#include "gpu/errors.def"
+#undef RECOVERY
+	puts(".El");
+}

@@ -442,6 +442,7 @@ static const struct fragment fragments[] = {
 	{ "fault-causes", table_fault_causes },
 	{ "fault-classes", table_fault_classes },
 	{ "fault-states", table_fault_states },
+	{ "gpu-errors", table_gpu_errors },
 	{ "guards", table_guards },
 	{ "knobs", table_knobs },
 	{ "metrics-backend", metrics_backend },

@@ -328,8 +328,8 @@ is_state(const struct drover_column *column)
 }
 
 /*
- * Return whether to export the column as an info label.  Each new "message"
- * would create a series, and "digest" is the hash of an API key.
+ * Return whether to export the column as an info label.  Each new "message" or
+ * "processes" would create a series, and "digest" is the hash of an API key.
  */
 static bool
 is_info(const struct drover_column *column)
@@ -337,6 +337,7 @@ is_info(const struct drover_column *column)
 	return column_is_text(column) && !is_state(column) &&
 	    column->semantics == DROVER_SEMANTICS_STATE &&
 	    strcmp(column->name, "message") != 0 &&
+	    strcmp(column->name, "processes") != 0 &&
 	    strcmp(column->name, "digest") != 0;
 }
 

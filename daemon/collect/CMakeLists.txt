@@ -23,6 +23,7 @@ target_sources(drover-collect PRIVATE
 	protocol.c
 	runner_model.c
 	runner_traffic.c
+	sample.c
 	sensor.c
 	socket_diag.c
 	source.c

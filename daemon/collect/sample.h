@@ -45,7 +45,17 @@ struct sample_device {
 	char			label[64];
 	enum drover_device_kind	kind;
 	double			value[DEVICE_METRICS];
+	/* For GPUs; see device.def.  In gpu.seg, processes lists "PID:MIB". */
+	char			id[48], address[16], message[96];
+	char			processes[256];
 };
+
+/* Convert a device to and from its row in a segment. */
+struct drover_device_row;
+void	row_of_device(struct drover_device_row *to,
+	    const struct sample_device *from, const char *node);
+void	sample_of_device_row(struct sample_device *to,
+	    const struct drover_device_row *from);
 
 /*
  * The devices array grows as needed and is reused between samples.  Its order

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "collect/backend.h"
 #include "collect/forwarder.h"
 #include "collect/holder.h"
 #include "collect/locate.h"
@@ -288,6 +289,28 @@ sample_runner(struct work *work, const struct work_member *member,
 	if (question->in_doubt)
 		name_runner(runner, question);
 	str_copy(engine->model, sizeof(engine->model), runner->model);
+}
+
+const char *
+work_find_model(struct work *work, const struct work_question *question,
+    int pid)
+{
+	const char *model = "";
+	size_t i = 0, loaded = 0;
+
+	while (i < work->count && work->members[i].pid != pid)
+		i++;
+	if (i == work->count)
+		return NULL;
+	for (i = 0; i < question->model_count; i++)
+		if (question->models[i].state == DROVER_MODEL_STATE_LOADED)
+			model = loaded++ == 0 ? question->models[i].name : "";
+	for (i = 0; loaded > 1 && i < HANG_ENGINES_MAX; i++)
+		if (work->runners[i].pid == pid) {
+			name_runner(&work->runners[i], question);
+			model = work->runners[i].model;
+		}
+	return model;
 }
 
 static double

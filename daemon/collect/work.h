@@ -110,6 +110,13 @@ struct work_report {
  */
 void	work_sample(struct work *work, const struct work_question *question,
 	    struct work_report *report);
+/*
+ * Return the model that a process runs, "" if that is unknown, or NULL if the
+ * process is not part of this server.  Only the models and the time of the
+ * question are used.
+ */
+const char *work_find_model(struct work *work,
+	    const struct work_question *question, int pid);
 /* Free the process table after the last server of a round. */
 void	work_round_end(struct work_round *round);
 

@@ -272,9 +272,8 @@ open_segments(struct core *core)
 	uint32_t table;
 	int error;
 
-	snprintf(path, sizeof(path), "%s/gpu.seg",
+	snprintf(core->gpus.path, sizeof(core->gpus.path), "%s/gpu.seg",
 	    core->options.runtime_directory);
-	gpu_reader_init(&core->gpus, path);
 	(void)grant_segment(core->options.runtime_directory, path,
 	    sizeof(path));
 	router_reader_init(&core->router, path);
@@ -629,6 +628,7 @@ shut_down_core(struct core *core)
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_free(&core->own[table]);
 	gpu_reader_close(&core->gpus);
+	free(core->holders.list);
 	router_reader_close(&core->router);
 	shares_free(&core->shares);
 	host_collector_close(core->collector);

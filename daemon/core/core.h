@@ -76,6 +76,7 @@ struct core {
 	struct sample			 sample;
 	struct backends			 backends;
 	struct gpu_reader		 gpus;
+	struct gpu_holders		 holders;
 	struct router_reader		 router;
 	struct processes		 processes;
 	struct machine_conditions	 conditions;

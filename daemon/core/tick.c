@@ -70,6 +70,7 @@ take_sample(struct core *core)
 	sample_processes(core, router.restarts);
 	summary_of_gpus(sample, core->gpus.gpus, core->gpus.count);
 	backends_update(&core->backends, &requests, &core->sink);
+	gpu_holders_update(&core->holders, &core->gpus, &core->backends);
 	summary_of_backends(sample, core->backends.statuses,
 	    core->backends.shown);
 	if (sample->boottime_ns - core->processes_measured_ns >=

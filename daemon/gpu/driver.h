@@ -24,6 +24,12 @@ GPU_DRIVERS(DECLARE_DRIVER)
 
 /* Append a GPU.  Returns NULL if there are too many. */
 struct sampler_gpu *sampler_add(struct sampler *, const struct gpu_driver *);
+/* Record the GPUs that were found, and append those that are missing. */
+void	inventory_update(struct sampler *);
+/* Add a process.  If it is listed already, keep the sum or else the maximum. */
+void	holders_add(struct sampler_gpu *, int pid, double bytes, bool sum);
+/* Add the processes that use any of the GPUs that sysfs_open() found. */
+void	holders_scan(struct sampler *);
 
 /*
  * A source of a metric.  The file is relative to the GPU's path, or to its
@@ -45,6 +51,8 @@ bool	sysfs_starts(const struct sampler_gpu *, const char *file,
 	    const char *prefix);
 /* Return a figure from /proc/meminfo in bytes, or NaN. */
 double	sysfs_meminfo(const struct sampler *, const char *key);
+/* Return the link_share metric. */
+double	sysfs_link_share(const struct sampler_gpu *);
 /* Read the temperatures, and each metric from its first usable source. */
 void	sysfs_read(const struct sampler_gpu *, const struct sysfs_metric *,
 	    double *value);

@@ -9,6 +9,7 @@
 
 /* Maximum Xid events per sample.  The rest are read with the next one. */
 #define EVENTS_MAX	64
+#define PROCESSES_MAX	1024
 
 enum { KEPT_SIZE, KEPT_USED };
 
@@ -17,9 +18,10 @@ find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
 {
 	int index = (int)(gpu - sampler->gpus);
 	struct nvml_pci pci;
+	char uuid[96] = "";
 
 	snprintf(gpu->label, sizeof(gpu->label), "NVIDIA GPU");
-	if (gpu->left)
+	if (gpu->left || sampler->mismatch)
 		return;
 	if (NVML_CALL(&sampler->nvml, index, handle, (unsigned int)index,
 	    &gpu->device) != NVML_SUCCESS) {
@@ -35,10 +37,15 @@ find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
 	    strstr(gpu->label, "Orin"))
 		gpu->memory_kind = GPU_MEMORY_UNIFIED;
 	if (NVML_CALL(&sampler->nvml, index, pci, gpu->device, &pci) ==
-	    NVML_SUCCESS)
-		snprintf(gpu->path, sizeof(gpu->path),
-		    "%s/bus/pci/devices/%04x:%02x:%02x.0",
-		    sampler->options->sysfs, pci.domain, pci.bus, pci.device);
+	    NVML_SUCCESS) {
+		snprintf(gpu->address, sizeof(gpu->address), "%04x:%02x:%02x.0",
+		    pci.domain & 0xffffff, pci.bus & 0xff, pci.device & 0xff);
+		snprintf(gpu->path, sizeof(gpu->path), "%s/bus/pci/devices/%s",
+		    sampler->options->sysfs, gpu->address);
+	}
+	if (NVML_CALL(&sampler->nvml, index, uuid, gpu->device, uuid,
+	    sizeof(uuid) - 1) == NVML_SUCCESS)
+		(void)sscanf(uuid, "%47[-0-9A-Za-z]", gpu->id);
 	if (sampler->events != NULL && NVML_CALL(&sampler->nvml, index,
 	    register_events, gpu->device, NVML_EVENT_XID,
 	    sampler->events) == NVML_SUCCESS)
@@ -77,9 +84,14 @@ nvidia_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
 		result = NVML_CALL(nvml, -1, count, &count);
 	} else
 		nvml_close(nvml);
+	/* One row stands for all NVIDIA GPUs, which cannot be listed. */
+	if (result == NVML_VERSION_MISMATCH) {
+		sampler->mismatch = true;
+		find_gpu(sampler, sampler_add(sampler, driver));
+		return 0;
+	}
 	if (result != NVML_SUCCESS || count == 0) {
 		snprintf(why, SAMPLER_WHY_BYTES, "%s: %s (%d)", symbol,
-		    result == NVML_SUCCESS ? "no GPU found" :
 		    nvml_result_text(result), result);
 		nvidia_close(sampler);
 		return result == NVML_DRIVER_NOT_LOADED || result ==
@@ -167,22 +179,37 @@ sample_errors(struct sampler *sampler, size_t index, double *value)
 }
 
 static void
+list_holders(struct sampler *sampler, size_t index, bool graphics)
+{
+	struct nvml_process list[PROCESSES_MAX];
+	unsigned int count = PROCESSES_MAX;
+
+	if (graphics ? !ASK(sampler, index, graphics, &count, list) :
+	    !ASK(sampler, index, compute, &count, list))
+		return;
+	for (unsigned int i = 0; i < count && i < PROCESSES_MAX; i++)
+		holders_add(&sampler->gpus[index], (int)list[i].pid,
+		    list[i].bytes >> 50 ? 0 : (double)list[i].bytes, false);
+}
+
+/* Keep the worst Xid of a sample, because harmless ones follow their cause. */
+static void
 read_xids(struct sampler *sampler)
 {
-	struct nvml_event event;
-	int i;
-
-	for (i = 0; sampler->watched && i < EVENTS_MAX; i++) {
+	for (int i = 0; sampler->watched && i < EVENTS_MAX; i++) {
 		/* The older nvmlEventSetWait() leaves some fields unset. */
-		memset(&event, 0, sizeof(event));
+		struct nvml_event event = { 0 };
+		struct sampler_gpu *gpu = sampler->gpus;
+
 		if (NVML_CALL(&sampler->nvml, -1, event_wait, sampler->events,
 		    &event, 0) != NVML_SUCCESS)
 			return;
-		for (size_t j = 0; j < sampler->count; j++)
+		for (; gpu < sampler->gpus + sampler->count; gpu++)
 			if ((event.type & NVML_EVENT_XID) != 0 &&
-			    sampler->gpus[j].device == event.device) {
-				sampler->gpus[j].xid_errors++;
-				sampler->gpus[j].xid_last = (double)event.data;
+			    gpu->device == event.device) {
+				gpu_error_merge(&gpu->xid,
+				    gpu_error_of_xid((unsigned int)event.data));
+				gpu->xid_count++;
 			}
 	}
 }
@@ -201,6 +228,8 @@ nvidia_sample(struct sampler *sampler, struct sampler_gpu *gpu, bool asleep,
 		sample_load(sampler, index, value);
 		sample_power(sampler, index, value);
 		sample_errors(sampler, index, value);
+		for (int i = 0; sampler->lists_holders && i < 2; i++)
+			list_holders(sampler, index, i == 1);
 		gpu->kept[KEPT_SIZE] = value[DEVICE_METRIC_size];
 		gpu->kept[KEPT_USED] = value[DEVICE_METRIC_used];
 	}
@@ -208,9 +237,12 @@ nvidia_sample(struct sampler *sampler, struct sampler_gpu *gpu, bool asleep,
 	for (size_t i = 0; gpu->lost && i < DEVICE_METRICS; i++)
 		value[i] = NAN;
 	if (sampler->watched) {
-		value[DEVICE_METRIC_xid_errors] = gpu->xid_errors;
-		value[DEVICE_METRIC_xid_last] = gpu->xid_last;
+		value[DEVICE_METRIC_xid_errors] = gpu->xid_count;
+		value[DEVICE_METRIC_xid_last] = gpu->xid_count > 0 ?
+		    (double)gpu->xid.xid : NAN;
 	}
+	gpu->xid_count = 0;
+	gpu->xid.text[0] = '\0';
 }
 
 const struct gpu_driver nvidia_driver = { .open = nvidia_open,

@@ -2,16 +2,15 @@
 
 #include <dlfcn.h>
 #include <errno.h>
+#include <link.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
+#include <sys/stat.h>
 
 #include "lib/clock.h"
+#include "lib/util.h"
 
-enum need {
-	OPTIONAL,
-	REQUIRED
-};
+enum need { OPTIONAL, REQUIRED };
 
 #define NVML_FUNCTION(member, need, symbol, former, arguments)		\
 	const char nvml_symbol_##member[] = symbol;
@@ -31,16 +30,6 @@ nvml_call_end(struct nvml_call *call, int result)
 {
 	atomic_store(&call->symbol, NULL);
 	return result;
-}
-
-int64_t
-nvml_call_age_ns(struct nvml_call *call)
-{
-	int64_t since_ns = atomic_load(&call->since_ns);
-
-	if (atomic_load(&call->symbol) == NULL)
-		return 0;
-	return clock_ns(CLOCK_MONOTONIC) - since_ns;
 }
 
 /* POSIX guarantees that function and object pointers are compatible. */
@@ -69,6 +58,24 @@ resolve_all(struct nvml *nvml)
 	return missing;
 }
 
+static uint64_t
+get_inode(const struct nvml *nvml)
+{
+	struct link_map *map;
+	struct stat status;
+
+	return nvml->library != NULL && dlinfo(nvml->library, RTLD_DI_LINKMAP,
+	    &map) == 0 && stat(map->l_name, &status) == 0 ? status.st_ino : 0;
+}
+
+bool
+nvml_is_replaced(const struct nvml *nvml)
+{
+	uint64_t inode = get_inode(nvml);
+
+	return inode != 0 && inode != nvml->inode;
+}
+
 int
 nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
     char *why, unsigned int size)
@@ -85,6 +92,7 @@ nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
 		snprintf(why, size, "no NVML library: %s", dlerror());
 		return -ENOENT;
 	}
+	nvml->inode = get_inode(nvml);
 	missing = resolve_all(nvml);
 	if (missing == NULL)
 		return 0;
@@ -104,27 +112,15 @@ nvml_close(struct nvml *nvml)
 const char *
 nvml_result_text(int result)
 {
-	switch (result) {
-	case NVML_SUCCESS:
-		return "success";
-	case NVML_NOT_SUPPORTED:
-		return "not supported";
-	case NVML_DRIVER_NOT_LOADED:
-		return "the NVIDIA driver is not loaded";
-	case NVML_TIMEOUT:
-		return "timeout";
-	case NVML_LIBRARY_NOT_FOUND:
-		return "an NVIDIA driver library is missing";
-	case NVML_FUNCTION_NOT_FOUND:
-		return "function not supported by this driver";
-	case NVML_GPU_IS_LOST:
-		return "the GPU is lost (off the bus)";
-	case 4:
-		return "permission denied";
-	case 18:
-		return "NVIDIA library and driver versions differ; "
-		    "reboot or reload the driver";
-	default:
-		return "NVML error";
-	}
+	static const char *const texts[] = { [NVML_SUCCESS] = "no GPU found",
+		[NVML_NOT_SUPPORTED] = "not supported",
+		[NVML_NO_PERMISSION] = "permission denied",
+		[NVML_DRIVER_NOT_LOADED] = "the NVIDIA driver is not loaded",
+		[NVML_TIMEOUT] = "timeout",
+		[NVML_LIBRARY_NOT_FOUND] = "an NVIDIA library is missing",
+		[NVML_FUNCTION_NOT_FOUND] = "not supported by this driver",
+		[NVML_GPU_IS_LOST] = "the GPU is lost (off the bus)" };
+
+	return (size_t)result < ARRAY_SIZE(texts) && texts[result] != NULL ?
+	    texts[result] : "NVML error";
 }

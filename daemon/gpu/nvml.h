@@ -11,17 +11,20 @@
 #define DROVER_GPU_NVML_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /* The nvmlReturn_t values that drover distinguishes. */
 enum nvml_result {
 	NVML_SUCCESS = 0,
 	NVML_NOT_SUPPORTED = 3,
+	NVML_NO_PERMISSION = 4,
 	NVML_DRIVER_NOT_LOADED = 9,
 	NVML_TIMEOUT = 10,
 	NVML_LIBRARY_NOT_FOUND = 12,
 	NVML_FUNCTION_NOT_FOUND = 13,
-	NVML_GPU_IS_LOST = 15
+	NVML_GPU_IS_LOST = 15,
+	NVML_VERSION_MISMATCH = 18
 };
 
 #define NVML_TEMPERATURE_GPU		0	/* nvmlTemperatureSensors_t */
@@ -51,6 +54,12 @@ struct nvml_pci {		/* nvmlPciInfo_t */
 	char		address[32];
 };
 
+struct nvml_process {		/* nvmlProcessInfo_t */
+	unsigned int		pid;
+	unsigned long long	bytes;	/* all ones if unknown */
+	unsigned int		gpu_instance, compute_instance;
+};
+
 struct nvml_event {		/* nvmlEventData_t */
 	struct nvml_device	*device;
 	unsigned long long	 type;
@@ -69,6 +78,7 @@ struct nvml_call {
 struct nvml {
 	void			*library;
 	struct nvml_call	*call;
+	uint64_t		 inode;		/* of the library's file */
 #define NVML_FUNCTION(member, need, symbol, former, arguments)		\
 	int			(*member)arguments;
 #include "gpu/nvml.def"
@@ -90,12 +100,12 @@ struct nvml {
 int	nvml_open(struct nvml *nvml, struct nvml_call *call,
 	    const char *library, char *why, unsigned int size);
 void	nvml_close(struct nvml *nvml);
+/* Check whether an upgrade has replaced the file of the loaded library. */
+bool	nvml_is_replaced(const struct nvml *nvml);
 
 void	nvml_call_begin(struct nvml_call *call, const char *symbol, int gpu);
 /* Returns result, so that NVML_CALL() can be an expression. */
 int	nvml_call_end(struct nvml_call *call, int result);
-/* Return how long the current call has been running, or 0 if there is none. */
-int64_t	nvml_call_age_ns(struct nvml_call *call);
 
 /*
  * Call an NVML function under the watchdog and return its result.  Yields
@@ -106,6 +116,7 @@ int64_t	nvml_call_age_ns(struct nvml_call *call);
 	(nvml_call_begin((nvml)->call, nvml_symbol_##function, (gpu)),	\
 	nvml_call_end((nvml)->call, (nvml)->function(__VA_ARGS__))))
 
+/* Say why NVML lists no GPU, given the result of the last call. */
 const char *nvml_result_text(int result);
 
 #endif

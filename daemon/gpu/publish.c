@@ -1,11 +1,7 @@
 #include "gpu/publish.h"
 
-#include <errno.h>
 #include <math.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <drover/rows.h>
@@ -14,7 +10,8 @@
 #include "lib/str.h"
 #include "process/log.h"
 
-#define PROCESS_SLOT	0
+/* Limit for each sample, in case the kernel logs errors without pause. */
+#define LOGGED_MAX	1000
 
 enum event_index {
 #define EVENT(NAME, kind, severity, page, help)	EVENT_##NAME,
@@ -33,22 +30,18 @@ static const struct {
 #undef EVENT
 };
 
-static void __attribute__((format(printf, 4, 5)))
+static void
 raise_event(struct gpu_publisher *publisher, enum event_index index,
-    const char *object, const char *format, ...)
+    bool harmless, const char *object, const char *text)
 {
-	struct drover_event event;
-	va_list list;
+	struct drover_event event = { .time_ns = clock_ns(CLOCK_REALTIME) };
 
-	memset(&event, 0, sizeof(event));
-	event.time_ns = clock_ns(CLOCK_REALTIME);
-	event.severity = event_entries[index].severity;
+	event.severity = harmless ? DROVER_SEVERITY_INFO :
+	    event_entries[index].severity;
 	memcpy(event.node, publisher->node, sizeof(event.node));
 	str_copy(event.kind, sizeof(event.kind), event_entries[index].kind);
 	str_copy(event.object, sizeof(event.object), object);
-	va_start(list, format);
-	vsnprintf(event.text, sizeof(event.text), format, list);
-	va_end(list);
+	str_copy(event.text, sizeof(event.text), text);
 	segment_event(publisher->writer, &event);
 	if (event.severity == DROVER_SEVERITY_INFO)
 		log_info("%s: %s", object, event.text);
@@ -56,73 +49,35 @@ raise_event(struct gpu_publisher *publisher, enum event_index index,
 		log_warnx("%s: %s", object, event.text);
 }
 
-static void
-row_of_device(struct drover_device_row *row,
-    const struct sample_device *device, const char *node)
-{
-	memset(row, 0, sizeof(*row));
-	memcpy(row->name, device->name, sizeof(row->name));
-	memcpy(row->node, node, sizeof(row->node));
-	memcpy(row->label, device->label, sizeof(row->label));
-	row->kind = (uint8_t)device->kind;
-#define METRIC(name, unit, semantics, key, title, help)			\
-	row->name = device->value[DEVICE_METRIC_##name];
-#include <drover/tables/metrics_device.def>
-#undef METRIC
-}
-
-static int
-put_process(struct gpu_publisher *publisher, enum drover_process_state state,
-    const char *message)
-{
-	struct drover_process_row row;
-
-	memset(&row, 0, sizeof(row));
-	str_copy(row.name, sizeof(row.name), "gpu");
-	memcpy(row.node, publisher->node, sizeof(row.node));
-	str_copy(row.message, sizeof(row.message), message);
-	row.state = (uint8_t)state;
-	row.pid = getpid();
-	row.started = publisher->started_ns;
-	/* The core gets these values from the parent and from /proc. */
-	row.restarts = row.cpu = row.memory = NAN;
-	return segment_put(publisher->writer, DROVER_TABLE_PROCESS,
-	    PROCESS_SLOT, &row);
-}
-
-static int
-put_devices(struct gpu_publisher *publisher, const struct worker_report *report)
-{
-	struct drover_device_row row;
-	uint32_t slot;
-	int error = 0;
-
-	for (slot = 0; error == 0 && slot < report->count; slot++) {
-		row_of_device(&row, &report->devices[slot], publisher->node);
-		error = segment_put(publisher->writer, DROVER_TABLE_DEVICE,
-		    slot, &row);
-	}
-	for (; error == 0 && slot < publisher->shown.count; slot++)
-		error = segment_remove(publisher->writer,
-		    DROVER_TABLE_DEVICE, slot);
-	return error;
-}
-
 static int
 publish_report(struct gpu_publisher *publisher,
-    const struct worker_report *report,
-    enum drover_process_state state, const char *message)
+    const struct worker_report *report, enum drover_process_state state,
+    const char *message)
 {
-	int error = put_devices(publisher, report);
+	/* The core gets the unknown values from the parent and from /proc. */
+	struct drover_process_row process = { .name = "gpu", .pid = getpid(),
+		.state = (uint8_t)state, .started = publisher->started_ns,
+		.restarts = NAN, .cpu = NAN, .memory = NAN };
+	struct segment_writer *writer = publisher->writer;
+	struct drover_device_row row;
+	uint32_t slot;
+	int error;
 
-	if (error == 0)
-		error = put_process(publisher, state, message);
-	if (error == 0)
-		error = segment_publish(publisher->writer);
-	if (error != 0)
-		segment_abandon(publisher->writer);
-	else
+	memcpy(process.node, publisher->node, sizeof(process.node));
+	str_copy(process.message, sizeof(process.message), message);
+	error = segment_put(writer, DROVER_TABLE_PROCESS, 0, &process);
+	for (slot = 0; error == 0 && slot < report->count; slot++) {
+		row_of_device(&row, &report->devices[slot], publisher->node);
+		error = segment_put(writer, DROVER_TABLE_DEVICE, slot, &row);
+	}
+	for (; error == 0 && slot < publisher->shown.count; slot++)
+		error = segment_remove(writer, DROVER_TABLE_DEVICE, slot);
+	if (error == 0 && (error = segment_publish(writer)) == 0) {
 		publisher->shown = *report;
+		return 0;
+	}
+	segment_abandon(writer);
+	log_warnx("cannot publish gpu.seg: %s", strerror(-error));
 	return error;
 }
 
@@ -143,76 +98,131 @@ gpu_publisher_open(struct gpu_publisher *publisher, const char *path,
 	    &segment_core_schema, &options);
 }
 
-void
-gpu_publisher_close(struct gpu_publisher *publisher)
+static void
+raise_error(struct gpu_publisher *publisher, const char *object,
+    const struct gpu_error *error)
 {
-	if (publisher->writer != NULL)
-		segment_close(publisher->writer);
-	publisher->writer = NULL;
-}
-
-static double
-xids_of(const struct worker_report *report, size_t gpu)
-{
-	double count;
-
-	if (gpu >= report->count)
-		return 0;
-	count = report->devices[gpu].value[DEVICE_METRIC_xid_errors];
-	return isnan(count) ? 0 : count;
+	raise_event(publisher, error->xid != 0 ? EVENT_GPU_XID :
+	    EVENT_GPU_ERROR, error->recovery == RECOVERY_NONE, object,
+	    error->text);
 }
 
 static void
-raise_gpu_events(struct gpu_publisher *publisher,
-    const struct worker_report *report, size_t gpu)
+read_log(struct gpu_publisher *publisher, const struct worker_report *report)
 {
-	const struct sample_device *device;
-	bool lost, was_lost, was_there;
-	double xids;
+	struct gpu_error error, stray = { 0 };
+	size_t gpu;
 
-	device = &report->devices[gpu];
-	was_there = gpu < publisher->shown.count;
-	lost = device->value[DEVICE_METRIC_lost] == 1;
-	was_lost = was_there &&
-	    publisher->shown.devices[gpu].value[DEVICE_METRIC_lost] == 1;
-	if (!was_there)
-		raise_event(publisher, EVENT_DEVICE_NEW, device->name, "%s",
-		    device->label);
-	xids = xids_of(report, gpu) - xids_of(&publisher->shown, gpu);
-	if (xids > 0)
-		raise_event(publisher, EVENT_GPU_XID, device->name,
-		    "Xid %.0f%s", device->value[DEVICE_METRIC_xid_last],
-		    xids > 1 ? " (latest of several)" : "");
-	if (lost && !was_lost)
-		raise_event(publisher, EVENT_GPU_LOST, device->name,
-		    "GPU is lost: it fell off the bus or is not accessible");
-	else if (was_lost && !lost)
-		raise_event(publisher, EVENT_DEVICE_NEW, device->name,
-		    "%s is available again", device->label);
+	for (int i = 0; i < LOGGED_MAX && kernel_log_next(&publisher->log,
+	    &error); i++) {
+		for (gpu = 0; gpu < report->count; gpu++)
+			if (error.address[0] != '\0' && str_has_prefix(
+			    report->devices[gpu].address, error.address))
+				break;
+		if (error.oom_kill)
+			raise_event(publisher, EVENT_OOM_KILL, false,
+			    "node/memory", error.text);
+		else if (gpu == report->count)
+			gpu_error_merge(&stray, error);
+		else {
+			publisher->errors[gpu].logged += error.xid != 0;
+			gpu_error_merge(&publisher->errors[gpu].worst, error);
+		}
+	}
+	if (stray.text[0] != '\0')
+		raise_error(publisher, stray.address[0] != '\0' ?
+		    stray.address : "gpu", &stray);
+}
+
+static void
+show_errors(struct gpu_publisher *publisher, struct gpu_error_state *state,
+    struct sample_device *device)
+{
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	double *value = device->value;
+
+	/* A GPU that needs a reboot has recovered only once it responds. */
+	if (now_ms - state->held_ms >= GPU_ERROR_HOLD_MS &&
+	    (state->held.recovery != RECOVERY_REBOOT ||
+	    !isnan(value[DEVICE_METRIC_temperature])))
+		state->held = (struct gpu_error){ 0 };
+	if (state->worst.text[0] != '\0') {
+		raise_error(publisher, device->name, &state->worst);
+		if (state->worst.xid != 0)
+			state->xid = state->worst.xid;
+		if (state->worst.recovery >= state->held.recovery) {
+			state->held = state->worst;
+			state->held_ms = now_ms;
+		}
+		state->worst.text[0] = '\0';
+	}
+	/* Both sources report the same Xids, so their counts are not added. */
+	if (state->xid != 0) {
+		value[DEVICE_METRIC_xid_errors] = fmax(state->reported,
+		    state->logged);
+		value[DEVICE_METRIC_xid_last] = state->xid;
+	}
+	value[DEVICE_METRIC_recovery] = state->held.recovery;
+	str_copy(device->message, sizeof(device->message), state->held.text);
+}
+
+static void
+add_errors(struct gpu_publisher *publisher, struct worker_report *report)
+{
+	for (size_t gpu = 0; gpu < report->count; gpu++) {
+		struct gpu_error_state *state = &publisher->errors[gpu];
+		const char *id = report->devices[gpu].id;
+		const double *value = report->devices[gpu].value;
+
+		if (strcmp(state->id, id) != 0)
+			*state = (struct gpu_error_state){ 0 };
+		str_copy(state->id, sizeof(state->id), id);
+		if (!(value[DEVICE_METRIC_xid_errors] > 0))
+			continue;
+		state->reported += value[DEVICE_METRIC_xid_errors];
+		gpu_error_merge(&state->worst, gpu_error_of_xid(
+		    (unsigned int)value[DEVICE_METRIC_xid_last]));
+	}
+	read_log(publisher, report);
+	for (size_t gpu = 0; gpu < report->count; gpu++)
+		show_errors(publisher, &publisher->errors[gpu],
+		    &report->devices[gpu]);
 }
 
 int
 gpu_publisher_show(struct gpu_publisher *publisher,
-    const struct worker_report *report)
+    struct worker_report *report)
 {
-	size_t gpu;
+	for (size_t gpu = 0; gpu < report->count; gpu++) {
+		const struct sample_device *device = &report->devices[gpu];
+		bool lost = device->value[DEVICE_METRIC_lost] == 1;
+		bool is_new = gpu >= publisher->shown.count;
+		bool was_lost = !is_new && publisher->shown.devices[gpu].value[
+		    DEVICE_METRIC_lost] == 1;
 
-	for (gpu = 0; gpu < report->count; gpu++)
-		raise_gpu_events(publisher, report, gpu);
+		if (is_new || (was_lost && !lost))
+			raise_event(publisher, EVENT_DEVICE_NEW, false,
+			    device->name, device->label);
+		if (lost && !was_lost)
+			raise_event(publisher, EVENT_GPU_LOST, false,
+			    device->name, "GPU is lost: it fell off the bus or "
+			    "is not accessible");
+	}
+	add_errors(publisher, report);
 	return publish_report(publisher, report, DROVER_PROCESS_STATE_UP, "");
 }
 
 int
 gpu_publisher_hung(struct gpu_publisher *publisher, const char *message)
 {
-	struct worker_report report;
-	size_t gpu, metric;
+	struct worker_report report = publisher->shown;
 
-	report = publisher->shown;
-	for (gpu = 0; gpu < report.count; gpu++)
-		for (metric = 0; metric < DEVICE_METRICS; metric++)
+	for (size_t gpu = 0; gpu < report.count; gpu++)
+		for (size_t metric = 0; metric < DEVICE_METRICS; metric++)
 			report.devices[gpu].value[metric] = NAN;
-	raise_event(publisher, EVENT_PROCESS_HUNG, "process/gpu", "%s",
+	/* The kernel usually logs why the driver hangs. */
+	add_errors(publisher, &report);
+	raise_event(publisher, EVENT_PROCESS_HUNG, false, "process/gpu",
 	    message);
 	return publish_report(publisher, &report, DROVER_PROCESS_STATE_HUNG,
 	    message);

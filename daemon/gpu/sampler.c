@@ -9,6 +9,9 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
+/* Listing the processes is too expensive for every sample. */
+#define HOLDERS_SAMPLES	10
+
 #define LIST_DRIVER(name)	&name##_driver,
 static const struct gpu_driver *const drivers[] = { GPU_DRIVERS(LIST_DRIVER) };
 
@@ -20,7 +23,7 @@ sampler_add(struct sampler *sampler, const struct gpu_driver *driver)
 	if (sampler->count == SAMPLER_GPUS_MAX)
 		return NULL;
 	*gpu = (struct sampler_gpu){ .driver = driver, .memory_kind = NAN,
-		.xid_last = NAN, .kept = { NAN, NAN },
+		.kept = { NAN, NAN },
 		.left = (sampler->leave >> sampler->count++ & 1) != 0 };
 	return gpu;
 }
@@ -43,6 +46,7 @@ sampler_open(struct sampler *sampler, struct nvml_call *call,
 			return error;
 		}
 	}
+	inventory_update(sampler);
 	return sampler->count > 0 ? 0 : -ENODEV;
 }
 
@@ -52,17 +56,6 @@ sampler_close(struct sampler *sampler)
 	for (size_t i = 0; i < ARRAY_SIZE(drivers); i++)
 		if (drivers[i]->close != NULL)
 			drivers[i]->close(sampler);
-}
-
-bool
-sampler_lost_any(const struct sampler *sampler)
-{
-	size_t i;
-
-	for (i = 0; i < sampler->count; i++)
-		if (sampler->gpus[i].lost)
-			return true;
-	return false;
 }
 
 static void
@@ -87,35 +80,59 @@ derive_memory(const struct sampler *sampler, const struct sampler_gpu *gpu,
 }
 
 static void
+describe_gpu(const struct sampler_gpu *gpu, struct sample_device *device)
+{
+	size_t length = 0;
+
+	str_copy(device->label, sizeof(device->label), gpu->label);
+	str_copy(device->id, sizeof(device->id), gpu->id);
+	str_copy(device->address, sizeof(device->address), gpu->address);
+	for (size_t i = 0; i < SAMPLER_HOLDERS_MAX && gpu->holders[i].pid > 0 &&
+	    length < sizeof(device->processes); i++)
+		length += (size_t)snprintf(device->processes + length,
+		    sizeof(device->processes) - length, " %d:%.0f",
+		    gpu->holders[i].pid, ceil(gpu->holders[i].bytes / 0x1p20));
+}
+
+static void
 sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 {
 	struct sampler_gpu *gpu = &sampler->gpus[index];
 	/* The path names either a class device or the PCI device itself. */
 	bool asleep = sysfs_starts(gpu, "device/power/runtime_status",
 	    "suspend") || sysfs_starts(gpu, "power/runtime_status", "suspend");
+	bool mismatch = sampler->mismatch && gpu->driver == &nvidia_driver;
 	double *value = device->value;
 
 	memset(device, 0, sizeof(*device));
 	snprintf(device->name, sizeof(device->name), "gpu/%zu", index);
-	str_copy(device->label, sizeof(device->label), gpu->label);
 	device->kind = DROVER_DEVICE_KIND_GPU;
 	for (size_t i = 0; i < DEVICE_METRICS; i++)
 		value[i] = NAN;
 	if (gpu->driver->modules != NULL)
 		gpu->lost = !sysfs_starts(gpu, "device/uevent", "DRIVER=") &&
 		    !sysfs_starts(gpu, "device/vendor", "0x");
-	if (!gpu->left) {
+	if (!gpu->left && !gpu->missing && !mismatch) {
 		nvml_call_begin(sampler->call, "a sysfs read", (int)index);
 		gpu->driver->sample(sampler, gpu, asleep, value);
 		(void)nvml_call_end(sampler->call, 0);
 	}
-	if (gpu->lost || gpu->left)
+	describe_gpu(gpu, device);
+	if (gpu->lost || gpu->left || gpu->missing || mismatch)
 		snprintf(device->label, sizeof(device->label), "%.40s (%s)",
-		    gpu->label, gpu->lost ? "lost" : "hung, not sampled");
+		    gpu->label, gpu->missing ? "missing" : gpu->lost ? "lost" :
+		    mismatch ? "driver mismatch" : "hung, not sampled");
 	else
 		derive_memory(sampler, gpu, value);
 	if (asleep && !gpu->lost)
 		value[DEVICE_METRIC_busy] = 0;
+	/* An idle GPU slows its link, and some report full load while idle. */
+	if (value[DEVICE_METRIC_busy] >= 50 && isnan(gpu->memory_kind) &&
+	    !(value[DEVICE_METRIC_power] <
+	    0.3 * value[DEVICE_METRIC_power_limit]))
+		value[DEVICE_METRIC_link_share] = sysfs_link_share(gpu);
+	value[DEVICE_METRIC_missing] = gpu->missing;
+	value[DEVICE_METRIC_driver_mismatch] = mismatch;
 	value[DEVICE_METRIC_lost] = gpu->lost;
 	value[DEVICE_METRIC_memory_kind] = gpu->memory_kind;
 }
@@ -123,6 +140,16 @@ sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 size_t
 sampler_read(struct sampler *sampler, struct sample_device *devices)
 {
+	bool has_drm = false;
+
+	sampler->lists_holders = sampler->samples++ % HOLDERS_SAMPLES == 0;
+	for (size_t i = 0; sampler->lists_holders && i < sampler->count; i++) {
+		memset(sampler->gpus[i].holders, 0,
+		    sizeof(sampler->gpus[i].holders));
+		has_drm |= sampler->gpus[i].driver->modules != NULL;
+	}
+	if (has_drm)
+		holders_scan(sampler);
 	for (size_t i = 0; i < sampler->count; i++)
 		sample_gpu(sampler, i, &devices[i]);
 	return sampler->count;

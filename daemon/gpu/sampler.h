@@ -5,37 +5,44 @@
 #ifndef DROVER_GPU_SAMPLER_H
 #define DROVER_GPU_SAMPLER_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include "collect/sample.h"
+#include "gpu/errors.h"
 #include "gpu/nvml.h"
 
 #define SAMPLER_GPUS_MAX	32
+#define SAMPLER_HOLDERS_MAX	15
 #define SAMPLER_WHY_BYTES	96
 
 struct sampler_options {
 	char		 library[1024];	/* NVML */
 	char		 sysfs[1024];	/* normally /sys */
+	const char	*runtime, *state;	/* droverd's directories */
 	const char	*meminfo;	/* normally /proc/meminfo */
 	const char	*share;		/* normally /usr/share */
 	bool		 all;		/* include integrated Intel GPUs */
 };
 
+struct sampler_holder {
+	int	pid;
+	double	bytes;
+};
+
 struct sampler_gpu {
 	const struct gpu_driver	*driver;
 	struct nvml_device	*device;
-	char			 label[64];
+	char			 label[64], id[48], address[16];
 	char			 path[1280];	/* sysfs directory, or "" */
 	char			 hwmon[64];	/* relative to path */
 	double			 memory_kind;
-	double			 xid_errors;	/* count since startup */
-	double			 xid_last;	/* NaN if none yet */
+	/* The number of Xids since the last sample, and the worst of them. */
+	unsigned int		 xid_count;
+	struct gpu_error	 xid;
+	/* Largest first.  The last element is scratch space. */
+	struct sampler_holder	 holders[SAMPLER_HOLDERS_MAX + 1];
 	/* What the driver keeps from one sample to the next. */
 	double			 kept[2];
 	int64_t			 kept_ns;
-	bool			 lost;
+	bool			 lost, missing;
 	bool			 left;		/* skipped because it hung */
 };
 
@@ -48,6 +55,9 @@ struct sampler {
 	struct sampler_gpu	 gpus[SAMPLER_GPUS_MAX];
 	size_t			 count;
 	bool			 watched;	/* Xid events are registered */
+	bool			 mismatch;	/* NVML and its driver differ */
+	unsigned int		 samples;
+	bool			 lists_holders;	/* in the current sample */
 	char			 driver[32];	/* NVIDIA's version, or "" */
 };
 
@@ -62,9 +72,11 @@ void	sampler_close(struct sampler *sampler);
 
 /*
  * Sample every GPU into devices, which must hold SAMPLER_GPUS_MAX entries.
- * Unavailable values are NaN.  Returns the number of GPUs.
+ * Unavailable values are NaN, and the Xid metrics cover only this sample.
+ * Returns the number of GPUs.
  */
 size_t	sampler_read(struct sampler *sampler, struct sample_device *devices);
-bool	sampler_lost_any(const struct sampler *sampler);
+/* Check whether a GPU is remembered; see inventory.c. */
+bool	inventory_has(const struct sampler *sampler, const char *id);
 
 #endif

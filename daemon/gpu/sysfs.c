@@ -105,6 +105,34 @@ sysfs_read(const struct sampler_gpu *gpu, const struct sysfs_metric *table,
 	}
 }
 
+/* Return a property of a link as a share of what both its ends support. */
+static double
+read_link(const struct sampler_gpu *gpu, const char *end, const char *name)
+{
+	char card[64], now[64], slot[64];
+
+	snprintf(now, sizeof(now), "%s/current_link_%s", end, name);
+	snprintf(card, sizeof(card), "%s/max_link_%s", end, name);
+	snprintf(slot, sizeof(slot), "%s/../max_link_%s", end, name);
+	return sysfs_number(gpu, now, "") / sysfs_number(gpu, card, "") *
+	    fmax(1, sysfs_number(gpu, card, "") / sysfs_number(gpu, slot, ""));
+}
+
+double
+sysfs_link_share(const struct sampler_gpu *gpu)
+{
+	/* On recent Radeons, the real link is that of an internal switch. */
+	const char *end = gpu->driver->modules == NULL ? "." :
+	    sysfs_starts(gpu, "device/../../vendor", "0x1002") ?
+	    "device/../.." : "device";
+	double share = read_link(gpu, end, "width") *
+	    fmin(read_link(gpu, end, "speed"), 1);
+
+	/* An Arc card shows only its internal link, which is always x1. */
+	return gpu->driver != &intel_driver && share > 0 ?
+	    100 * fmin(share, 1) : NAN;
+}
+
 /*
  * Find the line of an ID file that starts with prefix, and copy the rest of it
  * to name.  In pci.ids, the devices follow the line of their vendor.
@@ -137,6 +165,9 @@ name_card(const char *share, struct sampler_gpu *gpu, const char *uevent)
 	int length = 0;
 
 	(void)sscanf(find_value(uevent, "PCI_ID="), "%9[0-9A-Fa-f:]", id);
+	(void)sscanf(find_value(uevent, "PCI_SLOT_NAME="), "%15[0-9a-f:.]",
+	    gpu->address);
+	str_copy(gpu->id, sizeof(gpu->id), gpu->address);
 	read_text(gpu, "device/product_name", name);
 	name[strcspn(name, "\n")] = '\0';
 	/* Only libdrm's list tells apart the products that share a chip. */

@@ -1,33 +1,62 @@
 #include "gpu/worker.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <pthread.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/eventfd.h>
-#include <time.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
 /* Reopen NVML at this interval, or it would not notice a reset GPU. */
 #define REOPEN_NS	(60 * NS_PER_S)
-/* Search again at this interval, because NVIDIA's driver may load late. */
+/* NVIDIA's driver may load late.  Search more often if a GPU is missing. */
 #define SEARCH_NS	(600 * NS_PER_S)
+#define RETRY_NS	(10 * NS_PER_S)
+/* The lifetimes of the files gpu.hung.N and gpu.pause. */
+#define HUNG_S		600
+#define PAUSE_S		120
 
-static int64_t
-now_ns(void)
+/* Check whether a file in the runtime directory was modified recently. */
+static bool
+is_marked(const struct gpu_worker *worker, const char *name, int seconds)
 {
-	return clock_ns(CLOCK_MONOTONIC);
+	char path[PATH_MAX];
+	struct stat status;
+
+	snprintf(path, sizeof(path), "%s/%s", worker->options.runtime, name);
+	return stat(path, &status) == 0 &&
+	    llabs(time(NULL) - status.st_mtime) < seconds;
 }
 
-/* Check whether it is time to retry the GPUs that hung. */
-static bool
-hung_is_over(const struct gpu_worker *worker)
+static uint32_t
+get_hung_gpus(const struct gpu_worker *worker)
 {
-	return worker->hung.gpus != 0 &&
-	    clock_ns(CLOCK_BOOTTIME) >= worker->hung.until_ns;
+	uint32_t gpus = 0;
+	char name[32];
+
+	for (int gpu = 0; gpu < SAMPLER_GPUS_MAX; gpu++) {
+		snprintf(name, sizeof(name), "gpu.hung.%d", gpu);
+		gpus |= (uint32_t)is_marked(worker, name, HUNG_S) << gpu;
+	}
+	return gpus;
+}
+
+int
+gpu_worker_mark_hung(struct gpu_worker *worker)
+{
+	int gpu = atomic_load(&worker->call.gpu);
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/gpu.hung.%d", worker->options.runtime,
+	    gpu);
+	return gpu < 0 ? 0 : file_replace(path, 0666, NULL, 0, FILE_UNSYNCED);
 }
 
 /*
@@ -37,164 +66,98 @@ hung_is_over(const struct gpu_worker *worker)
 static bool
 must_reopen(const struct gpu_worker *worker)
 {
-	int64_t age_ns = now_ns() - worker->opened_ns;
-	bool lost = sampler_lost_any(&worker->sampler);
+	const struct sampler *sampler = &worker->sampler;
+	int64_t age_ns = clock_ns(CLOCK_MONOTONIC) - worker->opened_ns;
+	bool lost = false, missing = sampler->mismatch;
 
-	if (worker->sampler.nvml.library != NULL)
-		return lost && age_ns >= REOPEN_NS;
-	return !lost && age_ns >= SEARCH_NS;
-}
-
-static void
-post_report(struct gpu_worker *worker, enum worker_state state, const char *why,
-    size_t count)
-{
-	static const uint64_t one = 1;
-	struct worker_report *report;
-
-	pthread_mutex_lock(&worker->mutex);
-	report = &worker->report;
-	report->state = state;
-	str_copy(report->why, sizeof(report->why), why);
-	memcpy(report->driver, worker->sampler.driver, sizeof(report->driver));
-	memcpy(report->devices, worker->taken,
-	    count * sizeof(worker->taken[0]));
-	report->count = count;
-	pthread_mutex_unlock(&worker->mutex);
-	/* This fails only if the counter is full, and then it is readable. */
-	if (write(worker->news, &one, sizeof(one)) == -1)
-		errno = 0;
-}
-
-static int
-open_sampler(struct gpu_worker *worker)
-{
-	char why[SAMPLER_WHY_BYTES];
-	int error;
-
-	worker->opened_ns = now_ns();
-	if (hung_is_over(worker))
-		worker->hung.gpus = 0;
-	error = sampler_open(&worker->sampler, &worker->call,
-	    &worker->options, worker->hung.gpus, why);
-	if (error != 0)
-		post_report(worker, error == -ENODEV ? WORKER_ABSENT :
-		    WORKER_FAILED, why, 0);
-	return error;
-}
-
-/* Reopen NVML, preserving the Xid counts. */
-static int
-reopen_sampler(struct gpu_worker *worker)
-{
-	struct sampler_gpu gpus[SAMPLER_GPUS_MAX];
-	size_t count, i;
-	int error;
-
-	count = worker->sampler.count;
-	memcpy(gpus, worker->sampler.gpus, sizeof(gpus));
-	sampler_close(&worker->sampler);
-	error = open_sampler(worker);
-	for (i = 0; error == 0 && i < count && i < worker->sampler.count;
-	    i++) {
-		worker->sampler.gpus[i].xid_errors = gpus[i].xid_errors;
-		worker->sampler.gpus[i].xid_last = gpus[i].xid_last;
+	for (size_t i = 0; i < sampler->count; i++) {
+		lost |= sampler->gpus[i].lost;
+		missing |= sampler->gpus[i].missing;
+		if (sampler->gpus[i].missing &&
+		    !inventory_has(sampler, sampler->gpus[i].id))
+			return true;
 	}
-	return error;
+	if (worker->opened_ns == 0 || is_marked(worker, "gpu.pause", PAUSE_S) ||
+	    (sampler->leave != 0 && sampler->leave != get_hung_gpus(worker)))
+		return true;
+	if (sampler->nvml.library != NULL)
+		return (lost || missing) && age_ns >= REOPEN_NS;
+	return !lost && age_ns >= (missing ? RETRY_NS : SEARCH_NS);
 }
 
-static void
-wait_until(int64_t due_ns)
+static int
+prepare_sampler(struct gpu_worker *worker, char *why)
 {
-	struct timespec due;
-
-	due.tv_sec = due_ns / NS_PER_S;
-	due.tv_nsec = due_ns % NS_PER_S;
-	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &due,
-	    NULL) == EINTR)
-		continue;
+	/* Only a new process is certain to load the new library. */
+	if (nvml_is_replaced(&worker->sampler.nvml)) {
+		str_copy(why, SAMPLER_WHY_BYTES, "NVML has been upgraded");
+		return -ESTALE;
+	}
+	if (!must_reopen(worker))
+		return 0;
+	sampler_close(&worker->sampler);
+	/* A hook cannot reset a GPU while NVML has it open. */
+	while (is_marked(worker, "gpu.pause", PAUSE_S))
+		sleep(1);
+	worker->opened_ns = clock_ns(CLOCK_MONOTONIC);
+	return sampler_open(&worker->sampler, &worker->call, &worker->options,
+	    get_hung_gpus(worker), why);
 }
 
 static void *
 run_worker(void *argument)
 {
 	struct gpu_worker *worker = argument;
-	int64_t due_ns;
+	struct worker_report report = { 0 };
+	int64_t due_ns = clock_ns(CLOCK_MONOTONIC);
 
-	if (open_sampler(worker) != 0)
-		return NULL;
-	due_ns = now_ns();
-	for (;;) {
-		if ((hung_is_over(worker) || must_reopen(worker)) &&
-		    reopen_sampler(worker) != 0)
-			return NULL;
-		post_report(worker, WORKER_SAMPLING, "",
-		    sampler_read(&worker->sampler, worker->taken));
-		due_ns += atomic_load(&worker->interval_ns);
+	while (report.error == 0) {
+		(void)clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME,
+		    &(struct timespec){ due_ns / NS_PER_S, due_ns % NS_PER_S },
+		    NULL);
+		report.error = prepare_sampler(worker, report.why);
+		report.count = report.error != 0 ? 0 :
+		    sampler_read(&worker->sampler, report.devices);
+		str_copy(report.driver, sizeof(report.driver),
+		    worker->sampler.driver);
+		(void)send(worker->out, &report, sizeof(report), MSG_NOSIGNAL);
 		/* After a delay, do not try to catch up on missed samples. */
-		if (due_ns < now_ns())
-			due_ns = now_ns();
-		wait_until(due_ns);
+		due_ns += atomic_load(&worker->interval_ns);
+		due_ns = MAX(due_ns, clock_ns(CLOCK_MONOTONIC));
 	}
+	return NULL;
 }
 
 int
-gpu_worker_start(struct gpu_worker *worker,
-    const struct sampler_options *options, const struct hung *hung,
-    int64_t interval_ns)
+gpu_worker_start(struct gpu_worker *worker)
 {
 	pthread_t thread;
-	int error;
+	int error, pair[2];
 
-	memset(worker, 0, sizeof(*worker));
-	worker->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (worker->news == -1)
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) == -1)
 		return -errno;
-	worker->options = *options;
-	worker->hung = *hung;
-	atomic_store(&worker->interval_ns, interval_ns);
-	pthread_mutex_init(&worker->mutex, NULL);
+	worker->news = pair[0];
+	worker->out = pair[1];
 	error = pthread_create(&thread, NULL, run_worker, worker);
-	if (error != 0) {
-		close(worker->news);
-		return -error;
-	}
-	pthread_detach(thread);
-	return 0;
-}
-
-bool
-gpu_worker_poll(struct gpu_worker *worker, struct worker_report *report)
-{
-	uint64_t count;
-
-	if (read(worker->news, &count, sizeof(count)) != sizeof(count))
-		return false;
-	/* The worker never holds the mutex during an NVML call. */
-	pthread_mutex_lock(&worker->mutex);
-	*report = worker->report;
-	pthread_mutex_unlock(&worker->mutex);
-	return true;
+	return error != 0 ? -error : -pthread_detach(thread);
 }
 
 bool
 gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
     size_t size)
 {
-	const char *symbol;
-	int64_t age_ns;
-	int gpu;
+	/* The start time is stored first, so it is never older than symbol. */
+	const char *symbol = atomic_load(&worker->call.symbol);
+	int64_t age_ns = clock_ns(CLOCK_MONOTONIC) -
+	    atomic_load(&worker->call.since_ns);
+	int gpu = atomic_load(&worker->call.gpu);
+	char where[32] = "";
 
-	age_ns = nvml_call_age_ns(&worker->call);
-	symbol = atomic_load(&worker->call.symbol);
-	gpu = atomic_load(&worker->call.gpu);
-	if (age_ns <= timeout_ns || symbol == NULL)
+	if (symbol == NULL || age_ns <= timeout_ns)
 		return false;
 	if (gpu >= 0)
-		snprintf(text, size, "%s on gpu/%d has not returned for %.1f s",
-		    symbol, gpu, (double)age_ns / NS_PER_S);
-	else
-		snprintf(text, size, "%s has not returned for %.1f s",
-		    symbol, (double)age_ns / NS_PER_S);
+		snprintf(where, sizeof(where), " on gpu/%d", gpu);
+	snprintf(text, size, "%s%s has not returned for %.1f s", symbol, where,
+	    (double)age_ns / NS_PER_S);
 	return true;
 }

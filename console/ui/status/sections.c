@@ -364,6 +364,7 @@ void
 section_row_note(const struct section *section, const struct model *model,
     uint32_t i, char note[SECTION_NOTE_BYTES])
 {
+	const struct drover_device_row *gpu;
 	const struct drover_fault_row *fault;
 	const struct drover_hold_row *hold;
 	const struct drover_model_row *replica;
@@ -384,6 +385,10 @@ section_row_note(const struct section *section, const struct model *model,
 		node = model_row(model, section->table, i);
 		snprintf(note, SECTION_NOTE_BYTES, "%s: %s",
 		    node->drain_who, node->drain_reason);
+	} else if (section->device == DROVER_DEVICE_KIND_GPU) {
+		gpu = model_row(model, section->table, i);
+		snprintf(note, SECTION_NOTE_BYTES, "%s%s%s", gpu->label,
+		    gpu->processes[0] != '\0' ? ": " : "", gpu->processes);
 	} else if (section->table == DROVER_TABLE_MODEL) {
 		replica = model_row(model, section->table, i);
 		snprintf(note, SECTION_NOTE_BYTES, "on %s  %s",

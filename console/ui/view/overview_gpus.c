@@ -38,6 +38,7 @@ get_meters(const struct model *model, const struct item *item)
 		return (struct meters){gpu->node, strchrnul(gpu->name, '/'),
 		    gpu->label, gpu->busy, gpu->used_share, gpu->used,
 		    gpu->size, gpu->temperature, gpu->lost > 0 ||
+		    gpu->missing > 0 || gpu->driver_mismatch > 0 ||
 		    serving_is_away(&model->serving, gpu->node)};
 	}
 	node = model_row(model, DROVER_TABLE_NODE, item->index);

@@ -276,6 +276,7 @@ step_devices(struct faults *faults, const struct sample *sample,
 		if (gpu.value[DEVICE_METRIC_memory_kind] == GPU_MEMORY_UNIFIED)
 			gpu.value[DEVICE_METRIC_used_share] = NAN;
 		step_device(faults, &gpu, faults_count_unclaimed(seen, i));
+		faults_explain_gpu(faults, &gpu);
 	}
 }
 

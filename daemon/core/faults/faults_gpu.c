@@ -1,9 +1,10 @@
-/* Detects models that have moved off the GPU, and unclaimed GPU memory. */
+/* Explains GPU faults, and detects models off the GPU and unclaimed memory. */
 #include <math.h>
 #include <stdio.h>
 
 #include "core/faults/faults_parts.h"
 #include "core/publish/summary.h"
+#include "lib/str.h"
 
 /* A drop of this much in a model's share in GPU memory is a fault. */
 #define FELL_SHARE	0.2
@@ -79,4 +80,43 @@ faults_count_unclaimed(const struct faults_input *seen, size_t gpu)
 	    seen->gpus[gpu].value[DEVICE_METRIC_memory_kind] > 0)
 		return NAN;
 	return claimed < all ? used * (all - claimed) / all : 0;
+}
+
+static void
+set_text(struct faults *faults, const struct sample_device *gpu,
+    enum fault_class class, const char *text)
+{
+	struct finding_standing *standing = findings_find(&faults->findings,
+	    class, faults->node, gpu->name);
+
+	if (standing == NULL || text[0] == '\0' ||
+	    strcmp(standing->text, text) == 0)
+		return;
+	str_copy(standing->text, sizeof(standing->text), text);
+	faults->findings.revision++;
+}
+
+void
+faults_explain_gpu(struct faults *faults, const struct sample_device *gpu)
+{
+	char text[FINDINGS_TEXT_BYTES];
+
+	set_text(faults, gpu, FAULT_GPU_PROGRAM, gpu->message);
+	set_text(faults, gpu, FAULT_GPU_INSPECT, gpu->message);
+	set_text(faults, gpu, FAULT_GPU_XID, gpu->message);
+	/* The code for a reboot; see thresholds.def. */
+	if (gpu->value[DEVICE_METRIC_recovery] == 8)
+		set_text(faults, gpu, FAULT_GPU_LOST, gpu->message);
+	set_text(faults, gpu, FAULT_GPU_REMAP,
+	    "faulty memory will be replaced at the next reset of the GPU");
+	set_text(faults, gpu, FAULT_GPU_DRIVER, "the NVIDIA driver and its "
+	    "library differ in version; reboot, and do not restart backends");
+	snprintf(text, sizeof(text), "%.*s (%s) was not found",
+	    (int)strlen(gpu->label) - (int)strlen(" (missing)"), gpu->label,
+	    gpu->id);
+	set_text(faults, gpu, FAULT_GPU_MISSING, text);
+	snprintf(text, sizeof(text), "the PCIe link has %.0f %% of its "
+	    "bandwidth under load", gpu->value[DEVICE_METRIC_link_share]);
+	if (gpu->value[DEVICE_METRIC_link_share] > 0)
+		set_text(faults, gpu, FAULT_GPU_LINK, text);
 }

@@ -83,6 +83,9 @@ void	faults_set_condition(struct faults *faults,
 /* Check whether the models of a backend are still in GPU memory. */
 void	faults_check_gpus(struct faults *faults,
 	    const struct backend_status *status);
+/* Replace the generic texts of a GPU's findings with specific ones. */
+void	faults_explain_gpu(struct faults *faults,
+	    const struct sample_device *gpu);
 /* Check for damaged model files.  Call after all other checks of a sample. */
 void	faults_check_files(struct faults *faults,
 	    const struct faults_input *seen);

@@ -294,6 +294,11 @@ add_bars(const struct healer *healer, struct planner_case *input)
 		    strategy->number == STRATEGY_DRAIN &&
 		    node->drain != DRAIN_NONE)
 			input->bars[i] = "the node is already drained";
+		/* After a mismatch, gpu/0 stands for all of NVIDIA's GPUs. */
+		if (strategy_effect(strategy->number)->needs ==
+		    STRATEGY_NEEDS_RESTART && model_fault_of(input->model,
+		    FAULT_GPU_DRIVER, input->fault->node, "gpu/0") != NULL)
+			input->bars[i] = "the GPU driver needs a reboot first";
 	}
 }
 

@@ -1,20 +1,16 @@
 #include <math.h>
-#include <string.h>
+#include <stdio.h>
 
 #include <drover/rows.h>
 
 #include "core/sample/gpu_reader.h"
-#include "core/sample/rows.h"
+#include "figure.h"
+#include "lib/clock.h"
 #include "lib/str.h"
+#include "lib/vec.h"
+#include "rules/line.h"
 
 #define ATTEMPTS	4
-
-void
-gpu_reader_init(struct gpu_reader *reader, const char *path)
-{
-	memset(reader, 0, sizeof(*reader));
-	str_copy(reader->path, sizeof(reader->path), path);
-}
 
 void
 gpu_reader_close(struct gpu_reader *reader)
@@ -52,12 +48,10 @@ read_rows(const struct gpu_reader *reader,
 {
 	struct drover_device_row row;
 	const void *source;
-	uint32_t slot, slots;
-	size_t count;
+	uint32_t slots = drover_rows(snapshot, reader->binding.table);
+	size_t count = 0;
 
-	count = 0;
-	slots = drover_rows(snapshot, reader->binding.table);
-	for (slot = 0; slot < slots && count < GPUS_MAX; slot++) {
+	for (uint32_t slot = 0; slot < slots && count < GPUS_MAX; slot++) {
 		source = drover_row(snapshot, reader->binding.table, slot);
 		if (source == NULL)
 			continue;
@@ -72,10 +66,16 @@ clear_values(struct gpu_reader *reader)
 {
 	size_t gpu, metric;
 
-	for (gpu = 0; gpu < reader->count; gpu++)
+	/* The process exits when the removal of the last GPU is accepted. */
+	while (reader->count > 0 &&
+	    reader->gpus[reader->count - 1].value[DEVICE_METRIC_missing] == 1)
+		reader->count--;
+	for (gpu = 0; gpu < reader->count; gpu++) {
+		reader->gpus[gpu].processes[0] = '\0';
 		for (metric = 0; metric < DEVICE_METRICS; metric++)
 			if (metric != DEVICE_METRIC_memory_kind)
 				reader->gpus[gpu].value[metric] = NAN;
+	}
 }
 
 void
@@ -112,4 +112,74 @@ gpu_reader_event(struct gpu_reader *reader, struct drover_event *event)
 {
 	return reader->segment != NULL && drover_event_next(reader->segment,
 	    &reader->cursor, event) == 1;
+}
+
+static void
+find_backend(struct gpu_holder *holder, struct backends *backends)
+{
+	const struct backend_status *status = backends->statuses;
+	struct backend_entry *entry;
+	const char *model;
+
+	for (size_t i = 0; i < backends->count; i++) {
+		if (!(entry = &backends->entries[i])->shown)
+			continue;
+		model = work_find_model(&entry->work, &(struct work_question){
+		    .models = status->models,
+		    .model_count = status->model_count,
+		    .now_ns = clock_ns(CLOCK_MONOTONIC) }, holder->pid);
+		if (model != NULL) {
+			str_copy(holder->backend, sizeof(holder->backend),
+			    status->name);
+			str_copy(holder->model, sizeof(holder->model), model);
+		}
+		status++;
+	}
+}
+
+static void
+describe_holder(const struct gpu_holder *holder, char *text, size_t size)
+{
+	char memory[FIGURE_BYTES] = "", name[64];
+	size_t length = strlen(text);
+
+	str_copy(name, sizeof(name), holder->backend);
+	if (name[0] == '\0' && process_read_file(holder->pid, "comm", name,
+	    sizeof(name)) == 0)
+		str_copy(name, sizeof(name), "?");
+	if (holder->bytes > 0)
+		figure_short(memory, "bytes", false, holder->bytes);
+	if (snprintf(text + length, size - length, "%s%.*s[%d]%s%s%s%s",
+	    length > 0 ? ", " : "", (int)strcspn(name, "\n"), name, holder->pid,
+	    holder->model[0] != '\0' ? " " : "", holder->model,
+	    memory[0] != '\0' ? " " : "", memory) >= (int)(size - length))
+		memcpy(text + size - 4, "...", 4);
+	line_make(text);
+}
+
+void
+gpu_holders_update(struct gpu_holders *holders, struct gpu_reader *reader,
+    struct backends *backends)
+{
+	char pairs[sizeof(reader->gpus[0].processes)], *text;
+	struct gpu_holder holder;
+	int length;
+
+	holders->count = 0;
+	for (size_t gpu = 0; gpu < reader->count; gpu++) {
+		text = reader->gpus[gpu].processes;
+		str_copy(pairs, sizeof(pairs), text);
+		memset(text, 0, sizeof(pairs));
+		for (const char *pair = pairs;; pair += length) {
+			holder = (struct gpu_holder){ .gpu = gpu };
+			if (sscanf(pair, "%d:%lf%n", &holder.pid, &holder.bytes,
+			    &length) != 2 || vec_reserve(&holders->list,
+			    &holders->capacity, holders->count + 1) != 0)
+				break;
+			holder.bytes *= 0x1p20;
+			find_backend(&holder, backends);
+			describe_holder(&holder, text, sizeof(pairs));
+			holders->list[holders->count++] = holder;
+		}
+	}
 }

@@ -3,15 +3,14 @@
 #define DROVER_CORE_GPU_READER_H
 
 #include <limits.h>
-#include <stdbool.h>
-#include <stddef.h>
 
 #include <drover/segment.h>
 
-#include "collect/sample.h"
+#include "core/sample/backends.h"
 
 #define GPUS_MAX	32
 
+/* Zero this structure, and set its path. */
 struct gpu_reader {
 	struct drover_segment	*segment;
 	struct drover_binding	 binding;
@@ -21,7 +20,19 @@ struct gpu_reader {
 	char			 path[PATH_MAX];
 };
 
-void	gpu_reader_init(struct gpu_reader *reader, const char *path);
+/* A process that uses a GPU. */
+struct gpu_holder {
+	size_t	gpu;			/* index in gpu_reader.gpus */
+	int	pid;
+	double	bytes;			/* 0 if unknown */
+	char	backend[64], model[96];	/* "" if unknown */
+};
+
+struct gpu_holders {
+	struct gpu_holder	*list;
+	size_t			 count, capacity;
+};
+
 void	gpu_reader_close(struct gpu_reader *reader);
 
 /*
@@ -34,5 +45,11 @@ void	gpu_reader_sample(struct gpu_reader *reader);
  * segment.  Returns false if there is none at the moment.
  */
 bool	gpu_reader_event(struct gpu_reader *reader, struct drover_event *event);
+/*
+ * Rebuild the list, and replace the "PID:MIB" pairs in each GPU's processes
+ * with a description.  Call once after each gpu_reader_sample().
+ */
+void	gpu_holders_update(struct gpu_holders *holders,
+	    struct gpu_reader *reader, struct backends *backends);
 
 #endif

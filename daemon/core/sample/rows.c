@@ -1,5 +1,4 @@
 #include <math.h>
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,35 +10,6 @@
 
 #define COPY(to, from)	snprintf(to, sizeof(to), "%.*s",		\
 	(int)sizeof(to) - 1, from)
-
-void
-row_of_device(struct drover_device_row *row,
-    const struct sample_device *device, const char *node)
-{
-	memset(row, 0, sizeof(*row));
-	COPY(row->name, device->name);
-	COPY(row->node, node);
-	COPY(row->label, device->label);
-	row->kind = (uint8_t)device->kind;
-#define METRIC(name, unit, semantics, key, title, help)			\
-	row->name = device->value[DEVICE_METRIC_##name];
-#include <drover/tables/metrics_device.def>
-#undef METRIC
-}
-
-void
-sample_of_device_row(struct sample_device *device,
-    const struct drover_device_row *row)
-{
-	memset(device, 0, sizeof(*device));
-	COPY(device->name, row->name);
-	COPY(device->label, row->label);
-	device->kind = (enum drover_device_kind)row->kind;
-#define METRIC(name, unit, semantics, key, title, help)			\
-	device->value[DEVICE_METRIC_##name] = row->name;
-#include <drover/tables/metrics_device.def>
-#undef METRIC
-}
 
 static const enum drover_canary canaries[] = {
 	[CANARY_OUTCOME_NONE] = DROVER_CANARY_NONE,

@@ -7,16 +7,11 @@
 #include "core/sample/processes.h"
 
 struct drover_backend_row;
-struct drover_device_row;
 struct drover_model_row;
 struct drover_node_row;
 struct drover_process_row;
 
 /* These functions clear the whole row first, including its padding. */
-void	row_of_device(struct drover_device_row *row,
-	    const struct sample_device *device, const char *node);
-void	sample_of_device_row(struct sample_device *device,
-	    const struct drover_device_row *row);
 void	row_of_backend(struct drover_backend_row *row,
 	    const struct backend_status *status, const char *node);
 void	row_of_model(struct drover_model_row *row,

@@ -8,6 +8,7 @@ export FAKE_NVML="$work/script"
 cat >"$work/drover.conf" <<END
 collect:
   nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
+  kernel_log: /dev/null
   interval: 100ms
   gpu_timeout: 5s
 END

@@ -9,6 +9,7 @@ export FAKE_NVML="$work/script"
 cat >"$work/gpu.conf" <<END
 collect:
   nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
+  kernel_log: /dev/null
   gpu_timeout: 4s
   interval: 100ms
 END

@@ -13,7 +13,8 @@ chmod 0755 "$work" "$libexec"
 cp "$bin/drover-gpu" "$libexec/drover-gpu"
 cp "$DROVER_BUILD/tests/libfake-nvml-new.so" "$work/fake.so"
 chmod 0755 "$libexec"/* "$work/fake.so"
-printf 'collect:\n  nvml_library: %s\n' "$work/fake.so" >"$work/gpu.conf"
+printf 'collect:\n  nvml_library: %s\n  kernel_log: /dev/null\n' \
+    "$work/fake.so" >"$work/gpu.conf"
 chmod 0644 "$work/gpu.conf"
 
 got=0

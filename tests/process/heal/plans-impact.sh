@@ -14,6 +14,7 @@ node:
 collect:
   interval: 200ms
   nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
+  kernel_log: /dev/null
 backend:
   discover: false
   probe_timeout: 30s

@@ -22,7 +22,8 @@ promtool test rules "$tests/helpers/prometheus-rules.yaml" ||
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 # shellcheck disable=SC2034
-collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so"
+collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
+  kernel_log: /dev/null"
 three_routers
 await 60 "three voters" members n1 voter 3
 

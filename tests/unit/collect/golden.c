@@ -40,7 +40,8 @@ static const char *const device_elsewhere[] = {
 	"power", "power_limit", "clock", "clock_reasons", "ecc_corrected",
 	"ecc_uncorrected", "remapped_rows", "remap_pending", "remap_failed",
 	"pcie_replays", "xid_errors", "xid_last", "lost", "temperature_margin",
-	"memory_kind", NULL
+	"memory_kind", "recovery", "missing", "driver_mismatch", "link_share",
+	NULL
 };
 
 static void

@@ -311,6 +311,26 @@ an_automatic_restart_replaces_one_that_awaits_approval(void)
 }
 
 static void
+no_restart_while_the_gpu_driver_is_mismatched(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_GPU_DRIVER, "n2", "gpu/0");
+	find(FAULT_BACKEND_STUCK, "n2/a", "");
+	find(FAULT_BACKEND_CRASH, "n2/a", "");
+	run(600000);
+	CU_ASSERT_EQUAL(plan_at(0)->strategy, STRATEGY_NODE_REBOOT);
+	for (size_t i = 0; i < count_plans(); i++)
+		CU_ASSERT(strategy_effect(plan_at(i)->strategy)->needs !=
+		    STRATEGY_NEEDS_RESTART);
+	/* Other nodes are not affected. */
+	find(FAULT_BACKEND_CRASH, "n3/a", "");
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(count_plans() - 1)->strategy,
+	    STRATEGY_BACKEND_RESTART);
+	end();
+}
+
+static void
 a_symptom_gets_no_plan_while_its_cause_lasts(void)
 {
 	begin(MODEL_FEATURE_LEVEL);
@@ -422,6 +442,8 @@ a_working_backend_is_cleared_soon_after_a_restart(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "no restart while the GPU driver is mismatched",
+	    no_restart_while_the_gpu_driver_is_mismatched },
 	{ "a drain plan waits for a second replica",
 	    a_drain_plan_waits_for_a_second_replica },
 	{ "a drain plan keeps the last stored replica",

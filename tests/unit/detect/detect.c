@@ -212,16 +212,16 @@ an_out_of_order_row_is_ignored(void)
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_GPU);
 
-	values[DETECT_DEVICE_xid_errors] = 5;
+	values[DETECT_DEVICE_ecc_uncorrected] = 5;
 	row(detect, 10000, NAN);
-	values[DETECT_DEVICE_xid_errors] = 9;
+	values[DETECT_DEVICE_ecc_uncorrected] = 9;
 	row(detect, 9000, NAN);
 	CU_ASSERT_EQUAL(found.count, 0);
 	row(detect, 11000, NAN);
-	CU_ASSERT_EQUAL(found_count(&found, FINDING_RAISED, FAULT_GPU_XID),
+	CU_ASSERT_EQUAL(found_count(&found, FINDING_RAISED, FAULT_GPU_ECC),
 	    1);
 	CU_ASSERT_STRING_EQUAL(found.list[0].text,
-	    "xid_errors grew by 4, limit 1");
+	    "ecc_uncorrected grew by 4, limit 1");
 	detect_free(detect);
 }
 

@@ -16,3 +16,5 @@ drover_unit_test(gpu-vendors SOURCES vendors_test.c LIBS drover-gpu-room)
 target_compile_definitions(test-gpu-vendors PRIVATE
 	FAKE_NVML_NEW="$<TARGET_FILE:fake-nvml-new>")
 add_dependencies(test-gpu-vendors fake-nvml-new)
+
+drover_unit_test(gpu-errors SOURCES errors_test.c LIBS drover-gpu-room)

@@ -9,6 +9,9 @@
  *	result SYMBOL/GPU CODE	the same, for one GPU only
  *	hang SYMBOL[/GPU]	the call never returns
  *	xid GPU NUMBER		nvmlEventSetWait_v2 reports this Xid once
+ *	skip N			card N is absent, and later ones move up
+ *	set remap|reasons N	a pending row remap, or the clock reasons
+ *	process GPU PID MIB	a compute process; -1 MiB is unknown
  *
  * Metric values are constants or derived from the GPU index.  With
  * FAKE_OLD_DRIVER, only the functions of the 390 series drivers are exported.
@@ -20,6 +23,7 @@
 
 #define SUCCESS		0
 #define NOT_SUPPORTED	3
+#define INSUFFICIENT_SIZE 7
 #define TIMEOUT		10
 #define DEVICES		16
 
@@ -83,10 +87,25 @@ result_of(const char *symbol, int gpu)
 	return result;
 }
 
+/* Return the number that follows prefix in the script, or else value. */
+static unsigned int
+setting(const char *prefix, unsigned int value)
+{
+	FILE *file = script();
+	char line[128];
+
+	while (file != NULL && fgets(line, sizeof(line), file) != NULL)
+		if (strncmp(line, prefix, strlen(prefix)) == 0)
+			value = (unsigned int)atoi(line + strlen(prefix));
+	if (file != NULL)
+		fclose(file);
+	return value;
+}
+
 static int
 handle(unsigned int index, struct device **device, const char *symbol)
 {
-	devices[index].index = (int)index;
+	devices[index].index = (int)index + (index >= setting("skip ", 99));
 	*device = &devices[index];
 	return result_of(symbol, (int)index);
 }
@@ -94,15 +113,7 @@ handle(unsigned int index, struct device **device, const char *symbol)
 static int
 count_gpus(unsigned int *count, const char *symbol)
 {
-	char line[128];
-	FILE *file;
-
-	*count = 2;
-	file = script();
-	while (file != NULL && fgets(line, sizeof(line), file) != NULL)
-		(void)sscanf(line, "count %u", count);
-	if (file != NULL)
-		fclose(file);
+	*count = setting("count ", 2);
 	return result_of(symbol, -1);
 }
 
@@ -213,7 +224,16 @@ nvmlDeviceGetCurrentClocksThrottleReasons(struct device *device,
 
 #else
 
+struct process {
+	unsigned int		pid;
+	unsigned long long	bytes;
+	unsigned int		instances[2];
+};
+
 int nvmlInit_v2(void);
+int nvmlDeviceGetUUID(struct device *, char *, unsigned int);
+int nvmlDeviceGetComputeRunningProcesses_v3(struct device *, unsigned int *,
+    struct process *);
 int nvmlDeviceGetCount_v2(unsigned int *);
 int nvmlDeviceGetHandleByIndex_v2(unsigned int, struct device **);
 int nvmlSystemGetDriverVersion(char *, unsigned int);
@@ -249,6 +269,36 @@ nvmlDeviceGetHandleByIndex_v2(unsigned int index, struct device **device)
 }
 
 int
+nvmlDeviceGetUUID(struct device *device, char *uuid, unsigned int length)
+{
+	snprintf(uuid, length, "GPU-fake-%d", device->index);
+	return result_of(__func__, device->index);
+}
+
+int
+nvmlDeviceGetComputeRunningProcesses_v3(struct device *device,
+    unsigned int *count, struct process *list)
+{
+	unsigned int pid, size = *count;
+	FILE *file = script();
+	char line[128];
+	long long mib;
+	int gpu;
+
+	*count = 0;
+	while (file != NULL && fgets(line, sizeof(line), file) != NULL)
+		if (sscanf(line, "process %d %u %lld", &gpu, &pid, &mib) == 3 &&
+		    gpu == device->index && (*count)++ < size)
+			list[*count - 1] = (struct process){ .pid = pid,
+			    .bytes = mib < 0 ? ~0ULL :
+			    (unsigned long long)mib << 20 };
+	if (file != NULL)
+		fclose(file);
+	return *count > size ? INSUFFICIENT_SIZE :
+	    result_of(__func__, device->index);
+}
+
+int
 nvmlSystemGetDriverVersion(char *version, unsigned int length)
 {
 	snprintf(version, length, "550.00");
@@ -267,7 +317,7 @@ int
 nvmlDeviceGetCurrentClocksEventReasons(struct device *device,
     unsigned long long *reasons)
 {
-	*reasons = 0x44;
+	*reasons = setting("set reasons ", 0x44);
 	return result_of(__func__, device->index);
 }
 
@@ -285,7 +335,7 @@ nvmlDeviceGetRemappedRows(struct device *device, unsigned int *corrected,
 {
 	*corrected = 2;
 	*uncorrected = 1;
-	*pending = 1;
+	*pending = setting("set remap ", 0);
 	*failed = 0;
 	return result_of(__func__, device->index);
 }

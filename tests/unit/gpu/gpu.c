@@ -3,12 +3,14 @@
  * so this covers only drover's side of the NVML interface.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <math.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <drover/rows.h>
@@ -21,7 +23,6 @@
 
 static struct sample_device devices[SAMPLER_GPUS_MAX];
 static struct nvml_call call;
-static const struct hung none;
 
 static char script_path[] = "/tmp/drover-fake-nvml-XXXXXX";
 
@@ -82,11 +83,15 @@ every_gpu_metric_read_in_unit(void)
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
 
-	script("");
+	script("set remap 1\nprocess 1 70 5\nprocess 1 71 900\n"
+	    "process 1 72 -1\n");
 	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), 0);
 	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
 	CU_ASSERT_STRING_EQUAL(devices[1].name, "gpu/1");
 	CU_ASSERT_STRING_EQUAL(devices[1].label, "Fake Tesla F1");
+	CU_ASSERT_STRING_EQUAL(devices[1].id, "GPU-fake-1");
+	CU_ASSERT_STRING_EQUAL(devices[1].address, "0000:1b:00.0");
+	CU_ASSERT_STRING_EQUAL(devices[1].processes, " 71:900 70:5 72:0");
 	CU_ASSERT_EQUAL(devices[1].kind, DROVER_DEVICE_KIND_GPU);
 	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_busy), 41);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_temperature), 61);
@@ -167,8 +172,11 @@ library_and_driver_mismatch_fault(void)
 	char why[SAMPLER_WHY_BYTES];
 
 	script("result nvmlInit_v2 18\n");
+	CU_ASSERT_EQUAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), 0);
+	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 1);
+	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_driver_mismatch), 1);
+	script("result nvmlInit_v2 999\n");
 	CU_ASSERT_EQUAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), -EIO);
-	CU_ASSERT(strstr(why, "versions differ") != NULL);
 	/* libc loads successfully, but lacks the NVML symbols. */
 	CU_ASSERT_EQUAL(open_nvml(&sampler, "libc.so.6", 0, why), -ENOSYS);
 	CU_ASSERT(strstr(why, "lacks nvml") != NULL);
@@ -183,18 +191,19 @@ lost_gpu_nan_and_others_still_work(void)
 	script("");
 	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), 0);
 	sampler_read(&sampler, devices);
-	CU_ASSERT_FALSE(sampler_lost_any(&sampler));
+	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_lost), 0);
 	/*
 	 * Utilization is read before the loss is noticed, and must be
 	 * discarded.
 	 */
-	script("result nvmlDeviceGetTemperature/1 15\nxid 1 79\n");
+	script("result nvmlDeviceGetTemperature/1 15\n"
+	    "xid 1 13\nxid 1 79\nxid 1 45\n");
 	sampler_read(&sampler, devices);
-	CU_ASSERT(sampler_lost_any(&sampler));
+	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_lost), 1);
 	CU_ASSERT(isnan(value(1, DEVICE_METRIC_busy)));
 	CU_ASSERT(isnan(value(1, DEVICE_METRIC_temperature)));
 	CU_ASSERT_STRING_EQUAL(devices[1].label, "Fake Tesla F1 (lost)");
-	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_xid_errors), 1);
+	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_xid_errors), 3);
 	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_xid_last), 79);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_busy), 40);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_xid_errors), 0);
@@ -229,33 +238,8 @@ excluded_gpu_not_queried(void)
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_busy)));
 	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].label, "not sampled"));
 	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_busy), 41);
-	CU_ASSERT_FALSE(sampler_lost_any(&sampler));
+	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_lost), 0);
 	sampler_close(&sampler);
-}
-
-static void
-gpus_that_hung_are_remembered_for_a_while(void)
-{
-	char directory[] = "/tmp/drover-hung-XXXXXX", path[64];
-	struct hung hung;
-
-	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
-	hung_read(&hung, directory, 1000);
-	CU_ASSERT_EQUAL(hung.gpus, 0);
-	CU_ASSERT_EQUAL(hung_add(directory, 3, 1000), 0);
-	CU_ASSERT_EQUAL(hung_add(directory, 0, 2000), 0);
-	hung_read(&hung, directory, 3000);
-	CU_ASSERT_EQUAL(hung.gpus, 0x9);
-	CU_ASSERT_EQUAL(hung.until_ns, 2000 + HUNG_LEAVE_NS);
-	hung_read(&hung, directory, 2000 + HUNG_LEAVE_NS);
-	CU_ASSERT_EQUAL(hung.gpus, 0);
-	/* A record from before a reboot that reset the clock is ignored. */
-	hung_read(&hung, directory, 500);
-	CU_ASSERT_EQUAL(hung.gpus, 0);
-	snprintf(path, sizeof(path), "%s/gpu.hung", directory);
-	unlink(path);
-	rmdir(directory);
-	CU_ASSERT_EQUAL(hung_add(directory, 0, 0), -ENOENT);
 }
 
 /* Wait for the worker's next report.  Returns false after ten seconds. */
@@ -264,7 +248,62 @@ await_report(struct gpu_worker *worker, struct worker_report *report)
 {
 	struct pollfd slot = { .fd = worker->news, .events = POLLIN };
 
-	return poll(&slot, 1, 10000) == 1 && gpu_worker_poll(worker, report);
+	return poll(&slot, 1, 10000) == 1 &&
+	    read(worker->news, report, sizeof(*report)) == sizeof(*report);
+}
+
+/* Wait briefly for a report and drop it, so that the worker never blocks. */
+static void
+drain_reports(struct gpu_worker *worker)
+{
+	static struct worker_report report;
+
+	if (poll(&(struct pollfd){ worker->news, POLLIN, 0 }, 1, 10) == 1)
+		(void)await_report(worker, &report);
+}
+
+static void
+start(struct gpu_worker *worker, const char *library, const char *runtime)
+{
+	worker->options = *with(library);
+	worker->options.runtime = runtime;
+	worker->interval_ns = 20000000;
+	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(worker), 0);
+}
+
+static void
+marks_expire(void)
+{
+	static char directory[] = "/tmp/drover-hung-XXXXXX";
+	static struct gpu_worker worker;
+	static struct worker_report report;
+	const struct timespec old[2] = { { 1, 0 }, { 1, 0 } };
+	char hung[64], pause[64];
+
+	script("");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
+	snprintf(hung, sizeof(hung), "%s/gpu.hung.1", directory);
+	snprintf(pause, sizeof(pause), "%s/gpu.pause", directory);
+	worker.options.runtime = directory;
+	worker.call.gpu = 1;
+	CU_ASSERT_EQUAL(gpu_worker_mark_hung(&worker), 0);
+	start(&worker, FAKE_NVML_NEW, directory);
+	CU_ASSERT_FATAL(await_report(&worker, &report));
+	CU_ASSERT_PTR_NOT_NULL(strstr(report.devices[1].label, "not sampled"));
+	CU_ASSERT_EQUAL(utimensat(AT_FDCWD, hung, old, 0), 0);
+	for (int i = 0; i < 500 && report.devices[1].id[0] == '\0'; i++)
+		CU_ASSERT_FATAL(await_report(&worker, &report));
+	CU_ASSERT_EQUAL(report.devices[1].value[DEVICE_METRIC_busy], 41);
+	/* A pause closes NVML, which the mock shows by hanging there. */
+	script("hang nvmlShutdown\n");
+	CU_ASSERT_EQUAL(mkdir(pause, 0700), 0);
+	for (int i = 0; i < 1000 && worker.call.symbol != nvml_symbol_shutdown;
+	    i++)
+		drain_reports(&worker);
+	CU_ASSERT_FATAL(worker.call.symbol == nvml_symbol_shutdown);
+	rmdir(pause);
+	unlink(hung);
+	rmdir(directory);
 }
 
 static void
@@ -276,10 +315,9 @@ hung_call_detected_and_named(void)
 	int i;
 
 	script("");
-	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(&worker, with(FAKE_NVML_NEW),
-	    &none, 20000000), 0);
+	start(&worker, FAKE_NVML_NEW, "/nonexistent");
 	CU_ASSERT_FATAL(await_report(&worker, &report));
-	CU_ASSERT_EQUAL(report.state, WORKER_SAMPLING);
+	CU_ASSERT_EQUAL(report.error, 0);
 	CU_ASSERT_EQUAL(report.count, 2);
 	script("hang nvmlDeviceGetPowerUsage/1\n");
 	/* A descheduled worker may appear stuck in an earlier call first. */
@@ -288,11 +326,9 @@ hung_call_detected_and_named(void)
 		    strncmp(text, "nvmlDeviceGetPowerUsage on gpu/1 has not",
 		    40) == 0)
 			break;
-		poll(NULL, 0, 10);
+		drain_reports(&worker);
 	}
 	CU_ASSERT(i < 1000);
-	/* The last report must still be available. */
-	(void)gpu_worker_poll(&worker, &report);
 	CU_ASSERT_EQUAL(report.devices[0].value[DEVICE_METRIC_busy], 40);
 }
 
@@ -302,10 +338,9 @@ worker_reports_missing_library(void)
 	static struct gpu_worker worker;
 	static struct worker_report report;
 
-	CU_ASSERT_EQUAL_FATAL(gpu_worker_start(&worker, with("libno-nvml.so"),
-	    &none, 1), 0);
+	start(&worker, "libno-nvml.so", "/nonexistent");
 	CU_ASSERT_FATAL(await_report(&worker, &report));
-	CU_ASSERT_EQUAL(report.state, WORKER_ABSENT);
+	CU_ASSERT_EQUAL(report.error, -ENODEV);
 	CU_ASSERT(strstr(report.why, "libno-nvml.so") != NULL);
 }
 
@@ -315,7 +350,6 @@ report_make(struct worker_report *report, size_t count)
 	size_t gpu, metric;
 
 	memset(report, 0, sizeof(*report));
-	report->state = WORKER_SAMPLING;
 	report->count = count;
 	for (gpu = 0; gpu < count; gpu++) {
 		snprintf(report->devices[gpu].name,
@@ -369,6 +403,7 @@ segment_shows_every_gpu_and_events(void)
 	char directory[] = "/tmp/drover-gpu-XXXXXX";
 	static struct gpu_publisher publisher;
 	static struct worker_report report;
+	char line[] = "NVRM: Xid (PCI:0000:9b:00): 79, pid=1\n";
 	struct drover_device_row row;
 	char path[64];
 
@@ -385,9 +420,26 @@ segment_shows_every_gpu_and_events(void)
 	report.devices[1].value[DEVICE_METRIC_xid_errors] = 1;
 	report.devices[1].value[DEVICE_METRIC_xid_last] = 79;
 	report.devices[1].value[DEVICE_METRIC_lost] = 1;
+	/* The kernel logs the same error, which must count once. */
+	strcpy(report.devices[1].address, "0000:9b:00.0");
+	publisher.log.stream = fmemopen(line, strlen(line), "r");
 	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
+	report.devices[1].value[DEVICE_METRIC_xid_errors] = 0;
 	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
 	CU_ASSERT_EQUAL(events_of(path, "gpu.xid"), 1);
+	/* A later harmless error leaves the fault open until it expires. */
+	report.devices[1].value[DEVICE_METRIC_xid_errors] = 1;
+	report.devices[1].value[DEVICE_METRIC_xid_last] = 43;
+	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
+	row_read(path, 1, &row);
+	CU_ASSERT_EQUAL(row.xid_errors, 2);
+	CU_ASSERT_EQUAL(row.recovery, RECOVERY_REBOOT);
+	CU_ASSERT_STRING_EQUAL(row.message, "Xid 79; reboot the node");
+	report.devices[1].value[DEVICE_METRIC_xid_errors] = 0;
+	publisher.errors[1].held_ms -= GPU_ERROR_HOLD_MS;
+	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
+	row_read(path, 1, &row);
+	CU_ASSERT_EQUAL(row.recovery, RECOVERY_NONE);
 	CU_ASSERT_EQUAL(events_of(path, "gpu.lost"), 1);
 	report.count = 1;
 	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
@@ -397,15 +449,15 @@ segment_shows_every_gpu_and_events(void)
 	row_read(path, 0, &row);
 	CU_ASSERT(isnan(row.power));
 	CU_ASSERT_EQUAL(events_of(path, "process.hung"), 1);
-	gpu_publisher_close(&publisher);
+	fclose(publisher.log.stream);
+	segment_close(publisher.writer);
 	unlink(path);
 	rmdir(directory);
 }
 
 static const struct suite_test tests[] = {
 	{ "an excluded GPU is not queried", excluded_gpu_not_queried },
-	{ "gpus that hung are remembered for a while",
-	    gpus_that_hung_are_remembered_for_a_while },
+	{ "a mark skips a hung GPU or pauses sampling", marks_expire },
 	{ "every GPU metric is read in its unit",
 	    every_gpu_metric_read_in_unit },
 	{ "unsupported metrics are NaN", unsupported_metrics_nan },

@@ -323,7 +323,130 @@ odd_values(void)
 	end();
 }
 
+static void
+put_client(const char *pid, int fd, const char *target, const char *info)
+{
+	char file[64];
+
+	snprintf(file, sizeof(file), "proc/%s/fdinfo/%d", pid, fd);
+	put(file, info);
+	snprintf(file, sizeof(file), "proc/%s/fd/%d", pid, fd);
+	put(file, "");
+	unlink(path_of(file));
+	CU_ASSERT_EQUAL(symlink(target, path_of(file)), 0);
+}
+
+#define UEVENT(bus)	"DRIVER=amdgpu\nPCI_SLOT_NAME=0000:" bus ":00.0"
+#define CLIENT(id)	"drm-pdev:\t0000:03:00.0\ndrm-client-id:\t" #id "\n"
+#define RENDER		"/dev/dri/renderD128"
+#define KFD		"class/kfd/kfd/"
+
+static void
+processes(void)
+{
+	begin("libnone.so");
+	put_radeon();
+	put(CARD(1) "device/uevent", UEVENT("03"));
+	/* Descriptors 3 and 4 share a client. */
+	put_client("10", 3, RENDER, CLIENT(1) "drm-memory-vram:\t2048 KiB");
+	put_client("10", 4, RENDER, CLIENT(1) "drm-memory-vram:\t2048 KiB");
+	put_client("10", 5, RENDER, CLIENT(2) "drm-resident-vram:\t5 MiB\n"
+	    "drm-resident-gtt:\t100 MiB");
+	put_client("11", 3, RENDER, CLIENT(3) "drm-total-vram0:\t9437184");
+	put_client("12", 3, "/tmp/a", CLIENT(4) "drm-memory-vram:\t1 MiB");
+	put_client("13", 3, RENDER, "drm-pdev:\t0000:09:00.0");
+	put_client("14", 3, RENDER, CLIENT(5) "drm-memory-vram:\t-1e400 MiB");
+	put(KFD "topology/nodes/1/properties", "location_id 768\ndomain 0");
+	put(KFD "topology/nodes/1/gpu_id", "59419");
+	put(KFD "proc/11/vram_59419", "8388608");
+	put(KFD "proc/20/vram_59419", "4294967296");
+	put(KFD "proc/21/vram_59419", "0");
+	CU_ASSERT_EQUAL_FATAL(find(), 1);
+	CU_ASSERT_STRING_EQUAL(devices[0].processes, " 20:4096 11:9 10:7 14:0");
+	put(CHIP(1) "in1_label", "vddnb");
+	CU_ASSERT_EQUAL_FATAL(find(), 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].processes, " 10:107 "));
+	/* The largest processes are kept when there are too many. */
+	for (int i = 100; i < 140; i++) {
+		char file[64], bytes[32];
+
+		snprintf(file, sizeof(file), KFD "proc/%d/vram_59419", i);
+		snprintf(bytes, sizeof(bytes), "%d", i << 20);
+		put(file, bytes);
+	}
+	CU_ASSERT_EQUAL_FATAL(find(), 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].processes, ":4096 139:139 "));
+	end();
+}
+
+static void
+inventory(void)
+{
+	begin(FAKE_NVML_NEW);
+	options.state = root;
+	put_radeon();
+	put(CARD(1) "device/uevent", UEVENT("03"));
+	CU_ASSERT_EQUAL_FATAL(find(), 3);
+	/* Adding a disk can renumber the PCI buses. */
+	put(CARD(1) "device/uevent", UEVENT("04"));
+	CU_ASSERT_EQUAL_FATAL(find(), 3);
+	CU_ASSERT_STRING_EQUAL(devices[2].id, "0000:04:00.0");
+	/* A GPU that cannot be queried keeps its identity. */
+	put("script", "result nvmlDeviceGetHandleByIndex_v2/1 15");
+	CU_ASSERT_EQUAL_FATAL(find(), 3);
+	CU_ASSERT_STRING_EQUAL(devices[1].address, "0000:1b:00.0");
+	put("script", "count 1\nskip 0");
+	CU_ASSERT_EQUAL_FATAL(find(), 3);
+	CHECK(0, missing, 0);
+	CHECK(2, missing, 1);
+	CU_ASSERT_STRING_EQUAL(devices[2].label, "Fake Tesla F0 (missing)");
+	/* Without any driver, every GPU is missing until that is accepted. */
+	put("script", "result nvmlInit_v2 9");
+	put(CARD(1) "device/uevent", "DRIVER=vfio-pci");
+	CU_ASSERT_EQUAL(find(), 3);
+	unlink(path_of("gpus/GPU-fake-0"));
+	unlink(path_of("gpus/GPU-fake-1"));
+	unlink(path_of("gpus/0000:04:00.0"));
+	CU_ASSERT_EQUAL(find(), -ENODEV);
+	end();
+}
+
+static double
+link_share(const char *file, const char *text)
+{
+	put(file, text);
+	CU_ASSERT_EQUAL_FATAL(find(), 1);
+	return VALUE(0, link_share);
+}
+
+static void
+pcie_link(void)
+{
+	begin("libnone.so");
+	put_radeon();
+	put(CARD(1) "device/max_link_width", "16");
+	put(CARD(1) "device/max_link_speed", "16.0 GT/s PCIe");
+	put(CARD(1) "device/current_link_speed", "16.0 GT/s PCIe");
+	CU_ASSERT_EQUAL(link_share(CARD(1) "device/current_link_width", "4"),
+	    25);
+	/* The slot has only four lanes. */
+	CU_ASSERT_EQUAL(link_share(CARD(1) "max_link_width", "4"), 100);
+	CU_ASSERT_EQUAL(link_share(CARD(1) "device/current_link_speed",
+	    "8.0 GT/s PCIe"), 50);
+	/* Behind the card's own switch, the switch's upstream link counts. */
+	put("class/drm/max_link_width", "16");
+	put("class/drm/current_link_width", "2");
+	CU_ASSERT_EQUAL(link_share("class/drm/vendor", "0x1002"), 12.5);
+	CU_ASSERT(isnan(link_share(CHIP(1) "power1_input", "17000000")));
+	put(CHIP(1) "power1_input", "120000000");
+	CU_ASSERT(isnan(link_share(CARD(1) "device/gpu_busy_percent", "3")));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "processes are found through fdinfo and ROCm", processes },
+	{ "GPUs are remembered, and missed when absent", inventory },
+	{ "a PCIe link is judged under load, against its slot", pcie_link },
 	{ "an AMD card is read in the right units", amd_card },
 	{ "names come from the driver or the ID files", names },
 	{ "unified memory is one pool", unified_memory },

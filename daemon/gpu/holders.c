@@ -1,0 +1,159 @@
+/* Find the processes that hold memory on each GPU. */
+#include <glob.h>
+#include <limits.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "collect/directory.h"
+#include "gpu/driver.h"
+#include "lib/file.h"
+#include "lib/str.h"
+
+#define CLIENTS_MAX	1024
+
+/* The DRM clients counted so far.  Several descriptors can share a client. */
+struct drm_clients {
+	double	ids[CLIENTS_MAX];
+	size_t	count;
+};
+
+void
+holders_add(struct sampler_gpu *gpu, int pid, double bytes, bool sum)
+{
+	struct sampler_holder *holder = gpu->holders;
+
+	while (holder < gpu->holders + SAMPLER_HOLDERS_MAX &&
+	    holder->pid != 0 && holder->pid != pid)
+		holder++;
+	if (holder->pid == pid)
+		bytes = sum ? holder->bytes + bytes :
+		    fmax(holder->bytes, bytes);
+	*holder = (struct sampler_holder){ pid, bytes };
+	for (; holder > gpu->holders && holder[-1].bytes < bytes; holder--) {
+		holder[0] = holder[-1];
+		holder[-1] = (struct sampler_holder){ pid, bytes };
+	}
+}
+
+static struct sampler_gpu *
+find_gpu(struct sampler *sampler, const char *address)
+{
+	for (size_t i = 0; i < sampler->count; i++)
+		if (sampler->gpus[i].driver->modules != NULL &&
+		    strcmp(sampler->gpus[i].address, address) == 0)
+			return &sampler->gpus[i];
+	return NULL;
+}
+
+/* Return the value of the first key that the text has, or 0. */
+static double
+get_value(const char *text, const char *const *keys)
+{
+	const char *found;
+	double number;
+	char *unit;
+
+	for (; *keys != NULL; keys++) {
+		if ((found = strstr(text, *keys)) == NULL)
+			continue;
+		number = strtod(found + strlen(*keys), &unit);
+		number *= str_has_prefix(unit, " KiB") ? 0x1p10 :
+		    str_has_prefix(unit, " MiB") ? 0x1p20 : 1;
+		return number > 0 && number < 0x1p50 ? number : 0;
+	}
+	return 0;
+}
+#define VALUE(text, ...)						\
+	get_value(text, (const char *const[]){ __VA_ARGS__, NULL })
+
+/* Read the fdinfo of the descriptor whose link is ROOT/proc/PID/fd/N. */
+static void
+read_client(struct sampler *sampler, struct drm_clients *clients,
+    const char *link)
+{
+	char address[16], path[PATH_MAX], text[4096] = "";
+	const char *fd = strrchr(link, '/'), *line;
+	const char *pid = memrchr(link, '/', (size_t)(fd - link) - 3);
+	struct sampler_gpu *gpu;
+	double bytes, id;
+
+	if (readlink(link, text, 16) < 0 || !str_has_prefix(text, "/dev/dri/"))
+		return;
+	snprintf(path, sizeof(path), "%.*sinfo%s", (int)(fd - link), link, fd);
+	(void)file_read_text(path, 0, text, sizeof(text));
+	if ((line = strstr(text, "drm-pdev:")) == NULL ||
+	    sscanf(line, "drm-pdev: %15s", address) != 1 ||
+	    (gpu = find_gpu(sampler, address)) == NULL)
+		return;
+	id = VALUE(text, "drm-client-id:") * SAMPLER_GPUS_MAX +
+	    (double)(gpu - sampler->gpus);
+	for (size_t i = 0; i < clients->count; i++)
+		if (clients->ids[i] == id)
+			return;
+	if (clients->count < CLIENTS_MAX)
+		clients->ids[clients->count++] = id;
+	bytes = VALUE(text, "drm-resident-vram:", "drm-memory-vram:",
+	    "drm-total-local0:", "drm-total-vram0:");
+	if (gpu->memory_kind == GPU_MEMORY_BORROWED)
+		bytes += VALUE(text, "drm-resident-gtt:", "drm-memory-gtt:",
+		    "drm-total-system0:", "drm-total-gtt:");
+	holders_add(gpu, atoi(pid + 1), bytes, true);
+}
+
+/* Unlike fdinfo, ROCm's accounting of other users' processes is public. */
+static void
+read_rocm_node(struct sampler *sampler, const char *node)
+{
+	char address[32], id[16], path[PATH_MAX], text[2048];
+	struct sampler_gpu *gpu;
+	struct directory pids;
+	uint64_t location;
+
+	snprintf(path, sizeof(path), "%s/properties", node);
+	(void)file_read_text(path, 0, text, sizeof(text));
+	location = (uint64_t)VALUE(text, "location_id ");
+	snprintf(address, sizeof(address), "%04x:%02x:%02x.0",
+	    (uint16_t)(uint64_t)VALUE(text, "domain "),
+	    (uint8_t)(location >> 8), (uint8_t)location >> 3);
+	snprintf(path, sizeof(path), "%s/gpu_id", node);
+	if ((gpu = find_gpu(sampler, address)) == NULL ||
+	    file_read_line(path, id, sizeof(id)) != 0)
+		return;
+	directory_read(&pids, "%s/../../../proc", node);
+	for (size_t i = 0; i < pids.count; i++) {
+		snprintf(path, sizeof(path), "%s/../../../proc/%s/vram_%s",
+		    node, pids.entries[i]->d_name, id);
+		if (file_read_text(path, 0, text, sizeof(text)) > 0 &&
+		    VALUE(text, "") > 0)
+			holders_add(gpu, atoi(pids.entries[i]->d_name),
+			    VALUE(text, ""), false);
+	}
+	directory_free(&pids);
+}
+
+void
+holders_scan(struct sampler *sampler)
+{
+	const char *root = sampler->options->sysfs;
+	struct drm_clients clients = { .count = 0 };
+	char pattern[1100];
+	glob_t found;
+
+	/* A recording may include processes. */
+	snprintf(pattern, sizeof(pattern), "%s/proc", root);
+	snprintf(pattern, sizeof(pattern), "%s/proc/[0-9]*/fd/*",
+	    access(pattern, F_OK) == 0 ? root : "");
+	(void)glob(pattern, GLOB_NOSORT, NULL, &found);
+	/* Go backwards, because logind keeps copies of clients' descriptors. */
+	for (size_t i = found.gl_pathc; i-- > 0;)
+		read_client(sampler, &clients, found.gl_pathv[i]);
+	globfree(&found);
+	snprintf(pattern, sizeof(pattern), "%s/class/kfd/kfd/topology/nodes/*",
+	    root);
+	(void)glob(pattern, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		read_rocm_node(sampler, found.gl_pathv[i]);
+	globfree(&found);
+}
