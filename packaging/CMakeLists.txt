@@ -15,6 +15,8 @@ install(PROGRAMS upgrade-service DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/drover)
 install(FILES ${PROJECT_SOURCE_DIR}/examples/prometheus-rules.yaml
 	${PROJECT_SOURCE_DIR}/examples/grafana-dashboard.json
 	DESTINATION ${CMAKE_INSTALL_DATADIR}/drover)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples/hooks
+	DESTINATION ${CMAKE_INSTALL_DATADIR}/drover USE_SOURCE_PERMISSIONS)
 if(DROVER_PACKAGE)
 	include(deb.cmake)
 endif()
