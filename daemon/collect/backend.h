@@ -57,6 +57,7 @@ struct backend_status {
 	bool			canaries;	/* canaries are enabled */
 	/* The latest sample found a local listener on the backend's port. */
 	bool			listens;
+	bool			contained;	/* see locate_is_contained() */
 	bool			canary_late;	/* see canary_is_late() */
 	char			canary_model[96]; /* see canary_model() */
 	/* The server can process a new request while others are running. */

@@ -12,6 +12,7 @@
 #include "collect/holder.h"
 #include "collect/netns.h"
 #include "collect/program.h"
+#include "lib/str.h"
 
 #define AMBIGUOUS	(-1)
 #define NAMESPACES_MAX	256
@@ -324,6 +325,59 @@ find_behind_hidden_holder(const struct process_table *table,
 	return found;
 }
 
+/*
+ * Find the outermost server in a known container.  A rootless engine could
+ * report any pid, so the container must belong to the owner of the port.
+ */
+static int
+find_in_container(const struct process_table *table,
+    const struct locate_query *query)
+{
+	const struct process_stat *process = table->list;
+	struct program_info program;
+	int found = 0;
+
+	for (; process < table->list + table->count; process++) {
+		if ((process->pid != query->container &&
+		    !process_table_descends(table, process,
+		    query->container)) ||
+		    !was_started_by_user(table, process, query->uid))
+			continue;
+		program = program_of_process(process->pid);
+		if (program_serves(&program, query->kind) &&
+		    program_of_process(process->parent).role != PROGRAM_SERVER)
+			found = merge_results(found, process->pid);
+	}
+	return found;
+}
+
+/*
+ * If the holder is invisible or belongs to a container engine, any server in
+ * another network namespace may be behind the port.
+ */
+bool
+locate_is_contained(const struct process_table *table,
+    const struct locate_query *query, int server)
+{
+	const struct process_stat *process = table->list;
+	uint64_t own = netns_of_process(getpid());
+	char name[HOLDER_NAME_BYTES];
+	struct program_info program;
+
+	holder_name(query->holder, name);
+	if (server != 0 || (query->holder != 0 && !str_lists_word(
+	    "conmon dockerd rootlessport", name, strlen(name))))
+		return server != 0 && netns_of_process(server) != own;
+	for (; process < table->list + table->count; process++) {
+		if (netns_of_process(process->pid) == own)
+			continue;
+		program = program_of_process(process->pid);
+		if (program_serves(&program, query->kind))
+			return true;
+	}
+	return false;
+}
+
 int
 locate_server(const struct process_table *table,
     const struct locate_query *query)
@@ -333,8 +387,10 @@ locate_server(const struct process_table *table,
 	const struct process_stat *holder = process_table_find(table,
 	    query->holder);
 	struct program_info program;
-	int found;
+	int found = query->container > 1 ? find_in_container(table, query) : 0;
 
+	if (found > 0 || query->inode == 0)
+		return found > 0 ? found : 0;
 	if (holder == NULL) {
 		read_socket_cgroup(&listener);
 		found = find_behind_hidden_holder(table, query, &listener);

@@ -6,6 +6,7 @@
 #ifndef DROVER_COLLECT_LOCATE_H
 #define DROVER_COLLECT_LOCATE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <drover/enums.h>
@@ -17,6 +18,7 @@ struct locate_query {
 	uint32_t		 uid;		/* owner of the socket */
 	uint16_t		 port;
 	int			 holder;	/* see holder_of_socket() */
+	int			 container;	/* its first process, or 0 */
 	enum drover_backend_kind kind;		/* kind of the backend */
 };
 
@@ -27,5 +29,11 @@ struct locate_query {
  */
 int	locate_server(const struct process_table *table,
 	    const struct locate_query *query);
+/*
+ * Return true if the backend appears to run in a container.  "server" is the
+ * result of locate_server().  Use the result only for advice.
+ */
+bool	locate_is_contained(const struct process_table *table,
+	    const struct locate_query *query, int server);
 
 #endif

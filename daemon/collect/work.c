@@ -70,7 +70,11 @@ update_server(struct work *work, const struct work_question *question)
 	const struct process_table *table = &question->round->table;
 	const struct process_stat *server = process_table_find(table,
 	    work->server);
-	bool new_socket = work->inode != question->inode;
+	struct locate_query query = { .inode = question->inode,
+		.uid = question->uid, .port = question->port,
+		.container = question->container, .kind = question->kind };
+	bool new_socket = work->inode != question->inode ||
+	    work->container != question->container;
 
 	if (!new_socket && work->kind == question->kind && (work->server != 0 ?
 	    server != NULL && server->start_ticks == work->server_start_ticks :
@@ -79,10 +83,9 @@ update_server(struct work *work, const struct work_question *question)
 	if (new_socket || (work->holder != 0 &&
 	    process_table_find(table, work->holder) == NULL))
 		work->holder = holder_of_socket(question->inode);
-	work->server = locate_server(table, &(struct locate_query){
-	    .inode = question->inode, .uid = question->uid,
-	    .port = question->port, .holder = work->holder,
-	    .kind = question->kind });
+	query.holder = work->holder;
+	work->server = locate_server(table, &query);
+	work->contained = locate_is_contained(table, &query, work->server);
 	server = process_table_find(table, work->server);
 	work->server_start_ticks = server != NULL ? server->start_ticks : 0;
 	work->kind = question->kind;
@@ -162,7 +165,7 @@ list_processes(struct work *work, const struct work_question *question)
 	int root;
 
 	/* Without a listening socket the server is down or on another host. */
-	if (question->inode == 0)
+	if (question->inode == 0 && question->container == 0)
 		work->holder = work->server = 0;
 	else {
 		process_table_fill(&question->round->table);
@@ -173,6 +176,7 @@ list_processes(struct work *work, const struct work_question *question)
 	if (work->inode != question->inode || work->root != root)
 		work->at_ns = 0;
 	work->inode = question->inode;
+	work->container = question->container;
 	work->root = root;
 	list_members(work, question);
 	work->listed_ns = question->now_ns;
@@ -432,6 +436,7 @@ work_sample(struct work *work, const struct work_question *question,
 	uint64_t children = question->has_runners ?
 	    sum_over_threads(work->root, "children", sum_pids) : 0;
 	bool listed = work->inode != question->inode || question->in_doubt ||
+	    work->container != question->container ||
 	    work->children != children ||
 	    question->now_ns - work->listed_ns >= WORK_LIST_NS;
 	double cpu_s;

@@ -40,6 +40,8 @@ struct work {
 	int		holder;
 	int		server; /* pid of the server, or 0 if not identified */
 	uint64_t	server_start_ticks;
+	int		container;	/* as in the last question */
+	bool		contained;	/* see locate_is_contained() */
 	/* The backend's kind when the server was last searched for. */
 	enum drover_backend_kind kind;
 	int64_t		located_ns;
@@ -76,6 +78,7 @@ struct work_question {
 	uint64_t	inode; /* inode of the server's listening socket */
 	uint32_t	uid;		/* owner of the listening socket */
 	uint16_t	port;
+	int		container;	/* its first process, or 0 */
 	enum drover_backend_kind kind;
 	const struct backend_model *models;	/* all models, loaded or not */
 	size_t		model_count;

@@ -357,12 +357,30 @@ check_hosted(const struct config *config, const struct origin *origin,
 
 	if (backend->hosted && (backend->unit[0] != '\0' ||
 	    backend->command[0] != '\0' || backend->models[0] != '\0' ||
-	    backend->tune[0] != '\0'))
+	    backend->tune[0] != '\0' || backend->container[0] != '\0'))
 		complain(complaints,
 		    rules_mark(origin, "backends", i, "hosted"),
 		    "backends[%zu].hosted: drover does not manage a hosted "
-		    "API; allowed: only without unit, command, models and tune",
-		    i);
+		    "API; allowed: only without unit, command, container, "
+		    "models and tune", i);
+}
+
+/* The name becomes part of a URL, so accept only what the engines accept. */
+static void
+check_container(const struct config *config, const struct origin *origin,
+    struct complaints *complaints, size_t i)
+{
+	const char *name = config->backends[i].container;
+
+	if (name[0] == '\0' ? config->backends[i].container_socket[0] != '\0' :
+	    strchr("_.-", name[0]) != NULL ||
+	    fnmatch("*[!A-Za-z0-9_.-]*", name, 0) == 0)
+		complain(complaints, rules_mark(origin, "backends", i,
+		    name[0] == '\0' ? "container_socket" : "container"),
+		    "backends[%zu].container: %s; allowed: a name as docker ps "
+		    "shows it, with letters, digits and _.-", i,
+		    name[0] == '\0' ? "required with container_socket" :
+		    "not a container name");
 }
 
 static void
@@ -549,6 +567,7 @@ rules_check(const struct config *config, const struct origin *origin,
 		check_spread(config, origin, complaints, i);
 		check_hosted(config, origin, complaints, i);
 		check_idle_stop(config, origin, complaints, i);
+		check_container(config, origin, complaints, i);
 		check_tune(config, origin, complaints, i);
 	}
 	rules_check_notify(config, origin, complaints);

@@ -605,8 +605,9 @@ shut_down_core(struct core *core)
 	core->cluster.unusual = NULL;
 	/* Stop before the API, so that pending proposals get a response. */
 	shared_stop(&core->shared);
-	backends_stop(&core->backends);
+	/* Pending container queries refer to the backends. */
 	log_reader_stop(&core->logs);
+	backends_stop(&core->backends);
 	usage_sync_stop(core->cluster.usage);
 	api_stop(core->api);
 	cluster_say_goodbye(&core->cluster);

@@ -263,6 +263,12 @@ set_backend_rows(struct core *core)
 		    was_up(backends, status->name);
 		row_of_backend(&row, status, core->name);
 		row.repair = repair_get_method(core->config, status->name);
+		if (status->contained && row.message[0] == '\0' &&
+		    (row.repair == DROVER_REPAIR_NONE ||
+		    row.repair == DROVER_REPAIR_UNLISTED))
+			strcpy(row.message, "in a container; set backends[]."
+			    "container to enable repairs; see "
+			    "drover-containers(7)");
 		describe_group(core, &row);
 		error = table_image_name(backends, row.name, &row, NULL);
 		if (error == 0)

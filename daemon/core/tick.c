@@ -59,7 +59,7 @@ take_sample(struct core *core)
 	const struct backends_requests requests = { &core->router,
 		router.pid > 0 ? router.pid : 0,
 		publisher_table(&core->publisher, DROVER_TABLE_QUEUE),
-		sleep_update_backend, core };
+		sleep_update_backend, core, &core->logs };
 	struct sample *sample = &core->sample;
 	int64_t start_ns;
 

@@ -6,7 +6,7 @@ target_link_libraries(drover-effector-message PUBLIC drover-backend
 	drover-flight drover-rules drover-text PkgConfig::JANSSON)
 add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
 	builtin_disk.c builtin_model.c builtin_repair.c builtin_spread.c
-	builtin_reload.c builtin_sleep.c builtin_tune.c effect.c
+	builtin_reload.c builtin_sleep.c builtin_tune.c container.c effect.c
 	effector.c family.c journal.c llama.c log_main.c log_server.c
 	log_source.c log_tail.c occupant.c place.c proof.c runner.c socket.c
 	supervised.c)

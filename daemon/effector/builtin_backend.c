@@ -1,4 +1,4 @@
-/* Starts and restarts backends from their command or systemd unit. */
+/* Starts and restarts backends from their command, unit or container. */
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -14,6 +14,7 @@
 #include "collect/holder.h"
 #include "config/backend_kind.h"
 #include "effector/builtin.h"
+#include "effector/container.h"
 #include "effector/family.h"
 #include "effector/occupant.h"
 #include "effector/proof.h"
@@ -21,6 +22,7 @@
 #include "effector/spread_status.h"
 #include "effector/supervised.h"
 #include "http/http_url.h"
+#include "lib/clock.h"
 #include "lib/spawn.h"
 #include "lib/str.h"
 #include "process/log.h"
@@ -437,6 +439,26 @@ restart_unit(const struct config_backend_entry *backend, const char *models)
 	return proof_of_backend(backend, NULL, models);
 }
 
+static int
+restart_container(const struct config_backend_entry *backend,
+    const char *models)
+{
+	int code = container_control(backend, "restart");
+	struct supervised_child child;
+	struct container container;
+
+	if (code != STEP_CODE_DONE)
+		return code;
+	if (!container_inspect(&container, backend))
+		return builtin_say(STEP_CODE_UNKNOWN, "%s", container.problem);
+	if (container.state[0] != '\0')
+		return builtin_say(STEP_CODE_REFUSED, "%s after the restart",
+		    container.state);
+	return proof_of_backend(backend, container.pid > 1 &&
+	    supervised_of_pid(&child, container.pid) == 0 ? &child : NULL,
+	    models);
+}
+
 /* List the models to reload: those in the step, or else those loaded now. */
 static void
 find_models(const struct builtin_case *asked,
@@ -458,15 +480,16 @@ backend_restart(const struct builtin_case *asked)
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
-	if (backend->command[0] == '\0' && backend->unit[0] == '\0')
-		return builtin_say(STEP_CODE_REFUSED, "cannot restart %s: "
-		    "configure a command or a unit, or add a backend.restart "
-		    "hook",
-		    backend->name);
 	find_models(asked, backend, models);
-	return backend->command[0] != '\0' ?
-	    restart_command(asked, backend, models) :
-	    restart_unit(backend, models);
+	if (backend->command[0] != '\0')
+		return restart_command(asked, backend, models);
+	if (backend->unit[0] != '\0')
+		return restart_unit(backend, models);
+	if (backend->container[0] != '\0')
+		return restart_container(backend, models);
+	return builtin_say(STEP_CODE_REFUSED, "cannot restart %s: configure a "
+	    "container, a command or a unit, or add a backend.restart hook",
+	    backend->name);
 }
 
 int
@@ -500,6 +523,24 @@ probe_unit(const struct builtin_case *asked, char *unit)
 	return builtin_say(STEP_CODE_REFUSED, "%s was not restarted", unit);
 }
 
+static int
+probe_container(const struct builtin_case *asked,
+    const struct config_backend_entry *backend)
+{
+	int64_t began_ms = clock_ms(CLOCK_REALTIME) -
+	    (clock_ms(CLOCK_BOOTTIME) - asked->started_ms);
+	struct container container;
+	bool done;
+
+	if (!container_inspect(&container, backend))
+		return builtin_say(STEP_CODE_UNKNOWN, "%s", container.problem);
+	done = container.state[0] == '\0' &&
+	    container.started_ns / 1000000 >= began_ms;
+	return builtin_say(done ? STEP_CODE_DONE : STEP_CODE_REFUSED,
+	    "container %s was %srestarted", backend->container,
+	    done ? "" : "not ");
+}
+
 int
 backend_restart_probe(const struct builtin_case *asked)
 {
@@ -508,10 +549,13 @@ backend_restart_probe(const struct builtin_case *asked)
 
 	if (backend == NULL)
 		return STEP_CODE_UNKNOWN;
+	if (backend->command[0] == '\0' && backend->unit[0] != '\0')
+		return probe_unit(asked, backend->unit);
 	if (backend->command[0] == '\0')
-		return backend->unit[0] != '\0' ?
-		    probe_unit(asked, backend->unit) : builtin_say(
-		    STEP_CODE_UNKNOWN, "the backend has no command or unit");
+		return backend->container[0] != '\0' ?
+		    probe_container(asked, backend) :
+		    builtin_say(STEP_CODE_UNKNOWN,
+		    "the backend has no command, unit or container");
 	if (supervised_read(asked->directory, backend->name, &child) != 0 ||
 	    !supervised_is_of_boot(&child) ||
 	    child.started_ms < asked->started_ms)

@@ -12,6 +12,7 @@
 #include "effector/log_tail.h"
 #include "effector/place.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "process/child.h"
 #include "text.h"
 
@@ -56,6 +57,24 @@ find(struct log_source *source, const json_t *request, char **argv,
 	return found;
 }
 
+/* Returns NULL, with "problem" set, if the container cannot be inspected. */
+static json_t *
+inspect(const char *name, const char *configuration, char problem[512])
+{
+	struct config *config = act_configuration(configuration);
+	const struct config_backend_entry *entry = config == NULL ? NULL :
+	    log_source_backend(config, name);
+	struct container container = {
+		.problem = "the configuration file has changed or is invalid" };
+	bool found = entry != NULL && entry->container[0] != '\0' &&
+	    container_inspect(&container, entry);
+
+	config_free(config);
+	str_copy(problem, 512, container.problem);
+	return !found ? NULL : json_pack("{s:s, s:i, s:s}", "state",
+	    container.state, "pid", container.pid, "store", container.store);
+}
+
 static size_t
 limit_of(const json_t *request)
 {
@@ -71,7 +90,7 @@ log_main(int argc, char **argv)
 	struct log_tail tail = { .lines = NULL };
 	struct log_source source;
 	char problem[512] = "", name[3 * sizeof(source.name)];
-	json_t *request, *answer;
+	json_t *request, *answer = NULL;
 
 	if (argc != LOG_ARGUMENTS)
 		exit(CHILD_EXIT_USAGE);
@@ -80,14 +99,20 @@ log_main(int argc, char **argv)
 	request = read_request();
 	if (request == NULL)
 		exit(CHILD_EXIT_USAGE);
-	if (find(&source, request, argv, problem) && log_tail_read(&tail,
+	if (json_get_flag(request, "inspect")) {
+		answer = inspect(json_get_text(request, "backend"),
+		    argv[LOG_CONFIGURATION], problem);
+	} else if (find(&source, request, argv, problem) && log_tail_read(&tail,
 	    &source, limit_of(request), json_get_text(request, "after"),
 	    problem)) {
 		text_valid(name, sizeof(name), source.name);
 		answer = json_pack("{s:s, s:O, s:s}", "source", name, "lines",
 		    tail.lines, "cursor", tail.cursor);
-	} else
-		answer = json_pack("{s:s}", "problem", problem);
+	}
+	if (answer == NULL) {
+		text_valid(name, sizeof(name), problem);
+		answer = json_pack("{s:s}", "problem", name);
+	}
 	exit(json_dumpf(answer, stdout, JSON_COMPACT | JSON_ENSURE_ASCII) ==
 	    0 && fflush(stdout) == 0 ? CHILD_EXIT_ORDERLY :
 	    CHILD_EXIT_OUTPUT);

@@ -9,6 +9,10 @@
  * the end of the connection.  It has "source", "lines" and "cursor", or only
  * "problem" with an error message.
  *
+ * The request {"backend": name, "inspect": true} queries the backend's
+ * container instead.  The response has "state", "pid" and "store" (see
+ * container.h), or only "problem".
+ *
  * Lines are valid UTF-8 without colour sequences.  Other control characters
  * must be handled by whoever prints them.
  */

@@ -152,8 +152,8 @@ find_process_log(struct log_source *source, int pid)
 	    (!source->closed && find_unit(source, pid));
 }
 
-static const struct config_backend_entry *
-entry_of(const struct config *config, const char *name)
+const struct config_backend_entry *
+log_source_backend(const struct config *config, const char *name)
 {
 	size_t i;
 
@@ -189,7 +189,7 @@ bool
 log_source_find(struct log_source *source, const struct config *config,
     const struct log_backend *backend, char problem[512])
 {
-	const struct config_backend_entry *entry = entry_of(config,
+	const struct config_backend_entry *entry = log_source_backend(config,
 	    backend->name);
 	int error;
 
@@ -215,8 +215,15 @@ log_source_find(struct log_source *source, const struct config *config,
 		str_copy(source->name, sizeof(source->name), entry->unit);
 		return true;
 	}
-	snprintf(problem, 512, "cannot find the log of %.64s: set its unit or "
-	    "log in the configuration", backend->name);
+	if (entry != NULL && entry->container[0] != '\0') {
+		snprintf(source->name, sizeof(source->name), "container %s",
+		    entry->container);
+		error = !container_inspect(&source->container, entry);
+		str_copy(problem, 512, source->container.problem);
+		return error == 0;
+	}
+	snprintf(problem, 512, "cannot find the log of %.64s: set its "
+	    "container, unit or log in the configuration", backend->name);
 	return find_holder_log(source, entry != NULL ? entry->url :
 	    backend->url);
 }

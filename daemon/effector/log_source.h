@@ -1,6 +1,6 @@
 /*
- * Finds where a model server or droverd writes its output: a file, or the
- * journal of a systemd unit.
+ * Finds where a model server or droverd writes its output: a file, the journal
+ * of a systemd unit, or the log of a container.
  */
 #ifndef DROVER_EFFECTOR_LOG_SOURCE_H
 #define DROVER_EFFECTOR_LOG_SOURCE_H
@@ -9,13 +9,15 @@
 #include <sys/types.h>
 
 #include "config/config.h"
+#include "effector/container.h"
 
 struct log_source {
-	int	 file;		/* descriptor, or -1 for the journal */
+	int	 file;		/* descriptor, or -1 if it is not a file */
 	char	 name[512];	/* path or unit name */
 	bool	 of_user;	/* the unit is a systemd user unit */
 	uid_t	 user;		/* the owner of a user unit */
 	bool	 closed;	/* the server's user cannot read the file */
+	struct container container;	/* its id is "" for other sources */
 };
 
 /* The backend whose log the core requested. */
@@ -26,11 +28,14 @@ struct log_backend {
 	const char	*state_directory;
 };
 
+/* Return the configured backend with this name, or NULL. */
+const struct config_backend_entry *log_source_backend(
+	    const struct config *config, const char *name);
 /*
  * Find a backend's log. Tries the configured file, the file of a backend that
- * drover started, the configured unit, and finally the output of the serving
- * process if its user may read it. Returns false with "problem" set if none
- * applies.
+ * drover started, the configured unit or container, and finally the output of
+ * the serving process if its user may read it. Returns false with "problem" set
+ * if none applies.
  */
 bool	log_source_find(struct log_source *source, const struct config *config,
 	    const struct log_backend *backend, char problem[512]);

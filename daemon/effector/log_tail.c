@@ -10,10 +10,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backend/backend_ollama.h"
+#include "http/http_buffer.h"
 #include "lib/spawn.h"
+#include "lib/util.h"
 #include "text.h"
 
 #define CURSOR_LINE	"-- cursor: "
+#define CONTAINER_CURSOR "container-%12" SCNd64 "-%9" SCNd64
 #define ESCAPE		'\033'
 
 /* Skip an escape sequence: ESC [ up to and including its final byte. */
@@ -264,12 +268,71 @@ read_journal(struct log_tail *tail, const struct log_source *source,
 	return json_array_size(tail->lines) > 0;
 }
 
+/*
+ * Podman's timestamps have whole seconds only.  The cursor therefore consists
+ * of a second and the number of lines from that second that were returned.
+ */
+void
+log_tail_parse_container(struct log_tail *tail, const char *at, size_t length,
+    size_t limit, const char *after)
+{
+	const char *end = at + length, *from = at, *next, *space;
+	int64_t last_s = 0, count = 0, skip, line_s;
+	char stamp[48];
+
+	if (sscanf(after, CONTAINER_CURSOR, &last_s, &count) != 2)
+		from = first_line(end - MIN(length, LOG_BYTES_MAX), end,
+		    length > LOG_BYTES_MAX, limit);
+	for (skip = count; json_array_size(tail->lines) < limit &&
+	    (next = memchr(at, '\n', (size_t)(end - at))) != NULL &&
+	    at - from < LOG_BYTES_MAX; at = next + 1) {
+		space = memchr(at, ' ', (size_t)(next - at));
+		snprintf(stamp, sizeof(stamp), "%.*s",
+		    space == NULL ? 0 : (int)(space - at), at);
+		line_s = ollama_parse_time(stamp) / NS_PER_S;
+		if (skip > 0 && line_s <= last_s) {
+			skip -= line_s == last_s;
+			from = next + 1;
+			continue;
+		}
+		skip = 0;
+		count = line_s > last_s ? 1 : count + (line_s == last_s);
+		last_s = MAX(last_s, line_s);
+		space = line_s == 0 ? at : space + 1;
+		if (at >= from)
+			add_line(tail->lines, space, (size_t)(next - space));
+	}
+	snprintf(tail->cursor, sizeof(tail->cursor), "container-%" PRId64
+	    "-%" PRId64, last_s, count);
+}
+
+static bool
+read_container(struct log_tail *tail, struct container container, size_t limit,
+    const char *after, char problem[512])
+{
+	int64_t since_s, count;
+	struct buf text;
+	bool done;
+
+	if (sscanf(after, CONTAINER_CURSOR, &since_s, &count) != 2)
+		since_s = -1;
+	done = container_read_log(&container, since_s, &text);
+	str_copy(problem, 512, container.problem);
+	log_tail_parse_container(tail, http_buffer_text(&text), text.length,
+	    limit, after);
+	free(text.text);
+	return done;
+}
+
 bool
 log_tail_read(struct log_tail *tail, const struct log_source *source,
     size_t limit, const char *after, char problem[512])
 {
 	tail->lines = json_array();
 	tail->cursor[0] = '\0';
+	if (source->container.id[0] != '\0')
+		return read_container(tail, source->container, limit, after,
+		    problem);
 	return source->file != -1 ?
 	    read_file(tail, source->file, limit, after, problem) :
 	    read_journal(tail, source, limit, after, problem);

@@ -22,5 +22,8 @@ struct log_tail {
  */
 bool	log_tail_read(struct log_tail *tail, const struct log_source *source,
 	    size_t limit, const char *after, char problem[512]);
+/* Add the lines of a text from container_read_log(), and set the cursor. */
+void	log_tail_parse_container(struct log_tail *tail, const char *at,
+	    size_t length, size_t limit, const char *after);
 
 #endif

@@ -9,6 +9,7 @@
 #include "collect/holder.h"
 #include "collect/locate.h"
 #include "config/backend_kind.h"
+#include "effector/container.h"
 #include "effector/family.h"
 #include "http/http_url.h"
 #include "process/command_line.h"
@@ -86,11 +87,13 @@ occupant_find(const struct config_backend_entry *backend)
 	struct process_table table = { 0 };
 	struct occupant occupant = { 0 };
 	struct program_info program;
-	struct socket_seen listener;
+	struct socket_seen listener = { 0 };
 	struct forwarder forwarder;
-	pid_t located;
+	struct container container;
+	pid_t located, first = backend->container[0] != '\0' &&
+	    container_inspect(&container, backend) ? container.pid : 0;
 
-	if (!find_listener(backend->url, &listener))
+	if (!find_listener(backend->url, &listener) && first == 0)
 		return occupant;
 	occupant.holder = holder_of_socket(listener.inode);
 	occupant.forwards = forwarder_read(&forwarder, occupant.holder,
@@ -99,7 +102,7 @@ occupant_find(const struct config_backend_entry *backend)
 	located = locate_server(&table, &(struct locate_query){
 	    .inode = listener.inode, .uid = listener.uid,
 	    .port = listener.local.port, .holder = occupant.holder,
-	    .kind = kind });
+	    .container = first, .kind = kind });
 	process_table_clear(&table);
 	program = program_of_process(located);
 	if (located > 1 && program_serves(&program, kind))

@@ -91,6 +91,7 @@ http_curl_prepare(struct http_curl *request, CURL *handle)
 #else
 	SET(PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
 #endif
+	SET(UNIX_SOCKET_PATH, request->socket);
 	SET(CUSTOMREQUEST, request->method);
 	SET(PROXY, request->proxy ? NULL : "");
 	SET(USERAGENT, "drover/" DROVER_VERSION);

@@ -15,6 +15,7 @@
 /* Zero it, and set the first group of members. */
 struct http_curl {
 	const char		*url;
+	const char		*socket;	/* UNIX socket; NULL for TCP */
 	const char		*method;	/* NULL for GET or POST */
 	const char		*body;		/* not copied; may be NULL */
 	size_t			 body_bytes;	/* 0 if body is a string */

@@ -16,8 +16,8 @@ planner_lacks_setting(const struct planner_case *asked,
 	    (ops->avoids_restart == NULL || !ops->avoids_restart(asked)) &&
 	    (repair == DROVER_REPAIR_NONE ||
 	    repair == DROVER_REPAIR_UNLISTED))
-		return "it needs a command or a unit for the backend in "
-		    "drover.conf(5)";
+		return "it needs a container, a command or a unit for the "
+		    "backend in drover.conf(5)";
 	return repair == DROVER_REPAIR_UNLISTED ?
 	    "it needs the backend in drover.conf(5)" : NULL;
 }

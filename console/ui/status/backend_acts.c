@@ -41,6 +41,10 @@ backend_method(const struct model *model,
 	else if (repair == DROVER_REPAIR_UNIT)
 		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
 		    "systemd restarts its unit" : "systemctl restart %s", name);
+	else if (repair == DROVER_REPAIR_CONTAINER)
+		snprintf(text, BACKEND_METHOD_BYTES, name == NULL ?
+		    "its container is restarted" : "restart the container %s",
+		    name);
 	else
 		str_copy(text, BACKEND_METHOD_BYTES,
 		    repair == DROVER_REPAIR_HOOK ?

@@ -41,7 +41,8 @@ repair_get_method(const struct config *config, const char *backend)
 		if (strcmp(entry->name, backend) == 0)
 			return entry->command[0] != '\0' ?
 			    DROVER_REPAIR_COMMAND : entry->unit[0] != '\0' ?
-			    DROVER_REPAIR_UNIT : DROVER_REPAIR_NONE;
+			    DROVER_REPAIR_UNIT : entry->container[0] != '\0' ?
+			    DROVER_REPAIR_CONTAINER : DROVER_REPAIR_NONE;
 	/* A hook can manage the models of an unconfigured backend. */
 	return repair_has_hook(config, "model.load") ||
 	    repair_has_hook(config, "model.unload") ||
@@ -86,7 +87,8 @@ repair_list_launchers(const struct config *config, char *text, size_t size)
 
 	for (i = 0; i < config->backend_count; i++, entry++) {
 		snprintf(line, sizeof(line), "%s", entry->command[0] != '\0' ?
-		    entry->command : entry->unit);
+		    entry->command : entry->unit[0] != '\0' ? entry->unit :
+		    entry->container);
 		/* Each backend gets an equal share of the remaining space. */
 		end = used + (size - used) / (config->backend_count - i);
 		is_value = false;

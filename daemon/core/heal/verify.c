@@ -178,9 +178,13 @@ blame_failures(const struct verify *verify, enum plan_verdict verdict,
 }
 
 static enum plan_verdict
-no_effect(const struct verify_facts *facts, char why[257])
+no_effect(const struct row_plan *plan, const struct verify_facts *facts,
+    char why[257])
 {
-	str_copy(why, 257, facts->stands ? "the fault persists" :
+	const char *persists = plan->class == FAULT_MODEL_OFFGPU ?
+	    "the model is not back in GPU memory" : "the fault persists";
+
+	str_copy(why, 257, facts->stands ? persists :
 	    !facts->answers ? "the backend does not respond" :
 	    "the backend responds but produces no output");
 	return PLAN_VERDICT_NO_EFFECT;
@@ -302,6 +306,6 @@ verify_judge_plan(struct verify *verify, const struct cluster_state *model,
 		return PLAN_VERDICT_NO_EFFECT;
 	}
 	if (is_overdue(verify, plan, facts) && verify->good_ms < 0)
-		return no_effect(facts, why);
+		return no_effect(plan, facts, why);
 	return PLAN_VERDICT_NONE;
 }

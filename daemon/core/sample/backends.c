@@ -239,6 +239,8 @@ fill_entries(struct backends *backends, struct backends *previous)
 				set_hosted(entry);
 		}
 		read_key(backends, config, i);
+		entry->has_container = listed->container[0] != '\0';
+		entry->container = (struct container_watch){ 0 };
 		backend_watch_slots(entry->watch, (unsigned int)listed->slots);
 	}
 	return 0;
@@ -418,6 +420,7 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
 		.round = round,
 		.inode = count->listener_inode, .uid = count->listener_uid,
 		.port = count->listener_port, .kind = status->kind,
+		.container = entry->container.pid,
 		.models = status->models, .model_count = status->model_count,
 		.has_runners = backend_traits(status->kind)->has_engines,
 		.in_doubt = ejected || entry->waiting.silent_s > 0 ||
@@ -592,6 +595,10 @@ backends_update(struct backends *backends,
 	struct backend_entry *entry;
 	size_t i;
 
+	/* A pending query refers to its entry, which a reload moves. */
+	for (i = 0; backends->reloaded && i < backends->count; i++)
+		if (backends->entries[i].container.pending)
+			log_reader_stop(requests->effector);
 	/* The statuses point into the entries, so replace both together. */
 	if (backends->reloaded && follow_config(backends) != 0)
 		log_warnx("cannot monitor all configured backends; retrying");
@@ -621,6 +628,10 @@ backends_update(struct backends *backends,
 		count_clients(backends, requests);
 	for (i = 0; i < backends->shown; i++) {
 		entry = shown_entry(backends, i);
+		backends->statuses[i].contained = entry->work.contained;
+		if (entry->has_container)
+			container_watch_update(&entry->container,
+			    requests->effector, &backends->statuses[i]);
 		if (requests->sleep != NULL)
 			requests->sleep(requests->context, entry,
 			    &backends->statuses[i]);

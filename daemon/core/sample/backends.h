@@ -15,6 +15,7 @@
 #include "collect/work.h"
 #include "config/config.h"
 #include "core/publish/events.h"
+#include "core/sample/container_watch.h"
 #include "core/sample/router_reader.h"
 #include "core/sample/traffic.h"
 #include "core/sample/waiting.h"
@@ -49,6 +50,8 @@ struct backend_entry {
 							   error */
 	/* An excess of models has been reported. */
 	bool				 crowded;
+	bool				 has_container;
+	struct container_watch		 container;
 	struct work			 work;
 	struct work_report		 report;
 	/* Consecutive samples with a stopped process. */
@@ -101,6 +104,7 @@ struct backends_requests {
 	void	(*sleep)(void *context, struct backend_entry *entry,
 		    struct backend_status *status);
 	void	*context;
+	struct log_reader		*effector;
 };
 
 /* Update the statuses and emit events for changes. */

@@ -61,25 +61,45 @@ check_unload_restart(const struct planner_case *asked)
 	return why == NULL ? check_restart(asked) : why;
 }
 
+/* Append a model to the argument, unless fewer than "spare" bytes remain. */
+static void
+add_model(struct row_step *step, const char *model, size_t spare)
+{
+	size_t length = strlen(step->argument);
+
+	if (length + strlen(model) + 1 + spare < sizeof(step->argument))
+		snprintf(step->argument + length,
+		    sizeof(step->argument) - length, "%s%s",
+		    length == 0 ? "" : " ", model);
+}
+
 /*
  * List the models that the effector should reload after the restart, in order
  * of priority.  Omit them for an older effector, which would pass them to a
  * hook that expects no argument.
+ *
+ * model.offgpu clears only when its model is seen in GPU memory.  Load that
+ * model even if it has expired, and load it last so that no other evicts it.
  */
 static void
 name_models(const struct planner_case *asked, struct row_step *step)
 {
-	size_t length = 0, i;
+	const struct row_fault *fault = asked->fault;
+	/* A name that fills the field may have been truncated. */
+	const char *last = fault->class == FAULT_MODEL_OFFGPU &&
+	    strlen(fault->device) < sizeof(fault->device) - 1 ?
+	    fault->device : "";
+	size_t i;
 
 	if (strategy_has_fixed_models(asked) ||
 	    asked->backend.repair == DROVER_REPAIR_UNKNOWN)
 		return;
 	for (i = 0; i < asked->model_count; i++)
-		if (length + strlen(asked->models[i]) + 1 <
-		    sizeof(step->argument))
-			length += (size_t)snprintf(step->argument + length,
-			    sizeof(step->argument) - length, "%s%s",
-			    length == 0 ? "" : " ", asked->models[i]);
+		if (strcmp(asked->models[i], last) != 0)
+			add_model(step, asked->models[i],
+			    strlen(last) + (last[0] != '\0'));
+	if (last[0] != '\0')
+		add_model(step, last, 0);
 }
 
 /*

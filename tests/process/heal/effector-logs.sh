@@ -49,12 +49,12 @@ answers() {
 listen server "$work/open" O_WRONLY
 answers '.lines == ["for everybody"]'
 listen server "$work/secret" O_PATH
-answers '.problem | test("set its unit or log")'
+answers '.problem | test("unit or log")'
 # The user can write to the file but cannot read it.
 listen server "$work/secret" O_WRONLY
-answers '.problem | test("set its unit or log")'
+answers '.problem | test("unit or log")'
 # A file that is open only for reading is not the server's output.
 listen server "$work/open" O_RDONLY
-answers '.problem | test("set its unit or log")'
+answers '.problem | test("unit or log")'
 listen nginx "$work/open" O_WRONLY
-answers '.problem | test("set its unit or log")'
+answers '.problem | test("unit or log")'

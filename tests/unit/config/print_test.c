@@ -71,6 +71,10 @@ write_random_text(const struct config_parameter *parameter, FILE *stream)
 		    stream);
 		return;
 	}
+	if (strcmp(parameter->name, "container") == 0) {
+		fputs("ai-ollama_1", stream);
+		return;
+	}
 	/* These require a suitable server command. */
 	if (strcmp(parameter->name, "spread") == 0 ||
 	    strcmp(parameter->name, "tune") == 0) {

@@ -1,0 +1,285 @@
+#include "effector/container.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backend/backend_ollama.h"
+#include "effector/builtin.h"
+#include "effector/log_request.h"
+#include "http/http_curl.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "rules/plan.h"
+
+#define QUERY_MS		5000
+#define RESPONSE_BYTES_MAX	((size_t)16 << 20)
+#define FRAME_HEADER_BYTES	8
+#define SHORT_ID_LENGTH		12
+
+#define SET_PROBLEM(container, ...)					\
+	snprintf((container)->problem, sizeof((container)->problem), \
+	    __VA_ARGS__)
+
+/* Check the socket first, because libcurl does not say why it failed. */
+static bool
+check_socket(struct container *container)
+{
+	const struct group *group;
+	struct stat status;
+	char fix[96] = "run droverd as its owner or as a service";
+	int error;
+
+	if (euidaccess(container->socket, W_OK) == 0)
+		return true;
+	error = errno;
+	if (error != EACCES)
+		strcpy(fix, "start the engine or set container_socket");
+	else if (stat(container->socket, &status) == 0 && status.st_gid != 0 &&
+	    (status.st_mode & S_IWGRP) != 0 &&
+	    (group = getgrgid(status.st_gid)) != NULL)
+		snprintf(fix, sizeof(fix), "add droverd's user to the group "
+		    "%.32s", group->gr_name);
+	SET_PROBLEM(container, "cannot open %s: %.32s; %s", container->socket,
+	    strerror(error), fix);
+	return false;
+}
+
+/*
+ * Send a request for /containers/NAME/PATH.  The path has no API version,
+ * because no version is accepted by both old and new engines.  The caller
+ * frees the request.
+ */
+static bool
+call_engine(struct container *container, const char *name, const char *path,
+    struct http_curl *request)
+{
+	const char *failure;
+	json_t *object;
+	char url[320];
+
+	if (!check_socket(container))
+		return false;
+	snprintf(url, sizeof(url), "http://localhost/containers/%s/%s", name,
+	    path);
+	request->url = url;
+	request->socket = container->socket;
+	request->limit = RESPONSE_BYTES_MAX;
+	request->truncate = true;
+	failure = http_curl_perform(request);
+	request->url = NULL;
+	if (failure != NULL) {
+		SET_PROBLEM(container, "no response from %s: %.100s",
+		    container->socket, failure);
+		return false;
+	}
+	/* 304 means that the container is already in the requested state. */
+	if (request->status / 100 == 2 || request->status == 304)
+		return true;
+	object = json_loads(http_buffer_text(&request->response), 0, NULL);
+	SET_PROBLEM(container, "%.60s: %.170s (HTTP %ld)", container->socket,
+	    json_get_text(object, "message"), request->status);
+	json_decref(object);
+	return false;
+}
+
+static const char *
+get_variable(const json_t *object, const char *prefix, const char *fallback)
+{
+	const json_t *list = json_object_get(json_object_get(object, "Config"),
+	    "Env");
+	const char *text;
+	size_t i;
+
+	for (i = 0; (text = json_string_value(json_array_get(list, i))) != NULL;
+	    i++)
+		if (str_has_prefix(text, prefix) && text[strlen(prefix)] == '/')
+			return text + strlen(prefix);
+	return fallback;
+}
+
+/* Translate the path of the model store through the innermost mount. */
+static void
+find_store(struct container *container, const json_t *object)
+{
+	char path[sizeof(container->store)];
+	size_t i, length, longest = 0;
+	const char *inside, *outside;
+	json_t *mount;
+
+	snprintf(path, sizeof(path), "%s/.ollama/models",
+	    get_variable(object, "HOME=", "/root"));
+	str_copy(path, sizeof(path), get_variable(object, "OLLAMA_MODELS=",
+	    path));
+	container->store[0] = '\0';
+	json_array_foreach(json_object_get(object, "Mounts"), i, mount) {
+		inside = json_get_text(mount, "Destination");
+		length = strlen(inside) - str_has_suffix(inside, "/");
+		if (length <= longest || strncmp(path, inside, length) != 0 ||
+		    (path[length] != '/' && path[length] != '\0'))
+			continue;
+		longest = length;
+		outside = json_get_text(mount, "Source");
+		/* A tmpfs has no path on the host. */
+		if (snprintf(container->store, sizeof(container->store), "%s%s",
+		    outside, path + length) >= (int)sizeof(path) ||
+		    outside[0] != '/')
+			container->store[0] = '\0';
+	}
+}
+
+void
+container_parse(struct container *container, const char *name,
+    const json_t *object)
+{
+	const json_t *state = json_object_get(object, "State");
+	const char *status = json_get_text(state, "Status");
+
+	str_copy(container->id, sizeof(container->id),
+	    json_get_text(object, "Id"));
+	container->pid = (int)json_get_integer(state, "Pid");
+	container->started_ns = ollama_parse_time(json_get_text(state,
+	    "StartedAt"));
+	container->paused = json_get_flag(state, "Paused");
+	container->auto_remove = json_get_flag(json_object_get(object,
+	    "HostConfig"), "AutoRemove");
+	find_store(container, object);
+	if (strcmp(status, "running") == 0)
+		container->state[0] = '\0';
+	else if (strcmp(status, "exited") == 0 ||
+	    strcmp(status, "stopped") == 0)
+		snprintf(container->state, sizeof(container->state),
+		    "container %s has exited with status %d%s", name,
+		    (int)json_get_integer(state, "ExitCode"),
+		    json_get_flag(state, "OOMKilled") ? " (out of memory)" :
+		    "");
+	else
+		snprintf(container->state, sizeof(container->state),
+		    "container %s is %.20s", name, status);
+}
+
+/* Other users' sockets are not candidates, since anyone could use the name. */
+static void
+choose_socket(char *path, size_t size)
+{
+	static const char *const names[] = { "docker.sock",
+		"podman/podman.sock" };
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(names); i++) {
+		snprintf(path, size, "/run/user/%u/%s", geteuid(), names[i]);
+		if (access(path, F_OK) != 0)
+			snprintf(path, size, "/run/%s", names[i]);
+		if (access(path, F_OK) == 0)
+			return;
+	}
+}
+
+bool
+container_inspect(struct container *container,
+    const struct config_backend_entry *backend)
+{
+	struct http_curl request = { .timeout_ms = QUERY_MS };
+	const char *name = backend->container;
+	json_t *object;
+	bool found;
+
+	*container = (struct container){ .pid = 0 };
+	str_copy(container->socket, sizeof(container->socket),
+	    backend->container_socket);
+	if (container->socket[0] == '\0')
+		choose_socket(container->socket, sizeof(container->socket));
+	found = call_engine(container, name, "json", &request);
+	object = json_loads(http_buffer_text(&request.response), 0, NULL);
+	container_parse(container, name, object);
+	/* The engines take a name such as "db" for the prefix of an ID. */
+	if (request.status == 404 || (found && strlen(name) < SHORT_ID_LENGTH &&
+	    strcmp(basename(json_get_text(object, "Name")), name) != 0)) {
+		SET_PROBLEM(container, "there is no container %.100s at %s",
+		    name, container->socket);
+		found = false;
+	}
+	json_decref(object);
+	http_curl_free(&request);
+	return found;
+}
+
+/* The step's timeout applies.  A hung server is killed after ten seconds. */
+static int
+post_action(struct container *container, const char *action)
+{
+	struct http_curl request = { .body = "" };
+	char path[32];
+	bool done;
+
+	snprintf(path, sizeof(path), "%s?t=10", action);
+	done = call_engine(container, container->id, path, &request);
+	http_curl_free(&request);
+	return done ? STEP_CODE_DONE : request.status == 0 ? STEP_CODE_UNKNOWN :
+	    STEP_CODE_REFUSED;
+}
+
+int
+container_control(const struct config_backend_entry *backend,
+    const char *action)
+{
+	struct container container;
+	int code = STEP_CODE_REFUSED;
+
+	if (container_inspect(&container, backend)) {
+		if (container.auto_remove && strcmp(action, "stop") == 0)
+			return builtin_say(code, "cannot stop container %s: it "
+			    "was created with --rm, and would be deleted",
+			    backend->container);
+		/* Podman refuses to stop or restart a paused container. */
+		if (container.paused)
+			(void)post_action(&container, "unpause");
+		code = post_action(&container, action);
+	}
+	return code == STEP_CODE_DONE ? code : builtin_say(code,
+	    "cannot %s container %s: %s", action, backend->container,
+	    container.problem);
+}
+
+/*
+ * A frame header has the stream number, three zeros and a big-endian length.
+ * A container with a terminal has no frames, and its log starts with a digit.
+ */
+size_t
+container_strip_frames(char *text, size_t length)
+{
+	size_t at = 0, used = 0, size;
+	const unsigned char *header;
+
+	if (length == 0 || text[0] >= '0')
+		return length;
+	for (; length - at >= FRAME_HEADER_BYTES; at += size, used += size) {
+		header = (const unsigned char *)text + at;
+		at += FRAME_HEADER_BYTES;
+		size = MIN(length - at, (size_t)header[4] << 24 |
+		    (size_t)header[5] << 16 | (size_t)header[6] << 8 |
+		    header[7]);
+		memmove(text + used, text + at, size);
+	}
+	return used;
+}
+
+bool
+container_read_log(struct container *container, int64_t since_s,
+    struct buf *text)
+{
+	struct http_curl request = { .timeout_ms = QUERY_MS };
+	char path[96];
+	bool done;
+
+	snprintf(path, sizeof(path), "logs?stdout=1&stderr=1&timestamps=1&"
+	    "%s=%" PRId64, since_s < 0 ? "tail" : "since",
+	    since_s < 0 ? LOG_LINES_MAX : since_s);
+	done = call_engine(container, container->id, path, &request);
+	*text = request.response;
+	text->length = container_strip_frames(text->text, text->length);
+	return done;
+}

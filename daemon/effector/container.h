@@ -1,0 +1,52 @@
+/*
+ * Inspects and controls the container of a backend through the Docker Engine
+ * API, which Podman also implements.  Access to the API socket is equivalent
+ * to being its owner, so only the effector uses it.  All functions block.
+ */
+#ifndef DROVER_EFFECTOR_CONTAINER_H
+#define DROVER_EFFECTOR_CONTAINER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <jansson.h>
+
+#include "config/config.h"
+#include "lib/buf.h"
+
+struct container {
+	char	socket[108];
+	char	id[65];
+	/* A sentence that describes the state, or "" if it is running. */
+	char	state[192];
+	char	store[512];	/* host path of Ollama's models, or "" */
+	char	problem[256];	/* why the last call failed */
+	int	pid;		/* of its first process, or 0 */
+	int64_t	started_ns;	/* UNIX time of its last start */
+	bool	paused;
+	bool	auto_remove;	/* it was created with --rm */
+};
+
+/* Find the backend's container and read its state.  Returns true if found. */
+bool	container_inspect(struct container *container,
+	    const struct config_backend_entry *backend);
+/* Fill in a container from the engine's description of it. */
+void	container_parse(struct container *container, const char *name,
+	    const json_t *object);
+/*
+ * Perform the action "start", "stop" or "restart".  Returns STEP_CODE_DONE, or
+ * another enum step_code after printing the reason.
+ */
+int	container_control(const struct config_backend_entry *backend,
+	    const char *action);
+/*
+ * Read the output from a UNIX time onwards, or the last lines if since_s is
+ * negative.  Each line starts with a timestamp and a space.  The caller frees
+ * text->text, even on failure.
+ */
+bool	container_read_log(struct container *container, int64_t since_s,
+	    struct buf *text);
+/* Remove the frame headers from a log in place, and return the new length. */
+size_t	container_strip_frames(char *text, size_t length);
+
+#endif

@@ -1,0 +1,100 @@
+#!/bin/bash
+# A backend in a real Podman container: the advice to configure it, its state,
+# its log, restarts, and the repair of a model that has lost its GPU.
+if [ -z "${DROVER_UNSHARED:-}" ] && unshare -mn true 2>/dev/null; then
+	DROVER_UNSHARED=1 exec unshare -mn bash "$0" "$@"
+fi
+. "$(dirname "$0")/../lib/library.sh"
+[ -n "${DROVER_UNSHARED:-}" ] || skip "containers need root"
+. "$tests/lib/healing-library.sh"
+. "$tests/lib/podman.sh"
+time_scale 10
+
+# configure NAME SOCKET
+configure() {
+	cat >"$work/drover.conf" <<-END
+	node: {name: n1}
+	collect: {interval: 250ms}
+	healing: {hooks: $work/hooks}
+	END
+	[ $# -eq 0 ] || cat >>"$work/drover.conf" <<-END
+	backends: [{name: ollama, url: "http://127.0.0.1:11434",
+	    container: "$1", container_socket: "$2"}]
+	END
+}
+reconfigure() {
+	configure "$@"
+	"$ctl" config reload >"$work/reload.log"
+}
+generate() {
+	curl -fsS --noproxy '*' -m 30 http://127.0.0.1:11434/api/generate \
+	    -d "{\"model\":\"tiny:latest\",$1}"
+}
+# approve CLASS: approve the proposed restart for a fault.
+approve() {
+	await 90 "a restart for $1" plan \
+	    '.strategy == "backend.restart" and .state == "proposed"' "$1"
+	"$ctl" approve "$(newest)" >"$work/approve.log" 2>&1
+}
+on_gpu() {
+	"$ctl" -j models | jq -e '.models[0].memory_gpu > 0'
+}
+
+for name in 'my server' ../images/x '' -x; do
+	configure "$name" "$socket"
+	"$bin/droverd" -n -f "$work/drover.conf" >"$work/check.log" 2>&1 || true
+	grep -q 'backends\[0\].container: .*allowed' "$work/check.log" ||
+	    fail "the name \"$name\" was accepted"
+done
+
+mkdir "$work/shared"
+touch "$work/shared/gpu"
+cp "$tests/helpers/ollama-gpu.py" "$work/shared/ollama"
+podman_start
+podman_run ollama 11434 -v "$work/shared:/state" localhost/empty \
+    /usr/bin/python3 /state/ollama serve
+await 30 "the server to listen" generate '"prompt":"first"'
+configure
+launch
+await 30 "the advice" backend_has '.repair == "unlisted" and
+    (.message | test("set backends\\[\\].container"))'
+
+reconfigure ollama "$work/none.sock"
+await 30 "a missing socket to be reported" grep -q \
+    'none.sock: No such file or directory; start' "$work/droverd.log"
+# A short name must not select a container whose ID starts with it.
+prefix=$(cut -c1-3 "$work/run.log")
+reconfigure "$prefix" "$socket"
+await 30 "a wrong name to be reported" backend_has \
+    ".message | test(\"no container $prefix at\")"
+reconfigure ollama "$socket"
+await 30 "the container to be found" backend_has \
+    '.repair == "container" and .message == ""'
+
+start follow "$ctl" logs -f n1/ollama
+await 30 "the old lines" grep -qx 'prompt first' "$work/follow.log"
+generate '"prompt":"second"' >/dev/null
+await 30 "the new line" grep -qx 'prompt second' "$work/follow.log"
+kill "$last"
+[ "$(grep -cx -e starting -e 'prompt first' "$work/follow.log")" -eq 2 ] ||
+    fail "lines were lost or repeated"
+
+# The model falls back to the CPU and expires before the plan is approved.
+await 30 "the model to be on the GPU" on_gpu
+rm "$work/shared/gpu"
+generate '"prompt":"third"' >/dev/null
+touch "$work/shared/gpu"
+await 60 "the fault" fault model.offgpu true
+generate '"keep_alive":0' >/dev/null
+approve model.offgpu
+await 60 "the plan to succeed" plan '.state == "succeeded"' model.offgpu
+on_gpu >/dev/null || fail "the plan succeeded without the model on the GPU"
+
+pod kill ollama >/dev/null
+await 30 "the exit status" backend_has \
+    '.message == "container ollama has exited with status 137"'
+touch "$work/shared/broken"
+approve backend.crash
+await 60 "the restart to fail" eval '"$ctl" -j plan "$(newest)" |
+    jq -e "any(.steps[]; .result | test(\"exited\"))"'
+finish
