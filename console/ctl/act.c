@@ -76,22 +76,26 @@ act_status(const struct ctl_options *options, const struct answer *answer,
 }
 
 int
-act_receive(struct session *session, const struct ctl_options *options,
-    const char *target, FILE *sink)
+act_ask(struct session *session, const struct ctl_options *options,
+    const struct client_request *request, json_t **document)
 {
-	struct client_request request = {
-		.method = options->call.verb->method, .target = target,
-		.sink = sink };
 	struct answer answer;
-	json_t *document = NULL;
-	int status;
+	int status = session_ask(session, request, &answer);
 
-	status = session_ask(session, &request, &answer);
+	*document = NULL;
 	if (status == 0)
-		status = act_status(options, &answer, &document);
-	json_decref(document);
+		status = act_status(options, &answer, document);
 	answer_release(&answer);
 	return status;
+}
+
+void
+act_print_json(json_t *object)
+{
+	json_dumpf(object, stdout, JSON_COMPACT | JSON_ENSURE_ASCII |
+	    JSON_REAL_PRECISION(15));
+	putchar('\n');
+	json_decref(object);
 }
 
 /* A healthy node hears from the leader several times per second. */
@@ -294,18 +298,15 @@ act(const struct ctl_options *options)
 	struct session session;
 	int status;
 
-	if (options->call.verb->id == VERB_HELP)
-		return act_help(options);
-	if (options->call.verb->id == VERB_RESTORE)
-		return act_restore(options);
-	if (options->call.verb->id == VERB_CLUSTER_RECOVER)
-		return act_recover(options);
-	if (options->call.verb->id == VERB_DOCTOR)
-		return act_doctor(options);
-	if (options->call.verb->id == VERB_REPORT)
-		return act_report(options);
-	if (options->call.verb->id == VERB_STORE_FLUSH)
-		return act_store_flush(options);
+	switch (options->call.verb->id) {
+	case VERB_HELP: return act_help(options);
+	case VERB_RESTORE: return act_restore(options);
+	case VERB_CLUSTER_RECOVER: return act_recover(options);
+	case VERB_DOCTOR: return act_doctor(options);
+	case VERB_REPORT: return act_report(options);
+	case VERB_STORE_FLUSH: return act_store_flush(options);
+	default: break;
+	}
 	status = session_open(&session, options);
 	if (status == 0)
 		status = dispatch_verb(&session, options);

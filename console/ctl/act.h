@@ -20,15 +20,36 @@ int	act(const struct ctl_options *options);
  */
 int	act_status(const struct ctl_options *options,
 	    const struct answer *answer, json_t **document);
-/* Request a URL with the verb's method, and write the body to "sink". */
-int	act_receive(struct session *session, const struct ctl_options *options,
-	    const char *target, FILE *sink);
+/*
+ * Download "target" into a new file, which gets the name PATH.XXXXXX and the
+ * given mode.  The file is removed on failure (image.c).
+ */
+int	act_download(struct session *session, const struct ctl_options *options,
+	    const char *target, const char *path, mode_t mode, char *temporary);
 /* Print a warning if the response may be out of date. */
 void	act_warn_stale(const json_t *document);
 /* Return true if an exit status means that droverd may be back soon. */
 bool	act_is_gone(int status);
 /* Flush standard output. Returns 0 or CTL_EXIT_OUTPUT. */
 int	act_flush(void);
+
+/* Send a request, and continue as act_status() does. */
+int	act_ask(struct session *session, const struct ctl_options *options,
+	    const struct client_request *request, json_t **document);
+/* Print an object as one line of JSON, and release it. */
+void	act_print_json(json_t *object);
+
+/*
+ * Fetch and print the items after the position in "place", and advance it. If
+ * "waiting" is true, the call may block until items arrive. Stores the number
+ * of items in *count and returns an exit status.
+ */
+typedef int	follow_page(struct session *session,
+		    const struct ctl_options *options, void *place,
+		    bool waiting, size_t *count);
+/* Print pages until interrupted, even across restarts of the core. */
+int	follow(struct session *session, const struct ctl_options *options,
+	    follow_page *page, void *place);
 
 /* Send a raw API request (api.c). */
 int	act_api(struct session *session, const struct ctl_options *options);

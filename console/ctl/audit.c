@@ -11,21 +11,6 @@
 #define PAGE	1000
 #define DEFAULT_LIMIT	100
 
-static void
-print_entry(const struct ctl_options *options, json_t *row)
-{
-	char *text;
-
-	if (!options->json) {
-		list_act(stdout, row);
-		return;
-	}
-	text = json_dumps(row, JSON_COMPACT | JSON_ENSURE_ASCII);
-	if (text != NULL)
-		puts(text);
-	free(text);
-}
-
 /*
  * Print up to *left rows and update *left. Set *before to the next page's ID.
  */
@@ -40,11 +25,13 @@ print_page(const struct ctl_options *options, const json_t *document,
 	json_array_foreach(rows, i, row) {
 		if (*left == 0)
 			break;
-		print_entry(options, row);
+		if (options->json)
+			act_print_json(json_incref(row));
+		else
+			list_act(stdout, row);
 		(*left)--;
 	}
-	*before = json_get_integer(document,
-	    "next_before");
+	*before = json_get_integer(document, "next_before");
 	/* This is 0 on the last page. */
 	if (*before <= 0 || ferror(stdout))
 		*left = 0;
@@ -59,7 +46,6 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	struct client_request request = { .method = "GET" };
 	char complaint[VERB_COMPLAINT_BYTES], from[24], count[24];
 	struct verb_request asked;
-	struct answer answer;
 	int status;
 
 	snprintf(count, sizeof(count), "%llu", limit);
@@ -72,12 +58,9 @@ fetch_page(struct session *session, const struct ctl_options *options,
 		return CTL_EXIT_USAGE;
 	}
 	request.target = asked.target;
-	status = session_ask(session, &request, &answer);
-	if (status == 0)
-		status = act_status(options, &answer, document);
+	status = act_ask(session, options, &request, document);
 	if (before == 0 && !options->json)
 		act_warn_stale(*document);
-	answer_release(&answer);
 	verb_request_release(&asked);
 	return status;
 }

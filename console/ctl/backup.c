@@ -3,31 +3,16 @@
  * the file its final name.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "act.h"
 #include "lib/file.h"
 #include "lib/util.h"
+#include "offline.h"
 #include "store/state.h"
 #include "text.h"
-
-static int
-report_file_error(const char *path, int error)
-{
-	fprintf(stderr, "droverctl: %s: %s\n", path, strerror(error));
-	return CTL_EXIT_OUTPUT;
-}
-
-static bool
-may_overwrite(const struct ctl_options *options)
-{
-	return options->call.options[VERB_OPTION_OVERWRITE] != NULL;
-}
 
 /*
  * Open the backup as droverd would, which verifies its pages, keys and rows,
@@ -77,9 +62,9 @@ install_file(const char *temporary, const char *path, bool overwrite)
 	int error;
 
 	if ((overwrite ? rename(temporary, path) : link(temporary, path)) != 0)
-		return report_file_error(path, errno);
+		return offline_complain(path, errno);
 	error = file_sync_name(path);
-	return error == 0 ? 0 : report_file_error(path, -error);
+	return error == 0 ? 0 : offline_complain(path, -error);
 }
 
 static void
@@ -87,70 +72,40 @@ report_saved(const struct ctl_options *options, const char *path, int64_t index,
     int64_t rows)
 {
 	char clean[PATH_MAX];
-	json_t *told;
 
 	text_clean(clean, sizeof(clean), path);
-	if (!options->json) {
+	if (options->json)
+		act_print_json(json_pack("{s:s, s:I, s:I}", "file", clean,
+		    "index", (json_int_t)index, "acts", (json_int_t)rows));
+	else
 		printf("%s: verified backup at entry %" PRId64 ", %" PRId64
 		    " audit records\n", clean, index, rows);
-		return;
-	}
-	told = json_pack("{s:s, s:I, s:I}", "file", clean, "index",
-	    (json_int_t)index, "acts", (json_int_t)rows);
-	json_dumpf(told, stdout, JSON_COMPACT);
-	putchar('\n');
-	json_decref(told);
-}
-
-static int
-download_backup(struct session *session, const struct ctl_options *options,
-    const char *temporary, int descriptor)
-{
-	const char *path = options->call.arguments[0];
-	bool overwrite = may_overwrite(options);
-	FILE *file = fdopen(descriptor, "w");
-	int64_t index = 0, rows = 0;
-	int status;
-
-	if (file == NULL) {
-		close(descriptor);
-		return report_file_error(temporary, errno);
-	}
-	status = act_receive(session, options, options->call.verb->pattern,
-	    file);
-	if (status == 0 && (fflush(file) != 0 || fsync(descriptor) != 0))
-		status = report_file_error(temporary, errno);
-	if (fclose(file) != 0 && status == 0)
-		status = report_file_error(temporary, errno);
-	if (status == 0)
-		status = verify_backup(temporary, &index, &rows);
-	remove_side_files(temporary);
-	if (status == 0)
-		status = install_file(temporary, path, overwrite);
-	if (status == 0)
-		report_saved(options, path, index, rows);
-	return status != 0 ? status : act_flush();
 }
 
 int
 act_backup(struct session *session, const struct ctl_options *options)
 {
+	bool overwrite = options->call.options[VERB_OPTION_OVERWRITE] != NULL;
 	const char *path = options->call.arguments[0];
 	char temporary[PATH_MAX];
-	int descriptor, status;
+	int64_t index = 0, rows = 0;
+	int status;
 
-	if (access(path, F_OK) == 0 && !may_overwrite(options)) {
+	if (access(path, F_OK) == 0 && !overwrite) {
 		fprintf(stderr, "droverctl: \"%s\" already exists; use "
 		    "--overwrite to replace it\n", path);
 		return CTL_EXIT_OUTPUT;
 	}
-	if (snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path) >=
-	    (int)sizeof(temporary))
-		return report_file_error(path, ENAMETOOLONG);
-	descriptor = mkostemp(temporary, O_CLOEXEC);
-	if (descriptor == -1)
-		return report_file_error(path, errno);
-	status = download_backup(session, options, temporary, descriptor);
+	status = act_download(session, options, options->call.verb->pattern,
+	    path, 0600, temporary);
+	if (status != 0)
+		return status;
+	status = verify_backup(temporary, &index, &rows);
+	remove_side_files(temporary);
+	if (status == 0)
+		status = install_file(temporary, path, overwrite);
 	unlink(temporary);
-	return status;
+	if (status == 0)
+		report_saved(options, path, index, rows);
+	return status != 0 ? status : act_flush();
 }

@@ -460,7 +460,9 @@ act_doctor(const struct ctl_options *options)
 		check_node(&doctor, &options->call);
 	check_daemon(&doctor);
 	if (options->json)
-		json_dumpf(result, stdout, JSON_COMPACT);
+		act_print_json(json_incref(result));
+	else if (json_array_size(doctor.problems) == 0)
+		puts("no problems found");
 	for (i = 0; !options->json &&
 	    (row = json_array_get(doctor.problems, i)) != NULL; i++)
 		printf("%s: %s: %s%s%s\n    fix: %s\n",
@@ -468,8 +470,6 @@ act_doctor(const struct ctl_options *options)
 		    json_get_text(row, "summary"), is(row, "detail", "") ? "" :
 		    ": ", json_get_text(row, "detail"),
 		    json_get_text(row, "fix"));
-	if (options->json || i == 0)
-		puts(options->json ? "" : "no problems found");
 	json_object_set_new(doctor.answers, "doctor", result);
 	if (bundle != NULL)
 		status = act_bundle(bundle, doctor.answers, doctor.config);

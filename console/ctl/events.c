@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "act.h"
-#include "follow.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "request.h"
@@ -20,18 +19,11 @@ struct place {
 static void
 print_lost(const struct ctl_options *options, json_int_t lost)
 {
-	json_t *object;
-
-	if (lost <= 0)
-		return;
-	if (!options->json) {
+	if (lost > 0 && options->json)
+		act_print_json(json_pack("{s:I}", "lost", lost));
+	else if (lost > 0)
 		printf("%" JSON_INTEGER_FORMAT " events were overwritten "
 		    "before they could be read\n", lost);
-		return;
-	}
-	object = json_pack("{s:I}", "lost", lost);
-	follow_print(object);
-	json_decref(object);
 }
 
 /* Detect a new segment, in which the sequence numbers start again. */
@@ -71,7 +63,7 @@ print_page(const struct ctl_options *options, const json_t *answer,
 	print_lost(options, json_get_integer(answer, "lost"));
 	for (i = 0; i < *count; i++) {
 		if (options->json)
-			follow_print(json_array_get(events, i));
+			act_print_json(json_incref(json_array_get(events, i)));
 		else
 			show_event(stdout, json_array_get(events, i));
 	}

@@ -1,18 +1,7 @@
-#include "follow.h"
-
-#include <stdio.h>
 #include <unistd.h>
 
 #include "act.h"
 #include "lib/clock.h"
-
-void
-follow_print(const json_t *object)
-{
-	json_dumpf(object, stdout, JSON_COMPACT | JSON_ENSURE_ASCII |
-	    JSON_REAL_PRECISION(15));
-	fputc('\n', stdout);
-}
 
 /* Retry every second until droverd responds. The outage is reported once. */
 static int

@@ -8,57 +8,40 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "offline.h"
 
 static int
-report_write_error(const char *path)
+receive(struct session *session, const struct ctl_options *options,
+    const char *target, FILE *sink)
 {
-	fprintf(stderr, "droverctl: cannot write \"%s\": %s\n",
-	    path, strerror(errno));
-	return CTL_EXIT_OUTPUT;
+	struct client_request request = { .method = options->call.verb->method,
+		.target = target, .sink = sink };
+	json_t *document;
+	int status = act_ask(session, options, &request, &document);
+
+	json_decref(document);
+	return status;
 }
 
-/* Create a temporary file next to "path", with the default file mode. */
-static FILE *
-open_temporary(const char *path, char *temporary, size_t size)
+int
+act_download(struct session *session, const struct ctl_options *options,
+    const char *target, const char *path, mode_t mode, char *temporary)
 {
-	mode_t mask = umask(0);
 	FILE *file;
-	int descriptor;
+	int fd, status;
 
-	umask(mask);
-	if (snprintf(temporary, size, "%s.XXXXXX", path) >= (int)size) {
-		errno = ENAMETOOLONG;
-		return NULL;
-	}
-	descriptor = mkostemp(temporary, O_CLOEXEC);
-	if (descriptor == -1)
-		return NULL;
-	fchmod(descriptor, 0666 & ~mask);
-	file = fdopen(descriptor, "w");
-	if (file == NULL) {
-		close(descriptor);
-		unlink(temporary);
-	}
-	return file;
-}
-
-static int
-download_image(struct session *session, const struct ctl_options *options,
-    const char *target, const char *path)
-{
-	char temporary[4096];
-	FILE *file = open_temporary(path, temporary, sizeof(temporary));
-	int status;
-
-	if (file == NULL)
-		return report_write_error(path);
-	status = act_receive(session, options, target, file);
-	if (status == 0 && (fflush(file) != 0 || fsync(fileno(file)) != 0))
-		status = report_write_error(path);
-	if (fclose(file) != 0 && status == 0)
-		status = report_write_error(path);
-	if (status == 0 && rename(temporary, path) != 0)
-		status = report_write_error(path);
+	if (snprintf(temporary, PATH_MAX, "%s.XXXXXX", path) >= PATH_MAX)
+		return offline_complain(path, ENAMETOOLONG);
+	if ((fd = mkostemp(temporary, O_CLOEXEC)) == -1)
+		return offline_complain(path, errno);
+	(void)fchmod(fd, mode);
+	file = fdopen(fd, "w");
+	status = file == NULL ? offline_complain(path, errno) :
+	    receive(session, options, target, file);
+	if (status == 0 && (fflush(file) != 0 || fsync(fd) != 0))
+		status = offline_complain(path, errno);
+	if ((file == NULL ? close(fd) : fclose(file)) != 0 && status == 0)
+		status = offline_complain(path, errno);
 	if (status != 0)
 		unlink(temporary);
 	return status;
@@ -69,15 +52,25 @@ act_image(struct session *session, const struct ctl_options *options,
     const char *target)
 {
 	const char *path = options->call.arguments[0];
+	char temporary[PATH_MAX];
+	mode_t mask = umask(0);
 	int status;
 
-	if (strcmp(path, "-") != 0)
-		return download_image(session, options, target, path);
+	umask(mask);
+	if (strcmp(path, "-") != 0) {
+		status = act_download(session, options, target, path,
+		    0666 & ~mask, temporary);
+		if (status == 0 && rename(temporary, path) != 0) {
+			status = offline_complain(path, errno);
+			unlink(temporary);
+		}
+		return status;
+	}
 	if (isatty(STDOUT_FILENO)) {
 		fputs("droverctl: cannot write an image to a terminal; give a "
 		    "file name\n", stderr);
 		return CTL_EXIT_USAGE;
 	}
-	status = act_receive(session, options, target, stdout);
+	status = receive(session, options, target, stdout);
 	return status != 0 ? status : act_flush();
 }

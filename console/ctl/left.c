@@ -1,12 +1,8 @@
-#include "left.h"
-#include "lib/util.h"
-
-#include <stdio.h>
 #include <string.h>
 
-#include <jansson.h>
-
 #include "lib/json_get.h"
+#include "lib/util.h"
+#include "perform.h"
 #include "text.h"
 
 #define WORD_BYTES	80

@@ -3,7 +3,6 @@
 #include <time.h>
 
 #include "act.h"
-#include "follow.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "refusal.h"
@@ -38,7 +37,7 @@ print_lines(const struct ctl_options *options, const json_t *answer)
 	size_t i;
 
 	if (options->json) {
-		follow_print(answer);
+		act_print_json(json_incref((json_t *)answer));
 		return;
 	}
 	json_array_foreach(json_object_get(answer, "lines"), i, line)

@@ -7,7 +7,6 @@
 
 #include "act.h"
 #include "answer.h"
-#include "left.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "list_plan.h"

@@ -47,5 +47,7 @@ json_t	*perform_all_backends(struct session *session);
  */
 void	perform_begin(struct session *session,
 	    const struct ctl_options *options);
+/* List the credentials that users of removed nodes created (left.c). */
+void	left_report(struct session *session, const struct ctl_options *options);
 
 #endif

@@ -172,9 +172,7 @@ print_log_json(const struct recovering *recovering, bool recovered)
 	    (json_int_t)last_index(recovering), "log_base", base, "servers",
 	    servers, "has_key", !lacks_key(recovering), "recovered",
 	    recovered);
-	json_dumpf(all, stdout, JSON_COMPACT);
-	putchar('\n');
-	json_decref(all);
+	act_print_json(all);
 }
 
 /* Require the node's name, so that this cannot be confirmed out of habit. */

@@ -111,19 +111,6 @@ write_audit_note(const struct restoring *restoring)
 }
 
 static void
-print_result_json(const struct restoring *restoring,
-    const struct state_report *report)
-{
-	json_t *told = json_pack("{s:s, s:s, s:s, s:s}", "restored",
-	    restoring->path, "from", restoring->from, "kept_state",
-	    report->aside, "kept_log", restoring->aside);
-
-	json_dumpf(told, stdout, JSON_COMPACT);
-	putchar('\n');
-	json_decref(told);
-}
-
-static void
 print_result(const struct restoring *restoring,
     const struct state_report *report)
 {
@@ -150,7 +137,9 @@ act_restore(const struct ctl_options *options)
 	if (status == 0)
 		status = write_audit_note(&restoring);
 	if (status == 0 && options->json)
-		print_result_json(&restoring, &report);
+		act_print_json(json_pack("{s:s, s:s, s:s, s:s}", "restored",
+		    restoring.path, "from", restoring.from, "kept_state",
+		    report.aside, "kept_log", restoring.aside));
 	else if (status == 0)
 		print_result(&restoring, &report);
 	offline_close(&restoring.offline);

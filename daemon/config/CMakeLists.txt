@@ -6,7 +6,7 @@ add_library(drover-number STATIC idle.c number.c)
 add_library(drover-backend-kind STATIC backend_kind.c group.c knob.c)
 
 add_library(drover-config STATIC command.c complain.c defaults.c difference.c
-	document.c files.c form.c hours.c key_file.c load.c
+	document.c form.c hours.c key_file.c load.c
 	node_name.c override.c print.c rules.c
 	rules_notify.c schema.c text.c unknown.c
 	value.c)

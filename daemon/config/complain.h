@@ -26,4 +26,12 @@ void	complain(struct complaints *complaints, const struct mark *mark,
 /* Sort the errors by position. */
 void	complaints_sort(struct complaints *complaints);
 
+/*
+ * Report an unknown key in section, which is "" for the top level and may be a
+ * list name.  The error suggests a similar key, names the right section, or
+ * lists the valid keys.
+ */
+void	complain_unknown(struct complaints *complaints,
+	    const struct mark *mark, const char *section, const char *key);
+
 #endif

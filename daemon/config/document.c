@@ -10,7 +10,6 @@
 #include "config/document.h"
 #include "config/form.h"
 #include "config/text.h"
-#include "config/unknown.h"
 #include "config/value.h"
 
 #define PATH_BYTES	128
@@ -230,18 +229,6 @@ is_repeated(struct document *document, const char *path,
 	return true;
 }
 
-static void
-complain_value(struct document *document, const struct mark *mark,
-    const char *path, const struct config_parameter *parameter,
-    const char *what)
-{
-	char allowed[ALLOWED_BYTES];
-
-	value_allowed(parameter, allowed, sizeof(allowed));
-	complain(document->complaints, mark, "%s%s; allowed: %s", path, what,
-	    allowed);
-}
-
 /*
  * Join the words of a YAML list with a separator. Returns an allocated string,
  * or NULL if the list is empty or holds anything but words.
@@ -272,70 +259,52 @@ read_words(struct document *document, char separator)
 	return NULL;
 }
 
-/* Parse a YAML list given for a text parameter. */
-static void
-read_list_of_words(struct document *document, const char *path,
-    const struct config_parameter *parameter, void *field, struct mark *mark)
-{
-	char message[2 + VALUE_MESSAGE_BYTES] = ": ", *text;
-	int error = -EINVAL;
-
-	/* An unquoted [::]:11435 would cause more syntax errors, so stop. */
-	if (form_is_listen(parameter)) {
-		complain(document->complaints, mark, "%s is a list; an address "
-		    "in brackets must be quoted: \"[::]:11435\"",
-		    path);
-		stop_parsing(document);
-		return;
-	}
-	text = read_words(document, form_separator(parameter));
-	if (text == NULL)
-		snprintf(message, sizeof(message), " is an empty list or "
-		    "contains something other than words");
-	else
-		error = value_read(parameter, text, strlen(text), field,
-		    message + 2);
-	free(text);
-	if (error == -ENOMEM)
-		document->complaints->error = error;
-	else if (error != 0)
-		complain_value(document, mark, path, parameter, message);
-	else
-		mark->refused = false;
-}
-
 /* Parse the current event into "field" as the value of a parameter. */
 static void
 read_parameter(struct document *document, const char *path,
     const struct config_parameter *parameter, void *field, struct mark *mark)
 {
 	const yaml_event_t *event = &document->event;
-	char message[2 + VALUE_MESSAGE_BYTES] = ": ";
-	int error;
+	bool list = event->type == YAML_SEQUENCE_START_EVENT;
+	char message[2 + VALUE_MESSAGE_BYTES] = ": ", *words;
+	char allowed[ALLOWED_BYTES];
+	int error = -EINVAL;
 
 	*mark = mark_of(&event->start_mark);
 	mark->refused = true;
 	if (event->type == YAML_ALIAS_EVENT)
 		return;
-	if (event->type == YAML_SEQUENCE_START_EVENT &&
-	    (form_is_listen(parameter) || form_separator(parameter) != 0)) {
-		read_list_of_words(document, path, parameter, field, mark);
+	/* An unquoted [::]:11435 would cause more syntax errors, so stop. */
+	if (list && form_is_listen(parameter)) {
+		complain(document->complaints, mark, "%s is a list; an address "
+		    "in brackets must be quoted: \"[::]:11435\"", path);
+		stop_parsing(document);
 		return;
 	}
-	if (event->type != YAML_SCALAR_EVENT || is_null(event)) {
+	if (list && form_separator(parameter) != 0) {
+		words = read_words(document, form_separator(parameter));
+		if (words == NULL)
+			snprintf(message, sizeof(message), " is an empty list "
+			    "or contains something other than words");
+		else
+			error = value_read(parameter, words, strlen(words),
+			    field, message + 2);
+		free(words);
+	} else if (event->type != YAML_SCALAR_EVENT || is_null(event)) {
 		snprintf(message, sizeof(message), " %s", describe_node(event));
-		complain_value(document, mark, path, parameter, message);
 		skip_node(document);
-		return;
+	} else {
+		error = value_read(parameter, (char *)event->data.scalar.value,
+		    event->data.scalar.length, field, message + 2);
 	}
-	error = value_read(parameter, (const char *)event->data.scalar.value,
-	    event->data.scalar.length, field, message + 2);
-	if (error == -ENOMEM)
+	mark->refused = error != 0;
+	if (error == -ENOMEM) {
 		document->complaints->error = error;
-	else if (error != 0)
-		complain_value(document, mark, path, parameter, message);
-	else
-		mark->refused = false;
+	} else if (error != 0) {
+		value_allowed(parameter, allowed, sizeof(allowed));
+		complain(document->complaints, mark, "%s%s; allowed: %s", path,
+		    message, allowed);
+	}
 }
 
 /*
@@ -378,39 +347,32 @@ read_key(struct document *document, const char *prefix, char *path,
 	return false;
 }
 
-static const struct config_parameter *
-find_member(const struct config_list *list, const char *name, size_t *index)
-{
-	for (*index = 0; *index < list->members; (*index)++)
-		if (strcmp(config_members[list->first + *index].name,
-		    name) == 0)
-			return &config_members[list->first + *index];
-	return NULL;
-}
-
 /* Parse one member of a list item.  The current event is its key. */
 static void
 read_member(struct document *document, const char *prefix, size_t list,
     char *item, size_t number)
 {
-	const struct config_parameter *member;
+	const struct config_list *schema = &config_lists[list];
+	const struct config_parameter *member = &config_members[schema->first];
 	char path[PATH_BYTES];
+	const char *name = path + strlen(prefix) + 1;
 	struct mark key, *mark;
-	size_t index;
+	size_t index = 0;
 
 	if (!read_key(document, prefix, path, &key))
 		return;
-	member = find_member(&config_lists[list], path + strlen(prefix) + 1,
-	    &index);
-	if (member == NULL)
-		complain_unknown(document->complaints, &key,
-		    config_lists[list].name, path + strlen(prefix) + 1);
-	if (!next_event(document))
-		return;
-	if (member == NULL) {
-		skip_node(document);
+	for (; index < schema->members && strcmp(member->name, name) != 0;
+	    index++)
+		member++;
+	if (index == schema->members) {
+		complain_unknown(document->complaints, &key, schema->name,
+		    name);
+		if (next_event(document))
+			skip_node(document);
 		return;
 	}
+	if (!next_event(document))
+		return;
 	mark = origin_member(document->origin, list, number, index);
 	if (!is_repeated(document, path, &key, mark))
 		read_parameter(document, path, member, item + member->offset,

@@ -1,4 +1,3 @@
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -8,15 +7,10 @@
 void
 config_node_name(const struct config *config, char name[64])
 {
-	char host[64];
-
-	if (config->node.name[0] != '\0') {
-		snprintf(name, 64, "%.63s", config->node.name);
-		return;
-	}
-	if (gethostname(host, sizeof(host)) != 0)
-		snprintf(host, sizeof(host), "localhost");
-	host[sizeof(host) - 1] = '\0';
-	host[strcspn(host, ".")] = '\0';
-	str_copy(name, 64, host);
+	if (config->node.name[0] != '\0')
+		str_copy(name, 64, config->node.name);
+	else if (gethostname(name, 64) == 0)
+		name[strcspn(name, ".")] = '\0';
+	else
+		str_copy(name, 64, "localhost");
 }

@@ -6,7 +6,6 @@
 #include "config/complain.h"
 #include "config/config.h"
 #include "config/rules.h"
-#include "config/unknown.h"
 #include "config/value.h"
 #include "lib/str.h"
 

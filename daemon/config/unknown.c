@@ -1,9 +1,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/complain.h"
 #include "config/schema.h"
 #include "config/text.h"
-#include "config/unknown.h"
 
 #define QUOTED_BYTES	192
 #define HINT_BYTES	288

@@ -19,14 +19,11 @@
 static void
 signals_default(void)
 {
-	struct sigaction action;
 	sigset_t none;
 	int number;
 
-	memset(&action, 0, sizeof(action));
-	action.sa_handler = SIG_DFL;
 	for (number = 1; number < NSIG; number++)
-		(void)sigaction(number, &action, NULL);
+		(void)signal(number, SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 }

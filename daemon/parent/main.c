@@ -4,11 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/str.h"
 #include "parent/broker.h"
 #include "parent/options.h"
 #include "parent/program.h"
@@ -17,117 +15,43 @@
 #include "process/directory.h"
 #include "process/log.h"
 
-struct locked_directory {
-	char	path[DIRECTORY_PATH_BYTES];
-	int	lock;
-};
-
-static void
-owner_set(struct directory_owner *owner,
-    const struct process_identity *identity)
-{
-	owner->uid = identity != NULL ? identity->uid : geteuid();
-	owner->gid = identity != NULL ? identity->gid : getegid();
-	owner->mode = identity != NULL ? 0750 : 0700;
-}
-
 /*
  * Create and lock a directory, or exit on failure.  "error" is the result of
- * determining the directory's path.
+ * determining its path.  The lock is held until the process exits.
  */
-static void
-acquire_directory(struct locked_directory *place,
-    const struct directory_owner *owner,
+static int
+acquire_directory(const char *path, const struct process_identity *identity,
     int error, struct directory_complaint *complaint)
 {
+	struct directory_owner owner = { geteuid(), getegid(), 0700 };
+	int lock = -1;
+
+	if (identity != NULL)
+		owner = (struct directory_owner){ identity->uid, identity->gid,
+			0750 };
 	if (error == 0)
-		error = directory_make(place->path, owner, complaint);
+		error = directory_make(path, &owner, complaint);
 	if (error == 0)
-		error = directory_lock(place->path, &place->lock, complaint);
+		error = directory_lock(path, &lock, complaint);
 	if (error != 0)
 		fatal(error == -EBUSY ? DROVERD_EXIT_ANOTHER :
-		    DROVERD_EXIT_DIRECTORY,
-		    "%s", complaint->text);
+		    DROVERD_EXIT_DIRECTORY, "%s", complaint->text);
+	return lock;
 }
 
-/* Lock the state directory, unless it is the locked runtime directory. */
-static void
-acquire_state_directory(struct locked_directory *state, const char *runtime,
-    const struct droverd_options *options, const struct settings *settings,
-    const struct directory_owner *owner)
-{
-	struct directory_complaint complaint;
-	const char *wanted = options->state_directory;
-	int error;
-
-	if (wanted == NULL)
-		wanted = settings->config->node.state_directory;
-	error = directory_state(wanted, options->service, state->path,
-	    &complaint);
-	if (error != 0 || strcmp(runtime, state->path) != 0)
-		acquire_directory(state, owner, error, &complaint);
-}
-
-static void
-acquire_directories(struct locked_directory *runtime,
-    struct locked_directory *state,
-    const struct droverd_options *options, const struct settings *settings,
+/* Return the lock, or -1 if the path is that of the runtime directory. */
+static int
+acquire_state_directory(char path[DIRECTORY_PATH_BYTES], const char *runtime,
+    const struct droverd_options *options, const struct config *config,
     const struct process_identity *identity)
 {
 	struct directory_complaint complaint;
-	struct directory_owner owner;
-	const char *wanted;
-	int error;
+	int error = directory_state(options->state_directory != NULL ?
+	    options->state_directory : config->node.state_directory,
+	    options->service, path, &complaint);
 
-	owner_set(&owner, identity);
-	wanted = options->runtime_directory;
-	if (wanted == NULL)
-		wanted = settings->config->node.runtime_directory;
-	error = directory_runtime(wanted, options->service, runtime->path,
-	    &complaint);
-	acquire_directory(runtime, &owner, error, &complaint);
-	acquire_state_directory(state, runtime->path, options, settings,
-	    &owner);
-}
-
-/* Listen on the IPv6 wildcard if possible, since it also accepts IPv4. */
-static const char *
-peer_address(const char *listen)
-{
-	static const char any[] = "0.0.0.0:";
-	static char address[32];
-	int fd;
-
-	if (!str_has_prefix(listen, any))
-		return listen;
-	fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd == -1)
-		return listen;
-	close(fd);
-	snprintf(address, sizeof(address), "[::]:%.8s", listen + strlen(any));
-	return address;
-}
-
-/*
- * Report which sockets the router needs.  The peer port stays closed until the
- * node has a certificate, because peer connections require mutual TLS.
- */
-static void
-get_wanted_ports(const struct settings *settings, struct ports_wanted *wanted)
-{
-	const struct config *config = settings->config;
-
-	wanted->told = false;
-	if (settings->lend != NULL && settings->lend->error != 0) {
-		lend_configuration(settings->lend, settings->config);
-		wanted->told = settings->lend->error == 0;
-	} else if (settings->lend != NULL) {
-		lend_poll(settings->lend);
-	}
-	wanted->addresses[PORT_CLIENTS] = config->router.listen;
-	wanted->addresses[PORT_PEERS] = access(settings->certificate,
-	    F_OK) == 0 ? peer_address(config->router.peers) : "";
-	wanted->sockets = config->router.workers;
+	return error == 0 && strcmp(runtime, path) == 0 ? -1 :
+	    acquire_directory(path, identity, error, &complaint);
 }
 
 /* Look up the router's user.  Returns false if it has no separate user. */
@@ -184,42 +108,35 @@ static int
 run_daemon(const struct droverd_options *options, struct settings *settings,
     const struct process_identity *identity, char **argv)
 {
-	struct locked_directory runtime = { .lock = -1 },
-	    state = { .lock = -1 };
-	struct process_setup setup = { 0 };
-	struct run_plan plan = { .argv = argv, .broker = -1 };
+	char runtime[DIRECTORY_PATH_BYTES], state[DIRECTORY_PATH_BYTES];
+	const struct config *config = settings->config;
+	struct process_setup setup = { .directory = options->libexec_directory,
+		.runtime_directory = runtime, .state_directory = state,
+		.configuration = settings->file,
+		.identities = { [SERVICE] = identity, [ROUTER] = identity } };
 	struct notify notify;
-	int status;
+	struct run_plan plan = { .setup = &setup, .notify = &notify,
+		.argv = argv, .broker = -1, .settings = settings };
+	struct directory_complaint complaint;
+	int error = directory_runtime(options->runtime_directory != NULL ?
+	    options->runtime_directory : config->node.runtime_directory,
+	    options->service, runtime, &complaint);
 
-	acquire_directories(&runtime, &state, options, settings, identity);
+	(void)acquire_directory(runtime, identity, error, &complaint);
+	(void)acquire_state_directory(state, runtime, options, config,
+	    identity);
 	if (notify_open(&notify) != 0)
 		log_warnx("cannot use NOTIFY_SOCKET; "
 		    "the service manager will not be notified");
-	setup.directory = options->libexec_directory;
-	setup.runtime_directory = runtime.path;
-	setup.state_directory = state.path;
-	setup.configuration = settings->file;
 	settings->told = &setup.configuration;
-	setup.identities[SERVICE] = setup.identities[ROUTER] = identity;
 	if (identity != NULL) {
 		isolate_router(&setup, settings, options, identity);
-		plan.broker = broker_listen(runtime.path, identity);
+		plan.broker = broker_listen(runtime, identity);
 	}
-	plan.setup = &setup;
-	plan.notify = &notify;
-	snprintf(settings->certificate, sizeof(settings->certificate),
-	    "%s/cluster/node.pem", state.path);
-	plan.ports = get_wanted_ports;
-	plan.settings = settings;
-	if (settings->config->collect.gpu == CONFIG_GPU_OFF)
+	if (config->collect.gpu == CONFIG_GPU_OFF)
 		plan.unwanted[PROCESS_gpu] = "switched off (collect.gpu)";
-	log_info("droverd %s on %s", DROVER_VERSION, runtime.path);
-	status = run(&plan);
-	notify_close(&notify);
-	if (state.lock != -1)
-		close(state.lock);
-	close(runtime.lock);
-	return status;
+	log_info("droverd %s on %s", DROVER_VERSION, runtime);
+	return run(&plan);
 }
 
 /* Pass the token in the environment.  A file name of "-" is standard input. */
@@ -256,13 +173,11 @@ static _Noreturn void
 exec_join(const struct droverd_options *options,
     const struct settings *settings, const struct process_identity *identity)
 {
-	char program[PROGRAM_PATH_BYTES], name[64];
-	struct locked_directory state = { .lock = -1 };
-	struct directory_owner owner;
-	char *arguments[] = { program, state.path, name,
+	char program[PROGRAM_PATH_BYTES], state[DIRECTORY_PATH_BYTES], name[64];
+	char *arguments[] = { program, state, name,
 		settings->config->node.address, NULL };
 	struct stat service;
-	int error = 0;
+	int lock, error = 0;
 
 	/* Without --service, the join would use root's state directory. */
 	if (identity == NULL && geteuid() == 0 &&
@@ -274,11 +189,11 @@ exec_join(const struct droverd_options *options,
 		    "add --service, or choose another state directory with -s");
 
 	export_token(options);
-	owner_set(&owner, identity);
-	acquire_state_directory(&state, "", options, settings, &owner);
+	lock = acquire_state_directory(state, "", options, settings->config,
+	    identity);
 	config_node_name(settings->config, name);
 	program_path(options->libexec_directory, "drover-join", program);
-	if (fcntl(state.lock, F_SETFD, 0) == -1)
+	if (fcntl(lock, F_SETFD, 0) == -1)
 		error = -errno;
 	if (error == 0 && identity != NULL)
 		error = identity_assume(identity);
@@ -340,6 +255,6 @@ main(int argc, char **argv)
 		    options.service ? &identity : NULL);
 	status = run_daemon(&options, &settings,
 	    options.service ? &identity : NULL, argv);
-	settings_free(&settings);
+	config_free(settings.config);
 	return status;
 }

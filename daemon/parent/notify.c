@@ -9,13 +9,11 @@
 static int
 address_set(struct notify *notify, const char *path)
 {
-	size_t length;
+	size_t length = strlen(path);
 
-	length = strlen(path);
 	if ((path[0] != '/' && path[0] != '@') ||
 	    length >= sizeof(notify->address.sun_path))
 		return -EINVAL;
-	memset(&notify->address, 0, sizeof(notify->address));
 	notify->address.sun_family = AF_UNIX;
 	memcpy(notify->address.sun_path, path, length);
 	notify->address_length = (socklen_t)(offsetof(struct sockaddr_un,
@@ -32,11 +30,10 @@ address_set(struct notify *notify, const char *path)
 static int64_t
 watchdog_period_ns(void)
 {
-	const char *period, *pid;
+	const char *period = getenv("WATCHDOG_USEC");
+	const char *pid = getenv("WATCHDOG_PID");
 	long long microseconds;
 
-	period = getenv("WATCHDOG_USEC");
-	pid = getenv("WATCHDOG_PID");
 	if (period == NULL ||
 	    (pid != NULL && strtol(pid, NULL, 10) != (long)getpid()))
 		return 0;
@@ -49,32 +46,17 @@ watchdog_period_ns(void)
 int
 notify_open(struct notify *notify)
 {
-	const char *path;
-	int error;
+	const char *path = getenv("NOTIFY_SOCKET");
 
-	memset(notify, 0, sizeof(*notify));
-	notify->socket = -1;
-	error = 0;
-	path = getenv("NOTIFY_SOCKET");
-	if (path != NULL && path[0] != '\0') {
-		notify->watchdog_ns = watchdog_period_ns();
-		error = address_set(notify, path);
-		if (error == 0) {
-			notify->socket = socket(AF_UNIX, SOCK_DGRAM |
-			    SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-			if (notify->socket == -1)
-				error = -errno;
-		}
-	}
-	return error;
-}
-
-void
-notify_close(struct notify *notify)
-{
-	if (notify->socket != -1)
-		close(notify->socket);
-	notify->socket = -1;
+	*notify = (struct notify){ .socket = -1 };
+	if (path == NULL || path[0] == '\0')
+		return 0;
+	notify->watchdog_ns = watchdog_period_ns();
+	if (address_set(notify, path) != 0)
+		return -EINVAL;
+	notify->socket = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC |
+	    SOCK_NONBLOCK, 0);
+	return notify->socket == -1 ? -errno : 0;
 }
 
 void

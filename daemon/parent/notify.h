@@ -18,7 +18,6 @@ struct notify {
 
 /* Read NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID. */
 int	notify_open(struct notify *notify);
-void	notify_close(struct notify *notify);
 /* Send newline-separated assignments.  This never blocks. */
 void	notify_send(const struct notify *notify, const char *text);
 

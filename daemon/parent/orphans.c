@@ -1,17 +1,16 @@
-#include "parent/orphans.h"
+/* droverd is the subreaper of its children's orphans, and kills them. */
+#include "parent/run.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "lib/clock.h"
-#include "process/child.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 /*
@@ -22,26 +21,20 @@
 static bool
 is_backend(long pid)
 {
-	static const char wanted[] = CHILD_BACKEND_ENVIRONMENT "=";
-	size_t matched = 0;
-	bool start = true;
+	char path[48], *entry = NULL;
+	bool found = false;
+	size_t size = 0;
 	FILE *stream;
-	char path[48];
-	int byte;
 
 	snprintf(path, sizeof(path), "/proc/%ld/environ", pid);
 	stream = fopen(path, "re");
 	if (stream == NULL)
 		return errno == EACCES;
-	while (wanted[matched] != '\0' && (byte = fgetc(stream)) != EOF) {
-		if ((start || matched > 0) && byte == wanted[matched])
-			matched++;
-		else
-			matched = 0;
-		start = byte == '\0';
-	}
+	while (!found && getdelim(&entry, &size, '\0', stream) > 0)
+		found = str_has_prefix(entry, CHILD_BACKEND_ENVIRONMENT "=");
+	free(entry);
 	fclose(stream);
-	return wanted[matched] == '\0';
+	return found;
 }
 
 /* Kill all children except backends.  Returns the number killed. */

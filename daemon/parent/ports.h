@@ -26,11 +26,6 @@ enum port_index {
 struct ports_wanted {
 	const char	*addresses[PORTS];	/* empty if disabled */
 	size_t		 sockets;		/* sockets per port */
-	/*
-	 * The router's copy of the configuration was written after a delay, so
-	 * the router must reload it.
-	 */
-	bool		 told;
 };
 
 struct port {

@@ -125,11 +125,10 @@ static int
 process_launch(struct process *process, char *path)
 {
 	int sockets[PORTS * PORT_SOCKETS_MAX], count;
-	const struct process_setup *setup;
+	const struct process_setup *setup = process->setup;
 	char *arguments[ARGUMENTS_MAX], counts[PORTS][8];
 	struct launch_plan plan = { .sockets = sockets };
 
-	setup = process->setup;
 	program_path(setup->directory, process->program, path);
 	count = add_common_arguments(process, arguments);
 	if (process->ports != NULL) {
@@ -155,9 +154,8 @@ static void
 process_start(struct process *process, int64_t now_ns)
 {
 	char path[PROGRAM_PATH_BYTES], why[SUPERVISE_MESSAGE_BYTES];
-	int error;
+	int error = process_launch(process, path);
 
-	error = process_launch(process, path);
 	if (error != 0) {
 		snprintf(why, sizeof(why), "cannot fork: %s", strerror(-error));
 		process_act(process, supervise_failed(&process->supervised,
@@ -174,9 +172,8 @@ process_start(struct process *process, int64_t now_ns)
 static void
 log_change(struct process *process, int64_t now_ns)
 {
-	const struct supervised *supervised;
+	const struct supervised *supervised = &process->supervised;
 
-	supervised = &process->supervised;
 	switch (supervised->state) {
 	case DROVER_PROCESS_STATE_UP:
 		log_info("%s: up, process %ld", process->name,

@@ -5,24 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Find the directory of the running executable, regardless of argv[0]. */
-static int
-own_directory(char *path)
-{
-	ssize_t length;
-	char *slash;
-
-	length = readlink("/proc/self/exe", path, PROGRAM_PATH_BYTES - 1);
-	if (length <= 0)
-		return -1;
-	path[length] = '\0';
-	slash = strrchr(path, '/');
-	if (slash == NULL)
-		return -1;
-	*slash = '\0';
-	return 0;
-}
-
 static bool
 is_found(char *path, const char *directory, const char *below,
     const char *program)
@@ -38,13 +20,17 @@ is_found(char *path, const char *directory, const char *below,
 void
 program_path(const char *directory, const char *program, char *path)
 {
-	char own[PROGRAM_PATH_BYTES];
+	char own[PROGRAM_PATH_BYTES] = "", *slash = NULL;
 
 	if (directory != NULL) {
 		snprintf(path, PROGRAM_PATH_BYTES, "%s/%s", directory, program);
 		return;
 	}
-	if (own_directory(own) == 0 && (is_found(path, own, "", program) ||
+	/* Unlike argv[0], this names the running executable reliably. */
+	if (readlink("/proc/self/exe", own, sizeof(own) - 1) > 0 &&
+	    (slash = strrchr(own, '/')) != NULL)
+		*slash = '\0';
+	if (slash != NULL && (is_found(path, own, "", program) ||
 	    is_found(path, own, "/../sbin", program) ||
 	    is_found(path, own, "/../" DROVER_LIBEXEC_DIR, program)))
 		return;

@@ -1,14 +1,28 @@
 #include "parent/replace.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "process/log.h"
 
+/*
+ * What droverd passes to its successor.  The format is fixed: lines of "socket
+ * PORT ADDRESS DESCRIPTOR" and "router PID DESCRIPTOR".
+ */
+#define ENVIRONMENT	"DROVER_UPGRADE"
+#define DELETED		" (deleted)"
+
 void
-replace_begin(struct replace *replace, struct process *process, int64_t now_ns)
+replace_begin(struct replace *replace, int64_t now_ns)
 {
-	replace->process = process;
+	struct process *process = replace->process;
+
 	replace->again = replace->under_way ||
 	    (process->supervised.running &&
 	    process->supervised.state != DROVER_PROCESS_STATE_UP);
@@ -37,8 +51,9 @@ remove_former(struct replace *replace, size_t index)
 	replace->formers[index] = replace->formers[--replace->former_count];
 }
 
-void
-replace_keep(struct replace *replace, pid_t pid, int control)
+/* Track an old router.  It would exit at once if "control" were closed. */
+static void
+keep_former(struct replace *replace, pid_t pid, int control)
 {
 	if (replace->former_count == REPLACE_FORMERS_MAX) {
 		log_warnx("%s: too many old processes are "
@@ -56,24 +71,22 @@ replace_listen(struct replace *replace, int64_t now_ns)
 {
 	struct process *process = replace->process;
 
-	if (replace->adopted && !replace->under_way &&
+	if (!replace->under_way &&
 	    process->supervised.state == DROVER_PROCESS_STATE_UP) {
+		if (replace->adopted)
+			replace_end(replace, CHILD_LEAVE_SIGNAL);
 		replace->adopted = false;
-		replace_end(replace, CHILD_LEAVE_SIGNAL);
+		if (replace->again)
+			replace_begin(replace, now_ns);
 	}
-	if (process != NULL && replace->again && !replace->under_way &&
-	    process->supervised.state == DROVER_PROCESS_STATE_UP) {
-		replace->again = false;
-		replace_begin(replace, process, now_ns);
-	}
-	if (process == NULL || !replace->under_way)
+	if (!replace->under_way)
 		return;
 	process_listen(&replace->next);
 	if (replace->next.supervised.state != DROVER_PROCESS_STATE_UP)
 		return;
 	replace->under_way = false;
 	if (process->pid != 0)
-		replace_keep(replace, process->pid, process->control);
+		keep_former(replace, process->pid, process->control);
 	replace_end(replace, CHILD_LEAVE_SIGNAL);
 	replace->next.supervised.restarts = process->supervised.restarts;
 	*process = replace->next;
@@ -121,4 +134,75 @@ bool
 replace_is_over(const struct replace *replace)
 {
 	return !replace->under_way && replace->former_count == 0;
+}
+
+bool
+replace_find_upgrade(char path[PROGRAM_PATH_BYTES])
+{
+	memset(path, 0, PROGRAM_PATH_BYTES);
+	if (readlink("/proc/self/exe", path, PROGRAM_PATH_BYTES - 1) == -1 ||
+	    !str_has_suffix(path, DELETED))
+		return false;
+	path[strlen(path) - strlen(DELETED)] = '\0';
+	return access(path, X_OK) == 0;
+}
+
+/* Keep a descriptor open across exec, and return it. */
+static int
+keep_open(int fd)
+{
+	(void)fcntl(fd, F_SETFD, 0);
+	return fd;
+}
+
+void
+replace_execute(const struct replace *replace, const char *path, char **argv)
+{
+	const struct process *router = replace->process;
+	const struct port *ports = router->ports->ports;
+	size_t i, j, length;
+	char *text;
+	FILE *stream = open_memstream(&text, &length);
+
+	if (stream == NULL)
+		fatal(1, "cannot upgrade: %s", strerror(errno));
+	for (i = 0; i < PORTS; i++)
+		for (j = 0; j < ports[i].count; j++)
+			fprintf(stream, "socket %zu %s %d\n", i,
+			    ports[i].address, keep_open(ports[i].sockets[j]));
+	for (i = 0; i < replace->former_count; i++)
+		fprintf(stream, "router %d %d\n", replace->formers[i].pid,
+		    keep_open(replace->formers[i].control));
+	if (router->pid != 0)
+		fprintf(stream, "router %d %d\n", router->pid,
+		    keep_open(router->control));
+	if (fclose(stream) == 0 && setenv(ENVIRONMENT, text, 1) == 0)
+		execv(path, argv);
+	fatal(1, "cannot run %s: %s", path, strerror(errno));
+}
+
+void
+replace_init(struct replace *replace, struct process *router,
+    struct ports *ports)
+{
+	const char *line = getenv(ENVIRONMENT);
+	char address[PORT_ADDRESS_BYTES];
+	struct port *port;
+	unsigned int index;
+	int pid, fd;
+
+	replace->process = router;
+	for (; line != NULL && *line != '\0'; line = strchr(line + 1, '\n')) {
+		if (sscanf(line, " router %d %d", &pid, &fd) == 2 && pid > 1) {
+			keep_former(replace, pid, fd);
+			replace->adopted = true;
+		} else if (sscanf(line, " socket %u %127s %d", &index, address,
+		    &fd) == 3 && index < PORTS &&
+		    ports->ports[index].count < PORT_SOCKETS_MAX) {
+			port = &ports->ports[index];
+			str_copy(port->address, sizeof(port->address), address);
+			port->sockets[port->count++] = fd;
+		}
+	}
+	unsetenv(ENVIRONMENT);
 }

@@ -2,16 +2,13 @@
  * Replace the running router without downtime.  A new router starts with the
  * same sockets, and once it is ready the old one is signalled.  The old router
  * stops accepting connections, finishes its requests and exits.  It is tracked
- * here until then.
+ * here until then, even if droverd itself is replaced by a new version.
  */
 #ifndef DROVER_PARENT_REPLACE_H
 #define DROVER_PARENT_REPLACE_H
 
-#include <poll.h>
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "parent/process.h"
+#include "parent/program.h"
 
 /* Maximum number of draining routers.  Beyond that, one is killed. */
 #define REPLACE_FORMERS_MAX	4
@@ -31,11 +28,11 @@ struct replace {
 	size_t		 former_count;
 };
 
-/* Start a replacement.  If the process is not running, just start it. */
-void	replace_begin(struct replace *replace, struct process *process,
-	    int64_t now_ns);
-/* Track an old router.  It would exit at once if "control" were closed. */
-void	replace_keep(struct replace *replace, pid_t pid, int control);
+/* Adopt the sockets and routers of the previous version, if there was one. */
+void	replace_init(struct replace *replace, struct process *router,
+	    struct ports *ports);
+/* Start a replacement.  If the router is not running, just start it. */
+void	replace_begin(struct replace *replace, int64_t now_ns);
 /* Read the new router's messages, and switch over once it is ready. */
 void	replace_listen(struct replace *replace, int64_t now_ns);
 /* Handle an exit.  Returns true if pid was the new router or an old one. */
@@ -44,5 +41,10 @@ bool	replace_reaped(struct replace *replace, pid_t pid, int status,
 /* Send a signal to the new router and to all old ones. */
 void	replace_end(struct replace *replace, int number);
 bool	replace_is_over(const struct replace *replace);
+/* Return true, and its path, if another file has replaced this program. */
+bool	replace_find_upgrade(char path[PROGRAM_PATH_BYTES]);
+/* Execute that program, or exit.  The other children must have exited. */
+_Noreturn void replace_execute(const struct replace *replace, const char *path,
+	    char **argv);
 
 #endif

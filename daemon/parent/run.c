@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "parent/broker.h"
-#include "parent/orphans.h"
-#include "parent/upgrade.h"
+#include "parent/replace.h"
 #include "process/log.h"
 
 /* Shutdown timeout.  A process that survives SIGKILL is stuck in the kernel. */
@@ -95,21 +95,56 @@ parent_open(struct parent *parent, const struct run_plan *plan)
 	for (i = 0; i < PROCESSES; i++)
 		process_init(&parent->processes[i], i, plan->setup);
 	parent->processes[PROCESS_router].ports = &parent->ports;
-	upgrade_adopt(&parent->processes[PROCESS_router], &parent->ports,
-	    &parent->replace);
+	replace_init(&parent->replace, &parent->processes[PROCESS_router],
+	    &parent->ports);
 	return 0;
 }
 
-/* Update the sockets.  Returns true if the router must be replaced. */
+/* Listen on the IPv6 wildcard if possible, since it also accepts IPv4. */
+static const char *
+peer_address(const char *listen)
+{
+	static const char any[] = "0.0.0.0:";
+	static char address[32];
+	int fd;
+
+	if (!str_has_prefix(listen, any))
+		return listen;
+	fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd == -1)
+		return listen;
+	close(fd);
+	snprintf(address, sizeof(address), "[::]:%.8s", listen + strlen(any));
+	return address;
+}
+
+/*
+ * Update the router's files and sockets.  Returns true if the router must be
+ * replaced.  The peer port stays closed until the node has a certificate,
+ * because peer connections require mutual TLS.
+ */
 static bool
 update_ports(struct parent *parent, int64_t now_ns)
 {
 	struct process *router = &parent->processes[PROCESS_router];
-	struct ports_wanted wanted;
+	const struct settings *settings = parent->plan->settings;
+	struct config *config = settings->config;
+	struct ports_wanted wanted = { .sockets = config->router.workers };
+	char certificate[CONFIG_PATH_BYTES + 32];
 
-	parent->plan->ports(parent->plan->settings, &wanted);
-	if (wanted.told)
-		process_act(router, supervise_reload(&router->supervised), 0);
+	if (settings->lend != NULL && settings->lend->error != 0) {
+		lend_configuration(settings->lend, config);
+		if (settings->lend->error == 0)
+			process_act(router,
+			    supervise_reload(&router->supervised), 0);
+	} else if (settings->lend != NULL) {
+		lend_poll(settings->lend);
+	}
+	snprintf(certificate, sizeof(certificate), "%s/cluster/node.pem",
+	    parent->plan->setup->state_directory);
+	wanted.addresses[PORT_CLIENTS] = config->router.listen;
+	wanted.addresses[PORT_PEERS] = access(certificate, F_OK) == 0 ?
+	    peer_address(config->router.peers) : "";
 	parent->ports_ns = now_ns + PORTS_NS;
 	return ports_apply(&parent->ports, &wanted);
 }
@@ -175,10 +210,9 @@ upgrade_or_replace(struct parent *parent)
 {
 	int64_t now_ns = clock_ns(CLOCK_MONOTONIC);
 
-	parent->upgrading = upgrade_is_installed(parent->new_program);
+	parent->upgrading = replace_find_upgrade(parent->new_program);
 	if (!parent->upgrading) {
-		replace_begin(&parent->replace,
-		    &parent->processes[PROCESS_router], now_ns);
+		replace_begin(&parent->replace, now_ns);
 		return;
 	}
 	log_info("upgrading to the new %s", parent->new_program);
@@ -311,9 +345,8 @@ handle_signals(struct parent *parent)
 static bool
 core_is_up(const struct parent *parent)
 {
-	const struct process *core;
+	const struct process *core = &parent->processes[PROCESS_core];
 
-	core = &parent->processes[PROCESS_core];
 	return core->supervised.state == DROVER_PROCESS_STATE_UP &&
 	    core->control != -1;
 }
@@ -379,10 +412,9 @@ notify_status(const struct parent *parent)
 static void
 handle_changes(struct parent *parent)
 {
-	bool changed;
+	bool changed = false;
 	int i;
 
-	changed = false;
 	if (parent->processes[PROCESS_core].changed && core_is_up(parent)) {
 		/* A restarted core must be sent every status again. */
 		parent->own_told = false;
@@ -401,18 +433,16 @@ handle_changes(struct parent *parent)
 static void
 tick_all(struct parent *parent)
 {
-	int64_t now_ns;
+	int64_t now_ns = clock_ns(CLOCK_MONOTONIC);
 	int i;
 
-	now_ns = clock_ns(CLOCK_MONOTONIC);
 	for (i = 0; i < PROCESSES; i++)
 		process_act(&parent->processes[i],
 		    supervise_tick(&parent->processes[i].supervised, now_ns),
 		    now_ns);
 	if (!parent->stopping && now_ns >= parent->ports_ns &&
 	    update_ports(parent, now_ns))
-		replace_begin(&parent->replace,
-		    &parent->processes[PROCESS_router], now_ns);
+		replace_begin(&parent->replace, now_ns);
 	if (now_ns >= parent->watchdog_ns) {
 		notify_send(parent->plan->notify, "WATCHDOG=1\n");
 		parent->watchdog_ns = now_ns +
@@ -439,13 +469,13 @@ wait_for_events(struct parent *parent, bool core_listens)
 	const struct run_plan *plan = parent->plan;
 	struct pollfd slots[SLOTS];
 	struct timespec timeout;
-	int64_t wake_ns, wait_ns;
+	int64_t wake_ns, wait_ns, now_ns = clock_ns(CLOCK_MONOTONIC);
 	int i;
 
 	wake_ns = MIN(parent->watchdog_ns, parent->give_up_ns);
 	for (i = 0; i < PROCESSES; i++) {
 		wake_ns = MIN(wake_ns,
-		    supervise_wake(&parent->processes[i].supervised));
+		    parent->processes[i].supervised.wake_ns);
 		slots[i].fd = parent->processes[i].control;
 		slots[i].events = POLLIN;
 	}
@@ -459,10 +489,7 @@ wait_for_events(struct parent *parent, bool core_listens)
 	slots[BROKER_SLOT] = (struct pollfd){ plan->broker, POLLIN, 0 };
 	if (parent->ports_ns < wake_ns && !parent->stopping)
 		wake_ns = parent->ports_ns;
-	wait_ns = wake_ns == INT64_MIN ? 0 :
-	    wake_ns - clock_ns(CLOCK_MONOTONIC);
-	if (wait_ns < 0)
-		wait_ns = 0;
+	wait_ns = wake_ns > now_ns ? wake_ns - now_ns : 0;
 	timeout.tv_sec = wait_ns / NS_PER_S;
 	timeout.tv_nsec = wait_ns % NS_PER_S;
 	(void)ppoll(slots, SLOTS,
@@ -476,9 +503,8 @@ wait_for_events(struct parent *parent, bool core_listens)
 static int
 finish_shutdown(struct parent *parent)
 {
-	int i, status;
+	int i, status = 0;
 
-	status = 0;
 	for (i = 0; i < PROCESSES; i++) {
 		if (parent->processes[i].pid == 0)
 			continue;
@@ -530,8 +556,8 @@ run(const struct run_plan *plan)
 		tick_all(&parent);
 	}
 	if (parent.upgrading)
-		upgrade_execute(parent.new_program, plan->argv,
-		    &parent.processes[PROCESS_router], &parent.replace);
+		replace_execute(&parent.replace, parent.new_program,
+		    plan->argv);
 	log_info("stopped");
 	return finish_shutdown(&parent);
 }

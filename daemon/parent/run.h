@@ -5,9 +5,6 @@
 #ifndef DROVER_PARENT_RUN_H
 #define DROVER_PARENT_RUN_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "parent/notify.h"
 #include "parent/process.h"
 #include "parent/settings.h"
@@ -20,12 +17,14 @@ struct run_plan {
 	/* The reason why each process is disabled, or NULL if it is enabled. */
 	const char			*unwanted[PROCESSES];
 	struct settings			*settings;
-	/* Returns the router sockets that the settings require. */
-	void				(*ports)(const struct settings *,
-					    struct ports_wanted *);
 };
 
 /* Run until SIGTERM or SIGINT, stop all children and return an exit status. */
 int	run(const struct run_plan *plan);
+/*
+ * Kill all children and their orphans except backends, giving up at
+ * CLOCK_MONOTONIC time give_up_ns.  signals is a signalfd for SIGCHLD.
+ */
+void	orphans_end(int signals, int64_t give_up_ns);
 
 #endif

@@ -43,14 +43,6 @@ settings_find(struct settings *settings, const char *wanted)
 }
 
 static void
-apply_log(const struct settings *settings)
-{
-	log_target_set((enum log_target)settings->config->log.target);
-	log_level_set(settings->verbose ? LOG_LEVEL_DEBUG :
-	    (enum log_level)settings->config->log.level);
-}
-
-static void
 warn_idle(const struct config_change *change, void *context)
 {
 	(void)context;
@@ -101,13 +93,8 @@ settings_load(struct settings *settings)
 		config_free(config);
 	} else
 		settings->config = config;
-	apply_log(settings);
+	log_target_set((enum log_target)settings->config->log.target);
+	log_level_set(settings->verbose ? LOG_LEVEL_DEBUG :
+	    (enum log_level)settings->config->log.level);
 	return 0;
-}
-
-void
-settings_free(struct settings *settings)
-{
-	config_free(settings->config);
-	settings->config = NULL;
 }

@@ -16,8 +16,6 @@ struct settings {
 	char		 path[CONFIG_PATH_BYTES];
 	const char	*file;		/* path, or NULL for the defaults */
 	const char	**told;		/* file passed to children, or NULL */
-	/* Path of the node certificate, which exists only in a cluster. */
-	char		 certificate[CONFIG_PATH_BYTES + 32];
 	/* NULL unless files are copied for the router; see lend.h. */
 	struct lend	*lend;
 	bool		 service;
@@ -31,6 +29,5 @@ int	settings_find(struct settings *settings, const char *wanted);
  * unchanged.  A reload applies only the settings that can change at run time.
  */
 int	settings_load(struct settings *settings);
-void	settings_free(struct settings *settings);
 
 #endif

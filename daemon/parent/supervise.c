@@ -10,41 +10,24 @@
 #include "lib/util.h"
 #include "process/child.h"
 
-const struct supervise_rules supervise_rules_default = {
-	.first_ns = 250 * NS_PER_MS,
-	.last_ns = 30 * NS_PER_S,
-	.stable_ns = 60 * NS_PER_S,
-	.absent_ns = 600 * NS_PER_S,
-	.stop_ns = CHILD_STOP_MS * NS_PER_MS,
-	.life_ns = CHILD_LIFE_MS * NS_PER_MS,
-	.late_ns = 2 * NS_PER_S,
-	.jitter = 0.2,
-};
+#define RULES(first, stable) {						\
+	.first_ns = (first) * NS_PER_MS, .last_ns = 30 * NS_PER_S,	\
+	.stable_ns = (stable) * NS_PER_S, .absent_ns = 600 * NS_PER_S,	\
+	.stop_ns = CHILD_STOP_MS * NS_PER_MS,				\
+	.life_ns = CHILD_LIFE_MS * NS_PER_MS,				\
+	.late_ns = 2 * NS_PER_S, .jitter = 0.2 }
 
-const struct supervise_rules supervise_rules_prompt = {
-	.first_ns = 10 * NS_PER_MS,
-	.last_ns = 30 * NS_PER_S,
-	.stable_ns = 10 * NS_PER_S,
-	.absent_ns = 600 * NS_PER_S,
-	.stop_ns = CHILD_STOP_MS * NS_PER_MS,
-	.life_ns = CHILD_LIFE_MS * NS_PER_MS,
-	.late_ns = 2 * NS_PER_S,
-	.jitter = 0.2,
-};
+const struct supervise_rules supervise_rules_default = RULES(250, 60);
+const struct supervise_rules supervise_rules_prompt = RULES(10, 10);
 
-static void
-message_set(char *message, const char *text)
-{
-	str_copy(message, SUPERVISE_MESSAGE_BYTES, text);
-}
+#define SET_MESSAGE(to, text)	str_copy(to, sizeof(to), text)
 
 static int64_t
 jittered(struct supervised *process, int64_t delay_ns)
 {
-	double share;
-
 	/* 53 random bits as a number from 0 to 1. */
-	share = (double)(random_draw(&process->random) >> 11) / 0x1p53;
+	double share = (double)(random_draw(&process->random) >> 11) / 0x1p53;
+
 	return (int64_t)((double)delay_ns *
 	    (1.0 + process->rules->jitter * (2.0 * share - 1.0)));
 }
@@ -84,9 +67,8 @@ supervise_started(struct supervised *process, int64_t now_ns)
 static void
 back_off(struct supervised *process, int64_t now_ns, bool hopeless)
 {
-	const struct supervise_rules *rules;
+	const struct supervise_rules *rules = process->rules;
 
-	rules = process->rules;
 	if (hopeless)
 		process->backoff_ns = rules->last_ns;
 	process->state = DROVER_PROCESS_STATE_BACKOFF;
@@ -98,7 +80,7 @@ unsigned int
 supervise_failed(struct supervised *process, int64_t now_ns, const char *why)
 {
 	process->running = false;
-	message_set(process->message, why);
+	SET_MESSAGE(process->message, why);
 	if (process->stopping)
 		process->state = DROVER_PROCESS_STATE_STOPPED;
 	else
@@ -110,7 +92,7 @@ unsigned int
 supervise_said(struct supervised *process, enum drover_process_state state,
     const char *message)
 {
-	message_set(process->said, message);
+	SET_MESSAGE(process->said, message);
 	if (!process->running || process->stopping ||
 	    (state != DROVER_PROCESS_STATE_UP &&
 	    state != DROVER_PROCESS_STATE_HUNG) || state == process->state)
@@ -157,7 +139,7 @@ describe_end(struct supervised *process, int status)
 
 	if (WIFSIGNALED(status) && process->watched &&
 	    process->state == DROVER_PROCESS_STATE_HUNG) {
-		message_set(process->message, process->said);
+		SET_MESSAGE(process->message, process->said);
 		return;
 	}
 	if (WIFSIGNALED(status)) {
@@ -179,9 +161,8 @@ describe_end(struct supervised *process, int status)
 unsigned int
 supervise_ended(struct supervised *process, int64_t now_ns, int status)
 {
-	int code;
+	int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 
-	code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 	process->running = false;
 	process->wake_ns = SUPERVISE_NEVER;
 	if (process->stopping) {
@@ -191,7 +172,7 @@ supervise_ended(struct supervised *process, int64_t now_ns, int status)
 	describe_end(process, status);
 	if (code == CHILD_EXIT_ABSENT) {
 		/* This is not a failure, so omit the exit code. */
-		message_set(process->message, process->said[0] != '\0' ?
+		SET_MESSAGE(process->message, process->said[0] != '\0' ?
 		    process->said : exit_meaning(code));
 		process->state = DROVER_PROCESS_STATE_ABSENT;
 		process->wake_ns = now_ns + process->rules->absent_ns;
@@ -223,7 +204,7 @@ supervise_stop(struct supervised *process, int64_t now_ns, const char *why)
 	if (process->stopping)
 		return 0;
 	process->stopping = true;
-	message_set(process->message, why);
+	SET_MESSAGE(process->message, why);
 	process->wake_ns = SUPERVISE_NEVER;
 	if (!process->running) {
 		process->state = DROVER_PROCESS_STATE_STOPPED;
@@ -264,10 +245,4 @@ supervise_tick(struct supervised *process, int64_t now_ns)
 	if (process->state == DROVER_PROCESS_STATE_BACKOFF)
 		process->restarts++;
 	return SUPERVISE_START;
-}
-
-int64_t
-supervise_wake(const struct supervised *process)
-{
-	return process->wake_ns;
 }

@@ -96,8 +96,7 @@ unsigned int supervise_ended(struct supervised *process, int64_t now_ns,
 unsigned int supervise_reload(struct supervised *process);
 unsigned int supervise_stop(struct supervised *process, int64_t now_ns,
 	    const char *why);
-/* Handle timeouts.  supervise_wake() returns the time of the next one. */
+/* Handle timeouts.  The next one is due at wake_ns. */
 unsigned int supervise_tick(struct supervised *process, int64_t now_ns);
-int64_t	supervise_wake(const struct supervised *process);
 
 #endif

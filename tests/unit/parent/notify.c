@@ -51,7 +51,7 @@ path_and_abstract_sockets_notified(void)
 	CU_ASSERT_EQUAL(notify_open(&notify), 0);
 	notify_send(&notify, "READY=1\n");
 	expect(fd, "READY=1\n");
-	notify_close(&notify);
+	close(notify.socket);
 	close(fd);
 	unlink(path);
 
@@ -62,7 +62,7 @@ path_and_abstract_sockets_notified(void)
 	CU_ASSERT_EQUAL(notify_open(&notify), 0);
 	notify_send(&notify, "STOPPING=1\n");
 	expect(fd, "STOPPING=1\n");
-	notify_close(&notify);
+	close(notify.socket);
 	close(fd);
 }
 
@@ -80,13 +80,13 @@ watchdog_notified_at_twice_required_rate(void)
 	CU_ASSERT_EQUAL(notify.watchdog_ns, INT64_C(5000000000));
 	/* Sending to a missing socket is harmless. */
 	notify_send(&notify, "WATCHDOG=1\n");
-	notify_close(&notify);
+	close(notify.socket);
 	setenv("NOTIFY_SOCKET", "/nowhere/socket", 1);
 	setenv("WATCHDOG_USEC", "10000000", 1);
 	setenv("WATCHDOG_PID", "1", 1);
 	CU_ASSERT_EQUAL(notify_open(&notify), 0);
 	CU_ASSERT_EQUAL(notify.watchdog_ns, 0);
-	notify_close(&notify);
+	close(notify.socket);
 }
 
 static void

@@ -44,12 +44,12 @@ wait_and_end(int status)
 {
 	int64_t now;
 
-	now = supervise_wake(&process);
+	now = process.wake_ns;
 	CU_ASSERT_EQUAL(supervise_tick(&process, now - 1), 0);
 	CU_ASSERT_EQUAL(supervise_tick(&process, now), SUPERVISE_START);
 	supervise_started(&process, now);
 	supervise_ended(&process, now, status);
-	return supervise_wake(&process) - now;
+	return process.wake_ns - now;
 }
 
 static void
@@ -61,7 +61,7 @@ process_up_once_it_reports_ready(void)
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_UP);
 	CU_ASSERT_EQUAL(supervise_said(&process, DROVER_PROCESS_STATE_UP,
 	    ""), 0);
-	CU_ASSERT_EQUAL(supervise_wake(&process), SUPERVISE_NEVER);
+	CU_ASSERT_EQUAL(process.wake_ns, SUPERVISE_NEVER);
 }
 
 static void
@@ -70,7 +70,7 @@ back_off_doubles_up_to_its_limit(void)
 	begin(&rules);
 	supervise_ended(&process, 5, KILLED(9));
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_BACKOFF);
-	CU_ASSERT_EQUAL(supervise_wake(&process), 5 + SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, 5 + SECOND);
 	CU_ASSERT_EQUAL(wait_and_end(EXITED(1)), 2 * SECOND);
 	CU_ASSERT_EQUAL(wait_and_end(EXITED(1)), 4 * SECOND);
 	CU_ASSERT_EQUAL(wait_and_end(EXITED(1)), 8 * SECOND);
@@ -86,12 +86,12 @@ long_run_resets_back_off(void)
 	begin(&rules);
 	supervise_ended(&process, 0, EXITED(1));
 	CU_ASSERT_EQUAL(wait_and_end(EXITED(1)), 2 * SECOND);
-	now = supervise_wake(&process);
+	now = process.wake_ns;
 	supervise_tick(&process, now);
 	supervise_started(&process, now);
 	now += 60 * SECOND;
 	supervise_ended(&process, now, EXITED(1));
-	CU_ASSERT_EQUAL(supervise_wake(&process), now + SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, now + SECOND);
 }
 
 static void
@@ -109,7 +109,7 @@ jitter_varies_within_range(void)
 		supervise_init(&process, &jittery, seed);
 		supervise_started(&process, 0);
 		supervise_ended(&process, 0, EXITED(1));
-		wait = supervise_wake(&process);
+		wait = process.wake_ns;
 		CU_ASSERT(wait >= SECOND * 3 / 4);
 		CU_ASSERT(wait <= SECOND * 5 / 4);
 		first = seed == 1 ? wait : first;
@@ -123,12 +123,12 @@ invalid_configuration_gets_longest_back_off(void)
 {
 	begin(&rules);
 	supervise_ended(&process, 0, EXITED(CHILD_EXIT_CONFIGURATION));
-	CU_ASSERT_EQUAL(supervise_wake(&process), 8 * SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, 8 * SECOND);
 	CU_ASSERT_STRING_EQUAL(process.message,
 	    "exit 78: configuration refused");
 	begin(&rules);
 	supervise_ended(&process, 0, EXITED(CHILD_EXIT_USAGE));
-	CU_ASSERT_EQUAL(supervise_wake(&process), 8 * SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, 8 * SECOND);
 }
 
 static void
@@ -141,7 +141,7 @@ reload_starts_or_signals(void)
 	CU_ASSERT_EQUAL(supervise_tick(&process, 1), SUPERVISE_START);
 	supervise_started(&process, 1);
 	supervise_ended(&process, 1, EXITED(1));
-	CU_ASSERT_EQUAL(supervise_wake(&process), 1 + SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, 1 + SECOND);
 }
 
 static void
@@ -152,7 +152,7 @@ absent_process_does_not_count_as_restart(void)
 	supervise_ended(&process, 3, EXITED(CHILD_EXIT_ABSENT));
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_ABSENT);
 	CU_ASSERT_STRING_EQUAL(process.message, "no GPU");
-	CU_ASSERT_EQUAL(supervise_wake(&process), 3 + 600 * SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, 3 + 600 * SECOND);
 	CU_ASSERT_EQUAL(supervise_tick(&process, 3 + 600 * SECOND),
 	    SUPERVISE_START);
 	CU_ASSERT_EQUAL(process.restarts, 0);
@@ -173,7 +173,7 @@ a_process_that_falls_silent_is_hung_and_killed(void)
 	says_up(0);
 	says_up(5 * SECOND);
 	says_up(10 * SECOND);
-	CU_ASSERT_EQUAL(supervise_wake(&process), 40 * SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, 40 * SECOND);
 	CU_ASSERT_EQUAL(supervise_tick(&process, 39 * SECOND), 0);
 	CU_ASSERT_EQUAL(supervise_tick(&process, 40 * SECOND),
 	    SUPERVISE_KILL | SUPERVISE_TELL);
@@ -189,7 +189,7 @@ process_without_heartbeats_not_monitored(void)
 {
 	begin(&rules);
 	says_up(0);
-	CU_ASSERT_EQUAL(supervise_wake(&process), SUPERVISE_NEVER);
+	CU_ASSERT_EQUAL(process.wake_ns, SUPERVISE_NEVER);
 	CU_ASSERT_EQUAL(supervise_tick(&process, 3600 * SECOND), 0);
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_UP);
 }
@@ -202,7 +202,7 @@ machine_pause_not_treated_as_hang(void)
 	says_up(5 * SECOND);
 	CU_ASSERT_EQUAL(supervise_tick(&process, 600 * SECOND), 0);
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_UP);
-	CU_ASSERT_EQUAL(supervise_wake(&process), 630 * SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, 630 * SECOND);
 }
 
 static void
@@ -240,7 +240,7 @@ stopping_graceful_before_it_kills(void)
 	CU_ASSERT_EQUAL(supervise_ended(&process, 101 + SECOND, KILLED(9)),
 	    SUPERVISE_TELL);
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_STOPPED);
-	CU_ASSERT_EQUAL(supervise_wake(&process), SUPERVISE_NEVER);
+	CU_ASSERT_EQUAL(process.wake_ns, SUPERVISE_NEVER);
 }
 
 static void
@@ -264,7 +264,7 @@ failed_fork_also_backs_off(void)
 	CU_ASSERT_EQUAL(supervise_failed(&process, 4, "cannot fork"),
 	    SUPERVISE_TELL);
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_BACKOFF);
-	CU_ASSERT_EQUAL(supervise_wake(&process), 4 + SECOND);
+	CU_ASSERT_EQUAL(process.wake_ns, 4 + SECOND);
 	CU_ASSERT_STRING_EQUAL(process.message, "cannot fork");
 }
 
