@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/timex.h>
 #include <unistd.h>
@@ -45,6 +46,7 @@ struct doctor {
 	json_t		*answers;	/* API responses by resource name */
 	struct config	*config;
 	int		 errors;
+	uid_t		 uid;		/* of droverd's parent process */
 	bool		 running, service;
 	char		 node[64];
 	char		 state[DIRECTORY_PATH_BYTES];
@@ -149,7 +151,7 @@ static void
 check_permissions(struct doctor *doctor)
 {
 	const char *store = doctor->config->collect.model_store;
-	struct directory_owner owner = { .uid = geteuid() };
+	struct directory_owner owner = { 0 };
 	struct process_identity user = { 0 };
 
 	if (doctor->service && (identity_find(&user, "drover") != 0 ||
@@ -178,6 +180,7 @@ check_certificate(struct doctor *doctor, const char *path, const char *key)
 	    "key, and reload droverd" : "check this node's clock, and then see "
 	    "drover-certificates(7)";
 	char detail[TLS_DETAIL_BYTES] = "";
+	const char *what = NULL;
 	time_t soon = time(NULL) + EXPIRY_WARNING_S;
 	FILE *file = fopen(path, "re");
 	X509 *x509;
@@ -189,17 +192,16 @@ check_certificate(struct doctor *doctor, const char *path, const char *key)
 	if (key != NULL)
 		SSL_CTX_free(tls_context(path, key, detail));
 	if (x509 == NULL || detail[0] != '\0')
-		report(doctor, ERROR, "certificates", detail, fix,
-		    "cannot use %s", path);
+		what = "cannot be used";
 	else if (X509_cmp_current_time(X509_get0_notBefore(x509)) > 0)
-		report(doctor, ERROR, "certificates", "", fix,
-		    "%s is not valid yet", path);
+		what = "is not valid yet";
 	else if (X509_cmp_current_time(X509_get0_notAfter(x509)) < 0)
-		report(doctor, ERROR, "certificates", "", fix,
-		    "%s has expired", path);
-	else if (X509_cmp_time(X509_get0_notAfter(x509), &soon) < 0)
-		report(doctor, WARNING, "certificates", "", fix,
-		    "%s expires within 14 days", path);
+		what = "has expired";
+	if (what != NULL ||
+	    X509_cmp_time(X509_get0_notAfter(x509), &soon) < 0)
+		report(doctor, what != NULL ? ERROR : WARNING, "certificates",
+		    detail, fix, "%s %s", path, what != NULL ? what :
+		    "expires within 14 days");
 	X509_free(x509);
 }
 
@@ -211,13 +213,13 @@ static void
 check_listen(struct doctor *doctor, const char *setting, const char *text)
 {
 	struct sockaddr_storage address;
-	int fd, one = 1, shares = doctor->running;
+	int fd, one = 1;
 
 	if (listener_address(text, &address) != 0)
 		return;
 	fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &shares, sizeof(shares));
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof(one));
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) != 0)
 		report(doctor, ERROR, "ports", strerror(errno), "stop the "
 		    "program that \"ss -ltnp\" shows on the port, or change "
@@ -231,11 +233,16 @@ check_connections(struct doctor *doctor, json_t *addresses)
 	char url[256];
 	CURLM *multi = curl_multi_init();
 	const char *address;
+	struct rlimit limit;
 	CURLMsg *done;
 	CURL *handle;
 	json_t *node;
 	int left;
 
+	/* Connect to all nodes at once, so that the timeouts do not add up. */
+	if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
+		(void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){ limit.rlim_max,
+		    limit.rlim_max });
 	json_object_foreach(addresses, address, node) {
 		snprintf(url, sizeof(url), "http://%s", address);
 		handle = curl_easy_init();
@@ -265,14 +272,14 @@ check_connections(struct doctor *doctor, json_t *addresses)
 
 /* Without a daemon, the saved roster still lists the members' addresses. */
 static void
-check_cluster(struct doctor *doctor)
+check_cluster(struct doctor *doctor, const struct config *config)
 {
 	json_t *addresses = json_object(), *roster, *row;
 	char path[PATH_MAX];
 	double offset;
 	size_t i;
 
-	config_node_name(doctor->config, doctor->node);
+	config_node_name(config, doctor->node);
 	snprintf(path, sizeof(path), "%s/cluster/node.pem", doctor->state);
 	check_certificate(doctor, path, NULL);
 	snprintf(path, sizeof(path), "%s/cluster/ca.crt", doctor->state);
@@ -284,11 +291,9 @@ check_cluster(struct doctor *doctor)
 			json_object_set(addresses, json_get_text(row,
 			    "address"), json_object_get(row, "name"));
 	if (roster != NULL && !doctor->running)
-		check_listen(doctor, "cluster.listen",
-		    doctor->config->cluster.listen);
+		check_listen(doctor, "cluster.listen", config->cluster.listen);
 	if (roster != NULL)
-		check_listen(doctor, "router.peers",
-		    doctor->config->router.peers);
+		check_listen(doctor, "router.peers", config->router.peers);
 	if (json_object_size(addresses) > 0 &&
 	    adjtimex(&(struct timex){ 0 }) == TIME_ERROR)
 		report(doctor, WARNING, "clocks", "", "run chronyd or "
@@ -355,8 +360,8 @@ check_daemon(struct doctor *doctor)
 			    "\"droverctl notify test\"", "cannot notify %s",
 			    json_get_text(row, "name"));
 	EACH_ROW("faults") {
-		if (json_get_integer(row, "ended") != 0 ||
-		    is(row, "severity", "info") || is(row, "state", "silenced"))
+		if (is(row, "severity", "info") || strstr("suspected silenced "
+		    "resolved cleared", json_get_text(row, "state")) != NULL)
 			continue;
 		snprintf(fix, sizeof(fix), "see droverctl fault %lld",
 		    json_get_integer(row, "id"));
@@ -380,9 +385,7 @@ check_node(struct doctor *doctor, const struct verb_call *call)
 	if (file == NULL)
 		file = json_get_string(json_object_get(doctor->answers,
 		    "config"), "path");
-	if (file == NULL && doctor->service)
-		unsetenv("HOME");
-	if (file == NULL && config_find(found) == 0)
+	if (file == NULL && config_find(found, doctor->service) == 0)
 		file = found;
 	check_configuration(doctor, file);
 	(void)config_load(&config, file, &errors);
@@ -393,7 +396,7 @@ check_node(struct doctor *doctor, const struct verb_call *call)
 	    config->node.state_directory, doctor->service, doctor->state,
 	    &complaint) == 0) {
 		check_permissions(doctor);
-		check_cluster(doctor);
+		check_cluster(doctor, config);
 	}
 	check_listen(doctor, "router.listen", config->router.listen);
 	if (!doctor->running)
@@ -418,6 +421,7 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	struct session session = { .quiet = true };
 	enum client_fault fault = client_open(&session.client, &options->place,
 	    options->timeout_ms);
+	struct stat status;
 	char target[64];
 	json_t *answer;
 	size_t i;
@@ -434,6 +438,9 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	    str_has_prefix(session.client.name, "/run/drover/") :
 	    options->place.directory == NULL && access("/var/lib/drover",
 	    F_OK) == 0;
+	/* The service's parent is root.  Otherwise it owns the socket. */
+	doctor->uid = doctor->service ? 0 : stat(session.client.name,
+	    &status) == 0 ? status.st_uid : geteuid();
 	if (fault != CLIENT_OK)
 		report(doctor, ERROR, "daemon", session.client.complaint,
 		    "start it, or see \"journalctl -u droverd\"; to use the "
@@ -453,9 +460,10 @@ act_doctor(const struct ctl_options *options)
 	size_t i;
 
 	query_daemon(&doctor, options);
-	if (doctor.service && geteuid() != 0)
-		report(&doctor, WARNING, "permissions", "", "run doctor as "
-		    "root", "the service's files and ports were not checked");
+	if (doctor.uid != geteuid())
+		report(&doctor, WARNING, "permissions", "", "run doctor as the "
+		    "user who starts droverd, which is root for the service",
+		    "this node's files and ports were not checked");
 	else
 		check_node(&doctor, &options->call);
 	check_daemon(&doctor);

@@ -5,11 +5,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "process/directory.h"
 
 int
 offline_complain(const char *what, int error)
@@ -26,23 +26,15 @@ static int
 find_directory(struct offline *offline, const struct ctl_options *options)
 {
 	const char *given = options->call.options[VERB_OPTION_STATE_DIRECTORY];
-	const char *base = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
+	bool service = geteuid() == 0 && access("/var/lib/drover", F_OK) == 0;
+	struct directory_complaint complaint;
 	char *directory = offline->directory;
-	size_t size = sizeof(offline->directory);
 	struct stat status;
-	int length;
 
-	if (given != NULL)
-		length = snprintf(directory, size, "%s", given);
-	else if (geteuid() == 0 && access("/var/lib/drover", F_OK) == 0)
-		length = snprintf(directory, size, "/var/lib/drover");
-	else if (base != NULL && base[0] == '/')
-		length = snprintf(directory, size, "%s/drover", base);
-	else
-		length = snprintf(directory, size, "%s/.local/state/drover",
-		    home == NULL ? "" : home);
-	if ((size_t)length >= size)
-		return offline_complain("the state directory", ENAMETOOLONG);
+	if (directory_state(given, service, directory, &complaint) != 0) {
+		fprintf(stderr, "droverctl: %s\n", complaint.text);
+		return CTL_EXIT_USAGE;
+	}
 	if (stat(directory, &status) != 0) {
 		fprintf(stderr, "droverctl: cannot access \"%s\": %s; use "
 		    "--state-directory to select another directory\n",

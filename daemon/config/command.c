@@ -28,16 +28,13 @@ find_in(char path[CONFIG_PATH_BYTES], const char *base, const char *middle)
 }
 
 int
-config_find(char path[CONFIG_PATH_BYTES])
+config_find(char path[CONFIG_PATH_BYTES], bool service)
 {
 	const char *base = getenv("XDG_CONFIG_HOME");
 
-	if (base != NULL && base[0] == '/') {
-		if (find_in(path, base, ""))
-			return 0;
-	} else if (find_in(path, getenv("HOME"), ".config/")) {
+	if (!service && (base != NULL && base[0] == '/' ? find_in(path, base,
+	    "") : find_in(path, getenv("HOME"), ".config/")))
 		return 0;
-	}
 	return find_in(path, "/etc", "") ? 0 : -ENOENT;
 }
 
@@ -69,12 +66,9 @@ config_command(const char *path, bool print, FILE *out, FILE *err)
 {
 	struct config_errors errors = { .strict = true,
 		.asks_users = true };
-	char found[CONFIG_PATH_BYTES];
 	struct config *config;
 	int status = 0;
 
-	if (path == NULL && config_find(found) == 0)
-		path = found;
 	if (config_load(&config, path, &errors) != 0)
 		return print_errors(path != NULL ? path : "defaults", &errors,
 		    err);

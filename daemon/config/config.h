@@ -71,10 +71,10 @@ void	config_errors_free(struct config_errors *errors);
 
 /*
  * Find the default configuration file: $XDG_CONFIG_HOME/drover/drover.conf (or
- * the same under $HOME/.config), then /etc/drover/drover.conf.  Returns 0, or
- * -ENOENT if neither exists.
+ * the same under $HOME/.config) unless this is the service, then
+ * /etc/drover/drover.conf.  Returns 0, or -ENOENT if neither exists.
  */
-int	config_find(char path[CONFIG_PATH_BYTES]);
+int	config_find(char path[CONFIG_PATH_BYTES], bool service);
 /* Get the configured node name, or else the host name without its domain. */
 void	config_node_name(const struct config *config, char name[64]);
 
@@ -168,8 +168,8 @@ bool	config_normal(const char *path, const char *value, char *text,
 	    size_t size);
 
 /*
- * Run droverd -n, or -nv if "print" is set.  If "path" is NULL, config_find()
- * locates the file.  Errors and their count are written to "err", and the
+ * Run droverd -n, or -nv if "print" is set.  If "path" is NULL, check the
+ * defaults.  Errors and their count are written to "err", and the
  * canonical form to "out".  Returns the exit status, 0 or 1.
  */
 int	config_command(const char *path, bool print, FILE *out, FILE *err);

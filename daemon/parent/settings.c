@@ -5,21 +5,9 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "config/idle.h"
 #include "process/log.h"
-
-#define SERVICE_FILE	"/etc/drover/drover.conf"
-
-static bool
-is_found(struct settings *settings)
-{
-	if (!settings->service)
-		return config_find(settings->path) == 0;
-	strcpy(settings->path, SERVICE_FILE);
-	return access(settings->path, F_OK) == 0;
-}
 
 int
 settings_find(struct settings *settings, const char *wanted)
@@ -28,7 +16,7 @@ settings_find(struct settings *settings, const char *wanted)
 
 	settings->file = NULL;
 	if (wanted == NULL) {
-		if (is_found(settings))
+		if (config_find(settings->path, settings->service) == 0)
 			settings->file = settings->path;
 		return 0;
 	}
@@ -78,7 +66,8 @@ settings_load(struct settings *settings)
 	int error;
 
 	/* A file may have been created since the last load. */
-	if (settings->file == NULL && is_found(settings))
+	if (settings->file == NULL &&
+	    config_find(settings->path, settings->service) == 0)
 		settings->file = settings->path;
 	error = load_lenient(&config, settings->file);
 	if (error != 0)

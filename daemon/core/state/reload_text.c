@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,32 +36,17 @@ reload_text_free(struct reload_text *text)
 	memset(text, 0, sizeof(*text));
 }
 
-/* Shrink the buffer, which was allocated for the maximum file size. */
-static int
-shrink(struct reload_text *text)
-{
-	char *shrunk = realloc(text->text, text->length + 1);
-
-	if (shrunk == NULL)
-		return -ENOMEM;
-	text->text = shrunk;
-	return 0;
-}
-
 int
 reload_text_read(const char *path, struct reload_text *text,
     struct config_errors *errors)
 {
-	int error;
-
 	memset(text, 0, sizeof(*text));
 	if (path != NULL)
 		str_copy(text->path, sizeof(text->path), path);
-	else if (config_find(text->path) != 0)
+	else if (config_find(text->path, false) != 0)
 		text->path[0] = '\0';
-	error = config_read(text->path[0] == '\0' ? NULL : text->path,
+	return config_read(text->path[0] == '\0' ? NULL : text->path,
 	    &text->text, &text->length, errors);
-	return error == 0 ? shrink(text) : error;
 }
 
 /* Build the first line: HEAD, the digest in hexadecimal, and a newline. */
@@ -97,22 +83,15 @@ reload_text_keep(const char *directory, const struct reload_text *text,
 static int
 read_kept(const char *path, struct reload_text *kept)
 {
-	FILE *file = fopen(path, "re");
-	int error = 0;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t length;
 
-	if (file == NULL)
+	if (fd == -1)
 		return -errno;
-	kept->text = malloc(KEPT_BYTES_MAX + 1);
-	if (kept->text == NULL)
-		error = -ENOMEM;
-	else
-		kept->length = fread(kept->text, 1, KEPT_BYTES_MAX + 1, file);
-	if (error == 0 && ferror(file))
-		error = -EIO;
-	if (error == 0 && kept->length > KEPT_BYTES_MAX)
-		error = -EFBIG;
-	fclose(file);
-	return error;
+	length = file_load(fd, KEPT_BYTES_MAX, (void **)&kept->text);
+	close(fd);
+	kept->length = length < 0 ? 0 : (size_t)length;
+	return length < 0 ? (int)length : 0;
 }
 
 static bool
@@ -123,7 +102,7 @@ has_head(const struct reload_text *kept)
 	    kept->text[HEAD_BYTES - 1] == '\n';
 }
 
-static int
+static void
 use_saved_text(struct reload_text *text, struct reload_text *kept)
 {
 	free(text->text);
@@ -131,7 +110,6 @@ use_saved_text(struct reload_text *text, struct reload_text *kept)
 	text->length = kept->length - HEAD_BYTES;
 	kept->text = NULL;
 	memmove(text->text, text->text + HEAD_BYTES, text->length);
-	return shrink(text);
 }
 
 int
@@ -154,7 +132,7 @@ reload_text_restore(const char *directory, struct reload_text *text)
 		    RELOAD_KEPT_TAKEN : RELOAD_KEPT_EDITED;
 	}
 	if (error == 0 && text->kept == RELOAD_KEPT_TAKEN)
-		error = use_saved_text(text, &kept);
+		use_saved_text(text, &kept);
 	free(kept.text);
 	return error == -ENOMEM ? error : 0;
 }

@@ -86,6 +86,11 @@ clock() {
 	    fail "cluster time went from $was to $now ms in $elapsed ms"
 }
 clock "$leading" +3600
+await 30 "doctor to report the clock" output_has \
+    "^warning: clocks: the clock of $leading differs .* +3[56].. s" \
+    ctl "$follower" doctor --state-directory "$work/$follower/state"
+! ctl "$follower" doctor --state-directory "$work/$follower/state" |
+    grep 'ports\|permissions\|certificates' || fail "doctor is mistaken"
 clock "$follower" -3600
 clock "$leading" -3600
 clock "$follower" +0

@@ -74,7 +74,7 @@ says '^error: permissions: .*state is writable by other users'
 says '^error: certificates: .*node.pem has expired'
 says '^error: certificates: .*early.crt is not valid yet'
 says '^warning: certificates: .*soon.crt expires within'
-says '^error: certificates: cannot use .*good.crt: .*old.key'
+says '^error: certificates: .*good.crt cannot be used: .*old.key'
 says '^warning: notify: this node cannot send alerts'
 [ "$(grep -c 'good.crt\|n3' "$work/doctor.log")" = 1 ] ||
     fail 'a valid certificate or an open port was reported'
