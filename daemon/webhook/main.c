@@ -19,6 +19,7 @@
 #include "config/config.h"
 #include "http/http_curl.h"
 #include "lib/file.h"
+#include "lib/protected.h"
 #include "lib/str.h"
 
 #define TIMEOUT_MS	20000L	/* shorter than the core's timeout */
@@ -116,7 +117,8 @@ send_smtp(FILE *mail)
 	if (json_is_true(json_object_get(input, "starttls")))
 		SET(USE_SSL, (long)CURLUSESSL_ALL);
 	if (member("ca")[0] != '\0')
-		SET(CAINFO, member("ca"));
+		SET(CAINFO, protected_path(member("ca"),
+		    (char [PATH_MAX]){ 0 }));
 	if (member("login")[0] != '\0') {
 		SET(USERNAME, member("login"));
 		SET(PASSWORD, member("secret"));

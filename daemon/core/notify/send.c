@@ -10,6 +10,7 @@
 #include "config/key_file.h"
 #include "core/heal/hook_env.h"
 #include "lib/file.h"
+#include "lib/protected.h"
 #include "parent/program.h"
 #include "process/command_line.h"
 
@@ -17,7 +18,8 @@ static void
 make_variables(const struct fault_notice *notice, struct hook_env *variables)
 {
 	static const char *const passed[] = { "http_proxy", "https_proxy",
-		"HTTPS_PROXY", "no_proxy", "NO_PROXY", "HOME", "TZ" };
+		"HTTPS_PROXY", "no_proxy", "NO_PROXY", "HOME", "TZ",
+		PROTECTED_ENVIRONMENT };
 	const struct hook_env_subject subject = { "fault", notice->fault,
 		notice_word(notice->kind), notice->node, notice->target,
 		notice->class, notice->text };
@@ -36,8 +38,9 @@ make_variables(const struct fault_notice *notice, struct hook_env *variables)
 static int
 read_password(const char *path, char password[KEY_FILE_BYTES])
 {
-	ssize_t length = file_read_text(path, O_NONBLOCK, password,
-	    KEY_FILE_BYTES);
+	char copy[PATH_MAX];
+	ssize_t length = file_read_text(protected_path(path, copy), O_NONBLOCK,
+	    password, KEY_FILE_BYTES);
 
 	if (length < 0)
 		return (int)length;
