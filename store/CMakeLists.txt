@@ -2,16 +2,19 @@
 # string.
 foreach(schema schema schema-2 schema-3 schema-4 schema-5
 	schema-6 schema-alias schema-bar schema-meta schema-pin schema-placement
-	schema-seat)
+	schema-host schema-seat)
 	set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
 		${schema}.sql)
 	file(READ ${schema}.sql bytes HEX)
 	string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
 	string(REGEX REPLACE "(0x..,0x..,0x..,0x..,0x..,0x..,0x..,0x..,)"
 		"\\1\n" bytes "${bytes}")
-	file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${schema}.inc
-		CONTENT "@bytes@0\n" @ONLY)
+	string(REPLACE - _ name ${schema})
+	string(APPEND arrays
+		"static const unsigned char ${name}[] = {\n${bytes}0 };\n")
 endforeach()
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/schemas.inc
+	CONTENT "@arrays@" @ONLY)
 
 # The flight log.
 add_library(drover-flight STATIC flight_check.c flight_codec.c flight_files.c

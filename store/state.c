@@ -13,42 +13,8 @@
 
 #define BUSY_MS		2000
 
-static const unsigned char schema[] = {
-#include "schema.inc"
-};
-static const unsigned char schema_2[] = {
-#include "schema-2.inc"
-};
-static const unsigned char schema_3[] = {
-#include "schema-3.inc"
-};
-static const unsigned char schema_4[] = {
-#include "schema-4.inc"
-};
-static const unsigned char schema_5[] = {
-#include "schema-5.inc"
-};
-static const unsigned char schema_meta[] = {
-#include "schema-meta.inc"
-};
-static const unsigned char schema_alias[] = {
-#include "schema-alias.inc"
-};
-static const unsigned char schema_bar[] = {
-#include "schema-bar.inc"
-};
-static const unsigned char schema_pin[] = {
-#include "schema-pin.inc"
-};
-static const unsigned char schema_placement[] = {
-#include "schema-placement.inc"
-};
-static const unsigned char schema_seat[] = {
-#include "schema-seat.inc"
-};
-static const unsigned char schema_6[] = {
-#include "schema-6.inc"
-};
+/* Generated: defines schema[] from schema.sql, schema_2[] and so on. */
+#include "schemas.inc"
 
 static const char pragmas[] =
 	"PRAGMA journal_mode = WAL;"
@@ -162,8 +128,13 @@ add_compatible(sqlite3 *db, int64_t version)
 		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
 		    "WHERE name = 'node' AND "
 		    "sql LIKE '%seat BETWEEN 0 AND 1)%'", &old);
-	return error == 0 && old != 0 ?
-	    run_migration(db, schema_seat, version) : error;
+	if (error == 0 && old != 0)
+		error = run_migration(db, schema_seat, version);
+	if (error == 0)
+		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
+		    "WHERE name = 'node' AND sql LIKE '%agentless%'", &columns);
+	return error == 0 && columns == 0 ?
+	    run_migration(db, schema_host, version) : error;
 }
 
 int
@@ -367,6 +338,9 @@ version_of_row(const struct row_change *change)
 		return STATE_VERSION_BARS;
 	case ROW_TABLE_ALIAS:
 		return STATE_VERSION_ALIASES;
+	case ROW_TABLE_NODE:
+		return ((const struct row_node *)change->row)->agentless ?
+		    STATE_VERSION_ALIASES : 0;
 	case ROW_TABLE_KEY:
 		return key->tokens_per_day != 0 || key->tokens_per_month != 0 ||
 		    key->hosted != 0 || key->old_expires_ms != 0 ?

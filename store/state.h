@@ -31,7 +31,7 @@
 #define STATE_VERSION_PINS	7
 #define STATE_VERSION_PLACEMENTS 8
 #define STATE_VERSION_BARS	9
-/* An alias, or a key with a budget, an old secret or the hosted permission. */
+/* An alias, a host without droverd, or a key with the columns of level 17. */
 #define STATE_VERSION_ALIASES	10
 #define STATE_VERSION_NEWEST	STATE_VERSION_ALIASES
 

@@ -97,6 +97,7 @@ static const struct {
 	{ VERB_USAGE, list_usage },
 	{ VERB_ALIASES, list_aliases },
 	{ VERB_ALIAS_LIST, list_aliases },
+	{ VERB_HOSTS, list_hosts },
 	{ VERB_CLUSTER, list_cluster },
 	{ VERB_CLUSTER_TOKENS, list_invitations },
 };

@@ -250,6 +250,19 @@ list_aliases(FILE *stream, const json_t *answer)
 	LIST_MEMBER(stream, columns, answer, "aliases", "no aliases");
 }
 
+void
+list_hosts(FILE *stream, const json_t *answer)
+{
+	static const struct list_column columns[] = {
+		{ "HOST", "name", "" }, { "address", "address", "" },
+		{ "state", "state", "" }, { "watcher", "router", "" },
+		{ "intermittent", "intermittent", "" },
+		{ "problem", "state_reason", "" },
+	};
+
+	LIST_MEMBER(stream, columns, answer, "hosts", "no hosts");
+}
+
 /* Print the keys that have a token budget, with their totals. */
 static void
 list_budgets(FILE *stream, const json_t *answer)

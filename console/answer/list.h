@@ -22,6 +22,7 @@ void	list_bars(FILE *stream, const json_t *answer);
 void	list_placements(FILE *stream, const json_t *answer);
 void	list_accounts(FILE *stream, const json_t *answer);
 void	list_aliases(FILE *stream, const json_t *answer);
+void	list_hosts(FILE *stream, const json_t *answer);
 void	list_keys(FILE *stream, const json_t *answer);
 void	list_faults(FILE *stream, const json_t *answer);
 void	list_predictions(FILE *stream, const json_t *answer);

@@ -60,7 +60,8 @@ perform_all_backends(struct session *session)
 
 	json_array_foreach(backends, i, row)
 		if (backend_traits(backend_kind_of_name(json_get_text(row,
-		    "kind")))->manages_models)
+		    "kind")))->manages_models &&
+		    strcmp(json_get_text(row, "repair"), "agentless") != 0)
 			(void)json_array_append_new(names, json_sprintf("%s/%s",
 			    json_get_text(row, "node"),
 			    json_get_text(row, "name")));

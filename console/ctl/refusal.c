@@ -40,6 +40,7 @@ static const struct {
 	{ NUMBER_NO_TOKEN, "droverctl accounts lists them" },
 	{ NUMBER_NO_KEY, "droverctl keys lists them" },
 	{ NUMBER_NO_ALIAS, "droverctl aliases lists them" },
+	{ NUMBER_NO_HOST, "droverctl hosts lists them" },
 	{ NUMBER_NO_SETTING, "droverctl settings lists them" },
 	{ NUMBER_UNCONFIRMED,
 	    "check droverctl audit to see whether it was applied" },

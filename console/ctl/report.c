@@ -110,6 +110,9 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 		{ VERB_KEY_ROTATE, "key ", " rotated" },
 		{ VERB_ALIAS_SET, "alias ", " set" },
 		{ VERB_ALIAS_REMOVE, "alias ", " removed" },
+		{ VERB_HOST_ADD, "host ",
+		    " added; droverctl hosts shows whether it responds" },
+		{ VERB_HOST_REMOVE, "host ", " removed" },
 		{ VERB_ACCOUNT_REVOKE, "token ", " revoked" },
 	};
 	size_t i;

@@ -175,27 +175,16 @@ parse_target(struct act *act)
 	    REPLY_BAD_FIELD;
 }
 
-/* Use the canonical form of the value, which older nodes can parse. */
-static void
-normalize_value(struct act *act)
-{
-	size_t i;
-
-	for (i = 0; i < act->entry.argument_count; i++)
-		if (act->entry.arguments[i].number == ARGUMENT_VALUE &&
-		    config_normal(act->exchange->match.name,
-		    act->entry.arguments[i].text, act->value,
-		    sizeof(act->value)))
-			act->entry.arguments[i].text = act->value;
-}
-
 /* Validate a setting against the schema before it is replicated. */
 static enum reply
 check_setting(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
 	const struct api_provider *provider = &act->exchange->api->provider;
 
-	normalize_value(act);
+	/* Use the canonical form of the value, which older nodes can parse. */
+	if (config_normal(act->exchange->match.name, entry_text(&act->entry,
+	    ARGUMENT_VALUE), act->value, sizeof(act->value)))
+		entry_replace_text(&act->entry, ARGUMENT_VALUE, act->value);
 	return provider->setting == NULL ? REPLY_STARTING :
 	    provider->setting(provider->context, act->exchange->match.name,
 	    entry_text(&act->entry, ARGUMENT_VALUE), detail,
@@ -217,6 +206,7 @@ prepare(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		{ ENTRY_KEY_ROTATE, act_rotate_key },
 		{ ENTRY_ALIAS_PUT, act_check_alias },
 		{ ENTRY_ALIAS_REMOVE, act_check_alias },
+		{ ENTRY_HOST_ADD, act_check_host },
 		{ ENTRY_CLUSTER_INIT, act_make_authority },
 		{ ENTRY_CLUSTER_REKEY, act_check_rekey },
 		{ ENTRY_NODE_SEAT, act_check_seat },

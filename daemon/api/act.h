@@ -33,7 +33,7 @@ struct act {
 	/* The response to send when the action has completed. */
 	int		 reply;
 	char		 detail[FIELDS_DETAIL_BYTES];
-	char		 value[64];	/* canonical setting value */
+	char		 value[64];	/* canonical setting or URL */
 	char		 models[ALIAS_LIST_BYTES]; /* canonical alias list */
 	json_t		*answer;
 	/* Storage for the canonical names of the targets. */
@@ -64,6 +64,8 @@ enum reply act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_check_rekey(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 /* Validate an alias and normalize its name and models (aliases.c). */
 enum reply act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
+/* Validate a host without droverd, and normalize its address (hosts.c). */
+enum reply act_check_host(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 /* Add a "missing" member that lists the alias's models that no backend has. */
 void	act_report_alias(const struct act *act, json_t *body);
 /*

@@ -73,9 +73,7 @@ act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		return REPLY_BAD_FIELD;
 	}
 	alias_list_format(&list, act->models);
-	for (i = 0; i < entry->argument_count; i++)
-		if (entry->arguments[i].number == ARGUMENT_TEXT)
-			entry->arguments[i].text = act->models;
+	entry_replace_text(entry, ARGUMENT_TEXT, act->models);
 	return REPLY_OK;
 }
 

@@ -120,6 +120,18 @@ parse_query(const struct api_request *request, struct history_job *job,
 	    (local[0] == '\0' || strcmp(local, "yes") == 0);
 }
 
+/* A host without droverd has no history but what the nodes have recorded. */
+static bool
+is_host(const struct api_provider *provider, const char *name)
+{
+	const struct cluster_state *model = provider->model == NULL ? NULL :
+	    provider->model(provider->context, NULL, NULL);
+	const struct row_node *node = model == NULL ? NULL :
+	    model_node(model, name);
+
+	return node != NULL && node->agentless;
+}
+
 void
 resource_history(struct api_exchange *exchange)
 {
@@ -143,7 +155,8 @@ resource_history(struct api_exchange *exchange)
 		exchange_refuse(exchange, REPLY_BAD_FIELD,
 		    exchange->match.route->query);
 	} else if (local[0] == '\0' && strcmp(job->node, own) != 0 &&
-	    series_traffic_model(job->object) == NULL) {
+	    series_traffic_model(job->object) == NULL &&
+	    !is_host(&api->provider, job->node)) {
 		if (!pass_to(exchange, job->node, REPLY_NO_LINK,
 		    "local=yes returns what this node has recorded"))
 			exchange_refuse(exchange, REPLY_NO_NODE, job->node);

@@ -175,7 +175,8 @@ resource_usage(struct api_exchange *exchange)
 	for (i = 0; provider->usage_gap != NULL &&
 	    i < model_count(model, ROW_TABLE_NODE); i++) {
 		node = model_at(model, ROW_TABLE_NODE, i);
-		why = provider->usage_gap(provider->context, node->name);
+		why = node->agentless ? NULL :
+		    provider->usage_gap(provider->context, node->name);
 		if (why != NULL)
 			json_array_append_new(missing, json_pack("{s:s, s:s}",
 			    "node", node->name, "reason", why));

@@ -245,7 +245,8 @@ view_rows_where(const struct api_view *view, const char *table,
     const char *column, const char *value,
     bool (*same)(const char *one, const char *other), struct json_writer *text)
 {
-	struct filter filter = { .value = value, .same = same };
+	struct filter filter = { .value = value,
+		.same = same != NULL ? same : is_equal };
 	struct copy copy;
 	int result = copy_table(&copy, view->segment, table);
 

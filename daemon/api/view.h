@@ -43,7 +43,7 @@ int	view_refresh(struct api_view *view);
  */
 int	view_rows(const struct api_view *view, const char *table,
 	    const char *node, struct json_writer *text);
-/* Like view_rows(), but filter by comparing a column to "value" with same(). */
+/* Like view_rows(), but compare a column to "value", with same() if given. */
 int	view_rows_where(const struct api_view *view, const char *table,
 	    const char *column, const char *value,
 	    bool (*same)(const char *one, const char *other),

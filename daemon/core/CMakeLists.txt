@@ -50,7 +50,7 @@ add_library(drover-core-parts STATIC
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
 	cluster/usage_sync.c cluster/view.c
 
-	audit.c core.c drain_next.c endpoint.c healing.c own.c provider.c
+	audit.c core.c drain_next.c endpoint.c healing.c hosts.c own.c provider.c
 	provider_cluster.c provider_config.c provider_log.c provider_plans.c
 	provider_simulate.c show.c sleep.c tick.c)
 target_link_libraries(drover-core-parts PUBLIC

@@ -164,6 +164,7 @@ configuration_changed(void *context)
 	uv_timer_set_repeat(&core->sampler, config->collect.interval_ms);
 	uv_timer_again(&core->sampler);
 	backends_pace(&core->backends, config);
+	core->hosts.reloaded = core->hosts.count > 0;
 	if (core->faults != NULL)
 		faults_set_interval(core->faults,
 		    (int64_t)config->collect.interval_ms);
@@ -605,6 +606,8 @@ shut_down_core(struct core *core)
 	core->cluster.unusual = NULL;
 	/* Stop before the API, so that pending proposals get a response. */
 	shared_stop(&core->shared);
+	backends_stop(&core->hosts);
+	free(core->hosts_config.backends);
 	/* Pending container queries refer to the backends. */
 	log_reader_stop(&core->logs);
 	backends_stop(&core->backends);

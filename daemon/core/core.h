@@ -75,6 +75,10 @@ struct core {
 	struct host_collector		*collector;
 	struct sample			 sample;
 	struct backends			 backends;
+	/* The servers of the hosts without droverd; see hosts.c. */
+	struct backends			 hosts;
+	struct config			 hosts_config;
+	uint64_t			 hosts_digest;
 	struct gpu_reader		 gpus;
 	struct gpu_holders		 holders;
 	struct router_reader		 router;
@@ -187,8 +191,18 @@ void	sleep_update_backend(void *core, struct backend_entry *entry,
 	    struct backend_status *status);
 void	sleep_task_done(void *core, const struct effector_message *result);
 
+/* hosts.c: read the latest polls, and add the hosts' rows to core->own. */
+void	hosts_sample(struct core *core);
+int	hosts_add_rows(struct core *core);
+/* Return the status of the named backend, or NULL if it is not a host's. */
+const struct backend_status *hosts_find_backend(const struct core *core,
+	    const char *name);
+
 /* own.c: build this node's rows in core->own. */
 int	own_name(struct core *core);
+/* Add a backend's models.  If steady is set, emit events for their changes. */
+int	own_add_models(struct core *core, const struct backend_status *status,
+	    const char *node, bool steady);
 /* tick.c: take one sample and publish it. */
 void	core_tick(struct core *core);
 /* core.c: publish any applied entries that are not visible yet. */

@@ -339,8 +339,12 @@ check_failing(struct core *core)
 	/* The array is large, but its unused pages are never touched. */
 	static struct progress_row rows[PROGRESS_ROWS_MAX];
 	int count = router_progress_failing(&core->router, rows,
-	    PROGRESS_ROWS_MAX);
+	    PROGRESS_ROWS_MAX), i;
 
+	/* A fault of a host without droverd would be blamed on this node. */
+	for (i = count; i-- > 0;)
+		if (hosts_find_backend(core, rows[i].backend) != NULL)
+			rows[i] = rows[--count];
 	if (count >= 0)
 		faults_check_failing(core->faults, rows, (size_t)count);
 }

@@ -180,9 +180,9 @@ keep_stored(struct drover_model_row *row, const struct drover_model_row *before)
  * steady is true if the backend is up and was up at the last tick.  Otherwise,
  * models that appear or vanish with the backend emit no load or unload event.
  */
-static int
-set_model_rows(struct core *core, const struct backend_status *status,
-    bool steady)
+int
+own_add_models(struct core *core, const struct backend_status *status,
+    const char *node, bool steady)
 {
 	struct table_image *image;
 	struct drover_model_row row;
@@ -201,7 +201,7 @@ set_model_rows(struct core *core, const struct backend_status *status,
 		before = table_image_row(image, key);
 		if (steady)
 			report_model_change(core, object, before, model->state);
-		row_of_model(&row, model, status, core->name);
+		row_of_model(&row, model, status, node);
 		keep_stored(&row, before);
 		error = table_image_name(image, key, &row, NULL);
 		for (aliases = model->aliases; error == 0 &&
@@ -272,8 +272,11 @@ set_backend_rows(struct core *core)
 		describe_group(core, &row);
 		error = table_image_name(backends, row.name, &row, NULL);
 		if (error == 0)
-			error = set_model_rows(core, status, steady);
+			error = own_add_models(core, status, core->name,
+			    steady);
 	}
+	if (error == 0)
+		error = hosts_add_rows(core);
 	table_image_end(models, NULL, NULL);
 	table_image_end(backends, NULL, NULL);
 	return error;

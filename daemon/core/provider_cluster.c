@@ -135,7 +135,7 @@ next_other(struct marking *marking)
 	    marking->at < model_count(model, ROW_TABLE_NODE)) {
 		row = model_at(model, ROW_TABLE_NODE, marking->at++);
 		if ((row->state == NODE_UP || row->state == NODE_SUSPECT) &&
-		    strcmp(row->name, core->name) != 0)
+		    strcmp(row->name, core->name) != 0 && !row->agentless)
 			return row;
 	}
 	return NULL;

@@ -214,3 +214,29 @@ http_url_of_ollama_host(const char *value, char *url, size_t size)
 	snprintf(url, size, strchr(host, ':') != NULL ? "%s://[%s]:%ld%s" :
 	    "%s://%s:%ld%s", secure ? "https" : "http", host, port, path);
 }
+
+int
+http_url_of_typed(const char *typed, char *text, size_t size)
+{
+	bool bare = strstr(typed, "://") == NULL;
+	struct in6_addr address;
+	struct http_url url;
+	char whole[256], *at;
+
+	if (snprintf(whole, sizeof(whole), uv_inet_pton(AF_INET6, typed,
+	    &address) == 0 ? "http://[%s]" : bare ? "http://%s" : "%s",
+	    typed) >= (int)sizeof(whole) || http_url_parse(&url, whole) != 0 ||
+	    url.secure)
+		return -EINVAL;
+	at = whole + strlen("http://");
+	at += strcspn(at, *at == '[' ? "]" : ":/");
+	if (bare && at[*at == ']'] != ':')
+		str_copy(url.port, sizeof(url.port), "11434");
+	/* Drop the path of a pasted endpoint, such as /v1/models. */
+	if (str_has_prefix(url.prefix, "/v1/") || strcmp(url.prefix, "/api") ==
+	    0 || str_has_prefix(url.prefix, "/api/"))
+		url.prefix[0] = '\0';
+	return snprintf(text, size, strchr(url.host, ':') != NULL ?
+	    "http://[%s]:%s%s" : "http://%s:%s%s", url.host, url.port,
+	    url.prefix) < (int)size ? 0 : -EINVAL;
+}

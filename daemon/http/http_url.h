@@ -38,5 +38,11 @@ void	http_url_credentials(const char *text, char *key, size_t size);
  * may be NULL.  A wildcard address becomes the loopback address.
  */
 void	http_url_of_ollama_host(const char *value, char *url, size_t size);
+/*
+ * Write the http URL for an address as people type it: "mac.local", "::1",
+ * "pc:1234" or a URL of the server's API.  Without a scheme, the port defaults
+ * to Ollama's.  Returns 0, or -EINVAL if it is invalid, https or too long.
+ */
+int	http_url_of_typed(const char *typed, char *text, size_t size);
 
 #endif

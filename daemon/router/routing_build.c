@@ -34,13 +34,14 @@ is_reached(const struct drover_backend_row *backend)
 
 /*
  * Fill in a backend's next hop. A backend on another node is reached through
- * that node's router.
+ * that node's router, and one without droverd through its watcher's router.
  */
 static void
 make_upstream(struct table *table, struct upstream *upstream,
-    const struct drover_backend_row *backend,
-    const struct drover_node_row *node)
+    const struct drover_backend_row *backend, const struct core_image *image)
 {
+	const struct drover_node_row *node = core_image_node(image,
+	    backend->node);
 	struct router *router = table->router;
 	const struct config *config = router->config;
 	size_t i;
@@ -49,6 +50,12 @@ make_upstream(struct table *table, struct upstream *upstream,
 	str_copy(upstream->node, sizeof(upstream->node), backend->node);
 	str_copy(upstream->backend, sizeof(upstream->backend), backend->name);
 	upstream->here = strcmp(backend->node, router->node) == 0;
+	if (node != NULL && node->agentless) {
+		str_copy(upstream->watcher, sizeof(upstream->watcher),
+		    node->router);
+		upstream->here = strcmp(node->router, router->node) == 0;
+		node = core_image_node(image, node->router);
+	}
 	upstream->kind = catalog_kind(backend->kind);
 	upstream->server = (enum drover_backend_kind)backend->kind;
 	if (upstream->here &&
@@ -146,6 +153,7 @@ make_backend(struct schedule_backend *built,
 	str_copy(built->node, sizeof(built->node), row->node);
 	str_copy(built->name, sizeof(built->name), row->name);
 	built->kind = upstream->kind;
+	built->here = upstream->here;
 	if (backend_state_sleeps(row->state))
 		built->sleep = row->state == DROVER_BACKEND_STATE_WAKING ?
 		    SCHEDULE_WAKING : SCHEDULE_STOPPED;
@@ -312,7 +320,8 @@ add_properties(struct schedule_model *built, const struct drover_model_row *row,
 
 static void
 make_model(const struct table *table, struct schedule_model *built,
-    const struct core_image *image, const struct drover_model_row *row)
+    const struct core_image *image, const struct drover_model_row *row,
+    bool here)
 {
 	const struct drover_route_row *route = core_image_route(image, row);
 
@@ -324,14 +333,14 @@ make_model(const struct table *table, struct schedule_model *built,
 	if (route != NULL)
 		add_route(built, route);
 	/* This router counts its own requests for local backends. */
-	if (strcmp(row->node, table->router->node) == 0)
+	if (here)
 		built->in_flight = old_processes_in_flight(&table->old_routers,
 		    row->backend, row->name);
 }
 
 static size_t
 make_models(const struct table *table, struct schedule_model *built,
-    const struct core_image *image)
+    const struct core_image *image, const struct upstream *upstreams)
 {
 	const struct drover_backend_row *backends =
 	    table_rows_at(&image->backends, 0), *backend;
@@ -342,7 +351,8 @@ make_models(const struct table *table, struct schedule_model *built,
 		backend = core_image_backend(image, row->node, row->backend);
 		if (backend == NULL)
 			continue;
-		make_model(table, &built[count], image, row);
+		make_model(table, &built[count], image, row,
+		    upstreams[backend - backends].here);
 		add_properties(&built[count], row, backend);
 		built[count++].backend = (uint32_t)(backend - backends);
 	}
@@ -408,7 +418,8 @@ make_node(struct router_node *built, const struct drover_node_row *row)
 	snprintf(built->key, sizeof(built->key), "%.64s", row->key);
 	str_copy(built->router, sizeof(built->router), row->router);
 	built->up = row->state == DROVER_NODE_STATE_UP;
-	built->down = row->state == DROVER_NODE_STATE_DOWN;
+	built->down = row->state == DROVER_NODE_STATE_DOWN ||
+	    row->state == DROVER_NODE_STATE_AWAY;
 	built->plain = row->role == DROVER_MEMBER_KIND_PLAIN;
 }
 
@@ -488,7 +499,7 @@ make_rows(struct table *table, const struct core_image *image,
 	for (i = 0; (row = table_rows_at(&image->backends, i)) != NULL; i++) {
 		node = core_image_node(image, row->node);
 		upstream = &built->upstreams[i];
-		make_upstream(table, upstream, row, node);
+		make_upstream(table, upstream, row, image);
 		upstream->progress_ms = progress_ms(table->router, row);
 		make_backend(&built->backends[i], row, node, upstream);
 		apply_group_members(&built->backends[i], row->spread, image);
@@ -496,7 +507,8 @@ make_rows(struct table *table, const struct core_image *image,
 	mark_unhealthy(built->backends, image);
 	for (i = 0; (node = table_rows_at(&image->nodes, i)) != NULL; i++)
 		make_node(&built->nodes[i], node);
-	built->model_count = make_models(table, built->models, image);
+	built->model_count = make_models(table, built->models, image,
+	    built->upstreams);
 	mark_leaving(built, image);
 	apply_tuned_limits(built, image);
 	make_clusters(table, built, view);

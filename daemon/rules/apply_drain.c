@@ -118,13 +118,6 @@ change_drain_of(struct applying *applying, const struct row_node *before,
 }
 
 static void
-change_drain(struct applying *applying, size_t target,
-    const struct row_node *node)
-{
-	change_drain_of(applying, find_node(applying, target), node);
-}
-
-static void
 clear_drain(struct row_node *node)
 {
 	node->drain = DRAIN_NONE;
@@ -180,7 +173,7 @@ drain_node(struct applying *applying, size_t target, bool forced)
 	put_text(node.drain_who, entry->caller.name);
 	put_text(node.drain_reason, entry_text(entry, ARGUMENT_REASON));
 	node.drain_deadline_ms = entry_number(entry, ARGUMENT_DEADLINE_MS, 0);
-	change_drain(applying, target, &node);
+	change_drain_of(applying, find_node(applying, target), &node);
 }
 
 void
@@ -273,7 +266,7 @@ apply_drain_next(struct applying *applying)
 			    node.drain_ms;
 		node.drain_ms = applying->now_ms;
 		node.drain_wall_ms = applying->entry->wall_ms;
-		change_drain(applying, i, &node);
+		change_drain_of(applying, find_node(applying, i), &node);
 	}
 	if (reply == REPLY_OK)
 		applying->changes->meta.serving_index = applying->index;
@@ -285,7 +278,6 @@ int
 apply_node_undrain(struct applying *applying)
 {
 	const struct row_node *before;
-	struct row_node node;
 	size_t i;
 
 	for (i = 0; i < applying->entry->target_count; i++) {
@@ -293,11 +285,8 @@ apply_node_undrain(struct applying *applying)
 		if (before == NULL)
 			return refuse(applying, REPLY_NO_NODE,
 			    applying->entry->targets[i], 0, 0);
-		if (before->drain == DRAIN_NONE)
-			continue;
-		node = *before;
-		clear_drain(&node);
-		change_drain(applying, i, &node);
+		if (before->drain != DRAIN_NONE)
+			node_undrain_by(applying, before);
 	}
 	return applying->acts > 0 ? REPLY_OK : REPLY_UNCHANGED;
 }
@@ -372,6 +361,6 @@ apply_drain_end(struct applying *applying)
 	node.drain_end_ms = applying->now_ms;
 	node.drain_in_flight = entry_fact(entry, FACT_IN_FLIGHT,
 	    node.name)->value;
-	change_drain(applying, 0, &node);
+	change_drain_of(applying, before, &node);
 	return REPLY_OK;
 }

@@ -25,9 +25,13 @@ may_be_running(const struct row_node *node)
 static void
 describe_node(const struct row_node *node, char text[1025])
 {
-	snprintf(text, 1025, "number %" PRId64 "%s%s, version %s",
-	    node->number, node->address[0] != '\0' ? " at " : "",
-	    node->address, node->version);
+	if (node->agentless)
+		snprintf(text, 1025, "%shost at %s",
+		    node->intermittent ? "intermittent " : "", node->address);
+	else
+		snprintf(text, 1025, "number %" PRId64 "%s%s, version %s",
+		    node->number, node->address[0] != '\0' ? " at " : "",
+		    node->address, node->version);
 }
 
 /* Check the secret first, so that a caller without it learns nothing else. */
@@ -150,6 +154,44 @@ apply_node_join(struct applying *applying)
 	return REPLY_OK;
 }
 
+/* A host without droverd is a node that can never become a Raft member. */
+int
+apply_host_add(struct applying *applying)
+{
+	const struct entry *entry = applying->entry;
+	const struct row_node *before = find_node(applying, 0), *other;
+	struct row_node node = { .member = MEMBER_PLAIN, .seat = SEAT_PLAIN,
+		.agentless = 1, .state_ms = applying->now_ms,
+		.registered_ms = applying->now_ms };
+	char object[129], old[1025] = "", new[1025];
+	size_t i;
+
+	if (before != NULL) {
+		node = *before;
+		describe_node(before, old);
+	} else if (check_room(applying, ROW_TABLE_NODE, RULES_NODES_MAX) !=
+	    REPLY_OK)
+		return REPLY_LIMIT;
+	put_text(node.name, entry->targets[0]);
+	put_text(node.address, entry_text(entry, ARGUMENT_ADDRESS));
+	node.intermittent = entry_number(entry, ARGUMENT_INTERMITTENT, 0);
+	for (i = 0; i < model_count(applying->model, ROW_TABLE_NODE); i++) {
+		other = model_at(applying->model, ROW_TABLE_NODE, i);
+		if (other == before ? other->agentless :
+		    strcmp(other->address, node.address) != 0)
+			continue;
+		snprintf(new, sizeof(new), "%s %s", other->name, other ==
+		    before ? "runs droverd" : "has the same address");
+		return refuse(applying, REPLY_EXISTS, new, 0, 0);
+	}
+	describe_node(&node, new);
+	if (strcmp(old, new) == 0)
+		return REPLY_UNCHANGED;
+	applying_put(applying, ROW_TABLE_NODE, &node);
+	applying_audit(applying, object_of_node(applying, 0, object), old, new);
+	return REPLY_OK;
+}
+
 /*
  * A removed voter is disconnected at once, but counts towards the quorum until
  * the Raft configuration changes.  The remaining voters must form a majority
@@ -180,16 +222,18 @@ static int
 check_removal(struct applying *applying)
 {
 	bool typed = entry_argument(applying->entry, ARGUMENT_TYPED) != NULL;
+	bool host = applying->entry->kind == ENTRY_HOST_REMOVE;
 	const struct row_node *node;
 	int reply;
 	size_t i;
 
 	for (i = 0; i < applying->entry->target_count; i++) {
 		node = find_node(applying, i);
-		if (node == NULL)
-			return refuse(applying, REPLY_NO_NODE,
-			    applying->entry->targets[i], 0, 0);
-		if (may_be_running(node) && node->drain != DRAIN_DONE && !typed)
+		if (node == NULL || (host && !node->agentless))
+			return refuse(applying, host ? REPLY_NO_HOST :
+			    REPLY_NO_NODE, applying->entry->targets[i], 0, 0);
+		if (may_be_running(node) && node->drain != DRAIN_DONE &&
+		    !typed && !host)
 			return refuse(applying, REPLY_IN_SERVICE, node->name,
 			    0, 0);
 	}
@@ -266,7 +310,7 @@ apply_node_seat(struct applying *applying)
 		    MODEL_FEATURE_SEATS);
 	for (i = 0; i < applying->entry->target_count; i++) {
 		before = find_node(applying, i);
-		if (before == NULL)
+		if (before == NULL || before->agentless)
 			return refuse(applying, REPLY_NO_NODE,
 			    applying->entry->targets[i], 0, 0);
 		if (before->seat != seat)

@@ -168,6 +168,7 @@ int	apply_key_revoke(struct applying *applying);
 int	apply_key_rotate(struct applying *applying);
 int	apply_alias_put(struct applying *applying);
 int	apply_alias_remove(struct applying *applying);
+int	apply_host_add(struct applying *applying);
 int	apply_placement_put(struct applying *applying);
 int	apply_placement_remove(struct applying *applying);
 int	apply_fault_wrong(struct applying *applying);

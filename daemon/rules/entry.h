@@ -146,5 +146,8 @@ const struct entry_fact *entry_fact(const struct entry *entry,
 
 /* Validate a node, account, setting or request name; see REPLY_BAD_NAME. */
 bool	entry_name_is_valid(const char *name);
+/* Replace the text of an argument, if the entry has that argument. */
+void	entry_replace_text(struct entry *entry, unsigned int number,
+	    const char *text);
 
 #endif

@@ -72,6 +72,16 @@ entry_argument(const struct entry *entry, enum entry_argument_number number)
 	return NULL;
 }
 
+void
+entry_replace_text(struct entry *entry, unsigned int number, const char *text)
+{
+	size_t i;
+
+	for (i = 0; i < entry->argument_count; i++)
+		if (entry->arguments[i].number == number)
+			entry->arguments[i].text = text;
+}
+
 const char *
 entry_text(const struct entry *entry, enum entry_argument_number number)
 {

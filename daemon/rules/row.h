@@ -27,6 +27,7 @@ enum row_table {
 #undef ROW_NUMBER
 
 enum node_member { MEMBER_VOTER, MEMBER_STANDBY, MEMBER_PLAIN };
+/* These have the same values as the first states of enum drover_node_state. */
 enum node_found { NODE_UNKNOWN, NODE_UP, NODE_SUSPECT, NODE_DOWN };
 enum node_drain {
 	DRAIN_NONE, DRAIN_RUNNING, DRAIN_DONE, DRAIN_LATE, DRAIN_WAITING

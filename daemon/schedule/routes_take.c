@@ -101,7 +101,7 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 		backend->ailing_ms = 0;
 	else if (backend->ailing_ms == 0)
 		backend->ailing_ms = now_ms;
-	backend->here = strcmp(given->node, options->node) == 0;
+	backend->here = given->here || strcmp(given->node, options->node) == 0;
 	backend->abroad = given->abroad;
 	backend->former = backend->most = 0;
 	backend->near = options->zone[0] != '\0' &&

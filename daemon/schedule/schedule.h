@@ -119,6 +119,7 @@ struct schedule_backend {
 	unsigned int	kind;		/* e.g. SCHEDULE_OLLAMA */
 	bool		in_service;	/* up and reachable */
 	enum schedule_sleep sleep;	/* if in service */
+	bool		here;	/* reached directly, even if on another host */
 	bool		leaves; /* draining; accepts only pinned requests */
 	/*
 	 * The backend is another cluster, which is used as a last resort.  All

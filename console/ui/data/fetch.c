@@ -104,7 +104,8 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 			    node->state == DROVER_NODE_STATE_DOWN);
 			if (lost)
 				curve->partial = UNREACHABLE;
-			if (!hung && send_request(fetch, graph, i, lost))
+			if (!hung && send_request(fetch, graph, i, lost ||
+			    (node != NULL && node->agentless)))
 				continue;
 		}
 		read_files(fetch, graph, i, flush);

@@ -16,6 +16,7 @@ bool
 backend_restarts(const struct drover_backend_row *backend)
 {
 	return backend != NULL && backend->repair != DROVER_REPAIR_NONE &&
+	    backend->repair != DROVER_REPAIR_AGENTLESS &&
 	    backend->repair != DROVER_REPAIR_UNLISTED;
 }
 
@@ -57,6 +58,7 @@ backend_loads(const struct drover_backend_row *backend)
 {
 	return backend_is_up(backend) &&
 	    backend_traits(backend->kind)->manages_models &&
+	    backend->repair != DROVER_REPAIR_AGENTLESS &&
 	    backend->repair != DROVER_REPAIR_UNLISTED;
 }
 

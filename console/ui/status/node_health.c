@@ -78,7 +78,7 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 		snprintf(line, STANDING_LINE_BYTES, "no contact yet");
 		return;
 	}
-	if (node_health_is_up(node))
+	if (node_health_is_up(node) && node->state != DROVER_NODE_STATE_AWAY)
 		return;
 	length = snprintf(line, STANDING_LINE_BYTES, "%s",
 	    sign_node_state(node->state).word);

@@ -9,6 +9,7 @@
 
 #include "lib/util.h"
 #include "state/list.h"
+#include "status/node_health.h"
 #include "text.h"
 #include "view/overview.h"
 
@@ -25,6 +26,7 @@ struct meters {
 	const char	*label;
 	double		 busy, share, used, size, temperature;
 	bool		 lost;
+	const struct drover_node_row *host;	/* a host without droverd */
 };
 
 static struct meters
@@ -39,13 +41,14 @@ get_meters(const struct model *model, const struct item *item)
 		    gpu->label, gpu->busy, gpu->used_share, gpu->used,
 		    gpu->size, gpu->temperature, gpu->lost > 0 ||
 		    gpu->missing > 0 || gpu->driver_mismatch > 0 ||
-		    serving_is_away(&model->serving, gpu->node)};
+		    serving_is_away(&model->serving, gpu->node), NULL};
 	}
 	node = model_row(model, DROVER_TABLE_NODE, item->index);
 	return (struct meters){node->name, "", "CPU", node->cpu_busy,
 	    node->memory_used, node->memory_total - node->memory_available,
 	    node->memory_total, node->temperature_max,
-	    node->state == DROVER_NODE_STATE_DOWN};
+	    node->state == DROVER_NODE_STATE_DOWN,
+	    node->agentless ? node : NULL};
 }
 
 struct gpu_order {
@@ -156,7 +159,7 @@ struct meter_widths {
 
 static void
 draw_row(const struct meters *meters, struct meter_widths width,
-    struct grid *grid, int y, int x)
+    struct grid *grid, int y, int x, int end)
 {
 	char text[160], used[FORMAT_BYTES], size[FORMAT_BYTES];
 
@@ -165,6 +168,14 @@ draw_row(const struct meters *meters, struct meter_widths width,
 	grid_text(grid, y, x, width.name - 1, meters->lost ? ROLE_MAJOR :
 	    ROLE_NAME, text);
 	x += width.name;
+	if (meters->host != NULL) {
+		x += 2 + sign_draw(node_health_sign(meters->host), grid, y, x,
+		    end - x);
+		snprintf(text, sizeof(text), "no droverd, via %s",
+		    meters->host->router);
+		grid_text(grid, y, x, end - x, ROLE_DIM, text);
+		return;
+	}
 	grid_text(grid, y, x, width.label - 1, ROLE_DIM, meters->label);
 	x += width.label;
 	if (meters->lost) {
@@ -227,6 +238,7 @@ overview_gpus_draw(const struct model *model, const struct overview_list *list,
 	    width.temperature, ROLE_HEAD, "TEMP");
 	for (i = 0; i < list->shown; i++) {
 		meters = get_meters(model, &list->items[list->top + i]);
-		draw_row(&meters, width, grid, list->y + i, x);
+		draw_row(&meters, width, grid, list->y + i, x,
+		    x + list->panel.width - 4);
 	}
 }

@@ -128,7 +128,7 @@ find_incompatible_node(const struct cluster *cluster)
 	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
 		node = model_at(model, ROW_TABLE_NODE, i);
 		if (strcmp(node->name, cluster->name) != 0 &&
-		    (model_pin(model, node->name) == NULL ||
+		    !node->agentless && (model_pin(model, node->name) == NULL ||
 		    lacks_pinning(node->version)))
 			return node;
 	}

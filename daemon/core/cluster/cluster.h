@@ -127,6 +127,8 @@ struct cluster {
 	int64_t				 expires_s;	/* certificate expiry */
 	struct hello			 about;	/* description of this node */
 	struct peers			 known;
+	/* During a merge, the watcher of each host without droverd. */
+	struct json_t			*watchers;
 	struct suspicions		 suspicions;
 	uv_timer_t			 timer;
 	uint64_t			 due_ms;	/* of the timer */

@@ -12,21 +12,6 @@
 #include "core/cluster/cluster.h"
 #include "process/log.h"
 
-static enum drover_node_state
-to_node_state(int64_t found)
-{
-	switch (found) {
-	case NODE_DOWN:
-		return DROVER_NODE_STATE_DOWN;
-	case NODE_SUSPECT:
-		return DROVER_NODE_STATE_SUSPECT;
-	case NODE_UP:
-		return DROVER_NODE_STATE_UP;
-	default:
-		return DROVER_NODE_STATE_UNKNOWN;
-	}
-}
-
 /* Start watching a node, continuing from the state that the log records. */
 static void
 start_watching(struct cluster *cluster, const struct row_node *row)
@@ -46,11 +31,10 @@ start_watching(struct cluster *cluster, const struct row_node *row)
 	if (node->suspicion < 0)
 		return;
 	node->number = row->number;
-	suspicion_assume(&cluster->suspicions, node->suspicion,
-	    to_node_state(row->state), now_ms - (age_ms > 0 ? age_ms : 0),
-	    now_ms);
-	node->found = to_node_state(row->state);
+	node->found = (enum drover_node_state)row->state;
 	node->found_ms = now_ms - (age_ms > 0 ? age_ms : 0);
+	suspicion_assume(&cluster->suspicions, node->suspicion, node->found,
+	    node->found_ms, now_ms);
 	snprintf(node->reason, sizeof(node->reason), "%.190s",
 	    row->state_reason);
 }
@@ -103,7 +87,7 @@ watch_all(struct cluster *cluster, const struct cluster_state *model)
 
 	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
 		row = model_at(model, ROW_TABLE_NODE, i);
-		if (strcmp(row->name, cluster->name) != 0)
+		if (strcmp(row->name, cluster->name) != 0 && !row->agentless)
 			start_watching(cluster, row);
 	}
 	for (i = 0; i < cluster->known.count; i++) {

@@ -45,24 +45,6 @@ reported_row(const struct peers_node *node)
 	    (const void *)flight_row(table, 0);
 }
 
-/* The state of a node that has rejoined under its name is not known yet. */
-static enum node_found
-get_observed_state(const struct peers_node *node, const struct row_node *row)
-{
-	if (row != NULL && row->number != node->number)
-		return NODE_UNKNOWN;
-	switch (node->found) {
-	case DROVER_NODE_STATE_UP:
-		return NODE_UP;
-	case DROVER_NODE_STATE_SUSPECT:
-		return NODE_SUSPECT;
-	case DROVER_NODE_STATE_DOWN:
-		return NODE_DOWN;
-	default:
-		return NODE_UNKNOWN;
-	}
-}
-
 /* Return the key to pin for a node that has none yet, and otherwise "". */
 static const char *
 get_key_to_pin(const struct cluster *cluster, struct peers_node *node,
@@ -103,7 +85,9 @@ describe_node(const struct cluster *cluster, struct peers_node *node)
 
 	described.says = node->linked;
 	described.key = get_key_to_pin(cluster, node, row);
-	described.found = get_observed_state(node, row);
+	/* The state of a node that has rejoined is not known yet. */
+	described.found = row != NULL && row->number != node->number ?
+	    NODE_UNKNOWN : (enum node_found)node->found;
 	described.reason = node->reason;
 	described.in_flight = said == NULL ? NAN : said->in_flight;
 	described.sampled_ns = said == NULL ? 0 : said->sampled;
@@ -125,22 +109,49 @@ describe_self(const struct cluster *cluster)
 	return self;
 }
 
+/*
+ * Describe a host without droverd from its watcher's report.  An intermittent
+ * host stays up in the shared state, so that its absence raises no fault.
+ */
+static struct leader_tasks_node
+describe_host(const struct row_node *row, const struct drover_node_row *said)
+{
+	return (struct leader_tasks_node){ .name = row->name, .says = true,
+		.address = row->address, .version = "", .zone = "",
+		.found = row->intermittent ||
+		    said->state > DROVER_NODE_STATE_DOWN ? NODE_UP :
+		    (enum node_found)said->state,
+		.reason = row->intermittent ? "it is an intermittent host" :
+		    said->state_reason[0] != '\0' ? said->state_reason :
+		    "its server responds",
+		.in_flight = said->in_flight, .sampled_ns = said->sampled };
+}
+
 void
 cluster_tasks(struct cluster *cluster)
 {
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
 	size_t i, count = cluster->known.count + 1, server_count;
+	const struct table_image *shown = publisher_table(cluster->publisher,
+	    DROVER_TABLE_NODE);
+	const struct drover_node_row *said;
+	const struct row_node *row;
 	struct leader_tasks_node *nodes;
 
 	if (!shared_leads(cluster->shared) || cluster->tasks->busy)
 		return;
-	nodes = calloc(count, sizeof(*nodes));
+	nodes = calloc(count + shown->slots, sizeof(*nodes));
 	if (nodes == NULL)
 		return;
 	server_count = cluster_servers(cluster, servers);
 	nodes[0] = describe_self(cluster);
 	for (i = 1; i < count; i++)
 		nodes[i] = describe_node(cluster, cluster->known.nodes[i - 1]);
+	TABLE_IMAGE_EACH(said, shown) {
+		row = cluster_node_row(cluster, said->name);
+		if (row != NULL && row->agentless)
+			nodes[count++] = describe_host(row, said);
+	}
 	for (i = 0; i < count; i++) {
 		nodes[i].member = get_member_kind(servers, server_count,
 		    nodes[i].name);

@@ -15,6 +15,7 @@
 #include "core/state/replicas.h"
 #include "core/sample/router_rows.h"
 #include "core/state/shared_rows.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 
 /* Switch to another member if the current one sends nothing for this long. */
@@ -55,11 +56,8 @@ get_node_state(const struct cluster *cluster, const char *name)
 
 	if (here != NULL)
 		return here->found;
-	if (row == NULL || row->state == NODE_UNKNOWN)
-		return DROVER_NODE_STATE_UNKNOWN;
-	return row->state == NODE_UP ? DROVER_NODE_STATE_UP :
-	    row->state == NODE_SUSPECT ? DROVER_NODE_STATE_SUSPECT :
-	    DROVER_NODE_STATE_DOWN;
+	return row == NULL ? DROVER_NODE_STATE_UNKNOWN :
+	    (enum drover_node_state)row->state;
 }
 
 static void
@@ -153,6 +151,73 @@ is_router_table(enum drover_core_table table)
 	}
 }
 
+/* Prefer a member that reaches the host, and then one that is not drained. */
+static void
+offer_reports(struct cluster *cluster, const char *member,
+    const struct flight_image *rows)
+{
+	const struct flight_table *table = &rows->tables[DROVER_TABLE_NODE];
+	const struct row_node *host, *own = cluster_node_row(cluster, member);
+	const struct drover_node_row *row;
+	json_int_t rank, lead;
+	const json_t *best;
+	uint32_t slot;
+
+	for (slot = 0; slot < table->used; slot++) {
+		row = (const void *)flight_row(table, slot);
+		host = row->header.generation == 0 ? NULL :
+		    cluster_node_row(cluster, row->name);
+		if (host == NULL || !host->agentless)
+			continue;
+		rank = (row->state == DROVER_NODE_STATE_UP ? 4 :
+		    row->state != DROVER_NODE_STATE_UNKNOWN ? 2 : 0) +
+		    (own != NULL && own->drain == DRAIN_NONE);
+		best = json_object_get(cluster->watchers, host->name);
+		lead = rank - json_get_integer(best, "rank");
+		if (best == NULL || lead > 0 || (lead == 0 &&
+		    strcmp(member, json_get_text(best, "node")) < 0))
+			json_object_set_new(cluster->watchers, host->name,
+			    json_pack("{s:s, s:I}", "node", member, "rank",
+			    rank));
+	}
+}
+
+/*
+ * Select the watcher of each host without droverd: the member whose report is
+ * published, and whose router forwards the host's requests.  Each member
+ * derives the same choice from the reports, so this needs no quorum.
+ */
+static void
+choose_watchers(struct cluster *cluster)
+{
+	const struct peers_node *node;
+	size_t i;
+
+	cluster->watchers = json_object();
+	offer_reports(cluster, cluster->name, &cluster->report->now);
+	for (i = 0; json_object_size(cluster->watchers) > 0 &&
+	    i < cluster->known.count; i++) {
+		node = cluster->known.nodes[i];
+		if (node->linked && node->about.has_log &&
+		    node->found == DROVER_NODE_STATE_UP &&
+		    cluster_is_member(cluster, node))
+			offer_reports(cluster, node->name, &node->rows.rows);
+	}
+}
+
+/* Return the watcher if the row is about a host without droverd, or NULL. */
+static const char *
+adjust_host(const struct cluster *cluster, enum drover_core_table table,
+    void *row)
+{
+	const char *watcher = json_get_string(json_object_get(
+	    cluster->watchers, node_of(table, row)), "node");
+
+	if (watcher != NULL && table == DROVER_TABLE_NODE)
+		row_of_drain(row, cluster->shared);
+	return watcher;
+}
+
 struct reported_rows {
 	const struct cluster	*cluster;
 	const char		*node;
@@ -167,8 +232,11 @@ static bool
 filter_reported_row(void *context, enum drover_core_table table, void *row)
 {
 	const struct reported_rows *reported = context;
+	const char *watcher = adjust_host(reported->cluster, table, row);
 	bool down = reported->state == DROVER_NODE_STATE_DOWN;
 
+	if (watcher != NULL)
+		return strcmp(watcher, reported->node) == 0;
 	if (strcmp(node_of(table, row), reported->node) != 0)
 		return false;
 	if (table == DROVER_TABLE_MEMBER)
@@ -223,7 +291,8 @@ static bool
 filter_recalled_row(void *context, enum drover_core_table table, void *row)
 {
 	gaps_silence(table, row, true);
-	return is_missing(context, node_of(table, row));
+	return adjust_host(context, table, row) == NULL &&
+	    is_missing(context, node_of(table, row));
 }
 
 static int
@@ -247,6 +316,8 @@ merge_reported(struct cluster *cluster)
 	for (i = 0; error == 0 && model != NULL &&
 	    i < model_count(model, ROW_TABLE_NODE); i++) {
 		row = model_at(model, ROW_TABLE_NODE, i);
+		if (row->agentless)
+			continue;
 		if (!has_reported(cluster, row->name))
 			error = add_silent_node(cluster, row);
 		if (recalled == NULL && is_missing(cluster, row->name))
@@ -352,8 +423,11 @@ filter_own_row(void *context, enum drover_core_table table, void *row)
 {
 	struct cluster *cluster = context;
 	const struct drover_node_row *shown;
+	const char *watcher = adjust_host(cluster, table, row);
 	struct drover_node_row *own = row;
 
+	if (watcher != NULL)
+		return strcmp(watcher, cluster->name) == 0;
 	if (table == DROVER_TABLE_MEMBER)
 		return adjust_own_member(cluster, row);
 	if (table == DROVER_TABLE_BACKEND)
@@ -403,6 +477,7 @@ cluster_merge(struct cluster *cluster)
 	if (cluster->shown && uses_remote_view(cluster) &&
 	    is_view_partial(cluster))
 		return 0;
+	choose_watchers(cluster);
 	merge_begin(cluster->publisher);
 	error = merge_add(cluster->publisher, cluster->name,
 	    &cluster->report->now, filter_own_row, cluster);
@@ -412,6 +487,7 @@ cluster_merge(struct cluster *cluster)
 		    &cluster->whole.rows, filter_view_row, cluster) :
 		    merge_reported(cluster);
 	merge_end(cluster->publisher);
+	json_decref(cluster->watchers);
 	if (error == 0 && uses_remote_view(cluster))
 		error = merge_shared(cluster->publisher, &cluster->whole.rows);
 	return error;

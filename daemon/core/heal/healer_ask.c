@@ -86,16 +86,6 @@ find_copy_source(const struct table_image *models,
 	return NULL;
 }
 
-static void
-replace_text(struct entry *entry, unsigned int number, const char *text)
-{
-	size_t i;
-
-	for (i = 0; i < entry->argument_count; i++)
-		if (entry->arguments[i].number == number)
-			entry->arguments[i].text = text;
-}
-
 static enum reply
 refuse_request(struct healer_request *asked, const char *why)
 {
@@ -116,7 +106,7 @@ check_removal(const struct healer *healer, const struct cluster_state *model,
 	 */
 	if (model_name_same(entry_text(entry, ARGUMENT_TYPED),
 	    asked->plan.device))
-		replace_text(entry, ARGUMENT_TYPED, entry->targets[0]);
+		entry_replace_text(entry, ARGUMENT_TYPED, entry->targets[0]);
 	if (loss.remaining == 0 || loss.remaining >= loss.wanted)
 		return REPLY_OK;
 	snprintf(asked->subject, sizeof(asked->subject), "%u replicas are "
@@ -173,7 +163,7 @@ check_request(const struct healer *healer, const struct service *service,
 	snprintf(asked->plan.device, sizeof(asked->plan.device), "%.64s",
 	    copy->name);
 	/* Use the backend's name, such as "tiny:latest" for "tiny". */
-	replace_text(entry, ARGUMENT_DEVICE, copy->name);
+	entry_replace_text(entry, ARGUMENT_DEVICE, copy->name);
 	if (entry->kind == ENTRY_MODEL_COPY ||
 	    entry->kind == ENTRY_MODEL_REMOVE)
 		return REPLY_OK;
@@ -256,6 +246,9 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	if (backend == NULL)
 		return REPLY_NO_BACKEND;
 	str_copy(plan->node, sizeof(plan->node), backend->row->node);
+	if (backend->row->repair == DROVER_REPAIR_AGENTLESS)
+		return refuse_request(asked, "the host does not run droverd; "
+		    "manage its server and models on the host itself");
 	/* Refuse if the node is down, because its rows are then stale. */
 	if (plan_is_lost(model, plan))
 		return refuse_request(asked, PLAN_LOST);

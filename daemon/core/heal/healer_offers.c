@@ -47,7 +47,9 @@ find_offer(const struct service *service, const struct table_image *models,
 		target_of_backend(target, copy->node, copy->backend);
 		backend = service_backend(service, target);
 		if (backend == NULL || !backend->works ||
-		    backend->node == NULL || !backend->node->in_service)
+		    backend->node == NULL || !backend->node->in_service ||
+		    (backend->row->repair == DROVER_REPAIR_AGENTLESS &&
+		    copy->state != DROVER_MODEL_STATE_LOADED))
 			continue;
 		offer = make_offer(backend, copy);
 		if (is_better(&offer, &best))

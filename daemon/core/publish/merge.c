@@ -60,17 +60,6 @@ add_row(struct table_image *image, const char *node, uint32_t slot,
 	return table_image_name(image, key, row, NULL);
 }
 
-/* Set the flag that marks the local node, which each sender sets for itself. */
-static void
-mark_here(const struct publisher *publisher, enum drover_core_table table,
-    void *row)
-{
-	struct drover_node_row *node = row;
-
-	if (table == DROVER_TABLE_NODE)
-		node->here = strcmp(node->name, publisher->node) == 0;
-}
-
 /* Add the rows of one table. base is the number of its first slot. */
 static int
 add_table(struct publisher *publisher, enum drover_core_table id,
@@ -79,6 +68,7 @@ add_table(struct publisher *publisher, enum drover_core_table id,
 {
 	struct table_image *image = publisher_table(publisher, id);
 	_Alignas(8) unsigned char row[DROVER_ROW_BYTES_MAX];
+	struct drover_node_row *about = (void *)row;
 	uint32_t slot, generation;
 	int error = 0;
 
@@ -88,7 +78,9 @@ add_table(struct publisher *publisher, enum drover_core_table id,
 			continue;
 		memcpy(row, flight_row(table, slot), table->row_bytes);
 		memset(row, 0, sizeof(struct drover_row_header));
-		mark_here(publisher, id, row);
+		/* Each sender has marked its own node as the local one. */
+		if (id == DROVER_TABLE_NODE)
+			about->here = strcmp(about->name, publisher->node) == 0;
 		if (look == NULL || look(context, id, row))
 			error = add_row(image, node, base + slot, generation,
 			    row);

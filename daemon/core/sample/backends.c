@@ -626,7 +626,7 @@ backends_update(struct backends *backends,
 	}
 	if (backends->shown > 0)
 		count_clients(backends, requests);
-	for (i = 0; i < backends->shown; i++) {
+	for (i = 0; sink != NULL && i < backends->shown; i++) {
 		entry = shown_entry(backends, i);
 		backends->statuses[i].contained = entry->work.contained;
 		if (entry->has_container)

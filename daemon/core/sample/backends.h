@@ -107,7 +107,7 @@ struct backends_requests {
 	struct log_reader		*effector;
 };
 
-/* Update the statuses and emit events for changes. */
+/* Update the statuses and emit events for changes, unless sink is NULL. */
 void	backends_update(struct backends *backends,
 	    const struct backends_requests *requests,
 	    const struct event_sink *sink);

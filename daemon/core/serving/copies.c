@@ -136,6 +136,7 @@ static bool
 can_take(const struct site *site, double size)
 {
 	return !site->has && !site->hung &&
+	    site->backend->repair != DROVER_REPAIR_AGENTLESS &&
 	    backend_traits(site->backend->kind)->manages_models &&
 	    site->backend->state == DROVER_BACKEND_STATE_UP &&
 	    !site->backend->quarantined &&

@@ -61,17 +61,11 @@ compare_name(const void *name, const void *node)
 	return strcmp(name, ((const struct service_node *)node)->row->name);
 }
 
-static struct service_node *
-find_node(const struct service *service, const char *name)
+struct service_node *
+service_node(const struct service *service, const char *name)
 {
 	return service->node_count == 0 ? NULL : bsearch(name, service->nodes,
 	    service->node_count, sizeof(*service->nodes), compare_name);
-}
-
-const struct service_node *
-service_node(const struct service *service, const char *name)
-{
-	return find_node(service, name);
 }
 
 static int
@@ -81,18 +75,12 @@ compare_target(const void *target, const void *backend)
 	    ((const struct service_backend *)backend)->target);
 }
 
-static struct service_backend *
-find_backend(const struct service *service, const char *target)
+struct service_backend *
+service_backend(const struct service *service, const char *target)
 {
 	return service->backend_count == 0 ? NULL : bsearch(target,
 	    service->backends, service->backend_count,
 	    sizeof(*service->backends), compare_target);
-}
-
-const struct service_backend *
-service_backend(const struct service *service, const char *target)
-{
-	return find_backend(service, target);
 }
 
 static const struct drover_route_row *
@@ -163,6 +151,7 @@ add_nodes(struct service *service, const struct serving *serving)
 		one->in_service = !one->drained &&
 		    row->state != DROVER_NODE_STATE_DOWN &&
 		    row->state != DROVER_NODE_STATE_SUSPECT &&
+		    row->state != DROVER_NODE_STATE_AWAY &&
 		    row->state != DROVER_NODE_STATE_QUARANTINE;
 	}
 	qsort(service->nodes, service->node_count, sizeof(*service->nodes),
@@ -232,7 +221,7 @@ add_backends(struct service *service, const struct serving *serving)
 	for (slot = service->backend_count; slot-- > 0;) {
 		one = &service->backends[slot];
 		assert(one->row != NULL);
-		node = find_node(service, one->row->node);
+		node = service_node(service, one->row->node);
 		if (node == NULL)
 			continue;
 		one->next = node->backends;
@@ -253,7 +242,7 @@ is_out_of_order(const struct row_fault *fault)
 static void
 mark_unusable(struct service *service, const char *target)
 {
-	struct service_backend *backend = find_backend(service, target);
+	struct service_backend *backend = service_backend(service, target);
 
 	if (backend != NULL)
 		backend->works = backend->partly_hung = false;
@@ -262,7 +251,7 @@ mark_unusable(struct service *service, const char *target)
 static void
 mark_hung(struct service *service, const char *target)
 {
-	struct service_backend *backend = find_backend(service, target);
+	struct service_backend *backend = service_backend(service, target);
 
 	if (backend == NULL || !backend->works)
 		return;
@@ -323,7 +312,7 @@ add_copies(struct service *service, const struct serving *serving)
 		    row->state == DROVER_MODEL_STATE_LOADING)
 			continue;
 		target_of_backend(target, row->node, row->backend);
-		backend = find_backend(service, target);
+		backend = service_backend(service, target);
 		if (backend != NULL)
 			service->copies[service->copy_count++] =
 			    (struct service_copy){ row,

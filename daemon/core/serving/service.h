@@ -99,9 +99,9 @@ double	service_group_requests(const struct table_image *backends,
 	    const char *node);
 
 /* Look up a node or a backend.  Returns NULL if it is not published. */
-const struct service_node *service_node(const struct service *service,
+struct service_node *service_node(const struct service *service,
 	    const char *name);
-const struct service_backend *service_backend(const struct service *service,
+struct service_backend *service_backend(const struct service *service,
 	    const char *target);
 /*
  * Return replica i of those affected by a repair of the backend, or NULL past

@@ -134,8 +134,9 @@ loads_on_request(const struct drover_backend_row *row)
 {
 	const struct backend_traits *traits = backend_traits(row->kind);
 
-	return traits->manages_models ||
-	    (traits->starts_models && row->models_stored > 1);
+	return row->repair != DROVER_REPAIR_AGENTLESS &&
+	    (traits->manages_models ||
+	    (traits->starts_models && row->models_stored > 1));
 }
 
 static void

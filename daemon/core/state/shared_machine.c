@@ -47,6 +47,8 @@ static const struct told {
 	{ ENTRY_STATE_MENDED, EVENT_STATE_MENDED },
 	{ ENTRY_NODE_JOIN, EVENT_NODE_JOIN },
 	{ ENTRY_NODE_REMOVE, EVENT_NODE_REMOVE },
+	{ ENTRY_HOST_ADD, EVENT_NODE_JOIN },
+	{ ENTRY_HOST_REMOVE, EVENT_NODE_REMOVE },
 };
 
 static uint64_t
@@ -199,6 +201,7 @@ static bool
 is_side_effect(const struct entry *entry, const struct row_audit *row)
 {
 	return (entry->kind == ENTRY_NODE_JOIN ||
+	    entry->kind == ENTRY_HOST_REMOVE ||
 	    entry->kind == ENTRY_NODE_REMOVE) &&
 	    strncmp(row->object, "node/", 5) != 0;
 }

@@ -28,17 +28,7 @@ mark_is_there(const struct shared *shared, const char *name)
 int
 mark_set(const struct shared *shared, const char *name)
 {
-	char path[PATH_MAX];
-	int file, error = 0;
-
-	mark_path(shared, name, path);
-	file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (file == -1)
-		return -errno;
-	if (fsync(file) != 0)
-		error = -errno;
-	close(file);
-	return error == 0 ? file_sync_name(path) : error;
+	return mark_is_there(shared, name) ? 0 : mark_write(shared, name, "");
 }
 
 void

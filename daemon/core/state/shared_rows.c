@@ -71,9 +71,12 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 	row->joined = node->number;
 	/* Show the pinned key, since the reported one is unverified. */
 	COPY(row->key, pin == NULL ? "" : pin->key);
-	row->state_since = shared_wall_ns(shared, node->state_ms);
-	wording_of_node(row->state_reason, sizeof(row->state_reason), node,
-	    shared_time_ms(shared));
+	/* The log does not record the absences of an intermittent host. */
+	if (!node->intermittent)
+		row->state_since = shared_wall_ns(shared, node->state_ms);
+	if (!node->agentless)
+		wording_of_node(row->state_reason, sizeof(row->state_reason),
+		    node, shared_time_ms(shared));
 	COPY(row->zone, node->zone);
 	fill_severity(row, node, model);
 	if (node->drain == DRAIN_NONE)

@@ -430,7 +430,7 @@ static bool
 takes_models(const struct catalog_backend *backend)
 {
 	return backend->kind == SCHEDULE_OLLAMA && backend->responsive &&
-	    !backend->leaves;
+	    !backend->leaves && !backend->agentless;
 }
 
 /*

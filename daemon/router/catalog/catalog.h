@@ -29,6 +29,7 @@ struct catalog_backend {
 	bool			 silent;
 	bool			 asleep;
 	bool			 leaves;	/* drained or quarantined */
+	bool			 agentless;	/* its files are out of reach */
 	bool			 hides_models;	/* see struct backend_traits */
 	/* Free disk space for models; NaN if unknown. */
 	double			 free_bytes;

@@ -26,6 +26,7 @@ add_backend_row(struct catalog *catalog,
 		.kind = source->kind == DROVER_BACKEND_KIND_UNKNOWN ? 0 :
 		    catalog_kind(source->kind),
 		.server = source->kind,
+		.agentless = source->repair == DROVER_REPAIR_AGENTLESS,
 		.responsive = source->state == DROVER_BACKEND_STATE_UP,
 		.silent = source->state == DROVER_BACKEND_STATE_SILENT ||
 		    source->state == DROVER_BACKEND_STATE_LOADING,

@@ -30,6 +30,8 @@ struct upstream {
 	char			node[SCHEDULE_NAME_BYTES];
 	char			backend[SCHEDULE_NAME_BYTES];
 	struct http_url		url;
+	/* The node that routes to a host without droverd, or "". */
+	char			watcher[SCHEDULE_NAME_BYTES];
 	struct sockaddr_storage	addresses[HOP_ADDRESSES_MAX];
 	unsigned int		address_count;
 	/* When the host name was resolved. */

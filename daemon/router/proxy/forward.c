@@ -294,13 +294,14 @@ is_cut_off(struct forward *forward, uint64_t silent_ms)
 /*
  * Check whether a response has begun on a node that is now down.  One that is
  * still arriving is left alone, because a router can outlive its node's core.
+ * A direct connection to a lost host has no peer router to move it elsewhere.
  */
 static bool
 is_on_lost_node(struct forward *forward, uint64_t silent_ms)
 {
 	return silent_ms >= HANG_CHECK_MS && !forward->direct &&
-	    !forward->paused && !forward->ticket->here &&
-	    (forward->request->begun || forward->tail_bytes > 0) &&
+	    !forward->paused && (forward->ticket->here ||
+	    forward->request->begun || forward->tail_bytes > 0) &&
 	    dispatch_is_down(&forward->worker->router->dispatch,
 	    forward->ticket->node);
 }

@@ -311,6 +311,21 @@ forward_direct(struct request *request, const struct backend_ref *target)
 	phase_run(request, pin_backend(request, target));
 }
 
+/*
+ * Check whether a peer may send us this request for a host without droverd.
+ * While the watcher changes, the routers disagree briefly.  A scheduled request
+ * is then passed on; it cannot loop for long, because each hop takes a slot.
+ */
+static bool
+is_for_host(struct router *router, const char *node, const char *backend,
+    bool scheduled)
+{
+	struct upstream upstream;
+
+	return dispatch_upstream(&router->dispatch, node, backend, &upstream) &&
+	    upstream.watcher[0] != '\0' && (upstream.here || scheduled);
+}
+
 enum request_phase
 forward_peer(struct request *request)
 {
@@ -323,7 +338,8 @@ forward_peer(struct request *request)
 	str_copy(request->caller.name, CALLER_NAME_BYTES,
 	    request_header(request, "drover-key"));
 	if (backend[0] == '\0' ||
-	    strcmp(node, request->worker->router->node) != 0) {
+	    (strcmp(node, request->worker->router->node) != 0 && !is_for_host(
+	    request->worker->router, node, backend, model[0] != '\0'))) {
 		response_error(request, 421, "the request is for another node");
 		return PHASE_DONE;
 	}

@@ -37,6 +37,7 @@ is_other(const struct catalog_backend *backend,
     const struct backend_ref *target)
 {
 	return (backend->kind & SCHEDULE_OLLAMA) != 0 && backend->responsive &&
+	    !backend->agentless &&
 	    strcmp(backend->target.node, target->node) != 0;
 }
 
@@ -54,7 +55,7 @@ holding_of(const struct catalog_backend *backend,
 {
 	if (strcmp(backend->target.node, target->node) == 0 ||
 	    !(backend->responsive || backend->silent) ||
-	    copy->transfer[0] != '\0')
+	    backend->agentless || copy->transfer[0] != '\0')
 		return HOLDING_NONE;
 	if ((backend->kind & SCHEDULE_OLLAMA) != 0)
 		return copy->memory_only ? HOLDING_MEMORY : HOLDING_MODEL;

@@ -35,7 +35,7 @@ connect_state_make(struct worker *worker,
 
 	/* A peer adds the key for its own backends. */
 	key[0] = '\0';
-	if (upstream->here)
+	if (upstream->here && upstream->watcher[0] == '\0')
 		backend_keys_get(&worker->router->backend_keys,
 		    upstream->backend, key);
 	lines.room = strlen(head.method) + strlen(head.target) +
@@ -46,7 +46,8 @@ connect_state_make(struct worker *worker,
 	if (pending == NULL)
 		return NULL;
 	pending->bytes = bytes;
-	memcpy(pending->node, upstream->node, sizeof(pending->node));
+	memcpy(pending->node, upstream->watcher[0] != '\0' ? upstream->watcher :
+	    upstream->node, sizeof(pending->node));
 	for (i = 0; i < upstream->address_count; i++)
 		memcpy(&pending->addresses[i], &upstream->addresses[i],
 		    sizeof(pending->addresses[i]));

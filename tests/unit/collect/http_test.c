@@ -159,6 +159,36 @@ test_ollama_host_forms_accepted(void)
 	}
 }
 
+static void
+test_typed_addresses_read_or_refused(void)
+{
+	static const char *const cases[][2] = {
+		{ "mac.local", "http://mac.local:11434" },
+		{ "192.168.1.5:1234", "http://192.168.1.5:1234" },
+		{ "mac:80", "http://mac:80" },
+		{ "mac/v1", "http://mac:11434" },
+		{ "HTTP://pc:1234/v1/", "http://pc:1234" },
+		{ "http://pc:1234/v1/chat/completions", "http://pc:1234" },
+		{ "mac:11434/api/tags", "http://mac:11434" },
+		{ "http://proxy/apis/v1", "http://proxy:80/apis" },
+		{ "fd00::5", "http://[fd00::5]:11434" },
+		{ "[fd00::5]", "http://[fd00::5]:11434" },
+		{ "[fd00::5]:1234", "http://[fd00::5]:1234" },
+		{ "" }, { "mac:" }, { "mac:0" }, { "mac:65536" }, { "my mac" },
+		{ "https://mac" }, { "ftp://mac" }, { "me:secret@mac" },
+		{ "a-name-that-is-too-long.for-the-address.column.example" },
+	};
+	char url[64];
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		CU_ASSERT_EQUAL(http_url_of_typed(cases[i][0], url,
+		    sizeof(url)), cases[i][1] != NULL ? 0 : -EINVAL);
+		if (cases[i][1] != NULL)
+			CU_ASSERT_STRING_EQUAL(url, cases[i][1]);
+	}
+}
+
 /* An accepted URL must not be able to add a line or a word to a request. */
 static void
 test_random_urls_cannot_break_request(void)
@@ -179,6 +209,8 @@ test_random_urls_cannot_break_request(void)
 		key[0] = '\0';
 		http_url_credentials(text, key, sizeof(key));
 		CU_ASSERT_PTR_NULL(strpbrk(key, "\r\n"));
+		if (http_url_of_typed(text, derived, sizeof(derived)) == 0)
+			CU_ASSERT_EQUAL(http_url_parse(&url, derived), 0);
 		http_url_of_ollama_host(text, derived, sizeof(derived));
 		if (http_url_parse(&url, derived) != 0)
 			continue;
@@ -702,6 +734,8 @@ static const struct suite_test tests[] = {
 	{ "credentials are encoded", test_credentials_encoded },
 	{ "all forms of OLLAMA_HOST are accepted",
 	    test_ollama_host_forms_accepted },
+	{ "typed addresses are read or refused",
+	    test_typed_addresses_read_or_refused },
 	{ "random URLs cannot break a request",
 	    test_random_urls_cannot_break_request },
 	{ "IPv6 works", test_ipv6_works },

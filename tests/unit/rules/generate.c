@@ -496,6 +496,8 @@ make_placement(struct log_maker *log, struct texts *texts, struct entry *entry)
 	entry_add_target(entry, name_of(log, texts, 0, "m", 4));
 	if (entry->kind == ENTRY_ALIAS_PUT)
 		entry_add_text(entry, ARGUMENT_TEXT, "a=b c");
+	if (entry->kind == ENTRY_HOST_ADD)
+		entry_add_text(entry, ARGUMENT_ADDRESS, "http://mac:11434");
 	if (entry->kind != ENTRY_PLACEMENT_PUT)
 		return;
 	entry_add_number(entry, ARGUMENT_LEAST,
@@ -695,15 +697,14 @@ static void (*const makers[])(struct log_maker *log, struct texts *texts,
 	[ENTRY_NODE_SEAT] = make_member,
 	[ENTRY_CLUSTER_TRANSFER] = make_member,
 	[ENTRY_NODE_PIN] = make_pin,
-	[ENTRY_KEY_PUT] = make_key,
-	[ENTRY_KEY_REVOKE] = make_key,
+	[ENTRY_KEY_PUT] = make_key, [ENTRY_KEY_REVOKE] = make_key,
 	[ENTRY_PLACEMENT_PUT] = make_placement,
 	[ENTRY_PLACEMENT_REMOVE] = make_placement,
-	[ENTRY_ALIAS_PUT] = make_placement,
+	[ENTRY_ALIAS_PUT] = make_placement, [ENTRY_HOST_ADD] = make_placement,
 	[ENTRY_ALIAS_REMOVE] = make_placement,
+	[ENTRY_HOST_REMOVE] = make_placement,
 	[ENTRY_KEY_ROTATE] = make_key,
-	[ENTRY_STATE_MENDED] = make_word,
-	[ENTRY_CONFIG_RELOAD] = make_word,
+	[ENTRY_STATE_MENDED] = make_word, [ENTRY_CONFIG_RELOAD] = make_word,
 	[ENTRY_BACKUP_TAKEN] = make_word,
 	[ENTRY_AUTHORITY_GIVEN] = make_word,
 };
@@ -744,7 +745,7 @@ some_member_kind(struct log_maker *log)
 		ENTRY_NODE_SEAT, ENTRY_NODE_PIN, ENTRY_PLACEMENT_PUT,
 		ENTRY_PLACEMENT_REMOVE, ENTRY_FAULT_WRONG, ENTRY_FAULT_RIGHT,
 		ENTRY_ALIAS_PUT, ENTRY_ALIAS_REMOVE, ENTRY_KEY_PUT,
-		ENTRY_KEY_ROTATE
+		ENTRY_KEY_ROTATE, ENTRY_HOST_ADD, ENTRY_HOST_REMOVE
 	};
 
 	return often[random_below(&log->random,

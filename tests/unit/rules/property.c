@@ -228,7 +228,7 @@ nothing_live_is_left_of_a_removed_node(void)
 		struct log_maker log = { .random = { seed * 13 },
 			.members = true, .model = model };
 
-		for (i = 0; i < 6 * ENTRIES; i++) {
+		for (i = 0; i < 7 * ENTRIES; i++) {
 			apply_next(model, &log, &changes);
 			/* Real faults are detected only on existing nodes. */
 			if (made.entry.kind == ENTRY_FAULT_SEEN &&

@@ -36,6 +36,8 @@ make_old(sqlite3 *db)
 	    "ALTER TABLE node DROP COLUMN server;"
 	    "ALTER TABLE node DROP COLUMN zone;"
 	    "ALTER TABLE node DROP COLUMN seat;"
+	    "ALTER TABLE node DROP COLUMN agentless;"
+	    "ALTER TABLE node DROP COLUMN intermittent;"
 	    "PRAGMA user_version = 4"), 0);
 }
 
@@ -282,6 +284,8 @@ upgrade_with(struct entry *entry)
 	entry_add_text(&key, ARGUMENT_HASH, memset(hash, 'a', 64));
 	apply_entry(&key);
 	CU_ASSERT_EQUAL(sql_run(run.state->db, "DROP TABLE alias;"
+	    "ALTER TABLE node DROP COLUMN agentless;"
+	    "ALTER TABLE node DROP COLUMN intermittent;"
 	    "ALTER TABLE key DROP COLUMN tokens_per_day;"
 	    "ALTER TABLE key DROP COLUMN tokens_per_month;"
 	    "ALTER TABLE key DROP COLUMN hosted;"
@@ -307,6 +311,9 @@ alias_budget_or_overlap_upgrades_to_version_10(void)
 	begin_entry(&entry, ENTRY_ALIAS_PUT, "new");
 	entry_add_text(&entry, ARGUMENT_TEXT, "a=b c");
 	upgrade_with(&entry);
+	begin_entry(&entry, ENTRY_HOST_ADD, "new");
+	entry_add_text(&entry, ARGUMENT_ADDRESS, "http://mac:11434");
+	upgrade_with(&entry);
 	begin_entry(&entry, ENTRY_KEY_PUT, "new");
 	entry_add_number(&entry, ARGUMENT_MONTH_TOKENS, 1000);
 	upgrade_with(&entry);
@@ -324,7 +331,9 @@ make_seats_old(void)
 
 	CU_ASSERT_EQUAL_FATAL(sqlite3_open(place_of("state"), &db),
 	    SQLITE_OK);
-	CU_ASSERT_EQUAL(sql_run(db, "PRAGMA writable_schema = ON; "
+	CU_ASSERT_EQUAL(sql_run(db, "ALTER TABLE node DROP COLUMN agentless;"
+	    "ALTER TABLE node DROP COLUMN intermittent;"
+	    "PRAGMA writable_schema = ON; "
 	    "UPDATE sqlite_schema SET sql = replace(sql, "
 	    "'seat BETWEEN 0 AND 2', 'seat BETWEEN 0 AND 1')"), 0);
 	sqlite3_close(db);
@@ -367,7 +376,7 @@ static const struct suite_test tests[] = {
 	    placement_upgrades_version_7_to_8 },
 	{ "a fault threshold upgrades version 6 to 9",
 	    fault_threshold_upgrades_version_6_to_9 },
-	{ "an alias, a budget or an overlap upgrades to version 10",
+	{ "an alias, a host, a budget or an overlap upgrades to version 10",
 	    alias_budget_or_overlap_upgrades_to_version_10 },
 	{ "a migrated node can be designated a member",
 	    migrated_node_can_be_designated_member },

@@ -1,0 +1,63 @@
+/* Validates and lists hosts without droverd; see drover-hosts(7). */
+#include <stdio.h>
+#include <string.h>
+
+#include "api/act.h"
+#include "api/resources.h"
+#include "api/server.h"
+#include "http/http_url.h"
+#include "lib/json_writer.h"
+
+/* "NAME/NAME-server" must fit in the target of a log entry. */
+#define HOST_NAME_MOST	28
+
+enum reply
+act_check_host(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+{
+	const struct api_provider *provider = &act->exchange->api->provider;
+	const struct cluster_state *model = provider->model(provider->context,
+	    NULL, NULL);
+	const char *name = act->entry.targets[0];
+	const char *typed = entry_text(&act->entry, ARGUMENT_ADDRESS);
+	const struct row_node *node;
+	size_t i;
+
+	snprintf(detail, FIELDS_DETAIL_BYTES, "invalid host name \"%.32s\": "
+	    "expected at most %d letters, digits and . _ -, before the address",
+	    name, HOST_NAME_MOST);
+	if (strlen(name) > HOST_NAME_MOST || strpbrk(name, ":@/") != NULL ||
+	    name[0] == '.' || strcmp(name, "cluster") == 0)
+		return REPLY_BAD_FIELD;
+	snprintf(detail, FIELDS_DETAIL_BYTES, "invalid address \"%.48s\": "
+	    "expected [http://]HOST[:PORT], at most 63 bytes; no https or user",
+	    typed);
+	if (http_url_of_typed(typed, act->value, sizeof(act->value)) != 0)
+		return REPLY_BAD_FIELD;
+	entry_replace_text(&act->entry, ARGUMENT_ADDRESS, act->value);
+	/* The feature level says nothing about nodes that are not members. */
+	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
+		node = model_at(model, ROW_TABLE_NODE, i);
+		if (node->agentless || strverscmp(node->version, "0.5") >= 0)
+			continue;
+		snprintf(detail, FIELDS_DETAIL_BYTES, "%.64s runs drover "
+		    "%.16s; upgrade every node to 0.5 or later first",
+		    node->name, node->version);
+		return REPLY_LEVEL_TOO_LOW;
+	}
+	return REPLY_OK;
+}
+
+void
+resource_hosts(struct api_exchange *exchange)
+{
+	struct json_writer rows = { 0 };
+	int error;
+
+	if (!resource_have_view(exchange))
+		return;
+	json_writer_text(&rows, ",\"hosts\":[");
+	error = view_rows_where(&exchange->api->view, "node", "agentless",
+	    "yes", NULL, &rows);
+	json_writer_text(&rows, "]");
+	resource_rows(exchange, json_object(), &rows, error);
+}

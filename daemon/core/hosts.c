@@ -1,0 +1,183 @@
+/*
+ * Polls the hosts without droverd; see drover-hosts(7).  Every Raft member
+ * polls every host and reports its rows, so that another member can take over
+ * at once.  cluster/view.c selects the report that is published.
+ */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/core.h"
+#include "core/publish/row_text.h"
+#include "core/publish/summary.h"
+#include "core/sample/rows.h"
+#include "lib/hash.h"
+#include "lib/time_scale.h"
+
+/* A host is suspect for this long, so that a server restart is not a fault. */
+#define SUSPECT_NS	(policy_time(30000) * NS_PER_MS)
+/* The router's statistics need a backend name that is unique on this node. */
+#define BACKEND_FORMAT	"%.28s-server"
+#define BACKEND_BYTES	40
+
+static const struct row_node *
+next_host(const struct core *core, size_t *at)
+{
+	const struct cluster_state *model = cluster_model(&core->cluster);
+	const struct row_node *row;
+
+	while (model != NULL && *at < model_count(model, ROW_TABLE_NODE))
+		if ((row = model_at(model, ROW_TABLE_NODE, (*at)++))->agentless)
+			return row;
+	return NULL;
+}
+
+/* Present the hosts as configured backends, with their names appended. */
+static bool
+configure_hosts(struct core *core, size_t count)
+{
+	struct config *config = &core->hosts_config;
+	struct config_backend_entry *entry = reallocarray(config->backends,
+	    count + 1, sizeof(*entry) + BACKEND_BYTES);
+	const struct row_node *row;
+	size_t at = 0;
+	char *name;
+
+	if (entry == NULL)
+		return false;
+	*config = (struct config){ .backend = core->config->backend,
+		.backends = entry, .backend_count = count };
+	config->backend.discover = false;
+	name = (char *)(entry + count);
+	for (; (row = next_host(core, &at)) != NULL; name += BACKEND_BYTES) {
+		snprintf(name, BACKEND_BYTES, BACKEND_FORMAT, row->name);
+		*entry++ = (struct config_backend_entry){ .name = name,
+			.url = (char *)row->address, .command = "",
+			.container = "", .key_file = "", .ca = "" };
+	}
+	if (core->hosts.clients == NULL)
+		return backends_start(&core->hosts, &core->loop, config) == 0;
+	backends_pace(&core->hosts, config);
+	return true;
+}
+
+void
+hosts_sample(struct core *core)
+{
+	const struct backends_requests requests = { .router = &core->router,
+		.queues = publisher_table(&core->publisher,
+		    DROVER_TABLE_QUEUE) };
+	const struct row_node *row;
+	size_t at = 0, count = 0;
+	uint64_t digest = 0;
+
+	for (; (row = next_host(core, &at)) != NULL; count++)
+		digest = hash_string(hash_string(hash_add(digest, 1),
+		    row->name), row->address);
+	if ((digest != core->hosts_digest || core->hosts.reloaded) &&
+	    !configure_hosts(core, count))
+		return;
+	core->hosts_digest = digest;
+	/* The leader reports each change once, as a change of the node. */
+	backends_update(&core->hosts, &requests, NULL);
+}
+
+const struct backend_status *
+hosts_find_backend(const struct core *core, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < core->hosts.shown; i++)
+		if (strcmp(core->hosts.statuses[i].name, name) == 0)
+			return &core->hosts.statuses[i];
+	return NULL;
+}
+
+/* Return the new state of a host whose row still has the previous state. */
+static enum drover_node_state
+judge_host(const struct drover_node_row *row, const struct row_node *host,
+    const struct backend_status *status)
+{
+	if (status->state == DROVER_BACKEND_STATE_UNKNOWN ||
+	    status->first_round)
+		return row->state;
+	if (status->state == DROVER_BACKEND_STATE_UP ||
+	    status->state == DROVER_BACKEND_STATE_LOADING)
+		return DROVER_NODE_STATE_UP;
+	if (host->intermittent)
+		return DROVER_NODE_STATE_AWAY;
+	return host->state == NODE_DOWN ||
+	    row->state == DROVER_NODE_STATE_DOWN ||
+	    (row->state == DROVER_NODE_STATE_SUSPECT &&
+	    row->sampled - row->state_since >= SUSPECT_NS) ?
+	    DROVER_NODE_STATE_DOWN : DROVER_NODE_STATE_SUSPECT;
+}
+
+static int
+add_host_rows(struct core *core, const struct row_node *host,
+    const struct backend_status *status)
+{
+	struct table_image *nodes = &core->own[DROVER_TABLE_NODE];
+	const struct drover_node_row *before = table_image_row(nodes,
+	    host->name);
+	struct sample sample = { .wall_ns = core->sample.wall_ns };
+	struct drover_node_row row = { .system = "no droverd", .garbage = NAN,
+		.agentless = true, .intermittent = host->intermittent != 0 };
+	const char *model = summary_model(status, 1);
+	struct drover_backend_row backend;
+	size_t i;
+	int error;
+
+	for (i = 0; i < NODE_METRICS; i++)
+		sample.node[i] = NAN;
+	summary_of_backends(&sample, status, 1);
+	row_of_sample(&row, &sample);
+	row.in_flight = fmax(0, router_reader_in_flight(&core->router,
+	    status->name));
+	row.state = (uint8_t)judge_host(before != NULL ? before : &row, host,
+	    status);
+	row.state_since = before != NULL && before->state == row.state ?
+	    before->state_since : row.sampled;
+	COPY(row.name, host->name);
+	COPY(row.address, host->address);
+	COPY(row.router, core->name);
+	COPY(row.model, model != NULL ? model : "");
+	row_of_backend(&backend, status, host->name);
+	backend.repair = DROVER_REPAIR_AGENTLESS;
+	/* As for any node, an outage is reported for the node alone. */
+	if (row.state != DROVER_NODE_STATE_UP) {
+		COPY(row.state_reason, status->message);
+		backend.state = DROVER_BACKEND_STATE_UNKNOWN;
+	}
+	error = table_image_name(nodes, row.name, &row, NULL);
+	/* The models of a host that is away must not count as unavailable. */
+	if (error != 0 || row.state == DROVER_NODE_STATE_AWAY ||
+	    (row.state != DROVER_NODE_STATE_UP && status->model_count == 0))
+		return error;
+	error = table_image_name(&core->own[DROVER_TABLE_BACKEND], backend.name,
+	    &backend, NULL);
+	return error != 0 ? error : own_add_models(core, status, host->name,
+	    false);
+}
+
+int
+hosts_add_rows(struct core *core)
+{
+	/* A host is listed as soon as it is added, before its first poll. */
+	static const struct backend_status unpolled;
+	const struct backend_status *status;
+	const struct row_node *host;
+	char name[BACKEND_BYTES];
+	size_t at = 0;
+	int error = 0;
+
+	while (error == 0 && (host = next_host(core, &at)) != NULL) {
+		snprintf(name, sizeof(name), BACKEND_FORMAT, host->name);
+		status = hosts_find_backend(core, name);
+		error = add_host_rows(core, host, status != NULL ? status :
+		    &unpolled);
+	}
+	table_image_end(&core->own[DROVER_TABLE_NODE], NULL, NULL);
+	return error;
+}
