@@ -7,14 +7,14 @@ target_link_libraries(drover-effector-message PUBLIC drover-backend
 add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
 	builtin_disk.c builtin_model.c builtin_repair.c builtin_spread.c
 	builtin_reload.c builtin_sleep.c builtin_tune.c container.c effect.c
-	effector.c family.c journal.c llama.c log_main.c log_server.c
+	family.c journal.c llama.c log_main.c log_server.c
 	log_source.c log_tail.c occupant.c place.c proof.c runner.c socket.c
 	supervised.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
 	drover-http-curl drover-rules drover-schedule
 	drover-static drover-text PkgConfig::LIBUV ${CMAKE_DL_LIBS})
-add_executable(drover-effector main.c sha.c)
+add_executable(drover-effector effector.c sha.c)
 target_link_libraries(drover-effector PRIVATE drover-child-configuration
 	drover-effector-room)
 

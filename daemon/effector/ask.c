@@ -9,10 +9,11 @@
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)
 
-/* Send a request and free it.  Returns as ask() does. */
+/* Send a request, with a body if not NULL, and free it.  Returns as ask(). */
 static long
-perform(struct http_curl *request, json_t **object)
+perform(struct http_curl *request, const json_t *body, json_t **object)
 {
+	char *text = body == NULL ? NULL : json_dumps(body, 0);
 	static bool logged;
 
 	if (http_curl_load() != NULL && !logged) {
@@ -20,21 +21,24 @@ perform(struct http_curl *request, json_t **object)
 		log_warnx("cannot load libcurl to query model servers: %s",
 		    http_curl_load());
 	}
+	request->body = text;
+	request->no_memory |= body != NULL && text == NULL;
 	request->limit = ANSWER_BYTES_MAX;
 	http_curl_header(request, "Content-Type: application/json");
 	*object = http_curl_perform(request) != NULL ? NULL :
 	    json_loadb(request->response.text, request->response.length,
 	    JSON_DISABLE_EOF_CHECK, NULL);
 	http_curl_free(request);
+	free(text);
 	return request->status;
 }
 
 static long
 ask_backend(const struct config_backend_entry *backend, const char *method,
-    const char *path, const char *body, long wait_ms, json_t **object)
+    const char *path, const json_t *body, long wait_ms, json_t **object)
 {
 	char url[512], key[KEY_FILE_BYTES];
-	struct http_curl request = { .url = url, .method = method, .body = body,
+	struct http_curl request = { .url = url, .method = method,
 		.timeout_ms = wait_ms, .ca = backend->ca };
 	struct http_url base;
 
@@ -50,12 +54,12 @@ ask_backend(const struct config_backend_entry *backend, const char *method,
 		http_curl_header(&request, "Authorization: %s%s",
 		    backend->url_secret != NULL ? "" : "Bearer ", key);
 	explicit_bzero(key, sizeof(key));
-	return perform(&request, object);
+	return perform(&request, body, object);
 }
 
 long
 ask(const struct config_backend_entry *backend, const char *path,
-    const char *body, long wait_ms, json_t **object)
+    const json_t *body, long wait_ms, json_t **object)
 {
 	return ask_backend(backend, NULL, path, body, wait_ms, object);
 }
@@ -78,14 +82,12 @@ ask_delete(const struct config_backend_entry *backend, const char *model,
     long wait_ms)
 {
 	json_t *body = json_pack("{s:s}", "model", model), *object = NULL;
-	char *text = body == NULL ? NULL : json_dumps(body, 0);
 
-	if (text != NULL)
-		(void)ask_backend(backend, "DELETE", "/api/delete", text,
+	if (body != NULL)
+		(void)ask_backend(backend, "DELETE", "/api/delete", body,
 		    wait_ms, &object);
 	json_decref(object);
 	json_decref(body);
-	free(text);
 }
 
 /* The router is on this host, so its certificate is not verified. */
@@ -93,32 +95,25 @@ long
 ask_router(const char *base, const char *path, const char *header,
     const json_t *body, json_t **object)
 {
-	char url[512], *text = json_dumps(body, 0);
-	struct http_curl request = { .url = url, .body = text,
+	char url[512];
+	struct http_curl request = { .url = url, .no_memory = body == NULL,
 		.trust = HTTP_CURL_TRUST_ANY };
 
-	*object = NULL;
-	if (text == NULL)
-		return 0;
 	snprintf(url, sizeof(url), "%.200s%s", base, path);
 	http_curl_header(&request, "%s", header);
-	(void)perform(&request, object);
-	free(text);
-	return request.status;
+	return perform(&request, body, object);
 }
 
 long
 ask_with(const struct config_backend_entry *backend, const char *path,
     json_t *body, long wait_ms, json_t **object)
 {
-	char *text = body == NULL ? NULL : json_dumps(body, 0);
 	long status = 0;
 
 	*object = NULL;
-	if (text != NULL)
-		status = ask(backend, path, text, wait_ms, object);
+	if (body != NULL)
+		status = ask(backend, path, body, wait_ms, object);
 	json_decref(body);
-	free(text);
 	return status;
 }
 

@@ -12,7 +12,7 @@
  * *object is the parsed response for the caller to json_decref(), or NULL.
  */
 long	ask(const struct config_backend_entry *backend, const char *path,
-	    const char *body, long wait_ms, json_t **object);
+	    const json_t *body, long wait_ms, json_t **object);
 /* Like ask(), but take ownership of a JSON body. Returns 0 if it is NULL. */
 long	ask_with(const struct config_backend_entry *backend,
 	    const char *path, json_t *body, long wait_ms, json_t **object);

@@ -52,8 +52,6 @@ void	builtin_note(const char *format, ...)
 /* Return the target's backend, or NULL after printing the reason. */
 const struct config_backend_entry *builtin_backend(
 	    const struct builtin_case *asked);
-/* Return the process that holds the backend's port, or 0 if none is visible. */
-pid_t	builtin_holder(const struct config_backend_entry *backend);
 
 /*
  * Pull the model named by the step's argument.  If "again" is set, fetch it

@@ -94,20 +94,6 @@ connect_once(const struct addrinfo *address)
 	return -error;
 }
 
-/* Resolve a URL.  Returns a list for freeaddrinfo(), or NULL. */
-static struct addrinfo *
-resolve_url(const char *text)
-{
-	struct addrinfo *address = NULL, hints = {
-		.ai_socktype = SOCK_STREAM };
-	struct http_url url;
-
-	if (http_url_parse(&url, text) != 0 ||
-	    getaddrinfo(url.host, url.port, &hints, &address) != 0)
-		return NULL;
-	return address;
-}
-
 static bool
 is_blocked(const struct builtin_case *asked,
     const struct config_backend_entry *backend, char why[SPREAD_STATUS_BYTES])
@@ -121,13 +107,15 @@ static bool
 wait_listening(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
 {
-	struct addrinfo *address = resolve_url(backend->url);
+	struct addrinfo *address, hints = { .ai_socktype = SOCK_STREAM };
+	struct http_url url;
 	struct supervised_child child;
 	char why[SPREAD_STATUS_BYTES];
 	bool listens = false;
 	int blocked = 0;
 
-	if (address == NULL)
+	if (http_url_parse(&url, backend->url) != 0 ||
+	    getaddrinfo(url.host, url.port, &hints, &address) != 0)
 		return false;
 	while (!listens && blocked < MEMBER_POLLS &&
 	    supervised_read(asked->directory, backend->name, &child) == 0 &&
@@ -200,14 +188,8 @@ start(const struct builtin_case *asked,
 		    "there is no such user" : strerror(-error));
 	else
 		code = start_as(asked, backend, &runner, waits);
-	runner_free(&runner);
+	identity_free(&runner.identity);
 	return code;
-}
-
-pid_t
-builtin_holder(const struct config_backend_entry *backend)
-{
-	return occupant_find_holder(backend->url);
 }
 
 /* Also kill the server's runners, which may survive it and keep memory. */
@@ -251,9 +233,7 @@ stop_running(const struct builtin_case *asked,
 	if (occupant.server != 0 && kill(occupant.server, 0) == 0 &&
 	    supervised_of_pid(&child, occupant.server) == 0)
 		left += backend_stop_child(&child, error);
-	/*
-	 * A port forwarder releases the port shortly after its container exits.
-	 */
+	/* A forwarder releases the port shortly after its container exits. */
 	if (occupant.forwards &&
 	    supervised_of_pid(&child, occupant.holder) == 0)
 		(void)supervised_ends(&child, FORWARDER_EXIT_MS);
@@ -364,16 +344,27 @@ backend_start_command(const struct builtin_case *asked,
 	return code;
 }
 
+/* Start systemctl for a unit.  The option and its value may be NULL. */
 static pid_t
-run(char *const words[], int output)
+start_systemctl(const char *verb, const char *option, const char *value,
+    const char *unit, int output)
 {
-	return spawn_program(&(struct spawn_options){ .argv = words },
-	    SPAWN_INHERIT, output, SPAWN_INHERIT);
+	const char *words[9] = { "systemctl",
+		geteuid() == 0 ? "--system" : "--user", verb, option, value };
+	size_t count = option == NULL ? 3 : 5;
+
+	if (strcmp(verb, "show") == 0)
+		words[count++] = "--value";
+	words[count++] = "--";
+	words[count] = unit;
+	return spawn_program(&(struct spawn_options){
+	    .argv = (char *const *)words }, SPAWN_INHERIT, output,
+	    SPAWN_INHERIT);
 }
 
-/* Read the start of a program's output, or "" if it cannot be run. */
+/* Read a property of a unit, or "" if systemctl cannot be run. */
 static void
-read_output(char *const words[], char *text, size_t size)
+read_property(const char *unit, const char *property, char text[64])
 {
 	int ends[2];
 	ssize_t got;
@@ -382,51 +373,31 @@ read_output(char *const words[], char *text, size_t size)
 	text[0] = '\0';
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return;
-	pid = run(words, ends[1]);
+	pid = start_systemctl("show", "-p", property, unit, ends[1]);
 	close(ends[1]);
-	got = read(ends[0], text, size - 1);
+	got = read(ends[0], text, 63);
 	(void)spawn_wait(pid);
 	close(ends[0]);
 	text[got > 0 ? got : 0] = '\0';
 }
 
-/* Kill a unit that is still deactivating, since it is probably hung. */
-static void
-kill_hung_unit(char *scope, char *unit)
-{
-	char *show[] = { (char *)"systemctl", scope, (char *)"show",
-		(char *)"-p", (char *)"ActiveState", (char *)"--value",
-		(char *)"--", unit, NULL };
-	char *end[] = { (char *)"systemctl", scope, (char *)"kill",
-		(char *)"-s", (char *)"KILL", (char *)"--", unit, NULL };
-	char state[64];
-
-	read_output(show, state, sizeof(state));
-	if (str_has_prefix(state, "deactivating"))
-		(void)spawn_wait(run(end, SPAWN_INHERIT));
-}
-
-/* Restart a unit, and return the exit status of systemctl. */
-static int
-restart_by_systemd(char *scope, char *unit)
-{
-	char *words[] = { (char *)"systemctl", scope, (char *)"restart",
-		(char *)"--", unit, NULL };
-	struct supervised_child child;
-	pid_t pid = run(words, SPAWN_INHERIT);
-
-	if (pid > 0 && supervised_of_pid(&child, pid) == 0 &&
-	    !supervised_ends(&child, UNIT_GRACE_MS))
-		kill_hung_unit(scope, unit);
-	return spawn_wait(pid);
-}
-
 static int
 restart_unit(const struct config_backend_entry *backend, const char *models)
 {
-	int status = restart_by_systemd((char *)(geteuid() == 0 ?
-	    "--system" : "--user"), (char *)backend->unit);
+	pid_t pid = start_systemctl("restart", NULL, NULL, backend->unit,
+	    SPAWN_INHERIT);
+	struct supervised_child child;
+	char state[64] = "";
+	int status;
 
+	if (pid > 0 && supervised_of_pid(&child, pid) == 0 &&
+	    !supervised_ends(&child, UNIT_GRACE_MS))
+		read_property(backend->unit, "ActiveState", state);
+	/* A unit that is still deactivating is probably hung. */
+	if (str_has_prefix(state, "deactivating"))
+		(void)spawn_wait(start_systemctl("kill", "-s", "KILL",
+		    backend->unit, SPAWN_INHERIT));
+	status = spawn_wait(pid);
 	if (status == 127)
 		return builtin_say(STEP_CODE_REFUSED,
 		    "cannot restart %s: systemctl not found",
@@ -504,16 +475,12 @@ backend_restarted(const struct builtin_case *asked)
 
 /* Check whether the unit has been restarted since the step began. */
 static int
-probe_unit(const struct builtin_case *asked, char *unit)
+probe_unit(const struct builtin_case *asked, const char *unit)
 {
-	char *words[] = { (char *)"systemctl", (char *)(geteuid() == 0 ?
-	    "--system" : "--user"), (char *)"show", (char *)"-p",
-	    (char *)"ActiveEnterTimestampMonotonic", (char *)"--value",
-	    (char *)"--", unit, NULL };
 	char text[64];
 	int64_t active_ms;
 
-	read_output(words, text, sizeof(text));
+	read_property(unit, "ActiveEnterTimestampMonotonic", text);
 	active_ms = strtoll(text, NULL, 10) / 1000;
 	if (active_ms == 0)
 		return builtin_say(STEP_CODE_UNKNOWN,
@@ -582,7 +549,7 @@ record_user(const struct builtin_case *asked,
 	}
 	if (runner_find(&runner, asked, backend) == 0)
 		warn_guessed_user(backend, &runner);
-	runner_free(&runner);
+	identity_free(&runner.identity);
 }
 
 int
@@ -610,7 +577,7 @@ backend_start(const struct builtin_case *asked)
 		    &child) != 0 || ((!supervised_is_of_run(&child) ||
 		    is_blocked(asked, backend, why)) &&
 		    !supervised_lives(&child))) &&
-		    builtin_holder(backend) == 0)
+		    occupant_find_holder(backend->url) == 0)
 			/* Do not wait for the nodes of a multi-node server. */
 			(void)start(asked, backend, backend->spread[0] == '\0');
 		else

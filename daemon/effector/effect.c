@@ -186,50 +186,32 @@ limit_passed(uv_timer_t *timer)
 	uv_timer_start(timer, limit_passed, EFFECT_GRACE_MS, 0);
 }
 
-struct words {
-	char	 id[96];
-	char	 token[24];
-	char	 started[24];
-	char	*list[ACT_ARGUMENTS + 1];
-};
-
-static void
-make_words(const struct effect *effect, int64_t started_ms, struct words *words)
+static int
+spawn(struct effect *effect, int64_t started_ms)
 {
 	const struct effector_message *message = &effect->message;
-	const struct child_options *options = effect->setup->options;
-	const char *const list[ACT_ARGUMENTS] = { "drover-effector",
-		effect->probe ? "--probe" : "--act", options->state_directory,
-		options->configuration == NULL ? "-" : options->configuration,
-		message->op, message->node, words->id, words->token,
-		message->target, message->argument, words->started };
-	size_t i;
-
-	snprintf(words->id, sizeof(words->id), "%" PRId64 ".%" PRId64
-	    ".%" PRId64, message->plan, message->step, message->attempt);
-	snprintf(words->token, sizeof(words->token), "%" PRId64,
-	    message->token);
-	snprintf(words->started, sizeof(words->started), "%" PRId64,
-	    started_ms);
-	for (i = 0; i < ACT_ARGUMENTS; i++)
-		words->list[i] = (char *)list[i];
-	words->list[ACT_ARGUMENTS] = NULL;
-}
-
-static int
-spawn(struct effect *effect, struct words *words)
-{
+	const struct child_options *child = effect->setup->options;
+	char id[96], token[24], started[24];
+	const char *words[ACT_ARGUMENTS + 1] = { "drover-effector",
+		effect->probe ? "--probe" : "--act", child->state_directory,
+		child->configuration == NULL ? "-" : child->configuration,
+		message->op, message->node, id, token, message->target,
+		message->argument, started };
 	uv_stdio_container_t streams[3] = {
 		{ .flags = UV_IGNORE },
-		{ .flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE },
+		{ .flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
+		    .data.stream = (uv_stream_t *)&effect->output },
 		{ .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO },
 	};
 	uv_process_options_t options = { .exit_cb = exited,
-		.file = "/proc/self/exe", .args = words->list,
+		.file = "/proc/self/exe", .args = (char **)words,
 		.flags = UV_PROCESS_DETACHED, .stdio_count = 3,
 		.stdio = streams };
 
-	streams[1].data.stream = (uv_stream_t *)&effect->output;
+	snprintf(id, sizeof(id), "%" PRId64 ".%" PRId64 ".%" PRId64,
+	    message->plan, message->step, message->attempt);
+	snprintf(token, sizeof(token), "%" PRId64, message->token);
+	snprintf(started, sizeof(started), "%" PRId64, started_ms);
 	return uv_spawn(effect->setup->loop, &effect->process, &options);
 }
 
@@ -238,7 +220,6 @@ effect_begin(const struct effect_setup *setup,
     const struct effector_message *message, bool probe, int64_t started_ms)
 {
 	struct effect *effect = calloc(1, sizeof(*effect));
-	struct words words;
 	int error;
 
 	if (effect == NULL)
@@ -251,8 +232,7 @@ effect_begin(const struct effect_setup *setup,
 	    effect;
 	uv_pipe_init(setup->loop, &effect->output, 0);
 	uv_timer_init(setup->loop, &effect->limit);
-	make_words(effect, started_ms, &words);
-	error = spawn(effect, &words);
+	error = spawn(effect, started_ms);
 	if (error != 0) {
 		uv_close((uv_handle_t *)&effect->process, handle_closed);
 		uv_close((uv_handle_t *)&effect->output, handle_closed);

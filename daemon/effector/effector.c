@@ -1,5 +1,9 @@
-#include "effector/effector.h"
-
+/*
+ * drover-effector runs plan steps on its node, each at most once, and only
+ * after the core confirms that the step's start is committed to the log; see
+ * docs/healing.md.  A result that cannot be determined is reported as unknown.
+ * It starts itself again for each operation (act.h) and log (log_server.h).
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -19,6 +23,7 @@
 #include "effector/place.h"
 #include "effector/socket.h"
 #include "lib/clock.h"
+#include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
 #include "process/read_room.h"
@@ -485,7 +490,8 @@ open_ledger(struct effector *effector)
 	    O_CREAT | O_APPEND | O_DSYNC | O_CLOEXEC, 0600);
 }
 
-int
+/* Run until SIGTERM or the parent's exit.  Returns an exit status. */
+static int
 effector_run(const struct child_options *options, bool attended)
 {
 	static struct effector effector;
@@ -516,9 +522,26 @@ effector_run(const struct child_options *options, bool attended)
 	    reload_backends, &effector);
 	start_backends(&effector);
 	uv_run(&effector.loop, UV_RUN_DEFAULT);
-	/*
-	 * Running operations continue, and the journal shows them as started.
-	 */
+	/* Running operations continue; the journal shows them as started. */
 	journal_close(&effector.journal);
 	return CHILD_EXIT_ORDERLY;
+}
+
+int
+main(int argc, char **argv)
+{
+	struct child_options options;
+	struct config *config;
+	bool attended;
+
+	if (argc > 1 && (strcmp(argv[1], "--act") == 0 ||
+	    strcmp(argv[1], "--probe") == 0))
+		act_main(argc, argv);
+	if (argc > 1 && strcmp(argv[1], "--log") == 0)
+		log_main(argc, argv);
+	config = child_begin("effector", "parent", argc, argv, &options,
+	    &attended);
+	/* Each operation loads the current configuration itself. */
+	config_free(config);
+	return effector_run(&options, attended);
 }

@@ -1,18 +1,16 @@
 #include "effector/family.h"
 #include "lib/str.h"
 
-#include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "backend/manifests.h"
 #include "collect/netns.h"
+#include "collect/process_table.h"
 #include "collect/program.h"
 #include "config/backend_kind.h"
 #include "process/child.h"
@@ -21,35 +19,9 @@
 #define BUNDLED_RUNNER	"/lib/ollama/llama-server"
 
 /* Return true if the process belongs to the set being collected. */
-typedef bool	family_test(const void *context, pid_t pid);
-
-static pid_t
-parent_of(pid_t pid)
-{
-	char text[SUPERVISED_STAT_BYTES];
-	const char *stat = supervised_stat(pid, text);
-	int parent = 0;
-
-	return stat != NULL && sscanf(stat, " %*c %d", &parent) == 1 ?
-	    parent : 0;
-}
-
-size_t
-family_words(pid_t pid, const char *file, char words[FAMILY_WORDS_BYTES])
-{
-	size_t length = 0;
-	char path[64];
-	FILE *stream;
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
-	stream = fopen(path, "re");
-	if (stream != NULL) {
-		length = fread(words, 1, FAMILY_WORDS_BYTES - 2, stream);
-		fclose(stream);
-	}
-	words[length] = words[length + 1] = '\0';
-	return length;
-}
+typedef bool	family_test(const void *context,
+		    const struct process_table *table,
+		    const struct process_stat *process);
 
 /* Return the first word with this prefix, or "". */
 static const char *
@@ -68,7 +40,7 @@ static bool
 has_word(pid_t pid, const char *file, const char *wanted)
 {
 	char words[FAMILY_WORDS_BYTES];
-	size_t length = family_words(pid, file, words);
+	size_t length = process_read_file(pid, file, words, sizeof(words));
 
 	return strcmp(find_word(words, length, wanted), wanted) == 0;
 }
@@ -78,7 +50,7 @@ static bool
 has_verb(pid_t pid, const char *verb)
 {
 	char words[FAMILY_WORDS_BYTES];
-	size_t length = family_words(pid, "cmdline", words);
+	size_t length = process_read_file(pid, "cmdline", words, sizeof(words));
 	size_t first = strlen(words) + 1;
 
 	return first < length && strcmp(words + first, verb) == 0;
@@ -87,36 +59,27 @@ has_verb(pid_t pid, const char *verb)
 static void
 find_processes(struct family *family, family_test *belongs, const void *context)
 {
-	DIR *directory = opendir("/proc");
-	const struct dirent *entry;
-	pid_t pid;
+	struct process_table table = { 0 };
+	const struct process_stat *process;
+	size_t i;
 
 	family->count = 0;
-	while (directory != NULL && (entry = readdir(directory)) != NULL) {
-		pid = isdigit((unsigned char)entry->d_name[0]) ?
-		    atoi(entry->d_name) : 0;
-		if (pid > 1 && pid != getpid() && belongs(context, pid) &&
-		    family->count < FAMILY_MAX &&
-		    supervised_of_pid(&family->members[family->count],
-		    pid) == 0)
+	process_table_fill(&table);
+	for (i = 0; i < table.count && family->count < FAMILY_MAX; i++) {
+		process = &table.list[i];
+		if (process->pid > 1 && process->pid != getpid() &&
+		    belongs(context, &table, process) && supervised_of_pid(
+		    &family->members[family->count], process->pid) == 0)
 			family->count++;
 	}
-	if (directory != NULL)
-		closedir(directory);
+	process_table_clear(&table);
 }
 
 static bool
-descends(const void *context, pid_t pid)
+descends(const void *server, const struct process_table *table,
+    const struct process_stat *process)
 {
-	const pid_t *server = context;
-	int depth;
-
-	for (depth = 0; pid > 1 && depth < 16; depth++) {
-		pid = parent_of(pid);
-		if (pid == *server)
-			return true;
-	}
-	return false;
+	return process_table_descends(table, process, *(const pid_t *)server);
 }
 
 void
@@ -125,47 +88,41 @@ family_of(struct family *family, pid_t server)
 	find_processes(family, descends, &server);
 }
 
-static void
-mark_of(char mark[128], const char *name)
-{
-	snprintf(mark, 128, "%s=%.100s", CHILD_BACKEND_ENVIRONMENT, name);
-}
-
-struct process_session {
-	pid_t	id;
-	char	mark[128];
-};
-
 bool
 family_is_started(pid_t pid, const char *name)
 {
 	char mark[128];
 
-	mark_of(mark, name);
+	snprintf(mark, sizeof(mark), CHILD_BACKEND_ENVIRONMENT "=%.100s", name);
 	return has_word(pid, "environ", mark);
 }
 
+struct process_session {
+	pid_t		 id;
+	const char	*backend;
+};
+
 static bool
-is_of_session(const void *context, pid_t pid)
+is_of_session(const void *context, const struct process_table *table,
+    const struct process_stat *process)
 {
 	const struct process_session *session = context;
 
-	return getsid(pid) == session->id &&
-	    has_word(pid, "environ", session->mark);
+	(void)table;
+	return getsid(process->pid) == session->id &&
+	    family_is_started(process->pid, session->backend);
 }
 
 void
 family_of_session(struct family *family,
     const struct supervised_child *server, const char *name)
 {
-	struct process_session session = { .id = server->pid };
+	const struct process_session session = { server->pid, name };
 
 	family->count = 0;
 	/* A session ID is not reused while the session has members. */
-	if (!supervised_is_of_boot(server))
-		return;
-	mark_of(session.mark, name);
-	find_processes(family, is_of_session, &session);
+	if (supervised_is_of_boot(server))
+		find_processes(family, is_of_session, &session);
 }
 
 struct program_file {
@@ -176,33 +133,22 @@ struct program_file {
 	char	address[256];	/* "OLLAMA_HOST=...", or "" */
 };
 
-/* Runners inherit the environment of their server. */
-static void
-read_address(pid_t pid, char address[256])
-{
-	char words[FAMILY_WORDS_BYTES];
-	size_t length = family_words(pid, "environ", words);
-
-	str_copy(address, 256, find_word(words, length, "OLLAMA_HOST="));
-}
-
 static bool
 read_program(pid_t pid, struct program_file *program)
 {
+	char path[64], words[FAMILY_WORDS_BYTES];
+	size_t length = process_read_file(pid, "environ", words, sizeof(words));
+	struct process_stat process;
 	struct stat status;
-	char path[64];
 
 	snprintf(path, sizeof(path), "/proc/%d/exe", (int)pid);
-	if (stat(path, &status) != 0)
+	if (stat(path, &status) != 0 || !process_read(pid, &process))
 		return false;
-	program->device = status.st_dev;
-	program->file = status.st_ino;
-	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
-	if (stat(path, &status) != 0)
-		return false;
-	program->user = status.st_uid;
-	program->netns = netns_of_process(pid);
-	read_address(pid, program->address);
+	*program = (struct program_file){ status.st_dev, status.st_ino,
+		process.uid, netns_of_process(pid), "" };
+	/* Runners inherit the environment of their server. */
+	str_copy(program->address, sizeof(program->address),
+	    find_word(words, length, "OLLAMA_HOST="));
 	return true;
 }
 
@@ -212,10 +158,8 @@ read_program(pid_t pid, struct program_file *program)
  * counts, since the server itself can be PID 1 in a container.
  */
 static bool
-is_reparented(pid_t pid)
+is_reparented(pid_t pid, pid_t parent)
 {
-	pid_t parent = parent_of(pid);
-
 	return parent > 0 && getsid(pid) != pid &&
 	    (parent == 1 || getsid(parent) != getsid(pid)) &&
 	    !has_verb(parent, "serve") && !has_verb(parent, "start");
@@ -244,18 +188,22 @@ is_bundled_runner(pid_t pid)
 }
 
 static bool
-is_orphan(const void *context, pid_t pid)
+is_orphan(const void *context, const struct process_table *table,
+    const struct process_stat *process)
 {
 	const struct program_file *server = context;
+	pid_t pid = process->pid;
 	bool bundled = is_bundled_runner(pid);
 	struct program_file program;
 
+	(void)table;
 	return (bundled || has_verb(pid, "runner")) &&
 	    read_program(pid, &program) && (bundled ||
 	    (program.device == server->device &&
 	    program.file == server->file)) &&
 	    program.user == server->user && program.netns == server->netns &&
-	    strcmp(program.address, server->address) == 0 && is_reparented(pid);
+	    strcmp(program.address, server->address) == 0 &&
+	    is_reparented(pid, process->parent);
 }
 
 void

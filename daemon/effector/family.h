@@ -13,19 +13,14 @@
 #include "effector/supervised.h"
 
 #define FAMILY_MAX	64
+/* Size of a buffer for a command line or an environment. */
+#define FAMILY_WORDS_BYTES	65536
 
 struct family {
 	struct supervised_child	members[FAMILY_MAX];
 	size_t			count;
 };
 
-/*
- * Read the NUL-separated words of /proc/PID/FILE, such as "cmdline", and
- * append an extra NUL.  Returns their length, or 0.
- */
-#define FAMILY_WORDS_BYTES	65536
-size_t	family_words(pid_t pid, const char *file,
-	    char words[FAMILY_WORDS_BYTES]);
 /*
  * Return true if drover started the process, or one of its ancestors, as the
  * named backend.

@@ -1,4 +1,4 @@
-#include "effector/log_main.h"
+#include "effector/log_server.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,46 +33,37 @@ read_request(void)
 }
 
 static bool
-find(struct log_source *source, const json_t *request, char **argv,
-    char problem[512])
+find(struct log_source *source, const struct config *config,
+    const json_t *request, const char *state, char problem[512])
 {
 	char logs[PLACE_BYTES] = "";
 	const struct log_backend backend = {
 		.name = json_get_text(request, "backend"),
 		.url = json_get_text(request, "url"), .logs = logs,
-		.state_directory = argv[LOG_STATE] };
-	struct config *config;
-	bool found;
+		.state_directory = state };
 
 	if (*backend.name == '\0')
 		return log_source_own(source, problem);
-	config = act_configuration(argv[LOG_CONFIGURATION]);
-	if (config == NULL) {
-		snprintf(problem, 512, "the configuration cannot be read");
-		return false;
-	}
-	(void)place_open(argv[LOG_STATE], "backends", logs);
-	found = log_source_find(source, config, &backend, problem);
-	config_free(config);
-	return found;
+	(void)place_open(state, "backends", logs);
+	return config != NULL &&
+	    log_source_find(source, config, &backend, problem);
 }
 
-/* Returns NULL, with "problem" set, if the container cannot be inspected. */
+/* Returns NULL if the container cannot be inspected. */
 static json_t *
-inspect(const char *name, const char *configuration, char problem[512])
+inspect(const struct config *config, const char *name, char problem[512])
 {
-	struct config *config = act_configuration(configuration);
 	const struct config_backend_entry *entry = config == NULL ? NULL :
 	    log_source_backend(config, name);
-	struct container container = {
-		.problem = "the configuration file has changed or is invalid" };
-	bool found = entry != NULL && entry->container[0] != '\0' &&
-	    container_inspect(&container, entry);
+	struct container container;
 
-	config_free(config);
+	if (entry == NULL || entry->container[0] == '\0')
+		return NULL;
+	if (container_inspect(&container, entry))
+		return json_pack("{s:s, s:i, s:s}", "state", container.state,
+		    "pid", container.pid, "store", container.store);
 	str_copy(problem, 512, container.problem);
-	return !found ? NULL : json_pack("{s:s, s:i, s:s}", "state",
-	    container.state, "pid", container.pid, "store", container.store);
+	return NULL;
 }
 
 static size_t
@@ -89,7 +80,9 @@ log_main(int argc, char **argv)
 {
 	struct log_tail tail = { .lines = NULL };
 	struct log_source source;
-	char problem[512] = "", name[3 * sizeof(source.name)];
+	char problem[512] = "the configuration cannot be read, or has changed";
+	char name[3 * sizeof(source.name)];
+	struct config *config;
 	json_t *request, *answer = NULL;
 
 	if (argc != LOG_ARGUMENTS)
@@ -99,16 +92,18 @@ log_main(int argc, char **argv)
 	request = read_request();
 	if (request == NULL)
 		exit(CHILD_EXIT_USAGE);
+	config = act_configuration(argv[LOG_CONFIGURATION]);
 	if (json_get_flag(request, "inspect")) {
-		answer = inspect(json_get_text(request, "backend"),
-		    argv[LOG_CONFIGURATION], problem);
-	} else if (find(&source, request, argv, problem) && log_tail_read(&tail,
-	    &source, limit_of(request), json_get_text(request, "after"),
-	    problem)) {
+		answer = inspect(config, json_get_text(request, "backend"),
+		    problem);
+	} else if (find(&source, config, request, argv[LOG_STATE], problem) &&
+	    log_tail_read(&tail, &source, limit_of(request),
+	    json_get_text(request, "after"), problem)) {
 		text_valid(name, sizeof(name), source.name);
 		answer = json_pack("{s:s, s:O, s:s}", "source", name, "lines",
 		    tail.lines, "cursor", tail.cursor);
 	}
+	config_free(config);
 	if (answer == NULL) {
 		text_valid(name, sizeof(name), problem);
 		answer = json_pack("{s:s}", "problem", name);

@@ -9,7 +9,8 @@
 #include <unistd.h>
 
 #include "collect/holder.h"
-#include "effector/builtin.h"
+#include "collect/process_table.h"
+#include "effector/occupant.h"
 #include "lib/str.h"
 #include "process/identity.h"
 
@@ -90,13 +91,6 @@ open_output(struct log_source *source, int pid, int fd)
 	return taken;
 }
 
-static bool
-ends_with(const char *text, size_t length, const char *end)
-{
-	return length > strlen(end) &&
-	    strncmp(text + length - strlen(end), end, strlen(end)) == 0;
-}
-
 bool
 log_source_unit(struct log_source *source, const char *group)
 {
@@ -106,17 +100,16 @@ log_source_unit(struct log_source *source, const char *group)
 	for (; *group != '\0'; group += length) {
 		group += strspn(group, "/");
 		length = strcspn(group, "/");
+		snprintf(source->name, sizeof(source->name), "%.*s",
+		    (int)length, group);
 		/* Control groups below this one are named by the user. */
 		if (!source->of_user && sscanf(group, "user@%u.service",
-		    &source->user) == 1) {
+		    &source->user) == 1)
 			source->of_user = true;
-		} else if (ends_with(group, length, ".service")) {
-			snprintf(source->name, sizeof(source->name), "%.*s",
-			    (int)length, group);
+		else if (str_has_suffix(source->name, ".service"))
 			return true;
-		} else if (ends_with(group, length, ".scope")) {
+		else if (str_has_suffix(source->name, ".scope"))
 			return false;
-		}
 	}
 	return false;
 }
@@ -124,23 +117,15 @@ log_source_unit(struct log_source *source, const char *group)
 static bool
 find_unit(struct log_source *source, int pid)
 {
-	char path[64], line[1024];
-	bool found = false;
-	FILE *stream;
+	char text[8192], *rest = text, *line;
 
-	snprintf(path, sizeof(path), "/proc/%d/cgroup", pid);
-	stream = fopen(path, "re");
-	while (stream != NULL && !found &&
-	    fgets(line, sizeof(line), stream) != NULL) {
-		if (!str_has_prefix(line, "0::") && strstr(line,
-		    ":name=systemd:") == NULL)
-			continue;
-		line[strcspn(line, "\n")] = '\0';
-		found = log_source_unit(source, line + strcspn(line, "/"));
-	}
-	if (stream != NULL)
-		fclose(stream);
-	return found;
+	(void)process_read_file(pid, "cgroup", text, sizeof(text));
+	while ((line = strsep(&rest, "\n")) != NULL)
+		if ((str_has_prefix(line, "0::") ||
+		    strstr(line, ":name=systemd:") != NULL) &&
+		    log_source_unit(source, line + strcspn(line, "/")))
+			return true;
+	return false;
 }
 
 static bool
@@ -178,8 +163,7 @@ open_own_log(struct log_source *source, const struct log_backend *backend)
 static bool
 find_holder_log(struct log_source *source, const char *url)
 {
-	struct config_backend_entry served = { .url = (char *)url };
-	int pid = url[0] == '\0' ? 0 : builtin_holder(&served);
+	int pid = url[0] == '\0' ? 0 : occupant_find_holder(url);
 
 	return pid > 1 && !holder_is_proxy(pid) && find_process_log(source,
 	    pid);
@@ -218,9 +202,10 @@ log_source_find(struct log_source *source, const struct config *config,
 	if (entry != NULL && entry->container[0] != '\0') {
 		snprintf(source->name, sizeof(source->name), "container %s",
 		    entry->container);
-		error = !container_inspect(&source->container, entry);
+		if (container_inspect(&source->container, entry))
+			return true;
 		str_copy(problem, 512, source->container.problem);
-		return error == 0;
+		return false;
 	}
 	snprintf(problem, 512, "cannot find the log of %.64s: set its "
 	    "container, unit or log in the configuration", backend->name);

@@ -53,12 +53,18 @@ add_line(json_t *lines, const char *at, size_t length)
 	json_array_append_new(lines, json_string(valid));
 }
 
-/* Return the start of the last "limit" lines. The last may lack a newline. */
+/*
+ * Return the start of the last "limit" lines.  The last may lack a newline.  If
+ * the text was cut from a longer one, its partial first line is skipped.
+ */
 static const char *
-last_lines(const char *text, const char *end, size_t limit)
+first_line(const char *text, const char *end, bool cut, size_t limit)
 {
-	const char *at = end;
+	const char *at = cut ? memchr(text, '\n', (size_t)(end - text)) : NULL;
 
+	if (at != NULL)
+		text = at + 1;
+	at = end;
 	if (at > text && at[-1] == '\n')
 		at--;
 	for (; at > text; at--)
@@ -92,15 +98,6 @@ place_of(const char *after, const struct stat *status)
 		return -1;
 	return inode == status->st_ino && offset >= 0 &&
 	    offset <= status->st_size ? offset : 0;
-}
-
-/* Like last_lines(), but skips a partial first line if the text was cut. */
-static const char *
-first_line(const char *text, const char *end, bool cut, size_t limit)
-{
-	const char *at = cut ? memchr(text, '\n', (size_t)(end - text)) : NULL;
-
-	return last_lines(at == NULL ? text : at + 1, end, limit);
 }
 
 static void

@@ -98,47 +98,25 @@ effector_message_read(struct effector_message *to, const char *line,
 	return valid ? 0 : -EPROTO;
 }
 
-/* Process the complete lines, and move the remainder to the front. */
-static int
-take_lines(struct effector_lines *lines, void (*take)(void *context,
-    const struct effector_message *message), void *context)
-{
-	struct effector_message message;
-	char *begin = lines->bytes, *end;
-	size_t left = lines->length;
-	int error = 0;
-
-	while (error == 0 && (end = memchr(begin, '\n', left)) != NULL) {
-		error = effector_message_read(&message, begin,
-		    (size_t)(end - begin));
-		left -= (size_t)(end + 1 - begin);
-		begin = end + 1;
-		if (error == 0)
-			take(context, &message);
-	}
-	memmove(lines->bytes, begin, left);
-	lines->length = left;
-	return error;
-}
-
 int
 effector_lines_add(struct effector_lines *lines, const char *bytes,
     size_t length, void (*take)(void *context,
     const struct effector_message *message), void *context)
 {
-	size_t room, some;
-	int error = 0;
+	struct effector_message message;
+	size_t i, line;
 
-	while (error == 0 && length > 0) {
-		room = sizeof(lines->bytes) - lines->length;
-		if (room == 0)
+	for (i = 0; i < length; i++) {
+		if (lines->length == sizeof(lines->bytes))
 			return -EPROTO;
-		some = length < room ? length : room;
-		memcpy(lines->bytes + lines->length, bytes, some);
-		lines->length += some;
-		bytes += some;
-		length -= some;
-		error = take_lines(lines, take, context);
+		lines->bytes[lines->length++] = bytes[i];
+		if (bytes[i] != '\n')
+			continue;
+		line = lines->length - 1;
+		lines->length = 0;
+		if (effector_message_read(&message, lines->bytes, line) != 0)
+			return -EPROTO;
+		take(context, &message);
 	}
-	return error;
+	return 0;
 }

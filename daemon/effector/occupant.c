@@ -44,7 +44,8 @@ runs_command(const struct config_backend_entry *backend, pid_t pid)
 {
 	char wanted[FAMILY_WORDS_BYTES], words[FAMILY_WORDS_BYTES];
 	char *list[COMMAND_WORDS_MAX + 1];
-	size_t length = 0, has = family_words(pid, "cmdline", words);
+	size_t has = process_read_file(pid, "cmdline", words, sizeof(words));
+	size_t length = 0;
 	int i;
 
 	if (command_split(backend->command, list) < 0)

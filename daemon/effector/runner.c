@@ -1,6 +1,4 @@
 #include "effector/runner.h"
-#include "lib/str.h"
-#include "lib/util.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -12,6 +10,11 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "collect/process_table.h"
+#include "lib/file.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 /* droverd is a service if it runs as root with a non-root state directory. */
 static bool
@@ -44,17 +47,11 @@ static uid_t
 last_seen(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
 {
-	unsigned int uid = 0;
-	char path[4096];
-	FILE *stream;
+	char path[4096], line[32];
 
 	path_of(asked, backend, path);
-	stream = fopen(path, "re");
-	if (stream != NULL && fscanf(stream, "%u", &uid) != 1)
-		uid = 0;
-	if (stream != NULL)
-		fclose(stream);
-	return uid;
+	(void)file_read_line(path, line, sizeof(line));
+	return (uid_t)strtoul(line, NULL, 10);
 }
 
 static int
@@ -118,45 +115,31 @@ runner_find(struct runner *runner, const struct builtin_case *asked,
 	runner->changes = true;
 	uid = last_seen(asked, backend);
 	/* Never use the service user, who can read drover's keys. */
-	if (uid != 0 && uid != owner.st_uid && set_user(runner,
-	    getpwuid(uid)) ==
-	    0)
+	if (uid != 0 && uid != owner.st_uid &&
+	    set_user(runner, getpwuid(uid)) == 0)
 		return join_gpus(&runner->identity);
 	return guess_user(runner);
-}
-
-void
-runner_free(struct runner *runner)
-{
-	identity_free(&runner->identity);
 }
 
 void
 runner_seen(const struct builtin_case *asked,
     const struct config_backend_entry *backend, pid_t pid)
 {
-	char path[4096], line[256];
+	char path[4096], text[1024];
 	unsigned int uid = 0;
-	FILE *stream;
+	const char *line;
 
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
-	stream = fopen(path, "re");
-	if (stream == NULL)
-		return;
-	while (fgets(line, sizeof(line), stream) != NULL)
-		if (sscanf(line, "Uid: %*u %u", &uid) == 1)
-			break;
-	fclose(stream);
-	if (uid == 0 || uid == last_seen(asked, backend))
+	(void)process_read_file(pid, "status", text, sizeof(text));
+	if ((line = strstr(text, "\nUid:")) == NULL ||
+	    sscanf(line, " Uid: %*u %u", &uid) != 1 || uid == 0 ||
+	    uid == last_seen(asked, backend))
 		return;
 	snprintf(path, sizeof(path), "%s/users", asked->directory);
 	(void)mkdir(path, 0700);
 	path_of(asked, backend, path);
-	stream = fopen(path, "we");
-	if (stream == NULL)
-		return;
-	fprintf(stream, "%u\n", uid);
-	fclose(stream);
+	snprintf(text, sizeof(text), "%u\n", uid);
+	(void)file_save(path, 0666, &(struct file_piece){ text, strlen(text) },
+	    1);
 }
 
 /*

@@ -28,11 +28,10 @@ struct runner {
  * second is the user of the last server that drover started, unless that is
  * root or the service user.  The fallback is the user "ollama" or "nobody",
  * with the GPU groups.  Returns a negative errno if we cannot switch to the
- * user.  Call runner_free() in either case.
+ * user.  In either case, the caller frees "identity" with identity_free().
  */
 int	runner_find(struct runner *runner, const struct builtin_case *asked,
 	    const struct config_backend_entry *backend);
-void	runner_free(struct runner *runner);
 /*
  * Record the user of a process for future starts.  Call this only for a
  * process that drover started, since any user can listen on a free port.

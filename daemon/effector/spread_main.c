@@ -262,7 +262,7 @@ find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
 		.state_directory = keeper->state };
 	int error;
 
-	runner_free(&keeper->runner);
+	identity_free(&keeper->runner.identity);
 	error = runner_find(&keeper->runner, &asked, backend);
 	if (error != 0)
 		fatal(1, "cannot switch to user %s: %s", backend->user,
@@ -383,6 +383,6 @@ main(int argc, char **argv)
 		keep_member(&keeper);
 	else
 		keep_group(&keeper);
-	runner_free(&keeper.runner);
+	identity_free(&keeper.runner.identity);
 	return keeper.ends ? 0 : 1;
 }

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "collect/process_table.h"
 #include "effector/runner.h"
 #include "lib/clock.h"
 #include "lib/file.h"
@@ -33,39 +34,14 @@ read_boot(char boot[40])
 	return error == 0 && boot[0] == '\0' ? -EIO : error;
 }
 
-const char *
-supervised_stat(pid_t pid, char text[SUPERVISED_STAT_BYTES])
-{
-	char path[32], *at;
-
-	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-	(void)file_read_text(path, 0, text, SUPERVISED_STAT_BYTES);
-	/* The command name in parentheses may contain any character. */
-	at = strrchr(text, ')');
-	return at == NULL ? NULL : at + 1;
-}
-
-/* Return the process's start time and get its state, or 0 if not running. */
-static uint64_t
-read_stat(pid_t pid, char *state)
-{
-	char text[SUPERVISED_STAT_BYTES];
-	const char *stat = supervised_stat(pid, text);
-	uint64_t start = 0;
-
-	if (stat == NULL || sscanf(stat, " %c %*d %*d %*d %*d %*d %*u %*u "
-	    "%*u %*u %*u %*u %*u %*d %*d %*d %*d %*d %*d %" SCNu64, state,
-	    &start) != 2)
-		return 0;
-	return *state == 'Z' || *state == 'X' ? 0 : start;
-}
-
+/* Return the start time of a process, or 0 if it is not running. */
 static uint64_t
 read_start(pid_t pid)
 {
-	char state;
+	struct process_stat process;
 
-	return read_stat(pid, &state);
+	return process_read(pid, &process) && process.state != 'X' ?
+	    process.start_ticks : 0;
 }
 
 static int
@@ -139,10 +115,11 @@ supervised_lives(const struct supervised_child *child)
 bool
 supervised_is_stopped(const struct supervised_child *child)
 {
-	char state = ' ';
+	struct process_stat process;
 
-	return read_stat(child->pid, &state) == child->start_ticks &&
-	    (state == 'T' || state == 't');
+	return process_read(child->pid, &process) &&
+	    process.start_ticks == child->start_ticks &&
+	    (process.state == 'T' || process.state == 't');
 }
 
 /* Use a pidfd to wait without polling. */
@@ -182,24 +159,16 @@ supervised_stop(const struct supervised_child *child, int64_t grace_ms)
 }
 
 static int
-make_children(const char *directory)
-{
-	char path[4096];
-
-	return record_path(directory, "", path) != 0 ? -ENAMETOOLONG :
-	    mkdir(path, 0700) == 0 || errno == EEXIST ? 0 : -errno;
-}
-
-static int
 write_record(const char *directory, const char *name, pid_t pid)
 {
 	char path[4096], boot[40], line[160];
-	int error = record_path(directory, name, path);
+	int error = read_boot(boot);
 
+	/* If this fails, file_save() reports the error. */
+	if (record_path(directory, "", path) == 0)
+		(void)mkdir(path, 0700);
 	if (error == 0)
-		error = make_children(directory);
-	if (error == 0)
-		error = read_boot(boot);
+		error = record_path(directory, name, path);
 	if (error != 0)
 		return error;
 	snprintf(line, sizeof(line), "%d %" PRIu64 " %" PRId64 " %s %s\n",

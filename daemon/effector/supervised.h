@@ -28,9 +28,6 @@ int	supervised_of_pid(struct supervised_child *child, pid_t pid);
 bool	supervised_lives(const struct supervised_child *child);
 /* Return true if the process is stopped by a signal or a debugger. */
 bool	supervised_is_stopped(const struct supervised_child *child);
-/* Read /proc/PID/stat into "text". Returns the part after the name, or NULL. */
-#define SUPERVISED_STAT_BYTES	1024
-const char *supervised_stat(pid_t pid, char text[SUPERVISED_STAT_BYTES]);
 /* Wait for the process to exit.  Returns false on timeout. */
 bool	supervised_ends(const struct supervised_child *child, int64_t wait_ms);
 /* Return true if the process was started during this boot. */

@@ -11,21 +11,11 @@
 #include "lib/file.h"
 #include "lib/hash.h"
 
-#define MARK_BYTES	17
-
-/* Store only an FNV-1a hash, because the command may contain a key. */
-static void
-mark_of(const char *command, char mark[MARK_BYTES])
-{
-	snprintf(mark, MARK_BYTES, "%016" PRIx64,
-	    hash_string(HASH_START, command));
-}
-
 void
 tuned_read(struct tuned *tuned, const char *directory,
     const struct config_backend_entry *backend)
 {
-	char path[PATH_MAX], mark[MARK_BYTES], what[16], text[32];
+	char path[PATH_MAX], what[16], text[32];
 	struct knob_setting setting;
 	bool counts = false;
 	FILE *stream;
@@ -35,10 +25,10 @@ tuned_read(struct tuned *tuned, const char *directory,
 	stream = fopen(path, "re");
 	if (stream == NULL)
 		return;
-	mark_of(backend->command, mark);
 	while (fscanf(stream, "%15s %31s", what, text) == 2) {
 		if (strcmp(what, "command") == 0)
-			counts = strcmp(text, mark) == 0;
+			counts = strtoull(text, NULL, 16) ==
+			    hash_string(HASH_START, backend->command);
 		else if (!knob_read(&setting, text))
 			continue;
 		else if (strcmp(what, "runs") == 0)
@@ -52,11 +42,12 @@ tuned_read(struct tuned *tuned, const char *directory,
 static void
 print(FILE *stream, const struct tuned *tuned, const char *command)
 {
-	char mark[MARK_BYTES], text[KNOB_SETTING_BYTES];
+	char text[KNOB_SETTING_BYTES];
 	size_t i;
 
-	mark_of(command, mark);
-	fprintf(stream, "command %s\n", mark);
+	/* Store only a hash, because the command may contain a key. */
+	fprintf(stream, "command %016" PRIx64 "\n",
+	    hash_string(HASH_START, command));
 	for (i = 0; i < tuned->count; i++) {
 		knob_write(&tuned->kept[i], text);
 		fprintf(stream, "kept %s\n", text);
