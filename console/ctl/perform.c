@@ -254,18 +254,16 @@ static int
 check_deliveries(const struct verb_call *call, const json_t *document)
 {
 	const json_t *row;
-	const char *name;
 	size_t i;
 
 	json_array_foreach(json_object_get(document, "notify"), i, row) {
-		name = json_get_string(row, "name");
-		if (name == NULL ||
-		    (call->count > 0 && strcmp(name, call->arguments[0]) != 0))
+		if (call->count > 0 && strcmp(json_get_text(row, "name"),
+		    call->arguments[0]) != 0)
 			continue;
 		if (json_get_flag(row, "testing"))
 			return report_error(CTL_EXIT_TIMEOUT, "a test is still "
 			    "being sent; see droverctl notify");
-		if (json_string_length(json_object_get(row, "problem")) > 0)
+		if (json_get_text(row, "problem")[0] != '\0')
 			return report_error(CTL_EXIT_FAILED,
 			    "a test notification was not delivered");
 	}

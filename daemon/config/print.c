@@ -84,23 +84,15 @@ print_value(const struct config_parameter *parameter, const void *field,
 		    stream);
 }
 
-static int
-depth_of(const char *path)
-{
-	int depth = 0;
-
-	for (; *path != '\0'; path++)
-		depth += *path == '.';
-	return depth;
-}
-
 static void
 print_section(const struct config *config, const char *path, const char *name,
     bool redact, FILE *stream)
 {
-	int indent = depth_of(path) * INDENT;
+	int indent = 0;
 	size_t i;
 
+	for (i = 0; path[i] != '\0'; i++)
+		indent += path[i] == '.' ? INDENT : 0;
 	fprintf(stream, "%*s%s:\n", indent, "", name);
 	for (i = 0; i < CONFIG_PARAMETERS; i++)
 		if (strcmp(config_parameters[i].section, path) == 0)

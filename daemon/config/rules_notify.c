@@ -9,11 +9,7 @@
 #include "lib/str.h"
 
 /* Return the position of a member of a notify entry. */
-static const struct mark *
-mark_of(const struct origin *origin, size_t item, const char *name)
-{
-	return rules_mark(origin, "notify", item, name);
-}
+#define mark_of(origin, item, name) rules_mark(origin, "notify", item, name)
 
 static void
 check_method(const struct config_notify_entry *entry, size_t i,
@@ -50,7 +46,7 @@ check_sendmail(void)
 
 	if (stat(CONFIG_SENDMAIL, &status) != 0)
 		return "it must be set, because " CONFIG_SENDMAIL " is missing";
-	return (status.st_mode & (S_ISUID | S_ISGID)) != 0 && geteuid() != 0 &&
+	return (status.st_mode & (S_ISUID | S_ISGID)) != 0 &&
 	    access("/run/systemd/system", F_OK) != 0 ? "it must be set, "
 	    "because sendmail cannot gain privileges without systemd" : NULL;
 }
@@ -74,12 +70,12 @@ check_smtp(const struct config_notify_entry *entry)
 	    "a password requires TLS; remove \"starttls: false\"" : NULL;
 }
 
-/* In strict mode, report a file that a delivery needs but cannot read. */
+/* For droverd -n, report a file that a delivery needs but cannot read. */
 static void
 check_file(const char *file, size_t i, const char *name,
     const struct origin *origin, struct complaints *complaints)
 {
-	if (complaints->errors->strict && file[0] != '\0' &&
+	if (complaints->errors->asks_users && file[0] != '\0' &&
 	    access(file, R_OK) != 0)
 		complain(complaints, mark_of(origin, i, name),
 		    "notify[%zu].%s: \"%.200s\" cannot be read: %s", i, name,
@@ -103,7 +99,7 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 		check_method(entry, i, origin, complaints);
 		why = entry->smtp[0] != '\0' || entry->login[0] != '\0' ?
 		    check_smtp(entry) : entry->mail[0] != '\0' &&
-		    complaints->errors->strict ? check_sendmail() : NULL;
+		    complaints->errors->asks_users ? check_sendmail() : NULL;
 		if (why != NULL)
 			complain(complaints, mark_of(origin, i, "smtp"),
 			    "notify[%zu].smtp: %s", i, why);

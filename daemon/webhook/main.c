@@ -14,28 +14,19 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <jansson.h>
-
 #include "config/config.h"
 #include "http/http_curl.h"
 #include "lib/file.h"
+#include "lib/json_get.h"
 #include "lib/protected.h"
 #include "lib/str.h"
 
 #define TIMEOUT_MS	20000L	/* shorter than the core's timeout */
 #define RESPONSE_BYTES	4096
 #define MAIL_SOCKET	"/run/drover-mail.sock"
+#define member(name)	json_get_text(input, name)
 
 static json_t *input;
-
-/* Return a string member of the request, or "". */
-static const char *
-member(const char *name)
-{
-	const char *text = json_string_value(json_object_get(input, name));
-
-	return text != NULL ? text : "";
-}
 
 /* Error pages often quote the request, so mask its secret parts in place. */
 static void
@@ -93,6 +84,7 @@ static void
 send_smtp(FILE *mail)
 {
 	char why[CURL_ERROR_SIZE] = "", to[256], from[256], *rest, *address;
+	char copy[PATH_MAX];
 	CURL *handle = curl_easy_init();
 	struct curl_slist *recipients = NULL;
 	CURLcode code;
@@ -114,18 +106,17 @@ send_smtp(FILE *mail)
 	SET(READDATA, mail);
 	SET(UPLOAD, 1L);
 	SET(CRLF, 1L);
-	if (json_is_true(json_object_get(input, "starttls")))
+	if (json_get_flag(input, "starttls"))
 		SET(USE_SSL, (long)CURLUSESSL_ALL);
 	if (member("ca")[0] != '\0')
-		SET(CAINFO, protected_path(member("ca"),
-		    (char [PATH_MAX]){ 0 }));
+		SET(CAINFO, protected_path(member("ca"), copy));
 	if (member("login")[0] != '\0') {
 		SET(USERNAME, member("login"));
 		SET(PASSWORD, member("secret"));
 	}
 #if LIBCURL_VERSION_NUM >= 0x074500
 	/* One bad address fails a test, but the others still get alerts. */
-	if (!json_is_true(json_object_get(input, "test")))
+	if (!json_get_flag(input, "test"))
 		SET(MAIL_RCPT_ALLLOWFAILS, 1L);
 #endif
 	if ((code = curl_easy_perform(handle)) != CURLE_OK)

@@ -29,6 +29,7 @@
 #define LONGEST_WAIT_MS	((uint64_t)policy_time(600000))
 #define HEARTBEAT_MS	((uint64_t)policy_time(60000))
 #define HELPER_PREFIX	"drover-webhook: "
+#define wall_ms()	clock_ms(CLOCK_REALTIME)
 #define TEST_MS		8000	/* shorter than the API request timeout */
 
 static const char test_class[] = "test", leaderless_class[] = "leader.none";
@@ -37,6 +38,7 @@ struct receiver {
 	struct notifier	*notify;
 	char		 name[32];	/* "" if the slot is free */
 	struct notices	 notices;
+	struct notices_told	*loading;	/* during load_history() */
 	struct spawn	*spawn;	/* delivery in progress, or NULL */
 	enum config_notify_form	 form;
 	/* The last notice sent.  Of its strings, only class remains valid. */
@@ -144,18 +146,13 @@ sync_receivers(struct notifier *notify, const struct config *config)
 	}
 }
 
-struct recalling {
-	const char		*name;
-	struct notices_told	*told;
-};
-
 static int
 load_history_row(void *context, const struct row_audit *row)
 {
-	const struct recalling *recalling = context;
+	const struct receiver *receiver = context;
 
 	if (strcmp(row->verb, kind_find(ENTRY_NOTICE_SENT)->name) == 0)
-		notices_replay(recalling->told, recalling->name, row->new,
+		notices_replay(receiver->loading, receiver->name, row->new,
 		    row->at_ms);
 	return 0;
 }
@@ -163,16 +160,16 @@ load_history_row(void *context, const struct row_audit *row)
 static void
 load_history(void *context, struct notices_told *told)
 {
-	const struct receiver *receiver = context;
+	struct receiver *receiver = context;
 	const struct notifier *notify = receiver->notify;
-	struct recalling recalling = { receiver->name, told };
 	char object[32];
 	const struct state_audit_query query = { .object = object };
 
 	snprintf(object, sizeof(object), "fault/%" PRId64, told->fault);
+	receiver->loading = told;
 	shared_commit(notify->options.shared);
 	(void)state_audit_read(notify->options.shared->state, &query,
-	    load_history_row, &recalling);
+	    load_history_row, receiver);
 }
 
 static void
@@ -301,12 +298,6 @@ delivery_done(void *context, int status, const char *said)
 	notify_poll(notify, notify->config, NULL);
 }
 
-static int64_t
-wall_ms(void)
-{
-	return clock_ns(CLOCK_REALTIME) / 1000000;
-}
-
 static void
 deliver_notice(struct receiver *receiver,
     const struct config_notify_entry *entry, const struct fault_notice *notice)
@@ -393,16 +384,6 @@ notify_leader_loss(struct receiver *receiver,
 	return true;
 }
 
-static int
-minute_of_day(void)
-{
-	time_t now = time(NULL);
-	struct tm here;
-
-	return localtime_r(&now, &here) == NULL ? 0 :
-	    60 * here.tm_hour + here.tm_min;
-}
-
 /* Start the next delivery.  model is NULL unless this node reports faults. */
 static void
 poll_receiver(struct receiver *receiver,
@@ -415,16 +396,21 @@ poll_receiver(struct receiver *receiver,
 	 */
 	bool ahead = receiver->problem[0] != '\0' ||
 	    entry->form == CONFIG_NOTIFY_PAGERDUTY;
-	const struct notices_now now = { .entry = entry, .model = model,
+	time_t second = time(NULL);
+	struct tm local = { 0 };
+	struct notices_now now = { .entry = entry, .model = model,
 		.now_ms = shared_time_ms(notify->options.shared),
-		.minute = minute_of_day(), .recall = load_history,
+		.recall = load_history,
 		.record_pending = ahead ? record_pending : NULL,
 		.shown = notify->options.shared->shown, .context = receiver };
 	bool heartbeat = entry->form == CONFIG_NOTIFY_HEARTBEAT;
 	struct fault_notice notice;
-	bool due = model != NULL && !heartbeat &&
-	    notices_next(&receiver->notices, &now, &notice);
+	bool due;
 
+	(void)localtime_r(&second, &local);
+	now.minute = 60 * local.tm_hour + local.tm_min;
+	due = model != NULL && !heartbeat &&
+	    notices_next(&receiver->notices, &now, &notice);
 	if (receiver->spawn != NULL || (!receiver->test &&
 	    uv_now(notify->options.loop) < receiver->next_ms))
 		return;
@@ -507,13 +493,9 @@ static void
 describe_destination(const struct config_notify_entry *entry, char to[288])
 {
 	const char *host = strstr(entry->webhook, "://");
-	static const char *const forms[] = {
-		[CONFIG_NOTIFY_JSON] = "webhook",
-		[CONFIG_NOTIFY_SLACK] = "slack",
-		[CONFIG_NOTIFY_NTFY] = "ntfy",
-		[CONFIG_NOTIFY_ALERTMANAGER] = "alertmanager",
-		[CONFIG_NOTIFY_PAGERDUTY] = "pagerduty",
-		[CONFIG_NOTIFY_HEARTBEAT] = "heartbeat" };
+	/* These are in the order of enum config_notify_form. */
+	static const char *const forms[] = { "webhook", "slack", "ntfy",
+		"alertmanager", "pagerduty", "heartbeat" };
 	const char *at;
 
 	if (host != NULL) {
