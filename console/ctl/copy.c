@@ -15,10 +15,10 @@
 #include "schedule/model_name.h"
 #include "text.h"
 
-#define LOOK_MS		1000
+#define LOOK_MS		250
 #define SEEN_BYTES	256
 /* Give up after this many polls that do not find the plan. */
-#define MISSING_MAX	10
+#define MISSING_MAX	40
 
 struct copy_receiver {
 	const char	*name;		/* "n2", or "n2/ollama" */
@@ -147,7 +147,7 @@ int
 perform_wait_copies(struct session *session, const struct ctl_options *options,
     const json_int_t *plans)
 {
-	const struct timespec pause = { .tv_sec = LOOK_MS / 1000 };
+	const struct timespec pause = { .tv_nsec = LOOK_MS * 1000000L };
 	int64_t end_ms = options->timeout ?
 	    clock_ms(CLOCK_MONOTONIC) + (int64_t)options->timeout_ms :
 	    INT64_MAX;

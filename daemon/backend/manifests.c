@@ -142,6 +142,46 @@ manifests_walk(int store, manifest_visit *visit, void *context)
 }
 
 int
+manifests_link_store(const char *runtime, const char *backend,
+    const char *store)
+{
+	char link[PATH_MAX];
+
+	snprintf(link, sizeof(link), "%s/store.%s", runtime, backend);
+	(void)unlink(link);
+	return store[0] == '\0' || symlink(store, link) == 0 ? 0 : -errno;
+}
+
+bool
+manifests_find_store(const char *runtime, const char *backend,
+    char store[MANIFEST_STORE_BYTES])
+{
+	char link[PATH_MAX];
+	ssize_t length;
+
+	snprintf(link, sizeof(link), "%s/store.%s", runtime, backend);
+	length = readlink(link, store, MANIFEST_STORE_BYTES - 1);
+	if (length > 0)
+		store[length] = '\0';
+	return length > 0;
+}
+
+bool
+manifests_parse_store(const char *modelfile, char store[MANIFEST_STORE_BYTES])
+{
+	const char *at = modelfile == NULL ? NULL :
+	    strstr(modelfile, "\nFROM /");
+	const char *end = at == NULL ? NULL : strstr(at += strlen("\nFROM "),
+	    "/blobs/" BLOB_PREFIX);
+
+	if (end == NULL || end > strchrnul(at, '\n') ||
+	    end - at >= MANIFEST_STORE_BYTES)
+		return false;
+	str_copy(store, (size_t)(end - at) + 1, at);
+	return true;
+}
+
+int
 manifests_open_blobs(int store)
 {
 	int fd = openat(store, "blobs", OPEN_DIRECTORY);

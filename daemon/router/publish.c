@@ -459,7 +459,7 @@ put_usage(struct seg_publisher *publisher)
 		put_row(publisher, DROVER_TABLE_USAGE, &usages, &usage);
 	}
 	remove_stale_rows(publisher, DROVER_TABLE_USAGE, usages);
-	for (i = 0; transfers_row(publisher->router->transfer->transfers, i,
+	for (i = 0; transfers_row(&publisher->router->transfer->transfers, i,
 	    &transfer, clock_ns(CLOCK_REALTIME)); i++)
 		put_row(publisher, DROVER_TABLE_TRANSFER, &transfers,
 		    &transfer);

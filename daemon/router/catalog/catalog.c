@@ -1,5 +1,6 @@
 #include <errno.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -451,6 +452,16 @@ find_pulling(const struct catalog *catalog, const char *model, const bool *has)
 			return &catalog->backends[one->backend];
 	}
 	return NULL;
+}
+
+const struct catalog_backend *
+catalog_find_target(const struct catalog *catalog,
+    const struct backend_ref *target)
+{
+	char name[2 * SCHEDULE_NAME_BYTES];
+
+	snprintf(name, sizeof(name), "%s/%s", target->node, target->backend);
+	return catalog_find(catalog, name);
 }
 
 /*

@@ -118,6 +118,8 @@ size_t	catalog_all(const struct catalog *catalog, unsigned int kinds,
  */
 const struct catalog_backend *catalog_find(const struct catalog *catalog,
 	    const char *name);
+const struct catalog_backend *catalog_find_target(
+	    const struct catalog *catalog, const struct backend_ref *target);
 /*
  * Select the Ollama to pull a model to.  In order of preference, that is one
  * that is already pulling it, the one with the most free space among those

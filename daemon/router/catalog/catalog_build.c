@@ -101,14 +101,18 @@ apply_node_row(struct catalog *catalog, const struct drover_node_row *row)
 static void
 apply_device_row(struct catalog *catalog, const struct drover_device_row *row)
 {
+	const char *suffix = row->name + strlen("filesystem/models");
 	struct catalog_backend *backend;
 	size_t i;
 
-	if (strcmp(row->name, "filesystem/models") != 0)
+	if (!str_has_prefix(row->name, "filesystem/models"))
 		return;
 	i = find_first(catalog, row->node, "");
+	/* A backend that has a device of its own overrides the node's. */
 	while ((backend = next_of_node(catalog, row->node, &i)) != NULL)
-		backend->free_bytes = row->free;
+		if (*suffix == '\0' ? isnan(backend->free_bytes) :
+		    strcmp(suffix + 1, backend->target.backend) == 0)
+			backend->free_bytes = row->free;
 }
 
 /*

@@ -363,3 +363,9 @@ worker_stop(struct worker *worker)
 	worker_wake(worker);
 	(void)uv_thread_join(&worker->thread);
 }
+
+void
+worker_free_handle(uv_handle_t *handle)
+{
+	free(handle);
+}

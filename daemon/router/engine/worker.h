@@ -115,5 +115,7 @@ void	worker_stop(struct worker *worker);
 void	*worker_alloc(struct worker *worker, size_t bytes);
 void	worker_release(struct worker *worker, void *memory, size_t bytes);
 uint64_t worker_random(struct worker *worker);
+/* A uv_close() callback for a handle that is the start of an allocation. */
+void	worker_free_handle(uv_handle_t *handle);
 
 #endif

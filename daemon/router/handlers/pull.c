@@ -64,12 +64,6 @@ struct pull {
 	bool				 finished;	/* the row is final */
 };
 
-static void
-on_closed(uv_handle_t *handle)
-{
-	free(handle);
-}
-
 /* Free the pull.  The client has received its response or has left. */
 static void
 free_pull(struct pull *pull)
@@ -80,7 +74,7 @@ free_pull(struct pull *pull)
 		pull_stop(pull->fetch);
 	if (pull->catalog_wait != NULL)
 		catalog_wait_stop(pull->catalog_wait);
-	uv_close((uv_handle_t *)&pull->cancel, on_closed);
+	uv_close((uv_handle_t *)&pull->cancel, worker_free_handle);
 }
 
 static void
@@ -95,7 +89,7 @@ end_row(struct pull *pull, enum drover_transfer_state state,
 		return;
 	pull->finished = true;
 	str_copy(pull->row.message, sizeof(pull->row.message), message);
-	transfers_end(pull->worker->router->transfer->transfers,
+	transfers_end(&pull->worker->router->transfer->transfers,
 	    &pull->row, state, clock_ns(CLOCK_REALTIME));
 }
 
@@ -185,7 +179,7 @@ handle_line(struct pull *pull)
 		pull->row.size = size;
 		pull->row.done = done;
 	}
-	transfers_show(pull->worker->router->transfer->transfers, &pull->row);
+	transfers_show(&pull->worker->router->transfer->transfers, &pull->row);
 }
 
 static void
@@ -316,7 +310,7 @@ start_pull(struct pull *pull, const struct subrequest_options *query,
 	    strcmp(pull->target.node, worker->router->node) != 0)
 		pull->subrequest = subrequest_start(worker, query, TIMEOUT_MS,
 		    &events);
-	else if (transfers_begin(worker->router->transfer->transfers,
+	else if (transfers_begin(&worker->router->transfer->transfers,
 	    &pull->row, wake_pull, &pull->cancel,
 	    clock_ns(CLOCK_REALTIME)) == 0) {
 		pull->transfer = true;
@@ -526,7 +520,7 @@ find_row(const struct request *request, const char *id,
     struct drover_transfer_row *row)
 {
 	struct transfers *transfers =
-	    request->worker->router->transfer->transfers;
+	    &request->worker->router->transfer->transfers;
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	size_t i;
 
@@ -565,7 +559,7 @@ static void
 cancel_transfer(struct request *request, const char *id)
 {
 	int error =
-	    transfers_cancel(request->worker->router->transfer->transfers, id);
+	    transfers_cancel(&request->worker->router->transfer->transfers, id);
 
 	if (error == -ENOENT)
 		reply(request, REPLY_NO_TRANSFER, NULL);

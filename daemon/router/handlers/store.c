@@ -15,6 +15,7 @@
 
 #include <jansson.h>
 
+#include "backend/manifests.h"
 #include "config/backend_kind.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
@@ -117,7 +118,8 @@ refuse_file(struct store_reading *reading, int error)
 
 	if (error == -EACCES || error == -EPERM) {
 		snprintf(why, sizeof(why),
-		    "the drover-router user may not read %.180s",
+		    "permission denied, see drover-model-stores(7): the "
+		    "drover-router user may not read %.160s",
 		    reading->path);
 		refuse_reading(reading, 403, why);
 	} else if (error == -ENOENT && reading->gguf && reading->file == -1) {
@@ -340,17 +342,16 @@ own_backend(const struct store_reading *reading)
 
 /* Query the backend, with GET if the body is NULL. */
 static void
-query_backend(struct store_reading *reading, const char *path, const char *body,
+query_backend(struct store_reading *reading, const char *path, json_t *body,
     void (*done)(void *, const struct subrequest_response *))
 {
 	const struct subrequest_events events = { .done = done,
 	    .context = reading };
 	const struct subrequest_options query = {
 	    .target = own_backend(reading),
-		.method = body == NULL ? "GET" : "POST", .path = path,
-		.body = body, .length = body == NULL ? 0 : strlen(body) };
+		.method = body == NULL ? "GET" : "POST", .path = path };
 
-	reading->subrequest = subrequest_start(reading->worker, &query,
+	reading->subrequest = subrequest_json(reading->worker, query, body,
 	    TIMEOUT_MS, &events);
 	if (reading->subrequest == NULL)
 		refuse_reading(reading, 503, "out of memory");
@@ -360,23 +361,23 @@ static void
 on_gguf_location(void *context, const struct subrequest_response *response)
 {
 	struct store_reading *reading = context;
-	enum gguf_place place;
+	const char *why;
 
 	reading->subrequest = NULL;
 	if (response->error != 0 || response->status == 503) {
 		refuse_reading(reading, 503, "llama-server is not responding");
 		return;
 	}
-	place = gguf_path(reading->path, response->body, response->body_bytes,
+	why = gguf_path(reading->path, response->body, response->body_bytes,
 	    reading->model);
-	if (place == GGUF_SEVERAL && !reading->gguf) {
+	if (why != NULL && strcmp(why, GGUF_SEVERAL) == 0 && !reading->gguf) {
 		reading->gguf = true;
 		query_backend(reading, "/v1/models", NULL, on_gguf_location);
-	} else if (place == GGUF_FOUND) {
+	} else if (why == NULL) {
 		reading->gguf = true;
 		open_file(reading);
 	} else
-		refuse_reading(reading, 403, gguf_why(place));
+		refuse_reading(reading, 403, why);
 }
 
 /* Find the path of Ollama's model store in its response to /api/show. */
@@ -386,15 +387,22 @@ on_shown(void *context, const struct subrequest_response *response)
 	struct store_reading *reading = context;
 	json_t *shown = response->error != 0 || response->status != 200 ? NULL :
 	    json_loadb(response->body, response->body_bytes, 0, NULL);
-	const char *file = json_get_string(shown, "modelfile");
-	int error = file == NULL ? -ENOENT : store_path(reading->path, file,
-	    reading->model, reading->digest);
+	char store[MANIFEST_STORE_BYTES];
+	int error = -ENOENT;
 
+	if (manifests_parse_store(json_get_string(shown, "modelfile"), store)) {
+		/* A container's store has another path on the host. */
+		(void)manifests_find_store(
+		    reading->worker->router->options.runtime_directory,
+		    own_backend(reading).backend, store);
+		error = store_path(reading->path, store, reading->model,
+		    reading->digest);
+	}
 	json_decref(shown);
 	reading->subrequest = NULL;
 	if (error != 0)
 		refuse_reading(reading, response->error != 0 ? 503 : 404,
-		    "Ollama does not report the model's location");
+		    "Ollama cannot open the model; its files may be damaged");
 	else
 		open_file(reading);
 }
@@ -412,43 +420,17 @@ parse_number(const char *query, const char *name, int64_t *number)
 	return error == 0 && *number >= 0 && *end == '\0' && errno == 0;
 }
 
-static bool
-parse_query(struct store_reading *reading, const char *query)
-{
-	return http_query(query, "model", reading->model,
-	    sizeof(reading->model)) == 0 &&
-	    parse_number(query, "from", &reading->at) &&
-	    parse_number(query, "to", &reading->end);
-}
-
-static bool
-serves_gguf(const struct store_reading *reading)
-{
-	const struct backend_ref target = own_backend(reading);
-
-	return backend_traits(
-	    shared_state_server(reading->worker->router->shared,
-	    &target))->names_files;
-}
-
 static void
 query_location(struct store_reading *reading)
 {
-	json_t *body;
-	char *text;
+	const struct backend_ref target = own_backend(reading);
 
-	if (serves_gguf(reading)) {
+	if (backend_traits(shared_state_server(reading->worker->router->shared,
+	    &target))->names_files)
 		query_backend(reading, "/props", NULL, on_gguf_location);
-		return;
-	}
-	body = json_pack("{s:s}", "model", reading->model);
-	text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
-	if (text == NULL)
-		refuse_reading(reading, 503, "out of memory");
 	else
-		query_backend(reading, "/api/show", text, on_shown);
-	json_decref(body);
-	free(text);
+		query_backend(reading, "/api/show", json_pack("{s:s}", "model",
+		    reading->model), on_shown);
 }
 
 /*
@@ -524,33 +506,16 @@ handle_store(struct request *request)
 	request->gone = on_gone;
 	snprintf(reading->digest, sizeof(reading->digest), "%.*s",
 	    (int)length, digest);
-	if (!parse_query(reading, request->query))
+	if (http_query(request->query, "model", reading->model,
+	    sizeof(reading->model)) != 0 ||
+	    !parse_number(request->query, "from", &reading->at) ||
+	    !parse_number(request->query, "to", &reading->end))
 		refuse_reading(reading, 400, "missing model or invalid range");
 	else if (!acquire_slot(reading))
 		refuse_reading(reading, UPLOAD_SLOTS_FULL,
 		    "all upload slots for the model are busy");
 	else if (!begin_spool(reading))
 		query_location(reading);
-}
-
-static void
-add_follower(struct request *request, struct spool *spool, const char *model)
-{
-	const char *node = request->client->node->node;
-	size_t length;
-	const char *manifest = spool_manifest(spool, &length);
-	char *copy = malloc(length + 1);
-
-	if (copy == NULL ||
-	    !upload_slots_acquire(
-	    &request->worker->router->transfer->upload_slots, node, model,
-	    false, dispatch_now_ms()) || !spool_follow(spool, node)) {
-		free(copy);
-		response_error(request, UPLOAD_SLOTS_FULL,
-		    "all upload slots for the model are busy");
-	} else
-		response_send(request, 200, "application/octet-stream",
-		    memcpy(copy, manifest, length), length);
 }
 
 /*
@@ -560,9 +525,10 @@ add_follower(struct request *request, struct spool *spool, const char *model)
 void
 handle_coming(struct request *request)
 {
-	uv_loop_t *loop = &request->worker->loop;
-	char model[SCHEDULE_MODEL_BYTES];
+	const char *node = request->client->node->node, *manifest;
+	char model[SCHEDULE_MODEL_BYTES], *copy;
 	struct spool *spool = NULL;
+	size_t length;
 
 	if (http_query(request->query, "model", model, sizeof(model)) == 0)
 		spool = find_spool(request, model);
@@ -570,6 +536,15 @@ handle_coming(struct request *request)
 		response_error(request, 404, "not found");
 		return;
 	}
-	add_follower(request, spool, model);
-	spool_release(spool, loop);
+	manifest = spool_manifest(spool, &length);
+	if (upload_slots_acquire(
+	    &request->worker->router->transfer->upload_slots, node, model,
+	    false, dispatch_now_ms()) && spool_follow(spool, node) &&
+	    (copy = malloc(length + 1)) != NULL)
+		response_send(request, 200, "application/octet-stream",
+		    memcpy(copy, manifest, length), length);
+	else
+		response_error(request, UPLOAD_SLOTS_FULL,
+		    "all upload slots for the model are busy");
+	spool_release(spool, &request->worker->loop);
 }

@@ -2,6 +2,6 @@
 add_library(drover-router-transfer STATIC background_pull.c
 	bandwidth.c catalog_wait.c digests.c extents.c gguf.c peer_select.c
 	progress.c pull.c registry.c sources.c spool.c state.c store_path.c
-	temp_cleanup.c transfers.c upload_slots.c)
+	transfers.c upload_slots.c)
 target_link_libraries(drover-router-transfer PUBLIC
 	drover-router-upstream)

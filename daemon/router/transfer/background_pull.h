@@ -9,7 +9,6 @@
 
 #include <limits.h>
 #include <stdbool.h>
-#include <stdbool.h>
 
 struct download;
 struct worker;

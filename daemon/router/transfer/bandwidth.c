@@ -1,7 +1,5 @@
 #include "router/transfer/bandwidth.h"
 
-#include <string.h>
-
 #define SECOND_US	INT64_C(1000000)
 /* The measuring interval, which is long enough to smooth out bursts. */
 #define MEASURE_US	(SECOND_US / 2)
@@ -10,13 +8,6 @@
  * finish.
  */
 #define LEAST_PART	20
-
-int
-bandwidth_init(struct bandwidth *bandwidth)
-{
-	memset(bandwidth, 0, sizeof(*bandwidth));
-	return uv_mutex_init(&bandwidth->mutex);
-}
 
 /* Measure the rate of other traffic over the last half second or more. */
 static void

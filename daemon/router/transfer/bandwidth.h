@@ -26,7 +26,6 @@ struct bandwidth_limits {
 	uint64_t	all;		/* responses plus models */
 };
 
-int	bandwidth_init(struct bandwidth *bandwidth);
 /*
  * Account for model data that is being sent, given the router's total output
  * since startup.  Returns the delay in microseconds before more may be sent.

@@ -25,72 +25,42 @@ struct catalog_wait {
 	struct backend_ref	 targets[];
 };
 
-static void
-on_closed(uv_handle_t *handle)
-{
-	free(handle);
-}
-
 void
 catalog_wait_stop(struct catalog_wait *catalog_wait)
 {
-	uv_close((uv_handle_t *)&catalog_wait->timer, on_closed);
+	uv_close((uv_handle_t *)&catalog_wait->timer, worker_free_handle);
 }
 
+/* A deleted model that is still in memory does not count. */
 static bool
-targets_match(const struct catalog_wait *catalog_wait,
-    const struct catalog *catalog, const bool *owners)
-{
-	const struct backend_ref *target;
-	size_t i, k;
-
-	for (i = 0; i < catalog_wait->count; i++)
-		for (k = 0; k < catalog->backend_count; k++) {
-			target = &catalog->backends[k].target;
-			if (catalog->backends[k].responsive &&
-			    owners[k] != catalog_wait->present &&
-			    strcmp(target->node,
-			    catalog_wait->targets[i].node) == 0 &&
-			    strcmp(target->backend,
-			    catalog_wait->targets[i].backend) == 0)
-				return false;
-		}
-	return true;
-}
-
-/* Exclude the backends that have deleted the model but still have it loaded. */
-static void
-exclude_memory_only(const struct catalog_wait *catalog_wait,
-    const struct catalog *catalog, bool *owners)
+is_stored(const struct catalog *catalog, size_t backend, const char *model)
 {
 	const struct catalog_model *copy = catalog->models;
-	size_t i;
 
-	for (i = 0; i < catalog->model_count; i++, copy++)
-		if (copy->memory_only && model_name_same(copy->name,
-		    catalog_wait->model))
-			owners[copy->backend] = false;
+	for (; copy < catalog->models + catalog->model_count; copy++)
+		if (copy->backend == backend && copy->transfer[0] == '\0' &&
+		    !copy->memory_only && model_name_same(copy->name, model))
+			return true;
+	return false;
 }
 
 static bool
-is_change_visible(const struct catalog_wait *catalog_wait)
+is_change_visible(const struct catalog_wait *wait)
 {
-	const struct router *router = catalog_wait->worker->router;
 	struct catalog catalog = { 0 };
-	bool *owners, known = false;
+	const struct catalog_backend *backend;
+	bool visible = shared_state_catalog(wait->worker->router->shared,
+	    &catalog) == 0;
+	size_t i;
 
-	if (shared_state_catalog(router->shared, &catalog) != 0)
-		return false;
-	owners = calloc(catalog.backend_count + 1, sizeof(*owners));
-	if (owners != NULL) {
-		catalog_owners(&catalog, catalog_wait->model, SCHEDULE_ANY,
-		    owners);
-		exclude_memory_only(catalog_wait, &catalog, owners);
-		known = targets_match(catalog_wait, &catalog, owners);
+	for (i = 0; visible && i < wait->count; i++) {
+		backend = catalog_find_target(&catalog, &wait->targets[i]);
+		visible = backend == NULL || !backend->responsive ||
+		    is_stored(&catalog, (size_t)(backend - catalog.backends),
+		    wait->model) == wait->present;
 	}
-	free(owners);
 	catalog_free(&catalog);
-	return known;
+	return visible;
 }
 
 static void

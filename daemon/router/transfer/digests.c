@@ -2,12 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <openssl/evp.h>
+
+#include "rules/digest.h"
 
 #define MAGIC		"GGUF"
 #define READ_BYTES	((size_t)1 << 20)
@@ -26,13 +27,6 @@ struct digest_job {
 	off_t			 at;
 	char			 bytes[READ_BYTES];
 };
-
-int
-digests_init(struct digests *digests)
-{
-	memset(digests, 0, sizeof(*digests));
-	return uv_mutex_init(&digests->mutex);
-}
 
 static bool
 is_finished(const struct digest_job *job)
@@ -79,33 +73,22 @@ free_job(struct digest_job *job)
 	free(job);
 }
 
-static int
-write_digest(struct digest_job *job)
-{
-	unsigned char sum[EVP_MAX_MD_SIZE];
-	char *at = stpcpy(job->result.digest, "sha256:");
-	unsigned int bytes, i;
-
-	if (EVP_DigestFinal_ex(job->sum, sum, &bytes) != 1)
-		return -EIO;
-	for (i = 0; i < bytes; i++)
-		at += snprintf(at, 3, "%02x", sum[i]);
-	return 0;
-}
-
 static void
 on_worked(uv_work_t *work, int status)
 {
 	struct digest_job *job = (struct digest_job *)work;
 	struct digests *digests = job->digests;
+	unsigned char sum[DIGEST_BYTES] = { 0 };
 
 	(void)status;
 	if (!is_finished(job)) {
 		(void)uv_queue_work(work->loop, work, on_work, on_worked);
 		return;
 	}
-	if (job->result.error == 0)
-		job->result.error = write_digest(job);
+	if (job->result.error == 0 &&
+	    EVP_DigestFinal_ex(job->sum, sum, NULL) != 1)
+		job->result.error = -EIO;
+	digest_text(sum, DIGEST_BYTES, stpcpy(job->result.digest, "sha256:"));
 	uv_mutex_lock(&digests->mutex);
 	digests->known[digests->count++ % DIGESTS_MAX] = job->result;
 	digests->reads = false;

@@ -31,7 +31,6 @@ struct digests {
 	bool			reads;
 };
 
-int	digests_init(struct digests *digests);
 /*
  * Get the digest of an open file, which the caller still owns.  Returns 0,
  * -EAGAIN while this or another file is being hashed, -EBADMSG if it is not a

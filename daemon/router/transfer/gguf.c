@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "lib/json_get.h"
 #include "schedule/model_name.h"
 
 /* The naming scheme of llama-gguf-split. */
@@ -26,8 +27,7 @@ path_in_list(const json_t *list, const char *model)
 	size_t i, k;
 
 	json_array_foreach(list, i, one) {
-		if (!model_name_same(text_of(json_object_get(one, "id")),
-		    model))
+		if (!model_name_same(json_get_text(one, "id"), model))
 			continue;
 		words = json_object_get(json_object_get(one, "status"), "args");
 		json_array_foreach(words, k, word)
@@ -38,45 +38,32 @@ path_in_list(const json_t *list, const char *model)
 	return "";
 }
 
-enum gguf_place
+const char *
 gguf_path(char path[PATH_MAX], const char *response, size_t length,
     const char *model)
 {
 	json_t *object = json_loadb(response, length, 0, NULL);
 	const json_t *list = json_object_get(object, "data");
 	const char *reported = list != NULL ? path_in_list(list, model) :
-	    text_of(json_object_get(object, "model_path"));
-	enum gguf_place place = GGUF_FOUND;
+	    json_get_text(object, "model_path");
+	const char *why = NULL;
 
 	if (list == NULL &&
-	    strcmp(text_of(json_object_get(object, "role")), "router") == 0)
-		place = GGUF_SEVERAL;
+	    strcmp(json_get_text(object, "role"), "router") == 0)
+		why = GGUF_SEVERAL;
 	else if (reported[0] == '\0' || strlen(reported) >= PATH_MAX)
-		place = GGUF_UNKNOWN;
+		why = "llama-server does not report its model file";
 	else if (reported[0] != '/')
-		place = GGUF_RELATIVE;
+		why = "llama-server was not started with an absolute model "
+		    "path";
 	else if (fnmatch(PART_NAME, reported, 0) == 0 &&
 	    strstr(reported, "-of-00001.gguf") == NULL)
-		place = GGUF_SPLIT;
+		why = "llama-server's model is split into several files, "
+		    "which Ollama cannot pull";
 	else
 		memcpy(path, reported, strlen(reported) + 1);
 	json_decref(object);
-	return place;
-}
-
-const char *
-gguf_why(enum gguf_place place)
-{
-	switch (place) {
-	case GGUF_RELATIVE:
-		return
-		    "llama-server was not started with an absolute model path";
-	case GGUF_SPLIT:
-		return "llama-server's model is split into several files, "
-		    "which Ollama cannot pull";
-	default:
-		return "llama-server does not report its model file";
-	}
+	return why;
 }
 
 size_t
@@ -96,9 +83,8 @@ gguf_of_manifest(char digest[STORE_DIGEST_BYTES], const char *manifest,
 {
 	json_t *object = json_loadb(manifest, length, 0, NULL);
 	const json_t *layers = json_object_get(object, "layers");
-	const char *reported = text_of(json_object_get(json_array_get(layers,
-	    0),
-	    "digest"));
+	const char *reported = json_get_text(json_array_get(layers, 0),
+	    "digest");
 	bool is = json_object_get(object, "config") == NULL &&
 	    json_array_size(layers) == 1 && store_is_digest(reported);
 

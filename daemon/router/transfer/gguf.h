@@ -14,20 +14,12 @@
 
 #define GGUF_MANIFEST_BYTES	384
 
-enum gguf_place {
-	GGUF_FOUND,
-	GGUF_SEVERAL,		/* several models; see /v1/models */
-	GGUF_UNKNOWN,
-	GGUF_RELATIVE,		/* relative to an unknown directory */
-	GGUF_SPLIT		/* several files, which Ollama cannot pull */
-};
+/* The result for a server with several models, whose paths /v1/models has. */
+#define GGUF_SEVERAL		"llama-server has several models"
 
-/* Parse a response to /props, or to /v1/models after GGUF_SEVERAL. */
-enum gguf_place gguf_path(char path[PATH_MAX], const char *response,
-	    size_t length, const char *model);
-/* Return a message that explains why the file cannot be served. */
-const char *gguf_why(enum gguf_place place);
-
+/* Parse /props or /v1/models.  Returns NULL, or why there is no usable file. */
+const char *gguf_path(char path[PATH_MAX], const char *response, size_t length,
+	    const char *model);
 /* Build a manifest with one layer and no configuration.  Returns its length. */
 size_t	gguf_manifest(char manifest[GGUF_MANIFEST_BYTES], const char *digest,
 	    int64_t size);

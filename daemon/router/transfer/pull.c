@@ -5,23 +5,32 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <jansson.h>
 
 #include "backend/backend_llama.h"
+#include "backend/manifests.h"
 #include "lib/json_get.h"
+#include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/gguf.h"
 #include "router/transfer/progress.h"
 #include "router/transfer/registry.h"
 #include "router/transfer/sources.h"
 #include "router/upstream/subrequest.h"
+#include "rules/line.h"
 
 #define PEER_FAILURE	"cannot pull from the cluster: "
 /* Timeout for a copy or a delete, which only touch manifests. */
 #define STEP_MS		60000
+/* The largest blob that is uploaded instead of pulled. */
+#define UPLOAD_BYTES	65536
+/* The total time to wait for restarts of the target Ollama. */
+#define RESTART_S	120
 
 struct model_fetch {
+	uv_timer_t		 timer;		/* must be first */
 	struct worker		*worker;
 	struct source_search	*search;	/* NULL once finished */
 	struct subrequest	*subrequest;	/* the current step */
@@ -35,14 +44,16 @@ struct model_fetch {
 	size_t			 manifest_bytes;
 	size_t			 tries; /* attempts to pull from peers */
 	struct progress		 progress;
-	char			 why[128];	/* error of the last attempt */
+	/* Why the last attempt to pull from peers failed, or "". */
+	char			 why[REGISTRY_ERROR_BYTES];
+	char			 source_error[REGISTRY_ERROR_BYTES];
+	json_t			*blobs;		/* sizes by digest */
+	void			*blob;		/* the next one to upload */
+	unsigned int		 waited_s;
 	bool			 repair;	/* restoring missing files */
 	bool			 creates;	/* source is a bare GGUF file */
 	char			 refusal[160];	/* why Ollama rejected it */
 };
-
-typedef void	step_done(void *context,
-	    const struct subrequest_response *response);
 
 void
 pull_stop(struct model_fetch *fetch)
@@ -51,11 +62,11 @@ pull_stop(struct model_fetch *fetch)
 		sources_stop(fetch->search);
 	if (fetch->subrequest != NULL)
 		subrequest_stop(fetch->subrequest);
-	if (fetch->registry != NULL)
-		registry_stop(fetch->registry);
+	registry_stop(fetch->registry);
 	free((char *)fetch->query.body);
 	free(fetch->manifest);
-	free(fetch);
+	json_decref(fetch->blobs);
+	uv_close((uv_handle_t *)&fetch->timer, worker_free_handle);
 }
 
 static void
@@ -85,19 +96,6 @@ on_done(void *context, const struct subrequest_response *response)
 	events.done(events.context, response);
 }
 
-/* Let Ollama pull from the model's own registry. */
-static bool
-pull_from_origin(struct model_fetch *fetch)
-{
-	const struct subrequest_events events = { .done = on_done,
-	    .head = on_head,
-		.part = on_part, .context = fetch };
-
-	fetch->subrequest = subrequest_start(fetch->worker, &fetch->query,
-	    fetch->timeout_ms, &events);
-	return fetch->subrequest != NULL;
-}
-
 /* Send a progress line, whose only member is "status" or "error". */
 static void
 report_line(struct model_fetch *fetch, const char *kind, const char *before,
@@ -108,6 +106,7 @@ report_line(struct model_fetch *fetch, const char *kind, const char *before,
 	char *whole;
 
 	snprintf(text, sizeof(text), "%s%s", before, what);
+	line_make(text);
 	line = json_pack("{s:s}", kind, text);
 	whole = line == NULL ? NULL : json_dumps(line, JSON_COMPACT);
 	json_decref(line);
@@ -120,25 +119,83 @@ report_line(struct model_fetch *fetch, const char *kind, const char *before,
 }
 
 static void	try_next_source(struct model_fetch *fetch);
+static void	on_found(void *context, const struct sources *found);
 
-/*
- * Query the target Ollama.  Consumes the body, which is NULL if out of memory.
- */
+/* Send the final line. */
+static void
+finish_pull(struct model_fetch *fetch, const char *kind, const char *before,
+    const char *what)
+{
+	report_line(fetch, kind, before, what);
+	on_done(fetch, &(struct subrequest_response){ .status = 200, .type = "",
+	    .body = "" });
+}
+
+static bool
+begin_search(struct model_fetch *fetch, bool whole)
+{
+	fetch->peers = (struct source_peers){ .count = 0 };
+	fetch->tries = 0;
+	fetch->search = sources_search(fetch->worker, &fetch->query.target,
+	    fetch->model, (struct search_options){ whole, fetch->repair },
+	    on_found, fetch);
+	return fetch->search != NULL;
+}
+
+/* Query the target Ollama.  Consumes the body. */
 static bool
 query_target(struct model_fetch *fetch, const char *method, const char *path,
     json_t *body, uint64_t timeout_ms, const struct subrequest_events *events)
 {
-	struct subrequest_options query = { .target = fetch->query.target,
-		.method = method, .path = path };
-	char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
-
-	json_decref(body);
-	query.body = text;
-	query.length = text == NULL ? 0 : strlen(text);
-	fetch->subrequest = text == NULL ? NULL :
-	    subrequest_start(fetch->worker, &query, timeout_ms, events);
-	free(text);
+	fetch->subrequest = subrequest_json(fetch->worker,
+	    (struct subrequest_options){ .target = fetch->query.target,
+	    .method = method, .path = path }, body, timeout_ms, events);
 	return fetch->subrequest != NULL;
+}
+
+static void	on_restart_timer(uv_timer_t *timer);
+
+/*
+ * If the connection to the target Ollama broke, poll until Ollama is back and
+ * return true.  The pull then starts again, with the data that Ollama has kept.
+ */
+static bool
+await_restart(struct model_fetch *fetch, int error)
+{
+	fetch->subrequest = NULL;
+	if ((error != -EPIPE && (error == 0 || fetch->waited_s == 0)) ||
+	    ++fetch->waited_s > RESTART_S ||
+	    atomic_load(&fetch->worker->router->leaving))
+		return false;
+	registry_stop(fetch->registry);
+	fetch->registry = NULL;
+	report_line(fetch, "status", "waiting for Ollama to restart", "");
+	return uv_timer_start(&fetch->timer, on_restart_timer, 1000, 0) == 0;
+}
+
+static void
+on_restart_probe(void *context, const struct subrequest_response *response)
+{
+	struct model_fetch *fetch = context;
+
+	if (await_restart(fetch, response->error))
+		return;
+	if (response->error != 0)
+		finish_pull(fetch, "error", "the receiving Ollama stopped "
+		    "during the transfer and did not restart", "");
+	else if (!begin_search(fetch, false))
+		try_next_source(fetch);
+}
+
+static void
+on_restart_timer(uv_timer_t *timer)
+{
+	struct model_fetch *fetch = (struct model_fetch *)timer;
+
+	if (!query_target(fetch, "GET", "/api/version", NULL, 5000,
+	    &(struct subrequest_events){ .done = on_restart_probe,
+	    .context = fetch }))
+		finish_pull(fetch, "error", "out of memory", "");
 }
 
 /*
@@ -149,35 +206,34 @@ query_target(struct model_fetch *fetch, const char *method, const char *path,
 static void
 fail_peer_pull(struct model_fetch *fetch, const char *why)
 {
+	const char *source = fetch->peers.all[fetch->tries > 1 ?
+	    fetch->tries - 2 : 0].target.node;
+	size_t length = strlen(why);
+
+	/* Ollama's message lacks the source, and often ends with the cause. */
+	if (strstr(why, "digest mismatch") != NULL)
+		snprintf(fetch->why, sizeof(fetch->why), "digest mismatch: a "
+		    "file of the model on node %s is damaged", source);
+	else if (strstr(why, "max retries") != NULL &&
+	    fetch->source_error[0] != '\0')
+		strcpy(fetch->why, fetch->source_error);
+	else
+		snprintf(fetch->why, sizeof(fetch->why), "the receiving Ollama "
+		    "reports: %s%.90s", length > 90 ? "..." : "",
+		    why + (length > 90 ? length - 90 : 0));
 	if (strstr(why, "dial tcp") != NULL)
 		fetch->peers = (struct source_peers){ .count = 0 };
-	if (fetch->registry != NULL)
-		registry_stop(fetch->registry);
+	registry_stop(fetch->registry);
 	fetch->registry = NULL;
-	if (why[0] != '\0')
-		report_line(fetch, "status", PEER_FAILURE, why);
-	try_next_source(fetch);
-}
-
-static void
-finish_peer_pull(struct model_fetch *fetch)
-{
-	static const char success[] = "{\"status\":\"success\"}\n";
-	static const struct subrequest_response whole = { .status = 200,
-	    .type = "",
-		.body = "" };
-
-	if (fetch->refusal[0] == '\0')
-		on_part(fetch, success, sizeof(success) - 1);
+	report_line(fetch, "status", PEER_FAILURE, fetch->why);
+	if (strstr(why, "no space left") != NULL)
+		finish_pull(fetch, "error", "no space left in the model store "
+		    "of node ", fetch->query.target.node);
 	else
-		report_line(fetch, "error", "Ollama cannot create a model from "
-		    "the llama-server's file: ", fetch->refusal);
-	on_done(fetch, &whole);
+		try_next_source(fetch);
 }
 
-/*
- * Continue after deleting the temporary name. On failure it is removed later.
- */
+/* If the temporary name could not be deleted, it is removed later. */
 static void
 on_removed(void *context, const struct subrequest_response *response)
 {
@@ -185,7 +241,11 @@ on_removed(void *context, const struct subrequest_response *response)
 
 	(void)response;
 	fetch->subrequest = NULL;
-	finish_peer_pull(fetch);
+	if (fetch->refusal[0] == '\0')
+		finish_pull(fetch, "status", "success", "");
+	else
+		finish_pull(fetch, "error", "Ollama cannot create a model from "
+		    "the llama-server's file: ", fetch->refusal);
 }
 
 static void
@@ -195,18 +255,19 @@ on_named(void *context, const struct subrequest_response *response)
 	const struct subrequest_events events = { .done = on_removed,
 		.context = fetch };
 
-	fetch->subrequest = NULL;
+	if (await_restart(fetch, response->error))
+		return;
 	/* The file arrived intact, so another attempt would not help. */
 	if (fetch->creates && response->error == 0 && response->status != 200)
 		llama_parse_error(response->body, response->body_bytes,
 		    fetch->refusal, sizeof(fetch->refusal));
 	if (fetch->refusal[0] == '\0' &&
 	    (response->error != 0 || response->status != 200))
-		fail_peer_pull(fetch, "Ollama could not name the model");
+		fail_peer_pull(fetch, "cannot name the model");
 	else if (!query_target(fetch, "DELETE", "/api/delete", json_pack(
 	    "{s:s}", "model", registry_name(fetch->registry)), STEP_MS,
 	    &events))
-		finish_peer_pull(fetch);
+		on_removed(fetch, NULL);
 }
 
 /* For a bare file, Ollama creates the model and detects its template. */
@@ -234,23 +295,14 @@ name_model(struct model_fetch *fetch)
 
 /* Hold back success and error lines, because more steps follow. */
 static void
-handle_line(struct model_fetch *fetch)
-{
-	const struct progress *progress = &fetch->progress;
-
-	if (progress->failed)
-		str_copy(fetch->why, sizeof(fetch->why), progress->message);
-	else if (!progress->success)
-		on_part(fetch, progress->line, progress->line_bytes);
-}
-
-static void
 on_peer_pull_part(void *context, const char *bytes, size_t length)
 {
 	struct model_fetch *fetch = context;
+	struct progress *progress = &fetch->progress;
 
-	while (progress_line(&fetch->progress, &bytes, &length))
-		handle_line(fetch);
+	while (progress_line(progress, &bytes, &length))
+		if (!progress->failed && !progress->success)
+			on_part(fetch, progress->line, progress->line_bytes);
 }
 
 static void
@@ -258,14 +310,50 @@ on_peer_pull_done(void *context, const struct subrequest_response *response)
 {
 	struct model_fetch *fetch = context;
 
-	fetch->subrequest = NULL;
-	if (progress_finish(&fetch->progress))
-		handle_line(fetch);
+	if (await_restart(fetch, response->error))
+		return;
+	(void)progress_finish(&fetch->progress);
 	if (response->error == 0 && fetch->progress.success)
 		name_model(fetch);
 	else
-		fail_peer_pull(fetch, fetch->why[0] != '\0' ? fetch->why :
-		    "Ollama aborted the transfer");
+		fail_peer_pull(fetch, fetch->progress.failed ?
+		    fetch->progress.error : "the transfer was aborted");
+}
+
+/* If the peers failed first, their error is the one to report. */
+static void
+on_origin_done(void *context, const struct subrequest_response *response)
+{
+	struct model_fetch *fetch = context;
+
+	if (await_restart(fetch, response->error))
+		return;
+	if (fetch->why[0] == '\0') {
+		on_done(fetch, response);
+		return;
+	}
+	(void)progress_finish(&fetch->progress);
+	if (fetch->progress.success) {
+		finish_pull(fetch, "status", "success", "");
+		return;
+	}
+	report_line(fetch, "status", "cannot pull from the registry: ",
+	    fetch->progress.message);
+	finish_pull(fetch, "error", fetch->why, "; the registry failed too");
+}
+
+/* Let Ollama pull from the model's own registry. */
+static bool
+pull_from_origin(struct model_fetch *fetch)
+{
+	const struct subrequest_events events = { .done = on_origin_done,
+		.head = on_head, .context = fetch,
+		.part = fetch->why[0] != '\0' ? on_peer_pull_part : on_part };
+
+	memset(&fetch->progress, 0, sizeof(fetch->progress));
+	fetch->subrequest = subrequest_start(fetch->worker, &fetch->query,
+	    fetch->timeout_ms, &events);
+	return fetch->subrequest != NULL;
 }
 
 /* Pull from all sources together at first, then from each one alone. */
@@ -276,9 +364,11 @@ pull_from_peers(struct model_fetch *fetch)
 		.part = on_peer_pull_part, .context = fetch };
 	struct source_peers peers = fetch->peers;
 	const struct registry_options options = { &fetch->query.target,
-		fetch->model, fetch->manifest, fetch->manifest_bytes, &peers };
+		fetch->model, fetch->manifest, fetch->manifest_bytes,
+		fetch->blobs, fetch->source_error };
 
-	if (peers.count == 0 || fetch->tries > peers.count)
+	if (peers.count == 0 || json_object_size(fetch->blobs) == 0 ||
+	    fetch->tries > peers.count)
 		return false;
 	if (fetch->tries > 0) {
 		peers.all[0] = fetch->peers.all[fetch->tries - 1];
@@ -287,8 +377,8 @@ pull_from_peers(struct model_fetch *fetch)
 	}
 	fetch->tries++;
 	memset(&fetch->progress, 0, sizeof(fetch->progress));
-	fetch->why[0] = '\0';
-	if (registry_start(&fetch->registry, fetch->worker, &options) != 0)
+	if (registry_start(&fetch->registry, fetch->worker, &options,
+	    &peers) != 0)
 		return false;
 	report_line(fetch, "status", "pulling from node ",
 	    peers.all[0].target.node);
@@ -297,25 +387,9 @@ pull_from_peers(struct model_fetch *fetch)
 	    fetch->timeout_ms, &events);
 }
 
-static void	on_found(void *context, const struct sources *found);
-
-static bool
-begin_search(struct model_fetch *fetch, bool whole)
-{
-	fetch->peers = (struct source_peers){ .count = 0 };
-	fetch->tries = 0;
-	fetch->search = sources_search(fetch->worker, &fetch->query.target,
-	    fetch->model, (struct search_options){ whole, fetch->repair },
-	    on_found, fetch);
-	return fetch->search != NULL;
-}
-
 static void
 try_next_source(struct model_fetch *fetch)
 {
-	static const struct subrequest_response no_memory = {
-	    .error = -ENOMEM };
-
 	/*
 	 * Data relayed from a spool was unverified, so look for complete
 	 * replicas.
@@ -324,7 +398,136 @@ try_next_source(struct model_fetch *fetch)
 	    begin_search(fetch, true))
 		return;
 	if (!pull_from_peers(fetch) && !pull_from_origin(fetch))
-		on_done(fetch, &no_memory);
+		finish_pull(fetch, "error", "out of memory", "");
+}
+
+static void	upload_next(void *context,
+		    const struct subrequest_response *response);
+
+static void
+on_small_blob(void *context, const struct subrequest_response *response)
+{
+	struct model_fetch *fetch = context;
+	char path[128];
+
+	snprintf(path, sizeof(path), "/api/blobs/%s",
+	    json_object_iter_key(fetch->blob));
+	fetch->blob = json_object_iter_next(fetch->blobs, fetch->blob);
+	fetch->subrequest = response->status != 200 ? NULL : subrequest_start(
+	    fetch->worker, &(struct subrequest_options){ .method = "POST",
+	    .target = fetch->query.target, .path = path, .body = response->body,
+	    .length = response->body_bytes }, STEP_MS,
+	    &(struct subrequest_events){ upload_next, .context = fetch });
+	if (fetch->subrequest == NULL)
+		try_next_source(fetch);
+}
+
+/*
+ * Ollama spends at least a second on each blob that it pulls, so upload the
+ * small ones first.  If that fails, the pull fetches them or reports the error.
+ */
+static void
+upload_next(void *context, const struct subrequest_response *response)
+{
+	struct model_fetch *fetch = context;
+	char path[1024] = "";
+	struct buf target = { .text = path, .room = sizeof(path) - 1 };
+
+	(void)response;
+	while (json_integer_value(json_object_iter_value(fetch->blob)) >
+	    UPLOAD_BYTES)
+		fetch->blob = json_object_iter_next(fetch->blobs, fetch->blob);
+	fetch->subrequest = NULL;
+	if (fetch->blob != NULL && fetch->peers.count > 0 &&
+	    !fetch->peers.coming) {
+		buf_text(&target, "/api/v1/store/blobs/");
+		buf_text(&target, json_object_iter_key(fetch->blob));
+		registry_add_model(&target, &fetch->peers.all[0]);
+		fetch->subrequest = subrequest_start(fetch->worker,
+		    &(struct subrequest_options){ .method = "GET", .path = path,
+		    .target = fetch->peers.all[0].target }, STEP_MS,
+		    &(struct subrequest_events){ on_small_blob,
+		    .context = fetch });
+	}
+	if (fetch->subrequest == NULL)
+		try_next_source(fetch);
+}
+
+/* Return a new object that maps the digests in a manifest to their sizes. */
+static json_t *
+parse_blob_sizes(const char *text, size_t length)
+{
+	json_t *manifest = json_loadb(text, length, 0, NULL), *layer;
+	json_t *layers = json_object_get(manifest, "layers");
+	json_t *config = json_object_get(manifest, "config");
+	json_t *sizes = json_object();
+	const char *digest;
+	size_t i;
+
+	if (json_is_array(layers) && json_is_object(config))
+		json_array_append(layers, config);
+	json_array_foreach(layers, i, layer) {
+		digest = json_string_value(json_object_get(layer, "digest"));
+		if (digest != NULL && store_is_digest(digest) &&
+		    json_integer_value(json_object_get(layer, "size")) > 0)
+			json_object_set(sizes, digest,
+			    json_object_get(layer, "size"));
+	}
+	json_decref(manifest);
+	return sizes;
+}
+
+/* Return the bytes that the blobs need, besides what a store already has. */
+static double
+count_missing_bytes(json_t *blobs, const char *store)
+{
+	char path[PATH_MAX + 16];
+	const char *digest;
+	struct stat status;
+	double bytes = 0;
+	json_t *size;
+
+	json_object_foreach(blobs, digest, size) {
+		bytes += json_number_value(size);
+		if (store == NULL || store_path(path, store, "", digest) != 0)
+			continue;
+		if (stat(path, &status) == 0)
+			bytes -= json_number_value(size);
+		else if (stat(strcat(path, "-partial"), &status) == 0)
+			bytes -= (double)status.st_blocks * 512;
+		else if (errno != ENOENT)
+			return 0;
+	}
+	return bytes;
+}
+
+/*
+ * End the pull if the model does not fit.  The store is examined only if the
+ * core has just found it small, because a dead file system would block.
+ */
+static bool
+refuse_if_full(struct model_fetch *fetch)
+{
+	const struct backend_ref *target = &fetch->query.target;
+	const struct router *router = fetch->worker->router;
+	char store[MANIFEST_STORE_BYTES], text[160];
+	const struct catalog_backend *backend;
+	struct catalog catalog = { 0 };
+	double needed, available;
+
+	(void)shared_state_catalog(router->shared, &catalog);
+	backend = catalog_find_target(&catalog, target);
+	available = backend != NULL ? backend->free_bytes : NAN;
+	catalog_free(&catalog);
+	if (!(available < count_missing_bytes(fetch->blobs, NULL)) ||
+	    !manifests_find_store(router->options.runtime_directory,
+	    target->backend, store) ||
+	    (needed = count_missing_bytes(fetch->blobs, store)) <= available)
+		return false;
+	snprintf(text, sizeof(text), "%.1f MB needed, %.1f MB free in %.80s",
+	    needed / 1e6, available / 1e6, store);
+	finish_pull(fetch, "error", "no space left for the model: ", text);
+	return true;
 }
 
 static void
@@ -334,14 +537,18 @@ on_found(void *context, const struct sources *found)
 
 	fetch->search = NULL;
 	free(fetch->manifest);
-	fetch->manifest = malloc(found->manifest_bytes + 1);
-	if (fetch->manifest != NULL && found->peers->count > 0) {
-		memcpy(fetch->manifest, found->manifest, found->manifest_bytes);
-		fetch->manifest_bytes = found->manifest_bytes;
-		fetch->peers = *found->peers;
-	} else if (found->why[0] != '\0')
+	json_decref(fetch->blobs);
+	fetch->manifest = found->manifest;
+	fetch->manifest_bytes = found->manifest_bytes;
+	fetch->peers = *found->peers;
+	fetch->blobs = parse_blob_sizes(found->manifest, found->manifest_bytes);
+	if (found->peers->count == 0 && found->why[0] != '\0') {
+		str_copy(fetch->why, sizeof(fetch->why), found->why);
 		report_line(fetch, "status", PEER_FAILURE, found->why);
-	try_next_source(fetch);
+	}
+	fetch->blob = json_object_iter(fetch->blobs);
+	if (!refuse_if_full(fetch))
+		upload_next(fetch, NULL);
 }
 
 static bool
@@ -368,6 +575,7 @@ pull_start(struct worker *worker, const struct subrequest_options *query,
 		return NULL;
 	}
 	memcpy(body, query->body, query->length);
+	uv_timer_init(&worker->loop, &fetch->timer);
 	fetch->worker = worker;
 	fetch->events = *events;
 	fetch->timeout_ms = timeout_ms;

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include <jansson.h>
-
+#include "backend/backend_llama.h"
 #include "backend/temporary_name.h"
 #include "http/httpd.h"
+#include "lib/json_get.h"
 #include "lib/util.h"
 #include "router/catalog/target.h"
 #include "router/engine/dispatch.h"
@@ -38,11 +38,7 @@ struct registry {
 	struct worker		*worker;
 	char			 name[TEMPORARY_NAME_BYTES];
 	char			 path[TEMPORARY_NAME_BYTES];	/* "/v2/..." */
-	char			*manifest;
-	size_t			 manifest_bytes;
-	json_t			*sizes;		/* blob sizes by digest */
-	struct backend_ref	 target;
-	char			 model[SCHEDULE_MODEL_BYTES];
+	struct registry_options	 options;
 	struct source_peers	 peers;
 	struct spool		*spool;		/* NULL if not spooling */
 	unsigned int		 handles;	/* still open */
@@ -60,17 +56,15 @@ struct puller {
 	struct spool_chunk	*chunk;
 	int64_t			 spool_at; /* the blob's offset in the spool */
 	size_t			 failed;	/* consecutive failures */
+	struct source_peer	 source;
 	bool			 source_ok;	/* the source returned 200 */
 };
 
 static void
 release_registry(struct registry *registry)
 {
-	if (--registry->handles > 0)
-		return;
-	json_decref(registry->sizes);
-	free(registry->manifest);
-	free(registry);
+	if (--registry->handles == 0)
+		free(registry);
 }
 
 static void
@@ -103,13 +97,6 @@ send_whole(struct puller *puller, const struct httpd_reply *whole)
 }
 
 static void	fetch_range(struct puller *puller);
-
-static void
-try_next(struct puller *puller)
-{
-	puller->failed++;
-	fetch_range(puller);
-}
 
 static void
 on_head(void *context, const struct http_response_head *head)
@@ -154,12 +141,26 @@ end_spool(struct registry *registry)
 	on_spool_drained(registry);
 }
 
+void
+registry_describe_error(char why[REGISTRY_ERROR_BYTES],
+    const struct source_peer *source, const char *body, size_t length)
+{
+	char text[REGISTRY_ERROR_BYTES];
+
+	llama_parse_error(body, length, text, sizeof(text));
+	snprintf(why, REGISTRY_ERROR_BYTES, "node %.30s: %.90s",
+	    source->target.node, text[0] != '\0' ? text : "no response");
+}
+
 static void
 on_part(void *context, const char *bytes, size_t length)
 {
 	struct puller *puller = context;
 	struct spool *spool = puller->registry->spool;
 
+	if (!puller->source_ok)
+		registry_describe_error(puller->registry->options.error,
+		    &puller->source, bytes, length);
 	if (!puller->source_ok || puller->outgoing == NULL)
 		return;
 	length = MIN(length, puller->end - puller->at);
@@ -179,8 +180,9 @@ on_done(void *context)
 
 	puller->outgoing = NULL;
 	spool_flush(&puller->chunk);
+	puller->failed++;
 	if (puller->at < puller->end)
-		try_next(puller);
+		fetch_range(puller);
 	else
 		httpd_next(&puller->http);
 }
@@ -188,8 +190,12 @@ on_done(void *context)
 static void
 on_failed(void *context, bool unreached, const char *why)
 {
+	struct puller *puller = context;
+
 	(void)unreached;
 	(void)why;
+	registry_describe_error(puller->registry->options.error,
+	    &puller->source, "", 0);
 	on_done(context);
 }
 
@@ -217,8 +223,8 @@ find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
 	struct catalog catalog = { 0 };
 
 	(void)shared_state_catalog(registry->worker->router->shared, &catalog);
-	holders_find(holders, &catalog, &registry->target, registry->model,
-	    seed);
+	holders_find(holders, &catalog, registry->options.target,
+	    registry->options.model, seed);
 	peer_select_mark(&registry->peers, &catalog);
 	catalog_free(&catalog);
 }
@@ -248,6 +254,7 @@ fetch_range(struct puller *puller)
 		abort_puller(&puller->http);
 		return;
 	}
+	puller->source = *source;
 	buf_text(&target, "/api/v1/store/blobs/");
 	buf_text(&target, puller->digest);
 	registry_add_model(&target, source);
@@ -262,7 +269,7 @@ fetch_range(struct puller *puller)
 		puller->outgoing = upstream_start(registry->worker, &options,
 		    &source_events, puller);
 	if (puller->outgoing == NULL)
-		try_next(puller);
+		on_done(puller);
 }
 
 /* Parse a range such as "bytes=0-99", which must lie within the blob. */
@@ -284,20 +291,6 @@ parse_range(struct puller *puller, const struct http_request *request,
 	return false;
 }
 
-static void
-begin_range(struct puller *puller, const char *digest, int64_t size)
-{
-	const struct registry *registry = puller->registry;
-
-	str_copy(puller->digest, sizeof(puller->digest), digest);
-	puller->size = (uint64_t)size;
-	puller->seed = worker_random(registry->worker);
-	puller->failed = 0;
-	if (registry->spool != NULL)
-		puller->spool_at = spool_blob(registry->spool, digest, &size);
-	fetch_range(puller);
-}
-
 /*
  * Ollama first requests the blob to get a Location header, and then requests
  * ranges from that location.
@@ -308,31 +301,37 @@ send_blob(struct puller *puller, const struct http_request *request,
 {
 	char text[HEAD_BUFFER_BYTES], range[72];
 	struct buf lines = { .text = text, .room = sizeof(text) };
-	json_t *size = json_object_get(puller->registry->sizes, digest);
+	const struct registry *registry = puller->registry;
+	int64_t size = json_get_integer(registry->options.sizes, digest);
 	struct httpd_reply found = { .status = 200, .lines = text,
 		.type = "application/octet-stream" };
 
-	if (size == NULL) {
+	if (size == 0) {
 		send_whole(puller, &(struct httpd_reply){ .status = 404 });
 		return;
 	}
 	buf_header(&lines, "Location", request->target);
-	if (!parse_range(puller, request, (uint64_t)json_integer_value(size))) {
-		found.length = puller->http.framing.bare ?
-		    json_integer_value(size) : 0;
+	if (!parse_range(puller, request, (uint64_t)size)) {
+		found.length = puller->http.framing.bare ? size : 0;
 		found.lines_bytes = lines.length;
 		send_whole(puller, &found);
 		return;
 	}
 	snprintf(range, sizeof(range), "bytes %llu-%llu/%lld",
 	    (unsigned long long)puller->at, (unsigned long long)puller->end - 1,
-	    (long long)json_integer_value(size));
+	    (long long)size);
 	buf_header(&lines, "Content-Range", range);
 	found.status = 206;
 	found.length = (int64_t)(puller->end - puller->at);
 	found.lines_bytes = lines.length;
 	begin_response(puller, &found);
-	begin_range(puller, digest, json_integer_value(size));
+	str_copy(puller->digest, sizeof(puller->digest), digest);
+	puller->size = (uint64_t)size;
+	puller->seed = worker_random(registry->worker);
+	puller->failed = 0;
+	if (registry->spool != NULL)
+		puller->spool_at = spool_blob(registry->spool, digest, &size);
+	fetch_range(puller);
 }
 
 static void
@@ -349,9 +348,9 @@ handle_request(struct puller *puller, const struct http_request *request)
 		send_blob(puller, request, rest + sizeof(blobs) - 1);
 	else if (strncmp(rest, manifests, sizeof(manifests) - 1) == 0)
 		send_whole(puller, &(struct httpd_reply){ .status = 200,
-		    .type = MANIFEST_TYPE, .part = registry->manifest,
-		    .part_bytes = registry->manifest_bytes,
-		    .length = (int64_t)registry->manifest_bytes });
+		    .type = MANIFEST_TYPE, .part = registry->options.manifest,
+		    .part_bytes = registry->options.manifest_bytes,
+		    .length = (int64_t)registry->options.manifest_bytes });
 	else
 		send_whole(puller, &(struct httpd_reply){ .status = 404 });
 }
@@ -436,31 +435,6 @@ on_connection(uv_stream_t *listener, int status)
 		abort_puller(&puller->http);
 }
 
-/* Read the blob sizes from the manifest. */
-static int
-read_manifest(struct registry *registry)
-{
-	json_t *manifest = json_loadb(registry->manifest,
-	    registry->manifest_bytes, 0, NULL), *layer;
-	json_t *layers = json_object_get(manifest, "layers");
-	json_t *config = json_object_get(manifest, "config");
-	const char *digest;
-	size_t i;
-
-	registry->sizes = json_object();
-	if (json_is_array(layers) && json_is_object(config))
-		json_array_append(layers, config);
-	json_array_foreach(layers, i, layer) {
-		digest = json_string_value(json_object_get(layer, "digest"));
-		if (digest != NULL && store_is_digest(digest) &&
-		    json_integer_value(json_object_get(layer, "size")) > 0)
-			json_object_set(registry->sizes, digest,
-			    json_object_get(layer, "size"));
-	}
-	json_decref(manifest);
-	return json_object_size(registry->sizes) > 0 ? 0 : -EBADMSG;
-}
-
 static void
 on_handle_closed(uv_handle_t *handle)
 {
@@ -472,6 +446,8 @@ registry_stop(struct registry *registry)
 {
 	struct httpd_connection *http, *next;
 
+	if (registry == NULL)
+		return;
 	for (http = registry->http.connections; http != NULL; http = next) {
 		next = http->next;
 		abort_puller(http);
@@ -542,11 +518,11 @@ begin_spool(struct registry *registry)
 	const struct spool_options options = {
 		.directory = downloads_directory(registry->worker, true,
 		    directory),
-		.backend = registry->target.backend,
-		.model = registry->model,
-		.manifest = registry->manifest,
-		.manifest_bytes = registry->manifest_bytes,
-		.sizes = registry->sizes,
+		.backend = registry->options.target->backend,
+		.model = registry->options.model,
+		.manifest = registry->options.manifest,
+		.manifest_bytes = registry->options.manifest_bytes,
+		.sizes = registry->options.sizes,
 		.drained = on_spool_drained,
 		.context = registry,
 	};
@@ -560,27 +536,18 @@ begin_spool(struct registry *registry)
 
 int
 registry_start(struct registry **started, struct worker *worker,
-    const struct registry_options *options)
+    const struct registry_options *options, const struct source_peers *peers)
 {
 	struct registry *registry = calloc(1, sizeof(*registry));
-	int error = -ENOMEM;
+	int error;
 
 	if (registry == NULL)
-		return error;
+		return -ENOMEM;
 	registry->worker = worker;
-	registry->target = *options->target;
-	registry->peers = *options->peers;
-	str_copy(registry->model, sizeof(registry->model), options->model);
+	registry->options = *options;
+	registry->peers = *peers;
 	init_server(registry);
-	registry->manifest = malloc(options->manifest_bytes + 1);
-	if (registry->manifest != NULL) {
-		memcpy(registry->manifest, options->manifest,
-		    options->manifest_bytes);
-		registry->manifest_bytes = options->manifest_bytes;
-		error = read_manifest(registry);
-	}
-	if (error == 0)
-		error = listen_on_loopback(registry);
+	error = listen_on_loopback(registry);
 	if (error != 0) {
 		registry_stop(registry);
 		return error;

@@ -11,7 +11,11 @@
 
 #include <stddef.h>
 
+#include <jansson.h>
+
 #include "router/transfer/peer_select.h"
+
+#define REGISTRY_ERROR_BYTES	128
 
 struct buf;
 struct registry;
@@ -22,20 +26,26 @@ struct registry_options {
 	const char		*model;
 	const char		*manifest;
 	size_t			 manifest_bytes;
-	const struct source_peers	*peers;	/* at least one */
+	json_t			*sizes;		/* blob sizes by digest */
+	/* Receives each source's error; see registry_describe_error(). */
+	char			*error;
 };
 
 /*
- * Start a registry, copying the options.  Returns -EBADMSG for an invalid
- * manifest.
+ * Start a registry, with at least one peer.  The memory to which the options
+ * point must stay valid until registry_stop(), which accepts NULL.
  */
 int	registry_start(struct registry **registry, struct worker *worker,
-	    const struct registry_options *options);
+	    const struct registry_options *options,
+	    const struct source_peers *peers);
 void	registry_stop(struct registry *registry);
 /* Return the model name that Ollama must pull. */
 const char *registry_name(const struct registry *registry);
 
 /* Append the query string for a peer's /api/v1/store endpoints. */
 void	registry_add_model(struct buf *lines, const struct source_peer *peer);
+/* Describe the error response of a source. */
+void	registry_describe_error(char why[REGISTRY_ERROR_BYTES],
+	    const struct source_peer *source, const char *body, size_t length);
 
 #endif

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backend/backend_llama.h"
 #include "lib/buf.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
@@ -46,7 +45,7 @@ struct source_search {
 	uint64_t		 jitter;	/* random number */
 	char			*manifest;
 	size_t			 manifest_bytes;
-	char			 why[128];
+	char			 why[REGISTRY_ERROR_BYTES];
 	bool			 full;		/* a source had no slot */
 	bool			 missed;	/* a source was unreachable */
 	struct search_options	 options;
@@ -74,10 +73,12 @@ static void
 finish_search(struct source_search *search)
 {
 	const struct sources sources = { &search->peers,
-	    search->manifest,
-		search->manifest_bytes, search->why };
+		search->manifest, search->manifest_bytes,
+		search->why[0] == '\0' && search->missed ?
+		"the nodes that have the model do not respond" : search->why };
 
 	/* The memory is freed later by the loop. */
+	search->manifest = NULL;
 	sources_stop(search);
 	search->found(search->context, &sources);
 }
@@ -174,9 +175,9 @@ on_response(void *context, const struct subrequest_response *response)
 	else if (response->status == 503 ||
 	    (response->error != 0 && response->error != -ETIMEDOUT))
 		search->missed = true;
-	else if (response->status == 403)
-		llama_parse_error(response->body, response->body_bytes,
-		    search->why, sizeof(search->why));
+	else if (search->asked <= search->holders.whole_count)
+		registry_describe_error(search->why, search->peer,
+		    response->body, response->body_bytes);
 	query_next(search);
 }
 

@@ -19,7 +19,7 @@ struct worker;
 struct sources {
 	/* Empty if there is no source. */
 	const struct source_peers	*peers;
-	const char			*manifest;
+	char				*manifest; /* freed by found() */
 	size_t				 manifest_bytes;
 	const char			*why;	/* why there is none, or "" */
 };

@@ -59,13 +59,6 @@ struct spool_chunk {
 	char		 bytes[CHUNK_BYTES];
 };
 
-int
-spools_init(struct spools *spools)
-{
-	spools->first = NULL;
-	return uv_mutex_init(&spools->mutex);
-}
-
 /*
  * Lay out the blobs consecutively.  Returns their total size, or -1 on
  * overflow.
@@ -89,22 +82,6 @@ place_blobs(struct spool *spool, json_t *sizes)
 	return at;
 }
 
-/* Return the final size of all current spools. */
-static uint64_t
-promised_bytes(struct spools *spools)
-{
-	const struct spool *spool;
-	uint64_t bytes = 0;
-	size_t i;
-
-	uv_mutex_lock(&spools->mutex);
-	for (spool = spools->first; spool != NULL; spool = spool->next)
-		for (i = 0; i < spool->blob_count; i++)
-			bytes += (uint64_t)spool->blobs[i].size;
-	uv_mutex_unlock(&spools->mutex);
-	return bytes;
-}
-
 /*
  * Check for enough disk space for the spool, for Ollama's copy of the model and
  * for other transfers.
@@ -112,16 +89,21 @@ promised_bytes(struct spools *spools)
 static bool
 has_room(struct spools *spools, const char *directory, int64_t bytes)
 {
+	uint64_t left, kept, needed = (uint64_t)bytes;
+	const struct spool *spool;
 	struct statvfs disk;
-	uint64_t left, kept;
 
 	if (bytes < 0 || statvfs(directory, &disk) != 0)
 		return false;
 	left = (uint64_t)disk.f_bavail * disk.f_frsize;
 	kept = MIN((uint64_t)disk.f_blocks * disk.f_frsize / FREE_PART,
 	    FREE_BYTES);
-	return left > kept && (left - kept) / 2 > (uint64_t)bytes +
-	    promised_bytes(spools);
+	uv_mutex_lock(&spools->mutex);
+	for (spool = spools->first; spool != NULL; spool = spool->next)
+		for (size_t i = 0; i < spool->blob_count; i++)
+			needed += (uint64_t)spool->blobs[i].size;
+	uv_mutex_unlock(&spools->mutex);
+	return left > kept && (left - kept) / 2 > needed;
 }
 
 struct spool *

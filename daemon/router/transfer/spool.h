@@ -42,8 +42,6 @@ struct spool_options {
 	void		*context;
 };
 
-int	spools_init(struct spools *spools);
-
 /*
  * Create a spool, to be written on the given loop.  The options are copied.
  * Returns NULL on failure, or if the spool and the model would nearly fill the

@@ -1,33 +1,134 @@
+/*
+ * Creates the state of model transfers, and deletes the temporary model names
+ * that a killed router or Ollama has left on the local backends.  Ollama then
+ * deletes the blobs that are no longer referenced.
+ */
 #include "router/transfer/state.h"
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include <jansson.h>
+
+#include "backend/backend_ollama.h"
+#include "backend/temporary_name.h"
+#include "lib/clock.h"
+#include "lib/json_get.h"
+#include "router/catalog/catalog.h"
 #include "router/engine/module.h"
-#include "router/engine/router.h"
-#include "router/transfer/temp_cleanup.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
+#include "router/upstream/subrequest.h"
+
+#define FIRST_MS	10000
+#define PERIOD_MS	60000
+#define TIMEOUT_MS	30000
+/* A completed pull gets its final name within milliseconds. */
+#define OLD_NS		(INT64_C(10) * 1000000000)
+
+struct cleanup {
+	struct worker		*worker;
+	struct backend_ref	 target;
+};
+
+static void
+on_removed(void *context, const struct subrequest_response *response)
+{
+	(void)context;
+	(void)response;
+}
+
+static bool
+is_old(const json_t *model)
+{
+	const char *since = json_get_string(model, "modified_at");
+
+	return since != NULL && clock_ns(CLOCK_REALTIME) -
+	    ollama_parse_time(since) > OLD_NS;
+}
+
+static void
+on_listed(void *context, const struct subrequest_response *response)
+{
+	struct cleanup *cleanup = context;
+	json_t *list = response->error != 0 || response->status != 200 ? NULL :
+	    json_loadb(response->body, response->body_bytes, 0, NULL);
+	const json_t *model;
+	const char *name;
+	size_t i;
+
+	json_array_foreach(json_object_get(list, "models"), i, model) {
+		name = json_get_string(model, "name");
+		if (name != NULL && temporary_name_is(name) && is_old(model))
+			(void)subrequest_json(cleanup->worker,
+			    (struct subrequest_options){ cleanup->target,
+			    .method = "DELETE", .path = "/api/delete" },
+			    json_pack("{s:s}", "model", name), TIMEOUT_MS,
+			    &(struct subrequest_events){ .done = on_removed });
+	}
+	json_decref(list);
+	free(cleanup);
+}
+
+static void
+list_models(struct worker *worker, const struct backend_ref *target)
+{
+	struct cleanup *cleanup = malloc(sizeof(*cleanup));
+	const struct subrequest_events events = { .done = on_listed,
+		.context = cleanup };
+	const struct subrequest_options query = { .target = *target,
+		.method = "GET", .path = "/api/tags" };
+
+	if (cleanup == NULL)
+		return;
+	*cleanup = (struct cleanup){ worker, *target };
+	if (subrequest_start(worker, &query, TIMEOUT_MS, &events) == NULL)
+		free(cleanup);
+}
+
+/* The first worker checks shortly after startup, and then periodically. */
+static void
+remove_leftovers(struct worker *worker)
+{
+	struct transfer_state *state = worker->router->transfer;
+	uint64_t now_ms = uv_now(&worker->loop);
+	const struct catalog_backend *backend;
+	struct catalog catalog = { 0 };
+	size_t i;
+
+	if (worker->number != 0 || worker->left)
+		return;
+	if (state->cleanup_ms == 0)
+		state->cleanup_ms = now_ms + FIRST_MS - PERIOD_MS;
+	if (now_ms < state->cleanup_ms + PERIOD_MS)
+		return;
+	state->cleanup_ms = now_ms;
+	(void)shared_state_catalog(worker->router->shared, &catalog);
+	for (i = 0; i < catalog.backend_count; i++) {
+		backend = &catalog.backends[i];
+		if (backend->kind == SCHEDULE_OLLAMA && backend->responsive &&
+		    strcmp(backend->target.node, worker->router->node) == 0)
+			list_models(worker, &backend->target);
+	}
+	catalog_free(&catalog);
+}
 
 static int
 init_state(struct router *router)
 {
 	struct transfer_state *state = calloc(1, sizeof(*state));
-	int error;
 
-	if (state == NULL)
-		return -ENOMEM;
 	router->transfer = state;
-	error = transfers_make(&state->transfers);
-	if (error == 0)
-		error = upload_slots_init(&state->upload_slots);
-	if (error == 0)
-		error = bandwidth_init(&state->bandwidth);
-	if (error == 0)
-		error = digests_init(&state->digests);
-	return error != 0 ? error : spools_init(&state->spools);
+	return state == NULL || uv_mutex_init(&state->transfers.mutex) != 0 ||
+	    uv_mutex_init(&state->upload_slots.mutex) != 0 ||
+	    uv_mutex_init(&state->bandwidth.mutex) != 0 ||
+	    uv_mutex_init(&state->digests.mutex) != 0 ||
+	    uv_mutex_init(&state->spools.mutex) != 0 ? -ENOMEM : 0;
 }
 
 const struct router_module transfer_module = {
 	.name = "transfer",
 	.init = init_state,
-	.worker_tick = temp_cleanup_sweep,
+	.worker_tick = remove_leftovers,
 };

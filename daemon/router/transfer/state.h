@@ -12,8 +12,8 @@
 #include "router/transfer/upload_slots.h"
 
 struct transfer_state {
-	/* Each of these has its own lock. */
-	struct transfers	*transfers;
+	/* Each of these starts zeroed, and has its own lock. */
+	struct transfers	 transfers;
 	struct upload_slots	 upload_slots;
 	struct bandwidth	 bandwidth;
 	struct digests		 digests;

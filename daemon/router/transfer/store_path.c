@@ -4,17 +4,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
+#include "rules/digest.h"
+
 #define ALGORITHM	"sha256:"
-#define DIGITS		64
 
 bool
 store_is_digest(const char *digest)
 {
-	size_t length = sizeof(ALGORITHM) - 1;
-
-	return strncmp(digest, ALGORITHM, length) == 0 &&
-	    strspn(digest + length, "0123456789abcdef") == DIGITS &&
-	    digest[length + DIGITS] == '\0';
+	return str_has_prefix(digest, ALGORITHM) &&
+	    digest_text_is_valid(digest + strlen(ALGORITHM));
 }
 
 /* Check that no component of the name can escape the directory. */
@@ -55,30 +54,16 @@ add_manifest(char *path, size_t room, const char *model)
 }
 
 int
-store_path(char path[PATH_MAX], const char *modelfile, const char *model,
+store_path(char path[PATH_MAX], const char *store, const char *model,
     const char *digest)
 {
-	static const char from[] = "\nFROM /", blobs[] = "/blobs/sha256-";
-	const char *at = strstr(modelfile, from), *end;
-	size_t length;
+	size_t length = (size_t)snprintf(path, PATH_MAX, "%.1000s", store);
 
-	if (at == NULL)
-		return -ENOENT;
-	at += sizeof(from) - 2;
-	end = strstr(at, blobs);
-	if (end == NULL)
-		return -ENOENT;
-	length = (size_t)(end - at);
-	if (memchr(at, '\n', length) != NULL ||
-	    length + sizeof(blobs) + DIGITS >= PATH_MAX)
-		return -ENOENT;
-	memcpy(path, at, length);
-	path[length] = '\0';
 	if (digest[0] == '\0')
 		return add_manifest(path + length, PATH_MAX - length, model);
 	if (!store_is_digest(digest))
 		return -EINVAL;
-	snprintf(path + length, PATH_MAX - length, "%s%s", blobs,
+	snprintf(path + length, PATH_MAX - length, "/blobs/sha256-%s",
 	    digest + sizeof(ALGORITHM) - 1);
 	return 0;
 }

@@ -14,11 +14,10 @@
 
 bool	store_is_digest(const char *digest);
 /*
- * Build the path of a blob, or of the manifest if the digest is empty.  The
- * store's location is taken from the Modelfile's FROM line.  Returns -ENOENT if
- * that names no blob, or -EINVAL for an invalid name or digest.
+ * Build the path of a blob, or of the manifest if the digest is empty.  Returns
+ * -EINVAL for an invalid name or digest.
  */
-int	store_path(char path[PATH_MAX], const char *modelfile,
-	    const char *model, const char *digest);
+int	store_path(char path[PATH_MAX], const char *store, const char *model,
+	    const char *digest);
 
 #endif

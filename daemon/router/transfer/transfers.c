@@ -3,39 +3,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-
-#include <uv.h>
-
-struct transfer {
-	struct drover_transfer_row	 row;
-	void				(*cancel)(void *context);
-	void				*context;
-};
-
-struct transfers {
-	uv_mutex_t	 mutex;
-	struct transfer	 transfers[TRANSFERS_MAX];	/* in start order */
-	size_t		 count;
-};
-
-int
-transfers_make(struct transfers **transfers)
-{
-	*transfers = calloc(1, sizeof(**transfers));
-	return *transfers == NULL ? -ENOMEM :
-	    uv_mutex_init(&(*transfers)->mutex);
-}
-
-void
-transfers_free(struct transfers *transfers)
-{
-	if (transfers == NULL)
-		return;
-	uv_mutex_destroy(&transfers->mutex);
-	free(transfers);
-}
 
 static struct transfer *
 find_transfer(struct transfers *transfers, const char *id)
@@ -144,16 +112,9 @@ void
 transfers_end(struct transfers *transfers, struct drover_transfer_row *row,
     enum drover_transfer_state state, int64_t now_ns)
 {
-	struct transfer *transfer;
-
 	row->state = (uint8_t)state;
 	row->ended = now_ns;
-	uv_mutex_lock(&transfers->mutex);
-	transfer = find_transfer(transfers, row->id);
-	assert(transfer != NULL && transfer->row.ended == 0);
-	transfer->row = *row;
-	transfer->cancel = NULL;
-	uv_mutex_unlock(&transfers->mutex);
+	transfers_show(transfers, row);
 }
 
 int

@@ -10,17 +10,25 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <uv.h>
+
 #include <drover/rows.h>
 
 #define TRANSFERS_MAX		256
 /* How long a finished transfer stays listed. */
 #define TRANSFERS_KEPT_NS	(INT64_C(600) * 1000000000)
 
-struct transfers;
+struct transfer {
+	struct drover_transfer_row	 row;
+	void				(*cancel)(void *context);
+	void				*context;
+};
 
-int	transfers_make(struct transfers **transfers);
-/* No transfer may be running. */
-void	transfers_free(struct transfers *transfers);
+struct transfers {
+	uv_mutex_t	 mutex;
+	struct transfer	 transfers[TRANSFERS_MAX];	/* in start order */
+	size_t		 count;
+};
 
 /*
  * Register a transfer.  Makes the row's ID unique, and fills in its state and

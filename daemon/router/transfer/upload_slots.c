@@ -5,13 +5,6 @@
 
 #include "schedule/name.h"
 
-int
-upload_slots_init(struct upload_slots *upload_slots)
-{
-	memset(upload_slots, 0, sizeof(*upload_slots));
-	return uv_mutex_init(&upload_slots->mutex);
-}
-
 /* Return the receiver's slot or a free one, or NULL if others hold them all. */
 static struct upload_slot *
 find_slot(struct upload_slots *upload_slots, const char *receiver,

@@ -32,7 +32,6 @@ struct upload_slots {
 	struct upload_slot	upload_slots[UPLOAD_SLOTS_MAX];
 };
 
-int	upload_slots_init(struct upload_slots *upload_slots);
 /* Acquire or renew a slot for a receiver.  "force" ignores the limit. */
 bool	upload_slots_acquire(struct upload_slots *upload_slots,
 	    const char *receiver, const char *model, bool force,

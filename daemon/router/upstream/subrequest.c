@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <jansson.h>
+
 #include "lib/buf.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
@@ -189,5 +191,20 @@ subrequest_start(struct worker *worker,
 	subrequest->error = send_subrequest(subrequest, query);
 	uv_timer_start(&subrequest->timer, on_timeout, subrequest->error != 0 ?
 	    0 : timeout_ms, 0);
+	return subrequest;
+}
+
+struct subrequest *
+subrequest_json(struct worker *worker, struct subrequest_options query,
+    json_t *body, uint64_t timeout_ms, const struct subrequest_events *events)
+{
+	char *text = json_dumps(body, JSON_COMPACT);
+	struct subrequest *subrequest;
+
+	query.body = text;
+	query.length = text == NULL ? 0 : strlen(text);
+	subrequest = subrequest_start(worker, &query, timeout_ms, events);
+	json_decref(body);
+	free(text);
 	return subrequest;
 }

@@ -7,6 +7,7 @@
 
 #include "router/catalog/target.h"
 
+struct json_t;
 struct request;
 struct worker;
 
@@ -46,6 +47,10 @@ struct subrequest;
 struct subrequest *subrequest_start(struct worker *worker,
 	    const struct subrequest_options *query, uint64_t timeout_ms,
 	    const struct subrequest_events *events);
+/* Likewise, with a JSON body, which is consumed and may be NULL. */
+struct subrequest *subrequest_json(struct worker *worker,
+	    struct subrequest_options query, struct json_t *body,
+	    uint64_t timeout_ms, const struct subrequest_events *events);
 void	subrequest_stop(struct subrequest *subrequest);
 
 #endif

@@ -164,7 +164,8 @@ spool_returns_written_data(void)
 	int i;
 
 	scratch_make(directory, "spool");
-	CU_ASSERT_FATAL(spools_init(&spools) == 0 && uv_loop_init(&loop) == 0);
+	spools = (struct spools){ .mutex = PTHREAD_MUTEX_INITIALIZER };
+	CU_ASSERT_FATAL(uv_loop_init(&loop) == 0);
 	CU_ASSERT_PTR_NULL(begin_spool(INT64_MAX));
 	CU_ASSERT_PTR_NULL(begin_spool(INT64_MAX / 4));
 	spool = begin_spool(1000);

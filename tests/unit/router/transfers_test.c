@@ -16,6 +16,16 @@ count_call(void *context)
 	++*(int *)context;
 }
 
+static struct transfers *
+make_transfers(void)
+{
+	struct transfers *transfers = calloc(1, sizeof(*transfers));
+
+	if (transfers == NULL || uv_mutex_init(&transfers->mutex) != 0)
+		abort();
+	return transfers;
+}
+
 static struct drover_transfer_row
 begin(struct transfers *transfers, const char *id, int *cancelled,
     int64_t now_ns)
@@ -35,7 +45,7 @@ finished_transfers_kept_for_ten_minutes(void)
 	struct transfers *transfers;
 	int cancelled = 0;
 
-	CU_ASSERT_EQUAL_FATAL(transfers_make(&transfers), 0);
+	transfers = make_transfers();
 	row = begin(transfers, "a", &cancelled, 5 * S);
 	row.done = 17;
 	transfers_show(transfers, &row);
@@ -47,7 +57,7 @@ finished_transfers_kept_for_ten_minutes(void)
 	CU_ASSERT_EQUAL(shown.state, DROVER_TRANSFER_STATE_DONE);
 	CU_ASSERT_FALSE(transfers_row(transfers, 1, &shown, 699 * S));
 	CU_ASSERT_FALSE(transfers_row(transfers, 0, &shown, 700 * S));
-	transfers_free(transfers);
+	free(transfers);
 }
 
 static void
@@ -57,7 +67,7 @@ running_transfer_cancelled_once(void)
 	struct drover_transfer_row row;
 	int one = 0, other = 0;
 
-	CU_ASSERT_EQUAL_FATAL(transfers_make(&transfers), 0);
+	transfers = make_transfers();
 	(void)begin(transfers, "a", &one, 0);
 	row = begin(transfers, "a", &other, 0);
 	CU_ASSERT_STRING_EQUAL(row.id, "a.2");
@@ -68,7 +78,7 @@ running_transfer_cancelled_once(void)
 	transfers_end(transfers, &row, DROVER_TRANSFER_STATE_CANCELLED, S);
 	CU_ASSERT_EQUAL(transfers_cancel(transfers, "a.2"), -EALREADY);
 	CU_ASSERT_EQUAL(transfers_cancel(transfers, "b"), -ENOENT);
-	transfers_free(transfers);
+	free(transfers);
 }
 
 static void
@@ -79,7 +89,7 @@ full_list_drops_oldest_transfer(void)
 	int cancelled = 0, i;
 	char id[16];
 
-	CU_ASSERT_EQUAL_FATAL(transfers_make(&transfers), 0);
+	transfers = make_transfers();
 	for (i = 0; i < TRANSFERS_MAX; i++) {
 		snprintf(id, sizeof(id), "t%d", i);
 		rows[i] = begin(transfers, id, &cancelled, i);
@@ -91,7 +101,7 @@ full_list_drops_oldest_transfer(void)
 	(void)begin(transfers, "new", &cancelled, 10);
 	CU_ASSERT_EQUAL(transfers_cancel(transfers, "t3"), -ENOENT);
 	CU_ASSERT_EQUAL(transfers_cancel(transfers, "t7"), -EALREADY);
-	transfers_free(transfers);
+	free(transfers);
 }
 
 /* Feed text one byte at a time.  Returns the number of complete lines. */
